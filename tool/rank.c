@@ -30,6 +30,7 @@
 #define CHILD_VARIABLE "TRIREME_CHILD"
 #define ARGUMENTS_BYTES_MAX 262144u /* with more the rank is hydra's own process */
 #define FDS_MAX 10u
+#define IDLE_PER_SLEEP 16u
 #define REPORT_MS 60000u      /* between two reports of a job that runs */
 #define FILES_LINGER_MS 2000u /* at the end, for a file system that does not answer */
 
@@ -153,6 +154,15 @@ static void meet(void *context, const trm_begin *begin)
 
 /* ---- The loop --------------------------------------------------------------------------------------- */
 
+/* MPI wakes nobody, so every message waits for the end of a sleep, and a stage begins after several messages
+ * in a row. A rank with an idle executor has a core to spare: it sleeps only a fraction of the time that it
+ * has already waited. */
+static uint64_t sleep_ns(const rank *self, uint64_t now_ns)
+{
+    uint64_t us = TRM_LOOP_SLEEP_US_MIN + trm_worker_idle_ns(self->worker, now_ns) / 1000 / IDLE_PER_SLEEP;
+    return (us < self->sleep_us ? us : self->sleep_us) * 1000;
+}
+
 /* Longer each time that there is nothing to do, but never past `wake_ns`. */
 static void sleep_a_little(rank *self, uint64_t now_ns, uint64_t wake_ns)
 {
@@ -168,7 +178,7 @@ static void sleep_a_little(rank *self, uint64_t now_ns, uint64_t wake_ns)
         numbers[count++] = neighbours;
     for (unsigned i = 0; i < count; i++)
         fds[i] = (struct pollfd){.fd = numbers[i], .events = POLLIN};
-    uint64_t ns = (uint64_t)self->sleep_us * 1000;
+    uint64_t ns = sleep_ns(self, now_ns);
     if (wake_ns <= now_ns)
         ns = 0;
     else if (wake_ns - now_ns < ns)
@@ -193,7 +203,6 @@ static void dead_step(rank *self, uint64_t now_ns)
         trm_control_rank_doubted(self->control, dead, now_ns);
 }
 
-/* Nothing here may wait for a file system: it is this thread that keeps a leader elected. */
 /* The page for people, of a job that this rank leads. A result that is passed on leaves no place for it. */
 static void report(rank *self)
 {
@@ -204,6 +213,7 @@ static void report(rank *self)
     trm_work_detach(before);
 }
 
+/* Nothing here may wait for a file system: it is this thread that keeps a leader elected. */
 static void loop(rank *self, trm_end *end)
 {
     self->report_ns = trm_clock_now_ns() + REPORT_MS * TRM_NS_PER_MS;

@@ -409,6 +409,33 @@ static void an_order_that_ends_as_it_is_cancelled_costs_the_next_nothing(void **
     temp_tree_close(&tree);
 }
 
+/* The control loop polls more often while this time is short. */
+static void idle_time_counts_from_the_last_news(void **state)
+{
+    world it;
+    trm_pool *pool;
+    temp_tree tree;
+    trm_writer frame;
+    temp_tree_init(&tree);
+    open_with_pool(&it, &pool, &tree);
+    say_setup(&it, 0, 1);
+    say_order(&it, 0, TRM_WIRE_ORDER, 1, 1);
+    next_report(&it);
+    assert_int_equal(trm_worker_idle_ns(it.worker, it.now_ns), 0);
+    send(&it, 0, begin(&frame, TRM_WIRE_LEADS, 1));
+    step(&it, 0);
+    assert_int_equal(trm_worker_idle_ns(it.worker, it.now_ns), TRM_NS_PER_MS);
+    say_order(&it, 0, TRM_WIRE_ACK, 1, 1);
+    step(&it, 0);
+    assert_int_equal(trm_worker_idle_ns(it.worker, it.now_ns), 0);
+    say_order(&it, 0, TRM_WIRE_ORDER, 1, HANGS);
+    step(&it, 0);
+    assert_int_equal(trm_worker_idle_ns(it.worker, it.now_ns), UINT64_MAX);
+    trm_worker_destroy(it.worker);
+    trm_transport_net_destroy(it.net);
+    temp_tree_close(&tree);
+}
+
 /* The list of its inputs is written by then: it is given back as those that have waited longer. */
 static void a_reduce_is_given_back_when_no_executor_is_left(void **state)
 {
@@ -505,6 +532,7 @@ int main(void)
         cmocka_unit_test(an_order_is_held_once),
         cmocka_unit_test(what_is_lost_together_is_said_in_one_frame),
         cmocka_unit_test(an_order_that_ends_as_it_is_cancelled_costs_the_next_nothing),
+        cmocka_unit_test(idle_time_counts_from_the_last_news),
         cmocka_unit_test(a_reduce_is_given_back_when_no_executor_is_left),
         cmocka_unit_test(runs_and_copies_are_kept_for_a_later_launch),
     };

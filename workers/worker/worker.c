@@ -317,6 +317,7 @@ void trm_worker_receive(trm_worker *self, uint32_t from, const trm_wire_header *
         self->dropped += !self->ending;
         return;
     }
+    self->news_ns = now_ns;
     switch (header->type) {
     case TRM_WIRE_SETUP:
         on_setup(self, header, body);
@@ -502,11 +503,21 @@ bool trm_worker_step(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns)
     self->step_ns = now_ns;
     worker_removals_step(self);
     bool any = worker_pool_step(self);
+    if (any)
+        self->news_ns = now_ns;
     if (self->set_up)
         any |= data_step(self, now_ns, wake_ns);
     any |= worker_feed(self);
     any |= talk_step(self, now_ns, wake_ns);
     return any;
+}
+
+uint64_t trm_worker_idle_ns(const trm_worker *self, uint64_t now_ns)
+{
+    for (uint32_t i = 0; self->pool && i < self->executors; i++)
+        if (!trm_pool_queued(self->pool, i))
+            return now_ns - self->news_ns;
+    return UINT64_MAX;
 }
 
 unsigned trm_worker_fds(const trm_worker *self, int *out, unsigned max)

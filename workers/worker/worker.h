@@ -46,6 +46,9 @@ void trm_worker_receive(trm_worker *self, uint32_t from, const trm_wire_header *
  * may sleep; *wake_ns is lowered to when it must be called again at the latest. At the end
  * it stops the pool, which takes a while. */
 bool trm_worker_step(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns);
+/* How long an executor has waited for a task without any news of the job; UINT64_MAX: all executors are busy.
+ * `now_ns` is not before that of the last step. */
+uint64_t trm_worker_idle_ns(const trm_worker *self, uint64_t now_ns);
 /* Descriptors for the loop's poll, as trm_pool_fds. */
 unsigned trm_worker_fds(const trm_worker *self, int *out, unsigned max);
 /* Leaves the job without being told to: as if `end` had come. */

@@ -67,6 +67,7 @@ struct trm_worker {
     trm_metadata metadata;
     trm_setup setup; /* without peers */
     uint64_t hello_ns, pulse_ns, heard_ns, step_ns;
+    uint64_t news_ns; /* of the last frame or executor event that was more than a heartbeat */
     uint64_t dropped;
 
     /* Orders. */
