@@ -64,8 +64,9 @@ static size_t draw_text(trm_draw *r, uint8_t *out)
 {
     static const uint8_t bytes[] = {0, 0, 0, 1, 2, 'a', 254, 255};
     size_t len = trm_draw_below(r, trm_draw_below(r, 2) ? 4 : TEXT_BYTES_MAX + 1);
+    size_t first = trm_draw_below(r, 4); /* from many zeros to none */
     for (size_t i = 0; i < len; i++)
-        out[i] = bytes[trm_draw_below(r, sizeof bytes)];
+        out[i] = bytes[first + trm_draw_below(r, sizeof bytes - first)];
     return len;
 }
 

@@ -26,6 +26,11 @@ __attribute__((noinline)) static bool tie_before(const trm_merge_tree *self, uin
     if (x->ended || y->ended)
         return x->ended == y->ended ? a < b : y->ended;
     const trm_segment_reader *r = &x->reader, *s = &y->reader;
+    if (r->key_len <= 16 && s->key_len <= 16) {
+        uint64_t u = __builtin_bswap64(trm_load_u64(r->key + 8) & trm_key_masks[r->key_len][1]);
+        uint64_t v = __builtin_bswap64(trm_load_u64(s->key + 8) & trm_key_masks[s->key_len][1]);
+        return u != v ? u < v : r->key_len != s->key_len ? r->key_len < s->key_len : a < b;
+    }
     int order = trm_key_compare(r->key, r->key_len, s->key, s->key_len);
     return order ? order < 0 : a < b;
 }

@@ -202,19 +202,20 @@ void trm_emitf(trm_task *task, const void *key, size_t key_len, const char *form
         misuse(self);
     }
     trm_writer *room = self->mode == TRM_EMIT_COMBINE ? &self->combined_text : &self->text;
-    va_list args;
-    va_start(args, format);
-    int len = vsnprintf(NULL, 0, format, args);
-    va_end(args);
-    trm_writer_reset(room);
-    char *text = len < 0 ? NULL : (char *)trm_writer_extend(room, (size_t)len + 1);
-    if (!text) {
-        trm_err_set(&self->err, TRM_EKERNEL, "trm_emitf could not make the text");
-        trm_attempt_escape(self, TRM_EKERNEL);
-    }
-    va_start(args, format);
-    vsnprintf(text, (size_t)len + 1, format, args);
-    va_end(args);
+    char *text;
+    int len = 0;
+    do { /* a second time if the room has to grow */
+        va_list args;
+        trm_writer_reset(room);
+        text = (char *)trm_writer_extend(room, (size_t)len + 1);
+        va_start(args, format);
+        len = text ? vsnprintf(text, room->capacity, format, args) : -1;
+        va_end(args);
+        if (len < 0) {
+            trm_err_set(&self->err, TRM_EKERNEL, "trm_emitf could not make the text");
+            trm_attempt_escape(self, TRM_EKERNEL);
+        }
+    } while ((size_t)len >= room->capacity);
     trm_emit(task, key, key_len, text, (size_t)len);
 }
 
