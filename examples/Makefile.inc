@@ -45,6 +45,9 @@ examples_kmeans_la_LIBADD = -lm
 kernel_LTLIBRARIES += examples/pagerank.la
 examples_pagerank_la_LDFLAGS = $(kernel_ldflags)
 examples_pagerank_la_LIBADD = -lm
+kernel_LTLIBRARIES += examples/pagerank_blocked.la
+examples_pagerank_blocked_la_LDFLAGS = $(kernel_ldflags)
+examples_pagerank_blocked_la_LIBADD = -lm
 kernel_LTLIBRARIES += examples/components.la
 examples_components_la_LDFLAGS = $(kernel_ldflags)
 kernel_LTLIBRARIES += examples/matmul.la
@@ -58,6 +61,7 @@ nobase_dist_doc_DATA += docs/examples/teragen.md docs/examples/terasort.md docs/
 nobase_dist_doc_DATA += docs/examples/distinct.md docs/examples/join.md docs/examples/mean.md docs/examples/top.md docs/examples/stream.md docs/examples/each.md
 nobase_dist_doc_DATA += docs/examples/sort.md docs/examples/sessions.md docs/examples/sample.md docs/examples/suggest.md
 nobase_dist_doc_DATA += docs/examples/pagerank.md docs/examples/kmeans.md docs/examples/components.md docs/examples/matmul.md
+nobase_dist_doc_DATA += docs/examples/pagerank_blocked.md
 
 # Nobody links to them: only the shared objects stay.
 install-data-hook:

@@ -3,8 +3,8 @@
  *     trireme run pagerank links.tsv -o ranks
  *
  * A page gets a share of the rank of each page that links to it, and on average a page has 1. A driver runs
- * one job a round until ranks hardly move. Of all that is known only shares go to other places: pages and
- * their links stay where they are.
+ * one job per round until ranks hardly move. Only shares are shuffled: pages and their links stay where they
+ * are.
  *
  *     lines ─▶ load ─▶ links ─▶ start ─▶ pages, shares ─▶ step ─▶ pages, shares ─▶ step … ─▶ show ─▶ files
  */
@@ -14,10 +14,10 @@
 #include <stdio.h>
 #include <string.h>
 
-TRM_PARAM(double, damping, 0.85, "of 1: what a page passes on of its rank");
+TRM_PARAM(double, damping, 0.85, "the fraction of its rank that a page passes on");
 TRM_PARAM(double, precision, 1e-6, "stop when ranks move less than this, on average");
-TRM_PARAM(uint64_t, rounds, 100, "… and after so many at the latest");
-TRM_PARAM(double, spare, 0, "set by the driver: what each page gets from those without links");
+TRM_PARAM(uint64_t, rounds, 100, "stop after this many rounds at the latest");
+TRM_PARAM(double, spare, 0, "set by the driver: the share that each page gets from pages without links");
 
 typedef struct page {
     double rank;
@@ -30,7 +30,7 @@ static int read_link(trm_task *task, const trm_record *line)
 {
     size_t from = strcspn(line->data, "\t"), to = from + 1;
     if (!from || to >= line->len)
-        return trm_fail(task, "no two pages: \"%.80s\"", line->data);
+        return trm_fail(task, "expected two pages with a TAB between them: \"%.80s\"", line->data);
     trm_emit(task, line->data, from, line->data + to, line->len - to);
     return 0;
 }
@@ -49,9 +49,7 @@ enum { COUNT, MOVED, DANGLING };
 
 static int begin(trm_task *task, const void *name, size_t len, trm_records *values)
 {
-    page *self = trm_next(values)->value;
-    self->rank = 1;
-    trm_emit_to(task, PAGES, name, len, self, sizeof *self);
+    trm_emit_to(task, PAGES, name, len, trm_next(values)->value, sizeof(page));
     return 0;
 }
 
@@ -87,16 +85,18 @@ TRM_JOB(show, .in = {{.from = "pages", .map = write_rank}});
 
 static int pagerank(trm_driver *driver)
 {
-    double moved = INFINITY;
+    uint64_t round = 0;
+    double moved;
     trm_run(driver, &load);
     trm_run(driver, &start);
-    for (uint64_t round = 0; round < rounds && moved > precision; round++) {
+    spare = 1; /* there are no shares yet: the first round gives every page rank 1 */
+    do {
         trm_run(driver, &step);
-        double count = trm_total(driver, &step, COUNT);
+        double count = fmax(trm_total(driver, &step, COUNT), 1);
         spare = trm_total(driver, &step, DANGLING) / count;
         moved = trm_total(driver, &step, MOVED) / count;
-        printf("round %llu: ranks have moved by %.3g\n", (unsigned long long)round + 1, moved);
-    }
+        printf("round %llu: ranks have moved by %.3g\n", (unsigned long long)++round, moved);
+    } while (round < rounds && moved > precision);
     trm_run(driver, &show);
     return 0;
 }

@@ -114,7 +114,7 @@ static void *run_rounds(void *argument)
     for (uint32_t i = 0; i < pages; i++)
         count += is_page[i];
     for (unsigned round = 0; round < rounds; round++) {
-        double spare = (dangling[0] + dangling[1]) / count, mine = 0;
+        double spare = round ? (dangling[0] + dangling[1]) / count : 1, mine = 0;
         for (uint32_t i = begin; i < end; i++) {
             double sum = 0;
             for (uint32_t at = first[i]; at < first[i + 1]; at++)

@@ -156,12 +156,21 @@ awk -F '\t' '{ from[NR] = $1; to[NR] = $2; links[$1]++; rank[$1] = rank[$2] = 1 
               for (i = 1; i <= NR; i++) share[to[i]] += rank[from[i]] / links[from[i]]
               for (page in rank) rank[page] = 0.15 + 0.85 * (spare + share[page]) }
           for (page in rank) printf "%s\t%.9f\n", page, rank[page] }' "$work/links" | sort >"$work/want"
-for ranks in 1 4; do
-    job pagerank $ranks --split-size 20K --partitions 3 -p precision=1e-9 "$work/links" || continue
+same_ranks() {
     parts "$work/out" | sort | paste "$work/want" - |
-        awk '$1 != $3 || $2 - $4 > 1e-6 || $4 - $2 > 1e-6 { print; wrong = 1 } END { exit wrong || !NR }' >"$work/err" &&
+        awk '$1 != $3 || $4 !~ /^[0-9]/ || $2 - $4 > 1e-6 || $4 - $2 > 1e-6 { print; wrong = 1 } END { exit wrong || !NR }' >"$work/err" &&
         pass "$name" || fail "$name" 'ranks differ'
+}
+for ranks in 1 4; do
+    job pagerank $ranks --split-size 20K --partitions 3 -p precision=1e-9 "$work/links" && same_ranks
 done
+# Page p12 becomes number 1207: many blocks, gaps in each, and blocks that only have targets.
+for file in links want; do
+    sed 's/p0/7/g; s/p\([0-9]*\)/\107/g' "$work/$file" | sort -o "$work/numbered" && mv "$work/numbered" "$work/$file"
+done
+job pagerank_blocked 4 --split-size 20K --partitions 3 -p precision=1e-9 "$work/links" && same_ranks
+cat "$work/links" "$work/links" "$work/links" >"$work/thrice" # a block has more links than one value holds
+job pagerank_blocked 1 -p precision=1e-9 "$work/thrice" && same_ranks
 
 # A chain, a node alone, a large component and small ones.
 awk 'BEGIN { srand(7); for (i = 0; i < 1500; i++) print int(rand() * 2000) "\t" int(rand() * 2000)
