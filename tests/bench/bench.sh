@@ -8,12 +8,13 @@
 # output, byte by byte.
 #
 #   BENCH_BYTES    size of the inputs; 1G
-#   BENCH_ONLY     sections, with commas: wordcount,terasort,tasks,start,idle,memory,scaling,compress,programs,rounds,core,failover
+#   BENCH_ONLY     sections, with commas: wordcount,terasort,tasks,start,idle,memory,scaling,compress,
+#                  programs,commands,bgzf,rounds,chain,core,failover
 #   BENCH_RUNS     runs of each; 5
 #   BENCH_WARM     bytes of memory that are touched before each run; three times BENCH_BYTES
 #   BENCH_DIR      where a temporary directory is made; $TMPDIR, or /tmp
 #   BENCH_TASKS    empty tasks; 1000000
-#   BENCH_COMMANDS of trireme each; 20000
+#   BENCH_COMMANDS of trireme each; 20000. GNU parallel runs 2000
 #   BENCH_LINKS    of the graph whose pages are ranked; 5000000
 #   BENCH_MEMORY   of a rank in terasort (and twice that for sort); 256M
 #   BENCH_KILLS    leaders that are killed, in each of two ways; 50
@@ -30,7 +31,7 @@ memory=${BENCH_MEMORY:-256M}
 limit=${BENCH_LIMIT:-128M}
 commands=${BENCH_COMMANDS:-20000}
 links=${BENCH_LINKS:-5000000}
-sections=${BENCH_ONLY:-wordcount,terasort,tasks,start,idle,memory,scaling,compress,programs,rounds,core,failover}
+sections=${BENCH_ONLY:-wordcount,terasort,tasks,start,idle,memory,scaling,compress,programs,commands,bgzf,rounds,chain,core,failover}
 trireme=$here/trireme
 TRIREME_KERNEL_DIR=$here/examples/.libs
 OMPI_ALLOW_RUN_AS_ROOT=1 OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1
@@ -145,9 +146,12 @@ run_two_mawks() {
     first=$!
     tail -c +$((half + 1)) "$dir/text" | tail -n +2 | mawk "$mawk_count" >"$dir/mawk.1"
     wait "$first"
-    sort "$dir/mawk.0" "$dir/mawk.1" |
+    add_up "$dir/mawk.0" "$dir/mawk.1" >"$dir/mawk"
+}
+add_up() {
+    sort "$@" |
         mawk -F '\t' '$1 != word { if (NR > 1) print word "\t" n; word = $1; n = 0 } { n += $2 }
-            END { if (NR) print word "\t" n }' >"$dir/mawk"
+            END { if (NR) print word "\t" n }'
 }
 mawk_count='{ for (i = 1; i <= NF; i++) n[$i]++ } END { for (w in n) print w "\t" n[w] }'
 clean_two_mawks() { clean "$dir/mawk" "$dir/mawk.0" "$dir/mawk.1"; }
@@ -182,11 +186,25 @@ done
 # The words of a mawk, which has added up its own, are added up by key.
 run_streamed() { job "$dir/streamed" 2 --map "mawk '$mawk_count'" --reduce sum "$dir/text"; }
 clean_streamed() { clean "$dir/streamed"; }
+# The same in Python. xargs gets the text in two files, which are cut beforehand.
+python_count='import collections, sys
+counts = collections.Counter()
+for lines in iter(lambda: sys.stdin.buffer.readlines(1 << 16), []):
+    counts.update(b"".join(lines).split())
+sys.stdout.buffer.writelines(b"%s\t%d\n" % pair for pair in counts.items())'
+run_python_streamed() { job "$dir/streamed" 2 --map "python3 -c '$python_count'" --reduce sum "$dir/text"; }
+clean_python_streamed() { clean_streamed; }
+run_python_xargs() {
+    printf '%s\0' "$dir"/half.a? | xargs -0 -P 2 -n 1 sh -c 'python3 -c "$0" <"$1" >"$1.counts"' "$python_count"
+    add_up "$dir"/half.a?.counts >"$dir/python"
+}
+clean_python_xargs() { clean "$dir/python" "$dir"/half.a?.counts; }
 run_each() { seq "$commands" | "$trireme" each true -n 2 --executors 1 --quiet -o "$dir/each"; }
 clean_each() { clean "$dir/each" "$dir/each.each"; }
 run_xargs() { seq "$commands" | xargs -P 2 -n 1 true; }
 clean_xargs() { :; }
-run_parallel() { seq "$commands" | parallel -j 2 true; }
+parallel_commands=2000
+run_parallel() { seq $parallel_commands | parallel -j 2 true; }
 clean_parallel() { :; }
 
 # --- Sections -----------------------------------------------------------------------
@@ -394,26 +412,74 @@ section_programs() {
     [ -e "$dir/count_two" ] || run_count_two
     in_turn streamed two_mawks
     same_counts "$dir/streamed"
+    echo "## Programs"
+    echo
+    echo "Word count of $(mega "$size") MB by \`trireme run -n 2 --map PROGRAM --reduce sum\`, and by two of the same program and sort."
+    echo
+    echo "| | s | MB/s | times the speed without trireme |"
+    echo "| --- | --- | --- | --- |"
+    row streamed "$size" "mawk, by trireme" two_mawks
+    row two_mawks "$size" "mawk, in two pipes" two_mawks
+    if command -v python3 >/dev/null 2>&1; then
+        split -n l/2 "$dir/text" "$dir/half."
+        in_turn python_streamed python_xargs
+        same_counts "$dir/streamed"
+        cmp -s "$dir/python" "$dir/count_two" || die "Python's counts are wrong"
+        row python_streamed "$size" "Python, by trireme" python_xargs
+        row python_xargs "$size" "Python, by xargs -P 2" python_xargs
+        clean "$dir"/half.*
+    fi
+    echo
+}
+
+section_commands() {
     set -- each xargs
     ! command -v parallel >/dev/null 2>&1 || set -- "$@" parallel
     in_turn "$@"
-    echo "## Programs"
+    echo "## Commands"
     echo
-    echo "Word count by \`trireme run -n 2 --map \"mawk '…'\" --reduce sum\`, and by two of the same mawk in pipes."
+    echo "\`true\`, two at a time. \`trireme each\` keeps a log, puts outputs in order and can resume; the others do none of that here."
     echo
-    echo "| | s | MB/s | times two mawks |"
+    echo "| | commands | s | commands per second |"
     echo "| --- | --- | --- | --- |"
-    row streamed "$size" "trireme, 2 ranks" two_mawks
-    row two_mawks "$size" "two mawks" two_mawks
-    echo
-    echo "$commands times \`true\`, two at a time: with a log, outputs in order and nothing run twice by \`trireme each\`, without by xargs."
-    echo
-    echo "| | s | commands a second |"
-    echo "| --- | --- | --- |"
     for name in "$@"; do
-        echo "| $name | $(median "$name") ($(spread "$name")) | $(calc "$commands / $(median "$name")" %.0f) |"
+        [ "$name" = parallel ] && count=$parallel_commands || count=$commands
+        echo "| $name | $count | $(median "$name") ($(spread "$name")) | $(calc "$count / $(median "$name")" %.0f) |"
     done
     echo
+    echo "Goal: at most 1.10 times the time of xargs (is $(ratio xargs each))."
+    echo
+}
+
+run_bgzf_1() { job "$dir/bgzf1" 1 --executors 1 wordcount "$dir/large.gz"; }
+clean_bgzf_1() { clean "$dir/bgzf1"; }
+run_bgzf_2() { job "$dir/bgzf2" 1 --executors 2 wordcount "$dir/large.gz"; }
+clean_bgzf_2() { clean "$dir/bgzf2"; }
+
+# The file holds the text as often as it takes to make it twice BENCH_BYTES, compressed.
+section_bgzf() {
+    command -v bgzip >/dev/null 2>&1 || { say "  skipped: there is no bgzip" && return; }
+    make_text
+    [ -e "$dir/count_two" ] || run_count_two
+    bgzip -l 1 -@ 2 <"$dir/text" >"$dir/text.gz"
+    copies=$((2 * $(size_of "$dir/text") / $(size_of "$dir/text.gz") + 1))
+    for _ in $(seq $copies); do cat "$dir/text.gz"; done >"$dir/large.gz"
+    size=$((copies * $(size_of "$dir/text")))
+    in_turn bgzf_1 bgzf_2
+    for out in "$dir/bgzf1" "$dir/bgzf2"; do
+        sort -m "$out"/part-* | paste - "$dir/count_two" |
+            awk -v copies=$copies '$1 "" != $3 "" || $2 != copies * $4 { exit 1 }' || die "$out: the counts are wrong"
+    done
+    echo "## One compressed file"
+    echo
+    echo "Word count of a BGZF file of $(mega "$(size_of "$dir/large.gz")") MB, which holds $(mega $size) MB of text."
+    echo
+    echo "| executors | s | MB/s of text | times one |"
+    echo "| --- | --- | --- | --- |"
+    row bgzf_1 $size 1 bgzf_1
+    row bgzf_2 $size 2 bgzf_1
+    echo
+    clean "$dir/text.gz" "$dir/large.gz"
 }
 
 # A few pages have most links. There is a fifth as many pages as links.
@@ -423,10 +489,12 @@ make_links() {
     cat "$dir/links" >/dev/null
 }
 # The first round reads the links, so that a later one is a part of the difference.
-run_rounds() { job "$dir/ranks" 2 pagerank -p rounds="${1:-30}" -p precision=0 "$dir/links"; }
-clean_rounds() { clean "$dir/ranks"; }
-run_one_round() { run_rounds 1; }
-clean_one_round() { clean_rounds; }
+for kernel in pagerank pagerank_blocked; do
+    for rounds in 1 30; do
+        eval "run_${kernel}_$rounds() { job '$dir/$kernel' 2 $kernel -p rounds=$rounds -p precision=-1 '$dir/links'; }
+            clean_${kernel}_$rounds() { clean '$dir/$kernel'; }"
+    done
+done
 run_rank_two() { "$here/tests/bench/rank_two" "$dir/links" "$dir/rank_two" 30; }
 clean_rank_two() { clean "$dir/rank_two"; }
 run_text_begin() { job "$dir/text0" 2 -p first "$here/tests/bench/.libs/kernel_textrank.so" "$dir/links"; }
@@ -437,24 +505,62 @@ clean_text_round() { clean "$dir/text1"; }
 section_rounds() {
     make_links
     run_text_begin
-    in_turn rounds rank_two one_round text_round
-    clean_rounds
-    run_rounds
-    run_rank_two >"$dir/said" 2>&1
-    sort -n "$dir/ranks"/part-* | paste - "$dir/rank_two" |
-        awk '$1 != $3 || ($2 - $4) ^ 2 > 1e-12 * $4 ^ 2 + 1e-12 { wrong++ } END { exit wrong > 0 }' || die "the ranks are wrong"
-    round=$(calc "($(median rounds) - $(median one_round)) / 29" %.3f)
+    in_turn pagerank_1 pagerank_30 text_round pagerank_blocked_1 pagerank_blocked_30 rank_two
     echo "## Rounds"
     echo
-    echo "30 rounds of PageRank over $links links by the example \`pagerank\`, 2 ranks, and by two threads over arrays (\`rank_two\`)."
+    echo "PageRank over $links links by the two examples on 2 ranks, and by two threads over arrays (\`rank_two\`)."
+    echo "A round as a job of its own, from text files to text files, takes $(median text_round) s ($(spread text_round))."
     echo
-    echo "| | s | times rank_two |"
-    echo "| --- | --- | --- |"
-    echo "| trireme | $(median rounds) ($(spread rounds)) | $(ratio rounds rank_two) |"
-    echo "| rank_two | $(median rank_two) ($(spread rank_two)) | 1 |"
+    echo "| | 30 rounds, s | times rank_two | a round after the first, s | times a round through text |"
+    echo "| --- | --- | --- | --- | --- |"
+    for kernel in pagerank_blocked pagerank; do
+        sort -n "$dir/$kernel"/part-* | paste - "$dir/rank_two" |
+            awk '$1 != $3 || ($2 - $4) ^ 2 > 1e-12 * $4 ^ 2 + 1e-12 { exit 1 }' || die "$kernel: the ranks are wrong"
+        round=$(calc "($(median ${kernel}_30) - $(median ${kernel}_1)) / 29" %.3f)
+        echo "| $kernel | $(median ${kernel}_30) ($(spread ${kernel}_30)) | $(ratio ${kernel}_30 rank_two) | $round |" \
+            "$(calc "$(median text_round) / $round" %.1f) |"
+    done
+    echo "| rank_two | $(median rank_two) ($(spread rank_two)) | 1.00 | | |"
     echo
-    echo "A round after the first takes $round s; as a job of its own, from text files to text files, $(median text_round) s:"
-    echo "$(calc "$(median text_round) / $round" %.1f) times as long."
+    echo "Goals: at least 0.40 of rank_two; a round at least 3 times as fast as through text."
+    echo
+}
+
+# steps OUT JOBS INPUT
+steps() { job "$dir/$1" 2 --partitions 2 -p jobs="$2" "$here/tests/bench/.libs/kernel_steps.so" "$dir/$3"; }
+run_chain() { steps chain 5 links; }
+clean_chain() { clean "$dir/chain"; }
+run_by_hand() {
+    input=links
+    for step in 1 2 3 4 5; do
+        steps hand$step 1 $input || return
+        input=hand$step/alone
+    done
+}
+clean_by_hand() { clean "$dir"/hand?; }
+run_many_jobs() { steps jobs 302 line; }
+clean_many_jobs() { clean "$dir/jobs"; }
+run_two_jobs() { steps jobs 2 line; }
+clean_two_jobs() { clean_many_jobs; }
+
+section_chain() {
+    make_links
+    head -n 1 "$dir/links" >"$dir/line"
+    in_turn chain by_hand many_jobs two_jobs
+    [ "$(cat "$dir/chain"/part-* | cksum)" = "$(cat "$dir/hand5/alone"/part-* | cksum)" ] || die "the chains have different results"
+    echo "## Chains of jobs"
+    echo
+    echo "Jobs with a map, a shuffle and a sum, on 2 ranks (tests/bench/kernel_steps.c). The driver waits for each before it asks for the next."
+    echo
+    echo "| | s |"
+    echo "| --- | --- |"
+    echo "| five jobs over $links pairs, as one program | $(median chain) ($(spread chain)) |"
+    echo "| the same by five commands, through text files | $(median by_hand) ($(spread by_hand)) |"
+    echo "| 302 jobs over one pair | $(median many_jobs) ($(spread many_jobs)) |"
+    echo "| 2 jobs over one pair | $(median two_jobs) ($(spread two_jobs)) |"
+    echo
+    echo "The program is $(ratio chain by_hand) times as fast as the commands. From one empty job to the next:" \
+        "$(calc "($(median many_jobs) - $(median two_jobs)) / 0.3" %.1f) ms (goal: under 10)."
     echo
 }
 
