@@ -52,3 +52,10 @@ bool trm_is_manifest(const char *head)
     size_t digits = strspn(head + sizeof begin - 1, "0123456789");
     return digits && strncmp(head + sizeof begin - 1 + digits, then, sizeof then - 1) == 0;
 }
+
+bool trm_is_crash_name(const char *name)
+{
+    size_t len = sizeof TRM_CRASH_NAME - 1;
+    const char *pid = strncmp(name, TRM_CRASH_NAME, len) == 0 ? strrchr(name + len, '-') : NULL;
+    return pid && pid[1] && !pid[1 + strspn(pid + 1, "0123456789")];
+}

@@ -3,6 +3,7 @@
 #include "runtime/background.h"
 
 #include "runtime/clock.h"
+#include "runtime/signals.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -144,7 +145,7 @@ static void *serve(void *argument)
 static bool start_thread(trm_background *self)
 {
     sigset_t all, before;
-    sigfillset(&all);
+    trm_signals_but_crashes(&all);
     pthread_sigmask(SIG_BLOCK, &all, &before);
     bool started = pthread_create(&self->thread[self->threads], NULL, serve, self) == 0;
     pthread_sigmask(SIG_SETMASK, &before, NULL);

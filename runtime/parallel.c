@@ -1,6 +1,8 @@
 /* See parallel.h. */
 #include "runtime/parallel.h"
 
+#include "runtime/signals.h"
+
 #include <pthread.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -53,7 +55,7 @@ static unsigned make_helpers(calls *self, pthread_t *helpers, unsigned wanted)
     if (pthread_attr_init(&attributes) != 0)
         return 0;
     pthread_attr_setstacksize(&attributes, STACK_BYTES);
-    sigfillset(&all);
+    trm_signals_but_crashes(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
     while (made < wanted && pthread_create(&helpers[made], &attributes, work, self) == 0)
         made++;

@@ -4,6 +4,7 @@
 
 #include "runtime/clock.h"
 #include "runtime/diag.h"
+#include "runtime/signals.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -376,7 +377,7 @@ static trm_status start_thread(trm_wal_writer *self, trm_err *err)
 {
     /* Signals are for the control loop. */
     sigset_t all, before;
-    sigfillset(&all);
+    trm_signals_but_crashes(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
     int number = pthread_create(&self->thread, NULL, thread_main, self);
     pthread_sigmask(SIG_SETMASK, &before, NULL);

@@ -40,7 +40,7 @@ static const char *const state_names[] = {TRM_IDENTITY_NAME,
 static bool has_number(const char *name)
 {
     return strncmp(name, TRM_SPLIT_POINTS_NAME, sizeof TRM_SPLIT_POINTS_NAME - 1) == 0 ||
-           strncmp(name, TRM_SIDE_NAME, sizeof TRM_SIDE_NAME - 1) == 0;
+           strncmp(name, TRM_SIDE_NAME, sizeof TRM_SIDE_NAME - 1) == 0 || trm_is_crash_name(name);
 }
 
 trm_status trm_state_clear(trm_fs *fs, const char *dir, trm_err *err)

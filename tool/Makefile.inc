@@ -9,6 +9,7 @@ trireme_LDFLAGS = $(AM_LDFLAGS) -Wl,--allow-shlib-undefined
 trireme_LDFLAGS += -Wl,-rpath,'$$ORIGIN/.libs' -Wl,-rpath,'$$ORIGIN/'`$(relative)='$(bindir)' '$(libdir)'`
 libtrm_la_SOURCES += tool/ask.c tool/ask.h
 libtrm_la_SOURCES += tool/commands.c tool/commands.h
+libtrm_la_SOURCES += tool/crash.c tool/crash.h
 libtrm_la_SOURCES += tool/explain.c tool/explain.h
 libtrm_la_SOURCES += tool/findings.c tool/findings.h tool/findings_self.h tool/findings_failed.c tool/findings_slow.c
 libtrm_la_SOURCES += tool/history.c tool/history.h

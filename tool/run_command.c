@@ -5,6 +5,7 @@
 #include "jobs/exit_code.h"
 #include "runtime/clock.h"
 #include "runtime/diag.h"
+#include "tool/crash.h"
 #include "tool/deadline.h"
 #include "tool/help.h"
 #include "tool/kernels.h"
@@ -121,6 +122,9 @@ int trm_run_command(int argc, char **argv, const char *command, bool own_program
             status = check_pipes(&options, launched, &err);
         if (status == TRM_OK)
             status = trm_kernel_find(&options.spec, &err);
+        if (status == TRM_OK)
+            trm_crash_watch(&options.spec, launched == TRM_LAUNCHED_RANK ? (int)trm_launched_number() : -1,
+                            argc, argv);
         if (status == TRM_OK && !trm_launch_token() && trm_launched_number() == 0)
             trm_metrics_begin(&metrics, options.metrics, &options.spec);
         if (status != TRM_OK)

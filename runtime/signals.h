@@ -1,0 +1,21 @@
+/* Which signals the threads beside the control loop take. */
+#ifndef TRM_RUNTIME_SIGNALS_H
+#define TRM_RUNTIME_SIGNALS_H
+
+#include <signal.h>
+#include <stddef.h>
+
+/* The signals by which a thread crashes. */
+#define TRM_SIGNALS_OF_CRASH SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT
+
+/* The signals that such a thread blocks: all others. If it blocked these too, the system would end the
+ * process without calling the handler that reports the crash. */
+static inline void trm_signals_but_crashes(sigset_t *out)
+{
+    static const int numbers[] = {TRM_SIGNALS_OF_CRASH};
+    sigfillset(out);
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
+        sigdelset(out, numbers[i]);
+}
+
+#endif
