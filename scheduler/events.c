@@ -10,18 +10,26 @@
 #define SLOW_MAX 5000u   /* tasks that are listed beyond TRM_EVENT_TASKS_MAX, since they are slow */
 #define SLOW_MS 100u     /* what takes less never is */
 
+#define STAGE_FIRST 1000u  /* tasks of each stage that are listed beyond TRM_EVENT_TASKS_MAX, … */
+#define LISTED_MAX 100000u /* … until the launch has listed so many */
+
+typedef struct stage_count {
+    uint8_t kind, job;
+    uint16_t call;
+    uint64_t tasks, ms; /* all, in this launch */
+    struct {
+        uint64_t tasks, bytes, bytes_in, records, ms;
+    } unlisted; /* since the last event that counts them */
+} stage_count;
+
 struct trm_events {
     const trm_turn *turn;
     trm_journal journal;
     const char *phase;
     unsigned tasks, failures; /* listed */
-    struct {
-        uint64_t tasks, bytes, records, ms;
-    } unlisted[TRM_STAGE_KINDS]; /* since the last event that counts them */
-    struct {
-        uint64_t tasks, ms;
-    } of_kind[TRM_STAGE_KINDS]; /* all, in this launch */
-    unsigned slow;              /* listed beyond TRM_EVENT_TASKS_MAX */
+    stage_count stage[TRM_STAGES_MAX];
+    uint32_t stages; /* beyond them no task is unlisted */
+    unsigned slow;   /* listed beyond TRM_EVENT_TASKS_MAX */
     uint64_t replicas, replica_bytes;
     uint64_t printed_bytes;
     bool order_noted;
@@ -68,6 +76,7 @@ void trm_events_launch(trm_events *self)
     trm_json_string(json, "job", job->identity.name);
     trm_json_u64(json, "epoch", self->turn->epoch);
     trm_json_u64(json, "term", self->turn->term);
+    trm_json_u64(json, "leader", self->turn->own_rank);
     trm_json_u64(json, "ranks", self->turn->config->ranks);
     trm_json_u64(json, "maps", job->identity.tasks);
     trm_json_u64(json, "reduces", job->identity.partitions);
@@ -76,6 +85,8 @@ void trm_events_launch(trm_events *self)
     const trm_metadata *metadata = &self->turn->config->submission->metadata;
     static const char *const compress[] = {"auto", "none", "zlib"};
     trm_json_string(json, "compress", compress[self->turn->config->spec->compress]);
+    if (self->turn->config->spec->scratch_dir)
+        trm_json_string(json, "scratch", self->turn->config->spec->scratch_dir);
     trm_json_list(json, "jobs");
     for (uint32_t i = 0; i < metadata->jobs_count; i++)
         trm_json_string(json, NULL, metadata->job[i].name);
@@ -97,6 +108,14 @@ void trm_events_rank(trm_events *self, const char *what, const trm_event_rank *r
 
 /* ---- Tasks ---------------------------------------------------------------------------------- */
 
+static void put_job(const trm_events *self, trm_json *json, uint8_t job, uint16_t call)
+{
+    if (self->turn->config->submission->metadata.jobs_count > 1)
+        trm_json_u64(json, "job", job);
+    if (call != TRM_CALL_NONE)
+        trm_json_u64(json, "call", call);
+}
+
 /* As people count them: among the tasks of their kind. */
 static void put_task(const trm_events *self, trm_json *json, uint32_t task)
 {
@@ -104,10 +123,7 @@ static void put_task(const trm_events *self, trm_json *json, uint32_t task)
     trm_json_string(json, "stage", trm_stages_kind_name(stages, task));
     trm_json_u64(json, "task", trm_stages_number(stages, task));
     const trm_stage *stage = &stages->at[trm_stages_find(stages, task)];
-    if (self->turn->config->submission->metadata.jobs_count > 1)
-        trm_json_u64(json, "job", stage->job);
-    if (stage->call != TRM_CALL_NONE)
-        trm_json_u64(json, "call", stage->call);
+    put_job(self, json, stage->job, stage->call);
 }
 
 static void put_attempt(const trm_events *self, trm_json *json, uint32_t from, const trm_report *report)
@@ -126,6 +142,12 @@ static void put_some(trm_json *json, const char *key, uint64_t value)
         trm_json_u64(json, key, value);
 }
 
+static uint64_t bytes_in(const trm_report *report)
+{
+    return report->counters.value[TRM_COUNTER_MAP_BYTES_IN] +
+           report->counters.value[TRM_COUNTER_SHUFFLE_RAW_BYTES];
+}
+
 /* Where its time went, and what it had to do. What is 0 is left out. */
 static void put_effort(trm_json *json, const trm_report *report)
 {
@@ -138,7 +160,7 @@ static void put_effort(trm_json *json, const trm_report *report)
     put_some(json, "sync_ms", effort->sync_ms);
     put_some(json, "sort_ms", effort->sort_ms);
     put_some(json, "compress_ms", effort->compress_ms);
-    put_some(json, "bytes_in", counter[TRM_COUNTER_MAP_BYTES_IN] + counter[TRM_COUNTER_SHUFFLE_RAW_BYTES]);
+    put_some(json, "bytes_in", bytes_in(report));
     put_some(json, "records_in",
              counter[TRM_COUNTER_MAP_RECORDS_IN] + counter[TRM_COUNTER_REDUCE_RECORDS_IN]);
     put_some(json, "remote_bytes", counter[TRM_COUNTER_SHUFFLE_REMOTE_BYTES]);
@@ -162,13 +184,43 @@ void trm_events_order(trm_events *self, uint32_t rank, uint32_t task)
     end(self);
 }
 
-/* Whether an attempt has an event of its own: the first ones, and later those that take twice as long as
- * others. */
-static bool is_listed(trm_events *self, unsigned kind, uint64_t ms)
+static void put_unlisted(trm_events *self, stage_count *stage)
 {
-    uint64_t tasks = self->of_kind[kind].tasks++, all_ms = self->of_kind[kind].ms;
-    self->of_kind[kind].ms += ms;
-    if (self->tasks < TRM_EVENT_TASKS_MAX) {
+    if (!stage->unlisted.tasks)
+        return;
+    trm_json *json = begin(self, "tasks");
+    trm_json_string(json, "stage", trm_stage_kind_name(stage->kind));
+    put_job(self, json, stage->job, stage->call);
+    trm_json_u64(json, "tasks", stage->unlisted.tasks);
+    trm_json_u64(json, "bytes", stage->unlisted.bytes);
+    trm_json_u64(json, "records", stage->unlisted.records);
+    trm_json_u64(json, "ms", stage->unlisted.ms);
+    put_some(json, "bytes_in", stage->unlisted.bytes_in);
+    end(self);
+    memset(&stage->unlisted, 0, sizeof stage->unlisted);
+}
+
+static stage_count *count_of(trm_events *self, uint32_t task)
+{
+    const trm_stages *stages = &self->turn->job->stages;
+    uint32_t number = trm_stages_find(stages, task);
+    const trm_stage *stage = &stages->at[number];
+    stage_count *count = &self->stage[number];
+    if (count->kind != stage->kind || count->job != stage->job || count->call != stage->call) {
+        put_unlisted(self, count);
+        *count = (stage_count){.kind = stage->kind, .job = stage->job, .call = stage->call};
+    }
+    self->stages = number < self->stages ? self->stages : number + 1;
+    return count;
+}
+
+/* Whether an attempt has an event of its own: the first ones of the launch and of each stage, and later those
+ * that take twice as long as others of their stage. */
+static bool is_listed(trm_events *self, stage_count *stage, uint64_t ms)
+{
+    uint64_t tasks = stage->tasks++, all_ms = stage->ms;
+    stage->ms += ms;
+    if (self->tasks < (tasks < STAGE_FIRST ? LISTED_MAX : TRM_EVENT_TASKS_MAX)) {
         self->tasks++;
         return true;
     }
@@ -179,19 +231,19 @@ static bool is_listed(trm_events *self, unsigned kind, uint64_t ms)
 
 void trm_events_prepared(trm_events *self, uint32_t from, const trm_report *report)
 {
-    const trm_stages *stages = &self->turn->job->stages;
     trm_output_file all = {.bytes = 0};
     for (uint32_t i = 0; i < TRM_OUTPUTS_MAX; i++) {
         all.bytes += report->output[i].bytes;
         all.records += report->output[i].records;
     }
-    unsigned kind = stages->at[trm_stages_find(stages, report->task)].kind;
+    stage_count *stage = count_of(self, report->task);
     uint64_t ms = report->ended_ms > report->started_ms ? report->ended_ms - report->started_ms : 0;
-    if (!is_listed(self, kind, ms)) {
-        self->unlisted[kind].tasks++;
-        self->unlisted[kind].bytes += all.bytes;
-        self->unlisted[kind].records += all.records;
-        self->unlisted[kind].ms += ms;
+    if (!is_listed(self, stage, ms)) {
+        stage->unlisted.bytes_in += bytes_in(report);
+        stage->unlisted.tasks++;
+        stage->unlisted.bytes += all.bytes;
+        stage->unlisted.records += all.records;
+        stage->unlisted.ms += ms;
         return;
     }
     trm_json *json = begin(self, "task");
@@ -244,7 +296,7 @@ void trm_events_failure(trm_events *self, uint32_t from, const trm_report *repor
 
 void trm_events_speculated(trm_events *self, const trm_order *order, uint32_t rank, uint32_t first_rank)
 {
-    if (self->tasks == TRM_EVENT_TASKS_MAX)
+    if (self->tasks == LISTED_MAX)
         return;
     self->tasks++;
     trm_json *json = begin(self, "speculated");
@@ -300,18 +352,8 @@ void trm_events_phase(trm_events *self, const char *phase)
 
 void trm_events_sums(trm_events *self, uint64_t replicas, uint64_t replica_bytes)
 {
-    for (unsigned kind = 0; kind < TRM_STAGE_KINDS; kind++) {
-        if (!self->unlisted[kind].tasks)
-            continue;
-        trm_json *json = begin(self, "tasks");
-        trm_json_string(json, "stage", trm_stage_kind_name(kind));
-        trm_json_u64(json, "tasks", self->unlisted[kind].tasks);
-        trm_json_u64(json, "bytes", self->unlisted[kind].bytes);
-        trm_json_u64(json, "records", self->unlisted[kind].records);
-        trm_json_u64(json, "ms", self->unlisted[kind].ms);
-        end(self);
-        memset(&self->unlisted[kind], 0, sizeof self->unlisted[kind]);
-    }
+    for (uint32_t i = 0; i < self->stages; i++)
+        put_unlisted(self, &self->stage[i]);
     if (self->replicas == replicas)
         return;
     trm_json *json = begin(self, "copied");

@@ -30,6 +30,14 @@ static trm_status timed_write_at(trm_file *file, uint64_t offset, const void *by
     return timed(trm_fs_posix()->ops->write_at(file, offset, bytes, len, err), begun_ns, &times.write_ns);
 }
 
+/* It waits when the queue of the device is full. */
+static void timed_write_back(trm_file *file, uint64_t offset, uint64_t len)
+{
+    uint64_t begun_ns = trm_clock_now_ns();
+    trm_fs_posix()->ops->write_back(file, offset, len);
+    timed(TRM_OK, begun_ns, &times.write_ns);
+}
+
 static trm_status timed_drop(trm_file *file, uint64_t offset, uint64_t len, trm_err *err)
 {
     uint64_t begun_ns = trm_clock_now_ns();
@@ -57,6 +65,7 @@ trm_fs *trm_timed_fs(void)
         ops.open = timed_open;
         ops.read_at = timed_read_at;
         ops.write_at = timed_write_at;
+        ops.write_back = timed_write_back;
         ops.drop = timed_drop;
         ops.sync = timed_sync;
         ops.sync_dir = timed_sync_dir;
