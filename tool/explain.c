@@ -7,19 +7,25 @@
 #include "runtime/diag.h"
 #include "tool/findings.h"
 #include "tool/help.h"
+#include "tool/terminal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
+#include <unistd.h>
+
+#define COLUMNS_MAX 100u
 
 static void print(const trm_findings *findings, const trm_history *history)
 {
-    trm_help_wrap("", 0, findings->summary);
+    trm_terminal_size size;
+    unsigned columns =
+        trm_terminal_look(STDOUT_FILENO, &size) && size.columns < COLUMNS_MAX ? size.columns : COLUMNS_MAX;
+    trm_terminal_wrap(stdout, "", findings->summary, columns);
     for (uint32_t i = 0; i < findings->count; i++) {
         putchar('\n');
-        trm_help_wrap("  - ", 4, findings->at[i].what);
+        trm_terminal_wrap(stdout, "  - ", findings->at[i].what, columns);
         if (findings->at[i].help[0])
-            trm_help_wrap("    ", 4, findings->at[i].help);
+            trm_terminal_wrap(stdout, "    ", findings->at[i].help, columns);
     }
     if (!findings->count)
         printf("\nNothing stands out: no task, host or disk kept the others waiting for long.\n");

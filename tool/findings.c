@@ -40,7 +40,10 @@ static void keep_worthy(trm_findings *self, uint64_t wall_ms)
     for (uint32_t i = 0; i < self->count; i++) {
         trm_finding *at = &self->at[i];
         size_t len = strlen(at->what);
-        if (!at->always && (at->cost_ms < COST_MS_MIN || at->cost_ms < wall_ms / SHARE_MIN))
+        /* One slow rank among a hundred costs little, and is worth a word if it loses much of its own time.
+         */
+        uint64_t share = SHARE_MIN + (at->rank != UINT32_MAX ? 3 * self->ranks : 0);
+        if (!at->always && (at->cost_ms < COST_MS_MIN || at->cost_ms < wall_ms / share))
             continue;
         if (at->stages > 1)
             snprintf(at->what + len, sizeof at->what - len, " The same happened in %" PRIu32 " more stage%s.",
@@ -89,6 +92,7 @@ static void add_task(trm_stage_sum *stage, const trm_past *task)
     stage->failed += task->end == TRM_ATTEMPT_FAILED;
     stage->tasks += task->end == TRM_ATTEMPT_DONE;
     stage->busy_ms += ms;
+    stage->wasted_ms += task->end == TRM_ATTEMPT_DONE ? 0 : ms;
     if (task->end != TRM_ATTEMPT_DONE)
         return;
     stage->read_ms += task->read_ms;
@@ -96,7 +100,7 @@ static void add_task(trm_stage_sum *stage, const trm_past *task)
     stage->sync_ms += task->sync_ms;
     stage->sort_ms += task->sort_ms;
     stage->compress_ms += task->compress_ms;
-    stage->queued_ms += task->queued_ms;
+    stage->queued_ms += task->queued_ms < ms ? task->queued_ms : ms; /* it has the wait before the task too */
     stage->wait_ms += ms > known_ms ? ms - known_ms : 0;
     stage->bytes_in += task->bytes_in;
     stage->bytes += task->bytes;
@@ -121,8 +125,8 @@ static void find_tail(const trm_findings *self, const trm_history *history, trm_
         return;
     uint64_t begin_ms = ends[count > few ? count - few : 0];
     for (size_t i = 0; i < history->unlisted_count; i++)
-        if (history->unlisted_at[i].kind == stage->kind && history->unlisted_at[i].at_ms > begin_ms)
-            begin_ms = history->unlisted_at[i].at_ms;
+        if (trm_stage_sum_has(stage, &history->unlisted[i].sum) && history->unlisted[i].sum.to_ms > begin_ms)
+            begin_ms = history->unlisted[i].sum.to_ms;
     if (begin_ms >= ends[count - 1])
         return;
     stage->tail_ms = ends[count - 1] - begin_ms;
@@ -163,8 +167,9 @@ static void look_at_stage(const trm_findings *self, const trm_history *history, 
     if (!count)
         return;
     for (size_t i = 0; i < history->unlisted_count; i++)
-        if (history->unlisted_at[i].kind == stage->kind && history->unlisted_at[i].at_ms > stage->to_ms)
-            stage->to_ms = history->unlisted_at[i].at_ms;
+        if (trm_stage_sum_has(stage, &history->unlisted[i].sum) &&
+            history->unlisted[i].sum.to_ms > stage->to_ms)
+            stage->to_ms = history->unlisted[i].sum.to_ms;
     qsort(ms, count, sizeof *ms, by_value);
     qsort(bytes, count, sizeof *bytes, by_value);
     qsort(ends, last, sizeof *ends, by_value);
@@ -173,10 +178,37 @@ static void look_at_stage(const trm_findings *self, const trm_history *history, 
     find_tail(self, history, stage, ends, last);
 }
 
+static void add_unlisted(trm_stage_sum *stage)
+{
+    uint64_t *parts[] = {&stage->read_ms, &stage->write_ms,    &stage->sync_ms,
+                         &stage->sort_ms, &stage->compress_ms, &stage->queued_ms,
+                         &stage->wait_ms, &stage->spills,      &stage->merge_passes};
+    for (size_t i = 0; stage->busy_ms && i < sizeof parts / sizeof parts[0]; i++)
+        *parts[i] += (uint64_t)((double)*parts[i] / (double)stage->busy_ms * (double)stage->unlisted_ms);
+    stage->tasks += stage->unlisted;
+    stage->busy_ms += stage->unlisted_ms;
+}
+
+static void find_shuffle(const trm_findings *self, const trm_history *history, trm_stage_sum *stage)
+{
+    uint64_t idle_from_ms = 0;
+    for (size_t i = 0; i < history->count && history->tasks[i].from_ms < stage->from_ms; i++)
+        idle_from_ms = history->tasks[i].to_ms > idle_from_ms ? history->tasks[i].to_ms : idle_from_ms;
+    for (uint32_t i = 0; i < self->stages; i++)
+        if (self->stage[i].unlisted && self->stage[i].from_ms < stage->from_ms &&
+            self->stage[i].to_ms > idle_from_ms)
+            idle_from_ms = self->stage[i].to_ms;
+    /* A wait for a new leader or launch is no shuffle. */
+    if (stage->kind == TRM_STAGE_REDUCE && idle_from_ms > history->leader_ms && idle_from_ms < stage->from_ms)
+        stage->shuffle_ms = stage->from_ms - idle_from_ms;
+}
+
 static void count_machines(trm_findings *self, const trm_history *history)
 {
     for (uint32_t i = 0; i < history->ranks_count; i++) {
         const trm_past_rank *rank = &history->ranks[i];
+        if (rank->launch != history->launches)
+            continue;
         bool is_new = rank->host != NULL;
         for (uint32_t k = 0; k < i && is_new; k++)
             is_new = !history->ranks[k].host || strcmp(history->ranks[k].host, rank->host) != 0;
@@ -193,17 +225,20 @@ static trm_status sum_stages(trm_findings *self, const trm_history *history, trm
         return trm_err_set(err, TRM_ENOMEM, "No memory to look at %zu tasks", history->count);
     for (size_t i = 0; i < history->count; i++)
         add_task(stage_of(self, &history->tasks[i]), &history->tasks[i]);
-    for (unsigned kind = 0; kind < TRM_STAGE_KINDS; kind++) {
-        const trm_unlisted *more = &history->unlisted[kind];
-        if (!more->tasks)
-            continue;
-        trm_stage_sum *stage = stage_of(self, &(trm_past){.kind = (uint8_t)kind});
-        stage->tasks += more->tasks;
-        stage->busy_ms += more->ms;
-        stage->bytes += more->bytes;
+    for (size_t i = 0; i < history->unlisted_count; i++) {
+        const trm_unlisted *more = &history->unlisted[i];
+        trm_stage_sum *stage = stage_of(self, &more->sum);
+        stage->unlisted += more->tasks;
+        stage->unlisted_ms += more->ms;
+        stage->bytes += more->sum.bytes;
+        stage->bytes_in += more->sum.bytes_in;
+    }
+    for (uint32_t i = 0; i < self->stages; i++) {
+        add_unlisted(&self->stage[i]);
+        look_at_stage(self, history, &self->stage[i], room);
     }
     for (uint32_t i = 0; i < self->stages; i++)
-        look_at_stage(self, history, &self->stage[i], room);
+        find_shuffle(self, history, &self->stage[i]);
     free(room);
     return TRM_OK;
 }
@@ -215,6 +250,8 @@ static const char *state_of(const trm_history *history, uint64_t now_ms)
 {
     const trm_json_value *record = history->has_status ? trm_json_root(&history->status) : NULL;
     const char *state = trm_json_get_string(&history->status, record, "state", "");
+    if (history->commands_failed)
+        return "failed";
     if (strcmp(state, "failed") == 0 || strcmp(state, "done") == 0)
         return state[0] == 'f' ? "failed" : "done";
     int code = trm_record_judge(&history->status, record, &history->look, now_ms);
@@ -228,6 +265,16 @@ static uint64_t counter(const trm_history *history, const char *name)
     return trm_json_get_u64(&history->end, counters, name, 0);
 }
 
+/* With a driver the status has only the tasks of its last calls. */
+static uint64_t tasks_done(const trm_history *history, const char *kind, uint64_t by_events)
+{
+    const trm_json_doc *doc = &history->status;
+    const trm_json_value *tasks = trm_json_find(doc, trm_json_root(doc), "tasks");
+    return history->jobs_count > 1
+               ? by_events
+               : trm_json_get_u64(doc, trm_json_find(doc, tasks, kind), "done", by_events);
+}
+
 static void summarise(trm_findings *self, const trm_history *history, uint64_t now_ms)
 {
     static const char *const verbs[] = {"took", "failed after", "was interrupted after", "has run for"};
@@ -238,22 +285,33 @@ static void summarise(trm_findings *self, const trm_history *history, uint64_t n
         maps += self->stage[i].kind == TRM_STAGE_MAP ? self->stage[i].tasks : 0;
         reduces += self->stage[i].kind == TRM_STAGE_REDUCE ? self->stage[i].tasks : 0;
     }
-    size_t len = (size_t)snprintf(self->summary, sizeof self->summary,
-                                  "%.100s %s %s on %" PRIu32 " executor%s, %" PRIu32 " rank%s and %" PRIu32
-                                  " host%s: %" PRIu64 " map task%s",
-                                  history->job && history->job[0] ? history->job : "The job", verbs[verb],
-                                  trm_text_ms(ended_ms - history->begun_ms).is, self->executors,
-                                  self->executors == 1 ? "" : "s", self->ranks, self->ranks == 1 ? "" : "s",
-                                  self->hosts, self->hosts == 1 ? "" : "s", maps, maps == 1 ? "" : "s");
+    if (history->has_status) { /* the events lack the last second of a leader that died, and have repeated
+                                  tasks */
+        maps = tasks_done(history, "map", maps);
+        reduces = tasks_done(history, "reduce", reduces);
+    }
+    size_t len = (size_t)snprintf(
+        self->summary, sizeof self->summary,
+        "%.100s %s %s on %" PRIu32 " executor%s, %" PRIu32 " rank%s and %" PRIu32 " host%s: %" PRIu64
+        " map task%s",
+        history->job && history->job[0] ? history->job : "The job", verbs[verb],
+        trm_text_ms(history->begun_ms ? ended_ms - history->begun_ms - history->paused_ms : 0).is,
+        self->executors, self->executors == 1 ? "" : "s", self->ranks, self->ranks == 1 ? "" : "s",
+        self->hosts, self->hosts == 1 ? "" : "s", maps, maps == 1 ? "" : "s");
     if (reduces)
         len += (size_t)snprintf(self->summary + len, sizeof self->summary - len,
                                 " and %" PRIu64 " reduce task%s", reduces, reduces == 1 ? "" : "s");
+    if (verb != 0)
+        len += (size_t)snprintf(self->summary + len, sizeof self->summary - len, " done");
     if (counter(history, "map_bytes_in"))
         len += (size_t)snprintf(self->summary + len, sizeof self->summary - len, ", %s read",
                                 trm_text_bytes(counter(history, "map_bytes_in")).is);
     if (counter(history, "output_bytes"))
         len += (size_t)snprintf(self->summary + len, sizeof self->summary - len, ", %s written",
                                 trm_text_bytes(counter(history, "output_bytes")).is);
+    if (history->paused_ms)
+        len += (size_t)snprintf(self->summary + len, sizeof self->summary - len,
+                                ", not counting %s between launches", trm_text_ms(history->paused_ms).is);
     snprintf(self->summary + len, sizeof self->summary - len, ".");
 }
 
@@ -268,7 +326,7 @@ trm_status trm_findings_make(trm_findings *self, const trm_history *history, uin
     summarise(self, history, now_ms);
     trm_findings_failed(self, history, now_ms);
     trm_findings_slow(self, history);
-    keep_worthy(self, history->ended_ms - history->begun_ms);
+    keep_worthy(self, history->ended_ms - history->begun_ms - history->paused_ms);
     qsort(self->at, self->count, sizeof *self->at, by_cost);
     return TRM_OK;
 }

@@ -20,8 +20,8 @@ typedef struct trm_finding {
     char help[TRM_FINDING_BYTES]; /* "": there is nothing to be done */
 } trm_finding;
 
-/* All tasks of a kind, of one job of the program, or of one call of its driver. Of those without an event of
- * their own there are only tasks and busy_ms. */
+/* All tasks of a kind, of one job of the program, or of one call of its driver. Tasks without an event of
+ * their own are assumed to have spent their time as the others did. */
 typedef struct trm_stage_sum {
     uint8_t kind, job;
     uint32_t call;
@@ -29,8 +29,11 @@ typedef struct trm_stage_sum {
     uint64_t from_ms, to_ms; /* of the last launch that ran any */
     uint64_t busy_ms;        /* of executors, and what of it was … */
     uint64_t read_ms, write_ms, sync_ms, sort_ms, compress_ms;
-    uint64_t queued_ms; /* … waiting for a processor that others used, … */
-    uint64_t wait_ms;   /* … or for anything else; the rest they have computed */
+    uint64_t queued_ms;             /* … waiting for a processor that others used, … */
+    uint64_t wait_ms;               /* … or for anything else; the rest they have computed */
+    uint64_t wasted_ms;             /* of busy_ms: in attempts that did not succeed */
+    uint64_t shuffle_ms;            /* of reduces: no task ran while the first of them waited for its input */
+    uint64_t unlisted, unlisted_ms; /* of tasks and busy_ms */
     uint64_t median_ms;
     size_t longest; /* in the history; SIZE_MAX: none */
     size_t tail;    /* the longest of those for which most executors waited at the end; SIZE_MAX: none */
@@ -45,9 +48,9 @@ static inline bool trm_stage_sum_has(const trm_stage_sum *self, const trm_past *
 }
 
 typedef struct trm_findings {
-    char summary[TRM_FINDING_BYTES]; /* a sentence or two */
-    const char *state;               /* "done", "failed", "running", "interrupted": it can be resumed */
-    uint32_t executors, hosts, ranks;
+    char summary[TRM_FINDING_BYTES];  /* a sentence or two */
+    const char *state;                /* "done", "failed", "running", "interrupted": it can be resumed */
+    uint32_t executors, hosts, ranks; /* of the last launch */
     trm_stage_sum stage[TRM_STAGES_MAX];
     uint32_t stages;
     trm_finding at[TRM_FINDINGS_MAX]; /* the dearest first */

@@ -3,64 +3,78 @@
 
 #include "tool/findings_self.h"
 
+#include "jobs/names.h"
 #include "tool/job_status.h"
 
-#define STUCK_MS_MIN                                                                                         \
-    60000u /* a task is stuck that has run for so long, and this much longer than others:                    \
-            */
+#include <ctype.h>
+
+/* A task is stuck when it has run for so long, and so many times as long as others. */
+#define STUCK_MS_MIN 60000u
 #define STUCK_TIMES 10u
+
+typedef struct shell_word {
+    char is[320];
+} shell_word;
+
+/* For a command that people paste into a shell. `instead` stands for a path that cannot be shown as it is. */
+static shell_word quoted(const char *path, const char *instead)
+{
+    shell_word out;
+    bool is_plain = true, can_be_shown = path[0] && strlen(path) < sizeof out.is - 2;
+    for (const char *at = path; *at; at++) {
+        is_plain &= isalnum((unsigned char)*at) || strchr("/._-+,:@", *at);
+        can_be_shown &= !iscntrl((unsigned char)*at) && *at != '\'' && *at != '`';
+    }
+    snprintf(out.is, sizeof out.is, is_plain || !can_be_shown ? "%s" : "'%s'", can_be_shown ? path : instead);
+    return out;
+}
 
 /* What helps against a failure of that status. `task`: the one that failed. */
 static void put_help(trm_finding *out, const trm_history *history, const trm_past *task, const char *status)
 {
-    const char *dir = history->look.output_dir;
+    shell_word dir = quoted(history->look.output_dir, "DIR");
     bool is_map = task->kind == TRM_STAGE_MAP;
     trm_piece piece;
     bool has_file = trm_history_piece(history, task, &piece);
     if (strcmp(status, "TRM_ENOSPACE") == 0)
-        HELP(out,
-             "Free space on the file system that the message names. If that is scratch, you can name another "
-             "directory with `--scratch DIR` instead. The same command then runs what is not done.");
+        HELP(out, "Free space on the file system that the message names. If that is scratch, you can name "
+                  "another directory with `--scratch DIR` instead. The same command then resumes the job.");
     else if (strcmp(status, "TRM_ELIMIT") == 0 || strcmp(status, "TRM_ENOMEM") == 0)
         HELP(out, "Give each executor more memory: raise `--memory SIZE`, or run fewer of them with "
-                  "`--executors N`. The "
-                  "same command then runs what is not done.");
+                  "`--executors N`. The same command then resumes the job.");
     else if (strcmp(status, "TRM_ETIMEOUT") == 0)
         HELP(out,
              "If the kernel is slow and not stuck, raise `--task-timeout`. If one record makes it loop, "
              "`--skip-bad-records` finds that record and leaves it out. `trireme logs --task %" PRIu32
-             " %.300s` prints what the kernel has said.",
-             task->task, dir);
+             " %s` prints the kernel's messages.",
+             task->task, dir.is);
     else if (strcmp(status, "TRM_ERECORD") == 0)
-        HELP(out,
-             "Raise the limit that the message names: `--line-max SIZE` for lines, `--record-max SIZE` for "
-             "files and values. The same command then runs what is not done.");
+        HELP(out, "Raise the limit that the message names: `--line-max SIZE` for lines, `--record-max SIZE` "
+                  "for files and values. The same command then resumes the job.");
     else if (strcmp(status, "TRM_EINPUT") == 0)
-        HELP(out, "Inputs must not change while a job runs. Run the same command with `--overwrite` to begin "
-                  "anew.");
+        HELP(out, "Inputs must not change while a job runs. Run the same command with `--overwrite` to start "
+                  "again.");
     else if (strcmp(status, "TRM_EIO") == 0)
         HELP(out, "Look at the disk or the file server that the message names. When it works again the same "
-                  "command runs what is not done.");
+                  "command resumes the job.");
     else if (is_map && has_file)
         HELP(out,
-             "`trireme logs --task %" PRIu32 " %.300s` prints what the kernel has said. `trireme test KERNEL "
-             "%.300s` runs it here, in one process, under a debugger if you like. If the input is bad, the "
-             "same "
-             "command with `--skip-bad-records` leaves out the records that the kernel fails for.",
-             task->task, dir, piece.file->path);
+             "`trireme logs --task %" PRIu32
+             " %s` prints the kernel's messages. `trireme test KERNEL %s` runs it here, in one process, "
+             "under a debugger if you like. If the input is bad, the same command with `--skip-bad-records` "
+             "skips the records on which the kernel fails.",
+             task->task, dir.is, quoted(piece.file->path, "FILE").is);
     else if (task->kind == TRM_STAGE_REDUCE)
         HELP(out,
              "`trireme logs --task %" PRIu32
-             " %.300s` prints what the kernel has said. A reduce that fails for one "
-             "key fails the job: change the kernel so that it passes over this key, and begin anew with "
-             "`--overwrite`.",
-             task->task, dir);
+             " %s` prints the kernel's messages. A reduce that fails for one key fails the job: change the "
+             "kernel so that it ignores this key, and start again with `--overwrite`.",
+             task->task, dir.is);
     else
         HELP(out,
              "`trireme logs --task %" PRIu32
-             " %.300s` prints what the kernel has said. When its cause is mended, the same "
-             "command runs what is not done.",
-             task->task, dir);
+             " %s` prints the kernel's messages. After you fix the cause, the same command resumes the job.",
+             task->task, dir.is);
 }
 
 /* One finding for each kind of failure, with the last attempt that failed so. */
@@ -97,12 +111,16 @@ static void add_failures(trm_findings *self, const trm_history *history)
         int len = (int)strcspn(why, "\n");
         if (count == 1)
             WHAT(made, "An attempt of %.560s failed on rank %" PRIu32 " (%.60s): %.*s", name, last->rank,
-                 trm_history_host(history, last->rank), len < 350 ? len : 350, why);
+                 last->host, len < 350 ? len : 350, why);
         else
             WHAT(made,
                  "%" PRIu64 " attempts failed, the last one of %.560s on rank %" PRIu32 " (%.60s): %.*s",
-                 count, name, last->rank, trm_history_host(history, last->rank), len < 350 ? len : 350, why);
-        put_help(made, history, last, status);
+                 count, name, last->rank, last->host, len < 350 ? len : 350, why);
+        if (strcmp(self->state, "done") != 0)
+            put_help(made, history, last, status);
+        else
+            HELP(made, "The job finished despite that. `trireme logs %s` prints the kernel's messages.",
+                 quoted(history->look.output_dir, "DIR").is);
     }
 }
 
@@ -114,13 +132,67 @@ static void add_end(trm_findings *self, const trm_history *history)
     if (strcmp(self->state, "interrupted") == 0) {
         trm_finding *made = trm_findings_add(self, "interrupted", UINT32_MAX, TRM_FINDING_ENDS);
         made->always = true;
-        WHAT(made, "The job was interrupted before it was done%s%.800s", why[0] ? ": " : ".", why);
-        HELP(made, "Run the same command to resume it: what is done is kept.");
-    } else if (strcmp(self->state, "failed") == 0 && !self->count) {
+        int len = strncmp(why, "interrupted", 11) == 0 ? 0 : (int)strcspn(why, ";"); /* advice follows */
+        WHAT(made, "The job was interrupted%s%.*s.", len ? ": " : "", len < 800 ? len : 800, why);
+        HELP(made, "Run the same command to resume it: finished tasks are kept.");
+    } else if (strcmp(self->state, "failed") == 0 && !history->commands_failed &&
+               (!self->count || trm_json_get_u64(&history->status, record, "tasks_failed", 1) == 0)) {
         trm_finding *made = trm_findings_add(self, "failed", UINT32_MAX, TRM_FINDING_ENDS);
         made->always = true;
         WHAT(made, "The job failed: %.1000s", why[0] ? why : "its record does not say why.");
     }
+}
+
+static void add_crashes(trm_findings *self, const trm_history *history)
+{
+    if (!history->crashes)
+        return;
+    trm_finding *made = trm_findings_add(self, "crash", UINT32_MAX, TRM_FINDING_ENDS);
+    made->always = true;
+    WHAT(made, "%.300s%s.", history->crash_headline,
+         history->crashes > 1 ? ", and other processes crashed too" : "");
+    HELP(made,
+         "This is a bug in Trireme or MPI. Please report it with the file '%.600s/%.200s', which has the "
+         "versions, the command and a back-trace.",
+         history->look.state_dir, history->crash_name);
+}
+
+/* The result lacks something. */
+static void add_left_out(trm_findings *self, const trm_history *history)
+{
+    if (history->commands_failed) {
+        trm_finding *made = trm_findings_add(self, "commands", UINT32_MAX, TRM_FINDING_ENDS);
+        made->always = true;
+        WHAT(made,
+             "%" PRIu64
+             " of the commands failed: '%.400s/failed' has their values, '%.400s/stderr' their messages.",
+             history->commands_failed, history->look.output_dir, history->look.output_dir);
+        HELP(made, "The same command runs only these again.");
+    }
+    if (history->skipped) {
+        trm_finding *made = trm_findings_add(self, "skipped", UINT32_MAX, 0);
+        made->always = true;
+        WHAT(made, "The job skipped %" PRIu64 " bad record%s.", history->skipped,
+             history->skipped == 1 ? "" : "s");
+        HELP(made, "'%.800s/" TRM_SKIPPED_NAME "' has each one, with its file and byte.",
+             history->look.state_dir);
+    }
+}
+
+static void add_unused_ranks(trm_findings *self, const trm_history *history)
+{
+    uint32_t count = 0, first = 0;
+    for (uint32_t i = 0; i < history->ranks_count; i++)
+        if (history->ranks[i].unused_why && history->ranks[i].launch == history->launches && !count++)
+            first = i;
+    if (!count)
+        return;
+    trm_finding *made = trm_findings_add(self, "unused-ranks", UINT32_MAX, 0);
+    made->always = true;
+    WHAT(made,
+         "The leader stopped giving tasks to %" PRIu32 " of %" PRIu32 " ranks. Rank %" PRIu32
+         " (%.100s): %.700s",
+         count, self->ranks, first, trm_history_host(history, first), history->ranks[first].unused_why);
 }
 
 /* ---- Still running --------------------------------------------------------------------------------------
@@ -152,12 +224,12 @@ static void add_stuck(trm_findings *self, const trm_history *history, uint64_t n
     made->always = true;
     WHAT(made, "%s task %" PRIu64 " has run for %s on rank %" PRIu32 " (%.60s)%s%s.", stage, task,
          trm_text_ms(ms).is, rank, trm_history_host(history, rank), place, others);
-    made->what[0] = (char)(made->what[0] - 'a' + 'A');
+    made->what[0] = (char)(toupper((unsigned char)made->what[0]));
     HELP(made,
-         "If the kernel loops there, stop the job with Ctrl-C and give the same command with `--task-timeout "
+         "If the kernel loops there, stop the job with Ctrl-C and run the same command with `--task-timeout "
          "%" PRIu64
-         "s --skip-bad-records`: it finds the record and leaves it out. To see what the kernel does, "
-         "attach a debugger to the process `trireme-x` on that host that uses the processor.",
+         "s --skip-bad-records`: it finds the record and leaves it out. To see what the kernel does, attach "
+         "a debugger to the process `trireme-x` on that host that uses the processor.",
          (median_ms * STUCK_TIMES + STUCK_MS_MIN) / 1000);
 }
 
@@ -175,14 +247,17 @@ static void add_silence(trm_findings *self, const trm_history *history, uint64_t
          " (%.200s), which leads, hangs, or the file system of the state directory does.",
          trm_text_ms(now_ms - written_ms).is, trm_json_get_u64(&history->status, record, "leader_rank", 0),
          trm_json_get_string(&history->status, record, "leader_host", "?"));
-    HELP(made, "Look at that host. If it does not come back, end the command; the same one resumes with what "
-               "is done.");
+    HELP(made,
+         "Look at that host. If it does not come back, end the command; the same command resumes the job.");
 }
 
 void trm_findings_failed(trm_findings *self, const trm_history *history, uint64_t now_ms)
 {
     add_failures(self, history);
     add_end(self, history);
+    add_crashes(self, history);
+    add_left_out(self, history);
+    add_unused_ranks(self, history);
     if (strcmp(self->state, "running") != 0 || !history->has_status)
         return;
     add_silence(self, history, now_ms);

@@ -10,16 +10,29 @@
 #define SLOW_TIMES 1.6    /* a rank on which tasks take so much longer */
 #define RANK_TASKS_MIN 2u /* before anything is said of a rank */
 #define SMALL_FILE_BYTES (256u << 10)
+#define FILES_SHARE 5u /* a disk is slow if tasks wait for it one part in so many */
 #define SMALL_FILES_MIN 500u
 #define SHORT_MS 50u /* of what takes less nothing can be said */
+#define DRIVER_SLOW_MS 500u
 #define SHORT_TASK_MS 20u
-#define SHORT_TASKS_AN_EXECUTOR 50u
+#define SHORT_TASKS_PER_EXECUTOR 50u
 #define LINK_BYTES_MS 100e3 /* what a link between hosts carries */
 
 /* By all executors together. */
 static uint64_t shared(const trm_findings *self, uint64_t ms)
 {
     return ms / (self->executors ? self->executors : 1);
+}
+
+/* Whether files took a large part of a stage's time. A host that is overloaded too does not hide that. */
+static bool is_much(const trm_stage_sum *stage, uint64_t ms)
+{
+    return ms * FILES_SHARE + stage->queued_ms >= stage->busy_ms;
+}
+
+static const char *scratch_of(const trm_history *history)
+{
+    return history->scratch ? history->scratch : "$TMPDIR";
 }
 
 static const char *kind_name(const trm_stage_sum *stage)
@@ -64,13 +77,14 @@ void trm_findings_why_slow(const trm_findings *self, const trm_history *history,
         snprintf(out, TRM_FINDING_BYTES, "it waited %s for the disk to which it writes",
                  trm_text_ms((uint64_t)task->sync_ms + task->write_ms).is);
     else if (task->merge_passes)
-        snprintf(out, TRM_FINDING_BYTES, "it merged in %" PRIu32 " extra passes for want of memory",
+        snprintf(out, TRM_FINDING_BYTES, "it merged in %" PRIu32 " extra passes because memory is short",
                  task->merge_passes);
     else if (ms >= SHORT_MS && task->queued_ms > ms / 2)
         snprintf(out, TRM_FINDING_BYTES, "it waited %s for a processor that something else used",
                  trm_text_ms(task->queued_ms).is);
     else if (ms >= SHORT_MS && task->cpu_ms + io_ms < ms / 2)
-        snprintf(out, TRM_FINDING_BYTES, "it had a processor for %s only", trm_text_ms(task->cpu_ms).is);
+        snprintf(out, TRM_FINDING_BYTES, "it slept, or waited for a program or a service, for %s",
+                 trm_text_ms(ms - task->cpu_ms - task->queued_ms - io_ms).is);
     else if (ms >= SHORT_MS && (double)ms > SLOW_TIMES * (double)stage->median_ms)
         snprintf(out, TRM_FINDING_BYTES, "its records take the kernel longer");
 }
@@ -81,18 +95,15 @@ static void help_skew(trm_finding *out, const trm_history *history, const trm_pa
 {
     trm_piece piece;
     if (task->kind == TRM_STAGE_REDUCE && task->key_records)
-        HELP(out,
-             "Let maps put values of a key together before they are sent: give the input a `.fold`, such as "
-             "`trm_sum`, or a `.combine`. If all values are needed, spread the key over several: append a "
-             "number "
-             "to it in `map`, and join the results afterwards. More partitions do not help.");
+        HELP(out, "Merge the values of a key before the shuffle: give the input a `.fold`, such as "
+                  "`trm_sum`, or a `.combine`. If all values are needed, spread the key over several: append "
+                  "a number to it in `map`, and join the results afterwards. More partitions do not help.");
     else if (task->kind == TRM_STAGE_REDUCE)
         HELP(out, "Cut the output into more parts, so that none has so much: `--partitions %" PRIu32 "`.",
              history->has_plan ? history->plan.partitions * 4 : 64);
     else if (trm_history_piece(history, task, &piece) && piece.file->whole && !piece.file->blocks)
-        HELP(out, "One executor must read a compressed file from its begin to its end. Compress it so that "
-                  "several can: "
-                  "`bgzip`, `pzstd` or, for the output of a job, `--gzip`.");
+        HELP(out, "One executor must read a compressed file from start to end. Compress it so that several "
+                  "can: `bgzip`, `pzstd` or, for the output of a job, `--gzip`.");
     else
         HELP(out, "Cut the input into smaller tasks: `--split-size %s`.",
              task->bytes_in > (8u << 20) ? "4M" : "1M");
@@ -125,10 +136,9 @@ static void add_tail(trm_findings *self, const trm_history *history, const trm_s
         return;
     trm_finding *made = trm_findings_add(self, is_skew ? "skew" : "tail", UINT32_MAX, stage->tail_ms);
     WHAT(made,
-         "Most executors waited %s at the end of the %ss for %.560s on %.60s, which took %s (half of them "
-         "took "
-         "%s at most)%s%.200s.",
-         trm_text_ms(stage->tail_ms).is, kind_name(stage), name, trm_history_host(history, task->rank),
+         "Most executors waited %s at the end of the %s stage for %.560s on %.60s, which took %s (the median "
+         "is %s)%s%.200s.",
+         trm_text_ms(stage->tail_ms).is, kind_name(stage), name, task->host,
          trm_text_ms(trm_past_ms(task)).is, trm_text_ms(stage->median_ms).is, why[0] ? ": " : "", why);
     if (is_skew || (trm_past_ms(task) > 0 && task->cpu_ms > trm_past_ms(task) / 2))
         help_skew(made, history, task);
@@ -159,8 +169,7 @@ static void add_few_tasks(trm_findings *self, const trm_history *history, const 
              !piece.file->blocks)
         HELP(made,
              "'%.500s' is compressed in one piece, which one executor must read. Compress it so that several "
-             "can: "
-             "`bgzip` or `pzstd`.",
+             "can: `bgzip` or `pzstd`.",
              piece.file->path);
     else
         HELP(made, "Cut the input into smaller tasks: `--split-size 1M`.");
@@ -170,11 +179,12 @@ static void add_few_tasks(trm_findings *self, const trm_history *history, const 
  */
 
 typedef struct rank_speed {
-    uint64_t tasks, ms, bytes_in, cpu_ms, io_ms;
+    uint64_t tasks, ms, bytes_in, cpu_ms, queued_ms, io_ms;
+    uint64_t overtaken; /* by speculative attempts on other ranks */
 } rank_speed;
 
 /* What a task takes there, of a usual size. */
-static double ms_a_task(const rank_speed *self, const trm_stage_sum *stage)
+static double ms_per_task(const rank_speed *self, const trm_stage_sum *stage)
 {
     double tasks = stage->median_bytes_in ? (double)self->bytes_in / (double)stage->median_bytes_in : 0;
     return (double)self->ms / (tasks > 0 ? tasks : (double)self->tasks);
@@ -186,24 +196,47 @@ static int by_double(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
+static void help_slow(const trm_findings *self, trm_finding *made, const char *host)
+{
+    HELP(made, "Look at what else runs on %.200s (`top`, `iostat`)%s.", host,
+         self->hosts > 1 ? ", or leave the host out: `--host` takes the list of those to use" : "");
+}
+
+/* A rank may be so slow that it finishes too few tasks to be measured. */
+static void say_overtaken(trm_findings *self, const trm_history *history, const trm_stage_sum *stage,
+                          uint32_t rank, const rank_speed *speed)
+{
+    const char *host = trm_history_host(history, rank);
+    uint64_t had_ms = (stage->to_ms - stage->from_ms) * history->ranks[rank].executors,
+             used_ms = speed->tasks * stage->median_ms;
+    if (history->ranks[rank].lost || used_ms >= had_ms)
+        return;
+    trm_finding *made = trm_findings_add(self, "slow-rank", rank, shared(self, had_ms - used_ms));
+    WHAT(made,
+         "Rank %" PRIu32 " on host %.200s is slow: it finished %" PRIu64
+         " of its %s tasks, and speculative attempts on other ranks overtook %" PRIu64 ".",
+         rank, host, speed->tasks, kind_name(stage), speed->overtaken);
+    help_slow(self, made, host);
+}
+
 static void say_slow(trm_findings *self, const trm_history *history, const trm_stage_sum *stage,
                      uint32_t rank, const rank_speed *speed, double usual_ms)
 {
-    double took_ms = ms_a_task(speed, stage);
+    double took_ms = ms_per_task(speed, stage);
     uint64_t cost_ms = shared(self, (uint64_t)((double)speed->ms * (1 - usual_ms / took_ms)));
     if (!cost_ms)
         return;
     const char *host = trm_history_host(history, rank);
     trm_finding *made = trm_findings_add(self, "slow-rank", rank, cost_ms);
-    const char *reason =
-        speed->io_ms > speed->ms / 2 ? "most of it they waited for a disk or a file server"
-        : speed->cpu_ms + speed->io_ms < speed->ms * 3 / 4
-            ? "they had a processor for a part of the time only, so something else runs there"
-            : "its processor is slower";
+    const char *reason = speed->io_ms > speed->ms / 2 ? "they mostly waited for a disk or a file server"
+                         : speed->queued_ms > speed->ms / 4
+                             ? "they waited for a processor, so something else runs there"
+                         : speed->cpu_ms + speed->io_ms < speed->ms * 3 / 4
+                             ? "they had a processor for only a part of the time"
+                             : "its processor is slower, or its records cost more";
     WHAT(made, "Rank %" PRIu32 " on host %.200s is slow: its %s tasks took %s, elsewhere %s; %s.", rank, host,
          kind_name(stage), trm_text_ms((uint64_t)took_ms).is, trm_text_ms((uint64_t)usual_ms).is, reason);
-    HELP(made, "Look at what else runs on %.200s (`top`, `iostat`)%s.", host,
-         self->hosts > 1 ? ", or leave the host out: `--host` takes the list of those to use" : "");
+    help_slow(self, made, host);
 }
 
 static void add_slow_ranks(trm_findings *self, const trm_history *history, const trm_stage_sum *stage)
@@ -213,24 +246,30 @@ static void add_slow_ranks(trm_findings *self, const trm_history *history, const
     double *usual = malloc((count + 1) * sizeof *usual);
     for (size_t i = 0; speed && i < history->count; i++) {
         const trm_past *at = &history->tasks[i];
-        if (!trm_stage_sum_has(stage, at) || at->end != TRM_ATTEMPT_DONE || at->rank >= count)
+        if (!trm_stage_sum_has(stage, at) || at->end != TRM_ATTEMPT_DONE || at->rank >= count ||
+            at->launch != history->launches)
             continue;
+        if (at->speculative && at->first_rank < count && at->first_rank != at->rank)
+            speed[at->first_rank].overtaken++;
         rank_speed *of = &speed[at->rank];
         of->tasks++;
         of->ms += trm_past_ms(at);
         of->bytes_in += at->bytes_in;
         of->cpu_ms += at->cpu_ms;
+        of->queued_ms += at->queued_ms;
         of->io_ms += (uint64_t)at->read_ms + at->write_ms + at->sync_ms;
     }
     for (uint32_t i = 0; speed && usual && i < count; i++)
         if (speed[i].tasks)
-            usual[known++] = ms_a_task(&speed[i], stage);
+            usual[known++] = ms_per_task(&speed[i], stage);
     if (known > 1)
         qsort(usual, known, sizeof *usual, by_double);
-    for (uint32_t i = 0; known > 1 && i < count; i++)
+    for (uint32_t i = 0; known && i < count; i++)
         if (speed[i].tasks >= RANK_TASKS_MIN &&
-            ms_a_task(&speed[i], stage) > SLOW_TIMES * usual[(known - 1) / 2])
+            ms_per_task(&speed[i], stage) > SLOW_TIMES * usual[(known - 1) / 2])
             say_slow(self, history, stage, i, &speed[i], usual[(known - 1) / 2]);
+        else if (speed[i].overtaken && speed[i].overtaken >= speed[i].tasks)
+            say_overtaken(self, history, stage, i, &speed[i]);
     free(speed);
     free(usual);
 }
@@ -248,11 +287,12 @@ static void add_small_files(trm_findings *self, const trm_history *history, cons
     if (!cost_ms)
         return;
     trm_finding *made = trm_findings_add(self, "small-files", UINT32_MAX, cost_ms);
-    WHAT(made, "The input is %" PRIu32 " files of %s each. To open and read them took maps %s of their %s.",
+    WHAT(made,
+         "The input is %" PRIu32
+         " files of %s on average. The map tasks spent %s of their %s opening and reading them.",
          plan->files_count, trm_text_bytes(plan->bytes / plan->files_count).is,
          trm_text_ms(stage->read_ms).is, trm_text_ms(stage->busy_ms).is);
-    HELP(made,
-         "Put them together into files of 100 MB and more, with `cat` for example, if the job takes lines.");
+    HELP(made, "Join them into files of 100 MB and more, with `cat` for example, if the job takes lines.");
 }
 
 static void add_slow_input(trm_findings *self, const trm_history *history, const trm_stage_sum *stage)
@@ -261,53 +301,71 @@ static void add_slow_input(trm_findings *self, const trm_history *history, const
     for (uint32_t i = 0; i < self->count; i++)
         if (strcmp(self->at[i].name, "small-files") == 0 && stage->kind == TRM_STAGE_MAP)
             return;
-    if (stage->read_ms < stage->busy_ms / 3 || !cost_ms)
+    if (!is_much(stage, stage->read_ms) || !cost_ms)
         return;
     trm_finding *made = trm_findings_add(self, "slow-input", UINT32_MAX, cost_ms);
-    WHAT(made, "The %s tasks waited %s of their %s for what they read, which came at %s/s for each executor.",
+    WHAT(made, "The %s tasks waited %s of their %s for their input, which came at %s/s per executor.",
          kind_name(stage), trm_text_ms(stage->read_ms).is, trm_text_ms(stage->busy_ms).is,
          trm_text_bytes(stage->bytes_in * 1000 / stage->read_ms).is);
-    HELP(made, stage->kind == TRM_STAGE_MAP
-                   ? "The disk or file server that has the input is the limit. More hosts do not help; a "
-                     "faster file "
-                     "system or compressed inputs (`bgzip`, `zstd`) do."
-                   : "The disk that has the runs is the limit: let `--scratch DIR` name a faster one.");
+    if (stage->kind != TRM_STAGE_REDUCE)
+        HELP(made, "The disk or file server of the input is the limit. More hosts do not help; a faster file "
+                   "system or compressed inputs (`bgzip`, `zstd`) do.");
+    else
+        HELP(made,
+             "The disk of the scratch directory, '%.600s', is the limit: name a faster one with `--scratch "
+             "DIR`.",
+             scratch_of(history));
 }
 
 static void add_slow_output(trm_findings *self, const trm_history *history, const trm_stage_sum *stage)
 {
-    uint64_t ms = stage->write_ms + stage->sync_ms, cost_ms = shared(self, ms);
-    if (ms < stage->busy_ms / 3 || !cost_ms)
+    /* On one host `--compress auto` compresses only because the disk is slow, and so hides the wait. */
+    uint64_t packing_ms =
+        self->hosts == 1 && strcmp(history->compress, "auto") == 0 && stage->kind == TRM_STAGE_MAP
+            ? stage->compress_ms
+            : 0;
+    uint64_t ms = stage->write_ms + stage->sync_ms, cost_ms = shared(self, ms + packing_ms);
+    bool is_scratch =
+        !stage->sync_ms && (stage->kind == TRM_STAGE_MAP ? stage->spills > 0 : history->jobs_count > 1);
+    char packing[100] = "";
+    if (!is_much(stage, ms + packing_ms) || ms * FILES_SHARE < packing_ms || !cost_ms)
         return;
-    trm_finding *made = trm_findings_add(self, "slow-output", UINT32_MAX, cost_ms);
-    WHAT(made, "The %s tasks waited %s of their %s for the disk to which they write.", kind_name(stage),
-         trm_text_ms(ms).is, trm_text_ms(stage->busy_ms).is);
-    if (stage->kind == TRM_STAGE_REDUCE && stage->tasks > self->executors)
+    if (packing_ms)
+        snprintf(packing, sizeof packing, ", and spent %s on compression to write less",
+                 trm_text_ms(packing_ms).is);
+    trm_finding *made =
+        trm_findings_add(self, is_scratch ? "slow-scratch" : "slow-output", UINT32_MAX, cost_ms);
+    WHAT(made,
+         "The disk of the %s directory, '%.600s', is slow: the %s tasks waited %s of their %s for it%s.",
+         is_scratch ? "scratch" : "output", is_scratch ? scratch_of(history) : history->look.output_dir,
+         kind_name(stage), trm_text_ms(ms).is, trm_text_ms(stage->busy_ms).is, packing);
+    if (is_scratch)
+        HELP(made, "Name a directory on a faster disk with `--scratch DIR`.");
+    else if (stage->kind == TRM_STAGE_REDUCE && stage->tasks > self->executors)
         HELP(made,
-             "Each part is on the disk before it counts. Fewer, larger parts (`--partitions %" PRIu32
-             "`) or a faster file system for the output help.",
+             "Each task syncs its part. Write fewer, larger parts (`--partitions %" PRIu32
+             "`), or put the output on a faster file system.",
              self->executors);
-    else if (stage->kind == TRM_STAGE_REDUCE)
-        HELP(made, "A faster file system for the output helps, and for `--scratch` if memory is small.");
     else
-        HELP(made, "Let `--scratch DIR` name a faster disk.");
+        HELP(made, "Put the output on a faster file system%s.",
+             stage->merge_passes ? ", and `--scratch DIR` too: these tasks also merged there" : "");
 }
 
 static void add_little_memory(trm_findings *self, const trm_history *history, const trm_stage_sum *stage)
 {
     bool is_map = stage->kind == TRM_STAGE_MAP;
-    uint64_t cost_ms = shared(self, stage->write_ms + stage->read_ms + stage->sort_ms);
-    if ((is_map ? stage->spills <= 3 * stage->tasks : !stage->merge_passes) || !cost_ms)
+    uint64_t cost_ms = shared(self, stage->write_ms + stage->sort_ms + (is_map ? 0 : stage->read_ms));
+    if ((is_map ? stage->spills <= 3 * stage->tasks : !stage->merge_passes) || !cost_ms || !stage->tasks)
         return;
     trm_finding *made = trm_findings_add(self, "little-memory", UINT32_MAX, cost_ms);
     if (is_map)
         WHAT(made,
-             "The memory of executors is small for this job: a map task wrote what it emits in %" PRIu64
+             "The executors have too little memory: a map task spilled its output in %" PRIu64
              " sorted pieces, which must be merged again.",
              stage->spills / stage->tasks);
     else
         WHAT(made,
-             "The memory of executors is small for this job: reduces merged their input in %" PRIu64
+             "The executors have too little memory: reduces merged their input in %" PRIu64
              " extra passes over the disk.",
              stage->merge_passes);
     HELP(made, "Raise `--memory SIZE`, or run fewer executors on a rank with `--executors N`%s.",
@@ -322,9 +380,8 @@ static void add_busy_hosts(trm_findings *self, const trm_history *history, const
     trm_finding *made = trm_findings_add(self, "no-processor", UINT32_MAX, cost_ms);
     WHAT(made, "The %s tasks waited %s of their %s for a processor that something else used.",
          kind_name(stage), trm_text_ms(stage->queued_ms).is, trm_text_ms(stage->busy_ms).is);
-    HELP(made,
-         "Look at what else runs on the hosts (`top`). If it is this job itself, use fewer ranks (`-n`) or "
-         "executors (`--executors`).");
+    HELP(made, "Look at what else runs on the hosts (`top`). If it is this job itself, use fewer ranks "
+               "(`-n`) or executors (`--executors`).");
 }
 
 static void add_waiting(trm_findings *self, const trm_history *history, const trm_stage_sum *stage)
@@ -345,10 +402,10 @@ static void add_short_tasks(trm_findings *self, const trm_history *history, cons
     uint64_t stage_ms = stage->to_ms > stage->from_ms ? stage->to_ms - stage->from_ms : 0;
     uint64_t busy_ms = shared(self, stage->busy_ms), cost_ms = stage_ms > busy_ms ? stage_ms - busy_ms : 0;
     if (stage->kind != TRM_STAGE_MAP || stage->median_ms > SHORT_TASK_MS || !cost_ms ||
-        stage->tasks < (uint64_t)SHORT_TASKS_AN_EXECUTOR * self->executors || cost_ms < stage_ms / 3)
+        stage->tasks < (uint64_t)SHORT_TASKS_PER_EXECUTOR * self->executors || cost_ms < stage_ms / 3)
         return;
     trm_finding *made = trm_findings_add(self, "short-tasks", UINT32_MAX, cost_ms);
-    WHAT(made, "The %" PRIu64 " map tasks took %" PRIu64 " ms each, which is less than to hand them out.",
+    WHAT(made, "The %" PRIu64 " map tasks took %" PRIu64 " ms each, less than it takes to schedule them.",
          stage->tasks, stage->median_ms);
     HELP(made, "Let a task do more: `--split-size 64M`, or fewer `--tasks`.");
 }
@@ -357,27 +414,24 @@ static void add_short_tasks(trm_findings *self, const trm_history *history, cons
  * ------------------------------------------------------------------------------------ */
 
 /* The last map is done, and no reduce has begun. */
-static void add_shuffle(trm_findings *self, const trm_history *history)
+static void add_shuffle(trm_findings *self, const trm_stage_sum *stage)
 {
-    const trm_stage_sum *maps = NULL, *reduces = NULL;
-    for (uint32_t i = 0; i < self->stages; i++) {
-        maps = self->stage[i].kind == TRM_STAGE_MAP && !maps ? &self->stage[i] : maps;
-        reduces = self->stage[i].kind == TRM_STAGE_REDUCE && !reduces ? &self->stage[i] : reduces;
-    }
-    if (!maps || !reduces || reduces->from_ms <= maps->to_ms)
+    if (!stage->shuffle_ms || !stage->remote_bytes)
         return;
-    uint64_t cost_ms = reduces->from_ms - maps->to_ms;
-    if (!cost_ms || maps->from_ms < history->launch_ms)
+    trm_finding *made = trm_findings_add(self, "shuffle", UINT32_MAX, stage->shuffle_ms);
+    WHAT(made, "All executors waited %s before the first reduce task, for pairs from other hosts (%s).",
+         trm_text_ms(stage->shuffle_ms).is, trm_text_bytes(stage->remote_bytes).is);
+    HELP(made, "Emit less: a `.fold` or `.combine` merges the values of a key before the shuffle. Check that "
+               "MPI uses the fast network (docs/clusters.md), and that `--scratch` is on a fast disk.");
+}
+
+static void add_driver(trm_findings *self, const trm_stage_sum *stage)
+{
+    if (stage->median_ms < DRIVER_SLOW_MS || stage->queued_ms > stage->busy_ms / 2)
         return;
-    trm_finding *made = trm_findings_add(self, "shuffle", UINT32_MAX, cost_ms);
-    WHAT(made,
-         "Between the last map and the first reduce all executors waited %s for pairs that came from other "
-         "hosts "
-         "(%s).",
-         trm_text_ms(cost_ms).is, trm_text_bytes(reduces->remote_bytes).is);
-    HELP(made, "Emit less: a `.fold` or `.combine` puts values of a key together before they are sent. See "
-               "also that MPI "
-               "uses the fast network (docs/clusters.md).");
+    trm_finding *made = trm_findings_add(self, "driver", UINT32_MAX, stage->busy_ms);
+    WHAT(made, "The driver ran for %s between jobs, on one executor.", trm_text_ms(stage->busy_ms).is);
+    HELP(made, "Move its work into a job: a driver should only decide what runs next.");
 }
 
 static void add_losses(trm_findings *self, const trm_history *history)
@@ -390,13 +444,15 @@ static void add_losses(trm_findings *self, const trm_history *history)
             self->stage[i].kind == TRM_STAGE_MAP ? self->stage[i].median_ms * history->outputs_lost : 0;
     trm_finding *made = trm_findings_add(self, "lost-ranks", UINT32_MAX, shared(self, lost_ms));
     made->always = true;
-    int len = WHAT(made, "%" PRIu64 " rank%s lost, and others took the tasks.", history->ranks_lost,
-                   history->ranks_lost == 1 ? " was" : "s were");
+    const char *last = history->last_loss ? history->last_loss : "A rank was lost";
+    int len = history->ranks_lost > 1
+                  ? WHAT(made, "The job lost %" PRIu64 " ranks. %.600s.", history->ranks_lost, last)
+                  : WHAT(made, "%.600s.", history->ranks_lost ? last : "Files in scratch were lost");
     if (!history->outputs_lost)
         return;
     snprintf(made->what + len, sizeof made->what - (size_t)len, " %" PRIu64 " map output%s made again.",
              history->outputs_lost, history->outputs_lost == 1 ? " had to be" : "s had to be");
-    HELP(made, "With `--replicas 2` a second host keeps what maps have made.");
+    HELP(made, "With `--replicas 2` a second host keeps a replica of each map output.");
 }
 
 /* What compression has cost, without what it has saved: at the disk, as fast as that has taken the rest, and
@@ -420,22 +476,33 @@ static void add_compression(trm_findings *self, const trm_history *history)
     if (saved_ms >= spent_ms)
         return;
     trm_finding *made = trm_findings_add(self, "compression", UINT32_MAX, shared(self, spent_ms - saved_ms));
-    WHAT(
-        made,
-        "Compression does not pay: it made %s of pairs into %s, which took executors %s and saved them about "
-        "%s.",
-        trm_text_bytes(raw).is, trm_text_bytes(stored).is, trm_text_ms(spent_ms).is,
-        trm_text_ms(saved_ms).is);
+    WHAT(made,
+         "Compression does not pay: it shrank %s of pairs to %s, which took executors %s and saved them "
+         "about %s.",
+         trm_text_bytes(raw).is, trm_text_bytes(stored).is, trm_text_ms(spent_ms).is,
+         trm_text_ms(saved_ms).is);
     HELP(made, "Leave `--compress zlib` out: Trireme then measures whether compression saves time.");
+}
+
+/* Else the tasks that have ended are not all that it has. */
+static bool is_complete(const trm_findings *self, const trm_stage_sum *stage)
+{
+    return strcmp(self->state, "done") == 0 || stage->to_ms <= self->stage[self->stages - 1].from_ms;
 }
 
 void trm_findings_slow(trm_findings *self, const trm_history *history)
 {
     for (uint32_t i = 0; i < self->stages; i++) {
         const trm_stage_sum *stage = &self->stage[i];
+        if (stage->kind == TRM_STAGE_DRIVER) { /* it runs alone, between the jobs that it calls */
+            add_driver(self, stage);
+            continue;
+        }
         add_slow_ranks(self, history, stage);
-        add_tail(self, history, stage);
-        add_few_tasks(self, history, stage);
+        if (is_complete(self, stage) && stage->kind != TRM_STAGE_SIDE) { /* those run one by one */
+            add_tail(self, history, stage);
+            add_few_tasks(self, history, stage);
+        }
         add_small_files(self, history, stage);
         add_slow_input(self, history, stage);
         add_slow_output(self, history, stage);
@@ -443,8 +510,8 @@ void trm_findings_slow(trm_findings *self, const trm_history *history)
         add_busy_hosts(self, history, stage);
         add_waiting(self, history, stage);
         add_short_tasks(self, history, stage);
+        add_shuffle(self, stage);
     }
-    add_shuffle(self, history);
     add_losses(self, history);
     add_compression(self, history);
 }

@@ -3,6 +3,7 @@
 #include "tool/history.h"
 
 #include "jobs/names.h"
+#include "tool/each_command.h"
 #include "tool/job_status.h"
 
 #include <errno.h>
@@ -13,6 +14,8 @@
 #include <string.h>
 
 #define UNLISTED_MS 1100u /* between two events that count tasks */
+#define CRASH_BYTES_MAX (1u << 20)
+#define TIME_MS_MAX (UINT64_C(1) << 43) /* the year 2248: a later time is damaged */
 #define PLAN_BYTES_MAX (1u << 30)
 #define LINE_BYTES_MAX (1u << 20) /* a longer one is damaged */
 
@@ -41,8 +44,24 @@ static const char *text(const reading *r, const char *key)
 
 static char *copy(const char *from)
 {
-    char *made = from[0] ? strdup(from) : NULL;
-    return made;
+    return from[0] ? strdup(from) : NULL;
+}
+
+struct trm_kept_text {
+    struct trm_kept_text *next;
+    char is[];
+};
+
+/* A copy of the first line that lives as long as the history. */
+static const char *keep(trm_history *self, const char *from)
+{
+    size_t len = strcspn(from, "\n");
+    struct trm_kept_text *made = calloc(1, sizeof *made + len + 1);
+    if (!made)
+        return "?";
+    made->next = self->texts;
+    self->texts = made;
+    return memcpy(made->is, from, len);
 }
 
 /* ---- Attempts ------------------------------------------------------------------------------------- */
@@ -56,29 +75,27 @@ static unsigned kind_of(const reading *r)
     return kind;
 }
 
-/* Every other one that was done is counted only from now on: what is left still shows the whole job. */
-static void thin_out(trm_history *self)
+static void close_task(trm_past *task)
 {
-    size_t kept = 0;
-    for (size_t i = 0; i < self->count; i++) {
-        trm_past *at = &self->tasks[i];
-        if (i % 2 || at->end != TRM_ATTEMPT_DONE || at->key_records) {
-            self->tasks[kept++] = *at;
-            continue;
-        }
-        self->unlisted[at->kind].tasks++;
-        self->unlisted[at->kind].ms += trm_past_ms(at);
-        self->unlisted[at->kind].bytes += at->bytes;
-    }
-    self->count = kept;
+    free(task->key);
+    free(task->status);
+    free(task->why);
+}
+
+/* The last launches tell how a job stands. */
+static void forget_older_half(trm_history *self)
+{
+    size_t half = self->count / 2;
+    for (size_t i = 0; i < half; i++)
+        close_task(&self->tasks[i]);
+    self->count -= half;
+    memmove(self->tasks, self->tasks + half, self->count * sizeof *self->tasks);
 }
 
 static trm_past *new_task(trm_history *self)
 {
     if (self->count == TRM_HISTORY_TASKS_MAX)
-        thin_out(self);
-    if (self->count == TRM_HISTORY_TASKS_MAX)
-        return NULL;
+        forget_older_half(self);
     if (self->count == self->room) {
         size_t room = self->room ? self->room * 2 : 1024;
         trm_past *tasks = realloc(self->tasks, room * sizeof *tasks);
@@ -90,36 +107,32 @@ static trm_past *new_task(trm_history *self)
     return &self->tasks[self->count++];
 }
 
-static void count_only(const reading *r, unsigned kind, uint64_t tasks, uint64_t ms)
-{
-    trm_unlisted *sum = &r->to->unlisted[kind];
-    sum->tasks += tasks;
-    sum->ms += ms;
-    sum->bytes += number(r, "bytes");
-}
-
 static void take_unlisted(const reading *r)
 {
     trm_history *self = r->to;
-    unsigned kind = kind_of(r);
-    if (kind == TRM_STAGE_KINDS)
+    trm_past sum = {.kind = (uint8_t)kind_of(r),
+                    .job = (uint8_t)small(r, "job"),
+                    .call = small(r, "call"),
+                    .launch = self->launches,
+                    .from_ms = r->at_ms - (r->at_ms > UNLISTED_MS ? UNLISTED_MS : 0),
+                    .to_ms = r->at_ms,
+                    .bytes = number(r, "bytes"),
+                    .bytes_in = number(r, "bytes_in")};
+    if (sum.kind == TRM_STAGE_KINDS)
         return;
-    count_only(r, kind, number(r, "tasks"), number(r, "ms"));
     if (self->unlisted_count == self->unlisted_room) {
         size_t room = self->unlisted_room ? self->unlisted_room * 2 : 256;
-        trm_unlisted_at *made = realloc(self->unlisted_at, room * sizeof *made);
+        trm_unlisted *made = realloc(self->unlisted, room * sizeof *made);
         if (!made)
             return;
-        self->unlisted_at = made;
+        self->unlisted = made;
         self->unlisted_room = room;
     }
     /* Since the last one of its kind, if that is not long ago. */
-    uint64_t from_ms = r->at_ms - (r->at_ms > UNLISTED_MS ? UNLISTED_MS : 0);
-    for (size_t i = self->unlisted_count; i-- > 0 && self->unlisted_at[i].at_ms > from_ms;)
-        if (self->unlisted_at[i].kind == kind)
-            from_ms = self->unlisted_at[i].at_ms;
-    self->unlisted_at[self->unlisted_count++] =
-        (trm_unlisted_at){.from_ms = from_ms, .at_ms = r->at_ms, .ms = number(r, "ms"), .kind = kind};
+    for (size_t i = self->unlisted_count; i-- > 0 && self->unlisted[i].sum.to_ms > sum.from_ms;)
+        if (self->unlisted[i].sum.kind == sum.kind)
+            sum.from_ms = self->unlisted[i].sum.to_ms;
+    self->unlisted[self->unlisted_count++] = (trm_unlisted){sum, number(r, "tasks"), number(r, "ms")};
 }
 
 static void take_attempt(const reading *r, trm_attempt_end_kind end)
@@ -130,13 +143,11 @@ static void take_attempt(const reading *r, trm_attempt_end_kind end)
     if (kind == TRM_STAGE_KINDS || small(r, "rank") >= TRM_RANKS_MAX)
         return;
     /* One that has never begun, or whose executor could not say when. */
-    if (!from_ms || to_ms < from_ms)
+    if (!from_ms || to_ms < from_ms || to_ms > TIME_MS_MAX)
         from_ms = to_ms = r->at_ms;
     trm_past *task = new_task(self);
-    if (!task) {
-        count_only(r, kind, 1, to_ms - from_ms);
+    if (!task)
         return;
-    }
     *task = (trm_past){
         .kind = (uint8_t)kind,
         .end = (uint8_t)end,
@@ -147,6 +158,7 @@ static void take_attempt(const reading *r, trm_attempt_end_kind end)
         .rank = small(r, "rank"),
         .executor = small(r, "executor"),
         .launch = self->launches,
+        .host = trm_history_host(self, small(r, "rank")),
         .from_ms = from_ms,
         .to_ms = to_ms,
         .bytes = number(r, "bytes"),
@@ -218,15 +230,17 @@ static void take_rank(const reading *r, const char *what)
     if (!rank)
         return;
     if (host[0]) {
-        free(rank->host);
-        rank->host = strdup(host);
+        rank->host = keep(r->to, host);
         rank->pid = trm_json_get_u64(r->doc, r->event, "pid", 0);
         if (executors)
             rank->executors = executors;
     }
+    bool was_lost = rank->lost && rank->launch == r->to->launches; /* each new leader says it again */
+    rank->lanes = rank->executors > rank->lanes ? rank->executors : rank->lanes;
+    rank->launch = r->to->launches;
     rank->lost = strcmp(what, "rank_lost") == 0;
-    r->to->ranks_lost += rank->lost;
-    if (strcmp(what, "rank_ready") == 0)
+    rank->unused_why = why[0] && !rank->lost ? keep(r->to, why) : NULL;
+    if (strcmp(what, "rank_ready") == 0 || (was_lost && rank->lost))
         return;
     const char *how = rank->lost                           ? "was lost"
                       : strcmp(what, "rank_back") == 0     ? "is back"
@@ -234,6 +248,9 @@ static void take_rank(const reading *r, const char *what)
                                                            : "cannot run tasks";
     mark(r, number, strcmp(what, "rank_back") != 0, "Rank %u (%s) %s%s%.300s", number,
          rank->host ? rank->host : "host unknown", how, why[0] ? ": " : "", why);
+    r->to->ranks_lost += rank->lost;
+    if (rank->lost && r->to->marks_count < TRM_HISTORY_MARKS_MAX)
+        r->to->last_loss = r->to->marks[r->to->marks_count - 1].text;
 }
 
 static void take_launch(const reading *r)
@@ -242,16 +259,19 @@ static void take_launch(const reading *r)
     uint64_t epoch = number(r, "epoch");
     bool follows = self->leaders && epoch == self->launches;
     self->leaders++;
+    self->leader_ms = r->at_ms;
     free(self->job);
     self->job = strdup(text(r, "job"));
     snprintf(self->compress, sizeof self->compress, "%s", text(r, "compress"));
+    self->scratch = text(r, "scratch")[0] ? keep(self, text(r, "scratch")) : NULL;
     if (follows) {
-        mark(r, UINT32_MAX, true, "Another rank leads, in term %" PRIu64, number(r, "term"));
+        mark(r, UINT32_MAX, true, "Rank %" PRIu64 " is the new leader, in term %" PRIu64, number(r, "leader"),
+             number(r, "term"));
     } else {
         if (self->leaders > 1)
             mark(r, UINT32_MAX, false, "Launch %" PRIu64 " resumes the job", epoch);
         self->launches = (uint32_t)epoch;
-        self->launch_ms = r->at_ms;
+        self->paused_ms += self->leaders > 1 && r->at_ms > self->worked_ms ? r->at_ms - self->worked_ms : 0;
     }
     for (uint32_t i = 0; i < self->jobs_count; i++)
         free(self->jobs[i]);
@@ -274,8 +294,8 @@ static void take_other(const reading *r, const char *what)
     } else if (strcmp(what, "speculated") == 0) {
         self->speculated++;
         if (self->second_count < TRM_HISTORY_SECOND_MAX)
-            self->second[self->second_count++] =
-                (trm_second){kind_of(r), small(r, "task"), small(r, "attempt")};
+            self->second[self->second_count++] = (trm_second){
+                kind_of(r), small(r, "task"), small(r, "attempt"), self->launches, small(r, "first_rank")};
     } else if (strcmp(what, "skipped") == 0) {
         self->skipped++;
         mark(r, UINT32_MAX, true, "Record %" PRIu64 " of map task %" PRIu64 " is left out",
@@ -298,12 +318,11 @@ static bool take(trm_history *self, const trm_json_doc *doc)
     reading r = {.to = self, .doc = doc, .event = trm_json_root(doc)};
     const char *what = text(&r, "event");
     r.at_ms = number(&r, "t");
-    if (!what[0] || !r.at_ms) {
+    if (!what[0] || !r.at_ms || r.at_ms > TIME_MS_MAX) {
         self->damaged++;
         return false;
     }
     self->begun_ms = self->begun_ms ? self->begun_ms : r.at_ms;
-    self->ended_ms = r.at_ms > self->ended_ms ? r.at_ms : self->ended_ms;
     if (strcmp(what, "launch") == 0)
         take_launch(&r);
     else if (strcmp(what, "task") == 0)
@@ -320,6 +339,8 @@ static bool take(trm_history *self, const trm_json_doc *doc)
         take_rank(&r, what);
     else
         take_other(&r, what);
+    self->ended_ms = r.at_ms > self->ended_ms ? r.at_ms : self->ended_ms;
+    self->worked_ms = strncmp(what, "rank_", 5) == 0 ? self->worked_ms : self->ended_ms;
     /* Only that of the last launch says how the job stands. */
     if (self->has_end && (strcmp(what, "launch") == 0 || strcmp(what, "end") == 0)) {
         trm_json_doc_close(&self->end);
@@ -384,13 +405,34 @@ static void read_plan(trm_history *self)
     free(bytes);
 }
 
+static trm_status take_crash(const char *name, void *context)
+{
+    trm_history *self = context;
+    char path[2 * TRM_FS_PATH_BYTES_MAX];
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    if (!trm_is_crash_name(name) || self->crashes++)
+        return TRM_OK;
+    snprintf(path, sizeof path, "%s/%s", self->look.state_dir, name);
+    trm_fs_read_whole(trm_fs_posix(), path, CRASH_BYTES_MAX, &bytes, &len, NULL);
+    self->crash_name = keep(self, name);
+    self->crash_headline = len ? keep(self, (const char *)bytes) : "Trireme crashed";
+    free(bytes);
+    return TRM_OK;
+}
+
 static void mark_speculative(trm_history *self)
 {
     for (size_t i = 0; i < self->count; i++)
-        for (size_t k = 0; k < self->second_count; k++)
-            self->tasks[i].speculative |= self->second[k].kind == self->tasks[i].kind &&
-                                          self->second[k].task == self->tasks[i].task &&
-                                          self->second[k].attempt == self->tasks[i].attempt;
+        for (size_t k = 0; k < self->second_count; k++) {
+            trm_past *at = &self->tasks[i];
+            const trm_second *second = &self->second[k];
+            if (second->kind != at->kind || second->task != at->task || second->attempt != at->attempt ||
+                second->launch != at->launch)
+                continue;
+            at->speculative = true;
+            at->first_rank = second->first_rank;
+        }
 }
 
 trm_status trm_history_read(trm_history *self, const char *dir, trm_err *err)
@@ -407,7 +449,8 @@ trm_status trm_history_read(trm_history *self, const char *dir, trm_err *err)
     status = read_events(self, err);
     self->has_status =
         trm_record_read(self->look.state_dir, fs, &self->status, &self->status_bytes, &len, NULL) == TRM_OK;
-    if (status == TRM_OK && !self->has_status && self->lines == self->damaged)
+    fs->ops->list(fs, self->look.state_dir, take_crash, self, NULL);
+    if (status == TRM_OK && !self->has_status && !self->crashes && self->lines == self->damaged)
         status = trm_err_set(err, TRM_EINPUT, "Nothing is recorded yet of the job in '%s'", dir);
     if (status != TRM_OK) {
         trm_history_close(self);
@@ -421,18 +464,19 @@ trm_status trm_history_read(trm_history *self, const char *dir, trm_err *err)
         self->job = strdup(self->has_status
                                ? trm_json_get_string(&self->status, trm_json_root(&self->status), "job", "")
                                : "");
+    if (self->look.done && !self->look.is_old && self->job && strcmp(self->job, "each") == 0)
+        self->commands_failed = trm_each_count_failed(self->look.output_dir);
     return TRM_OK;
 }
 
 void trm_history_close(trm_history *self)
 {
-    for (size_t i = 0; i < self->count; i++) {
-        free(self->tasks[i].key);
-        free(self->tasks[i].status);
-        free(self->tasks[i].why);
+    for (size_t i = 0; i < self->count; i++)
+        close_task(&self->tasks[i]);
+    for (struct trm_kept_text *at = self->texts, *next; at; at = next) {
+        next = at->next;
+        free(at);
     }
-    for (uint32_t i = 0; i < self->ranks_count; i++)
-        free(self->ranks[i].host);
     for (size_t i = 0; i < self->marks_count; i++)
         free(self->marks[i].text);
     for (uint32_t i = 0; i < self->jobs_count; i++)
@@ -447,7 +491,7 @@ void trm_history_close(trm_history *self)
         trm_plan_close(&self->plan);
     free(self->job);
     free(self->tasks);
-    free(self->unlisted_at);
+    free(self->unlisted);
     free(self->ranks);
     free(self->marks);
     *self = (trm_history){.lines = 0};

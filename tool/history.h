@@ -7,7 +7,7 @@
 #include "runtime/json_reader.h"
 #include "scheduler/state_look.h"
 
-/* Attempts that are kept; of more, some are counted as those without an event. */
+/* Attempts that are kept; of more, which takes many launches, the oldest are left out. */
 #define TRM_HISTORY_TASKS_MAX 1000000u
 #define TRM_HISTORY_MARKS_MAX 2000u
 #define TRM_HISTORY_SECOND_MAX 1000u
@@ -25,9 +25,11 @@ typedef struct trm_past {
     uint8_t end;  /* trm_attempt_end_kind */
     uint8_t job;  /* of the program */
     bool speculative;
-    uint32_t call; /* of the driver, from 1; 0: none has asked for it */
-    uint32_t task; /* among those of its kind */
+    uint32_t first_rank; /* of a speculative one: where the slow attempt ran */
+    uint32_t call;       /* of the driver, from 1; 0: none has asked for it */
+    uint32_t task;       /* among those of its kind */
     uint32_t attempt, rank, executor, launch;
+    const char *host;        /* of its rank in that launch; "?" when it is not known */
     uint64_t from_ms, to_ms; /* since 1970 */
     uint64_t bytes, bytes_in, records_in, remote_bytes;
     uint32_t cpu_ms, queued_ms, read_ms, write_ms, sync_ms, sort_ms, compress_ms;
@@ -38,10 +40,13 @@ typedef struct trm_past {
 } trm_past;
 
 typedef struct trm_past_rank {
-    char *host; /* "": it was never heard */
+    const char *host; /* NULL: it was never heard */
     uint64_t pid;
     uint32_t executors;
+    uint32_t lanes;  /* the most executors that it had in any launch */
+    uint32_t launch; /* the last one that it took part in */
     bool lost;
+    const char *unused_why; /* it is excluded or unfit; else NULL */
 } trm_past_rank;
 
 /* What is no task: a launch begins, another rank leads, a rank is lost. */
@@ -52,18 +57,14 @@ typedef struct trm_mark {
     char *text;
 } trm_mark;
 
-typedef struct trm_unlisted { /* attempts without an event of their own */
-    uint64_t tasks, bytes, ms;
+/* Attempts of a stage that have no event of their own, and ended between two times. */
+typedef struct trm_unlisted {
+    trm_past sum; /* the stage, the launch, the two times, bytes and bytes_in */
+    uint64_t tasks, ms;
 } trm_unlisted;
 
-/* … of a kind, that ended within a second or so before `at_ms`. */
-typedef struct trm_unlisted_at {
-    uint64_t from_ms, at_ms, ms;
-    uint32_t kind;
-} trm_unlisted_at;
-
 typedef struct trm_second { /* an attempt that was made though another one was running */
-    uint32_t kind, task, attempt;
+    uint32_t kind, task, attempt, launch, first_rank;
 } trm_second;
 
 typedef struct trm_history {
@@ -73,7 +74,9 @@ typedef struct trm_history {
     uint32_t jobs_count;
     uint32_t launches, leaders; /* masters, those of new launches included */
     uint64_t begun_ms, first_order_ms, ended_ms;
-    uint64_t launch_ms;      /* when the last launch began */
+    uint64_t leader_ms;      /* when the last leader began */
+    uint64_t worked_ms;      /* the last event that is not of a rank: those may precede their `launch` */
+    uint64_t paused_ms;      /* between launches */
     uint64_t lines, damaged; /* of the record of events */
     trm_past *tasks;         /* by the time at which they began */
     size_t count, room;
@@ -81,13 +84,18 @@ typedef struct trm_history {
     uint32_t ranks_count;
     trm_mark *marks;
     size_t marks_count;
-    trm_unlisted unlisted[TRM_STAGE_KINDS];
-    trm_unlisted_at *unlisted_at; /* in their order */
+    trm_unlisted *unlisted; /* in their order */
     size_t unlisted_count, unlisted_room;
     trm_second second[TRM_HISTORY_SECOND_MAX];
     size_t second_count;
     char compress[8]; /* as the last launch was told: "auto", "none", "zlib" */
     uint64_t speculated, skipped, outputs_lost, ranks_lost;
+    const char *scratch;      /* of the last launch; NULL: not known */
+    const char *last_loss;    /* the text of the mark of the last rank that was lost, or NULL */
+    uint64_t commands_failed; /* of `trireme each` */
+    uint32_t crashes;         /* of Trireme itself */
+    const char *crash_name, *crash_headline; /* of one of their reports */
+    struct trm_kept_text *texts;             /* private: owns the constant strings */
 
     trm_json_doc end;    /* the last `end` of the last launch … */
     bool has_end;        /* … if there is one */

@@ -417,7 +417,8 @@ static void print_age(FILE *out, const trm_json_doc *doc, const trm_json_value *
             now == RUNS && running && age > TRM_RECORD_OLD_MS ? ": it may be dead" : "");
 }
 
-void trm_standing_print(const trm_standing *self, const char *how_far, FILE *out)
+void trm_standing_print(const trm_standing *self, const char *how_far,
+                        void (*more)(const trm_standing *, FILE *), FILE *out)
 {
     const trm_json_doc *doc = &self->doc;
     const trm_json_value *record = self->record;
@@ -434,6 +435,8 @@ void trm_standing_print(const trm_standing *self, const char *how_far, FILE *out
     if (self->look.is_old)
         fprintf(out, "  output    the older result, until this job is done\n");
     print_progress(out, doc, record, now);
+    if (more)
+        more(self, out);
     print_leader(out, doc, record);
     print_ranks(out, doc, record);
     print_age(out, doc, record, now, self->now_ms);
@@ -485,7 +488,7 @@ static int show(const char *dir, bool json)
     }
     int code = trm_standing_exit_status(&at);
     if (!json)
-        trm_standing_print(&at, NULL, stdout);
+        trm_standing_print(&at, NULL, NULL, stdout);
     else if (!at.record)
         trm_error("there is no record yet in '%s'", at.look.state_dir);
     else

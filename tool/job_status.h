@@ -47,8 +47,10 @@ int trm_standing_exit_status(const trm_standing *self);
 bool trm_standing_runs(const trm_standing *self);
 /* What the record says; it borrows from the record. */
 void trm_standing_progress(const trm_standing *self, trm_progress *out);
-/* For people. `now`: how far it is and how fast, in a line; NULL: that is not known. */
-void trm_standing_print(const trm_standing *self, const char *now, FILE *out);
+/* For people. `now`: how far it is and how fast, in a line; NULL: that is not known. `more`, unless NULL,
+ * prints above the ranks, which may fill a screen. */
+void trm_standing_print(const trm_standing *self, const char *now, void (*more)(const trm_standing *, FILE *),
+                        FILE *out);
 
 int trm_status_command(int argc, char **argv);
 

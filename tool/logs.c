@@ -11,6 +11,7 @@
 #include "runtime/json_reader.h"
 #include "tool/help.h"
 #include "tool/history.h"
+#include "tool/terminal.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -31,8 +32,7 @@ typedef struct logs {
 static void print_text(const char *text)
 {
     size_t len = strlen(text);
-    for (const char *at = text; *at; at++)
-        putchar(((unsigned char)*at < ' ' && *at != '\n' && *at != '\t') || *at == 0x7f ? '?' : *at);
+    trm_terminal_print(stdout, text, len);
     if (len && text[len - 1] != '\n')
         putchar('\n');
 }

@@ -6,6 +6,7 @@
 #include "runtime/clock.h"
 #include "runtime/diag.h"
 #include "runtime/json.h"
+#include "tool/report.h"
 #include "tool/terminal.h"
 #include "workers/executor/descriptors.h"
 
@@ -119,11 +120,11 @@ static void put_record(const composing *c, const trm_standing *at)
     trm_standing_progress(at, &progress);
     put_head(c, "info", "gauge", "The job that writes to this output.");
     put_sample(c, "info", "name", trm_json_get_string(doc, record, "job", ""), 1);
-    put_one(c, "updated_timestamp_seconds", "gauge", "When the job last said how it stands.",
+    put_one(c, "updated_timestamp_seconds", "gauge", "When the job last wrote its status.",
             (double)trm_json_get_u64(doc, record, "written_ms", 0) / 1e3);
     put_one(c, "launches_total", "counter", "How often mpirun was started for the job.",
             (double)trm_json_get_u64(doc, record, "epoch", 0));
-    put_one(c, "leader_changes_total", "counter", "How often another rank came to lead within a launch.",
+    put_one(c, "leader_changes_total", "counter", "Changes of the leader within a launch.",
             (double)trm_json_get_u64(doc, record, "failovers", 0));
     put_one(c, "stages", "gauge", "Stages of the program; a driver adds some.", progress.stages);
     put_one(c, "stages_done", "gauge", "Stages that are done.", progress.stages_done);
@@ -139,7 +140,7 @@ static void put_record(const composing *c, const trm_standing *at)
             (double)progress.outputs_lost);
     put_one(c, "records_skipped_total", "counter", "Bad records that were left out.",
             (double)progress.records_skipped);
-    put_one(c, "speculative_attempts_total", "counter", "Second attempts of tasks that took long.",
+    put_one(c, "speculative_attempts_total", "counter", "Speculative attempts of slow tasks.",
             (double)trm_json_get_u64(doc, record, "speculated", 0));
     put_ranks(c, at);
 }
@@ -151,7 +152,7 @@ void trm_metrics_compose(const trm_standing *at, const trm_spec *spec, const cha
     bool is_file = spec->result && !trm_spec_is_passed_on(spec);
     const composing c = {.out = out, .result = is_file ? spec->result : spec->output_dir};
     put_state(&c, state);
-    put_one(&c, "started_timestamp_seconds", "gauge", "When the command was given.", (double)begun_ms / 1e3);
+    put_one(&c, "started_timestamp_seconds", "gauge", "When the command started.", (double)begun_ms / 1e3);
     if (exit_status >= 0)
         put_one(&c, "exit_status", "gauge", "Exit status of the command, once it has ended.", exit_status);
     if (at->record)
@@ -198,7 +199,8 @@ static void write_metrics(writing *self, const char *state, int exit_status)
                                         : "starting",
                             exit_status, self->begun_ms, out);
         fclose(out);
-        if (trm_fs_write_whole(trm_fs_posix(), self->path, text, len, TRM_FS_SHARED, &err) != TRM_OK)
+        if (trm_report_check_path(self->path, &err) != TRM_OK ||
+            trm_fs_write_whole(trm_fs_posix(), self->path, text, len, TRM_FS_SHARED, &err) != TRM_OK)
             complain(self, &err);
         free(text);
     }

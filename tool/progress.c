@@ -165,7 +165,7 @@ void trm_progress_format(trm_progress_view *self, const trm_progress *progress, 
     add(&line, "%s", progress->phase);
     if (stage) {
         double fraction = fraction_done(progress, stage);
-        add(&line, " %.0f%%", 100 * fraction);
+        add(&line, " %.0f%%", fraction > 0.99 && stage->done < stage->total ? 99 : 100 * fraction);
         add_time_left(self, progress, fraction, now_ns, &line);
         add(&line, ": %u of %u tasks", stage->done, stage->total);
         if (reads_input(progress))

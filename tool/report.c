@@ -2,10 +2,10 @@
  * there between marks is put in: a title, the words for readers without scripts, and the data, one JSON
  * object, in which times are milliseconds since begun_ms:
  *
- *     state, summary, dir, made_ms, begun_ms, ended_ms
+ *     state, summary, dir, made_ms, begun_ms, ended_ms, paused_ms
  *     damaged      lines of the record
  *     unlisted     tasks that are in no lane
- *     jobs         [name]
+ *     jobs, kinds  [name]
  *     findings     [{name, ends, cost_ms, what, help}]; ends: it has ended the job
  *     stages       [{kind, job, call, tasks, failed, from, to, busy_ms, …}]
  *     lanes        [{name, host, blocks: [gap, ms, code, task, tasks, …]}], five numbers a block;
@@ -15,7 +15,8 @@
  *     slow         [{name, where, ms, at, why}]
  *     partitions   [{job, call, first, each, bytes: […]}], what each reduce read;
  *                  `each` neighbours are one number, the largest
- *     ranks        [{rank, host, pid, executors, lost, tasks, busy_ms, bytes_in, remote_bytes}]
+ *     keys         [{key, records, of, task, job, call}], the heaviest first
+ *     ranks        [{rank, host, pid, executors, lost, tasks, busy_ms, bytes_in, bytes, remote_bytes}]
  *     counters     as in the event `end`
  *     bindings     text
  *
@@ -38,15 +39,20 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #define LANES_MAX 128u
 #define BLOCKS_MAX 40000u
+#define CODES 64u
+#define KEYS_MAX 10u
 #define PIXELS 4000u /* the finest that is worth drawing of a whole job */
 #define LOAD_BINS 600u
 #define SLOW_MAX 15u
 #define SLOW_SHARE 5u /* what takes less than a fifth of the slowest task is not slow */
 #define PARTITIONS_MAX 1000u
 #define BINDINGS_BYTES_MAX (256u << 10)
+
+_Static_assert(TRM_STAGE_KINDS <= 8 && BLOCKS_MAX >= LANES_MAX * CODES, "see code_of and make_blocks");
 
 static const uint8_t page[] = {
 #include "tool/report_page.inc"
@@ -94,7 +100,7 @@ static uint32_t find_lanes(const trm_history *history, lane_is is, lane *lanes)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < history->ranks_count; i++)
-        for (uint32_t k = 0; k < history->ranks[i].executors; k++) {
+        for (uint32_t k = 0; k < history->ranks[i].lanes; k++) {
             uint32_t at = count;
             while (at > 0 && !is_same_lane(history, &lanes[at - 1], i, k, is))
                 at--;
@@ -120,22 +126,24 @@ static uint32_t code_of(const trm_past *task)
     return task->kind + 8u * task->end + 32u * task->speculative;
 }
 
-/* Puts neighbours together between which there is less than `least_ms`, and that take less themselves. */
+/* Merges the tasks of a lane and a code between which there is less than `least_ms`, and that take less
+ * themselves. At the most that leaves one block per lane and code. */
 static size_t make_blocks(const placed *tasks, size_t count, uint64_t least_ms, block *out)
 {
     size_t made = 0;
+    block *last_of[CODES] = {NULL};
     for (size_t i = 0; i < count; i++) {
         const trm_past *task = tasks[i].task;
-        block *last = made ? &out[made - 1] : NULL;
         uint32_t code = code_of(task);
+        block *last = last_of[code];
         bool is_short = trm_past_ms(task) < least_ms;
-        if (last && is_short && last->lane == tasks[i].lane && last->code == code &&
-            task->from_ms < last->to_ms + least_ms &&
+        if (last && is_short && last->lane == tasks[i].lane && task->from_ms < last->to_ms + least_ms &&
             (last->tasks > 1 || last->to_ms - last->from_ms < least_ms)) {
             last->to_ms = task->to_ms > last->to_ms ? task->to_ms : last->to_ms;
             last->tasks++;
             continue;
         }
+        last_of[code] = &out[made];
         out[made++] = (block){task->from_ms, task->to_ms, tasks[i].lane, code, task->task, 1};
     }
     return made;
@@ -181,12 +189,12 @@ static void put_lanes(const composing *c, placed *tasks, block *blocks)
         uint32_t at = 0;
         while (at < lanes_count && !is_same_lane(history, &lanes[at], task->rank, task->executor, is))
             at++;
-        if (at < lanes_count && task->to_ms > task->from_ms)
+        if (at < lanes_count)
             tasks[count++] = (placed){at, task};
     }
     if (count)
         qsort(tasks, count, sizeof *tasks, by_lane);
-    uint64_t least_ms = (history->ended_ms - history->begun_ms) / PIXELS;
+    uint64_t least_ms = (history->ended_ms - history->begun_ms) / PIXELS + 1;
     size_t made = make_blocks(tasks, count, least_ms, blocks);
     while (made > BLOCKS_MAX) {
         least_ms = least_ms * 2 + 1;
@@ -225,8 +233,8 @@ static void put_load(const composing *c)
         add_load(c, bins[at->kind], each_ms, at->from_ms, at->to_ms, trm_past_ms(at));
     }
     for (size_t i = 0; bins && i < history->unlisted_count; i++) {
-        const trm_unlisted_at *at = &history->unlisted_at[i];
-        add_load(c, bins[at->kind], each_ms, at->from_ms, at->at_ms, at->ms);
+        const trm_unlisted *at = &history->unlisted[i];
+        add_load(c, bins[at->sum.kind], each_ms, at->sum.from_ms, at->sum.to_ms, at->ms);
     }
     trm_json_object(c->json, "load");
     trm_json_u64(c->json, "each", each_ms);
@@ -296,6 +304,8 @@ static void put_stages(const composing *c)
         trm_json_u64(c->json, "compress_ms", at->compress_ms);
         trm_json_u64(c->json, "queued_ms", at->queued_ms);
         trm_json_u64(c->json, "wait_ms", at->wait_ms);
+        trm_json_u64(c->json, "wasted_ms", at->wasted_ms);
+        trm_json_u64(c->json, "shuffle_ms", at->shuffle_ms);
         trm_json_u64(c->json, "median_ms", at->median_ms);
         trm_json_u64(c->json, "longest_ms",
                      at->longest == SIZE_MAX ? 0 : trm_past_ms(&c->history->tasks[at->longest]));
@@ -353,8 +363,7 @@ static void put_slow(const composing *c)
          i++) {
         trm_findings_name(c->history, room[i], name);
         trm_findings_why_slow(c->findings, c->history, room[i], why);
-        snprintf(where, sizeof where, "rank %u, %.250s", room[i]->rank,
-                 trm_history_host(c->history, room[i]->rank));
+        snprintf(where, sizeof where, "rank %u, %.250s", room[i]->rank, room[i]->host);
         trm_json_object(c->json, NULL);
         trm_json_string(c->json, "name", name);
         trm_json_string(c->json, "where", where);
@@ -412,8 +421,36 @@ static void put_all_partitions(const composing *c)
     free(room);
 }
 
+static void put_keys(const composing *c)
+{
+    const trm_past *heaviest[KEYS_MAX];
+    trm_json_list(c->json, "keys");
+    for (size_t count = 0; count < KEYS_MAX; count++) {
+        const trm_past *best = NULL;
+        for (size_t i = 0; i < c->history->count; i++) {
+            const trm_past *at = &c->history->tasks[i];
+            bool is_better = at->key && (!best || at->key_records > best->key_records);
+            for (size_t k = 0; k < count && is_better; k++)
+                is_better = strcmp(heaviest[k]->key, at->key) != 0;
+            best = is_better ? at : best;
+        }
+        if (!best)
+            break;
+        heaviest[count] = best;
+        trm_json_object(c->json, NULL);
+        trm_json_string(c->json, "key", best->key);
+        trm_json_u64(c->json, "records", best->key_records);
+        trm_json_u64(c->json, "of", best->records_in);
+        trm_json_u64(c->json, "task", best->task);
+        trm_json_u64(c->json, "job", best->job);
+        trm_json_u64(c->json, "call", best->call);
+        trm_json_close(c->json);
+    }
+    trm_json_close(c->json);
+}
+
 typedef struct rank_sum {
-    uint64_t tasks, busy_ms, bytes_in, remote_bytes;
+    uint64_t tasks, busy_ms, bytes, bytes_in, remote_bytes;
 } rank_sum;
 
 static void put_ranks(const composing *c)
@@ -427,6 +464,7 @@ static void put_ranks(const composing *c)
         sums[at->rank].tasks += at->end == TRM_ATTEMPT_DONE;
         sums[at->rank].busy_ms += trm_past_ms(at);
         sums[at->rank].bytes_in += at->bytes_in;
+        sums[at->rank].bytes += at->bytes;
         sums[at->rank].remote_bytes += at->remote_bytes;
     }
     trm_json_list(c->json, "ranks");
@@ -441,6 +479,7 @@ static void put_ranks(const composing *c)
         trm_json_u64(c->json, "tasks", sums[i].tasks);
         trm_json_u64(c->json, "busy_ms", sums[i].busy_ms);
         trm_json_u64(c->json, "bytes_in", sums[i].bytes_in);
+        trm_json_u64(c->json, "bytes", sums[i].bytes);
         trm_json_u64(c->json, "remote_bytes", sums[i].remote_bytes);
         trm_json_close(c->json);
     }
@@ -494,11 +533,16 @@ static void put_data(const composing *c, uint64_t now_ms)
     trm_json_u64(c->json, "made_ms", now_ms);
     trm_json_u64(c->json, "begun_ms", history->begun_ms);
     trm_json_u64(c->json, "ended_ms", history->ended_ms);
+    trm_json_u64(c->json, "paused_ms", history->paused_ms);
     trm_json_u64(c->json, "damaged", history->damaged);
     uint64_t unlisted = 0;
-    for (unsigned kind = 0; kind < TRM_STAGE_KINDS; kind++)
-        unlisted += history->unlisted[kind].tasks;
+    for (size_t i = 0; i < history->unlisted_count; i++)
+        unlisted += history->unlisted[i].tasks;
     trm_json_u64(c->json, "unlisted", unlisted);
+    trm_json_list(c->json, "kinds");
+    for (unsigned kind = 0; kind < TRM_STAGE_KINDS; kind++)
+        trm_json_string(c->json, NULL, trm_stage_kind_name(kind));
+    trm_json_close(c->json);
     trm_json_list(c->json, "jobs");
     for (uint32_t i = 0; i < history->jobs_count; i++)
         trm_json_string(c->json, NULL, history->jobs[i] ? history->jobs[i] : "");
@@ -511,6 +555,7 @@ static void put_data(const composing *c, uint64_t now_ms)
     put_running(c);
     put_slow(c);
     put_all_partitions(c);
+    put_keys(c);
     put_ranks(c);
     put_counters(c);
     put_bindings(c);
@@ -658,6 +703,14 @@ trm_work *trm_report_begin(trm_background *background, const char *state_dir, tr
     return &self->work;
 }
 
+trm_status trm_report_check_path(const char *path, trm_err *err)
+{
+    struct stat found;
+    if (strcmp(path, "-") == 0 || (lstat(path, &found) == 0 && !S_ISREG(found.st_mode)))
+        return trm_err_set(err, TRM_EOUTPUT, "cannot write to '%s': it is not a regular file", path);
+    return TRM_OK;
+}
+
 int trm_report_command(int argc, char **argv)
 {
     const char *dir = NULL, *path = NULL;
@@ -681,7 +734,8 @@ int trm_report_command(int argc, char **argv)
         return trm_help_hint("report");
     }
     path = path ? path : TRM_REPORT_NAME;
-    if ((trace ? trm_trace_write : trm_report_write)(dir, path, &err) == TRM_OK) {
+    if (trm_report_check_path(path, &err) == TRM_OK &&
+        (trace ? trm_trace_write : trm_report_write)(dir, path, &err) == TRM_OK) {
         trm_info("The %s is in %s", trace ? "trace" : "report", path);
         return TRM_EXIT_DONE;
     }

@@ -20,6 +20,10 @@ trm_status trm_report_write(const char *dir, const char *path, trm_err *err);
  */
 trm_work *trm_report_begin(trm_background *background, const char *state_dir, trm_work *before);
 
+/* Whether a file may be renamed to a path that the user has given. TRM_EOUTPUT: it would replace a device, a
+ * pipe or a link, such as /dev/stdout. */
+trm_status trm_report_check_path(const char *path, trm_err *err);
+
 int trm_report_command(int argc, char **argv);
 
 #endif

@@ -2,6 +2,8 @@
 
 #include "tool/terminal.h"
 
+#include "runtime/json.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -36,4 +38,35 @@ size_t trm_terminal_fit(const char *line, unsigned columns)
             return whole ? whole : len;
     }
     return len;
+}
+
+void trm_terminal_print(FILE *out, const char *text, size_t len)
+{
+    for (const uint8_t *at = (const uint8_t *)text, *end = at + len; at < end;) {
+        size_t step = trm_utf8_bytes(at, (size_t)(end - at));
+        if (!step || (*at < ' ' && *at != '\n' && *at != '\t') || *at == 0x7f ||
+            (*at == 0xc2 && at[1] < 0xa0))
+            putc('?', out);
+        else
+            fwrite(at, 1, step, out);
+        at += step ? step : 1;
+    }
+}
+
+void trm_terminal_wrap(FILE *out, const char *first, const char *text, unsigned columns)
+{
+    size_t indent = strlen(first), column = indent;
+    fputs(first, out);
+    while (*text) {
+        const char *close = *text == '`' ? strchr(text + 1, '`') : NULL, *from = close ? close : text;
+        size_t len = (size_t)(from - text) + strcspn(from, " \t\n");
+        if (column > indent && column + 1 + len > columns)
+            column = (size_t)fprintf(out, "\n%*s", (int)indent, "") - 1;
+        else if (column > indent)
+            column += (size_t)fprintf(out, " ");
+        trm_terminal_print(out, text, len);
+        column += len;
+        text += len + (text[len] != 0);
+    }
+    putc('\n', out);
 }

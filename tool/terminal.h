@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdio.h>
 
 #define TRM_TERMINAL_CLEAR_LINE "\r\033[K"
 
@@ -20,5 +21,13 @@ bool trm_terminal_look(int fd, trm_terminal_size *out);
 /* How many bytes of a line, up to its newline or end, fit into `columns`. A longer one ends before a comma or
  * colon if there is one: half a number would be a wrong one. */
 size_t trm_terminal_fit(const char *line, unsigned columns);
+
+/* Prints text that comes from a job. Control characters but newline and tab become '?', so that it cannot
+ * steer the terminal. */
+void trm_terminal_print(FILE *out, const char *text, size_t len);
+
+/* The same as a paragraph that `first` begins and indents. A `command` stays on one line, for people to copy.
+ */
+void trm_terminal_wrap(FILE *out, const char *first, const char *text, unsigned columns);
 
 #endif

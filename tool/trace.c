@@ -45,7 +45,8 @@ static trm_json *begin(tracing *self, const char *phase, const char *name, uint6
     trm_json_string(&self->json, "ph", phase);
     trm_json_string(&self->json, "name", name);
     trm_json_u64(&self->json, "pid", process);
-    trm_json_u64(&self->json, "tid", number);
+    /* As in an operating system, which viewers assume, no two processes share the number of a thread. */
+    trm_json_u64(&self->json, "tid", number ? TRM_RANKS_MAX + process * TRM_EXECUTORS_MAX + number : process);
     return &self->json;
 }
 

@@ -5,6 +5,7 @@
 #include "jobs/exit_code.h"
 #include "runtime/clock.h"
 #include "runtime/diag.h"
+#include "tool/findings.h"
 #include "tool/job_status.h"
 #include "tool/terminal.h"
 
@@ -16,8 +17,10 @@
 #include <unistd.h>
 
 #define LOOK_MS 1000 /* the job writes its record as often */
-#define MISSES_MAX                                                                                           \
-    5u /* looks in a row that fail: a file server may lose a file that is just being replaced */
+/* Looks in a row that may fail: a file server may lose a file that is just being replaced. */
+#define MISSES_MAX 5u
+#define EXPLAIN_SHARE 50u /* reading the job's events takes at most one part in so many of the time */
+#define FINDINGS_SHOWN 2u
 
 #define INDENT 12u /* of what goes on in a second line, as in the record */
 
@@ -78,7 +81,8 @@ static unsigned draw_line(FILE *out, const char *line, const trm_terminal_size *
     unsigned begun = row;
     for (unsigned indent = 0; row<size->rows; indent = size->columns> 4 * INDENT ? INDENT : 0) {
         size_t len = trm_terminal_fit(line, size->columns - indent);
-        fprintf(out, "%s%*s%.*s" REST_OF_LINE_CLEAR, row++ ? "\r\n" : "", indent, "", (int)len, line);
+        /* Cleared first: behind a full line that would erase its last character. */
+        fprintf(out, "%s" REST_OF_LINE_CLEAR "%*s%.*s", row++ ? "\r\n" : "", indent, "", (int)len, line);
         line += len;
         if (!*line || *line == '\n')
             break;
@@ -97,18 +101,39 @@ static void draw(const char *text)
     if (!out)
         return;
     fputs(SCREEN_TOP, out);
-    for (unsigned row = 0; *text && row < size.rows;) {
+    unsigned row = 0;
+    while (*text && row < size.rows) {
         row += draw_line(out, text, &size, row);
         text += strcspn(text, "\n");
         text += *text != 0;
     }
-    fputs(REST_CLEAR, out);
+    if (row < size.rows)
+        fputs("\r\n" REST_CLEAR, out);
     fclose(out);
     put(frame, len);
     free(frame);
 }
 
 /* ---- The job ---------------------------------------------------------------------------------------- */
+
+/* The most important of what `trireme explain` says. */
+static void print_findings(const trm_standing *at, FILE *out)
+{
+    static trm_history history;
+    static trm_findings findings;
+    static uint64_t due_ns;
+    trm_terminal_size size;
+    trm_err err;
+    uint64_t begun_ns = trm_clock_now_ns();
+    if (begun_ns >= due_ns && trm_history_read(&history, at->look.state_dir, &err) == TRM_OK) {
+        trm_findings_make(&findings, &history, at->now_ms, &err);
+        trm_history_close(&history);
+        due_ns = begun_ns + (trm_clock_now_ns() - begun_ns) * EXPLAIN_SHARE;
+    }
+    for (uint32_t i = 0; i < findings.count && i < FINDINGS_SHOWN && trm_terminal_look(STDOUT_FILENO, &size);
+         i++)
+        trm_terminal_wrap(out, "  - ", findings.at[i].what, size.columns);
+}
 
 static void show(const trm_standing *at, trm_progress_view *view, char line[TRM_PROGRESS_TEXT_BYTES])
 {
@@ -121,7 +146,7 @@ static void show(const trm_standing *at, trm_progress_view *view, char line[TRM_
     FILE *out = open_memstream(&text, &len);
     if (!out)
         return;
-    trm_standing_print(at, line, out);
+    trm_standing_print(at, line, print_findings, out);
     fclose(out);
     draw(text);
     free(text);
@@ -181,7 +206,7 @@ int trm_watch(const char *dir)
         trm_error("%s", err.text);
         return TRM_EXIT_REFUSED;
     }
-    trm_standing_print(&at, NULL, stdout);
+    trm_standing_print(&at, NULL, NULL, stdout);
     int code = trm_standing_exit_status(&at);
     trm_standing_close(&at);
     return code;

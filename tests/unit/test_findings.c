@@ -128,8 +128,7 @@ static void a_skewed_key(void **state)
                       "records\":4900"
                     : ",\"cpu_ms\":290,\"bytes_in\":1000");
     read_back(DONE);
-    expect("skew",
-           "reduce task 5 on b, which took 9.0 s (half of them took 0.30 s at most): key 'the' has 4900 of",
+    expect("skew", "reduce task 5 on b, which took 9.0 s (the median is 0.30 s): key 'the' has 4900 of",
            "`.fold`");
 }
 
@@ -206,9 +205,9 @@ static void alike(const char *stage, const char *effort)
 static void slow_disks(void **state)
 {
     alike("map", ",\"cpu_ms\":190,\"read_ms\":800,\"bytes_in\":8000000");
-    expect("slow-input", "10 MB/s for each", "file server");
+    expect("slow-input", "10 MB/s per executor", "file server");
     alike("reduce", ",\"cpu_ms\":190,\"sync_ms\":800,\"bytes_in\":8000");
-    expect("slow-output", "the disk to which they write", "--partitions 4");
+    expect("slow-output", "The disk of the output directory", "--partitions 4");
 }
 
 static void little_memory(void **state)
@@ -241,13 +240,82 @@ static void compressed(const char *ms)
 static void useless_compression(void **state)
 {
     compressed(",\"cpu_ms\":980,\"write_ms\":10,\"compress_ms\":470,\"bytes_in\":98305100");
-    expect("compression",
-           "1.6 GB of pairs into 330 MB, which took executors 7.5 s and saved them about 0.62 s",
+    expect("compression", "1.6 GB of pairs to 330 MB, which took executors 7.5 s and saved them about 0.62 s",
            "--compress");
-    compressed(",\"cpu_ms\":700,\"write_ms\":290,\"compress_ms\":470,\"bytes_in\":98305100");
-    if (findings.count) /* the disk is slow, and would have had five times as much to write */
-        fail_msg("%s: %s", findings.at[0].name, findings.at[0].what);
+    compressed(",\"cpu_ms\":700,\"write_ms\":290,\"spills\":1,\"compress_ms\":470,\"bytes_in\":98305100");
+    assert_int_equal(findings.count,
+                     1); /* the disk is slow, and would have had five times as much to write */
+    expect("slow-scratch", "is slow", "--scratch");
+}
+
+static void compression_hides_a_slow_scratch(void **state)
+{
+    begin();
+    for (unsigned i = 0; i < RANKS; i++)
+        event(0, "\"event\":\"rank_ready\",\"rank\":%u,\"host\":\"a\",\"executors\":1", i);
+    for (unsigned i = 0; i < 16; i++)
+        task("map", i, i % RANKS, i / RANKS * 1000u, 1000,
+             ",\"cpu_ms\":850,\"write_ms\":150,\"compress_ms\":400,\"spills\":1");
+    read_back(DONE);
+    expect("slow-scratch", "6.4 s on compression", "--scratch DIR");
+}
+
+static void the_first_task_is_not_the_only_one(void **state)
+{
+    begin();
+    task("map", 0, 0, 0, 8000, ",\"cpu_ms\":7900");
+    read_back("\"state\":\"running\",\"written_ms\":1700000019500");
+    assert_int_equal(findings.count, 0);
     end();
+}
+
+static void a_host_that_finishes_nothing(void **state)
+{
+    begin();
+    event(3000, "\"event\":\"speculated\",\"stage\":\"map\",\"task\":11,\"rank\":2,\"first_rank\":3");
+    for (unsigned i = 0; i < 12; i++)
+        task("map", i, i % 3, i / 3 * 1000u, 1000, ",\"cpu_ms\":990");
+    read_back(DONE);
+    expect("slow-rank", "Rank 3 on host d is slow: it finished 0", "`--host`");
+}
+
+static void a_driver_is_no_straggler(void **state)
+{
+    begin();
+    even_maps();
+    for (unsigned i = 0; i < 3; i++)
+        task("driver", i, 0, i * 2000u, 1 + i * i * 10, "");
+    read_back(DONE);
+    assert_int_equal(findings.count, 0);
+    end();
+}
+
+/* A day later, with fewer ranks, on other hosts. */
+static void resumed_elsewhere(void **state)
+{
+    const uint64_t day_ms = 86400000;
+    begin();
+    for (unsigned i = 0; i < 4; i++)
+        task("map", i, i, 0, i == 1 ? 9000 : 300,
+             i == 1 ? ",\"cpu_ms\":8900,\"bytes_in\":30000" : ",\"cpu_ms\":290,\"bytes_in\":1000");
+    event(day_ms, "\"event\":\"launch\",\"job\":\"words\",\"epoch\":2");
+    for (unsigned i = 0; i < 2; i++)
+        event(day_ms, "\"event\":\"rank_ready\",\"rank\":%u,\"host\":\"z\",\"executors\":1", i);
+    read_back(DONE);
+    assert_non_null(strstr(findings.summary, "took 9.0 s on 2 executors, 2 ranks and 1 host"));
+    expect("skew", "map task 1 on b,", "--split-size");
+}
+
+static void most_tasks_are_only_counted(void **state)
+{
+    begin();
+    for (unsigned i = 0; i < 4; i++)
+        task("map", i, i, 0, 1000, ",\"job\":1,\"cpu_ms\":190,\"read_ms\":800,\"bytes_in\":8000000");
+    event(100000, "\"event\":\"tasks\",\"stage\":\"map\",\"job\":1,\"tasks\":396,\"ms\":396000,\"bytes_in\":"
+                  "3168000000");
+    read_back(DONE);
+    assert_int_equal(findings.stages, 1);
+    expect("slow-input", "10 MB/s", "file server");
 }
 
 /* ---- Jobs that fail, or stand still ------------------------------------------------------------------- */
@@ -276,6 +344,25 @@ static void failures(void **state)
         assert_string_equal(findings.state, "failed");
         expect("failed", "map task 7 failed on rank 2 (c): 'x' at byte 12: no", cases[i].help);
     }
+}
+
+static void a_failed_attempt_is_not_the_cause(void **state)
+{
+    begin();
+    event(10,
+          "\"event\":\"failed\",\"stage\":\"map\",\"task\":7,\"status\":\"TRM_EKERNEL\",\"why\":\"once\"");
+    even_maps();
+    read_back("\"state\":\"failed\",\"tasks_failed\":0,\"why\":\"cannot publish\"");
+    expect("failed", "cannot publish", "");
+}
+
+static void an_excluded_rank(void **state)
+{
+    begin();
+    even_maps();
+    event(10, "\"event\":\"rank_excluded\",\"rank\":2,\"host\":\"c\",\"why\":\"no room\"");
+    read_back(DONE);
+    expect("unused-ranks", "Rank 2 (c): no room", "");
 }
 
 static void interrupted(void **state)
@@ -311,8 +398,7 @@ static void lost_ranks(void **state)
     event(4000, "\"event\":\"lost\",\"count\":4");
     read_back(DONE);
     assert_string_equal(history.marks[0].text, "Rank 2 (c) was lost: silence");
-    expect("lost-ranks", "1 rank was lost, and others took the tasks. 4 map outputs had to be made again.",
-           "--replicas 2");
+    expect("lost-ranks", "Rank 2 (c) was lost: silence. 4 map outputs had to be made again.", "--replicas 2");
 }
 
 /* ---- Damaged records ------------------------------------------------------------------------------------
@@ -359,6 +445,14 @@ int main(void)
         cmocka_unit_test(waiting_for_no_file),
         cmocka_unit_test(useless_compression),
         cmocka_unit_test(failures),
+        cmocka_unit_test(a_host_that_finishes_nothing),
+        cmocka_unit_test(the_first_task_is_not_the_only_one),
+        cmocka_unit_test(compression_hides_a_slow_scratch),
+        cmocka_unit_test(a_driver_is_no_straggler),
+        cmocka_unit_test(resumed_elsewhere),
+        cmocka_unit_test(most_tasks_are_only_counted),
+        cmocka_unit_test(a_failed_attempt_is_not_the_cause),
+        cmocka_unit_test(an_excluded_rank),
         cmocka_unit_test(interrupted),
         cmocka_unit_test(a_kernel_that_loops),
         cmocka_unit_test(lost_ranks),

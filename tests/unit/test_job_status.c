@@ -71,7 +71,7 @@ static const char *print(const char *text, bool in_use, bool done)
     FILE *file = fmemopen(out, sizeof out, "w");
     at = (trm_standing){.now_ms = NOW_MS, .look = {.in_use = in_use, .done = done}};
     at.record = text ? parse(&at.doc, text) : NULL;
-    trm_standing_print(&at, NULL, file);
+    trm_standing_print(&at, NULL, NULL, file);
     fclose(file);
     trm_standing_close(&at);
     return out;

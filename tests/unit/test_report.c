@@ -140,6 +140,24 @@ static void many_tasks(void **state)
     end(&self);
 }
 
+/* No two neighbours are alike. */
+static void every_other_attempt_fails(void **state)
+{
+    page self;
+    begin(&self, 1, 1);
+    for (unsigned i = 0; i < 21000; i++) {
+        uint64_t at_ms = BEGIN_MS + i * 10;
+        fprintf(self.events,
+                "{\"t\":%" PRIu64 ",\"event\":\"failed\",\"stage\":\"map\",\"from\":%" PRIu64
+                ",\"to\":%" PRIu64 "}\n",
+                at_ms + 5, at_ms, at_ms + 5);
+        task(&self, i, 0, 0, i * 10 + 5, 5);
+    }
+    read_page(&self);
+    assert_true(self.len < 1u << 20);
+    end(&self);
+}
+
 static void no_job(void **state)
 {
     temp_tree tree;
@@ -153,6 +171,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_is_in_it),
         cmocka_unit_test(many_tasks),
+        cmocka_unit_test(every_other_attempt_fails),
         cmocka_unit_test(no_job),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
