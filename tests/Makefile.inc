@@ -90,6 +90,8 @@ check_LTLIBRARIES += tests/kernels/kernel_good.la
 tests_kernels_kernel_good_la_LDFLAGS = $(test_kernel_flags)
 check_LTLIBRARIES += tests/kernels/kernel_gate.la
 tests_kernels_kernel_gate_la_LDFLAGS = $(test_kernel_flags)
+check_LTLIBRARIES += tests/kernels/kernel_slow.la
+tests_kernels_kernel_slow_la_LDFLAGS = $(test_kernel_flags)
 check_LTLIBRARIES += tests/kernels/kernel_spill.la
 tests_kernels_kernel_spill_la_LDFLAGS = $(test_kernel_flags)
 check_LTLIBRARIES += tests/kernels/kernel_poison.la
@@ -392,7 +394,7 @@ cluster_scripts += tests/cluster/data_sets.sh tests/cluster/driver.sh tests/clus
 cluster_scripts += tests/cluster/inputs.sh
 cluster_scripts += tests/cluster/deaths.sh tests/cluster/edges.sh tests/cluster/failed.sh tests/cluster/gone.sh
 cluster_scripts += tests/cluster/develop.sh tests/cluster/program.sh
-cluster_scripts += tests/cluster/report.sh tests/cluster/watch.sh tests/cluster/metrics.sh
+cluster_scripts += tests/cluster/explain.sh tests/cluster/report.sh tests/cluster/watch.sh tests/cluster/metrics.sh
 cluster_scripts += tests/cluster/crash.sh tests/cluster/given.sh tests/cluster/log_command.sh tests/cluster/relaunch.sh tests/cluster/replicas.sh
 cluster_scripts += tests/cluster/hostile.sh
 cluster_scripts += tests/cluster/sbatch.sh tests/cluster/slurm.sh
@@ -420,8 +422,8 @@ check_LTLIBRARIES += tests/support/finalize_seen.la
 tests_support_finalize_seen_la_LDFLAGS = $(test_kernel_flags)
 check_PROGRAMS += tests/cluster/read_log
 tests_cluster_read_log_LDADD =
-EXTRA_DIST += tests/support/hosts.sh tests/support/slurm.sh tests/support/steps.sh tests/support/recipes.py tests/support/watch.py tests/support/metrics.py tests/support/trace.py
-mostlyclean-local: # what slurm.sh has unpacked
-	rm -rf slurm-packages slurm-packages.log
+EXTRA_DIST += tests/support/hosts.sh tests/support/slurm.sh tests/support/steps.sh tests/support/recipes.py tests/support/watch.py tests/support/metrics.py tests/support/trace.py tests/support/browser.py
+mostlyclean-local: # what slurm.sh has unpacked, and the pictures of report.sh
+	rm -rf slurm-packages slurm-packages.log tests/cluster/report-pages
 dist_check_SCRIPTS += $(cluster_scripts)
 TESTS += $(cluster_scripts)

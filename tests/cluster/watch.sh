@@ -48,10 +48,14 @@ got=$?
 [ $got = 1 ] && pass "$name" || fail "$name" "exit status $got"
 
 # Its record is of a time to come, so that it never is too old.
-name='its directory goes away'
+name='a copy of the state'
 begin "$@" || fail "$name" "$why"
 cp -r "$work/out/.trireme" "$work/state"
 sed -i 's/"written_ms":[0-9]*/"written_ms":9999999999999/' "$work/state/status.json"
+echo '{"v":1,"t":1,"event":"rank_lost","rank":1,"host":"far"}' >>"$work/state/events.jsonl"
+seen 'it shows what explain says' explains "$trireme" status --watch "$work/state"
+name='its directory goes away'
+: >"$work/seen"
 "$trireme" status --watch "$work/state" >"$work/seen" 2>"$work/err" &
 watcher=$!
 await 'a line' grep -q '^mapping' "$work/seen" || fail "$name" "$why"

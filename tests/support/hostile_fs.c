@@ -11,11 +11,13 @@
  *   TRM_HOSTILE_CALLS   which calls, with commas: open stat rename link unlink mkdir sync list read write;
  *                       without it, all but read and write
  *
+ *   TRM_HOSTILE_MB_S    each process writes at most so many megabytes per second; 0: no limit; 0
+ *
  *   TRM_HOSTILE_NOTE    a file that gets a line for each failure
  *
  * A call that fails may have been done all the same, as on a network file system that loses the answer: half
  * of the failures of rename, link, unlink, mkdir and an open that creates are such. Reads and writes fail and
- * are never delayed.
+ * are delayed only by TRM_HOSTILE_MB_S.
  *
  * Each process draws from a stream of its own, which follows from the seed, the launch, the rank, and which
  * child of its parent it is; the number of the call is the place in the stream. The same seed therefore gives
@@ -57,7 +59,7 @@ typedef struct fate {
 
 static const char *under; /* NULL: nothing is touched */
 static const char *note;
-static unsigned longest_ms, errors;
+static unsigned longest_ms, errors, megabytes_s;
 static bool is_chosen[KINDS];
 static uint64_t stream, calls, children;
 static bool is_launcher;
@@ -126,6 +128,7 @@ __attribute__((constructor)) static void begin(void)
     note = getenv("TRM_HOSTILE_NOTE");
     longest_ms = (unsigned)number_of("TRM_HOSTILE_MS", MS_DEFAULT);
     errors = (unsigned)number_of("TRM_HOSTILE_ERRORS", 0);
+    megabytes_s = (unsigned)number_of("TRM_HOSTILE_MB_S", 0);
     choose_calls(getenv("TRM_HOSTILE_CALLS"));
     uint64_t rank = number_of("OMPI_COMM_WORLD_RANK", UINT32_MAX);
     is_launcher = rank == UINT32_MAX && (strcmp(own, "trireme") == 0 || strcmp(own, "lt-trireme") == 0);
@@ -165,13 +168,24 @@ static bool resolve(int dir_fd, const char *path, char out[PATH_MAX])
     return true;
 }
 
-static void delay(trm_draw *draw)
+static void sleep_us(uint64_t us)
 {
-    uint64_t longest_us = (longest_ms * 1000ull) >> trm_draw_below(draw, DELAY_STEPS);
-    uint64_t us = longest_us / 2 + trm_draw_below(draw, longest_us / 2 + 1);
     struct timespec left = {.tv_sec = (time_t)(us / 1000000), .tv_nsec = (long)(us % 1000000) * 1000};
     while (nanosleep(&left, &left) != 0 && errno == EINTR) /* a signal does not hurry a file server */
         continue;
+}
+
+static void delay(trm_draw *draw)
+{
+    uint64_t longest_us = (longest_ms * 1000ull) >> trm_draw_below(draw, DELAY_STEPS);
+    sleep_us(longest_us / 2 + trm_draw_below(draw, longest_us / 2 + 1));
+}
+
+static void throttle(int fd, size_t len)
+{
+    char where[PATH_MAX];
+    if (under && megabytes_s && resolve(fd, NULL, where) && is_below(where))
+        sleep_us(len / megabytes_s);
 }
 
 static int draw_error(trm_draw *draw, bool changes)
@@ -296,12 +310,14 @@ SHOWN ssize_t pread(int fd, void *out, size_t len, off_t offset)
 
 SHOWN ssize_t write(int fd, const void *bytes, size_t len)
 {
+    throttle(fd, len);
     fate met = meet(WRITE, true, fd, NULL);
     return met.error ? refuse(met.error) : REAL(write)(fd, bytes, len);
 }
 
 SHOWN ssize_t pwrite(int fd, const void *bytes, size_t len, off_t offset)
 {
+    throttle(fd, len);
     fate met = meet(WRITE, true, fd, NULL);
     return met.error ? refuse(met.error) : REAL(pwrite)(fd, bytes, len, offset);
 }

@@ -16,6 +16,7 @@ for thread, its in threads.items():
     its.sort()
     for before, after in zip(its, its[1:]):
         assert before[1] <= after[0], f'on thread {thread}: {before} and {after}'
+assert len({tid for _, tid in named}) == len(named), 'two processes share a thread'
 count = sum(map(len, threads.values()))
 assert count == int(slices), f'{count} slices'
 names = [event['name'] for event in events if event['ph'] == 'i']

@@ -24,6 +24,7 @@ class Terminal:
 
     def __init__(self, columns, rows, command, **variables):
         self.seen, self.text, self.row, self.column, self.columns = b'', [''], 0, 0, columns
+        self.rows = rows
         self.rest = b''  # a code that has not come whole
         self.pid, self.fd = pty.fork()
         if self.pid == 0:
@@ -33,7 +34,7 @@ class Terminal:
             os.execv(command[0], command)
 
     def resize(self, columns, rows):
-        self.columns = columns
+        self.columns, self.rows = columns, rows
         fcntl.ioctl(self.fd, termios.TIOCSWINSZ, struct.pack('HHHH', rows, columns, 0, 0))
 
     def put(self, token):
@@ -44,10 +45,12 @@ class Terminal:
             self.text += [''] * (self.row + 1 - len(self.text))
         elif token == b'\033[H':
             self.row = self.column = 0
+            self.text = self.text[:self.rows]
         elif token == b'\033[K':
+            expect('the last character of a full line is erased', self.column != self.columns)
             self.text[self.row] = self.text[self.row][:self.column]
         elif token == b'\033[J':
-            self.text = self.text[:self.row + 1]
+            self.text = self.text[:self.row] + [self.text[self.row][:self.column]]
         elif not token.startswith(b'\033'):
             text = token.decode(errors='replace')
             line = self.text[self.row][:self.column].ljust(self.column)
@@ -113,6 +116,13 @@ def narrow(watch, _):
     os.write(terminal.fd, b'\003')
     expect('Ctrl-C does not end it', terminal.end() == -signal.SIGINT)
     expect('the terminal is not as it was', is_restored(terminal))
+
+
+def explains(watch, _):
+    terminal = Terminal(80, 24, watch)
+    terminal.until(r'- Rank 1 \(far\) was lost')
+    os.write(terminal.fd, b'\003')
+    terminal.end()
 
 
 def dumb(watch, directory):
