@@ -67,6 +67,7 @@ typedef struct launch {
     bool given_up;             /* … because nobody led the job any more */
     uint64_t look_ns;          /* a rank has left: when the record is looked at; 0: none has */
     uint64_t told_ms, told_ns; /* what it says of when it was written, and the last sign of life */
+    bool leaderless;           /* since it was last written, a rank has given up waiting for a leader */
     uint64_t written_ns;       /* when it was last seen to be written */
     uint64_t start_ns;         /* until when a rank must say something; 0: it has */
     uint64_t start_ms;         /* what the record says when this mpirun is started */
@@ -179,6 +180,8 @@ static void told(void *context, const char *kind, const char *text)
         progress_clear(self);
         self->result = (int)number;
         signal_later(self, self->command.end_signal, RESULT_WAIT_MS);
+    } else if (strcmp(kind, "leaderless") == 0) {
+        self->leaderless = true;
     } else if (strcmp(kind, "left") == 0 && !self->look_ns) {
         self->told_ns = self->written_ns = self->look_ns = trm_clock_now_ns();
     }
@@ -232,16 +235,20 @@ static uint64_t record_written_ms(const launch *self)
     return written_ms;
 }
 
-/* Whether anybody leads the job: he writes the record and holds the output's lock. The record stands still
- * while its disk is full or its server away, and the lock may outlive its host: neither is enough. */
+/* A leader writes the record and holds the output's lock. The record stands still while its disk is full or
+ * its server is away, so the lock counts for a while, too. But a frozen leader keeps its lock: that does not
+ * count once a rank has given up waiting for the leader. */
 static bool is_led(launch *self, uint64_t now_ns)
 {
     uint64_t written_ms = record_written_ms(self);
-    if (written_ms != self->told_ms)
+    if (written_ms && written_ms != self->told_ms) {
+        self->leaderless &= !self->told_ms; /* the first look does not show that anybody still writes */
+        self->told_ms = written_ms;
         self->written_ns = now_ns;
-    self->told_ms = written_ms;
-    return self->written_ns == now_ns || (now_ns < self->written_ns + LOCK_WAIT_MS * TRM_NS_PER_MS &&
-                                          trm_state_in_use(self->options->spec.output_dir, trm_fs_posix()));
+        return true;
+    }
+    return !self->leaderless && now_ns < self->written_ns + LOCK_WAIT_MS * TRM_NS_PER_MS &&
+           trm_state_in_use(self->options->spec.output_dir, trm_fs_posix());
 }
 
 /* When ranks of other hosts have died, mpirun may wait for ever though all others have left. One that
@@ -430,7 +437,7 @@ static trm_status run_once(launch *self, trm_err *err)
     trm_mpirun_where where = trm_launch_hosts_where(&self->hosts);
     self->result = -1;
     self->next_ns = self->look_ns = self->told_ms = 0;
-    self->pushed = self->given_up = self->rank_runs = self->mpi_runs = false;
+    self->pushed = self->given_up = self->leaderless = self->rank_runs = self->mpi_runs = false;
     self->stuck = NULL;
     self->start_ms = record_written_ms(self);
     set_environment(self);

@@ -368,6 +368,8 @@ int trm_rank_run(const trm_options *options)
     char text[16];
     snprintf(text, sizeof text, "%u", knows ? end.exit_code : self.platform.transport->rank);
     fflush(NULL);
+    if (!knows && end.exit_code == TRM_EXIT_LAUNCH)
+        trm_launch_tell("leaderless", text);
     trm_launch_tell(knows ? "result" : "left", text);
     close_all(&self, (int)end.exit_code, !knows && trm_launch_token());
     return (int)end.exit_code;

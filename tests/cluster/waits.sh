@@ -67,6 +67,17 @@ $(tell "began 0")$(tell "ready 0")$(tell "left 0")while :; do sleep 0.2; done"
 launch
 ended 0 && { says 'none leads' || fail "$title" 'it is not said'; } && nothing_left "$title" && pass "$title"
 
+# The only voter of two ranks freezes with the lock in its hands. This takes a real mpirun, and 45 s of waiting.
+title='the leader is frozen, and no other rank can lead'
+rm -rf "$work/out"
+timeout -k 5 240 "$trireme" run -n 2 --executors 1 -p gate="$work/gate" -p after=1 -p rounds=1 "$kernels/kernel_driver.so" \
+    "$work/input" -o "$work/out" >"$work/stdout" 2>"$work/err" &
+job=$!
+old=
+await 'the gate' test -e "$work/gate.waiting" && await 'a leader' has_other_leader && kill -STOP "$(field leader_pid)"
+: >"$work/gate"
+ended 0 && { says 'none leads' || fail "$title" 'it is not said'; } && nothing_left "$title" && pass "$title"
+
 # Nobody reads the pipe, as with a pager that is not scrolled.
 title='a reader that does not read'
 fake "$(tell "began 0")$(tell "ready 0")yes 'something to be read' | head -100000 >&2; exec sleep 1000"
