@@ -21,7 +21,7 @@ static int read_edge(trm_task *task, const trm_record *line)
     char *tab, *end;
     uint64_t one = strtoull(line->data, &tab, 10), other = strtoull(tab, &end, 10);
     if (tab == line->data || *tab != '\t' || end == tab + 1 || *end)
-        return trm_fail(task, "no two numbers of nodes: \"%.80s\"", line->data);
+        return trm_fail(task, "expected two node numbers: \"%.80s\"", line->data);
     uint64_t larger = one > other ? one : other, smaller = one > other ? other : one;
     trm_emit(task, &larger, sizeof larger, &smaller, sizeof smaller);
     return 0;

@@ -5,8 +5,8 @@
 
 enum { DISTINCT, ALL };
 
-TRM_PARAM(uint64_t, field, 0, "the field that counts; 0: the whole line");
-TRM_PARAM(bool, lines, false, "write each different line, or field, once");
+TRM_PARAM(uint64_t, field, 0, "the field to compare; 0: the whole line");
+TRM_PARAM(bool, lines, false, "write each distinct line or field once");
 
 static bool rows; /* of CSV are what counts: they are written as they are */
 
@@ -40,6 +40,6 @@ static const char *configure(trm_job *job)
     return wrong;
 }
 
-TRM_JOB(distinct, .help = "counts different lines", .in = {{.map = map, .value = "u", .fold = trm_sum}},
+TRM_JOB(distinct, .help = "counts distinct lines", .in = {{.map = map, .value = "u", .fold = trm_sum}},
         .reduce = reduce, .configure = configure, .out = {{.value = ""}},
         .totals = {[DISTINCT] = "distinct", [ALL] = "lines"});

@@ -29,10 +29,10 @@
 TRM_PARAM(const char *, command, NULL,
           "set by `trireme each COMMAND`, with {} for the line, {.} {/} {//} {/.} for parts of it, {#} for "
           "its number");
-TRM_PARAM(const char *, place, NULL, "a directory with a file `lines`, for what is done");
-TRM_PARAM(uint64_t, retries, 0, "how often a command that fails is tried again");
+TRM_PARAM(const char *, place, NULL, "the directory that holds the file `lines` and finished results");
+TRM_PARAM(uint64_t, retries, 0, "how many times to retry a failed command");
 TRM_PARAM(double, timeout, 0, "seconds that a command may take; 0: no limit");
-TRM_PARAM(uint64_t, list, 0, "set by itself: a checksum of the lines");
+TRM_PARAM(uint64_t, list, 0, "set automatically: a checksum of the lines");
 
 enum { OUTPUT, LOG, FAILED, ERRORS }; /* the job's outputs, and the first byte of what map emits */
 enum { COMMANDS_TOTAL, FAILED_TOTAL };
@@ -70,17 +70,17 @@ static const char *read_list(void)
     snprintf(path, sizeof path, "%s/lines", place);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0 || fstat(fd, &about))
-        return "its list of lines is not there";
+        return "the list of values is missing";
     size_t len = (size_t)about.st_size;
     const char *text = len ? mmap(NULL, len, PROT_READ, MAP_PRIVATE, fd, 0) : "";
     close(fd);
     if (text == MAP_FAILED)
-        return "its list of lines cannot be read";
+        return "cannot read the list of values";
     for (const char *at = text; at < text + len; at++)
         lines += *at == '\n';
     line = malloc((lines + 1) * sizeof *line);
     if (!line)
-        return "there is no memory for its list";
+        return "no memory for the list of values";
     line[0] = text;
     list = 0xcbf29ce484222325u;
     uint64_t count = 0;
@@ -475,7 +475,7 @@ static int run_all(trm_task *task, uint64_t first, uint64_t count, result *resul
         if (out[i].fd >= 0 && ftruncate(out[i].fd, (off_t)out[i].known))
             error = errno;
     if (!good)
-        trm_fail(task, "what is done cannot be kept in %.300s: %s", place, strerror(error));
+        trm_fail(task, "cannot save finished results in %.300s: %s", place, strerror(error));
     program_close(&log);
     program_close(&out[0].fd);
     program_close(&out[1].fd);
@@ -493,7 +493,7 @@ static int hand_on_file(trm_task *task, uint64_t number, unsigned output, int fd
         if (got < 0 && errno == EINTR)
             continue;
         if (got <= 0) {
-            trm_fail(task, "what line %" PRIu64 " has printed cannot be read in %.300s", number + 1, place);
+            trm_fail(task, "cannot read the saved output of value %" PRIu64 " in %.300s", number + 1, place);
             return -1;
         }
         trm_emit(task, &number, sizeof number, piece, (size_t)got + 1);

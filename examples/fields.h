@@ -7,8 +7,7 @@
 #include <string.h>
 
 TRM_PARAM(const char *, separator, "",
-          "between two fields; a blank: any number of blanks and tabs; without it a tab, or with --records "
-          "csv a comma");
+          "field separator; a space matches any run of blanks; default: tab, or comma with --records csv");
 
 static char between;
 static bool quotes; /* rows of CSV: a field may stand in quotes */

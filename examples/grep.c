@@ -15,10 +15,10 @@
 enum { LINES, MATCHES };
 
 TRM_PARAM(const char *, pattern, NULL, "a POSIX extended regular expression, in UTF-8");
-TRM_PARAM(bool, ignore_case, false, "letters match whatever their case");
-TRM_PARAM(bool, invert, false, "the lines that do not match");
+TRM_PARAM(bool, ignore_case, false, "match letters in either case");
+TRM_PARAM(bool, invert, false, "select the lines that do not match");
 TRM_PARAM(bool, path, false, "write the file's path before each line");
-TRM_PARAM(bool, offset, false, "write where the line begins, in bytes");
+TRM_PARAM(bool, offset, false, "write each line's byte offset");
 TRM_PARAM(bool, count, false, "write no lines, only count them");
 
 static regex_t compiled;

@@ -13,8 +13,8 @@
 
 enum { DOCUMENTS };
 
-TRM_PARAM(bool, names, false, "documents by name, without the directory");
-TRM_PARAM(const char *, separator, " ", "between two documents");
+TRM_PARAM(bool, names, false, "identify documents by file name only");
+TRM_PARAM(const char *, separator, " ", "the text between two documents");
 
 static int map(trm_task *task, const trm_record *line)
 {
@@ -77,5 +77,5 @@ static int reduce(trm_task *task, const void *word, size_t word_len, trm_records
     return 0;
 }
 
-TRM_JOB(invertedindex, .help = "lists the files that each word, a run of ASCII letters and digits, is in",
+TRM_JOB(invertedindex, .help = "lists the files that contain each word (a run of ASCII letters and digits)",
         .in = {{.map = map, .combine = combine}}, .reduce = reduce, .totals = {[DOCUMENTS] = "documents"});

@@ -12,11 +12,11 @@
 
 enum { RIGHT, LEFT };
 
-TRM_PARAM(uint64_t, left_field, 1, "of left, to join by");
-TRM_PARAM(uint64_t, right_field, 1, "of right, to join by");
-TRM_PARAM(bool, left_outer, false, "also lines of left that have no partner");
-TRM_PARAM(bool, right_outer, false, "also lines of right that have no partner");
-TRM_PARAM(bool, unpaired, false, "only lines of left that have no partner");
+TRM_PARAM(uint64_t, left_field, 1, "the join field of left");
+TRM_PARAM(uint64_t, right_field, 1, "the join field of right");
+TRM_PARAM(bool, left_outer, false, "also write unmatched lines of left");
+TRM_PARAM(bool, right_outer, false, "also write unmatched lines of right");
+TRM_PARAM(bool, unpaired, false, "write only unmatched lines of left");
 
 /* The key is what the field says, the value the line without it: a separator before each of the others. */
 static int map(trm_task *task, const trm_record *line)
@@ -27,7 +27,7 @@ static int map(trm_task *task, const trm_record *line)
     if (!field)
         return trm_fail(task, "no field %d in \"%.80s\"", (int)number, line->data);
     if (strlen(line->data) < line->len)
-        return trm_fail(task, "a zero byte behind \"%.80s\"", line->data);
+        return trm_fail(task, "unexpected zero byte after \"%.80s\"", line->data);
     char *behind = field + len;
     const char *key = read_field(field, &len);
     if (quotes && behind[0] && line->data[line->len - 1] == '\r')

@@ -18,10 +18,10 @@
 
 #define COLUMNS_MAX 30 /* a fold may have 32 numbers */
 
-TRM_PARAM(uint64_t, k, 8, "how many centres");
-TRM_PARAM(uint64_t, columns, 2, "numbers of a point");
-TRM_PARAM(double, precision, 1e-6, "stop when centres move less than this, together");
-TRM_PARAM(uint64_t, rounds, 100, "… and after so many at the latest");
+TRM_PARAM(uint64_t, k, 8, "number of centres");
+TRM_PARAM(uint64_t, columns, 2, "coordinates per point");
+TRM_PARAM(double, precision, 1e-6, "stop when the centres move less than this in total");
+TRM_PARAM(uint64_t, rounds, 100, "maximum number of rounds");
 
 /* ---- Points --------------------------------------------------------------------------------- */
 
@@ -33,7 +33,8 @@ static int read_point(trm_task *task, const trm_record *line)
         char *end;
         point[i] = strtod(at, &end);
         if (end == at || !isfinite(point[i]) || (*end != '\t' && *end))
-            return trm_fail(task, "no %llu numbers: \"%.80s\"", (unsigned long long)columns, line->data);
+            return trm_fail(task, "expected %llu numbers: \"%.80s\"", (unsigned long long)columns,
+                            line->data);
         at = *end ? end + 1 : end;
     }
     trm_emit(task, &line->offset, sizeof line->offset, point, columns * sizeof *point);

@@ -14,8 +14,8 @@
 
 TRM_PARAM(uint64_t, rows, 0, "of A");
 TRM_PARAM(uint64_t, inner, 0, "columns of A, which are the rows of B (0: as many as rows)");
-TRM_PARAM(uint64_t, columns, 0, "of B (0: as many as rows)");
-TRM_PARAM(uint64_t, band, 256, "rows of the product that are made at once: B is sent to each band");
+TRM_PARAM(uint64_t, columns, 0, "columns of B (0: as many as rows)");
+TRM_PARAM(uint64_t, band, 256, "rows of the product computed at once; B is sent to each band");
 
 enum { A, B };
 
@@ -71,7 +71,7 @@ static int multiply(trm_task *task, const void *key, size_t key_len, trm_records
     free(b);
     free(c);
     if (a_rows != height)
-        return trm_fail(task, "a is not one file with as many rows as -p rows says");
+        return trm_fail(task, "input a must be one file with exactly -p rows rows");
     return b_rows == inner
                ? 0
                : trm_fail(task, "b has %" PRIu64 " rows, and a has %" PRIu64 " columns", b_rows, inner);
@@ -83,7 +83,7 @@ static const char *configure(trm_job *job)
     columns = columns ? columns : rows;
     job->in[A].bytes = inner * sizeof(double);
     job->in[B].bytes = columns * sizeof(double);
-    return rows && band ? NULL : "say how many rows A has: -p rows=N";
+    return rows && band ? NULL : "the number of rows of A is required: -p rows=N";
 }
 
 TRM_JOB(matmul, .help = "multiplies two matrices", .configure = configure,

@@ -19,7 +19,7 @@ static int map(trm_task *task, const trm_record *line)
     if (semicolon)
         one.sum = strtod(semicolon + 1, &end);
     if (!semicolon || end == semicolon + 1 || *end)
-        return trm_fail(task, "no place and number: \"%.80s\"", line->data);
+        return trm_fail(task, "expected NAME;NUMBER: \"%.80s\"", line->data);
     trm_emit(task, line->data, (size_t)(semicolon - line->data), &one, sizeof one);
     return 0;
 }
@@ -31,5 +31,5 @@ static int reduce(trm_task *task, const void *place, size_t len, trm_records *va
     return 0;
 }
 
-TRM_JOB(mean, .help = "the mean of the numbers behind each name", .reduce = reduce,
+TRM_JOB(mean, .help = "computes the mean of the numbers for each name", .reduce = reduce,
         .in = {{.map = map, .value = "fu", .fold = trm_sum}});

@@ -8,8 +8,8 @@
 #include <string.h>
 
 TRM_PARAM(uint64_t, n, 0, "how many lines");
-TRM_PARAM(double, fraction, 0, "in place of n: which part of all lines, up to 1");
-TRM_PARAM(uint64_t, seed, 1, "another one draws other lines");
+TRM_PARAM(double, fraction, 0, "instead of n: the fraction of lines to keep, up to 1");
+TRM_PARAM(uint64_t, seed, 1, "the random seed");
 
 /* FNV-1a of the path, then the last steps of splitmix64. */
 static uint64_t draw(const trm_record *line)
@@ -93,7 +93,7 @@ static const char *header(trm_task *task)
 static const char *configure(trm_job *job)
 {
     if ((n > 0) == (fraction > 0) || fraction > 1)
-        return "say how many lines (-p n=1000) or which fraction of all (-p fraction=0.01)";
+        return "specify a number of lines (-p n=1000) or a fraction (-p fraction=0.01)";
     if (n > 0)
         return NULL;
     job->in[0] = (trm_source){.map = map_fraction};

@@ -32,7 +32,7 @@ static int map_event(trm_task *task, const trm_record *line)
     char *end = line->data + id;
     int64_t at = strtoll(end, &end, 10);
     if (id == line->len || *end)
-        return trm_fail(task, "no id and seconds: \"%.80s\"", line->data);
+        return trm_fail(task, "expected an id and seconds: \"%.80s\"", line->data);
     trm_emit(task, line->data, id, &at, sizeof at);
     return 0;
 }
@@ -57,7 +57,7 @@ static int reduce(trm_task *task, const void *id, size_t id_len, trm_records *va
     return 0;
 }
 
-TRM_JOB(sessions, .help = "joins users with their events, and makes sessions of these",
+TRM_JOB(sessions, .help = "joins users with their events and groups the events into sessions",
         .in = {[USERS] = {.from = "users", .map = map_user},
                [EVENTS] = {.from = "events", .map = map_event, .value = "<i"}},
         .reduce = reduce, .out = {{.file = "sessions"}, {.file = "unknown", .value = ""}});

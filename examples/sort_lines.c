@@ -18,7 +18,7 @@ enum { WITHOUT_FIELD };
 
 TRM_PARAM(const char *, key, "",
           "fields to sort by, such as 2n,1r: n is numeric, r reverse; n alone: the line");
-TRM_PARAM(bool, unique, false, "of lines with equal keys only the first");
+TRM_PARAM(bool, unique, false, "keep only the first line for each key");
 
 static struct field {
     uint64_t number; /* from 1; 0: the whole line */
@@ -129,6 +129,6 @@ static const char *configure(trm_job *job)
     return check_separator(job);
 }
 
-TRM_JOB(sort, .help = "sorts lines, or by fields", .in = {{.map = map}}, .reduce = reduce, .sorted = true,
-        .out = {{.format = TRM_RAW, .header = same_header}}, .configure = configure,
+TRM_JOB(sort, .help = "sorts lines, whole or by fields", .in = {{.map = map}}, .reduce = reduce,
+        .sorted = true, .out = {{.format = TRM_RAW, .header = same_header}}, .configure = configure,
         .totals = {[WITHOUT_FIELD] = "without_field"});

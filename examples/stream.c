@@ -20,15 +20,14 @@
 #define BETWEEN_WORDS " \t\n'\"`;|&<>()="
 
 TRM_PARAM(const char *, map, "",
-          "a command: gets lines, writes lines \"key TAB value\"; without it the lines are these");
-TRM_PARAM(const char *, reduce, "", "a command: gets these lines by key; or count, sum, min, max");
-TRM_PARAM(const char *, combine, "",
-          "a command: gets the lines of one map by key, and writes fewer such lines");
-TRM_PARAM(bool, pairs, false,
-          "commands write, and reduce gets, pairs of any bytes: two lengths of 32 bits, key, value");
+          "a command that reads lines and writes \"key TAB value\" lines; default: pass the input through");
+TRM_PARAM(const char *, reduce, "",
+          "a command that reads those lines grouped by key; or count, sum, min, max");
+TRM_PARAM(const char *, combine, "", "a command that reads one map's lines grouped by key and writes fewer");
+TRM_PARAM(bool, pairs, false, "use binary pairs instead of lines: two 32-bit lengths, key, value");
 TRM_PARAM(bool, per_file, false, "a process for each file, with its path in $TRIREME_FILE");
 TRM_PARAM(const char *, totals, "", "A,B: lines \"reporter:counter:GROUP,A,N\" on standard error add N to A");
-TRM_PARAM(uint64_t, files, 0, "set by itself: a checksum of the files that the commands name");
+TRM_PARAM(uint64_t, files, 0, "set automatically: a checksum of the files that the commands name");
 
 static const struct ready_made {
     const char *name, *value; /* a row */
@@ -106,8 +105,8 @@ static void take_pairs(trm_task *task, text *self, bool all)
         char *key = self->data + self->begin + sizeof lens;
         memcpy(lens, key - sizeof lens, sizeof lens);
         if (lens[0] > TRM_KEY_BYTES_MAX) {
-            trm_fail(task, "what '%.300s' writes are no pairs: a key of %u bytes", commands[task->reducing],
-                     lens[0]);
+            trm_fail(task, "the output of '%.300s' is not in pair format: found a key of %u bytes",
+                     commands[task->reducing], lens[0]);
             self->begin = self->end;
         }
         size_t len = sizeof lens + lens[0] + lens[1];
@@ -120,7 +119,7 @@ static void take_pairs(trm_task *task, text *self, bool all)
             trm_emit(task, key, lens[0], key + lens[0], lens[1]);
     }
     if (all && self->begin < self->end)
-        trm_fail(task, "'%.300s' has ended within a pair", commands[task->reducing]);
+        trm_fail(task, "the output of '%.300s' ends in the middle of a pair", commands[task->reducing]);
 }
 
 static void emit_line(trm_task *task, char *line, size_t len)
@@ -235,7 +234,7 @@ static int start(const trm_task *task)
     signal(SIGPIPE, SIG_IGN); /* ours alone: the program is to end when nobody reads it */
     int error = program_begin(&running, (char **)(uintptr_t)arguments, true);
     if (error) {
-        fprintf(stderr, "no process for '%s': %s\n", command, strerror(error));
+        fprintf(stderr, "cannot start a process for '%s': %s\n", command, strerror(error));
         return -1;
     }
     begun = true;
@@ -258,8 +257,8 @@ static void abandon(void)
 /* What the shell means by it. */
 static const char *explain(int status)
 {
-    return status == 126   ? ": a program may not be executed (chmod +x makes a script one)"
-           : status == 127 ? ": a program was not found (one that lies here is ./NAME)"
+    return status == 126   ? ": a program is not executable (try chmod +x)"
+           : status == 127 ? ": a program was not found (write ./NAME for one in this directory)"
                            : "";
 }
 
@@ -283,7 +282,7 @@ static int finish(trm_task *task)
         return 0;
     const char *of = (per_file || whole_files) && !task->reducing ? file : "";
     if (WIFSIGNALED(status))
-        trm_fail(task, "%.400s%s'%.300s' was ended by signal %d (%s)", of, *of ? ": " : "", command,
+        trm_fail(task, "%.400s%s'%.300s' was killed by signal %d (%s)", of, *of ? ": " : "", command,
                  WTERMSIG(status), strsignal(WTERMSIG(status)));
     else
         trm_fail(task, "%.400s%s'%.300s' ended with status %d%s", of, *of ? ": " : "", command,
@@ -394,9 +393,9 @@ static const char *configure(trm_job *job)
     if (!map[0] && !reduce[0])
         return "it needs a command: --map, --reduce or both";
     if (combine[0] && (!map[0] || !reduce[0] || ready || pairs))
-        return "--combine is for the lines between a --map and a --reduce that are commands";
+        return "--combine requires commands for both --map and --reduce";
     if (pairs && (!map[0] || (ready && ready != ready_made)))
-        return "pairs come from a --map; of the ready-made reduces only count takes them";
+        return "-p pairs requires --map, and the only built-in reduce that accepts pairs is count";
     if (strlen(totals) >= sizeof names)
         return "there are too many totals";
     char *name = strtok(strcpy(names, totals), ",");
@@ -433,7 +432,7 @@ static int begin(trm_task *task)
         return 0;
     if (sum_files(false) != files_stamp && sum_files(true) != files) /* a model may be large */
         return trm_fail(task,
-                        "a file that '%s' names has changed since the job began: put it back, or begin anew "
+                        "a file named in '%s' has changed since the job began: restore it, or start again "
                         "with --overwrite",
                         commands[task->reducing]);
     snprintf(number, sizeof number, "%" PRIu64, task->index);

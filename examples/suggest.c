@@ -17,14 +17,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-TRM_PARAM(uint64_t, n, 5, "how many are suggested to each");
-TRM_PARAM(uint64_t, most, 1000, "who knows more people than that has nobody to introduce");
+TRM_PARAM(uint64_t, n, 5, "suggestions per person");
+TRM_PARAM(uint64_t, most, 1000, "ignore common acquaintances who know more people than this");
 
 static int acquaintance(trm_task *task, const trm_record *line)
 {
     size_t first = strcspn(line->data, "\t"), second = first + 1;
     if (first == line->len || !first || second == line->len)
-        return trm_fail(task, "no two people: \"%.80s\"", line->data);
+        return trm_fail(task, "expected two names: \"%.80s\"", line->data);
     trm_emit(task, line->data, first, line->data + second, line->len - second);
     trm_emit(task, line->data + second, line->len - second, line->data, first);
     return 0;

@@ -15,7 +15,7 @@
 
 enum { RECORDS, CHECKSUM };
 
-TRM_PARAM(uint64_t, records, 0, "how many to make, of 100 bytes each");
+TRM_PARAM(uint64_t, records, 0, "number of 100-byte records");
 
 /* Number n of the sequence of splitmix64 (Steele, Lea, Flood, OOPSLA 2014). */
 static uint64_t random_number(uint64_t n)

@@ -18,8 +18,8 @@
 #define KEY_BYTES 10u
 
 TRM_PARAM(bool, strict, false, "fail the job when something is wrong");
-TRM_PARAM(uint64_t, records, 0, "with strict: how many there must be; 0: any");
-TRM_PARAM(const char *, checksum, "", "with strict: what it must be");
+TRM_PARAM(uint64_t, records, 0, "with strict: the expected number of records; 0: any");
+TRM_PARAM(const char *, checksum, "", "with strict: the expected checksum");
 
 typedef struct summary {
     uint64_t offset; /* in the file, of the first record */
@@ -117,6 +117,7 @@ static int reduce(trm_task *task, const void *key, size_t key_len, trm_records *
     return strict ? judge(task, found) : 0;
 }
 
-TRM_JOB(teravalidate, .help = "checks that 100-byte records are sorted, and adds them up", .key = "",
-        .in = {{.bytes = RECORD_BYTES, .map = map}}, .setup = setup, .cleanup = emit_piece, .reduce = reduce,
-        .out = {{.key = "s"}}, .totals = {"records", "checksum", "errors", "duplicate_keys"});
+TRM_JOB(teravalidate, .help = "checks that 100-byte records are sorted, and computes their checksum",
+        .key = "", .in = {{.bytes = RECORD_BYTES, .map = map}}, .setup = setup, .cleanup = emit_piece,
+        .reduce = reduce, .out = {{.key = "s"}},
+        .totals = {"records", "checksum", "errors", "duplicate_keys"});

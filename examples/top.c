@@ -24,7 +24,7 @@ static int map(trm_task *task, const trm_record *line)
     }
     if (end == at || end != at + len)
         return trm_fail(task, "no number in field %d: \"%.80s\"%s", (int)field, line->data,
-                        line->offset ? "" : " (--header leaves out a line of names)");
+                        line->offset ? "" : " (use --header to skip a header line)");
     if (line->len > sizeof item.line)
         return trm_fail(task, "a line of %zu bytes is too long", line->len);
     memcpy(item.line, line->data, line->len);

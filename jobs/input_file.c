@@ -135,17 +135,16 @@ trm_status trm_input_file_look(const trm_plan_file *file, int fd, bool whole_fil
         return trm_err_errno(err, TRM_EINPUT, errno, "input '%s' cannot be read", file->path);
     trm_compression found = compression_of(head, (size_t)got);
     if (unread[found].library)
-        return trm_err_set(
-            err, TRM_EINPUT,
-            "input '%s' is compressed by %s, and this trireme was built without %s, which reads it: "
-            "unpack it, or build trireme with the library",
-            file->path, unread[found].name, unread[found].library);
+        return trm_err_set(err, TRM_EINPUT,
+                           "input '%s' is compressed by %s, but trireme was built without %s: decompress the "
+                           "file, or rebuild trireme with that library",
+                           file->path, unread[found].name, unread[found].library);
     const char *other = whole_files ? NULL : other_compression(head, (size_t)got);
     if (other)
         return trm_err_set(
             err, TRM_EINPUT,
-            "input '%s' is compressed by %s, which is not read: unpack it, or compress it by gzip",
-            file->path, other);
+            "input '%s' is compressed by %s, which is not supported: decompress it, or use gzip", file->path,
+            other);
     *compression = found;
     return TRM_OK;
 }
@@ -204,9 +203,9 @@ trm_status trm_input_file_check(const trm_plan_file *file, int fd, trm_err *err)
     if (fstat(fd, &about) != 0 && errno == ESTALE)
         return trm_err_set(err, TRM_EINPUT, "input '%s' has vanished since the job was planned", file->path);
     if (fstat(fd, &about) != 0)
-        return trm_err_errno(err, TRM_EIO, errno, "input '%s' cannot be looked at", file->path);
+        return trm_err_errno(err, TRM_EIO, errno, "input '%s' cannot be accessed", file->path);
     if (!S_ISREG(about.st_mode))
-        return trm_err_set(err, TRM_EINPUT, "input '%s' is not a plain file any more", file->path);
+        return trm_err_set(err, TRM_EINPUT, "input '%s' is not a regular file any more", file->path);
     trm_plan_file now = trm_input_file_of(&about);
     if (now.bytes < file->bytes)
         return trm_err_set(err, TRM_EINPUT,
@@ -215,9 +214,9 @@ trm_status trm_input_file_check(const trm_plan_file *file, int fd, trm_err *err)
     bool same = now.bytes == file->bytes ? is_untouched(file, fd, &now) : has_grown(file, fd, &now);
     if (same)
         return TRM_OK;
-    return trm_err_set(
-        err, TRM_EINPUT,
-        "input '%s' has changed since the job was planned: it may grow at its end, and no more", file->path);
+    return trm_err_set(err, TRM_EINPUT,
+                       "input '%s' has changed since the job was planned: only appending is allowed",
+                       file->path);
 }
 
 trm_status trm_input_file_check_path(const trm_plan_file *file, trm_err *err)

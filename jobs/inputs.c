@@ -59,9 +59,9 @@ typedef struct expansion {
 static trm_status refuse_system(const char *path, int number, trm_err *err)
 {
     if (number == ENOENT || number == ENOTDIR)
-        return trm_err_set(err, TRM_EINPUT, "input '%s' is not there", path);
+        return trm_err_set(err, TRM_EINPUT, "input '%s' does not exist", path);
     if (number == ENOMEM)
-        return trm_err_set(err, TRM_ENOMEM, "no memory to look at input '%s'", path);
+        return trm_err_set(err, TRM_ENOMEM, "no memory to examine input '%s'", path);
     return trm_err_errno(err, TRM_EINPUT, number, "input '%s' cannot be read", path);
 }
 
@@ -81,7 +81,7 @@ static trm_status find_place(place *out, const char *path, trm_err *err)
     *out = number == 0 ? place_of(&about) : (place){.there = false};
     if (number == 0 || number == ENOENT || number == ENOTDIR)
         return TRM_OK;
-    return trm_err_errno(err, TRM_EOUTPUT, number, "'%s' cannot be looked at", path);
+    return trm_err_errno(err, TRM_EOUTPUT, number, "'%s' cannot be accessed", path);
 }
 
 static bool is_same_place(const place *a, const place *b)
@@ -293,7 +293,7 @@ static trm_status walk(expansion *self, int fd, unsigned depth)
     place here;
     if (depth > TRM_INPUTS_DEPTH_MAX) {
         close(fd);
-        return trm_err_set(self->err, TRM_EINPUT, "input '%s' lies more than %u directories deep", self->path,
+        return trm_err_set(self->err, TRM_EINPUT, "input '%s' is more than %u directories deep", self->path,
                            TRM_INPUTS_DEPTH_MAX);
     }
     trm_status status = find_place(&here, self->path, self->err);
@@ -411,7 +411,7 @@ static trm_status read_list(const char *path, char **out, size_t *len, trm_err *
     trm_status status = TRM_OK;
     if (fstat(fd, &about) != 0 || !S_ISREG(about.st_mode) || about.st_size > TRM_INPUTS_LIST_BYTES_MAX)
         status =
-            trm_err_set(err, TRM_EINPUT, "the list of inputs '%s' is not a plain file of at most %u bytes",
+            trm_err_set(err, TRM_EINPUT, "the list of inputs '%s' is not a regular file of at most %u bytes",
                         path, TRM_INPUTS_LIST_BYTES_MAX);
     char *text = status == TRM_OK ? malloc((size_t)about.st_size + 1) : NULL;
     if (status == TRM_OK && !text)
@@ -458,7 +458,7 @@ static trm_status keep_list(expansion *self, const char *path)
         if (stop > at && stop[-1] == '\r')
             stop[-1] = 0;
         if (strlen(at) + 1 < (size_t)(stop - at))
-            status = trm_err_set(self->err, TRM_EINPUT, "the name holds a byte 0");
+            status = trm_err_set(self->err, TRM_EINPUT, "the name contains a zero byte");
         else if (*at)
             status = keep_name(self, at, from);
         at = stop + 1;
@@ -523,7 +523,7 @@ static trm_status add_directory(expansion *self, const named *at)
     return trm_err_set(self->err, TRM_EINPUT, "input directory '%s' holds no file%s", at->path,
                        self->links_left_out > links ? " (links in a directory are not followed)"
                        : self->names_left_out > names
-                           ? " (by their names those that are there are unfinished, or no data)"
+                           ? " (files whose names mark them as hidden or unfinished are skipped)"
                            : "");
 }
 
@@ -542,8 +542,8 @@ static trm_status add_in_output(expansion *self, const named *at)
     bool itself = is_same_place(&at->place, &self->output);
     if (!at->matched && (!itself || is_at_risk(self)))
         return trm_err_set(self->err, TRM_EINPUT, "input '%s' %s", at->path,
-                           itself ? "is the output directory, which --overwrite is to replace"
-                                  : "lies in the output directory");
+                           itself ? "is the output directory, which --overwrite would replace"
+                                  : "is inside the output directory");
     self->outputs_left_out++;
     return TRM_OK;
 }
@@ -585,7 +585,7 @@ static trm_status look_at_file(void *context, uint32_t index, trm_err *err)
     if (number != 0)
         return refuse_system(file->path, number, err);
     if (!S_ISREG(about.st_mode))
-        return trm_err_set(err, TRM_EINPUT, "input '%s' is not a plain file any more", file->path);
+        return trm_err_set(err, TRM_EINPUT, "input '%s' is not a regular file any more", file->path);
     trm_plan_file found = trm_input_file_of(&about);
     found.path = file->path;
     *file = found;
@@ -598,11 +598,11 @@ static void say_left_out(const expansion *self)
         trm_info("%llu symbolic links inside input directories are not followed; name them to read them",
                  (unsigned long long)self->links_left_out);
     if (self->names_left_out)
-        trm_info("%llu names are left out: they begin with '_', or end as those of unfinished files do "
-                 "(.new, .tmp, .part); name such a file to read it",
+        trm_info("%llu names are skipped because they begin with '_' or look unfinished (.new, .tmp, .part); "
+                 "name such a file explicitly to read it",
                  (unsigned long long)self->names_left_out);
     if (self->outputs_left_out)
-        trm_info("the output lies among the inputs, and is not read");
+        trm_info("the output directory is among the inputs and is skipped");
 }
 
 static trm_status expand(expansion *self)
@@ -616,7 +616,7 @@ static trm_status expand(expansion *self)
     for (uint32_t i = 0; i < self->named_count && status == TRM_OK; i++)
         status = add_named(self, &self->named[i]);
     if (status == TRM_OK && self->plan->files_count == before && !self->results)
-        status = trm_err_set(self->err, TRM_EINPUT, "none of the inputs is data: '%s'%s%s", self->inputs[0],
+        status = trm_err_set(self->err, TRM_EINPUT, "no data files in the inputs: '%s'%s%s", self->inputs[0],
                              self->inputs_count > 1 ? " and all others" : "",
                              self->outputs_left_out ? " (the output directory is not read)" : "");
     if (status == TRM_OK)
@@ -630,7 +630,7 @@ trm_status trm_inputs_expand(const trm_spec *spec, char *const *inputs, unsigned
     trm_blocking("look at the inputs", inputs[0]);
     expansion *self = calloc(1, sizeof *self);
     if (!self)
-        return trm_err_set(err, TRM_ENOMEM, "no memory to look at the inputs");
+        return trm_err_set(err, TRM_ENOMEM, "no memory to examine the inputs");
     self->spec = spec;
     self->inputs = inputs;
     self->inputs_count = count;

@@ -108,8 +108,8 @@ static trm_status take_input_name(trm_metadata *self, const trm_job *job, char o
     if (name && !trm_is_plain_name(name, TRM_INPUT_NAME_BYTES))
         return trm_err_set(
             err, TRM_EJOB,
-            "job '%s': the name of an input has letters, digits, '_', '-' and '.', not '%.80s'", job->name,
-            name);
+            "job '%s': an input name may contain only letters, digits, '_', '-' and '.', not '%.80s'",
+            job->name, name);
     for (uint32_t i = first; i < self->sources_count + self->sides_count; i++)
         if (strcmp(input_name(self, i), shown) == 0)
             return name ? trm_err_set(err, TRM_EJOB, "job '%s': there are two inputs '%s'", job->name, name)

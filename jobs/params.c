@@ -130,7 +130,7 @@ const char *trm_param_kind(const trm_declared_param *param)
 {
     switch (param->type) {
     case TRM_DECLARE_U64:
-        return "a whole number from 0 on, or a size such as 64K or 1G";
+        return "a non-negative whole number, or a size such as 64K or 1G";
     case TRM_DECLARE_I64:
         return "a whole number";
     case TRM_DECLARE_F64:
@@ -335,11 +335,10 @@ trm_status trm_params_compare(const trm_params *self, trm_call *call, trm_err *e
         if (bits == self->given[i])
             continue;
         if (param->type == TRM_DECLARE_STRING)
-            return trm_err_set(
-                err, TRM_EREFUSED,
-                "the driver has changed the parameter '%s', which is text: only numbers can be "
-                "passed to tasks so",
-                param->name);
+            return trm_err_set(err, TRM_EREFUSED,
+                               "the driver has changed the parameter '%s', which is text: a driver can pass "
+                               "only numbers to tasks",
+                               param->name);
         if (call->params_count == TRM_CALL_PARAMS_MAX)
             return trm_err_set(err, TRM_EREFUSED, "the driver has changed more than %u parameters",
                                TRM_CALL_PARAMS_MAX);

@@ -43,7 +43,8 @@ static char *keep_text(trm_plan *self, const char *text)
 trm_status trm_plan_add_file(trm_plan *self, const trm_plan_file *file, trm_err *err)
 {
     if (self->files_count == TRM_PLAN_FILES_MAX)
-        return trm_err_set(err, TRM_EINPUT, "there are more than %u input files; '%s' is the first too many",
+        return trm_err_set(err, TRM_EINPUT,
+                           "there are more than %u input files; '%s' is the first over the limit",
                            TRM_PLAN_FILES_MAX, file->path);
     if (self->files_count == self->files_room) {
         uint32_t room = self->files_room ? self->files_room * 2 : 64;
@@ -68,7 +69,7 @@ trm_status trm_plan_lay_files(trm_plan *self, trm_err *err)
     for (uint32_t i = 0; i < self->files_count; i++) {
         trm_plan_file *file = &self->files[i];
         if (file->bytes > INT64_MAX - end)
-            return trm_err_set(err, TRM_EINPUT, "the size of input '%s' makes no sense", file->path);
+            return trm_err_set(err, TRM_EINPUT, "the size of input '%s' is invalid", file->path);
         file->begin = end;
         end += file->bytes;
     }
@@ -492,8 +493,8 @@ static trm_status plan_input(trm_plan *self, const trm_spec *spec, const trm_met
     uint64_t whole_tasks = UINT64_MAX;
     if (spec->tasks > 1)
         return trm_err_set(err, TRM_EUSAGE,
-                           "--tasks %llu is for jobs without input, and job '%s' has some: say --split-size, "
-                           "how large its tasks are",
+                           "--tasks %llu is for jobs without input, but job '%s' reads input: use "
+                           "--split-size to set the size of its tasks",
                            (unsigned long long)spec->tasks, metadata->name);
     self->split_bytes = spec->split_bytes;
     if (!self->split_bytes)

@@ -194,14 +194,14 @@ trm_status trm_plan_decode(trm_plan *self, const void *bytes, size_t len, trm_er
 {
     trm_reader in;
     if (len < 12 || trm_load_u32((const uint8_t *)bytes + len - 4) != trm_crc32c(0, bytes, len - 4))
-        return trm_err_set(err, TRM_ECORRUPT, "a plan of %zu bytes does not carry its checksum", len);
+        return trm_err_set(err, TRM_ECORRUPT, "a plan of %zu bytes has a bad checksum", len);
     trm_reader_init(&in, bytes, len - 4);
     if (trm_get_u32(&in) != PLAN_MAGIC)
-        return trm_err_set(err, TRM_ECORRUPT, "what should be a plan is none");
+        return trm_err_set(err, TRM_ECORRUPT, "not a valid plan");
     unsigned version = trm_get_u16(&in);
     if (version != PLAN_VERSION)
-        return trm_err_set(err, TRM_EVERSION, "a plan of version %u, this is for version %u", version,
-                           PLAN_VERSION);
+        return trm_err_set(err, TRM_EVERSION, "the plan has version %u; this program reads version %u",
+                           version, PLAN_VERSION);
     trm_plan plan = {0};
     trm_status status = decode_body(&plan, &in, err);
     if (status == TRM_OK && !trm_reader_done(&in))
@@ -252,8 +252,7 @@ trm_status trm_plan_load(trm_plan *self, trm_fs *fs, const char *state_dir, uint
     if (status != TRM_OK)
         return status;
     if (len >= 4 && trm_load_u32(bytes + len - 4) != crc)
-        status =
-            trm_err_set(err, TRM_ECORRUPT, "%s is not the plan of this job (its checksum is another)", path);
+        status = trm_err_set(err, TRM_ECORRUPT, "%s is not the plan of this job (checksum mismatch)", path);
     else if ((status = trm_plan_decode(self, bytes, len, err)) != TRM_OK)
         trm_err_wrap(err, "%s", path);
     free(bytes);

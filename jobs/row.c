@@ -37,19 +37,20 @@ trm_status trm_row_parse(trm_row *self, const char *text, trm_err *err)
         for (; *at >= '0' && *at <= '9'; at++)
             count = count > TRM_ROW_NUMBERS_MAX ? count : count * 10 + (uint64_t)(*at - '0');
         if (row.text)
-            return refuse(text, "has something behind 's', which takes all bytes up to the end", err);
+            return refuse(text, "has a field after 's', which must be last", err);
         if (*at == 's' && !mark && !counted) {
             row.text = true;
             continue;
         }
         if (*at != 'u' && *at != 'i' && *at != 'f')
             return refuse(
-                text, "must consist of u, i, f (numbers; a count may stand before them) and s (bytes; last)",
+                text,
+                "must consist of u, i, f (numbers, each with an optional count in front) and s (bytes; last)",
                 err);
         if (counted && (count == 0 || count > TRM_ROW_NUMBERS_MAX))
             return refuse(text, "has a count that is out of range", err);
         if (mark && row.marks < row.numbers)
-            return refuse(text, "marks a number behind one that is not marked", err);
+            return refuse(text, "marks a number after an unmarked one", err);
         trm_row_piece piece = {
             .count = counted ? (uint32_t)count : 1, .type = *at, .descending = mark == '>'};
         if (!add_numbers(&row, piece))

@@ -39,8 +39,7 @@ static trm_status read_key(const trm_shape *self, trm_row *row, const trm_job *j
     if (status != TRM_OK)
         trm_err_wrap(err, "job '%s': its key", job->name);
     else if (row->numbers > TRM_KEY_BYTES_MAX / 8)
-        return trm_err_set(err, TRM_EJOB,
-                           "job '%s': a key of %u numbers is larger than the %u bytes that one may have",
+        return trm_err_set(err, TRM_EJOB, "job '%s': a key of %u numbers exceeds the limit of %u bytes",
                            job->name, row->numbers, TRM_KEY_BYTES_MAX);
     return status;
 }
@@ -189,17 +188,15 @@ static trm_status check_data(const trm_job *job, uint32_t output, trm_err *err)
 {
     const trm_output *out = &job->out[output];
     if (!out->to != !job->out[0].to)
-        return trm_err_set(
-            err, TRM_EJOB,
-            "job '%s': outputs 0 and %u are a data set (.to) and files: a job writes one or the "
-            "other, and another job writes the data set's pairs to files",
-            job->name, output);
+        return trm_err_set(err, TRM_EJOB,
+                           "job '%s': outputs 0 and %u mix a data set (.to) and files: use a separate job to "
+                           "write the files",
+                           job->name, output);
     if (out->to && (out->file || out->format || !trm_is_plain_name(out->to, OUTPUT_NAME_BYTES)))
-        return trm_err_set(
-            err, TRM_EJOB,
-            "job '%s': output %u: .to names a data set with letters, digits, '_', '-' and '.', and "
-            "goes without .file and .format",
-            job->name, output);
+        return trm_err_set(err, TRM_EJOB,
+                           "job '%s': output %u: .to may contain only letters, digits, '_', '-' and '.', and "
+                           "cannot be combined with .file or .format",
+                           job->name, output);
     return TRM_OK;
 }
 
@@ -368,9 +365,10 @@ trm_status trm_jobs_order(const trm_job **jobs, uint32_t count, bool again, trm_
     for (uint32_t at = 0; at < count && status == TRM_OK; at++) {
         uint32_t next = find_ready(jobs, at, count, again);
         if (next == count)
-            return trm_err_set(err, TRM_EJOB,
-                               "job '%s' reads a data set that is made, at the end, of what it writes itself",
-                               jobs[at]->name);
+            return trm_err_set(
+                err, TRM_EJOB,
+                "job '%s' is part of a cycle: it reads a data set that depends on its own output",
+                jobs[at]->name);
         const trm_job *ready = jobs[next];
         memmove(jobs + at + 1, jobs + at, (next - at) * sizeof *jobs);
         jobs[at] = ready;

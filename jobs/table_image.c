@@ -311,17 +311,17 @@ static trm_status jobs_decode(trm_table *self, trm_reader *in)
 trm_status trm_table_decode(trm_table *self, const void *bytes, size_t len, trm_err *err)
 {
     if (len < 12)
-        return trm_err_set(err, TRM_ECORRUPT, "image of the job table: cut short");
+        return trm_err_set(err, TRM_ECORRUPT, "snapshot of the job table: cut short");
     trm_reader in;
     trm_reader_init(&in, bytes, len - 4);
     if (trm_get_u32(&in) != IMAGE_MAGIC)
-        return trm_err_set(err, TRM_ECORRUPT, "not an image of the job table");
+        return trm_err_set(err, TRM_ECORRUPT, "not a snapshot of the job table");
     uint32_t version = trm_get_u32(&in);
     if (version != TRM_TABLE_VERSION)
-        return trm_err_set(err, TRM_EVERSION, "image of the job table: version %u, this program reads %u",
+        return trm_err_set(err, TRM_EVERSION, "snapshot of the job table: version %u, this program reads %u",
                            version, TRM_TABLE_VERSION);
     if (trm_load_u32((const uint8_t *)bytes + len - 4) != trm_crc32c(0, bytes, len - 4))
-        return trm_err_set(err, TRM_ECORRUPT, "image of the job table: the checksum is wrong");
+        return trm_err_set(err, TRM_ECORRUPT, "snapshot of the job table: the checksum is wrong");
     trm_table found;
     trm_table_init(&found);
     found.epoch = trm_get_varint_max(&in, UINT32_MAX);
@@ -342,7 +342,7 @@ trm_status trm_table_decode(trm_table *self, const void *bytes, size_t len, trm_
         trm_table_close(&found);
         return trm_err_set(err, status,
                            status == TRM_ENOMEM ? "no memory for the job table"
-                                                : "image of the job table: malformed");
+                                                : "snapshot of the job table: malformed");
     }
     *self = found;
     return TRM_OK;

@@ -282,7 +282,7 @@ trm_status trm_background_create(trm_background **out, trm_err *err)
         return status;
     self->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (self->event_fd < 0) {
-        status = trm_err_errno(err, TRM_ELAUNCH, errno, "cannot make a descriptor for events");
+        status = trm_err_errno(err, TRM_ELAUNCH, errno, "cannot create an event descriptor");
         trm_background_destroy(self, 0);
         return status;
     }

@@ -66,13 +66,13 @@ static trm_status posix_open(trm_fs *fs, const char *path, int flags, trm_file *
     trm_status status = TRM_OK;
     file->fd = open(path, open_flags(flags), flags & TRM_FS_SHARED ? 0666 : 0600);
     if (file->fd < 0) {
-        status = errno == EEXIST ? trm_err_set(err, TRM_AGAIN, "%s is there already", path)
+        status = errno == EEXIST ? trm_err_set(err, TRM_AGAIN, "%s already exists", path)
                                  : failed(err, "open", path);
         goto free_file;
     }
     struct stat about;
     if (fstat(file->fd, &about) != 0 || !S_ISREG(about.st_mode)) {
-        status = trm_err_set(err, TRM_EIO, "%s is not a plain file", path);
+        status = trm_err_set(err, TRM_EIO, "%s is not a regular file", path);
         goto close_fd;
     }
     *out = &file->base;
@@ -128,7 +128,7 @@ static trm_status posix_size(trm_file *file, uint64_t *out, trm_err *err)
 {
     struct stat about;
     if (fstat(fd_of(file), &about) != 0)
-        return failed(err, "ask for the size of", path_of(file));
+        return failed(err, "get the size of", path_of(file));
     *out = (uint64_t)about.st_size;
     return TRM_OK;
 }
@@ -151,7 +151,7 @@ static trm_status posix_allocate(trm_file *file, uint64_t len, trm_err *err)
             continue;
         if (errno == EOPNOTSUPP || errno == ENOSYS)
             break;
-        return failed(err, "reserve room for", path_of(file));
+        return failed(err, "reserve space for", path_of(file));
     }
     static const uint8_t zeros[ZERO_BYTES];
     trm_status status = TRM_OK;
@@ -232,7 +232,7 @@ static trm_status posix_link(trm_fs *fs, const char *from, const char *to, trm_e
         bool same = false;
         if (posix_same(fs, from, to, &same, NULL) == TRM_OK && same)
             return TRM_OK;
-        return trm_err_set(err, TRM_AGAIN, "cannot link %s to %s: another file is there", from, to);
+        return trm_err_set(err, TRM_AGAIN, "cannot link %s to %s: a different file already exists", from, to);
     }
     trm_status status = failed(err, "link", from);
     trm_err_wrap(err, "to %s", to);
@@ -260,8 +260,8 @@ static trm_status posix_make_dir(trm_fs *fs, const char *path, int flags, trm_er
     if (stat(path, &about) != 0)
         return failed(err, "look at", path);
     if (!S_ISDIR(about.st_mode))
-        return trm_err_set(err, TRM_EIO, "%s is there and is not a directory", path);
-    return trm_err_set(err, TRM_AGAIN, "%s is there already", path);
+        return trm_err_set(err, TRM_EIO, "%s exists and is not a directory", path);
+    return trm_err_set(err, TRM_AGAIN, "%s already exists", path);
 }
 
 /* Some file servers give what root, or anybody, makes to another user: one directory more shows whom. */
@@ -299,12 +299,12 @@ static trm_status posix_check_own(trm_fs *fs, const char *path, trm_err *err)
     if (status != TRM_OK)
         return status;
     if (!S_ISDIR(about.st_mode))
-        return trm_err_set(err, TRM_EIO, "%s is there and is %s", path,
+        return trm_err_set(err, TRM_EIO, "%s exists and is %s", path,
                            S_ISLNK(about.st_mode) ? "a symbolic link, which is not followed"
                                                   : "not a directory");
     if (about.st_mode & 022)
         return trm_err_set(err, TRM_EIO,
-                           "other users may write to %s (its mode is %03o): take that away first", path,
+                           "other users may write to %s (its mode is %03o): run chmod go-w on it first", path,
                            (unsigned)about.st_mode & 0777);
     return TRM_OK;
 }
@@ -419,7 +419,7 @@ static trm_status posix_locked(trm_file *file, bool *out, trm_err *err)
     else if (errno == ENOSYS || errno == EOPNOTSUPP || errno == ENOLCK)
         *out = false;
     else
-        return failed(err, "ask for the lock of", path_of(file));
+        return failed(err, "query the lock of", path_of(file));
     return TRM_OK;
 }
 

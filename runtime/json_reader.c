@@ -28,7 +28,7 @@ typedef struct parser {
 
 static trm_status wrong(const parser *self, const char *what)
 {
-    return trm_err_set(self->err, TRM_ECORRUPT, "no JSON: %s at byte %zu", what,
+    return trm_err_set(self->err, TRM_ECORRUPT, "invalid JSON: %s at byte %zu", what,
                        (size_t)(self->at - self->begin));
 }
 
@@ -102,7 +102,7 @@ static trm_status read_escape(parser *self)
 {
     static const char forms[] = "\"\"\\\\//b\bf\fn\nr\rt\t";
     if (self->at == self->end)
-        return wrong(self, "the end within a string");
+        return wrong(self, "unterminated string");
     uint8_t letter = *self->at;
     for (size_t i = 0; i + 1 < sizeof forms; i += 2) {
         if ((uint8_t)forms[i] != letter)
@@ -112,7 +112,7 @@ static trm_status read_escape(parser *self)
         return TRM_OK;
     }
     if (letter != 'u')
-        return wrong(self, "an escape that there is not");
+        return wrong(self, "unknown escape sequence");
     self->at++;
     return read_unicode(self);
 }
@@ -133,14 +133,14 @@ static trm_status read_string(parser *self, uint32_t *at, uint32_t *len)
             continue;
         }
         if (!step)
-            return wrong(self, "bytes that are no UTF-8");
+            return wrong(self, "invalid UTF-8");
         if (*self->at < 0x20)
             return wrong(self, "a control character within a string");
         while (step--)
             put_char(self, *self->at++);
     }
     if (self->at == self->end)
-        return wrong(self, "the end within a string");
+        return wrong(self, "unterminated string");
     self->at++;
     *at = (uint32_t)begin;
     *len = (uint32_t)(self->text_len - begin);
@@ -176,12 +176,12 @@ static trm_status read_number(parser *self, trm_json_value *out)
     const uint8_t *digits = self->at;
     size_t count = read_digits(self);
     if (!count || (count > 1 && digits[0] == '0'))
-        return wrong(self, "a number that is none");
+        return wrong(self, "malformed number");
     if (self->at < self->end && *self->at == '.') {
         self->at++;
         whole = false;
         if (!read_digits(self))
-            return wrong(self, "a number that is none");
+            return wrong(self, "malformed number");
     }
     if (self->at < self->end && (*self->at == 'e' || *self->at == 'E')) {
         self->at++;
@@ -189,7 +189,7 @@ static trm_status read_number(parser *self, trm_json_value *out)
         if (self->at < self->end && (*self->at == '+' || *self->at == '-'))
             self->at++;
         if (!read_digits(self))
-            return wrong(self, "a number that is none");
+            return wrong(self, "malformed number");
     }
     out->kind = TRM_JSON_NUMBER;
     if (whole)
@@ -216,7 +216,7 @@ static trm_status read_word(parser *self, trm_json_value *out)
         out->truth = words[i].truth;
         return TRM_OK;
     }
-    return wrong(self, "what is no value");
+    return wrong(self, "expected a value");
 }
 
 /* ---- Lists and objects ---------------------------------------------------------------------------- */
@@ -253,7 +253,8 @@ static void link_value(parser *self, uint32_t number)
 static trm_status open_value(parser *self, uint32_t number, trm_json_kind kind)
 {
     if (self->depth == TRM_JSON_DEPTH_MAX)
-        return trm_err_set(self->err, TRM_ELIMIT, "lists and objects within %u others", TRM_JSON_DEPTH_MAX);
+        return trm_err_set(self->err, TRM_ELIMIT, "arrays and objects are nested more than %u deep",
+                           TRM_JSON_DEPTH_MAX);
     self->at++;
     self->open[self->depth] = number;
     self->last[self->depth] = 0;
@@ -324,7 +325,7 @@ static trm_status read_next(parser *self)
     if (self->expecting != EXPECT_COMMA_OR_END)
         return read_value(self);
     if (*self->at != ',')
-        return wrong(self, "neither a comma nor an end");
+        return wrong(self, "expected a comma or a closing bracket");
     self->at++;
     self->expecting = in_object ? EXPECT_KEY : EXPECT_VALUE;
     return TRM_OK;
@@ -334,7 +335,7 @@ trm_status trm_json_parse(trm_json_doc *self, const void *bytes, size_t len, trm
 {
     *self = (trm_json_doc){.count = 0};
     if (len > BYTES_MAX)
-        return trm_err_set(err, TRM_ELIMIT, "a JSON document of %zu bytes", len);
+        return trm_err_set(err, TRM_ELIMIT, "a JSON document of %zu bytes is too large", len);
     self->text = malloc(len + 1);
     if (!self->text)
         return trm_err_set(err, TRM_ENOMEM, "no memory for a JSON document");

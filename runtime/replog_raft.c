@@ -353,7 +353,7 @@ static trm_status raft_propose(trm_replog *base, const void *command, size_t len
     if (self->health != TRM_OK)
         return trm_err_set(err, self->health, "%s", self->why.text);
     if (len > TRM_REPLOG_COMMAND_BYTES_MAX)
-        return trm_err_set(err, TRM_ELIMIT, "a command of %zu bytes is to be logged; at most %u can be", len,
+        return trm_err_set(err, TRM_ELIMIT, "cannot log a command of %zu bytes; the limit is %u", len,
                            TRM_REPLOG_COMMAND_BYTES_MAX);
     trm_status status = trm_raft_propose(self->raft, command, len, index, &term, err);
     if (status == TRM_OK)
@@ -425,9 +425,10 @@ static trm_status raft_snapshot(trm_replog *base, const void *bytes, size_t len,
     trm_raft_snapshot_describe(self->raft, &meta);
     if (self->saving.bytes || self->installing || self->restore_due || replog_queue_peek(&self->queue) != 0 ||
         self->delivered_index <= self->image_index)
-        return trm_err_set(err, TRM_AGAIN, "an image is being saved, or nothing has changed since the last");
+        return trm_err_set(err, TRM_AGAIN,
+                           "a snapshot is being saved, or nothing has changed since the last one");
     uint8_t *mine = malloc(len + 1), *writers = malloc(len + 1);
-    trm_status status = trm_err_set(err, TRM_ENOMEM, "no memory for an image of %zu bytes", len);
+    trm_status status = trm_err_set(err, TRM_ENOMEM, "no memory for a snapshot of %zu bytes", len);
     if (mine && writers) {
         memcpy(mine, bytes, len);
         memcpy(writers, bytes, len);
@@ -527,7 +528,7 @@ static trm_status read_image(raft_log *self, trm_wal *wal, const trm_wal_snapsho
         *images[i] =
             (image){.bytes = malloc(len + 1), .len = len, .index = snapshot->index, .term = snapshot->term};
         if (!images[i]->bytes)
-            return trm_err_set(err, TRM_ENOMEM, "no memory for an image of %zu bytes", len);
+            return trm_err_set(err, TRM_ENOMEM, "no memory for a snapshot of %zu bytes", len);
     }
     trm_status status = trm_wal_snapshot_read(wal, 0, self->saved.bytes, len, &got, err);
     if (status != TRM_OK)

@@ -336,7 +336,7 @@ static bool is_stalled(transport *self, peer *to)
     if (!to->swallowing && trm_clock_now_ns() - to->moved_ns < STALL_MS * TRM_NS_PER_MS)
         return false;
     if (!to->swallowing)
-        trm_debug("rank %u takes no messages: those for it are dropped", (unsigned)(to - self->peers));
+        trm_debug("rank %u is not receiving; messages to it are dropped", (unsigned)(to - self->peers));
     to->swallowing = true;
     empty_queue(self, to);
     return true;
@@ -696,7 +696,7 @@ static trm_status begin_mpi(int *rank, int *ranks, trm_err *err)
     MPI_Comm_set_errhandler(MPI_COMM_SELF, MPI_ERRORS_RETURN); /* since MPI 4 for what has no communicator */
     if (MPI_Comm_rank(MPI_COMM_WORLD, rank) != MPI_SUCCESS ||
         MPI_Comm_size(MPI_COMM_WORLD, ranks) != MPI_SUCCESS)
-        return trm_err_set(err, TRM_ELAUNCH, "MPI does not say which rank this is");
+        return trm_err_set(err, TRM_ELAUNCH, "cannot get this process's rank from MPI");
     find_segment();
     return TRM_OK;
 }

@@ -228,12 +228,12 @@ trm_status trm_wal_write(trm_wal *self, trm_wal_batch *batch, trm_err *err)
     if (self->failed)
         return refuse(self, err);
     if (!trm_wal_batch_ok(batch))
-        return trm_err_set(err, TRM_ENOMEM, "no memory for what is to be logged");
+        return trm_err_set(err, TRM_ENOMEM, "no memory for new log entries");
     if (batch->bytes.len == 0)
         return TRM_OK;
     if (batch->bytes.len > TRM_WAL_BATCH_BYTES_MAX)
-        return trm_err_set(err, TRM_ELIMIT, "%zu bytes are to be logged at once; at most %u can be",
-                           batch->bytes.len, TRM_WAL_BATCH_BYTES_MAX);
+        return trm_err_set(err, TRM_ELIMIT, "cannot log %zu bytes at once; the limit is %u", batch->bytes.len,
+                           TRM_WAL_BATCH_BYTES_MAX);
     trm_status status = self->reset_due ? append_reset(self, err) : TRM_OK;
     return status == TRM_OK ? append_batch(self, batch, err) : status;
 }

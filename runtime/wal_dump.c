@@ -69,9 +69,9 @@ static void show_record(const wal_segment *segment, const wal_record *record, vo
     unsigned long long first = trm_get_u64(&reader), second = trm_get_u64(&reader),
                        third = trm_get_u64(&reader);
     if (record->type == WAL_TRUNCATE)
-        fprintf(self->out, "void from entry %llu on\n", first);
+        fprintf(self->out, "truncate from entry %llu\n", first);
     else if (record->type == WAL_RESET)
-        fprintf(self->out, "all void, goes on behind entry %llu of term %llu\n", first, second);
+        fprintf(self->out, "reset; continues after entry %llu of term %llu\n", first, second);
     else if (second == TRM_WAL_VOTE_NONE)
         fprintf(self->out, "term %llu, no vote, commit %llu\n", first, third);
     else
@@ -86,7 +86,7 @@ static void show_end(const wal_scan *scan, dump *self)
     fprintf(self->out, "end at offset %zu of segment %llu", scan->end.at,
             (unsigned long long)newest->sequence);
     if (scan->remains.begun || scan->remains.end || scan->short_file)
-        fprintf(self->out, ", behind it an unfinished write (left by a crash; the next open drops it)");
+        fprintf(self->out, ", followed by an unfinished write (left by a crash; the next open drops it)");
     if (scan->sequences_len > scan->segments_len)
         fprintf(self->out,
                 "\n%zu segments before it are covered by the snapshot (the next open removes them)",
@@ -94,7 +94,7 @@ static void show_end(const wal_scan *scan, dump *self)
     if (scan->aside)
         fprintf(self->out, "\na snapshot half written (the next open removes it)");
     if (scan->reset)
-        fprintf(self->out, "\nentries that the snapshot has made void (the next open says so in the log)");
+        fprintf(self->out, "\nentries superseded by the snapshot (the next open records this in the log)");
     const wal_state *state = &scan->state;
     fprintf(self->out, "\nlog %016llx: entries %llu to %llu, term %llu, commit %llu\n",
             (unsigned long long)scan->log_id, (unsigned long long)state->base_index + 1,

@@ -38,7 +38,7 @@ trm_status wal_header_decode(wal_header *out, const uint8_t *bytes, size_t len, 
                            trm_load_u32(bytes + 8), TRM_WAL_VERSION);
     uint32_t crc = trm_load_u32(bytes + 96);
     if (crc != trm_crc32c(0, bytes, WAL_HEADER_BYTES - 4))
-        return trm_err_set(err, TRM_ECORRUPT, "bad segment header at offset 0: the checksum does not fit");
+        return trm_err_set(err, TRM_ECORRUPT, "bad segment header at offset 0: the checksum does not match");
     wal_header header = {
         .log_id = trm_load_u64(bytes + 16),
         .sequence = trm_load_u64(bytes + 24),
@@ -54,7 +54,7 @@ trm_status wal_header_decode(wal_header *out, const uint8_t *bytes, size_t len, 
         header.capacity % TRM_WAL_BLOCK_BYTES || header.first_index == 0 ||
         header.first_index > WAL_INDEX_MAX || header.previous_end > WAL_SEGMENT_BYTES_MAX ||
         header.previous_end % TRM_WAL_BLOCK_BYTES || trm_load_u32(bytes + 12) != WAL_HEADER_BYTES)
-        return trm_err_set(err, TRM_ECORRUPT, "bad segment header at offset 0: a field is out of its range");
+        return trm_err_set(err, TRM_ECORRUPT, "bad segment header at offset 0: a field is out of range");
     *out = header;
     return TRM_OK;
 }
@@ -207,7 +207,7 @@ trm_status wal_snapshot_decode(trm_wal_snapshot *out, uint64_t *log_id, const ui
         return trm_err_set(err, TRM_EVERSION, "snapshot format version %u; this program reads version %u",
                            trm_load_u32(bytes + 8), TRM_WAL_VERSION);
     if (trm_load_u32(bytes + 52) != trm_crc32c(0, bytes, 52))
-        return trm_err_set(err, TRM_ECORRUPT, "bad snapshot header at offset 0: the checksum does not fit");
+        return trm_err_set(err, TRM_ECORRUPT, "bad snapshot header at offset 0: the checksum does not match");
     trm_wal_snapshot meta = {
         .index = trm_load_u64(bytes + 24),
         .term = trm_load_u64(bytes + 32),
@@ -218,10 +218,11 @@ trm_status wal_snapshot_decode(trm_wal_snapshot *out, uint64_t *log_id, const ui
     size_t content = len - WAL_SNAPSHOT_HEADER_BYTES;
     if (meta.index == 0 || meta.index > WAL_INDEX_MAX || meta.config_len > TRM_WAL_CONFIG_BYTES_MAX ||
         meta.config_len > content || meta.data_bytes != content - meta.config_len)
-        return trm_err_set(err, TRM_ECORRUPT, "bad snapshot: %zu bytes are not what its header says", len);
+        return trm_err_set(err, TRM_ECORRUPT, "bad snapshot: its size of %zu bytes does not match its header",
+                           len);
     if (trm_load_u32(bytes + 48) != trm_crc32c(0, meta.config, content))
         return trm_err_set(err, TRM_ECORRUPT,
-                           "bad snapshot: the content from offset %u does not fit its checksum",
+                           "bad snapshot: the content from offset %u does not match its checksum",
                            WAL_SNAPSHOT_HEADER_BYTES);
     *out = meta;
     *log_id = trm_load_u64(bytes + 16);

@@ -199,7 +199,7 @@ static trm_status load(trm_wal *self, wal_scan *scan, trm_err *err)
     if (status == TRM_OK)
         status = open_newest(self, scan, err);
     if (status == TRM_OK && scan->reset) {
-        repaired(self, "dropped entries that the snapshot has made void");
+        repaired(self, "dropped entries superseded by the snapshot");
         self->reset_due = true;
         status = wal_write_reset(self, err);
         if (!self->failed) /* then it is tried again with the next write */

@@ -114,7 +114,7 @@ static trm_status read_snapshot(wal_scan *self, trm_err *err)
         return status;
     status = wal_snapshot_decode(&self->snapshot, &log_id, self->snapshot_bytes, len, err);
     if (status == TRM_OK && self->snapshot.index != index)
-        status = trm_err_set(err, TRM_ECORRUPT, "bad snapshot header at offset 24: it is of entry %llu",
+        status = trm_err_set(err, TRM_ECORRUPT, "bad snapshot header at offset 24: it is for entry %llu",
                              (unsigned long long)self->snapshot.index);
     if (status != TRM_OK)
         trm_err_wrap(err, "%s", path);
@@ -226,8 +226,8 @@ static trm_status replay_segment(wal_scan *self, wal_segment *segment, const wal
     if (status != TRM_OK || !next)
         return status;
     if (cursor->at != next->header.previous_end || cursor->chain != next->header.previous_chain)
-        return corrupt_at(self, segment, cursor->at, "the segment after it says that the log goes on here",
-                          err);
+        return corrupt_at(self, segment, cursor->at,
+                          "the next segment's header shows that more records should follow", err);
     return TRM_OK;
 }
 

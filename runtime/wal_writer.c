@@ -175,7 +175,7 @@ static void save_image(trm_wal_writer *self)
     trm_status status = save_piece(self, &job, &err);
     if (status != TRM_OK && status != TRM_EOF) {
         trm_wal_snapshot_abort(self->wal);
-        trm_warn("the state of the job could not be saved, its log grows on: %s", err.text);
+        trm_warn("cannot save a snapshot of the job's state, so its log keeps growing: %s", err.text);
     }
     pthread_mutex_lock(&self->mutex);
     self->image = job;
@@ -298,7 +298,7 @@ trm_status trm_wal_writer_save(trm_wal_writer *self, const trm_wal_snapshot *met
     image_job job = {.bytes = bytes, .len = len, .install = install, .meta = *meta};
     job.config = malloc(meta->config_len + 1);
     if (!job.config)
-        return trm_err_set(err, TRM_ENOMEM, "no memory to save an image");
+        return trm_err_set(err, TRM_ENOMEM, "no memory to save a snapshot");
     if (meta->config_len)
         memcpy(job.config, meta->config, meta->config_len);
     job.meta.config = job.config;
@@ -312,7 +312,7 @@ trm_status trm_wal_writer_save(trm_wal_writer *self, const trm_wal_snapshot *met
     if (!busy)
         return TRM_OK;
     free(job.config);
-    return trm_err_set(err, TRM_AGAIN, "an image is being saved");
+    return trm_err_set(err, TRM_AGAIN, "a snapshot is being saved");
 }
 
 bool trm_wal_writer_step(trm_wal_writer *self, trm_wal_writer_news *out)

@@ -223,7 +223,7 @@ static result found(trm_bisection *self, search *at)
                      "record %u of map task %u kills the kernel, and %u records %s are skipped already: %.*s",
                      record, trm_stages_number(&self->turn->job->stages, task),
                      all_of_job ? max : TRM_ORDER_SKIPS_MAX,
-                     all_of_job ? "(--skip-bad-records)" : "of it (there may be no more)",
+                     all_of_job ? "(--skip-bad-records)" : "of this task (the limit per task)",
                      (int)at->failure.text_len, at->text);
         return GOES_ON;
     }
@@ -271,13 +271,14 @@ static result advance(trm_bisection *self, search *at, const trm_report *report)
             return try(self, at, NONE);
         if (at->high) /* it has been found by halves */
             return try(self, at, CONFIRM);
-        return at->last ? try(self, at, PREFIX) : in_vain(at, "it lives through the record at which it died");
+        return at->last ? try(self, at, PREFIX)
+                        : in_vain(at, "the kernel succeeds on the record at which it failed");
     case NONE:
         at->last = at->found;
         return found(self, at);
     case PREFIX:
         if (!died)
-            return in_vain(at, "it lives through all records up to the one at which it died");
+            return in_vain(at, "the kernel succeeds on all records up to the one at which it failed");
         at->low = 0;
         at->high = at->last;
         if (report->record && report->record - 1 < at->last)
@@ -290,7 +291,7 @@ static result advance(trm_bisection *self, search *at, const trm_report *report)
             shorten(at, report);
         return halve(self, at);
     case CONFIRM:
-        return died ? in_vain(at, "no single record is what it dies of") : found(self, at);
+        return died ? in_vain(at, "no single record causes the failure") : found(self, at);
     case FOUND:
         break; /* nothing of it runs */
     }
@@ -313,7 +314,7 @@ const trm_report *trm_bisection_trial(trm_bisection *self, const trm_report *rep
     else if (report->status == TRM_OK || blames_a_record(self, report))
         now = advance(self, at, report);
     else if (trm_status_blames_kernel(report->status))
-        now = in_vain(at, "it dies without any record, too");
+        now = in_vain(at, "the kernel also fails with no records");
     else
         queue_trial(self, at); /* a disk, a file: once more */
     *from = at->rank;
@@ -333,7 +334,7 @@ static void say_skip(const trm_bisection *self, const trm_skip *skip, const sear
 {
     char where[64] = "";
     if (skip->record != at->last)
-        snprintf(where, sizeof where, " at record %u, which it lives through otherwise", at->last);
+        snprintf(where, sizeof where, " later, at record %u", at->last);
     trm_warn("record %u of map task %u is skipped, because it kills the kernel%s: %.*s", skip->record,
              trm_stages_number(&self->turn->job->stages, skip->task), where, sentence_bytes(at), at->text);
 }

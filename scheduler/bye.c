@@ -60,7 +60,7 @@ static bool remove_last(trm_bye *self, const trm_turn *turn, uint32_t unheard, u
 {
     if (!self->removed_ns) {
         if (unheard)
-            trm_debug("%u ranks have not said that they have cleaned up", unheard);
+            trm_debug("%u ranks have not confirmed their clean-up", unheard);
         self->removed_ns = trm_turn_in(turn, TRM_BYE_MS);
         remove_attempts(self, turn);
     }

@@ -75,9 +75,9 @@ trm_status trm_epoch_file_decode(const void *bytes, size_t len, uint64_t *epoch,
     bool magic = trm_get_u32(&in) == EPOCH_MAGIC;
     uint32_t version = trm_get_u32(&in);
     if (!trm_reader_ok(&in) || !magic)
-        return trm_err_set(err, TRM_ECORRUPT, "it does not say how a launch began");
+        return trm_err_set(err, TRM_ECORRUPT, "it is not an epoch file");
     if (version != TRM_EPOCH_VERSION)
-        return trm_err_set(err, TRM_EVERSION, "it is of version %u, this program reads version %u", version,
+        return trm_err_set(err, TRM_EVERSION, "it has version %u, this program reads version %u", version,
                            TRM_EPOCH_VERSION);
     size_t list_len = 0;
     uint64_t number = trm_get_u64(&in);
@@ -216,7 +216,7 @@ static trm_status read_epoch_file(const trm_epochs_config *config, uint64_t epoc
         return status;
     status = trm_epoch_file_decode(bytes, len, &number, &ranks, members, err);
     if (status == TRM_OK && number != epoch)
-        status = trm_err_set(err, TRM_ECORRUPT, "it is of launch %" PRIu64, number);
+        status = trm_err_set(err, TRM_ECORRUPT, "it belongs to launch %" PRIu64, number);
     if (status != TRM_OK)
         trm_err_wrap(err, "%s", path);
     free(bytes);
@@ -259,15 +259,15 @@ static trm_status open_store(const trm_epochs_config *config, last_launch *self,
         return status;
     status = open_log(config, at, &why);
     if (status == TRM_EFENCED)
-        return trm_err_set(err, TRM_EFENCED, "launch %" PRIu64 " of this job still runs: %s", self->epoch,
-                           why.text);
+        return trm_err_set(err, TRM_EFENCED, "launch %" PRIu64 " of this job is still running: %s",
+                           self->epoch, why.text);
     if (status == TRM_ENOMEM || status == TRM_EVERSION) {
         *err = why;
         return status;
     }
     if (status != TRM_OK) {
         if (status != TRM_ELOST)
-            trm_warn("the log of rank %u in launch %" PRIu64 " is left out: %s", rank, self->epoch, why.text);
+            trm_warn("ignoring the log of rank %u in launch %" PRIu64 ": %s", rank, self->epoch, why.text);
         if (status != TRM_ELOST && status != TRM_ECORRUPT)
             snprintf(self->unread, sizeof self->unread, "%s", why.text);
         return TRM_OK;
@@ -370,11 +370,11 @@ static trm_status open_last(const trm_epochs_config *config, last_launch *self, 
     if (self->unread[0])
         return trm_err_set(err, TRM_EIO,
                            "the logs of %u of the %u voters of launch %" PRIu64
-                           " can be read, a majority is needed, and nothing is lost yet: %s",
+                           " can be read, but a majority is needed; nothing is lost yet: %s",
                            have, voters, self->epoch, self->unread);
     if (config->unsafe_recover && self->count) {
         trm_warn("the logs of %u of the %u voters of launch %" PRIu64
-                 " are there: what only the others hold is lost, and is done again",
+                 " were found: tasks recorded only in the others will run again",
                  have, voters, self->epoch);
         self->unsafe = true;
         return TRM_OK;
@@ -382,9 +382,9 @@ static trm_status open_last(const trm_epochs_config *config, last_launch *self, 
     return trm_err_set(
         err, TRM_ELOST,
         "the logs of %u of the %u voters of launch %" PRIu64
-        " are there, a majority is needed; missing: those of rank %s in %s/" TRM_LOG_NAME " (%s)",
+        " were found, but a majority is needed; missing: those of rank %s in %s/" TRM_LOG_NAME " (%s)",
         have, voters, self->epoch, self->missing, config->state_dir,
-        self->count ? "--unsafe-recover resumes without them, and repeats what only they know to be done"
+        self->count ? "--unsafe-recover resumes without them and reruns the tasks recorded only there"
                     : "none is left to resume from: remove the output directory to start again");
 }
 
@@ -454,7 +454,9 @@ static trm_status decide(const trm_epochs_config *config, const last_launch *las
         return trm_err_set(err, failed, "could not determine which process owns launch %" PRIu64 ": %s",
                            epoch, why.text);
     return trm_err_set(err, TRM_EFENCED,
-                       "could not determine which process owns launch %" PRIu64 ": others try, too", epoch);
+                       "could not determine which process owns launch %" PRIu64
+                       ": other launches are competing for it",
+                       epoch);
 }
 
 /* ---- The job table ---------------------------------------------------------------------------------- */
@@ -502,7 +504,7 @@ static trm_status recover(const last_launch *self, trm_writer *image, trm_err *e
     if (status == TRM_OK) {
         trm_table_encode(&table, image);
         if (!trm_writer_ok(image))
-            status = trm_err_set(err, TRM_ENOMEM, "no memory for the image of the job table");
+            status = trm_err_set(err, TRM_ENOMEM, "no memory for the snapshot of the job table");
     }
     trm_table_close(&table);
     return status;
@@ -539,7 +541,7 @@ static trm_status begin(const trm_epochs_config *config, uint64_t epoch, const t
     trm_writer file = {0};
     trm_epoch_file_encode(epoch, config->ranks, config->voters, &file);
     if (status == TRM_OK && !trm_writer_ok(&file))
-        status = trm_err_set(err, TRM_ENOMEM, "no memory for the begin of the launch");
+        status = trm_err_set(err, TRM_ENOMEM, "no memory to start the launch");
     if (status == TRM_OK)
         status = epoch_file_name(config->state_dir, epoch, path, err);
     if (status == TRM_OK)
@@ -559,8 +561,7 @@ static trm_status take_over(const trm_epochs_config *config, last_launch *last, 
     for (unsigned i = 0; i < TRM_EPOCH_TRIES_MAX && status == TRM_AGAIN; i++)
         status = decide(config, last, ++epoch, err);
     if (status == TRM_AGAIN)
-        status =
-            trm_err_set(err, TRM_EFENCED, "%u launches have died before they began", TRM_EPOCH_TRIES_MAX);
+        status = trm_err_set(err, TRM_EFENCED, "%u launches died during start-up", TRM_EPOCH_TRIES_MAX);
     if (status == TRM_OK)
         status = recover(last, image, err);
     out->epoch = epoch;
@@ -582,9 +583,8 @@ static trm_status check_is_first(const trm_epochs_config *config, trm_err *err)
         return status == TRM_ELOST ? TRM_OK : status;
     config->fs->ops->close(file);
     return trm_err_set(err, TRM_ELOST,
-                       "launches of this job have begun, and their logs are gone (no epoch-<n> is in "
-                       "%s/" TRM_LOG_NAME "): what is done is not known; to begin anew, remove the output "
-                       "directory",
+                       "this job has run before, but its logs are gone (no epoch-<n> in %s/" TRM_LOG_NAME
+                       "), so its progress is unknown; remove the output directory to start again",
                        config->state_dir);
 }
 

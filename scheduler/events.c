@@ -257,7 +257,7 @@ void trm_events_prepared(trm_events *self, uint32_t from, const trm_report *repo
 void trm_events_printed(trm_events *self, uint32_t rank, uint32_t task, uint32_t attempt, const char *text,
                         size_t len)
 {
-    static const char full[] = "(the job prints too much: from now on it is not kept)";
+    static const char full[] = "(the job has printed too much; further output is discarded)";
     if (self->printed_bytes >= TRM_EVENT_PRINTED_BYTES_MAX)
         return;
     self->printed_bytes += len;

@@ -80,7 +80,7 @@ static void run(trm_work *work)
         break;
     }
     if (self->status != TRM_OK && self->kind != WRITE_APPEND)
-        trm_debug("%s is not written: %s", self->path, self->err.text);
+        trm_debug("cannot write %s: %s", self->path, self->err.text);
 }
 
 static void destroy(trm_work *work)
@@ -106,7 +106,7 @@ static void look_at_last(trm_journal *self)
         return;
     if (last->status != TRM_OK && last->kind == WRITE_APPEND) {
         if (!self->given_up)
-            trm_warn("can no longer record what happens: %s", last->err.text);
+            trm_warn("can no longer record events: %s", last->err.text);
         self->given_up = true;
     }
     trm_work_detach(self->last);

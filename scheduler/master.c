@@ -72,12 +72,12 @@ static trm_status check_log(const trm_master *self, trm_err *err)
         return TRM_OK;
     const trm_identity *saved = &table->jobs[0]->identity, *now = &self->config.submission->identity;
     if (!trm_identity_same_job(saved, now, err)) {
-        trm_err_wrap(err, "the log is of another job");
+        trm_err_wrap(err, "the log belongs to another job");
         return TRM_EOUTPUT;
     }
     if (saved->plan_crc != now->plan_crc || saved->tasks != now->tasks ||
         saved->partitions != now->partitions)
-        return trm_err_set(err, TRM_ECORRUPT, "the log and the plan in %s are not of the same job",
+        return trm_err_set(err, TRM_ECORRUPT, "the log and the plan in %s belong to different jobs",
                            self->config.spec->state_dir);
     return TRM_OK;
 }
@@ -290,7 +290,7 @@ static void step_down(trm_master *self, trm_ending ending, trm_status status, co
     else
         self->unable = status;
     snprintf(self->why, sizeof self->why, "%s", why);
-    trm_debug("this rank does not lead any more: %s", why);
+    trm_debug("this rank is no longer the leader: %s", why);
 }
 
 static void obey_verdict(trm_master *self)
@@ -380,7 +380,7 @@ static trm_status make_dispatch(trm_master *self, trm_err *err)
 {
     self->dispatch = calloc(1, sizeof *self->dispatch);
     if (!self->dispatch)
-        return trm_err_set(err, TRM_ENOMEM, "no memory to give tasks out");
+        return trm_err_set(err, TRM_ENOMEM, "no memory to assign tasks");
     self->dispatch->turn = &self->turn;
     self->dispatch->events = self->events;
     self->dispatch->proposals = self->proposals;
@@ -513,7 +513,7 @@ static bool on_hello(trm_master *self, uint32_t from, trm_reader *body)
         trm_ranks_unfit(self->ranks, from, (trm_status)hello->status, hello->text);
     else if (whole && !is_same_job(&hello->metadata, &self->config.submission->metadata))
         trm_ranks_unfit(self->ranks, from, TRM_EJOB,
-                        "the kernel that it has loaded is not the one that the job began with");
+                        "it loaded a different kernel from the one that the job began with");
     else if (whole && trm_ranks_hello(self->ranks, from, hello))
         welcome(self, from, hello);
     free(hello);

@@ -90,7 +90,7 @@ static bool is_idle(const trm_outputs *self, uint32_t task)
 
 static void no_memory(const trm_outputs *self)
 {
-    trm_turn_end(self->turn, TRM_ENDING_UNABLE, TRM_ENOMEM, "no memory to follow where map outputs are");
+    trm_turn_end(self->turn, TRM_ENDING_UNABLE, TRM_ENOMEM, "no memory to track map outputs");
 }
 
 static bool room_for_one(void **items, size_t *room, size_t count, size_t item_bytes)

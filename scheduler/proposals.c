@@ -128,14 +128,14 @@ static void watch_health(trm_proposals *self, uint64_t *wake_ns)
     if (full)
         trm_wake_at(wake_ns, trm_turn_in(self->turn, LOG_FULL_AGAIN_MS));
     if (full && !self->full)
-        trm_warn("the job waits until there is room for its log: %s", log.why);
+        trm_warn("the job is waiting for disk space for its log: %s", log.why);
     else if (!full && self->full && log.health == TRM_OK)
-        trm_info("there is room for the log of the job again: it goes on");
+        trm_info("there is space for the job's log again; continuing");
     self->full = full;
     if (log.health != TRM_OK && !full)
         fail(self, log.health, log.why);
     else if (!log.leader || log.term != self->turn->term)
-        trm_turn_end(self->turn, TRM_ENDING_DEPOSED, TRM_EFENCED, "another rank leads the log");
+        trm_turn_end(self->turn, TRM_ENDING_DEPOSED, TRM_EFENCED, "another rank is the leader");
 }
 
 /* Whoever does not lead any more learns it before it is given what others have committed since. */

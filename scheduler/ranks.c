@@ -320,12 +320,13 @@ void trm_ranks_use_again(trm_ranks *self, uint32_t number, const char *why)
 /* Of those that are there. */
 static void say_who_is_mute(const trm_ranks *self, char *out, size_t out_bytes)
 {
-    snprintf(out, out_bytes, "no rank is left that can work");
+    snprintf(out, out_bytes, "no usable rank is left");
     for (uint32_t i = 0; i < self->count; i++) {
         if (self->at[i].is.state != TRM_RANK_READY || self->at[i].is.excluded != TRM_RANK_MUTE)
             continue;
-        snprintf(out, out_bytes, "no rank is left that can work: rank %u on %s is heard, and does not answer",
-                 i, trm_ranks_host(self, i));
+        snprintf(out, out_bytes,
+                 "no usable rank is left: rank %u on %s is alive but does not answer requests", i,
+                 trm_ranks_host(self, i));
         return;
     }
 }
@@ -374,13 +375,13 @@ void trm_ranks_unfit(trm_ranks *self, uint32_t number, trm_status status, const 
     free(at->text);
     at->text = strdup(why);
     if (!at->text)
-        at->text = strdup("it has no memory");
+        at->text = strdup("it is out of memory");
     at->unfit = status;
     change_state(self, number, TRM_RANK_UNFIT);
     note(self, number, "rank_unfit", why);
     if (self->count > 1)
-        trm_warn("rank %u on %s cannot work: %s", number, trm_ranks_host(self, number), why);
-    tell(self, number, TRM_RANK_EXCLUDED | TRM_RANK_STOPPED, "its rank cannot work");
+        trm_warn("rank %u on %s cannot run tasks: %s", number, trm_ranks_host(self, number), why);
+    tell(self, number, TRM_RANK_EXCLUDED | TRM_RANK_STOPPED, "its rank cannot run tasks");
     see_who_is_left(self);
 }
 
@@ -406,7 +407,7 @@ void trm_ranks_exclude(trm_ranks *self, uint32_t number, const char *why)
 /* It is heard, but not set up: it has no memory for that, say, or larger frames do not reach it. */
 static void exclude_mute(trm_ranks *self, uint32_t number)
 {
-    exclude(self, number, TRM_RANK_MUTE, "it is heard, and does not answer");
+    exclude(self, number, TRM_RANK_MUTE, "it is alive but does not answer requests");
     tell(self, number, TRM_RANK_EXCLUDED | TRM_RANK_STOPPED, "its rank does not answer");
     see_who_is_left(self);
 }
@@ -433,7 +434,7 @@ bool trm_ranks_await_resync(trm_ranks *self, uint64_t *wake_ns)
     if (!self->is_resynced)
         trm_wake_at(wake_ns, end_ns);
     else if (missing)
-        trm_debug("%u ranks have not said what they hold: their tasks are given out again", missing);
+        trm_debug("%u ranks have not reported their running tasks: those tasks are reassigned", missing);
     return !self->is_resynced;
 }
 
@@ -449,7 +450,7 @@ void trm_ranks_refused(trm_ranks *self, uint32_t number, const char *why)
 void trm_ranks_lost_race(trm_ranks *self, uint32_t number)
 {
     if (++self->at[number].is.races_lost >= TRM_RANK_RACES_LOST_MAX)
-        trm_ranks_exclude(self, number, "it is slow: others have done its tasks before it");
+        trm_ranks_exclude(self, number, "it is slow: other ranks finished its tasks first");
 }
 
 void trm_ranks_task_done(trm_ranks *self, uint32_t number)
@@ -477,7 +478,7 @@ void trm_ranks_forgive(trm_ranks *self, uint32_t number)
 {
     trm_rank *at = &self->at[number].is;
     if (at->failures && at->failures-- == TRM_RANK_FAILURES_MAX && at->excluded == TRM_RANK_BAD)
-        trm_ranks_use_again(self, number, "what failed there fails elsewhere, too");
+        trm_ranks_use_again(self, number, "a task that failed there also fails on other ranks");
 }
 
 /* ---- Gone and back ---------------------------------------------------------------------------- */
@@ -488,15 +489,17 @@ static void lose(trm_ranks *self, uint32_t number)
     bool came = trm_rank_serves(&at->is), died = at->dead || at->suspected;
     change_state(self, number, TRM_RANK_LOST);
     at->is.pulse = (trm_pulse){0};
-    note(self, number, "rank_lost", died ? "its process is gone" : came ? "it is silent" : "it has not come");
+    note(self, number, "rank_lost",
+         died   ? "its process is gone"
+         : came ? "it is silent"
+                : "it never registered");
     if (died)
-        trm_warn("rank %u on %s is gone: its tasks are given to others", number,
-                 trm_ranks_host(self, number));
+        trm_warn("rank %u on %s is gone: its tasks are reassigned", number, trm_ranks_host(self, number));
     else if (came)
-        trm_warn("rank %u on %s has been silent for %u s: its tasks are given to others", number,
+        trm_warn("rank %u on %s has been silent for %u s: its tasks are reassigned", number,
                  trm_ranks_host(self, number), TRM_RANK_SILENT_MS / 1000);
     else
-        trm_warn("rank %u has not come within %u s: the job goes on without it", number,
+        trm_warn("rank %u has not registered within %u s: the job continues without it", number,
                  (self->turn->follows ? TRM_RANK_SILENT_MS : TRM_RANK_BEGIN_MS) / 1000);
     tell(self, number, TRM_RANK_EXCLUDED | TRM_RANK_STOPPED | TRM_RANK_LEFT,
          at->dead ? "its rank is gone" : "its rank is silent");
@@ -535,7 +538,7 @@ void trm_ranks_heard(trm_ranks *self, uint32_t number)
     at->heard_ns = self->turn->now_ns;
     if (at->is.state != TRM_RANK_LOST || !at->greeted || at->dead || at->unfit != TRM_OK)
         return;
-    trm_info("rank %u on %s is heard again", number, trm_ranks_host(self, number));
+    trm_info("rank %u on %s is responding again", number, trm_ranks_host(self, number));
     change_state(self, number, TRM_RANK_READY);
     note(self, number, "rank_back", NULL);
     at->is.resync_ns = 0;

@@ -44,7 +44,7 @@ static void save_image(trm_replica *self)
     if (trm_writer_ok(&image)) { /* else, or if it cannot be saved, the log only grows on */
         trm_status status = trm_replog_snapshot(self->log, image.data, image.len, &err);
         if (status != TRM_OK && status != TRM_AGAIN)
-            trm_debug("the state of the job is not saved: %s", err.text);
+            trm_debug("cannot save the state of the job: %s", err.text);
     }
     trm_writer_close(&image);
 }

@@ -307,7 +307,8 @@ static bool is_of_run(const trm_replicas *self, const trm_copied *it)
 static void failed(trm_replicas *self, uint32_t from, const trm_copied *it)
 {
     copy *at = &self->of[it->task];
-    const char *why = it->status == TRM_ENOSPACE ? "scratch is full there" : "it cannot be had from its host";
+    const char *why =
+        it->status == TRM_ENOSPACE ? "scratch is full there" : "it cannot be fetched from its host";
     self->copier[from].pause_ns = trm_turn_in(self->turn, PAUSE_MS);
     trm_debug("rank %u cannot copy the run of task %u: %s", from, it->task, why);
     if (++at->failures < TRIES_MAX) {
@@ -316,7 +317,8 @@ static void failed(trm_replicas *self, uint32_t from, const trm_copied *it)
     }
     at->state = COPY_FAILED;
     if (!self->said_failed) {
-        trm_warn("--replicas 2: a map output could not be copied to a second host: %s; the job goes on", why);
+        trm_warn("--replicas 2: a map output could not be copied to a second host: %s; the job continues",
+                 why);
         trm_events_why(self->events, "copy_failed", why);
     }
     self->said_failed = true;
@@ -422,7 +424,7 @@ static void say_alone(trm_replicas *self)
     self->alone = true;
     if (self->turn->follows && trm_ranks_sums(self->ranks)->hosts < 2)
         return;
-    trm_warn("--replicas 2: %s; the job goes on with one of each", why);
+    trm_warn("--replicas 2: %s; the job continues without replicas", why);
     trm_events_why(self->events, "copies_alone", why);
 }
 
@@ -434,7 +436,7 @@ static void forget_silent(trm_replicas *self)
         copier *at = &self->copier[i];
         if (!at->asked || self->turn->now_ns <= at->heard_ns + SILENT_MS * TRM_NS_PER_MS)
             continue;
-        trm_debug("rank %u says nothing of the copies that it was asked for", i);
+        trm_debug("rank %u has not reported on the replicas requested from it", i);
         at->pause_ns = trm_turn_in(self->turn, PAUSE_MS);
         trm_replicas_rank_left(self, i);
     }

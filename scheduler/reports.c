@@ -167,7 +167,7 @@ static void grow(trm_reports *self)
         trm_outputs_grow(self->outputs))
         trm_ranks_set_up_all(self->on.ranks);
     else
-        trm_turn_end(self->on.turn, TRM_ENDING_UNABLE, TRM_ENOMEM, "no memory for what the driver asks for");
+        trm_turn_end(self->on.turn, TRM_ENDING_UNABLE, TRM_ENOMEM, "no memory for the driver's requests");
 }
 
 void trm_reports_committed(trm_reports *self, const trm_commit *commit, bool accepted)
@@ -241,7 +241,7 @@ static void blame_rank(trm_reports *self, uint32_t from, uint32_t task)
     if (!better)
         self->blame_ns = trm_turn_in(self->on.turn, BLAME_MS);
     else
-        trm_ranks_exclude(self->on.ranks, from, "one task after the other fails there, and not elsewhere");
+        trm_ranks_exclude(self->on.ranks, from, "tasks keep failing there but not on other ranks");
 }
 
 /* A failure that follows the task to another rank is the task's. */
@@ -271,7 +271,7 @@ static void propose_fail(trm_reports *self, uint32_t from, const trm_report *rep
         return;
     failure *made = malloc(sizeof *made + report->text_len + 1);
     if (!made) {
-        return_task(self, from, report, false, "there was no memory to say why");
+        return_task(self, from, report, false, "reason unknown (out of memory)");
         return;
     }
     made->fail = (trm_failure){.epoch = self->on.turn->epoch,
@@ -469,8 +469,7 @@ static void leave_out_sample(const trm_reports *self, trm_report *report)
     bool is_last = turn->job->task[report->task].failures + 1u >= turn->config->spec->attempts_max;
     if (!trm_status_blames_kernel(report->status) && !is_last)
         return;
-    trm_debug("the keys of sample task %u are left out: %.*s", report->task, (int)report->text_len,
-              report->text);
+    trm_debug("ignoring the keys of sample task %u: %.*s", report->task, (int)report->text_len, report->text);
     report->status = TRM_OK;
     report->text_len = 0;
 }
@@ -493,7 +492,7 @@ static bool end_attempt(trm_reports *self, uint32_t from, const trm_report *repo
 /* What nobody can take is a failure of whoever asks for it. */
 static void check_asked(const trm_reports *self, trm_report *report)
 {
-    static const char text[] = "what the driver asks for makes no sense: memory was written over";
+    static const char text[] = "the driver's request is invalid, which indicates memory corruption";
     const trm_table_job *job = self->on.turn->job;
     bool drives = trm_stages_has(&job->stages, report->task, TRM_STAGE_DRIVER);
     if (!report->asked_len || report->status != TRM_OK ||

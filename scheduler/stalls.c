@@ -81,11 +81,11 @@ void trm_stalls_pulse(trm_stalls *self, uint32_t from, const trm_pulse *pulse)
     of->idle_pulses = !pulse->running && !pulse->queued && in_hand ? of->idle_pulses + 1 : 0;
     of->stuck_pulses = is_stuck(self, from, pulse) ? of->stuck_pulses + 1 : 0;
     if (of->idle_pulses >= IDLE_PULSES_MAX) {
-        trm_warn("rank %u on %s has lost what it was told: %u tasks are given out again", from,
+        trm_warn("rank %u on %s has lost its task assignments: %u tasks are reassigned", from,
                  trm_ranks_host(on->ranks, from), in_hand);
-        tell_again(self, from, "it loses what it is told");
+        tell_again(self, from, "it keeps losing messages");
         trm_ranks_set_up(on->ranks, from);
-        trm_dispatch_take_back(self->dispatch, from, "its rank lost it");
+        trm_dispatch_take_back(self->dispatch, from, "its rank lost the assignment");
     }
     if (of->stuck_pulses >= STUCK_PULSES_MAX << of->retells)
         tell_again(self, from, "its reduces get no input");

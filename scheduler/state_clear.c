@@ -111,10 +111,10 @@ trm_status trm_state_may_clear(trm_fs *fs, const char *dir, trm_err *err)
 {
     const char *home = getenv("HOME");
     if (trm_fs_lies_in(fs, ".", dir))
-        return trm_err_set(err, TRM_EOUTPUT, "'%s' will not be replaced: the working directory lies in it",
+        return trm_err_set(err, TRM_EOUTPUT, "'%s' will not be replaced: the working directory is inside it",
                            dir);
     if (home && home[0] && trm_fs_lies_in(fs, home, dir))
-        return trm_err_set(err, TRM_EOUTPUT, "'%s' will not be replaced: your home directory lies in it",
+        return trm_err_set(err, TRM_EOUTPUT, "'%s' will not be replaced: your home directory is inside it",
                            dir);
     return TRM_OK;
 }

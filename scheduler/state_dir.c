@@ -60,9 +60,9 @@ trm_status trm_saved_identity_decode(const void *bytes, size_t len, trm_identity
     bool magic = trm_get_u32(&in) == IDENTITY_MAGIC;
     uint32_t version = trm_get_u32(&in);
     if (!trm_reader_ok(&in) || !magic)
-        return trm_err_set(err, TRM_ECORRUPT, "not the identity of a job");
+        return trm_err_set(err, TRM_ECORRUPT, "not a job identity file");
     if (version != TRM_STATE_VERSION)
-        return trm_err_set(err, TRM_EVERSION, "it is of version %u, this program reads version %u", version,
+        return trm_err_set(err, TRM_EVERSION, "it has version %u, this program reads version %u", version,
                            TRM_STATE_VERSION);
     trm_get_string(&in, output_dir, output_dir_bytes);
     trm_identity_decode(&found, &in);
@@ -188,13 +188,13 @@ static trm_status take_output(trm_state_dir *self, listing *out, trm_err *err)
     status = trm_fs_make_dir(fs, dir, TRM_FS_SHARED, err);
     if (status == TRM_AGAIN)
         return trm_err_set(err, TRM_EOUTPUT,
-                           "the output directory '%s' is a symbolic link: name what it points to", dir);
+                           "the output directory '%s' is a symbolic link: specify its target instead", dir);
     if (status == TRM_ELOST)
         status = make_dirs_noted(self, dir, err);
     else if (status == TRM_OK)
         snprintf(self->first_made, sizeof self->first_made, "%s", dir);
     if (status != TRM_OK)
-        trm_err_wrap(err, "the output directory '%s' cannot be made", dir);
+        trm_err_wrap(err, "the output directory '%s' cannot be created", dir);
     return blame_output(status);
 }
 
@@ -232,7 +232,7 @@ static trm_status take_lock(trm_state_dir *self, trm_err *err)
     self->elsewhere = !is_same_place(self, dir, self->spec->state_dir);
     if (status == TRM_OK && self->elsewhere && lies_in_output(self))
         return trm_err_set(err, TRM_EOUTPUT,
-                           "the state directory '%.400s' lies in the output directory: name another",
+                           "the state directory '%.400s' is inside the output directory: name another",
                            self->spec->state_dir);
     return blame_output(status);
 }
@@ -282,7 +282,7 @@ static trm_status refuse_as_it_is(const trm_state_dir *self, const listing *foun
     return trm_err_set(
         err, TRM_EOUTPUT, "the output directory '%s' is not empty%s%s%s%s", self->spec->output_dir,
         found->other[0] ? " ('" : "", found->other, found->other[0] ? "' is in it)" : "",
-        found->job ? ": choose another, or --overwrite"
+        found->job ? ": choose another, or use --overwrite"
                    : ", and there is no job in it: remove it yourself, or name another output");
 }
 
@@ -304,9 +304,10 @@ static trm_status refuse(trm_state_dir *self, const saved_job *saved, trm_status
         return status;
     }
     trm_err why = *err;
-    return trm_err_set(err, status,
-                       "the output directory '%.300s' is of another job: %.600s; --overwrite begins anew",
-                       dir, why.text);
+    return trm_err_set(
+        err, status,
+        "the output directory '%.300s' belongs to another job: %.600s; use --overwrite to start again", dir,
+        why.text);
 }
 
 static bool is_of_this(const trm_state_dir *self, const saved_job *saved)
@@ -392,7 +393,7 @@ static bool return_to_old(trm_state_dir *self, const char *lies, const trm_submi
     if (!same || trm_epochs_check_idle(self->fs, lies, &why) != TRM_OK ||
         trm_replace_give_up(self->fs, self->spec->output_dir, lies, &why) != TRM_OK)
         return false;
-    trm_info("discarding the unfinished job that was to replace this one");
+    trm_info("discarding the unfinished job that would have replaced this result");
     return true;
 }
 
@@ -424,9 +425,10 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
     found->job =
         trm_state_shows_job(self->spec->output_dir, self->fs) || (self->elsewhere && is_of_this(self, saved));
     if (found->names && found->private_dir && found->job && !here && !overwrite)
-        return trm_err_set(err, TRM_EOUTPUT,
-                           "the state of the job in '%.400s' lies in '%.400s': say so with --state",
-                           self->spec->output_dir, lies);
+        return trm_err_set(
+            err, TRM_EOUTPUT,
+            "the state of the job in '%.400s' is in '%.400s': specify that directory with --state",
+            self->spec->output_dir, lies);
     bool begun = saved->status != TRM_ELOST && found->private_dir && !self->made_private;
     if (begun && here) {
         status = saved->status == TRM_OK
@@ -523,7 +525,7 @@ trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_sub
     *self = (trm_state_dir){.fs = fs, .spec = spec};
     saved_job *saved = calloc(1, sizeof *saved);
     if (!saved)
-        return trm_err_set(err, TRM_ENOMEM, "no memory to look at the output directory");
+        return trm_err_set(err, TRM_ENOMEM, "no memory to examine the output directory");
     trm_status status = take_output(self, &found, err);
     if (status == TRM_OK)
         status = take_lock(self, err);
@@ -559,7 +561,7 @@ void trm_state_dir_remove_attempts(const trm_spec *spec, trm_fs *fs)
     int len = snprintf(path, sizeof path, "%s/" TRM_STATE_DIR_NAME "/" TRM_ATTEMPTS_NAME, spec->output_dir);
     trm_status status = len < (int)sizeof path ? trm_fs_remove_tree(fs, path, &err) : TRM_OK;
     if (status != TRM_OK && status != TRM_ELOST)
-        trm_debug("attempts that are of no use stay: %s", err.text);
+        trm_debug("cannot remove obsolete attempt files: %s", err.text);
     trm_replace_end(fs, spec);
 }
 
@@ -633,7 +635,7 @@ void trm_state_dir_undo(trm_state_dir *self)
     trm_err err = {""};
     if (self->replaces &&
         trm_replace_give_up(self->fs, self->spec->output_dir, self->spec->state_dir, &err) != TRM_OK)
-        trm_warn("the state of the old result is still aside; the next launch brings it back: %s", err.text);
+        trm_warn("could not restore the state of the old result; the next launch will do so: %s", err.text);
     if (private_path(self, private_dir, NULL) == TRM_OK) {
         if (fresh && self->elsewhere)
             trm_state_clear(self->fs, self->spec->state_dir, NULL);

@@ -127,7 +127,7 @@ static trm_status read_output_dir(trm_state_look *self, trm_fs *fs, trm_err *err
     size_t len;
     trm_identity *identity = malloc(sizeof *identity);
     if (!identity)
-        return trm_err_set(err, TRM_ENOMEM, "no memory to look at '%s'", self->state_dir);
+        return trm_err_set(err, TRM_ENOMEM, "no memory to examine '%s'", self->state_dir);
     trm_status status = join(path, self->state_dir, TRM_IDENTITY_NAME, err);
     if (status == TRM_OK)
         status = trm_fs_read_whole(fs, path, TRM_SAVED_IDENTITY_BYTES_MAX, &bytes, &len, err);
@@ -152,8 +152,7 @@ static trm_status look_for_single(trm_state_look *self, const char *file, trm_fs
         return TRM_OK;
     bool is_file = is_there(file[0] == '/' ? "" : ".", file, fs) && !is_there(file, ".", fs);
     return trm_err_set(err, TRM_EINPUT, "there is no job in '%s'%s", file,
-                       is_file ? ": it is a file, and of a job that makes one (--single) nothing else is kept"
-                               : "");
+                       is_file ? ": it is a file, and a finished --single job keeps no state" : "");
 }
 
 trm_status trm_state_look_at(trm_state_look *self, const char *dir, trm_fs *fs, trm_err *err)

@@ -319,5 +319,5 @@ void trm_replace_end(trm_fs *fs, const trm_spec *spec)
     if (status == TRM_OK)
         status = trm_fs_remove_tree(fs, at.replaced, &err);
     if (status != TRM_OK && status != TRM_ELOST)
-        trm_debug("some of the old result stays: %s", err.text);
+        trm_debug("could not remove all of the old result: %s", err.text);
 }

@@ -101,7 +101,7 @@ trm_status trm_submission_resume(trm_submission *self, const trm_identity *saved
 
 static bool differ(trm_err *err, const char *what, unsigned long long saved, unsigned long long now)
 {
-    trm_err_set(err, TRM_EOUTPUT, "%s was %llu and is %llu", what, saved, now);
+    trm_err_set(err, TRM_EOUTPUT, "%s was %llu and is now %llu", what, saved, now);
     return false;
 }
 
@@ -119,7 +119,7 @@ static bool differ_asked(trm_err *err, const char *option, unsigned long long sa
 
 static bool differ_text(trm_err *err, const char *what, const char *saved, const char *now)
 {
-    trm_err_set(err, TRM_EOUTPUT, "%s was '%.200s' and is '%.200s'", what, saved[0] ? saved : "(none)",
+    trm_err_set(err, TRM_EOUTPUT, "%s was '%.200s' and is now '%.200s'", what, saved[0] ? saved : "(none)",
                 now[0] ? now : "(none)");
     return false;
 }
@@ -136,7 +136,7 @@ bool trm_identity_same_job(const trm_identity *saved, const trm_identity *now, t
         return differ_text(err, "the job", saved->name, now->name);
     if (saved->kernel_crc != now->kernel_crc)
         return differ_plain(err, now->kernel[0] ? "the kernel's file has changed"
-                                                : "the program has been built again");
+                                                : "the program has been rebuilt");
     if (strcmp(saved->kernel, now->kernel) != 0 && !saved->kernel_crc)
         return differ_text(err, "the kernel", saved->kernel, now->kernel);
     if (saved->params_hash != now->params_hash)
@@ -199,7 +199,7 @@ bool trm_plan_same_inputs(const trm_plan *saved, const trm_plan *now, bool goes_
     if (saved->files_count != now->files_count && !may_be_more)
         return differ(err, "the number of input files", saved->files_count, now->files_count);
     if (saved->files_count != now->files_count)
-        trm_info("%u input files have come since the job began, and are not read",
+        trm_info("ignoring %u input files that were added after the job began",
                  now->files_count - saved->files_count);
     return true;
 }

@@ -60,21 +60,20 @@ static void stop_late(const trm_turn *turn, const trm_tasks *tasks, const trm_at
     }
     trm_task_name(turn, running, name);
     trm_turn_end(turn, TRM_ENDING_FAIL, TRM_EFAILED,
-                 "no task has ended before the time limit, and %s still runs: give the job more time, or "
-                 "start it again with smaller tasks (--split-size, --tasks, --partitions)",
+                 "no task finished before the time limit, and %s is still running: give the job more time, "
+                 "or start it again with smaller tasks (--split-size, --tasks, --partitions)",
                  name);
 }
 
 static void stop_early(const trm_turn *turn, const trm_tasks *tasks, uint32_t stage)
 {
     char takes[32], left[32];
-    trm_turn_end(
-        turn, TRM_ENDING_INTERRUPT, TRM_OK,
-        "stopped %s before the time limit, %u s of which are for the end of the job: another %s task takes "
-        "about %s and would be cut off%s",
-        time_text(left_ns(turn) / TRM_NS_PER_MS + END_MS, left), END_MS / 1000,
-        trm_stage_kind_name(turn->job->stages.at[stage].kind),
-        time_text(trm_tasks_stage(tasks, stage)->task_us / 1000, takes), goes_on(turn));
+    trm_turn_end(turn, TRM_ENDING_INTERRUPT, TRM_OK,
+                 "stopped %s before the time limit (%u s are reserved for shutdown): another %s task takes "
+                 "about %s and would be cut off%s",
+                 time_text(left_ns(turn) / TRM_NS_PER_MS + END_MS, left), END_MS / 1000,
+                 trm_stage_kind_name(turn->job->stages.at[stage].kind),
+                 time_text(trm_tasks_stage(tasks, stage)->task_us / 1000, takes), goes_on(turn));
 }
 
 void trm_time_limit_step(const trm_turn *turn, trm_ranks *ranks, const trm_tasks *tasks,

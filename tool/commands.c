@@ -47,15 +47,15 @@ static const struct {
 } commands[] = {
     {"run", run, "run a job"},
     {"each", trm_each_command, "run a command for each of many values"},
-    {"sbatch", trm_sbatch_command, "make the script in which Slurm runs a job"},
-    {"new", trm_new_command, "begin a kernel, with a Makefile and a test"},
+    {"sbatch", trm_sbatch_command, "generate a Slurm batch script for a job"},
+    {"new", trm_new_command, "create a kernel, with a Makefile and a test"},
     {"test", trm_test_command, "run a job in one process, without MPI"},
-    {"status", trm_status_command, "show how far a job is"},
-    {"explain", trm_explain_command, "say why a job failed, stands still or is slow"},
-    {"report", trm_report_command, "make a page that shows what a job did"},
-    {"logs", trm_logs_command, "print what the kernels of a job have printed"},
+    {"status", trm_status_command, "show a job's progress"},
+    {"explain", trm_explain_command, "explain why a job failed, is stalled or is slow"},
+    {"report", trm_report_command, "write an HTML report on a job"},
+    {"logs", trm_logs_command, "show what a job's kernels printed"},
     {"jobs", trm_jobs_command, "list the installed kernels, or show one"},
-    {"gen", trm_gen_command, "make input to try things with"},
+    {"gen", trm_gen_command, "generate test input"},
     {"log", trm_log_command, "check the log of a job and print it"},
     {"version", version, "print the version"},
     {"help", help, "list the commands, or explain one"},
@@ -109,7 +109,7 @@ static int check_said(int code)
 int trm_command_main(int argc, char **argv)
 {
     if (argc < 2) {
-        trm_error("which command? (`trireme help` lists them)");
+        trm_error("missing command (`trireme help` lists them)");
         return TRM_EXIT_USAGE;
     }
     const char *name = argv[1];

@@ -190,7 +190,7 @@ static void take_message(trm_control *self, uint32_t from, const uint8_t *bytes,
         return;
     }
     if (self->dropped++ == 0)
-        trm_debug("a message of rank %u is no frame: dropped", from);
+        trm_debug("dropped a malformed message from rank %u", from);
 }
 
 static bool messages_step(trm_control *self, uint64_t now_ns)
@@ -226,12 +226,12 @@ static void leave_launch(trm_control *self, const char *why)
     trm_end end = {.exit_code = TRM_EXIT_LAUNCH, .keep_runs = true};
     if (self->left_alone)
         return;
-    trm_warn("this rank leaves: %s", why);
+    trm_warn("this rank is leaving: %s", why);
     self->left_alone = true;
     worker_leave(self, &end);
 }
 
-static const char too_few[] = "too few of those that keep the log are left for one to lead";
+static const char too_few[] = "too few voters are left to elect a leader";
 
 /* Now, since those that hear of it say HELLO at once. */
 static void begin_to_lead(trm_control *self)
@@ -254,7 +254,7 @@ static void stop_leading(trm_control *self, const trm_node_state *node, const ch
     trm_end end;
     if (master)
         trm_master_progress(master, &progress);
-    trm_debug("this rank does not lead any more");
+    trm_debug("this rank is no longer the leader");
     if (node->elected && (!master || (node->leads && node->term == progress.term))) {
         bool followed = trm_node_can_be_followed(self->node);
         trm_node_leave(self->node, why);
@@ -279,7 +279,7 @@ static void make_way(trm_control *self, const trm_end *end, uint64_t now_ns)
     self->gave_up = true;
     if (trm_leader_end_here(self->leader))
         return;
-    trm_error("this rank is to lead the job and cannot: %s", end->text);
+    trm_error("this rank was elected but cannot lead the job: %s", end->text);
     worker_leave(self, end);
 }
 
@@ -372,7 +372,7 @@ static void leaderless_step(trm_control *self, const trm_node_state *node, uint6
     bool lost = self->deaths && is_lost(self, node), leads = !(node->leaderless || lost);
     if (!trm_leaderless_step(&self->leaderless, leads || self->left_alone, lost, now_ns, wake_ns))
         return;
-    leave_launch(self, lost ? too_few : "no rank has led the job for a long time");
+    leave_launch(self, lost ? too_few : "the job has had no leader for too long");
 }
 
 static bool lead_step(trm_control *self, uint64_t now_ns, uint64_t wall_ms, uint64_t *wake_ns)
@@ -465,8 +465,9 @@ trm_status trm_control_create(trm_control **out, const trm_control_config *confi
     self->master = TRM_REPLOG_NOBODY;
     self->dead = calloc(self->transport->ranks, 1);
     self->doubted = calloc(self->transport->ranks, 1);
-    trm_status status =
-        self->dead && self->doubted ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory to know who lives");
+    trm_status status = self->dead && self->doubted
+                            ? TRM_OK
+                            : trm_err_set(err, TRM_ENOMEM, "no memory for the failure detector");
     if (status == TRM_OK)
         status = trm_node_create(&self->node, self->spec, self->platform, err);
     if (status == TRM_OK)

@@ -266,10 +266,9 @@ static void say_who_is_missing(const trm_coordinator *self)
     if (heard == ranks || self->interrupted)
         return;
     trm_mpi_version_of_library(&mpi);
-    trm_warn(
-        "%u of %u ranks have not been heard of, and the job begins without them: %s. If their hosts have an "
-        "interface that leads to no other (docker0, virbr0), %s",
-        ranks - heard, ranks, silent, trm_mpi_interfaces(mpi.family));
+    trm_warn("%u of %u ranks have not registered, and the job begins without them: %s. If their hosts have a "
+             "local-only network interface (docker0, virbr0), %s",
+             ranks - heard, ranks, silent, trm_mpi_interfaces(mpi.family));
 }
 
 static bool registry_step(trm_coordinator *self, uint64_t now_ns, uint64_t *wake_ns)

@@ -9,7 +9,7 @@ trm_status trm_drain_init(trm_drain *self, trm_transport *transport, trm_node *n
 {
     *self = (trm_drain){.transport = transport, .node = node};
     self->going = calloc(transport->ranks, 1);
-    return self->going ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory to know who leaves");
+    return self->going ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory to track draining ranks");
 }
 
 void trm_drain_close(trm_drain *self)

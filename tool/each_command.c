@@ -47,7 +47,7 @@ static trm_status add(each *self, const char *bytes, size_t len, trm_err *err)
 {
     char *more = self->len + len < LINES_BYTES_MAX ? realloc(self->lines, self->len + len + 1) : NULL;
     if (!more)
-        return trm_err_set(err, TRM_ELIMIT, "the list of values is too long for the memory");
+        return trm_err_set(err, TRM_ELIMIT, "the list of values does not fit in memory");
     self->lines = more;
     memcpy(more + self->len, bytes, len);
     self->len += len;
@@ -59,7 +59,7 @@ static trm_status take_values(each *self, char **values, int count, trm_err *err
     trm_status status = TRM_OK;
     for (int i = 0; i < count && status == TRM_OK; i++) {
         if (strchr(values[i], '\n'))
-            return trm_err_set(err, TRM_EUSAGE, "a value behind ::: has a newline: '%.40s'", values[i]);
+            return trm_err_set(err, TRM_EUSAGE, "a value after ::: contains a newline: '%.40s'", values[i]);
         status = add(self, values[i], strlen(values[i]), err);
         if (status == TRM_OK)
             status = add(self, "\n", 1, err);
@@ -73,7 +73,8 @@ static trm_status read_lines(each *self, trm_err *err)
     ssize_t got;
     trm_status status = TRM_OK;
     if (isatty(STDIN_FILENO))
-        return trm_err_set(err, TRM_EUSAGE, "for which values? Behind ::: or on standard input, a line each");
+        return trm_err_set(err, TRM_EUSAGE,
+                           "no values: give them after ::: or on standard input, one per line");
     while (status == TRM_OK && (got = read(STDIN_FILENO, piece, sizeof piece)) > 0)
         status = add(self, piece, (size_t)got, err);
     if (status == TRM_OK && got < 0)
@@ -90,8 +91,8 @@ static trm_status check_values(each *self, trm_err *err)
         self->count++;
         if (memchr(at, 0, (size_t)(end - at)))
             return trm_err_set(err, TRM_EUSAGE,
-                               "value %" PRIu64 " has a byte 0: write each value on a line of its own, as "
-                               "`find` does without -print0",
+                               "value %" PRIu64
+                               " contains a zero byte: give one value per line (use `find` without -print0)",
                                self->count);
         if (end - at >= VALUE_BYTES_MAX)
             return trm_err_set(err, TRM_EUSAGE,
@@ -134,19 +135,20 @@ static trm_status compose(each *self, int given, char **options, trm_err *err)
         return TRM_OK;
     }
     if (status == TRM_OK && read.spec.inputs_count)
-        status = trm_err_set(err, TRM_EUSAGE, "'%s' is one argument too many", read.spec.inputs[0]);
+        status = trm_err_set(err, TRM_EUSAGE, "unexpected argument '%s'", read.spec.inputs[0]);
     if (status == TRM_OK && read.spec.result)
         status = trm_err_set(err, TRM_EUSAGE, "the output of commands needs a directory: -o DIR");
     if (status == TRM_OK && read.spec.task_timeout_ms)
-        status =
-            trm_err_set(err, TRM_EUSAGE,
-                        "--task-timeout is not for commands: -p timeout=SECONDS ends one that takes longer");
+        status = trm_err_set(err, TRM_EUSAGE,
+                             "--task-timeout does not apply to `trireme each`: use -p timeout=SECONDS");
     if (status == TRM_OK && read.spec.pack)
-        status = trm_err_set(err, TRM_EUSAGE,
-                             "--gzip and --zstd are not for commands: let them write what is compressed");
+        status = trm_err_set(
+            err, TRM_EUSAGE,
+            "--gzip and --zstd do not apply to `trireme each`: let the commands compress their output");
     if (status == TRM_OK && read.spec.skips_max)
-        status = trm_err_set(err, TRM_EUSAGE,
-                             "--skip-bad-records is not for commands: one that fails costs itself alone");
+        status = trm_err_set(
+            err, TRM_EUSAGE,
+            "--skip-bad-records does not apply to `trireme each`: a failed command does not stop the others");
     if (status == TRM_OK) {
         self->anew = read.spec.overwrite;
         self->quiet = read.spec.quiet;
@@ -295,7 +297,8 @@ static trm_status take_place(each *self, trm_err *err)
         status = fs->ops->list(fs, self->place, see_name, &names, err);
     if (status == TRM_OK && names && names < 1u << 16)
         return trm_err_set(err, TRM_EOUTPUT,
-                           "'%s' is there, where Trireme keeps what is done: give the output another name",
+                           "'%s' already exists, and Trireme needs that path for finished results: choose "
+                           "another output name",
                            self->place);
     if (status == TRM_OK)
         status = fs->ops->open(fs, in_place(self, LOCK_NAME, path), TRM_FS_WRITE | TRM_FS_CREATE, &self->lock,
@@ -327,9 +330,10 @@ static trm_status make_place(each *self, trm_err *err)
     if (status == TRM_OK) { /* else a launch was cut short before it had run anything */
         fs->ops->close(lines);
         if (!same && !self->anew && !given_up)
-            return trm_err_set(err, TRM_EOUTPUT,
-                               "'%s' is of another command or other values: --overwrite begins anew",
-                               self->place);
+            return trm_err_set(
+                err, TRM_EOUTPUT,
+                "'%s' belongs to a different command or different values: use --overwrite to start again",
+                self->place);
     } else if (status != TRM_ELOST) {
         return status;
     }
@@ -382,8 +386,8 @@ static int run(each *self)
     uint64_t failed = code == TRM_EXIT_DONE ? trm_each_count_failed(self->output) : 0;
     if (failed) {
         trm_error("%" PRIu64 " of %" PRIu64
-                  " commands have failed: '%s/failed' has their values, '%s/stderr' what they said. The same "
-                  "command runs only these again",
+                  " commands have failed: see '%s/failed' for their values and '%s/stderr' for their "
+                  "messages. Run the same command to retry only these",
                   failed, self->count, self->output, self->output);
         snprintf(number, sizeof number, "%u\n", round + 1);
         if (write_file(self, "round", number, strlen(number), &err) != TRM_OK)
@@ -402,7 +406,7 @@ int trm_each_command(int argc, char **argv)
     trm_err err = {""};
     int end = 2;
     if (argc < 2) {
-        trm_error("which command?");
+        trm_error("missing command");
         return trm_help_hint("each");
     }
     while (end < argc && strcmp(argv[end], ":::") != 0)
@@ -410,7 +414,7 @@ int trm_each_command(int argc, char **argv)
     self.command = argv[1];
     trm_status status = TRM_OK;
     if (argv[1][0] == '-' || !argv[1][0])
-        status = trm_err_set(&err, TRM_EUSAGE, "the command comes first");
+        status = trm_err_set(&err, TRM_EUSAGE, "the command must be the first argument");
     else if (trm_launched_as(0) != TRM_LAUNCHED_ALONE)
         status =
             trm_err_set(&err, TRM_ELAUNCH, "`trireme each` starts mpirun itself: leave out mpirun or srun");

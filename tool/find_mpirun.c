@@ -95,9 +95,10 @@ static trm_status take_given(const char *given, const trm_mpi_version *own, char
     if (!trm_on_path(given, path))
         return trm_err_set(err, TRM_ELAUNCH, "--mpirun %s: there is no such program", given);
     if (!is_script(path) && look(path, own, &found) == FITS_NOT)
-        return trm_err_set(err, TRM_ELAUNCH,
-                           "--mpirun %s belongs to %s, and this program to %s: it cannot start it", given,
-                           found.name, own->name);
+        return trm_err_set(
+            err, TRM_ELAUNCH,
+            "--mpirun %s belongs to %s, but this program was built with %s and needs its mpirun", given,
+            found.name, own->name);
     *family = found.family;
     return TRM_OK;
 }
@@ -137,14 +138,12 @@ trm_status trm_find_mpirun(const char *given, char path[PATH_MAX], trm_mpi_famil
     if (maybe[0])
         return TRM_OK;
     if (other_path[0])
-        return trm_err_set(
-            err, TRM_ELAUNCH,
-            "%s belongs to %s, and this program to %s: load the module of that MPI, or name its "
-            "mpirun with --mpirun",
-            other_path, other.name, own.name);
-    return trm_err_set(
-        err, TRM_ELAUNCH,
-        "no mpirun on the PATH: this program belongs to %s; load its module (Debian: install %s), or "
-        "name its mpirun with --mpirun",
-        own.name, own.family == TRM_MPI_MPICH ? "mpich" : "openmpi-bin");
+        return trm_err_set(err, TRM_ELAUNCH,
+                           "%s belongs to %s, but this program was built with %s: load the module of that "
+                           "MPI, or name its mpirun with --mpirun",
+                           other_path, other.name, own.name);
+    return trm_err_set(err, TRM_ELAUNCH,
+                       "no mpirun on the PATH: this program was built with %s; load its module (Debian: "
+                       "install %s), or name its mpirun with --mpirun",
+                       own.name, own.family == TRM_MPI_MPICH ? "mpich" : "openmpi-bin");
 }

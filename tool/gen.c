@@ -65,7 +65,7 @@ static trm_status write_all(generator *self, trm_file *file, trm_err *err)
             file->fs->ops->write_back(file, at, len);
         at += len;
         if (status == TRM_OK && stopped)
-            status = trm_err_set(err, TRM_EINTERRUPTED, "interrupted: %s is not made", self->path);
+            status = trm_err_set(err, TRM_EINTERRUPTED, "interrupted: %s was not created", self->path);
     }
     free(buffer);
     return status;
@@ -97,14 +97,14 @@ static trm_status make_file(generator *self, trm_err *err)
     if ((size_t)snprintf(aside, sizeof aside, "%s.%ld.new", self->path, (long)getpid()) >= sizeof aside)
         return trm_err_set(err, TRM_EOUTPUT, "the path of the output is too long");
     if (!self->overwrite && access(self->path, F_OK) == 0)
-        return trm_err_set(err, TRM_EOUTPUT, "%s is there already: give --overwrite to replace it",
-                           self->path);
+        return trm_err_set(err, TRM_EOUTPUT, "%s already exists: use --overwrite to replace it", self->path);
     trm_file *file;
     trm_fs *fs = trm_fs_posix();
     int flags = TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_EXCLUSIVE | TRM_FS_SHARED;
     trm_status status = fs->ops->open(fs, aside, flags, &file, err);
     if (status == TRM_ELOST)
-        return trm_err_set(err, TRM_EOUTPUT, "the directory of %s is not there: make it first", self->path);
+        return trm_err_set(err, TRM_EOUTPUT, "the directory of %s does not exist: create it first",
+                           self->path);
     if (status != TRM_OK)
         return status;
     status = write_all(self, file, err);
@@ -175,7 +175,7 @@ static trm_status take_bytes(generator *self, const char *text, trm_err *err)
     if (!trm_parse_size(text, &self->bytes) || self->bytes == 0 || self->bytes > INT64_MAX)
         return trm_err_set(err, TRM_EUSAGE, "--bytes must be a size such as 64M or 1G, not '%s'", text);
     if (self->records && self->bytes < TRM_GEN_RECORD_BYTES)
-        return trm_err_set(err, TRM_EUSAGE, "--bytes must have room for a record of %u bytes, not '%s'",
+        return trm_err_set(err, TRM_EUSAGE, "--bytes must be at least one record of %u bytes, not '%s'",
                            TRM_GEN_RECORD_BYTES, text);
     if (self->records)
         self->bytes -= self->bytes % TRM_GEN_RECORD_BYTES;
@@ -238,7 +238,7 @@ static trm_status take_option(generator *self, int option, char **argv, trm_err 
 static trm_status take_kind(generator *self, const char *kind, trm_err *err)
 {
     if (!kind)
-        return trm_err_set(err, TRM_EUSAGE, "'gen' needs what to make: text or records");
+        return trm_err_set(err, TRM_EUSAGE, "'gen' needs a type: text or records");
     self->records = strcmp(kind, "records") == 0;
     if (!self->records && strcmp(kind, "text") != 0)
         return trm_err_set(err, TRM_EUSAGE, "'gen' makes text or records, not '%s'", kind);
@@ -257,8 +257,7 @@ static trm_status parse(generator *self, int argc, char **argv, trm_err *err)
     if (status != TRM_OK)
         return status;
     if (optind < argc)
-        return trm_err_set(err, TRM_EUSAGE, "'gen %s' does not know what to do with '%s'", kind,
-                           argv[optind]);
+        return trm_err_set(err, TRM_EUSAGE, "'gen %s': unexpected argument '%s'", kind, argv[optind]);
     if (self->bytes == 0)
         return trm_err_set(err, TRM_EUSAGE, "'gen %s' needs %s", kind,
                            self->records ? "--bytes SIZE or --records N" : "--bytes SIZE");

@@ -298,7 +298,7 @@ static void take_other(const reading *r, const char *what)
                 kind_of(r), small(r, "task"), small(r, "attempt"), self->launches, small(r, "first_rank")};
     } else if (strcmp(what, "skipped") == 0) {
         self->skipped++;
-        mark(r, UINT32_MAX, true, "Record %" PRIu64 " of map task %" PRIu64 " is left out",
+        mark(r, UINT32_MAX, true, "Record %" PRIu64 " of map task %" PRIu64 " is skipped",
              number(r, "record"), number(r, "task"));
     } else if (strcmp(what, "lost") == 0) {
         self->outputs_lost += count;

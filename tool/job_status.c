@@ -26,12 +26,12 @@ static trm_status check_record(const trm_json_doc *doc, const char *path, trm_er
     uint64_t version = trm_json_get_u64(doc, root, "version", 0);
     const char *state = trm_json_get_string(doc, root, "state", "");
     if (version > TRM_RECORD_VERSION)
-        return trm_err_set(err, TRM_EVERSION, "'%s' is of version %" PRIu64 ", this program reads version %u",
+        return trm_err_set(err, TRM_EVERSION, "'%s' has version %" PRIu64 ", this program reads version %u",
                            path, version, TRM_RECORD_VERSION);
     for (size_t i = 0; version && i < sizeof states / sizeof states[0]; i++)
         if (strcmp(state, states[i]) == 0)
             return TRM_OK;
-    return trm_err_set(err, TRM_ECORRUPT, "'%s' is not the record of a job", path);
+    return trm_err_set(err, TRM_ECORRUPT, "'%s' is not a job status file", path);
 }
 
 trm_status trm_record_read(const char *state_dir, trm_fs *fs, trm_json_doc *doc, uint8_t **bytes, size_t *len,
@@ -227,17 +227,17 @@ static void print_head(FILE *out, const trm_standing *self, standing now, const 
         fprintf(out, ": %s, exit status %d%s", state, own_exit_status(doc, record),
                 strcmp(state, "failed")
                     ? ""
-                    : "; fix what follows, then run the same command to do the rest; "
-                      "if the kernel or an input has changed, start again with --overwrite");
+                    : "; fix the error below, then run the same command to do the rest; if the kernel or an "
+                      "input has changed, start again with --overwrite");
     } else if (now == DONE_UNSAID) {
-        fprintf(out, ": done; its record is of before that");
+        fprintf(out, ": done; its status record is out of date");
     } else if (now == RESUMABLE) {
         fprintf(out, ": %s; %s", strcmp(state, "running") == 0 ? "lost" : state, resumable);
     } else if (strcmp(state, "running") == 0) {
         fprintf(out, ": %s", how_far ? "" : "running, ");
         print_text(out, how_far ? how_far : trm_json_get_string(doc, record, "phase", "?"));
     } else {
-        fprintf(out, ": running again; the record is of the launch before (%s)", state);
+        fprintf(out, ": running again; the status record is from the previous launch (%s)", state);
     }
     putc('\n', out);
     const char *why = trm_json_get_string(doc, record, "why", "");
@@ -425,10 +425,10 @@ void trm_standing_print(const trm_standing *self, const char *how_far,
     standing now = stands_now(self);
     if (!record) {
         fprintf(out, "%s\n",
-                now == RUNS ? "a job begins; it has written no record yet"
+                now == RUNS ? "a job is starting and has no status record yet"
                 : now == DONE_UNSAID
-                    ? "done; there is no record of it"
-                    : "a job has begun and left no record; run the same command to resume it");
+                    ? "done; there is no status record"
+                    : "a job started but left no status record; run the same command to resume it");
         return;
     }
     print_head(out, self, now, how_far);
@@ -515,6 +515,6 @@ int trm_status_command(int argc, char **argv)
     }
     if (dir)
         return watch ? trm_watch(dir) : show(dir, json);
-    trm_error("which directory? (the output directory of a job, or its state directory)");
+    trm_error("missing directory (the output directory of a job, or its state directory)");
     return trm_help_hint("status");
 }

@@ -55,8 +55,8 @@ trm_status trm_kernel_find(trm_spec *spec, trm_err *err)
         snprintf(path, sizeof path, "%s/%s.so", dir, spec->kernel_name);
         if (access(path, F_OK) != 0)
             return trm_err_set(err, TRM_EJOB,
-                               "no job '%s' in %s (`trireme jobs` lists those that are there; "
-                               "a path has a '/' in it: ./%s)",
+                               "no job '%s' in %s (`trireme jobs` lists the installed jobs; a path must "
+                               "contain a '/': ./%s)",
                                spec->kernel_name, dir, spec->kernel_name);
     }
     spec->kernel_path = strdup(path);
@@ -102,7 +102,7 @@ static int check_in_child(const void *context)
         may_change = status == TRM_EINPUT;
     }
     if (may_change)
-        trm_warn("%s (the job is refused if that is so when it starts)", err.text);
+        trm_warn("%s (the job will be refused if this is still the case when it starts)", err.text);
     else if (status != TRM_OK)
         trm_error("%s", err.text);
     return may_change ? TRM_EXIT_DONE : (int)trm_exit_code_of(status);
@@ -178,7 +178,7 @@ static int list_all(void)
 int trm_jobs_command(int argc, char **argv)
 {
     if (argc > 2 || (argc == 2 && argv[1][0] == '-')) {
-        trm_error("`trireme jobs` takes the name of a job or nothing");
+        trm_error("`trireme jobs` takes at most one job name");
         return trm_help_hint("jobs");
     }
     if (argc < 2)

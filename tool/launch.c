@@ -131,7 +131,8 @@ static void expect_sign(launch *self)
 /* It is in a call of the system that does not return. */
 static void leave_mpirun(launch *self)
 {
-    trm_warn("mpirun (process %d) does not end, since it waits for a file server or a disk; leaving it",
+    trm_warn("mpirun (process %d) is blocked on a file server or a disk and does not exit; no longer waiting "
+             "for it",
              (int)self->mpirun);
     self->wait_status = SIGKILL;
     self->mpirun = 0;
@@ -263,7 +264,7 @@ static void look_step(launch *self)
     self->look_ns = now_ns + LEFT_LOOK_MS * TRM_NS_PER_MS;
     if (now_ns < self->told_ns + LEFT_WAIT_MS * TRM_NS_PER_MS || self->next_ns || self->pushed)
         return;
-    trm_warn("ranks have left, and none leads the job any more: ending mpirun");
+    trm_warn("ranks have left and the job has no leader: terminating mpirun");
     self->given_up = true;
     send_signal(self, self->command.end_signal);
 }
@@ -278,8 +279,8 @@ static void start_step(launch *self)
     if (self->next_ns || self->pushed || record_written_ms(self) != self->start_ms)
         return;
     self->stuck = self->rank_runs ? "MPI has not started on all ranks" : "mpirun has started no rank";
-    trm_warn("%s for %g s: mpirun is ended (a limit of this shell, a host or a file system that hangs? "
-             "--start-timeout gives more time)",
+    trm_warn("%s after %g s: terminating mpirun (check ulimit, and look for a hung host or file system; "
+             "--start-timeout allows more time)",
              self->stuck, (double)self->options->start_timeout_ms / 1e3);
     send_signal(self, self->command.end_signal);
 }
@@ -426,9 +427,8 @@ static void advise(const launch *self)
 {
     bool several = self->options->hosts || self->options->hostfile || getenv("SLURM_JOB_ID");
     if (several && self->rank_runs && !self->mpi_runs && self->result < 0 && !self->interrupted)
-        trm_warn("MPI has not started on all ranks. If their hosts have an interface that leads to no other "
-                 "(docker0, "
-                 "virbr0), %s",
+        trm_warn("MPI has not started on all ranks. If their hosts have a local-only network interface "
+                 "(docker0, virbr0), %s",
                  trm_mpi_interfaces(self->command.family));
 }
 
@@ -487,9 +487,9 @@ static bool may_go_again(const launch *self)
 static void say_how(const launch *self, char out[128])
 {
     if (self->stuck)
-        snprintf(out, 128, "%s, so that mpirun was ended", self->stuck);
+        snprintf(out, 128, "%s, so mpirun was terminated", self->stuck);
     else if (WIFSIGNALED(self->wait_status))
-        snprintf(out, 128, "mpirun was ended by signal %d before the job was done",
+        snprintf(out, 128, "mpirun was killed by signal %d before the job was done",
                  WTERMSIG(self->wait_status));
     else
         snprintf(out, 128, "mpirun ended with status %d before the job was done",
@@ -565,7 +565,7 @@ static trm_status prepare_again(launch *self, uint32_t done, trm_err *err)
     char how[128];
     say_how(self, how);
     ms = ms < PAUSE_MS_MAX ? ms : PAUSE_MS_MAX;
-    trm_warn("%s: it is started again in %" PRIu64 " s (%u of %u)", how, ms / 1000, done + 1,
+    trm_warn("%s: relaunching in %" PRIu64 " s (%u of %u)", how, ms / 1000, done + 1,
              self->options->relaunches);
     if (!wait_ms_undisturbed(self, ms) || !wait_for_ranks(self, LOCK_WAIT_MS))
         return TRM_OK;
@@ -641,7 +641,7 @@ static int exit_code(launch *self)
     if (WIFEXITED(self->wait_status) && WEXITSTATUS(self->wait_status) == TRM_MPIRUN_UNSTARTED)
         trm_error("mpirun could not be started: %s", self->command.path);
     else if (!is_lost(self))
-        trm_error("mpirun ended with status %d before it had started a rank; it says why, above",
+        trm_error("mpirun ended with status %d before it had started a rank; see its messages above",
                   WEXITSTATUS(self->wait_status));
     else if (relaunches && !self->stuck)
         trm_error("%s, %u relaunch%s made%s", how, relaunches, relaunches == 1 ? " was" : "es were",

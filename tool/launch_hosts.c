@@ -77,7 +77,7 @@ static trm_status make_hostfile(trm_launch_hosts *self, const trm_hosts *hosts, 
     bool written = self->hostfile_fd >= 0 && write(self->hostfile_fd, text, len) == (ssize_t)len;
     free(text);
     if (!written)
-        return trm_err_errno(err, TRM_ELAUNCH, errno, "cannot write the hosts down");
+        return trm_err_errno(err, TRM_ELAUNCH, errno, "cannot write the host file");
     snprintf(self->hostfile, sizeof self->hostfile, "/proc/%d/fd/%d", (int)getpid(), self->hostfile_fd);
     return TRM_OK;
 }
@@ -96,7 +96,7 @@ static trm_status leave_out(trm_launch_hosts *self, const trm_hosts *hosts, trm_
         status = make_hostfile(self, hosts, err);
     self->ranks = wanted && all && rest && wanted <= all && wanted > rest ? rest : wanted;
     if (status == TRM_OK && self->ranks != wanted)
-        trm_warn("%u ranks are started, not %u: the hosts that are left have no more slots", self->ranks,
+        trm_warn("starting %u ranks instead of %u: the remaining hosts have no more slots", self->ranks,
                  wanted);
     return status;
 }
@@ -114,7 +114,7 @@ trm_status trm_launch_hosts_choose(trm_launch_hosts *self, int signal_fd, trm_er
     bool asked = trm_hosts_ask(&hosts, options, signal_fd);
     uint32_t silent = name_silent(&hosts, names);
     if (!asked)
-        status = trm_err_set(err, TRM_EINTERRUPTED, "a signal has come");
+        status = trm_err_set(err, TRM_EINTERRUPTED, "interrupted by a signal");
     else if (silent && silent == hosts.count)
         status = trm_err_set(err, TRM_AGAIN, "no host answers: %s", names);
     else {

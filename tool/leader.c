@@ -179,7 +179,7 @@ static trm_status say_nobody(const trm_leader *self, trm_err *err)
 {
     if (self->registry.first_status != TRM_OK)
         return trm_err_set(err, self->registry.first_status, "%s", self->registry.first_text);
-    return trm_err_set(err, TRM_ELAUNCH, "no rank has come to work on the job within %u s",
+    return trm_err_set(err, TRM_ELAUNCH, "no rank has registered for the job within %u s",
                        TRM_GREET_NONE_MS / 1000);
 }
 
@@ -213,7 +213,7 @@ static bool registry_step(trm_leader *self, uint64_t now_ns, uint64_t wall_ms, u
     self->loading = trm_load_job_begin(self->spec, self->platform, &self->registry.metadata);
     if (self->loading)
         return true;
-    trm_err_set(&err, TRM_ENOMEM, "no memory to lead");
+    trm_err_set(&err, TRM_ENOMEM, "no memory to start the leader");
     return fail(self, TRM_ENOMEM, &err);
 }
 
@@ -226,7 +226,7 @@ trm_status trm_leader_create(trm_leader **out, const trm_spec *spec, const trm_p
     trm_node_state_get(node, &state);
     trm_leader *self = calloc(1, sizeof *self);
     if (!self)
-        return trm_err_set(err, TRM_ENOMEM, "no memory to lead");
+        return trm_err_set(err, TRM_ENOMEM, "no memory to start the leader");
     self->spec = spec;
     self->platform = platform;
     self->node = node;
@@ -234,7 +234,7 @@ trm_status trm_leader_create(trm_leader **out, const trm_spec *spec, const trm_p
     self->dead = calloc(platform->transport->ranks, 1);
     trm_status status = self->dead
                             ? trm_registry_init(&self->registry, platform->transport->ranks, false, err)
-                            : trm_err_set(err, TRM_ENOMEM, "no memory to lead");
+                            : trm_err_set(err, TRM_ENOMEM, "no memory to start the leader");
     if (status != TRM_OK) {
         free(self->dead);
         free(self);

@@ -112,7 +112,7 @@ int trm_log_command(int argc, char **argv)
         }
     }
     if (!dir) {
-        trm_error("which directory? (the output directory of a job, or its state directory)");
+        trm_error("missing directory (the output directory of a job, or its state directory)");
         return trm_help_hint("log");
     }
     trm_err err = {""};

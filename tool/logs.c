@@ -98,7 +98,7 @@ int trm_logs_command(int argc, char **argv)
         }
     }
     if (!dir) {
-        trm_error("which directory? (the output directory of a job, or its state directory)");
+        trm_error("missing directory (the output directory of a job, or its state directory)");
         return trm_help_hint("logs");
     }
     trm_status status = trm_state_look_at(&self.look, dir, trm_fs_posix(), &err);

@@ -97,7 +97,7 @@ static void put_tasks(const composing *c, const trm_progress *progress)
 {
     static const char *const names[] = {"tasks", "tasks_done", "tasks_running"};
     static const char *const helps[] = {"Tasks of all stages of a kind; with a driver, of its last calls.",
-                                        "Tasks that are done, and whose output is there.",
+                                        "Finished tasks whose output still exists.",
                                         "Tasks that are being executed."};
     for (size_t i = 0; i < 3; i++) {
         put_head(c, names[i], "gauge", helps[i]);
@@ -138,7 +138,7 @@ static void put_record(const composing *c, const trm_standing *at)
             (double)progress.attempts_failed);
     put_one(c, "outputs_lost_total", "counter", "Map outputs that were lost and had to be made again.",
             (double)progress.outputs_lost);
-    put_one(c, "records_skipped_total", "counter", "Bad records that were left out.",
+    put_one(c, "records_skipped_total", "counter", "Bad records that were skipped.",
             (double)progress.records_skipped);
     put_one(c, "speculative_attempts_total", "counter", "Speculative attempts of slow tasks.",
             (double)trm_json_get_u64(doc, record, "speculated", 0));
@@ -175,7 +175,7 @@ static void complain(writing *self, const trm_err *err)
     self->warned = true;
     if (trm_terminal_look(STDERR_FILENO, NULL))
         fputs(TRM_TERMINAL_CLEAR_LINE, stderr);
-    trm_warn("--metrics: %s; the job goes on without it", err->text);
+    trm_warn("--metrics: %s; the job continues without it", err->text);
 }
 
 /* `state` NULL: the job goes on. */
@@ -257,7 +257,7 @@ void trm_metrics_begin(trm_metrics *self, const char *path, const trm_spec *spec
     if (pid == 0)
         be_writer(path, spec, ends[0]);
     if (pid < 0) {
-        trm_warn("--metrics: no process can be made that writes it; the job goes on without it");
+        trm_warn("--metrics: cannot start the writer process; the job continues without it");
         return;
     }
     close(ends[0]);

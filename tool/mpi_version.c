@@ -62,10 +62,9 @@ void trm_mpi_version_read(const char *text, trm_mpi_version *out)
 const char *trm_mpi_interfaces(trm_mpi_family family)
 {
     return family == TRM_MPI_MPICH
-               ? "name the right one: UCX_NET_DEVICES=eth0 in the environment (FI_TCP_IFACE=eth0 for an MPI "
-                 "that "
-                 "stands on libfabric)"
-               : "leave it out: OMPI_MCA_btl_tcp_if_exclude=lo,docker0,virbr0 in the environment";
+               ? "select the right one by setting UCX_NET_DEVICES=eth0 in the environment (FI_TCP_IFACE=eth0 "
+                 "if the MPI uses libfabric)"
+               : "exclude it by setting OMPI_MCA_btl_tcp_if_exclude=lo,docker0,virbr0 in the environment";
 }
 
 const char *trm_mpi_srun_plugin(trm_mpi_family family)

@@ -204,16 +204,15 @@ trm_status trm_mpirun_init(trm_mpirun *self, const trm_options *options, int arg
     for (int i = 1; i < argc; i++)
         if (strcmp(argv[i], ":") == 0)
             return trm_err_set(err, TRM_EUSAGE,
-                               "mpirun takes ':' for the end of a command: write --OPTION=: or ./:");
+                               "mpirun treats ':' as the end of a command: write --OPTION=: or ./:");
     trm_status status = trm_find_mpirun(options->mpirun, self->path, &self->family, err);
     if (status == TRM_OK && self->family == TRM_MPI_OPEN)
         status = check_root(err);
     if (status == TRM_OK && self->family == TRM_MPI_UNKNOWN && (options->hosts || options->hostfile))
-        status =
-            trm_err_set(err, TRM_ELAUNCH,
-                        "%s belongs to no MPI that is known here: how it takes hosts is not known; give them "
-                        "with --mpirun-option",
-                        self->path);
+        status = trm_err_set(err, TRM_ELAUNCH,
+                             "%s belongs to an unknown MPI, so Trireme cannot pass hosts to it; give them "
+                             "with --mpirun-option",
+                             self->path);
     if (status != TRM_OK)
         return status;
     bool open = self->family == TRM_MPI_OPEN;

@@ -109,13 +109,13 @@ static trm_status make(const char *dir, trm_err *err)
 {
     const char *slash = strrchr(dir, '/'), *name = slash ? slash + 1 : dir;
     if (!is_name(name))
-        return trm_err_set(
-            err, TRM_EUSAGE,
-            "'%s' cannot name a kernel: take letters, digits and '_', a letter first, and no word of C",
-            name);
+        return trm_err_set(err, TRM_EUSAGE,
+                           "'%s' cannot name a kernel: use letters, digits and '_', start with a letter, and "
+                           "avoid names reserved in C",
+                           name);
     trm_status status = trm_fs_make_dir(trm_fs_posix(), dir, TRM_FS_SHARED, err);
     if (status == TRM_AGAIN)
-        return trm_err_set(err, TRM_EOUTPUT, "'%s' is there already: choose another name", dir);
+        return trm_err_set(err, TRM_EOUTPUT, "'%s' already exists: choose another name", dir);
     if (status != TRM_OK)
         return status;
     for (size_t i = 0; i < sizeof files / sizeof files[0] && status == TRM_OK; i++)
@@ -136,6 +136,6 @@ int trm_new_command(int argc, char **argv)
     if (status != TRM_OK)
         trm_error("%s", err.text);
     else
-        printf("%s is made. `cd %s && make check` builds the kernel and tests it.\n", argv[1], argv[1]);
+        printf("Created %s. `cd %s && make check` builds the kernel and tests it.\n", argv[1], argv[1]);
     return (int)trm_exit_code_of(status);
 }

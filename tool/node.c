@@ -199,7 +199,7 @@ void trm_node_leave(trm_node *self, const char *why)
         self->leader_term = log.term;
     }
     self->failed = true;
-    trm_warn("this rank has left the job's log: %s", why);
+    trm_warn("this rank no longer keeps a copy of the job's log: %s", why);
 }
 
 /* A leader whose log has failed and who has no master yet stays if nobody can follow it: the master that it
@@ -446,7 +446,8 @@ void trm_node_relieve(trm_node *self, uint64_t now_ns, uint64_t *wake_ns)
         uint64_t to = find_roomy(self, core);
         self->relieve_ns = now_ns + TRM_RELIEVE_MS * TRM_NS_PER_MS;
         if (to != TRM_RAFT_NONE && trm_raft_transfer(core, to, now_ns, &err) == TRM_OK)
-            trm_warn("there is no room here for the log of the job: rank %u is to lead", (uint32_t)to);
+            trm_warn("no disk space for the job's log on this rank: transferring leadership to rank %u",
+                     (uint32_t)to);
     }
     *wake_ns = self->relieve_ns < *wake_ns ? self->relieve_ns : *wake_ns;
 }

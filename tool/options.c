@@ -146,7 +146,8 @@ static trm_status read_text(trm_options *self, const option_rule *option, const 
 {
     char **text = place(self, option);
     if (!value[0])
-        return trm_err_set(err, TRM_EUSAGE, "--%s takes %s, not nothing", option->name, option->argument);
+        return trm_err_set(err, TRM_EUSAGE, "--%s takes %s, not an empty string", option->name,
+                           option->argument);
     free(*text);
     *text = strdup(value);
     return *text ? TRM_OK : no_memory(err);
@@ -216,7 +217,8 @@ static trm_status read_path(trm_options *self, const option_rule *option, const 
 {
     char **path = place(self, option);
     if (!value[0])
-        return trm_err_set(err, TRM_EUSAGE, "--%s takes %s, not nothing", option->name, option->argument);
+        return trm_err_set(err, TRM_EUSAGE, "--%s takes %s, not an empty string", option->name,
+                           option->argument);
     if (strlen(value) >= PATH_MAX / 2)
         return trm_err_set(err, TRM_EUSAGE, "--%s: the path is too long", option->name);
     free(*path);
@@ -289,7 +291,7 @@ static trm_status read_command(trm_options *self, const option_rule *option, con
         return trm_err_set(err, TRM_EUSAGE, "--%s is for `trireme run`: this program has a job of its own",
                            option->name);
     if (!value[0])
-        return trm_err_set(err, TRM_EUSAGE, "--%s takes a command, not nothing", option->name);
+        return trm_err_set(err, TRM_EUSAGE, "--%s takes a command, not an empty string", option->name);
     if (!spec->kernel_name)
         spec->kernel_name = strdup("stream");
     return spec->kernel_name ? add_param(spec, option->name, strlen(option->name), value, err)
@@ -339,8 +341,7 @@ static trm_status read_pack(trm_options *self, const option_rule *option, const 
     self->spec.pack = (trm_pack)option->min;
     return self->spec.pack != TRM_PACK_ZSTD || HAVE_LIBZSTD
                ? TRM_OK
-               : trm_err_set(err, TRM_EUSAGE,
-                             "--zstd: this program was built without libzstd; there is --gzip");
+               : trm_err_set(err, TRM_EUSAGE, "--zstd: this program was built without libzstd; use --gzip");
 }
 
 static trm_status read_bind(trm_options *self, const option_rule *option, const char *value, trm_err *err)
@@ -397,105 +398,101 @@ static trm_status read_mpirun_option(trm_options *self, const option_rule *optio
 
 static const option_rule options[] = {
     {'n', "ranks", "N", read_u32, IN(ranks), 1, TRM_RANKS_MAX,
-     "How many ranks mpirun starts [a rank per core, or what the batch system gave]."},
+     "Number of ranks to start [one per core, or the batch allocation]."},
     {'o', "output", "DIR", read_output, SPEC(output_dir), 0, 0,
-     "Where the result goes; it must be given. - is standard output, which gets the result when the job is "
-     "done. A directory that exists must be empty, or hold a result or an unfinished run of the same job; "
-     "see --overwrite."},
-    {'p', "param", "NAME=VALUE", read_param, 0, 0, 0, "A parameter of the job. NAME alone means yes."},
+     "The output directory (required). - writes the result to standard output when the job is done. An "
+     "existing directory must be empty, or hold a result or an unfinished run of the same job; see "
+     "--overwrite."},
+    {'p', "param", "NAME=VALUE", read_param, 0, 0, 0, "Set a parameter of the job. NAME alone means true."},
     {0, "map", "COMMAND", read_command, 0, 0, 0,
-     "A program in place of JOB: reads lines, writes lines of a key, a tab and a value. It may be left out "
-     "if there is a --reduce."},
+     "Use a command instead of JOB: it reads lines and writes key TAB value lines. Optional if there is a "
+     "--reduce."},
     {0, "combine", "COMMAND", read_command, 0, 0, 0,
-     "A program that makes the output of each map smaller before it is sent. It reads the lines of one map "
-     "by key, and writes fewer of them."},
+     "A command that shrinks each map's output before the shuffle. It reads one map's lines grouped by key, "
+     "and writes fewer."},
     {0, "reduce", "COMMAND", read_command, 0, 0, 0,
-     "A program that gets the lines of all maps by key, and writes the result. Or count, sum, min or max, "
-     "which need no program."},
+     "A command that reads the map output grouped by key and writes the result. Or one of the built-in "
+     "reducers count, sum, min and max."},
     {0, "records", "FORM", read_records, 0, 0, 0,
-     "What a record is: lines:N, bytes:N, begin:TEXT, csv or file [lines:1]. lines:4 is FASTQ. begin:TEXT is "
-     "a line that begins so, with all up to the next one, as in FASTA or mbox. csv is a row, which may have "
-     "newlines within quotes. file is a whole file, up to --record-max."},
+     "Record type: lines:N, bytes:N, begin:TEXT, csv or file [lines:1]. Use lines:4 for FASTQ. With "
+     "begin:TEXT, each line that starts with TEXT begins a record, as in FASTA or mbox. csv is a row, which "
+     "may contain quoted newlines. file is a whole file, up to --record-max."},
     {0, "header", NULL, read_flag, SPEC(header), 0, 0,
-     "The first record of each file is names of columns, not data. Each --map program gets it first; jobs "
-     "that write the rows that they read begin each part with it."},
+     "Treat the first record of each file as column names. Each --map command receives it first; jobs that "
+     "copy input rows to the output write it at the top of each part."},
     {0, "format", "csv|json", read_format, 0, 0, 0,
-     "Write each pair as a row of CSV or a list of JSON, one per line [key, tab, value]."},
+     "Write each pair as a CSV row or a JSON array, one per line [key, tab, value]."},
     {0, "single", NULL, read_flag, IN(single), 0, 0,
      "Write the result to one file, named by -o. It appears when it is complete."},
     {0, "overwrite", NULL, read_flag, SPEC(overwrite), 0, 0,
-     "Replace the output of a job, with everything in its directory. The old result stays until the new one "
-     "is complete. A directory that no job has made is refused. An unfinished run of the same job is "
-     "resumed."},
+     "Replace a job's output, including everything in its directory. The old result stays until the new one "
+     "is complete. Trireme refuses a directory that no job created, and resumes an unfinished run of the "
+     "same job."},
     {0, "gzip", NULL, read_pack, 0, TRM_PACK_GZIP, 0,
-     "Write parts in gzip's format. Several tasks can read one again."},
+     "Compress the parts with gzip. Later jobs can split them among tasks."},
     {0, "zstd", NULL, read_pack, 0, TRM_PACK_ZSTD, 0,
-     "Write parts in zstd's format. Several tasks can read one again."},
+     "Compress the parts with zstd. Later jobs can split them among tasks."},
     {0, "partitions", "N", read_u32, SPEC(partitions), 1, TRM_PARTITIONS_MAX,
-     "How many parts the result has [as many as executors]."},
+     "Number of output partitions [one per executor]."},
     {0, "tasks", "N", read_u64, SPEC(tasks), 1, TRM_TASKS_MAX,
-     "How many map tasks a job without input has [1]."},
+     "Number of map tasks for a job without input [1]."},
     {0, "split-size", "SIZE", read_size, SPEC(split_bytes), 1, 1ull << 40,
-     "How much input a map task gets [chosen by the size of the input]."},
-    {0, "line-max", "SIZE", read_size, SPEC(line_bytes_max), 1, 1ull << 31, "The longest line [16M]."},
+     "Input size per map task [depends on the total input size]."},
+    {0, "line-max", "SIZE", read_size, SPEC(line_bytes_max), 1, 1ull << 31, "Maximum line length [16M]."},
     {0, "record-max", "SIZE", read_size, SPEC(record_bytes_max), 1, 1ull << 31,
-     "The largest whole file or value [64M]."},
+     "Maximum size of a whole-file record or a value [64M]."},
     {0, "executors", "N", read_u32, SPEC(executors), 1, TRM_EXECUTORS_MAX,
-     "How many processes run kernels in each rank [the rank's cores]."},
+     "Number of processes that run kernels, per rank [one per core]."},
     {0, "cores", "N", read_u32, SPEC(executor_cores), 1, TRM_EXECUTORS_MAX,
-     "How many cores each of these processes has, for kernels and commands with threads [1]. Give this or "
-     "--executors."},
-    {0, "bind", "core|numa|none", read_bind, 0, 0, 0, "What each executor is bound to [core]."},
+     "Cores per executor, for multithreaded kernels and commands [1]. Cannot be combined with --executors."},
+    {0, "bind", "core|numa|none", read_bind, 0, 0, 0, "CPU binding of each executor [core]."},
     {0, "memory", "SIZE", read_size, SPEC(memory_bytes), TRM_MEMORY_BYTES_MIN, 1ull << 50,
-     "How much memory a rank may use, with its executors [an equal share of four fifths of the host]. 16M at "
-     "least. What does not fit is sorted on disk."},
+     "Memory limit for a rank and its executors [an equal share of four fifths of the host]. At least 16M. "
+     "Data that does not fit is sorted on disk."},
     {0, "max-attempts", "N", read_u32, SPEC(attempts_max), 1, 100,
-     "How often a task is tried before it has failed for good [4]. The job then fails, but runs its other "
-     "tasks first."},
+     "Maximum attempts per task [4]. If all of them fail, the job runs its other tasks and then fails."},
     {0, "task-timeout", "TIME", read_duration, SPEC(task_timeout_ms), 10, 8760 * HOUR_MS,
-     "How long an attempt of a task may take [no limit]. One that takes longer fails."},
+     "Time limit for one attempt of a task [no limit]. An attempt that takes longer fails."},
     {0, "skip-bad-records", "[=N]", read_skips, SPEC(skips_max), 1, TRM_SKIPS_MAX,
-     "Leave out records for which the kernel fails, up to N in the job [none; 100 without N]. They are kept "
-     "in skipped/ of the state directory, and counted."},
+     "Skip up to N records that make the kernel fail [none; 100 without N]. Trireme counts them and saves "
+     "them in skipped/ in the state directory."},
     {0, "speculate", "on|off", read_speculate, 0, 0, 0,
-     "Run a task that takes long a second time where an executor is idle [on]. The attempt that is done "
-     "first counts."},
+     "Start a second attempt of a slow task on an idle executor [on]. The first attempt to finish counts."},
     {0, "compress", "auto|none|zlib[:LEVEL]", read_compress, 0, 0, 0,
-     "Compress what is spilled and what goes to other hosts [auto]. auto measures whether that saves time."},
+     "Compress spills and shuffled data [auto]. auto measures whether compression saves time."},
     {0, "replicas", "N", read_u32, SPEC(replicas), 1, TRM_REPLICAS_MAX,
-     "On how many hosts the output of a map task is kept, 1 or 2 [1]. With 2, no finished map runs again "
-     "when a host is lost."},
+     "Number of hosts that store each map output, 1 or 2 [1]. With 2, replicated maps do not run again when "
+     "a host is lost."},
     {0, "scratch", "DIR", read_path, SPEC(scratch_dir), 0, 0,
-     "Where the data between map and reduce is, on each host [$TMPDIR or /tmp]."},
+     "Directory for intermediate data, on each host [$TMPDIR or /tmp]."},
     {0, "state", "DIR", read_path, SPEC(state_dir), 0, 0,
-     "Where the log and the record of the job are [.trireme in the output]."},
+     "Directory for the job's log, status and events [.trireme in the output]."},
     {0, "election-timeout", "TIME", read_duration, SPEC(election_timeout_ms), 50, HOUR_MS,
-     "How long the leading rank may be silent before another one leads [1s]."},
+     "Elect a new leader if the current one is silent for this long [1s]."},
     {0, "voters", "N", read_u32, SPEC(voters), 1, TRM_VOTERS_MAX,
-     "How many ranks keep the log of the job, at most: an odd number up to 15 [5]. A majority of them must "
-     "live. With 1 a job that loses rank 0 needs another launch."},
+     "Maximum number of ranks that vote on the job's log: an odd number up to 15 [5]. A majority of them "
+     "must stay alive. With 1, losing rank 0 requires a new launch."},
     {0, "unsafe-recover", NULL, read_flag, SPEC(unsafe_recover), 0, 0,
-     "Resume though a majority of the last launch's logs is missing. Tasks of which only these logs knew run "
+     "Resume even without a majority of the last launch's logs. Tasks recorded only in the missing logs run "
      "again."},
-    {0, "host", "LIST", read_text, IN(hosts), 0, 0, "Hosts as mpirun takes them: a:2,b:2."},
-    {0, "hostfile", "FILE", read_path, IN(hostfile), 0, 0, "A file of hosts as mpirun takes them."},
+    {0, "host", "LIST", read_text, IN(hosts), 0, 0, "Hosts, in mpirun's syntax: a:2,b:2."},
+    {0, "hostfile", "FILE", read_path, IN(hostfile), 0, 0, "A host file, in mpirun's syntax."},
     {0, "relaunch", "N", read_u32, IN(relaunches), 0, TRM_RELAUNCHES_MAX,
-     "How often mpirun is started again when it is lost [2]. Hosts of --host and --hostfile that do not "
-     "answer are left out then."},
+     "How many times to relaunch mpirun if it is lost [2]. A relaunch omits unreachable hosts from --host "
+     "and --hostfile."},
     {0, "start-timeout", "TIME", read_duration, IN(start_timeout_ms), 100, 24 * HOUR_MS,
-     "How long mpirun may take to start the ranks, and MPI to start on them [5m]. An mpirun that takes "
-     "longer is ended, with exit status 5."},
+     "Time limit for starting the ranks, and again for initialising MPI [5m]. After that Trireme terminates "
+     "mpirun and exits with status 5."},
     {0, "time-left", "TIME", read_duration, IN(time_left_ms), TRM_TIME_LEFT_MS_MIN, 8760 * HOUR_MS,
-     "How long the command may run, 30s at least [what the batch job has left]. Tasks that cannot end before "
-     "are not begun; the job stops with exit status 4, and the same command resumes it."},
+     "Time limit for the command, at least 30s [the batch job's remaining time]. Trireme starts no task that "
+     "cannot finish in time, and stops with exit status 4. Run the same command to resume."},
     {0, "mpirun", "PROGRAM", read_text, IN(mpirun), 0, 0,
-     "What starts the ranks [the mpirun of the MPI with which Trireme was built]."},
+     "The program that starts the ranks [the mpirun of the MPI that Trireme was built with]."},
     {0, "mpirun-option", "ARG", read_mpirun_option, 0, 0, 0,
      "One more argument for mpirun; may be repeated."},
     {0, "metrics", "FILE", read_path, IN(metrics), 0, 0,
-     "Keep how the job stands in FILE, for Prometheus. It is written every five seconds and at the end, on "
-     "the host where the command runs. The textfile collector of node_exporter reads files whose names end "
-     "in .prom."},
+     "Write Prometheus metrics to FILE. Trireme updates it every five seconds and at the end, on the host "
+     "where the command runs. The textfile collector of node_exporter reads files whose names end in .prom."},
     {0, "report-bindings", NULL, read_flag, SPEC(report_bindings), 0, 0,
      "Print which executor runs on which core."},
     {'q', "quiet", NULL, read_flag, SPEC(quiet), 0, 0, "Print errors only."},
@@ -541,7 +538,7 @@ static trm_status read_long(trm_options *self, const char *arg, arguments *args,
 static trm_status read_short(trm_options *self, const char *arg, arguments *args, trm_err *err)
 {
     if (strcmp(arg, "np") == 0) /* as mpirun has it; else read as -n p */
-        return trm_err_set(err, TRM_EUSAGE, "unknown option -np: how many ranks is -n N");
+        return trm_err_set(err, TRM_EUSAGE, "unknown option -np: use -n N for the number of ranks");
     for (; *arg; arg++) {
         size_t i = 0;
         while (i < OPTIONS_COUNT && options[i].letter != *arg)
@@ -597,7 +594,7 @@ static trm_status take_job(trm_spec *spec, trm_err *err)
 {
     if (!spec->own_program && !spec->kernel_name) {
         if (!spec->inputs_count)
-            return trm_err_set(err, TRM_EUSAGE, "which job? (`trireme jobs` lists those that are installed)");
+            return trm_err_set(err, TRM_EUSAGE, "missing job (`trireme jobs` lists the installed jobs)");
         spec->kernel_name = spec->inputs[0];
         memmove(spec->inputs, spec->inputs + 1, --spec->inputs_count * sizeof *spec->inputs);
     }
@@ -617,7 +614,7 @@ static trm_status place_output(trm_options *self, trm_err *err)
     if (!passed_on && !self->single)
         return TRM_OK;
     if (spec->state_dir)
-        return trm_err_set(err, TRM_EUSAGE, "--state is for an output directory: nothing is kept beside %s",
+        return trm_err_set(err, TRM_EUSAGE, "--state requires an output directory and cannot be used with %s",
                            passed_on ? "standard output" : "a single file");
     spec->result = spec->output_dir;
     if (!passed_on) {
@@ -672,15 +669,14 @@ static trm_status fill_in(trm_options *self, trm_err *err)
     if (status != TRM_OK)
         return status;
     if (!spec->output_dir)
-        return trm_err_set(err, TRM_EUSAGE, "where does the output go? (-o DIR)");
+        return trm_err_set(err, TRM_EUSAGE, "missing output directory (-o DIR)");
     if (strcmp(spec->output_dir, "/") == 0)
         return trm_err_set(err, TRM_EUSAGE, "the root directory cannot be the output");
     if (spec->executors && spec->executor_cores)
-        return trm_err_set(
-            err, TRM_EUSAGE,
-            "--cores and --executors exclude each other: each says what is left for the other");
+        return trm_err_set(err, TRM_EUSAGE,
+                           "--cores and --executors cannot be combined: each determines the other");
     if (spec->quiet && spec->verbose)
-        return trm_err_set(err, TRM_EUSAGE, "--quiet and --verbose exclude each other");
+        return trm_err_set(err, TRM_EUSAGE, "--quiet and --verbose cannot be combined");
     if (!spec->scratch_dir) {
         const char *tmp = getenv("TMPDIR");
         spec->scratch_dir = absolute(tmp && tmp[0] ? tmp : "/tmp");
@@ -790,7 +786,7 @@ void trm_declared_print(const trm_declared *declared)
         bool missing = param->type == TRM_DECLARE_STRING && !*(const char *const *)param->variable;
         printf("    -p %s=…  %s%s%s", name, param->help ? param->help : "", param->help ? "; " : "",
                trm_param_kind(param));
-        printf(missing ? " (must be given)\n" : " [%s]\n", value);
+        printf(missing ? " (required)\n" : " [%s]\n", value);
     }
 }
 
@@ -807,6 +803,6 @@ void trm_options_print_own_help(const char *program, const trm_declared *own)
         printf("%s: %s\n", trm_declared_name(own), trm_declared_help(own));
     printf("\nInputs and parameters:\n");
     trm_declared_print(own);
-    printf("\nOptions, of which `trireme run --help` says more:\n");
+    printf("\nOptions (see `trireme run --help` for details):\n");
     trm_options_print(true);
 }

@@ -81,12 +81,12 @@ static trm_status take_place(trm_pipes *self, trm_err *err)
     struct flock all = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     self->input_fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (self->input_fd < 0)
-        return trm_err_errno(err, TRM_EIO, errno, "standard input cannot be kept in '%s'", path);
+        return trm_err_errno(err, TRM_EIO, errno, "cannot save standard input in '%s'", path);
     if (fcntl(self->input_fd, F_OFD_SETLK, &all) == 0 || (errno != EAGAIN && errno != EACCES))
         return TRM_OK;
     close(self->input_fd);
     self->input_fd = -1;
-    return trm_err_set(err, TRM_ELAUNCH, "another command reads its standard input for '%s'",
+    return trm_err_set(err, TRM_ELAUNCH, "another command is already reading standard input for '%s'",
                        self->spec->output_dir);
 }
 
@@ -141,7 +141,7 @@ static trm_status keep_input(const trm_pipes *self, char *piece, trm_err *err)
     if (len < 0)
         return trm_err_errno(err, TRM_EINPUT, error, "standard input cannot be read");
     if (!kept)
-        return trm_err_errno(err, TRM_EIO, error, "standard input cannot be kept in '%s'", path);
+        return trm_err_errno(err, TRM_EIO, error, "cannot save standard input in '%s'", path);
     return stamp(self, crc, err);
 }
 
@@ -225,13 +225,14 @@ static trm_status check_file(const trm_spec *spec, trm_err *err)
     if (lstat(spec->result, &about))
         return errno == ENOENT || errno == ENOTDIR
                    ? TRM_OK
-                   : trm_err_errno(err, TRM_EOUTPUT, errno, "the output '%s' cannot be looked at",
+                   : trm_err_errno(err, TRM_EOUTPUT, errno, "the output '%s' cannot be accessed",
                                    spec->result);
     if (!S_ISREG(about.st_mode))
-        return trm_err_set(err, TRM_EOUTPUT, "the output '%s' is there and no plain file: name another",
+        return trm_err_set(err, TRM_EOUTPUT,
+                           "the output '%s' exists and is not a regular file: choose another name",
                            spec->result);
     if (!spec->overwrite)
-        return trm_err_set(err, TRM_EOUTPUT, "the output '%s' is there already: --overwrite replaces it",
+        return trm_err_set(err, TRM_EOUTPUT, "the output '%s' already exists: use --overwrite to replace it",
                            spec->result);
     return TRM_OK;
 }

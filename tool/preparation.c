@@ -39,11 +39,11 @@ static trm_status submit(trm_preparation *self, trm_err *err)
     if (!registry->able && registry->first_status != TRM_OK)
         return trm_err_set(err, registry->first_status, "%s", registry->first_text);
     if (!registry->able)
-        return trm_err_set(err, TRM_ELAUNCH, "no rank has executors that work");
+        return trm_err_set(err, TRM_ELAUNCH, "no rank has working executors");
     if (registry->other_kernel[0] && !is_installed(self->spec))
         return trm_err_set(err, TRM_EJOB,
-                           "%s have loaded different kernels: it was built again while the job started, or a "
-                           "host has a copy of its own",
+                           "%s have loaded different kernels: the kernel was rebuilt during start-up, or a "
+                           "host has its own copy",
                            registry->other_kernel);
     if (self->spec->result && registry->metadata.outputs_count > 1)
         return trm_err_set(err, TRM_EUSAGE, "the job has %u outputs, which need a directory: -o DIR",
@@ -100,8 +100,7 @@ static trm_status begin_launch(trm_preparation *self, trm_err *err)
         return status;
     self->epoch = begun.epoch;
     if (self->platform->transport->ranks < 3)
-        trm_debug(
-            "with fewer than 3 ranks the job does not outlive the rank that leads without another launch");
+        trm_debug("with fewer than 3 ranks, losing the leader requires a new launch");
     return TRM_OK;
 }
 

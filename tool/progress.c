@@ -262,7 +262,7 @@ void trm_progress_summary(const trm_progress *progress, const trm_counters *coun
                  "(--format csv keeps them)",
                  escaped, escaped == 1 ? " had" : "s had");
     if (skipped)
-        trm_warn("%" PRIu64 " bad record%s left out: see %s/" TRM_SKIPPED_NAME, skipped,
+        trm_warn("%" PRIu64 " bad record%s skipped: see %s/" TRM_SKIPPED_NAME, skipped,
                  skipped == 1 ? " was" : "s were", spec->state_dir);
 }
 
@@ -279,15 +279,13 @@ void trm_progress_kept(const trm_progress *progress, const trm_spec *spec, uint3
         snprintf(place, sizeof place, " (map output in %s on each host)", spec->scratch_dir);
     if (exit_code == TRM_EXIT_FAILED ||
         exit_code == TRM_EXIT_REFUSED) { /* as it is the same command may fail */
-        trm_info(
-            "%u of %u map tasks%s are done and kept%s; fix what the error says, then run the same "
-            "command to do the rest; if the kernel or an input has changed, start again with --overwrite",
-            maps->done, maps->total, of_reduces, place);
+        trm_info("%u of %u map tasks%s are done and kept%s; fix the error, then run the same command to do "
+                 "the rest; if the kernel or an input has changed, start again with --overwrite",
+                 maps->done, maps->total, of_reduces, place);
         return;
     }
-    trm_info(
-        "%u of %u map tasks%s are done and kept%s; run the same command to do the rest, or remove '%s%s' to "
-        "give the job up%s",
-        maps->done, maps->total, of_reduces, place, spec->output_dir,
-        beside_old ? "/" TRM_STATE_DIR_NAME : "", beside_old ? ": an older result there stays" : "");
+    trm_info("%u of %u map tasks%s are done and kept%s; run the same command to do the rest, or remove "
+             "'%s%s' to abandon the job%s",
+             maps->done, maps->total, of_reduces, place, spec->output_dir,
+             beside_old ? "/" TRM_STATE_DIR_NAME : "", beside_old ? ": the older result there is kept" : "");
 }

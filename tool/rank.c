@@ -251,19 +251,19 @@ static trm_status check_ranks(const trm_options *options, const trm_transport *t
         trm_mpi_version_of_library(&mpi);
         return trm_err_set(
             err, TRM_ELAUNCH,
-            "srun has started %u processes, and each is alone for MPI: srun --mpi=%s starts ranks of %s",
-            started, trm_mpi_srun_plugin(mpi.family), mpi.name);
+            "srun has started %u processes that are not connected by MPI: use srun --mpi=%s for %s", started,
+            trm_mpi_srun_plugin(mpi.family), mpi.name);
     }
     if (started > 1 && transport->ranks == 1)
         return trm_err_set(
             err, TRM_ELAUNCH,
-            "the launcher has started %u processes, and each is alone for MPI: it is another MPI's "
-            "than the one of this program. `trireme run` without a launcher finds the right one",
+            "the launcher has started %u processes that are not connected by MPI: it belongs to a different "
+            "MPI than this program. `trireme run` without a launcher finds the right one",
             started);
     if (trm_launch_token() || !options->ranks || options->ranks == transport->ranks)
         return TRM_OK;
-    return trm_err_set(err, TRM_EUSAGE, "-n %u: this runs under mpirun already, with %u ranks",
-                       options->ranks, transport->ranks);
+    return trm_err_set(err, TRM_EUSAGE, "-n %u: already running under mpirun, with %u ranks", options->ranks,
+                       transport->ranks);
 }
 
 /* Rank 0 speaks for the job: its lines need no number. */
@@ -336,7 +336,7 @@ static void close_all(rank *self, int code, bool others_stay)
     if (!transport)
         return;
     if (dropped)
-        trm_debug("%llu messages were no frames", (unsigned long long)dropped);
+        trm_debug("%llu messages were malformed", (unsigned long long)dropped);
     trm_transport_mpi_exit_status(code, wait_s);
     transport->ops->close(transport, TRM_CLOSE_LINGER_MS);
 }

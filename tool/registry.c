@@ -12,7 +12,8 @@ trm_status trm_registry_init(trm_registry *self, uint32_t ranks, bool show_bindi
 {
     *self = (trm_registry){.ranks = ranks, .show_bindings = show_bindings};
     self->registration = calloc(ranks, sizeof *self->registration);
-    return self->registration ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory to hear of %u ranks", ranks);
+    return self->registration ? TRM_OK
+                              : trm_err_set(err, TRM_ENOMEM, "no memory to register %u ranks", ranks);
 }
 
 void trm_registry_close(trm_registry *self)

@@ -62,11 +62,10 @@ static trm_status check_copies(trm_launched launched, trm_err *err)
         return TRM_OK;
     trm_mpi_version mpi;
     trm_mpi_version_of_library(&mpi);
-    return trm_err_set(
-        err, TRM_ELAUNCH,
-        "srun has started %u copies of this command and does not join them to one MPI job: add "
-        "--mpi=%s, which is for %s, or give the command once, without srun",
-        trm_launched_count(), trm_mpi_srun_plugin(mpi.family), mpi.name);
+    return trm_err_set(err, TRM_ELAUNCH,
+                       "srun has started %u copies of this command instead of one MPI job: add --mpi=%s (for "
+                       "%s), or run the command once, without srun",
+                       trm_launched_count(), trm_mpi_srun_plugin(mpi.family), mpi.name);
 }
 
 /* Standard input and output of ranks are mpirun's. */
@@ -77,7 +76,7 @@ static trm_status check_pipes(const trm_options *options, trm_launched launched,
         return TRM_OK;
     if (launched != TRM_LAUNCHED_ALONE)
         return trm_err_set(err, TRM_EUSAGE,
-                           "%s is for a command that starts mpirun itself: leave out mpirun or srun",
+                           "%s works only if trireme starts mpirun itself: leave out mpirun or srun",
                            trm_spec_is_passed_on(spec) ? "-o -"
                            : spec->result              ? "--single"
                                                        : "standard input, '-',");
@@ -95,7 +94,7 @@ static int be_rank(trm_options *options)
     trm_deadline_take(options, trm_clock_wall_ms(), trm_clock_now_ns());
     if (trm_launched_by_srun() && trm_launched_count() > 1 && trm_launched_number() == 0 &&
         !options->spec.quiet)
-        trm_info("srun ends the job when a rank dies; `trireme run` without srun goes on");
+        trm_info("srun ends the job when a rank dies; use `trireme run` without srun to survive that");
     return trm_rank_run(options);
 }
 

@@ -25,16 +25,15 @@ static const struct {
     char letter; /* 0: none, where `trireme run` has another meaning for it */
     const char *name, *argument, *help;
 } options[OPTIONS_COUNT] = {
-    [NODES] = {'N', "nodes", "N", "How many hosts [1]."},
-    [CPUS] = {'c', "cpus-per-task", "N",
-              "How many cores each rank has [all of its host, which no other job uses then]."},
+    [NODES] = {'N', "nodes", "N", "Number of hosts [1]."},
+    [CPUS] = {'c', "cpus-per-task", "N", "Cores per rank [the whole host, exclusively]."},
     [TIME] = {'t', "time", "TIME",
               "The time limit of one launch [the partition's]. The job resumes in the next one."},
     [MEMORY] = {0, "mem", "SIZE",
-                "Memory of each host [all of it; with --cpus-per-task what the partition gives]."},
-    [ACCOUNT] = {'A', "account", "NAME", "Which account pays [your default]."},
-    [PARTITION] = {0, "partition", "NAME", "In which partition the job runs [the default one]."},
-    [SUBMIT] = {0, "submit", NULL, "Give the script to sbatch instead of printing it."},
+                "Memory per host [all of it; with --cpus-per-task, the partition's default]."},
+    [ACCOUNT] = {'A', "account", "NAME", "The account to charge [your default]."},
+    [PARTITION] = {0, "partition", "NAME", "The Slurm partition [the default one]."},
+    [SUBMIT] = {0, "submit", NULL, "Submit the script to sbatch instead of printing it."},
 };
 
 /* Of values, which stand in lines that sbatch reads by rules of its own. */
@@ -105,7 +104,7 @@ static trm_status find_places(batch *self, trm_err *err)
     ssize_t len = readlink("/proc/self/exe", self->program, sizeof self->program - 1);
     if (len <= 0 || !getcwd(self->directory, sizeof self->directory))
         return trm_err_errno(err, TRM_ELAUNCH, errno,
-                             "cannot read where this program and this directory are");
+                             "cannot determine the path of this program or of the working directory");
     return TRM_OK;
 }
 
@@ -215,7 +214,7 @@ static trm_status submit(const char *script, size_t len, trm_err *err)
     int fd = memfd_create("trireme-sbatch", MFD_CLOEXEC);
     if (fd < 0 || write(fd, script, len) != (ssize_t)len || lseek(fd, 0, SEEK_SET) ||
         dup2(fd, STDIN_FILENO) < 0)
-        return trm_err_errno(err, TRM_ELAUNCH, errno, "cannot write the script down");
+        return trm_err_errno(err, TRM_ELAUNCH, errno, "cannot write the script");
     trm_launched_forget_job();
     execlp("sbatch", "sbatch", (char *)NULL);
     return trm_err_errno(err, TRM_ELAUNCH, errno, "cannot start sbatch");
@@ -255,7 +254,7 @@ int trm_sbatch_command(int argc, char **argv)
     int code = TRM_EXIT_DONE;
     if (read && self.run.spec.stdin_path) {
         read = false;
-        status = trm_err_set(&err, TRM_EUSAGE, "a batch job has no standard input: put it into a file");
+        status = trm_err_set(&err, TRM_EUSAGE, "a batch job has no standard input: save the data to a file");
     }
     if (read && self.run.help) {
         trm_help_print("sbatch", false);

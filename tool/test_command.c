@@ -154,14 +154,14 @@ static trm_status start_keeper(test *self, trm_err *err)
 {
     int fds[2];
     if (mkdir(self->dir, 0700))
-        return trm_err_errno(err, TRM_EIO, errno, "the directory '%s' cannot be made (TMPDIR)", self->dir);
+        return trm_err_errno(err, TRM_EIO, errno, "the directory '%s' cannot be created (TMPDIR)", self->dir);
     snprintf(self->strict, sizeof self->strict, "%s/strict", self->dir);
     snprintf(self->plain, sizeof self->plain, "%s/plain", self->dir);
     fflush(NULL);
     self->keeper = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) ? -1 : fork();
     if (self->keeper < 0) {
         rmdir(self->dir);
-        return trm_err_errno(err, TRM_ELAUNCH, errno, "a second process cannot be made");
+        return trm_err_errno(err, TRM_ELAUNCH, errno, "cannot start a second process");
     }
     if (self->keeper == 0) {
         close(fds[0]);
@@ -190,7 +190,7 @@ static trm_status keep_stdin(const char *path, trm_err *err)
     if (kept && fclose(kept))
         whole = false;
     return whole ? TRM_OK
-                 : trm_err_set(err, TRM_EINPUT, "standard input cannot be read, or kept in '%s'", path);
+                 : trm_err_set(err, TRM_EINPUT, "cannot read standard input or save it in '%s'", path);
 }
 
 /* ---- The strict run -------------------------------------------------------------------------------- */
@@ -220,7 +220,7 @@ static void on_exit_of_kernel(void)
 {
     if (!board.began_ns)
         return;
-    say_place("called exit, where it must return,", "");
+    say_place("called exit instead of returning", "");
     _exit(TRM_EXIT_FAILED);
 }
 
@@ -352,14 +352,13 @@ static trm_status compare(const test *self, const char *name, trm_err *err)
         char one[SHOWN_BYTES], other[SHOWN_BYTES];
         copy_line(&strict, one);
         copy_line(&plain, other);
-        status = trm_err_set(
-            err, TRM_EKERNEL,
-            "the %s depends on how the input is divided: '%s' when %u map tasks combine what "
-            "they have, '%s' when one does all and combines nothing%s",
-            name, one, self->trial.tasks, other,
-            self->trial.has_driver ? " (or on a global that the driver has changed: tasks see what it "
-                                     "assigns to parameters, TRM_PARAM, alone)"
-                                   : "");
+        status = trm_err_set(err, TRM_EKERNEL,
+                             "the %s depends on how the input is divided: '%s' with %u map tasks and "
+                             "combining, but '%s' with one map task and no combining%s",
+                             name, one, self->trial.tasks, other,
+                             self->trial.has_driver ? " (or on a global that the driver has changed: tasks "
+                                                      "see only its changes to TRM_PARAM parameters)"
+                                                    : "");
     }
     free(strict.begin);
     free(plain.begin);

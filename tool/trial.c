@@ -143,7 +143,7 @@ static trm_status take_asked(trial *self, const trm_report *report, trm_err *err
     trm_report *grown = realloc(self->report, trm_stages_tasks(&self->stages) * sizeof *grown);
     self->report = grown ? grown : self->report;
     if (!grown || !trm_reader_ok(&in))
-        return trm_err_set(err, TRM_ENOMEM, "no memory for what the driver asks for");
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the driver's requests");
     return TRM_OK;
 }
 
@@ -160,7 +160,7 @@ static trm_status answer(trial *self, uint32_t stage, trm_err *err)
         total[i] = trm_total_round(&self->totals[of->totals + i]);
     return trm_calls_answer(&self->calls, call - 1, total) == TRM_OK
                ? TRM_OK
-               : trm_err_set(err, TRM_ENOMEM, "no memory for what the driver asks for");
+               : trm_err_set(err, TRM_ENOMEM, "no memory for the driver's requests");
 }
 
 /* Those of a job's last run count. */

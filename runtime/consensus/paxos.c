@@ -54,11 +54,9 @@ trm_status trm_paxos_decode(trm_paxos_message *out, const void *bytes, size_t le
 {
     const uint8_t *at = bytes;
     if (len < 6 || trm_load_u32(at + len - 4) != trm_crc32c(0, at, len - 4))
-        return trm_err_set(err, TRM_ECORRUPT,
-                           "a message of an election of owners: the checksum does not fit");
+        return trm_err_set(err, TRM_ECORRUPT, "a Paxos message: the checksum does not match");
     if (at[0] != MESSAGE_VERSION)
-        return trm_err_set(err, TRM_EVERSION,
-                           "a message of an election of owners has version %u; this program reads %u", at[0],
+        return trm_err_set(err, TRM_EVERSION, "a Paxos message has version %u; this program reads %u", at[0],
                            MESSAGE_VERSION);
     trm_reader in;
     trm_reader_init(&in, at + 1, len - 5);
@@ -78,7 +76,7 @@ trm_status trm_paxos_decode(trm_paxos_message *out, const void *bytes, size_t le
             memcpy(message.value.bytes, value, value_len);
     }
     if (!trm_reader_done(&in))
-        return trm_err_set(err, TRM_ECORRUPT, "a message of an election of owners is malformed");
+        return trm_err_set(err, TRM_ECORRUPT, "a Paxos message is malformed");
     *out = message;
     return TRM_OK;
 }

@@ -35,7 +35,7 @@ static trm_status get_head(trm_reader *in, const char magic[8], const uint8_t *b
         return trm_err_set(err, TRM_EVERSION, "format version %u; this program reads version %u",
                            trm_load_u32(bytes + 8), STORE_VERSION);
     if (trm_load_u32(bytes + len - 4) != trm_crc32c(0, bytes, len - 4))
-        return trm_err_set(err, TRM_ECORRUPT, "the checksum at offset %zu does not fit", len - 4);
+        return trm_err_set(err, TRM_ECORRUPT, "the checksum at offset %zu does not match", len - 4);
     trm_reader_init(in, bytes + 12, len - 16);
     return TRM_OK;
 }
@@ -82,7 +82,7 @@ trm_status trm_paxos_register_decode(trm_paxos_acceptor *out, const uint8_t *byt
         trm_reader_fail(&in);
     const uint8_t *value = trm_get_bytes(&in, trm_reader_ok(&in) ? state.value.len : 0);
     if (!trm_reader_done(&in))
-        return trm_err_set(err, TRM_ECORRUPT, "a field is out of its range");
+        return trm_err_set(err, TRM_ECORRUPT, "a field is out of range");
     if (state.value.len > 0)
         memcpy(state.value.bytes, value, state.value.len);
     *out = state;
@@ -126,7 +126,7 @@ trm_status trm_paxos_store_id(trm_fs *fs, const char *dir, uint64_t *out, trm_er
     if (status == TRM_OK) {
         id = trm_get_u64(&in);
         if (!trm_reader_done(&in))
-            status = trm_err_set(err, TRM_ECORRUPT, "%zu bytes are not an identity", len);
+            status = trm_err_set(err, TRM_ECORRUPT, "an identity file cannot have %zu bytes", len);
     }
     if (status == TRM_OK)
         *out = id;

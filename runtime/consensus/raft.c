@@ -85,7 +85,7 @@ static trm_status load(trm_raft *self, const trm_raft_boot *boot, trm_err *err)
     if (boot->hard.term > TRM_RAFT_INDEX_MAX || boot->snapshot.index > TRM_RAFT_INDEX_MAX ||
         boot->snapshot.term > boot->hard.term || (boot->snapshot.index == 0) != (boot->snapshot.term == 0))
         return trm_err_set(err, TRM_ECORRUPT,
-                           "the replicated log: its snapshot is of term %llu, itself of %llu",
+                           "the replicated log: its snapshot has term %llu, but the log has term %llu",
                            (unsigned long long)boot->snapshot.term, (unsigned long long)boot->hard.term);
     self->term = boot->hard.term;
     self->vote = boot->hard.vote;

@@ -164,7 +164,7 @@ void raft_members_committed(trm_raft *self)
 static trm_status refuse_now(const trm_raft *self, trm_err *err)
 {
     if (self->role != TRM_RAFT_LEADER)
-        return trm_err_set(err, TRM_EFENCED, "this node does not lead");
+        return trm_err_set(err, TRM_EFENCED, "this node is not the leader");
     if (self->disk_full)
         return trm_err_set(err, TRM_ENOSPACE, "the replicated log's disk is full");
     if (self->transfer_to != TRM_RAFT_NONE)
@@ -189,7 +189,7 @@ static trm_status apply_change(trm_raft_members *members, trm_raft_change change
                 : change == TRM_RAFT_DEMOTE    ? is_voter && !is_last
                                                : member && !is_last;
     if (!fits)
-        return trm_err_set(err, TRM_EPEER, "the change makes no sense: node %llu is %s",
+        return trm_err_set(err, TRM_EPEER, "invalid membership change: node %llu is %s",
                            (unsigned long long)node,
                            is_last      ? "the last voter"
                            : is_voter   ? "a voter"

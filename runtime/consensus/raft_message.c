@@ -250,7 +250,7 @@ trm_status trm_raft_message_decode(trm_raft_message *out, trm_raft_entry *room, 
     const uint8_t *at = bytes;
     if (len < MESSAGE_BYTES_MIN || len > TRM_RAFT_MESSAGE_BYTES_MAX ||
         trm_load_u32(at + len - 4) != trm_crc32c(0, at, len - 4))
-        return trm_err_set(err, TRM_ECORRUPT, "a message of the replicated log: the checksum does not fit");
+        return trm_err_set(err, TRM_ECORRUPT, "a message of the replicated log: the checksum does not match");
     if (at[0] != MESSAGE_VERSION)
         return trm_err_set(err, TRM_EVERSION,
                            "a message of the replicated log has version %u; this program reads %u", at[0],

@@ -41,7 +41,7 @@ trm_status trm_raft_read(trm_raft *self, uint64_t id, uint64_t now_ns, trm_err *
         return trm_err_set(err, TRM_EFENCED, "no leader is known");
     raft_read *read = add(self, id, self->options.node);
     if (!read)
-        return trm_err_set(err, TRM_AGAIN, "%u reads wait already", TRM_RAFT_READS_MAX);
+        return trm_err_set(err, TRM_AGAIN, "%u reads are already pending", TRM_RAFT_READS_MAX);
     if (self->role == TRM_RAFT_LEADER)
         return TRM_OK;
     read->context = ++self->read_context;

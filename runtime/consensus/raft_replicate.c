@@ -33,7 +33,7 @@ trm_status trm_raft_propose(trm_raft *self, const void *command, size_t len, uin
         return trm_err_set(err, TRM_ELIMIT, "a command of %zu bytes is over the limit of %u", len,
                            TRM_RAFT_ENTRY_BYTES_MAX);
     if (self->role != TRM_RAFT_LEADER)
-        return trm_err_set(err, TRM_EFENCED, "this node does not lead");
+        return trm_err_set(err, TRM_EFENCED, "this node is not the leader");
     if (self->disk_full)
         return trm_err_set(err, TRM_ENOSPACE, "the replicated log's disk is full");
     if (self->transfer_to != TRM_RAFT_NONE)
@@ -43,7 +43,7 @@ trm_status trm_raft_propose(trm_raft *self, const void *command, size_t len, uin
          self->uncommitted_bytes + cost > self->options.uncommitted_bytes_max) ||
         self->log.bytes + cost > self->options.log_bytes_max ||
         raft_log_last(&self->log) >= TRM_RAFT_INDEX_MAX)
-        return trm_err_set(err, TRM_AGAIN, "too much is proposed and not committed, or kept in memory");
+        return trm_err_set(err, TRM_AGAIN, "too many log entries are uncommitted or held in memory");
     trm_status status = raft_append_own(self, TRM_RAFT_COMMAND, command, len, err);
     if (status != TRM_OK)
         return status;
@@ -89,8 +89,7 @@ void raft_on_durable(trm_raft *self)
 static trm_status contradiction(trm_raft *self, const trm_raft_message *message, uint64_t index, trm_err *err)
 {
     self->counts.messages_refused++;
-    return trm_err_set(err, TRM_EPEER,
-                       "node %llu sends another entry %llu than the one that is committed here",
+    return trm_err_set(err, TRM_EPEER, "node %llu sent an entry %llu that differs from the committed one",
                        (unsigned long long)message->from, (unsigned long long)index);
 }
 
@@ -268,7 +267,7 @@ trm_status raft_on_append_result(trm_raft *self, const trm_raft_message *message
     }
     if (!message->reject && message->index > raft_log_last(&self->log)) {
         self->counts.messages_refused++;
-        return trm_err_set(err, TRM_EPEER, "node %llu acknowledges entry %llu, which is not there",
+        return trm_err_set(err, TRM_EPEER, "node %llu acknowledged entry %llu, which does not exist",
                            (unsigned long long)message->from, (unsigned long long)message->index);
     }
     peer->heard_ns = self->now_ns;

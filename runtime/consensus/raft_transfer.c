@@ -8,9 +8,9 @@ trm_status trm_raft_transfer(trm_raft *self, uint64_t node, uint64_t now_ns, trm
     if (now_ns > self->now_ns)
         self->now_ns = now_ns;
     if (self->role != TRM_RAFT_LEADER)
-        return trm_err_set(err, TRM_EFENCED, "this node does not lead");
+        return trm_err_set(err, TRM_EFENCED, "this node is not the leader");
     if (!raft_is_voter(self, node))
-        return trm_err_set(err, TRM_EPEER, "node %llu is no voter", (unsigned long long)node);
+        return trm_err_set(err, TRM_EPEER, "node %llu is not a voter", (unsigned long long)node);
     if (node == self->options.node || node == self->transfer_to)
         return TRM_OK;
     self->transfer_to = node;

@@ -9,7 +9,7 @@ printf 'good\nbad\n' >"$in/two"
 echo good >"$in/good"
 
 # Inputs.
-refused 'missing input' 3 "/nowhere'? *.*(is not there|No such file)" -n 2 wordcount "$in/nowhere"
+refused 'missing input' 3 "/nowhere'? *.*(does not exist|No such file)" -n 2 wordcount "$in/nowhere"
 refused 'pattern without a match' 3 "nothing\*" -n 2 wordcount "$in/nothing*"
 refused 'no input at all' 2 'input' -n 2 wordcount
 mkdir "$in/nothing"
@@ -19,7 +19,7 @@ refused 'another compression' 3 'packed.* is compressed by zip' -n 2 wordcount "
 refused 'missing list' 3 'nolist' -n 2 wordcount "@$in/nolist"
 refused 'an input by name that is not given' 2 "reads an input 'events', and none is given: events=FILE" -n 2 sessions "users=$in/good"
 refused 'an input without its name' 2 "takes inputs by name .users=.* events=.*good' has none" -n 2 sessions "users=$in/good" "$in/good"
-refused 'a missing input by name' 3 "input '$in/nowhere' is not there" -n 2 sessions "users=$in/good" "events=$in/nowhere"
+refused 'a missing input by name' 3 "input '$in/nowhere' does not exist" -n 2 sessions "users=$in/good" "events=$in/nowhere"
 refused 'input is a device' 3 '/dev/zero' -n 2 wordcount /dev/zero
 mkfifo "$in/pipe"
 refused 'input is a pipe' 3 'pipe' -n 2 wordcount "$in/pipe"
@@ -40,12 +40,12 @@ for tool in gzip zstd xz bzip2; do
 done
 unpacks xz && {
     seq 1000 | xz -9 >"$in/wide"
-    refused 'a window that takes more than there is' 3 "wide' takes more memory to unpack than the 10 MiB" \
+    refused 'a window that takes more than there is' 3 "wide' needs more than an executor's 10 MiB" \
         -n 2 --memory 64M wordcount "$in/wide"
 }
 unpacks zstd && {
     seq 1000 | zstd --ultra -22 --long=31 >"$in/wide"
-    refused 'the largest window' 3 "wide' takes more memory to unpack than the 10 MiB" -n 2 --memory 64M wordcount "$in/wide"
+    refused 'the largest window' 3 "wide' needs more than an executor's 10 MiB" -n 2 --memory 64M wordcount "$in/wide"
 }
 head -c 5000 /dev/zero | tr '\0' x >"$in/long"
 refused 'line over the limit' 1 'long.*(--line-max|1024)' -n 2 --line-max 1K wordcount "$in/long"
@@ -85,7 +85,7 @@ got=$?
     fail "$name" "exit status $got, or not said once"
 refused 'unknown option' 2 'unknown option --frob' -n 2 --frob wordcount "$in/good"
 refused 'number out of range' 2 'out of range' -n 2 --partitions 0 wordcount "$in/good"
-refused 'tasks of a job with input' 2 "'wordcount' has some: say --split-size" -n 2 --tasks 3 wordcount "$in/good"
+refused 'tasks of a job with input' 2 "'wordcount' reads input: use --split-size" -n 2 --tasks 3 wordcount "$in/good"
 refused 'unknown parameter' 2 "no parameter 'nosuch'" -n 2 -p nosuch=1 wordcount "$in/good"
 refused 'parameter that must be given' 2 "pattern" -n 2 grep "$in/good"
 refused 'parameter of another type' 2 "records" -n 2 -p records=many teragen
@@ -137,7 +137,7 @@ fi
 bad=$kernels/kernel_bad.so
 # What it says, and a call that it misuses, ends a task at its first attempt.
 for how in segfault:SIGSEGV abort:SIGABRT exit:'exited with status 7' late:'emit' key:'key of 81920 bytes' \
-    value:'value of 81920 bytes' return:'failed 2 times.*map returned 7' total:'failed 1 time,.*to total 3' \
+    value:'value of 81920 bytes' return:'failed 2 times.*map returned 7' total:'failed 1 time,.*for total 3' \
     say:"failed 1 time,.*the record is 'bad'"; do
     refused "kernel: ${how%%:*}" 1 "${how#*:}" -n 2 --record-max 64K --max-attempts 2 -p "how=${how%%:*}" "$bad" "$in/two"
     [ "${how%%:*}" = late ] || grep -q "$in/two" "$work/err" || fail "kernel: ${how%%:*}" 'the input is not named'

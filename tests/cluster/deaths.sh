@@ -123,7 +123,7 @@ begin 'every supervisor is killed' 3 && {
 begin 'a rank that does not lead is killed' 3 && {
     # shellcheck disable=SC2046 # numbers, one a word
     kill -9 $(processes trireme 1) 2>/dev/null
-    end && { grep -q 'rank 1 .*its tasks are given to others' "$work/err" || fail "$name" 'it is not said'; }
+    end && { grep -q 'rank 1 .*its tasks are reassigned' "$work/err" || fail "$name" 'it is not said'; }
 }
 # Longer than anybody waits for a sign of life.
 begin 'the first rank is stopped and goes on' 3 && {

@@ -47,7 +47,7 @@ tried 'a driver' 0 '^round [0-9]*: 0 edges have moved$' components "$work/edges"
 [ "$(tr '\t\n' '  ' <"$work/said")" = '3 3 4 3 5 5 7 5 9 5 ' ] || fail 'a driver' 'a wrong result'
 [ "$(grep -c '^round 1:' "$work/err")" = 1 ] || fail 'a driver' 'what it prints comes more than once'
 seq 0 99 >"$work/nodes"
-tried 'a driver that looks at the clock' 1 'does not do the same again' -p how=time "$kernels/kernel_driver.so" "$work/nodes"
+tried 'a driver that looks at the clock' 1 'is not deterministic' -p how=time "$kernels/kernel_driver.so" "$work/nodes"
 tried 'a driver that sets a global' 1 'a global that the driver has changed' -p how=global "$kernels/kernel_driver.so" "$work/nodes"
 tried 'a driver that fails' 1 '^round 3: ' -p how=fails "$kernels/kernel_driver.so" "$work/nodes"
 "$trireme" jobs components >"$work/said" 2>"$work/err"
@@ -72,9 +72,9 @@ if grep -q '^#define TRM_SANITIZED' "$builddir/config.h"; then
 else
     tried 'a crash' 139 'died of SIGSEGV in map task [0-9]+, at byte 64 of ' -p how=crash "$wrong" "$work/lines"
 fi
-tried 'no such input' 3 "'.*/none' is not there" wordcount "$work/none"
+tried 'no such input' 3 "'.*/none' does not exist" wordcount "$work/none"
 tried 'an output' 2 'leave out -o' wordcount "$work/text" -o "$work/out"
-tried 'no job' 2 'which job'
+tried 'no job' 2 'missing job'
 
 # ---- What the kernels of a job have printed ---------------------------------------------------------------
 # logged ARGUMENT…: what `trireme logs` says of $work/out
@@ -107,7 +107,7 @@ cd "$work" || exit 1
     pass 'a new kernel' || fail 'a new kernel' "$(ls tally)"
 echo mine >tally/tally.c
 "$trireme" new tally >"$work/said" 2>"$work/err"
-[ $? = 3 ] && grep -q "'tally' is there already" "$work/err" && [ "$(cat tally/tally.c)" = mine ] &&
+[ $? = 3 ] && grep -q "'tally' already exists" "$work/err" && [ "$(cat tally/tally.c)" = mine ] &&
     pass 'one that is there' || fail 'one that is there' 'it was not refused'
 for name in a-b map 7 ''; do
     "$trireme" new "$name" >"$work/said" 2>"$work/err"

@@ -108,7 +108,7 @@ wrong() {
     rm -rf "$work/scratch"/trireme-* # what is done is kept, as of any job that fails
     nothing_left "$name" && pass "$name"
 }
-wrong time 1 'the driver does not do the same again'
+wrong time 1 'the driver is not deterministic'
 wrong fails 1 'the driver returned 3'
 grep -q '^round 3: ' "$work/err" || fail "$name" 'what it has printed last is not shown'
 wrong hangs 1 'driver task' --task-timeout 500ms
@@ -129,6 +129,6 @@ wrong exits 1 'exited with status 0 (a kernel must return, not exit) in driver t
 wrong early 1 'trm_total(show, …): it writes files'
 wrong unknown 1 "no job has written the data set 'nodes' yet"
 wrong text 1 "the parameter 'how', which is text"
-wrong endless 1 'there is no room for another one'
+wrong endless 1 'reached the program size limit'
 
 finish

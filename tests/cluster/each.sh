@@ -42,7 +42,7 @@ EOF
 [ ! -e "$ran" ] || fail "$name" 'a value was'
 clear
 printf 'a/b\0c\n' >"$in" && each 'bytes 0' 2 'echo {}/x'
-grep -q 'value 1 has a byte 0' "$work/err" && pass "$name" || fail "$name" 'it is not said'
+grep -q 'value 1 contains a zero byte' "$work/err" && pass "$name" || fail "$name" 'it is not said'
 each 'numbers' 0 "echo \$(({} * 2)); # don't
     echo {}>&1" ::: 1 2 && is "$(parts "$out" | xargs)" '2 1 4 2'
 clear

@@ -102,7 +102,7 @@ given_up() { # NAME: it has failed, and left something
 }
 given_up 'it is given up' && rm -r "$work/out" && sweep 'after one that was given up' 0 && whole "$name" && pass "$name"
 if given_up 'it is replaced'; then
-    sweep 'other parameters' 3 --partitions 3 && says 'error: .*--partitions was 2 and is 3; --overwrite begins anew$' && pass "$name"
+    sweep 'other parameters' 3 --partitions 3 && says 'error: .*--partitions was 2 and is now 3; use --overwrite to start again$' && pass "$name"
     for case in 0 1 2 3 4 5 6 7 8 9 10 11; do : >"$cases/broken.$case"; done
     sweep 'what was replaced is gone' 1 --partitions 3 --overwrite && nothing_left "$name" && pass "$name"
 fi

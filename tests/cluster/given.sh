@@ -45,7 +45,7 @@ if command -v perl >/dev/null 2>&1; then
         -o "$work/childless" >"$work/stdout" 2>"$work/err"
     got=$?
     if [ $got -ne 0 ]; then fail "$title" "exit status $got"
-    elif grep -q 'does not end' "$work/err"; then fail "$title" 'mpirun is waited for that is gone'
+    elif grep -q 'does not exit' "$work/err"; then fail "$title" 'mpirun is waited for that is gone'
     else nothing_left "$title" && pass "$title"; fi
 else
     skip "$title" 'there is no perl'
@@ -76,7 +76,7 @@ done
 wait
 cat "$work"/copies/err.* >"$work/err"
 if [ "$(cat "$work"/copies/code.* | tr '\n' ' ')" != '5 5 5 ' ]; then fail "$title" "statuses $(cat "$work"/copies/code.*)"
-elif [ "$(grep -c error "$work/err")" != 1 ] || ! grep -q 'srun has started 3 copies.*--mpi=pmi[x2], which is for ' "$work/err"; then fail "$title" 'not one sentence'
+elif [ "$(grep -c error "$work/err")" != 1 ] || ! grep -q 'srun has started 3 copies.*--mpi=pmi[x2] .for ' "$work/err"; then fail "$title" 'not one sentence'
 elif [ -e "$work/copied" ]; then fail "$title" 'the job was begun'
 else nothing_left "$title" && pass "$title"; fi
 

@@ -64,7 +64,7 @@ for interfaces in exclude=lo exclude=lo,docker0; do
     rm -rf "$work/out"
     over "$what" 0 --executors 1 --split-size 512K wordcount -p lower=true "$work/text" -o "$work/out" || continue
     parts "$work/out" | sort | cmp -s - "$work/want" || { fail "$what" 'another result than coreutils'; continue; }
-    if ! grep -q 'ranks have not been heard of' "$work/err"; then
+    if ! grep -q 'ranks have not registered' "$work/err"; then
         pass "$what"
     elif [ "$interfaces" = exclude=lo ] && grep -q "$helps" "$work/err"; then
         pass "$what: it is said who is missing"

@@ -71,7 +71,7 @@ for want in 0 0 3; do
     LD_LIBRARY_PATH=$builddir/.libs timeout "$JOB_SECONDS" "$work/own" -n 1 "$in/lines" -o "$work/out" 2>"$work/err"
     got=$?
     [ $got = $want ] || { fail "$name" "exit status $got, not $want"; break; }
-    [ $want = 0 ] || { grep -q 'error: .*the program has been built again' "$work/err" && pass "$name" || fail "$name" 'not said'; }
+    [ $want = 0 ] || { grep -q 'error: .*the program has been rebuilt' "$work/err" && pass "$name" || fail "$name" 'not said'; }
     [ "$(grep -c 'done already' "$work/err")" = 0 ] || echo >>"$work/own"
 done
 

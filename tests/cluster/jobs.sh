@@ -155,7 +155,7 @@ if interrupted 'the log is lost' TERM; then
             what="log/$lost is lost, $option"
             gate_job "$what" 3 $option || continue
             [ "$(grep -c 'error: ' "$work/err")" = 1 ] || { fail "$what" 'not one error'; continue; }
-            grep 'error: ' "$work/err" | grep -q "no epoch-<n> is in $log.*remove the output directory" || { fail "$what" 'it is not said'; continue; }
+            grep 'error: ' "$work/err" | grep -q "no epoch-<n> in $log.*remove the output directory" || { fail "$what" 'it is not said'; continue; }
             [ "$(events launch)" = 1 ] || { fail "$what" 'it has begun again'; continue; }
             no_process_left && pass "$what" || fail "$what" "$why"
         done

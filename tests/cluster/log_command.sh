@@ -65,7 +65,7 @@ restore() { rm -rf "$work/out" && cp -r "$work/sound" "$work/out"; }
 # torn NAME: it is forgiven, and said; what was before it is there.
 torn() {
     agree "$1" "$log" || return 1
-    grep -q "^end at offset .*, behind it an unfinished write" "$work/said" && pass "$1" || fail "$1" 'not said'
+    grep -q "^end at offset .*, followed by an unfinished write" "$work/said" && pass "$1" || fail "$1" 'not said'
 }
 # damaged NAME FILE OFFSET: refused by name and place, by both; the other logs are shown all the same.
 damaged() {

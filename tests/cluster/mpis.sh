@@ -49,7 +49,7 @@ ended() {
     wait "$job"
     got=$?
     [ $got -eq "$1" ] || { fail "$name" "exit status $got, not $1"; return 1; }
-    again=$(grep -c 'is started again' "$work/err")
+    again=$(grep -c 'relaunching in' "$work/err")
     [ "$again" -eq "$2" ] || { fail "$name" "mpirun was started again $again times, not $2"; return 1; }
     no_process_left || { fail "$name" "$why"; return 1; }
 }
@@ -141,17 +141,17 @@ all_of() {
 
     refused "$1: an option that mpirun does not know" 5 'before it had started a rank' --mpirun-option --bogus \
         wordcount "$work/input"
-    ! grep -q 'started again' "$work/err" || fail "$1: an option that mpirun does not know" 'it is started again'
+    ! grep -q 'relaunching in' "$work/err" || fail "$1: an option that mpirun does not know" 'relaunching in'
 
     name="$1: srun without its plugin"
     case $1 in MPICH) plugin=pmi2 ;; *) plugin=pmix ;; esac
     SLURM_PROCID=0 SLURM_STEP_NUM_TASKS=3 timeout 60 "$trireme" run wordcount "$work/input" -o "$work/copied" 2>"$work/err"
     got=$?
-    if [ $got = 5 ] && grep -q "error: .* add --mpi=$plugin, which is for $1 " "$work/err"; then pass "$name"
+    if [ $got = 5 ] && grep -q "error: .* add --mpi=$plugin .for $1 " "$work/err"; then pass "$name"
     else fail "$name" "exit status $got, or the plugin is not named"; fi
 
     [ -n "$other" ] || return
-    refused "$1: the mpirun of another MPI is named" 5 "belongs to .* and this program to $1" --mpirun "$other" \
+    refused "$1: the mpirun of another MPI is named" 5 "belongs to .* but this program was built with $1" --mpirun "$other" \
         wordcount "$work/input"
     mkdir -p "$work/module"
     ln -sf "$other" "$work/module/mpirun"
@@ -165,7 +165,7 @@ all_of() {
     timeout 60 env PATH="$work/module" "$trireme" run wordcount "$work/input" -o "$work/out" 2>"$work/err"
     got=$?
     if [ $got -ne 5 ] || [ -e "$work/out" ]; then fail "$name" "exit status $got"
-    elif ! grep -q "belongs to .*, and this program to $1 .* load the module" "$work/err"; then fail "$name" 'it does not say so'
+    elif ! grep -q "belongs to .*, but this program was built with $1 .* load the module" "$work/err"; then fail "$name" 'it does not say so'
     else held; fi
 }
 

@@ -103,7 +103,7 @@ told 'silent rank' 0
 
 begin 3 'lost mpirun'
 kill -9 "$(ps -o pid= --ppid "$(launcher)" | tr -d ' ' | head -n 1)"
-await 'it is started again' said 'it is started again' || fail 'lost mpirun' "$why"
+await 'relaunching in' said 'relaunching in' || fail 'lost mpirun' "$why"
 : >"$gate"
 ends
 told 'lost mpirun' 0

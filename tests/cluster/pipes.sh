@@ -58,7 +58,7 @@ is "$got $? $(grep -c 'is closed' "$work/err")" '3 3 2'
 # ---- The same command ----
 piped 'into a directory' 0 wordcount - -o "$out" && parts "$out" >"$work/stdout" && counted
 piped 'the same once more' 0 wordcount - -o "$out" && is "$(grep -c 'done already' "$work/err")" 1
-head -c 1000000 "$work/text" >"$work/half" && in=$work/half piped 'other data' 3 wordcount - -o "$out" && is "$(grep -c 'has changed; --overwrite' "$work/err")" 1
+head -c 1000000 "$work/text" >"$work/half" && in=$work/half piped 'other data' 3 wordcount - -o "$out" && is "$(grep -c 'has changed; use --overwrite' "$work/err")" 1
 rm -r "$out"
 
 # ---- What is refused ----
@@ -76,9 +76,9 @@ holds() { # WHAT: the file, and there is nothing beside it
     if sort "$file" | cmp -s - "$1"; then pass "$name"; else fail "$name" 'another result'; fi
 }
 single 'one file' 0 wordcount - --partitions 3 && holds "$work/want"
-"$trireme" status "$file" 2>&1 | grep -q 'nothing else is kept$' || fail "$name" 'trireme status does not say why it knows nothing'
+"$trireme" status "$file" 2>&1 | grep -q 'keeps no state$' || fail "$name" 'trireme status does not say why it knows nothing'
 single 'it is there already' 3 wordcount - && holds "$work/want"
-grep -q "'$file' is there already: --overwrite replaces it" "$work/err" || fail "$name" 'it is not said'
+grep -q "'$file' already exists: use --overwrite to replace it" "$work/err" || fail "$name" 'it is not said'
 single 'a failure leaves the old one' 1 --overwrite --map 'exit 1' - --max-attempts 1 && [ -d "$work/here/.counts.trireme" ] &&
     rm -r "$work/here/.counts.trireme" && holds "$work/want"
 sort "$work/text" >"$work/sorted"

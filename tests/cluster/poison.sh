@@ -17,7 +17,7 @@ skipped() {
     name=$1 count=$2
     shift 2
     parts "$work/out" | sort | cmp -s - "$work/good" || { fail "$name" 'another result'; return 1; }
-    grep -q "$count bad record.* left out" "$work/err" || { fail "$name" 'it is not said at the end'; return 1; }
+    grep -q "$count bad record.* skipped" "$work/err" || { fail "$name" 'it is not said at the end'; return 1; }
     aside=$(find "$work/out/.trireme/skipped" -type f | while read -r file; do sed 1d "$file"; echo; done | grep . | sort)
     [ "$aside" = "$(printf '%s\n' "$@" | sort)" ] || { fail "$name" "aside lie: $aside"; return 1; }
     [ -z "$(find "$work/out/.trireme/skipped" \( -type f ! -perm 600 -o -type d ! -perm 700 \))" ] ||
@@ -57,14 +57,14 @@ run_job gzip 0 -n 2 --executors 1 --skip-bad-records "$kernel" "$work/lines.gz" 
 cp "$work/lines" "$work/all"
 { echo 'sulk'; grep -v '^die\|^rot' "$work/all"; } >"$work/lines"
 if poisoned 'it dies once' -p once="$work/once"; then
-    if grep -q 'left out: see' "$work/err" || ! grep -q 'attempts_failed  *1$' "$work/err"; then
+    if grep -q 'skipped: see' "$work/err" || ! grep -q 'attempts_failed  *1$' "$work/err"; then
         fail "$name" 'a record is left out, or no failure is counted'
     else
         pass "$name"
     fi
 fi
 yes die | head -50 >"$work/lines"
-refused 'every record' 1 'kills the kernel, and 16 records of it .* are skipped already: .*SIGSEGV' \
+refused 'every record' 1 'kills the kernel, and 16 records of this task .* are skipped already: .*SIGSEGV' \
     -n 1 --executors 1 --skip-bad-records "$kernel" "$work/lines"
 cp "$work/all" "$work/lines"
 refused 'more than may be' 1 'kills the kernel, and 2 records .--skip-bad-records. are skipped already' \

@@ -226,13 +226,13 @@ static void apply(const file *in, unsigned type, size_t at, size_t len)
         printf(", commit %llu\n", (unsigned long long)state.commit);
     } else if (type == 3) {
         demand(len == 8, in, at, "a truncation of another length");
-        printf("void from entry %llu on\n", (unsigned long long)number(in, at, 8));
+        printf("truncate from entry %llu\n", (unsigned long long)number(in, at, 8));
         if (number(in, at, 8) <= state.last)
             state.last = number(in, at, 8) - 1;
     } else {
         demand(len == 16, in, at, "a reset of another length");
         state.base = state.last = state.base_first = number(in, at, 8);
-        printf("all void, goes on behind entry %llu of term %llu\n", (unsigned long long)state.last,
+        printf("reset; continues after entry %llu of term %llu\n", (unsigned long long)state.last,
                (unsigned long long)number(in, at + 8, 8));
     }
 }
@@ -359,11 +359,11 @@ static void read_log(const char *dir)
     if (!shown)
         show_segment(&segments[count - 1]);
     printf("end at offset %zu of segment %llu%s", at, (unsigned long long)found[count - 1],
-           unfinished ? ", behind it an unfinished write (left by a crash; the next open drops it)" : "");
+           unfinished ? ", followed by an unfinished write (left by a crash; the next open drops it)" : "");
     if (covered > 0) {
         uint64_t held = covered > state.base_first && covered <= state.last ? *term_of(&here, covered) : 0;
         if (covered != state.base && held != term) {
-            printf("\nentries that the snapshot has made void (the next open says so in the log)");
+            printf("\nentries superseded by the snapshot (the next open records this in the log)");
             state.last = covered;
         }
         state.base = covered;

@@ -112,7 +112,7 @@ if begin && until_true noted 10 && until_true half_done '[12][0-9]' && until_tru
     status 'of the second launch' 0 'of launch 2;' "$work/out"
     : >"$work/gate/open"
     ended "$what" 0 && whole "$what" &&
-        { says 'ended by signal 9 before the job was done: it is started again in 1 s \(1 of 2\)' || fail "$what" 'it does not say so'; } &&
+        { says 'killed by signal 9 before the job was done: relaunching in 1 s \(1 of 2\)' || fail "$what" 'it does not say so'; } &&
         pass "$what"
     status 'of a job that is done' 0 '^gate_job: done, exit status 0$' "$work/out"
     status 'of a job that is done, as JSON' 0 '"state":"done".*"exit_status":0' --json "$work/out"
@@ -121,7 +121,7 @@ fi
 what='mpirun is killed twice'
 if begin --relaunch 3 && until_true noted 10 && lose && lose; then
     : >"$work/gate/open"
-    ended "$what" 0 && whole "$what" && { says 'again in 2 s \(2 of 3\)' || fail "$what" 'it does not say so'; } && pass "$what"
+    ended "$what" 0 && whole "$what" && { says 'relaunching in 2 s \(2 of 3\)' || fail "$what" 'it does not say so'; } && pass "$what"
 fi
 
 # The first launch may end the job while it dies; then there is nothing to be done again.
@@ -187,7 +187,7 @@ before=$(stat -c %Y.%i "$work/out/_SUCCESS")
 rm -f "$work/gate/open" "$work/gate/open.waiting"
 launch --overwrite --mpirun "$work/desert" &
 job=$!
-if middle && until_true says 'it is started again'; then
+if middle && until_true says 'relaunching in'; then
     : >"$work/gate/open"
     ended "$what" 0 && nothing_left "$what" &&
         if [ "$before" = "$(stat -c %Y.%i "$work/out/_SUCCESS")" ]; then fail "$what" 'it was not overwritten'
@@ -229,9 +229,9 @@ refused 'a mistake in the arguments of mpirun' 5 'before it had started a rank' 
     wordcount "$work/gate/input"
 [ "$(cat "$work/err" "$work/stdout" | grep -c -- '--bogus')" = 1 ] && pass 'said once' || fail 'said once' 'what mpirun says of it'
 refused 'an mpirun that cannot be started' 5 'could not be started' --mpirun "$work/unstartable" wordcount "$work/gate/input"
-says 'again' && fail 'not started again' 'it was' || pass 'not started again'
+says 'relaunching' && fail 'not started again' 'it was' || pass 'not started again'
 refused 'what the job says is final' 3 'nowhere' -n 2 wordcount "$work/nowhere"
-says 'again' && fail 'final' 'it was started again' || pass 'final'
+says 'relaunching' && fail 'final' 'it was started again' || pass 'final'
 
 # One that hangs before a rank has said anything, or before all have started MPI, is ended, once for all.
 # What rank 0 says when MPI has started is the end of it: this one hangs for longer, and then ends by itself.
@@ -242,15 +242,15 @@ stuck() { # NAME SECONDS PATTERN SCRIPT ARGUMENT…: the script is what is start
     shift 4
     rm -f "$work/started"
     refused "$what" 5 "$pattern" --start-timeout "$seconds" --mpirun "$work/stuck" "$@" wordcount "$work/gate/input" || return 1
-    [ "$(wc -l <"$work/started")" = 1 ] && ! says 'started again' || fail "$what" 'it was started again'
+    [ "$(wc -l <"$work/started")" = 1 ] && ! says 'relaunching in' || fail "$what" 'it was started again'
 }
 say() { printf 'printf "\\036%%s %s 0\\n" "$TRIREME_LAUNCH" >&2' "$1"; }
 no_rank='mpirun has started no rank' no_mpi='MPI has not started on all ranks'
-stuck 'an mpirun that starts no rank' 300ms "error: $no_rank, so that mpirun was ended; run the same command" 'exec sleep 100' &&
-    { says "$no_rank for 0.3 s: mpirun is ended" || fail "$what" 'it is not said'; }
+stuck 'an mpirun that starts no rank' 300ms "error: $no_rank, so mpirun was terminated; run the same command" 'exec sleep 100' &&
+    { says "$no_rank after 0.3 s: terminating mpirun" || fail "$what" 'it is not said'; }
 stuck 'an mpirun that starts no rank, and does not end' 300ms "$no_rank" "trap '' TERM; sleep 100; sleep 100" -q
-stuck 'MPI does not start' 3s "error: $no_mpi, so that mpirun was ended" "$(say began); exec sleep 100" &&
-    { says "$no_mpi for 3 s: mpirun is ended" || fail "$what" 'it is not said'; }
+stuck 'MPI does not start' 3s "error: $no_mpi, so mpirun was terminated" "$(say began); exec sleep 100" &&
+    { says "$no_mpi after 3 s: terminating mpirun" || fail "$what" 'it is not said'; }
 stuck 'MPI does not start between hosts' 60s 'mpirun ended with status 15' "$(say began); exit 15" --relaunch 0 --host localhost:2 &&
     { says 'docker0.*OMPI_MCA_btl_tcp_if_exclude=' || fail "$what" 'it is not said what may help'; }
 stuck 'MPI has started' 2s 'mpirun ended with status 9' "$(say began); $(say ready); sleep 4; exit 9" --relaunch 0
@@ -294,7 +294,7 @@ for how in "--host localhost:2,nowhere.invalid:3" "--hostfile $work/hosts"; do
     # shellcheck disable=SC2086
     run_job "$what" 0 -n 4 $how wordcount "$work/gate/input" -o "$work/out" || continue
     says '1 of 2 hosts do not answer and are left out: nowhere.invalid' || { fail "$what" 'it does not say which'; continue; }
-    says '2 ranks are started, not 4' || { fail "$what" 'it does not say how many'; continue; }
+    says 'starting 2 ranks instead of 4' || { fail "$what" 'it does not say how many'; continue; }
     parts "$work/out" | sort | cmp -s - "$work/want" || { fail "$what" 'another result'; continue; }
     nothing_left "$what" && pass "$what"
 done
@@ -324,7 +324,7 @@ fi
 what='SIGTERM between two launches'
 if begin && until_true noted 10; then
     kill -9 "$(mpirun_pid)"
-    until_true says 'started again'
+    until_true says 'relaunching in'
     kill -TERM "$(launcher)"
     ended "$what" 4 && no_process_left_soon "$what" && {
         says 'error: .*run the same command' || fail "$what" 'it does not say so'
@@ -344,7 +344,7 @@ what='the time limit comes'
 if begin --time-left 40s; then
     ended "$what" 4 && {
         says 'error: stopped shortly before the time limit; run the same command' || fail "$what" 'it does not say so'
-        says 'started again' && fail "$what" 'it was started again'
+        says 'relaunching in' && fail "$what" 'it was started again'
         : >"$work/gate/open"
         launch &
         job=$!
@@ -357,7 +357,7 @@ fi
 mkdir "$work/empty"
 status 'of an empty directory' 3 "there is no job in '$work/empty'" "$work/empty"
 status 'of a directory that is not there' 3 'there is no job in' "$work/nowhere"
-status 'of nothing' 2 'error: which directory'
+status 'of nothing' 2 'error: missing directory'
 status 'with an unknown option' 2 "does not take '--yaml'" --yaml "$work/out"
 record=$work/out/.trireme/status.json
 cp "$record" "$work/record"
@@ -368,23 +368,23 @@ damaged() { # NAME PATTERN: with $work/bad as the record
     [ ! -s "$work/said" ] || fail "$1, as JSON" 'something was printed'
 }
 head -c 100 "$work/record" >"$work/bad"
-damaged 'a record that is cut short' 'status.json. is damaged: no JSON'
+damaged 'a record that is cut short' 'status.json. is damaged: invalid JSON'
 printf '' >"$work/bad"
 damaged 'an empty record' 'is damaged'
 head -c 4096 /dev/urandom >"$work/bad"
 damaged 'a record of random bytes' 'is damaged'
 echo '{"a": [1, 2]}' >"$work/bad"
-damaged 'a record of somebody else' 'is not the record of a job'
+damaged 'a record of somebody else' 'is not a job status file'
 sed 's/"version":1/"version":9/' "$work/record" >"$work/bad"
-damaged 'a record of a newer version' 'is of version 9'
+damaged 'a record of a newer version' 'has version 9'
 cp "$work/record" "$record"
 cp "$work/out/.trireme/identity" "$work/identity"
 rm "$record"
 rm "$work/out/_SUCCESS"
-status 'without a record' 4 'left no record' "$work/out"
+status 'without a record' 4 'left no status record' "$work/out"
 status 'without a record, as JSON' 4 'there is no record yet' --json "$work/out"
 echo 'who?' >"$work/out/.trireme/identity"
-status 'of a state directory that is damaged' 3 'not the identity of a job' "$work/out/.trireme"
+status 'of a state directory that is damaged' 3 'not a job identity file' "$work/out/.trireme"
 
 rm -rf "$work/out"
 run_job 'a job that fails' 1 -n 2 --max-attempts 1 -p how=exit "$kernels/kernel_bad.so" "$work/gate/input" -o "$work/out" &&

@@ -44,7 +44,7 @@ for line in './nothing.so data' './data data' 'wordcount -p nosuch=1 data' 'word
 done
 rm data
 title='an input that is not there yet'
-"$trireme" sbatch wordcount data -o out >script 2>err && [ -s script ] && grep -q "warning: input '.*/data' is not there" err && pass "$title" ||
+"$trireme" sbatch wordcount data -o out >script 2>err && [ -s script ] && grep -q "warning: input '.*/data' does not exist" err && pass "$title" ||
     fail "$title" 'there is no script, or no warning'
 
 # Stands in for the program: writes its arguments down, and ends as a job does that was stopped, or with $ends.

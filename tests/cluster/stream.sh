@@ -131,8 +131,8 @@ run_job 'pairs are counted' 0 -n 1 --partitions 1 -p pairs --map "cat >/dev/null
 rm -rf "$work/out"
 run_job 'pairs as text' 0 -n 1 -p pairs --format json --map "cat >/dev/null; printf '$first'" "$work/eight" -o "$work/out" &&
     { [ "$(parts "$work/out")" = '["b","\n\u0000\t"]' ] && pass "$name" || fail "$name" 'it is other text'; }
-refused 'text is no pairs' 1 "what 'cat' writes are no pairs" -n 1 --max-attempts 1 -p pairs --map cat "$work/reads"
-refused 'half a pair' 1 'has ended within a pair' -n 1 --max-attempts 1 -p pairs --map "printf '$first' | head -c 9" "$work/eight"
+refused 'text is no pairs' 1 "the output of 'cat' is not in pair format" -n 1 --max-attempts 1 -p pairs --map cat "$work/reads"
+refused 'half a pair' 1 'ends in the middle of a pair' -n 1 --max-attempts 1 -p pairs --map "printf '$first' | head -c 9" "$work/eight"
 
 # ---- Habits of programs ----
 : >"$work/nothing"
@@ -155,10 +155,10 @@ refused 'is not found' 1 "'none.py' ended with status 127: a program was not fou
 refused 'a map ends before its combiner' 1 "'cat; exit 3' ended with status 3" -n 1 --max-attempts 1 --map 'cat; exit 3' --combine cat --reduce cat "$work/odd"
 grep -q -e '--map ended with status 3' "$work/err" || fail "$name" 'it is not said which'
 refused 'a combiner fails' 1 "ended with status 4" -n 1 --max-attempts 1 --map cat --combine 'cat; exit 4' --reduce cat "$work/odd"
-refused 'a combiner alone' 2 'is for the lines between' -n 1 --combine cat --reduce cat "$work/odd"
-refused 'is killed' 1 'ended by signal 9' -n 1 --executors 1 --max-attempts 1 --map 'echo these are my last words >&2; kill -9 $$' "$work/odd"
+refused 'a combiner alone' 2 'requires commands for both' -n 1 --combine cat --reduce cat "$work/odd"
+refused 'is killed' 1 'killed by signal 9' -n 1 --executors 1 --max-attempts 1 --map 'echo these are my last words >&2; kill -9 $$' "$work/odd"
 grep -q 'these are my last words' "$work/err" || fail "$name" 'they are not said'
-refused 'writes without end, whatever it is told' 1 'was ended after --task-timeout of 0.5 s' -n 1 --executors 1 --max-attempts 1 --task-timeout 0.5s \
+refused 'writes without end, whatever it is told' 1 'was killed after --task-timeout of 0.5 s' -n 1 --executors 1 --max-attempts 1 --task-timeout 0.5s \
     --map 'trap "" TERM; while :; do echo x; done' "$work/odd"
 refused 'no number to add' 1 'no number after a tab, for --reduce sum: "b"' -n 1 --reduce sum "$work/odd"
 refused "an argument that is mpirun's" 2 'write .*OPTION=:' -n 1 --map : "$work/odd"
@@ -197,8 +197,8 @@ echo '# better' >>"$work/mine"
 : >"$work/gate"
 wait $job
 got=$?
-[ $got = 1 ] && grep -q "a file that '$work/mine' names has changed since the job began" "$work/err" &&
-    grep -q 'are done and kept.*; fix what the error says, then run the same command' "$work/err" && pass "$name" ||
+[ $got = 1 ] && grep -q "a file named in '$work/mine' has changed since the job began" "$work/err" &&
+    grep -q 'are done and kept.*; fix the error, then run the same command' "$work/err" && pass "$name" ||
     fail "$name" "exit status $got"
 name='another version goes on'
 run_job "$name" 3 -n 1 --executors 1 --split-size 200K --map "$work/mine" "$work/text" -o "$work/out" &&

@@ -57,15 +57,15 @@ title='a rank has left, and the record stands still, but the output is locked'
 fake "$(tell "began 0")$(tell "ready 0")$(tell "left 0")sleep 20; exit 9"
 hold
 launch --relaunch 0
-until_true says 'ended with status|none leads|still locked'
+until_true says 'ended with status|has no leader|still locked'
 release
-ended 5 && if says 'none leads'; then fail "$title" 'mpirun was ended'; else pass "$title"; fi
+ended 5 && if says 'has no leader'; then fail "$title" 'mpirun was ended'; else pass "$title"; fi
 
 title='ranks have left, and nobody leads'
 fake "trap '$(tell 'result 4') exit 1' TERM
 $(tell "began 0")$(tell "ready 0")$(tell "left 0")while :; do sleep 0.2; done"
 launch
-ended 0 && { says 'none leads' || fail "$title" 'it is not said'; } && nothing_left "$title" && pass "$title"
+ended 0 && { says 'has no leader' || fail "$title" 'it is not said'; } && nothing_left "$title" && pass "$title"
 
 # The only voter of two ranks freezes with the lock in its hands. This takes a real mpirun, and 45 s of waiting.
 title='the leader is frozen, and no other rank can lead'
@@ -76,7 +76,7 @@ job=$!
 old=
 await 'the gate' test -e "$work/gate.waiting" && await 'a leader' has_other_leader && kill -STOP "$(field leader_pid)"
 : >"$work/gate"
-ended 0 && { says 'none leads' || fail "$title" 'it is not said'; } && nothing_left "$title" && pass "$title"
+ended 0 && { says 'has no leader' || fail "$title" 'it is not said'; } && nothing_left "$title" && pass "$title"
 
 # Nobody reads the pipe, as with a pager that is not scrolled.
 title='a reader that does not read'

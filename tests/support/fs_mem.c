@@ -74,9 +74,9 @@ static trm_status mem_open(trm_fs *fs, const char *path, int flags, trm_file **o
         return status;
     name *found = mem_names_find(&self->live, key);
     if (found && (flags & TRM_FS_EXCLUSIVE))
-        return trm_err_set(err, TRM_AGAIN, "%s is there already", path);
+        return trm_err_set(err, TRM_AGAIN, "%s already exists", path);
     if (found && found->node->is_dir)
-        return trm_err_set(err, TRM_EIO, "%s is not a plain file", path);
+        return trm_err_set(err, TRM_EIO, "%s is not a regular file", path);
     if (!found && (!(flags & TRM_FS_CREATE) || !mem_parent_is_there(self, key)))
         return trm_err_set(err, TRM_ELOST, "cannot open %s: No such file or directory", path);
     mem_node *node = found ? found->node : mem_node_make(self, false);
@@ -258,7 +258,7 @@ static trm_status mem_link(trm_fs *fs, const char *from, const char *to, trm_err
     if (!found || !mem_parent_is_there(self, key))
         return trm_err_set(err, TRM_ELOST, "to %s: cannot link %s: No such file or directory", to, from);
     if (there && there->node != found->node)
-        return trm_err_set(err, TRM_AGAIN, "cannot link %s to %s: another file is there", from, to);
+        return trm_err_set(err, TRM_AGAIN, "cannot link %s to %s: a different file already exists", from, to);
     if (!there)
         mem_name_change_add(self, NULL, key, found->node);
     return TRM_OK;
@@ -291,9 +291,9 @@ static trm_status mem_make_dir(trm_fs *fs, const char *path, int flags, trm_err 
         return status;
     const name *found = mem_names_find(&self->live, key);
     if (found && !found->node->is_dir)
-        return trm_err_set(err, TRM_EIO, "%s is there and is not a directory", path);
+        return trm_err_set(err, TRM_EIO, "%s exists and is not a directory", path);
     if (found)
-        return trm_err_set(err, TRM_AGAIN, "%s is there already", path);
+        return trm_err_set(err, TRM_AGAIN, "%s already exists", path);
     if (!mem_parent_is_there(self, key))
         return trm_err_set(err, TRM_ELOST, "cannot make the directory %s: No such file or directory", path);
     mem_name_change_add(self, NULL, key, mem_node_make(self, true));

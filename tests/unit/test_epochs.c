@@ -150,7 +150,7 @@ static void test_a_launch_that_lives_is_not_taken_over(void **state)
     assert_int_equal(begin(&self, &begun, &err), TRM_OK);
     trm_replog *log = open_log(&self, 1, 0);
     assert_int_equal(begin(&self, &begun, &err), TRM_EFENCED);
-    assert_non_null(strstr(err.text, "still runs"));
+    assert_non_null(strstr(err.text, "is still running"));
     trm_replog_close(log);
     assert_int_equal(begin(&self, &begun, &err), TRM_OK);
     assert_int_equal(begun.epoch, 2);

@@ -309,7 +309,7 @@ static void mean_quotes_what_it_does_not_know(void **state)
     job.spec.inputs_count = 1;
     load(BUILT("mean"));
     assert_int_equal(whole_job_run(&job), TRM_EREFUSED);
-    assert_non_null(strstr(job.err.text, "at byte 7: no place and number: \"Lima;2 or 3\""));
+    assert_non_null(strstr(job.err.text, "at byte 7: expected NAME;NUMBER: \"Lima;2 or 3\""));
 }
 
 /* Of equal numbers the first ones of the input, whichever tasks they are in. */

@@ -195,7 +195,7 @@ static void files_are_whole(void **state)
     assert_int_equal(
         command(said, sizeof said, (const char *const[]){"records", "-n", "3", "-o", records, NULL}),
         TRM_EXIT_REFUSED);
-    assert_non_null(strstr(said, "is there already: give --overwrite to replace it"));
+    assert_non_null(strstr(said, "already exists: use --overwrite to replace it"));
     assert_int_equal(stat(records, &about), 0);
     assert_int_equal(about.st_size, 2097100);
     assert_int_equal(command(said, sizeof said,
@@ -207,7 +207,7 @@ static void files_are_whole(void **state)
     assert_int_equal(
         command(said, sizeof said, (const char *const[]){"records", "-n", "3", "-o", nowhere, NULL}),
         TRM_EXIT_REFUSED);
-    assert_non_null(strstr(said, "none/records is not there: make it first"));
+    assert_non_null(strstr(said, "none/records does not exist: create it first"));
     check_names(&tree, 2);
     temp_tree_close(&tree);
 }
@@ -238,14 +238,14 @@ static void wrong_command_lines_are_named(void **state)
         const char *args[8];
         const char *sentence;
     } cases[] = {
-        {{NULL}, "'gen' needs what to make: text or records"},
+        {{NULL}, "'gen' needs a type: text or records"},
         {{"words"}, "'gen' makes text or records, not 'words'"},
         {{"text", "-o", "/x"}, "'gen text' needs --bytes SIZE"},
         {{"records", "-o", "/x"}, "'gen records' needs --bytes SIZE or --records N"},
         {{"text", "--bytes", "1M"}, "'gen text' needs -o FILE"},
         {{"text", "--bytes", "1X", "-o", "/x"}, "--bytes must be a size such as 64M or 1G, not '1X'"},
         {{"text", "--bytes", "0", "-o", "/x"}, "--bytes must be a size such as 64M or 1G, not '0'"},
-        {{"records", "--bytes", "99"}, "--bytes must have room for a record of 100 bytes, not '99'"},
+        {{"records", "--bytes", "99"}, "--bytes must be at least one record of 100 bytes, not '99'"},
         {{"records", "--bytes", "1M", "-n", "4"}, "the size is given twice"},
         {{"text", "-n", "4"}, "--records is an option of 'gen records'"},
         {{"text", "--ascii"}, "--ascii is an option of 'gen records'"},
@@ -258,7 +258,7 @@ static void wrong_command_lines_are_named(void **state)
         {{"text", "--seed", "-1"}, "--seed must be a whole number from 0 to 9223372036854775807, not '-1'"},
         {{"text", "--seed"}, "option --seed needs a value"},
         {{"text", "--loud"}, "unknown option --loud of 'gen'"},
-        {{"text", "-b", "1", "-o", "/x", "more"}, "'gen text' does not know what to do with 'more'"},
+        {{"text", "-b", "1", "-o", "/x", "more"}, "'gen text': unexpected argument 'more'"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         char said[1024];

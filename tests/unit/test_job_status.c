@@ -109,10 +109,10 @@ static void what_people_read(void **state)
         print("{\"job\":\"words\",\"state\":\"failed\",\"written_ms\":988000,\"exit_status\":1,"
               "\"why\":\"map 3\\u001b[2J\\u009b: no\\nstack\"," REST "}",
               false, false),
-        "words: failed, exit status 1; fix what follows, then run the same command to do the rest; "
-        "if the kernel or an input has changed, start again with --overwrite\n  why       map 3?[2J?: "
-        "no\n            stack\n" TASKS BODY "  written   12 s ago\n");
-    assert_non_null(strstr(print(NULL, true, false), "no record yet"));
+        "words: failed, exit status 1; fix the error below, then run the same command to do the rest; if the "
+        "kernel or an input has changed, start again with --overwrite\n  why       map 3?[2J?: no\n          "
+        "  stack\n" TASKS BODY "  written   12 s ago\n");
+    assert_non_null(strstr(print(NULL, true, false), "no status record yet"));
     assert_non_null(strstr(print(NULL, false, false), "run the same command"));
     assert_non_null(strstr(print("{\"state\":\"running\",\"outputs_copied\":3,\"copies_used\":1,"
                                  "\"copies_missing\":2}",
@@ -148,15 +148,15 @@ static void records_that_are_none(void **state)
         trm_status status;
         const char *says;
     } cases[] = {
-        {"", TRM_ECORRUPT, "is damaged: no JSON: the end at byte 0"},
-        {"<html>", TRM_ECORRUPT, "is damaged: no JSON"},
-        {"{}", TRM_ECORRUPT, "is not the record of a job"},
-        {"[1]", TRM_ECORRUPT, "is not the record of a job"},
-        {"7", TRM_ECORRUPT, "is not the record of a job"},
-        {"{\"version\":1,\"state\":\"asleep\"}", TRM_ECORRUPT, "is not the record of a job"},
-        {"{\"version\":1,\"state\":7}", TRM_ECORRUPT, "is not the record of a job"},
-        {"{\"version\":\"1\",\"state\":\"done\"}", TRM_ECORRUPT, "is not the record of a job"},
-        {"{\"version\":2,\"state\":\"done\"}", TRM_EVERSION, "is of version 2, this program reads version 1"},
+        {"", TRM_ECORRUPT, "is damaged: invalid JSON: the end at byte 0"},
+        {"<html>", TRM_ECORRUPT, "is damaged: invalid JSON"},
+        {"{}", TRM_ECORRUPT, "is not a job status file"},
+        {"[1]", TRM_ECORRUPT, "is not a job status file"},
+        {"7", TRM_ECORRUPT, "is not a job status file"},
+        {"{\"version\":1,\"state\":\"asleep\"}", TRM_ECORRUPT, "is not a job status file"},
+        {"{\"version\":1,\"state\":7}", TRM_ECORRUPT, "is not a job status file"},
+        {"{\"version\":\"1\",\"state\":\"done\"}", TRM_ECORRUPT, "is not a job status file"},
+        {"{\"version\":2,\"state\":\"done\"}", TRM_EVERSION, "has version 2, this program reads version 1"},
         {whole, TRM_OK, ""},
     };
     temp_tree tree;

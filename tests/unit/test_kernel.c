@@ -110,7 +110,7 @@ static void others_are_refused(void **state)
 {
     temp_tree tree;
     temp_tree_init(&tree);
-    refuse(temp_tree_name(&tree, "missing.so"), "is not there");
+    refuse(temp_tree_name(&tree, "missing.so"), "does not exist");
     refuse(tree.path, "is not a shared object");
     refuse(temp_tree_text(&tree, "script.so", "#!/bin/sh\necho hello, this is no kernel\n"),
            "is not a shared object");

@@ -45,9 +45,8 @@ static void what_cannot_end_in_time_is_not_begun(void **state)
     assert_true(trm_master_is_over(self->master));
     assert_int_equal(self->end.exit_code, 4);
     assert_true(self->keeps_runs);
-    assert_true(says(self,
-                     "stopped 25 s before the time limit, 20 s of which are for the end of the job: another "
-                     "map task takes about 10 s and would be cut off; run the same command"));
+    assert_true(says(self, "stopped 25 s before the time limit (20 s are reserved for shutdown): another map "
+                           "task takes about 10 s and would be cut off; run the same command"));
     end(self);
 }
 
@@ -82,7 +81,7 @@ static void tasks_that_never_end_in_time_fail_the_job(void **state)
     world *self = begin_limited(20, 3, true);
     wait_ms(self, 4000);
     assert_int_equal(self->end.exit_code, 1);
-    assert_true(says(self, "no task has ended before the time limit, and map task "));
+    assert_true(says(self, "no task finished before the time limit, and map task "));
     assert_true(says(self, "--split-size"));
     end(self);
 }

@@ -220,9 +220,8 @@ static void rows_and_folds_that_cannot_be(void **state)
          "job 't': source 0 has no map, and no job of this program writes a data set 'a'"},
         {JOB(.in = {[1] = {.map = map}}), "job 't': source 0 has no map"},
         {JOB(.in = MAP, .key = "su"),
-         "job 't': its key: the row \"su\" has something behind 's', which takes all bytes up to the end"},
-        {JOB(.in = MAP, .key = "8193u"),
-         "job 't': a key of 8193 numbers is larger than the 65536 bytes that one may have"},
+         "job 't': its key: the row \"su\" has a field after 's', which must be last"},
+        {JOB(.in = MAP, .key = "8193u"), "job 't': a key of 8193 numbers exceeds the limit of 65536 bytes"},
         {JOB(.in = {{.map = map, .value = "0u"}}),
          "job 't': the value of source 0: the row \"0u\" has a count that is out of range"},
         {JOB(.in = {{.map = map, .value = "u", .fold = fold, .combine = reduce}}),
@@ -284,12 +283,10 @@ static void outputs_that_cannot_be(void **state)
         {JOB(.in = MAP, .out = {{.file = "a"}, [2] = {.format = TRM_RAW}}),
          "job 't': outputs 1 and 2 need different names: .file = …"},
         {JOB(.in = MAP, .reduce = reduce, .out = {{.key = "x"}}),
-         "job 't': the key of output 0: the row \"x\" must consist of u, i, f (numbers; a count may stand "
-         "before them) "
-         "and s (bytes; last)"},
+         "job 't': the key of output 0: the row \"x\" must consist of u, i, f (numbers, each with an "
+         "optional count in front) and s (bytes; last)"},
         {JOB(.in = MAP, .reduce = reduce, .out = {{.file = "a"}, {.value = "ss"}}),
-         "job 't': the value of output 1: the row \"ss\" has something behind 's', which takes all bytes up "
-         "to the end"},
+         "job 't': the value of output 1: the row \"ss\" has a field after 's', which must be last"},
 #define AS_THEY_ARE                                                                                          \
     "job 't' has no reduce, so output 0 gets the pairs as they are: leave out its .key and .value"
         {JOB(.in = MAP, .out = {{.key = "u"}}), AS_THEY_ARE},
@@ -332,7 +329,8 @@ static void records_that_cannot_be(void **state)
 
 static void names_that_cannot_be(void **state)
 {
-#define NO_INPUT(name) "job 't': the name of an input has letters, digits, '_', '-' and '.', not '" name "'"
+#define NO_INPUT(name)                                                                                       \
+    "job 't': an input name may contain only letters, digits, '_', '-' and '.', not '" name "'"
 #define NO_TOTAL "job 't': the name of total 1 must have 1 to 47 characters without spaces"
     const mistake cases[] = {
         {JOB(.in = {{.from = "a=b", .map = map}}), NO_INPUT("a=b")},

@@ -84,7 +84,7 @@ static void both_spellings_of_a_name(void **state)
 
 static void wrong_arguments_are_named(void **state)
 {
-#define SIZE "a whole number from 0 on, or a size such as 64K or 1G"
+#define SIZE "a non-negative whole number, or a size such as 64K or 1G"
     static const struct {
         const char *name, *value, *sentence;
     } cases[] = {

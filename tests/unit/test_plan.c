@@ -198,7 +198,7 @@ static void patterns_and_lists(void **state)
     temp_tree_text(&tree, "list", "\n\n");
     expect_refusal(&lines, TRM_EINPUT, list, "names no file");
     temp_tree_file(&tree, "list", "/tmp\0x\n", 7);
-    expect_refusal(&lines, TRM_EINPUT, list, "line 1: the name holds a byte 0");
+    expect_refusal(&lines, TRM_EINPUT, list, "line 1: the name contains a zero byte");
 }
 
 static void relative_names_become_absolute(void **state)
@@ -220,7 +220,7 @@ static void relative_names_become_absolute(void **state)
 
 static void wrong_inputs_are_named(void **state)
 {
-    expect_refusal(&lines, TRM_EINPUT, temp_tree_name(&tree, "missing"), "/missing' is not there");
+    expect_refusal(&lines, TRM_EINPUT, temp_tree_name(&tree, "missing"), "/missing' does not exist");
     expect_refusal(&lines, TRM_EINPUT, temp_tree_name(&tree, "no*thing"), "no input matches '");
     expect_refusal(&lines, TRM_EINPUT, "/dev/null", "input '/dev/null' is neither a file nor a directory");
     expect_refusal(&lines, TRM_EINPUT, "", "empty name");
@@ -229,10 +229,10 @@ static void wrong_inputs_are_named(void **state)
     temp_tree_dir(&tree, "empty");
     expect_refusal(&lines, TRM_EINPUT, temp_tree_name(&tree, "empty"), "holds no file");
     temp_tree_text(&tree, "empty/x.tmp", "1");
-    expect_refusal(&lines, TRM_EINPUT, temp_tree_name(&tree, "empty"), "holds no file (by their names");
+    expect_refusal(&lines, TRM_EINPUT, temp_tree_name(&tree, "empty"), "holds no file (files whose names");
     temp_tree_dir(&tree, "out");
     expect_refusal(&lines, TRM_EINPUT, temp_tree_text(&tree, "out/part-00000", "x"),
-                   "lies in the output directory");
+                   "is inside the output directory");
     const trm_metadata fixed = {ONE_SOURCE(TRM_FORM_BYTES, 3)};
     expect_refusal(&fixed, TRM_EINPUT, temp_tree_text(&tree, "four", "1234"),
                    "four' has 4 bytes, which is not a multiple of the record size 3");
@@ -382,7 +382,7 @@ static void the_output_is_no_input(void **state)
         spec.inputs = named;
         spec.inputs_count = 2;
         assert_int_equal(trm_plan_build(&plan, &spec, &lines, 4, big_memory, &err), TRM_EINPUT);
-        if (!strstr(err.text, i < 3 ? "is the output directory" : "lies in the output directory"))
+        if (!strstr(err.text, i < 3 ? "is the output directory" : "is inside the output directory"))
             fail_msg("%s: %s", names[i], err.text);
     }
     /* A name that only looks so is none. */
@@ -439,7 +439,8 @@ static void other_compressions_are_refused(void **state)
         char sentence[64];
         trm_plan plan;
         trm_err err = {""};
-        snprintf(sentence, sizeof sentence, "d/b' is compressed by %s, which is not read", kinds[i].name);
+        snprintf(sentence, sizeof sentence, "d/b' is compressed by %s, which is not supported",
+                 kinds[i].name);
         temp_tree_file(&tree, "d/b", kinds[i].head, kinds[i].len);
         expect_refusal(&lines, TRM_EINPUT, kept("d"), sentence);
         expect_refusal(&lines, TRM_EINPUT, kept("d/b"), sentence);
@@ -553,8 +554,8 @@ static void inputs_that_are_missing_or_unknown(void **state)
         {&all_named, {users, stop, word("user=", "a")}, TRM_EUSAGE, unknown},
         {&none, {users}, TRM_EUSAGE, "job 't' takes no input, but '"},
         {&named, {a, "users=", logs, stop}, TRM_EINPUT, "an input has an empty name"},
-        {&named, {word("user=", "a"), users, logs, stop}, TRM_EINPUT, "/a' is not there"},
-        {&named, {a, users, logs, word("stop=", "b")}, TRM_EINPUT, "/b' is not there"},
+        {&named, {word("user=", "a"), users, logs, stop}, TRM_EINPUT, "/a' does not exist"},
+        {&named, {a, users, logs, word("stop=", "b")}, TRM_EINPUT, "/b' does not exist"},
     };
     for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         trm_plan plan;

@@ -281,14 +281,14 @@ static void nonsense_is_not_obeyed(void **state)
     bool reported = next(&it)->kind == TRM_POOL_REPORT;
     trm_pool_event event = reported ? *next(&it) : it.event;
     assert_int_equal(event.kind, TRM_POOL_DIED);
-    assert_says(event.err.text, "made no sense");
+    assert_says(event.err.text, "sent invalid messages");
     assert_true(event.running);
     assert_int_equal(event.lost[0].task, OVERWRITE_RING);
     assert_int_equal(event.lost_count, reported ? 2 : 3);
     assert_int_equal(event.lost[event.lost_count - 1].task, MISDEEDS);
     expect_ready(&it, 0);
     event = misbehave(&it, FORGE_REPORT, TRM_EKERNEL);
-    assert_says(event.err.text, "made no sense");
+    assert_says(event.err.text, "sent invalid messages");
     event = misbehave(&it, SEGFAULT, TRM_EKERNEL); /* the next one has done nothing of that */
     assert_says(event.err.text, "SIGSEGV");
     misbehave(&it, OVERWRITE_BOARD, TRM_EKERNEL);

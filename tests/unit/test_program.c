@@ -398,8 +398,8 @@ static void others_are_refused(void **state)
         {{&read_x}, "job 'read': source 0 has no map, and no job of this program writes a data set 'x'"},
         {{&write_x}, "no job reads the data set 'x'"},
         {{&write_x, &again_x, &read_x}, "the data set 'x' is written twice"},
-        {{&from_x_to_y, &from_y_to_x}, "reads a data set that is made, at the end, of what it writes itself"},
-        {{&mixes, &read_x}, "job 'mixes': outputs 0 and 1 are a data set (.to) and files"},
+        {{&from_x_to_y, &from_y_to_x}, "reads a data set that depends on its own output"},
+        {{&mixes, &read_x}, "job 'mixes': outputs 0 and 1 mix a data set (.to) and files"},
         {{&write_x, &other_rows}, "its pairs have the rows of the data set 'x'"},
         {{&write_x, &sorted}, "job 'sorted' is .sorted, so all its sources must be files"},
         {{&write_x, &has_lines}, "job 'lines': source 0 reads the data set 'x', whose records are pairs"},
@@ -432,7 +432,7 @@ static void records_of_a_data_set_stay_pairs(void **state)
     trm_kernel_close(&kernel);
     declare((const trm_job *[]){&own, &read}, 2);
     assert_int_equal(trm_kernel_open(&kernel, &spec, &err), TRM_EUSAGE);
-    assert_non_null(strstr(err.text, "says itself what a record is"));
+    assert_non_null(strstr(err.text, "defines its own record type"));
 }
 
 int main(void)

@@ -319,7 +319,7 @@ static void limits_are_said(void **state)
     with = usual(TRM_FORM_FILE);
     with.record_bytes_max = 599999;
     expect_error(&with, path, TRM_ELIMIT,
-                 "is larger than the 599999 bytes that a record may have: raise --record-max");
+                 "is larger than the record limit of 599999 bytes: raise --record-max");
     free(long_line);
 }
 
@@ -732,7 +732,7 @@ static void changed_inputs_are_named(void **state)
     assert_non_null(strstr(err.text, "has vanished"));
     temp_tree_dir(&tree, "f");
     assert_int_equal(read_plan(&plan, &with, &got, &err), TRM_EINPUT);
-    assert_non_null(strstr(err.text, "is not a plain file any more"));
+    assert_non_null(strstr(err.text, "is not a regular file any more"));
     trm_writer_close(&got);
     trm_writer_close(&expected);
     trm_plan_close(&plan);
@@ -1049,7 +1049,7 @@ static void windows_have_a_bound(void **state)
                                2 << 3 | 1, 0,    0,    'x',  '\n'};
             char *path = temp_tree_file(&tree, "f", frame, sizeof frame);
             if (log > cases[i].log)
-                expect_error(&with, path, TRM_EINPUT, "takes more memory to unpack than the");
+                expect_error(&with, path, TRM_EINPUT, "needs more than an executor's");
             else
                 expect_lines(with, path, "x\n", "window");
         }
@@ -1151,7 +1151,7 @@ static void damage_is_named(void **state)
         expect_error(&with, temp_tree_file(&tree, "f", copy, two + 100), TRM_EINPUT, "is corrupt at byte");
         memset(copy + two, 0, 50);
         expect_error(&with, temp_tree_file(&tree, "f", copy, two + 100), TRM_EINPUT,
-                     format == TRM_GZIP ? "bytes that are no gzip at byte" : "is corrupt at byte");
+                     format == TRM_GZIP ? "data that is not gzip at byte" : "is corrupt at byte");
         flipped_bits_are_noticed(text, bytes, len);
         with = usual(TRM_FORM_BYTES);
         with.form.size = 20; /* 44 bytes in all */

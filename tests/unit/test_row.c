@@ -56,7 +56,7 @@ static void rows_say_what_bytes_are(void **state)
     }
 }
 
-#define UNKNOWN "must consist of u, i, f (numbers; a count may stand before them) and s (bytes; last)"
+#define UNKNOWN "must consist of u, i, f (numbers, each with an optional count in front) and s (bytes; last)"
 
 static void others_are_refused(void **state)
 {
@@ -72,13 +72,13 @@ static void others_are_refused(void **state)
                  {"<>u", UNKNOWN},
                  {"3s", UNKNOWN},
                  {"<s", UNKNOWN},
-                 {"su", "has something behind 's', which takes all bytes up to the end"},
-                 {"ss", "has something behind 's', which takes all bytes up to the end"},
+                 {"su", "has a field after 's', which must be last"},
+                 {"ss", "has a field after 's', which must be last"},
                  {"0u", "has a count that is out of range"},
                  {"16777217u", "has a count that is out of range"},
                  {"99999999999999999999999999u", "has a count that is out of range"},
-                 {"u<u", "marks a number behind one that is not marked"},
-                 {"<2uu>f", "marks a number behind one that is not marked"},
+                 {"u<u", "marks a number after an unmarked one"},
+                 {"<2uu>f", "marks a number after an unmarked one"},
                  {"uiuiuiuiuiuiuiuiu", "is too long"},
                  {"16777216uu", "is too long"},
                  {"<32u", "marks too many numbers"},

@@ -664,7 +664,7 @@ static void a_combiner_stays_with_its_key(void **state)
     assert_int_equal(trm_collector_add(collector, "k", 1, "v", 1, &err), TRM_OK);
     assert_int_equal(trm_collector_add(collector, "k", 1, "v", 1, &err), TRM_OK);
     assert_int_equal(trm_collector_finish(collector, &stats, &err), TRM_EREFUSED);
-    assert_non_null(strstr(err.text, "another key"));
+    assert_non_null(strstr(err.text, "a different key"));
     assert_false(is_there(fs, "run"));
     trm_collector_destroy(collector);
     trm_fs_mem_destroy(fs);

@@ -257,7 +257,7 @@ static void an_old_result_outlives_a_job_that_is_given_up(void **state)
         }
         self.spec.overwrite = false;
         self.metadata.params_hash = 9;
-        assert_refused(&self, TRM_EOUTPUT, "of another job");
+        assert_refused(&self, TRM_EOUTPUT, "belongs to another job");
         self.metadata.params_hash = 7;
         assert_int_equal(open_it(&self), TRM_OK);
         assert_int_equal(self.dir.found, TRM_STATE_DONE);
@@ -319,7 +319,7 @@ static void another_job_is_refused_by_what_differs(void **state)
     assert_refused(&self, TRM_EOUTPUT, "parameter (-p)");
     self.metadata.params_hash = 7;
     strcpy(self.metadata.name, "grep");
-    assert_refused(&self, TRM_EOUTPUT, "the job was 'count' and is 'grep'");
+    assert_refused(&self, TRM_EOUTPUT, "the job was 'count' and is now 'grep'");
     strcpy(self.metadata.name, "count");
     self.spec.partitions = 3;
     assert_refused(&self, TRM_EOUTPUT, "--partitions was not given and is 3 now");
@@ -350,7 +350,7 @@ static void an_option_that_is_left_out_is_said_in_words(void **state)
     assert_int_equal(open_it(&self), TRM_OK);
     close_it(&self);
     self.spec.partitions = 3;
-    assert_refused(&self, TRM_EOUTPUT, "--partitions was 2 and is 3");
+    assert_refused(&self, TRM_EOUTPUT, "--partitions was 2 and is now 3");
     self.spec.partitions = 0;
     assert_refused(&self, TRM_EOUTPUT, "--partitions was 2 and is not given now");
     self.spec.partitions = 2;
@@ -391,7 +391,7 @@ static void an_output_is_known_by_its_manifest(void **state)
     temp_tree_dir(&self.tree, "out");
     temp_tree_text(&self.tree, "out/part-00000", "x\n");
     temp_tree_text(&self.tree, "out/_SUCCESS", MANIFEST);
-    assert_refused(&self, TRM_EOUTPUT, "choose another, or --overwrite");
+    assert_refused(&self, TRM_EOUTPUT, "choose another, or use --overwrite");
     self.spec.overwrite = true;
     assert_int_equal(open_it(&self), TRM_OK);
     assert_int_equal(self.dir.found, TRM_STATE_FRESH);
@@ -554,7 +554,7 @@ static void places_are_known_however_they_are_spelled(void **state)
     if (home)
         setenv("HOME", home, 1);
     assert_int_equal(chdir(below), 0);
-    assert_refused(&self, TRM_EOUTPUT, "the working directory lies in it");
+    assert_refused(&self, TRM_EOUTPUT, "the working directory is inside it");
     assert_true(there(&self, "out/part-00000") && there(&self, "out/_SUCCESS"));
     assert_int_equal(chdir("/"), 0);
     free(home);
@@ -577,7 +577,7 @@ static void damage_and_other_versions_are_said(void **state)
     bytes[len - 9] ^= 1;
     bytes[4]++;
     temp_tree_file(&self.tree, "out/.trireme/identity", bytes, len);
-    assert_refused(&self, TRM_EVERSION, "it is of version 3, this program reads version 2");
+    assert_refused(&self, TRM_EVERSION, "it has version 3, this program reads version 2");
     bytes[4]--;
     temp_tree_file(&self.tree, "out/.trireme/identity", bytes, len);
     temp_tree_text(&self.tree, "out/.trireme/plan", "no plan");
@@ -703,7 +703,7 @@ static void who_only_looks_sees_where_and_whether(void **state)
         assert_true(!look.in_use && look.done);
         temp_tree_text(&self.tree, elsewhere ? "state/identity" : "out/.trireme/identity", "who?");
         assert_int_equal(look_at(&look, dirs[1], &self.err), TRM_ECORRUPT);
-        assert_non_null(strstr(self.err.text, "identity: not the identity of a job"));
+        assert_non_null(strstr(self.err.text, "identity: not a job identity file"));
         place_close(&self);
     }
 }

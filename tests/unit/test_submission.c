@@ -121,7 +121,8 @@ static void a_list_is_known_by_what_it_names(void **state)
         snprintf(more, sizeof more, "%s%s/d/d\n", text, tree.path);
         temp_tree_text(&tree, "list", more);
         plan_of(&now, list, second);
-        compare(&saved, &now, true, i ? "the number of input files was 2 and is 3" : "was 1 and is 2");
+        compare(&saved, &now, true,
+                i ? "the number of input files was 2 and is now 3" : "was 1 and is now 2");
         trm_plan_close(&now);
         trm_plan_close(&saved);
     }
@@ -160,7 +161,7 @@ static void another_description_is_another_job(void **state)
     for (unsigned i = 0; i <= 7; i++) {
         static const char *const description = "the job's own description has changed";
         static const char *const says[] = {
-            NULL, "the job was 't' and is 'u'",
+            NULL, "the job was 't' and is now 'u'",
             "a parameter (-p), --format, --header, a command or a file that it names has changed"};
         trm_metadata metadata = lines;
         if (i == 1)

@@ -225,16 +225,16 @@ static void maps_that_fail(void **state)
 }
 
 /* What is said of a misuse, when map's values are numbers. */
-#define NO_ROW "a value of 4 bytes was emitted, which does not fit the row that the job gives for it"
+#define NO_ROW "a value of 4 bytes was emitted, which does not fit the row that the job declares for it"
 #define NO_TEXT "trm_emitf was called where the value's row is not \"s\""
-#define NO_TOTAL "something was added to total 2, but the job lists 2"
-#define NO_NUMBER "something that is no finite number was added to the total 'pairs'"
+#define NO_TOTAL "trm_add was called for total 2, but the job lists 2"
+#define NO_NUMBER "an infinite or NaN amount was added to the total 'pairs'"
 #define NO_OUTPUT "a pair was emitted to output 1, but the job has 1"
 #define NO_SIDE "the job has no side input 'nobody': .side = {…}"
 #define CURSORS "a task may have up to 64 cursors over side inputs"
-#define NO_REDUCE "trm_next_from was called for something else than the values of a reduce"
+#define NO_REDUCE "trm_next_from works only on the values of a reduce"
 #define NOT_YET "trm_emit_to was called in a combine, or in a map whose pairs are not the output"
-#define OTHER_KEY "combine emitted another key than the one it was given"
+#define OTHER_KEY "combine emitted a different key from the one it was given"
 
 static void maps_that_misuse_a_call(void **state)
 {
@@ -254,7 +254,7 @@ static void maps_that_misuse_a_call(void **state)
             map_fails(&fold, misuses[i][0], TRM_EREFUSED, sentence);
     }
     map_fails(&fold, "value row", TRM_EREFUSED,
-              "'%s' at byte 3: a value of 4 bytes was emitted, but the numbers of its row have 8");
+              "'%s' at byte 3: a value of 4 bytes was emitted, but the numbers of its row take 8");
     map_fails(&job, "combine key", TRM_EREFUSED, OTHER_KEY);
     map_fails(&job, "combine value", TRM_EREFUSED, NO_ROW);
     map_fails(&job, "combine output", TRM_EREFUSED, NOT_YET);
@@ -312,19 +312,18 @@ static void rows_are_held_to(void **state)
     row_of_value = "us";
     emitting_fails(emit_number, 1, 0, TRM_EREFUSED, no_u64);
     emitting_fails(emit_any, 0, 7, TRM_EREFUSED,
-                   "a value of 7 bytes was emitted, which does not fit the row that the job gives for it");
+                   "a value of 7 bytes was emitted, which does not fit the row that the job declares for it");
     row_of_key = "<2fs";
     emitting_fails(emit_any, 15, 8, TRM_EREFUSED,
-                   "a key of 15 bytes was emitted, which does not fit the row that the job gives for it");
+                   "a key of 15 bytes was emitted, which does not fit the row that the job declares for it");
     row_of_key = "";
     emitting_fails(emit_any, 1, 8, TRM_EREFUSED,
-                   "a key of 1 bytes was emitted, which does not fit the row that the job gives for it");
+                   "a key of 1 bytes was emitted, which does not fit the row that the job declares for it");
     row_of_key = NULL;
     row_of_value = ">i";
-    emitting_fails(
-        emit_any, TRM_KEY_BYTES_MAX - 8, 8, TRM_ERECORD,
-        "a key of 65528 bytes was emitted; with the marked numbers of its value, and bytes 0 counted twice, "
-        "the limit is 65536");
+    emitting_fails(emit_any, TRM_KEY_BYTES_MAX - 8, 8, TRM_ERECORD,
+                   "a key of 65528 bytes was emitted; the limit is 65536, including the marked numbers of "
+                   "its value and counting zero bytes twice");
 }
 
 static void reduce_fails(const trm_job *kernel, const char *what, trm_status status, const char *sentence)
@@ -369,7 +368,7 @@ static void reduces_that_misuse_a_call(void **state)
     reduce_fails(&job, "cursors", TRM_EREFUSED, "key 'bb': " CURSORS);
     reduce_fails(&job, "side by source", TRM_EREFUSED, "key 'bb': " NO_REDUCE);
     reduce_fails(&job, "reduce source", TRM_EREFUSED,
-                 "key 'bb': a value from source 1 was asked for, but the job has 1");
+                 "key 'bb': a value from source 1 was requested, but the job has 1");
 }
 
 /* Whether a combiner is the last to see a key, or a map calls it, it may do the same. */
@@ -422,7 +421,7 @@ static void a_combiner_keeps_the_order_of_marked_values(void **state)
     open_naughty(&it, &job, false);
     whole_job_order(&it.job, TRM_STAGE_MAP, 0);
     expect_failure(&it.job, TRM_EREFUSED,
-                   "combine emitted values in another order than that of their marked numbers");
+                   "combine emitted values that are not ordered by their marked numbers");
     close_naughty(&it);
 }
 
@@ -439,10 +438,8 @@ static void marked_values_do_not_come_by_source(void **state)
         assert_int_equal(whole_job_order(&it.job, TRM_STAGE_MAP, i), TRM_OK);
     assert_int_equal(whole_job_list(&it.job, TRM_STAGE_REDUCE, 0), TRM_OK);
     assert_int_equal(whole_job_order(&it.job, TRM_STAGE_REDUCE, 0), TRM_EREFUSED);
-    assert_string_equal(
-        it.job.err.text,
-        "key 'aa': trm_next_from was called, but another source than the last has marked values: they "
-        "arrive by their numbers, not by source");
+    assert_string_equal(it.job.err.text, "key 'aa': trm_next_from was called, but a source other than the "
+                                         "last has marked values, so they do not arrive by source");
     close_naughty(&it);
 }
 
@@ -576,8 +573,8 @@ static void executors_that_die(void **state)
 {
     misdeed = "segfault";
     executor_dies(naughty_map, TRM_EKERNEL, "at byte 3 of");
-    executor_dies(emit_from_thread, TRM_EKERNEL, "from another thread than its task's");
-    executor_dies(read_from_thread, TRM_EKERNEL, "from another thread than its task's");
+    executor_dies(emit_from_thread, TRM_EKERNEL, "from a thread other than its task's");
+    executor_dies(read_from_thread, TRM_EKERNEL, "from a thread other than its task's");
     executor_dies(exit_in_map, TRM_EKERNEL, "exit");
 }
 
@@ -667,7 +664,7 @@ static void maps_wait_for_split_points(void **state)
     job.sorted = true;
     open_naughty(&it, &job, true);
     assert_int_equal(whole_job_order(&it.job, TRM_STAGE_MAP, 0), TRM_EPEER);
-    assert_string_equal(it.job.err.text, "a map was ordered before there were split points");
+    assert_string_equal(it.job.err.text, "a map task was assigned before the split points existed");
     assert_int_equal(whole_job_sample(&it.job), TRM_OK);
     assert_int_equal(whole_job_order(&it.job, TRM_STAGE_MAP, 0), TRM_OK);
     close_naughty(&it);

@@ -440,7 +440,7 @@ static void the_dump_says_what_is_there(void **state)
     assert_non_null(strstr(text, "segment 2: 16384 bytes, from entry 8"));
     assert_non_null(strstr(text, "entries 8 to 8, 5 bytes, term 3"));
     assert_non_null(strstr(text, "entry 8: term 3, type 1, 5 bytes"));
-    assert_non_null(strstr(text, "void from entry 8 on"));
+    assert_non_null(strstr(text, "truncate from entry 8"));
     assert_non_null(strstr(text, "log 000000000000002a: entries 8 to 7"));
     free(text);
     out = fopen("/dev/null", "w");
@@ -491,7 +491,7 @@ static void the_dump_says_what_a_crash_has_left(void **state)
     size_t len;
     uint8_t *bytes = read_file(SEGMENT_2, &len);
     write_file(SEGMENT_2, bytes, TRM_WAL_BLOCK_BYTES + 30);
-    expect_dump("behind it an unfinished write");
+    expect_dump("followed by an unfinished write");
     write_file(SEGMENT_2, bytes, len);
     free(bytes);
     open_ok();
@@ -504,7 +504,7 @@ static void the_dump_says_what_a_crash_has_left(void **state)
     memset(bytes + 2 * TRM_WAL_BLOCK_BYTES, 0, len - 2 * TRM_WAL_BLOCK_BYTES);
     write_file(SEGMENT_2, bytes, len); /* before the record that voids */
     free(bytes);
-    expect_dump("entries that the snapshot has made void");
+    expect_dump("entries superseded by the snapshot");
 }
 
 /* ---- The writer. ---- */

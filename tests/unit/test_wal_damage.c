@@ -76,7 +76,7 @@ static void bad_headers_are_refused(void **state)
     memcpy(bytes + 32, "\1\0\0\0\0\0\0\0", 8);
     trm_store_u32(bytes + 96, trm_crc32c(0, bytes, 96));
     write_file(SEGMENT_3, bytes, len);
-    expect_refused(TRM_ECORRUPT, SEGMENT_3, "out of its range");
+    expect_refused(TRM_ECORRUPT, SEGMENT_3, "out of range");
     free(bytes);
     bytes = read_file(SEGMENT_2, &len);
     write_file(SEGMENT_3, bytes, len);

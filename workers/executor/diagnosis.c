@@ -68,7 +68,7 @@ static trm_status describe_exit(const trm_diagnosis *self, const trm_channel *ch
 {
     int code = WEXITSTATUS(self->wait_status);
     if (code == TRM_EXIT_EMIT_AFTER_END) {
-        snprintf(how, HOW_BYTES, "was ended because its kernel emitted where no task was running");
+        snprintf(how, HOW_BYTES, "was killed because its kernel emitted outside a task");
         return TRM_EKERNEL;
     }
     if (channel->fault.called_exit && was_its_memory(self, channel, false)) {
@@ -92,8 +92,7 @@ static trm_status describe_signal(const trm_diagnosis *self, const trm_channel *
     }
     if (number == SIGKILL)
         snprintf(how, HOW_BYTES,
-                 "was killed (SIGKILL, by a person or by the system when memory ran out; it had "
-                 "used up to %.0f MiB)",
+                 "was killed (SIGKILL, by a user or the out-of-memory killer; it had used up to %.0f MiB)",
                  (double)self->peak_bytes / MIB);
     else if ((number == SIGSEGV || number == SIGBUS) && channel->fault.signal == (uint32_t)number)
         snprintf(how, HOW_BYTES, "died of %s at address 0x%" PRIx64, name, channel->fault.address);
@@ -108,10 +107,10 @@ trm_status trm_diagnosis_write(const trm_diagnosis *self, const trm_channel *cha
     describe_place(channel, where);
     trm_status status = TRM_EKERNEL;
     if (self->timeout_ms) {
-        snprintf(how, HOW_BYTES, "was ended after --task-timeout of %g s", (double)self->timeout_ms / 1000);
+        snprintf(how, HOW_BYTES, "was killed after --task-timeout of %g s", (double)self->timeout_ms / 1000);
         status = TRM_ETIMEOUT;
     } else if (self->condemned) {
-        snprintf(how, HOW_BYTES, "was ended: %.180s", self->condemned);
+        snprintf(how, HOW_BYTES, "was killed: %.180s", self->condemned);
     } else if (WIFEXITED(self->wait_status)) {
         status = describe_exit(self, channel, how);
     } else {

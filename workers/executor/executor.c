@@ -78,7 +78,7 @@ static void wait_for_room(executor *self)
 static void send_record(executor *self)
 {
     if (!trm_writer_ok(&self->out)) {
-        static const char text[] = "trireme: no memory to report in\n";
+        static const char text[] = "trireme: no memory for task reports\n";
         if (write(STDERR_FILENO, text, sizeof text - 1) < 0)
             leave(EXIT_FAILURE);
         abort(); /* seen by the supervisor as any other refusal of memory */
@@ -169,7 +169,7 @@ static void report_words(executor *self)
         self->printed_bytes = TRM_EXECUTOR_PRINTED_BYTES_MAX;
     if (self->printed_bytes >= TRM_EXECUTOR_PRINTED_BYTES_MAX)
         len += (size_t)snprintf(self->text + len, sizeof self->text - len,
-                                "\n(it is too much: what this executor prints from now on is not kept)");
+                                "\n(too much output; anything else that this executor prints is discarded)");
     self->report.text = self->text;
     self->report.text_len = (uint32_t)len;
 }
@@ -328,7 +328,7 @@ _Noreturn void trm_executor_main(const trm_executor_args *given)
     self.args = &args;
     self.channel = &args.channels.channel[args.place.executor];
     args.place.board = &self.channel->board;
-    self.setup_status = trm_err_set(&self.setup_err, TRM_EPEER, "an order came before the plan");
+    self.setup_status = trm_err_set(&self.setup_err, TRM_EPEER, "received a task before the plan");
     trm_writer_init(&self.out);
     trm_executor_watch_faults(&self.channel->fault);
     open_job(&self);

@@ -180,7 +180,7 @@ bool trm_pool_cancel(trm_pool *self, const trm_order *order)
         if (!member->queued || first->task != order->task || first->attempt != order->attempt)
             continue;
         if (!member->cancelled && !member->condemned && !member->has_died)
-            command(self, TRM_POOL_KIND_KILL, i, member->generation, "its attempt is of no use any more");
+            command(self, TRM_POOL_KIND_KILL, i, member->generation, "its attempt is no longer needed");
         member->cancelled = true;
         return true;
     }
@@ -213,7 +213,7 @@ static void condemn(trm_pool *self, unsigned executor)
     member->condemned = true;
     self->dropped++;
     command(self, TRM_POOL_KIND_KILL, executor, member->generation,
-            "its messages made no sense, so its kernel must have written over memory that is not its own");
+            "it sent invalid messages, so its kernel must have corrupted memory");
 }
 
 static bool is_order(const trm_order *order, const trm_report *report)

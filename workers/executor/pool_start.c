@@ -64,7 +64,7 @@ static trm_status take_cores(trm_pool *self, const trm_spec *spec, uint32_t loca
                       : cores < TRM_EXECUTORS_MAX ? cores
                                                   : TRM_EXECUTORS_MAX;
     if (self->executors > TRM_EXECUTORS_MAX)
-        return trm_err_set(err, TRM_EUSAGE, "%u executors are more than %u", self->executors,
+        return trm_err_set(err, TRM_EUSAGE, "%u executors exceed the limit of %u", self->executors,
                            TRM_EXECUTORS_MAX);
     return TRM_OK;
 }
@@ -81,7 +81,7 @@ static trm_status take_memory(trm_pool *self, const trm_spec *spec, uint32_t loc
     self->executor_memory_bytes = own / self->executors;
     if (self->executor_memory_bytes < EXECUTOR_MEMORY_BYTES_MIN)
         return trm_err_set(err, spec->memory_bytes ? TRM_EUSAGE : TRM_ELAUNCH,
-                           "%llu MiB of memory a rank is too little for %u executors: each needs %llu MiB",
+                           "%llu MiB of memory per rank is too little for %u executors: each needs %llu MiB",
                            (unsigned long long)(bytes >> 20), self->executors,
                            (unsigned long long)(EXECUTOR_MEMORY_BYTES_MIN >> 20));
     return TRM_OK;

@@ -140,7 +140,7 @@ trm_status trm_reduce_inputs_decode(trm_reduce_inputs *self, const void *bytes, 
         trm_reduce_inputs_close(&found);
         return status == TRM_ENOMEM
                    ? trm_err_set(err, status, "no memory for the %u inputs of %s", files, name)
-                   : trm_err_set(err, status, "%s: a list of inputs that makes no sense", name);
+                   : trm_err_set(err, status, "%s: malformed list of inputs", name);
     }
     *self = found;
     return TRM_OK;
@@ -198,7 +198,7 @@ trm_status trm_reduce_inputs_find(trm_reduce_inputs *self, trm_fs *fs, const trm
     for (uint32_t i = 0; i < self->files_count; i++) {
         trm_err why;
         if (self->files[i].edge >= stage->edges)
-            return trm_err_set(err, TRM_EPEER, "the list of inputs of task %u is of another stage",
+            return trm_err_set(err, TRM_EPEER, "the list of inputs of task %u belongs to another stage",
                                self->task);
         trm_status status =
             find_in_file(self, fs, &stage->edge[self->files[i].edge], number, &self->files[i], &why);

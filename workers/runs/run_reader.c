@@ -23,7 +23,7 @@ static trm_status read_exactly(trm_file *file, const char *path, uint64_t offset
     size_t got = 0;
     trm_status status = file->fs->ops->read_at(file, offset, out, len, &got, err);
     if (status == TRM_OK && got < len)
-        return damaged(err, path, offset + got, "it ends here");
+        return damaged(err, path, offset + got, "unexpected end of file");
     return status;
 }
 
@@ -58,7 +58,7 @@ static trm_status read_end(run_end *self, trm_err *err)
     uint64_t index_bytes =
         trm_run_pages_bytes(self->footer.segments) + directory_bytes + TRM_RUN_FOOTER_BYTES;
     if (status != TRM_OK || index_bytes > bytes)
-        return damaged(err, self->path, bytes, "it does not end like a run");
+        return damaged(err, self->path, bytes, "it has no valid trailer");
     self->pages_at = bytes - index_bytes;
     self->directory_at = bytes - TRM_RUN_FOOTER_BYTES - directory_bytes;
     return TRM_OK;
@@ -212,7 +212,7 @@ static trm_status lay_out(trm_run_slice *self, const trm_run_index *index, trm_e
     free(segments);
     return room && trm_writer_ok(&self->tail)
                ? TRM_OK
-               : trm_err_set(err, TRM_ENOMEM, "no memory for the index of an extract");
+               : trm_err_set(err, TRM_ENOMEM, "no memory for the index of a partition slice");
 }
 
 /* All of it is the file itself. */
@@ -220,7 +220,7 @@ static trm_status take_whole(trm_run_slice *self, trm_file *file, trm_err *err)
 {
     self->pieces = calloc(1, sizeof *self->pieces);
     if (!self->pieces)
-        return trm_err_set(err, TRM_ENOMEM, "no memory for an extract");
+        return trm_err_set(err, TRM_ENOMEM, "no memory for a partition slice");
     self->pieces_count = 1;
     trm_status status = file->fs->ops->size(file, &self->tail_at, err);
     self->pieces[0].bytes = self->tail_at;
@@ -382,7 +382,7 @@ static trm_status fetch_block(trm_segment_reader *self, trm_block_header *header
         return status;
     if (!trm_block_header_load(header, into) || header->raw_bytes > self->source->segment.block_bytes_max ||
         header->stored_bytes > left - head || header->partition != self->source->segment.partition)
-        return bad_block(self, "this is no block", err);
+        return bad_block(self, "invalid block header", err);
     bool packed = header->codec != TRM_CODEC_NONE;
     size_t whole = head + header->stored_bytes;
     if (packed != self->packed) {

@@ -220,7 +220,7 @@ static trm_status end_segment(trm_run_writer *self, trm_err *err)
         return TRM_OK;
     if (self->segments_count == TRM_RUN_SEGMENTS_MAX)
         return trm_err_set(err, TRM_ELIMIT,
-                           "a run has more than %u segments: fewer partitions, or more memory",
+                           "a run has more than %u segments: use fewer partitions or more memory",
                            TRM_RUN_SEGMENTS_MAX);
     if (self->segments_count == self->segments_capacity) {
         uint32_t capacity = self->segments_capacity ? self->segments_capacity * 2 : SEGMENTS_FIRST;

@@ -204,7 +204,7 @@ static trm_status make_below(const trm_scratch *self, const char *name, char *ou
 {
     int len = snprintf(out, TRM_SCRATCH_PATH_BYTES, "%s/%s", self->path, name);
     if (len < 0 || (size_t)len >= TRM_SCRATCH_PATH_BYTES)
-        return trm_err_set(err, TRM_ELIMIT, "too long a name: %s/%s", self->path, name);
+        return trm_err_set(err, TRM_ELIMIT, "the path is too long: %s/%s", self->path, name);
     if (mkdir(out, 0700))
         return trm_err_errno(err, TRM_EIO, errno, "%s", out);
     return TRM_OK;

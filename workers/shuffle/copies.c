@@ -98,7 +98,7 @@ static void say(trm_copies *self, const trm_copied *what)
 
 static void say_failed(trm_copies *self, uint32_t task, uint32_t attempt, trm_status status, const char *why)
 {
-    trm_debug("task %u, attempt %u is not copied: %s", task, attempt, why);
+    trm_debug("cannot replicate task %u, attempt %u: %s", task, attempt, why);
     self->failures++;
     say(self,
         &(trm_copied){

@@ -100,7 +100,7 @@ static trm_status read_block(open_run *self, answer *to)
     const trm_fetch *fetch = &to->asked.fetch;
     uint64_t total = self->slice.total_bytes;
     if (fetch->offset >= total)
-        return trm_err_set(&self->err, TRM_ECORRUPT, "rank %u asks for bytes behind the end of a run",
+        return trm_err_set(&self->err, TRM_ECORRUPT, "rank %u requested bytes past the end of a run",
                            to->asked.from);
     uint64_t left = total - fetch->offset;
     uint32_t most = fetch->bytes < TRM_FETCH_BLOCK_BYTES ? fetch->bytes : TRM_FETCH_BLOCK_BYTES;

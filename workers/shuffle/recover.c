@@ -204,7 +204,7 @@ static void run_listing(trm_work *work)
     listing *self = (listing *)work;
     trm_fs *fs = self->at.fs;
     if (!is_believable(&self->at))
-        trm_err_set(&self->err, TRM_EIO, "it is no store that can be believed");
+        trm_err_set(&self->err, TRM_EIO, "it is not a trusted run store");
     else
         fs->ops->list(fs, self->at.from.path, note_run, self, &self->err);
 }
@@ -226,7 +226,7 @@ static trm_status check_run(taking *self, const found_run *run, const char *path
     if (status != TRM_OK)
         return status;
     if (index.task != run->task || index.attempt != run->attempt)
-        status = trm_err_set(&self->err, TRM_ECORRUPT, "%s: its name is not its own", path);
+        status = trm_err_set(&self->err, TRM_ECORRUPT, "%s: its name does not match its contents", path);
     trm_run_index_close(&index);
     return status;
 }

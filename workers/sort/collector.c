@@ -293,7 +293,7 @@ trm_status trm_collector_add(trm_collector *self, const void *key, size_t key_le
     if (self->table) {
         if (value_len != self->table->fold->bytes)
             return trm_err_set(err, TRM_EREFUSED,
-                               "a value of %zu bytes was emitted, but the numbers of its row have %zu",
+                               "a value of %zu bytes was emitted, but the numbers of its row take %zu",
                                value_len, self->table->fold->bytes);
         return fold_pair(self, key, key_len, value, value_len, err);
     }

@@ -12,7 +12,7 @@ trm_status trm_value_refuse(size_t value_len, uint64_t record_bytes_max, trm_err
                            value_len, record_bytes_max);
     return trm_err_set(
         err, TRM_ERECORD,
-        "a value of %zu bytes was emitted, which is more than a reduce has room for: raise --memory",
+        "a value of %zu bytes was emitted, which does not fit in a reduce task's memory: raise --memory",
         value_len);
 }
 
@@ -27,12 +27,11 @@ trm_status trm_group_out_put(trm_group_out *self, const void *key, size_t key_le
         return trm_value_refuse(value_len, self->record_bytes_max, err);
     size_t same = trm_key_group_len(self->order, key, key_len), tail_len = key_len - same;
     if (trm_key_compare(group->key, group->key_len, key, same))
-        return trm_err_set(err, TRM_EREFUSED, "combine emitted another key than the one it was given");
+        return trm_err_set(err, TRM_EREFUSED, "combine emitted a different key from the one it was given");
     const uint8_t *tail = (const uint8_t *)key + same;
     if (tail_len && self->tail_len && memcmp(self->tail, tail, tail_len) > 0)
         return trm_err_set(err, TRM_EREFUSED,
-                           "combine emitted values in another order than that of their marked "
-                           "numbers");
+                           "combine emitted values that are not ordered by their marked numbers");
     if (tail_len)
         memcpy(self->tail, tail, tail_len);
     self->tail_len = tail_len;

@@ -237,7 +237,7 @@ static inline trm_status champion_value(trm_merge *self, const void **value, siz
 static trm_status wrong_state(trm_merge *self, const trm_fold *fold, trm_err *err)
 {
     trm_merge_cursor *champion = trm_merge_tree_champion(&self->tree);
-    trm_err_set(err, TRM_ECORRUPT, "'%s' has a folded value of %" PRIu64 " bytes, the job's have %zu",
+    trm_err_set(err, TRM_ECORRUPT, "'%s' has a folded value of %" PRIu64 " bytes; expected %zu",
                 champion->reader.source->path, champion->reader.value_len, fold->bytes);
     return trm_merge_failed_at(self, &self->sources[champion->source], TRM_ECORRUPT);
 }

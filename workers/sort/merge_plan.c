@@ -145,7 +145,7 @@ static trm_status run_pass(trm_merge *self, size_t first, uint32_t count, trm_er
 {
     char *path = scratch_path(self);
     if (!path)
-        return trm_err_set(err, TRM_ENOMEM, "no room for the name of a scratch file in '%s'",
+        return trm_err_set(err, TRM_ENOMEM, "the path of a scratch file in '%s' is too long",
                            self->options.scratch_dir);
     self->scratch_files++;
     trm_merge_source result;

@@ -96,7 +96,7 @@ static trm_status decode_gzip(trm_decoder *self)
     stream->avail_out = out;
     int result = inflate(stream, Z_NO_FLUSH);
     moved(self, in - stream->avail_in, out - stream->avail_out);
-    self->why = stream->msg ? stream->msg : "no known format";
+    self->why = stream->msg ? stream->msg : "unknown format";
     return result == Z_OK || result == Z_BUF_ERROR ? TRM_OK
            : result == Z_STREAM_END                ? TRM_EOF
            : result == Z_MEM_ERROR                 ? TRM_ENOMEM
@@ -179,7 +179,7 @@ static trm_status decode_xz(trm_decoder *self)
     case LZMA_MEMLIMIT_ERROR:
         return TRM_ELIMIT;
     case LZMA_OPTIONS_ERROR:
-        self->why = "liblzma does not know its options";
+        self->why = "liblzma does not support its options";
         return TRM_EINPUT;
     default:
         return TRM_EINPUT;
@@ -292,17 +292,16 @@ static trm_status refuse(const trm_decoder *self, trm_status status, trm_err *er
     if (status == TRM_ENOMEM)
         return trm_err_set(err, TRM_ENOMEM, "no memory to read %s input '%s'", name, path);
     if (status == TRM_ELIMIT)
-        return trm_err_set(
-            err, TRM_EINPUT,
-            "%s input '%s' takes more memory to unpack than the %llu MiB that an executor has for "
-            "it: raise --memory, or compress it with a smaller window",
-            name, path, (unsigned long long)(self->memory_bytes >> 20));
+        return trm_err_set(err, TRM_EINPUT,
+                           "%s input '%s' needs more than an executor's %llu MiB of decompression memory: "
+                           "raise --memory, or compress it with a smaller window",
+                           name, path, (unsigned long long)(self->memory_bytes >> 20));
     if (status == TRM_EOF)
         return trm_err_set(err, TRM_EINPUT,
                            "%s input '%s' is truncated: it ends at byte %llu inside a member", name, path,
                            at);
     if (self->padding)
-        return trm_err_set(err, TRM_EINPUT, "%s input '%s' has bytes that are no %s at byte %llu", name, path,
+        return trm_err_set(err, TRM_EINPUT, "%s input '%s' has data that is not %s at byte %llu", name, path,
                            name, at);
     return trm_err_set(err, TRM_EINPUT, "%s input '%s' is corrupt at byte %llu%s%s", name, path, at,
                        self->why ? ": " : "", self->why ? self->why : "");
@@ -357,9 +356,10 @@ trm_status trm_decoder_check(const trm_decoder *self, trm_err *err)
 {
     if (!self->source.next || self->met)
         return TRM_OK;
-    return trm_err_set(err, TRM_EINPUT,
-                       "%s input '%s' is corrupt before byte %llu: its blocks are not as long as they say",
-                       self->format->name, self->source.path, (unsigned long long)self->source.next);
+    return trm_err_set(
+        err, TRM_EINPUT,
+        "%s input '%s' is corrupt before byte %llu: its block lengths do not match their headers",
+        self->format->name, self->source.path, (unsigned long long)self->source.next);
 }
 
 void trm_decoder_destroy(trm_decoder *self)

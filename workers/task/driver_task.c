@@ -48,7 +48,7 @@ static void keep_output(trm_driver *self)
     fflush(stdout);
     self->output = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
     if (self->output < 0 || dup2(self->printed, STDOUT_FILENO) < 0)
-        trm_err_errno(&self->attempt->err, TRM_ENOMEM, errno, "the driver's output cannot be kept");
+        trm_err_errno(&self->attempt->err, TRM_ENOMEM, errno, "cannot capture the driver's output");
     setvbuf(stdout, NULL, _IOLBF, BUFSIZ); /* what it says before it crashes tells why */
 }
 
@@ -135,8 +135,8 @@ static void compare(trm_driver *self, const trm_call *call)
     describe(self, known, before, sizeof before);
     describe(self, call, now, sizeof now);
     refuse(self,
-           "the driver does not do the same again: its call number %u was %s before and is %s now; it may "
-           "depend on nothing but parameters and what trm_total returns",
+           "the driver is not deterministic: its call number %u was %s before and is %s now; it may depend "
+           "only on parameters and on the results of trm_total",
            self->made + 1, before, now);
 }
 
@@ -158,7 +158,7 @@ static void run_last(trm_driver *self, const trm_call *call)
 {
     for (uint32_t i = 0; i < self->files; i++)
         if (self->file[i].job == call->job)
-            refuse(self, "trm_run(%s): it writes files, and has been called before",
+            refuse(self, "trm_run(%s): a job that writes files can be run only once",
                    self->env->metadata->job[call->job].name);
     trm_stages_job *of = &self->file[self->files];
     *of = (trm_stages_job){.job = call->job};
@@ -168,7 +168,7 @@ static void run_last(trm_driver *self, const trm_call *call)
 
 static void too_many(trm_driver *self)
 {
-    refuse(self, "the driver has made %u calls: there is no room for another one", self->made);
+    refuse(self, "the driver has made %u calls and reached the program size limit", self->made);
 }
 
 /* Each goes to every executor, with its answer. */
@@ -213,7 +213,7 @@ void trm_run(trm_driver *self, const trm_job *job)
         trm_stages_find_data(self->stages, self->env->plan, metadata, &next);
     } else {
         if (of->sorted && self->last[number])
-            refuse(self, "trm_run(%s): a .sorted job can be run once", of->name);
+            refuse(self, "trm_run(%s): a .sorted job can be run only once", of->name);
         add_call(self, &call);
         if (!trm_stages_add(self->stages, self->env->plan, metadata, &next, 1))
             too_many(self);
@@ -236,9 +236,10 @@ double trm_total(trm_driver *self, const trm_job *job, unsigned total)
     const trm_metadata_job *of = &self->env->metadata->job[number];
     const trm_calls *calls = self->env->calls;
     if (!of->data_sets)
-        refuse(self, "trm_total(%s, …): it writes files, and so runs when the driver has returned", of->name);
+        refuse(self, "trm_total(%s, …): it writes files, so it runs only after the driver has returned",
+               of->name);
     if (total >= of->totals_count)
-        refuse(self, "trm_total(%s, %u): there is no such total; it has %u, from 0 on", of->name, total,
+        refuse(self, "trm_total(%s, %u): there is no such total; it has %u, numbered from 0", of->name, total,
                of->totals_count);
     if (!self->last[number])
         refuse(self, "trm_total(%s, …): it has not been run yet", of->name);
@@ -278,10 +279,9 @@ trm_records *trm_read(trm_driver *self, const char *name)
 static trm_status ask_for_files(trm_driver *self, trm_err *err)
 {
     if (self->made < self->env->calls->count)
-        return trm_err_set(
-            err, TRM_EREFUSED,
-            "the driver does not do the same again: it returned after %u calls, and has made %u before",
-            self->made, self->env->calls->count);
+        return trm_err_set(err, TRM_EREFUSED,
+                           "the driver is not deterministic: it returned after %u calls, but made %u before",
+                           self->made, self->env->calls->count);
     if (!self->files)
         return trm_err_set(err, TRM_EREFUSED,
                            "the driver has returned without running a job that writes files");
@@ -292,8 +292,10 @@ static trm_status ask_for_files(trm_driver *self, trm_err *err)
     }
     if (self->made + self->files > TRM_CALLS_MAX ||
         !trm_stages_add(self->stages, self->env->plan, self->env->metadata, self->file, self->files))
-        return trm_err_set(err, TRM_EREFUSED, "the driver has made %u calls: there is no room for its files",
-                           self->made);
+        return trm_err_set(
+            err, TRM_EREFUSED,
+            "the driver has made %u calls, and its jobs that write files would exceed the program size limit",
+            self->made);
     return TRM_OK;
 }
 
@@ -302,7 +304,7 @@ static trm_status wait_for_answer(trm_driver *self, trm_err *err)
     return trm_stages_add_driver(self->stages, self->awaited)
                ? TRM_OK
                : trm_err_set(err, TRM_EREFUSED,
-                             "the driver has made %u calls: there is no room for another one", self->made);
+                             "the driver has made %u calls and reached the program size limit", self->made);
 }
 
 static trm_status report_asked(const trm_driver *self, trm_report *report, trm_err *err)
@@ -311,10 +313,9 @@ static trm_status report_asked(const trm_driver *self, trm_report *report, trm_e
     trm_writer_reset(out);
     trm_asked_encode(&self->calls, self->stages, self->env->stages->count, out);
     if (!trm_writer_ok(out))
-        return trm_err_set(err, TRM_ENOMEM, "no memory for what the driver asks for");
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the driver's requests");
     if (out->len > TRM_ASKED_BYTES_MAX)
-        return trm_err_set(err, TRM_EREFUSED,
-                           "the driver runs too many jobs before it looks at a total of one");
+        return trm_err_set(err, TRM_EREFUSED, "the driver runs too many jobs without waiting for a total");
     report->asked = out->data;
     report->asked_len = (uint32_t)out->len;
     return TRM_OK;
@@ -439,13 +440,13 @@ static trm_status run_apart(trm_executor_env *env, const trm_order *order, int p
         shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (shared == MAP_FAILED) {
         shared = NULL;
-        return trm_err_errno(err, TRM_ENOMEM, errno, "no memory for what the driver asks for");
+        return trm_err_errno(err, TRM_ENOMEM, errno, "no memory for the driver's requests");
     }
     *shared = (result){.report = *report};
     fflush(stdout);
     pid_t parent = getpid(), child = fork_small(env);
     if (child < 0)
-        return trm_err_errno(err, TRM_ENOMEM, errno, "the driver cannot have a process of its own");
+        return trm_err_errno(err, TRM_ENOMEM, errno, "cannot start a process for the driver");
     if (child == 0)
         run_in_child(env, order, printed, parent, shared);
     while (waitpid(child, &how, 0) < 0 && errno == EINTR)
@@ -465,7 +466,7 @@ trm_status trm_driver_task_run(trm_executor_env *env, const trm_order *order, tr
 {
     int printed = memfd_create("driver", MFD_CLOEXEC);
     if (printed < 0)
-        return trm_err_errno(err, TRM_ENOMEM, errno, "the driver's output cannot be kept");
+        return trm_err_errno(err, TRM_ENOMEM, errno, "cannot capture the driver's output");
     trm_status status = env->pairs_first /* `trireme test`: a debugger sees one process */
                             ? run_here(env, order, printed, report, err)
                             : run_apart(env, order, printed, report, err);

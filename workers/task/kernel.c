@@ -24,7 +24,7 @@ static trm_status check_file(const char *path, trm_err *err)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (fd < 0 && (errno == ENOENT || errno == ENOTDIR))
-        return trm_err_set(err, TRM_EJOB, "kernel '%s' is not there", path);
+        return trm_err_set(err, TRM_EJOB, "kernel '%s' does not exist", path);
     if (fd < 0)
         return trm_err_errno(err, TRM_EJOB, errno, "kernel '%s' cannot be read", path);
     struct stat about;
@@ -147,7 +147,7 @@ static trm_status configure(trm_kernel *self, const trm_job **jobs, const trm_sp
         formats += spec->format ? set_format(job, spec->format) : 0;
     }
     if (has_records && !set)
-        return trm_err_set(err, TRM_EUSAGE, "job '%s' says itself what a record is: leave out --records",
+        return trm_err_set(err, TRM_EUSAGE, "job '%s' defines its own record type: leave out --records",
                            trm_declared_name(&self->declared));
     if (spec->format && !formats)
         return trm_err_set(err, TRM_EUSAGE,
@@ -277,7 +277,7 @@ static void keep_copy(const char *path, const char *copy)
     int to = from < 0 ? -1 : open(aside, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0700);
     bool kept = to >= 0 && copy_file(from, to) && (link(aside, copy) == 0 || errno == EEXIST);
     if (from >= 0 && !kept)
-        trm_debug("no copy of kernel '%s' is kept: %s", path, strerror(errno));
+        trm_debug("cannot keep a copy of kernel '%s': %s", path, strerror(errno));
     if (to >= 0) {
         unlink(aside);
         close(to);
@@ -342,7 +342,7 @@ trm_status trm_kernel_open_kept(trm_kernel *self, const trm_spec *spec, const ch
     if (status == TRM_OK)
         self->metadata.kernel_crc = kept_crc;
     else
-        trm_err_wrap(err, "kernel '%.300s' has changed since the job began, and the copy of it",
+        trm_err_wrap(err, "kernel '%.300s' has changed since the job began, and its saved copy is unusable",
                      spec->kernel_path);
     return status;
 }

@@ -135,7 +135,7 @@ static trm_status too_large(const trm_record_reader *self, uint64_t max, const c
     const char *path = piece_of(self)->file->path;
     if (self->form->form == TRM_FORM_FILE)
         return trm_err_set(err, TRM_ELIMIT,
-                           "input '%s' is larger than the %llu bytes that a record may have: raise %s", path,
+                           "input '%s' is larger than the record limit of %llu bytes: raise %s", path,
                            (unsigned long long)max, option);
     return trm_err_set(err, TRM_ELIMIT, "%s of input '%s' at byte %llu is longer than %llu bytes: raise %s",
                        has_lines(self) ? "the line" : "the record", path,

@@ -51,11 +51,10 @@ static trm_status put_pair(trm_attempt *self, size_t key_len, const void *value,
     if (!trm_writer_ok(out))
         return trm_err_set(&self->err, TRM_ENOMEM, "no memory for a data set that all tasks read");
     if (out->len > SIDE_TASK_BYTES_MAX)
-        return trm_err_set(
-            &self->err, TRM_EREFUSED,
-            "the data set '%s' is too large to be read whole by every task: more than %u MB of it lie "
-            "in one partition; join it instead (.in)",
-            self->env->data->at[self->stage.source].name, SIDE_TASK_BYTES_MAX >> 20);
+        return trm_err_set(&self->err, TRM_EREFUSED,
+                           "the data set '%s' is too large for a side input: one partition has more than %u "
+                           "MB; join it instead (.in)",
+                           self->env->data->at[self->stage.source].name, SIDE_TASK_BYTES_MAX >> 20);
     return TRM_OK;
 }
 

@@ -50,7 +50,7 @@ static trm_status write_file(const trm_skipped *self, trm_fs *fs, const char *di
     compose_head(self, &head);
     trm_status status = trm_writer_ok(&head)
                             ? write_durable(self, fs, aside, &head, err)
-                            : trm_err_set(err, TRM_ENOMEM, "no memory to write a skipped record aside");
+                            : trm_err_set(err, TRM_ENOMEM, "no memory to save a skipped record");
     trm_writer_close(&head);
     if (status == TRM_OK)
         status = fs->ops->rename(fs, aside, path, err);

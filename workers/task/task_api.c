@@ -23,7 +23,7 @@ _Noreturn void trm_called_outside(const char *what)
 static _Noreturn void misuse(trm_attempt *self)
 {
     if (!self->escape)
-        trm_called_outside("emitted or asked for something after its task ended");
+        trm_called_outside("called a Trireme function after its task ended");
     trm_attempt_escape(self, TRM_EREFUSED);
 }
 
@@ -31,8 +31,8 @@ static inline void check_thread(const trm_attempt *self)
 {
     if (__builtin_expect(self->thread != trm_thread_mark(), 0))
         trm_called_outside(self->thread == TRM_THREAD_FORKED
-                               ? "emitted, or asked for something, in a process that it has forked"
-                               : "emitted, or asked for something, from another thread than its task's");
+                               ? "called a Trireme function in a forked process"
+                               : "called a Trireme function from a thread other than its task's");
 }
 
 static inline trm_attempt *attempt_of(trm_task *task)
@@ -46,9 +46,9 @@ static inline trm_attempt *attempt_of(trm_task *task)
 
 static trm_status refuse_row(trm_attempt *self, const char *what, size_t len)
 {
-    return trm_err_set(&self->err, TRM_EREFUSED,
-                       "a %s of %zu bytes was emitted, which does not fit the row that the job gives for it",
-                       what, len);
+    return trm_err_set(
+        &self->err, TRM_EREFUSED,
+        "a %s of %zu bytes was emitted, which does not fit the row that the job declares for it", what, len);
 }
 
 /* Checks a pair that goes to the shuffle, and brings its key into the form in which it is kept: in `room`, if
@@ -65,11 +65,10 @@ static trm_status encode(trm_attempt *self, uint32_t source, const void **key, s
         return TRM_OK;
     size_t len = trm_key_encode(&self->keys, source, *key, *key_len, value, room);
     if (len == TRM_KEY_TOO_LONG)
-        return trm_err_set(
-            &self->err, TRM_ERECORD,
-            "a key of %zu bytes was emitted; with the marked numbers of its value, and bytes 0 counted "
-            "twice, the limit is %u",
-            *key_len, TRM_KEY_BYTES_MAX);
+        return trm_err_set(&self->err, TRM_ERECORD,
+                           "a key of %zu bytes was emitted; the limit is %u, including the marked numbers of "
+                           "its value and counting zero bytes twice",
+                           *key_len, TRM_KEY_BYTES_MAX);
     *key = room;
     *key_len = len;
     return TRM_OK;
@@ -103,7 +102,7 @@ static trm_status check_last(trm_attempt *self, const void *key, size_t key_len,
     return len == group->key_len && memcmp(key, group->key, len) == 0
                ? TRM_OK
                : trm_err_set(&self->err, TRM_EREFUSED,
-                             "combine emitted another key than the one it was given");
+                             "combine emitted a different key from the one it was given");
 }
 
 /* Wherever the pair goes; the collector checks limits by itself. */
@@ -212,7 +211,7 @@ void trm_emitf(trm_task *task, const void *key, size_t key_len, const char *form
         len = text ? vsnprintf(text, room->capacity, format, args) : -1;
         va_end(args);
         if (len < 0) {
-            trm_err_set(&self->err, TRM_EKERNEL, "trm_emitf could not make the text");
+            trm_err_set(&self->err, TRM_EKERNEL, "trm_emitf could not format the text");
             trm_attempt_escape(self, TRM_EKERNEL);
         }
     } while ((size_t)len >= room->capacity);
@@ -287,16 +286,14 @@ static void check_source(const trm_records *self, unsigned source)
     trm_attempt *attempt = self->attempt;
     check_thread(attempt);
     if (!self->group || attempt->mode != TRM_EMIT_PART || !attempt->job->reduce)
-        trm_err_set(&attempt->err, TRM_EREFUSED,
-                    "trm_next_from was called for something else than the values of a reduce");
+        trm_err_set(&attempt->err, TRM_EREFUSED, "trm_next_from works only on the values of a reduce");
     else if (source >= attempt->shape->sources)
-        trm_err_set(&attempt->err, TRM_EREFUSED, "a value from source %u was asked for, but the job has %u",
+        trm_err_set(&attempt->err, TRM_EREFUSED, "a value from source %u was requested, but the job has %u",
                     source, attempt->shape->sources);
     else if (!attempt->shape->by_source)
-        trm_err_set(
-            &attempt->err, TRM_EREFUSED,
-            "trm_next_from was called, but another source than the last has marked values: they arrive by "
-            "their numbers, not by source");
+        trm_err_set(&attempt->err, TRM_EREFUSED,
+                    "trm_next_from was called, but a source other than the last has marked values, so they "
+                    "do not arrive by source");
     else
         return;
     misuse(attempt);
@@ -385,7 +382,7 @@ const char *trm_header(trm_task *task, unsigned source)
     const char *header;
     uint32_t of_plan = self->about->files;
     if (source >= self->shape->sources) {
-        trm_err_set(&self->err, TRM_EREFUSED, "the header of source %u was asked for, but the job has %u",
+        trm_err_set(&self->err, TRM_EREFUSED, "the header of source %u was requested, but the job has %u",
                     source, self->shape->sources);
         misuse(self);
     }
@@ -408,11 +405,10 @@ void trm_add(trm_task *task, unsigned total, double amount)
     uint32_t listed = self->about->totals_count;
     if (total >= listed || !isfinite(amount)) {
         if (total >= listed)
-            trm_err_set(&self->err, TRM_EREFUSED, "something was added to total %u, but the job lists %u",
+            trm_err_set(&self->err, TRM_EREFUSED, "trm_add was called for total %u, but the job lists %u",
                         total, listed);
         else
-            trm_err_set(&self->err, TRM_EREFUSED,
-                        "something that is no finite number was added to the total '%s'",
+            trm_err_set(&self->err, TRM_EREFUSED, "an infinite or NaN amount was added to the total '%s'",
                         self->env->metadata->totals[self->about->totals + total]);
         misuse(self);
     }

@@ -316,7 +316,7 @@ trm_status trm_attempt_guard(trm_attempt *self, trm_status (*body)(trm_attempt *
     else
         status = self->escaped;
     if (self->thread == TRM_THREAD_FORKED)
-        trm_called_outside("returned in a process that it has forked, which must call _exit or exec");
+        trm_called_outside("returned in a forked process, which must call _exit or exec");
     self->escape = before;
     self->mode = mode;
     return status;
@@ -592,7 +592,7 @@ trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_repor
 {
     uint32_t stage = trm_stages_find(env->stages, order->task);
     if (stage == env->stages->count)
-        return trm_err_set(err, TRM_EPEER, "task %u was ordered, but the job has %u", order->task,
+        return trm_err_set(err, TRM_EPEER, "task %u was assigned, but the job has %u", order->task,
                            trm_stages_tasks(env->stages));
     env->board->kind = env->stages->at[stage].kind;
     env->board->number = trm_stages_number(env->stages, order->task);
@@ -604,7 +604,7 @@ trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_repor
     case TRM_STAGE_MAP:
         if (env->metadata->job[env->stages->at[stage].job].sorted && env->plan->partitions > 1 &&
             !env->split_points)
-            return trm_err_set(err, TRM_EPEER, "a map was ordered before there were split points");
+            return trm_err_set(err, TRM_EPEER, "a map task was assigned before the split points existed");
         return trm_map_task_run(env, order, report, err);
     case TRM_STAGE_REDUCE:
         break;

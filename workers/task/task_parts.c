@@ -75,7 +75,7 @@ static trm_status put_data(trm_attempt *self, uint32_t output, const void *key, 
     if (!key_fits || !trm_row_fits(&to->shape.value[0], value_len))
         return trm_err_set(
             &self->err, TRM_EREFUSED,
-            "a %s of %zu bytes was emitted, which does not fit the row that the job gives for it",
+            "a %s of %zu bytes was emitted, which does not fit the row that the job declares for it",
             key_fits ? "value" : "key", key_fits ? value_len : key_len);
     trm_status status = self->begun ? TRM_OK : trm_attempt_begin_run(self);
     if (status != TRM_OK)
@@ -83,11 +83,10 @@ static trm_status put_data(trm_attempt *self, uint32_t output, const void *key, 
     uint8_t *kept = self->rooms->emitted;
     size_t len = trm_key_encode(&to->order, 0, key, key_len, value, kept);
     if (len == TRM_KEY_TOO_LONG)
-        return trm_err_set(
-            &self->err, TRM_ERECORD,
-            "a key of %zu bytes was emitted; with the marked numbers of its value, and bytes 0 "
-            "counted twice, the limit is %u",
-            key_len, TRM_KEY_BYTES_MAX);
+        return trm_err_set(&self->err, TRM_ERECORD,
+                           "a key of %zu bytes was emitted; the limit is %u, including the marked numbers of "
+                           "its value and counting zero bytes twice",
+                           key_len, TRM_KEY_BYTES_MAX);
     trm_collector_turn_to(self->collector, output);
     return trm_collector_add(self->collector, kept, len, value, value_len, &self->err);
 }

@@ -458,8 +458,8 @@ static void watch_master(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns)
         return;
     }
     trm_end end = {.exit_code = 5, .keep_runs = true};
-    snprintf(end.text, sizeof end.text, "rank %u, which leads the job, has not been heard of for %u s",
-             self->master, (unsigned)(silent_ms / 1000));
+    snprintf(end.text, sizeof end.text, "the leader, rank %u, has been silent for %u s", self->master,
+             (unsigned)(silent_ms / 1000));
     trm_warn("%s", end.text);
     trm_worker_leave(self, &end);
 }

@@ -213,7 +213,7 @@ void worker_order(trm_worker *self, const trm_order *order)
             trm_shuffle_done(self->shuffle, order->task);
     }
     if (status != TRM_OK) /* it is nobody's fault: later, or elsewhere */
-        worker_refuse(self, order, TRM_EPEER, "this rank has no room for more orders");
+        worker_refuse(self, order, TRM_EPEER, "this rank's task queue is full");
 }
 
 /* ---- Reduces --------------------------------------------------------------------------------- */
@@ -246,7 +246,7 @@ static bool unqueue(trm_worker *self, const trm_order *order)
 void worker_recall(trm_worker *self, const trm_order *order)
 {
     if (unqueue(self, order))
-        end_unbegun(self, order, TRM_AGAIN, "it waited behind others");
+        end_unbegun(self, order, TRM_AGAIN, "it was queued behind other tasks");
 }
 
 /* One that runs ends with its executor: see on_died. One that is behind others there is run for nothing. */
@@ -292,7 +292,7 @@ static void end_list(trm_worker *self, const trm_order *order, trm_status status
     } else if (status != TRM_OK && status != TRM_AGAIN) {
         end_unbegun(self, order, status, text);
     } else if (!order_queue_put(status == TRM_AGAIN ? &self->reduces : &self->ready, order)) {
-        end_unbegun(self, order, TRM_ENOMEM, "no memory for one more order");
+        end_unbegun(self, order, TRM_ENOMEM, "no memory for another task");
     }
 }
 
@@ -413,7 +413,7 @@ static void on_died(trm_worker *self, const trm_pool_event *event)
         snprintf(text, sizeof text, "%s%s%s", event->err.text,
                  event->last_words[0] ? "\nit had printed:\n" : "", event->last_words);
         if (ran && event->cancelled)
-            worker_refuse(self, order, TRM_AGAIN, "its executor was ended for another order");
+            worker_refuse(self, order, TRM_AGAIN, "its executor was killed because of another task");
         else if (ran)
             worker_died(self, order, event->status, event->record, text);
         else
