@@ -72,9 +72,9 @@ install_missing() {
     say "Missing from this machine:$missing"
     by_hand="apt-get install --no-install-recommends$missing"
     [ -z "${TRM_NO_INSTALL:-}" ] || die "not installing it (TRM_NO_INSTALL is set). By hand: $by_hand"
-    have_command apt-get || die "there is no apt-get here: install what these Debian packages hold, then start again"
+    have_command apt-get || die "apt-get not found: install the equivalents of these Debian packages, then try again"
     if [ "$(id -u)" != 0 ] && ! have_command sudo; then
-        die "that takes root, and there is no sudo here. As root: $by_hand"
+        die "installing needs root, and sudo was not found. As root: $by_hand"
     fi
     if [ -t 0 ]; then
         printf 'Install from Debian'\''s packages now? [Y/n] '
