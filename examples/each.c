@@ -7,6 +7,7 @@
  */
 #define _GNU_SOURCE
 #include "program.h"
+#include "shell.h"
 
 #include <trireme.h>
 
@@ -23,8 +24,7 @@
 #define PIECE_BYTES (64u << 10)
 #define ATTEMPTS_MAX 1000u /* of a task, whose files are there */
 #define KILL_SECONDS 5     /* after SIGTERM */
-#define OPEN_TRIES 10
-#define SYNC_SECONDS 1 /* a command that took longer is worth a sync */
+#define SYNC_SECONDS 1     /* a command that took longer is worth a sync */
 
 TRM_PARAM(const char *, command, NULL,
           "set by `trireme each COMMAND`, with {} for the line, {.} {/} {//} {/.} for parts of it, {#} for "
@@ -32,7 +32,8 @@ TRM_PARAM(const char *, command, NULL,
 TRM_PARAM(const char *, place, NULL, "the directory that holds the file `lines` and finished results");
 TRM_PARAM(uint64_t, retries, 0, "how many times to retry a failed command");
 TRM_PARAM(double, timeout, 0, "seconds that a command may take; 0: no limit");
-TRM_PARAM(uint64_t, list, 0, "set automatically: a checksum of the lines");
+TRM_PARAM(uint64_t, rounds, 0, "set by `trireme each`: how often the list has ended with failures");
+TRM_PARAM(uint64_t, list, 0, "set by itself: a checksum of the lines");
 
 enum { OUTPUT, LOG, FAILED, ERRORS }; /* the job's outputs, and the first byte of what map emits */
 enum { COMMANDS_TOTAL, FAILED_TOTAL };
@@ -63,15 +64,23 @@ static unsigned round_now;
 
 /* ---- The list ------------------------------------------------------------------------------------------ */
 
+static int open_in_place(const char *name, int flags)
+{
+    char path[PATH_MAX];
+    int fd;
+    snprintf(path, sizeof path, "%s/%s", place, name);
+    for (unsigned tries = 0; (fd = open(path, flags | O_CLOEXEC, 0600)) < 0 && program_try_again(&tries);)
+        continue;
+    return fd;
+}
+
 static const char *read_list(void)
 {
-    static char path[PATH_MAX];
-    struct stat about;
-    snprintf(path, sizeof path, "%s/lines", place);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 || fstat(fd, &about))
-        return "the list of values is missing";
-    size_t len = (size_t)about.st_size;
+    int fd = open_in_place("lines", O_RDONLY);
+    off_t end = lseek(fd, 0, SEEK_END);
+    if (end < 0)
+        return "its list of lines is not there";
+    size_t len = (size_t)end;
     const char *text = len ? mmap(NULL, len, PROT_READ, MAP_PRIVATE, fd, 0) : "";
     close(fd);
     if (text == MAP_FAILED)
@@ -89,12 +98,6 @@ static const char *read_list(void)
         if (*at == '\n')
             line[++count] = at + 1;
     }
-    snprintf(path, sizeof path, "%s/round", place);
-    FILE *file = fopen(path, "re");
-    if (file && fscanf(file, "%u", &round_now) != 1)
-        round_now = 0;
-    if (file)
-        fclose(file);
     return NULL;
 }
 
@@ -105,13 +108,15 @@ static const char *read_list(void)
 #define HARMLESS "-+_.,:/@%0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define COMMAND_BYTES_MAX (128u << 10) /* Linux takes no longer argument */
 #define WORDS_MAX 64u
-#define NESTING_MAX 32u /* of quotes */
 #define MARKS 6u
 
 static const char *const marks[] = {"{}", "{.}", "{/}", "{//}", "{/.}", "{#}"};
-static char quotes[COMMAND_BYTES_MAX]; /* around each byte of the command */
-/* The command as the shell gets it: values are "$1", "$2" … there, so that it never runs them. */
-static char script[2 * COMMAND_BYTES_MAX];
+/* The command as the shell gets it: values are variables there, so that it never runs them. They come as
+ * arguments, which functions and sourced scripts must not see. The second six are for $((…)): see `start`. */
+#define PROLOGUE                                                                                             \
+    "_trm0=$1 _trm1=$2 _trm2=$3 _trm3=$4 _trm4=$5 _trm5=$6 _trm6=$7 _trm7=$8 _trm8=$9 _trm9=${10} "          \
+    "_trm10=${11} _trm11=${12}; set --; "
+static char script[COMMAND_BYTES_MAX] = PROLOGUE;
 static char expanded[8 * COMMAND_BYTES_MAX];
 static size_t expanded_len; /* sizeof expanded: it is too long */
 
@@ -123,36 +128,6 @@ static void put(const char *bytes, size_t len)
     }
     memcpy(expanded + expanded_len, bytes, len);
     expanded_len += len;
-}
-
-/* For each byte of the command the quotes that are around it, or 0. In $(…), (…) and `…` they begin anew. */
-static void find_quotes(void)
-{
-    char open[NESTING_MAX] = {0};
-    unsigned depth = 0, tick = 0; /* where the ` began */
-    for (const char *at = command; *at; at++) {
-        char *quote = &open[depth];
-        quotes[at - command] = *quote;
-        if (*quote == '\'') {
-            *quote = *at == '\'' ? 0 : '\'';
-        } else if (*at == '\\' && at[1]) {
-            quotes[++at - command] = *quote;
-        } else if (*at == '"') {
-            *quote ^= '"';
-        } else if (*at == '\'' && !*quote) {
-            *quote = '\'';
-        } else if (*at == '`' && tick) {
-            depth = tick - 1;
-            tick = 0;
-        } else if ((*at == '`' || (*at == '(' && (!*quote || at[-1] == '$'))) && depth + 1 < NESTING_MAX) {
-            open[++depth] = 0;
-            tick = *at == '`' ? depth : tick;
-        } else if (*at == ')' && !*quote && depth) {
-            depth--;
-        }
-    }
-    if (depth || open[0]) /* there is more in it, such as an apostrophe in a comment: as if there were none */
-        memset(quotes, 0, sizeof quotes);
 }
 
 /* Of GNU parallel's. Returns how long the mark at `at` is; 0: there is none. */
@@ -209,41 +184,46 @@ static unsigned find_mark(const char *at)
     return mark;
 }
 
-/* In $((…)) there are no quotes, and bash would run what is in a value like a[$(…)]: see `start`. */
-static const char *write_script(void)
+/* Writes `script`. Sets *marked if the command has a mark. */
+static const char *write_script(bool *marked)
 {
-    size_t len = 0;
-    unsigned sums = 0; /* the ( that are open since $(( */
-    for (const char *at = command; *at; at++) {
+    static const char *const formats[] = {[SHELL_BARE] = "\"${_trm%u}\"",
+                                          [SHELL_SINGLE] = "'\"${_trm%u}\"'",
+                                          [SHELL_DOUBLE] = "${_trm%u}",
+                                          [SHELL_HERE] = "${_trm%u}",
+                                          [SHELL_SUM] = "${_trm%u:?is no number}"};
+    shell_reader shell = {.text = command};
+    size_t len = strlen(PROLOGUE);
+    for (const char *at = command, *next; *at; at = next) {
         unsigned mark = find_mark(at);
-        char quote = quotes[at - command];
-        if (len + 16 > sizeof script)
+        shell_quotes quotes = shell.open[shell.depth];
+        next = mark < MARKS ? at + strlen(marks[mark]) : shell_step(&shell, at);
+        *marked |= mark < MARKS;
+        if (mark == MARKS)
+            len += (size_t)snprintf(script + len, sizeof script - len, "%.*s", (int)(next - at), at);
+        else if (quotes == SHELL_VERBATIM)
+            return "a mark cannot be replaced within <<'WORD': write <<WORD";
+        else
+            len += (size_t)snprintf(script + len, sizeof script - len, formats[quotes],
+                                    mark + (quotes == SHELL_SUM ? MARKS : 0));
+        if (len >= sizeof script)
             return "the command is too long";
-        if (mark < MARKS) {
-            const char *format = sums || quote == '"' ? "${%u}" : quote ? "'\"${%u}\"'" : "\"${%u}\"";
-            len += (size_t)snprintf(script + len, sizeof script - len, format, mark + 1 + (sums ? MARKS : 0));
-            at += strlen(marks[mark]) - 1;
-        } else if (!sums && quote != '\'' && strncmp(at, "$((", 3) == 0) {
-            len += (size_t)snprintf(script + len, sizeof script - len, "$((");
-            at += 2;
-            sums = 2;
-        } else {
-            sums += sums && *at == '(';
-            sums -= sums && *at == ')';
-            script[len++] = *at;
-        }
     }
     return NULL;
 }
 
 static program running;
-static int next_signal;
+static volatile sig_atomic_t sent; /* to the command, since it took too long; 0: nothing */
 
 static void on_alarm(int number)
 {
+    int error = errno;
     (void)number;
-    program_signal(&running, next_signal);
-    next_signal = SIGKILL;
+    if (sent || !running.ended) {
+        sent = sent ? SIGKILL : SIGTERM;
+        program_signal(&running, sent);
+    }
+    errno = error;
 }
 
 /* An errno, or 0. */
@@ -264,7 +244,7 @@ static int start(uint64_t number)
         char *part = shell[4 + i] = expanded + expanded_len;
         put_mark(marks[i % MARKS], number);
         put("", 1);
-        if (i >= MARKS && part[strspn(part, HARMLESS)]) /* for $((…)) */
+        if (i >= MARKS && part[strspn(part, HARMLESS)]) /* in $((…)) bash would run a[$(…)] */
             *part = 0;
     }
     return expanded_len < sizeof expanded ? program_begin(&running, shell, false) : E2BIG;
@@ -279,24 +259,29 @@ static double now(clockid_t clock)
 
 static int open_file(uint64_t task, unsigned attempt, const char *kind, int flags)
 {
-    char path[PATH_MAX];
-    snprintf(path, sizeof path, "%s/%" PRIu64 ".%u.%s", place, task, attempt, kind);
-    return open(path, flags | O_CLOEXEC, 0600);
+    char name[64];
+    snprintf(name, sizeof name, "%" PRIu64 ".%u.%s", task, attempt, kind);
+    return open_in_place(name, flags);
+}
+
+static bool write_all(int fd, const char *bytes, size_t len)
+{
+    for (unsigned tries = 0; len;) {
+        ssize_t wrote = write(fd, bytes, len);
+        if (wrote < 0 && !program_try_again(&tries))
+            return false;
+        bytes += wrote > 0 ? wrote : 0;
+        len -= wrote > 0 ? (size_t)wrote : 0;
+    }
+    return true;
 }
 
 static bool keep(kept *to, const char *bytes, size_t len)
 {
-    for (unsigned tries = 0; len && to->fd < 0; tries++) { /* most print nothing to one of them */
+    if (len && to->fd < 0) /* most print nothing to one of them */
         to->fd = open_file(to->task, to->attempt, to->kind, O_WRONLY | O_CREAT | O_TRUNC);
-        if (to->fd < 0 && tries == OPEN_TRIES)
-            return false;
-        if (to->fd < 0) /* what a command has done so far is worth some patience */
-            usleep(100000);
-    }
-    for (ssize_t wrote; len; bytes += wrote, len -= (size_t)wrote, to->len += (uint64_t)wrote)
-        if ((wrote = write(to->fd, bytes, len)) < 0)
-            return false;
-    return true;
+    to->len += len;
+    return !len || (to->fd >= 0 && write_all(to->fd, bytes, len));
 }
 
 /* False: what it prints cannot be kept. */
@@ -323,12 +308,12 @@ static bool run(uint64_t number, kept *out, result *one)
     one->began = now(CLOCK_REALTIME);
     int status = 127 << 8, error = start(number);
     bool good;
+    sent = 0;
     if (error) {
         char words[256];
         int len = snprintf(words, sizeof words, "%.200s: %s\n", command, strerror(error));
         good = keep(&out[1], words, (size_t)len);
     } else {
-        next_signal = SIGTERM;
         if (limit_s > 0)
             setitimer(ITIMER_REAL, &limit, NULL);
         good = attend(out);
@@ -336,13 +321,15 @@ static bool run(uint64_t number, kept *out, result *one)
         if (!good)
             program_signal(&running, SIGKILL);
         status = program_end(&running);
+        while (sent == SIGTERM && program_signal(&running, 0)) /* its children may need SIGKILL */
+            poll(NULL, 0, PROGRAM_LOOK_MS);
         if (limit_s > 0)
             setitimer(ITIMER_REAL, &none, NULL);
         errno = error;
     }
     one->seconds = now(CLOCK_MONOTONIC) - began;
     one->status = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
-    one->signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+    one->signal = WIFSIGNALED(status) ? WTERMSIG(status) : sent; /* it may end well, with half of its work */
     return good;
 }
 
@@ -405,7 +392,7 @@ static bool write_log(int fd, uint64_t number, const result *one)
                        "%" PRIu64 " %u %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %d %d %.3f %.3f %s\n",
                        number, one->round, one->at[0], one->len[0], one->at[1], one->len[1], one->status,
                        one->signal, one->began, one->seconds, one->host);
-    return write(fd, text, (size_t)len) == len;
+    return write_all(fd, text, (size_t)len);
 }
 
 /* A command that fails is tried again; what it has printed then does not count. */
@@ -576,18 +563,17 @@ static const char *configure(trm_job *job)
     (void)job;
     more_tries = retries;
     limit_s = timeout;
-    retries = 0; /* with others it is the same job, and goes on */
+    round_now = (unsigned)rounds;
+    rounds = retries = 0; /* with others it is the same job, and goes on */
     timeout = 0;
-    unsigned mark = 0;
-    while (mark < MARKS && !strstr(command, marks[mark]))
-        mark++;
-    if ((size_t)snprintf(with_mark, sizeof with_mark, "%s%s", command, mark < MARKS ? "" : " {}") >=
-        sizeof with_mark)
-        return "the command is too long";
-    command = with_mark;
+    bool marked = false;
+    const char *wrong = write_script(&marked);
+    if (!wrong && !marked) {
+        snprintf(with_mark, sizeof with_mark, "%s {}", command);
+        command = with_mark;
+        wrong = write_script(&marked);
+    }
     plain = !strpbrk(command, SPECIAL);
-    find_quotes();
-    const char *wrong = write_script();
     return wrong ? wrong : read_list();
 }
 

@@ -13,17 +13,20 @@
 #include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/ioctl.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #define PROGRAM_LOOK_MS 50 /* while nothing moves: has it ended, and others keep its pipes open? */
 #define PROGRAM_REST_NS 1000000000
+#define PROGRAM_TRIES 10
 
 typedef struct program {
     pid_t pid;        /* 0: none runs */
     int fd[3];        /* our ends of its pipes; -1: closed */
-    bool ended, last; /* `status` is known; what is in the pipes now is all */
+    bool ended, last; /* `status` is known; what is in the pipes now is all … */
+    int left[3];      /* … so many bytes */
     int status;       /* of waitpid */
     int64_t given_up; /* when others lose the pipes */
 } program;
@@ -33,6 +36,16 @@ static inline int64_t program_now_ns(void)
     struct timespec time;
     clock_gettime(CLOCK_MONOTONIC, &time);
     return (int64_t)time.tv_sec * 1000000000 + time.tv_nsec;
+}
+
+/* After a call on a file that has failed: whether to try it again, as a busy file server needs it. */
+static inline bool program_try_again(unsigned *tries)
+{
+    bool passes = errno == EINTR || errno == EIO || errno == ESTALE || errno == ETIMEDOUT || errno == ENOSPC;
+    if (!passes || ++*tries == PROGRAM_TRIES)
+        return false;
+    usleep(1000u << *tries);
+    return true;
 }
 
 static inline void program_close(int *fd)
@@ -88,14 +101,18 @@ static inline void program_wait(program *self, bool gives, bool ready[3])
     struct pollfd fds[] = {{.fd = gives ? self->fd[0] : -1, .events = POLLOUT},
                            {.fd = self->fd[1], .events = POLLIN},
                            {.fd = self->fd[2], .events = POLLIN}};
-    self->last = self->ended && program_now_ns() >= self->given_up;
+    if (!self->last && self->ended && program_now_ns() >= self->given_up) {
+        self->last = true;
+        for (int i = 1; i < 3; i++)
+            ioctl(self->fd[i], FIONREAD, &self->left[i]);
+    }
     int count = poll(fds, 3, self->last ? 0 : PROGRAM_LOOK_MS);
     if (!self->ended && waitpid(self->pid, &self->status, WNOHANG) == self->pid) {
         self->ended = true; /* all that it has written itself is in the pipes by now */
         self->given_up = program_now_ns() + PROGRAM_REST_NS;
     }
     for (int i = 0; i < 3; i++) {
-        ready[i] = count > 0 && fds[i].revents && !(self->last && i == 0);
+        ready[i] = self->last ? self->fd[i] >= 0 && self->left[i] > 0 : count > 0 && fds[i].revents;
         if (self->last && !ready[i])
             program_close(&self->fd[i]);
     }
@@ -105,20 +122,23 @@ static inline void program_wait(program *self, bool gives, bool ready[3])
 static inline size_t program_take(program *self, int output, char *into, size_t room)
 {
     ssize_t got = read(self->fd[output], into, room);
-    if (self->last || got == 0 || (got < 0 && errno != EINTR))
+    if (self->last && got > 0)
+        self->left[output] -= (int)got;
+    if (got == 0 || (got < 0 && errno != EINTR))
         program_close(&self->fd[output]);
     return got > 0 ? (size_t)got : 0;
 }
 
-/* Sends the signal to it and to all that it has started. This process leaves their group for that long. */
-static inline void program_signal(const program *self, int number)
+/* Sends the signal to it and to all that it has started; false: none of them is left. This process leaves
+ * their group for that long. A program may have made a group of its own, as timeout(1) does. */
+static inline bool program_signal(const program *self, int number)
 {
-    if (setpgid(0, getppid()) == 0) {
-        kill(-getpid(), number);
+    bool left = setpgid(0, getppid()) == 0, any = left && kill(-getpid(), number) == 0;
+    if (left)
         setpgid(0, 0);
-    } else if (!self->ended) {
-        kill(self->pid, number);
-    }
+    if (self->pid > 0 && !self->ended)
+        any |= kill(left ? -self->pid : self->pid, number) == 0;
+    return any;
 }
 
 /* Waits for its end. Returns its status, as of waitpid. */

@@ -56,6 +56,7 @@ static const char combined[] = "exec 4>&1; set -- \"$1\" $({"
 typedef struct text {
     char *data;
     size_t begin, end, room;
+    size_t searched; /* so many bytes from `begin` on have no newline */
 } text;
 
 static program running = {.fd = {-1, -1, -1}};
@@ -87,8 +88,9 @@ static void take_lines(trm_task *task, text *self, bool all,
 {
     while (self->begin < self->end) {
         char *line = self->data + self->begin;
-        char *newline = memchr(line, '\n', self->end - self->begin);
-        if (!newline && !all)
+        char *newline = memchr(line + self->searched, '\n', self->end - self->begin - self->searched);
+        self->searched = newline || all ? 0 : self->end - self->begin;
+        if (self->searched)
             return;
         size_t len = newline ? (size_t)(newline - line) : self->end - self->begin;
         self->begin += len + (newline != NULL);
@@ -173,6 +175,8 @@ static void hear_line(trm_task *task, char *line, size_t len)
 static void take_words(trm_task *task, bool all)
 {
     take_lines(task, &words, all, hear_line);
+    if (words.searched >= PIPE_BYTES) /* a progress bar never ends its line */
+        take_lines(task, &words, true, hear_line);
 }
 
 /* ---- The program --------------------------------------------------------------------------------------- */
@@ -252,6 +256,7 @@ static void abandon(void)
         program_end(&running);
     }
     from.begin = from.end = words.begin = words.end = to.begin = to.end = 0;
+    from.searched = words.searched = 0;
 }
 
 /* What the shell means by it. */
@@ -312,19 +317,24 @@ static uint64_t mix_file(uint64_t hash, const char *name, size_t len, bool conte
     char path[PATH_MAX];
     struct stat about;
     static char piece[1 << 16];
-    FILE *stream = NULL;
+    unsigned tries = 0;
+    int fd;
     snprintf(path, sizeof path, "%.*s", (int)(len < sizeof path ? len : 0), name);
-    if (strncmp(path, "/usr/", 5) && strncmp(path, "/bin/", 5) && !stat(path, &about) &&
-        S_ISREG(about.st_mode)) {
-        if (content)
-            stream = fopen(path, "re");
-        else
-            hash = mix(mix(hash, &about.st_size, sizeof about.st_size), &about.st_mtim, sizeof about.st_mtim);
-    }
-    for (size_t got; stream && (got = fread(piece, 1, sizeof piece, stream)) > 0;)
-        hash = mix(hash, piece, got);
-    if (stream)
-        fclose(stream);
+    if (!strncmp(path, "/usr/", 5) || !strncmp(path, "/bin/", 5) || !strncmp(path, "/dev/", 5) ||
+        !strncmp(path, "/proc/", 6))
+        return hash;
+    while (stat(path, &about))
+        if (!program_try_again(&tries))
+            return hash;
+    if (!S_ISREG(about.st_mode))
+        return hash;
+    if (!content)
+        return mix(mix(hash, &about.st_size, sizeof about.st_size), &about.st_mtim, sizeof about.st_mtim);
+    while ((fd = open(path, O_RDONLY | O_CLOEXEC)) < 0 && program_try_again(&tries))
+        continue;
+    for (ssize_t got; (got = read(fd, piece, sizeof piece)) > 0 || (got < 0 && program_try_again(&tries));)
+        hash = mix(hash, piece, got > 0 ? (size_t)got : 0);
+    program_close(&fd);
     return hash;
 }
 
@@ -335,12 +345,15 @@ static uint64_t sum_files(bool content)
     uint64_t hash = 0xcbf29ce484222325u;
     for (unsigned i = 0; i < 3; i++) {
         for (const char *at = commands[i]; *at;) {
-            at += strspn(at, BETWEEN_WORDS);
+            size_t between = strspn(at, BETWEEN_WORDS);
+            bool written = memchr(at, '>', between); /* 2>>log */
+            at += between;
             size_t len = strcspn(at, BETWEEN_WORDS);
             char quote[] = {at > commands[i] ? at[-1] : 0, 0};
             size_t quoted = quote[0] == '\'' || quote[0] == '"' ? strcspn(at, quote) : 0;
-            hash = mix_file(hash, at, len, content);
-            if (quoted > len)
+            if (!written)
+                hash = mix_file(hash, at, len, content);
+            if (!written && quoted > len)
                 hash = mix_file(hash, at, quoted, content);
             at += len;
         }
@@ -447,14 +460,16 @@ static int start_for(trm_task *task, const char *path)
         return 0;
     const char *header = trm_header(task, 0);
     bool same = header ? columns && strcmp(columns, header) == 0 : !columns;
+    bool goes_on = begun && !whole_files && !per_file && same;
+    int result = goes_on ? 0 : finish(task);
     snprintf(file, sizeof file, "%s", path);
-    if (begun && !whole_files && !per_file && same)
-        return 0;
-    int result = finish(task);
-    if (result)
+    if (goes_on || result)
         return result;
-    if (per_file || whole_files)
+    if (per_file || whole_files) {
         setenv("TRIREME_FILE", file, 1);
+        setenv("mapreduce_map_input_file", file, 1); /* Hadoop's names */
+        setenv("map_input_file", file, 1);
+    }
     free(columns);
     columns = header ? strdup(header) : NULL;
     result = start(task);

@@ -22,7 +22,7 @@
 #define LINES_BYTES_MAX (1u << 30)
 #define MANIFEST_BYTES_MAX (64u << 20)
 #define TASKS_MAX 2000u /* whose files are in one directory */
-#define MORE_ARGUMENTS 16
+#define MORE_ARGUMENTS 18
 #define VALUE_BYTES_MAX (128u << 10) /* Linux takes no longer argument */
 #define LOCK_NAME ".trireme-each"    /* in the place: who has it is at work; and the place is ours */
 
@@ -34,7 +34,8 @@ typedef struct each {
     int argc; /* the command line of `trireme run` */
     char **argv;
     char place[TRM_FS_PATH_BYTES_MAX], output[TRM_FS_PATH_BYTES_MAX];
-    char place_param[TRM_FS_PATH_BYTES_MAX + 8], tasks[24];
+    char place_param[TRM_FS_PATH_BYTES_MAX + 8], tasks[24], rounds_param[24];
+    unsigned round; /* how often the list has been run to its end, and some have failed */
     char *command_param;
     bool anew, made; /* --overwrite was given; what is in the place is of this launch */
     bool help, quiet;
@@ -58,6 +59,10 @@ static trm_status take_values(each *self, char **values, int count, trm_err *err
 {
     trm_status status = TRM_OK;
     for (int i = 0; i < count && status == TRM_OK; i++) {
+        if (strncmp(values[i], ":::", 3) == 0)
+            return trm_err_set(err, TRM_EUSAGE,
+                               "a second list (%.8s) is not supported: write each combination on a line",
+                               values[i]);
         if (strchr(values[i], '\n'))
             return trm_err_set(err, TRM_EUSAGE, "a value after ::: contains a newline: '%.40s'", values[i]);
         status = add(self, values[i], strlen(values[i]), err);
@@ -181,32 +186,34 @@ static trm_status read_file(const each *self, const char *name, uint8_t **bytes,
     return trm_fs_read_whole(trm_fs_posix(), in_place(self, name, path), LINES_BYTES_MAX, bytes, len, err);
 }
 
-static bool has_file(const each *self, const char *name, const char *bytes, size_t len)
+/* Clears *same if the file holds something else. TRM_ELOST: it is not there. */
+static trm_status compare_file(const each *self, bool *same, const char *name, const char *bytes, size_t len,
+                               trm_err *err)
 {
     uint8_t *was;
     size_t was_len;
-    if (read_file(self, name, &was, &was_len, NULL) != TRM_OK)
-        return false;
-    bool same = was_len == len && memcmp(was, bytes, len) == 0;
+    trm_status status = read_file(self, name, &was, &was_len, err);
+    if (status != TRM_OK)
+        return status;
+    *same &= was_len == len && (!len || memcmp(was, bytes, len) == 0);
     free(was);
-    return same;
+    return TRM_OK;
 }
 
-/* How often the list has been run to its end, and some have failed. */
-static unsigned get_round(const each *self)
+static trm_status read_round(each *self, trm_err *err)
 {
     uint8_t *text;
     size_t len;
-    if (read_file(self, "round", &text, &len, NULL) != TRM_OK)
-        return 0;
-    unsigned round = (unsigned)strtoul((char *)text, NULL, 10);
+    trm_status status = read_file(self, "round", &text, &len, err);
+    if (status != TRM_OK)
+        return status == TRM_ELOST ? TRM_OK : status;
+    self->round = (unsigned)strtoul((char *)text, NULL, 10);
     free(text);
-    return round;
+    return TRM_OK;
 }
 
 typedef struct tally {
     const each *self;
-    unsigned round;
     uint8_t *done; /* by command */
     uint64_t count;
 } tally;
@@ -227,7 +234,8 @@ static trm_status count_in_log(const char *name, void *context)
         int status, signal;
         *end = 0;
         if (sscanf(at, "%" SCNu64 " %u %*u %*u %*u %*u %d %d", &number, &round, &status, &signal) != 4 ||
-            number >= all->self->count || all->done[number] || (round != all->round && (status || signal)))
+            number >= all->self->count || all->done[number] ||
+            (round != all->self->round && (status || signal)))
             continue;
         all->done[number] = 1;
         all->count++;
@@ -237,10 +245,10 @@ static trm_status count_in_log(const char *name, void *context)
 }
 
 /* The job's tasks may all begin again, and are soon through then. */
-static void say_done(const each *self, unsigned round)
+static void say_done(const each *self)
 {
     trm_fs *fs = trm_fs_posix();
-    tally all = {.self = self, .round = round, .done = calloc(self->count + 1, 1)};
+    tally all = {.self = self, .done = calloc(self->count + 1, 1)};
     if (all.done && fs->ops->list(fs, self->place, count_in_log, &all, NULL) == TRM_OK && all.count)
         trm_info("%" PRIu64 " of %" PRIu64 " commands are done already", all.count, self->count);
     free(all.done);
@@ -313,7 +321,6 @@ static trm_status make_place(each *self, trm_err *err)
     trm_fs *fs = trm_fs_posix();
     const char *command = self->command_param;
     char path[TRM_FS_PATH_BYTES_MAX + 16];
-    trm_file *lines;
     snprintf(path, sizeof path, "%s", self->output);
     *strrchr(path, '/') = 0;
     trm_status status = path[0] ? trm_fs_make_dirs(fs, path, TRM_FS_SHARED, err) : TRM_OK;
@@ -321,22 +328,21 @@ static trm_status make_place(each *self, trm_err *err)
         status = take_place(self, err);
     if (status != TRM_OK)
         return status;
-    bool same = has_file(self, "command", command, strlen(command)) &&
-                has_file(self, "lines", self->lines, self->len);
-    bool given_up = access(self->output, F_OK) && errno == ENOENT; /* its output was removed */
-    if (same && !given_up && !(self->anew && get_round(self)))
-        return TRM_OK;
-    status = fs->ops->open(fs, in_place(self, "lines", path), TRM_FS_READ, &lines, err);
-    if (status == TRM_OK) { /* else a launch was cut short before it had run anything */
-        fs->ops->close(lines);
-        if (!same && !self->anew && !given_up)
-            return trm_err_set(
-                err, TRM_EOUTPUT,
-                "'%s' belongs to a different command or different values: use --overwrite to start again",
-                self->place);
-    } else if (status != TRM_ELOST) {
+    bool same = true, given_up = access(self->output, F_OK) && errno == ENOENT; /* its output was removed */
+    status = compare_file(self, &same, "command", command, strlen(command), err);
+    if (status == TRM_OK)
+        status = compare_file(self, &same, "lines", self->lines, self->len, err);
+    if (status == TRM_OK)
+        status = read_round(self, err);
+    if (status != TRM_OK && status != TRM_ELOST) /* else no launch has run anything */
         return status;
-    }
+    if (status == TRM_OK && !given_up && same && !(self->anew && self->round))
+        return TRM_OK;
+    if (status == TRM_OK && !given_up && !self->anew)
+        return trm_err_set(err, TRM_EOUTPUT,
+                           "'%s' is of another command or other values: --overwrite begins anew",
+                           self->place);
+    self->round = 0;
     status = empty_place(self, err);
     self->made = status == TRM_OK;
     if (status == TRM_OK)
@@ -350,52 +356,70 @@ static trm_status make_place(each *self, trm_err *err)
 
 /* ---- The job ---------------------------------------------------------------------------------------- */
 
-uint64_t trm_each_count_failed(const char *output)
+trm_status trm_each_count_failed(uint64_t *failed, const char *output, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX + 16];
     uint8_t *text;
     size_t len;
     trm_json_doc doc;
-    uint64_t failed = 0;
     snprintf(path, sizeof path, "%s/%s", output, TRM_SUCCESS_NAME);
-    if (trm_fs_read_whole(trm_fs_posix(), path, MANIFEST_BYTES_MAX, &text, &len, NULL) != TRM_OK)
-        return 0;
-    if (trm_json_parse(&doc, text, len, NULL) == TRM_OK) {
-        failed = trm_json_get_u64(&doc, trm_json_find(&doc, trm_json_root(&doc), "counters"), "failed", 0);
+    trm_status status = trm_fs_read_whole(trm_fs_posix(), path, MANIFEST_BYTES_MAX, &text, &len, err);
+    if (status != TRM_OK)
+        return status;
+    status = trm_json_parse(&doc, text, len, err);
+    if (status == TRM_OK) {
+        *failed = trm_json_get_u64(&doc, trm_json_find(&doc, trm_json_root(&doc), "counters"), "failed", 0);
         trm_json_doc_close(&doc);
     }
     free(text);
-    return failed;
+    return status;
+}
+
+static trm_status stop_at_log(const char *name, void *context)
+{
+    return strstr(name, ".log") ? TRM_AGAIN : TRM_OK;
+}
+
+/* A job may be refused when commands have run for hours, too. */
+static bool has_run_nothing(const each *self)
+{
+    trm_fs *fs = trm_fs_posix();
+    return fs->ops->list(fs, self->place, stop_at_log, NULL, NULL) == TRM_OK;
 }
 
 static int run(each *self)
 {
     char number[24];
     trm_err err;
-    unsigned round = get_round(self);
     if (!self->made && !self->quiet)
-        say_done(self, round);
-    if (round) /* the result that has failures stays until there is the new one */
+        say_done(self);
+    if (self->round) /* the result that has failures stays until there is the new one */
         put(self, "--overwrite");
     snprintf(self->tasks, sizeof self->tasks, "%" PRIu64,
              self->count < TASKS_MAX ? self->count + !self->count : TASKS_MAX);
     snprintf(self->place_param, sizeof self->place_param, "place=%s", self->place);
+    snprintf(self->rounds_param, sizeof self->rounds_param, "rounds=%u", self->round);
+    put_pair(self, "-p", self->rounds_param);
     put_pair(self, "--tasks", self->tasks);
     put_pair(self, "-p", self->place_param);
     int code = trm_run_command(self->argc, self->argv, "trireme each", false);
-    uint64_t failed = code == TRM_EXIT_DONE ? trm_each_count_failed(self->output) : 0;
+    uint64_t failed = 0;
+    if (code == TRM_EXIT_DONE && trm_each_count_failed(&failed, self->output, &err) != TRM_OK) {
+        trm_error("%s; run the same command again to see whether commands have failed", err.text);
+        return TRM_EXIT_LAUNCH;
+    }
     if (failed) {
         trm_error("%" PRIu64 " of %" PRIu64
-                  " commands have failed: see '%s/failed' for their values and '%s/stderr' for their "
-                  "messages. Run the same command to retry only these",
-                  failed, self->count, self->output, self->output);
-        snprintf(number, sizeof number, "%u\n", round + 1);
+                  " commands have failed: '%s/failed' has their values, '%s/stderr' what they said. The same "
+                  "command%s runs only these again",
+                  failed, self->count, self->output, self->output, self->anew ? " without --overwrite" : "");
+        snprintf(number, sizeof number, "%u\n", self->round + 1);
         if (write_file(self, "round", number, strlen(number), &err) != TRM_OK)
             trm_error("%s", err.text);
         return TRM_EXIT_FAILED;
     }
     bool refused = code == TRM_EXIT_USAGE || code == TRM_EXIT_REFUSED;
-    if ((code == TRM_EXIT_DONE || (refused && self->made)) && remove_place(self, &err) != TRM_OK)
+    if ((code == TRM_EXIT_DONE || (refused && has_run_nothing(self))) && remove_place(self, &err) != TRM_OK)
         trm_warn("%s", err.text);
     return code;
 }

@@ -6,11 +6,13 @@
 #ifndef TRM_TOOL_EACH_COMMAND_H
 #define TRM_TOOL_EACH_COMMAND_H
 
+#include "runtime/status.h"
+
 #include <stdint.h>
 
 int trm_each_command(int argc, char **argv);
 
-/* How many commands have failed in the job whose output is there; 0 also when that cannot be read. */
-uint64_t trm_each_count_failed(const char *output);
+/* How many commands have failed in the job whose output is there. Errors of reading its manifest. */
+trm_status trm_each_count_failed(uint64_t *failed, const char *output, trm_err *err);
 
 #endif

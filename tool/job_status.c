@@ -463,7 +463,7 @@ trm_status trm_standing_read(trm_standing *self, const char *dir, trm_err *err)
         return status == TRM_ELOST ? TRM_OK : status;
     self->record = trm_json_root(&self->doc);
     if (ran_commands(self))
-        self->failed = trm_each_count_failed(self->look.output_dir);
+        trm_each_count_failed(&self->failed, self->look.output_dir, NULL);
     return TRM_OK;
 }
 

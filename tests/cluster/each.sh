@@ -46,6 +46,20 @@ grep -q 'value 1 contains a zero byte' "$work/err" && pass "$name" || fail "$nam
 each 'numbers' 0 "echo \$(({} * 2)); # don't
     echo {}>&1" ::: 1 2 && is "$(parts "$out" | xargs)" '2 1 4 2'
 clear
+each 'here-documents, comments, functions' 0 "cat <<-EOF
+	it's {} \"{}\" \$(printf %s, {})
+	EOF
+    f() { printf '%s|' \"{}\" \\{} \$1; }; f \${#} # don't" ::: 'a  *' && is "$(parts "$out")" "it's a  * \"a  *\" a  *,
+a  *|{}|0|"
+clear
+each 'a quoted here-document' 2 "cat <<'EOF'
+{}
+EOF" ::: 1 && is "$(grep -c 'write <<WORD' "$work/err") $(find "$work" -name 'out*')" '1 '
+clear
+each 'no number' 1 'echo $((1 + {} + 1))' ::: '2 2' 3 && is "$(parts "$out")" 5
+clear
+each 'two lists' 2 echo ::: a b ::: 1 2 && pass "$name"
+clear
 each 'parts of a value' 0 'echo {#} {} {.} {/} {//} {/.}' ::: a/b.c d .e /f && is "$(parts "$out" | xargs)" \
     '1 a/b.c a/b b.c a b 2 d d d . d 3 .e .e .e . .e 4 /f /f f / f'
 clear
@@ -78,8 +92,9 @@ seq 2 >"$in" && each 'both fail' 1 "echo {}; exit {}" -o "$work/new/out" && rm -
 seq 3 >"$in" && each 'tried again' 0 "echo {}; echo {} >/dev/stderr; echo {} >>'$ran'; [ \$(grep -c {} '$ran') -gt 1 ]" -p retries=2 &&
     is "$(parts "$out" | xargs) $(sort "$ran" | xargs)" '1 2 3 1 1 2 2 3 3'
 clear
-echo 1000 >"$in" && each 'takes too long' 1 'trap "" TERM; sleep {}' -p timeout=0.2 &&
-    is "$(parts "$out/log" | awk -F '\t' 'NR == 2 { print $7, $8 }')" '0 9'
+each 'takes too long' 1 'eval {}' -p timeout=0.5 ::: 'trap "" TERM; sleep 1000' 'trap "exit 0" TERM; sleep 1000 & wait' \
+    '(trap "" TERM; sleep 1000) & trap "exit 0" TERM; wait' 'exec timeout 1000 sleep 1000' &&
+    is "$(parts "$out/log" | awk -F '\t' 'NR > 1 { print $7, $8 }' | xargs)" '0 9 0 15 0 9 0 15'
 clear
 seq 2 >"$in" && each 'leaves something in the background' 0 'sleep 1000 & while :; do echo x; done >&2 & echo {}' && is "$(parts "$out" | xargs)" '1 2'
 clear
@@ -105,6 +120,12 @@ each 'no quotes' 2 ./sim -x 3 ::: 1
 grep -q 'unknown option -x' "$work/err" && grep -q 'the whole command in quotes' "$work/err" && pass "$name" || fail "$name" 'it is not said'
 each 'a limit for tasks' 2 echo --task-timeout 3 ::: 1
 grep -q 'p timeout=SECONDS' "$work/err" && pass "$name" || fail "$name" 'it is not said'
+
+# A file that cannot be read is not one that is missing.
+try="echo {} >>'$ran'; [ {} = 1 ]"
+seq 2 >"$in" && each 'one fails' 1 "$try" && mv "$out.each/round" "$work" && mkdir "$out.each/round" &&
+    each 'the round cannot be read' 5 "$try" && pass "$name"
+clear
 
 # A full disk: what a command has printed for which there was no room does not keep the room from others.
 mkdir "$work/small"
@@ -145,14 +166,27 @@ end() {
     [ -z "$twice" ] || { fail "$name" "run twice: $twice"; return 1; }
     nothing_left "$name" && is "$(parts "$out" | xargs)" "$(seq 40 | xargs)"
 }
+again() {
+    : >"$work/gate"
+    seq 40 | timeout -k 60 "$JOB_SECONDS" "$trireme" each "$work_hard" -q -n 2 --executors 1 -p retries=1 -o "$out" >"$work/stdout" 2>"$work/err" &
+    job=$!
+    end
+}
 # The process of the one command that waits, and its executor, supervisor and rank above it.
 parent() { awk '{ print $4 }' "/proc/$1/stat" || echo none; }
 waiting() {
     for process in /proc/[0-9]*; do
-        cat "$process/cmdline" 2>/dev/null | tr '\0' ' ' | grep -q '^/bin/sh -c echo begin .* sh 20 ' && echo "${process#/proc/}"
+        cat "$process/cmdline" 2>/dev/null | tr '\0' ' ' | grep -q '^/bin/sh -c .*; echo begin .* sh 20 ' && echo "${process#/proc/}"
     done | head -1
 }
 
+begin 'the command dies' && {
+    kill -9 "$(waiting)"
+    wait $job
+    is "$? $(parts "$out/failed")" '1 20'
+    again
+}
+begin 'the launcher dies' && { kill -9 "$(pgrep -P $job)"; wait $job; no_process_left; again; }
 begin 'its executor dies' && { kill -9 "$(parent "$(waiting)")"; end; }
 begin 'its rank dies' && { kill -9 "$(parent "$(parent "$(parent "$(waiting)")")")"; end; }
 begin 'another launch comes' && {
@@ -166,10 +200,7 @@ begin 'mpirun dies' && { kill -9 "$(own_processes | awk '$2 ~ /^(mpirun|orterun|
 begin 'the launcher is told to stop' && {
     kill -TERM "$(pgrep -P $job)"
     wait $job
-    : >"$work/gate"
-    seq 40 | timeout -k 60 "$JOB_SECONDS" "$trireme" each "$work_hard" -q -n 2 --executors 1 -p retries=1 -o "$out" >"$work/stdout" 2>"$work/err" &
-    job=$!
-    end
+    again
 }
 
 finish

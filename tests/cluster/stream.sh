@@ -148,6 +148,8 @@ stream 'leaves something in the background' "$work/all" --map 'sleep 1000 & cat'
 sort "$work/odd" >"$work/few"
 stream 'something in the background writes on' "$work/few" --map 'while :; do echo x; done >&2 & cat' "$work/odd"
 stream 'says a lot on standard error' "$work/all" --map 'tee /dev/stderr' "$work/text"
+stream 'a gigabyte on standard error, in one line' "$work/few" --memory 200M --map 'head -c 1G /dev/zero >&2; cat' "$work/odd"
+stream 'keeps a log' "$work/all" --map "echo begun >>$work/log; cat" "$work/text"
 stream 'writes before it reads' "$work/all" --map 'yes x | head -c 3000000; cat' --reduce 'grep -vx x' "$work/text"
 
 refused 'ends with a status' 1 "failed 2 times.*: 'exit 3' ended with status 3" -n 2 --executors 1 --max-attempts 2 --map 'exit 3' "$work/odd"
@@ -160,6 +162,15 @@ refused 'is killed' 1 'killed by signal 9' -n 1 --executors 1 --max-attempts 1 -
 grep -q 'these are my last words' "$work/err" || fail "$name" 'they are not said'
 refused 'writes without end, whatever it is told' 1 'was killed after --task-timeout of 0.5 s' -n 1 --executors 1 --max-attempts 1 --task-timeout 0.5s \
     --map 'trap "" TERM; while :; do echo x; done' "$work/odd"
+[ "$sanitized" = 1 ] || refused 'writes one line without end' 1 'failed' -n 1 --executors 1 --memory 100M --max-attempts 1 --map 'cat /dev/zero' "$work/odd"
+mkdir "$work/small"
+if mount -t tmpfs -o size=3m trireme-test "$work/small" 2>/dev/null; then
+    run_job 'fills the disk' '[15]' -n 1 --executors 1 --map yes "$work/odd" -o "$work/small/out" --state "$work/state" &&
+        { grep -q 'No space left' "$work/err" && [ -z "$(find "$work/small" -size +0 -name 'part-*')" ] && pass "$name" || fail "$name" 'it is not said, or the disk stays full'; }
+    umount "$work/small"
+else
+    skip 'fills the disk' 'no file system can be mounted here'
+fi
 refused 'no number to add' 1 'no number after a tab, for --reduce sum: "b"' -n 1 --reduce sum "$work/odd"
 refused "an argument that is mpirun's" 2 'write .*OPTION=:' -n 1 --map : "$work/odd"
 refused 'a command and a job' 3 "wordcount" -n 1 --map cat wordcount
@@ -170,6 +181,7 @@ printf '1\n2\n' >"$work/files/a b"
 printf '3\n' >"$work/files/c"
 printf '%s\n' "$work/files/a b" "$work/files/c" >"$work/expected"
 stream 'a process for each file' "$work/expected" --map 'cat >/dev/null; echo "$TRIREME_FILE"' -p per-file "$work/files"
+refused 'the file of the process that fails' 1 'files/a b: ' -n 1 --max-attempts 1 --map 'cat; [ "${map_input_file##*/}" = c ]' -p per-file "$work/files"
 stream 'totals' "$work/nothing" -p totals=odd,lines --map "awk '{ print \"reporter:counter:mine,lines,2\" >\"/dev/stderr\" }'" "$work/text"
 grep -q "\"lines\": *$(($(wc -l <"$work/text") * 2))" "$work/out/_SUCCESS" || fail "$name" 'they are not in _SUCCESS'
 

@@ -1,0 +1,81 @@
+/* shell: which quotes are around each place of a command for sh. For each.c, which must write a variable
+ * there in such a way that it is one word. A mistake here can split a value into words, and cannot run it. */
+#ifndef EXAMPLES_SHELL_H
+#define EXAMPLES_SHELL_H
+
+#include <stdbool.h>
+#include <string.h>
+
+#define SHELL_NESTING_MAX 32u
+#define SHELL_BETWEEN " \t\n;&|<>()" /* words */
+
+typedef enum shell_quotes {
+    SHELL_BARE, /* also in $(…), (…) and `…`, whatever is around these */
+    SHELL_SINGLE,
+    SHELL_DOUBLE,
+    SHELL_SUM,     /* $((…)) */
+    SHELL_HERE,    /* the lines of <<WORD … */
+    SHELL_VERBATIM /* … and of <<'WORD' */
+} shell_quotes;
+
+typedef struct shell_reader {
+    const char *text;
+    unsigned depth;
+    shell_quotes open[SHELL_NESTING_MAX]; /* open[depth] is the innermost … */
+    char closer[SHELL_NESTING_MAX];       /* … and ends with this */
+    const char *word;                     /* of a here-document that has not ended; NULL: none */
+    bool tabs;                            /* <<-WORD */
+} shell_reader;
+
+static inline void shell_open(shell_reader *self, shell_quotes quotes, char closer)
+{
+    self->depth += self->depth + 1 < SHELL_NESTING_MAX;
+    self->open[self->depth] = quotes;
+    self->closer[self->depth] = closer;
+}
+
+/* At the begin of a line of a here-document, which may be its first, and its last. */
+static inline void shell_here(shell_reader *self, const char *line)
+{
+    size_t quoted = strspn(self->word, "'\"\\"), len = strcspn(self->word + quoted, SHELL_BETWEEN "'\"");
+    if (self->open[self->depth] == SHELL_BARE)
+        shell_open(self, quoted ? SHELL_VERBATIM : SHELL_HERE, 0);
+    line += self->tabs ? strspn(line, "\t") : 0;
+    if (strcspn(line, "\n") == len && strncmp(line, self->word + quoted, len) == 0) {
+        self->depth--;
+        self->word = NULL;
+    }
+}
+
+/* Reads the byte at `at`, and those that belong to it. Returns where the next one is. */
+static inline const char *shell_step(shell_reader *self, const char *at)
+{
+    shell_quotes now = self->open[self->depth];
+    bool bare = now == SHELL_BARE;
+    if (*at == self->closer[self->depth]) {
+        self->depth--;
+    } else if (*at == '\n' && self->word && (bare || now >= SHELL_HERE)) {
+        shell_here(self, at + 1);
+    } else if (now == SHELL_SINGLE || now == SHELL_VERBATIM) {
+        return at + 1;
+    } else if ((*at == '\\' && at[1]) || (*at == '$' && (at[1] == '{' || at[1] == '$'))) {
+        return at + 2;
+    } else if (*at == '$' && at[1] == '(') {
+        shell_open(self, at[2] == '(' ? SHELL_SUM : SHELL_BARE, ')');
+        return at + 2;
+    } else if (*at == '(' && (bare || now == SHELL_SUM)) {
+        shell_open(self, now, ')');
+    } else if (*at == '`' || (bare && (*at == '"' || *at == '\''))) {
+        shell_open(self, *at == '`' ? SHELL_BARE : *at == '"' ? SHELL_DOUBLE : SHELL_SINGLE, *at);
+    } else if (bare && *at == '#' && (at == self->text || strchr(" \t\n;&|", at[-1]))) {
+        return at + strcspn(at, "\n");
+    } else if (bare && strspn(at, "<") > 2) { /* bash's <<< */
+        return at + 3;
+    } else if (bare && strspn(at, "<") == 2) {
+        self->tabs = at[2] == '-';
+        return self->word = at + 2 + strspn(at + 2, "- \t");
+    }
+    return at + 1;
+}
+
+#endif
