@@ -76,7 +76,8 @@ typedef struct trm_spec {
     uint32_t executors;      /* a rank; 0: the cores that the rank was given, by executor_cores */
     uint32_t executor_cores; /* 0: 1 */
     trm_bind_mode bind;
-    uint64_t memory_bytes; /* a rank; 0: its share of the machine */
+    uint64_t memory_bytes;  /* a rank; 0: its share of the machine */
+    uint64_t command_bytes; /* what --memory is for `each`: of each executor; 0: not given */
     uint32_t attempts_max;
     uint64_t task_timeout_ms; /* 0: none */
     uint32_t skips_max;       /* --skip-bad-records: of a job; 0: none */

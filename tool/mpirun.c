@@ -110,6 +110,16 @@ static void compose_hydra(arguments *args, const trm_mpirun_where *where)
         put_pair(args, "-f", where->hostfile);
 }
 
+/* A rank runs one executor at least, so a rank per core leaves none of them more than a core and its memory.
+ */
+static bool wants_whole_hosts(const trm_options *options)
+{
+    for (unsigned i = 0; i < options->mpirun_options_count; i++)
+        if (strstr(options->mpirun_options[i], "-map-by"))
+            return false;
+    return !options->ranks && (options->spec.executor_cores > 1 || options->spec.command_bytes);
+}
+
 static void compose(arguments *args, const trm_mpirun *self, const trm_mpirun_where *where, const char *ranks)
 {
     const trm_options *options = self->options;
@@ -118,7 +128,9 @@ static void compose(arguments *args, const trm_mpirun *self, const trm_mpirun_wh
         compose_open(args, where);
     else if (self->family == TRM_MPI_MPICH)
         compose_hydra(args, where);
-    if (where->ranks)
+    if (self->family == TRM_MPI_OPEN && wants_whole_hosts(options))
+        put_pair(args, "--map-by", "ppr:1:node");
+    else if (where->ranks)
         put_pair(args, "-np", ranks);
     for (unsigned i = 0; i < options->mpirun_options_count; i++)
         put(args, options->mpirun_options[i]);

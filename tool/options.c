@@ -444,8 +444,9 @@ static const option_rule options[] = {
     {0, "executors", "N", read_u32, SPEC(executors), 1, TRM_EXECUTORS_MAX,
      "Number of processes that run kernels, per rank [one per core]."},
     {0, "cores", "N", read_u32, SPEC(executor_cores), 1, TRM_EXECUTORS_MAX,
-     "Cores per executor, for multithreaded kernels and commands [1]. Cannot be combined with --executors."},
-    {0, "bind", "core|numa|none", read_bind, 0, 0, 0, "CPU binding of each executor [core]."},
+     "How many cores each of these processes has, for kernels and commands with threads [1]. Give this or "
+     "--executors. Without -n each host then has one rank."},
+    {0, "bind", "core|numa|none", read_bind, 0, 0, 0, "What each executor is bound to [core]."},
     {0, "memory", "SIZE", read_size, SPEC(memory_bytes), TRM_MEMORY_BYTES_MIN, 1ull << 50,
      "Memory limit for a rank and its executors [an equal share of four fifths of the host]. At least 16M. "
      "Data that does not fit is sorted on disk."},
@@ -673,8 +674,13 @@ static trm_status fill_in(trm_options *self, trm_err *err)
     if (strcmp(spec->output_dir, "/") == 0)
         return trm_err_set(err, TRM_EUSAGE, "the root directory cannot be the output");
     if (spec->executors && spec->executor_cores)
-        return trm_err_set(err, TRM_EUSAGE,
-                           "--cores and --executors cannot be combined: each determines the other");
+        return trm_err_set(
+            err, TRM_EUSAGE,
+            "--cores and --executors exclude each other: each says what is left for the other");
+    if (spec->kernel_name && strcmp(spec->kernel_name, "each") == 0) {
+        spec->command_bytes = spec->memory_bytes;
+        spec->memory_bytes = 0;
+    }
     if (spec->quiet && spec->verbose)
         return trm_err_set(err, TRM_EUSAGE, "--quiet and --verbose cannot be combined");
     if (!spec->scratch_dir) {

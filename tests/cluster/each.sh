@@ -105,6 +105,15 @@ printf '1\n2\r\n3' >"$in" && each 'says a lot on standard error, without an end 
     is "$(parts "$out/stderr" | wc -c)" $((60 << 20))
 clear
 
+# As many at a time as fit: without -n.
+alone() { name=$1 && shift && timeout -k 60 "$JOB_SECONDS" "$trireme" each "$@" --report-bindings -o "$out" ::: 1 >"$work/err" 2>&1; }
+alone 'all cores for a command' 'nproc; : {}' --cores 256
+is "$(grep -c ' 1 executor with' "$work/err") $(parts "$out")" "1 $(nproc)"
+clear
+alone 'all memory for a command' true --memory 64T
+is "$(grep -c ' 1 executor with 67108864 MiB' "$work/err") $(grep -c 'warning: --memory' "$work/err")" '1 1'
+clear
+
 each 'a job of MPI' 0 "$mpirun -n 1 echo" ::: 1 2 && is "$(parts "$out" | xargs)" '1 2'
 clear
 

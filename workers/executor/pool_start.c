@@ -3,6 +3,7 @@
 
 #include "workers/executor/pool_self.h"
 
+#include "runtime/diag.h"
 #include "runtime/machine.h"
 #include "workers/executor/descriptors.h"
 
@@ -59,6 +60,9 @@ static trm_status take_cores(trm_pool *self, const trm_spec *spec, uint32_t loca
     trm_topology_share(self->topology, local_rank, local_ranks, trm_topology_set_is_shared(self->topology));
     trm_topology_limit(self->topology, part_of(trm_machine_quota(), local_rank, local_ranks));
     unsigned cores = trm_topology_cores(self->topology) / (spec->executor_cores ? spec->executor_cores : 1);
+    if (!cores && local_rank == 0)
+        trm_warn("--cores %u: a rank has only %u here; start fewer ranks per host", spec->executor_cores,
+                 trm_topology_cores(self->topology));
     cores += !cores;
     self->executors = spec->executors             ? spec->executors
                       : cores < TRM_EXECUTORS_MAX ? cores
@@ -69,16 +73,22 @@ static trm_status take_cores(trm_pool *self, const trm_spec *spec, uint32_t loca
     return TRM_OK;
 }
 
-static trm_status take_memory(trm_pool *self, const trm_spec *spec, uint32_t local_ranks, trm_err *err)
+static trm_status take_memory(trm_pool *self, const trm_spec *spec, uint32_t local_rank, uint32_t local_ranks,
+                              trm_err *err)
 {
     uint64_t bytes = spec->memory_bytes;
     if (!bytes)
         bytes = trm_machine_memory_bytes() / MEMORY_PART_DENOMINATOR * MEMORY_PART_NUMERATOR / local_ranks;
     uint64_t own = bytes - bytes / RANK_PART_DENOMINATOR, most = own / EXECUTOR_MEMORY_BYTES_MIN;
+    if (spec->command_bytes) /* one runs in any case */
+        most = bytes > spec->command_bytes ? bytes / spec->command_bytes : 1;
     if (!spec->executors && most && most < self->executors) /* many cores and little memory: a container */
         self->executors = (unsigned)most;
     trm_topology_divide(self->topology, self->executors);
-    self->executor_memory_bytes = own / self->executors;
+    self->executor_memory_bytes = spec->command_bytes ? spec->command_bytes : own / self->executors;
+    if (spec->command_bytes > bytes / self->executors && local_rank == 0)
+        trm_warn("--memory: this host has only %llu MiB for each command that it runs",
+                 (unsigned long long)(bytes / self->executors >> 20));
     if (self->executor_memory_bytes < EXECUTOR_MEMORY_BYTES_MIN)
         return trm_err_set(err, spec->memory_bytes ? TRM_EUSAGE : TRM_ELAUNCH,
                            "%llu MiB of memory per rank is too little for %u executors: each needs %llu MiB",
@@ -186,7 +196,7 @@ trm_status trm_pool_start_with(trm_pool **out, const trm_spec *spec, int rank_hi
 
     trm_status status = take_cores(self, spec, local_rank, local_ranks, err);
     if (!status)
-        status = take_memory(self, spec, local_ranks, err);
+        status = take_memory(self, spec, local_rank, local_ranks, err);
     if (!status)
         status = describe(self, spec, rank_hint, err);
     if (!status)
