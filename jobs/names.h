@@ -1,7 +1,7 @@
 /* Names in the output and state directories, the same for who writes, who publishes and
  * who resumes.
  *
- *   OUT/part-00000 …          committed parts (".gz", ".zst" with --gzip, --zstd); an empty one has no file
+ *   OUT/part-00000 …          committed parts (".gz" with --gzip, and so on); an empty one has no file
  *   OUT/NAME/part-00000 …     those of an output that has a name
  *   OUT/_SUCCESS              the manifest, last of all
  *   OUT/.trireme/             private; also the state directory, unless --state names another
@@ -60,7 +60,14 @@ bool trm_is_manifest(const char *head);
 bool trm_is_crash_name(const char *name);
 
 /* How parts are compressed; the numbers go to disk. */
-typedef enum trm_pack { TRM_PACK_NONE = 0, TRM_PACK_GZIP = 1, TRM_PACK_ZSTD = 2 } trm_pack;
+typedef enum trm_pack {
+    TRM_PACK_NONE = 0,
+    TRM_PACK_GZIP = 1,
+    TRM_PACK_ZSTD = 2,
+    TRM_PACK_XZ = 3,
+    TRM_PACK_BZIP2 = 4
+} trm_pack;
+#define TRM_PACK_LAST TRM_PACK_BZIP2
 
 /* <output>/part-00007 or part-00007.gz, of `parts` in all: all names of a job have as many digits, so that
  * their order by name, which is that of `cat out/part-*`, is the order of the parts. */

@@ -64,7 +64,7 @@ typedef struct trm_spec {
     char *result; /* what output_dir becomes when the job is done: "-", standard output, or (--single) a file;
                      NULL: it stays */
     bool overwrite;
-    trm_pack pack;     /* --gzip, --zstd */
+    trm_pack pack;     /* --gzip, --zstd, --xz, --bzip2 */
     trm_format format; /* of outputs that are text: TRM_TEXT_CSV, TRM_TEXT_JSON; 0: not given */
 
     uint32_t partitions;  /* 0: as many as executors in all, times a small factor */

@@ -159,7 +159,7 @@ typedef struct listing {
 static bool is_part_name(const char *name)
 {
     size_t digits = strncmp(name, "part-", 5) == 0 ? strspn(name + 5, "0123456789") : 0;
-    return digits >= 5 && (!name[5 + digits] || strcmp(name + 5 + digits, ".gz") == 0);
+    return digits >= 5 && (!name[5 + digits] || name[5 + digits] == '.');
 }
 
 static trm_status note_name(const char *name, void *context)

@@ -148,11 +148,13 @@ bool trm_identity_same_job(const trm_identity *saved, const trm_identity *now, t
         return differ_asked(err, "--split-size", saved->asked_split_bytes, now->asked_split_bytes);
     if (saved->without_input && now->without_input && saved->tasks != now->tasks)
         return differ(err, "--tasks", saved->tasks, now->tasks);
-    if (saved->pack != now->pack)
-        return differ_plain(err, saved->pack == TRM_PACK_GZIP   ? "--gzip was given and is not now"
-                                 : saved->pack == TRM_PACK_ZSTD ? "--zstd was given and is not now"
-                                 : now->pack == TRM_PACK_GZIP   ? "--gzip was not given"
-                                                                : "--zstd was not given");
+    if (saved->pack != now->pack) {
+        static const char *const options[] = {"", "--gzip", "--zstd", "--xz", "--bzip2"};
+        char what[64];
+        snprintf(what, sizeof what, saved->pack ? "%s was given and is not now" : "%s was not given",
+                 options[saved->pack ? saved->pack : now->pack]);
+        return differ_plain(err, what);
+    }
     if (saved->metadata_crc != now->metadata_crc || saved->sorted != now->sorted ||
         saved->outputs != now->outputs || saved->totals != now->totals)
         return differ_plain(err, "the job's own description has changed");

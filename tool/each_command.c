@@ -147,9 +147,8 @@ static trm_status compose(each *self, int given, char **options, trm_err *err)
         status = trm_err_set(err, TRM_EUSAGE,
                              "--task-timeout does not apply to `trireme each`: use -p timeout=SECONDS");
     if (status == TRM_OK && read.spec.pack)
-        status = trm_err_set(
-            err, TRM_EUSAGE,
-            "--gzip and --zstd do not apply to `trireme each`: let the commands compress their output");
+        status = trm_err_set(err, TRM_EUSAGE,
+                             "--gzip and its like are not for commands: let them write what is compressed");
     if (status == TRM_OK && read.spec.skips_max)
         status = trm_err_set(
             err, TRM_EUSAGE,

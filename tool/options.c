@@ -338,10 +338,14 @@ static trm_status read_format(trm_options *self, const option_rule *option, cons
 
 static trm_status read_pack(trm_options *self, const option_rule *option, const char *value, trm_err *err)
 {
+    static const char *const missing[] = {[TRM_PACK_ZSTD] = HAVE_LIBZSTD ? NULL : "libzstd",
+                                          [TRM_PACK_XZ] = HAVE_LIBLZMA ? NULL : "liblzma",
+                                          [TRM_PACK_BZIP2] = HAVE_LIBBZ2 ? NULL : "libbz2"};
     self->spec.pack = (trm_pack)option->min;
-    return self->spec.pack != TRM_PACK_ZSTD || HAVE_LIBZSTD
-               ? TRM_OK
-               : trm_err_set(err, TRM_EUSAGE, "--zstd: this program was built without libzstd; use --gzip");
+    if (!missing[option->min])
+        return TRM_OK;
+    return trm_err_set(err, TRM_EUSAGE, "--%s: this program was built without %s; there is --gzip",
+                       option->name, missing[option->min]);
 }
 
 static trm_status read_bind(trm_options *self, const option_rule *option, const char *value, trm_err *err)
@@ -431,7 +435,9 @@ static const option_rule options[] = {
     {0, "gzip", NULL, read_pack, 0, TRM_PACK_GZIP, 0,
      "Compress the parts with gzip. Later jobs can split them among tasks."},
     {0, "zstd", NULL, read_pack, 0, TRM_PACK_ZSTD, 0,
-     "Compress the parts with zstd. Later jobs can split them among tasks."},
+     "Write parts in zstd's format. Several tasks can read one again."},
+    {0, "xz", NULL, read_pack, 0, TRM_PACK_XZ, 0, "Write parts in xz's format."},
+    {0, "bzip2", NULL, read_pack, 0, TRM_PACK_BZIP2, 0, "Write parts in bzip2's format."},
     {0, "partitions", "N", read_u32, SPEC(partitions), 1, TRM_PARTITIONS_MAX,
      "Number of output partitions [one per executor]."},
     {0, "tasks", "N", read_u64, SPEC(tasks), 1, TRM_TASKS_MAX,

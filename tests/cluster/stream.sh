@@ -119,6 +119,13 @@ run_job 'records of so many bytes' 0 -n 1 --executors 1 --records bytes:4 --map 
     { [ "$(parts "$work/counted" | xargs)" = 8 ] && pass "$name" || fail "$name" 'the program gets more'; }
 refused 'a job with records of its own' 2 'leave out --records' -n 1 --records lines:4 terasort "$work/reads"
 
+# ---- Compressed output, also of what does not shrink ----
+{ head -c 300K "$work/text"; gzip -1 <"$work/text" | head -c 600K; echo; } >"$work/mixed"
+for tool in xz bzip2; do
+    unpacks $tool && run_job "--$tool" 0 -n 1 --$tool --map cat "$work/mixed" -o "$work/$tool" &&
+        { $tool -dc "$work/$tool"/part-*.?z* | cmp -s - "$work/mixed" && pass "$name" || fail "$name" 'it holds something else'; }
+done
+
 # ---- Pairs of any bytes ----
 rm -rf "$work/out"
 name='pairs'

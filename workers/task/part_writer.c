@@ -17,10 +17,16 @@
 #if HAVE_LIBZSTD
 #include <zstd.h>
 #endif
+#if HAVE_LIBLZMA
+#include <lzma.h>
+#endif
+#if HAVE_LIBBZ2
+#include <bzlib.h>
+#endif
 
 /* What a block of gzip holds: a buffer makes five, and none is longer than 64 KiB, whatever is in it. */
 #define BLOCK_BYTES (TRM_PART_BUFFER_BYTES / 5 + 1)
-#define PACKED_BYTES (TRM_PART_BUFFER_BYTES + TRM_PART_BUFFER_BYTES / 256 + 5 * 64) /* of zstd, too */
+#define PACKED_BYTES (TRM_PART_BUFFER_BYTES + TRM_PART_BUFFER_BYTES / 100 + 600) /* bzip2 needs most */
 #define BLOCK_HEAD "\x1f\x8b\x08\x04\0\0\0\0\0\xff\x06\0BC\x02\0" /* two bytes more say how long it is */
 #define BLOCK_HEAD_BYTES 18u
 #define ZLIB_HEAD_BYTES 2u
@@ -80,34 +86,45 @@ bool trm_part_writer_is_open(const trm_part_writer *self)
     return self->file != NULL;
 }
 
+/* A frame or stream of what is in the buffer; one behind the other, they are a file of their format. Each
+ * function returns its length; 0: there is no memory. */
 #if HAVE_LIBZSTD
-static trm_status make_zstd(trm_part_writer *self, trm_err *err)
+static size_t pack_zstd(trm_part_writer *self, size_t len)
 {
     self->zstd = self->zstd ? self->zstd : ZSTD_createCCtx();
     if (!self->zstd)
-        return trm_err_set(err, TRM_ENOMEM, "no memory to write a part");
+        return 0;
     ZSTD_CCtx_setParameter(self->zstd, ZSTD_c_compressionLevel, TRM_PART_ZSTD_LEVEL);
     ZSTD_CCtx_setParameter(self->zstd, ZSTD_c_checksumFlag, 1);
-    return TRM_OK;
+    size_t packed = ZSTD_compress2(self->zstd, self->packed, PACKED_BYTES, self->buffer, len);
+    return ZSTD_isError(packed) ? 0 : packed;
 }
+#endif
 
-/* A frame of what is in the buffer, which says how much it holds. */
-static trm_status put_frame(trm_part_writer *self, size_t len, size_t *packed, trm_err *err)
+#if HAVE_LIBLZMA
+static size_t pack_xz(trm_part_writer *self, size_t len)
 {
-    *packed = ZSTD_compress2(self->zstd, self->packed, PACKED_BYTES, self->buffer, len);
-    return ZSTD_isError(*packed)
-               ? trm_err_set(err, TRM_ENOMEM, "a part cannot be compressed: %s", ZSTD_getErrorName(*packed))
-               : TRM_OK;
+    lzma_options_lzma options;
+    lzma_filter filters[] = {{LZMA_FILTER_LZMA2, &options}, {LZMA_VLI_UNKNOWN, NULL}};
+    size_t packed = 0;
+    lzma_lzma_preset(&options, LZMA_PRESET_DEFAULT);
+    options.dict_size = TRM_PART_BUFFER_BYTES;
+    return lzma_stream_buffer_encode(filters, LZMA_CHECK_CRC64, NULL, self->buffer, len, self->packed,
+                                     &packed, PACKED_BYTES) == LZMA_OK
+               ? packed
+               : 0;
 }
-#else
-static trm_status make_zstd(trm_part_writer *self, trm_err *err)
-{
-    return trm_err_set(err, TRM_EUSAGE, "this program was built without libzstd");
-}
+#endif
 
-static trm_status put_frame(trm_part_writer *self, size_t len, size_t *packed, trm_err *err)
+#if HAVE_LIBBZ2
+static size_t pack_bzip2(trm_part_writer *self, size_t len)
 {
-    return make_zstd(self, err);
+    unsigned packed = PACKED_BYTES;
+    int level = TRM_PART_BUFFER_BYTES / 100000 + 1; /* the size of a block */
+    return BZ2_bzBuffToBuffCompress((char *)self->packed, &packed, (char *)self->buffer, (unsigned)len, level,
+                                    0, 0) == BZ_OK
+               ? packed
+               : 0;
 }
 #endif
 
@@ -119,9 +136,7 @@ static trm_status prepare(trm_part_writer *self, trm_err *err)
         self->packed = malloc(PACKED_BYTES);
     if (!self->buffer || (self->pack && !self->packed))
         return trm_err_set(err, TRM_ENOMEM, "no memory to write a part");
-    if (self->pack == TRM_PACK_ZSTD)
-        return make_zstd(self, err);
-    return self->pack && !self->codec
+    return self->pack == TRM_PACK_GZIP && !self->codec
                ? trm_codec_create(&self->codec, TRM_CODEC_BACKEND_BEST, TRM_PART_GZIP_LEVEL, err)
                : TRM_OK;
 }
@@ -217,20 +232,39 @@ static size_t put_block(trm_part_writer *self, const uint8_t *bytes, size_t len,
     return all;
 }
 
-static trm_status flush(trm_part_writer *self, trm_err *err)
+static size_t pack_gzip(trm_part_writer *self, size_t len)
 {
-    size_t len = self->used, packed = 0;
-    self->used = 0;
-    if (!self->pack || !len)
-        return write_out(self, self->buffer, len, err);
-    if (self->pack == TRM_PACK_ZSTD) {
-        trm_status status = put_frame(self, len, &packed, err);
-        return status == TRM_OK ? write_out(self, self->packed, packed, err) : status;
-    }
+    size_t packed = 0;
     for (size_t at = 0; at < len; at += BLOCK_BYTES)
         packed += put_block(self, self->buffer + at, len - at < BLOCK_BYTES ? len - at : BLOCK_BYTES,
                             self->packed + packed);
-    return write_out(self, self->packed, packed, err);
+    return packed;
+}
+
+/* The option of a format whose library is missing is refused. */
+static size_t (*const packers[TRM_PACK_LAST + 1])(trm_part_writer *self, size_t len) = {
+    [TRM_PACK_GZIP] = pack_gzip,
+#if HAVE_LIBZSTD
+    [TRM_PACK_ZSTD] = pack_zstd,
+#endif
+#if HAVE_LIBLZMA
+    [TRM_PACK_XZ] = pack_xz,
+#endif
+#if HAVE_LIBBZ2
+    [TRM_PACK_BZIP2] = pack_bzip2,
+#endif
+};
+
+static trm_status flush(trm_part_writer *self, trm_err *err)
+{
+    size_t len = self->used;
+    self->used = 0;
+    if (!self->pack || !len)
+        return write_out(self, self->buffer, len, err);
+    assert(packers[self->pack]);
+    size_t packed = packers[self->pack](self, len);
+    return packed ? write_out(self, self->packed, packed, err)
+                  : trm_err_set(err, TRM_ENOMEM, "no memory to compress a part");
 }
 
 static trm_status append_slowly(trm_part_writer *self, const uint8_t *bytes, size_t len, trm_err *err)

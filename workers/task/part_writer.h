@@ -1,7 +1,7 @@
-/* Writes a part: pairs as text, binary pairs or raw bytes, optionally gzip or zstd, in blocks from which on
- * it can be read (jobs/blocks.h); durable when finish returns.
+/* Writes a part: pairs as text, binary pairs or raw bytes, optionally compressed, gzip and zstd in blocks
+ * from which on it can be read (jobs/blocks.h); durable when finish returns.
  *
- *     pair ─▶ formatted into one buffer ─▶ [gzip, zstd] ─▶ CRC-32C ─▶ file ─▶ write-back ─▶ drop ─▶ sync
+ *     pair ─▶ formatted into one buffer ─▶ [compressed] ─▶ CRC-32C ─▶ file ─▶ write-back ─▶ drop ─▶ sync
  *
  * Text: key TAB value NEWLINE, with TABs between numbers, which are decimal (doubles in the fewest digits
  * that read back as the same), and none beside a row that is "". A newline, or a TAB in a key, is written as
