@@ -38,7 +38,8 @@ static const struct ready_made {
 static const struct ready_made *ready; /* the one that reduces; NULL: a command, or nothing */
 static const char *commands[3];        /* map, reduce, combine; "": there is none */
 static bool whole_files, blocks;       /* what a record is; else one of --records, without its last newline */
-static bool fixed;                     /* … or of so many bytes */
+static const char *delimiter;          /* that a map gets behind each record … */
+static size_t delimiter_len;           /* … but none behind those of so many bytes */
 static bool begun;                     /* a program of this task: it runs, or has had enough */
 static char file[PATH_MAX];            /* that it gets … */
 static char *columns;                  /* … and the names of its columns (--header); NULL: none */
@@ -364,7 +365,7 @@ static uint64_t sum_files(bool content)
 /* A line in two parts. Many go together. */
 static int put_line(trm_task *task, const void *first, size_t first_len, const void *rest, size_t rest_len)
 {
-    bool ends = task->reducing ? !pairs : !fixed; /* records of N bytes follow one another as in the file */
+    size_t ends = task->reducing ? !pairs : delimiter_len;
     size_t len = first_len + rest_len + ends;
     if (!reserve(&to, len)) {
         fprintf(stderr, "no memory for a line of %zu bytes\n", len);
@@ -373,8 +374,7 @@ static int put_line(trm_task *task, const void *first, size_t first_len, const v
     char *line = to.data + to.end;
     memcpy(line, first, first_len);
     memcpy(line + first_len, rest, rest_len);
-    if (ends)
-        line[len - 1] = '\n';
+    memcpy(line + len - ends, task->reducing ? "\n" : delimiter, ends);
     to.end += len;
     return to.end < PIPE_BYTES ? 0 : flush(task);
 }
@@ -399,7 +399,8 @@ static const char *configure(trm_job *job)
     commands[2] = combine;
     whole_files = job->in[0].input == TRM_FILE;
     blocks = job->in[0].input == TRM_BLOCK;
-    fixed = job->in[0].bytes != 0;
+    delimiter = job->in[0].end ? job->in[0].end : "\n";
+    delimiter_len = job->in[0].bytes ? 0 : strlen(delimiter) + !delimiter[0];
     for (unsigned i = 0; i < sizeof ready_made / sizeof ready_made[0]; i++)
         if (strcmp(reduce, ready_made[i].name) == 0)
             ready = &ready_made[i];

@@ -4,16 +4,20 @@
 #include "jobs/blocks.h"
 
 #include "jobs/input_file.h"
+#include "jobs/record_begins.h"
 #include "runtime/bytes.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include <zlib.h>
 #if HAVE_LIBZSTD
 #include <zstd.h>
 #endif
 
 #define WINDOW_BYTES (1u << 20)
+#define PIECE_BYTES (128u << 10)
 #define HEAD_BYTES 18u
 #define BLOCK_BYTES_MIN 26u /* header, an empty deflate block, trailer */
 #define BLOCK_UNPACKED_MAX 65536u
@@ -137,45 +141,93 @@ void trm_blocks_find(const trm_plan_file *file, uint64_t *at, uint64_t *unpacked
     free(on);
 }
 
-#if HAVE_LIBZSTD
-trm_status trm_blocks_measure(const trm_plan_file *file, uint64_t from, uint64_t end, uint64_t *bytes,
-                              trm_err *err)
+/* ---- Unpacking ---------------------------------------------------------------------------------------- */
+
+typedef struct unpacker {
+    z_stream gzip; /* its next_in, avail_in and avail_out are those of zstd, too */
+    void *zstd;    /* a ZSTD_DCtx; NULL: the file is in gzip */
+    uint8_t in[PIECE_BYTES], out[PIECE_BYTES];
+} unpacker;
+
+/* Fills `out` anew. TRM_EOF: a block has ended. TRM_EINPUT. */
+static trm_status unpack(unpacker *self)
 {
-    ZSTD_DCtx *context = ZSTD_createDCtx();
-    size_t room = ZSTD_DStreamInSize(), out_room = ZSTD_DStreamOutSize(), result = 0;
-    char *in = malloc(room), *out = malloc(out_room);
-    int fd = trm_input_file_open(file->path, 0);
-    trm_status status = context && in && out ? TRM_OK : TRM_ENOMEM;
-    *bytes = 0;
-    while (status == TRM_OK && from < end) {
-        ssize_t got = trm_input_file_read(fd, in, end - from < room ? end - from : room, from);
-        ZSTD_inBuffer packed = {in, got > 0 ? (size_t)got : 0, 0};
-        status = got > 0 ? TRM_OK : TRM_EINPUT;
-        for (bool full = false; status == TRM_OK && (full || packed.pos < packed.size);) {
-            ZSTD_outBuffer held = {out, out_room, 0};
-            result = ZSTD_decompressStream(context, &held, &packed);
-            status = ZSTD_isError(result) ? TRM_EINPUT : TRM_OK;
-            *bytes += held.pos;
-            full = held.pos == held.size;
-        }
-        from += packed.size;
+    z_stream *stream = &self->gzip;
+    stream->next_out = self->out;
+    stream->avail_out = PIECE_BYTES;
+#if HAVE_LIBZSTD
+    if (self->zstd) {
+        ZSTD_inBuffer in = {stream->next_in, stream->avail_in, 0};
+        ZSTD_outBuffer out = {self->out, PIECE_BYTES, 0};
+        size_t result = ZSTD_decompressStream(self->zstd, &out, &in);
+        stream->next_in += in.pos;
+        stream->avail_in -= (uInt)in.pos;
+        stream->avail_out -= (uInt)out.pos;
+        return ZSTD_isError(result) ? TRM_EINPUT : result ? TRM_OK : TRM_EOF;
     }
+#endif
+    int result = inflate(stream, Z_NO_FLUSH);
+    if (result == Z_STREAM_END && inflateReset(stream) == Z_OK)
+        return TRM_EOF;
+    return result == Z_OK ? TRM_OK : TRM_EINPUT;
+}
+
+/* TRM_EIO with errno. */
+static trm_status measure(unpacker *self, int fd, uint64_t *at, uint64_t end, uint32_t lines,
+                          trm_blocks_held *held)
+{
+    z_stream *stream = &self->gzip;
+    trm_status status = TRM_EOF;
+    while (status != TRM_EOF || (*at < end && (!lines || held->newlines % lines != lines - 1))) {
+        if (!stream->avail_in) {
+            ssize_t got =
+                trm_input_file_read(fd, self->in, end - *at < PIECE_BYTES ? end - *at : PIECE_BYTES, *at);
+            if (got < 0)
+                return TRM_EIO;
+            stream->next_in = self->in;
+            stream->avail_in = (uInt)got;
+        }
+        uInt had = stream->avail_in;
+        status = unpack(self);
+        size_t len = PIECE_BYTES - stream->avail_out;
+        if (status == TRM_EINPUT || (!had && !len))
+            return TRM_EINPUT;
+        *at += had - stream->avail_in;
+        held->bytes += len;
+        held->newlines += trm_count_newlines(self->out, len);
+    }
+    return TRM_OK;
+}
+
+trm_status trm_blocks_measure(const trm_plan_file *file, uint64_t *at, uint64_t end, uint32_t lines,
+                              trm_blocks_held *held, trm_err *err)
+{
+    uint8_t head[HEAD_BYTES] = {0};
+    unpacker *self = calloc(1, sizeof *self);
+    if (!self || inflateInit2(&self->gzip, 15 + 16) != Z_OK) {
+        free(self);
+        return trm_err_set(err, TRM_ENOMEM, "no memory to look for blocks in input '%s'", file->path);
+    }
+    int fd = trm_input_file_open(file->path, 0);
+    trm_status status = fd < 0 || trm_input_file_read(fd, head, sizeof head, 0) < 0 ? TRM_EIO : TRM_OK;
+    bool gzip = trm_block_begins(head, sizeof head);
+#if HAVE_LIBZSTD
+    if (status == TRM_OK && !gzip && !(self->zstd = ZSTD_createDCtx()))
+        status = TRM_ENOMEM;
+#endif
+    if (status == TRM_OK)
+        status = measure(self, fd, at, end, lines, held);
+    if (status == TRM_EINPUT)
+        trm_err_set(err, status, "%s input '%s' is corrupt before byte %llu", gzip ? "gzip" : "zstd",
+                    file->path, (unsigned long long)end);
+    else if (status != TRM_OK)
+        status = trm_err_errno(err, status, errno, "input '%s' cannot be read", file->path);
     if (fd >= 0)
         close(fd);
-    free(in);
-    free(out);
-    ZSTD_freeDCtx(context);
-    if (status == TRM_ENOMEM)
-        return trm_err_set(err, status, "no memory to look for frames in input '%s'", file->path);
-    return status ? trm_err_set(err, status, "zstd input '%s' is corrupt before byte %llu%s%s", file->path,
-                                (unsigned long long)end, result ? ": " : "",
-                                result ? ZSTD_getErrorName(result) : "")
-                  : TRM_OK;
-}
-#else
-trm_status trm_blocks_measure(const trm_plan_file *file, uint64_t from, uint64_t end, uint64_t *bytes,
-                              trm_err *err)
-{
-    return trm_err_set(err, TRM_EINPUT, "input '%s' is in zstd, which this build does not read", file->path);
-}
+#if HAVE_LIBZSTD
+    ZSTD_freeDCtx(self->zstd);
 #endif
+    inflateEnd(&self->gzip);
+    free(self);
+    return status;
+}

@@ -5,6 +5,7 @@
  * The header of a block leads to the next one, so that no data is taken for a block, and it says how much the
  * block holds, so that the place of a record in what the file holds is known wherever reading begins. That
  * takes one pass over the file, without unpacking it. Not all frames of zstd say it: these are unpacked.
+ * So are files whose lines must be counted, for records of N lines.
  */
 #ifndef TRM_JOBS_BLOCKS_H
 #define TRM_JOBS_BLOCKS_H
@@ -22,8 +23,14 @@ bool trm_block_begins(const uint8_t *head, size_t len);
  * thread. */
 void trm_blocks_find(const trm_plan_file *file, uint64_t *at, uint64_t *unpacked, uint32_t count);
 
-/* What the frames in [from, end) of a file in zstd hold, by unpacking them. TRM_EINPUT, TRM_ENOMEM. */
-trm_status trm_blocks_measure(const trm_plan_file *file, uint64_t from, uint64_t end, uint64_t *bytes,
-                              trm_err *err);
+typedef struct trm_blocks_held {
+    uint64_t bytes, newlines;
+} trm_blocks_held;
+
+/* Unpacks the blocks in [*at, end) of the file, adds what they hold to *held, and moves *at behind them. With
+ * `lines` it stops at the first block that begins in the last line of a record of so many: a reader that
+ * skips a line there is at a record. Any thread. TRM_EINPUT, TRM_EIO, TRM_ENOMEM. */
+trm_status trm_blocks_measure(const trm_plan_file *file, uint64_t *at, uint64_t end, uint32_t lines,
+                              trm_blocks_held *held, trm_err *err);
 
 #endif

@@ -660,6 +660,24 @@ typedef struct looking {
     uint64_t whole_bytes_max;
 } looking;
 
+/* Where "||" ends records, a reader that begins within "|||||" cannot tell which two are meant. */
+static bool overlaps_itself(const char *delimiter)
+{
+    for (size_t len = strlen(delimiter), shift = 1; shift < len; shift++)
+        if (memcmp(delimiter, delimiter + shift, len - shift) == 0)
+            return true;
+    return false;
+}
+
+/* To count lines, the planner unpacks all of a file on its few threads. Many files keep more cores busy as
+ * they are. */
+static bool is_cut_at_blocks(const trm_plan *plan, const trm_plan_file *file, trm_form form)
+{
+    if (form == TRM_FORM_LINES)
+        return file->bytes >= plan->bytes / TRM_PARALLEL_THREADS_MAX;
+    return form == TRM_FORM_LINE || form == TRM_FORM_BLOCK || form == TRM_FORM_BEGIN || form == TRM_FORM_END;
+}
+
 static trm_status look_into_file(void *context, uint32_t index, trm_err *err)
 {
     const looking *self = context;
@@ -674,10 +692,10 @@ static trm_status look_into_file(void *context, uint32_t index, trm_err *err)
         return refuse_system(file->path, errno, err);
     trm_compression compression = TRM_PLAIN;
     trm_status status = trm_input_file_look(file, fd, form->form == TRM_FORM_FILE, &compression, err);
-    file->whole = compression != TRM_PLAIN;
-    file->blocks =
-        (compression == TRM_BGZF || compression == TRM_ZSTD) &&
-        (form->form == TRM_FORM_LINE || form->form == TRM_FORM_BLOCK || form->form == TRM_FORM_BEGIN);
+    bool ambiguous = form->form == TRM_FORM_END && overlaps_itself(form->begin);
+    file->whole = compression != TRM_PLAIN || ambiguous;
+    file->blocks = (compression == TRM_BGZF || compression == TRM_ZSTD) && !ambiguous &&
+                   is_cut_at_blocks(self->plan, file, (trm_form)form->form);
     file->end_crc = trm_input_file_end(file, fd);
     close(fd);
     return status;

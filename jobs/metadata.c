@@ -35,14 +35,17 @@ bool trm_record_form_valid(const trm_record_form *self)
 {
     bool sized = self->form == TRM_FORM_LINES || self->form == TRM_FORM_BYTES;
     uint32_t most = self->form == TRM_FORM_LINES ? TRM_FORM_LINES_MAX : TRM_FORM_BYTES_MAX;
+    const char *newline = strchr(self->begin, '\n');
+    bool begins = (self->form == TRM_FORM_BEGIN) == (self->begin[0] != 0) && (!newline || !newline[1]);
     return self->form <= TRM_FORM_LAST && sized == (self->size > 0) && self->size <= most &&
-           (self->form == TRM_FORM_BEGIN) == (self->begin[0] != 0) && !strchr(self->begin, '\n');
+           (begins || self->form == TRM_FORM_END);
 }
 
 /* In how many ways a source says what a record is. */
 static unsigned count_forms(const trm_source *in)
 {
-    return (in->input != TRM_LINE) + (in->lines != 0) + (in->bytes != 0) + (in->begin != NULL);
+    return (in->input != TRM_LINE) + (in->lines != 0) + (in->bytes != 0) + (in->begin != NULL) +
+           (in->end != NULL);
 }
 
 static trm_status read_form(trm_record_form *self, const trm_job *job, uint32_t source, trm_err *err)
@@ -52,24 +55,25 @@ static trm_status read_form(trm_record_form *self, const trm_job *job, uint32_t 
     const trm_source *in = &job->in[source];
     if (count_forms(in) > 1 || (unsigned)in->input > TRM_CSV)
         return trm_err_set(err, TRM_EJOB,
-                           "job '%s': source %u must have one of .input, .lines, .bytes and .begin",
+                           "job '%s': source %u must have one of .input, .lines, .bytes, .begin and .end",
                            job->name, source);
     trm_record_form form = {.form = plain[in->input]};
+    const char *text = in->begin ? in->begin : in->end;
     if (in->lines) {
         form.form = TRM_FORM_LINES;
         form.size = in->lines;
     } else if (in->bytes) {
         form.form = TRM_FORM_BYTES;
         form.size = in->bytes > TRM_FORM_BYTES_MAX ? UINT32_MAX : (uint32_t)in->bytes;
-    } else if (in->begin) {
-        form.form = TRM_FORM_BEGIN;
-        strncpy(form.begin, in->begin, sizeof form.begin - 1);
+    } else if (text) {
+        form.form = in->begin ? TRM_FORM_BEGIN : TRM_FORM_END;
+        strncpy(form.begin, text, sizeof form.begin - 1);
     }
-    if (!trm_record_form_valid(&form) || (in->begin && strlen(in->begin) >= sizeof form.begin))
+    if (!trm_record_form_valid(&form) || (text && strlen(text) >= sizeof form.begin))
         return trm_err_set(
             err, TRM_EJOB,
             "job '%s': source %u: .lines may be up to %u, .bytes up to %u, and .begin must have 1 "
-            "to %u bytes of one line",
+            "to %u bytes of one line, .end no more",
             job->name, source, TRM_FORM_LINES_MAX, TRM_FORM_BYTES_MAX, TRM_BEGIN_BYTES - 1);
     *self = form;
     return TRM_OK;

@@ -23,15 +23,16 @@ typedef enum trm_form {
     TRM_FORM_LINES, /* `size` lines */
     TRM_FORM_BYTES, /* `size` bytes */
     TRM_FORM_BEGIN, /* lines that begin with `begin` */
-    TRM_FORM_CSV
+    TRM_FORM_CSV,
+    TRM_FORM_END /* up to the delimiter in `begin` */
 } trm_form;
-#define TRM_FORM_LAST TRM_FORM_CSV
+#define TRM_FORM_LAST TRM_FORM_END
 #define TRM_BEGIN_BYTES 64u
 
 typedef struct trm_record_form {
     uint32_t form;               /* trm_form */
     uint32_t size;               /* LINES, BYTES; else 0 */
-    char begin[TRM_BEGIN_BYTES]; /* BEGIN; else "" */
+    char begin[TRM_BEGIN_BYTES]; /* BEGIN; END, where "" is a zero byte; else "" */
 } trm_record_form;
 
 /* A job of a program. Its sources of files, outputs and totals are those of the program from a number on. */

@@ -220,10 +220,18 @@ static uint32_t first_task_behind(const trm_plan *self, uint64_t at)
     return low;
 }
 
+/* Of a task that begins behind blocks that must be unpacked. */
+typedef struct measured {
+    const trm_plan_file *file; /* NULL: it does not */
+    uint64_t from, at;         /* in the file: the begin of the measured task before, or 0; its own */
+    uint32_t lines;            /* of a record; 0: they do not count */
+    trm_blocks_held held;      /* between these two; then before `at` */
+} measured;
+
 typedef struct moved_tasks {
     const trm_plan *plan; /* with the tasks as they were */
     uint64_t *begin, *unpacked;
-    uint64_t *held; /* of measure_blocks */
+    measured *measured; /* by task */
 } moved_tasks;
 
 /* Moves the begins of tasks within one file; on any thread. */
@@ -241,33 +249,69 @@ static trm_status begin_at_blocks(void *context, uint32_t index, trm_err *err)
     return TRM_OK;
 }
 
-/* What the blocks hold between the begin of a task and that of the one before, if they do not say it. */
 static trm_status measure_before(void *context, uint32_t task, trm_err *err)
 {
+    measured *one = &((moved_tasks *)context)->measured[task];
+    uint64_t from = one->from;
+    return one->file ? trm_blocks_measure(one->file, &from, one->at, 0, &one->held, err) : TRM_OK;
+}
+
+/* If no block of the task will do, it begins at the file's end: measure_blocks leaves it empty. */
+static trm_status begin_at_record(void *context, uint32_t task, trm_err *err)
+{
     const moved_tasks *self = context;
-    if (self->unpacked[task] != TRM_BLOCKS_UNKNOWN)
+    const measured *one = &self->measured[task];
+    if (!one->file)
         return TRM_OK;
-    trm_piece piece;
-    trm_plan_pieces(self->plan, task, 0, &piece, 1);
-    uint64_t file = piece.file->begin, before = self->begin[task - 1], at = self->begin[task] - file;
-    return before > file ? trm_blocks_measure(piece.file, before - file, at, &self->held[task], err)
-                         : trm_blocks_measure(piece.file, 0, at, &self->unpacked[task], err);
+    trm_blocks_held held = one->held;
+    uint64_t at = one->at, end = one[1].file == one->file ? one[1].at : one->file->bytes;
+    trm_status status = one->lines ? trm_blocks_measure(one->file, &at, end, one->lines, &held, err) : TRM_OK;
+    self->begin[task] = one->file->begin + (at < end ? at : one->file->bytes);
+    self->unpacked[task] = at < end ? held.bytes : 0;
+    return status;
+}
+
+/* Where blocks do not say how much they hold, or lines must be counted. Returns whether there is such a task.
+ */
+static bool choose_measured(const moved_tasks *self)
+{
+    const trm_plan *plan = self->plan;
+    bool any = false;
+    for (uint32_t task = 1; task < plan->tasks; task++) {
+        trm_piece piece;
+        measured *one = &self->measured[task];
+        if (!trm_plan_pieces(plan, task, 0, &piece, 1) || !piece.file->blocks || !piece.offset)
+            continue;
+        one->lines = plan->source[trm_plan_source_of_task(plan, task)].form.size;
+        one->from = one[-1].file == piece.file ? one[-1].at : 0;
+        one->at = self->begin[task] - piece.file->begin;
+        if (one->at < piece.file->bytes && (one->lines > 1 || self->unpacked[task] == TRM_BLOCKS_UNKNOWN))
+            one->file = piece.file;
+        any |= one->file != NULL;
+    }
+    return any;
 }
 
 static trm_status measure_blocks(moved_tasks *self, trm_err *err)
 {
-    uint32_t tasks = self->plan->tasks, first = 0;
-    while (first < tasks && self->unpacked[first] != TRM_BLOCKS_UNKNOWN)
-        first++;
-    if (first == tasks)
-        return TRM_OK;
-    self->held = calloc(tasks, sizeof *self->held);
-    trm_status status = self->held ? trm_parallel_long(tasks, measure_before, self, err)
-                                   : trm_err_set(err, TRM_ENOMEM, "no memory for a plan of %u tasks", tasks);
-    for (uint32_t task = first; task < tasks && status == TRM_OK; task++)
-        if (self->unpacked[task] == TRM_BLOCKS_UNKNOWN)
-            self->unpacked[task] = self->unpacked[task - 1] + self->held[task];
-    free(self->held);
+    uint32_t tasks = self->plan->tasks;
+    measured *all = self->measured = calloc((size_t)tasks + 1, sizeof *all);
+    if (!all)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for a plan of %u tasks", tasks);
+    trm_status status = choose_measured(self) ? trm_parallel_long(tasks, measure_before, self, err) : TRM_OK;
+    for (measured *one = all; one < all + tasks; one++) {
+        one->held.bytes += one->from ? one[-1].held.bytes : 0;
+        one->held.newlines += one->from ? one[-1].held.newlines : 0;
+    }
+    if (status == TRM_OK)
+        status = trm_parallel(tasks, begin_at_record, self, err);
+    for (uint32_t task = tasks; task-- > 1;) {
+        if (self->begin[task] > self->begin[task + 1]) {
+            self->begin[task] = self->begin[task + 1];
+            self->unpacked[task] = self->unpacked[task + 1];
+        }
+    }
+    free(all);
     return status;
 }
 

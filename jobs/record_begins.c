@@ -65,7 +65,7 @@ static const trm_record_form *place_of(const trm_plan *plan, uint32_t task, trm_
 
 /* ---- Lines -------------------------------------------------------------------------------------- */
 
-static uint64_t count_newlines(const uint8_t *bytes, size_t len)
+uint64_t trm_count_newlines(const uint8_t *bytes, size_t len)
 {
     uint64_t count = 0;
     size_t i = 0;
@@ -95,9 +95,13 @@ static trm_status count_before(void *context, uint32_t task, trm_err *err)
     if (!on)
         return trm_err_set(err, TRM_ENOMEM, "no memory to look for records in input '%s'", piece.file->path);
     for (size_t got; (got = read_on(on)) > 0;)
-        self->lines[task] += count_newlines(on->bytes, got);
+        self->lines[task] += trm_count_newlines(on->bytes, got);
+    trm_status status = TRM_OK;
+    if (on->at < on->end) /* all later tasks would begin within records */
+        status = trm_err_set(err, TRM_EIO, "input '%s' cannot be read at byte %llu", piece.file->path,
+                             (unsigned long long)on->at);
     close_window(on);
-    return TRM_OK;
+    return status;
 }
 
 static uint64_t find_line(window *on, uint64_t newlines)

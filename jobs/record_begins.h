@@ -15,8 +15,10 @@
 #define TRM_CSV_QUIET_BYTES (1u << 20)
 
 /* Moves the tasks that begin within such a file to the first record that can be told there, or to the file's
- * end. `begin`: a copy of plan->begin. TRM_ENOMEM; a file that cannot be read is not cut. */
+ * end. `begin`: a copy of plan->begin. TRM_ENOMEM; TRM_EIO if lines cannot be counted. */
 trm_status trm_record_begins_find(const trm_plan *plan, uint64_t *begin, trm_err *err);
+
+uint64_t trm_count_newlines(const uint8_t *bytes, size_t len);
 
 /* CSV as RFC 4180 has it. A quote opens a field at its begin only, behind a comma or another usual separator;
  * elsewhere it is a byte like others, as it is for most programs. */

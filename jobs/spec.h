@@ -50,7 +50,7 @@ typedef struct trm_spec {
     struct {
         uint32_t lines;
         uint64_t bytes;
-        char *begin;
+        char *begin, *end;
         bool file, csv;
     } records;
     bool header; /* the first record of each file is left out */

@@ -130,7 +130,8 @@ typedef struct trm_source {
     /* … or a line with this prefix and everything up to the next one. Any text before the first such line is
      * also a record. */
     const char *begin;
-    const void *reserved[8];
+    const char *end; /* … or all up to this delimiter, without it; "" is a zero byte */
+    const void *reserved[7];
 } trm_source;
 
 typedef enum trm_format {

@@ -298,7 +298,20 @@ static trm_status read_command(trm_options *self, const option_rule *option, con
                              : no_memory(err);
 }
 
-/* lines:N, bytes:N, begin:TEXT, csv, file */
+/* With \n, \r, \t, \f and \\ replaced; other backslashes stay. */
+static trm_status read_escaped(char **out, const char *text, trm_err *err)
+{
+    static const char letters[] = "nrtf\\";
+    char *to = *out = calloc(strlen(text) + 1, 1);
+    for (; to && *text; text++) {
+        const char *letter = *text == '\\' && text[1] ? strchr(letters, text[1]) : NULL;
+        *to++ = letter ? "\n\r\t\f\\"[letter - letters] : *text;
+        text += letter != NULL;
+    }
+    return to ? TRM_OK : no_memory(err);
+}
+
+/* lines:N, bytes:N, begin:TEXT, end:TEXT, csv, file */
 static trm_status read_records(trm_options *self, const option_rule *option, const char *value, trm_err *err)
 {
     trm_spec *spec = &self->spec;
@@ -307,14 +320,16 @@ static trm_status read_records(trm_options *self, const option_rule *option, con
     int64_t lines = 0;
     uint64_t bytes = 0;
     free(spec->records.begin);
+    free(spec->records.end);
     memset(&spec->records, 0, sizeof spec->records);
     if (strcmp(value, "file") == 0) {
         spec->records.file = true;
     } else if (strcmp(value, "csv") == 0) {
         spec->records.csv = true;
     } else if (what && len == 5 && strncmp(value, "begin", len) == 0 && *what) {
-        spec->records.begin = strdup(what);
-        return spec->records.begin ? TRM_OK : no_memory(err);
+        return read_escaped(&spec->records.begin, what, err);
+    } else if (what && len == 3 && strncmp(value, "end", len) == 0 && *what) {
+        return read_escaped(&spec->records.end, strcmp(what, "\\0") ? what : "", err);
     } else if (what && len == 5 && strncmp(value, "lines", len) == 0 && trm_parse_int(what, &lines) &&
                lines > 0) {
         spec->records.lines = lines < UINT32_MAX ? (uint32_t)lines : UINT32_MAX;
@@ -323,7 +338,8 @@ static trm_status read_records(trm_options *self, const option_rule *option, con
         spec->records.bytes = bytes;
     } else {
         return trm_err_set(err, TRM_EUSAGE,
-                           "--records takes lines:N, bytes:N, begin:TEXT, csv or file, not '%s'", value);
+                           "--records takes lines:N, bytes:N, begin:TEXT, end:TEXT, csv or file, not '%s'",
+                           value);
     }
     return TRM_OK;
 }
@@ -418,9 +434,12 @@ static const option_rule options[] = {
      "A command that reads the map output grouped by key and writes the result. Or one of the built-in "
      "reducers count, sum, min and max."},
     {0, "records", "FORM", read_records, 0, 0, 0,
-     "Record type: lines:N, bytes:N, begin:TEXT, csv or file [lines:1]. Use lines:4 for FASTQ. With "
-     "begin:TEXT, each line that starts with TEXT begins a record, as in FASTA or mbox. csv is a row, which "
-     "may contain quoted newlines. file is a whole file, up to --record-max."},
+     "What a record is: lines:N, bytes:N, begin:TEXT, end:TEXT, csv or file [lines:1]. lines:4 is FASTQ. "
+     "begin:TEXT is "
+     "a line that begins so, with all up to the next one, as in FASTA or mbox. end:TEXT is all up to this "
+     "delimiter. TEXT may have \\n, \\r, \\t, \\f and \\\\: begin:\\n is a blank line. end:\\0 is a zero "
+     "byte. csv is a row, which may have "
+     "newlines within quotes. file is a whole file, up to --record-max."},
     {0, "header", NULL, read_flag, SPEC(header), 0, 0,
      "Treat the first record of each file as column names. Each --map command receives it first; jobs that "
      "copy input rows to the output write it at the top of each part."},
@@ -734,6 +753,7 @@ void trm_options_close(trm_options *self)
     free(spec->params);
     free(spec->inputs);
     free(spec->records.begin);
+    free(spec->records.end);
     free(spec->kernel_name);
     free(spec->kernel_path);
     free(spec->output_dir);

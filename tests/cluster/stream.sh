@@ -117,6 +117,13 @@ run_job 'whole files' 0 -n 1 --records file --map 'wc -c' "$work/reads" "$work/s
     { [ "$(parts "$work/sizes" | xargs)" = "$(wc -c <"$work/reads") $(wc -c <"$work/sequences")" ] && pass "$name" || fail "$name" 'they are cut'; }
 run_job 'records of so many bytes' 0 -n 1 --executors 1 --records bytes:4 --map 'wc -c' "$work/eight" -o "$work/counted" &&
     { [ "$(parts "$work/counted" | xargs)" = 8 ] && pass "$name" || fail "$name" 'the program gets more'; }
+printf 'a\nb\0c\0d' >"$work/names" && printf 'a b\nc\nd\n' >"$work/expected"
+stream 'a zero byte as delimiter' "$work/expected" --records 'end:\0' --split-size 2 --map "tr '\n\0' ' \n'" "$work/names"
+printf 'a\nb\n\nc\n\nd\n' >"$work/paragraphs"
+stream 'blank lines' "$work/expected" --records 'begin:\n' --split-size 1 --map 'xargs -r' "$work/paragraphs"
+head -n 7 "$work/reads" >"$work/seven"
+begun=1 refused 'the last record is cut' 3 'ends within a record of 4 lines' -n 1 --records lines:4 --map cat "$work/seven"
+begun=0
 refused 'a job with records of its own' 2 'leave out --records' -n 1 --records lines:4 terasort "$work/reads"
 
 # ---- Compressed output, also of what does not shrink ----

@@ -170,7 +170,7 @@ static void what_follows_from_what_is_missing(void **state)
 #define FORMS                                                                                                \
     "job 't': source 0: .lines may be up to 1048576, .bytes up to 1073741824, and .begin must have 1 to 63 " \
     "bytes of "                                                                                              \
-    "one line"
+    "one line, .end no more"
 
 typedef struct mistake {
     trm_job job;
@@ -297,7 +297,7 @@ static void outputs_that_cannot_be(void **state)
 
 static void records_that_cannot_be(void **state)
 {
-#define ONE_OF "job 't': source 0 must have one of .input, .lines, .bytes and .begin"
+#define ONE_OF "job 't': source 0 must have one of .input, .lines, .bytes, .begin and .end"
 #define ALONE "job 't': a source of TRM_NONE must be the only one, without a name"
     const mistake cases[] = {
         {JOB(.in = {{.map = map, .lines = 2, .bytes = 3}}), ONE_OF},
@@ -436,7 +436,7 @@ static void metadata_that_no_job_has_are_refused(void **state)
                                    {metadata.totals[1], ""},
                                    {metadata.name, ""},
                                    {form->begin, ""},
-                                   {form->begin, "a\n"},
+                                   {form->begin, "a\nb"},
                                    {metadata.source[0].from, "/"}};
         if (i < 12)
             strcpy(copied[i][0], copied[i][1]);

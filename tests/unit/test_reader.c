@@ -372,6 +372,13 @@ static bool put_records(trm_writer *out, uint32_t file, const trm_record_form *f
 {
     bool whole = true;
     for (size_t at = 0, next; at < len; at = next) {
+        if (form->form == TRM_FORM_END) {
+            const char *found = memmem(text + at, len - at, form->begin, strlen(form->begin));
+            next = found ? (size_t)(found - text) : len;
+            put_record(out, file, at, text + at, next - at);
+            next += strlen(form->begin);
+            continue;
+        }
         next = next_record(form, text, len, at, &whole);
         if (!whole) {
             *bad = at;
@@ -542,6 +549,10 @@ static void long_rows_of_csv(void **state)
 static void records_of_several_files(void **state)
 {
     trm_draw random = trm_draw_from(1);
+    static const trm_record_form others[] = {{TRM_FORM_BEGIN, 0, "\n"}, {TRM_FORM_BEGIN, 0, ">\n"},
+                                             {TRM_FORM_END, 0, ">"},    {TRM_FORM_END, 0, ">\n"},
+                                             {TRM_FORM_END, 0, ">>\n"}, {TRM_FORM_END, 0, "\n\n"},
+                                             {TRM_FORM_END, 0, ">a>"}};
     static char texts[3][201];
     char *paths[3];
     const char *const read[] = {texts[0], texts[1], texts[2]};
@@ -553,6 +564,8 @@ static void records_of_several_files(void **state)
             form = (trm_record_form){TRM_FORM_BEGIN, 0, ""};
         if (round % 4) /* a begin that fits itself in places, such as ">>" */
             memcpy(form.begin, ">>a>>", 1 + trm_draw_below(&random, 5));
+        if (round % 3 == 0)
+            form = others[round / 3 % 7];
         for (unsigned i = 0; i < 3; i++) {
             size_t len = trm_draw_often(&random, 200) ? 0 : trm_draw_below(&random, 200);
             unsigned letters = 2 + (unsigned)trm_draw_below(&random, 9);
@@ -1193,11 +1206,13 @@ static size_t pack_frames(trm_draw *random, const char *text, size_t text_len, u
  * is cut. Some of the blocks are empty, the first ones too. */
 static void blocks_at_every_split(void **state)
 {
-    static const trm_record_form forms[] = {
-        {TRM_FORM_LINE, 0, ""}, {TRM_FORM_BLOCK, 0, ""}, {TRM_FORM_BEGIN, 0, ">"}, {TRM_FORM_BEGIN, 0, "a>"}};
+    static const trm_record_form forms[] = {{TRM_FORM_LINE, 0, ""},   {TRM_FORM_BLOCK, 0, ""},
+                                            {TRM_FORM_BEGIN, 0, ">"}, {TRM_FORM_BEGIN, 0, "a>"},
+                                            {TRM_FORM_END, 0, "a\n"}, {TRM_FORM_END, 0, "\n\n"},
+                                            {TRM_FORM_LINES, 2, ""},  {TRM_FORM_LINES, 3, ""}};
     static const char letters[] = "\n\n>a";
     trm_draw random = trm_draw_from(7);
-    unsigned most[2] = {0};
+    unsigned most[4] = {0};
     uint8_t frame[64];
     bool has_zstd = trm_test_pack(TRM_ZSTD, "x", 1, frame, sizeof frame) > 0;
     for (unsigned round = 0; round < 120; round++) {
@@ -1213,12 +1228,13 @@ static void blocks_at_every_split(void **state)
         if (zstd)
             len = pack_frames(&random, text, text_len, bytes, sizeof bytes);
         char *path = temp_tree_file(&tree, "f", bytes, len);
-        for (unsigned i = 0; i < 4; i++) {
+        for (unsigned i = 0; i < sizeof forms / sizeof *forms; i++) {
             setting with = usual(TRM_FORM_LINE);
             trm_writer expected = {0};
+            bool whole = true;
             with.form = forms[i];
-            if (with.form.form == TRM_FORM_BEGIN)
-                put_records(&expected, 0, &with.form, text, text_len, &bad);
+            if (with.form.form > TRM_FORM_BLOCK)
+                whole = put_records(&expected, 0, &with.form, text, text_len, &bad);
             else
                 put_lines(&expected, 0, 0, text, text_len);
             for (with.split_bytes = 1; with.split_bytes < len + 20; with.split_bytes += 9) {
@@ -1227,8 +1243,9 @@ static void blocks_at_every_split(void **state)
                 trm_writer got = {0};
                 with.buffer_bytes = 1 + with.split_bytes % 7;
                 plan_files(&plan, &with, 1, &path);
-                most[zstd] = plan.tasks > most[zstd] ? plan.tasks : most[zstd];
-                if (read_plan(&plan, &with, &got, &err) != TRM_OK)
+                unsigned *its = &most[zstd + 2 * (with.form.form == TRM_FORM_LINES)];
+                *its = plan.tasks > *its ? plan.tasks : *its;
+                if (read_plan(&plan, &with, &got, &err) != (whole ? TRM_OK : TRM_EINPUT))
                     fail_msg("%s", err.text);
                 expect_same(&expected, &got, "blocks");
                 trm_writer_close(&got);
@@ -1238,6 +1255,7 @@ static void blocks_at_every_split(void **state)
         }
     }
     assert_true(most[0] > 8 && (most[1] > 8 || !has_zstd));
+    assert_true(most[2] > 4 && (most[3] > 4 || !has_zstd));
 }
 
 /* A block that says another length than it has, of itself or of what it holds, loses no record: whoever reads

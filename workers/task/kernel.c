@@ -95,13 +95,14 @@ static unsigned set_records(const trm_kernel *self, trm_job *job, const trm_spec
     unsigned set = 0;
     for (unsigned i = 0; i < TRM_SOURCES_MAX; i++) {
         trm_source *in = &job->in[i];
-        if (!in->map || in->lines || in->bytes || in->begin || in->input > TRM_BLOCK ||
+        if (!in->map || in->lines || in->bytes || in->begin || in->end || in->input > TRM_BLOCK ||
             reads_data(in, self->declared.all, self->declared.jobs))
             continue;
         in->input = spec->records.file ? TRM_FILE : spec->records.csv ? TRM_CSV : TRM_LINE;
         in->lines = spec->records.lines;
         in->bytes = spec->records.bytes;
         in->begin = spec->records.begin;
+        in->end = spec->records.end;
         set++;
     }
     return set;
@@ -125,7 +126,7 @@ static unsigned set_format(trm_job *job, trm_format format)
 static trm_status configure(trm_kernel *self, const trm_job **jobs, const trm_spec *spec, trm_err *err)
 {
     bool has_records = spec->records.lines || spec->records.bytes || spec->records.begin ||
-                       spec->records.file || spec->records.csv;
+                       spec->records.end || spec->records.file || spec->records.csv;
     unsigned set = 0, formats = 0;
     uint64_t hash;
     trm_status status = trm_params_set(&self->declared, spec->params, spec->params_count, &hash, err);

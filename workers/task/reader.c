@@ -119,15 +119,21 @@ static bool is_read_in_places(const trm_record_reader *self)
     return self->stride && !piece_of(self)->file->whole;
 }
 
-/* Of what is read of it. */
+static size_t delimiter_len(const trm_record_reader *self)
+{
+    return self->form->form == TRM_FORM_END && self->form->begin[0] ? strlen(self->form->begin) : 1;
+}
+
+/* Of what is read of it. A record belongs to the piece as if the delimiter before it had its first byte only.
+ */
 static unsigned long long piece_end(const trm_record_reader *self)
 {
     const trm_piece *piece = piece_of(self);
     uint64_t place = self->stride < TRM_READER_PLACE_BYTES ? self->stride : TRM_READER_PLACE_BYTES;
     bool cut = is_read_in_places(self) && piece->bytes > place;
     if (self->stream.compression)
-        return piece->unpacked_end ? piece->unpacked_end : UINT64_MAX;
-    return piece->offset + (cut ? place : piece->bytes);
+        return piece->unpacked_end ? piece->unpacked_end + delimiter_len(self) - 1 : UINT64_MAX;
+    return piece->offset + (cut ? place : piece->bytes) + delimiter_len(self) - 1;
 }
 
 static trm_status too_large(const trm_record_reader *self, uint64_t max, const char *option, trm_err *err)
@@ -272,10 +278,21 @@ static trm_status skip_line(trm_record_reader *self, trm_err *err)
     }
 }
 
+/* As find_begin: behind the next delimiter. */
+static char *find_delimiter(const trm_record_reader *self, char *from, size_t *again)
+{
+    size_t len = delimiter_len(self), have = (size_t)(self->end - self->at);
+    char *found = memmem(from, (size_t)(self->end - from), self->form->begin, len);
+    *again = self->ended ? have : have < len ? 0 : have - len + 1;
+    return found ? found + len : NULL;
+}
+
 /* From `from` on: the next line that begins a record. NULL: there is none yet; *again says how far behind
  * `at` to go on when there is more. */
 static char *find_begin(const trm_record_reader *self, char *from, size_t *again)
 {
+    if (self->form->form == TRM_FORM_END)
+        return find_delimiter(self, from, again);
     const char *begin = self->form->begin;
     size_t len = strlen(begin);
     for (char *newline; (newline = memchr(from, '\n', (size_t)(self->end - from))) != NULL;
@@ -310,8 +327,8 @@ static trm_status skip_to_begin(trm_record_reader *self, trm_err *err)
 static trm_status open_piece(trm_record_reader *self, trm_err *err)
 {
     const trm_piece *piece = piece_of(self);
-    bool begins = self->form->form == TRM_FORM_BEGIN, skip = (has_lines(self) || begins) && piece->offset > 0;
-    bool blocks = piece->file->blocks;
+    bool begins = self->form->form == TRM_FORM_BEGIN || self->form->form == TRM_FORM_END;
+    bool blocks = piece->file->blocks, skip = (has_lines(self) || begins || blocks) && piece->offset > 0;
     uint64_t at = piece->offset - (skip && !blocks), from = blocks ? piece->unpacked : at;
     say_place(self, piece->file->path, from + skip);
     trm_status status =
@@ -544,12 +561,15 @@ static trm_status advance_begun(trm_record_reader *self, trm_err *err)
             return TRM_EOF;
         char *next = find_begin(self, self->at + again, &again);
         if (next)
-            return give_lines(self, (size_t)(next - self->at) - 1, 1, err);
+            return give_lines(self, (size_t)(next - self->at) - delimiter_len(self), delimiter_len(self),
+                              err);
         size_t len = (size_t)(self->end - self->at);
         if (self->ended && len == 0)
             return TRM_EOF;
-        if (self->ended)
-            return self->end[-1] == '\n' ? give_lines(self, len - 1, 1, err) : give_lines(self, len, 0, err);
+        if (self->ended) {
+            bool newline = self->form->form == TRM_FORM_BEGIN && self->end[-1] == '\n';
+            return give_lines(self, len - newline, newline, err);
+        }
         trm_status status = read_on(self, again, err);
         if (status != TRM_OK)
             return status;
@@ -640,6 +660,7 @@ static trm_status advance_in_piece(trm_record_reader *self, trm_err *err)
     case TRM_FORM_LINES:
         return advance_lines(self, err);
     case TRM_FORM_BEGIN:
+    case TRM_FORM_END:
         return advance_begun(self, err);
     case TRM_FORM_CSV:
         return advance_row(self, err);
