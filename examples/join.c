@@ -58,6 +58,10 @@ static const char *header(trm_task *task)
     }
     if (side[LEFT] && field[LEFT] && field[RIGHT]) {
         const char *left = side[LEFT], *right = side[RIGHT];
+        if (unpaired && !right_outer) { /* no line has columns of right */
+            right = field[RIGHT];
+            field[RIGHT][len[RIGHT]] = '\0';
+        }
         int left_before = (int)(field[LEFT] - left), right_before = (int)(field[RIGHT] - right);
         if (asprintf(&made, "%.*s%.*s%.*s%s%.*s%.*s%s", (int)len[LEFT], field[LEFT], left_before > 0,
                      &between, left_before - (left_before > 0), left, field[LEFT] + len[LEFT],
@@ -68,6 +72,25 @@ static const char *header(trm_task *task)
     free(side[LEFT]);
     free(side[RIGHT]);
     return made;
+}
+
+static char *missing[2]; /* in the place of a side without a line: with --header its columns, empty */
+
+static int setup(trm_task *task)
+{
+    for (unsigned i = RIGHT; task->reducing && i <= LEFT; i++) {
+        const char *names = unpaired && !right_outer ? NULL : trm_header(task, i);
+        free(missing[i]);
+        if (!(missing[i] = strdup(names ? names : "")))
+            return -1;
+        trm_record line = {.data = missing[i], .len = strlen(missing[i])};
+        size_t others = 0, len;
+        while (find_field(&line, others + 2, &len))
+            others++;
+        memset(missing[i], between, others);
+        missing[i][others] = '\0';
+    }
+    return 0;
 }
 
 static char *kept; /* values of right, each with its zero; grows */
@@ -109,7 +132,7 @@ static const char *write_field(const char *key, size_t *len)
 
 static int reduce(trm_task *task, const void *key, size_t len, trm_records *values)
 {
-    static const trm_record none = {.data = ""};
+    const trm_record none = {.data = missing[LEFT]};
     size_t kept_len = 0;
     for (const trm_record *right; (right = trm_next_from(values, RIGHT));)
         if (!(kept_len = keep(kept_len, right->data)))
@@ -120,7 +143,7 @@ static int reduce(trm_task *task, const void *key, size_t len, trm_records *valu
     if (!left && right_outer)
         left = &none;
     if (!kept_len && (left_outer || unpaired))
-        kept_len = keep(0, "");
+        kept_len = keep(0, missing[RIGHT]);
     const char *field = write_field(key, &len);
     for (; left; left = trm_next_from(values, LEFT))
         for (const char *right = kept; right < kept + kept_len; right += strlen(right) + 1)
@@ -128,7 +151,7 @@ static int reduce(trm_task *task, const void *key, size_t len, trm_records *valu
     return 0;
 }
 
-TRM_JOB(join, .help = "joins lines of two inputs by a field", .reduce = reduce,
+TRM_JOB(join, .help = "joins lines of two inputs by a field", .setup = setup, .reduce = reduce,
         .out = {{.format = TRM_RAW, .header = header}},
         .in = {[RIGHT] = {.from = "right", .map = map}, [LEFT] = {.from = "left", .map = map}},
         .configure = check_separator);

@@ -4,6 +4,7 @@
  * first N, so that little is left for the end. */
 #include "fields.h"
 
+#include <math.h>
 #include <stdlib.h>
 
 TRM_PARAM(uint64_t, n, 10, "how many");
@@ -22,7 +23,7 @@ static int map(trm_task *task, const trm_record *line)
         at = read_field(at, &len);
         item.number = strtod(at, &end);
     }
-    if (end == at || end != at + len)
+    if (end == at || end != at + len || isnan(item.number))
         return trm_fail(task, "no number in field %d: \"%.80s\"%s", (int)field, line->data,
                         line->offset ? "" : " (use --header to skip a header line)");
     if (line->len > sizeof item.line)
