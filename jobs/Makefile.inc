@@ -1,5 +1,5 @@
 # jobs/: what is to be done.
-include_HEADERS = jobs/trireme.h
+include_HEADERS = jobs/trireme.h jobs/trireme_test.h
 libtrm_la_SOURCES += jobs/spec.h jobs/exit_code.h
 libtrm_la_SOURCES += jobs/counters.c jobs/counters.h
 libtrm_la_SOURCES += jobs/names.c jobs/names.h
