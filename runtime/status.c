@@ -62,8 +62,23 @@ trm_status trm_err_set(trm_err *err, trm_status status, const char *format, ...)
     return status;
 }
 
+static const int transient[] = {EIO, ESTALE, ETIMEDOUT, EINTR};
+
+bool trm_err_is_transient(const trm_err *err)
+{
+    const char *reason = err ? strrchr(err->text, ':') : NULL;
+    for (size_t i = 0; reason && reason[1] && i < sizeof transient / sizeof transient[0]; i++)
+        if (strcmp(reason + 2, strerror(transient[i])) == 0)
+            return true;
+    return false;
+}
+
 trm_status trm_err_errno(trm_err *err, trm_status status, int error_number, const char *format, ...)
 {
+    for (size_t i = 0; i < sizeof transient / sizeof transient[0]; i++)
+        if (error_number == transient[i] &&
+            (status == TRM_EINPUT || status == TRM_EOUTPUT || status == TRM_EJOB))
+            status = TRM_EIO;
     if (status == TRM_EIO && (error_number == ENOSPC || error_number == EDQUOT))
         status = TRM_ENOSPACE;
     if (status == TRM_EIO && error_number == ENOMEM)

@@ -33,8 +33,10 @@ static bool is_same_place(const trm_state_dir *self, const char *a, const char *
 }
 
 /* What the system refuses of the output is the output's fault, if no disk is full. */
-static trm_status blame_output(trm_status status)
+static trm_status blame_output(trm_status status, const trm_err *err)
 {
+    if (status == TRM_EIO && trm_err_is_transient(err))
+        return status;
     return status == TRM_EIO || status == TRM_ELOST || status == TRM_ELIMIT ? TRM_EOUTPUT : status;
 }
 
@@ -184,7 +186,7 @@ static trm_status take_output(trm_state_dir *self, listing *out, trm_err *err)
     trm_fs *fs = self->fs;
     trm_status status = fs->ops->list(fs, dir, note_name, out, err);
     if (status != TRM_ELOST)
-        return blame_output(status);
+        return blame_output(status, err);
     status = trm_fs_make_dir(fs, dir, TRM_FS_SHARED, err);
     if (status == TRM_AGAIN)
         return trm_err_set(err, TRM_EOUTPUT,
@@ -194,8 +196,8 @@ static trm_status take_output(trm_state_dir *self, listing *out, trm_err *err)
     else if (status == TRM_OK)
         snprintf(self->first_made, sizeof self->first_made, "%s", dir);
     if (status != TRM_OK)
-        trm_err_wrap(err, "the output directory '%s' cannot be created", dir);
-    return blame_output(status);
+        trm_err_wrap(err, "the output directory '%s' cannot be made", dir);
+    return blame_output(status, err);
 }
 
 /* Whatever is in the output directory is its result, and replaced as that. */
@@ -220,7 +222,7 @@ static trm_status take_lock(trm_state_dir *self, trm_err *err)
         status = self->fs->ops->open(self->fs, path, TRM_FS_WRITE | TRM_FS_CREATE, &self->lock, err);
     if (status != TRM_OK) {
         trm_err_wrap(err, "the output directory '%s' cannot be written", self->spec->output_dir);
-        return blame_output(status);
+        return blame_output(status, err);
     }
     status = self->fs->ops->lock(self->lock, err);
     if (status == TRM_AGAIN) {
@@ -234,7 +236,7 @@ static trm_status take_lock(trm_state_dir *self, trm_err *err)
         return trm_err_set(err, TRM_EOUTPUT,
                            "the state directory '%.400s' is inside the output directory: name another",
                            self->spec->state_dir);
-    return blame_output(status);
+    return blame_output(status, err);
 }
 
 /* ---- Deciding ------------------------------------------------------------------------------------ */
@@ -256,7 +258,7 @@ static trm_status read_elsewhere(trm_state_dir *self, const char *private_dir, c
         out[len] = '\0';
     }
     free(bytes);
-    return status == TRM_ELOST ? TRM_OK : blame_output(status);
+    return status == TRM_ELOST ? TRM_OK : blame_output(status, err);
 }
 
 /* Compares with what is saved in `dir`; TRM_OK: it is the same job. */
@@ -291,7 +293,7 @@ static trm_status check_result(const trm_state_dir *self, trm_err *err)
 {
     char path[PATH_BYTES];
     trm_status status = trm_state_path(path, self->spec->output_dir, TRM_SUCCESS_NAME, err);
-    return status == TRM_OK ? blame_output(self->fs->ops->check_owner(self->fs, path, err)) : status;
+    return status == TRM_OK ? blame_output(self->fs->ops->check_owner(self->fs, path, err), err) : status;
 }
 
 static trm_status refuse(trm_state_dir *self, const saved_job *saved, trm_status status, trm_err *err)
@@ -327,7 +329,7 @@ static trm_status check_state_elsewhere(trm_state_dir *self, const saved_job *sa
     trm_status status = self->fs->ops->list(self->fs, self->spec->state_dir, note_name, &found, err);
     if (status == TRM_OK && (found.names || found.private_dir))
         return trm_err_set(err, TRM_EOUTPUT, "the state directory '%s' is not empty", self->spec->state_dir);
-    return status == TRM_ELOST ? TRM_OK : blame_output(status);
+    return status == TRM_ELOST ? TRM_OK : blame_output(status, err);
 }
 
 /* The old result stays until the new one is complete. */
@@ -368,7 +370,7 @@ static trm_status begin_anew(trm_state_dir *self, const saved_job *saved, const 
     if (status == TRM_OK && found->success)
         status = check_result(self, err);
     if (status == TRM_OK)
-        status = blame_output(put_aside(self, saved, found, with_state, err));
+        status = blame_output(put_aside(self, saved, found, with_state, err), err);
     if (status == TRM_OK)
         self->found = TRM_STATE_FRESH;
     return status;
@@ -414,12 +416,12 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
         status = self->fs->ops->check_own(self->fs, self->spec->state_dir, err);
     if (status != TRM_OK && status != TRM_ELOST) {
         trm_err_wrap(err, "the state directory cannot be used");
-        return blame_output(status);
+        return blame_output(status, err);
     }
     bool back = false;
     status = trm_replace_recover(self->fs, self->spec->output_dir, lies, self->spec->state_dir, &back, err);
     if (status != TRM_OK || back)
-        return status == TRM_OK ? TRM_AGAIN : blame_output(status);
+        return status == TRM_OK ? TRM_AGAIN : blame_output(status, err);
     bool success = found->success && !trm_replace_pending(self->fs, self->spec->output_dir);
     read_identity(self, self->spec->state_dir, saved);
     found->job =
@@ -437,7 +439,7 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
         if (status == TRM_ENOMEM)
             return status;
         if (status == TRM_EIO) /* whose it is may be known later: nothing is replaced by that */
-            return blame_output(refuse(self, saved, status, err));
+            return blame_output(refuse(self, saved, status, err), err);
         if (status == TRM_OK &&
             !(success && overwrite && !self->spec->result)) { /* else it is not passed on yet */
             self->found = success ? TRM_STATE_DONE : TRM_STATE_RESUME;
@@ -495,7 +497,7 @@ static trm_status make_fresh(trm_state_dir *self, const trm_submission *submissi
         sync_names(self->fs, state);
     if (status == TRM_OK)
         status = save_identity(self, submission, err);
-    return blame_output(status);
+    return blame_output(status, err);
 }
 
 static trm_status make_rest(trm_state_dir *self, trm_err *err)
@@ -515,7 +517,7 @@ static trm_status make_rest(trm_state_dir *self, trm_err *err)
         status = self->fs->ops->sync_dir(self->fs, private_dir, err);
     if (status == TRM_OK)
         status = self->fs->ops->sync_dir(self->fs, self->spec->output_dir, err);
-    return blame_output(status);
+    return blame_output(status, err);
 }
 
 trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_submission *submission,
@@ -533,7 +535,7 @@ trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_sub
         status = decide(self, submission, &found, saved, err);
     for (unsigned i = 0; i < LOOKS_MAX && status == TRM_AGAIN; i++) {
         found = (listing){0};
-        status = blame_output(fs->ops->list(fs, spec->output_dir, note_name, &found, err));
+        status = blame_output(fs->ops->list(fs, spec->output_dir, note_name, &found, err), err);
         if (status == TRM_OK)
             status = decide(self, submission, &found, saved, err);
     }

@@ -156,6 +156,13 @@ for job in words sort lines program; do
 done
 runs_are_removed && pass 'what was left in scratch is removed'
 
+# Status 3 says that the same command will not help.
+for under in in place; do
+    name="nothing below $under can be looked at"
+    run words LD_PRELOAD="$preload" TRM_HOSTILE_UNDER="$work/$under" TRM_HOSTILE_MS=0 TRM_HOSTILE_ERRORS=10000 TRM_HOSTILE_CALLS=open,list
+    [ $got -eq 5 ] && pass "$name" || fail "$name" "exit status $got"
+done
+
 # Commands: one that has ended does not run again, though the rank that leads dies; those that ran then may.
 each() {
     seq 40 | LD_PRELOAD=$preload TRM_HOSTILE_UNDER=$work/place:$work/runs TRM_HOSTILE_SEED=$seed$launch TRM_HOSTILE_ERRORS=$errors \
