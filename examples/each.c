@@ -202,7 +202,7 @@ static const char *write_script(bool *marked)
         if (mark == MARKS)
             len += (size_t)snprintf(script + len, sizeof script - len, "%.*s", (int)(next - at), at);
         else if (quotes == SHELL_VERBATIM)
-            return "a mark cannot be replaced within <<'WORD': write <<WORD";
+            return "a placeholder cannot be replaced within <<'WORD': write <<WORD";
         else
             len += (size_t)snprintf(script + len, sizeof script - len, formats[quotes],
                                     mark + (quotes == SHELL_SUM ? MARKS : 0));

@@ -98,7 +98,7 @@ typedef struct trm_record {
 
 /* ---- A job ----------------------------------------------------------------------------------------- */
 
-/* The record type of an input file, unless `lines`, `bytes` or `begin` is set. */
+/* The record type of an input file, unless `lines`, `bytes`, `begin` or `end` is set. */
 typedef enum trm_input {
     TRM_LINE = 0,
     TRM_BLOCK, /* many whole lines with their newlines, for kernels that scan the text themselves */
@@ -128,9 +128,9 @@ typedef struct trm_source {
     uint32_t lines; /* a record is this many lines … */
     uint64_t bytes; /* … or this many bytes … */
     /* … or a line with this prefix and everything up to the next one. Any text before the first such line is
-     * also a record. */
+     * also a record. "\n" matches a blank line. */
     const char *begin;
-    const char *end; /* … or all up to this delimiter, without it; "" is a zero byte */
+    const char *end; /* Or everything up to this delimiter, which is left out; "" is a zero byte */
     const void *reserved[7];
 } trm_source;
 
