@@ -15,7 +15,7 @@ check() { # NAME COMMAND…: it prints what is wrong
 }
 commands=$(./trireme help | sed -n 's/^  \([a-z]*\)  .*/\1/p')
 # options COMMAND: that its help lists
-options() { ./trireme "$1" -h | sed -n '/^Options:/,$s/^  \(-[a-zA-Z], \)*\(--[a-z-]*\).*/\2/p'; }
+options() { ./trireme "$1" -h | sed -n '/^Options:/,$s/^  \(-[a-zA-Z], \)*\(--[a-z0-9-]*\).*/\2/p'; }
 
 has_help() {
     for command in $commands; do
@@ -39,7 +39,7 @@ check 'each command and option is in the manual' has_page
 # Options that are read without the table of `trireme run`.
 is_listed() {
     for command in $commands; do ./trireme "$command" --help; done >"$work/all"
-    sed -n -e 's/.*strcmp(argv\[i\], "\(--[a-z-]*\)").*/\1/p' -e 's/.*{"\([a-z-]*\)", [a-z]*_argument.*/--\1/p' "$srcdir"/tool/*.c |
+    sed -n -e 's/.*strcmp(argv\[i\], "\(--[a-z0-9-]*\)").*/\1/p' -e 's/.*{"\([a-z0-9-]*\)", [a-z]*_argument.*/--\1/p' "$srcdir"/tool/*.c |
         sort -u | while read -r option; do grep -q -- "$option\b" "$work/all" || echo "no help has $option"; done
 }
 check 'each option that a command reads is in a help' is_listed
@@ -75,7 +75,7 @@ known() {
     for command in $commands; do
         case $command in each | sbatch | test) both="$command run" ;; *) both=$command ;; esac
         for one in $both; do
-            ./trireme "$one" -h | grep '^  -' | grep -o -- '^  -[a-zA-Z], --[a-z-]*\|^  -[a-zA-Z]\|^  --[a-z-]*' | tr -d ',' | tr -s ' ' '\n' | sed "/./s/^/$command /"
+            ./trireme "$one" -h | grep '^  -' | grep -o -- '^  -[a-zA-Z], --[a-z0-9-]*\|^  -[a-zA-Z]\|^  --[a-z0-9-]*' | tr -d ',' | tr -s ' ' '\n' | sed "/./s/^/$command /"
         done
     done >"$work/known"
     # shellcheck disable=SC2086

@@ -259,7 +259,7 @@ static void a_directory_that_cannot_be_read_whole_is_refused(void **state)
     temp_tree_text(&tree, "d/b", "2");
     for (listing_names = 0; listing_names <= 4; listing_names++) {
         listing_errno = EIO;
-        expect_refusal(&lines, TRM_EINPUT, kept("d"), "d' cannot be read: Input/output error");
+        expect_refusal(&lines, TRM_EIO, kept("d"), "d' cannot be read: Input/output error");
         listing_errno = 0;
     }
 }

@@ -1,4 +1,6 @@
 /* workers/reader: no record lost, doubled or torn, wherever splits and buffers end. */
+#include "config.h"
+
 #include "workers/task/reader.h"
 
 #include "jobs/input_file.h"
