@@ -41,7 +41,8 @@ static inline int64_t program_now_ns(void)
 /* After a call on a file that has failed: whether to try it again, as a busy file server needs it. */
 static inline bool program_try_again(unsigned *tries)
 {
-    bool passes = errno == EINTR || errno == EIO || errno == ESTALE || errno == ETIMEDOUT || errno == ENOSPC;
+    bool passes = errno == EINTR || errno == EIO || errno == ESTALE || errno == ETIMEDOUT ||
+                  (errno == ENOSPC && *tries < 2); /* a full disk stays so */
     if (!passes || ++*tries == PROGRAM_TRIES)
         return false;
     usleep(1000u << *tries);

@@ -465,7 +465,7 @@ trm_status trm_history_read(trm_history *self, const char *dir, trm_err *err)
                                ? trm_json_get_string(&self->status, trm_json_root(&self->status), "job", "")
                                : "");
     if (self->look.done && !self->look.is_old && self->job && strcmp(self->job, "each") == 0)
-        self->commands_failed = trm_each_count_failed(self->look.output_dir);
+        trm_each_count_failed(&self->commands_failed, self->look.output_dir, NULL);
     return TRM_OK;
 }
 
