@@ -33,7 +33,7 @@ TRM_PARAM(const char *, place, NULL, "the directory that holds the file `lines` 
 TRM_PARAM(uint64_t, retries, 0, "how many times to retry a failed command");
 TRM_PARAM(double, timeout, 0, "seconds that a command may take; 0: no limit");
 TRM_PARAM(uint64_t, rounds, 0, "set by `trireme each`: how often the list has ended with failures");
-TRM_PARAM(uint64_t, list, 0, "set by itself: a checksum of the lines");
+TRM_PARAM(uint64_t, list, 0, "set automatically: a checksum of the lines");
 
 enum { OUTPUT, LOG, FAILED, ERRORS }; /* the job's outputs, and the first byte of what map emits */
 enum { COMMANDS_TOTAL, FAILED_TOTAL };
@@ -79,7 +79,7 @@ static const char *read_list(void)
     int fd = open_in_place("lines", O_RDONLY);
     off_t end = lseek(fd, 0, SEEK_END);
     if (end < 0)
-        return "its list of lines is not there";
+        return "the list of values is missing";
     size_t len = (size_t)end;
     const char *text = len ? mmap(NULL, len, PROT_READ, MAP_PRIVATE, fd, 0) : "";
     close(fd);

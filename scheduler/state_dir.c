@@ -196,7 +196,7 @@ static trm_status take_output(trm_state_dir *self, listing *out, trm_err *err)
     else if (status == TRM_OK)
         snprintf(self->first_made, sizeof self->first_made, "%s", dir);
     if (status != TRM_OK)
-        trm_err_wrap(err, "the output directory '%s' cannot be made", dir);
+        trm_err_wrap(err, "the output directory '%s' cannot be created", dir);
     return blame_output(status, err);
 }
 

@@ -147,8 +147,9 @@ static trm_status compose(each *self, int given, char **options, trm_err *err)
         status = trm_err_set(err, TRM_EUSAGE,
                              "--task-timeout does not apply to `trireme each`: use -p timeout=SECONDS");
     if (status == TRM_OK && read.spec.pack)
-        status = trm_err_set(err, TRM_EUSAGE,
-                             "--gzip and its like are not for commands: let them write what is compressed");
+        status = trm_err_set(
+            err, TRM_EUSAGE,
+            "compression options do not apply to `trireme each`: let the commands compress their output");
     if (status == TRM_OK && read.spec.skips_max)
         status = trm_err_set(
             err, TRM_EUSAGE,
@@ -338,9 +339,10 @@ static trm_status make_place(each *self, trm_err *err)
     if (status == TRM_OK && !given_up && same && !(self->anew && self->round))
         return TRM_OK;
     if (status == TRM_OK && !given_up && !self->anew)
-        return trm_err_set(err, TRM_EOUTPUT,
-                           "'%s' is of another command or other values: --overwrite begins anew",
-                           self->place);
+        return trm_err_set(
+            err, TRM_EOUTPUT,
+            "'%s' belongs to a different command or different values: use --overwrite to start again",
+            self->place);
     self->round = 0;
     status = empty_place(self, err);
     self->made = status == TRM_OK;
@@ -409,8 +411,8 @@ static int run(each *self)
     }
     if (failed) {
         trm_error("%" PRIu64 " of %" PRIu64
-                  " commands have failed: '%s/failed' has their values, '%s/stderr' what they said. The same "
-                  "command%s runs only these again",
+                  " commands have failed: see '%s/failed' for their values and '%s/stderr' for their "
+                  "messages. Run the same command%s to retry only these",
                   failed, self->count, self->output, self->output, self->anew ? " without --overwrite" : "");
         snprintf(number, sizeof number, "%u\n", self->round + 1);
         if (write_file(self, "round", number, strlen(number), &err) != TRM_OK)

@@ -360,8 +360,8 @@ static trm_status read_pack(trm_options *self, const option_rule *option, const 
     self->spec.pack = (trm_pack)option->min;
     if (!missing[option->min])
         return TRM_OK;
-    return trm_err_set(err, TRM_EUSAGE, "--%s: this program was built without %s; there is --gzip",
-                       option->name, missing[option->min]);
+    return trm_err_set(err, TRM_EUSAGE, "--%s: this program was built without %s; use --gzip", option->name,
+                       missing[option->min]);
 }
 
 static trm_status read_bind(trm_options *self, const option_rule *option, const char *value, trm_err *err)
@@ -434,12 +434,11 @@ static const option_rule options[] = {
      "A command that reads the map output grouped by key and writes the result. Or one of the built-in "
      "reducers count, sum, min and max."},
     {0, "records", "FORM", read_records, 0, 0, 0,
-     "What a record is: lines:N, bytes:N, begin:TEXT, end:TEXT, csv or file [lines:1]. lines:4 is FASTQ. "
-     "begin:TEXT is "
-     "a line that begins so, with all up to the next one, as in FASTA or mbox. end:TEXT is all up to this "
-     "delimiter. TEXT may have \\n, \\r, \\t, \\f and \\\\: begin:\\n is a blank line. end:\\0 is a zero "
-     "byte. csv is a row, which may have "
-     "newlines within quotes. file is a whole file, up to --record-max."},
+     "Record type: lines:N, bytes:N, begin:TEXT, end:TEXT, csv or file [lines:1]. Use lines:4 for FASTQ. "
+     "With begin:TEXT, each line that starts with TEXT begins a record, as in FASTA or mbox. With end:TEXT, "
+     "TEXT is the delimiter. TEXT may contain \\n, \\r, \\t, \\f and \\\\: 'begin:\\n' is a blank line. "
+     "'end:\\0' is a zero byte. csv is a row, which may contain quoted newlines. file is a whole file, up to "
+     "--record-max."},
     {0, "header", NULL, read_flag, SPEC(header), 0, 0,
      "Treat the first record of each file as column names. Each --map command receives it first; jobs that "
      "copy input rows to the output write it at the top of each part."},
@@ -454,9 +453,9 @@ static const option_rule options[] = {
     {0, "gzip", NULL, read_pack, 0, TRM_PACK_GZIP, 0,
      "Compress the parts with gzip. Later jobs can split them among tasks."},
     {0, "zstd", NULL, read_pack, 0, TRM_PACK_ZSTD, 0,
-     "Write parts in zstd's format. Several tasks can read one again."},
-    {0, "xz", NULL, read_pack, 0, TRM_PACK_XZ, 0, "Write parts in xz's format."},
-    {0, "bzip2", NULL, read_pack, 0, TRM_PACK_BZIP2, 0, "Write parts in bzip2's format."},
+     "Compress the parts with zstd. Later jobs can split them among tasks."},
+    {0, "xz", NULL, read_pack, 0, TRM_PACK_XZ, 0, "Compress the parts with xz."},
+    {0, "bzip2", NULL, read_pack, 0, TRM_PACK_BZIP2, 0, "Compress the parts with bzip2."},
     {0, "partitions", "N", read_u32, SPEC(partitions), 1, TRM_PARTITIONS_MAX,
      "Number of output partitions [one per executor]."},
     {0, "tasks", "N", read_u64, SPEC(tasks), 1, TRM_TASKS_MAX,
@@ -469,9 +468,9 @@ static const option_rule options[] = {
     {0, "executors", "N", read_u32, SPEC(executors), 1, TRM_EXECUTORS_MAX,
      "Number of processes that run kernels, per rank [one per core]."},
     {0, "cores", "N", read_u32, SPEC(executor_cores), 1, TRM_EXECUTORS_MAX,
-     "How many cores each of these processes has, for kernels and commands with threads [1]. Give this or "
-     "--executors. Without -n each host then has one rank."},
-    {0, "bind", "core|numa|none", read_bind, 0, 0, 0, "What each executor is bound to [core]."},
+     "Cores per executor, for multithreaded kernels and commands [1]. Cannot be combined with --executors. "
+     "Without -n, Open MPI then starts one rank per host."},
+    {0, "bind", "core|numa|none", read_bind, 0, 0, 0, "CPU binding of each executor [core]."},
     {0, "memory", "SIZE", read_size, SPEC(memory_bytes), TRM_MEMORY_BYTES_MIN, 1ull << 50,
      "Memory limit for a rank and its executors [an equal share of four fifths of the host]. At least 16M. "
      "Data that does not fit is sorted on disk."},
@@ -699,9 +698,8 @@ static trm_status fill_in(trm_options *self, trm_err *err)
     if (strcmp(spec->output_dir, "/") == 0)
         return trm_err_set(err, TRM_EUSAGE, "the root directory cannot be the output");
     if (spec->executors && spec->executor_cores)
-        return trm_err_set(
-            err, TRM_EUSAGE,
-            "--cores and --executors exclude each other: each says what is left for the other");
+        return trm_err_set(err, TRM_EUSAGE,
+                           "--cores and --executors cannot be combined: each determines the other");
     if (spec->kernel_name && strcmp(spec->kernel_name, "each") == 0) {
         spec->command_bytes = spec->memory_bytes;
         spec->memory_bytes = 0;
