@@ -893,7 +893,7 @@ static void files_in_blocks_are_cut(void **state)
     trm_metadata metadata = {.name = "t", .sources_count = 3, .outputs_count = 1};
     for (unsigned i = 0; i < 3; i++)
         metadata.source[i].from[0] = (char)('x' + i);
-    metadata.source[2].form = (trm_record_form){.form = TRM_FORM_LINES, .size = 2}; /* is never cut */
+    metadata.source[2].form = (trm_record_form){.form = TRM_FORM_CSV}; /* is never cut */
     char *inputs[] = {a, b, a, c, d};
     for (uint64_t split = 1; split < 2 * len; split += 3) {
         trm_plan plan, back;
