@@ -127,8 +127,8 @@ static void watch_health(trm_proposals *self, uint64_t *wake_ns)
     bool full = log.health == TRM_ENOSPACE;
     if (full)
         trm_wake_at(wake_ns, trm_turn_in(self->turn, LOG_FULL_AGAIN_MS));
-    if (full && !self->full)
-        trm_warn("the job is waiting for disk space for its log: %s", log.why);
+    if (full && !self->full) /* also with --quiet: it waits until somebody makes room */
+        trm_error("the job is waiting for disk space for its log: %s", log.why);
     else if (!full && self->full && log.health == TRM_OK)
         trm_info("there is space for the job's log again; continuing");
     self->full = full;
