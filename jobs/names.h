@@ -21,7 +21,7 @@
  *       status.json           how the job stands, rewritten whole
  *       bindings              which executor on which core
  *       report.html           what `trireme report` shows, as of a minute ago or of the end
- *       crash-HOST-PID        the report of a crash of Trireme itself
+ *       trireme.crash-HOST-PID  the report of a crash of Trireme itself
  */
 #ifndef TRM_JOBS_NAMES_H
 #define TRM_JOBS_NAMES_H
@@ -48,15 +48,15 @@
 #define TRM_BINDINGS_NAME "bindings"
 #define TRM_SIDE_NAME "side-" /* the number of the task follows */
 #define TRM_REPORT_NAME "report.html"
-#define TRM_CRASH_NAME "crash-"       /* the host and the process follow */
-#define TRM_SCRATCH_PREFIX "trireme-" /* of a rank's directory in scratch; six characters follow */
+#define TRM_CRASH_NAME "trireme.crash-" /* the host and the process follow */
+#define TRM_SCRATCH_PREFIX "trireme-"   /* of a rank's directory in scratch; six characters follow */
 
 /* Whether the begin of a file, terminated, is that of a manifest: other programs write a _SUCCESS too, an
  * empty one for most. */
 #define TRM_MANIFEST_HEAD_BYTES 63u /* are enough */
 bool trm_is_manifest(const char *head);
 
-/* Whether a name has the form crash-HOST-PID. */
+/* Whether a name has the form trireme.crash-HOST-PID. */
 bool trm_is_crash_name(const char *name);
 
 /* How parts are compressed; the numbers go to disk. */

@@ -4,6 +4,7 @@
 #include "jobs/names.h"
 #include "jobs/split_points.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -40,7 +41,9 @@ static const char *const state_names[] = {TRM_IDENTITY_NAME,
 static bool has_number(const char *name)
 {
     return strncmp(name, TRM_SPLIT_POINTS_NAME, sizeof TRM_SPLIT_POINTS_NAME - 1) == 0 ||
-           strncmp(name, TRM_SIDE_NAME, sizeof TRM_SIDE_NAME - 1) == 0 || trm_is_crash_name(name);
+           (strncmp(name, TRM_SIDE_NAME, sizeof TRM_SIDE_NAME - 1) == 0 &&
+            isdigit((unsigned char)name[sizeof TRM_SIDE_NAME - 1])) ||
+           trm_is_crash_name(name);
 }
 
 trm_status trm_state_clear(trm_fs *fs, const char *dir, trm_err *err)

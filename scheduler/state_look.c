@@ -19,17 +19,31 @@ static trm_status join(char out[PATH_BYTES], const char *dir, const char *name, 
     return trm_err_set(err, TRM_EINPUT, "the path is too long: %.200s…", dir);
 }
 
-/* One that may not be looked at is there. */
-static bool is_there(const char *dir, const char *name, trm_fs *fs)
+/* A series of probes; the first one that gets no answer ends it. */
+typedef struct probing {
+    trm_fs *fs;
+    trm_status status;
+    trm_err *err;
+} probing;
+
+/* NULL: it is absent, or `self` has failed. */
+static trm_file *probe(probing *self, const char *dir, const char *name)
 {
     char path[PATH_BYTES];
-    trm_file *file;
-    if (join(path, dir, name, NULL) != TRM_OK)
-        return false;
-    trm_status status = fs->ops->open(fs, path, TRM_FS_READ, &file, NULL);
-    if (status == TRM_OK)
-        fs->ops->close(file);
-    return status != TRM_ELOST;
+    trm_file *file = NULL;
+    if (self->status != TRM_OK || join(path, dir, name, NULL) != TRM_OK)
+        return NULL;
+    trm_status status = self->fs->ops->open(self->fs, path, TRM_FS_READ, &file, self->err);
+    self->status = status == TRM_ELOST ? TRM_OK : status;
+    return status == TRM_OK ? file : NULL;
+}
+
+static bool is_there(probing *self, const char *dir, const char *name)
+{
+    trm_file *file = probe(self, dir, name);
+    if (file)
+        self->fs->ops->close(file);
+    return file != NULL;
 }
 
 static bool is_manifest(const char *output_dir, trm_fs *fs)
@@ -88,18 +102,21 @@ bool trm_state_has_nothing_done(const char *state_dir, trm_fs *fs)
     return nothing;
 }
 
+static bool is_locked(probing *self, const char *output_dir)
+{
+    bool locked = false;
+    trm_file *file = probe(self, output_dir, TRM_STATE_DIR_NAME "/" TRM_LOCK_NAME);
+    if (!file)
+        return false;
+    if (self->fs->ops->locked(file, &locked, NULL) != TRM_OK) /* a file system without locks */
+        locked = false;
+    self->fs->ops->close(file);
+    return locked;
+}
+
 bool trm_state_in_use(const char *output_dir, trm_fs *fs)
 {
-    char path[PATH_BYTES];
-    trm_file *file;
-    bool in_use = false;
-    if (join(path, output_dir, TRM_STATE_DIR_NAME "/" TRM_LOCK_NAME, NULL) != TRM_OK ||
-        fs->ops->open(fs, path, TRM_FS_READ, &file, NULL) != TRM_OK)
-        return false;
-    if (fs->ops->locked(file, &in_use, NULL) != TRM_OK)
-        in_use = false;
-    fs->ops->close(file);
-    return in_use;
+    return is_locked(&(probing){.fs = fs}, output_dir);
 }
 
 /* With --state the output directory says where the state is. */
@@ -142,43 +159,47 @@ static trm_status read_output_dir(trm_state_look *self, trm_fs *fs, trm_err *err
 }
 
 /* One file is written in a directory beside it. */
-static trm_status look_for_single(trm_state_look *self, const char *file, trm_fs *fs, trm_err *err)
+static trm_status look_for_single(trm_state_look *self, const char *file, probing *probes)
 {
     char path[PATH_BYTES];
     if (join(path, ".", file, NULL) == TRM_OK &&
         trm_single_name(file[0] == '/' ? file : path, self->output_dir, PATH_BYTES) == TRM_OK &&
         join(self->state_dir, self->output_dir, TRM_STATE_DIR_NAME, NULL) == TRM_OK &&
-        is_there(self->state_dir, TRM_LOCK_NAME, fs))
+        is_there(probes, self->state_dir, TRM_LOCK_NAME))
         return TRM_OK;
-    bool is_file = is_there(file[0] == '/' ? "" : ".", file, fs) && !is_there(file, ".", fs);
-    return trm_err_set(err, TRM_EINPUT, "there is no job in '%s'%s", file,
+    if (probes->status != TRM_OK)
+        return probes->status;
+    bool is_file = is_there(probes, file[0] == '/' ? "" : ".", file);
+    return trm_err_set(probes->err, TRM_EINPUT, "there is no job in '%s'%s", file,
                        is_file ? ": it is a file, and a finished --single job keeps no state" : "");
 }
 
 trm_status trm_state_look_at(trm_state_look *self, const char *dir, trm_fs *fs, trm_err *err)
 {
     char private_dir[PATH_BYTES];
+    probing probes = {.fs = fs, .err = err};
     *self = (trm_state_look){.in_use = false};
     trm_status status = join(private_dir, dir, TRM_STATE_DIR_NAME, err);
     if (status != TRM_OK)
         return status;
-    if (is_there(dir, TRM_IDENTITY_NAME, fs)) {
+    if (is_there(&probes, dir, TRM_IDENTITY_NAME)) {
         snprintf(self->state_dir, sizeof self->state_dir, "%s", dir);
         status = read_output_dir(self, fs, err);
-    } else if (is_there(private_dir, TRM_IDENTITY_NAME, fs) ||
-               is_there(private_dir, TRM_ELSEWHERE_NAME, fs) || is_there(private_dir, TRM_LOCK_NAME, fs)) {
+    } else if (is_there(&probes, private_dir, TRM_IDENTITY_NAME) ||
+               is_there(&probes, private_dir, TRM_ELSEWHERE_NAME) ||
+               is_there(&probes, private_dir, TRM_LOCK_NAME)) {
         snprintf(self->output_dir, sizeof self->output_dir, "%s", dir);
         memcpy(self->state_dir, private_dir, sizeof self->state_dir);
-        if (is_there(private_dir, TRM_ELSEWHERE_NAME, fs))
+        if (is_there(&probes, private_dir, TRM_ELSEWHERE_NAME))
             status = follow_elsewhere(self, fs, err);
     } else {
-        status = look_for_single(self, dir, fs, err);
+        status = look_for_single(self, dir, &probes);
     }
     if (status != TRM_OK)
         return status;
-    self->in_use = trm_state_in_use(self->output_dir, fs);
-    bool success = is_there(self->output_dir, TRM_SUCCESS_NAME, fs);
+    self->in_use = is_locked(&probes, self->output_dir);
+    bool success = is_there(&probes, self->output_dir, TRM_SUCCESS_NAME);
     self->is_old = success && trm_replace_pending(fs, self->output_dir);
     self->done = success && !self->is_old;
-    return TRM_OK;
+    return probes.status;
 }

@@ -2,6 +2,7 @@
  * leaves nothing behind. */
 #include "jobs/names.h"
 #include "runtime/diag.h"
+#include "scheduler/state_clear.h"
 #include "scheduler/state_dir.h"
 #include "scheduler/state_look.h"
 #include "scheduler/state_replace.h"
@@ -673,6 +674,7 @@ static void what_is_half_written_is_cleared_and_nothing_else(void **state)
     assert_false(there(&self, "state/plan.new"));
     assert_false(there(&self, "state/split-points-01234567.new"));
     assert_true(there(&self, "state/notes.new"));
+    assert_false(trm_state_is_own_name("crash-2024-05") || trm_state_is_own_name("side-effects.txt"));
     close_it(&self);
     place_close(&self);
 }
@@ -722,6 +724,28 @@ static trm_status open_in_memory(trm_state_dir *dir, const trm_spec *spec, trm_f
     status = trm_state_dir_open(dir, spec, &submission, fs, &err);
     trm_submission_close(&submission);
     return status;
+}
+
+/* Not as a missing file, a launch that has ended, or a job that is done. */
+static void an_error_while_looking_is_reported_as_it_is(void **state)
+{
+    static trm_state_look look;
+    char out[] = "/out", inside[] = "/out/.trireme";
+    trm_spec spec = {.output_dir = out, .state_dir = inside, .tasks = 3, .partitions = 1};
+    trm_fs *fs = trm_fs_mem_create(1);
+    trm_state_dir dir;
+    trm_err err;
+    assert_int_equal(open_in_memory(&dir, &spec, fs), TRM_OK);
+    for (unsigned call = 0; call < 10; call++) {
+        trm_fs_mem_fail(fs, TRM_FS_MEM_OPEN, call, 1, TRM_EIO);
+        trm_status status = trm_state_look_at(&look, out, fs, &err);
+        if (call == 0 || status != TRM_OK)
+            assert_int_equal(status, TRM_EIO);
+        else
+            assert_true(look.in_use && !look.done);
+    }
+    trm_state_dir_close(&dir);
+    trm_fs_mem_destroy(fs);
 }
 
 /* Also when a process before it died between making a directory and making its name durable: it is
@@ -1142,6 +1166,7 @@ int main(void)
         cmocka_unit_test(what_is_said_to_be_done_outlives_a_loss_of_power),
         cmocka_unit_test(what_is_half_written_is_cleared_and_nothing_else),
         cmocka_unit_test(who_only_looks_sees_where_and_whether),
+        cmocka_unit_test(an_error_while_looking_is_reported_as_it_is),
     };
     trm_diag_configure(TRM_DIAG_ERROR, -1); /* machines that stop are warned of */
     return cmocka_run_group_tests(tests, NULL, NULL);
