@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
@@ -44,6 +45,10 @@ typedef struct text {
 
 /* Prepared in advance: a signal handler must neither format nor allocate. */
 static text path, headline, facts;
+
+static const int numbers[] = {TRM_SIGNALS_OF_CRASH};
+static struct sigaction replaced[sizeof numbers / sizeof numbers[0]];
+static size_t replaced_count;
 
 /* ---- In the handler ---------------------------------------------------------------------------------- */
 
@@ -76,33 +81,59 @@ static bool put_report(int fd)
     return true;
 }
 
-static void on_crash(int number)
+/* In one write: other ranks share the stream. */
+static void say(const char *begin, const text *rest)
 {
-    static bool has_crashed;
-    static text message;
+    static text line;
+    memset(&line, 0, sizeof line);
+    add(&line, begin);
+    add(&line, rest->is);
+    add(&line, "\n");
+    put(STDERR_FILENO, line.is);
+}
+
+static void allow_to_kill(int number)
+{
+    sigset_t one;
+    sigemptyset(&one);
+    sigaddset(&one, number);
+    signal(number, SIG_DFL);
+    pthread_sigmask(SIG_UNBLOCK, &one, NULL);
+}
+
+static void report(int number, const siginfo_t *info)
+{
     char thread[17] = "";
-    while (__atomic_test_and_set(&has_crashed, __ATOMIC_SEQ_CST))
-        pause(); /* another thread reports, and ends the process */
-    signal(SIGALRM, SIG_DFL);
     alarm(WRITE_WAIT_S);
+    allow_to_kill(SIGALRM);
     prctl(PR_GET_NAME, thread);
     add_number(&path, (unsigned)getpid());
     add_number(&headline, (unsigned)number);
     add(&headline, " in thread ");
     add(&headline, thread);
-    int fd = open(path.is, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (fd >= 0 && put_report(fd) && close(fd) == 0) {
-        add(&message, "trireme: error: ");
-        add(&message, headline.is);
-        add(&message, "; the crash report is in ");
-        add(&message, path.is);
-        add(&message, "\n");
-        put(STDERR_FILENO, message.is);
-    } else {
-        put_report(STDERR_FILENO);
+    if (info->si_code <= SI_USER && info->si_pid != getpid()) {
+        add(&headline, TRM_CRASH_SENT_BY);
+        add_number(&headline, (unsigned)info->si_pid);
     }
+    say("trireme: error: ", &headline); /* first: the file system may hang, and the unwinder may crash */
+    int fd = open(path.is, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd >= 0 && put_report(fd) && close(fd) == 0)
+        say("trireme: the crash report is in ", &path);
+    else
+        put_report(STDERR_FILENO);
+}
+
+/* All signals are blocked here, but an abort() in the unwinder still enters it a second time. */
+static void on_crash(int number, siginfo_t *info, void *context)
+{
+    static long reporter;
+    long thread = syscall(SYS_gettid), first = 0;
+    if (__atomic_compare_exchange_n(&reporter, &first, thread, false, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST))
+        report(number, info);
+    else if (first != thread)
+        sleep(WRITE_WAIT_S); /* the other thread ends the process */
     signal(number, SIG_DFL);
-    raise(number);
+    raise(number); /* delivered on return, so that a core file shows the fault */
 }
 
 /* ---- Before ------------------------------------------------------------------------------------------ */
@@ -140,9 +171,8 @@ static void prepare(const trm_spec *spec, int rank, int argc, char **argv)
 
 void trm_crash_watch(const trm_spec *spec, int rank, int argc, char **argv)
 {
-    static const int numbers[] = {TRM_SIGNALS_OF_CRASH};
     static char stack[SIGNAL_STACK_BYTES];
-    struct sigaction action = {.sa_handler = on_crash, .sa_flags = SA_ONSTACK};
+    struct sigaction action = {.sa_sigaction = on_crash, .sa_flags = SA_SIGINFO | SA_ONSTACK};
     void *frame;
 #ifdef TRM_SANITIZED
     return;
@@ -150,6 +180,14 @@ void trm_crash_watch(const trm_spec *spec, int rank, int argc, char **argv)
     prepare(spec, rank, argc, argv);
     backtrace(&frame, 1); /* loads the unwinder now: it allocates */
     sigaltstack(&(stack_t){.ss_sp = stack, .ss_size = sizeof stack}, NULL);
-    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
-        sigaction(numbers[i], &action, NULL);
+    sigfillset(&action.sa_mask);
+    for (; replaced_count < sizeof numbers / sizeof numbers[0]; replaced_count++)
+        sigaction(numbers[replaced_count], &action, &replaced[replaced_count]);
+}
+
+void trm_crash_unwatch(void)
+{
+    for (size_t i = 0; i < replaced_count; i++)
+        sigaction(numbers[i], &replaced[i], NULL);
+    replaced_count = 0;
 }

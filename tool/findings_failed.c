@@ -1,6 +1,7 @@
 /* Why a job has failed, or does not get on: see findings.h. */
 #include "config.h" /* system extensions, before any header of the system */
 
+#include "tool/crash.h"
 #include "tool/findings_self.h"
 
 #include "jobs/names.h"
@@ -151,9 +152,10 @@ static void add_crashes(trm_findings *self, const trm_history *history)
     made->always = true;
     WHAT(made, "%.300s%s.", history->crash_headline,
          history->crashes > 1 ? ", and other processes crashed too" : "");
-    HELP(made,
-         "This is a bug in Trireme or MPI. Please report it with the file '%.600s/%.200s', which has the "
-         "versions, the command and a back-trace.",
+    HELP(made, "%s The file '%.600s/%.200s' has the versions, the command and a back-trace.",
+         strstr(history->crash_headline, TRM_CRASH_SENT_BY)
+             ? "The signal came from outside: find out who sent it."
+             : "This is probably a bug in Trireme or MPI: please report it.",
          history->look.state_dir, history->crash_name);
 }
 

@@ -133,6 +133,7 @@ int trm_run_command(int argc, char **argv, const char *command, bool own_program
         else
             code = trm_launch(&options, argc, argv);
         trm_metrics_end(&metrics, code);
+        trm_crash_unwatch();
     }
     trm_options_close(&options);
     return code;

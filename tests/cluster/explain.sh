@@ -125,12 +125,16 @@ old=
 await 'the job is at its gate' test -e "$work/gate.waiting" && await 'somebody leads' has_other_leader && kill -SEGV "$pid" || fail "$name" "$why"
 : >"$work/gate"
 wait $job || fail "$name" "exit status $?"
-report=$work/out/.trireme/crash-$(uname -n)-$pid
+report=$work/out/.trireme/trireme.crash-$(uname -n)-$pid
 sed 's/^/    /' "$report"
 for text in '^version  *[0-9]' '^MPI ' '^libraries ' '^command .*--election-timeout 300ms' 'libtrireme.*0x'; do
     grep -q "$text" "$report" || fail "$name" "the report has no '$text'"
 done
 grep -qF "$report" "$work/crashed" || fail "$name" "the job does not name the report: $(cat "$work/crashed")"
-explained 'crashed on' 'signal 11' "$report"
+explained 'crashed on' 'signal 11' "sent by process $$" 'came from outside' "$report"
+
+name="a crash of the user's program is not Trireme's"
+CRASH_AT_EXIT=1 "$builddir/tests/kernels/own_program" -q -n 1 "$work/lines" -o "$work/own" 2>"$work/err"
+[ $? = 134 ] && ! grep -q crashed "$work/err" && pass "$name" || fail "$name" 'it is, or there was none'
 
 finish

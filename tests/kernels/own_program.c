@@ -1,6 +1,8 @@
 /* A program of a user's own: counts lines. With -p fail its map says something and fails. */
 #include "jobs/trireme.h"
 
+#include <stdlib.h>
+
 #include <stdio.h>
 
 TRM_PARAM(bool, fail, false, "fails");
@@ -17,3 +19,10 @@ static int map(trm_task *task, const trm_record *line)
 }
 
 TRM_JOB(own, .in = {{.map = map, .value = "u", .fold = trm_sum}}, .totals = {"lines_seen"});
+
+/* Only the process that was started first. */
+__attribute__((constructor)) static void crash_at_exit_if_asked(void)
+{
+    if (getenv("CRASH_AT_EXIT") && unsetenv("CRASH_AT_EXIT") == 0)
+        atexit(abort);
+}
