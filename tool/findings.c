@@ -127,6 +127,16 @@ static void find_tail(const trm_findings *self, const trm_history *history, trm_
     for (size_t i = 0; i < history->unlisted_count; i++)
         if (trm_stage_sum_has(stage, &history->unlisted[i].sum) && history->unlisted[i].sum.to_ms > begin_ms)
             begin_ms = history->unlisted[i].sum.to_ms;
+    /* Short tasks may be queued behind the longest, and end last. The other tasks can keep executors busy for
+     * `others_ms` at most. */
+    const trm_past *longest = &history->tasks[stage->longest];
+    uint64_t others_ms = (stage->busy_ms - stage->wasted_ms - trm_past_ms(longest)) / (few - 1);
+    if (count > few && longest->from_ms >= stage->from_ms && trm_past_ms(longest) > 2 * others_ms &&
+        longest->from_ms + others_ms < begin_ms) {
+        stage->tail = stage->longest;
+        stage->tail_ms = trm_past_ms(longest) - others_ms;
+        return;
+    }
     if (begin_ms >= ends[count - 1])
         return;
     stage->tail_ms = ends[count - 1] - begin_ms;
@@ -183,8 +193,9 @@ static void add_unlisted(trm_stage_sum *stage)
     uint64_t *parts[] = {&stage->read_ms, &stage->write_ms,    &stage->sync_ms,
                          &stage->sort_ms, &stage->compress_ms, &stage->queued_ms,
                          &stage->wait_ms, &stage->spills,      &stage->merge_passes};
-    for (size_t i = 0; stage->busy_ms && i < sizeof parts / sizeof parts[0]; i++)
-        *parts[i] += (uint64_t)((double)*parts[i] / (double)stage->busy_ms * (double)stage->unlisted_ms);
+    uint64_t measured_ms = stage->busy_ms - stage->wasted_ms;
+    for (size_t i = 0; measured_ms && i < sizeof parts / sizeof parts[0]; i++)
+        *parts[i] += (uint64_t)((double)*parts[i] / (double)measured_ms * (double)stage->unlisted_ms);
     stage->tasks += stage->unlisted;
     stage->busy_ms += stage->unlisted_ms;
 }

@@ -27,7 +27,7 @@ static uint64_t shared(const trm_findings *self, uint64_t ms)
 /* Whether files took a large part of a stage's time. A host that is overloaded too does not hide that. */
 static bool is_much(const trm_stage_sum *stage, uint64_t ms)
 {
-    return ms * FILES_SHARE + stage->queued_ms >= stage->busy_ms;
+    return ms * FILES_SHARE + stage->queued_ms + stage->wasted_ms >= stage->busy_ms && ms;
 }
 
 static const char *scratch_of(const trm_history *history)

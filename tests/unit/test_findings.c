@@ -132,6 +132,16 @@ static void a_skewed_key(void **state)
            "`.fold`");
 }
 
+static void a_short_task_behind_the_skewed_one(void **state)
+{
+    begin();
+    for (unsigned i = 0; i < RANKS; i++)
+        task("reduce", i, i, i ? 0 : 9000, 50, ",\"cpu_ms\":50,\"bytes_in\":1000");
+    task("reduce", 4, 0, 0, 9000, ",\"cpu_ms\":8900,\"bytes_in\":900000");
+    read_back(DONE);
+    expect("skew", "reduce task 4", "--partitions");
+}
+
 static void a_large_partition(void **state)
 {
     begin();
@@ -436,6 +446,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(nothing_stands_out),
         cmocka_unit_test(a_skewed_key),
+        cmocka_unit_test(a_short_task_behind_the_skewed_one),
         cmocka_unit_test(a_large_partition),
         cmocka_unit_test(few_partitions),
         cmocka_unit_test(a_slow_host),
