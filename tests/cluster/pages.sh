@@ -7,9 +7,11 @@
 . "$srcdir/tests/support/steps.sh"
 mkdir "$work/bin"
 printf '#!/bin/sh\ncat >/dev/null\n' >"$work/bin/sbatch" # the pages do not need a Slurm here
+ln -s "$(command -v cp)" "$work/bin/convert" # nor ImageMagick
 chmod +x "$work/bin/sbatch"
+! /usr/bin/python3 -c 'import numpy' 2>/dev/null || ln -s /usr/bin/python3 "$work/bin" # the first on PATH may lack it
 PATH=$builddir:$work/bin:$PATH
-export PATH
+export PATH PBS_O_WORKDIR=.
 export OMPI_MCA_rmaps_base_oversubscribe=1 PRTE_MCA_rmaps_default_mapping_policy=:oversubscribe # for the pages' own mpirun
 
 inputs() {
@@ -39,7 +41,10 @@ inputs() {
     gzip -c logs/events >logs/more.gz
     printf '#!/bin/sh\nexec tr -s "[:blank:]" "\\n"\n' >tokens.py
     printf '#!/bin/sh\nexec uniq -c\n' >sum.py
-    chmod +x tokens.py sum.py
+    printf '#!/bin/sh\necho "$2"\n' >sim
+    chmod +x tokens.py sum.py sim
+    seq 3 | tee seeds.txt >photo.jpg
+    [ "$name" != teravalidate ] || ln -s ../terasort/sorted sorted
 }
 
 for page in "$srcdir"/docs/running.md "$srcdir"/docs/examples/*.md; do
@@ -48,6 +53,10 @@ for page in "$srcdir"/docs/running.md "$srcdir"/docs/examples/*.md; do
     for step in step-*; do
         [ -e "$step" ] || continue
         name="$(basename "$page"): $(grep -m 1 . "$step" | cut -c 1-70)"
+        if grep -q 'import numpy' "$step" && ! python3 -c 'import numpy' 2>/dev/null; then
+            skip "$name" 'there is no numpy'
+            continue
+        fi
         timeout -k 60 $((4 * JOB_SECONDS)) sh -e "$step" >"$work/stdout" 2>"$work/err" && pass "$name" || fail "$name" "exit status $?"
     done
 done

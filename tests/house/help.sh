@@ -59,12 +59,12 @@ done
 # ---- The pages ----
 
 pages="$srcdir/README.md $srcdir/docs/*.md $srcdir/docs/examples/*.md"
-# A block of commands is run by a test, or says to those who read the source that it is not.
+# A block of commands or code is run by a test, or tells those who read the source why it is not.
 marked() {
     # shellcheck disable=SC2086
     awk 'FNR == 1 { inside = 0 }
-        /^```/ { inside = !inside; begins = inside && /^```sh/ && before !~ /^<!-- (run|not run|file)/; before = ""; next }
-        begins && !/^#!/ { print FILENAME ":" FNR ": put <!-- run --> or <!-- not run --> before the block: " $0 }
+        /^```/ { inside = !inside; begins = inside && /^```(sh|bash|c|python)$/ && before !~ /^<!-- (run|not run: [^ ]+ [^-]|file)/; before = ""; next }
+        begins { print FILENAME ":" FNR ": put <!-- run --> or <!-- not run: REASON --> before the block: " $0 }
         !inside && /^    trireme / { print FILENAME ":" FNR ": commands belong into a block of their own: " $0 }
         { begins = 0; before = $0 }' $pages
 }
