@@ -526,6 +526,7 @@ void trm_begun_encode(const trm_begun *self, trm_writer *out)
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
     trm_put_varint(out, self->ms);
+    trm_put_varint(out, self->executor);
 }
 
 void trm_begun_decode(trm_begun *self, trm_reader *in)
@@ -534,6 +535,7 @@ void trm_begun_decode(trm_begun *self, trm_reader *in)
     self->task = get_task(in);
     self->attempt = get_u32_varint(in);
     self->ms = get_u32_varint(in);
+    self->executor = get_u32_varint(in);
 }
 
 void trm_begin_encode(const trm_begin *self, trm_writer *out)

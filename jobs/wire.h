@@ -48,7 +48,7 @@
 #include "runtime/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 14u
+#define TRM_WIRE_VERSION 15u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -265,6 +265,7 @@ typedef struct trm_pulse {
 typedef struct trm_begun {
     uint32_t task, attempt;
     uint32_t ms; /* since it began, saturating */
+    uint32_t executor;
 } trm_begun;
 
 typedef struct trm_end {

@@ -20,6 +20,7 @@ typedef struct held {
 struct trm_attempts {
     const trm_turn *turn;
     trm_ranks *ranks;
+    trm_events *events;
     const trm_stages *stages;
     trm_running *at; /* free ones are linked by `next` */
     uint32_t room, used, free;
@@ -34,13 +35,17 @@ struct trm_attempts {
     uint32_t telling_count;
 };
 
-trm_status trm_attempts_create(trm_attempts **out, const trm_turn *turn, trm_ranks *ranks, trm_err *err)
+trm_status trm_attempts_create(trm_attempts **out, const trm_turn *turn, trm_ranks *ranks, trm_events *events,
+                               trm_err *err)
 {
     uint32_t count = turn->config->ranks;
     trm_attempts *self = calloc(1, sizeof *self);
     if (self) {
-        *self = (trm_attempts){
-            .turn = turn, .ranks = ranks, .stages = &turn->job->stages, .free = TRM_RUNNING_NONE};
+        *self = (trm_attempts){.turn = turn,
+                               .ranks = ranks,
+                               .events = events,
+                               .stages = &turn->job->stages,
+                               .free = TRM_RUNNING_NONE};
         self->of_rank = calloc(count, sizeof *self->of_rank);
         self->telling = malloc(count * sizeof *self->telling);
     }
@@ -214,6 +219,28 @@ void trm_attempts_remove(trm_attempts *self, uint32_t number)
     self->used--;
 }
 
+void trm_attempts_note_abandoned(const trm_attempts *self, uint32_t number, const char *why)
+{
+    const trm_running *at = &self->at[number];
+    if (!at->begun)
+        return;
+    uint64_t now_ms = self->turn->wall_ms, seen_ms = now_ms - (trm_turn_ms(self->turn) - at->seen_ms);
+    bool still_runs = trm_ranks_at(self->ranks, at->rank)->state == TRM_RANK_READY;
+    trm_report report = {.task = at->task,
+                         .attempt = at->attempt,
+                         .executor = at->executor,
+                         .started_ms = seen_ms - at->ran_ms,
+                         .ended_ms = still_runs ? now_ms : seen_ms};
+    trm_events_abandoned(self->events, at->rank, &report, why);
+}
+
+void trm_attempts_note_all_abandoned(const trm_attempts *self, const char *why)
+{
+    for (uint32_t i = 0; i < self->turn->config->ranks; i++)
+        for (uint32_t at = self->of_rank[i].first; at != TRM_RUNNING_NONE; at = self->at[at].next)
+            trm_attempts_note_abandoned(self, at, why);
+}
+
 void trm_attempts_end(const trm_attempts *self, uint32_t rank, uint32_t task, uint32_t attempt)
 {
     trm_order_encode(&(trm_order){.task = task, .attempt = attempt},
@@ -224,6 +251,7 @@ void trm_attempts_end(const trm_attempts *self, uint32_t rank, uint32_t task, ui
 void trm_attempts_cancel(trm_attempts *self, uint32_t number)
 {
     trm_running it = self->at[number];
+    trm_attempts_note_abandoned(self, number, "it was cancelled in favour of another attempt");
     trm_attempts_remove(self, number);
     if (trm_ranks_at(self->ranks, it.rank)->state == TRM_RANK_READY)
         trm_attempts_end(self, it.rank, it.task, it.attempt);
@@ -239,7 +267,12 @@ void trm_attempts_begun(trm_attempts *self, uint32_t from, const trm_begun *said
     if (said->task >= trm_stages_tasks(self->stages))
         return;
     uint32_t number = trm_attempts_find(self, said->task, from, said->attempt);
-    if (number == TRM_RUNNING_NONE || self->at[number].begun)
+    if (number == TRM_RUNNING_NONE)
+        return;
+    self->at[number].executor = said->executor;
+    self->at[number].seen_ms = trm_turn_ms(self->turn);
+    self->at[number].ran_ms = said->ms;
+    if (self->at[number].begun)
         return;
     self->at[number].begun = true;
     self->begun[self->at[number].stage]++;

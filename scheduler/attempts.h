@@ -17,6 +17,8 @@ typedef struct trm_running {
     uint32_t next;     /* of its rank, in the order in which they were given out; TRM_RUNNING_NONE */
     uint32_t previous;
     uint32_t other; /* of its task; TRM_RUNNING_NONE */
+    uint32_t executor, seen_ms,
+        ran_ms; /* by the last pulse that named it: where, when, how long until then */
     uint16_t stage;
     bool begun;       /* its executor has begun it */
     bool recalled;    /* its rank was asked to give it back */
@@ -25,8 +27,9 @@ typedef struct trm_running {
 
 typedef struct trm_attempts trm_attempts;
 
-/* For turn->job; borrows turn and ranks. TRM_ENOMEM. */
-trm_status trm_attempts_create(trm_attempts **out, const trm_turn *turn, trm_ranks *ranks, trm_err *err);
+/* For turn->job; borrows turn, ranks and events. TRM_ENOMEM. */
+trm_status trm_attempts_create(trm_attempts **out, const trm_turn *turn, trm_ranks *ranks, trm_events *events,
+                               trm_err *err);
 bool trm_attempts_grow(trm_attempts *self);    /* the job has got more stages; false: no memory */
 void trm_attempts_destroy(trm_attempts *self); /* NULL is fine */
 
@@ -47,6 +50,9 @@ bool trm_attempts_reserve(trm_attempts *self, uint32_t count);
 /* False: no memory for it, or the task has two. */
 bool trm_attempts_add(trm_attempts *self, uint32_t task, uint32_t rank, uint32_t attempt);
 void trm_attempts_remove(trm_attempts *self, uint32_t number);
+/* Records that the master no longer waits for its report, if it is known to have begun. */
+void trm_attempts_note_abandoned(const trm_attempts *self, uint32_t number, const char *why);
+void trm_attempts_note_all_abandoned(const trm_attempts *self, const char *why);
 /* Removes it and tells its rank. If there is no room for that it runs to its end for nothing. */
 void trm_attempts_cancel(trm_attempts *self, uint32_t number);
 /* … one that is not among them: another master has ordered it, and it is of no use. */

@@ -225,6 +225,7 @@ void trm_dispatch_take_back(trm_dispatch *self, uint32_t rank, const char *why)
     while ((last = trm_attempts_last_of_rank(self->attempts, rank)) != TRM_RUNNING_NONE &&
            trm_turn_runs(self->turn)) {
         uint32_t task = trm_attempts_at(self->attempts, last)->task;
+        trm_attempts_note_abandoned(self->attempts, last, why);
         trm_attempts_remove(self->attempts, last);
         if (trm_attempts_of_task(self->attempts, task) != TRM_RUNNING_NONE)
             continue;

@@ -26,7 +26,7 @@ struct trm_events {
     const trm_turn *turn;
     trm_journal journal;
     const char *phase;
-    unsigned tasks, failures; /* listed */
+    unsigned tasks, failures, abandoned; /* listed */
     stage_count stage[TRM_STAGES_MAX];
     uint32_t stages; /* beyond them no task is unlisted */
     unsigned slow;   /* listed beyond TRM_EVENT_TASKS_MAX */
@@ -292,6 +292,17 @@ void trm_events_failure(trm_events *self, uint32_t from, const trm_report *repor
     snprintf(name, sizeof name, "%s-%05u.e%llu.a%u", trm_stages_kind_name(stages, report->task),
              trm_stages_number(stages, report->task), (unsigned long long)self->turn->epoch, report->attempt);
     trm_journal_words(&self->journal, name, report->text_len ? report->text : "", report->text_len);
+}
+
+void trm_events_abandoned(trm_events *self, uint32_t rank, const trm_report *known, const char *why)
+{
+    if (self->abandoned == TRM_EVENT_TASKS_MAX)
+        return;
+    self->abandoned++;
+    trm_json *json = begin(self, "abandoned");
+    put_attempt(self, json, rank, known);
+    trm_json_string(json, "why", why);
+    end(self);
 }
 
 void trm_events_speculated(trm_events *self, const trm_order *order, uint32_t rank, uint32_t first_rank)

@@ -31,6 +31,8 @@ void trm_events_printed(trm_events *self, uint32_t rank, uint32_t task, uint32_t
                         size_t len);
 /* `counts`: as an attempt of its task. */
 void trm_events_failure(trm_events *self, uint32_t from, const trm_report *report, bool counts);
+/* No report has come: `known` has what the master knows of the attempt. */
+void trm_events_abandoned(trm_events *self, uint32_t rank, const trm_report *known, const char *why);
 void trm_events_speculated(trm_events *self, const trm_order *order, uint32_t rank, uint32_t first_rank);
 void trm_events_trial(trm_events *self, uint32_t from, const trm_report *report);
 void trm_events_skip(trm_events *self, const trm_skip *skip, const char *why, size_t why_len);

@@ -396,7 +396,7 @@ static trm_status make_job(trm_master *self, trm_err *err)
     const trm_turn *turn = &self->turn;
     trm_status status = trm_tasks_create(&self->tasks, turn, self->ranks, err);
     if (status == TRM_OK)
-        status = trm_attempts_create(&self->attempts, turn, self->ranks, err);
+        status = trm_attempts_create(&self->attempts, turn, self->ranks, self->events, err);
     if (status == TRM_OK)
         status = trm_replicas_create(&self->replicas, turn, self->events, self->ranks, self->tasks, err);
     if (status == TRM_OK)

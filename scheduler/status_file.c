@@ -256,6 +256,8 @@ void trm_status_file_write_end(trm_status_file *self, const trm_status_of *of)
 {
     write_bindings(self, of->events);
     trm_events_sums(of->events, of->progress->outputs_copied, of->progress->outputs_copied_bytes);
+    if (of->attempts)
+        trm_attempts_note_all_abandoned(of->attempts, "the launch ended");
     trm_events_end(of->events, state_of(of), of->end);
     trm_journal_flush(trm_events_journal(of->events));
     write_status(of, true);

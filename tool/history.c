@@ -329,7 +329,7 @@ static bool take(trm_history *self, const trm_json_doc *doc)
         take_attempt(&r, TRM_ATTEMPT_DONE);
     else if (strcmp(what, "failed") == 0)
         take_attempt(&r, TRM_ATTEMPT_FAILED);
-    else if (strcmp(what, "returned") == 0)
+    else if (strcmp(what, "returned") == 0 || strcmp(what, "abandoned") == 0)
         take_attempt(&r, TRM_ATTEMPT_RETURNED);
     else if (strcmp(what, "probe") == 0)
         take_attempt(&r, TRM_ATTEMPT_TRIAL);

@@ -15,7 +15,7 @@
 typedef enum trm_attempt_end {
     TRM_ATTEMPT_DONE = 0,
     TRM_ATTEMPT_FAILED,   /* as an attempt of its task */
-    TRM_ATTEMPT_RETURNED, /* cancelled, or without an input: nobody is to blame */
+    TRM_ATTEMPT_RETURNED, /* cancelled, lost with its rank, or without an input: nobody is to blame */
     TRM_ATTEMPT_TRIAL     /* looked for a bad record */
 } trm_attempt_end_kind;
 

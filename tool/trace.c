@@ -162,6 +162,8 @@ static void take_attempt(tracing *self, const trm_json_doc *doc, const char *how
         return;
     from_ms = from_ms < at->end_ms ? at->end_ms : from_ms;
     name_stage(self, doc, name);
+    if (strcmp(how, "task") != 0) /* viewers colour slices by name */
+        snprintf(name + strlen(name), sizeof name - strlen(name), " (%s)", how);
     trm_json *json = begin(self, "X", name, rank + 1, executor + 1);
     trm_json_string(json, "cat", how);
     trm_json_u64(json, "ts", from_ms * US_PER_MS);
@@ -223,7 +225,7 @@ static bool take_launch(tracing *self, const trm_json_doc *doc)
 
 static bool take(void *context, trm_json_doc *doc)
 {
-    static const char *const attempts[] = {"task", "failed", "returned", "probe"};
+    static const char *const attempts[] = {"task", "failed", "returned", "abandoned", "probe"};
     tracing *self = context;
     const char *what = text(doc, "event");
     for (size_t i = 0; i < sizeof attempts / sizeof attempts[0]; i++)

@@ -65,6 +65,40 @@ else
     skip 'a trace' 'there is no python3'
 fi
 
+# ---- Attempts that never report ----
+
+# Reduces wait at a gate. A rank is killed, and then the job is stopped.
+name='attempts that end with their rank have a bar'
+rm -rf "$work/out"
+seq 100 >"$work/keys"
+"$trireme" run -q -n 3 --executors 1 --partitions 3 -p gate="$work/never" "$kernels/kernel_slow.so" "$work/keys" -o "$work/out" 2>"$work/err" &
+job=$!
+follower_reduces() {
+    leader=$(field leader_rank) && [ -n "$leader" ] &&
+        [ "$(grep -o '"state":"ready","voter":true' "$work/out/.trireme/status.json" | wc -l)" = 3 ] &&
+        victim=$(grep -o '"stage":"reduce","task":[0-9]*,"rank":[0-9]*' "$work/out/.trireme/status.json" | sed 's/.*://' | grep -vxm 1 "$leader")
+}
+if await 'a follower reduces' follower_reduces &&
+    kill -9 "$(sed -n "s/.*\"rank\":$victim,\"host\":\"[^\"]*\",\"pid\":\([0-9]*\).*/\1/p" "$work/out/.trireme/status.json")" &&
+    await 'its attempt is recorded' grep -q "\"abandoned\",\"stage\":\"reduce\".*\"rank\":$victim," "$event_record"; then
+    why=
+fi
+kill $job
+wait $job
+"$trireme" report "$work/out" -o "$pages/lost-rank.html" 2>"$work/err"
+echo 'cancelled, lost or given back' >"$pages/lost-rank.html.expected"
+"$trireme" report --trace "$work/trace.json" "$work/out" 2>"$work/err"
+[ -z "$why" ] && grep -q "reduce (abandoned)\",\"pid\":$((victim + 1))," "$work/trace.json" && pass "$name" || fail "$name" "${why:-no slice}"
+
+name='an attempt that is overtaken is recorded, on its executor'
+rm -rf "$work/out"
+"$trireme" run -q -n 1 --executors 2 --partitions 2 -p gate="$work/open" "$kernels/kernel_slow.so" "$work/keys" -o "$work/out" 2>"$work/err" &
+job=$!
+both_reduce() { grep -Eqs '("stage":"reduce","task":.*){2}' "$work/out/.trireme/status.json"; }
+await 'both executors reduce' both_reduce && kill -STOP "$(own_processes | awk '$2 == "trireme-x1" { print $1 }')"
+: >"$work/open"
+wait $job && grep -q '"abandoned".*"executor":1,.*another attempt' "$event_record" && pass "$name" || fail "$name" 'it is not'
+
 # ---- In a browser ----
 
 browser=$(command -v chromium || command -v chromium-browser || command -v google-chrome) && command -v python3 >/dev/null || {

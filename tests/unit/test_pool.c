@@ -156,7 +156,7 @@ static void an_order_that_runs_can_be_cancelled(void **state)
     trm_begun begun;
     assert_false(trm_pool_begun(it.pool, 0, trm_clock_now_ns(), &begun));
     assert_true(trm_pool_begun(it.pool, 1, trm_clock_now_ns() + 7000 * TRM_NS_PER_MS, &begun));
-    assert_true(begun.task == LOOP && begun.attempt == orders[0].attempt);
+    assert_true(begun.task == LOOP && begun.attempt == orders[0].attempt && begun.executor == 1);
     assert_true(begun.ms >= 7000);
     kill(pid, SIGSTOP);
     assert_true(trm_pool_cancel(it.pool, &orders[0]));

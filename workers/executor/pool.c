@@ -324,8 +324,10 @@ bool trm_pool_begun(const trm_pool *self, uint32_t executor, uint64_t now_ns, tr
         return false;
     const trm_order *order = &member->queue[(member->first + running) % TRM_POOL_QUEUE_MAX];
     uint64_t ms = now_ns > began_ns ? (now_ns - began_ns) / TRM_NS_PER_MS : 0;
-    *out = (trm_begun){
-        .task = order->task, .attempt = order->attempt, .ms = ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX};
+    *out = (trm_begun){.task = order->task,
+                       .attempt = order->attempt,
+                       .ms = ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX,
+                       .executor = executor};
     return true;
 }
 
