@@ -212,8 +212,11 @@ static void kill_mpirun(chaos_play *self)
 
 static void end_launcher(chaos_play *self, const chaos_step *step)
 {
-    unsigned launches = self->launches;
+    chaos_status status;
     bool hard = step->fault == CHAOS_KILL_LAUNCHER;
+    if (!hard && !await_settled(self, &status)) /* a launcher that has only just started catches no signal */
+        return;
+    unsigned launches = self->launches;
     self->excused = hard ? CHAOS_EXCUSED_SIGNAL : CHAOS_EXCUSED_INTERRUPTED;
     self->next_ranks = step->ranks;
     chaos_say(self, "the launcher, pid %d, %s", (int)self->launcher, hard ? "is killed" : "gets SIGTERM");
