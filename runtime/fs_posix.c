@@ -71,7 +71,11 @@ static trm_status posix_open(trm_fs *fs, const char *path, int flags, trm_file *
         goto free_file;
     }
     struct stat about;
-    if (fstat(file->fd, &about) != 0 || !S_ISREG(about.st_mode)) {
+    if (fstat(file->fd, &about) != 0) {
+        status = failed(err, "open", path);
+        goto close_fd;
+    }
+    if (!S_ISREG(about.st_mode)) {
         status = trm_err_set(err, TRM_EIO, "%s is not a regular file", path);
         goto close_fd;
     }

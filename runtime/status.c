@@ -64,9 +64,9 @@ trm_status trm_err_set(trm_err *err, trm_status status, const char *format, ...)
 
 static const int transient[] = {EIO, ESTALE, ETIMEDOUT, EINTR};
 
-bool trm_err_is_transient(const trm_err *err)
+bool trm_err_is_transient(const char *text)
 {
-    const char *reason = err ? strrchr(err->text, ':') : NULL;
+    const char *reason = strrchr(text, ':');
     for (size_t i = 0; reason && reason[1] && i < sizeof transient / sizeof transient[0]; i++)
         if (strcmp(reason + 2, strerror(transient[i])) == 0)
             return true;

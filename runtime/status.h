@@ -73,8 +73,8 @@ bool trm_status_valid(uint32_t value);
 trm_status trm_err_set(trm_err *err, trm_status status, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Whether trm_err_errno has made it of an error that a busy file server has now and then. NULL: no. */
-bool trm_err_is_transient(const trm_err *err);
+/* Whether trm_err_errno has made the text of an error that a busy file server has now and then. */
+bool trm_err_is_transient(const char *text);
 
 /* As trm_err_set, with ": " and the text of `error_number` appended. ENOSPC and
  * EDQUOT turn TRM_EIO into TRM_ENOSPACE, ENOMEM into TRM_ENOMEM. A transient error is no fault of an input,

@@ -74,7 +74,8 @@ void trm_publish_destroy(trm_publish *self)
 static void cannot(const trm_publish *self, trm_status status, const char *why)
 {
     if (status == TRM_EIO || status == TRM_ELOST || status == TRM_ETIMEOUT)
-        trm_turn_end(self->turn, TRM_ENDING_UNABLE, TRM_EOUTPUT, "%s", why);
+        trm_turn_end(self->turn, TRM_ENDING_UNABLE, trm_err_is_transient(why) ? TRM_EIO : TRM_EOUTPUT, "%s",
+                     why);
     else
         trm_turn_end(self->turn, status == TRM_ENOMEM ? TRM_ENDING_UNABLE : TRM_ENDING_GIVE_UP, status, "%s",
                      why);

@@ -35,7 +35,7 @@ static bool is_same_place(const trm_state_dir *self, const char *a, const char *
 /* What the system refuses of the output is the output's fault, if no disk is full. */
 static trm_status blame_output(trm_status status, const trm_err *err)
 {
-    if (status == TRM_EIO && trm_err_is_transient(err))
+    if (status == TRM_EIO && err && trm_err_is_transient(err->text))
         return status;
     return status == TRM_EIO || status == TRM_ELOST || status == TRM_ELIMIT ? TRM_EOUTPUT : status;
 }
