@@ -241,6 +241,7 @@ void trm_node_state_get(const trm_node *self, trm_node_state *out)
 {
     *out = (trm_node_state){
         .begun = self->begun, .epoch = self->epoch, .leader = self->leader, .term = self->leader_term};
+    out->leaderless = self->failed && !self->log && self->leader == TRM_REPLOG_NOBODY;
     if (!self->log || self->failed)
         return;
     trm_replog_state log;

@@ -32,7 +32,7 @@ typedef struct trm_node_state {
     bool leads;      /* … and all that was decided before is in the replica */
     uint32_t leader; /* TRM_REPLOG_NOBODY: none is known */
     uint64_t term;   /* … its term */
-    bool leaderless; /* this rank has a log, and nobody is known who leads it now */
+    bool leaderless; /* this rank has a log or could not open it, and knows of no leader */
 } trm_node_state;
 
 /* Who lives, for the leader: asked of every rank that could become a learner. */

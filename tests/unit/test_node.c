@@ -286,10 +286,28 @@ static void the_log_may_lose_less_than_half_of_its_voters(void **state)
     end();
 }
 
+/* Else nobody would ever leave a launch in which no log can be opened. */
+static void a_rank_that_cannot_open_its_log_misses_a_leader(void **state)
+{
+    trm_node_state node;
+    begin_with(false, true);
+    trm_fs_mem_fail_often(world.fs[1], ~0u, 1000, TRM_EIO);
+    for (unsigned ms = 0; ms < 2 * OPEN_MS; ms++, world.now_ns += MS)
+        turn(1);
+    assert_null(trm_node_replica(world.node[1]));
+    trm_node_state_get(world.node[1], &node);
+    assert_true(node.leaderless);
+    trm_node_hear_leader(world.node[1], 0, 1, 1, &(trm_leads){0});
+    trm_node_state_get(world.node[1], &node);
+    assert_false(node.leaderless);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_first_rank_leads_without_a_timeout),
+        cmocka_unit_test(a_rank_that_cannot_open_its_log_misses_a_leader),
         cmocka_unit_test(a_leader_without_room_hands_over),
         cmocka_unit_test(a_leader_waits_when_nobody_has_room),
         cmocka_unit_test(a_leader_whose_log_has_failed_is_followed),
