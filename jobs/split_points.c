@@ -221,7 +221,7 @@ trm_status trm_split_points_save(const trm_split_points *self, trm_fs *fs, const
     if (status == TRM_OK)
         status = split_points_path(state_dir, made, path, sizeof path, err);
     if (status == TRM_OK)
-        status = trm_fs_write_whole(fs, path, writer.data, writer.len, 0, err);
+        status = trm_fs_write_whole(fs, path, writer.data, writer.len, TRM_FS_CONCURRENT, err);
     if (status == TRM_OK)
         *crc = made;
     trm_writer_close(&writer);

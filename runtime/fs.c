@@ -1,6 +1,8 @@
 /* What is made of the file system's table, the same for every backend. */
 #include "runtime/fs.h"
 
+#include "runtime/clock.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -54,7 +56,10 @@ trm_status trm_fs_write_whole(trm_fs *fs, const char *path, const void *bytes, s
     trm_status status = parent_of(path, parent, err);
     if (status != TRM_OK)
         return status;
-    if ((size_t)snprintf(aside, sizeof aside, "%s.new", path) >= sizeof aside)
+    char writer[24] = "";
+    if (flags & TRM_FS_CONCURRENT)
+        snprintf(writer, sizeof writer, ".%llu", (unsigned long long)trm_clock_entropy());
+    if ((size_t)snprintf(aside, sizeof aside, "%s%s.new", path, writer) >= sizeof aside)
         return trm_err_set(err, TRM_EIO, "path is too long: %.80s…", path);
     status = write_aside(fs, aside, bytes, len, flags, err);
     if (status == TRM_OK)

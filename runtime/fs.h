@@ -28,7 +28,8 @@ enum {
     TRM_FS_CREATE = 1 << 2,    /* make it when it is not there */
     TRM_FS_EXCLUSIVE = 1 << 3, /* with CREATE: fail with TRM_AGAIN when it is there */
     TRM_FS_TRUNCATE = 1 << 4,
-    TRM_FS_SHARED = 1 << 5 /* permissions by umask */
+    TRM_FS_SHARED = 1 << 5,    /* permissions by umask */
+    TRM_FS_CONCURRENT = 1 << 6 /* only for trm_fs_write_whole */
 };
 
 /* The longest path, and the deepest tree, that is handled. */
@@ -99,7 +100,8 @@ trm_fs *trm_fs_posix(void);
 
 /* Writes `path` whole and durable: aside, synced, renamed, directory synced.
  * After a crash the file is the old one or the new one. Aside is `path`.new, which
- * may be left by a crash and is replaced; writers of one path exclude each other. */
+ * may be left by a crash and is replaced; writers of one path exclude each other.
+ * With TRM_FS_CONCURRENT they need not: each uses `path`.RANDOM.new, and the last rename wins. */
 trm_status trm_fs_write_whole(trm_fs *fs, const char *path, const void *bytes, size_t len, int flags,
                               trm_err *err);
 /* Reads `path` whole into memory from malloc, which the caller frees; refuses

@@ -119,6 +119,34 @@ static void descending_keys_are_refused(void **state)
     assert_int_equal(trm_split_points_init(&split_points, keys, 0, &err), TRM_EINPUT);
 }
 
+static trm_split_points contended;
+static char contended_dir[] = "/tmp/trm-test-split-points-XXXXXX";
+
+static trm_status rename_after_another_attempt(trm_fs *fs, const char *from, const char *to, trm_err *err)
+{
+    uint32_t crc;
+    fs = trm_fs_posix();
+    assert_int_equal(trm_split_points_save(&contended, fs, contended_dir, &crc, err), TRM_OK);
+    return fs->ops->rename(fs, from, to, err);
+}
+
+/* If they shared a temporary file, one attempt could rename it while the other has written half of it. */
+static void two_attempts_save_at_the_same_time(void **state)
+{
+    const trm_split_points_key key = {(const uint8_t *)"a", 1};
+    trm_fs_ops ops = *trm_fs_posix()->ops;
+    trm_fs fs = {.ops = &ops};
+    uint32_t crc;
+    trm_err err;
+    ops.rename = rename_after_another_attempt;
+    assert_non_null(mkdtemp(contended_dir));
+    assert_int_equal(trm_split_points_init(&contended, &key, 2, NULL), TRM_OK);
+    trm_status status = trm_split_points_save(&contended, &fs, contended_dir, &crc, &err);
+    trm_split_points_close(&contended);
+    assert_int_equal(trm_fs_remove_tree(&fs, contended_dir, &err), TRM_OK);
+    assert_int_equal(status, TRM_OK);
+}
+
 static void saved_split_points_are_loaded_by_their_checksum(void **state)
 {
     char dir[] = "/tmp/trm-test-split-points-XXXXXX";
@@ -160,6 +188,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(find_counts_the_split_points_not_above),
         cmocka_unit_test(what_is_encoded_is_decoded_and_every_damage_noticed),
         cmocka_unit_test(descending_keys_are_refused),
+        cmocka_unit_test(two_attempts_save_at_the_same_time),
         cmocka_unit_test(saved_split_points_are_loaded_by_their_checksum),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

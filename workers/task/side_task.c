@@ -87,7 +87,7 @@ static trm_status save(trm_attempt *self, trm_writer *out, trm_report *report)
     if (status == TRM_OK && !trm_writer_ok(out))
         status = trm_err_set(&self->err, TRM_ENOMEM, "no memory for a data set that all tasks read");
     if (status == TRM_OK)
-        status = trm_fs_write_whole(self->env->fs, path, out->data, out->len, 0, &self->err);
+        status = trm_fs_write_whole(self->env->fs, path, out->data, out->len, TRM_FS_CONCURRENT, &self->err);
     report->output[0].bytes = out->len;
     return status;
 }
