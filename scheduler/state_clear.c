@@ -4,7 +4,6 @@
 #include "jobs/names.h"
 #include "jobs/split_points.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,14 +35,20 @@ static const char *const state_names[] = {TRM_IDENTITY_NAME,
                                           TRM_BINDINGS_NAME ".new",
                                           TRM_ELSEWHERE_NAME ".new"};
 
-/* Cut points lie in files that their checksums name, and data sets for all tasks in those of their numbers.
- */
+/* side-TASK, or its temporary file side-TASK.RANDOM.new. */
+bool trm_state_is_side_name(const char *name)
+{
+    if (strncmp(name, TRM_SIDE_NAME, sizeof TRM_SIDE_NAME - 1) != 0)
+        return false;
+    const char *numbers = name + sizeof TRM_SIDE_NAME - 1, *end = numbers + strspn(numbers, "0123456789.");
+    return end > numbers && (!*end || strcmp(end, "new") == 0);
+}
+
+/* Files of split points are named by their checksums, and those of side data by their tasks. */
 static bool has_number(const char *name)
 {
     return strncmp(name, TRM_SPLIT_POINTS_NAME, sizeof TRM_SPLIT_POINTS_NAME - 1) == 0 ||
-           (strncmp(name, TRM_SIDE_NAME, sizeof TRM_SIDE_NAME - 1) == 0 &&
-            isdigit((unsigned char)name[sizeof TRM_SIDE_NAME - 1])) ||
-           trm_is_crash_name(name);
+           trm_state_is_side_name(name) || trm_is_crash_name(name);
 }
 
 trm_status trm_state_clear(trm_fs *fs, const char *dir, trm_err *err)

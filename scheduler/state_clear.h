@@ -15,6 +15,8 @@ trm_status trm_state_clear(trm_fs *fs, const char *dir, trm_err *err);
 /* Whether a job keeps something by this name in a state directory; the lock, and what state_replace.h has
  * there, apart. */
 bool trm_state_is_own_name(const char *name);
+/* Whether it is a file of side data (workers/task/side_task.c). */
+bool trm_state_is_side_name(const char *name);
 
 /* Whether --overwrite may replace what is in this directory: not if the working directory or the user's home
  * lies in it (TRM_EOUTPUT). */

@@ -564,6 +564,7 @@ void trm_state_dir_remove_attempts(const trm_spec *spec, trm_fs *fs)
     trm_status status = len < (int)sizeof path ? trm_fs_remove_tree(fs, path, &err) : TRM_OK;
     if (status != TRM_OK && status != TRM_ELOST)
         trm_debug("cannot remove obsolete attempt files: %s", err.text);
+    trm_fs_remove_some(fs, spec->state_dir, trm_state_is_side_name, &err);
     trm_replace_end(fs, spec);
 }
 

@@ -1,6 +1,7 @@
 /* A data set that all tasks of a job can read whole (.side), or a driver: each of these tasks leaves one of
- * its partitions in the state directory, where it stays. Tasks are repeatable, so that it does not matter
- * which of several attempts has written the file.
+ * its partitions in the state directory, where it stays until the program is done: a replay of the driver or
+ * a recomputed task may read it again. Tasks are repeatable, so that it does not matter which of several
+ * attempts has written the file.
  *
  *   pairs: u32 key length · u32 value length · key · value, each with a zero byte at least up to the next 8th
  *   end:   u32 magic "TRMK" · u32 CRC-32C of all before it */
