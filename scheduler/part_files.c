@@ -29,6 +29,15 @@ static trm_status check_in_place(trm_fs *fs, const char *path, uint64_t bytes, t
     return status;
 }
 
+/* A driver need not run every job that writes files. */
+static bool is_run(const trm_stages *stages, uint32_t job)
+{
+    for (uint32_t i = trm_stages_parts(stages); i < stages->count; i++)
+        if (stages->at[i].job == job)
+            return true;
+    return false;
+}
+
 static trm_output_names names_of(const trm_metadata *metadata, const trm_stages *stages)
 {
     trm_output_names names = {.count = metadata->outputs_count};
@@ -40,6 +49,8 @@ static trm_output_names names_of(const trm_metadata *metadata, const trm_stages 
         for (uint32_t i = of->outputs; i < (uint32_t)of->outputs + of->outputs_count; i++) {
             names.tasks[i].first = first - begin;
             names.tasks[i].count = count;
+            if (!is_run(stages, job))
+                names.name[i][0] = 0; /* no directory and no _SUCCESS of its own */
         }
     }
     return names;

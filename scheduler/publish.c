@@ -26,8 +26,8 @@ struct trm_publish {
         trm_rename_parts *parts; /* NULL: none */
         patience patience;
     } batch[BATCHES_MAX];
-    bool waits;               /* an old result stands until all parts are committed … */
-    trm_make_room *make_room; /* … and is being moved out of their way; NULL: not */
+    bool waits;               /* no part is put into place until all are committed … */
+    trm_make_room *make_room; /* … and an old result is moved out of their way; NULL: not */
     patience room_patience;
     trm_write_manifest *manifest; /* on its way; NULL: not */
     patience manifest_patience;
@@ -43,7 +43,7 @@ trm_status trm_publish_create(trm_publish **out, const trm_turn *turn, trm_propo
         return trm_err_set(err, TRM_ENOMEM, "no memory to put parts into place");
     self->turn = turn;
     self->proposals = proposals;
-    self->waits = turn->config->submission->replaces;
+    self->waits = turn->config->submission->replaces || turn->config->submission->metadata.jobs_count > 1;
     *out = self;
     for (uint32_t i = turn->job->parts_begin; i < trm_stages_tasks(&turn->job->stages); i++)
         if (turn->job->task[i].state == TRM_TASK_COMMITTED)
@@ -122,7 +122,8 @@ void trm_publish_add(trm_publish *self, uint32_t task)
 
 /* ---- Room --------------------------------------------------------------------------------------------- */
 
-/* With --overwrite the old result stays until nothing is missing of the new one. */
+/* With --overwrite the old result stays until nothing is missing of the new one. A program of several jobs
+ * waits as well, so that it leaves no output of one job if another fails. */
 static bool room_step(trm_publish *self, uint64_t *wake_ns)
 {
     const trm_master_config *config = self->turn->config;
@@ -132,6 +133,9 @@ static bool room_step(trm_publish *self, uint64_t *wake_ns)
         trm_table_stage output = trm_table_output(self->turn->job);
         if (!trm_turn_runs(self->turn) || output.committed < output.tasks)
             return false;
+        self->waits = config->submission->replaces;
+        if (!self->waits)
+            return true;
         self->make_room =
             trm_make_room_create(config->fs, config->spec->output_dir, &config->submission->metadata);
         self->room_patience = begin_to_wait(self);
