@@ -3,6 +3,7 @@
 #include "jobs/plan.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 
 _Static_assert(TRM_TASKS_MAX + TRM_PARTITIONS_MAX + TRM_STAGE_SAMPLES_MAX < TRM_TASK_NUMBERS_MAX,
@@ -318,6 +319,25 @@ const char *trm_stages_kind_name(const trm_stages *self, uint32_t task)
 {
     uint32_t stage = trm_stages_find(self, task);
     return trm_stage_kind_name(stage < self->count ? self->at[stage].kind : TRM_STAGE_KINDS);
+}
+
+const char *trm_job_label(char out[TRM_JOB_LABEL_BYTES], const char *job, uint32_t call)
+{
+    out[0] = 0;
+    if (job && call != TRM_CALL_NONE)
+        snprintf(out, TRM_JOB_LABEL_BYTES, " of job '%.64s' (run %u)", job, call);
+    else if (job)
+        snprintf(out, TRM_JOB_LABEL_BYTES, " of job '%.64s'", job);
+    return out;
+}
+
+const char *trm_stages_job_label(const trm_stages *self, char out[TRM_JOB_LABEL_BYTES],
+                                 const trm_metadata *metadata, uint32_t task)
+{
+    uint32_t stage = trm_stages_find(self, task);
+    if (metadata->jobs_count < 2 || stage == self->count || !trm_stage_kind_has_job(self->at[stage].kind))
+        return trm_job_label(out, NULL, TRM_CALL_NONE);
+    return trm_job_label(out, metadata->job[self->at[stage].job].name, self->at[stage].call);
 }
 
 void trm_stages_encode_from(const trm_stages *self, uint32_t first, trm_writer *out)

@@ -154,6 +154,17 @@ uint32_t trm_stages_sampled(const trm_stages *self, uint32_t sample);
 /* "sample", "split", "map", "reduce". */
 const char *trm_stage_kind_name(unsigned kind);
 const char *trm_stages_kind_name(const trm_stages *self, uint32_t task);
+/* What follows "map task 7" in a program of several jobs: " of job 'step'", and " (run 4)" if a driver has
+ * asked for it (trm_stage.call). Empty if `job` is NULL. Returns `out`. */
+#define TRM_JOB_LABEL_BYTES 96u
+const char *trm_job_label(char out[TRM_JOB_LABEL_BYTES], const char *job, uint32_t call);
+/* The same for a task; empty for a single job, and for driver and side tasks, which belong to no job. */
+const char *trm_stages_job_label(const trm_stages *self, char out[TRM_JOB_LABEL_BYTES],
+                                 const struct trm_metadata *metadata, uint32_t task);
+static inline bool trm_stage_kind_has_job(unsigned kind)
+{
+    return kind != TRM_STAGE_DRIVER && kind != TRM_STAGE_SIDE;
+}
 
 /* Those from `first` on. */
 void trm_stages_encode_from(const trm_stages *self, uint32_t first, trm_writer *out);

@@ -124,6 +124,9 @@ static void put_task(const trm_events *self, trm_json *json, uint32_t task)
     trm_json_u64(json, "task", trm_stages_number(stages, task));
     const trm_stage *stage = &stages->at[trm_stages_find(stages, task)];
     put_job(self, json, stage->job, stage->call);
+    const trm_metadata *metadata = &self->turn->config->submission->metadata;
+    if (metadata->jobs_count > 1 && trm_stage_kind_has_job(stage->kind))
+        trm_json_string(json, "job_name", metadata->job[stage->job].name);
 }
 
 static void put_attempt(const trm_events *self, trm_json *json, uint32_t from, const trm_report *report)

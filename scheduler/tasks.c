@@ -321,8 +321,10 @@ void trm_task_name(const trm_turn *turn, uint32_t task, char out[TRM_TASK_NAME_B
 {
     trm_piece piece;
     const trm_stages *stages = &turn->job->stages;
-    int len = snprintf(out, TRM_TASK_NAME_BYTES, "%s task %u", trm_stages_kind_name(stages, task),
-                       trm_stages_number(stages, task));
+    char job[TRM_JOB_LABEL_BYTES];
+    int len = snprintf(out, TRM_TASK_NAME_BYTES, "%s task %u%s", trm_stages_kind_name(stages, task),
+                       trm_stages_number(stages, task),
+                       trm_stages_job_label(stages, job, &turn->config->submission->metadata, task));
     if (trm_task_piece(turn, task, &piece))
         snprintf(out + len, TRM_TASK_NAME_BYTES - (size_t)len, " ('%.400s' from byte %llu)", piece.file->path,
                  (unsigned long long)piece.offset);

@@ -81,7 +81,7 @@ uint64_t trm_tasks_learnt_ns(const trm_tasks *self);             /* when one was
 uint64_t trm_tasks_expected_us(const trm_tasks *self, uint32_t task);
 void trm_tasks_leave_rank(trm_tasks *self, uint32_t rank); /* those that prefer it wait for any */
 
-#define TRM_TASK_NAME_BYTES 512u
+#define TRM_TASK_NAME_BYTES (512u + TRM_JOB_LABEL_BYTES)
 /* For a person: "map task 7 ('FILE' from byte N)". */
 void trm_task_name(const trm_turn *turn, uint32_t task, char out[TRM_TASK_NAME_BYTES]);
 /* The input that it begins with; false: it reads none. */

@@ -62,8 +62,11 @@ static int by_cost(const void *a, const void *b)
 void trm_findings_name(const trm_history *history, const trm_past *task, char out[TRM_FINDING_BYTES])
 {
     trm_piece piece;
-    int len =
-        snprintf(out, TRM_FINDING_BYTES, "%s task %" PRIu32, trm_stage_kind_name(task->kind), task->task);
+    char job[TRM_JOB_LABEL_BYTES];
+    bool has_job =
+        history->jobs_count > 1 && task->job < history->jobs_count && trm_stage_kind_has_job(task->kind);
+    int len = snprintf(out, TRM_FINDING_BYTES, "%s task %" PRIu32 "%s", trm_stage_kind_name(task->kind),
+                       task->task, trm_job_label(job, has_job ? history->jobs[task->job] : NULL, task->call));
     if (trm_history_piece(history, task, &piece))
         snprintf(out + len, TRM_FINDING_BYTES - (size_t)len, " ('%.500s' from byte %" PRIu64 ")",
                  piece.file->path, piece.offset);

@@ -62,8 +62,11 @@ static void show_event(logs *self, const trm_json_doc *doc)
     if ((!failed && strcmp(what, "printed") != 0) || (self->task != UINT64_MAX && self->task != task))
         return;
     self->any = true;
-    printf("==> %.16s task %" PRIu64 " on rank %" PRIu64 "%s <==\n",
-           trm_json_get_string(doc, event, "stage", ""), task, trm_json_get_u64(doc, event, "rank", 0),
+    char job[TRM_JOB_LABEL_BYTES];
+    trm_job_label(job, trm_json_get_string(doc, event, "job_name", NULL),
+                  (uint32_t)trm_json_get_u64(doc, event, "call", 0));
+    printf("==> %.16s task %" PRIu64 "%s on rank %" PRIu64 "%s <==\n",
+           trm_json_get_string(doc, event, "stage", ""), task, job, trm_json_get_u64(doc, event, "rank", 0),
            failed ? ", an attempt that failed" : "");
     if (failed)
         print_failure(self, doc, event);

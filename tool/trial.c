@@ -184,8 +184,10 @@ static trm_status run_task(trial *self, uint32_t task, trm_err *err)
     trm_status status = trm_task_run(&self->env, &order, report, err);
     self->how->board->began_ns = 0;
     if (status != TRM_OK) {
-        trm_err_wrap(err, "%s task %u", trm_stages_kind_name(&self->stages, task),
-                     trm_stages_number(&self->stages, task));
+        char job[TRM_JOB_LABEL_BYTES];
+        trm_err_wrap(err, "%s task %u%s", trm_stages_kind_name(&self->stages, task),
+                     trm_stages_number(&self->stages, task),
+                     trm_stages_job_label(&self->stages, job, &self->kernel.metadata, task));
         return status;
     }
     trm_reader in;
