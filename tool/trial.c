@@ -133,11 +133,10 @@ static trm_status prepare(trial *self, trm_err *err)
 
 /* ---- Tasks ----------------------------------------------------------------------------------- */
 
-/* What the driver has printed, and what it asks for: more stages, whose tasks come next. */
+/* What the driver asks for: more stages, whose tasks come next. */
 static trm_status take_asked(trial *self, const trm_report *report, trm_err *err)
 {
     trm_reader in;
-    fwrite(report->text, 1, report->text_len, stdout);
     trm_reader_init(&in, report->asked, report->asked_len);
     trm_asked_decode(&self->calls, &self->stages, &in);
     trm_report *grown = realloc(self->report, trm_stages_tasks(&self->stages) * sizeof *grown);

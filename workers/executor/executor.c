@@ -174,6 +174,13 @@ static void report_words(executor *self)
     self->report.text_len = (uint32_t)len;
 }
 
+/* A driver reports its new output itself. None of its output may count for the next task. */
+static void skip_words(executor *self)
+{
+    settle_words(self);
+    self->unasked = 0;
+}
+
 static void begin_order(executor *self, const trm_order *order, uint64_t now_ns)
 {
     trm_board *board = &self->channel->board;
@@ -258,7 +265,9 @@ static void run_order(executor *self, const trm_order *order, uint64_t now_ns)
         count_effort(self, report);
     if (status != TRM_OK)
         describe_failure(self, &err);
-    else if (!order->probe && !report->text_len) /* a driver has kept its words itself */
+    else if (report->text)
+        skip_words(self);
+    else if (!order->probe)
         report_words(self);
     end_order(self, self->args->generation);
 }

@@ -4,12 +4,13 @@
  * What it asks for is compared with the calls that it has made before, and what is new becomes stages. The
  * next attempt comes with the answer. Jobs that write files are kept until the driver has returned: so they
  * come last, and a program that fails on its way leaves none. */
-#include "config.h" /* memfd_create, before any header of the system */
+#include "config.h" /* pipe2, before any header of the system */
 
 #include "workers/task/task_context.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,7 +20,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define LAST_WORDS_BYTES 2048u /* of a driver that has crashed */
+#define EXIT_POLL_MS 100 /* a process that the driver has started may keep its output open */
 
 struct trm_driver {
     trm_attempt *attempt;
@@ -34,60 +35,52 @@ struct trm_driver {
     trm_stages_job file[TRM_JOBS_MAX];
     trm_call file_call[TRM_JOBS_MAX];
     uint32_t files;
-    uint32_t awaited; /* the stage that is missing */
-    /* What it prints: into a file in memory, from `shown` on for the first time. */
-    int printed, output;
-    off_t shown;
+    uint32_t awaited;    /* the stage that is missing */
+    int new_output;      /* the descriptor for what no replay has printed before */
     uint32_t shown_from; /* 1 + the stage for which the attempt before has waited; 0: all is new */
 };
 
 /* ---- What it prints ------------------------------------------------------------------------- */
 
-static void keep_output(trm_driver *self)
-{
-    fflush(stdout);
-    self->output = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
-    if (self->output < 0 || dup2(self->printed, STDOUT_FILENO) < 0)
-        trm_err_errno(&self->attempt->err, TRM_ENOMEM, errno, "cannot capture the driver's output");
-    setvbuf(stdout, NULL, _IOLBF, BUFSIZ); /* what it says before it crashes tells why */
-}
-
-/* Of a driver that has crashed, been killed or left: the end of what it has printed. */
-static void show_last_words(int printed)
-{
-    char text[LAST_WORDS_BYTES];
-    off_t end = lseek(printed, 0, SEEK_END);
-    ssize_t len = pread(printed, text, sizeof text, end > (off_t)sizeof text ? end - (off_t)sizeof text : 0);
-    if (len > 0)
-        fwrite(text, 1, (size_t)len, stdout);
-    fflush(stdout);
-}
-
-/* What it prints from here on is new. */
+/* The replay has reached the point where the last one waited: what it prints from here on is new. */
 static void show_output(trm_driver *self)
 {
     fflush(stdout);
-    self->shown = lseek(STDOUT_FILENO, 0, SEEK_CUR);
+    dup2(self->new_output, STDOUT_FILENO);
+    dup2(self->new_output, STDERR_FILENO);
     self->shown_from = 0;
 }
 
-/* If the attempt has failed, it belongs to what the task has printed, which tells why. */
-static void report_output(trm_driver *self, bool failed, trm_report *report)
+static bool has_ended(pid_t child)
 {
-    static char text[TRM_TEXT_BYTES_MAX];
+    siginfo_t info = {0};
+    return waitid(P_PID, (id_t)child, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid;
+}
+
+/* Keeps the beginning of the child's new output in `text`, and returns its length. All of it also goes to the
+ * executor's own output at once, whose end is shown if the attempt fails, crashes or times out. */
+static uint32_t relay_output(int from, pid_t child, char text[TRM_TEXT_BYTES_MAX])
+{
     static const char cut[] = "…\n";
-    fflush(stdout);
-    ssize_t len = pread(self->printed, text, sizeof text, self->shown);
-    if (len == (ssize_t)sizeof text)
-        memcpy(text + sizeof text - sizeof cut + 1, cut, sizeof cut - 1);
-    if (self->output >= 0)
-        dup2(self->output, STDOUT_FILENO);
-    if (failed && len > 0)
-        fwrite(text, 1, (size_t)len, stdout);
-    report->text = text;
-    report->text_len = !failed && len > 0 ? (uint32_t)len : 0;
-    if (self->output >= 0)
-        close(self->output);
+    char bytes[BUFSIZ];
+    size_t kept = 0;
+    for (;;) {
+        bool ended = has_ended(child);
+        bool ready = poll(&(struct pollfd){.fd = from, .events = POLLIN}, 1, ended ? 0 : EXIT_POLL_MS) > 0;
+        if (!ready && !ended)
+            continue;
+        ssize_t len = ready ? read(from, bytes, sizeof bytes) : 0;
+        if (len <= 0)
+            break;
+        fwrite(bytes, 1, (size_t)len, stdout);
+        fflush(stdout);
+        size_t some = (size_t)len < TRM_TEXT_BYTES_MAX - kept ? (size_t)len : TRM_TEXT_BYTES_MAX - kept;
+        memcpy(text + kept, bytes, some);
+        kept += some;
+    }
+    if (kept == TRM_TEXT_BYTES_MAX)
+        memcpy(text + kept - strlen(cut), cut, strlen(cut));
+    return (uint32_t)kept;
 }
 
 /* ---- Calls ------------------------------------------------------------------------------------ */
@@ -166,9 +159,19 @@ static void run_last(trm_driver *self, const trm_call *call)
     self->file_call[self->files++] = *call;
 }
 
+static trm_status no_room(const trm_driver *self, trm_err *err)
+{
+    return trm_err_set(
+        err, TRM_EREFUSED,
+        "after %u calls of trm_run the program has reached its limit of %u stages (or of %u KB of "
+        "parameters and totals): check that its loop ends; for more rounds, read totals less often, "
+        "or write the state to files and continue in a second command",
+        self->made, TRM_STAGES_MAX, TRM_CALLS_BYTES_MAX / 1024);
+}
+
 static void too_many(trm_driver *self)
 {
-    refuse(self, "the driver has made %u calls and reached the program size limit", self->made);
+    trm_attempt_escape(self->attempt, no_room(self, &self->attempt->err));
 }
 
 /* Each goes to every executor, with its answer. */
@@ -292,19 +295,8 @@ static trm_status ask_for_files(trm_driver *self, trm_err *err)
     }
     if (self->made + self->files > TRM_CALLS_MAX ||
         !trm_stages_add(self->stages, self->env->plan, self->env->metadata, self->file, self->files))
-        return trm_err_set(
-            err, TRM_EREFUSED,
-            "the driver has made %u calls, and its jobs that write files would exceed the program size limit",
-            self->made);
+        return no_room(self, err);
     return TRM_OK;
-}
-
-static trm_status wait_for_answer(trm_driver *self, trm_err *err)
-{
-    return trm_stages_add_driver(self->stages, self->awaited)
-               ? TRM_OK
-               : trm_err_set(err, TRM_EREFUSED,
-                             "the driver has made %u calls and reached the program size limit", self->made);
 }
 
 static trm_status report_asked(const trm_driver *self, trm_report *report, trm_err *err)
@@ -337,16 +329,17 @@ static uint32_t waited_for(const trm_attempt *self)
 static trm_status drive(trm_driver *self, trm_report *report)
 {
     trm_err *err = &self->attempt->err;
-    keep_output(self);
-    trm_status status = err->text[0] ? TRM_ENOMEM : trm_attempt_guard(self->attempt, body, self);
+    if (!self->shown_from)
+        show_output(self);
+    trm_status status = trm_attempt_guard(self->attempt, body, self);
     bool waits = status == TRM_AGAIN;
     if (waits)
-        status = wait_for_answer(self, err);
+        status = trm_stages_add_driver(self->stages, self->awaited) ? TRM_OK : no_room(self, err);
     else if (status == TRM_OK)
         status = ask_for_files(self, err);
     if (status == TRM_OK)
         status = report_asked(self, report, err);
-    report_output(self, status != TRM_OK, report);
+    fflush(stdout);
     return status;
 }
 
@@ -366,7 +359,7 @@ static trm_status run_here(trm_executor_env *env, const trm_order *order, int pr
         driver->attempt = self;
         driver->env = env;
         driver->stages = stages;
-        driver->printed = printed;
+        driver->new_output = printed;
         driver->shown_from = waited_for(self);
         status = drive(driver, report);
         trm_calls_close(&driver->calls);
@@ -400,12 +393,8 @@ static _Noreturn void run_in_child(trm_executor_env *env, const trm_order *order
     out->status = run_here(env, order, printed, &out->report, &out->err);
     if (out->report.asked_len)
         memcpy(out->asked, out->report.asked, out->report.asked_len);
-    if (out->report.text_len)
-        memcpy(out->text, out->report.text, out->report.text_len);
     out->report.asked = out->asked;
-    out->report.text = out->text;
     out->is_whole = true;
-    fflush(stdout);
     _exit(0);
 }
 
@@ -431,11 +420,10 @@ static _Noreturn void end_like(int how)
     _exit(WEXITSTATUS(how));
 }
 
-static trm_status run_apart(trm_executor_env *env, const trm_order *order, int printed, trm_report *report,
-                            trm_err *err)
+static trm_status run_apart(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
 {
     static result *shared; /* as long as the process lives */
-    int how = 0;
+    int how = 0, output[2];
     if (!shared)
         shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (shared == MAP_FAILED) {
@@ -444,32 +432,46 @@ static trm_status run_apart(trm_executor_env *env, const trm_order *order, int p
     }
     *shared = (result){.report = *report};
     fflush(stdout);
+    if (pipe2(output, O_CLOEXEC) != 0)
+        return trm_err_errno(err, TRM_ENOMEM, errno, "cannot capture the driver's output");
     pid_t parent = getpid(), child = fork_small(env);
-    if (child < 0)
-        return trm_err_errno(err, TRM_ENOMEM, errno, "cannot start a process for the driver");
+    int error = errno;
     if (child == 0)
-        run_in_child(env, order, printed, parent, shared);
+        run_in_child(env, order, output[1], parent, shared);
+    close(output[1]);
+    uint32_t text_len = child > 0 ? relay_output(output[0], child, shared->text) : 0;
+    close(output[0]);
+    if (child < 0)
+        return trm_err_errno(err, TRM_ENOMEM, error, "cannot start a process for the driver");
     while (waitpid(child, &how, 0) < 0 && errno == EINTR)
         continue;
-    if (!shared->is_whole) {
-        show_last_words(printed);
+    if (!shared->is_whole)
         end_like(how);
-    }
     *report = shared->report;
+    report->text = shared->text;
+    report->text_len = text_len;
     if (shared->status != TRM_OK && err)
         *err = shared->err;
     return shared->status;
 }
 
+/* For `trireme test`, where a debugger sees one process, and standard output is standard error. */
+static trm_status run_in_test(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
+{
+    int nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC);
+    if (nowhere < 0)
+        return trm_err_errno(err, TRM_EIO, errno, "cannot open /dev/null");
+    fflush(stdout);
+    setvbuf(stdout, NULL, _IOLBF, BUFSIZ); /* what it prints before a crash tells why */
+    dup2(nowhere, STDOUT_FILENO);
+    close(nowhere);
+    trm_status status = run_here(env, order, STDERR_FILENO, report, err);
+    dup2(STDERR_FILENO, STDOUT_FILENO);
+    return status;
+}
+
 trm_status trm_driver_task_run(trm_executor_env *env, const trm_order *order, trm_report *report,
                                trm_err *err)
 {
-    int printed = memfd_create("driver", MFD_CLOEXEC);
-    if (printed < 0)
-        return trm_err_errno(err, TRM_ENOMEM, errno, "cannot capture the driver's output");
-    trm_status status = env->pairs_first /* `trireme test`: a debugger sees one process */
-                            ? run_here(env, order, printed, report, err)
-                            : run_apart(env, order, printed, report, err);
-    close(printed);
-    return status;
+    return env->pairs_first ? run_in_test(env, order, report, err) : run_apart(env, order, report, err);
 }
