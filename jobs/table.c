@@ -119,6 +119,9 @@ void trm_table_find_use(trm_table_job *job)
         bool is_whole = job->stage[i].committed == job->stage[i].tasks;
         bool is_current = driven && at->names & ~replaced;
         replaced |= at->names;
+        /* A job starts when the driver runs it. Once it has ended, it is run again only for a reader. */
+        if (is_current && job->stage[i].counted < job->stage[i].tasks)
+            job->use[i] |= TRM_USE_NOW;
         if (!at->partitions)
             job->use[i] |= TRM_USE_NOW;
         else if (is_current)

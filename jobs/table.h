@@ -149,7 +149,8 @@ trm_table_stage trm_table_output(const trm_table_job *job);
 /* Whether all that the tasks of a stage read is there. */
 bool trm_table_has_inputs(const trm_table_job *job, uint32_t stage);
 enum { TRM_USE_NOW = 1, TRM_USE_ONCE = 2 };
-/* Whether what the stage leaves is still to be read, or is the job's own output. */
+/* Whether what the stage leaves is still to be read, is the job's own output, or is a data set that a waiting
+ * driver has asked for and that has never been complete. */
 static inline bool trm_table_wants(const trm_table_job *job, uint32_t stage)
 {
     return job->use[stage] & TRM_USE_NOW;

@@ -197,6 +197,23 @@ static void every_program_ends(void **state)
     }
 }
 
+/* trm_run(a); trm_run(b); trm_total(a): b does not wait until the driver asks for its result. */
+static void a_job_runs_while_the_driver_waits_for_another(void **state)
+{
+    for (unsigned round = 0; round < 150; round++) {
+        program it;
+        uint32_t replaced = 0;
+        begin(&it);
+        run(&it, 0);
+        const trm_stages *stages = &it.job->stages;
+        bool waits = stages->at[stages->count - 1].kind == TRM_STAGE_DRIVER;
+        for (uint32_t i = stages->count; waits && i-- > 0; replaced |= stages->at[i].names)
+            if (stages->at[i].names & ~replaced)
+                assert_true(trm_table_wants(it.job, i));
+        trm_table_close(&it.table);
+    }
+}
+
 /* NULL: no call has a total yet. */
 static const trm_call *find_answered(const program *self)
 {
@@ -309,6 +326,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(damaged_bytes_are_refused),
         cmocka_unit_test(an_answer_stays_when_its_data_is_lost),
         cmocka_unit_test(every_program_ends),
+        cmocka_unit_test(a_job_runs_while_the_driver_waits_for_another),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     trm_writer_close(&command);
