@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define LINE_BYTES_MAX 2048
+#define LINE_BYTES_MAX 4096 /* holds an error with the end of a kernel's output; a pipe keeps it whole */
 
 static trm_diag_level max_level = TRM_DIAG_INFO;
 static int own_rank = -1;
