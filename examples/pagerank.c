@@ -29,9 +29,10 @@ typedef struct page {
 static int read_link(trm_task *task, const trm_record *line)
 {
     size_t from = strcspn(line->data, "\t"), to = from + 1;
-    if (!from || to >= line->len)
+    size_t end = line->len - (line->len && line->data[line->len - 1] == '\r');
+    if (!from || to >= end)
         return trm_fail(task, "expected two pages with a TAB between them: \"%.80s\"", line->data);
-    trm_emit(task, line->data, from, line->data + to, line->len - to);
+    trm_emit(task, line->data, from, line->data + to, end - to);
     return 0;
 }
 

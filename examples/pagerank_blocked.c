@@ -19,10 +19,11 @@ TRM_PARAM(double, precision, 1e-6, "stop when ranks move less than this, on aver
 TRM_PARAM(uint64_t, rounds, 100, "stop after this many rounds at the latest");
 TRM_PARAM(double, spare, 0, "set by the driver: the share that each page gets from pages without links");
 
-#define BLOCK 2048u /* pages per key */
-#define BATCH 1024u /* links per value */
-#define AHEAD 32u   /* links whose sums are on their way from memory */
-#define NO_PAGE NAN /* the rank of a number that no link mentions */
+#define PAGES (1u << 28) /* at most: 2 GB of sums per executor */
+#define BLOCK 2048u      /* pages per key */
+#define BATCH 1024u      /* links per value */
+#define AHEAD 32u        /* links whose sums are on their way from memory */
+#define NO_PAGE NAN      /* the rank of a number that no link mentions */
 
 typedef struct __attribute__((packed)) edge {
     uint16_t from; /* within its block */
@@ -64,15 +65,15 @@ static int extend(trm_task *task, uint32_t page, size_t item_bytes)
 
 /* ---- Links ------------------------------------------------------------------------------- */
 
-/* Returns the end of the number, or NULL if there is none below 2^32. */
+/* Returns the end of the number, or NULL if there is none below PAGES. */
 static const char *parse_page(const char *text, uint32_t *page)
 {
     const char *at = text;
     uint64_t number = 0;
-    while (*at >= '0' && *at <= '9' && number <= UINT32_MAX)
+    while (*at >= '0' && *at <= '9' && number < PAGES)
         number = number * 10 + (uint64_t)(*at++ - '0');
     *page = (uint32_t)number;
-    return at > text && number <= UINT32_MAX ? at : NULL;
+    return at > text && number < PAGES ? at : NULL;
 }
 
 static void emit_batch(trm_task *task, uint64_t block)
@@ -89,7 +90,7 @@ static int read_link(trm_task *task, const trm_record *line)
     const char *tab = parse_page(line->data, &from);
     const char *end = tab && *tab == '\t' ? parse_page(tab + 1, &to) : NULL;
     if (!end || end + (*end == '\r') != line->data + line->len)
-        return trm_fail(task, "expected two numbers below 2^32 with a TAB between them: \"%.80s\"",
+        return trm_fail(task, "expected two numbers below 2^28 with a TAB between them: \"%.80s\"",
                         line->data);
     if (from / BLOCK >= blocks && extend(task, from, sizeof(batch)))
         return -1;

@@ -46,6 +46,13 @@ printf '%s\t%s\n' 7 5 9 7 4 3 >"$work/edges"
 tried 'a driver' 0 '^round [0-9]*: 0 edges have moved$' components "$work/edges"
 [ "$(tr '\t\n' '  ' <"$work/said")" = '3 3 4 3 5 5 7 5 9 5 ' ] || fail 'a driver' 'a wrong result'
 [ "$(grep -c '^round 1:' "$work/err")" = 1 ] || fail 'a driver' 'what it prints comes more than once'
+printf '0\t1\r\n1\t0\r\n' >"$work/edges"
+for kernel in pagerank pagerank_blocked; do
+    tried "$kernel with CR LF" 0 '^round 2: ' $kernel "$work/edges"
+    [ "$(tr '\t\n' '  ' <"$work/said")" = '0 1.000000000 1 1.000000000 ' ] || fail "$kernel with CR LF" 'a wrong result'
+done
+printf '268435456\t0\n' >"$work/edges"
+tried 'a page number that would fill the memory' 1 'expected two numbers below' pagerank_blocked "$work/edges"
 seq 0 99 >"$work/nodes"
 tried 'a driver that looks at the clock' 1 'is not deterministic' -p how=time "$kernels/kernel_driver.so" "$work/nodes"
 tried 'a driver that sets a global' 1 'a global that the driver has changed' -p how=global "$kernels/kernel_driver.so" "$work/nodes"
