@@ -20,13 +20,14 @@ program() { # RANKS ARGUMENT…: in place of its shell
     fail 'undisturbed' "exit status $?"
 maps=$(wc -c <"$work/people" | awk '{ print int(($1 + 4095) / 4096) }')
 
+two_parts_are_done() { [ -e "$event_record" ] && [ "$(done_of reduce)" -ge 14 ]; } # after 12 for the data sets
 begin() { # RANKS ARGUMENT…: two parts are done, the others wait at the gate
     rm -rf "$work/out" "$gate" "$gate.waiting"
     program "$@" &
     job=$!
     old=
     await 'the program gets to the gate' test -e "$gate.waiting" && await 'somebody leads' has_other_leader &&
-        await 'two parts are in place' test -e "$work/out/part-00001"
+        await 'two parts are done' two_parts_are_done
 }
 # ends NAME CODE: as it should, with the undisturbed result.
 ends() {

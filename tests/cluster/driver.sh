@@ -18,8 +18,25 @@ program() { # RANKS ARGUMENT…: in place of its shell
 result() { parts "$work/out" && cat "$work/out/first"/part-*; }
 printed() { sed -n 's/.*trireme[^:]*: \(round [0-9]*: .*\)/\1/p' "$work/err"; }
 (program 2) && result >"$work/want" && [ "$(wc -l <"$work/want")" = 1994 ] && printed >"$work/printed" &&
-    [ "$(wc -l <"$work/printed")" = 2 ] && nothing_failed 'undisturbed' &&
+    [ "$(wc -l <"$work/printed")" = 3 ] && nothing_failed 'undisturbed' &&
     nothing_left 'undisturbed' && pass 'undisturbed' || fail 'undisturbed' "exit status $?"
+
+name='side data is removed at the end'
+[ -z "$(find "$work/out" -name 'side-*')" ] && pass "$name" || fail "$name" 'it is still there'
+
+name='a failed program leaves the old result in place'
+! (program 2 -p how=half --overwrite) && result | cmp -s - "$work/want" && [ -e "$work/out/first/_SUCCESS" ] &&
+    pass "$name" || fail "$name" 'it has changed'
+
+name='a job that the driver does not run has no output'
+(program 2 -p how=without_first --overwrite) && [ -e "$work/out/_SUCCESS" ] && [ ! -e "$work/out/first" ] &&
+    pass "$name" || fail "$name" "$(ls "$work/out")"
+
+name='a driver in a standalone program, with --state'
+rm -rf "$work/out" "$work/scratch"/trireme-*
+timeout -k 60 "$JOB_SECONDS" "$builddir/tests/kernels/own_driver" -n 2 --executors 1 --partitions 4 \
+    --state "$work/state" "$work/nodes" -o "$work/out" 2>"$work/err" && result | cmp -s - "$work/want" &&
+    [ -z "$(find "$work/state" -name 'side-*')" ] && pass "$name" || fail "$name" "$(ls "$work/state")"
 
 name='what it assigns to a global reaches no task'
 rm -rf "$work/out"
@@ -104,7 +121,7 @@ wrong() {
     rm -rf "$work/out"
     run_job "$name" "$code" -n 2 --executors 1 --partitions 2 -p how="$how" "$@" "$kernels/kernel_driver.so" "$work/nodes" -o "$work/out" || return
     grep -q "$pattern" "$work/err" || { fail "$name" 'another reason'; return; }
-    [ -z "$(find "$work/out" -name 'part-*')" ] || { fail "$name" 'there are files'; return; }
+    [ -z "$(find "$work/out" -name .trireme -prune -o -name 'part-*' -print)" ] || { fail "$name" 'there are files'; return; }
     rm -rf "$work/scratch"/trireme-* # what is done is kept, as of any job that fails
     nothing_left "$name" && pass "$name"
 }
@@ -112,6 +129,7 @@ wrong time 1 'the driver is not deterministic'
 wrong fails 1 'the driver returned 3'
 grep -q '^round 3: ' "$work/err" || fail "$name" 'what it has printed last is not shown'
 wrong hangs 1 'driver task' --task-timeout 500ms
+grep -q '^round 3: ' "$work/err" || fail "$name" 'what it has printed last is not shown'
 
 name='a driver ends with its supervisor'
 if begin 2 -p how=hangs; then
@@ -123,12 +141,16 @@ else
     fail "$name" "$why"
 fi
 
-wrong crashes 1 'SIGABRT\|signal'
+wrong crashes 1 "error: .* task [0-9]* of job 'step' (run 4) failed .*\(SIGABRT\|signal\)"
+"$trireme" logs "$work/out" | grep -q "^==> reduce task [0-9]* of job 'step' (run 4) on rank" ||
+    fail "$name" 'trireme logs does not name the job'
+wrong half 1 'one of two outputs fails'
 wrong aborts 1 'the fourth round is too much'
 wrong exits 1 'exited with status 0 (a kernel must return, not exit) in driver task'
 wrong early 1 'trm_total(show, …): it writes files'
 wrong unknown 1 "no job has written the data set 'nodes' yet"
 wrong text 1 "the parameter 'how', which is text"
-wrong endless 1 'reached the program size limit'
+wrong endless 1 'limit of 1024 stages.*check that its loop ends'
+wrong million 1 'limit of 1024 stages.*check that its loop ends'
 
 finish

@@ -13,9 +13,9 @@
 TRM_PARAM(const char *, gate, "/", "the file");
 TRM_PARAM(uint64_t, after, 0, "the round that waits");
 TRM_PARAM(uint64_t, rounds, 8, "at least");
-TRM_PARAM(
-    const char *, how, "right",
-    "or: late, time, endless, hangs, fails, crashes, aborts, exits, early, unknown, text, global, silent");
+TRM_PARAM(const char *, how, "right",
+          "or: late, time, endless, million, hangs, fails, crashes, aborts, exits, early, unknown, text, "
+          "global, silent, half, without_first");
 TRM_PARAM(uint64_t, number, 0, "of the round: the driver sets it");
 TRM_PARAM(int64_t, shift, 1, "whom a node tells: the driver sets it");
 
@@ -78,6 +78,11 @@ static int write_node(trm_task *task, const trm_record *pair)
     return 0;
 }
 
+static int fail_if_half(trm_task *task)
+{
+    return strcmp(how, "half") == 0 ? trm_fail(task, "one of two outputs fails") : 0;
+}
+
 #define OUT                                                                                                  \
     {                                                                                                        \
         {.to = "nodes", .value = "u"},                                                                       \
@@ -91,7 +96,7 @@ TRM_JOB(step, .setup = wait_at_gate, .in = {{.from = "nodes"}, {.from = "mail", 
         .reduce = pass_on, .out = OUT, .totals = {"sum", "sent", "parts"});
 TRM_JOB(aside, .in = {{.from = "nodes", .map = write_node}}, .reduce = NULL, .key = "u",
         .out = {{.to = "texts"}});
-TRM_JOB(show, .in = {{.from = "nodes", .map = write_node}}, .key = "u");
+TRM_JOB(show, .setup = fail_if_half, .in = {{.from = "nodes", .map = write_node}}, .key = "u");
 TRM_JOB(first_texts, .in = {{.from = "texts"}}, .out = {{.file = "first"}});
 
 static bool is(const char *what)
@@ -121,7 +126,11 @@ static int drive(trm_driver *driver)
         trm_run(driver, &step);
     trm_run(driver, &load);
     trm_run(driver, &aside); /* beside the rounds */
-    trm_run(driver, &first_texts);
+    if (!is("without_first"))
+        trm_run(driver, &first_texts);
+    fprintf(stderr, "round 0: on standard error\n");
+    for (unsigned i = 0; is("million") && i < 1000000; i++)
+        trm_run(driver, &step);
     for (number = 1; number <= rounds || is("endless"); number++) {
         struct timespec now;
         clock_gettime(CLOCK_MONOTONIC, &now);
@@ -140,6 +149,8 @@ static int drive(trm_driver *driver)
         for (unsigned again = 0; number == 6 && again < 100; again++) /* as if there were many rounds */
             if (!mail_is_folded(driver))
                 return 6;
+        for (unsigned i = 0; is("fails") && number == 3 && i < 100; i++)
+            printf("%0999u\n", i); /* more than a report or a pipe holds */
         if (number % 3 == 0)
             printf("round %llu: %.17g\n", (unsigned long long)number, sum);
         if (is("late") && number == 2) /* it is read when later rounds have replaced it */
