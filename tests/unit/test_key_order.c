@@ -190,6 +190,25 @@ static void init_order(const char *key, const char *value, uint32_t sources, boo
     trm_key_order_init(&order, &shape, reduces);
 }
 
+/* Short texts are stored as whole words. */
+static void short_texts_fill_their_bytes_and_stay_in_their_room(void **state)
+{
+    static uint8_t key[TRM_KEY_BYTES_MAX], kept[TRM_KEY_BYTES_MAX + 16], back[TRM_KEY_BYTES_MAX + 1];
+    memset(key, 'k', sizeof key);
+    init_order("s", "s", 2, true);
+    for (size_t len = 0; len <= 20; len++) {
+        memset(kept, 255, 32);
+        assert_int_equal(trm_key_encode(&order, 0, key, len, "", kept), len + 4);
+        assert_memory_equal(kept, key, len);
+        assert_memory_equal(kept + len, "\0\0\0", 4);
+    }
+    init_order("8191us", "s", 2, true);
+    size_t key_len = TRM_KEY_BYTES_MAX - 7, len = trm_key_encode(&order, 0, key, key_len, "", kept);
+    back[TRM_KEY_BYTES_MAX] = 255;
+    assert_int_equal(trm_key_decode(&order, kept, trm_key_group_len(&order, kept, len), back), key_len);
+    assert_int_equal(back[TRM_KEY_BYTES_MAX], 255);
+}
+
 static int map_nothing(trm_task *task, const trm_record *record)
 {
     return 0;
@@ -242,7 +261,8 @@ static void sources_mark_the_same_or_nothing(void **state)
 static void a_data_set_is_folded_if_all_fold_it_alike(void **state)
 {
     static const trm_source sum = {.from = "d", .fold = trm_sum}, most = {.from = "d", .fold = trm_max},
-                            each = {.from = "d"}, mapped = {.from = "d", .map = map_nothing};
+                            each = {.from = "d"},
+                            mapped = {.from = "d", .map = map_nothing, .value = "u", .fold = trm_sum};
     static const struct {
         const trm_source *reads[3];
         bool folds, aside;
@@ -332,6 +352,7 @@ int main(int argc, char **argv)
                   (unsigned long long)first_case, (unsigned long long)(first_case + cases - 1));
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(bytes_sort_as_keys_do),
+        cmocka_unit_test(short_texts_fill_their_bytes_and_stay_in_their_room),
         cmocka_unit_test(the_form_is_the_simplest_that_will_do),
         cmocka_unit_test(sources_mark_the_same_or_nothing),
         cmocka_unit_test(a_data_set_is_folded_if_all_fold_it_alike),

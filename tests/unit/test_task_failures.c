@@ -184,6 +184,34 @@ static void close_naughty(naughty *self)
     misdeed = NULL;
 }
 
+static int map_growing_texts(trm_task *task, const trm_record *record)
+{
+    for (int len = 1; len <= 1100; len++)
+        trm_emitf(task, "k", 1, "%*s", len, "!");
+    return 0;
+}
+
+/* Some of them fill the buffer of trm_emitf exactly. */
+static void texts_of_every_length_keep_their_last_byte(void **state)
+{
+    naughty it;
+    size_t len, ends = 0;
+    temp_tree_init(&tree);
+    whole_job_init(&it.job, tree.path);
+    it.kernel = (trm_job){WHOLE_JOB("texts"), .in = {{.map = map_growing_texts}}};
+    it.inputs[0] = temp_tree_text(&tree, "lines", "a\n");
+    whole_job_declare(&it.job, &it.kernel);
+    it.job.spec.inputs = it.inputs;
+    it.job.spec.inputs_count = 1;
+    assert_int_equal(whole_job_run(&it.job), TRM_OK);
+    uint8_t *part = whole_job_part(&it.job, 0, &len);
+    for (size_t i = 0; i < len; i++)
+        ends += part[i] == '!';
+    free(part);
+    close_naughty(&it);
+    assert_int_equal(ends, 1100);
+}
+
 static void expect_failure(whole_job *job, trm_status status, const char *sentence)
 {
     if (job->status != status || strcmp(job->err.text, sentence) != 0)
@@ -753,6 +781,7 @@ static void nothing_is_no_part(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(texts_of_every_length_keep_their_last_byte),
         cmocka_unit_test(maps_that_fail),
         cmocka_unit_test(maps_that_misuse_a_call),
         cmocka_unit_test(rows_are_held_to),
