@@ -71,8 +71,8 @@ typedef struct trm_working {
 } trm_working;
 
 typedef struct trm_progress {
-    const char *phase; /* "starting", "sampling", "mapping", "reducing", "deciding" (a driver), "publishing",
-                          "ending", "ended" */
+    const char *phase; /* "starting", "sampling", "mapping", "reducing", "sharing" (side data), "deciding" (a
+                          driver), "publishing", "ending", "ended" */
     const char *job;   /* with a driver: which one it has called that is run now; else NULL … */
     uint32_t calls;    /* … and how many of its calls are done */
     trm_stage_progress

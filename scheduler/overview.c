@@ -24,6 +24,7 @@ const char *trm_overview_phase(const trm_turn *turn)
     return kind == TRM_STAGE_DRIVER   ? "deciding"
            : kind == TRM_STAGE_REDUCE ? "reducing"
            : kind == TRM_STAGE_MAP    ? "mapping"
+           : kind == TRM_STAGE_SIDE   ? "sharing"
                                       : "sampling";
 }
 
@@ -48,24 +49,29 @@ static uint32_t first_asked(const trm_table_job *job)
     return stage;
 }
 
+/* A driver or side stage has no job of its own: it counts for the job whose result it reads. */
+static trm_working working_of(const trm_table_job *job, uint32_t stage)
+{
+    const trm_stage *owner = &job->stages.at[stage];
+    while (!trm_stage_kind_has_job(owner->kind) && owner->edges)
+        owner = &job->stages.at[owner->edge[0].stage];
+    return (trm_working){.kind = job->stages.at[stage].kind, .job = owner->job, .call = owner->call};
+}
+
 static void put_call(const trm_turn *turn, uint32_t first, trm_progress *out)
 {
     const trm_table_job *job = turn->job;
     while (first + 1 < job->stages.count && job->stage[first].committed == job->stage[first].tasks)
         first++;
-    out->job = turn->config->submission->metadata.job[job->stages.at[first].job].name;
+    out->job = turn->config->submission->metadata.job[working_of(job, first).job].name;
     for (uint32_t i = 0; i < job->calls.count; i++)
         out->calls += job->calls.at[i].is_done;
 }
 
-static trm_working working_of(const trm_stage *stage)
+static bool is_of(const trm_table_job *job, uint32_t stage, const trm_working *work)
 {
-    return (trm_working){.kind = stage->kind, .job = stage->job, .call = stage->call};
-}
-
-static bool is_of(const trm_stage *stage, const trm_working *work)
-{
-    return stage->kind == work->kind && stage->job == work->job && stage->call == work->call;
+    trm_working own = working_of(job, stage);
+    return own.kind == work->kind && own.job == work->job && own.call == work->call;
 }
 
 /* As people count them: the maps of a job are one, however many sources it has. They lie side by side. */
@@ -73,8 +79,8 @@ static void count_stages(const trm_table_job *job, trm_progress *out)
 {
     bool is_done = false;
     for (uint32_t i = 0; i < job->stages.count; i++) {
-        trm_working before = working_of(&job->stages.at[i ? i - 1 : 0]);
-        if (i == 0 || !is_of(&job->stages.at[i], &before)) {
+        trm_working before = working_of(job, i ? i - 1 : 0);
+        if (i == 0 || !is_of(job, i, &before)) {
             out->stages++;
             out->stages_done += is_done;
             is_done = true;
@@ -88,10 +94,10 @@ static void count_stages(const trm_table_job *job, trm_progress *out)
 static void add_working(const trm_table_job *job, uint32_t stage, trm_progress *out)
 {
     uint32_t i = 0;
-    while (i < out->working_count && !is_of(&job->stages.at[stage], &out->working[i]))
+    while (i < out->working_count && !is_of(job, stage, &out->working[i]))
         i++;
     if (i == out->working_count && i < TRM_PROGRESS_WORKING_MAX)
-        out->working[out->working_count++] = working_of(&job->stages.at[stage]);
+        out->working[out->working_count++] = working_of(job, stage);
 }
 
 static void put_working(const trm_turn *turn, const trm_tasks *tasks, trm_progress *out)
@@ -108,7 +114,7 @@ static void put_working(const trm_turn *turn, const trm_tasks *tasks, trm_progre
     for (uint32_t i = 0; i < job->stages.count; i++)
         for (uint32_t k = 0; k < out->working_count; k++) {
             trm_stage_progress *is = &out->working[k].is;
-            if (!is_of(&job->stages.at[i], &out->working[k]))
+            if (!is_of(job, i, &out->working[k]))
                 continue;
             is->total += job->stage[i].tasks;
             is->done += job->stage[i].committed;

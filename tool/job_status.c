@@ -122,7 +122,7 @@ bool trm_standing_runs(const trm_standing *self)
 /* A progress view remembers the phase, and the record goes. */
 static const char *phase_of(const trm_json_doc *doc, const trm_json_value *record)
 {
-    static const char *const phases[] = {"starting", "sampling",   "mapping", "reducing",
+    static const char *const phases[] = {"starting", "sampling",   "mapping", "reducing", "sharing",
                                          "deciding", "publishing", "ending",  "ended"};
     const char *phase = trm_json_get_string(doc, record, "phase", "");
     for (size_t i = 0; i < sizeof phases / sizeof phases[0]; i++)

@@ -21,6 +21,8 @@ printed() { sed -n 's/.*trireme[^:]*: \(round [0-9]*: .*\)/\1/p' "$work/err"; }
     [ "$(wc -l <"$work/printed")" = 3 ] && nothing_failed 'undisturbed' &&
     nothing_left 'undisturbed' && pass 'undisturbed' || fail 'undisturbed' "exit status $?"
 
+! grep -q '"phase":"sampling"' "$event_record" || fail 'undisturbed' 'side tasks are shown as sampling'
+
 name='side data is removed at the end'
 [ -z "$(find "$work/out" -name 'side-*')" ] && pass "$name" || fail "$name" 'it is still there'
 
