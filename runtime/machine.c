@@ -4,6 +4,7 @@
 #include "runtime/machine.h"
 
 #include <ctype.h>
+#include <dlfcn.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -237,6 +238,14 @@ uint32_t trm_machine_quota_at(const char *proc, const char *cgroup)
 uint32_t trm_machine_quota(void)
 {
     return trm_machine_quota_at("/proc", "/sys/fs/cgroup");
+}
+
+void trm_machine_restore_signals(void)
+{
+    void (*restore)(void);
+    *(void **)&restore = dlsym(RTLD_DEFAULT, "ucs_debug_disable_signals");
+    if (restore)
+        restore();
 }
 
 void trm_machine_raise_files(void)

@@ -33,6 +33,11 @@ uint32_t trm_machine_quota_at(const char *proc, const char *cgroup);
 #define TRM_FILES_MAX 65536u
 void trm_machine_raise_files(void);
 
+/* Gives signals the dispositions with which the process was started. UCX, which MPICH and Open MPI 5 may be
+ * linked with, takes SIGHUP (also under nohup) and the signals of faults before main. Call it first in main.
+ */
+void trm_machine_restore_signals(void);
+
 /* Removes the variables, "NAME=VALUE", that are meant from the environment. For one thread only. */
 void trm_machine_forget(bool (*is_meant)(const char *variable));
 

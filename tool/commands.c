@@ -6,6 +6,7 @@
 #include "jobs/exit_code.h"
 #include "jobs/trireme.h"
 #include "runtime/diag.h"
+#include "runtime/machine.h"
 #include "tool/each_command.h"
 #include "tool/explain.h"
 #include "tool/gen.h"
@@ -108,6 +109,7 @@ static int check_said(int code)
 
 int trm_command_main(int argc, char **argv)
 {
+    trm_machine_restore_signals();
     if (argc < 2) {
         trm_error("missing command (`trireme help` lists them)");
         return TRM_EXIT_USAGE;

@@ -3,12 +3,14 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "jobs/trireme.h"
+#include "runtime/machine.h"
 #include "tool/run_command.h"
 
 #include <string.h>
 
 TRM_API int main(int argc, char **argv)
 {
+    trm_machine_restore_signals();
     const char *slash = argc > 0 ? strrchr(argv[0], '/') : NULL;
     return trm_run_command(argc, argv, argc < 1 ? "this program" : slash ? slash + 1 : argv[0], true);
 }
