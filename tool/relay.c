@@ -21,6 +21,7 @@ static const char *const noise[] = {
     "unable to send message",
     "UNABLE TO SEND MESSAGE",
     "lost connection",
+    "Warning: setpgid(", /* ssh was faster than mpirun */
 };
 
 /* … and how what stands between two rules begins, after the name of mpirun if that comes first. */
@@ -30,7 +31,8 @@ static const char *const banner_noise[] = {
     "has exited due to",
     "job  terminated normally, but",
     "An MPI communication peer process has unexpectedly disconnected",
-    "ORTE has lost communication with a remote daemon",
+    "Open MPI failed to TCP connect to a peer MPI process",
+    "has lost communication with a remote daemon", /* ORTE, PRTE */
 };
 
 static bool is_open_mpis(const char *line)
@@ -84,6 +86,8 @@ static bool is_mpichs_noise(const trm_relay *self, const char *line)
 static bool is_noise(const trm_relay *self, const char *line)
 {
     if (strncmp(line, "mpirun", 6) == 0 && strstr(line, ": Forwarding signal "))
+        return true;
+    if (strncmp(line, "[warn] Epoll ", 13) == 0) /* libevent, of the socket to a rank that has died */
         return true;
     if (is_mpichs_noise(self, line))
         return true;
@@ -186,6 +190,11 @@ static void take_line(trm_relay *self, char *line, size_t len)
 void trm_relay_put(trm_relay *self, const char *bytes, size_t len)
 {
     while (len) {
+        if (!bytes[0] && !self->line_len && !self->in_piece) { /* Open MPI 5 ends its banners with a NUL */
+            bytes++;
+            len--;
+            continue;
+        }
         const char *newline = memchr(bytes, '\n', len);
         size_t part = newline ? (size_t)(newline - bytes) + 1 : len;
         if (part > sizeof self->line - 1 - self->line_len)

@@ -58,8 +58,8 @@ static const char mixed[] =
     "trireme: one\n"
     "\x1e" TOKEN " progress map 5%\n"
     "[host:123] PMIX ERROR: BAD-PARAM in file dstore_base.c at line 1\n" RULE
-    "mpirun noticed that process rank 2 with PID 0 on node a exited on signal 9 (Killed).\n" RULE "two\n" RULE
-    "There are not enough slots available in the system.\n" RULE "\x1e" TOKEN " result 0\n"
+    "mpirun noticed that process rank 2 with PID 0 on node a exited on signal 9 (Killed).\n" RULE
+    "\0two\n" RULE "There are not enough slots available in the system.\n" RULE "\x1e" TOKEN " result 0\n"
     "\x1e"
     "ffffffffffffffff result 3\n"
     "the end";
@@ -116,9 +116,13 @@ static void test_the_words_of_a_kernel_are_kept(void **state)
         "[a-1.b:00123] [[1,0],0] tcp:lost connection called for peer [[1,0],1]\n"
         "[a][[1234,1],0][btl_tcp_endpoint.c:626:mca_btl_tcp_x] recv failed\n"
         "[a:1] 2 more processes have sent help message help-x.txt / x\n"
+        "[warn] Epoll ADD(4) on fd 28 failed. Old events were 0\n"
         "mpirun: Forwarding signal 10 to job\n" RULE
         "mpirun.openmpi has exited due to process rank 1 with PID 0 on\nnode a.\n" RULE RULE
         "Primary job  terminated normally, but 1 process returned\na status.\n" RULE RULE
+        "WARNING: Open MPI failed to TCP connect to a peer MPI process.  This\n" RULE
+        "[a:58] plm:ssh: Warning: setpgid(61,61) failed in parent with errno=Permission denied(13)\n" RULE
+        "PRTE has lost communication with a remote daemon.\n" RULE "\0" RULE
         "An MPI communication peer process has unexpectedly disconnected.  This\n" RULE;
     assert_string_equal(relay(text, sizeof text - 1, 11, false)->shown, text);
     assert_string_equal(relay(mpis, sizeof mpis - 1, 11, false)->shown, "");
