@@ -36,6 +36,7 @@
 #define RESULT_WAIT_MS 5000u /* for mpirun to end once the job has */
 #define TERM_WAIT_MS 5000u   /* for mpirun to end at SIGTERM, before SIGKILL */
 #define KILL_WAIT_MS 15000u  /* … and at that: it does not while the system waits for a file server */
+#define DIED_WAIT_MS 2000u   /* a rank has died in MPI_Init: for MPI to say why, or to start without it */
 #define READ_WAIT_MS 1000u   /* for the last lines to be read by somebody who has ended the job */
 #define LEFT_WAIT_MS                                                                                         \
     15000u                 /* a rank has left, and there is no sign that somebody leads: the launch is lost */
@@ -64,7 +65,7 @@ typedef struct launch {
     trm_relay out, err;
     int result;                /* -1: not known */
     bool pushed;               /* a signal was sent to mpirun … */
-    bool given_up;             /* … because nobody led the job any more */
+    bool given_up;             /* … because nobody led the job any more, or MPI could not start */
     uint64_t look_ns;          /* a rank has left: when the record is looked at; 0: none has */
     uint64_t told_ms, told_ns; /* what it says of when it was written, and the last sign of life */
     bool leaderless;           /* since it was last written, a rank has given up waiting for a leader */
@@ -73,6 +74,7 @@ typedef struct launch {
     uint64_t start_ms;         /* what the record says when this mpirun is started */
     bool rank_runs;            /* it has begun, and said so … */
     bool mpi_runs;             /* … and so has MPI, on all ranks */
+    bool rank_died;            /* … or one has died before that */
     const char *stuck;         /* why mpirun was ended before MPI had started; NULL: it was not */
     uint64_t next_ns;          /* when the next signal goes to mpirun; 0: none is due */
     int next_signal;           /* 0: it is left behind */
@@ -125,7 +127,8 @@ static void signal_later(launch *self, int number, uint64_t ms)
 /* The ranks have until then to say the next thing. */
 static void expect_sign(launch *self)
 {
-    self->start_ns = trm_clock_now_ns() + self->options->start_timeout_ms * TRM_NS_PER_MS;
+    uint64_t ms = self->rank_died ? DIED_WAIT_MS : self->options->start_timeout_ms;
+    self->start_ns = trm_clock_now_ns() + ms * TRM_NS_PER_MS;
 }
 
 /* It is in a call of the system that does not return. */
@@ -170,7 +173,11 @@ static void told(void *context, const char *kind, const char *text)
     int64_t number;
     self->start_ns = 0;
     self->rank_runs = true;
-    if (strcmp(kind, "began") == 0)
+    bool died = strcmp(kind, "died") == 0 && !self->mpi_runs && !self->pushed;
+    if (died && !self->rank_died)
+        trm_warn("rank %s died while MPI was starting", text);
+    self->rank_died |= died;
+    if (died || strcmp(kind, "began") == 0)
         expect_sign(self);
     self->mpi_runs |= strcmp(kind, "ready") == 0;
     if (strcmp(kind, "ready") == 0 && is_stopping(self))
@@ -278,6 +285,11 @@ static void start_step(launch *self)
     self->start_ns = 0;
     if (self->next_ns || self->pushed || record_written_ms(self) != self->start_ms)
         return;
+    if (self->rank_died) {
+        self->given_up = true;
+        send_signal(self, self->command.end_signal);
+        return;
+    }
     self->stuck = self->rank_runs ? "MPI has not started on all ranks" : "mpirun has started no rank";
     trm_warn("%s after %g s: terminating mpirun (check ulimit, and look for a hung host or file system; "
              "--start-timeout allows more time)",
@@ -438,6 +450,7 @@ static trm_status run_once(launch *self, trm_err *err)
     self->result = -1;
     self->next_ns = self->look_ns = self->told_ms = 0;
     self->pushed = self->given_up = self->leaderless = self->rank_runs = self->mpi_runs = false;
+    self->rank_died = false;
     self->stuck = NULL;
     self->start_ms = record_written_ms(self);
     set_environment(self);
@@ -472,7 +485,7 @@ static bool is_unstarted(const launch *self)
 static bool is_lost(const launch *self)
 {
     bool failed = trm_mpirun_failed(&self->command, self->wait_status, self->result);
-    bool stopped = self->result == TRM_EXIT_INTERRUPTED && failed && (!self->pushed || self->given_up);
+    bool stopped = self->result == TRM_EXIT_INTERRUPTED && (self->given_up || (failed && !self->pushed));
     return (self->result < 0 || stopped) && !self->interrupted && !is_unstarted(self);
 }
 

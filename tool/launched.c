@@ -7,9 +7,12 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define LINE_BYTES_MAX 1024u
@@ -194,5 +197,43 @@ void trm_launch_tell(const char *kind, const char *text)
         line[len - 1] = '\n';
     }
     while (write(STDERR_FILENO, line, (size_t)len) < 0 && errno == EINTR)
+        continue;
+}
+
+/* In a session of its own: a launcher may kill the group of a rank that has died. */
+static _Noreturn void watch(pid_t rank, const char *name)
+{
+    sigset_t all;
+    sigfillset(&all);
+    sigprocmask(SIG_SETMASK, &all, NULL);
+    setsid();
+    prctl(PR_SET_NAME, "trireme-start");
+    prctl(PR_SET_PDEATHSIG, SIGHUP);
+    while (getppid() == rank)
+        sigwaitinfo(&all, NULL);
+    trm_launch_tell("died", name);
+    _exit(EXIT_SUCCESS);
+}
+
+/* An mpirun that lets ranks die does so in MPI_Init, too, where the others then wait for ever. */
+pid_t trm_launch_watch_begin(void)
+{
+    char host[256] = "", name[sizeof host + 16];
+    if (!trm_launch_token())
+        return 0;
+    gethostname(host, sizeof host - 1);
+    snprintf(name, sizeof name, "%u on %s", trm_launched_number(), host);
+    pid_t rank = getpid(), watcher = fork();
+    if (watcher == 0)
+        watch(rank, name);
+    return watcher > 0 ? watcher : 0;
+}
+
+void trm_launch_watch_end(pid_t watcher)
+{
+    if (!watcher)
+        return;
+    kill(watcher, SIGKILL);
+    while (waitpid(watcher, NULL, 0) < 0 && errno == EINTR)
         continue;
 }

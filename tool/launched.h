@@ -9,6 +9,7 @@
  *
  *   0x1e TOKEN " began " RANK \n        rank 0 runs, and starts MPI now …
  *   0x1e TOKEN " ready " RANK \n        … which has started, and so have all ranks
+ *   0x1e TOKEN " died " TEXT \n         this rank ("1 on HOST") has died before MPI had started
  *   0x1e TOKEN " progress " TEXT \n     a line to be drawn over the one before
  *   0x1e TOKEN " result " NUMBER \n     the job is over: the launcher's exit status
  *   0x1e TOKEN " left " RANK \n         this rank has left by itself; how the job ends it does not know
@@ -20,6 +21,7 @@
 #define TRM_TOOL_LAUNCHED_H
 
 #include <stdbool.h>
+#include <sys/types.h>
 
 #define TRM_LAUNCH_VARIABLE "TRIREME_LAUNCH"
 #define TRM_TERMINAL_VARIABLE "TRIREME_TERMINAL"
@@ -56,5 +58,9 @@ bool trm_launch_has_terminal(void);
 bool trm_launch_keeps_output(void);
 /* A marked line; nothing without a token. */
 void trm_launch_tell(const char *kind, const char *text);
+/* Forks a process that tells "died" if this one ends before trm_launch_watch_end. Call both on the main
+ * thread, around MPI_Init. Returns its id; 0 without a token, or if fork fails. */
+pid_t trm_launch_watch_begin(void);
+void trm_launch_watch_end(pid_t watcher);
 
 #endif

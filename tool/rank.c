@@ -283,6 +283,7 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
     name_rank(self->spec, number);
     if (number == 0)
         trm_launch_tell("began", "0");
+    pid_t watcher = trm_launch_watch_begin();
     trm_machine_raise_files(); /* for executors, MPI, neighbours and logs */
     /* Before MPI_Init: what is forked after it may not even exit in peace. */
     trm_status pool_status = trm_pool_start(&pool, self->spec, (int)number, &pool_err);
@@ -294,6 +295,7 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
         status = trm_background_create(&files, err);
     if (status == TRM_OK)
         status = trm_transport_mpi_open(&self->platform.transport, err);
+    trm_launch_watch_end(watcher);
     if (status == TRM_OK) {
         if (pool)
             trm_pool_leaves(pool, trm_transport_mpi_segment());
