@@ -63,5 +63,8 @@ const char *trm_transport_mpi_segment(void);
 void trm_transport_mpi_version(char *out, size_t out_bytes);
 /* Whether it has ULFM, by which ranks outlive others when the launcher is asked for it. */
 bool trm_transport_mpi_has_ulfm(void);
+/* Whether this is an Open MPI 4 that was built without Slurm's PMI: its MPI_Init ends a process that
+ * `srun --mpi=pmi2` has started. False when in doubt. Forks: call it before MPI_Init and any thread. */
+bool trm_transport_mpi_lacks_pmi(void);
 
 #endif

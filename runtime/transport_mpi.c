@@ -35,6 +35,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define TAG 1
@@ -113,6 +114,26 @@ void trm_transport_mpi_version(char *out, size_t out_bytes)
     if (MPI_Get_library_version(text, &len) != MPI_SUCCESS)
         text[0] = 0;
     snprintf(out, out_bytes, "%s", text);
+}
+
+static bool has_component(const char *name)
+{
+    int index;
+    return MPI_T_category_get_index(name, &index) == MPI_SUCCESS;
+}
+
+/* A child asks: MPI_T loads all components, and some of them start threads. */
+bool trm_transport_mpi_lacks_pmi(void)
+{
+    int provided, status;
+    pid_t child = fork();
+    if (child == 0) {
+        bool lacks = MPI_T_init_thread(MPI_THREAD_SINGLE, &provided) == MPI_SUCCESS &&
+                     has_component("opal_pmix_isolated") && !has_component("opal_pmix_s1") &&
+                     !has_component("opal_pmix_s2") && !has_component("opal_pmix_cray");
+        _exit(lacks ? EXIT_SUCCESS : EXIT_FAILURE);
+    }
+    return child > 0 && waitpid(child, &status, 0) == child && status == 0;
 }
 
 /* ---- Shared memory ------------------------------------------------------------------------ */

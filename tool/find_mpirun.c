@@ -83,7 +83,7 @@ static fitness look(char *path, const trm_mpi_version *own, trm_mpi_version *fou
 {
     if (!ask(path, found))
         *found = *own;
-    if (own->family == TRM_MPI_UNKNOWN || found->family == own->family)
+    if (own->family == TRM_MPI_UNKNOWN || (found->family == own->family && found->by_prrte == own->by_prrte))
         return FITS;
     return found->family == TRM_MPI_UNKNOWN ? MAY_FIT : FITS_NOT;
 }

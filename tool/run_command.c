@@ -6,6 +6,7 @@
 #include "runtime/clock.h"
 #include "runtime/diag.h"
 #include "tool/crash.h"
+#include "runtime/transport.h"
 #include "tool/deadline.h"
 #include "tool/help.h"
 #include "tool/kernels.h"
@@ -55,13 +56,16 @@ static int refuse(trm_status status, const char *command, const trm_err *err)
     return code;
 }
 
-/* Each copy would begin the job. */
+/* Each copy would begin the job. With a plugin that Open MPI does not speak, ranks are copies, too. */
 static trm_status check_copies(trm_launched launched, trm_err *err)
 {
-    if (launched != TRM_LAUNCHED_COPY)
+    if (launched == TRM_LAUNCHED_ALONE || !trm_launched_by_srun())
         return TRM_OK;
     trm_mpi_version mpi;
     trm_mpi_version_of_library(&mpi);
+    bool needs_pmi = mpi.family == TRM_MPI_OPEN && getenv("PMI_RANK") && !getenv("PMIX_RANK");
+    if (launched == TRM_LAUNCHED_RANK && !(needs_pmi && trm_transport_mpi_lacks_pmi()))
+        return TRM_OK;
     return trm_err_set(err, TRM_ELAUNCH,
                        "srun has started %u copies of this command instead of one MPI job: add --mpi=%s (for "
                        "%s), or run the command once, without srun",
