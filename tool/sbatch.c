@@ -256,6 +256,10 @@ int trm_sbatch_command(int argc, char **argv)
         read = false;
         status = trm_err_set(&err, TRM_EUSAGE, "a batch job has no standard input: save the data to a file");
     }
+    if (read && trm_spec_is_passed_on(&self.run.spec)) { /* it would be queued again without end */
+        read = false;
+        status = trm_err_set(&err, TRM_EUSAGE, "a batch job cannot resume with -o -: give -o FILE --single");
+    }
     if (read && self.run.help) {
         trm_help_print("sbatch", false);
     } else if (read) {

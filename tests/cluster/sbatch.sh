@@ -25,6 +25,7 @@ refused_options 2 'unknown option --nonsense' --nonsense wordcount data -o out
 refused_options 2 '--nodes takes N' wordcount data -o out --nodes
 refused_options 2 '--time takes TIME' --time '1 #' wordcount data -o out
 refused_options 2 '--submit takes no value' --submit=now wordcount data -o out
+refused_options 2 'cannot resume with -o -' wordcount data -o -
 refused_options 3 'nothing' nothing data -o out
 
 # What the ranks would refuse is refused before the job is queued, in the same words.
