@@ -327,8 +327,7 @@ LDADD = libtrm_support.la libtrm.la $(CMOCKA_LIBS)
 check_PROGRAMS += tests/cluster/transport_stress tests/cluster/transport_stalled
 tests_cluster_transport_stalled_CPPFLAGS = $(AM_CPPFLAGS) $(MPI_CFLAGS)
 tests_cluster_transport_stalled_LDADD = $(LDADD) $(MPI_LIBS)
-dist_check_SCRIPTS = tests/cluster/transport.sh
-TESTS += tests/cluster/transport.sh
+cluster_scripts = tests/cluster/transport.sh
 
 # Faults by seeded schedules, on real mpirun: a dozen in the test suite, all by `make soak-chaos`.
 check_PROGRAMS += tests/cluster/chaos
@@ -337,9 +336,8 @@ tests_cluster_chaos_SOURCES += tests/cluster/chaos_faults.c tests/cluster/chaos_
 tests_cluster_chaos_SOURCES += tests/cluster/chaos_jobs.c tests/cluster/chaos_log.c
 tests_cluster_chaos_SOURCES += tests/cluster/chaos_look.c tests/cluster/chaos_play.c
 tests_cluster_chaos_SOURCES += tests/cluster/chaos_play.h tests/cluster/chaos_schedule.c
-TESTS += tests/cluster/chaos
 EXTRA_DIST += tests/kernels/paced.h
-dist_check_SCRIPTS += tests/cluster/chaos_hosts.sh
+dist_check_SCRIPTS = tests/cluster/chaos_hosts.sh
 chaos_kernels = tests/kernels/kernel_chain.la tests/kernels/kernel_rounds.la tests/kernels/kernel_join.la tests/kernels/kernel_sort.la tests/kernels/kernel_words.la
 check_LTLIBRARIES += $(chaos_kernels)
 tests_kernels_kernel_chain_la_LDFLAGS = $(test_kernel_flags)
@@ -386,14 +384,11 @@ dist_check_SCRIPTS += tests/house/help.sh
 TESTS += tests/house/help.sh
 dist_check_SCRIPTS += tests/house/installed.sh
 TESTS += tests/house/installed.sh
-dist_check_SCRIPTS += tests/cluster/baselines.sh
-TESTS += tests/cluster/baselines.sh
+cluster_scripts += tests/cluster/baselines.sh
 EXTRA_DIST += tests/cluster/lib.sh tests/support/sanitizers.sh tests/support/mpi_leaks.supp
-dist_check_SCRIPTS += tests/cluster/examples.sh
-TESTS += tests/cluster/examples.sh
-dist_check_SCRIPTS += tests/cluster/stream.sh tests/cluster/each.sh tests/cluster/pipes.sh
-TESTS += tests/cluster/stream.sh tests/cluster/each.sh tests/cluster/pipes.sh
-cluster_scripts = tests/cluster/bad_input.sh tests/cluster/failover.sh tests/cluster/hosts.sh tests/cluster/jobs.sh
+cluster_scripts += tests/cluster/examples.sh
+cluster_scripts += tests/cluster/stream.sh tests/cluster/each.sh tests/cluster/pipes.sh
+cluster_scripts += tests/cluster/bad_input.sh tests/cluster/failover.sh tests/cluster/hosts.sh tests/cluster/jobs.sh
 cluster_scripts += tests/cluster/data_sets.sh tests/cluster/driver.sh tests/cluster/outputs.sh tests/cluster/poison.sh tests/cluster/stragglers.sh
 cluster_scripts += tests/cluster/inputs.sh
 cluster_scripts += tests/cluster/deaths.sh tests/cluster/edges.sh tests/cluster/failed.sh tests/cluster/gone.sh
@@ -405,9 +400,6 @@ cluster_scripts += tests/cluster/sbatch.sh tests/cluster/slurm.sh
 cluster_scripts += tests/cluster/waits.sh
 cluster_scripts += tests/cluster/mpis.sh
 cluster_scripts += tests/cluster/recipes.sh tests/cluster/operations.sh tests/cluster/pages.sh
-# What `scripts/test --full` runs with Open MPI 5 (scripts/in-debian13).
-openmpi5_tests = tests/cluster/transport.sh tests/cluster/mpis.sh tests/cluster/hosts.sh
-openmpi5_tests += tests/cluster/failover.sh tests/cluster/deaths.sh tests/cluster/gone.sh tests/cluster/relaunch.sh
 # The command once more, with MPICH, for mpis.sh: its own transport_mpi.c stands before that of the library.
 if HAVE_MPICH
 check_PROGRAMS += tests/cluster/trireme_mpich
@@ -426,8 +418,10 @@ check_LTLIBRARIES += tests/support/finalize_seen.la
 tests_support_finalize_seen_la_LDFLAGS = $(test_kernel_flags)
 check_PROGRAMS += tests/cluster/read_log
 tests_cluster_read_log_LDADD =
-EXTRA_DIST += tests/support/hosts.sh tests/support/slurm.sh tests/support/steps.sh tests/support/recipes.py tests/support/watch.py tests/support/metrics.py tests/support/trace.py tests/support/browser.py
+EXTRA_DIST += tests/support/hosts.sh tests/support/probe.sh tests/support/slurm.sh tests/support/steps.sh tests/support/recipes.py tests/support/watch.py tests/support/metrics.py tests/support/trace.py tests/support/browser.py
 mostlyclean-local: # what slurm.sh has unpacked, and the pictures of report.sh
 	rm -rf slurm-packages slurm-packages.log tests/cluster/report-pages
 dist_check_SCRIPTS += $(cluster_scripts)
-TESTS += $(cluster_scripts)
+# `scripts/test --full` runs these with Open MPI 5, too (scripts/in-debian13).
+cluster_tests = tests/cluster/chaos $(cluster_scripts)
+TESTS += $(cluster_tests)

@@ -31,14 +31,15 @@ make() {
             ip -n "$switch" link set "port$h" master bridge up && ip -n "$host" addr add "10.77.0.$h/24" dev eth0 &&
             ip -n "$host" link set eth0 up || return 1
     done
-    # In place of ssh. A host whose link is down does not answer.
+    # In place of ssh. A host whose link is down does not answer. Open MPI 5 takes hosts of one name for one host.
     cat >"$directory/agent" <<AGENT
 #!/bin/sh
 host=\${1##*.}
 shift
 [ ! -e "$directory/down\$host" ] || exit 255
-exec ip netns exec "trm-$id-\$host" env TRIREME_HOST="host\$host" TMPDIR="$directory/tmp\$host" \\
-    OMPI_MCA_orte_tmpdir_base="$directory/ompi\$host" sh -c "\$*"
+exec unshare --uts ip netns exec "trm-$id-\$host" env TRIREME_HOST="host\$host" TMPDIR="$directory/tmp\$host" \\
+    OMPI_MCA_orte_tmpdir_base="$directory/ompi\$host" PRTE_MCA_prte_tmpdir_base="$directory/ompi\$host" \\
+    sh -c "hostname host\$host; \$*"
 AGENT
     chmod +x "$directory/agent"
 }
@@ -56,7 +57,7 @@ run)
         OMPI_MCA_btl_tcp_if_include=10.77.0.0/24 OMPI_MCA_oob_tcp_if_include=10.77.0.0/24 \
         PRTE_MCA_plm_ssh_agent="$directory/agent" PRTE_MCA_prte_tmpdir_base="$directory/ompi1" \
         PRTE_MCA_prte_keep_fqdn_hostnames=1 PRTE_MCA_prte_if_include=10.77.0.0/24 \
-        "$program" run --host 10.77.0.1:2,10.77.0.2:2,10.77.0.3:1 \
+        "$program" run --host localhost:2,10.77.0.2:2,10.77.0.3:1 \
         --mpirun-option -x --mpirun-option TRIREME_TEST_ID "$@"
     ;;
 esac

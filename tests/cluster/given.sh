@@ -103,7 +103,7 @@ CONTAINED
 chmod +x "$work/contained"
 title='containers of one name'
 if unshare --pid --fork --mount-proc true 2>/dev/null; then
-    OMPI_MCA_btl=self,tcp run_job "$title" 0 -n 3 --mpirun-option "$work/contained" wordcount "$work/input" -o "$work/contained.out" &&
+    OMPI_MCA_btl=self,tcp OMPI_MCA_btl_tcp_if_include=lo run_job "$title" 0 -n 3 --mpirun-option "$work/contained" wordcount "$work/input" -o "$work/contained.out" &&
         if grep -q 'is gone' "$work/err"; then fail "$title" 'living ranks are taken for dead'
         else nothing_left "$title" && pass "$title"; fi
 else

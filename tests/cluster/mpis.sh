@@ -5,75 +5,15 @@
 . "${srcdir:-.}/tests/cluster/lib.sh"
 LC_ALL=C
 export LC_ALL
-gate=$work/gate
-yes 'a line of some words' | head -60 >"$work/input"
-
-is_waiting() { [ -e "$gate.waiting" ]; }
-ranks() { tr '{' '\n' <"$work/out/.trireme/status.json" | sed -n 's/.*"pid": *\([0-9]*\).*/\1/p' | sort -u; }
-dead_are_no_voters() {
-    tr '{' '\n' <"$work/out/.trireme/status.json" | grep '"voter": *true' | sed 's/.*"pid": *\([0-9]*\).*/\1/' |
-        while read -r p; do kill -0 "$p" 2>/dev/null || echo "$p"; done | grep -q . && return 1
-    return 0
-}
-on= # what starts the launcher: nothing, or on_first_host
-launch() { # ARGUMENT…: in the background; $job is the launcher, ended by `await` and `ended` if it hangs
-    $on "$trireme" run --executors 1 --split-size 21 --partitions 3 --election-timeout 500ms --speculate off \
-        -p gate="$gate" -p after=30 "$@" "$kernels/kernel_gate.so" "$work/input" -o "$work/out" \
-        >"$work/stdout" 2>"$work/err" &
-    job=$!
-}
-# start ARGUMENT…: a job that waits at its gate; $leader leads
-start() {
-    rm -rf "$work/out" "$gate" "$gate.waiting"
-    launch "$@"
-    old=
-    await 'the job reaches its gate' is_waiting && await 'somebody leads' has_other_leader && leader=$pid && return
-    fail "$name" "$why"
-    kill -9 "$job"
-    wait "$job"
-    return 1
-}
-lose_leader() {
-    old=$leader
-    kill -9 "$leader"
-    await 'another rank leads' has_other_leader && leader=$pid && await 'the dead vote no more' dead_are_no_voters && return
-    fail "$name" "$why"
-    kill -9 "$job"
-    wait "$job"
-    return 1
-}
-# ended CODE RELAUNCHES
-ended() {
-    await 'the end' false
-    kill -0 "$job" 2>/dev/null && kill -9 "$job"
-    wait "$job"
-    got=$?
-    [ $got -eq "$1" ] || { fail "$name" "exit status $got, not $1"; return 1; }
-    again=$(grep -c 'relaunching in' "$work/err")
-    [ "$again" -eq "$2" ] || { fail "$name" "mpirun was started again $again times, not $2"; return 1; }
-    no_process_left || { fail "$name" "$why"; return 1; }
-}
-# done_after RELAUNCHES: the gate opens, and the result is there.
-done_after() {
-    : >"$gate"
-    ended 0 "$1" && nothing_left "$name" || return 1
-    total=$(parts "$work/out" | awk '{n += $2} END {print n}')
-    [ "$total" = 300 ] || { fail "$name" "$total words, not 300"; return 1; }
-    held
-}
-held() { # $name, as docs/clusters.md lists it
-    pass "$name"
-    echo "tried: $("$trireme" version | sed 's/.*, with //') | trireme run | ${name#*: } | held"
-}
-# Nothing but what the launcher itself says.
-quiet() { ! grep -v '^trireme\(\[[0-9]*\]\)*: ' "$work/err" | grep -q . || fail "$name: it is quiet" 'there is noise'; }
+# shellcheck source=tests/support/probe.sh
+. "$srcdir/tests/support/probe.sh"
 
 # over_hosts MPI: the same over TCP, and a host that is lost with all that runs there.
 over_hosts() {
     on=on_first_host
-    name="$1: three hosts: one leader after another dies"
+    name="$1: three hosts: three leaders die in a row"
     # shellcheck disable=SC2086
-    start $all_hosts && lose_leader && lose_leader && lose_leader && done_after 0
+    start $all_hosts && lose_leader && lose_leader && lose_leader && done_after 0 && quiet
 
     name="$1: three hosts: one of them is lost"
     # shellcheck disable=SC2086
@@ -81,38 +21,42 @@ over_hosts() {
         rm -f "$gate.waiting"
         pids_of_host 3 | while read -r p; do kill -9 "$p" 2>/dev/null; done
         await 'the next launch' is_waiting || fail "$name" "$why"
-        done_after 1
+        done_after 1 && quiet
     fi
     on=
 }
 
+# Ranks start by way of this script. In the first launch rank 2 never comes, so that the others stay in MPI_Init.
+cat >"$work/late" <<LATE
+#!/bin/sh
+case \${OMPI_COMM_WORLD_RANK:-\$PMI_RANK} in
+1) echo \$\$ >"$work/rank1" ;;
+2) trap '' USR1 && mkdir "$work/rank2" 2>/dev/null && exec setpriv --pdeathsig KILL sleep 300 ;;
+esac
+exec "\$@"
+LATE
+chmod +x "$work/late"
+is_starting() { # it has made its executors; under hydra the rank is a child of the process that was started
+    [ -s "$work/rank1" ] && [ -e "$work/rank2" ] || return 1
+    for starting in $(cat "$work/rank1") $(pgrep -P "$(cat "$work/rank1")"); do
+        ! pgrep -x -P "$starting" trireme-pool >/dev/null || return 0
+    done
+    return 1
+}
+
 # all_of MPI: $trireme is built with it; $other is the mpirun of another one, or empty.
 all_of() {
-    name="$1: a rank that does not lead dies"
-    if start -n 4; then
-        kill -9 "$(ranks | grep -v "^$leader\$" | tail -1)"
-        await 'the dead vote no more' dead_are_no_voters
-        done_after 0 && quiet
-    fi
-    name="$1: one leader after another dies"
-    start -n 5 && lose_leader && lose_leader && lose_leader && done_after 0 && quiet
-
-    name="$1: every rank is told to go, after one has died"
-    if start -n 4; then
-        kill -9 "$(ranks | grep -v "^$leader\$" | tail -1)"
-        await 'the dead vote no more' dead_are_no_voters
-        for p in $(ranks); do kill -TERM "$p" 2>/dev/null; done
-        ended 4 0 && held && quiet
-    fi
-    name="$1: … and the same command goes on"
-    launch -n 3
-    done_after 0
+    probe "$1"
 
     name="$1: a person stops the job"
     if start -n 3; then
         kill -TERM "$job"
         ended 4 0 && held && quiet
     fi
+
+    name="$1: nohup, and the terminal is closed" on=nohup
+    start -n 1 && kill -HUP "$job" && done_after 0
+    on=
 
     name="$1: mpirun is killed"
     if start -n 3; then
@@ -121,6 +65,12 @@ all_of() {
         await 'the next launch' is_waiting || fail "$name" "$why"
         done_after 1
     fi
+
+    name="$1: a rank dies in MPI_Init"
+    rm -rf "$work/out" "$work/rank1" "$work/rank2"
+    launch -n 3 --mpirun-option "$work/late"
+    await 'rank 1 waits for rank 2' is_starting && kill -9 "$starting" || fail "$name" "$why"
+    done_after 1
 
     [ -z "$no_hosts" ] || skip "$1: three hosts" "$no_hosts"
     [ -n "$no_hosts" ] || over_hosts "$1"
@@ -179,13 +129,15 @@ case $("$trireme" version) in
 *'Open MPI'*) other=$hydra && all_of 'Open MPI' ;;
 *) other=$open && all_of 'MPICH' ;;
 esac
-trireme=$builddir/tests/cluster/trireme_mpich
-if [ "$sanitized" = 1 ]; then
-    skip 'MPICH' 'what it leaks itself is not known, as it is of Open MPI'
-elif [ -x "$trireme" ] && [ -n "$hydra" ]; then
-    other=$open
-    all_of 'MPICH'
-else
-    skip 'MPICH' 'it is not here beside the other MPI (Debian: mpich, libmpich-dev)'
-fi
+
+# Open MPI 4 and 5 have different launchers, with different options.
+case $("$trireme" version) in *'Open MPI 4'*) version=5.0.7 ;; *) version=4.1.4 ;; esac
+mkdir "$work/version"
+printf '#!/bin/sh\necho "mpirun (Open MPI) %s"\n' $version >"$work/version/mpirun"
+chmod +x "$work/version/mpirun"
+name="the mpirun of Open MPI $version is first on the PATH"
+rm -rf "$work/out"
+PATH=$work/version:$PATH run_job "$name" 0 -n 1 wordcount "$work/input" -o "$work/out" && pass "$name"
+
+use_mpich && other=$open && all_of 'MPICH'
 finish

@@ -1,7 +1,7 @@
 #!/bin/sh
 # A real Slurm of two hosts: the batch script that `trireme sbatch` makes, which is queued again in the middle and
 # goes on, and is ended by scancel; shells of srun and salloc, in which `trireme run` is a launcher; ranks that srun
-# starts, and copies that are none.
+# starts, and copies that are none; ranks and leaders that die in an allocation.
 srcdir=${srcdir:-.}
 builddir=${builddir:-.}
 # shellcheck source=tests/support/slurm.sh
@@ -13,6 +13,10 @@ LC_ALL=C
 SHELL=/bin/sh # What salloc starts; nobody has logged in where the tests run.
 export LC_ALL SHELL
 slurm_start "$work/slurm" || { fail 'a Slurm of two hosts' "$why"; finish; }
+# shellcheck source=tests/support/probe.sh
+. "$srcdir/tests/support/probe.sh"
+slurm="Slurm $(sinfo --version | sed 's/.* //')"
+started_by="trireme run in $slurm"
 
 cd "$work" || exit 1
 input="it's \$(touch oops) \"x\" & 50%"
@@ -28,18 +32,13 @@ until_true() {
     return 1
 }
 
-held() { # NAME, as docs/clusters.md lists it
-    pass "$1"
-    echo "tried: $("$trireme" version | sed 's/.*, with //') | Slurm $(sinfo --version | sed 's/.* //') | $1 | held"
-}
-
 # is_right NAME CODE RANKS: the job has ended with CODE, with the right result, and had so many ranks.
 is_right() {
     [ "$2" = 0 ] || { fail "$1" "exit status $2"; return 1; }
     parts out | sort | cmp -s - want || { fail "$1" 'another result'; return 1; }
     ranks=$(sed -n 's/.*"event":"launch".*"ranks":\([0-9]*\).*/\1/p' "$event_record" | tail -n 1)
     [ "$ranks" = "$3" ] || { fail "$1" "$ranks ranks, not $3"; return 1; }
-    nothing_left "$1" && held "$1"
+    nothing_left "$1" && tried "$1"
 }
 
 # ---- Batch ------------------------------------------------------------------------------------------------------
@@ -78,7 +77,7 @@ if until_true test -e gate.waiting && scancel "$id" && until_true is_state CANCE
     if ! scontrol -o show job "$id" | grep -q 'Restarts=0'; then fail "$title" 'it was queued again'
     elif ! no_process_left; then fail "$title" "$why"
     elif "$trireme" status out >status; [ $? != 4 ]; then fail "$title" 'it does not go on'
-    else held "$title"; fi
+    else tried "$title"; fi
 else
     batch_says
     fail "$title" "$why"
@@ -92,15 +91,16 @@ cat >job <<JOB
 name=\$1
 shift
 rm -rf "$work/out"
-timeout -k 5 60 "$trireme" run --executors 1 "\$@" wordcount "$work/$(printf %s "$input" | sed 's/[$"]/\\&/g')" -o "$work/out" >stdout 2>"$work/\$name.err" </dev/null
+timeout -k 5 60 "\$trireme" run --executors 1 "\$@" wordcount "$work/$(printf %s "$input" | sed 's/[$"]/\\&/g')" -o "$work/out" >stdout 2>"$work/\$name.err" </dev/null
 echo \$? >"$work/\$name.code"
 cp -r "$work/out" "$work/\$name.out"
 JOB
 chmod +x job
+export trireme
 
 # typed COMMAND: what comes on standard input is typed into the shell that COMMAND gives.
 typed() { timeout -k 5 "$JOB_SECONDS" script -qec "$1" /dev/null >terminal 2>&1; }
-ended() { # NAME RANKS TITLE
+shell_ended() { # NAME RANKS TITLE
     cp "$1.err" err 2>/dev/null || cp terminal err
     rm -rf out
     cp -r "$1.out" out 2>/dev/null
@@ -112,49 +112,65 @@ typed 'srun -n 1 -c 2 --pty bash --norc --noediting' <<'TYPED'
 ./job again
 exit
 TYPED
-ended one 2 'srun --pty bash: two ranks'
-ended again 1 'srun --pty bash: a second job'
+shell_ended one 2 'srun --pty bash: two ranks'
+shell_ended again 1 'srun --pty bash: a second job'
 
 typed 'srun -N 2 -n 2 --pty bash --norc --noediting' <<'TYPED'
 ./job two
 exit
 TYPED
-ended two 2 'srun -N 2 -n 2 --pty bash: a rank on each host'
-
-for plugin in none pmi2; do
-    typed "srun --mpi=$plugin -N 2 -n 4 --pty bash --norc --noediting" <<TYPED
-./job $plugin -n 3
-exit
-TYPED
-    ended $plugin 3 "srun --mpi=$plugin -N 2 -n 4 --pty bash: three ranks"
-done
+shell_ended two 2 'srun -N 2 -n 2 --pty bash: a rank on each host'
 
 typed 'salloc -N 2 -n 2' <<'TYPED'
 ./job salloc
 exit
 TYPED
-ended salloc 2 'salloc, with a shell on the first host'
+shell_ended salloc 2 'salloc, with a shell on the first host'
 
 salloc -N 2 -n 2 ./job command >terminal 2>&1
-ended command 2 'salloc with a command'
+shell_ended command 2 'salloc with a command'
 
-# ---- Ranks of srun ----------------------------------------------------------------------------------------------
+# ---- With each MPI ----------------------------------------------------------------------------------------------
 
-title='srun --mpi=pmix starts the ranks'
-rm -rf out
-timeout -k 5 60 srun --mpi=pmix -N 2 -n 2 "$trireme" run --executors 1 wordcount "$input" -o out >stdout 2>err
-got=$?
-is_right "$title" $got 2
-[ "$(grep -c 'srun ends the job when a rank dies' err)" = 1 ] || fail "$title" 'it does not say that no rank may die'
+by_srun() { # PLUGIN
+    rm -rf out
+    timeout -k 5 60 srun --mpi="$1" -N 2 -n 2 "$trireme" run --executors 1 wordcount "$input" -o out >stdout 2>err
+    got=$?
+}
 
-title='srun without a plugin is refused'
-rm -rf out
-timeout -k 5 60 srun --mpi=none -n 4 "$trireme" run wordcount "$input" -o out >stdout 2>err
-got=$?
-if [ $got != 5 ]; then fail "$title" "exit status $got"
-elif [ "$(grep -c 'error: .*trireme\|trireme.*error: ' err)" != 1 ] || ! grep -q 'add --mpi=pmix' err; then fail "$title" 'not one sentence'
-elif [ -e out ]; then fail "$title" 'the job was begun'
-else nothing_left "$title" && held "$title"; fi
+srun_refused() { # PLUGIN RIGHT-PLUGIN
+    title="srun --mpi=$1 is refused in one sentence"
+    by_srun "$1"
+    if [ $got != 5 ]; then fail "$title" "exit status $got"
+    elif [ "$(grep -c '^trireme.*error: ' err)" != 1 ] || ! grep -q -- "--mpi=$2" err; then fail "$title" 'it is not'
+    elif [ -e out ]; then fail "$title" 'the job was begun'
+    else nothing_left "$title" && tried "$title"; fi
+}
+
+all_of() { # MPI PLUGIN WRONG-PLUGIN
+    started_by="trireme run in $slurm"
+    for plugin in none pmi2 pmix; do
+        typed "srun --mpi=$plugin -N 2 -n 4 --pty bash --norc --noediting" <<TYPED
+./job $2-$plugin -n 3
+exit
+TYPED
+        shell_ended "$2-$plugin" 3 "srun --mpi=$plugin -N 2 -n 4 --pty bash: three ranks"
+    done
+
+    on='salloc --quiet -N 2 --ntasks-per-node 3'
+    probe "$1"
+
+    started_by="srun of $slurm"
+    title="srun --mpi=$2 starts the ranks"
+    by_srun "$2"
+    is_right "$title" $got 2
+    [ "$(grep -c 'srun ends the job when a rank dies' err)" = 1 ] || fail "$title" 'it does not say that no rank may die'
+    srun_refused none "$2"
+    srun_refused "$3" "$2"
+}
+
+case $("$trireme" version) in *'Open MPI'*) all_of 'Open MPI' pmix pmi2 ;; esac
+use_mpich && all_of MPICH pmi2 pmix
 
 [ ! -e oops ] || fail 'names of files' 'a shell has read one'
 finish

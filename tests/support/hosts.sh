@@ -7,7 +7,8 @@
 #   pids_of_host N               the processes there
 #
 # Addresses are 10.77.0.N, names hostN. $interfaces says how Open MPI's ranks find each other.
-all_hosts='-n 5 --host 10.77.0.1:2,10.77.0.2:2,10.77.0.3:1'
+# Open MPI 5 gives its own host one rank only if --host names it by its address.
+all_hosts='-n 5 --host localhost:2,10.77.0.2:2,10.77.0.3:1'
 interfaces=include=10.77.0.0/24
 
 host_name() { echo "trm-$$-$1"; }

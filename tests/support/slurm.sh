@@ -26,7 +26,7 @@ slurm_unpack() {
     [ ! -e "$1/unpacked" ] || return 0
     command -v apt-get >/dev/null 2>&1 || { echo 'there is no apt-get' && return 1; }
     rm -rf "$1"
-    mkdir -p "$1/root" "$1/archives/partial" "$1/lists/partial"
+    mkdir -p "$1/root/usr/lib" "$1/archives/partial" "$1/lists/partial"
     slurm_fetch "$1" -o Acquire::Retries=1 || {
         apt-get update -qq -o Debug::NoLocking=1 -o Dir::State::lists="$1/lists" &&
             slurm_fetch "$1" -o Dir::State::lists="$1/lists"
@@ -54,6 +54,8 @@ slurm_isolate() {
 slurm_network() {
     mount -t tmpfs tmpfs /run && ip link set lo up && hostname head &&
         ip link add bridge type bridge && ip addr add 10.79.0.100/24 dev bridge && ip link set bridge up || return 1
+    printf '127.0.0.1 localhost\n10.79.0.100 head\n10.79.0.1 n1\n10.79.0.2 n2\n' >/run/hosts
+    mount --bind /run/hosts /etc/hosts || return 1
     for host in 1 2; do
         ip netns add n$host && ip -n n$host link set lo up && ip link add port$host type veth peer name eth0 netns n$host &&
             ip link set port$host master bridge up && ip -n n$host addr add 10.79.0.$host/24 dev eth0 &&
@@ -87,9 +89,12 @@ NodeName=n1 NodeAddr=10.79.0.1 CPUs=4 RealMemory=2000
 NodeName=n2 NodeAddr=10.79.0.2 CPUs=4 RealMemory=2000
 PartitionName=all Nodes=ALL Default=YES State=UP
 CONF
+    # Newer ones want systemd for their cgroups.
+    case $(sinfo --version) in *' 2'[0-3].*) ;; *) echo CgroupPlugin=disabled >"$1/cgroup.conf" ;; esac
 }
 
-slurm_program() { command -v "$1-wlm" || command -v "$1"; }
+# slurm_program DIR NAME. Debian calls it NAME-wlm; newer ones run under their own name only.
+slurm_program() { ln -sf "$(command -v "$2-wlm" || command -v "$2")" "$1/$2"; }
 
 slurm_start() {
     libraries=$(find "$SLURM_ROOT/usr/lib" -name '*.so*' -printf '%h\n' | sort -u | tr '\n' ':')
@@ -100,14 +105,17 @@ slurm_start() {
     mkdir -p "$1/state" "$1/n1" "$1/n2"
     slurm_network 2>"$1/network.log" || { why=$(tail -n 1 "$1/network.log") && return 1; }
     slurm_configure "$1"
+    for daemon in slurmctld slurmd slurmstepd; do slurm_program "$1" $daemon; done
     # The daemons are no processes of a job.
-    env -u TRIREME_TEST_ID "$(slurm_program slurmctld)" -D >"$1/slurmctld.out" 2>&1 &
+    env -u TRIREME_TEST_ID "$1/slurmctld" -D >"$1/slurmctld.out" 2>&1 &
+    controller=$!
     for host in n1 n2; do
         env -u TRIREME_TEST_ID nsenter --net=/run/netns/$host unshare --uts sh -c 'hostname "$0" && exec "$@"' $host \
-            "$(slurm_program slurmd)" -D -d "$(slurm_program slurmstepd)" >"$1/$host.out" 2>&1 &
+            "$1/slurmd" -D -d "$1/slurmstepd" >"$1/$host.out" 2>&1 &
     done
     for _ in $(seq 600); do
         [ "$(sinfo -h -N -t idle -o %N 2>"$1/sinfo.log" | wc -l)" != 2 ] || return 0
+        kill -0 $controller 2>/dev/null || break # sinfo waits for seconds each time
         sleep 0.1
     done
     why="the hosts are not ready: $(cat "$1/sinfo.log" "$1"/*.out | tail -n 3 | tr '\n' ' ')"
