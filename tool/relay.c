@@ -67,6 +67,8 @@ static bool is_hydras(const char *line)
 static bool is_of_finalize(const char *line)
 {
     static const char fatal[] = ": Fatal error in ";
+    if (strncmp(line, "MPICH: Builtin communicator ", 28) == 0) /* … has pending references: sends to them */
+        return true;
     const char *abort = strncmp(line, "Abort(", 6) == 0 ? strstr(line, fatal) : NULL;
     const char *name = abort ? abort + sizeof fatal - 1 : line;
     size_t len = strcspn(name, "(: \n");

@@ -157,7 +157,7 @@ TYPED
         shell_ended "$2-$plugin" 3 "srun --mpi=$plugin -N 2 -n 4 --pty bash: three ranks"
     done
 
-    on='salloc --quiet -N 2 --ntasks-per-node 3'
+    on='salloc --quiet -N 2 --ntasks-per-node 2'
     probe "$1"
 
     started_by="srun of $slurm"
