@@ -99,10 +99,12 @@ static bool is_noise(const trm_relay *self, const char *line)
     return false;
 }
 
-static bool is_noisy_banner(const char *banner)
+static bool is_noisy_banner(const trm_relay *self)
 {
-    const char *text = strchr(banner, '\n') + 1, *second = text + strcspn(text, " \n");
+    const char *text = strchr(self->banner, '\n') + 1, *second = text + strcspn(text, " \n");
     second += *second == ' ';
+    if (self->mpi_runs && strncmp(second, "was unable to reliably start", 28) == 0)
+        return true; /* its daemons did start: a host was lost since */
     for (size_t i = 0; i < sizeof banner_noise / sizeof banner_noise[0]; i++) {
         size_t len = strlen(banner_noise[i]);
         if (strncmp(text, banner_noise[i], len) == 0 || strncmp(second, banner_noise[i], len) == 0)
@@ -127,7 +129,7 @@ static void show(trm_relay *self, const char *text, size_t len)
 static void end_banner(trm_relay *self)
 {
     self->banner[self->banner_len] = 0;
-    if (!is_noisy_banner(self->banner))
+    if (!is_noisy_banner(self))
         show(self, self->banner, self->banner_len);
     self->banner_len = 0;
 }

@@ -21,7 +21,7 @@ over_hosts() {
         rm -f "$gate.waiting"
         pids_of_host 3 | while read -r p; do kill -9 "$p" 2>/dev/null; done
         await 'the next launch' is_waiting || fail "$name" "$why"
-        done_after 1 && quiet
+        done_after 1
     fi
     on=
 }

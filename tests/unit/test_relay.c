@@ -136,7 +136,7 @@ static void test_mpich(void **state)
         "[1797826754.229467] [a:12747:0]       ib_device.c:171  UCX  WARN  ibv_fork_init() failed\n";
     static const char noise[] =
         "[1797826754.229467] [a:12747:0]            sock.c:325  UCX  ERROR connect(fd=38) failed: Connection "
-        "refused\n"
+        "refused\n" RULE "ORTE was unable to reliably start one or more daemons.\n" RULE
         "MPICH: Builtin communicator 44000000 has pending 8 references.\n"
         "[proxy:0:0@a] HYDU_sock_write (utils/sock/sock.c:254): write error (Bad file descriptor)\n"
         "[mpiexec@a] control_cb (pm/pmiserv/pmiserv_cb.c:206): assert (!closed) failed\n"
