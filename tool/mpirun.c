@@ -279,11 +279,11 @@ void trm_mpirun_remove_files(const trm_mpirun *self, pid_t pid)
 }
 
 /* Under recovery Open MPI's says 0 up to version 4, what a rank ended with from 5 on. hydra's is all statuses
- * in one. */
+ * in one, and it dies of SIGPIPE when it tells a host whose ranks have ended that others have. */
 bool trm_mpirun_failed(const trm_mpirun *self, int wait_status, int result)
 {
     int status = WEXITSTATUS(wait_status);
     if (!WIFEXITED(wait_status))
-        return true;
+        return self->family != TRM_MPI_MPICH || WTERMSIG(wait_status) != SIGPIPE;
     return self->family == TRM_MPI_OPEN && status != 0 && status != result;
 }

@@ -139,5 +139,17 @@ name="the mpirun of Open MPI $version is first on the PATH"
 rm -rf "$work/out"
 PATH=$work/version:$PATH run_job "$name" 0 -n 1 wordcount "$work/input" -o "$work/out" && pass "$name"
 
-use_mpich && other=$open && all_of 'MPICH'
+use_mpich || finish
+other=$open
+all_of 'MPICH'
+
+cat >"$work/hydra" <<'HYDRA'
+#!/bin/sh
+printf '\036%s result 4\n' "$TRIREME_LAUNCH" >&2
+kill -PIPE $$
+HYDRA
+chmod +x "$work/hydra"
+name='hydra dies of SIGPIPE when the job has stopped'
+launch --mpirun "$work/hydra"
+ended 4 0 && pass "$name"
 finish
