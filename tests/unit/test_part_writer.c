@@ -122,6 +122,9 @@ static void csv_and_json(void **state)
     } cases[] = {
         {"s", "s", "key", "a value", "key,a value\n", "[\"key\",\"a value\"]\n"},
         {"s", "s", "a,b", "say \"x\"", "\"a,b\",\"say \"\"x\"\"\"\n", "[\"a,b\",\"say \\\"x\\\"\"]\n"},
+        /* Each of these bytes needs quotes by itself. */
+        {"s", "s", "\r", "\n", "\"\r\",\"\n\"\n", "[\"\\u000d\",\"\\n\"]\n"},
+        {"s", "s", ",", "\"", "\",\",\"\"\"\"\n", "[\",\",\"\\\"\"]\n"},
         {"s", "s", "a\tb", "1\n2\r", "a\tb,\"1\n2\r\"\n", "[\"a\\tb\",\"1\\n2\\u000d\"]\n"},
         {"s", "s", "\\n", "\xc3\xa4\xff\xe2\x82", "\\n,\xc3\xa4\xff\xe2\x82\n",
          "[\"\\\\n\",\"\xc3\xa4\\udcff\\udce2\\udc82\"]\n"},
@@ -493,6 +496,37 @@ static void a_write_that_fails_once_fails_the_part(void **state)
     }
 }
 
+/* The header moves the end of the buffer through every byte of a row. */
+static void a_full_disk_is_reported_in_any_column(void **state)
+{
+    static const trm_format all[] = {TRM_TEXT, TRM_TEXT_CSV, TRM_TEXT_JSON, TRM_PAIRS, TRM_RAW};
+    static const struct {
+        uint64_t number[3];
+        char text[8];
+    } row = {{1, 22, 0}, "a\t\"\nb,c"};
+    static char header[TRM_PART_BUFFER_BYTES - 1];
+    memset(header, 'h', sizeof header - 1);
+    failing_ops = *trm_fs_posix()->ops;
+    failing_ops.write_at = failing_write;
+    for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
+        trm_part_writer *writer;
+        trm_err err;
+        assert_int_equal(
+            trm_part_writer_create(&writer, &failing_fs, all[i], row_of("2ufs"), row_of("2ufs"), false, &err),
+            TRM_OK);
+        for (unsigned room = 0; room < 80; room++) {
+            writes_left = 0;
+            assert_int_equal(trm_part_writer_open(writer, temp_tree_name(&tree, "part"), &err), TRM_OK);
+            trm_status status = trm_part_writer_put_header(writer, header + room, &err);
+            while (status == TRM_OK && !writes_left)
+                status = trm_part_writer_put(writer, &row, sizeof row, &row, sizeof row, &err);
+            assert_int_equal(status, TRM_ENOSPACE);
+            trm_part_writer_abort(writer);
+        }
+        trm_part_writer_destroy(writer);
+    }
+}
+
 /* A kernel fails in the middle of a part, or the disk at its end; another attempt writes the same one. */
 static void a_part_after_one_that_was_given_up_is_whole(void **state)
 {
@@ -650,6 +684,7 @@ int main(void)
         IN_TREE(an_empty_part_is_a_file),
         IN_TREE(a_failing_disk_leaves_nothing),
         IN_TREE(a_write_that_fails_once_fails_the_part),
+        IN_TREE(a_full_disk_is_reported_in_any_column),
         IN_TREE(a_part_after_one_that_was_given_up_is_whole),
         IN_TREE(the_rest_of_a_large_part_leaves_the_cache),
         IN_TREE(a_device_that_fails_early_fails_the_part),

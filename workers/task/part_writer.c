@@ -369,7 +369,7 @@ static trm_status put_columns(trm_part_writer *self, const trm_row *row, bool in
     char number[TRM_NUMBER_BYTES_MAX + 1];
     trm_status status = TRM_OK;
     uint32_t left = row->numbers;
-    for (const trm_row_piece *piece = row->piece; left; piece++)
+    for (const trm_row_piece *piece = row->piece; left && status == TRM_OK; piece++)
         for (uint32_t i = 0; i < piece->count && status == TRM_OK; i++, left--, bytes += 8, len -= 8) {
             size_t digits = trm_number_format(piece->type, bytes, number);
             number[digits] = '\t';
