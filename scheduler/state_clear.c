@@ -44,11 +44,18 @@ bool trm_state_is_side_name(const char *name)
     return end > numbers && (!*end || strcmp(end, "new") == 0);
 }
 
+/* split-points-CHECKSUM, or its temporary file. */
+static bool is_split_points_name(const char *name)
+{
+    static const char prefix[] = TRM_SPLIT_POINTS_NAME "-";
+    return strncmp(name, prefix, sizeof prefix - 1) == 0 &&
+           strspn(name + sizeof prefix - 1, "0123456789abcdef") == 8;
+}
+
 /* Files of split points are named by their checksums, and those of side data by their tasks. */
 static bool has_number(const char *name)
 {
-    return strncmp(name, TRM_SPLIT_POINTS_NAME, sizeof TRM_SPLIT_POINTS_NAME - 1) == 0 ||
-           trm_state_is_side_name(name) || trm_is_crash_name(name);
+    return is_split_points_name(name) || trm_state_is_side_name(name) || trm_is_crash_name(name);
 }
 
 trm_status trm_state_clear(trm_fs *fs, const char *dir, trm_err *err)

@@ -59,8 +59,35 @@ static void an_identity_has_its_job(void **state)
     }
 }
 
+static void files_with_similar_names_stay(void **state)
+{
+    static const struct {
+        const char *path;
+        bool stays;
+    } files[] = {{"/state/side-12", false},
+                 {"/state/side-12.new", false},
+                 {"/state/split-points-00c0ffee", false},
+                 {"/state/split-points-00c0ffee.new", false},
+                 {"/state/side-effects.txt", true},
+                 {"/state/side-1.csv", true},
+                 {"/state/side-", true},
+                 {"/state/side-a", true},
+                 {"/state/split-points.pdf", true},
+                 {"/state/plan.txt", true}};
+    trm_fs *fs = make_state(1);
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        trm_err err;
+        assert_int_equal(trm_fs_write_whole(fs, files[i].path, "x", 1, 0, &err), TRM_OK);
+        assert_int_equal(trm_state_clear(fs, "/state", &err), TRM_OK);
+        if (is_there(fs, files[i].path) != files[i].stays)
+            fail_msg("%s", files[i].path);
+    }
+    trm_fs_mem_destroy(fs);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(an_identity_has_its_job)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(an_identity_has_its_job),
+                                       cmocka_unit_test(files_with_similar_names_stay)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
