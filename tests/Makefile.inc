@@ -80,6 +80,7 @@ unit_tests += tests/unit/test_topology
 unit_tests += tests/unit/test_total
 unit_tests += tests/unit/test_part_writer
 unit_tests += tests/unit/test_plan
+tests_unit_test_plan_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_input_file_read
 unit_tests += tests/unit/test_metadata
 unit_tests += tests/unit/test_reader
 unit_tests += tests/unit/test_reduce_inputs

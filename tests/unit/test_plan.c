@@ -744,6 +744,38 @@ static void many_sources_in_one_plan(void **state)
     }
 }
 
+static int reads_left = -1; /* before the one that fails */
+
+ssize_t __wrap_trm_input_file_read(int fd, void *out, size_t bytes, uint64_t offset);
+ssize_t __real_trm_input_file_read(int fd, void *out, size_t bytes, uint64_t offset);
+ssize_t __wrap_trm_input_file_read(int fd, void *out, size_t bytes, uint64_t offset)
+{
+    if (__atomic_fetch_sub(&reads_left, 1, __ATOMIC_RELAXED) != 0)
+        return __real_trm_input_file_read(fd, out, bytes, offset);
+    errno = EIO;
+    return -1;
+}
+
+/* Later launches use the same plan, so a wrong cut would outlast the failure of the file server. */
+static void a_failed_read_cuts_no_record(void **state)
+{
+    static const trm_metadata four_lines = {ONE_SOURCE(TRM_FORM_LINES, 4)};
+    temp_tree_text(&tree, "f", "1\n2\n3\n4\n1\n2\n3\n4\n1\n2\n3\n4\n1\n2\n3\n4\n1\n2\n3\n4\n");
+    for (int bad = 0; reads_left < 0; bad++) {
+        trm_plan plan;
+        trm_err err;
+        reads_left = bad;
+        if (build_one(&plan, &four_lines, 7, &err, kept("f")) != TRM_OK) {
+            assert_true(reads_left < 0 && strstr(err.text, "/f' cannot be read"));
+            continue;
+        }
+        for (uint32_t task = 0; task < plan.tasks; task++)
+            assert_int_equal(plan.begin[task] % 8, 0);
+        trm_plan_close(&plan);
+    }
+    reads_left = -1;
+}
+
 /* A file that takes no room on the disk. */
 static char *sparse_file(const char *name, uint64_t bytes)
 {
@@ -980,6 +1012,7 @@ int main(void)
         IN_TREE(gzip_is_known_by_content),
         IN_TREE(every_layout_is_covered_once),
         IN_TREE(many_sources_in_one_plan),
+        IN_TREE(a_failed_read_cuts_no_record),
         IN_TREE(split_size_is_chosen),
         IN_TREE(absurd_numbers_are_refused),
         IN_TREE(a_plan_is_saved_and_loaded),
