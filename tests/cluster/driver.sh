@@ -151,6 +151,10 @@ wrong aborts 1 'the fourth round is too much'
 wrong exits 1 'exited with status 0 (a kernel must return, not exit) in driver task'
 wrong early 1 'trm_total(show, …): it writes files'
 wrong unknown 1 "no job has written the data set 'nodes' yet"
+wrong side 1 "data set 'texts'"
+wrong silent 1 'a job that writes files'
+: >"$gate"
+wrong shorter 1 'returned after 2 calls' -p gate="$gate"
 wrong text 1 "the parameter 'how', which is text"
 wrong endless 1 'limit of 1024 stages.*check that its loop ends'
 wrong million 1 'limit of 1024 stages.*check that its loop ends'

@@ -92,6 +92,16 @@ elif [ "$(grep -c 'error: ' "$work/err")" != 1 ] || ! grep -q 'has started 2 pro
 elif [ -e "$work/alien" ]; then fail "$title" 'the job was begun'
 else nothing_left "$title" && pass "$title"; fi
 
+# An MPI with a prefix of its own, whose module is not loaded. Its mpirun only leaves a mark.
+title='the mpirun beside the library'
+mkdir -p "$work/mpi/lib" "$work/mpi/bin"
+ln -s "$(ldd "$builddir/.libs/libtrireme.so" | awk '$1 ~ /^libmpi(ch)?\.so/ { print $3 }')" "$work/mpi/lib"
+printf '#!/bin/sh\n[ "$1" = --version ] || : >"$0.started"\n' >"$work/mpi/bin/mpirun"
+chmod +x "$work/mpi/bin/mpirun"
+timeout -k 5 "$JOB_SECONDS" env PATH="$work" LD_LIBRARY_PATH="$work/mpi/lib${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}" \
+    "$trireme" run -n 2 wordcount "$work/input" -o "$work/beside" 2>"$work/err"
+[ -e "$work/mpi/bin/mpirun.started" ] && pass "$title" || fail "$title" 'it was not started'
+
 # --- Containers -----------------------------------------------------------------------------------
 
 # Each rank has process numbers of its own, and the name of the host: none takes the others for dead.

@@ -21,7 +21,8 @@ over() {
         grep -q 'ORTE\|unable to reliably start\|status 139' "$work/err" || break
         rm -rf "$work/out"
     done
-    [ "$got" -eq "$code" ] || { fail "$what" "exit status $got, not $code (try $try)"; return 1; }
+    # shellcheck disable=SC2254
+    case $got in $code) ;; *) fail "$what" "exit status $got, not $code (try $try)"; return 1 ;; esac
 }
 
 start_over() {
@@ -50,6 +51,11 @@ what='pipes at a host without a rank'
 in=$work/text over "$what" 0 -n 3 --host 10.77.0.2:2,10.77.0.3:1 wordcount -p lower=true - -o - && {
     sort "$work/stdout" | cmp -s - "$work/want" && nothing_left "$what" && pass "$what" || fail "$what" 'another result than coreutils'
 }
+
+what='a leader on another host knows the time limit'
+over "$what" "[14]" -n 1 --host 10.77.0.2:1 --time-left 30s --map 'sleep 30' "$work/want" -o "$work/late" && # 4 after a slow start
+    grep -q 'error: .*time limit' "$work/err" && pass "$what" || fail "$what" 'it does not stop at the limit'
+rm -rf "$work/scratch"/trireme-*
 
 # docker makes an interface with the same address on every host, and MPI takes it for a way from one to the other.
 # Either all ranks work, or it is said who does not, and what helps: and that does help.

@@ -30,6 +30,18 @@ await 'tasks are done' is tasks_done stage=map 4 && is state state=running 1 && 
 name='when it is done'
 wait $job && is state state=done 1 && is exit_status 0 && is tasks_done stage=map 8 && pass "$name" || fail "$name" "$(cat "$work/said")"
 
+name='it is interrupted'
+begin
+await 'tasks are done' is tasks_done stage=map 4 || fail "$name" "$why"
+kill -TERM $job
+wait $job
+is state state=interrupted 1 && is exit_status 4 && pass "$name" || fail "$name" "$(cat "$work/said")"
+rm -rf "$out" "$work/scratch"/trireme-*
+
+name='it fails'
+run_job "$name" 1 -n 1 --max-attempts 1 --metrics "$work/x.prom" --map false "$work/lines" -o "$out" &&
+    is state state=failed 1 && is exit_status 1 && pass "$name" || fail "$name" "$(cat "$work/said")"
+
 name='its command is killed'
 begin
 await 'it runs' is state state=running 1 || fail "$name" "$why"

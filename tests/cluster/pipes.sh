@@ -60,6 +60,10 @@ piped 'into a directory' 0 wordcount - -o "$out" && parts "$out" >"$work/stdout"
 piped 'the same once more' 0 wordcount - -o "$out" && is "$(grep -c 'done already' "$work/err")" 1
 head -c 1000000 "$work/text" >"$work/half" && in=$work/half piped 'other data' 3 wordcount - -o "$out" && is "$(grep -c 'has changed; use --overwrite' "$work/err")" 1
 rm -r "$out"
+name='other data of the same size, with the same end'
+{ printf '#' && tail -c +2 "$work/text"; } >"$work/other"
+run_job "$name" 0 -n 1 wordcount - -o "$out" <"$work/text" && run_job "$name" 3 -n 1 wordcount - -o "$out" <"$work/other" && pass "$name"
+rm -r "$out"
 
 # ---- What is refused ----
 piped 'several outputs' 2 sessions users="$work/text" events=- -o - && is "$(wc -c <"$work/stdout")" 0

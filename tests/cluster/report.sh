@@ -58,6 +58,8 @@ if command -v python3 >/dev/null 2>&1; then
 {"t":1950,$task,"task":3,"attempt":0,"ra
 END
     traced 'what went wrong is in the trace' "$work/state" 4 failed rank_lost 'another rank leads, in term 2'
+    spans=$(sed -n 's/.*"ts":\([0-9]*\),"dur":\([0-9]*\).*/\1+\2/p' "$work/trace.json" | xargs)
+    [ "$spans" = '1100000+200000 1300000+200000 1400000+400000 1800000+100000' ] || fail 'slices in microseconds' "$spans"
     awk -v task="$task" 'BEGIN { for (i = 1; i <= 300000; i++) print "{\"t\":" i + 1 "," task ",\"task\":" i ",\"rank\":0,\"executor\":0,\"from\":" i ",\"to\":" i + 1 "}" }' \
         >"$work/state/events.jsonl"
     traced 'a long trace' "$work/state" 300000

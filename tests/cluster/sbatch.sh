@@ -82,6 +82,12 @@ else pass "$title"; fi
 title='what Slurm is to give'
 sed -n '/^$/q; s/^#SBATCH --//p' script | grep -v '^output\|^open-mode\|^requeue' | tr '\n' ' ' >given
 [ "$(cat given)" = 'job-name=grep nodes=1 cpus-per-task=2 mem=4G account=a ntasks=8 ' ] && pass "$title" || fail "$title" "$(cat given)"
+for line in '|exclusive mem=0' '--mem=4G|mem=4G exclusive' '-c2|cpus-per-task=2'; do
+    title="cores and memory with '${line%|*}'"
+    # shellcheck disable=SC2086
+    given=$("$trireme" sbatch ${line%|*} wordcount data -o out 2>err | sed -n 's/^#SBATCH --\(mem\|cpus\|exclusive\)/\1/p' | xargs)
+    [ "$given" = "${line#*|}" ] && pass "$title" || fail "$title" "$given"
+done
 
 # ends SHELL CODE REQUEUED: the script under SHELL ends with CODE, and is queued again so many times.
 ends() {

@@ -15,7 +15,7 @@ TRM_PARAM(uint64_t, after, 0, "the round that waits");
 TRM_PARAM(uint64_t, rounds, 8, "at least");
 TRM_PARAM(const char *, how, "right",
           "or: late, time, endless, million, hangs, fails, crashes, aborts, exits, early, unknown, text, "
-          "global, silent, half, without_first");
+          "global, silent, half, without_first, side, shorter");
 TRM_PARAM(uint64_t, number, 0, "of the round: the driver sets it");
 TRM_PARAM(int64_t, shift, 1, "whom a node tells: the driver sets it");
 
@@ -96,6 +96,8 @@ TRM_JOB(step, .setup = wait_at_gate, .in = {{.from = "nodes"}, {.from = "mail", 
         .reduce = pass_on, .out = OUT, .totals = {"sum", "sent", "parts"});
 TRM_JOB(aside, .in = {{.from = "nodes", .map = write_node}}, .reduce = NULL, .key = "u",
         .out = {{.to = "texts"}});
+TRM_JOB(peek, .in = {{.from = "nodes", .map = write_node}}, .side = {"texts"}, .key = "u",
+        .out = {{.to = "texts"}});
 TRM_JOB(show, .setup = fail_if_half, .in = {{.from = "nodes", .map = write_node}}, .key = "u");
 TRM_JOB(first_texts, .in = {{.from = "texts"}}, .out = {{.file = "first"}});
 
@@ -119,18 +121,32 @@ static bool mail_is_folded(trm_driver *driver)
     return once && parts == trm_total(driver, &step, PARTS);
 }
 
+/* The job's other data set, of which it has made the mail. */
+static bool nodes_fit_mail(trm_driver *driver)
+{
+    uint64_t parts = 0;
+    trm_records *nodes = trm_read(driver, "nodes");
+    for (const trm_record *next; (next = trm_next(nodes));)
+        parts += *(const uint64_t *)next->value / 2 + *(const uint64_t *)next->value / 3;
+    return (double)parts == trm_total(driver, &step, PARTS);
+}
+
 static int drive(trm_driver *driver)
 {
     double sum = 0;
     if (is("unknown"))
         trm_run(driver, &step);
     trm_run(driver, &load);
+    if (is("side"))
+        trm_run(driver, &peek);
     trm_run(driver, &aside); /* beside the rounds */
-    if (!is("without_first"))
+    if (!is("without_first") && !is("silent"))
         trm_run(driver, &first_texts);
     fprintf(stderr, "round 0: on standard error\n");
     for (unsigned i = 0; is("million") && i < 1000000; i++)
         trm_run(driver, &step);
+    if (is("shorter") && unlink(gate) != 0) /* only the first attempt finds the file */
+        return 0;
     for (number = 1; number <= rounds || is("endless"); number++) {
         struct timespec now;
         clock_gettime(CLOCK_MONOTONIC, &now);
@@ -147,7 +163,7 @@ static int drive(trm_driver *driver)
         if (number % 3 == 0) /* several rounds may be asked for at once */
             sum += trm_total(driver, &step, SUM);
         for (unsigned again = 0; number == 6 && again < 100; again++) /* as if there were many rounds */
-            if (!mail_is_folded(driver))
+            if (!mail_is_folded(driver) || !nodes_fit_mail(driver))
                 return 6;
         for (unsigned i = 0; is("fails") && number == 3 && i < 100; i++)
             printf("%0999u\n", i); /* more than a report or a pipe holds */

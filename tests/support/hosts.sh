@@ -42,6 +42,8 @@ hosts_start() {
 [ "\$1" != -x ] || shift # hydra says so to ssh
 host=\${1##*.}
 shift
+# ssh passes no environment on: mpirun must be told what the ranks need. Only the tests' own variables stay.
+unset \$(env | grep -o '^TRIREME_[A-Z_]*' | grep -vx 'TRIREME_TEST_ID\|TRIREME_STRICT')
 exec unshare --uts --mount ip netns exec "$(host_name '')\$host" env OMPI_MCA_orte_tmpdir_base="$work/ompi\$host" \
     PRTE_MCA_prte_tmpdir_base="$work/ompi\$host" sh -c "hostname host\$host; mount -t tmpfs tmpfs /dev/shm; \$*"
 AGENT

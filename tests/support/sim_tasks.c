@@ -103,7 +103,8 @@ void sim_task_totals(const trm_stages *stages, uint32_t task, trm_exact_total to
 {
     if (!counts(stages, task))
         return;
-    trm_total_add(&totals[0], 1);
+    /* Two runs of one job have different totals. */
+    trm_total_add(&totals[0], 1 + stages->at[trm_stages_find(stages, task)].call);
     if (task % 3)
         trm_total_add(&totals[1], ldexp(task % 2 ? -1.1 : 1.3, (int)(task * 37 % 160) - 80));
 }

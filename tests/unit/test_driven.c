@@ -192,7 +192,10 @@ static void every_program_ends(void **state)
             if (trm_draw_below(&draw, 4) == 0)
                 go_on_from_image(&it);
         }
-        assert_false(run_any(&it)); /* nothing is made that nobody wants */
+        assert_false(run_any(&it));                         /* nothing is made that nobody wants */
+        for (uint32_t i = 0; i < it.job->stages.count; i++) /* and no complete stage keeps its runs */
+            if (it.job->stages.at[i].partitions && it.job->stage[i].committed == it.job->stage[i].tasks)
+                assert_true(it.job->stages.at[i].is_gone);
         trm_table_close(&it.table);
     }
 }

@@ -411,6 +411,35 @@ static void lost_ranks(void **state)
     expect("lost-ranks", "Rank 2 (c) was lost: silence. 4 map outputs had to be made again.", "--replicas 2");
 }
 
+static void the_largest_cause_comes_first(void **state)
+{
+    for (unsigned writing = 0; writing < 2; writing++) {
+        begin();
+        for (unsigned i = 0; i < 16; i++)
+            task("map", i, i % RANKS, i / RANKS * 1000u, 1000,
+                 writing ? ",\"read_ms\":400,\"write_ms\":600" : ",\"read_ms\":600,\"write_ms\":400");
+        read_back(DONE);
+        assert_int_equal(findings.count, 2);
+        expect(writing ? "slow-output" : "slow-input", "9.6 s", "");
+    }
+}
+
+/* A failure still counts under the next leader, but not after the user has resumed the job. */
+static void leaders_and_launches(void **state)
+{
+    for (unsigned epoch = 1; epoch <= 2; epoch++) {
+        begin();
+        event(0, "\"event\":\"failed\",\"stage\":\"map\",\"task\":7,\"status\":\"TRM_ENOSPACE\"");
+        event(0, "\"event\":\"launch\",\"job\":\"words\",\"epoch\":%u,\"term\":2", epoch);
+        even_maps();
+        read_back(DONE);
+        assert_int_equal(history.marks_count, 1);
+        assert_non_null(strstr(history.marks[0].text, epoch == 1 ? "term 2" : "Launch 2"));
+        assert_int_equal(findings.count, epoch == 1);
+        end();
+    }
+}
+
 /* ---- Damaged records ------------------------------------------------------------------------------------
  */
 
@@ -467,6 +496,8 @@ int main(void)
         cmocka_unit_test(interrupted),
         cmocka_unit_test(a_kernel_that_loops),
         cmocka_unit_test(lost_ranks),
+        cmocka_unit_test(the_largest_cause_comes_first),
+        cmocka_unit_test(leaders_and_launches),
         cmocka_unit_test(damage),
         cmocka_unit_test(no_job),
     };
