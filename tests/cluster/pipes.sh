@@ -36,6 +36,11 @@ gzip <"$work/text" >"$work/in.gz" && in=$work/in.gz piped 'from a pipe to a pipe
 grep -q 'written to standard output' "$work/err" || fail "$name" 'it is not said where the result is'
 piped 'the parts in their order' 0 --map cat "$work/text" --split-size 100K -o - && cmp -s "$work/text" "$work/stdout" && pass "$name" || fail "$name" 'it is not'
 in=/dev/null piped 'nothing in, nothing out' 0 wordcount - -o - && is "$(cat "$work/stdout")" ''
+for tool in gzip zstd xz bzip2; do
+    unpacks $tool && in=/dev/null piped "an empty result for $tool" 0 wordcount - --$tool -o - &&
+        is "$($tool -dc <"$work/stdout" 2>&1; echo $?)" 0
+done
+piped 'the same without a reduce' 0 --map true - --gzip -o - && is "$(gzip -dc <"$work/stdout" 2>&1; echo $?)" 0
 echo "$work/text" >"$work/list" && in=$work/list piped 'a list of files' 0 wordcount @- -o - && counted
 "$trireme" run -n 2 -q --map 'yes | head -c 1000000; :' "$work/text" -o - 2>"$work/err" | head -1 >"$work/stdout"
 name='who reads has enough'

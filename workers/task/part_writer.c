@@ -259,7 +259,8 @@ static trm_status flush(trm_part_writer *self, trm_err *err)
 {
     size_t len = self->used;
     self->used = 0;
-    if (!self->pack || !len)
+    /* An empty part gets one empty member. That of gzip is last_block. */
+    if (!self->pack || (!len && (self->totals.file_bytes || self->pack == TRM_PACK_GZIP)))
         return write_out(self, self->buffer, len, err);
     assert(packers[self->pack]);
     size_t packed = packers[self->pack](self, len);

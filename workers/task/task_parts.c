@@ -142,7 +142,9 @@ trm_status trm_attempt_finish_parts(trm_attempt *self, trm_report *report)
         return self->begun ? trm_attempt_finish_run(self, &stats, report) : TRM_OK;
     for (; i < self->shape->outputs && status == TRM_OK; i++) {
         bool open = self->part[i] && trm_part_writer_is_open(self->part[i]);
-        if (!open && is_first(self) && self->job->out[i].header) { /* a result of nothing has names, too */
+        /* An empty result still has its header, and one compressed file is never valid with 0 bytes. */
+        bool needed = self->job->out[i].header || (self->env->spec->result && self->env->spec->pack);
+        if (!open && is_first(self) && needed) {
             status = open_part(self, i);
             open = status == TRM_OK;
         }
