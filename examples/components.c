@@ -1,16 +1,15 @@
-/* components: which nodes of a graph are connected, of lines "node TAB node" for its edges, with numbers of
- * nodes.
+/* components: finds the connected components of a graph. Each input line "node TAB node" is an edge
+ * between two numbered nodes.
  *
  *     trireme run components edges.tsv -o out
  *
- * Each component becomes a star around its smallest node, by two steps that a driver repeats until no edge
- * moves: a node connects its larger neighbours to the smallest one that it knows, then its smaller ones. That
- * takes few rounds, however long the ways in the graph are (Kiveris et al., "Connected Components in
- * MapReduce and Beyond", 2014). An edge lies with its larger node, and neighbours arrive smallest first.
+ * A driver repeats two steps until no edge moves, which turns each component into a star around its
+ * smallest node. A node first connects its larger neighbours to the smallest node it knows, then its
+ * smaller ones. This takes few rounds even if the graph has long paths (Kiveris et al., "Connected
+ * Components in MapReduce and Beyond", 2014). An edge is keyed by its larger node, and neighbours arrive
+ * in ascending order.
  *
- *     lines ─▶ load ─▶ edges ─▶ join_larger ─▶ edges ─▶ join_smaller ─▶ edges ─▶ join_larger … ─▶ show ─▶
- * files
- */
+ *     lines ─▶ load ─▶ edges ─▶ join_larger ─▶ edges ─▶ join_smaller ─▶ edges … ─▶ show ─▶ files */
 #include <trireme.h>
 
 #include <stdio.h>

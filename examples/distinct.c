@@ -1,6 +1,5 @@
-/* distinct: how many different lines there are, or different texts in a field, and how many lines in all. It
- * writes nothing but these two totals, which are in _SUCCESS and on the terminal; with -p lines what is
- * different, too. */
+/* distinct: counts the distinct lines, or values of a field, and all lines. The two totals appear in
+ * _SUCCESS and on the terminal. With -p lines it also writes the distinct values. */
 #include "fields.h"
 
 enum { DISTINCT, ALL };

@@ -1,10 +1,9 @@
 /* each: a command for each line of a list; `trireme each COMMAND` runs this kernel.
  *
- * What a command prints goes into files of a directory beside the output, and when it has ended, a line into
- * a log there. Whoever begins the task again (after a crash, in another launch, or because commands have
- * failed) finds there what is done: no command that has succeeded is run twice. The map then hands on what
- * all have printed, and the reduce writes it in the order of the list.
- */
+ * Each command's output goes to files in a directory next to the job's output, and a line in a log there
+ * records that it has finished. A later attempt (after a crash, a relaunch or failed commands) reads that
+ * log, so a successful command never runs twice. The map then emits the saved output, and the reduce
+ * writes it in list order. */
 #define _GNU_SOURCE
 #include "program.h"
 #include "shell.h"

@@ -1,9 +1,8 @@
 /* invertedindex: for each word the documents that it is in, in the order of the input. A document is a file;
  * a word is a longest run of ASCII letters and digits, in lower case.
  *
- * The values of a key arrive in the order of the input, so those of one document stand side by side: whoever
- * sees the same again passes it over. The combiner does that early, the reduce makes one line of the rest.
- */
+ * A key's values arrive in input order, so those of one document are adjacent and skipping repeats removes
+ * all duplicates. The combiner does this early; the reduce joins the rest into one line. */
 #include <trireme.h>
 
 #include <ctype.h>

@@ -1,13 +1,12 @@
-/* kmeans: K centres, each the mean of the points that are nearest to it, of lines "x TAB y".
+/* kmeans: groups points, given as lines "x TAB y", into K clusters.
  *
  *     trireme run kmeans points.tsv -o centres -p k=8
  *
- * With -p columns=N points have N numbers. A driver runs one job a round until the centres stand still. They
- * are a small data set that every task reads whole:
+ * With -p columns=N, points have N coordinates. A driver runs one job per round until the centres stop
+ * moving. The centres are a small data set that every task reads in full:
  *
  *     lines ─▶ load ─▶ points ─┬─▶ seed ─▶ centres
- *                              └─▶ step ─▶ centres ─▶ step … ─▶ show ─▶ files
- */
+ *                              └─▶ step ─▶ centres ─▶ step … ─▶ show ─▶ files */
 #include <trireme.h>
 
 #include <float.h>

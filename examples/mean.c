@@ -1,6 +1,6 @@
-/* mean: of lines such as "Hamburg;12.0" the mean of each place, and how many there were.
+/* mean: reads lines such as "Hamburg;12.0" and computes the mean and count for each place.
  *
- * A value is a sum and a count, "fu", and trm_sum adds up each by itself. */
+ * A value is a sum and a count, "fu"; trm_sum adds each field separately. */
 #include <trireme.h>
 
 #include <inttypes.h>

@@ -1,5 +1,5 @@
-/* suggest: of people who know each other, lines "person TAB person", those whom each does not know yet and
- * has the most acquaintances in common with.
+/* suggest: reads acquaintances as lines "person TAB person". For each person, finds the strangers with the
+ * most acquaintances in common.
  *
  *     trireme run suggest edges.tsv -o out
  *
@@ -8,8 +8,7 @@
  *     lines ─▶ acquaint ─┬─▶ known ──┬─▶ compare ─▶ strangers ─▶ suggest ─▶ files
  *                        └─▶ common ─┘
  *
- * `known` and `common` have a key for each pair of people. They meet in `compare` without being sorted again.
- */
+ * `known` and `common` have a key for each pair of people. `compare` merges them without sorting. */
 #include <trireme.h>
 
 #include <inttypes.h>

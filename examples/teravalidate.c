@@ -1,11 +1,10 @@
-/* teravalidate: whether terasort's parts are sorted, each and one after the other, and what they hold: how
- * many records, and the sum of their CRC-32s, which teragen has added up too. A record that is missing, twice
- * there or changed changes one of the two.
+/* teravalidate: checks that terasort's output is sorted within and across parts. It also counts the
+ * records and sums their CRC-32s, as teragen does; a missing, duplicated or altered record changes one of
+ * the two.
  *
- * A map goes through its records and emits one summary of each file's piece: its first and last key, and its
- * disorder. All of them have one key, so that one reduce sees them, and it sees them in the order of the
- * input: it looks at what lies between two neighbours.
- */
+ * A map emits one summary per piece of a file: its first and last key, and any ordering errors. All
+ * summaries have the same key, so one reduce receives them in input order and checks the boundaries
+ * between them. */
 #include <trireme.h>
 
 #include <inttypes.h>

@@ -1,10 +1,9 @@
 /* wordcount: how often each word occurs. A word is a longest run of ASCII letters and digits, as
  * `tr -cs '[:alnum:]' '\n'` finds them in the C locale.
  *
- * The shape of a fast kernel: it takes text by the block, because where lines end is nothing to it;
- * code without a branch makes 64 bits of 64 bytes (is this byte of a word?); words begin and end where
- * neighbouring bits differ. The fold adds up in place, so that an emit is a look-up in a table.
- */
+ * An example of a fast kernel. It reads blocks, because line boundaries do not matter. Branch-free code
+ * turns 64 bytes into a 64-bit mask of word characters; words begin and end where adjacent bits differ.
+ * The fold adds in place, so an emit is one hash table look-up. */
 #include <trireme.h>
 
 #include <endian.h>

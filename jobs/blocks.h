@@ -1,12 +1,11 @@
-/* Where a compressed file can be begun: one in BGZF, the gzip of genomics (bgzip, samtools) and of --gzip,
- * whose members hold up to 64 KiB each and say in their header how long they are; or one in zstd that has
- * several frames, as pzstd writes them, or who puts one file behind the other.
+/* Finds the offsets at which a compressed file can be split. This works for BGZF (bgzip, samtools,
+ * --gzip), whose gzip members hold up to 64 KiB and store their length in the header, and for multi-frame
+ * zstd (pzstd, or concatenated files).
  *
- * The header of a block leads to the next one, so that no data is taken for a block, and it says how much the
- * block holds, so that the place of a record in what the file holds is known wherever reading begins. That
- * takes one pass over the file, without unpacking it. Not all frames of zstd say it: these are unpacked.
- * So are files whose lines must be counted, for records of N lines.
- */
+ * The scan follows the chain of block headers, so it never mistakes data for a block. Each block also
+ * gives its uncompressed size, so record offsets are known wherever reading starts. This takes one pass
+ * over the file, and decompresses only zstd frames that omit their size.
+ * So are files whose lines must be counted, for records of N lines. */
 #ifndef TRM_JOBS_BLOCKS_H
 #define TRM_JOBS_BLOCKS_H
 

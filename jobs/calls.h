@@ -1,9 +1,9 @@
-/* What a driver has asked for so far, and what it was told.
+/* The calls that a driver has made so far, and their results.
  *
- * A driver is run from its top again and again. A call that is in this list was made before: it must be the
- * same again, and has its answer as soon as all of its tasks have been done once. A call that is not in it is
- * a new one, and comes into the list with the commit of the attempt that has made it (command.h). Nothing
- * leaves the list: a program may make so many calls as there is room for. */
+ * A driver is replayed from the start. A call in this list must be identical on every replay, and has its
+ * result once each of its tasks has finished once. A new call enters the list with the commit of the
+ * attempt that made it (command.h). Calls are never removed, so the list's capacity limits a program's
+ * length. */
 #ifndef TRM_JOBS_CALLS_H
 #define TRM_JOBS_CALLS_H
 

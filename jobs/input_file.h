@@ -1,15 +1,12 @@
-/* One input file: how it is compressed, by its first bytes, and whether it is still the file that was
- * planned.
+/* Detects an input file's compression from its first bytes, and checks that the file has not changed since
+ * planning.
  *
- * A job reads each input more than once (a task its part of it, another attempt the same again, another
- * launch the rest) and all of them must see one file. It may grow, as a log does: what is behind the size
- * that was planned is not read. Anything else is a change, and ends the job. A change is told
+ * Many tasks, attempts and launches read the same input, and all must see the same data. A file may grow:
+ * bytes beyond the planned size are ignored. Any other change ends the job. Detection depends on the size:
  *
- *     smaller            at once
- *     as large           by the time of the last change
- *     larger             by the inode (somebody has put another file there), and by the last bytes of what
- * was planned (somebody has written the file anew)
- */
+ *     smaller      always a change
+ *     the same     compare the modification time
+ *     larger       compare the inode (file replaced) and the last planned bytes (file rewritten) */
 #ifndef TRM_JOBS_INPUT_FILE_H
 #define TRM_JOBS_INPUT_FILE_H
 

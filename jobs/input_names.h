@@ -1,4 +1,4 @@
-/* Names of files that are no data, or not yet. */
+/* Recognises the names of metadata files and unfinished files, which are not input. */
 #ifndef TRM_JOBS_INPUT_NAMES_H
 #define TRM_JOBS_INPUT_NAMES_H
 

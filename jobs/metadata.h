@@ -1,5 +1,5 @@
-/* What a rank knows of a program whose code it never runs: the plain facts of its jobs, read out by an
- * executor, which has loaded them, and sent to its rank. */
+/* The description of a program's jobs, without their code. A rank never runs user code, so an executor
+ * loads the kernel, extracts this metadata and sends it to the rank. */
 #ifndef TRM_JOBS_METADATA_H
 #define TRM_JOBS_METADATA_H
 

@@ -1,6 +1,5 @@
-/* Which rank a partition is at home on: where its reduce runs by preference, and so where
- * the outputs of the maps are fetched to while maps still run. Master and workers must agree,
- * so the rule is here. Equal contiguous ranges, in the order of the ranks. */
+/* The preferred rank of each partition. Its reduce runs there if possible, so map outputs are prefetched
+ * there while maps still run. Master and workers share this rule: equal contiguous ranges, in rank order. */
 #ifndef TRM_JOBS_PLACEMENT_H
 #define TRM_JOBS_PLACEMENT_H
 

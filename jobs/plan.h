@@ -1,21 +1,21 @@
 /* inputs → splits → tasks.
  *
- * The files of a job, source by source and in the order given (a directory's and a pattern's sorted by
- * name), are laid end to end. A map task is a range of that space, so that a task
- * may cover many small files or a part of a large one, but only of one source. A boundary falls at a
- * multiple of the split size inside plain files (moved to a record's begin for records of a fixed size, or
- * that cannot be told from any place: record_begins.h), and never inside a file that is one whole: a
- * compressed file (but for some, blocks.h), one that is a record itself, or a small one of many thousands,
- * into which the planner has not looked. Task k
- * of n covers [begin[k], begin[k+1]). Lines belong to the task in which they begin.
+ * The planner concatenates a job's files, source by source and in the given order (directories and
+ * patterns sorted by name). A map task is a byte range of that space: it may cover many small files or
+ * part of a large one, but only one source. Task k of n covers [begin[k], begin[k+1]). A line belongs to
+ * the task in which it begins.
+ *
+ * In plain files, boundaries fall at multiples of the split size. They move to the start of a record if
+ * records have a fixed size or cannot be recognised from mid-file (record_begins.h). Some files are never
+ * split: compressed ones (but see blocks.h), whole-file records, and small files that the planner has not
+ * inspected because there are many thousands.
  *
  *      source 0                                     source 1
  *      file 0 ────────────────┤ file 1 ─┤ file 2 ──┤ file 3 ─────────────────┤
  *      task 0 ──┤ task 1 ──┤ task 2 ────────┤ t. 3 ─┤ task 4 ─────────────────┤
  *
  * The plan is made once, by the leader, saved in the state directory (versioned,
- * checksummed), and read by all.
- */
+ * checksummed), and read by all. */
 #ifndef TRM_JOBS_PLAN_H
 #define TRM_JOBS_PLAN_H
 

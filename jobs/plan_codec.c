@@ -1,13 +1,14 @@
 /* The plan as bytes, in state_dir/plan.
  *
  *   u32 magic "TRMP" · u16 version · u8 sources · u8 side inputs ·
- *   per source and side input { its form, as trm_record_form_encode writes it · varint files · varint tasks }
- * · varint split bytes · u32 checksum of the inputs as they are named · varint partitions · per file { varint
- * bytes that its path has in common with the one before · blob the rest of the path · varint bytes · varint
- * mtime in ns · varint inode · u32 checksum of its end · u8 0, 1: whole, 2: in blocks } · unless there is no
- * input: per task varint its length in the space of all files · per task that begins within a file in blocks
- * varint where, in what the file holds · u32 CRC-32C of everything before
- */
+ *   per source and side input { form (trm_record_form_encode) · varint files · varint tasks } ·
+ *   varint split bytes · u32 checksum of the input names · varint partitions ·
+ *   per file { varint length of the prefix shared with the previous path · blob rest of the path ·
+ *              varint bytes · varint mtime in ns · varint inode · u32 checksum of its end ·
+ *              u8 0, 1: whole, 2: in blocks } ·
+ *   per task, unless there is no input { varint length in the concatenated files } ·
+ *   per task that begins within a file in blocks { varint uncompressed offset } ·
+ *   u32 CRC-32C of everything before */
 #include "jobs/plan.h"
 
 #include "runtime/crc32c.h"

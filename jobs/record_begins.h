@@ -1,12 +1,11 @@
-/* Where tasks begin in plain files whose records cannot be told from any place within them.
+/* Finds task boundaries in plain files whose records cannot be recognised from an arbitrary offset.
  *
- * Of `lines`, all newlines before it are counted: the file is read once more, on several threads. A row of
- * CSV may have newlines within quotes, so that two readings of a place are possible: it lies within quotes,
- * or it does not. Both are followed until they agree on where a row begins. From there on they are one, and
- * one of them was right: this row begins there whatever the file looks like. That takes a quoted field or
- * two. A stretch of TRM_CSV_QUIET_BYTES without any quote is taken for one outside quotes; who reads the rows
- * before it sees if it was not.
- */
+ * For `lines`, several threads read the file once more and count the newlines before each boundary.
+ *
+ * A CSV row may contain quoted newlines, so an offset is either inside or outside quotes. The scan follows
+ * both interpretations until they agree on the start of a row, usually after one or two quoted fields. One
+ * of them was right, so a row certainly starts there. It assumes that TRM_CSV_QUIET_BYTES without a quote
+ * are outside quotes; the task that reads the preceding rows detects if that was wrong. */
 #ifndef TRM_JOBS_RECORD_BEGINS_H
 #define TRM_JOBS_RECORD_BEGINS_H
 

@@ -1,7 +1,7 @@
-/* A program as a row of stages.
+/* A program as a sequence of stages.
  *
- * A stage is a row of equal tasks. Tasks are numbered through all stages, so that one number names a task in
- * the log, in messages and in the names of runs. A stage reads files, or what stages before it have left:
+ * A stage is a set of tasks of one kind. Tasks are numbered across all stages, so one number identifies a
+ * task in the log, in messages and in run names. A stage reads files or the output of earlier stages:
  *
  *     files ─▶ map ═╗                                                      a job with two sources
  *     files ─▶ map ═╩▶ reduce ─▶ parts
@@ -14,13 +14,11 @@
  *     ═  by partition: task p reads partition p of each run, or one that lies behind those of other data sets
  *     ─  as a whole
  *
- * Inputs have lower numbers than the stage that reads them. So one pass from the last stage to the first
- * finds what is wanted, however much is lost: trm_table_wants. What leaves parts is read by nobody, and
- * comes last.
+ * A stage's inputs have lower numbers than the stage itself, so one backward pass finds all needed tasks
+ * after any loss: trm_table_wants. Stages that write parts have no readers and come last.
  *
- * A driver adds stages while the program runs: each of its attempts is a stage of one task, which leaves the
- * stages of the jobs that it asks for, and a next one of its kind that waits for what it must know of them
- * (calls.h). */
+ * A driver adds stages while the program runs. Each replay is a one-task stage. It adds the stages of the
+ * jobs it requests, and another driver stage that waits for the results it needs (calls.h). */
 #ifndef TRM_JOBS_STAGE_H
 #define TRM_JOBS_STAGE_H
 

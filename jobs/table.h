@@ -1,27 +1,23 @@
-/* The job table: what is known for sure of the jobs, the same on every replica.
+/* The job table: the replicated state machine, identical on every replica.
  *
- * It changes only by trm_table_apply, given the commands of the log in their order, and
- * apply knows no clock, no pointer and no chance. What a command may not do any more
- * (an older epoch, an attempt that is fenced, a task that is committed) it does not do,
- * on every replica alike.
+ * Only trm_table_apply changes it, with the log's commands in order. Applying does not depend on clocks,
+ * pointers or randomness. Every replica ignores the same stale commands (an older epoch, a fenced attempt,
+ * an already committed task).
  *
  *   a task:  PENDING ──COMMIT──▶ COMMITTED ──PUBLISHED──▶ PUBLISHED   (parts)
  *               ▲                    │
  *               └───────LOST─────────┘                                (runs)
  *
- * A task that leaves a part, or split points, stays committed over launches. A run is of use only where it
- * is readable: it is `live` when it was committed (or adopted) in the current epoch. What is lost is made
- * again only if a stage that has tasks to do, and is wanted itself, reads it.
+ * A task that writes a part or split points stays committed across launches. A run is useful only while it
+ * is readable: it is `live` if it was committed or taken over in the current epoch. Lost output is
+ * recomputed only if a needed stage with unfinished tasks reads it.
  *
- * A driver's commit adds the stages that it has asked for. What a call of it adds to totals is kept apart
- * until all of its tasks have been done once: then the call has its answer, which stays whatever is lost
- * later.
+ * A driver's commit adds the stages it requested. Each call's totals accumulate separately until all its
+ * tasks have finished once. That fixes the call's result, whatever is lost later.
  *
- * A map task whose kernel dies of a record is run without it: which records that are is of the
- * table, so that every attempt from then on leaves out the same ones, whoever orders it.
+ * The table also lists skipped bad records, so all later attempts skip the same ones under any master.
  *
- * Memory: 16 bytes per task, 24 more per output where a task leaves parts; 8 per skipped record.
- */
+ * Memory: 16 bytes per task, 24 more per output where a task leaves parts; 8 per skipped record. */
 #ifndef TRM_JOBS_TABLE_H
 #define TRM_JOBS_TABLE_H
 

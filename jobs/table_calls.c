@@ -1,5 +1,5 @@
-/* What a driver asks for, and is told: calls and the stages that they need come into the job table with the
- * commit of the attempt that has made them; their answers with that of their last task. */
+/* Driver calls in the job table. A call and its stages enter with the commit of the driver attempt that
+ * made it; its result enters with the commit of its last task. */
 #include "jobs/table_self.h"
 
 #include <stdlib.h>

@@ -4,9 +4,10 @@
  *   launch:  varint epoch, ranks, wall_ms, masters (all; this launch's), term of the last,
  *            failovers, applied, refused
  *   members: varint count, then each as in a MEMBER command
- *   job:     identity · stages · calls · varint state, exit code, submitted epoch, finished ms · u32 split
- * points · u8 text is there · [string] · counters · totals · those of each call that is not done · each stage
- * · skips stage:   varint failures, lost · a task after the other: u8 flags, then what they name
+ *   job:     identity · stages · calls · varint state, exit code, submitted epoch, finished ms ·
+ *            u32 split points · u8 has text · [string] · counters · totals ·
+ *            totals of each unfinished call · each stage · skips
+ *   stage:   varint failures, lost · per task: u8 flags, then the fields that they select
  *
  *   skips:   varint count, then each as varint task · varint record, in ascending order
  *

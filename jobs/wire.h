@@ -24,18 +24,17 @@
  *       │ ── COPIED ────────────────▶ │   … done, or why not
  *     worker ── FETCH ─▶ worker ── BLOCK ─▶ worker    a range of a run, with credit
  *
- * A master may die, and another rank take its place in the same launch, with a higher term. What
- * was ordered goes on: the worker says HELLO to the new one, is answered with SETUP, and says in
- * RESYNC what it holds, then again every report that is not ACK. An attempt is held from its
- * ORDER until it is settled: so neither an order nor a report is lost with a master. A master
- * gives a rank no orders between a SETUP and the last of its RESYNC.
+ * If a master dies, another rank takes over in the same launch with a higher term, and assigned tasks keep
+ * running. The worker sends HELLO to the new master, receives SETUP, lists its held attempts in RESYNC,
+ * and resends every report that has had no ACK. It holds an attempt from its ORDER until it is
+ * acknowledged, so a failover loses neither orders nor reports. A master sends a rank no orders between
+ * SETUP and that rank's last RESYNC.
  *
  * Frame (little-endian): u32 magic "TRMW" · u16 version · u8 type · u8 0 · u64 epoch ·
  * u64 term · u32 CRC-32C of everything but itself · body. A frame that does not decode
  * to the last byte is dropped and counted, never obeyed; so is one of another epoch, or
  * of an older term. Bodies are bounded by TRM_MESSAGE_BYTES_MAX; lists are split over
- * several frames.
- */
+ * several frames. */
 #ifndef TRM_JOBS_WIRE_H
 #define TRM_JOBS_WIRE_H
 

@@ -5,11 +5,11 @@
  *   submit(work) ────────────────────────▶ work->run
  *   is_done(work) ◀── descriptor ◀─────────────┘
  *
- * Works run side by side and in any order, but for one that is submitted to run after another. A work touches
- * only what it owns, or what its submitter leaves alone until it is done; so a submitter that ends before its
- * work lets go of it (detach), and never waits.
+ * Work items run concurrently and in any order, unless one is submitted to run after another. An item
+ * touches only data that it owns or that its submitter leaves alone until it is done. A submitter that
+ * ends first detaches the item instead of waiting.
  *
- * Bound: submitters keep a fixed number of works on their way; the pool has no queue of its own to fill.
+ * Bound: each submitter has a fixed maximum of items in flight; the pool has no queue that could fill.
  *
  * All functions but `run` and `destroy` belong to the control loop's thread. */
 #ifndef TRM_RUNTIME_BACKGROUND_H

@@ -1,4 +1,4 @@
-/* What is made of the file system's table, the same for every backend. */
+/* Helpers built on the file system's function table, shared by all backends. */
 #include "runtime/fs.h"
 
 #include "runtime/clock.h"

@@ -1,8 +1,6 @@
-/* What this rank may have of its host: which of the host's ranks it is, memory and processors.
+/* This rank's share of its host: its local rank, memory and processors.
  *
- * Everything here is a question to the system or to the environment that a launcher set;
- * values that make no sense are taken as not there.
- */
+ * All values come from the operating system or the launcher's environment. Invalid values count as absent. */
 #ifndef TRM_RUNTIME_MACHINE_H
 #define TRM_RUNTIME_MACHINE_H
 

@@ -1,5 +1,4 @@
-/* Many calls that wait for a slow file system, several at a time: what each waits for is its answer, not a
- * processor. */
+/* Runs many file system calls concurrently. They are limited by latency, not by CPU. */
 #ifndef TRM_RUNTIME_PARALLEL_H
 #define TRM_RUNTIME_PARALLEL_H
 

@@ -1,6 +1,5 @@
-/* What the records of a log say when they are applied in order: the hard state, which
- * entries there are and of which term. The same code when a log is replayed and when
- * it is written, so that the two cannot come apart. No I/O. */
+/* The state that results from applying a log's records in order: the hard state, and the entries with
+ * their terms. Replay and writing share this code, so they cannot diverge. No I/O. */
 #ifndef TRM_RUNTIME_WAL_STATE_H
 #define TRM_RUNTIME_WAL_STATE_H
 

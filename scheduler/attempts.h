@@ -1,9 +1,8 @@
-/* The attempts that are out there: ordered, and not known to have ended. Each is in the list of its rank, and
- * its task has two of them at most; the second one is speculative, or was ordered by a master before this
- * one.
+/* Outstanding attempts: assigned, and not known to have ended. Each is in its rank's list. A task has at
+ * most two; the second is speculative or was assigned by an earlier master.
  *
- * And what ranks may forget: an attempt is acknowledged only when what became of it is in the log, or when it
- * is of no use, so that a master which dies before that leaves the report with its rank. */
+ * The master acknowledges an attempt only when its outcome is in the log or no longer needed. If the
+ * master dies before that, the rank still has the report. */
 #ifndef TRM_SCHEDULER_ATTEMPTS_H
 #define TRM_SCHEDULER_ATTEMPTS_H
 

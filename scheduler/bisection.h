@@ -1,5 +1,5 @@
-/* Which record kills a kernel (--skip-bad-records), by trial runs: attempts that are given some records of
- * the task, and leave nothing behind.
+/* Finds the record that crashes a kernel (--skip-bad-records). It uses trial runs: attempts that read a
+ * subset of the task's records and write no output.
  *
  *     a map dies at record r, or after it
  *       ─▶ ALONE [r]      dies ─▶ NONE
@@ -10,10 +10,10 @@
  *                                     dies at r   dies ─▶ no single record's fault: the failure counts
  *          NONE           no record at all   lives ─▶ the one is skipped   dies ─▶ the failure counts
  *
- * Programs (--map COMMAND) read ahead, and may die of a record long after it was written to them.
- * Trials leave out what is known to be bad already. They do not count as attempts. A SKIP is in the log
- * before the task is run without the record, and fences every attempt that was given it. A search itself is
- * soft: a master that follows another meets the task's failure again and searches anew. */
+ * Programs (--map COMMAND) read ahead, so they may die long after receiving the bad record. Trials skip
+ * known bad records and do not count as attempts. A SKIP is logged before the task runs without the
+ * record, and fences every attempt that received it. The search is soft state: a new master sees the task
+ * fail again and starts a new search. */
 #ifndef TRM_SCHEDULER_BISECTION_H
 #define TRM_SCHEDULER_BISECTION_H
 

@@ -1,6 +1,6 @@
-/* The last of a master: every rank is told that the job is over, and says that it has cleaned up. END is said
- * until every live rank has said BYE, for TRM_BYE_MS at the most. What attempts have left in the output
- * directory is removed meanwhile, and once more when nobody writes any more. */
+/* Shutdown of a master. It repeats END until every live rank has confirmed its clean-up with BYE, for at
+ * most TRM_BYE_MS. It removes leftover attempt files from the output directory meanwhile, and again when
+ * no rank is writing. */
 #ifndef TRM_SCHEDULER_BYE_H
 #define TRM_SCHEDULER_BYE_H
 

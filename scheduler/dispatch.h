@@ -1,6 +1,6 @@
-/* Which task where. A rank is given what keeps its executors busy for a while and no more, so that what
- * remains goes to whoever is free first; by the end no more than its fair share. A task that prefers a rank
- * is given out there; only an idle rank takes what waits for a busy one. All of it is O(1) for a task. */
+/* Assigns tasks to ranks. A rank gets just enough to keep its executors busy for a while, so the remaining
+ * tasks go to the first free rank; near the end it gets at most its fair share. A task with a preferred
+ * rank runs there, unless that rank is busy and another is idle. O(1) per task. */
 #ifndef TRM_SCHEDULER_DISPATCH_H
 #define TRM_SCHEDULER_DISPATCH_H
 

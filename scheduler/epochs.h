@@ -10,9 +10,9 @@
  *         ─▶ the longest of the logs (Raft's rule for an election: what was committed is in it)
  *         ─▶ the job table ─▶ logs of the new voters, which begin with it ─▶ epoch-<n + 1>
  *
- * The voters of a launch are known by their logs' own membership, which changes as ranks die.
- * Who began a launch and died before epoch-<n + 1> was there has its number used up: the next
- * one, which holds the same locks, goes on with the number after it.
+ * A launch's voters are given by the membership in their logs, which changes as ranks die. If a launch
+ * dies before it writes epoch-<n + 1>, that number is used up; the next launch takes the same locks and
+ * uses the following number.
  *
  * epoch-<n>:
  *   u32 magic "TRME" · u32 version · u64 epoch · u32 ranks · blob members (raft.h) · u32 CRC-32C

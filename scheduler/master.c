@@ -1,6 +1,5 @@
-/* The order of a turn, and who is told what: this file alone knows all modules of a master. None of them
- * calls another that stands above it; what must be done elsewhere is news that is taken here, or a verdict
- * (turn.h).
+/* Sequences each turn and routes events between the master's modules; only this file knows them all. A
+ * module never calls a higher one. It records an event for this file to pass on, or a verdict (turn.h).
  *
  *     turn ◀─ events ◀─ ranks ◀─ tasks ◀─ attempts ◀─ bisection ◀─ dispatch ◀─ speculation ◀─ reports
  *       ▲       ▲         ▲        ▲                                                             │

@@ -8,14 +8,12 @@
  *   REPORT(prepared) → COMMIT command → log → applied → publish (rename) → …
  *   all parts in place → manifest → FINISH command → log → END
  *
- * A master may be the second of its launch, or the tenth: another rank led before, and died or was
- * cut off. All that was decided is in the table; what ranks hold of the earlier master's orders
- * they claim. What they run goes on, what they have done is reported again, and nothing that is
- * unclaimed is given out before every rank that may still live has claimed, or TAKEOVER_MS have
- * passed. Numbers of attempts are never given out twice: trm_table_first_attempt.
+ * A master may take over from one that died or was cut off. All earlier decisions are in the table, and
+ * ranks report the attempts they still hold: running ones continue, and finished ones are reported again.
+ * The master assigns no other task until every rank that may be alive has reported, or TAKEOVER_MS have
+ * passed. Attempt numbers are never reused: trm_table_first_attempt.
  *
- * What each of its modules may do, and for how long, is bounded by names in its file.
- */
+ * Each module defines its limits and timeouts as named constants in its own file. */
 #ifndef TRM_SCHEDULER_MASTER_H
 #define TRM_SCHEDULER_MASTER_H
 

@@ -1,4 +1,4 @@
-/* Where the runs are that tasks have left, and what is done when they are not there any more.
+/* Tracks the location of each task's run, and recovers runs that are lost.
  *
  *     committed ─▶ OUTPUTS to all ranks, in the order in which it happened; each rank has its place
  *     LOST from a rank ─▶ LOST command ─▶ the task runs again

@@ -1,6 +1,5 @@
-/* How a job stands, counted for people from what the modules of a master know: the part of trm_progress
- * (master.h) that is about the job. Costs a look at all stages and ranks, so it is asked for about once a
- * second. */
+/* Computes the job's part of trm_progress (master.h) from the master's modules. It scans all stages and
+ * ranks, so callers use it about once per second. */
 #ifndef TRM_SCHEDULER_OVERVIEW_H
 #define TRM_SCHEDULER_OVERVIEW_H
 

@@ -1,7 +1,7 @@
-/* What publishing does with files, as works for a pool of threads (runtime/background.h): committed parts
- * are renamed from where their attempt has written them to where the user looks for them, and the manifest,
- * _SUCCESS, is written once all are there; before it one for each output that has a directory of its own. A
- * work owns what it needs, so whoever submitted it may be gone when it ends. All of it can be done twice.
+/* The file operations of publishing, as work items for the thread pool (runtime/background.h). They rename
+ * committed parts into the output directory, then write a manifest for each output with its own directory,
+ * and finally the job's _SUCCESS. An item owns its data, so it can outlive its submitter. All operations
+ * are idempotent.
  *
  * A part with nothing in it has no file. */
 #ifndef TRM_SCHEDULER_PART_FILES_H

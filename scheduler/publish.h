@@ -1,10 +1,8 @@
-/* Parts into place: which, and when. What is done with files is done in the background (part_files.h), a
- * batch of parts for each sync of the directory, and only when that is durable PUBLISHED says so in the log.
- * After a crash whoever leads does again what is committed and not known to be published. When every
- * part is in place the manifest follows.
+/* Decides which parts to publish and when. The renames run in the background (part_files.h), with one
+ * directory sync per batch, and PUBLISHED is logged only when they are durable. After a crash, the new
+ * leader repeats this for parts that are committed but not logged as published. The manifest comes last.
  *
- *     COMMIT applied ─▶ parts ─▶ batch ─▶ [renamed, synced] ─▶ PUBLISHED ─▶ … all ─▶ [_SUCCESS] ─▶ the job is
- * done */
+ *     COMMIT applied ─▶ batch ─▶ [renamed, synced] ─▶ PUBLISHED ─▶ … all parts ─▶ [_SUCCESS] ─▶ done */
 #ifndef TRM_SCHEDULER_PUBLISH_H
 #define TRM_SCHEDULER_PUBLISH_H
 

@@ -1,13 +1,13 @@
-/* The ranks, as a master sees them, and what it says to them.
+/* The master's view of the ranks, and its messages to them.
  *
  *     ABSENT ── HELLO ──▶ READY ── silent ──▶ LOST ── heard again ──▶ READY
  *        │        └─ its executors cannot work ─▶ UNFIT: it serves its runs ── silent ──▶ LOST
  *        └── no HELLO for TRM_RANK_BEGIN_MS ──▶ LOST
  *
- * A rank that is READY may be excluded: it serves its runs and gets no orders. One that works badly is used
- * again when no other can work; one that does not answer, when it does.
+ * A READY rank may be excluded: it serves its runs but gets no tasks. A failing rank is used again when no
+ * other can work; an unresponsive one, when it responds.
  *
- * What other modules must do about a rank is news, which master.c takes and hands on. */
+ * This module records changes as events, which master.c passes to the other modules. */
 #ifndef TRM_SCHEDULER_RANKS_H
 #define TRM_SCHEDULER_RANKS_H
 

@@ -1,19 +1,19 @@
-/* Second copies of runs (--replicas 2): on another host than the first, so that a host can go and nothing is
- * made again.
+/* Replicates each run to a second host (--replicas 2), so that losing a host causes no recomputation.
  *
  *     committed ─▶ WANTED ─ COPY to a rank of another host ─▶ ASKED ─ COPIED ─▶ RECOVERED
  *                    ▲                                          │                │
  *                    └── its rank is gone, or could not ────────┴────────────────┘
- *     the first copy is gone ─▶ the rank that holds the second is the one that has the run: a MOVE command,
- * as when a neighbour takes a store over (outputs.h) ─▶ WANTED: another second copy
  *
- * Which copies there are is soft: the log knows where the first one is, and a rank tells each master what it
- * holds before its resync is complete. So a copy costs the log nothing; a master that follows another waits
- * for what ranks hold before it gives anything up. A copy names the launch that made it, or was asked to keep
- * it: which run of the table it is one of. One of the launch before is told when its store is taken over;
- * once the run itself is of this launch, its rank is asked to keep the copy as such (renewed).
+ * If the original is lost, a MOVE command makes the replica's holder the owner, as in the takeover of a
+ * store (outputs.h), and the run returns to WANTED.
  *
- * Copies wait for nothing and nothing waits for them: a rank is asked for few at once. */
+ * Replica locations are soft state and cost no log entries. The log records only the original; each rank
+ * reports its replicas before it completes its resync, and a new master waits for these reports before it
+ * declares a run lost. A replica's name includes the launch that made or renewed it, which identifies its
+ * run in the table. A replica from the previous launch is reported when its store is taken over, and
+ * renewed once its run belongs to this launch.
+ *
+ * No task waits for replication. A rank gets only a few requests at a time. */
 #ifndef TRM_SCHEDULER_REPLICAS_H
 #define TRM_SCHEDULER_REPLICAS_H
 

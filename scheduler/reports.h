@@ -1,18 +1,17 @@
-/* What became of attempts, and what ranks hold when a master begins.
+/* Handles the outcomes of attempts, and the attempts that ranks hold when a master starts.
  *
  *     REPORT  prepared ──▶ COMMIT ──▶ applied: it counts, its output is told or published
  *             failed   ──▶ FAIL ────▶ applied: again elsewhere, or for good
  *             not its own fault ───▶ again, TRM_TASK_RETURNS_MAX times at most
  *
- * Of a task that runs only the attempts that are known to run are listened to. One that waits is taken from
- * whoever has done it: a rank that was given up too early, or was ordered by a master before this one. All
- * others are acknowledged: what they left is of no use.
+ * For a running task, the master accepts reports only from its known attempts. For a waiting task it
+ * accepts a result from any rank, such as one declared lost too early or one working for an earlier
+ * master. It acknowledges and ignores all other reports.
  *
- * A task that has failed its last attempt is said at once, and the job fails of it when the other tasks have
- * had their turn: what they make is kept, so that the next launch has no more to do than it must, and whoever
- * comes back in the morning finds all that is to be mended. A kernel that never works ends the job soon, and
- * an input that has changed at once. All of that is soft: a master that follows another tries such a task
- * once more. */
+ * The master reports a task's final failure immediately, but fails the job only after the other tasks have
+ * run. Their output is kept for the next launch, and the user sees all failures at once. A kernel that
+ * never works ends the job early, and a changed input ends it immediately. This is soft state: a new
+ * master tries a failed task once more. */
 #ifndef TRM_SCHEDULER_REPORTS_H
 #define TRM_SCHEDULER_REPORTS_H
 

@@ -1,21 +1,19 @@
-/* Stragglers: a task that takes much longer than others of its stage is given to an idle executor as well,
- * of another rank if there is a choice, once nothing waits any more. The first of both that reports success
- * is the one that counts; the other is cancelled.
+/* Speculative execution. When no task is waiting, a task that takes much longer than others of its stage
+ * gets a second attempt on an idle executor, preferably on another rank. The first success counts.
  *
- *     RUNNING on a rank ── overdue, somebody idle ─▶ RUNNING, with a speculative attempt elsewhere
- *         one of both succeeds, or fails for what the kernel does (so would the other) ─▶ the other is
- * cancelled; if that was the first one, its rank has lost a race one of both fails otherwise, or its rank is
- * lost ─▶ the other goes on alone the speculative one is overdue itself ─▶ it is cancelled, and perhaps a
- * third one is faster
+ *     one attempt succeeds, or the kernel fails in it ─▶ cancel the other; if that is the original,
+ *                                                        its rank has lost a race
+ *     one fails for another reason, or loses its rank ─▶ the other continues alone
+ *     the speculative attempt is overdue too          ─▶ cancel it; a third may be faster
  *
- * One of both is committed, as of any two attempts: the job table takes one. Nothing of it is
- * replicated; a master that follows another finds both when ranks say what they hold. Jobs lose nothing by it
- * but work of executors that were idle. A rank that only loses is excluded, until no other makes progress.
+ * As with any two attempts, the job table commits only one. Speculation is soft state: a new master learns
+ * of both attempts at resync. It uses only idle executors. A rank that keeps losing races is excluded
+ * until no other rank makes progress.
  *
- * What waits behind long tasks of its rank is asked back when an executor is idle elsewhere, without
- * speculation too, as nothing is run twice by that. What an executor itself has queued cannot be given
- * back: it is overdue as well, counted from its order, but its rank has not lost a race by that. PULSE says
- * what has begun. */
+ * The master also recalls tasks queued behind long ones when an executor is idle elsewhere, even with
+ * speculation off, because this runs nothing twice. A task already queued in an executor cannot be
+ * recalled. It becomes overdue, timed from its order, but does not count as a lost race. PULSE reports
+ * which attempts have started. */
 #ifndef TRM_SCHEDULER_SPECULATION_H
 #define TRM_SCHEDULER_SPECULATION_H
 

@@ -1,7 +1,7 @@
-/* Ranks that are heard and do not get on: one that says for long that it has nothing to do, though it was
- * given something, has lost the order or the report; one whose tasks wait and wait for inputs that are there
- * has missed where they are. It is told again, each time later, as that is much when many ranks wait for one
- * that is slow; and what it was given goes to others if telling it again was in vain. */
+/* Detects ranks that are alive but make no progress. A rank that stays idle despite assigned tasks has
+ * lost an order or a report. A rank whose tasks keep waiting for existing inputs has missed their
+ * locations. The master resends the information, with back-off because that is expensive when many ranks
+ * wait for a slow one. If resending does not help, it reassigns the tasks. */
 #ifndef TRM_SCHEDULER_STALLS_H
 #define TRM_SCHEDULER_STALLS_H
 

@@ -1,5 +1,5 @@
-/* Removing what a job has left: its state, and what a launch that died has left half written. The
- * caller holds the lock of the output directory. All of it can be cut off anywhere and begun again. */
+/* Removes a job's state and the partly written files of dead launches. The caller holds the output
+ * directory's lock. Every step can be interrupted and repeated. */
 #ifndef TRM_SCHEDULER_STATE_CLEAR_H
 #define TRM_SCHEDULER_STATE_CLEAR_H
 

@@ -1,4 +1,4 @@
-/* Whether a job may write its output where it is asked to, and what lies there of it.
+/* Decides whether a job may use its output directory, and whether it starts, resumes or is already done.
  *
  *     output directory    is             then
  *     not there, empty    ·              FRESH
@@ -10,22 +10,21 @@
  *     another replaces it                only the other one goes, FRESH
  *     anything else       ·              refused, also with --overwrite
  *
- * What --overwrite replaces is all that is in the directory, and only when the new result is complete
- * (state_replace.h). There must be a job in it (see trm_state_shows_job, or the state of this very output
- * lies where --state says), neither the working directory nor the home directory may lie in it, nobody else
- * may own it, and all that is known before anything is touched.
+ * --overwrite replaces everything in the directory, but only when the new result is complete
+ * (state_replace.h). These checks come before any change: the directory holds a job (trm_state_shows_job,
+ * or --state holds this output's state), contains neither the working nor the home directory, and is not
+ * owned by another user.
  *
- * Which job it is, is in STATE/identity: whole, checksummed, and there before the log is, so that
- * a job is compared before its log is opened. With --state DIR the output directory says in
- * .trireme/elsewhere where that is; the two belong together, and neither is shared.
+ * STATE/identity identifies the job. It is checksummed and written atomically before the log, so jobs can
+ * be compared without opening the log. With --state DIR, .trireme/elsewhere in the output directory points
+ * to DIR; the two directories are paired one to one.
  *
  * No link is followed: an output directory that is one is refused, and so is a .trireme or a state
  * directory that is one, belongs to another user, or may be written to by others (trm_fs_make_own_dir).
  * Places are compared by what they are, not by how they are spelled. The state directory is private
  * (0700), the output directory made by umask. Two launches at the same time are told apart by a
  * lock on the output directory's own file, held from trm_state_dir_open to trm_state_dir_close; since that
- * lock dies with the rank that has it, the logs must be free as well before anything is removed.
- */
+ * lock dies with the rank that has it, the logs must be free as well before anything is removed. */
 #ifndef TRM_SCHEDULER_STATE_DIR_H
 #define TRM_SCHEDULER_STATE_DIR_H
 

@@ -1,5 +1,5 @@
-/* Where a job's state lies, and whether a launch is at it: for who only looks, on any machine that
- * sees the directories. Nothing is changed, and no lock is taken. */
+/* Finds a job's state directory and checks whether a launch is using it. For read-only commands on any
+ * host: it changes nothing and takes no lock. */
 #ifndef TRM_SCHEDULER_STATE_LOOK_H
 #define TRM_SCHEDULER_STATE_LOOK_H
 

@@ -1,18 +1,19 @@
 /* --overwrite: the old result stays where it is until the new one is complete.
  *
- *     OUT/part-*, _SUCCESS   the old result, as it was
- *     OUT/.trireme/          the state of the new job; attempts/ has its parts, also when they are committed
- *         old/               the old job's state (old.new/: not all of it yet). As long as it is there, what
- * is in OUT is the old result output/        what was in OUT, while the new parts are about to take its place
- *         replaced/          old/, when all of the old result is in it: new parts may take their names
+ *     OUT/part-*, _SUCCESS   the old result, unchanged
+ *     OUT/.trireme/          the new job's state; attempts/ holds its parts, even committed ones
+ *         old/               the old job's state (old.new/ while incomplete); while it exists, the
+ *                            files in OUT are the old result
+ *             output/        the old contents of OUT, moved here to make room for the new parts
+ *         replaced/          old/, renamed once it holds the whole old result: new parts may move in
  *
  *     ── put aside ─▶ old ── all parts committed ─▶ make room ─▶ replaced ── parts, _SUCCESS ─▶ removed
  *                      └──── refused, given up ─▶ put back
  *
- * Everything is renamed within a file system and the old files are removed last of all, so that at each
- * moment either the old result is whole or the new one is: its parts committed and durable, and the same
- * command puts them into place without running any task again. What switches is one rename of a directory,
- * old/ to replaced/. Names are moved within OUT, so neither its parent nor a mount point is touched.
+ * All moves are renames within one file system, and the old files are removed last, so one complete result
+ * exists at all times. For the new result this means that its parts are committed and durable, and the
+ * same command publishes them without running a task. The switch is a single rename, old/ to replaced/.
+ * All renames stay within OUT, so they touch neither its parent nor a mount point.
  *
  * A state directory elsewhere (--state) that the old job and the new one share has an old/ of its own. It
  * belongs to the one in OUT/.trireme: without that one (or replaced/) it is put back.

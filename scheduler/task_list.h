@@ -1,5 +1,5 @@
-/* Lists of tasks, in any order. Whoever has some keeps one link for each task that may be in them: a task is
- * in one of the lists of an array of links at most. */
+/* Linked lists of tasks, in any order. The owner keeps an array with one link per task, so a task can be
+ * in at most one of the lists that share an array. */
 #ifndef TRM_SCHEDULER_TASK_LIST_H
 #define TRM_SCHEDULER_TASK_LIST_H
 

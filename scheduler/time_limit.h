@@ -4,13 +4,12 @@
  *     some seconds before the deadline ───────────────────────────────────────────────────────────┴▶ the job
  *     ends as if a person had asked for it, and the same command resumes it
  *
- * How long a task takes is the mean of those that this master has seen end: until one has, tasks are begun.
- * So each launch does at least some of the job, and an estimate that is wrong costs one launch, not the job.
- * A task that is begun and does not end in time costs nothing but an executor that would have been idle:
- * there is no safety margin.
+ * The estimated task duration is the mean of the tasks that this master has seen finish. Until there is
+ * one, it keeps starting tasks, so every launch makes progress and a wrong estimate costs only one launch.
+ * There is no safety margin: a task that is cut off wastes only an executor that would have been idle.
  *
- * If a launch with all of the time that there is ends no task, the next one would not either. A batch system
- * that requeues the job would do so for ever, so the job fails and says what to change. */
+ * If a launch with the full time finishes no task, the next would not either, and the batch system would
+ * requeue the job for ever. The job therefore fails and tells the user what to change. */
 #ifndef TRM_SCHEDULER_TIME_LIMIT_H
 #define TRM_SCHEDULER_TIME_LIMIT_H
 

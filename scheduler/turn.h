@@ -1,8 +1,8 @@
-/* What all modules of a master read: the time, the job, and what the log says of it. master.c alone writes
+/* State that all the master's modules read: the time, the job and its logged state. Only master.c writes
  * it.
  *
- * What any of them may say: that the job is to end, or that this master cannot go on. From then on no task is
- * run, and master.c does what was said before the turn is over. */
+ * Any module can request that the job end or that this master step down. No task starts after that, and
+ * master.c carries out the request before the turn ends. */
 #ifndef TRM_SCHEDULER_TURN_H
 #define TRM_SCHEDULER_TURN_H
 

@@ -1,5 +1,5 @@
-/* Asks another program, which may hang or talk without end: mpirun what it is, squeue how long a job may run.
- */
+/* Queries another program that may hang or print without end: mpirun for its version, squeue for the time
+ * limit. */
 #ifndef TRM_TOOL_ASK_H
 #define TRM_TOOL_ASK_H
 

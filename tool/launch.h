@@ -1,14 +1,12 @@
 /* Starts mpirun and waits for the job that its ranks run.
  *
- * mpirun is started so that a rank may die without the others (recovery), with what it prints
- * relayed (relay.h). It is not asked how the job ended, since it does not know: the leading rank
- * says so. Under recovery it may also never end by itself; once the result is known it gets a
- * bounded time, then it is ended.
+ * The launcher starts mpirun in recovery mode, so that ranks can die individually, and relays its output
+ * (relay.h). The job's result comes from the leader, because mpirun does not know it. In recovery mode
+ * mpirun may never exit, so the launcher terminates it a bounded time after the result.
  *
- *     a person's SIGINT or SIGTERM ─▶ a signal that mpirun passes on to all ranks (Open MPI's SIGUSR1,
- * MPICH's SIGTERM) ─▶ the master ends the job, resumable ─▶ result; a second Ctrl-C, or no result in time:
- * one that ends mpirun, then SIGKILL
- */
+ *     SIGINT or SIGTERM ─▶ a signal that mpirun forwards (Open MPI: SIGUSR1, MPICH: SIGTERM)
+ *                       ─▶ the master stops the job, resumable ─▶ result
+ *     a second Ctrl-C, or no result in time ─▶ a signal that terminates mpirun, then SIGKILL */
 #ifndef TRM_TOOL_LAUNCH_H
 #define TRM_TOOL_LAUNCH_H
 

@@ -1,4 +1,4 @@
-/* What a rank that comes to lead does with files, as works for a pool of threads (runtime/background.h). */
+/* A new leader's file operations, as work items for the thread pool (runtime/background.h). */
 #ifndef TRM_TOOL_LEADER_FILES_H
 #define TRM_TOOL_LEADER_FILES_H
 

@@ -1,9 +1,10 @@
-/* How long nobody has led, and when a rank leaves for that: the job is to be taken up by another launch.
+/* Measures how long the job has had no leader, and decides when this rank exits so that a new launch can
+ * resume the job.
  *
- * Time counts as it is turned through. A rank that was stopped finds a silence that says nothing; but a
- * connection that is broken may block MPI for seconds in every turn, so that such a turn counts for a
- * second. Where too few voters seem to be left, what a stopped rank has missed may have mended that: it
- * begins anew. */
+ * Time accumulates per turn of the control loop, and a long turn counts as one second. It cannot count in
+ * full, because a suspended rank learns nothing from silence; it must count for something, because a
+ * broken connection can block MPI for seconds in every turn. The timer for a lost quorum restarts after a
+ * suspension, because the quorum may have recovered meanwhile. */
 #ifndef TRM_TOOL_LEADERLESS_H
 #define TRM_TOOL_LEADERLESS_H
 

@@ -1,5 +1,5 @@
-/* The other ranks of this host: the death of a process is seen at once, where the system has
- * pidfds (Linux 5.3). MPI tells nothing of it, and silence takes long to be sure of. */
+/* Watches the other ranks on this host through pidfds (Linux 5.3), to detect their death immediately. MPI
+ * does not report it, and a timeout is slow. */
 #ifndef TRM_TOOL_NEIGHBOURS_H
 #define TRM_TOOL_NEIGHBOURS_H
 

@@ -1,5 +1,5 @@
-/* What the launcher shows, on its way to somebody who may not read: a pager that is not scrolled, a terminal
- * that is held by ^S. It is kept here until it can be written, and the launcher hears signals meanwhile.
+/* Buffers the launcher's output while its reader is blocked (a waiting pager, a terminal stopped by ^S),
+ * so that the launcher can still handle signals.
  *
  * One thread. The descriptor itself is not changed: other processes write to it as they did. */
 #ifndef TRM_TOOL_OUTLET_H

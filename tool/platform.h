@@ -1,5 +1,5 @@
-/* What a rank's part in the control plane stands on: files, messages, chance, the disk's pace. All
- * of it behind tables, so that a simulator can stand in for the machine; time is passed in. */
+/* The control plane's dependencies: files, messages, randomness and disk timing. They are function tables,
+ * so a simulator can replace them; time is passed in. */
 #ifndef TRM_TOOL_PLATFORM_H
 #define TRM_TOOL_PLATFORM_H
 

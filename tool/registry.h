@@ -1,5 +1,5 @@
-/* The HELLO of the ranks, gathered: what the job is, as the first executors that are up found it,
- * and who can work on it. */
+/* Collects the ranks' HELLO messages: the job metadata from the first executors to start, and the ranks
+ * that can run tasks. */
 #ifndef TRM_TOOL_REGISTRY_H
 #define TRM_TOOL_REGISTRY_H
 

@@ -1,6 +1,5 @@
-/* What mpirun and its ranks print, on its way to a person: lines that the launcher itself is
- * meant to read are taken out (launched.h), and so is mpirun's noise about ranks that died,
- * which is no news to a system that expects it.
+/* Filters the output of mpirun and its ranks for the user. It removes control lines meant for the launcher
+ * (launched.h) and mpirun's warnings about dead ranks, which Trireme handles itself.
  *
  * No I/O: bytes in, calls out. */
 #ifndef TRM_TOOL_RELAY_H

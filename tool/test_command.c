@@ -1,11 +1,10 @@
-/* The kernel is run twice, strictly and plainly (trial.h), and the results are compared. What can be watched,
- * by a debugger or by a person who reads what the kernel prints, is the strict run alone: it is in this
- * process. The other one is in a child of the *keeper*, a process that is forked before any user code runs,
- * and that removes all files when this one has ended, however that was.
+/* Runs the kernel twice, in strict and in plain mode (trial.h), and compares the results. The strict run
+ * is in this process, so it is the one that a debugger and the user see. The plain run is in a child of
+ * the keeper: a process forked before any user code runs, which removes all files however this process
+ * ends.
  *
  *     test ──┬─ strict run ─ result on standard output ─▶ go ─┐         ┌▶ compare ─ end
- *            └─ keeper ─ waits ──────────────────────────────┴ plain run ┴ waits for the end, removes files
- */
+ *            └─ keeper ─ waits ──────────────────────────────┴ plain run ┴ waits, removes files */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "tool/test_command.h"

@@ -1,5 +1,5 @@
-/* What a forked process of the pool must not hold: descriptors of others. One end of a
- * socket or pipe that stays open somewhere hides that its owner has died. */
+/* Closes inherited descriptors in the pool's forked processes. A leaked end of a socket or pipe would hide
+ * its owner's death. */
 #ifndef TRM_WORKERS_DESCRIPTORS_H
 #define TRM_WORKERS_DESCRIPTORS_H
 

@@ -1,15 +1,16 @@
-/* What rank, supervisor and executors of one pool say to each other. Never leaves the host,
- * never outlives the launch; one datagram or one record of a ring a message.
+/* Messages between the rank, the supervisor and the executors of one pool. They never leave the host or
+ * outlive the launch. Each is one datagram or one ring record.
  *
- *     rank → executor    SETUP   u8 kind · plan and split points · epoch · stages · calls · hosts · ranks ·
- * varint count · ranges of ranks ORDERS  u8 kind · u64 generation · varint count · orders executor → rank
- * READY   u8 kind · u64 generation · varint status · text · metadata (in its ring)      REPORT  u8 kind · u64
- * generation · report supervisor → rank  DIED    u8 kind · varint executor · u64 generation · varint status ·
- *                                text · last words
+ *     rank → executor    SETUP   u8 kind · plan and split points · epoch · stages · calls · hosts ·
+ *                                ranks · varint count · ranges of ranks
+ *                        ORDERS  u8 kind · u64 generation · varint count · orders
+ *     executor → rank    READY   u8 kind · u64 generation · varint status · text · metadata
+ *     (in its ring)      REPORT  u8 kind · u64 generation · report
+ *     supervisor → rank  DIED    u8 kind · varint executor · u64 generation · varint status ·
+ *                                text · end of stderr
  *     rank → supervisor  RESPAWN, KILL, STOP   u8 kind · varint executor · u64 number · text
  *
- * Decoders take any bytes at all: an executor runs user code.
- */
+ * Decoders must handle arbitrary bytes, because executors run user code. */
 #ifndef TRM_WORKERS_POOL_WIRE_H
 #define TRM_WORKERS_POOL_WIRE_H
 

@@ -4,7 +4,7 @@
  *
  *   u32 magic "TRML" · u16 version · u16 0 · u32 reduce task · u32 attempt · u32 files ·
  *   per file, in the order of the edges of the task's stage, and of the tasks of each:
- *       u8 2 * edge + fetched (0 a run opened in place, 1 an slice that was fetched) · varint map task ·
+ *       u8 2 * edge + fetched (0 a run opened in place, 1 a slice that was fetched) · varint map task ·
  *       varint map attempt · varint the rank that has the output · blob path (no 0 in it)
  *   u32 CRC-32C of everything before it
  *

@@ -8,7 +8,7 @@
  *
  * The index is ordered by partition, then spill, and cut into pages of TRM_RUN_PAGE_SEGMENTS with
  * checksums of their own: a reduce reads the footer, the directory and the page or two that name its
- * partition, whatever the number of partitions. What travels to another host, an slice, is a run
+ * partition, whatever the number of partitions. What travels to another host, a slice, is a run
  * that has the segments of some partitions only: blocks are those of the run, byte for byte.
  *
  *   page       per segment {u32 partition · u32 spill · u64 offset · u64 stored bytes ·

@@ -9,11 +9,9 @@
  *         runs/                    the run store
  *         output/                  what each executor's kernels print
  *
- * Whoever of rank and supervisor leaves last removes it. What both left behind (a batch
- * system ended every process of the host at once) is removed by the next rank that makes a
- * directory in the same place, or removes its own: one of this user, of this boot, whose lock is free and
- * that is not to be kept, or was kept for a job that is done, removed or replaced by now.
- */
+ * The last of the rank and its supervisor to exit removes the directory. If both are killed at once, the
+ * next rank to create or remove a directory in the same place cleans up. It removes unlocked directories
+ * of this user and this boot, unless they are kept for a job that can still be resumed. */
 #ifndef TRM_WORKERS_SCRATCH_H
 #define TRM_WORKERS_SCRATCH_H
 

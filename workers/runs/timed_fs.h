@@ -1,6 +1,5 @@
-/* The file system of an executor: the real one, and how long it has taken. Each call is a large piece of a
- * file, so that the two looks at the clock cost nothing beside it. Whoever reads a file another way adds what
- * that has taken, and who compresses or unpacks runs that. */
+/* Wraps an executor's file system to measure I/O time. Calls are large, so two clock reads per call are
+ * negligible. Code that reads files directly, or compresses or decompresses runs, adds its own time. */
 #ifndef TRM_WORKERS_TIMED_FS_H
 #define TRM_WORKERS_TIMED_FS_H
 

@@ -1,22 +1,20 @@
-/* The copies that this rank keeps of map outputs of other hosts (--replicas 2): made when the master asks
- * for it, in the background, a few at a time, over the same way as the shuffle's slices.
+/* This rank's replicas of other hosts' map outputs (--replicas 2). It fetches them at the master's
+ * request, a few at a time, in the background, through the shuffle.
  *
  *     COPY ─▶ waits ─▶ fetched, all partitions, as g… ─▶ index read ─▶ c<task>.e<epoch>.a<attempt>.run
  *          ─▶ … and m<task>.…, the name under which it is read, in place and by FETCH ─▶ COPIED
  *
- * The first name says that the file is a copy of what was committed under that number in that launch: it
- * is what a rank that takes over the store goes by, in this launch or a later one (recover.h). The second is
- * the one that it would have if this rank had made it, so that whoever is sent here needs to know nothing.
- * Nothing waits for a copy: one that cannot be made (the other host does not answer, scratch is full) is
- * said to the master, and the job goes on. None is begun when little of the scratch file system is free, so
- * that copies do not take the room that tasks need.
+ * The first name identifies the committed attempt and launch; a rank that takes over the store relies on
+ * it (recover.h). The second is the name of a locally written run, so readers need no special case.
+ * Nothing waits for a replica: on failure (the other host does not answer, scratch is full) the rank tells
+ * the master and the job continues. It starts no copy when scratch is nearly full, to leave the space to
+ * tasks.
  *
- * A copy that was found in a store of an earlier launch keeps that in its first name, until the master asks
- * to keep it as of this launch: then the output that it is a copy of is known to be the one of this launch.
+ * A replica from an earlier launch keeps that launch in its first name until the master renews it, which
+ * confirms that it matches this launch's output.
  *
- * What is held is told once, and to each new master anew. Control loop, and works in the background for all
- * that happens to files; no clock.
- */
+ * The rank reports each replica once to each master. Runs on the control loop, with file operations in the
+ * background; no clock. */
 #ifndef TRM_WORKERS_COPIES_H
 #define TRM_WORKERS_COPIES_H
 

@@ -1,8 +1,8 @@
 /* See fetch.h. Slices are found by their id (a hash table of chains), and each is in at most
  * one list: waiting at its peer, at its peer with more to ask for, done, or to be removed.
  *
- * An slice is here for as long as anything happens to its file: one that is wanted again while the
- * old file is being removed begins when that is done. */
+ * A slice's entry exists while any operation on its file is pending. If it is requested again while the
+ * old file is being removed, the fetch starts after the removal. */
 #include "workers/shuffle/fetch.h"
 
 #include "runtime/clock.h"
@@ -590,7 +590,7 @@ static bool ask(trm_fetcher *self, credit *with, uint64_t now_ns)
     return true;
 }
 
-/* The next block of an slice, with a new credit. */
+/* The next block of a slice, with a new credit. */
 static bool ask_next(trm_fetcher *self, uint32_t number, uint64_t now_ns)
 {
     slice *of = &self->slices[number];

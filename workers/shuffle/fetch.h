@@ -1,17 +1,15 @@
-/* Fetching: the slices of runs (run.h) that lie on other hosts, into files of the own store,
- * while maps still run. And its other side, fetch_serve.h.
+/* Fetches partition slices of runs (run.h) from other hosts into the local store, while maps still run.
+ * fetch_serve.h is the server side.
  *
  *     want ─▶ waiting at its peer ─▶ FETCH, the first block ─▶ FETCH …, those behind it, several
  *             at once ─▶ all bytes written ─▶ taken by trm_fetcher_next
  *
- * A FETCH that is out is a credit: at most TRM_FETCH_CREDITS a peer and TRM_FETCH_CREDITS_ALL in
- * all, so that no more can come than has been asked for. It is out until its block is written, in the
- * background: a slow disk makes the others slower, and never the loop. One that is not answered in
- * TRM_FETCH_TIMEOUT_MS is sent again; after TRM_FETCH_TRIES the slice is given up. What comes
- * without a credit is dropped.
+ * Each outstanding FETCH uses a credit: at most TRM_FETCH_CREDITS per peer and TRM_FETCH_CREDITS_ALL in
+ * total. The credit returns when the block has been written in the background, so a slow disk slows the
+ * senders but never the control loop. An unanswered request is resent after TRM_FETCH_TIMEOUT_MS, and the
+ * slice fails after TRM_FETCH_TRIES. Unrequested blocks are dropped.
  *
- * No clock: time is passed in. Files are not synced: what is lost is fetched or made again.
- */
+ * No clock: time is passed in. Files are not synced: what is lost is fetched or made again. */
 #ifndef TRM_WORKERS_FETCH_H
 #define TRM_WORKERS_FETCH_H
 
@@ -42,7 +40,7 @@ void trm_fetcher_destroy(trm_fetcher *self);
 /* Where the slice will lie: <store>/<kind><task>.e<epoch>.a<attempt>.p<first>-<last>.run, of
  * TRM_FETCH_PATH_BYTES. */
 void trm_fetcher_path(const trm_fetcher *self, const trm_slice_id *id, char *out);
-/* Asks `from` for an slice, behind what it was asked for before. One that is being fetched
+/* Asks `from` for a slice, behind what it was asked for before. One that is being fetched
  * from there already goes on; one from elsewhere begins again. TRM_ENOMEM. */
 trm_status trm_fetcher_want(trm_fetcher *self, const trm_slice_id *id, uint32_t from);
 /* It is of no use any more; its file is removed, whole or not, before another of its name is written.

@@ -1,5 +1,5 @@
-/* The file of an slice that is being fetched: opened, written, closed and removed in the background, one
- * work at a time, so that all that happens to one name happens in order.
+/* The file of a slice being fetched. It is opened, written, closed and removed in the background, one work
+ * item at a time, so operations on one name stay in order.
  *
  *     blocks come ─▶ next ─ submit ─▶ writing ─▶ done: the fetcher takes them back, and submits what has come
  *                                                meanwhile

@@ -1,17 +1,14 @@
-/* Taking over the finished runs of another rank of this host, or of an earlier launch: RECOVER in
- * jobs/wire.h. Each gets a second name, in the own store, as it would be called there, if its index can
- * be read. The first name stays as long as the job runs: the master that asked for it may be gone before
- * the log has it, and then the next one, or the next launch, asks another rank for the same store. When the
- * job is over the mark that keeps the other scratch directory is taken away, so that it is removed as soon
- * as nobody uses it.
+/* Takes over the finished runs of another rank on this host, or of an earlier launch (RECOVER in
+ * jobs/wire.h). Each run with a readable index is linked into this rank's store. The original name stays
+ * until the job ends: if the master dies before the move is logged, the next master or launch may ask
+ * another rank to take over the same store. When the job ends, this rank removes the other scratch
+ * directory's keep marker, so that it is deleted once unused.
  *
- * A store is believed only when it is a directory of the same user that nobody else may enter,
- * and no link is followed. All that happens to files happens in the background, to some of them at once; a
- * run is there under its second name before it is told.
+ * A store is trusted only if it is a private directory of the same user; symbolic links are not followed.
+ * File operations run in the background, in batches, and a run is reported only after it is linked.
  *
- * Copies of outputs of other hosts (copies.h) that lie there are taken, too, as what they are: they keep
- * the launch in their name, and are told in COPIED before the store is done with.
- */
+ * Replicas in the store (copies.h) are taken over as replicas. They keep the launch in their name, and are
+ * reported in COPIED before the takeover completes. */
 #ifndef TRM_WORKERS_RECOVER_H
 #define TRM_WORKERS_RECOVER_H
 

@@ -1,9 +1,8 @@
-/* The shuffle of a rank: what it knows of the runs that tasks have left, and which of them lie where its
- * own tasks can read them.
+/* A rank's shuffle: tracks the committed runs, and which of them its own tasks can read.
  *
- * A range of partitions of what a stage has left is what is brought here together: the one that tasks read
- * which prefer this rank (jobs/placement.h) from the begin, others when a task is ordered that reads them.
- * Within a range every task whose run is read goes its way:
+ * The unit of fetching is a range of partitions of one stage's output. The rank prefetches the range that
+ * prefers it (jobs/placement.h), and fetches others when it is assigned a task that reads them. Within a
+ * range, each producing task has a state:
  *
  *     UNKNOWN ── OUTPUTS ──▶ [other host] WANTED ── fetched ──▶ READY
  *        ▲                   [same host, or it emitted nothing] ──▶ READY
@@ -14,8 +13,7 @@
  * host that cannot be opened in place is fetched, if its rank can (hosts are told apart by name,
  * and names may lie).
  *
- * Control loop; no clock. 12 bytes per task, and 3 per task and range.
- */
+ * Control loop; no clock. 12 bytes per task, and 3 per task and range. */
 #ifndef TRM_WORKERS_SHUFFLE_H
 #define TRM_WORKERS_SHUFFLE_H
 

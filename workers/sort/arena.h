@@ -1,9 +1,7 @@
 /* The memory of an executor's data path: mapped once, used by one stage after the other.
  *
- * A collector and a merge are never at work at the same time, so they share one arena: the
- * budget is held without accounting, and its pages, which are dear to fault in, are faulted
- * in once an executor and not once a task.
- */
+ * A collector and a merge never run at the same time, so they share one arena. This enforces the memory
+ * budget without accounting, and page faults occur once per executor instead of once per task. */
 #ifndef TRM_WORKERS_ARENA_H
 #define TRM_WORKERS_ARENA_H
 

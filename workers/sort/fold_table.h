@@ -7,15 +7,12 @@
  *   arena:  [ table │ free │ … ← keys ]      even generations
  *            [ free  │ table of half │ … ← keys ]   odd ones
  *
- * The table doubles by moving into the other half of its place, so both are there for that
- * moment and no memory is asked for. What is free always has room for two sort entries a
- * key, because spilling sorts.
+ * The table doubles by moving into the other half of its area, so growing allocates no memory. The free
+ * space always has room for two sort entries per key, which a spill needs.
  *
- * The table is larger than the cache, and words come in no order. So a pair of a short key
- * and a ready-made fold waits, its slot being fetched, until TRM_FOLD_WAITING others have
- * come: the memory's delays pass side by side, and branches that wait for it are decided at
- * once.
- */
+ * The table is larger than the cache and accessed at random. For a short key with a built-in fold, an
+ * insert therefore prefetches the slot and is deferred until TRM_FOLD_WAITING more pairs have arrived.
+ * Cache misses then overlap, and the branches that depend on the slot resolve immediately. */
 #ifndef TRM_WORKERS_FOLD_TABLE_H
 #define TRM_WORKERS_FOLD_TABLE_H
 

@@ -1,5 +1,5 @@
-/* What brings two values of a key together: a function of the user's, or one of trireme.h's, which are known
- * here, so that the hot loops need no call. */
+/* Fold functions, which merge two values of a key. The built-in ones from trireme.h are recognised here,
+ * so that hot loops can avoid the call. */
 #ifndef TRM_WORKERS_FOLDS_H
 #define TRM_WORKERS_FOLDS_H
 

@@ -1,12 +1,12 @@
-/* How the key of a pair is kept in runs, so that comparing bytes puts pairs into the order that a job wants.
+/* Encodes keys in runs so that comparing bytes gives the job's sort order.
  *
- *     plain    the key as it was emitted: a row "s"
- *     numbers  each as the 8 bytes of trm_number_encode · then bytes, if the row has any
- *     ordered  the same, where bytes end with a mark: 0 becomes 0 255, the end is 0 0 · behind that the
- * *tail*: u8 1 if the value has marked numbers, else 0 · those numbers, encoded · u8 source
+ *     plain    the key as emitted: row "s"
+ *     numbers  each number as the 8 bytes of trm_number_encode · then the bytes, if the row has any
+ *     ordered  the same, with the bytes terminated (0 becomes 0 255, the end is 0 0) · then the *tail*:
+ *              u8 1 if the value has marked numbers, else 0 · those numbers, encoded · u8 source
  *
- * Ordered are the keys of a job whose values arrive in an order, or from several sources. What is in front of
- * the tail is the *group*: equal keys have equal groups, and none is the beginning of another one. */
+ * A job uses ordered keys if it has marked values or several sources. The part before the tail is the
+ * *group*: equal keys have equal groups, and no group is a prefix of another. */
 #ifndef TRM_WORKERS_KEY_ORDER_H
 #define TRM_WORKERS_KEY_ORDER_H
 

@@ -1,9 +1,9 @@
-/* One attempt of a program's driver: the user's function from its top to the first question that has no
- * answer yet, or to its end.
+/* One attempt of a driver: runs the user's function from the start until it returns or needs a result that
+ * is not available yet.
  *
- * What it asks for is compared with the calls that it has made before, and what is new becomes stages. The
- * next attempt comes with the answer. Jobs that write files are kept until the driver has returned: so they
- * come last, and a program that fails on its way leaves none. */
+ * Each call is compared with the recorded one, and new calls become stages. The next attempt starts when
+ * the result is ready. Jobs that write files are deferred until the driver returns, so they come last and
+ * a program that fails earlier writes no files. */
 #include "config.h" /* pipe2, before any header of the system */
 
 #include "workers/task/task_context.h"

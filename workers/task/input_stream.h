@@ -1,11 +1,9 @@
 /* The bytes of one input file, in order, unpacked if it is compressed (decoder.h).
  *
- * What the plan says of the file holds: bytes beyond its size at planning are not read (a log
- * that grows gives the same records to every attempt), a file that has changed otherwise, or is gone, is
- * TRM_EINPUT with its name (jobs/input_file.h); that is looked at when it is opened, and again when all of it
- * is read. Only pread into the caller's memory: a file that shrinks while it is read is an error and no
- * signal.
- */
+ * The stream stops at the file's planned size, so a growing log gives every attempt the same records. A
+ * file that is missing or otherwise changed gives TRM_EINPUT with its name (jobs/input_file.h); this is
+ * checked on opening and after the last read. It uses only pread into the caller's memory, so a file that
+ * shrinks causes an error rather than a signal. */
 #ifndef TRM_WORKERS_INPUT_STREAM_H
 #define TRM_WORKERS_INPUT_STREAM_H
 

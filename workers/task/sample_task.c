@@ -1,7 +1,6 @@
-/* The keys that a map emits for some of its input: what the split points of a range partitioned job are made
- * of. The records are taken from many places, because the input may be sorted already: those of one place
- * would then say nothing of what lies between them and the next task. They are left as a run of one
- * partition. */
+/* Samples map output keys, from which a range-partitioned job chooses its split points. It reads records
+ * at many offsets, because one offset is not representative if the input is already sorted. The keys are
+ * written as a run with one partition. */
 #include "workers/runs/run_store.h"
 #include "workers/runs/run_writer.h"
 #include "workers/task/task_context.h"

@@ -1,17 +1,18 @@
-/* What a trm_task of the user's really is: one per executor, used by one attempt after another, so that
- * memory stays warm and a task that does nothing costs nothing.
+/* The implementation behind the user's trm_task. Each executor has one and reuses it for every attempt, so
+ * memory stays warm and an empty task is cheap.
  *
- * User code runs under trm_attempt_guard. What must not return to it (an emit that cannot be done) leaves it
- * by a jump to the guard; frames of the library in between hold nothing that their abort does not release.
- * trm_emit finds its way by one branch on `mode`:
+ * User code runs under trm_attempt_guard. A call that must not return (a failed emit) jumps to the guard;
+ * library frames in between hold only resources that their abort releases. trm_emit dispatches with one
+ * branch on `mode`:
  *
- *     map      COLLECT_FIRST ─▶ COLLECT | COLLECT_CODED          PART (map-only)
- *     sample   SAMPLE          reduce  PART      combine  COMBINE, within the others          ENDED between
- * tasks
+ *     map      COLLECT_FIRST ─▶ COLLECT | COLLECT_CODED; PART if map-only
+ *     sample   SAMPLE
+ *     reduce   PART
+ *     combine  COMBINE, nested in the others
+ *     no task  ENDED
  *
  * Memory of an executor (`memory_bytes`): the process itself, the buffers of the stages, an eighth for a
- * large record, and the rest is one arena that collector and merge share.
- */
+ * large record, and the rest is one arena that collector and merge share. */
 #ifndef TRM_WORKERS_TASK_CONTEXT_H
 #define TRM_WORKERS_TASK_CONTEXT_H
 

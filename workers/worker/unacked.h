@@ -1,11 +1,11 @@
-/* The orders that a worker holds: from ORDER until ACK, the report once there is one. A master
- * may die at any moment; whoever follows it is told all that is here.
+/* A worker's unacknowledged attempts, from ORDER until ACK, with their reports. If the master dies, the
+ * worker sends all of them to its successor.
  *
  *     add ─▶ held ─ report ─▶ to be sent ─ sent ─▶ kept ─ settle ─▶ gone
  *                                 ▲                  │
  *                                 └───── send_again ─┘   (another master)
  *
- * O(1) an order; one allocation a report. Control loop. */
+ * O(1) per order; one allocation per report. Control loop only. */
 #ifndef TRM_WORKERS_UNACKED_H
 #define TRM_WORKERS_UNACKED_H
 

@@ -1,10 +1,9 @@
 /* How a worker ends. All that may wait for a file system is done in the background, in this order:
  *
- *     END ─▶ nothing of the data path is read or written any more ─▶ stores that were taken over go,
- * executors end, scratch goes or is cleaned ─▶ BYE
+ *     END ─▶ data path I/O stops ─▶ release taken-over stores, stop executors, clean scratch ─▶ BYE
  *
- * What is open keeps its directory from being removed where the file system is a network's, and what is being
- * written would be made anew in it. */
+ * The order matters: on a network file system an open file prevents the removal of its directory, and a
+ * pending write would recreate files in it. */
 #include "workers/worker/worker_self.h"
 
 #include "jobs/exit_code.h"

@@ -1,5 +1,5 @@
-/* What a worker does to files of its own accord, all of it in the background: lists of what reduces read are
- * written, what orders have left is removed, and the scratch directory is marked to be kept. */
+/* A worker's own file operations, all in the background: it writes the input lists of reduces, removes
+ * leftover attempt files, and marks the scratch directory to be kept. */
 #include "workers/worker/worker_self.h"
 
 #include "workers/runs/run_store.h"

@@ -1,12 +1,11 @@
-/* Orders to executors, and what becomes of them to the master.
+/* Passes orders to executors and their outcomes to the master.
  *
  *     ORDER ─▶ [reduce: reduces ─ inputs here ─▶ list is written ─▶] ready ─▶ an executor ─▶ REPORT
  *
- * All the way, and until its report is settled, it is in the list of unacknowledged attempts: what this rank
- * holds.
+ * An order stays in the list of unacknowledged attempts until the master acknowledges its report.
  *
- * An executor has little queued behind what it runs (AHEAD_US of work, by what tasks have taken
- * so far): what waits, waits here, where whoever is idle first can take it. */
+ * Each executor's queue is short (AHEAD_US of work, estimated from earlier tasks). Other orders wait here
+ * for the first idle executor. */
 #include "workers/worker/worker_self.h"
 
 #include "jobs/names.h"
