@@ -16,7 +16,7 @@ PKG_INSTALLDIR
 AC_SYS_LARGEFILE
 AC_CONFIG_FILES([Makefile])
 AS_CASE([$prefix], [*' '*], [
-  AC_MSG_ERROR([libtool cannot install below a directory with a blank in its name: choose another prefix, and move the tree])])
+  AC_MSG_ERROR([libtool cannot install into a path that contains a space: install to another prefix and then move the tree])])
 
 # What the project stands on.
 PKG_CHECK_MODULES([HWLOC], [hwloc >= 2.0])
@@ -27,27 +27,27 @@ AC_CHECK_FUNC([MPI_Init], [MPI_CFLAGS= MPI_LIBS=], [
     PKG_CHECK_MODULES([MPI], [mpich], [], [
       AC_MSG_ERROR([no MPI found: install libopenmpi-dev, or configure with CC=mpicc])])])])
 AC_SEARCH_LIBS([dlopen], [dl], [], [AC_MSG_ERROR([dlopen is missing])])
-AC_SEARCH_LIBS([pthread_create], [pthread], [], [AC_MSG_ERROR([threads are missing])])
+AC_SEARCH_LIBS([pthread_create], [pthread], [], [AC_MSG_ERROR([POSIX threads are missing])])
 AC_SEARCH_LIBS([log], [m])
 
 # Optional: a faster writer and reader of zlib's format.
-AC_ARG_WITH([libdeflate], [AS_HELP_STRING([--without-libdeflate], [compress with zlib alone])],
+AC_ARG_WITH([libdeflate], [AS_HELP_STRING([--without-libdeflate], [compress with zlib only])],
   [], [with_libdeflate=check])
 have_libdeflate=no
 AS_IF([test "x$with_libdeflate" != xno], [
   PKG_CHECK_MODULES([LIBDEFLATE], [libdeflate], [have_libdeflate=yes],
-    [AS_IF([test "x$with_libdeflate" = xyes], [AC_MSG_ERROR([libdeflate was asked for and is not there])])])])
+    [AS_IF([test "x$with_libdeflate" = xyes], [AC_MSG_ERROR([libdeflate was requested but not found])])])])
 AS_IF([test $have_libdeflate = yes], [AC_DEFINE([HAVE_LIBDEFLATE], [1], [libdeflate is there])])
 
 # Optional: formats in which inputs are read; without its library a file is refused.
 dnl TRM_FORMAT(LIBRARY, the same in capitals, FORMAT, what looks for it and sets have_LIBRARY=1)
 formats=gzip
 m4_define([TRM_FORMAT], [
-  AC_ARG_WITH([$1], [AS_HELP_STRING([--without-$1], [refuse inputs that $3 has compressed])], [], [with_$1=check])
+  AC_ARG_WITH([$1], [AS_HELP_STRING([--without-$1], [build without $3 support])], [], [with_$1=check])
   have_$1=0
   AS_IF([test "x$with_$1" != xno], [
     $4
-    AS_IF([test "x$with_$1$have_$1" = xyes0], [AC_MSG_ERROR([$1 was asked for and is not there])])])
+    AS_IF([test "x$with_$1$have_$1" = xyes0], [AC_MSG_ERROR([$1 was requested but not found])])])
   AS_IF([test $have_$1 = 1], [formats="$formats, $3"])
   AC_DEFINE_UNQUOTED([HAVE_$2], [$have_$1], [$1 is there: 1, or 0])])
 TRM_FORMAT([libzstd], [LIBZSTD], [zstd], [PKG_CHECK_MODULES([LIBZSTD], [libzstd >= 1.4.0], [have_libzstd=1], [:])])

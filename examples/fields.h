@@ -1,4 +1,5 @@
-/* Which part of a line a job looks at: what the examples with fields share. Copy it with them. */
+/* Selects the part of a line that a job looks at. Shared by the examples that use fields; copy it with
+ * them. */
 #ifndef TRM_EXAMPLES_FIELDS_H
 #define TRM_EXAMPLES_FIELDS_H
 

@@ -1,5 +1,5 @@
-/* grep: the lines that match a POSIX extended regular expression, in the order of the input. A
- * job without a reduce: what map emits is the output.
+/* grep: selects the lines that match a POSIX extended regular expression, in input order. The job has no
+ * reduce, so the map writes the output.
  *
  * Pattern and lines are UTF-8, whatever the locale is: all hosts of a job must find the same lines.
  */

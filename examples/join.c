@@ -1,9 +1,9 @@
-/* join: lines of two inputs that have a field in common, as join(1) has it; neither needs to be sorted.
+/* join: joins the lines of two inputs on a common field, like join(1). Neither input needs to be sorted.
  *
  *     trireme run join left=orders.tsv right=customers.tsv -p left-field=3 -o out
  *
- * The values of a key arrive source by source: those of the first one are kept, those of the second pass by.
- * So the left side of a key may be of any size. */
+ * A key's values arrive source by source. The reduce holds those of the first source in memory and streams
+ * those of the second, so the left side of a key may be of any size. */
 #define _GNU_SOURCE
 #include "fields.h"
 

@@ -1,9 +1,9 @@
-/* matmul: the product C = A B, of files that hold a matrix row by row, as doubles and nothing else.
+/* matmul: computes the product C = A B. Each file holds a matrix as raw doubles, row by row.
  *
  *     trireme run matmul a=a.bin b=b.bin -p rows=3000 --single -o c.bin
  *
- * C is made in bands of some rows. A band gets its rows of A, which it keeps, and then all rows of B, of
- * which it keeps so many at a time that they stay in the cache. */
+ * C is computed in bands of several rows. A band receives and keeps its rows of A. It then receives all
+ * rows of B, and processes them in batches that fit in the cache. */
 #include <trireme.h>
 
 #include <inttypes.h>

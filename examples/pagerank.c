@@ -1,4 +1,4 @@
-/* pagerank: how important each page is, of lines "page TAB page that it links to".
+/* pagerank: computes the importance of each page from lines "page TAB page that it links to".
  *
  *     trireme run pagerank links.tsv -o ranks
  *

@@ -1,8 +1,9 @@
-/* program: another program, with pipes to its standard input, output and error. For each.c and stream.c.
+/* program: runs a child program with pipes to its standard input, output and error. For each.c and
+ * stream.c.
  *
- * Begin it; wait, and read or write what is ready, until both of its outputs are closed; end it. What it
- * leaves in the background may write for a second more, as tee in `exec > >(tee log)` does. All that it
- * starts is in the group of this process, with which the supervisor ends it.
+ * Usage: begin the program; wait, then read or write the ready pipes, until both outputs are closed; end
+ * it. Its background processes may write for one more second, as tee in `exec > >(tee log)` does. All its
+ * descendants are in this process's group, which the supervisor kills as a whole.
  */
 #ifndef EXAMPLES_PROGRAM_H
 #define EXAMPLES_PROGRAM_H

@@ -1,8 +1,7 @@
-/* sample: N lines at random, or a fraction of all.
+/* sample: selects N random lines, or a fraction of all lines.
  *
- * Each line draws a number, which depends on the seed, the file and where the line begins in it, and on
- * nothing else: not on how the input is split, nor on what failed. The sample is the N lines with the
- * smallest numbers. */
+ * Each line gets a random number that depends only on the seed, the file and the line's offset, not on
+ * splits or failures. The sample is the N lines with the smallest numbers. */
 #include <trireme.h>
 
 #include <string.h>

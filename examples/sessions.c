@@ -1,5 +1,6 @@
-/* sessions: users, lines "id TAB name", with their events, lines "id TAB seconds": each user's sessions,
- * which end after some idle time. The ids that have events and no user go to an output of their own.
+/* sessions: joins users (lines "id TAB name") with their events (lines "id TAB seconds") and finds each
+ * user's sessions. A session ends after an idle period. Ids with events but no user go to a separate
+ * output.
  *
  *     trireme run sessions users=users.tsv events=logs/ -o out
  *

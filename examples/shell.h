@@ -1,5 +1,5 @@
-/* shell: which quotes are around each place of a command for sh. For each.c, which must write a variable
- * there in such a way that it is one word. A mistake here can split a value into words, and cannot run it. */
+/* shell: tracks the quoting in effect at each position of an sh command, so that each.c can insert a
+ * variable as a single word. A bug here can split a value into words, but cannot execute it. */
 #ifndef EXAMPLES_SHELL_H
 #define EXAMPLES_SHELL_H
 

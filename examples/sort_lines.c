@@ -1,11 +1,11 @@
-/* sort: lines in order, as sort(1) has it; the parts, one after the other, are sorted.
+/* sort: sorts lines like sort(1). The concatenation of the parts is sorted.
  *
- * The framework orders keys as memcmp does. So a key is made of the fields that count, in such a way that its
- * bytes are in the order that is wanted:
+ * The framework orders keys as memcmp does, so the sort fields are encoded to make byte order the
+ * requested order:
  *
  *     text      its bytes, 0 as 0 1 · 0 0                      so that a prefix comes first
- *     number    128 · how many digits before the point, u16 · all digits · 0
- *     negative  the same, each byte from 255                   and so for a field in reverse
+ *     number    128 · u16 count of digits before the point · all digits · 0
+ *     negative  the same, each byte subtracted from 255        likewise for a reversed field
  */
 #include "fields.h"
 

@@ -1,4 +1,4 @@
-/* See blocks.h. BGZF is described in the specification of SAM, 4.1. */
+/* See blocks.h. BGZF is described in section 4.1 of the SAM specification. */
 #include "config.h"
 
 #include "jobs/blocks.h"

@@ -4,8 +4,8 @@
  *
  * The scan follows the chain of block headers, so it never mistakes data for a block. Each block also
  * gives its uncompressed size, so record offsets are known wherever reading starts. This takes one pass
- * over the file, and decompresses only zstd frames that omit their size.
- * So are files whose lines must be counted, for records of N lines. */
+ * over the file, and decompresses only zstd frames that omit their size. It also decompresses files whose
+ * lines must be counted, for records of N lines. */
 #ifndef TRM_JOBS_BLOCKS_H
 #define TRM_JOBS_BLOCKS_H
 

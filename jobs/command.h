@@ -3,23 +3,23 @@
  *
  *   u8 version · u8 type · varint job · body (below), to the last byte
  *
- *   SUBMIT     a job enters: what it is (trm_identity), and its stages
- *   EPOCH      a launch begins: it owns the table; counted attempts begin at 0 again
- *   MASTER     a master begins: the first of the launch, or after one that is lost
- *   MEMBER     a rank of this epoch: its host and the store of its runs
- *   COMMIT     these attempts are the ones that count, with their output and counters; that of a driver adds
- *              the stages that it asks for
- *   FAIL       an attempt failed in a way that counts
- *   LOST       these committed map outputs are gone: their tasks are to be run again
- *   MOVE      these map outputs, made elsewhere, are in this rank's store now
+ *   SUBMIT     adds a job: its identity (trm_identity) and stages
+ *   EPOCH      a launch starts and owns the table; attempt counts restart at 0
+ *   MASTER     a master starts: the launch's first, or the successor of a lost one
+ *   MEMBER     a rank of this epoch: its host and its run store
+ *   COMMIT     accepts these attempts, with their output and counters; a driver's commit also adds
+ *              the stages that it requested
+ *   FAIL       an attempt failed, and the failure counts against its task
+ *   LOST       these committed map outputs are gone: their tasks must run again
+ *   MOVE       these map outputs, made elsewhere, are now in this rank's store
  *   PUBLISHED  these parts are in place
- *   SKIP       a record that kills the kernel is left out of its map task from now on
- *   FINISH     the job is over
+ *   SKIP       from now on, a map task skips this record, which crashes the kernel
+ *   FINISH     the job has ended
  *
- * `job` is the number that SUBMIT gave (0 for the first); EPOCH, MASTER and
- * MEMBER are of the whole table and carry 0. Lists hold at most TRM_COMMAND_ITEMS_MAX items; an item's
- * task, as numbered through all stages, is stored as the (zigzag) distance from the item before it, so that
- * runs of small tasks cost about six bytes each in the log.
+ * `job` is the number that SUBMIT assigned (0 for the first). EPOCH, MASTER and MEMBER apply to the whole
+ * table and carry 0. Lists hold at most TRM_COMMAND_ITEMS_MAX items. An item's task number (across all
+ * stages) is stored as a zigzag delta from the previous item, so consecutive small tasks cost about six
+ * bytes each in the log.
  */
 #ifndef TRM_JOBS_COMMAND_H
 #define TRM_JOBS_COMMAND_H

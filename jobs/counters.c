@@ -1,7 +1,7 @@
-/* Counters and how they travel.
+/* Counters and their encoding.
  *
- *   varint how many, then for each that is not 0, in ascending order:
- *   varint distance from the one before (from -1 to begin; at least 1) · varint value
+ *   varint count, then for each non-zero counter, in ascending order:
+ *   varint index delta (at least 1; the first is relative to -1) · varint value
  */
 #include "jobs/counters.h"
 

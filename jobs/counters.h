@@ -1,6 +1,5 @@
-/* Counters: what a job did, in records and bytes. An attempt fills a set, the set
- * travels with its report and is applied with its commit, or never. What a job counts itself are totals
- * (jobs/total.h). */
+/* Counters measure a job's work in records and bytes. An attempt sends its counters in its report; they
+ * are applied with its commit, or never. User-defined counts are totals (jobs/total.h). */
 #ifndef TRM_JOBS_COUNTERS_H
 #define TRM_JOBS_COUNTERS_H
 

@@ -1,6 +1,6 @@
-/* What the macros of trireme.h declare: the jobs of a shared object, or of a program, and their parameters.
+/* The jobs and parameters that a shared object or a program declares with the macros of trireme.h.
  *
- * Declarations are made by constructors, so before main or within dlopen(). One thread. */
+ * Constructors register the declarations, before main or within dlopen(). Single-threaded. */
 #ifndef TRM_JOBS_DECLARED_H
 #define TRM_JOBS_DECLARED_H
 

@@ -1,4 +1,4 @@
-/* What a process, and the job's own record, ends with. README lists the numbers. */
+/* Exit codes of a process, also stored in the job's record. README lists the numbers. */
 #ifndef TRM_JOBS_EXIT_CODE_H
 #define TRM_JOBS_EXIT_CODE_H
 

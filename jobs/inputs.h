@@ -1,25 +1,24 @@
-/* What a user names as input → files.
+/* Expands the user's input arguments into a list of files.
  *
  *   FILE        a plain file; a link to one is followed
  *   DIRECTORY   every plain file below it, depth first, sorted by name (unsigned bytes) in each
- *               directory. Left out: names that begin with '.' or '_', as a job's own _SUCCESS does; names
- *               that end like those of files that are still being written (.new, .tmp, .part …); whatever is
- *               neither file nor directory; and symbolic links, so that nothing outside is read and nothing
- *               twice. Links and unfinished files that are left out are said once
- *   PATTERN     as the shell expands it, sorted by name: * ? [ ]; matches are files or
- *               directories, and the same names are left out, unless the pattern spells them. A name that is
- *               there is never taken for a pattern
- *   @LIST       a file that names files or directories, one a line, as they are (no patterns);
+ *               directory. Skipped: names that begin with '.' or '_', such as _SUCCESS; names with the
+ *               suffix of an unfinished file (.new, .tmp, .part …); special files; and symbolic links, so
+ *               that no file outside is read and none twice. Skipped links and unfinished files are
+ *               reported once
+ *   PATTERN     expanded as by the shell (* ? [ ]), sorted by name. Matches are files or directories;
+ *               the same names are skipped, unless the pattern spells them out. The name of an existing
+ *               file is never treated as a pattern
+ *   @LIST       a file that names files or directories, one per line, literally (no patterns);
  *               empty lines are skipped. Relative ones are relative to the working directory
  *
- * Files keep the order in which they are named; one that is named twice is read twice. However it is named,
- * nothing is read of what jobs keep for themselves: manifests, which are told by their content, and whatever
- * lies in a directory .trireme. A directory with a manifest may have no other file: an empty result is an
- * input.
+ * Files keep the order of the arguments; a file named twice is read twice. Trireme's own files are never
+ * input, however they are named: manifests (recognised by content) and everything in a .trireme directory.
+ * A directory that holds only a manifest is valid: an empty result can be an input.
  *
- * The output directory, as far as it is there, is no input either: a directory or a pattern that has it is
- * read without it, each time that the same command is given. A file that is named in it is refused, and so is
- * a finished result that --overwrite would remove. Directories are compared by device and inode.
+ * The output directory is never input either: if a directory or pattern includes it, every run of the
+ * command skips it. Naming a file inside it is an error, as is naming a finished result that --overwrite
+ * would remove. Directories are compared by device and inode.
  */
 #ifndef TRM_JOBS_INPUTS_H
 #define TRM_JOBS_INPUTS_H

@@ -1,8 +1,7 @@
-/* Names in the output and state directories, the same for who writes, who publishes and
- * who resumes.
+/* Names in the output and state directories, shared by the code that writes, publishes and resumes.
  *
  *   OUT/part-00000 …          committed parts (".gz" with --gzip, and so on); an empty one has no file
- *   OUT/NAME/part-00000 …     those of an output that has a name
+ *   OUT/NAME/part-00000 …     parts of a named output
  *   OUT/_SUCCESS              the manifest, last of all
  *   OUT/.trireme/             private; also the state directory, unless --state names another
  *       lock                  held by the launch that writes
@@ -11,16 +10,17 @@
  *       old, replaced         with --overwrite: the result that is being replaced (scheduler/state_replace.h)
  *
  *   STATE/
- *       identity              which job this is, whole and checksummed
+ *       identity              identifies the job; written atomically, checksummed
  *       log/                  the replicated log of this store
- *       plan, split-points-CRC        derived once, checksummed
- *       side-TASK             data sets that all tasks of a job can read whole
- *       events.jsonl          what happened when (docs/events.md)
- *       stderr/               the last words of failed attempts
- *       skipped/              records that were left out (--skip-bad-records)
- *       status.json           how the job stands, rewritten whole
- *       bindings              which executor on which core
- *       report.html           what `trireme report` shows, as of a minute ago or of the end
+ *       plan                  derived once, checksummed
+ *       split-points-CRC      likewise
+ *       side-TASK             data sets that every task of a job can read in full
+ *       events.jsonl          the event history (docs/events.md)
+ *       stderr/               the end of stderr of failed attempts
+ *       skipped/              skipped records (--skip-bad-records)
+ *       status.json           the job's status, rewritten in full
+ *       bindings              each executor's core
+ *       report.html           the page of `trireme report`, updated every minute and at the end
  *       trireme.crash-HOST-PID  the report of a crash of Trireme itself
  */
 #ifndef TRM_JOBS_NAMES_H

@@ -1,5 +1,5 @@
-/* The parameters of a job: what -p gave, checked, converted, and stored into the variables that the job has
- * declared, once, before its first task.
+/* Job parameters. Checks and converts the values of -p and stores them in the job's declared variables,
+ * once, before its first task.
  *
  * In messages and on the command line a name has '-' where the variable has '_'; both are understood. */
 #ifndef TRM_JOBS_PARAMS_H

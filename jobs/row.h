@@ -1,4 +1,4 @@
-/* Rows: what the bytes of a key or a value are, as trireme.h describes it. */
+/* Rows: the byte layout of a key or a value, as described in trireme.h. */
 #ifndef TRM_JOBS_ROW_H
 #define TRM_JOBS_ROW_H
 

@@ -1,5 +1,5 @@
-/* The rows of a job, read once: what the data path knows of its keys and values; and the data sets that the
- * jobs of a program pass to each other. */
+/* A job's rows, parsed once into the key and value layouts that the data path uses; and the data sets that
+ * the jobs of a program pass to each other. */
 #ifndef TRM_JOBS_SHAPE_H
 #define TRM_JOBS_SHAPE_H
 

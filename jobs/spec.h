@@ -1,6 +1,5 @@
-/* What a user asked for: the options of one job, checked. Every rank has the same
- * one, because every rank has the same command line. Lives as long as the process;
- * strings are owned by it. */
+/* The validated options of one job. They are identical on all ranks, which share one command line. The
+ * spec lives as long as the process and owns its strings. */
 #ifndef TRM_JOBS_SPEC_H
 #define TRM_JOBS_SPEC_H
 

@@ -1,7 +1,7 @@
-/* Split points of a range partitioned job: partitions - 1 keys in ascending order of
- * unsigned bytes (a prefix first). A key belongs to partition number "how many split points are
- * not above it", so that the parts, in order, are sorted as a whole. Made once by the
- * leader from sampled keys, saved in the state directory, read by every executor.
+/* Split points of a range-partitioned job: partitions - 1 keys in ascending order of unsigned bytes (a
+ * prefix first). A key's partition is the number of split points less than or equal to it, so the
+ * concatenated parts are sorted. They are computed once from sampled keys, saved in the state directory,
+ * and read by every executor.
  *
  *   file: u32 magic "TRMC" · u32 version · u32 partitions · u64 bytes of the keys ·
  *         per split point: varint length · key      · u32 CRC-32C of all before it

@@ -1,4 +1,4 @@
-/* The image of the job table, for snapshots.
+/* The snapshot format of the job table.
  *
  *   u32 magic "TRMT" · u32 version · launch · members · jobs · u32 CRC-32C of all before it
  *   launch:  varint epoch, ranks, wall_ms, masters (all; this launch's), term of the last,
@@ -8,10 +8,9 @@
  *            u32 split points · u8 has text · [string] · counters · totals ·
  *            totals of each unfinished call · each stage · skips
  *   stage:   varint failures, lost · per task: u8 flags, then the fields that they select
- *
  *   skips:   varint count, then each as varint task · varint record, in ascending order
  *
- * A task that nothing has happened to takes one byte. */
+ * A task in its initial state takes one byte. */
 #include "jobs/table.h"
 
 #include "runtime/crc32c.h"

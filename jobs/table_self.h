@@ -1,4 +1,4 @@
-/* Inside of the job table: what applying a commit (table.c) asks of table_calls.c. */
+/* Internals of the job table: the functions of table_calls.c that table.c uses to apply a commit. */
 #ifndef TRM_JOBS_TABLE_SELF_H
 #define TRM_JOBS_TABLE_SELF_H
 

@@ -1,12 +1,13 @@
-/* Exact sums of doubles: what trm_add() adds up.
+/* Exact sums of doubles, for trm_add().
  *
  * A total is a whole number of 2176 bits in units of 2^-1074, the smallest double (a Kulisch accumulator).
  * Adding is exact, so the order of tasks does not matter, and equal totals have equal bytes. It is rounded
  * once, when somebody reads it. 2^63 doubles of any size fit.
  *
- * Totals travel sparse: varint how many are not 0, then for each, in ascending order, varint distance from
- * the one before (from -1 to begin; at least 1) · u8 first word · u8 words (at least 1) · the words. Words
- * below the first are 0, words above the last repeat its highest bit; there are no more than that takes. */
+ * The encoding is sparse: varint count of non-zero totals, then for each, in ascending order, varint index
+ * delta (at least 1; the first is relative to -1) · u8 first word · u8 words (at least 1) · the words.
+ * Words below the first are 0, and words above the last are its sign extension. The encoding uses as few
+ * words as possible. */
 #ifndef TRM_JOBS_TOTAL_H
 #define TRM_JOBS_TOTAL_H
 

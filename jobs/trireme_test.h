@@ -1,9 +1,9 @@
 /* trireme_test.h: unit tests of a kernel's map, combine and reduce, with cmocka or with assert.
  *
- * Include the kernel's source and then this header in one file, and do not link the library. Functions get
- * what the test gives them, and the test sees what they emit; nothing is sorted, folded or checked against
- * rows. Parameters are variables: assign to them. For side inputs, several sources, drivers and whole jobs
- * there is `trireme test`.
+ * Include the kernel's source and then this header in one file, and do not link the library. The test
+ * passes input to the functions and inspects the pairs they emit; nothing is sorted, folded or checked
+ * against rows. Parameters are variables: assign to them. Use `trireme test` for side inputs, several
+ * sources, drivers and whole jobs.
  */
 #ifndef TRIREME_TEST_H
 #define TRIREME_TEST_H

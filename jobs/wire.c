@@ -1,5 +1,5 @@
-/* Encoders and decoders of the control plane's messages; see wire.h for who says what.
- * Numbers are varints unless they are random by nature (checksums: u32). */
+/* Encoders and decoders of the control plane's messages; see wire.h for the protocol. Numbers are varints
+ * unless they are random by nature (checksums: u32). */
 #include "jobs/wire.h"
 
 #include "runtime/crc32c.h"

@@ -1,27 +1,27 @@
 /* The messages of the control plane: the one place where scheduler/ and workers/ meet.
  *
  *     worker                         master
- *       │ ── HELLO ─────────────────▶ │   who I am, what my executors found the job to be
- *       │ ◀───────────────── BEGIN ── │   from rank 0: the launch has this epoch and these voters
+ *       │ ── HELLO ─────────────────▶ │   the rank's identity, and the job metadata from its executors
+ *       │ ◀───────────────── BEGIN ── │   from rank 0: the launch's epoch and voters
  *       │ ◀───────────────── SETUP ── │   the plan is in the state directory (checksum)
- *       │ ── RESYNC ─────────────────▶ │   these attempts I have been ordered and hold still
+ *       │ ── RESYNC ────────────────▶ │   the attempts that the rank still holds
  *       │ ◀───────────────── ORDER ── │   run these attempts
- *       │ ◀──────────────── CANCEL ── │   these are of no use any more: another attempt was first
- *       │ ◀──────────────── RECALL ── │   give these back if they have not begun: somebody is idle
- *       │ ── REPORT ────────────────▶ │   these attempts ended so (batched)
- *       │ ◀──────────────── ACK ─ │   … and that is decided: forget their reports
- *       │ ◀──────────────── OUTPUTS ─ │   these map outputs are committed, on these ranks
- *       │ ── LOST ──────────────────▶ │   a committed map output cannot be read any more
- *       │ ── PULSE ─────────────────▶ │   alive, how far, and what runs since when (every TRM_PULSE_MS)
- *       │ ◀───────────────── LEADS ── │   alive, in which term, and who votes (every TRM_MASTER_PULSE_MS)
- *       │ ── DRAINING ───────────────▶ │   a signal has come to this rank: it goes (no body)
- *       │ ── GONE ──────────────────▶ │   this rank (u32) has died, as its sender believes
- *       │ ◀─────────────────── END ── │   the job is over: clean up
+ *       │ ◀──────────────── CANCEL ── │   stop these: another attempt finished first
+ *       │ ◀──────────────── RECALL ── │   return these if they have not started: an executor is idle
+ *       │ ── REPORT ────────────────▶ │   outcomes of attempts (batched)
+ *       │ ◀─────────────────── ACK ── │   these outcomes are decided: discard their reports
+ *       │ ◀─────────────── OUTPUTS ── │   these map outputs are committed, on these ranks
+ *       │ ── LOST ──────────────────▶ │   a committed map output is no longer readable
+ *       │ ── PULSE ─────────────────▶ │   heartbeat: progress, running attempts' ages (every TRM_PULSE_MS)
+ *       │ ◀───────────────── LEADS ── │   heartbeat: term and voters (every TRM_MASTER_PULSE_MS)
+ *       │ ── DRAINING ──────────────▶ │   this rank got a signal and is leaving (no body)
+ *       │ ── GONE ──────────────────▶ │   the sender believes that this rank (u32) has died
+ *       │ ◀─────────────────── END ── │   the job has ended: clean up
  *       │ ── BYE ───────────────────▶ │   cleaned up
- *       │ ◀─────────────── RECOVER ──── │   take over the runs of these stores on your host
- *       │ ── RECOVERED ──────────────────▶ │   these I have now
- *       │ ◀────────────────── COPY ── │   bring these runs of other hosts to yours (--replicas 2)
- *       │ ── COPIED ────────────────▶ │   … done, or why not
+ *       │ ◀─────────────── RECOVER ── │   take over the runs of these stores on your host
+ *       │ ── RECOVERED ─────────────▶ │   the runs that the rank has taken over
+ *       │ ◀────────────────── COPY ── │   copy these runs of other hosts to yours (--replicas 2)
+ *       │ ── COPIED ────────────────▶ │   success, or the reason for failure
  *     worker ── FETCH ─▶ worker ── BLOCK ─▶ worker    a range of a run, with credit
  *
  * If a master dies, another rank takes over in the same launch with a higher term, and assigned tasks keep

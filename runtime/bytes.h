@@ -1,5 +1,4 @@
-/* Bytes out and bytes in: the one way that messages, log records and file
- * headers are encoded and decoded.
+/* The byte writer and reader that encode and decode all messages, log records and file headers.
  *
  * All integers are little-endian or LEB128 varints. A writer grows a buffer and
  * remembers the first failure; a reader walks over bytes that it does not own

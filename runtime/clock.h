@@ -1,8 +1,7 @@
-/* Time, read in one file.
+/* The only module that reads the clock.
  *
- * The control loop reads the clock once a turn and passes `now_ns` down; nothing
- * below it asks for the time, so that the simulator can stand in. Monotonic for
- * all decisions; the wall clock only for what a person reads.
+ * The control loop reads the clock once per turn and passes `now_ns` down, so the simulator can substitute
+ * its own time. All decisions use the monotonic clock; the wall clock is only for display.
  */
 #ifndef TRM_RUNTIME_CLOCK_H
 #define TRM_RUNTIME_CLOCK_H

@@ -1,7 +1,7 @@
 /* Compression in zlib's format (RFC 1950), a block at a time.
  *
- * zlib is always there; where configure found libdeflate (HAVE_LIBDEFLATE) it does the
- * same work two to three times as fast. Each reads what the other wrote.
+ * zlib is always available. If configure found libdeflate (HAVE_LIBDEFLATE), it does the same work two to
+ * three times as fast. Each can read the other's output.
  */
 #ifndef TRM_RUNTIME_CODEC_H
 #define TRM_RUNTIME_CODEC_H

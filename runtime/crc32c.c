@@ -1,10 +1,9 @@
-/* CRC-32C, reflected polynomial 0x82f63b78: by the processor's instruction where
- * there is one (SSE4.2), else by eight tables, eight bytes a step. Which one is
- * decided once, at the first call.
+/* CRC-32C, reflected polynomial 0x82f63b78. Uses the processor's instruction (SSE4.2) if available,
+ * otherwise eight tables, eight bytes per step. The first call makes the choice.
  *
- * The instruction has a latency of three and could begin one a cycle, so long input goes
- * through three channels side by side. A channel's checksum is moved over the bytes of the next
- * one by a table: feeding zeros is linear in the bits of the register. */
+ * The instruction has a latency of three cycles and a throughput of one per cycle, so long input is
+ * processed in three interleaved streams. A table shifts one stream's checksum past the bytes of the next:
+ * feeding zeros is linear in the bits of the register. */
 #include "runtime/crc32c.h"
 
 #include "runtime/bytes.h"

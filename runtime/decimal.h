@@ -1,5 +1,5 @@
-/* Numbers as text, the same in every locale: a program of one's own may have asked for one with a decimal
- * comma, and its parameters, its parts and the job's record are for other programs too. Any thread. */
+/* Locale-independent conversion of numbers. A user's program may select a locale with a decimal comma, but
+ * other programs also use its parameters, its parts and the job's record. Any thread. */
 #ifndef TRM_RUNTIME_DECIMAL_H
 #define TRM_RUNTIME_DECIMAL_H
 

@@ -1,7 +1,7 @@
-/* What the program says to people: one line a message, on standard error.
+/* Diagnostics for the user: one line per message, on standard error.
  *
- * (The replicated log is another thing; this is diagnostics.) A line is written
- * with one write(2), so that lines of several processes do not mix. Form:
+ * This is unrelated to the replicated log. Each line takes one write(2), so lines of several processes do
+ * not mix. Format:
  *     trireme[RANK]: text          errors and warnings as "trireme[2]: warning: …"
  * The rank is left out before it is known and in the launcher.
  */

@@ -1,14 +1,12 @@
-/* The file system, behind a table, so that tests can put a simulated disk in its
- * place: one that loses unsynced writes, tears the last one, and fills up.
+/* The file system as a function table, so that tests can put a simulated disk in its place: one that loses
+ * unsynced writes, tears the last one, and fills up.
  *
- * fsync and rename are called in fs_posix.c and nowhere else. Only plain files are
- * opened: a pipe or a device is refused with TRM_EIO. All calls block;
- * the control loop leaves syncs to a thread of the log store. Paths are taken as
- * given; nothing follows a symbolic link in the last component. Files are made
- * 0600 and directories 0700 unless said otherwise (`TRM_FS_SHARED`: 0666/0777
- * less umask, for what a user's output directory is to hold).
- * Errors: TRM_EIO, TRM_ENOSPACE, TRM_ENOMEM with the path and the system's words;
- * TRM_ELOST when the thing is not there.
+ * fsync and rename are called in fs_posix.c and nowhere else. Only plain files are opened: a pipe or a
+ * device is refused with TRM_EIO. All calls block; the control loop leaves syncs to a thread of the log
+ * store. Paths are taken as given; nothing follows a symbolic link in the last component. Files are made
+ * 0600 and directories 0700 by default (`TRM_FS_SHARED`: 0666/0777 less umask, for the contents of the
+ * user's output directory). Errors: TRM_EIO, TRM_ENOSPACE or TRM_ENOMEM with the path and the system's
+ * error text; TRM_ELOST if the path does not exist.
  */
 #ifndef TRM_RUNTIME_FS_H
 #define TRM_RUNTIME_FS_H

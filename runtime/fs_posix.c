@@ -1,8 +1,7 @@
-/* The file system as the operating system has it. See fs.h for the contract.
+/* The POSIX backend of the file system. See fs.h for the contract.
  *
- * Every path is taken without following a link in its last component; files are
- * opened close-on-exec and without blocking, so that a pipe laid in the way of a
- * log cannot stop the process. */
+ * No call follows a link in a path's last component. Files are opened close-on-exec and non-blocking, so a
+ * pipe in place of a log file cannot hang the process. */
 #include "config.h"
 
 #include "runtime/fs.h"

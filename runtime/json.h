@@ -1,6 +1,5 @@
-/* Writes JSON (RFC 8259) into a buffer: objects and lists on one line, keys in the order in which
- * they are put. Strings are escaped; bytes that are no UTF-8 become U+FFFD each, so that the
- * result is valid whatever a file name or a kernel's last words hold.
+/* Writes JSON (RFC 8259) into a buffer, on one line, with keys in insertion order. It escapes strings and
+ * replaces each invalid UTF-8 byte with U+FFFD, so the result is valid for any file name or kernel output.
  *
  *     trm_json json = {.out = &writer};
  *     trm_json_object(&json, NULL);
@@ -8,8 +7,7 @@
  *     trm_json_list(&json, "files"); … trm_json_close(&json);
  *     trm_json_close(&json);
  *
- * In an object every value has a key, in a list it is NULL. A failure for memory is remembered by
- * the writer.
+ * Every value in an object has a key; in a list, pass NULL. The writer remembers allocation failures.
  */
 #ifndef TRM_RUNTIME_JSON_H
 #define TRM_RUNTIME_JSON_H

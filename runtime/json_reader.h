@@ -1,16 +1,17 @@
-/* Reads JSON (RFC 8259) that anybody may have written: one document, held whole, its values found by
- * key. Strict: UTF-8 only, no control characters in strings, nothing behind the document.
+/* Parses one untrusted JSON document (RFC 8259) in memory, and looks values up by key. Strict: UTF-8 only,
+ * no control characters in strings, no trailing data.
  *
- * Bounds: the caller's on bytes, TRM_JSON_DEPTH_MAX (json.h) on nesting, TRM_JSON_VALUES_MAX on values. No
- * recursion. Of a key that comes twice in an object the first counts.
+ * The caller limits the size, TRM_JSON_DEPTH_MAX (json.h) the nesting, and TRM_JSON_VALUES_MAX the number
+ * of values. No recursion. If an object repeats a key, the first one counts.
  *
  *     trm_json_doc doc;
  *     trm_status status = trm_json_parse(&doc, bytes, len, &err);
  *     const trm_json_value *ranks = trm_json_find(&doc, trm_json_root(&doc), "ranks");
  *     for (const trm_json_value *rank = trm_json_first(&doc, ranks); rank; rank = trm_json_next(&doc, rank))
- * … trm_json_doc_close(&doc);
+ *         …
+ *     trm_json_doc_close(&doc);
  *
- * Whatever is asked of NULL is NULL, or the default.
+ * Accessors accept a NULL value, and return NULL or the default.
  */
 #ifndef TRM_RUNTIME_JSON_READER_H
 #define TRM_RUNTIME_JSON_READER_H

@@ -1,5 +1,5 @@
-/* Ranks that have died, as PMIx tells the others: a hint, which may be late, or not come. Open MPI 5 does so
- * when its mpirun was started with `--with-ft ulfm`. */
+/* Receives PMIx notifications of dead ranks. They are hints that may arrive late or never. Open MPI 5
+ * sends them if mpirun was started with `--with-ft ulfm`. */
 #ifndef TRM_RUNTIME_PMIX_DEATHS_H
 #define TRM_RUNTIME_PMIX_DEATHS_H
 

@@ -1,15 +1,14 @@
-/* The replicated log that the job table stands on, behind a table: Raft over
- * the ranks in replog_raft.c, memory in tests, and nothing above notices.
+/* The interface of the job table's replicated log, as a function table. It is implemented by Raft across
+ * the ranks (replog_raft.c), and in memory for tests.
  *
  *   propose(command) ──► written, synced (and, with Raft, on a majority) ──► next()
  *
- * A state machine is built by giving it, in order, every item that `next` yields:
- * first what was there at the open (RESTORE, when an image was saved, then the
- * commands after it), then what is committed as the launch goes on. A command is
- * proposed when propose returns TRM_OK; it is decided when next yields it, with the
- * index and the term that it was proposed with; before that it may be lost.
+ * To build a state machine, apply every item that `next` yields, in order: first the log's contents at
+ * open (RESTORE if a snapshot exists, then the later commands), then newly committed commands. A command
+ * is proposed when propose returns TRM_OK. It is decided when next yields it with the index and term of
+ * its proposal; until then it may be lost.
  *
- * One thread, the control loop; no call blocks but open and close.
+ * Control loop only. Only open and close block.
  */
 #ifndef TRM_RUNTIME_REPLOG_H
 #define TRM_RUNTIME_REPLOG_H

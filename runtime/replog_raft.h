@@ -1,14 +1,13 @@
-/* The replicated log of several ranks: Raft (consensus/raft.h), its write-ahead log, and the
- * messages between them. To whoever stands on it, it is a trm_replog like any other.
+/* The replicated log of several ranks: Raft (consensus/raft.h), its write-ahead log, and the messages
+ * between them. Callers use it as an ordinary trm_replog.
  *
  *   propose ─▶ raft ─▶ messages ─▶ send            receive ◀─ messages of other nodes
  *               │ ▲                                   │
  *               ▼ └───────────── durable ◀── writer ◀─┴─ entries, hard state, images
  *              next: what is committed
  *
- * A node is a rank; a group of nodes is an epoch of a job. The first voters make their logs with
- * the same membership and the same image to begin with; a node that joins later begins with
- * nothing, and gets all of it from the leader. */
+ * A node is a rank; a group of nodes is an epoch of a job. The initial voters create their logs with the
+ * same membership and snapshot. A node that joins later starts empty and gets everything from the leader. */
 #ifndef TRM_RUNTIME_REPLOG_RAFT_H
 #define TRM_RUNTIME_REPLOG_RAFT_H
 

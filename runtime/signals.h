@@ -1,4 +1,4 @@
-/* Which signals the threads beside the control loop take. */
+/* The signal mask of threads other than the control loop. */
 #ifndef TRM_RUNTIME_SIGNALS_H
 #define TRM_RUNTIME_SIGNALS_H
 

@@ -1,14 +1,13 @@
-/* What can go wrong, in one type.
+/* The status type for all errors.
  *
- * A status is grouped by what the failure reaches: a record, a task, a worker,
- * a rank, the job, the launch. The group of a status decides what is done about
- * it (retry the attempt, move the task, end the job); its number is never sent
- * over a wire without `trm_status_valid` on the other side.
+ * Statuses are grouped by the scope of the failure: a record, a task, a worker, a rank, the job, the
+ * launch. The group determines the response (retry the attempt, move the task, end the job). The receiver
+ * of a status in a message must check it with `trm_status_valid`.
  *
- * Rules of the house:
+ * Conventions:
  *  - a bad input or a failing system returns a status; a bug asserts;
  *  - outputs are set only on TRM_OK;
- *  - whoever detects a failure writes the sentence into the caller's `trm_err`,
+ *  - the function that detects a failure writes the message into the caller's `trm_err`;
  *    callers above pass it on and may wrap it with trm_err_wrap.
  */
 #ifndef TRM_RUNTIME_STATUS_H

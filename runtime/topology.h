@@ -5,11 +5,11 @@
  * (by mpirun, Slurm, a cgroup, taskset) at that moment. Ranks that were all given the same
  * set divide it:
  *
- *     set of the rank    is                       then
- *     its own            bound by the launcher    all of it
- *     everybody's        launched without binding slice number local_rank of local_ranks
- *     a few ranks'       e.g. --bind-to socket    its share in number; its executors float on
- *                                                 the set, because nobody says who shares it
+ *     the rank's set   cause                      the rank uses
+ *     exclusive        bound by the launcher      all of it
+ *     shared by all    launched without binding   slice number local_rank of local_ranks
+ *     shared by some   e.g. --bind-to socket      its share by count; executors float on the set,
+ *                                                 because the rank cannot tell which ranks share it
  */
 #ifndef TRM_RUNTIME_TOPOLOGY_H
 #define TRM_RUNTIME_TOPOLOGY_H

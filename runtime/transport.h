@@ -1,5 +1,5 @@
-/* Messages between ranks, behind a table: MPI in transport_mpi.c (the only file
- * that calls it), memory in tests.
+/* Messages between ranks, as a function table: MPI in transport_mpi.c (the only file that calls it),
+ * memory in tests.
  *
  * Datagram-like: a message arrives whole or not at all, in order between two
  * ranks while both live. Nothing here detects a dead peer (see docs: MPI tells

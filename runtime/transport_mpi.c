@@ -4,15 +4,15 @@
  *     send ──▶ a copy ──▶ queue of the destination ──▶ MPI_Isend, at most IN_FLIGHT_MAX each
  *     MPI_Irecv from anybody, RECEIVES posted ──▶ order of the sender ──▶ ready ──▶ receive
  *
- * A message is u32 sequence · u32 length · payload. MPI matches messages of one sender in
- * order, but completes them in any: a large one takes a handshake, a small one behind it does
- * not. So each carries its number among those that MPI has taken for this destination, and
- * one that comes early is held until those before it are there. How many those can be is
- * bounded by the sender: it is never WINDOW messages ahead of one that is still in flight.
+ * A message is u32 sequence · u32 length · payload. MPI matches one sender's messages in order but may
+ * complete them out of order: a large one needs a handshake, and a later small one does not. The sender
+ * therefore numbers the messages that MPI accepts for each destination, and the receiver holds early ones
+ * until the gap is filled. This backlog is bounded: a sender is never WINDOW messages ahead of one that is
+ * still in flight.
  *
- * MPI (Open MPI 4) tells nothing of dead ranks: what is sent to one stays in flight for ever.
- * Its queue fills to QUEUE_BYTES_MAX; when nothing has left for STALL_MS it is emptied, and
- * what comes after is swallowed until something leaves again (the rank was only asleep).
+ * MPI (Open MPI 4) does not report dead ranks: messages to one stay in flight for ever, and its queue
+ * fills to QUEUE_BYTES_MAX. After STALL_MS without progress, the transport empties the queue and drops
+ * further messages until a send completes (the rank was only suspended).
  */
 #include "config.h" /* system extensions, before any header of the system */
 

@@ -1,9 +1,9 @@
 /* Writing the log: batches into segments, one segment after the other. See wal.h for
  * the contract and wal_format.h for the bytes.
  *
- * The order that makes a crash harmless: a segment is synced before the one behind it
- * is begun; a new segment has its room, its zeros and its header durable under the name
- * "spare" before it gets its own name, and its name durable before it gets records. */
+ * Crash safety depends on this order: a segment is synced before the next one starts. A new segment is
+ * allocated, zeroed, given its header and synced under the name "spare", then renamed. Its name is durable
+ * before it receives records. */
 #include "runtime/wal_internal.h"
 
 #include <assert.h>

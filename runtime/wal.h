@@ -1,23 +1,20 @@
-/* The write-ahead log: what a voter must not forget, in a directory of its own.
+/* The write-ahead log: a voter's persistent state, in its own directory.
  *
  *   batch (pure) ──write──► segment files ──sync──► durable
- *   snapshot: aside, synced, renamed, directory synced; then old segments go
+ *   snapshot: temporary file, sync, rename, directory sync; then old segments are deleted
  *
- * It holds entries (index, term, type, payload), the hard state (term, vote, commit:
- * Raft paper, figure 2 "persistent state") and one snapshot (thesis, section 5). It
- * is a journal: an entry at an index that is there already takes the place of it and
- * of all behind it. The format is described byte by byte in docs/log-format.md.
+ * It holds entries (index, term, type, payload), the hard state (term, vote, commit: Raft paper, figure 2
+ * "persistent state") and one snapshot (thesis, section 5). It is a journal: an entry at an existing index
+ * replaces that entry and all later ones. docs/log-format.md describes the format byte by byte.
  *
- * A log belongs to one thread at a time; a batch to whoever fills it. So the control
- * loop fills batches while a thread writes and syncs: one write and one sync for all
- * that was proposed in the meantime.
+ * One thread at a time uses a log; a batch belongs to the thread that fills it. The control loop can thus
+ * fill batches while another thread writes and syncs, with one write and one sync for all proposals made
+ * in the meantime.
  *
- * What a crash may leave is repaired on open and said with trm_info: an unfinished
- * batch at the end of the newest segment, a file cut short there, a segment that was
- * preallocated and not used, a snapshot half written, segments that a snapshot has
- * made superfluous. What no crash explains is refused with TRM_ECORRUPT and a
- * sentence that names file and offset: a bad record in front of what was once synced,
- * a missing segment or snapshot, a file of another log.
+ * Opening repairs the effects of a crash and reports them with trm_info: an unfinished batch or truncation
+ * at the end of the newest segment, an unused preallocated segment, a partly written snapshot, segments
+ * made obsolete by a snapshot. Damage that a crash cannot explain gives TRM_ECORRUPT with the file and
+ * offset: a bad record in synced data, a missing segment or snapshot, a file of another log.
  *
  * A full disk: write returns TRM_ENOSPACE, nothing is taken, and the same batch can be
  * written again when there is room. After a failed sync the log refuses everything

@@ -1,5 +1,5 @@
-/* The batch of the write-ahead log: records without their place, which wal_stamp gives
- * them when they are written. Pure. */
+/* A batch of write-ahead log records. They have no position until wal_stamp assigns one at write time. No
+ * I/O. */
 #include "runtime/wal_internal.h"
 
 #include <assert.h>

@@ -23,10 +23,10 @@
  *             40 data bytes u64     48 crc u32 of config and data
  *             52 crc u32 of [0, 52) 56 config, data
  *
- * The seed and the chain make a record good in one place of one segment only: what an
- * earlier life of the file has left is never taken for new. `synced` is how far the
- * segment was durable when the record was written: a good record behind a bad one
- * shows by it whether the bad one had been durable (damage) or not (a crash).
+ * The seed and the chain make a record valid at only one position of one segment, so stale data from an
+ * earlier use of the file is never accepted. `synced` is the segment's durable length when the record was
+ * written. A valid record after a bad one thus shows whether the bad one had been durable (damage) or not
+ * (a crash).
  */
 #ifndef TRM_RUNTIME_WAL_FORMAT_H
 #define TRM_RUNTIME_WAL_FORMAT_H

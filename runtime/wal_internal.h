@@ -1,4 +1,4 @@
-/* What the files of the write-ahead log share and nobody else sees. */
+/* Private declarations shared by the files of the write-ahead log. */
 #ifndef TRM_RUNTIME_WAL_INTERNAL_H
 #define TRM_RUNTIME_WAL_INTERNAL_H
 

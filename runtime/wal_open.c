@@ -1,4 +1,4 @@
-/* Opening a log: alone, repaired, loaded. What is repaired and why is in wal_scan.c. */
+/* Opens a log exclusively, repairs it and loads it. wal_scan.c decides which repairs are needed. */
 #include "runtime/wal_internal.h"
 
 #include "runtime/diag.h"

@@ -1,5 +1,5 @@
-/* Reading a log's directory without changing it: for open, which repairs what is found
- * here, and for the dump. Decides what a crash explains and what it does not. */
+/* Scans a log's directory without changing it, and distinguishes the effects of a crash from corruption.
+ * Used by open, which makes the repairs, and by the dump. */
 #include "runtime/wal_internal.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
-/* Snapshots of the log: written aside, synced, renamed, directory synced; then older
- * ones and the segments that are covered go. */
+/* Writes log snapshots (temporary file, sync, rename, directory sync), then deletes older snapshots and
+ * the segments that the new one covers. */
 #include "runtime/wal_internal.h"
 
 #include "runtime/crc32c.h"

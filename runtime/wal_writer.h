@@ -3,13 +3,13 @@
  *   control loop                            the thread (owns the wal)
  *   batch … put(mark) ─────────────────┐
  *                                      └──► swap → write → sync → durable mark ─┐
- *   step ◄── descriptor ◄──────────────────────────────────────────────────────┘
+ *   step ◄── descriptor ◄───────────────────────────────────────────────────────┘
  *
- * Whatever is put while a sync is under way goes into the next one: one write and one sync,
- * however much it is. Images of a state machine (snapshots) are written in between, in pieces.
+ * All batches put during a sync share the next write and sync. The thread writes snapshots of the state
+ * machine in pieces between batches.
  *
- * A full disk: the batch is tried again until there is room; health says so meanwhile. Any
- * other failure is for good. */
+ * On a full disk it retries the batch until there is space, and health reports the condition meanwhile.
+ * Any other failure is permanent. */
 #ifndef TRM_RUNTIME_WAL_WRITER_H
 #define TRM_RUNTIME_WAL_WRITER_H
 

@@ -2,13 +2,14 @@
  * subset of the task's records and write no output.
  *
  *     a map dies at record r, or after it
- *       ─▶ ALONE [r]      dies ─▶ NONE
- *       ─▶ PREFIX [0, r]  lives ─▶ not the record's fault: the failure counts
- *       ─▶ HALVES [m, r]  the greatest m from which on it dies, by bisection
- *       ─▶ ALONE [m]      dies ─▶ NONE   of several bad records this is the last
- *       ─▶ CONFIRM [0, r] without m   lives ─▶ m is skipped: it has spoilt the memory of which the kernel
- *                                     dies at r   dies ─▶ no single record's fault: the failure counts
- *          NONE           no record at all   lives ─▶ the one is skipped   dies ─▶ the failure counts
+ *       ─▶ ALONE [r]                  dies ─▶ NONE
+ *       ─▶ PREFIX [0, r]              survives ─▶ not the record's fault: the failure counts
+ *       ─▶ HALVES [m, r]              bisects for the greatest m at which the trial still dies
+ *       ─▶ ALONE [m]                  dies ─▶ NONE (m is the last, if there are several bad records)
+ *       ─▶ CONFIRM [0, r] without m   survives ─▶ skip m: it corrupted memory, causing the crash at r
+ *                                     dies ─▶ no single record's fault: the failure counts
+ *          NONE (no records)          survives ─▶ skip the suspected record
+ *                                     dies ─▶ the failure counts
  *
  * Programs (--map COMMAND) read ahead, so they may die long after receiving the bad record. Trials skip
  * known bad records and do not count as attempts. A SKIP is logged before the task runs without the

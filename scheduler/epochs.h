@@ -1,13 +1,13 @@
 /* The launches of a job, on disk: each is an epoch, with a group of voters and their logs.
  *
- *     LOG/epoch-<n>     launch n has begun: its first voters. Written whole, after their logs
+ *     LOG/epoch-<n>     launch n has begun: its initial voters. Written atomically, after their logs
  *     LOG/e<n>.r<rank>/ the log of that rank in that launch
- *         owner/        the register in which is decided whose launch n + 1 is
+ *         owner/        the register that decides which process owns launch n + 1
  *
  *     a launch begins:
- *       the newest epoch-<n> ─▶ logs of a majority of its voters, locked: nobody of launch n lives
- *         ─▶ decide whose n + 1 is, in their registers (Paxos, consensus/paxos.h)
- *         ─▶ the longest of the logs (Raft's rule for an election: what was committed is in it)
+ *       the newest epoch-<n> ─▶ lock the logs of a majority of its voters: launch n is dead
+ *         ─▶ decide the owner of n + 1 in their registers (Paxos, consensus/paxos.h)
+ *         ─▶ the longest of the logs (by Raft's election rule, so it has all committed entries)
  *         ─▶ the job table ─▶ logs of the new voters, which begin with it ─▶ epoch-<n + 1>
  *
  * A launch's voters are given by the membership in their logs, which changes as ranks die. If a launch
@@ -17,7 +17,7 @@
  * epoch-<n>:
  *   u32 magic "TRME" · u32 version · u64 epoch · u32 ranks · blob members (raft.h) · u32 CRC-32C
  *
- * Blocks: called before there is a master. */
+ * These calls block; they run before there is a master. */
 #ifndef TRM_SCHEDULER_EPOCHS_H
 #define TRM_SCHEDULER_EPOCHS_H
 

@@ -1,6 +1,5 @@
-/* What a master writes down of the job as it happens: STATE/events.jsonl, and the last words of failed
- * attempts. docs/events.md describes them for readers. Most attempts beyond TRM_EVENT_TASKS_MAX are counted,
- * not listed. */
+/* The master's record of a job's events: STATE/events.jsonl, and the end of stderr of failed attempts. See
+ * docs/events.md for the formats. Most attempts beyond TRM_EVENT_TASKS_MAX are counted, not listed. */
 #ifndef TRM_SCHEDULER_EVENTS_H
 #define TRM_SCHEDULER_EVENTS_H
 

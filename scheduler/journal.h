@@ -1,10 +1,9 @@
-/* The job's own record in the state directory, for people and their programs: STATE/events.jsonl, what
- * happened when; STATE/stderr/, the end of what failed attempts wrote; STATE/status.json and other files
- * that are replaced whole. docs/events.md describes them for readers.
+/* Writes the job's record for users and their tools: STATE/events.jsonl (the event history), STATE/stderr/
+ * (the end of stderr of failed attempts), and files that are replaced in full, such as STATE/status.json.
+ * See docs/events.md for the formats.
  *
- * Events are gathered and appended together. All of it is written in the background, one write after
- * another. A record that cannot be written stops being written, which is said once: the job is not to fail
- * for it.
+ * Events are appended in batches. All writes run in the background, one at a time. If the journal cannot
+ * write a record, it reports this once and stops writing it; the job does not fail.
  */
 #ifndef TRM_SCHEDULER_JOURNAL_H
 #define TRM_SCHEDULER_JOURNAL_H

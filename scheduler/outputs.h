@@ -1,12 +1,12 @@
 /* Tracks the location of each task's run, and recovers runs that are lost.
  *
- *     committed ─▶ OUTPUTS to all ranks, in the order in which it happened; each rank has its place
+ *     committed ─▶ OUTPUTS to all ranks, in commit order; each rank has its own position in that list
  *     LOST from a rank ─▶ LOST command ─▶ the task runs again
- *     of an earlier launch, or a rank that is silent ─▶ RECOVER to a rank of the same host
- *          ─▶ RECOVERED: MOVE command for what it has ─▶ OUTPUTS; for what it has not: MOVE command
- *          for the rank that holds a copy (replicas.h), or LOST command
+ *     runs of an earlier launch or a silent rank ─▶ RECOVER to a rank on the same host ─▶ RECOVERED
+ *          ├─ found:   MOVE command ─▶ OUTPUTS
+ *          └─ missing: MOVE command to the holder of a replica (replicas.h), or LOST command
  *
- * Nothing of it is done for runs that are of no use any more (trm_table_of_use). */
+ * The module ignores runs that are no longer needed (trm_table_of_use). */
 #ifndef TRM_SCHEDULER_OUTPUTS_H
 #define TRM_SCHEDULER_OUTPUTS_H
 

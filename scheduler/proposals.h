@@ -3,7 +3,7 @@
  *     begin, end ─▶ queue ─▶ the log takes it ─▶ applied to the job table (replica.h)
  *     commit ─▶ gathered while a COMMIT is undecided ─▶ queue
  *
- * So commits come in batches under load, and none waits when there is none. */
+ * Commits are thus batched under load, and not delayed otherwise. */
 #ifndef TRM_SCHEDULER_PROPOSALS_H
 #define TRM_SCHEDULER_PROPOSALS_H
 

@@ -1,8 +1,8 @@
 /* A rank's own copy of the job table: it follows the replicated log.
  *
- *     log ─ next ─▶ table            (images of the table go the other way, so that the log is bounded)
+ *     log ─ next ─▶ table            (snapshots of the table go the other way, to bound the log)
  *                     ▲
- *                     └── a master, on the rank that leads, for as long as that leads
+ *                     └── the master, while this rank leads
  *
  * Every voter and learner keeps one, so that whichever leads next has the table already. Control
  * loop: one thread. */

@@ -1,8 +1,8 @@
 /* Replicates each run to a second host (--replicas 2), so that losing a host causes no recomputation.
  *
- *     committed ─▶ WANTED ─ COPY to a rank of another host ─▶ ASKED ─ COPIED ─▶ RECOVERED
+ *     committed ─▶ WANTED ─ COPY to a rank of another host ─▶ ASKED ─ COPIED ─▶ HELD
  *                    ▲                                          │                │
- *                    └── its rank is gone, or could not ────────┴────────────────┘
+ *                    └── the rank is lost, or the copy failed ──┴────────────────┘
  *
  * If the original is lost, a MOVE command makes the replica's holder the owner, as in the takeover of a
  * store (outputs.h), and the run returns to WANTED.

@@ -1,8 +1,8 @@
 /* Handles the outcomes of attempts, and the attempts that ranks hold when a master starts.
  *
- *     REPORT  prepared ──▶ COMMIT ──▶ applied: it counts, its output is told or published
- *             failed   ──▶ FAIL ────▶ applied: again elsewhere, or for good
- *             not its own fault ───▶ again, TRM_TASK_RETURNS_MAX times at most
+ *     REPORT  prepared ──▶ COMMIT ──▶ applied: its output is announced or published
+ *             failed   ──▶ FAIL ────▶ applied: retried elsewhere, or a final failure
+ *             not its own fault ────▶ retried, at most TRM_TASK_RETURNS_MAX times
  *
  * For a running task, the master accepts reports only from its known attempts. For a waiting task it
  * accepts a result from any rank, such as one declared lost too early or one working for an earlier

@@ -1,14 +1,14 @@
 /* Decides whether a job may use its output directory, and whether it starts, resumes or is already done.
  *
- *     output directory    is             then
- *     not there, empty    ·              FRESH
+ *     output directory    state          result
+ *     missing or empty    ·              FRESH
  *     this job's, ended   _SUCCESS       DONE; with --overwrite put aside, FRESH
- *     this job's          unfinished     RESUME, also with --overwrite
- *     another job's       nothing done   cleared, FRESH: its kernel never worked, and is another one now
- *     another job's       ·              refused, saying what differs; with --overwrite put aside, FRESH
- *     this job's, while   unfinished     the other one is given up, DONE (or RESUME); with --overwrite
- *     another replaces it                only the other one goes, FRESH
- *     anything else       ·              refused, also with --overwrite
+ *     this job's          unfinished     RESUME, even with --overwrite
+ *     another job's       nothing done   cleared, FRESH: its kernel never worked and has been changed
+ *     another job's       ·              refused, naming the difference; with --overwrite put aside, FRESH
+ *     this job's, while   unfinished     the other job is abandoned, DONE (or RESUME); with --overwrite
+ *     another replaces it                only the other job is removed, FRESH
+ *     anything else       ·              refused, even with --overwrite
  *
  * --overwrite replaces everything in the directory, but only when the new result is complete
  * (state_replace.h). These checks come before any change: the directory holds a job (trm_state_shows_job,
@@ -19,12 +19,12 @@
  * be compared without opening the log. With --state DIR, .trireme/elsewhere in the output directory points
  * to DIR; the two directories are paired one to one.
  *
- * No link is followed: an output directory that is one is refused, and so is a .trireme or a state
- * directory that is one, belongs to another user, or may be written to by others (trm_fs_make_own_dir).
- * Places are compared by what they are, not by how they are spelled. The state directory is private
- * (0700), the output directory made by umask. Two launches at the same time are told apart by a
- * lock on the output directory's own file, held from trm_state_dir_open to trm_state_dir_close; since that
- * lock dies with the rank that has it, the logs must be free as well before anything is removed. */
+ * The output directory must not be a symbolic link. .trireme and the state directory must not be links,
+ * belong to another user or be writable by others (trm_fs_make_own_dir). Directories are compared by
+ * identity, not by path. The state directory is private (0700); the output directory follows the umask. A
+ * lock file in the output directory excludes concurrent launches, from trm_state_dir_open to
+ * trm_state_dir_close. That lock dies with the rank that holds it, so the logs must also be unlocked
+ * before anything is removed. */
 #ifndef TRM_SCHEDULER_STATE_DIR_H
 #define TRM_SCHEDULER_STATE_DIR_H
 

@@ -15,11 +15,11 @@
  * same command publishes them without running a task. The switch is a single rename, old/ to replaced/.
  * All renames stay within OUT, so they touch neither its parent nor a mount point.
  *
- * A state directory elsewhere (--state) that the old job and the new one share has an old/ of its own. It
- * belongs to the one in OUT/.trireme: without that one (or replaced/) it is put back.
+ * If both jobs share a separate state directory (--state), it has its own old/. That one is restored if
+ * OUT/.trireme has neither old/ nor replaced/.
  *
- * The caller holds the lock of the output directory, or leads. Everything can be cut off anywhere and done
- * again. Blocks. */
+ * The caller holds the output directory's lock, or is the leader. Every step can be interrupted and
+ * repeated. These calls block. */
 #ifndef TRM_SCHEDULER_STATE_REPLACE_H
 #define TRM_SCHEDULER_STATE_REPLACE_H
 

@@ -1,5 +1,5 @@
-/* How a job stands, for people and their programs: STATE/status.json, written about once a second, and
- * STATE/bindings, which executor is on which core. docs/events.md describes them for readers. */
+/* Writes the job's status for users and their tools: STATE/status.json, about once per second, and
+ * STATE/bindings, which lists each executor's core. See docs/events.md for the formats. */
 #ifndef TRM_SCHEDULER_STATUS_FILE_H
 #define TRM_SCHEDULER_STATUS_FILE_H
 

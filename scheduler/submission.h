@@ -1,6 +1,5 @@
-/* What a launch submits: the plan of the job's tasks, its metadata, and the identity by which a
- * later launch knows that it is the same job. Made by the rank that leads, before the log is
- * opened. */
+/* A launch's submission: the plan of the job's tasks, its metadata, and the identity by which a later
+ * launch recognises the job. The leading rank builds it before the log is opened. */
 #ifndef TRM_SCHEDULER_SUBMISSION_H
 #define TRM_SCHEDULER_SUBMISSION_H
 

@@ -1,12 +1,13 @@
-/* The tasks of a job, as a master sees them beside the job table: what is to be run, and what is on its way.
+/* The master's task state, in addition to the job table: which tasks are pending and which are in
+ * progress.
  *
- *     [with the rank that it prefers] ─┐
+ *     [queue of its preferred rank] ───┐
  *     queue of its stage ──────────────┴─▶ RUNNING ─▶ PREPARED ─ COMMIT applied ─▶ IDLE
  *        ▲                                  │ │       FAILING ── FAIL applied ─┐
  *        └──────────── returned ────────────┘ └────────────────────────────────┴─▶ queue
  *
- * A task that reads runs prefers a rank (jobs/placement.h): its inputs have been brought there while they
- * were made. All of it is O(1) for a task. */
+ * A task that reads runs prefers the rank (jobs/placement.h) that prefetched them as they were produced.
+ * All operations are O(1) per task. */
 #ifndef TRM_SCHEDULER_TASKS_H
 #define TRM_SCHEDULER_TASKS_H
 

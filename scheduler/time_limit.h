@@ -1,8 +1,9 @@
-/* The end of the time that a launch has (--time-left, or the limit of its batch job):
+/* Handles a launch's time limit (--time-left, or the limit of its batch job):
  *
- *     a task takes longer than the time that is left ─▶ it is not begun ─▶ nothing runs any more ─┐
- *     some seconds before the deadline ───────────────────────────────────────────────────────────┴▶ the job
- *     ends as if a person had asked for it, and the same command resumes it
+ *     a task would not finish in time ─▶ it is not started ─▶ no task is running ─┐
+ *     a few seconds before the deadline ──────────────────────────────────────────┴▶ stop
+ *
+ * The job stops as if the user had requested it, and the same command resumes it.
  *
  * The estimated task duration is the mean of the tasks that this master has seen finish. Until there is
  * one, it keeps starting tasks, so every launch makes progress and a wrong estimate costs only one launch.

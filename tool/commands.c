@@ -1,4 +1,4 @@
-/* The `trireme` command: which of its commands is meant. */
+/* Dispatches the subcommands of `trireme`. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "tool/commands.h"

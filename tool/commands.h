@@ -1,5 +1,5 @@
-/* The whole `trireme` command. It lies in the library, so that program and kernels share one
- * copy of everything; nobody but tool/main.c calls it. */
+/* The whole `trireme` command. It is in the library, so that the program and kernels share one copy of the
+ * code. Only tool/main.c calls it. */
 #ifndef TRM_TOOL_COMMANDS_H
 #define TRM_TOOL_COMMANDS_H
 

@@ -1,13 +1,13 @@
-/* A rank's part in the control plane: its messages, its copy of the log, who leads, and whether the
- * job is over here. What is of the machine (MPI, processes, signals, the clock) is in rank.c, so that a
- * simulator can run many of these in one process.
+/* A rank's part in the control plane: its messages, its copy of the log, the current leader, and whether
+ * the job has ended on this rank. System dependencies (MPI, processes, signals, the clock) are in rank.c,
+ * so a simulator can run many instances in one process.
  *
- *     messages ─┬─▶ node      the log
- *               ├─▶ coordinator    rank 0, until the launch has begun
- *               ├─▶ leader    while this rank leads
- *               └─▶ worker    behind a table
+ *     messages ─┬─▶ node          the log
+ *               ├─▶ coordinator   rank 0, until the launch has begun
+ *               ├─▶ leader        while this rank leads
+ *               └─▶ worker        through a function table
  *
- * One thread; what blocks is said in node.h, coordinator.h and leader.h. */
+ * Single-threaded. node.h, coordinator.h and leader.h document which calls block. */
 #ifndef TRM_TOOL_CONTROL_H
 #define TRM_TOOL_CONTROL_H
 

@@ -1,10 +1,10 @@
-/* What rank 0 does before there is a leader: sees what the job is, looks at inputs and output,
- * begins the launch on disk, and tells all ranks.
+/* The launch coordinator. Before there is a leader, rank 0 identifies the job, checks inputs and output,
+ * records the launch on disk, and notifies all ranks.
  *
  *     HELLO of the ranks ─▶ plan, identity ─▶ output and state directory ─▶ epoch and voters ─▶ BEGIN
- *        gathered          nothing is written before it is known that all of it is good
+ *        collected          nothing is written until all checks have passed
  *
- * Part of the control loop. What may wait for files is preparation.h, in the background. */
+ * Part of the control loop. File operations run in the background (preparation.h). */
 #ifndef TRM_TOOL_COORDINATOR_H
 #define TRM_TOOL_COORDINATOR_H
 

@@ -1,10 +1,10 @@
-/* What a signal to this rank means: that the job is to stop, or that this rank alone has to go (its host
- * is drained, a person wants the core back) and the job goes on without it.
+/* Handles a signal to this rank. Either the whole job stops, or only this rank leaves (its host is being
+ * drained, or a user wants the core back) and the job continues without it.
  *
- *     signal ─▶ DRAINING to the leader, and to each that follows it
- *            ├─ this rank does not lead: it leaves when its time is over, or the leader has ended the job
- *            └─ it leads: all others leave as well, or those that stay are too few ─▶ the job ends, resumable
- *                         others stay ─▶ one of them is handed the lead ─▶ this rank leaves
+ *     signal ─▶ DRAINING to the leader, and to each later leader
+ *            ├─ not the leader: it exits when its time is up, or when the leader has ended the job
+ *            └─ the leader: all others leave too, or too few stay ─▶ the job ends, resumable
+ *                           others stay ─▶ one of them takes over as leader ─▶ this rank exits
  *
  * Part of the control loop; nothing blocks. */
 #ifndef TRM_TOOL_DRAIN_H

@@ -1,8 +1,8 @@
 /* `trireme each COMMAND [OPTION]… -o DIR [::: VALUE…]`: a command for each value, or for each line of
  * standard input, as a job of the kernel `each` (examples/each.c).
  *
- * What is done lies in DIR.each until every command has succeeded: the lines, the command, what each has
- * printed, and `round`, how often the list has been run to its end with some failures. */
+ * DIR.each holds the progress until every command has succeeded: the lines, the command, each command's
+ * output, and `round`, the number of complete passes over the list that had failures. */
 #ifndef TRM_TOOL_EACH_COMMAND_H
 #define TRM_TOOL_EACH_COMMAND_H
 

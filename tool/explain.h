@@ -1,4 +1,4 @@
-/* `trireme explain`: why a job failed, stands still or is slow, and what helps. */
+/* `trireme explain`: diagnoses a failed, stalled or slow job, and suggests remedies. */
 #ifndef TRM_TOOL_EXPLAIN_H
 #define TRM_TOOL_EXPLAIN_H
 

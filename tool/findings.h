@@ -1,5 +1,5 @@
-/* What a job's record means: how its stages went, why it failed, stands still or is slow, and what helps.
- * `trireme explain` says it on the terminal, `trireme report` on its page. */
+/* Analyses a job's record: how its stages went, why it failed, stalled or is slow, and possible remedies.
+ * `trireme explain` prints the findings; `trireme report` shows them on its page. */
 #ifndef TRM_TOOL_FINDINGS_H
 #define TRM_TOOL_FINDINGS_H
 

@@ -1,4 +1,4 @@
-/* Why a job has failed, or does not get on: see findings.h. */
+/* Diagnoses failed and stalled jobs; see findings.h. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "tool/crash.h"

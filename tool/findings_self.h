@@ -1,5 +1,5 @@
-/* The inside of trm_findings: findings.c (sums, the summary), findings_failed.c (why a job failed or stands
- * still) and findings_slow.c (why it is slow). */
+/* Internals of trm_findings: findings.c (sums, the summary), findings_failed.c (failed and stalled jobs)
+ * and findings_slow.c (slow jobs). */
 #ifndef TRM_TOOL_FINDINGS_SELF_H
 #define TRM_TOOL_FINDINGS_SELF_H
 

@@ -1,5 +1,5 @@
-/* What has cost time, about how much, and which option helps: see findings.h. Whatever
- * a stage has lost is said; findings.c leaves out what is next to nothing. */
+/* Finds causes of lost time, estimates their cost and suggests options; see findings.h. It reports every
+ * loss in a stage, and findings.c drops the negligible ones. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "tool/findings_self.h"

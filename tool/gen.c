@@ -1,4 +1,4 @@
-/* The command: options, and the file made aside, synced and renamed. */
+/* `trireme gen`: parses the options, writes a temporary file, syncs it and renames it. */
 #include "jobs/exit_code.h"
 #include "jobs/params.h"
 #include "runtime/diag.h"

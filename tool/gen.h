@@ -1,4 +1,4 @@
-/* trireme gen: makes input to try and to measure with. */
+/* `trireme gen`: generates input for experiments and benchmarks. */
 #ifndef TRM_TOOL_GEN_H
 #define TRM_TOOL_GEN_H
 

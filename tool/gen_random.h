@@ -1,6 +1,6 @@
-/* Random numbers for made input: splitmix64 (Steele, Lea, Flood: Fast splittable
- * pseudorandom number generators, OOPSLA 2014, figure 17), so that number k of a seed is the
- * same everywhere, and can be had without those before it. */
+/* Random numbers for generated input: splitmix64 (Steele, Lea, Flood: Fast splittable pseudorandom number
+ * generators, OOPSLA 2014, figure 17), so that number k of a seed is the same everywhere and can be
+ * computed without the earlier ones. */
 #ifndef TRM_TOOL_GEN_RANDOM_H
 #define TRM_TOOL_GEN_RANDOM_H
 

@@ -1,5 +1,5 @@
-/* Text to measure with: words drawn by Zipf's law, in lines. Pure: bytes out of a seed, the
- * same on every machine.
+/* Generates benchmark text: lines of words drawn by Zipf's law. No I/O; a seed gives the same bytes on
+ * every machine.
  *
  * The word of rank r (from 1) is drawn with a probability in proportion to 1 / r^skew; the
  * frequent ones are short, as in a language. Words are lower-case letters, lines 32 to 95

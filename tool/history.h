@@ -1,4 +1,4 @@
-/* What has happened in a job, as its record tells (docs/events.md): for who explains it to people. */
+/* A job's history, read from its record (docs/events.md), for the commands that explain it to users. */
 #ifndef TRM_TOOL_HISTORY_H
 #define TRM_TOOL_HISTORY_H
 

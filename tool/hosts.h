@@ -1,14 +1,14 @@
-/* The hosts that --host and --hostfile name, which of them answer, and what is left when those
- * that do not are taken out. Used when a launch was lost; mpirun itself reads what is left.
+/* Parses --host and --hostfile, probes the hosts, and removes those that do not answer. Used after a lost
+ * launch; mpirun reads the remaining list.
  *
  * Formats, as mpirun's manual has them:
  *   --host      NAME[:SLOTS],…
  *   --hostfile  lines of NAME [slots=N] [anything], or NAME[:N] as MPICH has them; "#" begins a comment
- * What is no plain name (mpirun's relative and excluding forms, "+n1", "^a") is kept as it is and not
- * asked.
+ * Entries that are not plain names (mpirun's relative and excluding forms, "+n1", "^a") are kept unchanged
+ * and not probed.
  *
- * A host is asked by the agent that mpirun would use, AGENT HOST true, without a shell; a host that is this
- * one is not asked. */
+ * A probe runs `AGENT HOST true`, without a shell, with the agent that mpirun would use. The local host is
+ * not probed. */
 #ifndef TRM_TOOL_HOSTS_H
 #define TRM_TOOL_HOSTS_H
 

@@ -1,12 +1,11 @@
-/* `trireme status DIR`: how a job stands, by its record (docs/events.md) and by whether a launch is at
- * it. From any machine that sees the directory; nothing is changed.
+/* `trireme status DIR`: derives a job's status from its record (docs/events.md) and from whether a launch
+ * is active. Read-only; works on any machine that sees the directory.
  *
- *     record                     launch at it       then                                exit status
- *     done, failed               ·                  it has ended                        its own
- *     any other                  yes                it runs                             0
- *     running, young             not seen           it runs (a lock may not be seen     0
- *                                                   from here)
- *     any other, or none         no                 resumable; with _SUCCESS done       4; 0
+ *     record               active launch   status                                     exit status
+ *     done, failed         ·               ended                                      the job's
+ *     any other            yes             running                                    0
+ *     running, recent      not seen        running (a lock may be invisible here)     0
+ *     any other, or none   no              resumable; done if _SUCCESS exists         4; 0
  */
 #ifndef TRM_TOOL_JOB_STATUS_H
 #define TRM_TOOL_JOB_STATUS_H

@@ -1,5 +1,5 @@
-/* On which hosts the ranks of a launch are started: those of --host and --hostfile, in the form that the
- * mpirun reads, and from the second launch on without those that do not answer. */
+/* Selects the hosts of a launch: those of --host and --hostfile, in the format that this mpirun reads. A
+ * relaunch omits hosts that do not answer. */
 #ifndef TRM_TOOL_LAUNCH_HOSTS_H
 #define TRM_TOOL_LAUNCH_HOSTS_H
 

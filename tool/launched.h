@@ -1,22 +1,21 @@
-/* What a launcher tells its ranks, and they it: environment one way, marked lines of standard
- * error the other.
+/* The protocol between the launcher and its ranks. The launcher sets environment variables; ranks reply
+ * with marked lines on standard error.
  *
  *   TRIREME_LAUNCH    a token that nobody can guess: set when `trireme run` started mpirun
  *   TRIREME_TERMINAL  set when it has a terminal to draw on
- *   TRIREME_KEEP      set when a launch is started again whose output was done: --overwrite is
- *                     over, since it was for what was there before
- *   TRIREME_OUTPUT    where ranks write what `-o -` passes on
+ *   TRIREME_KEEP      set on a relaunch after the output was complete: disables --overwrite, which
+ *                     applied only to the earlier contents
+ *   TRIREME_OUTPUT    where ranks write the output for `-o -`
  *
  *   0x1e TOKEN " began " RANK \n        rank 0 runs, and starts MPI now …
- *   0x1e TOKEN " ready " RANK \n        … which has started, and so have all ranks
+ *   0x1e TOKEN " ready " RANK \n        … MPI and all ranks have started
  *   0x1e TOKEN " died " TEXT \n         this rank ("1 on HOST") has died before MPI had started
  *   0x1e TOKEN " progress " TEXT \n     a line to be drawn over the one before
  *   0x1e TOKEN " result " NUMBER \n     the job is over: the launcher's exit status
- *   0x1e TOKEN " left " RANK \n         this rank has left by itself; how the job ends it does not know
- *   0x1e TOKEN " leaderless " RANK \n   before that, if it leaves because it hears no leader
+ *   0x1e TOKEN " left " RANK \n         this rank has exited on its own, without knowing the result
+ *   0x1e TOKEN " leaderless " RANK \n   precedes "left" if the rank exits because it hears no leader
  *
- * mpirun says nothing true about how ranks ended when one of them may die, so the leading
- * rank says it itself. */
+ * mpirun's exit status is unreliable when ranks may die, so the leader reports the result itself. */
 #ifndef TRM_TOOL_LAUNCHED_H
 #define TRM_TOOL_LAUNCHED_H
 

@@ -1,5 +1,5 @@
-/* What the rank that leads does beyond what every rank does: it holds the master, and shows people
- * how far the job is. Any rank that keeps a copy of the log may come to lead.
+/* The leader's extra duties: it runs the master and shows the job's progress. Any rank with a copy of the
+ * log can become the leader.
  *
  *     elected ─▶ HELLO of a worker that has loaded the kernel ─▶ master on the replica ─▶ end
  *

@@ -1,5 +1,5 @@
-/* Read from the record of events (docs/events.md), in its order; the last words of failed attempts are in
- * files of their own, which are there for the first of them. */
+/* Reads the event record (docs/events.md) in order. The end of stderr of failed attempts is in separate
+ * files, which exist only for the earliest failures. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "tool/logs.h"

@@ -1,6 +1,6 @@
-/* `--metrics FILE`: how a job stands, for Prometheus, in its text format, as the textfile collector of
- * node_exporter reads it. A process of its own writes the file, on the host where the command runs: neither a
- * disk that hangs nor a full one keeps the job waiting, and when the command is killed the file says so. */
+/* `--metrics FILE`: writes the job's status in Prometheus text format, for node_exporter's textfile
+ * collector. A separate process on the command's host writes the file, so a hung or full disk cannot delay
+ * the job, and the file shows if the command was killed. */
 #ifndef TRM_TOOL_METRICS_H
 #define TRM_TOOL_METRICS_H
 

@@ -1,5 +1,5 @@
-/* Which MPI a library or an mpirun belongs to, by what it says of itself: MPI_Get_library_version, and
- * `mpirun --version`. */
+/* Identifies the MPI of a library or an mpirun from its version string: MPI_Get_library_version or `mpirun
+ * --version`. */
 #ifndef TRM_TOOL_MPI_VERSION_H
 #define TRM_TOOL_MPI_VERSION_H
 

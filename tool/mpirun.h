@@ -1,8 +1,7 @@
-/* One mpirun: its arguments, in the words of its MPI, and its start.
+/* Builds the arguments for this MPI's mpirun, and starts it.
  *
- * It is started so that a rank may die without the others (recovery), leaves the cores to the
- * ranks, and is the leader of a process group of its own, so that a terminal's SIGINT does not
- * reach it. It ends when its starter dies. */
+ * mpirun runs in recovery mode, so that ranks can die individually, and leaves core binding to the ranks.
+ * It leads its own process group, so a terminal's SIGINT does not reach it. It exits when its parent dies. */
 #ifndef TRM_TOOL_MPIRUN_H
 #define TRM_TOOL_MPIRUN_H
 

@@ -1,11 +1,11 @@
-/* This rank's part in the replicated log: whether it has one, and who leads.
+/* This rank's role in the replicated log, if any, and its view of the current leader.
  *
- *     BEGIN ─▶ one of the first voters: its log is there ─▶ follower, or leader
- *          └─▶ not among them: learns from the leader's PULSE who that is; a first message of
- *              the log makes it a learner, with a log that begins with nothing
+ *     BEGIN ─┬─▶ an initial voter: its log exists ─▶ follower or leader
+ *            └─▶ any other rank: learns of the leader from LEADS; the first log message makes it
+ *                a learner, with an empty log
  *
- * Ranks never come back, so the leader sees to it that there are always some learners that have
- * caught up: the core promotes one when a voter is dead.
+ * Ranks never come back, so the leader always keeps some learners up to date. The Raft core promotes one
+ * when a voter dies.
  *
  * Part of the control loop; the log is opened in the background. */
 #ifndef TRM_TOOL_NODE_H

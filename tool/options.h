@@ -1,7 +1,6 @@
-/* The command line of `trireme run`, and of a program of the user's own.
+/* The command line of `trireme run` and of standalone jobs.
  *
- * One table says every option: its names, what it takes, where that goes, its bounds and
- * the line that --help prints. */
+ * One table defines every option: its names, argument, destination, bounds and --help line. */
 #ifndef TRM_TOOL_OPTIONS_H
 #define TRM_TOOL_OPTIONS_H
 

@@ -1,4 +1,4 @@
-/* Standard input as an input, and a result that is no directory: standard output, or one file.
+/* Supports standard input as an input, and standard output or a single file as the result.
  *
  *     cat … | trireme run wordcount - -o - | sort
  *     trireme run wordcount data -o counts.txt --single
@@ -11,10 +11,10 @@
  *     -o -      ./.trireme-XXXXXXXXXXXXXXXX/out        the output, removed when it has been passed on
  *               ./.trireme-XXXXXXXXXXXXXXXX/.out.stdin
  *
- * All ranks see these places if they see the working directory; when nobody may write there it is scratch. A
- * process of its own removes them when the launcher has ended, however that was.
+ * All ranks can see these paths if they see the working directory. If that is not writable, scratch is
+ * used instead. A separate process removes them when the launcher exits for any reason.
  *
- * The launcher's one thread, which does not speak MPI. */
+ * Runs on the launcher's only thread, which does not use MPI. */
 #ifndef TRM_TOOL_PIPES_H
 #define TRM_TOOL_PIPES_H
 

@@ -1,10 +1,11 @@
-/* All that rank 0 looks at and writes before a launch begins, as works for a pool of threads
- * (runtime/background.h): it may take minutes on a slow file system, and the control loop goes on meanwhile.
+/* Rank 0's file operations before a launch begins, as work items for the thread pool
+ * (runtime/background.h). They may take minutes on a slow file system, while the control loop keeps
+ * running.
  *
  *     plan, identity ─▶ output and state directory ─▶ epoch and voters
- *     nothing is written before it is known that all of it is good
+ *     nothing is written until all checks have passed
  *
- * While a step runs the control loop leaves everything here alone, but for the interruption. */
+ * While a step runs, the control loop accesses this state only to interrupt it. */
 #ifndef TRM_TOOL_PREPARATION_H
 #define TRM_TOOL_PREPARATION_H
 

@@ -1,5 +1,5 @@
-/* How far the job is, for a person: one line drawn over and over on a terminal, a plain line now
- * and then elsewhere; and what it did, at its end. */
+/* Shows a job's progress: one line redrawn in place on a terminal, an occasional plain line elsewhere, and
+ * a summary at the end. */
 #ifndef TRM_TOOL_PROGRESS_H
 #define TRM_TOOL_PROGRESS_H
 

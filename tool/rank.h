@@ -1,8 +1,7 @@
-/* One rank of a job: its pool, MPI, and the control loop, the only place where everything
- * meets.
+/* One rank of a job: its executor pool, MPI, and the control loop that connects all components.
  *
  *     pool forked ─▶ MPI started ─▶ ┌▶ messages in ─▶ leader, worker ─▶ a step of each ─┐ ─▶ end
- *                                   └── sleep until one of them has something to do ◀──┘
+ *                                   └── sleep until one of them has something to do ◀───┘
  */
 #ifndef TRM_TOOL_RANK_H
 #define TRM_TOOL_RANK_H

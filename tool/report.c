@@ -1,6 +1,6 @@
-/* The page is report.html as it lies in the source, which the build turns into report_page.inc. What stands
- * there between marks is put in: a title, the words for readers without scripts, and the data, one JSON
- * object, in which times are milliseconds since begun_ms:
+/* The build turns the template report.html into report_page.inc. This file fills its placeholders with a
+ * title, the text for browsers without scripts, and the data: one JSON object, with times in milliseconds
+ * since begun_ms:
  *
  *     state, summary, dir, made_ms, begun_ms, ended_ms, paused_ms
  *     damaged      lines of the record
@@ -8,20 +8,20 @@
  *     jobs, kinds  [name]
  *     findings     [{name, ends, cost_ms, what, help}]; ends: it has ended the job
  *     stages       [{kind, job, call, tasks, failed, from, to, busy_ms, …}]
- *     lanes        [{name, host, blocks: [gap, ms, code, task, tasks, …]}], five numbers a block;
- *                  gap: since the begin of the one before; code: kind + 8 * end + 32 * (is speculative)
+ *     lanes        [{name, host, blocks: [gap, ms, code, task, tasks, …]}], five numbers per block;
+ *                  gap: since the previous block's start; code: kind + 8 * end + 32 * (is speculative)
  *     marks        [{at, rank, bad, text}]
  *     running      [{name, ms, where, file, offset}]
  *     slow         [{name, where, ms, at, why}]
  *     partitions   [{job, call, first, each, bytes: […]}], what each reduce read;
- *                  `each` neighbours are one number, the largest
+ *                  each number is the maximum of `each` adjacent partitions
  *     keys         [{key, records, of, task, job, call}], the heaviest first
  *     ranks        [{rank, host, pid, executors, lost, tasks, busy_ms, bytes_in, bytes, remote_bytes}]
  *     counters     as in the event `end`
  *     bindings     text
  *
- * However many tasks there are, there are at most BLOCKS_MAX blocks: neighbours that are too short to be seen
- * are one, and when there are too many executors a lane is a rank, or a host. */
+ * There are at most BLOCKS_MAX blocks for any number of tasks. Adjacent blocks that are too short to see
+ * are merged, and with too many executors a lane shows a whole rank or host. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "tool/report.h"

@@ -1,4 +1,4 @@
-/* `trireme run`, and what a program does that declares a job and has no main: the same. */
+/* `trireme run`. A program that declares a job and has no main runs the same code. */
 #ifndef TRM_TOOL_RUN_COMMAND_H
 #define TRM_TOOL_RUN_COMMAND_H
 

@@ -1,6 +1,7 @@
 /* `trireme sbatch`: the script in which Slurm runs a job, printed or submitted.
  *
- * The script is queued again before its time limit and goes on; scancel ends it. docs/running.md explains it.
+ * The script requeues itself before its time limit and resumes the job; scancel ends it. See
+ * docs/running.md.
  */
 #ifndef TRM_TOOL_SBATCH_H
 #define TRM_TOOL_SBATCH_H

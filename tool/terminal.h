@@ -1,4 +1,4 @@
-/* A terminal on which something is drawn over and over. Its size is asked for each time, as people change it.
+/* Redraws output in place on a terminal. It queries the size each time, because users resize windows.
  */
 #ifndef TRM_TOOL_TERMINAL_H
 #define TRM_TOOL_TERMINAL_H

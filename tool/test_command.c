@@ -3,8 +3,8 @@
  * the keeper: a process forked before any user code runs, which removes all files however this process
  * ends.
  *
- *     test ──┬─ strict run ─ result on standard output ─▶ go ─┐         ┌▶ compare ─ end
- *            └─ keeper ─ waits ──────────────────────────────┴ plain run ┴ waits, removes files */
+ *     test ──┬─ strict run ─ result on standard output ─▶ go ─┐           ┌▶ compare ─ end
+ *            └─ keeper ─ waits ───────────────────────────────┴ plain run ┴ waits, removes files */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "tool/test_command.h"

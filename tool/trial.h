@@ -1,14 +1,14 @@
 /* A whole job in this process, without MPI, master and log: plan → maps → reduce → result. Tasks run one
  * after the other, with the code that executors run.
  *
- * By its *rigour* a trial calls all that a kernel has, or as little as there can be:
+ * A trial's *rigour* determines whether it exercises all of a kernel's functions or as few as possible:
  *
- *              tasks of each input   order       combiners
- *     strict   several               forward     whenever a few pairs are there, then twice as many, …
- *     plain    one                   backward    never; without a reduce once, in the end, with all values
+ *              tasks per input   order      combiners
+ *     strict   several           forward    after a few pairs, then after twice as many, …
+ *     plain    one               backward   never; without a reduce, once at the end with all values
  *
- * A driver's attempts are in processes of their own in the plain one, as in a job. A right kernel gives the
- * same result in both. */
+ * In plain mode, driver attempts run in separate processes, as in a real job. A correct kernel gives the
+ * same result in both modes. */
 #ifndef TRM_TOOL_TRIAL_H
 #define TRM_TOOL_TRIAL_H
 

@@ -1,6 +1,6 @@
-/* Single-decree Paxos (Lamport, "Paxos Made Simple", 2001, section 2): one value, decided
- * once, by a majority of durable stores. Here it decides which launch of a job owns the
- * next epoch of its state. (A log is Raft's.)
+/* Single-decree Paxos (Lamport, "Paxos Made Simple", 2001, section 2): one value, decided once, by a
+ * majority of durable stores. Here it decides which launch of a job owns the next epoch of its state. (The
+ * log uses Raft.)
  *
  *   proposer            acceptor (a store)
  *   PREPARE b    ──►    promises not to answer ballots below b        phase 1
@@ -12,11 +12,10 @@
  * No I/O: messages in, messages out; time and randomness are passed in. All structs are
  * plain data and may be copied. One thread at a time.
  *
- * Rules beside the paper's: a ballot is (round, node) and node is of one proposer in one
- * life (draw it), so that no ballot is ever used twice. Every message names the store it
- * is for or from by an id that was drawn when the store was made: a store that was wiped
- * has another id and cannot answer for the old one. An acceptor's state is durable before
- * its answer leaves (paxos_store.h does so).
+ * Rules beyond the paper's: a ballot is (round, node), where node identifies one incarnation of one
+ * proposer (choose it at random), so no ballot is used twice. Every message names its store by a random id
+ * chosen when the store was created; a wiped store has a new id and cannot answer for the old one. An
+ * acceptor's state must be durable before it replies (paxos_store.h ensures this).
  */
 #ifndef TRM_RUNTIME_CONSENSUS_PAXOS_H
 #define TRM_RUNTIME_CONSENSUS_PAXOS_H

@@ -1,7 +1,7 @@
-/* The durable side of a Paxos acceptor: a directory with an identity that was drawn when
- * it was made and a small file a register, each written whole (aside, synced, renamed,
- * directory synced) before the answer leaves. Any process that sees the directory may
- * answer for the store: each answer locks it, reads, decides, writes.
+/* Durable storage for a Paxos acceptor: a directory with a random identity, chosen at creation, and one
+ * small file per register. Each file is written atomically (temporary file, sync, rename, directory sync)
+ * before the reply is sent. Any process that sees the directory may answer for the store: it locks, reads,
+ * decides and writes.
  *
  *   identity        "trm-pxid", u32 version, u64 store id, u32 CRC-32C of all before
  *   register-HEX16  "trm-pxrg", u32 version, u64 store id, u64 register id,
@@ -9,9 +9,9 @@
  *                   u32 value length, value, u32 CRC-32C of all before
  *   lock            empty; locked while an answer is made
  *
- * A directory that was wiped and made again has another identity and does not answer
- * requests to the old one: what the old one had promised is not known to it.
- * Calls block for a sync. Any thread; one call at a time in a directory (TRM_AGAIN).
+ * A wiped and recreated directory has a new identity. It does not answer requests to the old one, whose
+ * promises it does not know. Calls block for a sync. Any thread; one call at a time per directory
+ * (TRM_AGAIN).
  */
 #ifndef TRM_RUNTIME_CONSENSUS_PAXOS_STORE_H
 #define TRM_RUNTIME_CONSENSUS_PAXOS_STORE_H

@@ -6,9 +6,9 @@
  *   tick(now)                       ──►│      │──► committed entries to apply
  *   persisted(sequence)             ──►└──────┘──► reads to answer, a snapshot to store
  *
- * No I/O, no clock, no call-backs, no threads: events go in by function calls, what is to
- * be done comes out of trm_raft_take. All randomness is drawn from the seed in the options.
- * What it says to persist is what runtime/wal.h stores.
+ * No I/O, clock, call-backs or threads: the caller passes events in by function calls, and trm_raft_take
+ * returns the work to do. All randomness comes from the seed in the options. runtime/wal.h stores the data
+ * to persist.
  *
  * The loop of a node:
  *
@@ -21,8 +21,8 @@
  *                trm_raft_persisted with update.persist_sequence. Batches become durable
  *                in order; one call for the newest of several is enough.
  *
- *      send      Encode and send update.messages. Each may leave at once, before anything
- *                of this update is durable: what must wait for the disk is held inside.
+ *      send      Encode and send update.messages. They can go before this update is durable:
+ *                the core holds back any message that must wait for the disk.
  *
  *      apply     Apply update.apply in order, then answer update.reads.
  *
@@ -31,30 +31,27 @@
  *   3. When update.more is set take again; else sleep until a message, a completed write,
  *      or trm_raft_wake_ns, when tick is due.
  *
- * The leader so writes in parallel with the replication (thesis 10.2.1) and counts itself
- * only when its own write is durable; a follower acknowledges only what is durable, a vote
- * leaves only when it is durable. A write is known by its sequence, not by its last entry:
- * when a tail that was not durable yet is overwritten, even by an entry that was there
- * before, the completion of the older write says nothing of it.
+ * The leader thus writes in parallel with replication (thesis 10.2.1) and counts itself only when its own
+ * write is durable. A follower acknowledges only durable entries, and sends a vote only when it is
+ * durable. A write is identified by its sequence, not by its last entry: if a tail is overwritten before
+ * it is durable, even by an entry that was there before, completing the older write does not make the new
+ * tail durable.
  *
- * Time is in nanoseconds of any monotonic clock, 64 bits; it never goes back (an older time
- * is taken as the newest one seen). Node ids are any numbers but TRM_RAFT_NONE; 0 is one.
+ * Time is in nanoseconds of any monotonic clock, 64 bits; it never goes back (an older time is treated as
+ * the newest one seen). A node id is any number except TRM_RAFT_NONE; 0 is valid.
  *
- * Failures. TRM_ENOMEM of an event: it was refused whole, as if it had not been (a message:
- * as if the network had lost it), and everything is sound; go on. trm_raft_take allocates
- * nothing. A message from outside never asserts, whatever it holds; what the caller does
- * against these contracts asserts.
+ * Failures. An event that returns TRM_ENOMEM has no effect (for a message, as if the network had lost it),
+ * and the caller can continue. trm_raft_take allocates nothing. No received message can trigger an
+ * assertion; a caller that breaks these contracts does.
  *
  * Ownership. Payloads given in are copied. Everything in an update belongs to self.
  *
- * Membership changes one server at a time (thesis, chapter 4), in effect from the moment
- * that the entry is in the log. A new server begins as a learner (4.2.1: replicated to,
- * not counted) and is promoted when it has caught up. With voters_wanted set, the leader does by
- * itself what a job needs whose ranks never come back: a voter that is known dead is
- * removed, then a caught-up live learner takes its place. (In this order: after the
- * removal a majority of those that live is enough, also when the learner dies as it is
- * promoted.) Who is dead the caller says with trm_raft_node_hint; a wrong hint costs a
- * needless change, never an entry.
+ * Membership changes one server at a time (thesis, chapter 4), in effect from the moment that the entry is
+ * in the log. A new server begins as a learner (4.2.1: replicated to, not counted) and is promoted when it
+ * has caught up. A job's ranks never come back, so with voters_wanted set the leader replaces dead voters
+ * itself: it removes the voter, then promotes a live learner that has caught up. (The order matters: after
+ * the removal a majority of the live voters is enough, even if the learner dies during promotion.) The
+ * caller reports dead nodes with trm_raft_node_hint; a wrong hint costs a needless change, never an entry.
  */
 #ifndef TRM_RUNTIME_CONSENSUS_RAFT_H
 #define TRM_RUNTIME_CONSENSUS_RAFT_H

@@ -1,6 +1,6 @@
-/* Membership (thesis, chapter 4), and its bytes:
+/* Membership (thesis, chapter 4) and its encoding:
  *
- *   u8 version, varint count, then by growing node: u64 node, u8 voter
+ *   u8 version, varint count, then in ascending node order: u64 node, u8 voter
  */
 #include "runtime/consensus/raft_internal.h"
 

@@ -1,4 +1,4 @@
-/* What the files of the Raft core share. See raft.h.
+/* Declarations shared by the files of the Raft core. See raft.h.
  *
  *   raft.c            creation, terms and roles, receive, tick, take
  *   raft_election.c   pre-votes, votes, winning (thesis 3.4, 3.6.1, 4.2.3, 9.6)

@@ -1,5 +1,5 @@
-/* The part of the log that is in memory: a tail over a snapshot. Which of it has been
- * handed out to be persisted, and which is durable. No I/O.
+/* The in-memory part of the log: the entries after a snapshot. Tracks which of them have been handed out
+ * for writing and which are durable. No I/O.
  *
  *     base          durable        handed        last
  *      │              │              │             │

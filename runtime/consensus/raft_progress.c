@@ -1,11 +1,11 @@
-/* What the leader knows of each other member: how far it is, and what is on its way to it.
+/* The leader's view of each other member: its progress and the messages in flight to it.
  *
- *                   place found
+ *                   match found
  *      ┌───────┐ ───────────────► ┌───────────┐
  *      │ PROBE │                  │ REPLICATE │
  *      └───────┘ ◄─────────────── └───────────┘
  *        │   ▲     a rejection          │
- *        ▼   │ it is there              │ what it needs is compacted
+ *        ▼   │ installed                │ needed entries are compacted
  *     ┌───────────────┐                 │
  *     │ SEND_SNAPSHOT │ ◄───────────────┘
  *     └───────────────┘

@@ -1,9 +1,8 @@
 /* Snapshots and compaction (thesis, chapter 5).
  *
- * A transfer is cut into chunks, some of them ahead of the answers. The receiver answers
- * each with how much it has without a gap; the sender goes on from there, after a
- * loss, a pause, or a change of its term. What is received is known by sender, index, term and
- * length: a node never makes two snapshots of one index. */
+ * The sender splits a snapshot into chunks and keeps several in flight. The receiver answers each with the
+ * number of contiguous bytes it has; the sender resumes there after a loss, a pause or a change of its
+ * term. Sender, index, term and length identify a transfer: a node never makes two snapshots at one index. */
 #include "runtime/consensus/raft_internal.h"
 
 #include <assert.h>

@@ -1,18 +1,18 @@
-/* The memory that a rank, its supervisor and its executors share: a channel an executor.
+/* The memory that a rank, its supervisor and its executors share: one channel per executor.
  *
- *     channel ┬ board   what it is doing now (attempt.h); written by the executor
- *          ├ fault   what its last signal handler saw; written by the executor
- *          ├ words   the last bytes that its kernels printed; written by the supervisor,
- *          │         which reads their pipe
- *          └ ring    what it has to say (READY, REPORT); executor → rank
+ *     channel ┬ board   the progress record (attempt.h); written by the executor
+ *             ├ fault   details from its last signal handler; written by the executor
+ *             ├ words   the last bytes that its kernels printed; written by the supervisor,
+ *             │         which reads their pipe
+ *             └ ring    its messages (READY, REPORT); executor → rank
  *
- * Made with MAP_SHARED | MAP_ANONYMOUS before the forks. An executor unmaps all but its own
- * channel. It runs user code, which may write anywhere: whatever is read from a channel is bounded,
- * copied before it is judged, and for the ring checksummed.
+ * Made with MAP_SHARED | MAP_ANONYMOUS before the forks. An executor unmaps all but its own channel. User
+ * code may write anywhere in that, so readers check bounds, copy data before validating it, and verify the
+ * ring's checksums.
  *
- * A record of the ring: u32 length · u32 CRC-32C of the payload · payload, filled up to 8
- * bytes; positions only grow, and are taken modulo TRM_RING_BYTES. A record counts once
- * `head` has moved past it, so a process that dies in the middle leaves none.
+ * A ring record: u32 length · u32 CRC-32C of the payload · payload, padded to a multiple of 8 bytes;
+ * positions only grow, and are taken modulo TRM_RING_BYTES. A record counts once `head` has moved past it,
+ * so a process that dies in the middle leaves none.
  */
 #ifndef TRM_WORKERS_BOARD_H
 #define TRM_WORKERS_BOARD_H

@@ -1,4 +1,4 @@
-/* Why an executor died, in one sentence: what a user reads when a kernel crashes. */
+/* Explains an executor's death in one sentence, which the user sees when a kernel crashes. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "workers/executor/supervisor.h"

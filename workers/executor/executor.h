@@ -1,10 +1,10 @@
 /* An executor: the process in which user code runs, one order after the other.
  *
  *     open the job → READY → ┌▶ wait for orders ─ run each ─ report each ─┐
- *                            └───────────────────────────────────────────┘ until the rank is gone
+ *                            └────────────────────────────────────────────┘ until the rank is gone
  *
- * What an order means is behind a table, so that the pool can be tested with kernels that
- * misbehave in every way; executor_job.c has the real one.
+ * Orders run through a function table, so the pool can be tested with kernels that misbehave in every way.
+ * executor_job.c has the real implementation.
  */
 #ifndef TRM_WORKERS_EXECUTOR_H
 #define TRM_WORKERS_EXECUTOR_H

@@ -1,4 +1,4 @@
-/* What an executor's orders mean: the job's kernel over the job's plan. */
+/* Carries out an executor's orders: runs the job's kernel on the tasks of its plan. */
 #include "jobs/placement.h"
 #include "jobs/split_points.h"
 #include "workers/executor/executor.h"

@@ -1,4 +1,4 @@
-/* From a fresh child of the supervisor to a process that may run user code. */
+/* Prepares a newly forked child of the supervisor to run user code. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "workers/executor/executor.h"

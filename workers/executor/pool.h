@@ -1,17 +1,15 @@
 /* The pool of a rank: a supervisor process that never touches MPI, and the executors
  * that it forks, each bound to a core. User code runs in executors and nowhere else.
  *
- *     rank ──(orders: a seqpacket pair an executor)──▶ executor 0 … n-1
- *       │ ◀──(reports: a ring in shared memory an executor, one eventfd for all)── │
+ *     rank ──(orders: one seqpacket pair per executor)──────────────────────▶ executor 0 … n-1
+ *       │ ◀──(reports: one shared-memory ring per executor, one eventfd for all)───┤
  *       └───(seqpacket pair)── supervisor ── forks, binds, limits, times, reaps ───┘
- *     board, in the same shared memory: generation, task, progress, last words
+ *     board, in the same shared memory: generation, task, progress, end of stderr
  *
- * Reports lie in shared memory so that none is lost with the executor that wrote it, and
- * none waits for the task after it; see board.h. An executor that dies is reaped by the
- * supervisor, which tells the rank (DIED, with signal or status, peak memory and the tail
- * of its standard error). The rank reads the ring of the dead to its end, so that it knows
- * exactly which orders were done, which one ran and which were not begun, and only then
- * lets the supervisor make the replacement:
+ * Reports are in shared memory, so they survive their executor and never wait for the next task; see
+ * board.h. The supervisor reaps a dead executor and tells the rank (DIED, with signal or status, peak
+ * memory and the end of stderr). The rank drains that executor's ring to learn exactly which orders
+ * finished, which one was running and which had not started. Only then does it request a replacement:
  *
  *     supervisor ── DIED ──▶ rank: reads the ring, makes it empty ── RESPAWN ──▶ supervisor
  *

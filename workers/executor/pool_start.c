@@ -1,4 +1,4 @@
-/* Before MPI_Init: everything that rank, supervisor and executors share, then the fork. */
+/* Before MPI_Init: creates the resources that rank, supervisor and executors share, then forks. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "workers/executor/pool_self.h"

@@ -1,4 +1,4 @@
-/* See supervisor.h. One loop around poll; nothing in it blocks but the end. */
+/* See supervisor.h. A single poll loop; only shutdown blocks. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "workers/executor/supervisor.h"

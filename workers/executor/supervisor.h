@@ -3,10 +3,10 @@
  *
  *     executor:  alive ── death ──▶ dead ── DIED is sent ──▶ told ── RESPAWN ──▶ waiting ── time ──▶ alive
  *
- * It is the parent of the executors, so that it alone reaps them and they die with it; it
- * reads what their kernels print, ends attempts that take too long, and adopts what kernels
- * leave running. Leaves at STOP, or at the end of its socket: the rank is gone. Then it ends
- * every process below itself and removes the scratch directory, unless that is to be kept.
+ * As the executors' parent, it alone reaps them, and they die with it. It reads their kernels' output,
+ * kills attempts that take too long, and adopts processes that kernels leave running. It exits on STOP, or
+ * when its socket closes because the rank is gone. It first kills all its descendants and removes the
+ * scratch directory, unless that must be kept.
  */
 #ifndef TRM_WORKERS_SUPERVISOR_H
 #define TRM_WORKERS_SUPERVISOR_H

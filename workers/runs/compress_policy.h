@@ -4,15 +4,14 @@
  *
  *     (1 - 1/ratio) / (1/C + 1/D) > B
  *
- * C, D: bytes a second that one core compresses and decompresses; B: the bandwidth that
- * the bytes have to themselves: the link for a partition that is reduced on another host,
- * the disk for the rest. `auto` measures all but the link: ratio and C on sampled blocks,
- * D where blocks are read, the disk by the writes of runs. All are moving averages. While
- * it does not compress it probes one block in a while, at intervals that double up to
- * TRM_COMPRESS_PROBE_MAX, and not at all when the disk is faster than any codec.
+ * C and D are one core's compression and decompression speeds in bytes per second. B is the bandwidth
+ * available to the data: the link for a partition that is reduced on another host, otherwise the disk.
+ * `auto` measures all but the link, as moving averages: ratio and C on sampled blocks, D on block reads,
+ * the disk on run writes. While compression is off, it samples single blocks at intervals that double up
+ * to TRM_COMPRESS_PROBE_MAX, or never if the disk is faster than any codec.
  *
- * One an executor, living as long as it: what one task has measured serves the next. It
- * reads no clock; whoever measures passes nanoseconds in.
+ * Each executor keeps one policy for its lifetime, so measurements carry over between tasks. The policy
+ * reads no clock; callers pass in nanoseconds.
  */
 #ifndef TRM_WORKERS_COMPRESS_POLICY_H
 #define TRM_WORKERS_COMPRESS_POLICY_H

@@ -8,7 +8,7 @@
  *       varint map attempt · varint the rank that has the output · blob path (no 0 in it)
  *   u32 CRC-32C of everything before it
  *
- * Which segments of a file are the task's own its index says: they are of the partition that the edge names.
+ * The task finds its segments in each file's index, under the partition that the edge names.
  */
 #ifndef TRM_WORKERS_REDUCE_INPUTS_H
 #define TRM_WORKERS_REDUCE_INPUTS_H

@@ -1,4 +1,4 @@
-/* A run: what one attempt of a map leaves for the reduces, one file.
+/* A run: one file with the output of one map attempt, which the reduces read.
  *
  * Sorted segments, one per spill and partition, each a sequence of blocks; each block
  * holds whole records, stored as they are or in zlib's format, with its own checksum.
@@ -8,8 +8,8 @@
  *
  * The index is ordered by partition, then spill, and cut into pages of TRM_RUN_PAGE_SEGMENTS with
  * checksums of their own: a reduce reads the footer, the directory and the page or two that name its
- * partition, whatever the number of partitions. What travels to another host, a slice, is a run
- * that has the segments of some partitions only: blocks are those of the run, byte for byte.
+ * partition, whatever the number of partitions. A slice, which is sent to another host, is a run with only
+ * some partitions; its blocks are exact copies of the original's.
  *
  *   page       per segment {u32 partition · u32 spill · u64 offset · u64 stored bytes ·
  *              u64 raw bytes · u64 records · u64 largest record · u32 largest block, raw ·
@@ -17,18 +17,18 @@
  *   directory  per page u32 the partition of its first segment
  *   footer     u32 segments · u32 map task · u32 attempt · u32 partitions · u32 CRC-32C of the
  *              directory · u16 version · u16 0 · u32 CRC-32C of the 24 bytes before · u32 magic "TRMR"
- *   block    u32 raw bytes · u32 stored bytes · u32 records · u32 partition · u8 codec ·
- *            u8 kind · u16 0 · u32 CRC-32C of the 20 bytes before and the stored bytes ·
- *            stored bytes
- *   record   varint key length · varint value length · key · value
+ *   block      u32 raw bytes · u32 stored bytes · u32 records · u32 partition · u8 codec ·
+ *              u8 kind · u16 0 · u32 CRC-32C of the 20 bytes before and the stored bytes ·
+ *              stored bytes
+ *   record     varint key length · varint value length · key · value
  *
  * Block kinds: 0 whole records · 1 the head of a record that is larger than a block (both
  * lengths and the key) · 2 the next piece of its value, of up to TRM_RUN_BLOCK_BYTES. So no
  * block is larger than TRM_RUN_BLOCK_BYTES raw, whatever the record. `stored bytes` of a
  * segment count block headers, `raw bytes` do not.
  *
- * Within a segment keys do not decrease, but for those of a sample. Readable by many at once; written by one.
- * Only pread and pwrite: a file that shrinks under a reader is an error, not a signal.
+ * Keys within a segment are sorted, except in a sample. One writer; any number of concurrent readers. Only
+ * pread and pwrite: a file that shrinks under a reader is an error, not a signal.
  */
 #ifndef TRM_WORKERS_RUN_H
 #define TRM_WORKERS_RUN_H
@@ -64,7 +64,7 @@ typedef struct trm_segment {
 
 /* Where one sorted segment can be read: what a merge takes. */
 typedef struct trm_segment_at {
-    const char *path; /* of a run or an slice */
+    const char *path; /* of a run or a slice */
     trm_segment segment;
     uint32_t task, attempt; /* of the map that made it, for messages */
     uint8_t data;           /* 1 + the source as which the pairs of a data set are read; 0: others */

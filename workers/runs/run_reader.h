@@ -1,8 +1,7 @@
 /* Reads runs (format in run.h): the index, slices for other hosts, and the records of a segment.
  *
- * Whatever is read may be damaged: every length is checked, every block carries its
- * checksum. A damaged or shortened file is TRM_ECORRUPT with its path and offset, one that is
- * not there TRM_ELOST.
+ * The reader checks every length and every block's checksum. A damaged or truncated file gives
+ * TRM_ECORRUPT with its path and offset; a missing one gives TRM_ELOST.
  */
 #ifndef TRM_WORKERS_RUN_READER_H
 #define TRM_WORKERS_RUN_READER_H

@@ -1,5 +1,5 @@
-/* A rank's run store: a private directory on its host, in which its runs lie, and all that belongs to
- * attempts and is not of the output. */
+/* A rank's run store: a private directory on its host for its runs and all other attempt files that are
+ * not job output. */
 #ifndef TRM_WORKERS_RUN_STORE_H
 #define TRM_WORKERS_RUN_STORE_H
 

@@ -1,8 +1,8 @@
 /* Writes a run (format in run.h): segments in order, each record once, large writes.
  *
- * Records are laid straight into the output buffer, compressed there block by block as the
- * policy says, and written TRM_RUN_WRITE_BYTES at a time. One writer serves one run after
- * another; no malloc or lock a record.
+ * Records are laid straight into the output buffer, compressed there block by block as the policy says,
+ * and written TRM_RUN_WRITE_BYTES at a time. One writer serves one run after another; no malloc or lock
+ * per record.
  */
 #ifndef TRM_WORKERS_RUN_WRITER_H
 #define TRM_WORKERS_RUN_WRITER_H

@@ -2,10 +2,10 @@
  * of kernels.
  *
  *     SCRATCH/trireme-XXXXXX/      0700, a name that nobody can guess (mkdtemp)
- *         owner                    the boot of the kernel it was made under; locked (flock)
- *                                  by rank and supervisor for as long as one of them lives
- *         keep                     there when the directory is to stay, and for which job: its
- *                                  output directory, and when that job began there
+ *         owner                    identifies the boot that created it; locked (flock) while the
+ *                                  rank or its supervisor is alive
+ *         keep                     exists if the directory must stay; identifies the job by its
+ *                                  output directory and its start time there
  *         runs/                    the run store
  *         output/                  what each executor's kernels print
  *

@@ -9,7 +9,7 @@
  * senders but never the control loop. An unanswered request is resent after TRM_FETCH_TIMEOUT_MS, and the
  * slice fails after TRM_FETCH_TRIES. Unrequested blocks are dropped.
  *
- * No clock: time is passed in. Files are not synced: what is lost is fetched or made again. */
+ * No clock: time is passed in. Files are not synced, because lost data can be fetched or computed again. */
 #ifndef TRM_WORKERS_FETCH_H
 #define TRM_WORKERS_FETCH_H
 

@@ -1,10 +1,9 @@
 /* The file of a slice being fetched. It is opened, written, closed and removed in the background, one work
  * item at a time, so operations on one name stay in order.
  *
- *     blocks come ─▶ next ─ submit ─▶ writing ─▶ done: the fetcher takes them back, and submits what has come
- *                                                meanwhile
+ *     blocks arrive ─▶ next ─ submit ─▶ writing ─▶ done: the fetcher reclaims them and submits new arrivals
  *
- * The fetcher touches nothing but `next` and its own fields while the work is on its way. */
+ * While a work item is in flight, the fetcher touches only `next` and its own fields. */
 #ifndef TRM_WORKERS_FETCH_FILE_H
 #define TRM_WORKERS_FETCH_FILE_H
 

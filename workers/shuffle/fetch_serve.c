@@ -1,5 +1,5 @@
-/* See fetch_serve.h. A run has at most one work on its way, which reads all that was asked of it since the
- * last one. */
+/* See fetch_serve.h. Each run has at most one work item in flight, which reads all blocks requested since
+ * the previous one. */
 #include "workers/shuffle/fetch_serve.h"
 
 #include "runtime/diag.h"

@@ -1,5 +1,5 @@
-/* Serving: what other hosts fetch of this rank's runs. Blocks are read in the background, a few at once, and
- * sent when they have been; a few runs are kept open with what is to be read of them.
+/* Serves this rank's runs to other hosts. It reads a few blocks at a time in the background, then sends
+ * them. It keeps a few runs open, each with its pending reads.
  *
  *     FETCH ─▶ queue ─ a block is free, the peer has room ─▶ its run's next ─ read ─▶ BLOCK
  */

@@ -1,5 +1,5 @@
-/* Frames out of a worker: one at a time is composed and handed to the transport, all with the
- * epoch and term that the worker is in. */
+/* Sends a worker's frames. It builds one at a time, with the worker's current epoch and term, and passes
+ * it to the transport. */
 #ifndef TRM_WORKERS_SENDER_H
 #define TRM_WORKERS_SENDER_H
 

@@ -33,7 +33,7 @@ typedef struct known {
 /* What a range has of one task. */
 typedef struct input {
     uint8_t state;
-    uint8_t fetched; /* READY: an slice of the own store, not a run in place */
+    uint8_t fetched; /* READY: a slice of the own store, not a run in place */
     uint8_t tries;   /* that failed */
 } input;
 

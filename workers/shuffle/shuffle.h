@@ -6,12 +6,12 @@
  *
  *     UNKNOWN ── OUTPUTS ──▶ [other host] WANTED ── fetched ──▶ READY
  *        ▲                   [same host, or it emitted nothing] ──▶ READY
- *        └── LOST is told ◀── cannot be fetched, or a task cannot read it
+ *        └── LOST is sent ◀── cannot be fetched, or a task cannot read it
  *
- * A range whose tasks are all READY can be read: the executor gets the list of their files, and
- * finds its partition in them by their indexes (run.h), which are never read here. A run of this
- * host that cannot be opened in place is fetched, if its rank can (hosts are told apart by name,
- * and names may lie).
+ * A range whose tasks are all READY can be read: the executor gets the list of their files, and finds its
+ * partition in them by their indexes (run.h), which are never read here. A run of this host that cannot be
+ * opened in place is fetched, if its rank can serve it (hosts are identified by name, and names can
+ * mislead).
  *
  * Control loop; no clock. 12 bytes per task, and 3 per task and range. */
 #ifndef TRM_WORKERS_SHUFFLE_H

@@ -6,14 +6,14 @@
  * Fold:     an open-addressing table of (key, accumulator) updated in place; keys of up to
  *           16 bytes and accumulators of up to 8 lie in the slots, the rest behind them.
  *
- * Of several data sets each that has a fold has a table of its own, and the others share the room for pairs:
- * the arena is divided evenly.
+ * With several data sets, each one with a fold has its own table, and the others share the space for
+ * pairs. The arena is divided evenly.
  *
- * No malloc, lock or system call a record; a spill costs a sort and large writes. A pair
- * that is larger than a quarter of the memory is written as a spill of its own, straight from
- * the caller's memory. What a reduce would have no room for is refused.
+ * No malloc, lock or system call per record; a spill costs a sort and large writes. A pair larger than a
+ * quarter of the memory becomes a separate spill, written directly from the caller's memory. The collector
+ * rejects pairs that would not fit in a reduce's memory.
  *
- * Made once an executor and used for one attempt after another: its memory stays warm.
+ * Each executor creates one collector and reuses it for every attempt, so its memory stays warm.
  */
 #ifndef TRM_WORKERS_COLLECTOR_H
 #define TRM_WORKERS_COLLECTOR_H

@@ -1,6 +1,7 @@
-/* The spills of a map that has many: each adds a segment per partition to the run's index, which is in
- * memory, and to what reduces have to open. When there are too many the run is set aside as a chunk and
- * another one is begun; in the end the chunks are merged, partition by partition, into a run of one spill. */
+/* Merges the spills of a map that has many. Each spill adds one segment per partition, which grows the
+ * in-memory index and which reduces must open. When there are too many, the collector keeps the run as a
+ * chunk and starts another. At the end it merges the chunks, partition by partition, into a run with one
+ * spill. */
 #include "workers/sort/collector_self.h"
 
 #include "workers/sort/merge.h"

@@ -1,4 +1,4 @@
-/* Inside of a collector: what collector.c (adding) and collector_spill.c (spilling) share. */
+/* Collector internals, shared by collector.c (adding) and collector_spill.c (spilling). */
 #ifndef TRM_WORKERS_COLLECTOR_SELF_H
 #define TRM_WORKERS_COLLECTOR_SELF_H
 

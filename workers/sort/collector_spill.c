@@ -1,4 +1,4 @@
-/* A spill: the pairs or the table, sorted, combined, written as one segment a partition. */
+/* Spills the pairs or the fold table: sorts, combines, and writes one segment per partition. */
 #include "workers/sort/collector_self.h"
 
 #include "runtime/bytes.h"

@@ -4,8 +4,8 @@
  * it is comparing two words and a length; a longer one lies in the arena, its first 8 bytes
  * in the slot. An accumulator of up to 8 bytes lies in the slot, a larger one in the arena.
  *
- *   arena:  [ table │ free │ … ← keys ]      even generations
- *            [ free  │ table of half │ … ← keys ]   odd ones
+ *   arena:  [ table │ free          │ … ← keys ]   even generations
+ *           [ free  │ table of half │ … ← keys ]   odd generations
  *
  * The table doubles by moving into the other half of its area, so growing allocates no memory. The free
  * space always has room for two sort entries per key, which a spill needs.

@@ -1,7 +1,7 @@
-/* A key and its values, streamed: what combine and reduce see, whoever makes it (the
- * collector while it spills, a merge pass, the last merge).
+/* A key and a stream of its values: the input of combine and reduce. It comes from a spilling collector, a
+ * merge pass or the final merge.
  *
- * A trm_records of the user's is a thin coat over this (values.h).
+ * The user's trm_records is a thin wrapper around this.
  */
 #ifndef TRM_WORKERS_GROUP_H
 #define TRM_WORKERS_GROUP_H

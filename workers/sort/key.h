@@ -1,9 +1,8 @@
 /* Keys in hot loops: their first bytes as numbers, their order, their hash.
  *
- * The hash multiplies 64 by 64 bits and folds the 128-bit product, sixteen bytes a step
- * (the construction of wyhash). With the fixed seed of trm_key_hash it decides partitions,
- * so it is the same in every process and never changes; the tables use a seed of their own,
- * which nobody can know, so that no choice of keys makes them slow.
+ * The hash multiplies 64 by 64 bits and folds the 128-bit product, sixteen bytes per step (the
+ * construction of wyhash). trm_key_hash decides partitions, so its seed is the same in every process and
+ * never changes. Hash tables use their own unpredictable seed, so no choice of keys makes them slow.
  */
 #ifndef TRM_WORKERS_KEY_H
 #define TRM_WORKERS_KEY_H

@@ -1,16 +1,16 @@
 /* Merges sorted segments, from any number of files, into one stream of groups: a key with its values.
  *
- *     segments ─┬─ as many as memory and file descriptors bear ──▶ loser tree ──▶ groups
+ *     segments ─┬─ as many as memory and file descriptors allow ──▶ loser tree ──▶ groups
  *               └─ too many: neighbours are merged in passes, the smallest first (folded and
  *                  combined on the way), into scratch runs that are removed once read
  *
- * Memory: the arena is divided into one block buffer a segment (a small segment's is as
- * small) and, when a value is larger than a block, room to put that value together: at most
- * half of the arena. Besides it TRM_MERGE_BYTES.
+ * Memory: the arena holds one block buffer per segment (smaller for a small segment). If a value is larger
+ * than a block, up to half of the arena is used to assemble it. The merge needs TRM_MERGE_BYTES in
+ * addition.
  *
- * Values are streamed; a key with more values than memory works. Equal keys come together
- * whatever segment they are in. Pairs whose keys are equal with their tails (key_order.h) come in the order
- * of the segments; of a source that has a fold they come as one value.
+ * Values are streamed, so a key's values need not fit in memory. Equal keys are grouped across all
+ * segments. Pairs with equal keys and tails (key_order.h) come in segment order, or as one value if their
+ * source has a fold.
  */
 #ifndef TRM_WORKERS_MERGE_H
 #define TRM_WORKERS_MERGE_H

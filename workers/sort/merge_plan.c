@@ -1,5 +1,5 @@
-/* Which segments are merged when: all at once where memory and descriptors allow it, else
- * neighbours first, in passes into scratch. */
+/* Plans a merge: all segments at once if memory and descriptors allow, otherwise adjacent segments first,
+ * in passes that write to scratch. */
 #include "workers/sort/group_out.h"
 #include "workers/sort/merge_self.h"
 

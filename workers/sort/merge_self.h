@@ -1,5 +1,4 @@
-/* Inside of a merge: what merge.c (cursors and groups) and merge_plan.c (which segments are
- * merged when, and passes) share. */
+/* Merge internals, shared by merge.c (cursors and groups) and merge_plan.c (merge order and passes). */
 #ifndef TRM_WORKERS_MERGE_SELF_H
 #define TRM_WORKERS_MERGE_SELF_H
 

@@ -1,9 +1,8 @@
-/* The inside of a merge: cursors over open segments, and the loser tree that says whose key
- * is the smallest.
+/* Merge internals: cursors over open segments, and the loser tree that finds the smallest key.
  *
- *            champion                 nodes[0]: who has won
+ *            champion                 nodes[0]: the overall winner
  *               │
- *            nodes[1]                 nodes[i]: who has lost the match at i
+ *            nodes[1]                 nodes[i]: the loser of the match at i
  *           ╱        ╲                cursor c enters at node (c + count) / 2
  *      nodes[2]    nodes[3]
  *      ╱   ╲        ╱   ╲

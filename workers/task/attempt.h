@@ -1,8 +1,7 @@
-/* One attempt of one task, inside an executor: what the executor's loop calls and what
- * the stages of the data path share.
+/* One attempt of one task, inside an executor: the entry points for the executor's loop, and the state
+ * that the stages of the data path share.
  *
- * map_task.c and reduce_task.c read like the way of the data, top to bottom; they alone
- * include the stages.
+ * map_task.c and reduce_task.c follow the data path from top to bottom; only they include the stages.
  */
 #ifndef TRM_WORKERS_ATTEMPT_H
 #define TRM_WORKERS_ATTEMPT_H

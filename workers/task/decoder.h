@@ -1,9 +1,9 @@
-/* What unpacks a compressed input: one table of formats, each read by its own library, behind one call.
+/* Decompresses input. A table of formats puts each format's library behind one call.
  *
- * A file may hold any number of members (frames, streams) one after the other, and behind them what its
- * format allows: zeros in gzip and, in multiples of four, in xz, skippable frames in zstd. Damage, truncation
- * and other bytes are TRM_EINPUT with name and offset. So is a file that takes more memory to unpack than
- * there is, as archives of `xz -9` and `zstd --ultra --long` may.
+ * A file may hold any number of consecutive members (frames, streams), followed by the padding that its
+ * format allows: zeros in gzip, zeros in multiples of four in xz, skippable frames in zstd. Damage,
+ * truncation and other trailing bytes give TRM_EINPUT with name and offset. So does a file that needs too
+ * much memory to decompress, as those from `xz -9` and `zstd --ultra --long` may.
  */
 #ifndef TRM_WORKERS_DECODER_H
 #define TRM_WORKERS_DECODER_H

@@ -1,4 +1,4 @@
-/* The user's code, loaded: only executors do this. */
+/* Loads the user's code. Only executors do this. */
 #ifndef TRM_WORKERS_KERNEL_H
 #define TRM_WORKERS_KERNEL_H
 

@@ -1,11 +1,11 @@
-/* Writes a part: pairs as text, binary pairs or raw bytes, optionally compressed, gzip and zstd in blocks
- * from which on it can be read (jobs/blocks.h); durable when finish returns.
+/* Writes a part as text, binary pairs or raw bytes, optionally compressed. gzip and zstd use independently
+ * readable blocks (jobs/blocks.h). The part is durable when finish returns.
  *
  *     pair ─▶ formatted into one buffer ─▶ [compressed] ─▶ CRC-32C ─▶ file ─▶ write-back ─▶ drop ─▶ sync
  *
- * Text: key TAB value NEWLINE, with TABs between numbers, which are decimal (doubles in the fewest digits
- * that read back as the same), and none beside a row that is "". A newline, or a TAB in a key, is written as
- * \n or \t. Pairs: u32 key length · u32 value length · key · value. Raw: key, value.
+ * Text: key TAB value NEWLINE, without the TAB if either row is "". Numbers are decimal and separated by
+ * TABs; doubles use the fewest digits that round-trip. A newline, or a TAB in a key, is written as \n or
+ * \t. Pairs: u32 key length · u32 value length · key · value. Raw: key, value.
  */
 #ifndef TRM_WORKERS_PART_WRITER_H
 #define TRM_WORKERS_PART_WRITER_H

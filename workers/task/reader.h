@@ -2,15 +2,14 @@
  *
  *     pieces of the task ─▶ source (plain, compressed) ─▶ one buffer ─▶ records, in place
  *
- * Nothing is lost or read twice where splits meet: a line belongs to the piece in which it
- * begins, so a piece that begins inside a line (the byte before it is no newline) skips to the
- * next one, and the last line of a piece is read beyond its end. A last line without a newline
- * is a line. Records lie in the buffer, which the kernel may write to, with a zero behind each; only what is
- * cut by its end is moved, once per refill.
+ * Nothing is lost or read twice where splits meet: a line belongs to the piece in which it begins, so a
+ * piece that begins inside a line (the byte before it is no newline) skips to the next one, and the last
+ * line of a piece is read beyond its end. A last line without a newline is a line. Records stay in the
+ * buffer, zero-terminated, and the kernel may modify them. Only a record cut off by the end of the buffer
+ * is moved, once per refill.
  *
- * Memory: TRM_READER_BUFFER_BYTES, more only for a record that is larger and until the next
- * task. Of what a record may take, a file in zstd or xz has half for its window, if it needs more than
- * TRM_DECODER_BYTES_MIN.
+ * Memory: TRM_READER_BUFFER_BYTES; a larger record grows the buffer until the next task. If a zstd or xz
+ * window needs more than TRM_DECODER_BYTES_MIN, it gets half of the memory allowed for a record.
  */
 #ifndef TRM_WORKERS_READER_H
 #define TRM_WORKERS_READER_H

@@ -1,9 +1,8 @@
-/* A data set that all tasks of a job can read whole (.side), or a driver: each of these tasks leaves one of
- * its partitions in the state directory, where it stays until the program is done: a replay of the driver or
- * a recomputed task may read it again. Tasks are repeatable, so that it does not matter which of several
- * attempts has written the file.
+/* Saves a data set that a driver, or every task of a job (.side), can read in full. Each side task writes
+ * one partition to the state directory. The file stays until the program ends, because a driver replay or
+ * a recomputed task may read it again. Tasks are repeatable, so it does not matter which attempt wrote it.
  *
- *   pairs: u32 key length · u32 value length · key · value, each with a zero byte at least up to the next 8th
+ *   pairs: u32 key length · u32 value length · key · value, each zero-terminated and padded to 8 bytes
  *   end:   u32 magic "TRMK" · u32 CRC-32C of all before it */
 #include "jobs/names.h"
 #include "runtime/crc32c.h"

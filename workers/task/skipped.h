@@ -1,12 +1,12 @@
-/* Records that kill a kernel, written aside when they are left out: for people to look at.
+/* Saves the records that were skipped because they crash a kernel, for users to inspect.
  *
  *     STATE/skipped/                   0700
  *         map-00017.record-123         0600: record 123 of map task 17, from 0
  *
  * A file is one line of JSON, then the record's bytes: {"version":1,"task":17,"record":123,
- * "file":"/data/x","offset":4711,"bytes":57}, the offset as in the uncompressed file. Whichever attempt
- * writes it, it has the same bytes, and is there whole or not at all. A record is there before the
- * attempt that leaves it out is committed.
+ * "file":"/data/x","offset":4711,"bytes":57}. The offset refers to the uncompressed file. Every attempt
+ * writes the same bytes, atomically. The file exists before the attempt that skips the record is
+ * committed.
  */
 #ifndef TRM_WORKERS_SKIPPED_H
 #define TRM_WORKERS_SKIPPED_H

@@ -1,6 +1,6 @@
-/* The split points of a sorted job: keys at equal distances among those that were sampled. They are saved in
- * the state directory, and the log has their checksum: maps of two sets of them could never be reduced
- * together. */
+/* Chooses a sorted job's split points: evenly spaced keys from the sample. They are saved in the state
+ * directory and the log holds their checksum, because map outputs made with different split points cannot
+ * be reduced together. */
 #include "jobs/split_points.h"
 #include "workers/runs/reduce_inputs.h"
 #include "workers/runs/run_reader.h"

@@ -1,5 +1,5 @@
-/* The runs that a task reads: from the list that its rank has written (reduce_inputs.h) to the segments of
- * its partition, and back to the rank which of them could not be read. */
+/* Finds the segments of a task's partition in the runs that its rank has listed (reduce_inputs.h), and
+ * reports unreadable runs to the rank. */
 #include "workers/runs/reduce_inputs.h"
 #include "workers/runs/run_store.h"
 #include "workers/task/task_context.h"

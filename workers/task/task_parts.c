@@ -1,5 +1,5 @@
-/* Where the pairs go that are the output of a task: to parts, one file for each of the job's outputs to which
- * it emits something, or to a run with all data sets that the job writes. */
+/* Routes a task's output pairs: either to parts, one file per job output that it emits to, or to one run
+ * with all data sets that the job writes. */
 #include "workers/task/task_context.h"
 
 #include "jobs/names.h"

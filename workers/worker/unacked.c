@@ -1,4 +1,4 @@
-/* See unacked.h. Entries lie in an array, and are found by a table of chains. */
+/* See unacked.h. Entries are stored in an array and indexed by a chained hash table. */
 #include "workers/worker/unacked.h"
 
 #include <assert.h>

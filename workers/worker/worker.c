@@ -1,4 +1,4 @@
-/* The worker's life, and its frames. See worker.h; orders are in worker_orders.c, the data's way
+/* The worker's life cycle and message handling. See worker.h; orders are in worker_orders.c, data transfer
  * in shuffle.c, fetch.c, fetch_serve.c, recover.c and copies.c.
  *
  *     HELLO (an executor is up, or none will be) ─▶ SETUP ─▶ ORDER, OUTPUTS, RECOVER … ─▶ END

@@ -1,4 +1,4 @@
-/* How a worker ends. All that may wait for a file system is done in the background, in this order:
+/* Shuts a worker down. All steps that may block on a file system run in the background, in this order:
  *
  *     END ─▶ data path I/O stops ─▶ release taken-over stores, stop executors, clean scratch ─▶ BYE
  *

@@ -1,5 +1,5 @@
-/* The inside of a worker: worker.c (its life, frames in and out), worker_orders.c (orders, executors,
- * reports), worker_files.c (what it does to files) and worker_end.c. */
+/* Worker internals, shared by worker.c (life cycle, messages), worker_orders.c (orders, executors,
+ * reports), worker_files.c (file operations) and worker_end.c. */
 #ifndef TRM_WORKERS_WORKER_SELF_H
 #define TRM_WORKERS_WORKER_SELF_H
 
