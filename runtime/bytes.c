@@ -66,7 +66,10 @@ void trm_put_bytes(trm_writer *self, const void *bytes, size_t len)
 
 void trm_put_u8(trm_writer *self, uint8_t value)
 {
-    trm_put_bytes(self, &value, 1);
+    if (!self->failed && self->len < self->capacity)
+        self->data[self->len++] = value;
+    else
+        trm_put_bytes(self, &value, 1);
 }
 void trm_put_u16(trm_writer *self, uint16_t value)
 {
@@ -84,7 +87,10 @@ void trm_put_u64(trm_writer *self, uint64_t value)
 void trm_put_varint(trm_writer *self, uint64_t value)
 {
     uint8_t room[TRM_VARINT_BYTES_MAX];
-    trm_put_bytes(self, room, (size_t)(trm_varint_store(room, value) - room));
+    if (!self->failed && self->capacity - self->len >= sizeof room)
+        self->len = (size_t)(trm_varint_store(self->data + self->len, value) - self->data);
+    else
+        trm_put_bytes(self, room, (size_t)(trm_varint_store(room, value) - room));
 }
 
 void trm_put_blob(trm_writer *self, const void *bytes, size_t len)
