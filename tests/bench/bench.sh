@@ -526,8 +526,8 @@ section_rounds() {
     echo
 }
 
-# steps OUT JOBS INPUT
-steps() { job "$dir/$1" 2 --partitions 2 -p jobs="$2" "$here/tests/bench/.libs/kernel_steps.so" "$dir/$3"; }
+# steps OUT JOBS INPUT [BATCH]
+steps() { job "$dir/$1" 2 --partitions 2 -p jobs="$2" -p batch="${4:-1}" "$here/tests/bench/.libs/kernel_steps.so" "$dir/$3"; }
 run_chain() { steps chain 5 links; }
 clean_chain() { clean "$dir/chain"; }
 run_by_hand() {
@@ -540,27 +540,31 @@ run_by_hand() {
 clean_by_hand() { clean "$dir"/hand?; }
 run_many_jobs() { steps jobs 302 line; }
 clean_many_jobs() { clean "$dir/jobs"; }
+run_batched_jobs() { steps jobs 302 line 50; }
+clean_batched_jobs() { clean_many_jobs; }
 run_two_jobs() { steps jobs 2 line; }
 clean_two_jobs() { clean_many_jobs; }
 
 section_chain() {
     make_links
     head -n 1 "$dir/links" >"$dir/line"
-    in_turn chain by_hand many_jobs two_jobs
+    in_turn chain by_hand many_jobs batched_jobs two_jobs
     [ "$(cat "$dir/chain"/part-* | cksum)" = "$(cat "$dir/hand5/alone"/part-* | cksum)" ] || die "the chains have different results"
     echo "## Chains of jobs"
     echo
-    echo "Jobs with a map, a shuffle and a sum, on 2 ranks (tests/bench/kernel_steps.c). The driver waits for each before it asks for the next."
+    echo "Jobs with a map, a shuffle and a sum, on 2 ranks (tests/bench/kernel_steps.c)."
     echo
     echo "| | s |"
     echo "| --- | --- |"
     echo "| five jobs over $links pairs, as one program | $(median chain) ($(spread chain)) |"
     echo "| the same by five commands, through text files | $(median by_hand) ($(spread by_hand)) |"
-    echo "| 302 jobs over one pair | $(median many_jobs) ($(spread many_jobs)) |"
+    echo "| 302 jobs over one pair; the driver reads a total of every 50th | $(median batched_jobs) ($(spread batched_jobs)) |"
+    echo "| the same; it reads a total of each | $(median many_jobs) ($(spread many_jobs)) |"
     echo "| 2 jobs over one pair | $(median two_jobs) ($(spread two_jobs)) |"
     echo
     echo "The program is $(ratio chain by_hand) times as fast as the commands. From one empty job to the next:" \
-        "$(calc "($(median many_jobs) - $(median two_jobs)) / 0.3" %.1f) ms (goal: under 10)."
+        "$(calc "($(median batched_jobs) - $(median two_jobs)) / 0.3" %.1f) ms (goal: under 10); with a replay of the driver between them" \
+        "$(calc "($(median many_jobs) - $(median two_jobs)) / 0.3" %.1f) ms."
     echo
 }
 

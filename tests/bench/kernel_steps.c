@@ -1,11 +1,12 @@
 /* A chain of `jobs` equal jobs over lines "number TAB number": each gives every pair a new key, and adds up
- * the values of equal keys. With jobs=1 it is one job from text to text, to be chained by hand. The driver
- * waits for each job before it asks for the next, so a chain over one line measures the time between jobs. */
+ * the values of equal keys. With jobs=1 it is one job from text to text, to be chained by hand. A
+ * chain over one line measures the time between jobs. */
 #include <trireme.h>
 
 #include <stdlib.h>
 
 TRM_PARAM(uint64_t, jobs, 1, "in the chain");
+TRM_PARAM(uint64_t, batch, 1, "jobs that the driver asks for before it reads a total");
 
 static int move(trm_task *task, uint64_t key, uint64_t value)
 {
@@ -38,7 +39,8 @@ static int steps(trm_driver *driver)
     trm_run(driver, jobs == 1 ? &alone : &first);
     for (uint64_t i = 2; i < jobs; i++) {
         trm_run(driver, &middle);
-        trm_total(driver, &middle, 0);
+        if (i % batch == 0)
+            trm_total(driver, &middle, 0);
     }
     if (jobs > 1)
         trm_run(driver, &last);
