@@ -63,18 +63,21 @@ static void put_pair(arguments *args, const char *name, const char *value)
     put(args, value);
 }
 
-/* A parameter of Open MPI that neither environment nor --mpirun-option has set. */
-static void put_mca(arguments *args, const char *name, const char *value)
+/* Sets a parameter of Open MPI unless the user has: mpirun refuses one that is given twice. */
+static void put_mca(arguments *args, const trm_options *options, const char *name, const char *value)
 {
     char variable[64];
     snprintf(variable, sizeof variable, "OMPI_MCA_%s", name);
     if (getenv(variable))
         return;
+    for (unsigned i = 1; i < options->mpirun_options_count; i++)
+        if (strstr(options->mpirun_options[i - 1], "mca") && strcmp(options->mpirun_options[i], name) == 0)
+            return;
     put(args, "--mca");
     put_pair(args, name, value);
 }
 
-static void compose_open(arguments *args, const trm_mpirun_where *where)
+static void compose_open(arguments *args, const trm_options *options, const trm_mpirun_where *where)
 {
     trm_mpi_version mpi;
     trm_mpi_version_of_library(&mpi);
@@ -86,8 +89,9 @@ static void compose_open(arguments *args, const trm_mpirun_where *where)
         put(args, "--enable-recovery");
     put(args, "--oversubscribe");
     put_pair(args, "--bind-to", "none"); /* ranks divide the cores that they find themselves */
-    put_mca(args, "pml", "ob1");         /* the ways of messages whose behaviour at a rank's death is known */
-    put_mca(args, "btl", "self,vader,tcp");
+    put_mca(args, options, "pml",
+            "ob1"); /* the ways of messages whose behaviour at a rank's death is known */
+    put_mca(args, options, "btl", "self,vader,tcp");
     if (where->hosts)
         put_pair(args, "--host", where->hosts);
     if (where->hostfile)
@@ -125,7 +129,7 @@ static void compose(arguments *args, const trm_mpirun *self, const trm_mpirun_wh
     const trm_options *options = self->options;
     put(args, self->path);
     if (self->family == TRM_MPI_OPEN)
-        compose_open(args, where);
+        compose_open(args, options, where);
     else if (self->family == TRM_MPI_MPICH)
         compose_hydra(args, where);
     if (self->family == TRM_MPI_OPEN && wants_whole_hosts(options))

@@ -62,6 +62,9 @@ chmod +x "$work/few"
 title='a soft limit of 26 descriptors'
 run_job "$title" 0 -n 2 --mpirun-option "$work/few" wordcount "$work/input" -o "$work/few.out" && nothing_left "$title" && pass "$title"
 
+title='a parameter of Open MPI that the launcher would set, too'
+run_job "$title" 0 -n 2 --mpirun-option --mca --mpirun-option pml --mpirun-option ob1,cm wordcount "$work/input" -o "$work/mca.out" && pass "$title"
+
 # --- Launchers that do not match ------------------------------------------------------------------
 
 title='copies of the command, made by srun'
