@@ -295,9 +295,10 @@ static bool pass_rounded(text *a, text *b)
     bool whole = !memchr(a_begin, '.', a_len) && !memchr(b_begin, '.', b_len);
     if (whole || a_end < a->at || b_end < b->at || !(fabs(x - y) <= ROUNDING * fmax(fabs(x), fabs(y))))
         return false;
+    bool moved = a_end > a->at || b_end > b->at; /* else the difference is behind the numbers */
     a->at = a_end;
     b->at = b_end;
-    return true;
+    return moved;
 }
 
 /* Leaves both where they differ. */
@@ -368,8 +369,8 @@ static trm_status check_plainly(const test *self, trm_err *err)
 {
     int how = -1;
     ssize_t got = write(self->keeper_fd, "g", 1);
-    while (got > 0 && (got = read(self->keeper_fd, &how, sizeof how)) < 0 && errno == EINTR)
-        continue;
+    if (got > 0)
+        got = TEMP_FAILURE_RETRY(read(self->keeper_fd, &how, sizeof how));
     if (got == (ssize_t)sizeof how && how == 0) {
         trm_status status = self->trial.has_doubles ? TRM_OK : compare(self, "result", err);
         return status == TRM_OK ? compare(self, "totals", err) : status;
