@@ -153,7 +153,10 @@ static trm_status apply_entries(wal_state *self, const wal_record *record, trm_e
 
 static trm_status apply_hard_state(wal_state *self, trm_reader *reader, trm_err *err)
 {
-    trm_wal_hard_state hard = {trm_get_u64(reader), trm_get_u64(reader), trm_get_u64(reader)};
+    trm_wal_hard_state hard;
+    hard.term = trm_get_u64(reader);
+    hard.vote = trm_get_u64(reader);
+    hard.commit = trm_get_u64(reader);
     if (!trm_reader_done(reader) || hard.term < self->hard.term)
         return trm_err_set(err, TRM_ECORRUPT, "the term goes back from %llu to %llu",
                            (unsigned long long)self->hard.term, (unsigned long long)hard.term);
