@@ -37,7 +37,7 @@ static bool take_utf8(void)
 static bool wants_characters(const char *at)
 {
     for (; *at; at++) {
-        bool one = *at == '.' && at[1] != '*' && at[1] != '+'; /* any number of bytes is any number of them */
+        bool one = *at == '.' && at[1] != '*'; /* .* matches the same, by bytes or by characters */
         bool set = *at == '[' && at[1] && strchr("^:.=", at[1]);
         bool escape = *at == '\\' && at[1] >= 'A'; /* \w and the like */
         if (one || set || escape || (unsigned char)*at >= 0x80)

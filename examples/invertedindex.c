@@ -59,12 +59,14 @@ static int reduce(trm_task *task, const void *word, size_t word_len, trm_records
     size_t len = 0, between = strlen(separator);
     for (const trm_record *next; (next = next_document(documents, last)); len += next->len) {
         if (len + between + next->len > room) {
-            char *more = realloc(list, room = 2 * (len + between + next->len));
+            size_t wanted = 2 * (len + between + next->len);
+            char *more = realloc(list, wanted);
             if (!more) {
-                fprintf(stderr, "no memory for %zu bytes of documents\n", room);
+                fprintf(stderr, "no memory for %zu bytes of documents\n", wanted);
                 return -1;
             }
             list = more;
+            room = wanted;
         }
         if (len) {
             memcpy(list + len, separator, between);

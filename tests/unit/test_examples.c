@@ -245,8 +245,9 @@ static void grep_knows_characters(void **state)
 {
     static const char *const cases[][2] = {{"[\u00e4\u00f6]", "K\u00e4se\n"},
                                            {"^K.se$", "K\u00e4se\n"},
-                                           {"k\u00c4SE|fe", "K\u00e4se\nCafe\xff\n"}};
-    for (unsigned i = 0; i < 3; i++) {
+                                           {"k\u00c4SE|fe", "K\u00e4se\nCafe\xff\n"},
+                                           {"^K.+.+se|fe", "Cafe\xff\n"}};
+    for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         inputs[0] = temp_tree_text(&tree, "utf8", "K\u00e4se\nCaf\u00e9\nCafe\xff\nK\xe4se\n");
         job.spec.inputs_count = 1;
         load(BUILT("grep"));
