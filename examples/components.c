@@ -26,7 +26,7 @@ static int read_edge(trm_task *task, const trm_record *line)
     return 0;
 }
 
-/* To both of its nodes. */
+/* Emits the edge to both of its nodes. */
 static int show_edge(trm_task *task, const trm_record *edge)
 {
     trm_emit(task, edge->key, edge->key_len, edge->value, edge->len);

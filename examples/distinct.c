@@ -7,7 +7,7 @@ enum { DISTINCT, ALL };
 TRM_PARAM(uint64_t, field, 0, "the field to compare; 0: the whole line");
 TRM_PARAM(bool, lines, false, "write each distinct line or field once");
 
-static bool rows; /* of CSV are what counts: they are written as they are */
+static bool rows; /* keys are whole CSV rows, written unchanged */
 
 static int map(trm_task *task, const trm_record *line)
 {

@@ -21,9 +21,9 @@
 #include <sys/time.h>
 
 #define PIECE_BYTES (64u << 10)
-#define ATTEMPTS_MAX 1000u /* of a task, whose files are there */
+#define ATTEMPTS_MAX 1000u /* attempts per task that may leave files */
 #define KILL_SECONDS 5     /* after SIGTERM */
-#define SYNC_SECONDS 1     /* a command that took longer is worth a sync */
+#define SYNC_SECONDS 1     /* sync after a command that took this long */
 
 TRM_PARAM(const char *, command, NULL,
           "set by `trireme each COMMAND`, with {} for the line, {.} {/} {//} {/.} for parts of it, {#} for "
@@ -34,27 +34,27 @@ TRM_PARAM(double, timeout, 0, "seconds that a command may take; 0: no limit");
 TRM_PARAM(uint64_t, rounds, 0, "set by `trireme each`: how often the list has ended with failures");
 TRM_PARAM(uint64_t, list, 0, "set automatically: a checksum of the lines");
 
-enum { OUTPUT, LOG, FAILED, ERRORS }; /* the job's outputs, and the first byte of what map emits */
+enum { OUTPUT, LOG, FAILED, ERRORS }; /* the job's outputs; also the first byte of map's values */
 enum { COMMANDS_TOTAL, FAILED_TOTAL };
 
 typedef struct result {
     bool done;
-    unsigned attempt, round; /* in whose files it is; how often the list had been begun */
+    unsigned attempt, round; /* whose files hold the output; which pass over the list */
     int status, signal;
-    uint64_t at[2], len[2]; /* standard output and error there */
+    uint64_t at[2], len[2]; /* stdout and stderr within those files */
     double began, seconds;
     char host[64];
 } result;
 
-typedef struct kept { /* what the commands of an attempt print */
+typedef struct kept { /* saved stdout or stderr of an attempt's commands */
     uint64_t task;
     unsigned attempt;
     const char *kind;
-    int fd;              /* -1: nothing yet */
-    uint64_t len, known; /* of which the log knows */
+    int fd;              /* -1: not created yet */
+    uint64_t len, known; /* bytes written; bytes that the log refers to */
 } kept;
 
-static uint64_t more_tries; /* what the parameters say: see configure */
+static uint64_t more_tries; /* copies of the parameters: see configure */
 static double limit_s;
 static bool plain;        /* the command needs no shell */
 static const char **line; /* the list; line[lines] is its end */
@@ -102,22 +102,22 @@ static const char *read_list(void)
 
 /* ---- A command -------------------------------------------------------------------------------------- */
 
-/* What the shell would read otherwise than as words; without it no shell is needed. */
+/* Shell metacharacters. A command without them needs no shell. */
 #define SPECIAL "\"'\\$`|&;<>()*?[]#~=\n\t"
 #define HARMLESS "-+_.,:/@%0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-#define COMMAND_BYTES_MAX (128u << 10) /* Linux takes no longer argument */
+#define COMMAND_BYTES_MAX (128u << 10) /* Linux's limit for one argument */
 #define WORDS_MAX 64u
 #define MARKS 6u
 
 static const char *const marks[] = {"{}", "{.}", "{/}", "{//}", "{/.}", "{#}"};
-/* The command as the shell gets it: values are variables there, so that it never runs them. They come as
+/* The shell script refers to values through variables, so the shell never executes them. They arrive as
  * arguments, which functions and sourced scripts must not see. The second six are for $((…)): see `start`. */
 #define PROLOGUE                                                                                             \
     "_trm0=$1 _trm1=$2 _trm2=$3 _trm3=$4 _trm4=$5 _trm5=$6 _trm6=$7 _trm7=$8 _trm8=$9 _trm9=${10} "          \
     "_trm10=${11} _trm11=${12}; set --; "
 static char script[COMMAND_BYTES_MAX] = PROLOGUE;
 static char expanded[8 * COMMAND_BYTES_MAX];
-static size_t expanded_len; /* sizeof expanded: it is too long */
+static size_t expanded_len; /* sizeof expanded means overflow */
 
 static void put(const char *bytes, size_t len)
 {
@@ -129,7 +129,7 @@ static void put(const char *bytes, size_t len)
     expanded_len += len;
 }
 
-/* Of GNU parallel's. Returns how long the mark at `at` is; 0: there is none. */
+/* Expands the GNU parallel placeholder at `at`. Returns the placeholder's length, or 0 if there is none. */
 static size_t put_mark(const char *at, uint64_t number)
 {
     char digits[24];
@@ -162,7 +162,7 @@ static size_t put_mark(const char *at, uint64_t number)
     return mark;
 }
 
-/* From `at` up to a space, if `words`, or to the end. Returns where it ends. */
+/* Expands the text at `at` to its end or, if `words`, to the next space. Returns where it stopped. */
 static const char *expand(const char *at, uint64_t number, bool words)
 {
     while (*at && !(words && *at == ' ')) {
@@ -183,7 +183,7 @@ static unsigned find_mark(const char *at)
     return mark;
 }
 
-/* Writes `script`. Sets *marked if the command has a mark. */
+/* Writes `script`. Sets *marked if the command has a placeholder. */
 static const char *write_script(bool *marked)
 {
     static const char *const formats[] = {[SHELL_BARE] = "\"${_trm%u}\"",
@@ -212,7 +212,7 @@ static const char *write_script(bool *marked)
 }
 
 static program running;
-static volatile sig_atomic_t sent; /* to the command, since it took too long; 0: nothing */
+static volatile sig_atomic_t sent; /* last signal sent after a timeout; 0: none */
 
 static void on_alarm(int number)
 {
@@ -225,7 +225,7 @@ static void on_alarm(int number)
     errno = error;
 }
 
-/* An errno, or 0. */
+/* Returns 0 or an errno. */
 static int start(uint64_t number)
 {
     char *words[WORDS_MAX + 1] = {NULL}, *shell[4 + 2 * MARKS + 1] = {"/bin/sh", "-c", script, "sh"};
@@ -238,7 +238,7 @@ static int start(uint64_t number)
     if (count && count < WORDS_MAX && expanded_len < sizeof expanded &&
         program_begin(&running, words, false) == 0)
         return 0;
-    expanded_len = 0; /* what the shell knows itself, and what is not there: it says so */
+    expanded_len = 0; /* the shell also runs built-ins and reports missing programs */
     for (unsigned i = 0; i < 2 * MARKS && expanded_len < sizeof expanded; i++) {
         char *part = shell[4 + i] = expanded + expanded_len;
         put_mark(marks[i % MARKS], number);
@@ -277,13 +277,13 @@ static bool write_all(int fd, const char *bytes, size_t len)
 
 static bool keep(kept *to, const char *bytes, size_t len)
 {
-    if (len && to->fd < 0) /* most print nothing to one of them */
+    if (len && to->fd < 0) /* most commands leave one stream empty */
         to->fd = open_file(to->task, to->attempt, to->kind, O_WRONLY | O_CREAT | O_TRUNC);
     to->len += len;
     return !len || (to->fd >= 0 && write_all(to->fd, bytes, len));
 }
 
-/* False: what it prints cannot be kept. */
+/* Saves the running command's output. Returns false if that fails. */
 static bool attend(kept *out)
 {
     static char piece[PIECE_BYTES];
@@ -296,8 +296,8 @@ static bool attend(kept *out)
     return good;
 }
 
-/* Through pipes: a command that opens /dev/stdout would cut a file short, and what it has left in the
- * background would write into the next one's. False: what it prints cannot be kept. */
+/* Captures output through pipes: a command that opens /dev/stdout would truncate a file, and its background
+ * processes would write into the next command's output. Returns false if the output cannot be saved. */
 static bool run(uint64_t number, kept *out, result *one)
 {
     struct itimerval limit = {{KILL_SECONDS, 0},
@@ -328,13 +328,13 @@ static bool run(uint64_t number, kept *out, result *one)
     }
     one->seconds = now(CLOCK_MONOTONIC) - began;
     one->status = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
-    one->signal = WIFSIGNALED(status) ? WTERMSIG(status) : sent; /* it may end well, with half of its work */
+    one->signal = WIFSIGNALED(status) ? WTERMSIG(status) : sent; /* it may exit 0 after a timeout */
     return good;
 }
 
-/* ---- What is done ----------------------------------------------------------------------------------- */
+/* ---- Saved results ---------------------------------------------------------------------------------- */
 
-/* Of what an attempt's commands have printed. UINT64_MAX: it cannot be known. */
+/* Returns the size of an attempt's output file, or UINT64_MAX on error. */
 static uint64_t size_of(uint64_t task, unsigned attempt, const char *kind)
 {
     struct stat about;
@@ -351,8 +351,8 @@ static bool is_within(uint64_t at, uint64_t len, uint64_t all)
     return at <= all && len <= all - at;
 }
 
-/* A log line says of which line it is, and the rest. The last one may have been cut by a crash, and what the
- * command has printed may be lost by it. Returns 1; 0: there is no such log; -1: it cannot be read. */
+/* Each log line holds a line number and its result. A crash may have truncated the last line or lost a
+ * command's output. Returns 1, 0 if there is no such log, or -1 if it cannot be read. */
 static int read_log(uint64_t task, unsigned attempt, uint64_t first, uint64_t count, result *results)
 {
     int fd = open_file(task, attempt, "log", O_RDONLY);
@@ -394,7 +394,7 @@ static bool write_log(int fd, uint64_t number, const result *one)
     return write_all(fd, text, (size_t)len);
 }
 
-/* A command that fails is tried again; what it has printed then does not count. */
+/* Retries a failed command. Only the output of the last try counts. */
 static bool run_one(uint64_t number, kept *out, int log, result *one)
 {
     *one = (result){.done = true, .attempt = one->attempt, .round = round_now};
@@ -419,8 +419,8 @@ static bool run_one(uint64_t number, kept *out, int log, result *one)
     return true;
 }
 
-/* Reads what earlier attempts have done, and begins a log of its own if something is left. -1: nothing is;
- * -2: it cannot be known. */
+/* Reads the logs of earlier attempts, and creates a new log if commands remain. Returns its descriptor, -1 if
+ * no commands remain, or -2 on error. */
 static int begin_log(uint64_t task, uint64_t first, uint64_t count, result *results, unsigned *attempt)
 {
     int log = -1;
@@ -435,12 +435,12 @@ static int begin_log(uint64_t task, uint64_t first, uint64_t count, result *resu
             log = open_file(task, *attempt, "log", O_WRONLY | O_CREAT | O_EXCL | O_APPEND);
         if (there < 0 || (there == 0 && log < 0 && errno != EEXIST))
             return -2;
-        *attempt += there > 0; /* else somebody has begun it just now: it is there to be read */
+        *attempt += there > 0; /* after EEXIST, read the log that just appeared */
     }
     return log < 0 ? -2 : log;
 }
 
-/* Runs what is not done. */
+/* Runs the commands that have no result yet. */
 static int run_all(trm_task *task, uint64_t first, uint64_t count, result *results)
 {
     unsigned attempt;
@@ -457,7 +457,7 @@ static int run_all(trm_task *task, uint64_t first, uint64_t count, result *resul
         good = run_one(first + i, out, log, &results[i]);
     }
     int error = errno;
-    for (unsigned i = 0; i < 2 && !good; i++) /* others need the room: of these bytes no log tells */
+    for (unsigned i = 0; i < 2 && !good; i++) /* free the space of unlogged output */
         if (out[i].fd >= 0 && ftruncate(out[i].fd, (off_t)out[i].known))
             error = errno;
     if (!good)
@@ -491,7 +491,7 @@ static int hand_on_file(trm_task *task, uint64_t number, unsigned output, int fd
 
 static int hand_on(trm_task *task, uint64_t first, uint64_t count, const result *results)
 {
-    static int in[2] = {-1, -1}; /* kept over an emit that does not return */
+    static int in[2] = {-1, -1}; /* static, because an emit may not return */
     static const char failed = FAILED;
     static unsigned opened;
     opened = ATTEMPTS_MAX;
@@ -536,10 +536,10 @@ static int map(trm_task *task, const trm_record *nothing)
     }
     int failed = run_all(task, first, count, results) || hand_on(task, first, count, results);
     free(results);
-    return failed; /* 1: it may go better the next time */
+    return failed; /* 1: a retry may succeed */
 }
 
-/* As GNU parallel's --joblog has it. */
+/* Writes the header line of GNU parallel's --joblog. */
 static int begin(trm_task *task)
 {
     static const char head[] = "Seq\tHost\tStarttime\tJobRuntime\tSend\tReceive\tExitval\tSignal\tCommand";
@@ -563,7 +563,7 @@ static const char *configure(trm_job *job)
     more_tries = retries;
     limit_s = timeout;
     round_now = (unsigned)rounds;
-    rounds = retries = 0; /* with others it is the same job, and goes on */
+    rounds = retries = 0; /* so that the job resumes even if these change */
     timeout = 0;
     bool marked = false;
     const char *wrong = write_script(&marked);

@@ -23,17 +23,17 @@ TRM_PARAM(bool, count, false, "write no lines, only count them");
 
 static regex_t compiled;
 
-static char *text; /* a line with what is written before it; grows */
+static char *text; /* a line with its prefix; grows */
 static size_t text_room;
 
-/* Bytes that are no UTF-8 match nothing but are otherwise harmless. */
+/* Invalid UTF-8 bytes match nothing but are otherwise harmless. */
 static bool take_utf8(void)
 {
     return setlocale(LC_CTYPE, "C.UTF-8") || setlocale(LC_CTYPE, "en_US.UTF-8");
 }
 
-/* Whether characters of several bytes matter to the pattern. To most they do not, and regexec is up to three
- * times as fast when it need not know them. */
+/* Whether the pattern needs multibyte support. Most do not, and regexec is up to three times as fast without
+ * it. */
 static bool wants_characters(const char *at)
 {
     for (; *at; at++) {
@@ -67,7 +67,7 @@ static const char *configure(trm_job *job)
     return error ? why : NULL;
 }
 
-/* REG_STARTEND: the line may have zeros in it. */
+/* Uses REG_STARTEND because the line may contain zero bytes. */
 static bool matches(const trm_record *line)
 {
     regmatch_t range = {.rm_so = 0, .rm_eo = (regoff_t)line->len};

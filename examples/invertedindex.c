@@ -32,7 +32,7 @@ static int map(trm_task *task, const trm_record *line)
     return 0;
 }
 
-/* The next document that is not `last`; it becomes that. */
+/* Returns the next document that differs from `last`, and copies it to `last`. */
 static const trm_record *next_document(trm_records *documents, char last[4096])
 {
     const trm_record *next;

@@ -18,7 +18,7 @@ TRM_PARAM(bool, left_outer, false, "also write unmatched lines of left");
 TRM_PARAM(bool, right_outer, false, "also write unmatched lines of right");
 TRM_PARAM(bool, unpaired, false, "write only unmatched lines of left");
 
-/* The key is what the field says, the value the line without it: a separator before each of the others. */
+/* The key is the unquoted join field. The value is the other fields, each preceded by a separator. */
 static int map(trm_task *task, const trm_record *line)
 {
     uint64_t number = line->source == LEFT ? left_field : right_field;
@@ -39,7 +39,7 @@ static int map(trm_task *task, const trm_record *line)
     return 0;
 }
 
-/* The names of the columns, as a joined line has them. */
+/* Returns the column names of a joined line. */
 static const char *header(trm_task *task)
 {
     static char *made;
@@ -74,7 +74,7 @@ static const char *header(trm_task *task)
     return made;
 }
 
-static char *missing[2]; /* in the place of a side without a line: with --header its columns, empty */
+static char *missing[2]; /* filler for an unmatched side: empty columns with --header */
 
 static int setup(trm_task *task)
 {
@@ -93,10 +93,10 @@ static int setup(trm_task *task)
     return 0;
 }
 
-static char *kept; /* values of right, each with its zero; grows */
+static char *kept; /* values of right, each zero-terminated; grows */
 static size_t kept_room;
 
-/* Returns how long they are then; 0: there is no memory. */
+/* Appends `value` to `kept`. Returns the new length, or 0 if out of memory. */
 static size_t keep(size_t kept_len, const char *value)
 {
     size_t len = strlen(value) + 1;
@@ -111,7 +111,7 @@ static size_t keep(size_t kept_len, const char *value)
     return kept_len + len;
 }
 
-/* The key as a field again. */
+/* Turns the key back into a field, with CSV quotes if needed. */
 static const char *write_field(const char *key, size_t *len)
 {
     static char field[2 * TRM_KEY_BYTES_MAX + 2];

@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define COLUMNS_MAX 30 /* a fold may have 32 numbers */
+#define COLUMNS_MAX 30 /* a folded value has at most 32 numbers */
 
 TRM_PARAM(uint64_t, k, 8, "number of centres");
 TRM_PARAM(uint64_t, columns, 2, "coordinates per point");
@@ -40,7 +40,8 @@ static int read_point(trm_task *task, const trm_record *line)
     return 0;
 }
 
-/* Those that are first by a number that has nothing to do with where they lie. */
+/* Gives each point a pseudo-random number independent of its coordinates. The k lowest become the initial
+ * centres. */
 static int draw_lot(trm_task *task, const trm_record *point)
 {
     struct {
@@ -109,7 +110,7 @@ static int find_nearest(trm_task *task, const trm_record *point)
     uint64_t nearest = 0;
     for (uint64_t i = 0; i < count; i++) {
         double far = distance(point->value, centres[i].at);
-        /* They come in no order of their own. */
+        /* Centres arrive in arbitrary order, so break ties by number. */
         if (far < least || (far == least && centres[i].number < centres[nearest].number)) {
             least = far;
             nearest = i;
@@ -135,7 +136,7 @@ static int move_centre(trm_task *task, const void *number, size_t number_len, tr
 
 /* ---- Jobs -------------------------------------------------------------------------------------- */
 
-/* How many numbers there are is a parameter: set_rows makes them anew. */
+/* The number of columns is a parameter, so set_rows rewrites these. */
 static char point_row[8] = "2f", drawn_row[16] = "<u2f", sum_row[8] = "3f";
 
 static const char *set_rows(trm_job *job)

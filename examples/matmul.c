@@ -35,7 +35,7 @@ static int give_to_all(trm_task *task, const trm_record *row)
     return 0;
 }
 
-/* Returns how many rows there were, `room` at most. */
+/* Copies up to `room` rows to `out` and returns their count. */
 static uint64_t take_rows(trm_records *values, unsigned source, double *out, uint64_t room)
 {
     const trm_record *row;

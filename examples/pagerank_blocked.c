@@ -22,7 +22,7 @@ TRM_PARAM(double, spare, 0, "set by the driver: the share that each page gets fr
 #define PAGES (1u << 28) /* at most: 2 GB of sums per executor */
 #define BLOCK 2048u      /* pages per key */
 #define BATCH 1024u      /* links per value */
-#define AHEAD 32u        /* links whose sums are on their way from memory */
+#define AHEAD 32u        /* prefetch distance, in links */
 #define NO_PAGE NAN      /* the rank of a number that no link mentions */
 
 typedef struct __attribute__((packed)) edge {
@@ -38,7 +38,7 @@ typedef struct batch {
 /* ---- A task's memory: one item per block ------------------------------------------------- */
 
 static void *items;
-static size_t capacity_bytes; /* later tasks of this process use the memory again */
+static size_t capacity_bytes; /* later tasks of this process reuse the memory */
 static uint64_t blocks;
 
 static int clear_items(trm_task *task)
@@ -47,7 +47,7 @@ static int clear_items(trm_task *task)
     return 0;
 }
 
-/* Adds items of zeros, up to the block of `page`. */
+/* Appends zeroed items, up to the block of `page`. */
 static int extend(trm_task *task, uint32_t page, size_t item_bytes)
 {
     size_t used = blocks * item_bytes, needed = (page / BLOCK + 1) * item_bytes;

@@ -19,17 +19,17 @@
 #include <time.h>
 #include <unistd.h>
 
-#define PROGRAM_LOOK_MS 50 /* while nothing moves: has it ended, and others keep its pipes open? */
+#define PROGRAM_LOOK_MS 50 /* poll for its exit: its children may keep the pipes open */
 #define PROGRAM_REST_NS 1000000000
 #define PROGRAM_TRIES 10
 
 typedef struct program {
-    pid_t pid;        /* 0: none runs */
+    pid_t pid;        /* 0: not running */
     int fd[3];        /* our ends of its pipes; -1: closed */
-    bool ended, last; /* `status` is known; what is in the pipes now is all … */
-    int left[3];      /* … so many bytes */
-    int status;       /* of waitpid */
-    int64_t given_up; /* when others lose the pipes */
+    bool ended, last; /* `status` is valid; draining the pipes a last time */
+    int left[3];      /* with `last`: bytes still to read from each pipe */
+    int status;       /* from waitpid */
+    int64_t given_up; /* deadline for output of background processes, in ns */
 } program;
 
 static inline int64_t program_now_ns(void)
@@ -39,11 +39,11 @@ static inline int64_t program_now_ns(void)
     return (int64_t)time.tv_sec * 1000000000 + time.tv_nsec;
 }
 
-/* After a call on a file that has failed: whether to try it again, as a busy file server needs it. */
+/* Whether to retry a failed file operation, as busy file servers require. Sleeps before it returns true. */
 static inline bool program_try_again(unsigned *tries)
 {
     bool passes = errno == EINTR || errno == EIO || errno == ESTALE || errno == ETIMEDOUT ||
-                  (errno == ENOSPC && *tries < 2); /* a full disk stays so */
+                  (errno == ENOSPC && *tries < 2); /* a full disk tends to stay full */
     if (!passes || ++*tries == PROGRAM_TRIES)
         return false;
     usleep(1000u << *tries);
@@ -57,11 +57,11 @@ static inline void program_close(int *fd)
     *fd = -1;
 }
 
-/* Without `reads` it has the standard input of this process. Returns an errno, or 0. */
+/* Starts the program. Without `reads` it inherits standard input. Returns 0 or an errno. */
 static inline int program_begin(program *self, char *const *words, bool reads)
 {
     int theirs[3] = {-1, -1, -1};
-    volatile int error = 0; /* the child's, too */
+    volatile int error = 0; /* shared with the vfork child */
     *self = (program){.fd = {-1, -1, -1}};
     for (int i = reads ? 0 : 1; i < 3 && !error; i++) {
         int ends[2];
@@ -72,8 +72,7 @@ static inline int program_begin(program *self, char *const *words, bool reads)
             theirs[i] = ends[i != 0];
         }
     }
-    if (!error &&
-        (self->pid = vfork()) == 0) { /* fork copies what a large process has, posix_spawn is slower */
+    if (!error && (self->pid = vfork()) == 0) { /* fork is costly in a large process; posix_spawn is slower */
         for (int i = 0; i < 3; i++)
             if (theirs[i] >= 0)
                 dup2(theirs[i], i);
@@ -96,8 +95,8 @@ static inline int program_begin(program *self, char *const *words, bool reads)
     return error;
 }
 
-/* Waits until it has written something or, with `gives`, reads something; not for ever. Sets ready[0] if it
- * reads, and the others if program_take has something to take. */
+/* Waits, with a timeout, until the program has output or, if `gives`, accepts input. Sets ready[0] if it
+ * accepts input, and ready[1] and ready[2] if program_take can read that output. */
 static inline void program_wait(program *self, bool gives, bool ready[3])
 {
     struct pollfd fds[] = {{.fd = gives ? self->fd[0] : -1, .events = POLLOUT},
@@ -110,7 +109,7 @@ static inline void program_wait(program *self, bool gives, bool ready[3])
     }
     int count = poll(fds, 3, self->last ? 0 : PROGRAM_LOOK_MS);
     if (!self->ended && waitpid(self->pid, &self->status, WNOHANG) == self->pid) {
-        self->ended = true; /* all that it has written itself is in the pipes by now */
+        self->ended = true; /* all its own output is in the pipes by now */
         self->given_up = program_now_ns() + PROGRAM_REST_NS;
     }
     for (int i = 0; i < 3; i++) {
@@ -120,7 +119,7 @@ static inline void program_wait(program *self, bool gives, bool ready[3])
     }
 }
 
-/* Of output 1 or 2. Returns how much it was, and closes what has no more. */
+/* Reads from output 1 or 2 and returns the byte count. Closes the pipe at EOF or on error. */
 static inline size_t program_take(program *self, int output, char *into, size_t room)
 {
     ssize_t got = read(self->fd[output], into, room);
@@ -131,8 +130,8 @@ static inline size_t program_take(program *self, int output, char *into, size_t 
     return got > 0 ? (size_t)got : 0;
 }
 
-/* Sends the signal to it and to all that it has started; false: none of them is left. This process leaves
- * their group for that long. A program may have made a group of its own, as timeout(1) does. */
+/* Signals the program and its descendants; returns false if none is left. This process leaves their process
+ * group meanwhile. A program may have created its own group, as timeout(1) does. */
 static inline bool program_signal(const program *self, int number)
 {
     bool left = setpgid(0, getppid()) == 0, any = left && kill(-getpid(), number) == 0;
@@ -143,7 +142,7 @@ static inline bool program_signal(const program *self, int number)
     return any;
 }
 
-/* Waits for its end. Returns its status, as of waitpid. */
+/* Waits for the program to exit and returns its waitpid status. */
 static inline int program_end(program *self)
 {
     for (int i = 0; i < 3; i++)

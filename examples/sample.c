@@ -24,14 +24,14 @@ static uint64_t draw(const trm_record *line)
 
 static int map_fraction(trm_task *task, const trm_record *line)
 {
-    line->data[line->len] = '\n'; /* in the place of the zero */
+    line->data[line->len] = '\n'; /* replaces the terminating zero */
     if ((double)(draw(line) >> 11) * 0x1p-53 < fraction)
         trm_emit(task, "", 0, line->data, line->len + 1);
     return 0;
 }
 
-/* Lines whose number begins with fewer than `zeros` zero bits are too late: this task has had n that are
- * smaller. */
+/* map drops lines whose number has fewer than `zeros` leading zero bits: this task has already seen n smaller
+ * ones. */
 static unsigned zeros;
 static uint64_t smaller;
 

@@ -7,23 +7,23 @@
 #include <string.h>
 
 #define SHELL_NESTING_MAX 32u
-#define SHELL_BETWEEN " \t\n;&|<>()" /* words */
+#define SHELL_BETWEEN " \t\n;&|<>()" /* word separators */
 
 typedef enum shell_quotes {
-    SHELL_BARE, /* also in $(…), (…) and `…`, whatever is around these */
+    SHELL_BARE, /* also in $(…), (…) and `…`, whatever surrounds them */
     SHELL_SINGLE,
     SHELL_DOUBLE,
     SHELL_SUM,     /* $((…)) */
-    SHELL_HERE,    /* the lines of <<WORD … */
-    SHELL_VERBATIM /* … and of <<'WORD' */
+    SHELL_HERE,    /* the body of <<WORD */
+    SHELL_VERBATIM /* the body of <<'WORD' */
 } shell_quotes;
 
 typedef struct shell_reader {
     const char *text;
     unsigned depth;
-    shell_quotes open[SHELL_NESTING_MAX]; /* open[depth] is the innermost … */
-    char closer[SHELL_NESTING_MAX];       /* … and ends with this */
-    const char *word;                     /* of a here-document that has not ended; NULL: none */
+    shell_quotes open[SHELL_NESTING_MAX]; /* open[depth] is the innermost */
+    char closer[SHELL_NESTING_MAX];       /* the character that closes each level */
+    const char *word;                     /* delimiter of the open here-document, or NULL */
     bool tabs;                            /* <<-WORD */
 } shell_reader;
 
@@ -34,7 +34,8 @@ static inline void shell_open(shell_reader *self, shell_quotes quotes, char clos
     self->closer[self->depth] = closer;
 }
 
-/* At the begin of a line of a here-document, which may be its first, and its last. */
+/* Handles the start of a here-document line: opens the document at its first line, and closes it at the
+ * delimiter. */
 static inline void shell_here(shell_reader *self, const char *line)
 {
     size_t quoted = strspn(self->word, "'\"\\"), len = strcspn(self->word + quoted, SHELL_BETWEEN "'\"");
@@ -47,7 +48,7 @@ static inline void shell_here(shell_reader *self, const char *line)
     }
 }
 
-/* Reads the byte at `at`, and those that belong to it. Returns where the next one is. */
+/* Consumes the byte or token at `at` and returns the position after it. */
 static inline const char *shell_step(shell_reader *self, const char *at)
 {
     shell_quotes now = self->open[self->depth];

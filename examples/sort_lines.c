@@ -26,7 +26,7 @@ static struct field {
 } fields[FIELDS_MAX];
 static unsigned fields_count;
 
-static unsigned char made[TRM_KEY_BYTES_MAX + 1], flip; /* flip: 255 turns the order round */
+static unsigned char made[TRM_KEY_BYTES_MAX + 1], flip; /* flip: 255 reverses the order */
 static size_t made_len;
 
 static void put(int byte)
@@ -46,7 +46,7 @@ static void put_text(const char *at, const char *end)
     put(0);
 }
 
-/* The number at the begin of a text, of any length; without one 0. */
+/* Encodes the number, of any length, at the start of the text. A missing number counts as 0. */
 static void put_number(const char *at, const char *end)
 {
     while (at < end && isblank((unsigned char)*at))
@@ -57,7 +57,7 @@ static void put_number(const char *at, const char *end)
     const char *point = at;
     while (point < end && isdigit((unsigned char)*point))
         point++;
-    const char *last = point; /* zeros at the end of a fraction say nothing */
+    const char *last = point; /* excludes the fraction's trailing zeros */
     for (const char *i = point + 1; i < end && *point == '.' && isdigit((unsigned char)*i); i++)
         last = *i != '0' ? i + 1 : last;
     negative = negative && last > at;
@@ -93,7 +93,7 @@ static int map(trm_task *task, const trm_record *line)
     }
     if (made_len == TRM_KEY_BYTES_MAX)
         return trm_fail(task, "the fields to sort by are too long: \"%.80s\"", line->data);
-    line->data[line->len] = '\n'; /* in the place of the zero */
+    line->data[line->len] = '\n'; /* replaces the terminating zero */
     trm_emit(task, made, made_len, line->data, line->len + 1);
     return 0;
 }

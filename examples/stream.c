@@ -30,23 +30,23 @@ TRM_PARAM(const char *, totals, "", "A,B: lines \"reporter:counter:GROUP,A,N\" o
 TRM_PARAM(uint64_t, files, 0, "set automatically: a checksum of the files that the commands name");
 
 static const struct ready_made {
-    const char *name, *value; /* a row */
+    const char *name, *value; /* value: a row format */
     void (*fold)(void *into, const void *value);
 } ready_made[] = {
     {"count", "u", trm_sum}, {"sum", "f", trm_sum}, {"min", "f", trm_min}, {"max", "f", trm_max}};
 
-static const struct ready_made *ready; /* the one that reduces; NULL: a command, or nothing */
+static const struct ready_made *ready; /* the built-in reduce in use, or NULL */
 static const char *commands[3];        /* map, reduce, combine; "": there is none */
-static bool whole_files, blocks;       /* what a record is; else one of --records, without its last newline */
-static const char *delimiter;          /* that a map gets behind each record … */
-static size_t delimiter_len;           /* … but none behind those of so many bytes */
-static bool begun;                     /* a program of this task: it runs, or has had enough */
-static char file[PATH_MAX];            /* that it gets … */
-static char *columns;                  /* … and the names of its columns (--header); NULL: none */
-static uint64_t files_stamp;           /* sizes and times of what `files` is the checksum of */
+static bool whole_files, blocks;       /* record type; if neither: --records, without final newline */
+static const char *delimiter;          /* appended to each record sent to the map */
+static size_t delimiter_len;           /* 0 for fixed-size records */
+static bool begun;                     /* this task has started a program, which may have exited */
+static char file[PATH_MAX];            /* the current input file */
+static char *columns;                  /* its column names (--header), or NULL */
+static uint64_t files_stamp;           /* hash of sizes and mtimes of the files in `files` */
 
-/* A map and its combiner, as $0 and $1. The shell itself tells how the last command of a pipe ended, and no
- * other. */
+/* Runs a map ($0) and its combiner ($1). It collects each exit status itself, because the shell reports only
+ * that of a pipeline's last command. */
 static const char combined[] = "exec 4>&1; set -- \"$1\" $({"
                                "  { (eval \"$0\") 3>&- 4>&-; echo --map $? >&3; } |"
                                "  { LC_ALL=C sort -s -S 64M -t '\t' -k 1,1 3>&- 4>&-; echo sort $? >&3; } |"
@@ -57,11 +57,11 @@ static const char combined[] = "exec 4>&1; set -- \"$1\" $({"
 typedef struct text {
     char *data;
     size_t begin, end, room;
-    size_t searched; /* so many bytes from `begin` on have no newline */
+    size_t searched; /* bytes from `begin` known to have no newline */
 } text;
 
 static program running = {.fd = {-1, -1, -1}};
-static text from, words, to; /* the program's lines, its standard error, what reduce is to get */
+static text from, words, to; /* buffers for the program's stdout, stderr and stdin */
 
 /* ---- Lines --------------------------------------------------------------------------------------- */
 
@@ -83,7 +83,8 @@ static bool reserve(text *self, size_t more)
     return true;
 }
 
-/* Whole lines; the last one, too, if no more comes. `use` may leave the task: a line is taken before that. */
+/* Passes each complete line to `use`; with `all` an unterminated last line too. `use` may not return, so each
+ * line is consumed before the call. */
 static void take_lines(trm_task *task, text *self, bool all,
                        void (*use)(trm_task *task, char *line, size_t len))
 {
@@ -100,10 +101,10 @@ static void take_lines(trm_task *task, text *self, bool all,
     }
 }
 
-/* The same of pairs. */
+/* Like take_lines, but emits binary pairs. */
 static void take_pairs(trm_task *task, text *self, bool all)
 {
-    uint32_t lens[2]; /* little-endian, as all that Trireme runs on */
+    uint32_t lens[2]; /* little-endian, like all supported hosts */
     while (self->end - self->begin >= sizeof lens) {
         char *key = self->data + self->begin + sizeof lens;
         memcpy(lens, key - sizeof lens, sizeof lens);
@@ -153,7 +154,7 @@ static void take_output(trm_task *task, bool all)
         take_lines(task, &from, all, emit_line);
 }
 
-/* "reporter:counter:GROUP,NAME,N", as Hadoop has it; all else is for people. */
+/* Handles Hadoop's "reporter:counter:GROUP,NAME,N" and copies other lines to standard error. */
 static void hear_line(trm_task *task, char *line, size_t len)
 {
     static const char counter[] = "reporter:counter:";
@@ -182,7 +183,7 @@ static void take_words(trm_task *task, bool all)
 
 /* ---- The program --------------------------------------------------------------------------------------- */
 
-/* What is there. */
+/* Reads the available output into `into` and calls `use`. */
 static int take(trm_task *task, int output, text *into, void (*use)(trm_task *task, bool all))
 {
     if (!reserve(into, PIPE_BYTES + 1)) {
@@ -194,7 +195,7 @@ static int take(trm_task *task, int output, text *into, void (*use)(trm_task *ta
     return 0;
 }
 
-/* Who ends before it has read everything, as head does, wants no more. */
+/* Writes to the program. If it exited early, as head does, closes its input. */
 static void give(const char **data, size_t *len)
 {
     ssize_t wrote = write(running.fd[0], *data, *len);
@@ -236,7 +237,7 @@ static int start(const trm_task *task)
     const char *command = commands[task->reducing];
     const char *combiner = task->reducing || !combine[0] ? NULL : combine;
     const char *arguments[] = {"/bin/sh", "-c", combiner ? combined : command, command, combiner, NULL};
-    signal(SIGPIPE, SIG_IGN); /* ours alone: the program is to end when nobody reads it */
+    signal(SIGPIPE, SIG_IGN); /* this process only: the program keeps SIGPIPE */
     int error = program_begin(&running, (char **)(uintptr_t)arguments, true);
     if (error) {
         fprintf(stderr, "cannot start a process for '%s': %s\n", command, strerror(error));
@@ -249,7 +250,7 @@ static int start(const trm_task *task)
     return 0;
 }
 
-/* Of an attempt that has failed. */
+/* Cleans up after a failed attempt. */
 static void abandon(void)
 {
     if (running.pid) {
@@ -260,7 +261,7 @@ static void abandon(void)
     from.searched = words.searched = 0;
 }
 
-/* What the shell means by it. */
+/* Explains the shell's special exit statuses. */
 static const char *explain(int status)
 {
     return status == 126   ? ": a program is not executable (try chmod +x)"
@@ -293,16 +294,17 @@ static int finish(trm_task *task)
     else
         trm_fail(task, "%.400s%s'%.300s' ended with status %d%s", of, *of ? ": " : "", command,
                  WEXITSTATUS(status), explain(WEXITSTATUS(status)));
-    return 1; /* it may go better the next time */
+    return 1; /* a retry may succeed */
 }
 
-/* Who has closed its input, or has died, gets no more: its status is known before the rest is read. */
+/* If the program has closed its input or died, collects its status now, before the task reads the remaining
+ * records. */
 static int go_on(trm_task *task)
 {
     return running.pid && running.fd[0] < 0 ? finish(task) : 0;
 }
 
-/* ---- Which programs ------------------------------------------------------------------------------------ */
+/* ---- Detecting changed programs ---------------------------------------------------------------------- */
 
 static uint64_t mix(uint64_t hash, const void *bytes, size_t len)
 {
@@ -311,8 +313,8 @@ static uint64_t mix(uint64_t hash, const void *bytes, size_t len)
     return hash;
 }
 
-/* What is in the file, or only what tells that it may have changed. Not of the system's own: another host may
- * have another version. */
+/* Hashes a file's content, or only its size and mtime. Skips system files, whose versions may differ between
+ * hosts. */
 static uint64_t mix_file(uint64_t hash, const char *name, size_t len, bool content)
 {
     char path[PATH_MAX];
@@ -339,8 +341,8 @@ static uint64_t mix_file(uint64_t hash, const char *name, size_t len, bool conte
     return hash;
 }
 
-/* Of every file that a word of a command names: a script, a program, a list of words that it reads. Within
- * quotes a name may have spaces. */
+/* Hashes every file that a word of a command names, such as a script, a program or a word list. Quoted names
+ * may contain spaces. */
 static uint64_t sum_files(bool content)
 {
     uint64_t hash = 0xcbf29ce484222325u;
@@ -362,7 +364,7 @@ static uint64_t sum_files(bool content)
     return hash;
 }
 
-/* A line in two parts. Many go together. */
+/* Buffers a line given in two parts, and flushes the buffer when it is full. */
 static int put_line(trm_task *task, const void *first, size_t first_len, const void *rest, size_t rest_len)
 {
     size_t ends = task->reducing ? !pairs : delimiter_len;
@@ -444,17 +446,17 @@ static int begin(trm_task *task)
     begun = false;
     if (!commands[task->reducing][0])
         return 0;
-    if (sum_files(false) != files_stamp && sum_files(true) != files) /* a model may be large */
+    if (sum_files(false) != files_stamp && sum_files(true) != files) /* stat first: files may be large */
         return trm_fail(task,
                         "a file named in '%s' has changed since the job began: restore it, or start again "
                         "with --overwrite",
                         commands[task->reducing]);
     snprintf(number, sizeof number, "%" PRIu64, task->index);
     setenv("TRIREME_TASK", number, 1);
-    return task->reducing ? start(task) : 0; /* a map's begins with the first record: it gets its names */
+    return task->reducing ? start(task) : 0; /* a map needs the first record's path and header */
 }
 
-/* A program that goes on, or a new one: for a file of its own, or of other columns. */
+/* Keeps the current program, or starts a new one if each file gets its own or the columns differ. */
 static int start_for(trm_task *task, const char *path)
 {
     if (begun && !whole_files && strcmp(file, path) == 0)

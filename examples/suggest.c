@@ -74,7 +74,7 @@ static int leave_strangers(trm_task *task, const void *pair, size_t len, trm_rec
     return 0;
 }
 
-/* They arrive by what they have in common. */
+/* Strangers arrive sorted by their number of common acquaintances, highest first. */
 static int choose(trm_task *task, const void *person, size_t len, trm_records *strangers)
 {
     const trm_record *next;

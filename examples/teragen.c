@@ -42,7 +42,8 @@ static void make_record(char *out, uint64_t number)
 
 static int map(trm_task *task, const trm_record *none)
 {
-    uint64_t share = records / task->count, more = records % task->count; /* so many tasks make one more */
+    /* `more` tasks make one extra record */
+    uint64_t share = records / task->count, more = records % task->count;
     uint64_t first = share * task->index + (task->index < more ? task->index : more);
     uint64_t end = first + share + (task->index < more), checksum = 0;
     (void)none;
@@ -53,7 +54,7 @@ static int map(trm_task *task, const trm_record *none)
         trm_emit(task, out, KEY_BYTES, out + KEY_BYTES, RECORD_BYTES - KEY_BYTES);
     }
     trm_add(task, RECORDS, (double)(end - first));
-    trm_add(task, CHECKSUM, (double)(checksum >> 32 << 32)); /* in two: a double has 53 bits */
+    trm_add(task, CHECKSUM, (double)(checksum >> 32 << 32)); /* two halves: a double has 53 bits */
     trm_add(task, CHECKSUM, (double)(uint32_t)checksum);
     return 0;
 }

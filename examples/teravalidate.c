@@ -21,17 +21,17 @@ TRM_PARAM(uint64_t, records, 0, "with strict: the expected number of records; 0:
 TRM_PARAM(const char *, checksum, "", "with strict: the expected checksum");
 
 typedef struct summary {
-    uint64_t offset; /* in the file, of the first record */
+    uint64_t offset; /* file offset of the first record */
     uint64_t records, checksum, duplicate_keys;
-    uint64_t errors;   /* records below the one before */
-    uint64_t error_at; /* where the first of them begins in its file */
+    uint64_t errors;   /* records that sort before their predecessor */
+    uint64_t error_at; /* file offset of the first such record */
     char first[KEY_BYTES], last[KEY_BYTES];
-    char path[4096]; /* terminated; only so much of it travels */
+    char path[4096]; /* zero-terminated; only the used part is emitted */
 } summary;
 
 /* ---- map --------------------------------------------------------------------------------- */
 
-static summary piece; /* of the records since setup or the begin of a file; none: records is 0 */
+static summary piece; /* since setup or the start of a file; empty if records is 0 */
 
 static int setup(trm_task *task)
 {
@@ -110,7 +110,7 @@ static int reduce(trm_task *task, const void *key, size_t key_len, trm_records *
     }
     for (unsigned i = 0; i < COUNTS; i++) {
         trm_emitf(task, names[i], strlen(names[i]), "%" PRIu64, found[i]);
-        trm_add(task, i, (double)(found[i] >> 32 << 32)); /* in two: a double has 53 bits */
+        trm_add(task, i, (double)(found[i] >> 32 << 32)); /* two halves: a double has 53 bits */
         trm_add(task, i, (double)(uint32_t)found[i]);
     }
     return strict ? judge(task, found) : 0;

@@ -37,7 +37,7 @@ static int pass_on(trm_task *task, trm_records *items, size_t skip, bool ends)
 {
     const trm_record *item;
     for (uint64_t i = 0; i < n && (item = trm_next(items)); i++) {
-        item->data[item->len] = '\n'; /* in the place of the zero */
+        item->data[item->len] = '\n'; /* replaces the terminating zero */
         trm_emit(task, "", 0, item->data + skip, item->len - skip + ends);
     }
     return 0;
@@ -55,7 +55,7 @@ static int reduce(trm_task *task, const void *key, size_t key_len, trm_records *
     return pass_on(task, items, sizeof(double), quotes); /* without the number */
 }
 
-/* A row of CSV is written as it is, whatever is in its quotes. */
+/* Writes CSV rows raw, so that quoted fields stay unchanged. */
 static const char *configure(trm_job *job)
 {
     const char *wrong = check_separator(job);

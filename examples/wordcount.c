@@ -19,7 +19,7 @@ _Static_assert(STEP_BYTES <= TRM_PAD_BYTES, "a step may begin at a block's end")
 
 TRM_PARAM(bool, lower, false, "count words as if they were in lower case");
 
-/* The bit of a byte is 1 where it is a letter or digit, the first byte's the lowest. */
+/* Returns one bit per byte, set for letters and digits. Bit 0 is the first byte. */
 #if defined(__SSE2__)
 static inline uint64_t word_bits(const char *step)
 {
@@ -60,11 +60,11 @@ static void make_lower(char *text, size_t len)
     }
 }
 
-/* The words of a block; what is in front of it and behind it ends words. Each bit of `begins` is a byte that
- * begins a word, each of `ends` one right behind a word, and they alternate. */
+/* Emits the words of a block; the block's edges are word boundaries. `begins` marks the first byte of each
+ * word and `ends` the byte after it, so their bits alternate. */
 static void find_words(trm_task *task, const char *text, size_t len)
 {
-    const char *begin = text; /* of the word that is to end next */
+    const char *begin = text; /* start of the current word */
     uint64_t before = 0;      /* the last bit of the step before */
     for (size_t at = 0; at <= len; at += STEP_BYTES) {
         uint64_t bits = word_bits(text + at);

@@ -22,10 +22,10 @@
 #define BLOCK_BYTES_MIN 26u /* header, an empty deflate block, trailer */
 #define BLOCK_UNPACKED_MAX 65536u
 #define ZSTD_FRAME 0xfd2fb528u
-#define ZSTD_SKIPPED 0x184d2a50u /* and the next 15 */
+#define ZSTD_SKIPPED 0x184d2a50u /* first of 16 magics of skippable frames */
 #define ZSTD_FRAME_BYTES_MAX (64u << 20)
 
-/* A window on the file, which only moves on. */
+/* A read buffer that only moves forward in the file. */
 typedef struct window {
     const trm_plan_file *file;
     int fd;
@@ -34,7 +34,7 @@ typedef struct window {
     uint8_t bytes[WINDOW_BYTES];
 } window;
 
-/* `len` bytes of the file; NULL: they are not there, or cannot be read. */
+/* Returns `len` bytes at offset `at`, or NULL past the end or on a read error. */
 static const uint8_t *look_at(window *self, uint64_t at, size_t len)
 {
     if (at + len > self->file->bytes)
@@ -56,7 +56,7 @@ bool trm_block_begins(const uint8_t *head, size_t len)
 }
 
 typedef struct block {
-    uint64_t bytes, held; /* in the file, and in what it holds */
+    uint64_t bytes, held; /* compressed and uncompressed size */
 } block;
 
 static bool look_at_bgzf(window *on, uint64_t at, block *out)
@@ -70,9 +70,9 @@ static bool look_at_bgzf(window *on, uint64_t at, block *out)
     return end && out->held <= BLOCK_UNPACKED_MAX;
 }
 
-/* A frame of zstd, with those in front of it that hold nothing (RFC 8878, 3.1). pzstd says in such a one how
- * long the next is. Others are followed block by block: not for long, or a file of one frame would be read
- * for nothing. */
+/* Measures a zstd frame together with the skippable frames before it (RFC 8878, 3.1). pzstd stores the
+ * frame's length in a skippable frame. Otherwise this walks the block headers, up to a limit, to avoid
+ * reading all of a single-frame file for nothing. */
 static bool look_at_zstd(window *on, uint64_t at, block *out)
 {
     static const uint8_t content_bytes[] = {0, 2, 4, 8}, dictionary_bytes[] = {0, 1, 2, 4};
@@ -141,15 +141,15 @@ void trm_blocks_find(const trm_plan_file *file, uint64_t *at, uint64_t *unpacked
     free(on);
 }
 
-/* ---- Unpacking ---------------------------------------------------------------------------------------- */
+/* ---- Decompression ----------------------------------------------------------------------------------- */
 
 typedef struct unpacker {
-    z_stream gzip; /* its next_in, avail_in and avail_out are those of zstd, too */
+    z_stream gzip; /* zstd also uses its next_in, avail_in and avail_out */
     void *zstd;    /* a ZSTD_DCtx; NULL: the file is in gzip */
     uint8_t in[PIECE_BYTES], out[PIECE_BYTES];
 } unpacker;
 
-/* Fills `out` anew. TRM_EOF: a block has ended. TRM_EINPUT. */
+/* Refills `out`. Returns TRM_EOF at the end of a block, TRM_EINPUT for corrupt data. */
 static trm_status unpack(unpacker *self)
 {
     z_stream *stream = &self->gzip;
@@ -172,7 +172,7 @@ static trm_status unpack(unpacker *self)
     return result == Z_OK ? TRM_OK : TRM_EINPUT;
 }
 
-/* TRM_EIO with errno. */
+/* After TRM_EIO, errno has the cause. */
 static trm_status measure(unpacker *self, int fd, uint64_t *at, uint64_t end, uint32_t lines,
                           trm_blocks_held *held)
 {

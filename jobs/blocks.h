@@ -13,22 +13,22 @@
 
 #define TRM_BLOCKS_UNKNOWN UINT64_MAX
 
-/* Whether a block of BGZF begins so; `len` of at least 16 bytes are enough. */
+/* Whether `head` is the start of a BGZF block. Needs at least 16 bytes. */
 bool trm_block_begins(const uint8_t *head, size_t len);
 
-/* `at`: `count` places inside the file, in order, in the space of all files of the plan. Each is moved to the
- * block that begins there, or to the next one, and unpacked[i] becomes what the blocks before it hold, in
- * bytes, or TRM_BLOCKS_UNKNOWN; behind the last block, or where the file is damaged, to the file's end. Any
- * thread. */
+/* `at` holds `count` ascending offsets inside the file, counted across all files of the plan. Rounds each up
+ * to the start of a block, and sets unpacked[i] to the uncompressed bytes before it, or TRM_BLOCKS_UNKNOWN.
+ * Offsets past the last block's start, or past damage, move to the end of the file. Any thread. */
 void trm_blocks_find(const trm_plan_file *file, uint64_t *at, uint64_t *unpacked, uint32_t count);
 
 typedef struct trm_blocks_held {
     uint64_t bytes, newlines;
 } trm_blocks_held;
 
-/* Unpacks the blocks in [*at, end) of the file, adds what they hold to *held, and moves *at behind them. With
- * `lines` it stops at the first block that begins in the last line of a record of so many: a reader that
- * skips a line there is at a record. Any thread. TRM_EINPUT, TRM_EIO, TRM_ENOMEM. */
+/* Decompresses the blocks in [*at, end) of the file, adds their bytes and newlines to *held, and advances *at
+ * past them. If `lines` (per record) is not 0, stops at the first block that starts in a record's last line,
+ * so a reader that skips one line there is at a record boundary. Any thread. Errors: TRM_EINPUT, TRM_EIO,
+ * TRM_ENOMEM. */
 trm_status trm_blocks_measure(const trm_plan_file *file, uint64_t *at, uint64_t end, uint32_t lines,
                               trm_blocks_held *held, trm_err *err);
 

@@ -54,7 +54,7 @@ bool trm_call_same(const trm_call *a, const trm_call *b)
     return same;
 }
 
-/* ---- Bytes ---------------------------------------------------------------------------------- */
+/* ---- Encoding ------------------------------------------------------------------------------- */
 
 void trm_calls_encode_from(const trm_calls *self, uint32_t first, trm_writer *out)
 {

@@ -40,7 +40,7 @@ static bool get_bool(trm_reader *in)
     return trm_get_varint_max(in, 1) != 0;
 }
 
-/* An epoch fits into 32 bits, which is what a task of the table keeps of it. */
+/* An epoch must fit in 32 bits, because the table stores only that many per task. */
 static uint64_t get_epoch(trm_reader *in)
 {
     uint64_t epoch = trm_get_varint_max(in, UINT32_MAX);
@@ -198,7 +198,7 @@ void trm_finish_decode(trm_finish *self, trm_reader *in)
         trm_reader_fail(in);
 }
 
-/* The zigzag of a difference: small in both directions. */
+/* Zigzag-encodes the difference, so that small steps in either direction are short. */
 void trm_task_number_encode(uint32_t task, uint32_t *previous, trm_writer *out)
 {
     assert(task < TRM_TASK_NUMBERS_MAX);
@@ -220,7 +220,7 @@ uint32_t trm_task_number_decode(uint32_t *previous, trm_reader *in)
     return (uint32_t)task;
 }
 
-/* Most tasks leave no file, or add to no total, and few are a driver's. */
+/* Optional fields: most tasks write no file or add to no total, and few run a driver. */
 enum { COMMIT_FILES = 1, COMMIT_TOTALS = 2, COMMIT_ASKED = 4, COMMIT_FLAGS = 7 };
 
 void trm_commit_encode(const trm_commit *self, uint32_t *previous, trm_writer *out)

@@ -46,21 +46,21 @@ typedef enum trm_command_type {
     TRM_COMMAND_SKIP
 } trm_command_type;
 
-/* What makes two launches launches of the same job. */
+/* Identifies a job across launches. */
 typedef struct trm_identity {
-    char kernel[TRM_IDENTITY_PATH_BYTES]; /* the path, or "" for a program of its own */
+    char kernel[TRM_IDENTITY_PATH_BYTES]; /* the path, or "" for a standalone job */
     char name[TRM_JOB_NAME_BYTES];
     uint32_t kernel_crc;       /* CRC-32C of the shared object; 0: unknown */
     uint64_t params_hash;      /* names and converted values */
-    uint32_t plan_crc;         /* inputs by path, size and time, splits, partitions: state_dir/plan */
+    uint32_t plan_crc;         /* of state_dir/plan: input paths, sizes, times, splits, partitions */
     uint32_t tasks;            /* maps, of all sources */
     uint32_t partitions;       /* reduces; 0: map-only */
-    uint32_t asked_partitions; /* as given by the user; 0: chosen */
+    uint32_t asked_partitions; /* as given by the user; 0: automatic */
     uint64_t asked_split_bytes;
-    uint32_t metadata_crc; /* of what else the kernel says of itself: inputs, records, outputs, totals */
-    uint32_t outputs;      /* files that a task may leave, at most */
-    uint32_t totals;       /* the job's own */
-    bool without_input;    /* --tasks says how many there are */
+    uint32_t metadata_crc; /* of the kernel's declared inputs, records, outputs and totals */
+    uint32_t outputs;      /* maximum number of output files per task */
+    uint32_t totals;       /* number of user-defined totals */
+    bool without_input;    /* --tasks gives the number of tasks */
     bool sorted;
     trm_pack pack;
 } trm_identity;
@@ -71,8 +71,8 @@ typedef struct trm_epoch {
     uint64_t wall_ms;
 } trm_epoch;
 
-/* What a master proposes before anything else of its own: once it is applied the table holds all
- * that masters before it have committed, and tells it which one of the launch it is. */
+/* A master's first proposal. Once it is applied, the table holds everything that earlier masters committed,
+ * and gives this master its number within the launch. */
 typedef struct trm_mastership {
     uint64_t epoch;
     uint64_t term; /* of the replicated log; grows from one master to the next */
@@ -93,9 +93,9 @@ typedef struct trm_commit {
     uint32_t rank;
     trm_output_file output[TRM_OUTPUTS_MAX];
     trm_counters counters;
-    const uint8_t *totals; /* in place; as in trm_report */
+    const uint8_t *totals; /* not copied; as in trm_report */
     uint32_t totals_len;
-    const uint8_t *asked; /* in place; as in trm_report */
+    const uint8_t *asked; /* not copied; as in trm_report */
     uint32_t asked_len;
 } trm_commit;
 
@@ -107,10 +107,10 @@ typedef struct trm_failure {
     uint32_t status; /* trm_status */
 } trm_failure;
 
-/* Attempts of the task below `fence` have been given the record, and do not count any more. */
+/* Attempts of the task numbered below `fence` did not skip the record, and no longer count. */
 typedef struct trm_skip {
     uint64_t epoch;
-    uint32_t task; /* of a map */
+    uint32_t task; /* a map task */
     uint32_t record;
     uint32_t fence;
 } trm_skip;
@@ -125,7 +125,7 @@ typedef struct trm_output_ref {
 typedef enum trm_job_state {
     TRM_JOB_RUNNING = 0,
     TRM_JOB_DONE = 1,
-    TRM_JOB_FAILED = 2 /* a later launch may try again what is not committed */
+    TRM_JOB_FAILED = 2 /* a later launch may retry uncommitted tasks */
 } trm_job_state;
 
 typedef struct trm_finish {
@@ -136,9 +136,9 @@ typedef struct trm_finish {
     char text[TRM_TEXT_BYTES_MAX];
 } trm_finish;
 
-/* The begin of every command. */
+/* Writes the header of a command. */
 void trm_command_begin(trm_writer *out, trm_command_type type, uint32_t job); /* resets out first */
-/* TRM_EVERSION, TRM_ECORRUPT; leaves `body` over the rest. */
+/* Reads the header and points `body` at the rest. Errors: TRM_EVERSION, TRM_ECORRUPT. */
 trm_status trm_command_open(const void *bytes, size_t len, trm_command_type *type, uint32_t *job,
                             trm_reader *body);
 

@@ -47,7 +47,7 @@ void trm_counters_encode(const trm_counters *self, trm_writer *out)
     for (unsigned i = 0; i < TRM_COUNTER_COUNT; i++)
         count += self->value[i] != 0;
     trm_put_varint(out, count);
-    unsigned next = 0; /* one above the counter before */
+    unsigned next = 0; /* index of the previous counter + 1 */
     for (unsigned i = 0; count && i < TRM_COUNTER_COUNT; i++) {
         if (!self->value[i])
             continue;

@@ -17,23 +17,23 @@ typedef struct trm_declared_param {
 
 /* Points into the object that declared it. */
 typedef struct trm_declared {
-    const trm_job *job;                /* the first one … */
-    const trm_job *all[TRM_JOBS_MAX];  /* … and those that there is room for … */
-    uint32_t jobs;                     /* … of so many */
+    const trm_job *job;                /* the first job */
+    const trm_job *all[TRM_JOBS_MAX];  /* the first TRM_JOBS_MAX jobs */
+    uint32_t jobs;                     /* number declared; may exceed TRM_JOBS_MAX */
     int (*driver)(trm_driver *driver); /* NULL: there is none */
     const char *driver_name, *driver_help;
     uint32_t drivers;
     uint32_t params_count;
-    uint32_t abi; /* of a declaration for another interface; 0: there was none */
+    uint32_t abi; /* ABI of a mismatched declaration; 0: none */
     bool too_many_params;
     trm_declared_param param[TRM_PARAMS_MAX];
 } trm_declared;
 
-/* Forgets all declarations: an object is to be loaded. */
+/* Clears all declarations. Call it before loading a shared object. */
 void trm_declared_begin(void);
-/* Those since then, or since the process began. */
+/* Returns the declarations since trm_declared_begin, or since the process started. */
 trm_declared trm_declared_get(void);
-/* Of the program: its driver's, or its first job's. */
+/* Returns the program's name: that of its driver, or else of its first job. */
 const char *trm_declared_name(const trm_declared *self);
 const char *trm_declared_help(const trm_declared *self); /* "": it has none */
 

@@ -6,15 +6,15 @@
 
 typedef enum trm_exit_code {
     TRM_EXIT_DONE = 0,
-    TRM_EXIT_FAILED = 1,      /* the job: a task failed its last attempt */
-    TRM_EXIT_USAGE = 2,       /* the command line */
+    TRM_EXIT_FAILED = 1,      /* a task failed its last attempt */
+    TRM_EXIT_USAGE = 2,       /* invalid command line */
     TRM_EXIT_REFUSED = 3,     /* an input, the output, its state or the kernel is bad */
-    TRM_EXIT_INTERRUPTED = 4, /* the same command goes on */
-    TRM_EXIT_LAUNCH = 5       /* mpirun, MPI or the machine */
+    TRM_EXIT_INTERRUPTED = 4, /* the same command resumes the job */
+    TRM_EXIT_LAUNCH = 5       /* mpirun, MPI or the machine failed */
 } trm_exit_code;
 
-/* By what the failure reaches (status.h): whatever is not the user's doing and not the job's
- * is the machine's. */
+/* Maps a status to an exit code by the scope of the failure (status.h). Failures caused by neither the user
+ * nor the job count as machine failures. */
 static inline trm_exit_code trm_exit_code_of(trm_status status)
 {
     switch (status) {

@@ -60,16 +60,16 @@ ssize_t trm_input_file_read(int fd, void *out, size_t bytes, uint64_t offset)
     return got;
 }
 
-/* ---- What is in it --------------------------------------------------------------------------- */
+/* ---- Detecting compression ------------------------------------------------------------------- */
 
-/* Two magic bytes, the only method there is, and three reserved bits that are 0: enough that random data is
- * not taken for it. */
+/* Checks the two magic bytes, the only defined method and three reserved zero bits: enough to rule out random
+ * data. */
 static bool is_gzip(const uint8_t *head, size_t len)
 {
     return len >= 4 && head[0] == 0x1f && head[1] == 0x8b && head[2] == 8 && (head[3] & 0xe0) == 0;
 }
 
-/* bzip2 begins with printable characters: what follows them is looked at, too. */
+/* bzip2's magic is printable text, so this also checks the bytes after it. */
 static bool is_bzip2(const uint8_t *head, size_t len)
 {
     return len >= 10 && memcmp(head, "BZh", 3) == 0 && head[3] >= '1' && head[3] <= '9' &&
@@ -77,7 +77,7 @@ static bool is_bzip2(const uint8_t *head, size_t len)
             memcmp(head + 4, "\x17\x72\x45\x38\x50\x90", 6) == 0);
 }
 
-/* Skippable frames may stand in front of those of zstd: pzstd puts one before each. */
+/* A zstd file may start with a skippable frame: pzstd puts one before each frame. */
 static bool is_zstd(const uint8_t *head, size_t len)
 {
     return len >= 4 && (memcmp(head, "\x28\xb5\x2f\xfd", 4) == 0 ||
@@ -95,7 +95,7 @@ static trm_compression compression_of(const uint8_t *head, size_t len)
     return len >= 6 && memcmp(head, "\xfd\x37zXZ", 6) == 0 ? TRM_XZ : TRM_PLAIN;
 }
 
-/* The library that a format needs, where this build has none. */
+/* For each format, the library that this build lacks, or NULL. */
 static const struct {
     const char *name, *library;
 } unread[] = {
@@ -104,7 +104,7 @@ static const struct {
     [TRM_BZIP2] = {"bzip2", HAVE_LIBBZ2 ? NULL : "libbz2"},
 };
 
-/* The name of a compression that is not read; NULL: none is seen. */
+/* Returns the name of a recognized but unsupported compression format, or NULL. */
 static const char *other_compression(const uint8_t *head, size_t len)
 {
     static const struct {
@@ -149,7 +149,7 @@ trm_status trm_input_file_look(const trm_plan_file *file, int fd, bool whole_fil
     return TRM_OK;
 }
 
-/* ---- Whether it is the same -------------------------------------------------------------------- */
+/* ---- Detecting changes ------------------------------------------------------------------------- */
 
 trm_plan_file trm_input_file_of(const struct stat *about)
 {
@@ -170,27 +170,27 @@ uint32_t trm_input_file_end(const trm_plan_file *file, int fd)
     return crc ? crc : 1;
 }
 
-/* A file system, or a host of several, may keep whole seconds only. */
+/* Some file systems, or some of the hosts, keep only whole seconds. */
 static bool is_same_time(uint64_t a, uint64_t b)
 {
     return a == b || (a / NS_PER_S == b / NS_PER_S && (a % NS_PER_S == 0 || b % NS_PER_S == 0));
 }
 
-/* Inodes of FUSE are made up by each host that has mounted it. */
+/* On FUSE, inode numbers differ between hosts. */
 static bool is_same_inode(const trm_plan_file *file, int fd, const trm_plan_file *now)
 {
     struct statfs about;
     return file->inode == now->inode || (fstatfs(fd, &about) == 0 && about.f_type == FUSE_MAGIC);
 }
 
-/* Of whole seconds one may hold two files. */
+/* Two files can share a whole-second mtime, so in that case this compares inodes too. */
 static bool is_untouched(const trm_plan_file *file, int fd, const trm_plan_file *now)
 {
     return is_same_time(file->mtime_ns, now->mtime_ns) &&
            (now->mtime_ns % NS_PER_S != 0 || is_same_inode(file, fd, now));
 }
 
-/* What cannot be read here is refused where it is read as data. */
+/* Ignores read errors: the reader reports them when it reads the data. */
 static bool has_grown(const trm_plan_file *file, int fd, const trm_plan_file *now)
 {
     uint32_t end_crc = file->end_crc ? trm_input_file_end(file, fd) : 0;

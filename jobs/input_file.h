@@ -15,17 +15,17 @@
 #include <sys/stat.h>
 #include <sys/types.h>
 
-/* A shared file system that is busy fails now and then: what only looks is tried again, some times. stat
- * returns an errno or 0; with `follow` that of what a link points to. open returns a descriptor, or -1 and
+/* These read-only calls retry a few times, because a busy shared file system has transient errors. stat
+ * returns 0 or an errno, and follows symbolic links if `follow`. open returns a descriptor, or -1 and sets
  * errno. */
 int trm_input_file_stat(const char *path, bool follow, struct stat *about);
 int trm_input_file_open(const char *path, int more_flags);
 ssize_t trm_input_file_read(int fd, void *out, size_t bytes, uint64_t offset); /* as pread */
 
-/* What the plan keeps of a file, but its path and what is in it. */
+/* Returns a plan entry with the file's size, mtime and inode; the other fields are zero. */
 trm_plan_file trm_input_file_of(const struct stat *about);
 
-/* What is read as what it holds. BGZF is gzip, and may be cut (blocks.h). */
+/* Formats that readers decompress. BGZF is gzip that can be split (blocks.h). */
 typedef enum trm_compression {
     TRM_PLAIN = 0,
     TRM_GZIP,
@@ -35,20 +35,19 @@ typedef enum trm_compression {
     TRM_BZIP2
 } trm_compression;
 
-/* Looks into `file`, open as `fd`, how it is compressed. TRM_EINPUT when it is so in a way that this build
- * does not read; but where nobody does, and its records are `whole_files`, it is TRM_PLAIN: the kernel may
- * unpack them. Plain data is not taken for compressed by chance: all marks are of four bytes at least, and
- * none is text. */
+/* Detects the compression of `file`, open as `fd`. Returns TRM_EINPUT if this build cannot read the format.
+ * With `whole_files`, a format that no build reads counts as TRM_PLAIN, because the kernel may decompress it.
+ * Plain data does not match by chance: all magic numbers have at least four bytes, and none is text. */
 trm_status trm_input_file_look(const trm_plan_file *file, int fd, bool whole_files,
                                trm_compression *compression, trm_err *err);
 
 /* A checksum of the last bytes before file->bytes, never 0; 0 when they cannot be read. */
 uint32_t trm_input_file_end(const trm_plan_file *file, int fd);
 
-/* Whether `fd` is open on the file that was planned, as it was or grown: else TRM_EINPUT with what has
- * changed. TRM_EIO when the system does not say. */
+/* Checks that `fd` is the planned file, unchanged or appended to. Otherwise returns TRM_EINPUT and describes
+ * the change. Returns TRM_EIO if fstat fails. */
 trm_status trm_input_file_check(const trm_plan_file *file, int fd, trm_err *err);
-/* The same of what lies at its path now. */
+/* The same check for the file that is now at file->path. */
 trm_status trm_input_file_check_path(const trm_plan_file *file, trm_err *err);
 
 #endif

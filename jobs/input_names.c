@@ -11,7 +11,7 @@ static bool ends_with(const char *name, const char *end)
     return len > end_len && strcmp(name + len - end_len, end) == 0;
 }
 
-/* As programs call a file that they have not finished, to rename it then. */
+/* Programs write under these suffixes and rename the file when it is complete. */
 bool trm_input_is_unfinished(const char *name)
 {
     static const char *const ends[] = {".new",     ".tmp",       ".part",       ".partial",
@@ -27,8 +27,8 @@ bool trm_input_is_hidden(const char *name)
     return name[0] == '.' || name[0] == '_';
 }
 
-/* One that a pattern matches is left out as in a directory, unless the pattern itself begins with that '_'.
- */
+/* A match that begins with '_' is skipped, as in a directory, unless the pattern's component also begins with
+ * '_'. */
 bool trm_input_is_hidden_match(const char *pattern, const char *match)
 {
     while (*pattern && *match) {
@@ -42,7 +42,7 @@ bool trm_input_is_hidden_match(const char *pattern, const char *match)
     return false;
 }
 
-/* The log of a job and all that it keeps beside its output. */
+/* The private directory holds a job's log and other state. */
 bool trm_input_is_private(const char *path)
 {
     const char *at = strstr(path, "/" TRM_STATE_DIR_NAME);

@@ -4,13 +4,13 @@
 
 #include <stdbool.h>
 
-/* Of a name without its directory: it begins with '.' or '_'. */
+/* Whether a base name begins with '.' or '_'. */
 bool trm_input_is_hidden(const char *name);
-/* Whether a pattern has matched a hidden name that it does not spell itself, anywhere in the path. */
+/* Whether any component of `match` is hidden without the pattern asking for that explicitly. */
 bool trm_input_is_hidden_match(const char *pattern, const char *match);
-/* Of a name: it ends as programs call a file that they have not finished, to rename it then. */
+/* Whether a name has a suffix that programs use for files they are still writing. */
 bool trm_input_is_unfinished(const char *name);
-/* Of a path: it is, or lies in, the private directory of a job. */
+/* Whether a path is, or is inside, a job's private directory. */
 bool trm_input_is_private(const char *path);
 
 #endif

@@ -19,20 +19,20 @@
 #include <string.h>
 #include <unistd.h>
 
-/* A directory, known by what it is and not by how it is spelled. */
+/* A directory, identified by device and inode rather than by path. */
 typedef struct place {
     bool there;
     dev_t dev;
     ino_t ino;
 } place;
 
-/* What the user names, a pattern matches, or a list holds. */
+/* A path from the command line, a pattern or a list. */
 typedef struct named {
     char *path;       /* absolute; owned */
-    const char *list; /* NULL: it is of no list */
+    const char *list; /* the list that names it, or NULL */
     uint32_t line;
     bool matched; /* by a pattern */
-    bool linked;  /* it is a symbolic link, and the rest is of what it points to */
+    bool linked;  /* a symbolic link; the fields below describe its target */
     mode_t mode;
     place place;
     trm_plan_file file;
@@ -45,14 +45,14 @@ typedef struct expansion {
     trm_plan *plan;
     named *named;
     uint32_t named_count, named_room;
-    char here[PATH_MAX]; /* the working directory; "": not asked for yet */
-    char path[PATH_MAX]; /* absolute, of what is being looked at */
+    char here[PATH_MAX]; /* the working directory; "": not looked up yet */
+    char path[PATH_MAX]; /* absolute path of the current entry */
     size_t len;
     place output, state, scratch;
-    char asked[PATH_MAX]; /* the last directory of which it was asked whether it lies in the output … */
-    bool asked_lies_in;   /* … and the answer */
+    char asked[PATH_MAX]; /* the last directory that lies_in_output checked */
+    bool asked_lies_in;   /* the cached result for it */
     uint64_t links_left_out, outputs_left_out, names_left_out;
-    uint64_t results; /* of jobs, by their manifests: one may have no other file */
+    uint64_t results; /* job manifests seen; a result may have no other file */
     trm_err *err;
 } expansion;
 
@@ -65,15 +65,15 @@ static trm_status refuse_system(const char *path, int number, trm_err *err)
     return trm_err_errno(err, TRM_EINPUT, number, "input '%s' cannot be read", path);
 }
 
-/* ---- Places ------------------------------------------------------------------------------------ */
+/* ---- Directory identity ------------------------------------------------------------------------ */
 
 static place place_of(const struct stat *about)
 {
     return (place){.there = true, .dev = about->st_dev, .ino = about->st_ino};
 }
 
-/* Nothing has its place at a path that is not there, or not given. What cannot be looked at is refused: it
- * may be what must not be read. */
+/* A missing or unset path gives a place that matches nothing. An inaccessible path is an error, because it
+ * may be a directory that must not be read. */
 static trm_status find_place(place *out, const char *path, trm_err *err)
 {
     struct stat about;
@@ -89,14 +89,14 @@ static bool is_same_place(const place *a, const place *b)
     return a->there && b->there && a->dev == b->dev && a->ino == b->ino;
 }
 
-/* The last name of a path goes; the root stays. */
+/* Removes the last component of a path; the root stays. */
 static void go_up(char *path)
 {
     char *slash = strrchr(path, '/');
     slash[slash == path] = 0;
 }
 
-/* Whether `dir`, a path without links, is `in` or lies anywhere in it. Cuts `dir`. */
+/* Sets *out if `dir`, a path without links, is `in` or anywhere below it. Truncates `dir`. */
 static trm_status lies_in(char *dir, const place *in, bool *out, trm_err *err)
 {
     for (;; go_up(dir)) {
@@ -108,7 +108,7 @@ static trm_status lies_in(char *dir, const place *in, bool *out, trm_err *err)
     }
 }
 
-/* Of many files in one directory only the first is asked for. */
+/* Caches the result for consecutive files in the same directory. */
 static trm_status lies_in_output(expansion *self, const named *at, bool *out)
 {
     char dir[PATH_MAX], found[PATH_MAX];
@@ -133,9 +133,9 @@ static trm_status lies_in_output(expansion *self, const named *at, bool *out)
     return TRM_OK;
 }
 
-/* ---- Names that are no data ---------------------------------------------------------------------- */
+/* ---- Files that are not data --------------------------------------------------------------------- */
 
-/* A shell expands DIRECTORY/ * to the manifest of a job, too. Other programs write an empty one. */
+/* A shell glob over a directory also matches a job's manifest. Other programs write an empty _SUCCESS. */
 static bool is_manifest(const named *at)
 {
     char head[TRM_MANIFEST_HEAD_BYTES + 1] = "";
@@ -232,12 +232,12 @@ static trm_status list_directory(expansion *self, DIR *stream, bool in_scratch, 
     return TRM_OK;
 }
 
-/* Where the directory did not say it. */
+/* For entries that readdir returns as DT_UNKNOWN. */
 static unsigned char find_type(expansion *self)
 {
     struct stat about;
     if (trm_input_file_stat(self->path, false, &about) != 0)
-        return DT_REG; /* why is said where all files are looked at */
+        return DT_REG; /* look_at_file reports the error */
     self->links_left_out += S_ISLNK(about.st_mode);
     return S_ISREG(about.st_mode) ? DT_REG : S_ISDIR(about.st_mode) ? DT_DIR : DT_LNK;
 }
@@ -250,7 +250,8 @@ static trm_status walk_below(expansion *self, unsigned depth)
     return fd < 0 ? refuse_system(self->path, errno, self->err) : walk(self, fd, depth + 1);
 }
 
-/* The one file that this command has written before: as the output directory it is read only by its name. */
+/* Whether `path` is this command's single-file result from an earlier run, which is read only if named
+ * explicitly. */
 static bool is_result(expansion *self, const char *path)
 {
     bool result = self->spec->result && strcmp(path, self->spec->result) == 0;
@@ -278,8 +279,8 @@ static trm_status add_entry(expansion *self, const entry *at, unsigned depth)
     return status;
 }
 
-/* What the job itself writes is no input of it: its output may lie in a directory that it reads, and is there
- * when the same command is given again. */
+/* Excludes the job's own output and state directories. They may be inside an input directory, and exist when
+ * the same command runs again. */
 static bool is_own(expansion *self, const place *here)
 {
     bool own = is_same_place(here, &self->output) || is_same_place(here, &self->state);
@@ -287,7 +288,7 @@ static bool is_own(expansion *self, const place *here)
     return own;
 }
 
-/* Takes over `fd`. */
+/* Takes ownership of `fd`. */
 static trm_status walk(expansion *self, int fd, unsigned depth)
 {
     place here;
@@ -316,7 +317,7 @@ static trm_status walk(expansion *self, int fd, unsigned depth)
     return status;
 }
 
-/* ---- What a user names ------------------------------------------------------------------------------ */
+/* ---- Collecting input names ------------------------------------------------------------------------- */
 
 static trm_status set_path(expansion *self, const char *name)
 {
@@ -345,7 +346,7 @@ static trm_status set_path(expansion *self, const char *name)
     return TRM_OK;
 }
 
-/* Keeps a name; `from` says where it comes from. */
+/* Appends a name to self->named; `from` gives its origin. */
 static trm_status keep_name(expansion *self, const char *name, named from)
 {
     trm_status status = set_path(self, name);
@@ -481,9 +482,9 @@ static trm_status keep_input(expansion *self, const char *input)
     return keep_name(self, input, (named){.list = NULL});
 }
 
-/* ---- What the names are ------------------------------------------------------------------------------- */
+/* ---- Resolving input names --------------------------------------------------------------------------- */
 
-/* Of one name; on any thread. */
+/* Calls stat for one name. Any thread. */
 static trm_status look_at_named(void *context, uint32_t index, trm_err *err)
 {
     named *at = &((expansion *)context)->named[index];
@@ -527,7 +528,8 @@ static trm_status add_directory(expansion *self, const named *at)
                            : "");
 }
 
-/* A finished result that --overwrite will remove: whoever names it as an input may want it added up. */
+/* Whether the output directory holds a finished result that --overwrite will remove. A user who names it as
+ * an input may want its data included. */
 static bool is_at_risk(const expansion *self)
 {
     char path[PATH_MAX + sizeof TRM_SUCCESS_NAME];
@@ -536,7 +538,7 @@ static bool is_at_risk(const expansion *self)
     return self->spec->overwrite && lstat(path, &about) == 0;
 }
 
-/* The output directory itself is left out, since a shell expands `*` to it as soon as it is there. */
+/* Skips the output directory itself, because a shell's `*` matches it once it exists. */
 static trm_status add_in_output(expansion *self, const named *at)
 {
     bool itself = is_same_place(&at->place, &self->output);
@@ -574,12 +576,12 @@ static trm_status add_named(expansion *self, const named *at)
     return status;
 }
 
-/* Of one file that a directory has; on any thread. */
+/* Calls stat for one file found in a directory. Any thread. */
 static trm_status look_at_file(void *context, uint32_t index, trm_err *err)
 {
     trm_plan_file *file = &((trm_plan *)context)->files[index];
     struct stat about;
-    if (file->inode) /* it was named */
+    if (file->inode) /* look_at_named has done it */
         return TRM_OK;
     int number = trm_input_file_stat(file->path, false, &about);
     if (number != 0)
@@ -652,7 +654,7 @@ trm_status trm_inputs_expand(const trm_spec *spec, char *const *inputs, unsigned
     return status;
 }
 
-/* ---- Looking into them --------------------------------------------------------------------------------- */
+/* ---- Examining file contents ------------------------------------------------------------------------- */
 
 typedef struct looking {
     trm_plan *plan;
@@ -660,7 +662,7 @@ typedef struct looking {
     uint64_t whole_bytes_max;
 } looking;
 
-/* Where "||" ends records, a reader that begins within "|||||" cannot tell which two are meant. */
+/* With the delimiter "||", a reader that starts within "|||||" cannot tell where records end. */
 static bool overlaps_itself(const char *delimiter)
 {
     for (size_t len = strlen(delimiter), shift = 1; shift < len; shift++)
@@ -669,8 +671,8 @@ static bool overlaps_itself(const char *delimiter)
     return false;
 }
 
-/* To count lines, the planner unpacks all of a file on its few threads. Many files keep more cores busy as
- * they are. */
+/* To count lines, the planner must decompress a whole file on its few threads. If there are many files,
+ * leaving them unsplit keeps more cores busy. */
 static bool is_cut_at_blocks(const trm_plan *plan, const trm_plan_file *file, trm_form form)
 {
     if (form == TRM_FORM_LINES)

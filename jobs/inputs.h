@@ -25,20 +25,20 @@
 
 #include "jobs/plan.h"
 
-#define TRM_INPUTS_DEPTH_MAX 128u            /* directories within each other */
+#define TRM_INPUTS_DEPTH_MAX 128u            /* nested directories */
 #define TRM_INPUTS_LIST_BYTES_MAX (1u << 30) /* an @list file */
-/* So many files are opened at least, if there are as many, to see how they are compressed. */
+/* About this many files, or all if there are fewer, are sampled to detect their compression. */
 #define TRM_INPUTS_LOOKS_MAX 4096u
 
-/* Appends the files that `inputs` name (`count` of them, at least 1) to `plan`, with their sizes and times;
- * opens none of them. May run on any thread, and waits for slow file systems on several. TRM_EINPUT with the
- * input's name, TRM_ENOMEM. */
+/* Appends the files named by `inputs` (`count`, at least 1) to `plan`, with their sizes and times, without
+ * opening them. Any thread; uses several threads on slow file systems. Errors: TRM_EINPUT with the input's
+ * name, TRM_ENOMEM. */
 trm_status trm_inputs_expand(const trm_spec *spec, char *const *inputs, unsigned count, trm_plan *plan,
                              trm_err *err);
 
-/* Looks into the files of a plan: into those of more than `whole_bytes_max` bytes, which may be cut, and into
- * some of the others. Those that it passes over are kept whole, and the reader looks into them. TRM_EINPUT
- * for a file that cannot be read, or is compressed in a way that is not. */
+/* Detects the compression of all files larger than `whole_bytes_max`, which may be split, and of a sample of
+ * the others. The rest stay whole, and the reader examines them. Returns TRM_EINPUT for an unreadable file or
+ * an unsupported compression. */
 trm_status trm_inputs_look(trm_plan *plan, uint64_t whole_bytes_max, trm_err *err);
 
 #endif

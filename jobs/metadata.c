@@ -41,7 +41,7 @@ bool trm_record_form_valid(const trm_record_form *self)
            (begins || self->form == TRM_FORM_END);
 }
 
-/* In how many ways a source says what a record is. */
+/* Counts the record-format fields that a source sets. */
 static unsigned count_forms(const trm_source *in)
 {
     return (in->input != TRM_LINE) + (in->lines != 0) + (in->bytes != 0) + (in->begin != NULL) +
@@ -98,13 +98,14 @@ void trm_record_form_decode(trm_record_form *self, trm_reader *in)
 
 /* ---- Names ------------------------------------------------------------------------------------- */
 
-/* Of a source, or of a side input behind them. */
+/* `input` indexes the sources, followed by the side inputs. */
 static const char *input_name(const trm_metadata *self, uint32_t input)
 {
     return input < self->sources_count ? self->source[input].from : self->side[input - self->sources_count];
 }
 
-/* Inputs are told apart by their names on the command line, from source `first` on. */
+/* Validates `name` and copies it to `out`. The command line identifies inputs by name, so it must be unique
+ * from source `first` on. */
 static trm_status take_input_name(trm_metadata *self, const trm_job *job, char out[TRM_INPUT_NAME_BYTES],
                                   const char *name, uint32_t first, trm_err *err)
 {
@@ -124,7 +125,7 @@ static trm_status take_input_name(trm_metadata *self, const trm_job *job, char o
     return TRM_OK;
 }
 
-/* A list ends with its last name. */
+/* A list of names must have no gaps. */
 static trm_status check_gaps(const trm_job *job, const char *const *names, uint32_t count, const char *list,
                              trm_err *err)
 {
@@ -135,7 +136,7 @@ static trm_status check_gaps(const trm_job *job, const char *const *names, uint3
     return TRM_OK;
 }
 
-/* Jobs may read the same files. */
+/* Several jobs may read the same files. */
 static trm_status read_source(trm_metadata *self, const trm_metadata_job *to, const trm_job *job,
                               uint32_t source, trm_err *err)
 {
@@ -165,7 +166,7 @@ static uint32_t find_side(const trm_metadata *self, const char *name)
     return side;
 }
 
-/* Jobs may read the same side input. */
+/* Several jobs may read the same side input. */
 static trm_status read_sides(trm_metadata *self, trm_metadata_job *to, const trm_job *job,
                              const trm_shape *shape, trm_err *err)
 {
@@ -234,7 +235,7 @@ static trm_status read_totals(trm_metadata *self, const trm_job *job, trm_err *e
     return status;
 }
 
-/* ---- A description ------------------------------------------------------------------------------- */
+/* ---- Adding a job -------------------------------------------------------------------------------- */
 
 static bool has_reserved(const void *const *words, size_t count)
 {
@@ -255,7 +256,7 @@ static bool uses_reserved(const trm_job *job)
     return any;
 }
 
-/* A program writes each directory once. */
+/* No two outputs of a program may share a directory. */
 static trm_status read_outputs(trm_metadata *self, const trm_job *job, const trm_shape *shape, trm_err *err)
 {
     for (uint32_t i = 0; i < shape->outputs && !shape->writes_data; i++) {
@@ -273,7 +274,7 @@ static trm_status read_outputs(trm_metadata *self, const trm_job *job, const trm
     return TRM_OK;
 }
 
-/* That the program comes to, at most. */
+/* Returns an upper bound on the program's stages. */
 static uint32_t count_stages(const trm_metadata *self)
 {
     uint32_t stages = self->sorted ? 2 : 0;
@@ -328,7 +329,7 @@ trm_status trm_metadata_add(trm_metadata *self, const trm_job *job, const trm_sh
     return TRM_OK;
 }
 
-/* ---- Bytes ----------------------------------------------------------------------- */
+/* ---- Encoding -------------------------------------------------------------------- */
 
 enum { FLAG_MAP_ONLY = 1, FLAG_FOLDS = 2, FLAG_SORTED = 4, FLAG_ONE_GROUP = 8, FLAG_DRIVER = 16, FLAGS = 31 };
 
@@ -351,8 +352,8 @@ static void encode_job(const trm_metadata_job *self, trm_writer *out)
     trm_put_u8(out, self->totals_count);
 }
 
-/* What is the program's is shared out among the jobs, in their order; `data`: the data sets that are written,
- * as bits. */
+/* Jobs take consecutive ranges of the program's sources, outputs and totals. `data` is a bit mask of the data
+ * sets written so far. */
 static void decode_job(trm_metadata *self, uint32_t *data, trm_reader *in)
 {
     trm_metadata_job *job = &self->job[self->jobs_count], *before = self->jobs_count ? job - 1 : NULL;
@@ -465,7 +466,7 @@ static void decode_names(trm_metadata *self, trm_reader *in)
     }
 }
 
-/* What no description can say although each name and number for itself may be so. */
+/* Detects combinations that no program can declare, although each field is valid by itself. */
 static bool contradicts_itself(const trm_metadata *self)
 {
     bool twice = false, none = false;

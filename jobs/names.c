@@ -43,7 +43,7 @@ trm_status trm_part_attempt_name(const char *output_dir, uint32_t output, uint32
                        task, output, (unsigned long long)epoch, attempt);
 }
 
-/* As scheduler/part_files.c begins it. */
+/* Matches the prefix that scheduler/part_files.c writes. */
 bool trm_is_manifest(const char *head)
 {
     static const char begin[] = "{\"version\":", then[] = ",\"job\":\"";

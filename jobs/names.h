@@ -48,18 +48,18 @@
 #define TRM_BINDINGS_NAME "bindings"
 #define TRM_SIDE_NAME "side-" /* the number of the task follows */
 #define TRM_REPORT_NAME "report.html"
-#define TRM_CRASH_NAME "trireme.crash-" /* the host and the process follow */
+#define TRM_CRASH_NAME "trireme.crash-" /* the host and the PID follow */
 #define TRM_SCRATCH_PREFIX "trireme-"   /* of a rank's directory in scratch; six characters follow */
 
-/* Whether the begin of a file, terminated, is that of a manifest: other programs write a _SUCCESS too, an
- * empty one for most. */
-#define TRM_MANIFEST_HEAD_BYTES 63u /* are enough */
+/* Whether `head`, the zero-terminated start of a file, is that of a manifest. Other programs also write a
+ * _SUCCESS, usually empty. */
+#define TRM_MANIFEST_HEAD_BYTES 63u /* enough for this test */
 bool trm_is_manifest(const char *head);
 
 /* Whether a name has the form trireme.crash-HOST-PID. */
 bool trm_is_crash_name(const char *name);
 
-/* How parts are compressed; the numbers go to disk. */
+/* How parts are compressed; these values are stored on disk. */
 typedef enum trm_pack {
     TRM_PACK_NONE = 0,
     TRM_PACK_GZIP = 1,
@@ -69,15 +69,15 @@ typedef enum trm_pack {
 } trm_pack;
 #define TRM_PACK_LAST TRM_PACK_BZIP2
 
-/* <output>/part-00007 or part-00007.gz, of `parts` in all: all names of a job have as many digits, so that
- * their order by name, which is that of `cat out/part-*`, is the order of the parts. */
+/* Formats <output>/part-00007 or part-00007.gz. `parts` is the total: all names of a job have the same number
+ * of digits, so `cat out/part-*` reads the parts in order. */
 trm_status trm_part_name(const char *output_dir, uint32_t part, uint32_t parts, trm_pack pack, char *out,
                          size_t out_bytes);
-/* DIR/.FILE.trireme, the output directory of a job whose result is to be the one file DIR/FILE. `file` has a
- * '/'. */
+/* Formats DIR/.FILE.trireme, the output directory of a job whose result is the single file DIR/FILE. `file`
+ * must contain a '/'. */
 trm_status trm_single_name(const char *file, char *out, size_t out_bytes);
-/* <output>/.trireme/attempts/part-00007.o<output>.e<epoch>.a<attempt>, `output` by its number: beside the
- * output, wherever the state lies, so that a rename puts it into place. */
+/* Formats <output_dir>/.trireme/attempts/part-00007.o<output>.e<epoch>.a<attempt>. It is under the output
+ * directory even if the state is elsewhere, so that a rename can publish it. */
 trm_status trm_part_attempt_name(const char *output_dir, uint32_t output, uint32_t task, uint64_t epoch,
                                  uint32_t attempt, char *out, size_t out_bytes);
 

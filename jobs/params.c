@@ -15,7 +15,7 @@
 
 /* ---- Numbers ------------------------------------------------------------------- */
 
-/* In capitals or not. In a Turkish locale 'i' is no small 'I'. */
+/* Compares ignoring case, in the C locale: in Turkish, 'i' is not the lower case of 'I'. */
 static bool is_word(const char *text, const char *word)
 {
     return strcasecmp_l(text, word, trm_plain_locale()) == 0;
@@ -157,7 +157,7 @@ void trm_param_text(const trm_declared_param *param, char *out, size_t out_bytes
         snprintf(out, out_bytes, "%s", *(const char *const *)at ? *(const char *const *)at : "");
 }
 
-/* False when the text is not of the type. */
+/* Returns false if the text is invalid for the parameter's type. */
 static bool store(const trm_declared_param *param, const char *text)
 {
     switch (param->type) {
@@ -203,7 +203,7 @@ static trm_status set_one(const trm_declared_param *param, const char *text, trm
     return TRM_OK;
 }
 
-/* Each argument has its parameter; `given` says of which parameters there is one. */
+/* Stores each argument in its parameter, and marks that parameter in `given`. */
 static trm_status set_given(const trm_declared *declared, const trm_param_arg *args, unsigned count,
                             bool *given, trm_err *err)
 {
@@ -240,7 +240,7 @@ static trm_status check_missing(const trm_declared *declared, trm_err *err)
     return TRM_OK;
 }
 
-/* FNV-1a; nobody attacks a job with its own parameters. */
+/* FNV-1a suffices: parameters are not hostile input. */
 static uint64_t mix(uint64_t hash, const void *bytes, size_t len)
 {
     for (size_t i = 0; i < len; i++)
@@ -266,7 +266,7 @@ uint64_t trm_params_hash(const trm_declared *declared)
     return hash;
 }
 
-/* Two files of a job may each have a variable of that name: one of them would never be set. */
+/* Two source files of a job could declare the same name, and one variable would never be set. */
 static trm_status check_declared(const trm_declared *declared, trm_err *err)
 {
     if (declared->too_many_params)
@@ -294,7 +294,7 @@ trm_status trm_params_set(const trm_declared *declared, const trm_param_arg *arg
     return status;
 }
 
-/* ---- Of a driver's calls ----------------------------------------------------------- */
+/* ---- Parameters of a driver's calls ------------------------------------------------ */
 
 static size_t value_bytes(const trm_declared_param *param)
 {

@@ -5,14 +5,14 @@
 
 #include <stdint.h>
 
-/* The first of the partitions that are at home on `rank`; they end where those of rank + 1
- * begin. `ranks` is not 0, `rank` may be `ranks`. */
+/* Returns the first partition whose preferred rank is `rank`; the range ends where that of rank + 1 begins.
+ * `ranks` must not be 0; `rank` may equal `ranks`. */
 static inline uint32_t trm_partition_home_begin(uint32_t rank, uint32_t partitions, uint32_t ranks)
 {
     return (uint32_t)((uint64_t)partitions * rank / ranks);
 }
 
-/* The home of `partition`, which is below `partitions`. */
+/* Returns the preferred rank of `partition`, which must be below `partitions`. */
 static inline uint32_t trm_partition_home(uint32_t partition, uint32_t partitions, uint32_t ranks)
 {
     return (uint32_t)((((uint64_t)partition + 1) * ranks - 1) / partitions);

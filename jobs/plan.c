@@ -11,10 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Paths lie in chunks of this size, so that hundreds of thousands of files cost neither
- * that many allocations nor a move when there are more. */
+/* Paths are stored in chunks of this size, so that hundreds of thousands of files need few allocations and
+ * paths never move. */
 #define TEXT_BYTES (64u * 1024u)
-/* Files of this part of a split need not be cut for the tasks to be even. */
+/* Files up to the split size divided by this can stay whole without unbalancing tasks. */
 #define WHOLE_FILES_A_SPLIT 8u
 
 typedef struct trm_plan_text {
@@ -105,14 +105,14 @@ void trm_plan_close(trm_plan *self)
     *self = (trm_plan){0};
 }
 
-/* ---- Cutting --------------------------------------------------------------- */
+/* ---- Splitting ------------------------------------------------------------- */
 
 typedef struct cutter {
     trm_plan *plan;
     uint64_t split_bytes;
-    uint64_t whole_tasks; /* those behind them are half as large */
+    uint64_t whole_tasks; /* number of full-size tasks; later ones are half size */
     uint64_t file_cost;
-    uint64_t weight; /* of the task that is open */
+    uint64_t weight; /* of the open task: bytes plus file costs */
     uint32_t room;
     trm_err *err;
 } cutter;
@@ -139,7 +139,7 @@ static trm_status end_task(cutter *self, uint64_t at)
     return TRM_OK;
 }
 
-/* The same, unless nothing is in it. */
+/* Like end_task, but does not create an empty task. */
 static trm_status cut_at(cutter *self, uint64_t at)
 {
     self->weight = 0;
@@ -150,7 +150,7 @@ static trm_status cut_file(cutter *self, const trm_plan_file *file, uint64_t uni
 {
     trm_status status = TRM_OK;
     uint64_t whole = file->bytes + self->file_cost;
-    if (unit == 0) { /* never inside */
+    if (unit == 0) { /* the file cannot be split */
         if (self->weight && self->weight + whole > self->split_bytes)
             status = cut_at(self, file->begin);
         self->weight += whole;
@@ -163,7 +163,7 @@ static trm_status cut_file(cutter *self, const trm_plan_file *file, uint64_t uni
     while (status == TRM_OK && self->weight + (file->bytes - at) > self->split_bytes) {
         uint64_t room = self->split_bytes > self->weight ? self->split_bytes - self->weight : 0;
         uint64_t step = room - room % unit;
-        /* A task holds a record at least; one that holds something already may end here. */
+        /* An empty task must take at least one record; any other may end here. */
         if (step == 0 && file->begin + at == self->plan->begin[self->plan->tasks])
             step = unit;
         if (step >= file->bytes - at)
@@ -175,7 +175,7 @@ static trm_status cut_file(cutter *self, const trm_plan_file *file, uint64_t uni
     return status;
 }
 
-/* Records never lie across the boundary of `unit` bytes; 0: the file is one whole. */
+/* Returns the granularity, in bytes, at which the file may be split; 0 if it must stay whole. */
 static uint64_t unit_of(const trm_record_form *form, const trm_plan_file *file)
 {
     if ((file->whole && !file->blocks) || form->form == TRM_FORM_FILE)
@@ -183,8 +183,8 @@ static uint64_t unit_of(const trm_record_form *form, const trm_plan_file *file)
     return form->form == TRM_FORM_BYTES ? form->size : 1;
 }
 
-/* The last task of a source ends with its last file. A source has one task at least, if only of nothing: its
- * setup may emit. */
+/* A source's last task ends with its last file. Even an empty source gets one task, because its setup may
+ * emit. */
 static trm_status cut_source(cutter *self, trm_plan_source *source, uint32_t file)
 {
     trm_plan *plan = self->plan;
@@ -204,9 +204,9 @@ static trm_status cut_source(cutter *self, trm_plan_source *source, uint32_t fil
     return status;
 }
 
-/* ---- Begins that must be looked for --------------------------------------------- */
+/* ---- Aligning tasks to blocks and records --------------------------------------- */
 
-/* Of tasks [0, tasks): the first that begins behind `at`. */
+/* Returns the first task that begins after `at`, or `tasks` if there is none. */
 static uint32_t first_task_behind(const trm_plan *self, uint64_t at)
 {
     uint32_t low = 0, high = self->tasks;
@@ -220,21 +220,21 @@ static uint32_t first_task_behind(const trm_plan *self, uint64_t at)
     return low;
 }
 
-/* Of a task that begins behind blocks that must be unpacked. */
+/* A task whose start can only be found by decompressing the blocks before it. */
 typedef struct measured {
-    const trm_plan_file *file; /* NULL: it does not */
-    uint64_t from, at;         /* in the file: the begin of the measured task before, or 0; its own */
-    uint32_t lines;            /* of a record; 0: they do not count */
-    trm_blocks_held held;      /* between these two; then before `at` */
+    const trm_plan_file *file; /* NULL: the task needs no measuring */
+    uint64_t from, at;         /* file offsets of the previous measured task (or 0) and this one */
+    uint32_t lines;            /* per record; 0: lines do not matter */
+    trm_blocks_held held;      /* first for [from, at), then summed for [0, at) */
 } measured;
 
 typedef struct moved_tasks {
-    const trm_plan *plan; /* with the tasks as they were */
+    const trm_plan *plan; /* with the original task boundaries */
     uint64_t *begin, *unpacked;
     measured *measured; /* by task */
 } moved_tasks;
 
-/* Moves the begins of tasks within one file; on any thread. */
+/* Moves the task starts within one file to block starts. Any thread. */
 static trm_status begin_at_blocks(void *context, uint32_t index, trm_err *err)
 {
     const moved_tasks *self = context;
@@ -256,7 +256,8 @@ static trm_status measure_before(void *context, uint32_t task, trm_err *err)
     return one->file ? trm_blocks_measure(one->file, &from, one->at, 0, &one->held, err) : TRM_OK;
 }
 
-/* If no block of the task will do, it begins at the file's end: measure_blocks leaves it empty. */
+/* If none of the task's blocks is a usable start, moves it to the end of the file; measure_blocks then makes
+ * it empty. */
 static trm_status begin_at_record(void *context, uint32_t task, trm_err *err)
 {
     const moved_tasks *self = context;
@@ -271,8 +272,8 @@ static trm_status begin_at_record(void *context, uint32_t task, trm_err *err)
     return status;
 }
 
-/* Where blocks do not say how much they hold, or lines must be counted. Returns whether there is such a task.
- */
+/* Selects the tasks whose uncompressed offset is unknown or whose lines must be counted. Returns whether
+ * there are any. */
 static bool choose_measured(const moved_tasks *self)
 {
     const trm_plan *plan = self->plan;
@@ -394,8 +395,8 @@ static trm_status cut(trm_plan *self, uint64_t whole_tasks, uint64_t file_cost, 
     return status;
 }
 
-/* As many tasks an executor as even out their times; for a job that sorts, no more than its
- * collector holds (it needs room for an index beside the pairs), so that a map spills once. */
+/* Chooses enough tasks per executor to balance the load. For a job that sorts, a split must fit in the
+ * collector along with the index of its pairs, so that a map spills only once. */
 static uint64_t choose_split(const trm_plan *self, const trm_metadata *metadata, uint32_t executors,
                              uint64_t memory_bytes, uint64_t *whole_tasks)
 {
@@ -412,7 +413,7 @@ static uint64_t choose_split(const trm_plan *self, const trm_metadata *metadata,
         wanted = most;
     if (wanted < TRM_SPLIT_BYTES_MIN)
         wanted = TRM_SPLIT_BYTES_MIN;
-    /* The same number of tasks, all of a size. */
+    /* Keep the number of tasks, but make them equal in size. */
     uint64_t tasks = weight / wanted + (weight % wanted != 0);
     *whole_tasks = halves ? tasks - tasks / 4 : UINT64_MAX;
     uint64_t even = tasks ? weight / tasks + 1 : wanted;
@@ -455,8 +456,8 @@ static const char *name_of(const trm_metadata *metadata, uint32_t number)
                                             : metadata->side[number - metadata->sources_count];
 }
 
-/* To which source or side input a word of the command belongs: by the name in front of a '=', if the job has
- * an input of that name. *path is the rest. UINT32_MAX: to none. */
+/* Returns the source or side input that an input argument belongs to, or UINT32_MAX. A NAME= prefix selects
+ * the input of that name, if the job has one. Sets *path to the rest. */
 static uint32_t owner_of(const trm_metadata *metadata, char *word, char **path)
 {
     uint32_t count = metadata->sources_count + metadata->sides_count, unnamed = UINT32_MAX;
@@ -474,7 +475,7 @@ static uint32_t owner_of(const trm_metadata *metadata, char *word, char **path)
     return unnamed;
 }
 
-/* By the words of the command: what a directory holds may have grown when it is given again. */
+/* Checksums the arguments, not the files: a directory may have grown when the command runs again. */
 static uint32_t crc_of_names(const trm_spec *spec, const trm_metadata *metadata)
 {
     uint32_t crc = 0;
@@ -514,7 +515,7 @@ static trm_status list_files(trm_plan *self, const trm_spec *spec, const trm_met
             status = refuse_word(metadata, spec->inputs[i], err);
     for (uint32_t owner = 0; owner < count && status == TRM_OK; owner++) {
         unsigned own = 0;
-        const char *name = name_of(metadata, owner); /* jobs of a program may read the same */
+        const char *name = name_of(metadata, owner); /* jobs of a program may share an input */
         for (unsigned i = 0; i < spec->inputs_count; i++)
             own += strcmp(name_of(metadata, owner_of(metadata, spec->inputs[i], &words[own])), name) == 0;
         if (own)
@@ -550,7 +551,7 @@ static trm_status plan_input(trm_plan *self, const trm_spec *spec, const trm_met
                             : status;
 }
 
-/* A run has those of all data sets that its task writes. */
+/* A run holds the partitions of all data sets that its task writes. */
 static uint32_t partitions_max(const trm_metadata *metadata)
 {
     uint32_t data_sets = 1;
@@ -599,7 +600,7 @@ trm_status trm_plan_build(trm_plan *self, const trm_spec *spec, const trm_metada
 
 /* ---- Pieces ----------------------------------------------------------------- */
 
-/* Of files [low, high), which are in order: the first that begins at `at` or after. */
+/* Returns the first file in [low, high) that begins at or after `at`. */
 static uint32_t first_file_from(const trm_plan *self, uint32_t low, uint32_t high, uint64_t at)
 {
     while (low < high) {
@@ -632,7 +633,7 @@ unsigned trm_plan_pieces(const trm_plan *self, uint32_t task, unsigned first, tr
         uint64_t from = file->begin > begin ? file->begin : begin;
         uint64_t to = file->begin + file->bytes < end ? file->begin + file->bytes : end;
         out[count] = (trm_piece){.file = file, .offset = from - file->begin, .bytes = to - from};
-        bool blocks = file->blocks && self->unpacked; /* not while they are looked for */
+        bool blocks = file->blocks && self->unpacked; /* NULL while the planner searches for blocks */
         if (blocks && from > file->begin)
             out[count].unpacked = self->unpacked[task];
         if (blocks && to < file->begin + file->bytes)

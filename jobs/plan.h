@@ -26,29 +26,30 @@
 #define TRM_PLAN_FILES_MAX (1u << 24)
 #define TRM_PLAN_SPLITS_MAX (1u << 24) /* tasks with an input */
 #define TRM_PLAN_NAME "plan"
-/* The split size that is chosen counts a file as this much more than its bytes, so that a
- * task of many small files takes no longer than one of a part of a large file. */
+/* With an automatic split size, each file counts this many extra bytes, so that a task with many small files
+ * takes no longer than one with part of a large file. */
 #define TRM_PLAN_FILE_COST_BYTES (16u << 10)
 #define TRM_PLAN_TASKS_AN_EXECUTOR 8u
-/* Of a job that folds: large ones, because every map task sorts and writes what it has counted and the merge
- * reads it; and the last quarter of the input in halves, so that executors end at about the same time. */
+/* Tasks per executor for a job that folds. They are large because every map task sorts and writes its table,
+ * and the merge reads it. The last quarter of the input gets half-size tasks, so that executors finish at
+ * about the same time. */
 #define TRM_PLAN_FOLDS_AN_EXECUTOR 4u
 
 typedef struct trm_plan_file {
     char *path;        /* absolute */
     uint64_t bytes;    /* on disk */
-    uint64_t mtime_ns; /* this and the next two tell a changed input: jobs/input_file.h */
+    uint64_t mtime_ns; /* this and the next two detect changes: jobs/input_file.h */
     uint64_t inode;
     uint32_t end_crc; /* of its last bytes; 0: not known */
-    bool whole;       /* in one piece: it is compressed, or nobody has looked whether it is */
-    bool blocks;      /* … but it may be cut where its blocks begin: blocks.h */
-    uint64_t begin;   /* in the space of all files */
+    bool whole;       /* not split: compressed, or not examined */
+    bool blocks;      /* whole, but splittable at block starts: blocks.h */
+    uint64_t begin;   /* offset in the concatenation of all files */
 } trm_plan_file;
 
 /* One of the job's sources, or of its side inputs, which have files and no tasks. */
 typedef struct trm_plan_source {
     trm_record_form form;
-    uint32_t files_end, tasks_end; /* its own begin where those of the one before end */
+    uint32_t files_end, tasks_end; /* each range starts at the previous source's end */
 } trm_plan_source;
 
 typedef struct trm_plan {
@@ -56,16 +57,16 @@ typedef struct trm_plan {
     trm_plan_source source[TRM_SOURCES_MAX + TRM_SIDES_MAX]; /* the sources, then the side inputs */
     uint64_t split_bytes;                                    /* of the first task */
     uint64_t bytes;                                          /* of all files that are mapped */
-    uint32_t named_crc; /* of the inputs as the command names them; 0: what they name may differ (@LIST) */
+    uint32_t named_crc; /* of the input arguments; 0 with an @LIST, which may change */
     trm_plan_file *files;
     uint32_t files_count;
     uint32_t tasks;
     uint32_t partitions; /* 0 for a map-only job */
     uint64_t *begin;     /* tasks + 1 entries; NULL for a job without input */
-    uint64_t *unpacked;  /* for each task that begins within a file in blocks: where in what the file holds;
-                            NULL:  there is no such file */
-    uint32_t files_room; /* private */
-    struct trm_plan_text *texts; /* private: where the paths lie */
+    /* uncompressed offset of each task that starts inside a file with blocks; NULL: no such file */
+    uint64_t *unpacked;
+    uint32_t files_room;         /* private */
+    struct trm_plan_text *texts; /* private: storage for the paths */
 } trm_plan;
 
 /* One contiguous piece of a task's input. */
@@ -73,20 +74,21 @@ typedef struct trm_piece {
     const trm_plan_file *file;
     uint64_t offset; /* in the file */
     uint64_t bytes;
-    /* Of a compressed file, in what it holds: where the piece begins, and behind which byte none of its
-     * records does; 0: it goes to the end. A record that begins where two pieces meet belongs to the first.
-     */
+    /* For a compressed file, as uncompressed offsets: the start of the piece, and the limit for the starts of
+     * its records (0: the end of the file). A record that starts on the boundary of two pieces belongs to the
+     * first. */
     uint64_t unpacked, unpacked_end;
 } trm_piece;
 
-/* Expands inputs (inputs.h says how), checks that each is there and readable, and cuts the
- * splits. `executors` over all ranks and `memory_bytes` of one executor guide the split size:
- * some tasks an executor, the last ones smaller if the job folds; for a job that sorts, no more than what it
- * collects in memory. With spec->split_bytes a boundary falls at its multiples in the space of all plain
- * files. Partitions default to the executors. TRM_EINPUT with the input's name; refuses a file of fixed
- * records that is not a multiple. Inputs may all be empty: then there is one task, without records.
- * TRM_EUSAGE for a number of tasks or partitions that nobody can want. Reads no global state: it may run on
- * any thread. */
+/* Expands the inputs (inputs.h), checks that each exists and is readable, and computes the splits.
+ * `executors` (over all ranks) and `memory_bytes` (per executor) guide the split size: several tasks per
+ * executor, the last ones smaller if the job folds, and no larger than the collector holds if it sorts. With
+ * spec->split_bytes, boundaries fall at its multiples in the concatenation of all plain files. The default is
+ * one partition per executor. If all inputs are empty, there is one task without records.
+ *
+ * Returns TRM_EINPUT with the input's name, also for a file whose size is not a multiple of a fixed record
+ * size, or TRM_EUSAGE for an unreasonable number of tasks or partitions. Reads no global state, so any thread
+ * may call it. */
 trm_status trm_plan_build(trm_plan *self, const trm_spec *spec, const trm_metadata *metadata,
                           uint32_t executors, uint64_t memory_bytes, trm_err *err);
 void trm_plan_close(trm_plan *self);
@@ -95,7 +97,7 @@ static inline bool trm_plan_is_without_input(const trm_plan *self)
 {
     return self->source[0].form.form == TRM_FORM_NONE;
 }
-/* The source that a task maps, or to which a file belongs, by their numbers. */
+/* Return the index of the source that a task or a file belongs to. */
 uint32_t trm_plan_source_of_task(const trm_plan *self, uint32_t task);
 uint32_t trm_plan_source_of_file(const trm_plan *self, uint32_t file);
 static inline uint32_t trm_plan_first_task(const trm_plan *self, uint32_t source)
@@ -107,11 +109,11 @@ static inline uint32_t trm_plan_first_file(const trm_plan *self, uint32_t source
     return source ? self->source[source - 1].files_end : 0;
 }
 
-/* Appends a file to a plan that is being made, as it is given, but with a copy of its path. TRM_ENOMEM,
- * TRM_EINPUT above TRM_PLAN_FILES_MAX. */
+/* Appends a copy of `file`, including its path, to a plan under construction. Errors: TRM_ENOMEM, or
+ * TRM_EINPUT beyond TRM_PLAN_FILES_MAX. */
 trm_status trm_plan_add_file(trm_plan *self, const trm_plan_file *file, trm_err *err);
-/* Lays the files end to end, when all of them are there with their sizes and the sources know theirs: sets
- * where each begins, and the sum. TRM_EINPUT when no file system could hold so much. */
+/* Sets each file's `begin` and the plan's `bytes`. All file sizes and each source's files_end must be set.
+ * Returns TRM_EINPUT if the total overflows. */
 trm_status trm_plan_lay_files(trm_plan *self, trm_err *err);
 
 /* The pieces of a task: fills up to `max` from piece number `first` on, returns how
@@ -120,9 +122,9 @@ unsigned trm_plan_pieces(const trm_plan *self, uint32_t task, unsigned first, tr
 
 /* Format: plan_codec.c. The encoding ends with its CRC-32C. */
 void trm_plan_encode(const trm_plan *self, trm_writer *out);
-/* Whatever the bytes are: TRM_ECORRUPT, TRM_EVERSION, TRM_ENOMEM. */
+/* Safe on arbitrary bytes. Errors: TRM_ECORRUPT, TRM_EVERSION, TRM_ENOMEM. */
 trm_status trm_plan_decode(trm_plan *self, const void *bytes, size_t len, trm_err *err);
-/* state_dir/plan, whole and durable. The checksum names this plan in messages. */
+/* Writes state_dir/plan atomically and durably. *crc identifies this plan in messages. */
 trm_status trm_plan_save(const trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t *crc,
                          trm_err *err);
 /* TRM_ECORRUPT when the file is not the plan with this checksum. */

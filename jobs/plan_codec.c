@@ -77,12 +77,12 @@ void trm_plan_encode(const trm_plan *self, trm_writer *out)
 static trm_status decode_files(trm_plan *self, uint32_t count, trm_reader *in, trm_err *err)
 {
     char path[PATH_BYTES_MAX + 1] = "";
-    size_t len = 0; /* of the path before */
+    size_t len = 0; /* of the previous path */
     for (uint32_t i = 0; i < count && trm_reader_ok(in); i++) {
         size_t common = (size_t)trm_get_varint_max(in, len);
         if (!trm_reader_ok(in))
             break;
-        char differs = path[common]; /* from what is put there, or more would be in common */
+        char differs = path[common]; /* must change, or the common prefix is not maximal */
         trm_get_string(in, path + common, sizeof path - common);
         if (differs && path[common] == differs)
             trm_reader_fail(in);
@@ -110,7 +110,7 @@ static trm_status decode_files(trm_plan *self, uint32_t count, trm_reader *in, t
     return TRM_OK;
 }
 
-/* A task begins where a reader can begin: whole files are not cut, nor are records. */
+/* Whether a reader can start at this task: not inside an unsplittable file or a fixed-size record. */
 static bool begins_soundly(const trm_plan *self, uint32_t task)
 {
     trm_piece piece;
@@ -125,7 +125,7 @@ static trm_status decode_tasks(trm_plan *self, trm_reader *in, trm_err *err)
 {
     if (trm_plan_is_without_input(self))
         return TRM_OK;
-    /* A task takes a byte at least: a forged number allocates nothing. */
+    /* Each task takes at least one byte, so a forged count cannot cause a large allocation. */
     if (self->tasks > TRM_PLAN_SPLITS_MAX + TRM_SOURCES_MAX || self->tasks > trm_reader_left(in)) {
         trm_reader_fail(in);
         return TRM_OK;

@@ -9,16 +9,16 @@
 
 #define WINDOW_BYTES (64u << 10)
 #define LANES 64u
-#define LARGE_BYTES (16u << 20)     /* of all files: worth several threads */
-#define UNDECIDED_BYTES (64u << 20) /* of CSV in which both readings go on: it is not cut there */
+#define LARGE_BYTES (16u << 20)     /* total input that is worth several threads */
+#define UNDECIDED_BYTES (64u << 20) /* give up a CSV split after this much ambiguous data */
 
 typedef struct begins {
     const trm_plan *plan;
     uint64_t *begin;
-    uint64_t *lines; /* for each task: newlines of its file before the byte in front of its begin */
+    uint64_t *lines; /* per task: newlines in its file before offset begin - 1 */
 } begins;
 
-/* A file, from `at` on. */
+/* A sequential reader of [at, end) of a file. */
 typedef struct window {
     int fd;
     uint64_t at, end;
@@ -43,7 +43,7 @@ static void close_window(window *self)
     free(self);
 }
 
-/* 0: there is no more, or it cannot be read. */
+/* Refills the window. Returns the bytes read; 0 at the end or on error. */
 static size_t read_on(window *self)
 {
     uint64_t left = self->end - self->at;
@@ -54,7 +54,8 @@ static size_t read_on(window *self)
     return got > 0 ? (size_t)got : 0;
 }
 
-/* Where a task begins within a file that is cut so; NULL: it does not. */
+/* If the task starts inside a plain LINES or CSV file, sets *piece and returns the form; otherwise returns
+ * NULL. */
 static const trm_record_form *place_of(const trm_plan *plan, uint32_t task, trm_piece *piece)
 {
     const trm_record_form *form = &plan->source[trm_plan_source_of_task(plan, task)].form;
@@ -69,7 +70,7 @@ uint64_t trm_count_newlines(const uint8_t *bytes, size_t len)
 {
     uint64_t count = 0;
     size_t i = 0;
-    while (len - i >= LANES) { /* so that it is done many bytes at a time */
+    while (len - i >= LANES) { /* written so that the compiler vectorizes it */
         uint8_t lane[LANES] = {0};
         for (unsigned turn = 0; turn < UINT8_MAX && len - i >= LANES; turn++, i += LANES)
             for (unsigned k = 0; k < LANES; k++)
@@ -82,7 +83,7 @@ uint64_t trm_count_newlines(const uint8_t *bytes, size_t len)
     return count;
 }
 
-/* What lies between the begin of a task and that of the one before. */
+/* Counts the newlines between the previous task's start and this one's. */
 static trm_status count_before(void *context, uint32_t task, trm_err *err)
 {
     const begins *self = context;
@@ -118,8 +119,8 @@ static uint64_t find_line(window *on, uint64_t newlines)
 static uint64_t find_row(window *on)
 {
     trm_csv outside = TRM_CSV_OPEN, inside = TRM_CSV_QUOTED;
-    uint64_t begin = on->at, first = 0; /* the first row, if the place lies outside quotes */
-    char before = '"';                  /* of two quotes the second one tells nothing without the first */
+    uint64_t begin = on->at, first = 0; /* the first row, if we started outside quotes */
+    char before = '"';                  /* skip leading quotes: they may be half of a pair */
     bool quiet = true;
     for (size_t got; (got = read_on(on)) > 0;) {
         for (size_t i = 0; i < got; i++) {
@@ -179,7 +180,7 @@ trm_status trm_record_begins_find(const trm_plan *plan, uint64_t *begin, trm_err
             self.lines[task] += self.lines[task - 1];
     if (status == TRM_OK)
         status = parallel(plan->tasks, find_begin, &self, err);
-    for (uint32_t task = plan->tasks; task-- > 1;) /* a later place may tell a row earlier */
+    for (uint32_t task = plan->tasks; task-- > 1;) /* a later start may find an earlier row */
         if (begin[task] > begin[task + 1])
             begin[task] = begin[task + 1];
     free(self.lines);

@@ -13,21 +13,23 @@
 
 #define TRM_CSV_QUIET_BYTES (1u << 20)
 
-/* Moves the tasks that begin within such a file to the first record that can be told there, or to the file's
- * end. `begin`: a copy of plan->begin. TRM_ENOMEM; TRM_EIO if lines cannot be counted. */
+/* Moves each task that starts inside such a file to the first record boundary it can identify, or to the end
+ * of the file. `begin` is a copy of plan->begin. Errors: TRM_ENOMEM, or TRM_EIO if it cannot count the
+ * lines. */
 trm_status trm_record_begins_find(const trm_plan *plan, uint64_t *begin, trm_err *err);
 
 uint64_t trm_count_newlines(const uint8_t *bytes, size_t len);
 
-/* CSV as RFC 4180 has it. A quote opens a field at its begin only, behind a comma or another usual separator;
- * elsewhere it is a byte like others, as it is for most programs. */
+/* CSV as in RFC 4180. A quote is special only at the start of a field, after a comma or another common
+ * separator. Elsewhere it is an ordinary byte, as in most programs. */
 typedef enum trm_csv {
     TRM_CSV_OPEN = 0, /* outside quotes */
     TRM_CSV_QUOTED,
-    TRM_CSV_QUOTE /* within quotes, behind one that ends them unless another one follows */
+    TRM_CSV_QUOTE /* after a quote that closes the field unless doubled */
 } trm_csv;
 
-/* From `byte` on; '\n' comes before a file's first. A row has ended when a newline leads to TRM_CSV_OPEN. */
+/* Returns the state after `byte`; `before` is '\n' at the start of a file. A row ends when a newline yields
+ * TRM_CSV_OPEN. */
 static inline trm_csv trm_csv_step(trm_csv state, char before, char byte)
 {
     if (state == TRM_CSV_QUOTED)

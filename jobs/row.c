@@ -10,7 +10,7 @@ static trm_status refuse(const char *text, const char *why, trm_err *err)
     return trm_err_set(err, TRM_EJOB, "the row \"%.40s\" %s", text, why);
 }
 
-/* Appends numbers, to the piece before if they are of its kind. */
+/* Appends numbers, merging them into the last piece if type and direction match. */
 static bool add_numbers(trm_row *self, trm_row_piece more)
 {
     trm_row_piece *last = self->pieces ? &self->piece[self->pieces - 1] : NULL;

@@ -24,7 +24,7 @@ static trm_status parse(trm_row *row, const trm_job *job, const char *text, cons
     return status;
 }
 
-/* Without a word of the job, as the first data set has it that is read as it is. */
+/* A job without .key takes the key of the first data set that it reads without a map. */
 static trm_status read_key(const trm_shape *self, trm_row *row, const trm_job *job, const trm_data_sets *data,
                            trm_err *err)
 {
@@ -54,7 +54,7 @@ static bool is_unused(const void *bytes, size_t len)
     return len == 0;
 }
 
-/* 1 + its number; 0: there is none of that name. */
+/* Returns 1 + the data set's index, or 0 if there is none of that name. */
 static uint8_t find_data(const trm_data_sets *self, const char *name)
 {
     for (uint32_t i = 0; self && name && i < self->count; i++)
@@ -63,7 +63,7 @@ static uint8_t find_data(const trm_data_sets *self, const char *name)
     return 0;
 }
 
-/* `fold`: of a source without a map. */
+/* `fold` is NULL unless the reader is a source without a map. */
 static void add_reader(trm_data_set *self, void (*fold)(void *into, const void *value))
 {
     self->fold = !self->readers || self->fold == fold ? fold : NULL;
@@ -300,7 +300,7 @@ bool trm_job_writes(const trm_job *job, const char *name)
     return false;
 }
 
-/* What a job reads, by name; NULL: this is nothing with a name. */
+/* name_read returns the name of a job's source or side input, or NULL if it has none. */
 #define READ_MAX (TRM_SOURCES_MAX + TRM_SIDES_MAX)
 static const char *name_read(const trm_job *job, uint32_t number)
 {
@@ -332,7 +332,7 @@ static trm_status check_written_once(const trm_job *const *jobs, uint32_t count,
     return TRM_OK;
 }
 
-/* Whether a data set that the job reads is written by others alone that come later. */
+/* Whether the job reads a data set whose writers are all still unplaced (from `at` on). */
 static bool waits_for_first(const trm_job *const *jobs, uint32_t job, uint32_t at, uint32_t count)
 {
     for (uint32_t i = 0; i < READ_MAX; i++) {
@@ -346,7 +346,7 @@ static bool waits_for_first(const trm_job *const *jobs, uint32_t job, uint32_t a
     return false;
 }
 
-/* The first of those from `at` on that needs none of the others; `count`: there is none. */
+/* Returns the first job from `at` on that depends on no unplaced job, or `count` if there is none. */
 static uint32_t find_ready(const trm_job *const *jobs, uint32_t at, uint32_t count, bool again)
 {
     for (uint32_t i = at; i < count; i++) {

@@ -27,14 +27,14 @@ typedef enum trm_bind_mode { TRM_BIND_CORE = 0, TRM_BIND_NUMA, TRM_BIND_NONE } t
 #define TRM_PARTITIONS_MAX 65536u
 #define TRM_TASKS_MAX (1u << 30)
 
-/* -p name=value as given; converted against the job's own list when it is loaded. */
+/* -p name=value as given; converted to the declared type when the job is loaded. */
 typedef struct trm_param_arg {
     char *name;
     char *value;
 } trm_param_arg;
 
 #define TRM_REPLICAS_MAX 2u
-#define TRM_VOTERS_MAX 15u /* ranks that decide on the log */
+#define TRM_VOTERS_MAX 15u /* ranks that vote on the log */
 
 typedef struct trm_spec {
     /* Which job: a built-in or installed kernel's name resolved to a path, a path, or
@@ -45,7 +45,8 @@ typedef struct trm_spec {
     trm_param_arg *params;
     unsigned params_count;
 
-    /* --records: what a record is, where the job takes lines; as a trm_source has it. All zero: not given. */
+    /* --records: the record format for sources that read lines; fields as in trm_source. All zero: not
+     * given. */
     struct {
         uint32_t lines;
         uint64_t bytes;
@@ -59,44 +60,43 @@ typedef struct trm_spec {
     char *output_dir;  /* absolute */
     char *state_dir;   /* absolute; output_dir/.trireme unless --state */
     char *scratch_dir; /* absolute; where private directories are made */
-    char *stdin_path;  /* absolute; where standard input is kept for the ranks; NULL: it is no input */
-    char *result; /* what output_dir becomes when the job is done: "-", standard output, or (--single) a file;
-                     NULL: it stays */
+    char *stdin_path;  /* absolute; the ranks' copy of standard input; NULL: not an input */
+    char *result;      /* final destination: "-" (standard output) or a --single file; NULL: output_dir */
     bool overwrite;
     trm_pack pack;     /* --gzip, --zstd, --xz, --bzip2 */
     trm_format format; /* of outputs that are text: TRM_TEXT_CSV, TRM_TEXT_JSON; 0: not given */
 
-    uint32_t partitions;  /* 0: as many as executors in all, times a small factor */
+    uint32_t partitions;  /* 0: chosen from the total number of executors */
     uint64_t tasks;       /* of a job without input: --tasks, at least 1 */
     uint64_t split_bytes; /* 0: chosen by trm_plan_build */
     uint64_t line_bytes_max;
     uint64_t record_bytes_max;
 
-    uint32_t executors;      /* a rank; 0: the cores that the rank was given, by executor_cores */
-    uint32_t executor_cores; /* 0: 1 */
+    uint32_t executors;      /* per rank; 0: the rank's cores / executor_cores */
+    uint32_t executor_cores; /* 0 means 1 */
     trm_bind_mode bind;
-    uint64_t memory_bytes;  /* a rank; 0: its share of the machine */
-    uint64_t command_bytes; /* what --memory is for `each`: of each executor; 0: not given */
+    uint64_t memory_bytes;  /* per rank; 0: its share of the machine */
+    uint64_t command_bytes; /* --memory of `each`, per executor; 0: not given */
     uint32_t attempts_max;
     uint64_t task_timeout_ms; /* 0: none */
-    uint32_t skips_max;       /* --skip-bad-records: of a job; 0: none */
+    uint32_t skips_max;       /* --skip-bad-records, per job; 0: none */
     bool never_twice;         /* --speculate off */
     uint32_t replicas;        /* hosts on which a finished map output is kept: 1 or 2 */
     trm_compress_mode compress;
     int compress_level; /* zlib's, 1 … 9 */
 
     uint64_t election_timeout_ms; /* silence of a leader after which another is elected; 0: the default */
-    uint32_t voters;              /* ranks that decide on the log, at most; 0: the default */
+    uint32_t voters;              /* maximum number of voters; 0: the default */
     bool unsafe_recover;          /* go on without a majority of the last launch's logs */
 
-    /* Of this launch, not of the job. */
-    uint64_t deadline_ns; /* when it must be over, by the clock of this host (runtime/clock.h); 0: no limit */
-    bool has_full_time;   /* it began with about as much time as any launch of the job will have */
+    /* These apply to this launch, not to the job. */
+    uint64_t deadline_ns; /* on this host's clock (runtime/clock.h); 0: no limit */
+    bool has_full_time;   /* no later launch will have much more time */
 
     bool quiet, verbose, report_bindings;
 } trm_spec;
 
-/* The result goes to standard output, and nothing is kept of the job: no other command goes on with it. */
+/* Whether the result goes to standard output. Such a job keeps no state and cannot be resumed. */
 static inline bool trm_spec_is_passed_on(const trm_spec *spec)
 {
     return spec->result && spec->result[0] == '-';

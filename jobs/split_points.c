@@ -18,8 +18,8 @@ int trm_split_points_compare(const void *a, size_t a_len, const void *b, size_t 
     return order ? order : (a_len > b_len) - (a_len < b_len);
 }
 
-/* The first eight bytes as a number that orders like them; short keys as if followed by
- * zeros, so that equal prefixes decide nothing. */
+/* Returns the first eight bytes as a big-endian number. Short keys are zero-padded, so equal prefixes need a
+ * full comparison. */
 static uint64_t key_prefix(const uint8_t *key, size_t len)
 {
     uint64_t word = 0;
@@ -160,7 +160,7 @@ trm_status trm_split_points_decode(trm_split_points *self, const void *bytes, si
         return split_points_corrupt(err, "the checksum is wrong");
     uint32_t partitions = trm_get_u32(&in);
     uint64_t key_bytes = trm_get_u64(&in);
-    /* A split point takes a byte at the least: nothing is allocated that the file does not hold. */
+    /* Each split point takes at least one byte, so the file size bounds the allocation. */
     if (partitions == 0 || partitions > TRM_PARTITIONS_MAX || partitions - 1 > trm_reader_left(&in) ||
         key_bytes > trm_reader_left(&in))
         return split_points_corrupt(err, "impossible counts");

@@ -22,9 +22,8 @@ typedef struct trm_split_points {
     uint32_t partitions; /* at least 1; one more than there are split points */
     uint8_t *keys;       /* all keys, end to end */
     uint64_t *begin;     /* `partitions` entries: split point i is [begin[i], begin[i + 1]) of keys */
-    uint64_t *prefix;    /* the first eight bytes of split point i as a big-endian number, 0 where short */
-    uint32_t first[257]; /* how many split points have a first byte below b (an empty split point counts for
-                            all) */
+    uint64_t *prefix;    /* first 8 bytes of each split point, big-endian, zero-padded */
+    uint32_t first[257]; /* first[b]: split points that are empty or start with a byte below b */
 } trm_split_points;
 
 typedef struct trm_split_points_key {
@@ -37,7 +36,7 @@ typedef struct trm_split_points_key {
  * over TRM_KEY_BYTES_MAX, or partitions is 0 or over TRM_PARTITIONS_MAX. */
 trm_status trm_split_points_init(trm_split_points *self, const trm_split_points_key *keys,
                                  uint32_t partitions, trm_err *err);
-/* Also of a zeroed one. */
+/* Safe on a zeroed struct. */
 void trm_split_points_close(trm_split_points *self);
 
 /* Compares by unsigned bytes, a prefix first: < 0, 0, > 0. */
@@ -49,8 +48,8 @@ uint32_t trm_split_points_find(const trm_split_points *self, const void *key, si
 void trm_split_points_encode(const trm_split_points *self, trm_writer *out);
 /* TRM_ECORRUPT, TRM_EVERSION, TRM_ENOMEM. */
 trm_status trm_split_points_decode(trm_split_points *self, const void *bytes, size_t len, trm_err *err);
-/* state_dir/split-points-CRC, whole and durable; *crc names it. A master that was cut off, and saves others
- * while those of its follower are in the log already, does them no harm. */
+/* Writes state_dir/split-points-CRC atomically and durably, and sets *crc. Because the name contains the CRC,
+ * a deposed master cannot overwrite the split points that its successor has logged. */
 trm_status trm_split_points_save(const trm_split_points *self, trm_fs *fs, const char *state_dir,
                                  uint32_t *crc, trm_err *err);
 /* TRM_ECORRUPT when the file is not the one with this checksum. */

@@ -8,10 +8,10 @@
 
 _Static_assert(TRM_TASKS_MAX + TRM_PARTITIONS_MAX + TRM_STAGE_SAMPLES_MAX < TRM_TASK_NUMBERS_MAX,
                "every task has one");
-/* Sources of files, of data sets, reduces, and what a sorted job has before. */
+/* Maps of files, maps of data sets, reduces, and a sorted job's sample and split stages. */
 _Static_assert(TRM_SOURCES_MAX + 2 * TRM_JOBS_MAX + 2 <= TRM_STAGES_JOBS_MAX, "most programs fit");
 
-/* ---- Of a plan -------------------------------------------------------------------------------------- */
+/* ---- Building stages from a plan -------------------------------------------------------------------- */
 
 typedef struct layout {
     trm_stages *stages;
@@ -40,9 +40,9 @@ static void read_stage(trm_stage *self, uint32_t stage)
     self->edge[self->edges++] = (trm_edge){.stage = (uint16_t)stage};
 }
 
-/* One partition needs no split points. A task without input cannot be sampled but by running all of it: as
- * many as there are partitions tell enough, and by default that is one for each executor. Whether there are
- * any. */
+/* Adds a sorted job's sample and split stages, and returns whether it did. A single partition needs none.
+ * Sampling a task without input means running all of it, so this samples only one such task per partition (by
+ * default, per executor). */
 static bool add_split_points(const layout *self, const trm_stages_job *job)
 {
     const trm_metadata_job *of = &self->metadata->job[job->job];
@@ -66,7 +66,7 @@ static uint32_t reduces(const layout *self, uint32_t job)
     return of->map_only ? 0 : of->one_group && !of->reduces_data ? 1 : self->plan->partitions;
 }
 
-/* Returns the first of them. */
+/* Returns the first map stage added. */
 static uint32_t add_maps(const layout *self, const trm_stages_job *job)
 {
     const trm_metadata_job *of = &self->metadata->job[job->job];
@@ -100,7 +100,7 @@ static void leave_data(const layout *self, trm_stages_job *job, uint32_t reduce)
             (trm_edge){.stage = (uint16_t)reduce, .partition = i * self->plan->partitions};
 }
 
-/* Reads the job's maps, from `maps` on, and the data sets that it reads as they are. */
+/* The new stage reads the job's map stages, from `maps` on, and the data sets that have no map. */
 static void add_reduce(const layout *self, trm_stages_job *job, uint32_t maps)
 {
     const trm_metadata_job *of = &self->metadata->job[job->job];
@@ -188,7 +188,7 @@ bool trm_stages_add(trm_stages *self, const trm_plan *plan, const trm_metadata *
     return true;
 }
 
-/* The last stage of a call, which leaves what the job does; `count`: it has none. */
+/* A call's last stage writes the job's output. Returns `count` if the call has no stages. */
 uint32_t trm_stages_of_call(const trm_stages *self, uint32_t call)
 {
     uint32_t stage = self->count;
@@ -230,10 +230,10 @@ void trm_stages_of_plan(trm_stages *self, const trm_plan *plan, const trm_metada
         else
             last[count++] = next;
     }
-    trm_stages_add(self, plan, metadata, last, count); /* metadata_add and plan_build have seen to the room */
+    trm_stages_add(self, plan, metadata, last, count); /* metadata_add and plan_build guarantee room */
 }
 
-/* ---- What there is ------------------------------------------------------------------------------------ */
+/* ---- Queries ----------------------------------------------------------------------------------------- */
 
 static bool reads_files(const trm_stages *self, uint32_t stage)
 {
@@ -269,7 +269,8 @@ uint32_t trm_stages_begin(const trm_stages *self, trm_stage_kind kind)
     return stage < self->count ? self->at[stage].begin : trm_stages_tasks(self);
 }
 
-/* The plan has files in the order of the jobs, and what leaves parts is a later stage than others. */
+/* Stages that read files come first, in job order as in the plan. That may differ from stage order, because
+ * stages that write parts come last. */
 static bool is_before(const trm_stages *self, uint32_t stage, uint32_t other)
 {
     bool files = reads_files(self, stage), others_files = reads_files(self, other);
@@ -295,7 +296,7 @@ uint32_t trm_stages_planned(const trm_stages *self, uint32_t task)
     return of->planned + task - of->begin;
 }
 
-/* Those of its job, at equal distances. */
+/* Samples are evenly spaced over the job's map tasks. */
 uint32_t trm_stages_sampled(const trm_stages *self, uint32_t sample)
 {
     uint32_t stage = trm_stages_find(self, sample), first = UINT32_MAX, maps = 0;
@@ -367,7 +368,7 @@ void trm_stages_encode_from(const trm_stages *self, uint32_t first, trm_writer *
     }
 }
 
-/* Whatever it reads there is. */
+/* Validates a decoded stage, including that everything it reads exists. */
 static bool is_sound(const trm_stages *self, uint32_t stage)
 {
     const trm_stage *at = &self->at[stage];

@@ -28,42 +28,42 @@
 
 #define TRM_STAGES_MAX 1024u                                                  /* of a program */
 #define TRM_STAGE_BYTES_MAX (28u + 6u * TRM_SOURCES_MAX + 2u * TRM_SIDES_MAX) /* encoded */
-#define TRM_STAGES_JOBS_MAX 64u         /* … without its driver's: none has more (trm_metadata_add) */
-#define TRM_TASK_NUMBERS_MAX (1u << 31) /* through all stages */
+#define TRM_STAGES_JOBS_MAX 64u         /* of all jobs, without a driver's (trm_metadata_add checks) */
+#define TRM_TASK_NUMBERS_MAX (1u << 31) /* across all stages */
 #define TRM_STAGE_SAMPLES_MAX 64u       /* tasks of a sample stage */
 
 typedef enum trm_stage_kind {
-    TRM_STAGE_SAMPLE = 0, /* keys that the maps will emit, from places all over the input */
-    TRM_STAGE_SPLIT,      /* one task: it leaves the split points of the partitions in the state directory */
+    TRM_STAGE_SAMPLE = 0, /* samples map output keys from across the input */
+    TRM_STAGE_SPLIT,      /* one task: writes the split points to the state directory */
     TRM_STAGE_MAP,        /* one stage for each source */
     TRM_STAGE_REDUCE,
-    TRM_STAGE_DRIVER, /* one task: it leaves stages */
-    TRM_STAGE_SIDE    /* it leaves a data set in the state directory, where all tasks can read it whole */
+    TRM_STAGE_DRIVER, /* one task: adds stages */
+    TRM_STAGE_SIDE    /* copies a data set to the state directory, for all tasks */
 } trm_stage_kind;
 #define TRM_STAGE_KINDS 6u
 #define TRM_CALL_NONE 0u
 
-/* What a stage reads of another one. */
+/* A stage's dependency on another stage. */
 typedef struct trm_edge {
     uint16_t stage;
-    uint8_t data;       /* 1 + the source of the job that reads it as it is; 0: pairs of the job's own maps */
-    uint32_t partition; /* of its runs: task p reads the one that is p behind it */
+    uint8_t data;       /* 1 + the source that reads it without a map; 0: own map output */
+    uint32_t partition; /* task p reads partition `partition` + p of the runs */
 } trm_edge;
 
 typedef struct trm_stage {
     uint8_t kind;
     uint8_t job;
-    uint8_t source; /* of a map: that of the job; of a SIDE: the data set */
+    uint8_t source; /* MAP: the job's source; SIDE: the data set */
     uint8_t edges;  /* 0: it reads files */
-    uint16_t call;  /* 1 + that of the driver which has asked for it; TRM_CALL_NONE: none has */
+    uint16_t call;  /* 1 + the driver call that added it, or TRM_CALL_NONE */
     trm_edge edge[TRM_SOURCES_MAX];
-    uint16_t side[TRM_SIDES_MAX]; /* SIDE stages whose data sets it reads besides, as a whole … */
-    uint8_t sides;                /* … so many */
+    uint16_t side[TRM_SIDES_MAX]; /* SIDE stages whose data sets it reads whole */
+    uint8_t sides;                /* entries in `side` */
     uint32_t begin, end;          /* its tasks */
-    uint32_t planned;             /* of what reads files: the first of them in the plan */
-    uint32_t names;      /* data sets that it leaves, as bits: those of a later stage take their place */
-    bool is_gone;        /* nobody can want its runs any more: trm_table_find_use */
-    uint32_t partitions; /* of the runs that it leaves; 0: it leaves parts, or split points */
+    uint32_t planned;             /* if it reads files: its first task's index in the plan */
+    uint32_t names;               /* bit mask of data sets written; later stages supersede them */
+    bool is_gone;                 /* its runs are never needed again: trm_table_find_use */
+    uint32_t partitions;          /* of its output runs; 0: it writes parts or split points */
 } trm_stage;
 
 typedef struct trm_stages {
@@ -73,37 +73,39 @@ typedef struct trm_stages {
 
 struct trm_plan;
 struct trm_metadata;
-/* The stages of a program that is planned; with a driver, that is its first attempt. */
+/* Builds the stages of a planned program; with a driver, only the stage of its first attempt. */
 void trm_stages_of_plan(trm_stages *self, const struct trm_plan *plan, const struct trm_metadata *metadata);
 
 #define TRM_DATA_SETS_MAX 32u /* of a program */
-/* A job that is to have stages, and where the data sets lie that it reads. */
+/* A job to add stages for, with the locations of the data sets that it reads. */
 typedef struct trm_stages_job {
     uint8_t job;
     uint16_t call;
-    trm_edge data[TRM_DATA_SETS_MAX]; /* … and, afterwards, those that it writes */
+    trm_edge data[TRM_DATA_SETS_MAX]; /* updated with the data sets that it writes */
     uint16_t side[TRM_SIDES_MAX];     /* private */
 } trm_stages_job;
-/* Adds the stages of jobs of which none reads what another one writes, but what `self` has already: those
- * that leave parts last. False: there is no room for them, and nothing is changed. */
+/* Adds the stages of `jobs`, which may read data sets already in `self` but not each other's. Stages that
+ * write parts come last. Returns false, and changes nothing, if there is no room. */
 bool trm_stages_add(trm_stages *self, const struct trm_plan *plan, const struct trm_metadata *metadata,
                     trm_stages_job *jobs, uint32_t count);
-/* Sets `data` as adding the job's stages has done, of a job whose call has them. */
+/* For a call whose stages already exist, updates job->data as trm_stages_add did. */
 void trm_stages_find_data(const trm_stages *self, const struct trm_plan *plan,
                           const struct trm_metadata *metadata, trm_stages_job *job);
-/* The last stage of a call, by its number there (trm_stage.call). */
+/* Returns the last stage whose trm_stage.call equals `call`. */
 uint32_t trm_stages_of_call(const trm_stages *self, uint32_t call);
-/* The SIDE stage of a data set that lies there, if need be a new one; TRM_STAGES_MAX: there is no room. */
+/* Finds or adds the SIDE stage for the data set at `from`. Returns its index, or TRM_STAGES_MAX if there is
+ * no room. */
 uint32_t trm_stages_add_side(trm_stages *self, const struct trm_plan *plan, uint32_t data,
                              const trm_edge *from);
-/* Adds an attempt of the driver, which waits for a stage; `after` == count: for none. False: no room. */
+/* Adds a driver stage that waits for stage `after`, or for none if `after` == count. Returns false if there
+ * is no room. */
 bool trm_stages_add_driver(trm_stages *self, uint32_t after);
 
 static inline uint32_t trm_stages_tasks(const trm_stages *self)
 {
     return self->count ? self->at[self->count - 1].end : 0;
 }
-/* The number of a task's stage; `count`: there is no such task. */
+/* Returns the index of a task's stage, or `count` if there is no such task. */
 static inline uint32_t trm_stages_find(const trm_stages *self, uint32_t task)
 {
     uint32_t low = 0, high = self->count;
@@ -121,7 +123,7 @@ static inline bool trm_stages_has(const trm_stages *self, uint32_t task, trm_sta
     uint32_t stage = trm_stages_find(self, task);
     return stage < self->count && self->at[stage].kind == kind;
 }
-/* Whether it reads runs, of which each of its tasks has a partition. */
+/* Whether the stage reads runs, one partition per task. */
 static inline bool trm_stages_reads_runs(const trm_stages *self, uint32_t stage)
 {
     const trm_stage *at = &self->at[stage];
@@ -131,29 +133,29 @@ static inline bool trm_stage_leaves_parts(const trm_stage *self)
 {
     return !self->partitions && (self->kind == TRM_STAGE_MAP || self->kind == TRM_STAGE_REDUCE);
 }
-/* The first stage that leaves parts; all behind it do, too. */
+/* Returns the first stage that writes parts; all later stages do too. */
 uint32_t trm_stages_parts(const trm_stages *self);
-/* The number of a task among those that leave parts. */
+/* Returns a task's index among the tasks that write parts. */
 static inline uint32_t trm_stages_part(const trm_stages *self, uint32_t task)
 {
     return task - self->at[trm_stages_parts(self)].begin;
 }
-/* Where those of a job begin, and how many there are. */
+/* Returns the job's first task that writes parts, and sets *tasks to the number of such tasks. */
 uint32_t trm_stages_parts_of(const trm_stages *self, uint32_t job, uint32_t *tasks);
 /* The first task of a kind. */
 uint32_t trm_stages_begin(const trm_stages *self, trm_stage_kind kind);
-/* The number of a task that reads files, or takes samples of them, in the plan. */
+/* Returns the plan's index for a task that reads or samples files. */
 uint32_t trm_stages_planned(const trm_stages *self, uint32_t task);
 /* The number of a task among those of its kind: "map task 7". */
 uint32_t trm_stages_number(const trm_stages *self, uint32_t task);
-/* The map task that a sample task takes keys of. */
+/* Returns the map task that a sample task samples. */
 uint32_t trm_stages_sampled(const trm_stages *self, uint32_t sample);
 
 /* "sample", "split", "map", "reduce". */
 const char *trm_stage_kind_name(unsigned kind);
 const char *trm_stages_kind_name(const trm_stages *self, uint32_t task);
-/* What follows "map task 7" in a program of several jobs: " of job 'step'", and " (run 4)" if a driver has
- * asked for it (trm_stage.call). Empty if `job` is NULL. Returns `out`. */
+/* Formats the suffix of "map task 7" in a program of several jobs: " of job 'step'", plus " (run 4)" for a
+ * driver's call (trm_stage.call). Empty if `job` is NULL. Returns `out`. */
 #define TRM_JOB_LABEL_BYTES 96u
 const char *trm_job_label(char out[TRM_JOB_LABEL_BYTES], const char *job, uint32_t call);
 /* The same for a task; empty for a single job, and for driver and side tasks, which belong to no job. */
@@ -164,14 +166,13 @@ static inline bool trm_stage_kind_has_job(unsigned kind)
     return kind != TRM_STAGE_DRIVER && kind != TRM_STAGE_SIDE;
 }
 
-/* Those from `first` on. */
+/* Encodes the stages from `first` on. */
 void trm_stages_encode_from(const trm_stages *self, uint32_t first, trm_writer *out);
 static inline void trm_stages_encode(const trm_stages *self, trm_writer *out)
 {
     trm_stages_encode_from(self, 0, out);
 }
-/* Adds them to those that there are. Marks `in` failed on anything that encode does not write, and changes
- * nothing then. */
+/* Appends the decoded stages. On invalid input, marks `in` failed and changes nothing. */
 void trm_stages_decode_more(trm_stages *self, trm_reader *in);
 void trm_stages_decode(trm_stages *self, trm_reader *in);
 

@@ -64,14 +64,14 @@ trm_table_stage trm_table_kind(const trm_table_job *job, trm_stage_kind kind)
     return sum;
 }
 
-/* A driver that has not returned may ask for anything that was made. */
+/* Whether the driver has yet to return, and so may still request any data set. */
 static bool is_driven(const trm_table_job *job)
 {
     uint32_t last = job->stages.count - 1;
     return job->stages.at[last].kind == TRM_STAGE_DRIVER && !job->stage[last].committed;
 }
 
-/* What a driver waits for: a call, or a data set that it can read. */
+/* Whether the call or side data set that a driver waits for is complete. */
 static bool is_answered(const trm_table_job *job, uint32_t stage)
 {
     if (job->stages.at[stage].kind == TRM_STAGE_SIDE)
@@ -104,11 +104,11 @@ bool trm_table_has_inputs(const trm_table_job *job, uint32_t stage)
     return true;
 }
 
-/* Inputs have lower numbers: one pass finds out.
+/* One backward pass is enough, because a stage's inputs have lower numbers.
  *
- * A driver may ask for any data set that no later one has replaced. What such a one was made of is kept as
- * well, in case it is lost, and what that was made of is not: else a loop would keep all of its rounds.
- * Should it be needed after all, its readers miss it, and it is made again from the files on. */
+ * A driver may request any data set that no later one has replaced. Its direct inputs are kept too, in case
+ * it is lost, but not their inputs: otherwise a loop would keep all its rounds. If a reader needs a dropped
+ * data set after all, it is recomputed starting from the input files. */
 void trm_table_find_use(trm_table_job *job)
 {
     bool driven = is_driven(job);
@@ -119,7 +119,8 @@ void trm_table_find_use(trm_table_job *job)
         bool is_whole = job->stage[i].committed == job->stage[i].tasks;
         bool is_current = driven && at->names & ~replaced;
         replaced |= at->names;
-        /* A job starts when the driver runs it. Once it has ended, it is run again only for a reader. */
+        /* A job starts when the driver runs it. Once complete, it runs again only if a reader needs its
+         * output. */
         if (is_current && job->stage[i].counted < job->stage[i].tasks)
             job->use[i] |= TRM_USE_NOW;
         if (!at->partitions)
@@ -161,7 +162,7 @@ static trm_status malformed(trm_err *err, const char *what)
 
 /* ---- jobs, launches, members --------------------------------------------------------- */
 
-/* Grows an array of items that are zero to begin with. */
+/* Grows an array and zeroes the new items. */
 static bool grow(void **items, size_t before, size_t count, size_t item_bytes)
 {
     uint8_t *grown = realloc(*items, (count + 1) * item_bytes);
@@ -178,7 +179,7 @@ bool trm_table_job_make(trm_table_job *job)
     uint32_t parts_begin = first < job->stages.count ? job->stages.at[first].begin : tasks;
     if (!grow((void **)&job->task, job->tasks, tasks, sizeof *job->task) ||
         !grow((void **)&job->part, 0,
-              (size_t)(tasks - parts_begin) * job->identity.outputs, /* come at once */
+              (size_t)(tasks - parts_begin) * job->identity.outputs, /* all added at once */
               sizeof *job->part) ||
         !grow((void **)&job->added, job->added_room, job->calls.count, sizeof *job->added))
         return false;
@@ -193,7 +194,7 @@ bool trm_table_job_make(trm_table_job *job)
     return job->totals != NULL;
 }
 
-/* Nothing has been asked for yet. */
+/* Whether the stages are in their initial state, before any driver call. */
 static bool is_uncalled(const trm_stages *stages)
 {
     bool uncalled = true;
@@ -232,8 +233,8 @@ static trm_status apply_submit(trm_table *self, uint32_t number, trm_reader *bod
     return TRM_OK;
 }
 
-/* A launch begins: nothing of the ones before runs any more, so that what they counted is void,
- * and no run is known to be readable. */
+/* At the start of a launch no earlier attempt is running. Failure counts reset, and no run is known to be
+ * readable. */
 static void job_begin_epoch(trm_table_job *job, uint64_t epoch)
 {
     for (uint32_t i = 0; i < job->stages.count; i++) {
@@ -244,7 +245,7 @@ static void job_begin_epoch(trm_table_job *job, uint64_t epoch)
             known->failures = 0;
             if (!at->partitions || known->state != TRM_TASK_COMMITTED || !known->empty)
                 continue;
-            known->epoch = (uint32_t)epoch; /* what is empty is readable everywhere */
+            known->epoch = (uint32_t)epoch; /* an empty output is readable everywhere */
             job->stage[i].live++;
         }
     }
@@ -287,7 +288,7 @@ const trm_member *trm_table_member(const trm_table *self, uint64_t epoch, uint32
     return there ? &self->members[at] : NULL;
 }
 
-/* Members are in the order of their epochs: of those one of which is wanted, all are. */
+/* Marks all members of an epoch as wanted if any of them is. Members are sorted by epoch. */
 static void want_whole_epochs(const trm_table *self, uint8_t *wanted)
 {
     for (uint32_t begin = 0, end; begin < self->members_count; begin = end) {
@@ -299,7 +300,7 @@ static void want_whole_epochs(const trm_table *self, uint8_t *wanted)
     }
 }
 
-/* Of the committed runs that are still to be read. */
+/* Marks the members that hold committed runs which may still be needed. */
 static void want_members(const trm_table *self, const trm_table_job *job, uint8_t *wanted)
 {
     for (uint32_t i = 0; i < job->stages.count; i++) {
@@ -317,8 +318,8 @@ static void want_members(const trm_table *self, const trm_table_job *job, uint8_
     }
 }
 
-/* Forgets the launches that hold no committed run. A rank of which there is none may still have
- * copies of those of others (--replicas 2). */
+/* Drops the members of launches that hold no committed run. Launches are kept whole, because a rank without
+ * runs of its own may hold replicas (--replicas 2). */
 static trm_status members_prune(trm_table *self, trm_err *err)
 {
     if (self->members_count == 0)
@@ -362,7 +363,7 @@ static trm_status apply_epoch(trm_table *self, trm_reader *body, trm_err *err)
     return TRM_OK;
 }
 
-/* Told twice it is one master: its term is its own. */
+/* The term identifies a master, so a repeated command counts only once. */
 static trm_status apply_master(trm_table *self, trm_reader *body, trm_err *err)
 {
     trm_mastership master;
@@ -409,7 +410,7 @@ static trm_status apply_member(trm_table *self, trm_reader *body, trm_err *err)
 
 /* ---- tasks ----------------------------------------------------------------------------- */
 
-/* The task that an item names, or NULL when it names none; its stage is *stage. */
+/* Returns the task and sets *stage, or returns NULL if there is no such task. */
 static trm_table_task *job_task(trm_table_job *job, uint32_t task, uint32_t *stage)
 {
     *stage = trm_stages_find(&job->stages, task);
@@ -422,7 +423,7 @@ static bool job_is_closed(const trm_table *self, const trm_table_job *job, uint6
     return epoch != self->epoch || job->state != TRM_JOB_RUNNING;
 }
 
-/* What an attempt has added counts once, however often its task is run again. */
+/* Adds an attempt's counters and totals. Called once per task, however often it is recomputed. */
 static trm_status count(trm_table_job *job, uint32_t stage, const trm_commit *commit)
 {
     uint32_t call = job->stages.at[stage].call;
@@ -439,7 +440,7 @@ static trm_status count(trm_table_job *job, uint32_t stage, const trm_commit *co
     return is_whole && call != TRM_CALL_NONE ? trm_table_answer(job, call - 1) : TRM_OK;
 }
 
-/* TRM_EFENCED: it does not count. */
+/* Returns TRM_EFENCED if the table refuses the commit. */
 static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_commit *commit)
 {
     uint32_t stage;
@@ -488,7 +489,7 @@ static trm_status apply_commit(trm_table *self, uint32_t number, trm_table_job *
             return no_memory(err);
         self->refused += !accepted;
         if (watch && accepted)
-            trm_table_find_use(job); /* whoever is told may ask */
+            trm_table_find_use(job); /* the callback may query `use` */
         if (watch && watch->committed)
             watch->committed(watch->context, number, &commit, accepted);
     }
@@ -508,7 +509,7 @@ static trm_status apply_fail(trm_table *self, uint32_t number, trm_table_job *jo
                     fail.attempt >= task->attempt;
     uint32_t high = fail.attempt < UINT32_MAX ? fail.attempt + 1 : UINT32_MAX;
     if (accepted && high <= task->failed_high)
-        accepted = false; /* told twice */
+        accepted = false; /* a duplicate */
     if (accepted) {
         task->failed_high = high;
         task->failures += task->failures < UINT8_MAX;
@@ -520,7 +521,8 @@ static trm_status apply_fail(trm_table *self, uint32_t number, trm_table_job *jo
     return TRM_OK;
 }
 
-/* The task whose committed run `ref` names, of whichever epoch, and its stage; NULL: there is none. */
+/* Returns the task whose committed run, of any epoch, matches `ref`, and sets *stage. NULL if there is
+ * none. */
 static trm_table_task *task_of_run(trm_table_job *job, const trm_output_ref *ref, uint32_t *stage)
 {
     trm_table_task *task = job_task(job, ref->task, stage);
@@ -591,7 +593,7 @@ static trm_status apply_adopt(trm_table *self, uint32_t number, trm_table_job *j
     return TRM_OK;
 }
 
-/* Where the first skip is that is not below (task, record). */
+/* Returns the index of the first skip that is not below (task, record). */
 static uint32_t skip_position(const trm_table_job *job, uint32_t task, uint32_t record)
 {
     uint32_t low = 0, high = job->skips_count;

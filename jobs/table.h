@@ -25,10 +25,10 @@
 #include "jobs/spec.h"
 
 #define TRM_TABLE_VERSION 8u
-/* Numbers of attempts of a task that one master may give out: see trm_table_first_attempt. */
+/* Attempt numbers per task that one master may use: see trm_table_first_attempt. */
 #define TRM_MASTER_ATTEMPTS 1024u
 #define TRM_TABLE_MASTERS_MAX (UINT32_MAX / TRM_MASTER_ATTEMPTS)
-#define TRM_TABLE_MASTERS_UNKNOWN 1024u /* that logs which are missing may have had, at most */
+#define TRM_TABLE_MASTERS_UNKNOWN 1024u /* upper bound on masters in missing logs */
 #define TRM_TABLE_JOBS_MAX 4096u
 #define TRM_TABLE_MEMBERS_MAX (4u * TRM_RANKS_MAX)
 
@@ -40,24 +40,24 @@ typedef enum trm_table_task_state {
 
 typedef struct trm_table_task {
     uint32_t attempt;     /* PENDING: attempts below it are fenced; else the committed one */
-    uint32_t epoch;       /* when it was committed, or adopted … */
+    uint32_t epoch;       /* epoch of the commit or adoption */
     uint32_t failed_high; /* 1 + the highest attempt whose failure was counted, saturating */
-    uint16_t rank;        /* … and where */
+    uint16_t rank;        /* rank of the commit or adoption */
     uint8_t failures;     /* counted attempts of this epoch, saturating */
     uint8_t state : 2;    /* trm_table_task_state */
     uint8_t empty : 1;    /* nothing was written */
-    uint8_t counted : 1;  /* its counters are in the job's: an output that is lost and made again adds none */
+    uint8_t counted : 1;  /* its counters were added; a recomputation adds none */
 } trm_table_task;
 
-/* How far a stage is, or several together. */
+/* Progress of one stage, or the sum of several. */
 typedef struct trm_table_stage {
     uint32_t tasks;
     uint32_t committed; /* COMMITTED or PUBLISHED */
-    uint32_t live;      /* … in the current epoch */
+    uint32_t live;      /* committed or adopted in the current epoch */
     uint32_t published;
-    uint32_t counted;  /* whose counters are in the job's */
+    uint32_t counted;  /* tasks whose counters were added to the job's */
     uint64_t failures; /* all launches */
-    uint64_t lost;     /* outputs that went back, all launches */
+    uint64_t lost;     /* lost outputs, all launches */
 } trm_table_stage;
 
 typedef struct trm_table_skip {
@@ -74,38 +74,37 @@ typedef struct trm_table_job {
     char *text;                /* of FINISH; NULL: none */
     trm_stages stages;
     trm_table_stage stage[TRM_STAGES_MAX];
-    uint8_t use[TRM_STAGES_MAX]; /* TRM_USE_…: what stages leave is for */
-    trm_calls calls;             /* of its driver … */
-    trm_exact_total *
-        *added; /* … by call: what its tasks have added to its totals; NULL: nothing yet, or done */
+    uint8_t use[TRM_STAGES_MAX]; /* TRM_USE_* flags of each stage's output */
+    trm_calls calls;             /* the driver's calls */
+    trm_exact_total **added;     /* partial totals per call; NULL: none yet, or call done */
     uint32_t added_room;
     trm_table_task *task; /* of all stages: `tasks` of them */
     uint32_t tasks;
-    uint32_t parts_begin;  /* the first task that leaves parts … */
-    trm_output_file *part; /* … and all parts: see trm_table_parts */
+    uint32_t parts_begin;  /* the first task that writes parts */
+    trm_output_file *part; /* all parts: see trm_table_parts */
     trm_table_skip *skips; /* in ascending order of (task, record) */
     uint32_t skips_count, skips_room;
     trm_counters counters;
-    trm_exact_total
-        *totals; /* identity.totals of them; with a driver, those of each job's last run that is done */
+    trm_exact_total *totals; /* identity.totals entries; with a driver, from each job's last finished run */
 } trm_table_job;
 
 typedef struct trm_table {
     uint64_t epoch; /* 0: no launch yet */
     uint32_t epoch_ranks;
     uint64_t epoch_ms;
-    uint32_t epoch_masters; /* that this launch has had */
-    uint32_t masters;     /* … and all launches, with those that only logs which are missing may know of */
-    uint64_t master_term; /* of the last one of them; 0: none yet */
-    uint64_t failovers;   /* masters that came after another of their launch, all launches */
-    uint64_t applied, refused; /* commands and items; for the record */
+    uint32_t epoch_masters;    /* masters of this launch so far */
+    uint32_t masters;          /* of all launches, plus an allowance for missing logs */
+    uint64_t master_term;      /* of the latest master; 0: none yet */
+    uint64_t failovers;        /* master changes within a launch, over all launches */
+    uint64_t applied, refused; /* commands and items; statistics only */
     trm_table_job **jobs;
     uint32_t jobs_count;
     trm_member *members; /* of this epoch, and of earlier ones whose map outputs still count */
     uint32_t members_count, members_capacity;
 } trm_table;
 
-/* What applying did, told as it is done; for the leader's soft state. Any may be NULL. */
+/* Callbacks that report each effect of a command as it is applied, for the leader's soft state. Any may be
+ * NULL. */
 typedef struct trm_table_watch {
     void (*committed)(void *context, uint32_t job, const trm_commit *commit, bool accepted);
     void (*failed)(void *context, uint32_t job, const trm_failure *fail, bool accepted);
@@ -117,58 +116,56 @@ typedef struct trm_table_watch {
 } trm_table_watch;
 
 void trm_table_init(trm_table *self);
-/* Makes the tasks of a job whose identity, stages and calls are set, or those that have come to it; false: no
- * memory. For table_image.c. */
+/* Allocates the tasks of a job whose identity, stages and calls are set, or those of newly added stages.
+ * Returns false if out of memory. For table_image.c. */
 bool trm_table_job_make(trm_table_job *job);
 trm_exact_total *trm_table_added(trm_table_job *job,
-                                 uint32_t call); /* … as many as it has totals; NULL: no memory */
-void trm_table_find_use(trm_table_job *job);     /* after any change of it */
+                                 uint32_t call); /* the call's partial totals; NULL: no memory */
+void trm_table_find_use(trm_table_job *job);     /* call after any change to the job */
 void trm_table_close(trm_table *self);
 
-/* Applies one command of the log. `watch` may be NULL.
- * TRM_OK: applied, or (part of it) refused as the rules say: counted in `refused`.
- * TRM_ECORRUPT, TRM_EVERSION: not a command of this version; TRM_ENOMEM: nothing is
- * changed, and the replica must not go on. */
+/* Applies one command of the log. `watch` may be NULL. Returns TRM_OK even if the rules refuse all or part of
+ * it, which counts in `refused`. TRM_ECORRUPT, TRM_EVERSION: not a command of this version. TRM_ENOMEM:
+ * nothing has changed, and the replica must stop. */
 trm_status trm_table_apply(trm_table *self, const void *command, size_t len, const trm_table_watch *watch,
                            trm_err *err);
 
-/* The parts of a task: identity.outputs of them; NULL: it leaves none. */
+/* Returns a task's identity.outputs parts, or NULL if it writes none. */
 static inline trm_output_file *trm_table_parts(const trm_table_job *job, uint32_t task)
 {
     return task < job->parts_begin ? NULL
                                    : &job->part[(size_t)(task - job->parts_begin) * job->identity.outputs];
 }
-/* The sum of all stages of a kind, and of those that leave parts; what a driver will still ask for is one
- * task more. */
+/* Sum the progress of all stages of a kind, or of all that write parts. A driver's future calls count as one
+ * extra task. */
 trm_table_stage trm_table_kind(const trm_table_job *job, trm_stage_kind kind);
 trm_table_stage trm_table_output(const trm_table_job *job);
-/* Whether all that the tasks of a stage read is there. */
+/* Whether all inputs of a stage are available. */
 bool trm_table_has_inputs(const trm_table_job *job, uint32_t stage);
 enum { TRM_USE_NOW = 1, TRM_USE_ONCE = 2 };
-/* Whether what the stage leaves is still to be read, is the job's own output, or is a data set that a waiting
- * driver has asked for and that has never been complete. */
+/* Whether the stage's output is needed now: it is still to be read, is the job's final output, or is a data
+ * set that a waiting driver requested and that has never been complete. */
 static inline bool trm_table_wants(const trm_table_job *job, uint32_t stage)
 {
     return job->use[stage] & TRM_USE_NOW;
 }
-/* The same for its runs, now or once more is lost: what was made of them are runs as well, somebody will read
- * those, and they may be lost; and a driver may ask for any data set. */
+/* Whether the stage's runs are needed now or may be later: runs computed from them may be lost while still
+ * needed, and a driver may request any data set. */
 static inline bool trm_table_may_want(const trm_table_job *job, uint32_t stage)
 {
     return job->use[stage] & TRM_USE_ONCE;
 }
-/* Whether a driver's attempt asks for what the job can take: it comes from a process that runs user code.
- * TRM_ENOMEM, TRM_ECORRUPT. */
+/* Validates a driver's request, which comes from a process that runs user code. Errors: TRM_ENOMEM,
+ * TRM_ECORRUPT. */
 trm_status trm_table_check_asked(const trm_table_job *job, const uint8_t *asked, uint32_t len);
 /* The records of a map task that are skipped, ascending; returns how many. */
 unsigned trm_table_skips(const trm_table_job *job, uint32_t task, uint32_t out[TRM_ORDER_SKIPS_MAX]);
-/* The number of the first attempt of any task that the newest master gives out. It has
- * TRM_MASTER_ATTEMPTS of them, and no other master of any launch gives out any of these: what is
- * fenced or committed when it begins is below, and two runs of one name are the same attempt's,
- * wherever they are found. */
+/* Returns the first of the newest master's TRM_MASTER_ATTEMPTS attempt numbers, the same for every task. No
+ * other master of any launch uses this range. All attempts fenced or committed earlier have lower numbers,
+ * and two runs with the same name come from the same attempt, wherever they are stored. */
 uint32_t trm_table_first_attempt(const trm_table *self);
-/* Logs are missing that may know of later masters: the numbers of these are left out. Of the image
- * that a launch begins with: no command says it, as the launch may die before one is in the log. */
+/* Skips the attempt numbers of later masters that only missing logs may record. This changes the launch's
+ * initial snapshot instead of using a command, because the launch may die before it logs one. */
 void trm_table_masters_unknown(trm_table *self);
 /* The member of (epoch, rank), or NULL. */
 const trm_member *trm_table_member(const trm_table *self, uint64_t epoch, uint32_t rank);
@@ -176,7 +173,7 @@ const trm_member *trm_table_member(const trm_table *self, uint64_t epoch, uint32
 /* The whole state, for a snapshot: equal tables have equal images, byte by byte.
  *   u32 magic "TRMT" · u32 version · … · u32 CRC-32C of all before it */
 void trm_table_encode(const trm_table *self, trm_writer *out);
-/* `self` is initialised or closed before; set only on TRM_OK. TRM_ECORRUPT,
+/* `self` must be freshly initialised or closed, and is set only on TRM_OK. Errors: TRM_ECORRUPT,
  * TRM_EVERSION, TRM_ENOMEM. */
 trm_status trm_table_decode(trm_table *self, const void *bytes, size_t len, trm_err *err);
 

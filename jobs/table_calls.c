@@ -5,7 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A stage that reads files has some of the plan's tasks, others have one for each partition, or only one. */
+/* A stage that reads files must lie within the plan's tasks. Others have one task per partition, or a single
+ * task. */
 static bool fits_plan(const trm_stages *stages, uint32_t stage, const trm_identity *plan)
 {
     const trm_stage *at = &stages->at[stage];
@@ -14,7 +15,8 @@ static bool fits_plan(const trm_stages *stages, uint32_t stage, const trm_identi
                                                 : at->planned + tasks <= plan->tasks;
 }
 
-/* Each new stage is of a new call or the driver's next attempt; what leaves parts comes last. */
+/* Checks that each new stage belongs to a new call, or is a side stage or the driver's next attempt, and that
+ * stages which write parts come last. */
 static bool is_in_order(const trm_stages *stages, uint32_t first_stage, uint32_t first_call, uint32_t calls,
                         const trm_identity *plan)
 {
@@ -75,7 +77,7 @@ trm_exact_total *trm_table_added(trm_table_job *job, uint32_t call)
     return *added;
 }
 
-/* Of a job that ran several times the last run's count; these may end in any order. */
+/* If a job ran several times, the totals of its last run count. Runs may finish in any order. */
 static bool is_last_run(const trm_calls *self, uint32_t call)
 {
     for (uint32_t i = call + 1; i < self->count; i++)

@@ -30,7 +30,7 @@ enum {
     TASK_COUNTED = 128
 };
 
-/* What a task has left, in the form of a commit. */
+/* Copies a task's parts into a zero-padded array, as in a commit. */
 static void parts_of(const trm_output_file *part, uint32_t outputs, trm_output_file all[TRM_OUTPUTS_MAX])
 {
     memset(all, 0, TRM_OUTPUTS_MAX * sizeof *all);
@@ -142,7 +142,7 @@ static void job_encode(const trm_table_job *job, trm_writer *out)
     }
 }
 
-/* What apply_skip would not have let in is not taken either. */
+/* Enforces the same limits as apply_skip. */
 static trm_status skips_decode(trm_table_job *job, trm_reader *in)
 {
     uint32_t count = (uint32_t)trm_get_varint_max(in, TRM_SKIPS_MAX), of_task = 0;
@@ -179,7 +179,7 @@ static trm_status added_decode(trm_table_job *job, trm_reader *in)
     return TRM_OK;
 }
 
-/* What stages and calls say of each other. */
+/* Checks that stages and calls are consistent with each other. */
 static bool calls_are_sound(const trm_table_job *job)
 {
     bool sound = true;
@@ -266,7 +266,7 @@ static trm_status members_decode(trm_table *self, trm_reader *in)
         return TRM_ECORRUPT;
     if (count == 0)
         return TRM_OK;
-    /* Grown as they are read: a member in memory is much larger than one in the image. */
+    /* Grow the array while decoding: a member is much larger in memory than in the snapshot. */
     for (uint32_t i = 0; i < count; i++) {
         if (i == self->members_capacity) {
             uint32_t capacity = i ? i * 2 : 16;

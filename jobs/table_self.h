@@ -4,12 +4,12 @@
 
 #include "jobs/table.h"
 
-/* Adds what an attempt of the driver has asked for, encoded; false: it is not sound, and nothing was added.
- */
+/* Decodes a driver attempt's request and appends its calls and stages. Returns false, and adds nothing, if it
+ * is invalid. */
 bool trm_table_add_asked(trm_calls *calls, trm_stages *stages, const trm_identity *of, const uint8_t *asked,
                          uint32_t len);
-/* After each task of a call that counts for the first time: if it was the last one, the call has its answer.
- * TRM_ENOMEM. */
+/* Call this after the first commit of each task of a call. After the last one, it records the call's result.
+ * Errors: TRM_ENOMEM. */
 trm_status trm_table_answer(trm_table_job *job, uint32_t call);
 
 #endif

@@ -6,7 +6,7 @@
 #include <math.h>
 #include <stdio.h>
 
-#define UNIT_BITS 1074u /* a whole number begins at this bit */
+#define UNIT_BITS 1074u /* position of the bit with value 1 */
 #define MANTISSA_BITS 52u
 #define TOP (TRM_TOTAL_WORDS - 1u)
 
@@ -15,7 +15,7 @@ static bool is_negative(const trm_exact_total *self)
     return self->word[TOP] >> 63;
 }
 
-/* Adds an amount at word `at` and the one above; with `minus` takes it away. */
+/* Adds `amount` at words `at` and `at` + 1, or subtracts it if `minus`. */
 static void add_words(trm_exact_total *self, unsigned at, unsigned __int128 amount, bool minus)
 {
     uint64_t *word = self->word + at;
@@ -37,7 +37,7 @@ void trm_total_add(trm_exact_total *self, double amount)
     uint64_t mantissa = bits & ((1ull << MANTISSA_BITS) - 1);
     if (exponent)
         mantissa |= 1ull << MANTISSA_BITS;
-    unsigned shift = exponent ? exponent - 1 : 0; /* of the mantissa, in units */
+    unsigned shift = exponent ? exponent - 1 : 0; /* bit position of the mantissa */
     add_words(self, shift / 64, (unsigned __int128)mantissa << shift % 64, bits >> 63);
 }
 
@@ -123,7 +123,7 @@ void trm_total_text(const trm_exact_total *self, char out[TRM_TOTAL_TEXT_BYTES])
     }
 }
 
-/* ---- Bytes ----------------------------------------------------------------------------- */
+/* ---- Encoding -------------------------------------------------------------------------- */
 
 /* The words that must be written: [*first, *end). */
 static void find_words(const trm_exact_total *self, unsigned *first, unsigned *end)
@@ -139,7 +139,7 @@ static void find_words(const trm_exact_total *self, unsigned *first, unsigned *e
 
 void trm_totals_encode(const trm_exact_total *totals, uint32_t count, trm_writer *out)
 {
-    uint32_t listed = 0, next = 0; /* one above the total before */
+    uint32_t listed = 0, next = 0; /* index of the previous total + 1 */
     for (uint32_t i = 0; i < count; i++)
         listed += !trm_total_is_zero(&totals[i]);
     trm_put_varint(out, listed);

@@ -26,7 +26,7 @@ typedef struct trm_exact_total {
 void trm_total_add(trm_exact_total *self, double amount);
 void trm_total_merge(trm_exact_total *self, const trm_exact_total *other);
 bool trm_total_is_zero(const trm_exact_total *self);
-/* Rounded to the nearest double, to the even one of two; an infinity when it is too large. */
+/* Rounds to the nearest double, ties to even. Returns an infinity on overflow. */
 double trm_total_round(const trm_exact_total *self);
 /* In decimal: all digits of a whole number that fits 64 bits, else the fewest that read back as the rounded
  * double. */

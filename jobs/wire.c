@@ -9,7 +9,7 @@
 #include <string.h>
 
 #define CRC_AT (TRM_WIRE_HEADER_BYTES - 4u)
-#define PEER_BYTES_MIN 2u /* what one peer takes in a frame at the least */
+#define PEER_BYTES_MIN 2u /* smallest encoded peer */
 
 static uint32_t frame_crc(const uint8_t *frame, size_t len)
 {
@@ -172,7 +172,7 @@ void trm_setup_close(trm_setup *self)
     *self = (trm_setup){0};
 }
 
-/* What few orders and reports have. */
+/* Flags for the optional fields of orders and reports. */
 enum { WITH_PROBE = 1, WITH_SKIPS = 2, WITH_RECORD = 2, WITH_ASKED = 4, WITH_EFFORT = 8 };
 
 static unsigned get_flags(trm_reader *in, unsigned known)
@@ -580,7 +580,7 @@ void trm_end_decode(trm_end *self, trm_reader *in)
     trm_get_string(in, self->text, sizeof self->text);
 }
 
-/* What FETCH and BLOCK say of the same range, in the same order. */
+/* Decodes the leading fields that FETCH and BLOCK share. */
 static void get_range(trm_reader *in, uint32_t *task, uint32_t *attempt, uint32_t *first, uint32_t *last)
 {
     *task = get_task(in);

@@ -53,11 +53,11 @@
 #define TRM_MASTER_PULSE_MS 1000u
 #define TRM_HOST_NAME_BYTES 256u
 #define TRM_STORE_PATH_BYTES 1024u
-#define TRM_TEXT_BYTES_MAX 4096u               /* an error with the kernel's last words */
+#define TRM_TEXT_BYTES_MAX 4096u               /* an error with the end of the kernel's stderr */
 #define TRM_BINDINGS_BYTES_MAX 16384u          /* the printed map of a rank's executors */
 #define TRM_FETCH_BLOCK_BYTES (256u * 1024u)   /* the payload of a BLOCK */
 #define TRM_RESYNC_FRAME_MAX 4096u             /* attempts in one RESYNC, or ACK */
-#define TRM_COPIED_FRAME_MAX 4096u             /* copies in one COPIED */
+#define TRM_COPIED_FRAME_MAX 4096u             /* replicas in one COPIED */
 #define TRM_ASKED_BYTES_MAX (64u * 1024u)      /* calls and stages of one attempt of a driver */
 #define TRM_UNREADABLE_BYTES_MAX (64u * 1024u) /* the list of inputs that a task could not read */
 
@@ -94,15 +94,15 @@ typedef struct trm_wire_header {
     uint64_t term;  /* which master of the launch */
 } trm_wire_header;
 
-/* A worker's `status` is TRM_OK, or why its pool cannot work (text says it). */
+/* `status` is TRM_OK, or the error that stops the worker's executor pool; `text` explains it. */
 typedef struct trm_hello {
     uint32_t status;
     char text[TRM_TEXT_BYTES_MAX];
     char host[TRM_HOST_NAME_BYTES];
-    uint64_t pid, boot, processes; /* `pid` means something where the others are the same (machine.h) */
+    uint64_t pid, boot, processes; /* `pid` is valid only where the other two match (machine.h) */
     uint32_t executors;
     uint64_t executor_memory_bytes;
-    char *bindings; /* in place of the decoded frame or caller's; not terminated */
+    char *bindings; /* borrowed from the frame or the caller; not terminated */
     uint32_t bindings_len;
     char run_store[TRM_STORE_PATH_BYTES]; /* the directory of this rank's runs, for ranks of its host */
     trm_metadata metadata;                /* TRM_OK only */
@@ -110,8 +110,7 @@ typedef struct trm_hello {
 
 typedef struct trm_peer {                 /* in SETUP: what a worker must know of every rank */
     uint32_t host;                        /* ranks with the same number share a host */
-    char run_store[TRM_STORE_PATH_BYTES]; /* "" for ranks of other hosts than the receiver's: a frame is
-                                             bounded */
+    char run_store[TRM_STORE_PATH_BYTES]; /* "" unless on the receiver's host, to keep the frame small */
 } trm_peer;
 
 typedef struct trm_setup {
@@ -123,88 +122,88 @@ typedef struct trm_setup {
     trm_peer *peers; /* from malloc after decoding; trm_setup_close */
 } trm_setup;
 
-/* From the rank that has prepared the job, in a frame of the epoch that begins. Before that, while it
- * prepares, it names itself to the ranks of its host in a BEGIN of epoch 0, without members. */
+/* Sent by the rank that prepared the job, in a frame of the new epoch. While it prepares, that rank
+ * identifies itself to the ranks on its host with a BEGIN of epoch 0 without members. */
 #define TRM_BEGIN_MEMBERS_BYTES 1024u
 #define TRM_BEGIN_NEIGHBOURS_MAX 1024u
 typedef struct trm_begin {
     uint32_t voters_wanted;
     uint32_t members_len;
-    uint8_t members[TRM_BEGIN_MEMBERS_BYTES]; /* who votes first: an encoded trm_raft_members */
-    uint32_t neighbours;                      /* ranks of the receiver's host, itself left out */
+    uint8_t members[TRM_BEGIN_MEMBERS_BYTES]; /* the initial voters: an encoded trm_raft_members */
+    uint32_t neighbours;                      /* the other ranks on the receiver's host */
     struct {
         uint32_t rank;
         uint64_t pid;
     } neighbour[TRM_BEGIN_NEIGHBOURS_MAX];
 } trm_begin;
 
-/* Who votes for the log now, for ranks that keep none: they judge by it whether anybody can lead still. */
+/* The current voters. Ranks without a log use the list to judge whether a leader can still be elected. */
 #define TRM_LEADS_VOTERS_MAX 64u
 typedef struct trm_leads {
-    uint32_t voters;                      /* 0: it is not said */
+    uint32_t voters;                      /* 0: not given */
     uint32_t voter[TRM_LEADS_VOTERS_MAX]; /* ranks, ascending */
 } trm_leads;
 
-/* Records are named by their number within the map task, from 0. A probe runs some of them to see
- * whether the kernel lives through it: it leaves nothing behind, and is never committed. */
+/* Records are numbered from 0 within the map task. A trial run (`probe`) maps some of them to see whether the
+ * kernel survives. It writes no output and is never committed. */
 #define TRM_ORDER_SKIPS_MAX 16u  /* records of one task that are skipped */
 #define TRM_ORDER_BYTES_MAX 112u /* encoded */
 typedef struct trm_order {
     bool probe;          /* of a map: records [first, end) only */
     uint8_t skips_count; /* of a map */
     uint32_t task;       /* as numbered through all stages */
-    uint32_t attempt;    /* from 0, unique for a task, whatever the launch */
+    uint32_t attempt;    /* from 0; unique per task across all launches */
     uint32_t first, end;
     uint32_t skip[TRM_ORDER_SKIPS_MAX]; /* ascending: records that are left out */
 } trm_order;
 
-/* Heads a RESYNC; the attempts, as in ORDER, follow it. The list may take several frames; the last
- * one says so, also when it is empty. ACK, CANCEL and RECALL are such lists without a head. An
- * attempt that is cancelled is reported as any other: TRM_EFENCED, or how it has ended meanwhile; one
- * that is given back, TRM_AGAIN. */
+/* The header of a RESYNC, followed by attempts encoded as in ORDER. The list may span several frames; the
+ * last one sets `last`, even if it is empty. ACK, CANCEL and RECALL are such lists without a header. The
+ * worker reports a cancelled attempt with TRM_EFENCED, or with its outcome if it has already ended, and a
+ * recalled one with TRM_AGAIN. */
 typedef struct trm_resync {
     bool last;
 } trm_resync;
 
-/* A file that an attempt has left. */
+/* An output file of an attempt. */
 typedef struct trm_output_file {
     uint64_t bytes; /* 0: there is no file, because nothing was to be written */
     uint64_t records;
     uint32_t crc; /* of a part, or split points; 0 for runs, whose blocks carry theirs */
 } trm_output_file;
 
-/* Where the time of an attempt went, for the record of events. What is left of it the executor has computed
- * or, as far as it did not use the processor, waited. */
+/* A breakdown of an attempt's time, for the event log. The remainder is computation or, beyond the CPU time
+ * used, waiting. */
 #define TRM_KEY_TEXT_BYTES 80u
 typedef struct trm_effort {
-    uint32_t cpu_ms;                     /* of the executor, and of programs that have ended in it */
-    uint32_t queued_ms;                  /* it waited for a processor that others used */
-    uint32_t read_ms, write_ms, sync_ms; /* it waited for the file system */
-    uint32_t sort_ms, compress_ms;       /* of runs; and to unpack them */
-    uint64_t key_records; /* of the key that has the most of what a reduce reads; 0: none stands out */
-    char key[TRM_KEY_TEXT_BYTES]; /* as messages show it */
+    uint32_t cpu_ms;                     /* of the executor and its exited children */
+    uint32_t queued_ms;                  /* waiting for a CPU */
+    uint32_t read_ms, write_ms, sync_ms; /* waiting for the file system */
+    uint32_t sort_ms, compress_ms;       /* of runs; includes decompression */
+    uint64_t key_records;                /* records of a reduce's most frequent key; 0: none stands out */
+    char key[TRM_KEY_TEXT_BYTES];        /* that key, formatted for messages */
 } trm_effort;
 
-/* What an attempt left behind: a run, parts, or split points. */
+/* The outcome of an attempt, and its output: a run, parts, or split points. */
 typedef struct trm_report {
     uint32_t task;
     uint32_t attempt;
     uint32_t status; /* trm_status; TRM_OK: prepared, ready to be committed */
-    bool probe;      /* as ordered: nothing was left behind */
-    uint32_t record; /* 1 + the number of the record that map was given last when it failed, as far as is
-                        known (with --skip-bad-records); 0: it is not, or there was none */
+    bool probe;      /* a trial run, which has no output */
+    /* with --skip-bad-records: 1 + the last record given to the failed map; 0: unknown or none */
+    uint32_t record;
     uint32_t executor;
     uint64_t started_ms, ended_ms; /* wall clock, for the event record */
     trm_effort effort;
     trm_output_file output[TRM_OUTPUTS_MAX]; /* the run, or the part in each of the job's outputs */
     trm_counters counters;
-    const uint8_t *totals; /* as trm_totals_encode writes them; in place */
-    uint32_t totals_len;   /* 0: none was added to */
-    const char *text;      /* why it failed, with the kernel's last words, or these alone; in place */
+    const uint8_t *totals; /* as trm_totals_encode writes them; not copied */
+    uint32_t totals_len;   /* 0: all totals are zero */
+    const char *text;      /* failure reason, if any, and end of stderr; not copied */
     uint32_t text_len;
-    const uint8_t *unreadable; /* the inputs for which it failed: a list of trm_output_at; in place */
+    const uint8_t *unreadable; /* inputs it could not read, as trm_output_at; not copied */
     uint32_t unreadable_len;
-    const uint8_t *asked; /* what a driver asks for, as trm_asked_decode takes it; in place */
+    const uint8_t *asked; /* a driver's request, for trm_asked_decode; not copied */
     uint32_t asked_len;
 } trm_report;
 
@@ -215,13 +214,11 @@ typedef struct trm_output_at { /* a committed run */
     uint32_t empty; /* 1: it emitted nothing, there is no run */
 } trm_output_at;
 
-/* A run store of another rank or an earlier launch, on the receiver's host. RECOVER is a
- * list of them. The worker takes the finished runs "m<task>.e<epoch>.a<attempt>.run" of
- * that directory (its own user's, 0700, no links followed) into its own store too, under the
- * names that they would have had if it had made them itself: with this frame's epoch and
- * the same attempt. It answers with RECOVERED frames: a trm_recovered, then the list of what it has
- * taken (trm_output_at, rank: itself); the last one says `last`. A store that is not
- * there is answered by one empty RECOVERED. */
+/* A run store of another rank or an earlier launch, on the receiver's host. RECOVER is a list of these. The
+ * directory must belong to the worker's user and have mode 0700; the worker follows no links. It adds the
+ * finished runs "m<task>.e<epoch>.a<attempt>.run" to its own store, named with this frame's epoch and the
+ * same attempt. It answers with RECOVERED frames: a trm_recovered, then the runs it took (trm_output_at, with
+ * its own rank). The last frame sets `last`. For a missing store it sends one empty RECOVERED. */
 typedef struct trm_store {
     uint64_t epoch; /* in the names of its runs */
     char path[TRM_STORE_PATH_BYTES];
@@ -232,21 +229,21 @@ typedef struct trm_recovered {
     bool last;
 } trm_recovered;
 
-/* The second copy of a committed map output, on another host than the first. COPY is a list of those that
- * are to be copied to the receiver's store; COPIED a list of what became of them. What a rank has copied it
- * tells every master anew, after SETUP and before the last RESYNC; and what it finds of copies in a store
- * that it takes over, before the last RECOVERED. Those are of another launch: when the first copy has been
- * taken over, too, the rank is asked to keep them as of this one. */
+/* A replica of a committed map output, on another host than the original. COPY lists the outputs to replicate
+ * into the receiver's store, and COPIED lists the results. A rank reports its replicas to each new master,
+ * after SETUP and before the last RESYNC. It reports replicas in a store that it takes over before the last
+ * RECOVERED. These belong to another launch: once the original has been taken over too, the master asks the
+ * rank to keep them under the current epoch. */
 typedef struct trm_copy {
     uint32_t task, attempt;
-    uint32_t rank;  /* from there */
-    uint64_t epoch; /* 0, or: the receiver has it, as told with this epoch */
+    uint32_t rank;  /* the rank to copy from */
+    uint64_t epoch; /* 0, or the epoch of the replica that the receiver reported */
 } trm_copy;
 
 typedef struct trm_copied {
     uint32_t task, attempt;
-    uint64_t epoch;  /* of the launch that made the copy: that in which (task, attempt) was committed */
-    uint32_t status; /* TRM_OK: it is kept here; else it is not: TRM_ELOST, TRM_ECORRUPT, TRM_ENOSPACE … */
+    uint64_t epoch;  /* launch that made the replica and committed (task, attempt) */
+    uint32_t status; /* TRM_OK: stored here; else TRM_ELOST, TRM_ECORRUPT, TRM_ENOSPACE … */
     uint64_t bytes;
 } trm_copied;
 
@@ -256,11 +253,11 @@ typedef struct trm_pulse {
     uint64_t bytes_in; /* read by running attempts so far */
     uint64_t records_in;
     uint64_t fetched_bytes; /* by this rank, since it began */
-    uint64_t dropped;       /* messages not obeyed */
+    uint64_t dropped;       /* messages discarded */
 } trm_pulse;
 
-/* After a trm_pulse, as often as there are any: an attempt that runs in an executor, TRM_EXECUTORS_MAX at
- * most. Those that are held and not named wait. */
+/* One of these follows a trm_pulse for each running attempt, up to TRM_EXECUTORS_MAX. Held attempts that are
+ * not listed are waiting. */
 typedef struct trm_begun {
     uint32_t task, attempt;
     uint32_t ms; /* since it began, saturating */
@@ -289,26 +286,26 @@ typedef struct trm_block {
     uint32_t status; /* TRM_OK, TRM_ELOST, TRM_ECORRUPT */
     uint64_t offset;
     uint64_t total_bytes; /* of the whole range, with its index in front (see run.h) */
-    const uint8_t *bytes; /* in place */
+    const uint8_t *bytes; /* not copied */
     uint32_t bytes_len;
 } trm_block;
 
-/* Begins a frame in `out` (reset first); the body is put after it; trm_wire_seal fills
- * in the checksum. */
+/* trm_wire_begin resets `out` and writes a frame header. Append the body, then call trm_wire_seal to fill in
+ * the checksum. */
 void trm_wire_begin(trm_writer *out, const trm_wire_header *header);
 void trm_wire_seal(trm_writer *out);
-/* Checks magic, version, type and checksum; leaves `body` over the rest. TRM_ECORRUPT
- * or TRM_EVERSION; TRM_OK says nothing yet of the body. */
+/* Checks magic, version, type and checksum, and points `body` at the rest, whose fields it does not validate.
+ * Errors: TRM_ECORRUPT, TRM_EVERSION. */
 trm_status trm_wire_open(const void *bytes, size_t len, trm_wire_header *header, trm_reader *body);
 
-/* One encoder and one decoder a body. Decoders mark the reader failed on any bad value
- * and are to be followed by trm_reader_done (lists: until trm_reader_left is 0). */
+/* One encoder and one decoder per body. Decoders mark the reader failed on any bad value; check
+ * trm_reader_done afterwards. Decode lists until trm_reader_left is 0. */
 void trm_hello_encode(const trm_hello *self, trm_writer *out);
 void trm_hello_decode(trm_hello *self, trm_reader *in);
 void trm_begin_encode(const trm_begin *self, trm_writer *out);
 void trm_begin_decode(trm_begin *self, trm_reader *in);
 void trm_setup_encode(const trm_setup *self, trm_writer *out);
-/* The same in pieces: the head, then peers_count peers, without an array of them. */
+/* Encodes a SETUP without an array of peers: write the head, then peers_count peers. */
 void trm_setup_encode_head(const trm_setup *self, trm_writer *out);
 void trm_setup_encode_peer(uint32_t host, const char *run_store, trm_writer *out);
 trm_status trm_setup_decode(trm_setup *self, trm_reader *in); /* TRM_ENOMEM, TRM_ECORRUPT */
@@ -317,17 +314,17 @@ void trm_order_encode(const trm_order *self, trm_writer *out); /* ORDER, RESYNC,
 void trm_order_decode(trm_order *self, trm_reader *in);
 void trm_resync_encode(const trm_resync *self, trm_writer *out);
 void trm_resync_decode(trm_resync *self, trm_reader *in);
-/* Of TRM_OUTPUTS_MAX; those at the end that are empty take no room, and do not count. */
+/* `files` has TRM_OUTPUTS_MAX entries. Trailing empty ones are neither counted nor encoded. */
 uint32_t trm_output_files_count(const trm_output_file *files);
 void trm_output_files_encode(const trm_output_file *files, trm_writer *out);
 void trm_output_files_decode(trm_output_file *files, trm_reader *in);
-/* The bytes of a list of totals, in place; *len is 0 for an empty list. */
+/* Write and read an already encoded list of totals. The result points into the input; *len is 0 for an empty
+ * list. */
 void trm_totals_put(const uint8_t *totals, uint32_t len, trm_writer *out);
 const uint8_t *trm_totals_get(uint32_t *len, trm_reader *in);
-/* What one attempt of a driver asks for: its new calls, and the stages from `first` on. */
+/* Encodes a driver attempt's request: its new calls, and the stages from `first` on. */
 void trm_asked_encode(const trm_calls *calls, const trm_stages *stages, uint32_t first, trm_writer *out);
-/* Adds what one attempt of a driver asks for: calls and stages, whole or not at all. `calls` and `stages`
- * NULL: only skips it. */
+/* Decodes a driver attempt's request and appends its calls and stages, all or nothing. */
 void trm_asked_decode(trm_calls *calls, trm_stages *stages, trm_reader *in);
 void trm_report_encode(const trm_report *self, trm_writer *out);
 void trm_report_decode(trm_report *self, trm_reader *in);

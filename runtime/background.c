@@ -27,7 +27,7 @@ struct trm_background {
     trm_work *first, **last; /* submitted, and not begun */
     pthread_t thread[TRM_BACKGROUND_THREADS_MAX];
     unsigned threads, idle, gone;
-    unsigned waiting; /* works in the list */
+    unsigned waiting; /* items in the list */
     bool stop;
 };
 
@@ -36,7 +36,7 @@ struct trm_background {
 static _Thread_local bool forbidden;
 static uint64_t calls; /* atomic */
 
-/* ---- Who must not wait ------------------------------------------------------------------------------ */
+/* ---- Detecting blocking calls ----------------------------------------------------------------------- */
 
 void trm_blocking_forbid(bool now)
 {
@@ -59,7 +59,7 @@ uint64_t trm_blocking_calls(void)
     return __atomic_load_n(&calls, __ATOMIC_RELAXED);
 }
 
-/* ---- Works --------------------------------------------------------------------------------------- */
+/* ---- Work items ---------------------------------------------------------------------------------- */
 
 static void append(trm_background *self, trm_work *work)
 {
@@ -68,8 +68,8 @@ static void append(trm_background *self, trm_work *work)
     self->waiting++;
 }
 
-/* The mutex is held, if there is one. True: nobody waits for it, it is to be destroyed here. Else it is
- * the submitter's from this moment. */
+/* The caller holds the mutex, if there are threads. Returns true if the item is detached and the caller must
+ * destroy it. Otherwise the submitter owns it from now on. */
 static bool end_work(trm_work *work)
 {
     bool detached = work->detached;
@@ -91,7 +91,7 @@ void trm_work_detach(trm_work *work)
     trm_background *pool = work->pool;
     if (pool)
         pthread_mutex_lock(&pool->mutex);
-    bool done = work->state != WORK_SUBMITTED; /* or never begun */
+    bool done = work->state != WORK_SUBMITTED; /* or never submitted */
     work->detached = true;
     if (pool)
         pthread_mutex_unlock(&pool->mutex);
@@ -141,7 +141,7 @@ static void *serve(void *argument)
     return NULL;
 }
 
-/* Signals are the control loop's. */
+/* The new thread blocks signals, which the control loop handles. */
 static bool start_thread(trm_background *self)
 {
     sigset_t all, before;
@@ -183,7 +183,7 @@ void trm_background_submit_after(trm_background *self, trm_work *work, trm_work 
     bool later = before && !trm_work_is_done(before);
     if (later) {
         assert(!before->then);
-        before->then = work; /* whoever ends that one goes on with this one */
+        before->then = work; /* end_work queues it when `before` finishes */
         pthread_mutex_unlock(&self->mutex);
         return;
     }
@@ -191,7 +191,7 @@ void trm_background_submit_after(trm_background *self, trm_work *work, trm_work 
     bool threaded = !self->delay_ns;
     if (threaded && self->waiting > self->idle && self->threads < TRM_BACKGROUND_THREADS_MAX)
         start_thread(self);
-    bool alone = threaded && self->threads == 0; /* the system gives no threads */
+    bool alone = threaded && self->threads == 0; /* no thread could be created */
     pthread_cond_signal(&self->wake);
     pthread_mutex_unlock(&self->mutex);
     while (alone && self->first)
@@ -254,7 +254,7 @@ void trm_background_woken(trm_background *self)
         continue;
 }
 
-/* ---- Life ---------------------------------------------------------------------------------------------- */
+/* ---- Creation and destruction ------------------------------------------------------------------------ */
 
 static trm_status create(trm_background **out, trm_err *err)
 {
@@ -322,10 +322,10 @@ void trm_background_destroy(trm_background *self, uint32_t linger_ms)
     bool ended = wait_for_threads(self, linger_ms);
     pthread_mutex_unlock(&self->mutex);
     if (!ended)
-        return; /* it has what it works with until the process ends */
+        return; /* leak the pool: a stuck thread still uses it */
     for (unsigned i = 0; i < self->threads; i++)
         pthread_join(self->thread[i], NULL);
-    while (self->first) /* a simulator's */
+    while (self->first) /* only in a simulator */
         run_here(take_first(self));
     if (self->event_fd >= 0)
         close(self->event_fd);

@@ -33,8 +33,8 @@ static inline bool trm_writer_ok(const trm_writer *self)
 {
     return !self->failed;
 }
-/* Room for `len` more bytes at the end, which count at once; NULL on failure.
- * Valid until the next call on the writer. */
+/* Appends `len` uninitialised bytes and returns a pointer to them, valid until the next call on the writer.
+ * NULL on failure. */
 uint8_t *trm_writer_extend(trm_writer *self, size_t len);
 
 void trm_put_u8(trm_writer *self, uint8_t value);
@@ -47,7 +47,7 @@ void trm_put_bytes(trm_writer *self, const void *bytes, size_t len);
 void trm_put_blob(trm_writer *self, const void *bytes, size_t len);
 void trm_put_string(trm_writer *self, const char *text);
 
-/* A cursor over bytes of somebody else. */
+/* A cursor over borrowed bytes. */
 typedef struct trm_reader {
     const uint8_t *at;
     const uint8_t *end;
@@ -63,7 +63,7 @@ static inline bool trm_reader_ok(const trm_reader *self)
 {
     return !self->failed;
 }
-/* No failure and nothing left over: what a whole message must end with. */
+/* Whether the reader consumed all bytes without failure. Check it at the end of every message. */
 static inline bool trm_reader_done(const trm_reader *self)
 {
     return !self->failed && self->at == self->end;
@@ -78,10 +78,10 @@ uint64_t trm_get_u64(trm_reader *self);
 uint64_t trm_get_varint(trm_reader *self);
 /* A varint that must not be above `max`. */
 uint64_t trm_get_varint_max(trm_reader *self, uint64_t max);
-/* `len` bytes in place; NULL on overrun. */
+/* Returns a pointer to the next `len` bytes of the input; NULL on overrun. */
 const uint8_t *trm_get_bytes(trm_reader *self, size_t len);
-/* A blob in place, of at most `max` bytes; sets *len, returns NULL on failure
- * (and for an empty blob a pointer that must not be read). */
+/* Returns a pointer to a blob of at most `max` bytes in the input and sets *len; NULL on failure. Do not
+ * dereference the pointer of an empty blob. */
 const uint8_t *trm_get_blob(trm_reader *self, size_t max, size_t *len);
 /* A blob copied as a terminated string into `out` of `out_bytes`; fails on
  * overrun and on an embedded NUL. */

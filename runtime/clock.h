@@ -13,9 +13,9 @@
 
 /* Monotonic nanoseconds, comparable among the processes of one host. */
 uint64_t trm_clock_now_ns(void);
-/* What this process and those of its children that have ended have used of processors. */
+/* CPU time used by this process and its exited children. */
 uint64_t trm_clock_cpu_ns(void);
-/* What this process has waited for a processor that others used; 0 where the system does not tell. */
+/* Time that this process has waited for a CPU; 0 if the system does not report it. */
 uint64_t trm_clock_queued_ns(void);
 /* Wall-clock milliseconds since 1970, for records that people read. */
 uint64_t trm_clock_wall_ms(void);

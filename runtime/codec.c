@@ -98,7 +98,7 @@ static trm_status decompress_zlib(trm_codec *self, const void *stored, size_t st
                                   size_t raw_len, trm_err *err)
 {
     z_stream *stream = &self->inflate;
-    uint8_t nothing; /* zlib wants somewhere to write even when nothing is to come */
+    uint8_t nothing; /* zlib needs a buffer even for empty output */
     if (stored_len > UINT_MAX || raw_len > UINT_MAX || inflateReset(stream) != Z_OK)
         return corrupt(err);
     stream->next_in = (Bytef *)(uintptr_t)stored;

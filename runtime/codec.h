@@ -11,12 +11,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* How bytes are stored: a number in formats on disk. */
+/* How bytes are compressed; these values are stored on disk. */
 typedef enum trm_codec_id { TRM_CODEC_NONE = 0, TRM_CODEC_ZLIB = 1 } trm_codec_id;
 
 #define TRM_CODEC_LEVEL_MIN 1
 #define TRM_CODEC_LEVEL_MAX 9
-/* What one codec takes from malloc at most, whatever the level. */
+/* The most that one codec allocates, at any level. */
 #define TRM_CODEC_MEMORY_BYTES (1024u * 1024u)
 
 typedef enum trm_codec_backend {

@@ -12,7 +12,7 @@ static void make_plain(void)
 {
     plain = newlocale(LC_ALL_MASK, "C", (locale_t)0);
     if (!plain)
-        abort(); /* it is built in, and takes no memory */
+        abort(); /* the "C" locale is built in and needs no allocation */
 }
 
 locale_t trm_plain_locale(void)

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define LINE_BYTES_MAX 4096 /* holds an error with the end of a kernel's output; a pipe keeps it whole */
+#define LINE_BYTES_MAX 4096 /* fits an error with a kernel's last output; atomic on a pipe */
 
 static trm_diag_level max_level = TRM_DIAG_INFO;
 static int own_rank = -1;
@@ -30,7 +30,7 @@ void trm_diag_redirect(void (*put)(void *context, const char *line, size_t len),
     put_context = context;
 }
 
-/* Names of files and what kernels say of their input are not to steer a terminal. */
+/* Replaces control characters, so that file names and kernel messages cannot control the terminal. */
 static void take_controls(char *text, size_t len)
 {
     for (uint8_t *at = (uint8_t *)text, *end = at + len; at < end; at++)

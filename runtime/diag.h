@@ -11,7 +11,7 @@
 #include <stddef.h>
 
 typedef enum trm_diag_level {
-    TRM_DIAG_SILENT = -1, /* nothing is shown: for simulations, which provoke what goes wrong */
+    TRM_DIAG_SILENT = -1, /* no output: for simulations, which inject faults */
     TRM_DIAG_ERROR = 0,   /* always shown */
     TRM_DIAG_WARN = 1,    /* shown unless --quiet */
     TRM_DIAG_INFO = 2,    /* shown unless --quiet */
@@ -22,8 +22,8 @@ typedef enum trm_diag_level {
 void trm_diag_configure(trm_diag_level max_level, int rank);
 trm_diag_level trm_diag_level_max(void);
 
-/* Hands lines to `put` in place of writing them, which may wait for whoever reads; NULL: writes them again.
- */
+/* Passes lines to `put` instead of writing them, since a write may block on a slow reader. NULL restores
+ * direct writes. */
 void trm_diag_redirect(void (*put)(void *context, const char *line, size_t len), void *context);
 
 void trm_diag(trm_diag_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));

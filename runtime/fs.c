@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LISTINGS_MAX 100u /* of a directory in which something is removed */
+#define LISTINGS_MAX 100u /* passes over a directory in trm_fs_remove_some */
 
 /* The directory that `path` lies in: "a/b/" and "a/b" → "a", "a" → ".", "/a" → "/". */
 static trm_status parent_of(const char *path, char out[TRM_FS_PATH_BYTES_MAX], trm_err *err)
@@ -129,7 +129,7 @@ trm_status trm_fs_make_own_dir(trm_fs *fs, const char *path, trm_err *err)
     if (status == TRM_OK)
         return TRM_OK;
     trm_status own = fs->ops->check_own(fs, path, &why);
-    if (own == TRM_ELOST) /* not made, and not there */
+    if (own == TRM_ELOST) /* creation failed, and the path does not exist */
         return status;
     if (own != TRM_OK && err)
         *err = why;

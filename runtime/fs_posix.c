@@ -147,8 +147,8 @@ static trm_status posix_truncate(trm_file *file, uint64_t len, trm_err *err)
 
 static trm_status posix_allocate(trm_file *file, uint64_t len, trm_err *err)
 {
-    /* Room first, so that a full disk says so before anything is written. Where the
-     * file system cannot reserve, the zeros do it. */
+    /* Reserve the space first, to detect a full disk before writing. If the file system cannot reserve,
+     * writing the zeros allocates it. */
     while (fallocate(fd_of(file), 0, 0, (off_t)len) != 0) {
         if (errno == EINTR)
             continue;
@@ -167,7 +167,7 @@ static trm_status posix_allocate(trm_file *file, uint64_t len, trm_err *err)
 static trm_status posix_sync(trm_file *file, trm_err *err)
 {
     trm_blocking("sync", path_of(file));
-    /* Never tried again, EINTR included: what a failed sync has dropped is lost. */
+    /* Never retry, even on EINTR: a failed sync may have dropped the data. */
     if (fdatasync(fd_of(file)) != 0)
         return failed(err, "sync", path_of(file));
     return TRM_OK;
@@ -181,8 +181,8 @@ static void posix_write_back(trm_file *file, uint64_t offset, uint64_t len)
 static trm_status posix_drop(trm_file *file, uint64_t offset, uint64_t len, trm_err *err)
 {
     int fd = fd_of(file);
-    /* Whatever the number is, it may be the device's (ENODATA is a bad medium, ENOLINK a path that is
-     * down), and sync would not tell it again. Only a system without this call leaves all to sync. */
+    /* Any errno may be a device error (ENODATA: bad medium; ENOLINK: path down), which sync would not report
+     * again. So ignore only ENOSYS, which leaves everything to sync. */
     if (sync_file_range(fd, (off_t)offset, (off_t)len, SYNC_FILE_RANGE_WAIT_BEFORE) != 0)
         return errno == ENOSYS ? TRM_OK : failed(err, "write", path_of(file));
     (void)posix_fadvise(fd, (off_t)offset, (off_t)len, POSIX_FADV_DONTNEED);
@@ -267,7 +267,8 @@ static trm_status posix_make_dir(trm_fs *fs, const char *path, int flags, trm_er
     return trm_err_set(err, TRM_AGAIN, "%s already exists", path);
 }
 
-/* Some file servers give what root, or anybody, makes to another user: one directory more shows whom. */
+/* Whether files that this process creates get `owner`. Some file servers map root, or all users, to another
+ * user; a temporary directory shows which. */
 static bool is_owner_of_mine(const char *path, uid_t owner)
 {
     char probe[TRM_FS_PATH_BYTES_MAX];
@@ -346,7 +347,7 @@ static trm_status posix_list(trm_fs *fs, const char *path, trm_fs_list_cb each, 
 
 static trm_status remove_below(int parent, const char *name, unsigned depth, trm_err *err);
 
-/* Empties the directory that `fd` is (and closes it). */
+/* Empties the open directory `fd`, and closes `fd`. */
 static trm_status empty_dir(int fd, const char *name, unsigned depth, trm_err *err)
 {
     DIR *dir = fdopendir(fd);
@@ -363,9 +364,8 @@ static trm_status empty_dir(int fd, const char *name, unsigned depth, trm_err *e
     return status;
 }
 
-/* Relative to an open directory at every step: no name is looked up twice by its
- * path, so nobody can put a link into the way between two looks. Others may be removing the same
- * tree: what they have removed is gone, and all that is left is removed. */
+/* Every step is relative to an open directory and no path is resolved twice, so nobody can swap in a symbolic
+ * link between two lookups. Ignores ENOENT, because other processes may be removing the same tree. */
 static trm_status remove_below(int parent, const char *name, unsigned depth, trm_err *err)
 {
     if (unlinkat(parent, name, 0) == 0 || errno == ENOENT)
@@ -396,9 +396,8 @@ static trm_status posix_remove_tree(trm_fs *fs, const char *path, trm_err *err)
 static trm_status posix_lock(trm_file *file, trm_err *err)
 {
     trm_blocking("lock", path_of(file));
-    /* A lock of the open file, not of the process: another opening in the same
-     * process is refused too, and closing that one does not drop this. It works
-     * between hosts where the file system's locks do. */
+    /* The lock belongs to the open file description, not the process: it also excludes other handles in this
+     * process, and closing those does not release it. It works across hosts if the file system's locks do. */
     struct flock all = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     if (fcntl(fd_of(file), F_OFD_SETLK, &all) == 0)
         return TRM_OK;

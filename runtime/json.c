@@ -46,7 +46,7 @@ static void put_escaped(trm_json *self, uint8_t byte)
 static void put_string(trm_json *self, const char *text, size_t len)
 {
     const uint8_t *bytes = (const uint8_t *)text;
-    size_t plain = 0; /* where what is copied as it is begins */
+    size_t plain = 0; /* start of the bytes that need no escaping */
     trm_put_u8(self->out, '"');
     for (size_t at = 0; at < len;) {
         size_t step = trm_utf8_bytes(bytes + at, len - at);

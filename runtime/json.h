@@ -23,7 +23,7 @@ size_t trm_utf8_bytes(const uint8_t *at, size_t left);
 typedef struct trm_json {
     trm_writer *out;
     unsigned depth;
-    bool comma; /* before the next value */
+    bool comma; /* the next value needs a comma before it */
     char close[TRM_JSON_DEPTH_MAX];
 } trm_json;
 
@@ -34,12 +34,12 @@ void trm_json_close(trm_json *self);
 void trm_json_string(trm_json *self, const char *key, const char *text);
 void trm_json_text(trm_json *self, const char *key, const char *text, size_t len); /* not terminated */
 void trm_json_u64(trm_json *self, const char *key, uint64_t value);
-/* A number that is written already, as a decimal; another text becomes a string. */
+/* Writes a preformatted decimal number. Any other text is written as a string. */
 void trm_json_number(trm_json *self, const char *key, const char *text);
 void trm_json_bool(trm_json *self, const char *key, bool value);
 /* A checksum, as eight hexadecimal digits in a string. */
 void trm_json_crc(trm_json *self, const char *key, uint32_t crc);
-/* Ends a line: for files of one object a line. */
+/* Ends a line, for files with one object per line. */
 void trm_json_line(trm_json *self);
 
 #endif

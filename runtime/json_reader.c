@@ -3,11 +3,11 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#define BYTES_MAX (UINT32_MAX / 2) /* places in the text are 32 bits */
+#define BYTES_MAX (UINT32_MAX / 2) /* text offsets are 32 bits */
 
-/* What is to come next in the list or object that is open. */
+/* The token expected next in the open list or object. */
 typedef enum expecting {
-    EXPECT_VALUE,        /* after a comma or a colon, or at the begin */
+    EXPECT_VALUE,        /* after a comma or a colon, or at the start */
     EXPECT_VALUE_OR_END, /* after '[' */
     EXPECT_KEY,          /* after a comma */
     EXPECT_KEY_OR_END,   /* after '{' */
@@ -21,8 +21,8 @@ typedef struct parser {
     expecting expecting;
     unsigned depth;
     uint32_t open[TRM_JSON_DEPTH_MAX]; /* lists and objects, the innermost last */
-    uint32_t last[TRM_JSON_DEPTH_MAX]; /* value of each; 0: none yet */
-    uint32_t key_at, key_len;          /* of the value that comes */
+    uint32_t last[TRM_JSON_DEPTH_MAX]; /* last value of each; 0: none yet */
+    uint32_t key_at, key_len;          /* key of the next value */
     trm_err *err;
 } parser;
 
@@ -78,7 +78,8 @@ static void put_utf8(parser *self, uint32_t code)
     put_char(self, 0x80 | (code & 0x3f));
 }
 
-/* Behind "\u". What stands for a character beyond the first plane is a pair; a half of one is an error. */
+/* Reads the digits after "\u". A character beyond the first plane is a surrogate pair; a lone surrogate is an
+ * error. */
 static trm_status read_unicode(parser *self)
 {
     uint32_t code, low;
@@ -117,8 +118,8 @@ static trm_status read_escape(parser *self)
     return read_unicode(self);
 }
 
-/* At its first quote. The text is never longer than what it is read from, its terminator included: that takes
- * the place of a quote. */
+/* Starts at the opening quote. The decoded text is never longer than its source: the terminator takes the
+ * place of a quote. */
 static trm_status read_string(parser *self, uint32_t *at, uint32_t *len)
 {
     size_t begin = self->text_len;
@@ -237,7 +238,7 @@ static trm_status grow(parser *self)
     return TRM_OK;
 }
 
-/* Puts it behind the last value of what is open. */
+/* Appends value `number` to the innermost open list or object. */
 static void link_value(parser *self, uint32_t number)
 {
     if (!self->depth)
@@ -309,7 +310,7 @@ static trm_status read_key(parser *self)
     return TRM_OK;
 }
 
-/* One thing: a key, a value, a comma or an end. `at` is at no space and before the end. */
+/* Reads one key, value, comma or closing bracket. `at` must be before the end and not at white space. */
 static trm_status read_next(parser *self)
 {
     bool in_object = self->depth && self->doc->values[self->open[self->depth - 1]].kind == TRM_JSON_OBJECT;
@@ -361,7 +362,7 @@ void trm_json_doc_close(trm_json_doc *self)
     *self = (trm_json_doc){.count = 0};
 }
 
-/* ---- Looking -------------------------------------------------------------------------------------- */
+/* ---- Lookup --------------------------------------------------------------------------------------- */
 
 const trm_json_value *trm_json_root(const trm_json_doc *self)
 {

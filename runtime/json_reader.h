@@ -32,28 +32,28 @@ typedef enum trm_json_kind {
 
 typedef struct trm_json_value {
     trm_json_kind kind;
-    uint32_t next;              /* of the same list or object; 0: it is the last */
-    uint32_t first;             /* of a list or object; 0: it is empty */
-    uint32_t key_at, key_len;   /* in an object */
+    uint32_t next;              /* index of the next sibling; 0: none */
+    uint32_t first;             /* list or object: index of the first child; 0: empty */
+    uint32_t key_at, key_len;   /* the key, for a member of an object */
     uint32_t text_at, text_len; /* a string, unescaped and terminated; it may hold NULs of its own */
     bool truth;
-    bool is_u64; /* a number that is whole, not negative, and fits */
+    bool is_u64; /* a non-negative integer that fits in `u64` */
     uint64_t u64;
 } trm_json_value;
 
 typedef struct trm_json_doc {
-    char *text; /* of keys and strings */
+    char *text; /* storage for keys and strings */
     trm_json_value *values;
     size_t count, room;
 } trm_json_doc;
 
-/* Copies what it keeps. TRM_ECORRUPT: it is no JSON, with the place; TRM_ELIMIT: a bound; TRM_ENOMEM. Nothing
- * to close after a failure. */
+/* Parses a document, and keeps no pointer into `bytes`. TRM_ECORRUPT: invalid JSON; the message gives the
+ * offset. TRM_ELIMIT: a bound was exceeded. TRM_ENOMEM. After a failure there is nothing to close. */
 trm_status trm_json_parse(trm_json_doc *self, const void *bytes, size_t len, trm_err *err);
 void trm_json_doc_close(trm_json_doc *self);
 
 const trm_json_value *trm_json_root(const trm_json_doc *self);
-/* The value of a key; NULL: there is none, or `object` is none. */
+/* Returns the value of `key`; NULL if the key is missing or `object` is not an object. */
 const trm_json_value *trm_json_find(const trm_json_doc *self, const trm_json_value *object, const char *key);
 /* The values of a list or an object, in their order. */
 const trm_json_value *trm_json_first(const trm_json_doc *self, const trm_json_value *of);

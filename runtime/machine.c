@@ -16,10 +16,10 @@
 #define MEMORY_UNKNOWN_BYTES (1ull << 30)
 #define PATH_BYTES 1024
 #define LOCAL_RANKS_MAX 65536ul
-#define SLURM_MIB_MAX (1ul << 32) /* more is no number of a machine … */
-#define SLURM_TIMES_MAX 65536ul   /* … and so is this of processors */
+#define SLURM_MIB_MAX (1ul << 32) /* larger memory sizes are implausible */
+#define SLURM_TIMES_MAX 65536ul   /* larger CPU or GPU counts are implausible */
 
-/* A whole decimal number in the environment; false when it is not there or is none. */
+/* Reads a decimal integer from the environment; false if it is unset or malformed. */
 static bool env_number(const char *name, unsigned long *out)
 {
     const char *text = getenv(name);
@@ -28,7 +28,7 @@ static bool env_number(const char *name, unsigned long *out)
     char *end;
     errno = 0;
     unsigned long value = strtoul(text, &end, 10);
-    /* Slurm writes "4(x2)" and "4,3": the first number is the one of most nodes. */
+    /* Slurm writes "4(x2)" and "4,3". Use the first number, which applies to most nodes. */
     if (errno || (*end && *end != '(' && *end != ','))
         return false;
     *out = value;
@@ -98,11 +98,11 @@ static void lower(uint64_t *least, uint64_t value)
         *least = value;
 }
 
-/* Lowers `least` by what one directory of a controller says. */
+/* Lowers `least` to the limit in one cgroup directory. */
 typedef void limit_fn(uint64_t *least, const char *dir, bool version_2);
 
-/* What a directory of the memory controller leaves: its limit less what is used and cannot be given back
- * (page cache can). Above memory.high a process is slowed down until it hardly runs. */
+/* A cgroup's free memory is its limit minus its usage, not counting the reclaimable page cache. memory.high
+ * counts as a limit, because a process above it is throttled until it hardly runs. */
 static void lower_by_memory(uint64_t *least, const char *dir, bool version_2)
 {
     char path[PATH_BYTES + 64];
@@ -124,8 +124,8 @@ static void lower_by_memory(uint64_t *least, const char *dir, bool version_2)
     lower(least, limit > used ? limit - used : 0);
 }
 
-/* The processors that a directory of the processor controller allows to be busy all the time, rounded up:
- * its quota of time in each period. "max", or -1 in version 1, is none. */
+/* A cgroup's CPU limit is its quota divided by its period, rounded up. "max" (-1 in version 1) means no
+ * limit. */
 static void lower_by_quota(uint64_t *least, const char *dir, bool version_2)
 {
     char path[PATH_BYTES + 64];
@@ -140,8 +140,8 @@ static void lower_by_quota(uint64_t *least, const char *dir, bool version_2)
         lower(least, (quota_and_period_us[0] - 1) / quota_and_period_us[1] + 1);
 }
 
-/* All directories from the process's own up to the root of the mount. In a container the
- * path of /proc/self/cgroup may not be there; the root of the mount then is its own. */
+/* Applies `lower_by` to each directory from the process's cgroup up to the mount's root. In a container the
+ * path in /proc/self/cgroup may not exist; the root is then the process's cgroup. */
 static void lower_by_path(uint64_t *least, const char *root, const char *below, bool version_2,
                           limit_fn *lower_by)
 {
@@ -159,7 +159,7 @@ static void lower_by_path(uint64_t *least, const char *root, const char *below, 
     }
 }
 
-/* Whether the list "cpu,cpuacct" has it: "cpuset" is another one. */
+/* Whether a list such as "cpu,cpuacct" contains `controller`. "cpuset" does not match "cpu". */
 static bool has_controller(const char *list, const char *controller)
 {
     size_t len = strlen(controller);
@@ -177,7 +177,7 @@ static void lower_by_cgroups(uint64_t *least, const char *proc, const char *cgro
     FILE *file = fopen(path, "re");
     if (!file)
         return;
-    while (fgets(line, sizeof line, file)) { /* NUMBER:CONTROLLERS:PATH; version 2 names none */
+    while (fgets(line, sizeof line, file)) { /* NUMBER:CONTROLLERS:PATH; no controllers in version 2 */
         line[strcspn(line, "\n")] = 0;
         char *controllers = strchr(line, ':');
         char *below = controllers ? strchr(controllers + 1, ':') : NULL;
@@ -205,8 +205,8 @@ uint64_t trm_machine_memory_at(const char *proc, const char *cgroup)
     return least == UINT64_MAX ? MEMORY_UNKNOWN_BYTES : least;
 }
 
-/* What Slurm has given the job on this host, when it enforces it by other means than cgroups: MiB, for
- * the host or for each of what `times` counts. */
+/* Applies the job's Slurm memory limit on this host, which Slurm may enforce without cgroups. It is in MiB
+ * per node, CPU or GPU. */
 static void lower_by_slurm(uint64_t *least)
 {
     static const char *const names[][2] = {{"SLURM_MEM_PER_NODE", NULL},
@@ -265,7 +265,7 @@ void trm_machine_forget(bool (*is_meant)(const char *variable))
         if (is_meant(environ[i]) && len < sizeof name) {
             memcpy(name, environ[i], len);
             name[len] = 0;
-            unsetenv(name); /* the next one takes its place */
+            unsetenv(name); /* the next variable moves to index i */
         } else {
             i++;
         }

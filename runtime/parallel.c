@@ -7,16 +7,16 @@
 #include <signal.h>
 #include <stdbool.h>
 
-#define CALLS_MIN 64u /* for fewer no helper is made */
+#define CALLS_MIN 64u /* fewer calls run without helper threads */
 #define STACK_BYTES (256u * 1024u)
 
 typedef struct calls {
     trm_parallel_call *call;
     void *context;
-    uint32_t next; /* atomic: the first index that nobody has taken */
+    uint32_t next; /* atomic: the first unclaimed index */
     uint32_t end;  /* atomic: count, then the lowest index that has failed */
     pthread_mutex_t mutex;
-    trm_status status; /* of `end`, under the mutex */
+    trm_status status; /* result of call `end`; guarded by the mutex */
     trm_err *err;
 } calls;
 
@@ -32,7 +32,7 @@ static void note_failure(calls *self, uint32_t index, trm_status status, const t
     pthread_mutex_unlock(&self->mutex);
 }
 
-/* An index below a failure has been taken before it, so the lowest failure is found whoever is fast. */
+/* Threads claim indexes in order, so the lowest failure is found regardless of timing. */
 static void *work(void *context)
 {
     calls *self = context;

@@ -20,7 +20,7 @@ static void put(uint32_t rank)
     __atomic_store_n(&told_count, told_count + 1, __ATOMIC_RELEASE);
 }
 
-/* Who has died stands in the event: its source may be the daemon that has noticed. */
+/* Takes the dead rank from `info`, because `source` may be the daemon that noticed the death. */
 static void on_death(size_t handler, pmix_status_t status, const pmix_proc_t *source, pmix_info_t info[],
                      size_t info_count, pmix_info_t *results, size_t results_count,
                      pmix_event_notification_cbfunc_fn_t done, void *context)

@@ -6,11 +6,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define TRM_PMIX_DEATHS_MAX 4096u /* told of in all; others are found dead by their silence */
+#define TRM_PMIX_DEATHS_MAX 4096u /* in total; further deaths are detected by timeout */
 
-/* Once, after MPI has started. Where MPI does not stand on PMIx nothing ever comes. */
+/* Call once, after MPI has started. If MPI does not use PMIx, no deaths are reported. */
 void trm_pmix_deaths_begin(void);
-/* The next one, each once; false: none. For one thread, and cheap enough for every turn of a loop. */
+/* Gets the next dead rank, each once; false if there is none. One thread only; cheap enough for every loop
+ * iteration. */
 bool trm_pmix_deaths_next(uint32_t *rank);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include <stdint.h>
 
-/* The next number; *state is the seed in the begin and any value is a good one. */
+/* Returns the next number. Initialise *state with the seed; any value works. */
 static inline uint64_t trm_random_next(uint64_t *state)
 {
     uint64_t z = *state += 0x9e3779b97f4a7c15ull;

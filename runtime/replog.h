@@ -22,19 +22,19 @@
 
 /* The largest command. */
 #define TRM_REPLOG_COMMAND_BYTES_MAX (192u * 1024u)
-/* "No rank": rank 0 is a legal one. */
+/* "No rank". Not 0, which is a valid rank. */
 #define TRM_REPLOG_NOBODY UINT32_MAX
 
 typedef struct trm_replog trm_replog;
 
 typedef enum trm_replog_kind {
     TRM_REPLOG_COMMAND = 1, /* apply `bytes` */
-    TRM_REPLOG_RESTORE = 2  /* forget all state and take it from the image `bytes` */
+    TRM_REPLOG_RESTORE = 2  /* replace all state with the snapshot in `bytes` */
 } trm_replog_kind;
 
 typedef struct trm_replog_item {
     trm_replog_kind kind;
-    uint64_t index; /* grows; not every index is yielded (some entries are the log's own) */
+    uint64_t index; /* increases; skips the log's internal entries */
     uint64_t term;
     const uint8_t *bytes; /* valid until the next call of next, step or close */
     size_t len;
@@ -43,12 +43,13 @@ typedef struct trm_replog_item {
 typedef struct trm_replog_state {
     bool leader;          /* propose may be called */
     uint32_t leader_rank; /* TRM_REPLOG_NOBODY: none known */
-    uint64_t term;        /* fences attempts: one leader a term, terms only grow, also over launches */
+    uint64_t term;        /* fences attempts: one leader per term; grows across launches too */
     uint64_t proposed;    /* index of the last command proposed here */
     uint64_t committed;   /* next yields up to here; equal to proposed: all is decided */
-    trm_status health;    /* TRM_OK; TRM_ENOSPACE: nothing new is taken until there is room, what
-                             was proposed is kept and tried again; else: failed for good */
-    const char *why;      /* the sentence to a health that is not TRM_OK; valid until step or close */
+    /* TRM_OK; TRM_ENOSPACE: refuses new proposals until there is space, keeps and retries earlier ones; else:
+     * failed permanently */
+    trm_status health;
+    const char *why; /* error message for `health`; valid until step or close */
 } trm_replog_state;
 
 typedef struct trm_replog_ops {
@@ -66,28 +67,28 @@ struct trm_replog {
     const trm_replog_ops *ops;
 };
 
-/* Proposes a copy of `command`, and sets *index. Cheap: it only fills a buffer; what
- * is proposed between two steps is written and synced together.
- * TRM_AGAIN: too much is undecided, call again after next has yielded something.
- * TRM_EFENCED: this rank does not lead (see leader_rank). TRM_ENOSPACE: the disk is
- * full; TRM_ELIMIT: the command is too long; TRM_EIO: the log has failed for good. */
+/* Proposes a copy of `command` and sets *index. This only fills a buffer; all proposals between two steps are
+ * written and synced together.
+ *
+ * TRM_AGAIN: too many uncommitted commands; retry after next has yielded an item. TRM_EFENCED: this rank is
+ * not the leader (see leader_rank). TRM_ENOSPACE: the disk is full. TRM_ELIMIT: the command is too long.
+ * TRM_EIO: the log has failed permanently. */
 static inline trm_status trm_replog_propose(trm_replog *self, const void *command, size_t len,
                                             uint64_t *index, trm_err *err)
 {
     return self->ops->propose(self, command, len, index, err);
 }
 
-/* The next committed item, in order, each once. TRM_AGAIN: none now. Every call that
- * returns TRM_OK is taken as applied: a snapshot covers it. */
+/* Yields the next committed item, in order, each once. TRM_AGAIN: none yet. A yielded item counts as applied,
+ * so the next snapshot must include it. */
 static inline trm_status trm_replog_next(trm_replog *self, trm_replog_item *out)
 {
     return self->ops->next(self, out);
 }
 
-/* Moves the log on: hands what was proposed to its writer, takes what has been
- * written. Call it once a turn of the control loop. Returns whether anything moved
- * (next may have something); *wake_ns is lowered to when it must be called again at
- * the latest. */
+/* Passes proposals to the writer and collects finished writes. Call it once per iteration of the control
+ * loop. Returns whether there was progress (next may have an item). Lowers *wake_ns to the deadline for the
+ * next call. */
 static inline bool trm_replog_step(trm_replog *self, uint64_t now_ns, uint64_t *wake_ns)
 {
     return self->ops->step(self, now_ns, wake_ns);
@@ -98,23 +99,22 @@ static inline void trm_replog_state_get(const trm_replog *self, trm_replog_state
     self->ops->state(self, out);
 }
 
-/* A descriptor that polls readable when step has something to take; -1 when there is
- * none (then step asks for its turn by *wake_ns). Only poll it; step drains it. */
+/* Returns a descriptor that is readable when step has work; -1 if there is none, in which case step relies on
+ * *wake_ns. Only poll it; step drains it. */
 static inline int trm_replog_fd(const trm_replog *self)
 {
     return self->ops->fd(self);
 }
 
-/* So much has been logged since the last image that an image should be saved. */
+/* Whether the log has grown enough since the last snapshot to save a new one. */
 static inline bool trm_replog_wants_snapshot(const trm_replog *self)
 {
     return self->ops->wants_snapshot(self);
 }
 
-/* Saves a copy of `image`, the state after the last item that next has yielded, and
- * lets the log forget what the image covers. Saving goes on aside; a crash before its
- * end leaves the log as it was. TRM_AGAIN: one is being saved, or nothing has been
- * yielded since the last. */
+/* Saves a copy of `image`, the state after the last item that next yielded, and lets the log discard the
+ * entries that it covers. Saves in the background; a crash meanwhile leaves the log unchanged. TRM_AGAIN: a
+ * snapshot is being saved, or next has yielded nothing since the last one. */
 static inline trm_status trm_replog_snapshot(trm_replog *self, const void *image, size_t len, trm_err *err)
 {
     return self->ops->snapshot(self, image, len, err);

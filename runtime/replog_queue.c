@@ -61,7 +61,7 @@ bool replog_queue_push(replog_queue *self, const replog_queued *item, const void
     return true;
 }
 
-/* A chunk whose items have all been taken is passed over, and forgotten. */
+/* Unlinks used-up chunks from the front of the queue. */
 static void pass_spent(replog_queue *self)
 {
     while (self->first && self->first->taken == self->first->written && self->first->next) {

@@ -12,7 +12,7 @@ typedef struct replog_chunk replog_chunk;
 typedef struct replog_queue {
     replog_chunk *first;
     replog_chunk *last;
-    replog_chunk *spent; /* its items have all been taken; the last may still be read */
+    replog_chunk *spent; /* used-up chunk, kept while its last item may be read */
 } replog_queue;
 
 typedef struct replog_queued {
@@ -26,7 +26,7 @@ void replog_queue_close(replog_queue *self);
 bool replog_queue_push(replog_queue *self, const replog_queued *item, const void *bytes);
 /* The index of the next item, 0 when there is none. */
 uint64_t replog_queue_peek(const replog_queue *self);
-/* Takes the next item, which there must be; its bytes are valid until the next call. */
+/* Removes the next item, which must exist. Its bytes are valid until the next call. */
 const uint8_t *replog_queue_pop(replog_queue *self, replog_queued *item);
 
 #endif

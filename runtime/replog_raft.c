@@ -12,16 +12,16 @@
 #include <string.h>
 #include <unistd.h>
 
-#define FRAME_MAGIC 0x524d5254u /* "TRMR", in front of each message: others share the network */
+#define FRAME_MAGIC 0x524d5254u /* "TRMR": marks our messages on the shared network */
 #define FRAME_HEAD_BYTES 4u
 #define SNAPSHOT_BYTES (16u * 1024u * 1024u)
-#define COMMAND_COST_BYTES 24u       /* beside its bytes: the queue's and the log's own */
+#define COMMAND_COST_BYTES 24u       /* per-command overhead in the queue and the log */
 #define TAKES_MAX 256u               /* updates of the core in one step */
-#define INSTALL_BYTES_MAX (1u << 30) /* of an image that another node sends */
+#define INSTALL_BYTES_MAX (1u << 30) /* limit on a snapshot from another node */
 
 _Static_assert(TRM_REPLOG_COMMAND_BYTES_MAX <= TRM_RAFT_ENTRY_BYTES_MAX, "a command is an entry");
 
-/* An image of the state machine: what a snapshot holds. */
+/* A snapshot of the state machine. */
 typedef struct image {
     uint8_t *bytes; /* NULL: none */
     size_t len;
@@ -33,27 +33,27 @@ typedef struct raft_log {
     trm_replog_raft_config config;
     trm_raft *raft;
     trm_wal_writer *writer;
-    trm_raft_entry *room; /* of a message being decoded */
-    trm_writer frame;     /* being encoded */
+    trm_raft_entry *room; /* entries of the message being decoded */
+    trm_writer frame;     /* the message being encoded */
     uint64_t persisted;   /* the newest sequence that is durable */
     uint64_t disk_ns;     /* without a thread: the disk is busy until then */
 
-    /* What next yields. */
+    /* Items for raft_next. */
     replog_queue queue;
     uint64_t delivered_index, delivered_term;
     image restore; /* to be yielded first; its bytes stay valid until the next call */
     bool restore_due;
 
-    /* Images. */
-    image saved;    /* the durable one: what followers that are far behind are sent */
-    image saving;   /* on its way to the disk */
+    /* Snapshots. */
+    image saved;    /* durable; sent to followers that are far behind */
+    image saving;   /* being written to disk */
     image incoming; /* from the leader, chunk by chunk */
     size_t incoming_room;
-    bool install_due; /* the incoming one is whole and waits for the writer */
+    bool install_due; /* `incoming` is complete and waits for the writer */
     bool installing;
     trm_writer incoming_config;
     size_t logged_bytes, snapshot_bytes;
-    uint64_t image_index; /* delivered_index when the last one was taken over */
+    uint64_t image_index; /* delivered_index at the last snapshot or restore */
 
     uint64_t proposed;
     trm_status health;
@@ -85,13 +85,13 @@ static void persist(raft_log *self, const trm_raft_update *update)
         trm_wal_batch_entry(batch, &update->entries[i]);
     bool ok = trm_wal_batch_ok(batch);
     trm_wal_writer_put(self->writer, update->persist_sequence);
-    if (!ok) /* what is in the core and not in the log would be a lie */
+    if (!ok) /* the core would have entries that the disk lacks */
         fail(self, TRM_ENOMEM, "no memory for the log's entries");
     for (size_t i = 0; i < update->entries_len; i++)
         self->logged_bytes += update->entries[i].len + COMMAND_COST_BYTES;
 }
 
-/* A chunk of the durable image, in place of the NULL that the core gives. */
+/* Points message->data, which the core leaves NULL, at the chunk in the saved snapshot. */
 static bool fill_chunk(const raft_log *self, trm_raft_message *message)
 {
     const image *from = &self->saved;
@@ -129,7 +129,7 @@ static void apply(raft_log *self, const trm_raft_update *update)
     }
 }
 
-/* ---- An image from the leader (thesis, figure 5.3) ------------------------------------------------ */
+/* ---- A snapshot from the leader (thesis, figure 5.3) ---------------------------------------------- */
 
 static bool incoming_grow(raft_log *self, size_t len)
 {
@@ -175,7 +175,7 @@ static void take_chunk(raft_log *self, const trm_raft_snapshot_work *work)
     if (ok)
         self->incoming.len = end;
     if (!work->install)
-        return; /* what could not be kept is found missing at the end */
+        return; /* a chunk that was not stored fails the last one */
     self->installing = true;
     self->install_due = ok;
     if (!ok) {
@@ -185,8 +185,8 @@ static void take_chunk(raft_log *self, const trm_raft_snapshot_work *work)
     }
 }
 
-/* Hands the incoming image to the writer, once one of this node's own has ended and that has been taken
- * note of: the writer does not say of which of two it speaks. */
+/* Hands the incoming snapshot to the writer, but only after the result of any local snapshot has been
+ * handled: the writer does not report which snapshot has finished. */
 static void install_step(raft_log *self)
 {
     if (!self->install_due || self->saving.bytes)
@@ -211,7 +211,7 @@ static void install_step(raft_log *self)
     }
 }
 
-/* The state is the image's now: nothing that was to be yielded before it counts. */
+/* The snapshot replaces the state, so all queued items are dropped. */
 static void installed(raft_log *self)
 {
     replog_queue_close(&self->queue);
@@ -233,7 +233,7 @@ static void installed(raft_log *self)
 
 static void image_ended(raft_log *self, const trm_wal_writer_news *news)
 {
-    if (self->installing && !self->install_due) { /* else it is one of our own that was under way */
+    if (self->installing && !self->install_due) { /* otherwise a local snapshot has finished */
         self->installing = false;
         if (news->image == TRM_OK)
             installed(self);
@@ -305,9 +305,9 @@ static bool raft_step(trm_replog *base, uint64_t now_ns, uint64_t *wake_ns)
     disk_step(self, now_ns);
     bool any = writer_step(self);
     if (now_ns >= trm_raft_wake_ns(self->raft))
-        trm_raft_tick(self->raft, now_ns, &err); /* one that finds no memory is tried again */
+        trm_raft_tick(self->raft, now_ns, &err); /* retried later if memory runs out */
     any |= take_updates(self);
-    any |= writer_step(self); /* wakes the thread for what was just put */
+    any |= writer_step(self); /* wakes the writer thread for the new batch */
     uint64_t due_ns = trm_raft_wake_ns(self->raft);
     if (self->config.disk_ns && trm_wal_writer_waits(self->writer) && self->disk_ns < due_ns)
         due_ns = self->disk_ns;
@@ -328,7 +328,7 @@ bool trm_replog_raft_receive(trm_replog *log, uint32_t from, const void *bytes, 
     trm_status status = trm_raft_receive(self->raft, &message, now_ns, &err);
     if (status == TRM_EPEER)
         trm_warn("a message of rank %u contradicts the log: %s", from, err.text);
-    if (message.type == TRM_RAFT_SNAPSHOT) /* the chunk lies in `bytes` */
+    if (message.type == TRM_RAFT_SNAPSHOT) /* use the chunk now: it points into `bytes` */
         take_updates(self);
     return status == TRM_OK;
 }
@@ -343,7 +343,7 @@ trm_raft *trm_replog_raft_core(trm_replog *log)
     return ((raft_log *)log)->raft;
 }
 
-/* ---- As a trm_replog -------------------------------------------------------------------------------- */
+/* ---- The trm_replog interface ----------------------------------------------------------------------- */
 
 static trm_status raft_propose(trm_replog *base, const void *command, size_t len, uint64_t *index,
                                trm_err *err)
@@ -383,8 +383,8 @@ static trm_status raft_next(trm_replog *base, trm_replog_item *out)
     return TRM_OK;
 }
 
-/* It leads for those above once an entry of its term is committed: only then is all that was
- * committed before known here (thesis 3.6.2). */
+/* Reports this node as leader only once an entry of its term is committed, because only then does it know all
+ * earlier commits (thesis 3.6.2). */
 static void raft_state(const trm_replog *base, trm_replog_state *out)
 {
     const raft_log *self = (const raft_log *)base;
@@ -416,8 +416,8 @@ static bool raft_wants_snapshot(const trm_replog *base)
            self->delivered_index > self->image_index;
 }
 
-/* The image is of what next has yielded; the core speaks of what it has given out. They are the
- * same only when nothing waits in between. */
+/* The snapshot covers the items that raft_next has yielded, but the core describes the entries that it has
+ * handed out. The two agree only if the queue is empty. */
 static trm_status raft_snapshot(trm_replog *base, const void *bytes, size_t len, trm_err *err)
 {
     raft_log *self = (raft_log *)base;
@@ -442,7 +442,7 @@ static trm_status raft_snapshot(trm_replog *base, const void *bytes, size_t len,
     self->image_index = self->delivered_index;
     self->saving = (image){.bytes = mine, .len = len, .index = meta.index, .term = meta.term};
     self->logged_bytes = 0;
-    /* A large image is worth saving only after as much has been logged again. */
+    /* After a large snapshot, log at least as many bytes before saving the next. */
     size_t least = self->config.snapshot_bytes ? self->config.snapshot_bytes : SNAPSHOT_BYTES;
     self->snapshot_bytes = len > least ? len : least;
     return TRM_OK;
@@ -451,7 +451,7 @@ static trm_status raft_snapshot(trm_replog *base, const void *bytes, size_t len,
 static void raft_close(trm_replog *base)
 {
     raft_log *self = (raft_log *)base;
-    if (self->writer) /* what was proposed since the last step */
+    if (self->writer) /* flush proposals made since the last step */
         take_updates(self);
     trm_wal_writer_close(self->writer);
     trm_raft_destroy(self->raft);
@@ -479,7 +479,7 @@ static const trm_replog_ops raft_ops = {
 
 /* ---- Open ------------------------------------------------------------------------------------------- */
 
-/* A group that begins with a state has it as its first snapshot, the same on every first voter. */
+/* A group's initial state is stored as its first snapshot, the same on every first voter. */
 #define FIRST_IMAGE_INDEX 1u
 #define FIRST_IMAGE_TERM 1u
 
@@ -538,7 +538,7 @@ static trm_status read_image(raft_log *self, trm_wal *wal, const trm_wal_snapsho
     return TRM_OK;
 }
 
-/* The core, from what the log holds. */
+/* Creates the Raft core from the contents of the write-ahead log. */
 static trm_status boot(raft_log *self, trm_wal *wal, uint64_t now_ns, trm_err *err)
 {
     const trm_replog_raft_config *config = &self->config;
@@ -640,7 +640,7 @@ trm_status trm_replog_raft_open(trm_replog **out, const trm_replog_raft_config *
         raft_close(&self->base);
         return status;
     }
-    /* What was pointed to is not needed any more. */
+    /* These borrowed pointers are no longer needed. */
     self->config.first_members = NULL;
     self->config.image = NULL;
     self->config.dir = NULL;

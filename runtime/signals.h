@@ -8,8 +8,8 @@
 /* The signals by which a thread crashes. */
 #define TRM_SIGNALS_OF_CRASH SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT
 
-/* The signals that such a thread blocks: all others. If it blocked these too, the system would end the
- * process without calling the handler that reports the crash. */
+/* The mask for helper threads: all signals except the crash signals. If those were blocked too, the system
+ * would kill the process without calling the handler that reports the crash. */
 static inline void trm_signals_but_crashes(sigset_t *out)
 {
     static const int numbers[] = {TRM_SIGNALS_OF_CRASH};

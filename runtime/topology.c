@@ -23,7 +23,7 @@ typedef struct place {
 
 struct trm_topology {
     hwloc_topology_t hwloc;
-    hwloc_bitmap_t set; /* what the process was given, then this rank's share of it */
+    hwloc_bitmap_t set; /* the inherited CPU set; later this rank's share of it */
     place *cores;       /* `count` of them are this rank's, from `first` on */
     unsigned allocated, first, count;
     unsigned given;   /* cores in the set that the process was given */
@@ -52,7 +52,7 @@ void trm_topology_destroy(trm_topology *self)
     free(self);
 }
 
-/* The part of `set` on one core (or one processor, where cores are not known). */
+/* Adds the part of `set` that is on one core (or on one processor, if cores are unknown). */
 static bool add_place(trm_topology *self, hwloc_obj_t object)
 {
     place *at = &self->cores[self->allocated];
@@ -80,7 +80,7 @@ static bool find_places(trm_topology *self)
     return true;
 }
 
-/* hwloc's plug-ins look for devices, which nobody here asks about, and take their time. */
+/* Skips hwloc's device discovery, which is slow and not needed. */
 static int load_quietly(trm_topology *self)
 {
     if (hwloc_topology_init(&self->hwloc))
@@ -124,7 +124,7 @@ void trm_topology_share(trm_topology *self, uint32_t local_rank, uint32_t local_
         self->first = (unsigned)begin;
         self->count = end > begin ? (unsigned)(end - begin) : 1;
     } else {
-        /* Ranks are spread evenly over the machine: as many share this set as its part of it. */
+        /* Assume that ranks are spread evenly, so the number sharing this set is proportional to its size. */
         uint64_t sharers = (local_ranks * cores + self->machine - 1) / self->machine;
         self->first = 0;
         self->count = cores > sharers ? (unsigned)(cores / sharers) : 1;
@@ -227,7 +227,7 @@ static const place *core_at(const trm_topology *self, unsigned index)
     return &self->cores[self->first + index % self->count];
 }
 
-/* The core whose NUMA node number `index` is bound to: the rank's distinct nodes in order. */
+/* Returns a core on the NUMA node of process `index`. Processes cycle through the rank's nodes in order. */
 static const place *node_at(const trm_topology *self, unsigned index)
 {
     const place *distinct[64];
@@ -243,8 +243,8 @@ static const place *node_at(const trm_topology *self, unsigned index)
     return distinct[index % found];
 }
 
-/* The processors of number `index`, and the core that stands for its memory; NULL memory:
- * no policy. Returns false when memory is refused. */
+/* Sets `cpus` for process `index`, and *home to the core whose memory it prefers (NULL: no memory policy).
+ * Returns false if out of memory. */
 static bool choose(const trm_topology *self, trm_grain grain, unsigned index, hwloc_bitmap_t cpus,
                    const place **home)
 {
@@ -279,7 +279,8 @@ trm_status trm_topology_bind(const trm_topology *self, trm_grain grain, unsigned
         trm_topology_describe(self, grain, index, place_text, sizeof place_text);
         status = trm_err_errno(err, TRM_ELAUNCH, error, "cannot bind executor %u to %s", index, place_text);
     }
-    /* Without STRICT: this node first, others when it is full. Containers may refuse it. */
+    /* Without STRICT, this node is preferred and others are used when it is full. Containers may refuse the
+     * call. */
     if (home && !hwloc_bitmap_iszero(home->nodes))
         hwloc_set_membind(self->hwloc, home->nodes, HWLOC_MEMBIND_BIND,
                           HWLOC_MEMBIND_THREAD | HWLOC_MEMBIND_BYNODESET);

@@ -24,29 +24,30 @@ typedef struct trm_topology trm_topology;
 
 /* What a process is bound to. */
 typedef enum trm_grain {
-    TRM_GRAIN_CORE = 0, /* its own core or cores, and their NUMA node's memory first */
-    TRM_GRAIN_NUMA = 1, /* the cores of one NUMA node among those of the rank, and its memory first */
-    TRM_GRAIN_NONE = 2  /* what the rank itself was given */
+    TRM_GRAIN_CORE = 0, /* its own cores; prefers their NUMA node's memory */
+    TRM_GRAIN_NUMA = 1, /* the rank's cores on one NUMA node; prefers its memory */
+    TRM_GRAIN_NONE = 2  /* all of the rank's processors */
 } trm_grain;
 
 #define TRM_PLACE_TEXT_BYTES 192u
 
-/* Reads the machine and the set of this process. The caller destroys it; a child that was
- * forked meanwhile may go on using its copy. TRM_ELAUNCH, TRM_ENOMEM. */
+/* Reads the machine's topology and this process's CPU set. The caller destroys *out; a child forked before
+ * that may keep using its copy. TRM_ELAUNCH, TRM_ENOMEM. */
 trm_status trm_topology_create(trm_topology **out, trm_err *err);
 void trm_topology_destroy(trm_topology *self); /* NULL is fine */
 
 /* Takes this rank's share, as the table above says. `set_is_shared`: every rank of this host
  * was given the same set (see trm_topology_set_is_shared). At least one core is left. */
 void trm_topology_share(trm_topology *self, uint32_t local_rank, uint32_t local_ranks, bool set_is_shared);
-/* A quota allows this rank no more than `processors` at a time, at least 1: as many cores are left, if it has
- * more. They are none in particular: whoever else has a quota on this machine was given the same set, and
- * would be bound to the same first cores. Comes after sharing. */
+/* Limits the rank's core count to its CPU quota, `processors` (at least 1). If that lowers the count,
+ * executors are not bound to particular cores: other processes with a quota have the same CPU set, and all
+ * would pick the same first cores. Call after trm_topology_share. */
 void trm_topology_limit(trm_topology *self, uint32_t processors);
-/* So many processes are to be bound: with more cores than that each gets several, all as many. Comes last. */
+/* Sets the number of processes to bind. If there are more cores than processes, each gets an equal share.
+ * Call this last. */
 void trm_topology_divide(trm_topology *self, unsigned processes);
-/* Whether the launcher of this process (or else its parent) may run on the very same set,
- * which means that it gave no rank a set of its own. */
+/* Whether the launcher (or, without one, the parent) has the same CPU set as this process, which means that
+ * it did not bind the ranks. */
 bool trm_topology_set_is_shared(const trm_topology *self);
 
 /* How many cores this rank has; at least 1. */
@@ -54,11 +55,10 @@ unsigned trm_topology_cores(const trm_topology *self);
 /* How many cores the machine (or the container) has. */
 unsigned trm_topology_machine_cores(const trm_topology *self);
 
-/* Binds the calling process as number `index`, which wraps over the cores (or nodes). A
- * memory policy that the system refuses is left as it is. TRM_ELAUNCH when the system
- * refuses the processors. */
+/* Binds the calling process to core (or node) `index`, modulo their number. Ignores a failure to set the
+ * memory policy. TRM_ELAUNCH: the system refused the CPU binding. */
 trm_status trm_topology_bind(const trm_topology *self, trm_grain grain, unsigned index, trm_err *err);
-/* Where trm_topology_bind puts it: "core 3 (cpus 3,35), NUMA node 1". */
+/* Describes the binding that trm_topology_bind chooses: "core 3 (cpus 3,35), NUMA node 1". */
 void trm_topology_describe(const trm_topology *self, trm_grain grain, unsigned index, char *out,
                            size_t out_bytes);
 

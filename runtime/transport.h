@@ -28,12 +28,12 @@ typedef struct trm_transport_ops {
     /* The next message that has arrived. On TRM_OK *bytes is valid until the next
      * call of receive or poll. TRM_AGAIN: none. */
     trm_status (*receive)(trm_transport *self, uint32_t *from, const uint8_t **bytes, size_t *len);
-    /* Moves the network on; returns how many sends and receives have completed,
-     * so that the loop knows whether it may sleep. */
+    /* Makes progress on sends and receives. Returns how many have completed, so that the loop knows whether
+     * it may sleep. */
     unsigned (*poll)(trm_transport *self);
     /* Bytes queued for `to` and not yet taken by the network. */
     size_t (*pending_bytes)(trm_transport *self, uint32_t to);
-    /* Gives what is queued a bounded time to leave, then closes. */
+    /* Waits up to `linger_ms` for queued messages to be sent, then closes. */
     void (*close)(trm_transport *self, uint64_t linger_ms);
 } trm_transport_ops;
 
@@ -43,25 +43,27 @@ struct trm_transport {
     uint32_t ranks;
 };
 
-/* Starts MPI. Call once, after the pool has been forked, from the thread that
- * will run the control loop. Takes errors as return codes (MPI_ERRORS_RETURN).
- * On success *out is closed with ops->close, which also ends MPI, under a
- * watchdog: MPI_Finalize may never return once a rank has died. */
+/* Starts MPI with MPI_ERRORS_RETURN. Call once, after forking the pool, from the control loop's thread. Close
+ * *out with ops->close, which also calls MPI_Finalize under a watchdog: it may never return once a rank has
+ * died. */
 trm_status trm_transport_mpi_open(trm_transport **out, trm_err *err);
-/* To be set before close: what the process ends with when MPI_Finalize takes longer than `wait_s`; it waits
- * for all ranks. 0: others stay, so that close does not call it and ends the process by itself. */
+/* Call before close. The process exits with `status` if MPI_Finalize, which waits for all ranks, takes longer
+ * than `wait_s`. Pass a `wait_s` of 0 if other ranks keep running: close then skips MPI_Finalize and exits
+ * the process. */
 #define TRM_FINALIZE_WAIT_S 10u
 void trm_transport_mpi_exit_status(int status, unsigned wait_s);
 
-/* The file of shared memory through which the other ranks of this host reach this one; "" when there is none.
- * MPI removes it when it ends, and mpirun when the rank has died: when both are killed nobody does. */
+/* The shared-memory file through which the host's other ranks reach this one; "" if there is none.
+ * MPI_Finalize removes it, and so does mpirun if the rank dies. If both processes are killed, the file is
+ * left behind. */
 #define TRM_SEGMENT_BYTES 512u
 const char *trm_transport_mpi_segment(void);
 
-/* What the MPI library says of itself, cut to `out_bytes`. May be called before MPI is started. */
+/* Gets the MPI library's version string, truncated to `out_bytes`. May be called before MPI is started. */
 #define TRM_MPI_TEXT_BYTES 256u
 void trm_transport_mpi_version(char *out, size_t out_bytes);
-/* Whether it has ULFM, by which ranks outlive others when the launcher is asked for it. */
+/* Whether the MPI library has ULFM, which lets ranks survive the death of others if the launcher enables
+ * it. */
 bool trm_transport_mpi_has_ulfm(void);
 /* Whether this is an Open MPI 4 that was built without Slurm's PMI: its MPI_Init ends a process that
  * `srun --mpi=pmi2` has started. False when in doubt. Forks: call it before MPI_Init and any thread. */

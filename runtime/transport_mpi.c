@@ -41,23 +41,23 @@
 #define TAG 1
 #define HEAD_BYTES 8u
 #define RECEIVES 16u
-#define READY_MAX 16u    /* messages taken from MPI and not yet from us; then receives pause */
-#define IN_FLIGHT_MAX 8u /* to one rank */
-#define WINDOW 64u       /* … counted from the oldest of them: bits of a word */
-#define HELD_MAX 256u    /* messages that one may come ahead: more than WINDOW, for two ways there */
+#define READY_MAX 16u              /* receiving pauses when this many messages are ready */
+#define IN_FLIGHT_MAX 8u           /* to one rank */
+#define WINDOW 64u                 /* span from the oldest unfinished send; bits in `left` */
+#define HELD_MAX 256u              /* how far ahead a message may arrive; above WINDOW, for two routes */
 #define QUEUE_BYTES_MAX (4u << 20) /* to one rank, in flight included */
-#ifndef STALL_MS                   /* a test has less patience */
+#ifndef STALL_MS                   /* a test sets a shorter time */
 #define STALL_MS 30000u
 #endif
-#define SMALL_BYTES 4096u   /* of the smaller of two sizes of packets */
+#define SMALL_BYTES 4096u   /* payload of a small packet */
 #define SMALL_KEPT_MAX 256u /* packets kept for the next use */
 #define LARGE_KEPT_MAX 32u
-#define CLOSE_STEPS_MAX 1000u /* looks at receives that were cancelled */
+#define CLOSE_STEPS_MAX 1000u /* polls of a cancelled receive */
 
 typedef struct packet {
     struct packet *next;
     uint32_t peer;      /* where it came from, or goes to */
-    uint32_t room, len; /* of the payload */
+    uint32_t room, len; /* capacity and length of the payload */
     uint8_t bytes[];    /* head and payload */
 } packet;
 
@@ -66,16 +66,16 @@ typedef struct packet_list {
 } packet_list;
 
 typedef struct peer {
-    packet_list queue;    /* waits for a place among those in flight */
+    packet_list queue;    /* packets waiting for a send slot */
     size_t pending_bytes; /* queued and in flight */
     uint32_t in_flight;
-    uint32_t sequence_next; /* of what goes to it … */
-    uint32_t sequence_left; /* … all below it has left … */
-    uint64_t left;          /* … and bit i: so has sequence_left + i */
-    uint32_t sequence_due;  /* of what comes from it */
-    bool swallowing;        /* nothing has left for long */
-    packet *held;           /* came early, by sequence */
-    uint64_t moved_ns;      /* when something last left, or began to */
+    uint32_t sequence_next; /* sequence number of the next send */
+    uint32_t sequence_left; /* all sends below this number have completed */
+    uint64_t left;          /* bit i: send sequence_left + i has completed */
+    uint32_t sequence_due;  /* sequence number expected next from the peer */
+    bool swallowing;        /* stalled: messages to the peer are dropped */
+    packet *held;           /* packets that arrived early, sorted by sequence */
+    uint64_t moved_ns;      /* when a send last completed, or sending started */
 } peer;
 
 typedef struct transport {
@@ -83,21 +83,21 @@ typedef struct transport {
     peer *peers;
     packet_list ready;
     unsigned ready_count;
-    packet *current; /* what receive has given out */
+    packet *current; /* the packet that receive last returned */
     size_t self_bytes;
     MPI_Request receives[RECEIVES];
     packet *receiving[RECEIVES];
-    MPI_Request *sends; /* those in flight, dense */
+    MPI_Request *sends; /* sends in flight, without gaps */
     packet **sending;
     unsigned sends_count, sends_room;
-    int *indices; /* room for what Testsome tells */
+    int *indices; /* output buffer for MPI_Testsome */
     MPI_Status *statuses;
     packet *small_free, *large_free;
     unsigned small_kept, large_kept;
     uint64_t dropped;
 } transport;
 
-/* What the process exits with when MPI_Finalize does not return, or is not to be waited for. */
+/* The exit status if MPI_Finalize hangs or is skipped. */
 static volatile sig_atomic_t watchdog_status;
 static unsigned finalize_wait_s = TRM_FINALIZE_WAIT_S;
 
@@ -122,7 +122,7 @@ static bool has_component(const char *name)
     return MPI_T_category_get_index(name, &index) == MPI_SUCCESS;
 }
 
-/* A child asks: MPI_T loads all components, and some of them start threads. */
+/* Runs the query in a child process, because MPI_T loads all components and some of them start threads. */
 bool trm_transport_mpi_lacks_pmi(void)
 {
     int provided, status;
@@ -145,8 +145,8 @@ const char *trm_transport_mpi_segment(void)
     return segment;
 }
 
-/* Open MPI names it "vader_segment.HOST.USER.JOB.NUMBER", from version 5 on "sm_segment.…", with the rank's
- * number among those of the host, whose segments are mapped here as well. */
+/* Open MPI names a segment "vader_segment.HOST.USER.JOB.NUMBER" ("sm_segment.…" since version 5), where
+ * NUMBER is the local rank. This process also maps the segments of the host's other ranks. */
 static bool is_own_segment(const char *path)
 {
     uint32_t number, count;
@@ -231,7 +231,7 @@ static packet *list_take(packet_list *self)
     return first;
 }
 
-/* ---- What MPI_Testsome says --------------------------------------------------------------- */
+/* ---- Results of MPI_Testsome -------------------------------------------------------------- */
 
 static int class_of(int error)
 {
@@ -247,8 +247,8 @@ static bool any_completed(int result, int count)
     return (class == MPI_SUCCESS || class == MPI_ERR_IN_STATUS) && count != MPI_UNDEFINED && count > 0;
 }
 
-/* With ULFM (Open MPI 5 started with --with-ft, some MPICHs) each receive from any rank fails when one has
- * died, and stays posted: it goes on when the death has been acknowledged. */
+/* With ULFM (Open MPI 5 started with --with-ft, some MPICHs), a rank's death makes every MPI_ANY_SOURCE
+ * receive report an error. The receive stays posted, and continues once the death is acknowledged. */
 static bool stays_posted(int error)
 {
 #ifdef MPIX_ERR_PROC_FAILED_PENDING
@@ -288,7 +288,8 @@ static bool sends_grow(transport *self)
     return true;
 }
 
-/* Gives it to MPI. False: MPI refuses, or no memory; then it is lost, as if its rank were dead. */
+/* Passes a packet to MPI_Isend. False: MPI failed or memory ran out; the packet is then lost, as if the peer
+ * were dead. */
 static bool put_in_flight(transport *self, packet *out)
 {
     peer *to = &self->peers[out->peer];
@@ -305,7 +306,7 @@ static bool put_in_flight(transport *self, packet *out)
     return true;
 }
 
-/* From the queue of a rank to MPI, as far as its window allows. */
+/* Sends a peer's queued packets, as far as its window allows. */
 static void pump(transport *self, peer *to)
 {
     while (to->in_flight < IN_FLIGHT_MAX && to->sequence_next - to->sequence_left < WINDOW &&
@@ -351,7 +352,7 @@ static trm_status send_to_self(transport *self, const void *bytes, size_t len)
     return TRM_OK;
 }
 
-/* Its queue is at the bound: whether to go on waiting for it. */
+/* Called when the peer's queue is full. After STALL_MS without progress, drops the queue and returns true. */
 static bool is_stalled(transport *self, peer *to)
 {
     if (!to->swallowing && trm_clock_now_ns() - to->moved_ns < STALL_MS * TRM_NS_PER_MS)
@@ -426,7 +427,7 @@ static unsigned take_sends(transport *self)
         self->sends[kept++] = self->sends[i];
     }
     self->sends_count = kept;
-    for (int i = 0; i < count; i++) /* what waited for these places */
+    for (int i = 0; i < count; i++) /* refill the freed send slots */
         pump(self, &self->peers[self->indices[i]]);
     return (unsigned)count;
 }
@@ -440,10 +441,10 @@ static void post_receive(transport *self, unsigned slot)
     packet *room = self->receiving[slot];
     if (!room || MPI_Irecv(room->bytes, (int)(HEAD_BYTES + room->room), MPI_BYTE, MPI_ANY_SOURCE, TAG,
                            MPI_COMM_WORLD, &self->receives[slot]) != MPI_SUCCESS)
-        self->receives[slot] = MPI_REQUEST_NULL; /* tried again */
+        self->receives[slot] = MPI_REQUEST_NULL; /* take_receives retries */
 }
 
-/* A packet that may have to wait long does not keep a large one's memory for a small message. */
+/* Moves a small message out of a large packet, to save memory during a long wait. */
 static packet *shrink(transport *self, packet *large)
 {
     packet *small = large->len <= SMALL_BYTES ? packet_take(self, large->len) : NULL;
@@ -477,12 +478,12 @@ static void hold(transport *self, peer *from, packet *early)
     *place = early;
 }
 
-/* In the order of its sender. */
+/* Makes packets ready in the order in which they were sent. */
 static void take_in_order(transport *self, packet *in)
 {
     peer *from = &self->peers[in->peer];
     uint32_t ahead = trm_load_u32(in->bytes) - from->sequence_due;
-    if (ahead >= HELD_MAX) { /* told twice, or nothing that we send */
+    if (ahead >= HELD_MAX) { /* a duplicate, or not a message of ours */
         self->dropped++;
         packet_give(self, in);
     } else if (ahead > 0) {
@@ -524,8 +525,8 @@ static unsigned take_receives(transport *self)
     int result = MPI_Testsome(RECEIVES, self->receives, &count, self->indices, self->statuses);
     if (!any_completed(result, count))
         return 0;
-    /* Completed at once, they are told by their place, not in the order that they were matched
-     * in: numbers put that right. */
+    /* MPI_Testsome lists completions by slot, not in matching order. The sequence numbers restore the
+     * order. */
     for (int i = 0; i < count; i++) {
         unsigned slot = (unsigned)self->indices[i];
         int error = result == MPI_SUCCESS ? MPI_SUCCESS : self->statuses[i].MPI_ERROR;
@@ -583,9 +584,9 @@ static size_t mpi_pending_bytes(trm_transport *base, uint32_t to)
     return to == base->rank ? self->self_bytes : self->peers[to].pending_bytes;
 }
 
-/* ---- Begin and end ------------------------------------------------------------------------- */
+/* ---- Open and close ------------------------------------------------------------------------ */
 
-/* Without MPI_Finalize, or out of it. */
+/* Exits the process, instead of MPI_Finalize or while it hangs. */
 static _Noreturn void leave(void)
 {
     if (segment[0])
@@ -598,7 +599,7 @@ static void on_alarm(int signal_number)
     leave();
 }
 
-/* Nobody may count on MPI_Finalize once a rank has died. */
+/* MPI_Finalize may hang once a rank has died, so it runs under an alarm. */
 static void finalize(void)
 {
     struct sigaction action = {.sa_handler = on_alarm};
@@ -608,7 +609,7 @@ static void finalize(void)
     alarm(0);
 }
 
-/* What MPI never gave back: it may look at it until the process ends. */
+/* Packets of unfinished requests. MPI may access them until the process exits. */
 static packet *left_to_mpi;
 
 static void leave_to_mpi(packet *left)
@@ -682,7 +683,7 @@ static void mpi_close(trm_transport *base, uint64_t linger_ms)
     while (!all_sent(self) && trm_clock_now_ns() < end_ns) {
         mpi_poll(base);
         packet *in;
-        while ((in = list_take(&self->ready))) { /* others may wait for us to take theirs */
+        while ((in = list_take(&self->ready))) { /* keep receiving: other ranks' sends may depend on it */
             self->ready_count -= in->peer != base->rank;
             packet_give(self, in);
         }
@@ -692,7 +693,8 @@ static void mpi_close(trm_transport *base, uint64_t linger_ms)
     if (!finalize_wait_s)
         leave();
     cancel_receives(self);
-    /* Open MPI 5 ends a rank in MPI_Finalize when its mpirun is gone; 4 complains of a segment that is. */
+    /* Open MPI 5 kills a rank in MPI_Finalize if mpirun is gone, so remove its segment first. Open MPI 4
+     * would complain about a missing segment. */
     if (strstr(segment, "/sm_segment."))
         unlink(segment);
     finalize();
@@ -714,7 +716,7 @@ static trm_status begin_mpi(int *rank, int *ranks, trm_err *err)
     if (MPI_Init_thread(NULL, NULL, MPI_THREAD_FUNNELED, &provided) != MPI_SUCCESS)
         return trm_err_set(err, TRM_ELAUNCH, "MPI cannot be started");
     MPI_Comm_set_errhandler(MPI_COMM_WORLD, MPI_ERRORS_RETURN);
-    MPI_Comm_set_errhandler(MPI_COMM_SELF, MPI_ERRORS_RETURN); /* since MPI 4 for what has no communicator */
+    MPI_Comm_set_errhandler(MPI_COMM_SELF, MPI_ERRORS_RETURN); /* MPI 4: for errors without a communicator */
     if (MPI_Comm_rank(MPI_COMM_WORLD, rank) != MPI_SUCCESS ||
         MPI_Comm_size(MPI_COMM_WORLD, ranks) != MPI_SUCCESS)
         return trm_err_set(err, TRM_ELAUNCH, "cannot get this process's rank from MPI");

@@ -10,7 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* For good: who is told that there is no room would try again for ever. */
+/* The failure is permanent, so later calls get TRM_EIO instead of TRM_ENOSPACE, which callers would retry for
+ * ever. */
 trm_status wal_fail(trm_wal *self, trm_status status, trm_err *err)
 {
     self->failed = status == TRM_ENOSPACE ? TRM_EIO : status;
@@ -82,7 +83,7 @@ static bool segments_reserve(trm_wal *self)
     return true;
 }
 
-/* Gives the spare its header, durable. */
+/* Writes and syncs the spare segment's header. */
 static trm_status spare_head(trm_wal *self, wal_header *header, trm_err *err)
 {
     uint64_t last = self->state.last_index;
@@ -104,8 +105,8 @@ static trm_status spare_head(trm_wal *self, wal_header *header, trm_err *err)
     return status;
 }
 
-/* Gives the spare its name. When the rename fails for room, nothing has happened; else
- * nobody knows what has. */
+/* Renames the spare to its segment name. A rename that fails with TRM_ENOSPACE has changed nothing. After any
+ * other failure the state on disk is unknown, so the log fails. */
 static trm_status spare_name(trm_wal *self, uint64_t sequence, trm_err *err)
 {
     char from[TRM_FS_PATH_BYTES_MAX], to[TRM_FS_PATH_BYTES_MAX];
@@ -155,7 +156,7 @@ trm_status wal_roll(trm_wal *self, uint64_t need, trm_err *err)
 
 /* ---- Write and sync. ---- */
 
-/* Takes into account what the records of a written batch say. */
+/* Applies the records of a written batch to the in-memory state. */
 static void apply_batch(trm_wal *self, const trm_wal_batch *batch)
 {
     wal_segment *segment = &self->segments[self->segments_len - 1];
@@ -164,7 +165,7 @@ static void apply_batch(trm_wal *self, const trm_wal_batch *batch)
         at = wal_batch_record(batch->bytes.data, batch->bytes.len, at, &record);
         trm_err err;
         trm_status status = wal_state_apply(&self->state, &record, &err);
-        assert(status != TRM_ECORRUPT); /* a gap, or a term that falls: the caller's bug */
+        assert(status != TRM_ECORRUPT); /* a gap or a decreasing term is the caller's bug */
         if (status != TRM_OK)
             wal_fail(self, status, &err);
         if (self->state.last_index > segment->max_index)
@@ -179,7 +180,7 @@ static trm_status write_batch(trm_wal *self, trm_wal_batch *batch, trm_err *err)
     size_t padding = (size_t)(wal_round_up(len, TRM_WAL_BLOCK_BYTES) - len);
     uint8_t *zeros = trm_writer_extend(&batch->bytes, padding);
     if (!zeros) {
-        batch->bytes.failed = false; /* the batch is whole, only its padding is not */
+        batch->bytes.failed = false; /* only the padding failed; the batch is intact */
         return trm_err_set(err, TRM_ENOMEM, "no memory to write to the log");
     }
     memset(zeros, 0, padding);
@@ -210,7 +211,7 @@ static trm_status append_batch(trm_wal *self, trm_wal_batch *batch, trm_err *err
     return self->failed ? refuse(self, err) : TRM_OK;
 }
 
-/* Without its record the entries that follow would be read as a gap. */
+/* Writes the reset record, without which the following entries would look like a gap. */
 static trm_status append_reset(trm_wal *self, trm_err *err)
 {
     trm_wal_batch batch;
@@ -257,7 +258,7 @@ trm_status wal_write_reset(trm_wal *self, trm_err *err)
     return status == TRM_OK ? trm_wal_sync(self, err) : status;
 }
 
-/* ---- Questions. ---- */
+/* ---- Queries. ------ */
 
 uint64_t trm_wal_log_id(const trm_wal *self)
 {

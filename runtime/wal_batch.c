@@ -4,7 +4,7 @@
 
 #include <assert.h>
 
-/* Entries share a record up to this size, so that one torn block costs few. */
+/* Entries share a record only up to this size, so that a torn block loses few of them. */
 #define ENTRIES_BYTES_MAX (256u * 1024u)
 #define NONE SIZE_MAX
 

@@ -4,11 +4,11 @@
 typedef struct dump {
     FILE *out;
     bool entries;
-    const trm_wal_snapshot *snapshot; /* not printed yet; else NULL */
+    const trm_wal_snapshot *snapshot; /* NULL once printed */
     uint64_t sequence;                /* of the segment whose line has been printed */
 } dump;
 
-/* In front of the segments, as it comes before them. */
+/* Prints the snapshot once, ahead of the segments that follow it. */
 static void show_snapshot(dump *self)
 {
     const trm_wal_snapshot *snapshot = self->snapshot;

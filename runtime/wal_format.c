@@ -97,8 +97,7 @@ void wal_cursor_init(wal_cursor *self, const uint8_t *bytes, size_t len, uint32_
     *self = (wal_cursor){.bytes = bytes, .len = len, .at = TRM_WAL_BLOCK_BYTES, .seed = seed, .chain = seed};
 }
 
-/* Whether the 24 bytes at `at` can be the head of a record of this segment; no more is
- * read than they are. */
+/* Whether the 24 bytes at `at` could be a record header of this segment. Reads only those bytes. */
 static bool record_head(const wal_cursor *self, size_t at, wal_record *out)
 {
     if (at > self->len || self->len - at < WAL_RECORD_HEADER_BYTES)
@@ -141,7 +140,7 @@ bool wal_cursor_next(wal_cursor *self, wal_record *out)
 {
     wal_record record;
     if (!record_head(self, self->at, &record) || !in_place(self, &record) || !record_checks(self, &record)) {
-        /* The end of a batch: zeros up to the next block, and on there. */
+        /* A batch ends with zero padding; continue at the next block. */
         size_t block = (size_t)wal_round_up(self->at, TRM_WAL_BLOCK_BYTES);
         if (block == self->at)
             return false;
@@ -164,8 +163,8 @@ void wal_cursor_remains(const wal_cursor *self, wal_remains *out)
     wal_record record;
     size_t block = (size_t)wal_round_up(self->at, TRM_WAL_BLOCK_BYTES);
     out->begun = block != self->at || (record_head(self, self->at, &record) && in_place(self, &record));
-    /* Payloads are the callers': ones made to look like heads must not cost a walk over
-     * the segment each. */
+    /* Bound the checksum work: payloads come from callers and could contain many fake headers, each costing a
+     * pass over the segment. */
     uint64_t budget = 16 * (uint64_t)self->len;
     for (size_t at = self->at; at < self->len; at += 8) {
         if (!record_head(self, at, &record) || record.number < self->number)

@@ -37,14 +37,14 @@
 #define WAL_RECORD_HEADER_BYTES 24u
 #define WAL_SNAPSHOT_HEADER_BYTES 56u
 #define WAL_SEGMENT_BYTES_MAX (1u << 30)
-/* No index is above: what is decoded cannot overflow what is computed from it. */
+/* The largest valid index, so that arithmetic on decoded values cannot overflow. */
 #define WAL_INDEX_MAX (1ull << 62)
 
 typedef enum wal_record_type {
     WAL_ENTRIES = 1,    /* u64 first index, then entries: varint term, u8 type, blob payload */
     WAL_HARD_STATE = 2, /* u64 term, u64 vote, u64 commit */
-    WAL_TRUNCATE = 3,   /* u64 first index that is void */
-    WAL_RESET = 4       /* u64 index, u64 term: all is void, the log goes on behind this entry */
+    WAL_TRUNCATE = 3,   /* u64 first index to discard */
+    WAL_RESET = 4       /* u64 index, u64 term: discard all, continue after this entry */
 } wal_record_type;
 
 typedef struct wal_header {
@@ -77,17 +77,17 @@ static inline uint64_t wal_round_up(uint64_t value, uint64_t to)
 
 /* Fills a whole block and sets header->seed. */
 void wal_header_encode(wal_header *header, uint8_t out[TRM_WAL_BLOCK_BYTES]);
-/* TRM_ECORRUPT, TRM_EVERSION with a sentence that does not name the file. */
+/* TRM_ECORRUPT, TRM_EVERSION; the message does not name the file. */
 trm_status wal_header_decode(wal_header *out, const uint8_t *bytes, size_t len, trm_err *err);
 
-/* Gives the records of a batch their place: crc, chain, number, synced, mark. *chain
- * and *number are those before and become those after. */
+/* Fills in the position-dependent fields of a batch's records: crc, chain, number, synced and the seed bits.
+ * Advances *chain and *number past the batch. */
 void wal_stamp(uint8_t *records, size_t len, uint32_t seed, uint32_t synced, uint32_t *chain,
                uint32_t *number);
-/* Walks over the records of a batch that was made here. Returns the offset after. */
+/* Reads the record at `at` in a batch that this process built. Returns the offset of the next one. */
 size_t wal_batch_record(const uint8_t *records, size_t len, size_t at, wal_record *out);
 
-/* A walk over the records of a segment from outside. */
+/* An iterator over the records of an untrusted segment. */
 typedef struct wal_cursor {
     const uint8_t *bytes;
     size_t len;
@@ -98,17 +98,17 @@ typedef struct wal_cursor {
 } wal_cursor;
 
 void wal_cursor_init(wal_cursor *self, const uint8_t *bytes, size_t len, uint32_t seed);
-/* The next good record in its place. False: there is none at self->at, which is the
- * start of a block when all before it is sound. */
+/* Gets the next valid record in the chain. False: there is none at self->at, which is the start of a block if
+ * everything before it is intact. */
 bool wal_cursor_next(wal_cursor *self, wal_record *out);
 
 typedef struct wal_remains {
-    size_t begun;       /* 1 when something was begun at the cursor and not finished */
-    size_t synced_max;  /* the largest `synced` of good records behind the cursor, 0: none */
-    size_t observer_at; /* where that record is */
-    size_t end;         /* the end of the last good record behind the cursor, 0: none */
+    size_t begun;       /* 1 if there is an unfinished write at the cursor */
+    size_t synced_max;  /* largest `synced` in valid records after the cursor; 0: none */
+    size_t observer_at; /* offset of the record with synced_max */
+    size_t end;         /* end of the last valid record after the cursor; 0: none */
 } wal_remains;
-/* Looks at what lies behind the place where the walk ended. */
+/* Scans the rest of the segment, from where the cursor stopped. */
 void wal_cursor_remains(const wal_cursor *self, wal_remains *out);
 
 void wal_snapshot_encode(uint8_t out[WAL_SNAPSHOT_HEADER_BYTES], uint64_t log_id,

@@ -15,7 +15,7 @@ typedef struct wal_segment {
     uint64_t sequence;
     uint64_t capacity;
     uint64_t max_index; /* no entry above it has ever been in this segment or before */
-    uint8_t *bytes;     /* as read by open, until forgotten; entries point into it */
+    uint8_t *bytes;     /* loaded until trm_wal_forget; entries point into it */
     size_t len;
     wal_header header; /* as read */
 } wal_segment;
@@ -24,22 +24,22 @@ typedef struct wal_segment {
 typedef struct wal_scan {
     trm_fs *fs;
     const char *dir;
-    uint64_t *sequences; /* of the segments that are there, ascending */
+    uint64_t *sequences; /* numbers of the existing segments, ascending */
     size_t sequences_len;
-    uint64_t *snapshots; /* their indices, ascending */
+    uint64_t *snapshots; /* indexes of the existing snapshots, ascending */
     size_t snapshots_len;
-    bool aside; /* a snapshot half written is there */
+    bool aside; /* a half-written snapshot exists */
     bool spare;
-    uint8_t *snapshot_bytes; /* the newest, whole */
+    uint8_t *snapshot_bytes; /* contents of the newest snapshot file */
     trm_wal_snapshot snapshot;
-    wal_segment *segments; /* those that count, ascending */
+    wal_segment *segments; /* the segments still needed, ascending */
     size_t segments_len;
     uint64_t log_id;
     wal_state state;
     wal_cursor end;      /* where the newest segment ends */
-    wal_remains remains; /* what lies behind it */
-    bool short_file;     /* the newest segment is shorter than it was made */
-    bool reset;          /* the snapshot has voided all entries and no record says so yet */
+    wal_remains remains; /* data found after `end` */
+    bool short_file;     /* the newest segment is shorter than its capacity */
+    bool reset;          /* the snapshot supersedes all entries; no reset record yet */
     /* For the dump: called for each record in order. */
     void (*each)(const wal_segment *segment, const wal_record *record, void *context);
     void *context;
@@ -47,9 +47,9 @@ typedef struct wal_scan {
 
 void wal_scan_init(wal_scan *self, trm_fs *fs, const char *dir);
 void wal_scan_close(wal_scan *self);
-/* Only the names. */
+/* Lists the file names; reads no file. */
 trm_status wal_scan_names(wal_scan *self, trm_err *err);
-/* After the names: snapshot and segments. Not to be called when there is neither. */
+/* Reads the snapshot and the segments. Call it after wal_scan_names, and only if that found either. */
 trm_status wal_scan_content(wal_scan *self, trm_err *err);
 
 struct trm_wal {
@@ -60,40 +60,40 @@ struct trm_wal {
     uint64_t segment_bytes_first;
     trm_file *lock;
     wal_state state;
-    wal_segment *segments; /* ascending, the last is written */
+    wal_segment *segments; /* ascending; writes go to the last */
     size_t segments_len;
     size_t segments_capacity;
     trm_file *file;  /* of the newest segment */
     uint64_t offset; /* where the next batch goes */
-    uint64_t synced; /* all before is durable */
+    uint64_t synced; /* durable up to this offset */
     uint32_t seed;
     uint32_t chain;
     uint32_t number;
-    trm_file *spare; /* made ahead and durable */
+    trm_file *spare; /* the next segment, preallocated and synced */
     uint64_t spare_bytes;
     trm_wal_snapshot snapshot; /* durable; its config is snapshot_config */
     uint8_t *snapshot_config;
-    trm_file *aside; /* a snapshot that was begun */
+    trm_file *aside; /* temporary file of the snapshot being written */
     trm_wal_snapshot aside_meta;
     uint8_t *aside_config;
     uint32_t aside_crc;
     uint64_t aside_at;
-    bool reset_due; /* the snapshot has voided all entries; a record must say so before the next ones */
+    bool reset_due; /* a snapshot superseded all entries; write a reset record first */
     unsigned repairs;
-    trm_status failed; /* for good */
+    trm_status failed; /* a permanent failure; TRM_OK: none */
     trm_err why;
 };
 
 /* "dir/name" of a segment or snapshot, or of a fixed name. */
 void wal_path(char out[TRM_FS_PATH_BYTES_MAX], const char *dir, const char *name);
 void wal_numbered_path(char out[TRM_FS_PATH_BYTES_MAX], const char *dir, const char *format, uint64_t number);
-/* Remembers the failure for good and returns it. */
+/* Marks the log as permanently failed, and returns `status`. */
 trm_status wal_fail(trm_wal *self, trm_status status, trm_err *err);
-/* Adds a record that says: all is void, the log goes on behind (index, term). */
+/* Adds a reset record, which discards all entries: the log continues after (index, term). */
 void wal_batch_reset_to(trm_wal_batch *self, uint64_t index, uint64_t term);
 /* Begins a new segment that has room for `need` bytes of records. */
 trm_status wal_roll(trm_wal *self, uint64_t need, trm_err *err);
-/* Writes and syncs such a record when reset_due; when the disk is full it stays due. */
+/* Writes and syncs the reset record when reset_due is set. If the disk is full, reset_due stays set. */
 trm_status wal_write_reset(trm_wal *self, trm_err *err);
 
 #endif

@@ -12,7 +12,7 @@
 #define SEGMENT_BYTES_MAX (8u * 1024u * 1024u)
 #define OWNER_BYTES_MAX 512u
 #define ZERO_BYTES (64u * 1024u)
-/* Leaves room in a path for the names that are put behind the directory's. */
+/* Leaves room in a path for the file names within the directory. */
 #define DIR_BYTES_MAX (TRM_FS_PATH_BYTES_MAX - 64u)
 
 trm_status trm_wal_exists(trm_fs *fs, const char *dir, bool *out, trm_err *err)
@@ -55,7 +55,7 @@ trm_status trm_wal_check_idle(trm_fs *fs, const char *dir, trm_err *err)
     return status;
 }
 
-/* The lock is a file of its own that says who has it. */
+/* Locks a separate file, which also holds the owner's name. */
 static trm_status lock_dir(trm_wal *self, const char *owner, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
@@ -68,7 +68,8 @@ static trm_status lock_dir(trm_wal *self, const char *owner, trm_err *err)
         return in_use(self->dir, self->lock, err);
     if (status != TRM_OK)
         return status;
-    /* Who it is helps people only; a full disk must not keep anybody out. */
+    /* The owner's name is only for messages. Ignore errors, so that a full disk does not prevent opening the
+     * log. */
     if (!owner)
         owner = "another process";
     if (self->fs->ops->truncate(self->lock, 0, NULL) == TRM_OK)
@@ -89,7 +90,7 @@ static trm_status remove_numbered(trm_wal *self, const char *format, uint64_t nu
     return self->fs->ops->remove(self->fs, path, err);
 }
 
-/* Removes what a crash has left beside the log. */
+/* Removes stray files left by a crash. */
 static trm_status tidy(trm_wal *self, const wal_scan *scan, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
@@ -107,7 +108,7 @@ static trm_status tidy(trm_wal *self, const wal_scan *scan, trm_err *err)
         status = remove_numbered(self, WAL_SNAPSHOT_FORMAT, scan->snapshots[i], err);
         repaired(self, "removed a snapshot that a newer one replaces");
     }
-    /* No repair: a compaction leaves the newest segment, which may be covered by now. */
+    /* Not counted as a repair: compaction keeps the newest segment, which the snapshot may cover by now. */
     for (size_t i = 0; i + scan->segments_len < scan->sequences_len && status == TRM_OK; i++)
         status = remove_numbered(self, WAL_SEGMENT_FORMAT, scan->sequences[i], err);
     return status;
@@ -123,8 +124,8 @@ static trm_status write_zeros(trm_file *file, uint64_t from, uint64_t to, trm_er
     return status;
 }
 
-/* Wipes what lies behind the end of the newest segment, so that a later crash cannot
- * bring it back, and fills up a file that was cut. */
+/* Zeroes leftover data after the newest segment's last record, so that a later crash cannot revive it.
+ * Extends a truncated file to its full size. */
 static trm_status repair_tail(trm_wal *self, const wal_scan *scan, trm_err *err)
 {
     uint64_t from = scan->end.at;
@@ -146,7 +147,7 @@ static trm_status repair_tail(trm_wal *self, const wal_scan *scan, trm_err *err)
     return status == TRM_OK ? self->fs->ops->sync(self->file, err) : status;
 }
 
-/* Takes over what the scan has read. */
+/* Takes ownership of the scan's results. */
 static trm_status adopt(trm_wal *self, wal_scan *scan, trm_err *err)
 {
     self->log_id = scan->log_id;
@@ -180,8 +181,8 @@ static trm_status open_newest(trm_wal *self, const wal_scan *scan, trm_err *err)
     self->number = scan->end.number;
     self->offset = self->synced = wal_round_up(scan->end.at, TRM_WAL_BLOCK_BYTES);
     status = repair_tail(self, scan, err);
-    /* What was read may have been in memory only: a process that died, not a machine,
-     * leaves pages that were never synced. What is given out from here on is durable. */
+    /* The data just read may be only in the page cache, if a process died before syncing it. Sync now, so
+     * that everything the log returns is durable. */
     if (status == TRM_OK)
         status = self->fs->ops->sync(self->file, err);
     if (status == TRM_OK)
@@ -202,7 +203,7 @@ static trm_status load(trm_wal *self, wal_scan *scan, trm_err *err)
         repaired(self, "dropped entries superseded by the snapshot");
         self->reset_due = true;
         status = wal_write_reset(self, err);
-        if (!self->failed) /* then it is tried again with the next write */
+        if (!self->failed) /* not permanent: the next write retries */
             status = TRM_OK;
     }
     return status;

@@ -147,9 +147,8 @@ static trm_status read_segment(wal_scan *self, uint64_t sequence, wal_segment *o
     return TRM_OK;
 }
 
-/* Reads segments from the newest down to the first that is needed: the newest one that
- * begins at or before the entry after the snapshot. Those before it are what a
- * compaction has left. */
+/* Reads segments backwards from the newest, until one starts at or before the entry after the snapshot. Older
+ * segments are leftovers from a compaction. */
 static trm_status read_segments(wal_scan *self, trm_err *err)
 {
     self->segments = calloc(self->sequences_len, sizeof *self->segments);
@@ -205,8 +204,8 @@ static trm_status replay_record(wal_scan *self, wal_segment *segment, const wal_
     return TRM_OK;
 }
 
-/* Replays one segment. `next` is the segment behind it, which says where this one must
- * end; NULL for the newest. */
+/* Replays one segment. The header of the following segment, `next`, says where this one must end. `next` is
+ * NULL for the newest. */
 static trm_status replay_segment(wal_scan *self, wal_segment *segment, const wal_segment *next, trm_err *err)
 {
     segment->max_index = self->state.last_index;

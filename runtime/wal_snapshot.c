@@ -72,8 +72,8 @@ trm_status trm_wal_snapshot_write(trm_wal *self, const void *bytes, size_t len, 
     return TRM_OK;
 }
 
-/* Header, content and name durable. A rename or directory sync that fails leaves
- * nobody knowing which snapshot is there: the log has failed. */
+/* Makes the snapshot's header, content and name durable. If the rename (except for lack of space) or the
+ * directory sync fails, it is unknown which snapshot is on disk, so the log fails. */
 static trm_status aside_finish(trm_wal *self, trm_err *err)
 {
     uint8_t header[WAL_SNAPSHOT_HEADER_BYTES];
@@ -112,7 +112,7 @@ trm_status trm_wal_snapshot_commit(trm_wal *self, trm_err *err)
     self->aside_config = NULL;
     self->snapshot = self->aside_meta;
     if (older > 0) {
-        /* If this fails, or a crash undoes it, the next open does it. */
+        /* If the removal fails, or a crash undoes it, the next open repeats it. */
         char path[TRM_FS_PATH_BYTES_MAX];
         wal_numbered_path(path, self->dir, WAL_SNAPSHOT_FORMAT, older);
         self->fs->ops->remove(self->fs, path, NULL);
@@ -121,7 +121,7 @@ trm_status trm_wal_snapshot_commit(trm_wal *self, trm_err *err)
         return TRM_OK;
     self->reset_due = true;
     status = wal_write_reset(self, err);
-    return self->failed ? status : TRM_OK; /* if not failed for good, it is tried again with the next write */
+    return self->failed ? status : TRM_OK; /* the next write retries, unless the failure is permanent */
 }
 
 trm_status trm_wal_snapshot_read(trm_wal *self, uint64_t offset, void *out, size_t len, size_t *got,

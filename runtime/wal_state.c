@@ -52,8 +52,8 @@ uint64_t wal_state_term_at(const wal_state *self, uint64_t index)
     return index == self->base_index ? self->base_term : self->runs[run_of(self, index)].term;
 }
 
-/* Voids the entries from `from` on. In a log whose first segments are gone `from` may
- * lie before what is known; then nothing is known of the entry before it either. */
+/* Discards the entries from `from` on. If the first segments are gone, `from` may precede all known entries;
+ * the term of the entry before it is then unknown too. */
 static void truncate_from(wal_state *self, uint64_t from)
 {
     if (from > self->last_index)

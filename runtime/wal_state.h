@@ -20,7 +20,7 @@ typedef struct wal_kept {
 
 typedef struct wal_state {
     trm_wal_hard_state hard;
-    uint64_t base_index; /* entries lie behind this one */
+    uint64_t base_index; /* entries start after this index */
     uint64_t base_term;
     uint64_t last_index;
     wal_run *runs;
@@ -36,23 +36,23 @@ void wal_state_init(wal_state *self, bool keep);
 void wal_state_close(wal_state *self);
 /* Begins from the header of the first segment that is read. */
 void wal_state_begin(wal_state *self, const wal_header *header);
-/* TRM_OK; TRM_ECORRUPT: the record does not make sense behind those before it (the
- * sentence names no place); TRM_ENOMEM. */
+/* TRM_ECORRUPT: the record is malformed or contradicts earlier ones; the message names no file or offset.
+ * TRM_ENOMEM. */
 trm_status wal_state_apply(wal_state *self, const wal_record *record, trm_err *err);
 /* The term at base_index <= index <= last_index. */
 uint64_t wal_state_term_at(const wal_state *self, uint64_t index);
-/* Drops what a snapshot up to (index, term) covers. False: the log does not hold that
- * entry, all entries are void, and a reset record must say so. */
+/* Drops the entries that a snapshot up to (index, term) covers. False: the log lacks that entry, so all
+ * entries were dropped and the caller must write a reset record. */
 bool wal_state_cover(wal_state *self, uint64_t index, uint64_t term);
 void wal_state_forget(wal_state *self);
 
-/* A walk over the payload of an entries record. */
+/* An iterator over the entries of a WAL_ENTRIES record. */
 typedef struct wal_entries {
     trm_reader reader;
     uint64_t next_index;
 } wal_entries;
 void wal_entries_init(wal_entries *self, const wal_record *record);
-/* False at the end; self->reader tells whether it was a clean one. */
+/* Returns false at the end or on malformed data; self->reader tells which. */
 bool wal_entries_next(wal_entries *self, trm_wal_entry *out);
 
 #endif

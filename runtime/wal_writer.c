@@ -17,9 +17,9 @@
 #include <time.h>
 #include <unistd.h>
 
-/* A batch of this size does not wait for its turn. */
+/* A batch of this size does not wait for the sync interval. */
 #define EAGER_BYTES (256u * 1024u)
-/* An image is written in pieces, between which the log goes on. */
+/* Snapshots are written in pieces, so that batches can be written in between. */
 #define PIECE_BYTES (1024u * 1024u)
 #define NO_SPACE_RETRY_MS 50u
 
@@ -34,12 +34,12 @@ typedef struct image_job {
 
 struct trm_wal_writer {
     int event_fd;
-    bool kick; /* the control loop's own: something was put since the last step */
+    bool kick; /* control loop only: a batch was put since the last step */
 
     /* Shared, under the mutex. */
     pthread_mutex_t mutex;
     pthread_cond_t wake;
-    trm_wal_batch filling, later; /* later: behind an image that is being installed */
+    trm_wal_batch filling, later; /* later: waits for the snapshot being installed */
     uint64_t filling_mark, later_mark;
     uint64_t durable;
     trm_status health;
@@ -50,11 +50,11 @@ struct trm_wal_writer {
     uint64_t image_index;
     atomic_bool news;
 
-    /* The thread's own. */
+    /* Private to the writer thread. */
     pthread_t thread;
     bool runs;
-    bool prepared; /* the segment that comes next */
-    bool unsynced; /* without a thread: `writing` is written */
+    bool prepared; /* trm_wal_prepare has run since the last batch */
+    bool unsynced; /* without a thread: `writing` is written but not synced */
     trm_wal *wal;
     trm_wal_batch writing;
     uint64_t writing_mark;
@@ -64,7 +64,8 @@ struct trm_wal_writer {
 
 /* ---- The thread ------------------------------------------------------------------------------ */
 
-/* The mutex is held, as where the news are taken: else the descriptor could stay readable with none. */
+/* Signals news. The caller holds the mutex, as trm_wal_writer_step does; otherwise the descriptor could stay
+ * readable without news. */
 static void tell(trm_wal_writer *self)
 {
     atomic_store(&self->news, true);
@@ -80,7 +81,7 @@ static void wait_until(trm_wal_writer *self, uint64_t deadline_ns)
     pthread_cond_timedwait(&self->wake, &self->mutex, &at);
 }
 
-/* Under the mutex: the state of health that the control loop will see. */
+/* Publishes the log's health to the control loop. The caller holds the mutex. */
 static void report(trm_wal_writer *self, trm_status health, const trm_err *why)
 {
     self->health = health;
@@ -96,8 +97,8 @@ static void written(trm_wal_writer *self)
     report(self, TRM_OK, NULL);
 }
 
-/* Writes and syncs `writing`, trying again for as long as the disk is full. Returns false when
- * the log has failed or is to stop. The mutex is held around it. */
+/* Writes and syncs `writing`, and retries while the disk is full. Returns false if the log has failed or must
+ * stop. Called with the mutex held; releases it during I/O. */
 static bool write_batch(trm_wal_writer *self)
 {
     for (;;) {
@@ -120,14 +121,14 @@ static bool write_batch(trm_wal_writer *self)
     }
 }
 
-/* Whether `filling` should wait for its turn: few bytes, and a sync not long ago. */
+/* Whether to delay `filling`, because it is small and the last sync was recent. */
 static bool too_early(const trm_wal_writer *self)
 {
     return !self->stop && !self->image.install && trm_wal_batch_bytes(&self->filling) < EAGER_BYTES &&
            trm_clock_now_ns() < self->sync_begun_ns + self->sync_interval_ns;
 }
 
-/* One step of saving an image: begin, a piece, or commit. TRM_EOF: it is saved. */
+/* One step of saving a snapshot: begin, write a piece, or commit. TRM_EOF: the snapshot is saved. */
 static trm_status save_piece(trm_wal_writer *self, image_job *job, trm_err *err)
 {
     if (!job->begun) {
@@ -141,7 +142,7 @@ static trm_status save_piece(trm_wal_writer *self, image_job *job, trm_err *err)
     }
     trm_status status = trm_wal_snapshot_commit(self->wal, err);
     trm_err ignored;
-    if (status == TRM_OK) /* what cannot be removed now is removed later */
+    if (status == TRM_OK) /* segments that cannot be removed now are removed later */
         trm_wal_compact(self->wal, &ignored);
     return status == TRM_OK ? TRM_EOF : status;
 }
@@ -153,7 +154,7 @@ static void image_free(image_job *job)
     *job = (image_job){0};
 }
 
-/* The batch that had to wait for the image is the one to be filled now. */
+/* The batch that waited for the snapshot becomes `filling`. */
 static void release_later(trm_wal_writer *self)
 {
     if (trm_wal_batch_bytes(&self->later) == 0)
@@ -165,11 +166,11 @@ static void release_later(trm_wal_writer *self)
     trm_wal_batch_reset(&self->later);
 }
 
-/* The mutex is held around it. An image of one's own that cannot be saved is dropped: the log is
- * whole without it, only longer. */
+/* Called with the mutex held; releases it during I/O. Drops a local snapshot that cannot be saved: the log is
+ * complete without it, only longer. */
 static void save_image(trm_wal_writer *self)
 {
-    image_job job = self->image; /* nobody else touches it before it is NULL again */
+    image_job job = self->image; /* no other thread changes it until `bytes` is NULL */
     pthread_mutex_unlock(&self->mutex);
     trm_err err;
     trm_status status = save_piece(self, &job, &err);
@@ -240,7 +241,7 @@ bool trm_wal_writer_waits(const trm_wal_writer *self)
                        self->image.bytes || !self->prepared);
 }
 
-/* A write, and the next time the sync of it. */
+/* One call writes the batch, and the next syncs it. */
 static void batch_piece(trm_wal_writer *self)
 {
     trm_err err;
@@ -346,7 +347,7 @@ int trm_wal_writer_fd(const trm_wal_writer *self)
     return self->event_fd;
 }
 
-/* ---- Begin and end ------------------------------------------------------------------------------- */
+/* ---- Start and close ----------------------------------------------------------------------------- */
 
 void trm_wal_writer_close(trm_wal_writer *self)
 {

@@ -21,40 +21,42 @@ typedef struct trm_wal_writer trm_wal_writer;
 
 typedef struct trm_wal_writer_news {
     uint64_t durable;  /* the newest mark that is durable; 0: none */
-    trm_status health; /* TRM_OK, TRM_ENOSPACE, or why nothing is written any more */
+    trm_status health; /* TRM_OK, TRM_ENOSPACE, or a permanent failure */
     const char *why;   /* valid until step or close */
-    bool image_ended;  /* since the last step; `image` says how, and of which index */
+    bool image_ended;  /* a snapshot finished since the last step; result in `image` */
     trm_status image;
     uint64_t image_index;
 } trm_wal_writer_news;
 
-/* Takes `wal`, also on failure. A sync begins at most every `sync_interval_us` (0: the default)
- * unless much is waiting. TRM_ENOMEM, TRM_EIO, TRM_ELAUNCH. */
+/* Takes ownership of `wal`, even on failure. Syncs at most once per `sync_interval_us` (0: the default),
+ * unless the batch is large. TRM_ENOMEM, TRM_EIO, TRM_ELAUNCH. */
 trm_status trm_wal_writer_start(trm_wal_writer **out, trm_wal *wal, uint32_t sync_interval_us, trm_err *err);
-/* Without a thread, for a simulator: nothing is written but by turn. As start; TRM_ENOMEM. */
+/* Like trm_wal_writer_start, but without a thread, for simulations: only trm_wal_writer_turn writes.
+ * TRM_ENOMEM. */
 trm_status trm_wal_writer_start_stepped(trm_wal_writer **out, trm_wal *wal, trm_err *err);
-/* One piece of what the thread would do: a write, the sync of it, a part of an image. False: nothing is
- * to be done. */
+/* Does one unit of the thread's work: a write, a sync or a piece of a snapshot. False: nothing to do. */
 bool trm_wal_writer_turn(trm_wal_writer *self);
-/* Whether turn has something to do. */
+/* Whether trm_wal_writer_turn has work to do. */
 bool trm_wal_writer_waits(const trm_wal_writer *self);
-/* Writes and syncs what was put, drops an image that is not saved yet, ends the thread, closes the
- * log. NULL is fine. */
+/* Writes and syncs the pending batch, drops an unsaved snapshot, stops the thread and closes the log. NULL is
+ * fine. */
 void trm_wal_writer_close(trm_wal_writer *self);
 
-/* The batch to be filled; nothing else may be called until put. */
+/* Returns the batch to fill. Call no other writer function until trm_wal_writer_put. */
 trm_wal_batch *trm_wal_writer_batch(trm_wal_writer *self);
-/* `mark` is told by step once all that is in the batch is durable. Marks grow. */
+/* Submits the batch. trm_wal_writer_step reports `mark` once the whole batch is durable. Marks must
+ * increase. */
 void trm_wal_writer_put(trm_wal_writer *self, uint64_t mark);
-/* Saves an image and lets the log forget what it covers. Takes `bytes` (from malloc) on TRM_OK only.
- * With `install` it takes the place of the log (thesis 5.1): what was put before is written
- * first, what is put after it later. TRM_AGAIN: another is being saved. */
+/* Saves a snapshot and lets the log discard the entries that it covers. Takes ownership of `bytes` (from
+ * malloc) only on TRM_OK. With `install`, the snapshot replaces the log (thesis 5.1): earlier batches are
+ * written before it, later ones after it. TRM_AGAIN: another snapshot is being saved. */
 trm_status trm_wal_writer_save(trm_wal_writer *self, const trm_wal_snapshot *meta, uint8_t *bytes, size_t len,
                                bool install, trm_err *err);
 
-/* Wakes the thread if something was put; tells what it has done. Whether anything is new. */
+/* Wakes the thread if a batch was submitted, and reports its progress in *out. Returns whether there is
+ * news. */
 bool trm_wal_writer_step(trm_wal_writer *self, trm_wal_writer_news *out);
-/* Polls readable when step has news. */
+/* Returns a descriptor that is readable when trm_wal_writer_step has news. */
 int trm_wal_writer_fd(const trm_wal_writer *self);
 
 #endif

@@ -9,12 +9,12 @@ typedef struct ended {
     uint32_t task, attempt;
 } ended;
 
-/* What a rank has. */
+/* The attempts of one rank. */
 typedef struct held {
     uint32_t first, last, count;
     ended *ended; /* to be acknowledged */
     uint32_t ended_count, ended_room;
-    bool listed; /* among those that are to be told */
+    bool listed; /* the rank is in `telling` */
 } held;
 
 struct trm_attempts {
@@ -24,14 +24,14 @@ struct trm_attempts {
     const trm_stages *stages;
     trm_running *at; /* free ones are linked by `next` */
     uint32_t room, used, free;
-    uint32_t *of_task;            /* the first attempt */
-    uint32_t tasks, stages_count; /* that there is room for */
+    uint32_t *of_task;            /* each task's first attempt */
+    uint32_t tasks, stages_count; /* allocated sizes of of_task and of_stage */
     held *of_rank;
-    uint32_t *of_stage;               /* how many, by stage and rank … */
-    uint32_t count[TRM_STAGES_MAX];   /* … of all ranks … */
-    uint32_t begun[TRM_STAGES_MAX];   /* … and those of them that have begun */
-    uint32_t doubled[TRM_STAGES_MAX]; /* tasks that have two */
-    uint32_t *telling;                /* ranks */
+    uint32_t *of_stage;               /* attempts per stage and rank */
+    uint32_t count[TRM_STAGES_MAX];   /* attempts per stage */
+    uint32_t begun[TRM_STAGES_MAX];   /* attempts per stage that have begun */
+    uint32_t doubled[TRM_STAGES_MAX]; /* tasks per stage with two attempts */
+    uint32_t *telling;                /* ranks with ACKs to be sent */
     uint32_t telling_count;
 };
 
@@ -92,7 +92,7 @@ void trm_attempts_destroy(trm_attempts *self)
     free(self);
 }
 
-/* ---- What there is ----------------------------------------------------------------------------- */
+/* ---- Queries ----------------------------------------------------------------------------------- */
 
 const trm_running *trm_attempts_at(const trm_attempts *self, uint32_t number)
 {
@@ -147,7 +147,7 @@ bool trm_attempts_go_on(const trm_attempts *self, uint32_t stage)
     return self->begun[stage] || (self->count[stage] && trm_table_has_inputs(self->turn->job, stage));
 }
 
-/* ---- In and out ----------------------------------------------------------------------------------- */
+/* ---- Adding and removing -------------------------------------------------------------------------- */
 
 static bool grow(trm_attempts *self)
 {
@@ -286,18 +286,18 @@ void trm_attempts_forgive(trm_attempts *self)
             self->at[at].since_ms = trm_turn_ms(self->turn);
 }
 
-/* ---- What ranks may forget -------------------------------------------------------------------------- */
+/* ---- Acknowledgements ------------------------------------------------------------------------------- */
 
 void trm_attempts_acknowledge(trm_attempts *self, uint32_t rank, uint32_t task, uint32_t attempt)
 {
     if (rank >= self->turn->config->ranks || trm_ranks_at(self->ranks, rank)->state != TRM_RANK_READY)
-        return; /* should it come back, it will ask */
+        return; /* if the rank comes back, it will ask again */
     held *of = &self->of_rank[rank];
     if (of->ended_count == of->ended_room) {
         uint32_t room = of->ended_room ? of->ended_room * 2 : 64;
         ended *grown = realloc(of->ended, room * sizeof *grown);
         if (!grown) {
-            trm_ranks_set_up(self->ranks, rank); /* it will report again */
+            trm_ranks_set_up(self->ranks, rank); /* the rank will report again */
             return;
         }
         of->ended = grown;
@@ -309,7 +309,7 @@ void trm_attempts_acknowledge(trm_attempts *self, uint32_t rank, uint32_t task, 
     of->listed = true;
 }
 
-/* As much as its queue takes; whether all of it. */
+/* Sends as many ACKs as the rank's queue accepts. Returns whether all were sent. */
 static bool tell(trm_attempts *self, uint32_t rank)
 {
     held *of = &self->of_rank[rank];

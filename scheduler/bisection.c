@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SEARCHES_MAX 4096u /* at once; others fail as without it */
+#define SEARCHES_MAX 4096u /* concurrent; further failures count without a search */
 
 _Static_assert(TRM_BISECTION_TRIALS_MAX + TRM_TASK_RETURNS_MAX + TRM_ORDER_SKIPS_MAX + 200 <
                    TRM_MASTER_ATTEMPTS,
@@ -18,15 +18,15 @@ typedef enum search_stage { ALONE, NONE, PREFIX, HALVES, CONFIRM, FOUND } search
 typedef struct search {
     struct search *next;
     search_stage stage;
-    uint32_t last;      /* the record at which it dies */
-    uint32_t low, high; /* HALVES: from low on it dies, from high on it lives */
-    uint32_t found;     /* ALONE, NONE, CONFIRM, FOUND: the one that is suspected */
-    uint32_t rank;      /* of the attempt that failed … */
-    trm_report failure; /* … and how; its text is behind this */
+    uint32_t last;      /* the record at which the kernel fails */
+    uint32_t low, high; /* HALVES: a trial from low fails, one from high succeeds */
+    uint32_t found;     /* ALONE, NONE, CONFIRM, FOUND: the suspected record */
+    uint32_t rank;      /* rank of the attempt that failed */
+    trm_report failure; /* that attempt's report; its text is in `text` */
     char text[];
 } search;
 
-enum { SEARCHED = 0x8000 }; /* beside the number of trials */
+enum { SEARCHED = 0x8000 }; /* flag in `trials`: a search is under way */
 
 struct trm_bisection {
     const trm_turn *turn;
@@ -36,7 +36,7 @@ struct trm_bisection {
     trm_attempts *attempts;
     search *first;
     uint32_t count;
-    uint16_t *trials; /* by task: those that have ended, and SEARCHED; NULL: there was none … */
+    uint16_t *trials; /* per task: finished trials | SEARCHED; NULL: no search yet */
     uint32_t trials_count;
 };
 
@@ -99,7 +99,7 @@ void trm_bisection_drop(trm_bisection *self, uint32_t task)
     trm_bisection_forget(self, task);
 }
 
-/* ---- The begin ---------------------------------------------------------------------------------- */
+/* ---- Starting a search -------------------------------------------------------------------------- */
 
 bool trm_status_blames_kernel(uint32_t status)
 {
@@ -113,7 +113,7 @@ static bool blames_a_record(const trm_bisection *self, const trm_report *report)
            trm_stages_has(&self->turn->job->stages, report->task, TRM_STAGE_MAP);
 }
 
-/* Where it failed is not where it is run next, if there is a choice. */
+/* Queues the next trial, if possible for a rank other than the one where the task failed. */
 static void queue_trial(trm_bisection *self, const search *of)
 {
     trm_tasks_rest(self->tasks, of->failure.task);
@@ -121,7 +121,7 @@ static void queue_trial(trm_bisection *self, const search *of)
     trm_tasks_queue(self->tasks, of->failure.task, true);
 }
 
-/* A job may have got more tasks since the last one. */
+/* Grows `trials`: the job may have gained tasks since the last search. */
 static bool make_trials(trm_bisection *self)
 {
     uint32_t tasks = trm_stages_tasks(&self->turn->job->stages);
@@ -167,12 +167,12 @@ static uint32_t middle(const search *at)
     return at->low + (at->high - at->low) / 2;
 }
 
-/* One more record, in its place. */
+/* Inserts a record into the order's sorted skip list. */
 static void leave_out(trm_order *order, uint32_t record)
 {
     unsigned at = order->skips_count;
     if (at == TRM_ORDER_SKIPS_MAX)
-        return; /* and so the trial dies, and the search ends in vain */
+        return; /* the trial will fail, and so will the search */
     for (; at > 0 && order->skip[at - 1] > record; at--)
         order->skip[at] = order->skip[at - 1];
     order->skip[at] = record;
@@ -194,7 +194,7 @@ void trm_bisection_order(const trm_bisection *self, trm_order *order)
         leave_out(order, at->found);
 }
 
-/* ---- What trials say ------------------------------------------------------------------------------- */
+/* ---- Results of trials ----------------------------------------------------------------------------- */
 
 typedef enum result { GOES_ON, IN_VAIN } result;
 
@@ -204,7 +204,7 @@ static result in_vain(const search *at, const char *why)
     return IN_VAIN;
 }
 
-/* Records whose SKIP is under way count. */
+/* Includes records whose SKIP is not committed yet. */
 static uint32_t skips_so_far(const trm_bisection *self)
 {
     uint32_t count = self->turn->job->skips_count;
@@ -238,7 +238,7 @@ static result found(trm_bisection *self, search *at)
     return GOES_ON;
 }
 
-/* It dies already at an earlier record than before. */
+/* Narrows the range if the trial failed at an earlier record than before. */
 static void shorten(search *at, const trm_report *report)
 {
     if (report->record && report->record - 1 < at->last && report->record - 1 >= at->low)
@@ -259,7 +259,7 @@ static result halve(trm_bisection *self, search *at)
     if (at->high - at->low > 1)
         return try(self, at, HALVES);
     at->found = at->low;
-    return try(self, at, at->low == at->last ? NONE : ALONE); /* of the last one alone it has died by now */
+    return try(self, at, at->low == at->last ? NONE : ALONE); /* a trial of `last` alone has already failed */
 }
 
 static result advance(trm_bisection *self, search *at, const trm_report *report)
@@ -269,7 +269,7 @@ static result advance(trm_bisection *self, search *at, const trm_report *report)
     case ALONE:
         if (died)
             return try(self, at, NONE);
-        if (at->high) /* it has been found by halves */
+        if (at->high) /* bisection found this record */
             return try(self, at, CONFIRM);
         return at->last ? try(self, at, PREFIX)
                         : in_vain(at, "the kernel succeeds on the record at which it failed");
@@ -282,7 +282,7 @@ static result advance(trm_bisection *self, search *at, const trm_report *report)
         at->low = 0;
         at->high = at->last;
         if (report->record && report->record - 1 < at->last)
-            at->high = report->record; /* what it does from there on is not known */
+            at->high = report->record; /* nothing is known about later records */
         shorten(at, report);
         return halve(self, at);
     case HALVES:
@@ -293,12 +293,12 @@ static result advance(trm_bisection *self, search *at, const trm_report *report)
     case CONFIRM:
         return died ? in_vain(at, "no single record causes the failure") : found(self, at);
     case FOUND:
-        break; /* nothing of it runs */
+        break; /* no trial runs in this state */
     }
     return GOES_ON;
 }
 
-/* Whether the report is of what the task's search has ordered, or began with. */
+/* Whether the report is from the attempt whose failure started the task's search. */
 bool trm_bisection_knows(const trm_bisection *self, uint32_t from, const trm_report *report)
 {
     const search *at = search_of(self, report->task);
@@ -316,14 +316,14 @@ const trm_report *trm_bisection_trial(trm_bisection *self, const trm_report *rep
     else if (trm_status_blames_kernel(report->status))
         now = in_vain(at, "the kernel also fails with no records");
     else
-        queue_trial(self, at); /* a disk, a file: once more */
+        queue_trial(self, at); /* not the kernel's fault (disk, file): retry */
     *from = at->rank;
     return now == IN_VAIN ? &at->failure : NULL;
 }
 
 /* ---- SKIP is in the log ------------------------------------------------------------------------------ */
 
-/* Its sentence; not what it had printed. */
+/* The length of the failure's first line: the message without the kernel's output. */
 static int sentence_bytes(const search *at)
 {
     const char *end = at->failure.text_len ? memchr(at->text, '\n', at->failure.text_len) : NULL;

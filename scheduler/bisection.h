@@ -22,33 +22,34 @@
 #include "scheduler/proposals.h"
 #include "scheduler/tasks.h"
 
-#define TRM_BISECTION_TRIALS_MAX 600u /* of one task, by one master */
+#define TRM_BISECTION_TRIALS_MAX 600u /* per task and master */
 
 typedef struct trm_bisection trm_bisection;
 
-/* Borrows all of it. TRM_ENOMEM. */
+/* Borrows all the modules passed in. TRM_ENOMEM. */
 trm_status trm_bisection_create(trm_bisection **out, const trm_turn *turn, trm_events *events,
                                 trm_proposals *proposals, trm_tasks *tasks, trm_attempts *attempts,
                                 trm_err *err);
 void trm_bisection_destroy(trm_bisection *self); /* NULL is fine */
 
-/* Whether a record of the task is looked for: only trials of it run. */
+/* Whether a search for a bad record of the task is under way. If so, the task runs only as trials. */
 bool trm_bisection_has(const trm_bisection *self, uint32_t task);
-/* A map attempt has failed at a record: that is looked for now; false: it is not, the failure counts. */
+/* Starts a search after a map attempt has failed at a record. False: no search was started, and the failure
+ * counts. */
 bool trm_bisection_begin(trm_bisection *self, uint32_t from, const trm_report *report);
-/* What an order for the task says of records. */
+/* Sets the records that the order skips and, for a trial, its range of records. */
 void trm_bisection_order(const trm_bisection *self, trm_order *order);
-/* Whether it is the failure that the search began with, told again. */
+/* Whether `report` repeats the failure that started the search. */
 bool trm_bisection_knows(const trm_bisection *self, uint32_t from, const trm_report *report);
-/* How the trial that ran has ended. NULL: it goes on, or the record is found. Else the search was in vain:
- * the failure that it began with counts, on the rank *from; valid until trm_bisection_forget. */
+/* Handles a trial's report. Returns NULL if the search continues or has found the record. Otherwise the
+ * search has failed: returns the original failure, which now counts, and sets *from to its rank. The result
+ * is valid until trm_bisection_forget. */
 const trm_report *trm_bisection_trial(trm_bisection *self, const trm_report *report, uint32_t *from);
 void trm_bisection_forget(trm_bisection *self, uint32_t task);
-void trm_bisection_drop(trm_bisection *self,
-                        uint32_t task); /* the task is done: so is the search, if there is one */
+void trm_bisection_drop(trm_bisection *self, uint32_t task); /* the task is done: ends its search, if any */
 void trm_bisection_skipped(trm_bisection *self, const trm_skip *skip, bool accepted);
 
-/* A failure of the code or of what it is given, not of where it runs. */
+/* Whether the failure is due to the kernel or its input, not to the machine. */
 bool trm_status_blames_kernel(uint32_t status);
 
 #endif

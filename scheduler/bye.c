@@ -7,8 +7,8 @@
 
 #include <stdlib.h>
 
-#define AGAIN_MS 1000u  /* END is said again */
-#define ABSENT_MS 2500u /* for ranks that have not come to a master that follows another */
+#define AGAIN_MS 1000u  /* interval for resending END */
+#define ABSENT_MS 2500u /* after a failover: wait for ranks that have not registered */
 
 typedef struct remove_work {
     trm_work work;
@@ -27,8 +27,8 @@ static void destroy_remove(trm_work *work)
     free(work);
 }
 
-/* Twice: an attempt that lost a race may be beginning its part while they are removed, and then it stays.
- * After the last BYE nobody writes any more. */
+/* Removes the attempts' leftover files. This runs twice, because an attempt that lost a race may create its
+ * part during the first removal. After the last BYE, no rank writes any more. */
 static void remove_attempts(trm_bye *self, const trm_turn *turn)
 {
     remove_work *now = turn->job && turn->job->state == TRM_JOB_DONE ? calloc(1, sizeof *now) : NULL;
@@ -55,7 +55,8 @@ void trm_bye_close(trm_bye *self)
     trm_work_detach(self->removing);
 }
 
-/* Nobody writes any more: what is left of attempts goes, and with that the master has ended. */
+/* Runs the final removal, now that no rank writes. Returns true when it has finished or timed out, which ends
+ * the master. */
 static bool remove_last(trm_bye *self, const trm_turn *turn, uint32_t unheard, uint64_t *wake_ns)
 {
     if (!self->removed_ns) {
@@ -70,8 +71,8 @@ static bool remove_last(trm_bye *self, const trm_turn *turn, uint32_t unheard, u
     return false;
 }
 
-/* END is no news to a rank that has said BYE; one that has not come to the first master of a launch
- * is told, and does not come any more. To a later one it may still come: it does not know of it. */
+/* Whether to keep waiting for ranks that have not registered. A launch's first master sends them END and does
+ * not wait. After a failover they may still register, because they may not know the new master yet. */
 static bool may_come(const trm_bye *self, const trm_turn *turn)
 {
     return turn->follows && trm_turn_in(turn, TRM_BYE_MS) < self->end_ns + ABSENT_MS * TRM_NS_PER_MS;

@@ -8,12 +8,12 @@
 
 typedef struct trm_bye { /* zero-initialise */
     uint64_t end_ns, again_ns;
-    uint64_t removed_ns; /* until when the last removal is waited for; 0: there is more to come */
-    trm_work *removing;  /* what attempts have left; NULL: nothing yet */
+    uint64_t removed_ns; /* deadline for the final removal; 0: not started */
+    trm_work *removing;  /* removal of the attempts' leftover files; NULL: none yet */
 } trm_bye;
 
 void trm_bye_begin(trm_bye *self, const trm_turn *turn, trm_ranks *ranks);
-/* *over: all is done; it stays false before. Whether anything was said. */
+/* Sets *over to true once the shutdown is complete. Returns whether it sent anything or finished. */
 bool trm_bye_step(trm_bye *self, const trm_turn *turn, trm_ranks *ranks, const trm_end *end, bool *over,
                   uint64_t *wake_ns);
 void trm_bye_close(trm_bye *self);

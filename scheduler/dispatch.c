@@ -3,20 +3,20 @@
 
 #include "scheduler/time_limit.h"
 
-#define AHEAD_US 50000u   /* of work that a rank has in hand for each executor */
-#define LOOK_AHEAD_MAX 8u /* tasks looked at for one that may run here */
-#define IDLE_MS 100u      /* after which ranks that got nothing are asked again while tasks wait for others */
+#define AHEAD_US 50000u   /* work assigned ahead, per executor */
+#define LOOK_AHEAD_MAX 8u /* tasks examined to find one that suits the rank */
+#define IDLE_MS 100u      /* retry interval for idle ranks while tasks wait for others */
 
 _Static_assert(TRM_ORDERS_FRAME_MAX *TRM_ORDER_BYTES_MAX + TRM_WIRE_HEADER_BYTES < 256 * 1024,
                "all orders fit into a frame");
 
 /* ---- Picking ---------------------------------------------------------------------------------------- */
 
-/* How many tasks of the stage the rank should have in hand. */
+/* How many tasks of the stage should be assigned to the rank at a time. */
 static uint32_t target_of(const trm_dispatch *self, const trm_rank *rank, uint32_t stage)
 {
     const trm_soft_stage *in = trm_tasks_stage(self->tasks, stage);
-    uint32_t each = 2, executors = trm_ranks_sums(self->ranks)->executors; /* what runs, and one behind it */
+    uint32_t each = 2, executors = trm_ranks_sums(self->ranks)->executors; /* one running, one queued */
     if (in->task_us && AHEAD_US / in->task_us > 1)
         each = 1 + (uint32_t)(AHEAD_US / in->task_us);
     if (each > TRM_AHEAD_TASKS_MAX)
@@ -28,8 +28,8 @@ static uint32_t target_of(const trm_dispatch *self, const trm_rank *rank, uint32
     return (in_time < each ? (uint32_t)in_time : each) * rank->executors;
 }
 
-/* One that has lost fewer races than that, and is not `but`. Whoever was idle the last time is looked at
- * first: it mostly is. */
+/* Whether a rank other than `number` and `but` has an idle executor and has lost fewer than `lost` races.
+ * Starts with the rank that was idle last time, which usually still is. */
 static bool another_is_idle(trm_dispatch *self, uint32_t stage, uint32_t number, uint32_t lost, uint32_t but)
 {
     uint32_t ranks = self->turn->config->ranks;
@@ -46,10 +46,12 @@ static bool another_is_idle(trm_dispatch *self, uint32_t stage, uint32_t number,
     return false;
 }
 
-/* The first of those that prefer `preferred`, or (TRM_RANK_NONE) none, that did not fail on this rank the
- * last time. When there is none close by, the first, unless an executor elsewhere is idle: one that is idle
- * here is worse. What was asked back for those who are idle does not go to others before them, nor anything
- * to a rank that has lost a race, and may have hung, before one that has not. */
+/* Takes a task for rank `number` from those that prefer rank `preferred` (TRM_RANK_NONE: no rank). Picks the
+ * first that did not last fail on this rank. If there is none near the front, picks the first anyway rather
+ * than leave this rank idle, unless an executor elsewhere is idle.
+ *
+ * A task that was recalled for idle ranks goes to them first. A rank that has lost a race, and so may have
+ * hung, yields to an idle rank that has lost fewer. */
 static uint32_t take(trm_dispatch *self, uint32_t stage, uint32_t preferred, uint32_t number,
                      uint32_t in_hand)
 {
@@ -65,7 +67,8 @@ static uint32_t take(trm_dispatch *self, uint32_t stage, uint32_t preferred, uin
         return task;
     const trm_soft_task *at = trm_tasks_at(tasks, task);
     bool any_other = at->rank == number || (at->recalled && in_hand >= rank->executors);
-    uint32_t lost = preferred == number ? 0 : rank->races_lost; /* nobody else asks for what waits for it */
+    /* no other rank asks for tasks that prefer this one */
+    uint32_t lost = preferred == number ? 0 : rank->races_lost;
     if (another_is_idle(self, stage, number, any_other ? UINT32_MAX : lost,
                         any_other ? TRM_RANK_NONE : at->rank)) {
         trm_ranks_all_want(self->ranks);
@@ -75,8 +78,8 @@ static uint32_t take(trm_dispatch *self, uint32_t stage, uint32_t preferred, uin
     return task;
 }
 
-/* The next rank that more tasks prefer than it can run now, of those that are left. Each is looked at again
- * only if another one was found meanwhile: there may be thousands that ask. */
+/* Returns the next rank that has preferred tasks waiting and no free executor. Rescans ranks only after a
+ * hit, because thousands of ranks may ask. */
 static uint32_t busy_rank(trm_dispatch *self, uint32_t stage)
 {
     uint32_t ranks = self->turn->config->ranks;
@@ -106,20 +109,20 @@ static uint32_t pick(trm_dispatch *self, uint32_t stage, uint32_t number, uint32
 
 /* ---- Orders -------------------------------------------------------------------------------------------- */
 
-/* They could not be sent: as if nothing had been picked. */
+/* Requeues the picked tasks after their orders could not be sent. */
 static void unpick(trm_dispatch *self, uint32_t count)
 {
     while (count > 0)
         trm_tasks_queue(self->tasks, self->picked[--count], true);
 }
 
-/* Gives the rank what it should have more of the stage. False: its queue is full. */
+/* Tops up the rank's tasks of the stage to their target. False: the send queue is full. */
 static bool feed(trm_dispatch *self, uint32_t number, uint32_t stage, bool *any)
 {
     const trm_rank *rank = trm_ranks_at(self->ranks, number);
     uint32_t target = target_of(self, rank, stage), count = 0;
     uint32_t has = trm_attempts_count_of(self->attempts, number, stage);
-    /* In batches: a rank with much in hand waits until a part of it is done. */
+    /* Assign in batches: a rank with many tasks gets more only after it has finished some. */
     if (has >= target || (has > 2 * rank->executors && target - has < target / 4))
         return true;
     uint32_t room = target - has < TRM_ORDERS_FRAME_MAX ? target - has : TRM_ORDERS_FRAME_MAX;
@@ -169,7 +172,8 @@ static bool feed_rank(trm_dispatch *self, uint32_t number, uint64_t *wake_ns)
     return any;
 }
 
-/* First each gets what prefers it, or nobody; then those that are idle still what waits for busy ones. */
+/* In the first round, each rank gets tasks that prefer it or no rank. In the second, ranks that are still
+ * idle steal tasks that wait for busy ranks. */
 static bool feed_all(trm_dispatch *self, const uint32_t *ranks, uint32_t count, uint64_t *wake_ns)
 {
     bool any = false;
@@ -184,7 +188,7 @@ static bool feed_all(trm_dispatch *self, const uint32_t *ranks, uint32_t count, 
     return any;
 }
 
-/* Whoever got nothing may be needed when a rank has come to be busy. */
+/* Periodically retries the ranks that got nothing: they can steal tasks once another rank has become busy. */
 static void ask_idle(trm_dispatch *self, uint64_t *wake_ns)
 {
     if (self->idle_ns && self->turn->now_ns >= self->idle_ns) {
@@ -195,7 +199,7 @@ static void ask_idle(trm_dispatch *self, uint64_t *wake_ns)
         trm_wake_at(wake_ns, self->idle_ns);
 }
 
-/* In the order of the ranks or in that of their reports: nobody is favoured for long. */
+/* Serves ranks by number or in the order of their reports, so no rank is favoured for long. */
 bool trm_dispatch_step(trm_dispatch *self, uint64_t *wake_ns)
 {
     const uint32_t *ranks;
@@ -218,7 +222,7 @@ bool trm_dispatch_step(trm_dispatch *self, uint64_t *wake_ns)
     return any;
 }
 
-/* The last one first, so that the order stays when each is put before all others. */
+/* Works backwards to preserve the order, because each task goes to the front of the queue. */
 void trm_dispatch_take_back(trm_dispatch *self, uint32_t rank, const char *why)
 {
     uint32_t last;

@@ -10,7 +10,7 @@
 #include "scheduler/tasks.h"
 
 #define TRM_ORDERS_FRAME_MAX 2048u /* orders in one frame */
-#define TRM_AHEAD_TASKS_MAX 512u   /* that an executor may have in hand */
+#define TRM_AHEAD_TASKS_MAX 512u   /* tasks assigned at once, per executor */
 
 typedef struct trm_dispatch {
     const trm_turn *turn;
@@ -20,17 +20,17 @@ typedef struct trm_dispatch {
     trm_tasks *tasks;
     trm_attempts *attempts;
     trm_bisection *bisection;
-    uint32_t idle_rank;                          /* a rank that was idle when that was asked last */
-    uint32_t busy_at, busy_left[TRM_STAGES_MAX]; /* ranks that are looked at for tasks of others: the last
-                                                    one, and how many are left */
-    bool any_idle;                               /* a rank got nothing, though tasks wait for others … */
-    uint64_t idle_ns;                      /* … and when such ranks are asked again; 0: there are none */
-    uint32_t picked[TRM_ORDERS_FRAME_MAX]; /* for the frame that is being composed */
+    uint32_t idle_rank; /* the idle rank that the last search found */
+    /* search for busy ranks to steal tasks from: last rank examined; ranks left per stage */
+    uint32_t busy_at, busy_left[TRM_STAGES_MAX];
+    bool any_idle;                         /* a rank got nothing while tasks wait for other ranks */
+    uint64_t idle_ns;                      /* when to retry those idle ranks; 0: there are none */
+    uint32_t picked[TRM_ORDERS_FRAME_MAX]; /* tasks in the frame being built */
 } trm_dispatch;
 
-/* Gives tasks to the ranks that want some; whether anything was given. */
+/* Assigns tasks to the ranks that want some. Returns whether it assigned any. */
 bool trm_dispatch_step(trm_dispatch *self, uint64_t *wake_ns);
-/* All that the rank was given goes to others, unless another attempt of it goes on. */
+/* Requeues all of the rank's tasks, except those that have another attempt elsewhere. */
 void trm_dispatch_take_back(trm_dispatch *self, uint32_t rank, const char *why);
 
 #endif

@@ -21,9 +21,9 @@
 #define EPOCH_MAX (1u << 30)
 #define OWNER_NAME "owner"
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
-#define DECIDE_TIMEOUT_MS 1000u /* of a phase of the decision … */
+#define DECIDE_TIMEOUT_MS 1000u /* per Paxos phase */
 #define DECIDE_BACKOFF_MS 20u
-#define DECIDE_ROUNDS_MAX 200u /* … and how often it is begun again */
+#define DECIDE_ROUNDS_MAX 200u /* limit on Paxos retries */
 
 /* ---- Names and files --------------------------------------------------------------------------- */
 
@@ -95,7 +95,7 @@ trm_status trm_epoch_file_decode(const void *bytes, size_t len, uint64_t *epoch,
     return TRM_OK;
 }
 
-/* ---- What is there -------------------------------------------------------------------------------- */
+/* ---- Listing the log directory -------------------------------------------------------------------- */
 
 typedef struct rank_list {
     uint32_t *rank;
@@ -156,7 +156,7 @@ static trm_status note(const char *name, void *context)
     return TRM_OK;
 }
 
-/* The newest launch; and to `ranks`, unless it is NULL, those that have a log of launch `epoch`. */
+/* Finds the newest epoch. Unless `ranks` is NULL, adds to it the ranks that have a log of `epoch`. */
 static trm_status look(const trm_epochs_config *config, uint64_t epoch, rank_list *ranks, found *out,
                        trm_err *err)
 {
@@ -172,24 +172,24 @@ static trm_status look(const trm_epochs_config *config, uint64_t epoch, rank_lis
 
 /* ---- The last launch -------------------------------------------------------------------------------- */
 
-/* One of its logs, open, and so locked. */
+/* A log of the last launch, open and therefore locked. */
 typedef struct store {
     uint32_t rank;
     trm_wal *wal;
     uint64_t last_index, last_term;
-    uint64_t owner_id; /* of its register; 0: it has none */
+    uint64_t owner_id; /* ID of its Paxos register; 0: none */
     char dir[PATH_BYTES];
 } store;
 
 typedef struct last_launch {
     uint64_t epoch;
-    trm_raft_members voters; /* by the longest log */
+    trm_raft_members voters; /* according to the longest log */
     store *stores;
     unsigned count;
     unsigned best;
-    bool unsafe;                     /* it is gone on with fewer than a majority of its logs */
-    char missing[256];               /* the ranks of voters whose logs are not among them */
-    char unread[TRM_ERR_TEXT_BYTES]; /* why one that is there cannot be read now; "": all were */
+    bool unsafe;                     /* resuming without a majority of the logs */
+    char missing[256];               /* for messages: the voters whose logs are missing */
+    char unread[TRM_ERR_TEXT_BYTES]; /* why an existing log is unreadable now; "": none is */
 } last_launch;
 
 static void close_stores(last_launch *self)
@@ -223,7 +223,7 @@ static trm_status read_epoch_file(const trm_epochs_config *config, uint64_t epoc
     return status;
 }
 
-/* Opens, and so locks, the log, and reads the name of its register. */
+/* Opens and locks the log, and reads the ID of its Paxos register. */
 static trm_status open_log(const trm_epochs_config *config, store *at, trm_err *err)
 {
     char owner[PATH_BYTES];
@@ -243,8 +243,8 @@ static trm_status open_log(const trm_epochs_config *config, store *at, trm_err *
     return status;
 }
 
-/* A log that is gone or damaged is as good as none. One that another process has is not, nor one that the
- * system does not open or read now: no descriptors left, a mount that is away. */
+/* A missing or damaged log counts as absent. A log that another process holds is an error. One that is only
+ * unreadable for now (no descriptors left, a mount that is down) is noted in `unread`. */
 static trm_status open_store(const trm_epochs_config *config, last_launch *self, uint32_t rank, trm_err *err)
 {
     store *stores = realloc(self->stores, (self->count + 1) * sizeof *stores);
@@ -296,7 +296,7 @@ static trm_status read_voters(last_launch *self, trm_err *err)
     trm_wal_snapshot_get(wal, &snapshot);
     if (snapshot.index && snapshot.config_len)
         return trm_raft_members_decode(&self->voters, snapshot.config, snapshot.config_len, err);
-    return TRM_OK; /* as it began */
+    return TRM_OK; /* the initial membership is unchanged */
 }
 
 static bool has_store(const last_launch *self, uint64_t node)
@@ -324,9 +324,9 @@ static unsigned stores_of_voters(last_launch *self)
     return there;
 }
 
-/* Opens the logs of the voters, as the longest of them names them. With a majority of those there is no later
- * membership: it would have been committed by one of them at least. Without one the directory is searched,
- * which may have logs of every rank that the launch had. */
+/* Opens the logs of the voters that the longest log names. With a majority of them, there can be no later
+ * membership: at least one would have taken part in committing it. Without a majority, searches the
+ * directory, which may have a log for every rank of the launch. */
 static trm_status open_logs(const trm_epochs_config *config, last_launch *self, rank_list *ranks,
                             trm_err *err)
 {
@@ -351,7 +351,7 @@ static trm_status open_logs(const trm_epochs_config *config, last_launch *self, 
     return status;
 }
 
-/* Opens the logs of the last launch, and sees that they are enough. */
+/* Opens the logs of the last launch, and checks that there are enough. */
 static trm_status open_last(const trm_epochs_config *config, last_launch *self, trm_epochs_begun *out,
                             trm_err *err)
 {
@@ -388,9 +388,10 @@ static trm_status open_last(const trm_epochs_config *config, last_launch *self, 
                     : "none is left to resume from: remove the output directory to start again");
 }
 
-/* ---- Whose the next launch is ------------------------------------------------------------------------- */
+/* ---- Claiming the next epoch ------------------------------------------------------------------------- */
 
-/* One message to one register and back: the stores are files. */
+/* Passes one request to a register, and its reply to the proposer. Registers are files, so this is
+ * synchronous. */
 static trm_status ask(const trm_epochs_config *config, const store *at, uint64_t register_id,
                       const trm_paxos_message *request, uint64_t now_ns, trm_paxos_proposer *proposer,
                       trm_err *err)
@@ -405,8 +406,8 @@ static trm_status ask(const trm_epochs_config *config, const store *at, uint64_t
     return status;
 }
 
-/* TRM_OK: it is ours; TRM_AGAIN: it is another's, who has not begun it and does not live (we hold
- * the locks). */
+/* Runs Paxos for `epoch`. TRM_OK: this launch owns it. TRM_AGAIN: another launch won it but never began it,
+ * and must be dead, because we hold the locks. */
 static trm_status decide(const trm_epochs_config *config, const last_launch *last, uint64_t epoch,
                          trm_err *err)
 {
@@ -421,7 +422,7 @@ static trm_status decide(const trm_epochs_config *config, const last_launch *las
         ids[count++] = last->stores[i].owner_id;
     }
     if (!count)
-        return TRM_OK; /* recovered without a majority of anything: the locks have to do */
+        return TRM_OK; /* no usable register: rely on the locks alone */
     trm_paxos_proposer_config begin = {.register_id = epoch,
                                        .node = config->entropy,
                                        .store_ids = ids,
@@ -432,17 +433,17 @@ static trm_status decide(const trm_epochs_config *config, const last_launch *las
                                        .backoff_ns = DECIDE_BACKOFF_MS * TRM_NS_PER_MS,
                                        .seed = config->entropy};
     trm_paxos_proposer proposer;
-    uint64_t now_ns = 0; /* no time passes: files answer at once, or not at all */
+    uint64_t now_ns = 0; /* virtual time: files answer at once or not at all */
     trm_paxos_proposer_init(&proposer, &begin, now_ns);
     bool own = false;
-    trm_status failed = TRM_OK; /* a store, the last time that one did, and why */
+    trm_status failed = TRM_OK; /* the latest store failure; its message is in `why` */
     trm_err why = {""};
     for (unsigned round = 0; round < DECIDE_ROUNDS_MAX; round++) {
         uint32_t to;
         trm_paxos_message request;
         while (trm_paxos_proposer_next(&proposer, &to, &request)) {
             trm_status asked = ask(config, stores[to], epoch, &request, now_ns, &proposer, &why);
-            if (asked != TRM_OK && asked != TRM_AGAIN) /* else it is another's turn at the store */
+            if (asked != TRM_OK && asked != TRM_AGAIN) /* TRM_AGAIN: another process is using the store */
                 failed = asked;
         }
         if (trm_paxos_proposer_decided(&proposer, &own))
@@ -474,8 +475,8 @@ static trm_status restore(trm_table *table, trm_wal *wal, const trm_wal_snapshot
     return status;
 }
 
-/* The table that the longest log makes. Entries at its end that were not committed count too: a
- * leader that had this log would commit them. */
+/* Rebuilds the table from the longest log. Uncommitted entries at its end count too, because a leader with
+ * this log would commit them. */
 static trm_status read_table(const last_launch *self, trm_table *table, trm_err *err)
 {
     trm_wal *wal = self->stores[self->best].wal;
@@ -517,7 +518,7 @@ static trm_status make_store(const trm_epochs_config *config, uint64_t epoch, ui
 {
     char dir[PATH_BYTES];
     trm_status status = trm_epoch_store_name(config->state_dir, epoch, rank, dir, err);
-    if (status == TRM_OK) /* of a launch with this number that died before it began */
+    if (status == TRM_OK) /* leftovers of a launch that died starting this epoch */
         status = trm_fs_remove_tree(config->fs, dir, err);
     trm_replog_raft_config log = {.fs = config->fs,
                                   .dir = dir,
@@ -568,9 +569,9 @@ static trm_status take_over(const trm_epochs_config *config, last_launch *last, 
     return status;
 }
 
-/* No epoch-<n> is there: nothing has begun yet, or its logs are gone. A master writes its record when its
- * launch has begun, and clearing removes the identity before anything else, so that a launch that goes on
- * never finds what is left of a record. */
+/* Without an epoch-<n>, either the job has never begun or its logs are gone. The status file tells which,
+ * because a master writes it once its launch has begun. Clearing the state removes the job's identity first,
+ * so a launch that resumes never finds a status file left by an unfinished clearing. */
 static trm_status check_is_first(const trm_epochs_config *config, trm_err *err)
 {
     char path[PATH_BYTES];
@@ -619,7 +620,7 @@ trm_status trm_epochs_join(trm_fs *fs, const char *store_dir, uint64_t entropy, 
     return status == TRM_OK ? trm_paxos_store_make(fs, owner, entropy, &id, err) : status;
 }
 
-/* ---- Who is at it ------------------------------------------------------------------------------------- */
+/* ---- Checking for logs in use ------------------------------------------------------------------------ */
 
 typedef struct asking {
     trm_fs *fs;
@@ -649,7 +650,7 @@ trm_status trm_epochs_check_idle(trm_fs *fs, const char *state_dir, trm_err *err
     return status == TRM_ELOST ? TRM_OK : status;
 }
 
-/* ---- Forgetting ------------------------------------------------------------------------------------- */
+/* ---- Removing old epochs ---------------------------------------------------------------------------- */
 
 typedef struct forgetting {
     trm_fs *fs;
@@ -667,7 +668,7 @@ static trm_status forget_one(const char *name, void *context)
     if ((!parse_epoch_file(name, &epoch) && !parse_store(name, &epoch, &rank)) || epoch >= self->epoch)
         return TRM_OK;
     if (snprintf(path, sizeof path, "%s/%s", self->dir, name) < (int)sizeof path)
-        trm_fs_remove_tree(self->fs, path, &err); /* what stays is removed by the next launch */
+        trm_fs_remove_tree(self->fs, path, &err); /* on failure, the next launch retries */
     return TRM_OK;
 }
 

@@ -25,46 +25,47 @@
 #include "runtime/fs.h"
 
 #define TRM_EPOCH_VERSION 1u
-#define TRM_EPOCH_TRIES_MAX 1000u /* numbers used up by launches that died at once */
+#define TRM_EPOCH_TRIES_MAX 1000u /* epochs used up by launches that died during start-up */
 
 typedef struct trm_epochs_config {
     trm_fs *fs;
     const char *state_dir;
     uint32_t ranks;
     const trm_raft_members *voters; /* of the new launch */
-    const char *launch;             /* who we are, for people: "process 17 on host a" */
-    uint64_t entropy;               /* no two launches have the same */
-    bool unsafe_recover;            /* go on without a majority: what only the missing logs hold is lost */
+    const char *launch;             /* this process, for messages: "process 17 on host a" */
+    uint64_t entropy;               /* unique to this launch */
+    bool unsafe_recover;            /* resume without a majority; loses entries only in missing logs */
 } trm_epochs_config;
 
 typedef struct trm_epochs_begun {
     uint64_t epoch;
     bool resumed;    /* there was a launch before */
-    unsigned stores; /* of its logs that were read … */
-    unsigned voters; /* … and how many voters it had */
+    unsigned stores; /* logs of the previous launch that were read */
+    unsigned voters; /* voters of the previous launch */
 } trm_epochs_begun;
 
-/* Begins the next launch. TRM_EFENCED: another one lives, or has won the next number; TRM_EIO: too few logs
- * of the last launch can be read now, which may pass, and nothing is given up; TRM_ELOST: too few are
- * there whole, names them and --unsafe-recover; or no epoch-<n> is, though
- * the state directory has the record of a launch; TRM_ECORRUPT, TRM_EVERSION, TRM_ENOSPACE,
- * TRM_ENOMEM. */
+/* Begins the next launch.
+ *
+ * TRM_EFENCED: another launch is running, or has won the next epoch. TRM_EIO: too few logs of the last launch
+ * are readable; this may be temporary, and nothing is discarded. TRM_ELOST: too few logs are intact (the
+ * message names the missing ones and --unsafe-recover), or no epoch-<n> exists although the state directory
+ * records a launch. Also TRM_ECORRUPT, TRM_EVERSION, TRM_ENOSPACE, TRM_ENOMEM. */
 trm_status trm_epochs_begin(const trm_epochs_config *config, trm_epochs_begun *out, trm_err *err);
-/* Whether a process still has a log of this job, of whatever launch: asked before its state is removed, since
- * the lock of the output directory dies with one rank of many. Takes no lock. TRM_EFENCED: one has, and who.
- */
+/* Checks that no process has a log of this job open, from any launch. Call it before removing the job's
+ * state: the output directory's lock is released when just one rank dies. Takes no lock. TRM_EFENCED: a log
+ * is open; the message names the process. */
 trm_status trm_epochs_check_idle(trm_fs *fs, const char *state_dir, trm_err *err);
-/* Removes what launches before `epoch` have left, once it is known that this one goes on. */
+/* Removes the files of launches before `epoch`. Call it once this launch is certain to proceed. */
 void trm_epochs_forget(trm_fs *fs, const char *state_dir, uint64_t epoch);
 
-/* Makes the register of a log that a rank has begun in the course of a launch, in its directory. */
+/* Creates the Paxos register in the directory of a log that a rank has started during a launch. */
 trm_status trm_epochs_join(trm_fs *fs, const char *store_dir, uint64_t entropy, trm_err *err);
 
 /* LOG/e<n>.r<rank>; `out` has TRM_FS_PATH_BYTES_MAX. TRM_EOUTPUT: too long. */
 trm_status trm_epoch_store_name(const char *state_dir, uint64_t epoch, uint32_t rank, char *out,
                                 trm_err *err);
 
-/* The bytes of epoch-<n>; whatever they are: TRM_ECORRUPT, TRM_EVERSION. */
+/* The format of epoch-<n>. Decoding is safe on any bytes: TRM_ECORRUPT, TRM_EVERSION. */
 void trm_epoch_file_encode(uint64_t epoch, uint32_t ranks, const trm_raft_members *members, trm_writer *out);
 trm_status trm_epoch_file_decode(const void *bytes, size_t len, uint64_t *epoch, uint32_t *ranks,
                                  trm_raft_members *members, trm_err *err);

@@ -6,30 +6,30 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WORDS_BYTES 512u /* of a failure, in its event */
-#define SLOW_MAX 5000u   /* tasks that are listed beyond TRM_EVENT_TASKS_MAX, since they are slow */
-#define SLOW_MS 100u     /* what takes less never is */
+#define WORDS_BYTES 512u /* limit on the error text in an event */
+#define SLOW_MAX 5000u   /* slow tasks listed beyond TRM_EVENT_TASKS_MAX */
+#define SLOW_MS 100u     /* a faster task never counts as slow */
 
-#define STAGE_FIRST 1000u  /* tasks of each stage that are listed beyond TRM_EVENT_TASKS_MAX, … */
-#define LISTED_MAX 100000u /* … until the launch has listed so many */
+#define STAGE_FIRST 1000u  /* tasks per stage listed despite TRM_EVENT_TASKS_MAX */
+#define LISTED_MAX 100000u /* STAGE_FIRST applies up to this many tasks per launch */
 
 typedef struct stage_count {
     uint8_t kind, job;
     uint16_t call;
-    uint64_t tasks, ms; /* all, in this launch */
+    uint64_t tasks, ms; /* totals for this launch */
     struct {
         uint64_t tasks, bytes, bytes_in, records, ms;
-    } unlisted; /* since the last event that counts them */
+    } unlisted; /* sums since the last "tasks" event */
 } stage_count;
 
 struct trm_events {
     const trm_turn *turn;
     trm_journal journal;
     const char *phase;
-    unsigned tasks, failures, abandoned; /* listed */
+    unsigned tasks, failures, abandoned; /* events written of each kind */
     stage_count stage[TRM_STAGES_MAX];
-    uint32_t stages; /* beyond them no task is unlisted */
-    unsigned slow;   /* listed beyond TRM_EVENT_TASKS_MAX */
+    uint32_t stages; /* entries of `stage` in use */
+    unsigned slow;   /* slow tasks listed beyond TRM_EVENT_TASKS_MAX */
     uint64_t replicas, replica_bytes;
     uint64_t printed_bytes;
     bool order_noted;
@@ -116,7 +116,7 @@ static void put_job(const trm_events *self, trm_json *json, uint8_t job, uint16_
         trm_json_u64(json, "call", call);
 }
 
-/* As people count them: among the tasks of their kind. */
+/* Identifies a task as users see it: by its number among the tasks of its kind. */
 static void put_task(const trm_events *self, trm_json *json, uint32_t task)
 {
     const trm_stages *stages = &self->turn->job->stages;
@@ -151,7 +151,7 @@ static uint64_t bytes_in(const trm_report *report)
            report->counters.value[TRM_COUNTER_SHUFFLE_RAW_BYTES];
 }
 
-/* Where its time went, and what it had to do. What is 0 is left out. */
+/* Writes the attempt's times and work counters, omitting zeros. */
 static void put_effort(trm_json *json, const trm_report *report)
 {
     const trm_effort *effort = &report->effort;
@@ -175,7 +175,7 @@ static void put_effort(trm_json *json, const trm_report *report)
     trm_json_u64(json, "key_records", effort->key_records);
 }
 
-/* How long it took a master to come to that. */
+/* Records the first order, which shows how long the master took to start. */
 void trm_events_order(trm_events *self, uint32_t rank, uint32_t task)
 {
     if (self->order_noted)
@@ -217,8 +217,8 @@ static stage_count *count_of(trm_events *self, uint32_t task)
     return count;
 }
 
-/* Whether an attempt has an event of its own: the first ones of the launch and of each stage, and later those
- * that take twice as long as others of their stage. */
+/* Whether an attempt gets its own event. The first attempts of the launch and of each stage do; later ones
+ * only if they take over twice the stage's average. */
 static bool is_listed(trm_events *self, stage_count *stage, uint64_t ms)
 {
     uint64_t tasks = stage->tasks++, all_ms = stage->ms;

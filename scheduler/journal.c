@@ -22,7 +22,7 @@ typedef struct record_write {
     char path[TRM_FS_PATH_BYTES_MAX];
 } record_write;
 
-/* Behind what earlier launches have appended; a line that a crash has cut short is ended. */
+/* Appends after the events of earlier launches. First ends any line that a crash cut short. */
 static trm_status append(record_write *self, trm_file *file)
 {
     uint64_t at = 0;
@@ -51,7 +51,7 @@ static trm_status write_file(record_write *self, const char *path, int flags)
     return status;
 }
 
-/* Whole, but not durable: what is in it is old a second later. */
+/* Replaces the file atomically but without a sync: its content is stale a second later. */
 static trm_status replace(record_write *self)
 {
     char aside[TRM_FS_PATH_BYTES_MAX];
@@ -98,7 +98,7 @@ void trm_journal_init(trm_journal *self, trm_fs *fs, trm_background *background,
     trm_writer_init(&self->gathered);
 }
 
-/* Learns how the last write went. */
+/* Collects the result of the last write, if it has finished. */
 static void look_at_last(trm_journal *self)
 {
     const record_write *last = (const record_write *)self->last;
@@ -113,13 +113,13 @@ static void look_at_last(trm_journal *self)
     self->last = NULL;
 }
 
-/* Takes what is in `from`. */
+/* Takes ownership of the bytes in `from`. */
 static void submit(trm_journal *self, write_kind kind, const char *name, trm_writer *from)
 {
     record_write *now = trm_writer_ok(from) ? calloc(1, sizeof *now) : NULL;
     if (!now ||
         (size_t)snprintf(now->path, sizeof now->path, "%s/%s", self->state_dir, name) >= sizeof now->path) {
-        free(now); /* without memory it is missed */
+        free(now); /* drop the write: no memory, or the path is too long */
         trm_writer_reset(from);
         return;
     }
@@ -172,7 +172,7 @@ void trm_journal_step(trm_journal *self, uint64_t now_ns, uint64_t *wake_ns)
         self->flush_ns = now_ns + TRM_EVENTS_FLUSH_MS * TRM_NS_PER_MS;
     } else if (now_ns < self->flush_ns) {
         *wake_ns = self->flush_ns < *wake_ns ? self->flush_ns : *wake_ns;
-    } else if (trm_journal_is_written(self)) { /* else whoever ends the write wakes the loop */
+    } else if (trm_journal_is_written(self)) { /* otherwise the finished write wakes the loop */
         trm_journal_flush(self);
     }
 }

@@ -20,7 +20,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAUSED_MS 1000u /* the loop did not turn for so long: silence proves nothing */
+#define PAUSED_MS 1000u /* after a longer loop stall, silence proves nothing */
 
 struct trm_master {
     trm_master_config config;
@@ -32,8 +32,8 @@ struct trm_master {
     trm_proposals *proposals;
     trm_ranks *ranks;
     trm_outputs *outputs;
-    /* Of the job; NULL: it has not begun, or was over when this master came. The last one is there if all
-     * are. */
+    /* The job's modules. NULL if the job has not begun, or ended before this master started. If `stalls`
+     * exists, all of them do. */
     trm_tasks *tasks;
     trm_attempts *attempts;
     trm_replicas *replicas;
@@ -44,23 +44,22 @@ struct trm_master {
     trm_reports *reports;
     trm_stalls *stalls;
     bool submitted;
-    bool late[TRM_STAGES_MAX]; /* stages whose tasks would take longer than the time that the launch has left
-                                */
+    bool late[TRM_STAGES_MAX]; /* stages whose tasks would not finish in the time left */
     uint64_t step_ns;
     uint64_t dropped;
 
     /* The end. */
     bool deposed;                 /* another rank leads */
     trm_status unable;            /* TRM_OK: this rank can lead */
-    char why[TRM_TEXT_BYTES_MAX]; /* it is deposed, or unable */
+    char why[TRM_TEXT_BYTES_MAX]; /* why this master is deposed or unable */
     trm_end end;
-    uint64_t flush_ns; /* an interrupted job waits for its log until then; 0: it has not begun to */
+    uint64_t flush_ns; /* interrupted job: deadline for the log flush; 0: not started */
     bool bye_begun;
     trm_bye bye;
     trm_status_file status;
 };
 
-/* ---- Its life --------------------------------------------------------------------------------- */
+/* ---- Life cycle ------------------------------------------------------------------------------- */
 
 static trm_status check_log(const trm_master *self, trm_err *err)
 {
@@ -81,8 +80,8 @@ static trm_status check_log(const trm_master *self, trm_err *err)
     return TRM_OK;
 }
 
-/* A log of several voters may have more to give than has been read: what was proposed before this
- * rank led. EPOCH and MASTER come after all of it, and so the job begins with all of it. */
+/* With several voters, the log may still yield commands that were proposed before this rank became leader.
+ * EPOCH and MASTER follow them, so they are all applied before the job begins. */
 static void propose_launch(trm_master *self)
 {
     trm_epoch epoch = {.epoch = self->turn.epoch, .ranks = self->config.ranks, .wall_ms = self->turn.wall_ms};
@@ -95,7 +94,7 @@ static void propose_launch(trm_master *self)
     trm_proposals_end(self->proposals);
 }
 
-/* ---- What the log says ----------------------------------------------------------------------------- */
+/* ---- Callbacks for committed commands -------------------------------------------------------------- */
 
 static void on_committed(void *context, uint32_t job, const trm_commit *commit, bool accepted)
 {
@@ -141,7 +140,7 @@ static void on_restoring(void *context)
                  "the state of the job was replaced by that of another rank");
 }
 
-/* ---- Making ------------------------------------------------------------------------------------------ */
+/* ---- Creation ---------------------------------------------------------------------------------------- */
 
 static trm_status make_base(trm_master *self, trm_err *err)
 {
@@ -225,8 +224,8 @@ void trm_master_destroy(trm_master *self)
 
 /* ---- The end ------------------------------------------------------------------------------------------- */
 
-/* Of a job that has failed the same command runs what is not done: finished maps are in scratch, as those of
- * a job that was interrupted are. Without any that is of use there is nothing to be kept. */
+/* Whether to keep a failed job's runs in scratch. As after an interrupt, the same command then runs only the
+ * unfinished tasks. False if no committed run can be of use. */
 static bool keeps_runs(const trm_master *self)
 {
     const trm_table_job *job = self->turn.job;
@@ -249,7 +248,7 @@ static void finish(trm_master *self, trm_job_state state, uint32_t exit_code, co
     self->turn.life = TRM_LIFE_FLUSH;
     set_end(self, exit_code, state == TRM_JOB_FAILED && keeps_runs(self), text);
     if (self->turn.job->state != TRM_JOB_RUNNING)
-        return; /* that is in the log already */
+        return; /* the log already records the end */
     trm_finish command = {.epoch = self->turn.epoch,
                           .state = (uint32_t)state,
                           .exit_code = exit_code,
@@ -268,7 +267,7 @@ void trm_master_interrupt(trm_master *self, const char *why)
     set_end(self, TRM_EXIT_INTERRUPTED, true, why);
 }
 
-/* No rank could go on with the job, though it may be resumed. */
+/* Stops the job because no rank can continue it. It can be resumed later. */
 static void give_up(trm_master *self, trm_status status, const char *why)
 {
     if (self->turn.life >= TRM_LIFE_END)
@@ -278,8 +277,8 @@ static void give_up(trm_master *self, trm_status status, const char *why)
     self->turn.life = TRM_LIFE_END;
 }
 
-/* Nothing more is said or written here. Once the job is over it is to be said all the same: the ranks that
- * have left may be those that made this one lead. */
+/* Stops this master from sending or writing. If the job is already over, the master stays to announce that:
+ * it may have lost its quorum only because voters have exited. */
 static void step_down(trm_master *self, trm_ending ending, trm_status status, const char *why)
 {
     if (self->deposed || self->turn.life >= TRM_LIFE_END)
@@ -347,7 +346,7 @@ void trm_master_end_here(trm_master *self)
     give_up(self, why, self->why);
 }
 
-/* ---- News, and what was said to end ----------------------------------------------------------------- */
+/* ---- Rank events and requests to end ---------------------------------------------------------------- */
 
 static void settle(trm_master *self)
 {
@@ -373,7 +372,7 @@ static void settle(trm_master *self)
     obey_verdict(self);
 }
 
-/* ---- The begin of the job --------------------------------------------------------------------------- */
+/* ---- Starting the job ------------------------------------------------------------------------------- */
 
 static trm_status make_dispatch(trm_master *self, trm_err *err)
 {
@@ -446,7 +445,7 @@ static void begin_to_run(trm_master *self)
     trm_ranks_all_want(self->ranks);
     if (job->state == TRM_JOB_RUNNING)
         return;
-    /* An earlier launch has done it, or the master before has ended it. */
+    /* An earlier launch finished the job, or the previous master ended it. */
     if (job->state == TRM_JOB_DONE)
         trm_publish_restore(self->publish);
     finish(self, (trm_job_state)job->state, job->exit_code, job->text ? job->text : "");
@@ -462,7 +461,7 @@ static bool begin_step(trm_master *self)
     if (!is_master && table->masters == TRM_TABLE_MASTERS_MAX)
         give_up(self, TRM_EOUTPUT, "too many leader changes: remove the output directory and start again");
     if (!is_master || self->turn.life != TRM_LIFE_BEGIN)
-        return false; /* the log has not said yet that it is */
+        return false; /* the log has not confirmed this master yet */
     if (!table->jobs_count) {
         submit(self);
         return false;
@@ -476,7 +475,7 @@ static bool begin_step(trm_master *self)
     return true;
 }
 
-/* ---- Frames in ---------------------------------------------------------------------------------- */
+/* ---- Incoming frames ---------------------------------------------------------------------------- */
 
 static bool is_same_job(const trm_metadata *a, const trm_metadata *b)
 {
@@ -540,7 +539,7 @@ static bool on_pulse(trm_master *self, uint32_t from, trm_reader *body)
     return true;
 }
 
-/* Obeyed whole or not at all. */
+/* Validates the whole frame before applying any of it. */
 static bool on_resync(trm_master *self, uint32_t from, trm_reader *body)
 {
     trm_resync resync;
@@ -616,7 +615,7 @@ static bool on_copied(trm_master *self, uint32_t from, trm_reader *body)
     return true;
 }
 
-/* Said by the sender of a frame, not seen here. */
+/* The sender reports another rank's death. The master has not seen it, so it only suspects that rank. */
 static bool on_gone(trm_master *self, uint32_t from, trm_reader *body)
 {
     uint32_t rank = trm_get_u32(body);
@@ -626,7 +625,8 @@ static bool on_gone(trm_master *self, uint32_t from, trm_reader *body)
     return true;
 }
 
-/* False: it was not obeyed. What is of tasks is for a job that runs. */
+/* Dispatches a frame; returns false if it was rejected. Ignores frames about tasks unless the job is
+ * running. */
 static bool obey(trm_master *self, uint32_t from, uint8_t type, trm_reader *body)
 {
     switch (type) {
@@ -654,7 +654,7 @@ static bool obey(trm_master *self, uint32_t from, uint8_t type, trm_reader *body
     }
 }
 
-/* Whether it comes from a worker of this launch, told so by this master. */
+/* Whether the frame has this master's epoch and term. HELLO needs only this epoch, or none. */
 static bool is_of_here(const trm_master *self, const trm_wire_header *header)
 {
     if (header->type == TRM_WIRE_HELLO)
@@ -696,7 +696,8 @@ void trm_master_rank_dead(trm_master *self, uint32_t rank)
 
 /* ---- A step --------------------------------------------------------------------------------------- */
 
-/* The loop stood still (a laptop slept, a debugger, SIGSTOP): nobody is silent because of that. */
+/* If the loop itself has stalled (suspended laptop, debugger, SIGSTOP), resets the timers so that no rank
+ * counts as silent. */
 static void forgive_silence(trm_master *self)
 {
     if (self->step_ns && self->turn.now_ns - self->step_ns <= PAUSED_MS * TRM_NS_PER_MS)
@@ -706,7 +707,7 @@ static void forgive_silence(trm_master *self)
         trm_attempts_forgive(self->attempts);
 }
 
-/* Everything that a job needs to go on, from where its runs are to who runs what. */
+/* Steps the modules of a running job, from locating runs to assigning tasks. */
 static bool run_step(trm_master *self, uint64_t *wake_ns)
 {
     trm_time_limit_step(&self->turn, self->ranks, self->tasks, self->attempts, self->late, wake_ns);
@@ -730,7 +731,7 @@ static void publish_step(trm_master *self, bool *any, uint64_t *wake_ns)
         trm_reports_step(self->reports);
 }
 
-/* Whether the log holds what it is to hold. */
+/* Whether the log has everything that it needs before the job ends. */
 static bool is_flushed(trm_master *self, uint64_t *wake_ns)
 {
     if (!self->turn.interrupted)
@@ -754,8 +755,8 @@ static trm_status_of status_of(trm_master *self, const trm_progress *progress)
                            .end = self->turn.life >= TRM_LIFE_END ? &self->end : NULL};
 }
 
-/* The record says how the job has ended before any rank is told: should this master die, another one says it.
- */
+/* Writes the final status before notifying any rank, so that if this master dies, another one can announce
+ * the end. */
 static bool end_step(trm_master *self, uint64_t *wake_ns)
 {
     bool any = false, over = false;
@@ -833,7 +834,7 @@ bool trm_master_ended(const trm_master *self, trm_end *end)
     return true;
 }
 
-/* ---- What others ask -------------------------------------------------------------------------------- */
+/* ---- Queries ---------------------------------------------------------------------------------------- */
 
 bool trm_master_rank_lives(const trm_master *self, uint32_t rank)
 {

@@ -8,32 +8,31 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FRAME_MAX 4096u      /* runs in one OUTPUTS */
-#define TELL_RANK_US 10u     /* of silence for each rank between two OUTPUTS: many are told more at once */
-#define REFS_MAX 4096u       /* of a LOST or a MOVE command */
-#define LOOK_STEP_MAX 32768u /* runs that are looked at in one step for what lost ranks had */
-#define RECOVER_SILENT_MS 60000u /* nothing of any store from a rank that is to take some over */
-#define STORE_BUCKETS                                                                                        \
-    4096u /* a power of 2: a launch that goes on may have as many stores as ranks were before it */
+#define FRAME_MAX 4096u          /* runs in one OUTPUTS */
+#define TELL_RANK_US 10u         /* pause per rank between OUTPUTS, so large jobs batch more */
+#define REFS_MAX 4096u           /* runs per LOST or MOVE command */
+#define LOOK_STEP_MAX 32768u     /* tasks checked per step for runs of lost ranks */
+#define RECOVER_SILENT_MS 60000u /* timeout for a silent rank that is taking over stores */
+#define STORE_BUCKETS 4096u      /* a power of 2; a resume may have one store per earlier rank */
 
 struct trm_left_store {
     struct trm_left_store *next, *previous;
     struct trm_left_store *next_hashed; /* in its bucket */
-    uint64_t epoch;                     /* of its member */
-    uint32_t rank;                      /* … */
+    uint64_t epoch;                     /* epoch of the store's owner */
+    uint32_t rank;                      /* rank of the store's owner */
     uint32_t adopter;                   /* TRM_RANK_NONE: nobody yet */
     bool sent;
-    bool late;           /* a run is looked for in it since then: it may have been told before */
-    bool gone;           /* what is left in it is read by nobody there: from copies, or made again */
-    trm_task_list tasks; /* TRM_SOFT_RECOVERED */
+    bool late;           /* a run was added after RECOVER; its reply may have been missed */
+    bool gone;           /* the remaining runs are lost: use replicas or recompute */
+    trm_task_list tasks; /* tasks in state TRM_SOFT_RECOVERED */
     char host[TRM_HOST_NAME_BYTES];
     char path[TRM_STORE_PATH_BYTES];
 };
 
 typedef struct change { /* to be proposed */
     uint32_t task;
-    uint32_t rank;   /* that has it from now on; TRM_RANK_NONE: it is lost */
-    bool is_replica; /* … a copy of it */
+    uint32_t rank;   /* the run's new owner; TRM_RANK_NONE: the run is lost */
+    bool is_replica; /* the new owner holds a replica */
 } change;
 
 struct trm_outputs {
@@ -43,17 +42,18 @@ struct trm_outputs {
     trm_ranks *ranks;
     trm_tasks *tasks;
     trm_replicas *replicas;
-    uint32_t *list; /* tasks whose runs are to be told, in order */
+    uint32_t *list; /* tasks whose runs are announced, in order */
     size_t count, room;
-    size_t *told;    /* by rank: how much of the list */
-    bool due;        /* some rank has not been told all of it */
-    uint64_t due_ns; /* not before */
+    size_t *told;    /* per rank: entries of `list` sent so far */
+    bool due;        /* some rank has not been sent the whole list */
+    uint64_t due_ns; /* earliest time for the next OUTPUTS */
     trm_left_store *stores;
     trm_left_store *bucket[STORE_BUCKETS]; /* by epoch and path */
-    uint64_t *heard_ns;          /* by rank: when it was asked for a store, or said something of one:
-                                    it takes one after the other over, and a large one may take long */
-    trm_task_link *links;        /* for the lists of stores; NULL: none has had any */
-    uint32_t look_at, look_left; /* tasks whose runs are looked at: the next one, and how many */
+    /* time of the last RECOVER or RECOVERED; per rank, because a rank takes over one store at a time, and a
+     * large one is slow */
+    uint64_t *heard_ns;
+    trm_task_link *links;        /* for the stores' task lists; NULL until needed */
+    uint32_t look_at, look_left; /* scan for unreachable runs: next task, tasks left */
     change *changes;
     uint32_t changes_count, changes_room;
     uint64_t replicas_used;
@@ -64,7 +64,7 @@ static const trm_table_task *known(const trm_outputs *self, uint32_t task)
     return &self->turn->job->task[task];
 }
 
-/* It has left a run, or would. */
+/* Whether the task's output is a run. */
 static bool has_run(const trm_outputs *self, uint32_t task)
 {
     const trm_stages *stages = &self->turn->job->stages;
@@ -106,7 +106,7 @@ static bool room_for_one(void **items, size_t *room, size_t count, size_t item_b
     return true;
 }
 
-/* ---- Telling ------------------------------------------------------------------------------------ */
+/* ---- Announcing run locations ------------------------------------------------------------------- */
 
 static void tell(trm_outputs *self, uint32_t task)
 {
@@ -118,18 +118,18 @@ static void tell(trm_outputs *self, uint32_t task)
     self->due = true;
 }
 
-/* What is not live any more is left out: it will be told when it is. */
+/* Skips a run that is no longer live. It is announced when it is live again. */
 static void put_output(const trm_outputs *self, uint32_t number, trm_writer *frame)
 {
     const trm_table_task *task = known(self, number);
-    /* What is empty is nowhere, and may be from a launch with more ranks. */
+    /* An empty run has no location, and its rank may come from a launch with more ranks. */
     trm_output_at output = {
         .task = number, .attempt = task->attempt, .rank = task->empty ? 0 : task->rank, .empty = task->empty};
     if (is_live(self, number))
         trm_output_at_encode(&output, frame);
 }
 
-/* A frame of what comes after `at`; returns where the next begins. */
+/* Builds an OUTPUTS frame from list[at] on. Returns the index where the next frame begins. */
 static size_t compose(trm_outputs *self, size_t at)
 {
     size_t end = self->count - at > FRAME_MAX ? at + FRAME_MAX : self->count;
@@ -139,17 +139,17 @@ static size_t compose(trm_outputs *self, size_t at)
     return end;
 }
 
-/* To that rank alone: all may miss the run that has moved, and each would be told what all others are. One
- * that finds no room is missed again. */
+/* Sends a moved run's location to this rank only. Every rank may complain about the run, and a broadcast per
+ * complaint would repeat it to all. If the send queue is full, the rank will complain again. */
 static void tell_one(trm_outputs *self, uint32_t task, uint32_t rank)
 {
     if (!trm_outputs_are_told(self, rank) || trm_ranks_at(self->ranks, rank)->setup_due)
-        return; /* it is coming */
+        return; /* tell_all will send it */
     put_output(self, task, trm_ranks_frame(self->ranks, TRM_WIRE_OUTPUTS));
     trm_ranks_send(self->ranks, rank);
 }
 
-/* Ranks are at the same place as a rule: a frame is composed once. */
+/* Ranks are usually at the same position in the list, so one frame serves many. */
 static bool tell_all(trm_outputs *self, uint64_t *wake_ns)
 {
     bool any = false, left = false;
@@ -221,14 +221,14 @@ static void lose(trm_outputs *self, uint32_t task)
                      trm_stages_number(&self->turn->job->stages, task), TRM_TASK_RETURNS_MAX + 1);
 }
 
-/* The copy on that rank takes its place. */
+/* Replaces the run with its replica on `rank`. */
 static void move(trm_outputs *self, uint32_t task, uint32_t rank)
 {
     self->replicas_used++;
     propose(self, task, rank, true);
 }
 
-/* One command for those that follow each other and go to the same rank. */
+/* Proposes one command for consecutive changes with the same new owner. Returns the index after them. */
 static uint32_t propose_some(trm_outputs *self, uint32_t at)
 {
     const change *first = &self->changes[at];
@@ -261,7 +261,8 @@ static bool changes_step(trm_outputs *self)
     return any;
 }
 
-/* All that ranks and launches have left behind, once for all of them, some tasks in a step. */
+/* Schedules one scan of all tasks for runs left by lost ranks and earlier launches. The scan is spread over
+ * several steps. */
 static void look_again(trm_outputs *self)
 {
     self->look_left = self->turn->job->parts_begin;
@@ -277,31 +278,32 @@ void trm_outputs_lost(trm_outputs *self, const trm_output_ref *ref)
         return;
     trm_tasks_keep_from(self->tasks, ref->task, TRM_RANK_NONE);
     trm_tasks_queue(self->tasks, ref->task, true);
-    look_again(self); /* what it was made of may be wanted again */
+    look_again(self); /* the task's inputs may be needed again */
 }
 
-/* ---- Complaints --------------------------------------------------------------------------------------- */
+/* ---- Reports of unreadable runs ---------------------------------------------------------------------- */
 
 void trm_outputs_complaint(trm_outputs *self, uint32_t from, const trm_output_at *at)
 {
     uint32_t task = at->task, ranks = self->turn->config->ranks;
     if (!has_run(self, task) || !is_live(self, task) || !is_idle(self, task) || known(self, task)->empty)
-        return; /* that is known, and what is to be done is being done */
+        return; /* already known and being handled */
     uint32_t has_it = known(self, task)->rank;
     const trm_rank *rank = has_it < ranks ? trm_ranks_at(self->ranks, has_it) : NULL;
     if (rank && (rank->state == TRM_RANK_ABSENT || trm_rank_has_left(rank)))
-        return; /* it may come; if not, its neighbours are asked for what it had */
+        return; /* the owner may still come; else its store is taken over */
     if (known(self, task)->attempt != at->attempt || has_it != at->rank) {
-        tell_one(self, task, from); /* it is elsewhere by now */
+        tell_one(self, task, from); /* the run has moved */
         return;
     }
     if (!is_of_use(self, task))
         return;
     trm_debug("rank %u cannot read the output of task %u on rank %u", from, task, at->rank);
     uint32_t holder = trm_replicas_holder(self->replicas, task);
-    if (holder != TRM_RANK_NONE && trm_tasks_lost(self->tasks, task)) /* it may be wrong, and so bounded */
+    /* counts as a loss, to bound retries on bad replicas */
+    if (holder != TRM_RANK_NONE && trm_tasks_lost(self->tasks, task))
         move(self, task, holder);
-    else if (!trm_replicas_may_come(self->replicas)) /* if none comes, it is said again */
+    else if (!trm_replicas_may_come(self->replicas)) /* otherwise wait: the rank will complain again */
         lose(self, task);
 }
 
@@ -348,7 +350,7 @@ static void store_free(trm_outputs *self, trm_left_store *gone)
     free(gone);
 }
 
-/* The task's run is to be taken over from there. False: no memory. */
+/* Adds the task's run to those to take over from `store`. False: no memory. */
 static bool store_put(trm_outputs *self, trm_left_store *store, uint32_t task)
 {
     if (!self->links)
@@ -367,13 +369,13 @@ static uint32_t store_take(trm_outputs *self, trm_left_store *store, uint32_t ta
     return task;
 }
 
-/* The rank is back, and so are its runs. */
+/* Whether the store's owner is back and serves its runs again. */
 static bool is_back(const trm_outputs *self, const trm_left_store *store)
 {
     return store->epoch == self->turn->epoch && trm_rank_serves(trm_ranks_at(self->ranks, store->rank));
 }
 
-/* What there are copies of is read from those, what nobody has a copy of is made again. */
+/* Gives up on the store's remaining runs: uses replicas where they exist, and recomputes the rest. */
 static void give_up(trm_outputs *self, trm_left_store *store)
 {
     while (store->tasks.count && is_back(self, store))
@@ -393,7 +395,7 @@ static void give_up(trm_outputs *self, trm_left_store *store)
     }
 }
 
-/* Copies may be told that are not known yet: from ranks, or from stores that are being taken over. */
+/* Whether unknown replicas may still be reported, by ranks or from stores that are being taken over. */
 static bool replicas_may_come(const trm_outputs *self)
 {
     for (const trm_left_store *at = self->stores; at && trm_replicas_exist(self->replicas); at = at->next)
@@ -402,7 +404,8 @@ static bool replicas_may_come(const trm_outputs *self)
     return trm_replicas_may_come(self->replicas);
 }
 
-/* What nobody has told to have there is gone. False: a copy may be told yet. */
+/* Treats the runs that were not found in the store as lost. False: postponed, because a replica may still be
+ * reported. */
 static bool store_gone(trm_outputs *self, trm_left_store *store)
 {
     store->gone = true;
@@ -412,7 +415,7 @@ static bool store_gone(trm_outputs *self, trm_left_store *store)
     return true;
 }
 
-/* ---- Begin and end ------------------------------------------------------------------------------------ */
+/* ---- Creation and destruction ------------------------------------------------------------------------ */
 
 trm_status trm_outputs_create(trm_outputs **out, const trm_turn *turn, trm_events *events,
                               trm_proposals *proposals, trm_ranks *ranks, trm_err *err)
@@ -465,7 +468,7 @@ trm_status trm_outputs_begin(trm_outputs *self, trm_tasks *tasks, trm_replicas *
         tell(self, i);
         trm_replicas_want(replicas, i);
     }
-    look_again(self); /* for what ranks had that were gone before, and launches */
+    look_again(self); /* for runs of ranks already lost, and of earlier launches */
     return TRM_OK;
 }
 
@@ -475,7 +478,7 @@ bool trm_outputs_grow(trm_outputs *self)
         self->links ? realloc(self->links, self->turn->job->parts_begin * sizeof *links) : NULL;
     bool grown = links || !self->links;
     self->links = links ? links : self->links;
-    look_again(self); /* a driver may ask for what nobody has wanted for long */
+    look_again(self); /* a driver may ask for runs that were long unneeded */
     return grown;
 }
 
@@ -497,8 +500,7 @@ static bool take_over(trm_outputs *self, uint32_t task, uint32_t rank)
     return store_put(self, store, task);
 }
 
-/* A run that is out of reach, since its rank or its launch is gone, is to be taken over, if anybody wants it.
- * False: no memory. */
+/* Schedules the takeover of a run that is still needed but whose rank or launch is gone. False: no memory. */
 static bool look_at(trm_outputs *self, uint32_t task)
 {
     const trm_table_task *at = known(self, task);
@@ -514,7 +516,7 @@ static bool look_at(trm_outputs *self, uint32_t task)
         store_of(self, at->epoch, at->rank, known_where ? member->host : "an unknown host",
                  known_where ? member->run_store : "");
     if (store && !known_where)
-        store->gone = true; /* nobody wanted what was there for long; there may be copies of it */
+        store->gone = true; /* a long-unneeded, forgotten store; replicas may exist */
     return store_put(self, store, task);
 }
 
@@ -533,7 +535,7 @@ static bool look_step(trm_outputs *self, uint64_t *wake_ns)
     return any;
 }
 
-/* It was told while its rank was there; by now that may be gone. */
+/* The rank may have left since it reported the run. */
 void trm_outputs_committed(trm_outputs *self, uint32_t task, uint32_t rank)
 {
     tell(self, task);
@@ -558,10 +560,10 @@ void trm_outputs_adopted(trm_outputs *self, uint32_t rank, const trm_output_ref 
         trm_ranks_all_want(self->ranks); /* for the next stage */
 }
 
-/* ---- Who takes them over ---------------------------------------------------------------------------- */
+/* ---- Choosing the rank that takes over a store ------------------------------------------------------ */
 
-/* Scratch may lie where all hosts see it: a rank elsewhere that does not see what an earlier launch has left
- * says so at once. They are shared out. */
+/* Picks a rank on another host for a store of an earlier launch, because scratch may be shared. A rank that
+ * cannot see the store says so at once. Spreads the stores over the ranks. */
 static uint32_t adopter_elsewhere(const trm_outputs *self, const trm_left_store *store)
 {
     uint32_t ranks = self->turn->config->ranks;
@@ -572,8 +574,8 @@ static uint32_t adopter_elsewhere(const trm_outputs *self, const trm_left_store 
     return TRM_RANK_NONE;
 }
 
-/* The first rank of the store's host, which is often the one that leads; TRM_RANK_NONE: none. `may_come`:
- * there may be one later. */
+/* Prefers the lowest responding rank on the store's host, which is often the leader. TRM_RANK_NONE: no rank
+ * can take over. *may_come: a suitable rank may still register. */
 static uint32_t adopter_for(trm_outputs *self, const trm_left_store *store, bool *may_come)
 {
     uint32_t first = TRM_RANK_NONE, at = trm_ranks_on_host(self->ranks, store->host);
@@ -597,7 +599,8 @@ static void send_recover(trm_outputs *self, trm_left_store *store)
     self->heard_ns[store->adopter] = self->turn->now_ns;
 }
 
-/* Whether there is somebody who is asked, or will be. *done: there is nobody, and nobody will come. */
+/* Chooses an adopter if needed, and returns whether the store has one. *done: there is none, and none will
+ * come. */
 static bool find_adopter(trm_outputs *self, trm_left_store *store, bool *done)
 {
     bool may_come;
@@ -612,8 +615,8 @@ static bool find_adopter(trm_outputs *self, trm_left_store *store, bool *done)
     return store->adopter != TRM_RANK_NONE;
 }
 
-/* Whether it is done with. `unheard`: copies may be told yet, as found out once for all stores of a step,
- * which may be as many as ranks; UINT8_MAX: not yet. */
+/* Returns whether the store is finished. *unheard caches replicas_may_come for one step, because there may be
+ * as many stores as ranks; UINT8_MAX: not computed yet. */
 static bool store_step(trm_outputs *self, trm_left_store *store, uint8_t *unheard)
 {
     bool done = false;
@@ -638,7 +641,7 @@ static bool store_step(trm_outputs *self, trm_left_store *store, uint8_t *unhear
            store_gone(self, store);
 }
 
-/* Paths of several hosts may be the same. */
+/* Matches the adopter too, because stores on different hosts may have the same path. */
 trm_left_store *trm_outputs_store(trm_outputs *self, uint32_t from, const trm_store *what)
 {
     trm_left_store *at = *bucket_of(self, what->epoch, what->path);
@@ -664,7 +667,7 @@ void trm_outputs_found(trm_outputs *self, trm_left_store *store, uint32_t from, 
 void trm_outputs_store_done(trm_outputs *self, trm_left_store *store)
 {
     if (store->late && store->tasks.count)
-        store->sent = false; /* once more */
+        store->sent = false; /* send RECOVER again */
     else if (store->sent && store_gone(self, store))
         store_free(self, store);
 }

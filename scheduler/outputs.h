@@ -16,33 +16,35 @@
 typedef struct trm_outputs trm_outputs;
 typedef struct trm_left_store trm_left_store; /* a store whose runs are being taken over */
 
-/* Before EPOCH is applied, which forgets ranks of earlier launches whose runs do not count: all that they
- * have left is to be taken over, and so removed. Borrows the others. TRM_ENOMEM. */
+/* Call before EPOCH is applied. EPOCH forgets the ranks of earlier launches whose runs no longer count, but
+ * their stores must still be taken over so that they get removed. Borrows the other modules. TRM_ENOMEM. */
 trm_status trm_outputs_create(trm_outputs **out, const trm_turn *turn, trm_events *events,
                               trm_proposals *proposals, trm_ranks *ranks, trm_err *err);
 void trm_outputs_destroy(trm_outputs *self); /* NULL is fine */
-/* turn->job begins. TRM_ENOMEM. */
+/* Call when turn->job begins. TRM_ENOMEM. */
 trm_status trm_outputs_begin(trm_outputs *self, trm_tasks *tasks, trm_replicas *replicas, trm_err *err);
 
-/* A rank cannot read a run that it was told of. */
+/* Handles a rank's report that it cannot read an announced run. */
 void trm_outputs_complaint(trm_outputs *self, uint32_t from, const trm_output_at *at);
-/* A rank has taken over the runs of a store, or some of them: which store that is, NULL if it was not asked
- * to; each run; and that it was the last. */
+/* These handle RECOVERED, which lists runs that a rank has taken over. trm_outputs_store finds the store
+ * (NULL if the rank was not asked to take it over). Call trm_outputs_found for each run, and
+ * trm_outputs_store_done after the last. */
 trm_left_store *trm_outputs_store(trm_outputs *self, uint32_t from, const trm_store *what);
 void trm_outputs_found(trm_outputs *self, trm_left_store *store, uint32_t from, const trm_output_at *at);
 void trm_outputs_store_done(trm_outputs *self, trm_left_store *store);
 
-/* The table says that the task's run is on this rank. */
+/* Call when the table has recorded that the task's run is on `rank`. */
 void trm_outputs_committed(trm_outputs *self, uint32_t task, uint32_t rank);
 void trm_outputs_adopted(trm_outputs *self, uint32_t rank, const trm_output_ref *ref, bool accepted);
-/* The job has got more stages; false: no memory. */
+/* Call after stages were added. False: no memory. */
 bool trm_outputs_grow(trm_outputs *self);
 void trm_outputs_lost(trm_outputs *self, const trm_output_ref *ref);
 
 void trm_outputs_rank_left(trm_outputs *self, uint32_t rank);
 void trm_outputs_tell_again(trm_outputs *self, uint32_t rank);
-bool trm_outputs_are_told(const trm_outputs *self, uint32_t rank); /* all of them */
-/* Whether it is known where the runs are: none is looked for. */
+/* the rank has been sent all run locations */
+bool trm_outputs_are_told(const trm_outputs *self, uint32_t rank);
+/* Whether all run locations are known, with no scan or takeover pending. */
 bool trm_outputs_are_settled(const trm_outputs *self);
 uint64_t trm_outputs_replicas_used(const trm_outputs *self);
 bool trm_outputs_step(trm_outputs *self, uint64_t *wake_ns);

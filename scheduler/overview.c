@@ -1,7 +1,7 @@
 #include "scheduler/overview.h"
 
-/* The first stage that the job cannot do without, and that has tasks to do: one that leaves parts at the
- * latest, or the driver. There is one until all parts are there. */
+/* The first stage that is still needed and has unfinished tasks: at the latest, one that writes parts or the
+ * driver. Such a stage exists until all parts are committed. */
 static uint32_t stage_now(const trm_table_job *job)
 {
     uint32_t stage = 0;
@@ -28,8 +28,8 @@ const char *trm_overview_phase(const trm_turn *turn)
                                       : "sampling";
 }
 
-/* What a rank said last is of maps that are committed by now, if none runs there. Those of a data set read
- * nothing of the input. */
+/* Whether the rank is mapping input files (not a data set). If not, its last pulse describes maps that have
+ * since been committed. */
 static bool is_mapping(const trm_turn *turn, const trm_attempts *attempts, uint32_t rank)
 {
     const trm_stages *stages = &turn->job->stages;
@@ -40,7 +40,7 @@ static bool is_mapping(const trm_turn *turn, const trm_attempts *attempts, uint3
     return false;
 }
 
-/* The first stage that the driver has asked for last; 0: there is no driver. */
+/* The first of the stages that the driver added most recently; 0 if there is no driver. */
 static uint32_t first_asked(const trm_table_job *job)
 {
     uint32_t stage = job->stages.count;
@@ -74,7 +74,7 @@ static bool is_of(const trm_table_job *job, uint32_t stage, const trm_working *w
     return own.kind == work->kind && own.job == work->job && own.call == work->call;
 }
 
-/* As people count them: the maps of a job are one, however many sources it has. They lie side by side. */
+/* Counts stages as users do: a job's map stages, one per source and all adjacent, count as one. */
 static void count_stages(const trm_table_job *job, trm_progress *out)
 {
     bool is_done = false;
@@ -90,7 +90,7 @@ static void count_stages(const trm_table_job *job, trm_progress *out)
     out->stages_done += is_done;
 }
 
-/* `stage` is worked on. */
+/* Lists `stage` as in progress. */
 static void add_working(const trm_table_job *job, uint32_t stage, trm_progress *out)
 {
     uint32_t i = 0;
@@ -104,7 +104,7 @@ static void put_working(const trm_turn *turn, const trm_tasks *tasks, trm_progre
 {
     const trm_table_job *job = turn->job;
     trm_table_stage output = trm_table_output(job);
-    uint32_t files = turn->config->submission->plan.tasks; /* tasks that read some */
+    uint32_t files = turn->config->submission->plan.tasks; /* tasks that read input files */
     if (!trm_turn_runs(turn) || !tasks || output.committed == output.tasks)
         return;
     add_working(job, stage_now(job), out);

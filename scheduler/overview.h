@@ -7,7 +7,7 @@
 #include "scheduler/tasks.h"
 
 const char *trm_overview_phase(const trm_turn *turn);
-/* There is a job. `tasks`, `attempts`: NULL: it has not begun under this master. */
+/* Requires a job. `tasks` and `attempts` are NULL if the job has not begun under this master. */
 void trm_overview_add_job(const trm_turn *turn, const trm_ranks *ranks, const trm_tasks *tasks,
                           const trm_attempts *attempts, trm_progress *out);
 

@@ -10,9 +10,9 @@
 
 #define MANIFEST_VERSION 1u
 
-/* ---- Parts into place ------------------------------------------------------------------------------- */
+/* ---- Renaming parts --------------------------------------------------------------------------------- */
 
-/* It is not where it was written: then it has been put into place before. */
+/* Checks that an already renamed part exists at `path` with the expected size. */
 static trm_status check_in_place(trm_fs *fs, const char *path, uint64_t bytes, trm_err *err)
 {
     trm_file *file;
@@ -83,7 +83,7 @@ static trm_status make_output(trm_rename_parts *self, uint32_t output)
     trm_status status = output_path(&self->outputs, output, self->output_dir, path, &self->err);
     if (status == TRM_OK)
         status = self->fs->ops->make_dir(self->fs, path, TRM_FS_SHARED, &self->err);
-    if (status == TRM_OK || status == TRM_AGAIN) /* whoever has made it may have died before it was durable */
+    if (status == TRM_OK || status == TRM_AGAIN) /* its creator may have died before syncing */
         status = self->fs->ops->sync_dir(self->fs, self->output_dir, &self->err);
     return status;
 }
@@ -138,7 +138,8 @@ static void rename_all(trm_work *work)
         at += self->status == TRM_OK;
         __atomic_fetch_add(&self->moved, 1, __ATOMIC_RELAXED);
     }
-    /* Also for those that were found in place: whoever renamed them may have died before this. */
+    /* Sync even for parts that were already in place: the process that renamed them may have died before
+     * syncing. */
     trm_status synced = files ? sync_outputs(self, &err) : TRM_OK;
     if (synced == TRM_OK) {
         self->done = at;
@@ -167,7 +168,7 @@ trm_rename_parts *trm_rename_parts_create(trm_fs *fs, const char *output_dir, co
     return self;
 }
 
-/* ---- Room for them --------------------------------------------------------------------------------- */
+/* ---- Moving an old result away --------------------------------------------------------------------- */
 
 static void run_room(trm_work *work)
 {
@@ -202,7 +203,8 @@ static bool is_meant(const trm_write_manifest *self, uint32_t of, uint32_t outpu
     return (of == ALL_OUTPUTS || of == output) && file->bytes && output < self->outputs.count;
 }
 
-/* Of one output, or of all, with their directories. */
+/* Lists the files of output `of`. With ALL_OUTPUTS, lists all files and includes their directories in the
+ * names. */
 static void put_files(const trm_write_manifest *self, uint32_t of, trm_json *json)
 {
     char dir[TRM_FS_PATH_BYTES_MAX], path[TRM_FS_PATH_BYTES_MAX];
@@ -217,7 +219,7 @@ static void put_files(const trm_write_manifest *self, uint32_t of, trm_json *jso
                           path) != TRM_OK)
                 continue;
             trm_json_object(json, NULL);
-            trm_json_string(json, "name", path + 1); /* behind the '/' */
+            trm_json_string(json, "name", path + 1); /* skip the '/' */
             trm_json_u64(json, "records", file->records);
             trm_json_u64(json, "bytes", file->bytes);
             trm_json_crc(json, "crc32c", file->crc);
@@ -317,7 +319,8 @@ static trm_status manifest_path(trm_write_manifest *self, const char *dir, char 
     return trm_err_set(&self->err, TRM_EOUTPUT, "the path of the output is too long: %s", self->output_dir);
 }
 
-/* Whoever reads one of them sees that it is whole. An output may have no part, and then no directory yet. */
+/* Writes a manifest for each named output, so that its readers can tell it is complete. An output without
+ * parts may have no directory yet. */
 static trm_status write_output_manifests(trm_write_manifest *self)
 {
     char dir[TRM_FS_PATH_BYTES_MAX], path[TRM_FS_PATH_BYTES_MAX];

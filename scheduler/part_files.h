@@ -16,17 +16,17 @@
 /* The parts of one task. */
 typedef struct trm_committed_part {
     uint32_t task, epoch, attempt;
-    bool empty; /* all of them */
+    bool empty; /* all its parts are empty */
     uint64_t bytes[TRM_OUTPUTS_MAX];
 } trm_committed_part;
 
-/* Where the outputs of a program are: a directory below the output's own for each that has a name. */
+/* The locations of a program's outputs: each named output has a subdirectory of the output directory. */
 typedef struct trm_output_names {
     uint32_t count;
     char name[TRM_OUTPUTS_MAX][TRM_OUTPUT_NAME_BYTES];
     struct {
-        uint32_t first, count; /* of those that leave parts */
-    } tasks[TRM_OUTPUTS_MAX];  /* of the job whose output it is */
+        uint32_t first, count; /* numbered among the tasks that write parts */
+    } tasks[TRM_OUTPUTS_MAX];  /* tasks of the job that writes each output */
 } trm_output_names;
 
 /* Renames parts and makes that durable with one sync of the directory. */
@@ -36,9 +36,9 @@ typedef struct trm_rename_parts {
     const char *output_dir;
     trm_output_names outputs;
     trm_pack pack;
-    uint64_t moved; /* atomic: parts that were looked at so far */
-    /* Results. The first `done` are in place, durably; if not all are, `status` and `err` say why.
-     * TRM_EOUTPUT: somebody has changed a part. */
+    uint64_t moved; /* atomic: parts processed so far */
+    /* Results. The first `done` entries are durably in place; if that is not all, `status` and `err` say why.
+     * TRM_EOUTPUT: a part was modified externally. */
     uint32_t done;
     trm_status status;
     trm_err err;
@@ -46,7 +46,8 @@ typedef struct trm_rename_parts {
     trm_committed_part part[];
 } trm_rename_parts;
 
-/* With room for `room` parts, which the caller fills in; borrows fs and output_dir. NULL: no memory. */
+/* Allocates space for `room` parts, which the caller fills in. Borrows fs and output_dir. Returns NULL if out
+ * of memory. */
 trm_rename_parts *trm_rename_parts_create(trm_fs *fs, const char *output_dir, const trm_metadata *metadata,
                                           const trm_stages *stages, trm_pack pack, uint32_t room);
 
@@ -56,7 +57,7 @@ typedef struct trm_make_room {
     trm_fs *fs;
     const char *output_dir;
     trm_metadata metadata; /* of the new job */
-    uint64_t moved;        /* names so far: atomic, while it runs */
+    uint64_t moved;        /* atomic: directory entries processed so far */
     trm_status status;     /* result */
     trm_err err;
 } trm_make_room;
@@ -64,33 +65,33 @@ typedef struct trm_make_room {
 /* Borrows fs and output_dir. NULL: no memory. */
 trm_make_room *trm_make_room_create(trm_fs *fs, const char *output_dir, const trm_metadata *metadata);
 
-/* Writes _SUCCESS, whole and durable. */
+/* Writes _SUCCESS atomically and durably. */
 typedef struct trm_write_manifest {
     trm_work work;
     trm_fs *fs;
     const char *output_dir;
-    /* Only if there is none: a launch that was to clear the output may have died when the manifest, the first
-     * to go, was gone. */
+    /* Write the manifest only if it is missing: a launch that was clearing the output removes it first, and
+     * may have died right after. */
     bool restore;
-    bool check; /* that all parts are still in place: some are of earlier launches */
+    bool check; /* verify all parts: some are from earlier launches */
     trm_identity identity;
     trm_metadata metadata;
     trm_output_names outputs;
     trm_counters counters;
     trm_exact_total totals[TRM_TOTALS_MAX];
     uint32_t tasks;
-    trm_output_file *part; /* of task i: [i * outputs.count, …) */
-    uint64_t moved;        /* atomic: parts that were looked at so far */
+    trm_output_file *part; /* task i's parts start at i * outputs.count */
+    uint64_t moved;        /* atomic: parts checked so far */
     trm_status status;     /* result */
     trm_err err;
 } trm_write_manifest;
 
-/* Of `job`, whose parts are copied; borrows fs and output_dir. NULL: no memory. The caller sets `restore` and
- * `check`. */
+/* Copies the part list of `job`; borrows fs and output_dir. Returns NULL if out of memory. The caller sets
+ * `restore` and `check`. */
 trm_write_manifest *trm_write_manifest_create(trm_fs *fs, const char *output_dir, const trm_table_job *job,
                                               const trm_metadata *metadata);
 
-/* "counters": {…}, as in the manifest: those of the job itself behind the others. */
+/* Writes "counters": {…} as in the manifest: the built-in counters, then the job's own. */
 void trm_counters_put_json(const trm_counters *self, const trm_exact_total *totals,
                            const trm_metadata *metadata, trm_json *json);
 

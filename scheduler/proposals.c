@@ -8,8 +8,8 @@
 
 #define COMMIT_BYTES 65536u /* a COMMIT of this size does not wait for the one before */
 #define COMMIT_ITEMS_MAX 8192u
-#define WAITING_BYTES_MAX (4u << 20) /* of commands that the log has not taken: then no new orders */
-#define LOG_FULL_AGAIN_MS 100u       /* until a full log is asked again */
+#define WAITING_BYTES_MAX (4u << 20) /* no new orders while more than this is queued */
+#define LOG_FULL_AGAIN_MS 100u       /* retry interval while the log is full */
 
 typedef struct command {
     struct command *next;
@@ -24,12 +24,12 @@ struct trm_proposals {
     trm_replog *log;
     command *first, **last;
     size_t waiting_bytes;
-    uint64_t commit_index; /* of the last COMMIT that the log took; 0: none is undecided */
-    bool full;             /* the log's disk; it has been said */
-    bool failed;           /* the log cannot be followed any more, or not be written */
-    trm_writer commit;     /* being gathered */
+    uint64_t commit_index; /* of the last proposed COMMIT; 0: none is pending */
+    bool full;             /* the log's disk is full (already reported) */
+    bool failed;           /* the log can no longer be applied or written */
+    trm_writer commit;     /* the COMMIT batch being built */
     uint32_t commit_items, commit_previous;
-    trm_writer composed; /* one command */
+    trm_writer composed; /* the command being built */
 };
 
 trm_status trm_proposals_create(trm_proposals **out, const trm_turn *turn, trm_replica *replica, trm_err *err)
@@ -59,7 +59,7 @@ void trm_proposals_destroy(trm_proposals *self)
     free(self);
 }
 
-/* After this the table is not what the log says. */
+/* Ends this master: the table no longer matches the log. */
 static void fail(trm_proposals *self, trm_status status, const char *why)
 {
     self->failed = true;
@@ -127,7 +127,7 @@ static void watch_health(trm_proposals *self, uint64_t *wake_ns)
     bool full = log.health == TRM_ENOSPACE;
     if (full)
         trm_wake_at(wake_ns, trm_turn_in(self->turn, LOG_FULL_AGAIN_MS));
-    if (full && !self->full) /* also with --quiet: it waits until somebody makes room */
+    if (full && !self->full) /* even with --quiet: the user must free space */
         trm_error("the job is waiting for disk space for its log: %s", log.why);
     else if (!full && self->full && log.health == TRM_OK)
         trm_info("there is space for the job's log again; continuing");
@@ -138,7 +138,7 @@ static void watch_health(trm_proposals *self, uint64_t *wake_ns)
         trm_turn_end(self->turn, TRM_ENDING_DEPOSED, TRM_EFENCED, "another rank is the leader");
 }
 
-/* Whoever does not lead any more learns it before it is given what others have committed since. */
+/* Checks leadership first, so that a deposed master does not apply commands that later leaders committed. */
 bool trm_proposals_step(trm_proposals *self, uint64_t *wake_ns)
 {
     if (self->failed)
@@ -155,7 +155,7 @@ bool trm_proposals_step(trm_proposals *self, uint64_t *wake_ns)
     return any;
 }
 
-/* False: it is to be asked again later, or never. */
+/* Returns false if the log refused the command, temporarily or permanently. */
 static bool propose(trm_proposals *self, const command *first, uint64_t *wake_ns)
 {
     uint64_t index;

@@ -17,18 +17,18 @@ trm_status trm_proposals_create(trm_proposals **out, const trm_turn *turn, trm_r
                                 trm_err *err);
 void trm_proposals_destroy(trm_proposals *self); /* NULL is fine */
 
-/* Begins a command; its body is put into what is returned, and then it is ended. Nothing else may be begun
- * between. Without memory for it this master cannot go on. */
+/* Begins a command. Write its body to the returned writer, then call trm_proposals_end before beginning
+ * another. Running out of memory ends this master. */
 trm_writer *trm_proposals_begin(trm_proposals *self, trm_command_type type);
 void trm_proposals_end(trm_proposals *self);
 void trm_proposals_commit(trm_proposals *self, const trm_commit *commit);
 
-/* Moves the log on and applies what is committed; whether anything moved. */
+/* Steps the log and applies committed commands. Returns whether it made progress. */
 bool trm_proposals_step(trm_proposals *self, uint64_t *wake_ns);
-/* Gives the log what it takes; whether that was anything. */
+/* Proposes as many queued commands as the log accepts. Returns whether it accepted any. */
 bool trm_proposals_flush(trm_proposals *self, uint64_t *wake_ns);
-/* The log has to catch up before there is more work. */
+/* Whether the log must catch up before the master issues more work. */
 bool trm_proposals_are_many(const trm_proposals *self);
-bool trm_proposals_are_decided(const trm_proposals *self); /* all of them */
+bool trm_proposals_are_decided(const trm_proposals *self); /* all proposals are committed */
 
 #endif

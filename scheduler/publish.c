@@ -5,13 +5,13 @@
 
 #include <stdlib.h>
 
-#define WAIT_MS 50u      /* parts wait for others so long, so that they share a sync */
-#define SILENT_MS 60000u /* a file system that has not done a batch by then does not answer */
-#define BATCH_MAX 256u   /* files for one sync of the output directory … */
-#define BATCHES_MAX 4u   /* … and so many times at once */
-#define ITEMS_MAX 8192u  /* parts in one batch, with those that have no file */
+#define WAIT_MS 50u      /* parts wait this long to share a sync */
+#define SILENT_MS 60000u /* timeout for file work that makes no progress */
+#define BATCH_MAX 256u   /* files per sync of the output directory */
+#define BATCHES_MAX 4u   /* concurrent batches */
+#define ITEMS_MAX 8192u  /* parts per batch, including those without a file */
 
-/* How long a work is waited for: from when something moved in it last. */
+/* A work item's deadline, which restarts whenever the item makes progress. */
 typedef struct patience {
     uint64_t until_ns, moved;
 } patience;
@@ -19,22 +19,22 @@ typedef struct patience {
 struct trm_publish {
     const trm_turn *turn;
     trm_proposals *proposals;
-    uint32_t *tasks; /* committed, to be put into place */
+    uint32_t *tasks; /* committed, waiting to be published */
     uint32_t at, count, room;
     uint64_t due_ns;
     struct {
         trm_rename_parts *parts; /* NULL: none */
         patience patience;
     } batch[BATCHES_MAX];
-    bool waits;               /* no part is put into place until all are committed … */
-    trm_make_room *make_room; /* … and an old result is moved out of their way; NULL: not */
+    bool waits;               /* hold all parts back: see room_step */
+    trm_make_room *make_room; /* moves an old result away; NULL: not running */
     patience room_patience;
-    trm_write_manifest *manifest; /* on its way; NULL: not */
+    trm_write_manifest *manifest; /* being written; NULL: not running */
     patience manifest_patience;
     bool manifest_begun, done;
 };
 
-/* ---- Making ------------------------------------------------------------------------------------------ */
+/* ---- Creation ---------------------------------------------------------------------------------------- */
 
 trm_status trm_publish_create(trm_publish **out, const trm_turn *turn, trm_proposals *proposals, trm_err *err)
 {
@@ -66,11 +66,10 @@ void trm_publish_destroy(trm_publish *self)
     free(self);
 }
 
-/* ---- What cannot be done ----------------------------------------------------------------------------- */
+/* ---- Failures ---------------------------------------------------------------------------------------- */
 
-/* The mount of this host may be at fault, or its memory: another rank may be able to. A file system that is
- * full, and a part that somebody has changed, are the same for all; what is refused now may be taken later,
- * when the same command is given again. */
+/* If this host's mount or memory may be at fault, lets another rank try. A full file system or a modified
+ * part affects all ranks, so the master gives up; rerunning the command later may succeed. */
 static void cannot(const trm_publish *self, trm_status status, const char *why)
 {
     if (status == TRM_EIO || status == TRM_ELOST || status == TRM_ETIMEOUT)
@@ -86,7 +85,7 @@ static patience begin_to_wait(const trm_publish *self)
     return (patience){.until_ns = trm_turn_in(self->turn, SILENT_MS)};
 }
 
-/* Whether nothing has moved in a work for longer than anybody waits. */
+/* Whether a work item has made no progress for SILENT_MS. If so, ends this master. */
 static bool is_stuck(const trm_publish *self, patience *of, const uint64_t *moved, uint64_t *wake_ns)
 {
     uint64_t now = __atomic_load_n(moved, __ATOMIC_RELAXED);
@@ -120,10 +119,10 @@ void trm_publish_add(trm_publish *self, uint32_t task)
     self->tasks[self->count++] = task;
 }
 
-/* ---- Room --------------------------------------------------------------------------------------------- */
+/* ---- Moving an old result away ----------------------------------------------------------------------- */
 
-/* With --overwrite the old result stays until nothing is missing of the new one. A program of several jobs
- * waits as well, so that it leaves no output of one job if another fails. */
+/* With --overwrite, the old result stays until all new parts are committed. A program of several jobs also
+ * waits, so that no job leaves output if another fails. */
 static bool room_step(trm_publish *self, uint64_t *wake_ns)
 {
     const trm_master_config *config = self->turn->config;
@@ -167,7 +166,7 @@ static void propose_published(trm_publish *self, const trm_rename_parts *batch)
     trm_proposals_end(self->proposals);
 }
 
-/* At most so many files for one sync; parts without a file cost nothing. */
+/* Takes at most BATCH_MAX files for one sync; parts without a file do not count. */
 static trm_rename_parts *take_batch(trm_publish *self)
 {
     const trm_master_config *config = self->turn->config;
@@ -205,7 +204,7 @@ static bool batch_is_due(const trm_publish *self, uint64_t *wake_ns)
     return false;
 }
 
-/* Several at a time, since most of what a rename takes on a shared file system is waiting. */
+/* Runs several batches at once, because a rename on a shared file system is mostly latency. */
 static bool batches_step(trm_publish *self, uint64_t *wake_ns)
 {
     bool any = false;

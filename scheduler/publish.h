@@ -10,18 +10,19 @@
 
 typedef struct trm_publish trm_publish;
 
-/* For turn->job; what is committed and not published is put into place. Borrows both. TRM_ENOMEM. */
+/* Creates the publisher for turn->job and queues its committed but unpublished parts. Borrows turn and
+ * proposals. TRM_ENOMEM. */
 trm_status trm_publish_create(trm_publish **out, const trm_turn *turn, trm_proposals *proposals,
                               trm_err *err);
-/* What is on its way ends without this master: whoever leads next does it again. NULL is fine. */
+/* Detaches work in progress; the next leader repeats it. Accepts NULL. */
 void trm_publish_destroy(trm_publish *self);
 
-void trm_publish_add(trm_publish *self, uint32_t task); /* its parts are committed */
-/* The log says that the job is done, and there may be no _SUCCESS. */
+void trm_publish_add(trm_publish *self, uint32_t task); /* call when the task's parts are committed */
+/* Rewrites _SUCCESS if it is missing although the log says that the job is done. */
 void trm_publish_restore(trm_publish *self);
 bool trm_publish_step(trm_publish *self, uint64_t *wake_ns);
-bool trm_publish_is_idle(const trm_publish *self); /* nothing is to be put into place, or on its way */
+bool trm_publish_is_idle(const trm_publish *self); /* no work is due or in progress */
 bool trm_publish_writes_manifest(const trm_publish *self);
-bool trm_publish_is_done(const trm_publish *self); /* the manifest is there */
+bool trm_publish_is_done(const trm_publish *self); /* the manifest exists */
 
 #endif

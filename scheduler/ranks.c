@@ -8,27 +8,27 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SUSPECTED_MS 1000u        /* five pulses: a rank that another one says is gone, and that is silent */
-#define RESYNC_SILENT_MS 5000u    /* a rank that has not said what it holds is set up again … */
-#define RESYNC_GIVEN_UP_MS 20000u /* … and after that others do its work */
-#define TAKEOVER_MS 500u          /* a master that follows another waits so long for what ranks hold */
-#define LOOK_MS 250u              /* between two looks for silence */
-#define SETUP_STEP_PEERS 131072u  /* named in the SETUPs of a step, but for the last */
-#define PAUSE_MS 100u             /* a rank that refused an order gets no other for so long … */
-#define REFUSALS_MAX 50u          /* … and after so many pauses in a row none any more */
+#define SUSPECTED_MS 1000u        /* five pulses: timeout for a rank reported dead */
+#define RESYNC_SILENT_MS 5000u    /* without RESYNC for this long, resend SETUP */
+#define RESYNC_GIVEN_UP_MS 20000u /* without RESYNC for this long, exclude the rank */
+#define TAKEOVER_MS 500u          /* wait for RESYNCs after a failover */
+#define LOOK_MS 250u              /* interval between checks for silent ranks */
+#define SETUP_STEP_PEERS 131072u  /* soft limit on peer entries in one step's SETUPs */
+#define PAUSE_MS 100u             /* pause in orders after a rank refuses one */
+#define REFUSALS_MAX 50u          /* consecutive pauses that make a rank unfit */
 
 typedef struct rank {
-    trm_rank is;    /* first: what others may read */
+    trm_rank is;    /* the public part; comes first */
     bool dead;      /* its process is gone: it never comes back */
-    bool suspected; /* … says another rank, which may be wrong */
-    bool greeted;   /* it has said HELLO to this master */
+    bool suspected; /* another rank reported it dead, perhaps wrongly */
+    bool greeted;   /* has sent HELLO to this master */
     bool end_due;
-    bool wants; /* tasks: it is in the list */
+    bool wants; /* wants tasks: it is in `wanting` */
     uint8_t news;
     const char *news_why;
     uint64_t heard_ns, setup_ns;
-    uint64_t full_ns;     /* since when there is no room for frames to it; 0: there is */
-    uint32_t failed_task; /* the last of those in a row */
+    uint64_t full_ns;     /* since when sends to it fail; 0: they succeed */
+    uint32_t failed_task; /* the latest of its consecutive failed tasks */
     uint32_t refusals;    /* pauses in a row */
     trm_status unfit;
     char *text; /* why it is unfit */
@@ -41,22 +41,22 @@ struct trm_ranks {
     uint32_t count;
     rank *at;
     trm_ranks_sum sum;
-    uint32_t *host_first; /* by number: a rank of the host; the others follow it */
-    uint32_t *host_table; /* … and by name: 1 + the number, 0 where none is */
+    uint32_t *host_first; /* by host number: head of the host's rank list */
+    uint32_t *host_table; /* hashed by name: host number + 1, or 0 if empty */
     uint32_t host_room;   /* a power of 2, at least twice the ranks */
-    bool is_resynced;     /* what ranks hold is known, or was waited for */
+    bool is_resynced;     /* all ranks have resynced, or the wait timed out */
     bool any_setup_due;
-    uint32_t setup_at; /* where the next step goes on with SETUPs */
+    uint32_t setup_at; /* rank at which the next step resumes sending SETUP */
     uint64_t pulse_ns, look_ns;
     bool all_want;
     uint32_t *wanting, *taken; /* ranks */
     uint32_t wanting_count;
-    uint32_t *news; /* ranks that have some */
+    uint32_t *news; /* ranks with pending events */
     uint32_t news_count;
     trm_writer frame; /* being composed */
 };
 
-/* ---- Making ---------------------------------------------------------------------------------- */
+/* ---- Creation -------------------------------------------------------------------------------- */
 
 trm_status trm_ranks_create(trm_ranks **out, const trm_turn *turn, trm_events *events, trm_err *err)
 {
@@ -114,7 +114,7 @@ const trm_ranks_sum *trm_ranks_sums(const trm_ranks *self)
     return &self->sum;
 }
 
-/* ---- Frames out ------------------------------------------------------------------------------ */
+/* ---- Sending frames -------------------------------------------------------------------------- */
 
 trm_writer *trm_ranks_frame(trm_ranks *self, trm_wire_type type)
 {
@@ -137,7 +137,7 @@ trm_status trm_ranks_send(trm_ranks *self, uint32_t to)
 
 /* ---- Hosts --------------------------------------------------------------------------------------- */
 
-/* Where the host is in the table, or the empty place where it goes. */
+/* Returns the host's slot in the hash table, or the empty slot for inserting it. */
 static uint32_t *host_place(const trm_ranks *self, const char *name)
 {
     for (uint32_t at = trm_crc32c(0, name, strlen(name));; at++) {
@@ -201,10 +201,10 @@ const char *trm_ranks_host(const trm_ranks *self, uint32_t number)
     if (self->at[number].host_name)
         return self->at[number].host_name;
     const trm_member *member = trm_table_member(self->turn->table, self->turn->epoch, number);
-    return member ? member->host : "?"; /* told to a master before */
+    return member ? member->host : "?"; /* registered with an earlier master */
 }
 
-/* ---- Who wants tasks ------------------------------------------------------------------------- */
+/* ---- Ranks that want tasks ------------------------------------------------------------------- */
 
 void trm_ranks_want(trm_ranks *self, uint32_t number)
 {
@@ -241,7 +241,7 @@ uint32_t trm_ranks_take_wanting(trm_ranks *self, const uint32_t **out)
     return count;
 }
 
-/* ---- News ------------------------------------------------------------------------------------- */
+/* ---- Rank events ------------------------------------------------------------------------------ */
 
 static void tell(trm_ranks *self, uint32_t number, unsigned news, const char *why)
 {
@@ -280,9 +280,9 @@ void trm_ranks_note_ready(trm_ranks *self)
             note(self, i, "rank_ready", NULL);
 }
 
-/* ---- Who works ------------------------------------------------------------------------------- */
+/* ---- Rank states and exclusion --------------------------------------------------------------- */
 
-/* A rank is counted by what it is: out before a change of that, and in after it. */
+/* Updates the sums. Call with `by` = UINT32_MAX (-1) before changing a rank, and with 1 afterwards. */
 static void count(trm_ranks *self, const rank *at, uint32_t by)
 {
     self->sum.ready += at->is.state == TRM_RANK_READY ? by : 0;
@@ -309,7 +309,7 @@ void trm_ranks_use_again(trm_ranks *self, uint32_t number, const char *why)
     rank *at = &self->at[number];
     change(self, number, (trm_rank_state)at->is.state, TRM_RANK_IN_USE);
     at->is.failures = 0;
-    /* Others who are idle go first until it has done a task. */
+    /* Other idle ranks take precedence until this one has finished a task. */
     if (at->is.races_lost >= TRM_RANK_RACES_LOST_MAX)
         at->is.races_lost = TRM_RANK_RACES_LOST_MAX - 1;
     trm_info("rank %u on %s is in use again: %s", number, trm_ranks_host(self, number), why);
@@ -317,7 +317,7 @@ void trm_ranks_use_again(trm_ranks *self, uint32_t number, const char *why)
     self->all_want = true;
 }
 
-/* Of those that are there. */
+/* Formats the "no usable rank" message, naming a live rank that does not answer if there is one. */
 static void say_who_is_mute(const trm_ranks *self, char *out, size_t out_bytes)
 {
     snprintf(out, out_bytes, "no usable rank is left");
@@ -336,7 +336,7 @@ static bool blames_job(const rank *at)
     return at->is.state == TRM_RANK_UNFIT && (at->unfit == TRM_EJOB || at->unfit == TRM_EUSAGE);
 }
 
-/* The first rank that cannot work for a reason that is the job's own decides what is said. */
+/* Ends the job with the reason of the first unfit rank, preferring one that blames the job itself. */
 static void nobody_left(trm_ranks *self)
 {
     const rank *first = NULL;
@@ -360,7 +360,7 @@ static void see_who_is_left(trm_ranks *self)
     self->all_want = true;
     if (self->sum.executors || self->sum.absent || self->turn->life >= TRM_LIFE_FLUSH)
         return;
-    for (uint32_t i = 0; i < self->count; i++) /* the last ones go on as well as they can */
+    for (uint32_t i = 0; i < self->count; i++) /* bad ranks are better than none */
         if (self->at[i].is.state == TRM_RANK_READY && self->at[i].is.excluded == TRM_RANK_BAD)
             trm_ranks_use_again(self, i, "no other rank is left");
     if (!self->sum.executors)
@@ -398,13 +398,13 @@ void trm_ranks_exclude(trm_ranks *self, uint32_t number, const char *why)
     for (uint32_t i = 0; i < self->count && !others; i++)
         others = i != number && trm_rank_works(&self->at[i].is);
     if (self->at[number].is.excluded || !others)
-        return; /* the last one goes on as well as it can */
+        return; /* never exclude the last working rank */
     exclude(self, number, TRM_RANK_BAD, why);
     tell(self, number, TRM_RANK_EXCLUDED, why);
     see_who_is_left(self);
 }
 
-/* It is heard, but not set up: it has no memory for that, say, or larger frames do not reach it. */
+/* The rank is alive but does not answer SETUP: it may be out of memory, or large frames may not reach it. */
 static void exclude_mute(trm_ranks *self, uint32_t number)
 {
     exclude(self, number, TRM_RANK_MUTE, "it is alive but does not answer requests");
@@ -481,7 +481,7 @@ void trm_ranks_forgive(trm_ranks *self, uint32_t number)
         trm_ranks_use_again(self, number, "a task that failed there also fails on other ranks");
 }
 
-/* ---- Gone and back ---------------------------------------------------------------------------- */
+/* ---- Lost and returning ranks ----------------------------------------------------------------- */
 
 static void lose(trm_ranks *self, uint32_t number)
 {
@@ -522,7 +522,7 @@ void trm_ranks_dead(trm_ranks *self, uint32_t number)
     if (self->turn->life < TRM_LIFE_END)
         lose(self, number);
     else
-        change_state(self, number, TRM_RANK_LOST); /* no BYE of it will come */
+        change_state(self, number, TRM_RANK_LOST); /* it will never send BYE */
     at->end_due = false;
 }
 
@@ -531,7 +531,7 @@ void trm_ranks_suspect(trm_ranks *self, uint32_t number)
     self->at[number].suspected = true;
 }
 
-/* A rank that was silent for too long is there after all. What it was given is others' now. */
+/* Also revives a rank that was declared lost for silence. Its earlier tasks stay reassigned. */
 void trm_ranks_heard(trm_ranks *self, uint32_t number)
 {
     rank *at = &self->at[number];
@@ -560,7 +560,8 @@ void trm_ranks_bye(trm_ranks *self, uint32_t from)
     if (at->is.state == TRM_RANK_GONE)
         return;
     bool is_news = trm_rank_serves(&at->is) || at->is.state == TRM_RANK_ABSENT;
-    bool early = self->turn->life < TRM_LIFE_END && is_news; /* an absent one: since a master before */
+    /* an ABSENT rank may have served an earlier master */
+    bool early = self->turn->life < TRM_LIFE_END && is_news;
     change_state(self, from, TRM_RANK_GONE);
     at->is.pulse = (trm_pulse){0};
     at->end_due = false;
@@ -589,7 +590,7 @@ void trm_ranks_set_up_all(trm_ranks *self)
             trm_ranks_set_up(self, i);
 }
 
-/* Ranks of its host can open its runs in place from now on. */
+/* Resends SETUP to the other ranks on this rank's host, so that they can open its runs in place. */
 static void tell_neighbours(trm_ranks *self, uint32_t number)
 {
     uint32_t at = self->host_first[self->at[number].is.host];
@@ -602,7 +603,7 @@ static bool welcome(trm_ranks *self, uint32_t number, const trm_hello *hello)
 {
     rank *at = &self->at[number];
     if (!at->host_name && !name_rank(self, number, hello->host, hello->run_store))
-        return false; /* it will say HELLO again */
+        return false; /* the rank will resend HELLO */
     at->greeted = true;
     count(self, at, UINT32_MAX);
     at->is.executors = hello->executors ? hello->executors : 1;
@@ -621,13 +622,14 @@ bool trm_ranks_hello(trm_ranks *self, uint32_t from, const trm_hello *hello)
 {
     rank *at = &self->at[from];
     bool first = !at->greeted && at->is.state != TRM_RANK_GONE && welcome(self, from, hello);
-    if (at->is.state == TRM_RANK_READY) /* also if it has missed the one before */
+    if (at->is.state == TRM_RANK_READY) /* also on a repeated HELLO: it missed the last SETUP */
         trm_ranks_set_up(self, from);
     at->end_due |= self->turn->life >= TRM_LIFE_END && at->is.state == TRM_RANK_READY;
     return first;
 }
 
-/* Stores of its own host alone: a frame is bounded. False: later. */
+/* Lists only the run stores on the rank's own host, to bound the frame size. Returns false if the send must
+ * be retried. */
 static bool send_setup(trm_ranks *self, uint32_t number)
 {
     const trm_table_job *job = self->turn->job;
@@ -645,12 +647,12 @@ static bool send_setup(trm_ranks *self, uint32_t number)
     }
     if (trm_ranks_send(self, number) != TRM_OK)
         return false;
-    self->at[number].is.resynced = false; /* what it has said since is the answer to the one before */
+    self->at[number].is.resynced = false; /* any RESYNC so far answered the previous SETUP */
     self->at[number].setup_ns = self->turn->now_ns;
     return true;
 }
 
-/* Each names all ranks: when thousands come at once, some a step. */
+/* Each SETUP lists all ranks, so when thousands join at once, only some SETUPs are sent per step. */
 static bool setup_step(trm_ranks *self, uint64_t *wake_ns)
 {
     bool any = false, left = false;
@@ -661,7 +663,7 @@ static bool setup_step(trm_ranks *self, uint64_t *wake_ns)
         if (!at->setup_due || at->state != TRM_RANK_READY)
             continue;
         if (peers >= SETUP_STEP_PEERS) {
-            self->setup_at = number; /* whose queues are full do not keep others waiting */
+            self->setup_at = number; /* so that ranks with full queues do not starve others */
             left = true;
             break;
         }
@@ -677,7 +679,7 @@ static bool setup_step(trm_ranks *self, uint64_t *wake_ns)
     return any;
 }
 
-/* ---- A step ---------------------------------------------------------------------------------------- */
+/* ---- Stepping -------------------------------------------------------------------------------------- */
 
 static void compose_leads(trm_ranks *self)
 {
@@ -689,7 +691,7 @@ static void compose_leads(trm_ranks *self)
     trm_leads_encode(&leads, trm_ranks_frame(self, TRM_WIRE_LEADS));
 }
 
-/* To its own rank, too: should it not lead any more, it misses it. */
+/* Sends LEADS to the master's own rank too, so that it notices the silence if it stops leading. */
 static bool pulse_step(trm_ranks *self, uint64_t *wake_ns)
 {
     bool due = self->turn->now_ns >= self->pulse_ns;
@@ -697,7 +699,7 @@ static bool pulse_step(trm_ranks *self, uint64_t *wake_ns)
         compose_leads(self);
         for (uint32_t i = 0; i < self->count; i++)
             if (self->at[i].is.state != TRM_RANK_GONE)
-                trm_ranks_send(self, i); /* one that finds no room is not missed */
+                trm_ranks_send(self, i); /* dropping one on a full queue is harmless */
         self->pulse_ns = trm_turn_in(self->turn, TRM_MASTER_PULSE_MS);
     }
     trm_wake_at(wake_ns, self->pulse_ns);
@@ -709,7 +711,7 @@ static bool is_over(const trm_ranks *self, uint64_t since_ns, uint64_t ms)
     return self->turn->now_ns > since_ns + ms * TRM_NS_PER_MS;
 }
 
-/* Whether a rank that is heard has had the time to say what it holds; before the job runs nobody is asked. */
+/* Whether a live rank has failed to resync in time. The timeout starts no earlier than the job does. */
 static bool is_mute(const trm_ranks *self, const trm_rank *at)
 {
     uint64_t since_ns = at->resync_ns > self->turn->run_ns ? at->resync_ns : self->turn->run_ns;
@@ -717,7 +719,8 @@ static bool is_mute(const trm_ranks *self, const trm_rank *at)
            at->resync_ns && at->excluded != TRM_RANK_MUTE && is_over(self, since_ns, RESYNC_GIVEN_UP_MS);
 }
 
-/* SETUP or its answer was lost, or it takes no frames: whether it does is seen by the next SETUP. */
+/* Whether to resend SETUP: it or its answer was lost, or sends to the rank keep failing and SETUP serves as a
+ * test. */
 static bool must_be_asked_again(const trm_ranks *self, const rank *at)
 {
     uint64_t since_ns = at->is.resynced ? at->full_ns : at->setup_ns;

@@ -5,7 +5,7 @@
 
 #include <assert.h>
 
-#define APPLY_STEP_MAX 256u /* items of the log in one step */
+#define APPLY_STEP_MAX 256u /* log items applied per step */
 
 void trm_replica_init(trm_replica *self, trm_replog *log)
 {
@@ -41,7 +41,7 @@ static void save_image(trm_replica *self)
     trm_err err = {""};
     trm_writer_init(&image);
     trm_table_encode(&self->table, &image);
-    if (trm_writer_ok(&image)) { /* else, or if it cannot be saved, the log only grows on */
+    if (trm_writer_ok(&image)) { /* without a snapshot, the log just keeps growing */
         trm_status status = trm_replog_snapshot(self->log, image.data, image.len, &err);
         if (status != TRM_OK && status != TRM_AGAIN)
             trm_debug("cannot save the state of the job: %s", err.text);

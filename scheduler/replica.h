@@ -13,35 +13,36 @@
 #include "runtime/replog.h"
 
 typedef struct trm_replica trm_replica;
-/* Looks on: `item` is in the replica's table now, or has made its health what it is. */
+/* Called after `item` was applied to the replica's table, or failed to apply and set `health`. */
 typedef void (*trm_replica_observer_cb)(void *context, const trm_replica *replica,
                                         const trm_replog_item *item);
 
 struct trm_replica {
     trm_replog *log; /* borrowed */
     trm_table table;
-    uint64_t applied; /* index of the last item that is in the table */
+    uint64_t applied; /* index of the last applied item */
     trm_status
         health; /* TRM_OK, or why the table cannot follow the log any more (ECORRUPT, EVERSION, ENOMEM) */
     trm_err why;
-    /* Of the master; NULL: there is none, or its job has not begun. */
+    /* Set by the master; NULL if there is no master or its job has not begun. */
     const trm_table_watch *watch;
-    /* Of the master; told before the whole table is replaced, which makes void what points into it. */
+    /* Set by the master; called before the whole table is replaced, which invalidates all pointers into
+     * it. */
     void (*restoring)(void *context);
     void *context;
-    trm_replica_observer_cb observer; /* NULL: nobody looks on */
+    trm_replica_observer_cb observer; /* NULL: none */
     void *observer_context;
 };
 
 void trm_replica_init(trm_replica *self, trm_replog *log);
-/* There must be no master on it. The log stays open. */
+/* No master may be attached. The log stays open. */
 void trm_replica_close(trm_replica *self);
-/* Moves the log on and applies what it yields, a bounded number of commands. Returns whether
- * anything moved; *wake_ns is lowered to when it must be called again at the latest. A master does
- * it in its own step; while there is none, the loop is to do it. */
+/* Steps the log and applies a bounded number of commands. Returns whether it made progress, and lowers
+ * *wake_ns to the deadline for the next call. A master calls this from its own step; without a master, the
+ * control loop must call it. */
 bool trm_replica_step(trm_replica *self, uint64_t now_ns, uint64_t *wake_ns);
-/* Applies all that the log yields now, without moving it on: what was in it when it was opened.
- * TRM_OK, or `health` and why. */
+/* Applies all available items (the log's contents when it was opened) without stepping the log. Returns
+ * TRM_OK, or `health` with the reason in `err`. */
 trm_status trm_replica_catch_up(trm_replica *self, trm_err *err);
 
 #endif

@@ -5,39 +5,38 @@
 
 #include <stdlib.h>
 
-#define AHEAD_MAX 16u        /* copies that a rank is asked for at once */
-#define ASKED_STEP_MAX 1024u /* copies that are asked for in one step */
-#define RANKS_LOOK_MAX 64u   /* ranks that are looked at when one may have room for a copy */
-#define LOOK_STEP_MAX 32768u /* runs that are looked at in one step for whose copies are gone */
-#define TRIES_MAX 3u         /* of one run; then it has no copy */
-#define SILENT_MS 60000u     /* nothing of the copies that a rank was asked for */
-#define PAUSE_MS 10000u      /* a rank that could not make a copy is asked for no other for so long */
-#define LOOK_MS 20u          /* nobody could be asked for a copy now: not again before */
-#define ALONE_MS 1000u       /* … and there is nobody */
-#define UNHEARD_MS 20000u    /* a rank is waited for so long that is to say which copies it holds */
+#define AHEAD_MAX 16u        /* outstanding COPY requests per rank */
+#define ASKED_STEP_MAX 1024u /* COPY requests per step */
+#define RANKS_LOOK_MAX 64u   /* ranks checked for capacity in a partial scan */
+#define LOOK_STEP_MAX 32768u /* runs checked for lost replicas per step */
+#define TRIES_MAX 3u         /* per run; after that it stays unreplicated */
+#define SILENT_MS 60000u     /* timeout for a rank to answer any COPY */
+#define PAUSE_MS 10000u      /* pause in requests to a rank after a failed copy */
+#define LOOK_MS 20u          /* retry interval when no rank can take a copy */
+#define ALONE_MS 1000u       /* retry interval when there is no second host */
+#define UNHEARD_MS 20000u    /* timeout for a rank to report its replicas */
 
 typedef enum copy_state {
-    COPY_NONE = 0, /* … and none is wanted */
+    COPY_NONE = 0, /* no replica exists or is wanted */
     COPY_WANTED,
     COPY_ASKED,
     COPY_HELD,
-    COPY_FAILED /* it was tried often enough */
+    COPY_FAILED /* gave up after TRIES_MAX tries */
 } copy_state;
 
 typedef struct copy {
-    uint32_t rank;       /* ASKED, RECOVERED: who */
-    uint32_t next;       /* in the queue of those that are wanted */
+    uint32_t rank;       /* ASKED, HELD: the rank that copies or holds it */
+    uint32_t next;       /* next task in the queue */
     uint32_t epoch;      /* in which the run was committed, as far as this master knows */
-    uint32_t held_epoch; /* RECOVERED: that it was told with */
+    uint32_t held_epoch; /* HELD: the epoch that the holder reported */
     uint8_t state : 3;   /* copy_state */
-    uint8_t queued : 1;  /* perhaps in vain: its state may have changed */
+    uint8_t queued : 1;  /* in the queue, though its state may have changed */
     uint8_t failures : 4;
 } copy;
 
-typedef struct copier { /* a rank */
-    uint32_t asked;     /* copies that it is asked for … */
-    uint64_t heard_ns,
-        pause_ns; /* … when it said something of them last, and before when it is asked for no other */
+typedef struct copier {          /* per-rank state */
+    uint32_t asked;              /* outstanding COPY requests */
+    uint64_t heard_ns, pause_ns; /* time of its last COPIED; end of its pause */
 } copier;
 
 struct trm_replicas {
@@ -46,26 +45,26 @@ struct trm_replicas {
     trm_ranks *ranks;
     const trm_tasks *tasks;
     uint32_t count;
-    copy *of;                    /* by task; NULL: there are none, and none are made */
+    copy *of;                    /* by task; NULL: replicas are not in use */
     copier *copier;              /* by rank */
-    uint32_t first, last;        /* the queue of those that are wanted */
-    uint32_t turn_of;            /* the rank that is looked at next */
-    bool has_room;               /* it, or one close by, may have room for one */
-    uint32_t look_at, look_left; /* tasks whose copies are looked at: the next one, and how many */
-    uint64_t look_ns;            /* all ranks are not looked at before */
-    uint64_t silent_ns;          /* when silence is looked for next */
+    uint32_t first, last;        /* queue of wanted replicas */
+    uint32_t turn_of;            /* the next rank to consider */
+    bool has_room;               /* rank `turn_of` or one soon after may have capacity */
+    uint32_t look_at, look_left; /* scan for lost replicas: next task, tasks left */
+    uint64_t look_ns;            /* no scan of all ranks before this time */
+    uint64_t silent_ns;          /* time of the next check for silent ranks */
     trm_replicas_sum sum;
-    bool alone, said_failed; /* said */
+    bool alone, said_failed; /* these warnings were already logged */
 };
 
-/* ---- Making ------------------------------------------------------------------------------------ */
+/* ---- Creation ---------------------------------------------------------------------------------- */
 
 static const trm_table_task *known(const trm_replicas *self, uint32_t task)
 {
     return &self->turn->job->task[task];
 }
 
-/* Also for a job that goes on with one copy of each: there may be some of the launch before. */
+/* Also true for a job resumed with --replicas 1: the previous launch may have left replicas. */
 static bool are_of_use(const trm_replicas *self)
 {
     bool any = self->turn->config->spec->replicas > 1;
@@ -138,14 +137,14 @@ const trm_replicas_sum *trm_replicas_sums(const trm_replicas *self)
     return &self->sum;
 }
 
-/* ---- What is known ------------------------------------------------------------------------------- */
+/* ---- Queries ------------------------------------------------------------------------------------- */
 
 static bool is_live(const trm_replicas *self, uint32_t task)
 {
     return known(self, task)->state == TRM_TASK_COMMITTED && known(self, task)->epoch == self->turn->epoch;
 }
 
-/* Samples are read once, and soon. */
+/* Samples are not replicated: they are read once, and soon. */
 static bool is_kept_twice(const trm_replicas *self, uint32_t task)
 {
     const trm_stages *stages = &self->turn->job->stages;
@@ -154,7 +153,8 @@ static bool is_kept_twice(const trm_replicas *self, uint32_t task)
            stages->at[stage].kind != TRM_STAGE_SAMPLE && trm_table_wants(self->turn->job, stage);
 }
 
-/* Whether a rank and that of the run as it is now share a host, and so its end. */
+/* Whether rank `number` is on the same host as the run's current owner, so that both would be lost
+ * together. */
 static bool is_near(const trm_replicas *self, uint32_t task, uint32_t number)
 {
     uint32_t rank = known(self, task)->rank;
@@ -175,7 +175,7 @@ uint32_t trm_replicas_holder(const trm_replicas *self, uint32_t task)
     return is_live(self, task) && known(self, task)->rank == at->rank ? TRM_RANK_NONE : at->rank;
 }
 
-/* From ranks that have not said yet what they hold, if another master may have asked them to. */
+/* Ranks that have not resynced yet may hold replicas that an earlier master requested. */
 bool trm_replicas_may_come(const trm_replicas *self)
 {
     const trm_turn *turn = self->turn;
@@ -230,7 +230,7 @@ static void unqueue_first(trm_replicas *self)
     self->of[task].queued = false;
 }
 
-/* Whatever was asked for it is not waited for any more. */
+/* Resets the replica's state and stops waiting for any outstanding request. */
 static void clear(trm_replicas *self, copy *at)
 {
     if (at->state == COPY_ASKED && self->copier[at->rank].asked)
@@ -253,7 +253,7 @@ void trm_replicas_want(trm_replicas *self, uint32_t task)
         return;
     bool has_one = at->state == COPY_HELD || at->state == COPY_ASKED;
     if (has_one && !is_near(self, task, at->rank)) {
-        enqueue(self, task); /* to be renewed, if it must be */
+        enqueue(self, task); /* renew it if necessary */
         return;
     }
     clear(self, at);
@@ -262,7 +262,7 @@ void trm_replicas_want(trm_replicas *self, uint32_t task)
         queue(self, task);
 }
 
-/* Whoever had a copy of the run, or was asked for one, may be gone, or say nothing: others are asked. */
+/* Requests a new replica if the rank that holds it or was asked for it is gone or silent. */
 static void look_at(trm_replicas *self, uint32_t task)
 {
     copy *at = &self->of[task];
@@ -295,7 +295,7 @@ void trm_replicas_rank_left(trm_replicas *self, uint32_t rank)
 
 /* ---- COPIED --------------------------------------------------------------------------------------- */
 
-/* Whether it is a copy of the run that the table has. */
+/* Whether the reported replica matches the run in the table. */
 static bool is_of_run(const trm_replicas *self, const trm_copied *it)
 {
     const trm_table_task *task = known(self, it->task);
@@ -335,7 +335,7 @@ static void copied(trm_replicas *self, uint32_t from, const trm_copied *it)
         at->state == COPY_HELD && at->rank == from && at->held_epoch != epoch && it->epoch == epoch;
     if (!is_of_run(self, it)) {
         if (asked)
-            queue(self, it->task); /* it has been made again meanwhile */
+            queue(self, it->task); /* the run has been recomputed meanwhile */
     } else if (it->status != TRM_OK) {
         if (asked || renewed)
             failed(self, from, it);
@@ -358,15 +358,15 @@ void trm_replicas_copied(trm_replicas *self, uint32_t from, const trm_copied *it
         return;
     self->copier[from].heard_ns = self->turn->now_ns;
     self->turn_of = from;
-    self->has_room = true; /* there, or close by */
+    self->has_room = true; /* start the next search at this rank */
     if (is_ready(self, from))
         copied(self, from, it);
 }
 
 /* ---- COPY ------------------------------------------------------------------------------------------ */
 
-/* A rank of another host than the run's that can take one more, of the next `look`; TRM_RANK_NONE: none of
- * them. In turns. `may_be`: there is another host at least. */
+/* Searches the next `look` ranks, round robin, for one that is on a different host from the run and has
+ * capacity. Returns TRM_RANK_NONE if there is none. *may_be: a second host may exist. */
 static uint32_t copier_for(trm_replicas *self, uint32_t task, uint32_t look, bool *may_be)
 {
     uint32_t ranks = self->turn->config->ranks;
@@ -405,7 +405,7 @@ static bool ask(trm_replicas *self, uint32_t task, uint32_t to)
     return true;
 }
 
-/* What it holds is as good as if it had been made in this launch. */
+/* Asks the holder to keep its replica from an earlier launch as one of this launch. */
 static bool renew(trm_replicas *self, uint32_t task)
 {
     const copy *at = &self->of[task];
@@ -415,7 +415,7 @@ static bool renew(trm_replicas *self, uint32_t task)
             .task = task, .attempt = known(self, task)->attempt, .rank = at->rank, .epoch = at->held_epoch});
 }
 
-/* Said once a launch: a master that follows another says it only if it is news. */
+/* Warns once per launch. After a failover, the new master warns only if the launch has had a second host. */
 static void say_alone(trm_replicas *self)
 {
     static const char why[] = "there is no second host to keep copies on";
@@ -428,7 +428,7 @@ static void say_alone(trm_replicas *self)
     trm_events_why(self->events, "copies_alone", why);
 }
 
-/* A rank that was asked and says nothing: others are asked. */
+/* Reassigns the COPY requests of ranks that do not answer them. */
 static void forget_silent(trm_replicas *self)
 {
     self->silent_ns = trm_turn_in(self->turn, PAUSE_MS);
@@ -442,7 +442,7 @@ static void forget_silent(trm_replicas *self)
     }
 }
 
-/* Whether the run lies somewhere, undisputed. */
+/* Whether the run is committed in this launch and its location is not in question. */
 static bool is_settled(const trm_replicas *self, uint32_t task)
 {
     return is_live(self, task) && trm_tasks_at(self->tasks, task)->state == TRM_SOFT_IDLE;
@@ -453,7 +453,8 @@ static bool is_older(const trm_replicas *self, const copy *at)
     return at->state == COPY_HELD && at->held_epoch != self->turn->epoch && is_ready(self, at->rank);
 }
 
-/* What is to be done for the first of the queue is done, or nothing is. False: it has to wait. */
+/* Requests or renews the replica for the head of the queue, if needed. Returns false if the task must
+ * wait. */
 static bool serve(trm_replicas *self, uint32_t task, uint32_t look, bool *may_be)
 {
     const copy *at = &self->of[task];
@@ -467,8 +468,8 @@ static bool serve(trm_replicas *self, uint32_t task, uint32_t look, bool *may_be
     return to != TRM_RANK_NONE && ask(self, task, to);
 }
 
-/* All ranks are looked at for one with room only now and then, else those that have just said something: it
- * would cost each copy a look at all. */
+/* Scanning all ranks for every replica would be too costly, so a full scan is only periodic. In between, a
+ * short scan starts at the rank that reported last. */
 static bool ask_step(trm_replicas *self, uint64_t *wake_ns)
 {
     uint32_t ranks = self->turn->config->ranks;

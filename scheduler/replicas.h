@@ -21,7 +21,7 @@
 
 typedef struct trm_replicas trm_replicas;
 
-typedef struct trm_replicas_sum { /* by this master */
+typedef struct trm_replicas_sum { /* replicas made under this master */
     uint64_t made, bytes;
 } trm_replicas_sum;
 
@@ -29,25 +29,26 @@ typedef struct trm_replicas_sum { /* by this master */
 trm_status trm_replicas_create(trm_replicas **out, const trm_turn *turn, trm_events *events, trm_ranks *ranks,
                                const trm_tasks *tasks, trm_err *err);
 void trm_replicas_destroy(trm_replicas *self); /* NULL is fine */
-bool trm_replicas_grow(trm_replicas *self);    /* the job has got more stages; false: no memory */
+bool trm_replicas_grow(trm_replicas *self);    /* call after stages are added; false: no memory */
 
-/* The run is another one than before: made in this launch. */
+/* Forgets the task's replica: this launch has produced a new run. */
 void trm_replicas_forget(trm_replicas *self, uint32_t task);
-/* The run is where the table says, and should be kept on a second host. */
+/* Requests a replica on a second host. The run must be where the table says. */
 void trm_replicas_want(trm_replicas *self, uint32_t task);
-/* A rank, not the one that the table names, that can be sent for; TRM_RANK_NONE: none is known. */
+/* Returns a reachable rank, other than the owner in the table, that holds a replica; TRM_RANK_NONE if none is
+ * known. */
 uint32_t trm_replicas_holder(const trm_replicas *self, uint32_t task);
-/* Whether there may be any at all. */
+/* Whether any replica can exist. */
 bool trm_replicas_exist(const trm_replicas *self);
-/* Ranks may tell some that are not known yet. */
+/* Whether ranks may still report unknown replicas. */
 bool trm_replicas_may_come(const trm_replicas *self);
-/* Runs that are of use and known to be on one host only. Looks at all of them. */
+/* Counts the needed runs that have no known replica. Scans all tasks. */
 uint64_t trm_replicas_missing(const trm_replicas *self);
 const trm_replicas_sum *trm_replicas_sums(const trm_replicas *self);
 
 void trm_replicas_copied(trm_replicas *self, uint32_t from, const trm_copied *copied);
 void trm_replicas_rank_left(trm_replicas *self, uint32_t rank);
-/* `settled`: where the runs are is known; before that nobody is asked for copies. */
+/* `settled`: the locations of the runs are known. No replicas are requested until then. */
 bool trm_replicas_step(trm_replicas *self, bool settled, uint64_t *wake_ns);
 
 #endif

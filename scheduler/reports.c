@@ -7,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FAILED_FREE 3u      /* tasks that may fail for good beyond those that are done */
-#define FAILED_SAID_MAX 10u /* of a launch; the rest is counted */
-#define BLAME_MS 100u       /* no rank did well: for so long nobody looks again */
+#define FAILED_FREE 3u      /* failed tasks may outnumber finished ones by this */
+#define FAILED_SAID_MAX 10u /* failed tasks logged per launch; the rest are counted */
+#define BLAME_MS 100u       /* pause after a search finds no healthy rank */
 
-/* What an attempt has printed whose COMMIT is proposed. */
+/* Text printed by an attempt whose COMMIT is proposed. */
 typedef struct printed {
     struct printed *next;
     uint32_t task, attempt;
@@ -23,7 +23,7 @@ typedef struct printed {
 typedef struct failure {
     struct failure *next;
     trm_failure fail;
-    char text[]; /* the rank's words */
+    char text[]; /* the rank's error message */
 } failure;
 
 struct trm_reports {
@@ -33,12 +33,12 @@ struct trm_reports {
     trm_outputs *outputs;
     trm_publish *publish;
     printed *printed, **printed_last;     /* in the order of the log */
-    failure *failures, **last;            /* in the order of the log, which decides the first one first */
-    uint64_t blame_ns;                    /* when it is looked next whether a rank does well */
-    bool failure_said;                    /* of an attempt */
-    uint32_t failed_tasks;                /* for good: the job fails when the others are through */
-    trm_status failed_status;             /* of the first of them … */
-    char failed_text[TRM_TEXT_BYTES_MAX]; /* … and why */
+    failure *failures, **last;            /* in log order, so the first is decided first */
+    uint64_t blame_ns;                    /* earliest next search for a healthy rank */
+    bool failure_said;                    /* the first failed attempt has been logged */
+    uint32_t failed_tasks;                /* permanently; the job fails after the others finish */
+    trm_status failed_status;             /* status of the first failed task */
+    char failed_text[TRM_TEXT_BYTES_MAX]; /* message of the first failed task */
 };
 
 trm_status trm_reports_create(trm_reports **out, const trm_dispatch *on, trm_speculation *speculation,
@@ -81,18 +81,18 @@ static void acknowledge(trm_reports *self, uint32_t from, const trm_report *repo
     trm_attempts_acknowledge(self->on.attempts, from, report->task, report->attempt);
 }
 
-/* Whether the table would still take an attempt that somebody reports. */
+/* Whether the table would still accept a reported attempt. */
 static bool may_count(const trm_reports *self, uint32_t task, uint32_t attempt)
 {
     uint32_t mine = trm_table_first_attempt(self->on.turn->table);
     const trm_table_task *known = &self->on.turn->job->task[task];
-    return (attempt < mine || attempt - mine < TRM_MASTER_ATTEMPTS) && /* else nobody has given it out */
+    return (attempt < mine || attempt - mine < TRM_MASTER_ATTEMPTS) && /* otherwise no master issued it */
            known->state == TRM_TASK_PENDING && attempt >= known->attempt;
 }
 
 /* ---- Prepared ---------------------------------------------------------------------------------- */
 
-/* Line by line, as the driver has printed it. */
+/* Logs the driver's output line by line. */
 static void show(const char *text, size_t len)
 {
     for (const char *end; len; len -= (size_t)(end - text), text = end) {
@@ -102,7 +102,8 @@ static void show(const char *text, size_t len)
     }
 }
 
-/* Which of a task's attempts counts is not known yet. Without memory it is missed. */
+/* Keeps an attempt's printed text until the log decides which attempt counts. Drops the text if out of
+ * memory. */
 static void keep_printed(trm_reports *self, const trm_report *report)
 {
     printed *made = report->text_len ? malloc(sizeof *made + report->text_len) : NULL;
@@ -132,7 +133,7 @@ static void note_printed(trm_reports *self, const trm_commit *commit, bool accep
     free(found);
 }
 
-/* From now on the log decides. */
+/* Proposes COMMIT; from here on, the log decides the outcome. */
 static void prepared(trm_reports *self, uint32_t from, const trm_report *report)
 {
     trm_events_prepared(self->on.events, from, report);
@@ -151,7 +152,7 @@ static void prepared(trm_reports *self, uint32_t from, const trm_report *report)
     trm_proposals_commit(self->on.proposals, &commit);
 }
 
-/* The driver waits for the call that this stage is of, and has its answer now. */
+/* Whether the driver waits for the call that this stage belongs to, and the result is now available. */
 static bool is_awaited(const trm_table_job *job, uint32_t stage)
 {
     uint32_t last = job->stages.count - 1, call = job->stages.at[stage].call;
@@ -159,7 +160,7 @@ static bool is_awaited(const trm_table_job *job, uint32_t stage)
            job->stage[stage].counted == job->stage[stage].tasks && trm_table_has_inputs(job, last);
 }
 
-/* A driver has asked for more. Every rank is told before any of it is given out. */
+/* A driver has added stages. Every rank gets a new SETUP before any of their tasks is assigned. */
 static void grow(trm_reports *self)
 {
     if (trm_tasks_grow(self->on.tasks) && trm_attempts_grow(self->on.attempts) &&
@@ -186,7 +187,7 @@ void trm_reports_committed(trm_reports *self, const trm_commit *commit, bool acc
         return;
     }
     if (job->stages.at[stage].kind == TRM_STAGE_SPLIT) {
-        trm_ranks_set_up_all(self->on.ranks); /* maps begin when every rank has been told */
+        trm_ranks_set_up_all(self->on.ranks); /* ranks need a new SETUP before maps begin */
     } else if (job->stages.at[stage].kind == TRM_STAGE_DRIVER) {
         grow(self);
     } else if (job->stages.at[stage].partitions) {
@@ -198,13 +199,13 @@ void trm_reports_committed(trm_reports *self, const trm_commit *commit, bool acc
     if (job->stage[stage].committed == job->stage[stage].tasks)
         trm_ranks_all_want(self->on.ranks); /* for the next stage */
     if (is_awaited(job, stage))
-        trm_ranks_set_up_all(self->on.ranks); /* whoever runs the driver must have the answer */
+        trm_ranks_set_up_all(self->on.ranks); /* the rank that runs the driver needs the result */
 }
 
 /* ---- Failed --------------------------------------------------------------------------------------- */
 
-/* Whether a failure says something about the task, or about where it ran. Of a task that has lost an input
- * that input is made again; a rank without room or executors has not begun it. */
+/* Whether a failure counts against the task. It does not if an input run was lost (it is recomputed), or if
+ * the rank had no capacity or executors and never started the task. */
 static bool counts(const trm_reports *self, const trm_report *report)
 {
     const trm_stages *stages = &self->on.turn->job->stages;
@@ -214,7 +215,8 @@ static bool counts(const trm_reports *self, const trm_report *report)
              trm_stages_reads_runs(stages, trm_stages_find(stages, report->task)));
 }
 
-/* Its last task was done, or it has been at one since before the others began to fail. */
+/* Whether the rank's last task succeeded, or it has been running one since before the failures began
+ * (`since_ms`). */
 static bool does_well(const trm_reports *self, uint32_t number, uint32_t since_ms)
 {
     const trm_rank *rank = trm_ranks_at(self->on.ranks, number);
@@ -227,8 +229,8 @@ static bool does_well(const trm_reports *self, uint32_t number, uint32_t since_m
     return oldest->begun && (int32_t)(since_ms - oldest->since_ms) > 0;
 }
 
-/* Where one task after the other fails the rank is to blame, if there is another that does well: else it is
- * the tasks, and then there are many such failures. */
+/* Excludes a rank on which tasks keep failing, provided another rank is healthy. Otherwise the tasks are at
+ * fault and many more failures will follow, so the search is rate-limited. */
 static void blame_rank(trm_reports *self, uint32_t from, uint32_t task)
 {
     bool better = false;
@@ -244,7 +246,7 @@ static void blame_rank(trm_reports *self, uint32_t from, uint32_t task)
         trm_ranks_exclude(self->on.ranks, from, "tasks keep failing there but not on other ranks");
 }
 
-/* A failure that follows the task to another rank is the task's. */
+/* If a task also fails on a second rank, the task is at fault, not the ranks. */
 static void see_who_is_to_blame(trm_reports *self, const trm_failure *fail, unsigned failures)
 {
     uint32_t before = task_of(self, fail->task)->failed_on;
@@ -313,7 +315,7 @@ static failure *take_failure(trm_reports *self, const trm_failure *fail)
     return NULL;
 }
 
-/* ---- Failed for good ---------------------------------------------------------------------------------- */
+/* ---- Permanent failures ------------------------------------------------------------------------------ */
 
 static void describe(const trm_reports *self, const failure *last, unsigned failures,
                      char out[TRM_TEXT_BYTES_MAX])
@@ -326,7 +328,7 @@ static void describe(const trm_reports *self, const failure *last, unsigned fail
              last->text[0] ? last->text : trm_status_name((trm_status)last->fail.status));
 }
 
-/* Of what can still be run. */
+/* Whether any task is running or can still run. */
 static bool is_any_left(const trm_reports *self)
 {
     const trm_table_job *job = self->on.turn->job;
@@ -345,7 +347,8 @@ static void fail_job(const trm_reports *self)
                      "%u tasks have failed; the first of them: %s", self->failed_tasks, self->failed_text);
 }
 
-/* Whoever looks at the job now need not wait for the last attempt, which may be hours away. */
+/* Logs the first failure at once, so that the user need not wait for the last attempt, which may be hours
+ * away. */
 static void say_first_failure(trm_reports *self, const failure *first)
 {
     char name[TRM_TASK_NAME_BYTES];
@@ -365,7 +368,7 @@ static void failed_for_good(trm_reports *self, const failure *last, unsigned fai
         self->failed_status = (trm_status)last->fail.status;
         memcpy(self->failed_text, text, sizeof text);
     }
-    /* No launch can go on with an input that has changed, so what the others would make is of no use. */
+    /* No launch can resume after an input has changed, so running the other tasks would be pointless. */
     bool is_of_use = last->fail.status != TRM_EINPUT;
     uint32_t done = job->stage[trm_stages_find(&job->stages, last->fail.task)].committed;
     if (!is_of_use || self->failed_tasks > done + FAILED_FREE) {
@@ -396,7 +399,8 @@ void trm_reports_failed(trm_reports *self, const trm_failure *fail, bool accepte
     } else if (known->state == TRM_TASK_PENDING) {
         trm_tasks_keep_from(self->on.tasks, fail->task, fail->rank);
         say_first_failure(self, known_failure);
-        /* After all others; but at once as long as nothing is done, since the kernel may never work. */
+        /* Retry after all other tasks, or at once if the stage has no committed task yet, since the kernel
+         * may never work. */
         trm_tasks_queue(self->on.tasks, fail->task,
                         !job->stage[trm_stages_find(&job->stages, fail->task)].committed);
     }
@@ -408,7 +412,7 @@ uint32_t trm_reports_failed_tasks(const trm_reports *self)
     return self->failed_tasks;
 }
 
-/* What is done is to be in its place, too. */
+/* Before failing the job, waits for finished tasks to be committed and published. */
 void trm_reports_step(trm_reports *self)
 {
     if (self->failed_tasks && trm_turn_runs(self->on.turn) && !is_any_left(self) &&
@@ -418,7 +422,8 @@ void trm_reports_step(trm_reports *self)
 
 /* ---- REPORT ----------------------------------------------------------------------------------------- */
 
-/* Nobody runs the task, and this ends the wait. What was returned has been queued before. */
+/* Whether to accept the report of an untracked attempt for a queued task. A returned attempt is ignored: its
+ * task is already queued. */
 static bool is_welcome(const trm_reports *self, const trm_report *report)
 {
     return task_of(self, report->task)->state == TRM_SOFT_QUEUED &&
@@ -427,7 +432,7 @@ static bool is_welcome(const trm_reports *self, const trm_report *report)
             (counts(self, report) && report->attempt >= self->on.turn->job->task[report->task].failed_high));
 }
 
-/* Told again while what was told before is on its way through the log. */
+/* Whether this repeats a report whose COMMIT or FAIL is still pending in the log. */
 static bool is_being_decided(const trm_reports *self, uint32_t from, const trm_report *report)
 {
     const trm_soft_task *task = task_of(self, report->task);
@@ -436,7 +441,7 @@ static bool is_being_decided(const trm_reports *self, uint32_t from, const trm_r
            may_count(self, report->task, report->attempt);
 }
 
-/* Of a trial only how it ended is of interest, and that at once. */
+/* Only the outcome of a trial run matters, and it takes effect at once. */
 static bool take_trial(trm_reports *self, uint32_t from, const trm_report *report, uint32_t number)
 {
     if (number == TRM_RUNNING_NONE || !trm_bisection_has(self->on.bisection, report->task))
@@ -458,8 +463,8 @@ static bool take_trial(trm_reports *self, uint32_t from, const trm_report *repor
     return true;
 }
 
-/* The keys of a map that fails are left out: it will fail in earnest, and be counted. What a file system has
- * failed in may do better the next time, and the parts are then cut where they would have been. */
+/* Treats a failed sample task as a success without keys: the real map will fail too, and that failure counts.
+ * File system errors are retried first, because a successful retry leaves the split points unaffected. */
 static void leave_out_sample(const trm_reports *self, trm_report *report)
 {
     const trm_turn *turn = self->on.turn;
@@ -474,7 +479,8 @@ static void leave_out_sample(const trm_reports *self, trm_report *report)
     report->text_len = 0;
 }
 
-/* The attempt is known to run. False: another one of its task goes on, and this is of no use. */
+/* Ends a tracked attempt. Returns false if another attempt of the task continues, which makes this report
+ * useless. */
 static bool end_attempt(trm_reports *self, uint32_t from, const trm_report *report, uint32_t number,
                         bool *recalled)
 {
@@ -489,7 +495,7 @@ static bool end_attempt(trm_reports *self, uint32_t from, const trm_report *repo
     return false;
 }
 
-/* What nobody can take is a failure of whoever asks for it. */
+/* Turns an invalid driver request into a failure of the attempt that made it. */
 static void check_asked(const trm_reports *self, trm_report *report)
 {
     static const char text[] = "the driver's request is invalid, which indicates memory corruption";
@@ -552,11 +558,11 @@ bool trm_reports_take(trm_reports *self, uint32_t from, trm_report *report)
     return of_use;
 }
 
-/* ---- What ranks hold -------------------------------------------------------------------------------- */
+/* ---- Held attempts (resync) ------------------------------------------------------------------------- */
 
-/* The report of one that is over comes, and is acknowledged. One that runs for nothing may have hung, and
- * would keep its executor for good: the loser of a race that the master before has not cancelled, or a trial,
- * which is made anew. */
+/* A finished attempt needs no action: its report will arrive and be acknowledged. A useless one is ended,
+ * because it may be hung and hold its executor forever: the loser of a race that the previous master did not
+ * cancel, or a trial run, which is restarted. */
 void trm_reports_recovered(trm_reports *self, uint32_t from, const trm_order *order)
 {
     uint32_t task = order->task;

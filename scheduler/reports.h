@@ -21,22 +21,22 @@
 
 typedef struct trm_reports trm_reports;
 
-/* Borrows all of it. TRM_ENOMEM. */
+/* Borrows all the modules. TRM_ENOMEM. */
 trm_status trm_reports_create(trm_reports **out, const trm_dispatch *on, trm_speculation *speculation,
                               trm_replicas *replicas, trm_outputs *outputs, trm_publish *publish,
                               trm_err *err);
 void trm_reports_destroy(trm_reports *self); /* NULL is fine */
 
-/* False: it is of no use, and was dropped. */
+/* Returns false if the report was dropped as useless. */
 bool trm_reports_take(trm_reports *self, uint32_t from, trm_report *report);
-/* An attempt that the rank holds, whichever master of this launch has ordered it. */
+/* Records an attempt that the rank holds, whichever master of this launch ordered it. */
 void trm_reports_recovered(trm_reports *self, uint32_t from, const trm_order *order);
 
-/* The log has taken a command, or refused a part of it. */
+/* Called when a COMMIT item or a FAIL from the log was accepted or rejected. */
 void trm_reports_committed(trm_reports *self, const trm_commit *commit, bool accepted);
 void trm_reports_failed(trm_reports *self, const trm_failure *fail, bool accepted);
 
-uint32_t trm_reports_failed_tasks(const trm_reports *self); /* for good */
-void trm_reports_step(trm_reports *self);                   /* the job may fail */
+uint32_t trm_reports_failed_tasks(const trm_reports *self); /* tasks that failed permanently */
+void trm_reports_step(trm_reports *self);                   /* may fail the job */
 
 #endif

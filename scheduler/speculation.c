@@ -6,19 +6,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FREE 8u                 /* speculative attempts of a stage that have not won, and … */
-#define SHARE 10u               /* … one of so many tasks; then one at a time */
-#define OF_TASK_FREE 8u         /* one after the other; then each has twice the time of the one before … */
-#define OF_TASK_OWN_MAX 4u      /* … and so many on the rank that has it already, if nobody else is idle */
-#define LOOK_MS 250u            /* between two looks … */
-#define LOOK_MAX 64u            /* … each of which makes no more */
-#define OVERDUE_FACTOR 2u       /* times what is expected of the task */
-#define OVERDUE_MS_MIN 1000u    /* less is not worth an executor */
-#define OVERDUE_BLIND_MS 60000u /* when no task of the stage has ended yet: one, to learn from */
-#define STUCK_MS 500u           /* that a task may wait behind others of its rank while somebody is idle */
-#define RECALLS_MAX 50u         /* a task that came back so often stays where it waits */
-#define STALLED_MS                                                                                           \
-    10000u /* nothing was done for so long: ranks that are excluded for being slow are needed */
+#define FREE 8u                 /* base budget of non-winning attempts per stage */
+#define SHARE 10u               /* plus one per SHARE tasks; beyond that, one at a time */
+#define OF_TASK_FREE 8u         /* attempts per task before the timeout starts doubling */
+#define OF_TASK_OWN_MAX 4u      /* attempts per task before its own rank is avoided */
+#define LOOK_MS 250u            /* interval between scans */
+#define LOOK_MAX 64u            /* speculative attempts per scan */
+#define OVERDUE_FACTOR 2u       /* multiple of the task's expected duration */
+#define OVERDUE_MS_MIN 1000u    /* shorter tasks are not worth a second executor */
+#define OVERDUE_BLIND_MS 60000u /* timeout until the stage has a duration estimate */
+#define STUCK_MS 500u           /* longest wait in a rank's queue while others are idle */
+#define RECALLS_MAX 50u         /* a task returned this often is no longer recalled */
+#define STALLED_MS 10000u       /* no progress for this long: use slow ranks again */
 
 struct trm_speculation {
     const trm_turn *turn;
@@ -28,8 +27,8 @@ struct trm_speculation {
     trm_tasks *tasks;
     trm_attempts *attempts;
     trm_bisection *bisection;
-    uint8_t *times;                   /* by task: how often it was run twice … */
-    uint32_t times_count;             /* … of so many */
+    uint8_t *times;                   /* by task: speculative attempts so far */
+    uint32_t times_count;             /* number of tasks in `times` */
     uint32_t useless[TRM_STAGES_MAX]; /* speculative attempts so far that have not won */
     uint32_t looked;
     uint64_t look_ns, made, won;
@@ -86,7 +85,8 @@ uint64_t trm_speculation_won(const trm_speculation *self)
 
 /* ---- Time -------------------------------------------------------------------------------------- */
 
-/* A task may take long wherever it runs, and must end; or it may have hung on one rank after the other. */
+/* The timeout doubles after OF_TASK_FREE speculative attempts: the task may have hung on each rank in turn,
+ * but it may also be slow everywhere, and must be able to finish. */
 static bool is_overdue(const trm_speculation *self, const trm_running *at)
 {
     uint32_t times = self->times[at->task], more = times > OF_TASK_FREE ? times - OF_TASK_FREE : 0;
@@ -107,17 +107,17 @@ void trm_speculation_decided(trm_speculation *self, uint32_t number, bool succes
     trm_running loser = *trm_attempts_at(self->attempts, other);
     bool won = success && winner.speculative, slowly = loser.begun && is_overdue(self, &loser);
     self->won += won;
-    if (won && self->useless[winner.stage]) /* one that another master has ordered was not counted */
+    if (won && self->useless[winner.stage]) /* an earlier master's attempts were not counted */
         self->useless[winner.stage]--;
     trm_attempts_cancel(self->attempts, other);
     if (won && slowly && winner.rank != loser.rank)
         trm_ranks_lost_race(self->ranks, loser.rank);
 }
 
-/* ---- Who is idle --------------------------------------------------------------------------------- */
+/* ---- Idle executors ------------------------------------------------------------------------------ */
 
-/* Attempts that hold an executor of the rank: what reads runs that are being made again waits, unless it has
- * begun. */
+/* Counts the attempts that occupy an executor of the rank. Those that have not begun and wait for runs to be
+ * recomputed do not count. */
 static uint32_t holding(const trm_speculation *self, uint32_t number)
 {
     const trm_table_job *job = self->turn->job;
@@ -142,8 +142,8 @@ static uint32_t idle_executors(const trm_speculation *self, uint32_t number)
     return busy < rank->executors ? rank->executors - busy : 0;
 }
 
-/* Executors of the rank that have something which has begun or, `soon`, was given to it lately; no more than
- * it has. */
+/* Counts the rank's attempts that have begun or, with `soon`, are not overdue yet. The result is capped at
+ * its number of executors. */
 static uint32_t busy_executors(const trm_speculation *self, uint32_t number, bool soon)
 {
     uint32_t busy = 0, executors = trm_ranks_at(self->ranks, number)->executors;
@@ -156,8 +156,8 @@ static uint32_t busy_executors(const trm_speculation *self, uint32_t number, boo
     return busy;
 }
 
-/* Of the rank that has a task which is overdue. What was given to it and has not begun for too long is in the
- * hands of an executor that has hung, and keeps no other one of it busy. */
+/* Whether a rank with an overdue task has an idle executor. Overdue attempts that have not begun are queued
+ * on a hung executor, so they occupy no other. */
 static bool is_idle_beside_hung(const trm_speculation *self, uint32_t number)
 {
     const trm_rank *rank = trm_ranks_at(self->ranks, number);
@@ -165,8 +165,8 @@ static bool is_idle_beside_hung(const trm_speculation *self, uint32_t number)
            busy_executors(self, number, true) < rank->executors;
 }
 
-/* The rank with the most idle executors, of those that have lost least, the one that has the task already
- * only if no other has any; TRM_RANK_NONE: nobody is idle. */
+/* Picks the idle rank with the fewest lost races, then the most idle executors. Falls back to `has_it`, which
+ * already runs the task. Returns TRM_RANK_NONE if no rank is idle. */
 static uint32_t idle_rank(const trm_speculation *self, uint32_t has_it)
 {
     uint32_t best = TRM_RANK_NONE, most = 0, least = 0;
@@ -182,9 +182,9 @@ static uint32_t idle_rank(const trm_speculation *self, uint32_t has_it)
     return best == TRM_RANK_NONE && is_idle_beside_hung(self, has_it) ? has_it : best;
 }
 
-/* ---- Asking back ------------------------------------------------------------------------------------ */
+/* ---- Recalling tasks -------------------------------------------------------------------------------- */
 
-/* How many tasks those who are idle can do until the next look. Looks at all ranks. */
+/* The number of tasks that idle executors can run before the next scan. Visits all ranks. */
 static uint32_t wanted_by_idle(const trm_speculation *self, uint32_t stage)
 {
     uint64_t us = trm_tasks_stage(self->tasks, stage)->task_us, each = us ? 1 + LOOK_MS * 1000 / us : 1;
@@ -194,8 +194,9 @@ static uint32_t wanted_by_idle(const trm_speculation *self, uint32_t stage)
     return (uint32_t)(idle * (each < TRM_AHEAD_TASKS_MAX ? each : TRM_AHEAD_TASKS_MAX));
 }
 
-/* The first from there on that has waited for too long, and may be asked back: once an attempt, because the
- * rank may have begun it, and not until the task fails for having come back too often. */
+/* Finds the first attempt from `at` on that has waited too long and may be recalled. An attempt is recalled
+ * only once, because the rank may have begun it, and a task never so often that it would fail for too many
+ * returns. */
 static uint32_t find_stuck(const trm_speculation *self, uint32_t stage, uint32_t at)
 {
     uint32_t now_ms = trm_turn_ms(self->turn);
@@ -209,8 +210,8 @@ static uint32_t find_stuck(const trm_speculation *self, uint32_t stage, uint32_t
     return at;
 }
 
-/* What waits there although an executor is idle elsewhere. `wanted`: as many as the idle can do; UINT32_MAX:
- * nobody has looked yet. */
+/* Recalls tasks that wait on rank `number` while an executor is idle elsewhere. *wanted: how many more the
+ * idle executors can take; UINT32_MAX if not computed yet. */
 static void ask_back(trm_speculation *self, uint32_t stage, uint32_t number, uint32_t *wanted)
 {
     const trm_attempts *attempts = self->attempts;
@@ -228,13 +229,13 @@ static void ask_back(trm_speculation *self, uint32_t stage, uint32_t number, uin
         bool trial = trm_bisection_has(self->bisection, it->task);
         trm_order order = {.task = it->task,
                            .attempt = it->attempt,
-                           .probe = trial, /* so that it is reported as one … */
-                           .end = trial};  /* … of whichever records */
+                           .probe = trial, /* so that the rank reports it as a trial run */
+                           .end = trial};  /* any record range will do */
         trm_order_encode(&order, frame);
         count++;
     }
     if (!count || trm_ranks_send(self->ranks, number) != TRM_OK)
-        return; /* at the next look, perhaps */
+        return; /* the next scan may retry */
     *wanted -= count;
     for (uint32_t at = first, next; count > 0; at = next, count--) {
         next = find_stuck(self, stage, trm_attempts_at(attempts, at)->next);
@@ -242,7 +243,7 @@ static void ask_back(trm_speculation *self, uint32_t stage, uint32_t number, uin
     }
 }
 
-/* ---- Running twice ------------------------------------------------------------------------------------ */
+/* ---- Speculative attempts ---------------------------------------------------------------------------- */
 
 static bool run_twice(trm_speculation *self, const trm_running *first, uint32_t to)
 {
@@ -262,7 +263,7 @@ static bool run_twice(trm_speculation *self, const trm_running *first, uint32_t 
     return true;
 }
 
-/* Not what waits for an input that is made again, nor what nobody wants any more. */
+/* Never speculates on a task that waits for recomputed input or is no longer needed. */
 static bool may_run_twice(const trm_speculation *self, const trm_running *at)
 {
     const trm_table_job *job = self->turn->job;
@@ -276,8 +277,8 @@ static bool may_run_twice(const trm_speculation *self, const trm_running *at)
     return share && trm_time_limit_tasks(self->turn, self->tasks, at->stage) && is_overdue(self, at);
 }
 
-/* A speculative attempt that is no faster: perhaps a third one is. It was given to an idle executor: if it
- * has not begun, its rank is to blame for that as well. */
+/* Cancels an overdue speculative attempt; a third attempt may be faster. It went to an idle executor, so its
+ * rank loses a race even if the attempt has not begun. */
 static void drop_slow(trm_speculation *self, const trm_running *first)
 {
     trm_running second = *trm_attempts_at(self->attempts, first->other);
@@ -289,9 +290,9 @@ static void drop_slow(trm_speculation *self, const trm_running *first)
         trm_ranks_lost_race(self->ranks, second.rank);
 }
 
-/* A trial is not run twice, but tried again elsewhere. Where attempts time out one that hangs is what is
- * looked for: it has all of its time. Each time that it has come back it has twice as long: one that takes
- * long wherever it runs must end, too. */
+/* Moves a slow trial run to another rank instead of duplicating it. With a task timeout the trial gets its
+ * full time, because the hang may be what bisection is looking for. The allowed time doubles with each
+ * return, so that a trial that is slow everywhere can finish. */
 static bool move_slow_trial(trm_speculation *self, uint32_t number)
 {
     trm_running it = *trm_attempts_at(self->attempts, number);
@@ -307,7 +308,7 @@ static bool move_slow_trial(trm_speculation *self, uint32_t number)
     return true;
 }
 
-/* False: nobody is idle, there is no room to tell, or it is enough for now. */
+/* Returns false to end the scan: no rank is idle, an order could not be sent, or LOOK_MAX is reached. */
 static bool look_at_rank(trm_speculation *self, uint32_t stage, uint32_t number)
 {
     uint32_t at = trm_attempts_of_rank(self->attempts, number), next;
@@ -318,7 +319,7 @@ static bool look_at_rank(trm_speculation *self, uint32_t stage, uint32_t number)
             continue;
         if (trm_bisection_has(self->bisection, it->task)) {
             if (move_slow_trial(self, at))
-                return true; /* the list is another now */
+                return true; /* the list has changed */
             continue;
         }
         if (it->other != TRM_RUNNING_NONE) {
@@ -330,14 +331,14 @@ static bool look_at_rank(trm_speculation *self, uint32_t stage, uint32_t number)
         uint32_t to = self->looked++ < LOOK_MAX ? idle_rank(self, number) : TRM_RANK_NONE;
         if (to == number && self->times[it->task] >= OF_TASK_OWN_MAX &&
             trm_ranks_sums(self->ranks)->executors > trm_ranks_at(self->ranks, number)->executors)
-            continue; /* others will be idle */
+            continue; /* wait for another rank to become idle */
         if (to == TRM_RANK_NONE || !run_twice(self, it, to))
             return false;
     }
     return true;
 }
 
-/* Whoever is in use has hung: slow is better. */
+/* If the ranks in use make no progress, readmits those that were excluded for being slow. */
 static void use_slow_again(trm_speculation *self, uint32_t stage)
 {
     uint64_t done_ns = trm_tasks_learnt_ns(self->tasks), now_ns = self->turn->now_ns;
@@ -353,7 +354,8 @@ static void use_slow_again(trm_speculation *self, uint32_t stage)
     }
 }
 
-/* Maps of all sources wait for the same executors. What has no inputs yet waits for those that run. */
+/* Whether any stage of this kind has runnable tasks waiting: the maps of all sources share the same
+ * executors. Tasks without inputs do not count, because they depend on the running ones. */
 static bool any_waits(const trm_speculation *self, unsigned kind)
 {
     const trm_stages *stages = &self->turn->job->stages;
@@ -363,7 +365,7 @@ static bool any_waits(const trm_speculation *self, unsigned kind)
     return false;
 }
 
-/* Once nothing of its kind waits any more. False: it is enough for now. */
+/* Recalls and speculates only when no task of the same kind is waiting. Returns false to end the scan. */
 static bool look_at_stage(trm_speculation *self, uint32_t stage)
 {
     const trm_soft_stage *in = trm_tasks_stage(self->tasks, stage);

@@ -21,15 +21,15 @@
 
 typedef struct trm_speculation trm_speculation;
 
-/* Stands on what dispatch does, too. TRM_ENOMEM. */
+/* Borrows the same modules as dispatch. TRM_ENOMEM. */
 trm_status trm_speculation_create(trm_speculation **out, const trm_dispatch *on, trm_err *err);
 void trm_speculation_destroy(trm_speculation *self); /* NULL is fine */
-bool trm_speculation_grow(trm_speculation *self);    /* the job has got more stages; false: no memory */
+bool trm_speculation_grow(trm_speculation *self);    /* call after stages are added; false: no memory */
 
-/* This attempt has decided what becomes of its task: another one is cancelled, if there is one. */
+/* Attempt `number` has decided its task's outcome. Cancels the other attempt, if any. */
 void trm_speculation_decided(trm_speculation *self, uint32_t number, bool success);
-uint64_t trm_speculation_made(const trm_speculation *self); /* second attempts, by this master … */
-uint64_t trm_speculation_won(const trm_speculation *self);  /* … that were faster */
+uint64_t trm_speculation_made(const trm_speculation *self); /* speculative attempts started by this master */
+uint64_t trm_speculation_won(const trm_speculation *self);  /* speculative attempts that won */
 void trm_speculation_step(trm_speculation *self, uint64_t *wake_ns);
 
 #endif

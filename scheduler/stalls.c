@@ -5,13 +5,13 @@
 
 #include <stdlib.h>
 
-#define IDLE_PULSES_MAX 25u  /* a rank that is idle for so long has lost what it was given */
-#define STUCK_PULSES_MAX 50u /* … whose tasks get no input for so long has missed where that is … */
-#define RETELLS_MAX 2u       /* … and who was told all of that again so often, in vain, is excluded */
+#define IDLE_PULSES_MAX 25u  /* a rank idle this long has lost its orders */
+#define STUCK_PULSES_MAX 50u /* no input this long: the rank missed run locations */
+#define RETELLS_MAX 2u       /* futile resends before the rank is excluded */
 
 typedef struct stall {
     uint32_t idle_pulses, stuck_pulses;
-    uint32_t retells; /* since it reported something */
+    uint32_t retells; /* resends since its last report */
 } stall;
 
 struct trm_stalls {
@@ -42,7 +42,8 @@ void trm_stalls_over(trm_stalls *self, uint32_t rank)
     self->of[rank] = (stall){0};
 }
 
-/* Whether tasks wait there for runs, all of which there are and were told, and none comes. */
+/* Whether the rank's tasks wait for runs and it fetches nothing, although all the runs exist and it was sent
+ * their locations. */
 static bool is_stuck(const trm_stalls *self, uint32_t rank, const trm_pulse *now)
 {
     const trm_dispatch *on = self->dispatch;

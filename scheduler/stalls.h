@@ -10,12 +10,12 @@
 
 typedef struct trm_stalls trm_stalls;
 
-/* Borrows outputs, and what dispatch stands on. TRM_ENOMEM. */
+/* Borrows outputs, dispatch and its modules. TRM_ENOMEM. */
 trm_status trm_stalls_create(trm_stalls **out, trm_dispatch *dispatch, trm_outputs *outputs, trm_err *err);
 void trm_stalls_destroy(trm_stalls *self); /* NULL is fine */
 
-/* What the rank says of itself; before trm_ranks_pulse. */
+/* Checks a rank's PULSE for a stall. Call before trm_ranks_pulse. */
 void trm_stalls_pulse(trm_stalls *self, uint32_t from, const trm_pulse *pulse);
-void trm_stalls_over(trm_stalls *self, uint32_t rank); /* it has reported something, or is back */
+void trm_stalls_over(trm_stalls *self, uint32_t rank); /* the rank has sent a report, or is back */
 
 #endif

@@ -15,8 +15,8 @@ trm_status trm_state_path(char out[TRM_FS_PATH_BYTES_MAX], const char *dir, cons
     return trm_err_set(err, TRM_EOUTPUT, "the path is too long: %.200s…", dir);
 }
 
-/* Everything that a job keeps in a state directory, but the lock: the identity first and for good, so
- * that what is left of it is nobody's. */
+/* A job's files in a state directory, except the lock. The identity is removed first, and durably, so that
+ * any leftovers belong to no job. */
 static const char *const state_names[] = {TRM_IDENTITY_NAME,
                                           TRM_LOG_NAME,
                                           "plan",
@@ -84,7 +84,7 @@ bool trm_state_is_own_name(const char *name)
     return has_number(name);
 }
 
-/* NAME.new, of a name of ours: a state directory may hold files of people. */
+/* Matches NAME.new only for Trireme's own names: a state directory may also hold user files. */
 static bool is_aside(const char *name)
 {
     static const char end[] = ".new";

@@ -9,20 +9,21 @@
 /* dir/name; TRM_EOUTPUT: too long. */
 trm_status trm_state_path(char out[TRM_FS_PATH_BYTES_MAX], const char *dir, const char *name, trm_err *err);
 
-/* Removes all that a job keeps in a state directory, but the lock: the identity first and for good. */
+/* Removes all of a job's files from a state directory, except the lock. The identity is removed first, and
+ * durably. */
 trm_status trm_state_clear(trm_fs *fs, const char *dir, trm_err *err);
 
-/* Whether a job keeps something by this name in a state directory; the lock, and what state_replace.h has
- * there, apart. */
+/* Whether `name` is one of a job's files in a state directory, not counting the lock and the files of
+ * state_replace.h. */
 bool trm_state_is_own_name(const char *name);
-/* Whether it is a file of side data (workers/task/side_task.c). */
+/* Whether `name` is a side data file (workers/task/side_task.c). */
 bool trm_state_is_side_name(const char *name);
 
-/* Whether --overwrite may replace what is in this directory: not if the working directory or the user's home
- * lies in it (TRM_EOUTPUT). */
+/* Checks that --overwrite may replace the contents of `dir`. TRM_EOUTPUT: it contains the working directory
+ * or the user's home. */
 trm_status trm_state_may_clear(trm_fs *fs, const char *dir, trm_err *err);
 
-/* Removes what a launch that died has left half written, and nobody will write again. */
+/* Removes half-written files that a dead launch left behind and that nothing will overwrite. */
 void trm_state_tidy(trm_fs *fs, const trm_spec *spec);
 
 #endif

@@ -16,7 +16,7 @@
 
 #define IDENTITY_MAGIC 0x494d5254u /* "TRMI" */
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
-#define LOOKS_MAX 3u /* at the output directory, after an old result has its state back */
+#define LOOKS_MAX 3u /* rechecks after an old result's state is restored */
 
 /* ---- Names ---------------------------------------------------------------------------------- */
 
@@ -25,14 +25,14 @@ static trm_status private_path(const trm_state_dir *self, char out[PATH_BYTES], 
     return trm_state_path(out, self->spec->output_dir, TRM_STATE_DIR_NAME, err);
 }
 
-/* One place may have several spellings; one that is not there has the one that it is known by. */
+/* Different paths may name the same directory. Paths that do not exist are compared as strings. */
 static bool is_same_place(const trm_state_dir *self, const char *a, const char *b)
 {
     bool same = false;
     return strcmp(a, b) == 0 || (self->fs->ops->same(self->fs, a, b, &same, NULL) == TRM_OK && same);
 }
 
-/* What the system refuses of the output is the output's fault, if no disk is full. */
+/* Maps file system errors to TRM_EOUTPUT, except for transient errors and a full disk. */
 static trm_status blame_output(trm_status status, const trm_err *err)
 {
     if (status == TRM_EIO && err && trm_err_is_transient(err->text))
@@ -75,7 +75,7 @@ trm_status trm_saved_identity_decode(const void *bytes, size_t len, trm_identity
     return TRM_OK;
 }
 
-/* What is saved in the state directory. */
+/* The job identity saved in the state directory. */
 typedef struct saved_job {
     trm_status status; /* TRM_OK; TRM_ELOST: nothing is saved; else it cannot be read */
     trm_err why;
@@ -120,7 +120,7 @@ static trm_status save_identity(trm_state_dir *self, const trm_submission *submi
 
 /* ---- Making directories ----------------------------------------------------------------------- */
 
-/* Makes `path` durable, and notes the highest directory that was not there. */
+/* Durably creates `path` and its parents, and records the topmost new directory in first_made. */
 static trm_status make_dirs_noted(trm_state_dir *self, const char *path, trm_err *err)
 {
     char part[PATH_BYTES];
@@ -143,7 +143,7 @@ static trm_status make_dirs_noted(trm_state_dir *self, const char *path, trm_err
     return status;
 }
 
-/* Makes one private directory; *made: it was not there. */
+/* Creates one private directory. *made: it did not exist before. */
 static trm_status make_one(trm_state_dir *self, const char *path, bool *made, trm_err *err)
 {
     trm_status status = trm_fs_make_own_dir(self->fs, path, err);
@@ -152,10 +152,10 @@ static trm_status make_one(trm_state_dir *self, const char *path, bool *made, tr
 }
 
 typedef struct listing {
-    uint64_t names; /* beside .trireme */
+    uint64_t names; /* entries other than .trireme */
     bool private_dir, success;
-    bool job;        /* is or was in it */
-    char other[128]; /* one that no job has made; "": none */
+    bool job;        /* the directory holds or held a job */
+    char other[128]; /* an entry that no job created; "": none */
 } listing;
 
 static bool is_part_name(const char *name)
@@ -179,7 +179,7 @@ static trm_status note_name(const char *name, void *context)
     return TRM_OK;
 }
 
-/* The output directory is there afterwards, and is none behind a link. */
+/* Lists the output directory, or creates it if it is missing. Refuses a symbolic link. */
 static trm_status take_output(trm_state_dir *self, listing *out, trm_err *err)
 {
     const char *dir = self->spec->output_dir;
@@ -200,7 +200,8 @@ static trm_status take_output(trm_state_dir *self, listing *out, trm_err *err)
     return blame_output(status, err);
 }
 
-/* Whatever is in the output directory is its result, and replaced as that. */
+/* Whether the state directory is inside the output directory, where it would be replaced as part of the
+ * result. */
 static bool lies_in_output(const trm_state_dir *self)
 {
     const char *dir = self->spec->output_dir, *state = self->spec->state_dir;
@@ -209,7 +210,7 @@ static bool lies_in_output(const trm_state_dir *self)
            trm_fs_lies_in(self->fs, state, dir);
 }
 
-/* Who else is at it. */
+/* Locks the output directory against other launches. */
 static trm_status take_lock(trm_state_dir *self, trm_err *err)
 {
     char dir[PATH_BYTES], path[PATH_BYTES];
@@ -226,7 +227,7 @@ static trm_status take_lock(trm_state_dir *self, trm_err *err)
     }
     status = self->fs->ops->lock(self->lock, err);
     if (status == TRM_AGAIN) {
-        self->made_private = false; /* it is the other's now */
+        self->made_private = false; /* the other launch owns it now */
         self->first_made[0] = '\0';
         return trm_err_set(err, TRM_EFENCED, "another launch is writing to the output directory '%s'",
                            self->spec->output_dir);
@@ -241,7 +242,7 @@ static trm_status take_lock(trm_state_dir *self, trm_err *err)
 
 /* ---- Deciding ------------------------------------------------------------------------------------ */
 
-/* Where the state of what is in the output directory lies; "" when it is in it. */
+/* Reads the path of the output's external state directory; "" if the state is inside the output directory. */
 static trm_status read_elsewhere(trm_state_dir *self, const char *private_dir, char out[PATH_BYTES],
                                  trm_err *err)
 {
@@ -288,7 +289,7 @@ static trm_status refuse_as_it_is(const trm_state_dir *self, const listing *foun
                    : ", and there is no job in it: remove it yourself, or name another output");
 }
 
-/* Of somebody else it is not replaced. */
+/* Another user's result is never replaced. */
 static trm_status check_result(const trm_state_dir *self, trm_err *err)
 {
     char path[PATH_BYTES];
@@ -317,7 +318,7 @@ static bool is_of_this(const trm_state_dir *self, const saved_job *saved)
     return saved->status == TRM_OK && is_same_place(self, saved->output_dir, self->spec->output_dir);
 }
 
-/* A state directory that is elsewhere is of this output, which may be gone, empty, or refused. */
+/* An external state directory must be missing, be empty, or belong to this output. */
 static trm_status check_state_elsewhere(trm_state_dir *self, const saved_job *saved, trm_err *err)
 {
     listing found = {0};
@@ -348,8 +349,8 @@ static trm_status put_aside(trm_state_dir *self, const saved_job *saved, const l
     return status == TRM_OK ? trm_state_clear(self->fs, private_dir, err) : status;
 }
 
-/* All that may forbid it is looked at before anything is touched. `own`: the output says that the state
- * elsewhere is its own, and there is no identity in it, since a launch died before. */
+/* Runs every check before changing anything. `own`: the output points to the external state directory, which
+ * has no identity because a launch died before saving it. */
 static trm_status begin_anew(trm_state_dir *self, const saved_job *saved, const listing *found,
                              const char *lies, bool own, trm_err *err)
 {
@@ -376,8 +377,8 @@ static trm_status begin_anew(trm_state_dir *self, const saved_job *saved, const 
     return status;
 }
 
-/* Whether the command is that of the old result, which an unfinished job was to replace: whoever asks for
- * what is there does not want the other any more. Then that one is given up. */
+/* If the command matches the old result that an unfinished job was going to replace, the user no longer wants
+ * that job: discards it and returns true. */
 static bool return_to_old(trm_state_dir *self, const char *lies, const trm_submission *submission,
                           trm_err *err)
 {
@@ -399,7 +400,7 @@ static bool return_to_old(trm_state_dir *self, const char *lies, const trm_submi
     return true;
 }
 
-/* The table in state_dir.h. TRM_AGAIN: an old result has its state back; it is to be looked at again. */
+/* Implements the table in state_dir.h. TRM_AGAIN: an old result's state was restored; call again. */
 static trm_status decide(trm_state_dir *self, trm_submission *submission, listing *found, saved_job *saved,
                          trm_err *err)
 {
@@ -412,7 +413,7 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
     bool overwrite = self->spec->overwrite;
     const char *lies = elsewhere[0] ? elsewhere : private_dir;
     bool here = is_same_place(self, lies, self->spec->state_dir);
-    if (self->elsewhere) /* before anything in it is believed, or removed */
+    if (self->elsewhere) /* before trusting or removing anything in it */
         status = self->fs->ops->check_own(self->fs, self->spec->state_dir, err);
     if (status != TRM_OK && status != TRM_ELOST) {
         trm_err_wrap(err, "the state directory cannot be used");
@@ -438,10 +439,10 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
                      : saved->status;
         if (status == TRM_ENOMEM)
             return status;
-        if (status == TRM_EIO) /* whose it is may be known later: nothing is replaced by that */
+        if (status == TRM_EIO) /* it may be readable later, so replace nothing */
             return blame_output(refuse(self, saved, status, err), err);
         if (status == TRM_OK &&
-            !(success && overwrite && !self->spec->result)) { /* else it is not passed on yet */
+            !(success && overwrite && !self->spec->result)) { /* spec->result: it has yet to be delivered */
             self->found = success ? TRM_STATE_DONE : TRM_STATE_RESUME;
             return trm_submission_resume(submission, &saved->identity, self->fs, self->spec->state_dir, err);
         }
@@ -456,10 +457,10 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
     return begin_anew(self, saved, found, lies, own, err);
 }
 
-/* ---- Making ----------------------------------------------------------------------------------------- */
+/* ---- Creating the state ----------------------------------------------------------------------------- */
 
-/* A directory that was there may have been made by a launch that died before its name was durable. Where
- * that cannot be asked for, since a directory may not be read, nobody like us has made what is in it. */
+/* Syncs every component of `path`: a launch may have created it and died before syncing. Errors are ignored,
+ * because no launch created the entries of a directory that cannot be read. */
 static void sync_names(trm_fs *fs, const char *path)
 {
     char part[PATH_BYTES];
@@ -474,7 +475,7 @@ static void sync_names(trm_fs *fs, const char *path)
     }
 }
 
-/* The identity comes last: it says that all the rest is there. */
+/* Saves the identity last: its presence means that everything else is there. */
 static trm_status make_fresh(trm_state_dir *self, const trm_submission *submission, trm_err *err)
 {
     char private_dir[PATH_BYTES], path[PATH_BYTES];
@@ -544,11 +545,11 @@ trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_sub
         trm_state_tidy(self->fs, self->spec);
     if (status == TRM_OK && self->found == TRM_STATE_FRESH)
         status = make_fresh(self, submission, err);
-    /* The last launch may have been lost between the names of the output and their sync. */
+    /* The last launch may have died between renaming the output files and syncing them. */
     if (status == TRM_OK && self->found == TRM_STATE_DONE)
         status = fs->ops->sync_dir(fs, spec->output_dir, err);
     if (status == TRM_OK && self->found == TRM_STATE_DONE)
-        trm_state_dir_remove_attempts(spec, fs); /* … or before it could */
+        trm_state_dir_remove_attempts(spec, fs); /* the last launch may have died before doing so */
     else if (status == TRM_OK)
         status = make_rest(self, err);
     if (status != TRM_OK)
@@ -614,9 +615,9 @@ trm_status trm_state_dir_submission(trm_submission *out, const trm_spec *spec, c
     return status;
 }
 
-/* ---- The end ------------------------------------------------------------------------------------------ */
+/* ---- Undo and close ---------------------------------------------------------------------------------- */
 
-/* Directories that were made, from the lowest up; one that is not empty by now stays. */
+/* Removes the directories that this launch created, deepest first. Non-empty ones stay. */
 static void remove_made(trm_state_dir *self)
 {
     char path[PATH_BYTES];

@@ -35,9 +35,9 @@
 #define TRM_SAVED_IDENTITY_BYTES_MAX (64u * 1024u)
 
 typedef enum trm_state_found {
-    TRM_STATE_FRESH = 1, /* nothing of this job is there */
-    TRM_STATE_RESUME,    /* an unfinished run of it: the log says how far it came */
-    TRM_STATE_DONE       /* it is done: nothing is to be run */
+    TRM_STATE_FRESH = 1, /* no state of this job exists */
+    TRM_STATE_RESUME,    /* the job is unfinished; the log has its progress */
+    TRM_STATE_DONE       /* the job is done; nothing to run */
 } trm_state_found;
 
 typedef struct trm_state_dir {
@@ -46,32 +46,32 @@ typedef struct trm_state_dir {
     trm_state_found found;
     trm_file *lock;
     bool elsewhere;                         /* the state directory is not the output's own */
-    bool replaces;                          /* the old result stands, and its state is aside */
-    bool made_private, made_state;          /* by this launch: what undo removes */
-    char first_made[TRM_FS_PATH_BYTES_MAX]; /* the highest directory of the output's path; "": none */
+    bool replaces;                          /* the old result remains; its state was moved aside */
+    bool made_private, made_state;          /* created by this launch; undo removes them */
+    char first_made[TRM_FS_PATH_BYTES_MAX]; /* topmost directory created for the output; "": none */
 } trm_state_dir;
 
-/* Looks, decides, clears where --overwrite says so, makes the directories, and saves identity and
- * plan. With RESUME, `submission` takes over the saved plan. TRM_EOUTPUT: refused, in one sentence
- * that names the directory; TRM_EVERSION: the state is of another version of the program;
- * TRM_ECORRUPT: it is damaged; TRM_EFENCED: another launch is using it; TRM_ENOSPACE, TRM_ENOMEM. On
- * failure nothing is left that was not there before. */
+/* Inspects the output directory, sets `found`, clears what --overwrite allows, creates the directories, and
+ * saves the identity and plan. With RESUME, `submission` takes over the saved plan. TRM_EOUTPUT: refused,
+ * with a one-sentence message that names the directory; TRM_EVERSION: the state is from another version of
+ * the program; TRM_ECORRUPT: the state is damaged; TRM_EFENCED: another launch is using it; TRM_ENOSPACE,
+ * TRM_ENOMEM. A failure leaves no new files behind. */
 trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_submission *submission,
                               trm_fs *fs, trm_err *err);
-/* Nothing was committed to the log: removes what this launch has made. Also closes. */
+/* Removes what this launch created, and closes. Call only if nothing was committed to the log. */
 void trm_state_dir_undo(trm_state_dir *self);
 void trm_state_dir_close(trm_state_dir *self);
 
 /* Once the job is done: removes uncommitted parts, side data and the result that it has replaced. */
 void trm_state_dir_remove_attempts(const trm_spec *spec, trm_fs *fs);
 
-/* The job that the state directory is of, as rank 0 has prepared it: identity and plan as they are
- * saved, for a rank that comes to lead. As trm_submission_init; TRM_ELOST when there is none. */
+/* Loads the identity and plan that rank 0 saved in the state directory, for a rank that becomes leader.
+ * Returns as trm_submission_init does, or TRM_ELOST if no job is saved. */
 trm_status trm_state_dir_submission(trm_submission *out, const trm_spec *spec, const trm_metadata *metadata,
                                     trm_fs *fs, trm_err *err);
 
-/* Takes the output directory's lock for a rank that leads, when the rank that held it has died; *out is
- * closed by the caller. TRM_AGAIN: it is held; else why it cannot be taken. */
+/* Takes the output directory's lock for the leader after its holder has died. The caller closes *out.
+ * TRM_AGAIN: the lock is still held; any other error says why it cannot be taken. */
 trm_status trm_state_dir_hold(trm_file **out, const trm_spec *spec, trm_fs *fs, trm_err *err);
 
 /* STATE/identity:

@@ -19,14 +19,14 @@ static trm_status join(char out[PATH_BYTES], const char *dir, const char *name, 
     return trm_err_set(err, TRM_EINPUT, "the path is too long: %.200s…", dir);
 }
 
-/* A series of probes; the first one that gets no answer ends it. */
+/* A series of file probes that stops at the first error other than "not found". */
 typedef struct probing {
     trm_fs *fs;
     trm_status status;
     trm_err *err;
 } probing;
 
-/* NULL: it is absent, or `self` has failed. */
+/* Returns NULL if the file is missing or any probe has failed. */
 static trm_file *probe(probing *self, const char *dir, const char *name)
 {
     char path[PATH_BYTES];
@@ -136,7 +136,7 @@ static trm_status follow_elsewhere(trm_state_look *self, trm_fs *fs, trm_err *er
     return status;
 }
 
-/* The identity names the output. */
+/* Reads the output directory's path from the saved identity. */
 static trm_status read_output_dir(trm_state_look *self, trm_fs *fs, trm_err *err)
 {
     char path[PATH_BYTES];
@@ -158,7 +158,7 @@ static trm_status read_output_dir(trm_state_look *self, trm_fs *fs, trm_err *err
     return status == TRM_ELIMIT ? TRM_ECORRUPT : status;
 }
 
-/* One file is written in a directory beside it. */
+/* A job that writes a single file works in a directory next to that file. */
 static trm_status look_for_single(trm_state_look *self, const char *file, probing *probes)
 {
     char path[PATH_BYTES];

@@ -9,7 +9,7 @@
 #define OLD_OUTPUT_NAME "output"
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 
-/* In a state directory. */
+/* Paths within a state directory. */
 typedef struct places {
     char old[PATH_BYTES], half[PATH_BYTES], replaced[PATH_BYTES];
     char output[PATH_BYTES]; /* in old/ */
@@ -26,13 +26,13 @@ static trm_status find_places(const char *dir, places *out, trm_err *err)
     return status == TRM_OK ? trm_state_path(out->output, out->old, OLD_OUTPUT_NAME, err) : status;
 }
 
-/* What cannot be looked at may be there. */
+/* A path that cannot be examined is assumed to exist. */
 static bool is_there(trm_fs *fs, const char *path)
 {
     return fs->ops->check_owner(fs, path, NULL) != TRM_ELOST;
 }
 
-/* *out: there is such a name. An error says that it is not known now, and then nothing may follow from it. */
+/* Sets *out to whether `path` exists. After an error this is unknown, and the caller must not act on *out. */
 static trm_status find_name(trm_fs *fs, const char *path, bool *out, trm_err *err)
 {
     bool same;
@@ -46,7 +46,7 @@ static trm_status find_name(trm_fs *fs, const char *path, bool *out, trm_err *er
     return status;
 }
 
-/* Finds them, and what is there. State is removed by what this says. */
+/* Builds the paths and checks which exist. Callers remove state based on the result. */
 static trm_status look(trm_fs *fs, const char *dir, places *out, trm_err *err)
 {
     trm_status status = find_places(dir, out, err);
@@ -65,14 +65,13 @@ static bool is_same_place(trm_fs *fs, const char *a, const char *b)
     return strcmp(a, b) == 0 || (fs->ops->same(fs, a, b, &same, NULL) == TRM_OK && same);
 }
 
-/* ---- Moving names ------------------------------------------------------------------------------------ */
+/* ---- Moving directory entries ------------------------------------------------------------------------ */
 
 typedef struct moving {
     trm_fs *fs;
     const char *from, *to;
     bool (*takes)(const char *name); /* NULL: all */
-    const trm_metadata
-        *stay_beside; /* names that are in the way of none of its outputs may stay; NULL: none may */
+    const trm_metadata *stay_beside; /* entries not in its outputs' way may stay; NULL: none */
     uint64_t *moved;
     uint64_t count;
     trm_err *err;
@@ -106,14 +105,15 @@ static trm_status move_one(const char *name, void *context)
         return TRM_OK;
     }
     if (status == TRM_ELOST && !is_there(self->fs, from))
-        return TRM_OK; /* listed before it was moved, or somebody has removed it */
+        return TRM_OK; /* already moved or removed since the listing */
     if (!self->stay_beside || is_in_the_way(self->stay_beside, name))
         return status;
     trm_debug("%s stays: %s", from, self->err ? self->err->text : "");
     return TRM_OK;
 }
 
-/* Durable. A listing may leave names out while others go, hence another one until none is found. */
+/* Moves the entries durably. A listing may skip entries while the directory changes, so this repeats until
+ * nothing moves. */
 static trm_status move_all(moving *self)
 {
     trm_status status = TRM_OK;
@@ -148,7 +148,7 @@ static trm_status put_aside(trm_fs *fs, const char *dir, trm_err *err)
     return status == TRM_OK ? rename_dir(fs, at.half, at.old, err) : status;
 }
 
-/* From the rename on, what is left is the old job's. */
+/* Restores the old state. After the rename, all remaining files belong to the old job. */
 static trm_status put_back(trm_fs *fs, const char *dir, trm_err *err)
 {
     places at;
@@ -185,13 +185,13 @@ static bool is_not_manifest(const char *name)
     return !is_manifest(name);
 }
 
-/* All but the state; files that a file server keeps for who has them open go by themselves. */
+/* Everything except the state directory and .nfs* files, which disappear when they are closed. */
 static bool is_result(const char *name)
 {
     return strcmp(name, TRM_STATE_DIR_NAME) != 0 && strncmp(name, ".nfs", 4) != 0;
 }
 
-/* _SUCCESS is never beside a part that is missing: it leaves first, and comes back last. */
+/* _SUCCESS must never be present while a part is missing, so it is moved out first and restored last. */
 static trm_status restore_result(trm_fs *fs, const char *output_dir, const places *at, trm_err *err)
 {
     moving files = {.fs = fs, .from = at->output, .to = output_dir, .takes = is_not_manifest, .err = err};
@@ -250,7 +250,7 @@ trm_status trm_replace_make_room(trm_fs *fs, const char *output_dir, const trm_m
     return status;
 }
 
-/* ---- Giving up, and the end ------------------------------------------------------------------------- */
+/* ---- Giving up and finishing ------------------------------------------------------------------------ */
 
 trm_status trm_replace_give_up(trm_fs *fs, const char *output_dir, const char *state_dir, trm_err *err)
 {

@@ -26,32 +26,33 @@
 #include "jobs/metadata.h"
 #include "runtime/fs.h"
 
-/* Whether what is in the output directory is an old result that another job is to replace. */
+/* Whether the output directory holds an old result that another job is going to replace. */
 bool trm_replace_pending(trm_fs *fs, const char *output_dir);
 
-/* Puts the state of the job in the output directory aside. If another job was to replace an older result,
- * that one's state goes, and the older result stays. `shared`: the state lies in spec->state_dir, and that is
- * not the output's own. */
+/* Moves the state of the output directory's job aside. If that job was itself going to replace an older
+ * result, removes its state instead and keeps the older result. `shared`: the state is in spec->state_dir,
+ * outside the output directory. */
 trm_status trm_replace_begin(trm_fs *fs, const trm_spec *spec, bool shared, trm_err *err);
 
-/* Removes the new job's state, which lies in `state_dir`, and brings the old one's back; TRM_OK also when
- * there is none. */
+/* Removes the new job's state from `state_dir` and restores the old job's. Also returns TRM_OK if there is
+ * none. */
 trm_status trm_replace_give_up(trm_fs *fs, const char *output_dir, const char *state_dir, trm_err *err);
 
-/* Puts right what a launch has left that died before its job had begun: brings the old state back when not
- * all of it is aside, or no new job's identity is in `lies`, where the output says that its state is; or when
- * there is an old/ in `state_dir` alone. *out: something was brought back. */
+/* Cleans up after a launch that died before its job began. Restores the old state if it was only partly moved
+ * aside, if `lies` (the state directory that the output points to) has no new identity, or if only
+ * `state_dir` has an old/. *out: something was restored. */
 trm_status trm_replace_recover(trm_fs *fs, const char *output_dir, const char *lies, const char *state_dir,
                                bool *out, trm_err *err);
 
-/* Moves the old result out of the way of the new parts, which are all committed. `moved` (may be NULL) counts
- * the names, for who watches from another thread. When a part or _SUCCESS cannot be moved all is put back and
- * says why, and so it is with a directory that the new job, of `metadata`, will write to; other names that
- * cannot be moved stay where they are. */
+/* Moves the old result out of the way of the new parts, which must all be committed. `moved` (may be NULL)
+ * counts the moved entries for another thread to watch. If a part, _SUCCESS or an output directory named in
+ * `metadata` cannot be moved, restores everything and returns the error. Other entries that cannot be moved
+ * stay in place. */
 trm_status trm_replace_make_room(trm_fs *fs, const char *output_dir, const trm_metadata *metadata,
                                  uint64_t *moved, trm_err *err);
 
-/* The new result is complete: removes the old one. What cannot be removed now is by a later launch. */
+/* Removes the old result once the new one is complete. A later launch removes anything that cannot be removed
+ * now. */
 void trm_replace_end(trm_fs *fs, const trm_spec *spec);
 
 #endif

@@ -8,7 +8,7 @@
 #define STATUS_VERSION 1u
 #define STATUS_MS 1000u
 #define RUNNING_MAX 16u /* attempts that are listed */
-#define END_MS 10000u   /* the end is not kept back for longer by a file system that does not answer */
+#define END_MS 10000u   /* longest wait for the final status to be written */
 
 void trm_status_file_close(trm_status_file *self)
 {
@@ -75,7 +75,7 @@ static void put_tasks(const trm_progress *at, trm_json *json)
     trm_json_close(json);
 }
 
-/* What is worked on now. */
+/* Writes the stages in progress. */
 static void put_working(const trm_status_of *of, trm_json *json)
 {
     const trm_metadata *metadata = &of->turn->config->submission->metadata;
@@ -100,8 +100,8 @@ static void put_working(const trm_status_of *of, trm_json *json)
     trm_json_u64(json, "calls_done", at->calls);
 }
 
-/* The attempts that have run longest, the longest first: of a kernel that loops, those that are to be looked
- * at. Each rank lists its own in the order in which they were given out. */
+/* Finds the longest-running attempts, longest first: the ones to inspect if a kernel loops. Each rank's list
+ * is in dispatch order. */
 static uint32_t find_longest(const trm_status_of *of, const trm_running *out[RUNNING_MAX])
 {
     uint32_t count = 0, now_ms = trm_turn_ms(of->turn);
@@ -231,7 +231,7 @@ static void write_bindings(trm_status_file *self, trm_events *events)
     self->bindings_due = false;
 }
 
-/* ---- When ------------------------------------------------------------------------------------------- */
+/* ---- When to write ---------------------------------------------------------------------------------- */
 
 bool trm_status_file_is_due(trm_status_file *self, const trm_turn *turn, trm_events *events,
                             uint64_t *wake_ns)

@@ -10,11 +10,11 @@ typedef struct trm_status_file { /* zero-initialise */
     trm_writer bindings;
     bool bindings_due;
     uint64_t due_ns;
-    uint64_t end_ns; /* the end is waited for until then */
+    uint64_t end_ns; /* deadline for writing the final status */
     bool end_written;
 } trm_status_file;
 
-typedef struct trm_status_of { /* what is written */
+typedef struct trm_status_of { /* the data to write */
     const trm_turn *turn;
     trm_events *events;
     const trm_ranks *ranks;
@@ -22,20 +22,19 @@ typedef struct trm_status_of { /* what is written */
     const trm_progress *progress;
     uint64_t replicas_missing;
     uint32_t failed_tasks;
-    const trm_end *end; /* NULL: it goes on */
+    const trm_end *end; /* NULL: still running */
 } trm_status_of;
 
-void trm_status_file_bindings(trm_status_file *self, const trm_hello *hello); /* of a rank that has come */
+void trm_status_file_bindings(trm_status_file *self, const trm_hello *hello); /* adds a new rank's bindings */
 void trm_status_file_close(trm_status_file *self);
 
-/* Whether the next trm_status_file_write writes something: what there is to say costs a look at everything.
- */
+/* Whether it is time for trm_status_file_write. Check this first: gathering the status scans all state. */
 bool trm_status_file_is_due(trm_status_file *self, const trm_turn *turn, trm_events *events,
                             uint64_t *wake_ns);
 void trm_status_file_write(trm_status_file *self, const trm_status_of *of);
-/* The same for the end, once and durably. */
+/* Writes the final status durably. Call once. */
 void trm_status_file_write_end(trm_status_file *self, const trm_status_of *of);
-/* … or it cannot be. */
+/* Whether the final status is written, or the wait for it has timed out. */
 bool trm_status_file_end_is_written(trm_status_file *self, const trm_turn *turn, trm_events *events,
                                     uint64_t *wake_ns);
 

@@ -21,8 +21,8 @@ static uint32_t crc_of_plan(const trm_plan *plan)
     return crc;
 }
 
-/* Of what the kernel says of itself; its parameters and its file have checksums of their own. 0: no memory.
- */
+/* CRC of the kernel's self-description; its parameters and its file have separate checksums. Returns 0 if out
+ * of memory. */
 static uint32_t crc_of_metadata(const trm_metadata *metadata)
 {
     trm_writer bytes;
@@ -47,7 +47,7 @@ trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const
 {
     trm_submission made = {.metadata = *metadata};
     trm_identity *identity = &made.identity;
-    const char *kernel = spec->kernel_path ? spec->kernel_path : ""; /* a program's own job has none */
+    const char *kernel = spec->kernel_path ? spec->kernel_path : ""; /* a standalone job has none */
     if ((size_t)snprintf(identity->kernel, sizeof identity->kernel, "%s", kernel) >= sizeof identity->kernel)
         return trm_err_set(err, TRM_EJOB, "the path of the kernel is too long: %.80s…", kernel);
     trm_status status = trm_plan_build(&made.plan, spec, metadata, executors, memory_bytes, err);
@@ -97,7 +97,7 @@ trm_status trm_submission_resume(trm_submission *self, const trm_identity *saved
     return TRM_OK;
 }
 
-/* ---- What differs ------------------------------------------------------------------------------ */
+/* ---- Comparing jobs ---------------------------------------------------------------------------- */
 
 static bool differ(trm_err *err, const char *what, unsigned long long saved, unsigned long long now)
 {
@@ -105,7 +105,7 @@ static bool differ(trm_err *err, const char *what, unsigned long long saved, uns
     return false;
 }
 
-/* What an option asked for; 0: it was not given. */
+/* `saved` and `now` are the option's values; 0: not given. */
 static bool differ_asked(trm_err *err, const char *option, unsigned long long saved, unsigned long long now)
 {
     if (!now)
@@ -161,8 +161,8 @@ bool trm_identity_same_job(const trm_identity *saved, const trm_identity *now, t
     return true;
 }
 
-/* A job that goes on reads what it has planned of a file that has grown; of one that is done the file as it
- * is now wants a new result. */
+/* A file that has grown is the same for a resumed job, which reads only the planned bytes, but makes a
+ * finished job's result stale. */
 static bool is_same_file(const trm_plan_file *saved, const trm_plan_file *now, bool goes_on)
 {
     if (saved->bytes == now->bytes && saved->mtime_ns == now->mtime_ns)
@@ -180,7 +180,7 @@ static bool is_same_place(const trm_plan *saved, uint32_t i, const trm_plan *now
 bool trm_plan_same_inputs(const trm_plan *saved, const trm_plan *now, bool goes_on, trm_err *err)
 {
     bool may_be_more = goes_on && saved->named_crc && saved->named_crc == now->named_crc;
-    uint32_t at = 0; /* of `now` */
+    uint32_t at = 0; /* index into now->files */
     for (uint32_t i = 0; i < saved->files_count; i++, at++) {
         const trm_plan_file *file = &saved->files[i];
         while (may_be_more && at < now->files_count && !is_same_place(saved, i, now, at))

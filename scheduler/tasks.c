@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define TASK_US_MIN 50u           /* what a task counts for that took less than the clock shows */
-#define TASK_MS_MAX 8640000000ull /* … that a rank says took longer: 100 days */
+#define TASK_US_MIN 50u           /* duration assumed below the clock's resolution */
+#define TASK_MS_MAX 8640000000ull /* cap on reported durations: 100 days */
 
 typedef struct stage {
     trm_soft_stage is;
@@ -22,13 +22,13 @@ struct trm_tasks {
     const trm_stages *stages;
     trm_soft_task *at;
     trm_task_link *links;
-    uint32_t tasks, stages_count; /* that are made */
-    uint32_t first;               /* no task of a stage before it waits */
+    uint32_t tasks, stages_count; /* initialised so far */
+    uint32_t first;               /* earlier stages have no waiting tasks */
     stage stage[TRM_STAGES_MAX];
     uint64_t learnt_ns;
 };
 
-/* ---- Making ------------------------------------------------------------------------------------ */
+/* ---- Creation ---------------------------------------------------------------------------------- */
 
 static bool make_stage(trm_tasks *self, uint32_t number)
 {
@@ -130,7 +130,7 @@ static trm_task_list *list_of(trm_tasks *self, uint32_t number, uint32_t task)
     return self->at[task].waits_for_rank ? &in->preferred[preferred_rank(self, number, task)] : &in->queue;
 }
 
-/* From whatever state it is in, to IDLE. */
+/* Moves the task from any state to IDLE. Returns its stage. */
 static uint32_t leave(trm_tasks *self, uint32_t task)
 {
     uint32_t number = trm_stages_find(self->stages, task);
@@ -302,7 +302,7 @@ uint64_t trm_tasks_expected_us(const trm_tasks *self, uint32_t task)
     return share > 1 ? (uint64_t)((double)us * share) : us;
 }
 
-/* ---- For people ------------------------------------------------------------------------------------ */
+/* ---- Describing tasks ------------------------------------------------------------------------------ */
 
 bool trm_task_piece(const trm_turn *turn, uint32_t task, trm_piece *out)
 {

@@ -7,7 +7,7 @@
 
 _Static_assert(END_MS >= TRM_FLUSH_MS + TRM_BYE_MS, "a launch can end in time");
 
-/* For tasks. */
+/* The time left for running tasks. */
 static uint64_t left_ns(const trm_turn *turn)
 {
     uint64_t until_ns = trm_turn_in(turn, END_MS), deadline_ns = turn->config->spec->deadline_ns;
@@ -37,8 +37,8 @@ static uint32_t find_running(const trm_turn *turn, const trm_attempts *attempts)
     return TRM_TASK_NONE;
 }
 
-/* Whether the next launch would come no further than this one. Who follows another master does not know what
- * was done before. */
+/* Whether the next launch would get no further than this one. After a failover the master cannot tell,
+ * because it does not know what finished earlier. */
 static bool is_in_vain(const trm_turn *turn, const trm_tasks *tasks)
 {
     return turn->config->spec->has_full_time && !turn->follows && !trm_tasks_learnt_ns(tasks);
@@ -97,7 +97,7 @@ void trm_time_limit_step(const trm_turn *turn, trm_ranks *ranks, const trm_tasks
         first_late = is_late && i < first_late ? i : first_late;
     }
     if (faster)
-        trm_ranks_all_want(ranks); /* tasks take less than they seemed to */
+        trm_ranks_all_want(ranks); /* tasks are faster than estimated */
     if (first_late < turn->job->stages.count && !goes_on)
         stop_early(turn, tasks, first_late);
 }

@@ -17,13 +17,13 @@
 #include "scheduler/attempts.h"
 #include "scheduler/tasks.h"
 
-#define TRM_FLUSH_MS 5000u /* an interrupted job waits so long for its log */
-#define TRM_BYE_MS 10000u  /* … a job that is over for its ranks */
+#define TRM_FLUSH_MS 5000u /* how long an interrupted job waits for its log */
+#define TRM_BYE_MS 10000u  /* how long an ended job waits for its ranks */
 
-/* How many tasks of the stage an executor can do before the launch must end; UINT64_MAX: nobody knows. */
+/* How many tasks of the stage one executor can finish before the launch must end; UINT64_MAX if unknown. */
 uint64_t trm_time_limit_tasks(const trm_turn *turn, const trm_tasks *tasks, uint32_t stage);
-/* May end the job. late[i]: tasks of stage i wait, and would take longer than there is time. 0 to
- * begin with, kept by the caller. */
+/* May end the job. late[i]: stage i has waiting tasks that cannot finish in time. The caller zero-initialises
+ * `late` and keeps it between calls. */
 void trm_time_limit_step(const trm_turn *turn, trm_ranks *ranks, const trm_tasks *tasks,
                          const trm_attempts *attempts, bool late[TRM_STAGES_MAX], uint64_t *wake_ns);
 

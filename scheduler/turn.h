@@ -12,23 +12,22 @@
 #include "scheduler/task_list.h"
 
 #define TRM_RANK_NONE UINT32_MAX
-#define TRM_SEND_AGAIN_MS 1u /* the queue to a rank is full */
+#define TRM_SEND_AGAIN_MS 1u /* retry interval when a rank's send queue is full */
 
-typedef enum trm_ending { /* a later one outdoes those before it */
+typedef enum trm_ending { /* later values override earlier ones */
                           TRM_ENDING_NONE = 0,
-                          TRM_ENDING_INTERRUPT, /* the job stops, as if a person had asked for that: the same
-                                                   command resumes it */
-                          TRM_ENDING_FAIL,      /* it fails */
-                          TRM_ENDING_GIVE_UP,   /* no rank could go on with it; it may be resumed */
-                          TRM_ENDING_UNABLE,    /* this rank cannot lead on, another may */
+                          TRM_ENDING_INTERRUPT, /* stop as if interrupted; the same command resumes */
+                          TRM_ENDING_FAIL,      /* the job fails */
+                          TRM_ENDING_GIVE_UP,   /* no rank could continue; the job may be resumed */
+                          TRM_ENDING_UNABLE,    /* this rank can no longer lead; another may */
                           TRM_ENDING_DEPOSED    /* another rank leads */
 } trm_ending;
 
 typedef enum trm_life {                     /* of a master */
-                        TRM_LIFE_BEGIN = 0, /* EPOCH and SUBMIT are on their way through the log */
+                        TRM_LIFE_BEGIN = 0, /* waiting for EPOCH and SUBMIT to commit */
                         TRM_LIFE_RUN,
-                        TRM_LIFE_FLUSH, /* FINISH is, or (interrupted) whatever was proposed */
-                        TRM_LIFE_END,   /* END is said, BYEs come */
+                        TRM_LIFE_FLUSH, /* waiting for FINISH or, if interrupted, all proposals */
+                        TRM_LIFE_END,   /* sending END and waiting for BYEs */
                         TRM_LIFE_ENDED
 } trm_life;
 
@@ -45,24 +44,24 @@ typedef struct trm_turn {
     uint64_t epoch, term;
     uint32_t own_rank;
     uint64_t now_ns, wall_ms;
-    uint64_t begun_ns, run_ns; /* since when this master is there, and runs the job */
+    uint64_t begun_ns, run_ns; /* when this master started; when it began to run the job */
     trm_life life;
-    bool follows;     /* another master of this launch was before it */
-    bool interrupted; /* the job stops before it is done; what is committed is still put into place */
+    bool follows;     /* this launch had an earlier master */
+    bool interrupted; /* stopping early; committed parts are still published */
     trm_verdict *verdict;
 } trm_turn;
 
-/* `status` and the words are kept of the first one of the strongest kind. */
+/* Requests an ending. Keeps the status and message of the first request of the strongest kind. */
 void trm_turn_end(const trm_turn *self, trm_ending ending, trm_status status, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
-/* Whether tasks are given out, and what ranks say of them counts. */
+/* Whether the master dispatches tasks and accepts their reports. */
 static inline bool trm_turn_runs(const trm_turn *self)
 {
     return self->life == TRM_LIFE_RUN && self->verdict->ending == TRM_ENDING_NONE;
 }
 
-/* Wraps around after 49 days: for differences. */
+/* Wraps around after 49 days: use only for differences. */
 static inline uint32_t trm_turn_ms(const trm_turn *self)
 {
     return (uint32_t)(self->now_ns / TRM_NS_PER_MS);

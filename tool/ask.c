@@ -23,7 +23,7 @@ static _Noreturn void be_asked(char *const argv[], int out_fd)
     _exit(127);
 }
 
-/* False: it took too long. */
+/* Returns false on a timeout. */
 static bool read_answer(int fd, uint64_t wait_ms, char *out, size_t out_bytes)
 {
     uint64_t now_ns = trm_clock_now_ns(), until_ns = now_ns + wait_ms * TRM_NS_PER_MS;
@@ -35,7 +35,7 @@ static bool read_answer(int fd, uint64_t wait_ms, char *out, size_t out_bytes)
         ssize_t got = read(fd, out + len, out_bytes - 1 - len);
         if (got < 0 && errno == EINTR)
             continue;
-        if (got <= 0) /* also when there is no room */
+        if (got <= 0) /* also when `out` is full */
             return true;
         len += (size_t)got;
         out[len] = 0;
@@ -57,9 +57,9 @@ bool trm_ask(char *const argv[], uint64_t wait_ms, char *out, size_t out_bytes)
     close(ends[0]);
     if (asked < 0)
         return false;
-    kill(-asked, SIGKILL); /* a site's may be a script */
+    kill(-asked, SIGKILL); /* the whole group: it may be a site's wrapper script */
     kill(asked, SIGKILL);
-    /* One that waits for a file server does not even end at that, and is left behind. */
+    /* A process blocked on a file server survives even SIGKILL, so do not wait for it after a timeout. */
     while (waitpid(asked, NULL, ended ? 0 : WNOHANG) < 0 && errno == EINTR)
         continue;
     return ended;

@@ -7,10 +7,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Starts argv[0] (a path, or on the PATH) with standard output to be read and nothing else open, and reads
- * until it ends that, `out` is full, or `wait_ms` are over. Then it is killed, with what it has started.
- * `out` is terminated, and has what was read also when it took too long. False: it did, or could not be
- * started. Main thread. */
+/* Runs argv[0] (a path, or found on the PATH) with stdin and stderr on /dev/null, and reads its standard
+ * output until EOF, until `out` is full, or for `wait_ms`. Then kills it and its children. `out` is
+ * NUL-terminated and holds what was read, even after a timeout. Returns false on a timeout or if no process
+ * could be started. Main thread. */
 bool trm_ask(char *const argv[], uint64_t wait_ms, char *out, size_t out_bytes);
 
 #endif

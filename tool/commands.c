@@ -84,7 +84,7 @@ static int help(int argc, char **argv)
     return TRM_EXIT_DONE;
 }
 
-/* Prints the help if it is asked for, wherever: but behind "--" and ":::" are names. */
+/* Prints the help if -h or --help appears anywhere before "--" or ":::", which are followed by operands. */
 static bool has_helped(int argc, char **argv)
 {
     for (int i = 2; i < argc && strcmp(argv[i], "--") != 0 && strcmp(argv[i], ":::") != 0; i++) {
@@ -98,7 +98,8 @@ static bool has_helped(int argc, char **argv)
     return false;
 }
 
-/* A full disk, a closed descriptor. Who reads a pipe no longer has ended us by SIGPIPE. */
+/* Detects write errors on stdout, such as a full disk or a closed descriptor. A closed pipe has already
+ * killed the process with SIGPIPE. */
 static int check_said(int code)
 {
     if (fflush(stdout) == 0 && !ferror(stdout))

@@ -5,7 +5,7 @@
 
 #include "jobs/trireme.h"
 
-/* As main. */
+/* Same arguments and result as main. */
 TRM_API int trm_command_main(int argc, char **argv);
 
 #endif

@@ -12,7 +12,7 @@
 
 #include <stdlib.h>
 
-#define MAKE_WAY_MS 15000u /* a dead voter may have to be replaced before the lead can go to another */
+#define MAKE_WAY_MS 15000u /* handover timeout; allows for replacing a dead voter */
 
 struct trm_control {
     trm_control_config config;
@@ -22,19 +22,19 @@ struct trm_control {
     trm_node *node;
     trm_coordinator *coordinator; /* rank 0 alone */
     trm_leader *leader;           /* NULL on ranks that do not lead */
-    uint8_t *dead;                /* one a rank: its process is gone */
-    uint8_t *doubted;             /* … or is said to be */
-    uint32_t doubts;              /* in `doubted` */
-    uint64_t doubts_ns;           /* when the leader is told again */
-    uint32_t master;              /* of whom the worker knows … */
-    uint64_t master_term;         /* … and its term */
-    uint64_t dropped;             /* messages that are no frames */
+    uint8_t *dead;                /* per rank: its process is gone */
+    uint8_t *doubted;             /* per rank: suspected or known to be dead */
+    uint32_t doubts;              /* ranks marked in `doubted` */
+    uint64_t doubts_ns;           /* when to report them to the leader again */
+    uint32_t master;              /* the master's rank, as last told to the worker */
+    uint64_t master_term;         /* that master's term */
+    uint64_t dropped;             /* malformed messages */
     trm_leaderless leaderless;
-    uint32_t deaths; /* in `dead` */
+    uint32_t deaths; /* ranks marked in `dead` */
     trm_drain drain;
-    bool left_alone;       /* it has left by itself: how the job ends is not known here */
-    uint64_t way_until_ns; /* it is to lead and cannot: another has to by then; 0: it can … */
-    bool gave_up;          /* … and nobody else could: the job ends here */
+    bool left_alone;       /* left on its own, without knowing the job's outcome */
+    uint64_t way_until_ns; /* handover deadline if unable to lead; otherwise 0 */
+    bool gave_up;          /* the handover failed: this rank ends the job */
 };
 
 static void worker_leave(trm_control *self, const trm_end *end)
@@ -109,7 +109,7 @@ static void begin_launch(trm_control *self, uint64_t epoch, const trm_begin *beg
         trm_warn("this rank cannot keep a copy of the job's log: %s", err.text);
 }
 
-/* It decodes; but ranks that there are not would be written behind the end of what is kept of each. */
+/* Rejects out-of-range neighbour ranks, which decode fine but would overrun the per-rank arrays. */
 static bool makes_sense(const trm_control *self, const trm_begin *begin)
 {
     for (uint32_t i = 0; i < begin->neighbours; i++)
@@ -143,7 +143,7 @@ static void take_leads(trm_control *self, uint32_t from, const trm_wire_header *
         self->dropped++;
 }
 
-/* Whoever leads, as far as is known here, is heard. */
+/* Resets the leaderless timer on a frame from the known leader. */
 static void hear(trm_control *self, uint32_t from, const trm_wire_header *header)
 {
     trm_node_state node;
@@ -165,7 +165,7 @@ static void take_frame(trm_control *self, uint32_t from, const trm_wire_header *
         trm_drain_goes(&self->drain, from);
         return;
     }
-    if (is_for_leader(header)) { /* should nobody lead here, it is said again to who does */
+    if (is_for_leader(header)) { /* if this rank does not lead, the sender will resend */
         trm_reader copy = *body;
         if (self->leader)
             trm_leader_receive(self->leader, from, header, body, now_ns);
@@ -208,7 +208,7 @@ static bool messages_step(trm_control *self, uint64_t now_ns)
     return any;
 }
 
-/* ---- Who leads -------------------------------------------------------------------------------------- */
+/* ---- Leadership ------------------------------------------------------------------------------------- */
 
 static bool coordinator_step(trm_control *self, uint64_t now_ns, uint64_t *wake_ns)
 {
@@ -220,7 +220,7 @@ static bool coordinator_step(trm_control *self, uint64_t now_ns, uint64_t *wake_
     return any;
 }
 
-/* The job is to be taken up by another launch. */
+/* Leaves this launch; another launch must resume the job. */
 static void leave_launch(trm_control *self, const char *why)
 {
     trm_end end = {.exit_code = TRM_EXIT_LAUNCH, .keep_runs = true};
@@ -233,7 +233,7 @@ static void leave_launch(trm_control *self, const char *why)
 
 static const char too_few[] = "too few voters are left to elect a leader";
 
-/* Now, since those that hear of it say HELLO at once. */
+/* Creates the leader immediately, because ranks send HELLO as soon as they learn of the election. */
 static void begin_to_lead(trm_control *self)
 {
     trm_err err = {""};
@@ -244,9 +244,9 @@ static void begin_to_lead(trm_control *self)
             trm_leader_rank_dead(self->leader, i);
 }
 
-/* The others would hear a rank that is elected and has no master lead, and wait for ever: whoever ends its
- * master in the term that it leads leaves the log. So does who has made way: it could not lead the next time.
- */
+/* A rank that ends its master while it still leads that term must leave the Raft group; otherwise the others
+ * would wait forever on a leader without a master. A rank that handed over after a failure also leaves,
+ * because it could not lead the next time either. */
 static void stop_leading(trm_control *self, const trm_node_state *node, const char *why)
 {
     const trm_master *master = trm_leader_master(self->leader);
@@ -268,8 +268,8 @@ static void stop_leading(trm_control *self, const trm_node_state *node, const ch
     self->way_until_ns = 0;
 }
 
-/* This rank is to lead and cannot. Another does; if none can within a while, the job ends here, with the
- * reason. */
+/* This rank was elected but cannot lead, so it hands over. If no other rank can take over within MAKE_WAY_MS,
+ * ends the job with the reason. */
 static void make_way(trm_control *self, const trm_end *end, uint64_t now_ns)
 {
     if (!self->way_until_ns)
@@ -283,7 +283,7 @@ static void make_way(trm_control *self, const trm_end *end, uint64_t now_ns)
     worker_leave(self, end);
 }
 
-/* Leads from when the log says so until it says that another does, this rank cannot, or the job is over. */
+/* Starts leading when elected. Stops when another rank leads, this rank cannot, or the job is over. */
 static void follow_election(trm_control *self, const trm_node_state *node, uint64_t now_ns)
 {
     trm_err why = {""};
@@ -303,7 +303,7 @@ static bool lives(void *context, uint32_t number)
     return trm_leader_rank_lives(self->leader, number);
 }
 
-/* To the leader, where MPI tells nothing of it. */
+/* Reports a dead rank to the leader, which MPI may not have notified. */
 static void tell_of_dead(trm_control *self, uint32_t rank)
 {
     trm_node_state node;
@@ -318,7 +318,7 @@ static void tell_of_dead(trm_control *self, uint32_t rank)
     trm_writer_close(&frame);
 }
 
-/* Again and again: whoever leads may have begun to just now. */
+/* Reports suspected ranks periodically, because the leader may have only just started. */
 static void doubts_step(trm_control *self, uint64_t now_ns, uint64_t *wake_ns)
 {
     if (!self->doubts || self->master == TRM_REPLOG_NOBODY)
@@ -332,7 +332,8 @@ static void doubts_step(trm_control *self, uint64_t now_ns, uint64_t *wake_ns)
     *wake_ns = self->doubts_ns < *wake_ns ? self->doubts_ns : *wake_ns;
 }
 
-/* An election that was not needed costs a moment, and the leader gives no rank up that is heard. */
+/* A false suspicion is cheap: a needless election is brief, and the leader keeps any rank it still hears
+ * from. */
 void trm_control_rank_doubted(trm_control *self, uint32_t rank, uint64_t now_ns)
 {
     if (rank >= self->transport->ranks || self->doubted[rank])
@@ -355,9 +356,8 @@ void trm_control_rank_dead(trm_control *self, uint32_t rank, uint64_t now_ns)
         trm_leader_rank_dead(self->leader, rank);
 }
 
-/* Whether nobody can lead any more: the rank that prepares the launch is dead, or too many of those
- * that vote are. A rank without a log knows from LEADS who votes; should that have changed since, whoever
- * leads is heard. */
+/* Whether no leader can be elected any more: the launch coordinator or too many voters are dead. A rank
+ * without a log knows the voters from LEADS; if that list is stale, it will still hear from the leader. */
 static bool is_lost(const trm_control *self, const trm_node_state *node)
 {
     if (node->elected)
@@ -365,8 +365,8 @@ static bool is_lost(const trm_control *self, const trm_node_state *node)
     return node->begun ? trm_node_is_lost(self->node, self->dead) : self->dead[0];
 }
 
-/* Without a leader there is an election, and soon another. When there is none for long, or can be
- * none, the job is to be taken up by another launch. */
+/* A missing leader is normally replaced by an election. If that takes too long or is impossible, this rank
+ * leaves, and another launch must resume the job. */
 static void leaderless_step(trm_control *self, const trm_node_state *node, uint64_t now_ns, uint64_t *wake_ns)
 {
     bool lost = self->deaths && is_lost(self, node), leads = !(node->leaderless || lost);
@@ -379,7 +379,7 @@ static bool lead_step(trm_control *self, uint64_t now_ns, uint64_t wall_ms, uint
 {
     trm_node_state node;
     bool any = coordinator_step(self, now_ns, wake_ns);
-    if (!self->leader || !trm_leader_has_master(self->leader)) /* a master moves the log itself */
+    if (!self->leader || !trm_leader_has_master(self->leader)) /* a master steps the log itself */
         any |= trm_node_step(self->node, now_ns, wake_ns);
     trm_node_state_get(self->node, &node);
     follow_election(self, &node, now_ns);
@@ -400,7 +400,7 @@ static bool lead_step(trm_control *self, uint64_t now_ns, uint64_t wall_ms, uint
     return any;
 }
 
-/* ---- A turn ------------------------------------------------------------------------------------------- */
+/* ---- One loop iteration ------------------------------------------------------------------------------ */
 
 bool trm_control_turn(trm_control *self, uint64_t now_ns, uint64_t wall_ms, uint64_t *wake_ns)
 {
@@ -411,8 +411,7 @@ bool trm_control_turn(trm_control *self, uint64_t now_ns, uint64_t wall_ms, uint
     return self->config.worker_ops->step(self->config.worker, now_ns, wake_ns) || any;
 }
 
-/* Whether the job is over here: the worker has left and, on the rank that leads, so has everybody
- * whom it has to wait for. */
+/* The job is over on this rank when its worker has ended and, on the leader, all awaited ranks have left. */
 bool trm_control_is_over(const trm_control *self, trm_end *end)
 {
     trm_end of_worker;
@@ -451,7 +450,7 @@ const trm_master *trm_control_master(const trm_control *self)
     return self->leader ? trm_leader_master(self->leader) : NULL;
 }
 
-/* ---- Begin and end ------------------------------------------------------------------------------------ */
+/* ---- Creation and destruction ------------------------------------------------------------------------ */
 
 trm_status trm_control_create(trm_control **out, const trm_control_config *config, trm_err *err)
 {

@@ -15,13 +15,13 @@
 #include <string.h>
 
 typedef enum life {
-    LIFE_GATHERING = 0, /* HELLO of the ranks */
-    LIFE_PREPARING,     /* inputs and output are looked at */
-    LIFE_WAITING,       /* ranks of the launch before still have their logs */
+    LIFE_GATHERING = 0, /* collecting the ranks' HELLOs */
+    LIFE_PREPARING,     /* examining inputs and output */
+    LIFE_WAITING,       /* the previous launch still holds its logs */
     LIFE_TELLING,       /* the launch has begun: BEGIN goes to all */
-    LIFE_OVER,          /* … has gone: nothing is left to be done */
-    LIFE_UNDOING,       /* the job was refused: what was made for it is removed */
-    LIFE_REFUSED,       /* … or was done already: END goes to all */
+    LIFE_OVER,          /* BEGIN was sent to all: nothing left to do */
+    LIFE_UNDOING,       /* the job was refused: removing its new files */
+    LIFE_REFUSED,       /* refused or already done: END goes to all */
     LIFE_ENDED
 } life;
 
@@ -29,24 +29,24 @@ struct trm_coordinator {
     const trm_spec *spec;
     const trm_platform *platform;
     life life;
-    trm_registry registry;          /* until it is prepared from */
+    trm_registry registry;          /* until the preparation takes it over */
     uint64_t registry_until_ns;     /* 0: not set yet */
     trm_preparation *preparation;   /* NULL while gathering */
-    uint64_t try_ns, wait_until_ns; /* WAITING: the next try, and the last; 0: none is due */
-    uint64_t calls, looked_ns;      /* file operations that were begun, as last looked at … */
-    uint64_t silent_ns;             /* … and for how long no other has been */
-    uint64_t sign_ns;               /* when the ranks are to hear again that this one lives */
-    trm_begin begin;                /* as this rank itself gets it */
-    bool begun;                     /* … and has not taken it yet */
+    uint64_t try_ns, wait_until_ns; /* WAITING: next retry, deadline; 0: not set */
+    uint64_t calls, looked_ns;      /* file operations begun by the last check; its time */
+    uint64_t silent_ns;             /* time since a file operation last began */
+    uint64_t sign_ns;               /* time of the next heartbeat */
+    trm_begin begin;                /* this rank's own BEGIN */
+    bool begun;                     /* `begin` is ready and not yet taken */
     trm_end end;
-    uint8_t *told;       /* one a rank: of the launch … */
-    uint8_t *introduced; /* … and before that, of this process */
+    uint8_t *told;       /* per rank: BEGIN or END was sent */
+    uint8_t *introduced; /* per rank: handled by introduce() */
     uint32_t untold, byes, introductions;
     uint64_t refuse_until_ns;
-    const char *interrupted; /* NULL: not */
+    const char *interrupted; /* the reason; NULL: not interrupted */
 };
 
-/* ---- Telling ------------------------------------------------------------------------------------------ */
+/* ---- Notifying ranks --------------------------------------------------------------------------------- */
 
 static uint64_t epoch_of(const trm_coordinator *self)
 {
@@ -58,7 +58,7 @@ static const trm_registration *registrations(const trm_coordinator *self)
     return self->preparation ? self->preparation->registry.registration : self->registry.registration;
 }
 
-/* Ranks of its host, so that it sees at once when one dies. */
+/* Lists the other ranks on the host of `rank`, so that it notices at once when one dies. */
 static void put_neighbours(const trm_coordinator *self, uint32_t rank, trm_begin *begin)
 {
     const trm_registration *all = registrations(self), *own = &all[rank];
@@ -105,7 +105,7 @@ static bool tell_all(trm_coordinator *self)
     return any;
 }
 
-/* Tells who greets who it is that prepares the launch: a BEGIN without an epoch. */
+/* Identifies the coordinator's process to the registered ranks on its host, with a BEGIN without an epoch. */
 static void introduce(trm_coordinator *self)
 {
     trm_writer frame = {0};
@@ -123,7 +123,7 @@ static void introduce(trm_coordinator *self)
     trm_writer_close(&frame);
 }
 
-/* It still asks: what it was told may be lost, and it may be one whose vote is needed. */
+/* Resends to a rank that still sends HELLO: the message may have been lost, and its vote may be needed. */
 static void tell_again(trm_coordinator *self, uint32_t rank)
 {
     bool told = self->told[rank] && self->life != LIFE_ENDED && rank != self->platform->transport->rank;
@@ -135,7 +135,7 @@ static void tell_again(trm_coordinator *self, uint32_t rank)
         self->life = LIFE_TELLING;
 }
 
-/* Ranks that wait for the launch to begin hear that it is being prepared. */
+/* Sends a heartbeat to the ranks that wait while the launch is prepared. */
 static void give_sign(trm_coordinator *self, uint64_t now_ns, uint64_t *wake_ns)
 {
     trm_transport *transport = self->platform->transport;
@@ -147,14 +147,14 @@ static void give_sign(trm_coordinator *self, uint64_t now_ns, uint64_t *wake_ns)
         trm_leads_encode(&nobody, &frame);
         trm_wire_seal(&frame);
         for (uint32_t i = 0; i < transport->ranks && trm_writer_ok(&frame); i++)
-            transport->ops->send(transport, i, frame.data, frame.len); /* one that is lost is not missed */
+            transport->ops->send(transport, i, frame.data, frame.len); /* losing a heartbeat is harmless */
         trm_writer_close(&frame);
         self->sign_ns = now_ns + TRM_SIGN_MS * TRM_NS_PER_MS;
     }
     *wake_ns = self->sign_ns < *wake_ns ? self->sign_ns : *wake_ns;
 }
 
-/* What was made is removed, unless the job was done before. */
+/* Removes the files that this launch created, unless the job was already done. */
 static void refuse(trm_coordinator *self, trm_status status, const char *why)
 {
     self->end = (trm_end){.exit_code = trm_exit_code_of(status)};
@@ -165,7 +165,7 @@ static void refuse(trm_coordinator *self, trm_status status, const char *why)
         trm_preparation_begin(self->preparation, TRM_PREPARE_UNDO);
 }
 
-/* ---- The life --------------------------------------------------------------------------------------- */
+/* ---- Life cycle ------------------------------------------------------------------------------------- */
 
 trm_status trm_coordinator_create(trm_coordinator **out, const trm_spec *spec, const trm_platform *platform,
                                   trm_err *err)
@@ -206,7 +206,7 @@ void trm_coordinator_receive(trm_coordinator *self, uint32_t from, const trm_wir
     if (header->type == TRM_WIRE_BYE) {
         self->byes++;
     } else if (self->life == LIFE_GATHERING && header->type == TRM_WIRE_HELLO) {
-        bool first = self->registry.greeted == 0; /* ranks say it again and again */
+        bool first = self->registry.greeted == 0; /* ranks send HELLO repeatedly */
         trm_registry_take(&self->registry, from, header, body);
         if (first && self->registry.greeted)
             self->registry_until_ns = now_ns + TRM_REGISTRY_MS * TRM_NS_PER_MS;
@@ -225,7 +225,7 @@ static bool may_wait(trm_coordinator *self, trm_status status, uint64_t now_ns)
     return now_ns < self->wait_until_ns;
 }
 
-/* How preparing, or waiting, has ended. */
+/* Handles the result of a preparation step. */
 static void settle(trm_coordinator *self, uint64_t now_ns)
 {
     const trm_preparation *prepared = self->preparation;
@@ -255,8 +255,8 @@ static void prepare(trm_coordinator *self, trm_preparation_step step)
     self->looked_ns = self->silent_ns = 0;
 }
 
-/* Interfaces that lead nowhere are the usual reason: MPI takes one with an address of the same network on
- * both hosts for a link between them. */
+/* The usual cause is a host-local network interface: if two hosts have addresses in the same subnet, MPI
+ * assumes that it connects them. */
 static void say_who_is_missing(const trm_coordinator *self)
 {
     char silent[128];
@@ -292,8 +292,8 @@ static bool registry_step(trm_coordinator *self, uint64_t now_ns, uint64_t *wake
     return true;
 }
 
-/* Whether a step that runs has come to a file system that does not answer. Then it is let go, and what it has
- * made is for the next launch to clear. A process that stood still itself proves nothing. */
+/* Whether the running step is blocked on an unresponsive file system. If so, abandons the step and leaves its
+ * files for the next launch to clear. Time in which this process itself was suspended does not count. */
 static bool is_stuck(trm_coordinator *self, uint64_t now_ns, uint64_t *wake_ns)
 {
     uint64_t calls = trm_blocking_calls(), passed_ns = self->looked_ns ? now_ns - self->looked_ns : 0;
@@ -327,8 +327,8 @@ static bool preparing_step(trm_coordinator *self, uint64_t now_ns, uint64_t *wak
     return true;
 }
 
-/* What is left of the launch before needs a moment to see that its mpirun is gone: elsewhere, too,
- * where the lock of the output directory says nothing. */
+/* Ranks of the previous launch need a moment to notice that their mpirun is gone. That includes ranks on
+ * other hosts, which the output directory's lock does not cover. */
 static bool waiting_step(trm_coordinator *self, uint64_t now_ns, uint64_t *wake_ns)
 {
     if (now_ns < self->try_ns && !self->interrupted) {
@@ -362,7 +362,7 @@ static bool refused_step(trm_coordinator *self, uint64_t now_ns, uint64_t *wake_
 static bool telling_step(trm_coordinator *self)
 {
     bool any = tell_all(self);
-    if (!self->untold) { /* last of all itself: who votes must know of the launch when it is asked */
+    if (!self->untold) { /* this rank last: voters need BEGIN before a vote request */
         put_neighbours(self, self->platform->transport->rank, &self->begin);
         self->begun = true;
         self->life = LIFE_OVER;

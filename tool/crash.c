@@ -21,7 +21,7 @@
 
 #define SIGNAL_STACK_BYTES 65536u
 #define FRAMES_MAX 64
-#define WRITE_WAIT_S 10u /* for a file system that hangs: the others wait for this process to die */
+#define WRITE_WAIT_S 10u /* bounds a hung write: others wait for this process to die */
 
 static const char libraries[] = "zlib"
 #ifdef HAVE_LIBDEFLATE
@@ -136,7 +136,7 @@ static void on_crash(int number, siginfo_t *info, void *context)
     raise(number); /* delivered on return, so that a core file shows the fault */
 }
 
-/* ---- Before ------------------------------------------------------------------------------------------ */
+/* ---- Set-up ------------------------------------------------------------------------------------------ */
 
 #define FORMAT(to, ...) (snprintf((to).is, sizeof(to).is, __VA_ARGS__), (to).len = strlen((to).is))
 

@@ -5,14 +5,14 @@
 
 #include "jobs/spec.h"
 
-/* From now on this process and its forks write a report before they die of a fault or an assertion; to
- * standard error if the state directory cannot take it. `rank` < 0: this is the launcher. Copies what it
- * needs. Call it before there are other threads. Does nothing under a sanitizer, whose report is better. */
+/* Makes this process and its forks write a report before they die of a fault or an assertion. The report goes
+ * to standard error if the state directory cannot be written. `rank` < 0: this is the launcher. Copies what
+ * it needs. Call before starting other threads. Does nothing under a sanitizer, whose report is better. */
 void trm_crash_watch(const trm_spec *spec, int rank, int argc, char **argv);
-/* Restores the handlers: what runs afterwards, such as destructors, is the code of the user's program. */
+/* Restores the previous handlers: any later code, such as destructors, belongs to the user's program. */
 void trm_crash_unwatch(void);
 
-/* In the first line of a report, before a process number, if the signal was not caused by a fault. */
+/* Precedes the sender's PID in the first line of a report, if the signal was not caused by a fault. */
 #define TRM_CRASH_SENT_BY ", sent by process "
 
 #endif

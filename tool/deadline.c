@@ -16,12 +16,12 @@
 
 #define ANSWER_WAIT_MS 5000u
 #define ANSWER_BYTES 256u
-#define QSTAT_BYTES 65536u        /* it prints the environment of the job, too */
-#define TIME_S_MAX 10000000000ull /* since 1970: in nanoseconds it still fits */
+#define QSTAT_BYTES 65536u        /* qstat also prints the job's environment */
+#define TIME_S_MAX 10000000000ull /* seconds since 1970; still fits as nanoseconds */
 
 typedef struct limit {
-    uint64_t end_ms;   /* by the wall clock; 0: there is none, or it is not known */
-    uint64_t whole_ms; /* the time of which that is the end; 0: not known */
+    uint64_t end_ms;   /* wall clock time; 0: no limit, or unknown */
+    uint64_t whole_ms; /* total time allowed; 0: unknown */
 } limit;
 
 /* ---- squeue and qstat ------------------------------------------------------------------------- */
@@ -43,7 +43,8 @@ static uint64_t duration_ms(const char *text)
     return parts > 1 && !*text ? total * 1000 : 0;
 }
 
-/* An element of an array may have the number of the whole array, of which squeue lists all elements. */
+/* Names a job array element as ARRAY_INDEX: its job ID may be that of the whole array, for which squeue lists
+ * all elements. */
 static limit limit_of_squeue(uint64_t wall_ms)
 {
     const char *id = getenv("SLURM_JOB_ID"), *array = getenv("SLURM_ARRAY_JOB_ID"),
@@ -63,7 +64,7 @@ static limit limit_of_squeue(uint64_t wall_ms)
     return left_ms ? (limit){.end_ms = wall_ms + left_ms, .whole_ms = duration_ms(whole)} : (limit){0};
 }
 
-/* OpenPBS says when the job has begun, in local time, and how long it may run. */
+/* OpenPBS reports the job's start, in local time, and how long it may run. */
 static limit limit_of_qstat(void)
 {
     char *job = getenv("PBS_JOBID"), answer[QSTAT_BYTES], whole[32] = "";
@@ -80,9 +81,9 @@ static limit limit_of_qstat(void)
                     : (limit){0};
 }
 
-/* ---- Where it is known from -------------------------------------------------------------------- */
+/* ---- Finding the limit ------------------------------------------------------------------------- */
 
-/* 0: it is not there, or no time. */
+/* Converts a variable with seconds since 1970 to milliseconds. Returns 0 if it is unset or invalid. */
 static uint64_t time_in(const char *variable)
 {
     const char *text = getenv(variable);
@@ -92,7 +93,7 @@ static uint64_t time_in(const char *variable)
                : 0;
 }
 
-/* An end that is past is not true: the limit was raised since, or this is the environment of another job. */
+/* Ignores an end time in the past: the limit has since been raised, or the environment is another job's. */
 static limit limit_of_environment(uint64_t wall_ms)
 {
     uint64_t begin_ms = time_in("SLURM_JOB_START_TIME"), end_ms = time_in("SLURM_JOB_END_TIME");

@@ -70,7 +70,7 @@ static void wake_at(uint64_t *wake_ns, uint64_t at_ns)
     *wake_ns = at_ns < *wake_ns ? at_ns : *wake_ns;
 }
 
-/* Whether somebody else is to lead, so that the job goes on. Asks one when its time has come. */
+/* Whether the job can continue under another leader. Starts the handover once alone_ns has passed. */
 static bool others_stay(trm_drain *self, uint64_t now_ns, uint64_t *wake_ns)
 {
     if (everybody_goes(self) || !trm_node_may_lose(self->node, self->going))
@@ -90,9 +90,10 @@ static bool others_stay(trm_drain *self, uint64_t now_ns, uint64_t *wake_ns)
 
 static trm_drain_advice advise_leader(trm_drain *self, uint64_t now_ns, uint64_t *wake_ns)
 {
-    if (!self->led) { /* what others have said to who led before is not known here */
+    if (!self->led) { /* DRAINING sent to the previous leader is unknown here */
         self->alone_ns = now_ns + TRM_ALONE_MS * TRM_NS_PER_MS;
-        self->until_ns = now_ns + TRM_SIGNAL_WAIT_MS * TRM_NS_PER_MS; /* it may lead since a moment */
+        /* restart: it may have only just become leader */
+        self->until_ns = now_ns + TRM_SIGNAL_WAIT_MS * TRM_NS_PER_MS;
     }
     self->led = true;
     if (now_ns >= self->until_ns)
@@ -111,7 +112,7 @@ trm_drain_advice trm_drain_step(trm_drain *self, bool leads, uint32_t leader, ui
         return advise_leader(self, now_ns, wake_ns);
     self->led = false;
     if (self->hand_ns || now_ns >= self->until_ns)
-        return TRM_LEAVE; /* another has taken the lead, or nobody has ended the job */
+        return TRM_LEAVE; /* handed over, or the leader did not end the job in time */
     say_draining(self, leader, now_ns, wake_ns);
     wake_at(wake_ns, self->until_ns);
     return TRM_STAY;

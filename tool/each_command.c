@@ -21,10 +21,10 @@
 
 #define LINES_BYTES_MAX (1u << 30)
 #define MANIFEST_BYTES_MAX (64u << 20)
-#define TASKS_MAX 2000u /* whose files are in one directory */
+#define TASKS_MAX 2000u /* all tasks' files share one directory */
 #define MORE_ARGUMENTS 18
-#define VALUE_BYTES_MAX (128u << 10) /* Linux takes no longer argument */
-#define LOCK_NAME ".trireme-each"    /* in the place: who has it is at work; and the place is ours */
+#define VALUE_BYTES_MAX (128u << 10) /* Linux's limit for one argument */
+#define LOCK_NAME ".trireme-each"    /* lock file in DIR.each; also marks it as Trireme's */
 
 typedef struct each {
     const char *command;
@@ -35,11 +35,11 @@ typedef struct each {
     char **argv;
     char place[TRM_FS_PATH_BYTES_MAX], output[TRM_FS_PATH_BYTES_MAX];
     char place_param[TRM_FS_PATH_BYTES_MAX + 8], tasks[24], rounds_param[24];
-    unsigned round; /* how often the list has been run to its end, and some have failed */
+    unsigned round; /* complete passes over the list that had failures */
     char *command_param;
-    bool anew, made; /* --overwrite was given; what is in the place is of this launch */
+    bool anew, made; /* --overwrite was given; this launch set up DIR.each */
     bool help, quiet;
-    trm_file *lock; /* of the place */
+    trm_file *lock; /* locks DIR.each */
 } each;
 
 /* ---- Lines ------------------------------------------------------------------------------------------- */
@@ -120,7 +120,7 @@ static void put_pair(each *self, const char *option, const char *value)
     put(self, value);
 }
 
-/* What is given overrides what stands before it. */
+/* Builds the `trireme run` command line. The user's options follow the defaults, and so override them. */
 static trm_status compose(each *self, int given, char **options, trm_err *err)
 {
     trm_options read;
@@ -166,7 +166,7 @@ static trm_status compose(each *self, int given, char **options, trm_err *err)
     return status;
 }
 
-/* ---- The place of what is done ---------------------------------------------------------------------- */
+/* ---- The work directory, DIR.each ------------------------------------------------------------------- */
 
 static const char *in_place(const each *self, const char *name, char path[TRM_FS_PATH_BYTES_MAX + 16])
 {
@@ -244,7 +244,7 @@ static trm_status count_in_log(const char *name, void *context)
     return TRM_OK;
 }
 
-/* The job's tasks may all begin again, and are soon through then. */
+/* Logs how many commands are already done. All tasks may start again, but finish quickly in that case. */
 static void say_done(const each *self)
 {
     trm_fs *fs = trm_fs_posix();
@@ -275,7 +275,8 @@ static trm_status remove_name(const char *name, void *context)
     return status == TRM_ELOST ? TRM_OK : status;
 }
 
-/* All but what says that it is ours: whoever finds the rest after a failure may remove it. */
+/* Removes everything but the lock file, which marks the directory as Trireme's, so that a later run may clean
+ * up after a failure. */
 static trm_status empty_place(const each *self, trm_err *err)
 {
     removal what = {self, err};
@@ -294,7 +295,8 @@ static trm_status remove_place(each *self, trm_err *err)
     return status == TRM_OK ? trm_fs_remove_tree(fs, self->place, err) : status;
 }
 
-/* Takes the place until this process ends. What is not ours is left as it is. */
+/* Creates DIR.each and locks it until this process ends. Refuses a directory that is not Trireme's and leaves
+ * it untouched. */
 static trm_status take_place(each *self, trm_err *err)
 {
     trm_fs *fs = trm_fs_posix();
@@ -334,7 +336,7 @@ static trm_status make_place(each *self, trm_err *err)
         status = compare_file(self, &same, "lines", self->lines, self->len, err);
     if (status == TRM_OK)
         status = read_round(self, err);
-    if (status != TRM_OK && status != TRM_ELOST) /* else no launch has run anything */
+    if (status != TRM_OK && status != TRM_ELOST) /* TRM_ELOST: no launch has run anything */
         return status;
     if (status == TRM_OK && !given_up && same && !(self->anew && self->round))
         return TRM_OK;
@@ -381,7 +383,7 @@ static trm_status stop_at_log(const char *name, void *context)
     return strstr(name, ".log") ? TRM_AGAIN : TRM_OK;
 }
 
-/* A job may be refused when commands have run for hours, too. */
+/* A job can be refused even after commands have run for hours, so check for their logs. */
 static bool has_run_nothing(const each *self)
 {
     trm_fs *fs = trm_fs_posix();
@@ -394,7 +396,7 @@ static int run(each *self)
     trm_err err;
     if (!self->made && !self->quiet)
         say_done(self);
-    if (self->round) /* the result that has failures stays until there is the new one */
+    if (self->round) /* the result with failures stays until it is replaced */
         put(self, "--overwrite");
     snprintf(self->tasks, sizeof self->tasks, "%" PRIu64,
              self->count < TASKS_MAX ? self->count + !self->count : TASKS_MAX);

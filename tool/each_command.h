@@ -12,7 +12,7 @@
 
 int trm_each_command(int argc, char **argv);
 
-/* How many commands have failed in the job whose output is there. Errors of reading its manifest. */
+/* Counts the failed commands of the job in `output`. Returns any error from reading its manifest. */
 trm_status trm_each_count_failed(uint64_t *failed, const char *output, trm_err *err);
 
 #endif

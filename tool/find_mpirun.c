@@ -14,7 +14,7 @@
 
 #define ANSWER_BYTES 2048u
 
-/* ---- Where programs are ------------------------------------------------------------------------ */
+/* ---- Locating programs ------------------------------------------------------------------------- */
 
 static bool is_program(const char *path)
 {
@@ -39,8 +39,8 @@ bool trm_on_path(const char *name, char out[PATH_MAX])
     return false;
 }
 
-/* An MPI with a prefix of its own has it in bin/, beside the lib/ from which its library was loaded: it need
- * not be on the PATH then. */
+/* An MPI installed under its own prefix has mpirun in the bin/ next to the lib/ that its library was loaded
+ * from, so it need not be on the PATH. */
 static bool beside_library(const char *name, char out[PATH_MAX])
 {
     Dl_info info;
@@ -63,9 +63,9 @@ static bool is_script(const char *path)
     return script;
 }
 
-/* ---- What they say of themselves ----------------------------------------------------------------- */
+/* ---- Querying versions --------------------------------------------------------------------------- */
 
-/* False: it has said nothing. */
+/* Returns false if the program printed nothing. */
 static bool ask(char *path, trm_mpi_version *out)
 {
     char text[ANSWER_BYTES];
@@ -103,7 +103,7 @@ static trm_status take_given(const char *given, const trm_mpi_version *own, char
     return TRM_OK;
 }
 
-/* hydra first, where it is: the mpirun beside it may be a script that passes no signals on. */
+/* Prefer hydra if it is installed: the mpirun beside it may be a script that does not forward signals. */
 static const char *const names[][5] = {
     [TRM_MPI_UNKNOWN] = {"mpirun", "mpiexec"},
     [TRM_MPI_OPEN] = {"mpirun", "mpiexec", "mpirun.openmpi"},

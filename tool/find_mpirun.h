@@ -9,14 +9,14 @@
 #include <limits.h>
 #include <stdbool.h>
 
-#define TRM_MPIRUN_ASK_MS 5000u /* for the answer to --version; without one it is taken to fit */
+#define TRM_MPIRUN_ASK_MS 5000u /* timeout for --version; no answer counts as a match */
 
-/* `given`: what --mpirun names, or NULL. A script that is named there is not asked, since it may be anything;
- * it is taken to end in the right mpirun. `family`: by whose options it is started; TRM_MPI_UNKNOWN: it has
- * said something that no MPI says. TRM_ELAUNCH: there is none, or only another MPI's. */
+/* `given`: the value of --mpirun, or NULL. A script given there is not run with --version, since it could do
+ * anything; it is assumed to call the right mpirun. *family: the MPI whose options to pass; TRM_MPI_UNKNOWN
+ * if its version output is not recognised. TRM_ELAUNCH: there is no mpirun, or only another MPI's. */
 trm_status trm_find_mpirun(const char *given, char path[PATH_MAX], trm_mpi_family *family, trm_err *err);
 
-/* Whether there is a program `name`, a path or on the PATH; `out`: where. */
+/* Whether the program `name` exists, as a path or on the PATH. Writes its path to `out`. */
 bool trm_on_path(const char *name, char out[PATH_MAX]);
 
 #endif

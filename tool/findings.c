@@ -7,8 +7,8 @@
 
 #include <stdlib.h>
 
-#define SHARE_MIN 20u    /* one in so many milliseconds of the job is worth a word … */
-#define COST_MS_MIN 500u /* … if it is this much */
+#define SHARE_MIN 20u    /* report costs of at least 1/SHARE_MIN of the job's time */
+#define COST_MS_MIN 500u /* smallest cost that is reported */
 
 trm_finding *trm_findings_add(trm_findings *self, const char *name, uint32_t rank, uint64_t cost_ms)
 {
@@ -33,15 +33,15 @@ trm_finding *trm_findings_add(trm_findings *self, const char *name, uint32_t ran
     return found;
 }
 
-/* Leaves out what has cost next to nothing. */
+/* Drops findings with a negligible cost. */
 static void keep_worthy(trm_findings *self, uint64_t wall_ms)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < self->count; i++) {
         trm_finding *at = &self->at[i];
         size_t len = strlen(at->what);
-        /* One slow rank among a hundred costs little, and is worth a word if it loses much of its own time.
-         */
+        /* One slow rank among a hundred costs the job little, but is still reported if it loses much of its
+         * own time. */
         uint64_t share = SHARE_MIN + (at->rank != UINT32_MAX ? 3 * self->ranks : 0);
         if (!at->always && (at->cost_ms < COST_MS_MIN || at->cost_ms < wall_ms / share))
             continue;
@@ -103,7 +103,8 @@ static void add_task(trm_stage_sum *stage, const trm_past *task)
     stage->sync_ms += task->sync_ms;
     stage->sort_ms += task->sort_ms;
     stage->compress_ms += task->compress_ms;
-    stage->queued_ms += task->queued_ms < ms ? task->queued_ms : ms; /* it has the wait before the task too */
+    /* capped: it includes the wait before the task */
+    stage->queued_ms += task->queued_ms < ms ? task->queued_ms : ms;
     stage->wait_ms += ms > known_ms ? ms - known_ms : 0;
     stage->bytes_in += task->bytes_in;
     stage->bytes += task->bytes;
@@ -118,8 +119,8 @@ static int by_value(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* From when on most executors had nothing left of the stage to do, and which task they waited for. `ends`: of
- * its tasks, ascending. */
+/* Finds when most executors ran out of work in this stage, and which task they waited for. `ends`: the end
+ * times of its tasks, ascending. */
 static void find_tail(const trm_findings *self, const trm_history *history, trm_stage_sum *stage,
                       const uint64_t *ends, size_t count)
 {
@@ -151,7 +152,7 @@ static void find_tail(const trm_findings *self, const trm_history *history, trm_
     }
 }
 
-/* `room`: for as many numbers as there are attempts, three times. */
+/* `room`: scratch space for three numbers per attempt. */
 static void look_at_stage(const trm_findings *self, const trm_history *history, trm_stage_sum *stage,
                           uint64_t *room)
 {
@@ -212,7 +213,7 @@ static void find_shuffle(const trm_findings *self, const trm_history *history, t
         if (self->stage[i].unlisted && self->stage[i].from_ms < stage->from_ms &&
             self->stage[i].to_ms > idle_from_ms)
             idle_from_ms = self->stage[i].to_ms;
-    /* A wait for a new leader or launch is no shuffle. */
+    /* Waiting for a new leader or launch does not count as shuffle time. */
     if (stage->kind == TRM_STAGE_REDUCE && idle_from_ms > history->leader_ms && idle_from_ms < stage->from_ms)
         stage->shuffle_ms = stage->from_ms - idle_from_ms;
 }
@@ -257,8 +258,7 @@ static trm_status sum_stages(trm_findings *self, const trm_history *history, trm
     return TRM_OK;
 }
 
-/* ---- In a sentence --------------------------------------------------------------------------------------
- */
+/* ---- The summary ------------------------------------------------------------------------------------- */
 
 static const char *state_of(const trm_history *history, uint64_t now_ms)
 {
@@ -299,8 +299,7 @@ static void summarise(trm_findings *self, const trm_history *history, uint64_t n
         maps += self->stage[i].kind == TRM_STAGE_MAP ? self->stage[i].tasks : 0;
         reduces += self->stage[i].kind == TRM_STAGE_REDUCE ? self->stage[i].tasks : 0;
     }
-    if (history->has_status) { /* the events lack the last second of a leader that died, and have repeated
-                                  tasks */
+    if (history->has_status) { /* events miss a dead leader's last second, and count reruns */
         maps = tasks_done(history, "map", maps);
         reduces = tasks_done(history, "reduce", reduces);
     }

@@ -9,7 +9,7 @@
 
 #include <ctype.h>
 
-/* A task is stuck when it has run for so long, and so many times as long as others. */
+/* A task is stuck when it has run for at least STUCK_MS_MIN and STUCK_TIMES times the median. */
 #define STUCK_MS_MIN 60000u
 #define STUCK_TIMES 10u
 
@@ -17,7 +17,8 @@ typedef struct shell_word {
     char is[320];
 } shell_word;
 
-/* For a command that people paste into a shell. `instead` stands for a path that cannot be shown as it is. */
+/* Quotes a path for a command that users paste into a shell. Uses the placeholder `instead` if the path
+ * cannot be shown safely. */
 static shell_word quoted(const char *path, const char *instead)
 {
     shell_word out;
@@ -30,7 +31,7 @@ static shell_word quoted(const char *path, const char *instead)
     return out;
 }
 
-/* What helps against a failure of that status. `task`: the one that failed. */
+/* Writes the advice for `task`, which failed with `status`. */
 static void put_help(trm_finding *out, const trm_history *history, const trm_past *task, const char *status)
 {
     shell_word dir = quoted(history->look.output_dir, "DIR");
@@ -78,7 +79,7 @@ static void put_help(trm_finding *out, const trm_history *history, const trm_pas
              task->task, dir.is);
 }
 
-/* One finding for each kind of failure, with the last attempt that failed so. */
+/* Adds one finding per failure status, describing the last attempt that failed with it. */
 static void add_failures(trm_findings *self, const trm_history *history)
 {
     bool failed = strcmp(self->state, "failed") == 0;
@@ -125,7 +126,7 @@ static void add_failures(trm_findings *self, const trm_history *history)
     }
 }
 
-/* The job has ended, and not because of a task. */
+/* Adds a finding if the job was interrupted, or failed for a reason other than a task. */
 static void add_end(trm_findings *self, const trm_history *history)
 {
     const trm_json_value *record = history->has_status ? trm_json_root(&history->status) : NULL;
@@ -133,7 +134,8 @@ static void add_end(trm_findings *self, const trm_history *history)
     if (strcmp(self->state, "interrupted") == 0) {
         trm_finding *made = trm_findings_add(self, "interrupted", UINT32_MAX, TRM_FINDING_ENDS);
         made->always = true;
-        int len = strncmp(why, "interrupted", 11) == 0 ? 0 : (int)strcspn(why, ";"); /* advice follows */
+        /* cut off the advice after the ';' */
+        int len = strncmp(why, "interrupted", 11) == 0 ? 0 : (int)strcspn(why, ";");
         WHAT(made, "The job was interrupted%s%.*s.", len ? ": " : "", len < 800 ? len : 800, why);
         HELP(made, "Run the same command to resume it: finished tasks are kept.");
     } else if (strcmp(self->state, "failed") == 0 && !history->commands_failed &&
@@ -159,7 +161,7 @@ static void add_crashes(trm_findings *self, const trm_history *history)
          history->look.state_dir, history->crash_name);
 }
 
-/* The result lacks something. */
+/* Adds findings for gaps in the result: failed commands and skipped records. */
 static void add_left_out(trm_findings *self, const trm_history *history)
 {
     if (history->commands_failed) {

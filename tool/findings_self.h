@@ -10,9 +10,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A finding whose words the caller writes. What was found before, of the same name and rank (UINT32_MAX:
- * none), costs that much more; its words stay when it cost more there, and nobody reads those that are
- * written then. */
+/* Adds a finding and returns it for the caller to write its text. If one with the same name and rank
+ * (UINT32_MAX: none) exists, adds cost_ms to it. The text of the costliest occurrence is kept: for any other,
+ * the returned finding is a dummy. */
 trm_finding *trm_findings_add(trm_findings *self, const char *name, uint32_t rank, uint64_t cost_ms);
 
 #define WHAT(finding, ...) snprintf((finding)->what, sizeof(finding)->what, __VA_ARGS__)

@@ -6,25 +6,26 @@
 
 #include <stdlib.h>
 
-#define SKEW_TIMES 2u     /* a task that has so much more to read than others */
-#define SLOW_TIMES 1.6    /* a rank on which tasks take so much longer */
-#define RANK_TASKS_MIN 2u /* before anything is said of a rank */
+#define SKEW_TIMES 2u     /* skew: a task reads this many times the median */
+#define SLOW_TIMES 1.6    /* slow rank: tasks take this many times the median */
+#define RANK_TASKS_MIN 2u /* tasks needed to judge a rank's speed */
 #define SMALL_FILE_BYTES (256u << 10)
-#define FILES_SHARE 5u /* a disk is slow if tasks wait for it one part in so many */
+#define FILES_SHARE 5u /* slow disk: tasks wait 1/FILES_SHARE of their time */
 #define SMALL_FILES_MIN 500u
-#define SHORT_MS 50u /* of what takes less nothing can be said */
+#define SHORT_MS 50u /* shorter tasks cannot be diagnosed */
 #define DRIVER_SLOW_MS 500u
 #define SHORT_TASK_MS 20u
 #define SHORT_TASKS_PER_EXECUTOR 50u
-#define LINK_BYTES_MS 100e3 /* what a link between hosts carries */
+#define LINK_BYTES_MS 100e3 /* assumed bandwidth between hosts, in bytes per ms */
 
-/* By all executors together. */
+/* Converts executor time to wall time by spreading it over all executors. */
 static uint64_t shared(const trm_findings *self, uint64_t ms)
 {
     return ms / (self->executors ? self->executors : 1);
 }
 
-/* Whether files took a large part of a stage's time. A host that is overloaded too does not hide that. */
+/* Whether `ms` of file I/O is a large share of the stage's time. CPU waits are left out, so that an
+ * overloaded host does not hide it. */
 static bool is_much(const trm_stage_sum *stage, uint64_t ms)
 {
     return ms * FILES_SHARE + stage->queued_ms + stage->wasted_ms >= stage->busy_ms && ms;
@@ -109,7 +110,7 @@ static void help_skew(trm_finding *out, const trm_history *history, const trm_pa
              task->bytes_in > (8u << 20) ? "4M" : "1M");
 }
 
-/* The others waited for it because it is slow: one finding is enough. */
+/* If the task's rank is already reported as slow, adds the tail's cost to that finding and returns true. */
 static bool is_of_slow_rank(trm_findings *self, const trm_past *task, uint64_t tail_ms)
 {
     for (uint32_t i = 0; i < self->count; i++) {
@@ -183,7 +184,7 @@ typedef struct rank_speed {
     uint64_t overtaken; /* by speculative attempts on other ranks */
 } rank_speed;
 
-/* What a task takes there, of a usual size. */
+/* The rank's time for a task of median input size. */
 static double ms_per_task(const rank_speed *self, const trm_stage_sum *stage)
 {
     double tasks = stage->median_bytes_in ? (double)self->bytes_in / (double)stage->median_bytes_in : 0;
@@ -413,7 +414,7 @@ static void add_short_tasks(trm_findings *self, const trm_history *history, cons
 /* ---- Between the stages
  * ------------------------------------------------------------------------------------ */
 
-/* The last map is done, and no reduce has begun. */
+/* Reports idle time between the last map and the first reduce. */
 static void add_shuffle(trm_findings *self, const trm_stage_sum *stage)
 {
     if (!stage->shuffle_ms || !stage->remote_bytes)
@@ -455,8 +456,8 @@ static void add_losses(trm_findings *self, const trm_history *history)
     HELP(made, "With `--replicas 2` a second host keeps a replica of each map output.");
 }
 
-/* What compression has cost, without what it has saved: at the disk, as fast as that has taken the rest, and
- * on the way to other hosts. */
+/* Reports the time spent on compression minus the time it saved in disk writes, at the measured rate, and in
+ * transfers to other hosts. */
 static void add_compression(trm_findings *self, const trm_history *history)
 {
     const trm_json_value *counters =
@@ -484,7 +485,7 @@ static void add_compression(trm_findings *self, const trm_history *history)
     HELP(made, "Leave `--compress zlib` out: Trireme then measures whether compression saves time.");
 }
 
-/* Else the tasks that have ended are not all that it has. */
+/* Whether the stage has finished; otherwise the history has only some of its tasks. */
 static bool is_complete(const trm_findings *self, const trm_stage_sum *stage)
 {
     return strcmp(self->state, "done") == 0 || stage->to_ms <= self->stage[self->stages - 1].from_ms;
@@ -499,7 +500,7 @@ void trm_findings_slow(trm_findings *self, const trm_history *history)
             continue;
         }
         add_slow_ranks(self, history, stage);
-        if (is_complete(self, stage) && stage->kind != TRM_STAGE_SIDE) { /* those run one by one */
+        if (is_complete(self, stage) && stage->kind != TRM_STAGE_SIDE) { /* side tasks run one at a time */
             add_tail(self, history, stage);
             add_few_tasks(self, history, stage);
         }

@@ -38,7 +38,7 @@ static void stop(int signal_number)
 
 /* ---- The file ------------------------------------------------------------------------ */
 
-/* What is at `offset` of the file. */
+/* Generates the `len` bytes at `offset` in the file. */
 static void fill(generator *self, char *out, uint64_t offset, size_t len)
 {
     if (self->records) {
@@ -48,7 +48,7 @@ static void fill(generator *self, char *out, uint64_t offset, size_t len)
     }
     trm_gen_text_fill(&self->text, out, len);
     if (offset + len == self->bytes)
-        out[len - 1] = '\n'; /* the last line ends, if in the middle of a word */
+        out[len - 1] = '\n'; /* end the last line, even in the middle of a word */
 }
 
 static trm_status write_all(generator *self, trm_file *file, trm_err *err)
@@ -71,7 +71,7 @@ static trm_status write_all(generator *self, trm_file *file, trm_err *err)
     return status;
 }
 
-/* The directory that `path` is in, into `out`. */
+/* Writes the parent directory of `path` to `out`. */
 static void directory_of(const char *path, char *out)
 {
     const char *slash = strrchr(path, '/');
@@ -250,7 +250,7 @@ static trm_status parse(generator *self, int argc, char **argv, trm_err *err)
     const char *kind = argv[0];
     trm_status status = take_kind(self, kind, err);
     opterr = 0;
-    optind = 0; /* from the begin, whatever was parsed before */
+    optind = 0; /* reset getopt after any earlier parse */
     int option;
     while (status == TRM_OK && (option = getopt_long(argc, argv, ":b:n:s:o:", options, NULL)) != -1)
         status = take_option(self, option, argv, err);
@@ -275,6 +275,6 @@ int trm_gen_command(int argc, char **argv)
         status = run(&self, &err);
     if (status != TRM_OK)
         trm_error("%s%s", err.text, status == TRM_EUSAGE ? " (see trireme gen --help)" : "");
-    /* What the system refuses here, it refuses of the output. */
+    /* Any file system error here concerns the output. */
     return status == TRM_EIO || status == TRM_ELOST ? TRM_EXIT_REFUSED : (int)trm_exit_code_of(status);
 }

@@ -2,8 +2,8 @@
 #ifndef TRM_TOOL_GEN_H
 #define TRM_TOOL_GEN_H
 
-/* The whole command: argv[0] is "gen", then the kind and its options. Says what is wrong on
- * standard error. Returns a trm_exit_code. The file appears whole or not at all. */
+/* Runs the command: argv[0] is "gen", followed by the kind and its options. Prints errors to standard error.
+ * Returns a trm_exit_code. The file is created atomically. */
 int trm_gen_command(int argc, char **argv);
 
 #endif

@@ -22,7 +22,7 @@ static inline uint64_t trm_gen_random_next(trm_gen_random *self)
 {
     return trm_gen_random_mix(self->state += TRM_GEN_RANDOM_STEP);
 }
-/* Below `bound`, out of 32 random bits. */
+/* Maps 32 random bits to a number below `bound`. */
 static inline uint32_t trm_gen_random_below(uint32_t bits, uint32_t bound)
 {
     return (uint32_t)((uint64_t)bits * bound >> 32);

@@ -5,7 +5,7 @@
 
 #define KEY_BYTES 10u
 #define NUMBER_BYTES 32u
-#define DRAWS 2u /* random numbers a record */
+#define DRAWS 2u /* random numbers per record */
 
 static trm_gen_random random_of(uint64_t record, uint64_t seed)
 {
@@ -19,7 +19,7 @@ static void put_key(char *out, trm_gen_random random)
         out[i] = (char)(words[i / 8] >> (i % 8 * 8));
 }
 
-/* Five characters out of each number: 95^5 is below 2^33, which leaves no bias to see. */
+/* Takes five characters from each number: 95^5 is below 2^33, so the bias is negligible. */
 static void put_printable_key(char *out, trm_gen_random random)
 {
     for (unsigned half = 0; half < DRAWS; half++) {

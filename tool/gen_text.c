@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WEIGHT_ONE 4294967296.0 /* of the most frequent word; whole numbers, so that no libm shows */
+#define WEIGHT_ONE 4294967296.0 /* top word's weight; rounding hides libm differences */
 #define LINE_BYTES_MIN 32u
 #define LINE_BYTES_SPREAD 64u
 #define SYLLABLES_ALL 100u
-#define SYLLABLES 20u /* of a text; so few make words as long as English ones, 4.7 letters */
+#define SYLLABLES 20u /* per text; gives English word lengths (4.7 letters) */
 
 /* ---- Words ------------------------------------------------------------------------- */
 
@@ -24,8 +24,8 @@ static void shuffle_syllables(char syllables[SYLLABLES_ALL][2], trm_gen_random *
     }
 }
 
-/* Ranks are counted in syllables, a digit each without a zero, so that no two words are the
- * same; three of four end in a consonant. */
+/* Spells the word's rank in bijective numeration, one syllable per digit, so that all words differ. Three in
+ * four end in a consonant. */
 static void make_word(trm_gen_word *out, uint32_t rank, char syllables[SYLLABLES_ALL][2])
 {
     static const char endings[] = "nrs";
@@ -91,7 +91,7 @@ static void draw_words(trm_gen_text *self)
         uint64_t random = trm_gen_random_next(&self->random);
         uint32_t i = trm_gen_random_below((uint32_t)(random >> 32), self->words);
         const trm_gen_column *column = &self->column[i];
-        /* Without a branch, which chance would decide. */
+        /* Branchless, because the branch would be unpredictable. */
         uint32_t other = -(uint32_t)((uint32_t)random >= column->cut);
         self->drawn[k] = &self->word[i ^ ((i ^ column->other) & other)];
         __builtin_prefetch(self->drawn[k]);
@@ -140,7 +140,7 @@ void trm_gen_text_close(trm_gen_text *self)
     self->column = NULL;
 }
 
-/* A word and what comes after it, at `out`, where 16 bytes may be written. */
+/* Writes a word and its separator to `out`, which must have room for 16 bytes. */
 static inline size_t put_word(trm_gen_text *self, char *out)
 {
     if (self->drawn_at == TRM_GEN_DRAWN)

@@ -18,17 +18,18 @@
 #define TRM_GEN_WORD_BYTES_MAX 15u
 
 typedef struct trm_gen_word {
-    char text[TRM_GEN_WORD_BYTES_MAX]; /* and a space */
+    char text[TRM_GEN_WORD_BYTES_MAX]; /* the word, followed by a space */
     uint8_t len;                       /* with the space */
 } trm_gen_word;
 
-/* Walker's alias method: a draw takes column i, or with what is above `cut` its other word. */
+/* Walker's alias method: a draw picks column i, then word i if the random value is below `cut`, otherwise
+ * word `other`. */
 typedef struct trm_gen_column {
     uint32_t cut;
     uint32_t other;
 } trm_gen_column;
 
-/* Words are drawn as many at a time, so that their places in memory are fetched side by side. */
+/* Words are drawn in batches of this size, so that their memory fetches overlap. */
 #define TRM_GEN_DRAWN 64u
 
 typedef struct trm_gen_text {
@@ -38,7 +39,7 @@ typedef struct trm_gen_text {
     trm_gen_random random, random_lines;
     const trm_gen_word *drawn[TRM_GEN_DRAWN];
     uint32_t drawn_at; /* the next one; TRM_GEN_DRAWN: none */
-    /* What does not fit into a buffer waits for the next. */
+    /* Bytes that did not fit in the last buffer, kept for the next. */
     char rest[TRM_GEN_WORD_BYTES_MAX + 1];
     size_t rest_len;
     uint32_t line_left; /* bytes before the line ends */
@@ -47,7 +48,7 @@ typedef struct trm_gen_text {
 /* 1 <= words <= TRM_GEN_WORDS_MAX, 0 <= skew <= TRM_GEN_SKEW_MAX. TRM_ENOMEM. */
 trm_status trm_gen_text_init(trm_gen_text *self, uint32_t words, double skew, uint64_t seed, trm_err *err);
 void trm_gen_text_close(trm_gen_text *self);
-/* The next `len` bytes of an endless text: the cutting into calls changes nothing. */
+/* Writes the next `len` bytes of an endless text. The text does not depend on how it is split into calls. */
 void trm_gen_text_fill(trm_gen_text *self, char *out, size_t len);
 
 #endif

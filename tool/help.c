@@ -13,8 +13,8 @@
 #define LINE_CHARS 100u
 #define ITEM_INDENT 8
 
-/* A line is a paragraph; "name TAB text" an item; one that begins with a TAB is printed as it is; one that
- * ends with a colon is the heading of a section. '@' stands for the options of that command. */
+/* Each line is a paragraph, except that "name TAB text" is an item, a line that begins with a TAB is printed
+ * verbatim, and a line that ends with a colon is a section heading. '@' expands to the command's options. */
 static const struct {
     const char *command, *text;
 } helps[] = {

@@ -5,23 +5,24 @@
 
 #include <stdbool.h>
 
-/* Prints the help of `command` ("run", "status" …) to standard output; NULL: of `trireme` itself, without its
- * list of commands. `brief`: one line per option, and no more than that. False: there is no such command. */
+/* Prints the help for `command` ("run", "status" …) to standard output; if NULL, the help for `trireme`
+ * itself, without its command list. `brief`: only one line per option. Returns false if there is no such
+ * command. */
 bool trm_help_print(const char *command, bool brief);
 
-/* An option or anything else that has a name, and what it is. The first sentence of `text` is all that a
- * brief help prints. */
+/* Prints a named item, such as an option, with its description. Brief help prints only the first sentence of
+ * `text`. */
 void trm_help_item(const char *name, const char *text, bool brief);
 
-/* `--name ARGUMENT`, with its letter if it is not 0. `argument`: NULL for a switch; in brackets: it may be
- * left out. */
+/* Prints `--name ARGUMENT`, with the short option if `letter` is not 0. `argument` is NULL for a switch, and
+ * in brackets if it is optional. */
 void trm_help_option(char letter, const char *name, const char *argument, const char *text, bool brief);
 
-/* Says on standard error how to get the help; returns the exit status for wrong usage. */
+/* Prints how to get help to standard error. Returns the exit status for a usage error. */
 int trm_help_hint(const char *command);
 
-/* Prints `first` and then `text`, broken between words; further lines are indented. Nothing in it steers a
- * terminal. */
+/* Prints `first`, then `text` wrapped between words, with continuation lines indented. Replaces control
+ * characters in `text` with '?'. */
 void trm_help_wrap(const char *first, int indent, const char *text);
 
 #endif

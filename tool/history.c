@@ -13,11 +13,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define UNLISTED_MS 1100u /* between two events that count tasks */
+#define UNLISTED_MS 1100u /* interval between `tasks` summary events */
 #define CRASH_BYTES_MAX (1u << 20)
 #define TIME_MS_MAX (UINT64_C(1) << 43) /* the year 2248: a later time is damaged */
 #define PLAN_BYTES_MAX (1u << 30)
-#define LINE_BYTES_MAX (1u << 20) /* a longer one is damaged */
+#define LINE_BYTES_MAX (1u << 20) /* a longer line counts as damaged */
 
 typedef struct reading { /* one event */
     trm_history *to;
@@ -82,7 +82,7 @@ static void close_task(trm_past *task)
     free(task->why);
 }
 
-/* The last launches tell how a job stands. */
+/* The latest launches matter most for the job's current state. */
 static void forget_older_half(trm_history *self)
 {
     size_t half = self->count / 2;
@@ -128,7 +128,7 @@ static void take_unlisted(const reading *r)
         self->unlisted = made;
         self->unlisted_room = room;
     }
-    /* Since the last one of its kind, if that is not long ago. */
+    /* The interval starts at the previous summary of the same kind, if that is recent. */
     for (size_t i = self->unlisted_count; i-- > 0 && self->unlisted[i].sum.to_ms > sum.from_ms;)
         if (self->unlisted[i].sum.kind == sum.kind)
             sum.from_ms = self->unlisted[i].sum.to_ms;
@@ -142,7 +142,7 @@ static void take_attempt(const reading *r, trm_attempt_end_kind end)
     uint64_t from_ms = number(r, "from"), to_ms = number(r, "to");
     if (kind == TRM_STAGE_KINDS || small(r, "rank") >= TRM_RANKS_MAX)
         return;
-    /* One that has never begun, or whose executor could not say when. */
+    /* The attempt never began, or its executor could not report the times. */
     if (!from_ms || to_ms < from_ms || to_ms > TIME_MS_MAX)
         from_ms = to_ms = r->at_ms;
     trm_past *task = new_task(self);
@@ -235,7 +235,7 @@ static void take_rank(const reading *r, const char *what)
         if (executors)
             rank->executors = executors;
     }
-    bool was_lost = rank->lost && rank->launch == r->to->launches; /* each new leader says it again */
+    bool was_lost = rank->lost && rank->launch == r->to->launches; /* each new leader repeats the event */
     rank->lanes = rank->executors > rank->lanes ? rank->executors : rank->lanes;
     rank->launch = r->to->launches;
     rank->lost = strcmp(what, "rank_lost") == 0;
@@ -341,7 +341,7 @@ static bool take(trm_history *self, const trm_json_doc *doc)
         take_other(&r, what);
     self->ended_ms = r.at_ms > self->ended_ms ? r.at_ms : self->ended_ms;
     self->worked_ms = strncmp(what, "rank_", 5) == 0 ? self->worked_ms : self->ended_ms;
-    /* Only that of the last launch says how the job stands. */
+    /* Only the last launch's `end` event describes the job's state. */
     if (self->has_end && (strcmp(what, "launch") == 0 || strcmp(what, "end") == 0)) {
         trm_json_doc_close(&self->end);
         self->has_end = false;
@@ -385,7 +385,7 @@ static bool take_event(void *context, trm_json_doc *event)
     return take(context, event);
 }
 
-/* A job that is not far has no record yet. */
+/* A job that has just started has no event log yet. */
 static trm_status read_events(trm_history *self, trm_err *err)
 {
     trm_status status = trm_read_events(self->look.state_dir, take_event, self, &self->damaged, err);
@@ -497,7 +497,7 @@ void trm_history_close(trm_history *self)
     *self = (trm_history){.lines = 0};
 }
 
-/* ---- Questions ----------------------------------------------------------------------------------------- */
+/* ---- Queries ----------------------------------------------------------------------------------------- */
 
 const char *trm_history_host(const trm_history *self, uint32_t rank)
 {

@@ -25,18 +25,18 @@
 
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-:@"
 
-/* ---- What is written -------------------------------------------------------------------------- */
+/* ---- Parsing ---------------------------------------------------------------------------------- */
 
 /* One entry of a list or line of a file, and the host in it. */
 typedef struct host_entry {
-    const char *text; /* the whole of it, without what separates it from the next */
+    const char *text; /* the whole entry, without its separator */
     size_t len;
-    char name[TRM_HOST_NAME_BYTES]; /* "": none that can be asked */
-    uint32_t slots;                 /* 0: it is not said */
-    bool is_host;                   /* no comment, no empty line */
+    char name[TRM_HOST_NAME_BYTES]; /* "": no name that can be probed */
+    uint32_t slots;                 /* 0: not specified */
+    bool is_host;                   /* not a comment or an empty line */
 } host_entry;
 
-/* A name that begins with '-' would be an option of the agent. */
+/* Rejects a name that begins with '-', which the agent would take as an option. */
 static void set_name(host_entry *out, const char *name, size_t len)
 {
     out->name[0] = 0;
@@ -71,8 +71,8 @@ static bool next_of_list(const char **at, host_entry *out)
     return true;
 }
 
-/* A line; "slots=N" and "slots = N" are both right, and so is MPICH's NAME:N. An address of IPv6 has more
- * than one colon. */
+/* Parses a hostfile line. Accepts "slots=N", "slots = N" and MPICH's NAME:N. A name with more than one colon
+ * is an IPv6 address. */
 static void read_line(host_entry *out)
 {
     const char *end = out->text + out->len, *hash = memchr(out->text, '#', out->len);
@@ -167,7 +167,7 @@ void trm_hosts_close(trm_hosts *self)
     *self = (trm_hosts){0};
 }
 
-/* ---- What is left ----------------------------------------------------------------------------- */
+/* ---- Remaining hosts -------------------------------------------------------------------------- */
 
 static bool add_slots(uint64_t *sum, const host_entry *entry)
 {
@@ -175,7 +175,7 @@ static bool add_slots(uint64_t *sum, const host_entry *entry)
     return entry->slots != 0;
 }
 
-/* --host chooses among what a hostfile has, so that it alone counts when both are given. */
+/* --host selects from the hostfile, so only --host counts when both are given. */
 uint32_t trm_hosts_slots(const trm_hosts *self, bool all)
 {
     host_entry entry;
@@ -213,7 +213,8 @@ char *trm_hosts_rest_of_file(const trm_hosts *self, bool for_hydra, size_t *len)
         if (!is_left(self, &entry))
             continue;
         if (for_hydra && entry.name[0] && entry.slots && memmem(entry.text, entry.len, "slots", 5)) {
-            end += sprintf(end, "%s:%u\n", entry.name, entry.slots); /* shorter than what it says */
+            /* shorter than the original line, so it fits */
+            end += sprintf(end, "%s:%u\n", entry.name, entry.slots);
             continue;
         }
         memcpy(end, entry.text, entry.len);
@@ -224,7 +225,7 @@ char *trm_hosts_rest_of_file(const trm_hosts *self, bool for_hydra, size_t *len)
     return out;
 }
 
-/* ---- Asking ----------------------------------------------------------------------------------- */
+/* ---- Probing ---------------------------------------------------------------------------------- */
 
 unsigned trm_agent_words(char *text, char *words[TRM_AGENT_WORDS_MAX])
 {
@@ -239,10 +240,10 @@ unsigned trm_agent_words(char *text, char *words[TRM_AGENT_WORDS_MAX])
         if (count && trm_on_path(words[0], program))
             return count;
     }
-    return count; /* none is there: the last is as good as any */
+    return count; /* none exists: the last is as good as any */
 }
 
-/* What --mpirun-option or the environment says; NULL: nothing. */
+/* The agent set by --mpirun-option or the environment; NULL if none. */
 static const char *given_agent(const trm_options *options)
 {
     /* Open MPI up to 4, from 5 on, MPICH's hydra */
@@ -273,8 +274,8 @@ static bool same_address(const struct sockaddr *a, const struct sockaddr *b)
                   &((const struct sockaddr_in6 *)(const void *)b)->sin6_addr, sizeof(struct in6_addr)) == 0;
 }
 
-/* As mpirun knows its own host, which it starts no agent for. May ask name servers, unless
- * `flags` say otherwise. */
+/* Recognises the local host as mpirun does, which starts no agent for it. May query DNS, unless `flags`
+ * forbid that. */
 static bool is_this_host(const char *name, int flags)
 {
     char own[TRM_HOST_NAME_BYTES] = "";
@@ -312,8 +313,8 @@ static _Noreturn void be_agent(const char *name, const trm_options *options)
     _exit(1);
 }
 
-/* The leader of a group with its agent. A name server that is slow shall not make a host that answers
- * look dead: it is asked last. */
+/* Probes one host, as the leader of a process group that includes the agent. Queries DNS last, so that a slow
+ * name server cannot make a live host look dead. */
 static _Noreturn void be_asker(const char *name, const trm_options *options)
 {
     sigset_t none;
@@ -338,8 +339,8 @@ static _Noreturn void be_asker(const char *name, const trm_options *options)
 }
 
 typedef struct asking {
-    pid_t pid[TRM_HOSTS_AT_ONCE]; /* 0: it has answered, or never was */
-    trm_host *host;               /* of the first */
+    pid_t pid[TRM_HOSTS_AT_ONCE]; /* 0: finished, or never started */
+    trm_host *host;               /* the first host of the batch */
     unsigned count, left;
 } asking;
 
@@ -355,7 +356,8 @@ static void take_answers(asking *self)
     }
 }
 
-/* Who has not answered by now does not. The group first: an agent may be a script. */
+/* Kills the unfinished probes and marks their hosts as not answering. Kills the process group first, because
+ * an agent may be a script. */
 static void give_up(asking *self)
 {
     for (unsigned i = 0; i < self->count; i++) {
@@ -369,7 +371,7 @@ static void give_up(asking *self)
     }
 }
 
-/* False: a signal has come that is no child's. */
+/* Returns false if a signal other than SIGCHLD arrived. */
 static bool wait_for_answers(asking *self, int signal_fd)
 {
     uint64_t until_ns = trm_clock_now_ns() + TRM_HOSTS_WAIT_MS * TRM_NS_PER_MS;

@@ -14,9 +14,9 @@
 
 #include "tool/options.h"
 
-#define TRM_HOSTS_MAX 4096u      /* different names; the rest is not asked */
-#define TRM_HOSTS_AT_ONCE 64u    /* asked at a time */
-#define TRM_HOSTS_WAIT_MS 10000u /* for the answers of those */
+#define TRM_HOSTS_MAX 4096u      /* distinct names; any more are not probed */
+#define TRM_HOSTS_AT_ONCE 64u    /* hosts probed per batch */
+#define TRM_HOSTS_WAIT_MS 10000u /* timeout per batch */
 #define TRM_HOSTFILE_BYTES_MAX 4194304u
 #define TRM_HOST_NAME_BYTES 256u
 
@@ -33,28 +33,28 @@ typedef struct trm_hosts {
     size_t count;
 } trm_hosts;
 
-/* All are taken to answer. TRM_EINPUT: the hostfile cannot be read; TRM_ENOMEM. Nothing to close
- * after a failure. */
+/* All hosts start out marked as answering. TRM_EINPUT: the hostfile cannot be read; TRM_ENOMEM. There is
+ * nothing to close after a failure. */
 trm_status trm_hosts_init(trm_hosts *self, const char *list, const char *hostfile, trm_err *err);
 void trm_hosts_close(trm_hosts *self);
 
-/* Asks every host and sets `answers`. `signal_fd` is a signalfd that has SIGCHLD. False: another
- * signal has come, and not all were asked. A host that cannot be asked for want of a process
- * is taken to answer. */
+/* Probes every host and sets `answers`. `signal_fd` is a signalfd that includes SIGCHLD. Returns false if
+ * another signal interrupted the probing. If fork fails for a host, it is assumed to answer. */
 bool trm_hosts_ask(trm_hosts *self, const trm_options *options, int signal_fd);
 
-/* How many slots those that answer have; with `all`, all. 0: it is not said for each of them. */
+/* The total slots of the hosts that answer or, with `all`, of all hosts. Returns 0 if any of them has no slot
+ * count. */
 uint32_t trm_hosts_slots(const trm_hosts *self, bool all);
-/* The list, and the lines of the file, without the hosts that do not answer: from malloc, the
- * caller frees. NULL: no memory. `for_hydra`: "slots=N" in the form of MPICH's launcher, which knows no
- * other. */
+/* Return the host list or the hostfile text without the hosts that do not answer; NULL if out of memory. The
+ * caller frees the result. `for_hydra`: rewrite "slots=N" as NAME:N, the only form that MPICH's launcher
+ * accepts. */
 char *trm_hosts_rest_of_list(const trm_hosts *self);
 char *trm_hosts_rest_of_file(const trm_hosts *self, bool for_hydra, size_t *len);
 
 #define TRM_AGENT_WORDS_MAX 32u
 
-/* The words of an agent's name as mpirun takes it ("ssh -q : rsh": the first of the programs that is
- * there, with its arguments), in `text`, which is cut up. Returns how many. */
+/* Parses an agent specification as mpirun does ("ssh -q : rsh"): picks the first program that exists, with
+ * its arguments. Splits `text` in place and returns the number of words. */
 unsigned trm_agent_words(char *text, char *words[TRM_AGENT_WORDS_MAX]);
 
 #endif

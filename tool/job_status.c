@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define EXIT_STATUS_MAX 125u /* more is no exit status of a program */
+#define EXIT_STATUS_MAX 125u /* higher values are not a program's own exit status */
 #define STAGES_FEW 5u        /* a job has up to four: samples, split points, maps and reduces */
 
 /* ---- The record ------------------------------------------------------------------------------- */
@@ -56,7 +56,7 @@ trm_status trm_record_read(const char *state_dir, trm_fs *fs, trm_json_doc *doc,
     return status;
 }
 
-/* ---- What it means ------------------------------------------------------------------------------ */
+/* ---- Interpreting the record -------------------------------------------------------------------- */
 
 typedef enum standing { ENDED, DONE_UNSAID, RUNS, RESUMABLE } standing;
 
@@ -117,9 +117,9 @@ bool trm_standing_runs(const trm_standing *self)
     return stands_now(self) == RUNS;
 }
 
-/* ---- How far it is -------------------------------------------------------------------------------- */
+/* ---- Progress ------------------------------------------------------------------------------------- */
 
-/* A progress view remembers the phase, and the record goes. */
+/* Returns a static string, because a progress view keeps the phase after the record is freed. */
 static const char *phase_of(const trm_json_doc *doc, const trm_json_value *record)
 {
     static const char *const phases[] = {"starting", "sampling",   "mapping", "reducing", "sharing",
@@ -183,9 +183,10 @@ void trm_standing_progress(const trm_standing *self, trm_progress *out)
     }
 }
 
-/* ---- For people ------------------------------------------------------------------------------------ */
+/* ---- Text output ----------------------------------------------------------------------------------- */
 
-/* What is in a record is not to steer a terminal; of several lines the others are indented. */
+/* Replaces control characters, so that a record cannot control the terminal, and indents continuation
+ * lines. */
 static void print_text(FILE *out, const char *text)
 {
     for (const uint8_t *at = (const uint8_t *)text; *at; at++) {
@@ -265,7 +266,7 @@ static void print_stage(FILE *out, const trm_json_doc *doc, const trm_json_value
     fprintf(out, "  %-9s ", title);
     print_share(out, doc, at, "done", "total");
     fprintf(out, " done");
-    if (now == RUNS) { /* else they ran when the record was written */
+    if (now == RUNS) { /* otherwise the count is stale */
         fprintf(out, ", ");
         print_number(out, doc, at, "running");
         fprintf(out, " running");
@@ -295,7 +296,7 @@ static void print_longest(FILE *out, const trm_json_doc *doc, const trm_json_val
     putc('\n', out);
 }
 
-/* Of a program with several: what its tasks are now, a line however many there are. */
+/* For a program with many stages, prints the current ones, all on one line. */
 static void print_stages(FILE *out, const trm_json_doc *doc, const trm_json_value *record)
 {
     const char *before = "; now ";
@@ -442,7 +443,7 @@ void trm_standing_print(const trm_standing *self, const char *how_far,
     print_age(out, doc, record, now, self->now_ms);
 }
 
-/* ---- One look -------------------------------------------------------------------------------------- */
+/* ---- Reading a snapshot ---------------------------------------------------------------------------- */
 
 static bool ran_commands(const trm_standing *self)
 {

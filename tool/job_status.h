@@ -18,36 +18,38 @@
 
 #define TRM_RECORD_VERSION 1u
 #define TRM_RECORD_BYTES_MAX (64u * 1024u * 1024u)
-#define TRM_RECORD_OLD_MS 10000u /* a running job writes it every second */
-#define TRM_STATUS_RANKS_MAX 64u /* that are listed for people */
+#define TRM_RECORD_OLD_MS 10000u /* a running job writes its status every second */
+#define TRM_STATUS_RANKS_MAX 64u /* ranks listed in the text output */
 
-/* Reads STATE/status.json, of which `bytes` is from malloc and the caller's. TRM_ELOST: there is none.
- * TRM_ECORRUPT, TRM_EVERSION, TRM_EIO, …: one sentence; nothing to close then. */
+/* Reads STATE/status.json; the caller frees *bytes. TRM_ELOST: the file does not exist. TRM_ECORRUPT,
+ * TRM_EVERSION, TRM_EIO, …: `err` has a one-sentence message. There is nothing to close after a failure. */
 trm_status trm_record_read(const char *state_dir, trm_fs *fs, trm_json_doc *doc, uint8_t **bytes, size_t *len,
                            trm_err *err);
-/* The exit status by the table above. `record`: its root; NULL: there is none. */
+/* Returns the exit status from the table above. `record`: the root of `doc`, or NULL if there is no status
+ * record. */
 int trm_record_judge(const trm_json_doc *doc, const trm_json_value *record, const trm_state_look *look,
                      uint64_t now_ms);
 
-typedef struct trm_standing { /* how a job stands at one moment */
+typedef struct trm_standing { /* a snapshot of a job's status */
     trm_state_look look;
-    trm_json_doc doc;             /* its record … */
-    const trm_json_value *record; /* … which is there; NULL: there is none */
+    trm_json_doc doc;             /* the parsed status.json */
+    const trm_json_value *record; /* the root of `doc`; NULL: no status record */
     uint8_t *bytes;
     size_t len;
-    uint64_t failed; /* commands of `trireme each` */
+    uint64_t failed; /* failed commands of `trireme each` */
     uint64_t now_ms;
 } trm_standing;
 
-/* `dir` as for trm_state_look_at, whose errors and trm_record_read's it has; nothing to close then. */
+/* `dir` is as for trm_state_look_at. Returns its errors and those of trm_record_read; there is nothing to
+ * close after a failure. */
 trm_status trm_standing_read(trm_standing *self, const char *dir, trm_err *err);
 void trm_standing_close(trm_standing *self);
 int trm_standing_exit_status(const trm_standing *self);
 bool trm_standing_runs(const trm_standing *self);
-/* What the record says; it borrows from the record. */
+/* Fills `out` from the status record, whose strings it borrows. */
 void trm_standing_progress(const trm_standing *self, trm_progress *out);
-/* For people. `now`: how far it is and how fast, in a line; NULL: that is not known. `more`, unless NULL,
- * prints above the ranks, which may fill a screen. */
+/* Prints the status as text. `now`: one line with progress and speed, or NULL if unknown. `more`, unless
+ * NULL, prints before the rank list, which may fill a screen. */
 void trm_standing_print(const trm_standing *self, const char *now, void (*more)(const trm_standing *, FILE *),
                         FILE *out);
 

@@ -20,10 +20,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define LOAD_SECONDS_MAX 10u /* of one kernel */
+#define LOAD_SECONDS_MAX 10u /* per kernel */
 #define DIR_BYTES (PATH_MAX + 32u)
 
-/* Wherever the installed tree was moved, the kernels are where the library is. `out` has DIR_BYTES. */
+/* Finds the kernels relative to the library, so the installation is relocatable. `out` holds DIR_BYTES. */
 static void kernel_dir(char *out)
 {
     static const char installed[] = "trireme/kernels", built[] = "../examples/.libs";
@@ -35,7 +35,7 @@ static void kernel_dir(char *out)
         return;
     }
     if (!dladdr(installed, &about) || !realpath(about.dli_fname, library))
-        strcpy(library, "/"); /* it was removed while it runs */
+        strcpy(library, "/"); /* the library was deleted while in use */
     *strrchr(library, '/') = 0;
     snprintf(out, DIR_BYTES, "%s/%s", library, built);
     if (access(out, X_OK) != 0)
@@ -49,7 +49,7 @@ trm_status trm_kernel_find(trm_spec *spec, trm_err *err)
     char dir[DIR_BYTES], path[2 * PATH_MAX];
     if (strchr(spec->kernel_name, '/')) {
         if (!realpath(spec->kernel_name, path))
-            snprintf(path, sizeof path, "%s", spec->kernel_name); /* whoever opens it says what is wrong */
+            snprintf(path, sizeof path, "%s", spec->kernel_name); /* the loader reports the error */
     } else {
         kernel_dir(dir);
         snprintf(path, sizeof path, "%s/%s.so", dir, spec->kernel_name);
@@ -63,8 +63,8 @@ trm_status trm_kernel_find(trm_spec *spec, trm_err *err)
     return spec->kernel_path ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for the path of the kernel");
 }
 
-/* What a kernel does when it is loaded may be anything. `call` has LOAD_SECONDS_MAX, and returns an exit
- * code. */
+/* Runs `call` in a child process, because loading a kernel runs arbitrary code. `call` must return an exit
+ * code within LOAD_SECONDS_MAX. */
 static int in_child(int (*call)(const void *context), const void *context, const char *path)
 {
     fflush(NULL);
@@ -77,7 +77,7 @@ static int in_child(int (*call)(const void *context), const void *context, const
     while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
         continue;
     if (child > 0 && WIFSIGNALED(status) && WTERMSIG(status) == SIGPIPE)
-        return TRM_EXIT_DONE; /* nobody reads the list any more */
+        return TRM_EXIT_DONE; /* the reader closed the pipe */
     if (child < 0 || !WIFEXITED(status)) {
         trm_error("kernel '%s' cannot be loaded", path);
         return TRM_EXIT_REFUSED;
@@ -87,7 +87,7 @@ static int in_child(int (*call)(const void *context), const void *context, const
 
 /* ---- Checking ------------------------------------------------------------------------------ */
 
-/* Libraries and inputs may be where the job will run, or there by then. */
+/* Missing libraries and inputs are not errors: they may exist where and when the job runs. */
 static int check_in_child(const void *context)
 {
     const trm_spec *spec = context;
@@ -97,7 +97,7 @@ static int check_in_child(const void *context)
     trm_status status = trm_kernel_open(&kernel, spec, &err);
     bool may_change = status == TRM_EJOB && strstr(err.text, "cannot open shared object file");
     if (status == TRM_OK) {
-        alarm(0); /* a file system may take its time */
+        alarm(0); /* the file system may be slow */
         status = trm_plan_build(&plan, spec, &kernel.metadata, 1, TRM_MEMORY_BYTES_MIN, &err);
         may_change = status == TRM_EINPUT;
     }
@@ -126,7 +126,7 @@ static int show_in_child(const void *context)
     trm_err err = {""};
     trm_kernel kernel = {0};
     trm_spec spec = {.kernel_path = (char *)(uintptr_t)self->path};
-    /* Parameters that must be given are missing: of that nothing is to be said here. */
+    /* Only describe the kernel: missing required parameters are not an error here. */
     trm_status status = trm_kernel_describe(&kernel, &spec, &err);
     if (status != TRM_OK) {
         trm_error("%s", err.text);
@@ -167,7 +167,7 @@ static int list_all(void)
         char *name = entries[i]->d_name;
         snprintf(path, sizeof path, "%s/%s", dir, name);
         name[strlen(name) - 3] = 0;
-        int code = worst == TRM_EXIT_LAUNCH ? worst : show(name, path, false); /* said once is enough */
+        int code = worst == TRM_EXIT_LAUNCH ? worst : show(name, path, false); /* report the error once */
         worst = code > worst ? code : worst;
         free(entries[i]);
     }

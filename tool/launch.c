@@ -32,55 +32,54 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define STOP_WAIT_MS 10000u  /* for the job to stop by itself when a person asks for it */
-#define RESULT_WAIT_MS 5000u /* for mpirun to end once the job has */
-#define TERM_WAIT_MS 5000u   /* for mpirun to end at SIGTERM, before SIGKILL */
-#define KILL_WAIT_MS 15000u  /* … and at that: it does not while the system waits for a file server */
-#define DIED_WAIT_MS 2000u   /* a rank has died in MPI_Init: for MPI to say why, or to start without it */
-#define READ_WAIT_MS 1000u   /* for the last lines to be read by somebody who has ended the job */
-#define LEFT_WAIT_MS                                                                                         \
-    15000u                 /* a rank has left, and there is no sign that somebody leads: the launch is lost */
-#define LEFT_LOOK_MS 1000u /* between two looks at it */
-#define DRAIN_WAIT_MS 300u /* for what is still in the pipes when mpirun is gone */
-#define PAUSE_MS 1000u     /* before the first relaunch; twice as long before each further one */
+#define STOP_WAIT_MS 10000u  /* for the job to stop cleanly at the user's request */
+#define RESULT_WAIT_MS 5000u /* for mpirun to exit after the job has ended */
+#define TERM_WAIT_MS 5000u   /* for mpirun to exit after SIGTERM, before SIGKILL */
+#define KILL_WAIT_MS 15000u  /* after SIGKILL: mpirun may be blocked on a file server */
+#define DIED_WAIT_MS 2000u   /* after a death in MPI_Init, for MPI to report it or go on */
+#define READ_WAIT_MS 1000u   /* for the last lines to be read after an interrupt */
+#define LEFT_WAIT_MS 15000u  /* for a sign of a leader after a rank has left */
+#define LEFT_LOOK_MS 1000u   /* interval between checks for a leader */
+#define DRAIN_WAIT_MS 300u   /* to drain the pipes after mpirun has exited */
+#define PAUSE_MS 1000u       /* before the first relaunch; doubles each time */
 #define PAUSE_MS_MAX 30000u
-#define LEAVE_WAIT_MS 30000u /* for the ranks of a launch that was lost to leave the output … */
-#define LOCK_WAIT_MS 300000u /* … and for a file server to give up the lock of a host that died: NFS 90 s */
-#define LOCK_LOOK_MS 100u    /* between two looks whether it is free */
+#define LEAVE_WAIT_MS 30000u /* for the ranks of a lost launch to unlock the output */
+#define LOCK_WAIT_MS 300000u /* for a file server to free a dead host's lock (NFS: 90 s) */
+#define LOCK_LOOK_MS 100u    /* interval between checks of the lock */
 
 typedef struct launch {
     const trm_options *options;
     trm_mpirun command;
     trm_launch_hosts hosts;
     int signal_fd;            /* -1: not open */
-    struct stat success_then; /* _SUCCESS as it was before the first launch; st_ino 0: it was not */
+    struct stat success_then; /* _SUCCESS before the first launch; st_ino 0: absent */
     bool interrupted, progress_shown;
     trm_outlet out_shown, err_shown;
 
-    /* One mpirun. */
+    /* State of the current mpirun. */
     char token[TRM_LAUNCH_TOKEN_BYTES];
-    pid_t mpirun; /* 0: it is gone */
+    pid_t mpirun; /* 0: not running */
     int wait_status;
     int out_fd, err_fd; /* -1: closed */
     trm_relay out, err;
     int result;                /* -1: not known */
-    bool pushed;               /* a signal was sent to mpirun … */
-    bool given_up;             /* … because nobody led the job any more, or MPI could not start */
-    uint64_t look_ns;          /* a rank has left: when the record is looked at; 0: none has */
-    uint64_t told_ms, told_ns; /* what it says of when it was written, and the last sign of life */
-    bool leaderless;           /* since it was last written, a rank has given up waiting for a leader */
-    uint64_t written_ns;       /* when it was last seen to be written */
-    uint64_t start_ns;         /* until when a rank must say something; 0: it has */
-    uint64_t start_ms;         /* what the record says when this mpirun is started */
-    bool rank_runs;            /* it has begun, and said so … */
-    bool mpi_runs;             /* … and so has MPI, on all ranks */
-    bool rank_died;            /* … or one has died before that */
+    bool pushed;               /* a signal was sent to mpirun */
+    bool given_up;             /* mpirun was ended: no leader, or MPI could not start */
+    uint64_t look_ns;          /* next check of the job record; 0: no rank has left */
+    uint64_t told_ms, told_ns; /* the record's timestamp; the last sign of life */
+    bool leaderless;           /* a rank gave up on the leader since the record last changed */
+    uint64_t written_ns;       /* when the record was last seen to change */
+    uint64_t start_ns;         /* deadline for a rank's start-up message; 0: none */
+    uint64_t start_ms;         /* the record's timestamp when this mpirun started */
+    bool rank_runs;            /* a rank has reported that it runs */
+    bool mpi_runs;             /* MPI has started on all ranks */
+    bool rank_died;            /* a rank died before MPI had started */
     const char *stuck;         /* why mpirun was ended before MPI had started; NULL: it was not */
     uint64_t next_ns;          /* when the next signal goes to mpirun; 0: none is due */
-    int next_signal;           /* 0: it is left behind */
+    int next_signal;           /* 0: stop waiting for mpirun */
 } launch;
 
-/* ---- What is shown ---------------------------------------------------------------------------- */
+/* ---- Output ----------------------------------------------------------------------------------- */
 
 static void progress_clear(launch *self)
 {
@@ -103,7 +102,7 @@ static void show_err(void *context, const char *text, size_t len)
     trm_outlet_put(&self->err_shown, text, len);
 }
 
-/* A line that is old when it can be seen is left out. */
+/* Drops the line if output is backed up: it would be stale when shown. */
 static void show_progress(launch *self, const char *text)
 {
     trm_terminal_size size;
@@ -114,7 +113,7 @@ static void show_progress(launch *self, const char *text)
     self->progress_shown = true;
 }
 
-/* Schedules a signal to mpirun, in place of a later one. */
+/* Schedules a signal to mpirun. Replaces the pending one, unless that is the same signal and due earlier. */
 static void signal_later(launch *self, int number, uint64_t ms)
 {
     uint64_t at = trm_clock_now_ns() + ms * TRM_NS_PER_MS;
@@ -124,14 +123,14 @@ static void signal_later(launch *self, int number, uint64_t ms)
     self->next_signal = number;
 }
 
-/* The ranks have until then to say the next thing. */
+/* Sets the deadline for the ranks' next start-up message. */
 static void expect_sign(launch *self)
 {
     uint64_t ms = self->rank_died ? DIED_WAIT_MS : self->options->start_timeout_ms;
     self->start_ns = trm_clock_now_ns() + ms * TRM_NS_PER_MS;
 }
 
-/* It is in a call of the system that does not return. */
+/* Stops waiting for an mpirun that is stuck in a system call. */
 static void leave_mpirun(launch *self)
 {
     trm_warn("mpirun (process %d) is blocked on a file server or a disk and does not exit; no longer waiting "
@@ -160,8 +159,8 @@ static void send_signal(launch *self, int number)
         signal_later(self, self->command.end_signal, STOP_WAIT_MS);
 }
 
-/* mpirun was told that the job has to stop, and no more than that. Before its ranks run it may have nobody to
- * tell, and forgets it. */
+/* Whether mpirun has received only the stop signal so far. It may drop that signal if its ranks are not
+ * running yet. */
 static bool is_stopping(const launch *self)
 {
     return self->interrupted && self->next_ns && self->next_signal == self->command.end_signal;
@@ -197,8 +196,8 @@ static void told(void *context, const char *kind, const char *text)
 
 /* ---- Waiting ------------------------------------------------------------------------------------- */
 
-/* Who has started this process may have asked for it to go on: nohup ignores SIGHUP, a shell SIGINT for
- * what a script leaves in the background. A signal that is blocked is not ignored. */
+/* Leaves ignored signals ignored: nohup ignores SIGHUP, and a shell ignores SIGINT for a script's background
+ * jobs. Blocking such a signal would deliver it to the signalfd. */
 static trm_status catch_signals(launch *self, trm_err *err)
 {
     static const int of_person[] = {SIGINT, SIGTERM, SIGHUP, SIGUSR1};
@@ -215,8 +214,8 @@ static trm_status catch_signals(launch *self, trm_err *err)
     return self->signal_fd >= 0 ? TRM_OK : trm_err_errno(err, TRM_ELAUNCH, errno, "cannot wait for signals");
 }
 
-/* Programs send a signal several times: timeout to its child and then to its group, Slurm to a script and to
- * all that it has started. Only a key that is pressed again is a person who does not want to wait. */
+/* Programs may send a signal several times: timeout signals its child and then its group, Slurm a script and
+ * all its descendants. So only another Ctrl-C from the terminal means "stop immediately". */
 static void on_person(launch *self, const struct signalfd_siginfo *info)
 {
     bool key = info->ssi_signo == SIGINT && info->ssi_code == SI_KERNEL;
@@ -228,7 +227,7 @@ static void on_person(launch *self, const struct signalfd_siginfo *info)
     self->interrupted = true;
 }
 
-/* 0: there is no record. */
+/* Returns the job record's timestamp, or 0 if there is no record. */
 static uint64_t record_written_ms(const launch *self)
 {
     trm_json_doc doc;
@@ -243,14 +242,14 @@ static uint64_t record_written_ms(const launch *self)
     return written_ms;
 }
 
-/* A leader writes the record and holds the output's lock. The record stands still while its disk is full or
- * its server is away, so the lock counts for a while, too. But a frozen leader keeps its lock: that does not
- * count once a rank has given up waiting for the leader. */
+/* Whether the job has a leader. A leader updates the job record and holds the output lock. A full disk or an
+ * unreachable server stops the updates, so the lock alone also counts for a while. But a frozen leader keeps
+ * its lock, so the lock no longer counts once a rank has given up on the leader. */
 static bool is_led(launch *self, uint64_t now_ns)
 {
     uint64_t written_ms = record_written_ms(self);
     if (written_ms && written_ms != self->told_ms) {
-        self->leaderless &= !self->told_ms; /* the first look does not show that anybody still writes */
+        self->leaderless &= !self->told_ms; /* the first read does not prove a live writer */
         self->told_ms = written_ms;
         self->written_ns = now_ns;
         return true;
@@ -259,8 +258,9 @@ static bool is_led(launch *self, uint64_t now_ns)
            trm_state_in_use(self->options->spec.output_dir, trm_fs_posix());
 }
 
-/* When ranks of other hosts have died, mpirun may wait for ever though all others have left. One that
- * has left may as well have been cut off from those that go on, or told to go. */
+/* Terminates mpirun if a rank has left and the job has no leader: after remote ranks die, mpirun may wait
+ * forever although all others have exited. One rank leaving proves nothing; it may have been cut off or told
+ * to leave. */
 static void look_step(launch *self)
 {
     uint64_t now_ns = trm_clock_now_ns();
@@ -276,8 +276,8 @@ static void look_step(launch *self)
     send_signal(self, self->command.end_signal);
 }
 
-/* An mpirun that hangs before its ranks can say anything would be waited for for ever. Where it hides what
- * they say, they are known by the record. */
+/* Terminates an mpirun that hangs during start-up. If mpirun hides the ranks' messages, a changed job record
+ * shows that they are running. */
 static void start_step(launch *self)
 {
     if (!self->mpirun || !self->start_ns || trm_clock_now_ns() < self->start_ns)
@@ -297,8 +297,8 @@ static void start_step(launch *self)
     send_signal(self, self->command.end_signal);
 }
 
-/* With mpirun goes what it has left of its group: while it is not reaped yet, its number is nobody
- * else's. */
+/* Reaps mpirun if it has exited. Kills the rest of its process group first, while its pid cannot be
+ * reused. */
 static void reap(launch *self)
 {
     siginfo_t info = {.si_pid = 0};
@@ -337,7 +337,7 @@ static bool read_stream(int *fd, trm_relay *relay)
     return false;
 }
 
-/* The earlier of two times, of which 0 is none. */
+/* Returns the earlier of two times; 0 means unset. */
 static uint64_t earlier(uint64_t a, uint64_t b)
 {
     return a && (!b || a < b) ? a : b;
@@ -359,7 +359,7 @@ static int wait_ms(const launch *self)
     return now_ns >= next_ns ? 0 : (int)((next_ns - now_ns) / TRM_NS_PER_MS + 1);
 }
 
-/* Until mpirun is gone and what it has printed is read. */
+/* Waits until mpirun has exited and its output has been read. */
 static void wait_for_end(launch *self)
 {
     while (self->mpirun || self->out_fd >= 0 || self->err_fd >= 0) {
@@ -371,7 +371,7 @@ static void wait_for_end(launch *self)
                                {.fd = trm_outlet_fd(&self->err_shown), .events = POLLOUT}};
         int ready = poll(fds, sizeof fds / sizeof fds[0], wait_ms(self));
         if (ready == 0 && !self->mpirun)
-            break; /* somebody else holds the pipes, or nobody reads what is shown */
+            break; /* another process holds the pipes, or our output is blocked */
         if (fds[0].revents)
             on_signals(self);
         if (self->out_fd >= 0 && fds[1].revents)
@@ -389,7 +389,7 @@ static void wait_for_end(launch *self)
     trm_relay_end(&self->err);
 }
 
-/* For whoever reads slowly, but not longer than he wants the command to last. */
+/* Flushes pending output to a slow reader. After an interrupt, waits only briefly. */
 static void wait_for_reader(launch *self)
 {
     while (trm_outlet_waits(&self->out_shown) || trm_outlet_waits(&self->err_shown)) {
@@ -433,8 +433,8 @@ static void prepare_relay(launch *self, trm_relay *relay)
     memcpy(relay->token, self->token, sizeof self->token);
 }
 
-/* Ranks that do not find each other end in the start of MPI, or hang there, and MPI does not say what helps.
- */
+/* Prints a hint: ranks that cannot reach each other fail or hang while MPI starts, and MPI suggests no
+ * fix. */
 static void advise(const launch *self)
 {
     bool several = self->options->hosts || self->options->hostfile || getenv("SLURM_JOB_ID");
@@ -468,9 +468,9 @@ static trm_status run_once(launch *self, trm_err *err)
     return status;
 }
 
-/* mpirun could not be executed, or has ended by itself before a rank had begun: a mistake in its arguments, a
- * library that is missing. It says so, and would say it again. With a list of hosts the next launch may
- * leave out those that do not answer. */
+/* Whether mpirun could not be executed, or exited before any rank started (a bad argument, a missing
+ * library). It prints the error, which a relaunch would only repeat. The exception is a host list: a relaunch
+ * can omit unreachable hosts. */
 static bool is_unstarted(const launch *self)
 {
     if (!WIFEXITED(self->wait_status))
@@ -480,8 +480,8 @@ static bool is_unstarted(const launch *self)
             record_written_ms(self) == self->start_ms);
 }
 
-/* Nobody has said how the job ended, and nobody has asked it to end; or it was mpirun that did when it
- * failed: with a host it may end all ranks, which stop in order then. */
+/* Whether the launch ended without a result and without a user interrupt. A stop caused by a failing mpirun
+ * also counts: when it loses a host it may terminate all ranks, which then stop cleanly. */
 static bool is_lost(const launch *self)
 {
     bool failed = trm_mpirun_failed(&self->command, self->wait_status, self->result);
@@ -489,13 +489,13 @@ static bool is_lost(const launch *self)
     return (self->result < 0 || stopped) && !self->interrupted && !is_unstarted(self);
 }
 
-/* What mpirun got stuck in is there a second later, too, and each time would take as long. */
+/* Do not relaunch after a start-up hang: it would recur and cost the full timeout each time. */
 static bool may_go_again(const launch *self)
 {
     return is_lost(self) && !self->stuck;
 }
 
-/* ---- Launching again ---------------------------------------------------------------------------------- */
+/* ---- Relaunching ------------------------------------------------------------------------------------- */
 
 static void say_how(const launch *self, char out[128])
 {
@@ -509,7 +509,7 @@ static void say_how(const launch *self, char out[128])
                  WEXITSTATUS(self->wait_status));
 }
 
-/* False: a person wants the job to stop. */
+/* Returns false if the user interrupts the wait. */
 static bool wait_ms_undisturbed(launch *self, uint64_t ms)
 {
     uint64_t until_ns = trm_clock_now_ns() + ms * TRM_NS_PER_MS;
@@ -524,8 +524,8 @@ static bool wait_ms_undisturbed(launch *self, uint64_t ms)
     return false;
 }
 
-/* The ranks of the launch that was lost see that mpirun is gone, and leave. Those of a host that died left
- * nobody to unlock the output: its file server does, after a while. */
+/* Waits for the output lock to be released. The ranks of a lost launch exit when they see that mpirun is
+ * gone. The file server releases a dead host's lock only after a delay. */
 static bool wait_for_ranks(launch *self, uint64_t wait_ms)
 {
     uint64_t written_ms = 0;
@@ -537,12 +537,12 @@ static bool wait_for_ranks(launch *self, uint64_t wait_ms)
             trm_warn("the output is still locked: waiting up to %u s for the lock of a host that has died",
                      (unsigned)(wait_ms - LEAVE_WAIT_MS) / 1000);
         } else if (waited_ms > LEAVE_WAIT_MS && record_written_ms(self) != written_ms) {
-            return true; /* somebody lives there */
+            return true; /* the lock holder is alive */
         }
         if (!wait_ms_undisturbed(self, LOCK_LOOK_MS))
             return false;
     }
-    return true; /* the next launch finds out who it is, and says so */
+    return true; /* the next launch reports who holds the lock */
 }
 
 static void stat_success(const launch *self, struct stat *out)
@@ -553,7 +553,7 @@ static void stat_success(const launch *self, struct stat *out)
         *out = (struct stat){.st_ino = 0};
 }
 
-/* Whether a launch of this command has done the job: the result is not the one that was there before. */
+/* Whether one of this command's launches finished the job: _SUCCESS is new or has changed. */
 static bool is_done(const launch *self)
 {
     struct stat now;
@@ -564,14 +564,14 @@ static bool is_done(const launch *self)
             now.st_mtim.tv_sec != then->st_mtim.tv_sec || now.st_mtim.tv_nsec != then->st_mtim.tv_nsec);
 }
 
-/* That hosts were asked ends at a signal, as all else does. */
+/* Treats a signal that arrived while probing the hosts like any other interrupt. */
 static trm_status heed_signal(launch *self, trm_status status)
 {
     self->interrupted |= status == TRM_EINTERRUPTED;
     return status == TRM_EINTERRUPTED ? TRM_OK : status;
 }
 
-/* TRM_OK: there is another launch to be made, or `interrupted` is set. */
+/* Returns TRM_OK if the relaunch can proceed or `interrupted` is set. */
 static trm_status prepare_again(launch *self, uint32_t done, trm_err *err)
 {
     uint64_t ms = PAUSE_MS << (done < 5 ? done : 5);
@@ -582,12 +582,12 @@ static trm_status prepare_again(launch *self, uint32_t done, trm_err *err)
              self->options->relaunches);
     if (!wait_ms_undisturbed(self, ms) || !wait_for_ranks(self, LOCK_WAIT_MS))
         return TRM_OK;
-    if (is_done(self)) /* --overwrite is for what was there before the first launch */
+    if (is_done(self)) /* --overwrite applies only to output from before this command */
         setenv(TRM_KEEP_VARIABLE, "1", 1);
     return heed_signal(self, trm_launch_hosts_choose(&self->hosts, self->signal_fd, err));
 }
 
-/* ---- All of it ---------------------------------------------------------------------------------------- */
+/* ---- Top level --------------------------------------------------------------------------------------- */
 
 static trm_status run(launch *self, trm_err *err)
 {
@@ -609,11 +609,11 @@ static trm_status run(launch *self, trm_err *err)
         }
     }
     if (status == TRM_OK && is_lost(self))
-        wait_for_ranks(self, LEAVE_WAIT_MS); /* "the same command goes on" is true at once */
+        wait_for_ranks(self, LEAVE_WAIT_MS); /* so that the user can resume immediately */
     return status;
 }
 
-/* Of a job that is done, and whose ranks were lost before they could: no other launch has to come for it. */
+/* Cleans up after a finished job whose ranks were lost before they could do so. This saves another launch. */
 static void remove_rest(const launch *self)
 {
     const trm_spec *spec = &self->options->spec;
@@ -621,9 +621,9 @@ static void remove_rest(const launch *self)
     trm_file *lock;
     trm_err err;
     if (trm_state_dir_hold(&lock, spec, fs, &err) != TRM_OK)
-        return; /* somebody is still there, and does it */
+        return; /* the lock holder will clean up */
     trm_state_tidy(fs, spec);
-    /* An old result goes when the names of the new one are safe. */
+    /* Delete the old result only when the new file names are durable. */
     if (fs->ops->sync_dir(fs, spec->output_dir, &err) == TRM_OK)
         trm_state_dir_remove_attempts(spec, fs);
     fs->ops->close(lock);
@@ -640,7 +640,7 @@ static int exit_code(launch *self)
     uint32_t relaunches = self->options->relaunches;
     if (self->result >= 0)
         return self->result;
-    if (is_done(self)) { /* the same command, with --overwrite, would do it again */
+    if (is_done(self)) { /* rerunning with --overwrite would repeat the job */
         remove_rest(self);
         trm_info("done: %s (mpirun was lost before it reported that)",
                  trm_progress_result(&self->options->spec));
@@ -675,7 +675,7 @@ int trm_launch(const trm_options *options, int argc, char **argv)
     }
     *self = (launch){.options = options, .result = -1, .out_fd = -1, .err_fd = -1, .signal_fd = -1};
     trm_launch_hosts_init(&self->hosts, options, &self->command);
-    signal(SIGCHLD, SIG_DFL); /* who has started this may ignore it: then nobody is told how mpirun ended */
+    signal(SIGCHLD, SIG_DFL); /* an inherited SIG_IGN would discard mpirun's exit status */
     trm_outlet_init(&self->out_shown, trm_spec_is_passed_on(&options->spec) ? STDERR_FILENO : STDOUT_FILENO);
     trm_outlet_init(&self->err_shown, STDERR_FILENO);
     trm_diag_redirect(show_err, self);

@@ -12,8 +12,8 @@
 
 #include "tool/options.h"
 
-/* Runs this program with `argv` (argv[0] is the command's name) as the ranks of an mpirun. Returns the
- * exit code of the job; what is wrong has been said. */
+/* Starts mpirun with this program and `argv` (argv[0] is the command's name) as its ranks. Prints any error
+ * and returns the job's exit code. */
 int trm_launch(const trm_options *options, int argc, char **argv);
 
 #endif

@@ -12,7 +12,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#define LEFT_OUT_BYTES 512u /* of the names of hosts, in the line that says so */
+#define LEFT_OUT_BYTES 512u /* for the host names in the warning */
 
 void trm_launch_hosts_init(trm_launch_hosts *self, const trm_options *options, const trm_mpirun *command)
 {
@@ -29,7 +29,7 @@ void trm_launch_hosts_close(trm_launch_hosts *self)
     self->list = NULL;
 }
 
-/* Most mpiruns are built without the library by which OpenPBS would tell them its hosts. */
+/* Most mpiruns are built without the library that gets the host list from OpenPBS. */
 static const char *hostfile_of_pbs(void)
 {
     const char *file = getenv("PBS_JOBID") ? getenv("PBS_NODEFILE") : NULL;
@@ -45,7 +45,7 @@ trm_mpirun_where trm_launch_hosts_where(const trm_launch_hosts *self)
                               .hostfile = self->hostfile_fd >= 0 ? self->hostfile : given};
 }
 
-/* How many do not answer, and which. */
+/* Returns the number of unreachable hosts and writes their names to `names`. */
 static uint32_t name_silent(const trm_hosts *hosts, char names[LEFT_OUT_BYTES])
 {
     uint32_t count = 0;
@@ -64,7 +64,8 @@ static uint32_t name_silent(const trm_hosts *hosts, char names[LEFT_OUT_BYTES])
     return count;
 }
 
-/* The hostfile without them, where mpirun can read it and nobody has to remove it. */
+/* Writes a hostfile without the unreachable hosts to a memfd, which mpirun can read and which needs no
+ * cleanup. */
 static trm_status make_hostfile(trm_launch_hosts *self, const trm_hosts *hosts, trm_err *err)
 {
     size_t len;
@@ -126,9 +127,9 @@ trm_status trm_launch_hosts_choose(trm_launch_hosts *self, int signal_fd, trm_er
     return status;
 }
 
-/* mpirun says less well that the hostfile cannot be read. hydra waits for ever for a host
- * that does not answer, and wants the file in its own form: it is given what is left of both. Within Slurm it
- * starts nothing by ssh, which may be forbidden there, so that nobody is asked. */
+/* Reports an unreadable hostfile more clearly than mpirun does. Hydra waits forever for an unreachable host
+ * and has its own file format, so it gets a filtered list and file. Under Slurm hydra does not use ssh, which
+ * may be forbidden there, so hosts are not probed. */
 trm_status trm_launch_hosts_check(trm_launch_hosts *self, int signal_fd, trm_err *err)
 {
     trm_hosts hosts;

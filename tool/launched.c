@@ -23,15 +23,15 @@ const char *trm_launch_token(void)
     return token && strlen(token) == TRM_LAUNCH_TOKEN_BYTES - 1 ? token : NULL;
 }
 
-/* ---- Who has started this process ---------------------------------------------------------------------- */
+/* ---- Launcher detection ------------------------------------------------------------------------------ */
 
-/* How launchers tell a process its number and their count. The first of them that is there counts: mpirun may
- * run inside a step of srun, whose variables its ranks inherit. */
+/* The variables in which launchers pass the process index and count. The first match wins: mpirun may run
+ * inside an srun step, whose variables its ranks inherit. */
 static const struct launcher {
     const char *mark, *number, *count;
 } launchers[] = {
     {"OMPI_COMM_WORLD_RANK", "OMPI_COMM_WORLD_RANK", "OMPI_COMM_WORLD_SIZE"}, /* Open MPI's mpirun */
-    {"MPI_LOCALRANKID", "PMI_RANK", "PMI_SIZE"},                              /* hydra: MPICH and its kin */
+    {"MPI_LOCALRANKID", "PMI_RANK", "PMI_SIZE"}, /* hydra: MPICH and derivatives */
     {"SLURM_STEP_NUM_TASKS", "SLURM_PROCID", "SLURM_STEP_NUM_TASKS"},
     {"PMIX_RANK", "PMIX_RANK", NULL},
     {"PMI_RANK", "PMI_RANK", "PMI_SIZE"},
@@ -47,7 +47,7 @@ static const struct launcher *find_launcher(void)
     return NULL;
 }
 
-/* 0: it is not there, or no number up to `max`. */
+/* Returns 0 if the variable is unset or not a number in 1..max. */
 static unsigned number_in(const char *variable, int64_t max)
 {
     const char *text = variable ? getenv(variable) : NULL;
@@ -76,7 +76,7 @@ bool trm_launched_by_srun(void)
  * A step is ranks, or a shell, or a script, and all that these start inherits its environment: also the steps
  * inside it, and what sbatch submits from there. */
 
-/* `name` ends in the numbers of a job and a step: false when they are another step's. */
+/* `name` ends in a job ID and a step ID. Returns false if they belong to another step. */
 static bool is_of_this_step(const char *name)
 {
     char step[64];
@@ -95,8 +95,8 @@ static bool step_is_mpi(void)
            (getenv("PMI_RANK") && is_of_this_step(getenv("PMI_JOBID")));
 }
 
-/* Whether the task is a shell that somebody types into (srun --pty): it has a terminal, and gives each
- * command a process group. A script, or a container, runs its commands in its own. */
+/* Whether the task is an interactive shell (srun --pty), which has a terminal and gives each command a new
+ * process group. A script or container keeps its commands in its own group. */
 static bool is_typed_into(pid_t task)
 {
     char path[64], line[512];
@@ -111,8 +111,8 @@ static bool is_typed_into(pid_t task)
            group != (int)getpgrp();
 }
 
-/* Whether the task is the script of sbatch, which has no step; submitted from a shell it inherits that one's.
- */
+/* Whether the task is an sbatch script. It has no step, but inherits the step variables of the shell that
+ * submitted it. */
 static bool is_batch_script(pid_t task)
 {
     char path[64], text[4096];
@@ -136,8 +136,8 @@ static trm_launched launched_in_step(unsigned wanted)
     return is_mpi ? TRM_LAUNCHED_RANK : TRM_LAUNCHED_COPY;
 }
 
-/* What `trireme run` has started is a rank, though a launcher of another kind (--mpirun) may not say so: it
- * would start that launcher again, and so without end. */
+/* A process started by `trireme run` is a rank even if an unknown launcher (--mpirun) does not mark it as
+ * one. Otherwise it would start that launcher recursively. */
 trm_launched trm_launched_as(unsigned wanted)
 {
     const struct launcher *launcher = find_launcher();
@@ -147,14 +147,14 @@ trm_launched trm_launched_as(unsigned wanted)
     return launched == TRM_LAUNCHED_ALONE && trm_launch_token() ? TRM_LAUNCHED_RANK : launched;
 }
 
-/* What PMI and PMIx tell a rank; PMIX_MCA_… is what a person tells them. */
+/* Matches the variables that PMI and PMIx set for a rank. PMIX_MCA_* are user settings. */
 static bool is_of_rank(const char *variable)
 {
     return (strncmp(variable, "PMIX_", 5) == 0 && strncmp(variable, "PMIX_MCA_", 9) != 0) ||
            strncmp(variable, "PMI_", 4) == 0 || strncmp(variable, "PMI2_", 5) == 0;
 }
 
-/* What Slurm tells of a job; where Slurm itself is found stays. */
+/* Matches Slurm's job variables, but not SLURM_CONF, which locates Slurm itself. */
 static bool is_of_job(const char *variable)
 {
     return strncmp(variable, "SLURM", 5) == 0 && strncmp(variable, "SLURM_CONF=", 11) != 0;
@@ -173,7 +173,7 @@ void trm_launched_forget_job(void)
         trm_machine_forget(is_of_job);
 }
 
-/* ---- What launcher and ranks tell each other ----------------------------------------------------------- */
+/* ---- Messages between launcher and ranks ------------------------------------------------------------- */
 
 bool trm_launch_has_terminal(void)
 {
@@ -200,7 +200,7 @@ void trm_launch_tell(const char *kind, const char *text)
         continue;
 }
 
-/* In a session of its own: a launcher may kill the group of a rank that has died. */
+/* Runs in its own session, because a launcher may kill the process group of a dead rank. */
 static _Noreturn void watch(pid_t rank, const char *name)
 {
     sigset_t all;
@@ -215,7 +215,8 @@ static _Noreturn void watch(pid_t rank, const char *name)
     _exit(EXIT_SUCCESS);
 }
 
-/* An mpirun that lets ranks die does so in MPI_Init, too, where the others then wait for ever. */
+/* An mpirun that tolerates dead ranks also does so during MPI_Init, where the other ranks then wait
+ * forever. */
 pid_t trm_launch_watch_begin(void)
 {
     char host[256] = "", name[sizeof host + 16];

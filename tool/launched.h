@@ -32,33 +32,33 @@
 typedef enum trm_launched {
     TRM_LAUNCHED_ALONE, /* by a person or a script: this process starts mpirun */
     TRM_LAUNCHED_RANK,  /* as a rank of an MPI job, by mpirun, srun or the like */
-    TRM_LAUNCHED_COPY,  /* by srun as one of several tasks that no --mpi joins: each would begin the job */
+    TRM_LAUNCHED_COPY,  /* by srun as one of several tasks, without --mpi: each would start the job */
 } trm_launched;
 
 /* The launcher's token, or NULL when this process has none. */
 const char *trm_launch_token(void);
-/* How this process was started. `wanted`: the ranks that the command line asks for; 0: it does not say. */
+/* How this process was started. `wanted` is the rank count from the command line, or 0 if none is given. */
 trm_launched trm_launched_as(unsigned wanted);
-/* Its number among the processes of its launcher; 0 without a launcher. MPI may count differently. */
+/* This process's index according to its launcher, or 0 without a launcher. The MPI rank may differ. */
 unsigned trm_launched_number(void);
-/* How many processes the launcher has started; 0: it does not say. */
+/* The number of processes that the launcher started, or 0 if unknown. */
 unsigned trm_launched_count(void);
 /* Whether srun itself started the ranks. It ends all of them when one dies. */
 bool trm_launched_by_srun(void);
-/* Removes from the environment what makes a process a rank, and lets the steps that mpirun makes share the
- * allocation with the shell that it was started from. For the process that becomes mpirun. */
+/* Unsets the environment variables that mark a process as a rank, and lets mpirun's Slurm steps share the
+ * allocation with the calling shell. Call it in the process that execs mpirun. */
 void trm_launched_forget(void);
-/* Removes what makes a process a rank, and the job of Slurm that it belongs to: for the process that becomes
- * sbatch, which gives its whole environment to the new job. */
+/* Unsets the environment variables of the rank and of its Slurm job. Call it in the process that execs
+ * sbatch, which passes its whole environment to the new job. */
 void trm_launched_forget_job(void);
 /* Whether the launcher draws progress on a terminal. */
 bool trm_launch_has_terminal(void);
-/* Whether what is in the output directory is this command's own work. */
+/* Whether this command itself produced the contents of the output directory. */
 bool trm_launch_keeps_output(void);
-/* A marked line; nothing without a token. */
+/* Sends a marked line to the launcher. Does nothing without a token. */
 void trm_launch_tell(const char *kind, const char *text);
-/* Forks a process that tells "died" if this one ends before trm_launch_watch_end. Call both on the main
- * thread, around MPI_Init. Returns its id; 0 without a token, or if fork fails. */
+/* Forks a watcher that reports "died" if this process exits before trm_launch_watch_end. Call both on the
+ * main thread, around MPI_Init. Returns the watcher's pid; 0 without a token, or if fork fails. */
 pid_t trm_launch_watch_begin(void);
 void trm_launch_watch_end(pid_t watcher);
 

@@ -15,8 +15,8 @@
 #include <string.h>
 
 #define LOCK_AGAIN_MS 500u
-#define LOAD_MS 60000u   /* to read the job; then another rank may be able to */
-#define ANNOUNCE_MS 100u /* between two LEADS to ranks that have not come */
+#define LOAD_MS 60000u   /* timeout for loading the job; then another rank may try */
+#define ANNOUNCE_MS 100u /* interval of LEADS messages to unregistered ranks */
 
 struct trm_leader {
     const trm_spec *spec;
@@ -24,21 +24,21 @@ struct trm_leader {
     trm_node *node;
     uint64_t epoch;
     trm_registry registry; /* until there is a master */
-    trm_load_job *loading; /* the job is being read; NULL: not */
+    trm_load_job *loading; /* pending load of the job, or NULL */
     uint64_t load_until_ns;
     trm_submission submission;
-    trm_file *lock;          /* of the output directory, once the rank that had it is dead; NULL: not ours */
-    trm_take_lock *locking;  /* it is being tried; NULL: not */
-    uint64_t lock_ns;        /* when it is tried again */
-    uint64_t greet_until_ns; /* 0: nobody has come */
-    uint64_t none_ns;        /* when it is over if still nobody has come who can work; 0: not set yet */
+    trm_file *lock;          /* output lock, taken over from a dead rank; NULL: not held */
+    trm_take_lock *locking;  /* pending attempt to take the lock, or NULL */
+    uint64_t lock_ns;        /* time of the next attempt to take the lock */
+    uint64_t greet_until_ns; /* registration deadline; 0: no HELLO yet */
+    uint64_t none_ns;        /* deadline for the first usable rank; 0: not set yet */
     uint64_t announce_ns;
     bool submitted, failed, said_end, forgot;
     trm_master *master;
     trm_progress_view view;
     trm_end end;
-    uint8_t *dead;           /* one a rank: its process is gone */
-    const char *interrupted; /* before there was a master; NULL: not */
+    uint8_t *dead;           /* per rank: its process has died */
+    const char *interrupted; /* reason for an interrupt before the master existed, or NULL */
 };
 
 /* ---- The master --------------------------------------------------------------------------------------- */
@@ -83,7 +83,7 @@ static trm_status make_master(trm_leader *self, uint64_t wall_ms, trm_err *err)
     return status == TRM_OK ? trm_master_create(&self->master, &config, err) : status;
 }
 
-/* All that was said before there was a master. */
+/* Replays the HELLOs and rank deaths that arrived before the master existed. */
 static void greet_master(trm_leader *self, uint64_t now_ns)
 {
     for (uint32_t i = 0; i < self->registry.ranks; i++) {
@@ -99,7 +99,7 @@ static void greet_master(trm_leader *self, uint64_t now_ns)
             trm_master_rank_dead(self->master, i);
 }
 
-/* Whether nobody has led this launch before. */
+/* Whether this is the launch's first leader. */
 static bool is_first(const trm_leader *self)
 {
     return trm_node_replica(self->node)->table.epoch < self->epoch;
@@ -113,7 +113,7 @@ static uint32_t count_dead(const trm_leader *self)
     return count;
 }
 
-/* A rank without a log does not see who is elected, and waits for the word of a master. */
+/* Sends LEADS to unregistered ranks: a rank without a log does not see the election result. */
 static void announce(trm_leader *self, uint64_t term, uint64_t now_ns, uint64_t *wake_ns)
 {
     trm_transport *transport = self->platform->transport;
@@ -163,7 +163,8 @@ static bool load_step(trm_leader *self, uint64_t now_ns, uint64_t wall_ms, uint6
     return true;
 }
 
-/* Whether no rank will come that can work: all have come or are dead, or time is over. */
+/* Whether to give up on finding a rank that can run tasks: all have registered or died, or the deadline has
+ * passed. */
 static bool is_nobody_able(trm_leader *self, uint64_t now_ns, uint64_t *wake_ns)
 {
     if (self->registry.able)
@@ -217,7 +218,7 @@ static bool registry_step(trm_leader *self, uint64_t now_ns, uint64_t wall_ms, u
     return fail(self, TRM_ENOMEM, &err);
 }
 
-/* ---- The life --------------------------------------------------------------------------------------- */
+/* ---- Life cycle ------------------------------------------------------------------------------------- */
 
 trm_status trm_leader_create(trm_leader **out, const trm_spec *spec, const trm_platform *platform,
                              trm_node *node, trm_err *err)
@@ -271,7 +272,7 @@ void trm_leader_receive(trm_leader *self, uint32_t from, const trm_wire_header *
         trm_registry_take(&self->registry, from, header, body);
 }
 
-/* Of a launch that follows another, by its first leader: what need not be done again. */
+/* The first leader of a resumed launch reports how many tasks are already done. */
 static void say_resumed(const trm_leader *self)
 {
     trm_progress at;
@@ -298,8 +299,8 @@ static void say_end(trm_leader *self)
                          self->spec);
 }
 
-/* Others must see that the job is being worked on: rank 0 said so as long as it lived. While that one
- * lives, the lock is its own. */
+/* Keeps trying to take the output lock, which shows other processes that the job is running. Rank 0 holds it
+ * as long as it lives. */
 static void hold_lock(trm_leader *self, uint64_t now_ns)
 {
     if (self->locking && trm_work_is_done(&self->locking->work)) {
@@ -321,7 +322,7 @@ bool trm_leader_step(trm_leader *self, uint64_t now_ns, uint64_t wall_ms, uint64
     hold_lock(self, now_ns);
     bool any = trm_master_step(self->master, now_ns, wall_ms, wake_ns);
     const char *phase = trm_master_phase(self->master);
-    if (!self->forgot && strcmp(phase, "starting") != 0) { /* this launch is in its own log now */
+    if (!self->forgot && strcmp(phase, "starting") != 0) { /* this epoch is now recorded in its log */
         say_resumed(self);
         trm_forget_epochs(self->spec, self->platform, self->epoch);
         self->forgot = true;

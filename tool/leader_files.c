@@ -92,7 +92,7 @@ void trm_forget_epochs(const trm_spec *spec, const trm_platform *platform, uint6
 {
     forget_work *self = calloc(1, sizeof *self);
     if (!self)
-        return; /* they cost room, and nothing else */
+        return; /* old logs only waste space */
     *self = (forget_work){.work = {.run = run_forget, .destroy = destroy_forget},
                           .spec = spec,
                           .platform = platform,

@@ -5,7 +5,7 @@
 #include "scheduler/state_dir.h"
 #include "tool/platform.h"
 
-/* Reads the job as rank 0 has prepared it. Whoever takes `submission` sets `loaded` to false. */
+/* Loads the job that rank 0 prepared. To take ownership of `submission`, set `loaded` to false. */
 typedef struct trm_load_job {
     trm_work work;
     const trm_spec *spec;
@@ -17,21 +17,21 @@ typedef struct trm_load_job {
     trm_err err;
 } trm_load_job;
 
-/* Borrows spec and ground; submitted. NULL: no memory. */
+/* Submits the work item. Borrows `spec` and `platform`. Returns NULL if out of memory. */
 trm_load_job *trm_load_job_begin(const trm_spec *spec, const trm_platform *platform,
                                  const trm_metadata *metadata);
 
-/* Tries to take the output directory's lock. Whoever takes `lock` sets it to NULL. */
+/* Tries to lock the output directory. To take ownership of `lock`, set the field to NULL. */
 typedef struct trm_take_lock {
     trm_work work;
     const trm_spec *spec;
     const trm_platform *platform;
-    trm_file *lock; /* result; NULL: another has it, or it cannot be taken */
+    trm_file *lock; /* result; NULL: held elsewhere, or locking failed */
 } trm_take_lock;
 
 trm_take_lock *trm_take_lock_begin(const trm_spec *spec, const trm_platform *platform);
 
-/* Removes what launches before `epoch` have left of their logs. Nobody waits for it. */
+/* Deletes the logs of launches before `epoch` in the background, without waiting. */
 void trm_forget_epochs(const trm_spec *spec, const trm_platform *platform, uint64_t epoch);
 
 #endif

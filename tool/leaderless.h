@@ -11,19 +11,19 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define TRM_LEADERLESS_MS 30000u /* so long nobody leads: this rank leaves, the launch is lost … */
-#define TRM_LOST_MS 2000u        /* … if the voters that are left are too few, as far as it knows */
-#define TRM_LOOP_PAUSED_MS 1000u /* the most that a turn counts for */
+#define TRM_LEADERLESS_MS 30000u /* a rank leaves after this long without a leader */
+#define TRM_LOST_MS 2000u        /* the same if too few voters seem to be left */
+#define TRM_LOOP_PAUSED_MS 1000u /* most time counted per loop iteration */
 
 typedef struct trm_leaderless { /* zero-initialise */
-    uint64_t since_ns;          /* 0: somebody leads */
-    uint64_t turn_ns;           /* the last one */
+    uint64_t since_ns;          /* 0: there is a leader */
+    uint64_t turn_ns;           /* time of the last iteration */
 } trm_leaderless;
 
-/* Each turn; `leads`: somebody does, `lost`: too few voters are left. Whether it is time to leave; if not
- * yet, `wake_ns` is no later than when it is. */
+/* Call in every loop iteration. `leads`: there is a leader; `lost`: too few voters are left. Returns whether
+ * the rank must leave; while the timer runs, lowers *wake_ns to its deadline. */
 bool trm_leaderless_step(trm_leaderless *self, bool leads, bool lost, uint64_t now_ns, uint64_t *wake_ns);
-/* Somebody that leads was heard. */
+/* Resets the timer after a message from a leader. */
 void trm_leaderless_heard(trm_leaderless *self);
 
 #endif

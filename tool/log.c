@@ -37,7 +37,7 @@ static int compare(const void *a, const void *b)
     return strverscmp(a, b);
 }
 
-/* All of them are shown, whatever is the matter with one; returns what was first. */
+/* Dumps every log, continuing after errors. Returns the first error. */
 static trm_status dump_each(trm_fs *fs, const char *dir, const stores *found, bool entries, bool *any,
                             trm_err *err)
 {
@@ -50,7 +50,7 @@ static trm_status dump_each(trm_fs *fs, const char *dir, const stores *found, bo
             continue;
         trm_status status = trm_wal_exists(fs, path, &is_log, &why);
         if (status == TRM_OK && !is_log)
-            continue; /* a launch that died before it had one */
+            continue; /* the launch died before it created a log */
         printf("%s\n", path);
         *any = true;
         if (status == TRM_OK)
@@ -63,7 +63,7 @@ static trm_status dump_each(trm_fs *fs, const char *dir, const stores *found, bo
     return first;
 }
 
-/* The logs of all launches and ranks that are there, oldest first. */
+/* Dumps the logs of all launches and ranks in `dir`, oldest first. */
 static trm_status dump_stores(trm_fs *fs, const char *dir, bool entries, bool *any, trm_err *err)
 {
     stores found = {.names = calloc(STORES_MAX, STORE_NAME_BYTES)};
@@ -75,7 +75,7 @@ static trm_status dump_stores(trm_fs *fs, const char *dir, bool entries, bool *a
         status = dump_each(fs, dir, &found, entries, any, err);
     }
     free(found.names);
-    return status == TRM_ELOST && !*any ? TRM_OK : status; /* looked for elsewhere */
+    return status == TRM_ELOST && !*any ? TRM_OK : status; /* the caller tries the next directory */
 }
 
 /* DIR itself, or the logs below DIR, DIR/log, DIR/.trireme/log. */

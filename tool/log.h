@@ -2,7 +2,7 @@
 #ifndef TRM_TOOL_LOG_H
 #define TRM_TOOL_LOG_H
 
-/* Returns an exit code: TRM_EXIT_REFUSED when the log is damaged or is none. */
+/* Returns an exit code: TRM_EXIT_REFUSED if the log is damaged or is not a log. */
 int trm_log_command(int argc, char **argv);
 
 #endif

@@ -28,7 +28,7 @@ typedef struct logs {
     bool any; /* something was printed */
 } logs;
 
-/* It is not to steer a terminal. */
+/* Prints text without letting it control the terminal. */
 static void print_text(const char *text)
 {
     size_t len = strlen(text);

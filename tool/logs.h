@@ -2,7 +2,7 @@
 #ifndef TRM_TOOL_LOGS_H
 #define TRM_TOOL_LOGS_H
 
-/* Returns an exit code; what is wrong has been said. */
+/* Prints any error and returns an exit code. */
 int trm_logs_command(int argc, char **argv);
 
 #endif

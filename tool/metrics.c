@@ -20,12 +20,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define END_WAIT_MS 5000u /* for the last state to be written; then the writer is left to its disk */
+#define END_WAIT_MS 5000u /* for the last write; then the writer is abandoned */
 #define END_LOOK_MS 5
 
-/* ---- The text --------------------------------------------------------------------------------------- */
+/* ---- Text format ------------------------------------------------------------------------------------ */
 
-/* In a label. */
+/* Writes an escaped label value. */
 static void put_value(FILE *out, const char *text)
 {
     const uint8_t *at = (const uint8_t *)text;
@@ -51,7 +51,7 @@ static void put_head(const composing *c, const char *name, const char *type, con
     fprintf(c->out, "# HELP trireme_job_%s %s\n# TYPE trireme_job_%s %s\n", name, help, name, type);
 }
 
-/* One label more: NULL: none. */
+/* `label` is an additional label, or NULL. */
 static void put_sample(const composing *c, const char *name, const char *label, const char *value,
                        double number)
 {
@@ -92,7 +92,7 @@ static void put_ranks(const composing *c, const trm_standing *at)
     }
 }
 
-/* A metric for each of what tasks are: its samples must lie together. */
+/* Writes one metric per task count. The samples of a metric must be contiguous. */
 static void put_tasks(const composing *c, const trm_progress *progress)
 {
     static const char *const names[] = {"tasks", "tasks_done", "tasks_running"};
@@ -130,7 +130,7 @@ static void put_record(const composing *c, const trm_standing *at)
     put_one(c, "stages_done", "gauge", "Stages that are done.", progress.stages_done);
     put_tasks(c, &progress);
     put_one(c, "input_size_bytes", "gauge", "Size of the input files.", (double)progress.bytes_total);
-    /* No counters: what an attempt has read is taken back when it fails. */
+    /* Gauges, not counters: the input of a failed attempt is subtracted again. */
     put_one(c, "input_read_bytes", "gauge", "Input that was read, unpacked.", (double)progress.bytes_in);
     put_one(c, "input_read_records", "gauge", "Records of the input that were read.",
             (double)trm_json_get_u64(doc, record, "records_in", 0));
@@ -148,7 +148,8 @@ static void put_record(const composing *c, const trm_standing *at)
 void trm_metrics_compose(const trm_standing *at, const trm_spec *spec, const char *state, int exit_status,
                          uint64_t begun_ms, FILE *out)
 {
-    /* A label must tell jobs apart: two files with one sample make node_exporter refuse all. */
+    /* The label must be unique per job: if two files have the same sample, node_exporter rejects
+     * everything. */
     bool is_file = spec->result && !trm_spec_is_passed_on(spec);
     const composing c = {.out = out, .result = is_file ? spec->result : spec->output_dir};
     put_state(&c, state);
@@ -164,7 +165,7 @@ void trm_metrics_compose(const trm_standing *at, const trm_spec *spec, const cha
 typedef struct writing {
     const char *path;
     const trm_spec *spec;
-    uint64_t begun_ms, before_ms; /* the record was written then by another launch */
+    uint64_t begun_ms, before_ms; /* before_ms: timestamp of an earlier launch's record */
     bool warned;
 } writing;
 
@@ -178,7 +179,7 @@ static void complain(writing *self, const trm_err *err)
     trm_warn("--metrics: %s; the job continues without it", err->text);
 }
 
-/* `state` NULL: the job goes on. */
+/* `state` is NULL while the job has not ended. */
 static void write_metrics(writing *self, const char *state, int exit_status)
 {
     static trm_standing at;
@@ -226,7 +227,7 @@ static uint64_t written_ms(const trm_spec *spec)
     return ms;
 }
 
-/* Ends when the command does, however that is. */
+/* The writer process. It exits when the command ends, for whatever reason. */
 static _Noreturn void be_writer(const char *path, const trm_spec *spec, int until_fd)
 {
     static const int of_person[] = {SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGPIPE};

@@ -8,21 +8,21 @@
 
 #include <sys/types.h>
 
-#define TRM_METRICS_MS 5000u /* between two writes */
+#define TRM_METRICS_MS 5000u /* interval between writes */
 
 typedef struct trm_metrics { /* zero-initialise */
-    pid_t writer;            /* 0: there is none */
-    int fd;                  /* what it waits at for the end */
+    pid_t writer;            /* 0: no writer process */
+    int fd;                  /* pipe that tells the writer the exit status */
 } trm_metrics;
 
-/* `path` NULL: there is nothing to be written. The process has no other thread yet, and calls no MPI. Borrows
- * spec. That the file cannot be written is said once, and costs nothing else. */
+/* Forks the writer; does nothing if `path` is NULL. Call it before starting any thread or using MPI. Borrows
+ * `spec`. An unwritable file causes one warning and does not affect the job. */
 void trm_metrics_begin(trm_metrics *self, const char *path, const trm_spec *spec);
-/* The command ends with this status. */
+/* Passes the command's exit status to the writer and waits a bounded time for its last write. */
 void trm_metrics_end(trm_metrics *self, int exit_status);
 
-/* The text. `state`: starting, running, done, failed, interrupted, lost. `at`: of which only the record is
- * looked at. `exit_status` < 0: it has none. */
+/* Writes the metrics to `out`. `state` is starting, running, done, failed, interrupted or lost. Uses only the
+ * record of `at`. A negative `exit_status` means there is none. */
 void trm_metrics_compose(const trm_standing *at, const trm_spec *spec, const char *state, int exit_status,
                          uint64_t begun_ms, FILE *out);
 

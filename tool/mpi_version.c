@@ -25,7 +25,7 @@ static const struct {
     {"HYDRA", TRM_MPI_MPICH, "MPICH"},
 };
 
-/* The first word that is a number: " 4.0.2", or " v4.1.4". NULL: there is none. */
+/* Returns the first word that is a number (" 4.0.2" or " v4.1.4"), or NULL. */
 static const char *find_number(const char *text)
 {
     for (const char *at = text; (at = strpbrk(at, " \t"));) {
@@ -37,7 +37,7 @@ static const char *find_number(const char *text)
     return NULL;
 }
 
-/* The first mark counts: what follows may be the options with which it was built. */
+/* The earliest match in the text wins: later ones may come from the build options. */
 void trm_mpi_version_read(const char *text, trm_mpi_version *out)
 {
     const char *first = NULL, *name = NULL;

@@ -20,12 +20,12 @@ typedef struct trm_mpi_version {
 
 void trm_mpi_version_read(const char *text, trm_mpi_version *out);
 
-/* That of the library that this program is linked with. */
+/* Identifies the MPI library that this program is linked with. */
 void trm_mpi_version_of_library(trm_mpi_version *out);
 
-/* For messages: what to do about interfaces that lead to no other host, which MPI takes for ways to one … */
+/* For messages: advice on local-only network interfaces that MPI mistakes for routes to other hosts. */
 const char *trm_mpi_interfaces(trm_mpi_family family);
-/* … and the plugin with which srun starts its ranks. */
+/* For messages: the srun plugin that starts ranks of this family. */
 const char *trm_mpi_srun_plugin(trm_mpi_family family);
 
 #endif

@@ -24,9 +24,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define ARGUMENTS_MAX 64u /* of mpirun, before the user's own and the command */
+#define ARGUMENTS_MAX 64u /* for mpirun, excluding the user's options and the command */
 
-/* ---- What it wants of its environment ------------------------------------------------------------ */
+/* ---- Environment --------------------------------------------------------------------------------- */
 
 static trm_status check_root(trm_err *err)
 {
@@ -37,15 +37,15 @@ static trm_status check_root(trm_err *err)
                        "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1 are set in the environment");
 }
 
-/* Ranks divide the cores that they find themselves. These bind them in MPI_Init unless they are told not to,
- * and have no option for it. */
+/* The ranks divide the available cores themselves. These MPIs bind ranks in MPI_Init by default, and have no
+ * option to disable that. */
 static void leave_cores(void)
 {
     setenv("I_MPI_PIN", "0", 0);           /* Intel MPI */
     setenv("MV2_ENABLE_AFFINITY", "0", 0); /* MVAPICH */
 }
 
-/* ---- Its arguments -------------------------------------------------------------------------- */
+/* ---- Arguments ------------------------------------------------------------------------------ */
 
 typedef struct arguments {
     char **items;
@@ -81,16 +81,15 @@ static void compose_open(arguments *args, const trm_options *options, const trm_
 {
     trm_mpi_version mpi;
     trm_mpi_version_of_library(&mpi);
-    /* Without it Open MPI 5 ends all ranks when a connection to another host breaks. PMIx tells who has died.
-     */
+    /* Without ULFM, Open MPI 5 terminates all ranks when a connection to another host breaks. PMIx reports
+     * the dead ranks. */
     if (mpi.by_prrte && trm_transport_mpi_has_ulfm())
         put_pair(args, "--with-ft", "ulfm");
     else
         put(args, "--enable-recovery");
     put(args, "--oversubscribe");
-    put_pair(args, "--bind-to", "none"); /* ranks divide the cores that they find themselves */
-    put_mca(args, options, "pml",
-            "ob1"); /* the ways of messages whose behaviour at a rank's death is known */
+    put_pair(args, "--bind-to", "none");  /* the ranks divide the available cores themselves */
+    put_mca(args, options, "pml", "ob1"); /* transports with known behaviour when a rank dies */
     put_mca(args, options, "btl", "self,vader,tcp");
     if (where->hosts)
         put_pair(args, "--host", where->hosts);
@@ -104,7 +103,7 @@ static void compose_open(arguments *args, const trm_options *options, const trm_
             put_pair(args, "-x", passed_on[i]);
 }
 
-/* It binds nothing, takes more ranks than cores, and passes the environment on. */
+/* By default hydra does not bind ranks, allows oversubscription and forwards the environment. */
 static void compose_hydra(arguments *args, const trm_mpirun_where *where)
 {
     put(args, "-disable-auto-cleanup");
@@ -114,8 +113,8 @@ static void compose_hydra(arguments *args, const trm_mpirun_where *where)
         put_pair(args, "-f", where->hostfile);
 }
 
-/* A rank runs one executor at least, so a rank per core leaves none of them more than a core and its memory.
- */
+/* Each rank runs at least one executor, so one rank per core would limit every executor to one core and its
+ * memory. */
 static bool wants_whole_hosts(const trm_options *options)
 {
     for (unsigned i = 0; i < options->mpirun_options_count; i++)
@@ -146,7 +145,7 @@ static void compose(arguments *args, const trm_mpirun *self, const trm_mpirun_wh
     args->items[args->count] = NULL;
 }
 
-/* ---- Its start -------------------------------------------------------------------------------- */
+/* ---- Starting --------------------------------------------------------------------------------- */
 
 static _Noreturn void be_mpirun(char **args, int end_signal, pid_t starter, int out_fd, int err_fd)
 {
@@ -158,7 +157,7 @@ static _Noreturn void be_mpirun(char **args, int end_signal, pid_t starter, int 
     if (getppid() != starter)
         _exit(TRM_MPIRUN_UNSTARTED);
     setpgid(0, 0);
-    trm_machine_raise_files(); /* with few it hangs: it has pipes to every rank */
+    trm_machine_raise_files(); /* mpirun has pipes to every rank and hangs on a low limit */
     trm_launched_forget();
     int null = open("/dev/null", O_RDONLY);
     if (null >= 0 && dup2(null, STDIN_FILENO) >= 0 && dup2(out_fd, STDOUT_FILENO) >= 0 &&
@@ -196,8 +195,8 @@ static trm_status start(char **args, int end_signal, pid_t *pid, int *out_fd, in
     return TRM_OK;
 }
 
-/* By the path by which it was called, which other hosts may know when what its links lead to is this one's.
- */
+/* Prefers the path by which this program was invoked: it may be valid on other hosts even if its symlink
+ * target is not. */
 static trm_status find_program(char out[PATH_MAX], trm_err *err)
 {
     const char *called = (const char *)(uintptr_t)getauxval(AT_EXECFN);
@@ -232,7 +231,7 @@ trm_status trm_mpirun_init(trm_mpirun *self, const trm_options *options, int arg
     if (status != TRM_OK)
         return status;
     bool open = self->family == TRM_MPI_OPEN;
-    self->stop_signal = open ? SIGUSR1 : SIGTERM; /* hydra passes on SIGTERM, and Open MPI's ends with it */
+    self->stop_signal = open ? SIGUSR1 : SIGTERM; /* hydra forwards SIGTERM; Open MPI's mpirun exits on it */
     self->end_signal = open ? SIGTERM : SIGKILL;
     leave_cores();
     return find_program(self->program, err);
@@ -253,10 +252,11 @@ trm_status trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *wher
     return status;
 }
 
-/* Open MPI 4 makes ompi.HOST.USER/pid.NUMBER, and 5 prterun.HOST.NUMBER.USER, some megabytes in each. */
+/* Open MPI 4 creates ompi.HOST.UID/pid.PID, and Open MPI 5 prterun.HOST.PID.UID. Each holds a few
+ * megabytes. */
 void trm_mpirun_remove_files(const trm_mpirun *self, pid_t pid)
 {
-    static const char *const variables[] = {"TMPDIR", "TEMP", "TMP"}; /* as mpirun looks for it */
+    static const char *const variables[] = {"TMPDIR", "TEMP", "TMP"}; /* in mpirun's search order */
     const char *dir = NULL;
     char pattern[PATH_MAX];
     glob_t found = {.gl_pathc = 0};
@@ -277,13 +277,14 @@ void trm_mpirun_remove_files(const trm_mpirun *self, pid_t pid)
         trm_fs_remove_tree(trm_fs_posix(), found.gl_pathv[i], NULL);
         char *parent = dirname(found.gl_pathv[i]);
         if (strncmp(parent + strlen(dir), "/ompi.", 6) == 0)
-            rmdir(parent); /* if it was the last one's */
+            rmdir(parent); /* succeeds only if it is now empty */
     }
     globfree(&found);
 }
 
-/* Under recovery Open MPI's says 0 up to version 4, what a rank ended with from 5 on. hydra's is all statuses
- * in one, and it dies of SIGPIPE when it tells a host whose ranks have ended that others have. */
+/* In recovery mode Open MPI's mpirun exits with 0 up to version 4, and with a rank's status from 5 on. Hydra
+ * combines all statuses, and dies of SIGPIPE when it reports exits to a host whose own ranks have already
+ * exited. */
 bool trm_mpirun_failed(const trm_mpirun *self, int wait_status, int result)
 {
     int status = WEXITSTATUS(wait_status);

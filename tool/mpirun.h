@@ -13,34 +13,36 @@
 
 typedef struct trm_mpirun {
     const trm_options *options;
-    int argc; /* the command that every rank is: its name, then its arguments */
+    int argc; /* each rank's command: its name, then its arguments */
     char **argv;
     char path[PATH_MAX], program[PATH_MAX];
-    trm_mpi_family family; /* whose options it takes */
-    int stop_signal;       /* it passes it on: ranks end the job in order */
-    int end_signal;        /* it ends, and all ranks with it */
+    trm_mpi_family family; /* determines the option syntax */
+    int stop_signal;       /* forwarded to the ranks, which stop the job cleanly */
+    int end_signal;        /* terminates mpirun and all ranks */
 } trm_mpirun;
 
-/* Where the ranks of one launch go; at first what the options say. */
+/* The rank placement for one launch; initially taken from the options. */
 typedef struct trm_mpirun_where {
     uint32_t ranks;               /* 0: mpirun decides */
-    const char *hosts, *hostfile; /* NULL: not given; the file is in the form that this mpirun reads */
+    const char *hosts, *hostfile; /* NULL: not given; the file is in this mpirun's format */
 } trm_mpirun_where;
 
-/* Finds mpirun and this program itself; borrows all but `self`. TRM_ELAUNCH with a sentence. */
+/* Finds the paths of mpirun and of this program. Borrows `options` and `argv`. Errors: TRM_ELAUNCH with a
+ * message. */
 trm_status trm_mpirun_init(trm_mpirun *self, const trm_options *options, int argc, char **argv, trm_err *err);
 
-/* What reads its two streams is the caller's to close. TRM_ELAUNCH, TRM_ENOMEM. */
+/* The caller must close *out_fd and *err_fd, which read mpirun's stdout and stderr. Errors: TRM_ELAUNCH,
+ * TRM_ENOMEM. */
 trm_status trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *where, pid_t *pid, int *out_fd,
                             int *err_fd, trm_err *err);
 
-/* Removes the directory of an mpirun that was killed, and so could not do it: `pid` was its process. */
+/* Removes the temporary directory left by a killed mpirun with this `pid`. */
 void trm_mpirun_remove_files(const trm_mpirun *self, pid_t pid);
 
-/* Whether mpirun has failed, by the status that wait() gives. Some of them end with what ranks ended with,
- * which tells nothing of mpirun; `result`: what the job ended with. */
+/* Whether mpirun itself failed, judging by its wait() status. Some mpiruns just pass on the ranks' exit
+ * status, which does not count. `result` is the job's exit code. */
 bool trm_mpirun_failed(const trm_mpirun *self, int wait_status, int result);
 
-#define TRM_MPIRUN_UNSTARTED 127 /* its status when the program could not be executed */
+#define TRM_MPIRUN_UNSTARTED 127 /* exit status if mpirun could not be executed */
 
 #endif

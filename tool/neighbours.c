@@ -9,7 +9,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define GONE (-2) /* in place of a descriptor: it was dead before it could be watched */
+#define GONE (-2) /* fd value: the rank died before it could be watched */
 
 static int open_pidfd(uint64_t pid)
 {
@@ -29,7 +29,7 @@ static bool is_watched(const trm_neighbours *self, uint32_t rank)
     return false;
 }
 
-/* False: it cannot be watched. */
+/* Returns false if the rank cannot be watched. */
 static bool watch(trm_neighbours *self, int fd, uint32_t rank)
 {
     struct epoll_event event = {.events = EPOLLIN, .data.u32 = rank};
@@ -72,7 +72,7 @@ void trm_neighbours_woken(trm_neighbours *self)
 
 static void take_out(trm_neighbours *self, uint32_t i)
 {
-    if (self->item[i].fd >= 0) { /* should another process have it, closing does not take it out of the set */
+    if (self->item[i].fd >= 0) { /* close leaves an fd in the epoll set if another process shares it */
         epoll_ctl(self->fd, EPOLL_CTL_DEL, self->item[i].fd, NULL);
         close(self->item[i].fd);
     }
@@ -90,7 +90,7 @@ bool trm_neighbours_next_dead(trm_neighbours *self, uint32_t *rank, uint64_t now
             continue;
         *rank = self->item[i].rank;
         take_out(self, i);
-        return true; /* and is asked again at once */
+        return true; /* the next call polls again immediately */
     }
     self->look_ns = now_ns + TRM_NEIGHBOURS_LOOK_MS * TRM_NS_PER_MS;
     return false;

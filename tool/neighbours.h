@@ -5,10 +5,10 @@
 
 #include "jobs/wire.h"
 
-#define TRM_NEIGHBOURS_MAX 256u /* watched; others are found dead by their silence */
+#define TRM_NEIGHBOURS_MAX 256u /* deaths of further ranks are detected by timeout */
 
 typedef struct trm_neighbours { /* zero-initialise */
-    int fd;                     /* of all of them; 0: none is watched yet */
+    int fd;                     /* epoll descriptor; 0: no rank is watched yet */
     uint32_t count;
     struct {
         int fd;
@@ -17,16 +17,16 @@ typedef struct trm_neighbours { /* zero-initialise */
     uint64_t look_ns;
 } trm_neighbours;
 
-#define TRM_NEIGHBOURS_LOOK_MS 10u /* between two looks, of a loop that never sleeps: a system call */
+#define TRM_NEIGHBOURS_LOOK_MS 10u /* poll interval of a busy loop; each poll is a system call */
 
-/* Begins to watch those that BEGIN names, each once. One that is gone already is told dead by the first look.
- */
+/* Starts watching the ranks listed in BEGIN, skipping those already watched. The first poll reports any that
+ * are already dead. */
 void trm_neighbours_watch(trm_neighbours *self, const trm_begin *begin);
-/* The next that has died since the last call; false: none. */
+/* Sets *rank to the next dead rank not yet reported. Returns false if there is none. */
 bool trm_neighbours_next_dead(trm_neighbours *self, uint32_t *rank, uint64_t now_ns);
-/* Is readable when one has died; -1: there is none to wait for. */
+/* Returns a descriptor that becomes readable when a rank dies, or -1 if none is watched. */
 int trm_neighbours_fd(const trm_neighbours *self);
-/* It was: the next look is due. */
+/* Call when that descriptor is readable: makes the next poll due immediately. */
 void trm_neighbours_woken(trm_neighbours *self);
 void trm_neighbours_close(trm_neighbours *self);
 

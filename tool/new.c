@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NAME_BYTES_MAX 48u /* a job's name has no more */
-/* What means something else in the file that is written. */
+#define NAME_BYTES_MAX 48u /* the limit for a job name */
+/* Names that already have a meaning in the generated C file. */
 #define TAKEN                                                                                                \
     " auto break case char const continue default do double else enum extern float for goto if index "       \
     "inline "                                                                                                \
@@ -62,7 +62,7 @@ static const struct {
     {"expected.txt", "be\t2\nis\t1\nnot\t1\nor\t1\nquestion\t1\nthat\t1\nthe\t1\nto\t2\n"},
 };
 
-/* "@@" is an '@'. From malloc. */
+/* Replaces '@' with `name` and "@@" with '@'. The caller frees the result. */
 static char *fill_in(const char *text, const char *name)
 {
     char *out = NULL;
@@ -93,7 +93,7 @@ static trm_status write_file(const char *dir, const char *name, const char *file
     return status;
 }
 
-/* It is a name in C, too. */
+/* The name must also be a valid C identifier. */
 static bool is_name(const char *name)
 {
     size_t len = strlen(name);

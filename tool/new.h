@@ -2,7 +2,7 @@
 #ifndef TRM_TOOL_NEW_H
 #define TRM_TOOL_NEW_H
 
-/* Returns an exit code; what is wrong has been said. Nothing that is there already is touched. */
+/* Prints any error and returns an exit code. Never changes existing files. */
 int trm_new_command(int argc, char **argv);
 
 #endif

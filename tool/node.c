@@ -16,19 +16,19 @@ struct trm_node {
     bool begun, failed;
     uint64_t epoch;
     uint32_t voters_wanted;
-    trm_raft_members told;    /* who votes, as BEGIN and then LEADS have it */
-    struct open_log *opening; /* NULL: not */
-    trm_writer early;         /* the last message for the log while it is opened … */
+    trm_raft_members told;    /* the voters according to BEGIN, later LEADS */
+    struct open_log *opening; /* pending open of the log, or NULL */
+    trm_writer early;         /* the last log message received while the log was opening */
     uint32_t early_from;
     trm_replog *log; /* NULL: none yet */
     trm_replica replica;
-    uint32_t leader; /* as heard: of a rank without a log */
+    uint32_t leader; /* from LEADS; for a rank without a log */
     uint64_t leader_term;
-    bool makes_way; /* its vote is to go */
+    bool makes_way; /* this rank is giving up its vote */
     uint64_t tend_ns;
-    uint64_t tend_term;  /* of `unanswered` */
-    uint8_t *unanswered; /* one per rank: looks in a row at which its log did not answer this leader */
-    uint64_t relieve_ns; /* its disk is full: when the lead is to be handed over; 0: it is not */
+    uint64_t tend_term;  /* the term that `unanswered` refers to */
+    uint8_t *unanswered; /* per rank: consecutive checks that its log did not answer */
+    uint64_t relieve_ns; /* next attempt to hand over; 0: the disk is not full */
 };
 
 /* ---- The log of this rank -------------------------------------------------------------------------- */
@@ -37,7 +37,7 @@ static void send(void *context, uint32_t to, const void *bytes, size_t len)
 {
     trm_node *self = context;
     trm_transport *transport = self->platform->transport;
-    if (to < transport->ranks) /* one that finds no room is lost: the core sends it again */
+    if (to < transport->ranks) /* if a full queue drops it, the core resends it */
         transport->ops->send(transport, to, bytes, len);
 }
 
@@ -53,9 +53,9 @@ typedef struct open_log {
     const trm_spec *spec;
     trm_replog_raft_config config;
     char dir[TRM_FS_PATH_BYTES_MAX];
-    trm_raft_members first; /* none: this rank joins */
+    trm_raft_members first; /* initial members; empty if this rank joins later */
     uint64_t now_ns, owner;
-    trm_replog *log; /* results; whoever takes the log sets it to NULL */
+    trm_replog *log; /* result; set to NULL to take ownership */
     trm_status status;
     trm_err err;
 } open_log;
@@ -112,8 +112,8 @@ static void begin_open(trm_node *self, const trm_raft_members *first, uint64_t n
     trm_background_submit(platform->background, &now->work);
 }
 
-/* Takes the log when it is open. Rank 0 has made the launch, and knows all of it: it need not wait for a
- * timeout to be elected. */
+/* Takes over the log once it is open. Rank 0 created the launch and is up to date, so it campaigns without
+ * waiting for an election timeout. */
 static void end_open(trm_node *self, uint64_t now_ns)
 {
     open_log *done = self->opening;
@@ -141,7 +141,7 @@ static void end_open(trm_node *self, uint64_t now_ns)
     trm_work_detach(&done->work);
 }
 
-/* Whoever asks for this rank's vote does not ask again before a timeout. */
+/* Saves a message until the log is open: a candidate repeats its vote request only after a timeout. */
 static void keep_early(trm_node *self, uint32_t from, const uint8_t *bytes, size_t len)
 {
     trm_writer_reset(&self->early);
@@ -170,7 +170,7 @@ trm_status trm_node_begin(trm_node *self, uint64_t epoch, const trm_begin *begin
     return TRM_OK;
 }
 
-/* A leader wants a rank without a log as a learner. */
+/* A log message to a rank without a log means that the leader is adding it as a learner. */
 bool trm_node_receive(trm_node *self, uint32_t from, const uint8_t *bytes, size_t len, uint64_t now_ns)
 {
     if (!trm_replog_raft_is_message(bytes, len))
@@ -185,7 +185,7 @@ bool trm_node_receive(trm_node *self, uint32_t from, const uint8_t *bytes, size_
     return true;
 }
 
-/* What is known of the log is remembered: LEADS of an older term say nothing new. */
+/* Saves the log's term, leader and members, so that LEADS messages from older terms are ignored. */
 void trm_node_leave(trm_node *self, const char *why)
 {
     trm_replog_state log;
@@ -202,8 +202,8 @@ void trm_node_leave(trm_node *self, const char *why)
     trm_warn("this rank no longer keeps a copy of the job's log: %s", why);
 }
 
-/* A leader whose log has failed and who has no master yet stays if nobody can follow it: the master that it
- * is about to have ends the job with the reason. */
+/* A leader with a failed log and no master yet stays if no rank can take over: its master will then end the
+ * job with the reason. */
 bool trm_node_step(trm_node *self, uint64_t now_ns, uint64_t *wake_ns)
 {
     trm_replog_state log;
@@ -220,7 +220,7 @@ bool trm_node_step(trm_node *self, uint64_t now_ns, uint64_t *wake_ns)
     return any;
 }
 
-/* ---- Who leads --------------------------------------------------------------------------------------- */
+/* ---- Leadership -------------------------------------------------------------------------------------- */
 
 void trm_node_hear_leader(trm_node *self, uint32_t from, uint64_t epoch, uint64_t term,
                           const trm_leads *leads)
@@ -232,7 +232,7 @@ void trm_node_hear_leader(trm_node *self, uint32_t from, uint64_t epoch, uint64_
     self->leader_term = term;
     for (uint32_t i = 0; i < leads->voters; i++)
         if (trm_raft_members_set(&voters, leads->voter[i], true) != TRM_OK)
-            return; /* more than there can be */
+            return; /* too many voters */
     if (voters.count)
         self->told = voters;
 }
@@ -263,7 +263,7 @@ void trm_node_rank_dead(trm_node *self, uint32_t rank, uint64_t now_ns)
         trm_raft_node_hint(trm_replog_raft_core(self->log), rank, false, 0, now_ns);
 }
 
-/* ---- Who is a member ---------------------------------------------------------------------------------- */
+/* ---- Membership -------------------------------------------------------------------------------------- */
 
 uint32_t trm_node_voters(const trm_node *self)
 {
@@ -301,7 +301,7 @@ static uint32_t count_answering(const trm_node *self)
     const trm_raft_members *members = trm_raft_members_now(core);
     for (uint32_t i = 0; i < members->count; i++)
         answer += trm_raft_peer_get(core, members->member[i].node, &peer) && peer.voter && peer.active &&
-                  peer.match; /* the begin of a term counts as an answer, but for `match` */
+                  peer.match; /* a new term sets `active`; `match` proves a reply */
     return answer;
 }
 
@@ -316,21 +316,21 @@ bool trm_node_make_way(trm_node *self)
     trm_err err;
     uint32_t rank = self->platform->transport->rank, voters = trm_node_voters(self);
     if (!self->log || self->failed || !trm_node_is_voter(self, rank))
-        return true; /* that is on its way */
+        return true; /* removal is already under way */
     self->makes_way = true;
     if (2 * count_answering(self) > voters - 1) /* a majority of the others */
         trm_raft_change_members(trm_replog_raft_core(self->log), TRM_RAFT_REMOVE, rank, &index, &err);
     return voters > 1;
 }
 
-/* Nobody can take the place of a voter that was the only one. */
+/* A sole voter cannot be replaced, so it needs no learners. */
 static uint32_t spare_learners(uint32_t voters_wanted)
 {
     return voters_wanted > 1 ? TRM_SPARE_LEARNERS : 0;
 }
 
-/* Whether the rank has a part in the log, as far as this leader can tell: it lives, and its log answers. One
- * that did not is not asked again in this term. */
+/* Whether the rank is alive and its log answers, as far as this leader can tell. A log that has timed out
+ * stays excluded for the rest of the term. */
 static bool keeps_log(trm_node *self, uint64_t node, trm_node_lives_cb lives, void *context)
 {
     trm_raft_peer peer;
@@ -345,7 +345,8 @@ static bool keeps_log(trm_node *self, uint64_t node, trm_node_lives_cb lives, vo
     return *unanswered < TRM_MUTE_TENDS && lives(context, rank);
 }
 
-/* One change at a time; the core refuses a second. Voters are its own business. */
+/* Makes at most one membership change; the core refuses concurrent ones. The core manages the voters
+ * itself. */
 static void tend(trm_node *self, trm_node_lives_cb lives, void *context, uint64_t now_ns)
 {
     trm_raft *core = trm_replog_raft_core(self->log);
@@ -405,7 +406,7 @@ bool trm_node_hand_over(trm_node *self, const uint8_t *going, uint64_t now_ns)
     for (uint32_t rank = 0; rank < self->platform->transport->ranks; rank++) {
         if (going[rank] || !trm_raft_peer_get(core, rank, &peer) || !peer.voter)
             continue;
-        /* One that answers, and lacks least: it is to be brought up to date first. */
+        /* Prefer a responsive voter with the longest log: it must catch up before it takes over. */
         bool better = peer.active == best.active ? peer.match > best.match : peer.active;
         if (best.node == TRM_RAFT_NONE || better)
             best = peer;
@@ -413,7 +414,7 @@ bool trm_node_hand_over(trm_node *self, const uint8_t *going, uint64_t now_ns)
     return best.node != TRM_RAFT_NONE && trm_raft_transfer(core, best.node, now_ns, &err) == TRM_OK;
 }
 
-/* The voter that has the most of what is not written here. */
+/* Returns the voter that is furthest ahead of this rank's durable log, or TRM_RAFT_NONE. */
 static uint64_t find_roomy(trm_node *self, trm_raft *core)
 {
     trm_raft_state state;
@@ -453,7 +454,7 @@ void trm_node_relieve(trm_node *self, uint64_t now_ns, uint64_t *wake_ns)
     *wake_ns = self->relieve_ns < *wake_ns ? self->relieve_ns : *wake_ns;
 }
 
-/* The next rank that is not a member, of a host that has the fewest of them. */
+/* Returns the next non-member rank on a host with the fewest members. */
 static uint32_t choose_next(const uint32_t *host, uint32_t ranks, const trm_raft_members *chosen)
 {
     uint32_t best = UINT32_MAX, best_there = UINT32_MAX;
@@ -488,7 +489,7 @@ uint32_t trm_node_choose(const uint32_t *host, uint32_t ranks, uint32_t most, tr
     return wanted;
 }
 
-/* ---- Life ------------------------------------------------------------------------------------------- */
+/* ---- Life cycle ------------------------------------------------------------------------------------- */
 
 trm_status trm_node_create(trm_node **out, const trm_spec *spec, const trm_platform *platform, trm_err *err)
 {
@@ -528,5 +529,6 @@ trm_replica *trm_node_replica(trm_node *self)
 
 int trm_node_fd(const trm_node *self)
 {
-    return self->log && !self->failed ? trm_replog_fd(self->log) : -1; /* nobody would read it */
+    /* nothing would drain a failed log's fd */
+    return self->log && !self->failed ? trm_replog_fd(self->log) : -1;
 }

@@ -25,15 +25,14 @@ typedef trm_status (*option_reader)(trm_options *self, const option_rule *option
 struct option_rule {
     char letter; /* 0: none */
     const char *name;
-    const char *argument; /* as --help shows it; NULL: a switch; in brackets: it may be left out, and else
-                             follows a '=' */
+    const char *argument; /* as shown by --help; NULL: a switch; in brackets: optional, given after '=' */
     option_reader read;
-    size_t at; /* in trm_options */
+    size_t at; /* offset in trm_options */
     uint64_t min, max;
     const char *help;
 };
 
-/* ---- What an option takes --------------------------------------------------------------- */
+/* ---- Option values ---------------------------------------------------------------------- */
 
 static void *place(trm_options *self, const option_rule *option)
 {
@@ -86,7 +85,7 @@ static trm_status read_u64(trm_options *self, const option_rule *option, const c
     return status;
 }
 
-/* 16M, and not 16777216. */
+/* Formats a size with a unit: 16M instead of 16777216. */
 static const char *size_text(uint64_t bytes, char out[24])
 {
     static const char units[] = "\0KMGT";
@@ -113,7 +112,7 @@ static trm_status read_size(trm_options *self, const option_rule *option, const 
     return TRM_OK;
 }
 
-/* 30s, and not 30000ms. */
+/* Formats a duration with a unit: 30s instead of 30000ms. */
 static const char *duration_text(uint64_t ms, char out[24])
 {
     static const struct {
@@ -153,8 +152,8 @@ static trm_status read_text(trm_options *self, const option_rule *option, const 
     return *text ? TRM_OK : no_memory(err);
 }
 
-/* Takes "//", "/." and "/.." out of an absolute path, in place. What is in front of the last ".." has no
- * links in it (see below), so that going up there is to leave a name out. */
+/* Removes "//", "/." and "/.." from an absolute path, in place. absolute() has resolved the symlinks before
+ * the last "..", so ".." just drops a component. */
 static void clean(char *path)
 {
     char *to = path;
@@ -176,7 +175,7 @@ static void clean(char *path)
     *to = 0;
 }
 
-/* Where the last ".." ends; 0: there is none. */
+/* Returns the offset just past the last "..", or 0 if there is none. */
 static size_t last_up(const char *path)
 {
     size_t end = 0;
@@ -186,8 +185,8 @@ static size_t last_up(const char *path)
     return end;
 }
 
-/* Absolute and with one spelling, so that two launches of a job have the same. Links are left as they are:
- * hosts may have others. Only what ".." is above of must be known. */
+/* Returns the normalised absolute path, so that all launches of a job spell it the same way. Symlinks may
+ * differ between hosts, so only those before a ".." are resolved. */
 static char *absolute(const char *path)
 {
     char here[PATH_MAX] = "", real[PATH_MAX];
@@ -283,7 +282,7 @@ static trm_status read_param(trm_options *self, const option_rule *option, const
     return add_param(&self->spec, value, len, value[len] ? value + len + 1 : NULL, err);
 }
 
-/* The job is the kernel that runs such commands. */
+/* --map, --combine and --reduce select the `stream` kernel, which runs the commands. */
 static trm_status read_command(trm_options *self, const option_rule *option, const char *value, trm_err *err)
 {
     trm_spec *spec = &self->spec;
@@ -298,7 +297,7 @@ static trm_status read_command(trm_options *self, const option_rule *option, con
                              : no_memory(err);
 }
 
-/* With \n, \r, \t, \f and \\ replaced; other backslashes stay. */
+/* Copies `text`, expanding \n, \r, \t, \f and \\; other backslashes stay. */
 static trm_status read_escaped(char **out, const char *text, trm_err *err)
 {
     static const char letters[] = "nrtf\\";
@@ -562,7 +561,7 @@ static trm_status read_long(trm_options *self, const char *arg, arguments *args,
 /* -q, -n 4, -n4, -qv */
 static trm_status read_short(trm_options *self, const char *arg, arguments *args, trm_err *err)
 {
-    if (strcmp(arg, "np") == 0) /* as mpirun has it; else read as -n p */
+    if (strcmp(arg, "np") == 0) /* mpirun's spelling; would parse as -n p */
         return trm_err_set(err, TRM_EUSAGE, "unknown option -np: use -n N for the number of ranks");
     for (; *arg; arg++) {
         size_t i = 0;
@@ -582,7 +581,7 @@ static trm_status read_short(trm_options *self, const char *arg, arguments *args
 static trm_status take_argument(trm_options *self, const char *arg, trm_err *err)
 {
     trm_spec *spec = &self->spec;
-    if ((spec->inputs_count & (spec->inputs_count - 1)) == 0) { /* room doubles */
+    if ((spec->inputs_count & (spec->inputs_count - 1)) == 0) { /* double the capacity */
         size_t room = spec->inputs_count ? 2 * (size_t)spec->inputs_count : 1;
         char **inputs = realloc(spec->inputs, room * sizeof *inputs);
         if (!inputs)
@@ -614,7 +613,7 @@ static trm_status read_all(trm_options *self, arguments *args, trm_err *err)
     return status;
 }
 
-/* The first argument, unless a command or the program itself is the job. */
+/* The job is the first argument, unless a command or the program itself is the job. */
 static trm_status take_job(trm_spec *spec, trm_err *err)
 {
     if (!spec->own_program && !spec->kernel_name) {
@@ -629,8 +628,8 @@ static trm_status take_job(trm_spec *spec, trm_err *err)
     return TRM_OK;
 }
 
-/* The directory from which the launcher passes the result on (pipes.h). For `-o -` it finds a name, and tells
- * its ranks. */
+/* Chooses the directory from which the launcher delivers the result (pipes.h). For `-o -` the launcher
+ * generates a name and passes it to its ranks. */
 static trm_status place_output(trm_options *self, trm_err *err)
 {
     trm_spec *spec = &self->spec;
@@ -656,8 +655,7 @@ static trm_status place_output(trm_options *self, trm_err *err)
     return spec->output_dir ? TRM_OK : no_memory(err);
 }
 
-/* Where a '-' stands for standard input: alone, behind the name of an input, and in place of a list of files.
- */
+/* Returns the '-' that stands for standard input in "-", "NAME=-", "@-" or "NAME=@-", or NULL. */
 static const char *find_stdin(const char *input)
 {
     const char *name = strchr(input, '=');
@@ -776,7 +774,7 @@ static bool is_data_set(const trm_declared *declared, const char *name)
     return any;
 }
 
-/* By one of the first `jobs`. */
+/* Whether one of the first `jobs` jobs reads the input `name`. */
 static bool is_read(const trm_declared *declared, uint32_t jobs, const char *name)
 {
     bool any = false;

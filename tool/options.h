@@ -17,12 +17,12 @@
 typedef struct trm_options {
     trm_spec spec; /* what every rank needs */
 
-    /* What the launcher needs. */
+    /* Launcher settings. */
     uint32_t ranks;            /* 0: not given */
     char *hosts, *hostfile;    /* NULL: not given */
-    uint32_t relaunches;       /* how often mpirun is started again when it was lost */
+    uint32_t relaunches;       /* maximum restarts of a lost mpirun */
     uint64_t start_timeout_ms; /* for mpirun to start ranks, and again for them to start MPI */
-    uint64_t time_left_ms;     /* the command may run; 0: not given */
+    uint64_t time_left_ms;     /* time limit of the command; 0: not given */
     bool single;               /* the output is one file: spec.result */
     char *mpirun;              /* the program; NULL: found on the PATH */
     char *mpirun_options[TRM_MPIRUN_OPTIONS_MAX];
@@ -33,17 +33,17 @@ typedef struct trm_options {
     bool help;
 } trm_options;
 
-/* Reads argv[1] …; argv[0] is the command's own name. With `own_program` there is no JOB argument.
- * Options and other arguments may be mixed; "--" ends the options. Paths are made absolute
- * here, so that every rank means the same. TRM_EUSAGE with a sentence that names the argument;
- * with `help` set nothing else is checked. The caller closes it, also after a failure. */
+/* Parses the arguments from argv[1] on; argv[0] is the command's name. With `own_program` there is no JOB
+ * argument. Options and other arguments may be mixed; "--" ends the options. Makes paths absolute, so that
+ * they mean the same on every rank. Returns TRM_EUSAGE with a message that names the argument; if `help` is
+ * set, checks nothing else. The caller closes `self`, even after a failure. */
 trm_status trm_options_read(trm_options *self, int argc, char **argv, bool own_program, trm_err *err);
 void trm_options_close(trm_options *self);
 
-/* The options for `trireme run --help`, and the help of a program with a job of its own. */
+/* Print the options for `trireme run --help`, and the help of a standalone job program. */
 void trm_options_print(bool brief);
 void trm_options_print_own_help(const char *program, const trm_declared *own);
-/* The jobs that a driver runs, and the inputs and parameters of the program, a line each. */
+/* Prints a driver's jobs and the program's inputs and parameters, one per line. */
 void trm_declared_print(const trm_declared *declared);
 
 #endif

@@ -14,8 +14,8 @@
 
 #define ROOM_BYTES (64u * 1024u)
 
-/* Not to wait is a property of the opening, which other processes share: pipes and terminals are opened
- * anew. What cannot be is written in pieces that a pipe takes whole once it is writable. */
+/* O_NONBLOCK belongs to the open file description, which other processes share, so pipes and terminals are
+ * reopened. If that fails, writes are limited to PIPE_BUF, which a writable pipe accepts without blocking. */
 void trm_outlet_init(trm_outlet *self, int fd)
 {
     struct stat stat;
@@ -64,7 +64,7 @@ void trm_outlet_write(trm_outlet *self)
             continue;
         if (wrote < 0 && errno == EAGAIN)
             return;
-        if (wrote < 0) { /* nobody reads any more */
+        if (wrote < 0) { /* the reader has gone */
             trm_outlet_close(self);
             return;
         }

@@ -11,8 +11,8 @@
 #define TRM_OUTLET_BYTES (256u * 1024u)
 
 typedef struct trm_outlet {
-    int fd;     /* written to; -1: nobody reads any more */
-    bool owned; /* opened here, so that writing to it never waits */
+    int fd;     /* destination; -1: the reader has gone */
+    bool owned; /* reopened here in non-blocking mode */
     bool socket;
     size_t len;
     char bytes[TRM_OUTLET_BYTES];
@@ -20,15 +20,15 @@ typedef struct trm_outlet {
 
 /* Borrows `fd`. */
 void trm_outlet_init(trm_outlet *self, int fd);
-void trm_outlet_close(trm_outlet *self); /* what is kept is dropped */
+void trm_outlet_close(trm_outlet *self); /* drops buffered output */
 
-/* Keeps the text, and writes what can be written now. What there is no room for is dropped: who has much to
- * say asks trm_outlet_has_room first. */
+/* Buffers the text and writes as much as possible without blocking. Drops text that does not fit: check
+ * trm_outlet_has_room before writing a lot. */
 void trm_outlet_put(trm_outlet *self, const char *text, size_t len);
-/* For as much as a relay can say after one read, and then for a line of one's own. */
+/* Whether there is room for a relay's output from one read, plus one of the launcher's own lines. */
 bool trm_outlet_has_room(const trm_outlet *self);
 
-/* Something is kept: when trm_outlet_fd is writable, trm_outlet_write goes on with it. */
+/* Whether output is buffered. If so, call trm_outlet_write when trm_outlet_fd is writable. */
 bool trm_outlet_waits(const trm_outlet *self);
 int trm_outlet_fd(const trm_outlet *self); /* -1: there is nothing to wait for */
 void trm_outlet_write(trm_outlet *self);

@@ -23,10 +23,10 @@
 
 #define PIECE_BYTES (1u << 20)
 #define MANIFEST_BYTES_MAX (64u << 20)
-#define LEAVE_LOOKS 300 /* for the ranks of a launcher that was killed to leave the output … */
+#define LEAVE_LOOKS 300 /* polls for a killed launcher's ranks to unlock the output */
 #define LEAVE_LOOK_MS 100
 
-/* ---- What is removed at the end ------------------------------------------------------------------------ */
+/* ---- Cleanup at exit --------------------------------------------------------------------------------- */
 
 /* The directory that `path` lies in. */
 static trm_status parent_of(const char *path, char out[TRM_FS_PATH_BYTES_MAX], trm_err *err)
@@ -104,8 +104,8 @@ static trm_status write_all(int fd, const char *bytes, size_t len)
     return TRM_OK;
 }
 
-/* The time of the file is made of what is in it. So the same command with the same data is the same job,
- * which goes on or is done already; with other data its input has changed. */
+/* Derives the file's mtime from its checksum. The same command with the same data is thus the same job, which
+ * resumes or is already done; different data counts as a changed input. */
 static trm_status stamp(const trm_pipes *self, uint32_t crc, trm_err *err)
 {
     struct timespec at = {.tv_sec = crc >> 2, .tv_nsec = 1000 * (1 + (crc & 3))}, times[] = {at, at};
@@ -134,7 +134,7 @@ static trm_status keep_input(const trm_pipes *self, char *piece, trm_err *err)
         kept = write_all(fd, piece, (size_t)len) == TRM_OK;
     }
     int error = errno;
-    if (fd >= 0 && close(fd) && kept) { /* a file server may say only now that it is full */
+    if (fd >= 0 && close(fd) && kept) { /* a file server may report a full disk only at close */
         kept = false;
         error = errno;
     }
@@ -237,7 +237,7 @@ static trm_status check_file(const trm_spec *spec, trm_err *err)
     return TRM_OK;
 }
 
-/* It is written where the job's own files are, and gets its name when it is safe. */
+/* Writes the result file in the state directory, and renames it into place once it is synced. */
 static trm_status make_file(trm_pipes *self, char *piece, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
@@ -262,7 +262,7 @@ static trm_status make_file(trm_pipes *self, char *piece, trm_err *err)
     return status == TRM_OK ? trm_fs_remove_tree(fs, spec->output_dir, err) : status;
 }
 
-/* ---- All of it ----------------------------------------------------------------------------------------- */
+/* ---- Top level --------------------------------------------------------------------------------------- */
 
 trm_status trm_pipes_open(trm_pipes *self, const trm_spec *spec, trm_err *err)
 {

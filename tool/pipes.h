@@ -25,25 +25,25 @@
 
 typedef struct trm_pipes {
     const trm_spec *spec;
-    trm_file *file; /* that is written; NULL: standard output is */
+    trm_file *file; /* destination; NULL: standard output */
     uint64_t file_bytes;
-    int input_fd;   /* holds the lock of what standard input is kept in; -1: it is no input */
-    int remover_fd; /* the remover begins when it is closed; -1: there is nothing to be removed */
+    int input_fd;   /* locks the copy of standard input; -1: not an input */
+    int remover_fd; /* closing it starts the remover; -1: nothing to remove */
     pid_t remover;
-    bool unread; /* nobody reads standard output any more */
+    bool unread; /* the reader of standard output has gone */
 } trm_pipes;
 
-/* Before mpirun starts: makes the places, reads standard input to its end, and tells ranks by the environment
- * where the output of `-o -` goes. A file that is there is replaced with --overwrite only. Nothing to do for
- * any other job. Borrows `spec`. TRM_EINPUT, TRM_EOUTPUT, TRM_EIO, TRM_ENOSPACE, TRM_ELAUNCH; closed also
- * after a failure. */
+/* Call before starting mpirun. Creates the temporary locations, saves all of standard input, and passes the
+ * output directory for `-o -` to the ranks in the environment. An existing result file requires --overwrite.
+ * Does nothing for jobs without these features. Borrows `spec`. Errors: TRM_EINPUT, TRM_EOUTPUT, TRM_EIO,
+ * TRM_ENOSPACE, TRM_ELAUNCH. Close `self` even after a failure. */
 trm_status trm_pipes_open(trm_pipes *self, const trm_spec *spec, trm_err *err);
-/* The job is done: writes its parts to where they are to go, and checks them. A file appears whole, in place
- * of an older one. Signals end the process meanwhile, as they do in cat. TRM_OK also when nobody reads
- * standard output any more. */
+/* Copies a finished job's parts to their destination and verifies their checksums. A result file atomically
+ * replaces any older one. During the copy, signals terminate the process, as with cat. Returns TRM_OK even if
+ * the reader of standard output has gone. */
 trm_status trm_pipes_deliver(trm_pipes *self, trm_err *err);
-/* Returns when all is removed. If nobody wanted to read the end of the result, this process then ends by
- * SIGPIPE, as others in a pipe do. */
+/* Waits until the temporary files are removed. If the reader closed the pipe early, this process then dies of
+ * SIGPIPE, like other commands in a pipeline. */
 void trm_pipes_close(trm_pipes *self);
 
 #endif

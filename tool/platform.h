@@ -10,15 +10,15 @@
 
 typedef struct trm_platform {
     trm_fs *fs;
-    trm_background *background; /* where everything runs that may wait for files; NULL: it runs at once */
+    trm_background *background; /* runs blocking file operations; NULL: they run inline */
     trm_transport *transport;
     uint64_t (*entropy)(void *context); /* as trm_clock_entropy */
     uint64_t (*disk_ns)(void *context); /* as in replog_raft.h; NULL: a thread writes this rank's log */
-    /* Told of every item that the log has yielded, after it was applied; NULL: nobody is. */
+    /* Called for every log item after it is applied; may be NULL. */
     trm_replica_observer_cb observer;
-    uint32_t segment_bytes;          /* of a log's first segment; 0: the default */
+    uint32_t segment_bytes;          /* size of a log's first segment; 0: the default */
     size_t snapshot_bytes;           /* as in replog_raft.h */
-    const uint64_t *longest_turn_ns; /* of this rank's control loop so far; NULL: nobody measures */
+    const uint64_t *longest_turn_ns; /* longest control loop iteration; NULL: not measured */
     void *context;
 } trm_platform;
 

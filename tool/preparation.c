@@ -27,7 +27,7 @@ static trm_status check_interruption(const trm_preparation *self, trm_err *err)
     return why ? trm_err_set(err, TRM_EINTERRUPTED, "%s", why) : TRM_OK;
 }
 
-/* Kernels that are installed may be built for the processor of each host. */
+/* Installed kernels may differ between hosts, because each may be built for its host's CPU. */
 static bool is_installed(const trm_spec *spec)
 {
     return !spec->own_program && spec->kernel_name && !strchr(spec->kernel_name, '/');
@@ -94,7 +94,7 @@ static trm_status begin_launch(trm_preparation *self, trm_err *err)
                                 .unsafe_recover = self->spec->unsafe_recover};
     if (status == TRM_OK)
         status = trm_epochs_begin(&config, &begun, err);
-    if (status == TRM_ELOST || status == TRM_ECORRUPT) /* what is in the state directory is not enough */
+    if (status == TRM_ELOST || status == TRM_ECORRUPT) /* the state directory is incomplete or damaged */
         status = TRM_EOUTPUT;
     if (status != TRM_OK)
         return status;
@@ -113,7 +113,7 @@ static trm_status prepare_all(trm_preparation *self, trm_err *err)
         status = trm_state_dir_open(&self->state_dir, self->spec, &self->submission, self->platform->fs, err);
         self->opened = status == TRM_OK;
     }
-    if (status == TRM_ECORRUPT) /* its identity, or its plan */
+    if (status == TRM_ECORRUPT) /* the job's identity or plan is damaged */
         status = TRM_EOUTPUT;
     if (status != TRM_OK || self->state_dir.found == TRM_STATE_DONE)
         return status;

@@ -15,8 +15,8 @@
 
 typedef enum trm_preparation_step {
     TRM_PREPARE_ALL = 0,
-    TRM_PREPARE_LAUNCH, /* the last part again: ranks of the launch before had their logs still */
-    TRM_PREPARE_UNDO    /* removes what was made */
+    TRM_PREPARE_LAUNCH, /* retries the last step: old ranks still held their logs */
+    TRM_PREPARE_UNDO    /* removes the files that were created */
 } trm_preparation_step;
 
 typedef struct trm_preparation {
@@ -25,7 +25,7 @@ typedef struct trm_preparation {
     const trm_spec *spec;
     const trm_platform *platform;
     trm_registry registry;
-    const char *interrupted; /* atomic; NULL: not */
+    const char *interrupted; /* the reason, or NULL; accessed atomically */
     trm_submission submission;
     trm_state_dir state_dir;
     bool submitted, opened;
@@ -36,14 +36,14 @@ typedef struct trm_preparation {
     trm_begin begin; /* without neighbours */
 } trm_preparation;
 
-/* Borrows spec and ground. Takes `gather`, on TRM_OK. TRM_ENOMEM. */
+/* Borrows `spec` and `platform`. Takes ownership of `registry` on TRM_OK. Errors: TRM_ENOMEM. */
 trm_status trm_preparation_create(trm_preparation **out, const trm_spec *spec, const trm_platform *platform,
                                   trm_registry *registry, trm_err *err);
-/* Begins a step. trm_work_is_done says when it has ended; then the results are there. */
+/* Starts a step. The results are valid once trm_work_is_done returns true. */
 void trm_preparation_begin(trm_preparation *self, trm_preparation_step step);
-/* A step that runs ends soon, with TRM_EINTERRUPTED and these words, which stay the caller's. */
+/* Makes a running step end soon with TRM_EINTERRUPTED and the message `why`, which is borrowed. */
 void trm_preparation_interrupt(trm_preparation *self, const char *why);
-/* Lets go of the output directory's lock; of a step that still runs, when that has ended. NULL is fine. */
+/* Releases the output directory's lock; if a step is running, only once it has ended. Accepts NULL. */
 void trm_preparation_destroy(trm_preparation *self);
 
 #endif

@@ -13,9 +13,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define RATE_WEIGHT 0.25  /* of the last look in the rate that is shown */
-#define FRACTION_MIN 0.02 /* done, before a guess is made of what is left */
-#define RATE_TASKS_MIN 3  /* done, before it is said how many are in a second */
+#define RATE_WEIGHT 0.25  /* weight of the latest sample in the displayed rate */
+#define FRACTION_MIN 0.02 /* progress needed before estimating the time left */
+#define RATE_TASKS_MIN 3  /* finished tasks needed before showing a task rate */
 
 void trm_human_bytes(double bytes, char out[TRM_HUMAN_BYTES])
 {
@@ -59,7 +59,7 @@ static void add(text *self, const char *format, ...)
     self->left -= took;
 }
 
-/* The tasks that the phase is about; NULL: it has none that are worth counting. */
+/* Returns the current phase's task counts, or NULL if it has none worth showing. */
 static const trm_stage_progress *current(const trm_progress *progress)
 {
     const trm_working *now = &progress->working[0];
@@ -77,7 +77,7 @@ static double fraction_done(const trm_progress *progress, const trm_stage_progre
         return (double)stage->done / stage->total;
     double bytes = (double)progress->bytes_in / (double)progress->bytes_total;
     double begun = (double)(stage->done + stage->running) / stage->total;
-    return bytes < begun ? bytes : begun; /* gzip: more is read than lies on disk */
+    return bytes < begun ? bytes : begun; /* with gzip, bytes read exceed the size on disk */
 }
 
 static void look_at_rate(trm_progress_view *self, const trm_progress *progress, uint64_t now_ns)
@@ -102,7 +102,7 @@ static void add_bytes(const trm_progress_view *self, const trm_progress *progres
     add(out, ", %s%s of %s", done, progress->bytes_in > progress->bytes_total ? " (unpacked)" : "", total);
 }
 
-/* Of a phase that reads no files. */
+/* For a phase that reads no files. */
 static void add_task_rate(const trm_progress_view *self, const trm_stage_progress *stage, uint64_t now_ns,
                           text *out)
 {
@@ -116,8 +116,8 @@ static void add_task_rate(const trm_progress_view *self, const trm_stage_progres
         add(out, ", %.*f tasks/min", tasks * 60 < 10 * seconds, tasks * 60 / seconds);
 }
 
-/* Of the phase, by how fast it was until now. Nothing is said when that tells nothing: too little was done,
- * or tasks of which it is not known how far they are have all begun. */
+/* Estimates the phase's remaining time from its speed so far. Omits the estimate if too little is done, or if
+ * all tasks have started and their progress is unknown. */
 static void add_time_left(const trm_progress_view *self, const trm_progress *progress, double fraction,
                           uint64_t now_ns, text *out)
 {
@@ -187,7 +187,7 @@ void trm_progress_format(trm_progress_view *self, const trm_progress *progress, 
 
 bool trm_progress_is_due(const trm_progress_view *self, const char *phase, uint64_t now_ns, uint64_t *wake_ns)
 {
-    /* Those of a driver's calls are many. */
+    /* A driver changes phase too often to show every change. */
     bool news = !self->phase || (!self->driven && strcmp(self->phase, phase) != 0);
     if (trm_diag_level_max() < TRM_DIAG_INFO)
         return false;
@@ -209,7 +209,7 @@ void trm_progress_show(trm_progress_view *self, const trm_progress *progress, ui
     self->next_ns = now_ns + (draws ? TRM_PROGRESS_DRAW_MS : TRM_PROGRESS_PLAIN_MS) * TRM_NS_PER_MS;
 }
 
-/* ---- The end ------------------------------------------------------------------------------------- */
+/* ---- Final summary ------------------------------------------------------------------------------- */
 
 static void show_counter(trm_diag_level level, const char *name, uint64_t value)
 {
@@ -217,7 +217,7 @@ static void show_counter(trm_diag_level level, const char *name, uint64_t value)
         trm_diag(level, "  %-24s %" PRIu64, name, value);
 }
 
-/* The kernel's own totals, and what went wrong. The others are in _SUCCESS for whoever wants them. */
+/* Shows the kernel's own totals and the failure counters. The other counters are in _SUCCESS. */
 static void show_counters(const trm_progress *progress, const trm_counters *counters,
                           const trm_exact_total *totals, const trm_metadata *metadata)
 {
@@ -278,7 +278,7 @@ void trm_progress_kept(const trm_progress *progress, const trm_spec *spec, uint3
     if (reduces->done < reduces->total)
         snprintf(place, sizeof place, " (map output in %s on each host)", spec->scratch_dir);
     if (exit_code == TRM_EXIT_FAILED ||
-        exit_code == TRM_EXIT_REFUSED) { /* as it is the same command may fail */
+        exit_code == TRM_EXIT_REFUSED) { /* without a fix, the same command may fail again */
         trm_info("%u of %u map tasks%s are done and kept%s; fix the error, then run the same command to do "
                  "the rest; if the kernel or an input has changed, start again with --overwrite",
                  maps->done, maps->total, of_reduces, place);

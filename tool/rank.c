@@ -28,11 +28,11 @@
 #include <unistd.h>
 
 #define CHILD_VARIABLE "TRIREME_CHILD"
-#define ARGUMENTS_BYTES_MAX 262144u /* with more the rank is hydra's own process */
+#define ARGUMENTS_BYTES_MAX 262144u /* with a longer command line the rank does not fork under hydra */
 #define FDS_MAX 10u
 #define IDLE_PER_SLEEP 16u
-#define REPORT_MS 60000u      /* between two reports of a job that runs */
-#define FILES_LINGER_MS 2000u /* at the end, for a file system that does not answer */
+#define REPORT_MS 60000u      /* interval between reports of a running job */
+#define FILES_LINGER_MS 2000u /* wait at exit for an unresponsive file system */
 
 typedef struct rank {
     const trm_spec *spec;
@@ -42,9 +42,9 @@ typedef struct rank {
     trm_neighbours neighbours;
     uint32_t sleep_us;
     uint64_t longest_turn_ns;
-    bool under_hydra; /* this is MPICH, or one of its kin */
+    bool under_hydra; /* MPICH or a derivative */
     uint64_t report_ns;
-    trm_work *report; /* the last one; NULL: there was none */
+    trm_work *report; /* the latest report's work item, or NULL */
 } rank;
 
 /* ---- Signals --------------------------------------------------------------------------------- */
@@ -68,11 +68,11 @@ static void catch_signals(bool under_hydra)
 
 /* ---- MPICH's launcher --------------------------------------------------------------------------- */
 
-/* hydra tells all processes by SIGUSR1 that one has died, and newer ones end them all when a signal was the
- * reason. Its process is therefore this one, which waits for the rank and turns a signal into an exit status;
- * the rank goes on as its child. Without hydra's proxy on this host nobody would end the rank: it dies with
- * this one, and this one with the proxy. The child executes the program anew: a library that MPI stands on
- * may have a thread already, and a fork would keep the locks that it holds (UCX). */
+/* Hydra sends SIGUSR1 to all processes when one dies, and newer versions terminate them all if it died of a
+ * signal. So the rank runs as a child, while this process waits for it and turns a fatal signal into an exit
+ * status. If hydra's local proxy dies, nothing else would stop the rank, so both processes die with their
+ * parent. The child re-executes the program: a library below MPI (UCX) may already have a thread, whose locks
+ * would stay held after a fork. */
 static void be_child_of_hydras(void)
 {
     static char words[ARGUMENTS_BYTES_MAX];
@@ -87,7 +87,7 @@ static void be_child_of_hydras(void)
     const char *called = (const char *)(uintptr_t)getauxval(AT_EXECFN);
     const char *program = called && called[0] == '/' ? called : "/proc/self/exe";
     sigset_t all, before;
-    signal(SIGCHLD, SIG_DFL); /* else a status is lost */
+    signal(SIGCHLD, SIG_DFL); /* otherwise the child's exit status is lost */
     sigfillset(&all);
     sigprocmask(SIG_SETMASK, &all, &before);
     prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -107,7 +107,7 @@ static void be_child_of_hydras(void)
     _exit(WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status));
 }
 
-/* ---- What the control plane stands on ---------------------------------------------------------- */
+/* ---- Callbacks for the control plane ----------------------------------------------------------- */
 
 static uint64_t entropy(void *context)
 {
@@ -154,16 +154,16 @@ static void meet(void *context, const trm_begin *begin)
 
 /* ---- The loop --------------------------------------------------------------------------------------- */
 
-/* MPI wakes nobody, so every message waits for the end of a sleep, and a stage begins after several messages
- * in a row. A rank with an idle executor has a core to spare: it sleeps only a fraction of the time that it
- * has already waited. */
+/* MPI cannot wake the loop, so every message waits for a sleep to end, and starting a stage takes several
+ * messages in a row. A rank with an idle executor has a core to spare: it sleeps only a fraction of the time
+ * that it has already waited. */
 static uint64_t sleep_ns(const rank *self, uint64_t now_ns)
 {
     uint64_t us = TRM_LOOP_SLEEP_US_MIN + trm_worker_idle_ns(self->worker, now_ns) / 1000 / IDLE_PER_SLEEP;
     return (us < self->sleep_us ? us : self->sleep_us) * 1000;
 }
 
-/* Longer each time that there is nothing to do, but never past `wake_ns`. */
+/* Sleeps longer after each idle iteration, but never past `wake_ns`. */
 static void sleep_a_little(rank *self, uint64_t now_ns, uint64_t wake_ns)
 {
     struct pollfd fds[FDS_MAX];
@@ -203,7 +203,7 @@ static void dead_step(rank *self, uint64_t now_ns)
         trm_control_rank_doubted(self->control, dead, now_ns);
 }
 
-/* The page for people, of a job that this rank leads. A result that is passed on leaves no place for it. */
+/* Writes the HTML report if this rank leads. With `-o -` or --single, no directory remains to hold it. */
 static void report(rank *self)
 {
     trm_work *before = self->report;
@@ -213,7 +213,8 @@ static void report(rank *self)
     trm_work_detach(before);
 }
 
-/* Nothing here may wait for a file system: it is this thread that keeps a leader elected. */
+/* Nothing here may block on a file system: this thread handles the heartbeats that keep the leader
+ * elected. */
 static void loop(rank *self, trm_end *end)
 {
     self->report_ns = trm_clock_now_ns() + REPORT_MS * TRM_NS_PER_MS;
@@ -232,17 +233,17 @@ static void loop(rank *self, trm_end *end)
         uint64_t turn_ns = trm_clock_now_ns() - now_ns;
         self->longest_turn_ns = turn_ns > self->longest_turn_ns ? turn_ns : self->longest_turn_ns;
         if (any)
-            self->sleep_us =
-                self->sleep_us / 2 + TRM_LOOP_SLEEP_US_MIN; /* one heartbeat makes no busy loop */
+            self->sleep_us = self->sleep_us / 2 +
+                             TRM_LOOP_SLEEP_US_MIN; /* a single heartbeat must not cause busy polling */
         else
             sleep_a_little(self, now_ns, wake_ns);
     }
     trm_blocking_forbid(false);
 }
 
-/* ---- Begin and end ----------------------------------------------------------------------------------- */
+/* ---- Start-up and shutdown --------------------------------------------------------------------------- */
 
-/* `started`: as many as the launcher says. */
+/* `started` is the process count according to the launcher. */
 static trm_status check_ranks(const trm_options *options, const trm_transport *transport, unsigned started,
                               trm_err *err)
 {
@@ -266,7 +267,7 @@ static trm_status check_ranks(const trm_options *options, const trm_transport *t
                        transport->ranks);
 }
 
-/* Rank 0 speaks for the job: its lines need no number. */
+/* Rank 0 reports for the whole job, so its lines need no rank prefix. */
 static void name_rank(const trm_spec *spec, uint32_t number)
 {
     trm_diag_level level = spec->quiet ? TRM_DIAG_ERROR : spec->verbose ? TRM_DIAG_DEBUG : TRM_DIAG_INFO;
@@ -276,16 +277,16 @@ static void name_rank(const trm_spec *spec, uint32_t number)
 static trm_status begin(rank *self, const trm_options *options, trm_err *err)
 {
     trm_pool *pool = NULL;
-    trm_background *files = NULL; /* the worker's: when its scratch directory hangs, others do not wait */
+    trm_background *files = NULL; /* the worker's own pool, so a hung scratch blocks nothing else */
     unsigned started = trm_launched_count(),
-             number = trm_launched_number(); /* MPI_Init may set what says so */
+             number = trm_launched_number(); /* read now: MPI_Init may set these variables */
     trm_err pool_err = {""};
     name_rank(self->spec, number);
     if (number == 0)
         trm_launch_tell("began", "0");
     pid_t watcher = trm_launch_watch_begin();
     trm_machine_raise_files(); /* for executors, MPI, neighbours and logs */
-    /* Before MPI_Init: what is forked after it may not even exit in peace. */
+    /* Fork before MPI_Init: a process forked later may not even exit cleanly. */
     trm_status pool_status = trm_pool_start(&pool, self->spec, (int)number, &pool_err);
     catch_signals(self->under_hydra);
     self->platform =
@@ -321,8 +322,8 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
     return status == TRM_OK ? trm_control_create(&self->control, &config, err) : status;
 }
 
-/* `others_stay`: mpirun, which trireme has started, goes on without this rank. In MPICH MPI_Finalize never
- * ends once a rank has died; nobody minds a rank that leaves without, when trireme has started mpirun. */
+/* `others_stay`: trireme started mpirun, which continues without this rank. MPICH's MPI_Finalize never
+ * returns once a rank has died; exiting without it is harmless if trireme started mpirun. */
 static void close_all(rank *self, int code, bool others_stay)
 {
     unsigned wait_s = others_stay ? 0 : self->under_hydra && trm_launch_token() ? 1 : TRM_FINALIZE_WAIT_S;
@@ -349,7 +350,7 @@ int trm_rank_run(const trm_options *options)
     trm_err err = {""};
     trm_end end = {0};
     trm_mpi_version mpi;
-    unsigned number = trm_launched_number(); /* as the launcher counts: for MPI each may be the first */
+    unsigned number = trm_launched_number(); /* the launcher's index: to MPI, every process may be rank 0 */
     trm_mpi_version_of_library(&mpi);
     self.under_hydra = mpi.family == TRM_MPI_MPICH;
     if (self.under_hydra)
@@ -365,7 +366,7 @@ int trm_rank_run(const trm_options *options)
         if (!self.platform.transport || number == 0)
             trm_error("%s", err.text);
     }
-    /* Whoever knows how the job ended says so: the leader may be gone by now. */
+    /* Every rank that knows the job's result reports it: the leader may be gone by now. */
     bool knows = status != TRM_OK || trm_control_knows_end(self.control, &end);
     char text[16];
     snprintf(text, sizeof text, "%u", knows ? end.exit_code : self.platform.transport->rank);

@@ -8,9 +8,9 @@
 
 #include "tool/options.h"
 
-#define TRM_LOOP_SLEEP_US_MIN 50u   /* of an idle loop: MPI must be looked at, it wakes nobody … */
-#define TRM_LOOP_SLEEP_US_MAX 8000u /* … longer and longer, since a look costs up to 100 microseconds */
-#define TRM_CLOSE_LINGER_MS 500u    /* for the last messages to leave */
+#define TRM_LOOP_SLEEP_US_MIN 50u   /* shortest idle sleep; MPI has no wake-up and must be polled */
+#define TRM_LOOP_SLEEP_US_MAX 8000u /* longest idle sleep; a poll costs up to 100 microseconds */
+#define TRM_CLOSE_LINGER_MS 500u    /* for the last messages to be sent */
 
 /* Runs this rank to the end of the job. Returns the exit code. Call it before MPI and before
  * any thread is made. */

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SILENT_NAMED_MAX 8u /* of the ranks that have not been heard of, in the line that says so */
+#define SILENT_NAMED_MAX 8u /* unregistered ranks listed in a message */
 
 trm_status trm_registry_init(trm_registry *self, uint32_t ranks, bool show_bindings, trm_err *err)
 {

@@ -6,8 +6,8 @@
 
 #define RULE_DASHES_MIN 40u
 
-/* What Open MPI says when a rank is gone; none of it asks anybody to do anything. A kernel's last words come
- * the same way, so that only lines count that begin as Open MPI's do: "[HOST:PID] ", or "[HOST][[". */
+/* Open MPI's messages about dead ranks; none needs action. A failed kernel's stderr arrives on the same
+ * stream, so these match only in lines with Open MPI's prefix, "[HOST:PID] " or "[HOST][[". */
 static const char *const noise[] = {
     "PMIX ERROR",
     "ORTE_ERROR_LOG",
@@ -24,7 +24,7 @@ static const char *const noise[] = {
     "Warning: setpgid(", /* ssh was faster than mpirun */
 };
 
-/* … and how what stands between two rules begins, after the name of mpirun if that comes first. */
+/* The first words of banners to suppress; mpirun's name may precede them. */
 static const char *const banner_noise[] = {
     "noticed that process rank",
     "noticed that the job aborted",
@@ -45,8 +45,8 @@ static bool is_open_mpis(const char *line)
            (after[0] == ':' && after[1 + strspn(after + 1, "0123456789")] == ']' && after[1] != ']');
 }
 
-/* The line behind "[NUMBER.NUMBER] [HOST:PROCESS:THREAD]  FILE:LINE  UCX  ", by which MPICH's library begins
- * its lines; NULL: it is none. */
+/* Returns the text after the prefix of UCX, which MPICH uses ("[NUMBER.NUMBER] [HOST:PROCESS:THREAD]
+ * FILE:LINE  UCX  "), or NULL for other lines. */
 static const char *text_of_ucx(const char *line)
 {
     size_t time = strspn(line, "[0123456789.");
@@ -62,12 +62,13 @@ static bool is_hydras(const char *line)
            line[name] == '@' && strstr(line, "] ");
 }
 
-/* What MPI_Finalize says of ranks that are gone: "Abort(1): Fatal error in internal_Finalize: …", and below
- * it the calls, "MPID_Finalize(511).....: ". */
+/* Matches MPI_Finalize's errors about dead ranks: "Abort(1): Fatal error in internal_Finalize: …" and the
+ * call stack below it, "MPID_Finalize(511).....: ". */
 static bool is_of_finalize(const char *line)
 {
     static const char fatal[] = ": Fatal error in ";
-    if (strncmp(line, "MPICH: Builtin communicator ", 28) == 0) /* … has pending references: sends to them */
+    /* "… has pending references": sends to dead ranks */
+    if (strncmp(line, "MPICH: Builtin communicator ", 28) == 0)
         return true;
     const char *abort = strncmp(line, "Abort(", 6) == 0 ? strstr(line, fatal) : NULL;
     const char *name = abort ? abort + sizeof fatal - 1 : line;
@@ -77,7 +78,7 @@ static bool is_of_finalize(const char *line)
            memmem(name, len, "inalize", 7);
 }
 
-/* Before all ranks run it says why they do not. */
+/* Keeps MPICH's errors until all ranks run, because they explain a failed start. */
 static bool is_mpichs_noise(const trm_relay *self, const char *line)
 {
     const char *ucx = text_of_ucx(line);
@@ -89,7 +90,7 @@ static bool is_noise(const trm_relay *self, const char *line)
 {
     if (strncmp(line, "mpirun", 6) == 0 && strstr(line, ": Forwarding signal "))
         return true;
-    if (strncmp(line, "[warn] Epoll ", 13) == 0) /* libevent, of the socket to a rank that has died */
+    if (strncmp(line, "[warn] Epoll ", 13) == 0) /* libevent, about the socket to a dead rank */
         return true;
     if (is_mpichs_noise(self, line))
         return true;
@@ -104,7 +105,7 @@ static bool is_noisy_banner(const trm_relay *self)
     const char *text = strchr(self->banner, '\n') + 1, *second = text + strcspn(text, " \n");
     second += *second == ' ';
     if (self->mpi_runs && strncmp(second, "was unable to reliably start", 28) == 0)
-        return true; /* its daemons did start: a host was lost since */
+        return true; /* the daemons did start; a host was lost later */
     for (size_t i = 0; i < sizeof banner_noise / sizeof banner_noise[0]; i++) {
         size_t len = strlen(banner_noise[i]);
         if (strncmp(text, banner_noise[i], len) == 0 || strncmp(second, banner_noise[i], len) == 0)
@@ -134,8 +135,8 @@ static void end_banner(trm_relay *self)
     self->banner_len = 0;
 }
 
-/* A line that is kept back until its banner has ended. False: there is no banner, or it is
- * longer than any of mpirun's, so that it was text that somebody wants to read. */
+/* Holds back a line until its banner ends. Returns false outside a banner, or if the text is longer than any
+ * mpirun banner and so must be real output. */
 static bool banner_takes(trm_relay *self, const char *line, size_t len)
 {
     bool rule = is_rule(line, len);
@@ -173,7 +174,7 @@ static bool told(trm_relay *self, const char *line)
     return true;
 }
 
-/* A line, its newline included, terminated. */
+/* `line` includes its newline and is NUL-terminated. */
 static void take_line(trm_relay *self, char *line, size_t len)
 {
     char *newline = line + len - 1;

@@ -10,8 +10,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define TRM_RELAY_LINE_BYTES 8192u    /* longer ones are passed on in pieces */
-#define TRM_RELAY_BANNER_BYTES 16384u /* of text between two rules of dashes */
+#define TRM_RELAY_LINE_BYTES 8192u    /* longer lines are passed on in pieces */
+#define TRM_RELAY_BANNER_BYTES 16384u /* a banner is the text between two lines of dashes */
 
 typedef struct trm_relay_calls {
     void (*show)(void *context, const char *text, size_t len);       /* whole lines, with their newline */
@@ -19,21 +19,21 @@ typedef struct trm_relay_calls {
     void *context;
 } trm_relay_calls;
 
-/* One a stream; zero-initialise, then set `calls`, `token` and `keep_noise`. */
+/* One per stream; zero-initialise, then set `calls`, `token` and `keep_noise`. */
 typedef struct trm_relay {
     trm_relay_calls calls;
     char token[TRM_LAUNCH_TOKEN_BYTES];
     bool keep_noise;
-    bool mpi_runs; /* a rank has said so in this stream */
+    bool mpi_runs; /* a rank has sent "ready" on this stream */
     char line[TRM_RELAY_LINE_BYTES];
     size_t line_len;
-    bool in_piece; /* the begin of this line has been passed on already */
+    bool in_piece; /* the start of this line was already passed on */
     char banner[TRM_RELAY_BANNER_BYTES];
-    size_t banner_len; /* not 0: within a banner, its first rule included */
+    size_t banner_len; /* includes the opening dashes; 0: not in a banner */
 } trm_relay;
 
 void trm_relay_put(trm_relay *self, const char *bytes, size_t len);
-/* The stream has ended: passes on what is left. */
+/* Flushes buffered text at the end of the stream. */
 void trm_relay_end(trm_relay *self);
 
 #endif

@@ -45,10 +45,10 @@
 #define BLOCKS_MAX 40000u
 #define CODES 64u
 #define KEYS_MAX 10u
-#define PIXELS 4000u /* the finest that is worth drawing of a whole job */
+#define PIXELS 4000u /* finest useful resolution of the whole timeline */
 #define LOAD_BINS 600u
 #define SLOW_MAX 15u
-#define SLOW_SHARE 5u /* what takes less than a fifth of the slowest task is not slow */
+#define SLOW_SHARE 5u /* tasks under a fifth of the slowest one's time are not slow */
 #define PARTITIONS_MAX 1000u
 #define BINDINGS_BYTES_MAX (256u << 10)
 
@@ -74,7 +74,7 @@ static uint64_t since_begin(const composing *c, uint64_t at_ms)
 typedef enum lane_is { LANE_EXECUTOR = 0, LANE_RANK, LANE_HOST } lane_is;
 
 typedef struct lane {
-    uint32_t rank, executor; /* the first one */
+    uint32_t rank, executor; /* the lane's first executor */
 } lane;
 
 typedef struct placed { /* an attempt in its lane */
@@ -95,7 +95,7 @@ static bool is_same_lane(const trm_history *history, const lane *a, uint32_t ran
     return a->rank == rank && (is == LANE_RANK || a->executor == executor);
 }
 
-/* Returns how many there are, LANES_MAX + 1 when those are too many. */
+/* Returns the number of lanes, or LANES_MAX + 1 if there are too many. */
 static uint32_t find_lanes(const trm_history *history, lane_is is, lane *lanes)
 {
     uint32_t count = 0;
@@ -118,7 +118,7 @@ static int by_lane(const void *a, const void *b)
     const placed *x = a, *y = b;
     if (x->lane != y->lane)
         return x->lane < y->lane ? -1 : 1;
-    return x->task < y->task ? -1 : x->task > y->task; /* they lie in the order in which they began */
+    return x->task < y->task ? -1 : x->task > y->task; /* tasks are stored in start order */
 }
 
 static uint32_t code_of(const trm_past *task)
@@ -126,8 +126,8 @@ static uint32_t code_of(const trm_past *task)
     return task->kind + 8u * task->end + 32u * task->speculative;
 }
 
-/* Merges the tasks of a lane and a code between which there is less than `least_ms`, and that take less
- * themselves. At the most that leaves one block per lane and code. */
+/* Merges tasks with the same lane and code that are shorter than `least_ms` and less than `least_ms` apart.
+ * In the extreme this leaves one block per lane and code. */
 static size_t make_blocks(const placed *tasks, size_t count, uint64_t least_ms, block *out)
 {
     size_t made = 0;
@@ -182,8 +182,7 @@ static void put_lanes(const composing *c, placed *tasks, block *blocks)
     size_t count = 0;
     for (size_t i = 0; i < 3 && lanes_count > LANES_MAX; i++)
         lanes_count = find_lanes(history, is = all[i], lanes);
-    lanes_count =
-        lanes_count > LANES_MAX ? LANES_MAX : lanes_count; /* of more hosts only the first are shown */
+    lanes_count = lanes_count > LANES_MAX ? LANES_MAX : lanes_count; /* further hosts are not shown */
     for (size_t i = 0; i < history->count; i++) {
         const trm_past *task = &history->tasks[i];
         uint32_t at = 0;
@@ -317,7 +316,7 @@ static void put_stages(const composing *c)
     trm_json_close(c->json);
 }
 
-/* What runs now, as far as the record of a job that goes on tells. */
+/* The running attempts, from the status record of a running job. */
 static void put_running(const composing *c)
 {
     const trm_json_doc *doc = &c->history->status;
@@ -376,7 +375,7 @@ static void put_slow(const composing *c)
     free(room);
 }
 
-/* `room`: for a number each, of the partitions of a job. */
+/* `room` is scratch space for PARTITIONS_MAX numbers. */
 static void put_partitions(const composing *c, uint64_t *room, const trm_stage_sum *stage)
 {
     uint32_t first = UINT32_MAX, end = 0;
@@ -575,7 +574,7 @@ static void put_escaped(trm_writer *out, const char *text)
     }
 }
 
-/* For readers without scripts. */
+/* Plain text for browsers without JavaScript. */
 static void put_words(const trm_findings *findings, trm_writer *out)
 {
     put_escaped(out, findings->summary);
@@ -587,7 +586,7 @@ static void put_words(const trm_findings *findings, trm_writer *out)
     }
 }
 
-/* In JSON a '<' stands in strings only, and might end the script there. */
+/* Escapes '<', which could end the script element. In JSON it occurs only inside strings. */
 static void put_script_data(const trm_writer *json, trm_writer *out)
 {
     for (size_t i = 0; i < json->len; i++)
@@ -632,8 +631,8 @@ void trm_report_compose(const trm_history *history, const trm_findings *findings
 /* ---- The command
  * ------------------------------------------------------------------------------------------- */
 
-/* In the state directory it is private, as everything there is, and written in its place: a rank that is
- * killed must not leave a second file there. */
+/* In the state directory the report is private, like everything there, and is written in place so that a
+ * killed rank leaves no temporary file. */
 static trm_status save(const trm_history *history, const trm_writer *page_out, const char *path, trm_err *err)
 {
     char own[TRM_FS_PATH_BYTES_MAX + 32];

@@ -7,17 +7,18 @@
 #include "runtime/bytes.h"
 #include "tool/findings.h"
 
-/* The whole page. `findings` are those of `history`. A failure for memory is remembered by the writer. */
+/* Writes the whole page to `out`. `findings` must come from `history`. The writer records any allocation
+ * failure. */
 void trm_report_compose(const trm_history *history, const trm_findings *findings, uint64_t now_ms,
                         trm_writer *out);
 
-/* The page of the job in `dir`. `path` NULL: report.html in its state directory. Another file appears whole.
- * Any thread. */
+/* Writes the report of the job in `dir` atomically to `path`, or, if that is NULL, in place to report.html in
+ * the state directory. Any thread may call it. */
 trm_status trm_report_write(const char *dir, const char *path, trm_err *err);
 
-/* The same in the background, into the state directory; a failure is nobody's concern. The caller's, as any
- * work; borrows state_dir. `before`: the last one, which may still be on its way, or NULL. NULL: no memory.
- */
+/* Writes the report to the state directory in the background, ignoring failures. Runs after `before`, the
+ * previous report's work item, which may be NULL. Borrows state_dir. Returns a work item that the caller
+ * owns, or NULL if out of memory. */
 trm_work *trm_report_begin(trm_background *background, const char *state_dir, trm_work *before);
 
 /* Whether a file may be renamed to a path that the user has given. TRM_EOUTPUT: it would replace a device, a

@@ -23,11 +23,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SILENT_MS 5000 /* for rank 0 to say what all have found: mpirun ends it for another's status */
+#define SILENT_MS 5000 /* lets rank 0 print the error: mpirun kills it when another rank fails */
 
-/* What is wrong with the command line, or with how it was started, is so for every process of the launcher:
- * the first one says it. The kernel may be missing on one host only. If our launcher has started this rank,
- * so it is, since the launcher has found the kernel. */
+/* Whether this process prints the error. Usage and launch errors are the same everywhere, so only the first
+ * process prints them. But a kernel may be missing on just one host. That must be the case if our launcher
+ * started this rank, since the launcher found the kernel. */
 static bool speaks(trm_status status)
 {
     bool everywhere = status == TRM_EUSAGE || status == TRM_ELAUNCH;
@@ -56,7 +56,8 @@ static int refuse(trm_status status, const char *command, const trm_err *err)
     return code;
 }
 
-/* Each copy would begin the job. With a plugin that Open MPI does not speak, ranks are copies, too. */
+/* Refuses unconnected copies started by srun: each would start the job. Ranks are also unconnected if Open
+ * MPI does not support srun's plugin. */
 static trm_status check_copies(trm_launched launched, trm_err *err)
 {
     if (launched == TRM_LAUNCHED_ALONE || !trm_launched_by_srun())
@@ -72,7 +73,7 @@ static trm_status check_copies(trm_launched launched, trm_err *err)
                        trm_launched_count(), trm_mpi_srun_plugin(mpi.family), mpi.name);
 }
 
-/* Standard input and output of ranks are mpirun's. */
+/* Pipes need our launcher, because mpirun owns the ranks' standard input and output. */
 static trm_status check_pipes(const trm_options *options, trm_launched launched, trm_err *err)
 {
     const trm_spec *spec = &options->spec;
@@ -84,7 +85,7 @@ static trm_status check_pipes(const trm_options *options, trm_launched launched,
                            trm_spec_is_passed_on(spec) ? "-o -"
                            : spec->result              ? "--single"
                                                        : "standard input, '-',");
-    /* Another file would soon have its number. */
+    /* The next file opened would reuse a closed descriptor's number. */
     if (spec->stdin_path && fcntl(STDIN_FILENO, F_GETFD) < 0)
         return trm_err_set(err, TRM_EINPUT, "standard input is closed");
     if (trm_spec_is_passed_on(spec) && fcntl(STDOUT_FILENO, F_GETFD) < 0)
@@ -107,7 +108,7 @@ int trm_run_command(int argc, char **argv, const char *command, bool own_program
     trm_options options;
     trm_err err = {""};
     int code = TRM_EXIT_DONE;
-    trm_metrics metrics = {0}; /* written for all ranks by the process that was begun first */
+    trm_metrics metrics = {0}; /* the first process writes them for all ranks */
     trm_declared own = trm_declared_get();
     if (own_program && !own.job) {
         trm_error("this program declares no job: TRM_JOB(name, …)");

@@ -4,9 +4,9 @@
 
 #include <stdbool.h>
 
-/* argv[0] is the command's name. With `own_program` the kernel is this program. Becomes a rank
- * when mpirun, srun or the like has started this process, else starts mpirun. Returns an exit
- * code; what is wrong has been said. */
+/* argv[0] is the command's name. With `own_program` the kernel is this program. Runs as a rank if mpirun,
+ * srun or a similar launcher started this process; otherwise starts mpirun. Prints any error and returns an
+ * exit code. */
 int trm_run_command(int argc, char **argv, const char *command, bool own_program);
 
 #endif

@@ -22,7 +22,7 @@
 enum { NODES, CPUS, TIME, MEMORY, ACCOUNT, PARTITION, VALUES_COUNT, SUBMIT = VALUES_COUNT, OPTIONS_COUNT };
 
 static const struct {
-    char letter; /* 0: none, where `trireme run` has another meaning for it */
+    char letter; /* 0: none, e.g. because `trireme run` uses the letter */
     const char *name, *argument, *help;
 } options[OPTIONS_COUNT] = {
     [NODES] = {'N', "nodes", "N", "Number of hosts [1]."},
@@ -36,7 +36,7 @@ static const struct {
     [SUBMIT] = {0, "submit", NULL, "Submit the script to sbatch instead of printing it."},
 };
 
-/* Of values, which stand in lines that sbatch reads by rules of its own. */
+/* Characters allowed in values: sbatch parses #SBATCH lines by its own rules. */
 #define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.,:+-/%@="
 
 typedef struct batch {
@@ -48,7 +48,7 @@ typedef struct batch {
     char program[PATH_MAX], directory[PATH_MAX];
 } batch;
 
-/* The option that `arg` is, or OPTIONS_COUNT. `value`: what it has behind it, or NULL. */
+/* Returns the index of option `arg`, or OPTIONS_COUNT. Sets *value to its attached value, or NULL. */
 static unsigned find_option(const char *arg, const char **value)
 {
     for (unsigned i = 0; i < OPTIONS_COUNT; i++) {
@@ -79,7 +79,7 @@ static trm_status take_value(batch *self, unsigned option, const char *value, tr
     return TRM_OK;
 }
 
-/* Takes the command's own options out, wherever they are; what is behind "--" are inputs. */
+/* Extracts this command's own options from any position; arguments after "--" are inputs. */
 static trm_status read_arguments(batch *self, int argc, char **argv, trm_err *err)
 {
     trm_status status = TRM_OK;
@@ -188,7 +188,7 @@ static const char tail[] =
     "[ $status -ne 4 ] || [ -n \"$cancelled\" ] || scontrol requeue \"$SLURM_JOB_ID\"\n"
     "exit $status\n";
 
-/* From malloc; NULL: no memory. */
+/* The caller frees the result. Returns NULL if out of memory. */
 static char *make_script(const batch *self, size_t *len)
 {
     char *text = NULL;
@@ -206,9 +206,9 @@ static char *make_script(const batch *self, size_t *len)
     return NULL;
 }
 
-/* ---- What is done with it --------------------------------------------------------------------------- */
+/* ---- Printing and submitting ------------------------------------------------------------------------ */
 
-/* No shell sees the script before Slurm does. Returns only if there is no sbatch. */
+/* Passes the script directly to sbatch, without a shell. Returns only on failure. */
 static trm_status submit(const char *script, size_t len, trm_err *err)
 {
     int fd = memfd_create("trireme-sbatch", MFD_CLOEXEC);
@@ -256,7 +256,7 @@ int trm_sbatch_command(int argc, char **argv)
         read = false;
         status = trm_err_set(&err, TRM_EUSAGE, "a batch job has no standard input: save the data to a file");
     }
-    if (read && trm_spec_is_passed_on(&self.run.spec)) { /* it would be queued again without end */
+    if (read && trm_spec_is_passed_on(&self.run.spec)) { /* the job would be requeued forever */
         read = false;
         status = trm_err_set(&err, TRM_EUSAGE, "a batch job cannot resume with -o -: give -o FILE --single");
     }

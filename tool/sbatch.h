@@ -8,12 +8,12 @@
 
 #include <stdbool.h>
 
-/* argv[0] is "sbatch". All arguments that are not the command's own are those of `trireme run`, and are
- * checked as there before anything is printed. With --submit this process becomes sbatch. Returns an exit
- * code; what is wrong has been said. */
+/* argv[0] is "sbatch". Arguments other than this command's own go to `trireme run`, and get the same checks
+ * before anything is printed. With --submit this process execs sbatch. Prints any error and returns an exit
+ * code. */
 int trm_sbatch_command(int argc, char **argv);
 
-/* Its own options, for `--help`. */
+/* Prints this command's own options, for `--help`. */
 void trm_sbatch_print_options(bool brief);
 
 #endif

@@ -30,7 +30,7 @@ size_t trm_terminal_fit(const char *line, unsigned columns)
 {
     size_t len = 0, whole = 0;
     for (unsigned used = 0; line[len] && line[len] != '\n'; len++) {
-        if (((unsigned char)line[len] & 0xc0) == 0x80) /* of a character that has its column */
+        if (((unsigned char)line[len] & 0xc0) == 0x80) /* UTF-8 continuation byte */
             continue;
         if ((line[len] == ',' || line[len] == ':') && line[len + 1] == ' ')
             whole = len;

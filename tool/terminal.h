@@ -13,21 +13,20 @@ typedef struct trm_terminal_size {
     unsigned columns, rows;
 } trm_terminal_size;
 
-/* False: `fd` is no terminal, or one that only prints (TERM=dumb), so that it gets plain lines. `out` may be
- * NULL.
- */
+/* Gets the terminal's size; `out` may be NULL. Returns false if `fd` is not a terminal or TERM=dumb; the
+ * caller should then print plain lines. */
 bool trm_terminal_look(int fd, trm_terminal_size *out);
 
-/* How many bytes of a line, up to its newline or end, fit into `columns`. A longer one ends before a comma or
- * colon if there is one: half a number would be a wrong one. */
+/* Returns how many bytes of a line, up to its newline or end, fit into `columns`. Cuts a longer line before a
+ * comma or colon if possible, because a truncated number would mislead. */
 size_t trm_terminal_fit(const char *line, unsigned columns);
 
-/* Prints text that comes from a job. Control characters but newline and tab become '?', so that it cannot
- * steer the terminal. */
+/* Prints text from a job. Control characters other than newline and tab become '?', so the text cannot
+ * control the terminal. */
 void trm_terminal_print(FILE *out, const char *text, size_t len);
 
-/* The same as a paragraph that `first` begins and indents. A `command` stays on one line, for people to copy.
- */
+/* The same, but wrapped as a paragraph with the prefix `first` and a hanging indent. A `command` in
+ * backquotes stays on one line, so that users can copy it. */
 void trm_terminal_wrap(FILE *out, const char *first, const char *text, unsigned columns);
 
 #endif

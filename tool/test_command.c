@@ -33,12 +33,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define ROUNDING 1e-9 /* by which doubles may differ that were added in another order */
+#define ROUNDING 1e-9 /* relative tolerance for doubles added in another order */
 #define SHOWN_BYTES 200
 #define KERNEL_BYTES_MAX (1u << 30)
 #define FAULT_STACK_BYTES (64u * 1024u)
 
-static trm_board board; /* of the strict run: signal handlers read it */
+static trm_board board; /* progress of the strict run; signal handlers read it */
 
 typedef struct test {
     trm_options options;
@@ -50,7 +50,7 @@ typedef struct test {
 
 /* ---- The command line ----------------------------------------------------------------------- */
 
-/* The place of all files is given as the output, so that standard input is kept there, too (pipes.h). */
+/* Puts the output in the temporary directory, so that standard input is saved there too (pipes.h). */
 static trm_status read_options(test *self, int argc, char **argv, trm_err *err)
 {
     const char *tmp = getenv("TMPDIR"), *name;
@@ -79,8 +79,8 @@ static trm_status read_options(test *self, int argc, char **argv, trm_err *err)
 
 /* ---- Sanitizers ------------------------------------------------------------------------------- */
 
-/* The address and the thread sanitizer must be there before anything else is: if the kernel needs one, this
- * program begins again with it. */
+/* The address and thread sanitizers must be loaded first. If the kernel needs one, re-executes this program
+ * with it preloaded. */
 static void begin_with_sanitizer(const char *kernel_path, char **argv)
 {
     static const char *const names[] = {"libasan.so", "libtsan.so"}, *const marks[] = {"__asan_init",
@@ -90,7 +90,7 @@ static void begin_with_sanitizer(const char *kernel_path, char **argv)
     uint8_t *kernel;
     size_t len;
     if (trm_fs_read_whole(trm_fs_posix(), kernel_path, KERNEL_BYTES_MAX, &kernel, &len, NULL) != TRM_OK)
-        return; /* whoever loads it says why */
+        return; /* the loader reports the error */
     for (unsigned i = 0; i < 2; i++) {
         const char *name = memmem(kernel, len, names[i], strlen(names[i]));
         if (!name || (before && strstr(before, names[i])) || dlsym(RTLD_DEFAULT, marks[i]))
@@ -113,7 +113,7 @@ static void set_signals(void (*handler)(int))
         signal(numbers[i], handler);
 }
 
-/* What it prints is of interest only if it fails. */
+/* Saves the plain run's messages in a file, which is shown only on failure. */
 static _Noreturn void run_plainly(test *self)
 {
     char words[PATH_MAX + 16];
@@ -207,7 +207,7 @@ static void say_place(const char *what, const char *more)
         return;
 }
 
-/* Says where, and lets it die of the same signal. */
+/* Reports where the kernel crashed; the process then dies of the same signal. */
 static void on_fault(int number)
 {
     const char *name = sigabbrev_np(number);
@@ -223,7 +223,7 @@ static void on_exit_of_kernel(void)
     _exit(TRM_EXIT_FAILED);
 }
 
-/* A sanitizer's own handlers say more. */
+/* Keeps a sanitizer's signal handlers, which give more detail. */
 static void watch_faults(void)
 {
     static const int numbers[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
@@ -250,7 +250,7 @@ static trm_status print_file(const char *dir, const char *name, FILE *to, trm_er
     return TRM_OK;
 }
 
-/* What the kernel prints goes to standard error, whichever of the two it chooses. */
+/* Sends both the kernel's stdout and its stderr to standard error. */
 static trm_status run_strictly(test *self, trm_err *err)
 {
     int out = dup(STDOUT_FILENO);
@@ -273,7 +273,7 @@ static trm_status run_strictly(test *self, trm_err *err)
 /* ---- The comparison ------------------------------------------------------------------------------------ */
 
 typedef struct text {
-    char *begin, *at, *end; /* terminated */
+    char *begin, *at, *end; /* NUL-terminated */
 } text;
 
 static bool is_of_number(char c)
@@ -281,7 +281,7 @@ static bool is_of_number(char c)
     return isdigit((unsigned char)c) || (c && strchr("+-.eE", c));
 }
 
-/* Passes over two numbers that differ in their last bits only, of which some bytes may be passed already. */
+/* Skips two numbers that differ only by rounding. The cursors may already be inside them. */
 static bool pass_rounded(text *a, text *b)
 {
     const char *a_begin = a->at, *b_begin = b->at;
@@ -301,7 +301,7 @@ static bool pass_rounded(text *a, text *b)
     return moved;
 }
 
-/* Leaves both where they differ. */
+/* Leaves both cursors at the first difference. */
 static bool are_same(text *a, text *b)
 {
     for (;;) {
@@ -316,7 +316,7 @@ static bool are_same(text *a, text *b)
     }
 }
 
-/* The line that differs, or its begin. */
+/* Copies the line that differs, truncating it if needed. */
 static void copy_line(const text *it, char out[SHOWN_BYTES])
 {
     const char *begin = it->at;
@@ -384,7 +384,7 @@ static trm_status check_plainly(const test *self, trm_err *err)
 
 int trm_test_command(int argc, char **argv)
 {
-    static test self; /* what a sanitizer finds in it is no leak */
+    static test self; /* static, so a sanitizer does not report its contents as leaks */
     trm_err err = {""};
     trm_status status = read_options(&self, argc, argv, &err);
     if (status == TRM_OK && self.options.help) {

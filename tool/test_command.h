@@ -2,8 +2,8 @@
 #ifndef TRM_TOOL_TEST_COMMAND_H
 #define TRM_TOOL_TEST_COMMAND_H
 
-/* Returns an exit code; what is wrong has been said. `argv[-1]` is the program, as trm_command_main has it.
- */
+/* Prints any error and returns an exit code. `argv[-1]` must be the program name, as passed to
+ * trm_command_main. */
 int trm_test_command(int argc, char **argv);
 
 #endif

@@ -15,7 +15,7 @@
 
 #define US_PER_MS 1000u
 #define SLICE_NAME_BYTES 96u
-#define JOB_PROCESS 0u /* what is of no rank; ranks are processes from 1 on */
+#define JOB_PROCESS 0u /* job-wide events; rank N is process N + 1 */
 
 typedef struct thread { /* an executor */
     uint64_t end_ms;    /* of its last slice */
@@ -25,12 +25,12 @@ typedef struct thread { /* an executor */
 typedef struct tracing {
     FILE *out;
     trm_writer line;
-    trm_json json;       /* the object that is being written … */
-    const char *between; /* … and what stands before it */
-    trm_json_doc launch; /* the last event of that name … */
-    bool has_launch;     /* … if there was one */
+    trm_json json;       /* the object being written */
+    const char *between; /* the separator before that object */
+    trm_json_doc launch; /* the latest "launch" event */
+    bool has_launch;     /* `launch` is valid */
     uint64_t epoch;
-    thread **threads; /* of each rank, TRM_EXECUTORS_MAX of them; NULL: it has done nothing */
+    thread **threads; /* TRM_EXECUTORS_MAX per rank; NULL: no attempts yet */
     uint64_t unlisted[TRM_STAGE_KINDS];
     trm_status status;
 } tracing;
@@ -45,7 +45,7 @@ static trm_json *begin(tracing *self, const char *phase, const char *name, uint6
     trm_json_string(&self->json, "ph", phase);
     trm_json_string(&self->json, "name", name);
     trm_json_u64(&self->json, "pid", process);
-    /* As in an operating system, which viewers assume, no two processes share the number of a thread. */
+    /* Viewers assume that thread IDs are unique across processes, as in an operating system. */
     trm_json_u64(&self->json, "tid", number ? TRM_RANKS_MAX + process * TRM_EXECUTORS_MAX + number : process);
     return &self->json;
 }
@@ -69,7 +69,7 @@ static void put_name(tracing *self, const char *of, uint64_t process, uint64_t n
     end(self);
 }
 
-/* All that the event says and no other field does. */
+/* Writes the event's remaining fields as "args". */
 static void put_args(tracing *self, const trm_json_doc *doc)
 {
     static const char *const said[] = {"v", "t", "event", "stage", "rank", "executor", "from", "to"};
@@ -90,7 +90,7 @@ static void put_args(tracing *self, const trm_json_doc *doc)
     trm_json_close(&self->json);
 }
 
-/* `scope`: "t" of a thread, "p" of a process, "g" of all. */
+/* `scope` is "t" (thread), "p" (process) or "g" (global). */
 static void put_instant(tracing *self, const trm_json_doc *doc, const char *name, const char *scope,
                         uint64_t process, uint64_t number, uint64_t at_ms)
 {
@@ -150,14 +150,13 @@ static void name_stage(const tracing *self, const trm_json_doc *doc, char out[SL
              text(doc, "stage"));
 }
 
-/* What a report says twice, to two leaders, is one slice; and clocks that are set must not make two overlap.
- */
+/* An attempt reported to two leaders becomes one slice. Clock adjustments must not make slices overlap. */
 static void take_attempt(tracing *self, const trm_json_doc *doc, const char *how)
 {
     char name[SLICE_NAME_BYTES];
     uint64_t rank = number(doc, "rank"), executor = number(doc, "executor");
     uint64_t from_ms = number(doc, "from"), to_ms = number(doc, "to");
-    thread *at = from_ms ? thread_of(self, rank, executor) : NULL; /* else it has never begun */
+    thread *at = from_ms ? thread_of(self, rank, executor) : NULL; /* from_ms 0: the attempt never started */
     if (!at || (from_ms < at->end_ms && to_ms <= at->end_ms))
         return;
     from_ms = from_ms < at->end_ms ? at->end_ms : from_ms;
@@ -175,7 +174,7 @@ static void take_attempt(tracing *self, const trm_json_doc *doc, const char *how
         put_instant(self, doc, "failed", "t", rank + 1, executor + 1, at->end_ms);
 }
 
-/* Attempts without an event of their own: how many there were until now. */
+/* Writes a running count of the attempts that have no event of their own. */
 static void take_unlisted(tracing *self, const trm_json_doc *doc)
 {
     unsigned kind = 0;
@@ -204,7 +203,7 @@ static void take_rank(tracing *self, const trm_json_doc *doc, const char *what)
         put_instant(self, doc, what, "p", rank + 1, 0, number(doc, "t"));
 }
 
-/* Returns whether `doc` is kept. */
+/* Returns whether it took ownership of `doc`. */
 static bool take_launch(tracing *self, const trm_json_doc *doc)
 {
     char name[64];

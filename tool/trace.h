@@ -6,8 +6,8 @@
 
 #include "runtime/status.h"
 
-/* The trace of the job in `dir`, into a file that appears whole. TRM_EINPUT: nothing is recorded; TRM_EIO, …
- */
+/* Writes the trace of the job in `dir` atomically to `path`. Errors: TRM_EINPUT if no events are recorded,
+ * TRM_EIO and others. */
 trm_status trm_trace_write(const char *dir, const char *path, trm_err *err);
 
 #endif

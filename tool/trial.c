@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MEMORY_BYTES (512ull << 20) /* mapped, and used as far as the job needs it */
+#define MEMORY_BYTES (512ull << 20) /* mapped, but used only as needed */
 #define ONE_SPLIT_BYTES (1ull << 40)
 #define PAIRS_FIRST 1u
 #define PIECE_BYTES 65536u
@@ -23,15 +23,15 @@ typedef struct trial {
     trm_trial *how;
     trm_spec spec;
     trm_kernel kernel;
-    trm_job jobs[TRM_JOBS_MAX]; /* as the kernel has them, or without combiners */
+    trm_job jobs[TRM_JOBS_MAX]; /* the kernel's jobs; a plain trial drops the combiners */
     trm_plan plan;
     trm_stages stages;
     trm_calls calls;
-    uint32_t begun; /* of them */
+    uint32_t begun; /* calls started so far */
     trm_executor_env env;
     trm_exact_total totals[TRM_TOTALS_MAX];
     trm_reduce_list list;
-    trm_report *report; /* of each task */
+    trm_report *report; /* one per task */
     char runs[PATH_MAX], out[PATH_MAX];
 } trial;
 
@@ -50,7 +50,7 @@ static trm_status make_dirs(trial *self, trm_err *err)
     return status == TRM_OK ? trm_fs_make_dirs(fs, attempts, 0, err) : status;
 }
 
-/* What is left has the last word over all values, if there is no reduce. */
+/* If there is no reduce, the combiner takes its place and runs once over all values. */
 static void leave_out_combiners(trm_job *job)
 {
     if (!job->reduce)
@@ -110,7 +110,7 @@ static trm_status prepare(trial *self, trm_err *err)
     }
     self->spec.output_dir = self->out;
     self->spec.state_dir = self->out;
-    self->spec.result = self->out; /* the parts become one */
+    self->spec.result = self->out; /* the parts are concatenated */
     self->spec.partitions = 1;
     self->spec.pack = TRM_PACK_NONE;
     self->spec.skips_max = 0;
@@ -133,7 +133,7 @@ static trm_status prepare(trial *self, trm_err *err)
 
 /* ---- Tasks ----------------------------------------------------------------------------------- */
 
-/* What the driver asks for: more stages, whose tasks come next. */
+/* Adds the stages that the driver requested; their tasks run next. */
 static trm_status take_asked(trial *self, const trm_report *report, trm_err *err)
 {
     trm_reader in;
@@ -146,7 +146,8 @@ static trm_status take_asked(trial *self, const trm_report *report, trm_err *err
     return TRM_OK;
 }
 
-/* The tasks of one call come after those of another, but for what leaves files. */
+/* Records a driver call's totals after its last stage. Calls run one after another, except for those that
+ * write files. */
 static trm_status answer(trial *self, uint32_t stage, trm_err *err)
 {
     uint32_t call = self->stages.at[stage].call;
@@ -162,7 +163,7 @@ static trm_status answer(trial *self, uint32_t stage, trm_err *err)
                : trm_err_set(err, TRM_ENOMEM, "no memory for the driver's requests");
 }
 
-/* Those of a job's last run count. */
+/* Resets the call's totals: only those of a job's last run count. */
 static void begin_call(trial *self, uint32_t stage)
 {
     uint32_t call = self->stages.at[stage].call;
@@ -178,7 +179,7 @@ static trm_status run_task(trial *self, uint32_t task, trm_err *err)
     trm_order order = {.task = task};
     trm_report *report = &self->report[task];
     *report = (trm_report){.task = task};
-    self->how->board->place[0] = 0; /* of a task before, which read files */
+    self->how->board->place[0] = 0; /* clear the previous task's input file */
     self->how->board->began_ns = 1;
     trm_status status = trm_task_run(&self->env, &order, report, err);
     self->how->board->began_ns = 0;

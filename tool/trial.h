@@ -15,23 +15,23 @@
 #include "jobs/spec.h"
 #include "workers/task/attempt.h"
 
-#define TRM_TRIAL_TASKS 5u /* about so many in a strict trial; --split-size says otherwise */
+#define TRM_TRIAL_TASKS 5u /* approximate maps in a strict trial, without --split-size */
 
 typedef struct trm_trial {
     /* Set by the caller. */
     const trm_spec *spec;
-    const char *dir; /* an empty directory: result and totals are left there */
+    const char *dir; /* an empty directory for the result and totals */
     bool plain;
-    trm_board *board; /* says where user code is */
+    trm_board *board; /* records the current position of user code */
 
     uint32_t tasks; /* how many maps there were */
     bool has_driver;
-    bool has_doubles; /* in output that is not text: their last bits depend on the order of adding */
+    bool has_doubles; /* in binary output; the low bits depend on summation order */
 } trm_trial;
 
-/* DIR/result: all that the job has put out, in order; with several outputs a line "==> NAME <==" in front of
- * each. DIR/totals: "NAME TAB NUMBER" for each total of the job. The kernel stays loaded. Statuses are those
- * of the kernel, the plan and the tasks. */
+/* Runs the job. DIR/result gets all its output, in order; if there are several outputs, a line "==> NAME <=="
+ * precedes each. DIR/totals gets "NAME TAB NUMBER" for each total. The kernel stays loaded. Passes on errors
+ * from the kernel, the plan and the tasks. */
 trm_status trm_trial_run(trm_trial *self, trm_err *err);
 
 #endif

@@ -16,15 +16,15 @@
 #include <string.h>
 #include <unistd.h>
 
-#define LOOK_MS 1000 /* the job writes its record as often */
-/* Looks in a row that may fail: a file server may lose a file that is just being replaced. */
+#define LOOK_MS 1000 /* the job updates its record at the same rate */
+/* Limit on consecutive failed reads: on a file server, a file may vanish briefly while it is replaced. */
 #define MISSES_MAX 5u
-#define EXPLAIN_SHARE 50u /* reading the job's events takes at most one part in so many of the time */
+#define EXPLAIN_SHARE 50u /* reading events takes at most 1/N of the time */
 #define FINDINGS_SHOWN 2u
 
-#define INDENT 12u /* of what goes on in a second line, as in the record */
+#define INDENT 12u /* for continuation lines, as in the status output */
 
-/* A screen of its own, without a cursor, where a line that is too long goes nowhere. */
+/* Switches to the alternate screen, hides the cursor and turns off line wrapping. */
 #define SCREEN_BEGIN "\033[?1049h\033[?25l\033[?7l"
 #define SCREEN_END "\033[?7h\033[?25h\033[?1049l"
 #define SCREEN_TOP "\033[H"
@@ -33,7 +33,7 @@
 
 /* ---- The screen ------------------------------------------------------------------------------------- */
 
-/* Also in a signal's handler. */
+/* Async-signal-safe. */
 static void put(const char *text, size_t len)
 {
     while (len) {
@@ -45,7 +45,7 @@ static void put(const char *text, size_t len)
     }
 }
 
-/* Whatever ends or stops the command, the terminal is first as it was. */
+/* Restores the terminal before a signal terminates or suspends the command. */
 static void on_signal(int number)
 {
     int before = errno;
@@ -60,7 +60,7 @@ static void on_signal(int number)
     errno = before;
 }
 
-/* Only ends the wait for the next look. */
+/* Only interrupts the wait for the next refresh. */
 static void on_resize(int number)
 {
     (void)number;
@@ -75,13 +75,13 @@ static void begin_screen(void)
     put(SCREEN_BEGIN, sizeof SCREEN_BEGIN - 1);
 }
 
-/* Lines that are too long go on below. Returns the rows that it took. */
+/* Wraps a long line. Returns the number of rows used. */
 static unsigned draw_line(FILE *out, const char *line, const trm_terminal_size *size, unsigned row)
 {
     unsigned begun = row;
     for (unsigned indent = 0; row<size->rows; indent = size->columns> 4 * INDENT ? INDENT : 0) {
         size_t len = trm_terminal_fit(line, size->columns - indent);
-        /* Cleared first: behind a full line that would erase its last character. */
+        /* Clear first: clearing after a full-width line would erase its last character. */
         fprintf(out, "%s" REST_OF_LINE_CLEAR "%*s%.*s", row++ ? "\r\n" : "", indent, "", (int)len, line);
         line += len;
         if (!*line || *line == '\n')
@@ -91,7 +91,7 @@ static unsigned draw_line(FILE *out, const char *line, const trm_terminal_size *
     return row - begun;
 }
 
-/* As much of the text as there is room for. */
+/* Draws as much of the text as fits. */
 static void draw(const char *text)
 {
     trm_terminal_size size;
@@ -116,7 +116,7 @@ static void draw(const char *text)
 
 /* ---- The job ---------------------------------------------------------------------------------------- */
 
-/* The most important of what `trireme explain` says. */
+/* Prints the top findings of `trireme explain`. */
 static void print_findings(const trm_standing *at, FILE *out)
 {
     static trm_history history;
@@ -152,8 +152,7 @@ static void show(const trm_standing *at, trm_progress_view *view, char line[TRM_
     free(text);
 }
 
-/* Where nothing can be drawn over: a line when the phase changes, and others when there is news, but not
- * often. */
+/* Without a terminal: prints a line when the phase changes, and occasionally when there is progress. */
 static void tell(const trm_standing *at, trm_progress_view *view, char before[TRM_PROGRESS_TEXT_BYTES])
 {
     char line[TRM_PROGRESS_TEXT_BYTES];
@@ -171,7 +170,7 @@ static void tell(const trm_standing *at, trm_progress_view *view, char before[TR
     view->next_ns = now_ns + TRM_PROGRESS_PLAIN_MS * TRM_NS_PER_MS;
 }
 
-/* Whether there is another look to be taken. Before there was a job a look that fails is the answer. */
+/* Whether to poll again. A failed read is final if no job has been seen yet. */
 static bool goes_on(trm_status status, const trm_standing *at, unsigned *misses)
 {
     if (status != TRM_OK)

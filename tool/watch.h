@@ -3,7 +3,7 @@
 #ifndef TRM_TOOL_WATCH_H
 #define TRM_TOOL_WATCH_H
 
-/* Returns the exit status, that of `trireme status` at the end. */
+/* Returns the exit status that `trireme status` gives at the end. */
 int trm_watch(const char *dir);
 
 #endif

@@ -6,7 +6,7 @@
 
 #include <assert.h>
 
-/* A back-off grows at most so many times. */
+/* Limits how often the back-off doubles. */
 #define BACKOFF_DOUBLINGS_MAX 6u
 
 /* ---- Messages: u8 version, u8 type, fields, u32 CRC-32C of all before. ---- */
@@ -152,8 +152,8 @@ static void begin_round(trm_paxos_proposer *self, uint64_t now_ns)
     enter(self, TRM_PAXOS_PREPARING, now_ns + self->timeout_ns);
 }
 
-/* Proposers that meet must not meet again at once: wait a random time, longer each
- * time ("Paxos Made Simple", 2.4). */
+/* Randomized exponential back-off keeps competing proposers from colliding again ("Paxos Made Simple",
+ * 2.4). */
 static void back_off(trm_paxos_proposer *self, uint64_t now_ns)
 {
     uint32_t doublings = self->failures < BACKOFF_DOUBLINGS_MAX ? self->failures : BACKOFF_DOUBLINGS_MAX;
@@ -179,7 +179,7 @@ void trm_paxos_proposer_init(trm_paxos_proposer *self, const trm_paxos_proposer_
     memcpy(self->store_ids, config->store_ids, config->acceptors * sizeof *self->store_ids);
     for (uint32_t i = 0; i < config->acceptors; i++)
         for (uint32_t j = 0; j < i; j++)
-            assert(self->store_ids[i] != self->store_ids[j]); /* one would count twice */
+            assert(self->store_ids[i] != self->store_ids[j]); /* a duplicate would count twice */
     if (config->value_len > 0)
         memcpy(self->own.bytes, config->value, config->value_len);
     begin_round(self, now_ns);

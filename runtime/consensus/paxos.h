@@ -31,7 +31,7 @@
 #define TRM_PAXOS_VALUE_BYTES_MAX 1024u
 /* The largest encoded message. */
 #define TRM_PAXOS_MESSAGE_BYTES_MAX (TRM_PAXOS_VALUE_BYTES_MAX + 128u)
-/* Rounds stay below, whatever is received. */
+/* Upper bound on rounds, enforced on received messages too. */
 #define TRM_PAXOS_ROUND_MAX (1ull << 62)
 
 typedef struct trm_ballot {
@@ -62,8 +62,8 @@ typedef enum trm_paxos_type {
 
 typedef struct trm_paxos_message {
     trm_paxos_type type;
-    uint64_t register_id;  /* what is decided: a job's epoch */
-    uint64_t store_id;     /* the acceptor that it is for or from */
+    uint64_t register_id;  /* the subject of the decision: a job's epoch */
+    uint64_t store_id;     /* the sending or receiving acceptor */
     trm_ballot ballot;     /* of the proposer's request */
     trm_ballot other;      /* PROMISE: of the accepted value, round 0: none; REFUSED: promised */
     trm_paxos_value value; /* ACCEPT; PROMISE when other.round is not 0 */
@@ -90,11 +90,10 @@ typedef enum trm_paxos_action {
     TRM_PAXOS_PERSIST /* make *next durable, then take it as the state, then send the answer */
 } trm_paxos_action;
 
-/* A register nobody has written. */
+/* Initialises an empty register. */
 void trm_paxos_acceptor_init(trm_paxos_acceptor *self, uint64_t store_id, uint64_t register_id);
-/* What an acceptor in state `self` does on a request: its next state and its answer
- * ("Paxos Made Simple", 2.2, phases 1b and 2b). Changes nothing by itself, so that a
- * failed write leaves the acceptor as it was. */
+/* Computes the acceptor's next state and its answer to a request ("Paxos Made Simple", 2.2, phases 1b and
+ * 2b). Does not modify `self`, so a failed write leaves the acceptor unchanged. */
 trm_paxos_action trm_paxos_acceptor_step(const trm_paxos_acceptor *self, const trm_paxos_message *request,
                                          trm_paxos_acceptor *next, trm_paxos_message *answer);
 
@@ -109,13 +108,13 @@ typedef enum trm_paxos_phase {
 
 typedef struct trm_paxos_proposer_config {
     uint64_t register_id;
-    uint64_t node;             /* drawn for this proposer in this life: never used before nor after */
+    uint64_t node;             /* random, unique to this proposer instance */
     const uint64_t *store_ids; /* of all acceptors, whether they can be reached or not */
     uint32_t acceptors;        /* 1 to TRM_PAXOS_ACCEPTORS_MAX */
     const uint8_t *value;
     uint32_t value_len;
     uint64_t timeout_ns; /* for a phase; then a new round */
-    uint64_t backoff_ns; /* of the first back-off at most; it doubles up to 64 times that */
+    uint64_t backoff_ns; /* limit of the first back-off; doubles up to 64 times this */
     uint64_t seed;
 } trm_paxos_proposer_config;
 
@@ -129,12 +128,12 @@ typedef struct trm_paxos_proposer {
     uint64_t store_ids[TRM_PAXOS_ACCEPTORS_MAX];
     trm_paxos_phase phase;
     trm_ballot ballot;
-    trm_ballot best;      /* of the values in promises */
-    uint64_t round_seen;  /* the highest that anybody has named */
-    uint32_t to_send;     /* bits: acceptors that the request of this phase goes to */
+    trm_ballot best;      /* highest accepted ballot among the promises */
+    uint64_t round_seen;  /* the highest round seen so far */
+    uint32_t to_send;     /* bits: acceptors yet to be sent this phase's request */
     uint32_t agreed;      /* bits: answered with PROMISE or ACCEPTED */
     uint32_t refused;     /* bits */
-    uint32_t failures;    /* rounds that came to nothing */
+    uint32_t failures;    /* failed rounds */
     uint64_t deadline_ns; /* trm_paxos_proposer_tick is due */
     trm_paxos_value own;
     trm_paxos_value value; /* proposed in phase 2; the decided one in the end */
@@ -143,15 +142,15 @@ typedef struct trm_paxos_proposer {
 /* Begins the first round. Copies all of config. */
 void trm_paxos_proposer_init(trm_paxos_proposer *self, const trm_paxos_proposer_config *config,
                              uint64_t now_ns);
-/* The next message to send and the acceptor (index in store_ids) that it is for; false:
- * none now. A message that cannot be sent may be lost. */
+/* Gets the next message to send and its acceptor (an index into store_ids). Returns false if there is none
+ * now. The caller may drop a message that it cannot send. */
 bool trm_paxos_proposer_next(trm_paxos_proposer *self, uint32_t *acceptor, trm_paxos_message *out);
-/* Takes an answer. Anything else, or of another ballot, is ignored. */
+/* Handles an answer to the current ballot and ignores all other messages. */
 void trm_paxos_proposer_receive(trm_paxos_proposer *self, const trm_paxos_message *answer, uint64_t now_ns);
 /* Call when now_ns >= deadline_ns: a phase took too long, or a back-off is over. */
 void trm_paxos_proposer_tick(trm_paxos_proposer *self, uint64_t now_ns);
-/* Whether the register is decided, as this proposer knows; *own: it is its own value
- * that won. The value is self->value. Stays so for ever. */
+/* Whether this proposer knows that the register is decided. If so, self->value is the final value, and *own
+ * says whether it is the proposer's own. */
 bool trm_paxos_proposer_decided(const trm_paxos_proposer *self, bool *own);
 
 #endif

@@ -25,7 +25,7 @@ static void put_crc(trm_writer *out)
         trm_put_u32(out, trm_crc32c(0, out->data, out->len));
 }
 
-/* Checks magic, version and checksum; the reader then stands behind the version. */
+/* Checks magic, version and checksum, and positions the reader after the version. */
 static trm_status get_head(trm_reader *in, const char magic[8], const uint8_t *bytes, size_t len,
                            trm_err *err)
 {
@@ -99,7 +99,7 @@ static void register_path(char out[TRM_FS_PATH_BYTES_MAX], const char *dir, uint
     snprintf(out, TRM_FS_PATH_BYTES_MAX, "%s/register-%016llx", dir, (unsigned long long)register_id);
 }
 
-/* A path that snprintf would cut could name another store. */
+/* A path truncated by snprintf could name another store. */
 static trm_status check_dir(const char *dir, trm_err *err)
 {
     size_t len = strlen(dir);
@@ -192,7 +192,7 @@ trm_status trm_paxos_store_make(trm_fs *fs, const char *dir, uint64_t store_id, 
     return status;
 }
 
-/* Under the lock, when others write. */
+/* The caller must hold the lock if other processes may write. */
 static trm_status read_register(trm_fs *fs, const char *dir, uint64_t store_id, uint64_t register_id,
                                 trm_paxos_acceptor *out, trm_err *err)
 {
@@ -238,8 +238,8 @@ static trm_status answer_locked(trm_fs *fs, const char *dir, uint64_t register_i
     trm_paxos_action action = trm_paxos_acceptor_step(&state, request, &next, &reply);
     if (action == TRM_PAXOS_DROP)
         return trm_err_set(err, TRM_ELOST, "%s: a request to another store or register", dir);
-    /* What is there already is written again before it is answered for: a process may
-     * have died between the rename and the sync of the directory. */
+    /* Rewrite even an unchanged state before confirming it: a process may have died between the rename and
+     * the directory sync. */
     if (action == TRM_PAXOS_PERSIST || reply.type != TRM_PAXOS_REFUSED) {
         char path[TRM_FS_PATH_BYTES_MAX];
         register_path(path, dir, register_id);

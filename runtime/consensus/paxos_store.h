@@ -19,24 +19,23 @@
 #include "runtime/consensus/paxos.h"
 #include "runtime/fs.h"
 
-/* Makes the store with the drawn `store_id`, or finds it: *out is the id that it has.
- * TRM_ECORRUPT, TRM_EVERSION: an identity that cannot be read is never replaced. */
+/* Creates the store with the random `store_id` unless it exists, and sets *out to its actual id. Never
+ * replaces an unreadable identity, but returns TRM_ECORRUPT or TRM_EVERSION. */
 trm_status trm_paxos_store_make(trm_fs *fs, const char *dir, uint64_t store_id, uint64_t *out, trm_err *err);
 /* TRM_ELOST: there is no store. */
 trm_status trm_paxos_store_id(trm_fs *fs, const char *dir, uint64_t *out, trm_err *err);
 
-/* Answers `request` for register `register_id` (other registers are not touched: what
- * is received must not fill the disk). TRM_OK: send *answer. TRM_ELOST: the request is
- * for another store, or another register, or the store is gone: no answer. TRM_AGAIN:
- * another process is at it, ask again. On TRM_EIO, TRM_ENOSPACE, TRM_ECORRUPT, and
- * TRM_EVERSION nothing is answered; what was promised before still holds. */
+/* Answers `request` for register `register_id` only, so that incoming messages cannot fill the disk with
+ * other registers. TRM_OK: send *answer. TRM_ELOST: the request is for another store or register, or the
+ * store is gone; send nothing. TRM_AGAIN: another process holds the lock; retry. TRM_EIO, TRM_ENOSPACE,
+ * TRM_ECORRUPT, TRM_EVERSION: send nothing; earlier promises still hold. */
 trm_status trm_paxos_store_answer(trm_fs *fs, const char *dir, uint64_t register_id,
                                   const trm_paxos_message *request, trm_paxos_message *answer, trm_err *err);
 /* The state of a register; one that nobody has written has round 0. */
 trm_status trm_paxos_store_read(trm_fs *fs, const char *dir, uint64_t register_id, trm_paxos_acceptor *out,
                                 trm_err *err);
 
-/* The bytes of a register's file; pure. */
+/* Encode and decode a register's file, without I/O. */
 void trm_paxos_register_encode(const trm_paxos_acceptor *state, trm_writer *out);
 trm_status trm_paxos_register_decode(trm_paxos_acceptor *out, const uint8_t *bytes, size_t len, trm_err *err);
 

@@ -79,7 +79,7 @@ static trm_status load_entries(trm_raft *self, const trm_raft_boot *boot, trm_er
     return TRM_OK;
 }
 
-/* (The commit index is only ever stored of entries that were durable before it.) */
+/* The stored commit index covers only entries that were durable before it was written. */
 static trm_status load(trm_raft *self, const trm_raft_boot *boot, trm_err *err)
 {
     if (boot->hard.term > TRM_RAFT_INDEX_MAX || boot->snapshot.index > TRM_RAFT_INDEX_MAX ||
@@ -112,7 +112,7 @@ trm_status trm_raft_create(trm_raft **out, const trm_raft_options *options, cons
         return trm_err_set(err, TRM_ENOMEM, "no memory for a node of the replicated log");
     fill_options(self, options);
     self->random = options->seed;
-    /* Answers to reads of an earlier life must not be taken for those of this one. */
+    /* Start at a random context, so that replies to reads from before a restart do not match new reads. */
     uint64_t other = ~options->seed;
     self->read_context = trm_random_next(&other) >> 4; /* well below TRM_RAFT_INDEX_MAX */
     self->now_ns = now_ns;
@@ -152,7 +152,7 @@ void raft_set_hard(trm_raft *self, uint64_t term, uint64_t vote)
         self->acked = 0;
         self->ack_due = false;
         self->ack_context = 0;
-        /* What waits for the disk belongs to the old term. */
+        /* Drop messages that still wait for a disk write: they belong to the old term. */
         uint32_t kept = 0;
         for (uint32_t i = 0; i < self->pending_len; i++)
             if (self->pending[i].after <= self->persisted)
@@ -171,9 +171,10 @@ uint64_t raft_hard_after(const trm_raft *self)
     return self->hard_sequence > self->persisted ? self->hard_sequence : 0;
 }
 
-/* Randomised (3.4), so that votes are seldom split. A whole timeout, so that a leader that is only slow
- * is not disturbed; a part of one when it is known to be dead, as all hear of that together: votes that
- * were split, or refused by who had not heard of it yet, are soon asked for again. */
+/* The timeout is randomised (3.4) to make split votes rare. It is normally a full timeout, so that a slow
+ * leader is not disrupted. It is shorter if the leader is known to be dead, which all nodes learn at about
+ * the same time: an election that was split, or rejected by a node that did not know yet, is then retried
+ * soon. */
 void raft_reset_election_timer(trm_raft *self)
 {
     uint64_t least_ns = self->options.election_ns;
@@ -250,8 +251,8 @@ void trm_raft_node_hint(trm_raft *self, uint64_t node, bool alive, uint32_t pref
     remember_hint(self, node, alive, preference);
     if (alive || node != self->leader || self->role != TRM_RAFT_FOLLOWER)
         return;
-    /* The leader is gone: do not wait for its silence. A random part of the time stays, so that not
-     * all call at once; who has not heard of the death may still refuse. */
+    /* The leader is dead, so do not wait for the timeout. A short random delay keeps the nodes from
+     * campaigning all at once. A node that has not heard of the death may still reject the vote. */
     raft_become_follower(self, self->term, TRM_RAFT_NONE);
     self->heard_ns = RAFT_NEVER;
     self->hurries = RAFT_HURRIES_MAX;
@@ -260,7 +261,7 @@ void trm_raft_node_hint(trm_raft *self, uint64_t node, bool alive, uint32_t pref
         self->election_at_ns = at;
 }
 
-/* ---- Messages, small ones. ---- */
+/* ---- Small messages. ---------- */
 
 trm_raft_message raft_message_to(const trm_raft *self, trm_raft_message_type type, uint64_t to)
 {
@@ -306,8 +307,8 @@ static void fill_pending(trm_raft *self)
 
 /* ---- Receive. ---- */
 
-/* A sender of an older term learns of this one: a leader that was deposed steps down, and a
- * node that waits in a term of its own is found (3.3, and without a vote being lost: 9.6). */
+/* Tells a sender with an older term the current one. A deposed leader then steps down, and a node that is
+ * alone in a higher term is discovered (3.3; without losing a vote, 9.6). */
 static void answer_old_term(trm_raft *self, const trm_raft_message *message)
 {
     trm_raft_message answer = {0};
@@ -334,7 +335,7 @@ static void answer_old_term(trm_raft *self, const trm_raft_message *message)
     raft_send(self, &answer, raft_hard_after(self));
 }
 
-/* Terms (3.3). False: the message is not to be looked at any further. */
+/* Applies the rules for terms (3.3). Returns false if the message needs no further handling. */
 static bool take_term(trm_raft *self, const trm_raft_message *message)
 {
     trm_raft_message_type type = message->type;
@@ -354,7 +355,7 @@ static bool take_term(trm_raft *self, const trm_raft_message *message)
     return true;
 }
 
-/* The sender leads in this term. TRM_EPEER: so does another. */
+/* Accepts the sender as this term's leader. TRM_EPEER: the term already has another leader. */
 static trm_status follow(trm_raft *self, const trm_raft_message *message, trm_err *err)
 {
     if (self->role == TRM_RAFT_LEADER || (self->leader != TRM_RAFT_NONE && self->leader != message->from)) {
@@ -429,7 +430,7 @@ static trm_status tick_leader(trm_raft *self, trm_err *err)
     if (self->now_ns < self->heartbeat_at_ns)
         return TRM_OK;
     self->heartbeat_at_ns = self->now_ns + self->options.heartbeat_ns;
-    /* A leader that has lost its quorum does not keep others from electing one (6.2). */
+    /* A leader that has lost its quorum steps down, so that the others can elect a new one (6.2). */
     if (!self->options.no_check_quorum && !raft_quorum_active(self)) {
         self->counts.stepped_down++;
         raft_become_follower(self, self->term, TRM_RAFT_NONE);
@@ -499,9 +500,9 @@ static void take_writes(trm_raft *self, trm_raft_update *out)
     if (out->entries_len == 0 && !self->hard_dirty)
         return;
     self->sequence = out->persist_sequence = sequence;
-    /* The commit index alone is worth no write (it is found again, figure 3.1), but goes with one.
-     * Of entries that are not durable it says nothing: when a crash tears the write, the log
-     * may still end in the tail that they were to replace. */
+    /* The commit index can be recovered (figure 3.1), so it is only written along with other changes. It must
+     * not cover entries that are not durable yet: after a torn write, the log may still end in the old tail
+     * that they were to replace. */
     uint64_t commit = self->commit < self->log.durable ? self->commit : self->log.durable;
     out->hard_changed = self->hard_dirty || commit != self->hard_commit;
     out->hard = (trm_wal_hard_state){self->term, self->vote, commit};
@@ -545,7 +546,7 @@ static void take_reads(trm_raft *self, trm_raft_update *out)
     raft_reads_finish(self);
     out->reads = self->reads_done;
     out->reads_len = self->reads_done_len;
-    self->reads_done_len = 0; /* the array stays as it is until the next event */
+    self->reads_done_len = 0; /* the array stays valid until the next event */
 }
 
 static void take_role(trm_raft *self, trm_raft_update *out)
@@ -574,7 +575,7 @@ bool trm_raft_take(trm_raft *self, trm_raft_update *out)
            out->snapshot.op != TRM_RAFT_SNAPSHOT_NOTHING || out->transfer != TRM_AGAIN || out->role_changed;
 }
 
-/* ---- What there is to see. ---- */
+/* ---- Inspection. -------------- */
 
 void trm_raft_state_get(const trm_raft *self, trm_raft_state *out)
 {

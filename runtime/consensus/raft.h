@@ -64,7 +64,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* "No node": has voted for nobody, knows no leader. */
+/* No node: no vote cast, or no leader known. */
 #define TRM_RAFT_NONE TRM_WAL_VOTE_NONE
 /* Voters and learners together. */
 #define TRM_RAFT_NODES_MAX 64u
@@ -76,13 +76,13 @@
 #define TRM_RAFT_MESSAGE_ENTRIES_MAX 1024u
 /* Data of a snapshot in a message: leaves room for the head and the membership. */
 #define TRM_RAFT_CHUNK_BYTES_MAX (TRM_RAFT_MESSAGE_BYTES_MAX - 4096u)
-/* Messages in one update. More: update.more. */
+/* Messages per update. If more are pending, update.more is set. */
 #define TRM_RAFT_UPDATE_MESSAGES_MAX 512u
-/* Reads that are not answered yet. More: TRM_AGAIN. */
+/* Unanswered reads. Beyond this, trm_raft_read returns TRM_AGAIN. */
 #define TRM_RAFT_READS_MAX 256u
-/* Append messages to a node that it has not acknowledged yet, whatever the options say. */
+/* Hard limit on unacknowledged APPENDs per node, regardless of the options. */
 #define TRM_RAFT_WINDOW_MESSAGES_MAX 256u
-/* Terms and indexes stay below, whatever is received. */
+/* Upper bound on terms and indexes, enforced on received messages too. */
 #define TRM_RAFT_INDEX_MAX (1ull << 62)
 /* The largest encoded membership; below TRM_WAL_CONFIG_BYTES_MAX. */
 #define TRM_RAFT_MEMBERS_BYTES_MAX (8u + TRM_RAFT_NODES_MAX * 11u)
@@ -91,7 +91,7 @@
 typedef trm_wal_entry trm_raft_entry;
 
 typedef enum trm_raft_entry_type {
-    TRM_RAFT_COMMAND = 1, /* the caller's: apply it */
+    TRM_RAFT_COMMAND = 1, /* the caller's command, to be applied */
     TRM_RAFT_NOOP = 2,    /* a leader begins its term with it (thesis 6.4) */
     TRM_RAFT_CONFIG = 3   /* a membership: trm_raft_members_decode */
 } trm_raft_entry_type;
@@ -103,7 +103,7 @@ typedef struct trm_raft_member {
     bool voter; /* else a learner */
 } trm_raft_member;
 
-/* In growing order of nodes, each once. */
+/* Sorted by node id, without duplicates. */
 typedef struct trm_raft_members {
     uint32_t count;
     trm_raft_member member[TRM_RAFT_NODES_MAX];
@@ -111,9 +111,9 @@ typedef struct trm_raft_members {
 
 /* NULL: not a member. */
 const trm_raft_member *trm_raft_members_find(const trm_raft_members *self, uint64_t node);
-/* Puts the node in, or gives it the other role. TRM_ELIMIT: TRM_RAFT_NODES_MAX are in. */
+/* Adds the node or changes its role. TRM_ELIMIT: there are already TRM_RAFT_NODES_MAX members. */
 trm_status trm_raft_members_set(trm_raft_members *self, uint64_t node, bool voter);
-/* No effect when it is not in. */
+/* No effect if the node is not a member. */
 void trm_raft_members_remove(trm_raft_members *self, uint64_t node);
 uint32_t trm_raft_members_voters(const trm_raft_members *self);
 /* Appends the encoded membership: the payload of a TRM_RAFT_CONFIG entry and the config
@@ -138,41 +138,42 @@ typedef enum trm_raft_message_type {
     TRM_RAFT_READ_RESULT = 11
 } trm_raft_message_type;
 
-/* Fields that a type does not name are 0 and are not sent. */
+/* Fields that a message type does not use are 0 and are not sent. */
 typedef struct trm_raft_message {
     trm_raft_message_type type;
-    bool reject;    /* the RESULTs */
-    bool force;     /* VOTE: the leader wants it so, vote although you hear from one (3.10) */
-    uint64_t group; /* of the options: who is of another one is not heard */
+    bool reject;    /* RESULT messages only */
+    bool force;     /* VOTE: a transfer, so vote despite a live leader (3.10) */
+    uint64_t group; /* options.group; other groups' messages are dropped */
     uint64_t from;
     uint64_t to;
-    uint64_t term;       /* the sender's; PRE_VOTE and its grant: the term to be */
-    uint64_t index;      /* (PRE_)VOTE: last durable entry; APPEND: the entry before; APPEND_RESULT: all up to
-                            here is as the leader's and durable, or (reject) the entry before that is not
-                            there; SNAPSHOT_RESULT: of the snapshot;
-                            READ_RESULT: the read index */
+    uint64_t term; /* the sender's; PRE_VOTE and its grant: the proposed term */
+    /* (PRE_)VOTE: last durable entry; APPEND: the preceding entry; APPEND_RESULT: last durable matching
+     * entry, or on reject the missing preceding entry; SNAPSHOT_RESULT: the snapshot's index; READ_RESULT:
+     * the read index */
+    uint64_t index;
     uint64_t log_term;   /* (PRE_)VOTE, APPEND: the term of that entry; SNAPSHOT_RESULT: of the snapshot */
-    uint64_t commit;     /* APPEND: the leader's */
+    uint64_t commit;     /* APPEND: the leader's commit index */
     uint64_t context;    /* APPEND and its result: round of heartbeats; READ and its result: the request */
-    uint64_t hint_index; /* APPEND_RESULT that rejects: the last entry here that can be the same as the */
-    uint64_t hint_term;  /* leader's, and its term (thesis 3.3, by terms) */
-    uint64_t offset;     /* SNAPSHOT: of the chunk; SNAPSHOT_RESULT: all before it is there */
-    const trm_raft_entry *entries; /* APPEND: in order, behind `index` */
+    uint64_t hint_index; /* rejecting APPEND_RESULT: last entry that may match */
+    uint64_t hint_term;  /* the term of that entry (thesis 3.3, by terms) */
+    uint64_t offset;     /* SNAPSHOT: of the chunk; SNAPSHOT_RESULT: bytes received */
+    const trm_raft_entry *entries; /* APPEND: the entries after `index`, in order */
     uint32_t entries_len;
-    trm_wal_snapshot snapshot; /* SNAPSHOT: what the chunk is of */
-    const uint8_t *data; /* SNAPSHOT: the chunk. In an update NULL: read data_len bytes at `offset` of the */
-    uint32_t data_len;   /* durable snapshot and set it; when that fails, do not send the message */
+    trm_wal_snapshot snapshot; /* SNAPSHOT: the snapshot that the chunk belongs to */
+    /* SNAPSHOT: the chunk. NULL in an update: the caller reads it at `offset` of the durable snapshot, and
+     * drops the message if that fails */
+    const uint8_t *data;
+    uint32_t data_len; /* the chunk's length, also set in an update */
 } trm_raft_message;
 
 /* Appends the encoded message. */
 void trm_raft_message_encode(const trm_raft_message *message, trm_writer *out);
-/* Decodes and checks all that one message shows by itself: checksum, bounds, entries that
- * follow `index` with terms that do not fall. *out points into `bytes` and into `room`,
- * an array of TRM_RAFT_MESSAGE_ENTRIES_MAX. TRM_ECORRUPT on anything that
- * trm_raft_message_encode does not write; TRM_EVERSION. */
+/* Decodes a message and makes all stateless checks: checksum, bounds, and that entries follow `index` with
+ * non-decreasing terms. *out points into `bytes` and into `room`, an array of TRM_RAFT_MESSAGE_ENTRIES_MAX.
+ * Returns TRM_ECORRUPT on anything that trm_raft_message_encode does not write, or TRM_EVERSION. */
 trm_status trm_raft_message_decode(trm_raft_message *out, trm_raft_entry *room, const void *bytes, size_t len,
                                    trm_err *err);
-/* "APPEND" …; "?" for a number that is none. */
+/* Returns a name such as "APPEND", or "?" for an invalid type. */
 const char *trm_raft_message_name(trm_raft_message_type type);
 
 /* ---- A node. ---- */
@@ -180,56 +181,55 @@ const char *trm_raft_message_name(trm_raft_message_type type);
 typedef struct trm_raft trm_raft;
 
 typedef enum trm_raft_role {
-    TRM_RAFT_FOLLOWER = 1, /* and learner, and who is no member */
+    TRM_RAFT_FOLLOWER = 1, /* also learners and non-members */
     TRM_RAFT_PRE_CANDIDATE = 2,
     TRM_RAFT_CANDIDATE = 3,
     TRM_RAFT_LEADER = 4
 } trm_raft_role;
 
-/* 0 in a number stands for the default behind it. */
+/* In a numeric field, 0 selects the default that its comment begins with. */
 typedef struct trm_raft_options {
     uint64_t node;
-    uint64_t group;               /* such as an epoch: messages of others are dropped */
-    uint64_t seed;                /* for the election timeouts; another for each node and each life */
+    uint64_t group;               /* such as an epoch; other groups' messages are dropped */
+    uint64_t seed;                /* for election timeouts; must differ per node and restart */
     uint64_t election_ns;         /* 1 s. An election timeout is drawn from [election_ns, 2 * election_ns) */
     uint64_t heartbeat_ns;        /* election_ns / 10. At most election_ns / 2 */
-    bool no_pre_vote;             /* leave pre-vote out (thesis 9.6): for tests */
-    bool no_check_quorum;         /* leave check-quorum (6.2) and stickiness (4.2.3) out: for tests */
+    bool no_pre_vote;             /* for tests: disables pre-vote (thesis 9.6) */
+    bool no_check_quorum;         /* for tests: disables check-quorum (6.2), stickiness (4.2.3) */
     uint32_t voters_wanted;       /* 0: the leader changes the membership only when asked */
     uint32_t window_messages;     /* 64. APPENDs in flight to a node, at most TRM_RAFT_WINDOW_MESSAGES_MAX */
-    size_t window_bytes;          /* 1 MiB. Payload in flight to a node; one message always may be */
-    size_t append_bytes_max;      /* 64 KiB. Payload of an APPEND; one entry always may be */
-    size_t chunk_bytes;           /* 128 KiB. Of a snapshot, at most TRM_RAFT_CHUNK_BYTES_MAX */
-    size_t uncommitted_bytes_max; /* 16 MiB. Proposed and not committed; one entry always may be */
-    size_t log_bytes_max;         /* 256 MiB. Of entries in memory; above it nothing is taken until a
-                                     snapshot lets the log forget */
-    uint64_t keep_entries;        /* 4096. Entries that a snapshot covers and that stay in memory for
-                                     followers that are a little behind; never over log_bytes_max / 4 */
+    size_t window_bytes;          /* 1 MiB. Payload in flight per node; one message always fits */
+    size_t append_bytes_max;      /* 64 KiB. Payload per APPEND; one entry always fits */
+    size_t chunk_bytes;           /* 128 KiB. Per snapshot chunk, at most TRM_RAFT_CHUNK_BYTES_MAX */
+    size_t uncommitted_bytes_max; /* 16 MiB. Proposed but uncommitted; one entry always fits */
+    /* 256 MiB. Entries in memory; beyond it the log refuses new ones until a snapshot compacts it */
+    size_t log_bytes_max;
+    /* 4096. Entries kept in memory after compaction, for lagging followers; at most log_bytes_max / 4 */
+    uint64_t keep_entries;
 } trm_raft_options;
 
-/* What the write-ahead log held when it was opened; borrowed. */
+/* The contents of the write-ahead log when it was opened; borrowed. */
 typedef struct trm_raft_boot {
     trm_wal_hard_state hard;
     trm_wal_snapshot snapshot; /* index 0: none */
-    /* The membership that the log began with, for a node whose log has no snapshot; the same
-     * on all first voters, whenever they start. Empty for a learner to be. NULL: empty. */
+    /* The initial membership, used if the log has no snapshot. It must be the same on all initial voters,
+     * whenever they start. Empty or NULL for a future learner. */
     const trm_raft_members *first_members;
-    const trm_raft_entry *entries; /* behind the snapshot, in order */
+    const trm_raft_entry *entries; /* the entries after the snapshot, in order */
     size_t entries_len;
 } trm_raft_boot;
 
-/* A log of nothing, for boot. */
+/* Initialises the boot state of an empty log. */
 static inline void trm_raft_boot_init(trm_raft_boot *self)
 {
     memset(self, 0, sizeof *self);
     self->hard.vote = TRM_RAFT_NONE;
 }
 
-/* Makes a follower that waits a whole election timeout. Copies all that it is given. The
- * state machine has been restored from boot->snapshot; entries behind it are yielded by
- * `apply` when they are committed, those that are known to be at the first take.
- * TRM_ECORRUPT: the boot state contradicts itself (a gap, terms that fall, a membership
- * that cannot be read). TRM_ENOMEM. */
+/* Creates a follower that first waits a full election timeout. Copies its arguments. The caller must have
+ * restored the state machine from boot->snapshot. `apply` yields later entries as they commit; the first take
+ * yields those already known to be committed. Errors: TRM_ECORRUPT for an inconsistent boot state (a gap,
+ * decreasing terms, an unreadable membership), TRM_ENOMEM. */
 trm_status trm_raft_create(trm_raft **out, const trm_raft_options *options, const trm_raft_boot *boot,
                            uint64_t now_ns, trm_err *err);
 /* NULL is allowed. */
@@ -237,29 +237,29 @@ void trm_raft_destroy(trm_raft *self);
 
 /* ---- Events. ---- */
 
-/* Time has passed. Call it at trm_raft_wake_ns or later, when all messages that have
- * arrived have been received. TRM_ENOMEM: will be tried again at the next tick. */
+/* Advances the time. Call it at or after trm_raft_wake_ns, once all pending messages have been passed to
+ * trm_raft_receive. After TRM_ENOMEM, the next tick retries. */
 trm_status trm_raft_tick(trm_raft *self, uint64_t now_ns, trm_err *err);
 /* When the next tick is due. */
 uint64_t trm_raft_wake_ns(const trm_raft *self);
 
-/* Calls an election now, without waiting for a timeout: of the first voter of a new group, say.
- * No effect on who may not be elected, or leads. TRM_ENOMEM. */
+/* Starts an election without waiting for a timeout, for example on the first voter of a new group. No effect
+ * on a leader or an ineligible node. Errors: TRM_ENOMEM. */
 trm_status trm_raft_campaign(trm_raft *self, uint64_t now_ns, trm_err *err);
 
-/* A message has arrived. What is not for this node and group, stale, or from who must not
- * send it, is dropped and counted (TRM_OK). TRM_ENOMEM; TRM_EPEER: it contradicts what
- * Raft guarantees (another entry in a committed place, two leaders in a term); dropped:
- * some node has lost what it had acknowledged, or is not of this program. */
+/* Handles a message. Drops and counts one that is stale, for another node or group, or from an invalid
+ * sender, and returns TRM_OK. Drops one that violates Raft's guarantees (a conflict with a committed entry,
+ * two leaders in a term) and returns TRM_EPEER: some node has lost acknowledged data, or runs another
+ * program. May also return TRM_ENOMEM. */
 trm_status trm_raft_receive(trm_raft *self, const trm_raft_message *message, uint64_t now_ns, trm_err *err);
 
-/* Appends a command to the leader's log, and sets *index and *term. It is decided when
- * `apply` yields that index with that term; when it yields the index with another
- * term, or another leader is known, it may be lost. Cheap: what is proposed between two takes
- * goes out together.
- * TRM_EFENCED: does not lead (see the state's leader). TRM_AGAIN: uncommitted_bytes_max or
- * log_bytes_max is reached, or leadership is being transferred. TRM_ENOSPACE: the disk
- * is full. TRM_ELIMIT: over TRM_RAFT_ENTRY_BYTES_MAX. TRM_ENOMEM. */
+/* Appends a command to the leader's log, and sets *index and *term. The command is committed when `apply`
+ * yields that index with that term. It may be lost if the index comes with another term, or if the leader
+ * changes. Cheap: proposals between two takes are batched.
+ *
+ * TRM_EFENCED: not the leader (see trm_raft_state.leader). TRM_AGAIN: uncommitted_bytes_max or log_bytes_max
+ * is reached, or leadership is being transferred. TRM_ENOSPACE: the disk is full. TRM_ELIMIT: over
+ * TRM_RAFT_ENTRY_BYTES_MAX. TRM_ENOMEM. */
 trm_status trm_raft_propose(trm_raft *self, const void *command, size_t len, uint64_t *index, uint64_t *term,
                             trm_err *err);
 
@@ -270,66 +270,63 @@ typedef enum trm_raft_change {
     TRM_RAFT_REMOVE = 4   /* a voter, a learner, the leader itself */
 } trm_raft_change;
 
-/* Appends a membership change to the leader's log. Sets *index.
- * TRM_EFENCED: does not lead. TRM_AGAIN: a change is not committed yet, no entry of this
- * term is (the correction of July 2015 to thesis 4.1), the learner has not caught up,
- * leadership is being transferred, or as for propose. TRM_EPEER: the
- * change makes no sense for that node (it is in already, is not in, is the last voter).
- * TRM_ELIMIT: TRM_RAFT_NODES_MAX. TRM_ENOSPACE, TRM_ENOMEM. */
+/* Appends a membership change to the leader's log and sets *index.
+ *
+ * TRM_EFENCED: not the leader. TRM_AGAIN: an earlier change is uncommitted, no entry of this term is
+ * committed (the July 2015 correction to thesis 4.1), the learner has not caught up, leadership is being
+ * transferred, or as for propose. TRM_EPEER: invalid for that node (already a member, not a member, or the
+ * last voter). TRM_ELIMIT: over TRM_RAFT_NODES_MAX. TRM_ENOSPACE, TRM_ENOMEM. */
 trm_status trm_raft_change_members(trm_raft *self, trm_raft_change change, uint64_t node, uint64_t *index,
                                    trm_err *err);
 
-/* What the caller knows of a node: whether it lives, and which learners to promote first
- * (the highest; such as those on hosts without a voter). Used to choose replacements, and
- * to call an election at once when the leader is known dead; never for safety. Nodes
- * are taken as living until something else is said. Hints for more nodes than
- * 4 * TRM_RAFT_NODES_MAX are forgotten, oldest first. */
+/* Tells Raft whether a node is alive, and its preference for promotion (highest first; for example, learners
+ * on hosts without a voter). Raft uses hints to choose replacements and to start an election at once when the
+ * leader is dead, never for safety. Nodes without a hint count as alive. Beyond 4 * TRM_RAFT_NODES_MAX nodes,
+ * it drops the oldest hints. */
 void trm_raft_node_hint(trm_raft *self, uint64_t node, bool alive, uint32_t preference, uint64_t now_ns);
 
-/* Asks for a linearizable read (thesis 6.4, ReadIndex). update.reads yields `id` with
- * TRM_OK when the state machine, with all of the same update's `apply`, has at least what
- * was committed at this moment; or with TRM_EFENCED (the leader changed) or TRM_ETIMEOUT
- * (two election timeouts have passed): then ask again. Each call is answered once, also
- * when ids are the same. A follower asks its leader.
- * TRM_EFENCED: no leader is known. TRM_AGAIN: TRM_RAFT_READS_MAX wait. */
+/* Requests a linearizable read (thesis 6.4, ReadIndex). update.reads yields `id` with TRM_OK once the state
+ * machine, after that update's `apply`, includes everything committed before this call. If it yields
+ * TRM_EFENCED (the leader changed) or TRM_ETIMEOUT (after two election timeouts), retry. Each call gets one
+ * answer, even with duplicate ids. A follower asks its leader.
+ *
+ * Returns TRM_EFENCED if no leader is known, or TRM_AGAIN if TRM_RAFT_READS_MAX reads are pending. */
 trm_status trm_raft_read(trm_raft *self, uint64_t id, uint64_t now_ns, trm_err *err);
 
-/* Hands leadership to a voter (thesis 3.10): brings it up to date, then has it call an
- * election. Proposals are refused with TRM_AGAIN until it is over; update.transfer tells
- * how. A second call replaces the first. No effect when `node` leads.
- * TRM_EFENCED: does not lead. TRM_EPEER: not a voter. */
+/* Transfers leadership to a voter (thesis 3.10): brings it up to date, then tells it to start an election.
+ * Meanwhile proposals fail with TRM_AGAIN; update.transfer reports the outcome. A second call replaces the
+ * first. No effect if `node` is the leader. TRM_EFENCED: this node is not the leader. TRM_EPEER: `node` is
+ * not a voter. */
 trm_status trm_raft_transfer(trm_raft *self, uint64_t node, uint64_t now_ns, trm_err *err);
 
-/* All that updates up to this persist_sequence said is durable. */
+/* Reports that all updates up to this persist_sequence are durable. */
 void trm_raft_persisted(trm_raft *self, uint64_t sequence);
-/* The disk is full (what could not be written is kept by the caller and tried again), or
- * has room again. Proposals are refused meanwhile. */
+/* Reports that the disk is full, or has space again. While it is full, Raft refuses proposals, and the caller
+ * keeps and retries its failed writes. */
 void trm_raft_disk_full(trm_raft *self, bool full);
 
 /* ---- Snapshots (thesis, chapter 5). ---- */
 
-/* What a snapshot of the state machine as it is after the last take covers: index, term and
- * membership. out->config is borrowed until the next call of this function. */
+/* Gets the index, term and membership for a snapshot of the state machine as of the last take. out->config is
+ * borrowed until the next call of this function. */
 void trm_raft_snapshot_describe(trm_raft *self, trm_wal_snapshot *out);
-/* The snapshot described by *meta is durable (its data_bytes set, config ignored): the log
- * forgets what it covers but for keep_entries. An index that is not above the last one is
- * ignored. While trm_raft_state.sending_snapshot, a new snapshot makes transfers begin
- * again: hold it back for some time. */
+/* Reports that the snapshot *meta is durable (data_bytes must be set; config is ignored). The log drops the
+ * entries it covers, except for keep_entries. No effect unless the index is above the last snapshot's. A new
+ * snapshot restarts transfers, so delay it for a while if trm_raft_state.sending_snapshot is set. */
 void trm_raft_snapshot_saved(trm_raft *self, const trm_wal_snapshot *meta);
-/* The end of what update.snapshot.install began. TRM_OK: the
- * snapshot is durable, the state machine has been restored from it. Anything else: it
- * was not; everything is as before, the leader will send it again. */
+/* Reports the outcome of update.snapshot.install. TRM_OK: the snapshot is durable and the state machine is
+ * restored from it. Any other status: nothing has changed, and the leader will send the snapshot again. */
 void trm_raft_snapshot_installed(trm_raft *self, trm_status status);
 
-/* ---- What is to be done. ---- */
+/* ---- Updates. --------------- */
 
 typedef enum trm_raft_snapshot_op {
     TRM_RAFT_SNAPSHOT_NOTHING = 0,
-    TRM_RAFT_SNAPSHOT_BEGIN = 1, /* drop what was begun (also one of this node's own making), begin
-                                    `meta`, then write the chunk */
-    TRM_RAFT_SNAPSHOT_WRITE = 2, /* write the chunk behind the last */
-    TRM_RAFT_SNAPSHOT_ABORT = 3  /* drop what was begun by BEGIN; what it covers has come as entries, maybe
-                                    with nobody left to send the rest */
+    TRM_RAFT_SNAPSHOT_BEGIN =
+        1, /* discard any partial snapshot (even this node's own), begin `meta`, then write the chunk */
+    TRM_RAFT_SNAPSHOT_WRITE = 2, /* append the chunk */
+    /* discard the snapshot from BEGIN: its contents arrived as entries, and the rest may never come */
+    TRM_RAFT_SNAPSHOT_ABORT = 3
 } trm_raft_snapshot_op;
 
 /* A chunk that has arrived. */
@@ -339,9 +336,10 @@ typedef struct trm_raft_snapshot_work {
     uint64_t offset;
     const uint8_t *data; /* points into the message that was received last */
     size_t data_len;
-    bool install; /* it is whole: after the write, and after all entries of earlier updates have been
-                     written, make it durable, restore the state machine from it, and call
-                     trm_raft_snapshot_installed. Until then `apply` yields nothing */
+    /* the snapshot is complete. After writing this chunk and all entries of earlier updates, make it durable,
+     * restore the state machine from it, and call trm_raft_snapshot_installed. Until then `apply` yields
+     * nothing */
+    bool install;
 } trm_raft_snapshot_work;
 
 typedef struct trm_raft_read_done {
@@ -350,47 +348,47 @@ typedef struct trm_raft_read_done {
 } trm_raft_read_done;
 
 typedef struct trm_raft_update {
-    /* To persist; 0: nothing. Grows by one with every update that has something. */
+    /* 0 if there is nothing to persist. Otherwise one more than in the last update that had something. */
     uint64_t persist_sequence;
     bool hard_changed; /* `hard` is to be persisted, before the entries */
     trm_wal_hard_state hard;
-    /* In order. The first may be at an index that is there: it voids what is at it and
-     * behind. (Nothing is ever truncated without an entry that takes the place.) */
+    /* Entries to persist, in order. If the first one's index already exists, it replaces the log from that
+     * index on. The log is never truncated without a replacement entry. */
     const trm_raft_entry *entries;
     size_t entries_len;
     /* Each may be sent at once. */
     const trm_raft_message *messages;
     size_t messages_len;
-    /* Committed and durable here, in order, each once in a life; all types, of which the
-     * caller's are TRM_RAFT_COMMAND. They are taken as applied. */
+    /* Entries that are committed and locally durable, in order, each once per trm_raft instance. All types
+     * appear; the caller's are TRM_RAFT_COMMAND. Raft now considers them applied. */
     const trm_raft_entry *apply;
     size_t apply_len;
     const trm_raft_read_done *reads; /* to be answered after `apply` */
     size_t reads_len;
     trm_raft_snapshot_work snapshot;
-    /* A transfer that was asked for here has ended. TRM_OK: another leads or this node has stepped
-     * down; TRM_ETIMEOUT: the time of an election has passed, this node goes on leading; TRM_EPEER: its
-     * target is no voter any more. TRM_AGAIN: none has ended. */
+    /* The outcome of a leadership transfer requested here. TRM_OK: another node leads, or this one has
+     * stepped down. TRM_ETIMEOUT: an election timeout has passed, and this node still leads. TRM_EPEER: the
+     * target is no longer a voter. TRM_AGAIN: no transfer has ended. */
     trm_status transfer;
-    bool role_changed; /* role, leader or term are not those of the last update: see trm_raft_state_get */
+    bool role_changed; /* role, leader or term changed: see trm_raft_state_get */
     bool more;         /* call trm_raft_take again before the next event */
 } trm_raft_update;
 
-/* Takes what the events since the last take have made necessary. False: nothing. Must be
- * called after each receive of a SNAPSHOT before the message's bytes go. */
+/* Gets the work caused by events since the last take; returns false if there is none. After each received
+ * SNAPSHOT, call it before releasing the message's bytes. */
 bool trm_raft_take(trm_raft *self, trm_raft_update *out);
 
-/* ---- What there is to see. ---- */
+/* ---- Inspection. -------------- */
 
 typedef struct trm_raft_counts {
     uint64_t elections; /* begun here, pre-votes not counted */
     uint64_t elections_won;
-    uint64_t stepped_down;     /* for want of a quorum */
-    uint64_t messages_dropped; /* foreign, stale or nonsense */
+    uint64_t stepped_down;     /* after losing the quorum */
+    uint64_t messages_dropped; /* foreign, stale or invalid */
     uint64_t messages_refused; /* TRM_EPEER */
-    uint64_t results_lost;     /* answers for which there was no room while the disk was slow */
+    uint64_t results_lost;     /* replies dropped for lack of room while the disk was slow */
     uint64_t appends_rejected; /* by followers of this leader */
-    uint64_t snapshots_sent;   /* whole */
+    uint64_t snapshots_sent;   /* completed transfers */
     uint64_t snapshots_installed;
     uint64_t changes; /* of the membership, begun here */
 } trm_raft_counts;
@@ -405,11 +403,11 @@ typedef struct trm_raft_state {
     uint64_t applied;
     uint64_t first; /* in memory; first == last + 1: none */
     uint64_t last;
-    uint64_t durable;        /* of the entries up to last */
+    uint64_t durable;        /* highest durable index, at most `last` */
     uint64_t snapshot_index; /* of the newest durable snapshot */
     size_t log_bytes;
     size_t uncommitted_bytes; /* leader */
-    uint64_t transfer_to;     /* TRM_RAFT_NONE: no transfer is on the way */
+    uint64_t transfer_to;     /* TRM_RAFT_NONE: no transfer in progress */
     bool term_committed;      /* leader: an entry of its term is committed; it may change members */
     bool change_pending;      /* the newest membership is not committed yet */
     bool sending_snapshot;    /* leader */
@@ -421,23 +419,24 @@ void trm_raft_state_get(const trm_raft *self, trm_raft_state *out);
 /* The newest membership in the log, committed or not: the one in effect (thesis 4.1).
  * Valid until the next event. */
 const trm_raft_members *trm_raft_members_now(const trm_raft *self);
-/* The entry at first <= index <= last, until the next event; false: not in memory. */
+/* Gets the entry at `index` (first <= index <= last), valid until the next event. Returns false if it is not
+ * in memory. */
 bool trm_raft_entry_at(const trm_raft *self, uint64_t index, trm_raft_entry *out);
 
 typedef enum trm_raft_peer_mode {
-    TRM_RAFT_PROBE = 1,     /* one message at a time, until the place is found */
-    TRM_RAFT_REPLICATE = 2, /* a window of messages ahead of the answers */
+    TRM_RAFT_PROBE = 1,     /* one message at a time, until the logs match */
+    TRM_RAFT_REPLICATE = 2, /* pipelines a window of messages */
     TRM_RAFT_SEND_SNAPSHOT = 3
 } trm_raft_peer_mode;
 
-/* What the leader knows of another member. */
+/* The leader's view of another member. */
 typedef struct trm_raft_peer {
     uint64_t node;
     bool voter;
     bool alive;  /* as hinted */
     bool active; /* has answered within the last election timeout */
     trm_raft_peer_mode mode;
-    uint64_t match; /* durable there up to here */
+    uint64_t match; /* highest index known to be durable on the peer */
     uint64_t next;
     uint32_t window_messages; /* in flight */
     size_t window_bytes;
@@ -445,7 +444,7 @@ typedef struct trm_raft_peer {
     bool caught_up;           /* a learner that may be promoted */
 } trm_raft_peer;
 
-/* False: does not lead, or `node` is this node or no member. */
+/* Returns false if this node is not the leader, or if `node` is this node or not a member. */
 bool trm_raft_peer_get(const trm_raft *self, uint64_t node, trm_raft_peer *out);
 
 const char *trm_raft_role_name(trm_raft_role role);

@@ -8,7 +8,7 @@
 
 #define MEMBERS_VERSION 1u
 
-/* ---- The set. ---- */
+/* ---- The member set. ---- */
 
 const trm_raft_member *trm_raft_members_find(const trm_raft_members *self, uint64_t node)
 {
@@ -117,7 +117,7 @@ void raft_members_at(const trm_raft *self, uint64_t index, trm_raft_members *out
         return;
     }
     trm_status status = trm_raft_members_decode(out, entry->payload, entry->len, NULL);
-    assert(status == TRM_OK); /* it was looked at before it was taken into the log */
+    assert(status == TRM_OK); /* validated before it entered the log */
     (void)status;
 }
 
@@ -139,9 +139,8 @@ void raft_members_refresh(trm_raft *self, uint64_t from)
         raft_peers_follow_members(self);
 }
 
-/* A leader that is no voter any more leads until the change is committed, without counting
- * itself, and then steps down (4.2.2). So that nobody must wait for a timeout it has the
- * voter that is furthest call the election. */
+/* A leader that is no longer a voter leads, without counting itself, until the change is committed, and then
+ * steps down (4.2.2). To avoid an election timeout, it tells the most up-to-date voter to campaign. */
 void raft_members_committed(trm_raft *self)
 {
     if (self->members_index > self->commit || raft_is_voter(self, self->options.node))
@@ -169,9 +168,9 @@ static trm_status refuse_now(const trm_raft *self, trm_err *err)
         return trm_err_set(err, TRM_ENOSPACE, "the replicated log's disk is full");
     if (self->transfer_to != TRM_RAFT_NONE)
         return trm_err_set(err, TRM_AGAIN, "leadership is being handed over");
-    /* Thesis 4.1 as corrected in July 2015 (raft-dev, "bug in single-server membership
-     * changes"): not before an entry of this term is committed, or two leaders' changes
-     * might have quorums that do not meet. */
+    /* Thesis 4.1 as corrected in July 2015 (raft-dev, "bug in single-server membership changes"): allow no
+     * change until an entry of this term is committed. Otherwise two leaders' changes might have disjoint
+     * quorums. */
     if (self->commit < self->term_start)
         return trm_err_set(err, TRM_AGAIN, "no entry of this term is committed yet");
     if (self->members_index > self->commit)
@@ -236,7 +235,7 @@ trm_status trm_raft_change_members(trm_raft *self, trm_raft_change change, uint6
     return status;
 }
 
-/* ---- Replacing the dead. ---- */
+/* ---- Replacing dead members. ---- */
 
 static bool answers(const trm_raft *self, uint64_t node)
 {
@@ -246,7 +245,7 @@ static bool answers(const trm_raft *self, uint64_t node)
     return peer && raft_believed_alive(self, node) && raft_peer_active(self, peer);
 }
 
-/* Whether those voters that answer are a majority: else the change might not commit. */
+/* Whether a majority of the voters in `members` responds. If not, the change might never commit. */
 static bool can_commit(const trm_raft *self, const trm_raft_members *members)
 {
     uint32_t alive = 0;

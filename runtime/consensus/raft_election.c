@@ -3,20 +3,22 @@
 
 #include <assert.h>
 
-/* The place of a member, for the bits of votes. */
+/* A node's bit in the vote masks; 0 if it is not a voter. */
 static uint64_t bit_of(const trm_raft *self, uint64_t node)
 {
     const trm_raft_member *member = trm_raft_members_find(&self->members, node);
     return member && member->voter ? 1ull << (member - self->members.member) : 0;
 }
 
-/* Only voters call elections (4.2.1), and not while the log is being replaced. Two others do,
- * and their own vote does not count. One that was a voter in the membership before, until the
- * change is committed: it may be the only one whose log wins, and the others cannot do without
- * it (4.2.2, figure 4.6). And one that must refuse a candidate which takes it for a voter, by an
- * entry that is not committed: it has later entries, of a leader that knew nothing of that one. If
- * that leader is dead the candidate may not win without it, nor the other voters against the
- * candidate. */
+/* Only voters campaign (4.2.1), and not while installing a snapshot. In two cases a non-voter campaigns too,
+ * without counting its own vote.
+ *
+ * First, it was a voter in the previous membership, and the change is not committed yet. Its log may be the
+ * only one that can win (4.2.2, figure 4.6).
+ *
+ * Second, it had to reject a candidate that counts it as a voter because of an uncommitted entry. This node
+ * has newer entries, from a leader that never saw that entry. If that leader is dead, the candidate may be
+ * unable to win without this node, and the other voters unable to win without the candidate. */
 bool raft_may_campaign(const trm_raft *self)
 {
     if (self->installing)
@@ -31,8 +33,7 @@ bool raft_may_campaign(const trm_raft *self)
     return member && member->voter;
 }
 
-/* What this node can vouch for: what is durable. An entry that a crash may still take away
- * must not win a vote. */
+/* Elections compare only durable entries: an entry that a crash could still lose must not win a vote. */
 static void last_durable(const trm_raft *self, uint64_t *index, uint64_t *term)
 {
     *index = self->log.durable;
@@ -72,8 +73,8 @@ static void begin(trm_raft *self, trm_raft_role role)
     raft_reset_election_timer(self);
 }
 
-/* Candidates (3.4): a new term, a vote for itself; the vote is durable before anybody is
- * asked, and counts when it is. */
+/* Starts a new term and votes for this node (3.4). The vote counts, and the requests are sent, only once the
+ * vote is durable. */
 static void become_candidate(trm_raft *self)
 {
     raft_set_hard(self, self->term + 1, self->options.node);
@@ -95,8 +96,8 @@ static void become_pre_candidate(trm_raft *self)
     ask_for_votes(self, TRM_RAFT_PRE_VOTE, self->term + 1);
 }
 
-/* A leader begins with an entry of its own term: older ones are committed only with it
- * (3.6.2), and reads and membership changes wait for it. The room was reserved. */
+/* A new leader first appends an entry of its own term. Older entries commit only together with that entry
+ * (3.6.2), and reads and membership changes wait for it. Its slot is already reserved. */
 static void become_leader(trm_raft *self)
 {
     self->role = TRM_RAFT_LEADER;
@@ -144,8 +145,8 @@ void raft_own_vote_is_durable(trm_raft *self)
         become_leader(self);
 }
 
-/* 4.2.3: who has heard from a leader within the minimum election timeout keeps it. A leader
- * that has lost its quorum has stepped down, so one that leads has one. */
+/* 4.2.3: a node that has heard from a leader within the minimum election timeout stays with that leader. A
+ * leader is always sticky, because it steps down when it loses its quorum. */
 bool raft_is_sticky(const trm_raft *self)
 {
     if (self->options.no_check_quorum)
@@ -164,9 +165,9 @@ static bool is_up_to_date(const trm_raft *self, const trm_raft_message *message)
     return message->log_term > term || (message->log_term == term && message->index >= index);
 }
 
-/* Of nodes that ask at the same time one goes first, the same for all: where every voter that lives
- * is needed, two candidates of a term are none. Nobody is refused for it: the other may never hear
- * of who goes first. */
+/* Breaks the tie between simultaneous pre-candidates, in the same way on every node: if all live voters are
+ * needed for a quorum, two candidates in one term both lose. The tie-break never rejects a pre-vote, because
+ * its loser may never hear from its winner. */
 static bool goes_first(const trm_raft *self, const trm_raft_message *message)
 {
     uint64_t index, term;
@@ -174,8 +175,9 @@ static bool goes_first(const trm_raft *self, const trm_raft_message *message)
     return message->log_term > term || message->index > index || message->from < self->options.node;
 }
 
-/* A pre-vote that is granted is given the time to become a vote (9.6 leaves it open), once: who asks
- * again may be one that hears no answer, and must not keep others waiting. */
+/* After granting a pre-vote, gives the sender time to start the real election (9.6 leaves this open). Only
+ * once per sender: a node that asks again may be unable to receive replies, and must not keep delaying the
+ * others. */
 static void make_way(trm_raft *self, const trm_raft_message *message)
 {
     uint64_t bit = bit_of(self, message->from);
@@ -186,9 +188,9 @@ static void make_way(trm_raft *self, const trm_raft_message *message)
     self->waited_for |= bit;
 }
 
-/* RequestVote, figure 3.1; its pre-vote, 9.6. Who asks is answered, whatever this node
- * believes of its own membership: one that was promoted must vote before it has learnt of
- * it, and learners are not asked (4.1). */
+/* Handles RequestVote (figure 3.1) and its pre-vote (9.6). This node replies even if it thinks that it is not
+ * a voter: a promoted node must vote before it learns of its promotion, and candidates do not ask learners
+ * (4.1). */
 void raft_on_vote(trm_raft *self, const trm_raft_message *message)
 {
     bool pre = message->type == TRM_RAFT_PRE_VOTE;

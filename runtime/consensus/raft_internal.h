@@ -17,10 +17,10 @@
 #include "runtime/consensus/raft.h"
 #include "runtime/consensus/raft_log.h"
 
-/* Small messages that wait for a take, or for the disk. */
+/* Limit on small messages that wait for trm_raft_take or for a disk write. */
 #define RAFT_PENDING_MAX 256u
-#define RAFT_HURRIES_MAX 8u /* elections in a row that wait for a part of a timeout only: … */
-#define RAFT_HURRY_PART 4u  /* … for a fourth */
+#define RAFT_HURRIES_MAX 8u /* consecutive elections with a shortened timeout */
+#define RAFT_HURRY_PART 4u  /* divisor of the shortened timeout */
 #define RAFT_HINTS_MAX (4u * TRM_RAFT_NODES_MAX)
 /* Chunks of a snapshot in flight. */
 #define RAFT_CHUNKS_AHEAD 4u
@@ -45,8 +45,8 @@ typedef struct raft_peer {
     trm_raft_peer_mode mode;
     uint64_t match;
     uint64_t next;
-    uint64_t heard_ns; /* last answer in this term; the begin of it counts as one */
-    uint64_t round;    /* the newest round of heartbeats that it has answered */
+    uint64_t heard_ns; /* last reply in this term; initially the creation time */
+    uint64_t round;    /* newest heartbeat round that the peer has answered */
     uint64_t commit_told;
     bool probe_sent; /* TRM_RAFT_PROBE: wait for the answer */
     bool heartbeat_due;
@@ -54,12 +54,12 @@ typedef struct raft_peer {
     uint32_t window_head;
     uint32_t window_len;
     size_t window_bytes;
-    uint64_t snapshot_index; /* TRM_RAFT_SEND_SNAPSHOT: of the one being sent */
+    uint64_t snapshot_index; /* TRM_RAFT_SEND_SNAPSHOT: the snapshot being sent */
     uint64_t snapshot_acked;
     uint64_t snapshot_next; /* offset of the next chunk */
     bool snapshot_all_sent;
     uint64_t snapshot_moved_ns;
-    uint64_t snapshot_resume_ns; /* nothing before */
+    uint64_t snapshot_resume_ns; /* send no chunk before this time */
 } raft_peer;
 
 typedef struct raft_hint {
@@ -70,15 +70,15 @@ typedef struct raft_hint {
 
 typedef struct raft_read {
     uint64_t id;
-    uint64_t from;    /* who asked; this node: a read of its own */
-    uint64_t context; /* of the asker's message; on a follower: of its own to the leader */
-    uint64_t round;   /* leader: that must be answered by a quorum; 0: not begun */
-    uint64_t index;   /* once it is known; 0: not yet */
+    uint64_t from;    /* requesting node; this node for a local read */
+    uint64_t context; /* from the request; follower: from its READ to the leader */
+    uint64_t round;   /* leader: round that a quorum must answer; 0: not begun */
+    uint64_t index;   /* read index; 0: not known yet */
     uint64_t deadline_ns;
     bool confirmed;
 } raft_read;
 
-/* A snapshot that arrives. */
+/* A snapshot being received. */
 typedef struct raft_incoming {
     bool active;
     uint64_t from;
@@ -94,18 +94,18 @@ struct trm_raft {
     uint64_t random;
     uint64_t now_ns;
 
-    /* Hard state and what has become of it. */
+    /* Hard state, and how much of it is persisted. */
     uint64_t term;
     uint64_t vote;
-    bool hard_dirty;        /* term and vote are not handed out yet */
+    bool hard_dirty;        /* term and vote are not in an update yet */
     uint64_t hard_sequence; /* the write that makes them durable */
-    uint64_t hard_commit;   /* as handed out */
-    uint64_t sequence;      /* of the last update that had something to persist */
+    uint64_t hard_commit;   /* commit index last handed out for writing */
+    uint64_t sequence;      /* number of the last update with data to persist */
     uint64_t persisted;
 
     trm_raft_role role;
     uint64_t leader;
-    trm_raft_role role_told; /* in the last update */
+    trm_raft_role role_told; /* as reported in the last update */
     uint64_t leader_told;
     uint64_t term_told;
 
@@ -115,8 +115,8 @@ struct trm_raft {
     bool disk_full;
 
     trm_raft_members base_members; /* at log.base_index */
-    trm_raft_members members;      /* the newest */
-    uint64_t members_index;        /* of its entry */
+    trm_raft_members members;      /* the newest membership in the log */
+    uint64_t members_index;        /* log index of `members` */
 
     trm_wal_snapshot snapshot; /* the newest durable one; config points to snapshot_config */
     uint8_t snapshot_config[TRM_RAFT_MEMBERS_BYTES_MAX];
@@ -124,16 +124,17 @@ struct trm_raft {
 
     /* Follower, candidate. */
     uint64_t election_at_ns;
-    uint64_t waited_for; /* members whose pre-vote was given time, since a leader or a term came */
-    uint32_t hurries;    /* elections that need not wait long for the next: the leader is known to be dead */
-    uint64_t heard_ns;   /* from a leader; RAFT_NEVER: not */
-    uint64_t verified;   /* the log is as the leader's up to here (in this term) */
-    uint64_t acked;      /* told the leader of */
+    uint64_t waited_for; /* bits: pre-candidates waited for since the last leader or term */
+    uint32_t hurries;    /* shortened timeouts left after the leader's known death */
+    uint64_t heard_ns;   /* last message from a leader; RAFT_NEVER: none */
+    uint64_t verified;   /* the log matches this term's leader up to here */
+    uint64_t acked;      /* last index acknowledged to the leader */
     bool ack_due;
     uint64_t ack_context;
-    bool counted_on; /* since a leader was heard: a candidate with an older log takes this node for a voter */
+    /* a candidate with an older log counts this node as a voter; a leader's message clears it */
+    bool counted_on;
     bool own_vote_counted;
-    uint64_t granted; /* bits: members by place */
+    uint64_t granted; /* one bit per position in `members` */
     uint64_t refused;
     bool campaign_forced;
     raft_incoming incoming;
@@ -147,11 +148,11 @@ struct trm_raft {
     raft_peer peers[TRM_RAFT_NODES_MAX];
     uint32_t peers_len;
     raft_flight *flights;
-    uint64_t round; /* of heartbeats, for reads */
+    uint64_t round; /* current heartbeat round, for reads */
     uint64_t transfer_to;
     uint64_t transfer_until_ns;
-    bool transfer_asked;       /* TIMEOUT_NOW is sent */
-    trm_status transfer_ended; /* TRM_AGAIN: not */
+    bool transfer_asked;       /* TIMEOUT_NOW has been sent */
+    trm_status transfer_ended; /* result of the transfer; TRM_AGAIN: none yet */
 
     raft_read reads[TRM_RAFT_READS_MAX];
     uint32_t reads_len;
@@ -175,17 +176,17 @@ struct trm_raft {
 /* Begins a later term, without a vote; or, in the same term, gives up a candidacy or
  * leadership. */
 void raft_become_follower(trm_raft *self, uint64_t term, uint64_t leader);
-/* Term and vote as they will be; durable before anything that depends on them leaves. */
+/* Sets term and vote. Messages that depend on them are held until they are durable. */
 void raft_set_hard(trm_raft *self, uint64_t term, uint64_t vote);
-/* The write after which term and vote are durable; 0: they are. */
+/* Returns the sequence number of the write that makes term and vote durable; 0 if they already are. */
 uint64_t raft_hard_after(const trm_raft *self);
 void raft_reset_election_timer(trm_raft *self);
-void raft_postpone_election(trm_raft *self); /* by a part of a timeout, from now on */
+void raft_postpone_election(trm_raft *self); /* to a fraction of a timeout from now */
 /* A message from this node in this term, without content. */
 trm_raft_message raft_message_to(const trm_raft *self, trm_raft_message_type type, uint64_t to);
-/* Leaves with the first take after the write `after` is durable. */
+/* Queues a message for the first trm_raft_take after write `after` is durable. */
 void raft_send(trm_raft *self, const trm_raft_message *message, uint64_t after);
-/* The place in this update for a message with a payload; NULL: the update is full. */
+/* Returns a slot in this update for a message with a payload; NULL if the update is full. */
 trm_raft_message *raft_out(trm_raft *self);
 void raft_drop(trm_raft *self);
 const raft_hint *raft_hint_find(const trm_raft *self, uint64_t node);
@@ -193,13 +194,13 @@ bool raft_believed_alive(const trm_raft *self, uint64_t node);
 
 /* ---- raft_election.c ---- */
 bool raft_may_campaign(const trm_raft *self);
-/* The election timeout is over, or (`forced`) the leader asks for it. */
+/* Starts an election after a timeout or, if `forced`, at the leader's request. */
 trm_status raft_campaign(trm_raft *self, bool forced, trm_err *err);
-/* Whether a vote must be refused because a leader is heard from (thesis 4.2.3). */
+/* Whether to reject votes because this node recently heard from a leader (thesis 4.2.3). */
 bool raft_is_sticky(const trm_raft *self);
 void raft_on_vote(trm_raft *self, const trm_raft_message *message);
 trm_status raft_on_vote_result(trm_raft *self, const trm_raft_message *message, trm_err *err);
-/* The write of term and vote has come to its end: the own vote counts. */
+/* Counts this node's own vote, now that term and vote are durable. */
 void raft_own_vote_is_durable(trm_raft *self);
 
 /* ---- raft_replicate.c ---- */
@@ -207,10 +208,10 @@ trm_status raft_append_own(trm_raft *self, trm_raft_entry_type type, const void 
                            trm_err *err);
 trm_status raft_on_append(trm_raft *self, const trm_raft_message *message, trm_err *err);
 trm_status raft_on_append_result(trm_raft *self, const trm_raft_message *message, trm_err *err);
-/* Commits what a quorum has (leader). */
+/* Commits the entries that a quorum has stored (leader). */
 void raft_advance_commit(trm_raft *self);
 void raft_set_commit(trm_raft *self, uint64_t commit);
-/* Fills the update with what each peer is to be sent (leader). */
+/* Adds the messages due for each peer to the update (leader). */
 void raft_fill_appends(trm_raft *self);
 /* Fills in the acknowledgement that is due (follower). */
 void raft_fill_ack(trm_raft *self);
@@ -219,7 +220,7 @@ void raft_on_durable(trm_raft *self);
 /* ---- raft_progress.c ---- */
 raft_peer *raft_peer_find(const trm_raft *self, uint64_t node);
 void raft_peer_init(trm_raft *self, raft_peer *peer, uint64_t node, bool voter, uint32_t slot);
-/* Makes the peers those of the membership. */
+/* Adds and removes peers to match the membership. */
 void raft_peers_follow_members(trm_raft *self);
 void raft_peer_probe(raft_peer *peer, uint64_t next);
 void raft_peer_replicate(raft_peer *peer);
@@ -239,19 +240,19 @@ bool raft_is_voter(const trm_raft *self, uint64_t node);
 uint32_t raft_quorum(const trm_raft *self);
 /* The membership as of the entry at base_index <= index <= last. */
 void raft_members_at(const trm_raft *self, uint64_t index, trm_raft_members *out);
-/* Takes the newest membership from the log, after it has changed from `from` on. */
+/* Reloads the newest membership from the log after the entries from index `from` on have changed. */
 void raft_members_refresh(trm_raft *self, uint64_t from);
-/* What follows from a committed membership (leader). */
+/* Steps down if this node is not a voter in the committed membership (leader). */
 void raft_members_committed(trm_raft *self);
-/* Replaces the dead (leader, voters_wanted). */
+/* Replaces dead members if voters_wanted is set (leader). */
 trm_status raft_mend(trm_raft *self, trm_err *err);
 
 /* ---- raft_snapshot.c ---- */
 void raft_snapshot_set(trm_raft *self, uint64_t index, uint64_t term, uint64_t data_bytes,
                        const trm_raft_members *members);
-/* Lets the log forget what the snapshot covers but for what is kept. */
+/* Discards the log entries that the snapshot covers, except for a retained tail. */
 void raft_compact(trm_raft *self);
-/* Drops what comes in and is of no use any more. */
+/* Drops an incoming snapshot that is no longer needed. */
 void raft_snapshot_step(trm_raft *self);
 trm_status raft_on_snapshot(trm_raft *self, const trm_raft_message *message, trm_err *err);
 void raft_on_snapshot_result(trm_raft *self, const trm_raft_message *message);
@@ -260,20 +261,20 @@ void raft_fill_chunks(trm_raft *self, raft_peer *peer);
 /* ---- raft_read.c ---- */
 void raft_on_read(trm_raft *self, const trm_raft_message *message);
 void raft_on_read_result(trm_raft *self, const trm_raft_message *message);
-/* Gives reads that wait for one a round of heartbeats (leader). */
+/* Starts a heartbeat round for the reads that need one (leader). */
 void raft_reads_begin_round(trm_raft *self);
-/* Takes what a quorum has confirmed (leader). */
+/* Confirms the reads whose round a quorum has answered (leader). */
 void raft_reads_confirm(trm_raft *self);
-/* The leader or the term is another: what is not confirmed fails. */
+/* Fails all unconfirmed reads after a change of leader or term. */
 void raft_reads_fail(trm_raft *self);
 void raft_reads_expire(trm_raft *self);
 uint64_t raft_reads_wake_ns(const trm_raft *self);
-/* Moves what is confirmed and applied to reads_done. */
+/* Moves confirmed reads whose index is applied to reads_done. */
 void raft_reads_finish(trm_raft *self);
 
 /* ---- raft_transfer.c ---- */
 trm_status raft_on_timeout_now(trm_raft *self, const trm_raft_message *message, trm_err *err);
-/* Sends TIMEOUT_NOW when the target has everything (leader). */
+/* Sends TIMEOUT_NOW once the target has the whole log (leader). */
 void raft_transfer_step(trm_raft *self);
 void raft_transfer_tick(trm_raft *self);
 void raft_transfer_end(trm_raft *self, trm_status how);

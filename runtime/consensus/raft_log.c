@@ -33,8 +33,8 @@ bool raft_log_has(const raft_log *self, uint64_t index, uint64_t term)
     return index >= self->base_index && index <= raft_log_last(self) && raft_log_term(self, index) == term;
 }
 
-/* Entries move to the front when half of the slots are free there, so that moving costs
- * no more than what was appended in between. */
+/* Moves the entries to the front only if over half of the slots are free there, so that the cost is amortised
+ * over the appends. */
 trm_status raft_log_reserve(raft_log *self, size_t more, trm_err *err)
 {
     if (self->head + self->len + more <= self->capacity)
@@ -73,9 +73,8 @@ static trm_status stage(raft_log *self, size_t at, const trm_raft_entry *entries
     return TRM_OK;
 }
 
-/* Writes that are on their way make nothing durable any more from `from` on: what they
- * wrote there is void, and an entry that will lie there, be it the same again, is a
- * part of a later write. */
+/* Writes in flight no longer count for indexes from `from` on. Any new entry at such an index, even an
+ * identical one, becomes durable only with a later write. */
 static void truncate_from(raft_log *self, uint64_t from)
 {
     size_t keep = (size_t)(from - self->base_index - 1);
@@ -137,7 +136,7 @@ void raft_log_reset(raft_log *self, uint64_t index, uint64_t term)
 uint64_t raft_log_find_term(const raft_log *self, uint64_t index, uint64_t term)
 {
     uint64_t low = self->base_index, high = index;
-    while (low < high) { /* low may be it, all above high are not */
+    while (low < high) { /* the result is in [low, high] */
         uint64_t middle = low + (high - low + 1) / 2;
         if (raft_log_term(self, middle) <= term)
             low = middle;

@@ -132,7 +132,7 @@ static uint64_t get_number(trm_reader *in)
     return trm_get_varint_max(in, TRM_RAFT_INDEX_MAX);
 }
 
-/* An index and the term of its entry: both or none. */
+/* Reads an index and its entry's term. Either both are 0 or neither is. */
 static void get_place(trm_reader *in, uint64_t *index, uint64_t *term)
 {
     *index = get_number(in);

@@ -22,8 +22,8 @@ raft_peer *raft_peer_find(const trm_raft *self, uint64_t node)
     return NULL;
 }
 
-/* A leader begins to look for a follower's place at the end of its own log (figure 3.1,
- * "volatile state on leaders"). */
+/* The leader starts probing a follower at the end of its own log (figure 3.1, "volatile state on
+ * leaders"). */
 void raft_peer_init(trm_raft *self, raft_peer *peer, uint64_t node, bool voter, uint32_t slot)
 {
     *peer = (raft_peer){
@@ -37,7 +37,7 @@ void raft_peer_init(trm_raft *self, raft_peer *peer, uint64_t node, bool voter, 
     };
 }
 
-/* A window that belongs to no peer. */
+/* Returns a window slot that no peer uses. */
 static uint32_t free_slot(const trm_raft *self)
 {
     uint64_t used = 0;
@@ -132,14 +132,14 @@ bool raft_peer_active(const trm_raft *self, const raft_peer *peer)
     return self->now_ns - peer->heard_ns < self->options.election_ns;
 }
 
-/* Has all that is committed, and takes what comes as it comes (4.2.1). */
+/* Whether the peer has all committed entries and is actively replicating (4.2.1). */
 bool raft_peer_caught_up(const trm_raft *self, const raft_peer *peer)
 {
     return peer && peer->mode == TRM_RAFT_REPLICATE && peer->match >= self->commit &&
            raft_peer_active(self, peer);
 }
 
-/* ---- Quorums: of voters only; this node counts when it is one. ---- */
+/* ---- Quorums: only voters count, including this node if it is one. ---- */
 
 static uint64_t quorum_value(const trm_raft *self, uint64_t own, uint64_t (*value)(const raft_peer *))
 {

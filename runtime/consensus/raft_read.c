@@ -85,11 +85,11 @@ void raft_on_read_result(trm_raft *self, const trm_raft_message *message)
         }
         return;
     }
-    raft_drop(self); /* the answer to a duplicate, or too late */
+    raft_drop(self); /* a duplicate or late reply */
 }
 
-/* A leader knows what is committed only when an entry of its own term is (6.4, step 1);
- * until then reads wait. */
+/* Reads wait until an entry of this term is committed: only then does the leader know the commit index (6.4,
+ * step 1). */
 void raft_reads_begin_round(trm_raft *self)
 {
     if (self->commit < self->term_start)
@@ -160,7 +160,7 @@ void raft_reads_expire(trm_raft *self)
 
 uint64_t raft_reads_wake_ns(const trm_raft *self)
 {
-    /* They are in the order of their deadlines. */
+    /* Reads are ordered by deadline. */
     return self->reads_len > 0 ? self->reads[0].deadline_ns : RAFT_NEVER;
 }
 

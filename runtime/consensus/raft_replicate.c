@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-/* What an entry's head takes in a message at the most, rounded up. */
+/* Maximum size of an entry's header in a message, rounded up. */
 #define ENTRY_HEAD_BYTES 16u
 #define MESSAGE_PAYLOAD_MAX (TRM_RAFT_MESSAGE_BYTES_MAX - 1024u)
 
@@ -64,8 +64,8 @@ void raft_set_commit(trm_raft *self, uint64_t commit)
     self->commit = commit;
 }
 
-/* Only entries of its own term does a leader commit by counting; those before are committed
- * with them (3.6.2, figure 3.7). It counts itself with what is durable (10.2.1). */
+/* A leader commits only entries of its own term by counting replicas; earlier entries commit with them
+ * (3.6.2, figure 3.7). Its own log counts only as far as it is durable (10.2.1). */
 void raft_advance_commit(trm_raft *self)
 {
     uint64_t match = raft_quorum_match(self, self->log.durable);
@@ -93,8 +93,8 @@ static trm_status contradiction(trm_raft *self, const trm_raft_message *message,
                        (unsigned long long)message->from, (unsigned long long)index);
 }
 
-/* The last entry here that can be the same as the leader's: not behind the one that it
- * asked about, and not of a later term than that one. */
+/* Rejects an APPEND. The hint is the last local entry that could match the leader's log: neither its index
+ * nor its term is above those in the message. */
 static void reject(trm_raft *self, const trm_raft_message *message)
 {
     uint64_t last = raft_log_last(&self->log);
@@ -108,8 +108,8 @@ static void reject(trm_raft *self, const trm_raft_message *message)
     raft_send(self, &answer, raft_hard_after(self));
 }
 
-/* Finds the first entry of the message that is not here. TRM_EPEER: one of them is here,
- * committed or verified in this term, and another. */
+/* Finds the message's first entry that is not in the log. TRM_EPEER: an entry conflicts with one that is
+ * committed, or was verified in this term. */
 static trm_status find_new(trm_raft *self, const trm_raft_message *message, uint32_t *first, trm_err *err)
 {
     uint64_t last = raft_log_last(&self->log);
@@ -137,7 +137,7 @@ static bool configs_are_sound(const trm_raft_message *message, uint32_t from)
     return true;
 }
 
-/* How many of the new entries there is room for. */
+/* Returns how many of the new entries fit within log_bytes_max. */
 static uint32_t that_fit(const trm_raft *self, const trm_raft_message *message, uint32_t from)
 {
     size_t bytes = self->log.bytes;
@@ -177,7 +177,7 @@ trm_status raft_on_append(trm_raft *self, const trm_raft_message *message, trm_e
 {
     if (message->context > self->ack_context)
         self->ack_context = message->context;
-    if (self->installing) { /* the log is being replaced: only say that this node is there */
+    if (self->installing) { /* installing a snapshot: reply only to show liveness */
         self->ack_due = true;
         return TRM_OK;
     }
@@ -195,16 +195,16 @@ trm_status raft_on_append(trm_raft *self, const trm_raft_message *message, trm_e
         return status;
     if (before + taken > self->verified)
         self->verified = before + taken;
-    /* Rule 5: not behind the last entry that this leader is known to have too; what lies
-     * there may be of another. */
+    /* Rule 5: commit only up to the last entry known to match this leader's log. Later entries may come from
+     * another leader. */
     raft_set_commit(self, message->commit < self->verified ? message->commit : self->verified);
-    /* What is not durable yet is acknowledged when it is. */
+    /* If the entries are not durable yet, raft_on_durable triggers the acknowledgement later. */
     bool will_be_told = message->entries_len > 0 && self->verified > self->log.durable;
     self->ack_due |= !will_be_told;
     return TRM_OK;
 }
 
-/* One answer to all that has arrived: what is as the leader's and durable here. */
+/* One cumulative acknowledgement: the last index that both matches the leader's log and is durable. */
 void raft_fill_ack(trm_raft *self)
 {
     if (!self->ack_due || self->leader == TRM_RAFT_NONE || raft_hard_after(self) != 0)
@@ -219,10 +219,10 @@ void raft_fill_ack(trm_raft *self)
     self->ack_due = false;
 }
 
-/* ---- Leader: answers. ---- */
+/* ---- Leader: handling replies. ---- */
 
-/* The place to go on from: the last entry here, not behind the follower's hint, that is not
- * of a later term than what lies there (3.3's shortcut, by terms, on both sides). */
+/* Resumes probing at the last local entry whose index and term are not above the follower's hint (the
+ * shortcut of 3.3: both sides skip whole terms). */
 static void on_rejection(trm_raft *self, raft_peer *peer, const trm_raft_message *message)
 {
     self->counts.appends_rejected++;
@@ -282,7 +282,7 @@ trm_status raft_on_append_result(trm_raft *self, const trm_raft_message *message
     return TRM_OK;
 }
 
-/* ---- Leader: what goes out. ---- */
+/* ---- Leader: sending. ---------- */
 
 static uint32_t entries_that_fit(const trm_raft *self, uint64_t from, size_t *bytes)
 {
@@ -301,7 +301,7 @@ static uint32_t entries_that_fit(const trm_raft *self, uint64_t from, size_t *by
     return len;
 }
 
-/* An APPEND from peer->next on; of no entries it is a heartbeat. */
+/* Adds an APPEND that starts at peer->next. Without entries it is a heartbeat. */
 static bool fill_append(trm_raft *self, raft_peer *peer, uint32_t entries_len)
 {
     trm_raft_message *message = raft_out(self);
@@ -311,7 +311,7 @@ static bool fill_append(trm_raft *self, raft_peer *peer, uint32_t entries_len)
     if (peer->mode != TRM_RAFT_SEND_SNAPSHOT) {
         message->index = peer->next - 1;
         message->log_term = raft_log_term(&self->log, peer->next - 1);
-    } /* else the entry before is no. 0, which everybody has: only a sign of life */
+    } /* else index 0, which always matches: a pure heartbeat */
     message->commit = self->commit;
     message->context = self->round;
     if (entries_len > 0)

@@ -7,7 +7,7 @@
 
 #include <assert.h>
 
-/* ---- Own snapshots. ---- */
+/* ---- Local snapshots. ---- */
 
 void raft_snapshot_set(trm_raft *self, uint64_t index, uint64_t term, uint64_t data_bytes,
                        const trm_raft_members *members)
@@ -93,9 +93,9 @@ static bool fill_chunk(trm_raft *self, raft_peer *peer)
 void raft_fill_chunks(trm_raft *self, raft_peer *peer)
 {
     if (peer->snapshot_index != self->snapshot.index)
-        raft_peer_send_snapshot(self, peer); /* a newer one: what was sent of the old is void */
+        raft_peer_send_snapshot(self, peer); /* there is a newer snapshot: start again */
     if (self->now_ns - peer->snapshot_moved_ns >= self->options.election_ns) {
-        peer->snapshot_moved_ns = self->now_ns; /* lost, or the receiver is slow: from the gap on again */
+        peer->snapshot_moved_ns = self->now_ns; /* loss or slow receiver: resend unacknowledged chunks */
         peer->snapshot_next = peer->snapshot_acked;
         peer->snapshot_all_sent = false;
     }
@@ -119,7 +119,7 @@ void raft_on_snapshot_result(trm_raft *self, const trm_raft_message *message)
         message->index != self->snapshot.index || message->log_term != self->snapshot.term ||
         message->offset > self->snapshot.data_bytes)
         return;
-    if (message->reject) { /* a gap, or it has begun again: go on from there, not at once */
+    if (message->reject) { /* gap or restart: resume at its offset after a pause */
         peer->snapshot_acked = peer->snapshot_next = message->offset;
         peer->snapshot_all_sent = false;
         peer->snapshot_moved_ns = self->now_ns;
@@ -156,14 +156,15 @@ static bool is_of_incoming(const trm_raft *self, const trm_raft_message *message
            incoming->data_bytes == message->snapshot.data_bytes;
 }
 
-/* What the snapshot covers is here: there is nothing to install (figure 5.3, rule 6). */
+/* Whether this node already has the entries that the snapshot covers, and so need not install it (figure 5.3,
+ * rule 6). */
 static bool is_covered(trm_raft *self, const trm_raft_message *message)
 {
     const trm_wal_snapshot *meta = &message->snapshot;
     if (meta->index > self->commit) {
         if (!raft_log_has(&self->log, meta->index, meta->term))
             return false;
-        if (meta->index > self->verified) /* by the log matching property, all before it is the same */
+        if (meta->index > self->verified) /* log matching: all earlier entries match too */
             self->verified = meta->index;
         raft_set_commit(self, meta->index);
     }
@@ -174,7 +175,8 @@ static bool is_covered(trm_raft *self, const trm_raft_message *message)
     return true;
 }
 
-/* The entries have come from elsewhere, and the sender may be dead: no chunk would ever say so. */
+/* Aborts an incoming snapshot whose entries have arrived by another route. This cannot wait for the next
+ * chunk, because the sender may be dead. */
 void raft_snapshot_step(trm_raft *self)
 {
     if (!self->incoming.active || self->installing || self->work.op != TRM_RAFT_SNAPSHOT_NOTHING ||
@@ -221,7 +223,7 @@ static void take_chunk(trm_raft *self, const trm_raft_message *message)
 trm_status raft_on_snapshot(trm_raft *self, const trm_raft_message *message, trm_err *err)
 {
     if (self->work.op != TRM_RAFT_SNAPSHOT_NOTHING) {
-        raft_drop(self); /* the last chunk has not been taken yet; this one comes again */
+        raft_drop(self); /* previous chunk not taken yet; the leader will resend */
         return TRM_OK;
     }
     if (self->installing) {
@@ -234,7 +236,7 @@ trm_status raft_on_snapshot(trm_raft *self, const trm_raft_message *message, trm
     bool known = is_of_incoming(self, message);
     if (!known && self->incoming.active && self->incoming.from == message->from &&
         message->snapshot.index <= self->incoming.index) {
-        raft_drop(self); /* older than the one that is on its way */
+        raft_drop(self); /* older than the snapshot being received */
         return TRM_OK;
     }
     uint64_t expected = known ? self->incoming.received : 0;
@@ -266,7 +268,7 @@ void trm_raft_snapshot_installed(trm_raft *self, trm_status status)
         return;
     }
     self->counts.snapshots_installed++;
-    /* The log did not hold the last entry that it covers, so all of it is void (rule 7). */
+    /* The log did not contain the snapshot's last entry, so discard the whole log (rule 7). */
     raft_log_reset(&self->log, incoming->index, incoming->term);
     self->base_members = self->members = incoming->members;
     self->members_index = incoming->index;

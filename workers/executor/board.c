@@ -38,7 +38,7 @@ void trm_channels_close(trm_channels *self)
 
 void trm_channels_keep_only(trm_channels *self, unsigned index)
 {
-    /* A machine with larger pages keeps some of the neighbours: munmap refuses then. */
+    /* With larger pages munmap may fail, leaving some other channels mapped. */
     if (index > 0)
         munmap(self->channel, index * sizeof(trm_channel));
     munmap(self->channel + index + 1, self->bytes - (index + 1) * sizeof(trm_channel));
@@ -121,7 +121,7 @@ trm_status trm_channel_take(trm_channel *self, uint8_t *out, size_t *len)
     return TRM_OK;
 }
 
-/* ---- The last words -------------------------------------------------------------- */
+/* ---- Captured output ------------------------------------------------------------- */
 
 void trm_channel_words_add(trm_channel *self, const char *bytes, size_t len)
 {
@@ -136,7 +136,7 @@ void trm_channel_words_add(trm_channel *self, const char *bytes, size_t len)
     __atomic_store_n(&self->words_end, end + len, __ATOMIC_RELEASE);
 }
 
-/* What a terminal could take for a command is shown as '?'. */
+/* Replaces terminal control characters with '?'. */
 static char printable(char byte)
 {
     unsigned char c = (unsigned char)byte;
@@ -156,7 +156,7 @@ size_t trm_channel_words(const trm_channel *self, uint64_t since, char *out, siz
     for (uint64_t at = end - len; at < end; at++)
         out[used++] = printable(self->words[at % TRM_WORDS_BYTES]);
     out[used] = 0;
-    /* A line that was cut at its begin says so. */
+    /* Mark text whose start was cut off. */
     if (cut && used > 3)
         memcpy(out, "...", 3);
     while (used > 0 && out[used - 1] == '\n')

@@ -25,25 +25,25 @@
 /* The longest record: a report with a full text and sample. */
 #define TRM_RING_RECORD_BYTES_MAX (TRM_TEXT_BYTES_MAX + TRM_UNREADABLE_BYTES_MAX + 4096u)
 #define TRM_WORDS_BYTES 8192u
-#define TRM_IDLE UINT64_MAX /* board.task */
+#define TRM_IDLE UINT64_MAX /* value of board.task when idle */
 #define TRM_LEFT_BEHIND_BYTES 1024u
 
 typedef struct trm_fault {
     uint32_t signal;      /* 0: none was seen */
     uint32_t called_exit; /* 1: exit() ran */
-    uint32_t refused;     /* 1: the last error number was ENOMEM */
+    uint32_t refused;     /* 1: errno was ENOMEM */
     uint64_t address;     /* of the fault */
-    uint64_t data_bytes;  /* mapped, as RLIMIT_DATA counts … */
-    uint64_t used_bytes;  /* … and resident, without what files are mapped */
+    uint64_t data_bytes;  /* mapped memory, as RLIMIT_DATA counts it */
+    uint64_t used_bytes;  /* resident memory, excluding mapped files */
 } trm_fault;
 
 typedef struct trm_channel {
     trm_board board;
     trm_fault fault;
-    uint64_t pid;         /* of the present executor; 0: it is dead, and the supervisor says so */
-    uint64_t words_end;   /* bytes that were ever written to `words` in this generation */
-    uint64_t words_since; /* words_end at the begin of the running attempt; written by the executor */
-    uint32_t words_busy;  /* 1: the supervisor is between the pipe and words_end */
+    uint64_t pid;         /* the executor's; the supervisor sets 0 when it dies */
+    uint64_t words_end;   /* total bytes written to `words` in this generation */
+    uint64_t words_since; /* words_end when the attempt started; set by the executor */
+    uint32_t words_busy;  /* 1: the supervisor is copying from the pipe to `words` */
     char words[TRM_WORDS_BYTES];
     uint64_t head __attribute__((aligned(64))); /* moved by the executor */
     uint64_t tail __attribute__((aligned(64))); /* moved by the rank */
@@ -53,19 +53,19 @@ typedef struct trm_channel {
 typedef struct trm_channels {
     trm_channel *channel;
     unsigned count;
-    uint32_t *keep_scratch; /* in the shared memory, behind the channels; not mapped in executors … */
-    char *left_behind;      /* … and nor is this: see trm_pool_leaves; of TRM_LEFT_BEHIND_BYTES */
+    uint32_t *keep_scratch; /* shared, after the channels; not mapped in executors */
+    char *left_behind;      /* likewise; TRM_LEFT_BEHIND_BYTES, see trm_pool_leaves */
     size_t bytes;
 } trm_channels;
 
-/* TRM_ENOMEM. Closed with trm_channels_close in each process that leaves by itself. */
+/* Errors: TRM_ENOMEM. Each process that exits normally calls trm_channels_close. */
 trm_status trm_channels_init(trm_channels *self, unsigned count, trm_err *err);
 void trm_channels_close(trm_channels *self);
 /* Unmaps everything but channel number `index`. */
 void trm_channels_keep_only(trm_channels *self, unsigned index);
 
-/* Makes the channel of a dead executor ready for the next: ring empty, board idle, no words.
- * Called by the rank while nobody else uses it. */
+/* Prepares a dead executor's channel for its replacement: empties the ring and the captured output, and marks
+ * the board idle. The rank calls it while no other process uses the channel. */
 void trm_channel_reset(trm_channel *self, uint64_t generation);
 
 /* Executor: appends a record. TRM_AGAIN: no room now. `len` at most TRM_RING_RECORD_BYTES_MAX. */
@@ -76,10 +76,10 @@ uint64_t trm_channel_filled(const trm_channel *self);
  * TRM_ECORRUPT: the ring was overwritten, nothing in it can be trusted. */
 trm_status trm_channel_take(trm_channel *self, uint8_t *out, size_t *len);
 
-/* Supervisor: adds what was read from the pipe. */
+/* Supervisor: appends output read from the executor's pipe. */
 void trm_channel_words_add(trm_channel *self, const char *bytes, size_t len);
-/* The last words, from byte number `since` on, as printable text, terminated, at most
- * `out_bytes` with the terminator; the beginning is cut. Returns the length. Any process. */
+/* Copies the captured output from byte `since` on to `out` as printable, NUL-terminated text. Drops the start
+ * if it exceeds `out_bytes`, including the NUL. Returns the length. Any process may call it. */
 size_t trm_channel_words(const trm_channel *self, uint64_t since, char *out, size_t out_bytes);
 
 #endif

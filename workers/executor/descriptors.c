@@ -10,7 +10,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define DESCRIPTORS_MAX 65536u /* looked at one by one where the system has no close_range */
+#define DESCRIPTORS_MAX 65536u /* closed one by one if there is no close_range */
 
 static int by_number(const void *a, const void *b)
 {

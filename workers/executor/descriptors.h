@@ -3,8 +3,8 @@
 #ifndef TRM_WORKERS_DESCRIPTORS_H
 #define TRM_WORKERS_DESCRIPTORS_H
 
-/* Closes every descriptor of the process but these; negative ones are ignored. At most
- * TRM_DESCRIPTORS_KEPT_MAX, which is asserted. */
+/* Closes all descriptors except those in `kept`; negative entries are ignored. Asserts that `count` is at
+ * most TRM_DESCRIPTORS_KEPT_MAX. */
 #define TRM_DESCRIPTORS_KEPT_MAX 320u
 void trm_descriptors_keep_only(const int *kept, unsigned count);
 

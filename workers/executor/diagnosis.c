@@ -13,7 +13,7 @@
 #define WHERE_BYTES 700u
 #define HOW_BYTES 200u
 #define MIB (1024.0 * 1024.0)
-#define LEFT_BYTES (256u * 1024u) /* too little for what allocators ask for */
+#define LEFT_BYTES (256u * 1024u) /* less headroom than allocators request at once */
 
 static const char *signal_name(int number, char *room, size_t room_bytes)
 {
@@ -24,8 +24,8 @@ static const char *signal_name(int number, char *room, size_t room_bytes)
     return room;
 }
 
-/* " in map task 3, attempt 0, at FILE byte 17". The board was written by a process that may
- * have lost its mind: nothing in it is taken as terminated or as a number of its range. */
+/* Writes " in map task 3, attempt 0, at byte 17 of FILE". The executor may have corrupted the board, so
+ * strings may be unterminated and numbers out of range. */
 static void describe_place(const trm_channel *channel, char *out)
 {
     if (!channel->board.began_ns) {
@@ -50,9 +50,9 @@ static void describe_place(const trm_channel *channel, char *out)
                  channel->board.place_offset, path);
 }
 
-/* Whether memory was what it died of: refused, as far as the last error number tells, or there was none left
- * to map, or nearly all was used. What is only mapped says nothing: a kernel, and the collector, may have
- * mapped much and used little. */
+/* Whether the executor ran out of memory: errno was ENOMEM, nothing was left to map, or nearly all its memory
+ * was resident. A large mapping alone proves nothing: the kernel and the collector may map much and use
+ * little. */
 static bool was_its_memory(const trm_diagnosis *self, const trm_channel *channel, bool killed)
 {
     uint64_t limit = trm_executor_data_limit_bytes(self->memory_bytes);

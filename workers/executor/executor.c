@@ -22,9 +22,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define WORDS_LOOKS 2000u  /* whether the supervisor has taken what an attempt has printed … */
-#define WORDS_LOOK_US 100u /* … and the time between two */
-#define RING_WAIT_MS 1     /* between two looks at a full ring */
+#define WORDS_LOOKS 2000u  /* polls for the supervisor to read an attempt's output */
+#define WORDS_LOOK_US 100u /* interval between those polls */
+#define RING_WAIT_MS 1     /* interval between polls of a full ring */
 
 typedef struct executor {
     const trm_executor_args *args;
@@ -33,22 +33,22 @@ typedef struct executor {
     trm_status setup_status;
     trm_err setup_err;
     trm_order orders[TRM_POOL_QUEUE_MAX];
-    unsigned next, count; /* orders[next … count) are to be run */
+    unsigned next, count; /* orders[next … count) are pending */
     unsigned unwoken;     /* reports since the last wake */
     uint64_t woke_ns;
-    uint64_t printed_bytes; /* handed on */
-    uint64_t cpu_ns;        /* used up to the last task that took some time, … */
+    uint64_t printed_bytes; /* printed output forwarded so far */
+    uint64_t cpu_ns;        /* CPU time up to the last measured task */
     uint64_t queued_ns;
-    trm_fs_times fs;  /* … and its time in the file system */
-    unsigned unasked; /* successful tasks since it was last asked whether any has printed */
+    trm_fs_times fs;  /* file system time up to the same point */
+    unsigned unasked; /* successful tasks since the last check for printed output */
     trm_writer out;
     trm_report report;
     char text[TRM_TEXT_BYTES_MAX];
 } executor;
 
-extern void __gcov_dump(void) __attribute__((weak)); /* there in a build that counts coverage */
+extern void __gcov_dump(void) __attribute__((weak)); /* defined only in coverage builds */
 
-/* User code may have taken threads of its own; no handler or lock of theirs shall run now. */
+/* Uses _exit: user code may have started threads, so exit handlers and their locks are unsafe. */
 static _Noreturn void leave(int status)
 {
     if (__gcov_dump)
@@ -67,7 +67,7 @@ static void wake_rank(executor *self, uint64_t now_ns)
     self->woke_ns = now_ns;
 }
 
-/* Sleeps a little, and leaves when the rank is gone. */
+/* Sleeps briefly; exits if the rank is gone. */
 static void wait_for_room(executor *self)
 {
     struct pollfd hangup = {.fd = self->args->order_fd, .events = 0};
@@ -81,7 +81,7 @@ static void send_record(executor *self)
         static const char text[] = "trireme: no memory for task reports\n";
         if (write(STDERR_FILENO, text, sizeof text - 1) < 0)
             leave(EXIT_FAILURE);
-        abort(); /* seen by the supervisor as any other refusal of memory */
+        abort(); /* the supervisor treats it like any failed allocation */
     }
     while (trm_channel_put(self->channel, self->out.data, self->out.len) == TRM_AGAIN) {
         wake_rank(self, trm_clock_now_ns());
@@ -90,7 +90,7 @@ static void send_record(executor *self)
     self->unwoken++;
 }
 
-/* The reports since the last wake may wait no longer. */
+/* Whether the rank must be woken now for the pending reports. */
 static bool wake_is_due(const executor *self, uint64_t now_ns)
 {
     return self->unwoken >= TRM_EXECUTOR_WAKE_ORDERS ||
@@ -99,9 +99,9 @@ static bool wake_is_due(const executor *self, uint64_t now_ns)
 
 /* ---- One order ---------------------------------------------------------------------- */
 
-/* Waits until the supervisor has taken all that was printed: the pipe is empty, and it is
- * not on its way from the pipe to the channel. In this order: what left the pipe was marked. False: more
- * comes all the time. */
+/* Waits until the supervisor has copied all printed output to the channel. Checks the pipe first and
+ * words_busy second, because the supervisor sets that flag before it reads. Returns false if output keeps
+ * arriving. */
 static bool settle_words(executor *self)
 {
     fflush(stdout);
@@ -116,7 +116,7 @@ static bool settle_words(executor *self)
     return false;
 }
 
-/* "SENTENCE" and, when the kernel has printed something, "\nit had printed:\n…" */
+/* Sets the report's text to the error message, plus "\nit had printed:\n…" if the kernel printed anything. */
 static void describe_failure(executor *self, const trm_err *err)
 {
     settle_words(self);
@@ -135,8 +135,8 @@ static void describe_failure(executor *self, const trm_err *err)
     self->report.text_len = (uint32_t)len;
 }
 
-/* To ask whether a task has printed is a system call, which is too much for one that does nothing: as long as
- * nobody has printed, only the last order at hand, and what takes longer, are asked after. */
+/* Checking for printed output costs a system call, too much for a trivial task. Until some task prints, check
+ * only after the last order of a batch and after tasks that took measurable time. */
 static bool may_have_printed(const executor *self)
 {
     return self->printed_bytes || self->next + 1 == self->count ||
@@ -144,7 +144,8 @@ static bool may_have_printed(const executor *self)
            __atomic_load_n(&self->channel->words_end, __ATOMIC_RELAXED) != self->channel->words_since;
 }
 
-/* What a task has printed that went well; the first time it may be of those before it, which is said. */
+/* Attaches a successful task's printed output to its report. The first output may come from earlier,
+ * unchecked tasks; a note says so. */
 static void report_words(executor *self)
 {
     if (self->printed_bytes >= TRM_EXECUTOR_PRINTED_BYTES_MAX)
@@ -186,7 +187,7 @@ static void begin_order(executor *self, const trm_order *order, uint64_t now_ns)
     trm_board *board = &self->channel->board;
     board->bytes_in = board->records_in = board->record = board->place_offset = 0;
     board->place[0] = 0;
-    board->kind = TRM_STAGE_KINDS; /* whoever runs it knows */
+    board->kind = TRM_STAGE_KINDS; /* the task code fills it in */
     board->number = order->task;
     __atomic_store_n(&board->attempt, order->attempt, __ATOMIC_RELAXED);
     __atomic_store_n(&board->task, order->task, __ATOMIC_RELAXED);
@@ -201,7 +202,7 @@ static void end_order(executor *self, uint64_t generation)
     trm_writer_reset(&self->out);
     trm_pool_report_encode(generation, &self->report, &self->out);
     send_record(self);
-    /* The report counts before the board says idle: an order is never in neither. */
+    /* Publish the report before marking the board idle, so that the order is always in one of the two. */
     __atomic_store_n(&board->began_ns, 0, __ATOMIC_RELEASE);
     __atomic_store_n(&board->task, TRM_IDLE, __ATOMIC_RELAXED);
     __atomic_store_n(&board->orders_done, board->orders_done + 1, __ATOMIC_RELAXED);
@@ -212,14 +213,14 @@ static uint32_t ms_of(double ns)
     return (uint32_t)(ns / (double)TRM_NS_PER_MS);
 }
 
-/* What those before it have used that took less than the clock shows is counted with it: to ask is a system
- * call. A file that lies in memory costs a processor to read, and no waiting: only the time that is left can
- * have been waited. */
+/* Measuring costs a system call, so earlier tasks that took under a clock tick are charged to this one.
+ * Reading a cached file takes CPU time but no waiting, so I/O wait is capped at the time not spent running or
+ * runnable. */
 static void count_effort(executor *self, trm_report *report)
 {
     trm_effort *effort = &report->effort;
     uint64_t cpu_ns = trm_clock_cpu_ns(), queued_ns = trm_clock_queued_ns();
-    if (queued_ns < self->queued_ns) /* a kernel that has all descriptors leaves none to ask with */
+    if (queued_ns < self->queued_ns) /* the query fails if the kernel has used up all descriptors */
         queued_ns = self->queued_ns;
     uint64_t took_ns = (report->ended_ms - report->started_ms) * TRM_NS_PER_MS;
     uint64_t busy_ns = cpu_ns - self->cpu_ns + queued_ns - self->queued_ns;
@@ -228,7 +229,8 @@ static void count_effort(executor *self, trm_report *report)
                                now->sync_ns - before->sync_ns);
     double left_ns = took_ns > busy_ns ? (double)(took_ns - busy_ns) : 0;
     double waited = files_ns > left_ns ? left_ns / files_ns : 1;
-    double had = busy_ns ? (double)(cpu_ns - self->cpu_ns) / (double)busy_ns : 1; /* a processor */
+    /* fraction of runnable time spent on a CPU */
+    double had = busy_ns ? (double)(cpu_ns - self->cpu_ns) / (double)busy_ns : 1;
     effort->cpu_ms = ms_of((double)(cpu_ns - self->cpu_ns));
     effort->queued_ms = ms_of((double)(queued_ns - self->queued_ns));
     effort->read_ms = ms_of(waited * (double)(now->read_ns - before->read_ns));
@@ -274,7 +276,7 @@ static void run_order(executor *self, const trm_order *order, uint64_t now_ns)
 
 /* ---- From the rank ------------------------------------------------------------------- */
 
-/* One datagram. Orders of another generation are nobody's; anything malformed is left. */
+/* Handles one datagram. Ignores malformed ones, and orders for another generation. */
 static void obey(executor *self, const uint8_t *bytes, size_t len)
 {
     trm_reader in;
@@ -320,7 +322,8 @@ static void open_job(executor *self)
 {
     const trm_executor_args *args = self->args;
     trm_pool_ready ready = {.generation = args->generation};
-    uint64_t *began_ns = &self->channel->board.began_ns; /* constructors may loop as well */
+    /* time the loading too: constructors may loop forever */
+    uint64_t *began_ns = &self->channel->board.began_ns;
     __atomic_store_n(began_ns, trm_clock_now_ns(), __ATOMIC_RELEASE);
     ready.status = args->ops->open(&args->place, &self->job, &ready.metadata, &ready.err);
     __atomic_store_n(began_ns, 0, __ATOMIC_RELEASE);

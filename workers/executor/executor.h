@@ -13,17 +13,17 @@
 #include "workers/executor/board.h"
 #include "workers/executor/pool_wire.h"
 
-#define TRM_EXECUTOR_WAKE_ORDERS 32u /* finished orders after which the rank is woken at the latest … */
-#define TRM_EXECUTOR_WAKE_MS 5u      /* … and the time after which a finished order wakes it */
-/* What an executor hands on of what successful tasks print: so much in all, for which a task counts as
- * PRINTED_TASK_BYTES at least, since each of them waits for the supervisor. Of one task there are the last
- * TRM_LAST_WORDS_BYTES. */
+#define TRM_EXECUTOR_WAKE_ORDERS 32u /* wake the rank after at most this many finished orders */
+#define TRM_EXECUTOR_WAKE_MS 5u      /* or when an order finishes this long after the last wake-up */
+/* Limit on the printed output of successful tasks that one executor forwards. Each task that prints counts as
+ * at least PRINTED_TASK_BYTES, since it waits for the supervisor. Only a task's last TRM_LAST_WORDS_BYTES are
+ * kept. */
 #define TRM_EXECUTOR_PRINTED_BYTES_MAX (4u << 20)
 #define TRM_EXECUTOR_PRINTED_TASK_BYTES 1024u
-/* What a process may use beyond its share: code, libraries, the kernel's own globals. */
+/* Memory that an executor may use beyond its share, for code, libraries and the kernel's globals. */
 #define TRM_EXECUTOR_SLACK_BYTES (32ull << 20)
 
-/* What an executor knows of its place in the pool. */
+/* An executor's identity and resources in the pool. */
 typedef struct trm_executor_place {
     const trm_spec *spec;
     const char *run_store;
@@ -33,16 +33,16 @@ typedef struct trm_executor_place {
 } trm_executor_place;
 
 typedef struct trm_executor_ops {
-    /* Loads the job, once. `place` outlives it. */
+    /* Loads the job, once. `place` outlives the job. */
     trm_status (*open)(const trm_executor_place *place, void **job, trm_metadata *metadata, trm_err *err);
-    /* Before the first order, and again when something has changed. May keep the message's calls, which are
-     * then empty there. */
+    /* Called before the first order and whenever the setup changes. May take ownership of setup->calls,
+     * leaving it empty. */
     trm_status (*setup)(void *job, trm_pool_setup_msg *setup, trm_err *err);
     /* As trm_map_task_run, for the order's stage. */
     trm_status (*run)(void *job, const trm_order *order, trm_report *report, trm_err *err);
 } trm_executor_ops;
 
-/* The real one. */
+/* The production implementation. */
 const trm_executor_ops *trm_executor_job_ops(void);
 
 typedef struct trm_executor_args {
@@ -52,22 +52,22 @@ typedef struct trm_executor_args {
     trm_grain grain;
     trm_channels channels;
     uint64_t generation;
-    int order_fd, wake_fd, output_fd; /* output: what the kernels print */
+    int order_fd, wake_fd, output_fd; /* output_fd: the kernels' stdout and stderr */
     int parent;                       /* the supervisor's process id */
 } trm_executor_args;
 
-/* Where RLIMIT_DATA of an executor with `memory_bytes` is; 0: there is none (sanitizers). */
+/* The RLIMIT_DATA of an executor with `memory_bytes`; 0 means no limit (sanitizer builds). */
 uint64_t trm_executor_data_limit_bytes(uint64_t memory_bytes);
 
-/* The whole life of an executor, called in the fresh child. */
+/* The executor's main function; call it in the newly forked child. */
 _Noreturn void trm_executor_main(const trm_executor_args *args);
 
-/* executor_start.c: makes the fresh child an executor: dies with its parent, own process
- * group, signals as at a program's begin, its three descriptors and no others, limits, core.
- * Only then may user code run. */
+/* In executor_start.c. Sets up the new child as an executor: makes it die with its parent, creates its
+ * process group, resets signals, closes all but its three descriptors, sets limits and binds it to a core.
+ * Call it before any user code runs. */
 void trm_executor_prepare(trm_executor_args *args);
-/* Notes in `fault` what a signal or exit() that ends this process looked like, and has the
- * stack printed. Takes the place of a sanitizer's handlers: a crash is the same in every build. */
+/* Installs handlers that record a fatal signal or exit() in `fault`, and print the stack on a crash. They
+ * replace a sanitizer's handlers, so a crash looks the same in every build. */
 void trm_executor_watch_faults(trm_fault *fault);
 
 #endif

@@ -10,21 +10,21 @@
 #include <stdlib.h>
 
 typedef struct executor_job {
-    trm_executor_env env; /* first: partition_is_remote is given no more than this */
+    trm_executor_env env; /* must be first: partition_is_remote casts from it */
     trm_kernel kernel;
     trm_pool_setup_msg setup;
-    trm_plan plan; /* tasks 0: none is loaded */
+    trm_plan plan; /* plan.tasks == 0: not loaded */
     trm_split_points split_points;
 } executor_job;
 
 /* ---- Open --------------------------------------------------------------------------- */
 
-/* What the executor before has left, if it was killed while it merged. */
+/* Removes the files left by a predecessor that was killed during a merge. */
 static void remove_rest(const trm_executor_place *place)
 {
     char path[PATH_MAX];
     if (trm_executor_scratch_name(place->run_store, place->executor, path, sizeof path) == TRM_OK)
-        trm_fs_remove_tree(trm_fs_posix(), path, NULL); /* what stays goes with the run store */
+        trm_fs_remove_tree(trm_fs_posix(), path, NULL); /* any leftovers are removed with the run store */
 }
 
 static trm_status job_open(const trm_executor_place *place, void **out, trm_metadata *metadata, trm_err *err)
@@ -71,7 +71,7 @@ static bool partition_is_remote(const trm_executor_env *env, uint32_t partition)
     return true;
 }
 
-/* Another plan is another job: nothing of the attempts before it is of use. */
+/* A different plan means a different job: discards all state from earlier attempts. */
 static trm_status take_plan(executor_job *self, uint32_t crc, trm_err *err)
 {
     if (self->plan.tasks && self->setup.plan_crc == crc)

@@ -19,15 +19,15 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#define SIGNAL_STACK_BYTES 65536u /* unwinding needs some */
+#define SIGNAL_STACK_BYTES 65536u /* unwinding needs stack space */
 #define BACKTRACE_MAX 32
 #define STATM_FIELDS 6u
-#define OOM_SCORE "500" /* the system shall end an executor rather than a rank */
+#define OOM_SCORE "500" /* the OOM killer should pick an executor, not a rank */
 
 /* ---- Descriptors and signals --------------------------------------------------- */
 
-/* 0 /dev/null · 1, 2 what kernels print · 3 orders · 4 wakes. First they are moved out of
- * the way of each other. */
+/* Sets up the descriptors: 0 /dev/null, 1 and 2 the kernels' output, 3 orders, 4 wake-ups. First duplicates
+ * them above that range, so they do not overwrite each other. */
 static void keep_own_descriptors(trm_executor_args *args)
 {
     int null_fd = open("/dev/null", O_RDONLY);
@@ -69,9 +69,9 @@ static bool begins_so(const char *text, const char *const *begins, size_t count)
     return false;
 }
 
-/* What the launcher tells a rank, which an executor is not. A program that user code starts may speak MPI
- * itself: it would take itself for this rank, and mpirun refuses to start within another. What a person has
- * set stays. */
+/* Matches the variables that the launcher sets for a rank, but not user settings. An MPI program started by
+ * user code would otherwise mistake itself for this rank, and mpirun refuses to start inside another
+ * mpirun. */
 static bool is_of_rank(const char *variable)
 {
     static const char *const begins[] = {"PMIX_",
@@ -100,8 +100,8 @@ static bool is_of_rank(const char *variable)
 
 /* ---- Limits --------------------------------------------------------------------- */
 
-/* From /proc/self/statm, in pages: field 2 is what is resident, 3 what of that is of files or shared, 6 data
- * and stack. Used in signal handlers. */
+/* Reads /proc/self/statm, in pages: field 2 is resident memory, 3 its file-backed or shared part, 6 data and
+ * stack. Called from signal handlers. */
 static void note_memory(trm_fault *out)
 {
     char text[256];
@@ -156,7 +156,7 @@ void trm_executor_prepare(trm_executor_args *args)
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != args->parent)
         _exit(0);
-    setpgid(0, 0); /* what a kernel forks is ended with it */
+    setpgid(0, 0); /* so the kernel's children are killed with the executor */
     reset_signals();
     char name[16];
     snprintf(name, sizeof name, "trireme-x%u", args->place.executor);
@@ -165,7 +165,7 @@ void trm_executor_prepare(trm_executor_args *args)
     trm_err err;
     trm_status bound = trm_topology_bind(args->topology, args->grain, args->place.executor, &err);
     keep_own_descriptors(args);
-    setvbuf(stdout, NULL, _IOLBF, 0); /* what was printed before a crash is not lost */
+    setvbuf(stdout, NULL, _IOLBF, 0); /* keeps lines printed before a crash */
     if (bound)
         trm_warn("%s; it runs unbound", err.text);
     set_limits(args);
@@ -173,7 +173,7 @@ void trm_executor_prepare(trm_executor_args *args)
     trm_channels_keep_only(&args->channels, args->place.executor);
 }
 
-/* ---- The end of a kernel ----------------------------------------------------------- */
+/* ---- Kernel crashes and exits ------------------------------------------------------ */
 
 static trm_fault *noted; /* in the channel */
 static pid_t noting_pid; /* a child that a kernel forks is not this executor */
@@ -188,7 +188,7 @@ static void note(int number, uint64_t address, int error)
     __atomic_store_n(&noted->signal, (uint32_t)number, __ATOMIC_RELEASE);
 }
 
-/* Whether the frame is of this library. */
+/* Whether the frame belongs to this library. */
 static bool is_own(void *frame)
 {
     Dl_info self, other;
@@ -196,9 +196,9 @@ static bool is_own(void *frame)
            self.dli_fbase == other.dli_fbase;
 }
 
-/* What helps is where the kernel was: this library's frames are left out, all but the innermost, and so is
- * the begin of the program, which is further out. All are shown when none is the kernel's, as where it is
- * linked with this library into one file. */
+/* Prints the kernel's frames and the innermost frame, omitting this library and the program's start-up code.
+ * Prints all frames if none is identifiably the kernel's, as when it is linked into one file with this
+ * library. */
 static void print_stack(void *const *frames, int count)
 {
     int end = count, others = 0;
@@ -215,7 +215,7 @@ static void print_stack(void *const *frames, int count)
             backtrace_symbols_fd(frames + i, 1, STDERR_FILENO);
 }
 
-/* Says where, then dies of the same signal: it is blocked until the handler returns. */
+/* Prints the stack, then re-raises the signal, which stays blocked until the handler returns. */
 static void on_fault(int number, siginfo_t *info, void *context)
 {
     int error = errno;
@@ -225,7 +225,7 @@ static void on_fault(int number, siginfo_t *info, void *context)
     void *frames[BACKTRACE_MAX];
     int count = backtrace(frames, BACKTRACE_MAX), at = 0;
     while (at < count && frames[at++] != __builtin_return_address(0))
-        continue; /* this handler and its frame, and what a sanitizer has put before them */
+        continue; /* skip sanitizer frames, this handler and the signal frame */
     if (at < count && write(STDERR_FILENO, title, sizeof title - 1) > 0)
         print_stack(frames + at, count - at);
     signal(number, SIG_DFL);

@@ -16,8 +16,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define UNREADY_DEATHS_MAX 3u /* executors that die before READY: the kernel cannot be loaded */
-#define STOP_WAIT_MS 6000u    /* for the supervisor to be gone, beyond the grace */
+#define UNREADY_DEATHS_MAX 3u /* this many deaths before READY mean an unloadable kernel */
+#define STOP_WAIT_MS 6000u    /* for the supervisor to exit, after the grace period */
 
 unsigned trm_pool_executors(const trm_pool *self)
 {
@@ -49,7 +49,7 @@ void trm_pool_keep_scratch(trm_pool *self, bool keep)
     __atomic_store_n(self->channels.keep_scratch, keep, __ATOMIC_RELEASE);
 }
 
-/* The first character comes last: half a name may be the name of another file. */
+/* Writes the first character last: a partly written path could name another file. */
 void trm_pool_leaves(trm_pool *self, const char *path)
 {
     size_t len = strlen(path);
@@ -61,7 +61,7 @@ void trm_pool_leaves(trm_pool *self, const char *path)
 
 /* ---- To the supervisor ------------------------------------------------------------------ */
 
-/* Commands are few (one an executor at most is under way), so the socket has room. */
+/* At most one command per executor is in flight, so the socket always has room. */
 static void command(trm_pool *self, trm_pool_kind kind, unsigned executor, uint64_t number, const char *text)
 {
     trm_pool_command message = {.kind = kind, .executor = executor, .number = number};
@@ -104,7 +104,7 @@ static uint32_t count_hosts(const trm_setup *setup)
     return distinct ? distinct : 1;
 }
 
-/* Only the ranks of this host are given with their run stores. */
+/* Finds the ranks of this host: SETUP lists run stores only for them. */
 static void find_near(trm_pool_setup_msg *out, const trm_setup *setup)
 {
     for (uint32_t i = 0; i < setup->peers_count; i++) {
@@ -136,7 +136,7 @@ trm_status trm_pool_setup(trm_pool *self, const trm_setup *setup, uint64_t epoch
     }
     for (unsigned i = 0; i < self->executors; i++)
         self->member[i].set_up = false;
-    return TRM_OK; /* each gets it before its next orders */
+    return TRM_OK; /* each executor gets it before its next orders */
 }
 
 trm_status trm_pool_submit(trm_pool *self, uint32_t executor, const trm_order *orders, unsigned count)
@@ -159,7 +159,7 @@ trm_status trm_pool_submit(trm_pool *self, uint32_t executor, const trm_order *o
     if (!trm_writer_ok(&self->out))
         return TRM_ENOMEM;
     if (send(member->fd, self->out.data, self->out.len, MSG_DONTWAIT | MSG_NOSIGNAL) < 0)
-        return TRM_AGAIN; /* full, or the supervisor is gone, which trm_pool_next will say */
+        return TRM_AGAIN; /* socket full, or supervisor gone (trm_pool_next reports that) */
     for (unsigned i = 0; i < count; i++)
         member->queue[(member->first + member->queued + i) % TRM_POOL_QUEUE_MAX] = orders[i];
     member->queued += count;
@@ -203,8 +203,8 @@ void trm_pool_progress(const trm_pool *self, uint64_t *bytes_in, uint64_t *recor
 
 /* ---- From the executors ------------------------------------------------------------------- */
 
-/* An executor whose ring holds what no executor may send: user code has written over its
- * memory. Nothing from it is believed any more. */
+/* Kills an executor whose ring holds invalid data: user code has overwritten its memory. Everything else from
+ * it is ignored. */
 static void condemn(trm_pool *self, unsigned executor)
 {
     trm_pool_member *member = &self->member[executor];
@@ -221,14 +221,14 @@ static bool is_order(const trm_order *order, const trm_report *report)
     return order->task == report->task && order->attempt == report->attempt && order->probe == report->probe;
 }
 
-/* How many bytes come before the first `end`, or all. */
+/* Returns the number of bytes before the first `end`, or `len` if there is none. */
 static size_t bytes_before(const char *text, size_t len, char end)
 {
     const char *at = len ? memchr(text, end, len) : NULL;
     return at ? (size_t)(at - text) : len;
 }
 
-/* A report must be of the order that is next in the executor's hands. */
+/* A report must match the first order in the executor's queue. */
 static bool take_report(trm_pool *self, unsigned executor, trm_reader *in, trm_pool_event *out)
 {
     trm_pool_member *member = &self->member[executor];
@@ -243,7 +243,7 @@ static bool take_report(trm_pool *self, unsigned executor, trm_reader *in, trm_p
     member->finished++;
     out->kind = TRM_POOL_REPORT;
     out->status = (trm_status)out->report.status;
-    if (out->status) /* the sentence; what was printed comes on lines after it */
+    if (out->status) /* the first line is the error; printed output follows */
         snprintf(out->err.text, sizeof out->err.text, "%.*s",
                  (int)bytes_before(out->report.text, out->report.text_len, '\n'), out->report.text);
     out->report.executor = executor;
@@ -299,10 +299,10 @@ static bool is_on_board(const trm_board *board, const trm_order *order)
     return board->task == order->task && board->attempt == order->attempt;
 }
 
-/* Which of the orders in its hands ran when it died; `queued`: none. Its board says so: the
- * first, or a later one when the reports of those before it were overwritten, or the one that
- * it reported last. When the board shows none of them it was overwritten too, and the first is
- * blamed, or a kernel could die for ever at no cost. */
+/* Returns the queue index of the running order, or `queued` if there is none. The board shows the first
+ * order, a later one if earlier reports were overwritten, or the one last reported. If it shows none of
+ * these, it was overwritten too. The first order is then blamed, so that a kernel cannot crash forever
+ * without using up attempts. */
 static unsigned find_running(const trm_pool *self, unsigned executor)
 {
     const trm_pool_member *member = &self->member[executor];
@@ -331,7 +331,7 @@ bool trm_pool_begun(const trm_pool *self, uint32_t executor, uint64_t now_ns, tr
     return true;
 }
 
-/* Lists what it had, the running one first. */
+/* Lists the executor's outstanding orders, the running one first. */
 static void list_lost(trm_pool *self, unsigned executor, trm_pool_event *out)
 {
     const trm_pool_member *member = &self->member[executor];
@@ -342,12 +342,13 @@ static void list_lost(trm_pool *self, unsigned executor, trm_pool_event *out)
     }
     out->running = running < member->queued;
     uint64_t record = self->channels.channel[executor].board.record;
-    out->record = out->running && record < UINT32_MAX ? (uint32_t)record : 0; /* written by user code, too */
+    /* user code may have overwritten it */
+    out->record = out->running && record < UINT32_MAX ? (uint32_t)record : 0;
     out->lost = self->lost;
     out->lost_count = member->queued;
 }
 
-/* Everything that the executor said before it died has been taken: tells the end. */
+/* Reports the executor's death. Call it only after draining its ring. */
 static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
 {
     trm_pool_member *member = &self->member[executor];
@@ -369,7 +370,7 @@ static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
         member->gone = true;
     } else if (member->failed || member->unready_deaths >= UNREADY_DEATHS_MAX) {
         member->failed = member->gone = true;
-        if (unready) { /* nobody will be READY: say it in the words of READY */
+        if (unready) { /* it will never be ready: report a failed READY */
             out->kind = TRM_POOL_READY;
             out->status = out->status == TRM_ELAUNCH ? TRM_ELAUNCH : TRM_EJOB;
         }
@@ -429,7 +430,7 @@ static bool read_supervisor(trm_pool *self)
 
 /* ---- Events --------------------------------------------------------------------------------- */
 
-/* From the executor after the last one asked, so that none waits for ever. */
+/* Polls the executors round-robin, so that none starves. */
 static bool next_of_all(trm_pool *self, trm_pool_event *out)
 {
     for (unsigned i = 0; i < self->executors; i++) {
@@ -440,7 +441,7 @@ static bool next_of_all(trm_pool *self, trm_pool_event *out)
             found = true;
         }
         if (found) {
-            self->turn = executor; /* its next record first: they are in the cache */
+            self->turn = executor; /* stay on this ring while it is in the cache */
             self->streak = self->streak + 1;
             if (self->streak >= TRM_POOL_QUEUE_MAX) {
                 self->turn = executor + 1;
@@ -457,7 +458,7 @@ trm_status trm_pool_next(trm_pool *self, trm_pool_event *out)
 {
     if (next_of_all(self, out))
         return TRM_OK;
-    /* First the wake is taken, then the rings are looked at again: none is missed. */
+    /* Clear the eventfd before rechecking the rings, so that no wake-up is lost. */
     uint64_t wakes;
     bool woken = read(self->wake_fd, &wakes, sizeof wakes) > 0;
     while (!self->told_gone && read_supervisor(self))
@@ -480,10 +481,10 @@ unsigned trm_pool_fds(const trm_pool *self, int *out, unsigned max)
     return count;
 }
 
-/* ---- The end ---------------------------------------------------------------------------------- */
+/* ---- Shutdown --------------------------------------------------------------------------------- */
 
-/* Reads away what the supervisor still says until it is gone; false: it did not go in time. *cleans: it has
- * no executors any more, and removes what is in scratch. */
+/* Discards the supervisor's messages until it exits; returns false on timeout. Sets *cleans once it has no
+ * executors left and is removing scratch. */
 static bool wait_for_supervisor(trm_pool *self, uint64_t wait_ms, bool *cleans)
 {
     uint64_t end_ns = trm_clock_now_ns() + wait_ms * TRM_NS_PER_MS;
@@ -502,8 +503,8 @@ static bool wait_for_supervisor(trm_pool *self, uint64_t wait_ms, bool *cleans)
     }
 }
 
-/* A store of many files is large to a slow file system: the supervisor, which outlives this process, goes on
- * with it by itself. */
+/* Removing many files can take long on a slow file system. The supervisor then outlives this process and
+ * finishes alone. */
 void trm_pool_stop(trm_pool *self, uint64_t grace_ms)
 {
     bool cleans = false;
@@ -522,7 +523,7 @@ void trm_pool_stop(trm_pool *self, uint64_t grace_ms)
     bool keeps = __atomic_load_n(self->channels.keep_scratch, __ATOMIC_RELAXED);
     if (self->scratch.path[0] && !keeps && !cleans) {
         trm_scratch_remove(&self->scratch, NULL); /* when the supervisor could not */
-        trm_scratch_sweep(&self->scratch);        /* what was kept for a job that is done now */
+        trm_scratch_sweep(&self->scratch);        /* scratch kept for jobs that have since finished */
     }
     trm_pool_free(self);
 }

@@ -28,78 +28,81 @@
 
 typedef struct trm_pool trm_pool;
 
-#define TRM_POOL_QUEUE_MAX 256u /* orders in an executor's hands at once */
+#define TRM_POOL_QUEUE_MAX 256u /* outstanding orders per executor */
 
 typedef enum trm_pool_event_kind {
     TRM_POOL_READY = 1, /* an executor is up; the first one carries the metadata */
-    TRM_POOL_REPORT,    /* an attempt ended in the executor's own words; when it failed, the
-                           text has a sentence and, on lines after it, what it had printed */
-    TRM_POOL_DIED       /* an executor died; `lost` lists what it had been given */
+    /* the executor reported an attempt's end; on failure the text is one error line, then the printed
+     * output */
+    TRM_POOL_REPORT,
+    TRM_POOL_DIED /* an executor died; `lost` lists its outstanding orders */
 } trm_pool_event_kind;
 
 typedef struct trm_pool_event {
     trm_pool_event_kind kind;
     uint32_t executor;
-    trm_status status;            /* READY: TRM_EJOB … when the kernel cannot be loaded (the executor takes
-                                     no orders then); DIED: TRM_EKERNEL, TRM_ETIMEOUT, TRM_ELIMIT, and
-                                     TRM_EPEER when the supervisor is gone and nobody replaces it */
-    trm_err err;                  /* why, in one sentence (READY, DIED, and a REPORT that is a failure) */
+    /* READY: TRM_EJOB or similar if the kernel cannot be loaded (the executor then takes no orders). DIED:
+     * TRM_EKERNEL, TRM_ETIMEOUT, TRM_ELIMIT, or TRM_EPEER if the supervisor is gone and there will be no
+     * replacement */
+    trm_status status;
+    trm_err err;                  /* one-line reason (READY, DIED, a failed REPORT) */
     const trm_metadata *metadata; /* READY, TRM_OK */
     trm_report report;            /* REPORT; its texts are valid until the next call */
-    /* DIED: the orders that it had, the running one first (lost[0], when `running`);
-     * those after it were not begun and cost no attempt. */
+    /* DIED: `lost` holds the outstanding orders. If `running`, lost[0] was running; the others had not
+     * started and cost no attempt. */
     bool running;
-    bool cancelled;  /* trm_pool_cancel has ended it: it died of nothing that ran there */
-    uint32_t record; /* as in a report: which record the running one was at */
+    bool cancelled;  /* killed by trm_pool_cancel, not by a task's fault */
+    uint32_t record; /* the running order's current record, as in a report */
     const trm_order *lost;
     unsigned lost_count;
     const char *last_words; /* tail of its standard error, may be "" */
 } trm_pool_event;
 
-/* Forks the supervisor and the executors. Call before MPI_Init and before any thread.
- * `rank_hint` only names things (-1: unknown). Takes the cores that the process may
- * run on. `spec` must outlive the pool. On failure nothing is left behind. */
+/* Forks the supervisor and the executors. Call it before MPI_Init and before starting any thread. `rank_hint`
+ * is used only for labels (-1: unknown). Uses the cores that this process may run on. `spec` must outlive the
+ * pool. Leaves nothing behind on failure. */
 trm_status trm_pool_start(trm_pool **out, const trm_spec *spec, int rank_hint, trm_err *err);
 
 unsigned trm_pool_executors(const trm_pool *self);
 uint64_t trm_pool_executor_memory_bytes(const trm_pool *self);
-/* The printed map of rank and executors to cores and NUMA nodes, a line each. */
+/* Text that maps the rank and its executors to cores and NUMA nodes, one per line. */
 const char *trm_pool_bindings(const trm_pool *self);
-/* The rank's private scratch directory, made by trm_pool_start (0700, random name);
- * the run store lies in it. Removed by whoever of rank and supervisor leaves last,
- * unless trm_pool_keep_scratch(true) was called. */
+/* The rank's private scratch directory, which contains the run store. trm_pool_start creates it (0700, random
+ * name). The rank or the supervisor, whichever exits last, removes it unless trm_pool_keep_scratch(true) was
+ * called. */
 const char *trm_pool_scratch(const trm_pool *self);
 void trm_pool_keep_scratch(trm_pool *self, bool keep);
-/* A file that the rank removes at its end: the supervisor does when the rank dies before it has called
- * trm_pool_stop. Once. */
+/* Registers a file that the rank normally removes at exit. The supervisor removes it if the rank dies before
+ * trm_pool_stop. Call at most once. */
 void trm_pool_leaves(trm_pool *self, const char *path);
-/* The directory of this rank's runs, in its scratch directory; there from the begin. */
+/* The directory of this rank's runs, inside its scratch directory. It exists from the start. */
 const char *trm_pool_run_store(const trm_pool *self);
 
-/* What the executors need once SETUP has come: where plan and split points are, this epoch. Sent to every
- * executor, and again to each replacement, before its first order. May be called again when
- * there are split points, or a driver has asked for more. An executor that cannot read them fails its
- * attempts with the reason. TRM_ENOMEM: no orders are taken before it is called again. */
+/* Stores the SETUP data for the executors: the plan, the split points and the epoch. Every executor,
+ * including replacements, receives it before its first order. Call it again when split points exist or a
+ * driver has added stages. An executor that cannot read the plan or split points fails its attempts with the
+ * reason. After TRM_ENOMEM the pool accepts no orders until this is called again. */
 trm_status trm_pool_setup(trm_pool *self, const trm_setup *setup, uint64_t epoch);
 
-/* Gives `count` orders (at most TRM_POOL_QUEUE_MAX) to one executor, all or none; they are run in
- * order. A reduce order goes with the list of its segments' files, see reduce_inputs.h.
- * TRM_AGAIN: no room in its queue for all of them, or it is not up yet (READY, and setup). */
+/* Sends `count` orders (at most TRM_POOL_QUEUE_MAX) to one executor, all or none; it runs them in order. A
+ * reduce order needs its list of input files (reduce_inputs.h). Returns TRM_AGAIN if they do not all fit in
+ * its queue, or if READY or the setup is still missing. */
 trm_status trm_pool_submit(trm_pool *self, uint32_t executor, const trm_order *orders, unsigned count);
 unsigned trm_pool_queued(const trm_pool *self, uint32_t executor);
-/* Ends the executor that runs the order, or will next: DIED is told as ever, and the executor is replaced.
- * The order may have ended by then, and another be what it ran. Of an order that is behind others nothing
- * happens (false). */
+/* Kills the executor that is running the order or will run it next. The pool reports DIED as usual and
+ * replaces the executor, which may have moved on to another order by then. Returns false and does nothing if
+ * the order is not first in a queue. */
 bool trm_pool_cancel(trm_pool *self, const trm_order *order);
 
-/* The next thing that happened; TRM_AGAIN: nothing. TRM_EPEER: the supervisor is gone, all
- * executors have been told as DIED, and nothing more will happen. */
+/* Gets the next event. TRM_AGAIN: there is none. TRM_EPEER: the supervisor is gone, all executors were
+ * reported as DIED, and no more events will come. */
 trm_status trm_pool_next(trm_pool *self, trm_pool_event *out);
-/* Descriptors that become readable when there is something: for the loop's poll. */
+/* Gets the descriptors that the control loop polls for events. Returns their number. */
 unsigned trm_pool_fds(const trm_pool *self, int *out, unsigned max);
 /* Bytes and records read by running attempts so far, from the board. */
 void trm_pool_progress(const trm_pool *self, uint64_t *bytes_in, uint64_t *records_in, uint32_t *running);
-/* What that executor runs, and since when by trm_clock_now_ns; false: nothing. */
+/* Gets the executor's running attempt and its age; `now_ns` is from trm_clock_now_ns. Returns false if the
+ * executor is idle. */
 bool trm_pool_begun(const trm_pool *self, uint32_t executor, uint64_t now_ns, trm_begun *out);
 
 /* Ends executors and supervisor (SIGTERM, then SIGKILL after `grace_ms`), reaps, removes

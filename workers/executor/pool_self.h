@@ -8,22 +8,22 @@
 #include <stdio.h>
 #include <sys/types.h>
 
-/* What the rank knows of one executor. */
+/* The rank's view of one executor. */
 typedef struct trm_pool_member {
     int fd;                  /* the rank's end of the socket for its orders */
-    uint64_t generation;     /* of the one that is alive, or will be next */
-    bool ready;              /* READY has come: orders may go */
-    bool set_up;             /* … after SETUP went */
+    uint64_t generation;     /* of the live executor, or of the next one */
+    bool ready;              /* READY received */
+    bool set_up;             /* SETUP sent; orders must wait for it */
     bool failed;             /* the kernel cannot be loaded */
-    bool condemned;          /* KILL went to the supervisor: nothing in its ring is read */
-    bool cancelled;          /* KILL went, for an order that is of no use */
-    bool has_died;           /* DIED has come, in `died`; told once the ring is empty */
-    bool gone;               /* and nobody will take its place */
-    unsigned unready_deaths; /* in a row */
-    unsigned finished;       /* orders of this generation that were reported … */
-    trm_order reported;      /* … and the last of them */
+    bool condemned;          /* KILL sent for invalid data: the ring is ignored */
+    bool cancelled;          /* KILL sent to cancel an order */
+    bool has_died;           /* `died` holds DIED; reported once the ring is empty */
+    bool gone;               /* dead, and will not be replaced */
+    unsigned unready_deaths; /* consecutive deaths before READY */
+    unsigned finished;       /* orders reported in this generation */
+    trm_order reported;      /* the last reported order */
     unsigned first, queued;
-    trm_order queue[TRM_POOL_QUEUE_MAX]; /* in its hands, in order */
+    trm_order queue[TRM_POOL_QUEUE_MAX]; /* outstanding orders, oldest first */
     trm_pool_died died;
 } trm_pool_member;
 
@@ -43,7 +43,7 @@ struct trm_pool {
     bool supervisor_gone, told_gone;
     trm_writer setup; /* the message that every executor gets before its first order; empty: none yet */
     trm_metadata metadata;
-    unsigned turn, streak; /* which executor is asked next, and how often it has been */
+    unsigned turn, streak; /* next executor to poll; consecutive events taken from it */
     uint64_t dropped;
     trm_writer out;
     trm_pool_died died; /* being decoded */
@@ -52,10 +52,10 @@ struct trm_pool {
     uint8_t record[TRM_RING_RECORD_BYTES_MAX];
 };
 
-/* Makes a pool whose executors run `ops`: trm_pool_start, and tests with their own. */
+/* Like trm_pool_start, but the executors run `ops`; tests pass their own. */
 trm_status trm_pool_start_with(trm_pool **out, const trm_spec *spec, int rank_hint,
                                const trm_executor_ops *ops, trm_err *err);
-/* Closes and frees what the rank holds. */
+/* Closes and frees the rank's side of the pool. */
 void trm_pool_free(trm_pool *self);
 
 #endif

@@ -14,11 +14,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define MEMORY_PART_NUMERATOR 4u /* of what the machine has, all ranks of a host together … */
+#define MEMORY_PART_NUMERATOR 4u /* share of a host's memory for all its ranks together */
 #define MEMORY_PART_DENOMINATOR 5u
-#define RANK_PART_DENOMINATOR 8u /* … of which the rank itself keeps an eighth: messages, plan, job table */
+#define RANK_PART_DENOMINATOR 8u /* a rank keeps 1/8 for messages, the plan and the job table */
 #define EXECUTOR_MEMORY_BYTES_MIN (4ull << 20)
-#define DIED_SOCKET_BYTES (1u << 20) /* room for DIED of every executor */
+#define DIED_SOCKET_BYTES (1u << 20) /* room for one DIED per executor */
 
 void trm_pool_free(trm_pool *self)
 {
@@ -43,7 +43,7 @@ void trm_pool_free(trm_pool *self)
     free(self);
 }
 
-/* This rank's part of what its host's ranks have together, as cores are divided: at least 1. */
+/* This rank's share of the per-host amount `all`, divided like the cores; at least 1. */
 static uint32_t part_of(uint32_t all, uint32_t local_rank, uint32_t local_ranks)
 {
     uint64_t begin = (uint64_t)all * local_rank / local_ranks;
@@ -80,7 +80,7 @@ static trm_status take_memory(trm_pool *self, const trm_spec *spec, uint32_t loc
     if (!bytes)
         bytes = trm_machine_memory_bytes() / MEMORY_PART_DENOMINATOR * MEMORY_PART_NUMERATOR / local_ranks;
     uint64_t own = bytes - bytes / RANK_PART_DENOMINATOR, most = own / EXECUTOR_MEMORY_BYTES_MIN;
-    if (spec->command_bytes) /* one runs in any case */
+    if (spec->command_bytes) /* always run at least one */
         most = bytes > spec->command_bytes ? bytes / spec->command_bytes : 1;
     if (!spec->executors && most && most < self->executors) /* many cores and little memory: a container */
         self->executors = (unsigned)most;
@@ -97,7 +97,7 @@ static trm_status take_memory(trm_pool *self, const trm_spec *spec, uint32_t loc
     return TRM_OK;
 }
 
-/* A line an executor, under one for the rank. */
+/* Builds the bindings text: one line for the rank, then one per executor. */
 static trm_status describe(trm_pool *self, const trm_spec *spec, int rank_hint, trm_err *err)
 {
     char host[256] = "?", rank[32] = "this rank", place[TRM_PLACE_TEXT_BYTES];
@@ -155,7 +155,7 @@ static trm_status make_sockets(trm_pool *self, int *rank_fd, trm_err *err)
 static trm_status fork_supervisor(trm_pool *self, const trm_spec *spec, const trm_executor_ops *ops,
                                   int rank_fd, trm_err *err)
 {
-    fflush(NULL); /* or what is in the buffers would be written by executors again */
+    fflush(NULL); /* otherwise executors would write buffered output again */
     self->supervisor_pid = fork();
     if (self->supervisor_pid < 0)
         return trm_err_errno(err, TRM_ELAUNCH, errno, "cannot fork the supervisor of the executors");
@@ -215,7 +215,7 @@ trm_status trm_pool_start_with(trm_pool **out, const trm_spec *spec, int rank_hi
         trm_pool_free(self);
         return status;
     }
-    /* Only the supervisor and the executors may hold these: their end is what the rank sees. */
+    /* Only the supervisor and the executors may hold these ends, so that the rank sees them close. */
     for (unsigned i = 0; i < self->executors; i++)
         close(self->order_fds[i]);
     free(self->order_fds);

@@ -17,8 +17,8 @@
 #include "jobs/wire.h"
 #include "workers/executor/pool.h"
 
-#define TRM_POOL_DATAGRAM_BYTES_MAX (144u * 1024u) /* Linux takes up to 208 KiB */
-#define TRM_LAST_WORDS_BYTES 2560u                 /* with an error's text, within TRM_TEXT_BYTES_MAX */
+#define TRM_POOL_DATAGRAM_BYTES_MAX (144u * 1024u) /* Linux accepts up to 208 KiB */
+#define TRM_LAST_WORDS_BYTES 2560u                 /* must fit in TRM_TEXT_BYTES_MAX with an error message */
 
 typedef enum trm_pool_kind {
     TRM_POOL_KIND_SETUP = 1,
@@ -26,12 +26,12 @@ typedef enum trm_pool_kind {
     TRM_POOL_KIND_READY,
     TRM_POOL_KIND_REPORT,
     TRM_POOL_KIND_DIED,
-    TRM_POOL_KIND_RESPAWN, /* number: the generation to make */
-    TRM_POOL_KIND_KILL,    /* number: the generation to end; text: why */
+    TRM_POOL_KIND_RESPAWN, /* number: the generation to start */
+    TRM_POOL_KIND_KILL,    /* number: the generation to kill; text: the reason */
     TRM_POOL_KIND_STOP     /* number: milliseconds of grace */
 } trm_pool_kind;
 
-#define TRM_POOL_NEAR_MAX 256u /* ranges of ranks that are said; those after them count as remote */
+#define TRM_POOL_NEAR_MAX 256u /* rank ranges sent; any further ranks count as remote */
 
 typedef struct trm_pool_ranks { /* [first, end) */
     uint32_t first, end;
@@ -45,7 +45,7 @@ typedef struct trm_pool_setup_msg {
     trm_calls calls; /* from malloc after decoding */
     uint32_t hosts;
     uint32_t ranks;      /* of the job */
-    uint32_t near_count; /* ascending, apart from each other: the ranks of this host */
+    uint32_t near_count; /* ranges of this host's ranks; ascending, with gaps */
     trm_pool_ranks near[TRM_POOL_NEAR_MAX];
 } trm_pool_setup_msg;
 
@@ -71,11 +71,11 @@ typedef struct trm_pool_command { /* RESPAWN, KILL, STOP */
     char text[256];
 } trm_pool_command;
 
-/* Encoders write the kind too; decoders are called with the kind read. */
+/* Encoders write the kind byte; decoders expect the caller to have read it. */
 void trm_pool_setup_encode(const trm_pool_setup_msg *self, trm_writer *out);
 void trm_pool_setup_decode(trm_pool_setup_msg *self, trm_reader *in);
 void trm_pool_orders_encode(uint64_t generation, const trm_order *orders, unsigned count, trm_writer *out);
-/* Fills up to `max` orders; marks `in` failed on more, and on anything else that is wrong. */
+/* Decodes up to `max` orders. Marks `in` as failed if there are more or the message is malformed. */
 void trm_pool_orders_decode(uint64_t *generation, trm_order *orders, unsigned max, unsigned *count,
                             trm_reader *in);
 void trm_pool_ready_encode(const trm_pool_ready *self, trm_writer *out);

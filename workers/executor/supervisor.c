@@ -22,10 +22,10 @@
 #include <unistd.h>
 
 #define OUTPUT_READ_BYTES 16384u
-#define OUTPUT_READS_MAX 8u /* of one pipe in one turn: more than a pipe holds */
-#define TICK_MS_MIN 5u      /* between two looks at the time of running attempts */
+#define OUTPUT_READS_MAX 8u /* per pipe and iteration; more than a pipe holds */
+#define TICK_MS_MIN 5u      /* interval between timeout checks */
 #define TICK_MS_MAX 250u
-#define END_WAIT_MS 5000u /* for processes that were killed to be gone */
+#define END_WAIT_MS 5000u /* for killed processes to exit */
 #define ADOPTED_READ_BYTES 4096u
 
 typedef enum life { LIFE_ALIVE = 1, LIFE_DEAD, LIFE_TOLD, LIFE_WAITING } life;
@@ -35,12 +35,12 @@ typedef struct child {
     pid_t pid;
     uint64_t generation;
     int output_fd; /* of the pipe; -1: none */
-    int file_fd;   /* what was printed, in scratch; -1: not begun */
+    int file_fd;   /* file of printed output in scratch; -1: not opened yet */
     uint64_t file_bytes;
-    unsigned deaths;     /* in a row without an order finished */
+    unsigned deaths;     /* consecutive deaths without a finished order */
     uint64_t respawn_ns; /* LIFE_WAITING */
     bool timed_out, condemned;
-    char why[256];      /* condemned */
+    char why[256];      /* the reason, if condemned */
     trm_pool_died died; /* LIFE_DEAD: to be sent */
 } child;
 
@@ -57,7 +57,7 @@ static trm_channel *channel_of(const supervisor *self, unsigned index)
     return &self->args->channels.channel[index];
 }
 
-/* ---- What kernels print -------------------------------------------------------------- */
+/* ---- Kernel output ------------------------------------------------------------------- */
 
 static void write_file(supervisor *self, unsigned index, const char *bytes, size_t len)
 {
@@ -69,12 +69,12 @@ static void write_file(supervisor *self, unsigned index, const char *bytes, size
         snprintf(path, sizeof path, "%s/executor-%u", self->args->scratch->output, index);
         at->file_fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0600);
         if (at->file_fd < 0)
-            return; /* the last words are kept in the channel all the same */
+            return; /* the channel still keeps the end of the output */
     }
     if (len > TRM_OUTPUT_FILE_BYTES_MAX - at->file_bytes)
         len = TRM_OUTPUT_FILE_BYTES_MAX - at->file_bytes;
     ssize_t wrote = write(at->file_fd, bytes, len);
-    at->file_bytes += wrote > 0 ? (uint64_t)wrote : len; /* a full disk is not tried for ever */
+    at->file_bytes += wrote > 0 ? (uint64_t)wrote : len; /* count failures too, to give up on a full disk */
 }
 
 /* Moves what is in the pipe to the channel and the file. */
@@ -102,15 +102,15 @@ static void read_output(supervisor *self, unsigned index)
     }
 }
 
-/* ---- Death ------------------------------------------------------------------------------ */
+/* ---- Executor exits --------------------------------------------------------------------- */
 
 static void end_child(const child *at, int number)
 {
-    kill(-at->pid, number); /* with what the kernel has forked */
+    kill(-at->pid, number); /* includes the kernel's child processes */
     kill(at->pid, number);  /* in case it has left its group */
 }
 
-/* The sentence and the last words, to be sent when there is room. */
+/* Prepares the DIED message, with the error and the end of stderr, for send_deaths. */
 static void bury(supervisor *self, unsigned index, const trm_err *err, trm_status status)
 {
     child *at = &self->children[index];
@@ -130,7 +130,7 @@ static void reap_child(supervisor *self, unsigned index)
     child *at = &self->children[index];
     struct rusage usage;
     trm_diagnosis diagnosis = {.executor = index, .pid = at->pid};
-    end_child(at, SIGKILL); /* before it is reaped, so that the number is still its own */
+    end_child(at, SIGKILL); /* before reaping, while the pid cannot be reused */
     if (wait4(at->pid, &diagnosis.wait_status, 0, &usage) != at->pid)
         return;
     read_output(self, index);
@@ -157,7 +157,7 @@ static void reap(supervisor *self)
         if (index < self->args->executors)
             reap_child(self, index);
         else
-            waitpid(info.si_pid, NULL, 0); /* adopted: a kernel had left it behind */
+            waitpid(info.si_pid, NULL, 0); /* an adopted orphan of a kernel */
     }
 }
 
@@ -170,16 +170,16 @@ static void send_deaths(supervisor *self)
         trm_writer_reset(&self->out);
         trm_pool_died_encode(&at->died, &self->out);
         if (!trm_writer_ok(&self->out))
-            return; /* no memory: again at the next turn */
+            return; /* out of memory: retry in the next iteration */
         if (send(self->args->rank_fd, self->out.data, self->out.len, MSG_DONTWAIT | MSG_NOSIGNAL) < 0)
-            return; /* full: the rank is slow; gone: seen by the next poll */
+            return; /* the rank is slow, or gone, which the next poll detects */
         at->life = LIFE_TOLD;
     }
 }
 
-/* ---- Birth ------------------------------------------------------------------------------ */
+/* ---- Starting executors ----------------------------------------------------------------- */
 
-/* Orders for the one before are still in the socket: its rank counts them as lost. */
+/* Discards the previous executor's unread orders; the rank counts them as lost. */
 static void drain_orders(int fd)
 {
     uint8_t bytes[TRM_POOL_DATAGRAM_BYTES_MAX];
@@ -190,7 +190,7 @@ static void drain_orders(int fd)
 static _Noreturn void become_executor(supervisor *self, unsigned index, int output_fd)
 {
     const trm_supervisor_args *args = self->args;
-    channel_of(self, index)->pid = (uint64_t)getpid(); /* before it can say READY */
+    channel_of(self, index)->pid = (uint64_t)getpid(); /* before it can send READY */
     trm_executor_args executor = {
         .place = {.spec = args->spec,
                   .run_store = args->scratch->runs,
@@ -231,7 +231,7 @@ static void spawn(supervisor *self, unsigned index)
         bury(self, index, &err, status);
         return;
     }
-    setpgid(pid, pid); /* as the child does: whoever is first */
+    setpgid(pid, pid); /* the child does this too, to avoid a race */
     at->life = LIFE_ALIVE;
 }
 
@@ -243,7 +243,7 @@ static uint64_t respawn_delay_ms(unsigned deaths)
     return delay_ms < TRM_RESPAWN_DELAY_MS_MAX ? delay_ms : TRM_RESPAWN_DELAY_MS_MAX;
 }
 
-/* ---- The end ------------------------------------------------------------------------------ */
+/* ---- Shutdown ----------------------------------------------------------------------------- */
 
 /* Kills processes that kernels forked and that left their executor's group: being its
  * subreaper, the supervisor is their parent by now. Returns whether there was one. */
@@ -289,8 +289,8 @@ static bool wait_for_all(supervisor *self, uint64_t wait_ms)
     }
 }
 
-/* Nobody has to wait for what comes now: not the rank, nor a launcher that reads until all that can print
- * here has ended. */
+/* Closes the rank's socket and releases the standard streams, so that neither the rank nor a launcher that
+ * reads until EOF waits for the cleanup. */
 static void let_go(const supervisor *self)
 {
     int nowhere = open("/dev/null", O_RDWR | O_CLOEXEC);
@@ -310,7 +310,8 @@ static _Noreturn void leave(supervisor *self, uint64_t grace_ms)
     while (!wait_for_all(self, 20) && trm_clock_now_ns() < end_ns)
         kill_adopted();
     let_go(self);
-    /* The rank may have been ended when the job was done, by others. */
+    /* The rank may have been killed while other ranks finished the job, so check that scratch is still
+     * needed. */
     bool keep = __atomic_load_n(self->args->channels.keep_scratch, __ATOMIC_ACQUIRE);
     if (!keep || !trm_scratch_is_kept(self->args->scratch))
         trm_scratch_remove(self->args->scratch, NULL);
@@ -361,7 +362,8 @@ static void read_rank(supervisor *self)
     }
 }
 
-/* Ends what runs too long, makes what is due. Returns when it must be called again. */
+/* Kills executors whose attempt has timed out and starts replacements that are due. Returns the time of the
+ * next call. */
 static uint64_t run_timers(supervisor *self, uint64_t now_ns)
 {
     uint64_t timeout_ns = self->args->spec->task_timeout_ms * TRM_NS_PER_MS;
@@ -381,7 +383,7 @@ static uint64_t run_timers(supervisor *self, uint64_t now_ns)
             next_ns = at->respawn_ns;
         }
         if (at->life == LIFE_DEAD && now_ns + TICK_MS_MAX * TRM_NS_PER_MS < next_ns)
-            next_ns = now_ns + TICK_MS_MAX * TRM_NS_PER_MS; /* DIED did not go out, or the fork failed */
+            next_ns = now_ns + TICK_MS_MAX * TRM_NS_PER_MS; /* retry: DIED was not sent, or the fork failed */
     }
     return next_ns;
 }
@@ -398,7 +400,7 @@ static void turn(supervisor *self)
     uint64_t next_ns = run_timers(self, now_ns);
     send_deaths(self);
     int wait_ms = next_ns == UINT64_MAX ? -1 : (int)((next_ns - now_ns) / TRM_NS_PER_MS + 1);
-    /* A child made by run_timers is polled from the next turn on: look at once. */
+    /* An executor just started by run_timers is not in the poll set yet, so do not block. */
     for (unsigned i = 0; i < count; i++)
         if (polled[2 + i].fd != self->children[i].output_fd)
             wait_ms = 0;
@@ -416,8 +418,8 @@ static void turn(supervisor *self)
     }
 }
 
-/* In a session of its own: signals of a terminal or a launcher are for the rank, which
- * decides; and a launcher that kills the rank's group leaves the supervisor to clean up. */
+/* Starts a new session: the rank alone handles signals from a terminal or launcher, and the supervisor
+ * survives to clean up if a launcher kills the rank's process group. */
 static void settle(supervisor *self)
 {
     setsid();
@@ -462,7 +464,7 @@ _Noreturn void trm_supervisor_main(const trm_supervisor_args *args)
     trm_writer_init(&self.out);
     self.children = calloc(args->executors, sizeof *self.children);
     if (self.signal_fd < 0 || !self.children)
-        _exit(EXIT_FAILURE); /* the rank sees the end of the socket */
+        _exit(EXIT_FAILURE); /* the rank sees the socket close */
     for (unsigned i = 0; i < args->executors; i++) {
         self.children[i] = (child){.generation = 1, .output_fd = -1, .file_fd = -1};
         spawn(&self, i);

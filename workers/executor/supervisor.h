@@ -14,8 +14,8 @@
 #include "workers/executor/executor.h"
 #include "workers/runs/scratch.h"
 
-#define TRM_OUTPUT_FILE_BYTES_MAX (1u << 20) /* of what one executor's kernels print, on disk */
-#define TRM_RESPAWN_DELAY_MS_MAX 1000u       /* between an executor that keeps dying and the next */
+#define TRM_OUTPUT_FILE_BYTES_MAX (1u << 20) /* printed output saved on disk, per executor */
+#define TRM_RESPAWN_DELAY_MS_MAX 1000u       /* back-off limit for an executor that keeps dying */
 
 typedef struct trm_supervisor_args {
     const trm_spec *spec;
@@ -30,19 +30,19 @@ typedef struct trm_supervisor_args {
     int wake_fd;
 } trm_supervisor_args;
 
-/* The whole life of the supervisor, called in the fresh child of the rank, which has closed
- * the rank's ends of all sockets in it. */
+/* The supervisor's main function; call it in the rank's newly forked child. It closes the rank's ends of all
+ * sockets. */
 _Noreturn void trm_supervisor_main(const trm_supervisor_args *args);
 
-/* diagnosis.c: from wait4's answer and the channel to a status and one sentence. */
+/* In diagnosis.c: turns the result of wait4 and the channel into a status and a one-line message. */
 typedef struct trm_diagnosis {
     unsigned executor;
     int pid;
     int wait_status;
     uint64_t peak_bytes;   /* resident */
-    uint64_t memory_bytes; /* its share */
-    uint64_t timeout_ms;   /* not 0: it was ended because its task took longer */
-    const char *condemned; /* not NULL: it was ended by the rank, for this */
+    uint64_t memory_bytes; /* the executor's memory share */
+    uint64_t timeout_ms;   /* not 0: killed for exceeding this task timeout */
+    const char *condemned; /* not NULL: why the rank had it killed */
 } trm_diagnosis;
 trm_status trm_diagnosis_write(const trm_diagnosis *self, const trm_channel *channel, trm_err *err);
 

@@ -4,14 +4,14 @@
 #include <string.h>
 
 #define AVERAGE_WEIGHT 0.125 /* of a new measurement */
-/* What is assumed before anything was measured: zlib's fastest level, as a slow core does it. */
+/* Estimates used before the first measurement: zlib's fastest level on a slow core. */
 #define COMPRESS_BYTES_S_GUESS 150e6
 #define DECOMPRESS_BYTES_S_GUESS 450e6
 #define RATIO_GUESS 2.0
-/* A disk that is faster than the codec by so much is not worth a probe: even a perfect ratio
- * saves less than compressing costs. */
+/* Do not probe if the disk is this many times faster than the codec: even a perfect ratio would save less
+ * than compression costs. */
 #define DISK_MUCH_FASTER 3.0
-#define WRITE_BYTES_MIN (64u * 1024u) /* smaller writes say nothing of the bandwidth */
+#define WRITE_BYTES_MIN (64u * 1024u) /* smaller writes do not reflect the bandwidth */
 
 void trm_compress_policy_init(trm_compress_policy *self, trm_compress_mode mode, int level,
                               double link_bytes_s)
@@ -21,7 +21,7 @@ void trm_compress_policy_init(trm_compress_policy *self, trm_compress_mode mode,
         .level = level,
         .link_bytes_s = link_bytes_s,
         .probe_interval = TRM_COMPRESS_PROBE_MIN,
-        .probe_in = 1, /* nothing is known: the first block that might gain is asked */
+        .probe_in = 1, /* probe the first block that might benefit */
     };
 }
 
@@ -40,7 +40,7 @@ static double bytes_s(size_t bytes, uint64_t ns)
     return (double)bytes * 1e9 / (double)(ns ? ns : 1);
 }
 
-/* Whether compressing beats moving the bytes at `bandwidth` as they are. */
+/* Whether compressing is faster than moving the raw bytes at `bandwidth`. */
 static bool pays(const trm_compress_policy *self, double bandwidth)
 {
     double ratio = known_or(self->ratio, RATIO_GUESS);
@@ -53,7 +53,7 @@ static bool auto_wants(trm_compress_policy *self, bool remote)
 {
     double bandwidth = remote && self->link_bytes_s > 0 ? self->link_bytes_s : self->disk_bytes_s;
     if (bandwidth == 0)
-        return false; /* nothing was written yet: leave it alone */
+        return false; /* no write measured yet: do not compress */
     if (pays(self, bandwidth)) {
         self->probe_interval = self->probe_in = TRM_COMPRESS_PROBE_MIN;
         return true;

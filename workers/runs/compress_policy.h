@@ -22,7 +22,7 @@
 #include <stdint.h>
 
 #define TRM_COMPRESS_PROBE_MIN 16u   /* blocks between probes, at first */
-#define TRM_COMPRESS_PROBE_MAX 1024u /* … and at the most */
+#define TRM_COMPRESS_PROBE_MAX 1024u /* blocks between probes, at most */
 
 typedef struct trm_compress_policy {
     trm_compress_mode mode;
@@ -33,8 +33,8 @@ typedef struct trm_compress_policy {
     uint64_t blocks_compressed, blocks_plain, blocks_probed, blocks_no_gain;
 } trm_compress_policy;
 
-/* `link_bytes_s`: what one executor may expect of the link to other hosts; 0 where the job
- * is on one host. A guess (such as 100 MB/s for a gigabit port) is good enough. */
+/* `link_bytes_s` is one executor's expected bandwidth to other hosts, or 0 if the job runs on one host. An
+ * estimate (such as 100 MB/s for a gigabit port) is good enough. */
 void trm_compress_policy_init(trm_compress_policy *self, trm_compress_mode mode, int level,
                               double link_bytes_s);
 

@@ -11,7 +11,7 @@
 #define HEAD_BYTES 20u
 #define FILES_AT 16u
 #define CRC_BYTES 4u
-#define FILE_BYTES_MIN 6u /* what a file takes at the least */
+#define FILE_BYTES_MIN 6u /* smallest encoded file entry */
 
 /* ---- Writing ---------------------------------------------------------------------------- */
 
@@ -27,7 +27,7 @@ void trm_reduce_list_begin(trm_reduce_list *self, uint32_t task, uint32_t attemp
     trm_put_u16(&self->out, 0);
     trm_put_u32(&self->out, task);
     trm_put_u32(&self->out, attempt);
-    trm_put_u32(&self->out, 0); /* files, known at the end */
+    trm_put_u32(&self->out, 0); /* file count, filled in at the end */
 }
 
 static uint64_t place_of(uint32_t edge, const trm_output_at *output)
@@ -78,7 +78,7 @@ void trm_reduce_list_close(trm_reduce_list *self)
 
 /* ---- Reading ----------------------------------------------------------------------------- */
 
-/* One file; its path goes to *paths, which has room. */
+/* Decodes one file entry and copies its path to *paths, which must have room. */
 static void get_file(trm_reduce_input *file, trm_reader *in, char **paths, uint64_t *next)
 {
     size_t len = 0;
@@ -101,12 +101,12 @@ static void get_file(trm_reduce_input *file, trm_reader *in, char **paths, uint6
     *next = place_of(file->edge, &file->output) + 1;
 }
 
-/* Everything after the head; what was taken is freed by the caller. */
+/* Decodes everything after the header. The caller frees the allocations, even on failure. */
 static trm_status decode_files(trm_reduce_inputs *self, trm_reader *in, uint32_t files)
 {
     if (files > trm_reader_left(in) / FILE_BYTES_MIN)
         return TRM_ECORRUPT;
-    /* A path takes its length in front of it in the list, and a 0 behind it here. */
+    /* The paths fit: each one's NUL takes the place of its length prefix. */
     self->paths = malloc(trm_reader_left(in) + 1);
     self->files = malloc((files + 1ul) * sizeof *self->files);
     if (!self->paths || !self->files)
@@ -177,7 +177,7 @@ static trm_status find_in_file(trm_reduce_inputs *self, trm_fs *fs, const trm_ed
     trm_status status = trm_run_index_load(&index, fs, file->path, partition, partition + 1, err);
     if (status == TRM_ENOMEM)
         return status;
-    if (status != TRM_OK) /* whatever the disk says of it: it is made again */
+    if (status != TRM_OK) /* the run is recomputed after any disk error */
         return status == TRM_ECORRUPT || status == TRM_EVERSION ? TRM_ECORRUPT : TRM_ELOST;
     if (index.task != file->output.task || index.attempt != file->output.attempt ||
         index.partitions <= partition)
@@ -189,8 +189,7 @@ static trm_status find_in_file(trm_reduce_inputs *self, trm_fs *fs, const trm_ed
     return status;
 }
 
-/* What one file has gone with, others may have gone with: they are all looked at, so that the reduce does
- * not miss one after the other. */
+/* Files are often lost together. Checks them all, so that the reduce does not fail once per missing file. */
 trm_status trm_reduce_inputs_find(trm_reduce_inputs *self, trm_fs *fs, const trm_stage *stage,
                                   uint32_t number, trm_writer *lost, trm_err *err)
 {

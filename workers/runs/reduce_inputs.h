@@ -23,7 +23,7 @@
 #define TRM_REDUCE_LIST_MAGIC 0x4c4d5254u /* "TRML" */
 #define TRM_REDUCE_LIST_VERSION 3u
 #define TRM_REDUCE_LIST_BYTES_MAX (1u << 30)
-#define TRM_REDUCE_LIST_PATH_BYTES 2048u /* of a run, at most */
+#define TRM_REDUCE_LIST_PATH_BYTES 2048u /* limit for a run's path */
 
 /* ---- The executor's side -------------------------------------------------------------- */
 
@@ -38,24 +38,24 @@ typedef struct trm_reduce_inputs {
     uint32_t task, attempt; /* of the reduce */
     trm_reduce_input *files;
     uint32_t files_count;
-    trm_segment_at *segments; /* ordered by (edge, map task, spill); what trm_merge_open takes */
+    trm_segment_at *segments; /* input of trm_merge_open, ordered by (edge, map task, spill) */
     size_t count, room;       /* count 0: the partition is empty */
-    uint64_t local_bytes;     /* stored bytes of segments of runs opened in place … */
-    uint64_t remote_bytes;    /* … and of those that were fetched from another host */
+    uint64_t local_bytes;     /* stored bytes of segments opened in place */
+    uint64_t remote_bytes;    /* stored bytes of segments fetched from other hosts */
     uint64_t raw_bytes;       /* of both, uncompressed */
-    char *paths;              /* private: where the files' paths lie */
+    char *paths;              /* private: storage for the files' paths */
 } trm_reduce_inputs;
 
-/* Reads the list at `path`, which must be the one of this attempt. The caller closes it.
- * TRM_ELOST when it is not there; TRM_ECORRUPT, TRM_EVERSION, TRM_ENOMEM, TRM_EIO. */
+/* Reads the list at `path`, which must belong to this attempt. The caller closes `self`. Errors: TRM_ELOST if
+ * the file is missing, TRM_ECORRUPT, TRM_EVERSION, TRM_ENOMEM, TRM_EIO. */
 trm_status trm_reduce_inputs_load(trm_reduce_inputs *self, trm_fs *fs, const char *path, uint32_t task,
                                   uint32_t attempt, trm_err *err);
-/* The same of bytes in memory; `name` is for messages. Whatever the bytes are. */
+/* Decodes a list in memory; `name` is for messages. Safe on arbitrary bytes. */
 trm_status trm_reduce_inputs_decode(trm_reduce_inputs *self, const void *bytes, size_t len, const char *name,
                                     trm_err *err);
-/* Finds the segments of task number `number` of a stage by the indexes of the files. TRM_ELOST, TRM_ECORRUPT:
- * some files cannot be read; their outputs are appended to `lost`, all that fail with this status and have
- * room in TRM_UNREADABLE_BYTES_MAX. */
+/* Looks up the segments of the stage's task `number` in the files' indexes. Returns TRM_ELOST or TRM_ECORRUPT
+ * if some files are unreadable, and appends all outputs that fail with that status to `lost`, up to
+ * TRM_UNREADABLE_BYTES_MAX. */
 trm_status trm_reduce_inputs_find(trm_reduce_inputs *self, trm_fs *fs, const trm_stage *stage,
                                   uint32_t number, trm_writer *lost, trm_err *err);
 void trm_reduce_inputs_close(trm_reduce_inputs *self);
@@ -65,11 +65,11 @@ void trm_reduce_inputs_close(trm_reduce_inputs *self);
 typedef struct trm_reduce_list { /* zero-initialise; keeps its memory from one list to the next */
     trm_writer out;
     uint32_t task, attempt, files;
-    uint64_t next; /* a file's edge and map task are not below it */
+    uint64_t next; /* lower bound for the next file's (edge, map task) */
 } trm_reduce_list;
 
 void trm_reduce_list_begin(trm_reduce_list *self, uint32_t task, uint32_t attempt);
-/* A run or slice. Map tasks increase from one to the next, within an edge. */
+/* Adds a run or slice. Within an edge, map tasks must be in increasing order. */
 void trm_reduce_list_file(trm_reduce_list *self, uint32_t edge, const char *path, const trm_output_at *output,
                           bool fetched);
 /* Ends the list and writes it to `path`, which is replaced. TRM_ELIMIT above

@@ -62,12 +62,12 @@ typedef struct trm_segment {
     uint32_t blocks;
 } trm_segment;
 
-/* Where one sorted segment can be read: what a merge takes. */
+/* The location of one sorted segment, as input for a merge. */
 typedef struct trm_segment_at {
     const char *path; /* of a run or a slice */
     trm_segment segment;
     uint32_t task, attempt; /* of the map that made it, for messages */
-    uint8_t data;           /* 1 + the source as which the pairs of a data set are read; 0: others */
+    uint8_t data;           /* for a data set, 1 + the source it is read as; otherwise 0 */
 } trm_segment_at;
 
 #endif

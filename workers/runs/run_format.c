@@ -115,7 +115,7 @@ static void segment_load(trm_segment *s, const uint8_t *at)
     };
 }
 
-/* The numbers of one segment must fit each other: a reader makes room by them. */
+/* A segment's sizes and counts must be consistent, because readers size their buffers from them. */
 static bool segment_possible(const trm_segment *s)
 {
     uint64_t headers = (uint64_t)s->blocks * TRM_RUN_BLOCK_HEADER_BYTES;

@@ -18,7 +18,7 @@ void trm_block_header_store(uint8_t *at, const trm_block_header *header);
 bool trm_block_header_load(trm_block_header *header, const uint8_t *at);
 bool trm_block_check(const uint8_t *header_at, const uint8_t *stored, size_t stored_bytes);
 
-/* What the footer says of a run. */
+/* The decoded footer of a run. */
 typedef struct trm_run_footer {
     uint32_t segments, task, attempt, partitions;
     uint32_t directory_crc;
@@ -28,19 +28,19 @@ typedef struct trm_run_footer {
 void trm_run_index_encode(trm_writer *out, const trm_segment *segments, uint32_t count, uint32_t task,
                           uint32_t attempt, uint32_t partitions);
 
-/* Loads TRM_RUN_FOOTER_BYTES: TRM_ECORRUPT or TRM_EVERSION, without words. */
+/* Decodes TRM_RUN_FOOTER_BYTES. Errors: TRM_ECORRUPT or TRM_EVERSION, without a message. */
 trm_status trm_run_footer_load(const uint8_t *at, trm_run_footer *footer);
 static inline uint32_t trm_run_pages(uint32_t segments)
 {
     return (segments + TRM_RUN_PAGE_SEGMENTS - 1) / TRM_RUN_PAGE_SEGMENTS;
 }
-/* Of all pages together. */
+/* The total size of all index pages. */
 static inline uint64_t trm_run_pages_bytes(uint32_t segments)
 {
     return (uint64_t)segments * TRM_RUN_INDEX_ENTRY_BYTES + (uint64_t)trm_run_pages(segments) * 4;
 }
-/* Decodes a page of `count` segments, which must come after *last (partition << 32 | spill; UINT64_MAX:
- * the first), lie within [0, end) of the file and have possible numbers. */
+/* Decodes a page of `count` segments. They must sort after *last (partition << 32 | spill; UINT64_MAX for the
+ * first page), lie within [0, end) of the file and have consistent sizes. */
 bool trm_run_page_decode(const uint8_t *at, uint32_t count, uint32_t partitions, uint64_t end, uint64_t *last,
                          trm_segment *segments);
 

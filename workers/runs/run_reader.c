@@ -9,14 +9,14 @@
 #include <stdlib.h>
 
 #define TAIL_BYTES 4096u /* read at once from the end of a run: most indexes fit */
-#define SLACK_BYTES 16u  /* that may be read after a buffer's records */
+#define SLACK_BYTES 16u  /* readable padding after a buffer's records */
 
 static trm_status damaged(trm_err *err, const char *path, uint64_t offset, const char *what)
 {
     return trm_err_set(err, TRM_ECORRUPT, "'%s' is damaged at byte %" PRIu64 ": %s", path, offset, what);
 }
 
-/* Exactly `len` bytes: a file that is shorter than it says is damaged. */
+/* Reads exactly `len` bytes; a short read means that the file is damaged. */
 static trm_status read_exactly(trm_file *file, const char *path, uint64_t offset, void *out, size_t len,
                                trm_err *err)
 {
@@ -29,7 +29,7 @@ static trm_status read_exactly(trm_file *file, const char *path, uint64_t offset
 
 /* ---- The index ------------------------------------------------------------------ */
 
-/* The end of a run, and what lies where in it. */
+/* The tail of a run and the offsets of its index sections. */
 typedef struct run_end {
     trm_file *file;
     const char *path;
@@ -64,7 +64,8 @@ static trm_status read_end(run_end *self, trm_err *err)
     return TRM_OK;
 }
 
-/* Bytes of the index: those of the tail, or read into *own, which the caller frees. */
+/* Points *at to index bytes: in the buffered tail if possible, otherwise read into *own, which the caller
+ * frees. */
 static trm_status index_bytes(const run_end *self, uint64_t offset, size_t len, const uint8_t **at,
                               uint8_t **own, trm_err *err)
 {
@@ -78,8 +79,8 @@ static trm_status index_bytes(const run_end *self, uint64_t offset, size_t len, 
     return read_exactly(self->file, self->path, offset, *own, len, err);
 }
 
-/* The pages that may name partitions [first, last). One that begins with `first` may have segments of it
- * in the page before. */
+/* Finds the pages that may list partitions [first, last). If a page starts with `first`, the previous page
+ * may also hold segments of that partition. */
 static trm_status find_pages(const run_end *self, uint32_t first, uint32_t last, uint32_t *from, uint32_t *to,
                              trm_err *err)
 {
@@ -97,7 +98,7 @@ static trm_status find_pages(const run_end *self, uint32_t first, uint32_t last,
     return status;
 }
 
-/* Pages [from, to), of which what is of partitions [first, last) is kept. */
+/* Reads pages [from, to) and keeps the segments of partitions [first, last). */
 static trm_status read_pages(trm_run_index *self, const run_end *end, uint32_t from, uint32_t to,
                              uint32_t first, uint32_t last, trm_err *err)
 {
@@ -215,7 +216,7 @@ static trm_status lay_out(trm_run_slice *self, const trm_run_index *index, trm_e
                : trm_err_set(err, TRM_ENOMEM, "no memory for the index of a partition slice");
 }
 
-/* All of it is the file itself. */
+/* A slice of all partitions is the run file itself. */
 static trm_status take_whole(trm_run_slice *self, trm_file *file, trm_err *err)
 {
     self->pieces = calloc(1, sizeof *self->pieces);
@@ -365,9 +366,9 @@ static trm_status unpack(trm_segment_reader *self, const trm_block_header *heade
     return TRM_OK;
 }
 
-/* Reads the block at self->offset whole: header and stored bytes are in *at, which is the
- * reader's buffer when the block is stored as it is and the shared one when it is compressed. One
- * system call, unless the guess of its size was too small. */
+/* Reads the whole block at self->offset. *at points to its header and stored bytes: in the reader's buffer if
+ * it is uncompressed, otherwise in the shared one. Takes one system call unless the size estimate was too
+ * small. */
 static trm_status fetch_block(trm_segment_reader *self, trm_block_header *header, uint8_t **at, trm_err *err)
 {
     const size_t head = TRM_RUN_BLOCK_HEADER_BYTES;
@@ -445,7 +446,7 @@ trm_status trm_segment_value(trm_segment_reader *self, const uint8_t **piece, si
     return TRM_OK;
 }
 
-/* Parses the record at self->at; `head` when its value lies in the blocks after this. */
+/* Parses the record at self->at; `head` means that its value is in the following blocks. */
 static trm_status parse_record(trm_segment_reader *self, bool head, trm_err *err)
 {
     trm_reader in;

@@ -20,53 +20,54 @@ typedef struct trm_run_index {
     trm_segment *segments; /* by partition, then spill; from malloc */
 } trm_run_index;
 
-/* Loads what the index of a run says of partitions [first, last): a read or two. With first == last only
- * which run it is. Every segment lies within the file. The caller closes it. TRM_ELOST, TRM_ECORRUPT,
- * TRM_EVERSION, TRM_ENOMEM, TRM_EIO. */
+/* Loads a run's index entries for partitions [first, last), in one or two reads. If first == last, loads only
+ * the run's identity. Checks that every segment lies within the file. The caller closes `self`. Errors:
+ * TRM_ELOST, TRM_ECORRUPT, TRM_EVERSION, TRM_ENOMEM, TRM_EIO. */
 trm_status trm_run_index_load(trm_run_index *self, trm_fs *fs, const char *path, uint32_t first,
                               uint32_t last, trm_err *err);
-/* The same of a file that is open; `path` is for messages. */
+/* The same for an open file; `path` is for messages. */
 trm_status trm_run_index_read(trm_run_index *self, trm_file *file, const char *path, uint32_t first,
                               uint32_t last, trm_err *err);
 void trm_run_index_close(trm_run_index *self);
-/* Fills up to `max` of the segments of partitions [first, last), from the `skip`th on;
- * returns how many there are in all after `skip`. `path` is borrowed by what is filled. */
+/* Writes up to `max` segments of partitions [first, last) to `out`, omitting the first `skip`. Returns the
+ * total number after `skip`. The entries borrow `path`. */
 size_t trm_run_index_segments(const trm_run_index *self, const char *path, uint32_t first, uint32_t last,
                               size_t skip, trm_segment_at *out, size_t max);
 
-/* ---- Slices: what travels to another host ---------------------------------- */
+/* ---- Slices for other hosts ------------------------------------------------ */
 
-/* Some partitions of a run as one range of bytes, of which any part can be read at any time: the index
- * in memory, the rest straight from the run. Written to a file in the receiver's store, the bytes
- * [0, total_bytes) are a run. Borrows nothing after open. */
+/* Some partitions of a run as one byte range with random access. The index is in memory; the rest is read
+ * directly from the run. The bytes [0, total_bytes) form a run when written to a file in the receiver's
+ * store. Borrows nothing after open. */
 typedef struct trm_run_slice {
     uint32_t task, attempt, partitions; /* of the run */
     uint64_t total_bytes;               /* index included; never 0 */
     uint64_t tail_at;                   /* where the index begins */
     trm_writer tail;
     struct trm_run_piece {
-        uint64_t at;     /* where it begins in the slice */
-        uint64_t offset; /* … and in the run */
+        uint64_t at;     /* offset in the slice */
+        uint64_t offset; /* offset in the run */
         uint64_t bytes;
     } * pieces; /* adjacent segments are one piece */
     uint32_t pieces_count;
 } trm_run_slice;
 
-/* Partitions [first, last) of the run open as `file`; `path` is for messages. Fails as trm_run_index_read. */
+/* Opens a slice with partitions [first, last) of the run `file`; `path` is for messages. Errors: as
+ * trm_run_index_read. */
 trm_status trm_run_slice_open(trm_run_slice *self, trm_file *file, const char *path, uint32_t first,
                               uint32_t last, trm_err *err);
 void trm_run_slice_close(trm_run_slice *self);
-/* Reads exactly `len` bytes from `offset` on, offset + len ≤ total_bytes (asserted).
- * Checksums are the receiver's business. TRM_ECORRUPT when the file has shrunk, TRM_EIO. */
+/* Reads exactly `len` bytes at `offset`; asserts offset + len ≤ total_bytes. The receiver verifies the
+ * checksums. Errors: TRM_ECORRUPT if the file has shrunk, TRM_EIO. */
 trm_status trm_run_slice_read(const trm_run_slice *self, trm_file *file, uint64_t offset, void *out,
                               size_t len, trm_err *err);
 
 /* ---- The records of a segment ----------------------------------------------- */
 
-/* What readers of one thread share: the codec, and room for a stored block. */
+/* State shared by one thread's readers: the codec and a buffer for a stored block. */
 typedef struct trm_block_reader {
     trm_codec *codec;
-    trm_compress_policy *policy; /* told how fast blocks decompress; may be NULL */
+    trm_compress_policy *policy; /* receives decompression timings; may be NULL */
     uint64_t (*now_ns)(void);    /* may be NULL */
     uint8_t *stored;             /* TRM_RUN_BLOCK_HEADER_BYTES + TRM_RUN_BLOCK_BYTES, twice */
     uint64_t stored_bytes_read;
@@ -78,23 +79,23 @@ trm_status trm_block_reader_init(trm_block_reader *self, trm_compress_policy *po
                                  uint64_t (*now_ns)(void), trm_err *err);
 void trm_block_reader_close(trm_block_reader *self);
 
-/* Walks over a segment. After TRM_OK from trm_segment_next the record's key is in place.
- * `value` too, unless `spread`: then the record is larger than a block and its value comes by
- * trm_segment_value, piece by piece; what is not asked for is skipped (and checked). */
+/* Iterates over a segment. When trm_segment_next returns TRM_OK, `key` is valid, and so is `value` unless
+ * `spread` is set. A spread record is larger than a block: trm_segment_value returns its value in pieces.
+ * Unread pieces are skipped, but still verified. */
 typedef struct trm_segment_reader {
     const uint8_t *key, *value;
     size_t key_len;
     uint64_t value_len;
-    const uint8_t *record; /* the whole record as stored: record_len bytes; not when spread */
+    const uint8_t *record; /* the stored record, record_len bytes; invalid if spread */
     size_t record_len;
     bool spread;
     /* Private. */
-    const uint8_t *at, *end; /* what is left of the block */
+    const uint8_t *at, *end; /* the unread part of the block */
     uint64_t value_left;     /* of a spread value */
     uint64_t records_left;   /* of the segment, for the check at its end */
     uint64_t offset, offset_end;
-    size_t stored_guess; /* the stored bytes of the block before */
-    bool packed;         /* it was compressed */
+    size_t stored_guess; /* expected stored size, from the previous block */
+    bool packed;         /* the previous block was compressed */
     uint8_t *buffer;
     size_t buffer_bytes;
     trm_file *file;
@@ -102,14 +103,14 @@ typedef struct trm_segment_reader {
     const trm_segment_at *source;
 } trm_segment_reader;
 
-/* How large a buffer a segment needs: room for its largest block as it is read. */
+/* The buffer size that a segment needs: enough to read its largest block. */
 size_t trm_segment_buffer_bytes(const trm_segment *segment);
 /* Borrows everything. `file` is source->path opened for reading. Reads nothing yet. */
 void trm_segment_reader_init(trm_segment_reader *self, const trm_segment_at *source, trm_file *file,
                              trm_block_reader *shared, uint8_t *buffer, size_t buffer_bytes);
 trm_status trm_segment_next_slow(trm_segment_reader *self, trm_err *err);
-/* The next record; TRM_EOF after the last. Key and value are valid until the next call of
- * this or of trm_segment_value; 16 bytes after either may be read (they are the buffer's). */
+/* Advances to the next record; returns TRM_EOF after the last. Key and value are valid until the next call of
+ * this function or trm_segment_value. Reading 16 bytes past either is safe: the buffer is padded. */
 static inline trm_status trm_segment_next(trm_segment_reader *self, trm_err *err)
 {
     const uint8_t *at = self->at;
@@ -131,8 +132,8 @@ static inline trm_status trm_segment_next(trm_segment_reader *self, trm_err *err
     }
     return trm_segment_next_slow(self, err);
 }
-/* The next piece of a spread value, never empty, valid until the next call; TRM_EOF after the
- * last. The key stays valid until the first call: copy it before. */
+/* Gets the next piece of a spread value, which is never empty and is valid until the next call. Returns
+ * TRM_EOF after the last. The first call invalidates the key, so copy that first. */
 trm_status trm_segment_value(trm_segment_reader *self, const uint8_t **piece, size_t *len, trm_err *err);
 
 #endif

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 #define OUT_BYTES (TRM_RUN_WRITE_BYTES + TRM_RUN_BLOCK_HEADER_BYTES + TRM_RUN_BLOCK_BYTES)
-#define COMPRESS_BYTES_MIN 256u /* a smaller block is stored as it is */
+#define COMPRESS_BYTES_MIN 256u /* smaller blocks are not compressed */
 #define SEGMENTS_FIRST 64u
 
 struct trm_run_writer {
@@ -19,7 +19,7 @@ struct trm_run_writer {
     trm_codec *codec; /* NULL: never compress */
     uint8_t *packed;  /* TRM_RUN_BLOCK_BYTES: a compressed block, before it replaces the raw one */
 
-    uint8_t *out; /* OUT_BYTES: what is not written yet; ends with the open block */
+    uint8_t *out; /* buffer of OUT_BYTES; ends with the open block */
     size_t block; /* where the open block's records begin in `out` */
     size_t used;  /* bytes of `out` that are in use, the open block's records included */
     uint32_t block_records;
@@ -27,7 +27,7 @@ struct trm_run_writer {
 
     trm_file *file; /* NULL: none is open */
     char *path;
-    trm_segment segment; /* the open one */
+    trm_segment segment; /* the open segment */
     bool remote;
     uint64_t value_left; /* of a record whose value comes in pieces */
 
@@ -96,7 +96,8 @@ static void forget_file(trm_run_writer *self)
 void trm_run_writer_abort(trm_run_writer *self)
 {
     if (self->file)
-        self->fs->ops->remove(self->fs, self->path, NULL); /* the failure that led here is the one to tell */
+        self->fs->ops->remove(self->fs, self->path,
+                              NULL); /* ignore errors: the original failure is the one to report */
     forget_file(self);
 }
 
@@ -107,7 +108,7 @@ trm_status trm_run_writer_open(trm_run_writer *self, const char *path, uint32_t 
     self->path = strdup(path);
     if (!self->path)
         return trm_err_set(err, TRM_ENOMEM, "no memory for a run writer");
-    /* A new file: what has the name may have others, too, by which it is read. */
+    /* Unlink first: an existing file may still be read through other hard links. */
     trm_status status = self->fs->ops->remove(self->fs, path, err);
     if (status == TRM_OK || status == TRM_ELOST)
         status = self->fs->ops->open(self->fs, path, TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE,
@@ -130,7 +131,7 @@ trm_status trm_run_writer_open(trm_run_writer *self, const char *path, uint32_t 
     return TRM_OK;
 }
 
-/* ---- Bytes out ------------------------------------------------------------------ */
+/* ---- Output --------------------------------------------------------------------- */
 
 static trm_status flush(trm_run_writer *self, trm_err *err)
 {
@@ -253,7 +254,7 @@ trm_status trm_run_writer_segment(trm_run_writer *self, uint32_t spill, uint32_t
 
 /* ---- Records --------------------------------------------------------------------- */
 
-/* A place for a whole record of `len` bytes. NULL: err says why. */
+/* Reserves space for a whole record of `len` bytes. On failure returns NULL and sets *status and err. */
 static uint8_t *record_room(trm_run_writer *self, size_t len, trm_status *status, trm_err *err)
 {
     assert(self->file && self->value_left == 0);
@@ -303,7 +304,7 @@ trm_status trm_run_writer_put_key(trm_run_writer *self, const void *key, size_t 
     if (spread)
         close_block(self, TRM_RUN_BLOCK_HEAD);
     else
-        self->used -= (size_t)value_len; /* the room stays: put_value fills it */
+        self->used -= (size_t)value_len; /* the space stays reserved for put_value */
     self->value_left = value_len;
     return TRM_OK;
 }
@@ -345,7 +346,7 @@ trm_status trm_run_writer_put(trm_run_writer *self, const void *key, size_t key_
     return status == TRM_OK && value_len ? trm_run_writer_put_value(self, value, value_len, err) : status;
 }
 
-/* ---- The end --------------------------------------------------------------------- */
+/* ---- Finishing ------------------------------------------------------------------- */
 
 static int by_partition(const void *a, const void *b)
 {
@@ -359,7 +360,7 @@ static trm_status write_index(trm_run_writer *self, trm_err *err)
 {
     trm_writer index;
     trm_writer_init(&index);
-    if (self->totals.spills > 1) /* else they are in order */
+    if (self->totals.spills > 1) /* with one spill they are already sorted */
         qsort(self->segments, self->segments_count, sizeof *self->segments, by_partition);
     trm_run_index_encode(&index, self->segments, self->segments_count, self->task, self->attempt,
                          self->partitions);

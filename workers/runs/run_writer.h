@@ -12,8 +12,8 @@
 #include "workers/runs/run.h"
 
 #define TRM_RUN_WRITE_BYTES (512u * 1024u)
-/* What a writer takes from malloc, its codec included; the index comes on top
- * (TRM_RUN_INDEX_ENTRY_BYTES per segment, twice while it is written). */
+/* A writer's heap use, including its codec but not the index (TRM_RUN_INDEX_ENTRY_BYTES per segment, twice
+ * that while it is written). */
 #define TRM_RUN_WRITER_BYTES (TRM_RUN_WRITE_BYTES + 2u * TRM_RUN_BLOCK_BYTES + TRM_CODEC_MEMORY_BYTES)
 
 typedef struct trm_run_writer trm_run_writer;
@@ -33,32 +33,31 @@ trm_status trm_run_writer_create(trm_run_writer **out, trm_fs *fs, trm_compress_
 /* Aborts a run that is open. NULL is fine. */
 void trm_run_writer_destroy(trm_run_writer *self);
 
-/* Begins a new file at `path` (copied; truncated if it is there). No other may be open. On
- * failure there is no file. */
+/* Starts a new file at `path` (copied), replacing any existing one. The writer must have no file open. Leaves
+ * no file on failure. */
 trm_status trm_run_writer_open(trm_run_writer *self, const char *path, uint32_t task, uint32_t attempt,
                                uint32_t partitions, trm_err *err);
-/* Segments come in (spill, partition) order; one without records leaves nothing. `remote`:
- * the policy is told that the partition is read on another host. */
+/* Starts a segment. Segments must come in (spill, partition) order; empty ones are omitted. `remote` tells
+ * the policy that another host reads the partition. */
 trm_status trm_run_writer_segment(trm_run_writer *self, uint32_t spill, uint32_t partition, bool remote,
                                   trm_err *err);
 /* Appends a pair to the segment; keys must not decrease (not checked). */
 trm_status trm_run_writer_put(trm_run_writer *self, const void *key, size_t key_len, const void *value,
                               size_t value_len, trm_err *err);
-/* The same for a record that is already in the format of run.h, `len` bytes that are no
- * more than TRM_RUN_BLOCK_BYTES. */
+/* The same for a record already encoded as in run.h; `len` is at most TRM_RUN_BLOCK_BYTES. */
 trm_status trm_run_writer_put_record(trm_run_writer *self, const void *record, size_t len, trm_err *err);
-/* A record with a value that is given in pieces: after this call `value_len` bytes must come
- * by trm_run_writer_put_value, in any number of calls, before anything else. */
+/* Starts a record whose value comes in pieces. Before anything else, the caller must pass `value_len` bytes
+ * to trm_run_writer_put_value, in any number of calls. */
 trm_status trm_run_writer_put_key(trm_run_writer *self, const void *key, size_t key_len, uint64_t value_len,
                                   trm_err *err);
 trm_status trm_run_writer_put_value(trm_run_writer *self, const void *piece, size_t len, trm_err *err);
 /* Ends the last segment, writes index and footer, closes the file (it is not synced: a run
  * that is lost is made again). On failure the file is removed. `totals` may be NULL. */
 trm_status trm_run_writer_finish(trm_run_writer *self, trm_run_totals *totals, trm_err *err);
-/* Closes and removes the file; nothing when none is open. After any failure of the calls
- * above (but open and finish) this is what must follow. */
+/* Closes and removes the open file, if any. Call it after any function above fails, except open and
+ * finish. */
 void trm_run_writer_abort(trm_run_writer *self);
 bool trm_run_writer_is_open(const trm_run_writer *self);
-uint32_t trm_run_writer_segments(const trm_run_writer *self); /* that have ended, of the file that is open */
+uint32_t trm_run_writer_segments(const trm_run_writer *self); /* finished segments of the open file */
 
 #endif

@@ -22,8 +22,9 @@
 #define BOOT_ID_BYTES 64u
 #define STAMP_BYTES 48u /* two numbers */
 
-/* The name of its owner goes last: whoever is killed on the way leaves what a sweep takes. What goes before
- * is named through the open directory: others who may rename it could put a link there between two looks. */
+/* Removes `owner` last, so that a sweep can finish the removal if this process is killed. Reaches the other
+ * entries through the open directory, because anyone who can rename it could substitute a symlink between two
+ * calls. */
 static trm_status remove_all(const char *path, trm_err *err)
 {
     trm_blocking("remove", path);
@@ -40,7 +41,7 @@ static trm_status remove_all(const char *path, trm_err *err)
     return status == TRM_OK ? trm_fs_remove_tree(trm_fs_posix(), path, err) : status;
 }
 
-/* ---- What others left behind ------------------------------------------------- */
+/* ---- Abandoned directories --------------------------------------------------- */
 
 static bool look_at(const char *dir, const char *name, struct stat *about)
 {
@@ -52,11 +53,11 @@ static bool look_at(const char *dir, const char *name, struct stat *about)
 static bool is_there(const char *dir, const char *name)
 {
     struct stat about;
-    return look_at(dir, name, &about) || errno != ENOENT; /* what cannot be looked at may be there */
+    return look_at(dir, name, &about) || errno != ENOENT; /* after other errors, assume that it exists */
 }
 
-/* When the file was written by which the job in the output directory is known: each job writes its own, once.
- * "": there is none. */
+/* Formats the mtime of the file that identifies the job in the output directory, or "" if there is none. Each
+ * job writes that file once. */
 static void stamp_of_job(const char *output_dir, char out[STAMP_BYTES])
 {
     struct stat about;
@@ -66,8 +67,8 @@ static void stamp_of_job(const char *output_dir, char out[STAMP_BYTES])
         snprintf(out, STAMP_BYTES, "%lld.%ld", (long long)about.st_mtim.tv_sec, about.st_mtim.tv_nsec);
 }
 
-/* Kept for a job that is neither done nor removed, nor replaced by another one: the launch that would have
- * taken it over may have found nothing to do, or never come. */
+/* Whether the directory is kept for a job that is not finished, removed or replaced. The mark alone is not
+ * enough: the launch that would take the directory over may have had nothing to do, or may never start. */
 static bool is_kept(int dir)
 {
     char mark[TRM_FS_PATH_BYTES_MAX + STAMP_BYTES], stamp[STAMP_BYTES];
@@ -82,16 +83,15 @@ static bool is_kept(int dir)
     size_t path_len = strlen(mark);
     const char *kept_for = (ssize_t)path_len < len ? mark + path_len + 1 : "";
     stamp_of_job(mark, stamp);
-    struct stat success; /* a look that fails says nothing of the job's end */
+    struct stat success; /* a failed lstat does not mean that the job is done */
     bool done =
         look_at(mark, TRM_SUCCESS_NAME, &success) && !is_there(mark, TRM_STATE_DIR_NAME "/" TRM_OLD_NAME);
     return is_there(mark, TRM_STATE_DIR_NAME) && !done &&
            (!kept_for[0] || !stamp[0] || strcmp(kept_for, stamp) == 0);
 }
 
-/* Whether the directory open as `dir` belongs to nobody any more; then *lock holds its
- * lock, so that of several sweepers one removes it. `boot_id` "": it is known to be of use to nobody,
- * wherever it was made. */
+/* Whether the open directory `dir` is abandoned. If so, *lock holds its lock, so that only one sweeper
+ * removes it. An empty `boot_id` skips the boot check: the caller knows that nobody needs the directory. */
 static bool take_abandoned(int dir, const char *boot_id, int *lock)
 {
     struct stat about;
@@ -184,7 +184,7 @@ void trm_scratch_abandon(const char *runs)
         close(base_fd);
 }
 
-/* ---- One's own ----------------------------------------------------------------- */
+/* ---- This rank's directory ----------------------------------------------------- */
 
 static trm_status lock_it(trm_scratch *self, const char *boot_id, trm_err *err)
 {
@@ -193,7 +193,7 @@ static trm_status lock_it(trm_scratch *self, const char *boot_id, trm_err *err)
     self->lock_fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (self->lock_fd < 0)
         return trm_err_errno(err, TRM_EIO, errno, "%s", path);
-    /* A file system without locks gets no boot id: then nobody ever sweeps it. */
+    /* Without lock support, write no boot id, so that sweeps never remove the directory. */
     size_t len = strlen(boot_id);
     if (!flock(self->lock_fd, LOCK_EX | LOCK_NB) && write(self->lock_fd, boot_id, len) != (ssize_t)len)
         return trm_err_errno(err, TRM_EIO, errno, "%s", path);
@@ -243,7 +243,7 @@ trm_status trm_scratch_remove(const trm_scratch *self, trm_err *err)
     return remove_all(self->path, err);
 }
 
-/* A mark that has no room for its text is good for ever, as one without a job is. */
+/* If the mark's text cannot be written, the empty mark is valid forever, like one without a job. */
 trm_status trm_scratch_keep(const trm_scratch *self, const char *output_dir, trm_err *err)
 {
     char path[TRM_SCRATCH_PATH_BYTES + 8], mark[TRM_FS_PATH_BYTES_MAX + STAMP_BYTES], stamp[STAMP_BYTES];

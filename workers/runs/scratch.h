@@ -19,7 +19,7 @@
 
 #include <stdbool.h>
 
-#define TRM_SCRATCH_PATH_BYTES 960u /* with the name of a run in it, a path stays under 1024 */
+#define TRM_SCRATCH_PATH_BYTES 960u /* keeps the path of a run under 1024 bytes */
 #define TRM_SCRATCH_SWEEP_MAX 256u  /* abandoned directories removed by one call */
 
 typedef struct trm_scratch {
@@ -29,28 +29,27 @@ typedef struct trm_scratch {
     int lock_fd; /* of `owner`; inherited by the supervisor */
 } trm_scratch;
 
-/* Removes what was abandoned in `base`, which must be there, and makes a directory in it.
- * TRM_ELIMIT for a path that is too long, else TRM_EIO or TRM_ENOSPACE with the path. */
+/* Removes abandoned directories in `base`, which must exist, and creates a new one there. Returns TRM_ELIMIT
+ * if the path is too long; other failures are TRM_EIO or TRM_ENOSPACE, with the path in `err`. */
 trm_status trm_scratch_create(trm_scratch *out, const char *base, trm_err *err);
-/* Removes the directory and what is in it; TRM_OK when it is gone already. Does not
- * unlock: processes that share the lock call it one after the other. */
+/* Removes the directory and its contents; TRM_OK if it is already gone. Does not unlock: processes that share
+ * the lock call this one after the other. */
 trm_status trm_scratch_remove(const trm_scratch *self, trm_err *err);
-/* Removes what was abandoned beside the directory, which may be gone itself. */
+/* Removes abandoned sibling directories. This directory need not exist any more. */
 void trm_scratch_sweep(const trm_scratch *self);
-/* Marks the directory so that nobody's sweep takes it as long as the job that writes to `output_dir`
- * is not done, not removed and not replaced by another ("": for ever); takes the mark away. */
+/* trm_scratch_keep marks the directory so that sweeps skip it until the job that writes to `output_dir` is
+ * finished, removed or replaced ("": forever). trm_scratch_keep_not removes the mark. */
 trm_status trm_scratch_keep(const trm_scratch *self, const char *output_dir, trm_err *err);
 trm_status trm_scratch_keep_not(const trm_scratch *self, trm_err *err);
-/* Whether it has the mark, and for a job that is neither done nor removed nor replaced. */
+/* Whether the directory has a keep mark whose job is not finished, removed or replaced. */
 bool trm_scratch_is_kept(const trm_scratch *self);
-/* A directory of another process, kept until now, is of no use any more: given its run store,
- * takes the mark away and removes the directory, if nobody uses it; else whoever does so
- * last, or a sweep. Nothing happens to what is no such directory of this user. */
+/* Releases another process's kept directory, given the path of its run store. Removes the keep mark, and the
+ * directory if it is unused; otherwise its last user or a sweep removes it. Ignores paths that are not in a
+ * scratch directory of this user. */
 void trm_scratch_abandon(const char *runs);
-/* Whether so little of the file system of this path is free (a sixteenth) that what can be done without
- * should not be written there. */
+/* Whether less than 1/16 of this path's file system is free. If so, do not write optional data there. */
 bool trm_scratch_is_tight(const char *path);
-/* Lets go of the lock in this process. */
+/* Releases this process's hold on the lock. */
 void trm_scratch_close(trm_scratch *self);
 
 #endif

@@ -30,7 +30,7 @@ static trm_status timed_write_at(trm_file *file, uint64_t offset, const void *by
     return timed(trm_fs_posix()->ops->write_at(file, offset, bytes, len, err), begun_ns, &times.write_ns);
 }
 
-/* It waits when the queue of the device is full. */
+/* Blocks when the device's queue is full. */
 static void timed_write_back(trm_file *file, uint64_t offset, uint64_t len)
 {
     uint64_t begun_ns = trm_clock_now_ns();

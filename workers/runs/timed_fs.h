@@ -9,7 +9,7 @@ typedef struct trm_fs_times {
     uint64_t read_ns, write_ns, sync_ns, compress_ns; /* since the process began */
 } trm_fs_times;
 
-/* One of a process, for one thread. */
+/* Per-process singletons; use them from one thread only. */
 trm_fs *trm_timed_fs(void);
 trm_fs_times *trm_timed_fs_times(void);
 

@@ -12,17 +12,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What is done to the files of one copy: a work. */
+/* The file operation that a work item performs for one replica. */
 typedef enum step {
-    LOOK,  /* whether there is room to fetch it */
-    KEEP,  /* it has been fetched: it gets its names */
-    RENEW, /* it lies here as a copy of an earlier launch, and has its second name */
+    LOOK,  /* check that there is space to fetch it */
+    KEEP,  /* give the fetched file its two names */
+    RENEW, /* relink an earlier launch's replica for this launch */
 } step;
 
-/* A copy that was asked for. */
+/* A requested replica. */
 typedef struct wanted {
     trm_copy what;
-    uint32_t partitions; /* of its run: those of another stage may have others */
+    uint32_t partitions; /* in its run; can differ between stages */
 } wanted;
 
 typedef struct keeping {
@@ -33,7 +33,7 @@ typedef struct keeping {
     trm_status status;
     trm_err err;
     uint64_t bytes;
-    bool replaced; /* another file had its second name */
+    bool replaced; /* a file with the name `run` already existed */
     char from[TRM_FETCH_PATH_BYTES], copy[TRM_FETCH_PATH_BYTES], run[TRM_FETCH_PATH_BYTES];
 } keeping;
 
@@ -42,16 +42,16 @@ struct trm_copies {
     trm_background *background;
     trm_sender *sender;
     const char *run_store;
-    trm_fetcher *fetcher; /* since the first COPY */
+    trm_fetcher *fetcher; /* created by the first COPY */
     wanted *queue;        /* a ring of TRM_COPY_QUEUE_MAX */
     uint32_t first, count;
-    trm_copy open[TRM_COPY_OPEN_MAX]; /* begun and not said */
+    trm_copy open[TRM_COPY_OPEN_MAX]; /* in progress */
     unsigned open_count;
     keeping *works[TRM_COPY_OPEN_MAX];
     unsigned works_count;
-    trm_copied *said; /* what is held, and what failed and is not told yet */
+    trm_copied *said; /* held replicas and unreported failures */
     size_t said_at, said_count, said_room;
-    uint32_t failures; /* among them */
+    uint32_t failures; /* failures in `said` */
     bool replaced;
 };
 
@@ -78,9 +78,9 @@ void trm_copies_destroy(trm_copies *self)
     free(self);
 }
 
-/* ---- What is told ---------------------------------------------------------------------------- */
+/* ---- Reports to the master ------------------------------------------------------------------- */
 
-/* Without room for it the master hears nothing: it asks another rank after a while. */
+/* Queues a report. If there is no room, drops it; the master later asks another rank. */
 static void say(trm_copies *self, const trm_copied *what)
 {
     if (self->said_count == TRM_COPIES_SAID_MAX)
@@ -111,7 +111,7 @@ void trm_copies_note(trm_copies *self, uint32_t task, uint32_t attempt, uint64_t
         &(trm_copied){.task = task, .attempt = attempt, .epoch = epoch, .status = TRM_OK, .bytes = bytes});
 }
 
-/* What failed is told once. */
+/* Failures are reported only once. */
 static void forget_failures(trm_copies *self)
 {
     size_t kept = 0;
@@ -156,7 +156,7 @@ trm_status trm_copy_name(const char *store, uint64_t epoch, uint32_t task, uint3
     return len > 0 && (size_t)len < out_bytes ? TRM_OK : TRM_ELIMIT;
 }
 
-/* Whether it is the run of the task's attempt, and how long. */
+/* Checks that the file is the run of the task's attempt, and gets its size. */
 static trm_status check(keeping *self)
 {
     trm_file *file;
@@ -178,8 +178,8 @@ static trm_status check(keeping *self)
     return status;
 }
 
-/* The other file is the same attempt's, and nobody is sent to it: else none would be asked for. This one has
- * just been looked at. */
+/* Replaces any existing file of that name with the replica, which was just checked. The old file is from the
+ * same attempt, and the master directs no reader to it, or it would not have requested a replica. */
 static trm_status give_run_name(keeping *self)
 {
     trm_status status = self->fs->ops->link(self->fs, self->copy, self->run, &self->err);
@@ -217,7 +217,7 @@ static void destroy(trm_work *work)
     free(work);
 }
 
-/* ---- Making ------------------------------------------------------------------------------------ */
+/* ---- Making replicas --------------------------------------------------------------------------- */
 
 static trm_copy *find_open(trm_copies *self, const trm_copy *what)
 {
@@ -343,7 +343,7 @@ bool trm_copies_step(trm_copies *self, uint64_t now_ns, uint64_t *wake_ns)
         self->count--;
         any = true;
         if (find_open(self, &of.what))
-            continue; /* asked for twice, and told once */
+            continue; /* duplicate request: report only once */
         self->open[self->open_count++] = of.what;
         begin(self, &of, of.what.epoch ? RENEW : LOOK);
     }

@@ -20,34 +20,36 @@
 
 #include "workers/shuffle/fetch.h"
 
-#define TRM_COPY_OPEN_MAX 4u     /* made at once */
-#define TRM_COPY_QUEUE_MAX 1024u /* that wait */
+#define TRM_COPY_OPEN_MAX 4u     /* replicas being made at once */
+#define TRM_COPY_QUEUE_MAX 1024u /* queued requests */
 #define TRM_COPIES_SAID_MAX (4u << 20)
 
 typedef struct trm_copies trm_copies;
 
-/* Borrows all of it. TRM_ENOMEM. */
+/* Borrows all arguments. Can fail with TRM_ENOMEM. */
 trm_status trm_copies_create(trm_copies **out, trm_fs *fs, trm_background *background, trm_sender *sender,
                              const char *run_store, trm_err *err);
-/* Removes what was not fetched to its end. NULL is fine. */
+/* Removes partly fetched files. Accepts NULL. */
 void trm_copies_destroy(trm_copies *self);
 
-/* The output is to be brought here; `partitions`: of the job. False: too many wait, or it makes no sense. */
+/* Queues a request to replicate an output on this rank; `partitions` is the job's partition count. Returns
+ * false if the queue is full or the request is invalid. */
 bool trm_copies_add(trm_copies *self, const trm_copy *what, uint32_t partitions);
-/* A copy of that launch lies in the own store, under both names. */
+/* Records that this rank's store holds a replica from launch `epoch`, under both names. */
 void trm_copies_note(trm_copies *self, uint32_t task, uint32_t attempt, uint64_t epoch, uint64_t bytes);
-/* A BLOCK; false: not asked for. */
+/* Handles a BLOCK. Returns false if it was not requested. */
 bool trm_copies_block(trm_copies *self, uint32_t from, const trm_block *block, uint64_t now_ns);
 bool trm_copies_step(trm_copies *self, uint64_t now_ns, uint64_t *wake_ns);
 
-/* A new master knows of none. */
+/* Marks all replicas as unreported, for a new master. */
 void trm_copies_tell_again(trm_copies *self);
-/* Tells what was not told yet; whether all of it is. */
+/* Sends unreported results to the master. Returns whether all are sent. */
 bool trm_copies_tell(trm_copies *self, uint32_t master);
-/* Whether another file had a name that was given since this was asked last: who has it open must let go. */
+/* Whether a replica has replaced a run file since the last call. If so, anyone who has the old file open must
+ * close it. */
 bool trm_copies_replaced(trm_copies *self);
 
-uint64_t trm_copies_bytes(const trm_copies *self); /* fetched by this rank, for copies */
+uint64_t trm_copies_bytes(const trm_copies *self); /* bytes this rank fetched for replicas */
 
 /* <store>/c<task>.e<epoch>.a<attempt>.run. TRM_ELIMIT when `out_bytes` is too small. */
 trm_status trm_copy_name(const char *store, uint64_t epoch, uint32_t task, uint32_t attempt, char *out,

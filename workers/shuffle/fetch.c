@@ -16,7 +16,7 @@
 #define NONE UINT32_MAX
 #define BUCKETS_MIN 64u
 #define SLICE_BYTES_MAX (1ull << 46)
-#define REMOVALS_MAX 8u /* of whole files, at once */
+#define REMOVALS_MAX 8u /* concurrent removals of complete files */
 #define FILES_MAX (TRM_FETCH_CREDITS_ALL + REMOVALS_MAX)
 
 typedef enum place { IN_NO_LIST = 0, IN_WAITING, IN_MORE, IN_DONE, IN_REMOVAL } place;
@@ -24,17 +24,17 @@ typedef enum place { IN_NO_LIST = 0, IN_WAITING, IN_MORE, IN_DONE, IN_REMOVAL } 
 typedef struct slice {
     trm_slice_id id;
     uint32_t from;
-    uint32_t again; /* forgotten, and then wanted from there; NONE: not wanted */
+    uint32_t again; /* rank to refetch a forgotten slice from, or NONE */
     uint8_t place;
     bool used;
-    bool ended, forgotten;   /* `status` is known, nobody waits for it: only its file is still to be ended */
-    uint32_t next, previous; /* in its list, or of the free ones */
+    bool ended, forgotten;   /* `status` is final; discarded, only file cleanup remains */
+    uint32_t next, previous; /* links in its list or the free list */
     uint32_t next_hashed;    /* in its bucket */
     uint64_t total;          /* 0: not known yet */
     uint64_t asked, got;
-    trm_fetch_file *file; /* since it was asked for, until that is closed or removed */
+    trm_fetch_file *file; /* from the first request until closed or removed */
     trm_status status;
-    char *why; /* of a failure; may be NULL */
+    char *why; /* error message; may be NULL */
 } slice;
 
 typedef struct list {
@@ -43,8 +43,8 @@ typedef struct list {
 
 typedef struct peer {
     list waiting, more;
-    uint32_t credits; /* out */
-    bool busy;        /* in the list of those */
+    uint32_t credits; /* outstanding requests */
+    bool busy;        /* listed in the fetcher's `busy` */
 } peer;
 
 typedef struct credit {
@@ -52,7 +52,7 @@ typedef struct credit {
     uint32_t bytes;
     uint32_t tries;
     uint64_t offset;
-    uint64_t due_ns; /* to be answered until then; UINT64_MAX: it is, and is being written */
+    uint64_t due_ns; /* reply deadline; UINT64_MAX: writing the reply */
 } credit;
 
 struct trm_fetcher {
@@ -63,16 +63,16 @@ struct trm_fetcher {
     uint32_t ranks;
     char kind;
     peer *peers;
-    uint32_t *busy; /* peers with something to ask for, or asked */
+    uint32_t *busy; /* peers with queued or outstanding requests */
     uint32_t busy_count, turn;
     slice *slices;
     uint32_t count, room, free;
-    uint32_t open; /* wanted and not at their end */
+    uint32_t open; /* requested slices that are unfinished */
     uint32_t *buckets, buckets_count;
     list done, removals;
-    trm_fetch_file *files[FILES_MAX]; /* of slices that are asked for or have a file to be ended */
+    trm_fetch_file *files[FILES_MAX]; /* being fetched, closed or removed */
     uint32_t files_count, removals_out;
-    trm_fetch_buffer *spare; /* while anything is fetched */
+    trm_fetch_buffer *spare; /* free list; released when idle */
     credit credits[TRM_FETCH_CREDITS_ALL];
     uint32_t credits_out;
     uint64_t bytes;
@@ -146,7 +146,7 @@ static void hash_out(trm_fetcher *self, uint32_t number)
     *at = self->slices[number].next_hashed;
 }
 
-/* Twice the slices, as many buckets. */
+/* Doubles the slice array and rehashes, with one bucket per slot. */
 static bool grow(trm_fetcher *self)
 {
     uint32_t room = self->room ? self->room * 2 : BUCKETS_MIN;
@@ -199,7 +199,7 @@ static void slice_free(trm_fetcher *self, uint32_t number)
     self->free = number;
 }
 
-/* ---- Making -------------------------------------------------------------------------------- */
+/* ---- Creation and destruction -------------------------------------------------------------- */
 
 trm_status trm_fetcher_create(trm_fetcher **out, trm_fs *fs, trm_background *background, trm_sender *sender,
                               const char *run_store, uint32_t ranks, char kind, trm_err *err)
@@ -263,7 +263,7 @@ void trm_fetcher_destroy(trm_fetcher *self)
     free(self);
 }
 
-/* ---- Wanting --------------------------------------------------------------------------------- */
+/* ---- Adding and discarding slices ------------------------------------------------------------ */
 
 static void make_busy(trm_fetcher *self, uint32_t number)
 {
@@ -280,7 +280,7 @@ static void release(trm_fetcher *self, credit *gone)
     gone->slice = NONE;
 }
 
-/* What is being written keeps its credit until it is. */
+/* A block that is being written keeps its credit until the write completes. */
 static void drop_credits(trm_fetcher *self, uint32_t number)
 {
     for (uint32_t i = 0; i < TRM_FETCH_CREDITS_ALL && self->credits_out; i++)
@@ -294,7 +294,7 @@ static void begin(trm_fetcher *self, uint32_t number)
     make_busy(self, self->slices[number].from);
 }
 
-/* Nothing happens to its file any more. */
+/* Called once all operations on the slice's file are complete. */
 static void end_slice(trm_fetcher *self, uint32_t number)
 {
     slice *ended = &self->slices[number];
@@ -337,7 +337,7 @@ void trm_fetcher_forget(trm_fetcher *self, const trm_slice_id *id)
     slice whole = {.id = *id, .again = NONE, .used = true, .ended = true, .forgotten = true};
     if (number != NONE)
         forget(self, number);
-    else if (slice_add(self, &whole, &number)) /* else it goes with the store */
+    else if (slice_add(self, &whole, &number)) /* else it is removed with the store */
         list_add(self, number, IN_REMOVAL);
 }
 
@@ -363,9 +363,9 @@ trm_status trm_fetcher_want(trm_fetcher *self, const trm_slice_id *id, uint32_t 
     return TRM_OK;
 }
 
-/* ---- The end of one --------------------------------------------------------------------------- */
+/* ---- Finishing a slice ------------------------------------------------------------------------ */
 
-/* It is told when its file is closed, or removed: see file_step. */
+/* The result is reported only after the file is closed or removed: see file_step. */
 static void finish(trm_fetcher *self, uint32_t number, trm_status status, const char *why)
 {
     slice *ended = &self->slices[number];
@@ -418,7 +418,7 @@ static void file_drop(trm_fetcher *self, uint32_t at)
     gone->work.destroy(&gone->work);
 }
 
-/* What a block has left open of its credit: a peer may send less than was asked for. */
+/* Releases the credit, or reuses it for the remainder if the peer sent less than requested. */
 static void settle(trm_fetcher *self, credit *answered, const trm_fetch_buffer *block)
 {
     const slice *of = &self->slices[answered->slice];
@@ -428,7 +428,7 @@ static void settle(trm_fetcher *self, credit *answered, const trm_fetch_buffer *
         release(self, answered);
         return;
     }
-    *answered = (credit){.slice = answered->slice, /* asked for at the next step */
+    *answered = (credit){.slice = answered->slice, /* the next step sends the request */
                          .offset = written,
                          .bytes = (uint32_t)(end - written)};
 }
@@ -444,7 +444,7 @@ static void take_back(trm_fetcher *self, trm_fetch_buffer *first)
     }
 }
 
-/* What was on its way has ended. */
+/* Handles the completion of the file's work item. */
 static void file_done(trm_fetcher *self, trm_fetch_file *file)
 {
     file->on_its_way = false;
@@ -488,7 +488,7 @@ static bool file_step(trm_fetcher *self, uint32_t at)
 static bool files_step(trm_fetcher *self)
 {
     bool any = false;
-    for (uint32_t i = self->files_count; i-- > 0;) /* from the end: one that goes is replaced by the last */
+    for (uint32_t i = self->files_count; i-- > 0;) /* backwards: removal moves the last entry */
         any |= file_step(self, i);
     while (self->removals.first != NONE && self->removals_out < REMOVALS_MAX) {
         uint32_t number = self->removals.first;
@@ -500,7 +500,7 @@ static bool files_step(trm_fetcher *self)
     return any;
 }
 
-/* ---- Blocks in ---------------------------------------------------------------------------------- */
+/* ---- Receiving blocks --------------------------------------------------------------------------- */
 
 static credit *credit_of(trm_fetcher *self, uint32_t number, uint64_t offset)
 {
@@ -529,7 +529,7 @@ static trm_fetch_buffer *take_spare(trm_fetcher *self)
     return spare;
 }
 
-/* Without memory for it the block is as good as lost on its way: it is asked for again. */
+/* If memory runs out, treats the block as lost in transit: it will be requested again. */
 static bool keep_block(trm_fetcher *self, slice *to, credit *answered, const trm_block *block)
 {
     trm_fetch_buffer *buffer = take_spare(self);
@@ -572,7 +572,7 @@ bool trm_fetcher_take(trm_fetcher *self, uint32_t from, const trm_block *block, 
     return true;
 }
 
-/* ---- Asking ------------------------------------------------------------------------------------- */
+/* ---- Sending requests --------------------------------------------------------------------------- */
 
 static bool ask(trm_fetcher *self, credit *with, uint64_t now_ns)
 {
@@ -613,7 +613,7 @@ static bool ask_next(trm_fetcher *self, uint32_t number, uint64_t now_ns)
     return true;
 }
 
-/* One more question to a peer; false: it has all that it may have now. */
+/* Sends one more request to a peer. Returns false if none can be sent now. */
 static bool ask_peer(trm_fetcher *self, uint32_t number, uint64_t now_ns)
 {
     peer *to = &self->peers[number];
@@ -646,8 +646,8 @@ static void give_up(trm_fetcher *self, uint32_t number)
     finish(self, number, TRM_ELOST, err.text);
 }
 
-/* Questions that were not answered in time, or not wholly. One that finds no room counts as asked when
- * another TRM_FETCH_TIMEOUT_MS has passed: a peer that stood still for a moment has a full queue. */
+/* Resends requests that timed out or were only partly answered. If the transport is full, a try is counted
+ * only after another TRM_FETCH_TIMEOUT_MS, because even a briefly stalled peer has a full queue. */
 static bool ask_again(trm_fetcher *self, uint64_t now_ns)
 {
     const uint64_t timeout_ns = TRM_FETCH_TIMEOUT_MS * TRM_NS_PER_MS;
@@ -680,7 +680,7 @@ static uint64_t next_due_ns(const trm_fetcher *self, uint64_t now_ns)
     return next_ns > now_ns ? next_ns : now_ns + TRM_NS_PER_MS; /* the transport had no room */
 }
 
-/* Peers take turns, one question each, so that no one keeps the others waiting. */
+/* Round-robin over the peers, one request each, so that none starves. */
 static bool ask_new(trm_fetcher *self, uint64_t now_ns)
 {
     bool asked = false;

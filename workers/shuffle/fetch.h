@@ -30,34 +30,34 @@ typedef struct trm_slice_id {
     uint32_t task, attempt, first, last;
 } trm_slice_id;
 
-/* Borrows all of it; `ranks`: of the job; `kind`: the first letter of its files' names, so that two fetchers
- * of one store do not meet. TRM_ENOMEM. */
+/* Borrows all arguments. `ranks` is the job's rank count. `kind` is the first letter of the fetcher's file
+ * names, so that two fetchers can share a store. Can fail with TRM_ENOMEM. */
 trm_status trm_fetcher_create(trm_fetcher **out, trm_fs *fs, trm_background *background, trm_sender *sender,
                               const char *run_store, uint32_t ranks, char kind, trm_err *err);
-/* Removes the files of what was not fetched to its end, in the background. NULL is fine. */
+/* Removes partly fetched files in the background. Accepts NULL. */
 void trm_fetcher_destroy(trm_fetcher *self);
 
-/* Where the slice will lie: <store>/<kind><task>.e<epoch>.a<attempt>.p<first>-<last>.run, of
- * TRM_FETCH_PATH_BYTES. */
+/* Writes the slice's path, <store>/<kind><task>.e<epoch>.a<attempt>.p<first>-<last>.run, to `out`, which must
+ * hold TRM_FETCH_PATH_BYTES. */
 void trm_fetcher_path(const trm_fetcher *self, const trm_slice_id *id, char *out);
 /* Asks `from` for a slice, behind what it was asked for before. One that is being fetched
  * from there already goes on; one from elsewhere begins again. TRM_ENOMEM. */
 trm_status trm_fetcher_want(trm_fetcher *self, const trm_slice_id *id, uint32_t from);
-/* It is of no use any more; its file is removed, whole or not, before another of its name is written.
- * Nothing is said of it. */
+/* Discards a slice; trm_fetcher_next will not report it. Removes its file, complete or not, before writing
+ * another of the same name. */
 void trm_fetcher_forget(trm_fetcher *self, const trm_slice_id *id);
 
-/* A BLOCK. False: nobody asked for it. */
+/* Handles a BLOCK. Returns false if it was not requested. */
 bool trm_fetcher_take(trm_fetcher *self, uint32_t from, const trm_block *block, uint64_t now_ns);
-/* Sends what may be sent; whether anything was. */
+/* Sends as many requests as the credits allow. Returns whether it made progress. */
 bool trm_fetcher_step(trm_fetcher *self, uint64_t now_ns, uint64_t *wake_ns);
 
-/* The next slice that has come to its end: TRM_OK: its file is whole (its content is not
- * checked). TRM_ELOST: the peer does not have it, or does not answer; TRM_ECORRUPT: it cannot
- * read it, or makes no sense; TRM_EIO, TRM_ENOSPACE: it could not be written here. */
+/* Gets the next finished slice and its status. TRM_OK: its file is complete (the content is not checked).
+ * TRM_ELOST: the peer does not have it or does not answer. TRM_ECORRUPT: the peer cannot read it or sent an
+ * invalid reply. TRM_EIO, TRM_ENOSPACE: the local write failed. */
 bool trm_fetcher_next(trm_fetcher *self, trm_slice_id *id, trm_status *status, trm_err *err);
 
-uint64_t trm_fetcher_bytes(const trm_fetcher *self); /* of blocks taken, since the begin */
-uint32_t trm_fetcher_open(const trm_fetcher *self);  /* slices wanted and not at their end */
+uint64_t trm_fetcher_bytes(const trm_fetcher *self); /* total bytes of accepted blocks */
+uint32_t trm_fetcher_open(const trm_fetcher *self);  /* requested slices that are unfinished */
 
 #endif

@@ -15,7 +15,7 @@ typedef struct trm_fetch_buffer {
     struct trm_fetch_buffer *next;
     uint64_t offset;
     uint32_t bytes_len;
-    uint32_t credit; /* that it was asked for with, which it holds until it is written */
+    uint32_t credit; /* the request's credit, held until the block is written */
     uint8_t bytes[TRM_FETCH_BLOCK_BYTES];
 } trm_fetch_buffer;
 
@@ -23,28 +23,29 @@ typedef struct trm_fetch_file {
     trm_work work;
     trm_fs *fs;
     trm_file *file; /* NULL: not open */
-    bool made;      /* there is such a file, and it is ours */
-    bool close;     /* after these blocks */
+    bool made;      /* the file exists and is ours */
+    bool close;     /* close after writing these blocks */
     bool remove;
     trm_status status; /* of the first failure; nothing is written after it */
     trm_err err;
     trm_fetch_buffer *writing;
-    /* The fetcher's. */
+    /* Owned by the fetcher. */
     trm_fetch_buffer *next, **last;
     uint32_t slice;
-    bool whole; /* it was there already, and is only removed */
+    bool whole; /* an existing file, only to be removed */
     bool on_its_way;
-    char path[]; /* 0 at its end */
+    char path[]; /* NUL-terminated */
 } trm_fetch_file;
 
-/* NULL: no memory. Nothing happens yet. `made`: the file is there already, and is only to be removed. */
+/* Does no I/O. Returns NULL if out of memory. `made`: the file already exists and is only to be removed. */
 trm_fetch_file *trm_fetch_file_create(trm_fs *fs, const char *path, bool made);
 void trm_fetch_file_add(trm_fetch_file *self, trm_fetch_buffer *buffer);
-/* What was added since the last submit, back again. */
+/* Unlinks and returns the buffers added since the last submit. */
 trm_fetch_buffer *trm_fetch_file_take(trm_fetch_file *self);
-/* What has come is written; then the file is closed or removed, if that is set. */
+/* Submits a work item that writes the added buffers, then closes or removes the file if `close` or `remove`
+ * is set. */
 void trm_fetch_file_submit(trm_fetch_file *self, trm_background *background);
-/* Lets go of it; a file that is not closed is removed, in the background. */
+/* Frees the object. If the file is still open, removes it in the background. */
 void trm_fetch_file_discard(trm_fetch_file *self, trm_background *background);
 
 #endif

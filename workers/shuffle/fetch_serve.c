@@ -8,8 +8,8 @@
 
 #include <stdlib.h>
 
-#define STEP_REQUESTS 64u            /* looked at in one step */
-#define PENDING_BYTES_MAX (2u << 20) /* to one rank: what is read beyond that finds no room */
+#define STEP_REQUESTS 64u            /* requests examined per step */
+#define PENDING_BYTES_MAX (2u << 20) /* per rank; more would not fit the send queue */
 
 typedef struct request {
     uint32_t from;
@@ -24,7 +24,8 @@ typedef struct answer {
     uint8_t bytes[TRM_FETCH_BLOCK_BYTES];
 } answer;
 
-/* One slice of a run, open. While its work is on its way, everything but the last part is the work's. */
+/* An open slice of a run. While its work item is in flight, the work item owns all fields except the last
+ * group. */
 typedef struct open_run {
     trm_work work;
     trm_fs *fs;
@@ -35,11 +36,11 @@ typedef struct open_run {
     trm_err err;
     answer *reading;
     char path[TRM_STORE_PATH_BYTES + 128];
-    /* The server's. */
+    /* Owned by the server. */
     answer *next, **last;
     bool on_its_way;
-    bool over;          /* it was replaced, or cannot be read: nothing more is asked of it */
-    uint64_t used_last; /* the request that used it */
+    bool over;          /* replaced or unreadable: takes no more requests */
+    uint64_t used_last; /* number of the last request that used it */
 } open_run;
 
 struct trm_fetch_server {
@@ -52,7 +53,7 @@ struct trm_fetch_server {
     request *queue; /* a ring */
     unsigned first, count;
     answer *spare;
-    unsigned answers; /* not among those */
+    unsigned answers; /* in use, that is, not in `spare` */
 };
 
 trm_status trm_fetch_server_create(trm_fetch_server **out, trm_fs *fs, trm_background *background,
@@ -80,9 +81,9 @@ static void free_answers(answer *first)
     }
 }
 
-/* ---- A run, in the background -------------------------------------------------------------------- */
+/* ---- Reading a run in the background ------------------------------------------------------------- */
 
-/* The run itself says whether it is what its name says. */
+/* Checks that the run's own metadata matches its file name. */
 static trm_status open_slice(open_run *self)
 {
     trm_run_slice *slice = &self->slice;
@@ -134,7 +135,7 @@ static void destroy(trm_work *work)
     free(self);
 }
 
-/* ---- Which are open -------------------------------------------------------------------------------- */
+/* ---- Cache of open runs ---------------------------------------------------------------------------- */
 
 static void close_run(trm_fetch_server *self, open_run **at)
 {
@@ -171,7 +172,7 @@ static bool is_of(const open_run *run, const trm_fetch *fetch)
            run->what.first == fetch->first && run->what.last == fetch->last;
 }
 
-/* Where another may be opened: nowhere, or in the place of the one that was used longest ago. */
+/* Returns a free slot, else that of the least recently used idle run, else NULL. */
 static open_run **find_room(trm_fetch_server *self)
 {
     open_run **found = NULL;
@@ -185,7 +186,7 @@ static open_run **find_room(trm_fetch_server *self)
     return found;
 }
 
-/* NULL: too many are being read, or there is no memory now. */
+/* Returns NULL if all slots are busy or memory runs out. */
 static open_run *find_run(trm_fetch_server *self, const trm_fetch *fetch)
 {
     for (unsigned i = 0; i < TRM_SERVE_OPEN_MAX; i++)
@@ -226,7 +227,7 @@ static answer *answer_make(trm_fetch_server *self)
     return made;
 }
 
-/* Has its block read with the next ones of its run; false: not now. */
+/* Adds the request to its run's next batch of reads. Returns false if it has to wait. */
 static bool begin(trm_fetch_server *self, const request *asked)
 {
     trm_transport *transport = self->sender->transport;
@@ -251,18 +252,18 @@ static void begin_some(trm_fetch_server *self)
         request asked = self->queue[self->first];
         self->first = (self->first + 1) % TRM_SERVE_QUEUE_MAX;
         self->count--;
-        if (!begin(self, &asked)) /* its turn comes again, behind the others */
+        if (!begin(self, &asked)) /* requeue at the back */
             self->queue[(self->first + self->count++) % TRM_SERVE_QUEUE_MAX] = asked;
     }
 }
 
-/* What the asking rank can do something with. */
+/* Maps an error to one that the requesting rank can act on. */
 static uint32_t told_status(trm_status status)
 {
     return status == TRM_ECORRUPT || status == TRM_EVERSION ? TRM_ECORRUPT : TRM_ELOST;
 }
 
-/* One that finds no room is read again. */
+/* Sends a block. If the transport is full, requeues the request, so the block is read again. */
 static void tell(trm_fetch_server *self, const open_run *run, const answer *read)
 {
     const trm_fetch *fetch = &read->asked.fetch;

@@ -11,20 +11,20 @@
 #include "workers/shuffle/sender.h"
 
 #define TRM_SERVE_OPEN_MAX 32u    /* runs kept open */
-#define TRM_SERVE_QUEUE_MAX 4096u /* requests that wait; more are dropped, and made again */
+#define TRM_SERVE_QUEUE_MAX 4096u /* queued requests; peers resend dropped ones */
 #define TRM_SERVE_BLOCKS_MAX 16u  /* being read, or read and not sent */
 
 typedef struct trm_fetch_server trm_fetch_server;
 
-/* Borrows all of it. TRM_ENOMEM. */
+/* Borrows all arguments. Can fail with TRM_ENOMEM. */
 trm_status trm_fetch_server_create(trm_fetch_server **out, trm_fs *fs, trm_background *background,
                                    trm_sender *sender, const char *run_store, trm_err *err);
 void trm_fetch_server_destroy(trm_fetch_server *self);
-/* False: dropped, for too many wait. */
+/* Queues a FETCH. Returns false and drops it if the queue is full or the request is invalid. */
 bool trm_fetch_server_request(trm_fetch_server *self, uint32_t from, const trm_fetch *fetch);
-/* Sends what has been read, and has more read; whether there was anything. */
+/* Sends the blocks that have been read and starts more reads. Returns whether it made progress. */
 bool trm_fetch_server_step(trm_fetch_server *self);
-/* Closes what is kept open: the store is about to go, or its runs were replaced. */
+/* Closes the open runs. Call it before removing the store, or after replacing its runs. */
 void trm_fetch_server_reset(trm_fetch_server *self);
 
 #endif

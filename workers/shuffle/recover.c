@@ -20,18 +20,18 @@ typedef struct found_run {
     uint64_t epoch;
     bool copy;
     bool taken;
-    uint64_t bytes; /* of a copy that was taken */
+    uint64_t bytes; /* size of a recovered replica */
 } found_run;
 
-/* What every work knows: the adopter may be gone before it has ended. */
+/* Copied into each work item, which may outlive the adopter. */
 typedef struct place {
     trm_fs *fs;
     trm_store from;
-    char own[TRM_STORE_PATH_BYTES]; /* the own run store … */
-    uint64_t epoch;                 /* … and the launch that its runs are named after */
+    char own[TRM_STORE_PATH_BYTES]; /* this rank's run store */
+    uint64_t epoch;                 /* the epoch in the names of this rank's runs */
 } place;
 
-/* What lies in a store. */
+/* Work item that lists the runs in a store. */
 typedef struct listing {
     trm_work work;
     place at;
@@ -40,20 +40,20 @@ typedef struct listing {
     trm_err err;
 } listing;
 
-/* Some of its runs, to be taken. */
+/* Work item that takes over a batch of a store's runs. */
 typedef struct taking {
     trm_work work;
     place at;
     unsigned count, told;
-    unsigned left; /* that could not be taken */
+    unsigned left; /* runs that could not be taken over */
     found_run runs[TRM_RECOVER_WORK_RUNS];
-    trm_err err; /* of the last of those */
+    trm_err err; /* the last failure */
 } taking;
 
 typedef struct store {
     struct store *next;
     trm_store what;
-    uint64_t term; /* of the master that has asked for it: the next one knows nothing of what was told */
+    uint64_t term; /* of the requesting master; a new one starts over */
 } store;
 
 struct trm_adopter {
@@ -62,15 +62,15 @@ struct trm_adopter {
     trm_sender *sender;
     const char *run_store;
     trm_copies *copies;
-    store *first, **last; /* the first is being taken */
+    store *first, **last; /* queue; `first` is being recovered */
     unsigned count;
-    store *taken; /* whose directories are to be removed at the end */
+    store *taken; /* finished stores, to be removed when the job ends */
     unsigned taken_count;
-    listing *list;  /* of the first; NULL: not begun */
-    size_t runs_at; /* those before it are being taken, or were */
+    listing *list;  /* listing of `first`; NULL: not started */
+    size_t runs_at; /* next run in `list` to submit */
     taking *works[TRM_RECOVER_WORKS_MAX];
     unsigned works_count;
-    trm_output_at *held; /* taken and not told yet */
+    trm_output_at *held; /* recovered but not yet reported */
     unsigned held_count;
 };
 
@@ -128,7 +128,7 @@ bool trm_adopter_add(trm_adopter *self, const trm_store *what)
     for (store *at = self->first; at; at = at->next)
         if (at->term == self->sender->term && at->what.epoch == what->epoch &&
             strcmp(at->what.path, what->path) == 0)
-            return true; /* it is coming */
+            return true; /* already queued */
     store *added = self->count < TRM_RECOVER_QUEUE_MAX ? malloc(sizeof *added) : NULL;
     if (!added)
         return false;
@@ -139,7 +139,7 @@ bool trm_adopter_add(trm_adopter *self, const trm_store *what)
     return true;
 }
 
-/* ---- What lies there ------------------------------------------------------------------------ */
+/* ---- Listing a store ------------------------------------------------------------------------ */
 
 static const char *number(const char *at, uint64_t max, uint64_t *out)
 {
@@ -188,7 +188,7 @@ static trm_status note_run(const char *name, void *context)
     return TRM_OK;
 }
 
-/* A private directory of this user, and not the own store. */
+/* Whether the source is a private directory of this user, and not this rank's store. */
 static bool is_believable(const place *at)
 {
     struct stat about, own;
@@ -216,9 +216,9 @@ static void destroy_listing(trm_work *work)
     free(self);
 }
 
-/* ---- Taking ------------------------------------------------------------------------------------ */
+/* ---- Taking over runs -------------------------------------------------------------------------- */
 
-/* One that was being written when its rank died has no index, and is left there. */
+/* A run that was being written when its rank died has no index, and is skipped. */
 static trm_status check_run(taking *self, const found_run *run, const char *path)
 {
     trm_run_index index;
@@ -231,7 +231,8 @@ static trm_status check_run(taking *self, const found_run *run, const char *path
     return status;
 }
 
-/* What has this name already is the same attempt's, whoever made it: see trm_table_first_attempt. */
+/* An existing file with this name is from the same attempt, whichever rank made it: see
+ * trm_table_first_attempt. */
 static trm_status give_name(taking *self, const found_run *run, const char *from, const char *to)
 {
     trm_fs *fs = self->at.fs;
@@ -261,7 +262,7 @@ static bool is_there(trm_fs *fs, const char *path, uint64_t *bytes)
     return sized;
 }
 
-/* What is there under its name already was told, or is one that this rank has made itself. */
+/* Skips a replica that is already in this rank's store: it was reported before, or this rank made it. */
 static bool take_copy(taking *self, found_run *run)
 {
     char from[PATH_BYTES], copy[PATH_BYTES], to[PATH_BYTES];
@@ -290,10 +291,10 @@ static void destroy_taking(trm_work *work)
     free(work);
 }
 
-/* ---- Telling ----------------------------------------------------------------------------------- */
+/* ---- Reporting --------------------------------------------------------------------------------- */
 
-/* The master that has asked for the store leads no more: the next one asks for it itself, and is told all of
- * it. */
+/* Whether the master that requested the store no longer leads. The next master requests it again and gets a
+ * full report. */
 static bool is_unasked(const trm_adopter *self)
 {
     return self->first->term != self->sender->term;
@@ -312,7 +313,7 @@ static bool tell(trm_adopter *self, uint32_t master, bool last)
     return true;
 }
 
-/* Of what a work has taken; false: there is no room to tell it now. */
+/* Records the runs that a work item took over. Returns false if a full report cannot be sent now. */
 static bool note_taken(trm_adopter *self, taking *done, uint32_t master)
 {
     for (; done->told < done->count; done->told++) {

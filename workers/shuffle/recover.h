@@ -14,27 +14,28 @@
 
 #include "workers/shuffle/copies.h"
 
-#define TRM_RECOVER_WORK_RUNS 64u       /* taken by one work */
-#define TRM_RECOVER_WORKS_MAX 4u        /* on their way */
-#define TRM_RECOVER_QUEUE_MAX 65536u    /* stores that wait */
-#define TRM_RECOVER_TAKEN_MAX 65536u    /* … that were taken, to be removed at the end; others stay */
-#define TRM_RECOVER_RUNS_MAX (4u << 20) /* of one store; the others are as good as lost */
+#define TRM_RECOVER_WORK_RUNS 64u       /* runs per work item */
+#define TRM_RECOVER_WORKS_MAX 4u        /* work items in flight */
+#define TRM_RECOVER_QUEUE_MAX 65536u    /* queued stores */
+#define TRM_RECOVER_TAKEN_MAX 65536u    /* stores to remove at the end; any more stay */
+#define TRM_RECOVER_RUNS_MAX (4u << 20) /* per store; any more count as lost */
 #define TRM_RECOVERED_FRAME_MAX 4096u   /* runs in one RECOVERED */
 
 typedef struct trm_adopter trm_adopter;
 
-/* Borrows all of it. TRM_ENOMEM. */
+/* Borrows all arguments. Can fail with TRM_ENOMEM. */
 trm_status trm_adopter_create(trm_adopter **out, trm_fs *fs, trm_background *background, trm_sender *sender,
                               const char *run_store, trm_copies *copies, trm_err *err);
 void trm_adopter_destroy(trm_adopter *self); /* NULL is fine */
-/* Appends the stores that were taken over, each with a 0 at its end: when the job is done they can go. */
+/* Appends the NUL-terminated paths of the recovered stores, which can be removed when the job is done. */
 void trm_adopter_stores(const trm_adopter *self, trm_writer *out);
-/* Takes this store too; it is answered with RECOVERED. False: too many wait. */
+/* Queues a store for recovery; the reply is RECOVERED. Returns false if the queue is full. */
 bool trm_adopter_add(trm_adopter *self, const trm_store *store);
-/* Takes some runs and tells `master`; whether there was anything to do. */
+/* Recovers some runs and reports them to `master`. Returns whether it made progress. */
 bool trm_adopter_step(trm_adopter *self, uint32_t master);
 
-/* "m<task>.e<epoch>.a<attempt>.run", or of a copy "c<task>.…" → its numbers; false: not such a name. */
+/* Parses "m<task>.e<epoch>.a<attempt>.run", or "c<task>.…" for a replica. Returns false for any other
+ * name. */
 bool trm_run_name_parse(const char *name, char kind, uint32_t *task, uint64_t *epoch, uint32_t *attempt);
 
 #endif

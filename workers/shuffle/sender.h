@@ -9,12 +9,12 @@
 typedef struct trm_sender {
     trm_transport *transport;
     uint64_t epoch, term;
-    trm_writer frame; /* being composed; its memory is kept */
+    trm_writer frame; /* the frame being built; its buffer is reused */
 } trm_sender;
 
-/* Begins a frame: its body is put into what is returned, then trm_sender_send. */
+/* Starts a frame. Write the body to the returned writer, then call trm_sender_send. */
 trm_writer *trm_sender_begin(trm_sender *self, trm_wire_type type);
-/* TRM_AGAIN: the transport has no room now (the frame is gone); TRM_ENOMEM. */
+/* Returns TRM_AGAIN and drops the frame if the transport is full. Can also fail with TRM_ENOMEM. */
 trm_status trm_sender_send(trm_sender *self, uint32_t to);
 void trm_sender_close(trm_sender *self);
 

@@ -10,40 +10,40 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NOWHERE UINT32_MAX     /* known.rank: not committed, as far as is known */
-#define EMPTY (UINT32_MAX - 1) /* … committed, and it emitted nothing */
+#define NOWHERE UINT32_MAX     /* known.rank: no commit is known */
+#define EMPTY (UINT32_MAX - 1) /* known.rank: committed, but emitted nothing */
 #define UNKNOWN_HOST UINT32_MAX
 #define RANGES_MAX 4096u /* reduces of other ranks' partitions at once */
 
 typedef enum input_state {
     UNKNOWN = 0,
-    MISSING, /* LOST is told; until it is known where it is */
+    MISSING, /* reported as LOST; waiting for a new location */
     WANTED,
     READY
 } input_state;
 
 typedef struct known {
     uint32_t attempt, rank;
-    /* Known longer than the range that has found out: */
+    /* These flags outlive the range that set them: */
     bool fetch_only; /* it cannot be opened in place */
-    bool was_bad;    /* a task could not read what was fetched of it */
-    bool is_lost;    /* nobody can read it, as the master was told: until that is looked at again */
+    bool was_bad;    /* a task could not read a fetched slice of it */
+    bool is_lost;    /* reported as LOST; cleared at the next retry */
 } known;
 
-/* What a range has of one task. */
+/* The state of one task's output within a range. */
 typedef struct input {
     uint8_t state;
     uint8_t fetched; /* READY: a slice of the own store, not a run in place */
-    uint8_t tries;   /* that failed */
+    uint8_t tries;   /* failed tries */
 } input;
 
 typedef struct range {
-    uint32_t stage;       /* that has left the runs */
-    uint32_t first, last; /* partitions of them */
-    uint32_t begin, end;  /* its tasks */
-    uint32_t users;       /* attempts that are ordered, and read it; 0: it is being cleared */
-    bool stays;           /* one user is the rank itself: what prefers it will be run here */
-    uint32_t at;          /* tasks before it have been placed, or are still to be cleared */
+    uint32_t stage;       /* the stage that wrote the runs */
+    uint32_t first, last; /* partitions [first, last) of those runs */
+    uint32_t begin, end;  /* the stage's tasks */
+    uint32_t users;       /* assigned attempts that read it; 0: being cleared */
+    bool stays;           /* the rank counts as a user, for tasks that prefer it */
+    uint32_t at;          /* task cursor: rises to place, falls to clear */
     uint32_t ready;
     input *inputs; /* of task begin + i */
     trm_status failure;
@@ -51,7 +51,7 @@ typedef struct range {
     struct range *next;
 } range;
 
-typedef struct again { /* to be looked at again */
+typedef struct again { /* a scheduled retry */
     uint32_t first, last, task;
     uint64_t due_ns;
 } again;
@@ -62,9 +62,9 @@ struct trm_shuffle {
     const char *run_store;
     trm_fetcher *fetcher;
     trm_stages stages;
-    uint32_t preferred; /* stages before it have their ranges */
+    uint32_t preferred; /* first stage without its preferred ranges */
     uint32_t rank, ranks;
-    uint32_t tasks; /* that are known: all up to the last whose run is read */
+    uint32_t tasks; /* size of `known`: up to the last task whose run is read */
     uint32_t *host; /* by rank */
     char **store;   /* by rank; NULL: cannot be opened here */
     known *known;   /* by task */
@@ -77,7 +77,7 @@ struct trm_shuffle {
     uint64_t now_ns;
 };
 
-/* ---- Making --------------------------------------------------------------------------------- */
+/* ---- Creation and destruction --------------------------------------------------------------- */
 
 static trm_status take_peers(trm_shuffle *self, const trm_setup *setup)
 {
@@ -121,7 +121,7 @@ static range *range_make(trm_shuffle *self, uint32_t stage, uint32_t first, uint
     return NULL;
 }
 
-/* Which has these partitions of a task's run. */
+/* Finds the range with exactly these partitions of the task's run. */
 static range *range_of(trm_shuffle *self, uint32_t task, uint32_t first, uint32_t last)
 {
     range *found = self->ranges;
@@ -138,8 +138,8 @@ static void range_add(trm_shuffle *self, range *made)
     *last = made;
 }
 
-/* What tasks read that prefer this rank; it stays. Of tasks from `new` on nothing is known yet. A data set
- * may be read by several stages. */
+/* Creates long-lived ranges for the input of tasks that prefer this rank. No outputs are known yet for tasks
+ * from `new` on. Several stages may read the same data set. */
 static bool make_preferred(trm_shuffle *self, uint32_t new)
 {
     for (; self->preferred < self->stages.count; self->preferred++) {
@@ -241,10 +241,10 @@ void trm_shuffle_destroy(trm_shuffle *self)
     free(self);
 }
 
-/* ---- What is told and tried again ---------------------------------------------------------------- */
+/* ---- LOST reports and retries -------------------------------------------------------------------- */
 
-/* Without memory for it nothing is told or tried again here; a master that hears of no progress
- * takes the task from this rank in the end. */
+/* If memory runs out, the report or retry is dropped; the master sees no progress and eventually reassigns
+ * the task. */
 static bool room_for_one(void **items, uint32_t *room, uint32_t count, size_t item_bytes)
 {
     if (count < *room)
@@ -290,14 +290,14 @@ bool trm_shuffle_lost(trm_shuffle *self, trm_output_at *out)
     return true;
 }
 
-/* ---- An input's way --------------------------------------------------------------------------------- */
+/* ---- Input state transitions ------------------------------------------------------------------------ */
 
 static trm_slice_id slice_of(const trm_shuffle *self, const range *of, uint32_t task, uint32_t attempt)
 {
     return (trm_slice_id){.task = task, .attempt = attempt, .first = of->first, .last = of->last};
 }
 
-/* Takes away what the range has of a task, made by `attempt`. */
+/* Discards the range's input from this attempt of the task. */
 static void clear(trm_shuffle *self, range *of, uint32_t task, uint32_t attempt)
 {
     input *in = input_of(of, task);
@@ -342,7 +342,7 @@ static bool is_near(const trm_shuffle *self, uint32_t rank)
            self->host[rank] == self->host[self->rank];
 }
 
-/* On its way, from where it is known to be; it is UNKNOWN or MISSING. */
+/* Makes an UNKNOWN or MISSING input ready, or starts fetching it, if its location is known. */
 static void place(trm_shuffle *self, range *of, uint32_t task)
 {
     const known *at = &self->known[task];
@@ -352,7 +352,7 @@ static void place(trm_shuffle *self, range *of, uint32_t task)
         return;
     if (at->rank == EMPTY) {
         add_ready(of, task, false);
-    } else if (at->is_lost) { /* else the next reduce fails of it at once, and so on */
+    } else if (at->is_lost) { /* else each new reduce would fail on it at once */
         miss(self, of, task);
     } else if (is_near(self, at->rank) && !at->fetch_only) {
         add_ready(of, task, false);
@@ -367,7 +367,7 @@ static void place(trm_shuffle *self, range *of, uint32_t task)
     }
 }
 
-/* For a reason of this host: later again, and when that is of no use the reduces fail. */
+/* Handles a local failure: retries later, and fails the reduces after TRM_SHUFFLE_TRIES. */
 static void failed_here(trm_shuffle *self, range *of, uint32_t task, trm_status status, const char *why)
 {
     input *in = input_of(of, task);
@@ -425,7 +425,7 @@ static uint32_t partition_of(const trm_shuffle *self, uint32_t task, uint32_t ed
     return at->edge[edge].partition + task - at->begin;
 }
 
-/* The range in which is what a task reads over an edge. */
+/* Finds the range that holds a task's input on this edge. */
 static range *range_with(const trm_shuffle *self, uint32_t task, uint32_t edge)
 {
     range *found = self->ranges;
@@ -471,7 +471,7 @@ static bool look_at_due(trm_shuffle *self, uint64_t *wake_ns)
         self->later[i] = self->later[--self->later_count];
         range *of = range_of(self, due.task, due.first, due.last);
         if (!of || input_of(of, due.task)->state > MISSING)
-            continue; /* it has found its way meanwhile */
+            continue; /* now WANTED or READY, or its range is gone */
         if (!of->users) {
             look_again(self, of, due.task, TRM_SHUFFLE_AGAIN_MS); /* the range may be wanted again */
             continue;
@@ -495,7 +495,7 @@ static void range_step(trm_shuffle *self, range *of, uint32_t *left)
     }
 }
 
-/* Brings here what new ranges need, and clears those that nobody needs any more. */
+/* Places the inputs of new ranges, and clears ranges that have no users. */
 static bool ranges_step(trm_shuffle *self)
 {
     uint32_t left = TRM_SHUFFLE_STEP_MAPS;
@@ -527,7 +527,7 @@ bool trm_shuffle_block(trm_shuffle *self, uint32_t from, const trm_block *block,
     return trm_fetcher_take(self->fetcher, from, block, now_ns);
 }
 
-/* ---- What the master says ------------------------------------------------------------------------------ */
+/* ---- Messages from the master ------------------------------------------------------------------------ */
 
 trm_status trm_shuffle_set_up(trm_shuffle *self, const trm_setup *setup)
 {
@@ -551,7 +551,7 @@ void trm_shuffle_forget(trm_shuffle *self, uint32_t stage, void (*remove)(void *
         if (of->stage != stage || !of->stays)
             continue;
         of->stays = false;
-        self->ranges_count++; /* as any other from now on */
+        self->ranges_count++; /* now counts as an ordinary range */
         if (!--of->users)
             of->at = of->end;
     }
@@ -563,7 +563,7 @@ void trm_shuffle_forget(trm_shuffle *self, uint32_t stage, void (*remove)(void *
     }
 }
 
-/* Whether what a range has of the task stays good when the same attempt's output moves. */
+/* Whether an input stays valid when the same attempt's output moves to `rank`. */
 static bool stays(const trm_shuffle *self, const input *in, uint32_t rank)
 {
     return in->state == READY && (in->fetched || is_near(self, rank));
@@ -592,7 +592,7 @@ void trm_shuffle_output(trm_shuffle *self, const trm_output_at *at)
             place(self, of, at->task);
 }
 
-/* ---- What reduces want --------------------------------------------------------------------------------- */
+/* ---- Inputs of reduce tasks -------------------------------------------------------------------------- */
 
 static bool want(trm_shuffle *self, uint32_t task, uint32_t edge)
 {
@@ -607,7 +607,7 @@ static bool want(trm_shuffle *self, uint32_t task, uint32_t edge)
     }
     if (!of->users++)
         of->at = of->begin;
-    of->failure = TRM_OK; /* it is to be tried once more */
+    of->failure = TRM_OK; /* allow another try */
     return true;
 }
 
@@ -657,7 +657,7 @@ trm_status trm_shuffle_state(trm_shuffle *self, uint32_t task, trm_err *err)
 bool trm_shuffle_list(const trm_shuffle *self, uint32_t task, uint32_t *at, trm_reduce_list *out)
 {
     char run[TRM_FETCH_PATH_BYTES];
-    uint32_t left = TRM_SHUFFLE_STEP_MAPS, before = 0; /* of the edges that are done with */
+    uint32_t left = TRM_SHUFFLE_STEP_MAPS, before = 0; /* `before`: inputs on earlier edges */
     for (uint32_t edge = 0; edge < stage_of(self, task)->edges; edge++) {
         range *of = range_with(self, task, edge);
         uint32_t count = of->end - of->begin;
@@ -683,7 +683,7 @@ static void unreadable(trm_shuffle *self, range *of, const trm_output_at *at, tr
 {
     if (!of || !reads(of, at->task) || self->known[at->task].attempt != at->attempt ||
         self->known[at->task].rank != at->rank || input_of(of, at->task)->state != READY)
-        return; /* it is looked for already, or has moved since the list was written */
+        return; /* already handled, or moved since it was listed */
     failed_to_read(self, of, at->task, status == TRM_ECORRUPT);
 }
 

@@ -22,48 +22,50 @@
 
 typedef struct trm_shuffle trm_shuffle;
 
-#define TRM_SHUFFLE_AGAIN_MS 2000u  /* before what failed for a reason of this host is tried again … */
-#define TRM_SHUFFLE_TRIES 3u        /* … so often; then the reduces of its range fail */
-#define TRM_SHUFFLE_STEP_MAPS 8192u /* looked at in one step: there may be a million */
-#define TRM_SHUFFLE_LOST_MS 15000u  /* after which a LOST that nothing came of is said again */
+#define TRM_SHUFFLE_AGAIN_MS 2000u  /* delay before retrying after a local failure */
+#define TRM_SHUFFLE_TRIES 3u        /* local failures before the range's reduces fail */
+#define TRM_SHUFFLE_STEP_MAPS 8192u /* maps examined per step; there may be a million */
+#define TRM_SHUFFLE_LOST_MS 15000u  /* delay before repeating a LOST that had no effect */
 
-/* Borrows all of it; copies of `setup` what it needs. TRM_ENOMEM. */
+/* Copies what it needs from `setup` and borrows the other arguments. Can fail with TRM_ENOMEM. */
 trm_status trm_shuffle_create(trm_shuffle **out, trm_fs *fs, trm_background *background, trm_sender *sender,
                               const char *run_store, const trm_setup *setup, trm_err *err);
 void trm_shuffle_destroy(trm_shuffle *self);
-/* Another SETUP of the same job: ranks that came later, and what a driver has asked for. TRM_ENOMEM. */
+/* Applies a later SETUP of the same job: ranks that joined late, and stages that a driver added. Can fail
+ * with TRM_ENOMEM. */
 trm_status trm_shuffle_set_up(trm_shuffle *self, const trm_setup *setup);
 
-/* Forgets the runs of a stage that nobody can want any more: `remove` is given the path of each that lies in
- * this rank's own store. */
+/* Forgets the runs of a stage that is no longer needed. Calls `remove` with the path of each one in this
+ * rank's store. */
 void trm_shuffle_forget(trm_shuffle *self, uint32_t stage, void (*remove)(void *context, const char *path),
                         void *context);
 
-/* An output is committed there. Told twice is no harm. */
+/* Records the location of a committed output. Idempotent. */
 void trm_shuffle_output(trm_shuffle *self, const trm_output_at *at);
-/* A BLOCK; false: not asked for. */
+/* Handles a BLOCK. Returns false if it was not requested. */
 bool trm_shuffle_block(trm_shuffle *self, uint32_t from, const trm_block *block, uint64_t now_ns);
 bool trm_shuffle_step(trm_shuffle *self, uint64_t now_ns, uint64_t *wake_ns);
-/* The next output to be told LOST. */
+/* Gets the next output to report as LOST. */
 bool trm_shuffle_lost(trm_shuffle *self, trm_output_at *out);
 
-/* A task that reads runs is ordered, is over: in pairs, it may be several attempts. TRM_ENOMEM. */
+/* Call trm_shuffle_want when an attempt that reads runs is assigned, and trm_shuffle_done when it ends. Calls
+ * must be paired; a task may have several attempts. trm_shuffle_want can fail with TRM_ENOMEM. */
 trm_status trm_shuffle_want(trm_shuffle *self, uint32_t task);
 void trm_shuffle_done(trm_shuffle *self, uint32_t task);
-/* Of a task that is wanted: TRM_OK: everything is here. TRM_AGAIN: not yet. Else it cannot
- * be brought here, and why. */
+/* For a wanted task, returns TRM_OK if all its inputs are here and TRM_AGAIN if not yet. Any other status is
+ * the reason why they cannot be fetched. */
 trm_status trm_shuffle_state(trm_shuffle *self, uint32_t task, trm_err *err);
-/* Adds some of its inputs, from the *at-th on, to the list `out`, which has begun; trm_shuffle_state has said
- * TRM_OK. True: that was the last. What moves between two calls the task does not find, and it is looked
- * for. */
+/* Appends a batch of the task's inputs, starting at index *at, to the list `out`, which the caller has begun.
+ * trm_shuffle_state must have returned TRM_OK. Returns true after the last input. If an input moves between
+ * calls, the task fails to find it and the shuffle locates it again. */
 bool trm_shuffle_list(const trm_shuffle *self, uint32_t task, uint32_t *at, trm_reduce_list *out);
-/* The task could not read this output of its list: `status` TRM_ELOST or TRM_ECORRUPT. It is
- * brought here in another way if there is one, and else told LOST; nothing happens if it has moved since. */
+/* Handles a listed output that the task could not read; `status` is TRM_ELOST or TRM_ECORRUPT. Gets the
+ * output another way if possible, else reports it as LOST. Does nothing if the output has moved since. */
 void trm_shuffle_unreadable(trm_shuffle *self, uint32_t task, const trm_output_at *at, trm_status status,
                             uint64_t now_ns);
 
-/* Appends the run stores of the other ranks of this host, each with a 0 at its end: when the job is done no
- * run in them is of use any more, also if their ranks have died. */
+/* Appends the NUL-terminated store paths of the other ranks on this host. Once the job is done their runs can
+ * be removed, even if those ranks have died. */
 void trm_shuffle_stores(const trm_shuffle *self, trm_writer *out);
 
 uint64_t trm_shuffle_fetched_bytes(const trm_shuffle *self);

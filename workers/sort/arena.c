@@ -12,8 +12,8 @@ static void *map(uint64_t bytes)
                 0);
 }
 
-/* At the begin of a huge page: what is in front of the first one would be in small pages, and a
- * table that lies at the arena's begin is what profits most. */
+/* Aligns the mapping to a huge page. Otherwise its start would use small pages, and the table there benefits
+ * most from huge ones. */
 static void *map_aligned(uint64_t bytes)
 {
     uint8_t *whole = map(bytes + HUGE_PAGE_BYTES);
@@ -36,7 +36,7 @@ trm_status trm_arena_open(trm_arena *self, uint64_t bytes, trm_err *err)
     if (base == MAP_FAILED)
         return trm_err_errno(err, TRM_ENOMEM, errno, "cannot map %" PRIu64 " bytes of memory", bytes);
     if (huge)
-        madvise(base, (size_t)rounded, MADV_HUGEPAGE); /* a wish: pages of any size will do */
+        madvise(base, (size_t)rounded, MADV_HUGEPAGE); /* only a hint: any page size works */
     self->base = base;
     self->bytes = (size_t)rounded;
     return TRM_OK;

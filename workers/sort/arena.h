@@ -17,8 +17,8 @@ typedef struct trm_arena {
     size_t bytes;
 } trm_arena;
 
-/* Maps `bytes` (rounded up to pages) of private zeroed memory, huge pages where the system
- * gives them. Nothing is resident before it is touched. TRM_ENOMEM. */
+/* Maps `bytes` (rounded up to pages) of private zeroed memory, using huge pages if available. Pages become
+ * resident when touched. Can fail with TRM_ENOMEM. */
 trm_status trm_arena_open(trm_arena *self, uint64_t bytes, trm_err *err);
 void trm_arena_close(trm_arena *self);
 /* Gives the pages back to the system; the content is lost, the mapping stays. */

@@ -140,7 +140,7 @@ static trm_status merge_spills(trm_collector *self, trm_err *err)
     trm_status status = trm_collector_set_aside(self, err);
     if (status == TRM_OK)
         status = trm_collector_merge_chunks(self, err);
-    share_arena(self); /* it was the merge's */
+    share_arena(self); /* the merge overwrote the arena */
     return status;
 }
 
@@ -217,8 +217,8 @@ static trm_status fold_pair(trm_collector *self, const void *key, size_t key_len
 static trm_status keep_pair(trm_collector *self, const void *key, size_t key_len, const void *value,
                             size_t value_len, trm_err *err);
 
-/* The combiner is the user's, as is the memory that the pair lies in, and it may write there: the pair is
- * copied before it is called. For a large one nothing is combined. */
+/* Copies the pair before spilling, because it is in user memory that the combiner may overwrite. If the value
+ * is too large to copy, spills without combining. */
 __attribute__((noinline)) static trm_status keep_after_spill(trm_collector *self, const void *key,
                                                              size_t key_len, const void *value,
                                                              size_t value_len, trm_err *err)

@@ -32,36 +32,38 @@ struct trm_fold_table;
 
 typedef struct trm_collector_options {
     trm_fs *fs;
-    trm_arena arena;     /* the memory of pairs and table: TRM_COLLECTOR_BYTES_MIN or more, the
-                              caller's. Besides it only TRM_RUN_WRITER_BYTES are taken. */
+    /* caller-owned memory for pairs and tables, at least TRM_COLLECTOR_BYTES_MIN; the collector allocates
+     * only TRM_RUN_WRITER_BYTES more */
+    trm_arena arena;
     uint32_t partitions; /* 1 … TRM_PARTITIONS_MAX */
-    uint32_t data_sets; /* each with so many partitions, one after the other; 0: pairs for a reduce, as one */
-    uint64_t record_bytes_max; /* of a value; keys have TRM_KEY_BYTES_MAX */
-    uint64_t merge_bytes;      /* of the arena that reduces merge in (trm_value_bytes_max) */
-    const trm_key_order *order[TRM_OUTPUTS_MAX]; /* by data set, as which they outlive the pairs … */
-    const trm_fold *fold[TRM_OUTPUTS_MAX];       /* … or NULL */
+    /* each has `partitions` consecutive partitions; 0: pairs for a reduce, treated as one */
+    uint32_t data_sets;
+    uint64_t record_bytes_max;                   /* limit for values; for keys, TRM_KEY_BYTES_MAX */
+    uint64_t merge_bytes;                        /* size of a reduce's arena (trm_value_bytes_max) */
+    const trm_key_order *order[TRM_OUTPUTS_MAX]; /* by data set; must outlive the pairs */
+    const trm_fold *fold[TRM_OUTPUTS_MAX];       /* by data set; NULL: no fold */
     uint32_t source;                             /* of all pairs */
-    const struct trm_split_points
-        *split_points;      /* the output is to be sorted as a whole; NULL: partitions by hash */
-    trm_combine_cb combine; /* NULL: none; not with a fold */
+    const struct trm_split_points *split_points; /* for globally sorted output; NULL: partition by hash */
+    trm_combine_cb combine;                      /* NULL: none; not with a fold */
     void *combine_context;
     bool (*is_remote)(void *context, uint32_t partition); /* for the policy; NULL: all are local */
     void *is_remote_context;
     trm_compress_policy *policy; /* NULL: never compress */
     uint64_t (*now_ns)(void);    /* NULL: nothing is measured */
-    uint64_t seed;               /* of the table's hash, anything that users cannot know */
-    /* A private directory on the run's file system: a map of many spills merges them there, which takes
-     * TRM_MERGE_BYTES more, and a arena of TRM_MERGE_ARENA_BYTES_MIN. Copied. NULL: it never does. */
+    uint64_t seed;               /* hash seed for the table; unpredictable to users */
+    /* A private directory on the run's file system, where a map with many spills merges them. Merging needs
+     * another TRM_MERGE_BYTES and an arena of at least TRM_MERGE_ARENA_BYTES_MIN. Copied. NULL: never
+     * merge. */
     const char *scratch_dir;
-    uint32_t spills_max; /* of a run before that; 0: TRM_COLLECTOR_SPILLS_MAX */
-    /* Without a fold: how many pairs fill the memory the first time, and each time after it twice as many and
-     * one, so that a little input calls `combine` as a large one does. 0: as many as there is room for. */
+    uint32_t spills_max; /* merge above this; 0: TRM_COLLECTOR_SPILLS_MAX */
+    /* Without a fold: the number of pairs in the first spill. The limit n becomes 2n + 1 after each spill, so
+     * that small inputs exercise `combine` as large ones do. 0: spill when memory is full. */
     uint32_t pairs_first;
 } trm_collector_options;
 
 typedef struct trm_collector_stats {
-    uint64_t records_in, bytes_in; /* added: keys and values */
-    uint64_t sort_ns;              /* with now_ns */
+    uint64_t records_in, bytes_in; /* pairs added; bytes of their keys and values */
+    uint64_t sort_ns;              /* measured only if now_ns is set */
     trm_run_totals run;            /* valid after finish; run.file_bytes 0: there is no run */
 } trm_collector_stats;
 
@@ -69,27 +71,26 @@ typedef struct trm_collector_stats {
 trm_status trm_collector_create(trm_collector **out, const trm_collector_options *options, trm_err *err);
 void trm_collector_destroy(trm_collector *self); /* aborts; NULL is fine */
 
-/* The pairs that are added from now on are of that data set; at first of number 0. */
+/* Selects the data set for subsequent pairs; initially 0. */
 void trm_collector_turn_to(trm_collector *self, uint32_t data_set);
 
-uint32_t trm_collector_source(const trm_collector *self); /* whose pairs it takes */
+uint32_t trm_collector_source(const trm_collector *self); /* the source number of its pairs */
 
-/* Begins an attempt; what was not finished before is aborted. The file is made by the first
- * spill. `path` is copied; TRM_ELIMIT when it is too long. */
+/* Begins an attempt, aborting any unfinished one. The first spill creates the file. Copies `path`; returns
+ * TRM_ELIMIT if it is too long. */
 trm_status trm_collector_begin(trm_collector *self, const char *path, uint32_t task, uint32_t attempt,
                                trm_err *err);
-/* Adds a pair, whose key is as it is kept (key_order.h); copies both. TRM_ERECORD over a limit, TRM_EREFUSED
- * when the value is not what the fold takes, or what spilling says. After a failure only abort, begin and
- * destroy may be called. Must not be called from combine. */
+/* Adds a pair, copying the encoded key (key_order.h) and the value. Returns TRM_ERECORD if a limit is
+ * exceeded, TRM_EREFUSED if the value has the wrong size for the fold, or the error of a spill. After a
+ * failure only abort, begin and destroy may be called. Must not be called from combine. */
 trm_status trm_collector_add(trm_collector *self, const void *key, size_t key_len, const void *value,
                              size_t value_len, trm_err *err);
-/* The short way, for pairs of short keys and 8-byte values between begin and finish: they may come to
- * wait in this table, without a call; when no more may, they must be settled. NULL: the job has no
- * ready-made fold. Settling fails as adding does. */
+/* Fast path for short keys with 8-byte values, between begin and finish: the caller queues pairs inline in
+ * this table, and calls trm_collector_settle when the queue is full. Returns NULL if the job has no built-in
+ * fold. trm_collector_settle fails like trm_collector_add. */
 struct trm_fold_table *trm_collector_table(trm_collector *self);
 trm_status trm_collector_settle(trm_collector *self, trm_err *err);
-/* Spills the rest and closes the run. When nothing was added there is no file. On failure
- * there is none either. */
+/* Spills the remaining pairs and closes the run. Leaves no file on failure or if nothing was added. */
 trm_status trm_collector_finish(trm_collector *self, trm_collector_stats *stats, trm_err *err);
 void trm_collector_abort(trm_collector *self);
 

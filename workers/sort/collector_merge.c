@@ -10,13 +10,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define SLICE_PARTITIONS 32u /* whose segments are looked up at once */
+#define SLICE_PARTITIONS 32u /* partitions per index lookup */
 
 typedef struct merging {
     trm_collector *collector;
     trm_merge *merge;
     char (*paths)[PATH_MAX]; /* by chunk */
-    trm_run_index *slices;   /* … of the partitions from `first` on */
+    trm_run_index *slices;   /* by chunk: index of the current batch of partitions */
     trm_segment_at *segments;
     size_t room;
 } merging;
@@ -52,7 +52,7 @@ void trm_collector_drop_chunks(trm_collector *self)
     while (self->chunks)
         if (chunk_path(self, --self->chunks, path, NULL) == TRM_OK)
             self->options.fs->ops->remove(self->options.fs, path,
-                                          NULL); /* what stays goes with the executor */
+                                          NULL); /* leftovers are removed with the executor */
 }
 
 static trm_status read_slices(merging *self, uint32_t first, trm_err *err)
@@ -80,7 +80,7 @@ static trm_status find_segments(merging *self, uint32_t partition, size_t *count
                 return trm_err_set(err, TRM_ENOMEM, "no memory to merge the spills of a map");
             self->segments = grown;
             self->room = more;
-            i--; /* once more, with room */
+            i--; /* retry this chunk with the larger array */
             continue;
         }
         *count += found;

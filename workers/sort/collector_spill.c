@@ -7,12 +7,12 @@
 #include <assert.h>
 
 #define PREFETCH_LINE_BYTES 64u
-#define PREFETCH_BYTES_MAX 512u /* of a pair; the processor sees where it goes from there */
+#define PREFETCH_BYTES_MAX 512u /* per pair; hardware prefetch covers the rest */
 #define PREFETCH_AHEAD 16u      /* entries: their pairs are all over the arena */
 
-/* What the pieces of one spill need; on the stack of trm_collector_spill. */
+/* State shared by the steps of one spill; lives on the stack. */
 typedef struct spilling {
-    size_t pair_bytes; /* of an average pair, within bounds, and a cache line more */
+    size_t pair_bytes; /* average pair size, capped, plus one cache line */
     trm_collector *collector;
     const trm_sort_entry *entries;
     size_t count;
@@ -83,8 +83,8 @@ static trm_sort_key locate_slot(const trm_sort_keys *keys, uint64_t where)
     return trm_fold_table_key(keys->base, (size_t)(where & TRM_SORT_PLACE_MASK));
 }
 
-/* All lines of a pair of the usual size that is to come. Inlined in any case: gcc takes a function
- * that only prefetches for one that does nothing, and leaves its calls out. */
+/* Prefetches the cache lines of an upcoming pair, assuming average size. Always inlined: gcc treats a
+ * function that only prefetches as having no effect, and removes calls to it. */
 __attribute__((always_inline)) static inline void prefetch_pair(const spilling *s, size_t i)
 {
     if (i + PREFETCH_AHEAD >= s->count)
@@ -97,8 +97,8 @@ __attribute__((always_inline)) static inline void prefetch_pair(const spilling *
 
 /* ---- Segments -------------------------------------------------------------------- */
 
-/* Sorted by bytes as a whole: the first entry from `from` on whose key is not below cut
- * number `cut`. */
+/* For globally sorted output: returns the first entry at or after `from` whose key is not below split point
+ * `cut`. */
 static size_t find_cut(const spilling *s, const trm_sort_keys *keys, uint32_t cut, size_t from)
 {
     const trm_split_points *split_points = s->collector->options.split_points;
@@ -180,8 +180,8 @@ static trm_status write_table(spilling *s, const trm_sort_keys *keys, trm_err *e
 typedef struct pair_group {
     trm_group group;
     const spilling *spilling;
-    size_t next, end;    /* entries of the key that were not given out; of the segment's */
-    uint64_t bytes_left; /* of values that may still be given out */
+    size_t next, end;    /* next unread entry; end of the entries */
+    uint64_t bytes_left; /* value bytes that the combiner may still read */
     bool ended;
 } pair_group;
 
@@ -220,7 +220,7 @@ static trm_status next_value(trm_group *group, const void **value, size_t *value
     return TRM_EOF;
 }
 
-/* The group that begins with entry i. Returns the first entry after it in *after. */
+/* Combines the group that starts at entry i. Sets *after to the first entry after it. */
 static trm_status combine_from(spilling *s, size_t i, size_t *after, trm_err *err)
 {
     const trm_collector_options *o = &s->collector->options;
@@ -235,7 +235,7 @@ static trm_status combine_from(spilling *s, size_t i, size_t *after, trm_err *er
                     .next = i + 1,
                     .end = s->count,
                     .bytes_left = most > p.value_len ? most - p.value_len : 0};
-    /* Alone there is nothing to combine. */
+    /* A single value needs no combining. */
     if (!trm_combine_takes(p.value_len, most) || !in_group(&g, i + 1)) {
         *after = i + 1;
         return trm_run_writer_put(s->collector->writer, p.key, p.key_len, p.value, p.value_len, err);
@@ -249,7 +249,7 @@ static trm_status combine_from(spilling *s, size_t i, size_t *after, trm_err *er
                          .merge_bytes = o->merge_bytes,
                          .source = o->source};
     trm_status status = o->combine(o->combine_context, &g.group, &out, err);
-    if (g.next == i) /* none was asked for */
+    if (g.next == i) /* the combiner read no value */
         g.next = i + 1;
     while (status == TRM_OK && !g.ended && in_group(&g, g.next))
         g.next++;
@@ -339,7 +339,7 @@ static trm_status spill_table(trm_collector *self, trm_err *err)
     return status;
 }
 
-/* What waits may fill the table more than once. */
+/* The queued pairs may fill the table more than once. */
 trm_status trm_collector_settle(trm_collector *self, trm_err *err)
 {
     trm_status status = TRM_OK;

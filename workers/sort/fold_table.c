@@ -2,7 +2,7 @@
 
 #include <assert.h>
 
-#define ENTRY_ROOM (2 * sizeof(trm_sort_entry)) /* that a spill needs a key */
+#define ENTRY_ROOM (2 * sizeof(trm_sort_entry)) /* bytes that a spill needs per key */
 _Static_assert(sizeof(trm_fold_slot) == 32, "two slots a cache line");
 
 static size_t slots_of(const trm_fold_table *self)
@@ -10,8 +10,8 @@ static size_t slots_of(const trm_fold_table *self)
     return self->mask + 1;
 }
 
-/* Tables of slots_max, and of a quarter of that, lie at the arena's begin; those of a half,
- * and of an eighth, behind the place of the largest. */
+/* A table's arena offset alternates with its size. Tables of slots_max, 1/4 of it and so on start at 0;
+ * tables of 1/2, 1/8 and so on start where the largest would end. */
 static uint64_t place_of(const trm_fold_table *self, size_t slots)
 {
     unsigned steps = (unsigned)__builtin_ctzll(self->slots_max) - (unsigned)__builtin_ctzll(slots);
@@ -23,7 +23,7 @@ static size_t fill_max(const trm_fold_table *self, size_t slots)
     return slots < self->slots_max ? slots / 2 : slots / 16 * 11;
 }
 
-/* Takes a table of `slots` in its place, as it is there. */
+/* Switches to the table with `slots` slots, without clearing its memory. */
 static void take_table(trm_fold_table *self, size_t slots)
 {
     uint64_t place = place_of(self, slots), end = place + slots * sizeof(trm_fold_slot);
@@ -31,7 +31,7 @@ static void take_table(trm_fold_table *self, size_t slots)
     self->mask = slots - 1;
     self->shift = 64 - (unsigned)__builtin_ctzll(slots);
     self->used_max = fill_max(self, slots);
-    /* The room for sorting is in front of a table that lies behind, after one that lies first. */
+    /* The sort space follows a table at offset 0, and precedes any other. */
     self->floor = end;
 }
 
@@ -75,10 +75,10 @@ void trm_fold_table_begin(trm_fold_table *self)
     self->pairs_in = self->bytes_in = 0;
     trm_fold_table_clear(self);
     if (self->fold->rounds)
-        begin_small(self); /* when it is full depends on how large it was */
+        begin_small(self); /* the initial size affects when the table fills up */
 }
 
-/* Whether the free room may end at `free_end` when there are `used` keys. */
+/* Whether a table of `used` keys and its sort space fit below `free_end`. */
 static bool fits(const trm_fold_table *self, uint64_t free_end, size_t used)
 {
     bool first = (const uint8_t *)self->slots == self->arena.base;
@@ -108,7 +108,7 @@ static bool grow(trm_fold_table *self)
     return true;
 }
 
-/* A key that is not there yet, at the free slot `at`. A long one lies at `key`, which is else NULL. */
+/* Inserts a new key at the free slot `at`. `key` points to a long key, and is NULL for a short one. */
 __attribute__((noinline)) static trm_status insert(trm_fold_table *self, size_t at, trm_key16 k, uint64_t tag,
                                                    const void *key, const void *value)
 {
@@ -191,8 +191,8 @@ trm_status trm_fold_table_add(trm_fold_table *self, const void *key, size_t key_
     return status;
 }
 
-/* Finds where a pair that waits belongs: its slot, or the free one where it would be. One branch, because
- * nearly always the first slot is the pair's own. */
+/* Returns a queued pair's slot, or the free slot where it belongs. Uses a single branch, because the first
+ * probe nearly always matches. */
 static inline trm_fold_slot *find(trm_fold_slot *slots, size_t mask, size_t at, const trm_fold_pair *pair,
                                   bool *found)
 {
@@ -204,8 +204,8 @@ static inline trm_fold_slot *find(trm_fold_slot *slots, size_t mask, size_t at, 
     }
 }
 
-/* How many were added; made for one fold each, because a switch a pair is dear, as is to ask the table
- * again where it lies: only an insert moves it. */
+/* Returns the number of pairs added. Inlined per fold to avoid a switch per pair. Caches the table's address
+ * and size in locals, because only an insert changes them. */
 __attribute__((always_inline)) static inline unsigned settle(trm_fold_table *self, trm_fold_op op)
 {
     trm_fold_slot *slots = self->slots;

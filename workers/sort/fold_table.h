@@ -27,12 +27,12 @@
 
 typedef struct trm_fold_slot {
     uint64_t low;   /* the key's first 8 bytes, as loaded */
-    uint64_t high;  /* … the next 8, or where a longer key lies in the arena */
-    uint64_t state; /* the accumulator, or where it lies in the arena */
-    uint64_t tag;   /* the hash, of 32 bits, and below it the key's length plus 1; 0: the slot is free */
+    uint64_t high;  /* the next 8 bytes, or a long key's arena offset */
+    uint64_t state; /* the accumulator, or its arena offset */
+    uint64_t tag;   /* 32-bit hash << 32 | (key length + 1); 0: free slot */
 } trm_fold_slot;
 
-/* Of a key that is to be found or added. */
+/* Computes the tag of a key for lookup or insertion. */
 static inline uint64_t trm_fold_tag(uint64_t hash, size_t key_len)
 {
     return (hash & ~(uint64_t)UINT32_MAX) | (key_len + 1);
@@ -55,34 +55,34 @@ typedef struct trm_fold_table {
     bool state_inline;
     uint64_t seed;
     uint64_t free_end; /* long keys and accumulators lie from here to the arena's end */
-    uint64_t floor;    /* the lower bound of free_end without the room for sorting */
+    uint64_t floor;    /* lower bound of free_end, excluding sort space */
     size_t slots_max;
     trm_arena arena;
-    uint64_t pairs_in; /* since begin, but for those that wait … */
-    uint64_t bytes_in; /* … and the bytes of their keys and values */
-    bool waits;        /* pairs of short keys do; else they are added at once */
-    unsigned waiting;  /* below TRM_FOLD_WAITING between calls */
+    uint64_t pairs_in; /* since begin, excluding queued pairs */
+    uint64_t bytes_in; /* key and value bytes of those pairs */
+    bool waits;        /* queue pairs with short keys before adding them */
+    unsigned waiting;  /* queued; below TRM_FOLD_WAITING between calls */
     trm_fold_pair pair[TRM_FOLD_WAITING];
 } trm_fold_table;
 
-/* `fold` is borrowed. The arena is the table's until it is emptied. */
+/* Borrows `fold`. The table has exclusive use of the arena until it is emptied. */
 void trm_fold_table_init(trm_fold_table *self, trm_arena arena, const trm_fold *fold, uint64_t seed);
-/* Forgets all keys, but not the pairs that wait; keeps a table about as large as was of use. */
+/* Removes all keys, but keeps queued pairs. Shrinks the table to about the size that was needed. */
 void trm_fold_table_clear(trm_fold_table *self);
 
-/* Forgets everything, and begins to count what comes in. Of a fold that rounds, nothing depends on what was
- * in the table before: each attempt of a task leaves the same sums. */
+/* Removes all keys and queued pairs, and resets the counters. For a fold that rounds, also resets the table
+ * size, so that every attempt of a task produces the same sums. */
 void trm_fold_table_begin(trm_fold_table *self);
 
-/* Adds a pair at once, of any key and fold; the value has fold->bytes. TRM_OK; TRM_AGAIN: it is full, nothing
- * was added. */
+/* Adds a pair immediately; works for any key and fold. The value is fold->bytes long. Returns TRM_OK, or
+ * TRM_AGAIN and adds nothing if the table is full. */
 trm_status trm_fold_table_add(trm_fold_table *self, const void *key, size_t key_len, const void *value);
 
-/* Adds the pairs that wait. TRM_AGAIN: the table is full, and some wait still. */
+/* Adds the queued pairs. Returns TRM_AGAIN if the table is full and some are still queued. */
 trm_status trm_fold_table_settle(trm_fold_table *self);
 
-/* Lets a pair of a key of up to 16 bytes wait, in a table that `waits`. False: no more may wait, settle
- * before the next call. */
+/* Queues a pair with a key of up to 16 bytes; `waits` must be set. Returns false if the queue is now full:
+ * settle before the next call. */
 static inline bool trm_fold_table_wait(trm_fold_table *self, const void *key, size_t key_len, uint64_t value)
 {
     trm_key16 k = trm_key16_load(key, key_len);
@@ -92,7 +92,7 @@ static inline bool trm_fold_table_wait(trm_fold_table *self, const void *key, si
     return ++self->waiting < TRM_FOLD_WAITING;
 }
 
-/* The key and accumulator of a slot by its number, which is an entry's place. */
+/* The key and accumulator of slot `at`. A sort entry's place is such a slot number. */
 static inline trm_sort_key trm_fold_table_key(const trm_fold_table *self, size_t at)
 {
     const trm_fold_slot *slot = &self->slots[at];
@@ -106,8 +106,8 @@ static inline const void *trm_fold_table_state(const trm_fold_table *self, size_
     return self->state_inline ? (const void *)&slot->state : self->arena.base + slot->state;
 }
 
-/* Makes one entry a key of those that do not wait, with partition 0, in memory of the arena that is free
- * until the next clear. Returns them; *scratch has room for as many. */
+/* Builds and returns one sort entry per key, with partition 0; queued pairs are not included. The entries are
+ * in free arena memory, valid until the next clear. *scratch has room for as many entries. */
 trm_sort_entry *trm_fold_table_entries(trm_fold_table *self, trm_sort_entry **scratch);
 
 #endif

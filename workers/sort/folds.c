@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* The functions of trireme.h are not told what the bytes are: it is the row that is being folded; NULL: none
- * is. */
+/* The fold in progress, or NULL. trm_sum, trm_min and trm_max get the row's types from it, because their
+ * arguments are untyped. */
 static const trm_fold *current;
 
 enum { SUM, MIN, MAX };
@@ -24,7 +24,7 @@ void trm_fold_init(trm_fold *self, void (*call)(void *into, const void *value), 
     int what = call == trm_sum ? SUM : call == trm_min ? MIN : call == trm_max ? MAX : -1;
     *self = (trm_fold){.bytes = (size_t)row->numbers * 8, .op = TRM_FOLD_OP_CALL, .call = call};
     for (uint32_t i = 0; i < row->numbers; i++) {
-        self->type[i] = trm_row_type(row, i); /* a function of the user's may call one of trireme.h's */
+        self->type[i] = trm_row_type(row, i); /* a user fold may call a built-in one */
         self->number[i] = (uint8_t)(what < 0 ? TRM_FOLD_OP_CALL : op_of(what, self->type[i]));
         self->rounds |= self->number[i] == TRM_FOLD_OP_CALL || self->number[i] == TRM_FOLD_OP_SUM_F64;
     }

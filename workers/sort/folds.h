@@ -9,8 +9,8 @@
 #define TRM_FOLD_NUMBERS_MAX (TRM_FOLD_BYTES_MAX / 8)
 
 typedef enum trm_fold_op {
-    TRM_FOLD_OP_CALL = 0, /* the user's own */
-    TRM_FOLD_OP_ROW,      /* ready-made, of several numbers: each has an operation of its own */
+    TRM_FOLD_OP_CALL = 0, /* user-defined function */
+    TRM_FOLD_OP_ROW,      /* built-in over several numbers, with one op each */
     TRM_FOLD_OP_SUM_U64,  /* and i64: the same bits */
     TRM_FOLD_OP_SUM_F64,
     TRM_FOLD_OP_MIN_U64,
@@ -25,13 +25,14 @@ typedef enum trm_fold_op {
 typedef struct trm_fold {
     size_t bytes; /* of a value */
     trm_fold_op op;
-    bool rounds; /* or may do so: then the result depends on which values are folded first */
-    uint8_t number[TRM_FOLD_NUMBERS_MAX]; /* trm_fold_op of each, for a ready-made one */
-    char type[TRM_FOLD_NUMBERS_MAX];      /* of each */
+    bool rounds;                          /* may round, so the result depends on fold order */
+    uint8_t number[TRM_FOLD_NUMBERS_MAX]; /* trm_fold_op of each number, if built-in */
+    char type[TRM_FOLD_NUMBERS_MAX];      /* type of each number */
     void (*call)(void *into, const void *value);
 } trm_fold;
 
-/* Whichever function `call` is. The row has 1 to TRM_FOLD_NUMBERS_MAX numbers and nothing else. */
+/* `call` may be built-in or user-defined. The row must have 1 to TRM_FOLD_NUMBERS_MAX numbers and nothing
+ * else. */
 void trm_fold_init(trm_fold *self, void (*call)(void *into, const void *value), const trm_row *row);
 
 static inline double trm_fold_f64(uint64_t bits)
@@ -68,7 +69,7 @@ static inline uint64_t trm_fold_max_f64_bits(uint64_t a, uint64_t b)
     return x > y ? a : y > x ? b : (a & b);
 }
 
-/* What two numbers make; `op` is neither CALL nor ROW. */
+/* Folds two numbers; `op` must not be CALL or ROW. */
 static inline uint64_t trm_fold_u64(trm_fold_op op, uint64_t a, uint64_t b)
 {
     switch (op) {
@@ -95,8 +96,7 @@ static inline uint64_t trm_fold_u64(trm_fold_op op, uint64_t a, uint64_t b)
     return a;
 }
 
-/* Any fold: adds the value at `value`, wherever it lies, to the one at `into`, which is aligned to 8 bytes.
- */
+/* Works for any fold: folds `value`, which may be unaligned, into `into`, which must be 8-byte aligned. */
 void trm_fold_slowly(const trm_fold *self, void *into, const void *value);
 static inline void trm_fold_into(const trm_fold *self, void *into, const void *value)
 {

@@ -13,16 +13,14 @@
 
 typedef struct trm_group trm_group;
 struct trm_group {
-    const void *key; /* as it is kept (key_order.h); valid, and at the same place, until the next group is
-                        asked for */
+    const void *key; /* encoded (key_order.h); valid, at a fixed address, until the next group is requested */
     size_t key_len;  /* without the tail */
-    uint32_t source; /* of the value that was given last */
+    uint32_t source; /* of the value returned last */
     trm_status (*next)(trm_group *self, const void **value, size_t *value_len, trm_err *err);
 };
 
-/* The next value, valid until the next call: TRM_OK; TRM_EOF when there is none (and again
- * when asked again); or why it cannot be read. Values that are not asked for are skipped by
- * whoever made the group. */
+/* Gets the next value, valid until the next call. Returns TRM_OK, TRM_EOF at the end (also on later calls),
+ * or a read error. The group's producer skips unread values. */
 static inline trm_status trm_group_next(trm_group *self, const void **value, size_t *value_len, trm_err *err)
 {
     return self->next(self, value, value_len, err);
@@ -30,22 +28,21 @@ static inline trm_status trm_group_next(trm_group *self, const void **value, siz
 
 /* Where a combiner's pairs go. */
 typedef struct trm_group_out trm_group_out;
-/* Appends a pair of the group that is being combined; its key is as it is kept. TRM_EREFUSED when it is not
- * the group's, or comes before the one that was emitted last; TRM_ERECORD over a limit, or what writing says.
- * Copies both. */
+/* Appends a pair to the group being combined, copying the encoded key and the value. Returns TRM_EREFUSED if
+ * the key is not the group's or sorts before the last one emitted, TRM_ERECORD if a limit is exceeded, or a
+ * write error. */
 trm_status trm_group_out_put(trm_group_out *self, const void *key, size_t key_len, const void *value,
                              size_t value_len, trm_err *err);
 
-/* A record takes at most half of the arena that it is merged in: what is larger could not be reduced.
- * `merge_bytes` 0: there is no such bound. */
+/* A record may take at most half of the merge arena; a larger one could not be reduced. `merge_bytes` 0
+ * disables this limit. */
 static inline uint64_t trm_value_bytes_max(uint64_t record_bytes_max, uint64_t merge_bytes)
 {
     uint64_t most = merge_bytes / 2 - TRM_KEY_BYTES_MAX - 64;
     return record_bytes_max < most ? record_bytes_max : most;
 }
-/* Values of a key that a combiner is given at once: one that joins them, and adds as much again, stays
- * within what can be reduced. One value that is larger, or than TRM_COMBINE_VALUE_BYTES_MAX, is passed on as
- * it is. */
+/* Limits the value bytes passed to one combiner call, so that output twice that size can still be reduced. A
+ * single value above this limit or above TRM_COMBINE_VALUE_BYTES_MAX bypasses the combiner. */
 #define TRM_COMBINE_VALUE_BYTES_MAX (128u * 1024u)
 static inline uint64_t trm_combine_bytes_max(uint64_t record_bytes_max, uint64_t merge_bytes)
 {
@@ -55,7 +52,7 @@ static inline bool trm_combine_takes(uint64_t value_len, uint64_t bytes_left)
 {
     return value_len <= bytes_left && value_len <= TRM_COMBINE_VALUE_BYTES_MAX;
 }
-/* TRM_ERECORD, and which option is to be raised. */
+/* Returns TRM_ERECORD, with a message that names the option to raise. */
 trm_status trm_value_refuse(size_t value_len, uint64_t record_bytes_max, trm_err *err);
 
 /* Runs the user's combine over one group, putting what it emits into `out`. Anything but

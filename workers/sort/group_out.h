@@ -10,9 +10,9 @@ struct trm_group_out {
     const trm_key_order *order;
     const trm_group *group;
     uint64_t record_bytes_max;
-    uint64_t merge_bytes; /* of the arena that it will be merged in */
-    uint32_t source;      /* whose values are combined */
-    size_t tail_len;      /* of the pair that came last; 0: there was none */
+    uint64_t merge_bytes; /* size of the arena for the later merge */
+    uint32_t source;      /* source of the values being combined */
+    size_t tail_len;      /* of the last pair emitted; 0: none */
     uint8_t tail[TRM_KEY_TAIL_BYTES_MAX];
 };
 

@@ -19,7 +19,7 @@ extern const uint64_t trm_key_masks[17][2];
 
 #define TRM_KEY_PAGE_BYTES 4096u
 
-/* The slow way: reads nothing but the key. */
+/* Slow path: never reads past the key. */
 trm_key16 trm_key16_load_exactly(const void *key, size_t len);
 
 /* Loads up to 16 bytes. Reads past the key's end, but never into another page. */
@@ -34,7 +34,7 @@ static inline trm_key16 trm_key16_load(const void *key, size_t len)
     return trm_key16_load_exactly(key, len);
 }
 
-/* The first 8 bytes as a number that orders like them. */
+/* The first 8 bytes as an integer with the same sort order. */
 static inline uint64_t trm_key_prefix(const void *key, size_t len)
 {
 #ifndef TRM_SANITIZED
@@ -49,7 +49,7 @@ static inline uint64_t trm_key_prefix(const void *key, size_t len)
     return __builtin_bswap64(trm_load_u64(room));
 }
 
-/* Whether two keys of one length are the same; short ones are, as a rule, and a call would cost more. */
+/* Whether two keys of the same length are equal. Compares short keys inline, which is cheaper than a call. */
 static inline bool trm_key_same(const void *a, const void *b, size_t len)
 {
     if (__builtin_expect(len > 16, 0))
@@ -58,7 +58,7 @@ static inline bool trm_key_same(const void *a, const void *b, size_t len)
     return ((x.low ^ y.low) | (x.high ^ y.high)) == 0;
 }
 
-/* Unsigned bytes, a prefix first. */
+/* Compares as unsigned bytes; a prefix sorts first. */
 static inline int trm_key_compare(const void *a, size_t a_len, const void *b, size_t b_len)
 {
     size_t n = a_len < b_len ? a_len : b_len;
@@ -76,13 +76,13 @@ static inline uint64_t trm_key_mix(uint64_t a, uint64_t b)
 #define TRM_KEY_HASH_B 0xd1342543de82ef95ull
 #define TRM_KEY_HASH_SEED 0x2545f4914f6cdd1dull
 
-/* Of a key of at most 16 bytes. */
+/* Hashes a key of at most 16 bytes. */
 static inline uint64_t trm_key16_hash(trm_key16 k, size_t len, uint64_t seed)
 {
     return trm_key_mix(k.low ^ seed, k.high ^ TRM_KEY_HASH_A ^ (uint64_t)len << 56);
 }
 
-/* Of a longer one. */
+/* Hashes a key of more than 16 bytes. */
 uint64_t trm_key_hash_long(const void *key, size_t len, uint64_t seed);
 
 static inline uint64_t trm_key_hash_seeded(const void *key, size_t len, uint64_t seed)

@@ -27,7 +27,7 @@ static uint8_t *encode_numbers(const trm_row *row, uint32_t count, const uint8_t
     return to;
 }
 
-/* With the mark at their end. NULL: there is no room. */
+/* Escapes the bytes and appends the terminator. Returns NULL if they do not fit. */
 static uint8_t *encode_bytes(const uint8_t *from, size_t len, uint8_t *to, const uint8_t *end)
 {
     while (len) {
@@ -105,7 +105,7 @@ size_t trm_key_encode(const trm_key_order *self, uint32_t source, const void *ke
 static size_t decode_bytes(const uint8_t *from, size_t len, uint8_t *to, size_t room)
 {
     uint8_t *begin = to;
-    len = len >= 2 ? len - 2 : 0; /* the mark */
+    len = len >= 2 ? len - 2 : 0; /* drop the terminator */
     if (len >= 1 && len <= 16) {
         trm_key16 k = trm_key16_load(from, len);
         if (!has_zero(k, len) && room >= 16) {
@@ -119,7 +119,7 @@ static size_t decode_bytes(const uint8_t *from, size_t len, uint8_t *to, size_t 
         size_t some = zero ? (size_t)(zero - from) + 1 : len;
         memcpy(to, from, some);
         to += some;
-        some += zero && some < len; /* 255 */
+        some += zero && some < len; /* skip the 255 after an escaped 0 */
         from += some;
         len -= some;
     }

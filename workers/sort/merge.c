@@ -7,7 +7,7 @@
 
 #define KEY_SLACK 16u
 
-/* The kernel may need descriptors, too. */
+/* Leaves half of the file descriptors for the user's kernel. */
 static uint32_t fan_in_allowed(void)
 {
     struct rlimit files;
@@ -96,8 +96,8 @@ trm_status trm_merge_failed_at(trm_merge *self, const trm_merge_source *source, 
     return status;
 }
 
-/* Opens sources [first, first + count), which fit, and stands on their first records. Segments
- * of one file that are neighbours share it. */
+/* Opens sources [first, first + count), which must fit in the arena, and reads their first records. Adjacent
+ * segments of one file share its handle. */
 trm_status trm_merge_open_cursors(trm_merge *self, size_t first, uint32_t count, trm_err *err)
 {
     uint8_t *at = self->options.arena.base;
@@ -113,7 +113,7 @@ trm_status trm_merge_open_cursors(trm_merge *self, size_t first, uint32_t count,
         const trm_merge_source *source = &self->sources[first + i];
         trm_merge_cursor *cursor = &cursors[i];
         if (i == 0 || strcmp(source->at.path, source[-1].at.path)) {
-            if (i && --file->users == 0) { /* this loop's share */
+            if (i && --file->users == 0) { /* drop this loop's reference */
                 fs->ops->close(file->file);
                 file->file = NULL;
             }
@@ -136,7 +136,7 @@ trm_status trm_merge_open_cursors(trm_merge *self, size_t first, uint32_t count,
         at += bytes;
         status = trm_merge_failed_at(self, source, trm_merge_cursor_next(cursor, err));
         if (status == TRM_OK && cursor->reader.offset == cursor->reader.offset_end)
-            trm_merge_cursor_release(cursor); /* all of it is in its buffer */
+            trm_merge_cursor_release(cursor); /* the whole segment is buffered */
     }
     assert(at <= self->options.arena.base + trm_merge_cursors_room(self));
     if (file->users && --file->users == 0)
@@ -184,7 +184,7 @@ static inline uint32_t champion_source(const trm_merge *self)
     return trm_key_source(self->options.order, r->key, r->key_len);
 }
 
-/* The champion's key, of which a little more may be read. Returns its length. */
+/* Copies the champion's key and returns its length. May read a little past its end. */
 static inline size_t copy_key(const trm_merge *self, uint8_t *to)
 {
     const trm_segment_reader *r = &trm_merge_tree_champion(&self->tree)->reader;
@@ -204,7 +204,7 @@ static inline void begin_group(trm_merge *self)
     self->prefix = self->tree.nodes[0].prefix;
 }
 
-/* Puts a value that is larger than a block together. */
+/* Reassembles a value that is larger than a block. */
 static trm_status registry_value(trm_merge *self, trm_segment_reader *r, trm_err *err)
 {
     size_t at = 0, len;
@@ -242,7 +242,7 @@ static trm_status wrong_state(trm_merge *self, const trm_fold *fold, trm_err *er
     return trm_merge_failed_at(self, &self->sources[champion->source], TRM_ECORRUPT);
 }
 
-/* Whether the champion's key, with its tail, is the one that is folded. */
+/* Whether the champion's key, including its tail, equals the key being folded. */
 static inline bool same_folded_key(const trm_merge *self)
 {
     if (self->tree.nodes[0].prefix != self->prefix || self->tree.left == 0)
@@ -275,7 +275,7 @@ trm_status trm_merge_fold(trm_merge *self, const trm_fold *fold, trm_err *err)
 
 /* ---- Groups and their values ---------------------------------------------------------- */
 
-/* The champion belongs to the group, and has not been given out. */
+/* The champion must belong to the group and must not have been returned yet. */
 static trm_status give_value(trm_merge *self, const void **value, size_t *value_len, trm_err *err)
 {
     uint32_t source = self->group.source = champion_source(self);
@@ -288,7 +288,7 @@ static trm_status give_value(trm_merge *self, const void **value, size_t *value_
     trm_status status = trm_merge_fold(self, fold, err);
     *value = self->state;
     *value_len = fold->bytes;
-    self->fresh = true; /* it stands behind what was folded */
+    self->fresh = true; /* the champion is already past the folded pairs */
     self->group_ended = status == TRM_OK && !same_key(self);
     return status;
 }
@@ -313,7 +313,7 @@ static trm_status next_value(trm_group *group, const void **value, size_t *value
     return give_value(self, value, value_len, err);
 }
 
-/* Skips what was not read of the group. */
+/* Skips the group's unread values. */
 trm_status trm_merge_end_group(trm_merge *self, trm_err *err)
 {
     while (!self->group_ended) {
@@ -376,7 +376,7 @@ trm_status trm_merge_next(trm_merge *self, trm_group **group, trm_err *err)
     return TRM_OK;
 }
 
-/* The champion has been given out when `in_group` says so. */
+/* Here `in_group` means that the champion has already been returned. */
 trm_status trm_merge_next_pair(trm_merge *self, trm_merge_pair *out, trm_err *err)
 {
     assert(!self->options.fold[0]);
@@ -393,7 +393,7 @@ trm_status trm_merge_next_pair(trm_merge *self, trm_merge_pair *out, trm_err *er
         begin_group(self);
     self->stats.groups += next_group;
     self->in_group = true;
-    out->key = r->spread ? self->key : r->key; /* gathering a value reads over it */
+    out->key = r->spread ? self->key : r->key; /* reassembling the value overwrites r->key */
     out->key_len = r->key_len;
     return champion_value(self, &out->value, &out->value_len, err);
 }

@@ -21,8 +21,8 @@
 #include "workers/sort/folds.h"
 #include "workers/sort/group.h"
 
-#define TRM_MERGE_FAN_IN_MAX 512u /* segments open at once, and at most half of the file descriptors … */
-#define TRM_MERGE_FAN_IN_MIN 4u   /* … but this many in any case */
+#define TRM_MERGE_FAN_IN_MAX 512u /* open segments; also capped at half the fd limit */
+#define TRM_MERGE_FAN_IN_MIN 4u   /* lower bound, whatever the fd limit */
 #define TRM_MERGE_ARENA_BYTES_MIN (1024u * 1024u)
 #define TRM_MERGE_BYTES (TRM_BLOCK_READER_BYTES + TRM_RUN_WRITER_BYTES + 256u * 1024u)
 
@@ -30,25 +30,25 @@ typedef struct trm_merge trm_merge;
 
 typedef struct trm_merge_options {
     trm_fs *fs;
-    trm_arena arena;          /* TRM_MERGE_ARENA_BYTES_MIN or more, the caller's */
+    trm_arena arena;          /* caller-owned; at least TRM_MERGE_ARENA_BYTES_MIN */
     const char *scratch_dir;  /* private; where passes put their runs; copied */
     uint64_t value_bytes_max; /* of a value that `combine` emits */
     const trm_key_order *order;
     const trm_fold *fold[TRM_SOURCES_MAX];   /* by source; NULL: none */
-    trm_combine_cb combine[TRM_SOURCES_MAX]; /* the same; run by passes, not by the last merge */
+    trm_combine_cb combine[TRM_SOURCES_MAX]; /* by source, or NULL; intermediate passes only */
     void *combine_context;
-    trm_compress_policy *policy; /* for scratch runs; told how fast blocks decompress; may be NULL */
+    trm_compress_policy *policy; /* for scratch runs; gets decode timings; may be NULL */
     uint64_t (*now_ns)(void);    /* may be NULL */
 } trm_merge_options;
 
 typedef struct trm_merge_stats {
-    uint64_t records_in;      /* of the segments given */
-    uint64_t groups;          /* given out */
-    uint64_t stored_bytes_in; /* of the segments given */
+    uint64_t records_in;      /* in the input segments */
+    uint64_t groups;          /* groups returned */
+    uint64_t stored_bytes_in; /* in the input segments */
     uint64_t raw_bytes_in;
-    uint64_t stored_bytes_read; /* so far, of segments and of what passes have written */
+    uint64_t stored_bytes_read; /* so far, from input segments and scratch runs */
     uint64_t passes;            /* intermediate merges */
-    uint64_t pass_stored_bytes; /* written by them */
+    uint64_t pass_stored_bytes; /* written by intermediate merges */
 } trm_merge_stats;
 
 /* Copies the options; what they point to must outlive the merge. Serves one reduce after
@@ -56,31 +56,31 @@ typedef struct trm_merge_stats {
 trm_status trm_merge_create(trm_merge **out, const trm_merge_options *options, trm_err *err);
 void trm_merge_destroy(trm_merge *self); /* closes; NULL is fine */
 
-/* Begins a merge of `count` segments (copied; their paths are borrowed until close), and runs
- * all passes but the last. `name` (copied) tells its scratch files from those of others in the
- * same directory, such as "r12.a0". Any failure leaves it closed. TRM_ELOST and TRM_ECORRUPT
- * concern an input: see trm_merge_lost. */
+/* Begins a merge of `count` segments (copied; their paths are borrowed until close), and runs all passes but
+ * the last. `name` (copied), such as "r12.a0", makes its scratch file names unique in the directory. Any
+ * failure leaves the merge closed. TRM_ELOST and TRM_ECORRUPT concern an input: see trm_merge_lost. */
 trm_status trm_merge_open(trm_merge *self, const char *name, const trm_segment_at *segments, size_t count,
                           trm_err *err);
-/* The next group in key order; it is valid until the next call, and what was not read of
- * the group before is skipped. TRM_EOF after the last. TRM_ELIMIT: a value is larger than the
- * room for it. */
+/* Gets the next group in key order, valid until the next call. Skips unread values of the previous group.
+ * Returns TRM_EOF after the last group, or TRM_ELIMIT if a value exceeds the buffer. */
 trm_status trm_merge_next(trm_merge *self, trm_group **group, trm_err *err);
-/* Instead of that: the next pair in key order, whatever group it is of; key and value are valid until
- * the next call. Groups are counted all the same. Not with a fold. TRM_EOF after the last, and again. */
+/* Alternative to trm_merge_next: gets the next pair in key order, across groups. Key and value are valid
+ * until the next call. Still counts groups. Not for use with a fold. Every call after the last pair returns
+ * TRM_EOF. */
 typedef struct trm_merge_pair {
     const void *key, *value;
     size_t key_len, value_len;
 } trm_merge_pair;
 trm_status trm_merge_next_pair(trm_merge *self, trm_merge_pair *out, trm_err *err);
-/* Instead of both: writes all of it to the open segment of `writer`, folded or combined. */
+/* Alternative to reading groups or pairs: writes all pairs, folded or combined, to the open segment of
+ * `writer`. */
 trm_status trm_merge_write(trm_merge *self, trm_run_writer *writer, trm_err *err);
 /* Closes files and removes scratch. Safe in every state. */
 void trm_merge_close(trm_merge *self);
 
-/* After TRM_ELOST or TRM_ECORRUPT: the segment given to open that cannot be read, so that its
- * map can be run again; NULL when it was none of them (scratch of this merge). Valid until
- * the next open or destroy; its path is the caller's. */
+/* After TRM_ELOST or TRM_ECORRUPT, returns the unreadable input segment, so that its map can run again, or
+ * NULL if a scratch run of this merge failed. Valid until the next open or destroy; the caller owns its
+ * path. */
 const trm_segment_at *trm_merge_lost(const trm_merge *self);
 void trm_merge_stats_get(const trm_merge *self, trm_merge_stats *out);
 

@@ -14,7 +14,7 @@ void trm_merge_drop_source(trm_merge *self, trm_merge_source *source)
     if (!source->scratch)
         return;
     trm_fs *fs = self->options.fs;
-    fs->ops->remove(fs, source->scratch, NULL); /* what stays goes with the directory */
+    fs->ops->remove(fs, source->scratch, NULL); /* leftovers are removed with the directory */
     free(source->scratch);
     source->scratch = NULL;
 }
@@ -34,7 +34,7 @@ static trm_status copy_spread(trm_merge *self, trm_segment_reader *r, trm_err *e
     return status == TRM_EOF ? TRM_OK : status;
 }
 
-/* The record that comes next, as it is. */
+/* Copies the next record unchanged. */
 static trm_status copy_champion(trm_merge *self, trm_err *err)
 {
     trm_merge_cursor *champion = trm_merge_tree_champion(&self->tree);
@@ -53,8 +53,8 @@ static trm_status write_folded(trm_merge *self, const trm_fold *fold, trm_err *e
                             : status;
 }
 
-/* A combiner may join the values that it is given: it gets a key's values in groups of a bounded size, and
- * a value that is larger by itself stays as it is. */
+/* A combiner may concatenate its values, so it gets a key's values in batches of bounded size. A single value
+ * over that bound is copied unchanged. */
 static trm_status write_combined(trm_merge *self, uint32_t source, trm_err *err)
 {
     const trm_merge_options *o = &self->options;
@@ -76,7 +76,7 @@ static trm_status write_combined(trm_merge *self, uint32_t source, trm_err *err)
     return status == TRM_OK ? trm_merge_end_group(self, err) : status;
 }
 
-/* Everything, as it is or less of it. */
+/* Writes all remaining records, folded or combined where their source allows it. */
 static trm_status write_all(trm_merge *self, trm_err *err)
 {
     const trm_merge_options *o = &self->options;
@@ -123,7 +123,7 @@ static trm_status write_pass(trm_merge *self, const char *path, trm_err *err)
     return status == TRM_OK ? trm_run_writer_finish(self->writer, NULL, err) : status;
 }
 
-/* What a pass has written becomes a source. A pass whose combiner has emitted nothing leaves none. */
+/* Turns the output of a pass into a source. There is none if the combiner emitted nothing. */
 static trm_status take_result(trm_merge *self, char *path, trm_merge_source *out, bool *any, trm_err *err)
 {
     trm_run_index index;
@@ -176,7 +176,7 @@ static trm_status run_pass(trm_merge *self, size_t first, uint32_t count, trm_er
 
 /* ---- The plan -------------------------------------------------------------------- */
 
-/* How many sources may be open at once, from `first` on, in memory and descriptors. */
+/* How many sources from `first` on can be open at once, within the memory and descriptor limits. */
 static size_t count_fitting(const trm_merge *self, size_t first)
 {
     size_t room = trm_merge_cursors_room(self), used = 0, files = 0, at = first;
@@ -189,9 +189,8 @@ static size_t count_fitting(const trm_merge *self, size_t first)
     return at - first;
 }
 
-/* How many sources the next pass takes, if `fitting` may be open at once: as many as are needed, so that the
- * last merge is as wide as can be and no byte is moved once more than it must; or what does not fill the
- * passes that are to come. */
+/* How many sources the next pass merges, if `fitting` can be open at once: just enough that all later passes
+ * and the final merge have full width, so that no byte is copied more often than necessary. */
 static size_t choose_width(const trm_merge *self, size_t fitting)
 {
     size_t count = self->sources_count;
@@ -201,8 +200,8 @@ static size_t choose_width(const trm_merge *self, size_t fitting)
     return width < 2 ? fitting : width;
 }
 
-/* The neighbours of which the next pass has the least to move. Only neighbours, so that the order of equal
- * keys stays that of the segments. */
+/* Picks the window of adjacent sources with the fewest bytes for the next pass. Merging only adjacent sources
+ * keeps equal keys in segment order. */
 static size_t choose_first(const trm_merge *self, size_t *width)
 {
     size_t first = 0, fits = 0;
@@ -237,7 +236,7 @@ static trm_status reserve_value_room(trm_merge *self, trm_err *err)
                            "a record of %" PRIu64 " bytes is larger than half of the memory for merging"
                            " (%zu bytes): raise --memory",
                            largest, self->options.arena.bytes);
-    /* Aligned, and with room for a zero behind it: a kernel gets it as it is. */
+    /* Aligned, with room for a trailing NUL, because the kernel gets this buffer directly. */
     size_t at = (self->options.arena.bytes - (size_t)largest - 8) / 8 * 8;
     self->value_room = self->options.arena.base + at;
     self->value_room_bytes = self->options.arena.bytes - at;
@@ -270,14 +269,14 @@ static trm_status take_inputs(trm_merge *self, const char *name, const trm_segme
 static trm_status run_passes(trm_merge *self, trm_err *err)
 {
     for (;;) {
-        trm_status status = reserve_value_room(self, err); /* a pass may have made a larger one */
+        trm_status status = reserve_value_room(self, err); /* a pass may have produced a larger value */
         if (status != TRM_OK)
             return status;
         size_t fitting = count_fitting(self, 0);
         if (fitting == self->sources_count)
             return TRM_OK;
         size_t width = choose_width(self, fitting), first = choose_first(self, &width);
-        assert(width >= 2); /* TRM_MERGE_ARENA_BYTES_MIN sees to it */
+        assert(width >= 2); /* guaranteed by TRM_MERGE_ARENA_BYTES_MIN */
         status = run_pass(self, first, (uint32_t)width, err);
         if (status != TRM_OK)
             return status;

@@ -10,34 +10,34 @@
 
 typedef struct trm_merge_source {
     trm_segment_at at;
-    uint32_t input; /* its number among the segments given; TRM_MERGE_NOT_AN_INPUT: scratch */
-    char *scratch;  /* its path, ours to remove and free; NULL */
+    uint32_t input; /* index in `inputs`; TRM_MERGE_NOT_AN_INPUT: scratch */
+    char *scratch;  /* scratch path, ours to remove and free; or NULL */
 } trm_merge_source;
 
 struct trm_merge {
-    trm_group group; /* first: what is given out is the merge itself */
+    trm_group group; /* must be first: it is cast back to the merge */
     trm_merge_options options;
-    bool folds; /* all values of a key to one: the usual case, and a way of its own */
+    bool folds; /* fast path: each key's values fold into one */
     trm_merge_tree tree;
     uint64_t prefix; /* of the group's key */
-    bool in_group;   /* its champion has been given out, or has not */
-    bool fresh;      /* … has not */
+    bool in_group;   /* a group is being read */
+    bool fresh;      /* the champion has not been returned yet */
     bool group_ended;
     bool one_source;           /* the group ends where the values of another source begin */
-    uint64_t group_bytes_left; /* of values that the group may still have: passes bound it (pass_combined) */
+    uint64_t group_bytes_left; /* value bytes still allowed; see write_combined */
     uint32_t fan_in;           /* segments that may be open at once */
-    uint8_t *key;              /* TRM_KEY_BYTES_MAX: of the group, at one place while it lasts */
-    uint8_t *folded_key;       /* the same, with its tail, of the values that are folded */
+    uint8_t *key;              /* stable copy of the group's key; TRM_KEY_BYTES_MAX */
+    uint8_t *folded_key;       /* likewise for the key being folded, with its tail */
     size_t folded_key_len;
     uint64_t state[TRM_FOLD_BYTES_MAX / 8];
     uint8_t *value_room; /* for values larger than a block; at the arena's end */
     size_t value_room_bytes;
 
     char *name;
-    trm_merge_source *sources; /* what is still to be merged */
+    trm_merge_source *sources; /* segments still to be merged */
     size_t sources_count;
     trm_segment_at *inputs;
-    uint32_t lost; /* TRM_MERGE_NOT_AN_INPUT: none */
+    uint32_t lost; /* unreadable input, or TRM_MERGE_NOT_AN_INPUT */
     uint32_t scratch_files;
     trm_block_reader blocks;
     trm_run_writer *writer; /* made by the first pass */
@@ -55,27 +55,27 @@ static inline size_t trm_merge_cursor_bytes(const trm_merge_source *source)
            trm_segment_buffer_bytes(&source->at.segment);
 }
 
-/* merge.c. Opens sources [first, first + count), which fit, and stands on their first records;
- * closes them. Segments of one file that are neighbours share it. */
+/* merge.c. Opens sources [first, first + count), which must fit in the arena, and reads their first records;
+ * trm_merge_close_cursors closes them. Adjacent segments of one file share its handle. */
 trm_status trm_merge_open_cursors(trm_merge *self, size_t first, uint32_t count, trm_err *err);
 void trm_merge_close_cursors(trm_merge *self);
-/* Notes whose segment cannot be read; returns `status`. */
+/* Records which input is unreadable; returns `status`. */
 trm_status trm_merge_failed_at(trm_merge *self, const trm_merge_source *source, trm_status status);
-/* Moves to the next record of all. */
+/* Moves to the next record in merged order. */
 trm_status trm_merge_advance(trm_merge *self, trm_err *err);
-/* The next key with its values in self->group; TRM_EOF. */
+/* Sets self->group to the next key and its values. Returns TRM_EOF at the end. */
 trm_status trm_merge_next_group(trm_merge *self, trm_err *err);
-/* Moves behind what was not read of it. */
+/* Skips the group's unread values. */
 trm_status trm_merge_end_group(trm_merge *self, trm_err *err);
-/* All pairs that have the champion's key, with its tail, and its source's fold, as one: self->folded_key and
- * self->state. Moves behind them. */
+/* Folds all pairs with the champion's key, including its tail, into self->folded_key and self->state, and
+ * advances past them. `fold` is the fold of their source. */
 trm_status trm_merge_fold(trm_merge *self, const trm_fold *fold, trm_err *err);
 
-/* merge_plan.c. Takes the segments over, reserves room for values, and runs passes until
- * what is left fits. */
+/* merge_plan.c. Copies the segment list, reserves room for large values, and runs passes until the remaining
+ * sources fit in one merge. */
 trm_status trm_merge_plan(trm_merge *self, const char *name, const trm_segment_at *segments, size_t count,
                           trm_err *err);
-/* Removes a source's scratch file, if it is one. */
+/* Removes a source's scratch file, if it has one. */
 void trm_merge_drop_source(trm_merge *self, trm_merge_source *source);
 
 #endif

@@ -64,7 +64,7 @@ void trm_merge_tree_build(trm_merge_tree *self)
         for (; at > 0; at /= 2) {
             trm_merge_node *there = &self->nodes[at];
             if (there->cursor == NOBODY)
-                break; /* the other side has not come yet */
+                break; /* the opponent is not known yet */
             if (before(self, *there, here)) {
                 trm_merge_node winner = *there;
                 *there = here;
@@ -75,8 +75,8 @@ void trm_merge_tree_build(trm_merge_tree *self)
     }
 }
 
-/* Whether the reader stands at the same key as at `before`, which lies in the block that it had read up to
- * `offset`. */
+/* Whether the reader's key equals the previous key, `before`. False if the reader has loaded a block since it
+ * was at `offset`, because `before` points into the old block. */
 static inline bool same_as(const trm_segment_reader *reader, const uint8_t *before, size_t before_len,
                            uint64_t offset)
 {
@@ -97,9 +97,9 @@ trm_status trm_merge_tree_advance(trm_merge_tree *self, trm_err *err)
         here.prefix = prefix_of(cursor);
         self->repeats =
             here.prefix == self->nodes[0].prefix && same_as(&cursor->reader, key, key_len, offset);
-        if (self->repeats) /* who has won with this key wins with it again */
+        if (self->repeats) /* same key, so this cursor wins again */
             return TRM_OK;
-        __builtin_prefetch(cursor->reader.at); /* the record after it, wanted when all others had a turn */
+        __builtin_prefetch(cursor->reader.at); /* needed after the other cursors have had a turn */
         __builtin_prefetch(cursor->reader.at + 64);
     } else if (status == TRM_EOF) {
         cursor->ended = true;
@@ -109,8 +109,7 @@ trm_status trm_merge_tree_advance(trm_merge_tree *self, trm_err *err)
     } else {
         return status;
     }
-    /* Who wins a match is a coin's throw, which a processor guesses wrong every second time:
-     * the two change places without a branch. */
+    /* The outcome of a match is random, so a branch would be mispredicted half the time. Swap without one. */
     for (uint32_t at = (c + self->count) / 2; at > 0; at /= 2) {
         trm_merge_node *place = &self->nodes[at], there = *place;
         bool loses = __builtin_expect(there.prefix == here.prefix, 0)

@@ -18,7 +18,7 @@
 
 typedef struct trm_merge_file {
     trm_file *file;
-    uint32_t users; /* cursors that have not read all of it; 0: closed */
+    uint32_t users; /* cursors still reading it; 0: closed */
 } trm_merge_file;
 
 typedef struct trm_merge_cursor {
@@ -39,11 +39,11 @@ typedef struct trm_merge_tree {
     trm_merge_node *nodes; /* `count` of them */
     uint32_t count;        /* at least 1 */
     uint32_t left;         /* cursors that have not ended */
-    bool repeats;          /* the champion's key is the one before it, and of the same segment */
+    bool repeats;          /* the champion has the previous key and segment */
 } trm_merge_tree;
 
-/* Moves a cursor to its next record. The key of a pair ends with its source (key_order.h), and who has
- * written a data set does not know as which one it is read. */
+/* Moves a cursor to its next record. For a data set, overwrites the source number at the end of the key
+ * (key_order.h), because the writer could not know the reader's numbering. */
 static inline trm_status trm_merge_cursor_next(trm_merge_cursor *self, trm_err *err)
 {
     trm_status status = trm_segment_next(&self->reader, err);
@@ -52,10 +52,10 @@ static inline trm_status trm_merge_cursor_next(trm_merge_cursor *self, trm_err *
     return status;
 }
 
-/* Plays all matches; every cursor stands on its first record or has ended. */
+/* Plays all matches. Every cursor must be on its first record or have ended. */
 void trm_merge_tree_build(trm_merge_tree *self);
-/* Moves the champion to its next record and plays its matches again. On failure the tree must
- * not be used; the champion is who failed. */
+/* Moves the champion to its next record and replays its matches. After a failure the tree must not be used,
+ * and the champion is the cursor that failed. */
 trm_status trm_merge_tree_advance(trm_merge_tree *self, trm_err *err);
 
 static inline trm_merge_cursor *trm_merge_tree_champion(const trm_merge_tree *self)
@@ -63,7 +63,7 @@ static inline trm_merge_cursor *trm_merge_tree_champion(const trm_merge_tree *se
     return &self->cursors[self->nodes[0].cursor];
 }
 
-/* Releases a cursor's share of its file. */
+/* Drops a cursor's reference to its file. */
 void trm_merge_cursor_release(trm_merge_cursor *self);
 
 #endif

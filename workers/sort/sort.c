@@ -13,8 +13,8 @@ typedef trm_sort_entry entry;
 
 /* ---- Bytes ------------------------------------------------------------------- */
 
-/* The order of two entries that agree in the first `depth` bytes of their keys, whose next 8
- * are in their prefixes. */
+/* Whether a sorts before b. Their keys agree in the first `depth` bytes, and their prefixes hold the next
+ * 8. */
 static bool bytes_less(const entry *a, const entry *b, const trm_sort_keys *keys, size_t depth)
 {
     if (a->prefix != b->prefix)
@@ -37,9 +37,9 @@ static void insertion_sort(entry *e, size_t n, const trm_sort_keys *keys, size_t
     }
 }
 
-/* All prefixes are equal. Puts the keys that end within them in front, by length (keys of
- * the same length are the same), and loads the next 8 bytes of the others. Returns how many
- * are in front. Where a key ends is kept in place of its partition meanwhile, which is the same for all. */
+/* For entries whose prefixes are all equal. Moves keys that end within the prefix to the front, ordered by
+ * length (equal length means equal key), and returns their count. Loads the next 8 bytes of the other keys.
+ * The partition bits, which are the same in all entries, temporarily hold each key's length class. */
 static size_t descend(entry *e, entry *scratch, size_t n, const trm_sort_keys *keys, size_t depth)
 {
     size_t at[KEY_STEP + 2] = {0}, from = depth + KEY_STEP, end = 0;
@@ -118,7 +118,7 @@ static void sort_bytes(entry *e, entry *scratch, size_t n, const trm_sort_keys *
         unsigned shift = top > bits ? top - bits : 0;
         size_t largest = distribute(e, scratch, n, shift, bits, ends);
         if (largest <= INSERTION_MAX / 2)
-            break; /* nothing has far to go */
+            break; /* nearly sorted: finish by insertion */
         size_t from = 0, keep = 0, keep_n = 0;
         for (size_t d = 0; d < (size_t)1 << bits; d++) {
             size_t count = ends[d] - from;
@@ -136,7 +136,7 @@ static void sort_bytes(entry *e, entry *scratch, size_t n, const trm_sort_keys *
     insertion_sort(e, n, keys, depth);
 }
 
-/* Who emits in order need not wait for a sort; others are found out by their first few entries. */
+/* Input emitted in order needs no sort. Other input usually fails this check within a few entries. */
 static bool is_sorted(const entry *e, size_t n, const trm_sort_keys *keys)
 {
     for (size_t i = 1; i < n; i++)
@@ -172,7 +172,7 @@ trm_sort_entry *trm_sort(trm_sort_entry *entries, trm_sort_entry *scratch, size_
     assert(count <= UINT32_MAX && partitions > 0 && partitions <= 1u << (64 - TRM_SORT_PLACE_BITS));
     entry *e = entries, *other = scratch;
     unsigned bits = partitions > 1 ? 32 - (unsigned)__builtin_clz(partitions - 1) : 0, done = 0;
-    do { /* once at least, to put the oldest first */
+    do { /* at least one pass, to put the oldest entry first */
         unsigned step = bits - done < DIGIT_BITS_MAX ? bits - done : DIGIT_BITS_MAX;
         partition_pass(e, other, count, TRM_SORT_PLACE_BITS + done, step, done == 0);
         entry *swapped = e;

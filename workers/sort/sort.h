@@ -17,7 +17,7 @@
 
 typedef struct trm_sort_entry {
     uint64_t prefix; /* trm_key_prefix; undefined after sorting */
-    uint64_t where;  /* partition << 48 | place, in the collector's own terms */
+    uint64_t where;  /* partition << 48 | place, as the collector defines it */
 } trm_sort_entry;
 #define TRM_SORT_PLACE_BITS 48
 #define TRM_SORT_PLACE_MASK ((1ull << TRM_SORT_PLACE_BITS) - 1)
@@ -34,9 +34,9 @@ struct trm_sort_keys {
     const void *base;
 };
 
-/* Sorts `count` (at most UINT32_MAX) entries, the newest first, with partitions below `partitions`. `scratch`
- * has room for as many. Returns where the result is: `entries` or `scratch`; the other is
- * garbage. */
+/* Sorts `count` (at most UINT32_MAX) entries, which are passed newest first and have partitions below
+ * `partitions`. `scratch` has room for as many. Returns the array that holds the result, `entries` or
+ * `scratch`; the other is garbage. */
 trm_sort_entry *trm_sort(trm_sort_entry *entries, trm_sort_entry *scratch, size_t count, uint32_t partitions,
                          const trm_sort_keys *keys);
 

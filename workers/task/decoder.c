@@ -19,14 +19,15 @@
 #endif
 
 #define IN_BYTES (128u * 1024u)
-#define ZSTD_BESIDE_BYTES (512u * 1024u) /* what zstd takes beside its window */
+#define ZSTD_BESIDE_BYTES (512u * 1024u) /* memory that zstd needs besides its window */
 
-/* A format. `begin` makes the library ready for a member, the first one or another. `decode` takes of
- * self->in and self->out what it can: TRM_EOF at the end of the member; TRM_EINPUT with self->why; TRM_ELIMIT
- * when the member takes more than self->memory_bytes; TRM_ENOMEM. `end` frees all. */
+/* A compression format. `begin` prepares the library for each member. `decode` decompresses as much as it can
+ * from self->in to self->out, and returns TRM_EOF at the end of the member, TRM_EINPUT with self->why,
+ * TRM_ELIMIT if the member needs more than self->memory_bytes, or TRM_ENOMEM. `end` frees the library's
+ * state. */
 typedef struct decoder_format {
     const char *name;
-    bool zeros; /* may follow the last member */
+    bool zeros; /* zero padding may follow the last member */
     bool (*begin)(trm_decoder *self);
     trm_status (*decode)(trm_decoder *self);
     void (*end)(trm_decoder *self);
@@ -42,13 +43,13 @@ struct trm_decoder {
     uint64_t in_end; /* where `in` ends in the file */
     uint8_t *out;
     size_t out_bytes;
-    uint64_t unpacked; /* since the begin */
+    uint64_t unpacked; /* bytes produced since trm_decoder_begin */
     bool met;          /* a member has begun at source.next, as it should */
-    bool last;         /* the source has no more */
-    bool begun;        /* there was a member */
-    bool inside;       /* it has not ended */
-    bool padding;      /* behind the last one, where only zeros may come */
-    bool ready;        /* the library has memory */
+    bool last;         /* the source is exhausted */
+    bool begun;        /* at least one member has started */
+    bool inside;       /* inside a member */
+    bool padding;      /* past the last member: only zeros may follow */
+    bool ready;        /* `lib` is initialized */
     union {
         z_stream gzip;
 #if HAVE_LIBZSTD
@@ -64,7 +65,7 @@ struct trm_decoder {
     uint8_t buffer[IN_BYTES];
 };
 
-/* Of zlib and libbz2, which count in 32 bits. */
+/* Clamps a size for zlib and libbz2, which use 32-bit counts. */
 static unsigned bytes_32(size_t bytes)
 {
     return bytes < UINT32_MAX ? (unsigned)bytes : UINT32_MAX;
@@ -153,7 +154,7 @@ static void end_zstd(trm_decoder *self)
 /* ---- xz ------------------------------------------------------------------------------- */
 
 #if HAVE_LIBLZMA
-/* The library itself knows what may lie between streams: for it all of them are one member. */
+/* liblzma handles concatenated streams and their padding, so the whole file is one member here. */
 static bool begin_xz(trm_decoder *self)
 {
     return lzma_stream_decoder(&self->lib.xz, self->memory_bytes, LZMA_CONCATENATED) == LZMA_OK;
@@ -225,9 +226,9 @@ static trm_status decode_bzip2(trm_decoder *self)
 }
 #endif
 
-/* ---- All ------------------------------------------------------------------------------- */
+/* ---- Common code ----------------------------------------------------------------------- */
 
-/* Formats whose library is missing have no name: no file of theirs comes here (jobs/input_file.c). */
+/* A format whose library is missing has no name; jobs/input_file.c rejects such files earlier. */
 static const decoder_format formats[] = {
     [TRM_GZIP] = {"gzip", true, begin_gzip, decode_gzip, end_gzip},
     [TRM_BGZF] = {"gzip", true, begin_gzip, decode_gzip, end_gzip},
@@ -307,7 +308,7 @@ static trm_status refuse(const trm_decoder *self, trm_status status, trm_err *er
                        self->why ? ": " : "", self->why ? self->why : "");
 }
 
-/* Between members, with input at hand: another one, or zeros. */
+/* Called between members when input is available: starts the next member or skips zero padding. */
 static trm_status begin_member(trm_decoder *self)
 {
     self->padding = self->padding || (self->format->zeros && self->begun && *self->in == 0);

@@ -10,33 +10,32 @@
 
 #include "jobs/input_file.h"
 
-/* Every decoder may take as much, beyond the share of its executor: enough for what gzip, bzip2, `xz -6` and
- * `zstd -19` write. */
+/* Memory that any decoder may use beyond its executor's share: enough for files from gzip, bzip2, `xz -6` and
+ * `zstd -19`. */
 #define TRM_DECODER_BYTES_MIN (10u << 20)
 
-/* Where compressed bytes come from. `read` is as trm_input_stream_read. */
+/* The source of compressed bytes. `read` behaves like trm_input_stream_read. */
 typedef struct trm_decoder_source {
     const char *path;       /* for messages */
-    uint64_t offset;        /* of the first of them in the file, where a member begins */
-    uint64_t next;          /* where another reader begins, if there is one, and … */
-    uint64_t next_unpacked; /* … how much is unpacked before it */
+    uint64_t offset;        /* starting file offset; a member begins there */
+    uint64_t next;          /* file offset where the next reader starts; 0: none */
+    uint64_t next_unpacked; /* uncompressed bytes between `offset` and `next` */
     trm_status (*read)(void *context, void *out, size_t room, size_t *got, trm_err *err);
     void *context;
 } trm_decoder_source;
 
 typedef struct trm_decoder trm_decoder;
 
-/* Begins a file. *self is NULL or a decoder of any format, whose memory is used again; it is the caller's,
- * also after a failure. `memory_bytes`: what it may take, if that is more than TRM_DECODER_BYTES_MIN.
- * TRM_ENOMEM. */
+/* Begins a file. *self is NULL, or a decoder of any format to reuse; the caller owns it even after a failure.
+ * The memory limit is the larger of `memory_bytes` and TRM_DECODER_BYTES_MIN. Can fail with TRM_ENOMEM. */
 trm_status trm_decoder_begin(trm_decoder **self, trm_compression format, const trm_decoder_source *source,
                              uint64_t memory_bytes, trm_err *err);
-/* Up to `room` unpacked bytes; *got is less only at the end, where it is 0 at last. */
+/* Reads up to `room` uncompressed bytes. *got is short only at the end of the input, and 0 after that. */
 trm_status trm_decoder_read(trm_decoder *self, void *out, size_t room, size_t *got, trm_err *err);
-/* When all up to source->next has been read, and a byte behind it: TRM_EINPUT unless a member begins there,
- * behind as much as is said. Then nothing is lost or read twice where the two readers meet, whatever the file
- * says of itself. */
+/* Call after reading at least one byte past source->next. Returns TRM_EINPUT unless a member begins there,
+ * after exactly source->next_unpacked uncompressed bytes. This ensures that adjacent readers neither lose nor
+ * repeat data, even if the file's headers are wrong. */
 trm_status trm_decoder_check(const trm_decoder *self, trm_err *err);
-void trm_decoder_destroy(trm_decoder *self); /* NULL: nothing */
+void trm_decoder_destroy(trm_decoder *self); /* accepts NULL */
 
 #endif

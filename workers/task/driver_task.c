@@ -25,8 +25,8 @@
 struct trm_driver {
     trm_attempt *attempt;
     const trm_executor_env *env;
-    trm_calls calls;             /* the new ones */
-    trm_stages *stages;          /* with those of the new calls */
+    trm_calls calls;             /* calls that are new in this attempt */
+    trm_stages *stages;          /* including the stages of the new calls */
     uint32_t made;               /* calls so far, old ones and new ones */
     uint32_t last[TRM_JOBS_MAX]; /* 1 + the last call of each job; 0: none */
     trm_edge data[TRM_DATA_SETS_MAX];
@@ -35,12 +35,12 @@ struct trm_driver {
     trm_stages_job file[TRM_JOBS_MAX];
     trm_call file_call[TRM_JOBS_MAX];
     uint32_t files;
-    uint32_t awaited;    /* the stage that is missing */
-    int new_output;      /* the descriptor for what no replay has printed before */
-    uint32_t shown_from; /* 1 + the stage for which the attempt before has waited; 0: all is new */
+    uint32_t awaited;    /* the stage that the driver must wait for */
+    int new_output;      /* fd for output that no earlier replay printed */
+    uint32_t shown_from; /* 1 + stage that the last attempt awaited; 0: show all */
 };
 
-/* ---- What it prints ------------------------------------------------------------------------- */
+/* ---- The driver's output -------------------------------------------------------------------- */
 
 /* The replay has reached the point where the last one waited: what it prints from here on is new. */
 static void show_output(trm_driver *self)
@@ -91,7 +91,7 @@ static uint32_t relay_output(int from, pid_t child, char text[TRM_TEXT_BYTES_MAX
         trm_attempt_escape((self)->attempt, TRM_EREFUSED);                                                   \
     } while (0)
 
-/* The number of a job as the metadata has it. */
+/* Returns the job's index in the metadata. */
 static uint32_t find_job(trm_driver *self, const trm_job *job, const char *function)
 {
     const trm_metadata *metadata = self->env->metadata;
@@ -118,7 +118,7 @@ static void describe(const trm_driver *self, const trm_call *call, char *out, si
     }
 }
 
-/* It was made before: the same again, or the program cannot go on. */
+/* Fails the attempt unless a replayed call matches the recorded one. */
 static void compare(trm_driver *self, const trm_call *call)
 {
     char before[256], now[256];
@@ -146,7 +146,7 @@ static void check_data(trm_driver *self, const trm_metadata_job *of)
                self->env->data->at[__builtin_ctz(read)].name);
 }
 
-/* A job that writes files, with the data sets as they are now. */
+/* Defers a job that writes files, recording the current versions of the data sets. */
 static void run_last(trm_driver *self, const trm_call *call)
 {
     for (uint32_t i = 0; i < self->files; i++)
@@ -174,7 +174,7 @@ static void too_many(trm_driver *self)
     trm_attempt_escape(self->attempt, no_room(self, &self->attempt->err));
 }
 
-/* Each goes to every executor, with its answer. */
+/* The encoded size of the calls and their results, which are sent to every executor. */
 static size_t bytes_of(const trm_calls *calls)
 {
     size_t bytes = 0;
@@ -277,7 +277,7 @@ trm_records *trm_read(trm_driver *self, const char *name)
     return records;
 }
 
-/* ---- Its end ------------------------------------------------------------------------------------- */
+/* ---- Ending the attempt -------------------------------------------------------------------------- */
 
 static trm_status ask_for_files(trm_driver *self, trm_err *err)
 {
@@ -301,7 +301,7 @@ static trm_status ask_for_files(trm_driver *self, trm_err *err)
 
 static trm_status report_asked(const trm_driver *self, trm_report *report, trm_err *err)
 {
-    trm_writer *out = &self->attempt->lost; /* a driver has lost no input */
+    trm_writer *out = &self->attempt->lost; /* free to reuse: a driver reports no lost inputs */
     trm_writer_reset(out);
     trm_asked_encode(&self->calls, self->stages, self->env->stages->count, out);
     if (!trm_writer_ok(out))
@@ -320,7 +320,7 @@ static trm_status body(trm_attempt *self, void *context)
     return result ? trm_err_set(&self->err, TRM_EREFUSED, "the driver returned %d", result) : TRM_OK;
 }
 
-/* The attempt before waited for what this one has the answer to. */
+/* Returns 1 + the stage that the previous attempt waited for, or 0 if there is none. */
 static uint32_t waited_for(const trm_attempt *self)
 {
     return self->stage.edges ? self->stage.edge[0].stage + 1u : 0;
@@ -387,9 +387,9 @@ static _Noreturn void run_in_child(trm_executor_env *env, const trm_order *order
                                    result *out)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != parent) /* it died between the fork and the prctl */
+    if (getppid() != parent) /* the parent died between fork and prctl */
         _exit(0);
-    env->attempt = NULL; /* what is left of the tasks before it points into memory that is not here */
+    env->attempt = NULL; /* it points into the arena, which is not inherited */
     out->status = run_here(env, order, printed, &out->report, &out->err);
     if (out->report.asked_len)
         memcpy(out->asked, out->report.asked, out->report.asked_len);
@@ -398,7 +398,7 @@ static _Noreturn void run_in_child(trm_executor_env *env, const trm_order *order
     _exit(0);
 }
 
-/* Of the memory in which tasks sort the child gets nothing: to share it would cost more than all else. */
+/* Forks without the sort arena, which would dominate the cost of the fork. */
 static pid_t fork_small(const trm_executor_env *env)
 {
     trm_arena arena = env->attempt ? env->attempt->arena : (trm_arena){0};
@@ -410,7 +410,7 @@ static pid_t fork_small(const trm_executor_env *env)
     return child;
 }
 
-/* Whoever watches this process says how the driver has ended. */
+/* Exits the same way as the driver's process, so that the supervisor reports the cause. */
 static _Noreturn void end_like(int how)
 {
     if (WIFSIGNALED(how)) {
@@ -422,7 +422,7 @@ static _Noreturn void end_like(int how)
 
 static trm_status run_apart(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
 {
-    static result *shared; /* as long as the process lives */
+    static result *shared; /* mapped once, never unmapped */
     int how = 0, output[2];
     if (!shared)
         shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
@@ -462,7 +462,7 @@ static trm_status run_in_test(trm_executor_env *env, const trm_order *order, trm
     if (nowhere < 0)
         return trm_err_errno(err, TRM_EIO, errno, "cannot open /dev/null");
     fflush(stdout);
-    setvbuf(stdout, NULL, _IOLBF, BUFSIZ); /* what it prints before a crash tells why */
+    setvbuf(stdout, NULL, _IOLBF, BUFSIZ); /* so that output before a crash is not lost */
     dup2(nowhere, STDOUT_FILENO);
     close(nowhere);
     trm_status status = run_here(env, order, STDERR_FILENO, report, err);

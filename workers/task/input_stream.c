@@ -8,7 +8,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-/* Less is read before the system notices by itself that reading goes on. */
+/* Inputs with more than this left to read get a sequential read-ahead hint. */
 #define SEQUENTIAL_BYTES (512u * 1024u)
 
 static trm_status refuse_open(const trm_plan_file *file, int number, trm_err *err)
@@ -28,7 +28,7 @@ static trm_status refuse_shrunk(const trm_plan_file *file, uint64_t bytes, trm_e
                        file->path, (unsigned long long)file->bytes, (unsigned long long)bytes);
 }
 
-/* As it is on disk; *got is less than `room` only at the end that the plan knows. */
+/* Reads stored bytes without decompressing. *got is short only at the file size recorded in the plan. */
 static trm_status read_stored(void *context, void *out, size_t room, size_t *got, trm_err *err)
 {
     trm_input_stream *self = context;

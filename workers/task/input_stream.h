@@ -12,24 +12,24 @@
 typedef struct trm_input_stream {
     const trm_plan_file *file; /* NULL: closed */
     int fd;
-    trm_compression compression; /* by its first bytes, not by its name */
-    uint64_t at;                 /* the next byte of the file, as it is on disk */
+    trm_compression compression; /* detected from the first bytes, not the name */
+    uint64_t at;                 /* file offset of the next stored byte */
     trm_decoder *decoder;        /* NULL until it is needed, kept until destroy */
-    uint64_t memory_bytes;       /* what the decoder may take; the caller's to set */
+    uint64_t memory_bytes;       /* the decoder's memory limit; set by the caller */
 } trm_input_stream;
 
-/* Opens the file of a piece, which is borrowed, at `offset` (where the piece begins, if the file is
- * compressed); `whole_files`: such are its records. A zeroed source is closed. TRM_EINPUT, TRM_EIO,
- * TRM_ENOMEM; it stays closed then. */
+/* Opens the file of `piece` (borrowed) at `offset`, which for a compressed file must be the start of the
+ * piece. `whole_files`: each file is one record. A zeroed stream counts as closed. On TRM_EINPUT, TRM_EIO or
+ * TRM_ENOMEM the stream stays closed. */
 trm_status trm_input_stream_open(trm_input_stream *self, const trm_piece *piece, uint64_t offset,
                                  bool whole_files, trm_err *err);
-/* Whether what was read is of the file that was planned, and meets the next piece: when all records of the
- * piece are read, before they count. TRM_EINPUT, TRM_EIO. */
+/* Checks that the file still matches the plan, and that the data read lines up with the next piece. Call it
+ * after reading all records of the piece, before accepting them. Can fail with TRM_EINPUT or TRM_EIO. */
 trm_status trm_input_stream_check(const trm_input_stream *self, trm_err *err);
-/* Up to `room` uncompressed bytes into `out`; *got is less only at the end, where it is 0 at
- * last. */
+/* Reads up to `room` uncompressed bytes into `out`. *got is short only at the end of the input, and 0 after
+ * that. */
 trm_status trm_input_stream_read(trm_input_stream *self, void *out, size_t room, size_t *got, trm_err *err);
-void trm_input_stream_close(trm_input_stream *self); /* keeps memory for the next */
+void trm_input_stream_close(trm_input_stream *self); /* keeps memory for the next file */
 void trm_input_stream_destroy(trm_input_stream *self);
 
 #endif

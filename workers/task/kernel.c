@@ -16,10 +16,9 @@
 
 #define PATH_BYTES 4096u
 #define COPY_PIECE_BYTES 32768u
-#define HEADER_HASH 256u /* beyond each trm_format */
+#define HEADER_HASH 256u /* larger than any trm_format */
 
-/* The loader's own words about a wrong file are many and odd; these cases are told apart
- * before it is asked. */
+/* Detects common mistakes before dlopen, whose messages about them are obscure. */
 static trm_status check_file(const char *path, trm_err *err)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
@@ -80,7 +79,7 @@ static trm_status check_declared(const trm_declared *declared, trm_err *err)
     return status;
 }
 
-/* The records of a data set are its pairs. */
+/* Whether the source reads a data set, whose records are always pairs. */
 static bool reads_data(const trm_source *in, const trm_job *const *jobs, uint32_t count)
 {
     for (uint32_t i = 0; i < count && in->from; i++)
@@ -89,7 +88,7 @@ static bool reads_data(const trm_source *in, const trm_job *const *jobs, uint32_
     return false;
 }
 
-/* --records. Returns for how many sources. */
+/* Applies --records. Returns the number of sources affected. */
 static unsigned set_records(const trm_kernel *self, trm_job *job, const trm_spec *spec)
 {
     unsigned set = 0;
@@ -108,7 +107,7 @@ static unsigned set_records(const trm_kernel *self, trm_job *job, const trm_spec
     return set;
 }
 
-/* --format. Returns for how many outputs. */
+/* Applies --format. Returns the number of outputs affected. */
 static unsigned set_format(trm_job *job, trm_format format)
 {
     unsigned set = 0;
@@ -122,7 +121,7 @@ static unsigned set_format(trm_job *job, trm_format format)
     return set;
 }
 
-/* What the command line makes of the jobs. */
+/* Applies the command line to the jobs. */
 static trm_status configure(trm_kernel *self, const trm_job **jobs, const trm_spec *spec, trm_err *err)
 {
     bool has_records = spec->records.lines || spec->records.bytes || spec->records.begin ||
@@ -166,7 +165,7 @@ static trm_status check_data_read(const trm_kernel *self, trm_err *err)
     return TRM_OK;
 }
 
-/* --header: a file that is one record would be left out whole. */
+/* Rejects --header if a whole file is one record, because it would skip the entire file. */
 static trm_status check_header(const trm_metadata *metadata, trm_err *err)
 {
     for (uint32_t i = 0; i < metadata->sources_count; i++)
@@ -238,7 +237,7 @@ trm_status trm_kernel_open(trm_kernel *self, const trm_spec *spec, trm_err *err)
     return open_kernel(self, spec, true, err);
 }
 
-/* ---- The same one in every executor --------------------------------------------------------- */
+/* ---- Loading the same kernel in every executor ---------------------------------------------- */
 
 static bool write_all(int fd, const char *bytes, size_t len)
 {
@@ -266,8 +265,8 @@ static bool copy_file(int from, int to)
     }
 }
 
-/* Written aside and linked: of several executors that begin at once the first is right, and none sees half of
- * it. */
+/* Writes a temporary file and links it into place: if several executors race, the first wins and none sees a
+ * partial copy. */
 static void keep_copy(const char *path, const char *copy)
 {
     char aside[PATH_BYTES + 32];
@@ -287,7 +286,7 @@ static void keep_copy(const char *path, const char *copy)
         close(from);
 }
 
-/* Links are followed, as the system's loader does. 0: there is none, or it cannot be read. */
+/* Follows symlinks, as the loader does. Returns 0 if the file is missing or unreadable. */
 static uint32_t crc_of_file(const char *path)
 {
     uint8_t piece[COPY_PIECE_BYTES];
@@ -303,8 +302,8 @@ static uint32_t crc_of_file(const char *path)
     return got == 0 ? crc : 0;
 }
 
-/* The user's file, if it is the one with this checksum (0: whatever it is) from begin to end. TRM_AGAIN: it
- * is not. */
+/* Loads the user's file. Returns TRM_AGAIN unless its checksum is `kept_crc` both before and after loading; 0
+ * accepts any. */
 static trm_status open_original(trm_kernel *self, const trm_spec *spec, uint32_t kept_crc, trm_err *err)
 {
     uint32_t crc = crc_of_file(spec->kernel_path);
@@ -312,7 +311,7 @@ static trm_status open_original(trm_kernel *self, const trm_spec *spec, uint32_t
         return TRM_AGAIN;
     trm_status status = trm_kernel_open(self, spec, err);
     if (kept_crc && crc_of_file(spec->kernel_path) != kept_crc) {
-        if (status == TRM_OK) /* it was built again just now: which of the two was loaded is not known */
+        if (status == TRM_OK) /* just rebuilt: either version may be loaded */
             trm_kernel_close(self);
         return TRM_AGAIN;
     }
@@ -324,8 +323,8 @@ static trm_status open_original(trm_kernel *self, const trm_spec *spec, uint32_t
 trm_status trm_kernel_open_kept(trm_kernel *self, const trm_spec *spec, const char *dir, trm_err *err)
 {
     char copy[PATH_BYTES] = "";
-    if (spec->own_program) { /* executors are forked from the program: what is in its place by now is nothing
-                            to them */
+    /* executors are forked from the program, so replacing its file does not affect them */
+    if (spec->own_program) {
         trm_status status = trm_kernel_open(self, spec, err);
         if (status == TRM_OK)
             self->metadata.kernel_crc = crc_of_file("/proc/self/exe");

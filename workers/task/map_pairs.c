@@ -2,7 +2,7 @@
 #include "workers/runs/reduce_inputs.h"
 #include "workers/task/task_context.h"
 
-#define PAIRS_BETWEEN_SHOWN 256u /* after which the board is told how far the task has come */
+#define PAIRS_BETWEEN_SHOWN 256u /* pairs between progress updates */
 
 typedef struct mapping {
     trm_reduce_inputs inputs;
@@ -43,7 +43,7 @@ static trm_status map_body(trm_attempt *self, void *context)
 trm_status trm_attempt_map_pairs(trm_attempt *self, trm_report *report)
 {
     mapping it = {.pair = {.key = NULL}};
-    __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED); /* they have no numbers */
+    __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED); /* pairs have no record numbers */
     trm_status status = trm_attempt_open_inputs(self, &it.inputs);
     if (status == TRM_OK)
         status = trm_attempt_guard(self, map_body, &it);
@@ -57,7 +57,7 @@ trm_status trm_attempt_map_pairs(trm_attempt *self, trm_report *report)
     if (blames_kernel)
         trm_err_wrap(&self->err, "data set '%s'", self->job->in[self->task.source].from);
     if (self->merge)
-        trm_merge_close(self->merge); /* before the paths that it borrows */
+        trm_merge_close(self->merge); /* before freeing the paths that it borrows */
     trm_attempt_close_inputs(self, &it.inputs, status, report);
     return status;
 }

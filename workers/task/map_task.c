@@ -2,7 +2,7 @@
 #include "workers/task/skipped.h"
 #include "workers/task/task_context.h"
 
-/* After the last record: what goes wrong now is said without a place. */
+/* Runs cleanup after the last record. Errors from here on have no input position. */
 static trm_status end_records(trm_attempt *self, trm_status status)
 {
     if (status != TRM_EOF)
@@ -52,8 +52,9 @@ static trm_status write_skipped(trm_attempt *self, uint32_t number)
     return trm_skipped_write(&what, env->fs, &self->err);
 }
 
-/* As map_body, but each record's number is where the supervisor finds it if this process dies. Blocks are
- * of one line: where longer ones end depends on who reads them, and more than the bad line would go. */
+/* Like map_body, but puts each record's number on the board, where the supervisor finds it if this process
+ * dies. Limits blocks to one line: the boundaries of longer blocks depend on the reader, and skipping one
+ * would also drop good lines. */
 static trm_status map_body_numbered(trm_attempt *self, void *context)
 {
     const trm_job *job = self->job;
@@ -67,7 +68,7 @@ static trm_status map_body_numbered(trm_attempt *self, void *context)
     for (uint64_t number = 0; status == TRM_OK; number++) {
         status = number < end ? trm_record_reader_next(reader, &self->err) : TRM_EOF;
         if (status != TRM_OK && status != TRM_EOF)
-            __atomic_store_n(at, 0, __ATOMIC_RELAXED); /* it is not the one before that is bad */
+            __atomic_store_n(at, 0, __ATOMIC_RELAXED); /* do not blame the previous record */
         if (status != TRM_OK)
             break;
         if (is_skipped(order, number, &skips)) {
@@ -98,10 +99,10 @@ trm_status trm_attempt_map_records(trm_attempt *self, bool sample)
     reader->header = env->spec->header;
     if (sample)
         trm_record_reader_spread(reader, TRM_SAMPLE_PLACES);
-    bool left_out = self->order.probe || self->order.skips_count; /* by a launch before, perhaps */
+    bool left_out = self->order.probe || self->order.skips_count; /* skips may come from an earlier launch */
     bool numbered = self->stage.kind == TRM_STAGE_MAP && (env->spec->skips_max || left_out);
     trm_status status = trm_attempt_guard(self, numbered ? map_body_numbered : map_body, &sample);
-    /* What the user's own code has done is said with where it did it. */
+    /* Add the input position to errors caused by user code. */
     if ((status == TRM_EKERNEL || status == TRM_EREFUSED || status == TRM_ERECORD) && reader->records_in &&
         reader->record.path[0])
         trm_err_wrap(&self->err, "'%s' at byte %llu", reader->record.path,

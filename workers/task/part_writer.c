@@ -24,25 +24,25 @@
 #include <bzlib.h>
 #endif
 
-/* What a block of gzip holds: a buffer makes five, and none is longer than 64 KiB, whatever is in it. */
+/* Uncompressed size of a gzip block: five per buffer, and even an incompressible one stays within 64 KiB. */
 #define BLOCK_BYTES (TRM_PART_BUFFER_BYTES / 5 + 1)
 #define PACKED_BYTES (TRM_PART_BUFFER_BYTES + TRM_PART_BUFFER_BYTES / 100 + 600) /* bzip2 needs most */
-#define BLOCK_HEAD "\x1f\x8b\x08\x04\0\0\0\0\0\xff\x06\0BC\x02\0" /* two bytes more say how long it is */
+#define BLOCK_HEAD "\x1f\x8b\x08\x04\0\0\0\0\0\xff\x06\0BC\x02\0" /* followed by the 2-byte block size */
 #define BLOCK_HEAD_BYTES 18u
 #define ZLIB_HEAD_BYTES 2u
 #define ZLIB_END_BYTES 4u
 
-/* An empty one, by which programs know that nothing is missing. */
+/* The empty BGZF end-of-file block, which shows readers that the file is complete. */
 static const char last_block[] = BLOCK_HEAD "\x1b\0\3\0\0\0\0\0\0\0\0\0";
 
 struct trm_part_writer {
-    uint8_t *buffer; /* formatted; what is not written yet */
+    uint8_t *buffer; /* formatted bytes not yet written */
     size_t used;
     trm_format format;
     const trm_row *key, *value;
     trm_part_totals totals;
-    uint64_t written_back; /* sent to the device, */
-    uint64_t dropped;      /* arrived there and out of the cache; all but what is to be cached */
+    uint64_t written_back; /* write-back has started up to this offset */
+    uint64_t dropped;      /* evicted from TRM_PART_CACHED_BYTES up to here */
     trm_fs *fs;
     trm_file *file;
     char *path;
@@ -86,8 +86,8 @@ bool trm_part_writer_is_open(const trm_part_writer *self)
     return self->file != NULL;
 }
 
-/* A frame or stream of what is in the buffer; one behind the other, they are a file of their format. Each
- * function returns its length; 0: there is no memory. */
+/* Each pack function compresses the buffer into one frame or stream; concatenated, these form a valid file.
+ * Returns the compressed length, or 0 if out of memory. */
 #if HAVE_LIBZSTD
 static size_t pack_zstd(trm_part_writer *self, size_t len)
 {
@@ -120,7 +120,7 @@ static size_t pack_xz(trm_part_writer *self, size_t len)
 static size_t pack_bzip2(trm_part_writer *self, size_t len)
 {
     unsigned packed = PACKED_BYTES;
-    int level = TRM_PART_BUFFER_BYTES / 100000 + 1; /* the size of a block */
+    int level = TRM_PART_BUFFER_BYTES / 100000 + 1; /* block size, in units of 100 kB */
     return BZ2_bzBuffToBuffCompress((char *)self->packed, &packed, (char *)self->buffer, (unsigned)len, level,
                                     0, 0) == BZ_OK
                ? packed
@@ -178,9 +178,9 @@ void trm_part_writer_abort(trm_part_writer *self)
 
 /* ---- Bytes to the file ------------------------------------------------------------- */
 
-/* What is written goes to the device at once, so that the sync at the end is short. Of a large part
- * what was sent two turns ago leaves the cache: its pages are used again while they are warm, and what
- * the cache holds for the merge, runs that are read block by block, stays. */
+/* Starts write-back immediately, so that the final sync is short. For a large part, also evicts data written
+ * back two rounds ago from the page cache: its pages are reused while warm, and the runs that the merge is
+ * reading stay cached. */
 static trm_status send_off(trm_part_writer *self, trm_err *err)
 {
     const trm_fs_ops *ops = self->fs->ops;
@@ -208,10 +208,11 @@ static trm_status write_out(trm_part_writer *self, const void *bytes, size_t len
                                                                                 : TRM_OK;
 }
 
-/* A member of gzip that tells its length (jobs/blocks.h), of up to BLOCK_BYTES. Returns its length. */
+/* Compresses up to BLOCK_BYTES into a gzip member that records its own length (jobs/blocks.h). Returns that
+ * length. */
 static size_t put_block(trm_part_writer *self, const uint8_t *bytes, size_t len, uint8_t *out)
 {
-    /* What the codec writes is deflate's, between a head and a checksum of zlib's own. */
+    /* The codec wraps the deflate data in a zlib header and checksum, which are overwritten below. */
     uint8_t *data = out + BLOCK_HEAD_BYTES,
             stored[] = {1, (uint8_t)len, (uint8_t)(len >> 8), (uint8_t)~len, (uint8_t)(~len >> 8)};
     size_t packed = trm_codec_compress(self->codec, bytes, len, data - ZLIB_HEAD_BYTES,
@@ -241,7 +242,7 @@ static size_t pack_gzip(trm_part_writer *self, size_t len)
     return packed;
 }
 
-/* The option of a format whose library is missing is refused. */
+/* Entries are NULL if the library is missing; the option for such a format is rejected earlier. */
 static size_t (*const packers[TRM_PACK_LAST + 1])(trm_part_writer *self, size_t len) = {
     [TRM_PACK_GZIP] = pack_gzip,
 #if HAVE_LIBZSTD
@@ -259,7 +260,7 @@ static trm_status flush(trm_part_writer *self, trm_err *err)
 {
     size_t len = self->used;
     self->used = 0;
-    /* An empty part gets one empty member. That of gzip is last_block. */
+    /* An empty part gets one empty member; for gzip, that is last_block. */
     if (!self->pack || (!len && (self->totals.file_bytes || self->pack == TRM_PACK_GZIP)))
         return write_out(self, self->buffer, len, err);
     assert(packers[self->pack]);
@@ -339,7 +340,7 @@ size_t trm_number_format(char type, const void *number, char out[TRM_NUMBER_BYTE
                          : format_f64(real, out);
 }
 
-/* The first byte that may not stand in a column; NULL: none. */
+/* Finds the first byte that must be escaped in a column, or returns NULL. */
 static const uint8_t *find_break(const uint8_t *bytes, size_t len, bool in_key)
 {
     const uint8_t *newline = len ? memchr(bytes, '\n', len) : NULL;
@@ -399,8 +400,8 @@ static trm_status put_text(trm_part_writer *self, const void *key, size_t key_le
 
 /* ---- CSV and JSON lines ------------------------------------------------------------ */
 
-/* Where the first byte is that does not stand for itself between quotes; `escape` is what does. `len`: there
- * is none. */
+/* Returns the index of the first byte that must be escaped inside quotes, or `len` if there is none. Writes
+ * its escape sequence to `escape`. */
 static size_t find_special(const uint8_t *bytes, size_t len, bool json, char escape[8])
 {
     for (size_t at = 0, step; at < len; at += step) {
@@ -440,7 +441,7 @@ static trm_status put_quoted(trm_part_writer *self, const uint8_t *bytes, size_t
     return status == TRM_OK ? append(self, "\"", 1, err) : status;
 }
 
-/* A line with nothing in it is none for many readers. */
+/* An empty field alone on its line needs quotes, because many readers skip empty lines. */
 static bool needs_quotes(const uint8_t *bytes, size_t len, bool alone)
 {
     for (size_t i = 0; i < len; i++)
@@ -449,7 +450,7 @@ static bool needs_quotes(const uint8_t *bytes, size_t len, bool alone)
     return alone && !len;
 }
 
-/* In JSON a double has a point or an exponent, and what is no number is a string. */
+/* In JSON, a double always has a decimal point or an exponent; NaN and infinities become strings. */
 static size_t format_column(char type, const uint8_t *number, bool json, char out[TRM_NUMBER_BYTES_MAX + 3])
 {
     size_t len = trm_number_format(type, number, out + 1);
@@ -473,7 +474,7 @@ static trm_status put_bytes(trm_part_writer *self, const uint8_t *bytes, size_t 
                                                    : append(self, bytes, len, err);
 }
 
-/* The columns of a row; `before` them there are others. */
+/* Writes the columns of a row. `before`: other columns precede them. */
 static trm_status put_fields(trm_part_writer *self, const trm_row *row, const uint8_t *bytes, size_t len,
                              bool before, bool alone, trm_err *err)
 {
@@ -491,7 +492,7 @@ static trm_status put_fields(trm_part_writer *self, const trm_row *row, const ui
     return status == TRM_OK ? put_bytes(self, bytes, len, alone, err) : status;
 }
 
-/* What has no key is a line of text, whose columns have TABs between them. */
+/* A value without a key is a line of text: splits it into columns at TABs. */
 static trm_status split_line(trm_part_writer *self, const uint8_t *bytes, size_t len, trm_err *err)
 {
     const uint8_t *tab;
@@ -563,14 +564,14 @@ trm_status trm_part_writer_put(trm_part_writer *self, const void *key, size_t ke
     if (self->format == TRM_TEXT_CSV || self->format == TRM_TEXT_JSON)
         return put_line(self, key, key_len, value, value_len, err);
     if (self->format == TRM_RAW && (const uint8_t *)key + key_len == (const uint8_t *)value)
-        return append(self, key, key_len + value_len, err); /* as they lie in a run */
+        return append(self, key, key_len + value_len, err); /* contiguous, as in a run */
     trm_status status = self->format == TRM_PAIRS ? put_lengths(self, key_len, value_len, err) : TRM_OK;
     if (status == TRM_OK)
         status = append(self, key, key_len, err);
     return status == TRM_OK ? append(self, value, value_len, err) : status;
 }
 
-/* ---- The end ----------------------------------------------------------------------- */
+/* ---- Finishing --------------------------------------------------------------------- */
 
 static trm_status sync_directory(trm_part_writer *self, trm_err *err)
 {

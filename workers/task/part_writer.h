@@ -15,10 +15,9 @@
 #include "runtime/fs.h"
 
 #define TRM_PART_BUFFER_BYTES (256u * 1024u)
-/* What has been written is sent to the device this much at a time, so that the sync at the end
- * has little left to do. */
+/* Write-back starts after every so many bytes, so that the final sync has little left to do. */
 #define TRM_PART_WRITE_BACK_BYTES (4u << 20)
-/* So much of a part stays in the cache for who reads it next; the rest of a larger one does not. */
+/* The first so many bytes of a part stay in the page cache for its next reader; the rest are evicted. */
 #define TRM_PART_CACHED_BYTES (64u << 20)
 #define TRM_PART_GZIP_LEVEL 6
 #define TRM_PART_ZSTD_LEVEL 3
@@ -27,24 +26,25 @@ typedef struct trm_part_writer trm_part_writer;
 
 typedef struct trm_part_totals {
     uint64_t records;
-    uint64_t escaped;    /* of them, that had a newline or TAB */
+    uint64_t escaped;    /* records with an escaped newline or TAB */
     uint64_t pair_bytes; /* keys and values as given */
     uint64_t file_bytes;
     uint32_t crc; /* CRC-32C of the file */
 } trm_part_totals;
 
-/* One writer serves one part after another; buffers are made by the first. `fs` and the rows are borrowed. */
+/* A writer is reused for successive parts; the first open allocates its buffers. Borrows `fs` and the
+ * rows. */
 trm_status trm_part_writer_create(trm_part_writer **out, trm_fs *fs, trm_format format, const trm_row *key,
                                   const trm_row *value, trm_pack pack, trm_err *err);
 void trm_part_writer_destroy(trm_part_writer *self); /* aborts; NULL is fine */
 
-/* Begins a part at `path` (copied), for the user's eyes (TRM_FS_SHARED). None may be open. */
+/* Begins a part at `path` (copied), as a user-visible file (TRM_FS_SHARED). No other part may be open. */
 trm_status trm_part_writer_open(trm_part_writer *self, const char *path, trm_err *err);
 bool trm_part_writer_is_open(const trm_part_writer *self);
-/* A line that is no pair, and is not counted. */
+/* Writes a header line, which does not count as a record. */
 trm_status trm_part_writer_put_header(trm_part_writer *self, const char *line, trm_err *err);
-/* TRM_EREFUSED when a length does not fit its row, TRM_ERECORD for pairs of 4 GiB and more, or what
- * writing says: then abort must follow. */
+/* Returns TRM_EREFUSED if a length does not fit its row, TRM_ERECORD for pairs of 4 GiB or more, or a write
+ * error. The caller must then abort. */
 trm_status trm_part_writer_put(trm_part_writer *self, const void *key, size_t key_len, const void *value,
                                size_t value_len, trm_err *err);
 /* Writes the rest, syncs file and directory, closes. On failure the file is removed. */

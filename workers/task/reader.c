@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* How far beyond its piece a last line is looked for at first. */
+/* Initial read-ahead past the end of a piece, to find the end of its last line. */
 #define LOOKAHEAD_BYTES 4096u
 
 void trm_record_reader_init(trm_record_reader *self, uint64_t line_bytes_max, uint64_t record_bytes_max,
@@ -124,8 +124,8 @@ static size_t delimiter_len(const trm_record_reader *self)
     return self->form->form == TRM_FORM_END && self->form->begin[0] ? strlen(self->form->begin) : 1;
 }
 
-/* Of what is read of it. A record belongs to the piece as if the delimiter before it had its first byte only.
- */
+/* The end offset of the part of the piece that is read. Records are assigned to pieces as if the preceding
+ * delimiter were only its first byte. */
 static unsigned long long piece_end(const trm_record_reader *self)
 {
     const trm_piece *piece = piece_of(self);
@@ -148,8 +148,8 @@ static trm_status too_large(const trm_record_reader *self, uint64_t max, const c
                        (unsigned long long)position(self, self->at), (unsigned long long)max, option);
 }
 
-/* As far as the buffer may grow for the open file: windows, which gzip has none of, may take the other half.
- */
+/* The maximum buffer size for the open file. Except for gzip, the decompression window may take half of the
+ * memory. */
 static uint64_t room_max(const trm_record_reader *self)
 {
     uint64_t half = self->room_max / 2;
@@ -157,7 +157,7 @@ static uint64_t room_max(const trm_record_reader *self)
     return shared ? half : self->room_max;
 }
 
-/* Room for at least `want` bytes in all, that is for one record. */
+/* Grows the buffer to at least `want` bytes, to hold one record. */
 static trm_status grow(trm_record_reader *self, uint64_t want, trm_err *err)
 {
     uint64_t most = room_max(self);
@@ -173,7 +173,7 @@ static trm_status grow(trm_record_reader *self, uint64_t want, trm_err *err)
     if (!buffer)
         return trm_err_set(err, TRM_ENOMEM, "no memory for a record of %llu bytes of input '%s'",
                            (unsigned long long)want, piece_of(self)->file->path);
-    buffer[room] = '\0'; /* some regexec look for the end of a string, whatever they are told */
+    buffer[room] = '\0'; /* some regexec versions scan for a NUL despite a length */
     self->buffer = buffer;
     self->room = room;
     self->at = buffer + at;
@@ -190,7 +190,7 @@ static void set_limit(trm_record_reader *self)
         self->limit = end > position(self, self->at) ? self->buffer + (end - self->base) : self->at;
 }
 
-/* Moves what is left to the front and reads behind it; `self->ended` when there is no more. */
+/* Moves unread bytes to the front and reads more after them. Sets `self->ended` at the end of the input. */
 static trm_status refill(trm_record_reader *self, trm_err *err)
 {
     size_t have = (size_t)(self->end - self->at);
@@ -223,7 +223,7 @@ static trm_status refill(trm_record_reader *self, trm_err *err)
 static void say_place(trm_record_reader *self, const char *path, uint64_t offset)
 {
     size_t len = strlen(path), room = sizeof self->board->place - 1;
-    if (len > room) /* the end says more than the begin */
+    if (len > room) /* keep the end, which is more informative */
         path += len - room, len = room;
     memcpy(self->board->place, path, len + 1);
     __atomic_store_n(&self->board->place_offset, offset, __ATOMIC_RELAXED);
@@ -262,9 +262,9 @@ void trm_record_reader_leave_place(trm_record_reader *self)
         close_piece(self);
 }
 
-/* The piece begins in the middle of a line, or behind a newline: its source is opened one byte
- * before; or, in a file in blocks, there, and a line that begins with the block is the one's before. Leaves
- * `at` at the first line that begins in the piece or behind it. */
+/* Moves `at` to the first line that starts in or after the piece. The stream was opened one byte before the
+ * piece, in case the piece starts right after a newline. A block-compressed file is opened at the block
+ * instead, and a line that starts exactly there belongs to the previous piece. */
 static trm_status skip_line(trm_record_reader *self, trm_err *err)
 {
     for (;;) {
@@ -278,7 +278,7 @@ static trm_status skip_line(trm_record_reader *self, trm_err *err)
     }
 }
 
-/* As find_begin: behind the next delimiter. */
+/* Like find_begin, but returns the position after the next delimiter. */
 static char *find_delimiter(const trm_record_reader *self, char *from, size_t *again)
 {
     size_t len = delimiter_len(self), have = (size_t)(self->end - self->at);
@@ -287,8 +287,8 @@ static char *find_delimiter(const trm_record_reader *self, char *from, size_t *a
     return found ? found + len : NULL;
 }
 
-/* From `from` on: the next line that begins a record. NULL: there is none yet; *again says how far behind
- * `at` to go on when there is more. */
+/* Searches from `from` for the next line that starts a record. If none is buffered, returns NULL and sets
+ * *again to the offset from `at` where the search resumes after a refill. */
 static char *find_begin(const trm_record_reader *self, char *from, size_t *again)
 {
     if (self->form->form == TRM_FORM_END)
@@ -309,7 +309,7 @@ static char *find_begin(const trm_record_reader *self, char *from, size_t *again
     return NULL;
 }
 
-/* As skip_line, to the first record that begins so. */
+/* Like skip_line, but skips to the first record start that find_begin finds. */
 static trm_status skip_to_begin(trm_record_reader *self, trm_err *err)
 {
     for (size_t again = 0;;) {
@@ -365,7 +365,7 @@ static unsigned list_pieces(trm_record_reader *self)
     return count;
 }
 
-/* The next piece that has a record; TRM_EOF. */
+/* Opens the next piece that can hold a record. Returns TRM_EOF if there is none. */
 static trm_status next_piece(trm_record_reader *self, trm_err *err)
 {
     for (;;) {
@@ -388,7 +388,7 @@ static trm_status give(trm_record_reader *self, size_t len, size_t skip)
 {
     char *at = self->at;
     self->at += len + skip;
-    if (!skip && self->at < self->end) { /* the zero takes the place of what comes next */
+    if (!skip && self->at < self->end) { /* the NUL overwrites the next record's first byte */
         self->lent = self->at;
         self->lent_byte = *self->at;
     }
@@ -402,8 +402,8 @@ static void take_lent(trm_record_reader *self)
     self->lent = NULL;
 }
 
-/* Of the open piece; TRM_EOF when it has no more. No newline lies in [at, end), or the line
- * there is over the limit, or it is behind the piece. */
+/* Reads the next line of the open piece, or returns TRM_EOF. Called when [at, end) has no newline, or its
+ * first line is too long or beyond the piece. */
 static trm_status advance_line(trm_record_reader *self, trm_err *err)
 {
     size_t scanned = 0;
@@ -430,8 +430,8 @@ static bool is_header(const trm_record_reader *self)
     return self->header && position(self, self->at) == 0;
 }
 
-/* What ends a block that lies in [at, end): behind the last line that begins in the piece, as far as it is
- * there, else behind the last whole line; `at` when there is none. */
+/* Returns the end of the block in [at, end): after the piece's last line if that is fully buffered, else
+ * after the last complete line, or `at` if there is none. */
 static char *block_end(const trm_record_reader *self)
 {
     char *newline = NULL;
@@ -445,8 +445,8 @@ static char *block_end(const trm_record_reader *self)
     return newline ? newline + 1 : self->at;
 }
 
-/* Where the first line over the limit begins in a block of `len` bytes; NULL: none is. Only blocks that are
- * longer than a line may be are searched. */
+/* Returns the first overlong line in a block of `len` bytes, or NULL. Searches only blocks that are longer
+ * than the line limit. */
 static char *too_long_line(const trm_record_reader *self, size_t len)
 {
     char *at = self->at, *end = at + len;
@@ -522,7 +522,7 @@ static trm_status give_lines(trm_record_reader *self, size_t len, size_t skip, t
     return give(self, len, skip);
 }
 
-/* More of one that has `len` bytes at least. */
+/* Reads more of a record that is at least `len` bytes long. */
 static trm_status read_on(trm_record_reader *self, size_t len, trm_err *err)
 {
     if (len > self->record_bytes_max)
@@ -576,8 +576,8 @@ static trm_status advance_begun(trm_record_reader *self, trm_err *err)
     }
 }
 
-/* Behind the newline that ends the row at `begin`, of which `*state` is known up to `at`; `end`: it is not
- * there. */
+/* Finds the newline that ends the CSV row at `begin`, resuming at `at` with parser state `*state`. Returns
+ * `end` if there is none. */
 static char *find_row_end(const char *begin, char *at, const char *end, trm_csv *state)
 {
     trm_csv now = *state;
@@ -676,7 +676,8 @@ static trm_status advance_in_piece(trm_record_reader *self, trm_err *err)
 static trm_status keep_header(trm_record_reader *self, const trm_plan_file *file, const trm_record *record,
                               trm_err *err)
 {
-    size_t len = record->len - (record->len && record->data[record->len - 1] == '\n'); /* of a block */
+    /* a block includes its newline */
+    size_t len = record->len - (record->len && record->data[record->len - 1] == '\n');
     char *text = realloc(self->header_text, len + 1);
     self->header_of = NULL;
     if (!text)

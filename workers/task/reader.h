@@ -23,10 +23,10 @@
 #define TRM_READER_ALL UINT32_MAX
 
 typedef struct trm_record_reader {
-    /* Hot: what every record touches. */
-    char *at, *end;    /* of the buffer: what is not given out yet */
-    char *limit;       /* no line begins at or behind it */
-    trm_record record; /* the last one given out; valid until the next call */
+    /* Hot fields, used for every record. */
+    char *at, *end;    /* the unread part of the buffer */
+    char *limit;       /* this piece's lines start before this point */
+    trm_record record; /* the last one returned; valid until the next call */
     uint64_t base;     /* offset of buffer[0] in the uncompressed file */
     uint64_t line_bytes_max;
     uint64_t records_in;
@@ -36,33 +36,33 @@ typedef struct trm_record_reader {
     /* Private. */
     char *buffer;
     size_t room;
-    size_t buffer_bytes; /* what it begins with; tests make it small */
-    uint64_t room_max;   /* as far as the buffer may grow */
+    size_t buffer_bytes; /* initial buffer size; tests make it small */
+    uint64_t room_max;   /* maximum buffer size */
     uint64_t record_bytes_max;
     const trm_plan *plan; /* NULL: no task */
     const trm_record_form *form;
     uint32_t source;
-    uint32_t task;  /* TRM_READER_ALL: all files of the source */
-    char *lent;     /* the byte behind the last record, which belongs to the next; NULL: it does not … */
-    char lent_byte; /* … and what it is */
+    uint32_t task;                         /* TRM_READER_ALL: all files of the source */
+    char *lent;                            /* next record's first byte, if set to NUL; or NULL */
+    char lent_byte;                        /* the original value of *lent */
     char nothing[TRM_PAD_BYTES + 1];       /* the record of a task without input */
-    unsigned piece, pieces, pieces_before; /* the open piece, of those in `ahead`, and before them */
+    unsigned piece, pieces, pieces_before; /* index in `ahead`; its count; pieces before it */
     trm_piece ahead[TRM_READER_PIECES];
-    bool opened;   /* ahead[piece] is being read */
-    bool ended;    /* its source has no more bytes */
-    bool one_line; /* blocks are of one line each: the caller's, from begin to end … */
-    bool header;   /* … and so is this: the first record of each file is left out */
-    const trm_plan_file *file, *header_of; /* the last one that was opened; whose first record … */
-    char *header_text;                     /* … this is */
-    bool given;                            /* its whole file, or the only record of a task without input */
-    uint64_t stride;       /* from one place that is read to the next; 0: everything is read */
-    uint64_t from;         /* where its first record begins */
-    uint64_t bytes_before; /* consumed of the task's pieces before it */
+    bool opened;                           /* ahead[piece] is being read */
+    bool ended;                            /* the stream has no more bytes */
+    bool one_line;                         /* one line per block; the caller sets it after begin */
+    bool header;                           /* skip each file's first record; set likewise */
+    const trm_plan_file *file, *header_of; /* last file opened; file of header_text */
+    char *header_text;                     /* the first record of header_of */
+    bool given;                            /* the whole-file or no-input record was returned */
+    uint64_t stride;                       /* distance between sample positions; 0: read all */
+    uint64_t from;                         /* offset of the open piece's first record */
+    uint64_t bytes_before;                 /* bytes consumed in the task's earlier pieces */
     trm_input_stream stream;
     trm_board no_board;
 } trm_record_reader;
 
-/* `memory_bytes` bounds what one record may take. Allocates nothing yet. */
+/* `memory_bytes` limits the memory for one record. Allocates nothing yet. */
 void trm_record_reader_init(trm_record_reader *self, uint64_t line_bytes_max, uint64_t record_bytes_max,
                             uint64_t memory_bytes);
 void trm_record_reader_close(trm_record_reader *self);
@@ -72,17 +72,16 @@ void trm_record_reader_close(trm_record_reader *self);
 void trm_record_reader_begin(trm_record_reader *self, const trm_plan *plan, uint32_t task, trm_board *board);
 /* The same for all lines of a side input: plan->source[source]. */
 void trm_record_reader_begin_side(trm_record_reader *self, const trm_plan *plan, uint32_t source);
-/* Directly after begin, for a sample: of the task's input only `places` are read, evenly spread, up to
- * TRM_READER_PLACE_BYTES each. Files that are one whole (compressed ones) are read from their beginning to
- * their end. */
+/* For sampling; call directly after begin. Reads only `places` evenly spaced positions of the task's input,
+ * up to TRM_READER_PLACE_BYTES at each. Unsplittable (compressed) files are read from start to end. */
 void trm_record_reader_spread(trm_record_reader *self, uint32_t places);
-/* The next record is one of the next place, if the input is read in places. */
+/* When sampling, skips to the next sample position. */
 void trm_record_reader_leave_place(trm_record_reader *self);
-/* The slow way to the next record. */
+/* Slow path of trm_record_reader_next. */
 trm_status trm_record_reader_advance(trm_record_reader *self, trm_err *err);
-/* The first record of a file of the source: of the one that is being read, if that is the reader's source, or
- * of the first that has one. *out is valid until another one is asked for; NULL: there is none. Errors as
- * trm_record_reader_next. */
+/* Gets the first record of the current file if the reader is reading `source`, else that of the source's
+ * first file with a record. *out is NULL if there is none, and valid until another header is requested. Fails
+ * like trm_record_reader_next. */
 trm_status trm_record_reader_header(trm_record_reader *self, const trm_plan *plan, uint32_t source,
                                     const char **out, trm_err *err);
 /* Closes what is open; safe in every state. */
@@ -101,9 +100,9 @@ static inline trm_status trm_record_reader_give(trm_record_reader *self, char *a
     return TRM_OK;
 }
 
-/* The next record, in self->record; TRM_EOF after the last. TRM_EINPUT and the like as
- * input_stream.h says; TRM_ELIMIT names a line or file that is over its limit, its place and
- * the option that raises it. */
+/* Reads the next record into self->record; returns TRM_EOF after the last. See input_stream.h for TRM_EINPUT
+ * and other errors. TRM_ELIMIT means that a line or file exceeds its limit; the message gives the position
+ * and the option to raise. */
 static inline trm_status trm_record_reader_next(trm_record_reader *self, trm_err *err)
 {
     if (self->lines && self->at < self->limit) {

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#define GROUPS_BETWEEN_SHOWN 256u /* after which the board is told how far the reduce has come */
+#define GROUPS_BETWEEN_SHOWN 256u /* groups between progress updates */
 
 typedef struct reducing {
     trm_reduce_inputs inputs;
@@ -18,7 +18,7 @@ static trm_status reduce_group(trm_attempt *self, trm_group *group)
     return trm_attempt_call_group(self, self->job->reduce, "reduce", group);
 }
 
-/* What it leaves of all values of the key is the output. */
+/* Runs the combiner over all of a key's values; the pairs that it emits are the output. */
 static trm_status combine_group(trm_attempt *self, trm_group *group)
 {
     self->last = group;
@@ -27,7 +27,7 @@ static trm_status combine_group(trm_attempt *self, trm_group *group)
     return status;
 }
 
-/* There is one value or, of several data sets that are read as they are, one of each: all with one fold. */
+/* The group has one value, or one per data set if several are read directly. All use the same fold. */
 static trm_status write_folded(trm_attempt *self, trm_group *group)
 {
     uint64_t all[TRM_FOLD_BYTES_MAX / 8];
@@ -45,9 +45,9 @@ static trm_status write_folded(trm_attempt *self, trm_group *group)
     return status == TRM_OK ? trm_attempt_put(self, 0, self->rooms->key, key_len, value, len) : status;
 }
 
-/* ---- All of them ------------------------------------------------------------------------- */
+/* ---- All groups -------------------------------------------------------------------------- */
 
-/* Without a reduce, fold and combine pairs pass as they come, and no group is made of them. */
+/* If the job has no reduce, fold or combine, pairs go to the output in merge order, without grouping. */
 static trm_status pass_pairs(trm_attempt *self)
 {
     trm_merge_pair it;
@@ -82,7 +82,7 @@ static trm_status reduce_groups(trm_attempt *self, reducing *it,
     return status == TRM_EOF ? TRM_OK : status;
 }
 
-/* Also the passes run user code: its combiner and fold. */
+/* Opens the merge under the guard, because its passes also run user code (combine and fold). */
 static trm_status reduce_body(trm_attempt *self, void *context)
 {
     reducing *it = context;
@@ -125,7 +125,7 @@ static trm_status reduce_all(trm_attempt *self, reducing *it, trm_report *report
     if (status == TRM_OK)
         count_merge(self);
     if (self->merge)
-        trm_merge_close(self->merge); /* before the paths that it borrows */
+        trm_merge_close(self->merge); /* before freeing the paths that it borrows */
     return status == TRM_OK ? trm_attempt_finish_parts(self, report) : status;
 }
 

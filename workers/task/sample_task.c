@@ -10,8 +10,8 @@
 #define SAMPLE_RECORDS_MAX 4096u
 #define SAMPLE_PLACE_RECORDS (SAMPLE_RECORDS_MAX / TRM_SAMPLE_PLACES)
 #define SAMPLE_BYTES_MAX (1u << 20)
-#define KEYS_BYTES_MAX (64u * 1024u) /* of those that are kept */
-/* A cut needs no more of a key to be about right. */
+#define KEYS_BYTES_MAX (64u * 1024u) /* total size of the sampled keys */
+/* Longer keys are truncated; a prefix is enough for an approximate split point. */
 #define SAMPLE_KEY_BYTES_MAX 512u
 
 void trm_key_sample_reset(trm_key_sample *self)
@@ -21,7 +21,7 @@ void trm_key_sample_reset(trm_key_sample *self)
     self->until_next = 0;
 }
 
-/* Returns whether the key that comes now is the next one by the new stride. */
+/* Halves the sample and doubles the stride. Returns whether the current key falls on the new stride. */
 static bool drop_every_other(trm_key_sample *self)
 {
     trm_reader in;
@@ -65,7 +65,7 @@ bool trm_sample_goes_on(trm_record_reader *reader)
 
 /* ---- The run -------------------------------------------------------------------------------- */
 
-/* Whoever reads them sorts them, with those of the other samples. */
+/* Writes the keys unsorted; the split task sorts all samples together. */
 static trm_status put_keys(trm_attempt *self, trm_run_writer *writer)
 {
     trm_reader in;
@@ -105,7 +105,7 @@ static trm_status write_run(trm_attempt *self, trm_report *report)
     return status;
 }
 
-/* The maps will be run in earnest: what this task has counted is not counted. */
+/* Discards its counters and totals, because the real map tasks process the same records. */
 trm_status trm_sample_task_run(trm_executor_env *env, const trm_order *order, trm_report *report,
                                trm_err *err)
 {

@@ -13,7 +13,7 @@
 #include <stdlib.h>
 
 #define SIDE_MAGIC 0x4b4d5254u          /* "TRMK" */
-#define SIDE_TASK_BYTES_MAX (64u << 20) /* of one partition: whoever reads it has it in memory */
+#define SIDE_TASK_BYTES_MAX (64u << 20) /* per partition; readers load it into memory */
 
 static trm_status side_path(const trm_executor_env *env, uint32_t task, char out[TRM_FS_PATH_BYTES_MAX],
                             trm_err *err)
@@ -109,7 +109,7 @@ trm_status trm_side_task_run(trm_executor_env *env, const trm_order *order, trm_
     if ((status == TRM_ELOST || status == TRM_ECORRUPT) && lost)
         trm_attempt_lose_input(self, &inputs, lost);
     if (self->merge)
-        trm_merge_close(self->merge); /* before the paths that it borrows */
+        trm_merge_close(self->merge); /* before freeing the paths that it borrows */
     if (status == TRM_OK)
         status = save(self, &out, report);
     trm_writer_close(&out);
@@ -119,7 +119,7 @@ trm_status trm_side_task_run(trm_executor_env *env, const trm_order *order, trm_
 
 /* ---- Reading ------------------------------------------------------------------------------------ */
 
-/* The next partition, in place of the last one. */
+/* Loads the next partition, freeing the previous one. */
 static trm_status load(trm_attempt *self, trm_side_cursor *cursor)
 {
     char path[TRM_FS_PATH_BYTES_MAX];

@@ -24,7 +24,7 @@ typedef struct trm_skipped {
     const trm_record *record;
 } trm_skipped;
 
-/* As fs.h says; TRM_EOUTPUT for a path that is too long. */
+/* Returns the errors of fs.h, or TRM_EOUTPUT if a path is too long. */
 trm_status trm_skipped_write(const trm_skipped *self, trm_fs *fs, trm_err *err);
 
 #endif

@@ -19,7 +19,7 @@ _Noreturn void trm_called_outside(const char *what)
     _exit(TRM_EXIT_EMIT_AFTER_END);
 }
 
-/* The attempt behind a task of the user's. self->err says what is wrong. */
+/* Fails the attempt for misuse of the API. The caller has set self->err. */
 static _Noreturn void misuse(trm_attempt *self)
 {
     if (!self->escape)
@@ -51,8 +51,7 @@ static trm_status refuse_row(trm_attempt *self, const char *what, size_t len)
         "a %s of %zu bytes was emitted, which does not fit the row that the job declares for it", what, len);
 }
 
-/* Checks a pair that goes to the shuffle, and brings its key into the form in which it is kept: in `room`, if
- * it is not plain. */
+/* Checks a pair that goes to the shuffle, and encodes its key into `room` unless keys are plain. */
 static trm_status encode(trm_attempt *self, uint32_t source, const void **key, size_t *key_len,
                          const void *value, size_t value_len, uint8_t *room)
 {
@@ -80,7 +79,8 @@ static trm_status begin_run(trm_attempt *self)
     trm_status status = trm_attempt_begin_run(self);
     if (status != TRM_OK)
         return status;
-    bool folds = self->job->in[self->task.source].fold != NULL; /* the collector knows how long a value is */
+    /* then the collector checks the value's length */
+    bool folds = self->job->in[self->task.source].fold != NULL;
     bool as_they_come =
         self->keys.plain && self->shape->key.text && (folds || (value->text && !value->numbers));
     self->mode = as_they_come ? TRM_EMIT_COLLECT : TRM_EMIT_COLLECT_CODED;
@@ -90,7 +90,8 @@ static trm_status begin_run(trm_attempt *self)
     return TRM_OK;
 }
 
-/* As trm_group_out_put has it: what a combiner may do must not depend on whether it is the last. */
+/* Checks the key as trm_group_out_put does, so that the final combine follows the same rule as earlier
+ * ones. */
 static trm_status check_last(trm_attempt *self, const void *key, size_t key_len, const void *value,
                              size_t value_len)
 {
@@ -105,7 +106,7 @@ static trm_status check_last(trm_attempt *self, const void *key, size_t key_len,
                              "combine emitted a different key from the one it was given");
 }
 
-/* Wherever the pair goes; the collector checks limits by itself. */
+/* Slow path of emit, for any mode. The collector checks size limits itself. */
 __attribute__((noinline)) static trm_status emit_otherwise(trm_attempt *self, const void *key, size_t key_len,
                                                            const void *value, size_t value_len)
 {
@@ -114,7 +115,7 @@ __attribute__((noinline)) static trm_status emit_otherwise(trm_attempt *self, co
     if (status != TRM_OK)
         return status;
     switch (self->mode) {
-    case TRM_EMIT_COLLECT_FIRST: /* begun by now */
+    case TRM_EMIT_COLLECT_FIRST: /* not reached: begin_run changed the mode */
     case TRM_EMIT_COLLECT:
         return trm_collector_add(self->collector, key, key_len, value, value_len, &self->err);
     case TRM_EMIT_COLLECT_CODED:
@@ -153,7 +154,7 @@ void trm_emit(trm_task *task, const void *key, size_t key_len, const void *value
         trm_attempt_escape(self, status);
 }
 
-/* What the value of a pair is that is emitted now. */
+/* The row that an emitted value must match in the current mode. */
 static const trm_row *value_row(const trm_attempt *self)
 {
     const trm_shape *shape = self->shape;
@@ -183,7 +184,7 @@ __attribute__((noinline)) static void settle(trm_attempt *self)
 void trm_emit_u64(trm_task *task, const void *key, size_t key_len, uint64_t value)
 {
     trm_attempt *self = attempt_of(task);
-    bool is_short = key_len - 1 < TRM_FOLD_KEY_INLINE; /* and there is one: it may be NULL */
+    bool is_short = key_len - 1 < TRM_FOLD_KEY_INLINE; /* excludes empty keys, which may be NULL */
     if (__builtin_expect(self->table && is_short, 1)) {
         if (__builtin_expect(!trm_fold_table_wait(self->table, key, key_len, value), 0))
             settle(self);
@@ -203,7 +204,7 @@ void trm_emitf(trm_task *task, const void *key, size_t key_len, const char *form
     trm_writer *room = self->mode == TRM_EMIT_COMBINE ? &self->combined_text : &self->text;
     char *text;
     int len = 0;
-    do { /* a second time if the room has to grow */
+    do { /* runs twice if the buffer has to grow */
         va_list args;
         trm_writer_reset(room);
         text = (char *)trm_writer_extend(room, (size_t)len + 1);
@@ -224,7 +225,7 @@ void trm_emit_to(trm_task *task, unsigned output, const void *key, size_t key_le
     trm_attempt *self = attempt_of(task);
     if (self->mode == TRM_EMIT_ENDED)
         trm_called_outside("emitted after its task ended");
-    if (self->mode == TRM_EMIT_SAMPLE) /* the task is run again in earnest */
+    if (self->mode == TRM_EMIT_SAMPLE) /* the real map task will emit it */
         return;
     if (self->mode != TRM_EMIT_PART || self->last || output >= self->shape->outputs) {
         if (output >= self->shape->outputs)
@@ -257,7 +258,7 @@ static trm_status fetch_value(trm_records *self)
     return TRM_OK;
 }
 
-/* Moves on, unless the last record is held back; false: there are no more. */
+/* Advances, unless the current record is held back. Returns false at the end. */
 static bool fetch(trm_records *self)
 {
     check_thread(self->attempt);
@@ -339,7 +340,7 @@ trm_records *trm_attempt_add_cursor(trm_attempt *self)
     return records;
 }
 
-/* One that is a data set; NULL: it is files. */
+/* Opens a side input that is a data set. Returns NULL for any other name. */
 static trm_records *open_data(trm_attempt *self, const char *name)
 {
     trm_records *records = NULL;
@@ -397,7 +398,7 @@ const char *trm_header(trm_task *task, unsigned source)
     return header;
 }
 
-/* ---- The rest ------------------------------------------------------------------------- */
+/* ---- Totals and failures -------------------------------------------------------------- */
 
 void trm_add(trm_task *task, unsigned total, double amount)
 {
@@ -424,7 +425,7 @@ void trm_add(trm_task *task, unsigned total, double amount)
 int trm_fail(trm_task *task, const char *format, ...)
 {
     trm_attempt *self = attempt_of(task);
-    if (self->failed) /* the first reason is the reason */
+    if (self->failed) /* keep the first message */
         return -1;
     va_list args;
     va_start(args, format);

@@ -11,10 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define KEY_RECORDS_MIN 1000u /* of a key that is worth a word … */
-#define KEY_SHARE 8u          /* … and that has so much of what its reduce reads */
+#define KEY_RECORDS_MIN 1000u /* report a hot key only with this many records */
+#define KEY_SHARE 8u          /* and with 1/KEY_SHARE of its reduce's input */
 
-static trm_attempt *running; /* in this process; NULL: none is */
+static trm_attempt *running; /* this process's running attempt, or NULL */
 
 /* ---- Memory ------------------------------------------------------------------------- */
 
@@ -44,7 +44,7 @@ static trm_status need_arena(trm_attempt *self)
 
 /* ---- One per executor ---------------------------------------------------------------- */
 
-/* In a process that user code has forked: the files, and what is reported, are its parent's. */
+/* Disables the API in a child forked by user code: the files and the report belong to the parent. */
 static void disown(void)
 {
     if (running)
@@ -110,7 +110,7 @@ void trm_executor_env_close(trm_executor_env *env)
     env->attempt = NULL;
 }
 
-/* Of a sample it is the map task whose keys it takes. */
+/* Sets self->number and self->task. A sample task uses those of the map task that it samples. */
 static void find_task(trm_attempt *self)
 {
     const trm_stages *stages = self->env->stages;
@@ -135,7 +135,7 @@ static void take_job(trm_attempt *self)
     for (uint32_t i = 0; i < self->shape->sources; i++)
         if (job->in[i].fold)
             trm_fold_init(&self->fold[i], job->in[i].fold, &self->shape->value[i]);
-    for (uint32_t i = 0; i < TRM_OUTPUTS_MAX; i++) { /* they know their rows */
+    for (uint32_t i = 0; i < TRM_OUTPUTS_MAX; i++) { /* writers refer to the previous job's rows */
         trm_part_writer_destroy(self->part[i]);
         self->part[i] = NULL;
     }
@@ -167,7 +167,7 @@ static trm_status take_data(trm_attempt *self)
     return TRM_OK;
 }
 
-/* What was made for the tasks of another stage is made anew, in the same memory. */
+/* Switches to another stage. The collector and the merge are recreated in the same arena. */
 static trm_status take_stage(trm_attempt *self, uint32_t number)
 {
     trm_collector_destroy(self->collector);
@@ -233,7 +233,7 @@ static void close_cursors(trm_attempt *self)
     self->cursors_count = 0;
 }
 
-/* Only totals that were added to are looked at. */
+/* Does nothing unless the task added to a total. */
 static void report_totals(trm_attempt *self, trm_report *report)
 {
     report->totals_len = 0;
@@ -256,7 +256,7 @@ static void report_totals(trm_attempt *self, trm_report *report)
     self->added = 0;
 }
 
-/* Only one that makes its reduce longer than others are. */
+/* Reports the largest key only if it makes this reduce noticeably slower than others. */
 static void report_key(const trm_attempt *self, trm_report *report)
 {
     if (self->key_records < KEY_RECORDS_MIN ||
@@ -344,7 +344,7 @@ trm_status trm_attempt_call(trm_attempt *self, int (*function)(trm_task *), cons
 
 /* ---- Groups --------------------------------------------------------------------------- */
 
-/* A larger one has memory of its own, with room behind it. */
+/* A value too large for rooms->value already has its own buffer, with room for the NUL. */
 char *trm_attempt_show_value(trm_attempt *self, const void *value, size_t len)
 {
     char *room = len <= TRM_COMBINE_VALUE_BYTES_MAX ? (char *)self->rooms->value : (char *)(uintptr_t)value;
@@ -377,7 +377,7 @@ static void describe_key(trm_attempt *self, const trm_key_order *order, const vo
     size_t all = show_key(self, order, group, group_len), len = all < sizeof shown ? all : sizeof shown - 1;
     const uint8_t *key = (const uint8_t *)self->rooms->key;
     const trm_row *row = &order->shape->key;
-    if (row->numbers && len >= 8) { /* the first column tells enough */
+    if (row->numbers && len >= 8) { /* the first column is enough */
         char number[TRM_NUMBER_BYTES_MAX + 1];
         number[trm_number_format(row->piece[0].type, key, number)] = 0;
         snprintf(out, TRM_KEY_TEXT_BYTES, "%s%s", number, row->numbers > 1 || row->text ? "…" : "");
@@ -416,7 +416,7 @@ static trm_status call_combine(trm_attempt *self, void *context)
     return trm_attempt_call_group(self, self->job->in[self->group_out->source].combine, "combine", group);
 }
 
-/* Called by the collector, within an emit of map's, and by passes of the merge. */
+/* Called by the collector during a map's emit, and by merge passes. */
 static trm_status combine_group(void *context, trm_group *group, trm_group_out *out, trm_err *err)
 {
     trm_attempt *self = context;
@@ -450,13 +450,14 @@ static trm_status make_scratch_dir(trm_attempt *self, char out[PATH_MAX])
     return status == TRM_AGAIN ? TRM_OK : status;
 }
 
-/* From runs to a run. */
+/* Whether the task both reads runs and writes a run. */
 static bool merges_and_collects(const trm_attempt *self)
 {
     return self->stage.partitions && trm_stages_reads_runs(self->env->stages, self->stage_number);
 }
 
-/* Of it, when the task merges and collects, each has half: the first one merges. */
+/* The part of the arena for the merge or the collector. If the task uses both, the merge gets the first
+ * half. */
 static trm_arena share_of(const trm_attempt *self, bool merges)
 {
     size_t half = self->arena.bytes / 2 / TRM_ARENA_PAGE_BYTES * TRM_ARENA_PAGE_BYTES;
@@ -466,7 +467,7 @@ static trm_arena share_of(const trm_attempt *self, bool merges)
                   : (trm_arena){self->arena.base + half, self->arena.bytes - half};
 }
 
-/* What a task has at the least that will merge its pairs. */
+/* The smallest arena in which a later task may merge this task's pairs. */
 static size_t merged_in(const trm_attempt *self)
 {
     return self->env->metadata->jobs_count > 1
@@ -553,7 +554,7 @@ trm_status trm_attempt_need_merge(trm_attempt *self)
     return trm_merge_create(&self->merge, &options, &self->err);
 }
 
-/* ---- The run that is left -------------------------------------------------------------- */
+/* ---- The output run -------------------------------------------------------------------- */
 
 trm_status trm_attempt_begin_run(trm_attempt *self)
 {
@@ -586,7 +587,7 @@ trm_status trm_attempt_finish_run(trm_attempt *self, trm_collector_stats *stats,
     return TRM_OK;
 }
 
-/* ---- Whatever the order means ----------------------------------------------------------- */
+/* ---- Dispatch by stage kind ------------------------------------------------------------- */
 
 trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
 {

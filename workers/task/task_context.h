@@ -27,27 +27,27 @@
 #include <setjmp.h>
 
 #define TRM_TASK_PROCESS_BYTES (4u << 20) /* code, libraries, the C library's heap */
-/* The most is taken by a map that merges its spills. */
+/* The worst case is a map that merges its spills. */
 #define TRM_TASK_STAGE_BYTES (TRM_MERGE_BYTES + TRM_RUN_WRITER_BYTES)
 #define TRM_TASK_ARENA_BYTES_MIN (2u << 20)
-/* A guess of what one executor has of the link to other hosts, for the compression policy. */
+/* Estimated network bandwidth per executor, for the compression policy. */
 #define TRM_TASK_LINK_BYTES_S 100e6
 #define TRM_TASK_KEY_SHOWN_BYTES 64u /* of a key in a message */
-#define TRM_SAMPLE_PLACES 64u        /* of a task's input, of which a sample reads records */
-#define TRM_TASK_CURSORS_MAX 64u     /* over side inputs; a driver has one more each time that it reads */
+#define TRM_SAMPLE_PLACES 64u        /* input positions that a sample task reads */
+#define TRM_TASK_CURSORS_MAX 64u     /* side input cursors per task; no limit for drivers */
 
 typedef enum trm_emit_mode {
     TRM_EMIT_ENDED = 0,
-    TRM_EMIT_COLLECT,       /* pairs are kept as they come */
-    TRM_EMIT_COLLECT_CODED, /* they are checked, and their keys kept in another form */
-    TRM_EMIT_COLLECT_FIRST, /* the run is named by the first pair */
+    TRM_EMIT_COLLECT,       /* pairs go to the collector unchanged */
+    TRM_EMIT_COLLECT_CODED, /* pairs are checked and their keys encoded */
+    TRM_EMIT_COLLECT_FIRST, /* the first pair begins the run */
     TRM_EMIT_PART,
     TRM_EMIT_COMBINE,
     TRM_EMIT_SAMPLE
 } trm_emit_mode;
 
-/* Keys, as blobs, an even sample of those emitted: when it is full every other one is dropped
- * and from then on half as many are taken. */
+/* A uniform sample of the emitted keys, stored as blobs. When it is full, every other key is dropped and the
+ * stride doubles. */
 typedef struct trm_key_sample {
     trm_writer keys;
     uint64_t stride, until_next;
@@ -55,95 +55,93 @@ typedef struct trm_key_sample {
 
 typedef struct trm_attempt trm_attempt;
 
-/* How the pairs of a data set are kept in runs. */
+/* How the pairs of a data set are stored in runs. */
 typedef struct trm_kept_data {
     trm_shape shape;
     trm_key_order order;
-    bool folds; /* all who read it fold it, so one value a key is kept */
+    bool folds; /* all readers fold it, so store one value per key */
     trm_fold fold;
 } trm_kept_data;
 
-/* A cursor of the user's: over the values of a key, or over a side input. */
-/* side_task.c: over the pairs of a data set that its tasks have left in the state directory. */
+/* trm_records, below, is the user's cursor over a key's values or a side input. */
+/* side_task.c: a cursor over the pairs of a data set that SIDE tasks wrote to the state directory. */
 typedef struct trm_side_cursor {
-    uint32_t task, end; /* the next one's are read, up to here */
-    uint8_t *bytes;     /* of one task */
+    uint32_t task, end; /* tasks whose files are not loaded yet */
+    uint8_t *bytes;     /* the contents of one task's file */
     size_t at, len;
 } trm_side_cursor;
 
 struct trm_records {
     trm_attempt *attempt;
-    trm_record record;         /* the last one */
+    trm_record record;         /* the current record */
     trm_group *group;          /* NULL: a side input */
-    uint64_t values;           /* of it that were given out */
-    trm_record_reader *reader; /* of that … */
-    trm_side_cursor *side;     /* … or, if it is a data set, its pairs */
+    uint64_t values;           /* values read from `group` */
+    trm_record_reader *reader; /* for a side input of files */
+    trm_side_cursor *side;     /* for a side input that is a data set */
     bool ended;
-    bool held;                /* the last one has not been given out */
-    struct trm_records *next; /* the cursors of side inputs */
+    bool held;                /* `record` was read but not yet returned */
+    struct trm_records *next; /* list of side input cursors */
 };
 
-/* What user code gets and may write to. */
+/* Key and value buffers. User code gets `key` and `value`, and may write to them. */
 typedef struct trm_rooms {
     uint64_t key[TRM_KEY_BYTES_MAX / 8 + 1];
     uint64_t value[TRM_COMBINE_VALUE_BYTES_MAX / 8 + 1];
-    uint8_t emitted[TRM_KEY_BYTES_MAX + 16];  /* a key as it is kept, on its way from map … */
-    uint8_t combined[TRM_KEY_BYTES_MAX + 16]; /* … and from combine, which may be called within that */
+    uint8_t emitted[TRM_KEY_BYTES_MAX + 16];  /* encoded key emitted by map */
+    uint8_t combined[TRM_KEY_BYTES_MAX + 16]; /* likewise by combine, which may run inside that emit */
 } trm_rooms;
 
 struct trm_attempt {
-    trm_task task; /* first: what user code is given */
+    trm_task task; /* must be first: the handle that user code gets */
 
-    /* Hot: what every emit touches. */
+    /* Hot fields, used by every emit. */
     trm_emit_mode mode;
     bool failed;      /* trm_fail was called; err says why */
-    bool begun;       /* the run of a map: there was a pair */
+    bool begun;       /* a pair was emitted, so the run has begun */
     uintptr_t thread; /* the only one that may emit */
     trm_collector *collector;
-    trm_fold_table *table; /* of the collector, while it collects and numbers may wait in it; else NULL */
+    trm_fold_table *table; /* the collector's, while trm_emit_u64 may use it; or NULL */
 
     trm_executor_env *env;
-    trm_order order; /* stays after the end, for who asks late */
+    trm_order order; /* remains valid after the attempt ends */
     uint32_t stage_number;
-    trm_stage stage;    /* of its task … */
-    uint32_t number;    /* … and that one's number among those of its kind; of a sample: the map task whose
-                           keys it takes */
-    const trm_job *job; /* … and its job; NULL: there was none yet */
+    trm_stage stage;    /* the task's stage */
+    uint32_t number;    /* the task's number within its kind; for a sample, that of the sampled map task */
+    const trm_job *job; /* the stage's job; NULL before the first task */
     const trm_shape *shape;
     const trm_metadata_job *about;
     trm_key_order keys;
-    trm_kept_data *data;            /* that it reads with a map, or writes, by output; NULL: neither */
+    trm_kept_data *data;            /* data set read, or those written (by output); or NULL */
     trm_fold fold[TRM_SOURCES_MAX]; /* of those sources that have one */
     jmp_buf *escape;                /* NULL: no user code runs */
-    trm_status escaped;             /* why it was left */
+    trm_status escaped;             /* status passed to trm_attempt_escape */
     trm_err err;
     trm_group_out *group_out; /* TRM_EMIT_COMBINE */
-    const trm_group
-        *last; /* whose pairs a combiner emits to the output, since there is no reduce; else NULL */
+    const trm_group *last;    /* group being combined into the output (no reduce); or NULL */
     trm_counters counters;
-    uint64_t key_records;              /* of the key that has the most of a reduce's … */
-    char key_text[TRM_KEY_TEXT_BYTES]; /* … and which it is */
-    trm_exact_total *totals;           /* as many as the job has, … */
-    double recent[TRM_TOTALS_MAX];     /* … what is still to be added to each, an exact sum, … */
-    uint64_t added;                    /* … and to which anything was added, as bits */
+    uint64_t key_records;              /* most values that a reduce read for one key */
+    char key_text[TRM_KEY_TEXT_BYTES]; /* that key, as text */
+    trm_exact_total *totals;           /* one per declared total */
+    double recent[TRM_TOTALS_MAX];     /* exact partial sums not yet in `totals` */
+    uint64_t added;                    /* bit mask of the totals that were added to */
     trm_writer totals_out;
     trm_key_sample sample;
     trm_writer lost;
     trm_record_reader reader;
     trm_records *cursors; /* over side inputs */
     unsigned cursors_count;
-    trm_part_writer *part[TRM_OUTPUTS_MAX]; /* NULL until there is a pair for it */
-    trm_board *board, no_board;             /* of the executor, or its own */
+    trm_part_writer *part[TRM_OUTPUTS_MAX]; /* NULL until the output's first pair */
+    trm_board *board, no_board;             /* the executor's board, or else `no_board` */
     trm_merge *merge;
     trm_arena arena;
     trm_compress_policy policy;
     trm_rooms *rooms;
-    trm_writer text, combined_text; /* of trm_emitf, which a combiner may call within an emit of map's */
+    trm_writer text, combined_text; /* trm_emitf buffers; combine may run inside an emit */
 };
 
-#define TRM_THREAD_FORKED 0u /* trm_attempt.thread where nothing may go on: no thread has this mark */
+#define TRM_THREAD_FORKED 0u /* trm_attempt.thread in a forked child; matches no thread */
 
-/* The thread that runs now, in one instruction where the compiler knows how. */
+/* Identifies the current thread, in one instruction if the compiler supports it. */
 #if defined(__has_builtin)
 #if __has_builtin(__builtin_thread_pointer)
 #define TRM_HAVE_THREAD_POINTER 1
@@ -162,88 +160,88 @@ static inline uintptr_t trm_thread_mark(void)
 }
 #endif
 
-/* The executor's attempt, made on first use, ready for an order; counters are zero. Called on the thread that
- * will run user code. TRM_ENOMEM. */
+/* Prepares the executor's attempt for an order, creating it on first use, and zeroes its counters. Call it on
+ * the thread that will run user code. Can fail with TRM_ENOMEM. */
 trm_status trm_attempt_begin(trm_attempt **out, trm_executor_env *env, const trm_order *order, trm_err *err);
-/* After it user code can do nothing. Aborts what is not finished when `status` is a failure, fills in the
- * report's counters and totals, and passes `status` and the attempt's message on. */
+/* Ends the attempt; user code may no longer call the API. Aborts unfinished output if `status` is a failure,
+ * fills in the report's counters and totals, and passes on `status` and the attempt's message. */
 trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *report, trm_err *err);
-/* The end of an attempt that went well and is not wanted: nothing is left of it. */
+/* Ends a successful attempt and discards its output, counters and totals. */
 trm_status trm_attempt_discard(trm_attempt *self, trm_report *report, trm_err *err);
 
-/* Runs `body` so that trm_attempt_escape within it ends it; keeps the mode as it was. Nests. */
+/* Runs `body`, catching trm_attempt_escape, and restores the emit mode afterwards. Guards can nest. */
 trm_status trm_attempt_guard(trm_attempt *self, trm_status (*body)(trm_attempt *self, void *context),
                              void *context);
-/* Ends a process in which no task of this thread's is running: nothing that it goes on to do can be trusted.
- * `what`: the kernel has done. */
+/* Exits because the kernel used the API outside its task or thread, so the process can no longer be trusted.
+ * `what` describes what the kernel did. */
 _Noreturn void trm_called_outside(const char *what);
-/* Leaves user code for its guard; self->err is set. */
+/* Jumps out of user code to the innermost guard. The caller has set self->err. */
 _Noreturn void trm_attempt_escape(trm_attempt *self, trm_status status);
-/* What a user's function has returned: TRM_OK, or TRM_EKERNEL or TRM_EREFUSED with what it has said in
- * self->err. */
+/* Whether a user function succeeded. If not, trm_attempt_refuse returns TRM_EKERNEL or TRM_EREFUSED, with the
+ * message in self->err. */
 static inline bool trm_attempt_went_well(const trm_attempt *self, int result)
 {
     return result == 0 && !self->failed;
 }
 trm_status trm_attempt_refuse(trm_attempt *self, const char *function, int result);
 
-/* The stages, made when they are first needed. The memory of one is the other's, unless the task merges and
- * collects at the same time, from runs to a run: then each has half. */
+/* These create the collector and the merge on first use. Each uses the whole arena, or half of it if the task
+ * merges and collects at the same time (reads runs and writes a run). */
 trm_status trm_attempt_need_collector(trm_attempt *self);
 trm_status trm_attempt_need_merge(trm_attempt *self);
 
-/* Begins the run that the attempt leaves; its collector is there. */
+/* Begins the attempt's output run, creating the collector if needed. */
 trm_status trm_attempt_begin_run(trm_attempt *self);
-/* Finishes it, and what the report says of it. */
+/* Finishes the run and records it in the report. */
 trm_status trm_attempt_finish_run(trm_attempt *self, trm_collector_stats *stats, trm_report *report);
 
-/* task_parts.c: a pair for one of the job's outputs. */
+/* task_parts.c: writes a pair to one of the job's outputs. */
 trm_status trm_attempt_put(trm_attempt *self, uint32_t output, const void *key, size_t key_len,
                            const void *value, size_t value_len);
-/* Finishes the parts, and what the report says of them: all of them, or none is left. */
+/* Finishes all parts and records them in the report. If one fails, none remains. */
 trm_status trm_attempt_finish_parts(trm_attempt *self, trm_report *report);
 
-/* task_inputs.c: the runs that the task reads. They are closed whatever `status` is, which the caller has of
- * them: then the report says which could not be read. */
+/* task_inputs.c: the runs that the task reads. Always call trm_attempt_close_inputs, with the status of
+ * reading them; it lists unreadable inputs in the report. */
 struct trm_reduce_inputs;
 trm_status trm_attempt_open_inputs(trm_attempt *self, struct trm_reduce_inputs *out);
 trm_status trm_attempt_open_merge(trm_attempt *self, const struct trm_reduce_inputs *inputs);
-void trm_attempt_show_progress(trm_attempt *self); /* of the merge, on the board */
+void trm_attempt_show_progress(trm_attempt *self); /* puts the merge's progress on the board */
 void trm_attempt_lose_input(trm_attempt *self, const struct trm_reduce_inputs *inputs,
                             const trm_segment_at *segment);
 void trm_attempt_close_inputs(trm_attempt *self, struct trm_reduce_inputs *inputs, trm_status status,
                               trm_report *report);
 
-/* side_task.c: a cursor over the data set that a SIDE stage leaves. TRM_ELOST: it is not whole yet. */
+/* side_task.c: opens a cursor over the data set that a SIDE stage writes. Returns TRM_ELOST if it is not
+ * complete yet. */
 trm_status trm_attempt_open_side(trm_attempt *self, uint32_t stage, trm_records **out);
 trm_status trm_side_next(trm_attempt *self, trm_side_cursor *cursor, trm_record *record); /* TRM_EOF */
 void trm_side_close(trm_side_cursor *cursor);
-/* A new one among those that end with the attempt. */
+/* Allocates a cursor, which is freed when the attempt ends. */
 trm_records *trm_attempt_add_cursor(trm_attempt *self);
 
 void trm_key_sample_reset(trm_key_sample *self);
 void trm_key_sample_add(trm_key_sample *self, const void *key, size_t key_len);
 
-/* The job's setup or cleanup, which may be missing. */
+/* Calls the job's setup or cleanup; `function` may be NULL. */
 trm_status trm_attempt_call(trm_attempt *self, int (*function)(trm_task *), const char *name);
 
-/* A value, as user code sees it: with a zero behind it, and aligned. */
+/* Returns a value as user code sees it: aligned and NUL-terminated. */
 char *trm_attempt_show_value(trm_attempt *self, const void *value, size_t len);
-/* The group's key, as user code sees it, in self->rooms->key; returns its length. */
+/* Decodes the group's key for user code into self->rooms->key; returns its length. */
 size_t trm_attempt_show_key(trm_attempt *self, const trm_group *group);
-/* What the user's own code has done is said with the key that it did it at: a group, as `order` keeps it. */
+/* Adds the key to the message of an error caused by user code. `group` is encoded according to `order`. */
 void trm_attempt_say_key(trm_attempt *self, const trm_key_order *order, const void *group, size_t group_len);
-/* Calls reduce or combine for a group whose key is shown. */
+/* Calls reduce or combine with a group's decoded key and its values. */
 typedef int (*trm_group_function)(trm_task *task, const void *key, size_t key_len, trm_records *values);
 trm_status trm_attempt_call_group(trm_attempt *self, trm_group_function function, const char *name,
                                   trm_group *group);
 
-/* map_task.c: the records of the task through setup, map and cleanup, under the guard: all of them, or a
- * sample. */
+/* map_task.c: runs setup, map and cleanup under the guard, over all of the task's records or a sample. */
 trm_status trm_attempt_map_records(trm_attempt *self, bool sample);
 /* map_pairs.c: the same for the pairs of a data set. */
 trm_status trm_attempt_map_pairs(trm_attempt *self, trm_report *report);
-/* sample_task.c: after each record of a sample, whether it needs another one. */
+/* sample_task.c: called after each sampled record; returns whether to read another. */
 bool trm_sample_goes_on(trm_record_reader *reader);
 
 #endif

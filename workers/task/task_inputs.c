@@ -24,7 +24,7 @@ trm_status trm_attempt_open_inputs(trm_attempt *self, trm_reduce_inputs *out)
                             : status;
 }
 
-/* And counts what is read. */
+/* Also sets the shuffle byte counters. */
 trm_status trm_attempt_open_merge(trm_attempt *self, const trm_reduce_inputs *inputs)
 {
     char name[64];

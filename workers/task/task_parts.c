@@ -22,7 +22,7 @@ static bool is_first(const trm_attempt *self)
     return trm_stages_part(self->env->stages, self->order.task) == 0;
 }
 
-/* What begins with names of columns. Of the parts that become one file it is the first. */
+/* Whether the part starts with a header line. If the parts are joined into one file, only the first does. */
 static bool begins_file(const trm_attempt *self, uint32_t output)
 {
     return self->job->out[output].header && (is_first(self) || !self->env->spec->result);
@@ -104,7 +104,7 @@ trm_status trm_attempt_put(trm_attempt *self, uint32_t output, const void *key, 
                : status;
 }
 
-/* One that is finished. */
+/* Removes a finished part. */
 static void remove_part(trm_attempt *self, uint32_t output)
 {
     char path[PATH_MAX];
@@ -119,7 +119,7 @@ static trm_status finish_part(trm_attempt *self, uint32_t output, trm_output_fil
     trm_status status = trm_part_writer_finish(self->part[output], &totals, &self->err);
     if (status != TRM_OK)
         return status;
-    if (totals.file_bytes == 0) /* raw pairs of no bytes: there is no part */
+    if (totals.file_bytes == 0) /* only empty raw pairs: leave no part */
         remove_part(self, output);
     *file = (trm_output_file){.bytes = totals.file_bytes, .records = totals.records, .crc = totals.crc};
     value[TRM_COUNTER_OUTPUT_RECORDS] += totals.records;

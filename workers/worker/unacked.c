@@ -42,7 +42,7 @@ static void take(trm_unacked *self, unacked_list *list, uint32_t at)
     *(entry->next == UNACKED_NONE ? &list->last : &self->entry[entry->next].previous) = entry->previous;
 }
 
-/* ---- Finding ---------------------------------------------------------------------------------- */
+/* ---- Hash table ------------------------------------------------------------------------------- */
 
 static uint32_t *bucket_of(const trm_unacked *self, const trm_order *order)
 {
@@ -80,7 +80,7 @@ static void chain_out(trm_unacked *self, uint32_t at)
     *link = self->entry[at].chain;
 }
 
-/* ---- In and out -------------------------------------------------------------------------------- */
+/* ---- Adding and removing ----------------------------------------------------------------------- */
 
 static bool grow(trm_unacked *self)
 {
@@ -96,7 +96,7 @@ static bool grow(trm_unacked *self)
     self->bucket = bucket;
     self->room = room;
     memset(bucket, 0xff, room * sizeof *bucket); /* UNACKED_NONE */
-    for (uint32_t i = 0; i < was; i++)           /* all are in use: that is why it grows */
+    for (uint32_t i = 0; i < was; i++)           /* the array was full, so all are in use */
         chain_in(self, i);
     for (uint32_t i = room; i-- > was;) {
         self->entry[i] = (unacked_attempt){.order = {.task = UNACKED_NONE}, .chain = self->free};

@@ -16,12 +16,12 @@
 
 typedef struct unacked_attempt {
     trm_order order;
-    uint32_t chain; /* of its bucket; of the free ones */
+    uint32_t chain; /* next in its bucket or in the free list */
     uint32_t next, previous;
     uint32_t len;   /* of the report; 0: there is none yet */
-    bool sent;      /* to the master that is now */
-    bool cancelled; /* it is of no use to the master */
-    uint8_t *bytes; /* as it goes into a frame */
+    bool sent;      /* the report was sent to the current master */
+    bool cancelled; /* the master no longer needs the attempt */
+    uint8_t *bytes; /* the encoded report */
 } unacked_attempt;
 
 typedef struct unacked_list {
@@ -30,36 +30,37 @@ typedef struct unacked_list {
 
 typedef struct trm_unacked {
     unacked_attempt *entry;
-    uint32_t *bucket; /* as many as there is room for entries: a power of two */
+    uint32_t *bucket; /* `room` buckets, a power of two */
     uint32_t room, count, free;
     unacked_list held, due, kept; /* without a report; to be sent; sent */
-    size_t due_bytes, bytes;      /* of reports: to be sent; all */
+    size_t due_bytes, bytes;      /* size of unsent reports; of all reports */
 } trm_unacked;
 
 void trm_unacked_init(trm_unacked *self);
 void trm_unacked_close(trm_unacked *self);
-/* TRM_OK; TRM_AGAIN: it is held already; TRM_ENOMEM. */
+/* Returns TRM_OK, TRM_AGAIN if the order is already held, or TRM_ENOMEM. */
 trm_status trm_unacked_add(trm_unacked *self, const trm_order *order);
-/* How it ended; copies. Reports of what is not held, or ended before, are not taken (false). Without
- * memory the order is forgotten (false): whoever gave it will miss it. */
+/* Stores a copy of the order's report. Returns false if the order is not held or already has a report. If
+ * memory runs out, forgets the order and returns false; the master will notice that it is missing. */
 bool trm_unacked_report(trm_unacked *self, const trm_order *order, const void *bytes, size_t len);
-/* False: it is not held, or has not ended. */
+/* Removes an acknowledged order. Returns false if it is not held or has no report yet. */
 bool trm_unacked_remove(trm_unacked *self, const trm_order *order);
 
-/* False: it is not held, or has ended: then it is as before. */
+/* Marks an order as cancelled. Returns false and changes nothing if it is not held or already has a
+ * report. */
 bool trm_unacked_cancel(trm_unacked *self, const trm_order *order);
 bool trm_unacked_is_cancelled(const trm_unacked *self, const trm_order *order);
 
-/* The report that is to be sent first; NULL: none. */
+/* Returns the first unsent report, or NULL. */
 const unacked_attempt *trm_unacked_due(const trm_unacked *self);
 const unacked_attempt *trm_unacked_after(const trm_unacked *self, const unacked_attempt *entry);
-/* The first `count` of those have been sent. */
+/* Marks the first `count` unsent reports as sent. */
 void trm_unacked_sent(trm_unacked *self, uint32_t count);
-/* All reports are to be sent again, before those that have not been. */
+/* Requeues all sent reports, ahead of the unsent ones. */
 void trm_unacked_send_again(trm_unacked *self);
 
-/* Goes through all orders, whatever is added or taken away meanwhile: *at from 0 on; false: that
- * was the last. What was there from the begin to the end is told. */
+/* Iterates over all orders; start with *at = 0. Returns false at the end. Orders may be added or removed
+ * between calls; every order that is held throughout is visited. */
 bool trm_unacked_next(const trm_unacked *self, uint32_t *at, trm_order *out);
 
 #endif

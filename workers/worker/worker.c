@@ -30,7 +30,7 @@ void trm_worker_host(char *out)
     snprintf(out, TRM_HOST_NAME_BYTES, "%s", named && named[0] ? named : host);
 }
 
-/* ---- Making -------------------------------------------------------------------------------- */
+/* ---- Creation and destruction -------------------------------------------------------------- */
 
 static void take_pool(trm_worker *self, trm_status why_not_status, const char *why_not)
 {
@@ -121,8 +121,7 @@ uint64_t trm_worker_epoch(const trm_worker *self)
 
 /* ---- Frames in --------------------------------------------------------------------------------- */
 
-/* The same job as before: what may have changed are the split points, who is there, and what a driver has
- * asked for. */
+/* A later SETUP of the same job. Only the split points, the peers and a driver's stages may have changed. */
 static trm_status set_up_again(trm_worker *self, const trm_setup *setup)
 {
     if (setup->plan_crc != self->setup.plan_crc || setup->stages.count < self->setup.stages.count ||
@@ -136,7 +135,7 @@ static void remove_run(void *context, const char *path)
     worker_remove(context, path);
 }
 
-/* What nobody can want any more since the last SETUP. */
+/* Removes the runs of stages that have become obsolete since the last SETUP. */
 static void forget_gone(trm_worker *self, const trm_setup *setup)
 {
     for (uint32_t i = 0; i < self->setup.stages.count; i++)
@@ -173,7 +172,7 @@ static void on_setup(trm_worker *self, const trm_wire_header *header, trm_reader
         self->resync_at = 0;
         trm_unacked_send_again(&self->unacked);
         trm_copies_tell_again(self->copies);
-    } else { /* HELLO again, and so SETUP again: there may be memory then */
+    } else { /* the next HELLO brings a new SETUP; memory may be free then */
         self->dropped++;
         if (!self->set_up_failed)
             trm_warn("this rank cannot be set up for the job: %s",
@@ -183,7 +182,7 @@ static void on_setup(trm_worker *self, const trm_wire_header *header, trm_reader
     trm_setup_close(&setup);
 }
 
-/* Lists are obeyed whole or not at all: `one` first decodes all of it with `obey` false. */
+/* Applies a list entirely or not at all: `one` first decodes every item with `obey` false. */
 static void on_list(trm_worker *self, trm_reader *body,
                     void (*one)(trm_worker *self, trm_reader *in, bool obey))
 {
@@ -291,9 +290,9 @@ static void on_block(trm_worker *self, uint32_t from, trm_reader *body, uint64_t
         self->dropped++;
 }
 
-/* Of a peer: what is of this epoch. Of the master: SETUP and END of no older term, which before
- * the first SETUP may be of any epoch that is not known to be over; all else only from the master
- * that has set this rank up. */
+/* Whether to accept a frame. A peer's frames must be of this epoch. The master's SETUP and END must not be of
+ * an older term, and may be of any epoch while none is known. All other frames must come from the master that
+ * set this rank up. */
 static bool is_obeyed(const trm_worker *self, uint32_t from, const trm_wire_header *header)
 {
     if (header->type == TRM_WIRE_FETCH || header->type == TRM_WIRE_BLOCK)
@@ -312,7 +311,7 @@ void trm_worker_receive(trm_worker *self, uint32_t from, const trm_wire_header *
     if (from == self->master)
         self->heard_ns = now_ns;
     if (header->type == TRM_WIRE_LEADS)
-        return; /* that it is alive is all that it says; the loop looks who leads */
+        return; /* only a heartbeat here; the loop tracks the leader */
     if (self->ending || !is_obeyed(self, from, header)) {
         self->dropped += !self->ending;
         return;
@@ -409,7 +408,7 @@ static void say_pulse(trm_worker *self, uint64_t now_ns)
     for (uint32_t i = 0; self->pool && i < self->executors; i++)
         if (trm_pool_begun(self->pool, i, now_ns, &begun))
             trm_begun_encode(&begun, frame);
-    trm_sender_send(&self->sender, self->master); /* one that finds no room is not missed */
+    trm_sender_send(&self->sender, self->master); /* losing one to a full queue is harmless */
     self->pulse_ns = now_ns + TRM_PULSE_MS * MS;
 }
 
@@ -424,11 +423,11 @@ static bool say_lost(trm_worker *self)
     for (; count < LOST_FRAME_MAX && trm_shuffle_lost(self->shuffle, &lost); count++)
         trm_output_at_encode(&lost, frame);
     if (count)
-        trm_sender_send(&self->sender, self->master); /* what finds no room is said again later */
+        trm_sender_send(&self->sender, self->master); /* if the queue is full, LOST is repeated later */
     return count;
 }
 
-/* ---- The end ------------------------------------------------------------------------------------------ */
+/* ---- Shutdown ---------------------------------------------------------------------------------------- */
 
 void trm_worker_leave(trm_worker *self, const trm_end *end)
 {
@@ -446,7 +445,7 @@ bool trm_worker_ended(const trm_worker *self, trm_end *end)
     return ended;
 }
 
-/* The rank that leads is not there any more: the job is to be taken up by another launch. */
+/* Leaves the job if the leader stays silent, so that another launch can resume it. */
 static void watch_master(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns)
 {
     if (self->heard_ns == 0 || self->step_ns == 0 || now_ns - self->step_ns > PAUSE_MS * MS)

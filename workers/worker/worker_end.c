@@ -15,17 +15,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SETTLE_WAIT_MS 2000u /* for what is being read and written */
-#define STOP_WAIT_MS 10000u  /* for executors and scratch; then the supervisor is left to it */
-#define BYE_WAIT_MS 2000u    /* for room to say BYE */
+#define SETTLE_WAIT_MS 2000u /* for reads and writes in flight */
+#define STOP_WAIT_MS 10000u  /* for executors and scratch; the supervisor does the rest */
+#define BYE_WAIT_MS 2000u    /* for queue space to send BYE */
 
 struct worker_closing {
     trm_work work;
     trm_fs *fs;
     trm_pool *pool;
     bool keep, is_marked;
-    trm_writer stores; /* of others, to be given up: each with a 0 at its end */
-    trm_writer rest;   /* the same of files that executors are writing, which are ended in that */
+    trm_writer stores; /* other ranks' stores to release; NUL-terminated paths */
+    trm_writer rest;   /* partial outputs of stopped executors; likewise */
     char run_store[TRM_STORE_PATH_BYTES];
 };
 
@@ -39,7 +39,7 @@ static bool is_no_run(const char *name)
            !trm_run_name_parse(name, 'c', &task, &epoch, &attempt);
 }
 
-/* What is kept for a later launch is the runs: everything else in the store goes. */
+/* Only runs are kept for a later launch; everything else in the store is deleted. */
 static void close_files(trm_work *work)
 {
     worker_closing *self = (worker_closing *)work;
@@ -78,7 +78,7 @@ bool worker_end_create(trm_worker *self)
     return true;
 }
 
-/* Lets go of what is on its way. */
+/* Shuts down the data path, detaching work items in flight. */
 static void close_data(trm_worker *self)
 {
     worker_files_close(self);
@@ -95,7 +95,7 @@ static void close_data(trm_worker *self)
 static void begin_to_end(trm_worker *self, uint64_t now_ns)
 {
     worker_closing *closing = self->closing;
-    /* Of a job whose result is passed on only another launch of the same command goes on. */
+    /* If the result is passed on, only a relaunch by the same running command can resume the job. */
     closing->keep =
         self->end.keep_runs && !(trm_spec_is_passed_on(self->spec) && self->end.exit_code != TRM_EXIT_LAUNCH);
     closing->is_marked = self->mark != NULL;
@@ -155,7 +155,7 @@ bool worker_end_step(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns)
     return true;
 }
 
-/* Also when it has not ended as it should: then it may wait. */
+/* Also works without a clean shutdown, but may then block. */
 void worker_end_destroy(trm_worker *self)
 {
     close_data(self);

@@ -14,9 +14,9 @@ struct worker_list {
     trm_fs *fs;
     trm_order order;
     trm_reduce_list list;
-    uint32_t map; /* those before it are in the list */
+    uint32_t map; /* index of the next input to list */
     bool is_composed;
-    trm_status status; /* TRM_AGAIN: an input was lost while it was composed */
+    trm_status status; /* TRM_AGAIN: an input was lost while listing */
     trm_err err;
     char path[TRM_FETCH_PATH_BYTES];
 };
@@ -52,7 +52,7 @@ bool worker_list_begin(trm_worker *self, const trm_order *order)
     return true;
 }
 
-/* There may be a million maps: some in each step. */
+/* Builds the lists one batch per step, because there may be a million maps. */
 bool worker_lists_step(trm_worker *self)
 {
     bool any = false;
@@ -91,7 +91,7 @@ bool worker_list_next(trm_worker *self, trm_order *order, trm_status *status, tr
 struct worker_removal {
     trm_work work;
     trm_fs *fs;
-    trm_writer paths; /* each with a 0 at its end */
+    trm_writer paths; /* NUL-terminated paths */
 };
 
 static void remove_all(trm_work *work)
@@ -115,11 +115,11 @@ void worker_remove(trm_worker *self, const char *path)
     trm_put_bytes(&self->useless, path, strlen(path) + 1);
     if (trm_writer_ok(&self->useless))
         return;
-    self->useless.failed = false; /* it goes with its directory */
+    self->useless.failed = false; /* the file is removed later with its directory */
     self->useless.len = before;
 }
 
-/* Attempts have numbers of their own: no name is removed that may be written again. */
+/* Attempt numbers are unique, so a path that is queued for removal is never written again. */
 void worker_removals_step(trm_worker *self)
 {
     if (self->removal && !trm_work_is_done(&self->removal->work))
@@ -135,11 +135,11 @@ void worker_removals_step(trm_worker *self)
     trm_background_submit(self->background, &self->removal->work);
 }
 
-/* ---- The mark -------------------------------------------------------------------------------------- */
+/* ---- The keep mark --------------------------------------------------------------------------------- */
 
 typedef struct marking {
     trm_work work;
-    trm_pool *pool; /* is not stopped before this has run */
+    trm_pool *pool; /* not stopped until this work item has run */
 } marking;
 
 static void mark(trm_work *work)

@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Its inputs are runs, which are brought here first. */
+/* Whether the task's inputs are runs, which must first be available on this host. */
 static bool reads_runs(const trm_worker *self, uint32_t task)
 {
     uint32_t stage = trm_stages_find(&self->setup.stages, task);
@@ -108,7 +108,7 @@ bool worker_resync_send(trm_worker *self)
         trm_writer *frame = trm_sender_begin(&self->sender, TRM_WIRE_RESYNC);
         trm_resync_encode(&resync, frame);
         while (count-- > 0 && trm_unacked_next(&self->unacked, &at, &order)) {
-            order.skips_count = 0; /* whoever has ordered it knows */
+            order.skips_count = 0; /* the master already knows the skips */
             trm_order_encode(&order, frame);
         }
         if (trm_sender_send(&self->sender, self->master) != TRM_OK)
@@ -119,8 +119,9 @@ bool worker_resync_send(trm_worker *self)
     return true;
 }
 
-/* In frames as long as they may be. What the master does not know yet to be held waits for the
- * claim; and a first run for the mark without which it would go with this rank, though it is committed. */
+/* Packs as many reports into each frame as fit. Waits for RESYNC, so that the master knows which attempts
+ * this rank holds, and for the keep mark, without which a committed run would be deleted when this rank
+ * dies. */
 bool worker_reports_send(trm_worker *self)
 {
     const unacked_attempt *first;
@@ -142,8 +143,8 @@ bool worker_reports_send(trm_worker *self)
     return true;
 }
 
-/* Whether more reports may be taken: what is to be sent has a bound, what is kept, and what is to be removed.
- */
+/* Whether the worker can accept more reports. Unsent reports, unacknowledged reports and paths to remove each
+ * have a limit. */
 static bool has_room(trm_worker *self)
 {
     if (self->unacked.bytes >= KEPT_BYTES_MAX || self->useless.len >= USELESS_BYTES_MAX)
@@ -151,8 +152,8 @@ static bool has_room(trm_worker *self)
     return self->unacked.due_bytes < REPORTS_BYTES_MAX || worker_reports_send(self);
 }
 
-/* A report that there is no memory for is lost; the master misses it when this rank is idle for
- * long, and says so. */
+/* If memory runs out, the report is lost; the master notices and logs this once the rank has been idle for
+ * long. */
 static void add_report(trm_worker *self, const trm_report *report)
 {
     trm_order order = {.task = report->task, .attempt = report->attempt};
@@ -194,8 +195,7 @@ void worker_order(trm_worker *self, const trm_order *order)
         self->dropped++;
         return;
     }
-    if (trm_unacked_add(&self->unacked, order) !=
-        TRM_OK) { /* told twice; or there is no memory to refuse it */
+    if (trm_unacked_add(&self->unacked, order) != TRM_OK) { /* a duplicate, or no memory even to refuse it */
         self->dropped++;
         return;
     }
@@ -211,13 +211,14 @@ void worker_order(trm_worker *self, const trm_order *order)
         if (reduce)
             trm_shuffle_done(self->shuffle, order->task);
     }
-    if (status != TRM_OK) /* it is nobody's fault: later, or elsewhere */
+    if (status != TRM_OK) /* not the task's fault: retry later or elsewhere */
         worker_refuse(self, order, TRM_EPEER, "this rank's task queue is full");
 }
 
 /* ---- Reduces --------------------------------------------------------------------------------- */
 
-/* The reduce is over, or will not be: what was brought here for it alone can go. */
+/* Called when a reduce has ended or will not run. Releases its input list and the data fetched only for
+ * it. */
 static void end_reduce(trm_worker *self, const trm_order *order)
 {
     char path[TRM_FETCH_PATH_BYTES];
@@ -227,7 +228,7 @@ static void end_reduce(trm_worker *self, const trm_order *order)
     trm_shuffle_done(self->shuffle, order->task);
 }
 
-/* ---- Orders that are of no use any more ------------------------------------------------------- */
+/* ---- Cancelled and recalled orders ------------------------------------------------------------ */
 
 static void end_unbegun(trm_worker *self, const trm_order *order, trm_status status, const char *text)
 {
@@ -241,14 +242,15 @@ static bool unqueue(trm_worker *self, const trm_order *order)
     return order_queue_remove(&self->ready, order) || order_queue_remove(&self->reduces, order);
 }
 
-/* What an executor has is begun, or will be within AHEAD_US of work. */
+/* Does not recall an order that an executor already has: it has started, or will within AHEAD_US of work. */
 void worker_recall(trm_worker *self, const trm_order *order)
 {
     if (unqueue(self, order))
         end_unbegun(self, order, TRM_AGAIN, "it was queued behind other tasks");
 }
 
-/* One that runs ends with its executor: see on_died. One that is behind others there is run for nothing. */
+/* Cancels a running attempt by killing its executor: see on_died. An attempt that is queued in an executor
+ * still runs, to no effect. */
 void worker_cancel(trm_worker *self, const trm_order *order)
 {
     if (!trm_unacked_cancel(&self->unacked, order))
@@ -281,7 +283,7 @@ void worker_remove_rest(trm_worker *self, const trm_order *order)
     }
 }
 
-/* Its list is written, or cannot be. */
+/* Called when a reduce's input list is written or has failed. */
 static void end_list(trm_worker *self, const trm_order *order, trm_status status, const char *text)
 {
     if (trm_unacked_is_cancelled(&self->unacked, order)) {
@@ -311,7 +313,7 @@ bool worker_reduces_step(trm_worker *self)
         if (status == TRM_OK && worker_list_begin(self, &order)) {
             any = true;
         } else if (status == TRM_OK || status == TRM_AGAIN) {
-            order_queue_put(&self->reduces, &order); /* it has the room it had */
+            order_queue_put(&self->reduces, &order); /* cannot fail: reuses the slot just freed */
         } else {
             end_unbegun(self, &order, status, err.text);
             any = true;
@@ -320,9 +322,10 @@ bool worker_reduces_step(trm_worker *self)
     return any;
 }
 
-/* ---- What the pool says ---------------------------------------------------------------------- */
+/* ---- Pool events ----------------------------------------------------------------------------- */
 
-/* A reduce that could not read some of its inputs: they are to be made again, the reduce is not to blame. */
+/* Handles a reduce that could not read some inputs. They are fetched or computed again, and the failure does
+ * not count against the reduce. */
 static void inputs_unreadable(trm_worker *self, trm_report *report, uint64_t now_ns)
 {
     trm_reader in;
@@ -392,12 +395,13 @@ static void on_ready(trm_worker *self, const trm_pool_event *event)
         no_executor_left(self, event->status, event->err.text);
 }
 
-/* The order that ran has failed; those behind it were not begun, and go to whoever is free. When it
- * was ended for an order that is of no use, and had begun the next one, that is nobody's fault. */
+/* The running order has failed; those queued behind it never started and return to the ready queue. If the
+ * executor was killed to cancel one order but had already started the next, that does not count as a
+ * failure. */
 static void on_died(trm_worker *self, const trm_pool_event *event)
 {
     char text[TRM_TEXT_BYTES_MAX];
-    bool gone = event->status == TRM_EPEER; /* and no other takes its place */
+    bool gone = event->status == TRM_EPEER; /* the executor will not be replaced */
     for (unsigned i = event->lost_count; i-- > 0;) {
         const trm_order *order = &event->lost[i];
         bool ran = i == 0 && event->running;
@@ -451,9 +455,9 @@ bool worker_pool_step(trm_worker *self)
 
 /* ---- Executors -------------------------------------------------------------------------------- */
 
-/* How many orders an executor may have, the one that it runs included: what it has queued cannot be given
- * back, so that there is nothing behind the first, which may take long. Never is where no task may run twice:
- * then nobody could do what is stuck. */
+/* How many orders an executor may hold, including the running one. Queued orders cannot be taken back, so
+ * none is queued until a task duration is known. None is ever queued if tasks may not run twice, because no
+ * speculative attempt could rescue a stuck one. */
 static unsigned queue_target(const trm_worker *self)
 {
     if (self->spec->never_twice)
@@ -463,7 +467,7 @@ static unsigned queue_target(const trm_worker *self)
     return target < TRM_POOL_QUEUE_MAX ? target : TRM_POOL_QUEUE_MAX;
 }
 
-/* A batch to one executor; false: it cannot take it. */
+/* Submits a batch to one executor. Returns false if the executor cannot take it. */
 static bool feed_one(trm_worker *self, uint32_t executor, unsigned count)
 {
     for (unsigned i = 0; i < count; i++)
@@ -471,7 +475,7 @@ static bool feed_one(trm_worker *self, uint32_t executor, unsigned count)
     if (trm_pool_submit(self->pool, executor, self->held, count) == TRM_OK)
         return true;
     for (unsigned i = count; i-- > 0;)
-        order_queue_put_first(&self->ready, &self->held[i]); /* there was room for them */
+        order_queue_put_first(&self->ready, &self->held[i]); /* cannot fail: reuses the slots just freed */
     return false;
 }
 
@@ -483,7 +487,8 @@ bool worker_feed(trm_worker *self)
     unsigned target = queue_target(self), total = self->ready.count;
     for (uint32_t i = 0; i < self->executors; i++)
         total += trm_pool_queued(self->pool, i);
-    unsigned fair = (total + self->executors - 1) / self->executors; /* idle ones come before queues */
+    /* feed idle executors before queueing more */
+    unsigned fair = (total + self->executors - 1) / self->executors;
     unsigned most = target < fair ? target : fair;
     for (uint32_t i = 0; i < self->executors && self->ready.count; i++) {
         unsigned queued = trm_pool_queued(self->pool, i);
