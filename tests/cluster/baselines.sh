@@ -87,6 +87,7 @@ fi
 awk -v seed="$seed" 'BEGIN { srand(seed); for (i = 0; i < 3000; i++) print int(400 * rand() ^ 2) "\t" int(500 * rand()) }' >"$dir/links"
 awk '{ from[NR] = $1; to[NR] = $2; out[$1]++; page[$1]; page[$2] }
     END { for (p in page) pages++
+        lost = pages # the first round gives every page rank 1
         for (round = 0; round < 9; round++) {
             spare = 0
             for (p in page) { rank[p] = 0.15 + 0.85 * (lost / pages + sum[p]); sum[p] = 0; spare += p in out ? 0 : rank[p] }

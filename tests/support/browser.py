@@ -101,7 +101,8 @@ def check_keyboard(browser):
     for key in '0', '+', 'ArrowRight', '0':
         browser.press(key)
         shown.append(browser.value('document.activeElement.ariaLabel'))
-    yield f'keys zoom and move the timeline: {shown}', shown[0] == shown[3] and len(set(shown)) == 3
+    if not re.search(r'to \d\d? ms', shown[0]):  # a job of a few milliseconds has nothing to zoom into
+        yield f'keys zoom and move the timeline: {shown}', shown[0] == shown[3] and len(set(shown)) == 3
 
 
 def check_paper(browser, stem):
