@@ -557,6 +557,13 @@ trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_sub
     return status;
 }
 
+/* An attempt that is killed while it saves a skipped record leaves this (workers/task/skipped.c). */
+static bool is_unfinished_record(const char *name)
+{
+    const char *dot = strrchr(name, '.');
+    return strncmp(name, "map-", 4) == 0 && dot && strcmp(dot, ".new") == 0;
+}
+
 void trm_state_dir_remove_attempts(const trm_spec *spec, trm_fs *fs)
 {
     char path[PATH_BYTES];
@@ -566,6 +573,8 @@ void trm_state_dir_remove_attempts(const trm_spec *spec, trm_fs *fs)
     if (status != TRM_OK && status != TRM_ELOST)
         trm_debug("cannot remove obsolete attempt files: %s", err.text);
     trm_fs_remove_some(fs, spec->state_dir, trm_state_is_side_name, &err);
+    if (trm_state_path(path, spec->state_dir, TRM_SKIPPED_NAME, &err) == TRM_OK)
+        trm_fs_remove_some(fs, path, is_unfinished_record, &err);
     trm_replace_end(fs, spec);
 }
 

@@ -119,6 +119,8 @@ if begin 'it is interrupted and resumed' 2; then
     wait $job
     code=$?
     [ $code -eq 4 ] || fail "$name" "exit status $code"
+    (umask 077 && mkdir -p "$work/out/.trireme/skipped" && # as if an attempt had been killed while it saved a record
+        printf '{}\ndie' >"$work/out/.trireme/skipped/map-00025.record-4.e1.a9.new")
     : >"$gate"
     (long 1 2>"$work/err")
     skipped "$name" 3 die 'rot x' die
