@@ -160,6 +160,8 @@ static int drive(trm_driver *driver)
             abort();
         }
         trm_run(driver, &step);
+        for (unsigned i = 0; is("endless") && i < 5; i++) /* it reaches the limit in fewer rounds */
+            trm_run(driver, &aside);
         if (number % 3 == 0) /* several rounds may be asked for at once */
             sum += trm_total(driver, &step, SUM);
         for (unsigned again = 0; number == 6 && again < 100; again++) /* as if there were many rounds */
