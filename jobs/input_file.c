@@ -53,11 +53,17 @@ int trm_input_file_open(const char *path, int more_flags)
 ssize_t trm_input_file_read(int fd, void *out, size_t bytes, uint64_t offset)
 {
     unsigned tries = 0;
-    ssize_t got;
-    do
-        got = pread(fd, out, bytes, (off_t)offset);
-    while (got < 0 && may_try_again(errno, &tries));
-    return got;
+    size_t done = 0;
+    while (done < bytes) { /* callers take a short read for the end of the file */
+        ssize_t got = pread(fd, (char *)out + done, bytes - done, (off_t)(offset + done));
+        if (got == 0)
+            break;
+        if (got > 0)
+            done += (size_t)got;
+        else if (!may_try_again(errno, &tries))
+            return -1;
+    }
+    return (ssize_t)done;
 }
 
 /* ---- Detecting compression ------------------------------------------------------------------- */
