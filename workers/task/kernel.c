@@ -110,9 +110,11 @@ static unsigned set_records(const trm_kernel *self, trm_job *job, const trm_spec
 /* Applies --format. Returns the number of outputs affected. */
 static unsigned set_format(trm_job *job, trm_format format)
 {
+    static const trm_output unused;
     unsigned set = 0;
-    for (unsigned i = 0; i < TRM_OUTPUTS_MAX; i++) {
-        bool used = i == 0 || job->out[i].file;
+    bool used = false;
+    for (unsigned i = TRM_OUTPUTS_MAX; i-- > 0;) {
+        used |= i == 0 || memcmp(&job->out[i], &unused, sizeof unused) != 0;
         if (!used || job->out[i].to || job->out[i].format == TRM_RAW)
             continue;
         job->out[i].format = format;
@@ -156,13 +158,15 @@ static trm_status configure(trm_kernel *self, const trm_job **jobs, const trm_sp
     return TRM_OK;
 }
 
-static trm_status check_data_read(const trm_kernel *self, trm_err *err)
+static trm_status check_results_used(const trm_kernel *self, trm_err *err)
 {
     for (uint32_t i = 0; i < self->data.count; i++)
         if (!self->data.at[i].readers)
             return trm_err_set(err, TRM_EJOB, "no job reads the data set '%.80s': .from = …",
                                self->data.at[i].name);
-    return TRM_OK;
+    return self->metadata.outputs_count
+               ? TRM_OK
+               : trm_err_set(err, TRM_EJOB, "no job writes files: add one without .to");
 }
 
 /* Rejects --header if a whole file is one record, because it would skip the entire file. */
@@ -192,7 +196,7 @@ static trm_status read_jobs(trm_kernel *self, const trm_job **jobs, trm_err *err
     }
     if (status == TRM_OK && self->declared.driver)
         snprintf(self->metadata.name, sizeof self->metadata.name, "%s", self->declared.driver_name);
-    return status == TRM_OK ? check_data_read(self, err) : status;
+    return status == TRM_OK ? check_results_used(self, err) : status;
 }
 
 static trm_status open_kernel(trm_kernel *self, const trm_spec *spec, bool to_run, trm_err *err)
