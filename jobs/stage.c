@@ -40,7 +40,7 @@ static void read_stage(trm_stage *self, uint32_t stage)
     self->edge[self->edges++] = (trm_edge){.stage = (uint16_t)stage};
 }
 
-/* Adds a sorted job's sample and split stages, and returns whether it did. A single partition needs none.
+/* Adds a sorted job's sample and split stages, and returns whether it did. A single reduce needs none.
  * Sampling a task without input means running all of it, so this samples only one such task per partition (by
  * default, per executor). */
 static bool add_split_points(const layout *self, const trm_stages_job *job)
@@ -48,7 +48,7 @@ static bool add_split_points(const layout *self, const trm_stages_job *job)
     const trm_metadata_job *of = &self->metadata->job[job->job];
     const trm_plan *plan = self->plan;
     uint32_t samples = TRM_STAGE_SAMPLES_MAX;
-    if (!of->sorted || plan->partitions < 2)
+    if (!of->sorted || of->one_group || plan->partitions < 2)
         return false;
     uint32_t maps =
         plan->source[of->files + of->sources_count - 1].tasks_end - trm_plan_first_task(plan, of->files);

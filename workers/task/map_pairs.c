@@ -14,10 +14,10 @@ static trm_status map_pair(trm_attempt *self, const trm_merge_pair *pair)
     trm_rooms *rooms = self->rooms;
     const trm_key_order *order = &self->data->order;
     size_t group_len = trm_key_group_len(order, pair->key, pair->key_len);
-    trm_record record = {.key = rooms->key, .source = self->task.source, .path = ""};
-    record.key_len = trm_key_decode(order, pair->key, group_len, (uint8_t *)rooms->key);
-    ((char *)rooms->key)[record.key_len] = 0;
-    record.value = trm_attempt_show_value(self, pair->value, pair->value_len);
+    trm_record record = {.key = rooms->map_key, .source = self->task.source, .path = ""};
+    record.key_len = trm_key_decode(order, pair->key, group_len, (uint8_t *)rooms->map_key);
+    ((char *)rooms->map_key)[record.key_len] = 0;
+    record.value = trm_attempt_show_value(rooms->map_value, pair->value, pair->value_len);
     record.len = pair->value_len;
     int result = self->job->in[self->task.source].map(&self->task, &record);
     return trm_attempt_went_well(self, result) ? TRM_OK : trm_attempt_refuse(self, "map", result);
@@ -47,17 +47,12 @@ trm_status trm_attempt_map_pairs(trm_attempt *self, trm_report *report)
     trm_status status = trm_attempt_open_inputs(self, &it.inputs);
     if (status == TRM_OK)
         status = trm_attempt_guard(self, map_body, &it);
-    const trm_segment_at *lost = status == TRM_OK || !self->merge ? NULL : trm_merge_lost(self->merge);
-    if ((status == TRM_ELOST || status == TRM_ECORRUPT) && lost)
-        trm_attempt_lose_input(self, &it.inputs, lost);
     bool blames_kernel = status == TRM_EKERNEL || status == TRM_EREFUSED || status == TRM_ERECORD;
     if (blames_kernel && it.pair.key)
         trm_attempt_say_key(self, &self->data->order, it.pair.key,
                             trm_key_group_len(&self->data->order, it.pair.key, it.pair.key_len));
     if (blames_kernel)
         trm_err_wrap(&self->err, "data set '%s'", self->job->in[self->task.source].from);
-    if (self->merge)
-        trm_merge_close(self->merge); /* before freeing the paths that it borrows */
     trm_attempt_close_inputs(self, &it.inputs, status, report);
     return status;
 }

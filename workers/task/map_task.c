@@ -97,6 +97,7 @@ trm_status trm_attempt_map_records(trm_attempt *self, bool sample)
     trm_record_reader *reader = &self->reader;
     trm_record_reader_begin(reader, env->plan, self->number, env->board);
     reader->header = env->spec->header;
+    reader->record.source = self->task.source; /* the plan numbers the sources of files of all jobs */
     if (sample)
         trm_record_reader_spread(reader, TRM_SAMPLE_PLACES);
     bool left_out = self->order.probe || self->order.skips_count; /* skips may come from an earlier launch */
@@ -134,9 +135,8 @@ trm_status trm_map_task_run(trm_executor_env *env, const trm_order *order, trm_r
     if (status != TRM_OK)
         return status;
     self->mode = self->about->map_only ? TRM_EMIT_PART : TRM_EMIT_COLLECT_FIRST;
-    status = self->stage.edges && trm_stages_reads_runs(env->stages, self->stage_number)
-                 ? trm_attempt_map_pairs(self, report)
-                 : trm_attempt_map_records(self, false);
+    status = trm_stages_reads_runs(env->stages, self->stage_number) ? trm_attempt_map_pairs(self, report)
+                                                                    : trm_attempt_map_records(self, false);
     self->mode = TRM_EMIT_ENDED;
     if (order->probe && status == TRM_OK)
         return trm_attempt_discard(self, report, err);

@@ -28,7 +28,8 @@ void trm_record_reader_close(trm_record_reader *self)
 {
     trm_input_stream_destroy(&self->stream);
     free(self->buffer);
-    free(self->header_text);
+    for (unsigned i = 0; i < TRM_SOURCES_MAX; i++)
+        free(self->headers[i].text);
     *self = (trm_record_reader){0};
 }
 
@@ -59,7 +60,6 @@ static void begin(trm_record_reader *self, const trm_plan *plan, uint32_t source
     self->piece = self->pieces = self->pieces_before = 0;
     self->stride = 0;
     self->opened = self->given = self->one_line = self->header = false;
-    self->file = NULL;
     self->board->place[0] = 0;
     __atomic_store_n(&self->board->place_offset, 0, __ATOMIC_RELAXED);
 }
@@ -85,6 +85,7 @@ void trm_record_reader_end(trm_record_reader *self)
     self->opened = false;
     self->lines = false;
     self->plan = NULL;
+    self->file = NULL;
     self->at = self->end = self->limit = self->buffer;
     self->board = &self->no_board;
 }
@@ -673,17 +674,18 @@ static trm_status advance_in_piece(trm_record_reader *self, trm_err *err)
     return TRM_EOF;
 }
 
-static trm_status keep_header(trm_record_reader *self, const trm_plan_file *file, const trm_record *record,
-                              trm_err *err)
+static trm_status keep_header(trm_record_reader *self, uint32_t source, const trm_plan_file *file,
+                              const trm_record *record, trm_err *err)
 {
+    if (self->headers[source].file == file)
+        return TRM_OK;
     /* a block includes its newline */
     size_t len = record->len - (record->len && record->data[record->len - 1] == '\n');
-    char *text = realloc(self->header_text, len + 1);
-    self->header_of = NULL;
+    char *text = realloc(self->headers[source].text, len + 1);
     if (!text)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the names of columns of input '%s'", record->path);
-    self->header_text = text;
-    self->header_of = file;
+    self->headers[source].text = text;
+    self->headers[source].file = file;
     memcpy(text, record->data, len);
     text[len] = 0;
     return TRM_OK;
@@ -698,7 +700,7 @@ trm_status trm_record_reader_header(trm_record_reader *self, const trm_plan *pla
     *out = NULL;
     if (first == end)
         return TRM_OK;
-    if (self->header_of != file) {
+    if (self->headers[source].file != file) {
         trm_record_reader other;
         trm_record_reader_init(&other, self->line_bytes_max, self->record_bytes_max, self->room_max);
         begin(&other, plan, source, TRM_READER_ALL, NULL);
@@ -706,11 +708,11 @@ trm_status trm_record_reader_header(trm_record_reader *self, const trm_plan *pla
         other.one_line = true;
         status = trm_record_reader_next(&other, err);
         if (status == TRM_OK)
-            status = keep_header(self, file, &other.record, err);
+            status = keep_header(self, source, file, &other.record, err);
         trm_record_reader_close(&other);
     }
     if (status == TRM_OK)
-        *out = self->header_text;
+        *out = self->headers[source].text;
     return status == TRM_EOF ? TRM_OK : status;
 }
 
@@ -733,7 +735,7 @@ trm_status trm_record_reader_advance(trm_record_reader *self, trm_err *err)
         status = advance_in_piece(self, err);
         if (status == TRM_OK && header) {
             self->records_in--;
-            status = keep_header(self, self->file, &self->record, err);
+            status = keep_header(self, self->source, self->file, &self->record, err);
             take_lent(self);
             if (status == TRM_OK)
                 continue;

@@ -48,16 +48,19 @@ typedef struct trm_record_reader {
     char nothing[TRM_PAD_BYTES + 1];       /* the record of a task without input */
     unsigned piece, pieces, pieces_before; /* index in `ahead`; its count; pieces before it */
     trm_piece ahead[TRM_READER_PIECES];
-    bool opened;                           /* ahead[piece] is being read */
-    bool ended;                            /* the stream has no more bytes */
-    bool one_line;                         /* one line per block; the caller sets it after begin */
-    bool header;                           /* skip each file's first record; set likewise */
-    const trm_plan_file *file, *header_of; /* last file opened; file of header_text */
-    char *header_text;                     /* the first record of header_of */
-    bool given;                            /* the whole-file or no-input record was returned */
-    uint64_t stride;                       /* distance between sample positions; 0: read all */
-    uint64_t from;                         /* offset of the open piece's first record */
-    uint64_t bytes_before;                 /* bytes consumed in the task's earlier pieces */
+    bool opened;               /* ahead[piece] is being read */
+    bool ended;                /* the stream has no more bytes */
+    bool one_line;             /* one line per block; the caller sets it after begin */
+    bool header;               /* skip each file's first record; set likewise */
+    const trm_plan_file *file; /* last file that this task opened */
+    bool given;                /* the whole-file or no-input record was returned */
+    uint64_t stride;           /* distance between sample positions; 0: read all */
+    uint64_t from;             /* offset of the open piece's first record */
+    uint64_t bytes_before;     /* bytes consumed in the task's earlier pieces */
+    struct {
+        const trm_plan_file *file;
+        char *text; /* its first record */
+    } headers[TRM_SOURCES_MAX];
     trm_input_stream stream;
     trm_board no_board;
 } trm_record_reader;
@@ -80,8 +83,8 @@ void trm_record_reader_leave_place(trm_record_reader *self);
 /* Slow path of trm_record_reader_next. */
 trm_status trm_record_reader_advance(trm_record_reader *self, trm_err *err);
 /* Gets the first record of the current file if the reader is reading `source`, else that of the source's
- * first file with a record. *out is NULL if there is none, and valid until another header is requested. Fails
- * like trm_record_reader_next. */
+ * first file with a record. *out is NULL if there is none, and valid until the next header of that source is
+ * read. Fails like trm_record_reader_next. */
 trm_status trm_record_reader_header(trm_record_reader *self, const trm_plan *plan, uint32_t source,
                                     const char **out, trm_err *err);
 /* Closes what is open; safe in every state. */

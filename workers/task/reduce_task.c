@@ -112,21 +112,16 @@ static void count_merge(trm_attempt *self)
     value[TRM_COUNTER_REDUCE_RECORDS_IN] = stats.records_in;
 }
 
-static trm_status reduce_all(trm_attempt *self, reducing *it, trm_report *report)
+static trm_status reduce_all(trm_attempt *self, reducing *it)
 {
     self->mode = TRM_EMIT_PART;
     trm_status status = trm_attempt_guard(self, reduce_body, it);
     self->mode = TRM_EMIT_ENDED;
     if ((status == TRM_EKERNEL || status == TRM_EREFUSED || status == TRM_ERECORD) && it->group)
         trm_attempt_say_key(self, &self->keys, it->group->key, it->group->key_len);
-    const trm_segment_at *lost = status == TRM_OK || !self->merge ? NULL : trm_merge_lost(self->merge);
-    if ((status == TRM_ELOST || status == TRM_ECORRUPT) && lost)
-        trm_attempt_lose_input(self, &it->inputs, lost);
     if (status == TRM_OK)
         count_merge(self);
-    if (self->merge)
-        trm_merge_close(self->merge); /* before freeing the paths that it borrows */
-    return status == TRM_OK ? trm_attempt_finish_parts(self, report) : status;
+    return status;
 }
 
 trm_status trm_reduce_task_run(trm_executor_env *env, const trm_order *order, trm_report *report,
@@ -139,7 +134,9 @@ trm_status trm_reduce_task_run(trm_executor_env *env, const trm_order *order, tr
         return status;
     status = trm_attempt_open_inputs(self, &it.inputs);
     if (status == TRM_OK)
-        status = reduce_all(self, &it, report);
+        status = reduce_all(self, &it);
     trm_attempt_close_inputs(self, &it.inputs, status, report);
+    if (status == TRM_OK)
+        status = trm_attempt_finish_parts(self, report);
     return trm_attempt_end(self, status, report, err);
 }

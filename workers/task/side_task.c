@@ -105,15 +105,10 @@ trm_status trm_side_task_run(trm_executor_env *env, const trm_order *order, trm_
         status = trm_attempt_open_merge(self, &inputs);
     if (status == TRM_OK)
         status = read_all(self, &out);
-    const trm_segment_at *lost = status == TRM_OK || !self->merge ? NULL : trm_merge_lost(self->merge);
-    if ((status == TRM_ELOST || status == TRM_ECORRUPT) && lost)
-        trm_attempt_lose_input(self, &inputs, lost);
-    if (self->merge)
-        trm_merge_close(self->merge); /* before freeing the paths that it borrows */
+    trm_attempt_close_inputs(self, &inputs, status, report);
     if (status == TRM_OK)
         status = save(self, &out, report);
     trm_writer_close(&out);
-    trm_attempt_close_inputs(self, &inputs, status, report);
     return trm_attempt_end(self, status, report, err);
 }
 

@@ -208,8 +208,11 @@ void trm_emitf(trm_task *task, const void *key, size_t key_len, const char *form
         va_list args;
         trm_writer_reset(room);
         text = (char *)trm_writer_extend(room, (size_t)len + 1);
+        if (!text)
+            trm_attempt_escape(self,
+                               trm_err_set(&self->err, TRM_ENOMEM, "no memory for a text of %d bytes", len));
         va_start(args, format);
-        len = text ? vsnprintf(text, room->capacity, format, args) : -1;
+        len = vsnprintf(text, room->capacity, format, args);
         va_end(args);
         if (len < 0) {
             trm_err_set(&self->err, TRM_EKERNEL, "trm_emitf could not format the text");
@@ -251,7 +254,7 @@ static trm_status fetch_value(trm_records *self)
     trm_status status = trm_group_next(self->group, &value, &len, &attempt->err);
     if (status != TRM_OK)
         return status;
-    self->record.data = trm_attempt_show_value(attempt, value, len);
+    self->record.data = trm_attempt_show_value(attempt->rooms->value, value, len);
     self->record.len = len;
     self->record.source = self->group->source;
     self->values++;

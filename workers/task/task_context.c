@@ -91,7 +91,8 @@ static trm_status create(trm_executor_env *env, trm_err *err)
     trm_record_reader_init(&self->reader,
                            spec->line_bytes_max ? spec->line_bytes_max : TRM_LINE_BYTES_DEFAULT,
                            record_bytes_max(env), record_share(env));
-    if (!self->rooms || !self->totals) {
+    /* Totals are encoded when the output is finished, and nothing may fail then. */
+    if (!self->rooms || !self->totals || !trm_writer_extend(&self->totals_out, TRM_TOTALS_BYTES_MAX)) {
         destroy(self);
         return trm_err_set(err, TRM_ENOMEM, "no memory for a task");
     }
@@ -210,7 +211,6 @@ trm_status trm_attempt_begin(trm_attempt **out, trm_executor_env *env, const trm
     }
     find_task(self);
     self->failed = self->begun = false;
-    self->table = NULL;
     self->last = NULL;
     self->err.text[0] = 0;
     self->key_records = 0;
@@ -271,11 +271,8 @@ trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *rep
     running = NULL;
     self->mode = TRM_EMIT_ENDED;
     self->table = NULL;
-    trm_record_reader_end(&self->reader);
     close_cursors(self);
     report_totals(self, report);
-    if (status == TRM_OK && !trm_writer_ok(&self->totals_out))
-        status = trm_err_set(&self->err, TRM_ENOMEM, "no memory for the totals of a task");
     if (status != TRM_OK) {
         if (self->collector)
             trm_collector_abort(self->collector);
@@ -287,8 +284,6 @@ trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *rep
         if (err)
             *err = self->err;
     }
-    if (self->merge)
-        trm_merge_close(self->merge);
     report->counters = self->counters;
     report_key(self, report);
     return status;
@@ -298,7 +293,6 @@ trm_status trm_attempt_discard(trm_attempt *self, trm_report *report, trm_err *e
 {
     trm_attempt_end(self, TRM_EOF, report, err);
     memset(&report->counters, 0, sizeof report->counters);
-    report->totals_len = 0;
     return TRM_OK;
 }
 
@@ -344,10 +338,10 @@ trm_status trm_attempt_call(trm_attempt *self, int (*function)(trm_task *), cons
 
 /* ---- Groups --------------------------------------------------------------------------- */
 
-/* A value too large for rooms->value already has its own buffer, with room for the NUL. */
-char *trm_attempt_show_value(trm_attempt *self, const void *value, size_t len)
+/* A value too large for `buffer` already has its own, with room for the NUL. */
+char *trm_attempt_show_value(uint64_t *buffer, const void *value, size_t len)
 {
-    char *room = len <= TRM_COMBINE_VALUE_BYTES_MAX ? (char *)self->rooms->value : (char *)(uintptr_t)value;
+    char *room = len <= TRM_COMBINE_VALUE_BYTES_MAX ? (char *)buffer : (char *)(uintptr_t)value;
     if (room != value && len)
         memcpy(room, value, len);
     room[len] = 0;
@@ -603,7 +597,7 @@ trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_repor
     case TRM_STAGE_SPLIT:
         return trm_split_task_run(env, order, report, err);
     case TRM_STAGE_MAP:
-        if (env->metadata->job[env->stages->at[stage].job].sorted && env->plan->partitions > 1 &&
+        if (env->metadata->job[env->stages->at[stage].job].sorted && env->stages->at[stage].partitions > 1 &&
             !env->split_points)
             return trm_err_set(err, TRM_EPEER, "a map task was assigned before the split points existed");
         return trm_map_task_run(env, order, report, err);

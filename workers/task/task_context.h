@@ -87,6 +87,8 @@ struct trm_records {
 typedef struct trm_rooms {
     uint64_t key[TRM_KEY_BYTES_MAX / 8 + 1];
     uint64_t value[TRM_COMBINE_VALUE_BYTES_MAX / 8 + 1];
+    uint64_t map_key[TRM_KEY_BYTES_MAX / 8 + 1]; /* the same for map, which a combine interrupts */
+    uint64_t map_value[TRM_COMBINE_VALUE_BYTES_MAX / 8 + 1];
     uint8_t emitted[TRM_KEY_BYTES_MAX + 16];  /* encoded key emitted by map */
     uint8_t combined[TRM_KEY_BYTES_MAX + 16]; /* likewise by combine, which may run inside that emit */
 } trm_rooms;
@@ -133,6 +135,7 @@ struct trm_attempt {
     trm_part_writer *part[TRM_OUTPUTS_MAX]; /* NULL until the output's first pair */
     trm_board *board, no_board;             /* the executor's board, or else `no_board` */
     trm_merge *merge;
+    bool merging; /* this attempt has opened it */
     trm_arena arena;
     trm_compress_policy policy;
     trm_rooms *rooms;
@@ -202,7 +205,7 @@ trm_status trm_attempt_put(trm_attempt *self, uint32_t output, const void *key, 
 trm_status trm_attempt_finish_parts(trm_attempt *self, trm_report *report);
 
 /* task_inputs.c: the runs that the task reads. Always call trm_attempt_close_inputs, with the status of
- * reading them; it lists unreadable inputs in the report. */
+ * reading them; it closes the merge and lists unreadable inputs in the report. */
 struct trm_reduce_inputs;
 trm_status trm_attempt_open_inputs(trm_attempt *self, struct trm_reduce_inputs *out);
 trm_status trm_attempt_open_merge(trm_attempt *self, const struct trm_reduce_inputs *inputs);
@@ -226,8 +229,8 @@ void trm_key_sample_add(trm_key_sample *self, const void *key, size_t key_len);
 /* Calls the job's setup or cleanup; `function` may be NULL. */
 trm_status trm_attempt_call(trm_attempt *self, int (*function)(trm_task *), const char *name);
 
-/* Returns a value as user code sees it: aligned and NUL-terminated. */
-char *trm_attempt_show_value(trm_attempt *self, const void *value, size_t len);
+/* Returns a value as user code sees it: aligned and NUL-terminated. `buffer` is one of trm_rooms. */
+char *trm_attempt_show_value(uint64_t *buffer, const void *value, size_t len);
 /* Decodes the group's key for user code into self->rooms->key; returns its length. */
 size_t trm_attempt_show_key(trm_attempt *self, const trm_group *group);
 /* Adds the key to the message of an error caused by user code. `group` is encoded according to `order`. */

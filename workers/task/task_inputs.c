@@ -34,6 +34,7 @@ trm_status trm_attempt_open_merge(trm_attempt *self, const trm_reduce_inputs *in
     value[TRM_COUNTER_SHUFFLE_RAW_BYTES] = inputs->raw_bytes;
     snprintf(name, sizeof name, "r%u.a%u", self->order.task, self->order.attempt);
     trm_status status = trm_attempt_need_merge(self);
+    self->merging = status == TRM_OK;
     return status == TRM_OK ? trm_merge_open(self->merge, name, inputs->segments, inputs->count, &self->err)
                             : status;
 }
@@ -55,6 +56,13 @@ void trm_attempt_lose_input(trm_attempt *self, const trm_reduce_inputs *inputs, 
 void trm_attempt_close_inputs(trm_attempt *self, trm_reduce_inputs *inputs, trm_status status,
                               trm_report *report)
 {
+    if (self->merging) {
+        const trm_segment_at *lost = trm_merge_lost(self->merge);
+        if (lost)
+            trm_attempt_lose_input(self, inputs, lost);
+        trm_merge_close(self->merge); /* before freeing the paths that it borrows */
+    }
+    self->merging = false;
     trm_reduce_inputs_close(inputs);
     if ((status != TRM_ELOST && status != TRM_ECORRUPT) || !trm_writer_ok(&self->lost))
         return;

@@ -19,7 +19,8 @@ static trm_status part_path(trm_attempt *self, uint32_t output, char out[PATH_MA
 
 static bool is_first(const trm_attempt *self)
 {
-    return trm_stages_part(self->env->stages, self->order.task) == 0;
+    uint32_t tasks;
+    return self->order.task == trm_stages_parts_of(self->env->stages, self->stage.job, &tasks);
 }
 
 /* Whether the part starts with a header line. If the parts are joined into one file, only the first does. */
@@ -31,7 +32,10 @@ static bool begins_file(const trm_attempt *self, uint32_t output)
 static trm_status put_header(trm_attempt *self, void *context)
 {
     const uint32_t *output = context;
+    bool failed_before = self->failed; /* then the function that emits decides about a retry */
     const char *header = self->job->out[*output].header(&self->task);
+    if (self->failed && !failed_before)
+        return TRM_EREFUSED;
     return header ? trm_part_writer_put_header(self->part[*output], header, &self->err) : TRM_OK;
 }
 
@@ -144,7 +148,7 @@ trm_status trm_attempt_finish_parts(trm_attempt *self, trm_report *report)
         bool open = self->part[i] && trm_part_writer_is_open(self->part[i]);
         /* An empty result still has its header, and one compressed file is never valid with 0 bytes. */
         bool needed = self->job->out[i].header || (self->env->spec->result && self->env->spec->pack);
-        if (!open && is_first(self) && needed) {
+        if (!open && needed && is_first(self)) {
             status = open_part(self, i);
             open = status == TRM_OK;
         }
