@@ -27,7 +27,7 @@ unit_tests += tests/unit/test_hosts
 unit_tests += tests/unit/test_json
 unit_tests += tests/unit/test_json_reader
 unit_tests += tests/unit/test_kernel
-tests_unit_test_kernel_LDFLAGS = $(kernel_host_ldflags)
+tests_unit_test_kernel_LDFLAGS = $(kernel_host_ldflags) -Wl,--wrap=trm_declared_begin
 unit_tests += tests/unit/test_key_order
 unit_tests += tests/unit/test_launched
 unit_tests += tests/unit/test_linear
@@ -67,6 +67,12 @@ unit_tests += tests/unit/test_sort
 unit_tests += tests/unit/test_task
 unit_tests += tests/unit/test_sample
 unit_tests += tests/unit/test_task_failures
+unit_tests += tests/unit/test_task_api tests/unit/test_driver tests/unit/test_stage
+unit_tests += tests/unit/test_task_faults
+tests_unit_test_task_faults_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strdup,--wrap=free
+unit_tests += tests/unit/test_reader_faults
+tests_unit_test_reader_faults_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pread,--wrap=trm_input_file_open
+EXTRA_DIST += tests/unit/small_program.h
 unit_tests += tests/unit/test_unacked
 unit_tests += tests/unit/test_master
 unit_tests += tests/unit/test_master_copies

@@ -48,6 +48,7 @@ void whole_job_close(whole_job *self)
     trm_kernel_close(&self->kernel);
     trm_plan_close(&self->plan);
     trm_split_points_close(&self->split_points);
+    trm_calls_close(&self->calls);
     free(self->run_bytes);
     for (int i = STATE; i < PATHS; i++)
         trm_fs_remove_tree(trm_fs_posix(), self->path[i], NULL);
@@ -133,6 +134,9 @@ static trm_status load_here(whole_job *self)
                                    .metadata = &self->metadata,
                                    .plan = &self->plan,
                                    .stages = &self->stages,
+                                   .calls = &self->calls,
+                                   .params = &self->kernel.params,
+                                   .pairs_first = self->pairs_first,
                                    .run_store = self->run_store,
                                    .epoch = WHOLE_JOB_EPOCH,
                                    .memory_bytes = self->memory_bytes,
@@ -166,7 +170,40 @@ static void add_totals(whole_job *self)
     assert(trm_reader_done(&in));
 }
 
-static trm_status order_task(whole_job *self, uint32_t task)
+static void add_asked(whole_job *self)
+{
+    trm_reader in;
+    trm_reader_init(&in, self->report.asked, self->report.asked_len);
+    trm_asked_decode(&self->calls, &self->stages, &in);
+    assert(trm_reader_done(&in));
+    self->run_bytes = realloc(self->run_bytes, trm_stages_tasks(&self->stages) * sizeof *self->run_bytes);
+    size_t len = strlen(self->printed);
+    if (self->report.text_len)
+        snprintf(self->printed + len, sizeof self->printed - len, "%.*s", (int)self->report.text_len,
+                 self->report.text);
+}
+
+/* Moves the totals of a finished call into its result. */
+static trm_status answer(whole_job *self, uint32_t call)
+{
+    const trm_call *of = &self->calls.at[call];
+    double total[TRM_TOTALS_MAX];
+    for (uint32_t i = 0; i < of->totals_count; i++)
+        total[i] = trm_total_round(&self->totals[of->totals + i]);
+    memset(&self->totals[of->totals], 0, of->totals_count * sizeof self->totals[0]);
+    return trm_calls_answer(&self->calls, call, total);
+}
+
+static trm_status take_split_points(whole_job *self)
+{
+    uint32_t crc = self->report.output[0].crc;
+    trm_status status =
+        trm_split_points_load(&self->split_points, trm_fs_posix(), self->spec.state_dir, crc, &self->err);
+    self->env.split_points = &self->split_points;
+    return status == TRM_OK && self->pool ? set_up_pool(self, self->setup.plan_crc, crc) : status;
+}
+
+trm_status whole_job_attempt(whole_job *self, uint32_t task)
 {
     trm_stage_kind kind = (trm_stage_kind)self->stages.at[trm_stages_find(&self->stages, task)].kind;
     trm_order order = kind == TRM_STAGE_MAP ? self->records : (trm_order){0};
@@ -181,12 +218,19 @@ static trm_status order_task(whole_job *self, uint32_t task)
         memcpy(self->unreadable, self->report.unreadable, self->report.unreadable_len);
         self->report.unreadable = self->unreadable;
     }
-    if (self->status == TRM_OK) {
-        trm_counters_add(&self->counters, &self->report.counters);
-        add_totals(self);
-        self->run_bytes[order.task] = self->report.output[0].bytes;
-    }
     return self->status;
+}
+
+static trm_status order_task(whole_job *self, uint32_t task)
+{
+    if (whole_job_attempt(self, task) != TRM_OK)
+        return self->status;
+    trm_counters_add(&self->counters, &self->report.counters);
+    add_totals(self);
+    self->run_bytes[task] = self->report.output[0].bytes;
+    if (self->report.asked_len)
+        add_asked(self);
+    return trm_stages_has(&self->stages, task, TRM_STAGE_SPLIT) ? take_split_points(self) : TRM_OK;
 }
 
 trm_status whole_job_order(whole_job *self, trm_stage_kind kind, uint32_t number)
@@ -206,13 +250,6 @@ trm_status whole_job_sample(whole_job *self)
         status = whole_job_list(self, TRM_STAGE_SPLIT, 0);
     if (status == TRM_OK)
         status = whole_job_order(self, TRM_STAGE_SPLIT, 0);
-    uint32_t crc = self->report.output[0].crc;
-    if (status == TRM_OK)
-        status =
-            trm_split_points_load(&self->split_points, trm_fs_posix(), self->spec.state_dir, crc, &self->err);
-    if (status == TRM_OK && self->pool)
-        status = set_up_pool(self, self->setup.plan_crc, crc);
-    self->env.split_points = &self->split_points;
     return status;
 }
 
@@ -291,6 +328,8 @@ static trm_status run_stage(whole_job *self, uint32_t stage)
     for (uint32_t task = at->begin; task < at->end && status == TRM_OK; task++) {
         if (trm_stages_reads_runs(&self->stages, stage))
             status = list_task(self, task);
+        if (status == TRM_OK && self->before)
+            self->before(task);
         if (status == TRM_OK)
             status = order_task(self, task);
         if (status == TRM_OK && stage >= trm_stages_parts(&self->stages))
@@ -302,16 +341,15 @@ static trm_status run_stage(whole_job *self, uint32_t stage)
 trm_status whole_job_run(whole_job *self)
 {
     trm_status status = whole_job_open(self);
-    if (status == TRM_OK)
-        status = whole_job_sample(self);
     for (uint32_t i = 0; i < self->stages.count && status == TRM_OK; i++) {
         const trm_stage *at = &self->stages.at[i];
         if (at->kind == TRM_STAGE_REDUCE && self->mapped) {
             trm_executor_env_close(&self->env);
             self->mapped();
         }
-        if (at->kind >= TRM_STAGE_MAP)
-            status = run_stage(self, i);
+        status = run_stage(self, i);
+        if (status == TRM_OK && at->call && i == trm_stages_of_call(&self->stages, at->call))
+            status = answer(self, at->call - 1u);
     }
     return status;
 }

@@ -25,10 +25,14 @@ typedef struct whole_job {
     uint32_t attempt;      /* the number of every attempt */
     void (*mapped)(void); /* called between maps and reduces, which then run as in a fresh process; or NULL */
     trm_order records;    /* what orders for maps say of records: none, as a rule */
+    uint32_t pairs_first; /* as in `trireme test`: early spills, and a driver runs in this process */
+    void (*before)(uint32_t task); /* whole_job_run calls it when a task is ready; or NULL */
 
     trm_metadata metadata;
     trm_plan plan;
     trm_stages stages;
+    trm_calls calls;   /* of a driver; not through a pool */
+    char printed[256]; /* by the driver */
     trm_split_points split_points;
     trm_counters counters;                  /* of all attempts that went well */
     trm_exact_total totals[TRM_TOTALS_MAX]; /* the same */
@@ -60,6 +64,8 @@ void whole_job_declare(whole_job *self, const trm_job *job);
 trm_status whole_job_open(whole_job *self);
 /* One attempt of a task, by its number among those of its kind. */
 trm_status whole_job_order(whole_job *self, trm_stage_kind kind, uint32_t number);
+/* An attempt that is not committed, of a task as numbered across all stages. */
+trm_status whole_job_attempt(whole_job *self, uint32_t task);
 /* Samples, and split points: nothing for a job that has none. */
 trm_status whole_job_sample(whole_job *self);
 /* The list of what a reduce, or a split task, reads: of all that has run. */

@@ -37,7 +37,8 @@ static void counters_round_trip(void **state)
     }
     assert_memory_equal(&some, &found, sizeof some);
     trm_counters_add(&found, &some);
-    assert_true(found.value[TRM_COUNTER_SPILLS] == 600);
+    for (unsigned i = 0; i < TRM_COUNTER_COUNT; i++)
+        assert_int_equal(found.value[i], 2 * some.value[i]);
     trm_writer_reset(&writer);
     trm_counters_encode(&(trm_counters){{0}}, &writer);
     assert_int_equal(writer.len, 1);
@@ -78,6 +79,42 @@ static void names_are_bounded(void **state)
     assert_int_equal(trm_part_name("/o", 7, 8, false, name, 14), TRM_OK);
 }
 
+/* Files with such names or contents are taken for Trireme's own, and may be removed. */
+static void own_files_are_recognised(void **state)
+{
+    static const char *const manifests[] = {"{\"version\":12,\"job\":\"", "",
+                                            "{\"version\":,\"job\":\"",   "{\"version\":1}",
+                                            "{\"version\":1,\"job\":1",   "{\"vErsion\":1,\"job\":\""};
+    static const char *const crashes[] = {"trireme.crash-a-b-190", "trireme.crash-12",
+                                          "trireme.crash-a-",      "trireme.crash-a-1.txt",
+                                          "trireme.crash-a-x1",    "trireme.crashes-a-1"};
+    for (unsigned i = 0; i < 6; i++) {
+        assert_int_equal(trm_is_manifest(manifests[i]), i == 0);
+        assert_int_equal(trm_is_crash_name(crashes[i]), i == 0);
+    }
+}
+
+static void names_follow_the_compression(void **state)
+{
+    static const char *const endings[] = {"", ".gz", ".zst", ".xz", ".bz2"};
+    char name[64];
+    for (trm_pack pack = 0; pack <= TRM_PACK_LAST; pack++) {
+        assert_int_equal(trm_part_name("", 0, 0, pack, name, sizeof name), TRM_OK);
+        assert_string_equal(name + strlen("/part-00000"), endings[pack]);
+    }
+    assert_int_equal(trm_single_name("/a/b/c.gz", name, sizeof name), TRM_OK);
+    assert_string_equal(name, "/a/b/.c.gz.trireme");
+}
+
+static void a_later_counter_out_of_range_voids_all(void **state)
+{
+    trm_reader in;
+    trm_counters found;
+    trm_reader_init(&in, (uint8_t[]){2, 1, 5, TRM_COUNTER_COUNT, 5}, 5);
+    trm_counters_decode(&found, &in);
+    assert_true(!trm_reader_ok(&in) && !found.value[0]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -85,6 +122,9 @@ int main(void)
         cmocka_unit_test(counters_round_trip),
         cmocka_unit_test(forms_that_encode_does_not_write_are_refused),
         cmocka_unit_test(names_are_bounded),
+        cmocka_unit_test(own_files_are_recognised),
+        cmocka_unit_test(names_follow_the_compression),
+        cmocka_unit_test(a_later_counter_out_of_range_voids_all),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

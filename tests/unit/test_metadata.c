@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <cmocka.h>
 
+#include <stdio.h>
 #include <string.h>
 
 static int map(trm_task *task, const trm_record *record)
@@ -309,6 +310,8 @@ static void records_that_cannot_be(void **state)
         {JOB(.in = {{.map = map, .bytes = (1u << 30) + 1}}), FORMS},
         {JOB(.in = {{.map = map, .bytes = (1ull << 32) + 1}}), FORMS},
         {JOB(.in = {{.map = map, .begin = ""}}), FORMS},
+        {JOB(.in = {{.map = map, .end = NAME63 "c"}}), FORMS},
+        {JOB(.in = {{.map = map, .begin = "a", .end = "b"}}), ONE_OF},
         {JOB(.in = {{.map = map, .begin = "a\nb"}}), FORMS},
         {JOB(.in = {{.map = map, .begin = NAME63 "c"}}), FORMS},
         {JOB(.in = {{.map = map, .input = TRM_NONE}, {.from = "b", .map = map}}), ALONE},
@@ -456,6 +459,175 @@ static void metadata_that_no_job_has_are_refused(void **state)
     trm_writer_close(&writer);
 }
 
+/* ---- Several jobs ---------------------------------------------------------------------------- */
+
+static trm_metadata program;
+static trm_data_sets data;
+
+static void begin_program(void)
+{
+    memset(&program, 0, sizeof program);
+    memset(&data, 0, sizeof data);
+}
+
+/* `refusal` "": the job is accepted. */
+static void add_job(const trm_job *job, const char *refusal)
+{
+    trm_shape shape;
+    trm_err err = {""};
+    trm_status status = trm_shape_of(&shape, job, &data, &err);
+    if (status == TRM_OK)
+        status = trm_metadata_add(&program, job, &shape, &err);
+    if (status != (*refusal ? TRM_EJOB : TRM_OK) || !strstr(err.text, refusal))
+        fail_msg("job %u: '%s', not '%s'", program.jobs_count, err.text, refusal);
+}
+
+#define ADD(refusal, ...) add_job(&(trm_job)JOB(__VA_ARGS__), refusal)
+
+static bool round_trips(const trm_metadata *metadata)
+{
+    static trm_metadata back;
+    trm_writer bytes = {0};
+    encode(metadata, &bytes);
+    bool decoded = decode(&back, bytes.data, bytes.len);
+    trm_writer_close(&bytes);
+    if (decoded)
+        assert_memory_equal(&back, metadata, sizeof back);
+    return decoded;
+}
+
+static void limits_are_those_of_the_whole_program(void **state)
+{
+    enum { SOURCES, SIDES, OUTPUTS, TOTALS, DATA_SETS, STAGES, JOBS, LIMITS };
+    static const struct {
+        unsigned jobs; /* that fit after the first */
+        const char *refusal;
+    } limits[LIMITS] = {{7, "up to 8 sources"}, {8, "up to 8 side inputs"}, {8, "up to 8 directories"},
+                        {8, "up to 64 totals"}, {4, "up to 32 data sets"},  {7, "too many jobs and sources"},
+                        {15, "up to 16 jobs"}};
+    static char names[16][8][8];
+    for (unsigned limit = 0; limit < LIMITS; limit++) {
+        begin_program();
+        ADD("", .in = MAP, .out = {{.to = "n0.0"}});
+        for (unsigned n = 0; n <= limits[limit].jobs; n++) {
+            bool over = n == limits[limit].jobs; /* by exactly one */
+            trm_job job = JOB(.in = {{.from = "n0.0"}}, .reduce = reduce, .out = {{.to = "n0.0"}});
+            for (unsigned i = 0; i < (over ? 1 : 8); i++) {
+                sprintf(names[n][i], "n%u.%u", n % 16 + (limit != DATA_SETS), i);
+                job.totals[i] = limit == TOTALS ? names[n][i] : NULL;
+                job.out[i].to = limit == DATA_SETS ? names[n][i] : job.out[i].to;
+                job.side[i] = limit == STAGES && !over && (n || i < 7) ? "n0.0" : NULL;
+            }
+            if (limit == SOURCES)
+                job.in[0] = (trm_source){.map = map};
+            if (limit == SIDES)
+                job.side[0] = names[n][0];
+            if (limit == OUTPUTS)
+                job.out[0] = (trm_output){.file = names[n][0]};
+            add_job(&job, over ? limits[limit].refusal : "");
+        }
+    }
+}
+
+static void jobs_must_agree(void **state)
+{
+    begin_program();
+    ADD("", .in = {{.from = "in", .map = map}}, .sorted = true, .side = {"side"}, .totals = {"t"},
+        .out = {{.to = "d"}});
+    ADD("", .in = MAP, .out = {{.to = "d"}});
+    ADD("only one job of a program can be .sorted", .in = MAP, .sorted = true);
+    ADD("two totals 't'", .in = MAP, .totals = {"t"});
+    ADD("two inputs 'in'", .in = MAP, .side = {"in"});
+    ADD("two inputs 'side'", .in = {{.from = "side", .map = map}});
+    ADD("with other rows", .in = MAP, .key = "u", .out = {{.to = "d"}});
+    ADD("with other rows", .in = {{.map = map, .value = "u"}}, .out = {{.to = "d"}});
+    ADD("the rows of the data set 'd'", .in = {{.from = "d", .value = "u"}});
+    ADD("source 1 is a data set", .in = {{.map = map}, {.from = "d"}}, .sorted = true);
+    ADD(".to may contain only", .in = MAP, .out = {{.to = "e", .file = "f"}});
+    ADD(".to may contain only", .in = MAP, .out = {{.to = "e", .format = TRM_RAW}});
+    ADD(".to may contain only", .in = MAP, .out = {{.to = "e/f"}});
+    ADD("mix a data set", .in = MAP, .out = {{.file = "f"}, {.to = "e"}});
+    ADD(ALONE, .in = {{.map = map, .input = TRM_NONE}});
+    ADD("", .in = {{.from = "d", .value = "s"}}, .key = "s", .side = {"side"});
+    assert_true(round_trips(&program));
+    begin_program();
+    ADD("", .in = {{.map = map, .input = TRM_NONE}}, .out = {{.to = "d"}});
+    ADD(ALONE, .in = MAP);
+}
+
+static void a_program_has_what_all_its_jobs_have(void **state)
+{
+    for (unsigned has = 0; has < 4; has++) { /* a bit for each job */
+        begin_program();
+        ADD("", .in = {{.map = map, .value = "u", .fold = has & 1 ? fold : NULL}}, .key = has & 1 ? "" : "s");
+        ADD("", .in = {{.map = map, .value = "u", .fold = has & 2 ? fold : NULL}}, .key = has & 2 ? "" : "s",
+            .out = {{.file = "b"}});
+        assert_true(program.folds == (has == 3) && program.one_group == (has == 3) &&
+                    program.map_only == !has);
+        assert_true(round_trips(&program));
+    }
+}
+
+static void a_data_set_folds_only_if_all_readers_do(void **state)
+{
+    static const trm_job readers[] = {JOB(.in = {{.from = "d", .fold = fold}}),
+                                      JOB(.in = {{.from = "d", .fold = trm_sum}}), JOB(.in = {{.from = "d"}}),
+                                      JOB(.in = {{.from = "d", .map = map, .value = "u", .fold = fold}}),
+                                      JOB(.in = MAP, .side = {"d"})};
+    for (unsigned i = 0; i < 5 * 3; i++) {
+        trm_shape shape;
+        begin_program();
+        ADD("", .in = {{.map = map, .value = "u"}}, .out = {{.to = "d"}});
+        for (unsigned place = 0; place < 3; place++)
+            assert_int_equal(trm_shape_of(&shape, &readers[place == i % 3 ? i / 3 : 0], &data, NULL), TRM_OK);
+        assert_true(data.at[0].fold == (i < 3 ? fold : NULL));
+    }
+}
+
+static void writers_come_first_and_others_keep_their_order(void **state)
+{
+    static const trm_job side = JOB(.side = {[7] = "d"}), source = JOB(.in = {[7] = {.from = "d"}}),
+                         writer = JOB(.out = {[7] = {.to = "d"}}),
+                         loop = JOB(.side = {"d"}, .out = {{.to = "d"}}),
+                         twice = JOB(.out = {{.to = "d"}, {.to = "d"}});
+    for (unsigned again = 0; again < 2; again++) {
+        const trm_job *jobs[] = {&side, &source, &writer};
+        assert_int_equal(trm_jobs_order(jobs, 3, again, NULL), TRM_OK);
+        assert_true(jobs[0] == &writer && jobs[1] == &side && jobs[2] == &source);
+        assert_int_equal(trm_jobs_order((const trm_job *[]){&loop}, 1, again, NULL), TRM_EJOB);
+        assert_int_equal(trm_jobs_order((const trm_job *[]){&twice}, 1, again, NULL), TRM_EJOB);
+    }
+}
+
+static void impossible_programs_are_not_decoded(void **state)
+{
+    trm_metadata_job *a = &program.job[0], *b = &program.job[1];
+    const struct {
+        void *byte;
+        uint8_t value;
+        bool driver;
+    } cases[] = {{&b->data[1], 3, 0},       {&b->data[1], 33, 1},
+                 {&b->side[0], 2, 0},       {&b->side[0], 32, 1},
+                 {&a->writes[0], 32, 1},    {&b->maps[0], 0, 0},
+                 {&b->reduces_data, 0, 0},  {&b->map_only, 1, 0},
+                 {&a->map_only, 1, 0},      {&a->data_sets, 0, 1},
+                 {&b->data_sets, 1, 0},     {&b->data[0], 1, 0},
+                 {&b->outputs_count, 2, 0}, {&b->totals_count, 2, 0},
+                 {b->name, 0x7f, 0},        {&program.source[0].form.form, TRM_FORM_LAST + 1, 0}};
+    begin_program();
+    ADD("", .in = MAP, .key = "u", .reduce = reduce, .totals = {"a", "b"}, .out = {{.to = "d"}, {.to = "e"}});
+    ADD("", .in = {{.map = map}, {.from = "e"}}, .side = {"e"}, .totals = {"c"});
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        uint8_t *byte = cases[i].byte, kept = *byte;
+        program.has_driver = cases[i].driver;
+        assert_true(round_trips(&program));
+        *byte = cases[i].value;
+        if (round_trips(&program))
+            fail_msg("case %zu is accepted", i);
+        *byte = kept;
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -469,6 +641,12 @@ int main(void)
         cmocka_unit_test(names_that_cannot_be),
         cmocka_unit_test(encoding_round_trips),
         cmocka_unit_test(metadata_that_no_job_has_are_refused),
+        cmocka_unit_test(limits_are_those_of_the_whole_program),
+        cmocka_unit_test(jobs_must_agree),
+        cmocka_unit_test(a_program_has_what_all_its_jobs_have),
+        cmocka_unit_test(a_data_set_folds_only_if_all_readers_do),
+        cmocka_unit_test(writers_come_first_and_others_keep_their_order),
+        cmocka_unit_test(impossible_programs_are_not_decoded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

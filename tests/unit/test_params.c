@@ -218,9 +218,17 @@ static void durations_and_their_units(void **state)
         const char *text;
         uint64_t ms;
     } good[] = {{"500ms", 500},  {"30s", 30000}, {"1.5s", 1500}, {"2m", 120000},
-                {"2h", 7200000}, {"7", 7000},    {"0", 0}};
-    static const char *const bad[] = {
-        "", "s", "-1s", "1 s", "1d", "1ss", "1.2.3s", "1e3s", "99999999999999999999999999999999999s"};
+                {"2h", 7200000}, {"7", 7000},    {"0", 0},       {"1.001s", 1001}};
+    static const char *const bad[] = {"",
+                                      "s",
+                                      "-1s",
+                                      "1 s",
+                                      "1d",
+                                      "1ss",
+                                      "1.2.3s",
+                                      "1e3s",
+                                      "9999999999999999h",
+                                      "99999999999999999999999999999999999s"};
     uint64_t ms = 0;
     for (size_t i = 0; i < sizeof good / sizeof good[0]; i++) {
         assert_true(trm_parse_duration_ms(good[i].text, &ms));
@@ -230,14 +238,73 @@ static void durations_and_their_units(void **state)
         assert_false(trm_parse_duration_ms(bad[i], &ms));
 }
 
+static void every_spelling_of_a_value(void **state)
+{
+    static const char *const cases[][3] = {/* the name, the text, and how it is shown; NULL: refused */
+                                           {"max_room", "2kB", "2048"},
+                                           {"max_room", "1MiB", "1048576"},
+                                           {"max_room", "16777215T", "18446742974197923840"},
+                                           {"max_room", "18446744073709551615", "18446744073709551615"},
+                                           {"max_room", "16777216T"},
+                                           {"max_room", "1P"},
+                                           {"max_room", "1Ki"},
+                                           {"max_room", "1.5G"},
+                                           {"n", "+010", "10"},
+                                           {"n", "-9223372036854775808", "-9223372036854775808"},
+                                           {"n", "-"},
+                                           {"max_room", "010", "10"},
+                                           {"rate", "-.5", "-0.5"},
+                                           {"rate", "+1.23456789e2", "123.456789"},
+                                           {"rate", "."},
+                                           {"rate", " 1"},
+                                           {"rate", "1,5"},
+                                           {"rate", ""},
+                                           {"loud", "YES", "true"},
+                                           {"loud", "True", "true"},
+                                           {"loud", "0", "false"},
+                                           {"loud", "false", "false"},
+                                           {"loud", "10"},
+                                           {"loud", ""}};
+    const trm_declared all = declared();
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        uint64_t hash;
+        trm_err err;
+        char shown[64];
+        const trm_declared_param *param = all.param;
+        while (strcmp(param->name, cases[i][0]) != 0)
+            param++;
+        assert_int_equal(give(&hash, cases[i][0], cases[i][1], "word", "x", &err),
+                         cases[i][2] ? TRM_OK : TRM_EUSAGE);
+        trm_param_text(param, shown, sizeof shown);
+        if (cases[i][2])
+            assert_string_equal(shown, cases[i][2]);
+    }
+}
+
+static void a_text_is_hashed_by_all_its_bytes(void **state)
+{
+    char text[] = "a long text, version 1";
+    uint64_t hash[2];
+    trm_err err;
+    for (unsigned i = 0; i < 2; i++, text[sizeof text - 2]++)
+        assert_int_equal(give(&hash[i], "word", text, NULL, NULL, &err), TRM_OK);
+    assert_true(hash[0] != hash[1]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(initial_values_hold),       cmocka_unit_test(arguments_replace_them),
-        cmocka_unit_test(both_spellings_of_a_name),  cmocka_unit_test(wrong_arguments_are_named),
-        cmocka_unit_test(twice_missing_and_none),    cmocka_unit_test(wrong_declarations_are_the_job_s_fault),
-        cmocka_unit_test(hashes_tell_values_apart),  cmocka_unit_test(what_people_are_shown),
+        cmocka_unit_test(initial_values_hold),
+        cmocka_unit_test(arguments_replace_them),
+        cmocka_unit_test(both_spellings_of_a_name),
+        cmocka_unit_test(wrong_arguments_are_named),
+        cmocka_unit_test(twice_missing_and_none),
+        cmocka_unit_test(wrong_declarations_are_the_job_s_fault),
+        cmocka_unit_test(hashes_tell_values_apart),
+        cmocka_unit_test(what_people_are_shown),
         cmocka_unit_test(durations_and_their_units),
+        cmocka_unit_test(every_spelling_of_a_value),
+        cmocka_unit_test(a_text_is_hashed_by_all_its_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,8 @@
 #include "jobs/blocks.h"
 #include "runtime/crc32c.h"
 #include "tests/support/draw.h"
+#include "tests/support/pack.h"
+#include "workers/task/decoder.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -128,6 +130,8 @@ static void csv_and_json(void **state)
         {"s", "s", "a\tb", "1\n2\r", "a\tb,\"1\n2\r\"\n", "[\"a\\tb\",\"1\\n2\\u000d\"]\n"},
         {"s", "s", "\\n", "\xc3\xa4\xff\xe2\x82", "\\n,\xc3\xa4\xff\xe2\x82\n",
          "[\"\\\\n\",\"\xc3\xa4\\udcff\\udce2\\udc82\"]\n"},
+        {"s", "s", "\x1f", "\x80", "\x1f,\x80\n", "[\"\\u001f\",\"\\udc80\"]\n"},
+        {"", "us", "", "\1\1\1\1\1\1\1\1a\tb", "72340172838076673,a\tb\n", "[72340172838076673,\"a\\tb\"]\n"},
         {"s", "s", "", "", ",\n", "[\"\",\"\"]\n"},
         {"s", "", "", "", "\"\"\n", "[\"\"]\n"},
         {"s", "", "a\tb", "", "a\tb\n", "[\"a\\tb\"]\n"},
@@ -508,18 +512,20 @@ static void a_full_disk_is_reported_in_any_column(void **state)
     memset(header, 'h', sizeof header - 1);
     failing_ops = *trm_fs_posix()->ops;
     failing_ops.write_at = failing_write;
-    for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
+    for (size_t i = 0; i < 2 * sizeof all / sizeof all[0]; i++) {
+        bool line = i % 2; /* without a key */
         trm_part_writer *writer;
         trm_err err;
-        assert_int_equal(
-            trm_part_writer_create(&writer, &failing_fs, all[i], row_of("2ufs"), row_of("2ufs"), false, &err),
-            TRM_OK);
+        assert_int_equal(trm_part_writer_create(&writer, &failing_fs, all[i / 2], row_of(line ? "" : "2ufs"),
+                                                row_of(line ? "s" : "2ufs"), false, &err),
+                         TRM_OK);
         for (unsigned room = 0; room < 80; room++) {
             writes_left = 0;
             assert_int_equal(trm_part_writer_open(writer, temp_tree_name(&tree, "part"), &err), TRM_OK);
             trm_status status = trm_part_writer_put_header(writer, header + room, &err);
             while (status == TRM_OK && !writes_left)
-                status = trm_part_writer_put(writer, &row, sizeof row, &row, sizeof row, &err);
+                status = line ? trm_part_writer_put(writer, "", 0, row.text, 7, &err)
+                              : trm_part_writer_put(writer, &row, sizeof row, &row, sizeof row, &err);
             assert_int_equal(status, TRM_ENOSPACE);
             trm_part_writer_abort(writer);
         }
@@ -668,6 +674,54 @@ static void a_device_that_fails_early_fails_the_part(void **state)
     trm_part_writer_destroy(writer);
 }
 
+static trm_status read_stream(void *file, void *out, size_t room, size_t *got, trm_err *err)
+{
+    *got = fread(out, 1, room, file);
+    return TRM_OK;
+}
+
+/* Bytes that do not shrink; each part replaces a longer one. A damaged byte is noticed by any reader. */
+static void every_compression_round_trips(void **state)
+{
+    static const trm_compression read_as[] = {[TRM_PACK_GZIP] = TRM_GZIP, TRM_ZSTD, TRM_XZ, TRM_BZIP2};
+    static const size_t lengths[] = {TRM_PART_BUFFER_BYTES + 1, 1000, 0};
+    static uint8_t value[TRM_PART_BUFFER_BYTES + 1], back[sizeof value + 1];
+    char *path = temp_tree_name(&tree, "part");
+    trm_draw draw = trm_draw_from(1);
+    trm_decoder *decoder = NULL;
+    mode_t mask = umask(027);
+    for (size_t i = 0; i < sizeof value; i++)
+        value[i] = (uint8_t)trm_draw_below(&draw, 256);
+    for (trm_pack pack = TRM_PACK_GZIP; pack <= TRM_PACK_LAST; pack++) {
+        if (!trm_test_pack(read_as[pack], "", 0, back, sizeof back))
+            continue;
+        trm_part_writer *writer = writer_of(TRM_RAW, "", "s", pack);
+        for (unsigned i = 0; i < 3; i++) {
+            trm_part_totals totals;
+            size_t got;
+            bool damaged = i == 1;
+            assert_int_equal(trm_part_writer_open(writer, path, NULL), TRM_OK);
+            assert_int_equal(trm_part_writer_put(writer, "", 0, value, lengths[i], NULL), TRM_OK);
+            uint8_t *bytes = finish(writer, path, &totals);
+            assert_true(totals.file_bytes > 0);
+            bytes[totals.file_bytes / 2] ^= damaged;
+            trm_decoder_source source = {path, .read = read_stream,
+                                         .context = fmemopen(bytes, totals.file_bytes, "r")};
+            assert_int_equal(trm_decoder_begin(&decoder, read_as[pack], &source, 0, NULL), TRM_OK);
+            assert_int_equal(trm_decoder_read(decoder, back, sizeof back, &got, NULL),
+                             damaged ? TRM_EINPUT : TRM_OK);
+            assert_true(damaged || (got == lengths[i] && memcmp(back, value, got) == 0));
+            fclose(source.context);
+            free(bytes);
+        }
+        trm_part_writer_destroy(writer);
+    }
+    trm_decoder_destroy(decoder);
+    umask(mask);
+    struct stat about;
+    assert_true(stat(path, &about) == 0 && (about.st_mode & 0777) == 0640);
+}
+
 #define IN_TREE(test) cmocka_unit_test_setup_teardown(test, make_tree, remove_tree)
 
 int main(void)
@@ -688,6 +742,7 @@ int main(void)
         IN_TREE(a_part_after_one_that_was_given_up_is_whole),
         IN_TREE(the_rest_of_a_large_part_leaves_the_cache),
         IN_TREE(a_device_that_fails_early_fails_the_part),
+        IN_TREE(every_compression_round_trips),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

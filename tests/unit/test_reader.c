@@ -680,7 +680,7 @@ static uint32_t read_places(trm_form form, uint32_t count, uint32_t places, uint
     char *text = malloc(8 * (size_t)count + 1), *end;
     assert_non_null(text);
     for (uint32_t i = 0; i < count; i++)
-        snprintf(text + 8 * (size_t)i, 9, ">%06u\n", i);
+        snprintf(text + 8 * (size_t)i, 9, ">%06u\n", i % 1000000);
     char *path = temp_tree_file(&tree, "f", text, 8 * (size_t)count);
     setting with = usual(form);
     with.form.size = form == TRM_FORM_BYTES ? 8 : 0;
