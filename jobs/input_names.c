@@ -45,7 +45,6 @@ bool trm_input_is_hidden_match(const char *pattern, const char *match)
 /* The private directory holds a job's log and other state. */
 bool trm_input_is_private(const char *path)
 {
-    const char *at = strstr(path, "/" TRM_STATE_DIR_NAME);
-    char end = at ? at[sizeof TRM_STATE_DIR_NAME] : 'x';
-    return end == 0 || end == '/';
+    const char *last = strrchr(path, '/');
+    return strstr(path, "/" TRM_STATE_DIR_NAME "/") || (last && strcmp(last + 1, TRM_STATE_DIR_NAME) == 0);
 }

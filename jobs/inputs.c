@@ -19,7 +19,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* A directory, identified by device and inode rather than by path. */
+/* A directory or file, identified by device and inode rather than by path. */
 typedef struct place {
     bool there;
     dev_t dev;
@@ -49,6 +49,7 @@ typedef struct expansion {
     char path[PATH_MAX]; /* absolute path of the current entry */
     size_t len;
     place output, state, scratch;
+    place result;         /* this command's single file from an earlier run: read only if named explicitly */
     char asked[PATH_MAX]; /* the last directory that lies_in_output checked */
     bool asked_lies_in;   /* the cached result for it */
     uint64_t links_left_out, outputs_left_out, names_left_out;
@@ -136,17 +137,20 @@ static trm_status lies_in_output(expansion *self, const named *at, bool *out)
 /* ---- Files that are not data --------------------------------------------------------------------- */
 
 /* A shell glob over a directory also matches a job's manifest. Other programs write an empty _SUCCESS. */
-static bool is_manifest(const named *at)
+static trm_status find_manifest(const named *at, bool *out, trm_err *err)
 {
     char head[TRM_MANIFEST_HEAD_BYTES + 1] = "";
     const char *name = strrchr(at->path, '/') + 1;
+    *out = false;
     if (strncmp(name, TRM_SUCCESS_NAME, sizeof TRM_SUCCESS_NAME - 1) != 0)
-        return false;
+        return TRM_OK;
     int fd = trm_input_file_open(at->path, 0);
-    ssize_t got = fd < 0 ? -1 : read(fd, head, sizeof head - 1);
+    ssize_t got = fd < 0 ? -1 : trm_input_file_read(fd, head, sizeof head - 1, 0);
+    trm_status status = got < 0 ? refuse_system(at->path, errno, err) : TRM_OK;
     if (fd >= 0)
         close(fd);
-    return got == 0 || (got > 0 && trm_is_manifest(head));
+    *out = got == 0 || trm_is_manifest(head);
+    return status;
 }
 
 /* ---- Directories ----------------------------------------------------------------------------------- */
@@ -232,14 +236,31 @@ static trm_status list_directory(expansion *self, DIR *stream, bool in_scratch, 
     return TRM_OK;
 }
 
-/* For entries that readdir returns as DT_UNKNOWN. */
-static unsigned char find_type(expansion *self)
+static bool is_result(expansion *self, const place *file)
+{
+    bool result = is_same_place(file, &self->result);
+    self->outputs_left_out += result;
+    return result;
+}
+
+/* Sets *out to DT_REG or DT_DIR, or to DT_LNK for an entry to skip. Calls stat only if readdir gave no type,
+ * or the name is that of the result. */
+static trm_status find_type(expansion *self, const entry *at, unsigned char *out)
 {
     struct stat about;
-    if (trm_input_file_stat(self->path, false, &about) != 0)
-        return DT_REG; /* look_at_file reports the error */
+    *out = at->type;
+    if (at->type != DT_UNKNOWN &&
+        !(self->result.there && strcmp(at->name, basename(self->spec->result)) == 0))
+        return TRM_OK;
+    int number = trm_input_file_stat(self->path, false, &about);
+    if (number != 0)
+        return refuse_system(self->path, number, self->err);
+    place found = place_of(&about);
     self->links_left_out += S_ISLNK(about.st_mode);
-    return S_ISREG(about.st_mode) ? DT_REG : S_ISDIR(about.st_mode) ? DT_DIR : DT_LNK;
+    *out = S_ISDIR(about.st_mode)                               ? DT_DIR
+           : S_ISREG(about.st_mode) && !is_result(self, &found) ? DT_REG
+                                                                : DT_LNK;
+    return TRM_OK;
 }
 
 static trm_status walk(expansion *self, int fd, unsigned depth);
@@ -248,15 +269,6 @@ static trm_status walk_below(expansion *self, unsigned depth)
 {
     int fd = trm_input_file_open(self->path, O_DIRECTORY | O_NOFOLLOW);
     return fd < 0 ? refuse_system(self->path, errno, self->err) : walk(self, fd, depth + 1);
-}
-
-/* Whether `path` is this command's single-file result from an earlier run, which is read only if named
- * explicitly. */
-static bool is_result(expansion *self, const char *path)
-{
-    bool result = self->spec->result && strcmp(path, self->spec->result) == 0;
-    self->outputs_left_out += result;
-    return result;
 }
 
 static trm_status add_entry(expansion *self, const entry *at, unsigned depth)
@@ -268,11 +280,11 @@ static trm_status add_entry(expansion *self, const entry *at, unsigned depth)
         self->path[self->len++] = '/';
     memcpy(self->path + self->len, at->name, name_len + 1);
     self->len += name_len;
-    trm_status status = TRM_OK;
-    unsigned char type = at->type == DT_UNKNOWN ? find_type(self) : at->type;
-    if (type == DT_DIR)
+    unsigned char type;
+    trm_status status = find_type(self, at, &type);
+    if (status == TRM_OK && type == DT_DIR)
         status = walk_below(self, depth);
-    else if (type == DT_REG && !is_result(self, self->path))
+    else if (status == TRM_OK && type == DT_REG)
         status = trm_plan_add_file(self->plan, &(trm_plan_file){.path = self->path}, self->err);
     self->len = len_before;
     self->path[self->len] = 0;
@@ -372,10 +384,66 @@ static int by_bytes(const void *a, const void *b)
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
+/* Even with GLOB_ERR, glob takes a failed readdir for the end of a directory, and a failed stat for a missing
+ * file. These replacements record such errors. */
+static _Thread_local int glob_errno;
+
+static bool says_nothing_of_path(int number)
+{
+    return number != 0 && number != ENOENT && number != ENOTDIR && number != ELOOP && number != EACCES &&
+           number != ENAMETOOLONG;
+}
+
+static void *glob_opendir(const char *path)
+{
+    trm_blocking("list", path);
+    return opendir(path);
+}
+
+static struct dirent *glob_readdir(void *stream)
+{
+    errno = 0;
+    struct dirent *found = readdir(stream);
+    if (!found && errno)
+        glob_errno = errno;
+    return found;
+}
+
+static void glob_closedir(void *stream)
+{
+    closedir(stream);
+}
+
+static int glob_result_of(int number)
+{
+    if (says_nothing_of_path(number))
+        glob_errno = number;
+    return number ? -1 : 0;
+}
+
+static int glob_stat(const char *path, struct stat *about)
+{
+    return glob_result_of(trm_input_file_stat(path, true, about));
+}
+
+static int glob_lstat(const char *path, struct stat *about)
+{
+    return glob_result_of(trm_input_file_stat(path, false, about));
+}
+
 static trm_status keep_matches(expansion *self, const char *pattern)
 {
-    glob_t found;
-    int result = glob(pattern, GLOB_NOSORT | GLOB_ERR, NULL, &found);
+    glob_t found = {.gl_opendir = glob_opendir,
+                    .gl_readdir = glob_readdir,
+                    .gl_closedir = glob_closedir,
+                    .gl_stat = glob_stat,
+                    .gl_lstat = glob_lstat};
+    glob_errno = 0;
+    int result = glob(pattern, GLOB_NOSORT | GLOB_ERR | GLOB_ALTDIRFUNC, NULL, &found);
+    if (glob_errno) {
+        result = GLOB_ABORTED;
+        errno = glob_errno;
+    }
     if (result == GLOB_NOMATCH)
         return trm_err_set(self->err, TRM_EINPUT, "no input matches '%s'", pattern);
     if (result != 0) {
@@ -477,9 +545,10 @@ static trm_status keep_input(expansion *self, const char *input)
     struct stat about;
     if (input[0] == '@')
         return keep_list(self, input + 1);
-    if (strpbrk(input, "*?[") && lstat(input, &about) != 0)
-        return keep_matches(self, input);
-    return keep_name(self, input, (named){.list = NULL});
+    int number = strpbrk(input, "*?[") ? trm_input_file_stat(input, false, &about) : 0;
+    if (says_nothing_of_path(number) && number != EINVAL) /* SMB allows no '*' in a name */
+        return refuse_system(input, number, self->err);
+    return number ? keep_matches(self, input) : keep_name(self, input, (named){.list = NULL});
 }
 
 /* ---- Resolving input names --------------------------------------------------------------------------- */
@@ -528,21 +597,18 @@ static trm_status add_directory(expansion *self, const named *at)
                            : "");
 }
 
-/* Whether the output directory holds a finished result that --overwrite will remove. A user who names it as
- * an input may want its data included. */
-static bool is_at_risk(const expansion *self)
-{
-    char path[PATH_MAX + sizeof TRM_SUCCESS_NAME];
-    struct stat about;
-    snprintf(path, sizeof path, "%s/" TRM_SUCCESS_NAME, self->spec->output_dir);
-    return self->spec->overwrite && lstat(path, &about) == 0;
-}
-
-/* Skips the output directory itself, because a shell's `*` matches it once it exists. */
+/* Skips the output directory itself, because a shell's `*` matches it once it exists. But if it holds a
+ * finished result that --overwrite will remove, the user may want its data included. */
 static trm_status add_in_output(expansion *self, const named *at)
 {
+    char path[PATH_MAX + sizeof TRM_SUCCESS_NAME];
+    place at_risk = {.there = false};
     bool itself = is_same_place(&at->place, &self->output);
-    if (!at->matched && (!itself || is_at_risk(self)))
+    snprintf(path, sizeof path, "%s/" TRM_SUCCESS_NAME, self->spec->output_dir);
+    trm_status status = itself && self->spec->overwrite ? find_place(&at_risk, path, self->err) : TRM_OK;
+    if (status != TRM_OK)
+        return status;
+    if (!at->matched && (!itself || at_risk.there))
         return trm_err_set(self->err, TRM_EINPUT, "input '%s' %s", at->path,
                            itself ? "is the output directory, which --overwrite would replace"
                                   : "is inside the output directory");
@@ -556,17 +622,17 @@ static trm_status add_what_it_is(expansion *self, const named *at, bool in_outpu
         return add_in_output(self, at);
     if (S_ISDIR(at->mode))
         return add_directory(self, at);
-    if (!is_manifest(at))
-        return trm_plan_add_file(self->plan, &at->file, self->err);
-    self->results++;
-    return TRM_OK;
+    bool manifest;
+    trm_status status = find_manifest(at, &manifest, self->err);
+    self->results += manifest;
+    return status == TRM_OK && !manifest ? trm_plan_add_file(self->plan, &at->file, self->err) : status;
 }
 
 static trm_status add_named(expansion *self, const named *at)
 {
     bool in_output = false;
     if (trm_input_is_private(at->path) || is_same_place(&at->place, &self->state) ||
-        (at->matched && is_result(self, at->path)))
+        (at->matched && S_ISREG(at->mode) && is_result(self, &at->place)))
         return TRM_OK;
     trm_status status = lies_in_output(self, at, &in_output);
     if (status == TRM_OK)
@@ -643,6 +709,8 @@ trm_status trm_inputs_expand(const trm_spec *spec, char *const *inputs, unsigned
         status = find_place(&self->state, spec->state_dir, err);
     if (status == TRM_OK)
         status = find_place(&self->scratch, spec->scratch_dir, err);
+    if (status == TRM_OK && !trm_spec_is_passed_on(spec))
+        status = find_place(&self->result, spec->result, err);
     if (status == TRM_OK)
         status = expand(self);
     if (status == TRM_OK)
