@@ -10,6 +10,7 @@
 #include "scheduler/state_replace.h"
 
 #include <assert.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -154,8 +155,10 @@ static trm_status make_one(trm_state_dir *self, const char *path, bool *made, tr
 typedef struct listing {
     uint64_t names; /* entries other than .trireme */
     bool private_dir, success;
-    bool job;        /* the directory holds or held a job */
-    char other[128]; /* an entry that no job created; "": none */
+    bool job;         /* the directory holds or held a job */
+    bool other_state; /* that job has work in another state directory than the command's */
+    bool pending;     /* the entries are an old result that a job is going to replace */
+    char other[128];  /* an entry that no job created; "": none */
 } listing;
 
 static bool is_part_name(const char *name)
@@ -179,14 +182,14 @@ static trm_status note_name(const char *name, void *context)
     return TRM_OK;
 }
 
-/* Lists the output directory, or creates it if it is missing. Refuses a symbolic link. */
-static trm_status take_output(trm_state_dir *self, listing *out, trm_err *err)
+/* Creates the output directory if it is missing. Refuses a symbolic link. */
+static trm_status take_output(trm_state_dir *self, trm_err *err)
 {
     const char *dir = self->spec->output_dir;
     trm_fs *fs = self->fs;
-    trm_status status = fs->ops->list(fs, dir, note_name, out, err);
+    trm_status status = fs->ops->list(fs, dir, note_name, &(listing){0}, err);
     if (status != TRM_ELOST)
-        return blame_output(status, err);
+        return status;
     status = trm_fs_make_dir(fs, dir, TRM_FS_SHARED, err);
     if (status == TRM_AGAIN)
         return trm_err_set(err, TRM_EOUTPUT,
@@ -197,7 +200,7 @@ static trm_status take_output(trm_state_dir *self, listing *out, trm_err *err)
         snprintf(self->first_made, sizeof self->first_made, "%s", dir);
     if (status != TRM_OK)
         trm_err_wrap(err, "the output directory '%s' cannot be created", dir);
-    return blame_output(status, err);
+    return status;
 }
 
 /* Whether the state directory is inside the output directory, where it would be replaced as part of the
@@ -205,9 +208,11 @@ static trm_status take_output(trm_state_dir *self, listing *out, trm_err *err)
 static bool lies_in_output(const trm_state_dir *self)
 {
     const char *dir = self->spec->output_dir, *state = self->spec->state_dir;
+    char parent[PATH_BYTES]; /* the state directory itself may not exist yet */
     size_t len = strlen(dir);
+    snprintf(parent, sizeof parent, "%s", state);
     return (strncmp(state, dir, len) == 0 && (state[len] == '/' || !state[len])) ||
-           trm_fs_lies_in(self->fs, state, dir);
+           trm_fs_lies_in(self->fs, state, dir) || trm_fs_lies_in(self->fs, dirname(parent), dir);
 }
 
 /* Locks the output directory against other launches. */
@@ -223,7 +228,7 @@ static trm_status take_lock(trm_state_dir *self, trm_err *err)
         status = self->fs->ops->open(self->fs, path, TRM_FS_WRITE | TRM_FS_CREATE, &self->lock, err);
     if (status != TRM_OK) {
         trm_err_wrap(err, "the output directory '%s' cannot be written", self->spec->output_dir);
-        return blame_output(status, err);
+        return status;
     }
     status = self->fs->ops->lock(self->lock, err);
     if (status == TRM_AGAIN) {
@@ -237,7 +242,7 @@ static trm_status take_lock(trm_state_dir *self, trm_err *err)
         return trm_err_set(err, TRM_EOUTPUT,
                            "the state directory '%.400s' is inside the output directory: name another",
                            self->spec->state_dir);
-    return blame_output(status, err);
+    return status;
 }
 
 /* ---- Deciding ------------------------------------------------------------------------------------ */
@@ -259,7 +264,7 @@ static trm_status read_elsewhere(trm_state_dir *self, const char *private_dir, c
         out[len] = '\0';
     }
     free(bytes);
-    return status == TRM_ELOST ? TRM_OK : blame_output(status, err);
+    return status == TRM_ELOST ? TRM_OK : status;
 }
 
 /* Compares with what is saved in `dir`; TRM_OK: it is the same job. */
@@ -294,7 +299,7 @@ static trm_status check_result(const trm_state_dir *self, trm_err *err)
 {
     char path[PATH_BYTES];
     trm_status status = trm_state_path(path, self->spec->output_dir, TRM_SUCCESS_NAME, err);
-    return status == TRM_OK ? blame_output(self->fs->ops->check_owner(self->fs, path, err), err) : status;
+    return status == TRM_OK ? self->fs->ops->check_owner(self->fs, path, err) : status;
 }
 
 static trm_status refuse(trm_state_dir *self, const saved_job *saved, trm_status status, trm_err *err)
@@ -330,7 +335,7 @@ static trm_status check_state_elsewhere(trm_state_dir *self, const saved_job *sa
     trm_status status = self->fs->ops->list(self->fs, self->spec->state_dir, note_name, &found, err);
     if (status == TRM_OK && (found.names || found.private_dir))
         return trm_err_set(err, TRM_EOUTPUT, "the state directory '%s' is not empty", self->spec->state_dir);
-    return status == TRM_ELOST ? TRM_OK : blame_output(status, err);
+    return status == TRM_ELOST ? TRM_OK : status;
 }
 
 /* The old result stays until the new one is complete. */
@@ -341,10 +346,14 @@ static trm_status put_aside(trm_state_dir *self, const saved_job *saved, const l
     trm_status status = private_path(self, private_dir, err);
     bool has_job = found->private_dir && saved->status != TRM_ELOST &&
                    !trm_state_has_nothing_done(self->spec->state_dir, self->fs);
-    self->replaces = found->names || has_job || trm_replace_pending(self->fs, self->spec->output_dir);
-    if (status == TRM_OK && self->replaces)
-        return trm_replace_begin(self->fs, self->spec, with_state, err);
     if (status == TRM_OK && with_state)
+        status = trm_replace_discard(self->fs, self->spec, err);
+    if (status != TRM_OK)
+        return status;
+    self->replaces = found->names || has_job || found->other_state || found->pending;
+    if (self->replaces)
+        return trm_replace_begin(self->fs, self->spec, with_state, err);
+    if (with_state)
         status = trm_state_clear(self->fs, self->spec->state_dir, err);
     return status == TRM_OK ? trm_state_clear(self->fs, private_dir, err) : status;
 }
@@ -371,7 +380,7 @@ static trm_status begin_anew(trm_state_dir *self, const saved_job *saved, const 
     if (status == TRM_OK && found->success)
         status = check_result(self, err);
     if (status == TRM_OK)
-        status = blame_output(put_aside(self, saved, found, with_state, err), err);
+        status = put_aside(self, saved, found, with_state, err);
     if (status == TRM_OK)
         self->found = TRM_STATE_FRESH;
     return status;
@@ -400,6 +409,14 @@ static bool return_to_old(trm_state_dir *self, const char *lies, const trm_submi
     return true;
 }
 
+/* True if unknown. */
+static bool has_work(trm_fs *fs, const char *state_dir)
+{
+    char path[PATH_BYTES];
+    return trm_state_path(path, state_dir, TRM_IDENTITY_NAME, NULL) == TRM_OK &&
+           fs->ops->check_owner(fs, path, NULL) != TRM_ELOST && !trm_state_has_nothing_done(state_dir, fs);
+}
+
 /* Implements the table in state_dir.h. TRM_AGAIN: an old result's state was restored; call again. */
 static trm_status decide(trm_state_dir *self, trm_submission *submission, listing *found, saved_job *saved,
                          trm_err *err)
@@ -417,22 +434,29 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
         status = self->fs->ops->check_own(self->fs, self->spec->state_dir, err);
     if (status != TRM_OK && status != TRM_ELOST) {
         trm_err_wrap(err, "the state directory cannot be used");
-        return blame_output(status, err);
+        return status;
     }
-    bool back = false;
-    status = trm_replace_recover(self->fs, self->spec->output_dir, lies, self->spec->state_dir, &back, err);
-    if (status != TRM_OK || back)
-        return status == TRM_OK ? TRM_AGAIN : blame_output(status, err);
-    bool success = found->success && !trm_replace_pending(self->fs, self->spec->output_dir);
     read_identity(self, self->spec->state_dir, saved);
+    if (saved->status == TRM_EIO || saved->status == TRM_ENOSPACE || saved->status == TRM_ENOMEM)
+        return refuse(self, saved, saved->status, err); /* it may be readable later */
+    /* An old/ in a directory of the user's, or in the state of another output, must stay as it is. */
+    bool paired = saved->status == TRM_OK ? is_of_this(self, saved) : here, back = false;
+    status = trm_replace_recover(self->fs, self->spec->output_dir, lies,
+                                 paired ? self->spec->state_dir : private_dir, &back, err);
+    if (status == TRM_OK)
+        status = trm_replace_find_pending(self->fs, self->spec->output_dir, &found->pending, err);
+    if (status != TRM_OK || back)
+        return status == TRM_OK ? TRM_AGAIN : status;
+    bool success = found->success && !found->pending;
+    found->other_state = found->private_dir && !here && has_work(self->fs, lies);
     found->job =
         trm_state_shows_job(self->spec->output_dir, self->fs) || (self->elsewhere && is_of_this(self, saved));
-    if (found->names && found->private_dir && found->job && !here && !overwrite)
+    if (((found->names && found->private_dir && found->job && !here) || found->other_state) && !overwrite)
         return trm_err_set(
             err, TRM_EOUTPUT,
             "the state of the job in '%.400s' is in '%.400s': specify that directory with --state",
             self->spec->output_dir, lies);
-    bool begun = saved->status != TRM_ELOST && found->private_dir && !self->made_private;
+    bool begun = saved->status != TRM_ELOST && found->private_dir;
     if (begun && here) {
         status = saved->status == TRM_OK
                      ? compare(self, self->spec->state_dir, saved, submission, success, err)
@@ -440,7 +464,7 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
         if (status == TRM_ENOMEM)
             return status;
         if (status == TRM_EIO) /* it may be readable later, so replace nothing */
-            return blame_output(refuse(self, saved, status, err), err);
+            return refuse(self, saved, status, err);
         if (status == TRM_OK &&
             !(success && overwrite && !self->spec->result)) { /* spec->result: it has yet to be delivered */
             self->found = success ? TRM_STATE_DONE : TRM_STATE_RESUME;
@@ -498,7 +522,7 @@ static trm_status make_fresh(trm_state_dir *self, const trm_submission *submissi
         sync_names(self->fs, state);
     if (status == TRM_OK)
         status = save_identity(self, submission, err);
-    return blame_output(status, err);
+    return status;
 }
 
 static trm_status make_rest(trm_state_dir *self, trm_err *err)
@@ -518,25 +542,25 @@ static trm_status make_rest(trm_state_dir *self, trm_err *err)
         status = self->fs->ops->sync_dir(self->fs, private_dir, err);
     if (status == TRM_OK)
         status = self->fs->ops->sync_dir(self->fs, self->spec->output_dir, err);
-    return blame_output(status, err);
+    return status;
 }
 
 trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_submission *submission,
                               trm_fs *fs, trm_err *err)
 {
-    listing found = {0};
     *self = (trm_state_dir){.fs = fs, .spec = spec};
     saved_job *saved = calloc(1, sizeof *saved);
     if (!saved)
         return trm_err_set(err, TRM_ENOMEM, "no memory to examine the output directory");
-    trm_status status = take_output(self, &found, err);
+    trm_status status = take_output(self, err);
     if (status == TRM_OK)
         status = take_lock(self, err);
     if (status == TRM_OK)
-        status = decide(self, submission, &found, saved, err);
-    for (unsigned i = 0; i < LOOKS_MAX && status == TRM_AGAIN; i++) {
-        found = (listing){0};
-        status = blame_output(fs->ops->list(fs, spec->output_dir, note_name, &found, err), err);
+        status = TRM_AGAIN;
+    for (unsigned i = 0; i <= LOOKS_MAX && status == TRM_AGAIN; i++) {
+        listing found = {0}; /* under the lock: another launch may have written until now */
+        status = fs->ops->list(fs, spec->output_dir, note_name, &found, err);
+        found.private_dir = !self->made_private;
         if (status == TRM_OK)
             status = decide(self, submission, &found, saved, err);
     }
@@ -554,7 +578,7 @@ trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_sub
         status = make_rest(self, err);
     if (status != TRM_OK)
         trm_state_dir_undo(self);
-    return status;
+    return blame_output(status, err);
 }
 
 /* An attempt that is killed while it saves a skipped record leaves this (workers/task/skipped.c). */
@@ -632,7 +656,10 @@ static void remove_made(trm_state_dir *self)
     char path[PATH_BYTES];
     snprintf(path, sizeof path, "%s", self->spec->output_dir);
     size_t first = strlen(self->first_made), len = strlen(path);
-    while (first && len >= first && self->fs->ops->remove(self->fs, path, NULL) == TRM_OK) {
+    while (first && len >= first) {
+        trm_status status = self->fs->ops->remove(self->fs, path, NULL);
+        if (status != TRM_OK && status != TRM_ELOST)
+            return;
         while (len > 0 && path[len - 1] != '/')
             len--;
         while (len > 0 && path[len - 1] == '/')

@@ -199,7 +199,8 @@ trm_status trm_state_look_at(trm_state_look *self, const char *dir, trm_fs *fs, 
         return status;
     self->in_use = is_locked(&probes, self->output_dir);
     bool success = is_there(&probes, self->output_dir, TRM_SUCCESS_NAME);
-    self->is_old = success && trm_replace_pending(fs, self->output_dir);
+    if (success)
+        probes.status = trm_replace_find_pending(fs, self->output_dir, &self->is_old, err);
     self->done = success && !self->is_old;
     return probes.status;
 }

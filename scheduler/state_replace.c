@@ -165,12 +165,17 @@ static trm_status put_back(trm_fs *fs, const char *dir, trm_err *err)
     return status == TRM_OK ? fs->ops->remove(fs, at.half, err) : status;
 }
 
+trm_status trm_replace_find_pending(trm_fs *fs, const char *output_dir, bool *out, trm_err *err)
+{
+    char old[PATH_BYTES];
+    trm_status status = trm_state_path(old, output_dir, TRM_STATE_DIR_NAME "/" TRM_OLD_NAME, err);
+    return status == TRM_OK ? find_name(fs, old, out, err) : status;
+}
+
 bool trm_replace_pending(trm_fs *fs, const char *output_dir)
 {
-    char dir[PATH_BYTES];
-    places at;
-    return trm_state_path(dir, output_dir, TRM_STATE_DIR_NAME, NULL) == TRM_OK &&
-           find_places(dir, &at, NULL) == TRM_OK && is_there(fs, at.old);
+    bool pending = false;
+    return trm_replace_find_pending(fs, output_dir, &pending, NULL) != TRM_OK || pending;
 }
 
 /* ---- The result ------------------------------------------------------------------------------------- */
@@ -211,6 +216,8 @@ trm_status trm_replace_begin(trm_fs *fs, const trm_spec *spec, bool shared, trm_
     trm_status status = trm_state_path(dir, spec->output_dir, TRM_STATE_DIR_NAME, err);
     if (status == TRM_OK)
         status = look(fs, dir, &at, err);
+    if (status == TRM_OK && shared) /* recovery judges the state directory by the names in this one */
+        status = fs->ops->sync_dir(fs, dir, err);
     bool pending = status == TRM_OK && at.has_old;
     if (pending)
         status = restore_result(fs, spec->output_dir, &at, err);
@@ -243,7 +250,9 @@ trm_status trm_replace_make_room(trm_fs *fs, const char *output_dir, const trm_m
     if (status == TRM_OK)
         status = move_all(&files);
     if (status == TRM_OK)
-        return rename_dir(fs, at.old, at.replaced, err);
+        status = rename_dir(fs, at.old, at.replaced, err);
+    if (status == TRM_OK)
+        return TRM_OK;
     trm_err why = {""};
     if (look(fs, dir, &at, &why) != TRM_OK || restore_result(fs, output_dir, &at, &why) != TRM_OK)
         trm_warn("a part of the old result is in %s: %s", at.output, why.text);
@@ -265,13 +274,11 @@ trm_status trm_replace_give_up(trm_fs *fs, const char *output_dir, const char *s
         return status;
     bool here = is_same_place(fs, dir, state_dir);
     status = restore_result(fs, output_dir, &at, err);
+    if (status == TRM_OK && !here && at.has_old && !elsewhere.has_half)
+        status = trm_state_clear(fs, state_dir, err); /* the new job's log must not outlive its parts */
     if (status == TRM_OK)
         status = put_back(fs, dir, err);
-    if (status != TRM_OK || here)
-        return status;
-    if (elsewhere.has_old || elsewhere.has_half)
-        return put_back(fs, state_dir, err);
-    return at.has_old ? trm_state_clear(fs, state_dir, err) : TRM_OK;
+    return status == TRM_OK && !here ? put_back(fs, state_dir, err) : status;
 }
 
 trm_status trm_replace_recover(trm_fs *fs, const char *output_dir, const char *lies, const char *state_dir,
@@ -298,26 +305,37 @@ trm_status trm_replace_recover(trm_fs *fs, const char *output_dir, const char *l
     return *out ? put_back(fs, state_dir, err) : TRM_OK;
 }
 
+static trm_status remove_durably(trm_fs *fs, const char *path, trm_err *err)
+{
+    trm_status status = trm_fs_remove_tree(fs, path, err);
+    return status == TRM_OK ? trm_fs_sync_name(fs, path, err) : status;
+}
+
+/* Without replaced/, the next launch would restore the old/ of a separate state directory, so that goes
+ * first. */
+trm_status trm_replace_discard(trm_fs *fs, const trm_spec *spec, trm_err *err)
+{
+    char dir[PATH_BYTES];
+    places at, elsewhere;
+    trm_status status = trm_state_path(dir, spec->output_dir, TRM_STATE_DIR_NAME, err);
+    if (status == TRM_OK)
+        status = look(fs, dir, &at, err);
+    if (status == TRM_OK)
+        status = find_places(spec->state_dir, &elsewhere, err);
+    if (status != TRM_OK || !at.has_replaced)
+        return status;
+    status = remove_durably(fs, elsewhere.old, err);
+    return status == TRM_OK || status == TRM_ELOST ? remove_durably(fs, at.replaced, err) : status;
+}
+
 void trm_replace_end(trm_fs *fs, const trm_spec *spec)
 {
-    char dir[PATH_BYTES], manifest[PATH_BYTES];
-    places at, elsewhere;
+    char manifest[PATH_BYTES];
     trm_err err = {""};
     bool complete = false;
-    trm_status status = trm_state_path(dir, spec->output_dir, TRM_STATE_DIR_NAME, &err);
-    if (status == TRM_OK)
-        status = look(fs, dir, &at, &err);
-    if (status == TRM_OK)
-        status = find_places(spec->state_dir, &elsewhere, &err);
-    if (status == TRM_OK)
-        status = trm_state_path(manifest, spec->output_dir, TRM_SUCCESS_NAME, &err);
+    trm_status status = trm_state_path(manifest, spec->output_dir, TRM_SUCCESS_NAME, &err);
     if (status == TRM_OK)
         status = find_name(fs, manifest, &complete, &err);
-    if (status != TRM_OK || !at.has_replaced || !complete)
-        return;
-    status = trm_fs_remove_tree(fs, elsewhere.old, &err);
-    if (status == TRM_OK)
-        status = trm_fs_remove_tree(fs, at.replaced, &err);
-    if (status != TRM_OK && status != TRM_ELOST)
+    if (status == TRM_OK && complete && trm_replace_discard(fs, spec, &err) != TRM_OK)
         trm_debug("could not remove all of the old result: %s", err.text);
 }

@@ -26,8 +26,14 @@
 #include "jobs/metadata.h"
 #include "runtime/fs.h"
 
-/* Whether the output directory holds an old result that another job is going to replace. */
+/* Whether the output directory holds an old result that another job is going to replace. True if unknown; the
+ * second form returns the error instead. */
 bool trm_replace_pending(trm_fs *fs, const char *output_dir);
+trm_status trm_replace_find_pending(trm_fs *fs, const char *output_dir, bool *out, trm_err *err);
+
+/* Durably removes what is left of a result that has been switched out. Call it before trm_replace_begin with
+ * `shared`: a separate state directory has room for only one old/. */
+trm_status trm_replace_discard(trm_fs *fs, const trm_spec *spec, trm_err *err);
 
 /* Moves the state of the output directory's job aside. If that job was itself going to replace an older
  * result, removes its state instead and keeps the older result. `shared`: the state is in spec->state_dir,
@@ -40,7 +46,7 @@ trm_status trm_replace_give_up(trm_fs *fs, const char *output_dir, const char *s
 
 /* Cleans up after a launch that died before its job began. Restores the old state if it was only partly moved
  * aside, if `lies` (the state directory that the output points to) has no new identity, or if only
- * `state_dir` has an old/. *out: something was restored. */
+ * `state_dir` has an old/. `state_dir` must belong to this output. *out: something was restored. */
 trm_status trm_replace_recover(trm_fs *fs, const char *output_dir, const char *lies, const char *state_dir,
                                bool *out, trm_err *err);
 

@@ -66,7 +66,7 @@ trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const
     identity->pack = spec->pack;
     identity->plan_crc = crc_of_plan(&made.plan);
     take_plan(&made);
-    if (!identity->plan_crc) {
+    if (!identity->plan_crc || !identity->metadata_crc) {
         trm_plan_close(&made.plan);
         return trm_err_set(err, TRM_ENOMEM, "no memory for a plan of %u tasks", identity->tasks);
     }

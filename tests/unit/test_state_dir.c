@@ -121,10 +121,24 @@ static void a_fresh_place_is_made_and_unmade(void **state)
     struct stat about;
     assert_int_equal(stat(self.state, &about), 0);
     assert_int_equal(about.st_mode & 0777, 0700);
+    assert_true(stat(self.output, &about) == 0 && (about.st_mode & 0777) == 0755);
     assert_true(there(&self, "a/b/out/.trireme/attempts") && there(&self, "a/b/out/.trireme/identity"));
     trm_state_dir_undo(&self.dir);
     trm_submission_close(&self.submission);
     assert_false(there(&self, "a"));
+    place_close(&self);
+}
+
+static void an_input_may_grow_until_the_job_is_done(void **state)
+{
+    place self;
+    place_init(&self);
+    assert_int_equal(open_it(&self), TRM_OK);
+    close_it(&self);
+    temp_tree_text(&self.tree, "in", "a\nb\nc\nd\n");
+    run_to_success(&self);
+    assert_int_equal(self.dir.found, TRM_STATE_RESUME);
+    assert_refused(&self, TRM_EOUTPUT, "in' has changed");
     place_close(&self);
 }
 
@@ -171,6 +185,8 @@ static void what_is_done_is_done_until_it_is_overwritten(void **state)
     place self;
     place_init(&self);
     run_to_success(&self);
+    struct stat about;
+    assert_true(stat(self.output, &about) == 0 && (about.st_mode & 0777) == 0755);
     temp_tree_text(&self.tree, "out/.trireme/attempts/part-00000.o0.e1.a0", "x"); /* its launch was lost */
     assert_int_equal(open_it(&self), TRM_OK);
     assert_int_equal(self.dir.found, TRM_STATE_DONE);
@@ -547,7 +563,11 @@ static void places_are_known_however_they_are_spelled(void **state)
     close_it(&self);
     char *home = getenv("HOME") ? strdup(getenv("HOME")) : NULL;
     char below[700];
-    temp_tree_dir(&self.tree, "out/sub");
+    self.spec.state_dir = temp_tree_dir(&self.tree, "out/sub");
+    assert_refused(&self, TRM_EOUTPUT, "is inside the output directory");
+    self.spec.state_dir = temp_tree_name(&self.tree, "out/new");
+    assert_refused(&self, TRM_EOUTPUT, "is inside the output directory");
+    self.spec.state_dir = self.other_state;
     snprintf(below, sizeof below, "%s/out/sub", self.tree.path);
     setenv("HOME", below, 1);
     self.spec.overwrite = true;
@@ -1167,7 +1187,9 @@ int main(void)
         cmocka_unit_test(what_is_half_written_is_cleared_and_nothing_else),
         cmocka_unit_test(who_only_looks_sees_where_and_whether),
         cmocka_unit_test(an_error_while_looking_is_reported_as_it_is),
+        cmocka_unit_test(an_input_may_grow_until_the_job_is_done),
     };
+    umask(022);
     trm_diag_configure(TRM_DIAG_ERROR, -1); /* machines that stop are warned of */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

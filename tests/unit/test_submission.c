@@ -1,6 +1,7 @@
 /* scheduler/submission: which launch is of the same job, and what is said of one that is not. */
 #include "scheduler/submission.h"
 
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -187,6 +188,83 @@ static void another_description_is_another_job(void **state)
     trm_submission_close(&saved);
 }
 
+static void the_kernel_and_the_options_identify_a_job(void **state)
+{
+    static const struct {
+        trm_spec spec[2];
+        uint32_t crc[2];
+        const char *says; /* "": the same job */
+    } cases[] = {
+        {{{.kernel_path = "/a"}, {.kernel_path = "/b"}}, {1, 1}, ""},
+        {{{.kernel_path = "/a"}, {.kernel_path = "/b"}}, {0, 0}, "the kernel was '/a' and is now '/b'"},
+        {{{.kernel_path = "/a"}, {.kernel_path = "/a"}}, {1, 2}, "the kernel's file has changed"},
+        {{{.tasks = 1}, {.tasks = 1}}, {1, 2}, "the program has been rebuilt"},
+        {{{.tasks = 2}, {.tasks = 3}}, {0, 0}, "--tasks was 2 and is now 3"},
+        {{{.pack = TRM_PACK_ZSTD}, {.pack = TRM_PACK_XZ}}, {0, 0}, "--zstd was given and is not now"},
+        {{{.pack = TRM_PACK_NONE}, {.pack = TRM_PACK_BZIP2}}, {0, 0}, "--bzip2 was not given"},
+    };
+    static trm_submission of[2];
+    trm_metadata metadata = lines;
+    metadata.source[0].form.form = TRM_FORM_NONE;
+    for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        trm_err err = {""};
+        for (unsigned k = 0; k < 2; k++) {
+            metadata.kernel_crc = cases[i].crc[k];
+            assert_int_equal(
+                trm_submission_init(&of[k], &cases[i].spec[k], one_job(&metadata), 1 + k, 1u << 30, &err),
+                TRM_OK);
+            trm_submission_close(&of[k]);
+        }
+        assert_int_equal(trm_identity_same_job(&of[0].identity, &of[1].identity, &err), !cases[i].says[0]);
+        assert_string_equal(err.text, cases[i].says);
+    }
+}
+
+static void other_executors_resume_the_saved_tasks(void **state)
+{
+    static trm_submission saved, now;
+    char name[1024], *inputs[] = {name};
+    trm_spec spec = {.inputs = inputs, .inputs_count = 1};
+    trm_metadata metadata = lines;
+    trm_err err;
+    uint32_t crc;
+    path_of(name, "d/b");
+    assert_int_equal(truncate(name, 100 << 20), 0);
+    assert_int_equal(trm_submission_init(&saved, &spec, one_job(&metadata), 2, 1u << 30, &err), TRM_OK);
+    assert_int_equal(trm_submission_init(&now, &spec, &metadata, 5, 1u << 30, &err), TRM_OK);
+    assert_true(saved.plan.tasks != now.plan.tasks &&
+                trm_identity_same_job(&saved.identity, &now.identity, &err));
+    assert_int_equal(trm_submission_resume(&now, &saved.identity, trm_fs_posix(), tree.path, &err),
+                     TRM_ECORRUPT);
+    assert_int_equal(trm_plan_save(&saved.plan, trm_fs_posix(), tree.path, &crc, &err), TRM_OK);
+    assert_int_equal(trm_submission_resume(&now, &saved.identity, trm_fs_posix(), tree.path, &err), TRM_OK);
+    assert_true(now.identity.plan_crc == crc && now.identity.tasks == saved.plan.tasks);
+    assert_int_equal(trm_stages_tasks(&now.stages), saved.plan.tasks + 2);
+    for (unsigned i = 0; i < 2; i++) {
+        trm_identity other = saved.identity;
+        ++*(i ? &other.tasks : &other.partitions);
+        assert_int_equal(trm_submission_resume(&now, &other, trm_fs_posix(), tree.path, &err), TRM_ECORRUPT);
+    }
+    trm_submission_close(&now);
+    trm_submission_close(&saved);
+}
+
+/* Some hosts see only whole seconds. */
+static void size_and_time_each_show_a_change(void **state)
+{
+    static const struct timespec times[] = {{5, 7}, {5, 0}, {6, 7}, {5, 7}};
+    trm_plan plans[4];
+    for (unsigned i = 0; i < 4; i++) {
+        char *path = temp_tree_text(&tree, "d/b", i < 3 ? "one\n" : "1\n");
+        assert_int_equal(utimensat(AT_FDCWD, path, (struct timespec[]){times[i], times[i]}, 0), 0);
+        plan_of(&plans[i], "d", NULL);
+        for (unsigned goes_on = 0; goes_on < 2; goes_on++)
+            compare(&plans[0], &plans[i], goes_on, i < 2 ? NULL : "d/b' has changed");
+    }
+    for (unsigned i = 0; i < 4; i++)
+        trm_plan_close(&plans[i]);
+}
+
 #define IN_TREE(test) cmocka_unit_test_setup_teardown(test, make_tree, remove_tree)
 
 int main(void)
@@ -196,6 +274,9 @@ int main(void)
         IN_TREE(a_list_is_known_by_what_it_names),
         IN_TREE(a_file_belongs_to_its_input),
         IN_TREE(another_description_is_another_job),
+        IN_TREE(the_kernel_and_the_options_identify_a_job),
+        IN_TREE(other_executors_resume_the_saved_tasks),
+        IN_TREE(size_and_time_each_show_a_change),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
