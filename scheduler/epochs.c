@@ -249,7 +249,7 @@ static trm_status open_store(const trm_epochs_config *config, last_launch *self,
 {
     store *stores = realloc(self->stores, (self->count + 1) * sizeof *stores);
     if (!stores)
-        return trm_err_set(err, TRM_ENOMEM, "no memory for the logs of the last launch");
+        return TRM_ENOMEM;
     self->stores = stores;
     store *at = &self->stores[self->count];
     trm_err why = {""};
@@ -360,6 +360,8 @@ static trm_status open_last(const trm_epochs_config *config, last_launch *self, 
     if (status == TRM_OK)
         status = open_logs(config, self, &ranks, err);
     free(ranks.rank);
+    if (status == TRM_ENOMEM)
+        return trm_err_set(err, status, "no memory for the logs of the last launch");
     if (status != TRM_OK)
         return status;
     unsigned voters = trm_raft_members_voters(&self->voters), have = stores_of_voters(self);

@@ -197,10 +197,9 @@ trm_make_room *trm_make_room_create(trm_fs *fs, const char *output_dir, const tr
 
 #define ALL_OUTPUTS UINT32_MAX
 
-static bool is_meant(const trm_write_manifest *self, uint32_t of, uint32_t output,
-                     const trm_output_file *file)
+static bool is_meant(uint32_t of, uint32_t output, const trm_output_file *file)
 {
-    return (of == ALL_OUTPUTS || of == output) && file->bytes && output < self->outputs.count;
+    return (of == ALL_OUTPUTS || of == output) && file->bytes;
 }
 
 /* Lists the files of output `of`. With ALL_OUTPUTS, lists all files and includes their directories in the
@@ -214,9 +213,8 @@ static void put_files(const trm_write_manifest *self, uint32_t of, trm_json *jso
             continue;
         for (uint32_t i = 0; i < self->tasks; i++) {
             const trm_output_file *file = &self->part[(size_t)i * self->outputs.count + output];
-            if (!is_meant(self, of, output, file) ||
-                part_name(&self->outputs, output, of == ALL_OUTPUTS ? dir : "", i, self->identity.pack,
-                          path) != TRM_OK)
+            if (!is_meant(of, output, file) || part_name(&self->outputs, output, of == ALL_OUTPUTS ? dir : "",
+                                                         i, self->identity.pack, path) != TRM_OK)
                 continue;
             trm_json_object(json, NULL);
             trm_json_string(json, "name", path + 1); /* skip the '/' */
@@ -233,7 +231,7 @@ static void put_totals(const trm_write_manifest *self, uint32_t of, trm_json *js
 {
     uint64_t files = 0, records = 0, bytes = 0;
     for (size_t i = 0; i < (size_t)self->tasks * self->outputs.count; i++) {
-        if (!is_meant(self, of, (uint32_t)(i % self->outputs.count), &self->part[i]))
+        if (!is_meant(of, (uint32_t)(i % self->outputs.count), &self->part[i]))
             continue;
         files++;
         records += self->part[i].records;
@@ -281,13 +279,13 @@ static trm_status write_manifest(trm_write_manifest *self, uint32_t of, const ch
     return status;
 }
 
-static bool is_there(trm_fs *fs, const char *path)
+static trm_status find_file(trm_fs *fs, const char *path, trm_err *err)
 {
     trm_file *file;
-    trm_status status = fs->ops->open(fs, path, TRM_FS_READ, &file, NULL);
+    trm_status status = fs->ops->open(fs, path, TRM_FS_READ, &file, err);
     if (status == TRM_OK)
         fs->ops->close(file);
-    return status != TRM_ELOST;
+    return status;
 }
 
 static trm_status check_parts(trm_write_manifest *self)
@@ -344,7 +342,9 @@ static void run_manifest(trm_work *work)
     trm_write_manifest *self = (trm_write_manifest *)work;
     char path[TRM_FS_PATH_BYTES_MAX];
     self->status = manifest_path(self, self->output_dir, path);
-    if (self->status != TRM_OK || (self->restore && is_there(self->fs, path)))
+    if (self->status != TRM_OK)
+        return;
+    if (self->restore && (self->status = find_file(self->fs, path, &self->err)) != TRM_ELOST)
         return;
     self->status = self->check ? check_parts(self) : TRM_OK;
     if (self->status == TRM_OK)

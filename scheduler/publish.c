@@ -126,7 +126,7 @@ void trm_publish_add(trm_publish *self, uint32_t task)
 static bool room_step(trm_publish *self, uint64_t *wake_ns)
 {
     const trm_master_config *config = self->turn->config;
-    if (!self->waits || self->turn->life >= TRM_LIFE_END)
+    if (!self->waits)
         return false;
     if (!self->make_room) {
         trm_table_stage output = trm_table_output(self->turn->job);
@@ -300,5 +300,5 @@ bool trm_publish_step(trm_publish *self, uint64_t *wake_ns)
 {
     bool any = room_step(self, wake_ns);
     any |= batches_step(self, wake_ns);
-    return (self->turn->life < TRM_LIFE_END && manifest_step(self, wake_ns)) || any;
+    return manifest_step(self, wake_ns) || any;
 }

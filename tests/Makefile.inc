@@ -56,6 +56,20 @@ unit_tests += tests/unit/test_run
 unit_tests += tests/unit/test_scratch
 unit_tests += tests/unit/test_state_dir
 unit_tests += tests/unit/test_state_clear
+EXTRA_DIST += tests/unit/one_failure.h
+one_failure_ldflags = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strdup,--wrap=free
+unit_tests += tests/unit/test_state_faults
+tests_unit_test_state_faults_LDFLAGS = $(one_failure_ldflags)
+unit_tests += tests/unit/test_input_faults
+tests_unit_test_input_faults_LDFLAGS = $(one_failure_ldflags) -Wl,--wrap=pread,--wrap=trm_input_file_open
+unit_tests += tests/unit/test_epochs_faults
+tests_unit_test_epochs_faults_LDFLAGS = $(one_failure_ldflags)
+unit_tests += tests/unit/test_plan_splits
+tests_unit_test_plan_splits_LDFLAGS = $(one_failure_ldflags)
+unit_tests += tests/unit/test_publish
+tests_unit_test_publish_LDFLAGS = $(one_failure_ldflags)
+unit_tests += tests/unit/test_status_file
+tests_unit_test_status_file_LDFLAGS = $(one_failure_ldflags)
 unit_tests += tests/unit/test_submission
 unit_tests += tests/unit/test_job_status
 unit_tests += tests/unit/test_shuffle
