@@ -124,8 +124,10 @@ static void apply(raft_log *self, const trm_raft_update *update)
         if (entry->type != TRM_RAFT_COMMAND)
             continue;
         replog_queued item = {.index = entry->index, .term = entry->term, .len = entry->len};
-        if (!replog_queue_push(&self->queue, &item, entry->payload))
+        if (!replog_queue_push(&self->queue, &item, entry->payload)) {
             fail(self, TRM_ENOMEM, "no memory for committed commands");
+            return; /* later commands must not be applied without this one */
+        }
     }
 }
 
@@ -422,6 +424,8 @@ static trm_status raft_snapshot(trm_replog *base, const void *bytes, size_t len,
 {
     raft_log *self = (raft_log *)base;
     trm_wal_snapshot meta;
+    if (self->health == TRM_ENOMEM) /* the core may have handed out items that never reached the queue */
+        return trm_err_set(err, self->health, "%s", self->why.text);
     trm_raft_snapshot_describe(self->raft, &meta);
     if (self->saving.bytes || self->installing || self->restore_due || replog_queue_peek(&self->queue) != 0 ||
         self->delivered_index <= self->image_index)
