@@ -47,7 +47,6 @@ struct trm_wal_writer {
     image_job image;
     bool image_ended, stop;
     trm_status image_status;
-    uint64_t image_index;
     atomic_bool news;
 
     /* Private to the writer thread. */
@@ -173,18 +172,21 @@ static void save_image(trm_wal_writer *self)
     image_job job = self->image; /* no other thread changes it until `bytes` is NULL */
     pthread_mutex_unlock(&self->mutex);
     trm_err err;
-    trm_status status = save_piece(self, &job, &err);
+    trm_status status = save_piece(self, &job, &err), health = TRM_OK;
     if (status != TRM_OK && status != TRM_EOF) {
         trm_wal_snapshot_abort(self->wal);
         trm_warn("cannot save a snapshot of the job's state, so its log keeps growing: %s", err.text);
+        /* The log may have failed with it. No batch would show that on a node that needs this snapshot. */
+        health = trm_wal_sync(self->wal, &err);
     }
     pthread_mutex_lock(&self->mutex);
+    if (health != TRM_OK)
+        report(self, health, &err);
     self->image = job;
     if (status == TRM_OK)
         return;
     self->image_ended = true;
     self->image_status = status == TRM_EOF ? TRM_OK : status;
-    self->image_index = job.meta.index;
     image_free(&self->image);
     release_later(self);
     tell(self);
@@ -335,8 +337,7 @@ bool trm_wal_writer_step(trm_wal_writer *self, trm_wal_writer_news *out)
                                  .health = self->health,
                                  .why = self->health == TRM_OK ? "" : self->told_why.text,
                                  .image_ended = self->image_ended,
-                                 .image = self->image_status,
-                                 .image_index = self->image_index};
+                                 .image = self->image_status};
     self->image_ended = false;
     pthread_mutex_unlock(&self->mutex);
     return news;

@@ -25,7 +25,6 @@ typedef struct trm_wal_writer_news {
     const char *why;   /* valid until step or close */
     bool image_ended;  /* a snapshot finished since the last step; result in `image` */
     trm_status image;
-    uint64_t image_index;
 } trm_wal_writer_news;
 
 /* Takes ownership of `wal`, even on failure. Syncs at most once per `sync_interval_us` (0: the default),
