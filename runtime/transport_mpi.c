@@ -174,21 +174,23 @@ static void find_segment(void)
 
 /* ---- Packets ------------------------------------------------------------------------------ */
 
+static packet *packet_new(size_t room, size_t len)
+{
+    packet *made = malloc(sizeof *made + HEAD_BYTES + room);
+    if (made)
+        *made = (packet){.room = (uint32_t)room, .len = (uint32_t)len};
+    return made;
+}
+
 static packet *packet_take(transport *self, size_t len)
 {
     bool small = len <= SMALL_BYTES;
     packet **kept = small ? &self->small_free : &self->large_free;
     packet *taken = *kept;
-    if (taken) {
-        *kept = taken->next;
-        *(small ? &self->small_kept : &self->large_kept) -= 1;
-    } else {
-        uint32_t room = small ? SMALL_BYTES : TRM_MESSAGE_BYTES_MAX;
-        taken = malloc(sizeof *taken + HEAD_BYTES + room);
-        if (!taken)
-            return NULL;
-        taken->room = room;
-    }
+    if (!taken)
+        return packet_new(small ? SMALL_BYTES : TRM_MESSAGE_BYTES_MAX, len);
+    *kept = taken->next;
+    *(small ? &self->small_kept : &self->large_kept) -= 1;
     taken->next = NULL;
     taken->len = (uint32_t)len;
     return taken;
@@ -200,7 +202,8 @@ static void packet_give(transport *self, packet *given)
         return;
     bool small = given->room == SMALL_BYTES;
     unsigned *kept = small ? &self->small_kept : &self->large_kept;
-    if (*kept >= (small ? SMALL_KEPT_MAX : LARGE_KEPT_MAX)) {
+    bool reusable = small || given->room == TRM_MESSAGE_BYTES_MAX;
+    if (!reusable || *kept >= (small ? SMALL_KEPT_MAX : LARGE_KEPT_MAX)) {
         free(given);
         return;
     }
@@ -332,7 +335,10 @@ static void empty_queue(transport *self, peer *to)
 
 static packet *packet_of(transport *self, uint32_t to, const void *bytes, size_t len)
 {
-    packet *made = packet_take(self, len);
+    /* A queue's bound counts payload, so a message that waits there must not take much more memory than that.
+     */
+    bool exact = self->peers[to].queue.first && len < TRM_MESSAGE_BYTES_MAX / 2;
+    packet *made = exact ? packet_new(len, len) : packet_take(self, len);
     if (!made)
         return NULL;
     made->peer = to;
