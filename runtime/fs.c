@@ -125,9 +125,13 @@ trm_status trm_fs_make_dir(trm_fs *fs, const char *path, int flags, trm_err *err
 trm_status trm_fs_make_own_dir(trm_fs *fs, const char *path, trm_err *err)
 {
     trm_err why = {""};
-    trm_status status = trm_fs_make_dir(fs, path, 0, err);
-    if (status == TRM_OK)
-        return TRM_OK;
+    trm_status status = fs->ops->make_dir(fs, path, 0, err);
+    if (status == TRM_OK) {
+        status = trm_fs_sync_name(fs, path, err);
+        if (status != TRM_OK) /* the next call would take it for durable */
+            fs->ops->remove(fs, path, NULL);
+        return status;
+    }
     trm_status own = fs->ops->check_own(fs, path, &why);
     if (own == TRM_ELOST) /* creation failed, and the path does not exist */
         return status;

@@ -242,14 +242,23 @@ static trm_status posix_link(trm_fs *fs, const char *from, const char *to, trm_e
     return status;
 }
 
+/* unlink reports EPERM both for a directory and for a protected file. If the path then turns out not to be a
+ * directory, it is the latter, and must not be reported as missing. */
+static trm_status failed_as_dir(trm_err *err, const char *path)
+{
+    if (errno == ENOTDIR)
+        errno = EPERM;
+    return failed(err, "remove", path);
+}
+
 static trm_status posix_remove(trm_fs *fs, const char *path, trm_err *err)
 {
     trm_blocking("remove", path);
     if (unlink(path) == 0)
         return TRM_OK;
-    if ((errno == EISDIR || errno == EPERM) && rmdir(path) == 0)
-        return TRM_OK;
-    return failed(err, "remove", path);
+    if (errno != EISDIR && errno != EPERM)
+        return failed(err, "remove", path);
+    return rmdir(path) == 0 ? TRM_OK : failed_as_dir(err, path);
 }
 
 static trm_status posix_make_dir(trm_fs *fs, const char *path, int flags, trm_err *err)
@@ -377,7 +386,7 @@ static trm_status remove_below(int parent, const char *name, unsigned depth, trm
                            TRM_FS_DEPTH_MAX);
     int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0)
-        return errno == ENOENT ? TRM_OK : failed(err, "open the directory", name);
+        return errno == ENOENT ? TRM_OK : failed_as_dir(err, name);
     trm_status status = empty_dir(fd, name, depth, err);
     if (status == TRM_OK && unlinkat(parent, name, AT_REMOVEDIR) != 0 && errno != ENOENT)
         status = failed(err, "remove the directory", name);
