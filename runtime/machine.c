@@ -262,7 +262,8 @@ void trm_machine_forget(bool (*is_meant)(const char *variable))
     char name[256];
     for (size_t i = 0; environ && environ[i];) {
         size_t len = strcspn(environ[i], "=");
-        if (is_meant(environ[i]) && len < sizeof name) {
+        /* unsetenv does not remove an entry without "=" */
+        if (is_meant(environ[i]) && len < sizeof name && environ[i][len]) {
             memcpy(name, environ[i], len);
             name[len] = 0;
             unsetenv(name); /* the next variable moves to index i */
