@@ -97,6 +97,9 @@ unit_tests += tests/unit/test_master_twice
 unit_tests += tests/unit/test_master_outputs
 unit_tests += tests/unit/test_worker
 unit_tests += tests/unit/test_topology
+tests_unit_test_topology_LDADD = $(LDADD) $(HWLOC_LIBS)
+tests_unit_test_topology_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=hwloc_get_cpubind,--wrap=hwloc_set_cpubind \
+	-Wl,--wrap=hwloc_get_proc_cpubind,--wrap=hwloc_set_membind
 unit_tests += tests/unit/test_total
 unit_tests += tests/unit/test_part_writer
 unit_tests += tests/unit/test_plan
@@ -151,6 +154,30 @@ EXTRA_DIST += tests/unit/plain_rows.h tests/unit/task_case.h tests/unit/task_mod
 unit_tests += tests/unit/test_replog
 unit_tests += tests/unit/test_replog_raft
 tests_unit_test_replog_raft_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=malloc
+EXTRA_DIST += tests/unit/nth_call.h tests/unit/own_dir.h tests/unit/sort_case.h
+nth_call_ldflags = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strdup,--wrap=free
+unit_tests += tests/unit/test_collector
+tests_unit_test_collector_LDFLAGS = $(nth_call_ldflags)
+unit_tests += tests/unit/test_merge
+tests_unit_test_merge_LDFLAGS = $(nth_call_ldflags)
+unit_tests += tests/unit/test_run_format
+tests_unit_test_run_format_LDFLAGS = $(nth_call_ldflags)
+unit_tests += tests/unit/test_replog_faults
+tests_unit_test_replog_faults_LDFLAGS = $(nth_call_ldflags)
+unit_tests += tests/unit/test_threads
+tests_unit_test_threads_LDFLAGS = $(nth_call_ldflags) -Wl,--wrap=pthread_create,--wrap=eventfd
+unit_tests += tests/unit/test_transport_mpi
+tests_unit_test_transport_mpi_LDFLAGS = $(nth_call_ldflags) -Wl,--wrap=trm_clock_now_ns
+tests_unit_test_transport_mpi_CPPFLAGS = $(AM_CPPFLAGS) $(MPI_CFLAGS)
+tests_unit_test_transport_mpi_LDADD = $(LDADD) $(MPI_LIBS)
+tests_unit_test_bytes_LDFLAGS = $(nth_call_ldflags)
+tests_unit_test_reduce_inputs_LDFLAGS = $(nth_call_ldflags)
+unit_tests += tests/unit/test_diag
+unit_tests += tests/unit/test_fs_calls
+tests_unit_test_fs_calls_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pread,--wrap=pwrite,--wrap=read,--wrap=write \
+	-Wl,--wrap=open,--wrap=openat,--wrap=fstat,--wrap=ftruncate,--wrap=fallocate,--wrap=fcntl,--wrap=flock \
+	-Wl,--wrap=rename,--wrap=link,--wrap=unlink,--wrap=unlinkat,--wrap=mkdir,--wrap=fsync,--wrap=fdatasync \
+	-Wl,--wrap=sync_file_range,--wrap=fdopendir,--wrap=lstat,--wrap=statvfs,--wrap=geteuid,--wrap=trm_clock_now_ns
 unit_tests += tests/unit/test_wal
 unit_tests += tests/unit/test_wal_damage
 unit_tests += tests/unit/test_wal_states

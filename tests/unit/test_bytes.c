@@ -1,10 +1,12 @@
 /* runtime/bytes: what is written is read back, and nothing is read past the end. */
 #include "runtime/bytes.h"
+#include "tests/unit/nth_call.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <cmocka.h>
+#include <string.h>
 
 static void varints_round_trip(void **state)
 {
@@ -63,12 +65,57 @@ static void every_cut_is_noticed(void **state)
     trm_writer_close(&writer);
 }
 
+static void a_writer_stays_failed_until_it_is_reset(void **state)
+{
+    static const uint8_t much[1000];
+    for (nth_begin(); nth_next();) {
+        trm_writer out = {0};
+        long held = nth.held;
+        trm_put_u8(&out, 1);
+        trm_put_bytes(&out, much, sizeof much);
+        if (nth_stop() == TRM_OK)
+            assert_null(trm_writer_extend(&out, SIZE_MAX - 5));
+        size_t len = out.len;
+        trm_put_u8(&out, 1);
+        trm_put_varint(&out, 1);
+        trm_put_u32(&out, 1);
+        assert_true(!trm_writer_ok(&out) && out.len == len);
+        trm_writer_reset(&out);
+        for (size_t i = 1; i < 1000; i++) {
+            trm_put_varint(&out, UINT64_MAX);
+            assert_true(out.len == 10 * i && out.len <= out.capacity);
+        }
+        trm_writer_close(&out);
+        assert_int_equal(nth.held, held);
+    }
+}
+
+static void limits_are_exact(void **state)
+{
+    static const char *const strings[] = {"\3abc.", "\4abcd", "\3a\0c.", "\5abcd"};
+    trm_reader in;
+    char text[4];
+    size_t len;
+    for (unsigned i = 0; i < 4; i++) {
+        trm_reader_init(&in, strings[i], 5);
+        trm_get_string(&in, text, sizeof text);
+        assert_string_equal(text, i ? "" : "abc");
+        assert_true(trm_reader_ok(&in) == (i == 0) && !trm_reader_done(&in));
+    }
+    trm_reader_init(&in, "\7\10\1", 3);
+    assert_int_equal(trm_get_varint_max(&in, 7), 7);
+    assert_int_equal(trm_get_varint_max(&in, 7), 0);
+    assert_true(trm_get_u8(&in) == 0 && trm_reader_left(&in) == 0 && !trm_get_bytes(&in, 0));
+    trm_reader_init(&in, "\3ab", 3);
+    assert_true(!trm_get_blob(&in, 9, &len) && len == 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(varints_round_trip),
-        cmocka_unit_test(overlong_varints_are_refused),
-        cmocka_unit_test(every_cut_is_noticed),
+        cmocka_unit_test(varints_round_trip),   cmocka_unit_test(overlong_varints_are_refused),
+        cmocka_unit_test(every_cut_is_noticed), cmocka_unit_test(a_writer_stays_failed_until_it_is_reset),
+        cmocka_unit_test(limits_are_exact),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

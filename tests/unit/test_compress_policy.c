@@ -81,6 +81,44 @@ static void what_does_not_shrink_is_soon_left_alone_but_asked_again(void **state
     assert_true(compressed > 8000);
 }
 
+/* (1 - 1/4) / (1/200 + 1/600) = 112.5 MB/s. Without a link speed, the disk decides for remote partitions too.
+ */
+static void the_formula_decides(void **state)
+{
+    for (unsigned i = 0; i < 4; i++) {
+        trm_compress_policy policy;
+        double mb_s = i % 2 ? 114 : 111;
+        trm_compress_policy_init(&policy, TRM_COMPRESS_AUTO, 1, i < 2 ? mb_s * 1e6 : 0);
+        assert_int_equal(run(&policy, true, 200, i < 2 ? 10 : mb_s, 200, 4) < 10, i % 2);
+    }
+}
+
+static void one_odd_measurement_changes_little(void **state)
+{
+    trm_compress_policy policy;
+    trm_compress_policy_init(&policy, TRM_COMPRESS_AUTO, 1, 0);
+    trm_compress_policy_wrote(&policy, 1000, 1000000); /* mostly latency */
+    assert_false(trm_compress_policy_wants(&policy, false));
+    run(&policy, false, 100, 50, 300, 3);
+    trm_compress_policy before = policy;
+    trm_compress_policy_wrote(&policy, BLOCK, 0); /* not measured */
+    trm_compress_policy_decompressed(&policy, BLOCK, 0);
+    trm_compress_policy_compressed(&policy, BLOCK, 1, 0);
+    assert_true(policy.disk_bytes_s == before.disk_bytes_s &&
+                policy.compress_bytes_s == before.compress_bytes_s &&
+                policy.decompress_bytes_s == before.decompress_bytes_s);
+    assert_int_equal(run(&policy, false, 3, 50, 300, 1), 3);
+}
+
+static void probes_are_frequent_again_after_compression_has_paid(void **state)
+{
+    trm_compress_policy policy;
+    trm_compress_policy_init(&policy, TRM_COMPRESS_AUTO, 1, 1e6);
+    run(&policy, false, 5000, 400, 300, 3);
+    assert_int_equal(run(&policy, true, 1, 400, 300, 3), 1);
+    assert_int_equal(run(&policy, false, 7 * TRM_COMPRESS_PROBE_MIN, 400, 300, 3), 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -89,6 +127,9 @@ int main(void)
         cmocka_unit_test(a_slow_disk_is_spared),
         cmocka_unit_test(a_slow_link_is_spared_whatever_the_disk),
         cmocka_unit_test(what_does_not_shrink_is_soon_left_alone_but_asked_again),
+        cmocka_unit_test(the_formula_decides),
+        cmocka_unit_test(one_odd_measurement_changes_little),
+        cmocka_unit_test(probes_are_frequent_again_after_compression_has_paid),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,8 @@
 #include "runtime/crc32c.h"
 #include "tests/support/fs_mem.h"
 #include "workers/runs/run_writer.h"
+#include "tests/unit/nth_call.h"
+#include "tests/unit/own_dir.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -215,6 +217,104 @@ static void a_list_without_room_leaves_no_file(void **state)
     trm_fs_mem_destroy(fs);
 }
 
+/* Two edges; the second is a data set that is read as source 2, and its partitions begin at 200. */
+static const trm_stage joins = {.edges = 2, .edge = {{0}, {.data = 3, .partition = 200}}};
+
+static void any_call_may_fail(void **state)
+{
+    trm_reduce_inputs inputs = {0};
+    trm_writer lost = {0};
+    trm_err err;
+    long held = nth.held;
+    OK(own_dir_enter());
+    make_run(nth_fs(), "run a", 8, 1, 1);
+    make_run(nth_fs(), "run b", 4, 2, 3);
+    for (nth_begin(); nth_next();) {
+        trm_reduce_list list = {0};
+        trm_reduce_list_begin(&list, 7, 2);
+        trm_reduce_list_file(&list, 0, "run a", &(trm_output_at){.task = 8, .attempt = 1}, true);
+        trm_reduce_list_file(&list, 1, "run b", &(trm_output_at){.task = 4, .attempt = 2}, false);
+        if (nth.round > 4)
+            temp_tree_file(&tree, "list", &tree, sizeof tree); /* a longer one is replaced */
+        trm_status status = trm_reduce_list_write(&list, nth_fs(), "list", &err);
+        assert_true(status == nth_stop() && exists("list") == (status == TRM_OK));
+        trm_reduce_list_close(&list);
+    }
+    for (nth_begin(); nth_next(); lost.len = 0) {
+        trm_reduce_inputs_close(&inputs);
+        err.text[0] = 0;
+        trm_status status = trm_reduce_inputs_load(&inputs, nth_fs(), "list", 7, 2, &err);
+        if (status == TRM_OK)
+            status = trm_reduce_inputs_find(&inputs, nth_fs(), &joins, 99, &lost, &err);
+        bool unreadable = nth_stop() == TRM_EIO && inputs.files; /* a lack of memory loses no run */
+        assert_int_equal(status, unreadable ? TRM_ELOST : nth.failed);
+        assert_true((lost.len > 0) == unreadable && !err.text[0] == (status == TRM_OK));
+    }
+    assert_true(inputs.count == 4 && inputs.local_bytes == 3 * TRM_RUN_BLOCK_HEADER_BYTES + 7 + 8 + 9);
+    assert_true(inputs.segments[0].data == 0 && inputs.segments[0].segment.partition == 99);
+    assert_true(inputs.segments[3].data == 3 && inputs.segments[3].segment.partition == 299 &&
+                inputs.segments[3].attempt == 2);
+
+    assert_int_equal(trm_reduce_inputs_find(&inputs, nth_fs(), &reduces, 0, &lost, &err), TRM_EPEER);
+    assert_int_equal(trm_reduce_inputs_find(&inputs, nth_fs(), &joins, 100, &lost, &err), TRM_ECORRUPT);
+    expect_lost(&lost, 4, 0); /* it has no partition 300 */
+    make_run(nth_fs(), "run a", 9, 1, 1);
+    OK(unlink("run b"));
+    for (int i = 0; i < 2;
+         i++) { /* another task's, then damaged: only failures of the first kind are listed */
+        assert_int_equal(trm_reduce_inputs_find(&inputs, nth_fs(), &joins, 0, &lost, &err), TRM_ECORRUPT);
+        expect_lost(&lost, 8, 0);
+        assert_true(lost.len == 0 && strstr(err.text, "run a"));
+        OK(truncate("run a", 100));
+    }
+    trm_reduce_inputs_close(&inputs);
+    trm_writer_close(&lost);
+    assert_int_equal(nth.held, held);
+    OK(own_dir_leave());
+}
+
+static void the_list_of_lost_runs_fits_in_a_report(void **state)
+{
+    trm_fs *fs = make_disk();
+    trm_reduce_list list = {0};
+    trm_reduce_inputs inputs;
+    trm_writer lost = {0};
+    trm_reader in;
+    trm_err err;
+    trm_reduce_list_begin(&list, 7, 2);
+    for (uint32_t i = 0; i < 25000; i++)
+        trm_reduce_list_file(&list, 0, "x", &(trm_output_at){.task = i}, false);
+    OK(trm_reduce_list_write(&list, fs, LIST, &err) || trm_reduce_inputs_load(&inputs, fs, LIST, 7, 2, &err));
+    assert_int_equal(trm_reduce_inputs_find(&inputs, fs, &reduces, 0, &lost, &err), TRM_ELOST);
+    assert_in_range(lost.len, TRM_UNREADABLE_BYTES_MAX - 20, TRM_UNREADABLE_BYTES_MAX);
+    for (trm_reader_init(&in, lost.data, lost.len); trm_reader_left(&in);)
+        trm_output_at_decode(&(trm_output_at){0}, &in);
+    assert_true(trm_reader_done(&in));
+    trm_reduce_inputs_close(&inputs);
+    trm_writer_close(&lost);
+    trm_reduce_list_close(&list);
+    trm_fs_mem_destroy(fs);
+}
+
+static void malformed_lists_with_good_checksums_are_refused(void **state)
+{
+    /* offset and value: magic, version, zero, too few and too many files, a 0 in a path, a run twice */
+    static const uint8_t changes[][2] = {{0, 0}, {4, 2}, {6, 1}, {16, 2}, {19, 255}, {26, 0}, {44, 0}};
+    trm_fs *fs = make_disk();
+    trm_reduce_list list = {0};
+    trm_reduce_inputs inputs;
+    trm_err err;
+    for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
+        write_list(&list, fs);
+        list.out.data[changes[i][0]] = changes[i][1];
+        trm_store_u32(list.out.data + list.out.len - 4, trm_crc32c(0, list.out.data, list.out.len - 4));
+        assert_int_equal(trm_reduce_inputs_decode(&inputs, list.out.data, list.out.len, "x", &err),
+                         i == 1 ? TRM_EVERSION : TRM_ECORRUPT);
+    }
+    trm_reduce_list_close(&list);
+    trm_fs_mem_destroy(fs);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -225,6 +325,9 @@ int main(void)
         cmocka_unit_test(another_attempts_list_is_refused),
         cmocka_unit_test(damaged_lists_are_refused),
         cmocka_unit_test(a_list_without_room_leaves_no_file),
+        cmocka_unit_test(any_call_may_fail),
+        cmocka_unit_test(the_list_of_lost_runs_fits_in_a_report),
+        cmocka_unit_test(malformed_lists_with_good_checksums_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

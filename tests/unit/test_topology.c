@@ -17,6 +17,9 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <cmocka.h>
+#include <hwloc.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
 
 static int first_cpu(void)
 {
@@ -369,6 +372,234 @@ static void slurm_gives_memory_by_what_it_counts(void **state)
         unsetenv(names[i]);
 }
 
+static void cached_files_count_as_free_in_both_versions(void **state)
+{
+    temp_tree tree;
+    temp_tree_init(&tree);
+    const char *root = tree.path, *cgroup = temp_tree_name(&tree, "c");
+    put(root, "meminfo", "MemTotal: 99 kB\n");
+    put(root, "memory.max", "1\n"); /* above the mount */
+    put(root, "self/cgroup", "nonsense\n1:more\n3:cpu:/b\n2:blkio,memory:/a\n0::/a\n");
+    assert_int_equal(trm_machine_memory_at(root, cgroup), 99 * 1024);
+    put(root, "c/memory/a/memory.limit_in_bytes", "9000\n");
+    put(root, "c/memory/a/memory.usage_in_bytes", "1000\n");
+    put(root, "c/memory/a/memory.stat",
+        "inactive_file 1\nactive_file 2\ntotal_inactive_file 300\ntotal_active_file 40\n");
+    assert_int_equal(trm_machine_memory_at(root, cgroup), 8340);
+    put(root, "c/a/memory.max", "7000\n");
+    put(root, "c/a/memory.high", "8000\n");
+    put(root, "c/a/memory.current", "1000\n");
+    put(root, "c/a/memory.stat", "file 900\ninactive_file 500\nactive_file 60\n");
+    assert_int_equal(trm_machine_memory_at(root, cgroup), 6560);
+    put(root, "c/a/memory.current", "100\n"); /* the files are read at different moments */
+    put(root, "c/a/memory.high", "5000\n");
+    assert_int_equal(trm_machine_memory_at(root, cgroup), 5000);
+    for (const char *const *bad = (const char *const[]){"5 0", "0 5", "5", "", NULL}; *bad; bad++) {
+        put(root, "c/a/cpu.max", *bad);
+        put(root, "c/cpu/b/cpu.cfs_quota_us", "5\n"); /* without a period */
+        assert_int_equal(trm_machine_quota_at(root, cgroup), UINT32_MAX);
+    }
+    temp_tree_close(&tree);
+}
+
+static bool is_of_a(const char *variable)
+{
+    return variable[0] == 'A';
+}
+
+static int in_environments(int cpu)
+{
+    static const struct {
+        const char *variables[5];
+        uint32_t rank, ranks, mib; /* 0: not limited */
+    } cases[] = {
+        {{"MPI_LOCALRANKID=1", "MPI_LOCALNRANKS=3", "SLURM_LOCALID=0", "SLURM_NTASKS_PER_NODE=1"}, 1, 3, 0},
+        {{"PMI_LOCAL_RANK=2", "PMI_LOCAL_SIZE=5"}, 2, 5, 0},
+        {{"PALS_LOCAL_RANKID=3", "PALS_LOCAL_SIZE=4"}, 3, 4, 0},
+        {{"SLURM_LOCALID=1", "SLURM_NTASKS_PER_NODE=6", "SLURM_TASKS_PER_NODE=9"}, 1, 6, 0},
+        {{"SLURM_LOCALID=1", "SLURM_STEP_TASKS_PER_NODE=4,3", "SLURM_TASKS_PER_NODE=9"}, 1, 4, 0},
+        {{"PMI_LOCAL_RANK=2", "PMI_LOCAL_SIZE=2"}, 0, 1, 0},
+        {{"PMI_LOCAL_RANK=", "PMI_LOCAL_SIZE=2"}, 0, 1, 0},
+        {{"PMI_LOCAL_RANK=1", "PMI_LOCAL_SIZE=65537"}, 0, 1, 0},
+        {{"SLURM_MEM_PER_GPU=2", "SLURM_GPUS_ON_NODE=3", "SLURM_MEM_PER_NODE=9"}, 0, 1, 6},
+        {{"SLURM_MEM_PER_NODE=0"}, 0, 1, 0}, /* --mem=0: all of it */
+        {{"SLURM_MEM_PER_NODE=4G"}, 0, 1, 0},
+        {{"SLURM_MEM_PER_NODE=4097"}, 0, 1, 0},
+        {{"SLURM_MEM_PER_NODE=17592186044417"}, 0, 1, 0},
+        {{"SLURM_MEM_PER_CPU=2", "SLURM_CPUS_ON_NODE=0"}, 0, 1, 0},
+        {{"SLURM_MEM_PER_CPU=2", "SLURM_CPUS_ON_NODE=17592186044417"}, 0, 1, 0},
+    };
+    for (unsigned i = 0; i < sizeof cases / sizeof *cases; i++) {
+        uint32_t rank, ranks;
+        environ = (char **)(uintptr_t)cases[i].variables;
+        trm_machine_local_rank(&rank, &ranks);
+        uint64_t mib = trm_machine_memory_bytes() >> 20;
+        if (rank != cases[i].rank || ranks != cases[i].ranks ||
+            (cases[i].mib ? mib != cases[i].mib : mib < 16))
+            return 1 + (int)i;
+    }
+    char long_name[400];
+    snprintf(long_name, sizeof long_name, "A%0300d=", 0);
+    const char *variables[] = {"A=1", "AA=2", "B=3", "A_WITHOUT_VALUE", long_name, "AB=4", NULL};
+    environ = (char **)(uintptr_t)variables;
+    setrlimit(RLIMIT_CPU, &(struct rlimit){2, 2});
+    trm_machine_forget(is_of_a);
+    return getenv("A") || getenv("AA") || getenv("AB") || !getenv("B") ? 100 : 0;
+}
+
+static void the_environment_is_read_with_care(void **state)
+{
+    in_child(in_environments);
+}
+
+static int with_few_files(int cpu)
+{
+    struct rlimit files;
+    getrlimit(RLIMIT_NOFILE, &files);
+    rlim_t hard = files.rlim_max;
+    const rlim_t cases[][3] = {
+        {hard, hard, hard}, {50, hard, hard < TRM_FILES_MAX ? hard : TRM_FILES_MAX}, {50, 200, 200}};
+    for (int i = 0; i < 3; i++) {
+        setrlimit(RLIMIT_NOFILE, &(struct rlimit){cases[i][0], cases[i][1]});
+        trm_machine_raise_files();
+        if (getrlimit(RLIMIT_NOFILE, &files) || files.rlim_cur != cases[i][2] ||
+            files.rlim_max != cases[i][1])
+            return 1 + i;
+    }
+    return 0;
+}
+
+static void the_limit_on_files_is_only_raised(void **state)
+{
+    in_child(with_few_files);
+}
+
+static void a_host_is_known_by_its_boot_and_its_processes(void **state)
+{
+    char id[64], digits[20];
+    uint64_t boot, processes;
+    struct stat space = {0};
+    trm_machine_boot_id(id, sizeof id);
+    trm_machine_identity(&boot, &processes);
+    assert_int_equal(strlen(id), 36);
+    snprintf(digits, sizeof digits, "%.8s%.4s%.4s", id, id + 9, id + 14);
+    assert_int_equal(boot, strtoull(digits, NULL, 16));
+    stat("/proc/self/ns/pid", &space);
+    assert_int_equal(processes, space.st_ino);
+}
+
+/* ---- A machine of three nodes, each with four cores of two threads; hwloc's bindings are replaced ---- */
+
+static struct {
+    const char *given; /* NULL: the real calls are made */
+    pid_t launcher;    /* has all processors; other processes have `given` */
+    char cpus[64], nodes[64];
+    bool refuses;
+} made_up;
+
+__typeof__(hwloc_get_cpubind) __real_hwloc_get_cpubind, __wrap_hwloc_get_cpubind;
+__typeof__(hwloc_set_cpubind) __real_hwloc_set_cpubind, __wrap_hwloc_set_cpubind;
+__typeof__(hwloc_get_proc_cpubind) __wrap_hwloc_get_proc_cpubind;
+__typeof__(hwloc_set_membind) __wrap_hwloc_set_membind;
+
+int __wrap_hwloc_get_cpubind(hwloc_topology_t of, hwloc_cpuset_t set, int flags)
+{
+    return made_up.given ? hwloc_bitmap_list_sscanf(set, made_up.given)
+                         : __real_hwloc_get_cpubind(of, set, flags);
+}
+
+int __wrap_hwloc_get_proc_cpubind(hwloc_topology_t of, hwloc_pid_t pid, hwloc_cpuset_t set, int flags)
+{
+    return hwloc_bitmap_list_sscanf(set, pid == made_up.launcher ? "0-99" : made_up.given);
+}
+
+int __wrap_hwloc_set_cpubind(hwloc_topology_t of, hwloc_const_cpuset_t set, int flags)
+{
+    hwloc_bitmap_list_snprintf(made_up.cpus, sizeof made_up.cpus, set);
+    return made_up.given ? -made_up.refuses : __real_hwloc_set_cpubind(of, set, flags);
+}
+
+int __wrap_hwloc_set_membind(hwloc_topology_t of, hwloc_const_bitmap_t set, hwloc_membind_policy_t how,
+                             int flags)
+{
+    if (flags == (HWLOC_MEMBIND_THREAD | HWLOC_MEMBIND_BYNODESET))
+        hwloc_bitmap_list_snprintf(made_up.nodes, sizeof made_up.nodes, set);
+    return -1; /* as in a container */
+}
+
+static trm_topology *create_with(const char *given)
+{
+    made_up.given = given;
+    setenv("HWLOC_SYNTHETIC", "numa:3 core:4 pu:2", 1);
+    trm_topology *topology = create();
+    unsetenv("HWLOC_SYNTHETIC");
+    return topology;
+}
+
+static void executors_are_bound_within_their_ranks_share(void **state)
+{
+    static const struct {
+        const char *given;
+        bool shared;
+        unsigned rank, ranks, executors;
+        trm_grain grain;
+        unsigned index, cores;
+        const char *cpus, *nodes;
+    } cases[] = {
+        {"0-23", false, 2, 5, 3, TRM_GRAIN_CORE, 4, 3, "10-11", "1"},
+        {"0-23", true, 4, 5, 3, TRM_GRAIN_NONE, 0, 3, "18-23", ""},
+        {"0-23", true, 29, 30, 2, TRM_GRAIN_CORE, 1, 1, "22-23", "2"},
+        {"0-23", true, 1, 2, 6, TRM_GRAIN_NUMA, 1, 6, "16-23", "2"},
+        {"0-23", true, 1, 2, 6, TRM_GRAIN_NUMA, 2, 6, "12-15", "1"},
+        {"0-23", true, 0, 1, 5, TRM_GRAIN_CORE, 2, 12, "8-11", "1"},
+        {"8-15", true, 1, 2, 2, TRM_GRAIN_CORE, 0, 2, "12-13", "1"},
+        {"8-15", false, 1, 3, 4, TRM_GRAIN_CORE, 3, 4, "14-15", "1"},
+        {"8-15", false, 1, 4, 2, TRM_GRAIN_CORE, 1, 2, "8-15", ""},
+        {"8-15", false, 1, 30, 1, TRM_GRAIN_NUMA, 0, 1, "8-15", ""},
+        {"8-9", false, 1, 30, 1, TRM_GRAIN_CORE, 0, 1, "8-9", "1"},
+        {"3,17,50", false, 0, 1, 2, TRM_GRAIN_CORE, 1, 2, "17", "2"},
+        {"50", false, 0, 1, 1, TRM_GRAIN_NONE, 0, 12, "0-23", ""},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        trm_err err;
+        trm_topology *topology = create_with(cases[i].given);
+        trm_topology_share(topology, cases[i].rank, cases[i].ranks, cases[i].shared);
+        trm_topology_divide(topology, cases[i].executors);
+        assert_int_equal(trm_topology_bind(topology, cases[i].grain, cases[i].index, &err), TRM_OK);
+        assert_string_equal(made_up.cpus, cases[i].cpus);
+        assert_string_equal(made_up.nodes, cases[i].nodes);
+        assert_int_equal(trm_topology_cores(topology), cases[i].cores);
+        made_up.refuses = true;
+        assert_int_equal(trm_topology_bind(topology, cases[i].grain, cases[i].index, &err), TRM_ELAUNCH);
+        assert_non_null(strstr(err.text, cases[i].cpus));
+        trm_topology_destroy(topology);
+        memset(&made_up, 0, sizeof made_up);
+    }
+}
+
+/* A wrapper script between the launcher and the rank has the rank's set. */
+static int below_a_wrapper(int cpu)
+{
+    int status;
+    prctl(PR_SET_NAME, "a) S 1 (wrapper");
+    if (fork() == 0)
+        _exit(trm_topology_set_is_shared(create_with("0-7")) ||
+              !trm_topology_set_is_shared(create_with("0-30")));
+    return wait(&status) < 0 || status;
+}
+
+static void the_set_is_compared_with_the_launchers(void **state)
+{
+    static const char *const names[] = {"mpirun",  "orted",           "prted",     "prterun",
+                                        "mpiexec", "hydra_pmi_proxy", "slurmstepd"};
+    made_up.launcher = getpid();
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        prctl(PR_SET_NAME, names[i]);
+        in_child(below_a_wrapper);
+    }
+    prctl(PR_SET_NAME, "test_topology");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -382,6 +613,12 @@ int main(void)
         cmocka_unit_test(memory_is_the_least_of_all),
         cmocka_unit_test(the_smallest_quota_counts),
         cmocka_unit_test(slurm_gives_memory_by_what_it_counts),
+        cmocka_unit_test(cached_files_count_as_free_in_both_versions),
+        cmocka_unit_test(the_environment_is_read_with_care),
+        cmocka_unit_test(the_limit_on_files_is_only_raised),
+        cmocka_unit_test(a_host_is_known_by_its_boot_and_its_processes),
+        cmocka_unit_test(executors_are_bound_within_their_ranks_share),
+        cmocka_unit_test(the_set_is_compared_with_the_launchers),
     };
     return cmocka_run_group_tests_name("topology", tests, NULL, NULL);
 }
