@@ -448,9 +448,12 @@ static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_co
     if (!task || task->state != TRM_TASK_PENDING || commit->attempt < task->attempt)
         return TRM_EFENCED;
     bool drives = job->stages.at[stage].kind == TRM_STAGE_DRIVER;
-    if (drives && commit->asked_len &&
-        !trm_table_add_asked(&job->calls, &job->stages, &job->identity, commit->asked, commit->asked_len))
-        return TRM_EFENCED;
+    if (drives && commit->asked_len) {
+        trm_status added =
+            trm_table_add_asked(&job->calls, &job->stages, &job->identity, commit->asked, commit->asked_len);
+        if (added != TRM_OK)
+            return added == TRM_ENOMEM ? TRM_ENOMEM : TRM_EFENCED;
+    }
     if (drives && !trm_table_job_make(job))
         return TRM_ENOMEM;
     task = &job->task[commit->task];

@@ -36,21 +36,34 @@ static bool is_in_order(const trm_stages *stages, uint32_t first_stage, uint32_t
     return in_order;
 }
 
-bool trm_table_add_asked(trm_calls *calls, trm_stages *stages, const trm_identity *of, const uint8_t *asked,
-                         uint32_t len)
+/* The decoder takes lack of memory for an invalid request, but all replicas must refuse the same ones. */
+static bool has_room_for_all(trm_calls *calls)
+{
+    trm_call *all = realloc(calls->at, TRM_CALLS_MAX * sizeof *all);
+    if (!all)
+        return false;
+    calls->at = all;
+    calls->room = TRM_CALLS_MAX;
+    return true;
+}
+
+trm_status trm_table_add_asked(trm_calls *calls, trm_stages *stages, const trm_identity *of,
+                               const uint8_t *asked, uint32_t len)
 {
     uint32_t first_stage = stages->count, first_call = calls->count;
     trm_reader in;
+    if (!has_room_for_all(calls))
+        return TRM_ENOMEM;
     trm_reader_init(&in, asked, len);
     trm_asked_decode(calls, stages, &in);
     bool sound = trm_reader_done(&in) && is_in_order(stages, first_stage, first_call, calls->count, of);
     for (uint32_t i = first_call; i < calls->count; i++)
         sound &= !calls->at[i].is_done && calls->at[i].totals + calls->at[i].totals_count <= (int)of->totals;
     if (sound)
-        return true;
+        return TRM_OK;
     stages->count = first_stage;
     calls->count = first_call;
-    return false;
+    return TRM_ECORRUPT;
 }
 
 trm_status trm_table_check_asked(const trm_table_job *job, const uint8_t *asked, uint32_t len)
@@ -62,7 +75,7 @@ trm_status trm_table_check_asked(const trm_table_job *job, const uint8_t *asked,
         status = trm_calls_add(&calls, &job->calls.at[i]);
     if (status == TRM_OK) {
         *stages = job->stages;
-        status = trm_table_add_asked(&calls, stages, &job->identity, asked, len) ? TRM_OK : TRM_ECORRUPT;
+        status = trm_table_add_asked(&calls, stages, &job->identity, asked, len);
     }
     trm_calls_close(&calls);
     free(stages);
