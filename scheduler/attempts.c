@@ -134,7 +134,7 @@ static uint32_t *count_of(const trm_attempts *self, uint32_t rank, uint32_t stag
 
 uint32_t trm_attempts_count_of(const trm_attempts *self, uint32_t rank, uint32_t stage)
 {
-    return *count_of(self, rank, stage);
+    return stage < self->stages_count ? *count_of(self, rank, stage) : 0; /* growing may have failed */
 }
 
 uint32_t trm_attempts_doubled(const trm_attempts *self, uint32_t stage)

@@ -116,7 +116,7 @@ static void unpick(trm_dispatch *self, uint32_t count)
         trm_tasks_queue(self->tasks, self->picked[--count], true);
 }
 
-/* Tops up the rank's tasks of the stage to their target. False: the send queue is full. */
+/* Tops up the rank's tasks of the stage to their target. False: no memory, or the send queue is full. */
 static bool feed(trm_dispatch *self, uint32_t number, uint32_t stage, bool *any)
 {
     const trm_rank *rank = trm_ranks_at(self->ranks, number);
@@ -127,7 +127,7 @@ static bool feed(trm_dispatch *self, uint32_t number, uint32_t stage, bool *any)
         return true;
     uint32_t room = target - has < TRM_ORDERS_FRAME_MAX ? target - has : TRM_ORDERS_FRAME_MAX;
     trm_writer *frame = trm_ranks_frame(self->ranks, TRM_WIRE_ORDER);
-    while (count < room && trm_attempts_reserve(self->attempts, count + 1)) {
+    while (count < room) {
         uint32_t task = pick(self, stage, number, has + count);
         if (task == TRM_TASK_NONE)
             break;
@@ -138,7 +138,7 @@ static bool feed(trm_dispatch *self, uint32_t number, uint32_t stage, bool *any)
     }
     if (!count)
         return true;
-    if (trm_ranks_send(self->ranks, number) != TRM_OK) {
+    if (!trm_attempts_reserve(self->attempts, count) || trm_ranks_send(self->ranks, number) != TRM_OK) {
         unpick(self, count);
         return false;
     }

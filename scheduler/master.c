@@ -477,16 +477,18 @@ static bool begin_step(trm_master *self)
 
 /* ---- Incoming frames ---------------------------------------------------------------------------- */
 
-static bool is_same_job(const trm_metadata *a, const trm_metadata *b)
+/* TRM_OK if both describe the same job; TRM_EJOB, TRM_ENOMEM. */
+static trm_status compare_jobs(const trm_metadata *a, const trm_metadata *b)
 {
     trm_writer first = {0}, second = {0};
     trm_metadata_encode(a, &first);
     trm_metadata_encode(b, &second);
-    bool same = trm_writer_ok(&first) && trm_writer_ok(&second) && first.len == second.len &&
-                memcmp(first.data, second.data, first.len) == 0;
+    trm_status status = trm_writer_ok(&first) && trm_writer_ok(&second) ? TRM_OK : TRM_ENOMEM;
+    if (status == TRM_OK && (first.len != second.len || memcmp(first.data, second.data, first.len) != 0))
+        status = TRM_EJOB;
     trm_writer_close(&first);
     trm_writer_close(&second);
-    return same;
+    return status;
 }
 
 static void welcome(trm_master *self, uint32_t from, const trm_hello *hello)
@@ -501,19 +503,29 @@ static void welcome(trm_master *self, uint32_t from, const trm_hello *hello)
     trm_proposals_end(self->proposals);
 }
 
+static void take_hello(trm_master *self, uint32_t from, const trm_hello *hello)
+{
+    if (hello->status != TRM_OK) {
+        trm_ranks_unfit(self->ranks, from, (trm_status)hello->status, hello->text);
+        return;
+    }
+    trm_status status = compare_jobs(&hello->metadata, &self->config.submission->metadata);
+    if (status == TRM_EJOB)
+        trm_ranks_unfit(self->ranks, from, status,
+                        "it loaded a different kernel from the one that the job began with");
+    else if (status == TRM_OK && trm_ranks_hello(self->ranks, from, hello))
+        welcome(self, from, hello);
+}
+
+/* If memory runs out, the frame is ignored and the rank resends it. */
 static bool on_hello(trm_master *self, uint32_t from, trm_reader *body)
 {
     trm_hello *hello = malloc(sizeof *hello);
     if (hello)
         trm_hello_decode(hello, body);
     bool whole = hello && trm_reader_done(body);
-    if (whole && hello->status != TRM_OK)
-        trm_ranks_unfit(self->ranks, from, (trm_status)hello->status, hello->text);
-    else if (whole && !is_same_job(&hello->metadata, &self->config.submission->metadata))
-        trm_ranks_unfit(self->ranks, from, TRM_EJOB,
-                        "it loaded a different kernel from the one that the job began with");
-    else if (whole && trm_ranks_hello(self->ranks, from, hello))
-        welcome(self, from, hello);
+    if (whole)
+        take_hello(self, from, hello);
     free(hello);
     return whole;
 }
@@ -528,7 +540,7 @@ static bool on_pulse(trm_master *self, uint32_t from, trm_reader *body)
         trm_begun_decode(&begun, &check);
     if (!trm_reader_ok(&check))
         return false;
-    bool runs = self->stalls && trm_ranks_at(self->ranks, from)->state == TRM_RANK_READY;
+    bool runs = trm_turn_runs(&self->turn) && trm_ranks_at(self->ranks, from)->state == TRM_RANK_READY;
     while (runs && trm_reader_left(body)) {
         trm_begun_decode(&begun, body);
         trm_attempts_begun(self->attempts, from, &begun);

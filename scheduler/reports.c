@@ -495,14 +495,15 @@ static bool end_attempt(trm_reports *self, uint32_t from, const trm_report *repo
     return false;
 }
 
-/* Turns an invalid driver request into a failure of the attempt that made it. */
+/* Turns an invalid driver request into a failure of the attempt that made it. Without memory to check it, the
+ * table decides. */
 static void check_asked(const trm_reports *self, trm_report *report)
 {
     static const char text[] = "the driver's request is invalid, which indicates memory corruption";
     const trm_table_job *job = self->on.turn->job;
     bool drives = trm_stages_has(&job->stages, report->task, TRM_STAGE_DRIVER);
     if (!report->asked_len || report->status != TRM_OK ||
-        (drives && trm_table_check_asked(job, report->asked, report->asked_len) == TRM_OK))
+        (drives && trm_table_check_asked(job, report->asked, report->asked_len) != TRM_ECORRUPT))
         return;
     report->status = TRM_EKERNEL;
     report->asked_len = 0;

@@ -394,6 +394,8 @@ void trm_speculation_step(trm_speculation *self, uint64_t *wake_ns)
             !trm_ranks_await_resync(self->ranks, wake_ns) && !trm_proposals_are_many(self->proposals);
         for (uint32_t stage = 0; stage < stages && go_on; stage++)
             go_on = look_at_stage(self, stage);
+        if (trm_ranks_any_wants(self->ranks)) /* a trial run was requeued, or a rank readmitted */
+            trm_wake_at(wake_ns, self->turn->now_ns);
     }
     for (uint32_t stage = 0; stage < stages; stage++)
         if (trm_tasks_stage(self->tasks, stage)->running)
