@@ -26,6 +26,9 @@
 #ifndef ORDERS_MAX /* a test may have more */
 #define ORDERS_MAX 256u
 #endif
+#ifndef IN_MASTER /* a test may want to know when the master's code runs */
+#define IN_MASTER(runs)
+#endif
 #define PAUSE_MS 200u /* longer than a rank that has refused an order is left alone */
 #define SET_UP_MS 100u
 #define BEGIN_S 3600u /* on a machine that has just been started a time that was never set looks recent */
@@ -82,6 +85,11 @@ typedef struct world {
     uint32_t full;               /* 1 + a rank whose queue takes nothing; 0: none */
     unsigned told;               /* outputs in OUTPUTS to all ranks */
     trm_end end;                 /* as said last; its exit code is UINT32_MAX before */
+    /* sees each frame first, and may refuse it; NULL: none does */
+    bool (*takes)(uint32_t to, uint8_t type, trm_reader body);
+    bool (*is_voter)(void *context, uint32_t rank);
+    uint32_t leader;
+    bool may_be_followed;
 } world;
 
 /* ---- Messages ---------------------------------------------------------------------------------- */
@@ -90,7 +98,7 @@ static inline void take_order(world *self, uint32_t to, uint8_t type, const trm_
 {
     if (type == TRM_WIRE_ORDER) {
         assert_true(self->count < ORDERS_MAX);
-        const trm_stages *stages = &self->submission.stages;
+        const trm_stages *stages = &self->replica.table.jobs[0]->stages;
         self->given[self->count++] =
             (given){.to = to,
                     .order = *order,
@@ -119,7 +127,7 @@ static inline trm_status outbox_send(void *context, uint32_t to, const void *fra
     world *self = context;
     assert_int_equal(trm_wire_open(frame, len, &header, &body), TRM_OK);
     self->term = header.term;
-    if (self->full == to + 1)
+    if (self->full == to + 1 || (self->takes && !self->takes(to, header.type, body)))
         return TRM_AGAIN;
     bool orders = header.type == TRM_WIRE_ORDER || header.type == TRM_WIRE_CANCEL ||
                   header.type == TRM_WIRE_RECALL || header.type == TRM_WIRE_ACK;
@@ -169,7 +177,9 @@ static inline void hear(world *self, uint32_t from, trm_wire_type type, const tr
         .type = (uint8_t)type, .epoch = trm_master_epoch(self->master), .term = self->term};
     trm_reader body;
     trm_reader_init(&body, encoded->data, encoded->len);
+    IN_MASTER(true);
     trm_master_receive(self->master, from, &header, &body, self->now_ns);
+    IN_MASTER(false);
 }
 
 static inline void say_hello(world *self, uint32_t from, uint32_t executors)
@@ -344,13 +354,16 @@ typedef struct shape {
 static inline void make_master(world *self, uint64_t epoch)
 {
     trm_err err = {""};
-    self->log = trm_replog_mem_open(self->disk, 1, MS, MS, 0);
+    self->log = trm_replog_mem_follow(self->disk, 1, MS, MS, 0);
+    trm_replog_mem_lead(self->log, self->leader);
     trm_replica_init(&self->replica, self->log);
     trm_master_config config = {.spec = &self->spec,
                                 .submission = &self->submission,
                                 .fs = self->fs,
                                 .background = self->background,
                                 .replica = &self->replica,
+                                .is_voter = self->is_voter,
+                                .may_be_followed = self->may_be_followed,
                                 .outbox = {outbox_send, self},
                                 .ranks = self->ranks,
                                 .epoch = epoch,
