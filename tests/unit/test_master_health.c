@@ -160,6 +160,15 @@ static void a_suspended_master_blames_nobody(void **state)
     assert_between(18500, 19100, said("does not answer"));
 }
 
+static void silence_is_noticed_without_any_frame(void **state)
+{
+    START("1", .tasks = 1);
+    uint64_t since_ns = w->now_ns;
+    for (uint64_t wake_ns; wake_ns = step_until_idle(), lives(0);)
+        w->now_ns = wake_ns;
+    assert_in_range((w->now_ns - since_ns) / MS, 9900, 10250);
+}
+
 static void the_last_rank_ends_the_job_with_the_best_reason(void **state)
 {
     static const struct {
@@ -267,6 +276,9 @@ static void setup_is_repeated_until_it_is_answered(void **state)
     run_ms(30000);
     assert_int_equal(peer[1].got[TRM_WIRE_SETUP], 2);
     stop_answering(1); /* timed from the new request */
+    peer[0].refuses = TRM_WIRE_SETUP;
+    join(0, 1);
+    assert_true(step_until_idle() <= w->now_ns + MS);
 }
 
 static void ranks_are_not_blamed_for_a_late_start(void **state)
@@ -554,7 +566,7 @@ static void reduces_that_get_no_input_move_to_another_rank(void **state)
         assert_told_after(100, fetched);
         assert_false(is_excluded());
         assert_told_after(200, fetched);
-        assert_int_equal(is_excluded(), !alone);
+        assert_int_equal(said("gets no more tasks: its reduces get no input"), !alone);
         assert_int_equal(is_open(stuck, 1), alone);
         assert_int_equal(pulses(50, fetched), alone);
     }
@@ -594,6 +606,7 @@ int main(void)
         cmocka_unit_test(an_unfit_rank_stays_unfit),
         cmocka_unit_test(a_rank_that_never_registers_is_given_up),
         cmocka_unit_test(a_suspended_master_blames_nobody),
+        cmocka_unit_test(silence_is_noticed_without_any_frame),
         cmocka_unit_test(the_last_rank_ends_the_job_with_the_best_reason),
         cmocka_unit_test(an_excluded_rank_that_has_died_is_no_last_resort),
         cmocka_unit_test(a_rank_that_dies_is_sent_nothing_that_was_queued),

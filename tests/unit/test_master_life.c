@@ -404,7 +404,7 @@ static void a_large_backlog_pauses_orders_and_is_logged_in_pieces(void **state)
     trm_report report = {.ended_ms = 100, .output[0] = {1, 1, 0}};
     for (unsigned i = 0; i < 8; i++)
         report.counters.value[i] = 1ull << 44;
-    START("11", .tasks = TASKS + 9, .partitions = 1, .replicas = 2);
+    START("11", .tasks = TASKS + 9, .partitions = 1, .replicas = 2, .hosts = 1);
     peer[0].refuses = peer[1].refuses = TRM_WIRE_OUTPUTS;
     trouble_log((struct trouble){.propose = TRM_AGAIN});
     for (report.task = 2; report.task < TASKS + 2; report.task++)
@@ -415,7 +415,9 @@ static void a_large_backlog_pauses_orders_and_is_logged_in_pieces(void **state)
     assert_soon(w->count > 4);
     assert_int_equal(job()->stage[0].committed, TASKS);
     die(1);
-    assert_int_equal(progress().outputs_lost, TASKS);
+    assert_int_equal(w->adopting_count, 1);
+    say_recovered(w, &w->adopting[0], NULL, 0);
+    assert_soon(progress().outputs_lost == TASKS);
 }
 
 /* ---- The end ------------------------------------------------------------------------------------ */

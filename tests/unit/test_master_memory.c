@@ -81,6 +81,24 @@ static void a_request_that_the_table_refuses_is_made_again(void **state)
     assert_false(said("two") || events("'printed'"));
 }
 
+static void running_tasks_are_not_disturbed_by_a_request(void **state)
+{
+    static trm_stages stages = {
+        .at = {[1] = {.kind = TRM_STAGE_MAP, .call = 1, .begin = 1, .end = 4, .partitions = 2, .names = 1},
+               [2] = {.kind = TRM_STAGE_DRIVER, .begin = 4, .end = 5},
+               [3] = {.kind = TRM_STAGE_DRIVER, .begin = 5, .end = 6, .edges = 1, .edge[0].stage = 1}}};
+    prepare_driver(1, 1);
+    register_ranks("4");
+    for (uint32_t i = 0; i < 2; i++) {
+        stages.count = 3 + i;
+        request(order_of(w, TRM_STAGE_DRIVER, i), !i, &stages, 0);
+    }
+    finish_maps();
+    assert_true(maps_ordered() == 3 && !progress().dropped);
+    succeed(order_of(w, TRM_STAGE_DRIVER, 2), 100); /* it returns without a request */
+    assert_end(TRM_EXIT_DONE, "");
+}
+
 #define READS(number) .edges = 1, .edge[0].stage = number
 
 /* Three rounds replace a data set. Nobody looks for the first one until it may be read again. */
@@ -143,10 +161,12 @@ static void takeovers_and_searches_grow_with_the_job(void **state)
     for (uint32_t round = 0; round < 2; round++) {
         given last = {.to = 2 - round, .order.task = round ? 1004 : 3};
         send_report(&last, (trm_report){.status = TRM_EKERNEL, .record = 1});
+        send_report(&(given){.order = last.order}, (trm_report){.status = TRM_EIO}); /* ignored in a search */
         succeed(&last, 100);
         assert_true(last.order.task == w->asked[w->asked_count - 1].at.task && !progress().attempts_failed);
+        say_copied(w, &w->asked[w->asked_count - 1], 1, TRM_OK);
         die(last.to);
-        assert_true(job()->stage[1 + 2 * round].lost);
+        assert_true(progress().copies_used > round);
         if (!round) {
             finish_maps();
             request(order_of(w, TRM_STAGE_DRIVER, 1), 1, &stages, 0);
@@ -180,6 +200,14 @@ static uint64_t at_once(void *context)
     return 0;
 }
 
+static bool has_inputs(void)
+{
+    for (uint32_t task = 1; task < 4; task++)
+        if (w->outputs[task].task != task || !lives(w->outputs[task].rank))
+            return false;
+    return true;
+}
+
 /* Map 0 has a bad record, map 1 fails once, and the last of three ranks dies when the reduces begin. */
 static void work(given *at)
 {
@@ -192,7 +220,7 @@ static void work(given *at)
         fail_with(at, TRM_EIO);
     else if (at->kind == TRM_STAGE_REDUCE && lives(2))
         die(2), become_unfit(1, TRM_ELAUNCH);
-    else
+    else if (at->kind == TRM_STAGE_MAP || has_inputs())
         succeed(at, 100);
 }
 
@@ -281,6 +309,7 @@ int main(void)
         cmocka_unit_test(ranks_hear_of_new_stages_and_results_before_they_need_them),
         cmocka_unit_test(an_invalid_request_fails_its_attempt),
         cmocka_unit_test(a_request_that_the_table_refuses_is_made_again),
+        cmocka_unit_test(running_tasks_are_not_disturbed_by_a_request),
         cmocka_unit_test(runs_that_are_needed_again_are_looked_for),
         cmocka_unit_test(takeovers_and_searches_grow_with_the_job),
         cmocka_unit_test(a_job_finishes_or_stops_resumably_whichever_allocation_fails),

@@ -50,11 +50,12 @@ static void a_rank_retries_its_own_failures_rather_than_idle(void **state)
 static void an_idle_rank_takes_reduces_only_from_a_busy_one(void **state)
 {
     START("191", .tasks = 1, .partitions = 9);
-    peer[2].refuses = TRM_WIRE_ORDER;
+    peer[2].mute = true;
+    join(2, 1);
     finish_maps();
     assert_true(in_hand(0) == 1 && in_hand(1) == 3 + 2 && !reduce(8));
-    run_ms(260);
-    peer[2].refuses = 0;
+    run_ms(560);
+    peer[2].mute = false;
     assert_between(0, 105, w->count == 1 + 9);
     assert_int_equal(in_hand(2), 1);
 }
@@ -200,6 +201,22 @@ static void a_larger_split_has_more_time(void **state)
     w->submission.plan.begin = planned;
 }
 
+static void split_sizes_say_nothing_of_tasks_that_read_runs(void **state)
+{
+    static uint64_t begins[] = {0, 999, 1000, 1999, 2000};
+    START("22", .tasks = 2, .partitions = 2, .two_jobs = true);
+    uint64_t *planned = w->submission.plan.begin;
+    w->submission.plan.begin = begins;
+    w->spec.never_twice = false;
+    finish_maps();
+    for (unsigned stage = 1; stage < 3; stage++) {
+        succeed(oldest(1), 1000);
+        assert_between(1900, 2300, progress().speculated == stage);
+        succeed(oldest(1), 1000);
+    }
+    w->submission.plan.begin = planned;
+}
+
 static void an_attempt_keeps_its_age_under_a_new_master(void **state)
 {
     START("11", .tasks = 1);
@@ -334,8 +351,12 @@ static void a_slow_rank_is_used_again_if_no_other_makes_progress(void **state)
         for (uint32_t task = 0; task < 4; task++)
             succeed(map(task), took_ms);
         succeed(&w->given[4], took_ms);
+        peer[1].mute = true;
+        join(1, 9);
+        fail_with(map(6), TRM_EKERNEL);
         uint64_t ms = took_ms < 5000 ? 10000 : 2 * took_ms;
         assert_between(ms - 50, ms + 260, said("in use again: no other rank makes progress"));
+        assert_true(is_open(map(6), 0));
         succeed(map(5), took_ms); /* one more lost race is enough */
         assert_int_equal(said("it is slow"), 2);
     }
@@ -518,6 +539,7 @@ int main(void)
         cmocka_unit_test(a_retry_goes_to_another_rank_if_one_can_take_it),
         cmocka_unit_test(a_task_is_overdue_at_twice_the_usual_time),
         cmocka_unit_test(a_larger_split_has_more_time),
+        cmocka_unit_test(split_sizes_say_nothing_of_tasks_that_read_runs),
         cmocka_unit_test(an_attempt_keeps_its_age_under_a_new_master),
         cmocka_unit_test(nothing_runs_twice_in_vain),
         cmocka_unit_test(a_recomputation_runs_twice_while_reduces_wait_for_it),

@@ -152,6 +152,17 @@ static void a_late_report_counts_while_its_task_waits(void **state)
     }
 }
 
+static void a_late_success_counts_after_a_later_failure(void **state)
+{
+    START("11", .tasks = 9);
+    given *late = map(2);
+    die(1);
+    succeed(map(0), 100);
+    fail_with(map(2), TRM_EIO);
+    succeed(late, 100);
+    assert_int_equal(job()->stage[0].committed, 2);
+}
+
 static void a_report_must_name_the_rank_and_attempt_that_were_ordered(void **state)
 {
     START("11", .tasks = 1);
@@ -170,6 +181,9 @@ static void a_report_must_name_the_rank_and_attempt_that_were_ordered(void **sta
         assert_int_equal(progress().dropped, 2 + 2 * i);
         assert_int_equal(peer[1].got[TRM_WIRE_ACK], i);
     }
+    trm_log_disk_set_full(w->disk, false);
+    assert_soon(is_over());
+    assert_true(job()->task[0].attempt == 0 && job()->task[0].rank == 0);
 }
 
 static void the_report_of_a_lost_run_does_not_count_again(void **state)
@@ -434,6 +448,9 @@ static void only_the_kernel_of_a_map_is_searched(void **state)
     finish_maps();
     die_at(reduce(0), 3, TRM_EKERNEL);
     assert_false(reduce(0)->order.probe);
+    START("1", .tasks = 1); /* and only with --skip-bad-records */
+    play("5");
+    assert_false(map(0)->order.probe);
 }
 
 static void trials_are_limited(void **state)
@@ -534,6 +551,7 @@ int main(void)
         cmocka_unit_test(a_new_master_tries_a_failed_task_once_more),
         cmocka_unit_test(a_sample_is_retried_after_errors_of_the_machine),
         cmocka_unit_test(a_late_report_counts_while_its_task_waits),
+        cmocka_unit_test(a_late_success_counts_after_a_later_failure),
         cmocka_unit_test(a_report_must_name_the_rank_and_attempt_that_were_ordered),
         cmocka_unit_test(the_report_of_a_lost_run_does_not_count_again),
         cmocka_unit_test(a_new_master_cancels_what_is_of_no_use),

@@ -126,17 +126,19 @@ static void runs_that_are_no_longer_needed_are_not_recovered(void **state)
         dies_first ? recover(0, 0) : die(0);
         assert_int_equal(w->adopting_count, dies_first);
         assert_false(progress().outputs_lost || job()->stage[0].lost || w->replica.table.refused);
-        assert_int_equal(w->asked_count, 0); /* samples are not replicated */
+        assert_int_equal(w->asked_count, 0);       /* samples are not replicated */
+        assert_false(job()->stages.at[0].is_gone); /* only a driver discards runs */
     }
 }
 
 static void a_new_master_waits_for_the_owner_of_a_run(void **state)
 {
-    START("11", .tasks = 2, .partitions = 1);
+    START("11", .tasks = 2, .partitions = 1, .hosts = 1);
     finish_maps();
     fail_over("10");
     lose_run(1);
-    assert_between(9900, 10300, maps_ordered() == 3);
+    assert_between(9900, 10300, w->adopting_count);
+    assert_int_equal(maps_ordered(), 2);
 }
 
 static void a_new_master_recovers_the_runs_of_the_old_one(void **state)
@@ -359,8 +361,8 @@ static void a_replica_on_a_lost_rank_or_the_same_host_is_none(void **state)
 {
     START("1111", .tasks = 1, .partitions = 1, .replicas = 2, .hosts = 3);
     finish_maps();
-    copied(&(asked){.to = 3}, TRM_OK);
     copied(&(asked){.to = 2}, TRM_ELOST); /* it was not asked */
+    copied(&(asked){.to = 3}, TRM_OK);
     copied(&(asked){.to = 2, .at.task = 1u << 29}, TRM_OK);
     assert_true(written(TRM_STATUS_NAME, "'copies_missing':1,") && w->asked_count == 1);
     copied(copy_of(0), TRM_OK);
@@ -417,6 +419,7 @@ static void a_new_master_waits_to_hear_of_replicas(void **state)
         peer[1].mute = false;
         lose_run(0);
         assert_true(w->outputs[0].rank == 1 && !progress().outputs_lost && !progress().outputs_copied);
+        assert_int_equal(progress().outputs_copied_bytes, 0);
     }
 }
 
@@ -432,13 +435,15 @@ static void the_next_launch_renews_replicas(void **state)
     for (unsigned fails = 0; fails < 2; fails++) {
         start_copy("111");
         relaunch("111");
-        recover(0, 1);
+        recover(fails ? 0 : 2, 1); /* the original is found first, or last */
         say_copied(w, &(asked){.to = 2}, 1, TRM_OK);
         recover(1, 0);
         assert_int_equal(w->asked_count, 0); /* until all stores are known */
         peer[2].refuses = TRM_WIRE_COPY;
-        recover(2, 0);
+        recover(fails ? 2 : 0, 1);
         peer[2].refuses = 0;
+        copied(&(asked){.to = 1}, TRM_OK);           /* not the holder */
+        say_copied(w, &(asked){.to = 2}, 1, TRM_OK); /* repeated, not renewed */
         assert_true(written(TRM_STATUS_NAME, "'copies_missing':1,"));
         assert_true(w->asked_count == 1 && copy_of(0)->to == 2 && copy_of(0)->at.epoch == 1);
         copied(copy_of(0), fails ? TRM_ELOST : TRM_OK);
@@ -473,6 +478,18 @@ static void each_run_of_a_lost_host_goes_its_own_way(void **state)
     copied(&(asked){.to = 1}, TRM_ELOST);
     die(0);
     assert_true(w->outputs[0].rank == 1 && w->outputs[1].rank == 2 && !map(2)->done && maps_ordered() == 4);
+}
+
+static void a_run_that_waits_for_a_replica_stays_with_its_owner_if_that_returns(void **state)
+{
+    start_copy("111");
+    peer[1].mute = true;
+    join(1, 1);
+    fall_silent(0);
+    come_back(0);
+    say_resync(w, 1);
+    run_ms(SOON_MS);
+    assert_false(progress().outputs_lost);
 }
 
 static void a_lost_replica_is_made_again(void **state)
@@ -562,6 +579,7 @@ int main(void)
         cmocka_unit_test(the_next_launch_renews_replicas),
         cmocka_unit_test(a_launch_without_replication_uses_the_replicas_that_exist),
         cmocka_unit_test(each_run_of_a_lost_host_goes_its_own_way),
+        cmocka_unit_test(a_run_that_waits_for_a_replica_stays_with_its_owner_if_that_returns),
         cmocka_unit_test(a_lost_replica_is_made_again),
         cmocka_unit_test(a_run_that_is_lost_or_read_meanwhile_is_not_copied),
         cmocka_unit_test(a_recomputed_run_gets_a_new_replica),

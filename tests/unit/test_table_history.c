@@ -422,7 +422,7 @@ static void assert_stages(const char *expected)
     const trm_table_job *job = table.jobs[0];
     char found[16] = "";
     for (uint32_t i = 0; i < job->stages.count; i++)
-        if (job->stages.at[i].partitions)
+        if (job->stages.at[i].partitions || job->stages.at[i].is_gone)
             found[i] = job->stages.at[i].is_gone    ? 'G'
                        : trm_table_wants(job, i)    ? 'N'
                        : trm_table_may_want(job, i) ? 'K'
@@ -449,6 +449,9 @@ static void a_loop_keeps_its_last_two_rounds(void **state)
     assert_stages("+K++KK+"); /* nothing is recomputed until it has a reader */
     apply(&table, mapped + 4);
     assert_stages("+N++NN+--");
+    replay(&table, mapped + 5);
+    apply(&table, steps - 2);
+    assert_stages("+G++.N++-"); /* an incomplete stage may still be running */
 }
 
 /* ---- Snapshots ---------------------------------------------------------------------------------- */
