@@ -122,6 +122,28 @@ static void forget_failures(trm_copies *self)
     self->failures = 0;
 }
 
+void trm_copies_forget(trm_copies *self, const trm_stage *stage,
+                       void (*remove)(void *context, const char *path), void *context)
+{
+    char path[TRM_FETCH_PATH_BYTES];
+    size_t kept = 0;
+    for (size_t i = 0; i < self->said_count; i++) {
+        trm_copied it = self->said[i];
+        bool stays = it.task < stage->begin || it.task >= stage->end;
+        if (stays || i >= self->said_at) /* the master waits for an answer to each request */
+            self->said[kept++] = it;
+        if (stays)
+            continue;
+        if (trm_copy_name(self->run_store, it.epoch, it.task, it.attempt, path, sizeof path) == TRM_OK)
+            remove(context, path);
+        if (trm_run_name(self->run_store, self->sender->epoch, it.task, it.attempt, path, sizeof path) ==
+            TRM_OK)
+            remove(context, path);
+    }
+    self->said_at -= self->said_count - kept;
+    self->said_count = kept;
+}
+
 void trm_copies_tell_again(trm_copies *self)
 {
     forget_failures(self);
@@ -245,15 +267,17 @@ static trm_slice_id slice_of(const wanted *of)
 static void begin(trm_copies *self, const wanted *of, step next)
 {
     const trm_copy *what = &of->what;
+    trm_slice_id id = slice_of(of);
     keeping *made = malloc(sizeof *made);
     if (!made) {
+        if (next == KEEP)
+            trm_fetcher_forget(self->fetcher, &id);
         end(self, what, TRM_ENOMEM, 0, "no memory to copy it");
         return;
     }
     *made = (keeping){.work = {.run = run, .destroy = destroy}, .fs = self->fs, .step = next, .of = *of};
     uint32_t task = what->task, attempt = what->attempt;
     uint64_t epoch = self->sender->epoch;
-    trm_slice_id id = slice_of(of);
     trm_status status = trm_copy_name(self->run_store, epoch, task, attempt, made->copy, sizeof made->copy);
     if (status == TRM_OK)
         status = trm_run_name(self->run_store, epoch, task, attempt, made->run, sizeof made->run);

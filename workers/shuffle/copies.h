@@ -37,6 +37,10 @@ void trm_copies_destroy(trm_copies *self);
 bool trm_copies_add(trm_copies *self, const trm_copy *what, uint32_t partitions);
 /* Records that this rank's store holds a replica from launch `epoch`, under both names. */
 void trm_copies_note(trm_copies *self, uint32_t task, uint32_t attempt, uint64_t epoch, uint64_t bytes);
+/* Forgets the finished replicas of a stage that is no longer needed. Calls `remove` with both names of each.
+ */
+void trm_copies_forget(trm_copies *self, const trm_stage *stage,
+                       void (*remove)(void *context, const char *path), void *context);
 /* Handles a BLOCK. Returns false if it was not requested. */
 bool trm_copies_block(trm_copies *self, uint32_t from, const trm_block *block, uint64_t now_ns);
 bool trm_copies_step(trm_copies *self, uint64_t now_ns, uint64_t *wake_ns);

@@ -87,8 +87,6 @@ void trm_fetch_file_submit(trm_fetch_file *self, trm_background *background)
 
 void trm_fetch_file_discard(trm_fetch_file *self, trm_background *background)
 {
-    if (!self)
-        return;
     if (self->on_its_way)
         trm_work_detach(&self->work);
     else

@@ -356,8 +356,6 @@ static void place(trm_shuffle *self, range *of, uint32_t task)
         miss(self, of, task);
     } else if (is_near(self, at->rank) && !at->fetch_only) {
         add_ready(of, task, false);
-    } else if (at->rank == self->rank) {
-        lose(self, of, task, "its own rank cannot read it");
     } else {
         trm_slice_id id = slice_of(self, of, task, at->attempt);
         if (trm_fetcher_want(self->fetcher, &id, at->rank) == TRM_OK)
@@ -476,7 +474,6 @@ static bool look_at_due(trm_shuffle *self, uint64_t *wake_ns)
             look_again(self, of, due.task, TRM_SHUFFLE_AGAIN_MS); /* the range may be wanted again */
             continue;
         }
-        clear(self, of, due.task, self->known[due.task].attempt);
         self->known[due.task].is_lost = false;
         place(self, of, due.task);
         any = true;

@@ -124,7 +124,8 @@ uint64_t trm_worker_epoch(const trm_worker *self)
 /* A later SETUP of the same job. Only the split points, the peers and a driver's stages may have changed. */
 static trm_status set_up_again(trm_worker *self, const trm_setup *setup)
 {
-    if (setup->plan_crc != self->setup.plan_crc || setup->stages.count < self->setup.stages.count ||
+    if ((self->set_up && setup->plan_crc != self->setup.plan_crc) ||
+        setup->stages.count < self->setup.stages.count ||
         trm_stages_tasks(&setup->stages) < trm_stages_tasks(&self->setup.stages))
         return TRM_ECORRUPT;
     return trm_shuffle_set_up(self->shuffle, setup);
@@ -135,33 +136,39 @@ static void remove_run(void *context, const char *path)
     worker_remove(context, path);
 }
 
-/* Removes the runs of stages that have become obsolete since the last SETUP. */
+/* Removes the runs and replicas of stages that have become obsolete since the last SETUP. */
 static void forget_gone(trm_worker *self, const trm_setup *setup)
 {
-    for (uint32_t i = 0; i < self->setup.stages.count; i++)
-        if (setup->stages.at[i].is_gone && !self->setup.stages.at[i].is_gone)
-            trm_shuffle_forget(self->shuffle, i, remove_run, self);
+    for (uint32_t i = 0; i < self->setup.stages.count; i++) {
+        if (!setup->stages.at[i].is_gone || self->setup.stages.at[i].is_gone)
+            continue;
+        trm_shuffle_forget(self->shuffle, i, remove_run, self);
+        trm_copies_forget(self->copies, &setup->stages.at[i], remove_run, self);
+    }
 }
 
 static void on_setup(trm_worker *self, const trm_wire_header *header, trm_reader *body)
 {
-    trm_setup setup;
+    trm_setup setup = {0};
     trm_err err = {""};
-    if (trm_setup_decode(&setup, body) != TRM_OK || !trm_reader_done(body)) {
+    trm_status status = trm_setup_decode(&setup, body);
+    if (status != TRM_OK || !trm_reader_done(body)) {
+        self->attached &= status != TRM_ENOMEM; /* HELLO requests it again */
+        trm_setup_close(&setup);
         self->dropped++;
         return;
     }
     self->sender.epoch = header->epoch;
     self->sender.term = header->term;
     self->attached = false;
-    trm_status status = self->shuffle ? set_up_again(self, &setup)
-                                      : trm_shuffle_create(&self->shuffle, self->fs, self->background,
-                                                           &self->sender, self->run_store, &setup, &err);
+    status = self->shuffle ? set_up_again(self, &setup)
+                           : trm_shuffle_create(&self->shuffle, self->fs, self->background, &self->sender,
+                                                self->run_store, &setup, &err);
+    bool news = !self->set_up || setup.split_points_crc != self->setup.split_points_crc ||
+                setup.stages.at[0].kind == TRM_STAGE_DRIVER;
+    if (status == TRM_OK && self->pool && news)
+        status = trm_pool_setup(self->pool, &setup, header->epoch);
     if (status == TRM_OK) {
-        bool news = !self->set_up || setup.split_points_crc != self->setup.split_points_crc ||
-                    setup.stages.at[0].kind == TRM_STAGE_DRIVER;
-        if (self->pool && news)
-            trm_pool_setup(self->pool, &setup, header->epoch);
         forget_gone(self, &setup);
         trm_calls_close(&setup.calls); /* the executors have them */
         self->setup = setup;

@@ -162,7 +162,6 @@ static void add_report(trm_worker *self, const trm_report *report)
     if (trm_writer_ok(&self->report) &&
         trm_unacked_report(&self->unacked, &order, self->report.data, self->report.len))
         return;
-    self->report.failed = false;
     trm_error("no memory for the report of task %u", report->task);
 }
 
@@ -288,8 +287,6 @@ static void end_list(trm_worker *self, const trm_order *order, trm_status status
 {
     if (trm_unacked_is_cancelled(&self->unacked, order)) {
         end_unbegun(self, order, TRM_EFENCED, "it was cancelled");
-    } else if (self->executors_failed == self->executors) {
-        end_unbegun(self, order, TRM_EPEER, "this rank has no executor left");
     } else if (status != TRM_OK && status != TRM_AGAIN) {
         end_unbegun(self, order, status, text);
     } else if (!order_queue_put(status == TRM_AGAIN ? &self->reduces : &self->ready, order)) {
@@ -367,18 +364,21 @@ static void on_report(trm_worker *self, trm_report *report)
 
 static void no_executor_left(trm_worker *self, trm_status status, const char *why)
 {
+    self->executors_failed = self->executors;
     if (self->pool_status == TRM_AGAIN || self->pool_status == TRM_OK) {
         self->pool_status = status;
         snprintf(self->pool_text, sizeof self->pool_text, "%s", why);
         self->hello_due = true;
     }
-    trm_order order;
-    while (has_room(self) &&
-           (order_queue_take(&self->ready, &order) || order_queue_take(&self->reduces, &order))) {
-        worker_refuse(self, &order, TRM_EPEER, "this rank has no executor left");
-        if (reads_runs(self, order.task))
-            end_reduce(self, &order);
-    }
+}
+
+/* All executors die with the supervisor, including those that the pool has reported in another way. */
+static void lose_supervisor(trm_worker *self, const char *why)
+{
+    if (self->executors_failed == self->executors)
+        return;
+    trm_warn("%s", why);
+    no_executor_left(self, TRM_ELAUNCH, why);
 }
 
 static void on_ready(trm_worker *self, const trm_pool_event *event)
@@ -391,7 +391,7 @@ static void on_ready(trm_worker *self, const trm_pool_event *event)
         self->hello_due = true;
         return;
     }
-    if (++self->executors_failed == self->executors)
+    if (++self->executors_failed >= self->executors)
         no_executor_left(self, event->status, event->err.text);
 }
 
@@ -401,7 +401,6 @@ static void on_ready(trm_worker *self, const trm_pool_event *event)
 static void on_died(trm_worker *self, const trm_pool_event *event)
 {
     char text[TRM_TEXT_BYTES_MAX];
-    bool gone = event->status == TRM_EPEER; /* the executor will not be replaced */
     for (unsigned i = event->lost_count; i-- > 0;) {
         const trm_order *order = &event->lost[i];
         bool ran = i == 0 && event->running;
@@ -424,10 +423,8 @@ static void on_died(trm_worker *self, const trm_pool_event *event)
         if (reads_runs(self, order->task))
             end_reduce(self, order);
     }
-    if (gone && ++self->executors_failed >= self->executors) {
-        trm_warn("%s", event->err.text);
-        no_executor_left(self, TRM_ELAUNCH, event->err.text);
-    }
+    if (event->status == TRM_EPEER)
+        lose_supervisor(self, event->err.text);
 }
 
 bool worker_pool_step(trm_worker *self)
@@ -435,7 +432,10 @@ bool worker_pool_step(trm_worker *self)
     bool any = false;
     trm_pool_event event;
     for (unsigned i = 0; self->pool && i < EVENTS_STEP_MAX && has_room(self); i++) {
-        if (trm_pool_next(self->pool, &event) != TRM_OK)
+        trm_status status = trm_pool_next(self->pool, &event);
+        if (status == TRM_EPEER)
+            lose_supervisor(self, "the supervisor of this rank's executors is gone");
+        if (status != TRM_OK)
             break;
         any = true;
         switch (event.kind) {
@@ -450,6 +450,10 @@ bool worker_pool_step(trm_worker *self)
             break;
         }
     }
+    trm_order order;
+    while (self->executors_failed == self->executors && has_room(self) &&
+           (order_queue_take(&self->ready, &order) || order_queue_take(&self->reduces, &order)))
+        end_unbegun(self, &order, TRM_EPEER, "this rank has no executor left");
     return any;
 }
 
