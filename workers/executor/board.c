@@ -38,10 +38,14 @@ void trm_channels_close(trm_channels *self)
 
 void trm_channels_keep_only(trm_channels *self, unsigned index)
 {
-    /* With larger pages munmap may fail, leaving some other channels mapped. */
-    if (index > 0)
-        munmap(self->channel, index * sizeof(trm_channel));
-    munmap(self->channel + index + 1, self->bytes - (index + 1) * sizeof(trm_channel));
+    /* Pages may be larger than PAGE_BYTES. Those that the channel shares with its neighbours must stay. */
+    size_t page = (size_t)getpagesize();
+    size_t begin = index * sizeof(trm_channel) / page * page;
+    size_t end = ((index + 1) * sizeof(trm_channel) + page - 1) / page * page;
+    if (begin > 0)
+        munmap(self->channel, begin);
+    if (end < self->bytes)
+        munmap((char *)self->channel + end, self->bytes - end);
     self->keep_scratch = NULL;
     self->left_behind = NULL;
 }

@@ -96,9 +96,10 @@ static trm_status take_split_points(executor_job *self, uint32_t crc, trm_err *e
     if (status != TRM_OK)
         return status;
     if (split_points.partitions != self->plan.partitions) {
+        status = trm_err_set(err, TRM_ECORRUPT, "the split points are for %u partitions, the plan has %u",
+                             split_points.partitions, self->plan.partitions);
         trm_split_points_close(&split_points);
-        return trm_err_set(err, TRM_ECORRUPT, "the split points are for %u partitions, the plan has %u",
-                           split_points.partitions, self->plan.partitions);
+        return status;
     }
     trm_split_points_close(&self->split_points);
     self->split_points = split_points;

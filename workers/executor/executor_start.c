@@ -118,8 +118,9 @@ static void note_memory(trm_fault *out)
         else if (text[i] >= '0' && text[i] <= '9')
             pages[field] = pages[field] * 10 + (uint64_t)(text[i] - '0');
     }
-    out->data_bytes = pages[5] * 4096u;
-    out->used_bytes = pages[1] > pages[2] ? (pages[1] - pages[2]) * 4096u : 0;
+    uint64_t page_bytes = (uint64_t)getpagesize();
+    out->data_bytes = pages[5] * page_bytes;
+    out->used_bytes = pages[1] > pages[2] ? (pages[1] - pages[2]) * page_bytes : 0;
 }
 
 uint64_t trm_executor_data_limit_bytes(uint64_t memory_bytes)
@@ -165,7 +166,9 @@ void trm_executor_prepare(trm_executor_args *args)
     trm_err err;
     trm_status bound = trm_topology_bind(args->topology, args->grain, args->place.executor, &err);
     keep_own_descriptors(args);
-    setvbuf(stdout, NULL, _IOLBF, 0); /* keeps lines printed before a crash */
+    /* Keeps lines printed before a crash. A stream that has been used changes mode only with a new buffer. */
+    static char line[BUFSIZ];
+    setvbuf(stdout, line, _IOLBF, sizeof line);
     if (bound)
         trm_warn("%s; it runs unbound", err.text);
     set_limits(args);

@@ -208,8 +208,6 @@ void trm_pool_progress(const trm_pool *self, uint64_t *bytes_in, uint64_t *recor
 static void condemn(trm_pool *self, unsigned executor)
 {
     trm_pool_member *member = &self->member[executor];
-    if (member->condemned)
-        return;
     member->condemned = true;
     self->dropped++;
     command(self, TRM_POOL_KIND_KILL, executor, member->generation,
@@ -243,7 +241,8 @@ static bool take_report(trm_pool *self, unsigned executor, trm_reader *in, trm_p
     member->finished++;
     out->kind = TRM_POOL_REPORT;
     out->status = (trm_status)out->report.status;
-    if (out->status) /* the first line is the error; printed output follows */
+    member->set_up &= out->status == TRM_OK; /* if it could not read the plan, it tries again */
+    if (out->status)                         /* the first line is the error; printed output follows */
         snprintf(out->err.text, sizeof out->err.text, "%.*s",
                  (int)bytes_before(out->report.text, out->report.text_len, '\n'), out->report.text);
     out->report.executor = executor;
@@ -262,7 +261,6 @@ static bool take_ready(trm_pool *self, unsigned executor, trm_reader *in, trm_po
     out->err = ready.err;
     member->ready = ready.status == TRM_OK;
     member->failed = !member->ready;
-    member->unready_deaths = 0;
     if (member->ready) {
         self->metadata = ready.metadata;
         out->metadata = &self->metadata;
@@ -385,8 +383,6 @@ static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
 static void lose_supervisor(trm_pool *self)
 {
     self->supervisor_gone = true;
-    if (self->told_gone)
-        return;
     self->told_gone = true;
     for (unsigned i = 0; i < self->executors; i++) {
         trm_pool_member *member = &self->member[i];
