@@ -106,6 +106,22 @@ tests_unit_test_master_memory_LDFLAGS = $(nth_call_ldflags)
 tests_unit_test_table_history_LDFLAGS = $(nth_call_ldflags)
 EXTRA_DIST += tests/unit/timed_master.h
 unit_tests += tests/unit/test_worker
+EXTRA_DIST += tests/unit/hand_worker.h
+hand_worker_ldflags = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strdup,--wrap=free
+hand_worker_ldflags += -Wl,--wrap=trm_scratch_is_tight,--wrap=trm_scratch_abandon
+unit_tests += tests/unit/test_worker_orders
+tests_unit_test_worker_orders_LDFLAGS = $(hand_worker_ldflags)
+unit_tests += tests/unit/test_worker_data
+tests_unit_test_worker_data_LDFLAGS = $(hand_worker_ldflags) -Wl,--wrap=geteuid
+unit_tests += tests/unit/test_wire
+unit_tests += tests/unit/test_executor
+tests_unit_test_executor_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fork,--wrap=socketpair,--wrap=eventfd,--wrap=calloc
+tests_unit_test_executor_LDFLAGS += -Wl,--wrap=trm_clock_wall_ms,--wrap=trm_clock_cpu_ns,--wrap=trm_clock_queued_ns
+tests_unit_test_executor_LDFLAGS += -Wl,--wrap=trm_timed_fs_times,--wrap=trm_topology_cores,--wrap=trm_topology_limit
+tests_unit_test_executor_LDFLAGS += -Wl,--wrap=trm_machine_quota,--wrap=trm_machine_memory_bytes,--wrap=send,--wrap=trm_clock_now_ns
+unit_tests += tests/unit/test_executor_parts
+tests_unit_test_executor_parts_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=munmap,--wrap=getpagesize,--wrap=syscall
+tests_unit_test_executor_parts_LDFLAGS += -Wl,--wrap=trm_kernel_open_kept,--wrap=trm_plan_load,--wrap=trm_task_run
 unit_tests += tests/unit/test_topology
 tests_unit_test_topology_LDADD = $(LDADD) $(HWLOC_LIBS)
 tests_unit_test_topology_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=hwloc_get_cpubind,--wrap=hwloc_set_cpubind \

@@ -569,6 +569,26 @@ static void stray_blocks_are_dropped(void **state)
     world_close(&self);
 }
 
+static void a_slice_comes_from_the_last_peer_that_was_named(void **state)
+{
+    world self;
+    trm_slice_id id = {0, 0, 0, 6};
+    uint64_t wake_ns = UINT64_MAX;
+    world_init(&self, &clean);
+    make_run(&self, 2, 0, 0, 1000);
+    want(&self, 0, 1, id);
+    want(&self, 0, 2, id);
+    step(&self, &wake_ns);
+    want(&self, 0, 2, id); /* it goes on */
+    run(&self);
+    assert_true(is_there(&self, 0, &id) && self.nodes[0].out_most == 1 && !self.nodes[0].stray);
+    trm_fetcher_forget(self.nodes[0].fetcher, &id); /* complete, but not taken yet */
+    run(&self);
+    assert_false(is_there(&self, 0, &id));
+    assert_int_equal(ended(&self, 0, &id), TRM_AGAIN);
+    world_close(&self);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -584,6 +604,7 @@ int main(void)
         cmocka_unit_test(stray_blocks_are_dropped),
         cmocka_unit_test(a_slow_disk_slows_the_others),
         cmocka_unit_test(what_is_wanted_again_comes_whole),
+        cmocka_unit_test(a_slice_comes_from_the_last_peer_that_was_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

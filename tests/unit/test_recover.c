@@ -164,6 +164,14 @@ static void runs_stay_where_they_were(void **state)
     world_close(&self);
 }
 
+static const trm_transport_ops *net_ops;
+
+static trm_status send_every_third(trm_transport *self, uint32_t to, const void *bytes, size_t len)
+{
+    static unsigned calls;
+    return ++calls % 3 ? TRM_AGAIN : net_ops->send(self, to, bytes, len);
+}
+
 /* Not only what has not been told yet: the master before may have told nobody. */
 static void another_master_is_told_all(void **state)
 {
@@ -184,7 +192,14 @@ static void another_master_is_told_all(void **state)
         ops->poll(self.sender.transport);
     } while (ops->receive(self.sender.transport, &from, &bytes, &len) != TRM_OK);
     self.sender.term++;
-    assert_int_equal(adopt(&self, store, EPOCH), runs);
+    trm_transport_ops congested = *ops;
+    congested.send = send_every_third;
+    net_ops = ops;
+    self.sender.transport->ops = &congested;
+    assert_true(trm_adopter_add(self.adopter, &what));
+    for (unsigned i = 0; i < runs; i++)
+        trm_adopter_step(self.adopter, 0);
+    assert_int_equal(held(&self), runs);
     world_close(&self);
 }
 
