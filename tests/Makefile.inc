@@ -86,7 +86,7 @@ unit_tests += tests/unit/test_task_faults
 tests_unit_test_task_faults_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strdup,--wrap=free
 unit_tests += tests/unit/test_reader_faults
 tests_unit_test_reader_faults_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pread,--wrap=trm_input_file_open
-EXTRA_DIST += tests/unit/small_program.h
+EXTRA_DIST += tests/unit/small_program.h tests/unit/open_descriptors.h
 unit_tests += tests/unit/test_unacked
 unit_tests += tests/unit/test_master
 unit_tests += tests/unit/test_master_copies

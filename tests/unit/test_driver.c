@@ -1,6 +1,7 @@
 /* workers/task/driver_task: real drivers and their jobs, without a master. */
 #include "config.h"
 
+#include "tests/unit/open_descriptors.h"
 #include "tests/unit/small_program.h"
 
 #include <errno.h>
@@ -88,15 +89,31 @@ static void set_beside(uint32_t task)
     flags.beside[0] = 'x';
 }
 
+/* In `trireme test` a driver prints to standard error. */
+static void run_into_file(void)
+{
+    int before = dup(STDERR_FILENO), file = open(temp_tree_name(&tree, "err"), O_RDWR | O_CREAT, 0600);
+    dup2(file, STDERR_FILENO);
+    trm_status status = whole_job_run(&job);
+    dup2(before, STDERR_FILENO);
+    dup2(before, STDOUT_FILENO);
+    assert_true(status == TRM_OK && pread(file, job.printed, sizeof job.printed - 1, 0) > 0);
+    close(before);
+    close(file);
+}
+
 static void jobs_see_the_parameters_and_data_of_their_call(void **state)
 {
     for (unsigned here = 0; here < 2; here++) {
         begin(rounds);
         job.pairs_first = here;
         job.before = set_beside;
-        succeeds();
+        if (here)
+            run_into_file();
+        else
+            succeeds();
         assert_string_equal(notes, "2,0x 5!7x 2!7x 5,7x 2,7x ");
-        assert_string_equal(job.printed, here ? "" : "begin;3;6;2;60;60;");
+        assert_string_equal(job.printed, "begin;3;6;2;60;60;");
         assert_string_equal(job.metadata.name, "drive");
         expect_part(0, 0, "a\t20\nb\t40\n");
         expect_part(1, 0, "a\t2\nb\t4\n");
@@ -241,17 +258,9 @@ static int unruly(trm_driver *driver)
     return 1;
 }
 
-static unsigned descriptors(void)
-{
-    unsigned count = 0;
-    for (int fd = 0; fd < 64; fd++)
-        count += fcntl(fd, F_GETFD) >= 0;
-    return count;
-}
-
 static void an_attempt_leaves_only_its_report(void **state)
 {
-    unsigned before = descriptors();
+    unsigned before = open_descriptors();
     how = "prints";
     begin(unruly);
     fails(TRM_EREFUSED, "the driver returned 1");
@@ -265,7 +274,7 @@ static void an_attempt_leaves_only_its_report(void **state)
     close(gate[0]);
     close(gate[1]);
     assert_true(job.report.text_len == 0 && job.report.attempt == 6 && number[0] == 0);
-    assert_int_equal(descriptors(), before);
+    assert_int_equal(open_descriptors(), before);
     assert_true(waitpid(-1, NULL, WNOHANG) < 0 && errno == ECHILD);
 }
 
@@ -287,6 +296,24 @@ static void the_executor_ends_as_its_driver_did(void **state)
     }
 }
 
+static int asks_twice(trm_driver *driver)
+{
+    trm_run(driver, &sorted);
+    trm_run(driver, &step);
+    trm_total(driver, &sorted, 0);
+    return trm_total(driver, &step, 0) < 0;
+}
+
+static void a_known_call_without_a_result_is_waited_for(void **state)
+{
+    begin(asks_twice);
+    assert_int_equal(whole_job_open(&job), TRM_OK);
+    assert_int_equal(whole_job_order(&job, TRM_STAGE_DRIVER, 0), TRM_OK);
+    assert_int_equal(trm_calls_answer(&job.calls, 0, &(double){0}), TRM_OK);
+    assert_int_equal(whole_job_order(&job, TRM_STAGE_DRIVER, trm_stages_tasks(&job.stages) - 1), TRM_OK);
+    assert_int_equal(job.stages.at[job.stages.count - 1].edge[0].stage, trm_stages_of_call(&job.stages, 2));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -295,6 +322,7 @@ int main(void)
         PROGRAM_TEST(a_program_may_reach_its_limits_exactly),
         PROGRAM_TEST(an_attempt_leaves_only_its_report),
         PROGRAM_TEST(the_executor_ends_as_its_driver_did),
+        PROGRAM_TEST(a_known_call_without_a_result_is_waited_for),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,6 +14,7 @@
 #include <stddef.h>
 #include <cmocka.h>
 
+#include "tests/unit/open_descriptors.h"
 #include "tests/unit/temp_tree.h"
 
 /* The test command runs in the build directory. */
@@ -120,6 +121,8 @@ static void others_are_refused(void **state)
            "is not a shared object");
     refuse(temp_tree_text(&tree, "empty.so", ""), "is not a shared object");
     refuse(temp_tree_text(&tree, "cut.so", "\177ELF\2\1\1\0\0\0\0\0\0\0\0\0"), "is not a shared object");
+    assert_int_equal(symlink("loop", temp_tree_name(&tree, "loop")), 0);
+    refuse(temp_tree_name(&tree, "loop"), "cannot be read");
     static const char object[64] = "\177ELF\2\1\1\0\0\0\0\0\0\0\0\0\1";
     refuse(temp_tree_file(&tree, "k.o", object, sizeof object), "build it with -shared -fPIC");
     assert_int_equal(mkfifo(temp_tree_name(&tree, "fifo"), 0600), 0);
@@ -149,6 +152,7 @@ static void all_executors_load_the_same(void **state)
     char path[1024], dir[1024];
     strcpy(path, temp_tree_name(&tree, "k.so"));
     strcpy(dir, temp_tree_name(&tree, "runs"));
+    unsigned open_before = open_descriptors();
     static const char *const builds[] = {BUILT("kernel_good"), BUILT("kernel_whole"), "gone"};
     for (unsigned i = 0; i < 3; i++) {
         unlink(path); /* as a linker does */
@@ -170,6 +174,7 @@ static void all_executors_load_the_same(void **state)
             fail_msg("%s", err.text);
         assert_string_equal(kernel.metadata.name, "good");
         assert_int_equal(kernel.metadata.kernel_crc, crc_of(builds[0]));
+        assert_int_equal(open_descriptors(), open_before);
         Dl_info from;
         assert_true(dladdr(kernel.jobs[0].job, &from) != 0);
         assert_int_equal(strcmp(from.dli_fname, path) == 0,
@@ -265,6 +270,8 @@ static void declarations_are_counted(void **state)
     int (*driver)(trm_driver *) = drive;
     const trm_job loop = JOB(.in = {{.from = "d"}}, .out = {{.to = "d"}});
     const trm_spec spec = {0};
+    declare(&loop, &(trm_job){.abi = TRM_ABI + 1, .bytes = sizeof loop});
+    expect_open(spec, TRM_EJOB, "compile it again");
     declare(&loop, &(trm_job){.abi = TRM_ABI, .bytes = 8});
     expect_open(spec, TRM_EJOB, "compile it again");
     declare(&loop, &JOB(.in = {{.map = map}}, .out = {{.to = "d"}}));
@@ -353,6 +360,10 @@ static void a_kernel_that_is_rebuilt_while_it_loads(void **state)
         assert_string_equal(kernel.metadata.name, "good");
         trm_kernel_close(&kernel);
     }
+    trm_err err;
+    assert_int_equal(truncate("kernel.so", 3), 0);
+    assert_int_equal(trm_kernel_open_kept(&own, &(trm_spec){.kernel_path = "k.so"}, ".", &err), TRM_EJOB);
+    assert_non_null(strstr(err.text, "its saved copy is unusable"));
     assert_int_equal(chdir(before), 0);
     temp_tree_close(&tree);
 }

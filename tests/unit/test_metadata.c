@@ -547,6 +547,9 @@ static void jobs_must_agree(void **state)
     ADD(".to may contain only", .in = MAP, .out = {{.to = "e", .format = TRM_RAW}});
     ADD(".to may contain only", .in = MAP, .out = {{.to = "e/f"}});
     ADD("mix a data set", .in = MAP, .out = {{.file = "f"}, {.to = "e"}});
+    ADD("mix a data set", .in = MAP, .reduce = reduce, .out = {{.to = "e"}, {.key = "u", .value = "u"}});
+    ADD("the rows of the data set 'd'", .in = {{.from = "d"}}, .key = "u");
+    ADD("the value of source 0", .in = {{.from = "d", .value = "x"}}, .sorted = true);
     ADD(ALONE, .in = {{.map = map, .input = TRM_NONE}});
     ADD("", .in = {{.from = "d", .value = "s"}}, .key = "s", .side = {"side"});
     assert_true(round_trips(&program));

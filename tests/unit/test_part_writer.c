@@ -138,6 +138,7 @@ static void csv_and_json(void **state)
         {"", "s", "", "a\t\tb,c\t", "a,,\"b,c\",\n", "[\"a\",\"\",\"b,c\",\"\"]\n"},
         {"", "s", "", "", "\"\"\n", "[\"\"]\n"},
         {"", "", "", "", "\n", "[]\n"},
+        {"s", "", "\xff,\\\t\1", "", "\"\xff,\\\t\1\"\n", "[\"\\udcff,\\\\\\t\\u0001\"]\n"},
     };
     for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++)
         for (trm_format format = TRM_TEXT_CSV; format <= TRM_TEXT_JSON; format++) {
@@ -558,7 +559,8 @@ static void a_part_after_one_that_was_given_up_is_whole(void **state)
         assert_int_equal(trm_part_writer_put(writer, "lost", 4, value, sizeof value, &err), TRM_OK);
         if (at_the_end)
             assert_int_equal(trm_part_writer_finish(writer, &totals, &err), TRM_EIO);
-        trm_part_writer_abort(writer);
+        else
+            trm_part_writer_abort(writer);
         syncs_left = 1000;
         assert_int_equal(trm_part_writer_open(writer, path, &err), TRM_OK);
         assert_int_equal(trm_part_writer_put(writer, "a", 1, "b", 1, &err), TRM_OK);

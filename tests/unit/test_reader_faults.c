@@ -121,6 +121,8 @@ static void any_read_may_fail(void **state)
                     disk.read_error = errors[i][0];
                     trm_status status = read_all(0);
                     if ((status != TRM_EOF && (int)status != errors[i][1]) ||
+                        (status == TRM_EOF && !format && form != WHOLE && i == 0 &&
+                         disk.reads >= disk.fail_at) ||
                         strncmp(got, right, status == TRM_EOF ? sizeof got : strlen(got)) != 0)
                         fail_msg("form %u, format %u, errno %d at read %u: '%s' %s", form, format,
                                  disk.read_error, disk.fail_at, got, err.text);
@@ -299,6 +301,26 @@ static void the_board_shows_progress_and_the_end_of_a_long_path(void **state)
     assert_true(!board.place[0] && !board.place_offset);
 }
 
+static void an_empty_input_has_no_header(void **state)
+{
+    const char *header = "";
+    plan_file(LINE, TRM_PLAIN, "", 0, 0);
+    assert_int_equal(trm_record_reader_header(&reader, &plan, 0, &header, &err), TRM_OK);
+    assert_null(header);
+}
+
+static void a_plain_file_after_a_compressed_one(void **state)
+{
+    plan_file(LINE, TRM_GZIP, "a\n", 2, 0);
+    temp_tree_text(&tree, "g", "b\n");
+    plan_tree(LINE, 0);
+    assert_int_equal(read_all(0), TRM_EOF);
+    assert_string_equal(got, "a;b;");
+    assert_int_equal(rename(temp_tree_text(&tree, "h", "c\n"), plan.files[0].path), 0);
+    assert_int_equal(read_all(0), TRM_EINPUT);
+    assert_string_equal(got, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -316,6 +338,8 @@ int main(void)
         READER_TEST(adjacent_blocks_must_line_up),
         READER_TEST(a_zero_byte_is_a_delimiter),
         READER_TEST(the_board_shows_progress_and_the_end_of_a_long_path),
+        READER_TEST(an_empty_input_has_no_header),
+        READER_TEST(a_plain_file_after_a_compressed_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -135,6 +135,8 @@ static void assert_aside(unsigned number, const char *path, uint64_t offset, con
     assert_non_null(end);
     assert_int_equal(trm_json_parse(&doc, found, (size_t)(end - (char *)found), NULL), TRM_OK);
     const trm_json_value *root = trm_json_root(&doc);
+    assert_int_equal(trm_json_get_u64(&doc, root, "version", 99), 1);
+    assert_int_equal(trm_json_get_u64(&doc, root, "task", 99), 0);
     assert_int_equal(trm_json_get_u64(&doc, root, "record", 99), number);
     assert_int_equal(trm_json_get_u64(&doc, root, "offset", 99), offset);
     assert_int_equal(trm_json_get_u64(&doc, root, "bytes", 99), strlen(bytes));

@@ -67,6 +67,9 @@ static void samples_are_few(void **state)
     other.source[0].form.form = TRM_FORM_NONE;
     trm_stages_of_plan(&stages, &other, &metadata);
     assert_int_equal(stages.at[SAMPLE].end, 3);
+    other.partitions = 100;
+    trm_stages_of_plan(&stages, &other, &metadata);
+    assert_int_equal(stages.at[SAMPLE].end, TRM_STAGE_SAMPLES_MAX);
     other.partitions = 1;
     trm_stages_of_plan(&stages, &other, &metadata);
     assert_int_equal(stages.at[0].kind, TRM_STAGE_MAP);

@@ -724,6 +724,96 @@ static void split_points_are_whole_keys_of_all_sources(void **state)
     }
 }
 
+static int emit_around(trm_task *task)
+{
+    if (task->reducing)
+        trm_emit_u64(task, "end", 3, 0);
+    return 0;
+}
+
+static void cleanup_may_emit_after_the_last_combiner(void **state)
+{
+    PROGRAM(JOB("a", .in = {{COUNT_LINES, .combine = add_up}}, .cleanup = emit_around));
+    input("", "a\na\n");
+    succeeds();
+    expect_part(0, 0, "a\t2\nend\t0\n");
+}
+
+static void a_trial_run_reports_only_its_outcome(void **state)
+{
+    PROGRAM(JOB("a", .in = {{.map = add_extremes}}, .totals = {"t"}));
+    input("", "a\n");
+    job.records = (trm_order){.probe = true, .end = 1};
+    total_number = 0;
+    succeeds();
+    assert_true(!COUNTED(MAP_RECORDS_IN) && !job.report.totals_len);
+    total_number = 1;
+    assert_int_equal(whole_job_attempt(&job, 0), TRM_EREFUSED);
+}
+
+static void cut_side_file(uint32_t task)
+{
+    if (task == 3)
+        assert_int_equal(truncate(temp_tree_name(&tree, "state/side-2"), (off_t)value_bytes), 0);
+}
+
+static void a_truncated_side_file_is_noticed(void **state)
+{
+    for (value_bytes = 0; value_bytes < 40; value_bytes += 4) {
+        PROGRAM(JOB("a", .in = {{COUNT_LINES}}, .out = {{.to = "x"}}),
+                JOB("b", .in = {{COUNT_LINES}}, .side = {"x"}, .setup = read_side));
+        input("", "a\n");
+        job.before = cut_side_file;
+        fails(TRM_ECORRUPT, "side-2 is damaged");
+    }
+}
+
+/* A truncated path could name another file. */
+static void try_long_paths(uint32_t task)
+{
+    static char path[TRM_FS_PATH_BYTES_MAX - 4];
+    const trm_spec spec = job.spec;
+    strcpy(path, tree.path);
+    memset(path + strlen(path), '/', sizeof path - 1 - strlen(path));
+    job.spec.output_dir = job.spec.state_dir = path;
+    for (unsigned store = 0; store < 2; store++) {
+        bool writes_run = job.stages.at[trm_stages_find(&job.stages, task)].partitions;
+        job.env.run_store = store ? path : job.run_store;
+        assert_int_equal(whole_job_attempt(&job, task) == TRM_OK, writes_run && !store);
+        assert_true(job.status == TRM_OK || strstr(job.err.text, "too long") || job.status == TRM_EOUTPUT);
+    }
+    job.env.run_store = job.run_store;
+    job.spec = spec;
+}
+
+static void paths_that_are_too_long_are_refused(void **state)
+{
+    PROGRAM(JOB("a", .in = {{COUNT_LINES}}, .out = {{.to = "x"}}, .sorted = true),
+            JOB("b", .in = {{COUNT_LINES}}, .side = {"x"}));
+    input("", "a\nb\n");
+    job.spec.partitions = 2;
+    job.before = try_long_paths;
+    succeeds();
+}
+
+static int fork_and_return(trm_task *task, const trm_record *line)
+{
+    int ended;
+    pid_t child = fork();
+    return child && (waitpid(child, &ended, 0) != child || WEXITSTATUS(ended) != TRM_EXIT_EMIT_AFTER_END);
+}
+
+static void a_child_that_returns_from_the_last_map_is_ended(void **state)
+{
+    pid_t self = getpid();
+    PROGRAM(JOB("a", .in = {{.map = fork_and_return}}));
+    input("", "a\n");
+    trm_status status = whole_job_run(&job);
+    if (getpid() != self)
+        _exit(0);
+    assert_int_equal(status, TRM_OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -757,6 +847,11 @@ int main(void)
         PROGRAM_TEST(a_sample_reads_little),
         PROGRAM_TEST(a_full_sample_stays_evenly_spaced),
         PROGRAM_TEST(split_points_are_whole_keys_of_all_sources),
+        PROGRAM_TEST(cleanup_may_emit_after_the_last_combiner),
+        PROGRAM_TEST(a_trial_run_reports_only_its_outcome),
+        PROGRAM_TEST(a_truncated_side_file_is_noticed),
+        PROGRAM_TEST(paths_that_are_too_long_are_refused),
+        PROGRAM_TEST(a_child_that_returns_from_the_last_map_is_ended),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

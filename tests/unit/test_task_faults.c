@@ -1,4 +1,5 @@
-/* Runs every task of a few programs once for each of its file calls and allocations, with that one failing.
+/* Runs every task of a few programs once for each of its file calls, allocations and calls of user
+ * code, with that one failing.
  *
  * The attempt must fail with the cause, blame only the input that was unreadable, and leave no file,
  * descriptor or memory behind. The executor's next attempt must have the fault-free result. Whatever a
@@ -6,12 +7,13 @@
 #include "config.h"
 
 #include "runtime/crc32c.h"
+#include "tests/unit/open_descriptors.h"
 #include "tests/unit/small_program.h"
 
 #include <fcntl.h>
 #include <ftw.h>
 
-typedef enum fault { FILE_CALL, ALLOCATION, RUN_GONE, DAMAGE, FAULTS } fault;
+typedef enum fault { FILE_CALL, ALLOCATION, KERNEL, RUN_GONE, DAMAGE, FAULTS } fault;
 
 static struct {
     fault kind;
@@ -231,14 +233,6 @@ static int take_new(const char *path, const struct stat *about, int kind)
     return unlink(path);
 }
 
-static unsigned descriptors(void)
-{
-    unsigned count = 0;
-    for (int fd = 0; fd < 24; fd++)
-        count += fcntl(fd, F_GETFD) >= 0;
-    return count;
-}
-
 /* Returns a digest of the report and of the new files, and removes those. */
 static uint32_t attempt(void)
 {
@@ -262,9 +256,10 @@ static uint32_t attempt(void)
 
 static void check_failure(void)
 {
-    static const trm_status causes[FAULTS] = {TRM_EIO, TRM_ENOMEM, TRM_ELOST, TRM_ECORRUPT};
+    static const trm_status causes[FAULTS] = {TRM_EIO, TRM_ENOMEM, TRM_EKERNEL, TRM_ELOST, TRM_ECORRUPT};
     bool unreadable = now.kind == FILE_CALL && job.status == TRM_ELOST && is_run(now.path);
     CHECK((unreadable || job.status == causes[now.kind]) && job.err.text[0]);
+    CHECK(now.kind == KERNEL || !strstr(job.err.text, "': ")); /* no key or data set is blamed */
     CHECK(!left.litter && !job.report.totals_len);
     if (!unreadable && (now.kind < RUN_GONE || !is_run(now.path))) {
         CHECK(!job.report.unreadable_len);
@@ -283,7 +278,7 @@ static void sweep(uint32_t task)
     job.env.fs = faulty_fs();
     ftw(tree.path, mark_old, 8);
     long blocks_before = blocks;
-    unsigned open_before = descriptors();
+    unsigned open_before = open_descriptors();
     now.task = task;
     uint32_t right = attempt();
     CHECK(job.status == TRM_OK);
@@ -298,11 +293,11 @@ static void sweep(uint32_t task)
             if (now.calls < now.at)
                 break;
             check_failure();
-            CHECK(descriptors() == open_before);
+            CHECK(open_descriptors() == open_before);
             got = attempt();
             CHECK(job.status == TRM_OK && got == right && !job.report.unreadable_len);
         }
-    CHECK(descriptors() == open_before);
+    CHECK(open_descriptors() == open_before);
     job.env.fs = trm_fs_posix();
 }
 
@@ -316,6 +311,11 @@ static void sweep_program(void)
 
 /* ---- Programs -------------------------------------------------------------------------------- */
 
+static int may_fail(trm_task *task)
+{
+    return strikes(KERNEL, "");
+}
+
 static int read_sides(trm_task *task)
 {
     for (trm_records *lines = trm_side(task, "words"); trm_next(lines);)
@@ -327,7 +327,7 @@ static int to_both(trm_task *task, const trm_record *line)
 {
     trm_emitf(task, line->data, line->len, "%300s", "");
     trm_emit_to(task, 1, "k", 1, line->data, line->len);
-    return 0;
+    return strikes(KERNEL, "");
 }
 
 static const char *title(trm_task *task)
@@ -337,7 +337,8 @@ static const char *title(trm_task *task)
 
 static void a_map_that_writes_parts(void **state)
 {
-    PROGRAM(JOB("a", .in = {{.map = to_both}}, .setup = read_sides, .side = {"words"}, .totals = {"t"},
+    PROGRAM(JOB("a", .in = {{.map = to_both}}, .setup = read_sides, .side = {"words"}, .cleanup = may_fail,
+                .totals = {"t"},
                 .out = {{.header = title}, {.file = "b"}, {.file = "empty", .header = title}}));
     input("", "name\na\nbad\nc\n");
     input("words=", "x\ny\nz\n");
@@ -350,31 +351,38 @@ static void a_map_that_writes_parts(void **state)
 static int add_one(trm_task *task)
 {
     trm_add(task, 0, 1);
-    return 0;
+    return strikes(KERNEL, "");
+}
+
+static int add_or_fail(trm_task *task, const void *key, size_t len, trm_records *values)
+{
+    return add_up(task, key, len, values) || strikes(KERNEL, "");
 }
 
 static void a_sorted_job(void **state)
 {
-    PROGRAM(JOB("a", .in = {{COUNT_LINES, .combine = add_up}}, .sorted = true, .setup = add_one,
-                .totals = {"t"}));
+    PROGRAM(JOB("a", .in = {{COUNT_LINES, .combine = add_or_fail}}, .sorted = true, .setup = add_one,
+                .cleanup = add_one, .totals = {"t"}));
     input("", "d\nb\na\nb\nc\na\nd\n");
     job.spec.partitions = 2;
     job.spec.split_bytes = 10;
     job.pairs_first = 2;
     sweep_program();
+    assert_true(trm_total_round(&job.totals[0]) == 8); /* none from samples */
     expect_part(0, 0, "a\t2\n");
     expect_part(0, 1, "b\t2\nc\t1\nd\t2\n");
 }
 
 static int read_counts(trm_task *task)
 {
+    trm_next(trm_side(task, "counts")); /* a cursor that stays open */
     return sum_of(trm_side(task, "counts")) != 3;
 }
 
 static const trm_job copies = {
-    WHOLE_JOB("copies"),  .in = {{.from = "counts", .map = copy_pair, .value = "u"}, {.from = "counts"}},
-    .setup = read_counts, .side = {"counts"},
-    .reduce = add_up,     .out = {{.value = "u"}}};
+    WHOLE_JOB("copies"),   .in = {{.from = "counts", .map = copy_pair, .value = "u"}, {.from = "counts"}},
+    .setup = read_counts,  .side = {"counts"},
+    .reduce = add_or_fail, .out = {{.value = "u"}}};
 
 static int drive(trm_driver *driver)
 {
@@ -421,13 +429,57 @@ static void an_input_is_not_blamed_for_a_later_failure(void **state)
     succeeds();
 }
 
+static int many_keys(trm_task *task, const trm_record *line)
+{
+    for (uint32_t i = 0; i < 100000; i++)
+        trm_emit_u64(task, &i, sizeof i, 1);
+    return 0;
+}
+
+static void a_fold_whose_spill_fails(void **state)
+{
+    PROGRAM(JOB("a", .in = {{.map = many_keys, .value = "u", .fold = trm_sum}}));
+    input("", "a\n");
+    assert_int_equal(whole_job_open(&job), TRM_OK);
+    job.env.fs = faulty_fs();
+    ftw(tree.path, mark_old, 8);
+    now.task = 0;
+    now.kind = FILE_CALL;
+    for (now.at = 1; now.at <= 3; now.at++) {
+        now.calls = 0;
+        attempt();
+        check_failure();
+    }
+    now.kind = FAULTS;
+}
+
+static void run_from_the_start(uint32_t task)
+{
+    if (task + 1 < trm_stages_tasks(&job.stages))
+        return;
+    trm_executor_env_close(&job.env);
+    long before = blocks;
+    for (uint32_t i = 0; i <= task; i++)
+        assert_int_equal(whole_job_attempt(&job, i), TRM_OK);
+    trm_executor_env_close(&job.env);
+    assert_int_equal(blocks, before);
+}
+
+static void a_change_of_stage_leaks_nothing(void **state)
+{
+    now.kind = FAULTS;
+    PROGRAM(JOB("a", .in = {{COUNT_LINES}}, .out = {{.file = "a"}}), &counts, &copies);
+    input("", "b\na\nb\n");
+    job.before = run_from_the_start;
+    succeeds();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        PROGRAM_TEST(a_map_that_writes_parts),
-        PROGRAM_TEST(a_sorted_job),
-        PROGRAM_TEST(data_sets_and_a_driver),
-        PROGRAM_TEST(an_input_is_not_blamed_for_a_later_failure),
+        PROGRAM_TEST(a_map_that_writes_parts),  PROGRAM_TEST(a_sorted_job),
+        PROGRAM_TEST(data_sets_and_a_driver),   PROGRAM_TEST(an_input_is_not_blamed_for_a_later_failure),
+        PROGRAM_TEST(a_fold_whose_spill_fails), PROGRAM_TEST(a_change_of_stage_leaks_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
