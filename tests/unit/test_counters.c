@@ -32,6 +32,7 @@ static void counters_round_trip(void **state)
     for (size_t len = 0; len <= writer.len; len++) {
         trm_reader in;
         trm_reader_init(&in, writer.data, len);
+        memset(&found, 1, sizeof found);
         trm_counters_decode(&found, &in);
         assert_int_equal(trm_reader_done(&in), len == writer.len);
     }

@@ -291,6 +291,19 @@ static void a_text_is_hashed_by_all_its_bytes(void **state)
     assert_true(hash[0] != hash[1]);
 }
 
+static void a_call_without_changes_has_the_given_values(void **state)
+{
+    trm_declared all = declared();
+    trm_params params;
+    trm_call call = {.params_count = 3};
+    trm_params_keep(&params, &all);
+    assert_int_equal(trm_params_compare(&params, &call, NULL), TRM_OK);
+    job.word = "other";
+    assert_int_equal(trm_params_compare(&params, &(trm_call){0}, NULL), TRM_EREFUSED);
+    trm_params_restore(&params, &call);
+    assert_string_equal(job.word, "hello");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -305,6 +318,7 @@ int main(void)
         cmocka_unit_test(durations_and_their_units),
         cmocka_unit_test(every_spelling_of_a_value),
         cmocka_unit_test(a_text_is_hashed_by_all_its_bytes),
+        cmocka_unit_test(a_call_without_changes_has_the_given_values),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
