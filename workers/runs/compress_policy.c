@@ -37,7 +37,7 @@ static void average(double *self, double sample)
 
 static double bytes_s(size_t bytes, uint64_t ns)
 {
-    return (double)bytes * 1e9 / (double)(ns ? ns : 1);
+    return (double)bytes * 1e9 / (double)ns;
 }
 
 /* Whether compressing is faster than moving the raw bytes at `bandwidth`. */
@@ -65,27 +65,19 @@ static bool auto_wants(trm_compress_policy *self, bool remote)
     if (self->probe_interval < TRM_COMPRESS_PROBE_MAX)
         self->probe_interval *= 2;
     self->probe_in = self->probe_interval;
-    self->blocks_probed++;
     return true;
 }
 
 bool trm_compress_policy_wants(trm_compress_policy *self, bool remote)
 {
-    bool wants =
-        self->mode == TRM_COMPRESS_ZLIB || (self->mode == TRM_COMPRESS_AUTO && auto_wants(self, remote));
-    if (!wants)
-        self->blocks_plain++;
-    return wants;
+    return self->mode == TRM_COMPRESS_ZLIB || (self->mode == TRM_COMPRESS_AUTO && auto_wants(self, remote));
 }
 
 void trm_compress_policy_compressed(trm_compress_policy *self, size_t raw_bytes, size_t stored_bytes,
                                     uint64_t ns)
 {
     assert(stored_bytes <= raw_bytes);
-    if (stored_bytes)
-        self->blocks_compressed++;
-    else
-        self->blocks_no_gain++;
+    self->blocks_no_gain += stored_bytes == 0;
     if (raw_bytes == 0 || ns == 0)
         return;
     average(&self->ratio, stored_bytes ? (double)raw_bytes / (double)stored_bytes : 1.0);

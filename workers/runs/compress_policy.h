@@ -30,7 +30,7 @@ typedef struct trm_compress_policy {
     double link_bytes_s;                                              /* 0: no other host */
     double ratio, compress_bytes_s, decompress_bytes_s, disk_bytes_s; /* averages; 0: not known */
     uint32_t probe_interval, probe_in;                                /* blocks */
-    uint64_t blocks_compressed, blocks_plain, blocks_probed, blocks_no_gain;
+    uint64_t blocks_no_gain;
 } trm_compress_policy;
 
 /* `link_bytes_s` is one executor's expected bandwidth to other hosts, or 0 if the job runs on one host. An

@@ -48,9 +48,3 @@ void trm_arena_close(trm_arena *self)
         munmap(self->base, self->bytes);
     *self = (trm_arena){0};
 }
-
-void trm_arena_drop(trm_arena *self)
-{
-    if (self->base)
-        madvise(self->base, self->bytes, MADV_DONTNEED);
-}

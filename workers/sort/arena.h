@@ -21,7 +21,5 @@ typedef struct trm_arena {
  * resident when touched. Can fail with TRM_ENOMEM. */
 trm_status trm_arena_open(trm_arena *self, uint64_t bytes, trm_err *err);
 void trm_arena_close(trm_arena *self);
-/* Gives the pages back to the system; the content is lost, the mapping stays. */
-void trm_arena_drop(trm_arena *self);
 
 #endif

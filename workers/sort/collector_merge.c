@@ -112,6 +112,7 @@ static trm_status make_merge(merging *self, uint32_t data_set, trm_err *err)
                                  .arena = o->arena,
                                  .scratch_dir = collector->scratch_dir,
                                  .value_bytes_max = o->record_bytes_max,
+                                 .merge_bytes = o->merge_bytes,
                                  .order = o->order[data_set],
                                  .combine_context = o->combine_context,
                                  .policy = o->policy,

@@ -23,6 +23,8 @@ trm_status trm_merge_create(trm_merge **out, const trm_merge_options *options, t
     if (!self)
         return trm_err_set(err, TRM_ENOMEM, "no memory for a merge");
     self->options = *options;
+    if (!options->merge_bytes || options->merge_bytes > options->arena.bytes)
+        self->options.merge_bytes = options->arena.bytes;
     self->options.scratch_dir = strdup(options->scratch_dir);
     self->folds = options->fold[0] && !options->order->ordered;
     self->key = malloc(TRM_KEY_BYTES_MAX + KEY_SLACK);

@@ -33,6 +33,7 @@ typedef struct trm_merge_options {
     trm_arena arena;          /* caller-owned; at least TRM_MERGE_ARENA_BYTES_MIN */
     const char *scratch_dir;  /* private; where passes put their runs; copied */
     uint64_t value_bytes_max; /* of a value that `combine` emits */
+    uint64_t merge_bytes;     /* size of the arena that will merge such a value; 0: of `arena` */
     const trm_key_order *order;
     const trm_fold *fold[TRM_SOURCES_MAX];   /* by source; NULL: none */
     trm_combine_cb combine[TRM_SOURCES_MAX]; /* by source, or NULL; intermediate passes only */
@@ -42,10 +43,8 @@ typedef struct trm_merge_options {
 } trm_merge_options;
 
 typedef struct trm_merge_stats {
-    uint64_t records_in;      /* in the input segments */
-    uint64_t groups;          /* groups returned */
-    uint64_t stored_bytes_in; /* in the input segments */
-    uint64_t raw_bytes_in;
+    uint64_t records_in;        /* in the input segments */
+    uint64_t groups;            /* groups returned */
     uint64_t stored_bytes_read; /* so far, from input segments and scratch runs */
     uint64_t passes;            /* intermediate merges */
     uint64_t pass_stored_bytes; /* written by intermediate merges */

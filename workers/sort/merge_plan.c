@@ -58,7 +58,7 @@ static trm_status write_folded(trm_merge *self, const trm_fold *fold, trm_err *e
 static trm_status write_combined(trm_merge *self, uint32_t source, trm_err *err)
 {
     const trm_merge_options *o = &self->options;
-    const uint64_t most = trm_combine_bytes_max(o->value_bytes_max, o->arena.bytes);
+    const uint64_t most = trm_combine_bytes_max(o->value_bytes_max, o->merge_bytes);
     if (!trm_combine_takes(trm_merge_tree_champion(&self->tree)->reader.value_len, most))
         return copy_champion(self, err);
     trm_status status = trm_merge_next_group(self, err);
@@ -68,7 +68,7 @@ static trm_status write_combined(trm_merge *self, uint32_t source, trm_err *err)
                          .order = o->order,
                          .group = &self->group,
                          .record_bytes_max = o->value_bytes_max,
-                         .merge_bytes = o->arena.bytes,
+                         .merge_bytes = o->merge_bytes,
                          .source = source};
     self->one_source = true;
     self->group_bytes_left = most;
@@ -259,8 +259,6 @@ static trm_status take_inputs(trm_merge *self, const char *name, const trm_segme
         self->inputs[i] = segments[i];
         self->sources[i] = (trm_merge_source){.at = segments[i], .input = (uint32_t)i};
         self->stats.records_in += segments[i].segment.records;
-        self->stats.stored_bytes_in += segments[i].segment.stored_bytes;
-        self->stats.raw_bytes_in += segments[i].segment.raw_bytes;
     }
     self->sources_count = count;
     return TRM_OK;
