@@ -191,13 +191,18 @@ tests_unit_test_run_format_LDFLAGS = $(nth_call_ldflags)
 unit_tests += tests/unit/test_replog_faults
 tests_unit_test_replog_faults_LDFLAGS = $(nth_call_ldflags)
 unit_tests += tests/unit/test_threads
-tests_unit_test_threads_LDFLAGS = $(nth_call_ldflags) -Wl,--wrap=pthread_create,--wrap=eventfd
+tests_unit_test_threads_LDFLAGS = $(nth_call_ldflags) -Wl,--wrap=pthread_create,--wrap=eventfd \
+	-Wl,--wrap=pthread_cond_wait,--wrap=pthread_cond_timedwait
 unit_tests += tests/unit/test_transport_mpi
 tests_unit_test_transport_mpi_LDFLAGS = $(nth_call_ldflags) -Wl,--wrap=trm_clock_now_ns
 tests_unit_test_transport_mpi_CPPFLAGS = $(AM_CPPFLAGS) $(MPI_CFLAGS)
 tests_unit_test_transport_mpi_LDADD = $(LDADD) $(MPI_LIBS)
 tests_unit_test_bytes_LDFLAGS = $(nth_call_ldflags)
 tests_unit_test_reduce_inputs_LDFLAGS = $(nth_call_ldflags)
+tests_unit_test_json_reader_LDFLAGS = $(nth_call_ldflags)
+unit_tests += tests/unit/test_pmix_deaths
+tests_unit_test_pmix_deaths_CPPFLAGS = $(AM_CPPFLAGS) $(PMIX_CFLAGS)
+tests_unit_test_pmix_deaths_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=dlsym
 unit_tests += tests/unit/test_diag
 unit_tests += tests/unit/test_fs_calls
 tests_unit_test_fs_calls_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pread,--wrap=pwrite,--wrap=read,--wrap=write \

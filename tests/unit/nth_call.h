@@ -14,11 +14,11 @@
 #include <string.h>
 
 static struct {
-    atomic_long held;        /* bytes */
-    atomic_long round, left; /* the call that takes `left` to 0 fails */
-    atomic_bool paused;
+    atomic_long held;           /* bytes */
+    atomic_long round, left;    /* the call that takes `left` to 0 fails */
+    atomic_bool full, paused;   /* all writes fail; nothing fails */
     _Atomic(trm_status) failed; /* what this round's failure returned */
-    atomic_long files, files_max, reads, bytes_read, writes, syncs;
+    atomic_long files, files_max, reads, bytes_read, writes;
 } nth;
 
 static inline void nth_begin(void)
@@ -117,6 +117,8 @@ static inline trm_status nth_read(trm_file *file, uint64_t at, void *out, size_t
 static inline trm_status nth_write(trm_file *file, uint64_t at, const void *bytes, size_t len, trm_err *why)
 {
     nth.writes++;
+    if (nth.full && !nth.paused)
+        return trm_err_set(why, TRM_ENOSPACE, "the disk is full");
     return NTH_OR(trm_fs_posix()->ops->write_at(file, at, bytes, len, why));
 }
 
@@ -132,7 +134,6 @@ static inline trm_status nth_rename(trm_fs *in, const char *from, const char *to
 
 static inline trm_status nth_sync(trm_file *file, trm_err *why)
 {
-    nth.syncs++;
     return NTH_OR(TRM_OK);
 }
 

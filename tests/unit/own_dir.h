@@ -8,7 +8,7 @@
 
 #define OK(call) assert_int_equal(call, TRM_OK)
 
-static temp_tree tree;
+static temp_tree own_dir;
 static int descriptors_before;
 
 static inline int names_in(const char *path)
@@ -30,14 +30,14 @@ static inline bool exists(const char *path)
 static inline int own_dir_enter(void)
 {
     descriptors_before = names_in("/proc/self/fd");
-    temp_tree_init(&tree);
-    return chdir(tree.path);
+    temp_tree_init(&own_dir);
+    return chdir(own_dir.path);
 }
 
 static inline int own_dir_leave(void)
 {
     int left = names_in("/proc/self/fd") - descriptors_before;
-    temp_tree_close(&tree);
+    temp_tree_close(&own_dir);
     if (left)
         fprintf(stderr, "%d descriptors were left open\n", left);
     return chdir("/") || left;

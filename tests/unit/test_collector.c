@@ -13,6 +13,7 @@
 #include <sys/mman.h>
 
 #include "tests/unit/sort_case.h"
+#include "jobs/split_points.h"
 
 static trm_collector *collector;
 static trm_collector_options options;
@@ -420,6 +421,81 @@ static void an_arena_is_whole_pages_and_is_given_back(void **state)
     assert_true(msync(base, 1, MS_ASYNC) == -1 && !it.base);
 }
 
+/* In a program, a reduce has only half of a map's arena. */
+static void merged_spills_are_combined_within_the_limit_of_the_reduce(void **state)
+{
+    options.combine = join;
+    options.merge_bytes = arena.bytes / 2;
+    options.spills_max = options.pairs_first = 1;
+    begin();
+    for (int i = 0; i < 20; i++)
+        OK(add("k", 20000));
+    OK(finish());
+    assert_int_equal(joining.bytes_max, 80000);
+}
+
+/* Most partitions are empty. The tables are so small that the longest key bypasses them. */
+static void any_call_may_fail_with_many_data_sets(void **state)
+{
+    options.data_sets = TRM_OUTPUTS_MAX;
+    options.partitions = 5;
+    options.spills_max = 3;
+    for (uint32_t i = 0; i < TRM_OUTPUTS_MAX; i++) {
+        options.order[i] = &plain;
+        options.fold[i] = i ? &adding : NULL;
+    }
+    begin();
+    for (nth_begin(); nth_next();) {
+        trm_status status = trm_collector_begin(collector, "run", 7, 3, &err);
+        for (size_t i = 0; i < 12 && status == TRM_OK; i++) {
+            trm_collector_turn_to(collector, i < 8 ? 0 : TRM_OUTPUTS_MAX - 1);
+            status = trm_collector_add(collector, filler + nth.round,
+                                       i == 9 || i == 10 ? TRM_KEY_BYTES_MAX : 20 + i, filler, 8, &err);
+        }
+        status = status == TRM_OK ? finish() : status;
+        assert_int_equal(status, nth_stop());
+    }
+    assert_true(stats.records_in == 12 && stats.run.records == 11 && stats.run.spills == 5);
+    assert_int_equal(stats.bytes_in, 2 * TRM_KEY_BYTES_MAX + 247 + 12 * 8);
+}
+
+/* The writer's index grows when a segment ends, in the middle of a spill. */
+static void a_segment_may_fail_to_open(void **state)
+{
+    options.partitions = 5;
+    for (int kind = 0; kind < 3; kind++) {
+        options.combine = kind == 1 ? join : NULL;
+        options.fold[0] = kind == 2 ? &adding : NULL;
+        for (long n = 1; n == 1 || nth.failed; n++) {
+            begin();
+            OK(add("of an attempt that was given up", 8));
+            begin_again();
+            for (int i = 0; i < 9; i++)
+                OK(add(&"abcdefghi"[i], 8));
+            nth_fail(n);
+            trm_status status = finish();
+            assert_int_equal(status, nth_stop());
+        }
+        assert_int_equal(stats.run.records, 9);
+    }
+}
+
+static void a_split_point_belongs_to_the_partition_that_it_begins(void **state)
+{
+    trm_split_points points;
+    trm_segment_at all[4];
+    OK(trm_split_points_init(
+        &points, (trm_split_points_key[]){{(const uint8_t *)"b", 1}, {(const uint8_t *)"c", 1}}, 3, &err));
+    options.split_points = &points;
+    options.partitions = 3;
+    begin();
+    OK(add("c", 1) || add("b", 1) || add("az", 1) || add("ba", 1) || add("b", 300000) || finish());
+    assert_int_equal(segments_of("run", 0, 3, all, 4), 4);
+    assert_true(all[1].segment.records == 2 && all[2].segment.partition == 1 &&
+                all[3].segment.partition == 2);
+    trm_split_points_close(&points);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -440,6 +516,10 @@ int main(void)
         TEST(a_full_table_has_room_to_sort),
         TEST(a_key_may_end_where_memory_ends),
         TEST(an_arena_is_whole_pages_and_is_given_back),
+        TEST(merged_spills_are_combined_within_the_limit_of_the_reduce),
+        TEST(any_call_may_fail_with_many_data_sets),
+        TEST(a_segment_may_fail_to_open),
+        TEST(a_split_point_belongs_to_the_partition_that_it_begins),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -155,7 +155,7 @@ static void each_error_has_its_status(void **state)
     size_t got;
     uint64_t size;
     bool yes;
-    temp_tree_dir(&tree, "d");
+    temp_tree_dir(&own_dir, "d");
     for (int timed = 0; timed < 2; timed++, fs = trm_timed_fs()) {
         WHEN(open, EMFILE, TRM_EIO, open(fs, "f", TRM_FS_READ, &other, &err));
         WHEN(fstat, ESTALE, TRM_EIO, open(fs, "f", TRM_FS_READ, &other, &err));
@@ -190,7 +190,7 @@ static void each_error_has_its_status(void **state)
     }
     WHEN(openat, ENOENT, TRM_OK, remove_tree(fs, "d", &err));
     WHEN(unlink, EPERM, TRM_OK, remove(fs, "d", &err)); /* POSIX's answer for a directory */
-    temp_tree_dir(&tree, "d");
+    temp_tree_dir(&own_dir, "d");
     WHEN(unlinkat, EPERM, TRM_OK, remove_tree(fs, "d", &err));
     assert_false(exists("d"));
 }
@@ -290,7 +290,7 @@ static void no_failure_is_swallowed(void **state)
 {
     uint8_t *bytes;
     size_t len;
-    temp_tree_text(&tree, "f", "old");
+    temp_tree_text(&own_dir, "f", "old");
     FAIL_EACH_CALL(trm_fs_write_whole(fs, "f", "newer", 5, 0, &err))
     {
         assert_true(names_in(".") == 1 && (holds("f", "old") || holds("f", "newer")));
@@ -305,7 +305,7 @@ static void no_failure_is_swallowed(void **state)
     {
         OK(trm_fs_make_dirs(fs, "a/b/c", 0, &err));
     }
-    temp_tree_dir(&tree, "a");
+    temp_tree_dir(&own_dir, "a");
     FAIL_EACH_CALL(trm_fs_remove_some(fs, ".", begins_with_a, &err))
     {
         OK(trm_fs_make_dirs(fs, "a", 0, &err));
@@ -319,7 +319,7 @@ static void no_failure_is_swallowed(void **state)
 static void removal_goes_on_after_a_failure_and_tries_again(void **state)
 {
     OK(trm_fs_make_dirs(fs, "a1/x", 0, &err));
-    temp_tree_text(&tree, "a2", "");
+    temp_tree_text(&own_dir, "a2", "");
     refuse("unlinkat", EIO, 0);
     OK(trm_fs_remove_some(fs, ".", begins_with_a, &err));
     assert_true(names_in(".") == 1 && exists("f"));
@@ -356,7 +356,7 @@ static void only_shared_files_follow_the_umask(void **state)
     assert_true(mode_of("a") == 0775 && mode_of("a/b") == 0775 && mode_of("own") == 0700);
     OK(trm_fs_write_whole(fs, "g", "", 0, 0, &err));
     assert_int_equal(mode_of("g"), 0600);
-    temp_tree_text(&tree, "g.new", "another writer's");
+    temp_tree_text(&own_dir, "g.new", "another writer's");
     OK(trm_fs_write_whole(fs, "g", "", 0, TRM_FS_SHARED | TRM_FS_CONCURRENT, &err));
     assert_true(mode_of("g") == 0664 && holds("g.new", "another writer's"));
 }
@@ -369,7 +369,7 @@ static void not_own(const char *path, const char *why)
 
 static void a_directory_that_others_control_is_not_own(void **state)
 {
-    temp_tree_dir(&tree, "d");
+    temp_tree_dir(&own_dir, "d");
     OK(symlink("d", "link"));
     not_own("link", "symbolic link");
     not_own("f", "not a directory");
@@ -420,7 +420,7 @@ static trm_scratch scratch;
 
 static void leave_scratch(const char *kept_for)
 {
-    OK(trm_scratch_create(&scratch, tree.path, &err));
+    OK(trm_scratch_create(&scratch, own_dir.path, &err));
     if (kept_for)
         OK(trm_scratch_keep(&scratch, kept_for, &err));
     trm_scratch_close(&scratch);
@@ -437,7 +437,7 @@ static void scratch_that_cannot_be_made_leaves_nothing(void **state)
     static const char *const calls[] = {"open", "write", "mkdir", "mkdir"};
     for (int i = 0; i < 4; i++) {
         refuse(calls[i], ENOSPC, i == 3);
-        assert_int_equal(trm_scratch_create(&scratch, tree.path, &err), TRM_ENOSPACE);
+        assert_int_equal(trm_scratch_create(&scratch, own_dir.path, &err), TRM_ENOSPACE);
         assert_int_equal(names_in("."), 1);
     }
 }
@@ -453,16 +453,16 @@ static void scratch_without_a_lock_is_never_taken_for_abandoned(void **state)
 static void scratch_in_use_or_kept_survives_any_failure_of_a_sweep(void **state)
 {
     OK(trm_fs_make_dirs(fs, ".trireme/old", 0, &err));
-    temp_tree_text(&tree, "_SUCCESS", "");
-    temp_tree_text(&tree, ".trireme/elsewhere", "");
-    OK(trm_scratch_create(&scratch, tree.path, &err));
+    temp_tree_text(&own_dir, "_SUCCESS", "");
+    temp_tree_text(&own_dir, ".trireme/elsewhere", "");
+    OK(trm_scratch_create(&scratch, own_dir.path, &err));
     for (int kept = 0; kept < 2; kept++) {
         for (int n = 0; !sys.call; n++) {
             refuse("", EIO, n);
             assert_false(is_swept());
         }
         sys.call = NULL;
-        OK(trm_scratch_keep(&scratch, tree.path, &err));
+        OK(trm_scratch_keep(&scratch, own_dir.path, &err));
         trm_scratch_close(&scratch);
     }
     struct stat about; /* another job, within the same second */
@@ -474,14 +474,14 @@ static void scratch_in_use_or_kept_survives_any_failure_of_a_sweep(void **state)
 
 static void the_keep_mark_is_set_replaced_and_removed(void **state)
 {
-    temp_tree_dir(&tree, ".trireme");
-    leave_scratch(temp_tree_name(&tree, "a job that is gone"));
+    temp_tree_dir(&own_dir, ".trireme");
+    leave_scratch(temp_tree_name(&own_dir, "a job that is gone"));
     assert_false(trm_scratch_is_kept(&scratch));
-    OK(trm_scratch_keep(&scratch, tree.path, &err));
-    temp_tree_text(&tree, ".trireme/identity", "written later");
+    OK(trm_scratch_keep(&scratch, own_dir.path, &err));
+    temp_tree_text(&own_dir, ".trireme/identity", "written later");
     assert_true(trm_scratch_is_kept(&scratch));
     sys.bytewise = true; /* half a path would name a job that is gone */
-    OK(trm_scratch_keep(&scratch, tree.path, &err));
+    OK(trm_scratch_keep(&scratch, own_dir.path, &err));
     sys.bytewise = false;
     assert_true(trm_scratch_is_kept(&scratch));
     refuse("open", ENOSPC, 0);
@@ -502,13 +502,13 @@ static void only_this_users_unused_scratch_is_removed(void **state)
     OK(trm_scratch_keep_not(&scratch, &err));
     assert_false(is_swept());
     sys.other_user = 0;
-    trm_scratch_abandon(temp_tree_name(&tree, "%s/else", strrchr(scratch.path, '/') + 1));
-    trm_scratch_abandon(scratch.runs + strlen(tree.path) + 1);
+    trm_scratch_abandon(temp_tree_name(&own_dir, "%s/else", strrchr(scratch.path, '/') + 1));
+    trm_scratch_abandon(scratch.runs + strlen(own_dir.path) + 1);
     trm_scratch_abandon("/");
     for (unsigned i = 0; i < 3; i++) {
         OK(rename(scratch.path, others[i]));
         OK(symlink(others[i], scratch.path));
-        trm_scratch_abandon(temp_tree_name(&tree, "%s/runs", others[i]));
+        trm_scratch_abandon(temp_tree_name(&own_dir, "%s/runs", others[i]));
         trm_scratch_abandon(scratch.runs);
         assert_false(is_swept());
         OK(unlink(scratch.path));
@@ -518,7 +518,7 @@ static void only_this_users_unused_scratch_is_removed(void **state)
     trm_scratch_abandon(scratch.runs);
     assert_int_equal(names_in("."), 1);
 
-    OK(trm_scratch_create(&scratch, tree.path, &err));
+    OK(trm_scratch_create(&scratch, own_dir.path, &err));
     OK(trm_scratch_keep(&scratch, "", &err));
     trm_scratch_abandon(scratch.runs);
     assert_false(is_swept());
@@ -530,7 +530,7 @@ static void one_sweep_removes_many(void **state)
 {
     trm_scratch all[5];
     for (unsigned i = 0; i < 5; i++)
-        OK(trm_scratch_create(&all[i], tree.path, &err));
+        OK(trm_scratch_create(&all[i], own_dir.path, &err));
     for (unsigned i = 0; i < 5; i++)
         trm_scratch_close(&all[i]);
     trm_scratch_sweep(&all[0]);
@@ -545,6 +545,18 @@ static void scratch_is_tight_below_a_sixteenth(void **state)
     assert_true(trm_scratch_is_tight("."));
     refuse("statvfs", ENOSYS, 0);
     assert_false(trm_scratch_is_tight("."));
+}
+
+static void a_sweep_is_bounded(void **state)
+{
+    leave_scratch(NULL);
+    for (unsigned i = 0; i < TRM_SCRATCH_SWEEP_MAX; i++) {
+        OK(mkdir(temp_tree_name(&own_dir, "trireme-%06u", i), 0700));
+        OK(link(temp_tree_name(&own_dir, "%s/owner", strrchr(scratch.path, '/') + 1),
+                temp_tree_name(&own_dir, "trireme-%06u/owner", i)));
+    }
+    trm_scratch_sweep(&scratch);
+    assert_int_equal(names_in("."), 2);
 }
 
 int main(void)
@@ -568,6 +580,7 @@ int main(void)
         TEST(only_this_users_unused_scratch_is_removed),
         TEST(one_sweep_removes_many),
         TEST(scratch_is_tight_below_a_sixteenth),
+        TEST(a_sweep_is_bounded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -75,12 +75,45 @@ static void utf8_is_kept_and_what_is_not_is_replaced(void **state)
     assert_text("\xf5", 1, "\"\xef\xbf\xbd\"");
 }
 
+static void numbers_that_json_lacks_become_strings(void **state)
+{
+    trm_writer out = {0};
+    trm_json json = {.out = &out};
+    trm_json_list(&json, NULL);
+    trm_json_number(&json, NULL, "-1.5e+30");
+    trm_json_number(&json, NULL, "-inf");
+    trm_json_number(&json, NULL, "nan");
+    trm_json_close(&json);
+    assert_written(&out, "[-1.5e+30,\"-inf\",\"nan\"]");
+}
+
+static void utf8_has_exact_bounds(void **state)
+{
+    /* valid, and its invalid neighbour */
+    static const char pairs[][2][5] = {{"\xc2\x80", "\xc1\xbf"},
+                                       {"\xdf\xbf", "\xdf\xc0"},
+                                       {"\xe0\xa0\x80", "\xe0\x9f\xbf"},
+                                       {"\xed\x9f\xbf", "\xed\xa0\x80"},
+                                       {"\xef\xbf\xbf", "\xef\xbf\x7f"},
+                                       {"\xf0\x90\x80\x80", "\xf0\x8f\xbf\xbf"},
+                                       {"\xf4\x8f\xbf\xbf", "\xf4\x90\x80\x80"},
+                                       {"\xf4\x80\x80\x80", "\xf5\x80\x80\x80"}};
+    for (size_t i = 0; i < 8; i++) {
+        size_t len = 2 + (i + 1) / 3;
+        assert_int_equal(trm_utf8_bytes((const uint8_t *)pairs[i][0], len), len);
+        assert_int_equal(trm_utf8_bytes((const uint8_t *)pairs[i][0], len - 1), 0);
+        assert_int_equal(trm_utf8_bytes((const uint8_t *)pairs[i][1], len), 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(objects_and_lists_are_nested_with_commas),
         cmocka_unit_test(strings_are_escaped),
         cmocka_unit_test(utf8_is_kept_and_what_is_not_is_replaced),
+        cmocka_unit_test(numbers_that_json_lacks_become_strings),
+        cmocka_unit_test(utf8_has_exact_bounds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* The JSON reader: what it finds, and that everything that is no JSON is refused with its place. */
 #include "runtime/json_reader.h"
+#include "tests/unit/nth_call.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -154,6 +155,25 @@ static void bounds_hold(void **state)
     free(many);
 }
 
+static void keys_escapes_and_numbers_are_exact(void **state)
+{
+    static const char text[] =
+        "{\"ab\":184467440737095516150,\r\n\t\"a\":"
+        "\"\\u007F\\u0080\\u07FF\\u0800\\uE000\\uDBFF\\uDFFF\\b\\f\\r\\t\",\"b\":1E-2}";
+    trm_json_doc doc;
+    long held = nth.held;
+    for (nth_begin(); nth_next();) {
+        assert_int_equal(nth.held, held);
+        trm_status status = trm_json_parse(&doc, text, sizeof text - 1, &err);
+        assert_true(status == nth_stop() && !trm_json_root(&doc) == (status != TRM_OK));
+    }
+    assert_string_equal(trm_json_get_string(&doc, trm_json_root(&doc), "a", ""),
+                        "\x7f\xc2\x80\xdf\xbf\xe0\xa0\x80\xee\x80\x80\xf4\x8f\xbf\xbf\b\f\r\t");
+    assert_int_equal(trm_json_get_u64(&doc, trm_json_root(&doc), "ab", 5), 5);
+    trm_json_doc_close(&doc);
+    assert_int_equal(trm_json_parse(&doc, text, UINT32_MAX, &err), TRM_ELIMIT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -162,6 +182,7 @@ int main(void)
         cmocka_unit_test(what_is_no_json_is_refused),
         cmocka_unit_test(every_cut_is_refused),
         cmocka_unit_test(bounds_hold),
+        cmocka_unit_test(keys_escapes_and_numbers_are_exact),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

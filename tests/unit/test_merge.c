@@ -9,6 +9,7 @@
 #include <cmocka.h>
 #include <fcntl.h>
 #include <sys/resource.h>
+#include <limits.h>
 
 #include "tests/unit/sort_case.h"
 
@@ -173,6 +174,7 @@ static void the_damaged_input_is_named_wherever_it_is_read(void **state)
             }
             runs[i].path = "gone";
             blames(i, TRM_ELOST, how);
+            assert_non_null(strstr(err.text, "(attempt 5)"));
             runs[i].path = names[i];
         }
         OK(read_all(how));
@@ -318,6 +320,37 @@ static void passes_follow_the_compression_policy(void **state)
                 policy.decompress_bytes_s > 0);
 }
 
+static void a_merge_cleans_up_when_it_is_destroyed_or_its_path_is_too_long(void **state)
+{
+    static char path[PATH_MAX - 5];
+    add_runs(5, 2, 1, HALF);
+    OK(create(8) || trm_merge_open(merge, "r", runs, count, &err));
+    options.scratch_dir = memset(path, 'p', sizeof path - 1);
+    OK(create(8));
+    assert_true(read_all(KEYS) != TRM_OK && strstr(err.text, "the path of a scratch file"));
+}
+
+static void folded_keys_differ_in_any_byte_or_in_length(void **state)
+{
+    static const size_t lengths[] = {1, 2, 8, 9, 9, 17, 17};
+    static const char keys[][18] = {
+        "a", "a", "a", "a", "a\0\0\0\0\0\0\0b", "bbbbbbbbbbbbbbbba", "bbbbbbbbbbbbbbbbb"};
+    trm_group *group;
+    const void *value;
+    size_t len;
+    for (; count < 3; end_run()) {
+        begin_run();
+        for (size_t i = 0; i < 7; i++)
+            OK(trm_run_writer_put(writer, keys[i], lengths[i], &(uint64_t){i << count}, 8, &err));
+    }
+    options.fold[0] = &adding;
+    OK(create(8) || trm_merge_open(merge, "r", runs, count, &err));
+    for (size_t i = 0; i < 7; i++) {
+        OK(trm_merge_next(merge, &group, &err) || trm_group_next(group, &value, &len, &err));
+        assert_true(group->key_len == lengths[i] && trm_load_u64(value) == 7 * i);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -332,6 +365,8 @@ int main(void)
         TEST(a_combiner_in_a_pass_has_bounds),
         TEST(a_combiner_skips_only_the_values_of_its_source),
         TEST(passes_follow_the_compression_policy),
+        TEST(a_merge_cleans_up_when_it_is_destroyed_or_its_path_is_too_long),
+        TEST(folded_keys_differ_in_any_byte_or_in_length),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -235,7 +235,7 @@ static void any_call_may_fail(void **state)
         trm_reduce_list_file(&list, 0, "run a", &(trm_output_at){.task = 8, .attempt = 1}, true);
         trm_reduce_list_file(&list, 1, "run b", &(trm_output_at){.task = 4, .attempt = 2}, false);
         if (nth.round > 4)
-            temp_tree_file(&tree, "list", &tree, sizeof tree); /* a longer one is replaced */
+            temp_tree_file(&own_dir, "list", &own_dir, sizeof own_dir); /* a longer one is replaced */
         trm_status status = trm_reduce_list_write(&list, nth_fs(), "list", &err);
         assert_true(status == nth_stop() && exists("list") == (status == TRM_OK));
         trm_reduce_list_close(&list);
@@ -255,6 +255,8 @@ static void any_call_may_fail(void **state)
     assert_true(inputs.segments[3].data == 3 && inputs.segments[3].segment.partition == 299 &&
                 inputs.segments[3].attempt == 2);
 
+    assert_int_equal(trm_reduce_inputs_load(&inputs, nth_fs(), "list", 7, 3, &err), TRM_ECORRUPT);
+    assert_int_equal(trm_reduce_inputs_load(&inputs, nth_fs(), "run a", 7, 2, &err), TRM_ECORRUPT);
     assert_int_equal(trm_reduce_inputs_find(&inputs, nth_fs(), &reduces, 0, &lost, &err), TRM_EPEER);
     assert_int_equal(trm_reduce_inputs_find(&inputs, nth_fs(), &joins, 100, &lost, &err), TRM_ECORRUPT);
     expect_lost(&lost, 4, 0); /* it has no partition 300 */

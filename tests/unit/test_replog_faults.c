@@ -33,7 +33,8 @@ static node nodes[NODES];
 static uint32_t victim;
 static uint64_t now_ns, hash_at[INDEXES];
 static uint8_t image[1200000], network[4 << 20];
-static size_t network_len;
+static size_t network_len, bytes_sent;
+static bool cut_after_chunk;
 static trm_err err;
 
 static void send_later(void *context, uint32_t to, const void *bytes, size_t len)
@@ -45,11 +46,14 @@ static void send_later(void *context, uint32_t to, const void *bytes, size_t len
     memcpy(network + network_len, &head, sizeof head);
     memcpy(network + network_len + sizeof head, bytes, len);
     network_len += sizeof head + len;
+    bytes_sent += len;
+    nodes[to].cut = cut_after_chunk && len > 10000;
 }
 
-static uint64_t at_once(void *context)
+/* Retries on a full disk must let time pass. */
+static uint64_t disk_ns(void *context)
 {
-    return 0;
+    return nth.full;
 }
 
 /* Only the victim's calls fail. */
@@ -85,7 +89,7 @@ static trm_replog_raft_config config_of(uint32_t rank)
                                     .snapshot_bytes = SNAPSHOT_BYTES,
                                     .keep_entries = 1,
                                     .segment_bytes = 16384,
-                                    .disk_ns = at_once,
+                                    .disk_ns = disk_ns,
                                     .send = send_later,
                                     .context = &nodes[rank]};
 }
@@ -150,7 +154,7 @@ static void turns(unsigned count)
                 continue;
             trm_replog_state now = state_of(i);
             assert_true(now.leader == (now.leader_rank == i) && !now.why[0] == (now.health == TRM_OK));
-            if (now.health == TRM_OK)
+            if (now.health == TRM_OK || now.health == TRM_ENOSPACE)
                 continue;
             assert_int_equal(trm_replog_propose(log_of(i), "", 0, &wake_ns, &err), nth.failed);
             snapshot(i, 16); /* must not save a state that lacks commands */
@@ -224,11 +228,14 @@ static void any_call_of_a_leader_or_a_follower_may_fail(void **state)
             set_up(state);
             commit(66000);
             fall_behind(100);
-            if (victim)
-                restart(victim);
+            long left = nth.left;
             nth_stop();
             commit(30);
             OK(snapshot(victim, 16)); /* no failure prevents later snapshots */
+            nth.left = victim ? left : 0;
+            restart(victim);
+            nth_stop();
+            commit(40);
             OK(tear_down(state));
         }
     set_up(state);
@@ -323,6 +330,71 @@ static void the_queue_frees_what_was_taken(void **state)
     replog_queue_close(&queue);
 }
 
+static void a_transfer_that_breaks_off_or_lacks_memory_starts_again(void **state)
+{
+    victim = 2;
+    for (long n = 0; n < 8; n++) {
+        nodes[2].cut = true;
+        commit(1);
+        OK(snapshot(0, 600000));
+        turns(3);
+        nodes[2].cut = false;
+        cut_after_chunk = true;
+        for (int i = 0; !nodes[2].cut; i++, turns(1))
+            assert_true(i < 1000);
+        cut_after_chunk = false;
+        commit(1);
+        OK(snapshot(0, 550000 + (size_t)n));
+        turns(3);
+        nodes[2].cut = false;
+        bytes_sent = 0;
+        nth_fail(n);
+        commit(1);
+        nth_stop();
+        assert_true(nodes[2].restored_bytes == 550000 + (size_t)n && (n || bytes_sent < 600000));
+    }
+}
+
+static void a_restarted_node_knows_its_term_and_ignores_other_epochs(void **state)
+{
+    commit(1);
+    uint64_t term = state_of(1).term;
+    restart(1);
+    assert_true(state_of(1).term == term && state_of(1).leader_rank == TRM_REPLOG_NOBODY);
+    for (uint64_t group = 6; group <= 7; group++) {
+        trm_writer frame = {0};
+        trm_put_bytes(&frame, "TRMR", 4);
+        trm_raft_message_encode(&(trm_raft_message){.type = TRM_RAFT_SNAPSHOT,
+                                                    .group = group,
+                                                    .from = 2,
+                                                    .to = 1,
+                                                    .term = 50,
+                                                    .snapshot = {.index = 1, .term = 1}},
+                                &frame);
+        assert_false(trm_replog_raft_is_message(frame.data, 3));
+        trm_replog_raft_receive(log_of(1), 2, frame.data, frame.len, now_ns);
+        assert_int_equal(state_of(1).term, group == 7 ? 50 : term);
+        trm_writer_close(&frame);
+    }
+}
+
+static void a_leader_with_a_full_disk_takes_no_entries_and_catches_up_later(void **state)
+{
+    uint64_t index;
+    victim = 0;
+    commit(1);
+    nth.full = true;
+    OK(trm_replog_propose(log_of(0), "x", 1, &index, &err));
+    turns(5);
+    assert_int_equal(
+        trm_raft_change_members(trm_replog_raft_core(log_of(0)), TRM_RAFT_ADD_LEARNER, 3, &index, &err),
+        TRM_ENOSPACE);
+    nth.full = false;
+    turns(3);
+    commit(1);
+    OK(state_of(0).health);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -333,6 +405,9 @@ int main(void)
         TEST(snapshots_cost_no_more_than_the_log_and_keep_it_short),
         TEST(a_log_is_made_once),
         TEST(the_queue_frees_what_was_taken),
+        TEST(a_transfer_that_breaks_off_or_lacks_memory_starts_again),
+        TEST(a_restarted_node_knows_its_term_and_ignores_other_epochs),
+        TEST(a_leader_with_a_full_disk_takes_no_entries_and_catches_up_later),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -84,9 +84,9 @@ static void impossible_footers_are_refused(void **state)
         trm_run_index_encode(&run, NULL, 0, 0, 0, 1);
         trm_store_u32(run.data + changes[i][0], changes[i][1]);
         trm_store_u32(run.data + 24, trm_crc32c(0, run.data, 24));
-        assert_int_equal(
-            trm_run_index_load(&index, nth_fs(), temp_tree_file(&tree, "run", run.data, run.len), 0, 0, &err),
-            changes[i][2]);
+        assert_int_equal(trm_run_index_load(&index, nth_fs(),
+                                            temp_tree_file(&own_dir, "run", run.data, run.len), 0, 0, &err),
+                         changes[i][2]);
         trm_writer_close(&run);
     }
 }
@@ -154,7 +154,7 @@ static void blocks_that_do_not_fit_together_are_refused(void **state)
                                                *block < 'a' ? (uint8_t)(*block - '0') : 0});
             len += HEAD + n;
         }
-        trm_segment_at at = {.path = temp_tree_file(&tree, "run", run, len),
+        trm_segment_at at = {.path = temp_tree_file(&own_dir, "run", run, len),
                              .segment = {.stored_bytes = (uint64_t)((int)len - cases[i].cut),
                                          .records = i ? 2 : 1,
                                          .block_bytes_max = 12}};
@@ -232,7 +232,8 @@ static void a_slice_is_a_run_of_its_partitions(void **state)
             assert_int_equal(status, nth_stop());
         }
         assert_true(slice.task == 7 && slice.attempt == 3 && slice.partitions == 4);
-        size_t count = segments_of(temp_tree_file(&tree, "slice", filler, slice.total_bytes), 0, 4, all, 280);
+        size_t count =
+            segments_of(temp_tree_file(&own_dir, "slice", filler, slice.total_bytes), 0, 4, all, 280);
         assert_int_equal(count, 70 * (ranges[i][1] - ranges[i][0]));
         while (count--)
             assert_true(all[count].segment.spill == count % 70 &&
@@ -295,6 +296,42 @@ static void names_are_whole_or_refused(void **state)
     assert_int_equal(trm_executor_scratch_name("s", 4, name, 4), TRM_ELIMIT);
 }
 
+static trm_status cannot_remove(trm_fs *fs, const char *path, trm_err *why)
+{
+    return TRM_EIO;
+}
+
+static void a_writer_starts_afresh_after_any_failure(void **state)
+{
+    trm_fs_ops ops = *nth_fs()->ops;
+    trm_fs fs = {&ops};
+    trm_run_writer *writer;
+    trm_segment_at at;
+    uint64_t records;
+    OK(trm_run_writer_create(&writer, &fs, NULL, NULL, &err));
+    for (nth_begin(); nth_next();) {
+        trm_status status = trm_run_writer_open(writer, "run", 0, 0, 1, &err);
+        if (status == TRM_OK)
+            status = trm_run_writer_put_key(writer, "k", 1, 1000000, &err);
+        for (int i = 0; i < 10 && status == TRM_OK; i++)
+            status = trm_run_writer_put_value(writer, filler, 100000, &err);
+        if (status == TRM_OK)
+            status = trm_run_writer_put_record(writer, "\1\1kv", 4, &err);
+        assert_int_equal(status, nth_stop());
+        if (trm_run_writer_is_open(writer))
+            trm_run_writer_abort(writer);
+        OK(trm_run_writer_open(writer, "run", 0, 0, 1, &err) ||
+           trm_run_writer_put_record(writer, "\1\1kv", 4, &err) ||
+           trm_run_writer_finish(writer, &totals, &err));
+        assert_true(segments_of("run", 0, 1, &at, 1) == 1 && totals.records == 1 &&
+                    at.segment.record_bytes_max == 4);
+        OK(read_segment(&at, &records));
+    }
+    ops.remove = cannot_remove; /* the old file must not be overwritten in place */
+    assert_int_equal(trm_run_writer_open(writer, "run", 0, 0, 1, &err), TRM_EIO);
+    trm_run_writer_destroy(writer);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -308,6 +345,7 @@ int main(void)
         TEST(compression_is_decided_and_timed_block_by_block),
         TEST(a_new_run_does_not_change_the_file_that_had_its_name),
         TEST(names_are_whole_or_refused),
+        TEST(a_writer_starts_afresh_after_any_failure),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

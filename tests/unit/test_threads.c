@@ -1,12 +1,12 @@
 /* The helper threads of runtime/background, parallel and wal_writer: their number, their signals, their end,
- * and what happens if they cannot be created. Linked with --wrap for pthread_create and eventfd. */
+ * and what happens if they cannot be created. Linked with --wrap for the calls below. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "runtime/background.h"
 
+#include "runtime/clock.h"
 #include "runtime/diag.h"
 #include "runtime/parallel.h"
-#include "runtime/signals.h"
 #include "runtime/wal_writer.h"
 #include "tests/unit/nth_call.h"
 #include "tests/unit/own_dir.h"
@@ -58,6 +58,26 @@ int __wrap_eventfd(unsigned count, int flags)
     return nth_is_due(TRM_ELAUNCH) ? -1 : __real_eventfd(count, flags);
 }
 
+static atomic_uint waits, timed_waits;
+
+__typeof__(pthread_cond_wait) __real_pthread_cond_wait, __wrap_pthread_cond_wait;
+int __wrap_pthread_cond_wait(pthread_cond_t *condition, pthread_mutex_t *mutex)
+{
+    waits++;
+    return __real_pthread_cond_wait(condition, mutex);
+}
+
+__typeof__(pthread_cond_timedwait) __real_pthread_cond_timedwait, __wrap_pthread_cond_timedwait;
+int __wrap_pthread_cond_timedwait(pthread_cond_t *condition, pthread_mutex_t *mutex,
+                                  const struct timespec *end)
+{
+    timed_waits++;
+    int result = __real_pthread_cond_timedwait(condition, mutex, end);
+    assert(result != ETIMEDOUT ||
+           trm_clock_now_ns() / TRM_NS_PER_S >= (uint64_t)end->tv_sec); /* the same clock */
+    return result;
+}
+
 static bool readable(int fd, int wait_ms)
 {
     return poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, wait_ms) == 1;
@@ -67,7 +87,10 @@ static int set_up(void **state)
 {
     alarm(300); /* a lost wake-up is a hang */
     trm_diag_configure(TRM_DIAG_ERROR, -1);
-    threads = runs = 0;
+    threads = 0;
+    runs = 0;
+    waits = 0;
+    timed_waits = 0;
     nth.held = 0;
     threads_allowed = 1000;
     return sem_init(&gate, 0, 0) || sem_init(&entered, 0, 0) || own_dir_enter();
@@ -146,7 +169,8 @@ static void a_pool_without_threads_works_in_the_caller(void **state)
     trm_background_submit(pool, &work);
     assert_true(runs == 1 && trm_work_is_done(&work) && trm_background_is_idle(pool));
     trm_work_detach(&unused);
-    assert_int_equal(runs, 2);
+    trm_background_discard(pool, &(trm_work){.run = wait_at_gate, .destroy = count_run});
+    assert_int_equal(runs, 3);
     trm_background_destroy(pool, 0);
 }
 
@@ -192,7 +216,8 @@ static void parallel_calls_use_the_threads_that_they_get(void **state)
     static const unsigned helpers[][3] = {{0, 0, 0},   {1, 0, 0},   {2, 0, 1},
                                           {16, 0, 15}, {17, 0, 15}, {64, 15, 15}};
     for (unsigned i = 0; i < 12; i++) {
-        threads = runs = 0;
+        threads = 0;
+        runs = 0;
         OK((i % 2 ? trm_parallel_long : trm_parallel)(helpers[i / 2][0], fail_at_70, NULL, NULL));
         assert_true(runs == helpers[i / 2][0] && threads == helpers[i / 2][1 + i % 2]);
     }
@@ -218,7 +243,6 @@ static trm_status gated_sync(trm_file *file, trm_err *why)
 {
     if (atomic_exchange(&gated, false))
         wait_at_gate(NULL);
-    nth.syncs++;
     return trm_err_set(why, atomic_exchange(&sync_status, TRM_OK), "the sync fails");
 }
 
@@ -283,11 +307,15 @@ static void a_writer_that_cannot_start_closes_its_log(void **state)
 static void only_small_batches_wait_for_the_sync_interval(void **state)
 {
     OK(trm_wal_writer_start(&writer, open_wal(), HOUR_US, &err));
+    while (!waits)
+        poll(NULL, 0, 1); /* an idle thread sleeps */
     put(1, 256 << 10);
     UNTIL(news.durable == 1);
     while (!exists("log/spare"))
         poll(NULL, 0, 1); /* idle time prepares the next segment */
     put(2, 1);
+    while (!timed_waits)
+        poll(NULL, 0, 1);
     OK(save(1, false));
     UNTIL(news.image_ended);
     assert_true(news.durable == 1 && news.image == TRM_OK);
@@ -336,10 +364,11 @@ static void after_a_failure_nothing_more_is_written(void **state)
     OK(save(1, false));
     UNTIL(news.image_ended);
     assert_true(news.image == TRM_EIO && news.health == TRM_OK && names_in("log") == 2);
+    timed_waits = 0;
     sync_status = TRM_ENOSPACE; /* unlike a write, a sync cannot be repeated */
     put(2, 1);
     UNTIL(news.health == TRM_EIO);
-    assert_true(news.durable == 1 && strstr(news.why, "the sync fails"));
+    assert_true(timed_waits > 0 && news.durable == 1 && strstr(news.why, "the sync fails"));
     put(3, 1);
     OK(save(2, false));
     close_with(0, 2);

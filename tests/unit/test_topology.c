@@ -4,7 +4,7 @@
 #include "runtime/machine.h"
 #include "runtime/topology.h"
 
-#include "temp_tree.h"
+#include "tests/unit/own_dir.h"
 
 #include <sched.h>
 #include <stdio.h>
@@ -600,6 +600,14 @@ static void the_set_is_compared_with_the_launchers(void **state)
     prctl(PR_SET_NAME, "test_topology");
 }
 
+static void no_descriptor_is_left(void **state)
+{
+    OK(own_dir_enter());
+    memory_is_the_least_of_all(state);
+    a_host_is_known_by_its_boot_and_its_processes(state);
+    OK(own_dir_leave());
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -619,6 +627,7 @@ int main(void)
         cmocka_unit_test(a_host_is_known_by_its_boot_and_its_processes),
         cmocka_unit_test(executors_are_bound_within_their_ranks_share),
         cmocka_unit_test(the_set_is_compared_with_the_launchers),
+        cmocka_unit_test(no_descriptor_is_left),
     };
     return cmocka_run_group_tests_name("topology", tests, NULL, NULL);
 }

@@ -31,7 +31,8 @@ typedef struct request {
 static struct {
     request all[REQUESTS];
     unsigned started, finalized, refusals, sent;
-    bool errors_return, eager, hangs;
+    unsigned flood; /* messages that must be received before any send completes */
+    bool errors_return, eager, hangs, stuck;
     uint64_t now_ns, tick_ns;
 } mpi;
 static trm_transport *net;
@@ -66,7 +67,7 @@ int MPI_Comm_rank(MPI_Comm all, int *out) { return *out = SELF, MPI_SUCCESS; }
 int MPI_Comm_size(MPI_Comm all, int *out) { return *out = RANKS, MPI_SUCCESS; }
 int MPI_Error_class(int error, int *out) { return *out = error, MPI_SUCCESS; }
 int MPI_Get_count(const MPI_Status *of, MPI_Datatype type, int *out) { return *out = of->MPI_TAG, MPI_SUCCESS; }
-int MPI_Cancel(MPI_Request *handle) { return mpi.all[(intptr_t)*handle].done = true, MPI_SUCCESS; }
+int MPI_Cancel(MPI_Request *handle) { return mpi.all[(intptr_t)*handle].done = !mpi.stuck, MPI_SUCCESS; }
 /* clang-format on */
 
 int MPI_Comm_set_errhandler(MPI_Comm all, MPI_Errhandler handler)
@@ -88,7 +89,11 @@ int MPI_Irecv(void *bytes, int len, MPI_Datatype type, int from, int tag, MPI_Co
 int MPI_Test(MPI_Request *handle, int *done, MPI_Status *status)
 {
     request *it = &mpi.all[(intptr_t)*handle];
-    *done = it->done || (it->sends && mpi.eager);
+    if (mpi.flood && !it->sends && !it->done) {
+        memcpy(it->bytes, (uint32_t[]){100 - mpi.flood--, 0}, HEAD);
+        *it = (request){it->bytes, HEAD, 1, .done = true};
+    }
+    *done = it->done || (it->sends && mpi.eager && !mpi.flood);
     if (status != MPI_STATUS_IGNORE)
         *status = (MPI_Status){.MPI_SOURCE = it->peer, .MPI_TAG = it->len, .MPI_ERROR = it->error};
     if (*done) {
@@ -121,6 +126,9 @@ int MPI_Testsome(int count, MPI_Request handles[], int *found, int indices[], MP
 int MPI_Finalize(void)
 {
     mpi.finalized++;
+    if (mpi.hangs && names_in(".") != 3 + !!strstr(trm_transport_mpi_segment(), "vader"))
+        _exit(3); /* Open MPI 5 may kill the rank here; 4 wants its segment */
+
     if (mpi.hangs && alarm(0))
         raise(SIGALRM);
     else if (mpi.hangs)
@@ -401,6 +409,26 @@ static void closing_ends_the_process_and_removes_only_its_segment(void **state)
     }
 }
 
+/* A peer that closes at the same time waits for its own sends. */
+static void closing_goes_on_receiving_until_all_is_sent(void **state)
+{
+    OK(put(1, 0, 5) || put(SELF, 0, 5));
+    mpi.flood = 100;
+    shut();
+    assert_true(mpi.flood == 0 && mpi.now_ns < 1000 * TRM_NS_PER_S + TRM_NS_PER_MS);
+}
+
+static void buffers_of_unfinished_requests_are_not_freed(void **state)
+{
+    OK(put(1, 0, BLOCK));
+    mpi.stuck = true;
+    net->ops->close(net, 0);
+    net = NULL;
+    assert_int_equal((nth.held - held_before) / BLOCK, 16 + 1);
+    held_before = nth.held;
+    memset(mpi.all, 0, sizeof mpi.all);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -415,6 +443,8 @@ int main(void)
         TEST(receiving_pauses_while_nobody_reads),
         TEST(any_allocation_may_fail),
         TEST(closing_ends_the_process_and_removes_only_its_segment),
+        TEST(closing_goes_on_receiving_until_all_is_sent),
+        TEST(buffers_of_unfinished_requests_are_not_freed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -202,6 +202,70 @@ static void nonsense_is_refused(void **state)
     }
 }
 
+static trm_status no_lock(trm_file *file, trm_err *why)
+{
+    return TRM_EIO;
+}
+
+static trm_status no_answer(trm_file *file, bool *out, trm_err *why)
+{
+    return TRM_EIO;
+}
+
+static void a_log_that_cannot_be_examined_is_neither_missing_nor_idle(void **state)
+{
+    bool there = true;
+    assert_true(trm_wal_exists(fs, DIR, &there, &err) == TRM_OK && !there);
+    assert_int_equal(trm_wal_check_idle(fs, DIR, &err), TRM_OK);
+    assert_int_equal(open_sized(1, 1), TRM_OK);
+    put(1, 1, "one");
+    save(1, 1, "state");
+    trm_fs_mem_fail(fs, TRM_FS_MEM_LIST | TRM_FS_MEM_OPEN, 0, 2, TRM_EIO);
+    assert_int_equal(trm_wal_exists(fs, DIR, &there, &err), TRM_EIO);
+    assert_int_equal(trm_wal_check_idle(fs, DIR, &err), TRM_EIO);
+    trm_fs_mem_fail(fs, TRM_FS_MEM_READ, 0, 1, TRM_EIO);
+    assert_true(trm_wal_check_idle(fs, DIR, &err) == TRM_EFENCED && strstr(err.text, "another process"));
+    const trm_fs_ops *sound = fs->ops;
+    trm_fs_ops ops = *sound;
+    ops.lock = no_lock;
+    ops.locked = no_answer;
+    fs->ops = &ops;
+    trm_status asked = trm_wal_check_idle(fs, DIR, &err), opened = open_sized(1, 1);
+    fs->ops = sound;
+    assert_true(asked == TRM_EIO && opened == TRM_EIO);
+    remove_file(SEGMENT_1);
+    assert_true(trm_wal_exists(fs, DIR, &there, &err) == TRM_OK && there);
+}
+
+static void each_field_of_a_header_has_its_range(void **state)
+{
+    static const uint64_t fields[][2] = {{32, 1ull << 40}, {32, 4096},       {32, 16385}, {40, 0},
+                                         {40, UINT64_MAX}, {80, 1ull << 40}, {80, 1},     {12, 99}};
+    size_t len;
+    open_ok();
+    uint8_t *bytes = read_file(SEGMENT_1, &len);
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+        write_file(SEGMENT_1, bytes, len);
+        forge(SEGMENT_1, fields[i][0], fields[i][1]);
+        expect_refused(TRM_ECORRUPT, SEGMENT_1, "out of range");
+    }
+    free(bytes);
+}
+
+static void a_large_segment_that_was_cut_gets_its_length_back(void **state)
+{
+    size_t len;
+    assert_int_equal(open_sized(0, 0), TRM_OK);
+    put(1, 1, "one");
+    uint8_t *bytes = read_file(SEGMENT_1, &len);
+    write_file(SEGMENT_1, bytes, 9000);
+    free(bytes);
+    open_ok();
+    expect_entry(1, 1, "one");
+    free(read_file(SEGMENT_1, &len));
+    assert_int_equal(len, 256 << 10);
+}
+
 int main(void)
 {
     trm_diag_configure(getenv("V") ? TRM_DIAG_DEBUG : TRM_DIAG_WARN, -1);
@@ -213,6 +277,9 @@ int main(void)
         TEST(segments_that_do_not_fit_together_are_refused),
         TEST(bad_snapshots_are_refused),
         TEST(nonsense_is_refused),
+        TEST(a_log_that_cannot_be_examined_is_neither_missing_nor_idle),
+        TEST(each_field_of_a_header_has_its_range),
+        TEST(a_large_segment_that_was_cut_gets_its_length_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
