@@ -404,8 +404,6 @@ static uint64_t choose_split(const trm_plan *self, const trm_metadata *metadata,
     uint64_t most = TRM_SPLIT_BYTES_MAX;
     if (!metadata->folds && !metadata->map_only && memory_bytes / 2 < most)
         most = memory_bytes / 2;
-    if (most < TRM_SPLIT_BYTES_MIN)
-        most = TRM_SPLIT_BYTES_MIN;
     unsigned each = metadata->folds ? TRM_PLAN_FOLDS_AN_EXECUTOR : TRM_PLAN_TASKS_AN_EXECUTOR;
     uint64_t wanted = weight / ((uint64_t)executors * each) + 1;
     bool halves = metadata->folds && wanted <= most && wanted >= 2 * TRM_SPLIT_BYTES_MIN;

@@ -280,6 +280,30 @@ static void what_cannot_be_understood_is_refused(void **state)
     }
 }
 
+static void the_newest_epoch_counts_in_any_listing(void **state)
+{
+    first_launch("0");
+    assert_int_equal(begin("0"), TRM_OK);
+    append("0", NULL, 7);
+    assert_int_equal(fs->ops->remove(fs, "/s/log/epoch-1", &err), TRM_OK);
+    put_text(fs, "/s/log/epoch-1", ""); /* now it is listed last */
+    assert_true(begin("0") == TRM_OK && begun.epoch == 3 && mark_at_begin() == 7);
+}
+
+static int fail_one_register(const char *call, const char *path)
+{
+    if (fill_registers(call, path))
+        failure.hook = NULL;
+    return failure.hook ? 0 : EIO;
+}
+
+static void a_register_is_asked_again(void **state)
+{
+    first_launch("0");
+    failure.hook = fail_one_register;
+    assert_true(begin("0") == TRM_OK && !failure.hook);
+}
+
 static void leftovers_are_neither_used_nor_kept(void **state)
 {
     first_launch("0");
@@ -320,12 +344,12 @@ static trm_status play_next(trm_replog *log, trm_replog_item *out)
 
 static bool play_step(trm_replog *log, uint64_t now_ns, uint64_t *wake_ns)
 {
-    return false;
+    return now_ns > 0;
 }
 
 static bool play_wants_snapshot(const trm_replog *log)
 {
-    return true;
+    return played.index != 3002;
 }
 
 static trm_status play_snapshot(trm_replog *log, const void *image, size_t len, trm_err *why)
@@ -361,6 +385,9 @@ static void a_replica_applies_in_steps_and_stops_at_damage(void **state)
         played.last++;
         fail_call(0); /* half a snapshot is not saved */
         assert_true(trm_replica_step(&self, 0, &wake_ns) && has_failed());
+        played.last++; /* nor is one that the log does not want */
+        assert_true(trm_replica_step(&self, 0, &wake_ns));
+        assert_true(trm_replica_step(&self, 1, &wake_ns)); /* the log itself makes progress */
         played.last += 10;
         err.text[0] = 0;
         assert_int_equal(trm_replica_catch_up(&self, &err), TRM_ECORRUPT);
@@ -395,6 +422,8 @@ int main(void)
         ON_DISK(what_cannot_be_understood_is_refused),
         ON_DISK(leftovers_are_neither_used_nor_kept),
         ON_DISK(a_replica_applies_in_steps_and_stops_at_damage),
+        ON_DISK(the_newest_epoch_counts_in_any_listing),
+        ON_DISK(a_register_is_asked_again),
     };
     trm_diag_configure(TRM_DIAG_SILENT, -1);
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -173,6 +173,7 @@ static void patterns_and_lists(void **state)
 {
     make("a1 a[1] d/ d/x/ d/x/1 d/y/ d/y/1 d/y/2 d/y/3.tmp d/_z/ d/_z/4 d/file");
     temp_tree_text(&tree, "list", "a1\r\nd/y");
+    assert_int_equal(symlink("loop", "d/loop"), 0);
     expect("a[1]", "a[1]");
     expect("a?", "a1");
     expect("d/*/*", "1 1 2");
@@ -180,9 +181,12 @@ static void patterns_and_lists(void **state)
     expect("d//_*/*", "4");
     expect("d/y/3*", "!no data files in the inputs");
     expect("@list", "a1 1 2");
+    assert_int_equal(truncate("list", TRM_INPUTS_LIST_BYTES_MAX + 1), 0);
+    assert_says(files_of("@list"), "of at most");
+    make("a=x");
     metadata.sides_count = 1;
     strcpy(metadata.side[0], "a1");
-    expect("a1 a1=d/x", "a1 1");
+    expect("a1 a1=d/x a=x", "a1 a=x 1");
     expect("a1 a1=d/y/3*", "!no data files in the inputs");
 }
 
@@ -226,6 +230,8 @@ static void the_jobs_own_directories_are_not_read(void **state)
     make("out/_SUCCESS");
     expect("in out", "!which --overwrite would replace");
     expect("in ou?", "a c");
+    make("tmp/measurements-1/ tmp/measurements-1/m");
+    expect("tmp", "m trireme-abcdeg b");
 }
 
 static void a_single_result_is_read_only_by_its_name(void **state)
@@ -237,6 +243,8 @@ static void a_single_result_is_read_only_by_its_name(void **state)
     expect("d d/* d/result", "a a result");
     expect(".", "a result");
     expect("way way/* e/../d", "a a a");
+    make(spec.result = "-"); /* standard output is no file */
+    expect("*", "- a result result a result");
 }
 
 static void names_that_are_not_data(void **state)
@@ -337,6 +345,7 @@ static void a_grown_file_is_known_by_its_last_bytes(void **state)
     assert_int_equal(trm_input_file_check_path(plan.files, &err), TRM_OK);
     plan.files->mtime_ns = 4000000000;
     assert_int_equal(trm_input_file_check_path(plan.files, &err), TRM_EINPUT);
+    assert_int_equal(trm_input_file_check(plan.files, -1, &err), TRM_EIO);
     assert_int_equal(unlink("a"), 0);
     assert_int_equal(trm_input_file_check_path(plan.files, &err), TRM_EINPUT);
     assert_int_equal(mkfifo("a", 0600), 0);
@@ -395,13 +404,14 @@ static void a_failed_call_moves_no_task(void **state)
                                                           : TRM_FORM_CSV,
                                                     i % 2 * 2, ""};
         spec.split_bytes = len ? 90 : 9;
-        assert_int_equal(build(&good, "a"), TRM_OK);
+        assert_int_equal(build(&good, "a a"), TRM_OK);
         assert_true(good.tasks > 1);
         for (long call = 0; call == 0 || has_failed(); call++) {
             fail_call(call);
-            trm_status status = build(&plan, "a");
+            trm_status status = build(&plan, "a a");
             if (status != TRM_OK) {
                 assert_int_equal(status, failed_in("memory") ? TRM_ENOMEM : TRM_EIO);
+                assert_says(err.text, failed_in("memory") ? "memory" : "/a' cannot be read");
                 continue;
             }
             for (uint32_t task = 0, at = 0; task < plan.tasks; task++, at++) {

@@ -74,6 +74,8 @@ static void the_number_of_tasks(void **state)
         {'s', TRM_FORM_LINE, 1, 620, 16, 0, 10}, /* opening a file has a cost */
         {'s', TRM_FORM_FILE, 1, 620, 16, 0, 10},
         {'s', TRM_FORM_LINE, 1, 2000, 16, 100, 20}, /* … but not with --split-size */
+        {'s', TRM_FORM_LINE, 0, 1, 16, 0, 1},
+        {'s', TRM_FORM_LINE, 64 * MIB, 1, 64, 0, 16},
         {'s', TRM_FORM_FILE, 5, 12, 16, 15, 4},
         {'s', TRM_FORM_FILE, 5, 12, 16, 14, 6},
         {'s', TRM_FORM_BYTES, 300000, 2, 16, 1, 6},
@@ -114,6 +116,9 @@ static void which_records_are_split(void **state)
         temp_tree_file(&tree, "f", bytes, len);
         assert_int_equal(tasks_of(1, 30) > 1, cases[i].in_blocks);
     }
+    metadata.source[0].form = (trm_record_form){TRM_FORM_BYTES, (uint32_t)len + 1, ""};
+    assert_int_equal(tasks_of(1, 30), 1); /* the compressed size says nothing of the records */
+    metadata.source[0].form = (trm_record_form){TRM_FORM_LINES, 2, ""};
     /* The planner does not decompress many files to count their lines. */
     assert_int_equal(tasks_of(TRM_PARALLEL_THREADS_MAX + 1, 30), TRM_PARALLEL_THREADS_MAX + 1);
     /* The count begins again in each file. */
@@ -183,6 +188,49 @@ static void every_header_of_zstd(void **state)
     }
 }
 
+/* Only the second of five frames omits its size. */
+static void frames_of_mixed_kinds_and_damaged_ones(void **state)
+{
+    for (unsigned i = 0; i < 5; i++)
+        memcpy(bytes + 10 * i, i == 1 ? "\x28\xb5\x2f\xfd\0\0\x09\0\0x" : "\x28\xb5\x2f\xfd\x20\1\x09\0\0x",
+               10);
+    for (uint64_t len = 41; len <= 50; len++) { /* the last is cut short, or has no magic number */
+        uint64_t at[] = {10, 20, 30, 40}, unpacked[4];
+        bytes[40] ^= len == 50;
+        trm_blocks_find(&(trm_plan_file){.path = temp_tree_file(&tree, "f", bytes, len), .bytes = len}, at,
+                        unpacked, 4);
+        assert_true(unpacked[0] == 1 && unpacked[1] == TRM_BLOCKS_UNKNOWN &&
+                    unpacked[2] == TRM_BLOCKS_UNKNOWN);
+        assert_true(at[2] == 30 && (at[3] == len || len == 49));
+    }
+    bytes[40] ^= 1;
+    temp_tree_file(&tree, "f", bytes, 50);
+    for (uint32_t task = 0; HAVE_LIBZSTD && task < tasks_of(2, 10); task++)
+        assert_true(plan.tasks == 10 && plan.unpacked[task] == task % 5);
+}
+
+static void a_header_of_bgzf_is_checked(void **state)
+{
+    size_t len = trm_test_pack(TRM_BGZF, "x", 1, bytes, 1000), second = bytes[16] + 1u;
+    for (unsigned i = 0; i < 16; i++) {
+        bytes[second + i] ^= 1;
+        temp_tree_file(&tree, "f", bytes, len);
+        bytes[second + i] ^= 1;
+        assert_int_equal(tasks_of(1, second), i < 4 || i >= 10 ? 1 : 2);
+    }
+    temp_tree_file(&tree, "f", bytes, len - 1);
+    assert_int_equal(tasks_of(1, second), 1);
+}
+
+static void a_plan_has_limits(void **state)
+{
+    trm_plan full = {.files_count = TRM_PLAN_FILES_MAX};
+    assert_int_equal(trm_plan_add_file(&full, &(trm_plan_file){.path = path}, &err), TRM_EINPUT);
+    assert_int_equal(tasks_of(2, 0), 1);
+    plan.files[0].bytes = plan.files[1].bytes = 1ull << 62;
+    assert_int_equal(trm_plan_lay_files(&plan, &err), TRM_EINPUT);
+}
+
 static void a_block_that_is_cut_short_is_corrupt(void **state)
 {
     for (trm_compression format = TRM_BGZF; format <= TRM_ZSTD; format++) {
@@ -222,6 +270,15 @@ static void no_task_begins_in_a_long_quoted_field(void **state)
         assert_int_equal(tasks_of(1, 200000), 2);
         assert_int_equal(plan.begin[1], len + 3);
     }
+}
+
+static void a_task_begins_after_a_long_row_without_quotes(void **state)
+{
+    metadata.source[0].form.form = TRM_FORM_CSV;
+    memset(bytes, 'x', sizeof bytes);
+    bytes[sizeof bytes - 10] = '\n';
+    temp_tree_file(&tree, "f", bytes, sizeof bytes);
+    assert_true(tasks_of(1, 1600000) == 2 && plan.begin[1] == sizeof bytes - 9);
 }
 
 /* ---- Saved ---- */
@@ -352,6 +409,10 @@ int main(void)
         IN_TREE(split_points_that_make_no_sense_are_refused),
         IN_TREE(the_largest_split_points_are_saved_or_the_failure_is_reported),
         IN_TREE(a_plan_is_saved_or_the_failure_is_reported),
+        IN_TREE(frames_of_mixed_kinds_and_damaged_ones),
+        IN_TREE(a_header_of_bgzf_is_checked),
+        IN_TREE(a_plan_has_limits),
+        IN_TREE(a_task_begins_after_a_long_row_without_quotes),
     };
     trm_diag_configure(TRM_DIAG_SILENT, -1);
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -91,6 +91,7 @@ static void commit_three_outputs(bool replaces)
 
 static void assert_three_outputs(void)
 {
+    assert_says(text_of(self->fs, "/out/_SUCCESS"), "\"attempts\":0,\"weight\":0}}\n");
     assert_says(tree_of(self->fs, "/out"),
                 ") _SUCCESS part-00002 second(_SUCCESS part-00000 part-00002) third(_SUCCESS))");
     assert_says(text_of(self->fs, "/out/_SUCCESS"),
@@ -180,6 +181,38 @@ static void another_leader_is_asked_unless_the_disk_is_full(void **state)
                 assert_three_outputs();
             end(self);
         }
+}
+
+static void the_publisher_asks_to_be_woken(void **state)
+{
+    start(2, 1, false);
+    commit(0, "1");
+    wait_ms(self, 30);
+    for (unsigned i = 0; i < 3;
+         i++) { /* parts of several jobs wait for each other, and those of a failed job for good */
+        trm_master_config config = {.spec = &self->spec,
+                                    .submission = &self->submission,
+                                    .fs = self->fs,
+                                    .background = self->background};
+        trm_turn turn = {.config = &config,
+                         .job = job(),
+                         .life = i == 2 ? TRM_LIFE_FLUSH : TRM_LIFE_RUN,
+                         .verdict = &(trm_verdict){0}};
+        trm_publish *publish;
+        self->submission.metadata.jobs_count = 1 + i % 2;
+        assert_int_equal(trm_publish_create(&publish, &turn, NULL, &err), TRM_OK);
+        assert_int_equal(trm_publish_is_idle(publish), i == 1);
+        for (uint64_t wake_ns = 0; wake_ns != UINT64_MAX;) {
+            turn.now_ns = wake_ns;
+            wake_ns = UINT64_MAX;
+            while (trm_publish_step(publish, &wake_ns) && !turn.verdict->ending)
+                continue;
+        }
+        assert_int_equal(turn.now_ns, i ? 0 : 60050 * MS);
+        assert_int_equal(turn.verdict->ending, i ? TRM_ENDING_NONE : TRM_ENDING_UNABLE);
+        trm_publish_destroy(publish);
+    }
+    end(self);
 }
 
 static void parts_of_an_earlier_launch_are_checked(void **state)
@@ -309,6 +342,25 @@ static int take_long(const char *call, const char *path)
     return 0;
 }
 
+static int hang_at_second_part(const char *call, const char *path)
+{
+    if (strstr(path, "attempts/part-00001")) {
+        wait_ms(self, 61000);
+        assert_true(trm_master_is_over(self->master));
+    }
+    return 0;
+}
+
+static void a_hang_after_some_progress_is_noticed(void **state)
+{
+    start(2, 1, false);
+    commit(0, "1");
+    commit(1, "1");
+    failure.hook = hang_at_second_part;
+    wait_ms(self, 100);
+    end(self);
+}
+
 static void slow_moves_and_checks_are_waited_for(void **state)
 {
     start(2, 1, true);
@@ -359,10 +411,16 @@ static void each_job_has_its_own_parts(void **state)
 static uint64_t ms_until_ended(void)
 {
     trm_end how;
-    uint64_t ms = 0;
-    for (; !trm_master_ended(self->master, &how) && ms < 100000; ms += 100)
-        wait_ms(self, 100);
-    return ms;
+    uint64_t begin_ns = self->now_ns;
+    for (;;) { /* sleeps for as long as the master allows */
+        uint64_t wake_ns = UINT64_MAX;
+        bool any = trm_master_step(self->master, self->now_ns, self->now_ns / MS, &wake_ns);
+        if (trm_master_ended(self->master, &how))
+            return (self->now_ns - begin_ns) / MS;
+        if (!trm_background_turn(self->background, self->now_ns, &wake_ns) && !any)
+            self->now_ns = wake_ns;
+        assert_true(self->now_ns - begin_ns < 100 * TRM_NS_PER_S);
+    }
 }
 
 static void end_is_repeated_for_a_limited_time(void **state)
@@ -405,7 +463,7 @@ static void absent_ranks_are_awaited_briefly_after_a_failover(void **state)
         uint64_t epoch = trm_master_epoch(self->master);
         unmake_master(self);
         make_master(self, follows ? epoch : 0);
-        assert_int_equal(ms_until_ended() / 1000, follows ? 2 : 0);
+        assert_in_range(ms_until_ended(), follows * 2500, follows * 3000 + 100);
         end(self);
     }
 }
@@ -426,6 +484,8 @@ int main(void)
         WITHOUT_LEAKS(end_is_repeated_for_a_limited_time),
         WITHOUT_LEAKS(the_last_removal_is_awaited_for_a_limited_time),
         WITHOUT_LEAKS(absent_ranks_are_awaited_briefly_after_a_failover),
+        WITHOUT_LEAKS(the_publisher_asks_to_be_woken),
+        WITHOUT_LEAKS(a_hang_after_some_progress_is_noticed),
     };
     trm_diag_configure(TRM_DIAG_SILENT, -1);
     return cmocka_run_group_tests(tests, NULL, NULL);

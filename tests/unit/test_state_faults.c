@@ -460,6 +460,76 @@ static void a_result_of_another_user_is_refused_at_once(void **state)
     assert_refused('B', TRM_EOUTPUT, "_SUCCESS");
 }
 
+static const char *odd_name;
+static int odd_errno; /* 0: it vanishes */
+
+static int resist_move(const char *call, const char *path)
+{
+    if (strcmp(call, "check_owner") != 0 || strcmp(path, odd_name) != 0)
+        return 0;
+    if (!odd_errno)
+        failure.disk->remove(fs, path, NULL);
+    return odd_errno;
+}
+
+static void only_names_that_are_in_the_way_must_move(void **state)
+{
+    static const trm_metadata outputs = {.outputs_count = 2, .output = {"", "second"}};
+    static const char *const names[] = {OUT "/second", OUT "/part-00007", OUT "/notes", OUT "/part-00007"};
+    for (unsigned i = 0; i < 4; i++) {
+        after("a4B1", false);
+        put_text(fs, odd_name = names[i], "");
+        odd_errno = i < 3 ? EPERM : 0;
+        failure.hook = resist_move;
+        assert_int_equal(trm_replace_make_room(fs, OUT, &outputs, NULL, &err), i < 2 ? TRM_EIO : TRM_OK);
+        assert_int_equal(visible_result(), i < 2 ? 'a' : 0);
+        failure.hook = NULL;
+    }
+}
+
+static void a_half_moved_result_is_visible_again_while_a_third_job_runs(void **state)
+{
+    after("a4B2", false);
+    assert_int_equal(fs->ops->rename(fs, INSIDE "/replaced", INSIDE "/old", &err), TRM_OK);
+    assert_int_equal(launch('C', 1), TRM_OK);
+    assert_int_equal(visible_result(), 'a');
+    assert_refused('b', TRM_EOUTPUT, "belongs to another job");
+}
+
+static void an_empty_state_directory_is_used_and_stays(void **state)
+{
+    after("a0", false);
+    put_text(fs, in_state("status.json"), STATUS("failed", NONE, NONE));
+    assert_int_equal(trm_fs_make_dirs(fs, spec.state_dir = ELSEWHERE, 0, &err), TRM_OK);
+    assert_int_equal(open_job('b'), TRM_OK);
+    trm_state_dir_undo(&dir);
+    assert_string_equal(tree_of(fs, "/t"), "(a(out()) state())");
+}
+
+static void a_refusal_names_a_file_that_no_job_wrote(void **state)
+{
+    static const char *const names[] = {OUT "/part-00000",   OUT "/part-000001.gz", OUT "/_SUCCESS",
+                                        OUT "/_SUCCESS.new", OUT "/part-1234",      OUT "/part-12345x"};
+    for (unsigned i = 0; i < 6; i++) {
+        after("", false);
+        put_text(fs, names[i], "");
+        assert_refused('A', TRM_EOUTPUT, i < 4 ? "is not empty, and there is no job" : names[i] + sizeof OUT);
+    }
+}
+
+static void oversized_files_are_damage(void **state)
+{
+    static char large[TRM_SAVED_IDENTITY_BYTES_MAX + 2];
+    static trm_state_look look;
+    after("a1", true);
+    put_text(fs, in_state("identity"), memset(large, 'x', sizeof large - 1));
+    assert_refused('a', TRM_ECORRUPT, "identity");
+    assert_int_equal(trm_state_look_at(&look, ELSEWHERE, fs, &err), TRM_ECORRUPT);
+    put_text(fs, INSIDE "/elsewhere", large);
+    assert_refused('a', TRM_EOUTPUT, "elsewhere");
+    assert_int_equal(trm_state_look_at(&look, OUT, fs, &err), TRM_ECORRUPT);
+}
+
 static void only_leftovers_are_removed(void **state)
 {
     static const char *const names[] = {"side-3",
@@ -486,6 +556,7 @@ static void only_leftovers_are_removed(void **state)
                         "stderr() trireme.crash-a-1)");
     assert_finishes('B');
     assert_string_equal(tree_of(fs, ELSEWHERE), "(bindings identity plan side-notes stderr())");
+    assert_false(trm_state_is_own_name("data-12") || trm_state_is_own_name("measurements-20240101"));
     assert_false(trm_state_is_own_name("split-points-1234567") ||
                  trm_state_is_own_name("split-points-123456789"));
 }
@@ -553,6 +624,7 @@ static void a_look_is_right_or_fails(void **state)
         after("", false);
         put_text(fs, in_state(signs[i]), "");
         assert_int_equal(trm_state_shows_job(OUT, fs), i < 3);
+        assert_int_equal(trm_state_look_at(&look, OUT, fs, &err), i == 2 ? TRM_EINPUT : TRM_OK);
     }
 }
 
@@ -590,6 +662,11 @@ int main(void)
         ON_DISK(the_next_leader_reads_the_job),
         ON_DISK(a_look_is_right_or_fails),
         ON_DISK(a_job_that_is_being_discarded_is_whole_or_gone),
+        ON_DISK(only_names_that_are_in_the_way_must_move),
+        ON_DISK(a_half_moved_result_is_visible_again_while_a_third_job_runs),
+        ON_DISK(an_empty_state_directory_is_used_and_stays),
+        ON_DISK(a_refusal_names_a_file_that_no_job_wrote),
+        ON_DISK(oversized_files_are_damage),
     };
     trm_diag_configure(TRM_DIAG_SILENT, -1);
     return cmocka_run_group_tests(tests, NULL, NULL);

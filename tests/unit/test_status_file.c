@@ -216,29 +216,31 @@ static void every_value_has_its_key(void **state)
     static trm_hello hello = {.host = "h", .pid = 77, .executors = 1, .bindings = "a\n"};
     static trm_table table;
     static trm_table_job job;
-    const trm_progress progress = {.phase = "p",
-                                   .job = "c",
-                                   .calls = 10,
-                                   .of[TRM_STAGE_REDUCE] = {11, 12, 13},
-                                   .working = {{TRM_STAGE_MAP, 1, 14, true, {15, 16, 17}}},
-                                   .working_count = 1,
-                                   .stages = 18,
-                                   .stages_done = 19,
-                                   .attempts_failed = 20,
-                                   .outputs_lost = 22,
-                                   .outputs_copied = 23,
-                                   .outputs_copied_bytes = 24,
-                                   .copies_used = 25,
-                                   .records_skipped = 27,
-                                   .speculated = 28,
-                                   .speculated_won = 29,
-                                   .bytes_in = 30,
-                                   .bytes_total = 31,
-                                   .records_in = 32,
-                                   .launch_ms = 33,
-                                   .failovers = 6};
+    trm_progress progress = {.phase = "p",
+                             .job = "c",
+                             .calls = 10,
+                             .of[TRM_STAGE_REDUCE] = {11, 12, 13},
+                             .working = {{TRM_STAGE_MAP, 1, 14, true, {15, 16, 17}}},
+                             .working_count = 1,
+                             .stages = 18,
+                             .stages_done = 19,
+                             .attempts_failed = 20,
+                             .outputs_lost = 22,
+                             .outputs_copied = 23,
+                             .outputs_copied_bytes = 24,
+                             .copies_used = 25,
+                             .records_skipped = 27,
+                             .speculated = 28,
+                             .speculated_won = 29,
+                             .bytes_in = 30,
+                             .bytes_total = 31,
+                             .records_in = 32,
+                             .launch_ms = 33,
+                             .failovers = 6};
     for (unsigned i = 0; i < 4; i++) {
         make_disk();
+        progress.outputs_copied = 23;
+        progress.outputs_copied_bytes = 24;
         trm_master_config config = {.spec = &(trm_spec){.state_dir = "/out/.trireme"},
                                     .submission = &submission,
                                     .fs = fs,
@@ -291,6 +293,8 @@ static void every_value_has_its_key(void **state)
 
         hello.bindings_len = 1;
         trm_status_file_bindings(&file, &hello);
+        progress.outputs_copied++;
+        progress.outputs_copied_bytes += 9900;
         job.state = i % 3;
         turn.job = &job;
         of.end = &(trm_end){.exit_code = 35, .text = "w"};
@@ -302,6 +306,9 @@ static void every_value_has_its_key(void **state)
         assert_true(trm_status_file_end_is_written(&file, &turn, of.events, &wake_ns));
         assert_string_equal(text_of(fs, "/out/.trireme/bindings"), "a\na\na\n");
         assert_says(json_of(fs, EVENTS), states[i]);
+        assert_says(json_of(fs, EVENTS),
+                    ":24"); /* the bytes that were copied, before the first status and since */
+        assert_says(json_of(fs, EVENTS), ":99");
         trm_fs_mem_crash(fs);
         assert_says(json_of(fs, STATUS), states[i]);
         assert_says(json_of(fs, STATUS), "'exit_status':35,'why':'w'}\n");
@@ -363,6 +370,30 @@ static void the_maps_of_two_sources_are_one_stage(void **state)
     end(self);
 }
 
+/* Ten jobs of one task each. */
+static void many_stages_work_at_once(void **state)
+{
+    trm_progress at;
+    world *self = begin(&(shape){.tasks = 10, .ranks = 1, .hosts = 1, .replicas = 1});
+    trm_stages *stages = &self->submission.stages;
+    for (stages->count = 0; stages->count < 10; stages->count++) {
+        uint32_t i = stages->count;
+        stages->at[i] =
+            (trm_stage){.kind = TRM_STAGE_MAP, .job = (uint8_t)i, .begin = i, .end = i + 1, .planned = i};
+    }
+    wait_ms(self, SET_UP_MS);
+    trm_master_progress(self->master, &at);
+    assert_true(at.stages == 10 && at.working_count == 1); /* the one that is due */
+    launch_again(self, 10);
+    trm_master_progress(self->master, &at);
+    assert_true(at.working_count == TRM_PROGRESS_WORKING_MAX && at.working[7].job == 7 &&
+                !at.working[0].reads_input);
+    trm_master_interrupt(self->master, "test");
+    trm_master_progress(self->master, &at);
+    assert_int_equal(at.working_count, 0);
+    end(self);
+}
+
 static void a_driver_shows_its_newest_calls(void **state)
 {
     static const struct {
@@ -373,7 +404,10 @@ static void a_driver_shows_its_newest_calls(void **state)
                   {TRM_STAGE_DRIVER, 0, 0, "deciding"}, {TRM_STAGE_SAMPLE, 2, 3, "sampling"},
                   {TRM_STAGE_MAP, 2, 3, "mapping"},     {TRM_STAGE_REDUCE, 0, 4, "reducing"}};
     static trm_submission submission = {.metadata.job = {{.name = "a"}, {.name = "b"}, {.name = "c"}}};
-    static trm_table_job job = {.stages.count = 8, .skips_count = 9};
+    static trm_table_job job = {
+        .stages.count = 8,
+        .skips_count = 9,
+        .counters.value = {[TRM_COUNTER_MAP_BYTES_IN] = 40, [TRM_COUNTER_MAP_RECORDS_IN] = 41}};
     static __typeof__(job.calls.at[0]) calls[] = {{.is_done = true}, {.is_done = false}, {.is_done = true}};
     trm_turn turn = {.config = &(trm_master_config){.submission = &submission},
                      .job = &job,
@@ -402,6 +436,7 @@ static void a_driver_shows_its_newest_calls(void **state)
         assert_int_equal(at.of[TRM_STAGE_MAP].total, i < 4 ? 12 : 7);
         assert_int_equal(at.of[TRM_STAGE_MAP].done, "02550077"[i] - '0');
         assert_true(at.attempts_failed == 16 && at.outputs_lost == 24 && at.records_skipped == 9);
+        assert_true(at.bytes_in == 40 && at.records_in == 41);
     }
     assert_string_equal(trm_overview_phase(&turn), "publishing");
     for (turn.life = TRM_LIFE_END; turn.life <= TRM_LIFE_ENDED; turn.life++) { /* now all calls count */
@@ -425,6 +460,7 @@ int main(void)
         WITHOUT_LEAKS(the_longest_attempts_are_listed_first),
         WITHOUT_LEAKS(the_maps_of_two_sources_are_one_stage),
         WITHOUT_LEAKS(a_driver_shows_its_newest_calls),
+        WITHOUT_LEAKS(many_stages_work_at_once),
     };
     trm_diag_configure(TRM_DIAG_SILENT, -1);
     return cmocka_run_group_tests(tests, NULL, NULL);
