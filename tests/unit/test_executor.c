@@ -130,6 +130,8 @@ static void begin(trm_status (*with)(uint32_t task, trm_report *report), unsigne
     kernel = with;
     init(&it, executors);
     start_with(&it, &ops);
+    assert_int_equal(poll(&(struct pollfd){.fd = it.pool->wake_fd, .events = POLLIN}, 1, POOL_WAIT_S * 1000),
+                     1);
     while (executors--)
         assert_int_equal(next(&it)->kind, TRM_POOL_READY);
     assert_int_equal(trm_pool_submit(it.pool, 0, &(trm_order){0}, 1), TRM_AGAIN);
@@ -403,7 +405,10 @@ static void print(const char *text)
 
 static trm_status chat(uint32_t task, trm_report *report)
 {
-    print((const char *[]){"", "hello", "oops", "replayed", ""}[task]);
+    if (task == PRINTS)
+        print("hello");
+    else
+        fputs(task == FAILS ? "oops" : task == DRIVES ? "replayed" : "", stdout); /* stays in the buffer */
     if (task == CRASHES) {
         puts("last line");
         raise(SIGKILL);
@@ -444,14 +449,17 @@ static void printed_text_belongs_to_its_attempt(void **state)
 /* Past the pipe, for speed. */
 static trm_status chat_quickly(uint32_t task, trm_report *report)
 {
-    trm_channel_words_add(own_channel, "x", 1);
+    trm_channel_words_add(own_channel, "x", task != SILENT);
     return task == FAILS ? TRM_EKERNEL : TRM_OK;
 }
 
 static void the_text_of_successful_attempts_is_bounded(void **state)
 {
-    static const trm_order orders[TRM_POOL_QUEUE_MAX];
+    trm_order orders[TRM_POOL_QUEUE_MAX];
+    for (unsigned i = 0; i < COUNT(orders); i++)
+        orders[i] = order_of(PRINTS);
     begin(chat_quickly, 1);
+    run_task(SILENT, TRM_OK); /* does not count */
     for (unsigned left = TRM_EXECUTOR_PRINTED_BYTES_MAX / TRM_EXECUTOR_PRINTED_TASK_BYTES; left--;) {
         if (!trm_pool_queued(it.pool, 0))
             assert_int_equal(trm_pool_submit(it.pool, 0, orders, COUNT(orders)), TRM_OK);

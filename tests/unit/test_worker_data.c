@@ -227,7 +227,11 @@ static void the_bound_on_foreign_partitions_is_of_those_in_use(void **state)
     enum { MOST = 4096, FIRST = 2000 };
     w.setup.stages.at[0].partitions = 6000;
     w.setup.stages.at[2].end = 6100;
+    w.setup.stages.at[w.setup.stages.count++] =
+        (trm_stage){.kind = TRM_STAGE_REDUCE, .edges = 1, .edge = {{.stage = 1}}, .begin = 6100, .end = 6124};
     join();
+    w.setup.stages.at[1].is_gone = true; /* its prefetched partitions never counted */
+    say_setup();
     for (uint32_t i = 0; i <= MOST; i++)
         trm_order_encode(&(trm_order){.task = FIRST + i}, &w.frame);
     deliver(0, TRM_WIRE_ORDER, EPOCH, w.term);
