@@ -3,7 +3,7 @@
 
 #include "jobs/command.h"
 #include "runtime/clock.h"
-#include "runtime/replog.h"
+#include "runtime/replog_raft.h"
 #include "tests/support/fs_mem.h"
 #include "tests/support/transport_mem.h"
 #include "tool/node.h"
@@ -17,7 +17,7 @@
 #include <cmocka.h>
 
 #define MS TRM_NS_PER_MS
-#define RANKS 4u
+#define RANKS 7u
 #define VOTERS 3u /* the first ranks */
 #define ELECTION_MS 100u
 #define LIMIT_MS 60000u
@@ -29,6 +29,7 @@ static struct {
     trm_platform platform[RANKS];
     trm_node *node[RANKS];
     uint64_t now_ns, seed;
+    unsigned frozen, dead; /* a bit for each rank; dead: as the leader is told */
 } world;
 
 static uint64_t entropy(void *context)
@@ -58,6 +59,7 @@ static void begin_with(bool one_disk, bool pools)
     trm_err err = {""};
     memset(&world, 0, sizeof world);
     world.now_ns = TRM_NS_PER_S;
+    world.dead = ~0u << (VOTERS + 1); /* most tests need only one learner */
     world.spec = (trm_spec){.state_dir = state, .election_timeout_ms = ELECTION_MS};
     world.net = trm_transport_net_create(&(trm_transport_net_options){.ranks = RANKS});
     for (uint32_t i = 0; i < VOTERS; i++)
@@ -101,10 +103,10 @@ static void end(void)
     trm_transport_net_destroy(world.net);
 }
 
-/* All do, also those whose log has failed. */
+/* Also those whose log has failed. */
 static bool lives(void *context, uint32_t rank)
 {
-    return true;
+    return !(world.dead >> rank & 1);
 }
 
 static void turn(uint32_t rank)
@@ -114,6 +116,8 @@ static void turn(uint32_t rank)
     uint32_t from;
     size_t len;
     uint64_t wake_ns = UINT64_MAX;
+    if (world.frozen >> rank & 1)
+        return;
     if (world.platform[rank].background)
         trm_background_turn(world.platform[rank].background, world.now_ns, &wake_ns);
     transport->ops->poll(transport);
@@ -140,8 +144,9 @@ static uint32_t propose(void)
     for (uint32_t i = 0; i < RANKS && taken == RANKS; i++) {
         trm_node_state state;
         trm_node_state_get(world.node[i], &state);
-        if (state.leads && trm_replog_propose(trm_node_replica(world.node[i])->log, command.data, command.len,
-                                              &index, &err) == TRM_OK)
+        if (!(world.frozen >> i & 1) && state.leads &&
+            trm_replog_propose(trm_node_replica(world.node[i])->log, command.data, command.len, &index,
+                               &err) == TRM_OK)
             taken = i;
     }
     trm_writer_close(&command);
@@ -227,7 +232,8 @@ static void a_leader_whose_log_has_failed_is_followed(void **state)
     lose_log(first);
     assert_int_not_equal(wait_for_leader(first, 20 * ELECTION_MS), RANKS);
     trm_node_state_get(world.node[first], &now);
-    assert_false(now.elected || now.leads);
+    assert_false(now.elected || now.leads || now.leader == first);
+    assert_null(trm_node_replica(world.node[first]));
     assert_true(now.term >= was.term); /* nobody is told of an older leader */
     end();
 }
@@ -268,7 +274,7 @@ static void a_leader_makes_way_though_a_voter_is_dead(void **state)
     end();
 }
 
-/* Which of the ranks go is one bit each; the last one has no vote. */
+/* Which of the ranks go is one bit each; only the first ones vote. */
 static void the_log_may_lose_less_than_half_of_its_voters(void **state)
 {
     begin(false);
@@ -277,11 +283,13 @@ static void the_log_may_lose_less_than_half_of_its_voters(void **state)
     for (unsigned which = 0; which < 1u << RANKS; which++) {
         uint8_t going[RANKS];
         unsigned voters = 0;
+        wait_for_leader(leader, 2); /* a learner joins meanwhile */
         for (uint32_t i = 0; i < RANKS; i++) {
             going[i] = which >> i & 1;
             voters += i < VOTERS && going[i];
         }
         assert_int_equal(trm_node_may_lose(world.node[leader], going), 2 * voters < VOTERS);
+        assert_int_equal(trm_node_is_lost(world.node[leader], going), 2 * voters > VOTERS);
     }
     end();
 }
@@ -303,6 +311,218 @@ static void a_rank_that_cannot_open_its_log_misses_a_leader(void **state)
     end();
 }
 
+/* 'v' for a voter, 'l' for a learner, by rank. */
+static const char *roles_of(const trm_raft_members *members, size_t ranks)
+{
+    static char text[16];
+    for (uint32_t i = 0; i < ranks; i++) {
+        const trm_raft_member *member = trm_raft_members_find(members, i);
+        text[i] = !member ? '-' : member->voter ? 'v' : 'l';
+    }
+    text[ranks] = 0;
+    return text;
+}
+
+static void voters_are_odd_and_spread_over_hosts(void **state)
+{
+    static const struct {
+        const char *hosts; /* '-': it must not be a member */
+        uint32_t most, wanted;
+        const char *roles;
+    } cases[] = {{"-", 0, 0, "-"},
+                 {"aa", 0, 1, "v-"},
+                 {"aaaa", 0, 3, "vvvl"},
+                 {"aaaaaaaa", 0, 5, "vvvvvll-"},
+                 {"aaaaaa", 4, 3, "vvvll-"},
+                 {"aaa", 1, 1, "v--"},
+                 {"-a-aa", 0, 3, "-v-vv"},
+                 {"aaabbbcc", 3, 3, "vl-vl-v-"},
+                 {"aaaaabbb", 7, 7, "vvvvlvvv"}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        uint32_t host[8], ranks = 0;
+        trm_raft_members members;
+        for (const char *at = cases[i].hosts; *at; at++)
+            host[ranks++] = *at == '-' ? UINT32_MAX : (uint32_t)*at;
+        assert_int_equal(trm_node_choose(host, ranks, cases[i].most, &members), cases[i].wanted);
+        assert_string_equal(roles_of(&members, ranks), cases[i].roles);
+    }
+}
+
+/* Without commands, which is cheaper. */
+static void idle_ms(uint64_t ms)
+{
+    for (uint64_t end_ns = world.now_ns + ms * MS; world.now_ns < end_ns; world.now_ns += 5 * MS) {
+        trm_transport_net_set_now(world.net, world.now_ns);
+        for (uint32_t i = 0; i < RANKS; i++)
+            turn(i);
+    }
+}
+
+static const char *roles_after(unsigned tends)
+{
+    idle_ms(tends * TRM_TEND_MS);
+    return roles_of(trm_raft_members_now(trm_replog_raft_core(trm_node_replica(world.node[0])->log)), RANKS);
+}
+
+static void two_live_learners_are_kept(void **state)
+{
+    begin(false);
+    world.dead = 1 << 3;
+    assert_string_equal(roles_after(6), "vvv-ll-");
+    assert_int_equal(world.fs[4]->ops->check_owner(world.fs[4], "/state/log/e1.r4/owner", NULL), TRM_OK);
+    world.dead |= 1 << 5;
+    assert_string_equal(roles_after(4), "vvv-l-l");
+    world.dead |= 1 << 1 | 1 << 6;
+    assert_string_equal(roles_after(4), "v-v-v--");
+    world.dead |= 1 << 4;
+    assert_string_equal(roles_after(4), "v-v----");
+    assert_false(trm_node_may_lose(world.node[0], (uint8_t[RANKS]){1})); /* half is no majority */
+    assert_true(trm_node_is_lost(world.node[0], (uint8_t[RANKS]){1}));
+    assert_false(trm_node_can_be_followed(world.node[0]));
+    trm_node_leave(world.node[2], "a test"); /* it remembers the last voters, until it is told others */
+    assert_true(trm_node_is_lost(world.node[2], (uint8_t[RANKS]){1}));
+    trm_node_hear_leader(world.node[2], 4, 1, 9, &(trm_leads){1, {4}});
+    assert_false(trm_node_is_lost(world.node[2], (uint8_t[RANKS]){1}));
+    end();
+}
+
+static void only_unbroken_silence_excludes_a_log_and_only_for_a_term(void **state)
+{
+    begin(false);
+    for (unsigned i = 0; i < 2; i++) {
+        world.frozen = 0;
+        roles_after(5);
+        world.frozen = 1 << 3;
+        assert_string_equal(roles_after(TRM_MUTE_TENDS - 5), "vvvl---");
+    }
+    assert_string_equal(roles_after(10), "vvv----");
+    world.frozen = 0;
+    assert_string_equal(roles_after(5), "vvv----");
+    world.dead |= 1 << 3;
+    assert_true(trm_node_hand_over(world.node[0], (uint8_t[RANKS]){1, 1}, world.now_ns));
+    assert_int_equal(wait_for_leader(0, ELECTION_MS), 2);
+    assert_true(trm_node_hand_over(world.node[2], (uint8_t[RANKS]){0, 1, 1}, world.now_ns));
+    assert_int_equal(wait_for_leader(2, ELECTION_MS), 0);
+    world.dead ^= 1 << 3;
+    assert_string_equal(roles_after(5), "vvvl---");
+    end();
+}
+
+static void the_successor_is_the_voter_with_the_longest_log(void **state)
+{
+    for (uint32_t behind = 1; behind < 3; behind++) {
+        begin(false);
+        roles_after(5);
+        assert_false(trm_node_hand_over(world.node[0], (uint8_t[RANKS]){1, 1, 1}, world.now_ns));
+        world.frozen = 1 << behind;
+        wait_for_leader(0, ELECTION_MS / 4);
+        assert_true(trm_node_hand_over(world.node[0], (uint8_t[RANKS]){1}, world.now_ns));
+        assert_int_equal(wait_for_leader(0, ELECTION_MS / 2), 3 - behind);
+        end();
+    }
+}
+
+/* Its master must end the job with the reason. */
+static void a_leader_that_nobody_can_follow_stays_with_a_failed_log(void **state)
+{
+    begin(false);
+    world.frozen = 1 << 2;
+    assert_int_equal(wait_for_leader(RANKS, LIMIT_MS), 0);
+    assert_false(trm_node_can_be_followed(world.node[0])); /* it has never answered */
+    world.frozen = 0;
+    roles_after(5);
+    assert_true(trm_node_can_be_followed(world.node[0]));
+    world.frozen = 1 << 2;
+    roles_after(5);
+    assert_true(trm_node_make_way(world.node[0]) && trm_node_is_voter(world.node[0], 0));
+    lose_log(0);
+    wait_for_leader(0, ELECTION_MS / 4);
+    assert_non_null(trm_node_replica(world.node[0]));
+    end();
+}
+
+static void only_the_newest_leader_of_this_launch_is_believed(void **state)
+{
+    trm_node_state now;
+    begin(false);
+    roles_after(2);
+    assert_int_equal(trm_node_begin(world.node[6], 2, &(trm_begin){0}, world.now_ns, NULL), TRM_OK);
+    for (uint32_t rank = 2; rank < RANKS; rank += 4) { /* with a log, and without */
+        trm_node_hear_leader(world.node[rank], 1, 1, 5, &(trm_leads){0});
+        trm_node_hear_leader(world.node[rank], 3, 1, 4, &(trm_leads){1, {3}});
+        trm_node_hear_leader(world.node[rank], 4, 2, 9, &(trm_leads){1, {4}});
+        for (unsigned left = 0; left < 2; left++) {
+            trm_node_state_get(world.node[rank], &now);
+            assert_true(now.epoch == 1 && now.leader == 1 && now.term == 5 && !now.leaderless);
+            assert_true(trm_node_is_lost(world.node[rank], (uint8_t[RANKS]){1, 1}));
+            trm_node_leave(world.node[rank], "a test");
+        }
+    }
+    trm_node_leave(world.node[1], "a test");
+    trm_node_state_get(world.node[1], &now);
+    assert_true(now.leader == 0 && now.term >= 1);
+    end();
+}
+
+static void a_log_that_could_not_be_opened_is_not_tried_again(void **state)
+{
+    begin_with(false, true);
+    trm_fs_mem_fail(world.fs[1], ~0u, 0, 1, TRM_EIO);
+    roles_after(5);
+    assert_int_equal(trm_fs_mem_used(world.fs[1]), 0); /* an empty one would have forgotten its vote */
+    end();
+}
+
+/* The loop would spin on a descriptor that nothing drains. */
+static void a_log_that_was_left_wakes_nobody(void **state)
+{
+    begin(false);
+    world.platform[3].disk_ns = NULL; /* a thread writes it */
+    assert_int_equal(trm_node_fd(world.node[3]), -1);
+    roles_after(3);
+    assert_true(trm_node_fd(world.node[3]) >= 0);
+    trm_node_leave(world.node[3], "a test");
+    assert_int_equal(trm_node_fd(world.node[3]), -1);
+    end();
+}
+
+static uint64_t ms_until_full(void)
+{
+    uint64_t ms = 0;
+    trm_fs_mem_set_capacity(world.fs[0], trm_fs_mem_used(world.fs[0]));
+    for (; !is_full(0) && ms < LIMIT_MS; ms++)
+        assert_int_equal(wait_for_leader(0, 1), RANKS);
+    return ms;
+}
+
+static void each_full_disk_gets_its_time_to_clear(void **state)
+{
+    begin(false);
+    for (unsigned i = 0; i < 2; i++) {
+        trm_fs_mem_set_capacity(world.fs[0], UINT64_MAX);
+        assert_int_equal(wait_for_leader(RANKS, LIMIT_MS), 0);
+        assert_true(ms_until_full() < LIMIT_MS);
+        assert_int_equal(wait_for_leader(0, TRM_RELIEVE_MS / 2), RANKS);
+    }
+    world.frozen = 1 << 1; /* its log is as long as that of rank 2 */
+    idle_ms(TRM_RELIEVE_MS / 2 + ELECTION_MS / 2);
+    trm_raft_state second;
+    trm_raft_state_get(trm_replog_raft_core(trm_node_replica(world.node[2])->log), &second);
+    assert_int_not_equal(second.role, TRM_RAFT_FOLLOWER);
+    end();
+}
+
+/* It was only suspended, or cut off. */
+static void a_rank_that_comes_back_can_vote_again(void **state)
+{
+    begin(false);
+    world.dead |= 1 << 1 | 1 << 3;
+    assert_string_equal(roles_after(5), "v-v----");
+    world.dead = 0;
+    assert_string_equal(roles_after(8), "vvvll--");
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -314,6 +534,16 @@ int main(void)
         cmocka_unit_test(a_voter_whose_log_has_failed_is_replaced),
         cmocka_unit_test(a_leader_makes_way_though_a_voter_is_dead),
         cmocka_unit_test(the_log_may_lose_less_than_half_of_its_voters),
+        cmocka_unit_test(voters_are_odd_and_spread_over_hosts),
+        cmocka_unit_test(two_live_learners_are_kept),
+        cmocka_unit_test(only_unbroken_silence_excludes_a_log_and_only_for_a_term),
+        cmocka_unit_test(the_successor_is_the_voter_with_the_longest_log),
+        cmocka_unit_test(a_leader_that_nobody_can_follow_stays_with_a_failed_log),
+        cmocka_unit_test(only_the_newest_leader_of_this_launch_is_believed),
+        cmocka_unit_test(a_log_that_could_not_be_opened_is_not_tried_again),
+        cmocka_unit_test(a_log_that_was_left_wakes_nobody),
+        cmocka_unit_test(each_full_disk_gets_its_time_to_clear),
+        cmocka_unit_test(a_rank_that_comes_back_can_vote_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
