@@ -183,8 +183,11 @@ static void take_message(trm_control *self, uint32_t from, const uint8_t *bytes,
 {
     trm_wire_header header;
     trm_reader body;
-    if (trm_node_receive(self->node, from, bytes, len, now_ns))
+    if (trm_node_receive(self->node, from, bytes, len, now_ns)) {
+        if (self->dead[from]) /* a dead leader's last heartbeat must not put off the election */
+            trm_node_rank_dead(self->node, from, now_ns);
         return;
+    }
     if (trm_wire_open(bytes, len, &header, &body) == TRM_OK) {
         take_frame(self, from, &header, &body, now_ns);
         return;

@@ -376,7 +376,7 @@ void trm_leader_rank_dead(trm_leader *self, uint32_t rank)
 
 bool trm_leader_rank_lives(const trm_leader *self, uint32_t rank)
 {
-    return !self->master || trm_master_rank_lives(self->master, rank);
+    return self->master ? trm_master_rank_lives(self->master, rank) : !self->dead[rank];
 }
 
 void trm_leader_interrupt(trm_leader *self, const char *why)
