@@ -53,6 +53,7 @@ typedef struct launch {
     trm_launch_hosts hosts;
     int signal_fd;            /* -1: not open */
     struct stat success_then; /* _SUCCESS before the first launch; st_ino 0: absent */
+    bool success_known;       /* false: the file system did not say whether it was there */
     bool interrupted, progress_shown;
     trm_outlet out_shown, err_shown;
 
@@ -322,19 +323,18 @@ static void on_signals(launch *self)
     reap(self);
 }
 
-/* False: the stream has ended. */
-static bool read_stream(int *fd, trm_relay *relay)
+/* Closes the stream at its end. */
+static void read_stream(int *fd, trm_relay *relay)
 {
     char bytes[16384];
     ssize_t len = read(*fd, bytes, sizeof bytes);
     if (len > 0)
         trm_relay_put(relay, bytes, (size_t)len);
     if (len > 0 || (len < 0 && (errno == EINTR || errno == EAGAIN)))
-        return true;
+        return;
     trm_relay_end(relay);
     close(*fd);
     *fd = -1;
-    return false;
 }
 
 /* Returns the earlier of two times; 0 means unset. */
@@ -545,12 +545,15 @@ static bool wait_for_ranks(launch *self, uint64_t wait_ms)
     return true; /* the next launch reports who holds the lock */
 }
 
-static void stat_success(const launch *self, struct stat *out)
+/* Returns false if it is unknown whether the file exists. */
+static bool stat_success(const launch *self, struct stat *out)
 {
     char path[TRM_FS_PATH_BYTES_MAX + sizeof TRM_SUCCESS_NAME + 1];
     snprintf(path, sizeof path, "%s/%s", self->options->spec.output_dir, TRM_SUCCESS_NAME);
-    if (stat(path, out))
-        *out = (struct stat){.st_ino = 0};
+    if (stat(path, out) == 0)
+        return true;
+    *out = (struct stat){.st_ino = 0};
+    return errno == ENOENT;
 }
 
 /* Whether one of this command's launches finished the job: _SUCCESS is new or has changed. */
@@ -559,7 +562,7 @@ static bool is_done(const launch *self)
     struct stat now;
     const struct stat *then = &self->success_then;
     stat_success(self, &now);
-    return now.st_ino &&
+    return self->success_known && now.st_ino &&
            (now.st_ino != then->st_ino || now.st_dev != then->st_dev ||
             now.st_mtim.tv_sec != then->st_mtim.tv_sec || now.st_mtim.tv_nsec != then->st_mtim.tv_nsec);
 }
@@ -594,7 +597,7 @@ static trm_status run(launch *self, trm_err *err)
     trm_status status = catch_signals(self, err);
     if (status == TRM_OK)
         status = heed_signal(self, trm_launch_hosts_check(&self->hosts, self->signal_fd, err));
-    stat_success(self, &self->success_then);
+    self->success_known = stat_success(self, &self->success_then);
     unsetenv(TRM_KEEP_VARIABLE);
     if (status == TRM_OK && !self->interrupted)
         status = run_once(self, err);
