@@ -276,12 +276,13 @@ static trm_status remove_name(const char *name, void *context)
 }
 
 /* Removes everything but the lock file, which marks the directory as Trireme's, so that a later run may clean
- * up after a failure. */
+ * up after a failure. The command goes first: without it, no run resumes from what is left. */
 static trm_status empty_place(const each *self, trm_err *err)
 {
     removal what = {self, err};
     trm_fs *fs = trm_fs_posix();
-    return fs->ops->list(fs, self->place, remove_name, &what, err);
+    trm_status status = remove_name("command", &what);
+    return status == TRM_OK ? fs->ops->list(fs, self->place, remove_name, &what, err) : status;
 }
 
 /* The lock is closed first: NFS keeps a file that is open, and its directory. */
@@ -295,7 +296,7 @@ static trm_status remove_place(each *self, trm_err *err)
     return status == TRM_OK ? trm_fs_remove_tree(fs, self->place, err) : status;
 }
 
-/* Creates DIR.each and locks it until this process ends. Refuses a directory that is not Trireme's and leaves
+/* Creates DIR.each and locks it until the command ends. Refuses a directory that is not Trireme's and leaves
  * it untouched. */
 static trm_status take_place(each *self, trm_err *err)
 {
@@ -467,6 +468,8 @@ int trm_each_command(int argc, char **argv)
         fprintf(stderr, "Put the whole command in quotes: trireme each './sim -x {}' -o DIR\n");
         trm_help_hint("each");
     }
+    if (self.lock)
+        self.lock->fs->ops->close(self.lock);
     free(self.command_param);
     free(self.lines);
     free(self.argv);
