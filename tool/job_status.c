@@ -464,8 +464,10 @@ trm_status trm_standing_read(trm_standing *self, const char *dir, trm_err *err)
         return status == TRM_ELOST ? TRM_OK : status;
     self->record = trm_json_root(&self->doc);
     if (ran_commands(self))
-        trm_each_count_failed(&self->failed, self->look.output_dir, NULL);
-    return TRM_OK;
+        status = trm_each_count_failed(&self->failed, self->look.output_dir, err);
+    if (status != TRM_OK)
+        trm_standing_close(self);
+    return status;
 }
 
 void trm_standing_close(trm_standing *self)

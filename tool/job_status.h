@@ -40,8 +40,8 @@ typedef struct trm_standing { /* a snapshot of a job's status */
     uint64_t now_ms;
 } trm_standing;
 
-/* `dir` is as for trm_state_look_at. Returns its errors and those of trm_record_read; there is nothing to
- * close after a failure. */
+/* `dir` is as for trm_state_look_at. Returns its errors and those of reading the record or the manifest;
+ * there is nothing to close after a failure. */
 trm_status trm_standing_read(trm_standing *self, const char *dir, trm_err *err);
 void trm_standing_close(trm_standing *self);
 int trm_standing_exit_status(const trm_standing *self);

@@ -58,7 +58,7 @@ static _Noreturn void be_remover(const trm_pipes *self, const char *path, int un
     _exit(0);
 }
 
-static trm_status remove_at_end(trm_pipes *self, const char *path, trm_err *err)
+static trm_status start_remover(trm_pipes *self, const char *path, trm_err *err)
 {
     int ends[2];
     if (pipe2(ends, O_CLOEXEC))
@@ -69,8 +69,21 @@ static trm_status remove_at_end(trm_pipes *self, const char *path, trm_err *err)
         be_remover(self, path, ends[0]);
     int error = errno;
     close(ends[0]);
+    if (self->remover < 0) {
+        close(ends[1]);
+        return trm_err_errno(err, TRM_ELAUNCH, error, "cannot start a process");
+    }
     self->remover_fd = ends[1];
-    return self->remover > 0 ? TRM_OK : trm_err_errno(err, TRM_ELAUNCH, error, "cannot start a process");
+    return TRM_OK;
+}
+
+/* Removes `path` now if that cannot be arranged. */
+static trm_status remove_at_end(trm_pipes *self, const char *path, trm_err *err)
+{
+    trm_status status = start_remover(self, path, err);
+    if (status != TRM_OK)
+        trm_fs_remove_tree(trm_fs_posix(), path, NULL);
+    return status;
 }
 
 /* ---- Standard input --------------------------------------------------------------------------------- */

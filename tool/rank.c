@@ -43,6 +43,7 @@ typedef struct rank {
     uint32_t sleep_us;
     uint64_t longest_turn_ns;
     bool under_hydra; /* MPICH or a derivative */
+    bool all_refuse;  /* start-up fails for the same reason on every rank */
     uint64_t report_ns;
     trm_work *report; /* the latest report's work item, or NULL */
 } rank;
@@ -305,6 +306,7 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
         if (self->platform.transport->rank == 0)
             trm_launch_tell("ready", "0");
         status = check_ranks(options, self->platform.transport, started, err);
+        self->all_refuse = status != TRM_OK;
     }
     if (status != TRM_OK) {
         trm_pool_stop(pool, 0);
@@ -363,7 +365,7 @@ int trm_rank_run(const trm_options *options)
         loop(&self, &end);
     } else {
         end.exit_code = (uint32_t)trm_exit_code_of(status);
-        if (!self.platform.transport || number == 0)
+        if (!self.all_refuse || number == 0)
             trm_error("%s", err.text);
     }
     /* Every rank that knows the job's result reports it: the leader may be gone by now. */
