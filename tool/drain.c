@@ -37,14 +37,6 @@ void trm_drain_goes(trm_drain *self, uint32_t rank)
         self->going[rank] = 1;
 }
 
-static bool everybody_goes(const trm_drain *self)
-{
-    for (uint32_t i = 0; i < self->transport->ranks; i++)
-        if (!self->going[i])
-            return false;
-    return true;
-}
-
 static void say_draining(trm_drain *self, uint32_t leader, uint64_t now_ns, uint64_t *wake_ns)
 {
     if (now_ns >= self->say_ns && leader < self->transport->ranks && leader != self->transport->rank) {
@@ -73,7 +65,7 @@ static void wake_at(uint64_t *wake_ns, uint64_t at_ns)
 /* Whether the job can continue under another leader. Starts the handover once alone_ns has passed. */
 static bool others_stay(trm_drain *self, uint64_t now_ns, uint64_t *wake_ns)
 {
-    if (everybody_goes(self) || !trm_node_may_lose(self->node, self->going))
+    if (!trm_node_may_lose(self->node, self->going))
         return false;
     if (now_ns < self->alone_ns) {
         wake_at(wake_ns, self->alone_ns);

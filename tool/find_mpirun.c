@@ -31,7 +31,7 @@ bool trm_on_path(const char *name, char out[PATH_MAX])
     }
     for (const char *at = path ? path : "/usr/bin:/bin"; at;) {
         size_t len = strcspn(at, ":");
-        int wrote = snprintf(out, PATH_MAX, "%.*s/%s", (int)len, len ? at : ".", name);
+        int wrote = snprintf(out, PATH_MAX, "%.*s/%s", (int)len, at, name);
         if (len && wrote < PATH_MAX && is_program(out))
             return true;
         at = at[len] ? at + len + 1 : NULL;
