@@ -30,6 +30,25 @@ unit_tests += tests/unit/test_kernel
 tests_unit_test_kernel_LDFLAGS = $(kernel_host_ldflags) -Wl,--wrap=trm_declared_begin
 unit_tests += tests/unit/test_key_order
 unit_tests += tests/unit/test_launched
+unit_tests += tests/unit/test_launch
+tests_unit_test_launch_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_mpirun_init,--wrap=trm_mpirun_start
+tests_unit_test_launch_LDFLAGS += -Wl,--wrap=trm_mpirun_remove_files,--wrap=trm_hosts_ask,--wrap=trm_terminal_look
+tests_unit_test_launch_LDFLAGS += -Wl,--wrap=trm_clock_now_ns,--wrap=poll,--wrap=__poll_chk
+tests_unit_test_launch_LDFLAGS += -Wl,--wrap=kill,--wrap=waitid,--wrap=waitpid
+unit_tests += tests/unit/test_mpirun
+tests_unit_test_mpirun_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_transport_mpi_version,--wrap=trm_transport_mpi_has_ulfm
+tests_unit_test_mpirun_LDFLAGS += -Wl,--wrap=trm_ask,--wrap=dladdr,--wrap=dlsym,--wrap=execv
+unit_tests += tests/unit/test_leader
+unit_tests += tests/unit/test_rank
+tests_unit_test_rank_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_clock_now_ns,--wrap=ppoll,--wrap=__ppoll_chk
+unit_tests += tests/unit/test_pipes
+tests_unit_test_pipes_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fork,--wrap=poll
+unit_tests += tests/unit/test_each_command
+tests_unit_test_each_command_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_run_command
+unit_tests += tests/unit/test_run_command
+tests_unit_test_run_command_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_launch,--wrap=trm_rank_run,--wrap=poll
+tests_unit_test_run_command_LDFLAGS += -Wl,--wrap=trm_metrics_begin,--wrap=trm_metrics_end
+EXTRA_DIST += tests/unit/command_case.h
 unit_tests += tests/unit/test_linear
 unit_tests += tests/unit/test_control
 unit_tests += tests/unit/test_mpi_version

@@ -1,104 +1,393 @@
-/* tool/coordinator: a launch whose files do not answer ends, with the reason. */
+/* tool/coordinator, tool/preparation: what rank 0 tells the ranks before there is a leader, and how long it
+ * waits. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "jobs/exit_code.h"
 #include "runtime/clock.h"
 #include "runtime/diag.h"
+#include "runtime/replog_raft.h"
+#include "scheduler/state_dir.h"
+#include "scheduler/state_look.h"
 #include "tests/support/fs_mem.h"
-#include "tests/support/transport_mem.h"
+#include "tests/support/sim_tasks.h"
 #include "tool/coordinator.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
-#include <stdint.h>
-#include <string.h>
+#include <stdio.h>
 
 #include <cmocka.h>
 
-#define YEAR_NS (365u * 24u * 3600u * TRM_NS_PER_S)
+#define RANKS 5u
+#define STEP_MS 50u
+#define SOON_MS 600u
+#define LIMIT_MS 600000u
 
-static uint64_t never(void *context)
-{
-    return YEAR_NS;
-}
-
-static void a_file_system_that_does_not_answer_ends_the_launch(void **state)
-{
-    static char output[] = "/out";
-    trm_err err;
-    trm_end end;
+static trm_fs *fs;
+static struct {
+    trm_spec spec;
+    trm_transport transport;
+    trm_platform platform;
     trm_coordinator *coordinator;
-    trm_spec spec = {.output_dir = output, .state_dir = output};
-    trm_transport_net *net = trm_transport_net_create(&(trm_transport_net_options){.ranks = 1});
-    trm_fs *fs = trm_fs_mem_create(1);
-    trm_platform platform = {.fs = fs, .transport = trm_transport_net_rank(net, 0)};
-    uint64_t now_ns = TRM_NS_PER_S, wake_ns = 0;
-    assert_int_equal(trm_background_create_stepped(&platform.background, never, NULL, &err), TRM_OK);
-    assert_int_equal(trm_coordinator_create(&coordinator, &spec, &platform, &err), TRM_OK);
-    for (; !trm_coordinator_ended(coordinator, &end); now_ns += TRM_NS_PER_S) {
-        trm_background_turn(platform.background, now_ns, &wake_ns);
-        trm_coordinator_step(coordinator, now_ns, &wake_ns);
-        if (now_ns > 600 * TRM_NS_PER_S)
-            fail_msg("it is waited for still");
-    }
-    assert_int_equal(end.exit_code, trm_exit_code_of(TRM_EOUTPUT));
-    assert_non_null(strstr(end.text, "'/out', has not answered"));
-    trm_coordinator_destroy(coordinator);
-    trm_background_destroy(platform.background, 0);
-    trm_fs_mem_destroy(fs);
-    trm_transport_net_destroy(net);
+    trm_hello hello[RANKS];
+    uint64_t now_ms, files_ms;
+    bool full[RANKS]; /* its queue */
+    unsigned sent[RANKS][TRM_WIRE_TYPE_MAX + 1];
+    trm_begin begin[RANKS]; /* the last that each rank got, and its epoch */
+    uint64_t epoch[RANKS];
+    trm_end end;
+    char said[TRM_TEXT_BYTES_MAX]; /* last */
+    unsigned lines;
+} world;
+
+static trm_status send(trm_transport *self, uint32_t to, const void *bytes, size_t len)
+{
+    trm_wire_header header;
+    trm_reader body;
+    if (world.full[to])
+        return TRM_AGAIN;
+    assert_int_equal(trm_wire_open(bytes, len, &header, &body), TRM_OK);
+    world.sent[to][header.type]++;
+    world.epoch[to] = header.epoch;
+    if (header.type == TRM_WIRE_BEGIN)
+        trm_begin_decode(&world.begin[to], &body);
+    if (header.type == TRM_WIRE_END)
+        trm_end_decode(&world.end, &body);
+    return TRM_OK;
 }
 
-static uint64_t at_once(void *context)
+static uint64_t entropy(void *context)
 {
+    static uint64_t count;
+    return ++count;
+}
+
+static uint64_t files_ns(void *context)
+{
+    return world.files_ms * TRM_NS_PER_MS;
+}
+
+static void keep_line(void *context, const char *line, size_t len)
+{
+    snprintf(world.said, sizeof world.said, "%.*s", (int)len, line);
+    world.lines++;
+}
+
+static void end_launch(void)
+{
+    trm_coordinator_destroy(world.coordinator);
+    trm_background_destroy(world.platform.background, 0);
+    memset(&world, 0, sizeof world);
+    assert_false(trm_state_in_use("/out", fs));
+}
+
+/* Ranks 0, 1 and 2 share a host, and so do the others. */
+static void launch(void)
+{
+    static char output[] = "/out", state[] = "/out/.trireme";
+    static const trm_transport_ops ops = {.send = send};
+    end_launch();
+    world.spec = (trm_spec){.output_dir = output, .state_dir = state, .tasks = 1, .voters = 1};
+    world.transport = (trm_transport){.ops = &ops, .ranks = RANKS};
+    world.platform = (trm_platform){.fs = fs, .transport = &world.transport, .entropy = entropy};
+    world.now_ms = 1000;
+    for (uint32_t i = 0; i < RANKS; i++)
+        world.hello[i] = (trm_hello){.host = {i < 3 ? 'a' : 'b'},
+                                     .pid = 100 + i,
+                                     .executors = 1 + i,
+                                     .metadata = sim_metadata("job", 2)};
+    assert_int_equal(trm_background_create_stepped(&world.platform.background, files_ns, NULL, NULL), TRM_OK);
+    assert_int_equal(trm_coordinator_create(&world.coordinator, &world.spec, &world.platform, NULL), TRM_OK);
+}
+
+static int setup(void **state)
+{
+    trm_diag_redirect(keep_line, NULL);
+    fs = trm_fs_mem_create(1);
+    launch();
     return 0;
 }
 
-static void greet(trm_coordinator *self, uint64_t now_ns)
+static int teardown(void **state)
 {
-    static trm_hello hello = {.status = TRM_ELAUNCH, .pid = 7, .host = "a"};
-    trm_wire_header header = {.type = TRM_WIRE_HELLO};
-    trm_writer body = {0};
-    trm_reader in;
-    trm_hello_encode(&hello, &body);
-    trm_reader_init(&in, body.data, body.len);
-    trm_coordinator_receive(self, 0, &header, &in, now_ns);
-    trm_writer_close(&body);
+    end_launch();
+    trm_fs_mem_destroy(fs);
+    return 0;
+}
+
+/* `ranks`: a digit for each. */
+static void hear(trm_wire_type type, const char *ranks)
+{
+    for (; *ranks; ranks++) {
+        uint32_t from = (uint32_t)(*ranks - '0');
+        trm_writer body = {0};
+        trm_reader in;
+        trm_hello_encode(&world.hello[from], &body);
+        trm_reader_init(&in, body.data, body.len);
+        trm_coordinator_receive(world.coordinator, from, &(trm_wire_header){.type = (uint8_t)type}, &in,
+                                world.now_ms * TRM_NS_PER_MS);
+        trm_writer_close(&body);
+    }
+}
+
+static void step(void)
+{
+    const trm_begin *own;
+    uint64_t wake_ns = 0, now_ns = (world.now_ms += STEP_MS) * TRM_NS_PER_MS;
+    trm_background_turn(world.platform.background, now_ns, &wake_ns);
+    trm_coordinator_step(world.coordinator, now_ns, &wake_ns);
+    if (trm_coordinator_begun(world.coordinator, &world.epoch[0], &own))
+        world.begin[0] = *own;
+}
+
+/* The ranks repeat their HELLO until the launch has begun or is refused. Returns how long that took. */
+static uint64_t decide(const char *ranks, uint64_t limit_ms)
+{
+    uint64_t ms = 0;
+    for (; !world.epoch[0] && !world.end.text[0] && ms < limit_ms; ms += STEP_MS) {
+        if (ms % 2000 == 0)
+            hear(TRM_WIRE_HELLO, ranks);
+        step();
+    }
+    return ms;
+}
+
+static void assert_begins(uint64_t epoch)
+{
+    decide("01234", SOON_MS);
+    assert_string_equal(world.end.text, "");
+    assert_int_equal(world.epoch[0], epoch);
+}
+
+static void assert_refused(uint32_t exit_code, const char *why)
+{
+    decide("01234", SOON_MS);
+    if (world.end.exit_code != exit_code || !strstr(world.end.text, why) ||
+        !strstr(world.said, world.end.text))
+        fail_msg("status %u, '%s'; not %u, '%s'", world.end.exit_code, world.end.text, exit_code, why);
+}
+
+static void assert_neighbours(uint32_t rank, const char *ranks)
+{
+    assert_int_equal(world.begin[rank].neighbours, strlen(ranks));
+    for (uint32_t i = 0; ranks[i]; i++) {
+        assert_int_equal(world.begin[rank].neighbour[i].rank, ranks[i] - '0');
+        assert_int_equal(world.begin[rank].neighbour[i].pid, 100 + ranks[i] - '0');
+    }
+}
+
+static void ranks_on_its_host_can_watch_rank_0_early(void **state)
+{
+    decide("13", SOON_MS);
+    world.full[1] = true;
+    decide("0", SOON_MS);
+    world.full[1] = false;
+    decide("", SOON_MS);
+    assert_neighbours(1, "0");
+    decide("2", SOON_MS);
+    assert_neighbours(2, "01");
+    for (uint32_t i = 0; i < RANKS; i++)
+        assert_int_equal(world.sent[i][TRM_WIRE_BEGIN], i == 1 || i == 2);
+}
+
+static void begin_reaches_every_rank_before_rank_0(void **state)
+{
+    trm_raft_members members;
+    trm_submission job;
+    world.spec.voters = 0;
+    world.hello[1].status = TRM_ELAUNCH;
+    world.full[4] = true;
+    assert_int_equal(decide("01234", SOON_MS), SOON_MS);
+    world.full[4] = false;
+    assert_int_equal(decide("", SOON_MS), STEP_MS);
+    assert_true(world.epoch[4] == 1 && trm_state_in_use("/out", fs) && !world.lines);
+    assert_neighbours(0, "12");
+    assert_neighbours(2, "01");
+    assert_neighbours(4, "3");
+    assert_int_equal(
+        trm_raft_members_decode(&members, world.begin[4].members, world.begin[4].members_len, NULL), TRM_OK);
+    assert_true(members.count == 4 && !trm_raft_members_find(&members, 1) &&
+                world.begin[4].voters_wanted == 3);
+    assert_int_equal(trm_state_dir_submission(&job, &world.spec, &world.hello[0].metadata, fs, NULL), TRM_OK);
+    assert_int_equal(job.plan.partitions, 1 + 3 + 4 + 5);
+    trm_submission_close(&job);
+    for (unsigned sent = 2; sent < 4; sent++) { /* it was lost */
+        hear(TRM_WIRE_HELLO, "033");
+        step();
+        assert_int_equal(world.sent[3][TRM_WIRE_BEGIN], sent);
+    }
+    assert_int_equal(world.sent[4][TRM_WIRE_BEGIN], 1);
+}
+
+static void voters_are_spread_over_hosts(void **state)
+{
+    trm_raft_members members;
+    world.spec.voters = 3;
+    assert_begins(1);
+    assert_int_equal(
+        trm_raft_members_decode(&members, world.begin[0].members, world.begin[0].members_len, NULL), TRM_OK);
+    assert_true(members.member[3].voter && !members.member[2].voter);
 }
 
 /* As where MPI takes an interface that leads nowhere for the way to the other host. */
 static void ranks_that_are_not_heard_are_not_waited_for(void **state)
 {
-    static char output[] = "/out";
-    trm_err err;
-    trm_coordinator *coordinator;
-    trm_spec spec = {.output_dir = output, .state_dir = output};
-    trm_transport_net *net = trm_transport_net_create(&(trm_transport_net_options){.ranks = 2});
-    trm_fs *fs = trm_fs_mem_create(1);
-    trm_platform platform = {.fs = fs, .transport = trm_transport_net_rank(net, 0)};
-    uint64_t now_ns = TRM_NS_PER_S, wake_ns = 0;
-    assert_int_equal(trm_background_create_stepped(&platform.background, at_once, NULL, &err), TRM_OK);
-    assert_int_equal(trm_coordinator_create(&coordinator, &spec, &platform, &err), TRM_OK);
-    for (; !trm_coordinator_is_refusing(coordinator); now_ns += TRM_NS_PER_S) { /* for want of executors */
-        greet(coordinator, now_ns);                                             /* again and again */
-        trm_background_turn(platform.background, now_ns, &wake_ns);
-        trm_coordinator_step(coordinator, now_ns, &wake_ns);
-        if (now_ns > 100 * TRM_NS_PER_S)
-            fail_msg("they are waited for still");
+    assert_in_range(decide("", LIMIT_MS), TRM_REGISTRY_FIRST_MS, TRM_REGISTRY_FIRST_MS + SOON_MS);
+    assert_refused(TRM_EXIT_LAUNCH, "no rank has working executors");
+    launch();
+    assert_in_range(decide("013", LIMIT_MS), TRM_REGISTRY_MS, TRM_REGISTRY_MS + SOON_MS);
+    assert_non_null(
+        strstr(world.said, "2 of 5 ranks have not registered, and the job begins without them: 2, 4."));
+    assert_neighbours(0, "1");
+    assert_neighbours(2, "");
+}
+
+static void a_refusal_is_repeated_until_all_have_answered(void **state)
+{
+    trm_end end;
+    for (uint32_t i = 0; i < RANKS; i++)
+        world.hello[i] = (trm_hello){.status = TRM_EJOB, .text = "no kernel"};
+    world.full[4] = true;
+    assert_refused(TRM_EXIT_REFUSED, "no kernel");
+    world.full[4] = false;
+    hear(TRM_WIRE_HELLO, "3");
+    hear(TRM_WIRE_BYE, "0123");
+    step();
+    for (uint32_t i = 0; i < RANKS; i++)
+        assert_int_equal(world.sent[i][TRM_WIRE_END], 1 + (i == 3));
+    assert_true(trm_coordinator_is_refusing(world.coordinator));
+    hear(TRM_WIRE_BYE, "4");
+    step();
+    assert_true(trm_coordinator_ended(world.coordinator, &end) && end.exit_code == TRM_EXIT_REFUSED);
+}
+
+static void only_installed_kernels_may_differ(void **state)
+{
+    static char path[] = "./job";
+    for (unsigned own = 0; own < 2; own++, launch()) {
+        world.spec.own_program = own;
+        world.spec.kernel_name = own ? NULL : path;
+        world.hello[3].metadata.kernel_crc = world.hello[4].metadata.kernel_crc = 1;
+        assert_refused(TRM_EXIT_REFUSED, "rank 0 (on a) and rank 3 (on b) have loaded different kernels");
     }
-    trm_coordinator_destroy(coordinator);
-    trm_background_destroy(platform.background, 0);
-    trm_fs_mem_destroy(fs);
-    trm_transport_net_destroy(net);
+    world.spec.kernel_name = path + 2;
+    world.hello[3].metadata.kernel_crc = 1;
+    assert_begins(1);
+}
+
+static void several_outputs_need_a_directory(void **state)
+{
+    world.spec.result = world.spec.output_dir;
+    assert_refused(TRM_EXIT_USAGE, "has 2 outputs");
+}
+
+static void a_full_disk_leaves_nothing_behind(void **state)
+{
+    for (unsigned writes = 0; !world.epoch[0]; writes++) {
+        launch();
+        trm_fs_mem_fail(fs, TRM_FS_MEM_WRITE, writes, UINT64_MAX, TRM_ENOSPACE);
+        assert_true(decide("01234", SOON_MS) < SOON_MS);
+        assert_true(world.epoch[0] ||
+                    (world.end.exit_code && fs->ops->check_owner(fs, "/out", NULL) == TRM_ELOST));
+    }
+}
+
+static void damaged_state_is_refused_and_kept(void **state)
+{
+    static const char *const files[] = {"/out/.trireme/log/epoch-1", "/out/.trireme/plan",
+                                        "/out/.trireme/identity"};
+    assert_begins(1);
+    launch();
+    assert_int_equal(trm_fs_remove_tree(fs, "/out/.trireme/log/e1.r0", NULL), TRM_OK);
+    assert_refused(TRM_EXIT_REFUSED, "a majority is needed");
+    for (unsigned i = 0; i < 3; i++) {
+        launch();
+        assert_int_equal(fs->ops->check_owner(fs, files[i], NULL), TRM_OK);
+        assert_int_equal(trm_fs_write_whole(fs, files[i], "damage", 6, 0, NULL), TRM_OK);
+        assert_refused(TRM_EXIT_REFUSED, "");
+    }
+}
+
+static void send_nothing(void *context, uint32_t to, const void *bytes, size_t len) {}
+
+static void the_previous_launch_is_waited_for(void **state)
+{
+    trm_replog *log;
+    trm_file *lock;
+    trm_err err;
+    trm_replog_raft_config old = {
+        .fs = fs, .dir = "/out/.trireme/log/e1.r0", .disk_ns = files_ns, .send = send_nothing};
+    assert_begins(1);
+    launch();
+    assert_int_equal(trm_state_dir_hold(&lock, &world.spec, fs, &err), TRM_OK);
+    assert_refused(TRM_EXIT_LAUNCH, ""); /* but not one that still has its rank 0 */
+    fs->ops->close(lock);
+    launch();
+    assert_int_equal(trm_replog_raft_open(&log, &old, 1, &err), TRM_OK);
+    assert_in_range(decide("01234", LIMIT_MS), TRM_FENCED_WAIT_MS, TRM_FENCED_WAIT_MS + SOON_MS);
+    assert_refused(TRM_EXIT_LAUNCH, "");
+    assert_int_equal(world.lines, 2);
+    assert_true(world.sent[4][TRM_WIRE_LEADS] >= TRM_FENCED_WAIT_MS / TRM_SIGN_MS);
+    launch();
+    decide("01234", SOON_MS);
+    trm_coordinator_interrupt(world.coordinator, "stop");
+    assert_refused(TRM_EXIT_INTERRUPTED, "stop");
+    launch();
+    decide("01234", SOON_MS);
+    trm_replog_close(log);
+    trm_fs_mem_fail(fs, TRM_FS_MEM_LIST, 0, 2, TRM_EIO); /* this may pass, too */
+    decide("", 5 * SOON_MS);
+    assert_begins(2);
+}
+
+static void a_signal_ends_a_running_preparation(void **state)
+{
+    world.files_ms = 2 * STEP_MS;
+    decide("01234", STEP_MS);
+    trm_coordinator_interrupt(world.coordinator, "stop");
+    assert_refused(TRM_EXIT_INTERRUPTED, "stop");
+    assert_int_equal(trm_fs_mem_used(fs), 0);
+}
+
+static void a_file_system_that_does_not_answer_ends_the_launch(void **state)
+{
+    world.files_ms = 10 * LIMIT_MS;
+    decide("01234", TRM_PREPARE_SILENT_MS - SOON_MS);
+    assert_int_equal(world.sent[4][TRM_WIRE_LEADS], TRM_PREPARE_SILENT_MS / TRM_SIGN_MS);
+    trm_blocking("stat", NULL); /* so far it was only slow */
+    step();
+    world.now_ms += LIMIT_MS; /* a suspension counts as a second */
+    assert_in_range(decide("", LIMIT_MS), TRM_PREPARE_SILENT_MS - 1000, TRM_PREPARE_SILENT_MS);
+    assert_refused(TRM_EXIT_REFUSED, "'/out', has not answered");
+}
+
+static void undoing_is_waited_for_but_not_for_ever(void **state)
+{
+    world.spec.result = world.spec.output_dir;
+    while (!trm_coordinator_is_refusing(world.coordinator))
+        decide("01234", STEP_MS);
+    world.files_ms = 10 * LIMIT_MS;
+    assert_in_range(decide("", LIMIT_MS), TRM_PREPARE_SILENT_MS, TRM_PREPARE_SILENT_MS + SOON_MS);
+    assert_refused(TRM_EXIT_USAGE, "has 2 outputs");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ranks_that_are_not_heard_are_not_waited_for),
-        cmocka_unit_test(a_file_system_that_does_not_answer_ends_the_launch),
+        cmocka_unit_test_setup_teardown(ranks_on_its_host_can_watch_rank_0_early, setup, teardown),
+        cmocka_unit_test_setup_teardown(begin_reaches_every_rank_before_rank_0, setup, teardown),
+        cmocka_unit_test_setup_teardown(voters_are_spread_over_hosts, setup, teardown),
+        cmocka_unit_test_setup_teardown(ranks_that_are_not_heard_are_not_waited_for, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_refusal_is_repeated_until_all_have_answered, setup, teardown),
+        cmocka_unit_test_setup_teardown(only_installed_kernels_may_differ, setup, teardown),
+        cmocka_unit_test_setup_teardown(several_outputs_need_a_directory, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_full_disk_leaves_nothing_behind, setup, teardown),
+        cmocka_unit_test_setup_teardown(damaged_state_is_refused_and_kept, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_previous_launch_is_waited_for, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_signal_ends_a_running_preparation, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_file_system_that_does_not_answer_ends_the_launch, setup, teardown),
+        cmocka_unit_test_setup_teardown(undoing_is_waited_for_but_not_for_ever, setup, teardown),
     };
-    trm_diag_configure(TRM_DIAG_ERROR, -1);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

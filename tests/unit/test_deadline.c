@@ -48,7 +48,8 @@ static void the_option_counts_over_all_launches(void **state)
     setenv("SLURM_JOB_END_TIME", "1700000600", 1); /* the option wins */
     trm_deadline_tell(2 * HOUR_MS, WALL_MS);
     expect(1000, 2 * HOUR_MS - 1000, true);
-    expect(HOUR_MS, HOUR_MS, false);
+    expect(720000, 2 * HOUR_MS - 720000, true); /* nine tenths */
+    expect(720001, 2 * HOUR_MS - 720001, false);
     trm_options late = {0};
     trm_deadline_take(&late, WALL_MS + 3 * HOUR_MS, NOW_NS);
     assert_int_equal(late.spec.deadline_ns, NOW_NS); /* over, and not "no limit" */
@@ -65,6 +66,9 @@ static void slurm_says_when_its_job_ends(void **state)
     setenv("SLURM_JOB_START_TIME", "1699990000", 1); /* another command of the batch script was first */
     trm_deadline_tell(0, WALL_MS);
     expect(0, HOUR_MS, false);
+    setenv("SLURM_JOB_END_TIME", "99999999999", 1); /* too far for nanoseconds */
+    trm_deadline_tell(0, WALL_MS);
+    expect(0, 0, false);
 }
 
 /* A squeue of the test's own on the PATH, which knows one job. */
@@ -103,6 +107,8 @@ static void squeue_is_asked_where_the_environment_does_not_say(void **state)
                  {"echo UNLIMITED UNLIMITED", 0, false},
                  {"echo INVALID 1:00:00", 0, false},
                  {"echo 12 1:00:00", 0, false},
+                 {"echo 1:00x 1:00:00", 0, false},
+                 {"echo 9999999-00:00:00 1:00:00", 0, false},
                  {"echo 1:2:3:4:5 1:00:00", 0, false},
                  {"yes", 0, false},
                  {"exit 1", 0, false},
@@ -146,6 +152,11 @@ static void qstat_says_when_a_job_of_openpbs_ends(void **state)
           0700);
     trm_deadline_tell(0, WALL_MS);
     expect(0, HOUR_MS - 600000, false);
+    setenv("TZ", "GMT0SUMMER,M10.1.0,M3.1.0", 1); /* the same offset, by daylight saving time */
+    trm_deadline_tell(0, WALL_MS);
+    expect(0, HOUR_MS - 600000, false);
+    trm_deadline_tell(0, WALL_MS + HOUR_MS); /* the job has outlived it, so it is wrong */
+    expect(HOUR_MS, 0, false);
     setenv("PBS_JOBID", "8.server", 1);
     trm_deadline_tell(0, WALL_MS);
     expect(0, 0, false);

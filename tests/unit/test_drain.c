@@ -74,12 +74,26 @@ static void who_leads_late_ends_the_job_all_the_same(void **state)
     end();
 }
 
+static void each_election_restarts_the_time_and_a_second_signal_does_not(void **state)
+{
+    begin();
+    trm_drain_signal(&drain, 1000 * MS);
+    assert_int_equal(step(true, 1000), TRM_END_JOB);
+    assert_int_equal(step(false, 2000), TRM_STAY);
+    assert_int_equal(step(true, 3000), TRM_END_JOB);
+    trm_drain_signal(&drain, 4000 * MS);
+    assert_int_equal(step(true, 2999 + TRM_SIGNAL_WAIT_MS), TRM_END_JOB);
+    assert_int_equal(step(true, 3000 + TRM_SIGNAL_WAIT_MS), TRM_LEAVE);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_follows_leaves_when_its_time_is_over),
         cmocka_unit_test(who_leads_ends_the_job_before_it_leaves),
         cmocka_unit_test(who_leads_late_ends_the_job_all_the_same),
+        cmocka_unit_test(each_election_restarts_the_time_and_a_second_signal_does_not),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

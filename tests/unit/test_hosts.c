@@ -4,12 +4,14 @@
 #include "tests/unit/temp_tree.h"
 #include "tool/hosts.h"
 
+#include <poll.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/signalfd.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -183,7 +185,9 @@ static void hosts_are_asked(void **state)
  */
 static void who_does_not_answer_in_time_is_left_out(void **state)
 {
-    const char *path = temp_tree_text(&tree, "hangs", "#!/bin/sh\nexec sleep 1000\n");
+    const char *path = temp_tree_text(&tree, "hangs", "#!/bin/sh\nsleep 1000 & wait\n");
+    int held[2]; /* by every process of the probe */
+    assert_int_equal(pipe(held), 0);
     assert_int_equal(chmod(path, 0700), 0);
     setenv("OMPI_MCA_plm_rsh_agent", path, 1);
     trm_options options = {.ranks = 1};
@@ -192,6 +196,10 @@ static void who_does_not_answer_in_time_is_left_out(void **state)
     assert_int_equal(trm_hosts_init(&hosts, "localhost,silent.invalid", NULL, &err), TRM_OK);
     assert_true(trm_hosts_ask(&hosts, &options, fd));
     assert_false(hosts.hosts[1].answers);
+    close(held[1]);
+    assert_int_equal(poll(&(struct pollfd){.fd = held[0]}, 1, 60000), 1);
+    close(held[0]);
+    assert_int_equal(waitpid(-1, NULL, WNOHANG), -1);
     trm_hosts_close(&hosts);
     unsetenv("OMPI_MCA_plm_rsh_agent");
     close(fd);
@@ -209,6 +217,60 @@ static int end(void **state)
     return 0;
 }
 
+static void slots(void **state)
+{
+    static const struct {
+        const char *list, *file;
+        uint32_t slots;
+    } cases[] = {{NULL, "# a slots=7\n\r\n\tb\tslots = 12\r\n", 12},
+                 {NULL, "a max_slots=9 slots=1\nb:20", 21},
+                 {NULL, "a:3 # slots=2", 3},
+                 {NULL, "fe80:1::2", 0},
+                 {NULL, "a\nb:2", 0},
+                 {"a:2,,b", "a slots=4\nb slots=8", 3}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        trm_hosts hosts;
+        assert_int_equal(
+            trm_hosts_init(&hosts, cases[i].list, temp_tree_text(&tree, "hosts", cases[i].file), &err),
+            TRM_OK);
+        assert_int_equal(trm_hosts_slots(&hosts, true), cases[i].slots);
+        trm_hosts_close(&hosts);
+    }
+}
+
+static void what_exceeds_the_limits_is_kept_and_not_probed(void **state)
+{
+    static char list[8 * TRM_HOSTS_MAX];
+    trm_hosts hosts;
+    char *end = list + sprintf(list, "%0*d", (int)TRM_HOST_NAME_BYTES, 0), *words[TRM_AGENT_WORDS_MAX];
+    for (unsigned i = 0; i <= TRM_HOSTS_MAX; i++)
+        end += sprintf(end, ",%u", i);
+    assert_int_equal(trm_hosts_init(&hosts, list, NULL, &err), TRM_OK);
+    assert_int_equal(hosts.count, TRM_HOSTS_MAX);
+    assert_string_equal(hosts.hosts[0].name, "0");
+    assert_int_equal(trm_hosts_slots(&hosts, false), TRM_HOSTS_MAX + 2);
+    trm_hosts_close(&hosts);
+    for (char *comma = list; (comma = strchr(comma, ','));)
+        *comma = ' ';
+    assert_int_equal(trm_agent_words(list, words), TRM_AGENT_WORDS_MAX);
+}
+
+static void this_host_needs_no_agent(void **state)
+{
+    char list[512] = "203.0.113.1,203.0.113.2,me@127.0.0.1,", option[] = "-launcher-exec";
+    char *agent = temp_tree_text(&tree, "dies", "#!/bin/sh\n[ $1 = 203.0.113.2 ] || kill -9 $$\n");
+    trm_options options = {.mpirun_options = {option, agent}, .mpirun_options_count = 2};
+    trm_hosts hosts;
+    int fd = children_fd();
+    assert_true(chmod(agent, 0700) == 0 && gethostname(list + strlen(list), 256) == 0);
+    assert_int_equal(trm_hosts_init(&hosts, list, NULL, &err), TRM_OK);
+    assert_true(trm_hosts_ask(&hosts, &options, fd));
+    for (size_t i = 0; i < hosts.count; i++)
+        assert_int_equal(hosts.hosts[i].answers, i > 0);
+    trm_hosts_close(&hosts);
+    close(fd);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -217,6 +279,9 @@ int main(void)
         cmocka_unit_test(agents),
         cmocka_unit_test(hosts_are_asked),
         cmocka_unit_test(who_does_not_answer_in_time_is_left_out),
+        cmocka_unit_test(slots),
+        cmocka_unit_test(what_exceeds_the_limits_is_kept_and_not_probed),
+        cmocka_unit_test(this_host_needs_no_agent),
     };
     return cmocka_run_group_tests(tests, begin, end);
 }

@@ -2,8 +2,7 @@
  * refused in a sentence. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/diag.h"
-#include "tests/unit/temp_tree.h"
+#include "tests/unit/command_case.h"
 #include "tool/job_status.h"
 
 #include <setjmp.h>
@@ -158,6 +157,7 @@ static void records_that_are_none(void **state)
         {"{\"version\":\"1\",\"state\":\"done\"}", TRM_ECORRUPT, "is not a job status file"},
         {"{\"version\":2,\"state\":\"done\"}", TRM_EVERSION, "has version 2, this program reads version 1"},
         {whole, TRM_OK, ""},
+        {"{\"version\":1,\"state\":\"stopped\"}", TRM_OK, ""},
     };
     temp_tree tree;
     temp_tree_init(&tree);
@@ -193,6 +193,113 @@ static void a_message_does_not_steer_a_terminal(void **state)
     assert_string_equal(said, "trireme: error: no tab in \"?[31m\tgr\303\274n????\"\n");
 }
 
+/* Spares the backslashes. */
+static const char *json(const char *text)
+{
+    static char out[2048];
+    snprintf(out, sizeof out, "%s", text);
+    for (char *at = out; (at = strchr(at, '\''));)
+        *at = '"';
+    return out;
+}
+
+static void each_line_appears_when_it_has_something_to_say(void **state)
+{
+    static const char *const cases[][2] = {
+        {"{'state':'stopped','why':'old'}",
+         "running again; the status record is from the previous launch (stopped)\n  input"},
+        {"{'state':'stopped','written_ms':988000}", "12 s ago\n"},
+        {"{'state':'running','written_ms':990000}", "10 s ago\n"},
+        {"{'state':'done','job':'\x7f\\u00a0','stages':4}", "?\u00a0: done, exit status 0\n  input"},
+        {"{'called':'step','calls_done':3}", "  runs      3 done; now step\n"},
+        {"{'stages':5,'stages_done':2,'working':[{'name':'a','stage':'map','done':1,'total':4},{}]}",
+         "  stages    2 of 5 done; now a map 1 of 4, ? ? ? of ?\n"},
+        {"{'running':[{'ms':12000,'stage':'map','task':3,'rank':2,'file':'f','offset':7},{}]}",
+         "  longest   12 s, map task 3 on rank 2: f from byte 7\n"},
+        {"{'running':[{'rank':2}]}", "on rank 2\n"},
+        {"{'tasks':{'sample':{'total':3,'done':2,'running':1}}}", "  samples   2 of 3 done, 1 running\n"},
+        {"{'bytes_in':310000001,'bytes_total':310000000}", "MB (unpacked) of"},
+        {"{'bytes_in':310000000,'bytes_total':310000000}", "MB of"},
+        {"{'tasks_failed':2,'records_skipped':3}", "  failed    2 after the last attempt\n  skipped   3 bad"},
+        {"{'copies_missing':2}", "without one: 2\n"},
+        {"{'outputs_copied':2}", "2 made"},
+    };
+    char many[2048] = "{'ranks':[{'state':'ready'}";
+    for (size_t i = 0; i < COUNT(cases); i++)
+        assert_has(print(json(cases[i][0]), true, false), cases[i][1]);
+    assert_has(print(json("{'state':'running','written_ms':999999}"), false, true),
+               "done; its status record is out of date");
+    assert_has(print(NULL, false, true), "done; there is no");
+    for (unsigned i = 1; i <= TRM_STATUS_RANKS_MAX; i++)
+        APPEND(many, ",{'pid':%u}%s", i, i == TRM_STATUS_RANKS_MAX ? "]}" : "");
+    assert_has(print(json(many), true, false), "pid 63\n    … (--json lists them all)\n  written");
+    assert_has(print(json(many), true, false), "65, 1 ready");
+}
+
+static void progress_is_read_back(void **state)
+{
+    static trm_standing at;
+    trm_progress is;
+    at.record =
+        parse(&at.doc,
+              json("{'phase':'sharing','called':'step','calls_done':1,'stages':4294967297,'stages_done':3,'"
+                   "bytes_in':4,'bytes_total':5,'attempts_failed':6,'records_skipped':7,'outputs_lost':8,"
+                   "'tasks':{'reduce':{'total':11,'done':10,'running':9}},'ranks':[{},{'state':'ready'},{}],"
+                   "'working':[{},{'stage':'reduce','job':2,'call':300,'reads_input':true,'total':12},"
+                   "{'total':1},{'total':1},{'total':1},{'total':1},{'total':1},{'total':1},{'total':1},{'"
+                   "total':1}]}"));
+    trm_standing_progress(&at, &is);
+    assert_string_equal(is.job, "step");
+    trm_standing_close(&at);
+    assert_string_equal(is.phase, "sharing");
+    assert_true(is.calls == 1 && is.stages == UINT32_MAX && is.stages_done == 3 && is.bytes_in == 4 &&
+                is.bytes_total == 5);
+    assert_true(is.attempts_failed == 6 && is.records_skipped == 7 && is.outputs_lost == 8);
+    assert_memory_equal(&is.of[TRM_STAGE_REDUCE], (&(trm_stage_progress){11, 10, 9}), sizeof is.of[0]);
+    assert_true(is.ranks == 3 && is.ranks_alive == 1 && is.working_count == TRM_PROGRESS_WORKING_MAX);
+    const trm_working *first = is.working;
+    assert_true(first->kind == TRM_STAGE_REDUCE && first->job == 2 && first->call == 300 &&
+                first->reads_input && first->is.total == 12);
+}
+
+/* Both streams go to here.said. */
+static int status(const char *line)
+{
+    split("status", line);
+    capture();
+    replace_fd(STDOUT_FILENO, dup(STDERR_FILENO));
+    int code = trm_status_command(here.argc, here.argv);
+    restore_fds();
+    return code;
+}
+
+static void the_command(void **state)
+{
+    put_file("out/.trireme/lock", "");
+    assert_int_equal(status("out --json"), TRM_EXIT_INTERRUPTED);
+    assert_has(here.said, "no record yet");
+    put_file("out/_SUCCESS", json("{'counters':{'failed':2}}"));
+    put_file("out/.trireme/status.json", json("{'version':1,'state':'done','job':'mine'}"));
+    assert_int_equal(status("out --json"), 0);
+    assert_string_equal(here.said, text_of("out/.trireme/status.json"));
+    static const char *const wrong[] = {"", "out out", "-x", "out --json --watch", "out --watch --json"};
+    for (size_t i = 0; i < COUNT(wrong); i++)
+        assert_int_equal(status(wrong[i]), TRM_EXIT_USAGE);
+}
+
+static void failed_commands_never_pass_for_success(void **state)
+{
+    put_file("out/.trireme/lock", "");
+    put_file("out/_SUCCESS", json("{'counters':{'failed':2}}"));
+    put_file("out/.trireme/status.json", json("{'version':1,'state':'done','job':'each'}"));
+    for (unsigned call = 1; !here.fail_in; call++) {
+        here.fail_in = call;
+        if (status("out") == 0)
+            fail_msg("call %u: %s", call, here.said);
+    }
+    assert_has(here.said, "2 commands have failed");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -200,6 +307,10 @@ int main(void)
         cmocka_unit_test(what_people_read),
         cmocka_unit_test(records_that_are_none),
         cmocka_unit_test(a_message_does_not_steer_a_terminal),
+        command_test(each_line_appears_when_it_has_something_to_say),
+        command_test(progress_is_read_back),
+        command_test(the_command),
+        command_test(failed_commands_never_pass_for_success),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

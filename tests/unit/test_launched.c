@@ -78,6 +78,7 @@ static void launchers(void **state)
         {"OMPI_COMM_WORLD_RANK=2 OMPI_COMM_WORLD_SIZE=4 PMIX_RANK=2", SELF, 0, TRM_LAUNCHED_RANK, 2, 4},
         {"PMI_RANK=2 PMI_SIZE=4 MPI_LOCALRANKID=0", SELF, 0, TRM_LAUNCHED_RANK, 2, 4},
         {"PMI_RANK=0 PMI_SIZE=1", SELF, 0, TRM_LAUNCHED_RANK, 0, 1},
+        {"PMI_RANK=-1 PMI_SIZE=65537", SELF, 0, TRM_LAUNCHED_RANK, 0, 0},
         {"PMIX_RANK=0", SELF, 0, TRM_LAUNCHED_RANK, 0, 0},
         /* `trireme run --mpirun` with a script that starts ranks in a way of its own. */
         {"TRIREME_LAUNCH=0123456789abcdef", SELF, 4, TRM_LAUNCHED_RANK, 0, 0},
@@ -94,7 +95,8 @@ static void launchers(void **state)
         {STEP "SLURM_STEP_NUM_TASKS=4", SCRIPT, 0, TRM_LAUNCHED_COPY, 1, 4},
         /* One task is a rank only if nobody wants more, and no shell or script is in between. */
         {STEP PMIX "SLURM_STEP_NUM_TASKS=1", SELF, 0, TRM_LAUNCHED_RANK, 1, 1},
-        {STEP PMIX "SLURM_STEP_NUM_TASKS=1", SELF, 4, TRM_LAUNCHED_ALONE, 1, 1},
+        {STEP PMIX "SLURM_STEP_NUM_TASKS=1", SELF, 1, TRM_LAUNCHED_RANK, 1, 1},
+        {STEP PMIX "SLURM_STEP_NUM_TASKS=1", SELF, 2, TRM_LAUNCHED_ALONE, 1, 1},
         {STEP PMIX "SLURM_STEP_NUM_TASKS=1", SCRIPT, 0, TRM_LAUNCHED_ALONE, 1, 1},
         {STEP "SLURM_STEP_NUM_TASKS=1", SELF, 0, TRM_LAUNCHED_ALONE, 1, 1},
         /* mpirun in a step: its ranks inherit that one's variables. */
@@ -105,6 +107,7 @@ static void launchers(void **state)
         /* srun --mpi=none in a shell of srun --mpi=pmix, and sbatch there: PMIX_RANK is that one's. */
         {STEP "PMIX_RANK=0 PMIX_NAMESPACE=slurm.pmix.12.0 SLURM_STEP_NUM_TASKS=4", SELF, 0, TRM_LAUNCHED_COPY,
          1, 4},
+        {STEP "PMI_RANK=0 PMI_JOBID=112.3 SLURM_STEP_NUM_TASKS=4", SELF, 0, TRM_LAUNCHED_COPY, 1, 4},
         {STEP "PMI_RANK=0 PMI_JOBID=2.3 SLURM_STEP_NUM_TASKS=4", SELF, 0, TRM_LAUNCHED_COPY, 1, 4},
         {"SLURM_JOB_ID=13 SLURM_STEP_ID=3 SLURM_STEP_NUM_TASKS=4 " PMIX, BATCH, 0, TRM_LAUNCHED_ALONE, 0, 4},
     };
@@ -177,7 +180,9 @@ static void forgetting(void **state)
     setenv("SLURM_OVERLAP", "0", 1);
     trm_launched_forget();
     assert_string_equal(getenv("SLURM_OVERLAP"), "0"); /* a person has set it */
+    setenv("PMIX_RANK", "0", 1);
     trm_launched_forget_job();
+    assert_null(getenv("PMIX_RANK"));
     assert_null(getenv("SLURM_JOB_ID"));
     assert_null(getenv("SLURM_OVERLAP"));
     assert_null(getenv("SLURMD_NODENAME"));
@@ -187,12 +192,47 @@ static void forgetting(void **state)
     assert_string_equal(getenv("SLURM_TIME_FORMAT"), "relative"); /* there is no job to forget */
 }
 
+/* Returns what a rank and its watcher write, if it dies during MPI_Init or after it. */
+static const char *told_by_rank(bool started)
+{
+    static char text[4096];
+    int ends[2];
+    assert_int_equal(pipe(ends), 0);
+    pid_t rank = fork();
+    if (rank == 0) {
+        dup2(ends[1], STDERR_FILENO);
+        memset(text, 'x', sizeof text - 1);
+        trm_launch_tell("progress", text); /* it is cut, and still a line */
+        pid_t watcher = trm_launch_watch_begin();
+        if (started)
+            trm_launch_watch_end(watcher);
+        raise(SIGKILL);
+    }
+    close(ends[1]);
+    FILE *in = fdopen(ends[0], "r");
+    text[fread(text, 1, sizeof text - 1, in)] = 0;
+    fclose(in);
+    waitpid(rank, NULL, 0);
+    return text;
+}
+
+static void a_death_during_start_up_is_told(void **state)
+{
+    set_environment("PMIX_RANK=3 TRIREME_LAUNCH=0123456789abcdef");
+    assert_non_null(strstr(told_by_rank(false), "x\n\0360123456789abcdef died 3 on "));
+    assert_null(strstr(told_by_rank(true), "died"));
+    set_environment("PMIX_RANK=3 TRIREME_TERMINAL=1");
+    assert_string_equal(told_by_rank(false), "");
+    assert_false(trm_launch_has_terminal());
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(launchers),
         cmocka_unit_test(shells),
         cmocka_unit_test(forgetting),
+        cmocka_unit_test(a_death_during_start_up_is_told),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 
 #include "tool/neighbours.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -115,12 +116,45 @@ static void another_process_may_have_the_descriptors(void **state)
     end(other);
 }
 
+static void a_busy_loop_sees_all_deaths_at_its_next_look(void **state)
+{
+    uint32_t rank, told = 0;
+    trm_neighbours_watch(&neighbours, &begin); /* the second BEGIN names them again */
+    assert_false(trm_neighbours_next_dead(&neighbours, &rank, 0));
+    end(process[0]);
+    end(process[2]);
+    process[0] = process[2] = 0;
+    while (trm_neighbours_next_dead(&neighbours, &rank, TRM_NEIGHBOURS_LOOK_MS * 1000000))
+        told += 1u << rank;
+    assert_int_equal(told, 1 << 10 | 1 << 12);
+}
+
+static void the_set_is_bounded_and_closed(void **state)
+{
+    uint32_t rank, told = 0;
+    int fds[] = {neighbours.fd, neighbours.item[0].fd, neighbours.item[COUNT - 1].fd};
+    for (begin.neighbours = 0; begin.neighbours < TRM_BEGIN_NEIGHBOURS_MAX; begin.neighbours++) {
+        begin.neighbour[begin.neighbours].rank = 100 + begin.neighbours;
+        begin.neighbour[begin.neighbours].pid = INT32_MAX; /* no process has it */
+    }
+    begin.neighbour[0].pid += 1ull << 32; /* no pid at all */
+    trm_neighbours_watch(&neighbours, &begin);
+    while (trm_neighbours_next_dead(&neighbours, &rank, 1))
+        told += rank > 100;
+    assert_int_equal(told, TRM_NEIGHBOURS_MAX - COUNT);
+    trm_neighbours_close(&neighbours);
+    for (unsigned i = 0; i < 3; i++)
+        assert_int_equal(fcntl(fds[i], F_GETFD), -1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_dead_are_told_once, watch_all, end_all),
         cmocka_unit_test_setup_teardown(who_was_dead_before_is_told, watch_all, end_all),
         cmocka_unit_test_setup_teardown(another_process_may_have_the_descriptors, watch_all, end_all),
+        cmocka_unit_test_setup_teardown(a_busy_loop_sees_all_deaths_at_its_next_look, watch_all, end_all),
+        cmocka_unit_test_setup_teardown(the_set_is_bounded_and_closed, watch_all, end_all),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* tool/options: what a command line means, and one sentence for everything that is wrong. */
 #include "config.h" /* system extensions, before any header of the system */
 
+#include "jobs/params.h"
 #include "tool/options.h"
 
 #include <limits.h>
@@ -122,6 +123,8 @@ static void test_paths_have_one_spelling(void **state)
                  {"a//b/./c/.", "/a/b/c"},
                  {"a/../b", "/b"},
                  {"..a/b..", "/..a/b.."},
+                 {"/proc/self/..a", "/proc/self/..a"},
+                 {"/proc/../proc/self/fd/../fd/..", "/proc/%d"},
                  {"/no/such/../place//x/", "/no/place/x"},
                  {"/proc/self/fd/..", "/proc/%d"}};
     char here[PATH_MAX], want[2 * PATH_MAX], line[200];
@@ -269,6 +272,12 @@ static void test_mistakes(void **state)
         {"wordcount in -o o -p =3", "-p takes NAME=VALUE"},
         {"wordcount in -o o --gzip=yes", "--gzip takes no value"},
         {"wordcount in -o o --scratch=", "--scratch takes DIR, not an empty string"},
+        {"wordcount in -o o --cores 2 --executors 2", "cannot be combined"},
+        {"wordcount in -o o --host=", "not an empty string"},
+        {"wordcount in -o o --over", "unknown option --over"},
+        {"wordcount in -o o --compress zlib:0", "--compress takes auto"},
+        {"wordcount in -o o --records bytes:0", "--records takes"},
+        {"wordcount in -o o --records end:", "--records takes"},
         {"wordcount in -o o -qv", "cannot be combined"},
         {"wordcount in -o o --partitions 65537", "--partitions 65537 is out of range"},
         {"wordcount in -o o --relaunch 1001", "--relaunch 1001 is out of range: 0 to 1000"},
@@ -295,6 +304,109 @@ static void test_mistakes(void **state)
     }
 }
 
+#define FIELD(name) offsetof(trm_options, name), sizeof((trm_options *)0)->name
+
+static void test_bounds_are_inclusive(void **state)
+{
+    static const struct {
+        const char *name, *unit;
+        unsigned long long min, max;
+        size_t at, bytes;
+    } cases[] = {
+        {"ranks", "", 1, TRM_RANKS_MAX, FIELD(ranks)},
+        {"partitions", "", 1, TRM_PARTITIONS_MAX, FIELD(spec.partitions)},
+        {"tasks", "", 1, TRM_TASKS_MAX, FIELD(spec.tasks)},
+        {"split-size", "", 1, 1ull << 40, FIELD(spec.split_bytes)},
+        {"line-max", "", 1, 1ull << 31, FIELD(spec.line_bytes_max)},
+        {"record-max", "", 1, 1ull << 31, FIELD(spec.record_bytes_max)},
+        {"executors", "", 1, TRM_EXECUTORS_MAX, FIELD(spec.executors)},
+        {"cores", "", 1, TRM_EXECUTORS_MAX, FIELD(spec.executor_cores)},
+        {"memory", "", 16 << 20, 1ull << 50, FIELD(spec.memory_bytes)},
+        {"max-attempts", "", 1, 100, FIELD(spec.attempts_max)},
+        {"skip-bad-records", "", 1, TRM_SKIPS_MAX, FIELD(spec.skips_max)},
+        {"replicas", "", 1, 2, FIELD(spec.replicas)},
+        {"voters", "", 1, 15, FIELD(spec.voters)},
+        {"relaunch", "", 0, 1000, FIELD(relaunches)},
+        {"task-timeout", "ms", 10, 8760 * 3600000ull, FIELD(spec.task_timeout_ms)},
+        {"election-timeout", "ms", 50, 3600000, FIELD(spec.election_timeout_ms)},
+        {"start-timeout", "ms", 100, 24 * 3600000, FIELD(start_timeout_ms)},
+        {"time-left", "ms", 30000, 8760 * 3600000ull, FIELD(time_left_ms)},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const unsigned long long values[] = {cases[i].min, cases[i].max, cases[i].min - 1, cases[i].max + 1};
+        for (unsigned j = 0; j < 4; j++) {
+            trm_options options;
+            trm_err err;
+            char line[128];
+            const void *field = (char *)&options + cases[i].at;
+            snprintf(line, sizeof line, "j -o o --%s=%llu%s", cases[i].name, values[j], cases[i].unit);
+            assert_int_equal(read_line(&options, line, false, &err), j < 2 ? TRM_OK : TRM_EUSAGE);
+            if (j < 2)
+                assert_int_equal(cases[i].bytes == 4 ? *(const uint32_t *)field : *(const uint64_t *)field,
+                                 values[j]);
+            trm_options_close(&options);
+        }
+    }
+}
+
+/* Valid until the next call. */
+static const trm_spec *spec_of(const char *line)
+{
+    static trm_options options;
+    trm_err err;
+    trm_options_close(&options);
+    assert_int_equal(read_line(&options, line, false, &err), TRM_OK);
+    return &options.spec;
+}
+
+static void test_values_and_defaults(void **state)
+{
+    assert_string_equal(spec_of("j -oo --records end:\\n\\r\\t\\f\\\\n\\x\\")->records.end,
+                        "\n\r\t\f\\n\\x\\");
+    assert_string_equal(spec_of("j -oo --records end:\\0")->records.end, "");
+    assert_int_equal(spec_of("j -oo --records lines:4294967297")->records.lines, UINT32_MAX);
+    assert_int_equal(spec_of("j -oo --records bytes:2K")->records.bytes, 2048);
+    assert_int_equal(spec_of("j -oo --compress zlib:9 --compress zlib")->compress_level, 1);
+    assert_int_equal(spec_of("j -oo --compress zlib:1 --compress auto")->compress, TRM_COMPRESS_AUTO);
+    assert_int_equal(spec_of("j -oo --compress none")->compress, TRM_COMPRESS_NONE);
+    assert_int_equal(spec_of("j -oo --bind none")->bind, TRM_BIND_NONE);
+    assert_false(spec_of("j -oo --speculate off --speculate on")->never_twice);
+    assert_true(spec_of("j -oo --unsafe-recover")->unsafe_recover);
+    assert_string_equal(spec_of("j -oo -p a=")->params[0].value, "");
+    setenv("TMPDIR", "/a//b/", 1);
+    assert_string_equal(spec_of("j -oo")->scratch_dir, "/a/b");
+    setenv("TMPDIR", "", 1);
+    const trm_spec *spec = spec_of("each -oo --memory 1G");
+    assert_string_equal(spec->scratch_dir, "/tmp");
+    assert_true(spec->command_bytes == 1 << 30 && !spec->memory_bytes);
+    assert_true(spec->line_bytes_max == 16 << 20 && spec->record_bytes_max == 64 << 20);
+    assert_true(spec->attempts_max == 4 && spec->replicas == 1 && spec->compress_level == 1);
+}
+
+static trm_status read_repeated(const char *argument, unsigned times)
+{
+    const char *argv[3 + TRM_PARAMS_MAX + TRM_MPIRUN_OPTIONS_MAX] = {"run", "j", "-oo"};
+    trm_options options;
+    for (unsigned i = 0; i < times; i++)
+        argv[3 + i] = argument;
+    trm_status status = trm_options_read(&options, 3 + (int)times, (char **)argv, false, NULL);
+    trm_options_close(&options);
+    return status;
+}
+
+static void test_limits(void **state)
+{
+    char path[PATH_MAX];
+    for (unsigned over = 0; over < 2; over++) {
+        snprintf(path, sizeof path, "-o%0*d", PATH_MAX / 2 - 1 + (int)over, 0);
+        assert_int_equal(read_repeated(path, 1), over ? TRM_EUSAGE : TRM_OK);
+        assert_int_equal(read_repeated("", over), over ? TRM_EUSAGE : TRM_OK);
+        assert_int_equal(read_repeated("-pa", TRM_PARAMS_MAX + over), over ? TRM_EUSAGE : TRM_OK);
+        assert_int_equal(read_repeated("--mpirun-option=a", TRM_MPIRUN_OPTIONS_MAX + over),
+                         over ? TRM_EUSAGE : TRM_OK);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -307,6 +419,9 @@ int main(void)
         cmocka_unit_test(test_pipes),
         cmocka_unit_test(test_help_wins),
         cmocka_unit_test(test_mistakes),
+        cmocka_unit_test(test_bounds_are_inclusive),
+        cmocka_unit_test(test_values_and_defaults),
+        cmocka_unit_test(test_limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -179,6 +179,30 @@ static void test_marks_that_are_none(void **state)
     }
 }
 
+static void test_only_the_start_of_a_line_is_a_start(void **state)
+{
+    static const char noise[] = "[a:1] PMIX ERROR\n";
+    static char text[2 * TRM_RELAY_LINE_BYTES];
+    const size_t piece = TRM_RELAY_LINE_BYTES - 1;
+    memset(text, 'x', piece);
+    size_t len = piece + (size_t)sprintf(text + piece, "%s%s\x1e" TOKEN " left\n", noise, noise);
+    for (unsigned zeros = 0; zeros < 2; zeros++) {
+        seen *got = relay(text, len, 1, false);
+        assert_int_equal(got->shown_len, piece + strlen(noise));
+        assert_string_equal(got->told, "left()");
+        text[1] = text[piece] = 0;
+    }
+}
+
+static void test_a_banner_does_not_hide_a_result(void **state)
+{
+    static const char text[] =
+        RULE "\x1e" TOKEN " result 3\nmpirun has exited due to\n" RULE "---\nmine has exited due to\n---\n";
+    seen *got = relay(text, sizeof text - 1, 9, false);
+    assert_string_equal(got->shown, "---\nmine has exited due to\n---\n");
+    assert_string_equal(got->told, "result(3)");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -190,6 +214,8 @@ int main(void)
         cmocka_unit_test(test_mpich),
         cmocka_unit_test(test_line_too_long),
         cmocka_unit_test(test_marks_that_are_none),
+        cmocka_unit_test(test_only_the_start_of_a_line_is_a_start),
+        cmocka_unit_test(test_a_banner_does_not_hide_a_result),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,268 @@
+/* tool/mpirun, tool/find_mpirun: which mpirun is chosen and how it is started, for each family of MPI. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "runtime/transport.h"
+#include "tests/unit/command_case.h"
+#include "tool/ask.h"
+#include "tool/find_mpirun.h"
+#include "tool/mpirun.h"
+
+#include <dlfcn.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+
+#define OPEN4 "Open MPI v4.1.4"
+#define OPEN5 "Open MPI v5.0.7"
+#define MPICH "MPICH 4.0"
+
+static const char *library;
+static trm_options options;
+static trm_mpirun mpirun;
+static trm_err err;
+
+__typeof__(trm_transport_mpi_version) __wrap_trm_transport_mpi_version;
+__typeof__(trm_transport_mpi_has_ulfm) __wrap_trm_transport_mpi_has_ulfm;
+__typeof__(trm_ask) __wrap_trm_ask;
+__typeof__(dladdr) __wrap_dladdr;
+__typeof__(dlsym) __wrap_dlsym;
+
+void __wrap_trm_transport_mpi_version(char *out, size_t out_bytes)
+{
+    snprintf(out, out_bytes, "%s", library);
+}
+
+bool __wrap_trm_transport_mpi_has_ulfm(void)
+{
+    return !getenv("NO_ULFM");
+}
+
+/* A program's version is its text. */
+bool __wrap_trm_ask(char *const argv[], uint64_t wait_ms, char *out, size_t out_bytes)
+{
+    return snprintf(out, out_bytes, "%s", text_of(argv[0])) > 0;
+}
+
+void *__wrap_dlsym(void *handle, const char *name)
+{
+    return &library;
+}
+
+int __wrap_dladdr(const void *symbol, Dl_info *info)
+{
+    info->dli_fname = "lib/libmpi.so";
+    return 1;
+}
+
+static void install(const char *path, const char *text)
+{
+    put_file(path, text);
+    assert_int_equal(chmod(path, 0700), 0);
+}
+
+static void the_mpirun_of_the_library_is_found(void **state)
+{
+    static const struct {
+        const char *library, *given, *programs[6]; /* path and version of each */
+        int family;                                /* -1: it fails */
+        const char *result;                        /* the path, or a part of the message */
+    } cases[] = {
+        {OPEN4, NULL, {"a/mpirun", OPEN4, "b/mpirun", OPEN4, "bin/mpirun", OPEN4}, TRM_MPI_OPEN, "a/mpirun"},
+        {OPEN4, NULL, {"a/mpirun/x", OPEN4, "mpirun", OPEN4, "b/mpirun", ""}, TRM_MPI_OPEN, "b/mpirun"},
+        {OPEN4,
+         NULL,
+         {"a/mpirun", MPICH, "a/mpiexec", "?", "b/mpirun.openmpi", OPEN4},
+         TRM_MPI_OPEN,
+         "b/mpirun.openmpi"},
+        {OPEN5, NULL, {"a/mpirun", OPEN4, "bin/mpiexec", OPEN5}, TRM_MPI_OPEN, "lib/../bin/mpiexec"},
+        {MPICH, NULL, {"a/mpirun", MPICH, "b/mpiexec.hydra", MPICH}, TRM_MPI_MPICH, "b/mpiexec.hydra"},
+        {MPICH, NULL, {"a/mpirun", "?", "a/mpiexec", "?", "bin/mpirun", OPEN4}, TRM_MPI_UNKNOWN, "a/mpirun"},
+        {"?", NULL, {"b/mpiexec", MPICH}, TRM_MPI_MPICH, "b/mpiexec"},
+        {OPEN4, NULL, {"a/mpirun", OPEN5, "a/mpiexec", MPICH}, -1, "a/mpirun belongs to Open MPI 5.0.7, but"},
+        {MPICH, NULL, {NULL}, -1, "install mpich"},
+        {OPEN4, "mine", {"a/mpirun", OPEN4}, -1, "no such program"},
+        {OPEN4, "lib/libmpi.so", {NULL}, -1, "no such program"},
+        {OPEN4, "mine", {"b/mine", MPICH}, -1, "belongs to MPICH 4.0"},
+        {OPEN4, "c/mine", {"c/mine", "#! " MPICH}, TRM_MPI_OPEN, "c/mine"},
+        {OPEN4, "mine", {"b/mine", "?"}, TRM_MPI_UNKNOWN, "b/mine"},
+    };
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        start_afresh();
+        setenv("PATH", "a::b", 1);
+        put_file("lib/libmpi.so", "");
+        library = cases[i].library;
+        for (size_t at = 0; at < 6 && cases[i].programs[at]; at += 2)
+            install(cases[i].programs[at], cases[i].programs[at + 1]);
+        trm_status status = trm_find_mpirun(cases[i].given, mpirun.path, &mpirun.family, &err);
+        assert_has(status == TRM_OK ? mpirun.path : err.text, cases[i].result);
+        assert_int_equal(status == TRM_ELAUNCH ? -1 : (int)mpirun.family, cases[i].family);
+    }
+}
+
+static trm_status prepare(const char *mpi, const char *line)
+{
+    char whole[512];
+    start_afresh();
+    library = mpi;
+    install("mpirun", "#!/bin/sh\necho \"$*\"\n");
+    snprintf(whole, sizeof whole,
+             "OMPI_ALLOW_RUN_AS_ROOT=1 OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1 %s -o o --mpirun ./mpirun", line);
+    trm_options_close(&options);
+    read_options(&options, whole);
+    return trm_mpirun_init(&mpirun, &options, here.argc, here.argv, &err);
+}
+
+/* Returns what it prints. */
+static const char *start(trm_mpirun_where where, int exit_status)
+{
+    static char text[2048];
+    int out, errors, status;
+    pid_t pid;
+    strcpy(mpirun.program, "trireme");
+    assert_int_equal(trm_mpirun_start(&mpirun, &where, &pid, &out, &errors, &err), TRM_OK);
+    assert_int_equal(waitpid(pid, &status, 0), pid);
+    memset(text, 0, sizeof text);
+    assert_true(read(out, text, sizeof text - 1) >= 0);
+    close(out);
+    close(errors);
+    assert_int_equal(status, W_EXITCODE(exit_status, 0));
+    return text;
+}
+
+static void each_mpirun_gets_its_own_options(void **state)
+{
+    static const struct {
+        const char *library, *line;
+        trm_mpirun_where where;
+        const char *arguments;
+    } cases[] = {
+        {OPEN4,
+         "j -n 5",
+         {3, "a", "f"},
+         "--enable-recovery --oversubscribe --bind-to none --mca pml ob1 --mca btl self,vader,tcp --host a "
+         "--hostfile f -np 3 trireme run j -n 5 -o o --mpirun ./mpirun\n"},
+        {OPEN5, "j", {0}, "--with-ft ulfm --oversubscribe"},
+        {OPEN5, "NO_ULFM=1 j", {0}, "--enable-recovery --oversubscribe"},
+        {OPEN4, "OMPI_MCA_btl=x j", {0}, "none --mca pml ob1 trireme"},
+        {OPEN4,
+         "j --mpirun-option=-mca --mpirun-option=pml --mpirun-option=btl",
+         {0},
+         "none --mca btl self,vader,tcp -mca pml btl trireme"},
+        {OPEN4,
+         "TRIREME_LAUNCH=1 TRIREME_TERMINAL=1 TRIREME_KEEP=1 TRIREME_KERNEL_DIR=1 TRIREME_DEADLINE=1 "
+         "TRIREME_OUTPUT=1 j",
+         {0},
+         "-x TRIREME_LAUNCH -x TRIREME_TERMINAL -x TRIREME_KEEP -x TRIREME_KERNEL_DIR -x TRIREME_DEADLINE -x "
+         "TRIREME_OUTPUT trireme"},
+        {OPEN4, "j --cores 2", {0}, "tcp --map-by ppr:1:node trireme"},
+        {OPEN4, "each --memory 1G", {0}, "tcp --map-by ppr:1:node trireme"},
+        {OPEN4, "j --cores 1 --memory 1G", {0}, "tcp trireme"},
+        {OPEN4, "j --cores 2 -n 3", {.ranks = 3}, "tcp -np 3 trireme"},
+        {OPEN4, "j --cores 2 --mpirun-option=--map-by=numa", {0}, "tcp --map-by=numa trireme"},
+        {MPICH, "j --cores 2", {3, "a", "f"}, "-disable-auto-cleanup -hosts a -f f -np 3 trireme run j"},
+    };
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        assert_int_equal(prepare(cases[i].library, cases[i].line), TRM_OK);
+        assert_int_equal(mpirun.stop_signal, mpirun.family == TRM_MPI_OPEN ? SIGUSR1 : SIGTERM);
+        assert_int_equal(mpirun.end_signal, mpirun.family == TRM_MPI_OPEN ? SIGTERM : SIGKILL);
+        assert_has(start(cases[i].where, 0), cases[i].arguments);
+    }
+    assert_int_equal(prepare("?", "in"), TRM_OK);
+    options.spec.own_program = true;
+    assert_string_equal(start((trm_mpirun_where){.ranks = 2}, 0),
+                        "-np 2 trireme in -o o --mpirun ./mpirun\n");
+    unlink("mpirun");
+    start((trm_mpirun_where){0}, TRM_MPIRUN_UNSTARTED);
+}
+
+static void what_mpirun_would_get_wrong_is_refused(void **state)
+{
+    assert_int_equal(prepare(OPEN4, ": in"), TRM_EUSAGE);
+    assert_int_equal(prepare("?", "j --host a"), TRM_ELAUNCH);
+    assert_int_equal(prepare("?", "j --hostfile a"), TRM_ELAUNCH);
+    for (unsigned i = 0; i < 3; i++) {
+        prepare(i < 2 ? OPEN4 : MPICH, "j");
+        unsetenv(i ? "OMPI_ALLOW_RUN_AS_ROOT" : "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM");
+        assert_int_equal(trm_mpirun_init(&mpirun, &options, 1, here.argv, &err),
+                         i < 2 && !geteuid() ? TRM_ELAUNCH : TRM_OK);
+    }
+}
+
+__typeof__(execv) __real_execv, __wrap_execv;
+
+/* A shell would reset some of this. */
+int __wrap_execv(const char *path, char *const argv[])
+{
+    sigset_t blocked;
+    struct rlimit files;
+    int death = 0;
+    char byte;
+    if (!getenv("DESCRIBE"))
+        return __real_execv(path, argv);
+    sigprocmask(SIG_BLOCK, NULL, &blocked);
+    getrlimit(RLIMIT_NOFILE, &files);
+    prctl(PR_GET_PDEATHSIG, &death);
+    dprintf(STDOUT_FILENO, "signals %d%d, group %d, dies %d, files %d, no input %d, no rank %d",
+            !sigismember(&blocked, SIGTERM), signal(SIGPIPE, SIG_DFL) == SIG_DFL, getpgrp() == getpid(),
+            death == SIGTERM, files.rlim_cur > 200, read(STDIN_FILENO, &byte, 1) == 0, !getenv("PMIX_RANK"));
+    _exit(0);
+}
+
+static void mpirun_does_not_inherit_the_launchers_state(void **state)
+{
+    sigset_t all, before;
+    struct rlimit files;
+    assert_int_equal(prepare(OPEN4, "DESCRIBE=1 PMIX_RANK=0 I_MPI_PIN=1 j"), TRM_OK);
+    assert_string_equal(getenv("I_MPI_PIN"), "1");
+    assert_string_equal(getenv("MV2_ENABLE_AFFINITY"), "0");
+    getrlimit(RLIMIT_NOFILE, &files);
+    files.rlim_cur = 200;
+    setrlimit(RLIMIT_NOFILE, &files);
+    signal(SIGPIPE, SIG_IGN);
+    replace_fd(STDIN_FILENO, fd_with("typed", 5));
+    sigfillset(&all);
+    sigprocmask(SIG_BLOCK, &all, &before);
+    const char *text = start((trm_mpirun_where){0}, 0);
+    sigprocmask(SIG_SETMASK, &before, NULL);
+    assert_string_equal(text, "signals 11, group 1, dies 1, files 1, no input 1, no rank 1");
+}
+
+static void only_the_killed_mpiruns_files_are_removed(void **state)
+{
+    char names[4][64];
+    snprintf(names[0], 64, "tmp/ompi.a.%u/pid.7/x", geteuid());
+    snprintf(names[1], 64, "tmp/prterun.a.7.%u/x", geteuid());
+    snprintf(names[2], 64, "tmp/ompi.a.%u/pid.77/x", geteuid());
+    snprintf(names[3], 64, "tmp/prterun.a.77.%u/x", geteuid());
+    for (unsigned i = 0; i < 4; i++)
+        put_file(names[i], "kept");
+    setenv("TMPDIR", "tmp", 1);
+    setenv("TMP", "elsewhere", 1);
+    mpirun.family = TRM_MPI_OPEN;
+    trm_mpirun_remove_files(&mpirun, 7);
+    mpirun.family = TRM_MPI_MPICH;
+    trm_mpirun_remove_files(&mpirun, 77);
+    for (unsigned i = 0; i < 4; i++)
+        assert_string_equal(text_of(names[i]), i < 2 ? "(missing)" : "kept");
+    mpirun.family = TRM_MPI_OPEN;
+    trm_mpirun_remove_files(&mpirun, 77);
+    assert_string_equal(names_in("tmp"), "");
+    put_file(names[1], "kept");
+    if (chown("tmp/prterun.a.7.0", 1, 1) == 0) { /* as root */
+        trm_mpirun_remove_files(&mpirun, 7);
+        assert_string_equal(text_of(names[1]), "kept");
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        command_test(the_mpirun_of_the_library_is_found),
+        command_test(each_mpirun_gets_its_own_options),
+        command_test(what_mpirun_would_get_wrong_is_refused),
+        command_test(mpirun_does_not_inherit_the_launchers_state),
+        command_test(only_the_killed_mpiruns_files_are_removed),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
