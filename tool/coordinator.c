@@ -154,9 +154,11 @@ static void give_sign(trm_coordinator *self, uint64_t now_ns, uint64_t *wake_ns)
     *wake_ns = self->sign_ns < *wake_ns ? self->sign_ns : *wake_ns;
 }
 
-/* Removes the files that this launch created, unless the job was already done. */
+/* Prints the error and removes the files that this launch created, unless the job was already done. */
 static void refuse(trm_coordinator *self, trm_status status, const char *why)
 {
+    if (status != TRM_OK)
+        trm_error("%s", why);
     self->end = (trm_end){.exit_code = trm_exit_code_of(status)};
     snprintf(self->end.text, sizeof self->end.text, "%s", why);
     self->life = LIFE_UNDOING;
@@ -241,7 +243,6 @@ static void settle(trm_coordinator *self, uint64_t now_ns)
         self->life = LIFE_WAITING;
         self->try_ns = now_ns + TRM_FENCED_AGAIN_MS * TRM_NS_PER_MS;
     } else {
-        trm_error("%s", prepared->err.text);
         refuse(self, prepared->status, prepared->err.text);
     }
 }
@@ -322,7 +323,6 @@ static bool preparing_step(trm_coordinator *self, uint64_t now_ns, uint64_t *wak
     trm_err_set(&err, TRM_EOUTPUT,
                 "the file system of an input, or of the output '%s', has not answered for %u s",
                 self->spec->output_dir, TRM_PREPARE_SILENT_MS / 1000);
-    trm_error("%s", err.text);
     refuse(self, TRM_EOUTPUT, err.text);
     return true;
 }
