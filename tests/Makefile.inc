@@ -39,6 +39,7 @@ unit_tests += tests/unit/test_mpirun
 tests_unit_test_mpirun_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_transport_mpi_version,--wrap=trm_transport_mpi_has_ulfm
 tests_unit_test_mpirun_LDFLAGS += -Wl,--wrap=trm_ask,--wrap=dladdr,--wrap=dlsym,--wrap=execv
 unit_tests += tests/unit/test_leader
+tests_unit_test_leader_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=calloc
 unit_tests += tests/unit/test_rank
 tests_unit_test_rank_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_clock_now_ns,--wrap=ppoll,--wrap=__ppoll_chk
 unit_tests += tests/unit/test_pipes
@@ -47,7 +48,7 @@ unit_tests += tests/unit/test_each_command
 tests_unit_test_each_command_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_run_command
 unit_tests += tests/unit/test_run_command
 tests_unit_test_run_command_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_launch,--wrap=trm_rank_run,--wrap=poll
-tests_unit_test_run_command_LDFLAGS += -Wl,--wrap=trm_metrics_begin,--wrap=trm_metrics_end
+tests_unit_test_run_command_LDFLAGS += -Wl,--wrap=trm_metrics_begin,--wrap=trm_metrics_end,--wrap=trm_kernel_open
 EXTRA_DIST += tests/unit/command_case.h
 unit_tests += tests/unit/test_linear
 unit_tests += tests/unit/test_control

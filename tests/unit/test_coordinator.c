@@ -218,6 +218,8 @@ static void begin_reaches_every_rank_before_rank_0(void **state)
         assert_int_equal(world.sent[3][TRM_WIRE_BEGIN], sent);
     }
     assert_int_equal(world.sent[4][TRM_WIRE_BEGIN], 1);
+    world.epoch[0] = 0;
+    assert_int_equal(decide("", SOON_MS), SOON_MS); /* its own is not repeated */
 }
 
 static void voters_are_spread_over_hosts(void **state)
@@ -236,6 +238,7 @@ static void ranks_that_are_not_heard_are_not_waited_for(void **state)
     assert_in_range(decide("", LIMIT_MS), TRM_REGISTRY_FIRST_MS, TRM_REGISTRY_FIRST_MS + SOON_MS);
     assert_refused(TRM_EXIT_LAUNCH, "no rank has working executors");
     launch();
+    hear(TRM_WIRE_PULSE, "24");
     assert_in_range(decide("013", LIMIT_MS), TRM_REGISTRY_MS, TRM_REGISTRY_MS + SOON_MS);
     assert_non_null(
         strstr(world.said, "2 of 5 ranks have not registered, and the job begins without them: 2, 4."));
@@ -257,6 +260,11 @@ static void a_refusal_is_repeated_until_all_have_answered(void **state)
     for (uint32_t i = 0; i < RANKS; i++)
         assert_int_equal(world.sent[i][TRM_WIRE_END], 1 + (i == 3));
     assert_true(trm_coordinator_is_refusing(world.coordinator));
+    assert_false(trm_coordinator_ended(world.coordinator, &end));
+    assert_string_equal(world.end.text, "no kernel"); /* no rank is to blame */
+    hear(TRM_WIRE_HELLO, "4");
+    step();
+    assert_int_equal(world.sent[4][TRM_WIRE_END], 2);
     hear(TRM_WIRE_BYE, "4");
     step();
     assert_true(trm_coordinator_ended(world.coordinator, &end) && end.exit_code == TRM_EXIT_REFUSED);
@@ -372,6 +380,19 @@ static void undoing_is_waited_for_but_not_for_ever(void **state)
     assert_refused(TRM_EXIT_USAGE, "has 2 outputs");
 }
 
+static void a_minority_of_logs_is_used_only_on_request(void **state)
+{
+    world.spec.voters = 5;
+    assert_begins(1);
+    for (char path[] = "/out/.trireme/log/e1.r0"; path[sizeof path - 2] < '3'; path[sizeof path - 2]++)
+        assert_int_equal(trm_fs_remove_tree(fs, path, NULL), TRM_OK);
+    launch();
+    assert_refused(TRM_EXIT_REFUSED, "--unsafe-recover");
+    launch();
+    world.spec.unsafe_recover = true;
+    assert_begins(2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -388,6 +409,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_signal_ends_a_running_preparation, setup, teardown),
         cmocka_unit_test_setup_teardown(a_file_system_that_does_not_answer_ends_the_launch, setup, teardown),
         cmocka_unit_test_setup_teardown(undoing_is_waited_for_but_not_for_ever, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_minority_of_logs_is_used_only_on_request, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -56,6 +56,9 @@ static void values_become_tasks(void **state)
     assert_string_equal(job.lines, "a\n-b\nc\n");
     assert_int_equal(each_line("a\n\nb", 4), 0);
     assert_string_equal(job.lines, "a\n\nb\n");
+    assert_int_equal(each_line("a\n", 2), 0);
+    assert_string_equal(job.lines, "a\n");
+    assert_int_equal(each_line("a\n\0", 3), TRM_EXIT_USAGE);
     assert_int_equal(each_line("", 0), 0);
     assert_has(job.arguments, "--tasks 1 ");
     memset(lines, '\n', sizeof lines);
@@ -86,6 +89,13 @@ static void mistakes_leave_nothing(void **state)
         assert_int_equal(each(cases[i][0], 0), TRM_EXIT_USAGE);
         assert_has(here.said, cases[i][1]);
     }
+    int terminal = posix_openpt(O_RDWR | O_NOCTTY | O_NONBLOCK);
+    if (terminal >= 0) {
+        replace_fd(STDIN_FILENO, terminal);
+        assert_int_equal(each("c -o out", 0), TRM_EXIT_USAGE);
+    }
+    replace_fd(STDOUT_FILENO, fd_with("", 0));
+    assert_int_equal(each("c -o out --help ::: 1", 1), 0);
     assert_int_equal(each("PMIX_RANK=0 c -o out ::: 1", 0), TRM_EXIT_LAUNCH);
     assert_string_equal(names_in("."), "");
 }
@@ -173,6 +183,16 @@ static void a_partly_emptied_directory_is_not_resumed(void **state)
     }
 }
 
+static void removing_the_output_starts_again(void **state)
+{
+    for (unsigned i = 0; i < 3; i++) {
+        each(i < 2 ? "c -o out ::: 1 2" : "d -o out ::: 1 2", TWO_FAIL);
+        assert_string_equal(job.found, EMPTY);
+        assert_has(job.arguments, "-o out -p rounds=0");
+        assert_int_equal(trm_fs_remove_tree(trm_fs_posix(), "out", NULL), TRM_OK);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -182,6 +202,7 @@ int main(void)
         command_test(each_finished_command_is_counted_once),
         command_test(a_failing_file_call_loses_no_progress),
         command_test(a_partly_emptied_directory_is_not_resumed),
+        command_test(removing_the_output_starts_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

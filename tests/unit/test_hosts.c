@@ -271,6 +271,22 @@ static void this_host_needs_no_agent(void **state)
     close(fd);
 }
 
+static void the_default_agent_asks_for_no_password(void **state)
+{
+    char *path = strdup(getenv("PATH"));
+    trm_hosts hosts;
+    int fd = children_fd();
+    chmod(temp_tree_text(&tree, "ssh", "#!/bin/sh\n[ \"$1 $2\" = '-o BatchMode=yes' ]\n"), 0700);
+    setenv("PATH", tree.path, 1);
+    setenv("HYDRA_LAUNCHER_EXEC", "", 1); /* is none */
+    assert_int_equal(trm_hosts_init(&hosts, "203.0.113.1", NULL, &err), TRM_OK);
+    assert_true(trm_hosts_ask(&hosts, &(trm_options){0}, fd) && hosts.hosts[0].answers);
+    trm_hosts_close(&hosts);
+    setenv("PATH", path, 1);
+    free(path);
+    close(fd);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -282,6 +298,7 @@ int main(void)
         cmocka_unit_test(slots),
         cmocka_unit_test(what_exceeds_the_limits_is_kept_and_not_probed),
         cmocka_unit_test(this_host_needs_no_agent),
+        cmocka_unit_test(the_default_agent_asks_for_no_password),
     };
     return cmocka_run_group_tests(tests, begin, end);
 }

@@ -139,7 +139,8 @@ static void move_output(void)
         world.received += (size_t)len;
     memset(line, 'x', sizeof line);
     line[sizeof line - 1] = '\n';
-    for (; world.flood && write(world.out, line, sizeof line) > 0; world.flood--)
+    for (; world.flood && write(getenv("FLOOD_STDERR") ? world.err : world.out, line, sizeof line) > 0;
+         world.flood--)
         world.printed += sizeof line;
 }
 
@@ -215,6 +216,8 @@ trm_status __wrap_trm_mpirun_init(trm_mpirun *self, const trm_options *options, 
                                   trm_err *err)
 {
     bool hydra = getenv("HYDRA");
+    if (getenv("NO_MPIRUN"))
+        return trm_err_set(err, TRM_EUSAGE, "no mpirun");
     self->family = hydra ? TRM_MPI_MPICH : TRM_MPI_OPEN;
     self->stop_signal = hydra ? SIGTERM : SIGUSR1;
     self->end_signal = hydra ? SIGKILL : SIGTERM;
@@ -232,12 +235,13 @@ trm_status __wrap_trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_wher
     require(strcmp(world.token, trm_launch_token()) != 0, "the token is reused");
     require(!world.files_left, "the files of a killed mpirun remain");
     close_pipes();
-    require(!pipe2(out, O_NONBLOCK) && !pipe(errors), "there are no pipes");
+    require(!pipe2(out, O_NONBLOCK) && !pipe2(errors, O_NONBLOCK), "there are no pipes");
     strcpy(world.token, trm_launch_token());
     NOTE("start%s%s", trm_launch_keeps_output() ? " keep" : "", trm_launch_has_terminal() ? " tty" : "");
     if (where->hosts || where->hostfile)
         APPEND(world.trace, " %u of %s%s", where->ranks, where->hosts ? where->hosts : "",
                where->hostfile ? text_of(where->hostfile) : "");
+    require(!where->hostfile || text_of(where->hostfile)[0], "the host file is empty");
     APPEND(world.trace, "; ");
     *pid = MPIRUN_PID;
     *out_fd = out[0];
@@ -295,6 +299,8 @@ static void play(launch_case it)
     world.reader = shown[0];
     replace_fd(STDOUT_FILENO, shown[1]);
     capture();
+    if (getenv("FLOOD_STDERR"))
+        replace_fd(STDERR_FILENO, dup(STDOUT_FILENO));
     int code = trm_launch(&world.options, here.argc, here.argv);
     restore_fds();
     NOTE("status %d", code);
@@ -310,7 +316,7 @@ static void play(launch_case it)
 }
 
 #define PLAY(options, script, trace, says) play((launch_case){options, script, trace, says})
-#define RUNS "0 began; 0 ready; "
+#define RUNS "0 began 0; 0 ready 0; "
 #define ONCE "--relaunch 0"
 
 static void the_result_is_the_leaders(void **state)
@@ -322,6 +328,8 @@ static void the_result_is_the_leaders(void **state)
          "status 0 before the job was done; run the same command");
     PLAY("", RUNS "1 orphans 0; 1 result 1; 1 stderr last words", "0 start; 1.3 status 1", "last words");
     PLAY("NO_FORK=1", "", "0 status 5", "cannot fork");
+    PLAY("NO_MPIRUN=1", "", "0 status 2", "no mpirun");
+    PLAY("-o hosts --single", "", "0 status 3", "already exists");
 }
 
 static void an_mpirun_that_stays_is_ended_step_by_step(void **state)
@@ -344,6 +352,7 @@ static void signals_stop_the_job(void **state)
     PLAY("", "1 result 3; 2 ready; 3 exit 0", "0 start; 3 status 3", "");
     PLAY("-o -", RUNS "1 signal; 2 exit 0", "0 start; 1 USR1; 2 status 4", "!run the same");
     PLAY("", RUNS "1 crash; 2 signal", "0 start; 2 status 4", "");
+    PLAY("", RUNS "0 lock; 1 signal; 2 crash", "0 start; 1 USR1; 2 status 4", "!relaunching");
     PLAY("", RUNS "0 lock; 1 crash; 9 signal", "0 start; 9 status 4", "");
     sigset_t none;
     sigemptyset(&none);
@@ -356,9 +365,11 @@ static void a_lost_launch_is_repeated(void **state)
     PLAY("--relaunch 7", "1 crash; 3 crash; 6 crash; 11 crash; 20 crash; 37 crash; 68 crash; 99 crash",
          "0 start; 2 start; 5 start; 10 start; 19 start; 36 start; 67 start; 98 start; 99 status 5",
          "signal 9 before the job was done, 7 relaunches were made");
-    PLAY("", RUNS "1 exit 0; 3 result 0; 3 exit 0", "0 start; 2 start; 3 status 0", "in 1 s (1 of 2)");
+    PLAY("", RUNS "1 exit 0; 3 result 0; 3 exit 0", "0 start; 2 start; 3 status 0",
+         "status 0 before the job was done: relaunching in 1 s (1 of 2)");
     PLAY("", "1 record; 1 exit 1; 3 exit 1", "0 start; 2 start; 3 status 5", "before it had started a rank");
     PLAY("", RUNS "1 exit 1; 3 exit 1", "0 start; 2 start; 3 status 5", "before it had started a rank");
+    PLAY(ONCE, RUNS "1 left", "0 start; 16 TERM; 21 KILL; 36.3 status 5", "killed by signal 9");
     PLAY("--host a", "1 exit 127", "0 start 0 of a; 1 status 5", "could not be started");
 }
 
@@ -470,6 +481,7 @@ static void hosts_that_do_not_answer_are_left_out(void **state)
     PLAY("HYDRA=1 -n 1 --host a:2,b", DOWN_B, "0 start 1 of a:2; 1 status 0", "!instead");
     PLAY("HYDRA=1 -n 3 --host a:2,b:*", DOWN_B, "0 start 3 of a:2; 1 status 0", "");
     PLAY("HYDRA=1 --host +n1", DOWN_B, "0 start 0 of +n1; 1 status 0", "");
+    PLAY("HYDRA=1 SLURM_JOB_ID=1 --time-left 1h", DOWN_B, "0 start; 1 status 0", "");
     PLAY("HYDRA=1 --host b", DOWN_B, "0 status 5", "no host answers");
     PLAY("HYDRA=1 --host b", "-1 down !", "0 status 4", "");
     PLAY("HYDRA=1 SLURM_JOB_ID=1 --time-left 1h --hostfile hosts", DOWN_B,
@@ -493,9 +505,14 @@ static void output_arrives_however_slowly_it_is_read(void **state)
     PLAY("", RUNS "0 pause 1; 1 flood 2000; 2 result 0; 2 exit 0; 99 pause 0", "0 start; 99 status 0", "");
     assert_int_equal(world.received, world.printed);
     PLAY("", RUNS "0 pause 1; 1 flood 2000; 2 signal; 3 exit 0", "0 start; 2 USR1; 4.3 status 4", "");
+    PLAY("FLOOD_STDERR=1", "0 pause 1; 1 flood 2000; 2 signal; 9 pause 0; 10 result 4; 10 exit 0",
+         "0 start; 2 USR1; 10 status 4", "");
+    assert_true(world.received > 2000 * FLOOD_LINE_BYTES); /* and the launcher's own line */
     if (getpagesize() == 4096) { /* more than a pipe holds, and less than the launcher does */
         PLAY("", RUNS "0 pause 1; 1 flood 150; 2 result 0; 2 exit 0; 99 pause 0", "0 start; 99 status 0", "");
         assert_int_equal(world.received, world.printed);
+        PLAY("FLOOD_STDERR=1", "0 pause 1; 1 flood 150; 2 result 0; 2 exit 0; 99 pause 0",
+             "0 start; 99 status 0", "");
         PLAY("", RUNS "0 pause 1; 1 flood 150; 2 result 0; 2 exit 0; 99 signal", "0 start; 100 status 0", "");
     }
     PLAY("-o -", "1 stdout no result; 1 result 1; 1 orphans 0", "0 start; 1.3 status 1", "no result");
@@ -510,6 +527,9 @@ static void progress_is_drawn_on_a_terminal_only(void **state)
 #define CLEAR TRM_TERMINAL_CLEAR_LINE
     PLAY("TERM=1", "1 progress 123456789; 2 stderr a\nb\n; 3 progress c; 4 result 0; 4 exit 0",
          "0 start tty; 4 status 0", CLEAR "1234567" CLEAR "a\nb\n" CLEAR "c" CLEAR);
+    PLAY("TERM=1", "1 progress a; 2 signal; 3 result 4; 3 progress b; 4 exit 0",
+         "0 start tty; 2 USR1; 4 status 4", "a" CLEAR "trireme: stopping");
+    assert_has(here.said, "b" CLEAR);
     PLAY("TERM=1 -q", "4 result 0; 4 exit 0", "0 start; 4 status 0", "");
     PLAY("TRIREME_TERMINAL=1", "1 progress 123; 4 result 0; 4 exit 0", "0 start; 4 status 0", "!123");
 }

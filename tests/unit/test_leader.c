@@ -21,6 +21,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include <cmocka.h>
 
@@ -34,6 +35,7 @@ typedef struct rank {
     trm_platform platform;
     trm_control *control; /* NULL: its process has ended */
     sim_worker *worker;
+    trm_fs *view;
     const char *stale; /* paths that contain this fail */
     uint64_t files_ms; /* what background work takes */
     bool frozen, mute; /* mute: only its worker is frozen */
@@ -50,8 +52,17 @@ static struct {
     trm_fs *fs;
     uint64_t now_ns, seed;
     char said[16384];
+    unsigned fail_in; /* calls of calloc by rank 0 until one fails; 0: none will */
+    bool may_fail;
 } world;
 static rank ranks[RANKS];
+
+__typeof__(calloc) __real_calloc, __wrap_calloc;
+
+void *__wrap_calloc(size_t count, size_t bytes)
+{
+    return world.may_fail && world.fail_in && --world.fail_in == 0 ? NULL : __real_calloc(count, bytes);
+}
 
 static uint64_t entropy(void *context)
 {
@@ -77,11 +88,14 @@ static trm_status refuse(void *context, const char *path)
 static void receive(void *self, uint32_t from, const trm_wire_header *header, trm_reader *body,
                     uint64_t now_ns)
 {
+    world.may_fail = false;
     sim_worker_receive(((rank *)self)->worker, from, header, body, now_ns);
+    world.may_fail = self == ranks;
 }
 
 static bool step(void *self, uint64_t now_ns, uint64_t *wake_ns)
 {
+    world.may_fail = false; /* the turn is over */
     if (!((rank *)self)->mute)
         sim_worker_step(((rank *)self)->worker, now_ns, wake_ns);
     return false;
@@ -123,11 +137,11 @@ static void end_process(uint32_t number)
     rank *self = &ranks[number];
     if (!self->control)
         return;
-    trm_fs_view_kill(self->platform.fs);
+    trm_fs_view_kill(self->view);
     trm_control_destroy(self->control);
     sim_worker_destroy(self->worker);
     trm_background_destroy(self->platform.background, 0);
-    trm_fs_view_destroy(self->platform.fs);
+    trm_fs_view_destroy(self->view);
     trm_transport_net_kill_late(world.net, number);
     self->control = NULL;
 }
@@ -166,6 +180,7 @@ static void launch(void)
             &world.spec, &world.metadata, &world.habits, fs, self->platform.transport, &world.runs,
             "host",      store,           .executors = 1};
         trm_control_config config = {&world.spec, &self->platform, &ops, self, meet, NULL};
+        self->view = fs;
         self->worker = sim_worker_create(&worker);
         assert_int_equal(trm_background_create_stepped(&self->platform.background, files_ns, self, NULL),
                          TRM_OK);
@@ -182,6 +197,7 @@ static void wait_ms(uint64_t ms)
             if (!self->control || self->frozen)
                 continue;
             trm_background_turn(self->platform.background, world.now_ns, &wake_ns);
+            world.may_fail = self == ranks;
             trm_control_turn(self->control, world.now_ns, world.now_ns / MS, &wake_ns);
             if (!trm_control_is_over(self->control, &self->end))
                 continue;
@@ -399,6 +415,7 @@ static void voters_leave_when_no_leader_comes(void **state)
     ranks[0].frozen = ranks[1].frozen = true;
     AWAIT(!ranks[2].control, TRM_LEADERLESS_MS, TRM_LEADERLESS_MS + 2000 + SOON_MS);
     assert_end(2, TRM_EXIT_LAUNCH, false);
+    assert_true(times_said("no leader for too long"));
 }
 
 /* ---- Leaders that cannot lead ---- */
@@ -534,8 +551,10 @@ static void a_signal_to_most_voters_stops_the_job(void **state)
 
 static void a_dead_voter_does_not_count_as_staying(void **state)
 {
+    world.spec.voters = 5;
     start();
     die(1);
+    die(2);
     interrupt(0);
     AWAIT(!running(), 0, SOON_MS);
     assert_end(0, TRM_EXIT_INTERRUPTED, true);
@@ -575,6 +594,8 @@ static void a_signal_before_the_launch_leaves_no_files(void **state)
     assert_int_equal(trm_fs_mem_used(world.fs) + times_said("have not registered"), 0);
 }
 
+/* ---- Two things at once ---- */
+
 static void a_dead_voter_is_replaced_before_there_is_a_master(void **state)
 {
     ranks[6].frozen = true;
@@ -585,6 +606,98 @@ static void a_dead_voter_is_replaced_before_there_is_a_master(void **state)
     die(2);
     AWAIT(trm_node_is_voter(trm_control_node(ranks[0].control), 5), 0, SOON_MS);
     assert_int_equal(leader(), RANKS);
+}
+
+static void any_failed_allocation_is_survived_or_reported(void **state)
+{
+    for (unsigned call = 1; !world.fail_in; call++) {
+        teardown(state);
+        setup(state);
+        tasks_take_ms(1);
+        ranks[0].platform.fs = world.fs; /* a view aborts without memory */
+        world.fail_in = call;
+        for (unsigned s = 0; s < 30 && running(); s++)
+            wait_ms(1000);
+        bool done = world.fs->ops->check_owner(world.fs, "/out/_SUCCESS", NULL) == TRM_OK;
+        if (running() || (!done && !(ranks[6].end.exit_code && times_said("memory"))))
+            fail_msg("call %u: %u ranks run, status %u: %s", call, running(), ranks[6].end.exit_code,
+                     world.said);
+    }
+}
+
+static void a_successor_on_a_slow_file_system_takes_the_lock(void **state)
+{
+    start();
+    end_process(0);
+    for (uint32_t i = 1; i < 3; i++) /* a doubt is enough for an election */
+        trm_control_rank_doubted(ranks[i].control, 0, world.now_ns);
+    AWAIT(leader() < RANKS, 0, SOON_MS);
+    ranks[leader()].files_ms = 1200;
+    AWAIT(trm_state_in_use("/out", world.fs), 1200, 1200 + SOON_MS);
+    for (unsigned i = 0; i < 30; i++, wait_ms(100))
+        assert_true(trm_state_in_use("/out", world.fs));
+}
+
+static void a_master_that_cannot_hand_over_tells_the_ranks_why(void **state)
+{
+    trm_end why;
+    tasks_take_ms(1000);
+    world.spec.election_timeout_ms = 60000; /* it stays elected */
+    start();
+    ranks[0].stale = "_SUCCESS";
+    AWAIT(trm_master_is_unable(trm_control_master(ranks[0].control), &why), 0, 15000);
+    ranks[1].frozen = ranks[2].frozen = true;
+    AWAIT(running() == 2, 15000, 45000);
+    assert_end(6, why.exit_code, true);
+    assert_int_equal(times_said("elected but cannot lead"), 0);
+}
+
+static trm_status write_status;
+
+static trm_status refuse_write(trm_file *file, uint64_t at, const void *bytes, size_t len, trm_err *err)
+{
+    return trm_err_set(err, write_status, "no writes here");
+}
+
+/* The tasks end, and the leader cannot log that. */
+static void fail_leaders_writes(trm_status status)
+{
+    static trm_fs_ops ops;
+    ops = *ranks[0].view->ops;
+    ops.write_at = refuse_write;
+    write_status = status;
+    ranks[0].view->ops = &ops;
+    ranks[0].mute = true;
+}
+
+static void a_master_whose_disk_is_full_hands_over(void **state)
+{
+    tasks_take_ms(1000);
+    start();
+    fail_leaders_writes(TRM_ENOSPACE);
+    AWAIT(leader() % RANKS != 0, TRM_RELIEVE_MS, TRM_RELIEVE_MS + 1000 + SOON_MS);
+}
+
+static void a_master_whose_log_fails_is_followed(void **state)
+{
+    tasks_take_ms(1000);
+    start();
+    fail_leaders_writes(TRM_EIO);
+    AWAIT(leader() != 0, 0, 1000);
+    assert_int_equal(times_said("no longer keeps a copy"), 1);
+    AWAIT(leader() < RANKS, 0, 2000 + SOON_MS);
+    assert_non_null(ranks[0].control);
+}
+
+static void a_master_whose_log_fails_leaves_if_nobody_can_follow(void **state)
+{
+    tasks_take_ms(3000);
+    start();
+    ranks[2].frozen = true;
+    wait_ms(1500);
+    fail_leaders_writes(TRM_EIO);
+    AWAIT(!ranks[0].control, 0, 1500);
+    assert_end(0, TRM_EXIT_LAUNCH, false);
 }
 
 int main(void)
@@ -615,6 +728,13 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_signal_before_the_master_exists_is_not_lost, setup, teardown),
         cmocka_unit_test_setup_teardown(a_signal_before_the_launch_leaves_no_files, setup, teardown),
         cmocka_unit_test_setup_teardown(a_dead_voter_is_replaced_before_there_is_a_master, setup, teardown),
+        cmocka_unit_test_setup_teardown(any_failed_allocation_is_survived_or_reported, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_successor_on_a_slow_file_system_takes_the_lock, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_master_that_cannot_hand_over_tells_the_ranks_why, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_master_whose_disk_is_full_hands_over, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_master_whose_log_fails_is_followed, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_master_whose_log_fails_leaves_if_nobody_can_follow, setup,
+                                        teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -179,6 +179,9 @@ static void each_mpirun_gets_its_own_options(void **state)
 static void what_mpirun_would_get_wrong_is_refused(void **state)
 {
     assert_int_equal(prepare(OPEN4, ": in"), TRM_EUSAGE);
+    assert_int_equal(prepare(MPICH, "j --host a"), TRM_OK);
+    assert_string_equal(getenv("I_MPI_PIN"), "0");
+    assert_int_equal(mpirun.program[0], '/');
     assert_int_equal(prepare("?", "j --host a"), TRM_ELAUNCH);
     assert_int_equal(prepare("?", "j --hostfile a"), TRM_ELAUNCH);
     for (unsigned i = 0; i < 3; i++) {

@@ -6,6 +6,7 @@
 #include "runtime/replog_raft.h"
 #include "tests/support/fs_mem.h"
 #include "tests/support/transport_mem.h"
+#include "tests/unit/temp_tree.h"
 #include "tool/node.h"
 
 #include <setjmp.h>
@@ -477,13 +478,19 @@ static void a_log_that_could_not_be_opened_is_not_tried_again(void **state)
 static void a_log_that_was_left_wakes_nobody(void **state)
 {
     begin(false);
-    world.platform[3].disk_ns = NULL; /* a thread writes it */
+    temp_tree tree;
+    temp_tree_init(&tree);
+    temp_tree_dir(&tree, "log");
+    world.spec.state_dir = tree.path; /* a thread writes the learner's log, which needs real files */
+    world.platform[3].fs = trm_fs_posix();
+    world.platform[3].disk_ns = NULL;
     assert_int_equal(trm_node_fd(world.node[3]), -1);
     roles_after(3);
     assert_true(trm_node_fd(world.node[3]) >= 0);
     trm_node_leave(world.node[3], "a test");
     assert_int_equal(trm_node_fd(world.node[3]), -1);
     end();
+    temp_tree_close(&tree);
 }
 
 static uint64_t ms_until_full(void)
@@ -523,6 +530,54 @@ static void a_rank_that_comes_back_can_vote_again(void **state)
     end();
 }
 
+static void a_rank_whose_table_is_broken_gives_up_its_log(void **state)
+{
+    begin(false);
+    roles_after(2);
+    trm_node_replica(world.node[0])->health = TRM_ENOMEM;
+    assert_int_not_equal(wait_for_leader(0, 10 * ELECTION_MS), RANKS);
+    assert_null(trm_node_replica(world.node[0]));
+    end();
+}
+
+static void a_learner_is_no_successor(void **state)
+{
+    begin(false);
+    roles_after(5);
+    world.frozen = 1 << 2; /* the learner's log becomes the longer one */
+    wait_for_leader(0, ELECTION_MS / 4);
+    assert_true(trm_node_hand_over(world.node[0], (uint8_t[RANKS]){1, 1}, world.now_ns));
+    end();
+}
+
+static void a_rank_opens_no_log_before_it_knows_the_launch(void **state)
+{
+    trm_node_state now;
+    begin(false);
+    trm_node_destroy(world.node[1]);
+    assert_int_equal(trm_node_create(&world.node[1], &world.spec, &world.platform[1], NULL), TRM_OK);
+    assert_int_not_equal(trm_node_begin(world.node[1], 1, &(trm_begin){0}, world.now_ns, NULL), TRM_OK);
+    trm_node_hear_leader(world.node[1], 0, 0, 0, &(trm_leads){0}); /* the coordinator's heartbeat */
+    roles_after(2);
+    trm_node_state_get(world.node[1], &now);
+    assert_true(!now.begun && now.leader == TRM_REPLOG_NOBODY && !trm_node_replica(world.node[1]));
+    end();
+}
+
+static void a_rank_that_has_left_the_log_is_silent(void **state)
+{
+    trm_transport_net_counts before, after;
+    begin(false);
+    roles_after(2);
+    trm_node_leave(world.node[0], "a test");
+    world.frozen = ~1u;
+    trm_transport_net_counts_get(world.net, &before);
+    idle_ms(3 * ELECTION_MS);
+    trm_transport_net_counts_get(world.net, &after);
+    assert_int_equal(after.sent, before.sent);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -544,6 +599,10 @@ int main(void)
         cmocka_unit_test(a_log_that_was_left_wakes_nobody),
         cmocka_unit_test(each_full_disk_gets_its_time_to_clear),
         cmocka_unit_test(a_rank_that_comes_back_can_vote_again),
+        cmocka_unit_test(a_rank_whose_table_is_broken_gives_up_its_log),
+        cmocka_unit_test(a_learner_is_no_successor),
+        cmocka_unit_test(a_rank_opens_no_log_before_it_knows_the_launch),
+        cmocka_unit_test(a_rank_that_has_left_the_log_is_silent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,6 +13,7 @@
 
 #include <poll.h>
 #include <signal.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 
@@ -189,6 +190,8 @@ static void from_start_to_end(void **state)
         {"FAILS=control PMI_RANK=2", 5, "control ~worker finalize(5)", "trireme[2]: error: no-control"},
         {"WANTED=2", 2, "~pool finalize(2)", "trireme: error: -n 2: already"},
         {"WANTED=4 PMI_RANK=1", 2, "~pool finalize(2)", ""},
+        {"SLURM_STEP_NUM_TASKS=3", 0, "finalize(0)", ""},
+        {"ALONE=1 SLURM_STEP_NUM_TASKS=1", 0, "finalize(0)", ""},
         {"ALONE=1 PMI_RANK=0 PMI_SIZE=1", 0, "finalize(0)", ""},
         {"ALONE=1 PMI_RANK=0 PMI_SIZE=2", 5, "~pool", "trireme: error: the launcher has started 2"},
         {"ALONE=1 SLURM_STEP_NUM_TASKS=2", 5, "~pool", "trireme: error: srun has started 2"},
@@ -253,12 +256,35 @@ static void signals_interrupt(void **state)
     }
 }
 
+static const char *library_path;
+
+/* The rank's child is this program again, which main() kills. */
+static void hydra_never_sees_a_rank_die_of_a_signal(void **state)
+{
+    int status;
+    fflush(NULL);
+    if (fork() == 0) {
+        signal(SIGCHLD, SIG_IGN);
+        setenv("LD_LIBRARY_PATH", library_path, 1);
+        split("run", TOKEN "MPICH=1");
+        _exit(trm_rank_run(&(trm_options){0}));
+    }
+    wait(&status);
+    assert_int_equal(status, W_EXITCODE(128 + SIGKILL, 0));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         command_test(from_start_to_end),
         command_test(an_idle_loop_backs_off),
         command_test(signals_interrupt),
+        command_test(hydra_never_sees_a_rank_die_of_a_signal),
     };
+    int death = 0;
+    prctl(PR_GET_PDEATHSIG, &death);
+    if (getenv("MPICH") && getenv("TRIREME_LAUNCH"))
+        return getenv("TRIREME_CHILD") && raise(death); /* as if its parent had died */
+    library_path = getenv("LD_LIBRARY_PATH") ? getenv("LD_LIBRARY_PATH") : "";
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,8 +8,10 @@
 #include "tool/metrics.h"
 #include "tool/rank.h"
 #include "tool/run_command.h"
+#include "workers/task/kernel.h"
 
 #include <poll.h>
+#include <signal.h>
 
 #define TOKEN "TRIREME_LAUNCH=0123456789abcdef "
 #define SRUN "SLURM_STEP_NUM_TASKS=3 "
@@ -70,7 +72,7 @@ static void run(const char *line, int closed_fd, const char *does, const char *s
 static void a_process_takes_its_role(void **state)
 {
     run("./j - -o -", -1, "metrics launch 7", NULL);
-    run("PMIX_RANK=0 TRIREME_KEEP=1 ./j -o o --overwrite", -1, "metrics rank overwrite 8", NULL);
+    run("PMI_RANK=0 PMI_SIZE=2 TRIREME_KEEP=1 ./j -o o --overwrite", -1, "metrics rank overwrite 8", NULL);
     run("PMIX_RANK=1 ./j -o o --time-left 1h", -1, "rank deadline 8", NULL);
     run(TOKEN "./j - -o - --overwrite", -1, "rank overwrite 8", NULL);
     run(TOKEN "TRIREME_KEEP=1 ./j -o o --overwrite", -1, "rank 8", NULL);
@@ -92,6 +94,8 @@ static void a_refusal_is_reported_once(void **state)
     run("PMIX_RANK=0 ./j -o -", -1, "2", "-o - works only");
     run("PMIX_RANK=0 ./j -o o --single", -1, "2", "--single works only");
     run("PMIX_RANK=0 ./j - -o o", -1, "2", "'-', works only");
+    run("./j -o -", STDIN_FILENO, "metrics launch 7", NULL);
+    run("./j - -o o", STDOUT_FILENO, "metrics launch 7", NULL);
     run("./j - -o o", STDIN_FILENO, "3", "standard input is closed");
     run("./j -o -", STDOUT_FILENO, "3", "standard output is closed");
 }
@@ -107,10 +111,6 @@ static void kernels_are_found_by_name_or_path(void **state)
     read_options(&options, "./kernels/a.so -o o");
     assert_int_equal(trm_kernel_find(&options.spec, NULL), TRM_OK);
     assert_memory_equal(options.spec.kernel_path, here.path, strlen(here.path));
-    capture();
-    int code = trm_kernel_check(&options.spec);
-    restore_fds();
-    assert_int_equal(code, TRM_EXIT_REFUSED);
     trm_options_close(&options);
 }
 
@@ -136,6 +136,34 @@ static void a_bad_kernel_does_not_end_the_list(void **state)
     assert_int_equal(jobs("a b"), TRM_EXIT_USAGE);
 }
 
+__typeof__(trm_kernel_open) __wrap_trm_kernel_open;
+
+/* The kernel's path says what happens. */
+trm_status __wrap_trm_kernel_open(trm_kernel *self, const trm_spec *spec, trm_err *err)
+{
+    if (strcmp(spec->kernel_path, "crashes") == 0)
+        raise(SIGKILL);
+    return alarm(0) ? trm_err_set(err, TRM_EJOB, "%s", spec->kernel_path) : TRM_ELAUNCH; /* it may hang */
+}
+
+static void a_check_forgives_only_what_may_change(void **state)
+{
+    assert_int_equal(trm_kernel_check(&(trm_spec){.kernel_path = "crashes"}), TRM_EXIT_REFUSED);
+    assert_int_equal(trm_kernel_check(&(trm_spec){.kernel_path = "is no kernel"}), TRM_EXIT_REFUSED);
+    assert_int_equal(trm_kernel_check(&(trm_spec){.kernel_path = "cannot open shared object file"}), 0);
+}
+
+static void a_program_lists_each_input_once_and_no_data_set(void **state)
+{
+    static const trm_job first = {.in = {{.from = "a"}}, .out = {{.to = "between"}}},
+                         second = {.in = {{.from = "between"}, {.from = "a"}, {.from = "b"}}, .side = {"c"}};
+    capture();
+    replace_fd(STDOUT_FILENO, dup(STDERR_FILENO));
+    trm_declared_print(&(trm_declared){.all = {&first, &second}, .jobs = 2});
+    restore_fds();
+    assert_string_equal(here.said, "    a=INPUT\n    b=INPUT\n    c=INPUT  read whole by every task\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -143,6 +171,8 @@ int main(void)
         command_test(a_refusal_is_reported_once),
         command_test(kernels_are_found_by_name_or_path),
         command_test(a_bad_kernel_does_not_end_the_list),
+        command_test(a_check_forgives_only_what_may_change),
+        command_test(a_program_lists_each_input_once_and_no_data_set),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
