@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -41,17 +42,13 @@ static void set_task(pid_t pid)
 /* A process called `name` that waits until it is killed. */
 static pid_t start(const char *name)
 {
-    int ready[2];
-    assert_int_equal(pipe2(ready, O_CLOEXEC), 0);
     pid_t pid = fork();
     if (pid == 0) {
-        execl("/bin/sleep", name, "1000", (char *)NULL);
+        prctl(PR_SET_PDEATHSIG, SIGKILL);
+        execl("/bin/sh", name, "-c", "kill -STOP $$", (char *)NULL);
         _exit(127);
     }
-    close(ready[1]);
-    char byte;
-    assert_int_equal(read(ready[0], &byte, 1), 0); /* closed by the exec */
-    close(ready[0]);
+    assert_int_equal(waitpid(pid, NULL, WUNTRACED), pid); /* /proc shows its name only after the exec */
     return pid;
 }
 
