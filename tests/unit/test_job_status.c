@@ -298,6 +298,11 @@ static void failed_commands_never_pass_for_success(void **state)
             fail_msg("call %u: %s", call, here.said);
     }
     assert_has(here.said, "2 commands have failed");
+    here.fail_in = 0;
+    unlink("out/_SUCCESS"); /* a running job has none */
+    put_file("out/.trireme/status.json",
+             json("{'version':1,'state':'running','job':'each','written_ms':99999999999999}"));
+    assert_int_equal(status("out"), 0);
 }
 
 int main(void)

@@ -5,6 +5,7 @@
 #include "tool/launched.h"
 
 #include <fcntl.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -194,22 +195,28 @@ static const char *told_by_rank(bool started)
 {
     static char text[4096];
     int ends[2];
+    int status;
     assert_int_equal(pipe(ends), 0);
     pid_t rank = fork();
     if (rank == 0) {
+        if (setpgid(0, 0))
+            _exit(1);
+        alarm(60);
         dup2(ends[1], STDERR_FILENO);
         memset(text, 'x', sizeof text - 1);
         trm_launch_tell("progress", text); /* it is cut, and still a line */
         pid_t watcher = trm_launch_watch_begin();
+        while (watcher && getsid(watcher) != watcher)
+            sched_yield();
         if (started)
             trm_launch_watch_end(watcher);
-        raise(SIGKILL);
+        kill(0, SIGKILL); /* as a launcher does, with the rank's group */
     }
     close(ends[1]);
     FILE *in = fdopen(ends[0], "r");
     text[fread(text, 1, sizeof text - 1, in)] = 0;
     fclose(in);
-    waitpid(rank, NULL, 0);
+    assert_true(waitpid(rank, &status, 0) == rank && WTERMSIG(status) == SIGKILL);
     return text;
 }
 

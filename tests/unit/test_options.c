@@ -123,6 +123,8 @@ static void test_paths_have_one_spelling(void **state)
                  {"a//b/./c/.", "/a/b/c"},
                  {"a/../b", "/b"},
                  {"..a/b..", "/..a/b.."},
+                 {"a./.b/c", "/a./.b/c"},
+                 {"/proc/self/root/../no", "/no"},
                  {"/proc/self/..a", "/proc/self/..a"},
                  {"/proc/../proc/self/fd/../fd/..", "/proc/%d"},
                  {"/no/such/../place//x/", "/no/place/x"},
@@ -166,8 +168,9 @@ static void test_commands_in_place_of_a_job(void **state)
     assert_int_equal(options.spec.records.lines, 0);
     assert_string_equal(options.spec.records.begin, ">>");
     trm_options_close(&options);
-    static const char *const wrong[] = {
-        "lines", "lines:0", "lines:-1", "begin:", "bytes:x", "line:4", "files", "file:"};
+    static const char *const wrong[] = {"lines",   "lines:0", "lines:-1", "begin:", "bytes:x",
+                                        "line:4",  "files",   "file:",    "b:4",    "e:x",
+                                        "words:4", "any:x",   "begin",    "end",    "bytes"};
     for (unsigned i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         char line[64];
         snprintf(line, sizeof line, "grep in --records %s -o /tmp/o", wrong[i]);
@@ -275,6 +278,7 @@ static void test_mistakes(void **state)
         {"wordcount in -o o --cores 2 --executors 2", "cannot be combined"},
         {"wordcount in -o o --host=", "not an empty string"},
         {"wordcount in -o o --over", "unknown option --over"},
+        {"wordcount in -o o --compress zstd:1", "--compress takes auto"},
         {"wordcount in -o o --compress zlib:0", "--compress takes auto"},
         {"wordcount in -o o --records bytes:0", "--records takes"},
         {"wordcount in -o o --records end:", "--records takes"},

@@ -46,8 +46,10 @@ static void a_slow_reader_gets_all(void **state)
         }
         assert_false(trm_outlet_waits(&out));
         trm_outlet_close(&out);
-        close(ends[0]);
         close(ends[1]);
+        fcntl(ends[0], F_SETFL, O_NONBLOCK);
+        assert_int_equal(read(ends[0], text, 1), 0); /* the reader sees the end */
+        close(ends[0]);
     }
 }
 
@@ -58,6 +60,7 @@ static void who_reads_no_more_is_not_waited_for(void **state)
         make(ends, socket);
         close(ends[0]);
         trm_outlet_put(&out, "lost", 4);
+        trm_outlet_put(&out, "too", 3);
         assert_false(trm_outlet_waits(&out));
         assert_int_equal(trm_outlet_fd(&out), -1);
         trm_outlet_close(&out);

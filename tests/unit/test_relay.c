@@ -110,6 +110,7 @@ static void test_the_words_of_a_kernel_are_kept(void **state)
         "lost connection to the database: password expired\n"
         "PMIX ERROR is not what this is\n"
         "[db:5432: standby] lost connection\n"
+        "db:5432] lost connection\nmine: Forwarding signal 2\n " TOKEN " result 0\n"
         "[1] unable to send message\n" RULE "table   state\njobs    peer hung up\n"
         "ranks   noticed that the job aborted\n" RULE;
     static const char mpis[] =
@@ -148,7 +149,8 @@ static void test_mpich(void **state)
         "Abort(1): Fatal error in internal_Init_thread: Other MPI error, error stack:\n"
         "MPII_Init_thread(209)....: \n"
         "[1] UCX  WARN  is what my kernel says\n[12.5] mine:  UCX  WARN \n[proxy: no] \n[mpiexec] failed\n"
-        "Finalize(3): mine\nAbort(3): Finalize\nMPI: we finalize (1)\nthe proxy said [proxy:0:0@a] x\n";
+        "Finalize(3): mine\nAbort(3): Finalize\nMPI: we finalize (1)\nthe proxy said [proxy:0:0@a] x\n" RULE
+        "Out of memory\n" RULE;
     static char text[4096];
     assert_string_equal(relay(warning, sizeof warning - 1, 11, false)->shown, "");
     assert_string_equal(relay(noise, sizeof noise - 1, 11, false)->shown, noise);
