@@ -154,6 +154,15 @@ static void take_output(trm_task *task, bool all)
         take_lines(task, &from, all, emit_line);
 }
 
+/* Standard error with a buffer, so that a line costs no system call. */
+static FILE *buffered_stderr(void)
+{
+    static FILE *stream;
+    if (!stream)
+        stream = fdopen(STDERR_FILENO, "w");
+    return stream ? stream : stderr;
+}
+
 /* Handles Hadoop's "reporter:counter:GROUP,NAME,N" and copies other lines to standard error. */
 static void hear_line(trm_task *task, char *line, size_t len)
 {
@@ -165,13 +174,14 @@ static void hear_line(trm_task *task, char *line, size_t len)
         for (const char *at = totals; *at; total++) {
             size_t this_len = strcspn(at, ",");
             if (this_len == name_len && memcmp(at, name, name_len) == 0) {
+                fflush(buffered_stderr()); /* trm_add may not return */
                 trm_add(task, total, strtod(amount + 1, NULL));
                 return;
             }
             at += this_len + (at[this_len] != 0);
         }
     }
-    fprintf(stderr, "%.*s\n", (int)(len < INT_MAX ? len : INT_MAX), line);
+    fprintf(buffered_stderr(), "%.*s\n", (int)(len < INT_MAX ? len : INT_MAX), line);
 }
 
 static void take_words(trm_task *task, bool all)
@@ -179,6 +189,7 @@ static void take_words(trm_task *task, bool all)
     take_lines(task, &words, all, hear_line);
     if (words.searched >= PIPE_BYTES) /* a progress bar never ends its line */
         take_lines(task, &words, true, hear_line);
+    fflush(buffered_stderr());
 }
 
 /* ---- The program --------------------------------------------------------------------------------------- */
