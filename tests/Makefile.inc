@@ -293,7 +293,7 @@ soak-plane: tests/simulation/plane_sim
 
 # A crash at every call of the commit path (tests/cluster/crash.sh): half an hour.
 .PHONY: soak-crash
-soak-crash: $(bin_PROGRAMS) $(kernel_LTLIBRARIES) tests/support/crash_at.la tests/cluster/committed$(EXEEXT)
+soak-crash: $(bin_PROGRAMS) $(kernel_LTLIBRARIES) tests/support/crash_at.la tests/support/hostile_fs.la tests/cluster/committed$(EXEEXT)
 	CRASH_EACH=all srcdir='$(srcdir)' $(srcdir)/tests/cluster/crash.sh
 
 # Jobs on a file system that fails now and then (tests/cluster/hostile.sh).
@@ -301,6 +301,11 @@ HOSTILE_SOAK_SEEDS = 100
 .PHONY: soak-hostile
 soak-hostile: $(bin_PROGRAMS) $(kernel_LTLIBRARIES) tests/support/hostile_fs.la
 	HOSTILE_SEEDS=$(HOSTILE_SOAK_SEEDS) srcdir='$(srcdir)' $(srcdir)/tests/cluster/hostile.sh
+
+# All cluster scripts with up to 50 ms for each file call. They mostly wait, so -j8 suits two cores.
+.PHONY: soak-slow
+soak-slow:
+	TRM_TEST_SLOW_MS=50 JOB_SECONDS=600 $(MAKE) check TESTS='$(cluster_scripts)' TEST_LIMIT=7200
 
 # Benchmarks: built with `make tests/bench/bench_NAME`, not by the test suite.
 EXTRA_PROGRAMS += tests/bench/bench_datapath

@@ -6,7 +6,7 @@
 # shellcheck source=tests/support/hosts.sh
 . "$srcdir/tests/support/hosts.sh"
 slow=$kernels/kernel_slow.so
-hostile=$builddir/tests/support/.libs/hostile_fs.so
+plain_file_system # each job is slow for one reason only
 own_segments
 
 job() { # NAME CODE ARGUMENT…
@@ -15,11 +15,11 @@ job() { # NAME CODE ARGUMENT…
 }
 # hostile_job DIRECTORY MS MB_S NAME CODE ARGUMENT…
 hostile_job() {
-    export LD_PRELOAD="$hostile" TRM_HOSTILE_UNDER="$1" TRM_HOSTILE_MS="$2" TRM_HOSTILE_MB_S="$3" TRM_HOSTILE_CALLS=open,stat
+    export LD_PRELOAD="$hostile_fs" TRM_HOSTILE_UNDER="$1" TRM_HOSTILE_MS="$2" TRM_HOSTILE_MB_S="$3" TRM_HOSTILE_CALLS=open,stat
     shift 3
     job "$@"
     ended=$?
-    unset LD_PRELOAD TRM_HOSTILE_UNDER
+    plain_file_system
     return $ended
 }
 # explained TEXT…: of the job $name in $work/out
@@ -100,7 +100,7 @@ hostile_job "$work/files" 5 0 'too many small files' 0 -n 2 --executors 1 wordco
 # The disk of the third host writes 1 MB/s.
 name='one slow host'
 if [ "$(id -u)" = 0 ] && hosts_start 2>/dev/null; then
-    sed -i "/^exec /i [ \$host != 3 ] || export LD_PRELOAD='$hostile' TRM_HOSTILE_UNDER='$work/disk' TRM_HOSTILE_MS=0 TRM_HOSTILE_MB_S=1" "$work/in-place-of-ssh"
+    sed -i "/^exec /i [ \$host != 3 ] || export LD_PRELOAD='$hostile_fs' TRM_HOSTILE_UNDER='$work/disk' TRM_HOSTILE_MS=0 TRM_HOSTILE_MB_S=1" "$work/in-place-of-ssh"
     awk 'BEGIN { for (i = 0; i < 36000; i++) printf "k%d %0990d\n", i, i }' >"$work/long"
     rm -rf "$work/out"
     if (on_first_host timeout -k 60 "$JOB_SECONDS" "$trireme" run -q -n 3 --host 10.77.0.1,10.77.0.2,10.77.0.3 --executors 1 --split-size 1M \

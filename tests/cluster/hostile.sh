@@ -13,12 +13,11 @@ export LC_ALL
 seed=${TRM_TEST_SEED:-1}
 errors=${HOSTILE_ERRORS:-30}
 launches_max=12 # of one command until the job is done
-preload=$builddir/tests/support/.libs/hostile_fs.so
+plain_file_system # each case sets its own
 if [ "$sanitized" = 1 ]; then
     echo "skipped: a sanitizer wants to be preloaded first"
     exit 77
 fi
-[ -e "$preload" ] || { echo "skipped: $preload is not built"; exit 77; }
 
 # --- The jobs, and what coreutils make of the same input -------------------------------------------------
 mkdir "$work/in" "$work/place" "$work/runs"
@@ -80,7 +79,7 @@ play() {
     name="$1 $2 $3"
     rm -rf "$work/place/out" "$work/note"
     for launch in $(seq $launches_max); do
-        run "$1" LD_PRELOAD="$preload" TRM_HOSTILE_UNDER="$work/in:$work/place:$work/runs" TRM_HOSTILE_SEED="$2$launch" \
+        run "$1" LD_PRELOAD="$hostile_fs" TRM_HOSTILE_UNDER="$work/in:$work/place:$work/runs" TRM_HOSTILE_SEED="$2$launch" \
             TRM_HOSTILE_ERRORS="$3" TRM_HOSTILE_NOTE="$work/note"
         others_stay && parts_are_right "$1" && no_process_left || { not_well "$name" "launch $launch, status $got: $why"; return 1; }
         [ $got -ne 0 ] || break
@@ -122,7 +121,7 @@ fi
 # an election may come all the same, but not one after the other.
 name='many parts'
 rm -rf "$work/place/out"
-LD_PRELOAD=$preload TRM_HOSTILE_UNDER=$work/place TRM_HOSTILE_SEED=$seed TRM_HOSTILE_MS=100 TRM_HOSTILE_CALLS=rename \
+LD_PRELOAD=$hostile_fs TRM_HOSTILE_UNDER=$work/place TRM_HOSTILE_SEED=$seed TRM_HOSTILE_MS=100 TRM_HOSTILE_CALLS=rename \
     timeout -k 5 "$JOB_SECONDS" "$trireme" run -q -n 3 --executors 1 --partitions 300 wordcount "$work"/in/text-* \
     -o "$work/place/out" >"$work/stdout" 2>"$work/err"
 got=$?
@@ -134,7 +133,7 @@ else result words | cmp -s - "$work/words.want" && pass "$name" || fail "$name" 
 # Removing scratch takes far longer than anybody waits for the job: it goes all the same.
 name='many runs'
 rm -rf "$work/place/out"
-LD_PRELOAD=$preload TRM_HOSTILE_UNDER=$work/runs TRM_HOSTILE_SEED=$seed TRM_HOSTILE_MS=2000 TRM_HOSTILE_CALLS=unlink \
+LD_PRELOAD=$hostile_fs TRM_HOSTILE_UNDER=$work/runs TRM_HOSTILE_SEED=$seed TRM_HOSTILE_MS=2000 TRM_HOSTILE_CALLS=unlink \
     timeout -k 5 "$JOB_SECONDS" "$trireme" run -q -n 1 --executors 8 --split-size 1600 --scratch "$work/runs" \
     wordcount "$work"/in/text-* -o "$work/place/out" >"$work/stdout" 2>"$work/err"
 got=$?
@@ -159,13 +158,13 @@ runs_are_removed && pass 'what was left in scratch is removed'
 # Status 3 says that the same command will not help.
 for under in in place; do
     name="nothing below $under can be looked at"
-    run words LD_PRELOAD="$preload" TRM_HOSTILE_UNDER="$work/$under" TRM_HOSTILE_MS=0 TRM_HOSTILE_ERRORS=10000 TRM_HOSTILE_CALLS=open,list
+    run words LD_PRELOAD="$hostile_fs" TRM_HOSTILE_UNDER="$work/$under" TRM_HOSTILE_MS=0 TRM_HOSTILE_ERRORS=10000 TRM_HOSTILE_CALLS=open,list
     [ $got -eq 5 ] && pass "$name" || fail "$name" "exit status $got"
 done
 
 # Commands: one that has ended does not run again, though the rank that leads dies; those that ran then may.
 each() {
-    seq 40 | LD_PRELOAD=$preload TRM_HOSTILE_UNDER=$work/place:$work/runs TRM_HOSTILE_SEED=$seed$launch TRM_HOSTILE_ERRORS=$errors \
+    seq 40 | LD_PRELOAD=$hostile_fs TRM_HOSTILE_UNDER=$work/place:$work/runs TRM_HOSTILE_SEED=$seed$launch TRM_HOSTILE_ERRORS=$errors \
         timeout -k 5 "$JOB_SECONDS" "$trireme" each "echo {}; echo {} >>'$work/ran'" -q -n 3 --executors 1 --scratch "$work/runs" \
         -o "$work/place/out" >"$work/stdout" 2>"$work/err"
 }

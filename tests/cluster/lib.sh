@@ -8,6 +8,9 @@
 # Every process that a script starts carries TRIREME_TEST_ID in its environment, so that none can
 # be overlooked; scratch goes to $work/scratch, so that no file can. With TRIREME_STRICT a control loop that
 # waits for a file ends its process and says where (runtime/background.h).
+#
+# For Trireme's processes, $work is on a slow file system (tests/support/hostile_fs.c): each call takes up to
+# TRM_TEST_SLOW_MS longer (default 2; `make soak-slow` uses 50), drawn from TRM_TEST_SEED.
 set -u
 builddir=${builddir:-.}
 srcdir=${srcdir:-.}
@@ -32,6 +35,15 @@ export TRIREME_TEST_ID TRIREME_KERNEL_DIR TMPDIR TRIREME_STRICT
 kernels=$builddir/tests/kernels/.libs
 passed=0 failed=0 skipped=0
 JOB_SECONDS=${JOB_SECONDS:-120} # a job that takes longer hangs
+
+hostile_fs=$builddir/tests/support/.libs/hostile_fs.so
+slow_file_system() {
+    [ "$sanitized" = 0 ] || return 0 # a sanitizer must be loaded first
+    export LD_PRELOAD="$hostile_fs" TRM_HOSTILE_UNDER="$work" TRM_HOSTILE_MS="${TRM_TEST_SLOW_MS:-2}" TRM_HOSTILE_SEED="${TRM_TEST_SEED:-1}"
+}
+plain_file_system() { unset LD_PRELOAD TRM_HOSTILE_UNDER TRM_HOSTILE_MS TRM_HOSTILE_SEED; }
+[ -e "$hostile_fs" ] || { echo "$hostile_fs is missing: make tests/support/hostile_fs.la"; rm -rf "$work"; exit 99; }
+slow_file_system
 
 # The processes of this script that are still there, itself and its children's shells left out.
 own_processes() {

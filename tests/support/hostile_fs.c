@@ -1,5 +1,5 @@
 /* Makes a file system slow and unreliable, as a shared one on a busy cluster is. Preloaded (LD_PRELOAD) into
- * everything that a launch starts; the environment says what it does:
+ * everything that a test starts, it acts in Trireme's own processes. The environment says what it does:
  *
  *   TRM_HOSTILE_UNDER   the directories, with colons; without a trailing slash. Nothing else is touched: the
  *                       loader, MPI and /proc work as ever
@@ -64,14 +64,18 @@ static bool is_chosen[KINDS];
 static uint64_t stream, calls, children;
 static bool is_launcher;
 
-#define REAL(name) ((__typeof__(&name))real(#name))
+/* The C library's function, looked up once. */
+#define REAL(name)                                                                                           \
+    __extension__({                                                                                          \
+        static void *_Atomic found;                                                                          \
+        (__typeof__(&name))real(#name, &found);                                                              \
+    })
 
-static void *real(const char *name)
+static void *real(const char *name, void *_Atomic *found)
 {
-    void *found = dlsym(RTLD_NEXT, name);
-    if (!found)
+    if (!*found && !(*found = dlsym(RTLD_NEXT, name)))
         abort();
-    return found;
+    return *found;
 }
 
 /* ---- The streams --------------------------------------------------------------------------- */
@@ -123,7 +127,7 @@ static void choose_calls(const char *names)
 __attribute__((constructor)) static void begin(void)
 {
     const char *own = program_invocation_short_name, *dirs = getenv("TRM_HOSTILE_UNDER");
-    if (!dirs || !*dirs)
+    if (!dirs || !*dirs || !dlsym(RTLD_DEFAULT, "trm_emit"))
         return;
     note = getenv("TRM_HOSTILE_NOTE");
     longest_ms = (unsigned)number_of("TRM_HOSTILE_MS", MS_DEFAULT);
@@ -265,7 +269,7 @@ static int open_met(int dir_fd, const char *path, int flags, mode_t mode)
 SHOWN int openat(int dir_fd, const char *path, int flags, ...)
 {
     mode_t mode = 0;
-    if (flags & O_CREAT) {
+    if (flags & O_CREAT || (flags & O_TMPFILE) == O_TMPFILE) {
         va_list arguments;
         va_start(arguments, flags);
         mode = va_arg(arguments, mode_t);
@@ -277,7 +281,7 @@ SHOWN int openat(int dir_fd, const char *path, int flags, ...)
 SHOWN int open(const char *path, int flags, ...)
 {
     mode_t mode = 0;
-    if (flags & O_CREAT) {
+    if (flags & O_CREAT || (flags & O_TMPFILE) == O_TMPFILE) {
         va_list arguments;
         va_start(arguments, flags);
         mode = va_arg(arguments, mode_t);
