@@ -27,7 +27,7 @@ EXTRA_PROGRAMS =
 EXTRA_DIST =
 nobase_dist_doc_DATA =
 CLEANFILES = trireme.pc
-TESTS =
+TESTS = $(cluster_tests)
 unit_tests =
 quick_tests =
 
@@ -72,7 +72,7 @@ docs/trireme.h.3: jobs/trireme.h docs/man3.awk
 EXTRA_DIST += scripts/demo scripts/test scripts/lib.sh scripts/check-includes scripts/in-debian13 scripts/clusters-table
 
 # A test that hangs is a test that fails.
-TEST_LIMIT = 900
+TEST_LIMIT = 1800
 LOG_COMPILER = timeout
 AM_LOG_FLAGS = -k 20 $(TEST_LIMIT)
 

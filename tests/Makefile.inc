@@ -13,6 +13,7 @@ unit_tests += tests/unit/test_datapath
 unit_tests += tests/unit/test_table
 unit_tests += tests/unit/test_driven
 unit_tests += tests/unit/test_crc32c
+unit_tests += tests/unit/test_events
 unit_tests += tests/unit/test_examples
 tests_unit_test_examples_LDFLAGS = $(kernel_host_ldflags)
 tests_unit_test_examples_LDADD = $(LDADD) $(ZLIB_LIBS)
@@ -431,7 +432,9 @@ LDADD = libtrm_support.la libtrm.la $(CMOCKA_LIBS)
 check_PROGRAMS += tests/cluster/transport_stress tests/cluster/transport_stalled
 tests_cluster_transport_stalled_CPPFLAGS = $(AM_CPPFLAGS) $(MPI_CFLAGS)
 tests_cluster_transport_stalled_LDADD = $(LDADD) $(MPI_LIBS)
-cluster_scripts = tests/cluster/transport.sh
+# Those that wait longest start first.
+cluster_scripts = tests/cluster/slurm.sh tests/cluster/hostile.sh tests/cluster/waits.sh tests/cluster/replicas.sh
+cluster_scripts += tests/cluster/transport.sh
 
 # Faults by seeded schedules, on real mpirun: a dozen in the test suite, all by `make soak-chaos`.
 check_PROGRAMS += tests/cluster/chaos
@@ -498,10 +501,8 @@ cluster_scripts += tests/cluster/inputs.sh
 cluster_scripts += tests/cluster/deaths.sh tests/cluster/edges.sh tests/cluster/failed.sh tests/cluster/gone.sh
 cluster_scripts += tests/cluster/develop.sh tests/cluster/program.sh
 cluster_scripts += tests/cluster/explain.sh tests/cluster/report.sh tests/cluster/watch.sh tests/cluster/metrics.sh
-cluster_scripts += tests/cluster/crash.sh tests/cluster/given.sh tests/cluster/log_command.sh tests/cluster/relaunch.sh tests/cluster/replicas.sh
-cluster_scripts += tests/cluster/hostile.sh
-cluster_scripts += tests/cluster/sbatch.sh tests/cluster/slurm.sh
-cluster_scripts += tests/cluster/waits.sh
+cluster_scripts += tests/cluster/crash.sh tests/cluster/given.sh tests/cluster/log_command.sh tests/cluster/relaunch.sh
+cluster_scripts += tests/cluster/sbatch.sh
 cluster_scripts += tests/cluster/mpis.sh
 cluster_scripts += tests/cluster/recipes.sh tests/cluster/operations.sh tests/cluster/pages.sh
 # The command once more, with MPICH, for mpis.sh: its own transport_mpi.c stands before that of the library.
@@ -528,4 +529,3 @@ mostlyclean-local: # what slurm.sh has unpacked, and the pictures of report.sh
 dist_check_SCRIPTS += $(cluster_scripts)
 # `scripts/test --full` runs these with Open MPI 5, too (scripts/in-debian13).
 cluster_tests = tests/cluster/chaos $(cluster_scripts)
-TESTS += $(cluster_tests)
