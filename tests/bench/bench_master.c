@@ -361,6 +361,20 @@ static void leave_out(trm_replog *log)
     log->ops = &ops;
 }
 
+/* Nor are the contents of the files that the master writes, which a real one keeps on disk. */
+static trm_status write_nothing(trm_file *file, uint64_t offset, const void *bytes, size_t len, trm_err *err)
+{
+    return TRM_OK;
+}
+
+static void discard_writes(trm_fs *fs)
+{
+    static trm_fs_ops ops;
+    ops = *fs->ops;
+    ops.write_at = write_nothing;
+    fs->ops = &ops;
+}
+
 /* A turn of the loop; what the master has sent is given out afterwards. */
 static bool turn(bench *self, uint64_t *wake_ns)
 {
@@ -485,6 +499,7 @@ static void make(bench *self)
          err.text);
     self->log = trm_replog_mem_open(self->disk, 1, 1000 * 1000, 5 * TRM_NS_PER_MS, 0);
     leave_out(self->log);
+    discard_writes(self->fs);
     trm_replica_init(&self->replica, self->log);
     self->events.now_ns = TRM_NS_PER_S;
     for (uint32_t i = 0; i < self->ranks; i++)
