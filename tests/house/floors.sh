@@ -15,20 +15,13 @@ copy_tree() {
         "$top/tool" "$top/examples" "$top/tests" "$work/tree" && chmod -R u+w "$work/tree" || exit 1
 }
 
-# breach WHAT FILE LINE: a copy of the tree with that line at the end of that file.
+# breach WHAT FILE LINE: appends the line to the file in the copy.
 breach() {
-    copy_tree
-    mkdir -p "$(dirname "$work/tree/$2")"
     printf '%s\n' "$3" >>"$work/tree/$2"
-    if "$top/scripts/check-includes" "$work/tree" >"$work/out" 2>&1 || ! grep -q -- "$1" "$work/out"; then
-        echo "not found: $1 ($3 in $2)"
-        cat "$work/out"
-        failed=$((failed + 1))
-    else
-        passed=$((passed + 1))
-    fi
+    echo "$2 $1" >>"$work/breaches"
 }
 
+copy_tree
 breach 'includes upward' runtime/bytes.c '#include "jobs/wire.h"'
 breach 'includes upward' jobs/wire.h '#include "workers/sort/key.h"'
 breach 'includes across' workers/sort/key.c '#include "scheduler/master.h"'
@@ -50,6 +43,16 @@ breach 'may use fsync and rename' jobs/plan.c 'int f(void) { return rename("/* a
 breach 'may use the clock' scheduler/master.h 'static long f(void) { return time(0); }'
 breach 'unfinished work' workers/sort/key.c '/* TO''DO: later */'
 breach 'no Makefile.inc names it' workers/unnamed.h ''
+"$top/scripts/check-includes" "$work/tree" >"$work/out" 2>&1 && failed=1
+while read -r file what; do
+    if grep -F "$file" "$work/out" | grep -qF -- "$what"; then
+        passed=$((passed + 1))
+    else
+        echo "not found in $file: $what"
+        failed=$((failed + 1))
+    fi
+done <"$work/breaches"
+[ $failed = 0 ] || cat "$work/out"
 
 # What only looks like a breach is none.
 copy_tree

@@ -30,7 +30,7 @@ static void emit_late(void)
 static void leak(void)
 {
     for (;;) {
-        char *bytes = malloc(1 << 20);
+        char *volatile bytes = malloc(1 << 20); /* or clang removes the allocation */
         if (!bytes)
             abort();
         memset(bytes, 1, 1 << 20);
