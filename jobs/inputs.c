@@ -50,8 +50,8 @@ typedef struct expansion {
     size_t len;
     place output, state, scratch;
     place result;         /* this command's single file from an earlier run: read only if named explicitly */
-    char asked[PATH_MAX]; /* the last directory that lies_in_output checked */
-    bool asked_lies_in;   /* the cached result for it */
+    char asked[PATH_MAX]; /* the last directory that find_container checked */
+    const place *container; /* the cached result for it */
     uint64_t links_left_out, outputs_left_out, names_left_out;
     uint64_t results; /* job manifests seen; a result may have no other file */
     trm_err *err;
@@ -97,24 +97,30 @@ static void go_up(char *path)
     slash[slash == path] = 0;
 }
 
-/* Sets *out if `dir`, a path without links, is `in` or anywhere below it. Truncates `dir`. */
-static trm_status lies_in(char *dir, const place *in, bool *out, trm_err *err)
+/* Finds the innermost of the job's own directories at or above `dir`, a path without links. Truncates `dir`.
+ */
+static trm_status search_upward(const expansion *self, char *dir, const place **out)
 {
     for (;; go_up(dir)) {
         place here;
-        trm_status status = find_place(&here, dir, err);
-        *out = status == TRM_OK && is_same_place(&here, in);
-        if (status != TRM_OK || *out || !dir[1])
+        trm_status status = find_place(&here, dir, self->err);
+        if (status != TRM_OK)
             return status;
+        *out = is_same_place(&here, &self->output)  ? &self->output
+               : is_same_place(&here, &self->state) ? &self->state
+                                                    : NULL;
+        if (*out || !dir[1])
+            return TRM_OK;
     }
 }
 
-/* Caches the result for consecutive files in the same directory. */
-static trm_status lies_in_output(expansion *self, const named *at, bool *out)
+/* Sets *out to the output or state directory that contains the input, or to NULL. Caches the result for
+ * consecutive files in the same directory. */
+static trm_status find_container(expansion *self, const named *at, const place **out)
 {
     char dir[PATH_MAX], found[PATH_MAX];
-    *out = false;
-    if (!self->output.there)
+    *out = NULL;
+    if (!self->output.there && !self->state.there)
         return TRM_OK;
     strcpy(dir, at->path);
     if (at->linked && !realpath(at->path, dir))
@@ -125,12 +131,12 @@ static trm_status lies_in_output(expansion *self, const named *at, bool *out)
         self->asked[0] = 0;
         if (!realpath(dir, found))
             return refuse_system(dir, errno, self->err);
-        trm_status status = lies_in(found, &self->output, &self->asked_lies_in, self->err);
+        trm_status status = search_upward(self, found, &self->container);
         if (status != TRM_OK)
             return status;
         strcpy(self->asked, dir);
     }
-    *out = self->asked_lies_in;
+    *out = self->container;
     return TRM_OK;
 }
 
@@ -630,13 +636,17 @@ static trm_status add_what_it_is(expansion *self, const named *at, bool in_outpu
 
 static trm_status add_named(expansion *self, const named *at)
 {
-    bool in_output = false;
+    const place *container;
     if (trm_input_is_private(at->path) || is_same_place(&at->place, &self->state) ||
         (at->matched && S_ISREG(at->mode) && is_result(self, &at->place)))
         return TRM_OK;
-    trm_status status = lies_in_output(self, at, &in_output);
-    if (status == TRM_OK)
-        status = add_what_it_is(self, at, in_output);
+    trm_status status = find_container(self, at, &container);
+    if (status == TRM_OK && container != &self->state)
+        status = add_what_it_is(self, at, container == &self->output);
+    else if (status == TRM_OK && !at->matched)
+        status = trm_err_set(self->err, TRM_EINPUT,
+                             "input '%s' is inside the state directory: give --state a directory of its own",
+                             at->path);
     if (status != TRM_OK)
         say_line(at, self->err);
     return status;

@@ -224,6 +224,8 @@ static void the_jobs_own_directories_are_not_read(void **state)
     expect(".", "a c trireme-abcdeg b");
     expect("in out state", "a c");
     expect("ou?/* in/a", "a");
+    expect("sta?e/* in/a", "a");
+    expect("in/a state/plan", "!is inside the state directory");
     expect("out", "!(the output directory is not read)");
     expect("in/a out/sub/part", "!is inside the output directory");
     expect("in/a out/sub", "!is inside the output directory");
