@@ -665,8 +665,7 @@ static trm_status apply_skip(trm_table *self, uint32_t number, trm_table_job *jo
     return TRM_OK;
 }
 
-static trm_status apply_published(trm_table *self, uint32_t number, trm_table_job *job, trm_reader *body,
-                                  const trm_table_watch *watch, trm_err *err)
+static trm_status apply_published(trm_table *self, trm_table_job *job, trm_reader *body, trm_err *err)
 {
     uint64_t epoch = trm_get_varint(body);
     trm_reader check = *body;
@@ -684,8 +683,6 @@ static trm_status apply_published(trm_table *self, uint32_t number, trm_table_jo
             job->stage[stage].published++;
         }
         self->refused += !accepted;
-        if (watch && watch->published)
-            watch->published(watch->context, number, number_of_task, accepted);
     }
     return TRM_OK;
 }
@@ -735,7 +732,7 @@ static trm_status apply_to_job(trm_table *self, trm_command_type type, uint32_t 
     case TRM_COMMAND_MOVE:
         return apply_adopt(self, number, job, body, watch, err);
     case TRM_COMMAND_PUBLISHED:
-        return apply_published(self, number, job, body, watch, err);
+        return apply_published(self, job, body, err);
     case TRM_COMMAND_SKIP:
         return apply_skip(self, number, job, body, watch, err);
     case TRM_COMMAND_FINISH:

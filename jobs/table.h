@@ -110,7 +110,6 @@ typedef struct trm_table_watch {
     void (*failed)(void *context, uint32_t job, const trm_failure *fail, bool accepted);
     void (*lost)(void *context, uint32_t job, const trm_output_ref *ref, bool accepted);
     void (*adopted)(void *context, uint32_t job, uint32_t rank, const trm_output_ref *ref, bool accepted);
-    void (*published)(void *context, uint32_t job, uint32_t task, bool accepted);
     void (*skipped)(void *context, uint32_t job, const trm_skip *skip, bool accepted);
     void *context;
 } trm_table_watch;
