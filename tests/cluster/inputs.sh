@@ -136,6 +136,7 @@ rm -rf "$work/out"
 run_job 'a sort of nothing' 0 -n 2 terasort "$work/none" -o "$work/out" && result 'a sort of nothing' ''
 
 name='more than 100,000 parts'
+plain_file_system
 rm -rf "$work/out"
 awk 'BEGIN { for (i = 0; i < 100010; i++) print i == 99999 ? "first1" : i == 100000 ? "second" : "xxxxxx" }' >"$in/many"
 run_job "$name" 0 -n 1 --split-size 7 grep -p pattern='first|second' "$in/many" -o "$work/out" && {
