@@ -45,6 +45,12 @@ static inline uint64_t ticks_ns(void)
     return now += 1000;
 }
 
+/* Whether `status` reports this round's failure. A block that cannot be read counts as damaged. */
+static inline bool is_injected(trm_status status)
+{
+    return status == nth_stop() || (nth.failed && status == TRM_ECORRUPT && strstr(err.text, "nth_read"));
+}
+
 /* Lists the segments of partitions [first, last). */
 static inline size_t segments_of(const char *path, uint32_t first, uint32_t last, trm_segment_at *out,
                                  size_t room)

@@ -102,7 +102,7 @@ static void any_call_may_fail(void **state)
             assert_int_equal(nth.held, 0);
             trm_status status = trm_collector_create(&collector, &options, &err);
             status = status == TRM_OK ? collect() : status;
-            assert_int_equal(status, nth_stop());
+            assert_true(is_injected(status));
             assert_true(exists("run") == (status == TRM_OK) && names_in("scratch") == 0 && nth.files == 0);
             if (collector)
                 OK(collect()); /* the next attempt is not affected */
@@ -123,7 +123,7 @@ static void a_write_may_fail_within_a_spill(void **state)
             for (size_t i = 0; i < 15 && status == TRM_OK; i++)
                 status = trm_collector_add(collector, filler + i, 60000, filler, 8, &err);
             status = status == TRM_OK ? finish() : status;
-            assert_int_equal(status, nth_stop());
+            assert_true(is_injected(status));
         }
     }
 }
@@ -453,7 +453,7 @@ static void any_call_may_fail_with_many_data_sets(void **state)
                                        i == 9 || i == 10 ? TRM_KEY_BYTES_MAX : 20 + i, filler, 8, &err);
         }
         status = status == TRM_OK ? finish() : status;
-        assert_int_equal(status, nth_stop());
+        assert_true(is_injected(status));
     }
     assert_true(stats.records_in == 12 && stats.run.records == 11 && stats.run.spills == 5);
     assert_int_equal(stats.bytes_in, 2 * TRM_KEY_BYTES_MAX + 247 + 12 * 8);
@@ -474,7 +474,7 @@ static void a_segment_may_fail_to_open(void **state)
                 OK(add(&"abcdefghi"[i], 8));
             nth_fail(n);
             trm_status status = finish();
-            assert_int_equal(status, nth_stop());
+            assert_true(is_injected(status));
         }
         assert_int_equal(stats.run.records, 9);
     }

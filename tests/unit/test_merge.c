@@ -137,8 +137,8 @@ static void any_call_may_fail(void **state)
         for (nth_begin(); nth_next();) {
             trm_status status = create(8);
             status = status == TRM_OK ? read_all(how) : status;
-            assert_int_equal(status, nth_stop());
-            assert_true(!merge || !trm_merge_lost(merge));
+            assert_true(is_injected(status));
+            assert_true(!merge || !trm_merge_lost(merge) || status == TRM_ECORRUPT);
         }
         assert_true(stats.passes == 1 && stats.groups == 5u - joining.drops);
     }

@@ -396,7 +396,7 @@ static void a_failing_disk_leaves_no_chunks(void **state)
         trm_fs_mem_fail(fs, TRM_FS_MEM_OPEN | TRM_FS_MEM_WRITE | TRM_FS_MEM_READ, after, 1, TRM_EIO);
         status = collect(collector, &stats);
         trm_fs_mem_fail(fs, 0, 0, 0, TRM_EIO);
-        assert_true(status == TRM_OK || status == TRM_EIO);
+        assert_true(status == TRM_OK || status == TRM_EIO || status == TRM_ECORRUPT);
         assert_true(is_there(fs, "run") == (status == TRM_OK));
         assert_int_equal(fs->ops->remove(fs, "scratch", &err), TRM_OK); /* it is empty */
         assert_int_equal(fs->ops->make_dir(fs, "scratch", 0, &err), TRM_OK);
@@ -434,7 +434,7 @@ static void a_failing_disk_leaves_no_scratch(void **state)
         trm_fs_mem_fail(fs, TRM_FS_MEM_OPEN | TRM_FS_MEM_READ | TRM_FS_MEM_WRITE, after, 1, TRM_EIO);
         status = trm_merge_open(merge, "t", segments, count, &err);
         status = status == TRM_OK ? drain(merge, &values) : status;
-        assert_true(status == TRM_EOF || status == TRM_EIO);
+        assert_true(status == TRM_EOF || status == TRM_EIO || status == TRM_ECORRUPT);
         status = status == TRM_EOF ? TRM_OK : status;
         trm_merge_close(merge);
         assert_int_equal(fs->ops->remove(fs, "scratch", &err), TRM_OK); /* it is empty */

@@ -263,7 +263,7 @@ static void compression_is_decided_and_timed_block_by_block(void **state)
     assert_int_equal(trm_timed_fs_times()->compress_ns - before_ns, (5 + 3) * 1000);
     for (nth_begin(); nth_next();) {
         trm_status status = read_segment(&at, &records);
-        assert_int_equal(status, nth_stop());
+        assert_true(is_injected(status));
     }
 
     for (size_t i = 0; i < 30000; i++)

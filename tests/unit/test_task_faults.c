@@ -20,6 +20,7 @@ static struct {
     unsigned at, calls; /* call number `at` fails, from 1 */
     uint32_t task;
     char path[1024]; /* of the call that failed */
+    bool read_failed;
 } now;
 
 #define CHECK(holds)                                                                                         \
@@ -35,6 +36,7 @@ static bool strikes(fault kind, const char *path)
     if (kind != now.kind || ++now.calls != now.at)
         return false;
     strcpy(now.path, path);
+    now.read_failed = false;
     return true;
 }
 
@@ -150,6 +152,8 @@ static trm_status on_read(trm_file *file, uint64_t at, void *out, size_t len, si
 {
     const char *path = handle_of(file)->path;
     trm_status status = OR_FAIL(path, REAL->read_at(file, at, out, len, got, err));
+    if (status == TRM_EIO)
+        now.read_failed = true;
     if (status == TRM_OK && *got && strikes(DAMAGE, path))
         ((uint8_t *)out)[*got - 1] ^= 1;
     return status;
@@ -257,8 +261,10 @@ static uint32_t attempt(void)
 static void check_failure(void)
 {
     static const trm_status causes[FAULTS] = {TRM_EIO, TRM_ENOMEM, TRM_EKERNEL, TRM_ELOST, TRM_ECORRUPT};
-    bool unreadable = now.kind == FILE_CALL && job.status == TRM_ELOST && is_run(now.path);
-    CHECK((unreadable || job.status == causes[now.kind]) && job.err.text[0]);
+    bool unreadable =
+        now.kind == FILE_CALL && (job.status == TRM_ELOST || now.read_failed) && is_run(now.path);
+    CHECK((unreadable || (now.read_failed && job.status == TRM_ECORRUPT) || job.status == causes[now.kind]) &&
+          job.err.text[0]);
     CHECK(now.kind == KERNEL || !strstr(job.err.text, "': ")); /* no key or data set is blamed */
     CHECK(!left.litter && !job.report.totals_len);
     if (!unreadable && (now.kind < RUN_GONE || !is_run(now.path))) {

@@ -410,8 +410,8 @@ static trm_status next_block(trm_segment_reader *self, uint8_t *kind, trm_err *e
     trm_block_header header;
     uint8_t *at = NULL;
     trm_status status = fetch_block(self, &header, &at, err);
-    if (status != TRM_OK)
-        return status;
+    if (status != TRM_OK) /* a bad sector fails every retry, so the run must be recomputed */
+        return status == TRM_EIO ? TRM_ECORRUPT : status;
     if (!trm_block_check(at, at + TRM_RUN_BLOCK_HEADER_BYTES, header.stored_bytes))
         return bad_block(self, "a block has a wrong checksum", err);
     self->at = at + TRM_RUN_BLOCK_HEADER_BYTES;
