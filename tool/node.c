@@ -369,8 +369,8 @@ static void tend(trm_node *self, trm_node_lives_cb lives, void *context, uint64_
     for (uint32_t rank = 0; rank < self->platform->transport->ranks && learners < wanted; rank++) {
         if (trm_raft_members_find(members, rank) || !keeps_log(self, rank, lives, context))
             continue;
-        trm_raft_node_hint(core, rank, true, 0,
-                           now_ns); /* the core removes a learner that it believes dead */
+        /* The core removes a learner that it believes dead. */
+        trm_raft_node_hint(core, rank, true, 0, now_ns);
         trm_raft_change_members(core, TRM_RAFT_ADD_LEARNER, rank, &index, &err);
         return;
     }

@@ -73,7 +73,9 @@ static bool is_launcher;
 
 static void *real(const char *name, void *_Atomic *found)
 {
-    if (!*found && !(*found = dlsym(RTLD_NEXT, name)))
+    if (!*found)
+        *found = dlsym(RTLD_NEXT, name);
+    if (!*found)
         abort();
     return *found;
 }

@@ -101,7 +101,9 @@ static void nothing_is_read_of_nothing(void **state)
         bool left = what[LEFT] == TWO_LINES, right = what[RIGHT] == TWO_LINES;
         const char *both = left && right ? "leftright" : left ? "left" : "right";
         uint8_t *part = whole_job_part(&job, 0, &len);
-        snprintf(want, sizeof want, left || right ? "a\t%s\nb\t%s\n" : "", both, both);
+        snprintf(want, sizeof want, "a\t%s\nb\t%s\n", both, both);
+        if (!left && !right)
+            want[0] = 0;
         assert_int_equal(len, strlen(want));
         assert_memory_equal(part, want, len);
         for (unsigned i = LEFT; i <= RIGHT; i++) {

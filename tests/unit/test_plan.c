@@ -17,7 +17,7 @@
 
 static const uint64_t big_memory = 1ull << 30;
 #define ONE_SOURCE(...)                                                                                      \
-    .name = "t", .sources_count = 1, .source = {{.form = {__VA_ARGS__}}}, .outputs_count = 1
+    .name = "t", .sources_count = 1, .source = {{.form = {.form = __VA_ARGS__}}}, .outputs_count = 1
 static const trm_metadata lines = {ONE_SOURCE(TRM_FORM_LINE), .folds = true};
 static const trm_metadata none = {ONE_SOURCE(TRM_FORM_NONE)};
 static const trm_metadata whole_files = {ONE_SOURCE(TRM_FORM_FILE)};

@@ -632,7 +632,9 @@ static void sources_and_side_inputs(void **state)
     for (unsigned i = 0; i < 50; i++) { /* more than the reader looks ahead, and empty ones among them */
         char name[16], text[16];
         snprintf(name, sizeof name, "stop/%02u", i);
-        snprintf(text, sizeof text, i % 3 ? "%u\n\n%u" : "", i, i);
+        snprintf(text, sizeof text, "%u\n\n%u", i, i);
+        if (i % 3 == 0)
+            text[0] = 0;
         temp_tree_text(&tree, name, text);
     }
     trm_spec spec = {.inputs = inputs, .inputs_count = 3, .split_bytes = 4};

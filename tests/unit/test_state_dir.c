@@ -478,7 +478,7 @@ static void nothing_behind_a_link_is_touched(void **state)
     temp_tree_dir(&self.tree, "out");
     for (unsigned i = 0; i < 4; i++) {
         char *link = i < 2 ? self.state : self.other_state;
-        assert_int_equal(symlink("../mine" + (i < 2 ? 0 : 3), link), 0);
+        assert_int_equal(symlink(i < 2 ? "../mine" : "mine", link), 0);
         self.spec.state_dir = link;
         self.spec.overwrite = i & 1;
         assert_refused(&self, TRM_EOUTPUT, "is a symbolic link");
