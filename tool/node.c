@@ -24,7 +24,6 @@ struct trm_node {
     trm_replica replica;
     uint32_t leader; /* from LEADS; for a rank without a log */
     uint64_t leader_term;
-    bool makes_way; /* this rank is giving up its vote */
     uint64_t tend_ns;
     uint64_t tend_term;  /* the term that `unanswered` refers to */
     uint8_t *unanswered; /* per rank: consecutive checks that its log did not answer */
@@ -317,7 +316,6 @@ bool trm_node_make_way(trm_node *self)
     uint32_t rank = self->platform->transport->rank, voters = trm_node_voters(self);
     if (!self->log || self->failed || !trm_node_is_voter(self, rank))
         return true; /* removal is already under way */
-    self->makes_way = true;
     if (2 * count_answering(self) > voters - 1) /* a majority of the others */
         trm_raft_change_members(trm_replog_raft_core(self->log), TRM_RAFT_REMOVE, rank, &index, &err);
     return voters > 1;
@@ -339,7 +337,7 @@ static bool keeps_log(trm_node *self, uint64_t node, trm_node_lives_cb lives, vo
     uint32_t rank = (uint32_t)node;
     uint8_t *unanswered = &self->unanswered[rank];
     if (rank == self->platform->transport->rank)
-        return !self->makes_way;
+        return true;
     if (*unanswered < TRM_MUTE_TENDS && trm_raft_peer_get(trm_replog_raft_core(self->log), rank, &peer))
         *unanswered = peer.active ? 0 : *unanswered + 1;
     return *unanswered < TRM_MUTE_TENDS && lives(context, rank);

@@ -578,6 +578,43 @@ static void a_rank_that_has_left_the_log_is_silent(void **state)
     end();
 }
 
+static trm_raft *core_of(uint32_t rank)
+{
+    return trm_replog_raft_core(trm_node_replica(world.node[rank])->log);
+}
+
+static void a_vote_request_of_any_rank_waits_for_the_log(void **state)
+{
+    begin_with(false, true);
+    world.frozen = ~(1u << 1);
+    idle_ms(2 * OPEN_MS);
+    assert_int_equal(trm_raft_campaign(core_of(1), world.now_ns, NULL), TRM_OK);
+    idle_ms(10);
+    world.frozen = 1 << 0; /* rank 2 only now begins to open its log */
+    assert_int_equal(wait_for_leader(RANKS, 2 * OPEN_MS), 1);
+    end();
+}
+
+/* A voter without room still answers, but its log ends where the leader's does. The learner has room. */
+static void a_full_leader_yields_only_to_a_voter_with_room(void **state)
+{
+    for (uint32_t roomy = 0; roomy < VOTERS; roomy++) { /* 0: none */
+        begin(false);
+        roles_after(5);
+        for (uint32_t i = 1; i < VOTERS; i++)
+            if (i != roomy)
+                trm_fs_mem_set_capacity(world.fs[i], trm_fs_mem_used(world.fs[i]));
+        assert_true(ms_until_full() < LIMIT_MS);
+        idle_ms(TRM_RELIEVE_MS + ELECTION_MS / 2);
+        for (uint32_t i = 1; i < VOTERS; i++) {
+            trm_raft_state voter;
+            trm_raft_state_get(core_of(i), &voter);
+            assert_int_equal(voter.role != TRM_RAFT_FOLLOWER, i == roomy);
+        }
+        end();
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -603,6 +640,8 @@ int main(void)
         cmocka_unit_test(a_learner_is_no_successor),
         cmocka_unit_test(a_rank_opens_no_log_before_it_knows_the_launch),
         cmocka_unit_test(a_rank_that_has_left_the_log_is_silent),
+        cmocka_unit_test(a_vote_request_of_any_rank_waits_for_the_log),
+        cmocka_unit_test(a_full_leader_yields_only_to_a_voter_with_room),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -108,6 +108,8 @@ bool trm_control_turn(trm_control *self, uint64_t now_ns, uint64_t wall_ms, uint
 {
     if (given("SIGNAL"))
         raise((int)given("SIGNAL"));
+    if (given("BLOCKS"))
+        trm_blocking("open", "in a turn");
     if (getenv("WAKE_US"))
         *wake_ns = now_ns + given("WAKE_US") * 1000 - 1;
     world.longest_ns = *world.config.platform->longest_turn_ns;
@@ -256,6 +258,23 @@ static void signals_interrupt(void **state)
     }
 }
 
+/* The cluster tests rely on this to find file calls on the control thread. */
+static void a_file_call_aborts_only_within_the_loop(void **state)
+{
+    for (unsigned blocks = 0; blocks < 2; blocks++) {
+        int status;
+        fflush(NULL);
+        if (fork() == 0) {
+            signal(SIGABRT, _exit);
+            run(blocks ? "TRIREME_STRICT=1 TURNS=1 BLOCKS=1" : "TRIREME_STRICT=1 TURNS=1");
+            trm_blocking("open", "after the loop");
+            _exit(0);
+        }
+        wait(&status);
+        assert_int_equal(status, W_EXITCODE(blocks ? SIGABRT : 0, 0));
+    }
+}
+
 static const char *library_path;
 
 /* The rank's child is this program again, which main() kills. */
@@ -279,6 +298,7 @@ int main(void)
         command_test(from_start_to_end),
         command_test(an_idle_loop_backs_off),
         command_test(signals_interrupt),
+        command_test(a_file_call_aborts_only_within_the_loop),
         command_test(hydra_never_sees_a_rank_die_of_a_signal),
     };
     int death = 0;
