@@ -315,7 +315,7 @@ bool trm_node_make_way(trm_node *self)
     trm_err err;
     uint32_t rank = self->platform->transport->rank, voters = trm_node_voters(self);
     if (!self->log || self->failed || !trm_node_is_voter(self, rank))
-        return true; /* removal is already under way */
+        return true;                            /* removal is already under way */
     if (2 * count_answering(self) > voters - 1) /* a majority of the others */
         trm_raft_change_members(trm_replog_raft_core(self->log), TRM_RAFT_REMOVE, rank, &index, &err);
     return voters > 1;

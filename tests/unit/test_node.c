@@ -611,6 +611,9 @@ static void a_full_leader_yields_only_to_a_voter_with_room(void **state)
             trm_raft_state_get(core_of(i), &voter);
             assert_int_equal(voter.role != TRM_RAFT_FOLLOWER, i == roomy);
         }
+        trm_raft_state leader;
+        trm_raft_state_get(core_of(0), &leader);
+        assert_true(roomy || leader.transfer_to == TRM_RAFT_NONE);
         end();
     }
 }
