@@ -8,6 +8,8 @@
  *     another job's       ·              refused, naming the difference; with --overwrite put aside, FRESH
  *     this job's, while   unfinished     the other job is abandoned, DONE (or RESUME); with --overwrite
  *     another replaces it                only the other job is removed, FRESH
+ *     any job's          has work, not  refused, naming its state directory; with --overwrite put aside,
+ *                        in --state     FRESH
  *     anything else       ·              refused, even with --overwrite
  *
  * --overwrite replaces everything in the directory, but only when the new result is complete
