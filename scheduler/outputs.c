@@ -216,7 +216,7 @@ static void lose(trm_outputs *self, uint32_t task)
     if (trm_tasks_lost(self->tasks, task))
         propose(self, task, TRM_RANK_NONE, false);
     else
-        trm_turn_end(self->turn, TRM_ENDING_FAIL, TRM_EFAILED, "the output of %s task %u was lost %u times",
+        trm_turn_end(self->turn, TRM_ENDING_FAIL, TRM_EIO, "the output of %s task %u was lost %u times",
                      trm_stages_kind_name(&self->turn->job->stages, task),
                      trm_stages_number(&self->turn->job->stages, task), TRM_TASK_RETURNS_MAX + 1);
 }

@@ -169,7 +169,7 @@ void trm_tasks_return(trm_tasks *self, uint32_t task, bool recalled, const char 
     trm_soft_task *at = &self->at[task];
     if (at->returns == TRM_TASK_RETURNS_MAX) {
         leave(self, task);
-        trm_turn_end(self->turn, TRM_ENDING_FAIL, TRM_EFAILED,
+        trm_turn_end(self->turn, TRM_ENDING_FAIL, TRM_EPEER,
                      "%s task %u was requeued %u times; the last time %s",
                      trm_stages_kind_name(self->stages, task), trm_stages_number(self->stages, task),
                      TRM_TASK_RETURNS_MAX + 1, why);

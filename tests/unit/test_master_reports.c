@@ -35,7 +35,7 @@ static void a_task_is_not_requeued_for_ever(void **state)
         assert_false(is_over() || map(0)->done);
         fail_with(map(0), TRM_AGAIN);
     }
-    assert_end(TRM_EXIT_FAILED, "map task 0 was requeued 101 times; the last time it broke");
+    assert_end(TRM_EXIT_LAUNCH, "map task 0 was requeued 101 times; the last time it broke");
 }
 
 static void a_job_fails_early_if_most_tasks_do(void **state)

@@ -402,7 +402,7 @@ static void replicas_of_a_bad_run_are_not_tried_for_ever(void **state)
         copied(copy_of(0), TRM_OK);
         lose_run(0);
     }
-    assert_end(TRM_EXIT_FAILED, "the output of map task 0 was lost 101 times");
+    assert_end(TRM_EXIT_LAUNCH, "the output of map task 0 was lost 101 times");
 }
 
 static void a_new_master_waits_to_hear_of_replicas(void **state)

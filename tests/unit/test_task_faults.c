@@ -10,8 +10,10 @@
 #include "tests/unit/open_descriptors.h"
 #include "tests/unit/small_program.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <sys/resource.h>
 
 typedef enum fault { FILE_CALL, ALLOCATION, KERNEL, RUN_GONE, DAMAGE, FAULTS } fault;
 
@@ -88,7 +90,7 @@ void __wrap_free(void *block)
 /* ---- The file system ------------------------------------------------------------------------- */
 
 #define REAL trm_fs_posix()->ops
-#define OR_FAIL(path, call) (strikes(FILE_CALL, path) ? trm_err_set(err, TRM_EIO, "injected") : (call))
+#define OR_FAIL(path, call) (strikes(FILE_CALL, path) ? trm_err_errno(err, TRM_EIO, EIO, "injected") : (call))
 
 static struct handle {
     trm_file *file;
@@ -263,8 +265,7 @@ static void check_failure(void)
     static const trm_status causes[FAULTS] = {TRM_EIO, TRM_ENOMEM, TRM_EKERNEL, TRM_ELOST, TRM_ECORRUPT};
     bool unreadable =
         now.kind == FILE_CALL && (job.status == TRM_ELOST || now.read_failed) && is_run(now.path);
-    CHECK((unreadable || (now.read_failed && job.status == TRM_ECORRUPT) || job.status == causes[now.kind]) &&
-          job.err.text[0]);
+    CHECK((unreadable || job.status == causes[now.kind]) && job.err.text[0]);
     CHECK(now.kind == KERNEL || !strstr(job.err.text, "': ")); /* no key or data set is blamed */
     CHECK(!left.litter && !job.report.totals_len);
     if (!unreadable && (now.kind < RUN_GONE || !is_run(now.path))) {
@@ -459,6 +460,49 @@ static void a_fold_whose_spill_fails(void **state)
     now.kind = FAULTS;
 }
 
+static void fail_file_calls_of_reduce(uint32_t task)
+{
+    if (task + 1 < trm_stages_tasks(&job.stages))
+        return;
+    trm_executor_env_close(&job.env);
+    job.env.fs = faulty_fs();
+    ftw(tree.path, mark_old, 8);
+    now.task = task;
+    now.kind = FILE_CALL;
+    for (now.at = 1;; now.at++) {
+        now.calls = 0;
+        attempt();
+        if (now.calls < now.at)
+            break;
+        check_failure();
+    }
+    now.kind = FAULTS;
+}
+
+static int several_blocks(trm_task *task, const trm_record *line)
+{
+    static const char value[50000];
+    for (unsigned i = 0; i < 6; i++)
+        trm_emit(task, line->data, line->len, value, sizeof value);
+    return 0;
+}
+
+/* No map can recompute the run of a merge pass, so the failure remains one of the disk. */
+static void a_reduce_that_merges_in_passes(void **state)
+{
+    struct rlimit files;
+    PROGRAM(JOB("a", .in = {{.map = several_blocks}}, .reduce = add_up, .out = {{.value = "u"}}));
+    input("", "a\nb\nc\nd\ne\nf\ng\nh\ni\nj\nk\nl\nm\nn\no\np\nq\nr\ns\nt\nu\nv\nw\nx\ny\nz\n");
+    job.spec.split_bytes = 2;
+    job.before = fail_file_calls_of_reduce;
+    now.kind = FAULTS;
+    getrlimit(RLIMIT_NOFILE, &files);
+    setrlimit(RLIMIT_NOFILE, &(struct rlimit){48, files.rlim_max}); /* limits the fan-in to 24 */
+    succeeds();
+    setrlimit(RLIMIT_NOFILE, &files);
+    assert_true(COUNTED(MERGE_PASSES) > 0);
+}
+
 static void run_from_the_start(uint32_t task)
 {
     if (task + 1 < trm_stages_tasks(&job.stages))
@@ -483,9 +527,13 @@ static void a_change_of_stage_leaks_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        PROGRAM_TEST(a_map_that_writes_parts),  PROGRAM_TEST(a_sorted_job),
-        PROGRAM_TEST(data_sets_and_a_driver),   PROGRAM_TEST(an_input_is_not_blamed_for_a_later_failure),
-        PROGRAM_TEST(a_fold_whose_spill_fails), PROGRAM_TEST(a_change_of_stage_leaks_nothing),
+        PROGRAM_TEST(a_map_that_writes_parts),
+        PROGRAM_TEST(a_sorted_job),
+        PROGRAM_TEST(data_sets_and_a_driver),
+        PROGRAM_TEST(an_input_is_not_blamed_for_a_later_failure),
+        PROGRAM_TEST(a_fold_whose_spill_fails),
+        PROGRAM_TEST(a_change_of_stage_leaks_nothing),
+        PROGRAM_TEST(a_reduce_that_merges_in_passes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

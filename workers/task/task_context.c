@@ -273,6 +273,8 @@ trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *rep
     self->table = NULL;
     close_cursors(self);
     report_totals(self, report);
+    if (status == TRM_ECORRUPT && !report->unreadable_len && trm_err_is_transient(self->err.text))
+        status = TRM_EIO; /* the disk failed under the attempt's own spills: there is no run to recompute */
     if (status != TRM_OK) {
         if (self->collector)
             trm_collector_abort(self->collector);
