@@ -14,7 +14,8 @@
 #include <unistd.h>
 
 #define HEAD_BYTES 16u
-#define END_BYTES 4096u
+#define SAMPLE_BLOCKS 8u
+#define SAMPLE_BLOCK_BYTES 4096u
 #define NS_PER_S 1000000000u
 #define FUSE_MAGIC 0x65735546
 
@@ -166,13 +167,18 @@ trm_plan_file trm_input_file_of(const struct stat *about)
     };
 }
 
-uint32_t trm_input_file_end(const trm_plan_file *file, int fd)
+uint32_t trm_input_file_sample(const trm_plan_file *file, int fd)
 {
-    uint8_t end[END_BYTES];
-    size_t len = file->bytes < sizeof end ? (size_t)file->bytes : sizeof end;
-    if (trm_input_file_read(fd, end, len, file->bytes - len) != (ssize_t)len)
-        return 0;
-    uint32_t crc = trm_crc32c(0, end, len);
+    uint8_t block[SAMPLE_BLOCK_BYTES];
+    size_t len = file->bytes < sizeof block ? (size_t)file->bytes : sizeof block;
+    uint64_t last = file->bytes - len, step = last / (SAMPLE_BLOCKS - 1) + 1;
+    step = last > (SAMPLE_BLOCKS - 1) * sizeof block ? step : sizeof block;
+    uint32_t crc = 0;
+    for (uint64_t at = 0; at < last + step; at += step) {
+        if (trm_input_file_read(fd, block, len, at < last ? at : last) != (ssize_t)len)
+            return 0;
+        crc = trm_crc32c(crc, block, len);
+    }
     return crc ? crc : 1;
 }
 
@@ -199,8 +205,8 @@ static bool is_untouched(const trm_plan_file *file, int fd, const trm_plan_file 
 /* Ignores read errors: the reader reports them when it reads the data. */
 static bool has_grown(const trm_plan_file *file, int fd, const trm_plan_file *now)
 {
-    uint32_t end_crc = file->end_crc ? trm_input_file_end(file, fd) : 0;
-    return is_same_inode(file, fd, now) && (!end_crc || end_crc == file->end_crc);
+    uint32_t sample_crc = file->sample_crc ? trm_input_file_sample(file, fd) : 0;
+    return is_same_inode(file, fd, now) && (!sample_crc || sample_crc == file->sample_crc);
 }
 
 trm_status trm_input_file_check(const trm_plan_file *file, int fd, trm_err *err)

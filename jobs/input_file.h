@@ -6,7 +6,7 @@
  *
  *     smaller      always a change
  *     the same     compare the modification time
- *     larger       compare the inode (file replaced) and the last planned bytes (file rewritten) */
+ *     larger       compare the inode (file replaced) and a sample of the planned bytes (file rewritten) */
 #ifndef TRM_JOBS_INPUT_FILE_H
 #define TRM_JOBS_INPUT_FILE_H
 
@@ -41,8 +41,9 @@ typedef enum trm_compression {
 trm_status trm_input_file_look(const trm_plan_file *file, int fd, bool whole_files,
                                trm_compression *compression, trm_err *err);
 
-/* A checksum of the last bytes before file->bytes, never 0; 0 when they cannot be read. */
-uint32_t trm_input_file_end(const trm_plan_file *file, int fd);
+/* A checksum of a few evenly spaced blocks of the first file->bytes, including the first and the last block.
+ * It is 0 only if they cannot be read. */
+uint32_t trm_input_file_sample(const trm_plan_file *file, int fd);
 
 /* Checks that `fd` is the planned file, unchanged or appended to. Otherwise returns TRM_EINPUT and describes
  * the change. Returns TRM_EIO if fstat fails. */

@@ -169,6 +169,7 @@ typedef struct entry {
 typedef struct entry_list {
     entry *entries;
     size_t count, room;
+    bool has_state, has_manifest; /* as the output directory of a job has */
 } entry_list;
 
 static void free_entries(entry_list *self)
@@ -230,6 +231,8 @@ static trm_status list_directory(expansion *self, DIR *stream, bool in_scratch, 
         if (!found)
             break;
         unsigned char type = found->d_type;
+        out->has_state |= strcmp(found->d_name, TRM_STATE_DIR_NAME) == 0;
+        out->has_manifest |= strcmp(found->d_name, TRM_SUCCESS_NAME) == 0;
         if (is_left_out(self, found, in_scratch))
             continue;
         if (type == DT_LNK)
@@ -328,7 +331,15 @@ static trm_status walk(expansion *self, int fd, unsigned depth)
     }
     entry_list list = {0};
     status = list_directory(self, stream, is_same_place(&here, &self->scratch), &list);
-    for (size_t i = 0; i < list.count && status == TRM_OK; i++)
+    bool unfinished = status == TRM_OK && list.has_state && !list.has_manifest;
+    if (unfinished && depth == 1)
+        status = trm_err_set(self->err, TRM_EINPUT,
+                             "input '%s' is the output of an unfinished job: finish that job, or name its "
+                             "parts to read what is there",
+                             self->path);
+    else if (unfinished)
+        trm_warn("skipped '%s', the output of an unfinished job", self->path);
+    for (size_t i = 0; i < list.count && status == TRM_OK && !unfinished; i++)
         status = add_entry(self, &list.entries[i], depth);
     free_entries(&list);
     closedir(stream);
@@ -776,7 +787,7 @@ static trm_status look_into_file(void *context, uint32_t index, trm_err *err)
     file->whole = compression != TRM_PLAIN || ambiguous;
     file->blocks = (compression == TRM_BGZF || compression == TRM_ZSTD) && !ambiguous &&
                    is_cut_at_blocks(self->plan, file, (trm_form)form->form);
-    file->end_crc = trm_input_file_end(file, fd);
+    file->sample_crc = trm_input_file_sample(file, fd);
     close(fd);
     return status;
 }

@@ -40,10 +40,10 @@ typedef struct trm_plan_file {
     uint64_t bytes;    /* on disk */
     uint64_t mtime_ns; /* this and the next two detect changes: jobs/input_file.h */
     uint64_t inode;
-    uint32_t end_crc; /* of its last bytes; 0: not known */
-    bool whole;       /* not split: compressed, or not examined */
-    bool blocks;      /* whole, but splittable at block starts: blocks.h */
-    uint64_t begin;   /* offset in the concatenation of all files */
+    uint32_t sample_crc; /* see trm_input_file_sample; 0: not known */
+    bool whole;          /* not split: compressed, or not examined */
+    bool blocks;         /* whole, but splittable at block starts: blocks.h */
+    uint64_t begin;      /* offset in the concatenation of all files */
 } trm_plan_file;
 
 /* One of the job's sources, or of its side inputs, which have files and no tasks. */

@@ -61,7 +61,7 @@ void trm_plan_encode(const trm_plan *self, trm_writer *out)
         trm_put_varint(out, file->bytes);
         trm_put_varint(out, file->mtime_ns);
         trm_put_varint(out, file->inode);
-        trm_put_u32(out, file->end_crc);
+        trm_put_u32(out, file->sample_crc);
         trm_put_u8(out, (uint8_t)(file->whole + file->blocks));
         before = file->path;
     }
@@ -91,7 +91,7 @@ static trm_status decode_files(trm_plan *self, uint32_t count, trm_reader *in, t
         file.bytes = trm_get_varint_max(in, INT64_MAX);
         file.mtime_ns = trm_get_varint(in);
         file.inode = trm_get_varint(in);
-        file.end_crc = trm_get_u32(in);
+        file.sample_crc = trm_get_u32(in);
         uint8_t whole = trm_get_u8(in);
         file.whole = whole > 0;
         file.blocks = whole == 2;

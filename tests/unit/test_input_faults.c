@@ -320,6 +320,38 @@ static void transient_errors_are_retried_three_times(void **state)
     close(fd);
 }
 
+static void a_rewrite_is_noticed_anywhere_in_a_grown_file(void **state)
+{
+    static char bytes[700001];
+    static const size_t cases[][2] = {
+        {1, 1}, {4097, 1}, {32768, 1}, {700000, 100000}}; /* size; bytes changed */
+    for (unsigned i = 0; i < 4; i++) {
+        size_t size = cases[i][0], changed = cases[i][1];
+        trm_plan plan;
+        temp_tree_file(&tree, "a", bytes, size);
+        assert_int_equal(build(&plan, "a"), TRM_OK);
+        for (size_t at = 0; at + changed <= size; at += changed > 1 ? changed / 2 : 2048) {
+            memset(bytes + at, 1, changed);
+            temp_tree_file(&tree, "a", bytes, size + 1);
+            assert_int_equal(trm_input_file_check_path(plan.files, &err), TRM_EINPUT);
+            memset(bytes + at, 0, changed);
+        }
+        temp_tree_file(&tree, "a", bytes, size + 1);
+        assert_int_equal(trm_input_file_check_path(plan.files, &err), TRM_OK);
+        trm_plan_close(&plan);
+    }
+}
+
+static void the_output_of_an_unfinished_job_is_not_taken_for_complete(void **state)
+{
+    make("d/ d/a d/out/ d/out/.trireme/ d/out/part-00001");
+    expect("d/out", "!unfinished job");
+    expect("d", "a");
+    expect("d/out/part-*", "part-00001");
+    make("d/out/_SUCCESS");
+    expect("d", "a part-00001");
+}
+
 static void a_grown_file_is_known_by_its_last_bytes(void **state)
 {
     static char bytes[10001];
@@ -334,7 +366,7 @@ static void a_grown_file_is_known_by_its_last_bytes(void **state)
     }
     fail_call(0); /* an unreadable end proves no change */
     assert_int_equal(trm_input_file_check_path(plan.files, &err), TRM_OK);
-    plan.files->end_crc = 0; /* nor does one that the planner has not read */
+    plan.files->sample_crc = 0; /* nor does one that the planner has not read */
     assert_int_equal(trm_input_file_check_path(plan.files, &err), TRM_OK);
     plan.files->inode++;
     assert_int_equal(trm_input_file_check_path(plan.files, &err), TRM_EINPUT);
@@ -442,6 +474,8 @@ int main(void)
         IN_TREE(what_is_skipped_is_reported),
         IN_TREE(depth_and_length_have_limits),
         IN_TREE(transient_errors_are_retried_three_times),
+        IN_TREE(a_rewrite_is_noticed_anywhere_in_a_grown_file),
+        IN_TREE(the_output_of_an_unfinished_job_is_not_taken_for_complete),
         IN_TREE(a_grown_file_is_known_by_its_last_bytes),
         IN_TREE(every_byte_of_a_magic_number_counts),
         IN_TREE(a_failed_call_moves_no_task),

@@ -873,7 +873,7 @@ static void expect_same(const trm_plan *a, const trm_plan *b)
         assert_int_equal(a->files[i].begin, b->files[i].begin);
         assert_int_equal(a->files[i].mtime_ns, b->files[i].mtime_ns);
         assert_int_equal(a->files[i].inode, b->files[i].inode);
-        assert_int_equal(a->files[i].end_crc, b->files[i].end_crc);
+        assert_int_equal(a->files[i].sample_crc, b->files[i].sample_crc);
         assert_int_equal(a->files[i].whole, b->files[i].whole);
         assert_int_equal(a->files[i].blocks, b->files[i].blocks);
     }
