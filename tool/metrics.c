@@ -179,6 +179,26 @@ static void complain(writing *self, const trm_err *err)
     trm_warn("--metrics: %s; the job continues without it", err->text);
 }
 
+/* If the option's argument is forgotten, `path` is one of the inputs. */
+static trm_status check_replaceable(const char *path, trm_err *err)
+{
+    static const char own[] = "# HELP trireme_";
+    char head[sizeof own] = "";
+    size_t len = 0;
+    trm_file *file;
+    trm_fs *fs = trm_fs_posix();
+    trm_status status = trm_report_check_path(path, err);
+    if (status == TRM_OK)
+        status = fs->ops->open(fs, path, TRM_FS_READ, &file, err);
+    if (status != TRM_OK)
+        return status == TRM_ELOST ? TRM_OK : status;
+    status = fs->ops->read_at(file, 0, head, sizeof head - 1, &len, err);
+    fs->ops->close(file);
+    if (status == TRM_OK && len && strcmp(head, own) != 0)
+        return trm_err_set(err, TRM_EOUTPUT, "'%s' exists and does not hold Trireme's metrics", path);
+    return status;
+}
+
 /* `state` is NULL while the job has not ended. */
 static void write_metrics(writing *self, const char *state, int exit_status)
 {
@@ -200,7 +220,7 @@ static void write_metrics(writing *self, const char *state, int exit_status)
                                         : "starting",
                             exit_status, self->begun_ms, out);
         fclose(out);
-        if (trm_report_check_path(self->path, &err) != TRM_OK ||
+        if (check_replaceable(self->path, &err) != TRM_OK ||
             trm_fs_write_whole(trm_fs_posix(), self->path, text, len, TRM_FS_SHARED, &err) != TRM_OK)
             complain(self, &err);
         free(text);

@@ -250,6 +250,17 @@ static trm_status check_file(const trm_spec *spec, trm_err *err)
     return TRM_OK;
 }
 
+/* A private file stays private when it is replaced. */
+static trm_status keep_mode(const char *old, const char *path, trm_err *err)
+{
+    struct stat about;
+    if (stat(old, &about) == 0 ? chmod(path, about.st_mode & ACCESSPERMS) == 0 : errno == ENOENT)
+        return TRM_OK;
+    if (errno == EPERM || errno == ENOTSUP || errno == ENOSYS) /* a file system without permissions */
+        return TRM_OK;
+    return trm_err_errno(err, TRM_EOUTPUT, errno, "cannot keep the permissions of '%s'", old);
+}
+
 /* Writes the result file in the state directory, and renames it into place once it is synced. */
 static trm_status make_file(trm_pipes *self, char *piece, trm_err *err)
 {
@@ -268,6 +279,8 @@ static trm_status make_file(trm_pipes *self, char *piece, trm_err *err)
     fs->ops->close(self->file);
     if (status == TRM_OK)
         status = check_file(spec, err);
+    if (status == TRM_OK)
+        status = keep_mode(spec->result, path, err);
     if (status == TRM_OK)
         status = fs->ops->rename(fs, path, spec->result, err);
     if (status == TRM_OK)

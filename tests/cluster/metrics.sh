@@ -60,6 +60,11 @@ name='a file that cannot be written'
 run_job "$name" 0 -n 1 --metrics "$work/none/x.prom" wordcount "$work/lines" -o "$work/plain" &&
     if [ "$(grep -c 'warning: --metrics: .*none' "$work/err")" = 1 ]; then pass "$name"; else fail "$name" 'it is not said once'; fi
 
+name="a file of the user's is not replaced"
+cp "$work/lines" "$work/mine"
+run_job "$name" 0 -n 1 --metrics "$work/mine" wordcount "$work/lines" -o "$work/plain" &&
+    if cmp -s "$work/lines" "$work/mine" && grep -q 'warning: --metrics: .*mine' "$work/err"; then pass "$name"; else fail "$name" 'it is'; fi
+
 name='nothing is left beside it'
 ls "$work"/*.new >/dev/null 2>&1 && fail "$name" "$(ls "$work")" || pass "$name"
 

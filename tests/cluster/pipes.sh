@@ -95,7 +95,9 @@ single 'it is replaced' 0 --overwrite --map cat - --split-size 100K && holds "$w
 mkdir "$work/data" && cp "$work/text" "$work/data/a" && echo old >"$work/data/b"
 piped 'of a directory in which it lies' 0 --single --overwrite --map cat "$work/data" "$work/data/b*" "$work/data/b" -o "$work/data/b" &&
     { cat "$work/text"; echo old; } | cmp - "$work/data/b" && pass "$name"
+chmod 640 "$file"
 single 'in place' 0 --overwrite --map "tr -cs A-Za-z '\n'" --reduce count "$file" && holds "$work/want"
+[ "$(stat -c %a "$file")" = 640 ] || fail "$name" 'its permissions have changed'
 rm "$file"
 mkdir "$file" && single 'a directory' 3 wordcount - --overwrite && [ -d "$file" ] && rmdir "$file" && pass "$name"
 begin_single() {
