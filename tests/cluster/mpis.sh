@@ -8,6 +8,9 @@ export LC_ALL
 # shellcheck source=tests/support/probe.sh
 . "$srcdir/tests/support/probe.sh"
 
+# mpirun nearly always ends with the host, and is relaunched. If it survives, the remaining ranks continue.
+goes_on() { is_waiting || [ "$(events lost)" -gt 0 ]; }
+
 # over_hosts MPI: the same over TCP, and a host that is lost with all that runs there.
 over_hosts() {
     on=on_first_host
@@ -20,8 +23,8 @@ over_hosts() {
     if start $all_hosts; then
         rm -f "$gate.waiting"
         pids_of_host 3 | while read -r p; do kill -9 "$p" 2>/dev/null; done
-        await 'the next launch' is_waiting || fail "$name" "$why"
-        done_after 1
+        await 'the job goes on' goes_on || fail "$name" "$why"
+        done_after '[01]'
     fi
     on=
 }

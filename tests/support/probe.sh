@@ -38,7 +38,7 @@ lose_leader() {
     wait "$job"
     return 1
 }
-# ended CODE RELAUNCHES
+# ended CODE RELAUNCHES (a pattern)
 ended() {
     await 'the end' false
     kill -0 "$job" 2>/dev/null && kill -9 "$job"
@@ -46,7 +46,8 @@ ended() {
     got=$?
     [ $got -eq "$1" ] || { fail "$name" "exit status $got, not $1"; return 1; }
     again=$(grep -c 'relaunching in' "$work/err")
-    [ "$again" -eq "$2" ] || { fail "$name" "mpirun was started again $again times, not $2"; return 1; }
+    # shellcheck disable=SC2254
+    case $again in $2) ;; *) fail "$name" "mpirun was started again $again times, not $2"; return 1 ;; esac
     no_process_left || { fail "$name" "$why"; return 1; }
 }
 # done_after RELAUNCHES: the gate opens, and the result is there.

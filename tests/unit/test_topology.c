@@ -497,10 +497,12 @@ static struct {
     bool refuses;
 } made_up;
 
+#pragma GCC visibility push(default) /* the linker also wraps what the MPI library refers to */
 __typeof__(hwloc_get_cpubind) __real_hwloc_get_cpubind, __wrap_hwloc_get_cpubind;
 __typeof__(hwloc_set_cpubind) __real_hwloc_set_cpubind, __wrap_hwloc_set_cpubind;
 __typeof__(hwloc_get_proc_cpubind) __wrap_hwloc_get_proc_cpubind;
 __typeof__(hwloc_set_membind) __wrap_hwloc_set_membind;
+#pragma GCC visibility pop
 
 int __wrap_hwloc_get_cpubind(hwloc_topology_t of, hwloc_cpuset_t set, int flags)
 {
