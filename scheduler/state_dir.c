@@ -449,8 +449,7 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
         return status == TRM_OK ? TRM_AGAIN : status;
     bool success = found->success && !found->pending;
     found->other_state = found->private_dir && !here && has_work(self->fs, lies);
-    found->job =
-        trm_state_shows_job(self->spec->output_dir, self->fs) || (self->elsewhere && is_of_this(self, saved));
+    found->job = elsewhere[0] || trm_state_shows_job(self->spec->output_dir, self->fs);
     if (((found->names && found->private_dir && found->job && !here) || found->other_state) && !overwrite)
         return trm_err_set(
             err, TRM_EOUTPUT,

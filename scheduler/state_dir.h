@@ -12,10 +12,9 @@
  *                        in --state     FRESH
  *     anything else       ·              refused, even with --overwrite
  *
- * --overwrite replaces everything in the directory, but only when the new result is complete
- * (state_replace.h). These checks come before any change: the directory holds a job (trm_state_shows_job,
- * or --state holds this output's state), contains neither the working nor the home directory, and is not
- * owned by another user.
+ * --overwrite replaces only parts and manifests, and only when the new result is complete
+ * (state_replace.h). These checks come before any change: the directory holds a job (trm_state_shows_job),
+ * contains neither the working nor the home directory, and is not owned by another user.
  *
  * STATE/identity identifies the job. It is checksummed and written atomically before the log, so jobs can
  * be compared without opening the log. With --state DIR, .trireme/elsewhere in the output directory points

@@ -4,9 +4,13 @@
 #include "runtime/diag.h"
 #include "scheduler/state_clear.h"
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define OLD_OUTPUT_NAME "output"
+#define MANIFEST_BYTES_MAX (1u << 30)
+#define EMPTY_MANIFEST_BYTES_MAX (64u << 10)
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 
 /* Paths within a state directory. */
@@ -71,19 +75,10 @@ typedef struct moving {
     trm_fs *fs;
     const char *from, *to;
     bool (*takes)(const char *name); /* NULL: all */
-    const trm_metadata *stay_beside; /* entries not in its outputs' way may stay; NULL: none */
     uint64_t *moved;
     uint64_t count;
     trm_err *err;
 } moving;
-
-static bool is_in_the_way(const trm_metadata *metadata, const char *name)
-{
-    for (uint32_t i = 0; i < metadata->outputs_count; i++)
-        if (strcmp(name, metadata->output[i]) == 0)
-            return true;
-    return strncmp(name, "part-", 5) == 0 || strcmp(name, TRM_SUCCESS_NAME) == 0;
-}
 
 static trm_status move_one(const char *name, void *context)
 {
@@ -106,10 +101,7 @@ static trm_status move_one(const char *name, void *context)
     }
     if (status == TRM_ELOST && !is_there(self->fs, from))
         return TRM_OK; /* already moved or removed since the listing */
-    if (!self->stay_beside || is_in_the_way(self->stay_beside, name))
-        return status;
-    trm_debug("%s stays: %s", from, self->err ? self->err->text : "");
-    return TRM_OK;
+    return status;
 }
 
 /* Moves the entries durably. A listing may skip entries while the directory changes, so this repeats until
@@ -190,23 +182,163 @@ static bool is_not_manifest(const char *name)
     return !is_manifest(name);
 }
 
-/* Everything except the state directory and .nfs* files, which disappear when they are closed. */
+/* A part or a manifest. */
 static bool is_result(const char *name)
 {
-    return strcmp(name, TRM_STATE_DIR_NAME) != 0 && strncmp(name, ".nfs", 4) != 0;
+    char part[32];
+    size_t digits = strncmp(name, "part-", 5) == 0 ? strspn(name + 5, "0123456789") : 0;
+    for (trm_pack pack = TRM_PACK_NONE; digits >= 5 && pack <= TRM_PACK_LAST; pack++)
+        if (trm_part_name("", 0, 1, pack, part, sizeof part) == TRM_OK &&
+            strcmp(name + 5 + digits, part + strcspn(part, ".")) == 0)
+            return true;
+    return is_manifest(name) || strcmp(name, TRM_SUCCESS_NAME ".new") == 0;
+}
+
+/* Prepares the same move for the subdirectory `name`. */
+static trm_status descend(const moving *self, const char *name, char paths[2][PATH_BYTES], moving *out)
+{
+    *out = *self;
+    out->from = paths[0];
+    out->to = paths[1];
+    trm_status status = trm_state_path(paths[0], self->from, name, self->err);
+    return status == TRM_OK ? trm_state_path(paths[1], self->to, name, self->err) : status;
 }
 
 /* _SUCCESS must never be present while a part is missing, so it is moved out first and restored last. */
+static trm_status take_files(moving *files)
+{
+    trm_status status = trm_fs_make_own_dir(files->fs, files->to, files->err);
+    files->takes = is_manifest;
+    if (status == TRM_OK || status == TRM_AGAIN)
+        status = move_all(files);
+    files->takes = is_result;
+    return status == TRM_OK ? move_all(files) : status;
+}
+
+static trm_status restore_files(moving *files)
+{
+    files->takes = is_not_manifest;
+    trm_status status = move_all(files);
+    files->takes = NULL;
+    if (status == TRM_OK)
+        status = move_all(files);
+    return status == TRM_OK ? files->fs->ops->remove(files->fs, files->from, files->err) : status;
+}
+
+/* If the output's directory is gone, the caller renames the whole directory instead. */
+static trm_status restore_named(const char *name, void *context)
+{
+    char paths[2][PATH_BYTES];
+    moving files;
+    trm_status status = descend(context, name, paths, &files);
+    if (status != TRM_OK || is_result(name) || !is_there(files.fs, files.to))
+        return status;
+    ((moving *)context)->count++;
+    return restore_files(&files);
+}
+
 static trm_status restore_result(trm_fs *fs, const char *output_dir, const places *at, trm_err *err)
 {
-    moving files = {.fs = fs, .from = at->output, .to = output_dir, .takes = is_not_manifest, .err = err};
+    moving files = {.fs = fs, .from = at->output, .to = output_dir, .err = err};
+    trm_status status;
     if (!at->has_output)
         return TRM_OK;
-    trm_status status = move_all(&files);
-    files.takes = NULL;
+    do {
+        files.count = 0;
+        status = fs->ops->list(fs, at->output, restore_named, &files, err);
+    } while (status == TRM_OK && files.count);
+    return status == TRM_OK ? restore_files(&files) : status;
+}
+
+typedef struct switching {
+    const moving *top;
+    const trm_metadata *metadata; /* of the new job */
+    uint8_t *manifest;            /* of the old result; NULL: none */
+} switching;
+
+static trm_status read_manifest(trm_fs *fs, const char *dir, size_t max, uint8_t **out, trm_err *err)
+{
+    char path[PATH_BYTES];
+    size_t len;
+    trm_status status = trm_state_path(path, dir, TRM_SUCCESS_NAME, err);
+    return status == TRM_OK ? trm_fs_read_whole(fs, path, max, out, &len, err) : status;
+}
+
+/* Parts alone prove nothing: they may be the user's copy. An output without parts is not in the job's
+ * manifest, but has its own. */
+static bool is_old_output(const switching *self, const char *name, const char *dir)
+{
+    char entry[PATH_BYTES];
+    uint8_t *own;
+    snprintf(entry, sizeof entry, "\"name\":\"%s/part-", name);
+    if (self->manifest && strstr((char *)self->manifest, entry))
+        return true;
+    if (read_manifest(self->top->fs, dir, EMPTY_MANIFEST_BYTES_MAX, &own, NULL) != TRM_OK)
+        return false;
+    bool empty = trm_is_manifest((char *)own) && strstr((char *)own, "\"files\":[]");
+    free(own);
+    return empty;
+}
+
+static trm_status stop_at_state(const char *name, void *context)
+{
+    return strcmp(name, TRM_STATE_DIR_NAME) == 0 ? TRM_ELOST : TRM_OK;
+}
+
+/* TRM_ELOST: `path` is a file, a link, or the output directory of another job. */
+static trm_status check_plain_dir(trm_fs *fs, const char *path, trm_err *err)
+{
+    return fs->ops->list(fs, path, stop_at_state, NULL, err);
+}
+
+/* Moves the parts and the manifest out of `name`, if that is a named output of either job. */
+static trm_status take_named(const char *name, void *context)
+{
+    const switching *self = context;
+    char paths[2][PATH_BYTES];
+    moving files;
+    bool needed = false;
+    trm_status status = descend(self->top, name, paths, &files);
+    if (status != TRM_OK || name[0] == '.')
+        return status;
+    if (files.moved) /* examining many of the user's files is progress, too */
+        __atomic_add_fetch(files.moved, 1, __ATOMIC_RELAXED);
+    for (uint32_t i = 0; i < self->metadata->outputs_count; i++)
+        needed |= strcmp(name, self->metadata->output[i]) == 0;
+    if (!needed && !is_old_output(self, name, files.from))
+        return TRM_OK;
+    status = files.fs->ops->check_owner(files.fs, files.from, files.err);
     if (status == TRM_OK)
-        status = move_all(&files);
-    return status == TRM_OK ? fs->ops->remove(fs, at->output, err) : status;
+        status = check_plain_dir(files.fs, files.from, files.err);
+    if (status == TRM_ELOST && needed)
+        return trm_err_set(
+            files.err, TRM_EOUTPUT,
+            "'%.400s' is in the way of an output of this job: move it, then run the same command",
+            files.from);
+    return status == TRM_OK ? take_files(&files) : status == TRM_ELOST ? TRM_OK : status;
+}
+
+static trm_status take_result(moving *files, const trm_metadata *metadata)
+{
+    switching both = {.top = files, .metadata = metadata};
+    trm_status status = take_files(files);
+    if (status != TRM_OK)
+        return status;
+    status = read_manifest(files->fs, files->to, MANIFEST_BYTES_MAX, &both.manifest, files->err);
+    if (status == TRM_OK || status == TRM_ELOST)
+        status = files->fs->ops->list(files->fs, files->from, take_named, &both, files->err);
+    free(both.manifest);
+    return status;
+}
+
+static trm_status remove_if_empty(const char *name, void *context)
+{
+    const moving *files = context;
+    char path[PATH_BYTES];
+    if (!is_result(name) && trm_state_path(path, files->from, name, NULL) == TRM_OK &&
+        check_plain_dir(files->fs, path, NULL) == TRM_OK)
+        files->fs->ops->remove(files->fs, path, NULL);
+    return TRM_OK;
 }
 
 trm_status trm_replace_begin(trm_fs *fs, const trm_spec *spec, bool shared, trm_err *err)
@@ -238,21 +370,14 @@ trm_status trm_replace_make_room(trm_fs *fs, const char *output_dir, const trm_m
         status = look(fs, dir, &at, err);
     if (status != TRM_OK || !at.has_old)
         return status;
-    status = trm_fs_make_own_dir(fs, at.output, err);
-    if (status == TRM_AGAIN)
-        status = TRM_OK;
-    moving files = {
-        .fs = fs, .from = output_dir, .to = at.output, .takes = is_manifest, .moved = moved, .err = err};
-    if (status == TRM_OK)
-        status = move_all(&files);
-    files.takes = is_result;
-    files.stay_beside = metadata;
-    if (status == TRM_OK)
-        status = move_all(&files);
+    moving files = {.fs = fs, .from = output_dir, .to = at.output, .moved = moved, .err = err};
+    status = take_result(&files, metadata);
     if (status == TRM_OK)
         status = rename_dir(fs, at.old, at.replaced, err);
     if (status == TRM_OK)
-        return TRM_OK;
+        status = trm_state_path(at.output, at.replaced, OLD_OUTPUT_NAME, err);
+    if (status == TRM_OK)
+        return fs->ops->list(fs, at.output, remove_if_empty, &files, err);
     trm_err why = {""};
     if (look(fs, dir, &at, &why) != TRM_OK || restore_result(fs, output_dir, &at, &why) != TRM_OK)
         trm_warn("a part of the old result is in %s: %s", at.output, why.text);

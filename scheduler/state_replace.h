@@ -4,7 +4,7 @@
  *     OUT/.trireme/          the new job's state; attempts/ holds its parts, even committed ones
  *         old/               the old job's state (old.new/ while incomplete); while it exists, the
  *                            files in OUT are the old result
- *             output/        the old contents of OUT, moved here to make room for the new parts
+ *             output/        the old parts and manifests, moved here to make room for the new parts
  *         replaced/          old/, renamed once it holds the whole old result: new parts may move in
  *
  *     ── put aside ─▶ old ── all parts committed ─▶ make room ─▶ replaced ── parts, _SUCCESS ─▶ removed
@@ -51,9 +51,9 @@ trm_status trm_replace_recover(trm_fs *fs, const char *output_dir, const char *l
                                bool *out, trm_err *err);
 
 /* Moves the old result out of the way of the new parts, which must all be committed. `moved` (may be NULL)
- * counts the moved entries for another thread to watch. If a part, _SUCCESS or an output directory named in
- * `metadata` cannot be moved, restores everything and returns the error. Other entries that cannot be moved
- * stay in place. */
+ * counts the moved entries for another thread to watch. Only parts and manifests move: those in OUT, and
+ * those in the directories of outputs that the old manifest or `metadata` names. If one cannot be moved, or
+ * something else has the name of a new output, restores everything and returns the error. */
 trm_status trm_replace_make_room(trm_fs *fs, const char *output_dir, const trm_metadata *metadata,
                                  uint64_t *moved, trm_err *err);
 

@@ -446,7 +446,7 @@ static const option_rule options[] = {
     {0, "single", NULL, read_flag, IN(single), 0, 0,
      "Write the result to one file, named by -o. It appears when it is complete."},
     {0, "overwrite", NULL, read_flag, SPEC(overwrite), 0, 0,
-     "Replace a job's output, including everything in its directory. The old result stays until the new one "
+     "Replace a job's output; other files in its directory are kept. The old result stays until the new one "
      "is complete. Trireme refuses a directory that no job created, and resumes an unfinished run of the "
      "same job."},
     {0, "gzip", NULL, read_pack, 0, TRM_PACK_GZIP, 0,

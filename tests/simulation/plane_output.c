@@ -51,7 +51,10 @@ static const struct {
                  {OUT "/part-00300", "old, too", true},
                  {OUT "/second/part-00300", "old", true},
                  {OUT "/fourth/part-00000", "old", true},
-                 {OUT "/" TRM_SUCCESS_NAME, "{\"version\":1,\"job\":\"old\",\"partitions\":301}\n", false}};
+                 {OUT "/" TRM_SUCCESS_NAME,
+                  "{\"version\":1,\"job\":\"old\",\"files\":[{\"name\":\"second/part-00300\"},"
+                  "{\"name\":\"fourth/part-00000\"}]}\n",
+                  false}};
 #define OLD_FILES (sizeof old_files / sizeof old_files[0])
 
 void put_old_output(world *w)

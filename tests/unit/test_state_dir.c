@@ -321,7 +321,7 @@ static void what_cannot_be_moved_is_no_part_or_all_stays(void **state)
     assert_int_equal(trm_replace_make_room(trm_fs_posix(), self.output, &no_outputs, NULL, &self.err),
                      TRM_OK);
     assert_true(there(&self, "out/.nfs0001"));
-    assert_int_equal(there(&self, "out/foreign"), geteuid() == 0);
+    assert_true(there(&self, "out/foreign"));
     assert_false(there(&self, "out/part-00000") || there(&self, "out/part-00001"));
     close_it(&self);
     place_close(&self);

@@ -487,6 +487,55 @@ static void only_names_that_are_in_the_way_must_move(void **state)
     }
 }
 
+/* The old result has the outputs "gone", "mixed" and "empty". The switch is cut short at every change. */
+static void only_the_result_is_replaced(void **state)
+{
+    static const char *const names[] = {OUT "/notes",
+                                        OUT "/part-00000.bak",
+                                        OUT "/copy/part-00000",
+                                        OUT "/copy/_SUCCESS",
+                                        OUT "/gone/part-00000.gz",
+                                        OUT "/gone/_SUCCESS",
+                                        OUT "/mixed/part-00000",
+                                        OUT "/mixed/notes"};
+    char before[TREE_BYTES];
+    for (unsigned run = 0; run < 4 * 50; run++) {
+        after("a4", false);
+        for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++)
+            put_text(fs, names[i], "");
+        put_text(fs, OUT "/empty/_SUCCESS", "{\"version\":1,\"job\":\"t\",\"files\":[]}");
+        put_text(fs, OUT "/_SUCCESS", "a \"name\":\"gone/part-00000.gz\" \"name\":\"mixed/part-00000\"");
+        strcpy(before, tree_of(fs, OUT));
+        assert_int_equal(launch('B', 1), TRM_OK);
+        trm_fs_mem_stop_after(fs, run / 4);
+        trm_replace_make_room(fs, OUT, &metadata, NULL, &err);
+        (run & 1 ? trm_fs_mem_crash : trm_fs_mem_kill)(fs);
+        assert_true(path_exists(fs, names[4]) || !path_exists(fs, names[5]));
+        bool pending = trm_replace_pending(fs, OUT), back = pending && run & 2;
+        assert_finishes(back ? 'a' : 'b');
+        if (!pending) { /* a crash may leave empty directories */
+            fs->ops->remove(fs, OUT "/gone", NULL);
+            fs->ops->remove(fs, OUT "/empty", NULL);
+        }
+        assert_string_equal(strstr(tree_of(fs, OUT), "_SUCCESS"),
+                            back ? strstr(before, "_SUCCESS")
+                                 : "_SUCCESS copy(_SUCCESS part-00000) mixed(notes) notes part-00000 "
+                                   "part-00000.bak part-00002)");
+    }
+    assert_int_equal(launch('C', 1), TRM_OK);
+    static const trm_metadata clashes = {.outputs_count = 1, .output = {"notes"}};
+    assert_int_equal(trm_replace_make_room(fs, OUT, &clashes, NULL, &err), TRM_EOUTPUT);
+    assert_true(visible_result() == 'b' && path_exists(fs, OUT "/notes"));
+}
+
+static void a_stale_state_does_not_claim_a_directory(void **state)
+{
+    after("a4", true);
+    assert_int_equal(trm_fs_remove_tree(fs, OUT, &err), TRM_OK);
+    put_text(fs, OUT "/part-00000", "mine");
+    assert_refused('B', TRM_EOUTPUT, "there is no job in it");
+}
+
 static void a_half_moved_result_is_visible_again_while_a_third_job_runs(void **state)
 {
     after("a4B2", false);
@@ -663,6 +712,8 @@ int main(void)
         ON_DISK(a_look_is_right_or_fails),
         ON_DISK(a_job_that_is_being_discarded_is_whole_or_gone),
         ON_DISK(only_names_that_are_in_the_way_must_move),
+        ON_DISK(only_the_result_is_replaced),
+        ON_DISK(a_stale_state_does_not_claim_a_directory),
         ON_DISK(a_half_moved_result_is_visible_again_while_a_third_job_runs),
         ON_DISK(an_empty_state_directory_is_used_and_stays),
         ON_DISK(a_refusal_names_a_file_that_no_job_wrote),
