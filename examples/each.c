@@ -32,6 +32,8 @@ TRM_PARAM(const char *, place, NULL, "the directory that holds the file `lines` 
 TRM_PARAM(uint64_t, retries, 0, "how many times to retry a failed command");
 TRM_PARAM(double, timeout, 0, "seconds that a command may take; 0: no limit");
 TRM_PARAM(uint64_t, rounds, 0, "set by `trireme each`: how often the list has ended with failures");
+TRM_PARAM(uint64_t, guard, 0, "set by `trireme each`: fail unless a command of these map tasks succeeded");
+TRM_PARAM(bool, probe, false, "set by `trireme each`: only check whether the list `probe` is done already");
 TRM_PARAM(uint64_t, list, 0, "set automatically: a checksum of the lines");
 
 enum { OUTPUT, LOG, FAILED, ERRORS }; /* the job's outputs; also the first byte of map's values */
@@ -56,6 +58,8 @@ typedef struct kept { /* saved stdout or stderr of an attempt's commands */
 
 static uint64_t more_tries; /* copies of the parameters: see configure */
 static double limit_s;
+static uint64_t guarded_tasks;
+static bool probing;
 static bool plain;        /* the command needs no shell */
 static const char **line; /* the list; line[lines] is its end */
 static uint64_t lines;
@@ -75,7 +79,7 @@ static int open_in_place(const char *name, int flags)
 
 static const char *read_list(void)
 {
-    int fd = open_in_place("lines", O_RDONLY);
+    int fd = open_in_place(probing ? "probe" : "lines", O_RDONLY);
     off_t end = lseek(fd, 0, SEEK_END);
     if (end < 0)
         return "the list of values is missing";
@@ -528,6 +532,8 @@ static int map(trm_task *task, const trm_record *nothing)
 {
     uint64_t first = lines * task->index / task->count,
              count = lines * (task->index + 1) / task->count - first;
+    if (probing)
+        return trm_fail(task, "%.300s belongs to a different command: use --overwrite", place);
     result *results = calloc(count + 1, sizeof *results);
     (void)nothing;
     if (!results) {
@@ -539,13 +545,47 @@ static int map(trm_task *task, const trm_record *nothing)
     return failed; /* 1: a retry may succeed */
 }
 
+/* Fails the job if no command has succeeded, so that it does not replace an older result. */
+static int require_success(trm_task *task)
+{
+    result head = {.done = false};
+    for (uint64_t i = 0; i < guarded_tasks; i++) {
+        uint64_t first = lines * i / guarded_tasks, count = lines * (i + 1) / guarded_tasks - first;
+        result *results = calloc(count + 1, sizeof *results);
+        int there = results ? 1 : -1;
+        bool any = false;
+        for (unsigned attempt = 0; there > 0; attempt++)
+            there = read_log(i, attempt, first, count, results);
+        for (uint64_t k = 0; !there && k < count; k++)
+            any |= !results[k].status && !results[k].signal; /* or its log line was lost */
+        if (!there && i == 0)
+            head = results[0];
+        free(results);
+        if (there)
+            trm_fail(task, "cannot read the finished results in %.300s", place);
+        if (there || any)
+            return !any; /* 1: a retry may succeed */
+    }
+    char said[300] = "";
+    int fd = open_file(0, head.attempt, "err", O_RDONLY);
+    size_t len = head.len[1] < sizeof said ? (size_t)head.len[1] : sizeof said - 1;
+    ssize_t got = pread(fd, said, len, (off_t)(head.at[1] + head.len[1] - len));
+    if (got > 0 && said[got - 1] == '\n')
+        said[got - 1] = 0;
+    program_close(&fd);
+    return trm_fail(task, "every command has failed, the first with %s %d%s%s",
+                    head.signal ? "signal" : "exit status", head.signal ? head.signal : head.status,
+                    said[0] ? ": " : "", said);
+}
+
 /* Writes the header line of GNU parallel's --joblog. */
 static int begin(trm_task *task)
 {
     static const char head[] = "Seq\tHost\tStarttime\tJobRuntime\tSend\tReceive\tExitval\tSignal\tCommand";
-    if (task->reducing && task->index == 0)
-        trm_emit_to(task, LOG, "", 0, head, sizeof head - 1);
-    return 0;
+    if (!task->reducing || task->index != 0)
+        return 0;
+    trm_emit_to(task, LOG, "", 0, head, sizeof head - 1);
+    return guarded_tasks && lines ? require_success(task) : 0;
 }
 
 static int sort_out(trm_task *task, const void *number, size_t len, trm_records *values)
@@ -563,8 +603,11 @@ static const char *configure(trm_job *job)
     more_tries = retries;
     limit_s = timeout;
     round_now = (unsigned)rounds;
-    rounds = retries = 0; /* so that the job resumes even if these change */
+    guarded_tasks = guard;
+    probing = probe;
+    rounds = retries = guard = 0; /* so that the job resumes even if these change */
     timeout = 0;
+    probe = false;
     bool marked = false;
     const char *wrong = write_script(&marked);
     if (!wrong && !marked) {

@@ -7,6 +7,8 @@
 #include "runtime/diag.h"
 #include "runtime/fs.h"
 #include "runtime/json_reader.h"
+#include "scheduler/state_dir.h"
+#include "scheduler/state_replace.h"
 #include "tool/help.h"
 #include "tool/launched.h"
 #include "tool/options.h"
@@ -22,7 +24,7 @@
 #define LINES_BYTES_MAX (1u << 30)
 #define MANIFEST_BYTES_MAX (64u << 20)
 #define TASKS_MAX 2000u /* all tasks' files share one directory */
-#define MORE_ARGUMENTS 18
+#define MORE_ARGUMENTS 20
 #define VALUE_BYTES_MAX (128u << 10) /* Linux's limit for one argument */
 #define LOCK_NAME ".trireme-each"    /* lock file in DIR.each; also marks it as Trireme's */
 
@@ -33,11 +35,12 @@ typedef struct each {
     uint64_t count;
     int argc; /* the command line of `trireme run` */
     char **argv;
-    char place[TRM_FS_PATH_BYTES_MAX], output[TRM_FS_PATH_BYTES_MAX];
-    char place_param[TRM_FS_PATH_BYTES_MAX + 8], tasks[24], rounds_param[24];
+    char place[TRM_FS_PATH_BYTES_MAX], output[TRM_FS_PATH_BYTES_MAX], state[TRM_FS_PATH_BYTES_MAX];
+    char place_param[TRM_FS_PATH_BYTES_MAX + 8], tasks[24], rounds_param[24], guard_param[32];
     unsigned round; /* complete passes over the list that had failures */
     char *command_param;
     bool anew, made; /* --overwrite was given; this launch set up DIR.each */
+    bool probe;      /* DIR.each is another command's, but the result in DIR may be this one's */
     bool help, quiet;
     trm_file *lock; /* locks DIR.each */
 } each;
@@ -158,6 +161,7 @@ static trm_status compose(each *self, int given, char **options, trm_err *err)
         self->anew = read.spec.overwrite;
         self->quiet = read.spec.quiet;
         snprintf(self->output, sizeof self->output, "%s", read.spec.output_dir);
+        snprintf(self->state, sizeof self->state, "%s", read.spec.state_dir);
         if ((size_t)snprintf(self->place, sizeof self->place, "%s.each", read.spec.output_dir) >=
             sizeof self->place)
             status = trm_err_set(err, TRM_EUSAGE, "the output's path is too long");
@@ -215,7 +219,7 @@ static trm_status read_round(each *self, trm_err *err)
 typedef struct tally {
     const each *self;
     uint8_t *done; /* by command */
-    uint64_t count;
+    uint64_t count, failed;
 } tally;
 
 /* Reads a log as examples/each.c writes it. */
@@ -239,19 +243,28 @@ static trm_status count_in_log(const char *name, void *context)
             continue;
         all->done[number] = 1;
         all->count++;
+        all->failed += status || signal;
     }
     free(log);
     return TRM_OK;
 }
 
-/* Logs how many commands are already done. All tasks may start again, but finish quickly in that case. */
-static void say_done(const each *self)
+/* Counts nothing if the logs cannot be read. */
+static tally count_done(const each *self)
 {
     trm_fs *fs = trm_fs_posix();
     tally all = {.self = self, .done = calloc(self->count + 1, 1)};
-    if (all.done && fs->ops->list(fs, self->place, count_in_log, &all, NULL) == TRM_OK && all.count)
-        trm_info("%" PRIu64 " of %" PRIu64 " commands are done already", all.count, self->count);
+    bool good = all.done && fs->ops->list(fs, self->place, count_in_log, &all, NULL) == TRM_OK;
     free(all.done);
+    return good ? (tally){.count = all.count, .failed = all.failed} : (tally){.count = 0};
+}
+
+/* Logs how many commands are already done. All tasks may start again, but finish quickly in that case. */
+static void say_done(const each *self)
+{
+    uint64_t done = count_done(self).count;
+    if (done)
+        trm_info("%" PRIu64 " of %" PRIu64 " commands are done already", done, self->count);
 }
 
 static trm_status see_name(const char *name, void *count)
@@ -319,6 +332,28 @@ static trm_status take_place(each *self, trm_err *err)
     return status;
 }
 
+static trm_status reset_place(each *self, trm_err *err)
+{
+    self->round = 0;
+    trm_status status = empty_place(self, err);
+    self->made = status == TRM_OK;
+    if (status == TRM_OK)
+        status = write_file(self, "command", self->command_param, strlen(self->command_param), err);
+    if (status == TRM_OK)
+        status = write_file(self, "lines", self->lines, self->len, err);
+    if (status != TRM_OK && self->made)
+        remove_place(self, NULL);
+    return status;
+}
+
+/* Whether DIR holds a result from before the run in DIR.each. True if unknown. */
+static bool has_older_result(const each *self)
+{
+    char path[TRM_FS_PATH_BYTES_MAX + 16];
+    snprintf(path, sizeof path, "%s/%s", self->output, TRM_SUCCESS_NAME);
+    return !self->round && (access(path, F_OK) == 0 || errno != ENOENT);
+}
+
 static trm_status make_place(each *self, trm_err *err)
 {
     trm_fs *fs = trm_fs_posix();
@@ -341,21 +376,16 @@ static trm_status make_place(each *self, trm_err *err)
         return status;
     if (status == TRM_OK && !given_up && same && !(self->anew && self->round))
         return TRM_OK;
-    if (status == TRM_OK && !given_up && !self->anew)
+    bool foreign = status == TRM_OK && !given_up && !self->anew;
+    self->probe = foreign && has_older_result(self);
+    if (self->probe)
+        return write_file(self, "probe", self->lines, self->len, err);
+    if (foreign)
         return trm_err_set(
             err, TRM_EOUTPUT,
             "'%s' belongs to a different command or different values: use --overwrite to start again",
             self->place);
-    self->round = 0;
-    status = empty_place(self, err);
-    self->made = status == TRM_OK;
-    if (status == TRM_OK)
-        status = write_file(self, "command", command, strlen(command), err);
-    if (status == TRM_OK)
-        status = write_file(self, "lines", self->lines, self->len, err);
-    if (status != TRM_OK && self->made)
-        remove_place(self, NULL);
-    return status;
+    return reset_place(self, err);
 }
 
 /* ---- The job ---------------------------------------------------------------------------------------- */
@@ -391,11 +421,28 @@ static bool has_run_nothing(const each *self)
     return fs->ops->list(fs, self->place, stop_at_log, NULL, NULL) == TRM_OK;
 }
 
+/* Discards a run in which every command failed. If it were resumed, it would only repeat those failures. */
+static void give_up(each *self)
+{
+    trm_fs *fs = trm_fs_posix();
+    trm_file *lock;
+    trm_err err = {""};
+    trm_status status = trm_state_dir_hold(&lock, &(trm_spec){.output_dir = self->output}, fs, &err);
+    if (status == TRM_OK) {
+        status = trm_replace_give_up(fs, self->output, self->state, &err);
+        fs->ops->close(lock);
+    }
+    if (status != TRM_OK || remove_place(self, &err) != TRM_OK)
+        trm_warn("%s", err.text);
+    trm_error("no command has succeeded, so this run is discarded: '%s' still holds the old result",
+              self->output);
+}
+
 static int run(each *self)
 {
     char number[24];
     trm_err err;
-    if (!self->made && !self->quiet)
+    if (!self->made && !self->probe && !self->quiet)
         say_done(self);
     if (self->round) /* the result with failures stays until it is replaced */
         put(self, "--overwrite");
@@ -406,7 +453,17 @@ static int run(each *self)
     put_pair(self, "-p", self->rounds_param);
     put_pair(self, "--tasks", self->tasks);
     put_pair(self, "-p", self->place_param);
+    bool guarded = !self->probe && self->count && has_older_result(self);
+    snprintf(self->guard_param, sizeof self->guard_param, "guard=%s", self->tasks);
+    if (guarded || self->probe)
+        put_pair(self, "-p", guarded ? self->guard_param : "probe=true");
     int code = trm_run_command(self->argc, self->argv, "trireme each", false);
+    if (guarded && code == TRM_EXIT_FAILED && count_done(self).failed == self->count)
+        give_up(self);
+    if (self->probe && code == TRM_EXIT_DONE && reset_place(self, &err) != TRM_OK) {
+        trm_error("%s", err.text);
+        return TRM_EXIT_LAUNCH;
+    }
     uint64_t failed = 0;
     if (code == TRM_EXIT_DONE && trm_each_count_failed(&failed, self->output, &err) != TRM_OK) {
         trm_error("%s; run the same command again to see whether commands have failed", err.text);
@@ -422,6 +479,10 @@ static int run(each *self)
             trm_error("%s", err.text);
         return TRM_EXIT_FAILED;
     }
+    if (code == TRM_EXIT_REFUSED && self->made && !self->anew &&
+        trm_each_count_failed(&failed, self->output, &err) == TRM_OK && failed)
+        trm_error("if you have renamed the output, rename its .each directory to '%s' too: a retry needs it",
+                  self->place);
     bool refused = code == TRM_EXIT_USAGE || code == TRM_EXIT_REFUSED;
     if ((code == TRM_EXIT_DONE || (refused && has_run_nothing(self))) && remove_place(self, &err) != TRM_OK)
         trm_warn("%s", err.text);

@@ -117,6 +117,30 @@ clear
 each 'a job of MPI' 0 "$mpirun -n 1 echo" ::: 1 2 && is "$(parts "$out" | xargs)" '1 2'
 clear
 
+# ---- Over an earlier result ----
+try="echo {} >'$out'/{}.txt; [ {} = 1 ] || [ -e '$out/log/notes' ] && echo {}"
+seq 2 >"$in" && each 'files of its own' 1 "$try" && mv "$out" "$work/moved" &&
+    each 'moved alone' 3 "$try" -o "$work/moved" && is "$(grep -c 'rename .*moved.each' "$work/err")" 1
+mv "$work/moved" "$out" && echo mine >"$out/log/notes"
+each 'a retry keeps other files' 0 "$try" && is "$(cat "$out"/*.txt "$out/log/notes" | xargs)" '1 2 mine'
+
+waits="[ {} = 3 ] || { : >'$ran'; sleep 1000; }"
+"$trireme" each "$waits" -q -n 1 --executors 1 -o "$out" --overwrite ::: 3 4 2>"$work/err" &
+job=$!
+await 'it runs' test -e "$ran" || fail 'interrupted' "$why"
+kill -TERM $job
+wait $job
+rm -rf "$work/scratch"/trireme-*
+each 'a third command' 3 echo && is "$(xargs <"$out.each/lines")" '3 4'
+each 'back to the first' 0 "$try" && is "$(parts "$out" | xargs) $(find "$out"* -name out.each -o -name old)" '1 2 '
+
+name='a mistyped command'
+timeout -k 60 "$JOB_SECONDS" "$trireme" each "$work/nosuch" -q -n 2 -o "$out" --overwrite ::: 5 6 2>"$work/err"
+is "$? $(parts "$out" | xargs) $(grep -c -m 1 'nosuch: ' "$work/err")" '1 1 2 1'
+printf '#!/bin/sh\n[ $1 = 6 ] && echo $1\n' >"$work/nosuch" && chmod +x "$work/nosuch"
+each 'one success replaces the result' 1 "$work/nosuch" --overwrite ::: 5 6 && is "$(parts "$out")" 6
+clear
+
 # ---- What is not ours, or not whole ----
 mkdir -m 700 "$out.each" && : >"$out.each/.trireme-each" && echo comm >"$out.each/command.new" &&
     echo '0 0 0 0 0 0 0 0 1 1 of-others' >"$out.each/0.0.log"

@@ -26,7 +26,8 @@ int __wrap_trm_run_command(int argc, char **argv, const char *command, bool own_
     if (job.outcome == REFUSED_AT_ONCE)
         return TRM_EXIT_REFUSED;
     put_file("out.each/0.log", "");
-    put_file("out/_SUCCESS", job.outcome == TWO_FAIL ? "{\"counters\":{\"failed\":2}}" : "{}");
+    put_file(job.outcome == TWO_FAIL || job.outcome == TRM_EXIT_DONE ? "out/_SUCCESS" : "out/begun",
+             job.outcome == TWO_FAIL ? "{\"counters\":{\"failed\":2}}" : "{}");
     return job.outcome == TWO_FAIL ? TRM_EXIT_DONE : job.outcome;
 }
 
