@@ -279,6 +279,26 @@ static void printed_text_is_recorded_once_with_its_commit(void **state)
     assert_string_equal(messages, "");
 }
 
+/* The log takes 1 ms, so the third report arrives when the first is decided and the second is not. */
+static void overlapping_reports_keep_their_texts(void **state)
+{
+    static const trm_status statuses[] = {TRM_OK, TRM_EREFUSED};
+    static const char *const texts[] = {"alpha", "beta", "gamma"};
+    for (EACH(status, statuses)) {
+        START("4", .tasks = 4);
+        for (uint32_t i = 0; i < 3; i++) {
+            step_until_idle();
+            assert_int_equal(job()->stage[0].committed + job()->stage[0].failures, i == 2);
+            send_report(map(i), (trm_report){.status = *status, .text = texts[i]});
+            step_until_idle();
+            w->now_ns += MS / 2;
+        }
+        run_ms(SOON_MS);
+        for (EACH(text, texts))
+            assert_int_equal(*status == TRM_OK ? events(*text) : said(*text), 1);
+    }
+}
+
 static void abandoned_attempts_are_recorded_as_last_seen(void **state)
 {
     START("11", .tasks = 4);
@@ -559,6 +579,7 @@ int main(void)
         cmocka_unit_test(two_attempts_on_one_rank_are_told_apart),
         cmocka_unit_test(many_reports_are_acknowledged_once_each),
         cmocka_unit_test(printed_text_is_recorded_once_with_its_commit),
+        cmocka_unit_test(overlapping_reports_keep_their_texts),
         cmocka_unit_test(abandoned_attempts_are_recorded_as_last_seen),
         cmocka_unit_test(exactly_the_bad_records_are_skipped),
         cmocka_unit_test(skipped_records_are_limited),
