@@ -274,9 +274,13 @@ void trm_outputs_lost(trm_outputs *self, const trm_output_ref *ref)
         trm_tasks_at(self->tasks, ref->task)->state != TRM_SOFT_FAILING)
         return;
     trm_tasks_rest(self->tasks, ref->task);
-    if (known(self, ref->task)->state != TRM_TASK_PENDING)
+    const trm_table_task *was = known(self, ref->task);
+    if (was->state != TRM_TASK_PENDING)
         return;
-    trm_tasks_keep_from(self->tasks, ref->task, TRM_RANK_NONE);
+    /* A working rank that has lost a run may have a bad disk, and lose the next one too. */
+    bool suspect = was->epoch == self->turn->epoch && was->rank < self->turn->config->ranks &&
+                   trm_rank_works(trm_ranks_at(self->ranks, was->rank));
+    trm_tasks_keep_from(self->tasks, ref->task, suspect ? was->rank : TRM_RANK_NONE);
     trm_tasks_queue(self->tasks, ref->task, true);
     look_again(self); /* the task's inputs may be needed again */
 }

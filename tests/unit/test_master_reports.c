@@ -188,7 +188,7 @@ static void a_report_must_name_the_rank_and_attempt_that_were_ordered(void **sta
 
 static void the_report_of_a_lost_run_does_not_count_again(void **state)
 {
-    START("1", .tasks = 9, .partitions = 1);
+    START("11", .tasks = 9, .partitions = 1);
     succeed(map(0), 100);
     trm_log_disk_set_full(w->disk, true);
     lose_run(0);
@@ -199,7 +199,7 @@ static void the_report_of_a_lost_run_does_not_count_again(void **state)
         run_ms(SOON_MS);
     }
     succeed(map(1), 100);
-    assert_true(is_open(map(0), 0)); /* ahead of the others */
+    assert_true(is_open(map(0), 1)); /* ahead of the others */
 }
 
 static void a_new_master_cancels_what_is_of_no_use(void **state)

@@ -288,11 +288,11 @@ static void a_rank_copies_sixteen_runs_at_a_time(void **state)
     lose_run(0);
     finish_maps(); /* frees the request for the old run */
     run_ms(25);
-    assert_int_equal(w->asked_count, 18);
+    assert_int_equal(w->asked_count, 19); /* the new run is on rank 1, so rank 0 is asked too */
     fall_silent(1);
     come_back(1);
     run_ms(1100);
-    assert_int_equal(w->asked_count, 18 + 16);
+    assert_int_equal(w->asked_count, 19 + 16);
 }
 
 static void replicas_are_spread_over_the_ranks_that_can_take_them(void **state)
