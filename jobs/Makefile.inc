@@ -2,7 +2,7 @@
 include_HEADERS = jobs/trireme.h jobs/trireme_test.h
 libtrm_la_SOURCES += jobs/spec.h jobs/exit_code.h
 libtrm_la_SOURCES += jobs/counters.c jobs/counters.h
-libtrm_la_SOURCES += jobs/names.c jobs/names.h
+libtrm_la_SOURCES += jobs/names.c jobs/names.h jobs/manifest.c jobs/manifest.h
 libtrm_la_SOURCES += jobs/stage.c jobs/stage.h jobs/calls.c jobs/calls.h
 libtrm_la_SOURCES += jobs/wire.c jobs/wire.h
 libtrm_la_SOURCES += jobs/command.c jobs/command.h

@@ -4,6 +4,7 @@
 
 #include "jobs/input_file.h"
 #include "jobs/input_names.h"
+#include "jobs/manifest.h"
 #include "jobs/names.h"
 #include "runtime/background.h"
 #include "runtime/diag.h"
@@ -232,7 +233,8 @@ static trm_status list_directory(expansion *self, DIR *stream, bool in_scratch, 
             break;
         unsigned char type = found->d_type;
         out->has_state |= strcmp(found->d_name, TRM_STATE_DIR_NAME) == 0;
-        out->has_manifest |= strcmp(found->d_name, TRM_SUCCESS_NAME) == 0;
+        out->has_manifest |=
+            strcmp(found->d_name, TRM_SUCCESS_NAME) == 0 && (type == DT_REG || type == DT_UNKNOWN);
         if (is_left_out(self, found, in_scratch))
             continue;
         if (type == DT_LNK)
@@ -309,6 +311,17 @@ static bool is_own(expansion *self, const place *here)
     return own;
 }
 
+static trm_status check_complete(expansion *self)
+{
+    trm_err why = {""};
+    trm_status status = trm_manifest_check(trm_fs_posix(), self->path, &why);
+    if (status == TRM_OK)
+        return status;
+    return trm_err_set(self->err, status == TRM_ENOMEM ? status : TRM_EINPUT, "%s%s", why.text,
+                       status == TRM_ELOST ? ": compute it again, or name its parts to read what is there"
+                                           : "");
+}
+
 /* Takes ownership of `fd`. */
 static trm_status walk(expansion *self, int fd, unsigned depth)
 {
@@ -339,6 +352,8 @@ static trm_status walk(expansion *self, int fd, unsigned depth)
                              self->path);
     else if (unfinished)
         trm_warn("skipped '%s', the output of an unfinished job", self->path);
+    else if (status == TRM_OK && list.has_manifest)
+        status = check_complete(self);
     for (size_t i = 0; i < list.count && status == TRM_OK && !unfinished; i++)
         status = add_entry(self, &list.entries[i], depth);
     free_entries(&list);

@@ -3,6 +3,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define PART_DIGITS_MIN 5
@@ -27,6 +28,16 @@ trm_status trm_part_name(const char *output_dir, uint32_t part, uint32_t parts, 
     for (uint32_t more = (parts - 1) / 100000; parts && more; more /= 10)
         digits++;
     return name_format(out, out_bytes, "%s/part-%0*u%s", output_dir, digits, part, endings[pack]);
+}
+
+bool trm_is_part_name(const char *name, uint64_t *number)
+{
+    size_t digits = strncmp(name, "part-", 5) == 0 ? strspn(name + 5, "0123456789") : 0;
+    if (digits < PART_DIGITS_MIN || (name[5 + digits] && name[5 + digits] != '.'))
+        return false;
+    if (number)
+        *number = strtoull(name + 5, NULL, 10);
+    return true;
 }
 
 trm_status trm_single_name(const char *file, char *out, size_t out_bytes)

@@ -56,6 +56,9 @@
 #define TRM_MANIFEST_HEAD_BYTES 63u /* enough for this test */
 bool trm_is_manifest(const char *head);
 
+/* Whether a name has the form part-NUMBER, with or without an extension. If so, sets *number, unless NULL. */
+bool trm_is_part_name(const char *name, uint64_t *number);
+
 /* Whether a name has the form trireme.crash-HOST-PID. */
 bool trm_is_crash_name(const char *name);
 

@@ -1,6 +1,7 @@
 /* See state_dir.h. */
 #include "scheduler/state_dir.h"
 
+#include "jobs/manifest.h"
 #include "jobs/names.h"
 #include "runtime/crc32c.h"
 #include "runtime/diag.h"
@@ -161,12 +162,6 @@ typedef struct listing {
     char other[128];  /* an entry that no job created; "": none */
 } listing;
 
-static bool is_part_name(const char *name)
-{
-    size_t digits = strncmp(name, "part-", 5) == 0 ? strspn(name + 5, "0123456789") : 0;
-    return digits >= 5 && (!name[5 + digits] || name[5 + digits] == '.');
-}
-
 static trm_status note_name(const char *name, void *context)
 {
     listing *self = context;
@@ -177,7 +172,8 @@ static trm_status note_name(const char *name, void *context)
     }
     self->names++;
     self->success |= success;
-    if (!success && !is_part_name(name) && strcmp(name, TRM_SUCCESS_NAME ".new") != 0 && !self->other[0])
+    if (!success && !trm_is_part_name(name, NULL) && strcmp(name, TRM_SUCCESS_NAME ".new") != 0 &&
+        !self->other[0])
         snprintf(self->other, sizeof self->other, "%s", name);
     return TRM_OK;
 }
@@ -544,6 +540,19 @@ static trm_status make_rest(trm_state_dir *self, trm_err *err)
     return status;
 }
 
+/* Makes sure that the result of a finished job is still complete, and durable: the last launch may have died
+ * between renaming the files and syncing them. */
+static trm_status confirm_done(trm_state_dir *self, trm_err *err)
+{
+    const char *dir = self->spec->output_dir;
+    trm_err why = {""};
+    trm_status status = self->spec->result ? TRM_OK : trm_manifest_check(self->fs, dir, &why);
+    if (status != TRM_OK)
+        return trm_err_set(err, status, "%s%s", why.text,
+                           status == TRM_ELOST ? ": use --overwrite to compute it again" : "");
+    return self->fs->ops->sync_dir(self->fs, dir, err);
+}
+
 trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_submission *submission,
                               trm_fs *fs, trm_err *err)
 {
@@ -568,9 +577,8 @@ trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_sub
         trm_state_tidy(self->fs, self->spec);
     if (status == TRM_OK && self->found == TRM_STATE_FRESH)
         status = make_fresh(self, submission, err);
-    /* The last launch may have died between renaming the output files and syncing them. */
     if (status == TRM_OK && self->found == TRM_STATE_DONE)
-        status = fs->ops->sync_dir(fs, spec->output_dir, err);
+        status = confirm_done(self, err);
     if (status == TRM_OK && self->found == TRM_STATE_DONE)
         trm_state_dir_remove_attempts(spec, fs); /* the last launch may have died before doing so */
     else if (status == TRM_OK)

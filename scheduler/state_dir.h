@@ -2,15 +2,13 @@
  *
  *     output directory    state          result
  *     missing or empty    ·              FRESH
- *     this job's, ended   _SUCCESS       DONE; with --overwrite put aside, FRESH
- *     this job's          unfinished     RESUME, even with --overwrite
- *     another job's       nothing done   cleared, FRESH: its kernel never worked and has been changed
- *     another job's       ·              refused, naming the difference; with --overwrite put aside, FRESH
- *     this job's, while   unfinished     the other job is abandoned, DONE (or RESUME); with --overwrite
- *     another replaces it                only the other job is removed, FRESH
- *     any job's          has work, not  refused, naming its state directory; with --overwrite put aside,
- *                        in --state     FRESH
- *     anything else       ·              refused, even with --overwrite
+ *     this job's, ended   _SUCCESS       DONE, or refused if a part is gone; with --overwrite put aside,
+ * FRESH this job's          unfinished     RESUME, even with --overwrite another job's       nothing done
+ * cleared, FRESH: its kernel never worked and has been changed another job's       ·              refused,
+ * naming the difference; with --overwrite put aside, FRESH this job's, while   unfinished     the other job
+ * is abandoned, DONE (or RESUME); with --overwrite another replaces it                only the other job is
+ * removed, FRESH any job's          has work, not  refused, naming its state directory; with --overwrite put
+ * aside, in --state     FRESH anything else       ·              refused, even with --overwrite
  *
  * --overwrite replaces only parts and manifests, and only when the new result is complete
  * (state_replace.h). These checks come before any change: the directory holds a job (trm_state_shows_job),

@@ -70,6 +70,10 @@ before=$(stat -c %Y.%i "$work/out/_SUCCESS")
 run_job 'done already' 0 -n 2 wordcount -p lower=true "$work/text" -o "$work/out" &&
     { [ "$before" = "$(stat -c %Y.%i "$work/out/_SUCCESS")" ] && grep -q 'done already' "$work/err" && pass 'done already' ||
         fail 'done already' 'it was done again, or not said'; }
+part=$(find "$work/out" -maxdepth 1 -name 'part-*' | head -1) && mv "$part" "$work/purged"
+run_job 'a part is gone' 3 -n 2 wordcount -p lower=true "$work/text" -o "$work/out" &&
+    { grep -q "${part##*/}' is missing.*--overwrite" "$work/err" && pass "$name" || fail "$name" 'it is not named'; }
+mv "$work/purged" "$part"
 cp "$work/out/_SUCCESS" "$work/manifest" && rm "$work/out/_SUCCESS"
 run_job '_SUCCESS is gone' 0 -n 2 wordcount -p lower=true "$work/text" -o "$work/out" &&
     { cmp -s "$work/manifest" "$work/out/_SUCCESS" && same '_SUCCESS is gone' || fail '_SUCCESS is gone' 'it is not as it was'; }

@@ -352,6 +352,20 @@ static void the_output_of_an_unfinished_job_is_not_taken_for_complete(void **sta
     expect("d", "a part-00001");
 }
 
+static void a_result_that_has_lost_a_part_is_refused(void **state)
+{
+    static const char manifest[] = "{\"version\":1,\"job\":\"j\",\"files\":[{\"name\":\"aa/part-00001\"},"
+                                   "{\"name\":\"aa/part-00009\"},{\"name\":\"a/part-00009.gz\"}]}";
+    make("d/ d/out/ d/out/aa/ d/out/aa/part-00001");
+    temp_tree_file(&tree, "d/out/_SUCCESS", manifest, sizeof manifest - 1);
+    expect("d/out", "!'aa/part-00009' is missing");
+    expect("d/out/aa/part-*", "part-00001");
+    make("d/out/aa/part-00009");
+    expect("d", "!'a/part-00009.gz' is missing");
+    make("d/out/a/ d/out/a/part-00009"); /* decompressed in place */
+    expect("d/out", "part-00009 part-00001 part-00009");
+}
+
 static void a_grown_file_is_known_by_its_last_bytes(void **state)
 {
     static char bytes[10001];
@@ -476,6 +490,7 @@ int main(void)
         IN_TREE(transient_errors_are_retried_three_times),
         IN_TREE(a_rewrite_is_noticed_anywhere_in_a_grown_file),
         IN_TREE(the_output_of_an_unfinished_job_is_not_taken_for_complete),
+        IN_TREE(a_result_that_has_lost_a_part_is_refused),
         IN_TREE(a_grown_file_is_known_by_its_last_bytes),
         IN_TREE(every_byte_of_a_magic_number_counts),
         IN_TREE(a_failed_call_moves_no_task),
