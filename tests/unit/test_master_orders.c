@@ -257,12 +257,12 @@ static void a_recomputation_runs_twice_while_reduces_wait_for_it(void **state)
         succeed(map(0), 100);
         lose_run(0);
         w->spec.never_twice = false;
-        w->runs[0] = 2;
-        w->runs[1] = reduces == RUNNING;
+        w->runs[1] = 2;
+        w->runs[0] = reduces == RUNNING;
         if (reduces == DONE) {
             succeed(reduce(0), 100);
             succeed(reduce(1), 100);
-            succeed(oldest(1), 60000);
+            succeed(oldest(0), 60000);
         }
         run_ms(1500);
         assert_int_equal(progress().speculated, reduces == WAITING);

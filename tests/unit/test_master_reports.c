@@ -198,7 +198,7 @@ static void the_report_of_a_lost_run_does_not_count_again(void **state)
         trm_log_disk_set_full(w->disk, false);
         run_ms(SOON_MS);
     }
-    succeed(map(1), 100);
+    succeed(oldest(1), 100);
     assert_true(is_open(map(0), 1)); /* ahead of the others */
 }
 
