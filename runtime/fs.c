@@ -109,6 +109,18 @@ close_file:
     return status;
 }
 
+static trm_status stop_listing(const char *name, void *context)
+{
+    return TRM_EOF;
+}
+
+trm_status trm_fs_is_dir(trm_fs *fs, const char *path, bool *out, trm_err *err)
+{
+    trm_status status = fs->ops->list(fs, path, stop_listing, NULL, err);
+    *out = status == TRM_OK || status == TRM_EOF;
+    return *out || status == TRM_ELOST ? TRM_OK : status;
+}
+
 trm_status trm_fs_sync_name(trm_fs *fs, const char *path, trm_err *err)
 {
     char parent[TRM_FS_PATH_BYTES_MAX];

@@ -107,6 +107,9 @@ trm_status trm_fs_read_whole(trm_fs *fs, const char *path, size_t max, uint8_t *
                              trm_err *err);
 /* Syncs the parent directory, so that the creation or removal of `path` is durable. */
 trm_status trm_fs_sync_name(trm_fs *fs, const char *path, trm_err *err);
+
+/* Sets *out to whether `path` is a directory; a link to one is not. */
+trm_status trm_fs_is_dir(trm_fs *fs, const char *path, bool *out, trm_err *err);
 /* Creates the directory `path` and syncs its parent, which must exist. TRM_AGAIN: `path` already exists. */
 trm_status trm_fs_make_dir(trm_fs *fs, const char *path, int flags, trm_err *err);
 /* Like trm_fs_make_dir, for a private directory. TRM_AGAIN: it exists and passes `check_own`. Call this

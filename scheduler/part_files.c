@@ -75,6 +75,16 @@ static trm_status output_path(const trm_output_names *self, uint32_t output, con
                : trm_err_set(err, TRM_EOUTPUT, "the path of the output is too long: %s", output_dir);
 }
 
+/* Never writes through a link that has appeared under the output's name. */
+static trm_status make_output_dir(trm_fs *fs, const char *path, trm_err *err)
+{
+    bool is_dir = true;
+    trm_status status = fs->ops->make_dir(fs, path, TRM_FS_SHARED, err);
+    if (status == TRM_AGAIN)
+        status = trm_fs_is_dir(fs, path, &is_dir, err);
+    return status == TRM_OK && !is_dir ? trm_replace_in_the_way(path, err) : status;
+}
+
 static trm_status make_output(trm_rename_parts *self, uint32_t output)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
@@ -82,8 +92,8 @@ static trm_status make_output(trm_rename_parts *self, uint32_t output)
         return TRM_OK;
     trm_status status = output_path(&self->outputs, output, self->output_dir, path, &self->err);
     if (status == TRM_OK)
-        status = self->fs->ops->make_dir(self->fs, path, TRM_FS_SHARED, &self->err);
-    if (status == TRM_OK || status == TRM_AGAIN) /* its creator may have died before syncing */
+        status = make_output_dir(self->fs, path, &self->err);
+    if (status == TRM_OK) /* its creator may have died before syncing */
         status = self->fs->ops->sync_dir(self->fs, self->output_dir, &self->err);
     return status;
 }
@@ -328,8 +338,8 @@ static trm_status write_output_manifests(trm_write_manifest *self)
             continue;
         status = output_path(&self->outputs, i, self->output_dir, dir, &self->err);
         if (status == TRM_OK)
-            status = self->fs->ops->make_dir(self->fs, dir, TRM_FS_SHARED, &self->err);
-        if (status == TRM_OK || status == TRM_AGAIN)
+            status = make_output_dir(self->fs, dir, &self->err);
+        if (status == TRM_OK)
             status = manifest_path(self, dir, path);
         if (status == TRM_OK)
             status = write_manifest(self, i, path);

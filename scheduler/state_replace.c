@@ -77,6 +77,7 @@ typedef struct moving {
     bool (*takes)(const char *name); /* NULL: all */
     uint64_t *moved;
     uint64_t count;
+    uint64_t parts; /* the old job's parts have lower numbers */
     trm_err *err;
 } moving;
 
@@ -172,6 +173,21 @@ bool trm_replace_pending(trm_fs *fs, const char *output_dir)
 
 /* ---- The result ------------------------------------------------------------------------------------- */
 
+bool trm_replace_is_switching(trm_fs *fs, const char *output_dir)
+{
+    char dir[PATH_BYTES];
+    places at;
+    return trm_state_path(dir, output_dir, TRM_STATE_DIR_NAME, NULL) != TRM_OK ||
+           look(fs, dir, &at, NULL) != TRM_OK || at.has_output || at.has_replaced;
+}
+
+trm_status trm_replace_in_the_way(const char *path, trm_err *err)
+{
+    return trm_err_set(err, TRM_EOUTPUT,
+                       "'%.400s' is in the way of an output of this job: move it, then run the same command",
+                       path);
+}
+
 static bool is_manifest(const char *name)
 {
     return strcmp(name, TRM_SUCCESS_NAME) == 0;
@@ -204,13 +220,57 @@ static trm_status descend(const moving *self, const char *name, char paths[2][PA
     return status == TRM_OK ? trm_state_path(paths[1], self->to, name, self->err) : status;
 }
 
-/* _SUCCESS must never be present while a part is missing, so it is moved out first and restored last. */
-static trm_status take_files(moving *files)
+static trm_status read_manifest(trm_fs *fs, const char *dir, size_t max, uint8_t **out, trm_err *err)
+{
+    char path[PATH_BYTES];
+    size_t len;
+    trm_status status = trm_state_path(path, dir, TRM_SUCCESS_NAME, err);
+    return status == TRM_OK ? trm_fs_read_whole(fs, path, max, out, &len, err) : status;
+}
+
+/* Sets files->parts from the manifest that has been moved. An unfinished job has none. */
+static trm_status count_parts(moving *files, bool is_output)
+{
+    static const char key[] = ",\"partitions\":";
+    uint8_t *text = NULL;
+    trm_status status = read_manifest(files->fs, files->to, MANIFEST_BYTES_MAX, &text, files->err);
+    const char *count = text && trm_is_manifest((char *)text) ? strstr((char *)text, key) : NULL;
+    files->parts = count ? strtoull(count + sizeof key - 1, NULL, 10) : is_output ? UINT64_MAX : 0;
+    if (text && !count && !is_output)
+        status = trm_replace_in_the_way(files->from, files->err);
+    free(text);
+    return status == TRM_ELOST ? TRM_OK : status;
+}
+
+/* Something of the user's with the name of a part can neither be removed nor stay among the new parts. */
+static trm_status check_part(const char *name, void *context)
+{
+    const moving *files = context;
+    char path[PATH_BYTES];
+    uint64_t number;
+    bool is_dir = false;
+    if (!is_result(name) || !trm_is_part_name(name, &number))
+        return TRM_OK;
+    trm_status status = trm_state_path(path, files->from, name, files->err);
+    if (status == TRM_OK)
+        status = trm_fs_is_dir(files->fs, path, &is_dir, files->err);
+    if (files->moved)
+        __atomic_add_fetch(files->moved, 1, __ATOMIC_RELAXED);
+    return is_dir || number >= files->parts ? trm_replace_in_the_way(path, files->err) : status;
+}
+
+/* _SUCCESS must never be present while a part is missing, so it is moved out first and restored last.
+ * `is_output`: the old job has written to this directory, or may have. */
+static trm_status take_files(moving *files, bool is_output)
 {
     trm_status status = trm_fs_make_own_dir(files->fs, files->to, files->err);
     files->takes = is_manifest;
     if (status == TRM_OK || status == TRM_AGAIN)
         status = move_all(files);
+    if (status == TRM_OK)
+        status = count_parts(files, is_output);
+    if (status == TRM_OK)
+        status = files->fs->ops->list(files->fs, files->from, check_part, files, files->err);
     files->takes = is_result;
     return status == TRM_OK ? move_all(files) : status;
 }
@@ -256,14 +316,6 @@ typedef struct switching {
     uint8_t *manifest;            /* of the old result; NULL: none */
 } switching;
 
-static trm_status read_manifest(trm_fs *fs, const char *dir, size_t max, uint8_t **out, trm_err *err)
-{
-    char path[PATH_BYTES];
-    size_t len;
-    trm_status status = trm_state_path(path, dir, TRM_SUCCESS_NAME, err);
-    return status == TRM_OK ? trm_fs_read_whole(fs, path, max, out, &len, err) : status;
-}
-
 /* Parts alone prove nothing: they may be the user's copy. An output without parts is not in the job's
  * manifest, but has its own. */
 static bool is_old_output(const switching *self, const char *name, const char *dir)
@@ -278,6 +330,14 @@ static bool is_old_output(const switching *self, const char *name, const char *d
     bool empty = trm_is_manifest((char *)own) && strstr((char *)own, "\"files\":[]");
     free(own);
     return empty;
+}
+
+static bool is_new_output(const switching *self, const char *name)
+{
+    for (uint32_t i = 0; i < self->metadata->outputs_count; i++)
+        if (strcmp(name, self->metadata->output[i]) == 0)
+            return true;
+    return false;
 }
 
 static trm_status stop_at_state(const char *name, void *context)
@@ -297,31 +357,28 @@ static trm_status take_named(const char *name, void *context)
     const switching *self = context;
     char paths[2][PATH_BYTES];
     moving files;
-    bool needed = false;
     trm_status status = descend(self->top, name, paths, &files);
     if (status != TRM_OK || name[0] == '.')
         return status;
     if (files.moved) /* examining many of the user's files is progress, too */
         __atomic_add_fetch(files.moved, 1, __ATOMIC_RELAXED);
-    for (uint32_t i = 0; i < self->metadata->outputs_count; i++)
-        needed |= strcmp(name, self->metadata->output[i]) == 0;
-    if (!needed && !is_old_output(self, name, files.from))
+    bool needed = is_new_output(self, name), old = is_old_output(self, name, files.from);
+    if (!needed && !old)
         return TRM_OK;
     status = files.fs->ops->check_owner(files.fs, files.from, files.err);
     if (status == TRM_OK)
         status = check_plain_dir(files.fs, files.from, files.err);
     if (status == TRM_ELOST && needed)
-        return trm_err_set(
-            files.err, TRM_EOUTPUT,
-            "'%.400s' is in the way of an output of this job: move it, then run the same command",
-            files.from);
-    return status == TRM_OK ? take_files(&files) : status == TRM_ELOST ? TRM_OK : status;
+        return trm_replace_in_the_way(files.from, files.err);
+    return status == TRM_OK      ? take_files(&files, old || !self->manifest)
+           : status == TRM_ELOST ? TRM_OK
+                                 : status;
 }
 
 static trm_status take_result(moving *files, const trm_metadata *metadata)
 {
     switching both = {.top = files, .metadata = metadata};
-    trm_status status = take_files(files);
+    trm_status status = take_files(files, true);
     if (status != TRM_OK)
         return status;
     status = read_manifest(files->fs, files->to, MANIFEST_BYTES_MAX, &both.manifest, files->err);
@@ -333,9 +390,11 @@ static trm_status take_result(moving *files, const trm_metadata *metadata)
 
 static trm_status remove_if_empty(const char *name, void *context)
 {
-    const moving *files = context;
+    const switching *self = context;
+    const moving *files = self->top;
     char path[PATH_BYTES];
-    if (!is_result(name) && trm_state_path(path, files->from, name, NULL) == TRM_OK &&
+    if (!is_result(name) && !is_new_output(self, name) &&
+        trm_state_path(path, files->from, name, NULL) == TRM_OK &&
         check_plain_dir(files->fs, path, NULL) == TRM_OK)
         files->fs->ops->remove(files->fs, path, NULL);
     return TRM_OK;
@@ -377,7 +436,8 @@ trm_status trm_replace_make_room(trm_fs *fs, const char *output_dir, const trm_m
     if (status == TRM_OK)
         status = trm_state_path(at.output, at.replaced, OLD_OUTPUT_NAME, err);
     if (status == TRM_OK)
-        return fs->ops->list(fs, at.output, remove_if_empty, &files, err);
+        return fs->ops->list(fs, at.output, remove_if_empty,
+                             &(switching){.top = &files, .metadata = metadata}, err);
     trm_err why = {""};
     if (look(fs, dir, &at, &why) != TRM_OK || restore_result(fs, output_dir, &at, &why) != TRM_OK)
         trm_warn("a part of the old result is in %s: %s", at.output, why.text);

@@ -31,6 +31,13 @@
 bool trm_replace_pending(trm_fs *fs, const char *output_dir);
 trm_status trm_replace_find_pending(trm_fs *fs, const char *output_dir, bool *out, trm_err *err);
 
+/* Whether an old result has been moved out of the way, in part or whole, and still exists. True if unknown.
+ */
+bool trm_replace_is_switching(trm_fs *fs, const char *output_dir);
+
+/* Returns TRM_EOUTPUT, and says that the user must move `path`. */
+trm_status trm_replace_in_the_way(const char *path, trm_err *err);
+
 /* Durably removes what is left of a result that has been switched out. Call it before trm_replace_begin with
  * `shared`: a separate state directory has room for only one old/. */
 trm_status trm_replace_discard(trm_fs *fs, const trm_spec *spec, trm_err *err);
@@ -53,7 +60,7 @@ trm_status trm_replace_recover(trm_fs *fs, const char *output_dir, const char *l
 /* Moves the old result out of the way of the new parts, which must all be committed. `moved` (may be NULL)
  * counts the moved entries for another thread to watch. Only parts and manifests move: those in OUT, and
  * those in the directories of outputs that the old manifest or `metadata` names. If one cannot be moved, or
- * something else has the name of a new output, restores everything and returns the error. */
+ * something else has the name of a new output or of a part, restores everything and returns the error. */
 trm_status trm_replace_make_room(trm_fs *fs, const char *output_dir, const trm_metadata *metadata,
                                  uint64_t *moved, trm_err *err);
 

@@ -18,7 +18,7 @@
 
 #include <cmocka.h>
 
-#define MANIFEST "{\"version\":1,\"job\":\"count\",\"partitions\":1}\n"
+#define MANIFEST "{\"version\":1,\"job\":\"count\",\"partitions\":3}\n"
 
 typedef struct place {
     temp_tree tree;

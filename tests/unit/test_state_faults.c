@@ -204,7 +204,7 @@ static void a_failure_to_make_room_puts_the_old_result_back(void **state)
         fail_call(call);
         trm_status status = trm_replace_make_room(fs, OUT, &metadata, &moved, &err);
         if (!has_failed()) {
-            assert_int_equal(moved, 3);
+            assert_int_equal(moved, 2 + 3); /* checked, moved */
             break;
         }
         if (status != TRM_OK || !failed_in("sync_dir"))
@@ -487,6 +487,23 @@ static void only_names_that_are_in_the_way_must_move(void **state)
     }
 }
 
+static void what_only_looks_like_the_result_is_in_the_way(void **state)
+{
+    static const trm_metadata outputs = {.outputs_count = 2, .output = {"", "log"}};
+    static const char *const names[] = {OUT "/part-00002/thesis", OUT "/part-00003.gz", OUT "/log/part-00000",
+                                        OUT "/log/_SUCCESS", OUT "/part-00002.gz"};
+    char before[TREE_BYTES];
+    for (unsigned i = 0; i < 5; i++) {
+        after("a4B1", false);
+        put_text(fs, OUT "/_SUCCESS", "{\"version\":1,\"job\":\"t\",\"partitions\":3}");
+        put_text(fs, names[i], "");
+        strcpy(before, tree_of(fs, OUT));
+        assert_int_equal(trm_replace_make_room(fs, OUT, &outputs, NULL, &err), i < 4 ? TRM_EOUTPUT : TRM_OK);
+        if (i < 4)
+            assert_string_equal(tree_of(fs, OUT), before);
+    }
+}
+
 /* The old result has the outputs "gone", "mixed" and "empty". The switch is cut short at every change. */
 static void only_the_result_is_replaced(void **state)
 {
@@ -691,6 +708,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ON_DISK(a_failed_call_changes_no_decision),
         ON_DISK(a_lasting_error_is_the_outputs_and_a_full_disk_is_not),
+        ON_DISK(what_only_looks_like_the_result_is_in_the_way),
         ON_DISK(a_failure_to_make_room_puts_the_old_result_back),
         ON_DISK(the_old_result_is_removed_last),
         ON_DISK(a_replacement_is_replaced_at_every_step),
