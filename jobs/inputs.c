@@ -54,6 +54,8 @@ typedef struct expansion {
     char asked[PATH_MAX]; /* the last directory that find_container checked */
     const place *container; /* the cached result for it */
     uint64_t links_left_out, outputs_left_out, names_left_out;
+    bool state_left_out, result_left_out, result_named;
+    bool in_result;   /* a directory above the current one is a finished job's */
     uint64_t results; /* job manifests seen; a result may have no other file */
     trm_err *err;
 } expansion;
@@ -250,7 +252,7 @@ static trm_status list_directory(expansion *self, DIR *stream, bool in_scratch, 
 static bool is_result(expansion *self, const place *file)
 {
     bool result = is_same_place(file, &self->result);
-    self->outputs_left_out += result;
+    self->result_left_out |= result;
     return result;
 }
 
@@ -354,8 +356,14 @@ static trm_status walk(expansion *self, int fd, unsigned depth)
         trm_warn("skipped '%s', the output of an unfinished job", self->path);
     else if (status == TRM_OK && list.has_manifest)
         status = check_complete(self);
+    bool in_result = self->in_result;
+    if (status == TRM_OK && in_result && list.has_manifest && list.count)
+        trm_warn("also reading '%s', a separate output of its job; to read one output, name its parts",
+                 self->path);
+    self->in_result |= list.has_manifest && list.has_state;
     for (size_t i = 0; i < list.count && status == TRM_OK && !unfinished; i++)
         status = add_entry(self, &list.entries[i], depth);
+    self->in_result = in_result;
     free_entries(&list);
     closedir(stream);
     return status;
@@ -654,6 +662,7 @@ static trm_status add_what_it_is(expansion *self, const named *at, bool in_outpu
         return add_in_output(self, at);
     if (S_ISDIR(at->mode))
         return add_directory(self, at);
+    self->result_named |= is_same_place(&at->place, &self->result);
     bool manifest;
     trm_status status = find_manifest(at, &manifest, self->err);
     self->results += manifest;
@@ -663,6 +672,7 @@ static trm_status add_what_it_is(expansion *self, const named *at, bool in_outpu
 static trm_status add_named(expansion *self, const named *at)
 {
     const place *container;
+    self->state_left_out |= is_same_place(&at->place, &self->state);
     if (trm_input_is_private(at->path) || is_same_place(&at->place, &self->state) ||
         (at->matched && S_ISREG(at->mode) && is_result(self, &at->place)))
         return TRM_OK;
@@ -719,10 +729,18 @@ static trm_status expand(expansion *self)
         status = trm_parallel(self->named_count, look_at_named, self, self->err);
     for (uint32_t i = 0; i < self->named_count && status == TRM_OK; i++)
         status = add_named(self, &self->named[i]);
+    /* Nothing tells an earlier result, which must not be read, from data, which must not be lost. */
+    if (status == TRM_OK && self->result_left_out && !self->result_named && self->spec->overwrite)
+        status = trm_err_set(
+            self->err, TRM_EINPUT,
+            "the output '%s' is among the inputs: also name it as an input to read it, or remove it first",
+            self->spec->result);
     if (status == TRM_OK && self->plan->files_count == before && !self->results)
         status = trm_err_set(self->err, TRM_EINPUT, "no data files in the inputs: '%s'%s%s", self->inputs[0],
                              self->inputs_count > 1 ? " and all others" : "",
-                             self->outputs_left_out ? " (the output directory is not read)" : "");
+                             self->outputs_left_out ? " (the output directory is not read)"
+                             : self->state_left_out ? " (the state directory is not read)"
+                                                    : "");
     if (status == TRM_OK)
         status = trm_parallel(self->plan->files_count, look_at_file, self->plan, self->err);
     return status;

@@ -79,6 +79,14 @@ void trm_submission_close(trm_submission *self)
     trm_plan_close(&self->plan);
 }
 
+static uint64_t bytes_of(const trm_plan *plan)
+{
+    uint64_t bytes = 0;
+    for (uint32_t i = 0; i < plan->files_count; i++)
+        bytes += plan->files[i].bytes;
+    return bytes;
+}
+
 trm_status trm_submission_resume(trm_submission *self, const trm_identity *saved, trm_fs *fs,
                                  const char *state_dir, trm_err *err)
 {
@@ -90,6 +98,9 @@ trm_status trm_submission_resume(trm_submission *self, const trm_identity *saved
         trm_plan_close(&plan);
         return trm_err_set(err, TRM_ECORRUPT, "%s/%s: not the plan of this job", state_dir, TRM_PLAN_NAME);
     }
+    if (bytes_of(&self->plan) > bytes_of(&plan))
+        trm_warn("the inputs have grown, but the resumed job reads only what they held when it began; once "
+                 "it has finished, --overwrite reads all");
     trm_plan_close(&self->plan);
     self->plan = plan;
     self->identity.plan_crc = saved->plan_crc;

@@ -93,6 +93,7 @@ if began "$kernels/kernel_gate.so"; then
     : >"$gate"
     run_job "$name" 0 -n 1 --executors 1 --split-size 12 -p gate="$gate" -p after=1 "$kernels/kernel_gate.so" "$in/lines" \
         -o "$work/out" && result "$name" 'a=40 b=40 c=40 '
+    grep -q 'the inputs have grown' "$work/err" || fail "$name" 'it is not said'
 fi
 name='… and since it was done'
 run_job "$name" 3 -n 1 --executors 1 --split-size 12 -p gate="$gate" -p after=1 "$kernels/kernel_gate.so" "$in/lines" -o "$work/out" &&

@@ -245,6 +245,10 @@ static void a_single_result_is_read_only_by_its_name(void **state)
     expect("d d/* d/result", "a a result");
     expect(".", "a result");
     expect("way way/* e/../d", "a a a");
+    spec.overwrite = true;
+    expect("d", "!is among the inputs");
+    expect("d/*", "!is among the inputs");
+    expect("d way/result", "a result");
     make(spec.result = "-"); /* standard output is no file */
     expect("*", "- a result result a result");
 }
