@@ -4,6 +4,7 @@
 
 #include "jobs/exit_code.h"
 #include "jobs/names.h"
+#include "runtime/crc32c.h"
 #include "runtime/diag.h"
 #include "runtime/fs.h"
 #include "runtime/json_reader.h"
@@ -36,8 +37,10 @@ typedef struct each {
     int argc; /* the command line of `trireme run` */
     char **argv;
     char place[TRM_FS_PATH_BYTES_MAX], output[TRM_FS_PATH_BYTES_MAX], state[TRM_FS_PATH_BYTES_MAX];
-    char place_param[TRM_FS_PATH_BYTES_MAX + 8], tasks[24], rounds_param[24], guard_param[32];
-    unsigned round; /* complete passes over the list that had failures */
+    char run[TRM_FS_PATH_BYTES_MAX + 4], old[TRM_FS_PATH_BYTES_MAX + 4]; /* in `place` */
+    char place_param[TRM_FS_PATH_BYTES_MAX + 16], tasks[24], rounds_param[24], guard_param[32];
+    unsigned round;      /* complete passes over the list that had failures */
+    uint32_t result_crc; /* of the manifest that the last such pass wrote */
     char *command_param;
     bool anew, made; /* --overwrite was given; this launch set up DIR.each */
     bool probe;      /* DIR.each is another command's, but the result in DIR may be this one's */
@@ -165,6 +168,8 @@ static trm_status compose(each *self, int given, char **options, trm_err *err)
         if ((size_t)snprintf(self->place, sizeof self->place, "%s.each", read.spec.output_dir) >=
             sizeof self->place)
             status = trm_err_set(err, TRM_EUSAGE, "the output's path is too long");
+        snprintf(self->run, sizeof self->run, "%s/run", self->place);
+        snprintf(self->old, sizeof self->old, "%s/old", self->place);
     }
     trm_options_close(&read);
     return status;
@@ -172,22 +177,22 @@ static trm_status compose(each *self, int given, char **options, trm_err *err)
 
 /* ---- The work directory, DIR.each ------------------------------------------------------------------- */
 
-static const char *in_place(const each *self, const char *name, char path[TRM_FS_PATH_BYTES_MAX + 16])
+static const char *join(const char *dir, const char *name, char path[TRM_FS_PATH_BYTES_MAX + 16])
 {
-    snprintf(path, TRM_FS_PATH_BYTES_MAX + 16, "%s/%s", self->place, name);
+    snprintf(path, TRM_FS_PATH_BYTES_MAX + 16, "%s/%s", dir, name);
     return path;
 }
 
 static trm_status write_file(const each *self, const char *name, const void *bytes, size_t len, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX + 16];
-    return trm_fs_write_whole(trm_fs_posix(), in_place(self, name, path), bytes, len, 0, err);
+    return trm_fs_write_whole(trm_fs_posix(), join(self->run, name, path), bytes, len, 0, err);
 }
 
 static trm_status read_file(const each *self, const char *name, uint8_t **bytes, size_t *len, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX + 16];
-    return trm_fs_read_whole(trm_fs_posix(), in_place(self, name, path), LINES_BYTES_MAX, bytes, len, err);
+    return trm_fs_read_whole(trm_fs_posix(), join(self->run, name, path), LINES_BYTES_MAX, bytes, len, err);
 }
 
 /* Clears *same if the file holds something else. TRM_ELOST: it is not there. */
@@ -211,7 +216,9 @@ static trm_status read_round(each *self, trm_err *err)
     trm_status status = read_file(self, "round", &text, &len, err);
     if (status != TRM_OK)
         return status == TRM_ELOST ? TRM_OK : status;
-    self->round = (unsigned)strtoul((char *)text, NULL, 10);
+    char *rest;
+    self->round = (unsigned)strtoul((char *)text, &rest, 10);
+    self->result_crc = (uint32_t)strtoul(rest, NULL, 16);
     free(text);
     return TRM_OK;
 }
@@ -254,7 +261,7 @@ static tally count_done(const each *self)
 {
     trm_fs *fs = trm_fs_posix();
     tally all = {.self = self, .done = calloc(self->count + 1, 1)};
-    bool good = all.done && fs->ops->list(fs, self->place, count_in_log, &all, NULL) == TRM_OK;
+    bool good = all.done && fs->ops->list(fs, self->run, count_in_log, &all, NULL) == TRM_OK;
     free(all.done);
     return good ? (tally){.count = all.count, .failed = all.failed} : (tally){.count = 0};
 }
@@ -273,40 +280,59 @@ static trm_status see_name(const char *name, void *count)
     return TRM_OK;
 }
 
-typedef struct removal {
-    const each *self;
-    trm_err *err;
-} removal;
-
-static trm_status remove_name(const char *name, void *context)
+/* The command goes first: without it, no run resumes from what is left. */
+static trm_status remove_run(const char *dir, trm_err *err)
 {
-    const removal *what = context;
-    char path[TRM_FS_PATH_BYTES_MAX + 16];
     trm_fs *fs = trm_fs_posix();
-    trm_status status =
-        strcmp(name, LOCK_NAME) ? fs->ops->remove(fs, in_place(what->self, name, path), what->err) : TRM_OK;
+    char path[TRM_FS_PATH_BYTES_MAX + 16];
+    trm_status status = fs->ops->remove(fs, join(dir, "command", path), err);
+    if (status == TRM_OK || status == TRM_ELOST)
+        status = trm_fs_remove_tree(fs, dir, err);
     return status == TRM_ELOST ? TRM_OK : status;
 }
 
-/* Removes everything but the lock file, which marks the directory as Trireme's, so that a later run may clean
- * up after a failure. The command goes first: without it, no run resumes from what is left. */
-static trm_status empty_place(const each *self, trm_err *err)
+/* TRM_ELOST: `dir` holds no run, or only the remains of one. */
+static trm_status find_run(const char *dir, trm_err *err)
 {
-    removal what = {self, err};
     trm_fs *fs = trm_fs_posix();
-    trm_status status = remove_name("command", &what);
-    return status == TRM_OK ? fs->ops->list(fs, self->place, remove_name, &what, err) : status;
+    char path[TRM_FS_PATH_BYTES_MAX + 16];
+    bool same;
+    join(dir, "command", path);
+    return fs->ops->same(fs, path, path, &same, err);
 }
 
-/* The lock is closed first: NFS keeps a file that is open, and its directory. */
+/* Removes the run in `to`, and moves the one in `from` there. TRM_ELOST: there is none to move. */
+static trm_status move_run(const char *from, const char *to, trm_err *err)
+{
+    trm_fs *fs = trm_fs_posix();
+    trm_status status = remove_run(to, err);
+    if (status == TRM_OK)
+        status = find_run(from, err);
+    if (status == TRM_OK)
+        status = fs->ops->rename(fs, from, to, err);
+    return status == TRM_OK ? trm_fs_sync_name(fs, to, err) : status;
+}
+
+/* The lock file marks the directory as Trireme's, so it goes last. It is closed first: NFS keeps a file that
+ * is open, and its directory. */
 static trm_status remove_place(each *self, trm_err *err)
 {
     trm_fs *fs = trm_fs_posix();
-    trm_status status = empty_place(self, err);
-    if (self->lock)
-        fs->ops->close(self->lock);
+    trm_status status = remove_run(self->old, err);
+    if (status == TRM_OK)
+        status = remove_run(self->run, err);
+    fs->ops->close(self->lock);
     self->lock = NULL;
     return status == TRM_OK ? trm_fs_remove_tree(fs, self->place, err) : status;
+}
+
+/* Returns to the run that was put aside. If there is none, removes DIR.each. */
+static trm_status abandon_run(each *self, trm_err *err)
+{
+    trm_status status = move_run(self->old, self->run, err);
+    if (status == TRM_ELOST)
+        return remove_place(self, err);
+    return status == TRM_OK ? read_round(self, err) : status;
 }
 
 /* Creates DIR.each and locks it until the command ends. Refuses a directory that is not Trireme's and leaves
@@ -325,24 +351,33 @@ static trm_status take_place(each *self, trm_err *err)
                            "another output name",
                            self->place);
     if (status == TRM_OK)
-        status = fs->ops->open(fs, in_place(self, LOCK_NAME, path), TRM_FS_WRITE | TRM_FS_CREATE, &self->lock,
-                               err);
+        status = fs->ops->open(fs, join(self->place, LOCK_NAME, path), TRM_FS_WRITE | TRM_FS_CREATE,
+                               &self->lock, err);
     if (status == TRM_OK && (status = fs->ops->lock(self->lock, err)) == TRM_AGAIN)
         status = trm_err_set(err, TRM_ELAUNCH, "another `trireme each` is writing to '%s'", self->output);
     return status;
 }
 
-static trm_status reset_place(each *self, trm_err *err)
+/* Makes room for a new run. Of two earlier runs, keeps the one that wrote the result in DIR. */
+static trm_status put_aside(const each *self, trm_err *err)
+{
+    trm_status status = self->round ? TRM_ELOST : find_run(self->old, err);
+    return status == TRM_ELOST ? move_run(self->run, self->old, err) : status;
+}
+
+static trm_status begin_run(each *self, trm_err *err)
 {
     self->round = 0;
-    trm_status status = empty_place(self, err);
+    trm_status status = remove_run(self->run, err);
     self->made = status == TRM_OK;
     if (status == TRM_OK)
-        status = write_file(self, "command", self->command_param, strlen(self->command_param), err);
+        status = trm_fs_make_own_dir(trm_fs_posix(), self->run, err);
     if (status == TRM_OK)
         status = write_file(self, "lines", self->lines, self->len, err);
+    if (status == TRM_OK)
+        status = write_file(self, "command", self->command_param, strlen(self->command_param), err);
     if (status != TRM_OK && self->made)
-        remove_place(self, NULL);
+        abandon_run(self, NULL);
     return status;
 }
 
@@ -350,8 +385,22 @@ static trm_status reset_place(each *self, trm_err *err)
 static bool has_older_result(const each *self)
 {
     char path[TRM_FS_PATH_BYTES_MAX + 16];
-    snprintf(path, sizeof path, "%s/%s", self->output, TRM_SUCCESS_NAME);
-    return !self->round && (access(path, F_OK) == 0 || errno != ENOENT);
+    return !self->round && (access(join(self->output, TRM_SUCCESS_NAME, path), F_OK) == 0 ||
+                            errno != ENOENT || trm_replace_is_switching(trm_fs_posix(), self->output));
+}
+
+/* Whether --overwrite discards a run of the same command. An unfinished job may have committed parts of that
+ * run's output, and would mix them with the new ones. */
+static trm_status find_starts_again(const each *self, bool *out, trm_err *err)
+{
+    bool pending = false;
+    *out = self->anew && self->round;
+    trm_status status = *out ? trm_replace_find_pending(trm_fs_posix(), self->output, &pending, err) : TRM_OK;
+    if (pending) {
+        trm_warn("resuming the interrupted retry; afterwards, --overwrite runs all commands again");
+        *out = false;
+    }
+    return status;
 }
 
 static trm_status make_place(each *self, trm_err *err)
@@ -366,31 +415,40 @@ static trm_status make_place(each *self, trm_err *err)
         status = take_place(self, err);
     if (status != TRM_OK)
         return status;
+    status = find_run(self->run, err);
+    if (status == TRM_ELOST) /* a launch may have died between two runs */
+        status = move_run(self->old, self->run, err);
     bool same = true, given_up = access(self->output, F_OK) && errno == ENOENT; /* its output was removed */
-    status = compare_file(self, &same, "command", command, strlen(command), err);
+    if (status == TRM_OK)
+        status = compare_file(self, &same, "command", command, strlen(command), err);
     if (status == TRM_OK)
         status = compare_file(self, &same, "lines", self->lines, self->len, err);
     if (status == TRM_OK)
         status = read_round(self, err);
-    if (status != TRM_OK && status != TRM_ELOST) /* TRM_ELOST: no launch has run anything */
+    bool again = self->anew, none = status == TRM_ELOST || (status == TRM_OK && given_up);
+    if (none)
+        status = remove_run(self->old, err);
+    else if (status == TRM_OK && same)
+        status = find_starts_again(self, &again, err);
+    if (status == TRM_OK && again && !none)
+        status = put_aside(self, err);
+    if (status == TRM_OK && (again || none))
+        return begin_run(self, err);
+    if (status != TRM_OK || same)
         return status;
-    if (status == TRM_OK && !given_up && same && !(self->anew && self->round))
-        return TRM_OK;
-    bool foreign = status == TRM_OK && !given_up && !self->anew;
-    self->probe = foreign && has_older_result(self);
+    self->probe = has_older_result(self);
     if (self->probe)
         return write_file(self, "probe", self->lines, self->len, err);
-    if (foreign)
-        return trm_err_set(
-            err, TRM_EOUTPUT,
-            "'%s' belongs to a different command or different values: use --overwrite to start again",
-            self->place);
-    return reset_place(self, err);
+    return trm_err_set(
+        err, TRM_EOUTPUT,
+        "'%s' belongs to a different command or different values: use --overwrite to start again",
+        self->place);
 }
 
 /* ---- The job ---------------------------------------------------------------------------------------- */
 
-trm_status trm_each_count_failed(uint64_t *failed, const char *output, trm_err *err)
+/* Reads the number of failed commands from the manifest, and computes its checksum. */
+static trm_status read_result(uint64_t *failed, uint32_t *crc, const char *output, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX + 16];
     uint8_t *text;
@@ -400,6 +458,7 @@ trm_status trm_each_count_failed(uint64_t *failed, const char *output, trm_err *
     trm_status status = trm_fs_read_whole(trm_fs_posix(), path, MANIFEST_BYTES_MAX, &text, &len, err);
     if (status != TRM_OK)
         return status;
+    *crc = trm_crc32c(0, text, len);
     status = trm_json_parse(&doc, text, len, err);
     if (status == TRM_OK) {
         *failed = trm_json_get_u64(&doc, trm_json_find(&doc, trm_json_root(&doc), "counters"), "failed", 0);
@@ -409,16 +468,21 @@ trm_status trm_each_count_failed(uint64_t *failed, const char *output, trm_err *
     return status;
 }
 
+trm_status trm_each_count_failed(uint64_t *failed, const char *output, trm_err *err)
+{
+    return read_result(failed, &(uint32_t){0}, output, err);
+}
+
 static trm_status stop_at_log(const char *name, void *context)
 {
     return strstr(name, ".log") ? TRM_AGAIN : TRM_OK;
 }
 
-/* A job can be refused even after commands have run for hours, so check for their logs. */
-static bool has_run_nothing(const each *self)
+/* TRM_OK: no command has a log. TRM_AGAIN: some do, as when a job is refused after hours of work. */
+static trm_status check_unused(const each *self, trm_err *err)
 {
     trm_fs *fs = trm_fs_posix();
-    return fs->ops->list(fs, self->place, stop_at_log, NULL, NULL) == TRM_OK;
+    return fs->ops->list(fs, self->run, stop_at_log, NULL, err);
 }
 
 /* Discards a run in which every command failed. If it were resumed, it would only repeat those failures. */
@@ -432,23 +496,65 @@ static void give_up(each *self)
         status = trm_replace_give_up(fs, self->output, self->state, &err);
         fs->ops->close(lock);
     }
-    if (status != TRM_OK || remove_place(self, &err) != TRM_OK)
+    if (status != TRM_OK || abandon_run(self, &err) != TRM_OK)
         trm_warn("%s", err.text);
     trm_error("no command has succeeded, so this run is discarded: '%s' still holds the old result",
               self->output);
 }
 
+/* After a complete pass, prepares the retry of its failures or cleans up. Returns the exit status. */
+static int conclude(each *self)
+{
+    char text[32];
+    trm_err err = {""};
+    uint64_t failed = 0;
+    uint32_t crc = 0;
+    trm_status status = read_result(&failed, &crc, self->output, &err);
+    if (status == TRM_OK && failed && !self->probe)
+        status = check_unused(self, &err);
+    if (status == TRM_AGAIN)
+        status = remove_run(self->old, &err);
+    else if (status == TRM_OK && failed) /* the result is that of an earlier run */
+        status = abandon_run(self, &err);
+    if (status != TRM_OK) {
+        trm_error("%s; run the same command again to see whether commands have failed", err.text);
+        return TRM_EXIT_LAUNCH;
+    }
+    if (!failed) {
+        if (remove_place(self, &err) != TRM_OK)
+            trm_warn("%s", err.text);
+        return TRM_EXIT_DONE;
+    }
+    trm_error(
+        "%" PRIu64 " of %" PRIu64
+        " commands have failed: see '%s/failed' for their values and '%s/stderr' for their messages. %s",
+        failed, self->count, self->output, self->output,
+        !self->lock  ? "The .each directory that a retry needs is gone: use --overwrite to run all again"
+        : self->anew ? "Run the same command without --overwrite to retry only these"
+                     : "Run the same command to retry only these");
+    snprintf(text, sizeof text, "%u %08" PRIx32 "\n", self->round + 1, crc);
+    if (self->lock && write_file(self, "round", text, strlen(text), &err) != TRM_OK)
+        trm_error("%s", err.text);
+    return TRM_EXIT_FAILED;
+}
+
 static int run(each *self)
 {
-    char number[24];
     trm_err err;
+    uint64_t failed;
+    uint32_t crc;
+    trm_status found = self->round ? read_result(&failed, &crc, self->output, &err) : TRM_ELOST;
+    if (found != TRM_OK && found != TRM_ELOST) {
+        trm_error("cannot read the result in '%s': %s", self->output, err.text);
+        return TRM_EXIT_LAUNCH;
+    }
     if (!self->made && !self->probe && !self->quiet)
         say_done(self);
-    if (self->round) /* the result with failures stays until it is replaced */
+    if (found == TRM_OK && crc == self->result_crc) /* a retry replaces its own result, and no other */
         put(self, "--overwrite");
     snprintf(self->tasks, sizeof self->tasks, "%" PRIu64,
              self->count < TASKS_MAX ? self->count + !self->count : TASKS_MAX);
-    snprintf(self->place_param, sizeof self->place_param, "place=%s", self->place);
+    snprintf(self->place_param, sizeof self->place_param, "place=%s", self->run);
     snprintf(self->rounds_param, sizeof self->rounds_param, "rounds=%u", self->round);
     put_pair(self, "-p", self->rounds_param);
     put_pair(self, "--tasks", self->tasks);
@@ -460,31 +566,14 @@ static int run(each *self)
     int code = trm_run_command(self->argc, self->argv, "trireme each", false);
     if (guarded && code == TRM_EXIT_FAILED && count_done(self).failed == self->count)
         give_up(self);
-    if (self->probe && code == TRM_EXIT_DONE && reset_place(self, &err) != TRM_OK) {
-        trm_error("%s", err.text);
-        return TRM_EXIT_LAUNCH;
-    }
-    uint64_t failed = 0;
-    if (code == TRM_EXIT_DONE && trm_each_count_failed(&failed, self->output, &err) != TRM_OK) {
-        trm_error("%s; run the same command again to see whether commands have failed", err.text);
-        return TRM_EXIT_LAUNCH;
-    }
-    if (failed) {
-        trm_error("%" PRIu64 " of %" PRIu64
-                  " commands have failed: see '%s/failed' for their values and '%s/stderr' for their "
-                  "messages. Run the same command%s to retry only these",
-                  failed, self->count, self->output, self->output, self->anew ? " without --overwrite" : "");
-        snprintf(number, sizeof number, "%u\n", self->round + 1);
-        if (write_file(self, "round", number, strlen(number), &err) != TRM_OK)
-            trm_error("%s", err.text);
-        return TRM_EXIT_FAILED;
-    }
+    if (code == TRM_EXIT_DONE)
+        return conclude(self);
     if (code == TRM_EXIT_REFUSED && self->made && !self->anew &&
         trm_each_count_failed(&failed, self->output, &err) == TRM_OK && failed)
         trm_error("if you have renamed the output, rename its .each directory to '%s' too: a retry needs it",
                   self->place);
     bool refused = code == TRM_EXIT_USAGE || code == TRM_EXIT_REFUSED;
-    if ((code == TRM_EXIT_DONE || (refused && has_run_nothing(self))) && remove_place(self, &err) != TRM_OK)
+    if (refused && !self->probe && check_unused(self, NULL) == TRM_OK && abandon_run(self, &err) != TRM_OK)
         trm_warn("%s", err.text);
     return code;
 }
@@ -520,6 +609,10 @@ int trm_each_command(int argc, char **argv)
             end < argc ? take_values(&self, argv + end + 1, argc - end - 1, &err) : read_lines(&self, &err);
     if (status == TRM_OK)
         status = check_values(&self, &err);
+    if (status == TRM_OK && !self.count && self.anew && has_older_result(&self))
+        status =
+            trm_err_set(&err, TRM_EINPUT,
+                        "the list of values is empty, so the result in '%s' is not replaced", self.output);
     if (status == TRM_OK)
         status = make_place(&self, &err);
     int code = status == TRM_OK ? run(&self) : (int)trm_exit_code_of(status);

@@ -1,8 +1,12 @@
 /* `trireme each COMMAND [OPTION]… -o DIR [::: VALUE…]`: a command for each value, or for each line of
  * standard input, as a job of the kernel `each` (examples/each.c).
  *
- * DIR.each holds the progress until every command has succeeded: the lines, the command, each command's
- * output, and `round`, the number of complete passes over the list that had failures. */
+ * DIR.each holds the progress until every command has succeeded:
+ *
+ *     run/   the lines, the command, each command's output, and `round`: the number of complete passes
+ *            over the list that had failures, and the checksum of the last one's manifest
+ *     old/   an earlier run/, put aside by --overwrite until the new result is complete; it is restored
+ *            if the new run is refused or abandoned */
 #ifndef TRM_TOOL_EACH_COMMAND_H
 #define TRM_TOOL_EACH_COMMAND_H
 

@@ -26,6 +26,7 @@ clear() { rm -rf "$out" "$out.each" "$ran"; }
 seq 100 >"$in" && each 'by number' 0 'expr {} "*" 2' && is "$(parts "$out" | md5sum)" "$(seq 2 2 200 | md5sum)"
 is "$(parts "$out/log" | awk -F '\t' 'NR == 1 { print $1, $7 } NR == 43 { print $1, $6, $7, $8, $9 }' | xargs)" 'Seq Exitval 42 3 0 0 expr 42 * 2'
 [ ! -e "$out.each" ] || fail "$name" 'what is done was not removed'
+run_job 'its result as an input' 0 -n 1 --map cat "$out" -o - && is "$(grep -o 'also reading [^,]*' "$work/err")" "also reading '$out/log'"
 clear
 printf '%s\n' "it's" 'a  b' '$(touch x)' '-n' '*' '' 'ä\n' >"$in" && each 'odd ones, without a shell' 0 'printf %s,' && is "$(parts "$out")" "it's,a  b,\$(touch x),-n,*,,ä\\n,"
 clear
@@ -131,7 +132,7 @@ await 'it runs' test -e "$ran" || fail 'interrupted' "$why"
 kill -TERM $job
 wait $job
 rm -rf "$work/scratch"/trireme-*
-each 'a third command' 3 echo && is "$(xargs <"$out.each/lines")" '3 4'
+each 'a third command' 3 echo && is "$(xargs <"$out.each/run/lines")" '3 4'
 each 'back to the first' 0 "$try" && is "$(parts "$out" | xargs) $(find "$out"* -name out.each -o -name old)" '1 2 '
 
 name='a mistyped command'
@@ -141,9 +142,27 @@ printf '#!/bin/sh\n[ $1 = 6 ] && echo $1\n' >"$work/nosuch" && chmod +x "$work/n
 each 'one success replaces the result' 1 "$work/nosuch" --overwrite ::: 5 6 && is "$(parts "$out")" 6
 clear
 
+try="echo {} >>'$ran'; [ {} = 1 ] && echo {}"
+each 'a result with a failure' 1 "$try" && each 'a refused replacement' 2 "$try" --overwrite -p retrys=1 &&
+    each 'an empty list' 3 "$try" --overwrite :::
+timeout -k 60 "$JOB_SECONDS" "$trireme" each false -q -n 1 -o "$out" --overwrite ::: 5 2>"$work/err"
+rm -rf "$work/scratch"/trireme-*
+each 'its retry survives these' 1 "$try" && is "$(sort "$ran" | xargs) $(parts "$out")" '1 2 2 1'
+mv "$out.each" "$work/kept" && each 'its progress is gone' 1 "$try" &&
+    is "$(grep -c 'is gone: use --overwrite' "$work/err") $(find "$work" -name out.each -path "$out*")" '1 '
+mv "$work/kept" "$out.each" && run_job 'another job' 0 -n 1 wordcount "$ran" -o "$out" --overwrite && before=$(cat "$out/_SUCCESS") &&
+    each "a retry leaves another job's result" 3 "$try" && is "$(cat "$out/_SUCCESS")" "$before"
+clear
+
 # ---- What is not ours, or not whole ----
-mkdir -m 700 "$out.each" && : >"$out.each/.trireme-each" && echo comm >"$out.each/command.new" &&
-    echo '0 0 0 0 0 0 0 0 1 1 of-others' >"$out.each/0.0.log"
+name='a link appears in place of an output' && mkdir "$work/linked" && try="ln -s ../linked '$out/log'; echo"
+timeout -k 60 "$JOB_SECONDS" "$trireme" each "$try" -q -n 1 -o "$out" ::: 1 2>"$work/err"
+is "$? $(ls "$work/linked")" '3 '
+rm "$out/log" && each 'and is removed' 0 "$try" ::: 1 && chmod 710 "$out/log" &&
+    each "an output's directory keeps its mode" 0 echo --overwrite ::: 2 && is "$(stat -c %a "$out/log")" 710
+clear
+mkdir -m 700 "$out.each" "$out.each/run" && : >"$out.each/.trireme-each" && echo comm >"$out.each/run/command.new" &&
+    echo '0 0 0 0 0 0 0 0 1 1 of-others' >"$out.each/run/0.0.log"
 seq 2 >"$in" && each 'a launch that was cut short at its begin' 0 echo && is "$(parts "$out" | xargs)" '1 2'
 clear
 mkdir "$out.each" && echo mine >"$out.each/command"
@@ -156,7 +175,7 @@ grep -q 'p timeout=SECONDS' "$work/err" && pass "$name" || fail "$name" 'it is n
 
 # A file that cannot be read is not one that is missing.
 try="echo {} >>'$ran'; [ {} = 1 ]"
-seq 2 >"$in" && each 'one fails' 1 "$try" && mv "$out.each/round" "$work" && mkdir "$out.each/round" &&
+seq 2 >"$in" && each 'one fails' 1 "$try" && mv "$out.each/run/round" "$work" && mkdir "$out.each/run/round" &&
     each 'the round cannot be read' 5 "$try" && pass "$name"
 clear
 
@@ -167,8 +186,8 @@ if mount -t tmpfs -o size=3m trireme-test "$work/small" 2>/dev/null; then
     name='a full disk' # with it the job fails, and keeps what is in scratch
     seq 20 | "$trireme" each "$print" -q -n 2 --executors 2 -o "$work/small/out" --state "$work/state" 2>"$work/err"
     grep -q 'No space left' "$work/err" || fail "$name" 'it is not said'
-    kept=$(cat "$work/small/out.each"/*.log | wc -l)
-    is "$(($(cat "$work/small/out.each"/*.out | wc -c) / 300000))" "$kept"
+    kept=$(cat "$work/small/out.each/run"/*.log | wc -l)
+    is "$(($(cat "$work/small/out.each/run"/*.out | wc -c) / 300000))" "$kept"
     mount -o remount,size=60m "$work/small" && : >"$ran"
     seq 20 >"$in" && each 'and then there is room' 0 "$print" -o "$work/small/out" --state "$work/state" &&
         is "$(parts "$work/small/out" | tr -d 'x\n') $(wc -l <"$ran")" "$(seq 20 | tr -d '\n') $((20 - kept))"

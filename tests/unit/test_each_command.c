@@ -5,8 +5,8 @@
 #include "tool/each_command.h"
 #include "tool/run_command.h"
 
-#define EMPTY ".trireme-each command lines"
-#define LOGGED ".trireme-each 0.log command lines"
+#define EMPTY "command lines"
+#define LOGGED "0.log command lines"
 
 enum { TWO_FAIL = 100, REFUSED_AT_ONCE }; /* outcomes of the job, besides exit codes */
 
@@ -21,11 +21,11 @@ int __wrap_trm_run_command(int argc, char **argv, const char *command, bool own_
 {
     for (int i = 0; i < argc; i++)
         APPEND(job.arguments, "%s ", argv[i]);
-    strcpy(job.found, names_in("out.each"));
-    strcpy(job.lines, text_of("out.each/lines"));
+    strcpy(job.found, names_in("out.each/run"));
+    strcpy(job.lines, text_of("out.each/run/lines"));
     if (job.outcome == REFUSED_AT_ONCE)
         return TRM_EXIT_REFUSED;
-    put_file("out.each/0.log", "");
+    put_file("out.each/run/0.log", "");
     put_file(job.outcome == TWO_FAIL || job.outcome == TRM_EXIT_DONE ? "out/_SUCCESS" : "out/begun",
              job.outcome == TWO_FAIL ? "{\"counters\":{\"failed\":2}}" : "{}");
     return job.outcome == TWO_FAIL ? TRM_EXIT_DONE : job.outcome;
@@ -121,13 +121,16 @@ static void progress_is_kept_until_all_have_succeeded(void **state)
         {4, "d -o out --overwrite ::: 1 2", 4, 4, EMPTY, LOGGED},
         {TWO_FAIL, "c -o out ::: 1 2", 4, 4, LOGGED " round", LOGGED " round"},
         {TWO_FAIL, "c -o out --overwrite ::: 1 2", 4, 4, EMPTY, LOGGED},
+        {TWO_FAIL, "d -o out --overwrite ::: 1", REFUSED_AT_ONCE, 3, EMPTY, LOGGED " round"},
+        {4, "d -o out --overwrite ::: 1", REFUSED_AT_ONCE, 3, EMPTY, LOGGED},
+        {TWO_FAIL, "c -o out --overwrite :::", 0, 3, "", LOGGED " round"},
     };
     for (size_t i = 0; i < COUNT(cases); i++) {
         start_afresh();
         each("c -o out ::: 1 2", cases[i].before);
         assert_int_equal(each(cases[i].line, cases[i].outcome), cases[i].code);
         assert_string_equal(job.found, cases[i].found);
-        assert_string_equal(names_in("out.each"), cases[i].left);
+        assert_string_equal(names_in("out.each/run"), cases[i].left);
         if (job.found[0])
             assert_has(job.arguments, strstr(job.found, "round") ? "--overwrite -p rounds=1" : "rounds=0");
     }
@@ -136,13 +139,13 @@ static void progress_is_kept_until_all_have_succeeded(void **state)
 static void each_finished_command_is_counted_once(void **state)
 {
     assert_int_equal(each("c -o out ::: a b c d e f", TWO_FAIL), TRM_EXIT_FAILED);
-    put_file("out.each/1.log", "0 0 0 0 0 0 0 0\n0 1 0 0 0 0 0 0\n" /* twice */
-                               "1 0 0 0 0 0 1 0\n2 0 0 0 0 0 0 9\n" /* failed in the last round */
-                               "3 1 0 0 0 0 1 0\n6 1 0 0 0 0 0 0\n4 1 0 0 0 0 0 0");
-    put_file("out.each/1.out", "5 1 0 0 0 0 0 0\n");
+    put_file("out.each/run/1.log", "0 0 0 0 0 0 0 0\n0 1 0 0 0 0 0 0\n" /* twice */
+                                   "1 0 0 0 0 0 1 0\n2 0 0 0 0 0 0 9\n" /* failed in the last round */
+                                   "3 1 0 0 0 0 1 0\n6 1 0 0 0 0 0 0\n4 1 0 0 0 0 0 0");
+    put_file("out.each/run/1.out", "5 1 0 0 0 0 0 0\n");
     assert_int_equal(each("c -o out ::: a b c d e f", TWO_FAIL), TRM_EXIT_FAILED);
     assert_has(here.said, "2 of 6 commands are done already");
-    assert_string_equal(text_of("out.each/round"), "2\n");
+    assert_memory_equal(text_of("out.each/run/round"), "2 ", 2);
     each("c -q -o out ::: a b c d e f", 0);
     assert_string_equal(here.said, "");
 }
@@ -152,10 +155,10 @@ static void a_failing_file_call_loses_no_progress(void **state)
     for (unsigned call = 1; !here.fail_in; call++) {
         start_afresh();
         each("c -o out ::: 1 2", TWO_FAIL);
-        put_file("out.each/1.out", "hours of work");
+        put_file("out.each/run/1.out", "hours of work");
         here.fail_in = call;
         assert_int_not_equal(each("c -q -o out ::: 1 2", TWO_FAIL), 0);
-        assert_string_equal(text_of("out.each/1.out"), "hours of work");
+        assert_string_equal(text_of("out.each/run/1.out"), "hours of work");
         assert_true(here.fail_in || strstr(here.said, "injected"));
     }
 }
@@ -167,12 +170,12 @@ static void a_partly_emptied_directory_is_not_resumed(void **state)
     for (unsigned call = 1, left = 0; !left; call++) {
         start_afresh();
         for (unsigned i = 0; i < 12; i++) {
-            snprintf(name, sizeof name, "out.each/%u.out", i);
+            snprintf(name, sizeof name, "out.each/run/%u.out", i);
             if (i % 6 == 0)
                 each("c -o out ::: 1 2", TWO_FAIL);
             put_file(name, "");
         }
-        strcpy(whole, names_in("out.each"));
+        strcpy(whole, names_in("out.each/run"));
         here.fail_in = call;
         int code = each("c -o out --overwrite ::: 1 2", 4);
         left = here.fail_in;
@@ -181,6 +184,47 @@ static void a_partly_emptied_directory_is_not_resumed(void **state)
         assert_int_equal(each("c -o out ::: 1 2", 4), 4);
         if (strcmp(job.found, whole) != 0)
             assert_string_equal(job.found, left ? LOGGED : EMPTY);
+    }
+}
+
+static void the_run_of_the_result_outlives_unfinished_replacements(void **state)
+{
+    each("c -o out ::: 1 2", TWO_FAIL);
+    each("c -o out ::: 1 2", TWO_FAIL);
+    each("d -o out --overwrite ::: 3", 4);
+    each("e -o out --overwrite ::: 4", 4);
+    assert_int_equal(each("c -o out ::: 1 2", TWO_FAIL), TRM_EXIT_FAILED);
+    assert_has(job.arguments, "probe=true");
+    each("c -o out ::: 1 2", 4);
+    assert_has(job.arguments, "--overwrite -p rounds=3");
+    each("d -o out --overwrite ::: 3", TWO_FAIL);
+    assert_string_equal(names_in("out.each"), ".trireme-each run");
+}
+
+static void a_retry_replaces_no_other_result(void **state)
+{
+    each("c -o out ::: 1 2", TWO_FAIL);
+    put_file("out/_SUCCESS", "{}");
+    each("c -o out ::: 1 2", REFUSED_AT_ONCE);
+    assert_has(job.arguments, "-o out -p rounds=1");
+}
+
+static void an_interrupted_retry_is_not_mixed_with_a_new_run(void **state)
+{
+    each("c -o out ::: 1 2", TWO_FAIL);
+    put_file("out/.trireme/old/identity", "");
+    each("c -o out --overwrite ::: 1 2", 4);
+    assert_string_equal(job.found, LOGGED " round");
+    assert_has(here.said, "resuming the interrupted retry");
+}
+
+static void a_result_is_guarded_during_the_switch(void **state)
+{
+    for (unsigned i = 0; i < 2; i++) {
+        start_afresh();
+        put_file(i ? "out/.trireme/old/output/_SUCCESS" : "out/.trireme/replaced/output/_SUCCESS", "");
+        each("c -o out --overwrite ::: 1 2", 4);
+        assert_has(job.arguments, "guard=2");
     }
 }
 
@@ -203,6 +247,10 @@ int main(void)
         command_test(each_finished_command_is_counted_once),
         command_test(a_failing_file_call_loses_no_progress),
         command_test(a_partly_emptied_directory_is_not_resumed),
+        command_test(the_run_of_the_result_outlives_unfinished_replacements),
+        command_test(a_retry_replaces_no_other_result),
+        command_test(an_interrupted_retry_is_not_mixed_with_a_new_run),
+        command_test(a_result_is_guarded_during_the_switch),
         command_test(removing_the_output_starts_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
