@@ -393,8 +393,9 @@ static trm_status remove_if_empty(const char *name, void *context)
     const switching *self = context;
     const moving *files = self->top;
     char path[PATH_BYTES];
-    if (!is_result(name) && !is_new_output(self, name) &&
-        trm_state_path(path, files->from, name, NULL) == TRM_OK &&
+    /* A directory that is used again keeps its permissions. A driver may not have run the output's job. */
+    bool stays = is_new_output(self, name) && !self->metadata->has_driver;
+    if (!is_result(name) && !stays && trm_state_path(path, files->from, name, NULL) == TRM_OK &&
         check_plain_dir(files->fs, path, NULL) == TRM_OK)
         files->fs->ops->remove(files->fs, path, NULL);
     return TRM_OK;
