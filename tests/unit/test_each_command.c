@@ -201,6 +201,15 @@ static void the_run_of_the_result_outlives_unfinished_replacements(void **state)
     assert_string_equal(names_in("out.each"), ".trireme-each run");
 }
 
+static void a_run_that_was_put_aside_survives_a_crash(void **state)
+{
+    each("c -o out ::: 1 2", TWO_FAIL);
+    assert_int_equal(rename("out.each/run", "out.each/old"), 0);
+    put_file("out.each/run/lines", "3\n"); /* the new run has no command yet */
+    each("c -o out ::: 1 2", 4);
+    assert_string_equal(job.found, LOGGED " round");
+}
+
 static void a_retry_replaces_no_other_result(void **state)
 {
     each("c -o out ::: 1 2", TWO_FAIL);
@@ -248,6 +257,7 @@ int main(void)
         command_test(a_failing_file_call_loses_no_progress),
         command_test(a_partly_emptied_directory_is_not_resumed),
         command_test(the_run_of_the_result_outlives_unfinished_replacements),
+        command_test(a_run_that_was_put_aside_survives_a_crash),
         command_test(a_retry_replaces_no_other_result),
         command_test(an_interrupted_retry_is_not_mixed_with_a_new_run),
         command_test(a_result_is_guarded_during_the_switch),
