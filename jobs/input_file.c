@@ -4,8 +4,8 @@
 #include "jobs/input_file.h"
 
 #include "jobs/blocks.h"
-#include "runtime/background.h"
 #include "runtime/crc32c.h"
+#include "runtime/file_calls.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -33,7 +33,7 @@ static bool may_try_again(int number, unsigned *tries)
 int trm_input_file_stat(const char *path, bool follow, struct stat *about)
 {
     unsigned tries = 0;
-    trm_blocking("stat", path);
+    TRM_FILE_CALL("stat", path);
     while (fstatat(AT_FDCWD, path, about, follow ? 0 : AT_SYMLINK_NOFOLLOW) != 0)
         if (!may_try_again(errno, &tries))
             return errno;
@@ -44,7 +44,7 @@ int trm_input_file_open(const char *path, int more_flags)
 {
     unsigned tries = 0;
     int fd;
-    trm_blocking("open", path);
+    TRM_FILE_CALL("open", path);
     do
         fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY | more_flags);
     while (fd < 0 && may_try_again(errno, &tries));
@@ -137,6 +137,7 @@ trm_status trm_input_file_look(const trm_plan_file *file, int fd, bool whole_fil
                                trm_compression *compression, trm_err *err)
 {
     uint8_t head[HEAD_BYTES];
+    TRM_FILE_CALL("read", file->path);
     ssize_t got = file->bytes ? trm_input_file_read(fd, head, sizeof head, 0) : 0;
     if (got < 0)
         return trm_err_errno(err, TRM_EINPUT, errno, "input '%s' cannot be read", file->path);
@@ -175,6 +176,7 @@ uint32_t trm_input_file_sample(const trm_plan_file *file, int fd)
     step = last > (SAMPLE_BLOCKS - 1) * sizeof block ? step : sizeof block;
     uint32_t crc = 0;
     for (uint64_t at = 0; at < last + step; at += step) {
+        trm_file_call_progress();
         if (trm_input_file_read(fd, block, len, at < last ? at : last) != (ssize_t)len)
             return 0;
         crc = trm_crc32c(crc, block, len);
@@ -212,6 +214,7 @@ static bool has_grown(const trm_plan_file *file, int fd, const trm_plan_file *no
 trm_status trm_input_file_check(const trm_plan_file *file, int fd, trm_err *err)
 {
     struct stat about;
+    TRM_FILE_CALL("stat", file->path);
     if (fstat(fd, &about) != 0 && errno == ESTALE)
         return trm_err_set(err, TRM_EINPUT, "input '%s' has vanished since the job was planned", file->path);
     if (fstat(fd, &about) != 0)

@@ -15,7 +15,9 @@ typedef enum trm_compress_mode {
 typedef enum trm_bind_mode { TRM_BIND_CORE = 0, TRM_BIND_NUMA, TRM_BIND_NONE } trm_bind_mode;
 
 #define TRM_ATTEMPTS_DEFAULT 4u
-#define TRM_SKIPS_DEFAULT 100u /* --skip-bad-records without a number */
+#define TRM_IO_TIMEOUT_MS_DEFAULT 60000u
+#define TRM_IO_TIMEOUT_HINT " (--io-timeout allows more time)" /* ends a message */
+#define TRM_SKIPS_DEFAULT 100u                                 /* --skip-bad-records without a number */
 #define TRM_SKIPS_MAX 65536u
 #define TRM_LINE_BYTES_DEFAULT (16ull << 20)
 #define TRM_RECORD_BYTES_DEFAULT (64ull << 20)
@@ -79,6 +81,7 @@ typedef struct trm_spec {
     uint64_t command_bytes; /* --memory of `each`, per executor; 0: not given */
     uint32_t attempts_max;
     uint64_t task_timeout_ms; /* 0: none */
+    uint64_t io_timeout_ms;   /* read it with trm_spec_io_timeout_ms; 0: the default */
     uint32_t skips_max;       /* --skip-bad-records, per job; 0: none */
     bool never_twice;         /* --speculate off */
     uint32_t replicas;        /* hosts on which a finished map output is kept: 1 or 2 */
@@ -95,6 +98,12 @@ typedef struct trm_spec {
 
     bool quiet, verbose, report_bindings;
 } trm_spec;
+
+/* How long one of Trireme's file calls may make no progress before it counts as hung. */
+static inline uint64_t trm_spec_io_timeout_ms(const trm_spec *spec)
+{
+    return spec->io_timeout_ms ? spec->io_timeout_ms : TRM_IO_TIMEOUT_MS_DEFAULT;
+}
 
 /* Whether the result goes to standard output. Such a job keeps no state and cannot be resumed. */
 static inline bool trm_spec_is_passed_on(const trm_spec *spec)

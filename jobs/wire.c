@@ -490,6 +490,7 @@ void trm_pulse_encode(const trm_pulse *self, trm_writer *out)
     trm_put_varint(out, self->records_in);
     trm_put_varint(out, self->fetched_bytes);
     trm_put_varint(out, self->dropped);
+    trm_put_varint(out, self->blocked);
 }
 
 void trm_pulse_decode(trm_pulse *self, trm_reader *in)
@@ -501,6 +502,20 @@ void trm_pulse_decode(trm_pulse *self, trm_reader *in)
     self->records_in = trm_get_varint(in);
     self->fetched_bytes = trm_get_varint(in);
     self->dropped = trm_get_varint(in);
+    self->blocked = get_bool(in);
+}
+
+void trm_blocked_encode(const trm_blocked *self, trm_writer *out)
+{
+    trm_put_varint(out, self->task);
+    trm_put_string(out, self->text);
+}
+
+void trm_blocked_decode(trm_blocked *self, trm_reader *in)
+{
+    memset(self, 0, sizeof *self);
+    self->task = get_u32_varint(in);
+    trm_get_string(in, self->text, sizeof self->text);
 }
 
 void trm_leads_encode(const trm_leads *self, trm_writer *out)

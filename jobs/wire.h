@@ -44,10 +44,11 @@
 #include "jobs/stage.h"
 #include "jobs/total.h"
 #include "runtime/bytes.h"
+#include "runtime/file_calls.h"
 #include "runtime/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 15u
+#define TRM_WIRE_VERSION 16u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -254,9 +255,17 @@ typedef struct trm_pulse {
     uint64_t records_in;
     uint64_t fetched_bytes; /* by this rank, since it began */
     uint64_t dropped;       /* messages discarded */
+    bool blocked;           /* a trm_blocked follows */
 } trm_pulse;
 
-/* One of these follows a trm_pulse for each running attempt, up to TRM_EXECUTORS_MAX. Held attempts that are
+/* A file call of the rank or of an executor that has hung for --io-timeout. Every PULSE repeats it for as
+ * long as the call hangs. */
+typedef struct trm_blocked {
+    uint32_t task; /* whose attempt made the call; UINT32_MAX: the rank itself */
+    char text[TRM_FILE_CALL_TEXT_BYTES];
+} trm_blocked;
+
+/* One of these ends a PULSE for each running attempt, up to TRM_EXECUTORS_MAX. Held attempts that are
  * not listed are waiting. */
 typedef struct trm_begun {
     uint32_t task, attempt;
@@ -340,6 +349,8 @@ void trm_copied_encode(const trm_copied *self, trm_writer *out); /* COPIED */
 void trm_copied_decode(trm_copied *self, trm_reader *in);
 void trm_pulse_encode(const trm_pulse *self, trm_writer *out);
 void trm_pulse_decode(trm_pulse *self, trm_reader *in);
+void trm_blocked_encode(const trm_blocked *self, trm_writer *out);
+void trm_blocked_decode(trm_blocked *self, trm_reader *in);
 void trm_begun_encode(const trm_begun *self, trm_writer *out);
 void trm_begun_decode(trm_begun *self, trm_reader *in);
 void trm_leads_encode(const trm_leads *self, trm_writer *out);

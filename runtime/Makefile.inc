@@ -12,6 +12,7 @@ libtrm_la_SOURCES += runtime/json_reader.c runtime/json_reader.h
 libtrm_la_SOURCES += runtime/status.c runtime/status.h runtime/signals.h
 libtrm_la_SOURCES += runtime/codec.c runtime/codec.h
 libtrm_la_SOURCES += runtime/crc32c.c runtime/crc32c.h
+libtrm_la_SOURCES += runtime/file_calls.c runtime/file_calls.h
 libtrm_la_SOURCES += runtime/fs.c runtime/fs.h runtime/fs_posix.c
 libtrm_la_SOURCES += runtime/wal.c runtime/wal.h runtime/wal_batch.c runtime/wal_dump.c runtime/wal_internal.h
 libtrm_la_SOURCES += runtime/wal_format.c runtime/wal_format.h runtime/wal_open.c runtime/wal_scan.c

@@ -6,8 +6,8 @@
 
 #include "runtime/fs.h"
 
-#include "runtime/background.h"
 #include "runtime/diag.h"
+#include "runtime/file_calls.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -55,7 +55,7 @@ static int open_flags(int flags)
 
 static trm_status posix_open(trm_fs *fs, const char *path, int flags, trm_file **out, trm_err *err)
 {
-    trm_blocking("open", path);
+    TRM_FILE_CALL("open", path);
     size_t path_bytes = strlen(path) + 1;
     posix_file *file = malloc(sizeof *file + path_bytes);
     if (!file)
@@ -89,6 +89,7 @@ free_file:
 
 static void posix_close(trm_file *file)
 {
+    TRM_FILE_CALL("close", path_of(file));
     close(fd_of(file));
     free(file);
 }
@@ -96,7 +97,7 @@ static void posix_close(trm_file *file)
 static trm_status posix_read_at(trm_file *file, uint64_t offset, void *out, size_t len, size_t *got,
                                 trm_err *err)
 {
-    trm_blocking("read", path_of(file));
+    TRM_FILE_CALL("read", path_of(file));
     size_t done = 0;
     while (done < len) {
         ssize_t now = pread(fd_of(file), (uint8_t *)out + done, len - done, (off_t)(offset + done));
@@ -114,7 +115,7 @@ static trm_status posix_read_at(trm_file *file, uint64_t offset, void *out, size
 
 static trm_status posix_write_at(trm_file *file, uint64_t offset, const void *bytes, size_t len, trm_err *err)
 {
-    trm_blocking("write", path_of(file));
+    TRM_FILE_CALL("write", path_of(file));
     size_t done = 0;
     while (done < len) {
         ssize_t now = pwrite(fd_of(file), (const uint8_t *)bytes + done, len - done, (off_t)(offset + done));
@@ -130,6 +131,7 @@ static trm_status posix_write_at(trm_file *file, uint64_t offset, const void *by
 static trm_status posix_size(trm_file *file, uint64_t *out, trm_err *err)
 {
     struct stat about;
+    TRM_FILE_CALL("stat", path_of(file));
     if (fstat(fd_of(file), &about) != 0)
         return failed(err, "get the size of", path_of(file));
     *out = (uint64_t)about.st_size;
@@ -138,7 +140,7 @@ static trm_status posix_size(trm_file *file, uint64_t *out, trm_err *err)
 
 static trm_status posix_truncate(trm_file *file, uint64_t len, trm_err *err)
 {
-    trm_blocking("truncate", path_of(file));
+    TRM_FILE_CALL("truncate", path_of(file));
     while (ftruncate(fd_of(file), (off_t)len) != 0)
         if (errno != EINTR)
             return failed(err, "set the length of", path_of(file));
@@ -147,6 +149,7 @@ static trm_status posix_truncate(trm_file *file, uint64_t len, trm_err *err)
 
 static trm_status posix_allocate(trm_file *file, uint64_t len, trm_err *err)
 {
+    TRM_FILE_CALL("allocate", path_of(file));
     /* Reserve the space first, to detect a full disk before writing. If the file system cannot reserve,
      * writing the zeros allocates it. */
     while (fallocate(fd_of(file), 0, 0, (off_t)len) != 0) {
@@ -166,7 +169,7 @@ static trm_status posix_allocate(trm_file *file, uint64_t len, trm_err *err)
 
 static trm_status posix_sync(trm_file *file, trm_err *err)
 {
-    trm_blocking("sync", path_of(file));
+    TRM_FILE_CALL("sync", path_of(file));
     /* Never retry, even on EINTR: a failed sync may have dropped the data. */
     if (fdatasync(fd_of(file)) != 0)
         return failed(err, "sync", path_of(file));
@@ -175,12 +178,14 @@ static trm_status posix_sync(trm_file *file, trm_err *err)
 
 static void posix_write_back(trm_file *file, uint64_t offset, uint64_t len)
 {
+    TRM_FILE_CALL("write", path_of(file));
     (void)sync_file_range(fd_of(file), (off_t)offset, (off_t)len, SYNC_FILE_RANGE_WRITE);
 }
 
 static trm_status posix_drop(trm_file *file, uint64_t offset, uint64_t len, trm_err *err)
 {
     int fd = fd_of(file);
+    TRM_FILE_CALL("write", path_of(file));
     /* Any errno may be a device error (ENODATA: bad medium; ENOLINK: path down), which sync would not report
      * again. So ignore only ENOSYS, which leaves everything to sync. */
     if (sync_file_range(fd, (off_t)offset, (off_t)len, SYNC_FILE_RANGE_WAIT_BEFORE) != 0)
@@ -191,7 +196,7 @@ static trm_status posix_drop(trm_file *file, uint64_t offset, uint64_t len, trm_
 
 static trm_status posix_sync_dir(trm_fs *fs, const char *path, trm_err *err)
 {
-    trm_blocking("sync", path);
+    TRM_FILE_CALL("sync", path);
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0)
         return failed(err, "open the directory", path);
@@ -205,7 +210,7 @@ static trm_status posix_sync_dir(trm_fs *fs, const char *path, trm_err *err)
 
 static trm_status posix_rename(trm_fs *fs, const char *from, const char *to, trm_err *err)
 {
-    trm_blocking("rename", from);
+    TRM_FILE_CALL("rename", from);
     if (rename(from, to) != 0) {
         trm_status status = failed(err, "rename", from);
         trm_err_wrap(err, "to %s", to);
@@ -217,7 +222,7 @@ static trm_status posix_rename(trm_fs *fs, const char *from, const char *to, trm
 static trm_status posix_same(trm_fs *fs, const char *a, const char *b, bool *out, trm_err *err)
 {
     struct stat one, other;
-    trm_blocking("lstat", a);
+    TRM_FILE_CALL("lstat", a);
     if (lstat(a, &one) != 0)
         return failed(err, "look at", a);
     if (lstat(b, &other) != 0)
@@ -228,7 +233,7 @@ static trm_status posix_same(trm_fs *fs, const char *a, const char *b, bool *out
 
 static trm_status posix_link(trm_fs *fs, const char *from, const char *to, trm_err *err)
 {
-    trm_blocking("link", from);
+    TRM_FILE_CALL("link", from);
     if (link(from, to) == 0)
         return TRM_OK;
     if (errno == EEXIST) {
@@ -253,7 +258,7 @@ static trm_status failed_as_dir(trm_err *err, const char *path)
 
 static trm_status posix_remove(trm_fs *fs, const char *path, trm_err *err)
 {
-    trm_blocking("remove", path);
+    TRM_FILE_CALL("remove", path);
     if (unlink(path) == 0)
         return TRM_OK;
     if (errno != EISDIR && errno != EPERM)
@@ -263,7 +268,7 @@ static trm_status posix_remove(trm_fs *fs, const char *path, trm_err *err)
 
 static trm_status posix_make_dir(trm_fs *fs, const char *path, int flags, trm_err *err)
 {
-    trm_blocking("mkdir", path);
+    TRM_FILE_CALL("mkdir", path);
     if (mkdir(path, flags & TRM_FS_SHARED ? 0777 : 0700) == 0)
         return TRM_OK;
     if (errno != EEXIST)
@@ -291,7 +296,7 @@ static bool is_owner_of_mine(const char *path, uid_t owner)
 
 static trm_status check_owner(const char *path, struct stat *about, trm_err *err)
 {
-    trm_blocking("lstat", path);
+    TRM_FILE_CALL("lstat", path);
     if (lstat(path, about) != 0)
         return failed(err, "look at", path);
     if (about->st_uid != geteuid() && !is_owner_of_mine(path, about->st_uid))
@@ -329,7 +334,7 @@ static bool is_dot(const char *name)
 
 static trm_status posix_list(trm_fs *fs, const char *path, trm_fs_list_cb each, void *context, trm_err *err)
 {
-    trm_blocking("list", path);
+    TRM_FILE_CALL("list", path);
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0)
         return failed(err, "open the directory", path);
@@ -340,6 +345,7 @@ static trm_status posix_list(trm_fs *fs, const char *path, trm_fs_list_cb each, 
     }
     trm_status status = TRM_OK;
     while (status == TRM_OK) {
+        trm_file_call_progress();
         errno = 0;
         struct dirent *entry = readdir(dir);
         if (!entry) {
@@ -377,6 +383,7 @@ static trm_status empty_dir(int fd, const char *name, unsigned depth, trm_err *e
  * link between two lookups. Ignores ENOENT, because other processes may be removing the same tree. */
 static trm_status remove_below(int parent, const char *name, unsigned depth, trm_err *err)
 {
+    trm_file_call_progress();
     if (unlinkat(parent, name, 0) == 0 || errno == ENOENT)
         return TRM_OK;
     if (errno != EISDIR && errno != EPERM)
@@ -395,7 +402,7 @@ static trm_status remove_below(int parent, const char *name, unsigned depth, trm
 
 static trm_status posix_remove_tree(trm_fs *fs, const char *path, trm_err *err)
 {
-    trm_blocking("remove", path);
+    TRM_FILE_CALL("remove", path);
     trm_status status = remove_below(AT_FDCWD, path, 0, err);
     if (status != TRM_OK)
         trm_err_wrap(err, "%s", path);
@@ -404,7 +411,7 @@ static trm_status posix_remove_tree(trm_fs *fs, const char *path, trm_err *err)
 
 static trm_status posix_lock(trm_file *file, trm_err *err)
 {
-    trm_blocking("lock", path_of(file));
+    TRM_FILE_CALL("lock", path_of(file));
     /* The lock belongs to the open file description, not the process: it also excludes other handles in this
      * process, and closing those does not release it. It works across hosts if the file system's locks do. */
     struct flock all = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
@@ -423,7 +430,7 @@ static trm_status posix_lock(trm_file *file, trm_err *err)
 
 static trm_status posix_locked(trm_file *file, bool *out, trm_err *err)
 {
-    trm_blocking("lock", path_of(file));
+    TRM_FILE_CALL("lock", path_of(file));
     struct flock all = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     if (fcntl(fd_of(file), F_OFD_GETLK, &all) == 0)
         *out = all.l_type != F_UNLCK;

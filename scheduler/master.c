@@ -533,8 +533,11 @@ static bool on_hello(trm_master *self, uint32_t from, trm_reader *body)
 static bool on_pulse(trm_master *self, uint32_t from, trm_reader *body)
 {
     trm_pulse pulse;
+    trm_blocked blocked;
     trm_begun begun;
     trm_pulse_decode(&pulse, body);
+    if (pulse.blocked)
+        trm_blocked_decode(&blocked, body);
     trm_reader check = *body;
     while (trm_reader_left(&check) && trm_reader_ok(&check))
         trm_begun_decode(&begun, &check);
@@ -546,7 +549,11 @@ static bool on_pulse(trm_master *self, uint32_t from, trm_reader *body)
         trm_attempts_begun(self->attempts, from, &begun);
     }
     if (runs)
-        trm_stalls_pulse(self->stalls, from, &pulse);
+        trm_stalls_pulse(self->stalls, from, &pulse, &blocked);
+    if (pulse.blocked && trm_proposals_are_stuck(self->proposals)) /* no election could succeed either */
+        trm_turn_end(&self->turn, TRM_ENDING_GIVE_UP, TRM_EIO,
+                     "the job's log cannot be written: rank %u on %s: %s" TRM_IO_TIMEOUT_HINT, from,
+                     trm_ranks_host(self->ranks, from), blocked.text);
     trm_ranks_pulse(self->ranks, from, &pulse);
     return true;
 }

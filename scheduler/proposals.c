@@ -24,10 +24,11 @@ struct trm_proposals {
     trm_replog *log;
     command *first, **last;
     size_t waiting_bytes;
-    uint64_t commit_index; /* of the last proposed COMMIT; 0: none is pending */
-    bool full;             /* the log's disk is full (already reported) */
-    bool failed;           /* the log can no longer be applied or written */
-    trm_writer commit;     /* the COMMIT batch being built */
+    uint64_t commit_index;        /* of the last proposed COMMIT; 0: none is pending */
+    uint64_t committed, moved_ns; /* the commit index; when it last advanced or had no reason to */
+    bool full;                    /* the log's disk is full (already reported) */
+    bool failed;                  /* the log can no longer be applied or written */
+    trm_writer commit;            /* the COMMIT batch being built */
     uint32_t commit_items, commit_previous;
     trm_writer composed; /* the command being built */
 };
@@ -132,6 +133,9 @@ static void watch_health(trm_proposals *self, uint64_t *wake_ns)
     else if (!full && self->full && log.health == TRM_OK)
         trm_info("there is space for the job's log again; continuing");
     self->full = full;
+    if (full || log.committed != self->committed || log.proposed <= log.committed || !self->moved_ns)
+        self->moved_ns = self->turn->now_ns;
+    self->committed = log.committed;
     if (log.health != TRM_OK && !full)
         fail(self, log.health, log.why);
     else if (!log.leader || log.term != self->turn->term)
@@ -199,4 +203,10 @@ bool trm_proposals_are_decided(const trm_proposals *self)
     trm_replog_state log;
     trm_replog_state_get(self->log, &log);
     return !self->first && !self->commit_items && log.proposed <= log.committed;
+}
+
+bool trm_proposals_are_stuck(const trm_proposals *self)
+{
+    uint64_t timeout_ns = trm_spec_io_timeout_ms(self->turn->config->spec) * TRM_NS_PER_MS;
+    return self->moved_ns && self->turn->now_ns >= self->moved_ns + timeout_ns;
 }

@@ -5,11 +5,10 @@
 
 #include <stdlib.h>
 
-#define WAIT_MS 50u      /* parts wait this long to share a sync */
-#define SILENT_MS 60000u /* timeout for file work that makes no progress */
-#define BATCH_MAX 256u   /* files per sync of the output directory */
-#define BATCHES_MAX 4u   /* concurrent batches */
-#define ITEMS_MAX 8192u  /* parts per batch, including those without a file */
+#define WAIT_MS 50u     /* parts wait this long to share a sync */
+#define BATCH_MAX 256u  /* files per sync of the output directory */
+#define BATCHES_MAX 4u  /* concurrent batches */
+#define ITEMS_MAX 8192u /* parts per batch, including those without a file */
 
 /* A work item's deadline, which restarts whenever the item makes progress. */
 typedef struct patience {
@@ -72,7 +71,7 @@ void trm_publish_destroy(trm_publish *self)
  * part affects all ranks, so the master gives up; rerunning the command later may succeed. */
 static void cannot(const trm_publish *self, trm_status status, const char *why)
 {
-    if (status == TRM_EIO || status == TRM_ELOST || status == TRM_ETIMEOUT)
+    if (status == TRM_EIO || status == TRM_ELOST)
         trm_turn_end(self->turn, TRM_ENDING_UNABLE, trm_err_is_transient(why) ? TRM_EIO : TRM_EOUTPUT, "%s",
                      why);
     else
@@ -82,10 +81,10 @@ static void cannot(const trm_publish *self, trm_status status, const char *why)
 
 static patience begin_to_wait(const trm_publish *self)
 {
-    return (patience){.until_ns = trm_turn_in(self->turn, SILENT_MS)};
+    return (patience){.until_ns = trm_turn_in(self->turn, trm_spec_io_timeout_ms(self->turn->config->spec))};
 }
 
-/* Whether a work item has made no progress for SILENT_MS. If so, ends this master. */
+/* Whether a work item has made no progress for --io-timeout. If so, ends this master. */
 static bool is_stuck(const trm_publish *self, patience *of, const uint64_t *moved, uint64_t *wake_ns)
 {
     uint64_t now = __atomic_load_n(moved, __ATOMIC_RELAXED);
@@ -96,7 +95,8 @@ static bool is_stuck(const trm_publish *self, patience *of, const uint64_t *move
         trm_wake_at(wake_ns, of->until_ns);
         return false;
     }
-    cannot(self, TRM_ETIMEOUT, "the file system of the output directory does not answer");
+    trm_turn_end(self->turn, TRM_ENDING_UNABLE, TRM_EIO,
+                 "the file system of the output directory does not answer" TRM_IO_TIMEOUT_HINT);
     return true;
 }
 

@@ -31,7 +31,7 @@ typedef struct rank {
     uint32_t failed_task; /* the latest of its consecutive failed tasks */
     uint32_t refusals;    /* pauses in a row */
     trm_status unfit;
-    char *text; /* why it is unfit */
+    char *text; /* why it is unfit or blocked */
     char *host_name, *run_store;
 } rank;
 
@@ -317,16 +317,21 @@ void trm_ranks_use_again(trm_ranks *self, uint32_t number, const char *why)
     self->all_want = true;
 }
 
-/* Formats the "no usable rank" message, naming a live rank that does not answer if there is one. */
-static void say_who_is_mute(const trm_ranks *self, char *out, size_t out_bytes)
+/* Formats the "no usable rank" message, naming a live rank that is mute or blocked if there is one. */
+static void say_who_is_stuck(const trm_ranks *self, char *out, size_t out_bytes)
 {
     snprintf(out, out_bytes, "no usable rank is left");
     for (uint32_t i = 0; i < self->count; i++) {
-        if (self->at[i].is.state != TRM_RANK_READY || self->at[i].is.excluded != TRM_RANK_MUTE)
+        const rank *at = &self->at[i];
+        if (at->is.state != TRM_RANK_READY || trm_rank_answers(&at->is))
             continue;
-        snprintf(out, out_bytes,
-                 "no usable rank is left: rank %u on %s is alive but does not answer requests", i,
-                 trm_ranks_host(self, i));
+        if (at->is.excluded == TRM_RANK_BLOCKED)
+            snprintf(out, out_bytes, "no usable rank is left: rank %u on %s: %s" TRM_IO_TIMEOUT_HINT, i,
+                     trm_ranks_host(self, i), at->text ? at->text : "a file system does not answer");
+        else
+            snprintf(out, out_bytes,
+                     "no usable rank is left: rank %u on %s is alive but does not answer requests", i,
+                     trm_ranks_host(self, i));
         return;
     }
 }
@@ -340,8 +345,8 @@ static bool blames_job(const rank *at)
 static void nobody_left(trm_ranks *self)
 {
     const rank *first = NULL;
-    char nobody[TRM_HOST_NAME_BYTES + 128];
-    say_who_is_mute(self, nobody, sizeof nobody);
+    char nobody[TRM_HOST_NAME_BYTES + TRM_FILE_CALL_TEXT_BYTES + 128];
+    say_who_is_stuck(self, nobody, sizeof nobody);
     for (uint32_t i = 0; i < self->count; i++) {
         const rank *at = &self->at[i];
         if (at->is.state == TRM_RANK_UNFIT && (!first || (blames_job(at) && !blames_job(first))))
@@ -409,6 +414,16 @@ static void exclude_mute(trm_ranks *self, uint32_t number)
 {
     exclude(self, number, TRM_RANK_MUTE, "it is alive but does not answer requests");
     tell(self, number, TRM_RANK_EXCLUDED | TRM_RANK_STOPPED, "its rank does not answer");
+    see_who_is_left(self);
+}
+
+void trm_ranks_block(trm_ranks *self, uint32_t number, const char *why)
+{
+    rank *at = &self->at[number];
+    free(at->text);
+    at->text = strdup(why);
+    exclude(self, number, TRM_RANK_BLOCKED, why);
+    tell(self, number, TRM_RANK_EXCLUDED | TRM_RANK_STOPPED, "its rank waits for a file system");
     see_who_is_left(self);
 }
 

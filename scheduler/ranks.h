@@ -28,8 +28,9 @@ typedef enum trm_rank_state {
 
 typedef enum trm_rank_exclusion {
     TRM_RANK_IN_USE = 0,
-    TRM_RANK_BAD, /* failing or slow; excluded while other ranks work */
-    TRM_RANK_MUTE /* alive, but excluded until it answers SETUP */
+    TRM_RANK_BAD,    /* failing or slow; excluded while other ranks work */
+    TRM_RANK_MUTE,   /* alive, but excluded until it answers SETUP */
+    TRM_RANK_BLOCKED /* excluded until its hung file calls return */
 } trm_rank_exclusion;
 
 typedef struct trm_rank {
@@ -71,7 +72,7 @@ static inline bool trm_rank_takes_orders(const trm_rank *self, uint64_t now_ns) 
 }
 static inline bool trm_rank_answers(const trm_rank *self)
 {
-    return self->state == TRM_RANK_READY && self->excluded != TRM_RANK_MUTE;
+    return self->state == TRM_RANK_READY && self->excluded < TRM_RANK_MUTE;
 }
 static inline bool trm_rank_serves(const trm_rank *self) /* serves its runs */
 {
@@ -113,6 +114,9 @@ bool trm_ranks_is_dead(const trm_ranks *self, uint32_t rank);
 void trm_ranks_unfit(trm_ranks *self, uint32_t rank, trm_status status, const char *why);
 /* Does nothing if no other rank works. */
 void trm_ranks_exclude(trm_ranks *self, uint32_t rank, const char *why);
+/* Excludes a rank that reports a hung file call, even the last one, and takes back its tasks. Copies `why`.
+ */
+void trm_ranks_block(trm_ranks *self, uint32_t rank, const char *why);
 void trm_ranks_use_again(trm_ranks *self, uint32_t rank, const char *why);
 void trm_ranks_refused(trm_ranks *self, uint32_t rank,
                        const char *why);                  /* pauses orders to a rank that refused one */

@@ -11,7 +11,8 @@
 
 typedef struct stall {
     uint32_t idle_pulses, stuck_pulses;
-    uint32_t retells; /* resends since its last report */
+    uint32_t retells;      /* resends since its last report */
+    uint32_t blocked_task; /* while the rank is blocked: the task that hangs there */
 } stall;
 
 struct trm_stalls {
@@ -39,7 +40,7 @@ void trm_stalls_destroy(trm_stalls *self)
 
 void trm_stalls_over(trm_stalls *self, uint32_t rank)
 {
-    self->of[rank] = (stall){0};
+    self->of[rank] = (stall){.blocked_task = self->of[rank].blocked_task};
 }
 
 /* Whether the rank's tasks wait for runs and it fetches nothing, although all the runs exist and it was sent
@@ -72,8 +73,51 @@ static void tell_again(trm_stalls *self, uint32_t rank, const char *why)
         trm_dispatch_take_back(self->dispatch, rank, why);
 }
 
-void trm_stalls_pulse(trm_stalls *self, uint32_t from, const trm_pulse *pulse)
+static uint32_t ranks_blocked_by(const trm_stalls *self, uint32_t task)
 {
+    const trm_dispatch *on = self->dispatch;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < on->turn->config->ranks; i++)
+        count += self->of[i].blocked_task == task && trm_ranks_at(on->ranks, i)->excluded == TRM_RANK_BLOCKED;
+    return count;
+}
+
+static void block(trm_stalls *self, uint32_t rank, const trm_blocked *blocked)
+{
+    const trm_dispatch *on = self->dispatch;
+    const trm_table_job *job = on->turn->job;
+    uint32_t task = blocked->task;
+    char name[TRM_TASK_NAME_BYTES];
+    self->of[rank].blocked_task = task;
+    trm_ranks_block(on->ranks, rank, blocked->text);
+    if (task >= trm_stages_tasks(&job->stages) || job->task[task].state != TRM_TASK_PENDING)
+        return;
+    uint32_t count = ranks_blocked_by(self, task);
+    if (count < on->turn->config->spec->attempts_max)
+        return;
+    trm_task_name(on->turn, task, name);
+    trm_turn_end(on->turn, TRM_ENDING_GIVE_UP, TRM_EIO,
+                 "%s hangs on %u rank%s, the last is rank %u on %s: %s" TRM_IO_TIMEOUT_HINT, name, count,
+                 count == 1 ? "" : "s", rank, trm_ranks_host(on->ranks, rank), blocked->text);
+}
+
+/* Returns whether the rank is blocked. */
+static bool follow_file_calls(trm_stalls *self, uint32_t rank, const trm_blocked *blocked)
+{
+    trm_ranks *ranks = self->dispatch->ranks;
+    if (blocked && trm_rank_answers(trm_ranks_at(ranks, rank))) {
+        block(self, rank, blocked);
+    } else if (!blocked && trm_ranks_at(ranks, rank)->excluded == TRM_RANK_BLOCKED) {
+        trm_ranks_use_again(ranks, rank, "its file system answers");
+        trm_ranks_set_up(ranks, rank); /* its RESYNC lists the attempts that it still holds */
+    }
+    return blocked;
+}
+
+void trm_stalls_pulse(trm_stalls *self, uint32_t from, const trm_pulse *pulse, const trm_blocked *blocked)
+{
+    if (follow_file_calls(self, from, pulse->blocked ? blocked : NULL))
+        return;
     const trm_dispatch *on = self->dispatch;
     stall *of = &self->of[from];
     uint32_t in_hand = trm_attempts_count(on->attempts, from);

@@ -1,7 +1,10 @@
 /* Detects ranks that are alive but make no progress. A rank that stays idle despite assigned tasks has
  * lost an order or a report. A rank whose tasks keep waiting for existing inputs has missed their
  * locations. The master resends the information, with back-off because that is expensive when many ranks
- * wait for a slow one. If resending does not help, it reassigns the tasks. */
+ * wait for a slow one. If resending does not help, it reassigns the tasks.
+ *
+ * A rank that reports a hung file call loses its tasks, and gets none until the call returns. The job stops
+ * if one task hangs on --max-attempts ranks: a hung file would otherwise block all ranks, one at a time. */
 #ifndef TRM_SCHEDULER_STALLS_H
 #define TRM_SCHEDULER_STALLS_H
 
@@ -14,8 +17,8 @@ typedef struct trm_stalls trm_stalls;
 trm_status trm_stalls_create(trm_stalls **out, trm_dispatch *dispatch, trm_outputs *outputs, trm_err *err);
 void trm_stalls_destroy(trm_stalls *self); /* NULL is fine */
 
-/* Checks a rank's PULSE for a stall. Call before trm_ranks_pulse. */
-void trm_stalls_pulse(trm_stalls *self, uint32_t from, const trm_pulse *pulse);
+/* Checks a rank's PULSE for a stall. Call before trm_ranks_pulse. `blocked` is read if the pulse says so. */
+void trm_stalls_pulse(trm_stalls *self, uint32_t from, const trm_pulse *pulse, const trm_blocked *blocked);
 void trm_stalls_over(trm_stalls *self, uint32_t rank); /* the rank has sent a report, or is back */
 
 #endif

@@ -30,6 +30,8 @@ unit_tests += tests/unit/test_json_reader
 unit_tests += tests/unit/test_kernel
 tests_unit_test_kernel_LDFLAGS = $(kernel_host_ldflags) -Wl,--wrap=trm_declared_begin
 unit_tests += tests/unit/test_key_order
+unit_tests += tests/unit/test_file_calls
+tests_unit_test_file_calls_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_clock_now_ns
 unit_tests += tests/unit/test_launched
 unit_tests += tests/unit/test_launch
 tests_unit_test_launch_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_mpirun_init,--wrap=trm_mpirun_start
@@ -434,7 +436,7 @@ tests_cluster_transport_stalled_CPPFLAGS = $(AM_CPPFLAGS) $(MPI_CFLAGS)
 tests_cluster_transport_stalled_LDADD = $(LDADD) $(MPI_LIBS)
 # Those that wait longest start first.
 cluster_scripts = tests/cluster/slurm.sh tests/cluster/hostile.sh tests/cluster/waits.sh tests/cluster/replicas.sh
-cluster_scripts += tests/cluster/transport.sh
+cluster_scripts += tests/cluster/hung.sh tests/cluster/transport.sh
 
 # Faults by seeded schedules, on real mpirun: a dozen in the test suite, all by `make soak-chaos`.
 check_PROGRAMS += tests/cluster/chaos

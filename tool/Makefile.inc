@@ -57,6 +57,6 @@ libtrm_la_SOURCES += tool/new.c tool/new.h
 libtrm_la_SOURCES += tool/test_command.c tool/test_command.h tool/trial.c tool/trial.h
 libtrm_la_SOURCES += tool/job_status.c tool/job_status.h
 libtrm_la_SOURCES += tool/trace.c tool/trace.h
-libtrm_la_SOURCES += tool/terminal.c tool/terminal.h tool/watch.c tool/watch.h
+libtrm_la_SOURCES += tool/terminal.c tool/terminal.h tool/watch.c tool/watch.h tool/watchdog.c tool/watchdog.h
 libtrm_la_SOURCES += tool/gen.c tool/gen.h tool/gen_random.h
 libtrm_la_SOURCES += tool/gen_records.c tool/gen_records.h tool/gen_text.c tool/gen_text.h

@@ -304,7 +304,7 @@ static bool is_stuck(trm_coordinator *self, uint64_t now_ns, uint64_t *wake_ns)
         self->silent_ns = 0;
     self->calls = calls;
     self->looked_ns = now_ns;
-    if (self->silent_ns < TRM_PREPARE_SILENT_MS * TRM_NS_PER_MS)
+    if (self->silent_ns < trm_spec_io_timeout_ms(self->spec) * TRM_NS_PER_MS)
         return false;
     trm_preparation_destroy(self->preparation);
     self->preparation = NULL;
@@ -320,10 +320,11 @@ static bool preparing_step(trm_coordinator *self, uint64_t now_ns, uint64_t *wak
     }
     if (!is_stuck(self, now_ns, wake_ns))
         return false;
-    trm_err_set(&err, TRM_EOUTPUT,
-                "the file system of an input, or of the output '%s', has not answered for %u s",
-                self->spec->output_dir, TRM_PREPARE_SILENT_MS / 1000);
-    refuse(self, TRM_EOUTPUT, err.text);
+    trm_err_set(
+        &err, TRM_EIO,
+        "the file system of an input, or of the output '%s', has not answered for %g s" TRM_IO_TIMEOUT_HINT,
+        self->spec->output_dir, (double)trm_spec_io_timeout_ms(self->spec) / 1e3);
+    refuse(self, TRM_EIO, err.text);
     return true;
 }
 

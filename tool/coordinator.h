@@ -18,7 +18,6 @@
 #define TRM_FENCED_AGAIN_MS 250u      /* retry interval during that wait */
 #define TRM_SIGN_MS 10000u            /* heartbeat interval while ranks wait for the launch */
 #define TRM_REFUSE_WAIT_MS 2000u      /* wait for BYEs after refusing the job */
-#define TRM_PREPARE_SILENT_MS 120000u /* timeout for a single file system call */
 
 typedef struct trm_coordinator trm_coordinator;
 

@@ -7,6 +7,7 @@
 #include "jobs/params.h"
 #include "runtime/clock.h"
 #include "runtime/diag.h"
+#include "runtime/file_calls.h"
 #include "scheduler/state_clear.h"
 #include "scheduler/state_dir.h"
 #include "scheduler/state_look.h"
@@ -19,6 +20,7 @@
 #include "tool/progress.h"
 #include "tool/relay.h"
 #include "tool/terminal.h"
+#include "tool/watchdog.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -187,10 +189,11 @@ static void told(void *context, const char *kind, const char *text)
     } else if (strcmp(kind, "result") == 0 && trm_parse_int(text, &number) && number >= 0 && number < 128) {
         progress_clear(self);
         self->result = (int)number;
+        self->look_ns = 0; /* the record no longer matters, and its file system may be what has failed */
         signal_later(self, self->command.end_signal, RESULT_WAIT_MS);
     } else if (strcmp(kind, "leaderless") == 0) {
         self->leaderless = true;
-    } else if (strcmp(kind, "left") == 0 && !self->look_ns) {
+    } else if (strcmp(kind, "left") == 0 && !self->look_ns && self->result < 0) {
         self->told_ns = self->written_ns = self->look_ns = trm_clock_now_ns();
     }
 }
@@ -226,6 +229,7 @@ static void on_person(launch *self, const struct signalfd_siginfo *info)
         trm_info("stopping; finished tasks are kept. Press Ctrl-C again to stop immediately");
     send_signal(self, self->interrupted ? self->command.end_signal : self->command.stop_signal);
     self->interrupted = true;
+    trm_watchdog_interrupt();
 }
 
 /* Returns the job record's timestamp, or 0 if there is no record. */
@@ -550,6 +554,7 @@ static bool stat_success(const launch *self, struct stat *out)
 {
     char path[TRM_FS_PATH_BYTES_MAX + sizeof TRM_SUCCESS_NAME + 1];
     snprintf(path, sizeof path, "%s/%s", self->options->spec.output_dir, TRM_SUCCESS_NAME);
+    TRM_FILE_CALL("stat", path);
     if (stat(path, out) == 0)
         return true;
     *out = (struct stat){.st_ino = 0};

@@ -15,7 +15,6 @@
 #include <string.h>
 
 #define LOCK_AGAIN_MS 500u
-#define LOAD_MS 60000u   /* timeout for loading the job; then another rank may try */
 #define ANNOUNCE_MS 100u /* interval of LEADS messages to unregistered ranks */
 
 struct trm_leader {
@@ -151,8 +150,9 @@ static bool load_step(trm_leader *self, uint64_t now_ns, uint64_t wall_ms, uint6
         *wake_ns = self->load_until_ns < *wake_ns ? self->load_until_ns : *wake_ns;
         if (now_ns < self->load_until_ns)
             return false;
-        trm_err_set(&err, TRM_EOUTPUT, "the file system of the state directory does not answer");
-        return fail(self, TRM_EOUTPUT, &err);
+        trm_err_set(&err, TRM_EIO,
+                    "the file system of the state directory does not answer" TRM_IO_TIMEOUT_HINT);
+        return fail(self, TRM_EIO, &err);
     }
     trm_status status = make_master(self, wall_ms, &err);
     if (status != TRM_OK)
@@ -210,7 +210,7 @@ static bool registry_step(trm_leader *self, uint64_t now_ns, uint64_t wall_ms, u
         trm_status status = say_nobody(self, &err);
         return fail(self, status, &err);
     }
-    self->load_until_ns = now_ns + LOAD_MS * TRM_NS_PER_MS;
+    self->load_until_ns = now_ns + trm_spec_io_timeout_ms(self->spec) * TRM_NS_PER_MS;
     self->loading = trm_load_job_begin(self->spec, self->platform, &self->registry.metadata);
     if (self->loading)
         return true;

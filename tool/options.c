@@ -477,6 +477,9 @@ static const option_rule options[] = {
      "Maximum attempts per task [4]. If all of them fail, the job runs its other tasks and then fails."},
     {0, "task-timeout", "TIME", read_duration, SPEC(task_timeout_ms), 10, 8760 * HOUR_MS,
      "Time limit for one attempt of a task [no limit]. An attempt that takes longer fails."},
+    {0, "io-timeout", "TIME", read_duration, SPEC(io_timeout_ms), 1000, 8760 * HOUR_MS,
+     "Time limit for one of Trireme's file system calls [1m]. A rank gets no tasks while one of its calls "
+     "takes longer. If the job cannot continue without it, the job stops with status 5."},
     {0, "skip-bad-records", "[=N]", read_skips, SPEC(skips_max), 1, TRM_SKIPS_MAX,
      "Skip up to N records that make the kernel fail [none; 100 without N]. Trireme counts them and saves "
      "them in skipped/ in the state directory."},

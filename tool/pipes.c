@@ -4,10 +4,12 @@
 
 #include "jobs/names.h"
 #include "runtime/crc32c.h"
+#include "runtime/file_calls.h"
 #include "runtime/fs.h"
 #include "runtime/json_reader.h"
 #include "scheduler/state_look.h"
 #include "tool/launched.h"
+#include "tool/watchdog.h"
 #include "workers/executor/descriptors.h"
 
 #include <errno.h>
@@ -52,6 +54,7 @@ static _Noreturn void be_remover(const trm_pipes *self, const char *path, int un
     trm_descriptors_keep_only(kept, 2);
     while (read(until_fd, &byte, 1) < 0 && errno == EINTR)
         continue;
+    trm_watchdog_start(trm_spec_io_timeout_ms(self->spec), 0, -1); /* the launcher waits for this process */
     for (int i = 0; i < LEAVE_LOOKS && trm_state_in_use(self->spec->output_dir, trm_fs_posix()); i++)
         poll(NULL, 0, LEAVE_LOOK_MS);
     trm_fs_remove_tree(trm_fs_posix(), path, NULL);
@@ -92,6 +95,7 @@ static trm_status take_place(trm_pipes *self, trm_err *err)
 {
     const char *path = self->spec->stdin_path;
     struct flock all = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    TRM_FILE_CALL("open", path);
     self->input_fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (self->input_fd < 0)
         return trm_err_errno(err, TRM_EIO, errno, "cannot save standard input in '%s'", path);
@@ -122,6 +126,7 @@ static trm_status write_all(int fd, const char *bytes, size_t len)
 static trm_status stamp(const trm_pipes *self, uint32_t crc, trm_err *err)
 {
     struct timespec at = {.tv_sec = crc >> 2, .tv_nsec = 1000 * (1 + (crc & 3))}, times[] = {at, at};
+    TRM_FILE_CALL("set the time of", self->spec->stdin_path);
     if (utimensat(AT_FDCWD, self->spec->stdin_path, times, 0) == 0)
         return TRM_OK;
     return trm_err_errno(err, TRM_EIO, errno, "'%s'", self->spec->stdin_path);
@@ -143,10 +148,12 @@ static trm_status keep_input(const trm_pipes *self, char *piece, trm_err *err)
     int fd = open(path, O_WRONLY | O_TRUNC | O_NOFOLLOW | O_CLOEXEC);
     bool kept = fd >= 0;
     while (kept && (len = read_input(piece)) > 0) {
+        TRM_FILE_CALL("write", path);
         crc = trm_crc32c(crc, piece, (size_t)len);
         kept = write_all(fd, piece, (size_t)len) == TRM_OK;
     }
     int error = errno;
+    TRM_FILE_CALL("close", path);
     if (fd >= 0 && close(fd) && kept) { /* a file server may report a full disk only at close */
         kept = false;
         error = errno;
@@ -235,6 +242,7 @@ static void heed_signals(void)
 static trm_status check_file(const trm_spec *spec, trm_err *err)
 {
     struct stat about;
+    TRM_FILE_CALL("lstat", spec->result);
     if (lstat(spec->result, &about))
         return errno == ENOENT || errno == ENOTDIR
                    ? TRM_OK
@@ -254,6 +262,7 @@ static trm_status check_file(const trm_spec *spec, trm_err *err)
 static trm_status keep_mode(const char *old, const char *path, trm_err *err)
 {
     struct stat about;
+    TRM_FILE_CALL("stat", old);
     if (stat(old, &about) == 0 ? chmod(path, about.st_mode & ACCESSPERMS) == 0 : errno == ENOENT)
         return TRM_OK;
     if (errno == EPERM || errno == ENOTSUP || errno == ENOSYS) /* a file system without permissions */

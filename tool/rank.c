@@ -13,6 +13,8 @@
 #include "tool/mpi_version.h"
 #include "tool/neighbours.h"
 #include "tool/report.h"
+#include "tool/watchdog.h"
+#include "workers/runs/scratch.h"
 #include "workers/worker/worker.h"
 
 #include <errno.h>
@@ -288,7 +290,10 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
     pid_t watcher = trm_launch_watch_begin();
     trm_machine_raise_files(); /* for executors, MPI, neighbours and logs */
     /* Fork before MPI_Init: a process forked later may not even exit cleanly. */
-    trm_status pool_status = trm_pool_start(&pool, self->spec, (int)number, &pool_err);
+    trm_status pool_status =
+        trm_scratch_probe(self->spec->scratch_dir, trm_spec_io_timeout_ms(self->spec), &pool_err);
+    if (pool_status == TRM_OK)
+        pool_status = trm_pool_start(&pool, self->spec, (int)number, &pool_err);
     catch_signals(self->under_hydra);
     self->platform =
         (trm_platform){.fs = trm_fs_posix(), .entropy = entropy, .longest_turn_ns = &self->longest_turn_ns};
@@ -335,7 +340,9 @@ static void close_all(rank *self, int code, bool others_stay)
         report(self);
     trm_work_detach(self->report);
     trm_worker_destroy(self->worker);
+    trm_watchdog_start(trm_spec_io_timeout_ms(self->spec), code, -1); /* closing waits for the log's thread */
     trm_control_destroy(self->control);
+    trm_watchdog_stop();
     trm_neighbours_close(&self->neighbours);
     trm_background_destroy(self->platform.background, FILES_LINGER_MS);
     if (!transport)

@@ -5,6 +5,7 @@
 #include "jobs/exit_code.h"
 #include "runtime/clock.h"
 #include "runtime/diag.h"
+#include "runtime/file_calls.h"
 #include "tool/crash.h"
 #include "runtime/transport.h"
 #include "tool/deadline.h"
@@ -15,6 +16,7 @@
 #include "tool/metrics.h"
 #include "tool/mpi_version.h"
 #include "tool/rank.h"
+#include "tool/watchdog.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -103,8 +105,17 @@ static int be_rank(trm_options *options)
     return trm_rank_run(options);
 }
 
+static int be_launcher(const trm_options *options, int argc, char **argv)
+{
+    trm_watchdog_start(trm_spec_io_timeout_ms(&options->spec), TRM_EXIT_LAUNCH, STDERR_FILENO);
+    int code = trm_launch(options, argc, argv);
+    trm_watchdog_stop();
+    return code;
+}
+
 int trm_run_command(int argc, char **argv, const char *command, bool own_program)
 {
+    static trm_file_calls calls; /* a hung thread may outlive this function */
     trm_options options;
     trm_err err = {""};
     int code = TRM_EXIT_DONE;
@@ -114,6 +125,7 @@ int trm_run_command(int argc, char **argv, const char *command, bool own_program
         trm_error("this program declares no job: TRM_JOB(name, …)");
         return TRM_EXIT_REFUSED;
     }
+    trm_file_calls_record(&calls);
     trm_status status = trm_options_read(&options, argc, argv, own_program, &err);
     if (status == TRM_OK && options.help) {
         if (trm_launched_number() == 0)
@@ -136,7 +148,7 @@ int trm_run_command(int argc, char **argv, const char *command, bool own_program
         else if (launched == TRM_LAUNCHED_RANK)
             code = be_rank(&options);
         else
-            code = trm_launch(&options, argc, argv);
+            code = be_launcher(&options, argc, argv);
         trm_metrics_end(&metrics, code);
         trm_crash_unwatch();
     }

@@ -124,6 +124,12 @@ static void small(uint8_t type, trm_reader *in, trm_writer *out)
     case TRM_WIRE_PULSE:
         trm_pulse_decode(&pulse, in);
         trm_pulse_encode(&pulse, out);
+        if (pulse.blocked) {
+            trm_blocked blocked;
+            trm_blocked_decode(&blocked, in);
+            check(memchr(blocked.text, 0, sizeof blocked.text));
+            trm_blocked_encode(&blocked, out);
+        }
         if (trm_reader_ok(in) && trm_reader_left(in)) { /* the first of the list */
             trm_begun_decode(&begun, in);
             check(begun.task < TRM_TASK_NUMBERS_MAX);

@@ -184,6 +184,11 @@ bool trm_pool_begun(const trm_pool *self, uint32_t number, uint64_t now_ns, trm_
     return true;
 }
 
+bool trm_pool_blocked(const trm_pool *self, const trm_file_observer *observer, trm_blocked *out)
+{
+    return false;
+}
+
 /* ---- Runs ------------------------------------------------------------------------------------------- */
 
 /* One record a partition: who made it. */

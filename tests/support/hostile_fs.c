@@ -13,6 +13,9 @@
  *
  *   TRM_HOSTILE_MB_S    each process writes at most so many megabytes per second; 0: no limit; 0
  *
+ *   TRM_HOSTILE_HANG    a file. While it holds "RANK PATH", that rank's calls of any kind hang on paths that
+ * begin with PATH, as on a hard NFS mount without its server. RANK `*`: all processes
+ *
  *   TRM_HOSTILE_NOTE    a file that gets a line for each failure
  *
  * A call that fails may have been done all the same, as on a network file system that loses the answer: half
@@ -45,6 +48,7 @@
 #define SHOWN __attribute__((visibility("default")))
 #define LAUNCH_VARIABLE "TRM_HOSTILE_LAUNCH" /* which child of `trireme run` mpirun is; set here */
 #define MS_DEFAULT 50u
+#define HANG_LOOK_US 50000u
 #define DELAY_STEPS 6u /* the longest delays, half as long ones, and so on, are all as frequent */
 
 typedef enum call_kind { OPEN, STAT, RENAME, LINK, UNLINK, MKDIR, SYNC, LIST, READ, WRITE, KINDS } call_kind;
@@ -58,7 +62,8 @@ typedef struct fate {
 } fate;
 
 static const char *under; /* NULL: nothing is touched */
-static const char *note;
+static const char *note, *hang;
+static uint64_t rank; /* UINT32_MAX: this is no rank */
 static unsigned longest_ms, errors, megabytes_s;
 static bool is_chosen[KINDS];
 static uint64_t stream, calls, children;
@@ -136,7 +141,8 @@ __attribute__((constructor)) static void begin(void)
     errors = (unsigned)number_of("TRM_HOSTILE_ERRORS", 0);
     megabytes_s = (unsigned)number_of("TRM_HOSTILE_MB_S", 0);
     choose_calls(getenv("TRM_HOSTILE_CALLS"));
-    uint64_t rank = number_of("OMPI_COMM_WORLD_RANK", UINT32_MAX);
+    hang = getenv("TRM_HOSTILE_HANG");
+    rank = number_of("OMPI_COMM_WORLD_RANK", UINT32_MAX);
     is_launcher = rank == UINT32_MAX && (strcmp(own, "trireme") == 0 || strcmp(own, "lt-trireme") == 0);
     stream = substream(substream(number_of("TRM_HOSTILE_SEED", 1), number_of(LAUNCH_VARIABLE, 0)), rank);
     if (pthread_atfork(count_child, NULL, be_child) == 0)
@@ -203,17 +209,31 @@ static int draw_error(trm_draw *draw, bool changes)
 static void tell(uint64_t number, const char *what, const char *path, fate met)
 {
     char line[PATH_MAX + 256], thread[17] = "";
-    const char *rank = getenv("OMPI_COMM_WORLD_RANK");
+    const char *who = getenv("OMPI_COMM_WORLD_RANK");
     int fd = note ? REAL(open)(note, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600) : -1;
     if (fd < 0)
         return;
     prctl(PR_GET_NAME, thread);
-    int len = snprintf(line, sizeof line, "rank %s, pid %d, %s, call %llu: %s %s: %s%s\n", rank ? rank : "-",
+    int len = snprintf(line, sizeof line, "rank %s, pid %d, %s, call %llu: %s %s: %s%s\n", who ? who : "-",
                        (int)getpid(), thread, (unsigned long long)number, what, path, strerror(met.error),
                        met.done ? ", and done" : "");
     if (REAL(write)(fd, line, (size_t)len) != len)
         abort();
     close(fd);
+}
+
+static bool hangs(const char *where)
+{
+    char line[PATH_MAX + 16], *path;
+    int fd = REAL(open)(hang, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    ssize_t len = REAL(read)(fd, line, sizeof line - 1);
+    close(fd);
+    line[len > 0 ? len : 0] = '\0';
+    if (!(path = strchr(line, ' ')) || (line[0] != '*' && strtoull(line, NULL, 10) != rank))
+        return false;
+    return strncmp(where, path + 1, strcspn(path + 1, "\n")) == 0;
 }
 
 /* `changes`: the call makes or removes something, so that the disk may be full, and that it may be done
@@ -223,6 +243,8 @@ static fate meet(call_kind kind, bool changes, int dir_fd, const char *path)
     char where[PATH_MAX];
     fate out = {0, false};
     int before = errno;
+    while (under && hang && resolve(dir_fd, path, where) && hangs(where))
+        sleep_us(HANG_LOOK_US);
     if (under && is_chosen[kind] && resolve(dir_fd, path, where) && is_below(where)) {
         uint64_t number = __atomic_add_fetch(&calls, 1, __ATOMIC_RELAXED);
         trm_draw draw = trm_draw_from(substream(stream, number));

@@ -18,6 +18,7 @@ typedef struct entry {
 } entry;
 
 struct trm_log_disk {
+    bool hung;
     entry *entries; /* command number i has index i + 1 */
     size_t count, room;
     uint8_t *image;
@@ -66,6 +67,11 @@ void trm_log_disk_destroy(trm_log_disk *self)
     free(self->entries);
     free(self->image);
     free(self);
+}
+
+void trm_log_disk_set_hung(trm_log_disk *self, bool hung)
+{
+    self->hung = hung;
 }
 
 void trm_log_disk_set_full(trm_log_disk *self, bool full)
@@ -154,12 +160,12 @@ static bool mem_step(trm_replog *base, uint64_t now_ns, uint64_t *wake_ns)
     mem_log *self = (mem_log *)base;
     size_t done = 0;
     self->now_ns = now_ns;
-    while (self->disk->leader == self && done < self->pending_count && self->pending[done].due_ns <= now_ns &&
-           !self->disk->full)
+    bool commits = self->disk->leader == self && !self->disk->hung;
+    while (commits && done < self->pending_count && self->pending[done].due_ns <= now_ns && !self->disk->full)
         take(self->disk, &self->pending[done++]);
     self->pending_count -= done;
     memmove(self->pending, self->pending + done, self->pending_count * sizeof(entry));
-    if (self->disk->leader == self && self->pending_count && self->pending[0].due_ns < *wake_ns)
+    if (commits && self->pending_count && self->pending[0].due_ns < *wake_ns)
         *wake_ns = self->pending[0].due_ns > now_ns ? self->pending[0].due_ns : now_ns + 1000000;
     return done > 0;
 }

@@ -16,6 +16,8 @@ trm_log_disk *trm_log_disk_create(void); /* aborts without memory, as all of thi
 void trm_log_disk_destroy(trm_log_disk *self);
 /* Nothing new is taken while it is full. */
 void trm_log_disk_set_full(trm_log_disk *self, bool full);
+/* Nothing is committed while it hangs. */
+void trm_log_disk_set_hung(trm_log_disk *self, bool hung);
 /* Command number `at`, from 0, of those that were taken; false: there are fewer. */
 bool trm_log_disk_command(const trm_log_disk *self, size_t at, const uint8_t **bytes, size_t *len);
 uint64_t trm_log_disk_bytes(const trm_log_disk *self);

@@ -35,6 +35,7 @@ struct trm_pool {
     trm_pool_event events[EVENTS_MAX];
     bool ready[EXECUTORS], set_up, is_gone;
     trm_status setup_status;
+    trm_blocked blocked; /* without text: no call hangs */
 };
 
 typedef struct request {
@@ -73,6 +74,7 @@ static struct {
     trm_hello hello;
     trm_report report;
     trm_pulse pulse;
+    trm_blocked blocked;
     trm_block block;
     trm_copied copied;
     request fetches[FETCHES_MAX]; /* not answered yet */
@@ -330,6 +332,13 @@ bool trm_pool_begun(const trm_pool *self, uint32_t executor, uint64_t now_ns, tr
     return self->queued[executor];
 }
 
+bool trm_pool_blocked(const trm_pool *self, const trm_file_observer *observer, trm_blocked *out)
+{
+    if (self->blocked.text[0])
+        *out = self->blocked;
+    return self->blocked.text[0];
+}
+
 void trm_pool_stop(trm_pool *self, uint64_t grace_ms)
 {
     if (!self)
@@ -411,6 +420,8 @@ static inline trm_status hear(trm_transport *self, uint32_t to, const void *byte
         trm_recovered_decode(&recovered, &in);
     else if (header.type == TRM_WIRE_PULSE)
         trm_pulse_decode(&w.pulse, &in);
+    if (header.type == TRM_WIRE_PULSE && w.pulse.blocked)
+        trm_blocked_decode(&w.blocked, &in);
     while (trm_reader_left(&in))
         hear_item(header.type, to, &in);
     if (resync.last || recovered.last || header.type == TRM_WIRE_BYE)

@@ -361,13 +361,13 @@ static void a_signal_ends_a_running_preparation(void **state)
 static void a_file_system_that_does_not_answer_ends_the_launch(void **state)
 {
     world.files_ms = 10 * LIMIT_MS;
-    decide("01234", TRM_PREPARE_SILENT_MS - SOON_MS);
-    assert_int_equal(world.sent[4][TRM_WIRE_LEADS], TRM_PREPARE_SILENT_MS / TRM_SIGN_MS);
+    decide("01234", TRM_IO_TIMEOUT_MS_DEFAULT - SOON_MS);
+    assert_int_equal(world.sent[4][TRM_WIRE_LEADS], TRM_IO_TIMEOUT_MS_DEFAULT / TRM_SIGN_MS);
     trm_blocking("stat", NULL); /* so far it was only slow */
     step();
     world.now_ms += LIMIT_MS; /* a suspension counts as a second */
-    assert_in_range(decide("", LIMIT_MS), TRM_PREPARE_SILENT_MS - 1000, TRM_PREPARE_SILENT_MS);
-    assert_refused(TRM_EXIT_REFUSED, "'/out', has not answered");
+    assert_in_range(decide("", LIMIT_MS), TRM_IO_TIMEOUT_MS_DEFAULT - 1000, TRM_IO_TIMEOUT_MS_DEFAULT);
+    assert_refused(TRM_EXIT_LAUNCH, "'/out', has not answered");
 }
 
 static void undoing_is_waited_for_but_not_for_ever(void **state)
@@ -376,7 +376,7 @@ static void undoing_is_waited_for_but_not_for_ever(void **state)
     while (!trm_coordinator_is_refusing(world.coordinator))
         decide("01234", STEP_MS);
     world.files_ms = 10 * LIMIT_MS;
-    assert_in_range(decide("", LIMIT_MS), TRM_PREPARE_SILENT_MS, TRM_PREPARE_SILENT_MS + SOON_MS);
+    assert_in_range(decide("", LIMIT_MS), TRM_IO_TIMEOUT_MS_DEFAULT, TRM_IO_TIMEOUT_MS_DEFAULT + SOON_MS);
     assert_refused(TRM_EXIT_USAGE, "has 2 outputs");
 }
 

@@ -481,7 +481,7 @@ static void loading_the_job_is_bounded(void **state)
     await_sole_voter();
     ranks[0].files_ms = TASK_MS;
     AWAIT(!ranks[0].control, 60000, 60000 + SOON_MS);
-    assert_end(0, TRM_EXIT_REFUSED, true);
+    assert_end(0, TRM_EXIT_LAUNCH, true);
     assert_int_equal(times_said("state directory does not answer"), 1);
 }
 

@@ -596,6 +596,93 @@ static void a_rank_that_returns_is_not_stalled(void **state)
     assert_false(is_excluded());
 }
 
+/* ---- Hung file calls ---------------------------------------------------------------------------- */
+
+static void block(uint32_t rank, uint32_t task)
+{
+    w->blocked_task = task;
+    peer[rank].pulse.blocked = true;
+    run_ms(2 * TRM_PULSE_MS);
+}
+
+static void a_blocked_rank_has_no_tasks_until_its_call_returns(void **state)
+{
+    START("11", .tasks = 40);
+    given *hung = oldest(1);
+    unsigned orders = peer[1].got[TRM_WIRE_ORDER];
+    block(1, hung->order.task);
+    while (map(hung->number) == hung)
+        succeed(oldest(0), 100);
+    run_ms(2 * TRM_IO_TIMEOUT_MS_DEFAULT); /* the log is idle, not stuck */
+    assert_int_equal(said("rank 1 on host1 gets no more tasks: a call hangs"), 1);
+    assert_true(!is_over() && peer[1].got[TRM_WIRE_ORDER] == orders && progress().attempts_failed == 0);
+    peer[1].pulse.blocked = false;
+    run_ms(2 * TRM_PULSE_MS);
+    assert_int_equal(said("rank 1 on host1 is in use again"), 1);
+    assert_true(peer[1].got[TRM_WIRE_SETUP] == 2 && peer[1].got[TRM_WIRE_ORDER] > orders);
+}
+
+static void the_job_stops_when_all_ranks_are_blocked(void **state)
+{
+    START("11", .tasks = 9);
+    block(1, UINT32_MAX);
+    assert_false(is_over());
+    block(0, UINT32_MAX);
+    assert_end(TRM_EXIT_LAUNCH, "rank 0 on host0: a call hangs (--io-timeout");
+    assert_true(w->end.keep_runs);
+}
+
+static void the_job_stops_when_a_task_has_blocked_enough_ranks(void **state)
+{
+    START("11111111", .tasks = 40);
+    w->spec.attempts_max = 2;
+    uint32_t done = map(0)->order.task, task = map(1)->order.task, other = map(2)->order.task;
+    succeed(map(0), 100);
+    block(1, done);
+    block(2, done);
+    block(3, task);
+    peer[3].pulse.blocked = false;
+    block(4, other);
+    block(5, task);
+    assert_false(is_over());
+    block(6, task);
+    assert_end(TRM_EXIT_LAUNCH, "hangs on 2 ranks, the last is rank 6 on host6: a call hangs");
+}
+
+static void a_mute_rank_that_is_blocked_is_excluded_once(void **state)
+{
+    START("11", .tasks = 9);
+    stop_answering(1);
+    block(1, UINT32_MAX);
+    run_ms(5000);
+    assert_int_equal(said("gets no more tasks"), 1);
+}
+
+static void the_job_stops_when_a_hung_call_holds_up_the_log(void **state)
+{
+    START("11", .tasks = 9);
+    run_ms(5000);
+    trm_log_disk_set_hung(w->disk, true);
+    succeed(map(0), 100);
+    block(1, UINT32_MAX);
+    assert_between(TRM_IO_TIMEOUT_MS_DEFAULT - 1000, TRM_IO_TIMEOUT_MS_DEFAULT + 1000, is_over());
+    run_ms(SOON_MS);
+    assert_end(TRM_EXIT_LAUNCH, "log cannot be written: rank 1 on host1: a call hangs");
+}
+
+static void a_slow_or_full_log_is_waited_for(void **state)
+{
+    for (int full = 0; full < 2; full++) {
+        START("11", .tasks = 9);
+        trm_log_disk_set_hung(w->disk, true);
+        succeed(map(0), 100);
+        trm_log_disk_set_full(w->disk, full);
+        peer[1].pulse.blocked = full;
+        run_ms(2 * TRM_IO_TIMEOUT_MS_DEFAULT);
+        assert_false(is_over());
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -631,6 +718,12 @@ int main(void)
         cmocka_unit_test(reduces_that_get_no_input_move_to_another_rank),
         cmocka_unit_test(reduces_may_wait_for_what_the_master_owes_them),
         cmocka_unit_test(a_rank_that_returns_is_not_stalled),
+        cmocka_unit_test(a_blocked_rank_has_no_tasks_until_its_call_returns),
+        cmocka_unit_test(the_job_stops_when_all_ranks_are_blocked),
+        cmocka_unit_test(the_job_stops_when_a_task_has_blocked_enough_ranks),
+        cmocka_unit_test(a_mute_rank_that_is_blocked_is_excluded_once),
+        cmocka_unit_test(the_job_stops_when_a_hung_call_holds_up_the_log),
+        cmocka_unit_test(a_slow_or_full_log_is_waited_for),
     };
     return cmocka_run_group_tests(tests, NULL, tear_down);
 }

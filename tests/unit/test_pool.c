@@ -158,6 +158,13 @@ static void an_order_that_runs_can_be_cancelled(void **state)
     assert_true(trm_pool_begun(it.pool, 1, trm_clock_now_ns() + 7000 * TRM_NS_PER_MS, &begun));
     assert_true(begun.task == LOOP && begun.attempt == orders[0].attempt && begun.executor == 1);
     assert_true(begun.ms >= 7000);
+    trm_blocked blocked;
+    trm_channel *channel = &it.pool->channels.channel[1];
+    trm_file_observer observer = {.timeout_ms = 1, .now_ns = UINT64_MAX};
+    channel->calls.since_ns[3] = channel->board.began_ns - 1; /* of an earlier attempt's child */
+    assert_false(trm_pool_blocked(it.pool, &observer, &blocked));
+    channel->calls.since_ns[3]++;
+    assert_true(trm_pool_blocked(it.pool, &observer, &blocked) && blocked.task == LOOP);
     kill(pid, SIGSTOP);
     assert_true(trm_pool_cancel(it.pool, &orders[0]));
     assert_true(trm_pool_cancel(it.pool, &orders[0])); /* told twice */

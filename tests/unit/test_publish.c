@@ -329,6 +329,7 @@ static void a_file_system_that_hangs_ends_the_launch(void **state)
         assert_int_equal(self->end.exit_code, UINT32_MAX); /* the final status comes first, for 10 s */
         wait_ms(self, 11000);
         assert_says(self->end.text, "does not answer");
+        assert_int_equal(self->end.exit_code, TRM_EXIT_LAUNCH);
         wait_ms(self, TRM_BYE_MS);
         assert_true(trm_master_ended(self->master, &how));
         end(self);

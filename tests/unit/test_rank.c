@@ -9,6 +9,7 @@
 #include "tool/neighbours.h"
 #include "tool/rank.h"
 #include "tool/report.h"
+#include "tool/watchdog.h"
 #include "workers/worker/worker.h"
 
 #include <poll.h>
@@ -57,6 +58,8 @@ trm_status trm_pool_start(trm_pool **out, const trm_spec *spec, int rank, trm_er
 { return make("pool", out, err); }
 void trm_pool_leaves(trm_pool *self, const char *path) { NOTE("%s ", path); }
 void trm_pool_stop(trm_pool *self, uint64_t grace_ms) { NOTE("~pool "); }
+void trm_watchdog_start(uint64_t timeout_ms, int exit_code, int error_fd) {} /* it needs the real clock */
+void trm_watchdog_stop(void) {}
 
 trm_status trm_transport_mpi_open(trm_transport **out, trm_err *err) { return make("mpi", out, err); }
 void trm_transport_mpi_exit_status(int status, unsigned wait_s)

@@ -243,12 +243,43 @@ static void a_pulse_counts_orders_wherever_they_wait(void **state)
     expect(TRM_WIRE_PULSE, "");
     pass_ms(1);
     expect(TRM_WIRE_PULSE, "7.0 7.3");
-    assert_memory_equal(&w.pulse, (&(trm_pulse){2, 9 + LISTS_MAX + 3, 900, 30, 7, 0}), sizeof w.pulse);
+    static const trm_pulse wanted = {2, 9 + LISTS_MAX + 3, 900, 30, 7, 0, false};
+    assert_memory_equal(&w.pulse, &wanted, sizeof wanted);
     w.disk_hangs = false;
     while (w.pool.queued[0] || w.pool.queued[1])
         finish(!w.pool.queued[0], TRM_OK);
     assert_int_equal(taken(TRM_WIRE_REPORT), 11 + LISTS_MAX + 3);
     expect_files("f0.e5.a7.p4-6.run");
+}
+
+static void a_pulse_names_a_hung_call_of_the_rank_or_an_executor(void **state)
+{
+    static trm_file_calls calls = {.what = {"sync /log"}};
+    calls.since_ns[0] = w.now_ns;
+    trm_file_calls_record(&calls);
+    pass_ms(TRM_IO_TIMEOUT_MS_DEFAULT - TRM_PULSE_MS);
+    assert_false(w.pulse.blocked);
+    pass_ms(3 * TRM_PULSE_MS);
+    assert_true(w.pulse.blocked && w.blocked.task == UINT32_MAX && strstr(w.blocked.text, "'sync /log'"));
+    trm_file_calls_record(NULL);
+    pass_ms(TRM_PULSE_MS);
+    assert_false(w.pulse.blocked);
+    w.pool.blocked = (trm_blocked){7, "read /in"};
+    pass_ms(TRM_PULSE_MS);
+    assert_true(w.pulse.blocked && w.blocked.task == 7 && strcmp(w.blocked.text, "read /in") == 0);
+}
+
+static void a_rank_whose_report_waits_for_the_mark_is_not_idle(void **state)
+{
+    tell(TRM_WIRE_ORDER, "7.0");
+    w.disk_hangs = true;
+    finish(0, TRM_OK, .output = {{.bytes = 1}});
+    pass_ms(TRM_PULSE_MS);
+    assert_true(w.pulse.running == 0 && w.pulse.queued == 1);
+    w.disk_hangs = false;
+    pass_ms(1);
+    pass_ms(TRM_PULSE_MS);
+    assert_int_equal(w.pulse.queued, 0);
 }
 
 static void the_loop_is_woken_once_by_finished_file_work(void **state)
@@ -610,6 +641,8 @@ int main(void)
         TEST(created, the_first_master_has_time_to_prepare),
         cmocka_unit_test(silence_counts_from_a_heartbeat_an_election_or_a_suspension),
         TEST(joined, a_pulse_counts_orders_wherever_they_wait),
+        TEST(joined, a_pulse_names_a_hung_call_of_the_rank_or_an_executor),
+        TEST(joined, a_rank_whose_report_waits_for_the_mark_is_not_idle),
         cmocka_unit_test(the_loop_is_woken_once_by_finished_file_work),
         cmocka_unit_test(executors_hold_a_bounded_amount_of_work),
         TEST(joined, only_waiting_orders_are_recalled_and_any_is_cancelled),

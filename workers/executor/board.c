@@ -54,6 +54,7 @@ void trm_channel_reset(trm_channel *self, uint64_t generation)
 {
     memset(&self->board, 0, sizeof self->board);
     memset(&self->fault, 0, sizeof self->fault);
+    memset(self->calls.since_ns, 0, sizeof self->calls.since_ns);
     self->board.generation = generation;
     self->board.task = TRM_IDLE;
     self->pid = self->words_end = self->words_since = 0;

@@ -2,6 +2,7 @@
  *
  *     channel ┬ board   the progress record (attempt.h); written by the executor
  *             ├ fault   details from its last signal handler; written by the executor
+ *             ├ calls   the file calls that it is in; written by the executor
  *             ├ words   the last bytes that its kernels printed; written by the supervisor,
  *             │         which reads their pipe
  *             └ ring    its messages (READY, REPORT); executor → rank
@@ -17,6 +18,7 @@
 #ifndef TRM_WORKERS_BOARD_H
 #define TRM_WORKERS_BOARD_H
 
+#include "runtime/file_calls.h"
 #include "workers/task/attempt.h"
 
 #include <stdbool.h>
@@ -45,6 +47,7 @@ typedef struct trm_channel {
     uint64_t words_since; /* words_end when the attempt started; set by the executor */
     uint32_t words_busy;  /* 1: the supervisor is copying from the pipe to `words` */
     char words[TRM_WORDS_BYTES];
+    trm_file_calls calls;
     uint64_t head __attribute__((aligned(64))); /* moved by the executor */
     uint64_t tail __attribute__((aligned(64))); /* moved by the rank */
     uint8_t ring[TRM_RING_BYTES] __attribute__((aligned(64)));

@@ -340,6 +340,7 @@ _Noreturn void trm_executor_main(const trm_executor_args *given)
     self.args = &args;
     self.channel = &args.channels.channel[args.place.executor];
     args.place.board = &self.channel->board;
+    trm_file_calls_record(&self.channel->calls);
     self.setup_status = trm_err_set(&self.setup_err, TRM_EPEER, "received a task before the plan");
     trm_writer_init(&self.out);
     trm_executor_watch_faults(&self.channel->fault);

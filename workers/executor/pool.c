@@ -329,6 +329,20 @@ bool trm_pool_begun(const trm_pool *self, uint32_t executor, uint64_t now_ns, tr
     return true;
 }
 
+bool trm_pool_blocked(const trm_pool *self, const trm_file_observer *observer, trm_blocked *out)
+{
+    for (unsigned i = 0; i < self->executors; i++) {
+        const trm_channel *channel = &self->channels.channel[i];
+        uint64_t began_ns = __atomic_load_n(&channel->board.began_ns, __ATOMIC_ACQUIRE);
+        if (!began_ns || self->member[i].gone ||
+            !trm_file_observer_find(observer, &channel->calls, began_ns, out->text))
+            continue;
+        out->task = (uint32_t)__atomic_load_n(&channel->board.task, __ATOMIC_RELAXED);
+        return true;
+    }
+    return false;
+}
+
 /* Lists the executor's outstanding orders, the running one first. */
 static void list_lost(trm_pool *self, unsigned executor, trm_pool_event *out)
 {

@@ -1,24 +1,32 @@
 /* See scratch.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
 #include "workers/runs/scratch.h"
 
 #include "jobs/names.h"
+#include "jobs/spec.h"
 #include "runtime/background.h"
+#include "runtime/file_calls.h"
 #include "runtime/fs.h"
 #include "runtime/machine.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define NAME_PREFIX TRM_SCRATCH_PREFIX
 #define NAME_BYTES 14u /* "trireme-XXXXXX" */
+#define PROBE_LOOK_MS 100
 #define BOOT_ID_BYTES 64u
 #define STAMP_BYTES 48u /* two numbers */
 
@@ -27,7 +35,7 @@
  * calls. */
 static trm_status remove_all(const char *path, trm_err *err)
 {
-    trm_blocking("remove", path);
+    TRM_FILE_CALL("remove", path);
     static const char *const names[] = {"runs", "output", "keep"};
     trm_status status = TRM_OK;
     int dir = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -210,6 +218,33 @@ static trm_status make_below(const trm_scratch *self, const char *name, char *ou
     return TRM_OK;
 }
 
+trm_status trm_scratch_probe(const char *base, uint64_t timeout_ms, trm_err *err)
+{
+    int ends[2], ready = 0;
+    if (pipe2(ends, O_CLOEXEC))
+        return TRM_OK;
+    pid_t child = fork();
+    if (child == 0) {
+        for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) /* mpirun waits for their ends */
+            close(fd);
+        trm_scratch_is_tight(base);
+        _exit(0);
+    }
+    close(ends[1]);
+    for (uint64_t ms = 0; child > 0 && ready <= 0 && ms < timeout_ms; ms += PROBE_LOOK_MS)
+        ready = poll(&(struct pollfd){.fd = ends[0]}, 1, PROBE_LOOK_MS);
+    close(ends[0]);
+    if (ready > 0)
+        waitpid(child, NULL, 0);
+    if (ready > 0 || child < 0)
+        return TRM_OK;
+    kill(child, SIGKILL);
+    return trm_err_set(
+        err, TRM_EIO,
+        "the file system of the scratch directory %s has not answered for %g s" TRM_IO_TIMEOUT_HINT, base,
+        (double)timeout_ms / 1e3);
+}
+
 trm_status trm_scratch_create(trm_scratch *out, const char *base, trm_err *err)
 {
     trm_scratch self = {.lock_fd = -1};
@@ -250,7 +285,7 @@ trm_status trm_scratch_keep(const trm_scratch *self, const char *output_dir, trm
     stamp_of_job(output_dir, stamp);
     int len = snprintf(mark, sizeof mark, "%s%c%s", output_dir, 0, stamp);
     snprintf(path, sizeof path, "%s/keep", self->path);
-    trm_blocking("write", path);
+    TRM_FILE_CALL("write", path);
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0)
         return trm_err_errno(err, TRM_EIO, errno, "%s", path);
@@ -264,13 +299,13 @@ trm_status trm_scratch_keep_not(const trm_scratch *self, trm_err *err)
 {
     char path[TRM_SCRATCH_PATH_BYTES + 8];
     snprintf(path, sizeof path, "%s/keep", self->path);
-    trm_blocking("remove", path);
+    TRM_FILE_CALL("remove", path);
     return unlink(path) && errno != ENOENT ? trm_err_errno(err, TRM_EIO, errno, "%s", path) : TRM_OK;
 }
 
 bool trm_scratch_is_kept(const trm_scratch *self)
 {
-    trm_blocking("look at", self->path);
+    TRM_FILE_CALL("look at", self->path);
     int dir = open(self->path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (dir < 0)
         return false;
@@ -282,7 +317,7 @@ bool trm_scratch_is_kept(const trm_scratch *self)
 bool trm_scratch_is_tight(const char *path)
 {
     struct statvfs about;
-    trm_blocking("look at", path);
+    TRM_FILE_CALL("look at", path);
     return statvfs(path, &about) == 0 && about.f_bavail < about.f_blocks / 16;
 }
 

@@ -29,6 +29,10 @@ typedef struct trm_scratch {
     int lock_fd; /* of `owner`; inherited by the supervisor */
 } trm_scratch;
 
+/* Checks that the file system of `base` answers at all, so that a host with a dead mount does not keep the
+ * other ranks waiting in MPI_Init. Asks in a forked child, so call it before MPI_Init. TRM_EIO: no answer for
+ * `timeout_ms`. Other problems are left to trm_scratch_create. */
+trm_status trm_scratch_probe(const char *base, uint64_t timeout_ms, trm_err *err);
 /* Removes abandoned directories in `base`, which must exist, and creates a new one there. Returns TRM_ELIMIT
  * if the path is too long; other failures are TRM_EIO or TRM_ENOSPACE, with the path in `err`. */
 trm_status trm_scratch_create(trm_scratch *out, const char *base, trm_err *err);

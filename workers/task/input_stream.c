@@ -1,6 +1,7 @@
 #include "workers/task/input_stream.h"
 
 #include "runtime/clock.h"
+#include "runtime/file_calls.h"
 #include "workers/runs/timed_fs.h"
 
 #include <assert.h>
@@ -35,6 +36,7 @@ static trm_status read_stored(void *context, void *out, size_t room, size_t *got
     uint64_t left = self->file->bytes - self->at, begun_ns = trm_clock_now_ns();
     size_t want = room < left ? room : (size_t)left, done = 0;
     while (done < want) {
+        TRM_FILE_CALL("read", self->file->path);
         ssize_t now = pread(self->fd, (uint8_t *)out + done, want - done, (off_t)(self->at + done));
         if (now < 0 && errno == EINTR)
             continue;
@@ -100,8 +102,10 @@ trm_status trm_input_stream_check(const trm_input_stream *self, trm_err *err)
 
 void trm_input_stream_close(trm_input_stream *self)
 {
-    if (self->file)
-        close(self->fd);
+    if (!self->file)
+        return;
+    TRM_FILE_CALL("close", self->file->path);
+    close(self->fd);
     self->file = NULL;
 }
 

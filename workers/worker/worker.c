@@ -62,6 +62,7 @@ trm_status trm_worker_create(trm_worker **out, const trm_spec *spec, trm_fs *fs,
     self->transport = transport;
     self->pool = pool;
     self->sender = (trm_sender){.transport = transport};
+    self->observer.timeout_ms = trm_spec_io_timeout_ms(spec);
     trm_unacked_init(&self->unacked);
     trm_worker_host(self->host);
     take_pool(self, why_not_status, why_not);
@@ -396,10 +397,20 @@ static bool say_hello(trm_worker *self, uint64_t now_ns)
     return true;
 }
 
+static bool is_blocked(trm_worker *self, uint64_t now_ns, trm_blocked *out)
+{
+    trm_file_observer_tick(&self->observer, now_ns);
+    out->task = UINT32_MAX;
+    return (self->pool && trm_pool_blocked(self->pool, &self->observer, out)) ||
+           trm_file_observer_find(&self->observer, trm_file_calls_recorded(), 0, out->text);
+}
+
 static void say_pulse(trm_worker *self, uint64_t now_ns)
 {
+    trm_blocked blocked;
     trm_pulse pulse = {.queued = self->ready.count + self->reduces.count + self->lists_count,
-                       .dropped = self->dropped};
+                       .dropped = self->dropped,
+                       .blocked = is_blocked(self, now_ns, &blocked)};
     if (self->pool) {
         trm_pool_progress(self->pool, &pulse.bytes_in, &pulse.records_in, &pulse.running);
         uint32_t given = 0;
@@ -407,10 +418,14 @@ static void say_pulse(trm_worker *self, uint64_t now_ns)
             given += trm_pool_queued(self->pool, i);
         pulse.queued += given > pulse.running ? given - pulse.running : 0;
     }
+    if (self->mark && !trm_work_is_done(self->mark))
+        pulse.queued++; /* a report waits for it; the master must not take the rank for idle */
     if (self->shuffle)
         pulse.fetched_bytes = trm_shuffle_fetched_bytes(self->shuffle) + trm_copies_bytes(self->copies);
     trm_writer *frame = trm_sender_begin(&self->sender, TRM_WIRE_PULSE);
     trm_pulse_encode(&pulse, frame);
+    if (pulse.blocked)
+        trm_blocked_encode(&blocked, frame);
     trm_begun begun;
     for (uint32_t i = 0; self->pool && i < self->executors; i++)
         if (trm_pool_begun(self->pool, i, now_ns, &begun))

@@ -80,6 +80,7 @@ struct trm_worker {
     trm_writer report;                  /* buffer for encoding a report */
 
     /* Files. */
+    trm_file_observer observer; /* of this process and the executors */
     worker_list *lists[LISTS_MAX];
     unsigned lists_count;
     trm_writer useless;      /* NUL-terminated paths to remove */

@@ -1,0 +1,106 @@
+#!/bin/sh
+# File systems that stop answering, as a hard NFS mount does without its server (tests/support/hostile_fs.c). The
+# job goes on if another rank can do the work. Otherwise it ends with the call that hangs, while it still hangs,
+# and the same command resumes it.
+. "${srcdir:-.}/tests/cluster/lib.sh"
+if [ "$sanitized" = 1 ]; then
+    echo "skipped: a sanitizer wants to be preloaded first"
+    exit 77
+fi
+export TRM_HOSTILE_HANG="$work/hang"
+gate=$work/gate
+yes 'a b c' | head -400 >"$work/input"
+printf '%s\t400\n' a b c >"$work/want"
+
+says() { grep -Eq "$1" "$work/err" || { fail "$name" "does not say: $1"; return 1; }; }
+hang() { echo "$1 $2" >"$work/hang.new" && mv "$work/hang.new" "$work/hang"; } # RANK PATH
+
+launcher=
+start() { # ARGUMENT…
+    # shellcheck disable=SC2086
+    timeout -k 60 "$JOB_SECONDS" $launcher "$trireme" run --executors 1 --io-timeout 8s --split-size 120 --partitions 3 "$@" \
+        -p gate="$gate" -p after=3 "$kernels/kernel_gate.so" "$work/input" -o "$work/out" >"$work/stdout" 2>"$work/err" &
+    job=$!
+}
+are_at_gate() { # RANKS: the tasks before the gate are done, and each rank has begun another
+    cp "$work/out/.trireme/status.json" "$work/status" 2>/dev/null && grep -q '"total":20,"done":3,' "$work/status" &&
+        [ "$(grep -o '"ms":' "$work/status" | wc -l)" -eq "$1" ]
+}
+# hangs_midway RANK PATH -n RANKS ARGUMENT…
+hangs_midway() {
+    who=$1 where=$2
+    shift 2
+    rm -rf "$work/out" "$work/hang" "$gate" "$gate.waiting"
+    start "$@"
+    await 'all ranks are at the gate' are_at_gate "$2" || fail "$name" "$why"
+    hang "$who" "$where"
+    : >"$gate"
+}
+ends() { # CODE
+    wait "$job"
+    got=$?
+    rm -f "$work/hang"
+    [ "$got" = "$1" ] || { fail "$name" "exit status $got, not $1"; return 1; }
+}
+is_right() {
+    parts "$work/out" | sort | cmp -s - "$work/want" || { fail "$name" 'the result is wrong'; return 1; }
+    no_process_left || { fail "$name" "$why"; return 1; }
+    pass "$name"
+}
+resumes() {
+    no_process_left || { fail "$name" "$why"; return 1; }
+    start -n 2 --io-timeout 1m
+    ends 0 && is_right
+}
+
+# Without speculation, which would hide it.
+name='scratch hangs for one rank'
+hangs_midway 1 "$work/scratch/trireme-" -n 3 --speculate off
+ends 0 && says "rank 1 on .* gets no more tasks: the file system has not answered" && is_right
+
+name='the input hangs for all ranks'
+hangs_midway '*' "$work/input" -n 3
+ends 5 && says "error: .*has not answered '[a-z]+ $work/input' for 8 s" && resumes
+
+# Nothing but the rank itself ends it here.
+name='the log hangs for one rank under a plain mpirun'
+launcher="$mpirun --oversubscribe --bind-to none -n 3"
+hangs_midway 2 "$work/out/.trireme/log" -n 3
+launcher=
+wait "$job"
+got=$?
+rm "$work/hang"
+if [ $got -lt 124 ]; then is_right; else fail "$name" 'mpirun does not end'; fi
+
+name='scratch hangs for the only rank'
+hangs_midway '*' "$work/scratch/trireme-" -n 1
+ends 5 && says "error: .*has not answered '[a-z ]+ $work/scratch/" && resumes
+
+name='the log hangs, and two ranks that have no copy of it could work'
+hangs_midway '*' "$work/out/.trireme/log" -n 3 --voters 1
+ends 5 && says "error: .*has not answered '[a-z]+ $work/out/.trireme/log" && resumes
+
+name='scratch hangs for one rank from the start'
+rm -rf "$work/out"
+mkdir "$work/scratch/other"
+hang 1 "$work/scratch/other"
+start -n 3 --scratch "$work/scratch/other"
+ends 0 && says "scratch directory $work/scratch/other has not answered for 8 s" && is_right
+
+name='the output hangs from the start'
+rm -rf "$work/out"
+hang '*' "$work/out"
+start -n 1
+ends 5 && says "error: .*has not answered 'stat $work/out/_SUCCESS' for 8 s" &&
+    if [ -e "$work/out" ]; then fail "$name" 'the output directory was made'; else pass "$name"; fi
+
+name='the launcher is told to stop while its call hangs'
+hang '*' "$work/out"
+"$trireme" run -n 1 --io-timeout "${JOB_SECONDS}s" wordcount "$work/input" -o "$work/out" 2>"$work/err" &
+job=$!
+has_signalfd() { find "/proc/$job/fd" -lname '*signalfd*' 2>/dev/null | grep -q .; }
+await 'the launcher takes signals' has_signalfd || fail "$name" "$why"
+kill "$job"
+ends 4 && says "error: interrupted" && nothing_left "$name" && pass "$name"
+
+finish
