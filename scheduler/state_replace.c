@@ -50,14 +50,23 @@ static trm_status find_name(trm_fs *fs, const char *path, bool *out, trm_err *er
     return status;
 }
 
+/* Like find_name, for a directory whose entries are moved. A link in its place is an error. */
+static trm_status find_own_dir(trm_fs *fs, const char *path, bool *out, trm_err *err)
+{
+    trm_status status = find_name(fs, path, out, err);
+    if (status == TRM_OK && *out)
+        status = fs->ops->check_own(fs, path, err);
+    return status == TRM_EIO && err && !trm_err_is_transient(err->text) ? TRM_EOUTPUT : status;
+}
+
 /* Builds the paths and checks which exist. Callers remove state based on the result. */
 static trm_status look(trm_fs *fs, const char *dir, places *out, trm_err *err)
 {
     trm_status status = find_places(dir, out, err);
     if (status == TRM_OK)
-        status = find_name(fs, out->old, &out->has_old, err);
+        status = find_own_dir(fs, out->old, &out->has_old, err);
     if (status == TRM_OK)
-        status = find_name(fs, out->half, &out->has_half, err);
+        status = find_own_dir(fs, out->half, &out->has_half, err);
     if (status == TRM_OK)
         status = find_name(fs, out->replaced, &out->has_replaced, err);
     return status == TRM_OK ? find_name(fs, out->output, &out->has_output, err) : status;

@@ -120,6 +120,19 @@ before=$(ls -i "$work/d/out")
 [ $? = 3 ] && grep -q 'error: .*is the output directory' "$work/err" && [ "$(ls -i "$work/d/out")" = "$before" ] && pass "$name" ||
     fail "$name" 'it is not refused, or something is gone'
 
+mkdir -p "$work/mine/output"
+echo precious | tee "$work/mine/identity" "$work/mine/output/part-00000" >"$work/mine/output/notes"
+before=$(ls -iR "$work/mine" "$work/d/out")
+for old in old old.new; do
+    name="a link in place of .trireme/$old"
+    ln -s "$work/mine" "$work/d/out/.trireme/$old"
+    run_job "$name" 3 -n 1 --overwrite --gzip wordcount "$work/d/in" -o "$work/d/out" && {
+        grep -q "error: .*$old .*symbolic link" "$work/err" && [ "$(ls -iR "$work/mine" "$work/d/out")" = "$before" ] && pass "$name" ||
+            fail "$name" 'it is not named, or something has moved'
+    }
+    rm -f "$work/d/out/.trireme/$old"
+done
+
 # ---- Results as inputs ----------------------------------------------------------------------------------
 
 for way in "$work/d/out" "$work/d/out/*" "$work/d/out/_SUCCESS $(echo "$work"/d/out/part-*)"; do
