@@ -111,6 +111,15 @@ static const struct {
     [TRM_BZIP2] = {"bzip2", HAVE_LIBBZ2 ? NULL : "libbz2"},
 };
 
+/* The old .lzma format has no magic. This checks the default properties, a dictionary of at least 64 KiB that
+ * is a power of two, and the upper bytes of the size, which may be unknown. */
+static bool is_lzma(const uint8_t *head, size_t len)
+{
+    uint32_t dictionary = len >= 14 && head[0] == 0x5d ? trm_load_u32(head + 1) : 0;
+    return dictionary >= 65536 && !(dictionary & (dictionary - 1)) &&
+           (memcmp(head + 10, "\0\0\0\0", 4) == 0 || memcmp(head + 10, "\xff\xff\xff\0", 4) == 0);
+}
+
 /* Returns the name of a recognized but unsupported compression format, or NULL. */
 static const char *other_compression(const uint8_t *head, size_t len)
 {
@@ -119,18 +128,14 @@ static const char *other_compression(const uint8_t *head, size_t len)
         uint8_t bytes;
         char magic[10];
     } kinds[] = {
-        {"zip", 4, "PK\3\4"},
-        {"lz4", 4, "\x04\x22\x4d\x18"},
-        {"lzop", 9, "\x89LZO\0\r\n\x1a\n"},
-        {"lzip", 5, "LZIP\1"},
-        {"7z", 6, "7z\xbc\xaf\x27\x1c"},
-        {"rar", 6, "Rar!\x1a\x07"},
-        {"snappy", 10, "\xff\x06\0\0sNaPpY"},
+        {"zip", 4, "PK\3\4"},       {"lz4", 4, "\x04\x22\x4d\x18"},       {"lzop", 9, "\x89LZO\0\r\n\x1a\n"},
+        {"lzip", 5, "LZIP\1"},      {"compress", 3, "\x1f\x9d\x90"},      {"7z", 6, "7z\xbc\xaf\x27\x1c"},
+        {"rar", 6, "Rar!\x1a\x07"}, {"snappy", 10, "\xff\x06\0\0sNaPpY"},
     };
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
         if (len >= kinds[i].bytes && memcmp(head, kinds[i].magic, kinds[i].bytes) == 0)
             return kinds[i].name;
-    return NULL;
+    return is_lzma(head, len) ? "lzma" : NULL;
 }
 
 trm_status trm_input_file_look(const trm_plan_file *file, int fd, bool whole_files,

@@ -432,6 +432,9 @@ static void other_compressions_are_refused(void **state)
         size_t len;
     } kinds[] = {{"zip", "PK\3\4\x14\0\0\0\x08\0", 10},
                  {"lz4", "\4\x22\x4d\x18\x64\x40", 6},
+                 {"lzma", "\x5d\0\0\x80\0\xff\xff\xff\xff\xff\xff\xff\xff\0\x37", 15},
+                 {"lzma", "\x5d\0\0\1\0\x40\x1f\0\0\0\0\0\0\0\x37", 15},
+                 {"compress", "\x1f\x9d\x90\x6f", 4},
                  {"7z", "7z\xbc\xaf\x27\x1c\0\4", 8}};
     temp_tree_dir(&tree, "d");
     temp_tree_text(&tree, "d/a", "plain\n");
