@@ -43,6 +43,13 @@ static trm_status failed(trm_err *err, const char *verb, const char *path)
     return trm_err_errno(err, status, number, "cannot %s %s", verb, path);
 }
 
+static trm_status failed_to(trm_err *err, const char *verb, const char *from, const char *to)
+{
+    int number = errno;
+    trm_status status = number == ENOENT || number == ENOTDIR ? TRM_ELOST : TRM_EIO;
+    return trm_err_errno(err, status, number, "cannot %s %s to %s", verb, from, to);
+}
+
 static int open_flags(int flags)
 {
     int out = O_CLOEXEC | O_NOFOLLOW | O_NOCTTY | O_NONBLOCK;
@@ -211,12 +218,7 @@ static trm_status posix_sync_dir(trm_fs *fs, const char *path, trm_err *err)
 static trm_status posix_rename(trm_fs *fs, const char *from, const char *to, trm_err *err)
 {
     TRM_FILE_CALL("rename", from);
-    if (rename(from, to) != 0) {
-        trm_status status = failed(err, "rename", from);
-        trm_err_wrap(err, "to %s", to);
-        return status;
-    }
-    return TRM_OK;
+    return rename(from, to) == 0 ? TRM_OK : failed_to(err, "rename", from, to);
 }
 
 static trm_status posix_same(trm_fs *fs, const char *a, const char *b, bool *out, trm_err *err)
@@ -242,9 +244,7 @@ static trm_status posix_link(trm_fs *fs, const char *from, const char *to, trm_e
             return TRM_OK;
         return trm_err_set(err, TRM_AGAIN, "cannot link %s to %s: a different file already exists", from, to);
     }
-    trm_status status = failed(err, "link", from);
-    trm_err_wrap(err, "to %s", to);
-    return status;
+    return failed_to(err, "link", from, to);
 }
 
 /* unlink reports EPERM both for a directory and for a protected file. If the path then turns out not to be a

@@ -232,13 +232,13 @@ static trm_status mem_rename(trm_fs *fs, const char *from, const char *to, trm_e
         return status;
     name *found = mem_names_find(&self->live, old_key);
     if (!found || !mem_parent_is_there(self, key))
-        return trm_err_set(err, TRM_ELOST, "to %s: cannot rename %s: No such file or directory", to, from);
+        return trm_err_set(err, TRM_ELOST, "cannot rename %s to %s: No such file or directory", from, to);
     mem_node *node = found->node;
     const name *there = mem_names_find(&self->live, key);
     if (node->is_dir && there && (!there->node->is_dir || has_children(self, key)))
-        return trm_err_set(err, TRM_EIO, "to %s: cannot rename %s: Directory not empty", to, from);
+        return trm_err_set(err, TRM_EIO, "cannot rename %s to %s: Directory not empty", from, to);
     if (!node->is_dir && there && there->node->is_dir)
-        return trm_err_set(err, TRM_EIO, "to %s: cannot rename %s: Is a directory", to, from);
+        return trm_err_set(err, TRM_EIO, "cannot rename %s to %s: Is a directory", from, to);
     if (node->is_dir)
         mem_names_sync(self, old_key, true);
     mem_name_change_add(self, old_key, key, node);
@@ -256,7 +256,7 @@ static trm_status mem_link(trm_fs *fs, const char *from, const char *to, trm_err
         return status;
     name *found = mem_names_find(&self->live, old_key), *there = mem_names_find(&self->live, key);
     if (!found || !mem_parent_is_there(self, key))
-        return trm_err_set(err, TRM_ELOST, "to %s: cannot link %s: No such file or directory", to, from);
+        return trm_err_set(err, TRM_ELOST, "cannot link %s to %s: No such file or directory", from, to);
     if (there && there->node != found->node)
         return trm_err_set(err, TRM_AGAIN, "cannot link %s to %s: a different file already exists", from, to);
     if (!there)
