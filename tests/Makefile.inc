@@ -40,7 +40,7 @@ tests_unit_test_launch_LDFLAGS += -Wl,--wrap=trm_clock_now_ns,--wrap=poll,--wrap
 tests_unit_test_launch_LDFLAGS += -Wl,--wrap=kill,--wrap=waitid,--wrap=waitpid
 unit_tests += tests/unit/test_mpirun
 tests_unit_test_mpirun_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_transport_mpi_version,--wrap=trm_transport_mpi_has_ulfm
-tests_unit_test_mpirun_LDFLAGS += -Wl,--wrap=trm_ask,--wrap=dladdr,--wrap=dlsym,--wrap=execv
+tests_unit_test_mpirun_LDFLAGS += -Wl,--wrap=trm_ask,--wrap=dladdr,--wrap=dlsym,--wrap=execv,--wrap=trm_machine_quota
 unit_tests += tests/unit/test_leader
 tests_unit_test_leader_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=calloc
 unit_tests += tests/unit/test_rank

@@ -114,13 +114,14 @@ static void compose_hydra(arguments *args, const trm_mpirun_where *where)
 }
 
 /* Each rank runs at least one executor, so one rank per core would limit every executor to one core and its
- * memory. */
+ * memory, and would exceed a CPU quota. */
 static bool wants_whole_hosts(const trm_options *options)
 {
     for (unsigned i = 0; i < options->mpirun_options_count; i++)
         if (strstr(options->mpirun_options[i], "-map-by"))
             return false;
-    return !options->ranks && (options->spec.executor_cores > 1 || options->spec.command_bytes);
+    return !options->ranks && (options->spec.executor_cores > 1 || options->spec.command_bytes ||
+                               trm_machine_quota() < sysconf(_SC_NPROCESSORS_ONLN));
 }
 
 static void compose(arguments *args, const trm_mpirun *self, const trm_mpirun_where *where, const char *ranks)

@@ -1,6 +1,7 @@
 /* tool/mpirun, tool/find_mpirun: which mpirun is chosen and how it is started, for each family of MPI. */
 #include "config.h" /* system extensions, before any header of the system */
 
+#include "runtime/machine.h"
 #include "runtime/transport.h"
 #include "tests/unit/command_case.h"
 #include "tool/ask.h"
@@ -36,6 +37,12 @@ void __wrap_trm_transport_mpi_version(char *out, size_t out_bytes)
 bool __wrap_trm_transport_mpi_has_ulfm(void)
 {
     return !getenv("NO_ULFM");
+}
+
+__typeof__(trm_machine_quota) __wrap_trm_machine_quota;
+uint32_t __wrap_trm_machine_quota(void)
+{
+    return getenv("QUOTA") ? (uint32_t)sysconf(_SC_NPROCESSORS_ONLN) - 1 : UINT32_MAX;
 }
 
 /* A program's version is its text. */
@@ -156,6 +163,7 @@ static void each_mpirun_gets_its_own_options(void **state)
          "-x TRIREME_LAUNCH -x TRIREME_TERMINAL -x TRIREME_KEEP -x TRIREME_KERNEL_DIR -x TRIREME_DEADLINE -x "
          "TRIREME_OUTPUT trireme"},
         {OPEN4, "j --cores 2", {0}, "tcp --map-by ppr:1:node trireme"},
+        {OPEN4, "QUOTA=1 j", {0}, "tcp --map-by ppr:1:node trireme"},
         {OPEN4, "each --memory 1G", {0}, "tcp --map-by ppr:1:node trireme"},
         {OPEN4, "j --cores 1 --memory 1G", {0}, "tcp trireme"},
         {OPEN4, "j --cores 2 -n 3", {.ranks = 3}, "tcp -np 3 trireme"},
