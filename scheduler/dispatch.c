@@ -46,9 +46,36 @@ static bool another_is_idle(trm_dispatch *self, uint32_t stage, uint32_t number,
     return false;
 }
 
+static bool is_last_retry(const trm_dispatch *self, uint32_t task)
+{
+    uint32_t failures = self->turn->job->task[task].failures;
+    return failures && failures + 1 >= self->turn->config->spec->attempts_max;
+}
+
+/* Whether the task has one attempt left, which should not run where the last one failed. A host with a bad
+ * disk fails at once and is always idle, so it would otherwise use up all attempts while healthy hosts are
+ * busy. The wait ends if those stall, because no straggler is rescued while a task waits. */
+static bool must_go_elsewhere(const trm_dispatch *self, uint32_t stage, uint32_t task, uint32_t number)
+{
+    const trm_soft_task *at = trm_tasks_at(self->tasks, task);
+    if (!is_last_retry(self, task) || at->waits_for_rank ||
+        trm_ranks_are_apart(self->ranks, at->failed_on, number) || trm_tasks_are_stalled(self->tasks, stage))
+        return false;
+    for (uint32_t i = 0; i < self->turn->config->ranks; i++)
+        if (trm_rank_works(trm_ranks_at(self->ranks, i)) &&
+            trm_ranks_are_apart(self->ranks, at->failed_on, i))
+            return true;
+    return false;
+}
+
+static bool avoids(const trm_dispatch *self, uint32_t stage, uint32_t task, uint32_t number)
+{
+    return trm_tasks_at(self->tasks, task)->rank == number || must_go_elsewhere(self, stage, task, number);
+}
+
 /* Takes a task for rank `number` from those that prefer rank `preferred` (TRM_RANK_NONE: no rank). Picks the
  * first that did not last fail on this rank. If there is none near the front, picks the first anyway rather
- * than leave this rank idle, unless an executor elsewhere is idle.
+ * than leave this rank idle, unless an executor elsewhere is idle or it is the task's last attempt.
  *
  * A task that was recalled for idle ranks goes to them first. A rank that has lost a race, and so may have
  * hung, yields to an idle rank that has lost fewer. */
@@ -58,19 +85,20 @@ static uint32_t take(trm_dispatch *self, uint32_t stage, uint32_t preferred, uin
     const trm_tasks *tasks = self->tasks;
     const trm_rank *rank = trm_ranks_at(self->ranks, number);
     uint32_t first = trm_tasks_first(tasks, stage, preferred), task = first;
-    for (unsigned i = 0;
-         task != TRM_TASK_NONE && trm_tasks_at(tasks, task)->rank == number && i < LOOK_AHEAD_MAX; i++)
+    for (unsigned i = 0; task != TRM_TASK_NONE && avoids(self, stage, task, number) && i < LOOK_AHEAD_MAX;
+         i++)
         task = trm_tasks_next(tasks, task);
-    if (task == TRM_TASK_NONE || trm_tasks_at(tasks, task)->rank == number)
+    if (task == TRM_TASK_NONE || avoids(self, stage, task, number))
         task = first;
-    if (task == TRM_TASK_NONE)
-        return task;
+    if (task == TRM_TASK_NONE || must_go_elsewhere(self, stage, task, number))
+        return TRM_TASK_NONE;
     const trm_soft_task *at = trm_tasks_at(tasks, task);
     bool any_other = at->rank == number || (at->recalled && in_hand >= rank->executors);
     /* no other rank asks for tasks that prefer this one */
     uint32_t lost = preferred == number ? 0 : rank->races_lost;
-    if (another_is_idle(self, stage, number, any_other ? UINT32_MAX : lost,
-                        any_other ? TRM_RANK_NONE : at->rank)) {
+    bool may_yield = !is_last_retry(self, task) || at->failed_on == number; /* not back to where it failed */
+    if (may_yield && another_is_idle(self, stage, number, any_other ? UINT32_MAX : lost,
+                                     any_other ? TRM_RANK_NONE : at->rank)) {
         trm_ranks_all_want(self->ranks);
         return TRM_TASK_NONE;
     }

@@ -550,11 +550,9 @@ static bool on_pulse(trm_master *self, uint32_t from, trm_reader *body)
     }
     if (runs)
         trm_stalls_pulse(self->stalls, from, &pulse, &blocked);
-    if (pulse.blocked && trm_proposals_are_stuck(self->proposals)) /* no election could succeed either */
-        trm_turn_end(&self->turn, TRM_ENDING_GIVE_UP, TRM_EIO,
-                     "the job's log cannot be written: rank %u on %s: %s" TRM_IO_TIMEOUT_HINT, from,
-                     trm_ranks_host(self->ranks, from), blocked.text);
     trm_ranks_pulse(self->ranks, from, &pulse);
+    if (pulse.blocked && trm_proposals_are_stuck(self->proposals))
+        trm_stalls_of_log(&self->turn, self->ranks, from, &blocked);
     return true;
 }
 

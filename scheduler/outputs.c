@@ -12,6 +12,7 @@
 #define TELL_RANK_US 10u         /* pause per rank between OUTPUTS, so large jobs batch more */
 #define REFS_MAX 4096u           /* runs per LOST or MOVE command */
 #define LOOK_STEP_MAX 32768u     /* tasks checked per step for runs of lost ranks */
+#define UNREADABLE_MAX 10u       /* times that an unreadable run is replaced before the job fails */
 #define RECOVER_SILENT_MS 60000u /* timeout for a silent rank that is taking over stores */
 #define STORE_BUCKETS 4096u      /* a power of 2; a resume may have one store per earlier rank */
 
@@ -213,12 +214,25 @@ static void propose(trm_outputs *self, uint32_t task, uint32_t rank, bool is_rep
 
 static void lose(trm_outputs *self, uint32_t task)
 {
-    if (trm_tasks_lost(self->tasks, task))
+    if (trm_tasks_lost(self->tasks, task, 1))
         propose(self, task, TRM_RANK_NONE, false);
     else
         trm_turn_end(self->turn, TRM_ENDING_FAIL, TRM_EIO, "the output of %s task %u was lost %u times",
                      trm_stages_kind_name(&self->turn->job->stages, task),
                      trm_stages_number(&self->turn->job->stages, task), TRM_TASK_RETURNS_MAX + 1);
+}
+
+static void give_up_reading(const trm_outputs *self, uint32_t task, uint32_t reader, uint32_t owner)
+{
+    char name[TRM_TASK_NAME_BYTES];
+    const char *store = trm_ranks_at(self->ranks, owner)->run_store;
+    trm_task_name(self->turn, task, name);
+    trm_turn_end(self->turn, TRM_ENDING_FAIL, TRM_EIO,
+                 "the output of %s stays unreadable although it was made again; the last time, rank %u on %s "
+                 "could not read it "
+                 "from %s on %s: check that disk, or choose another --scratch",
+                 name, reader, trm_ranks_host(self->ranks, reader), store ? store : "scratch",
+                 trm_ranks_host(self->ranks, owner));
 }
 
 /* Replaces the run with its replica on `rank`. */
@@ -304,11 +318,14 @@ void trm_outputs_complaint(trm_outputs *self, uint32_t from, const trm_output_at
         return;
     trm_debug("rank %u cannot read the output of task %u on rank %u", from, task, at->rank);
     uint32_t holder = trm_replicas_holder(self->replicas, task);
-    /* counts as a loss, to bound retries on bad replicas */
-    if (holder != TRM_RANK_NONE && trm_tasks_lost(self->tasks, task))
+    if (holder == TRM_RANK_NONE && trm_replicas_may_come(self->replicas))
+        return; /* the rank will complain again */
+    if (!trm_tasks_lost(self->tasks, task, TRM_TASK_RETURNS_MAX / UNREADABLE_MAX))
+        give_up_reading(self, task, from, at->rank);
+    else if (holder != TRM_RANK_NONE)
         move(self, task, holder);
-    else if (!trm_replicas_may_come(self->replicas)) /* otherwise wait: the rank will complain again */
-        lose(self, task);
+    else
+        propose(self, task, TRM_RANK_NONE, false);
 }
 
 /* ---- Stores that are to be taken over -------------------------------------------------------------- */

@@ -9,6 +9,7 @@
 #define COMMIT_BYTES 65536u /* a COMMIT of this size does not wait for the one before */
 #define COMMIT_ITEMS_MAX 8192u
 #define WAITING_BYTES_MAX (4u << 20) /* no new orders while more than this is queued */
+#define STUCK_SLACK_MS 2000u         /* for all voters whose calls hang to report that */
 #define LOG_FULL_AGAIN_MS 100u       /* retry interval while the log is full */
 
 typedef struct command {
@@ -207,6 +208,6 @@ bool trm_proposals_are_decided(const trm_proposals *self)
 
 bool trm_proposals_are_stuck(const trm_proposals *self)
 {
-    uint64_t timeout_ns = trm_spec_io_timeout_ms(self->turn->config->spec) * TRM_NS_PER_MS;
+    uint64_t timeout_ns = (trm_spec_io_timeout_ms(self->turn->config->spec) + STUCK_SLACK_MS) * TRM_NS_PER_MS;
     return self->moved_ns && self->turn->now_ns >= self->moved_ns + timeout_ns;
 }

@@ -30,8 +30,8 @@ bool trm_proposals_flush(trm_proposals *self, uint64_t *wake_ns);
 /* Whether the log must catch up before the master issues more work. */
 bool trm_proposals_are_many(const trm_proposals *self);
 bool trm_proposals_are_decided(const trm_proposals *self); /* all proposals are committed */
-/* Whether the log has had entries to commit, and has committed none, for --io-timeout. A full disk does not
- * count. */
+/* Whether the log has had entries to commit, and has committed none, for a little over --io-timeout. A full
+ * disk does not count. */
 bool trm_proposals_are_stuck(const trm_proposals *self);
 
 #endif

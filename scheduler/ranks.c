@@ -196,6 +196,11 @@ bool trm_ranks_begin(trm_ranks *self)
     return true;
 }
 
+bool trm_ranks_are_apart(const trm_ranks *self, uint32_t a, uint32_t b)
+{
+    return self->sum.hosts > 1 ? self->at[a].is.host != self->at[b].is.host : a != b;
+}
+
 const char *trm_ranks_host(const trm_ranks *self, uint32_t number)
 {
     if (self->at[number].host_name)

@@ -83,6 +83,9 @@ static inline bool trm_rank_has_left(const trm_rank *self)
 {
     return self->host_name && !trm_rank_serves(self) && self->state != TRM_RANK_ABSENT;
 }
+/* Whether two ranks are unlikely to share a fault: they are on different hosts, or differ at all if the job
+ * has only one host. */
+bool trm_ranks_are_apart(const trm_ranks *self, uint32_t a, uint32_t b);
 const char *trm_ranks_host(const trm_ranks *self, uint32_t rank); /* "?": unknown */
 /* the host's first rank, or TRM_RANK_NONE */
 uint32_t trm_ranks_on_host(const trm_ranks *self, const char *name);

@@ -246,11 +246,11 @@ static void blame_rank(trm_reports *self, uint32_t from, uint32_t task)
         trm_ranks_exclude(self->on.ranks, from, "tasks keep failing there but not on other ranks");
 }
 
-/* If a task also fails on a second rank, the task is at fault, not the ranks. */
+/* If a task also fails somewhere else, the task is at fault, not the ranks. */
 static void see_who_is_to_blame(trm_reports *self, const trm_failure *fail, unsigned failures)
 {
     uint32_t before = task_of(self, fail->task)->failed_on;
-    if (failures > 1 && before != fail->rank) {
+    if (failures > 1 && trm_ranks_are_apart(self->on.ranks, before, fail->rank)) {
         trm_ranks_forgive(self->on.ranks, before);
         trm_ranks_forgive(self->on.ranks, fail->rank);
     }
@@ -365,7 +365,10 @@ static void failed_for_good(trm_reports *self, const failure *last, unsigned fai
     char text[TRM_TEXT_BYTES_MAX];
     describe(self, last, failures, text);
     if (!self->failed_tasks++) {
-        self->failed_status = (trm_status)last->fail.status;
+        bool bad_scratch =
+            last->fail.status == TRM_ECORRUPT &&
+            trm_stages_reads_runs(&job->stages, trm_stages_find(&job->stages, last->fail.task));
+        self->failed_status = bad_scratch ? TRM_EIO : (trm_status)last->fail.status;
         memcpy(self->failed_text, text, sizeof text);
     }
     /* No launch can resume after an input has changed, so running the other tasks would be pointless. */

@@ -17,7 +17,6 @@
 #define OVERDUE_BLIND_MS 60000u /* timeout until the stage has a duration estimate */
 #define STUCK_MS 500u           /* longest wait in a rank's queue while others are idle */
 #define RECALLS_MAX 50u         /* a task returned this often is no longer recalled */
-#define STALLED_MS 10000u       /* no progress for this long: use slow ranks again */
 
 struct trm_speculation {
     const trm_turn *turn;
@@ -341,10 +340,7 @@ static bool look_at_rank(trm_speculation *self, uint32_t stage, uint32_t number)
 /* If the ranks in use make no progress, readmits those that were excluded for being slow. */
 static void use_slow_again(trm_speculation *self, uint32_t stage)
 {
-    uint64_t done_ns = trm_tasks_learnt_ns(self->tasks), now_ns = self->turn->now_ns;
-    uint64_t since_ns = done_ns > self->turn->run_ns ? done_ns : self->turn->run_ns;
-    uint64_t wait_ns = trm_tasks_stage(self->tasks, stage)->task_us * 1000 * OVERDUE_FACTOR;
-    if (now_ns - since_ns < wait_ns || now_ns - since_ns < STALLED_MS * TRM_NS_PER_MS)
+    if (!trm_tasks_are_stalled(self->tasks, stage))
         return;
     for (uint32_t i = 0; i < self->turn->config->ranks; i++) {
         const trm_rank *rank = trm_ranks_at(self->ranks, i);

@@ -11,8 +11,7 @@
 
 typedef struct stall {
     uint32_t idle_pulses, stuck_pulses;
-    uint32_t retells;      /* resends since its last report */
-    uint32_t blocked_task; /* while the rank is blocked: the task that hangs there */
+    uint32_t retells; /* resends since its last report */
 } stall;
 
 struct trm_stalls {
@@ -40,7 +39,7 @@ void trm_stalls_destroy(trm_stalls *self)
 
 void trm_stalls_over(trm_stalls *self, uint32_t rank)
 {
-    self->of[rank] = (stall){.blocked_task = self->of[rank].blocked_task};
+    self->of[rank] = (stall){0};
 }
 
 /* Whether the rank's tasks wait for runs and it fetches nothing, although all the runs exist and it was sent
@@ -73,13 +72,16 @@ static void tell_again(trm_stalls *self, uint32_t rank, const char *why)
         trm_dispatch_take_back(self->dispatch, rank, why);
 }
 
-static uint32_t ranks_blocked_by(const trm_stalls *self, uint32_t task)
+/* The rank's tasks go to other ranks, but its executors may be healthy, and must not run them, too. The hung
+ * attempt stays: killing it would hide the call, and the rank would seem to have recovered. */
+static void cancel_all_but(const trm_dispatch *on, uint32_t rank, uint32_t task)
 {
-    const trm_dispatch *on = self->dispatch;
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < on->turn->config->ranks; i++)
-        count += self->of[i].blocked_task == task && trm_ranks_at(on->ranks, i)->excluded == TRM_RANK_BLOCKED;
-    return count;
+    uint32_t number = trm_attempts_of_rank(on->attempts, rank);
+    for (const trm_running *at; number != TRM_RUNNING_NONE; number = at->next) {
+        at = trm_attempts_at(on->attempts, number);
+        if (at->task != task)
+            trm_attempts_end(on->attempts, rank, at->task, at->attempt);
+    }
 }
 
 static void block(trm_stalls *self, uint32_t rank, const trm_blocked *blocked)
@@ -88,17 +90,15 @@ static void block(trm_stalls *self, uint32_t rank, const trm_blocked *blocked)
     const trm_table_job *job = on->turn->job;
     uint32_t task = blocked->task;
     char name[TRM_TASK_NAME_BYTES];
-    self->of[rank].blocked_task = task;
+    cancel_all_but(on, rank, task);
     trm_ranks_block(on->ranks, rank, blocked->text);
-    if (task >= trm_stages_tasks(&job->stages) || job->task[task].state != TRM_TASK_PENDING)
-        return;
-    uint32_t count = ranks_blocked_by(self, task);
-    if (count < on->turn->config->spec->attempts_max)
+    if (task >= trm_stages_tasks(&job->stages) || job->task[task].state != TRM_TASK_PENDING ||
+        trm_tasks_hung(on->tasks, task))
         return;
     trm_task_name(on->turn, task, name);
     trm_turn_end(on->turn, TRM_ENDING_GIVE_UP, TRM_EIO,
-                 "%s hangs on %u rank%s, the last is rank %u on %s: %s" TRM_IO_TIMEOUT_HINT, name, count,
-                 count == 1 ? "" : "s", rank, trm_ranks_host(on->ranks, rank), blocked->text);
+                 "%s has hung in all its attempts, the last time on rank %u (%s): %s" TRM_IO_TIMEOUT_HINT,
+                 name, rank, trm_ranks_host(on->ranks, rank), blocked->text);
 }
 
 /* Returns whether the rank is blocked. */
@@ -134,4 +134,27 @@ void trm_stalls_pulse(trm_stalls *self, uint32_t from, const trm_pulse *pulse, c
     }
     if (of->stuck_pulses >= STUCK_PULSES_MAX << of->retells)
         tell_again(self, from, "its reduces get no input");
+}
+
+static bool can_others_lead(const trm_turn *turn, const trm_ranks *ranks)
+{
+    const trm_master_config *config = turn->config;
+    uint32_t voters = 0, able = 0;
+    for (uint32_t i = 0; config->may_be_followed && config->is_voter && i < config->ranks; i++) {
+        const trm_rank *rank = trm_ranks_at(ranks, i);
+        bool votes = config->is_voter(config->is_voter_context, i);
+        voters += votes;
+        able += votes && i != turn->own_rank && trm_rank_serves(rank) && !rank->pulse.blocked;
+    }
+    return able > voters / 2;
+}
+
+void trm_stalls_of_log(const trm_turn *turn, const trm_ranks *ranks, uint32_t from,
+                       const trm_blocked *blocked)
+{
+    if (turn->life >= TRM_LIFE_END)
+        return;
+    trm_turn_end(turn, can_others_lead(turn, ranks) ? TRM_ENDING_DEPOSED : TRM_ENDING_GIVE_UP, TRM_EIO,
+                 "the job's log cannot be written: rank %u on %s: %s" TRM_IO_TIMEOUT_HINT, from,
+                 trm_ranks_host(ranks, from), blocked->text);
 }

@@ -4,7 +4,8 @@
  * wait for a slow one. If resending does not help, it reassigns the tasks.
  *
  * A rank that reports a hung file call loses its tasks, and gets none until the call returns. The job stops
- * if one task hangs on --max-attempts ranks: a hung file would otherwise block all ranks, one at a time. */
+ * if one task hangs --max-attempts times: a hung or very slow file would otherwise block one rank after
+ * another. */
 #ifndef TRM_SCHEDULER_STALLS_H
 #define TRM_SCHEDULER_STALLS_H
 
@@ -19,6 +20,10 @@ void trm_stalls_destroy(trm_stalls *self); /* NULL is fine */
 
 /* Checks a rank's PULSE for a stall. Call before trm_ranks_pulse. `blocked` is read if the pulse says so. */
 void trm_stalls_pulse(trm_stalls *self, uint32_t from, const trm_pulse *pulse, const trm_blocked *blocked);
+/* Ends this master because the log commits nothing while rank `from` reports a hung call. Other voters take
+ * over if enough of them are not blocked. Otherwise no election could succeed, and the job stops. */
+void trm_stalls_of_log(const trm_turn *turn, const trm_ranks *ranks, uint32_t from,
+                       const trm_blocked *blocked);
 void trm_stalls_over(trm_stalls *self, uint32_t rank); /* the rank has sent a report, or is back */
 
 #endif

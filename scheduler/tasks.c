@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#define HANGS_MAX 7u /* what trm_soft_task can count */
+#define STALLED_MS 10000u
 #define TASK_US_MIN 50u           /* duration assumed below the clock's resolution */
 #define TASK_MS_MAX 8640000000ull /* cap on reported durations: 100 days */
 
@@ -180,11 +182,19 @@ void trm_tasks_return(trm_tasks *self, uint32_t task, bool recalled, const char 
     at->recalled = recalled;
 }
 
-bool trm_tasks_lost(trm_tasks *self, uint32_t task)
+bool trm_tasks_hung(trm_tasks *self, uint32_t task)
 {
-    if (self->at[task].returns == TRM_TASK_RETURNS_MAX)
+    trm_soft_task *at = &self->at[task];
+    if (at->hangs < HANGS_MAX)
+        at->hangs++;
+    return at->hangs < HANGS_MAX && at->hangs < self->turn->config->spec->attempts_max;
+}
+
+bool trm_tasks_lost(trm_tasks *self, uint32_t task, uint8_t returns)
+{
+    if (self->at[task].returns > TRM_TASK_RETURNS_MAX - returns)
         return false;
-    self->at[task].returns++;
+    self->at[task].returns += returns;
     return true;
 }
 
@@ -284,6 +294,13 @@ void trm_tasks_learn(trm_tasks *self, const trm_report *report)
 uint64_t trm_tasks_learnt_ns(const trm_tasks *self)
 {
     return self->learnt_ns;
+}
+
+bool trm_tasks_are_stalled(const trm_tasks *self, uint32_t number)
+{
+    uint64_t since_ns = self->learnt_ns > self->turn->run_ns ? self->learnt_ns : self->turn->run_ns;
+    uint64_t passed_ns = self->turn->now_ns - since_ns;
+    return passed_ns >= STALLED_MS * TRM_NS_PER_MS && passed_ns >= 2 * 1000 * self->stage[number].is.task_us;
 }
 
 uint64_t trm_tasks_expected_us(const trm_tasks *self, uint32_t task)

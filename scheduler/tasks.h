@@ -31,6 +31,7 @@ typedef struct trm_soft_task {
     uint8_t state : 3;          /* trm_soft_state */
     uint8_t waits_for_rank : 1; /* QUEUED: in its preferred rank's list */
     uint8_t recalled : 1;       /* QUEUED: recalled for idle ranks */
+    uint8_t hangs : 3;          /* attempts whose file call hung; saturates */
     uint8_t returns;            /* requeues not counted as failures; saturates */
     uint16_t failed_on;         /* the rank of the last attempt that failed, if any has */
 } trm_soft_task;
@@ -74,11 +75,17 @@ void trm_tasks_found(trm_tasks *self, uint32_t task);
 void trm_tasks_decide(trm_tasks *self, uint32_t task, trm_soft_state state, uint32_t rank, uint32_t attempt);
 void trm_tasks_rest(trm_tasks *self, uint32_t task);                     /* marks it IDLE */
 void trm_tasks_keep_from(trm_tasks *self, uint32_t task, uint32_t rank); /* avoid `rank` when next queued */
+/* Counts an attempt whose file call hangs. Returns false if that makes --max-attempts, or 7, under this
+ * master. */
+bool trm_tasks_hung(trm_tasks *self, uint32_t task);
 void trm_tasks_failed_on(trm_tasks *self, uint32_t task, uint32_t rank);
-bool trm_tasks_lost(trm_tasks *self, uint32_t task); /* counts a lost run; false: too many */
+/* Counts a lost run as `returns` requeues. Returns false if that would be too many. */
+bool trm_tasks_lost(trm_tasks *self, uint32_t task, uint8_t returns);
 
 void trm_tasks_learn(trm_tasks *self, const trm_report *report); /* updates the stage's duration estimate */
 uint64_t trm_tasks_learnt_ns(const trm_tasks *self);             /* when a task last finished; 0: never */
+/* Whether no task has finished for 10 s, and for twice as long as the stage's tasks take. */
+bool trm_tasks_are_stalled(const trm_tasks *self, uint32_t stage);
 /* The task's estimated duration in microseconds; 0: unknown. It is scaled up for a map with a larger
  * split. */
 uint64_t trm_tasks_expected_us(const trm_tasks *self, uint32_t task);

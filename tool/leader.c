@@ -210,7 +210,10 @@ static bool registry_step(trm_leader *self, uint64_t now_ns, uint64_t wall_ms, u
         trm_status status = say_nobody(self, &err);
         return fail(self, status, &err);
     }
-    self->load_until_ns = now_ns + trm_spec_io_timeout_ms(self->spec) * TRM_NS_PER_MS;
+    uint64_t load_ms =
+        trm_spec_io_timeout_ms(self->spec); /* here for all calls together, so never less than the default */
+    load_ms = load_ms > TRM_IO_TIMEOUT_MS_DEFAULT ? load_ms : TRM_IO_TIMEOUT_MS_DEFAULT;
+    self->load_until_ns = now_ns + load_ms * TRM_NS_PER_MS;
     self->loading = trm_load_job_begin(self->spec, self->platform, &self->registry.metadata);
     if (self->loading)
         return true;

@@ -33,6 +33,7 @@ hangs_midway() {
     rm -rf "$work/out" "$work/hang" "$gate" "$gate.waiting"
     start "$@"
     await 'all ranks are at the gate' are_at_gate "$2" || fail "$name" "$why"
+    [ "$who" != leader ] || who=$(field leader_rank)
     hang "$who" "$where"
     : >"$gate"
 }
@@ -71,6 +72,10 @@ wait "$job"
 got=$?
 rm "$work/hang"
 if [ $got -lt 124 ]; then is_right; else fail "$name" 'mpirun does not end'; fi
+
+name="the leader's log hangs"
+hangs_midway leader "$work/out/.trireme/log" -n 3
+ends 0 && says "no longer keeps a copy of the job's log: .*has not answered" && is_right
 
 name='scratch hangs for the only rank'
 hangs_midway '*' "$work/scratch/trireme-" -n 1

@@ -610,7 +610,9 @@ static void a_blocked_rank_has_no_tasks_until_its_call_returns(void **state)
     START("11", .tasks = 40);
     given *hung = oldest(1);
     unsigned orders = peer[1].got[TRM_WIRE_ORDER];
+    assert_int_equal(in_hand(1), 2);
     block(1, hung->order.task);
+    assert_true(oldest(1) == hung && in_hand(1) == 1 && peer[1].got[TRM_WIRE_CANCEL] == 1);
     while (map(hung->number) == hung)
         succeed(oldest(0), 100);
     run_ms(2 * TRM_IO_TIMEOUT_MS_DEFAULT); /* the log is idle, not stuck */
@@ -632,7 +634,7 @@ static void the_job_stops_when_all_ranks_are_blocked(void **state)
     assert_true(w->end.keep_runs);
 }
 
-static void the_job_stops_when_a_task_has_blocked_enough_ranks(void **state)
+static void the_job_stops_when_a_task_has_hung_too_often(void **state)
 {
     START("11111111", .tasks = 40);
     w->spec.attempts_max = 2;
@@ -641,12 +643,12 @@ static void the_job_stops_when_a_task_has_blocked_enough_ranks(void **state)
     block(1, done);
     block(2, done);
     block(3, task);
-    peer[3].pulse.blocked = false;
+    peer[3].pulse.blocked = false; /* it was only slow, or --task-timeout has killed it */
     block(4, other);
-    block(5, task);
     assert_false(is_over());
-    block(6, task);
-    assert_end(TRM_EXIT_LAUNCH, "hangs on 2 ranks, the last is rank 6 on host6: a call hangs");
+    block(5, task);
+    assert_end(TRM_EXIT_LAUNCH,
+               "has hung in all its attempts, the last time on rank 5 (host5): a call hangs");
 }
 
 static void a_mute_rank_that_is_blocked_is_excluded_once(void **state)
@@ -665,9 +667,79 @@ static void the_job_stops_when_a_hung_call_holds_up_the_log(void **state)
     trm_log_disk_set_hung(w->disk, true);
     succeed(map(0), 100);
     block(1, UINT32_MAX);
-    assert_between(TRM_IO_TIMEOUT_MS_DEFAULT - 1000, TRM_IO_TIMEOUT_MS_DEFAULT + 1000, is_over());
+    assert_between(TRM_IO_TIMEOUT_MS_DEFAULT + 1000, TRM_IO_TIMEOUT_MS_DEFAULT + 3000, is_over());
     run_ms(SOON_MS);
     assert_end(TRM_EXIT_LAUNCH, "log cannot be written: rank 1 on host1: a call hangs");
+}
+
+static bool is_below_three(void *context, uint32_t rank)
+{
+    return rank < 3;
+}
+
+static void healthy_voters_take_over_from_a_leader_whose_log_hangs(void **state)
+{
+    for (uint32_t also = 2; also < 4; also++) { /* a second blocked rank: a voter, or none */
+        prepare(4, (shape){.tasks = 9});
+        w->is_voter = is_below_three;
+        w->may_be_followed = true;
+        fail_over("1111");
+        trm_log_disk_set_hung(w->disk, true);
+        succeed(map(0), 100);
+        block(w->leader, UINT32_MAX);
+        block(also, UINT32_MAX);
+        run_ms(TRM_IO_TIMEOUT_MS_DEFAULT + 3000);
+        assert_int_equal(trm_master_deposed(w->master, NULL), also == 3);
+        assert_int_equal(is_over(), also == 2);
+    }
+}
+
+/* ---- A host with a bad disk ----------------------------------------------------------------------- */
+
+/* Fails the tasks of the even ranks until those have none left. */
+static void fail_on_even_ranks(void)
+{
+    while (oldest(0) || oldest(2))
+        fail_with(oldest(0) ? oldest(0) : oldest(2), TRM_EIO);
+}
+
+static void the_last_attempt_waits_for_a_busy_rank_elsewhere(void **state)
+{
+    for (uint32_t hosts = 1; hosts <= 2; hosts++) {
+        START(hosts == 1 ? "11" : "1111", .tasks = 2 * hosts, .hosts = hosts);
+        fail_on_even_ranks();
+        assert_int_equal(said("failed 4 times"), 0);
+        assert_int_equal(progress().attempts_failed, 3 * hosts);
+        while (oldest(1) || oldest(3))
+            succeed(oldest(1) ? oldest(1) : oldest(3), 100);
+        assert_end(TRM_EXIT_DONE, "");
+    }
+}
+
+static void the_last_attempt_runs_in_the_same_place_if_no_other_is_left(void **state)
+{
+    START("11", .tasks = 2);
+    fail_on_even_ranks();
+    die(1);
+    while (oldest(0))
+        succeed(oldest(0), 100);
+    assert_end(TRM_EXIT_DONE, "");
+}
+
+static void the_last_attempt_does_not_wait_for_a_stalled_rank(void **state)
+{
+    START("11", .tasks = 2);
+    fail_on_even_ranks();
+    assert_between(9500, 10200, oldest(0));
+}
+
+static void damaged_scratch_is_not_the_kernels_fault(void **state)
+{
+    START("1", .tasks = 1, .partitions = 1);
+    finish_maps();
+    while (oldest(0))
+        fail_with(oldest(0), TRM_ECORRUPT);
+    assert_end(TRM_EXIT_LAUNCH, "failed 4 times");
 }
 
 static void a_slow_or_full_log_is_waited_for(void **state)
@@ -720,9 +792,14 @@ int main(void)
         cmocka_unit_test(a_rank_that_returns_is_not_stalled),
         cmocka_unit_test(a_blocked_rank_has_no_tasks_until_its_call_returns),
         cmocka_unit_test(the_job_stops_when_all_ranks_are_blocked),
-        cmocka_unit_test(the_job_stops_when_a_task_has_blocked_enough_ranks),
+        cmocka_unit_test(the_job_stops_when_a_task_has_hung_too_often),
         cmocka_unit_test(a_mute_rank_that_is_blocked_is_excluded_once),
         cmocka_unit_test(the_job_stops_when_a_hung_call_holds_up_the_log),
+        cmocka_unit_test(healthy_voters_take_over_from_a_leader_whose_log_hangs),
+        cmocka_unit_test(the_last_attempt_waits_for_a_busy_rank_elsewhere),
+        cmocka_unit_test(the_last_attempt_runs_in_the_same_place_if_no_other_is_left),
+        cmocka_unit_test(the_last_attempt_does_not_wait_for_a_stalled_rank),
+        cmocka_unit_test(damaged_scratch_is_not_the_kernels_fault),
         cmocka_unit_test(a_slow_or_full_log_is_waited_for),
     };
     return cmocka_run_group_tests(tests, NULL, tear_down);

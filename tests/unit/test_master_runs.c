@@ -397,12 +397,13 @@ static void a_takeover_keeps_the_replica(void **state)
 static void replicas_of_a_bad_run_are_not_tried_for_ever(void **state)
 {
     start_copy("11");
-    for (unsigned i = 0; i <= 100; i++) {
+    for (unsigned i = 0; i <= 10; i++) {
         assert_false(is_over());
         copied(copy_of(0), TRM_OK);
         lose_run(0);
     }
-    assert_end(TRM_EXIT_LAUNCH, "the output of map task 0 was lost 101 times");
+    assert_end(TRM_EXIT_LAUNCH, "stays unreadable although it was made again");
+    assert_end(TRM_EXIT_LAUNCH, "rank 0 on host0 could not read it from /");
 }
 
 static void a_new_master_waits_to_hear_of_replicas(void **state)

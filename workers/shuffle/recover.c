@@ -4,7 +4,6 @@
 #include "workers/shuffle/recover.h"
 
 #include "runtime/diag.h"
-#include "runtime/file_calls.h"
 #include "workers/runs/run_reader.h"
 #include "workers/runs/run_store.h"
 
@@ -194,7 +193,7 @@ static bool is_believable(const place *at)
 {
     struct stat about, own;
     const char *path = at->from.path;
-    TRM_FILE_CALL("look at", path);
+    trm_blocking("look at", path); /* not recorded: an old store that hangs must not block this rank */
     return path[0] == '/' && lstat(path, &about) == 0 && S_ISDIR(about.st_mode) &&
            about.st_uid == geteuid() && (about.st_mode & 077) == 0 && stat(at->own, &own) == 0 &&
            (own.st_dev != about.st_dev || own.st_ino != about.st_ino);
