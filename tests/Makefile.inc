@@ -31,7 +31,7 @@ unit_tests += tests/unit/test_kernel
 tests_unit_test_kernel_LDFLAGS = $(kernel_host_ldflags) -Wl,--wrap=trm_declared_begin
 unit_tests += tests/unit/test_key_order
 unit_tests += tests/unit/test_file_calls
-tests_unit_test_file_calls_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_clock_now_ns
+tests_unit_test_file_calls_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_clock_now_ns,--wrap=unlinkat
 unit_tests += tests/unit/test_launched
 unit_tests += tests/unit/test_launch
 tests_unit_test_launch_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_mpirun_init,--wrap=trm_mpirun_start

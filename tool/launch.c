@@ -271,8 +271,10 @@ static void look_step(launch *self)
     uint64_t now_ns = trm_clock_now_ns();
     if (!self->mpirun || !self->look_ns || now_ns < self->look_ns)
         return;
+    trm_watchdog_resume();
     if (is_led(self, now_ns))
         self->told_ns = now_ns;
+    trm_watchdog_pause();
     self->look_ns = now_ns + LEFT_LOOK_MS * TRM_NS_PER_MS;
     if (now_ns < self->told_ns + LEFT_WAIT_MS * TRM_NS_PER_MS || self->next_ns || self->pushed)
         return;
@@ -288,7 +290,10 @@ static void start_step(launch *self)
     if (!self->mpirun || !self->start_ns || trm_clock_now_ns() < self->start_ns)
         return;
     self->start_ns = 0;
-    if (self->next_ns || self->pushed || record_written_ms(self) != self->start_ms)
+    trm_watchdog_resume();
+    bool is_settled = self->next_ns || self->pushed || record_written_ms(self) != self->start_ms;
+    trm_watchdog_pause();
+    if (is_settled)
         return;
     if (self->rank_died) {
         self->given_up = true;
@@ -313,6 +318,7 @@ static void reap(launch *self)
     kill(-self->mpirun, SIGKILL);
     if (waitpid(self->mpirun, &self->wait_status, 0) != self->mpirun)
         return;
+    trm_watchdog_resume();
     if (WIFSIGNALED(self->wait_status))
         trm_mpirun_remove_files(&self->command, self->mpirun);
     self->mpirun = 0;
@@ -460,11 +466,13 @@ static trm_status run_once(launch *self, trm_err *err)
     set_environment(self);
     prepare_relay(self, &self->out);
     prepare_relay(self, &self->err);
+    trm_watchdog_pause();
     trm_status status =
         trm_mpirun_start(&self->command, &where, &self->mpirun, &self->out_fd, &self->err_fd, err);
     expect_sign(self);
     if (status == TRM_OK)
         wait_for_end(self);
+    trm_watchdog_resume();
     progress_clear(self);
     close_fd(&self->out_fd);
     close_fd(&self->err_fd);

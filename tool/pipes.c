@@ -140,12 +140,18 @@ static ssize_t read_input(char *piece)
     return len;
 }
 
+static int open_empty(const char *path)
+{
+    TRM_FILE_CALL("open", path);
+    return open(path, O_WRONLY | O_TRUNC | O_NOFOLLOW | O_CLOEXEC);
+}
+
 static trm_status keep_input(const trm_pipes *self, char *piece, trm_err *err)
 {
     const char *path = self->spec->stdin_path;
     uint32_t crc = 0;
     ssize_t len = 0;
-    int fd = open(path, O_WRONLY | O_TRUNC | O_NOFOLLOW | O_CLOEXEC);
+    int fd = open_empty(path);
     bool kept = fd >= 0;
     while (kept && (len = read_input(piece)) > 0) {
         TRM_FILE_CALL("write", path);

@@ -19,6 +19,7 @@ typedef struct entry {
 
 struct trm_log_disk {
     bool hung;
+    uint64_t delay_ns;
     entry *entries; /* command number i has index i + 1 */
     size_t count, room;
     uint8_t *image;
@@ -74,6 +75,11 @@ void trm_log_disk_set_hung(trm_log_disk *self, bool hung)
     self->hung = hung;
 }
 
+void trm_log_disk_set_delay(trm_log_disk *self, uint64_t delay_ns)
+{
+    self->delay_ns = delay_ns;
+}
+
 void trm_log_disk_set_full(trm_log_disk *self, bool full)
 {
     self->full = full;
@@ -120,6 +126,7 @@ static trm_status mem_propose(trm_replog *base, const void *command, size_t len,
         return trm_err_set(err, TRM_AGAIN, "too much is undecided");
     uint64_t spread = self->delay_max_ns - self->delay_min_ns;
     uint64_t due_ns = self->now_ns + self->delay_min_ns + (spread ? trm_draw_below(&self->draw, spread) : 0);
+    due_ns += self->disk->delay_ns;
     if (self->pending_count && self->pending[self->pending_count - 1].due_ns > due_ns)
         due_ns = self->pending[self->pending_count - 1].due_ns;
     self->pending[self->pending_count++] =

@@ -18,6 +18,8 @@ void trm_log_disk_destroy(trm_log_disk *self);
 void trm_log_disk_set_full(trm_log_disk *self, bool full);
 /* Nothing is committed while it hangs. */
 void trm_log_disk_set_hung(trm_log_disk *self, bool hung);
+/* Commands that are proposed from now on take this much longer. */
+void trm_log_disk_set_delay(trm_log_disk *self, uint64_t delay_ns);
 /* Command number `at`, from 0, of those that were taken; false: there are fewer. */
 bool trm_log_disk_command(const trm_log_disk *self, size_t at, const uint8_t **bytes, size_t *len);
 uint64_t trm_log_disk_bytes(const trm_log_disk *self);

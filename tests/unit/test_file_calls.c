@@ -6,6 +6,7 @@
 #include "jobs/exit_code.h"
 #include "runtime/clock.h"
 #include "runtime/fs.h"
+#include "tests/unit/temp_tree.h"
 #include "tool/watchdog.h"
 
 #include <errno.h>
@@ -134,6 +135,23 @@ static void each_entry_of_a_directory_is_progress(void **state)
     assert_false(hangs_after(TIMEOUT_MS));
 }
 
+__typeof__(unlinkat) __real_unlinkat, __wrap_unlinkat;
+int __wrap_unlinkat(int dir, const char *name, int flags)
+{
+    assert_false(hangs_after(TIMEOUT_MS / 3));
+    return __real_unlinkat(dir, name, flags);
+}
+
+static void each_removed_entry_is_progress(void **state)
+{
+    temp_tree tree;
+    temp_tree_init(&tree);
+    for (char name[] = "a"; name[0] < 'f'; name[0]++)
+        temp_tree_text(&tree, name, "");
+    assert_int_equal(trm_fs_remove_tree(trm_fs_posix(), tree.path, NULL), TRM_OK);
+    assert_true(now_ms > 2 * TIMEOUT_MS);
+}
+
 /* ---- The watchdog ---------------------------------------------------------------------------------- */
 
 /* `number`: a signal that is pending; 0: none; -1: an interrupt that was taken. */
@@ -146,6 +164,8 @@ static _Noreturn void hang(uint64_t timeout_ms, int number, int error_fd)
     trm_watchdog_start(timeout_ms, 0, error_fd);
     trm_watchdog_stop();
     trm_watchdog_start(timeout_ms, 77, error_fd);
+    trm_watchdog_pause();
+    trm_watchdog_resume();
     if (number < 0)
         trm_watchdog_interrupt();
     else
@@ -197,6 +217,7 @@ int main(void)
         cmocka_unit_test_setup(calls_of_a_killed_process_are_ignored, set_up),
         cmocka_unit_test_setup(a_full_or_overwritten_table_does_no_harm, set_up),
         cmocka_unit_test_setup(each_entry_of_a_directory_is_progress, set_up),
+        cmocka_unit_test_setup(each_removed_entry_is_progress, set_up),
         cmocka_unit_test_setup(the_watchdog_ends_a_process_whose_call_hangs, set_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

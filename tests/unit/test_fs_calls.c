@@ -6,6 +6,7 @@
 
 #include "runtime/background.h"
 #include "runtime/diag.h"
+#include "runtime/file_calls.h"
 #include "tests/support/fs_mem.h"
 #include "tests/unit/own_dir.h"
 #include "workers/runs/scratch.h"
@@ -231,7 +232,15 @@ static void short_and_interrupted_transfers_are_completed(void **state)
         fs->ops->__VA_ARGS__;                                                                                \
         assert_int_equal(count, before + 1);                                                                 \
     } while (0)
-#define BLOCKS(...) ADDS_ONE(trm_blocking_calls(), __VA_ARGS__)
+/* It is announced, and recorded while it lasts. */
+#define BLOCKS(...)                                                                                          \
+    do {                                                                                                     \
+        static trm_file_calls calls;                                                                         \
+        trm_file_calls_record(&calls);                                                                       \
+        ADDS_ONE(trm_blocking_calls(), __VA_ARGS__);                                                         \
+        trm_file_calls_record(NULL);                                                                         \
+        assert_true(calls.what[0][0] && !calls.since_ns[0]);                                                 \
+    } while (0)
 
 static void operations_are_announced_and_timed(void **state)
 {
@@ -255,6 +264,12 @@ static void operations_are_announced_and_timed(void **state)
     BLOCKS(remove_tree(fs, "d", &err));
     BLOCKS(lock(handle, &err));
     BLOCKS(locked(handle, &yes, &err));
+    BLOCKS(size(handle, &(uint64_t){0}, &err));
+    BLOCKS(allocate(handle, 0, &err));
+    BLOCKS(write_back(handle, 0, 1));
+    BLOCKS(drop(handle, 0, 1, &err));
+    BLOCKS(open(fs, "f", TRM_FS_READ, &other, &err));
+    BLOCKS(close(other));
 
     const trm_fs_times *times = trm_timed_fs_times();
     fs = trm_timed_fs();

@@ -716,6 +716,26 @@ static void the_last_attempt_waits_for_a_busy_rank_elsewhere(void **state)
     }
 }
 
+static void ranks_of_one_bad_host_do_not_clear_each_other(void **state)
+{
+    START("9191", .tasks = 20, .hosts = 2);
+    w->runs[1] = 1; /* the other host is busy, and does well */
+    run_ms(2 * TRM_PULSE_MS);
+    peer[1].refuses = peer[3].refuses = TRM_WIRE_ORDER;
+    uint32_t tasks[9], count = 0;
+    for (given *at = w->given; at < w->given + w->count; at++)
+        if (is_open(at, 0))
+            tasks[count++] = at->number;
+    while (oldest(2))
+        succeed(oldest(2), 100);
+    for (uint32_t i = 0; i < count; i++) {
+        fail_with(map(tasks[i]), TRM_EIO);
+        assert_int_equal(map(tasks[i])->to % 2, 0);
+        fail_with(map(tasks[i]), TRM_EIO);
+    }
+    assert_true(said("tasks keep failing there"));
+}
+
 static void the_last_attempt_runs_in_the_same_place_if_no_other_is_left(void **state)
 {
     START("11", .tasks = 2);
@@ -740,6 +760,19 @@ static void damaged_scratch_is_not_the_kernels_fault(void **state)
     while (oldest(0))
         fail_with(oldest(0), TRM_ECORRUPT);
     assert_end(TRM_EXIT_LAUNCH, "failed 4 times");
+}
+
+static void a_log_that_lags_but_commits_is_not_stuck(void **state)
+{
+    START("11", .tasks = 40);
+    w->spec.attempts_max = 20;
+    block(1, UINT32_MAX);
+    trm_log_disk_set_delay(w->disk, 25000 * MS);
+    for (unsigned i = 0; i < 8; i++) { /* a new command before the last one is committed */
+        fail_with(oldest(0), TRM_EIO);
+        run_ms(15000);
+    }
+    assert_false(is_over());
 }
 
 static void a_slow_or_full_log_is_waited_for(void **state)
@@ -797,9 +830,11 @@ int main(void)
         cmocka_unit_test(the_job_stops_when_a_hung_call_holds_up_the_log),
         cmocka_unit_test(healthy_voters_take_over_from_a_leader_whose_log_hangs),
         cmocka_unit_test(the_last_attempt_waits_for_a_busy_rank_elsewhere),
+        cmocka_unit_test(ranks_of_one_bad_host_do_not_clear_each_other),
         cmocka_unit_test(the_last_attempt_runs_in_the_same_place_if_no_other_is_left),
         cmocka_unit_test(the_last_attempt_does_not_wait_for_a_stalled_rank),
         cmocka_unit_test(damaged_scratch_is_not_the_kernels_fault),
+        cmocka_unit_test(a_log_that_lags_but_commits_is_not_stuck),
         cmocka_unit_test(a_slow_or_full_log_is_waited_for),
     };
     return cmocka_run_group_tests(tests, NULL, tear_down);

@@ -317,11 +317,12 @@ static void a_file_system_that_hangs_ends_the_launch(void **state)
     for (unsigned step = 0; step < 3; step++) { /* making room, renaming, the manifest */
         trm_end how;
         start(1, 1, true);
+        self->spec.io_timeout_ms = step ? 20000 : 0;
         commit(0, "1");
         delay_ms = 1000;
         wait_ms(self, step ? step * 1000 - 500 : 0);
         delay_ms = 1000000;
-        wait_ms(self, 59000);
+        wait_ms(self, step ? 19000 : 59000);
         assert_false(trm_master_is_over(self->master));
         assert_int_equal(published(), step == 2);
         wait_ms(self, 2000);

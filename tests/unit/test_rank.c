@@ -30,6 +30,7 @@ static struct {
     trm_control_config config;
     uint64_t now_ns, longest_ns, slept_us[TURNS_MAX]; /* after each turn */
     unsigned turns, watched, dead, doubted;
+    int watchdog_code;
     bool woken;
 } world;
 
@@ -58,12 +59,13 @@ trm_status trm_pool_start(trm_pool **out, const trm_spec *spec, int rank, trm_er
 { return make("pool", out, err); }
 void trm_pool_leaves(trm_pool *self, const char *path) { NOTE("%s ", path); }
 void trm_pool_stop(trm_pool *self, uint64_t grace_ms) { NOTE("~pool "); }
-void trm_watchdog_start(uint64_t timeout_ms, int exit_code, int error_fd) {} /* it needs the real clock */
+void trm_watchdog_start(uint64_t timeout_ms, int exit_code, int error_fd) /* it needs the real clock */
+{ world.watchdog_code = exit_code; }
 void trm_watchdog_stop(void) {}
 
 trm_status trm_transport_mpi_open(trm_transport **out, trm_err *err) { return make("mpi", out, err); }
 void trm_transport_mpi_exit_status(int status, unsigned wait_s)
-{ NOTE("%s(%d) ", wait_s > 1 ? "finalize" : wait_s ? "briefly" : "exit", status); }
+{ NOTE("%s(%d) ", wait_s > 1 ? "finalize" : wait_s ? "briefly" : "exit", status == world.watchdog_code ? status : -1); }
 const char *trm_transport_mpi_segment(void) { return "segment"; }
 void trm_transport_mpi_version(char *out, size_t bytes) { strcpy(out, given("MPICH") ? "MPICH" : "Open MPI"); }
 void trm_pmix_deaths_begin(void) { world.doubted = given("DOUBTED"); }
