@@ -1,8 +1,8 @@
 # What the scripts with a real mpirun share: sourced, not run.
 #
 #   pass NAME / fail NAME WHY       a line each; `finish` ends the script
-#   run_job NAME CODE ARGUMENT…     trireme run …, must end with CODE (a pattern); its words are in
-#                                   $work/err
+#   run_job NAME CODE ARGUMENT…     trireme run …, must end with CODE (a pattern), and none of Trireme's own
+#                                   processes may crash; its words are in $work/err
 #   refused NAME CODE PATTERN ARG…  the same, and one sentence that fits PATTERN, nothing left behind
 #
 # Every process that a script starts carries TRIREME_TEST_ID in its environment, so that none can
@@ -93,10 +93,16 @@ pass() {
     echo "ok: $1"
 }
 
+# Shows the first and last lines of the job's messages, because the cause is often among the first.
 fail() {
     failed=$((failed + 1))
     echo "FAILED: $1: $2"
-    [ ! -s "$work/err" ] || sed 's/^/    /' "$work/err" | tail -20
+    [ ! -s "$work/err" ] || awk -v lines="$(wc -l <"$work/err")" '
+        NR <= 20 || NR > lines - 20 || (/error: / && errors++ < 10) { print "    " $0; cut = 0; next }
+        !cut++ { print "    ..." }' "$work/err"
+    for crash_report in "$work"/out/.trireme/trireme.crash-*; do
+        [ ! -f "$crash_report" ] || sed 's/^/    /' "$crash_report"
+    done
 }
 
 # unpacks TOOL: whether the tool is there, and this build reads what it writes.
@@ -132,6 +138,8 @@ run_job() {
     shift 2
     timeout -k 60 "$JOB_SECONDS" "$trireme" run "$@" >"$work/stdout" 2>"$work/err"
     got=$?
+    # A failover or a relaunch would hide it.
+    ! grep -aq "Trireme's .* crashed on " "$work/err" || { fail "$name" 'a process of Trireme crashed'; return 1; }
     case $got in $code) ;; *) fail "$name" "exit status $got, not $code"; return 1 ;; esac
 }
 
