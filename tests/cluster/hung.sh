@@ -93,6 +93,21 @@ start -n 3 --scratch "$work/scratch/other"
 await 'the result' test -e "$work/out/_SUCCESS" && no_process_left || fail "$name" "$why" # while it still hangs
 ends 0 && says "scratch directory $work/scratch/other has not answered for 8 s" && is_right
 
+name='the runs of an earlier launch hang when the job resumes'
+rm -rf "$work/out" "$gate" "$gate.waiting"
+mkdir "$work/scratch/earlier"
+start -n 1 --scratch "$work/scratch/earlier"
+await 'the rank is at the gate' are_at_gate 1 || fail "$name" "$why"
+kill "$job"
+ends 4 && {
+    hang '*' "$work/scratch/earlier"
+    : >"$gate"
+    JOB_SECONDS=$((JOB_SECONDS + 60)) # the master waits a minute for them
+    start -n 1
+    JOB_SECONDS=$((JOB_SECONDS - 60))
+    ends 0 && says 'outputs_lost +3$' && is_right
+}
+
 name='the output hangs from the start'
 rm -rf "$work/out"
 hang '*' "$work/out"
