@@ -138,7 +138,7 @@ run_job() {
     shift 2
     timeout -k 60 "$JOB_SECONDS" "$trireme" run "$@" >"$work/stdout" 2>"$work/err"
     got=$?
-    # A failover or a relaunch would hide it.
+    # The exit status does not show a crash: a failover or a relaunch finishes the job.
     ! grep -aq "Trireme's .* crashed on " "$work/err" || { fail "$name" 'a process of Trireme crashed'; return 1; }
     case $got in $code) ;; *) fail "$name" "exit status $got, not $code"; return 1 ;; esac
 }
