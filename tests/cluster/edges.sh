@@ -119,9 +119,11 @@ began && echo 'more words' >>"$work/lines" && ended 0 && {
     [ "$(parts "$work/out" | sort | tr '\t\n' '= ')" = 'a=40 b=40 c=40 ' ] && pass "$name" || fail "$name" 'another result'
 }
 
-# Interrupted with --gzip: resumed by the same command only.
+# Interrupted with --gzip: resumed by the same command only. One rank can be at the gate before the other has
+# finished the first task, and a job with nothing done is replaced, not refused.
 name='gzip, interrupted'
-if began --gzip && kill -TERM $job && ended 4; then
+first_is_done() { await 'the first task is done' grep -qs '"total":20,"done":1,' "$work/out/.trireme/status.json" || fail "$name" "$why"; }
+if began --gzip && first_is_done && kill -TERM $job && ended 4; then
     : >"$gate"
     run_job "$name" 3 -n 2 --executors 1 --split-size 12 -p gate="$gate" -p after=1 "$kernels/kernel_gate.so" "$work/lines" -o "$work/out" &&
         { grep -q 'error: .*--gzip' "$work/err" || fail "$name" 'without --gzip it is not refused by name'; }
