@@ -47,11 +47,12 @@ launcher() { own_processes | while read -r pid name; do [ "$name" != trireme ] |
 others() { grep -o '"pid": *[0-9]*' "$work/out/.trireme/status.json" | grep -o '[0-9]*$' | grep -vx "$(field leader_pid)"; }
 said() { grep -q "$1" "$work/err"; }
 
-# Both take half a minute, in which nothing is computed.
+# Both take 70 s, in which nothing is computed. A launch has the full time only if it starts within a tenth of
+# the limit, so a shorter limit would fail on a busy machine.
 limited() { # NAME SECONDS…: commands that take so long
     name=$1
     shift
-    timeout -k 60 "$JOB_SECONDS" "$trireme" each 'sleep {}' -n 1 --executors 1 --time-left 30s -o "$work/$name.out" ::: "$@" \
+    timeout -k 60 "$JOB_SECONDS" "$trireme" each 'sleep {}' -n 1 --executors 1 --time-left 90s -o "$work/$name.out" ::: "$@" \
         >/dev/null 2>"$work/$name"
     echo $? >"$work/$name.got"
 }
