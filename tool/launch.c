@@ -481,11 +481,13 @@ static trm_status run_once(launch *self, trm_err *err)
 }
 
 /* Whether mpirun could not be executed, or exited before any rank started (a bad argument, a missing
- * library). It prints the error, which a relaunch would only repeat. The exception is a host list: a relaunch
- * can omit unreachable hosts. */
+ * library). It prints the error, which a relaunch would only repeat. There are two exceptions. With a host
+ * list, a relaunch can omit unreachable hosts. And Open MPI 4 keeps all of a user's sessions in one
+ * directory, which another mpirun may remove just as this one creates it (open-mpi/ompi#8510). A private
+ * directory is no way out: orte_local_tmpdir_base is an error at sites that set orte_tmpdir_base. */
 static bool is_unstarted(const launch *self)
 {
-    if (!WIFEXITED(self->wait_status))
+    if (!WIFEXITED(self->wait_status) || self->err.no_session)
         return false;
     return WEXITSTATUS(self->wait_status) == TRM_MPIRUN_UNSTARTED ||
            (!self->rank_runs && !self->pushed && !self->options->hosts && !self->options->hostfile &&
@@ -513,6 +515,8 @@ static void say_how(const launch *self, char out[128])
 {
     if (self->stuck)
         snprintf(out, 128, "%s, so mpirun was terminated", self->stuck);
+    else if (self->err.no_session)
+        snprintf(out, 128, "Open MPI could not create its session directory (in $TMPDIR or /tmp)");
     else if (WIFSIGNALED(self->wait_status))
         snprintf(out, 128, "mpirun was killed by signal %d before the job was done",
                  WTERMSIG(self->wait_status));

@@ -183,6 +183,7 @@ static void take_line(trm_relay *self, char *line, size_t len)
     *newline = '\n';
     if (taken)
         return;
+    self->no_session |= !self->mpi_runs && strstr(line, "orte_session_dir failed");
     if (self->keep_noise) {
         show(self, line, len);
         return;

@@ -230,6 +230,26 @@ refused 'a mistake in the arguments of mpirun' 5 'before it had started a rank' 
 [ "$(cat "$work/err" "$work/stdout" | grep -c -- '--bogus')" = 1 ] && pass 'said once' || fail 'said once' 'what mpirun says of it'
 refused 'an mpirun that cannot be started' 5 'could not be started' --mpirun "$work/unstartable" wordcount "$work/gate/input"
 says 'relaunching' && fail 'not started again' 'it was' || pass 'not started again'
+
+# Another mpirun removes ompi.HOST.UID between this one's mkdir and stat. A dangling link gives the same two answers.
+what='the session directory is taken away'
+mkdir "$work/sessions"
+ln -s nowhere "$work/sessions/ompi.$(uname -n | cut -d. -f1).$(id -u)"
+cat >"$work/raced" <<RACED
+#!/bin/sh
+[ ! -e "$work/raced.once" ] || exec $mpirun "\$@"
+: >"$work/raced.once"
+TMPDIR="$work/sessions" exec $mpirun "\$@"
+RACED
+chmod +x "$work/raced"
+if run_job "$what" 0 -n 2 --mpirun "$work/raced" wordcount "$work/gate/input" -o "$work/raced.out"; then
+    if ! says 'mkdir was unable'; then
+        skip "$what" 'this mpirun does not use that directory'
+    else
+        says 'could not create its session directory.*relaunching' && pass "$what" || fail "$what" 'it is not said'
+    fi
+fi
+
 refused 'what the job says is final' 3 'nowhere' -n 2 wordcount "$work/nowhere"
 says 'relaunching' && fail 'final' 'it was started again' || pass 'final'
 

@@ -373,6 +373,17 @@ static void a_lost_launch_is_repeated(void **state)
     PLAY("--host a", "1 exit 127", "0 start 0 of a; 1 status 5", "could not be started");
 }
 
+static void a_launch_without_a_session_directory_is_repeated(void **state)
+{
+#define NO_SESSION "1 stderr orte_session_dir failed\n; "
+    PLAY("", NO_SESSION "1 exit 1; 3 result 0; 3 exit 0", "0 start; 2 start; 3 status 0",
+         "session directory (in $TMPDIR or /tmp): relaunching");
+    PLAY(ONCE, NO_SESSION "1 exit 1", "0 start; 1 status 5", "error: Open MPI could not create");
+    PLAY("", NO_SESSION "1 exit 1; 3 exit 1", "0 start; 2 start; 3 status 5", "before it had started a rank");
+    PLAY(ONCE, RUNS NO_SESSION "1 exit 1", "0 start; 1 status 5",
+         "!session directory"); /* a kernel's words */
+}
+
 /* An mpirun that loses a host may tell the other ranks to stop. */
 static void a_stop_is_repeated_only_if_mpirun_has_failed(void **state)
 {
@@ -541,6 +552,7 @@ int main(void)
         command_test(an_mpirun_that_stays_is_ended_step_by_step),
         command_test(signals_stop_the_job),
         command_test(a_lost_launch_is_repeated),
+        command_test(a_launch_without_a_session_directory_is_repeated),
         command_test(a_stop_is_repeated_only_if_mpirun_has_failed),
         command_test(start_up_is_bounded),
         command_test(a_launch_without_a_leader_is_ended),
