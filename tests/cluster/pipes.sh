@@ -109,7 +109,8 @@ name='interrupted'
 echo old >"$file"
 begin_single --overwrite
 await 'a task runs' runs || fail "$name" "$why"
-"$trireme" status "$file" | grep -q '^stream.*running' || fail "$name" 'trireme status does not know it'
+is_known() { "$trireme" status "$file" 2>/dev/null | grep -q '^stream.*running'; }
+await 'trireme status knows it' is_known || fail "$name" "$why"
 kill -TERM $job
 wait $job
 is "$? $(cat "$file") $("$trireme" status "$file" | head -1 | grep -c 'run the same command')" '4 old 1'
