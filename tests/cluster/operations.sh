@@ -43,7 +43,7 @@ ends() {
     wait "$job"
     got=$(cat "$work/got")
 }
-launcher() { own_processes | while read -r pid name; do [ "$name" != trireme ] || [ "$(ps -o comm= --ppid "$pid" | grep -c 'mpi\|prte')" = 0 ] || echo "$pid"; done; }
+launcher() { pgrep -P "$(pgrep -P "$job")"; } # below timeout; other jobs run beside it
 others() { grep -o '"pid": *[0-9]*' "$work/out/.trireme/status.json" | grep -o '[0-9]*$' | grep -vx "$(field leader_pid)"; }
 said() { grep -q "$1" "$work/err"; }
 
