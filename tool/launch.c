@@ -516,7 +516,7 @@ static void say_how(const launch *self, char out[128])
     if (self->stuck)
         snprintf(out, 128, "%s, so mpirun was terminated", self->stuck);
     else if (self->err.no_session)
-        snprintf(out, 128, "Open MPI could not create its session directory (in $TMPDIR or /tmp)");
+        snprintf(out, 128, "Open MPI could not create its session directory");
     else if (WIFSIGNALED(self->wait_status))
         snprintf(out, 128, "mpirun was killed by signal %d before the job was done",
                  WTERMSIG(self->wait_status));
@@ -676,6 +676,8 @@ static int exit_code(launch *self)
     else if (!is_lost(self))
         trm_error("mpirun ended with status %d before it had started a rank; see its messages above",
                   WEXITSTATUS(self->wait_status));
+    else if (self->err.no_session)
+        trm_error("%s: check the directory that its messages above name", how);
     else if (relaunches && !self->stuck)
         trm_error("%s, %u relaunch%s made%s", how, relaunches, relaunches == 1 ? " was" : "es were",
                   goes_on(self));

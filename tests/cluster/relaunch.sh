@@ -242,7 +242,7 @@ cat >"$work/raced" <<RACED
 TMPDIR="$work/sessions" exec $mpirun "\$@"
 RACED
 chmod +x "$work/raced"
-if run_job "$what" 0 -n 2 --mpirun "$work/raced" wordcount "$work/gate/input" -o "$work/raced.out"; then
+if run_job "$what" 0 -n 2 --mpirun "$work/raced" wordcount "$work/gate/input" -o "$work/raced.out" && nothing_left "$what"; then
     if ! says 'mkdir was unable'; then
         skip "$what" 'this mpirun does not use that directory'
     else

@@ -377,8 +377,8 @@ static void a_launch_without_a_session_directory_is_repeated(void **state)
 {
 #define NO_SESSION "1 stderr orte_session_dir failed\n; "
     PLAY("", NO_SESSION "1 exit 1; 3 result 0; 3 exit 0", "0 start; 2 start; 3 status 0",
-         "session directory (in $TMPDIR or /tmp): relaunching");
-    PLAY(ONCE, NO_SESSION "1 exit 1", "0 start; 1 status 5", "error: Open MPI could not create");
+         "session directory: relaunching");
+    PLAY(ONCE, NO_SESSION "1 exit 1", "0 start; 1 status 5", "session directory: check the directory");
     PLAY("", NO_SESSION "1 exit 1; 3 exit 1", "0 start; 2 start; 3 status 5", "before it had started a rank");
     PLAY(ONCE, RUNS NO_SESSION "1 exit 1", "0 start; 1 status 5",
          "!session directory"); /* a kernel's words */
