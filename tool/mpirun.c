@@ -148,13 +148,23 @@ static void compose(arguments *args, const trm_mpirun *self, const trm_mpirun_wh
 
 /* ---- Starting --------------------------------------------------------------------------------- */
 
-static _Noreturn void be_mpirun(char **args, int end_signal, pid_t starter, int out_fd, int err_fd)
+/* Once the launcher is dead, nobody reads mpirun's output. Open MPI's mpirun restores the default action of
+ * SIGPIPE before it removes its files, so the next line would kill it halfway; only a blocked signal stays
+ * harmless. It unblocks all signals for the processes that it starts. */
+static void set_signals(const trm_mpirun *self)
 {
-    sigset_t none;
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
+    sigset_t blocked;
+    sigemptyset(&blocked);
+    if (self->family == TRM_MPI_OPEN)
+        sigaddset(&blocked, SIGPIPE);
+    sigprocmask(SIG_SETMASK, &blocked, NULL);
     signal(SIGPIPE, SIG_DFL);
-    prctl(PR_SET_PDEATHSIG, end_signal);
+    prctl(PR_SET_PDEATHSIG, self->end_signal);
+}
+
+static _Noreturn void be_mpirun(const trm_mpirun *self, char **args, pid_t starter, int out_fd, int err_fd)
+{
+    set_signals(self);
     if (getppid() != starter)
         _exit(TRM_MPIRUN_UNSTARTED);
     setpgid(0, 0);
@@ -167,7 +177,8 @@ static _Noreturn void be_mpirun(char **args, int end_signal, pid_t starter, int 
     _exit(TRM_MPIRUN_UNSTARTED);
 }
 
-static trm_status start(char **args, int end_signal, pid_t *pid, int *out_fd, int *err_fd, trm_err *err)
+static trm_status start(const trm_mpirun *self, char **args, pid_t *pid, int *out_fd, int *err_fd,
+                        trm_err *err)
 {
     int out[2] = {-1, -1}, errors[2] = {-1, -1};
     if (pipe2(out, O_CLOEXEC))
@@ -181,7 +192,7 @@ static trm_status start(char **args, int end_signal, pid_t *pid, int *out_fd, in
     fflush(NULL);
     pid_t starter = getpid(), child = fork();
     if (child == 0)
-        be_mpirun(args, end_signal, starter, out[1], errors[1]);
+        be_mpirun(self, args, starter, out[1], errors[1]);
     int error = errno;
     close(out[1]);
     close(errors[1]);
@@ -248,7 +259,7 @@ trm_status trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *wher
         return trm_err_set(err, TRM_ENOMEM, "no memory for the arguments of mpirun");
     snprintf(ranks, sizeof ranks, "%u", where->ranks);
     compose(&args, self, where, ranks);
-    trm_status status = start(args.items, self->end_signal, pid, out_fd, err_fd, err);
+    trm_status status = start(self, args.items, pid, out_fd, err_fd, err);
     free(args.items);
     return status;
 }

@@ -51,7 +51,6 @@ job=$$
 await 'it is lost' is state state=lost 1 && pass "$name" || fail "$name" "$(cat "$work/said")"
 : >"$gate"
 no_process_left || fail "$name" "$why"
-rm -rf "$work/scratch"/ompi.* # a command that was killed cannot clean up after mpirun
 name='the same command goes on'
 go
 wait $job && is state state=done 1 && pass "$name" || fail "$name" "$(cat "$work/said")"

@@ -172,13 +172,19 @@ end() { # CODE
     [ $got -eq "$1" ] || { fail "$name" "exit status $got, not $1"; return 1; }
     none_left
 }
+mpirun_pid() { own_processes | awk '$2 ~ /^(mpirun|orterun|mpiexec|prterun)/ { print $1; exit }'; }
 begin 'mpirun dies' && {
-    kill -9 "$(own_processes | awk '$2 ~ /^(mpirun|orterun|mpiexec|prterun)/ { print $1; exit }')"
+    kill -9 "$(mpirun_pid)"
     : >"$gate"
     end 0 && cmp "$work/text" "$work/stdout" && pass "$name"
 }
 begin 'it is told to stop' && { kill -TERM $job; end 4 && is "$(wc -c <"$work/stdout") $(grep -c 'same command' "$work/err")" '0 0'; }
-begin 'the launcher is killed' && { kill -9 $job; : >"$gate"; end 137 && pass "$name"; }
+begin 'the launcher is killed' && { # mpirun cleans up, although nobody reads what it relays
+    session=pid.$(mpirun_pid)
+    kill -9 $job
+    : >"$gate"
+    end 137 && is "$(find "$work/scratch" -name "$session")" ''
+}
 
 # While it still reads
 mkfifo "$work/fifo"

@@ -333,7 +333,7 @@ if begin && until_true noted 10; then
     kill -9 "$(launcher)"
     wait $job
     no_process_left_soon "$what" && {
-        rm -rf "$work"/scratch/ompi.* "$work"/scratch/prterun.* # nobody is left to remove what mpirun leaves
+        rm -rf "$work"/scratch/prterun.* # nobody is left to remove what Open MPI 5 may leave
         : >"$work/gate/open"
         launch &
         job=$!

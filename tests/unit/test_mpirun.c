@@ -214,6 +214,8 @@ int __wrap_execv(const char *path, char *const argv[])
     sigprocmask(SIG_BLOCK, NULL, &blocked);
     getrlimit(RLIMIT_NOFILE, &files);
     prctl(PR_GET_PDEATHSIG, &death);
+    if (strcmp(getenv("DESCRIBE"), "SIGPIPE") == 0)
+        _exit(sigismember(&blocked, SIGPIPE));
     dprintf(STDOUT_FILENO, "signals %d%d, group %d, dies %d, files %d, no input %d, no rank %d",
             !sigismember(&blocked, SIGTERM), signal(SIGPIPE, SIG_DFL) == SIG_DFL, getpgrp() == getpid(),
             death == SIGTERM, files.rlim_cur > 200, read(STDIN_FILENO, &byte, 1) == 0, !getenv("PMIX_RANK"));
@@ -237,6 +239,16 @@ static void mpirun_does_not_inherit_the_launchers_state(void **state)
     const char *text = start((trm_mpirun_where){0}, 0);
     sigprocmask(SIG_SETMASK, &before, NULL);
     assert_string_equal(text, "signals 11, group 1, dies 1, files 1, no input 1, no rank 1");
+}
+
+/* Other mpiruns may pass the mask on to the programs that they start. */
+static void only_open_mpi_has_sigpipe_blocked(void **state)
+{
+    static const char *const libraries[] = {OPEN4, OPEN5, MPICH};
+    for (size_t i = 0; i < COUNT(libraries); i++) {
+        assert_int_equal(prepare(libraries[i], "DESCRIBE=SIGPIPE j"), TRM_OK);
+        start((trm_mpirun_where){0}, i < 2);
+    }
 }
 
 static void only_the_killed_mpiruns_files_are_removed(void **state)
@@ -273,6 +285,7 @@ int main(void)
         command_test(each_mpirun_gets_its_own_options),
         command_test(what_mpirun_would_get_wrong_is_refused),
         command_test(mpirun_does_not_inherit_the_launchers_state),
+        command_test(only_open_mpi_has_sigpipe_blocked),
         command_test(only_the_killed_mpiruns_files_are_removed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
