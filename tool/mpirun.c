@@ -150,12 +150,13 @@ static void compose(arguments *args, const trm_mpirun *self, const trm_mpirun_wh
 
 /* Once the launcher is dead, nobody reads mpirun's output. Open MPI's mpirun restores the default action of
  * SIGPIPE before it removes its files, so the next line would kill it halfway; only a blocked signal stays
- * harmless. It unblocks all signals for the processes that it starts. */
+ * harmless. It unblocks all signals for the processes that it starts. A script may run mpirun as its
+ * child, which gets no parent-death signal; then only SIGPIPE can end it. */
 static void set_signals(const trm_mpirun *self)
 {
     sigset_t blocked;
     sigemptyset(&blocked);
-    if (self->family == TRM_MPI_OPEN)
+    if (self->family == TRM_MPI_OPEN && !trm_is_script(self->path))
         sigaddset(&blocked, SIGPIPE);
     sigprocmask(SIG_SETMASK, &blocked, NULL);
     signal(SIGPIPE, SIG_DFL);

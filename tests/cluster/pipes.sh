@@ -181,9 +181,10 @@ begin 'mpirun dies' && {
 begin 'it is told to stop' && { kill -TERM $job; end 4 && is "$(wc -c <"$work/stdout") $(grep -c 'same command' "$work/err")" '0 0'; }
 begin 'the launcher is killed' && { # mpirun cleans up, although nobody reads what it relays
     session=pid.$(mpirun_pid)
+    before=$(find "$work/scratch" -maxdepth 2 -name "$session" -o -name 'prterun.*' | wc -l)
     kill -9 $job
     : >"$gate"
-    end 137 && is "$(find "$work/scratch" -name "$session")" ''
+    end 137 && is "$((before > 0)) $(find "$work/scratch" -name "$session")" '1 '
 }
 
 # While it still reads

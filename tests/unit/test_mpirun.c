@@ -247,6 +247,8 @@ static void only_open_mpi_has_sigpipe_blocked(void **state)
     static const char *const libraries[] = {OPEN4, OPEN5, MPICH};
     for (size_t i = 0; i < COUNT(libraries); i++) {
         assert_int_equal(prepare(libraries[i], "DESCRIBE=SIGPIPE j"), TRM_OK);
+        start((trm_mpirun_where){0}, 0); /* a script */
+        install("mpirun", "a program");
         start((trm_mpirun_where){0}, i < 2);
     }
 }
