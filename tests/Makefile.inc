@@ -34,13 +34,13 @@ unit_tests += tests/unit/test_file_calls
 tests_unit_test_file_calls_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_clock_now_ns,--wrap=unlinkat
 unit_tests += tests/unit/test_launched
 unit_tests += tests/unit/test_launch
-tests_unit_test_launch_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_mpirun_init,--wrap=trm_mpirun_start
+tests_unit_test_launch_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_mpirun_init,--wrap=trm_mpirun_start,--wrap=trm_mpirun_end_guard
 tests_unit_test_launch_LDFLAGS += -Wl,--wrap=trm_mpirun_remove_files,--wrap=trm_hosts_ask,--wrap=trm_terminal_look
 tests_unit_test_launch_LDFLAGS += -Wl,--wrap=trm_clock_now_ns,--wrap=poll,--wrap=__poll_chk
 tests_unit_test_launch_LDFLAGS += -Wl,--wrap=kill,--wrap=waitid,--wrap=waitpid
 unit_tests += tests/unit/test_mpirun
 tests_unit_test_mpirun_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_transport_mpi_version,--wrap=trm_transport_mpi_has_ulfm
-tests_unit_test_mpirun_LDFLAGS += -Wl,--wrap=trm_ask,--wrap=dladdr,--wrap=dlsym,--wrap=execv,--wrap=trm_machine_quota
+tests_unit_test_mpirun_LDFLAGS += -Wl,--wrap=trm_ask,--wrap=dladdr,--wrap=dlsym,--wrap=execv,--wrap=trm_machine_quota,--wrap=fork
 unit_tests += tests/unit/test_leader
 tests_unit_test_leader_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=calloc
 unit_tests += tests/unit/test_rank

@@ -53,7 +53,7 @@ static bool beside_library(const char *name, char out[PATH_MAX])
            is_program(out);
 }
 
-bool trm_is_script(const char *path)
+static bool is_script(const char *path)
 {
     char begin[2] = "";
     int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -94,7 +94,7 @@ static trm_status take_given(const char *given, const trm_mpi_version *own, char
     trm_mpi_version found = *own;
     if (!trm_on_path(given, path))
         return trm_err_set(err, TRM_ELAUNCH, "--mpirun %s: there is no such program", given);
-    if (!trm_is_script(path) && look(path, own, &found) == FITS_NOT)
+    if (!is_script(path) && look(path, own, &found) == FITS_NOT)
         return trm_err_set(
             err, TRM_ELAUNCH,
             "--mpirun %s belongs to %s, but this program was built with %s and needs its mpirun", given,

@@ -19,7 +19,4 @@ trm_status trm_find_mpirun(const char *given, char path[PATH_MAX], trm_mpi_famil
 /* Whether the program `name` exists, as a path or on the PATH. Writes its path to `out`. */
 bool trm_on_path(const char *name, char out[PATH_MAX]);
 
-/* Whether the file begins with `#!`. False if it cannot be read. */
-bool trm_is_script(const char *path);
-
 #endif

@@ -36,7 +36,6 @@
 
 #define STOP_WAIT_MS 10000u  /* for the job to stop cleanly at the user's request */
 #define RESULT_WAIT_MS 5000u /* for mpirun to exit after the job has ended */
-#define TERM_WAIT_MS 5000u   /* for mpirun to exit after SIGTERM, before SIGKILL */
 #define KILL_WAIT_MS 15000u  /* after SIGKILL: mpirun may be blocked on a file server */
 #define DIED_WAIT_MS 2000u   /* after a death in MPI_Init, for MPI to report it or go on */
 #define READ_WAIT_MS 1000u   /* for the last lines to be read after an interrupt */
@@ -61,9 +60,8 @@ typedef struct launch {
 
     /* State of the current mpirun. */
     char token[TRM_LAUNCH_TOKEN_BYTES];
-    pid_t mpirun; /* 0: not running */
+    trm_mpirun_process mpirun; /* pid 0: not running; a descriptor of -1: closed */
     int wait_status;
-    int out_fd, err_fd; /* -1: closed */
     trm_relay out, err;
     int result;                /* -1: not known */
     bool pushed;               /* a signal was sent to mpirun */
@@ -138,9 +136,9 @@ static void leave_mpirun(launch *self)
 {
     trm_warn("mpirun (process %d) is blocked on a file server or a disk and does not exit; no longer waiting "
              "for it",
-             (int)self->mpirun);
+             (int)self->mpirun.pid);
     self->wait_status = SIGKILL;
-    self->mpirun = 0;
+    self->mpirun.pid = 0;
     self->next_ns = 0;
 }
 
@@ -150,14 +148,14 @@ static void send_signal(launch *self, int number)
         leave_mpirun(self);
         return;
     }
-    if (self->mpirun)
-        kill(self->mpirun, number);
+    if (self->mpirun.pid)
+        kill(self->mpirun.pid, number);
     self->pushed = true;
     self->next_ns = 0;
     if (number == SIGKILL)
         signal_later(self, 0, KILL_WAIT_MS);
     else if (number == self->command.end_signal)
-        signal_later(self, SIGKILL, TERM_WAIT_MS);
+        signal_later(self, SIGKILL, TRM_MPIRUN_END_MS);
     else
         signal_later(self, self->command.end_signal, STOP_WAIT_MS);
 }
@@ -269,12 +267,10 @@ static bool is_led(launch *self, uint64_t now_ns)
 static void look_step(launch *self)
 {
     uint64_t now_ns = trm_clock_now_ns();
-    if (!self->mpirun || !self->look_ns || now_ns < self->look_ns)
+    if (!self->mpirun.pid || !self->look_ns || now_ns < self->look_ns)
         return;
-    trm_watchdog_resume();
     if (is_led(self, now_ns))
         self->told_ns = now_ns;
-    trm_watchdog_pause();
     self->look_ns = now_ns + LEFT_LOOK_MS * TRM_NS_PER_MS;
     if (now_ns < self->told_ns + LEFT_WAIT_MS * TRM_NS_PER_MS || self->next_ns || self->pushed)
         return;
@@ -287,13 +283,10 @@ static void look_step(launch *self)
  * shows that they are running. */
 static void start_step(launch *self)
 {
-    if (!self->mpirun || !self->start_ns || trm_clock_now_ns() < self->start_ns)
+    if (!self->mpirun.pid || !self->start_ns || trm_clock_now_ns() < self->start_ns)
         return;
     self->start_ns = 0;
-    trm_watchdog_resume();
-    bool is_settled = self->next_ns || self->pushed || record_written_ms(self) != self->start_ms;
-    trm_watchdog_pause();
-    if (is_settled)
+    if (self->next_ns || self->pushed || record_written_ms(self) != self->start_ms)
         return;
     if (self->rank_died) {
         self->given_up = true;
@@ -312,16 +305,15 @@ static void start_step(launch *self)
 static void reap(launch *self)
 {
     siginfo_t info = {.si_pid = 0};
-    if (!self->mpirun || waitid(P_PID, (id_t)self->mpirun, &info, WEXITED | WNOWAIT | WNOHANG) ||
+    if (!self->mpirun.pid || waitid(P_PID, (id_t)self->mpirun.pid, &info, WEXITED | WNOWAIT | WNOHANG) ||
         !info.si_pid)
         return;
-    kill(-self->mpirun, SIGKILL);
-    if (waitpid(self->mpirun, &self->wait_status, 0) != self->mpirun)
+    kill(-self->mpirun.pid, SIGKILL);
+    if (waitpid(self->mpirun.pid, &self->wait_status, 0) != self->mpirun.pid)
         return;
-    trm_watchdog_resume();
     if (WIFSIGNALED(self->wait_status))
-        trm_mpirun_remove_files(&self->command, self->mpirun);
-    self->mpirun = 0;
+        trm_mpirun_remove_files(&self->command, self->mpirun.pid);
+    self->mpirun.pid = 0;
 }
 
 static void on_signals(launch *self)
@@ -360,7 +352,7 @@ static bool may_read(const launch *self)
 
 static int wait_ms(const launch *self)
 {
-    if (!self->mpirun)
+    if (!self->mpirun.pid)
         return may_read(self) || self->interrupted ? (int)DRAIN_WAIT_MS : -1;
     uint64_t next_ns = earlier(self->next_ns, earlier(self->look_ns, self->start_ns));
     if (!next_ns)
@@ -372,25 +364,25 @@ static int wait_ms(const launch *self)
 /* Waits until mpirun has exited and its output has been read. */
 static void wait_for_end(launch *self)
 {
-    while (self->mpirun || self->out_fd >= 0 || self->err_fd >= 0) {
+    while (self->mpirun.pid || self->mpirun.out_fd >= 0 || self->mpirun.err_fd >= 0) {
         bool reads = may_read(self);
         struct pollfd fds[] = {{.fd = self->signal_fd, .events = POLLIN},
-                               {.fd = reads ? self->out_fd : -1, .events = POLLIN},
-                               {.fd = reads ? self->err_fd : -1, .events = POLLIN},
+                               {.fd = reads ? self->mpirun.out_fd : -1, .events = POLLIN},
+                               {.fd = reads ? self->mpirun.err_fd : -1, .events = POLLIN},
                                {.fd = trm_outlet_fd(&self->out_shown), .events = POLLOUT},
                                {.fd = trm_outlet_fd(&self->err_shown), .events = POLLOUT}};
         int ready = poll(fds, sizeof fds / sizeof fds[0], wait_ms(self));
-        if (ready == 0 && !self->mpirun)
+        if (ready == 0 && !self->mpirun.pid)
             break; /* another process holds the pipes, or our output is blocked */
         if (fds[0].revents)
             on_signals(self);
-        if (self->out_fd >= 0 && fds[1].revents)
-            read_stream(&self->out_fd, &self->out);
-        if (self->err_fd >= 0 && fds[2].revents)
-            read_stream(&self->err_fd, &self->err);
+        if (self->mpirun.out_fd >= 0 && fds[1].revents)
+            read_stream(&self->mpirun.out_fd, &self->out);
+        if (self->mpirun.err_fd >= 0 && fds[2].revents)
+            read_stream(&self->mpirun.err_fd, &self->err);
         trm_outlet_write(&self->out_shown);
         trm_outlet_write(&self->err_shown);
-        if (self->mpirun && self->next_ns && trm_clock_now_ns() >= self->next_ns)
+        if (self->mpirun.pid && self->next_ns && trm_clock_now_ns() >= self->next_ns)
             send_signal(self, self->next_signal);
         look_step(self);
         start_step(self);
@@ -466,16 +458,15 @@ static trm_status run_once(launch *self, trm_err *err)
     set_environment(self);
     prepare_relay(self, &self->out);
     prepare_relay(self, &self->err);
-    trm_watchdog_pause();
     trm_status status =
-        trm_mpirun_start(&self->command, &where, &self->mpirun, &self->out_fd, &self->err_fd, err);
+        trm_mpirun_start(&self->command, &where, &self->mpirun, err);
     expect_sign(self);
     if (status == TRM_OK)
         wait_for_end(self);
-    trm_watchdog_resume();
+    trm_mpirun_end_guard(&self->mpirun);
     progress_clear(self);
-    close_fd(&self->out_fd);
-    close_fd(&self->err_fd);
+    close_fd(&self->mpirun.out_fd);
+    close_fd(&self->mpirun.err_fd);
     advise(self);
     return status;
 }
@@ -695,7 +686,7 @@ int trm_launch(const trm_options *options, int argc, char **argv)
         trm_error("no memory to start mpirun");
         return TRM_EXIT_LAUNCH;
     }
-    *self = (launch){.options = options, .result = -1, .out_fd = -1, .err_fd = -1, .signal_fd = -1};
+    *self = (launch){.options = options, .result = -1, .mpirun = {.out_fd = -1, .err_fd = -1}, .signal_fd = -1};
     trm_launch_hosts_init(&self->hosts, options, &self->command);
     signal(SIGCHLD, SIG_DFL); /* an inherited SIG_IGN would discard mpirun's exit status */
     trm_outlet_init(&self->out_shown, trm_spec_is_passed_on(&options->spec) ? STDERR_FILENO : STDOUT_FILENO);

@@ -2,6 +2,7 @@
 
 #include "tool/mpirun.h"
 
+#include "runtime/clock.h"
 #include "runtime/fs.h"
 #include "runtime/machine.h"
 #include "runtime/transport.h"
@@ -9,11 +10,13 @@
 #include "tool/find_mpirun.h"
 #include "tool/kernels.h"
 #include "tool/launched.h"
+#include "workers/executor/descriptors.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <libgen.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -148,27 +151,53 @@ static void compose(arguments *args, const trm_mpirun *self, const trm_mpirun_wh
 
 /* ---- Starting --------------------------------------------------------------------------------- */
 
-/* Once the launcher is dead, nobody reads mpirun's output. Open MPI's mpirun restores the default action of
- * SIGPIPE before it removes its files, so the next line would kill it halfway; only a blocked signal stays
- * harmless. It unblocks all signals for the processes that it starts. A script may run mpirun as its
- * child, which gets no parent-death signal; then only SIGPIPE can end it. */
-static void set_signals(const trm_mpirun *self)
+/* Reads and discards mpirun's output until its end, or for TRM_MPIRUN_END_MS. Without a reader, mpirun would
+ * die of SIGPIPE before it has removed its files. */
+static void drain(int out_fd, int err_fd)
 {
-    sigset_t blocked;
-    sigemptyset(&blocked);
-    if (self->family == TRM_MPI_OPEN && !trm_is_script(self->path))
-        sigaddset(&blocked, SIGPIPE);
-    sigprocmask(SIG_SETMASK, &blocked, NULL);
-    signal(SIGPIPE, SIG_DFL);
-    prctl(PR_SET_PDEATHSIG, self->end_signal);
+    struct pollfd fds[] = {{.fd = out_fd, .events = POLLIN}, {.fd = err_fd, .events = POLLIN}};
+    uint64_t now_ns = trm_clock_now_ns(), until_ns = now_ns + TRM_MPIRUN_END_MS * TRM_NS_PER_MS;
+    char bytes[4096];
+    for (; (fds[0].fd >= 0 || fds[1].fd >= 0) && now_ns < until_ns; now_ns = trm_clock_now_ns()) {
+        poll(fds, 2, (int)((until_ns - now_ns) / TRM_NS_PER_MS + 1));
+        for (unsigned i = 0; i < 2; i++)
+            if (fds[i].revents && read(fds[i].fd, bytes, sizeof bytes) <= 0)
+                fds[i].fd = -1;
+    }
 }
 
-static _Noreturn void be_mpirun(const trm_mpirun *self, char **args, pid_t starter, int out_fd, int err_fd)
+/* The guard is a member of mpirun's process group, so the group's ID cannot be reused while it waits. Its name
+ * must not match `pkill trireme`. */
+static _Noreturn void be_guard(const trm_mpirun *self, const trm_mpirun_process *process, int lifeline_fd)
 {
-    set_signals(self);
-    if (getppid() != starter)
-        _exit(TRM_MPIRUN_UNSTARTED);
+    const int kept[] = {lifeline_fd, process->out_fd, process->err_fd};
+    struct pollfd closed = {.fd = lifeline_fd, .events = 0};
+    sigset_t all;
+    sigfillset(&all);
+    sigprocmask(SIG_SETMASK, &all, NULL);
+    prctl(PR_SET_NAME, "trm-guard");
+    trm_descriptors_keep_only(kept, 3);
+    while (poll(&closed, 1, -1) < 1)
+        continue;
+    kill(-process->pid, self->end_signal);
+    drain(process->out_fd, process->err_fd);
     setpgid(0, 0);
+    kill(-process->pid, SIGKILL);
+    trm_mpirun_remove_files(self, process->pid);
+    _exit(EXIT_SUCCESS);
+}
+
+/* Waits for a byte on `lifeline`, which says that the guard exists. */
+static _Noreturn void be_mpirun(char **args, const int lifeline[2], int out_fd, int err_fd)
+{
+    sigset_t none;
+    char byte;
+    close(lifeline[1]);
+    if (read(lifeline[0], &byte, 1) != 1)
+        _exit(TRM_MPIRUN_UNSTARTED);
+    sigemptyset(&none);
+    sigprocmask(SIG_SETMASK, &none, NULL);
+    signal(SIGPIPE, SIG_DFL);
     trm_machine_raise_files(); /* mpirun has pipes to every rank and hangs on a low limit */
     trm_launched_forget();
     int null = open("/dev/null", O_RDONLY);
@@ -178,34 +207,60 @@ static _Noreturn void be_mpirun(const trm_mpirun *self, char **args, pid_t start
     _exit(TRM_MPIRUN_UNSTARTED);
 }
 
-static trm_status start(const trm_mpirun *self, char **args, pid_t *pid, int *out_fd, int *err_fd,
-                        trm_err *err)
+static void end_child(pid_t pid)
 {
-    int out[2] = {-1, -1}, errors[2] = {-1, -1};
-    if (pipe2(out, O_CLOEXEC))
-        return trm_err_errno(err, TRM_ELAUNCH, errno, "cannot make a pipe for mpirun");
-    if (pipe2(errors, O_CLOEXEC)) {
-        int error = errno;
-        close(out[0]);
-        close(out[1]);
-        return trm_err_errno(err, TRM_ELAUNCH, error, "cannot make a pipe for mpirun");
-    }
+    if (pid <= 0)
+        return;
+    kill(pid, SIGKILL);
+    while (waitpid(pid, NULL, 0) < 0 && errno == EINTR)
+        continue;
+}
+
+/* Returns false with errno set. */
+static bool fork_both(const trm_mpirun *self, char **args, trm_mpirun_process *process, const int lifeline[2],
+                      int out_fd, int err_fd)
+{
     fflush(NULL);
-    pid_t starter = getpid(), child = fork();
-    if (child == 0)
-        be_mpirun(self, args, starter, out[1], errors[1]);
+    process->pid = fork();
+    if (process->pid == 0)
+        be_mpirun(args, lifeline, out_fd, err_fd);
+    if (process->pid < 0 || setpgid(process->pid, process->pid))
+        return false;
+    process->guard = fork();
+    if (process->guard == 0)
+        be_guard(self, process, lifeline[0]);
+    return process->guard > 0 && !setpgid(process->guard, process->pid) && write(lifeline[1], "", 1) == 1;
+}
+
+static trm_status start(const trm_mpirun *self, char **args, trm_mpirun_process *out, trm_err *err)
+{
+    int output[2] = {-1, -1}, errors[2] = {-1, -1}, lifeline[2] = {-1, -1};
+    bool piped = !pipe2(output, O_CLOEXEC) && !pipe2(errors, O_CLOEXEC) && !pipe2(lifeline, O_CLOEXEC);
+    trm_mpirun_process process = {.out_fd = output[0], .err_fd = errors[0], .lifeline_fd = lifeline[1]};
+    bool started = piped && fork_both(self, args, &process, lifeline, output[1], errors[1]);
     int error = errno;
-    close(out[1]);
+    close(output[1]);
     close(errors[1]);
-    if (child < 0) {
-        close(out[0]);
-        close(errors[0]);
-        return trm_err_errno(err, TRM_ELAUNCH, error, "cannot start %s", args[0]);
+    close(lifeline[0]);
+    if (started) {
+        *out = process;
+        return TRM_OK;
     }
-    *pid = child;
-    *out_fd = out[0];
-    *err_fd = errors[0];
-    return TRM_OK;
+    end_child(process.guard);
+    end_child(process.pid);
+    close(output[0]);
+    close(errors[0]);
+    close(lifeline[1]);
+    return trm_err_errno(err, TRM_ELAUNCH, error, "cannot start %s", args[0]);
+}
+
+void trm_mpirun_end_guard(trm_mpirun_process *process)
+{
+    if (!process->guard)
+        return;
+    end_child(process->guard);
+    close(process->lifeline_fd);
+    process->guard = 0;
 }
 
 /* Prefers the path by which this program was invoked: it may be valid on other hosts even if its symlink
@@ -250,8 +305,7 @@ trm_status trm_mpirun_init(trm_mpirun *self, const trm_options *options, int arg
     return find_program(self->program, err);
 }
 
-trm_status trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *where, pid_t *pid, int *out_fd,
-                            int *err_fd, trm_err *err)
+trm_status trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *where, trm_mpirun_process *out, trm_err *err)
 {
     char ranks[16];
     size_t room = ARGUMENTS_MAX + self->options->mpirun_options_count + (size_t)self->argc + 1;
@@ -260,7 +314,7 @@ trm_status trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *wher
         return trm_err_set(err, TRM_ENOMEM, "no memory for the arguments of mpirun");
     snprintf(ranks, sizeof ranks, "%u", where->ranks);
     compose(&args, self, where, ranks);
-    trm_status status = start(self, args.items, pid, out_fd, err_fd, err);
+    trm_status status = start(self, args.items, out, err);
     free(args.items);
     return status;
 }

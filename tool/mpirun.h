@@ -1,7 +1,10 @@
 /* Builds the arguments for this MPI's mpirun, and starts it.
  *
  * mpirun runs in recovery mode, so that ranks can die individually, and leaves core binding to the ranks.
- * It leads its own process group, so a terminal's SIGINT does not reach it. It exits when its parent dies. */
+ * It leads its own process group, so a terminal's SIGINT does not reach it.
+ *
+ * A second child, the guard, ends that group if the launcher dies. A parent-death signal cannot do this: it
+ * misses an mpirun that a script has started, and nothing follows it if mpirun waits for a frozen host. */
 #ifndef TRM_TOOL_MPIRUN_H
 #define TRM_TOOL_MPIRUN_H
 
@@ -10,6 +13,8 @@
 
 #include <limits.h>
 #include <sys/types.h>
+
+#define TRM_MPIRUN_END_MS 5000u /* for mpirun to exit after end_signal, before SIGKILL */
 
 typedef struct trm_mpirun {
     const trm_options *options;
@@ -27,14 +32,22 @@ typedef struct trm_mpirun_where {
     const char *hosts, *hostfile; /* NULL: not given; the file is in this mpirun's format */
 } trm_mpirun_where;
 
+typedef struct trm_mpirun_process {
+    pid_t pid;          /* also the ID of its process group */
+    int out_fd, err_fd; /* read mpirun's stdout and stderr */
+    pid_t guard;        /* 0: none */
+    int lifeline_fd;    /* the guard acts when this is closed */
+} trm_mpirun_process;
+
 /* Finds the paths of mpirun and of this program. Borrows `options` and `argv`. Errors: TRM_ELAUNCH with a
  * message. */
 trm_status trm_mpirun_init(trm_mpirun *self, const trm_options *options, int argc, char **argv, trm_err *err);
 
-/* The caller must close *out_fd and *err_fd, which read mpirun's stdout and stderr. Errors: TRM_ELAUNCH,
- * TRM_ENOMEM. */
-trm_status trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *where, pid_t *pid, int *out_fd,
-                            int *err_fd, trm_err *err);
+/* The caller must reap `pid`, close `out_fd` and `err_fd`, and call trm_mpirun_end_guard. Errors: TRM_ELAUNCH,
+ * TRM_ENOMEM; `out` is then unchanged. */
+trm_status trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *where, trm_mpirun_process *out, trm_err *err);
+/* Kills and reaps the guard, if there is one. Does not signal mpirun. */
+void trm_mpirun_end_guard(trm_mpirun_process *process);
 
 /* Removes the temporary directory left by a killed mpirun with this `pid`. */
 void trm_mpirun_remove_files(const trm_mpirun *self, pid_t pid);

@@ -17,7 +17,7 @@
 #define WRITE_WAIT_S 5u /* standard error may be on the same file system */
 
 static struct watchdog {
-    uint64_t timeout_ms; /* 0: not started */
+    uint64_t timeout_ms;
     int exit_code, error_fd;
     bool runs, interrupted;
     sem_t stop;
@@ -70,25 +70,9 @@ static void *watch(void *unused)
 
 void trm_watchdog_start(uint64_t timeout_ms, int exit_code, int error_fd)
 {
+    sigset_t all, before;
     self = (struct watchdog){.timeout_ms = timeout_ms, .exit_code = exit_code, .error_fd = error_fd};
     sem_init(&self.stop, 0, 0);
-    trm_watchdog_resume();
-}
-
-void trm_watchdog_pause(void)
-{
-    if (!self.runs)
-        return;
-    sem_post(&self.stop);
-    pthread_join(self.thread, NULL);
-    self.runs = false;
-}
-
-void trm_watchdog_resume(void)
-{
-    sigset_t all, before;
-    if (self.runs || !self.timeout_ms)
-        return;
     trm_signals_but_crashes(&all);
     pthread_sigmask(SIG_BLOCK, &all, &before);
     self.runs = pthread_create(&self.thread, NULL, watch, NULL) == 0;
@@ -102,6 +86,9 @@ void trm_watchdog_interrupt(void)
 
 void trm_watchdog_stop(void)
 {
-    trm_watchdog_pause();
-    self.timeout_ms = 0;
+    if (!self.runs)
+        return;
+    sem_post(&self.stop);
+    pthread_join(self.thread, NULL);
+    self.runs = false;
 }

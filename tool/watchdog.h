@@ -15,11 +15,6 @@
  * interrupt. If no thread can be created, calls go unobserved. One per process; a forked child may start its
  * own. */
 void trm_watchdog_start(uint64_t timeout_ms, int exit_code, int error_fd);
-/* End the thread and start it again. Linux sends a child its parent-death signal once for each thread of the
- * parent that dies, and a second SIGTERM makes mpirun exit without cleaning up. So while mpirun runs, the
- * launcher has this thread only during file calls. Both do nothing if the watchdog was not started. */
-void trm_watchdog_pause(void);
-void trm_watchdog_resume(void);
 /* Notes an interrupt that the caller has taken. The watchdog sees pending signals by itself. */
 void trm_watchdog_interrupt(void);
 void trm_watchdog_stop(void); /* does nothing if it was not started */

@@ -202,7 +202,7 @@ static void kill_mpirun(chaos_play *self)
     chaos_status status;
     unsigned count = chaos_processes(self->world, all);
     for (unsigned i = 0; i < count; i++) {
-        if (all[i].parent != self->launcher || all[i].rank >= 0)
+        if (all[i].parent != self->launcher || getpgid(all[i].pid) != all[i].pid)
             continue;
         chaos_say(self, "mpirun, pid %d, is killed", (int)all[i].pid);
         kill(all[i].pid, SIGKILL);

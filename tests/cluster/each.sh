@@ -248,7 +248,7 @@ begin 'another launch comes' && {
     end
 }
 begin 'the leader dies' && { kill -9 "$(field leader_pid)"; end; }
-begin 'mpirun dies' && { kill -9 "$(own_processes | awk '$2 ~ /^(mpirun|orterun|mpiexec)/ { print $1; exit }')"; end; }
+begin 'mpirun dies' && { kill -9 "$(mpirun_of "$(pgrep -P $job)")"; end; }
 begin 'the launcher is told to stop' && {
     kill -TERM "$(pgrep -P $job)"
     wait $job

@@ -124,15 +124,14 @@ await 'the launcher takes signals' has_signalfd || fail "$name" "$why"
 kill "$job"
 ends 4 && says "error: interrupted" && nothing_left "$name" && pass "$name"
 
-# See trm_watchdog_pause. mpirun is a script that ends when it is told to, and leaves the output hanging.
-name='the launcher has one thread while mpirun runs, and its call hangs after it was told to stop'
+# mpirun is a script that ends when it is told to, and leaves the output hanging.
+name='a call of a launcher hangs after it was told to stop'
 rm -f "$work/hang"
 printf '#!/bin/sh\ntrap "exit 1" USR1 TERM\n: >"%s"\nwhile :; do sleep 0.1; done\n' "$work/traps" >"$work/fake"
 chmod +x "$work/fake"
 "$trireme" run -n 1 --io-timeout "${JOB_SECONDS}s" --mpirun "$work/fake" wordcount "$work/input" -o "$work/out" 2>"$work/err" &
 job=$!
-has_one_thread() { [ "$(find "/proc/$job/task" -mindepth 1 -maxdepth 1 | wc -l)" -eq 1 ]; }
-await 'mpirun' test -e "$work/traps" && await 'one thread' has_one_thread || fail "$name" "$why"
+await 'mpirun' test -e "$work/traps" || fail "$name" "$why"
 hang '*' "$work/out"
 kill "$job"
 ends 4 && says "error: interrupted: .* for 3 s" && nothing_left "$name" && pass "$name"

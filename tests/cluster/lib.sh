@@ -180,6 +180,8 @@ parts() {
 }
 
 # ---- A job that runs: its process is $job, its output $work/out ------------------------------------
+# mpirun_of LAUNCHER: its mpirun, which leads the process group that the guard is in.
+mpirun_of() { ps -o pgid= -p "$(pgrep -x -P "$1" trm-guard)" | tr -d ' '; }
 # field NAME: of its status.json
 field() { sed -n "s/.*\"$1\": *\"\{0,1\}\([0-9a-z]*\)\"\{0,1\}.*/\1/p" "$work/out/.trireme/status.json" 2>/dev/null | head -1; }
 # events NAME: how many there were; event_sum NAME KEY: the sum of KEY over them

@@ -64,7 +64,7 @@ all_of() {
     name="$1: mpirun is killed"
     if start -n 3; then
         rm -f "$gate.waiting"
-        kill -9 "$(ps -o pid= --ppid "$job" | tr -d ' ' | head -1)"
+        kill -9 "$(mpirun_of "$job")"
         await 'the next launch' is_waiting || fail "$name" "$why"
         done_after 1
     fi

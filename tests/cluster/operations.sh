@@ -103,7 +103,7 @@ ends
 told 'silent rank' 0
 
 begin 3 'lost mpirun'
-kill -9 "$(ps -o pid= --ppid "$(launcher)" | tr -d ' ' | head -n 1)"
+kill -9 "$(mpirun_of "$(launcher)")"
 await 'relaunching in' said 'relaunching in' || fail 'lost mpirun' "$why"
 : >"$gate"
 ends

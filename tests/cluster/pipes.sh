@@ -172,15 +172,14 @@ end() { # CODE
     [ $got -eq "$1" ] || { fail "$name" "exit status $got, not $1"; return 1; }
     none_left
 }
-mpirun_pid() { own_processes | awk '$2 ~ /^(mpirun|orterun|mpiexec|prterun)/ { print $1; exit }'; }
 begin 'mpirun dies' && {
-    kill -9 "$(mpirun_pid)"
+    kill -9 "$(mpirun_of $job)"
     : >"$gate"
     end 0 && cmp "$work/text" "$work/stdout" && pass "$name"
 }
 begin 'it is told to stop' && { kill -TERM $job; end 4 && is "$(wc -c <"$work/stdout") $(grep -c 'same command' "$work/err")" '0 0'; }
 begin 'the launcher is killed' && { # mpirun cleans up, although nobody reads what it relays
-    session=pid.$(mpirun_pid)
+    session=pid.$(mpirun_of $job)
     before=$(find "$work/scratch" -maxdepth 2 -name "$session" -o -name 'prterun.*' | wc -l)
     kill -9 $job
     : >"$gate"

@@ -40,7 +40,7 @@ middle() { until_true test -e "$work/gate/open.waiting" || { fail "$what" 'the j
 says() { grep -Eq "$1" "$work/err"; }
 child() { ps -o pid= --ppid "$1" | tr -d ' ' | head -1; }
 launcher() { child "$job"; } # below timeout
-mpirun_pid() { child "$(launcher)"; }
+mpirun_pid() { mpirun_of "$(launcher)"; }
 
 # Until a record of what is committed is on disk: events are a second behind at most.
 noted() { [ "$(events task)" -ge "$1" ]; }
@@ -328,18 +328,24 @@ unset OMPI_MCA_plm_rsh_agent
 
 # --- The launcher is lost, or told to stop --------------------------------------------------------
 
-what='the launcher is killed'
-if begin && until_true noted 10; then
+# A stopped mpirun does not end on SIGTERM, like one that waits for a frozen host.
+printf '#!/bin/sh\n"%s" "$@"\nexit $?\n' "$mpirun" >"$work/no-exec"
+chmod +x "$work/no-exec"
+for how in '' ', and mpirun hangs' ', and mpirun is the child of a script'; do
+    what="the launcher is killed$how"
+    case $how in *script) set -- --mpirun "$work/no-exec" ;; *) set -- ;; esac
+    begin "$@" && until_true noted 10 || continue
+    case $how in *hangs) kill -STOP "$(mpirun_pid)" ;; esac
     kill -9 "$(launcher)"
     wait $job
     no_process_left_soon "$what" && {
-        rm -rf "$work"/scratch/prterun.* # nobody is left to remove what Open MPI 5 may leave
+        case $how in *script) rm -rf "$work"/scratch/prterun.* ;; esac # the guard knows only the script's pid
         : >"$work/gate/open"
         launch &
         job=$!
         ended "$what" 0 && whole "$what" && pass "$what"
     }
-fi
+done
 
 what='SIGTERM between two launches'
 if begin && until_true noted 10; then

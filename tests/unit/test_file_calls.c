@@ -164,8 +164,6 @@ static _Noreturn void hang(uint64_t timeout_ms, int number, int error_fd)
     trm_watchdog_start(timeout_ms, 0, error_fd);
     trm_watchdog_stop();
     trm_watchdog_start(timeout_ms, 77, error_fd);
-    trm_watchdog_pause();
-    trm_watchdog_resume();
     if (number < 0)
         trm_watchdog_interrupt();
     else

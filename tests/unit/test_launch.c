@@ -154,6 +154,7 @@ __typeof__(trm_clock_now_ns) __wrap_trm_clock_now_ns;
 __typeof__(trm_mpirun_init) __wrap_trm_mpirun_init;
 __typeof__(trm_mpirun_start) __wrap_trm_mpirun_start;
 __typeof__(trm_mpirun_remove_files) __wrap_trm_mpirun_remove_files;
+__typeof__(trm_mpirun_end_guard) __wrap_trm_mpirun_end_guard;
 __typeof__(trm_hosts_ask) __wrap_trm_hosts_ask;
 __typeof__(trm_terminal_look) __wrap_trm_terminal_look;
 int __wrap___poll_chk(struct pollfd *fds, nfds_t count, int ms, size_t bytes);
@@ -224,8 +225,7 @@ trm_status __wrap_trm_mpirun_init(trm_mpirun *self, const trm_options *options, 
     return TRM_OK;
 }
 
-trm_status __wrap_trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *where, pid_t *pid,
-                                   int *out_fd, int *err_fd, trm_err *err)
+trm_status __wrap_trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *where, trm_mpirun_process *process, trm_err *err)
 {
     int out[2] = {0}, errors[2] = {0};
     if (getenv("NO_FORK"))
@@ -243,14 +243,18 @@ trm_status __wrap_trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_wher
                where->hostfile ? text_of(where->hostfile) : "");
     require(!where->hostfile || text_of(where->hostfile)[0], "the host file is empty");
     APPEND(world.trace, "; ");
-    *pid = MPIRUN_PID;
-    *out_fd = out[0];
-    *err_fd = errors[0];
+    require(!process->guard, "the guard of the last mpirun remains");
+    *process = (trm_mpirun_process){.pid = MPIRUN_PID, .out_fd = out[0], .err_fd = errors[0], .guard = 1};
     world.out = out[1];
     world.err = errors[1];
     world.runs = true;
     world.exited = world.group_killed = false;
     return TRM_OK;
+}
+
+void __wrap_trm_mpirun_end_guard(trm_mpirun_process *process)
+{
+    process->guard = 0;
 }
 
 void __wrap_trm_mpirun_remove_files(const trm_mpirun *self, pid_t pid)

@@ -9,6 +9,7 @@
 #include "tool/mpirun.h"
 
 #include <dlfcn.h>
+#include <errno.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -17,6 +18,7 @@
 #define OPEN4 "Open MPI v4.1.4"
 #define OPEN5 "Open MPI v5.0.7"
 #define MPICH "MPICH 4.0"
+#define HANG_S 120u
 
 static const char *library;
 static trm_options options;
@@ -124,15 +126,17 @@ static trm_status prepare(const char *mpi, const char *line)
 static const char *start(trm_mpirun_where where, int exit_status)
 {
     static char text[2048];
-    int out, errors, status;
-    pid_t pid;
+    trm_mpirun_process process;
+    int status;
     strcpy(mpirun.program, "trireme");
-    assert_int_equal(trm_mpirun_start(&mpirun, &where, &pid, &out, &errors, &err), TRM_OK);
-    assert_int_equal(waitpid(pid, &status, 0), pid);
+    assert_int_equal(trm_mpirun_start(&mpirun, &where, &process, &err), TRM_OK);
+    assert_int_equal(waitpid(process.pid, &status, 0), process.pid);
     memset(text, 0, sizeof text);
-    assert_true(read(out, text, sizeof text - 1) >= 0);
-    close(out);
-    close(errors);
+    assert_true(read(process.out_fd, text, sizeof text - 1) >= 0);
+    close(process.out_fd);
+    close(process.err_fd);
+    trm_mpirun_end_guard(&process);
+    assert_int_equal(waitpid(-1, NULL, WNOHANG), -1);
     assert_int_equal(status, W_EXITCODE(exit_status, 0));
     return text;
 }
@@ -207,18 +211,14 @@ int __wrap_execv(const char *path, char *const argv[])
 {
     sigset_t blocked;
     struct rlimit files;
-    int death = 0;
     char byte;
     if (!getenv("DESCRIBE"))
         return __real_execv(path, argv);
     sigprocmask(SIG_BLOCK, NULL, &blocked);
     getrlimit(RLIMIT_NOFILE, &files);
-    prctl(PR_GET_PDEATHSIG, &death);
-    if (strcmp(getenv("DESCRIBE"), "SIGPIPE") == 0)
-        _exit(sigismember(&blocked, SIGPIPE));
-    dprintf(STDOUT_FILENO, "signals %d%d, group %d, dies %d, files %d, no input %d, no rank %d",
+    dprintf(STDOUT_FILENO, "signals %d%d, group %d, files %d, no input %d, no rank %d",
             !sigismember(&blocked, SIGTERM), signal(SIGPIPE, SIG_DFL) == SIG_DFL, getpgrp() == getpid(),
-            death == SIGTERM, files.rlim_cur > 200, read(STDIN_FILENO, &byte, 1) == 0, !getenv("PMIX_RANK"));
+            files.rlim_cur > 200, read(STDIN_FILENO, &byte, 1) == 0, !getenv("PMIX_RANK"));
     _exit(0);
 }
 
@@ -238,18 +238,71 @@ static void mpirun_does_not_inherit_the_launchers_state(void **state)
     sigprocmask(SIG_BLOCK, &all, &before);
     const char *text = start((trm_mpirun_where){0}, 0);
     sigprocmask(SIG_SETMASK, &before, NULL);
-    assert_string_equal(text, "signals 11, group 1, dies 1, files 1, no input 1, no rank 1");
+    assert_string_equal(text, "signals 11, group 1, files 1, no input 1, no rank 1");
 }
 
-/* Other mpiruns may pass the mask on to the programs that they start. */
-static void only_open_mpi_has_sigpipe_blocked(void **state)
+/* Starts `script` as mpirun, closes what a dying launcher closes, and waits for all processes. Returns how
+ * the script ended. It must print a line when it is ready. */
+static int orphan(const char *mpi, const char *script)
 {
-    static const char *const libraries[] = {OPEN4, OPEN5, MPICH};
-    for (size_t i = 0; i < COUNT(libraries); i++) {
-        assert_int_equal(prepare(libraries[i], "DESCRIBE=SIGPIPE j"), TRM_OK);
-        start((trm_mpirun_where){0}, 0); /* a script */
-        install("mpirun", "a program");
-        start((trm_mpirun_where){0}, i < 2);
+    trm_mpirun_process process;
+    int status;
+    char byte;
+    assert_int_equal(prepare(mpi, "TMPDIR=tmp j"), TRM_OK);
+    install("mpirun", script);
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
+    assert_int_equal(trm_mpirun_start(&mpirun, &(trm_mpirun_where){0}, &process, &err), TRM_OK);
+    assert_int_equal(read(process.out_fd, &byte, 1), 1);
+    close(process.out_fd);
+    close(process.err_fd);
+    close(process.lifeline_fd);
+    alarm(HANG_S);
+    assert_int_equal(waitpid(process.pid, &status, 0), process.pid);
+    while (wait(NULL) > 0)
+        continue;
+    alarm(0);
+    return status;
+}
+
+#define SCRIPT "#!/bin/sh\nPATH=/usr/bin:/bin\n"
+#define WAITS "echo; while :; do sleep 1; done"
+
+static void an_orphaned_mpirun_can_print_and_clean_up(void **state)
+{
+    assert_int_equal(orphan(OPEN4, SCRIPT "trap 'seq 50000 >&2 && seq 50000 && exit 7' TERM; " WAITS), W_EXITCODE(7, 0));
+    assert_int_equal(orphan(OPEN4, SCRIPT "(trap 'echo clean >state; exit' TERM; " WAITS "); :"), SIGTERM);
+    assert_string_equal(text_of("state"), "clean\n");
+    assert_int_equal(orphan(MPICH, SCRIPT "(" WAITS "); :"), SIGKILL);
+}
+
+static void an_orphaned_mpirun_that_stays_is_killed(void **state)
+{
+    assert_int_equal(orphan(OPEN4, SCRIPT "trap '' TERM; mkdir -p tmp/prterun.a.$$.$(id -u); (" WAITS "); :"), SIGKILL);
+    assert_string_equal(names_in("tmp"), "");
+}
+
+static int forks_left = -1; /* negative: no limit */
+__typeof__(fork) __real_fork, __wrap_fork;
+
+pid_t __wrap_fork(void)
+{
+    if (forks_left < 0 || forks_left--)
+        return __real_fork();
+    errno = EAGAIN;
+    return -1;
+}
+
+static void mpirun_does_not_run_without_a_guard(void **state)
+{
+    for (int forks = 0; forks < 2; forks++) {
+        trm_mpirun_process process = {0};
+        assert_int_equal(prepare(OPEN4, "j"), TRM_OK);
+        install("mpirun", SCRIPT ": >ran");
+        forks_left = forks;
+        assert_int_equal(trm_mpirun_start(&mpirun, &(trm_mpirun_where){0}, &process, &err), TRM_ELAUNCH);
+        assert_has(err.text, strerror(EAGAIN));
+        assert_true(!process.pid && waitpid(-1, NULL, WNOHANG) == -1);
+        assert_string_equal(text_of("ran"), "(missing)");
     }
 }
 
@@ -287,7 +340,9 @@ int main(void)
         command_test(each_mpirun_gets_its_own_options),
         command_test(what_mpirun_would_get_wrong_is_refused),
         command_test(mpirun_does_not_inherit_the_launchers_state),
-        command_test(only_open_mpi_has_sigpipe_blocked),
+        command_test(an_orphaned_mpirun_can_print_and_clean_up),
+        command_test(an_orphaned_mpirun_that_stays_is_killed),
+        command_test(mpirun_does_not_run_without_a_guard),
         command_test(only_the_killed_mpiruns_files_are_removed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
