@@ -478,7 +478,7 @@ static const option_rule options[] = {
     {0, "task-timeout", "TIME", read_duration, SPEC(task_timeout_ms), 10, 8760 * HOUR_MS,
      "Time limit for one attempt of a task [no limit]. An attempt that takes longer fails."},
     {0, "io-timeout", "TIME", read_duration, SPEC(io_timeout_ms), 1000, 8760 * HOUR_MS,
-     "Time limit for one of Trireme's file system calls [1m]. A rank gets no tasks while one of its calls "
+     "Time limit for one of Trireme's file system calls [30s]. A rank gets no tasks while one of its calls "
      "takes longer. If the job cannot continue without it, the job stops with status 5."},
     {0, "skip-bad-records", "[=N]", read_skips, SPEC(skips_max), 1, TRM_SKIPS_MAX,
      "Skip up to N records that make the kernel fail [none; 100 without N]. Trireme counts them and saves "

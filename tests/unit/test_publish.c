@@ -208,7 +208,7 @@ static void the_publisher_asks_to_be_woken(void **state)
             while (trm_publish_step(publish, &wake_ns) && !turn.verdict->ending)
                 continue;
         }
-        assert_int_equal(turn.now_ns, i ? 0 : 60050 * MS);
+        assert_int_equal(turn.now_ns, i ? 0 : (TRM_IO_TIMEOUT_MS_DEFAULT + 50) * MS);
         assert_int_equal(turn.verdict->ending, i ? TRM_ENDING_NONE : TRM_ENDING_UNABLE);
         trm_publish_destroy(publish);
     }
@@ -322,7 +322,7 @@ static void a_file_system_that_hangs_ends_the_launch(void **state)
         delay_ms = 1000;
         wait_ms(self, step ? step * 1000 - 500 : 0);
         delay_ms = 1000000;
-        wait_ms(self, step ? 19000 : 59000);
+        wait_ms(self, step ? 19000 : TRM_IO_TIMEOUT_MS_DEFAULT - 1000);
         assert_false(trm_master_is_over(self->master));
         assert_int_equal(published(), step == 2);
         wait_ms(self, 2000);
@@ -340,14 +340,14 @@ static void a_file_system_that_hangs_ends_the_launch(void **state)
 static int take_long(const char *call, const char *path)
 {
     if (strncmp(path, "/out/part-", 10) == 0 && strcmp(call, "check_owner") != 0)
-        wait_ms(self, 35000);
+        wait_ms(self, TRM_IO_TIMEOUT_MS_DEFAULT * 2 / 3);
     return 0;
 }
 
 static int hang_at_second_part(const char *call, const char *path)
 {
     if (strstr(path, "attempts/part-00001")) {
-        wait_ms(self, 61000);
+        wait_ms(self, TRM_IO_TIMEOUT_MS_DEFAULT + 1000);
         assert_true(trm_master_is_over(self->master));
     }
     return 0;
