@@ -2,7 +2,7 @@
  *
  *     worker                         master
  *       │ ── HELLO ─────────────────▶ │   the rank's identity, and the job metadata from its executors
- *       │ ◀───────────────── BEGIN ── │   from rank 0: the launch's epoch and voters
+ *       │ ◀───────────────── BEGIN ── │   from the coordinator: the launch's epoch and voters
  *       │ ◀───────────────── SETUP ── │   the plan is in the state directory (checksum)
  *       │ ── RESYNC ────────────────▶ │   the attempts that the rank still holds
  *       │ ◀───────────────── ORDER ── │   run these attempts

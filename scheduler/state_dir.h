@@ -64,8 +64,8 @@ void trm_state_dir_close(trm_state_dir *self);
 /* Once the job is done: removes uncommitted parts, side data and the result that it has replaced. */
 void trm_state_dir_remove_attempts(const trm_spec *spec, trm_fs *fs);
 
-/* Loads the identity and plan that rank 0 saved in the state directory, for a rank that becomes leader.
- * Returns as trm_submission_init does, or TRM_ELOST if no job is saved. */
+/* Loads the identity and plan that the coordinator saved in the state directory, for a rank that becomes
+ * leader. Returns as trm_submission_init does, or TRM_ELOST if no job is saved. */
 trm_status trm_state_dir_submission(trm_submission *out, const trm_spec *spec, const trm_metadata *metadata,
                                     trm_fs *fs, trm_err *err);
 

@@ -436,7 +436,7 @@ tests_cluster_transport_stalled_CPPFLAGS = $(AM_CPPFLAGS) $(MPI_CFLAGS)
 tests_cluster_transport_stalled_LDADD = $(LDADD) $(MPI_LIBS)
 # Those that wait longest start first.
 cluster_scripts = tests/cluster/slurm.sh tests/cluster/hostile.sh tests/cluster/waits.sh tests/cluster/replicas.sh
-cluster_scripts += tests/cluster/hung.sh tests/cluster/transport.sh
+cluster_scripts += tests/cluster/hung.sh tests/cluster/mounts.sh tests/cluster/transport.sh
 
 # Faults by seeded schedules, on real mpirun: a dozen in the test suite, all by `make soak-chaos`.
 check_PROGRAMS += tests/cluster/chaos

@@ -20,7 +20,7 @@ struct trm_control {
     const trm_platform *platform;
     trm_transport *transport;
     trm_node *node;
-    trm_coordinator *coordinator; /* rank 0 alone */
+    trm_coordinator *coordinator; /* NULL on all ranks but one */
     trm_leader *leader;           /* NULL on ranks that do not lead */
     uint8_t *dead;                /* per rank: its process is gone */
     uint8_t *doubted;             /* per rank: suspected or known to be dead */
@@ -124,7 +124,7 @@ static void take_begin(trm_control *self, uint32_t from, const trm_wire_header *
     trm_begin *begin = calloc(1, sizeof *begin);
     if (begin)
         trm_begin_decode(begin, body);
-    if (!begin || from != 0 || !trm_reader_done(body) || !makes_sense(self, begin))
+    if (!begin || from != self->platform->coordinator || !trm_reader_done(body) || !makes_sense(self, begin))
         self->dropped++;
     else if (header->epoch)
         begin_launch(self, header->epoch, begin, now_ns);
@@ -365,7 +365,7 @@ static bool is_lost(const trm_control *self, const trm_node_state *node)
 {
     if (node->elected)
         return false;
-    return node->begun ? trm_node_is_lost(self->node, self->dead) : self->dead[0];
+    return node->begun ? trm_node_is_lost(self->node, self->dead) : self->dead[self->platform->coordinator];
 }
 
 /* A missing leader is normally replaced by an election. If that takes too long or is impossible, this rank
@@ -474,12 +474,14 @@ trm_status trm_control_create(trm_control **out, const trm_control_config *confi
         status = trm_node_create(&self->node, self->spec, self->platform, err);
     if (status == TRM_OK)
         status = trm_drain_init(&self->drain, self->transport, self->node, err);
-    if (status == TRM_OK && self->transport->rank == 0)
+    if (status == TRM_OK && self->transport->rank == self->platform->coordinator)
         status = trm_coordinator_create(&self->coordinator, self->spec, self->platform, err);
     if (status != TRM_OK) {
         trm_control_destroy(self);
         return status;
     }
+    if (self->platform->coordinator) /* a worker begins with rank 0 */
+        config->worker_ops->set_master(config->worker, self->platform->coordinator, 0, 0);
     *out = self;
     return TRM_OK;
 }

@@ -3,7 +3,7 @@
  * so a simulator can run many instances in one process.
  *
  *     messages ─┬─▶ node          the log
- *               ├─▶ coordinator   rank 0, until the launch has begun
+ *               ├─▶ coordinator   on one rank, until the launch has begun
  *               ├─▶ leader        while this rank leads
  *               └─▶ worker        through a function table
  *

@@ -43,6 +43,7 @@ struct trm_coordinator {
     uint8_t *introduced; /* per rank: handled by introduce() */
     uint32_t untold, byes, introductions;
     uint64_t refuse_until_ns;
+    uint32_t successor;      /* a rank on another host that could coordinate the next launch; 0: none */
     const char *interrupted; /* the reason; NULL: not interrupted */
 };
 
@@ -157,8 +158,12 @@ static void give_sign(trm_coordinator *self, uint64_t now_ns, uint64_t *wake_ns)
 /* Prints the error and removes the files that this launch created, unless the job was already done. */
 static void refuse(trm_coordinator *self, trm_status status, const char *why)
 {
-    if (status != TRM_OK)
+    if (status == TRM_EIO && self->successor) {
+        trm_warn("%s", why);
+        self->platform->hand_over(self->platform->context, self->successor);
+    } else if (status != TRM_OK) {
         trm_error("%s", why);
+    }
     self->end = (trm_end){.exit_code = trm_exit_code_of(status)};
     snprintf(self->end.text, sizeof self->end.text, "%s", why);
     self->life = LIFE_UNDOING;
@@ -219,7 +224,7 @@ void trm_coordinator_receive(trm_coordinator *self, uint32_t from, const trm_wir
 
 static bool may_wait(trm_coordinator *self, trm_status status, uint64_t now_ns)
 {
-    bool may_pass = status == TRM_EFENCED || status == TRM_EIO;
+    bool may_pass = status == TRM_EFENCED || (status == TRM_EIO && !self->successor);
     if (!may_pass || !self->preparation->opened)
         return false;
     if (!self->wait_until_ns)
@@ -272,6 +277,18 @@ static void say_who_is_missing(const trm_coordinator *self)
              ranks - heard, ranks, silent, trm_mpi_interfaces(mpi.family));
 }
 
+/* Only rank 0 hands over: a second host with the same fault shows that it is the file server's. */
+static uint32_t choose_successor(const trm_coordinator *self)
+{
+    const trm_registration *all = self->registry.registration;
+    if (!self->platform->hand_over || self->platform->coordinator || !all[0].body)
+        return 0;
+    for (uint32_t i = 1; i < self->platform->transport->ranks; i++)
+        if (all[i].able && all[i].host != all[0].host)
+            return i;
+    return 0;
+}
+
 static bool registry_step(trm_coordinator *self, uint64_t now_ns, uint64_t *wake_ns)
 {
     trm_err err = {""};
@@ -284,6 +301,7 @@ static bool registry_step(trm_coordinator *self, uint64_t now_ns, uint64_t *wake
         return false;
     }
     say_who_is_missing(self);
+    self->successor = choose_successor(self);
     trm_status status =
         trm_preparation_create(&self->preparation, self->spec, self->platform, &self->registry, &err);
     if (status == TRM_OK)
@@ -291,6 +309,12 @@ static bool registry_step(trm_coordinator *self, uint64_t now_ns, uint64_t *wake
     else
         refuse(self, status, err.text);
     return true;
+}
+
+/* A rank with a successor waits half as long, so that both attempts together end in good time. */
+static uint64_t patience_ms(const trm_coordinator *self)
+{
+    return trm_spec_io_timeout_ms(self->spec) / (self->successor ? 2 : 1);
 }
 
 /* Whether the running step is blocked on an unresponsive file system. If so, abandons the step and leaves its
@@ -304,7 +328,7 @@ static bool is_stuck(trm_coordinator *self, uint64_t now_ns, uint64_t *wake_ns)
         self->silent_ns = 0;
     self->calls = calls;
     self->looked_ns = now_ns;
-    if (self->silent_ns < trm_spec_io_timeout_ms(self->spec) * TRM_NS_PER_MS)
+    if (self->silent_ns < patience_ms(self) * TRM_NS_PER_MS)
         return false;
     trm_preparation_destroy(self->preparation);
     self->preparation = NULL;
@@ -323,7 +347,7 @@ static bool preparing_step(trm_coordinator *self, uint64_t now_ns, uint64_t *wak
     trm_err_set(
         &err, TRM_EIO,
         "the file system of an input, or of the output '%s', has not answered for %g s" TRM_IO_TIMEOUT_HINT,
-        self->spec->output_dir, (double)trm_spec_io_timeout_ms(self->spec) / 1e3);
+        self->spec->output_dir, (double)patience_ms(self) / 1e3);
     refuse(self, TRM_EIO, err.text);
     return true;
 }

@@ -75,6 +75,7 @@ typedef struct launch {
     bool rank_runs;            /* a rank has reported that it runs */
     bool mpi_runs;             /* MPI has started on all ranks */
     bool rank_died;            /* a rank died before MPI had started */
+    uint32_t successor;        /* the rank that rank 0 has named to coordinate the next launch; 0: none */
     const char *stuck;         /* why mpirun was ended before MPI had started; NULL: it was not */
     uint64_t next_ns;          /* when the next signal goes to mpirun; 0: none is due */
     int next_signal;           /* 0: stop waiting for mpirun */
@@ -189,6 +190,10 @@ static void told(void *context, const char *kind, const char *text)
         self->result = (int)number;
         self->look_ns = 0; /* the record no longer matters, and its file system may be what has failed */
         signal_later(self, self->command.end_signal, RESULT_WAIT_MS);
+    } else if (strcmp(kind, "successor") == 0 && trm_parse_int(text, &number) && number > 0 &&
+               number < TRM_RANKS_MAX) {
+        self->successor = (uint32_t)number;
+        setenv(TRM_COORDINATOR_VARIABLE, text, 1);
     } else if (strcmp(kind, "leaderless") == 0) {
         self->leaderless = true;
     } else if (strcmp(kind, "left") == 0 && !self->look_ns && self->result < 0) {
@@ -417,10 +422,13 @@ static void close_fd(int *fd)
 
 /* ---- One launch ------------------------------------------------------------------------------------- */
 
-static void set_environment(launch *self)
+static void set_environment(launch *self, bool is_last)
 {
     snprintf(self->token, sizeof self->token, "%016" PRIx64, trm_clock_entropy());
     setenv(TRM_LAUNCH_VARIABLE, self->token, 1);
+    unsetenv(TRM_RELAUNCH_VARIABLE);
+    if (!is_last)
+        setenv(TRM_RELAUNCH_VARIABLE, "1", 1);
     unsetenv(TRM_TERMINAL_VARIABLE);
     if (trm_terminal_look(STDERR_FILENO, NULL) && !self->options->spec.quiet)
         setenv(TRM_TERMINAL_VARIABLE, "1", 1);
@@ -446,24 +454,26 @@ static void advise(const launch *self)
                  trm_mpi_interfaces(self->command.family));
 }
 
-static trm_status run_once(launch *self, trm_err *err)
+static trm_status run_once(launch *self, uint32_t relaunch, trm_err *err)
 {
     trm_mpirun_where where = trm_launch_hosts_where(&self->hosts);
     self->result = -1;
     self->next_ns = self->look_ns = self->told_ms = 0;
     self->pushed = self->given_up = self->leaderless = self->rank_runs = self->mpi_runs = false;
     self->rank_died = false;
+    self->successor = 0;
     self->stuck = NULL;
     self->start_ms = record_written_ms(self);
-    set_environment(self);
+    set_environment(self, relaunch == self->options->relaunches);
     prepare_relay(self, &self->out);
     prepare_relay(self, &self->err);
-    trm_status status =
-        trm_mpirun_start(&self->command, &where, &self->mpirun, err);
+    trm_status status = trm_mpirun_start(&self->command, &where, &self->mpirun, err);
     expect_sign(self);
     if (status == TRM_OK)
         wait_for_end(self);
     trm_mpirun_end_guard(&self->mpirun);
+    if (self->successor) /* the launch has failed, but not the job */
+        self->result = -1;
     progress_clear(self);
     close_fd(&self->mpirun.out_fd);
     close_fd(&self->mpirun.err_fd);
@@ -506,6 +516,9 @@ static void say_how(const launch *self, char out[128])
 {
     if (self->stuck)
         snprintf(out, 128, "%s, so mpirun was terminated", self->stuck);
+    else if (self->successor)
+        snprintf(out, 128, "rank 0 cannot prepare the job, so rank %u on another host will try",
+                 self->successor);
     else if (self->err.no_session)
         snprintf(out, 128, "Open MPI could not create its session directory");
     else if (WIFSIGNALED(self->wait_status))
@@ -607,13 +620,14 @@ static trm_status run(launch *self, trm_err *err)
         status = heed_signal(self, trm_launch_hosts_check(&self->hosts, self->signal_fd, err));
     self->success_known = stat_success(self, &self->success_then);
     unsetenv(TRM_KEEP_VARIABLE);
+    unsetenv(TRM_COORDINATOR_VARIABLE);
     if (status == TRM_OK && !self->interrupted)
-        status = run_once(self, err);
+        status = run_once(self, 0, err);
     for (uint32_t done = 0; status == TRM_OK && may_go_again(self) && done < self->options->relaunches;
          done++) {
         status = prepare_again(self, done, err);
         if (status == TRM_OK && !self->interrupted)
-            status = run_once(self, err);
+            status = run_once(self, done + 1, err);
         if (status == TRM_AGAIN) {
             trm_warn("%s", err->text);
             status = TRM_OK;
@@ -686,7 +700,8 @@ int trm_launch(const trm_options *options, int argc, char **argv)
         trm_error("no memory to start mpirun");
         return TRM_EXIT_LAUNCH;
     }
-    *self = (launch){.options = options, .result = -1, .mpirun = {.out_fd = -1, .err_fd = -1}, .signal_fd = -1};
+    *self =
+        (launch){.options = options, .result = -1, .mpirun = {.out_fd = -1, .err_fd = -1}, .signal_fd = -1};
     trm_launch_hosts_init(&self->hosts, options, &self->command);
     signal(SIGCHLD, SIG_DFL); /* an inherited SIG_IGN would discard mpirun's exit status */
     trm_outlet_init(&self->out_shown, trm_spec_is_passed_on(&options->spec) ? STDERR_FILENO : STDOUT_FILENO);

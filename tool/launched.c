@@ -185,6 +185,17 @@ bool trm_launch_keeps_output(void)
     return trm_launch_token() && getenv(TRM_KEEP_VARIABLE);
 }
 
+bool trm_launch_may_follow(void)
+{
+    return trm_launch_token() && getenv(TRM_RELAUNCH_VARIABLE);
+}
+
+unsigned trm_launch_coordinator(unsigned ranks)
+{
+    unsigned rank = trm_launch_token() ? number_in(TRM_COORDINATOR_VARIABLE, TRM_RANKS_MAX) : 0;
+    return rank < ranks ? rank : ranks - 1;
+}
+
 void trm_launch_tell(const char *kind, const char *text)
 {
     const char *token = trm_launch_token();

@@ -1,15 +1,18 @@
 /* The protocol between the launcher and its ranks. The launcher sets environment variables; ranks reply
  * with marked lines on standard error.
  *
- *   TRIREME_LAUNCH    a token that nobody can guess: set when `trireme run` started mpirun
- *   TRIREME_TERMINAL  set when it has a terminal to draw on
- *   TRIREME_KEEP      set on a relaunch after the output was complete: disables --overwrite, which
- *                     applied only to the earlier contents
- *   TRIREME_OUTPUT    where ranks write the output for `-o -`
+ *   TRIREME_LAUNCH       a token that nobody can guess: set when `trireme run` started mpirun
+ *   TRIREME_TERMINAL     set when it has a terminal to draw on
+ *   TRIREME_KEEP         set on a relaunch after the output was complete: disables --overwrite, which
+ *                        applied only to the earlier contents
+ *   TRIREME_OUTPUT       where ranks write the output for `-o -`
+ *   TRIREME_RELAUNCH     set when the launcher would start another launch after this one
+ *   TRIREME_COORDINATOR  the rank that coordinates this launch, if it is not rank 0
  *
  *   0x1e TOKEN " began " RANK \n        rank 0 runs, and starts MPI now …
  *   0x1e TOKEN " ready " RANK \n        … MPI and all ranks have started
  *   0x1e TOKEN " died " TEXT \n         this rank ("1 on HOST") has died before MPI had started
+ *   0x1e TOKEN " successor " RANK \n    rank 0 cannot prepare the job: relaunch with this coordinator
  *   0x1e TOKEN " progress " TEXT \n     a line to be drawn over the one before
  *   0x1e TOKEN " result " NUMBER \n     the job is over: the launcher's exit status
  *   0x1e TOKEN " left " RANK \n         this rank has exited on its own, without knowing the result
@@ -26,6 +29,8 @@
 #define TRM_TERMINAL_VARIABLE "TRIREME_TERMINAL"
 #define TRM_KEEP_VARIABLE "TRIREME_KEEP"
 #define TRM_OUTPUT_VARIABLE "TRIREME_OUTPUT"
+#define TRM_RELAUNCH_VARIABLE "TRIREME_RELAUNCH"
+#define TRM_COORDINATOR_VARIABLE "TRIREME_COORDINATOR"
 #define TRM_LAUNCH_MARK '\x1e'
 #define TRM_LAUNCH_TOKEN_BYTES 17u /* 16 hexadecimal digits, terminated */
 
@@ -55,6 +60,11 @@ void trm_launched_forget_job(void);
 bool trm_launch_has_terminal(void);
 /* Whether this command itself produced the contents of the output directory. */
 bool trm_launch_keeps_output(void);
+/* Whether the launcher would start another launch after this one. */
+bool trm_launch_may_follow(void);
+/* The coordinator among `ranks` ranks: rank 0, unless the launcher names another. A relaunch may have fewer
+ * ranks than the launch that chose it; the last rank then stands in. */
+unsigned trm_launch_coordinator(unsigned ranks);
 /* Sends a marked line to the launcher. Does nothing without a token. */
 void trm_launch_tell(const char *kind, const char *text);
 /* Forks a watcher that reports "died" if this process exits before trm_launch_watch_end. Call both on the

@@ -302,8 +302,8 @@ static void say_end(trm_leader *self)
                          self->spec);
 }
 
-/* Keeps trying to take the output lock, which shows other processes that the job is running. Rank 0 holds it
- * as long as it lives. */
+/* Keeps trying to take the output lock, which shows other processes that the job is running. The coordinator
+ * holds it as long as it lives. */
 static void hold_lock(trm_leader *self, uint64_t now_ns)
 {
     if (self->locking && trm_work_is_done(&self->locking->work)) {
@@ -312,7 +312,8 @@ static void hold_lock(trm_leader *self, uint64_t now_ns)
         trm_work_detach(&self->locking->work);
         self->locking = NULL;
     }
-    if (self->lock || self->locking || self->platform->transport->rank == 0 || now_ns < self->lock_ns)
+    if (self->lock || self->locking || self->platform->transport->rank == self->platform->coordinator ||
+        now_ns < self->lock_ns)
         return;
     self->lock_ns = now_ns + LOCK_AGAIN_MS * TRM_NS_PER_MS;
     self->locking = trm_take_lock_begin(self->spec, self->platform);

@@ -5,7 +5,7 @@
 #include "scheduler/state_dir.h"
 #include "tool/platform.h"
 
-/* Loads the job that rank 0 prepared. To take ownership of `submission`, set `loaded` to false. */
+/* Loads the job that the coordinator prepared. To take ownership of `submission`, set `loaded` to false. */
 typedef struct trm_load_job {
     trm_work work;
     const trm_spec *spec;

@@ -98,9 +98,9 @@ static void compose_open(arguments *args, const trm_options *options, const trm_
         put_pair(args, "--host", where->hosts);
     if (where->hostfile)
         put_pair(args, "--hostfile", where->hostfile);
-    static const char *const passed_on[] = {TRM_LAUNCH_VARIABLE,   TRM_TERMINAL_VARIABLE,
-                                            TRM_KEEP_VARIABLE,     TRM_KERNEL_DIR_VARIABLE,
-                                            TRM_DEADLINE_VARIABLE, TRM_OUTPUT_VARIABLE};
+    static const char *const passed_on[] = {
+        TRM_LAUNCH_VARIABLE,   TRM_TERMINAL_VARIABLE, TRM_KEEP_VARIABLE,     TRM_KERNEL_DIR_VARIABLE,
+        TRM_DEADLINE_VARIABLE, TRM_OUTPUT_VARIABLE,   TRM_RELAUNCH_VARIABLE, TRM_COORDINATOR_VARIABLE};
     for (size_t i = 0; i < sizeof passed_on / sizeof passed_on[0]; i++)
         if (getenv(passed_on[i]))
             put_pair(args, "-x", passed_on[i]);
@@ -166,8 +166,8 @@ static void drain(int out_fd, int err_fd)
     }
 }
 
-/* The guard is a member of mpirun's process group, so the group's ID cannot be reused while it waits. Its name
- * must not match `pkill trireme`. */
+/* The guard is a member of mpirun's process group, so the group's ID cannot be reused while it waits. Its
+ * name must not match `pkill trireme`. */
 static _Noreturn void be_guard(const trm_mpirun *self, const trm_mpirun_process *process, int lifeline_fd)
 {
     const int kept[] = {lifeline_fd, process->out_fd, process->err_fd};
@@ -305,7 +305,8 @@ trm_status trm_mpirun_init(trm_mpirun *self, const trm_options *options, int arg
     return find_program(self->program, err);
 }
 
-trm_status trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *where, trm_mpirun_process *out, trm_err *err)
+trm_status trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *where, trm_mpirun_process *out,
+                            trm_err *err)
 {
     char ranks[16];
     size_t room = ARGUMENTS_MAX + self->options->mpirun_options_count + (size_t)self->argc + 1;

@@ -43,9 +43,10 @@ typedef struct trm_mpirun_process {
  * message. */
 trm_status trm_mpirun_init(trm_mpirun *self, const trm_options *options, int argc, char **argv, trm_err *err);
 
-/* The caller must reap `pid`, close `out_fd` and `err_fd`, and call trm_mpirun_end_guard. Errors: TRM_ELAUNCH,
- * TRM_ENOMEM; `out` is then unchanged. */
-trm_status trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *where, trm_mpirun_process *out, trm_err *err);
+/* The caller must reap `pid`, close `out_fd` and `err_fd`, and call trm_mpirun_end_guard. Errors:
+ * TRM_ELAUNCH, TRM_ENOMEM; `out` is then unchanged. */
+trm_status trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *where, trm_mpirun_process *out,
+                            trm_err *err);
 /* Kills and reaps the guard, if there is one. Does not signal mpirun. */
 void trm_mpirun_end_guard(trm_mpirun_process *process);
 

@@ -111,8 +111,8 @@ static void begin_open(trm_node *self, const trm_raft_members *first, uint64_t n
     trm_background_submit(platform->background, &now->work);
 }
 
-/* Takes over the log once it is open. Rank 0 created the launch and is up to date, so it campaigns without
- * waiting for an election timeout. */
+/* Takes over the log once it is open. The coordinator created the launch and is up to date, so it campaigns
+ * without waiting for an election timeout. */
 static void end_open(trm_node *self, uint64_t now_ns)
 {
     open_log *done = self->opening;
@@ -127,7 +127,7 @@ static void end_open(trm_node *self, uint64_t now_ns)
         self->replica.observer = self->platform->observer;
         self->replica.observer_context = self->platform->context;
         const trm_raft_member *own = trm_raft_members_find(&done->first, self->platform->transport->rank);
-        if (own && own->voter && self->platform->transport->rank == 0)
+        if (own && own->voter && self->platform->transport->rank == self->platform->coordinator)
             status = trm_raft_campaign(trm_replog_raft_core(self->log), now_ns, &done->err);
     }
     if (status != TRM_OK) {

@@ -19,6 +19,9 @@ typedef struct trm_platform {
     uint32_t segment_bytes;          /* size of a log's first segment; 0: the default */
     size_t snapshot_bytes;           /* as in replog_raft.h */
     const uint64_t *longest_turn_ns; /* longest control loop iteration; NULL: not measured */
+    uint32_t coordinator;            /* the rank that prepares this launch; the same on all ranks */
+    /* Asks for another launch, with `rank` as its coordinator; NULL: there will be none. */
+    void (*hand_over)(void *context, uint32_t rank);
     void *context;
 } trm_platform;
 

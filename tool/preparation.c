@@ -55,6 +55,14 @@ static trm_status submit(trm_preparation *self, trm_err *err)
     return status;
 }
 
+/* If rank 0 has handed the launch over, its host may not reach the logs either. */
+static bool may_vote(const trm_preparation *self, uint32_t rank)
+{
+    const trm_registration *all = self->registry.registration, *own = &all[self->platform->coordinator];
+    bool is_suspect = all[0].body && own->able && all[rank].host == all[0].host && own->host != all[0].host;
+    return all[rank].able && !is_suspect;
+}
+
 static trm_status choose_voters(trm_preparation *self, trm_raft_members *members, trm_err *err)
 {
     uint32_t ranks = self->platform->transport->ranks;
@@ -63,7 +71,7 @@ static trm_status choose_voters(trm_preparation *self, trm_raft_members *members
     if (!host)
         return trm_err_set(err, TRM_ENOMEM, "no memory to choose the voters");
     for (uint32_t i = 0; i < ranks; i++)
-        host[i] = self->registry.registration[i].able ? self->registry.registration[i].host : UINT32_MAX;
+        host[i] = may_vote(self, i) ? self->registry.registration[i].host : UINT32_MAX;
     self->begin.voters_wanted = trm_node_choose(host, ranks, self->spec->voters, members);
     free(host);
     trm_raft_members_encode(members, &out);

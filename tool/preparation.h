@@ -1,4 +1,4 @@
-/* Rank 0's file operations before a launch begins, as work items for the thread pool
+/* The coordinator's file operations before a launch begins, as work items for the thread pool
  * (runtime/background.h). They may take minutes on a slow file system, while the control loop keeps
  * running.
  *

@@ -155,6 +155,13 @@ static void meet(void *context, const trm_begin *begin)
     trm_neighbours_watch(&self->neighbours, begin);
 }
 
+static void hand_over(void *context, uint32_t successor)
+{
+    char text[16];
+    snprintf(text, sizeof text, "%u", successor);
+    trm_launch_tell("successor", text);
+}
+
 /* ---- The loop --------------------------------------------------------------------------------------- */
 
 /* MPI cannot wake the loop, so every message waits for a sleep to end, and starting a stage takes several
@@ -307,6 +314,8 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
         if (pool)
             trm_pool_leaves(pool, trm_transport_mpi_segment());
         trm_pmix_deaths_begin();
+        self->platform.coordinator = trm_launch_coordinator(self->platform.transport->ranks);
+        self->platform.hand_over = trm_launch_may_follow() ? hand_over : NULL;
         name_rank(self->spec, self->platform.transport->rank);
         if (self->platform.transport->rank == 0)
             trm_launch_tell("ready", "0");

@@ -63,7 +63,9 @@ launch *launch_begin(world *w)
     uint32_t hosts = 1 + (uint32_t)below(w, HOSTS_MAX);
     for (uint32_t i = 0; i < l->ranks; i++)
         l->process[i].host = i % hosts;
-    world_trace(w, "launch %" PRIu64 ": %u ranks on %u hosts", l->number, l->ranks, hosts);
+    l->coordinator = l->number % 3 == 2 && hosts > 1 && l->ranks > 1; /* as after a handover */
+    world_trace(w, "launch %" PRIu64 ": %u ranks on %u hosts, coordinator %u", l->number, l->ranks, hosts,
+                l->coordinator);
     for (uint32_t i = 0; i < l->ranks; i++)
         process_begin(l, i);
     w->totals->launches++;

@@ -366,8 +366,8 @@ static void failed(launch *l)
     w->must_fail = false;
 }
 
-/* Nobody can reach the output. Rank 0 is enough before the launch has begun, and where two ranks are able, of
- * which one alone votes. */
+/* Nobody can reach the output. The coordinator is enough before the launch has begun, and where two ranks are
+ * able, of which one alone votes. */
 static bool lacks_output(const launch *l)
 {
     uint32_t can = 0, cannot = 0, able = 0;
@@ -375,9 +375,9 @@ static bool lacks_output(const launch *l)
         const process *p = &l->process[i];
         can += !p->fell && !p->mount_lost && !p->log_lost;
         cannot += p->mount_lost;
-        able += !p->unfit;
+        able += !p->unfit && (!l->coordinator || p->host != 0);
     }
-    return cannot && (!can || able < 3 || (!l->epoch && l->process[0].mount_lost));
+    return cannot && (!can || able < 3 || (!l->epoch && l->process[l->coordinator].mount_lost));
 }
 
 void check_result(launch *l)

@@ -14,7 +14,10 @@
  *   TRM_HOSTILE_MB_S    each process writes at most so many megabytes per second; 0: no limit; 0
  *
  *   TRM_HOSTILE_HANG    a file. While it holds "RANK PATH", that rank's calls of any kind hang on paths that
- * begin with PATH, as on a hard NFS mount without its server. RANK `*`: all processes
+ * begin with PATH, as on a hard NFS mount without its server. RANK `*`: all processes; `@NAME`: the ranks on
+ * that host
+ *
+ *   TRM_HOSTILE_STALE   if set, those calls fail with ESTALE instead
  *
  *   TRM_HOSTILE_NOTE    a file that gets a line for each failure
  *
@@ -222,6 +225,15 @@ static void tell(uint64_t number, const char *what, const char *path, fate met)
     close(fd);
 }
 
+static bool is_meant(const char *who)
+{
+    char host[256] = "";
+    if (who[0] != '@')
+        return who[0] == '*' || strtoull(who, NULL, 10) == rank;
+    gethostname(host, sizeof host - 1);
+    return rank != UINT32_MAX && strcmp(host, who + 1) == 0;
+}
+
 static bool hangs(const char *where)
 {
     char line[PATH_MAX + 16], *path;
@@ -231,9 +243,10 @@ static bool hangs(const char *where)
     ssize_t len = REAL(read)(fd, line, sizeof line - 1);
     close(fd);
     line[len > 0 ? len : 0] = '\0';
-    if (!(path = strchr(line, ' ')) || (line[0] != '*' && strtoull(line, NULL, 10) != rank))
+    if (!(path = strchr(line, ' ')))
         return false;
-    return strncmp(where, path + 1, strcspn(path + 1, "\n")) == 0;
+    *path = '\0';
+    return is_meant(line) && strncmp(where, path + 1, strcspn(path + 1, "\n")) == 0;
 }
 
 /* `changes`: the call makes or removes something, so that the disk may be full, and that it may be done
@@ -243,8 +256,11 @@ static fate meet(call_kind kind, bool changes, int dir_fd, const char *path)
     char where[PATH_MAX];
     fate out = {0, false};
     int before = errno;
-    while (under && hang && resolve(dir_fd, path, where) && hangs(where))
+    while (under && hang && resolve(dir_fd, path, where) && hangs(where)) {
+        if (getenv("TRM_HOSTILE_STALE"))
+            return (fate){ESTALE, false};
         sleep_us(HANG_LOOK_US);
+    }
     if (under && is_chosen[kind] && resolve(dir_fd, path, where) && is_below(where)) {
         uint64_t number = __atomic_add_fetch(&calls, 1, __ATOMIC_RELAXED);
         trm_draw draw = trm_draw_from(substream(stream, number));

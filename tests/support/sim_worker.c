@@ -695,7 +695,7 @@ uint64_t sim_worker_dropped(const sim_worker *self)
 
 void sim_worker_set_master(sim_worker *self, uint32_t master, uint64_t epoch, uint64_t term)
 {
-    if (epoch < self->epoch || (epoch == self->epoch && term <= self->term) || self->ended)
+    if (epoch < self->epoch || (epoch && epoch == self->epoch && term <= self->term) || self->ended)
         return;
     self->master = master;
     self->epoch = epoch;

@@ -39,6 +39,7 @@ static struct {
     trm_end end;
     char said[TRM_TEXT_BYTES_MAX]; /* last */
     unsigned lines;
+    uint32_t successor;
 } world;
 
 static trm_status send(trm_transport *self, uint32_t to, const void *bytes, size_t len)
@@ -370,6 +371,68 @@ static void a_file_system_that_does_not_answer_ends_the_launch(void **state)
     assert_refused(TRM_EXIT_LAUNCH, "'/out', has not answered");
 }
 
+static void hand_over(void *context, uint32_t rank)
+{
+    world.successor = rank;
+}
+
+static void launch_before_another(void)
+{
+    launch();
+    world.platform.hand_over = hand_over;
+}
+
+static void a_bad_mount_is_left_to_another_host(void **state)
+{
+    launch_before_another();
+    world.hello[3].status = TRM_ELAUNCH;
+    world.files_ms = 10 * LIMIT_MS;
+    decide("01234", SOON_MS);
+    world.files_ms = 0;
+    assert_in_range(decide("", LIMIT_MS), TRM_IO_TIMEOUT_MS_DEFAULT / 2 - SOON_MS,
+                    TRM_IO_TIMEOUT_MS_DEFAULT / 2);
+    assert_refused(TRM_EXIT_LAUNCH, "has not answered for 15 s");
+    assert_true(world.successor == 4 && strstr(world.said, "warning: "));
+    for (unsigned writes = 0; !world.epoch[0]; writes++) {
+        launch_before_another();
+        trm_fs_remove_tree(fs, "/out", NULL);
+        trm_fs_mem_fail(fs, TRM_FS_MEM_WRITE, writes, UINT64_MAX, TRM_EIO);
+        assert_true(decide("01234", SOON_MS) < SOON_MS);
+        assert_int_equal(world.successor, world.end.exit_code == TRM_EXIT_LAUNCH ? 3 : 0);
+    }
+}
+
+static void only_rank_0_hands_over_and_only_to_another_host(void **state)
+{
+    for (uint32_t coordinator = 0; coordinator < 4; coordinator += 3) {
+        launch_before_another();
+        world.platform.coordinator = world.transport.rank = coordinator;
+        world.hello[3].host[0] = coordinator ? 'b' : 'a';
+        world.hello[4].host[0] = world.hello[3].host[0];
+        world.files_ms = 10 * LIMIT_MS;
+        assert_in_range(decide("01234", LIMIT_MS), TRM_IO_TIMEOUT_MS_DEFAULT,
+                        TRM_IO_TIMEOUT_MS_DEFAULT + SOON_MS);
+        assert_true(!world.successor && strstr(world.said, "error: "));
+    }
+    launch_before_another();
+    world.spec.result = world.spec.output_dir;
+    assert_refused(TRM_EXIT_USAGE, "has 2 outputs");
+    assert_int_equal(world.successor, 0);
+}
+
+static void the_host_that_has_handed_over_does_not_vote(void **state)
+{
+    trm_raft_members members;
+    world.platform.coordinator = world.transport.rank = 3;
+    world.spec.voters = 3;
+    assert_begins(1);
+    assert_int_equal(
+        trm_raft_members_decode(&members, world.begin[4].members, world.begin[4].members_len, NULL), TRM_OK);
+    assert_true(trm_raft_members_find(&members, 3)->voter);
+    for (uint32_t i = 0; i < 3; i++)
+        assert_null(trm_raft_members_find(&members, i));
+}
+
 static void undoing_is_waited_for_but_not_for_ever(void **state)
 {
     world.spec.result = world.spec.output_dir;
@@ -408,6 +471,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_previous_launch_is_waited_for, setup, teardown),
         cmocka_unit_test_setup_teardown(a_signal_ends_a_running_preparation, setup, teardown),
         cmocka_unit_test_setup_teardown(a_file_system_that_does_not_answer_ends_the_launch, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_bad_mount_is_left_to_another_host, setup, teardown),
+        cmocka_unit_test_setup_teardown(only_rank_0_hands_over_and_only_to_another_host, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_host_that_has_handed_over_does_not_vote, setup, teardown),
         cmocka_unit_test_setup_teardown(undoing_is_waited_for_but_not_for_ever, setup, teardown),
         cmocka_unit_test_setup_teardown(a_minority_of_logs_is_used_only_on_request, setup, teardown),
     };

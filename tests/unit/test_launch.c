@@ -225,7 +225,8 @@ trm_status __wrap_trm_mpirun_init(trm_mpirun *self, const trm_options *options, 
     return TRM_OK;
 }
 
-trm_status __wrap_trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *where, trm_mpirun_process *process, trm_err *err)
+trm_status __wrap_trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *where,
+                                   trm_mpirun_process *process, trm_err *err)
 {
     int out[2] = {0}, errors[2] = {0};
     if (getenv("NO_FORK"))
@@ -238,6 +239,9 @@ trm_status __wrap_trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_wher
     require(!pipe2(out, O_NONBLOCK) && !pipe2(errors, O_NONBLOCK), "there are no pipes");
     strcpy(world.token, trm_launch_token());
     NOTE("start%s%s", trm_launch_keeps_output() ? " keep" : "", trm_launch_has_terminal() ? " tty" : "");
+    if (trm_launch_coordinator(100))
+        APPEND(world.trace, " by %u%s", trm_launch_coordinator(100), trm_launch_may_follow() ? "" : " last");
+    require(world.options.relaunches || !trm_launch_may_follow(), "a relaunch is promised");
     if (where->hosts || where->hostfile)
         APPEND(world.trace, " %u of %s%s", where->ranks, where->hosts ? where->hosts : "",
                where->hostfile ? text_of(where->hostfile) : "");
@@ -322,6 +326,18 @@ static void play(launch_case it)
 #define PLAY(options, script, trace, says) play((launch_case){options, script, trace, says})
 #define RUNS "0 began 0; 0 ready 0; "
 #define ONCE "--relaunch 0"
+
+static void another_rank_coordinates_if_rank_0_cannot(void **state)
+{
+#define HANDS_OVER RUNS "1 successor 2; 1 result 5; 2 exit 0; "
+    PLAY("TRIREME_COORDINATOR=7", HANDS_OVER "4 result 5; 4 exit 0", "0 start; 3 start by 2; 4 status 5",
+         "rank 2 on another host");
+    PLAY("", HANDS_OVER "4 ready 0; 4 crash; 7 result 0; 7 exit 0",
+         "0 start; 3 start by 2; 6 start by 2 last; 7 status 0", "signal 9");
+    PLAY("", RUNS "1 successor 2; 1 result 5; 1 signal; 2 exit 0", "0 start; 1 USR1; 2 status 4",
+         "interrupted");
+    PLAY("", RUNS "1 successor 0; 1 successor x; 1 result 5; 2 exit 0", "0 start; 2 status 5", "!trireme");
+}
 
 static void the_result_is_the_leaders(void **state)
 {
@@ -553,6 +569,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         command_test(the_result_is_the_leaders),
+        command_test(another_rank_coordinates_if_rank_0_cannot),
         command_test(an_mpirun_that_stays_is_ended_step_by_step),
         command_test(signals_stop_the_job),
         command_test(a_lost_launch_is_repeated),

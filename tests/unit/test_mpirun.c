@@ -269,7 +269,8 @@ static int orphan(const char *mpi, const char *script)
 
 static void an_orphaned_mpirun_can_print_and_clean_up(void **state)
 {
-    assert_int_equal(orphan(OPEN4, SCRIPT "trap 'seq 50000 >&2 && seq 50000 && exit 7' TERM; " WAITS), W_EXITCODE(7, 0));
+    assert_int_equal(orphan(OPEN4, SCRIPT "trap 'seq 50000 >&2 && seq 50000 && exit 7' TERM; " WAITS),
+                     W_EXITCODE(7, 0));
     assert_int_equal(orphan(OPEN4, SCRIPT "(trap 'echo clean >state; exit' TERM; " WAITS "); :"), SIGTERM);
     assert_string_equal(text_of("state"), "clean\n");
     assert_int_equal(orphan(MPICH, SCRIPT "(" WAITS "); :"), SIGKILL);
@@ -277,7 +278,8 @@ static void an_orphaned_mpirun_can_print_and_clean_up(void **state)
 
 static void an_orphaned_mpirun_that_stays_is_killed(void **state)
 {
-    assert_int_equal(orphan(OPEN4, SCRIPT "trap '' TERM; mkdir -p tmp/prterun.a.$$.$(id -u); (" WAITS "); :"), SIGKILL);
+    assert_int_equal(orphan(OPEN4, SCRIPT "trap '' TERM; mkdir -p tmp/prterun.a.$$.$(id -u); (" WAITS "); :"),
+                     SIGKILL);
     assert_string_equal(names_in("tmp"), "");
 }
 
