@@ -298,7 +298,7 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
     trm_machine_raise_files(); /* for executors, MPI, neighbours and logs */
     /* Fork before MPI_Init: a process forked later may not even exit cleanly. */
     trm_status pool_status =
-        trm_scratch_probe(self->spec->scratch_dir, trm_spec_io_timeout_ms(self->spec), &pool_err);
+        trm_scratch_prepare(self->spec->scratch_dir, trm_spec_io_timeout_ms(self->spec), &pool_err);
     if (pool_status == TRM_OK)
         pool_status = trm_pool_start(&pool, self->spec, (int)number, &pool_err);
     catch_signals(self->under_hydra);

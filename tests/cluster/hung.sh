@@ -108,6 +108,18 @@ ends 4 && {
     ends 0 && says 'outputs_lost +3$' && is_right
 }
 
+name='the output of another job hangs, which has runs in the same scratch'
+rm -rf "$work/out" "$gate" "$gate.waiting"
+mkdir "$work/scratch/shared"
+start -n 1 --scratch "$work/scratch/shared"
+await 'the rank is at the gate' are_at_gate 1 || fail "$name" "$why"
+kill "$job"
+ends 4 && {
+    hang '*' "$work/out"
+    run_job "$name" 0 -n 1 --scratch "$work/scratch/shared" wordcount "$work/input" -o "$work/another" && pass "$name"
+    rm "$work/hang"
+}
+
 name='the output hangs from the start'
 rm -rf "$work/out"
 hang '*' "$work/out"

@@ -529,6 +529,7 @@ static void only_this_users_unused_scratch_is_removed(void **state)
         OK(unlink(scratch.path));
         OK(rename(others[i], scratch.path));
     }
+    assert_true(is_swept());
     leave_scratch("");
     trm_scratch_abandon(scratch.runs);
     assert_int_equal(names_in("."), 1);

@@ -14,6 +14,8 @@
 #include <stddef.h>
 #include <cmocka.h>
 
+#define HANG_MS 600000u
+
 static void is_private_and_removed(void **state)
 {
     temp_tree tree;
@@ -58,28 +60,24 @@ static void abandoned_ones_are_swept(void **state)
 {
     temp_tree tree;
     temp_tree_init(&tree);
-    trm_scratch mine, other, kept, abandoned;
+    trm_scratch mine, kept, abandoned;
     assert_int_equal(trm_scratch_create(&mine, tree.path, NULL), TRM_OK);
     char *foreign = temp_tree_dir(&tree, "trireme-abcdef"); /* has no owner file: not ours to judge */
     abandon(&tree, "", &kept);
     abandon(&tree, NULL, &abandoned);
     assert_int_equal(access(abandoned.path, F_OK), 0);
-    assert_int_equal(trm_scratch_create(&other, tree.path, NULL), TRM_OK);
+    assert_int_equal(trm_scratch_prepare(tree.path, HANG_MS, NULL), TRM_OK);
     assert_int_equal(access(abandoned.path, F_OK), -1);
     assert_int_equal(access(mine.path, F_OK), 0);
     assert_int_equal(access(kept.path, F_OK), 0);
     assert_int_equal(access(foreign, F_OK), 0);
     trm_scratch_close(&mine);
-    trm_scratch_close(&other);
     temp_tree_close(&tree);
 }
 
 static bool is_swept(const temp_tree *tree, const char *path)
 {
-    trm_scratch other;
-    assert_int_equal(trm_scratch_create(&other, tree->path, NULL), TRM_OK);
-    assert_int_equal(trm_scratch_remove(&other, NULL), TRM_OK);
-    trm_scratch_close(&other);
+    assert_int_equal(trm_scratch_prepare(tree->path, HANG_MS, NULL), TRM_OK);
     return access(path, F_OK) != 0;
 }
 
@@ -177,7 +175,7 @@ static void what_is_half_removed_is_swept(void **state)
 {
     temp_tree tree;
     temp_tree_init(&tree);
-    trm_scratch self, other;
+    trm_scratch self;
     trm_err err;
     for (unsigned i = 0; i < 20; i++) { /* directories list their entries in no order */
         assert_int_equal(trm_scratch_create(&self, tree.path, &err), TRM_OK);
@@ -191,10 +189,7 @@ static void what_is_half_removed_is_swept(void **state)
         char runs[TRM_SCRATCH_PATH_BYTES + 8];
         snprintf(runs, sizeof runs, "%s/d", self.runs);
         assert_int_equal(trm_fs_remove_tree(trm_fs_posix(), runs, &err), TRM_OK);
-        assert_int_equal(trm_scratch_create(&other, tree.path, &err), TRM_OK);
-        assert_int_equal(access(self.path, F_OK), -1);
-        assert_int_equal(trm_scratch_remove(&other, &err), TRM_OK);
-        trm_scratch_close(&other);
+        assert_true(is_swept(&tree, self.path));
     }
     temp_tree_close(&tree);
 }
@@ -222,7 +217,7 @@ static void another_boot_is_left_alone(void **state)
 {
     temp_tree tree;
     temp_tree_init(&tree);
-    trm_scratch abandoned, mine;
+    trm_scratch abandoned;
     abandon(&tree, NULL, &abandoned);
     char path[TRM_SCRATCH_PATH_BYTES + 8];
     snprintf(path, sizeof path, "%s/owner", abandoned.path);
@@ -230,11 +225,9 @@ static void another_boot_is_left_alone(void **state)
     assert_non_null(owner);
     fputs("00000000-1111-2222-3333-444444444444", owner);
     fclose(owner);
-    assert_int_equal(trm_scratch_create(&mine, tree.path, NULL), TRM_OK);
-    assert_int_equal(access(abandoned.path, F_OK), 0);
+    assert_false(is_swept(&tree, abandoned.path));
     trm_scratch_abandon(abandoned.runs); /* what is in it was taken over, and the job is done */
     assert_int_equal(access(abandoned.path, F_OK), -1);
-    trm_scratch_close(&mine);
     temp_tree_close(&tree);
 }
 

@@ -137,10 +137,12 @@ static bool remove_if_abandoned(const char *base, int base_fd, const char *name,
     return true;
 }
 
-static void sweep(const char *base, const char *boot_id)
+static void sweep(const char *base)
 {
+    char boot_id[BOOT_ID_BYTES];
+    trm_machine_boot_id(boot_id, sizeof boot_id);
     trm_blocking("sweep", base);
-    DIR *entries = opendir(base);
+    DIR *entries = boot_id[0] ? opendir(base) : NULL;
     if (!entries)
         return;
     unsigned removed = 0;
@@ -153,14 +155,13 @@ static void sweep(const char *base, const char *boot_id)
 
 void trm_scratch_sweep(const trm_scratch *self)
 {
-    char base[TRM_SCRATCH_PATH_BYTES], boot_id[BOOT_ID_BYTES];
+    char base[TRM_SCRATCH_PATH_BYTES];
     snprintf(base, sizeof base, "%s", self->path);
     char *slash = strrchr(base, '/');
-    trm_machine_boot_id(boot_id, sizeof boot_id);
-    if (!slash || slash == base || !boot_id[0])
+    if (!slash || slash == base)
         return;
     *slash = 0;
-    sweep(base, boot_id);
+    sweep(base);
 }
 
 void trm_scratch_abandon(const char *runs)
@@ -218,27 +219,43 @@ static trm_status make_below(const trm_scratch *self, const char *name, char *ou
     return TRM_OK;
 }
 
-trm_status trm_scratch_probe(const char *base, uint64_t timeout_ms, trm_err *err)
+/* Writes a byte to `fd` once the file system has answered. */
+static _Noreturn void be_prober(const char *base, int fd)
 {
-    int ends[2], ready = 0;
+    for (int standard = STDIN_FILENO; standard <= STDERR_FILENO; standard++) /* mpirun waits for their ends */
+        close(standard);
+    trm_scratch_is_tight(base);
+    if (write(fd, "", 1) == 1)
+        sweep(base);
+    _exit(0);
+}
+
+/* Waits for `events` or for the writer's exit. Time in which this process is suspended does not count. */
+static bool await_prober(int fd, short events, uint64_t timeout_ms)
+{
+    for (uint64_t ms = 0; ms < timeout_ms; ms += PROBE_LOOK_MS)
+        if (poll(&(struct pollfd){.fd = fd, .events = events}, 1, PROBE_LOOK_MS) > 0)
+            return true;
+    return false;
+}
+
+trm_status trm_scratch_prepare(const char *base, uint64_t timeout_ms, trm_err *err)
+{
+    int ends[2];
     if (pipe2(ends, O_CLOEXEC))
         return TRM_OK;
     pid_t child = fork();
-    if (child == 0) {
-        for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) /* mpirun waits for their ends */
-            close(fd);
-        trm_scratch_is_tight(base);
-        _exit(0);
-    }
+    if (child == 0)
+        be_prober(base, ends[1]);
     close(ends[1]);
-    for (uint64_t ms = 0; child > 0 && ready <= 0 && ms < timeout_ms; ms += PROBE_LOOK_MS)
-        ready = poll(&(struct pollfd){.fd = ends[0]}, 1, PROBE_LOOK_MS);
-    close(ends[0]);
-    if (ready > 0)
+    bool answers = child < 0 || await_prober(ends[0], POLLIN, timeout_ms);
+    if (child > 0 && answers && await_prober(ends[0], 0, TRM_SCRATCH_SWEEP_MS))
         waitpid(child, NULL, 0);
-    if (ready > 0 || child < 0)
+    else if (child > 0)
+        kill(child, SIGKILL);
+    close(ends[0]);
+    if (answers)
         return TRM_OK;
-    kill(child, SIGKILL);
     return trm_err_set(
         err, TRM_EIO,
         "the file system of the scratch directory %s has not answered for %g s" TRM_IO_TIMEOUT_HINT, base,
@@ -253,8 +270,6 @@ trm_status trm_scratch_create(trm_scratch *out, const char *base, trm_err *err)
     if (strlen(base) + NAME_BYTES + 16 > TRM_SCRATCH_PATH_BYTES)
         return trm_err_set(err, TRM_ELIMIT, "the scratch directory's name is longer than %u bytes: %.200s…",
                            TRM_SCRATCH_PATH_BYTES - NAME_BYTES - 16, base);
-    if (boot_id[0])
-        sweep(base, boot_id);
     snprintf(self.path, sizeof self.path, "%s/%sXXXXXX", base, NAME_PREFIX);
     if (!mkdtemp(self.path))
         return trm_err_errno(err, TRM_EIO, errno,

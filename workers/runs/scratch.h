@@ -20,6 +20,7 @@
 #include <stdbool.h>
 
 #define TRM_SCRATCH_PATH_BYTES 960u /* keeps the path of a run under 1024 bytes */
+#define TRM_SCRATCH_SWEEP_MS 5000u  /* for the sweep before a job */
 #define TRM_SCRATCH_SWEEP_MAX 256u  /* abandoned directories removed by one call */
 
 typedef struct trm_scratch {
@@ -29,12 +30,14 @@ typedef struct trm_scratch {
     int lock_fd; /* of `owner`; inherited by the supervisor */
 } trm_scratch;
 
-/* Checks that the file system of `base` answers at all, so that a host with a dead mount does not keep the
- * other ranks waiting in MPI_Init. Asks in a forked child, so call it before MPI_Init. TRM_EIO: no answer for
- * `timeout_ms`. Other problems are left to trm_scratch_create. */
-trm_status trm_scratch_probe(const char *base, uint64_t timeout_ms, trm_err *err);
-/* Removes abandoned directories in `base`, which must exist, and creates a new one there. Returns TRM_ELIMIT
- * if the path is too long; other failures are TRM_EIO or TRM_ENOSPACE, with the path in `err`. */
+/* Checks that the file system of `base` answers at all, and removes abandoned directories there. Uses a
+ * forked child, so that a host with a dead mount does not keep the other ranks waiting in MPI_Init; call it
+ * before that. The sweep looks at the outputs of other jobs, which may hang too, so it is cut off after
+ * TRM_SCRATCH_SWEEP_MS. TRM_EIO: no answer for `timeout_ms`. Other problems are left to trm_scratch_create.
+ */
+trm_status trm_scratch_prepare(const char *base, uint64_t timeout_ms, trm_err *err);
+/* Creates a new directory in `base`, which must exist. Returns TRM_ELIMIT if the path is too long; other
+ * failures are TRM_EIO or TRM_ENOSPACE, with the path in `err`. */
 trm_status trm_scratch_create(trm_scratch *out, const char *base, trm_err *err);
 /* Removes the directory and its contents; TRM_OK if it is already gone. Does not unlock: processes that share
  * the lock call this one after the other. */
