@@ -59,12 +59,26 @@ typedef struct open_log {
     trm_err err;
 } open_log;
 
+/* Without its mount, a rank would create its log under the mount point, and vote with a log that no later
+ * launch can find. */
+static trm_status check_mounted(const open_log *self, trm_err *err)
+{
+    trm_fs *fs = self->config.fs;
+    trm_status status = fs->ops->check_owner(fs, self->spec->state_dir, NULL);
+    return status != TRM_ELOST
+               ? TRM_OK
+               : trm_err_set(err, TRM_EIO, "'%s' does not exist on this host: is its file system mounted?",
+                             self->spec->state_dir);
+}
+
 static void run_open(trm_work *work)
 {
     open_log *self = (open_log *)work;
     trm_replog_raft_config *config = &self->config;
     self->status =
         trm_epoch_store_name(self->spec->state_dir, config->group, config->rank, self->dir, &self->err);
+    if (self->status == TRM_OK)
+        self->status = check_mounted(self, &self->err);
     if (self->status == TRM_OK)
         self->status = trm_replog_raft_open(&self->log, config, self->now_ns, &self->err);
     if (self->status == TRM_OK && !config->first_members)

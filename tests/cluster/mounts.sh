@@ -1,5 +1,5 @@
 #!/bin/sh
-# A mount is bad from the start on the host of rank 0, which prepares the job. Another host does that instead.
+# A mount is bad from the start on the host of rank 0, which prepares the job, or on another host.
 # Needs root and `ip`.
 . "${srcdir:-.}/tests/cluster/lib.sh"
 if [ "$sanitized" = 1 ]; then
@@ -53,6 +53,23 @@ bad @host1 "$work/out" 0 --voters 1 && handed_over && is_right
 name='the input is stale on all hosts'
 bad '*' "$work/input" 5 && handed_over && says 1 'error: .*Stale' &&
     if [ -e "$work/out" ]; then fail "$name" 'the output directory was made'; else pass "$name"; fi
+
+name='the output is not mounted on the second host'
+mkdir "$work/mount"
+cp "$work/in-place-of-ssh" "$work/ssh"
+sed -i "s|hostname host\$host;|& [ \$host != 2 ] \|\| mount --bind $work/below $work/mount;|" "$work/in-place-of-ssh"
+mkdir "$work/below"
+: >"$work/hang"
+# shellcheck disable=SC2086
+(on_first_host timeout -k 60 "$JOB_SECONDS" "$trireme" run $all_hosts --executors 1 --split-size 120 --max-attempts 1 \
+    wordcount "$work/input" -o "$work/mount/out" </dev/null 2>"$work/err") || fail "$name" "exit status $?"
+mv "$work/ssh" "$work/in-place-of-ssh"
+rm -rf "$work/out" && mv "$work/mount/out" "$work/out"
+if rmdir "$work/below"; then
+    says 2 'does not exist on this host: is its file system mounted' && is_right
+else
+    fail "$name" 'files were made under the mount point'
+fi
 
 name='no relaunch is allowed'
 bad @host1 "$work/input" 5 --relaunch 0 && handed_over 0 && says 1 'error: .*Stale' && pass "$name"

@@ -83,6 +83,10 @@ static trm_status take_plan(executor_job *self, uint32_t crc, trm_err *err)
     trm_status status = trm_plan_load(&plan, self->env.fs, self->env.spec->state_dir, crc, err);
     if (status == TRM_OK)
         self->plan = plan;
+    if (status == TRM_ELOST) { /* the leader has read it, so no task is to blame */
+        trm_err_wrap(err, "the state directory is not mounted on this host, or was removed");
+        status = TRM_EPEER;
+    }
     return status;
 }
 
