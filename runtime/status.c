@@ -62,7 +62,8 @@ trm_status trm_err_set(trm_err *err, trm_status status, const char *format, ...)
     return status;
 }
 
-static const int transient[] = {EIO, ESTALE, ETIMEDOUT, EINTR};
+/* The last four: a FUSE daemon has died, or a client has lost its server (Lustre, SMB). */
+static const int transient[] = {EIO, ESTALE, ETIMEDOUT, EINTR, ENOTCONN, ECONNABORTED, ESHUTDOWN, EHOSTDOWN};
 
 bool trm_err_is_transient(const char *text)
 {

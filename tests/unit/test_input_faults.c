@@ -306,6 +306,14 @@ static void depth_and_length_have_limits(void **state)
     }
 }
 
+/* Status 3 would tell the user that repeating the command cannot help. */
+static void a_lost_mount_is_not_the_inputs_fault(void **state)
+{
+    static const int numbers[] = {ENOTCONN, ECONNABORTED, ESHUTDOWN, EHOSTDOWN};
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
+        assert_int_equal(trm_err_errno(NULL, TRM_EINPUT, numbers[i], "input"), TRM_EIO);
+}
+
 static void transient_errors_are_retried_three_times(void **state)
 {
     static const int numbers[] = {EINTR, ESTALE, EIO, ETIMEDOUT, EACCES};
@@ -492,6 +500,7 @@ int main(void)
         IN_TREE(what_is_skipped_is_reported),
         IN_TREE(depth_and_length_have_limits),
         IN_TREE(transient_errors_are_retried_three_times),
+        IN_TREE(a_lost_mount_is_not_the_inputs_fault),
         IN_TREE(a_rewrite_is_noticed_anywhere_in_a_grown_file),
         IN_TREE(the_output_of_an_unfinished_job_is_not_taken_for_complete),
         IN_TREE(a_result_that_has_lost_a_part_is_refused),
