@@ -221,7 +221,9 @@ trm_status trm_input_file_check(const trm_plan_file *file, int fd, trm_err *err)
     struct stat about;
     TRM_FILE_CALL("stat", file->path);
     if (fstat(fd, &about) != 0 && errno == ESTALE)
-        return trm_err_set(err, TRM_EINPUT, "input '%s' has vanished since the job was planned", file->path);
+        return trm_err_set(err, TRM_EINPUT,
+                           "input '%s' has vanished since the job was planned, or this host's mount is stale",
+                           file->path);
     if (fstat(fd, &about) != 0)
         return trm_err_errno(err, TRM_EIO, errno, "input '%s' cannot be accessed", file->path);
     if (!S_ISREG(about.st_mode))

@@ -15,7 +15,7 @@ typedef enum trm_compress_mode {
 typedef enum trm_bind_mode { TRM_BIND_CORE = 0, TRM_BIND_NUMA, TRM_BIND_NONE } trm_bind_mode;
 
 #define TRM_ATTEMPTS_DEFAULT 4u
-#define TRM_IO_TIMEOUT_MS_DEFAULT 30000u /* with the shutdown, a job that hangs ends within a minute */
+#define TRM_IO_TIMEOUT_MS_DEFAULT 30000u                       /* half a minute is left for shutting down */
 #define TRM_IO_TIMEOUT_HINT " (--io-timeout allows more time)" /* ends a message */
 #define TRM_SKIPS_DEFAULT 100u                                 /* --skip-bad-records without a number */
 #define TRM_SKIPS_MAX 65536u

@@ -506,12 +506,12 @@ static void welcome(trm_master *self, uint32_t from, const trm_hello *hello)
 static void take_hello(trm_master *self, uint32_t from, const trm_hello *hello)
 {
     if (hello->status != TRM_OK) {
-        trm_ranks_unfit(self->ranks, from, (trm_status)hello->status, hello->text);
+        trm_ranks_unfit(self->ranks, from, hello->host, (trm_status)hello->status, hello->text);
         return;
     }
     trm_status status = compare_jobs(&hello->metadata, &self->config.submission->metadata);
     if (status == TRM_EJOB)
-        trm_ranks_unfit(self->ranks, from, status,
+        trm_ranks_unfit(self->ranks, from, hello->host, status,
                         "it loaded a different kernel from the one that the job began with");
     else if (status == TRM_OK && trm_ranks_hello(self->ranks, from, hello))
         welcome(self, from, hello);

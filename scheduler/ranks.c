@@ -377,7 +377,7 @@ static void see_who_is_left(trm_ranks *self)
         nobody_left(self);
 }
 
-void trm_ranks_unfit(trm_ranks *self, uint32_t number, trm_status status, const char *why)
+void trm_ranks_unfit(trm_ranks *self, uint32_t number, const char *host, trm_status status, const char *why)
 {
     rank *at = &self->at[number];
     if (at->is.state == TRM_RANK_UNFIT)
@@ -390,7 +390,7 @@ void trm_ranks_unfit(trm_ranks *self, uint32_t number, trm_status status, const 
     change_state(self, number, TRM_RANK_UNFIT);
     note(self, number, "rank_unfit", why);
     if (self->count > 1)
-        trm_warn("rank %u on %s cannot run tasks: %s", number, trm_ranks_host(self, number), why);
+        trm_warn("rank %u on %s cannot run tasks: %s", number, host, why);
     tell(self, number, TRM_RANK_EXCLUDED | TRM_RANK_STOPPED, "its rank cannot run tasks");
     see_who_is_left(self);
 }
@@ -464,7 +464,7 @@ void trm_ranks_refused(trm_ranks *self, uint32_t number, const char *why)
     at->refusals += self->turn->now_ns >= at->is.pause_ns;
     at->is.pause_ns = trm_turn_in(self->turn, PAUSE_MS);
     if (at->refusals >= REFUSALS_MAX)
-        trm_ranks_unfit(self, number, TRM_ELAUNCH, why);
+        trm_ranks_unfit(self, number, trm_ranks_host(self, number), TRM_ELAUNCH, why);
 }
 
 void trm_ranks_lost_race(trm_ranks *self, uint32_t number)

@@ -114,7 +114,7 @@ bool trm_ranks_is_dead(const trm_ranks *self, uint32_t rank);
 
 /* ---- Rank health ------------------------------------------------------------------------ */
 
-void trm_ranks_unfit(trm_ranks *self, uint32_t rank, trm_status status, const char *why);
+void trm_ranks_unfit(trm_ranks *self, uint32_t rank, const char *host, trm_status status, const char *why);
 /* Does nothing if no other rank works. */
 void trm_ranks_exclude(trm_ranks *self, uint32_t rank, const char *why);
 /* Excludes a rank that reports a hung file call, even the last one, and takes back its tasks. Copies `why`.

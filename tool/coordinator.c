@@ -330,6 +330,7 @@ static bool is_stuck(trm_coordinator *self, uint64_t now_ns, uint64_t *wake_ns)
     self->looked_ns = now_ns;
     if (self->silent_ns < patience_ms(self) * TRM_NS_PER_MS)
         return false;
+    trm_preparation_interrupt(self->preparation, "abandoned");
     trm_preparation_destroy(self->preparation);
     self->preparation = NULL;
     return true;
@@ -344,10 +345,10 @@ static bool preparing_step(trm_coordinator *self, uint64_t now_ns, uint64_t *wak
     }
     if (!is_stuck(self, now_ns, wake_ns))
         return false;
-    trm_err_set(
-        &err, TRM_EIO,
-        "the file system of an input, or of the output '%s', has not answered for %g s" TRM_IO_TIMEOUT_HINT,
-        self->spec->output_dir, (double)patience_ms(self) / 1e3);
+    trm_err_set(&err, TRM_EIO,
+                "the file system of an input, of scratch, or of the output '%s', has not answered for %g "
+                "s" TRM_IO_TIMEOUT_HINT,
+                self->spec->output_dir, (double)patience_ms(self) / 1e3);
     refuse(self, TRM_EIO, err.text);
     return true;
 }

@@ -5,8 +5,8 @@
  *        collected          nothing is written until all checks have passed
  *
  * If rank 0's file system fails or hangs meanwhile, the fault may be its host's. It then ends the launch and
- * names a successor on another host, which coordinates the next one. A relaunch, unlike a handover within the
- * launch, also ends the thread that hangs.
+ * names a successor on another host, which coordinates the next one. The output lock keeps the two apart,
+ * should rank 0's call return.
  *
  * Part of the control loop. File operations run in the background (preparation.h). */
 #ifndef TRM_TOOL_COORDINATOR_H

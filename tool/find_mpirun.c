@@ -93,7 +93,8 @@ static trm_status take_given(const char *given, const trm_mpi_version *own, char
 {
     trm_mpi_version found = *own;
     if (!trm_on_path(given, path))
-        return trm_err_set(err, TRM_ELAUNCH, "--mpirun %s: there is no such program", given);
+        return trm_err_set(err, TRM_ELAUNCH, "--mpirun %s: there is no such program, or it is not executable",
+                           given);
     if (!is_script(path) && look(path, own, &found) == FITS_NOT)
         return trm_err_set(
             err, TRM_ELAUNCH,

@@ -40,13 +40,15 @@
 #define DIED_WAIT_MS 2000u   /* after a death in MPI_Init, for MPI to report it or go on */
 #define READ_WAIT_MS 1000u   /* for the last lines to be read after an interrupt */
 #define LEFT_WAIT_MS 15000u  /* for a sign of a leader after a rank has left */
+#define LEFT_FIRST_MS 5000u  /* before the first check: the result may follow, and a check may hang */
 #define LEFT_LOOK_MS 1000u   /* interval between checks for a leader */
 #define DRAIN_WAIT_MS 300u   /* to drain the pipes after mpirun has exited */
 #define PAUSE_MS 1000u       /* before the first relaunch; doubles each time */
 #define PAUSE_MS_MAX 30000u
-#define LEAVE_WAIT_MS 30000u /* for the ranks of a lost launch to unlock the output */
-#define LOCK_WAIT_MS 300000u /* for a file server to free a dead host's lock (NFS: 90 s) */
-#define LOCK_LOOK_MS 100u    /* interval between checks of the lock */
+#define LEAVE_WAIT_MS 30000u    /* for the ranks of a lost launch to unlock the output */
+#define LOCK_WAIT_MS 300000u    /* for a file server to free a dead host's lock (NFS: 90 s) */
+#define HANDOVER_WAIT_MS 15000u /* for a rank 0 that has named a successor to unlock it */
+#define LOCK_LOOK_MS 100u       /* interval between checks of the lock */
 
 typedef struct launch {
     const trm_options *options;
@@ -68,6 +70,7 @@ typedef struct launch {
     bool given_up;             /* mpirun was ended: no leader, or MPI could not start */
     uint64_t look_ns;          /* next check of the job record; 0: no rank has left */
     uint64_t told_ms, told_ns; /* the record's timestamp; the last sign of life */
+    bool looked;               /* the record has been checked since a rank left */
     bool leaderless;           /* a rank gave up on the leader since the record last changed */
     uint64_t written_ns;       /* when the record was last seen to change */
     uint64_t start_ns;         /* deadline for a rank's start-up message; 0: none */
@@ -197,7 +200,8 @@ static void told(void *context, const char *kind, const char *text)
     } else if (strcmp(kind, "leaderless") == 0) {
         self->leaderless = true;
     } else if (strcmp(kind, "left") == 0 && !self->look_ns && self->result < 0) {
-        self->told_ns = self->written_ns = self->look_ns = trm_clock_now_ns();
+        self->told_ns = self->written_ns = trm_clock_now_ns();
+        self->look_ns = self->told_ns + (self->leaderless ? 0 : LEFT_FIRST_MS * TRM_NS_PER_MS);
     }
 }
 
@@ -235,35 +239,50 @@ static void on_person(launch *self, const struct signalfd_siginfo *info)
     trm_watchdog_interrupt();
 }
 
-/* Returns the job record's timestamp, or 0 if there is no record. */
-static uint64_t record_written_ms(const launch *self)
+/* Reads the job record's timestamp; 0 if there is none. Returns TRM_EIO if the file system fails. */
+static trm_status read_written_ms(const launch *self, uint64_t *out)
 {
     trm_json_doc doc;
     uint8_t *bytes;
     size_t len;
     trm_err err;
-    if (trm_record_read(self->options->spec.state_dir, trm_fs_posix(), &doc, &bytes, &len, &err) != TRM_OK)
-        return 0;
-    uint64_t written_ms = trm_json_get_u64(&doc, trm_json_root(&doc), "written_ms", 0);
+    *out = 0;
+    trm_status status =
+        trm_record_read(self->options->spec.state_dir, trm_fs_posix(), &doc, &bytes, &len, &err);
+    if (status != TRM_OK)
+        return status;
+    *out = trm_json_get_u64(&doc, trm_json_root(&doc), "written_ms", 0);
     trm_json_doc_close(&doc);
     free(bytes);
+    return TRM_OK;
+}
+
+static uint64_t record_written_ms(const launch *self)
+{
+    uint64_t written_ms;
+    read_written_ms(self, &written_ms);
     return written_ms;
 }
 
 /* Whether the job has a leader. A leader updates the job record and holds the output lock. A full disk or an
- * unreachable server stops the updates, so the lock alone also counts for a while. But a frozen leader keeps
- * its lock, so the lock no longer counts once a rank has given up on the leader. */
+ * unreachable server stops the updates, and a bad mount on this host hides them, so the lock or a read error
+ * also counts for a while. But a frozen leader keeps its lock, so neither counts once a rank has given up on
+ * the leader. */
 static bool is_led(launch *self, uint64_t now_ns)
 {
-    uint64_t written_ms = record_written_ms(self);
+    uint64_t written_ms;
+    bool is_hidden = read_written_ms(self, &written_ms) == TRM_EIO;
+    if (!self->looked) /* the first read does not prove a live writer */
+        self->told_ms = written_ms;
+    self->looked = true;
     if (written_ms && written_ms != self->told_ms) {
-        self->leaderless &= !self->told_ms; /* the first read does not prove a live writer */
+        self->leaderless = false;
         self->told_ms = written_ms;
         self->written_ns = now_ns;
         return true;
     }
     return !self->leaderless && now_ns < self->written_ns + LOCK_WAIT_MS * TRM_NS_PER_MS &&
-           trm_state_in_use(self->options->spec.output_dir, trm_fs_posix());
+           (is_hidden || trm_state_in_use(self->options->spec.output_dir, trm_fs_posix()));
 }
 
 /* Terminates mpirun if a rank has left and the job has no leader: after remote ranks die, mpirun may wait
@@ -460,7 +479,7 @@ static trm_status run_once(launch *self, uint32_t relaunch, trm_err *err)
     self->result = -1;
     self->next_ns = self->look_ns = self->told_ms = 0;
     self->pushed = self->given_up = self->leaderless = self->rank_runs = self->mpi_runs = false;
-    self->rank_died = false;
+    self->rank_died = self->looked = false;
     self->successor = 0;
     self->stuck = NULL;
     self->start_ms = record_written_ms(self);
@@ -604,8 +623,15 @@ static trm_status prepare_again(launch *self, uint32_t done, trm_err *err)
     ms = ms < PAUSE_MS_MAX ? ms : PAUSE_MS_MAX;
     trm_warn("%s: relaunching in %" PRIu64 " s (%u of %u)", how, ms / 1000, done + 1,
              self->options->relaunches);
-    if (!wait_ms_undisturbed(self, ms) || !wait_for_ranks(self, LOCK_WAIT_MS))
+    if (!wait_ms_undisturbed(self, ms) ||
+        !wait_for_ranks(self, self->successor ? HANDOVER_WAIT_MS : LOCK_WAIT_MS))
         return TRM_OK;
+    if (self->successor && trm_state_in_use(self->options->spec.output_dir, trm_fs_posix()))
+        return trm_err_set(
+            err, TRM_ELAUNCH,
+            "rank 0 is blocked on a file system and still holds the lock of '%s'; run the same "
+            "command when it answers again",
+            self->options->spec.output_dir);
     if (is_done(self)) /* --overwrite applies only to output from before this command */
         setenv(TRM_KEEP_VARIABLE, "1", 1);
     return heed_signal(self, trm_launch_hosts_choose(&self->hosts, self->signal_fd, err));
@@ -731,6 +757,7 @@ int trm_launch(const trm_options *options, int argc, char **argv)
     close_fd(&self->signal_fd);
     trm_launch_hosts_close(&self->hosts);
     free(self);
+    pipes.hurries = code == TRM_EXIT_LAUNCH;
     trm_pipes_close(&pipes);
     return code;
 }

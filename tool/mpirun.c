@@ -28,6 +28,7 @@
 #include <unistd.h>
 
 #define ARGUMENTS_MAX 64u /* for mpirun, excluding the user's options and the command */
+#define GROUP_LOOK_MS 50
 
 /* ---- Environment --------------------------------------------------------------------------------- */
 
@@ -151,19 +152,23 @@ static void compose(arguments *args, const trm_mpirun *self, const trm_mpirun_wh
 
 /* ---- Starting --------------------------------------------------------------------------------- */
 
-/* Reads and discards mpirun's output until its end, or for TRM_MPIRUN_END_MS. Without a reader, mpirun would
- * die of SIGPIPE before it has removed its files. */
-static void drain(int out_fd, int err_fd)
+/* Waits up to TRM_MPIRUN_END_MS for mpirun's process group to empty. Discards its output meanwhile: without a
+ * reader, mpirun would die of SIGPIPE before it has removed its files. */
+static bool group_ends(const trm_mpirun_process *process)
 {
-    struct pollfd fds[] = {{.fd = out_fd, .events = POLLIN}, {.fd = err_fd, .events = POLLIN}};
-    uint64_t now_ns = trm_clock_now_ns(), until_ns = now_ns + TRM_MPIRUN_END_MS * TRM_NS_PER_MS;
+    struct pollfd fds[] = {{.fd = process->out_fd, .events = POLLIN},
+                           {.fd = process->err_fd, .events = POLLIN}};
+    uint64_t until_ns = trm_clock_now_ns() + TRM_MPIRUN_END_MS * TRM_NS_PER_MS;
     char bytes[4096];
-    for (; (fds[0].fd >= 0 || fds[1].fd >= 0) && now_ns < until_ns; now_ns = trm_clock_now_ns()) {
-        poll(fds, 2, (int)((until_ns - now_ns) / TRM_NS_PER_MS + 1));
+    while (kill(-process->pid, 0) == 0) {
+        if (trm_clock_now_ns() >= until_ns)
+            return false;
+        poll(fds, 2, GROUP_LOOK_MS);
         for (unsigned i = 0; i < 2; i++)
             if (fds[i].revents && read(fds[i].fd, bytes, sizeof bytes) <= 0)
                 fds[i].fd = -1;
     }
+    return true;
 }
 
 /* The guard is a member of mpirun's process group, so the group's ID cannot be reused while it waits. Its
@@ -179,10 +184,10 @@ static _Noreturn void be_guard(const trm_mpirun *self, const trm_mpirun_process 
     trm_descriptors_keep_only(kept, 3);
     while (poll(&closed, 1, -1) < 1)
         continue;
-    kill(-process->pid, self->end_signal);
-    drain(process->out_fd, process->err_fd);
     setpgid(0, 0);
-    kill(-process->pid, SIGKILL);
+    kill(-process->pid, self->end_signal);
+    if (!group_ends(process))
+        kill(-process->pid, SIGKILL);
     trm_mpirun_remove_files(self, process->pid);
     _exit(EXIT_SUCCESS);
 }

@@ -27,6 +27,7 @@
 #define MANIFEST_BYTES_MAX (64u << 20)
 #define LEAVE_LOOKS 300 /* polls for a killed launcher's ranks to unlock the output */
 #define LEAVE_LOOK_MS 100
+#define HURRY_LOOKS 30 /* polls for the remover to finish, in a hurry */
 
 /* ---- Cleanup at exit --------------------------------------------------------------------------------- */
 
@@ -347,14 +348,21 @@ trm_status trm_pipes_deliver(trm_pipes *self, trm_err *err)
     return status;
 }
 
+static void await_remover(const trm_pipes *self)
+{
+    for (int i = 0; self->hurries && i < HURRY_LOOKS && !waitpid(self->remover, NULL, WNOHANG); i++)
+        usleep(LEAVE_LOOK_MS * 1000);
+    while (!self->hurries && waitpid(self->remover, NULL, 0) < 0 && errno == EINTR)
+        continue;
+}
+
 void trm_pipes_close(trm_pipes *self)
 {
     if (self->input_fd >= 0)
         close(self->input_fd);
     if (self->remover_fd >= 0) {
         close(self->remover_fd);
-        while (waitpid(self->remover, NULL, 0) < 0 && errno == EINTR)
-            continue;
+        await_remover(self);
     }
     if (!self->unread)
         return;

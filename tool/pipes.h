@@ -30,7 +30,8 @@ typedef struct trm_pipes {
     int input_fd;   /* locks the copy of standard input; -1: not an input */
     int remover_fd; /* closing it starts the remover; -1: nothing to remove */
     pid_t remover;
-    bool unread; /* the reader of standard output has gone */
+    bool unread;  /* the reader of standard output has gone */
+    bool hurries; /* set it if the file system may hang: closing then waits only seconds for the removal */
 } trm_pipes;
 
 /* Call before starting mpirun. Creates the temporary locations, saves all of standard input, and passes the

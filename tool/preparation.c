@@ -55,12 +55,21 @@ static trm_status submit(trm_preparation *self, trm_err *err)
     return status;
 }
 
-/* If rank 0 has handed the launch over, its host may not reach the logs either. */
-static bool may_vote(const trm_preparation *self, uint32_t rank)
+/* If rank 0 has handed the launch over, its host may not reach the logs either. So that the voters on other
+ * hosts are a majority, leaves out enough of that host's ranks. `host`: as for trm_node_choose. */
+static void limit_suspects(const trm_preparation *self, uint32_t *host, uint32_t ranks)
 {
-    const trm_registration *all = self->registry.registration, *own = &all[self->platform->coordinator];
-    bool is_suspect = all[0].body && own->able && all[rank].host == all[0].host && own->host != all[0].host;
-    return all[rank].able && !is_suspect;
+    const trm_registration *first = &self->registry.registration[0];
+    uint32_t own = host[self->platform->coordinator], others = 0;
+    if (!first->body || own == UINT32_MAX || own == first->host)
+        return;
+    for (uint32_t i = 0; i < ranks; i++)
+        others += host[i] != UINT32_MAX && host[i] != first->host;
+    uint32_t minority = ((self->spec->voters ? self->spec->voters : TRM_VOTERS_DEFAULT) - 1) / 2;
+    uint32_t allowed = others - 1 < minority ? others - 1 : minority;
+    for (uint32_t i = 0, suspects = 0; i < ranks; i++)
+        if (host[i] == first->host && suspects++ >= allowed)
+            host[i] = UINT32_MAX;
 }
 
 static trm_status choose_voters(trm_preparation *self, trm_raft_members *members, trm_err *err)
@@ -71,7 +80,8 @@ static trm_status choose_voters(trm_preparation *self, trm_raft_members *members
     if (!host)
         return trm_err_set(err, TRM_ENOMEM, "no memory to choose the voters");
     for (uint32_t i = 0; i < ranks; i++)
-        host[i] = may_vote(self, i) ? self->registry.registration[i].host : UINT32_MAX;
+        host[i] = self->registry.registration[i].able ? self->registry.registration[i].host : UINT32_MAX;
+    limit_suspects(self, host, ranks);
     self->begin.voters_wanted = trm_node_choose(host, ranks, self->spec->voters, members);
     free(host);
     trm_raft_members_encode(members, &out);

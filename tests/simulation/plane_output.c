@@ -375,7 +375,7 @@ static bool lacks_output(const launch *l)
         const process *p = &l->process[i];
         can += !p->fell && !p->mount_lost && !p->log_lost;
         cannot += p->mount_lost;
-        able += !p->unfit && (!l->coordinator || p->host != 0);
+        able += !p->unfit && (!l->coordinator || p->host != 0); /* rank 0's host may have no vote */
     }
     return cannot && (!can || able < 3 || (!l->epoch && l->process[l->coordinator].mount_lost));
 }

@@ -420,17 +420,40 @@ static void only_rank_0_hands_over_and_only_to_another_host(void **state)
     assert_int_equal(world.successor, 0);
 }
 
-static void the_host_that_has_handed_over_does_not_vote(void **state)
+static void the_host_that_has_handed_over_has_a_minority(void **state)
 {
-    trm_raft_members members;
-    world.platform.coordinator = world.transport.rank = 3;
-    world.spec.voters = 3;
-    assert_begins(1);
-    assert_int_equal(
-        trm_raft_members_decode(&members, world.begin[4].members, world.begin[4].members_len, NULL), TRM_OK);
-    assert_true(trm_raft_members_find(&members, 3)->voter);
-    for (uint32_t i = 0; i < 3; i++)
-        assert_null(trm_raft_members_find(&members, i));
+    static const struct {
+        uint32_t most;
+        const char *hosts, *voters;
+    } cases[] = {{0, "aaabb", "034"}, {1, "aaabb", "3"},   {0, "aaaab", "4"},    {0, "aabbb", "01234"},
+                 {3, "aabbb", "023"}, {4, "aabbc", "024"}, {0, "aaaaa", "01234"}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        trm_raft_members members;
+        char voters[RANKS + 1] = "";
+        launch();
+        trm_fs_remove_tree(fs, "/out", NULL);
+        for (uint32_t rank = 0; rank < RANKS; rank++)
+            world.hello[rank].host[0] = cases[i].hosts[rank];
+        world.platform.coordinator = world.transport.rank = 4;
+        world.spec.voters = cases[i].most;
+        assert_begins(1);
+        assert_int_equal(
+            trm_raft_members_decode(&members, world.begin[0].members, world.begin[0].members_len, NULL),
+            TRM_OK);
+        for (uint32_t at = 0; at < members.count; at++)
+            if (members.member[at].voter)
+                voters[strlen(voters)] = (char)('0' + members.member[at].node);
+        assert_string_equal(voters, cases[i].voters);
+    }
+}
+
+static void an_abandoned_preparation_writes_nothing(void **state)
+{
+    world.files_ms = TRM_IO_TIMEOUT_MS_DEFAULT + SOON_MS;
+    decide("01234", LIMIT_MS);
+    for (uint64_t ms = 0; ms < 2 * SOON_MS; ms += STEP_MS)
+        step();
+    assert_int_equal(trm_fs_mem_used(fs), 0);
 }
 
 static void undoing_is_waited_for_but_not_for_ever(void **state)
@@ -473,7 +496,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_file_system_that_does_not_answer_ends_the_launch, setup, teardown),
         cmocka_unit_test_setup_teardown(a_bad_mount_is_left_to_another_host, setup, teardown),
         cmocka_unit_test_setup_teardown(only_rank_0_hands_over_and_only_to_another_host, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_host_that_has_handed_over_does_not_vote, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_host_that_has_handed_over_has_a_minority, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_abandoned_preparation_writes_nothing, setup, teardown),
         cmocka_unit_test_setup_teardown(undoing_is_waited_for_but_not_for_ever, setup, teardown),
         cmocka_unit_test_setup_teardown(a_minority_of_logs_is_used_only_on_request, setup, teardown),
     };

@@ -336,7 +336,17 @@ static void another_rank_coordinates_if_rank_0_cannot(void **state)
          "0 start; 3 start by 2; 6 start by 2 last; 7 status 0", "signal 9");
     PLAY("", RUNS "1 successor 2; 1 result 5; 1 signal; 2 exit 0", "0 start; 1 USR1; 2 status 4",
          "interrupted");
+    PLAY("", "-1 lock; " HANDS_OVER "99 unlock", "0 start; 18 status 5", "still holds the lock");
+    PLAY("", "-1 lock; " HANDS_OVER "9 unlock; 10 result 0; 10 exit 0", "0 start; 9 start by 2; 10 status 0",
+         "!error");
     PLAY("", RUNS "1 successor 0; 1 successor x; 1 result 5; 2 exit 0", "0 start; 2 status 5", "!trireme");
+}
+
+static void a_record_that_cannot_be_read_does_not_prove_the_leader_gone(void **state)
+{
+    PLAY(ONCE, RUNS "1 unreachable; 1 left 1; 200 result 0; 200 exit 0", "0 start; 200 status 0", "!trireme");
+    PLAY(ONCE, RUNS "1 unreachable; 1 leaderless 1; 1 left 1; 17 exit 1", "0 start; 16 TERM; 17 status 5",
+         "no leader");
 }
 
 static void the_result_is_the_leaders(void **state)
@@ -569,6 +579,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         command_test(the_result_is_the_leaders),
+        command_test(a_record_that_cannot_be_read_does_not_prove_the_leader_gone),
         command_test(another_rank_coordinates_if_rank_0_cannot),
         command_test(an_mpirun_that_stays_is_ended_step_by_step),
         command_test(signals_stop_the_job),

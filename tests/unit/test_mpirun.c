@@ -273,6 +273,8 @@ static void an_orphaned_mpirun_can_print_and_clean_up(void **state)
                      W_EXITCODE(7, 0));
     assert_int_equal(orphan(OPEN4, SCRIPT "(trap 'echo clean >state; exit' TERM; " WAITS "); :"), SIGTERM);
     assert_string_equal(text_of("state"), "clean\n");
+    assert_int_equal(orphan(OPEN4, SCRIPT "trap 'exec >log 2>&1; sleep 0.2; exit 7' TERM; " WAITS),
+                     W_EXITCODE(7, 0));
     assert_int_equal(orphan(MPICH, SCRIPT "(" WAITS "); :"), SIGKILL);
 }
 
