@@ -325,13 +325,25 @@ trm_status trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *wher
     return status;
 }
 
+/* Escapes `text` for glob(). Truncates it if it is too long. */
+static void escape(const char *text, char out[PATH_MAX])
+{
+    size_t len = 0;
+    for (; *text && len + 2 < PATH_MAX; text++) {
+        if (strchr("*?[\\", *text))
+            out[len++] = '\\';
+        out[len++] = *text;
+    }
+    out[len] = 0;
+}
+
 /* Open MPI 4 creates ompi.HOST.UID/pid.PID, and Open MPI 5 prterun.HOST.PID.UID. Each holds a few
  * megabytes. */
 void trm_mpirun_remove_files(const trm_mpirun *self, pid_t pid)
 {
     static const char *const variables[] = {"TMPDIR", "TEMP", "TMP"}; /* in mpirun's search order */
     const char *dir = NULL;
-    char pattern[PATH_MAX];
+    char escaped[PATH_MAX], pattern[PATH_MAX + 64];
     glob_t found = {.gl_pathc = 0};
     for (size_t i = 0; !dir && i < sizeof variables / sizeof variables[0]; i++)
         dir = getenv(variables[i]);
@@ -339,9 +351,10 @@ void trm_mpirun_remove_files(const trm_mpirun *self, pid_t pid)
     dir = dir ? dir : "/tmp";
     if (self->family != TRM_MPI_OPEN)
         return;
-    snprintf(pattern, sizeof pattern, "%s/ompi.*.%u/pid.%d", dir, user, (int)pid);
+    escape(dir, escaped);
+    snprintf(pattern, sizeof pattern, "%s/ompi.*.%u/pid.%d", escaped, user, (int)pid);
     glob(pattern, GLOB_NOSORT, NULL, &found);
-    snprintf(pattern, sizeof pattern, "%s/prterun.*.%d.%u", dir, (int)pid, user);
+    snprintf(pattern, sizeof pattern, "%s/prterun.*.%d.%u", escaped, (int)pid, user);
     glob(pattern, GLOB_NOSORT | GLOB_APPEND, NULL, &found);
     for (size_t i = 0; i < found.gl_pathc; i++) {
         struct stat about;

@@ -328,7 +328,6 @@ unset OMPI_MCA_plm_rsh_agent
 
 # --- The launcher is lost, or told to stop --------------------------------------------------------
 
-# A stopped mpirun does not end on SIGTERM, like one that waits for a frozen host.
 printf '#!/bin/sh\n"%s" "$@"\nexit $?\n' "$mpirun" >"$work/no-exec"
 chmod +x "$work/no-exec"
 for how in '' ', and mpirun hangs' ', and mpirun is the child of a script'; do

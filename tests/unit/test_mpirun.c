@@ -313,13 +313,13 @@ static void mpirun_does_not_run_without_a_guard(void **state)
 static void only_the_killed_mpiruns_files_are_removed(void **state)
 {
     char names[4][64];
-    snprintf(names[0], 64, "tmp/ompi.a.%u/pid.7/x", geteuid());
-    snprintf(names[1], 64, "tmp/prterun.a.7.%u/x", geteuid());
-    snprintf(names[2], 64, "tmp/ompi.a.%u/pid.77/x", geteuid());
-    snprintf(names[3], 64, "tmp/prterun.a.77.%u/x", geteuid());
+    snprintf(names[0], 64, "t[m]p/ompi.a.%u/pid.7/x", geteuid());
+    snprintf(names[1], 64, "t[m]p/prterun.a.7.%u/x", geteuid());
+    snprintf(names[2], 64, "t[m]p/ompi.a.%u/pid.77/x", geteuid());
+    snprintf(names[3], 64, "t[m]p/prterun.a.77.%u/x", geteuid());
     for (unsigned i = 0; i < 4; i++)
         put_file(names[i], "kept");
-    setenv("TMPDIR", "tmp", 1);
+    setenv("TMPDIR", "t[m]p", 1);
     setenv("TMP", "elsewhere", 1);
     mpirun.family = TRM_MPI_OPEN;
     trm_mpirun_remove_files(&mpirun, 7);
@@ -329,9 +329,9 @@ static void only_the_killed_mpiruns_files_are_removed(void **state)
         assert_string_equal(text_of(names[i]), i < 2 ? "(missing)" : "kept");
     mpirun.family = TRM_MPI_OPEN;
     trm_mpirun_remove_files(&mpirun, 77);
-    assert_string_equal(names_in("tmp"), "");
+    assert_string_equal(names_in("t[m]p"), "");
     put_file(names[1], "kept");
-    if (chown("tmp/prterun.a.7.0", 1, 1) == 0) { /* as root */
+    if (chown("t[m]p/prterun.a.7.0", 1, 1) == 0) { /* as root */
         trm_mpirun_remove_files(&mpirun, 7);
         assert_string_equal(text_of(names[1]), "kept");
     }
