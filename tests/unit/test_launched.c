@@ -230,12 +230,23 @@ static void a_death_during_start_up_is_told(void **state)
     assert_false(trm_launch_has_terminal());
 }
 
+static void the_coordinator_is_one_of_the_ranks(void **state)
+{
+    set_environment("TRIREME_COORDINATOR=3 TRIREME_RELAUNCH=1");
+    assert_true(trm_launch_coordinator(5) == 0 && !trm_launch_may_follow());
+    setenv(TRM_LAUNCH_VARIABLE, "0123456789abcdef", 1);
+    assert_int_equal(trm_launch_coordinator(4), 3);
+    assert_int_equal(trm_launch_coordinator(3), 2);
+    assert_true(trm_launch_may_follow());
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(launchers),
         cmocka_unit_test(shells),
         cmocka_unit_test(forgetting),
+        cmocka_unit_test(the_coordinator_is_one_of_the_ranks),
         cmocka_unit_test(a_death_during_start_up_is_told),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -54,6 +54,7 @@ static struct {
     char said[16384];
     unsigned fail_in; /* calls of calloc by rank 0 until one fails; 0: none will */
     bool may_fail;
+    uint32_t coordinator;
 } world;
 static rank ranks[RANKS];
 
@@ -175,6 +176,7 @@ static void launch(void)
                                     .transport = trm_transport_net_rank(world.net, i),
                                     .entropy = entropy,
                                     .disk_ns = disk_ns,
+                                    .coordinator = world.coordinator,
                                     .segment_bytes = 16384}};
         sim_worker_config worker = {
             &world.spec, &world.metadata, &world.habits, fs, self->platform.transport, &world.runs,
@@ -407,6 +409,32 @@ static void the_lock_follows_the_leader(void **state)
     AWAIT(!trm_state_in_use("/out", world.fs), 0, SOON_MS);
     AWAIT(trm_state_in_use("/out", world.fs) && working() == 6, 0, 1000);
     assert_int_equal(times_said("no longer keeps"), 0); /* a deposed leader keeps its log */
+}
+
+static void launch_with_coordinator(uint32_t number)
+{
+    end_launch();
+    world.coordinator = number;
+    launch();
+}
+
+static void another_coordinator_leads_at_once_and_passes_the_lock_on(void **state)
+{
+    launch_with_coordinator(1);
+    AWAIT(working() == RANKS, 0, SOON_MS);
+    wait_ms(SOON_MS);
+    assert_int_equal(leader(), 1);
+    die(1);
+    AWAIT(working() == 6, 0, 2000);
+    assert_int_equal(leader(), 0);
+    AWAIT(trm_state_in_use("/out", world.fs), 0, 1000);
+}
+
+static void ranks_leave_if_another_coordinator_dies_before_the_launch(void **state)
+{
+    launch_with_coordinator(1);
+    die(1);
+    AWAIT(!running(), TRM_LOST_MS, TRM_LOST_MS + SOON_MS);
 }
 
 static void voters_leave_when_no_leader_comes(void **state)
@@ -713,6 +741,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(dead_leaders_are_replaced_at_once, setup, teardown),
         cmocka_unit_test_setup_teardown(a_death_is_passed_on_to_the_leader, setup, teardown),
         cmocka_unit_test_setup_teardown(the_lock_follows_the_leader, setup, teardown),
+        cmocka_unit_test_setup_teardown(another_coordinator_leads_at_once_and_passes_the_lock_on, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(ranks_leave_if_another_coordinator_dies_before_the_launch, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(voters_leave_when_no_leader_comes, setup, teardown),
         cmocka_unit_test_setup_teardown(a_leader_that_cannot_read_the_job_makes_way, setup, teardown),
         cmocka_unit_test_setup_teardown(a_leader_that_cannot_publish_makes_way, setup, teardown),
