@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #define MEMORY_UNKNOWN_BYTES (1ull << 30)
@@ -271,6 +272,16 @@ void trm_machine_forget(bool (*is_meant)(const char *variable))
             i++;
         }
     }
+}
+
+int trm_machine_pidfd(uint64_t pid)
+{
+#ifdef SYS_pidfd_open
+    return (int)syscall(SYS_pidfd_open, (pid_t)pid, 0);
+#else
+    errno = ENOSYS;
+    return -1;
+#endif
 }
 
 void trm_machine_boot_id(char *out, size_t out_bytes)

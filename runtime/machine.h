@@ -37,6 +37,10 @@ void trm_machine_restore_signals(void);
 /* Removes the environment variables for which is_meant("NAME=VALUE") is true. Not thread-safe. */
 void trm_machine_forget(bool (*is_meant)(const char *variable));
 
+/* Opens a descriptor that becomes readable when the process exits. Returns -1 and sets errno: ESRCH if the
+ * process is gone, ENOSYS before Linux 5.3. */
+int trm_machine_pidfd(uint64_t pid);
+
 /* Gets the Linux boot ID; "" if it cannot be read. */
 void trm_machine_boot_id(char *out, size_t out_bytes);
 

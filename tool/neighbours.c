@@ -2,24 +2,15 @@
 
 #include "tool/neighbours.h"
 
+#include "runtime/machine.h"
+
 #include "runtime/clock.h"
 
 #include <errno.h>
 #include <sys/epoll.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #define GONE (-2) /* fd value: the rank died before it could be watched */
-
-static int open_pidfd(uint64_t pid)
-{
-#ifdef SYS_pidfd_open
-    return (int)syscall(SYS_pidfd_open, (pid_t)pid, 0);
-#else
-    errno = ENOSYS;
-    return -1;
-#endif
-}
 
 static bool is_watched(const trm_neighbours *self, uint32_t rank)
 {
@@ -45,7 +36,7 @@ void trm_neighbours_watch(trm_neighbours *self, const trm_begin *begin)
         uint32_t rank = begin->neighbour[i].rank;
         if (pid == 0 || pid > INT32_MAX || is_watched(self, rank))
             continue;
-        int fd = open_pidfd(pid);
+        int fd = trm_machine_pidfd(pid);
         if (fd < 0 && errno == ESRCH)
             fd = GONE;
         if (fd >= 0 && !watch(self, fd, rank)) {

@@ -668,6 +668,30 @@ static void the_ranks_file_is_removed_only_if_the_rank_dies(void **state)
     }
 }
 
+static void the_ranks_file_is_removed_if_the_rank_dies_after_its_pool(void **state)
+{
+    temp_tree tree;
+    int status;
+    temp_tree_init(&tree);
+    const char *segment = temp_tree_text(&tree, "segment", "");
+    pid_t parent = fork();
+    if (parent == 0) {
+        prctl(PR_SET_CHILD_SUBREAPER, 1);
+        if (fork() == 0) {
+            begin(NULL, 1);
+            trm_pool_leaves(it.pool, segment);
+            stop(&it);
+            _exit(0);
+        }
+        while (wait(NULL) > 0)
+            continue;
+        _exit(0);
+    }
+    assert_int_equal(waitpid(parent, &status, 0), parent);
+    assert_int_equal(entries(tree.path), 0);
+    temp_tree_close(&tree);
+}
+
 static void stopping_sweeps_the_scratch_of_dead_ranks(void **state)
 {
     trm_scratch other;
@@ -800,6 +824,7 @@ int main(void)
         cmocka_unit_test(idle_time_is_not_limited),
         cmocka_unit_test(only_the_rank_stops_the_pool_and_kernels_get_their_grace),
         cmocka_unit_test(the_ranks_file_is_removed_only_if_the_rank_dies),
+        cmocka_unit_test(the_ranks_file_is_removed_if_the_rank_dies_after_its_pool),
         cmocka_unit_test(stopping_sweeps_the_scratch_of_dead_ranks),
         cmocka_unit_test(a_full_socket_loses_no_message),
         cmocka_unit_test(a_busy_executor_does_not_starve_another),

@@ -72,7 +72,7 @@ const char *trm_pool_bindings(const trm_pool *self);
  * called. */
 const char *trm_pool_scratch(const trm_pool *self);
 void trm_pool_keep_scratch(trm_pool *self, bool keep);
-/* Registers a file that the rank normally removes at exit. The supervisor removes it if the rank dies before
+/* Registers a file that the rank normally removes at exit. It is removed once the rank is gone, even after
  * trm_pool_stop. Call at most once. */
 void trm_pool_leaves(trm_pool *self, const char *path);
 /* The directory of this rank's runs, inside its scratch directory. It exists from the start. */

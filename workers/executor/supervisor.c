@@ -4,6 +4,7 @@
 #include "workers/executor/supervisor.h"
 
 #include "runtime/clock.h"
+#include "runtime/machine.h"
 #include "workers/executor/descriptors.h"
 
 #include <assert.h>
@@ -48,7 +49,7 @@ typedef struct supervisor {
     const trm_supervisor_args *args;
     child *children;
     int signal_fd;
-    pid_t own_pid;
+    pid_t own_pid, rank_pid;
     trm_writer out;
 } supervisor;
 
@@ -299,6 +300,25 @@ static void let_go(const supervisor *self)
     close(self->args->rank_fd);
 }
 
+/* A rank outlives its supervisor, and Open MPI kills it in that time if mpirun is gone. So a child stays to
+ * remove the file that the rank leaves. */
+static void watch_rank(const supervisor *self)
+{
+    const char *left = self->args->channels.left_behind;
+    if (!__atomic_load_n(left, __ATOMIC_ACQUIRE))
+        return;
+    struct pollfd rank = {.fd = trm_machine_pidfd((uint64_t)self->rank_pid), .events = POLLIN};
+    if (getppid() != self->rank_pid) {
+        unlink(left);
+    } else if (rank.fd >= 0 && fork() == 0) {
+        trm_descriptors_keep_only(&rank.fd, 1);
+        while (poll(&rank, 1, -1) < 1)
+            continue;
+        unlink(left);
+        _exit(EXIT_SUCCESS);
+    }
+}
+
 static _Noreturn void leave(supervisor *self, uint64_t grace_ms)
 {
     if (grace_ms > 0) {
@@ -309,6 +329,7 @@ static _Noreturn void leave(supervisor *self, uint64_t grace_ms)
     uint64_t end_ns = trm_clock_now_ns() + END_WAIT_MS * TRM_NS_PER_MS;
     while (!wait_for_all(self, 20) && trm_clock_now_ns() < end_ns)
         kill_adopted();
+    watch_rank(self);
     let_go(self);
     /* The rank may have been killed while other ranks finished the job, so check that scratch is still
      * needed. */
@@ -422,6 +443,7 @@ static void turn(supervisor *self)
  * survives to clean up if a launcher kills the rank's process group. */
 static void settle(supervisor *self)
 {
+    self->rank_pid = getppid();
     setsid();
     prctl(PR_SET_NAME, "trireme-pool");
     prctl(PR_SET_CHILD_SUBREAPER, 1);
