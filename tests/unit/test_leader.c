@@ -424,7 +424,11 @@ static void another_coordinator_leads_at_once_and_passes_the_lock_on(void **stat
     AWAIT(working() == RANKS, 0, SOON_MS);
     wait_ms(SOON_MS);
     assert_int_equal(leader(), 1);
-    die(1);
+    end_process(1);
+    ranks[2].frozen = true; /* so that rank 0 campaigns first */
+    trm_control_rank_dead(ranks[0].control, 1, world.now_ns);
+    wait_ms(SOON_MS);
+    ranks[2].frozen = false;
     AWAIT(working() == 6, 0, 2000);
     assert_int_equal(leader(), 0);
     AWAIT(trm_state_in_use("/out", world.fs), 0, 1000);
