@@ -192,6 +192,26 @@ trm_status trm_fs_make_dirs(trm_fs *fs, const char *path, int flags, trm_err *er
     return TRM_OK;
 }
 
+bool trm_fs_lacks_dir(trm_fs *fs, const char *path)
+{
+    char part[TRM_FS_PATH_BYTES_MAX];
+    size_t len = strlen(path);
+    if (len >= sizeof part || fs->ops->check_owner(fs, path, NULL) != TRM_ELOST)
+        return false;
+    for (size_t at = 1; at <= len; at++) {
+        if (path[at] != '/' && path[at] != '\0')
+            continue;
+        memcpy(part, path, at);
+        part[at] = '\0';
+        if (fs->ops->check_owner(fs, part, NULL) == TRM_ELOST &&
+            fs->ops->make_dir(fs, part, 0, NULL) == TRM_OK) {
+            fs->ops->remove(fs, part, NULL);
+            return true;
+        }
+    }
+    return fs->ops->check_owner(fs, path, NULL) == TRM_ELOST;
+}
+
 trm_status trm_fs_remove_tree(trm_fs *fs, const char *path, trm_err *err)
 {
     return fs->ops->remove_tree(fs, path, err);

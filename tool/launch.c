@@ -79,6 +79,7 @@ typedef struct launch {
     bool mpi_runs;             /* MPI has started on all ranks */
     bool rank_died;            /* a rank died before MPI had started */
     uint32_t successor;        /* the rank that rank 0 has named to coordinate the next launch; 0: none */
+    char unmounted[16];        /* a rank whose host lacks the state directory; "": none */
     const char *stuck;         /* why mpirun was ended before MPI had started; NULL: it was not */
     uint64_t next_ns;          /* when the next signal goes to mpirun; 0: none is due */
     int next_signal;           /* 0: stop waiting for mpirun */
@@ -197,6 +198,8 @@ static void told(void *context, const char *kind, const char *text)
                number < TRM_RANKS_MAX) {
         self->successor = (uint32_t)number;
         setenv(TRM_COORDINATOR_VARIABLE, text, 1);
+    } else if (strcmp(kind, "unmounted") == 0) {
+        snprintf(self->unmounted, sizeof self->unmounted, "%s", text);
     } else if (strcmp(kind, "leaderless") == 0) {
         self->leaderless = true;
     } else if (strcmp(kind, "left") == 0 && !self->look_ns && self->result < 0) {
@@ -274,7 +277,7 @@ static bool is_led(launch *self, uint64_t now_ns)
     bool is_hidden = read_written_ms(self, &written_ms) == TRM_EIO;
     if (!self->looked) /* the first read does not prove a live writer */
         self->told_ms = written_ms;
-    self->looked = true;
+    self->looked |= !is_hidden;
     if (written_ms && written_ms != self->told_ms) {
         self->leaderless = false;
         self->told_ms = written_ms;
@@ -481,6 +484,7 @@ static trm_status run_once(launch *self, uint32_t relaunch, trm_err *err)
     self->pushed = self->given_up = self->leaderless = self->rank_runs = self->mpi_runs = false;
     self->rank_died = self->looked = false;
     self->successor = 0;
+    self->unmounted[0] = 0;
     self->stuck = NULL;
     self->start_ms = record_written_ms(self);
     set_environment(self, relaunch == self->options->relaunches);
@@ -523,10 +527,17 @@ static bool is_lost(const launch *self)
     return (self->result < 0 || stopped) && !self->interrupted && !is_unstarted(self);
 }
 
-/* Do not relaunch after a start-up hang: it would recur and cost the full timeout each time. */
+/* Whether the launch never had a leader because voters could not find the state directory. */
+static bool lacks_mounts(const launch *self)
+{
+    return self->unmounted[0] && self->leaderless && record_written_ms(self) == self->start_ms;
+}
+
+/* Do not relaunch after a start-up hang or without mounts: it would recur and cost the full timeout each
+ * time. */
 static bool may_go_again(const launch *self)
 {
-    return is_lost(self) && !self->stuck;
+    return is_lost(self) && !self->stuck && !lacks_mounts(self);
 }
 
 /* ---- Relaunching ------------------------------------------------------------------------------------- */
@@ -707,6 +718,11 @@ static int exit_code(launch *self)
     else if (!is_lost(self))
         trm_error("mpirun ended with status %d before it had started a rank; see its messages above",
                   WEXITSTATUS(self->wait_status));
+    else if (lacks_mounts(self))
+        trm_error("'%s' does not exist on the host of rank %s, and too few voters can reach it: the output "
+                  "and its state must "
+                  "be on a file system that all hosts share",
+                  self->options->spec.state_dir, self->unmounted);
     else if (self->err.no_session)
         trm_error("%s: check the directory that its messages above name", how);
     else if (relaunches && !self->stuck)

@@ -13,6 +13,7 @@
  *   0x1e TOKEN " ready " RANK \n        … MPI and all ranks have started
  *   0x1e TOKEN " died " TEXT \n         this rank ("1 on HOST") has died before MPI had started
  *   0x1e TOKEN " successor " RANK \n    rank 0 cannot prepare the job: relaunch with this coordinator
+ *   0x1e TOKEN " unmounted " RANK \n    the state directory does not exist on this rank's host
  *   0x1e TOKEN " progress " TEXT \n     a line to be drawn over the one before
  *   0x1e TOKEN " result " NUMBER \n     the job is over: the launcher's exit status
  *   0x1e TOKEN " left " RANK \n         this rank has exited on its own, without knowing the result

@@ -2,6 +2,7 @@
 
 #include "tool/node.h"
 
+#include "tool/launched.h"
 #include "runtime/clock.h"
 #include "runtime/diag.h"
 #include "runtime/replog_raft.h"
@@ -63,12 +64,13 @@ typedef struct open_log {
  * launch can find. */
 static trm_status check_mounted(const open_log *self, trm_err *err)
 {
-    trm_fs *fs = self->config.fs;
-    trm_status status = fs->ops->check_owner(fs, self->spec->state_dir, NULL);
-    return status != TRM_ELOST
-               ? TRM_OK
-               : trm_err_set(err, TRM_EIO, "'%s' does not exist on this host: is its file system mounted?",
-                             self->spec->state_dir);
+    char number[16];
+    if (!trm_fs_lacks_dir(self->config.fs, self->spec->state_dir))
+        return TRM_OK;
+    snprintf(number, sizeof number, "%u", self->config.rank);
+    trm_launch_tell("unmounted", number);
+    return trm_err_set(err, TRM_EIO, "'%s' does not exist on this host: is its file system mounted?",
+                       self->spec->state_dir);
 }
 
 static void run_open(trm_work *work)

@@ -429,6 +429,16 @@ static void places_are_compared_by_identity(void **state)
     assert_true(exists("a/b/c"));
 }
 
+static void a_cached_lookup_does_not_make_a_directory_missing(void **state)
+{
+    trm_fs *real = trm_fs_posix();
+    OK(mkdir("there", 0700));
+    refuse("lstat", ENOENT, 0);
+    assert_false(trm_fs_lacks_dir(real, "there"));
+    assert_true(trm_fs_lacks_dir(real, "there/a/b"));
+    OK(rmdir("there"));
+}
+
 /* ---- Scratch ---------------------------------------------------------------------------------- */
 
 static trm_scratch scratch;
@@ -595,6 +605,7 @@ int main(void)
         TEST(the_keep_mark_is_set_replaced_and_removed),
         TEST(only_this_users_unused_scratch_is_removed),
         TEST(one_sweep_removes_many),
+        TEST(a_cached_lookup_does_not_make_a_directory_missing),
         TEST(scratch_is_tight_below_a_sixteenth),
         TEST(a_sweep_is_bounded),
     };

@@ -349,6 +349,16 @@ static void a_record_that_cannot_be_read_does_not_prove_the_leader_gone(void **s
          "no leader");
 }
 
+static void missing_mounts_are_not_tried_again(void **state)
+{
+    PLAY("", RUNS "1 unmounted 2; 31 leaderless 0; 31 left 0; 32 exit 0", "0 start; 32 status 5",
+         "on the host of rank 2");
+    PLAY("--relaunch 1", RUNS "1 unmounted 2; 2 record; 31 leaderless 0; 32 exit 0; 34 crash",
+         "0 start; 33 start; 34 status 5", "!rank 2");
+    PLAY("--relaunch 1", RUNS "1 unmounted 2; 2 crash; 4 leaderless 0; 4 crash",
+         "0 start; 3 start; 4 status 5", "!rank 2");
+}
+
 static void the_result_is_the_leaders(void **state)
 {
     PLAY("", RUNS "900 result 3; 901 exit 0", "0 start; 901 status 3", "!trireme");
@@ -579,6 +589,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         command_test(the_result_is_the_leaders),
+        command_test(missing_mounts_are_not_tried_again),
         command_test(a_record_that_cannot_be_read_does_not_prove_the_leader_gone),
         command_test(another_rank_coordinates_if_rank_0_cannot),
         command_test(an_mpirun_that_stays_is_ended_step_by_step),

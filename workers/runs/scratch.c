@@ -27,6 +27,7 @@
 #define NAME_PREFIX TRM_SCRATCH_PREFIX
 #define NAME_BYTES 14u /* "trireme-XXXXXX" */
 #define PROBE_LOOK_MS 100
+#define PROBE_END_MS 500u /* for a killed prober to exit; its call may be uninterruptible */
 #define BOOT_ID_BYTES 64u
 #define STAMP_BYTES 48u /* two numbers */
 
@@ -249,10 +250,10 @@ trm_status trm_scratch_prepare(const char *base, uint64_t timeout_ms, trm_err *e
         be_prober(base, ends[1]);
     close(ends[1]);
     bool answers = child < 0 || await_prober(ends[0], POLLIN, timeout_ms);
-    if (child > 0 && answers && await_prober(ends[0], 0, TRM_SCRATCH_SWEEP_MS))
-        waitpid(child, NULL, 0);
-    else if (child > 0)
+    if (child > 0 && !(answers && await_prober(ends[0], 0, TRM_SCRATCH_SWEEP_MS)))
         kill(child, SIGKILL);
+    if (child > 0 && await_prober(ends[0], 0, PROBE_END_MS))
+        waitpid(child, NULL, 0);
     close(ends[0]);
     if (answers)
         return TRM_OK;
