@@ -1,4 +1,6 @@
 /* Helpers built on the file system's function table, shared by all backends. */
+#include "config.h" /* system extensions, before any header of the system */
+
 #include "runtime/fs.h"
 
 #include "runtime/clock.h"
@@ -6,8 +8,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define LISTINGS_MAX 100u /* passes over a directory in trm_fs_remove_some */
+#define PROBE_TRIES 100u  /* to remove the directory that trm_fs_is_void has made */
+#define PROBE_PAUSE_US 20000u
 
 /* The directory that `path` lies in: "a/b/" and "a/b" → "a", "a" → ".", "/a" → "/". */
 static trm_status parent_of(const char *path, char out[TRM_FS_PATH_BYTES_MAX], trm_err *err)
@@ -192,11 +197,31 @@ trm_status trm_fs_make_dirs(trm_fs *fs, const char *path, int flags, trm_err *er
     return TRM_OK;
 }
 
-bool trm_fs_lacks_dir(trm_fs *fs, const char *path)
+static trm_status note_entry(const char *name, void *any)
+{
+    *(bool *)any = true;
+    return TRM_OK;
+}
+
+static bool seems_void(trm_fs *fs, const char *path)
+{
+    bool any = false;
+    trm_status status = fs->ops->list(fs, path, note_entry, &any, NULL);
+    return status == TRM_ELOST || (status == TRM_OK && !any);
+}
+
+/* Another process may have its own probe inside this one for a moment. */
+static void remove_probe(trm_fs *fs, const char *path)
+{
+    for (unsigned i = 0; i < PROBE_TRIES && fs->ops->remove(fs, path, NULL) == TRM_EIO; i++)
+        usleep(PROBE_PAUSE_US);
+}
+
+bool trm_fs_is_void(trm_fs *fs, const char *path)
 {
     char part[TRM_FS_PATH_BYTES_MAX];
     size_t len = strlen(path);
-    if (len >= sizeof part || fs->ops->check_owner(fs, path, NULL) != TRM_ELOST)
+    if (len >= sizeof part || !seems_void(fs, path))
         return false;
     for (size_t at = 1; at <= len; at++) {
         if (path[at] != '/' && path[at] != '\0')
@@ -205,11 +230,11 @@ bool trm_fs_lacks_dir(trm_fs *fs, const char *path)
         part[at] = '\0';
         if (fs->ops->check_owner(fs, part, NULL) == TRM_ELOST &&
             fs->ops->make_dir(fs, part, 0, NULL) == TRM_OK) {
-            fs->ops->remove(fs, part, NULL);
+            remove_probe(fs, part);
             return true;
         }
     }
-    return fs->ops->check_owner(fs, path, NULL) == TRM_ELOST;
+    return seems_void(fs, path);
 }
 
 trm_status trm_fs_remove_tree(trm_fs *fs, const char *path, trm_err *err)

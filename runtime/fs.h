@@ -120,10 +120,10 @@ trm_status trm_fs_make_own_dir(trm_fs *fs, const char *path, trm_err *err);
 bool trm_fs_lies_in(trm_fs *fs, const char *path, const char *dir);
 /* Durably creates the directory `path` and any missing parents. */
 trm_status trm_fs_make_dirs(trm_fs *fs, const char *path, int flags, trm_err *err);
-/* Whether the directory is missing. A network file system caches failed lookups, but must ask its server to
- * create a name. So this tries to create what seems to be missing, and removes it again. False after other
- * errors. */
-bool trm_fs_lacks_dir(trm_fs *fs, const char *path);
+/* Whether the directory is missing or empty. A network file system caches failed lookups, but must ask its
+ * server to create a name. So this tries to create what seems to be missing, and removes it again. False
+ * after other errors. */
+bool trm_fs_is_void(trm_fs *fs, const char *path);
 /* Removes a tree, depth first, never following a link; TRM_OK when it is not there.
  * Refuses trees deeper than TRM_FS_DEPTH_MAX with TRM_ELIMIT. */
 trm_status trm_fs_remove_tree(trm_fs *fs, const char *path, trm_err *err);

@@ -65,7 +65,7 @@ typedef struct open_log {
 static trm_status check_mounted(const open_log *self, trm_err *err)
 {
     char number[16];
-    if (!trm_fs_lacks_dir(self->config.fs, self->spec->state_dir))
+    if (!trm_fs_is_void(self->config.fs, self->spec->state_dir))
         return TRM_OK;
     snprintf(number, sizeof number, "%u", self->config.rank);
     trm_launch_tell("unmounted", number);

@@ -433,10 +433,11 @@ static void a_cached_lookup_does_not_make_a_directory_missing(void **state)
 {
     trm_fs *real = trm_fs_posix();
     OK(mkdir("there", 0700));
-    refuse("lstat", ENOENT, 0);
-    assert_false(trm_fs_lacks_dir(real, "there"));
-    assert_true(trm_fs_lacks_dir(real, "there/a/b"));
-    OK(rmdir("there"));
+    assert_true(trm_fs_is_void(real, "there/a/b"));
+    assert_true(trm_fs_is_void(real, "there"));
+    OK(mkdir("there/log", 0700));
+    refuse("open", ENOENT, 0);
+    assert_false(trm_fs_is_void(real, "there"));
 }
 
 /* ---- Scratch ---------------------------------------------------------------------------------- */

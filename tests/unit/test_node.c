@@ -468,7 +468,7 @@ static void only_the_newest_leader_of_this_launch_is_believed(void **state)
 static void a_log_that_could_not_be_opened_is_not_tried_again(void **state)
 {
     begin_with(false, true);
-    trm_fs_mem_fail(world.fs[1], ~0u, 0, 1, TRM_EIO);
+    trm_fs_mem_fail(world.fs[1], ~0u, 1, 1, TRM_EIO); /* the first call only looks for the mount */
     roles_after(5);
     assert_int_equal(trm_fs_mem_used(world.fs[1]), 0); /* an empty one would have forgotten its vote */
     end();

@@ -280,6 +280,7 @@ static inline void become_unfit(uint32_t rank, trm_status status)
     static trm_hello hello;
     trm_writer body = {0};
     hello.status = status;
+    snprintf(hello.host, sizeof hello.host, "host%u", rank);
     snprintf(hello.text, sizeof hello.text, "trouble on rank %u", rank);
     trm_hello_encode(&hello, &body);
     send_frame(rank, TRM_WIRE_HELLO, &body);
