@@ -48,27 +48,10 @@ include workers/Makefile.inc
 include tool/Makefile.inc
 include examples/Makefile.inc
 include packaging/Makefile.inc
+include docs/Makefile.inc
 include tests/Makefile.inc
 
 EXTRA_DIST += trireme.pc.in autogen.sh .clang-format .editorconfig .ci/run
-dist_doc_DATA = README.md NEWS.md LICENSE
-# Where the links in README find them.
-nobase_dist_doc_DATA += CONTRIBUTING.md docs/architecture.md docs/clusters.md docs/events.md docs/kernels.md docs/operations.md docs/recipes.md docs/running.md docs/tutorial.md
-
-# The manual: made from what the program prints for --help, and from the header.
-command_pages = docs/trireme.1 docs/trireme-each.1 docs/trireme-explain.1 docs/trireme-gen.1 docs/trireme-help.1
-command_pages += docs/trireme-jobs.1 docs/trireme-log.1 docs/trireme-logs.1 docs/trireme-new.1 docs/trireme-report.1
-command_pages += docs/trireme-run.1 docs/trireme-sbatch.1 docs/trireme-status.1 docs/trireme-test.1 docs/trireme-version.1
-man_MANS = $(command_pages) docs/trireme.h.3
-CLEANFILES += $(man_MANS)
-EXTRA_DIST += docs/man1.awk docs/man3.awk
-$(command_pages): trireme$(EXEEXT) docs/man1.awk
-	@$(MKDIR_P) docs
-	$(AM_V_GEN)command=`basename $@ .1 | sed 's/trireme-*//'` && $(AWK) -v program=./trireme -v command=$$command \
-	    -v date=`date -r $(srcdir)/tool/help.c +%F` -f $(srcdir)/docs/man1.awk >$@.new && mv $@.new $@
-docs/trireme.h.3: jobs/trireme.h docs/man3.awk
-	@$(MKDIR_P) docs
-	$(AM_V_GEN)$(AWK) -v date=`date -r $(srcdir)/jobs/trireme.h +%F` -f $(srcdir)/docs/man3.awk $(srcdir)/jobs/trireme.h >$@.new && mv $@.new $@
 EXTRA_DIST += scripts/demo scripts/test scripts/lib.sh scripts/check-includes scripts/in-debian13 scripts/clusters-table
 
 # A test that hangs is a test that fails.

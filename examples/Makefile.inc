@@ -56,13 +56,6 @@ kernel_LTLIBRARIES += examples/top.la
 examples_top_la_SOURCES = examples/top.c examples/fields.h
 examples_top_la_LDFLAGS = $(kernel_ldflags)
 
-nobase_dist_doc_DATA += docs/examples/wordcount.md docs/examples/grep.md docs/examples/invertedindex.md
-nobase_dist_doc_DATA += docs/examples/teragen.md docs/examples/terasort.md docs/examples/teravalidate.md
-nobase_dist_doc_DATA += docs/examples/distinct.md docs/examples/join.md docs/examples/mean.md docs/examples/top.md docs/examples/stream.md docs/examples/each.md
-nobase_dist_doc_DATA += docs/examples/sort.md docs/examples/sessions.md docs/examples/sample.md docs/examples/suggest.md
-nobase_dist_doc_DATA += docs/examples/pagerank.md docs/examples/kmeans.md docs/examples/components.md docs/examples/matmul.md
-nobase_dist_doc_DATA += docs/examples/pagerank_blocked.md
-
 # Nobody links to them: only the shared objects stay.
 install-data-hook:
 	for la in $(kernel_LTLIBRARIES); do rm -f "$(DESTDIR)$(kerneldir)/$${la##*/}"; done

@@ -31,4 +31,3 @@ libtrm_la_SOURCES += runtime/consensus/raft_progress.c runtime/consensus/raft_re
 libtrm_la_SOURCES += runtime/consensus/raft_replicate.c runtime/consensus/raft_snapshot.c
 libtrm_la_SOURCES += runtime/consensus/raft_transfer.c
 libtrm_la_SOURCES += runtime/random.h
-nobase_dist_doc_DATA += docs/log-format.md docs/consensus.md docs/mutations.md

@@ -17,5 +17,4 @@ libtrm_la_SOURCES += scheduler/part_files.c scheduler/part_files.h
 libtrm_la_SOURCES += scheduler/state_clear.c scheduler/state_clear.h
 libtrm_la_SOURCES += scheduler/state_replace.c scheduler/state_replace.h
 libtrm_la_SOURCES += scheduler/state_dir.c scheduler/state_dir.h
-EXTRA_DIST += docs/events.md
 libtrm_la_SOURCES += scheduler/state_look.c scheduler/state_look.h

@@ -342,7 +342,7 @@ check_LTLIBRARIES += tests/bench/kernel_steps.la
 tests_bench_kernel_steps_la_LDFLAGS = $(test_kernel_flags)
 
 # What docs/performance.md shows; tests/bench/bench.sh says how to measure less.
-EXTRA_DIST += tests/bench/bench.sh tests/bench/bench_failover.sh docs/performance.md
+EXTRA_DIST += tests/bench/bench.sh tests/bench/bench_failover.sh
 bench_needs = $(bin_PROGRAMS) $(kernel_LTLIBRARIES) tests/bench/kernel_empty.la tests/bench/kernel_paced.la tests/bench/kernel_textrank.la
 bench_needs += tests/bench/count_two$(EXEEXT) tests/bench/radix_two$(EXEEXT) tests/bench/rank_two$(EXEEXT)
 bench_needs += tests/bench/kernel_steps.la tests/bench/peak_memory$(EXEEXT) tests/bench/empty_mpi$(EXEEXT)
