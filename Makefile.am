@@ -51,7 +51,7 @@ include packaging/Makefile.inc
 include docs/Makefile.inc
 include tests/Makefile.inc
 
-EXTRA_DIST += trireme.pc.in autogen.sh .clang-format .editorconfig .ci/run
+EXTRA_DIST += trireme.pc.in autogen.sh .clang-format .clang-tidy .editorconfig .ci/run
 EXTRA_DIST += scripts/demo scripts/test scripts/lib.sh scripts/check-includes scripts/in-debian13 scripts/clusters-table
 
 # A test that hangs is a test that fails.
