@@ -52,7 +52,7 @@ include docs/Makefile.inc
 include tests/Makefile.inc
 
 EXTRA_DIST += trireme.pc.in autogen.sh .clang-format .clang-tidy .editorconfig .ci/run
-EXTRA_DIST += scripts/demo scripts/test scripts/lib.sh scripts/check-includes scripts/in-debian13 scripts/clusters-table
+EXTRA_DIST += scripts/demo scripts/test scripts/lib.sh scripts/check-includes scripts/in-debian13
 
 # A test that hangs is a test that fails.
 TEST_LIMIT = 1800

@@ -1,7 +1,7 @@
 # docs/: the pages that are installed, and the manual pages.
 dist_doc_DATA = README.md NEWS.md LICENSE
 # Where the links in README find them.
-nobase_dist_doc_DATA += CONTRIBUTING.md docs/architecture.md docs/clusters.md docs/events.md docs/kernels.md docs/operations.md docs/recipes.md docs/running.md docs/tutorial.md
+nobase_dist_doc_DATA += CONTRIBUTING.md docs/architecture.md docs/install.md docs/events.md docs/kernels.md docs/operations.md docs/recipes.md docs/running.md docs/tutorial.md
 nobase_dist_doc_DATA += docs/log-format.md docs/consensus.md docs/mutations.md
 nobase_dist_doc_DATA += docs/examples/wordcount.md docs/examples/grep.md docs/examples/invertedindex.md
 nobase_dist_doc_DATA += docs/examples/teragen.md docs/examples/terasort.md docs/examples/teravalidate.md

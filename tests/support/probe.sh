@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2034,SC2154 # lib.sh has $work and $trireme
 # A job behind a gate, whose ranks are killed or told to go in the middle: sourced after tests/cluster/lib.sh.
 on=                      # a command that starts the launcher: on_first_host, salloc
-started_by='trireme run' # for the table of docs/clusters.md
+started_by='trireme run'
 gate=$work/gate
 yes 'a line of some words' | head -60 >"$work/input"
 
@@ -58,7 +58,7 @@ done_after() {
     [ "$total" = 300 ] || { fail "$name" "$total words, not 300"; return 1; }
     held
 }
-tried() { # CASE, as docs/clusters.md lists it
+tried() { # CASE
     mpi=$("$trireme" version | sed 's/.*, with //')
     pass "$mpi: $1"
     echo "tried: $mpi | $started_by | $1 | held"
