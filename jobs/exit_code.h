@@ -1,4 +1,4 @@
-/* Exit codes of a process, also stored in the job's record. README lists the numbers. */
+/* Exit codes of a process, also stored in the job's record. docs/troubleshooting.md lists them. */
 #ifndef TRM_JOBS_EXIT_CODE_H
 #define TRM_JOBS_EXIT_CODE_H
 

@@ -14,7 +14,7 @@
  *      file 0 ────────────────┤ file 1 ─┤ file 2 ──┤ file 3 ─────────────────┤
  *      task 0 ──┤ task 1 ──┤ task 2 ────────┤ t. 3 ─┤ task 4 ─────────────────┤
  *
- * The plan is made once, by the leader, saved in the state directory (versioned,
+ * The plan is made once, by the coordinator, saved in the state directory (versioned,
  * checksummed), and read by all. */
 #ifndef TRM_JOBS_PLAN_H
 #define TRM_JOBS_PLAN_H

@@ -1,27 +1,5 @@
 /* The bytes of the write-ahead log: segments, records, snapshots. No I/O.
- * docs/log-format.md says the same in words. All little-endian.
- *
- *   segment    block 0: header (100 bytes, zeros behind)
- *              then batches, each from the start of a block: records, each from a
- *              multiple of 8 bytes, zeros between and behind them
- *
- *   header     0 magic "trm-wal\n"   8 version u32      12 header bytes u32
- *             16 log id u64         24 sequence u64     32 capacity u64
- *             40 first index u64    48 previous term u64
- *             56 term u64           64 vote u64         72 commit u64
- *             80 previous end u64   88 previous chain u32  92 zero u32
- *             96 crc u32 of [0, 96): the seed of the segment
- *
- *   record     0 crc u32 of [4, 24 + length), begun with the seed
- *              4 chain u32: the crc of the record before, or the seed
- *              8 length u32 of the payload      12 synced u32
- *             16 number u32 in the segment      20 type u8, 21 low 24 bits of the seed
- *             24 payload
- *
- *   snapshot   0 magic "trm-snap"    8 version u32      12 config bytes u32
- *             16 log id u64         24 index u64        32 term u64
- *             40 data bytes u64     48 crc u32 of config and data
- *             52 crc u32 of [0, 52) 56 config, data
+ * docs/internals/formats.md specifies them.
  *
  * The seed and the chain make a record valid at only one position of one segment, so stale data from an
  * earlier use of the file is never accepted. `synced` is the segment's durable length when the record was

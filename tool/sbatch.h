@@ -1,7 +1,7 @@
 /* `trireme sbatch`: the script in which Slurm runs a job, printed or submitted.
  *
  * The script requeues itself before its time limit and resumes the job; scancel ends it. See
- * docs/running.md.
+ * docs/batch-systems.md.
  */
 #ifndef TRM_TOOL_SBATCH_H
 #define TRM_TOOL_SBATCH_H

@@ -45,9 +45,12 @@ inputs() {
     chmod +x tokens.py sum.py sim
     seq 3 | tee seeds.txt >photo.jpg
     [ "$name" != teravalidate ] || ln -s ../terasort/sorted sorted
+    [ "$name" != monitoring ] || trireme run -q -n 2 wordcount data -o out
 }
 
-for page in "$srcdir"/docs/running.md "$srcdir"/docs/examples/*.md; do
+cd "$srcdir/docs" || exit 1
+for page in launching.md inputs.md outputs.md batch-systems.md failures.md monitoring.md each.md streaming.md examples/*.md; do
+    page=$srcdir/docs/$page
     name=$(basename "$page" .md)
     mkdir "$work/$name" && cd "$work/$name" && inputs && steps . "$page" || exit 1
     for step in step-*; do

@@ -1,4 +1,4 @@
-/* Reads a log from docs/log-format.md alone: nothing of the library is in here, so that the page
+/* Reads a log from docs/internals/formats.md alone: nothing of the library is in here, so that the page
  * and the library can be held against each other. Says what `trireme log --entries` says of the
  * same directory, word for word, or where it is damaged.
  *

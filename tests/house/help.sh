@@ -28,7 +28,7 @@ check 'each command has a help' has_help
 has_page() {
     for command in $commands; do
         page=docs/trireme-$command.1
-        [ -s "$page" ] || { echo "$command has no page: add it to command_pages in Makefile.am"; continue; }
+        [ -s "$page" ] || { echo "$command has no page: add it to command_pages in docs/Makefile.inc"; continue; }
         options "$command" | sed 's/-/\\-/g' | while read -r option; do
             grep -qF -- "$option" "$page" || echo "$page does not have $option"
         done
@@ -58,7 +58,7 @@ done
 
 # ---- The pages ----
 
-pages="$srcdir/README.md $srcdir/docs/*.md $srcdir/docs/examples/*.md"
+pages="$srcdir/README.md $srcdir/docs/*.md $srcdir/docs/*/*.md"
 # A block of commands or code is run by a test, or tells those who read the source why it is not.
 marked() {
     # shellcheck disable=SC2086

@@ -65,7 +65,7 @@ ok "the soname is libtrireme.so.0" sh -c "objdump -p '$library' | grep -q 'SONAM
 # What is installed of the documents has no link that leads nowhere, but to the source.
 links() (
     cd "$root$(show docdir)" || return 1
-    grep -oHE '\]\([^)#:]+' ./*.md docs/*.md docs/examples/*.md | sed 's/:](/ /' | while read -r page link; do
+    grep -oHE '\]\([^)#:]+' ./*.md docs/*.md docs/*/*.md | sed 's/:](/ /' | while read -r page link; do
         case $link in *.[ch] | https) continue ;; esac
         [ -e "$(dirname "$page")/$link" ] || echo "$page: $link"
     done >"$work/nowhere"
@@ -198,7 +198,9 @@ moved() {
 
 if command -v "${MPIRUN:-mpirun}" >/dev/null 2>&1; then
     page "$top/docs/kernels.md"
-    ok "a new kernel finds a header that lies beside the program" env -u PKG_CONFIG_PATH make -B -C "$work/kernels/tally" check
+    page "$top/docs/programs.md"
+    page "$top/docs/debugging.md"
+    ok "a new kernel finds a header that lies beside the program" env -u PKG_CONFIG_PATH make -B -C "$work/debugging/tally" check
     page "$top/docs/tutorial.md"
     page "$top/README.md"
     moved
