@@ -1,4 +1,4 @@
-AC_PREREQ([2.71])
+AC_PREREQ([2.69])
 AC_INIT([trireme], [0.2.0], [], [trireme])
 AC_CONFIG_SRCDIR([jobs/trireme.h])
 AC_CONFIG_AUX_DIR([build-aux])

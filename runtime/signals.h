@@ -1,4 +1,4 @@
-/* The signal mask of threads other than the control loop. */
+/* Names of signals, and the signal mask of threads other than the control loop. */
 #ifndef TRM_RUNTIME_SIGNALS_H
 #define TRM_RUNTIME_SIGNALS_H
 
@@ -17,5 +17,10 @@ static inline void trm_signals_but_crashes(sigset_t *out)
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
         sigdelset(out, numbers[i]);
 }
+
+#define TRM_SIGNAL_NAME_BYTES 24u
+
+/* Returns a name such as "SIGSEGV", or "signal 40" in `room`. Safe in a handler of a signal with a name. */
+const char *trm_signal_name(int number, char room[TRM_SIGNAL_NAME_BYTES]);
 
 #endif

@@ -13,6 +13,7 @@
 #include "runtime/clock.h"
 #include "runtime/diag.h"
 #include "runtime/fs.h"
+#include "runtime/signals.h"
 #include "tool/help.h"
 #include "tool/kernels.h"
 #include "tool/options.h"
@@ -210,9 +211,9 @@ static void say_place(const char *what, const char *more)
 /* Reports where the kernel crashed; the process then dies of the same signal. */
 static void on_fault(int number)
 {
-    const char *name = sigabbrev_np(number);
+    char room[TRM_SIGNAL_NAME_BYTES];
     if (board.began_ns)
-        say_place("died of SIG", name ? name : "");
+        say_place("died of ", trm_signal_name(number, room));
 }
 
 static void on_exit_of_kernel(void)
@@ -368,6 +369,7 @@ static trm_status compare(const test *self, const char *name, trm_err *err)
 static trm_status check_plainly(const test *self, trm_err *err)
 {
     int how = -1;
+    char room[TRM_SIGNAL_NAME_BYTES];
     ssize_t got = write(self->keeper_fd, "g", 1);
     if (got > 0)
         got = TEMP_FAILURE_RETRY(read(self->keeper_fd, &how, sizeof how));
@@ -378,8 +380,8 @@ static trm_status check_plainly(const test *self, trm_err *err)
     print_file(self->dir, "words", stderr, NULL);
     return trm_err_set(err, TRM_EKERNEL,
                        "the kernel fails when each input is one map task and nothing is combined%s%s",
-                       how > 0 && WIFSIGNALED(how) ? ": it dies of SIG" : "",
-                       how > 0 && WIFSIGNALED(how) ? sigabbrev_np(WTERMSIG(how)) : "");
+                       how > 0 && WIFSIGNALED(how) ? ": it dies of " : "",
+                       how > 0 && WIFSIGNALED(how) ? trm_signal_name(WTERMSIG(how), room) : "");
 }
 
 int trm_test_command(int argc, char **argv)

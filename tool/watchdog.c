@@ -9,7 +9,6 @@
 #include "runtime/signals.h"
 
 #include <pthread.h>
-#include <semaphore.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -20,7 +19,9 @@ static struct watchdog {
     uint64_t timeout_ms;
     int exit_code, error_fd;
     bool runs, interrupted;
-    sem_t stop;
+    bool stops; /* under `lock` */
+    pthread_mutex_t lock;
+    pthread_cond_t stop;
     pthread_t thread;
 } self;
 
@@ -50,7 +51,12 @@ static bool is_stopped_after_a_look(void)
 {
     uint64_t until_ns = trm_clock_now_ns() + LOOK_MS * TRM_NS_PER_MS;
     struct timespec until = {(time_t)(until_ns / TRM_NS_PER_S), (long)(until_ns % TRM_NS_PER_S)};
-    return sem_clockwait(&self.stop, CLOCK_MONOTONIC, &until) == 0;
+    pthread_mutex_lock(&self.lock);
+    while (!self.stops && pthread_cond_timedwait(&self.stop, &self.lock, &until) == 0)
+        continue;
+    bool stops = self.stops;
+    pthread_mutex_unlock(&self.lock);
+    return stops;
 }
 
 static void *watch(void *unused)
@@ -72,7 +78,12 @@ void trm_watchdog_start(uint64_t timeout_ms, int exit_code, int error_fd)
 {
     sigset_t all, before;
     self = (struct watchdog){.timeout_ms = timeout_ms, .exit_code = exit_code, .error_fd = error_fd};
-    sem_init(&self.stop, 0, 0);
+    pthread_condattr_t monotonic;
+    pthread_condattr_init(&monotonic);
+    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(&self.stop, &monotonic);
+    pthread_condattr_destroy(&monotonic);
+    pthread_mutex_init(&self.lock, NULL);
     trm_signals_but_crashes(&all);
     pthread_sigmask(SIG_BLOCK, &all, &before);
     self.runs = pthread_create(&self.thread, NULL, watch, NULL) == 0;
@@ -88,7 +99,12 @@ void trm_watchdog_stop(void)
 {
     if (!self.runs)
         return;
-    sem_post(&self.stop);
+    pthread_mutex_lock(&self.lock);
+    self.stops = true;
+    pthread_cond_signal(&self.stop);
+    pthread_mutex_unlock(&self.lock);
     pthread_join(self.thread, NULL);
+    pthread_cond_destroy(&self.stop);
+    pthread_mutex_destroy(&self.lock);
     self.runs = false;
 }

@@ -3,6 +3,8 @@
 
 #include "workers/executor/supervisor.h"
 
+#include "runtime/signals.h"
+
 #include <assert.h>
 #include <inttypes.h>
 #include <signal.h>
@@ -14,15 +16,6 @@
 #define HOW_BYTES 200u
 #define MIB (1024.0 * 1024.0)
 #define LEFT_BYTES (256u * 1024u) /* less headroom than allocators request at once */
-
-static const char *signal_name(int number, char *room, size_t room_bytes)
-{
-    const char *name = sigabbrev_np(number);
-    snprintf(room, room_bytes, "%s%s", name ? "SIG" : "signal ", name ? name : "");
-    if (!name)
-        snprintf(room + strlen(room), room_bytes - strlen(room), "%d", number);
-    return room;
-}
 
 /* Writes " in map task 3, attempt 0, at byte 17 of FILE". The executor may have corrupted the board, so
  * strings may be unterminated and numbers out of range. */
@@ -83,8 +76,8 @@ static trm_status describe_exit(const trm_diagnosis *self, const trm_channel *ch
 static trm_status describe_signal(const trm_diagnosis *self, const trm_channel *channel, char *how)
 {
     int number = WTERMSIG(self->wait_status);
-    char name[32];
-    signal_name(number, name, sizeof name);
+    char room[TRM_SIGNAL_NAME_BYTES];
+    const char *name = trm_signal_name(number, room);
     if (was_its_memory(self, channel, number == SIGKILL)) {
         snprintf(how, HOW_BYTES, "died of %s at its memory limit of %.0f MiB", name,
                  (double)self->memory_bytes / MIB);
