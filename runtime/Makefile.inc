@@ -18,6 +18,7 @@ libtrm_la_SOURCES += runtime/fs.c runtime/fs.h runtime/fs_posix.c
 libtrm_la_SOURCES += runtime/wal.c runtime/wal.h runtime/wal_batch.c runtime/wal_dump.c runtime/wal_internal.h
 libtrm_la_SOURCES += runtime/wal_format.c runtime/wal_format.h runtime/wal_open.c runtime/wal_scan.c
 libtrm_la_SOURCES += runtime/wal_snapshot.c runtime/wal_state.c runtime/wal_state.h
+libtrm_la_SOURCES += runtime/environment.c runtime/environment.h runtime/variables.c runtime/variables.h
 libtrm_la_SOURCES += runtime/machine.c runtime/machine.h
 libtrm_la_SOURCES += runtime/topology.c runtime/topology.h
 libtrm_la_SOURCES += runtime/parallel.c runtime/parallel.h

@@ -137,6 +137,7 @@ tests_unit_test_worker_orders_LDFLAGS = $(hand_worker_ldflags)
 unit_tests += tests/unit/test_worker_data
 tests_unit_test_worker_data_LDFLAGS = $(hand_worker_ldflags) -Wl,--wrap=geteuid
 unit_tests += tests/unit/test_wire
+unit_tests += tests/unit/test_environment
 unit_tests += tests/unit/test_executor
 tests_unit_test_executor_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fork,--wrap=socketpair,--wrap=eventfd,--wrap=calloc
 tests_unit_test_executor_LDFLAGS += -Wl,--wrap=trm_clock_wall_ms,--wrap=trm_clock_cpu_ns,--wrap=trm_clock_queued_ns
@@ -356,6 +357,8 @@ bench: $(bench_needs)
 fuzz_targets =
 fuzz_targets += tests/fuzz/fuzz_codec
 tests_fuzz_fuzz_codec_LDFLAGS = $(fuzz_ldflags)
+fuzz_targets += tests/fuzz/fuzz_environment
+tests_fuzz_fuzz_environment_LDFLAGS = $(fuzz_ldflags)
 fuzz_targets += tests/fuzz/fuzz_run
 tests_fuzz_fuzz_run_LDFLAGS = $(fuzz_ldflags)
 fuzz_targets += tests/fuzz/fuzz_pool
@@ -507,7 +510,7 @@ cluster_scripts += tests/cluster/develop.sh tests/cluster/program.sh
 cluster_scripts += tests/cluster/explain.sh tests/cluster/report.sh tests/cluster/watch.sh tests/cluster/metrics.sh
 cluster_scripts += tests/cluster/crash.sh tests/cluster/given.sh tests/cluster/log_command.sh tests/cluster/relaunch.sh
 cluster_scripts += tests/cluster/sbatch.sh
-cluster_scripts += tests/cluster/mpis.sh
+cluster_scripts += tests/cluster/mpis.sh tests/cluster/environment.sh
 cluster_scripts += tests/cluster/recipes.sh tests/cluster/operations.sh tests/cluster/pages.sh
 # The command once more, with MPICH, for mpis.sh: its own transport_mpi.c stands before that of the library.
 if HAVE_MPICH

@@ -8,6 +8,7 @@
  *   TRIREME_OUTPUT       where ranks write the output for `-o -`
  *   TRIREME_RELAUNCH     set when the launcher would start another launch after this one
  *   TRIREME_COORDINATOR  the rank that coordinates this launch, if it is not rank 0
+ *   TRIREME_PACKED…      the user's environment (runtime/environment.h)
  *
  *   0x1e TOKEN " began " RANK \n        rank 0 runs, and starts MPI now …
  *   0x1e TOKEN " ready " RANK \n        … MPI and all ranks have started

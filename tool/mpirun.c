@@ -3,10 +3,11 @@
 #include "tool/mpirun.h"
 
 #include "runtime/clock.h"
+#include "runtime/environment.h"
 #include "runtime/fs.h"
 #include "runtime/machine.h"
 #include "runtime/transport.h"
-#include "tool/deadline.h"
+#include "runtime/variables.h"
 #include "tool/find_mpirun.h"
 #include "tool/kernels.h"
 #include "tool/launched.h"
@@ -27,7 +28,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define ARGUMENTS_MAX 64u /* for mpirun, excluding the user's options and the command */
+#define ARGUMENTS_MAX 64u /* for mpirun, excluding the user's options, variables and the command */
 #define GROUP_LOOK_MS 50
 
 /* ---- Environment --------------------------------------------------------------------------------- */
@@ -54,6 +55,7 @@ static void leave_cores(void)
 typedef struct arguments {
     char **items;
     size_t count;
+    char *names; /* room for the names of all variables */
 } arguments;
 
 static void put(arguments *args, const char *text)
@@ -81,6 +83,29 @@ static void put_mca(arguments *args, const trm_options *options, const char *nam
     put_pair(args, name, value);
 }
 
+/* Open MPI forwards only the variables that are named. The executors get the user's environment in packed
+ * form, but the loader needs its variables when a rank starts. The user's own program may read any variable
+ * then, as the constructors of OpenMP and BLAS libraries do. */
+static bool is_forwarded(const trm_options *options, const char *variable)
+{
+    return trm_variable_is_internal(variable) || trm_variable_is(variable, TRM_KERNEL_DIR_VARIABLE) ||
+           trm_variable_is(variable, "LD_LIBRARY_PATH") || trm_variable_is(variable, "LD_PRELOAD") ||
+           (options->spec.own_program && trm_variable_suits_ranks(variable));
+}
+
+/* Gives names only: a value would show in `ps`. */
+static void put_variables(arguments *args, const trm_options *options)
+{
+    char *name = args->names;
+    for (char **at = environ; at && *at; at++) {
+        if (!is_forwarded(options, *at))
+            continue;
+        size_t len = strcspn(*at, "=");
+        put_pair(args, "-x", memcpy(name, *at, len));
+        name += len + 1;
+    }
+}
+
 static void compose_open(arguments *args, const trm_options *options, const trm_mpirun_where *where)
 {
     trm_mpi_version mpi;
@@ -99,12 +124,7 @@ static void compose_open(arguments *args, const trm_options *options, const trm_
         put_pair(args, "--host", where->hosts);
     if (where->hostfile)
         put_pair(args, "--hostfile", where->hostfile);
-    static const char *const passed_on[] = {
-        TRM_LAUNCH_VARIABLE,   TRM_TERMINAL_VARIABLE, TRM_KEEP_VARIABLE,     TRM_KERNEL_DIR_VARIABLE,
-        TRM_DEADLINE_VARIABLE, TRM_OUTPUT_VARIABLE,   TRM_RELAUNCH_VARIABLE, TRM_COORDINATOR_VARIABLE};
-    for (size_t i = 0; i < sizeof passed_on / sizeof passed_on[0]; i++)
-        if (getenv(passed_on[i]))
-            put_pair(args, "-x", passed_on[i]);
+    put_variables(args, options);
 }
 
 /* By default hydra does not bind ranks, allows oversubscription and forwards the environment. */
@@ -205,6 +225,7 @@ static _Noreturn void be_mpirun(char **args, const int lifeline[2], int out_fd, 
     signal(SIGPIPE, SIG_DFL);
     trm_machine_raise_files(); /* mpirun has pipes to every rank and hangs on a low limit */
     trm_launched_forget();
+    leave_cores();
     int null = open("/dev/null", O_RDONLY);
     if (null >= 0 && dup2(null, STDIN_FILENO) >= 0 && dup2(out_fd, STDOUT_FILENO) >= 0 &&
         dup2(err_fd, STDERR_FILENO) >= 0)
@@ -306,8 +327,8 @@ trm_status trm_mpirun_init(trm_mpirun *self, const trm_options *options, int arg
     bool open = self->family == TRM_MPI_OPEN;
     self->stop_signal = open ? SIGUSR1 : SIGTERM; /* hydra forwards SIGTERM; Open MPI's mpirun exits on it */
     self->end_signal = open ? SIGTERM : SIGKILL;
-    leave_cores();
-    return find_program(self->program, err);
+    status = trm_environment_pack(err);
+    return status == TRM_OK ? find_program(self->program, err) : status;
 }
 
 trm_status trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *where, trm_mpirun_process *out,
@@ -315,13 +336,20 @@ trm_status trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *wher
 {
     char ranks[16];
     size_t room = ARGUMENTS_MAX + self->options->mpirun_options_count + (size_t)self->argc + 1;
-    arguments args = {.items = calloc(room, sizeof *args.items)};
-    if (!args.items)
-        return trm_err_set(err, TRM_ENOMEM, "no memory for the arguments of mpirun");
+    size_t names_bytes = 1;
+    for (char **at = environ; at && *at; at++, room += 2)
+        names_bytes += strcspn(*at, "=") + 1;
+    arguments args = {.items = calloc(room, sizeof *args.items), .names = calloc(1, names_bytes)};
+    trm_status status;
     snprintf(ranks, sizeof ranks, "%u", where->ranks);
-    compose(&args, self, where, ranks);
-    trm_status status = start(self, args.items, out, err);
+    if (args.items && args.names) {
+        compose(&args, self, where, ranks);
+        status = start(self, args.items, out, err);
+    } else {
+        status = trm_err_set(err, TRM_ENOMEM, "no memory for the arguments of mpirun");
+    }
     free(args.items);
+    free(args.names);
     return status;
 }
 

@@ -39,8 +39,8 @@ typedef struct trm_mpirun_process {
     int lifeline_fd;    /* the guard acts when this is closed */
 } trm_mpirun_process;
 
-/* Finds the paths of mpirun and of this program. Borrows `options` and `argv`. Errors: TRM_ELAUNCH with a
- * message. */
+/* Finds the paths of mpirun and of this program, and packs the environment for the executors. Borrows
+ * `options` and `argv`. Errors: TRM_ELAUNCH or TRM_ENOMEM, with a message. */
 trm_status trm_mpirun_init(trm_mpirun *self, const trm_options *options, int argc, char **argv, trm_err *err);
 
 /* The caller must reap `pid`, close `out_fd` and `err_fd`, and call trm_mpirun_end_guard. Errors:

@@ -12,25 +12,19 @@
 #include "tool/launched.h"
 #include "tool/mpi_version.h"
 #include "tool/neighbours.h"
+#include "tool/rank_exec.h"
 #include "tool/report.h"
 #include "tool/watchdog.h"
 #include "workers/runs/scratch.h"
 #include "workers/worker/worker.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/auxv.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#define CHILD_VARIABLE "TRIREME_CHILD"
-#define ARGUMENTS_BYTES_MAX 262144u /* with a longer command line the rank does not fork under hydra */
 #define FDS_MAX 10u
 #define IDLE_PER_SLEEP 16u
 #define REPORT_MS 60000u      /* interval between reports of a running job */
@@ -67,47 +61,6 @@ static void catch_signals(bool under_hydra)
     if (!under_hydra)
         sigaction(SIGUSR1, &action, NULL);
     signal(SIGPIPE, SIG_IGN);
-}
-
-/* ---- MPICH's launcher --------------------------------------------------------------------------- */
-
-/* Hydra sends SIGUSR1 to all processes when one dies, and newer versions terminate them all if it died of a
- * signal. So the rank runs as a child, while this process waits for it and turns a fatal signal into an exit
- * status. If hydra's local proxy dies, nothing else would stop the rank, so both processes die with their
- * parent. The child re-executes the program: a library below MPI (UCX) may already have a thread, whose locks
- * would stay held after a fork. */
-static void be_child_of_hydras(void)
-{
-    static char words[ARGUMENTS_BYTES_MAX];
-    static char *argv[ARGUMENTS_BYTES_MAX / 2];
-    int status = 0, count = 0, file = open("/proc/self/cmdline", O_RDONLY | O_CLOEXEC);
-    ssize_t len = file >= 0 ? read(file, words, sizeof words) : 0;
-    close(file);
-    if (len <= 0 || len == (ssize_t)sizeof words || setenv(CHILD_VARIABLE, "1", 1))
-        return;
-    for (char *at = words; at < words + len; at += strlen(at) + 1)
-        argv[count++] = at;
-    const char *called = (const char *)(uintptr_t)getauxval(AT_EXECFN);
-    const char *program = called && called[0] == '/' ? called : "/proc/self/exe";
-    sigset_t all, before;
-    signal(SIGCHLD, SIG_DFL); /* otherwise the child's exit status is lost */
-    sigfillset(&all);
-    sigprocmask(SIG_SETMASK, &all, &before);
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    pid_t parent = getpid(), child = fork();
-    if (child <= 0)
-        sigprocmask(SIG_SETMASK, &before, NULL);
-    if (child < 0)
-        return;
-    if (child == 0) {
-        prctl(PR_SET_PDEATHSIG, SIGKILL);
-        if (getppid() == parent)
-            execv(program, argv);
-        _exit(TRM_EXIT_LAUNCH);
-    }
-    while (waitpid(child, &status, 0) < 0 && errno == EINTR)
-        continue;
-    _exit(WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status));
 }
 
 /* ---- Callbacks for the control plane ----------------------------------------------------------- */
@@ -373,10 +326,11 @@ int trm_rank_run(const trm_options *options)
     self.under_hydra = mpi.family == TRM_MPI_MPICH;
     if (self.under_hydra)
         signal(SIGUSR1, SIG_IGN);
-    if (self.under_hydra && trm_launch_token() && !getenv(CHILD_VARIABLE))
-        be_child_of_hydras();
-    unsetenv(CHILD_VARIABLE);
-    trm_status status = begin(&self, options, &err);
+    trm_status status = trm_rank_take_environment(options, &err);
+    if (status == TRM_OK && self.under_hydra && trm_launch_token())
+        trm_rank_become_child();
+    if (status == TRM_OK)
+        status = begin(&self, options, &err);
     if (status == TRM_OK) {
         loop(&self, &end);
     } else {

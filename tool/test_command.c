@@ -12,6 +12,7 @@
 #include "jobs/exit_code.h"
 #include "runtime/clock.h"
 #include "runtime/diag.h"
+#include "runtime/environment.h"
 #include "runtime/fs.h"
 #include "runtime/signals.h"
 #include "tool/help.h"
@@ -34,7 +35,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define ROUNDING 1e-9 /* relative tolerance for doubles added in another order */
+#define ROUNDING 1e-9                        /* relative tolerance for doubles added in another order */
+#define PRELOAD_VARIABLE "TRIREME_PRELOADED" /* the sanitizer that was put first in LD_PRELOAD */
 #define SHOWN_BYTES 200
 #define KERNEL_BYTES_MAX (1u << 30)
 #define FAULT_STACK_BYTES (64u * 1024u)
@@ -99,10 +101,26 @@ static void begin_with_sanitizer(const char *kernel_path, char **argv)
         if (asprintf(&preload, "%s%s%s", name, before ? ":" : "", before ? before : "") < 0)
             break;
         setenv("LD_PRELOAD", preload, 1);
+        setenv(PRELOAD_VARIABLE, name, 1);
         execv("/proc/self/exe", argv);
         free(preload);
     }
     free(kernel);
+}
+
+/* Gives the kernel and its programs the environment that they have in a real run. */
+static void enter_environment(void)
+{
+    const char *preload = getenv("LD_PRELOAD"), *sanitizer = getenv(PRELOAD_VARIABLE);
+    if (preload && sanitizer && strncmp(preload, sanitizer, strlen(sanitizer)) == 0) {
+        const char *rest = preload + strlen(sanitizer);
+        if (*rest)
+            setenv("LD_PRELOAD", rest + 1, 1);
+        else
+            unsetenv("LD_PRELOAD");
+    }
+    unsetenv(PRELOAD_VARIABLE);
+    trm_environment_enter();
 }
 
 /* ---- The keeper, and the plain run --------------------------------------------------------------- */
@@ -396,6 +414,7 @@ int trm_test_command(int argc, char **argv)
     }
     if (status == TRM_OK) {
         begin_with_sanitizer(self.options.spec.kernel_path, argv - 1);
+        enter_environment();
         status = start_keeper(&self, &err);
     }
     if (status == TRM_OK) {

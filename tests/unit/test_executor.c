@@ -269,7 +269,7 @@ static const char *const of_the_rank[] = {"PMIX_RANK",
                                           "OMPI_MCA_orte_x",
                                           "OMPI_MCA_ess",
                                           "OMPI_MCA_pmix",
-                                          "OMPI_MCA_pml",
+                                          "OMPI_MCA_rmaps_base_mapping_policy",
                                           "OMPI_MCA_initial_wdir",
                                           "OMPI_MCA_hwloc_base_binding_policy"};
 static const char *const of_the_user[] = {"PMIX_MCA_x",   "PRTE_MCA_x",   "OMPI_MCA_btl",

@@ -18,6 +18,7 @@
 #define OPEN4 "Open MPI v4.1.4"
 #define OPEN5 "Open MPI v5.0.7"
 #define MPICH "MPICH 4.0"
+#define PACKED "-x TRIREME_PACKED -x TRIREME_PACKED_0"
 #define HANG_S 120u
 
 static const char *library;
@@ -152,26 +153,30 @@ static void each_mpirun_gets_its_own_options(void **state)
          "j -n 5",
          {3, "a", "f"},
          "--enable-recovery --oversubscribe --bind-to none --mca pml ob1 --mca btl self,vader,tcp --host a "
-         "--hostfile f -np 3 trireme run j -n 5 -o o --mpirun ./mpirun\n"},
+         "--hostfile f " PACKED " -np 3 trireme run j -n 5 -o o --mpirun ./mpirun\n"},
         {OPEN5, "j", {0}, "--with-ft ulfm --oversubscribe"},
         {OPEN5, "NO_ULFM=1 j", {0}, "--enable-recovery --oversubscribe"},
-        {OPEN4, "OMPI_MCA_btl=x j", {0}, "none --mca pml ob1 trireme"},
+        {OPEN4, "OMPI_MCA_btl=x j", {0}, "none --mca pml ob1 " PACKED " trireme"},
         {OPEN4,
          "j --mpirun-option=-mca --mpirun-option=pml --mpirun-option=btl",
          {0},
-         "none --mca btl self,vader,tcp -mca pml btl trireme"},
+         "none --mca btl self,vader,tcp " PACKED " -mca pml btl trireme"},
         {OPEN4,
          "TRIREME_LAUNCH=1 TRIREME_TERMINAL=1 TRIREME_KEEP=1 TRIREME_KERNEL_DIR=1 TRIREME_DEADLINE=1 "
          "TRIREME_OUTPUT=1 j",
          {0},
          "-x TRIREME_LAUNCH -x TRIREME_TERMINAL -x TRIREME_KEEP -x TRIREME_KERNEL_DIR -x TRIREME_DEADLINE -x "
-         "TRIREME_OUTPUT trireme"},
-        {OPEN4, "j --cores 2", {0}, "tcp --map-by ppr:1:node trireme"},
-        {OPEN4, "QUOTA=1 j", {0}, "tcp --map-by ppr:1:node trireme"},
-        {OPEN4, "each --memory 1G", {0}, "tcp --map-by ppr:1:node trireme"},
-        {OPEN4, "j --cores 1 --memory 1G", {0}, "tcp trireme"},
-        {OPEN4, "j --cores 2 -n 3", {.ranks = 3}, "tcp -np 3 trireme"},
-        {OPEN4, "j --cores 2 --mpirun-option=--map-by=numa", {0}, "tcp --map-by=numa trireme"},
+         "TRIREME_OUTPUT " PACKED " trireme"},
+        {OPEN4,
+         "LD_LIBRARY_PATH=a LD_PRELOAD= OTHER=1 j",
+         {0},
+         "tcp -x LD_LIBRARY_PATH -x LD_PRELOAD " PACKED},
+        {OPEN4, "j --cores 2", {0}, "tcp " PACKED " --map-by ppr:1:node trireme"},
+        {OPEN4, "QUOTA=1 j", {0}, "tcp " PACKED " --map-by ppr:1:node trireme"},
+        {OPEN4, "each --memory 1G", {0}, "tcp " PACKED " --map-by ppr:1:node trireme"},
+        {OPEN4, "j --cores 1 --memory 1G", {0}, "tcp " PACKED " trireme"},
+        {OPEN4, "j --cores 2 -n 3", {.ranks = 3}, "tcp " PACKED " -np 3 trireme"},
+        {OPEN4, "j --cores 2 --mpirun-option=--map-by=numa", {0}, "tcp " PACKED " --map-by=numa trireme"},
         {MPICH, "j --cores 2", {3, "a", "f"}, "-disable-auto-cleanup -hosts a -f f -np 3 trireme run j"},
     };
     for (size_t i = 0; i < COUNT(cases); i++) {
@@ -180,6 +185,9 @@ static void each_mpirun_gets_its_own_options(void **state)
         assert_int_equal(mpirun.end_signal, mpirun.family == TRM_MPI_OPEN ? SIGTERM : SIGKILL);
         assert_has(start(cases[i].where, 0), cases[i].arguments);
     }
+    assert_int_equal(prepare(OPEN4, "A=1 B%=1 TMPDIR=. SLURM_NODEID=0 C=1 in"), TRM_OK);
+    options.spec.own_program = true;
+    assert_has(start((trm_mpirun_where){0}, 0), "tcp -x A -x C " PACKED " trireme in");
     assert_int_equal(prepare("?", "in"), TRM_OK);
     options.spec.own_program = true;
     assert_string_equal(start((trm_mpirun_where){.ranks = 2}, 0),
@@ -192,7 +200,7 @@ static void what_mpirun_would_get_wrong_is_refused(void **state)
 {
     assert_int_equal(prepare(OPEN4, ": in"), TRM_EUSAGE);
     assert_int_equal(prepare(MPICH, "j --host a"), TRM_OK);
-    assert_string_equal(getenv("I_MPI_PIN"), "0");
+    assert_null(getenv("I_MPI_PIN")); /* it is for mpirun alone */
     assert_int_equal(mpirun.program[0], '/');
     assert_int_equal(prepare("?", "j --host a"), TRM_ELAUNCH);
     assert_int_equal(prepare("?", "j --hostfile a"), TRM_ELAUNCH);
@@ -216,9 +224,10 @@ int __wrap_execv(const char *path, char *const argv[])
         return __real_execv(path, argv);
     sigprocmask(SIG_BLOCK, NULL, &blocked);
     getrlimit(RLIMIT_NOFILE, &files);
-    dprintf(STDOUT_FILENO, "signals %d%d, group %d, files %d, no input %d, no rank %d",
+    dprintf(STDOUT_FILENO, "signals %d%d, group %d, files %d, no input %d, no rank %d, pins %s%s",
             !sigismember(&blocked, SIGTERM), signal(SIGPIPE, SIG_DFL) == SIG_DFL, getpgrp() == getpid(),
-            files.rlim_cur > 200, read(STDIN_FILENO, &byte, 1) == 0, !getenv("PMIX_RANK"));
+            files.rlim_cur > 200, read(STDIN_FILENO, &byte, 1) == 0, !getenv("PMIX_RANK"),
+            getenv("I_MPI_PIN"), getenv("MV2_ENABLE_AFFINITY"));
     _exit(0);
 }
 
@@ -227,8 +236,6 @@ static void mpirun_does_not_inherit_the_launchers_state(void **state)
     sigset_t all, before;
     struct rlimit files;
     assert_int_equal(prepare(OPEN4, "DESCRIBE=1 PMIX_RANK=0 I_MPI_PIN=1 j"), TRM_OK);
-    assert_string_equal(getenv("I_MPI_PIN"), "1");
-    assert_string_equal(getenv("MV2_ENABLE_AFFINITY"), "0");
     getrlimit(RLIMIT_NOFILE, &files);
     files.rlim_cur = 200;
     setrlimit(RLIMIT_NOFILE, &files);
@@ -238,7 +245,7 @@ static void mpirun_does_not_inherit_the_launchers_state(void **state)
     sigprocmask(SIG_BLOCK, &all, &before);
     const char *text = start((trm_mpirun_where){0}, 0);
     sigprocmask(SIG_SETMASK, &before, NULL);
-    assert_string_equal(text, "signals 11, group 1, files 1, no input 1, no rank 1");
+    assert_string_equal(text, "signals 11, group 1, files 1, no input 1, no rank 1, pins 10");
 }
 
 /* Starts `script` as mpirun, closes what a dying launcher closes, and waits for all processes. Returns how

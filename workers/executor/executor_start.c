@@ -4,6 +4,7 @@
 #include "workers/executor/executor.h"
 
 #include "runtime/diag.h"
+#include "runtime/environment.h"
 #include "runtime/machine.h"
 #include "workers/executor/descriptors.h"
 
@@ -59,43 +60,6 @@ static void reset_signals(void)
     sigset_t none;
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
-}
-
-static bool begins_so(const char *text, const char *const *begins, size_t count)
-{
-    for (size_t i = 0; i < count; i++)
-        if (strncmp(text, begins[i], strlen(begins[i])) == 0)
-            return true;
-    return false;
-}
-
-/* Matches the variables that the launcher sets for a rank, but not user settings. An MPI program started by
- * user code would otherwise mistake itself for this rank, and mpirun refuses to start inside another
- * mpirun. */
-static bool is_of_rank(const char *variable)
-{
-    static const char *const begins[] = {"PMIX_",
-                                         "PMI_",
-                                         "PMI2_",
-                                         "PRTE_",
-                                         "HYDI_",
-                                         "MPI_LOCAL",
-                                         "OMPI_",
-                                         "TRIREME_LAUNCH=",
-                                         "TRIREME_TERMINAL=",
-                                         "TRIREME_KEEP=",
-                                         "TRIREME_OUTPUT="};
-    static const char *const stays[] = {"PMIX_MCA_", "PRTE_MCA_", "OMPI_MCA_", "OMPI_ALLOW_", "PRTE_ALLOW_"};
-    static const char *const goes[] = {"OMPI_MCA_orte_",
-                                       "OMPI_MCA_ess",
-                                       "OMPI_MCA_pmix=",
-                                       "OMPI_MCA_pml=ob1",
-                                       "OMPI_MCA_btl=self,vader,tcp",
-                                       "OMPI_MCA_initial_wdir=",
-                                       "OMPI_MCA_hwloc_base_binding_policy="};
-    return begins_so(variable, goes, sizeof goes / sizeof goes[0]) ||
-           (begins_so(variable, begins, sizeof begins / sizeof begins[0]) &&
-            !begins_so(variable, stays, sizeof stays / sizeof stays[0]));
 }
 
 /* ---- Limits --------------------------------------------------------------------- */
@@ -172,7 +136,7 @@ void trm_executor_prepare(trm_executor_args *args)
     if (bound)
         trm_warn("%s; it runs unbound", err.text);
     set_limits(args);
-    trm_machine_forget(is_of_rank);
+    trm_environment_enter();
     trm_channels_keep_only(&args->channels, args->place.executor);
 }
 

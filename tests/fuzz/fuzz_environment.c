@@ -1,0 +1,27 @@
+/* The packed environment: any text is refused, or decodes into entries that lie within it. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "runtime/environment.h"
+
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
+{
+    static const char likely[] = "A=,%20A=,"; /* drawn bytes alone are hardly ever well formed */
+    char *text = calloc(1, len + 1);
+    size_t count = 0;
+    if (!text)
+        abort();
+    for (size_t i = 0; i < len; i++)
+        text[i] = data[i] < 128 ? (char)data[i] : likely[data[i] % (sizeof likely - 1)];
+    if (trm_environment_decode(text, &count))
+        for (const char *at = text; count--; at += strlen(at) + 1)
+            if (at >= text + len || !strchr(at, '='))
+                abort();
+    free(text);
+    return 0;
+}
