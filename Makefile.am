@@ -32,17 +32,21 @@ unit_tests =
 quick_tests =
 
 # Everything, for the library, the command and the tests alike. The installed
-# library shows what trireme.h declares and nothing else.
+# library shows what libtrireme.map lists and nothing else.
 format_libs = $(LIBZSTD_LIBS) $(LIBLZMA_LIBS) $(LIBBZ2_LIBS)
 libtrm_la_SOURCES =
 libtrm_la_CPPFLAGS = $(AM_CPPFLAGS) $(MPI_CFLAGS) $(PMIX_CFLAGS)
 libtrm_la_LIBADD = $(MPI_LIBS) $(HWLOC_LIBS) $(ZLIB_LIBS) $(LIBDEFLATE_LIBS) $(format_libs)
 libtrireme_la_SOURCES =
 libtrireme_la_LIBADD = libtrm.la
-libtrireme_la_LDFLAGS = $(AM_LDFLAGS) -version-info 0:0:0 -no-undefined -Wl,-rpath,'$$ORIGIN'
+# The interface only grows: a release that adds to it raises the first and the last number, so the soname stays.
+libtrireme_la_LDFLAGS = $(AM_LDFLAGS) -version-info 1:0:1 -no-undefined -Wl,-rpath,'$$ORIGIN'
+libtrireme_la_LDFLAGS += -Wl,--version-script=$(srcdir)/libtrireme.map
+EXTRA_libtrireme_la_DEPENDENCIES = libtrireme.map
 
 include runtime/Makefile.inc
 include jobs/Makefile.inc
+include compat/Makefile.inc
 include scheduler/Makefile.inc
 include workers/Makefile.inc
 include tool/Makefile.inc
@@ -51,7 +55,7 @@ include packaging/Makefile.inc
 include docs/Makefile.inc
 include tests/Makefile.inc
 
-EXTRA_DIST += trireme.pc.in autogen.sh .clang-format .clang-tidy .editorconfig .ci/run
+EXTRA_DIST += libtrireme.map trireme.pc.in autogen.sh .clang-format .clang-tidy .editorconfig .ci/run
 EXTRA_DIST += scripts/demo scripts/test scripts/lib.sh scripts/check-includes scripts/in-debian13
 
 # A test that hangs is a test that fails.

@@ -64,6 +64,7 @@ BEGIN {
 
 /^\/\* ---- Behind the macros/ { exit }
 NR == 1 { in_comment = 1; next } # the name
+/^#ifdef __cplusplus/, /^#endif/ { next }
 /^#(ifndef|define) TRIREME_H|^#include|^#define TRM_(API|PRINTF)/ { next }
 
 /^\/\* ---- / { # a section, perhaps with a text of its own

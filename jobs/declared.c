@@ -4,8 +4,13 @@ static trm_declared declared;
 
 void trm_declare(uint32_t abi, int what, const char *name, const char *help, const void *address)
 {
-    if (abi != TRM_ABI) {
+    if (abi < TRM_ABI_OLDEST || abi > TRM_ABI) {
         declared.abi = abi;
+    } else if (what < TRM_DECLARE_JOB || what > TRM_DECLARE_REQUIRED) {
+        declared.unknown_kind = true;
+    } else if (what == TRM_DECLARE_REQUIRED) {
+        if (declared.params_count)
+            declared.param[declared.params_count - 1].required = true;
     } else if (what == TRM_DECLARE_JOB) {
         if (!declared.jobs)
             declared.job = address;

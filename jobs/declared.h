@@ -8,11 +8,13 @@
 #include "runtime/status.h"
 
 #define TRM_PARAMS_MAX 64u
+#define TRM_ABI_OLDEST 2u /* of those that declare jobs; compat/ translates interface 1 */
 
 typedef struct trm_declared_param {
     const char *name, *help;
     int type;       /* TRM_DECLARE_U64 … TRM_DECLARE_STRING */
     void *variable; /* of that type */
+    bool required;  /* it has no default; a string may also say so by being NULL */
 } trm_declared_param;
 
 /* Points into the object that declared it. */
@@ -24,7 +26,8 @@ typedef struct trm_declared {
     const char *driver_name, *driver_help;
     uint32_t drivers;
     uint32_t params_count;
-    uint32_t abi; /* ABI of a mismatched declaration; 0: none */
+    uint32_t abi;      /* ABI of a declaration that this release cannot read; 0: none */
+    bool unknown_kind; /* a declaration is of a kind that a later release has added */
     bool too_many_params;
     trm_declared_param param[TRM_PARAMS_MAX];
 } trm_declared;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "jobs/counters.h"
+#include "jobs/declared.h"
 #include "jobs/stage.h"
 
 static bool is_printable_name(const char *text, size_t bytes_max)
@@ -18,7 +19,8 @@ static bool is_printable_name(const char *text, size_t bytes_max)
 
 trm_status trm_job_check_version(const trm_job *job, trm_err *err)
 {
-    if (job->abi != TRM_ABI || job->bytes != sizeof *job)
+    /* The struct keeps its size in all releases: new fields replace reserved words. */
+    if (job->abi < TRM_ABI_OLDEST || job->abi > TRM_ABI || job->bytes != sizeof *job)
         return trm_err_set(err, TRM_EJOB,
                            "the job was compiled with another trireme.h (interface %u, %u bytes; this is "
                            "interface %u, %zu bytes): compile it again",

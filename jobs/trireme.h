@@ -40,10 +40,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define TRM_API __attribute__((visibility("default")))
 #define TRM_PRINTF(text, first) __attribute__((format(printf, text, first)))
 
-#define TRM_ABI 2u /* Trireme refuses a job compiled for a different version */
+#define TRM_ABI 2u      /* the interface; it only grows, so later releases run a job without recompiling */
+#define TRM_VERSION 200 /* the release of this header: major * 10000 + minor * 100 + patch */
+
+/* Returns the release of the running library, such as "0.2.0". */
+TRM_API const char *trm_version(void);
 
 #define TRM_KEY_BYTES_MAX (64u << 10) /* limit for a key plus the marked numbers of its value */
 #define TRM_FOLD_BYTES_MAX 256u       /* limit for a folded value */
@@ -192,7 +200,7 @@ typedef struct trm_job {
 /* Declares a job at file scope: TRM_JOB(words, .in = …, .reduce = …); `words` is both the job's name and a
  * variable of type `static const trm_job`. */
 #define TRM_JOB(id, ...)                                                                                     \
-    static const trm_job id = {.abi = TRM_ABI, .bytes = sizeof(trm_job), .name = #id, __VA_ARGS__};          \
+    TRM_DEFINE_JOB(id, __VA_ARGS__)                                                                          \
     TRM_DECLARE(id, TRM_DECLARE_JOB, #id, NULL, &id)
 
 /* Built-in functions for `fold`. They treat each number of the row separately; u and i wrap around. The last
@@ -207,11 +215,7 @@ TRM_API void trm_max(void *into, const void *value);
  * functions runs. */
 #define TRM_PARAM(type, id, initial, help)                                                                   \
     static type id = initial;                                                                                \
-    TRM_DECLARE(id,                                                                                          \
-                _Generic(&id, uint64_t *: TRM_DECLARE_U64, int64_t *: TRM_DECLARE_I64,                       \
-                         double *: TRM_DECLARE_F64, bool *: TRM_DECLARE_BOOL,                                \
-                         const char **: TRM_DECLARE_STRING),                                                 \
-                #id, help, &id)
+    TRM_DECLARE(id, TRM_KIND_OF(&id), #id, help, &id)
 
 /* ---- Inside a task ---------------------------------------------------------------------------------
  * Call these functions only while the task runs, and only on its thread. */
@@ -247,6 +251,9 @@ TRM_API trm_records *trm_side(trm_task *task, const char *name);
  * file. The string is valid while map reads that file. Returns NULL without --header. */
 TRM_API const char *trm_header(trm_task *task, unsigned source);
 
+/* Returns the number of partitions into which the keys are divided (--partitions). */
+TRM_API uint32_t trm_task_partitions(const trm_task *task);
+
 /* Adds a finite amount to one of the job's totals. Each task counts once. The total is the exact sum, rounded
  * once to a double, so it does not depend on order, partitioning or failures. */
 TRM_API void trm_add(trm_task *task, unsigned total, double amount);
@@ -273,7 +280,7 @@ TRM_API int trm_fail(trm_task *task, const char *format, ...) TRM_PRINTF(2, 3);
 
 /* Declares the program's driver at file scope: TRM_DRIVER(pagerank, "ranks pages by their links"); */
 #define TRM_DRIVER(function, help)                                                                           \
-    static int (*const trm_driver_##function)(trm_driver *) = function;                                      \
+    static int (*const trm_driver_##function)(trm_driver *) = TRM_GUARDED(function);                         \
     TRM_DECLARE(driver_##function, TRM_DECLARE_DRIVER, #function, help, &trm_driver_##function)
 
 /* Runs a declared job on the data sets written by earlier calls; writing a data set again replaces it. The
@@ -298,16 +305,274 @@ enum {
     TRM_DECLARE_F64,
     TRM_DECLARE_BOOL,
     TRM_DECLARE_STRING,
-    TRM_DECLARE_DRIVER
+    TRM_DECLARE_DRIVER,
+    TRM_DECLARE_REQUIRED /* the parameter declared last has no default */
 };
 TRM_API void trm_declare(uint32_t abi, int what, const char *name, const char *help, const void *address);
+
+/* An ELF note, from which Trireme learns a kernel's release before it loads the kernel. */
+typedef struct trm_note {
+    uint32_t owner_bytes, content_bytes, type;
+    char owner[8];
+    uint32_t abi, version;
+} trm_note;
+/* clang-format off */
+#define TRM_NOTE {8, 8, 1, "Trireme", TRM_ABI, TRM_VERSION}
+/* clang-format on */
+#define TRM_DEFINE_NOTE(id)                                                                                  \
+    __attribute__((section(".note.trireme"), used, aligned(4))) static const trm_note trm_note_##id =        \
+        TRM_NOTE;
+
+#ifndef __cplusplus
+
+#define TRM_DEFINE_JOB(id, ...)                                                                              \
+    static const trm_job id = {.abi = TRM_ABI, .bytes = sizeof(trm_job), .name = #id, __VA_ARGS__};
+#define TRM_KIND_OF(address)                                                                                 \
+    _Generic(address, uint64_t *: TRM_DECLARE_U64, int64_t *: TRM_DECLARE_I64, double *: TRM_DECLARE_F64,    \
+             bool *: TRM_DECLARE_BOOL, const char **: TRM_DECLARE_STRING)
+#define TRM_GUARDED(driver) driver
 #define TRM_DECLARE(id, what, name, help, address)                                                           \
+    TRM_DEFINE_NOTE(id)                                                                                      \
     __attribute__((constructor)) static void trm_declare_##id(void)                                          \
     {                                                                                                        \
         trm_declare(TRM_ABI, what, name, help, address);                                                     \
     }                                                                                                        \
     struct trm_task /* the caller supplies the semicolon */
 
-_Static_assert(sizeof(trm_source) == 128 && sizeof(trm_output) == 128, "they lie in arrays: part of the ABI");
+_Static_assert(sizeof(trm_source) == 128 && sizeof(trm_output) == 128 && sizeof(trm_job) == 2752,
+               "compiled kernels depend on these sizes: a new field takes the place of a reserved word");
+
+#else
+}
+
+extern "C++" {
+#include <cstdio>
+#include <exception>
+#include <utility>
+
+namespace trm_cxx
+{
+namespace /* each kernel has its own */
+{
+
+[[maybe_unused]] constexpr int kind_of(uint64_t *)
+{
+    return TRM_DECLARE_U64;
+}
+[[maybe_unused]] constexpr int kind_of(int64_t *)
+{
+    return TRM_DECLARE_I64;
+}
+[[maybe_unused]] constexpr int kind_of(double *)
+{
+    return TRM_DECLARE_F64;
+}
+[[maybe_unused]] constexpr int kind_of(bool *)
+{
+    return TRM_DECLARE_BOOL;
+}
+[[maybe_unused]] constexpr int kind_of(const char **)
+{
+    return TRM_DECLARE_STRING;
+}
+
+/* An exception must not reach the library, which is C. These turn it into the failure of each kind of
+ * function. */
+template <class... Rest> int fail(const char *what, trm_task *task, Rest...)
+{
+    trm_fail(task, "uncaught exception: %s", what);
+    return 1;
+}
+
+[[maybe_unused]] inline int fail(const char *what, trm_driver *)
+{
+    std::fprintf(stderr, "uncaught exception: %s\n", what);
+    return 1;
+}
+
+[[maybe_unused]] inline const char *fail(const char *what, trm_job *)
+{
+    static char text[512];
+    std::snprintf(text, sizeof text, "uncaught exception: %s", what);
+    return text;
+}
+
+template <class Result, class... Args> Result call(Result (*function)(Args...), Args... args)
+{
+#ifdef __cpp_exceptions
+    try {
+        return function(args...);
+    } catch (const std::exception &error) {
+        return fail(error.what(), args...);
+    } catch (...) {
+        return fail("not a std::exception", args...);
+    }
+#else
+    return function(args...);
+#endif
+}
+
+template <class Job> void guard_all(Job *job, bool on);
+
+/* `configure` sees the kernel's own functions, and may replace them. */
+[[maybe_unused]] inline const char *call(const char *(*configure)(trm_job *), trm_job *job)
+{
+    guard_all(job, false);
+    const char *wrong = call<const char *, trm_job *>(configure, job);
+    guard_all(job, true);
+    return wrong;
+}
+
+/* A function pointer carries no context, so each function of one type takes a slot with its own wrapper. */
+template <class Result, class... Args> struct guards {
+    using function = Result (*)(Args...);
+    static constexpr size_t slots = 32; /* an exception from a further function aborts the process */
+
+    static function &own(size_t slot)
+    {
+        static function all[slots];
+        return all[slot];
+    }
+
+    template <size_t slot> static Result wrapper(Args... args) { return call(own(slot), args...); }
+
+    template <size_t... slot> static function find(function given, bool on, std::index_sequence<slot...>)
+    {
+        const function wrappers[] = {wrapper<slot>...};
+        for (size_t i = 0; given && i < slots; i++) {
+            own(i) = own(i) ? own(i) : given;
+            if (given == own(i) || given == wrappers[i])
+                return on ? wrappers[i] : own(i);
+        }
+        return given;
+    }
+};
+
+/* Returns the function's wrapper, or with `on` false the function behind a wrapper. */
+template <class Result, class... Args> auto guard(Result (*function)(Args...), bool on)
+{
+    using all = guards<Result, Args...>;
+    return all::find(function, on, std::make_index_sequence<all::slots>());
+}
+
+template <class Job> void guard_all(Job *job, bool on)
+{
+    for (auto &in : job->in) {
+        in.map = guard(in.map, on);
+        in.combine = guard(in.combine, on);
+    }
+    job->setup = guard(job->setup, on);
+    job->cleanup = guard(job->cleanup, on);
+    job->reduce = guard(job->reduce, on);
+    job->configure = guard(job->configure, on);
+}
+
+/* g++ accepts designators only in the order of a struct's members. So there is a struct for each usual order,
+ * and TRM_JOB picks one by the text of its arguments. A new field of trm_job belongs in each of them. */
+template <int order> struct fields;
+#define TRM_FIELD(name) decltype(trm_job::name) name{};
+#define TRM_ORDER(order, a, b, c, d, e, f, g, h, i, j, k)                                                    \
+    template <> struct fields<order> {                                                                       \
+        [[maybe_unused]] static constexpr const char *names[] = {#a, #b, #c, #d, #e, #f,                     \
+                                                                 #g, #h, #i, #j, #k, nullptr};               \
+        TRM_FIELD(a)                                                                                         \
+        TRM_FIELD(b) TRM_FIELD(c) TRM_FIELD(d) TRM_FIELD(e) TRM_FIELD(f) TRM_FIELD(g) TRM_FIELD(h)           \
+            TRM_FIELD(i) TRM_FIELD(j) TRM_FIELD(k)                                                           \
+    }
+TRM_ORDER(0, help, in, out, side, totals, key, setup, cleanup, reduce, sorted, configure);
+TRM_ORDER(1, help, in, key, setup, reduce, cleanup, sorted, configure, out, side, totals);
+TRM_ORDER(2, help, key, setup, reduce, cleanup, sorted, configure, out, side, totals, in);
+TRM_ORDER(3, help, configure, key, setup, in, reduce, cleanup, sorted, out, side, totals);
+#undef TRM_ORDER
+#undef TRM_FIELD
+
+constexpr bool designates(const char *text, const char *name)
+{
+    while (*name && *text == *name)
+        text++, name++;
+    return !*name && (*text == ' ' || *text == '=' || *text == '{');
+}
+
+/* Whether the outermost designators of `text` are in the order of `names`. */
+constexpr bool follows(const char *text, const char *const *names)
+{
+    char before = ',', quote = 0;
+    for (int depth = 0; *text && *names; text++) {
+        if (quote) {
+            quote = *text == quote ? 0 : quote;
+            text += *text == '\\';
+            continue;
+        }
+        quote = *text == '"' || *text == '\'' ? *text : 0;
+        depth += (*text == '{') - (*text == '}');
+        while (*text == '.' && before == ',' && !depth && *names && !designates(text + 1, *names))
+            names++;
+        before = *text == ' ' ? before : *text;
+    }
+    return *names != nullptr;
+}
+
+[[maybe_unused]] constexpr int order_of(const char *text)
+{
+    return follows(text, fields<1>::names)   ? 1
+           : follows(text, fields<2>::names) ? 2
+           : follows(text, fields<3>::names) ? 3
+                                             : 0;
+}
+
+template <class Item, size_t count> void copy(Item (&to)[count], const Item (&from)[count])
+{
+    for (size_t i = 0; i < count; i++)
+        to[i] = from[i];
+}
+
+template <class Fields> trm_job job_of(const char *name, const Fields &given) noexcept
+{
+    trm_job job = {};
+    job.abi = TRM_ABI;
+    job.bytes = sizeof job;
+    job.name = name;
+    job.help = given.help;
+    copy(job.in, given.in);
+    copy(job.out, given.out);
+    copy(job.side, given.side);
+    copy(job.totals, given.totals);
+    job.key = given.key;
+    job.setup = given.setup;
+    job.cleanup = given.cleanup;
+    job.reduce = given.reduce;
+    job.sorted = given.sorted;
+    job.configure = given.configure;
+    guard_all(&job, true);
+    return job;
+}
+
+} // namespace
+} // namespace trm_cxx
+}
+
+#ifdef __clang__
+#define TRM_ANY_ORDER _Pragma("GCC diagnostic ignored \"-Wc99-designator\"")
+#else
+#define TRM_ANY_ORDER
+#endif
+/* clang-format off */
+#define TRM_DEFINE_JOB(id, ...)                                                                              \
+    _Pragma("GCC diagnostic push")                                                                           \
+    _Pragma("GCC diagnostic ignored \"-Wmissing-field-initializers\"")                                       \
+    TRM_ANY_ORDER                                                                                            \
+    static const trm_job id =                                                                                \
+        trm_cxx::job_of(#id, trm_cxx::fields<trm_cxx::order_of(#__VA_ARGS__)>{__VA_ARGS__});                 \
+    _Pragma("GCC diagnostic pop")
+/* clang-format on */
+#define TRM_KIND_OF(address) trm_cxx::kind_of(address)
+#define TRM_GUARDED(driver) trm_cxx::guard(driver, true)
+/* A variable instead of a constructor function, so that it runs after the job has been initialised. */
+#define TRM_DECLARE(id, what, name, help, address)                                                           \
+    TRM_DEFINE_NOTE(id)                                                                                      \
+    __attribute__((unused)) static const bool trm_declared_##id =                                            \
+        (trm_declare(TRM_ABI, what, name, help, address), true)
+
+#endif
 
 #endif

@@ -487,6 +487,8 @@ EXTRA_DIST += scripts/coverage scripts/mutate tests/mutations
 threaded_tests = tests/unit/test_background tests/unit/test_replog tests/unit/test_replog_raft tests/unit/test_crc32c
 codec_tests = tests/unit/test_codec tests/unit/test_run tests/unit/test_part_writer tests/unit/test_plan tests/unit/test_reader
 
+include tests/interface/Makefile.inc
+
 # The house itself: the floors, the planted bugs, the installed library.
 dist_check_SCRIPTS += tests/house/floors.sh
 TESTS += tests/house/floors.sh

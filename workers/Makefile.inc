@@ -3,6 +3,7 @@ libtrm_la_SOURCES += workers/shuffle/recover.c workers/shuffle/recover.h
 libtrm_la_SOURCES += workers/runs/run_store.c workers/runs/run_store.h workers/task/attempt.h
 libtrm_la_SOURCES += workers/worker/unacked.c workers/worker/unacked.h
 libtrm_la_SOURCES += workers/task/kernel.c workers/task/kernel.h
+libtrm_la_SOURCES += workers/task/kernel_note.c workers/task/kernel_note.h workers/task/task_about.c
 libtrm_la_SOURCES += workers/task/reader.c workers/task/reader.h workers/task/input_stream.c workers/task/input_stream.h
 libtrm_la_SOURCES += workers/task/decoder.c workers/task/decoder.h
 libtrm_la_SOURCES += workers/executor/board.c workers/executor/board.h

@@ -12,7 +12,7 @@ passed=1 failed=0
 copy_tree() {
     rm -rf "$work/tree"
     mkdir "$work/tree" && cp -r "$top/Makefile.am" "$top/runtime" "$top/jobs" "$top/scheduler" "$top/workers" \
-        "$top/tool" "$top/examples" "$top/tests" "$work/tree" && chmod -R u+w "$work/tree" || exit 1
+        "$top/compat" "$top/tool" "$top/examples" "$top/tests" "$work/tree" && chmod -R u+w "$work/tree" || exit 1
 }
 
 # breach WHAT FILE LINE: appends the line to the file in the copy.
@@ -35,6 +35,7 @@ breach 'include cycle' runtime/status.h '#include "runtime/bytes.h"
 #include "runtime/fs.h"'
 breach 'not in the source tree' jobs/wire.c '#include "jobs/nowhere.h"'
 breach 'no internal headers' examples/breach.c '#include "runtime/fs.h"'
+breach 'no internal headers' compat/rebind.c '#include "runtime/fs.h"'
 breach 'name shared by 2 files' jobs/bytes.h ''
 breach 'may use MPI' workers/sort/key.c '#include <mpi.h>'
 breach 'may use hwloc' workers/sort/key.c '#  include <hwloc.h> /* one look */'

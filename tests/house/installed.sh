@@ -55,11 +55,11 @@ cflags=$(pkg-config --cflags trireme) || exit 1
 libs=$(pkg-config --libs trireme) || exit 1
 version=$(variable PACKAGE_VERSION)
 
-ok "two headers are installed" [ "$(find "$includedir" -type f -printf '%P\n' | LC_ALL=C sort | xargs)" = "trireme.h trireme_test.h" ]
+ok "the headers are installed" [ "$(find "$includedir" -type f -printf '%P\n' | LC_ALL=C sort | xargs)" = "trireme-1/trireme.h trireme.h trireme_test.h" ]
 ok "pkg-config knows the version" [ "$(pkg-config --modversion trireme)" = "$version" ]
 ok "pkg-config knows where kernels go" [ -n "$(pkg-config --variable=kerneldir trireme)" ]
 library=$(readlink -f "$libdir/libtrireme.so")
-ok "the library's file carries its version" [ "${library##*/}" = libtrireme.so.0.0.0 ]
+ok "the library's file carries its version" [ "${library##*/}" = libtrireme.so.0.1.0 ]
 ok "the soname is libtrireme.so.0" sh -c "objdump -p '$library' | grep -q 'SONAME *libtrireme.so.0\$'"
 
 # What is installed of the documents has no link that leads nowhere, but to the source.
@@ -75,11 +75,12 @@ ok "links in what is installed lead somewhere" links
 
 # --- The names that it shows -----------------------------------------------------------
 {
-    sed -n 's/.*TRM_API.* \**\(trm_[a-z0-9_]*\)(.*/\1/p' "$top/jobs/trireme.h"
+    sed -n 's/.*TRM_API.* \**\(trm_[a-z0-9_]*\)(.*/\1/p' "$top/jobs/trireme.h" "$top/compat/trireme1.h"
+    grep '^extern TRM_API const trm_fold' "$top/compat/trireme1.h" | grep -o 'trm_fold_[a-z0-9_]*'
     echo main             # of a program that only declares a job
     echo trm_command_main # of the `trireme` program, in no header for users
-} | sort >"$work/declared"
-nm -D --defined-only "$library" | awk '{ print $3 }' | sort >"$work/shown"
+} | sort -u >"$work/declared"
+nm -D --defined-only "$library" | awk '$2 != "A" { sub(/@.*/, "", $3); print $3 }' | sort >"$work/shown"
 
 ok "the library shows what the header declares and nothing else" diff "$work/declared" "$work/shown"
 

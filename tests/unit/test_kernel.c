@@ -129,7 +129,7 @@ static void others_are_refused(void **state)
     refuse(temp_tree_name(&tree, "fifo"), "is not a shared object");
     refuse(BUILT("kernel_nothing"), "no job is declared there: TRM_JOB(name, …)");
     refuse(BUILT("kernel_unresolved"), "nowhere_to_be_found");
-    refuse(BUILT("kernel_old"), "compiled with another trireme.h (interface 9, this is 2): compile it again");
+    refuse(BUILT("kernel_old"), "compiled with a newer trireme.h (interface 9, this is 2): upgrade Trireme");
     temp_tree_close(&tree);
 }
 

@@ -1,8 +1,10 @@
 #include "workers/task/kernel.h"
 
+#include "compat/interface1.h"
 #include "jobs/params.h"
 #include "runtime/crc32c.h"
 #include "runtime/diag.h"
+#include "workers/task/kernel_note.h"
 
 #include <dlfcn.h>
 #include <elf.h>
@@ -19,7 +21,7 @@
 #define HEADER_HASH 256u /* larger than any trm_format */
 
 /* Detects common mistakes before dlopen, whose messages about them are obscure. */
-static trm_status check_file(const char *path, trm_err *err)
+static trm_status check_file(trm_kernel_note *note, const char *path, trm_err *err)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (fd < 0 && (errno == ENOENT || errno == ENOTDIR))
@@ -38,24 +40,45 @@ static trm_status check_file(const char *path, trm_err *err)
     else if (got == (ssize_t)sizeof head && head.e_ident[EI_CLASS] == ELFCLASS64 && head.e_type != ET_DYN)
         status = trm_err_set(err, TRM_EJOB,
                              "kernel '%s' is not a shared object (build it with -shared -fPIC)", path);
+    else
+        trm_kernel_note_read(note, fd);
     close(fd);
     return status;
 }
 
-static trm_status load(trm_kernel *self, const char *path, trm_err *err)
+/* A kernel of interface 1 has no constructors: it exports its job. */
+static trm_status declare_exported(void *handle, trm_err *err)
+{
+    const trm_job1 *job = trm_declared_get().jobs ? NULL : dlsym(handle, TRM_INTERFACE1_SYMBOL);
+    const char *wrong = job ? trm_interface1_declare(job) : NULL;
+    return wrong ? trm_err_set(err, TRM_EJOB, "%s", wrong) : TRM_OK;
+}
+
+static trm_status load(trm_kernel *self, trm_kernel_note *note, const char *path, trm_err *err)
 {
     /* A name without a slash would be looked for in the loader's directories. */
     char here[PATH_BYTES];
     int len = snprintf(here, sizeof here, "%s%s", strchr(path, '/') ? "" : "./", path);
     if (len < 0 || (size_t)len >= sizeof here)
         return trm_err_set(err, TRM_EJOB, "the path of the kernel is too long: '%.512s…'", path);
-    trm_status status = check_file(here, err);
+    trm_status status = check_file(note, here, err);
     if (status != TRM_OK)
         return status;
     trm_declared_begin();
-    self->handle = dlopen(here, RTLD_NOW | RTLD_LOCAL);
-    return self->handle ? TRM_OK
-                        : trm_err_set(err, TRM_EJOB, "kernel '%s' does not load: %s", path, dlerror());
+    status = trm_kernel_note_check(note, err);
+    if (status == TRM_OK)
+        self->handle = dlopen(here, RTLD_NOW | RTLD_LOCAL);
+    if (self->handle) {
+        status = declare_exported(self->handle, err);
+    } else if (status == TRM_OK) {
+        const char *error = dlerror();
+        status = trm_kernel_note_check_missing(note, error, err);
+        if (status == TRM_OK)
+            return trm_err_set(err, TRM_EJOB, "kernel '%s' does not load: %s", path, error);
+    }
+    if (status != TRM_OK)
+        trm_err_wrap(err, "kernel '%s'", path);
+    return status;
 }
 
 static trm_status check_declared(const trm_declared *declared, trm_err *err)
@@ -65,6 +88,8 @@ static trm_status check_declared(const trm_declared *declared, trm_err *err)
             err, TRM_EJOB,
             "the job was compiled with another trireme.h (interface %u, this is %u): compile it again",
             declared->abi, TRM_ABI);
+    if (declared->unknown_kind)
+        return trm_err_set(err, TRM_EJOB, "it declares something that this release lacks: upgrade Trireme");
     if (!declared->jobs)
         return trm_err_set(err, TRM_EJOB, "no job is declared there: TRM_JOB(name, …)");
     if (declared->drivers > 1)
@@ -123,6 +148,31 @@ static unsigned set_format(trm_job *job, trm_format format)
     return set;
 }
 
+/* On the command line a name may have '-' for '_'. */
+static bool is_given(const char *name, const trm_spec *spec)
+{
+    for (unsigned i = 0; i < spec->params_count; i++) {
+        const char *given = spec->params[i].name;
+        size_t at = 0;
+        while (name[at] && (given[at] == name[at] || (given[at] == '-' && name[at] == '_')))
+            at++;
+        if (!name[at] && !given[at])
+            return true;
+    }
+    return false;
+}
+
+static trm_status check_required(const trm_declared *declared, const trm_spec *spec, trm_err *err)
+{
+    for (uint32_t i = 0; i < declared->params_count; i++) {
+        const trm_declared_param *param = &declared->param[i];
+        if (param->required && !is_given(param->name, spec))
+            return trm_err_set(err, TRM_EUSAGE, "parameter '%s' must be given: -p %s=VALUE%s%s", param->name,
+                               param->name, param->help ? "; " : "", param->help ? param->help : "");
+    }
+    return TRM_OK;
+}
+
 /* Applies the command line to the jobs. */
 static trm_status configure(trm_kernel *self, const trm_job **jobs, const trm_spec *spec, trm_err *err)
 {
@@ -131,6 +181,8 @@ static trm_status configure(trm_kernel *self, const trm_job **jobs, const trm_sp
     unsigned set = 0, formats = 0;
     uint64_t hash;
     trm_status status = trm_params_set(&self->declared, spec->params, spec->params_count, &hash, err);
+    if (status == TRM_OK)
+        status = check_required(&self->declared, spec, err);
     if (status != TRM_OK)
         return status;
     self->configured = malloc(self->declared.jobs * sizeof *self->configured);
@@ -202,9 +254,10 @@ static trm_status read_jobs(trm_kernel *self, const trm_job **jobs, trm_err *err
 static trm_status open_kernel(trm_kernel *self, const trm_spec *spec, bool to_run, trm_err *err)
 {
     trm_kernel kernel = {.handle = NULL};
+    trm_kernel_note note = {0};
     trm_status status = TRM_OK;
     if (!spec->own_program)
-        status = load(&kernel, spec->kernel_path, err);
+        status = load(&kernel, &note, spec->kernel_path, err);
     if (status == TRM_OK) {
         const trm_job *jobs[TRM_JOBS_MAX];
         kernel.declared = trm_declared_get();
@@ -216,6 +269,8 @@ static trm_status open_kernel(trm_kernel *self, const trm_spec *spec, bool to_ru
             status = read_jobs(&kernel, jobs, err);
         if (status == TRM_OK && to_run && spec->header)
             status = check_header(&kernel.metadata, err);
+        if (status == TRM_EJOB)
+            trm_kernel_note_explain(&note, err);
         if (status == TRM_EJOB && !spec->own_program)
             trm_err_wrap(err, "kernel '%s'", spec->kernel_path);
     }

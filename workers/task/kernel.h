@@ -19,7 +19,7 @@ typedef struct trm_kernel {
 /* Loads spec->kernel_path, or uses this program's own declarations; checks the jobs and sets their
  * parameters. Returns TRM_EJOB, with a message that names the file, if the file is missing, unreadable or not
  * a shared object, fails to load (with the loader's message), declares no job or an invalid one, or was
- * compiled with another trireme.h. Returns TRM_EUSAGE for a bad -p. The loader runs the object's
+ * compiled for a newer Trireme. Returns TRM_EUSAGE for a bad -p. The loader runs the object's
  * constructors, which are user code. */
 trm_status trm_kernel_open(trm_kernel *self, const trm_spec *spec, trm_err *err);
 /* Like trm_kernel_open, for executors, which may start at any time during the job and must all run the same
