@@ -3,6 +3,7 @@ dist_doc_DATA = README.md NEWS.md LICENSE
 # Where the links in README find them.
 nobase_dist_doc_DATA += CONTRIBUTING.md
 nobase_dist_doc_DATA += docs/batch-systems.md
+nobase_dist_doc_DATA += docs/compatibility.md
 nobase_dist_doc_DATA += docs/concepts.md
 nobase_dist_doc_DATA += docs/debugging.md
 nobase_dist_doc_DATA += docs/each.md

@@ -2,6 +2,8 @@
 # They are installed, so that `trireme run NAME` finds them. Like users' kernels they are not linked with the
 # library: they are given the one that loads them.
 kernel_ldflags = $(AM_LDFLAGS) -module -avoid-version
+# TRM_BUNDLED_SYMBOL of jobs/kernel_identity.h; any value but 0 will do.
+kernel_ldflags += -Wl,--defsym=trm_bundled_kernel=1
 kernel_LTLIBRARIES += examples/wordcount.la
 examples_wordcount_la_LDFLAGS = $(kernel_ldflags)
 kernel_LTLIBRARIES += examples/grep.la

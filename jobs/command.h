@@ -50,7 +50,7 @@ typedef enum trm_command_type {
 typedef struct trm_identity {
     char kernel[TRM_IDENTITY_PATH_BYTES]; /* the path, or "" for a standalone job */
     char name[TRM_JOB_NAME_BYTES];
-    uint32_t kernel_crc;       /* CRC-32C of the shared object; 0: unknown */
+    uint32_t kernel_crc;       /* as in trm_metadata */
     uint64_t params_hash;      /* names and converted values */
     uint32_t plan_crc;         /* of state_dir/plan: input paths, sizes, times, splits, partitions */
     uint32_t tasks;            /* maps, of all sources */

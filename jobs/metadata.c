@@ -1,4 +1,5 @@
 #include "jobs/metadata.h"
+#include "runtime/crc32c.h"
 
 #include <string.h>
 
@@ -420,7 +421,9 @@ static void decode_jobs(trm_metadata *self, trm_reader *in)
         trm_reader_fail(in);
 }
 
-void trm_metadata_encode(const trm_metadata *self, trm_writer *out)
+/* Stored jobs have the checksum of these bytes, so they must not change for a job that could be described
+ * before. */
+static void encode_description(const trm_metadata *self, trm_writer *out)
 {
     trm_put_string(out, self->name);
     trm_put_u8(out, (uint8_t)((self->map_only ? FLAG_MAP_ONLY : 0) | (self->folds ? FLAG_FOLDS : 0) |
@@ -445,6 +448,24 @@ void trm_metadata_encode(const trm_metadata *self, trm_writer *out)
     trm_put_u8(out, (uint8_t)self->jobs_count);
     for (uint32_t i = 0; i < self->jobs_count; i++)
         encode_job(&self->job[i], out);
+}
+
+void trm_metadata_encode(const trm_metadata *self, trm_writer *out)
+{
+    encode_description(self, out);
+    trm_put_u64(out, self->params_hash_version1);
+}
+
+uint32_t trm_metadata_checksum(const trm_metadata *self)
+{
+    trm_writer bytes;
+    trm_metadata said = *self;
+    said.params_hash = said.kernel_crc = 0;
+    trm_writer_init(&bytes);
+    encode_description(&said, &bytes);
+    uint32_t crc = trm_writer_ok(&bytes) ? trm_crc32c(0, bytes.data, bytes.len) : 0;
+    trm_writer_close(&bytes);
+    return crc;
 }
 
 static void decode_names(trm_metadata *self, trm_reader *in)
@@ -512,6 +533,7 @@ void trm_metadata_decode(trm_metadata *self, trm_reader *in)
     self->sides_count = (uint32_t)trm_get_varint_max(in, TRM_SIDES_MAX);
     decode_names(self, in);
     decode_jobs(self, in);
+    self->params_hash_version1 = trm_get_u64(in);
     if (!is_printable_name(self->name, TRM_JOB_NAME_BYTES) || flags & ~FLAGS || !self->sources_count ||
         !self->outputs_count || contradicts_itself(self))
         trm_reader_fail(in);

@@ -69,13 +69,16 @@ typedef struct trm_metadata {
     char output[TRM_OUTPUTS_MAX][TRM_OUTPUT_NAME_BYTES]; /* subdirectory; "": the output directory itself */
     uint32_t totals_count;
     char totals[TRM_TOTALS_MAX][TRM_TOTAL_NAME_BYTES];
-    bool has_driver;      /* a driver decides which jobs run, and how often */
-    bool map_only;        /* true of all jobs */
-    bool folds;           /* every source of files has a fold */
-    bool sorted;          /* true of some job */
-    bool one_group;       /* true of all jobs */
-    uint64_t params_hash; /* of names and values, set with them; must match on resume */
-    uint32_t kernel_crc;  /* CRC-32C of the shared object or program, set by the loader; 0: unknown */
+    bool has_driver;               /* a driver decides which jobs run, and how often */
+    bool map_only;                 /* true of all jobs */
+    bool folds;                    /* every source of files has a fold */
+    bool sorted;                   /* true of some job */
+    bool one_group;                /* true of all jobs */
+    uint64_t params_hash;          /* of names and values, set with them; must match on resume */
+    uint64_t params_hash_version1; /* the same as a state of version 1 has it */
+    /* CRC-32C of the shared object or program, or a bundled kernel's revision (kernel_identity.h); 0: unknown
+     */
+    uint32_t kernel_crc;
 } trm_metadata;
 
 /* Validates `job`, whose shape is already known, and appends its metadata to the program's. Zero `self`
@@ -92,5 +95,7 @@ void trm_record_form_decode(trm_record_form *self, trm_reader *in);
  * have produced. */
 void trm_metadata_encode(const trm_metadata *self, trm_writer *out);
 void trm_metadata_decode(trm_metadata *self, trm_reader *in);
+/* Returns the CRC of the description without its parameters and its kernel, or 0 if out of memory. */
+uint32_t trm_metadata_checksum(const trm_metadata *self);
 
 #endif

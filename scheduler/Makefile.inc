@@ -13,6 +13,7 @@ libtrm_la_SOURCES += scheduler/proposals.c scheduler/proposals.h scheduler/repli
 libtrm_la_SOURCES += scheduler/publish.c scheduler/publish.h scheduler/bye.c scheduler/bye.h
 libtrm_la_SOURCES += scheduler/epochs.c scheduler/epochs.h
 libtrm_la_SOURCES += scheduler/submission.c scheduler/submission.h
+libtrm_la_SOURCES += scheduler/saved_identity.c scheduler/saved_identity.h scheduler/saved_job.c scheduler/saved_job.h
 libtrm_la_SOURCES += scheduler/part_files.c scheduler/part_files.h
 libtrm_la_SOURCES += scheduler/state_clear.c scheduler/state_clear.h
 libtrm_la_SOURCES += scheduler/state_replace.c scheduler/state_replace.h

@@ -3,9 +3,9 @@
 
 #include "jobs/manifest.h"
 #include "jobs/names.h"
-#include "runtime/crc32c.h"
 #include "runtime/diag.h"
 #include "scheduler/epochs.h"
+#include "scheduler/saved_job.h"
 #include "scheduler/state_clear.h"
 #include "scheduler/state_look.h"
 #include "scheduler/state_replace.h"
@@ -16,7 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define IDENTITY_MAGIC 0x494d5254u /* "TRMI" */
 #define PATH_BYTES TRM_FS_PATH_BYTES_MAX
 #define LOOKS_MAX 3u /* rechecks after an old result's state is restored */
 
@@ -44,65 +43,16 @@ static trm_status blame_output(trm_status status, const trm_err *err)
 
 /* ---- The identity --------------------------------------------------------------------------- */
 
-void trm_saved_identity_encode(const trm_identity *identity, const char *output_dir, trm_writer *out)
-{
-    size_t at = out->len;
-    trm_put_u32(out, IDENTITY_MAGIC);
-    trm_put_u32(out, TRM_STATE_VERSION);
-    trm_put_string(out, output_dir);
-    trm_identity_encode(identity, out);
-    if (trm_writer_ok(out))
-        trm_put_u32(out, trm_crc32c(0, out->data + at, out->len - at));
-}
-
-trm_status trm_saved_identity_decode(const void *bytes, size_t len, trm_identity *identity, char *output_dir,
-                                     size_t output_dir_bytes, trm_err *err)
-{
-    trm_reader in;
-    trm_identity found;
-    trm_reader_init(&in, bytes, len);
-    bool magic = trm_get_u32(&in) == IDENTITY_MAGIC;
-    uint32_t version = trm_get_u32(&in);
-    if (!trm_reader_ok(&in) || !magic)
-        return trm_err_set(err, TRM_ECORRUPT, "not a job identity file");
-    if (version != TRM_STATE_VERSION)
-        return trm_err_set(err, TRM_EVERSION, "it has version %u, this program reads version %u", version,
-                           TRM_STATE_VERSION);
-    trm_get_string(&in, output_dir, output_dir_bytes);
-    trm_identity_decode(&found, &in);
-    uint32_t crc = trm_get_u32(&in);
-    if (!trm_reader_done(&in) || crc != trm_crc32c(0, bytes, len - sizeof crc))
-        return trm_err_set(err, TRM_ECORRUPT, "it is damaged");
-    *identity = found;
-    return TRM_OK;
-}
-
 /* The job identity saved in the state directory. */
 typedef struct saved_job {
     trm_status status; /* TRM_OK; TRM_ELOST: nothing is saved; else it cannot be read */
     trm_err why;
-    trm_identity identity;
-    char output_dir[PATH_BYTES];
+    trm_saved_identity file;
 } saved_job;
 
 static void read_identity(const trm_state_dir *self, const char *dir, saved_job *out)
 {
-    char path[PATH_BYTES];
-    uint8_t *bytes = NULL;
-    size_t len;
-    out->status = trm_state_path(path, dir, TRM_IDENTITY_NAME, &out->why);
-    if (out->status == TRM_OK)
-        out->status =
-            trm_fs_read_whole(self->fs, path, TRM_SAVED_IDENTITY_BYTES_MAX, &bytes, &len, &out->why);
-    if (out->status == TRM_ELIMIT)
-        out->status = TRM_ECORRUPT;
-    if (out->status != TRM_OK)
-        return;
-    out->status = trm_saved_identity_decode(bytes, len, &out->identity, out->output_dir,
-                                            sizeof out->output_dir, &out->why);
-    if (out->status != TRM_OK)
-        trm_err_wrap(&out->why, "%s", path);
-    free(bytes);
+    out->status = trm_saved_identity_load(&out->file, self->fs, dir, &out->why);
 }
 
 static trm_status save_identity(trm_state_dir *self, const trm_submission *submission, trm_err *err)
@@ -265,20 +215,12 @@ static trm_status read_elsewhere(trm_state_dir *self, const char *private_dir, c
 
 /* Compares with what is saved in `dir`; TRM_OK: it is the same job. */
 static trm_status compare(const trm_state_dir *self, const char *dir, const saved_job *saved,
-                          const trm_submission *submission, bool done, trm_err *err)
+                          const trm_submission *submission, bool done, trm_job_age *age, trm_err *err)
 {
-    if (self->elsewhere && !is_same_place(self, saved->output_dir, self->spec->output_dir))
+    if (self->elsewhere && !is_same_place(self, saved->file.output_dir, self->spec->output_dir))
         return trm_err_set(err, TRM_EOUTPUT, "the state directory '%.400s' belongs to the output '%.400s'",
-                           self->spec->state_dir, saved->output_dir);
-    if (!trm_identity_same_job(&saved->identity, &submission->identity, err))
-        return TRM_EOUTPUT;
-    trm_plan plan;
-    trm_status status = trm_plan_load(&plan, self->fs, dir, saved->identity.plan_crc, err);
-    if (status != TRM_OK)
-        return status == TRM_ELOST ? TRM_ECORRUPT : status;
-    bool same = trm_plan_same_inputs(&plan, &submission->plan, !done, err);
-    trm_plan_close(&plan);
-    return same ? TRM_OK : TRM_EOUTPUT;
+                           self->spec->state_dir, saved->file.output_dir);
+    return trm_saved_job_compare(&saved->file, dir, self->fs, submission, done, age, err);
 }
 
 static trm_status refuse_as_it_is(const trm_state_dir *self, const listing *found, trm_err *err)
@@ -301,13 +243,10 @@ static trm_status check_result(const trm_state_dir *self, trm_err *err)
 static trm_status refuse(trm_state_dir *self, const saved_job *saved, trm_status status, trm_err *err)
 {
     const char *dir = self->spec->output_dir;
-    if (saved->status != TRM_OK)
-        *err = saved->why;
-    if (status != TRM_EOUTPUT) {
-        trm_err_wrap(err, "the state of the job in '%s' cannot be read", dir);
-        return status;
-    }
-    trm_err why = *err;
+    trm_err why = saved->status != TRM_OK ? saved->why : *err;
+    if (status != TRM_EOUTPUT)
+        return trm_err_set(err, status, "the state of the job in '%.300s' cannot be read: %.640s%s", dir,
+                           why.text, status == TRM_ECORRUPT ? "; use --overwrite to start again" : "");
     return trm_err_set(
         err, status,
         "the output directory '%.300s' belongs to another job: %.600s; use --overwrite to start again", dir,
@@ -316,7 +255,7 @@ static trm_status refuse(trm_state_dir *self, const saved_job *saved, trm_status
 
 static bool is_of_this(const trm_state_dir *self, const saved_job *saved)
 {
-    return saved->status == TRM_OK && is_same_place(self, saved->output_dir, self->spec->output_dir);
+    return saved->status == TRM_OK && is_same_place(self, saved->file.output_dir, self->spec->output_dir);
 }
 
 /* An external state directory must be missing, be empty, or belong to this output. */
@@ -327,7 +266,7 @@ static trm_status check_state_elsewhere(trm_state_dir *self, const saved_job *sa
         return TRM_OK;
     if (saved->status == TRM_OK)
         return trm_err_set(err, TRM_EOUTPUT, "the state directory '%.400s' belongs to the output '%.400s'",
-                           self->spec->state_dir, saved->output_dir);
+                           self->spec->state_dir, saved->file.output_dir);
     trm_status status = self->fs->ops->list(self->fs, self->spec->state_dir, note_name, &found, err);
     if (status == TRM_OK && (found.names || found.private_dir))
         return trm_err_set(err, TRM_EOUTPUT, "the state directory '%s' is not empty", self->spec->state_dir);
@@ -396,7 +335,8 @@ static bool return_to_old(trm_state_dir *self, const char *lies, const trm_submi
     if (!saved)
         return false;
     read_identity(self, old, saved);
-    bool same = saved->status == TRM_OK && compare(self, old, saved, submission, true, &why) == TRM_OK;
+    bool same = saved->status == TRM_OK &&
+                compare(self, old, saved, submission, true, &(trm_job_age){0}, &why) == TRM_OK;
     free(saved);
     if (!same || trm_epochs_check_idle(self->fs, lies, &why) != TRM_OK ||
         trm_replace_give_up(self->fs, self->spec->output_dir, lies, &why) != TRM_OK)
@@ -435,6 +375,8 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
     read_identity(self, self->spec->state_dir, saved);
     if (saved->status == TRM_EIO || saved->status == TRM_ENOSPACE || saved->status == TRM_ENOMEM)
         return refuse(self, saved, saved->status, err); /* it may be readable later */
+    if (saved->status == TRM_EVERSION) /* only the newer release knows how to replace it safely */
+        return refuse(self, saved, saved->status, err);
     /* An old/ in a directory of the user's, or in the state of another output, must stay as it is. */
     bool paired = saved->status == TRM_OK ? is_of_this(self, saved) : here, back = false;
     status = trm_replace_recover(self->fs, self->spec->output_dir, lies,
@@ -453,17 +395,27 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
             self->spec->output_dir, lies);
     bool begun = saved->status != TRM_ELOST && found->private_dir;
     if (begun && here) {
+        trm_job_age age = TRM_JOB_CURRENT;
         status = saved->status == TRM_OK
-                     ? compare(self, self->spec->state_dir, saved, submission, success, err)
+                     ? compare(self, self->spec->state_dir, saved, submission, success, &age, err)
                      : saved->status;
         if (status == TRM_ENOMEM)
             return status;
-        if (status == TRM_EIO) /* it may be readable later, so replace nothing */
+        if (status == TRM_EIO || status == TRM_EVERSION) /* it may be readable later, so replace nothing */
             return refuse(self, saved, status, err);
-        if (status == TRM_OK &&
-            !(success && overwrite && !self->spec->result)) { /* spec->result: it has yet to be delivered */
+        bool keeps =
+            status == TRM_OK &&
+            !(success && overwrite && !self->spec->result); /* spec->result: it has yet to be delivered */
+        if (keeps && age == TRM_JOB_CURRENT) {
             self->found = success ? TRM_STATE_DONE : TRM_STATE_RESUME;
-            return trm_submission_resume(submission, &saved->identity, self->fs, self->spec->state_dir, err);
+            return trm_submission_resume(submission, &saved->file.identity, self->fs, self->spec->state_dir,
+                                         err);
+        }
+        if (keeps)
+            trm_saved_job_say_age(&saved->file, age, success);
+        if (keeps && success) {
+            self->found = TRM_STATE_DONE;
+            return TRM_OK;
         }
         bool replaces = overwrite || (status == TRM_EOUTPUT && !found->names &&
                                       trm_state_has_nothing_done(self->spec->state_dir, self->fs));
@@ -643,11 +595,11 @@ trm_status trm_state_dir_submission(trm_submission *out, const trm_spec *spec, c
     if (status != TRM_OK)
         *err = saved->why;
     else
-        status = trm_plan_load(&plan, fs, spec->state_dir, saved->identity.plan_crc, err);
+        status = trm_plan_load(&plan, fs, spec->state_dir, saved->file.identity.plan_crc, err);
     if (status == TRM_OK)
         *out = (trm_submission){.metadata = *metadata,
                                 .plan = plan,
-                                .identity = saved->identity,
+                                .identity = saved->file.identity,
                                 .replaces = trm_replace_pending(fs, spec->output_dir)};
     if (status == TRM_OK)
         trm_stages_of_plan(&out->stages, &out->plan, metadata);

@@ -1,14 +1,17 @@
 /* Decides whether a job may use its output directory, and whether it starts, resumes or is already done.
  *
- *     output directory    state          result
- *     missing or empty    ·              FRESH
- *     this job's, ended   _SUCCESS       DONE, or refused if a part is gone; with --overwrite put aside,
- * FRESH this job's          unfinished     RESUME, even with --overwrite another job's       nothing done
- * cleared, FRESH: its kernel never worked and has been changed another job's       ·              refused,
- * naming the difference; with --overwrite put aside, FRESH this job's, while   unfinished     the other job
- * is abandoned, DONE (or RESUME); with --overwrite another replaces it                only the other job is
- * removed, FRESH any job's          has work, not  refused, naming its state directory; with --overwrite put
- * aside, in --state     FRESH anything else       ·              refused, even with --overwrite
+ *     output       state             result
+ *     none, empty  ·                 FRESH
+ *     this job's   _SUCCESS          DONE, or refused if a part is gone; --overwrite: put aside, FRESH
+ *     this job's   unfinished        RESUME, even with --overwrite
+ *     this job's   unfinished, old   put aside, FRESH: this release cannot go on with it (saved_job.h)
+ *     this job's   being replaced    the other job is abandoned, DONE or RESUME; --overwrite: only the
+ *                                    other job is removed, FRESH
+ *     another's    nothing done      cleared, FRESH: its kernel never worked and has been changed
+ *     another's    ·                 refused, naming the difference; --overwrite: put aside, FRESH
+ *     any job's    work, elsewhere   refused, naming its state directory; --overwrite: put aside, FRESH
+ *     any job's    a newer release   refused, even with --overwrite
+ *     no job's     ·                 refused, even with --overwrite
  *
  * --overwrite replaces only parts and manifests, and only when the new result is complete
  * (state_replace.h). These checks come before any change: the directory holds a job (trm_state_shows_job),
@@ -30,9 +33,6 @@
 #include "runtime/fs.h"
 #include "scheduler/submission.h"
 
-#define TRM_STATE_VERSION 2u
-#define TRM_SAVED_IDENTITY_BYTES_MAX (64u * 1024u)
-
 typedef enum trm_state_found {
     TRM_STATE_FRESH = 1, /* no state of this job exists */
     TRM_STATE_RESUME,    /* the job is unfinished; the log has its progress */
@@ -52,8 +52,8 @@ typedef struct trm_state_dir {
 
 /* Inspects the output directory, sets `found`, clears what --overwrite allows, creates the directories, and
  * saves the identity and plan. With RESUME, `submission` takes over the saved plan. TRM_EOUTPUT: refused,
- * with a one-sentence message that names the directory; TRM_EVERSION: the state is from another version of
- * the program; TRM_ECORRUPT: the state is damaged; TRM_EFENCED: another launch is using it; TRM_ENOSPACE,
+ * with a one-sentence message that names the directory; TRM_EVERSION: the state is from a newer
+ * release; TRM_ECORRUPT: the state is damaged; TRM_EFENCED: another launch is using it; TRM_ENOSPACE,
  * TRM_ENOMEM. A failure leaves no new files behind. */
 trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_submission *submission,
                               trm_fs *fs, trm_err *err);
@@ -72,12 +72,5 @@ trm_status trm_state_dir_submission(trm_submission *out, const trm_spec *spec, c
 /* Takes the output directory's lock for the leader after its holder has died. The caller closes *out.
  * TRM_AGAIN: the lock is still held; any other error says why it cannot be taken. */
 trm_status trm_state_dir_hold(trm_file **out, const trm_spec *spec, trm_fs *fs, trm_err *err);
-
-/* STATE/identity:
- *   u32 magic "TRMI" · u32 version · string output directory · identity as in SUBMIT · u32 CRC-32C
- * What is read of it is anything at all: TRM_ECORRUPT, TRM_EVERSION. */
-void trm_saved_identity_encode(const trm_identity *identity, const char *output_dir, trm_writer *out);
-trm_status trm_saved_identity_decode(const void *bytes, size_t len, trm_identity *identity, char *output_dir,
-                                     size_t output_dir_bytes, trm_err *err);
 
 #endif

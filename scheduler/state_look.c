@@ -1,8 +1,9 @@
 #include "scheduler/state_look.h"
 
 #include "jobs/names.h"
+#include "jobs/plan.h"
 #include "runtime/json_reader.h"
-#include "scheduler/state_dir.h"
+#include "scheduler/saved_identity.h"
 #include "scheduler/state_replace.h"
 
 #include <stdio.h>
@@ -139,23 +140,14 @@ static trm_status follow_elsewhere(trm_state_look *self, trm_fs *fs, trm_err *er
 /* Reads the output directory's path from the saved identity. */
 static trm_status read_output_dir(trm_state_look *self, trm_fs *fs, trm_err *err)
 {
-    char path[PATH_BYTES];
-    uint8_t *bytes = NULL;
-    size_t len;
-    trm_identity *identity = malloc(sizeof *identity);
-    if (!identity)
+    trm_saved_identity *saved = malloc(sizeof *saved);
+    if (!saved)
         return trm_err_set(err, TRM_ENOMEM, "no memory to examine '%s'", self->state_dir);
-    trm_status status = join(path, self->state_dir, TRM_IDENTITY_NAME, err);
+    trm_status status = trm_saved_identity_load(saved, fs, self->state_dir, err);
     if (status == TRM_OK)
-        status = trm_fs_read_whole(fs, path, TRM_SAVED_IDENTITY_BYTES_MAX, &bytes, &len, err);
-    if (status == TRM_OK)
-        status =
-            trm_saved_identity_decode(bytes, len, identity, self->output_dir, sizeof self->output_dir, err);
-    if (status == TRM_ECORRUPT || status == TRM_EVERSION)
-        trm_err_wrap(err, "%s", path);
-    free(bytes);
-    free(identity);
-    return status == TRM_ELIMIT ? TRM_ECORRUPT : status;
+        memcpy(self->output_dir, saved->output_dir, sizeof self->output_dir);
+    free(saved);
+    return status;
 }
 
 /* A job that writes a single file works in a directory next to that file. */

@@ -2,7 +2,6 @@
 #include "scheduler/submission.h"
 
 #include "jobs/input_file.h"
-#include "runtime/crc32c.h"
 #include "runtime/diag.h"
 
 #include <stdio.h>
@@ -17,20 +16,6 @@ static uint32_t crc_of_plan(const trm_plan *plan)
     trm_writer_init(&bytes);
     trm_plan_encode(plan, &bytes);
     uint32_t crc = trm_writer_ok(&bytes) ? trm_load_u32(bytes.data + bytes.len - sizeof crc) : 0;
-    trm_writer_close(&bytes);
-    return crc;
-}
-
-/* CRC of the kernel's self-description; its parameters and its file have separate checksums. Returns 0 if out
- * of memory. */
-static uint32_t crc_of_metadata(const trm_metadata *metadata)
-{
-    trm_writer bytes;
-    trm_metadata said = *metadata;
-    said.params_hash = said.kernel_crc = 0;
-    trm_writer_init(&bytes);
-    trm_metadata_encode(&said, &bytes);
-    uint32_t crc = trm_writer_ok(&bytes) ? trm_crc32c(0, bytes.data, bytes.len) : 0;
     trm_writer_close(&bytes);
     return crc;
 }
@@ -58,7 +43,7 @@ trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const
     identity->kernel_crc = metadata->kernel_crc;
     identity->asked_partitions = spec->partitions;
     identity->asked_split_bytes = spec->split_bytes;
-    identity->metadata_crc = crc_of_metadata(metadata);
+    identity->metadata_crc = trm_metadata_checksum(metadata);
     identity->outputs = metadata->outputs_count;
     identity->totals = metadata->totals_count;
     identity->without_input = trm_plan_is_without_input(&made.plan);
@@ -104,6 +89,8 @@ trm_status trm_submission_resume(trm_submission *self, const trm_identity *saved
     trm_plan_close(&self->plan);
     self->plan = plan;
     self->identity.plan_crc = saved->plan_crc;
+    self->identity.kernel_crc =
+        saved->kernel_crc; /* as the log has it, which an earlier release may have begun */
     take_plan(self);
     return TRM_OK;
 }

@@ -29,6 +29,7 @@ unit_tests += tests/unit/test_json
 unit_tests += tests/unit/test_json_reader
 unit_tests += tests/unit/test_kernel
 tests_unit_test_kernel_LDFLAGS = $(kernel_host_ldflags) -Wl,--wrap=trm_declared_begin
+unit_tests += tests/unit/test_kernel_identity
 unit_tests += tests/unit/test_key_order
 unit_tests += tests/unit/test_file_calls
 tests_unit_test_file_calls_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_clock_now_ns,--wrap=unlinkat
@@ -501,6 +502,7 @@ TESTS += tests/house/links.sh
 dist_check_SCRIPTS += tests/house/installed.sh
 TESTS += tests/house/installed.sh
 cluster_scripts += tests/cluster/baselines.sh
+include tests/releases/Makefile.inc
 EXTRA_DIST += tests/cluster/lib.sh tests/support/sanitizers.sh tests/support/mpi_leaks.supp
 cluster_scripts += tests/cluster/examples.sh
 cluster_scripts += tests/cluster/stream.sh tests/cluster/each.sh tests/cluster/pipes.sh

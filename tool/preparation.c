@@ -2,6 +2,7 @@
 
 #include "tool/preparation.h"
 
+#include "jobs/kernel_identity.h"
 #include "runtime/diag.h"
 #include "scheduler/epochs.h"
 #include "tool/node.h"
@@ -27,10 +28,12 @@ static trm_status check_interruption(const trm_preparation *self, trm_err *err)
     return why ? trm_err_set(err, TRM_EINTERRUPTED, "%s", why) : TRM_OK;
 }
 
-/* Installed kernels may differ between hosts, because each may be built for its host's CPU. */
-static bool is_installed(const trm_spec *spec)
+/* Installed kernels may differ between hosts, because each may be built for its host's CPU. Bundled ones
+ * differ only if their revisions do. */
+static bool may_differ(const trm_spec *spec, const trm_metadata *metadata)
 {
-    return !spec->own_program && spec->kernel_name && !strchr(spec->kernel_name, '/');
+    return !trm_kernel_revision(metadata->kernel_crc) && !spec->own_program && spec->kernel_name &&
+           !strchr(spec->kernel_name, '/');
 }
 
 static trm_status submit(trm_preparation *self, trm_err *err)
@@ -40,7 +43,7 @@ static trm_status submit(trm_preparation *self, trm_err *err)
         return trm_err_set(err, registry->first_status, "%s", registry->first_text);
     if (!registry->able)
         return trm_err_set(err, TRM_ELAUNCH, "no rank has working executors");
-    if (registry->other_kernel[0] && !is_installed(self->spec))
+    if (registry->other_kernel[0] && !may_differ(self->spec, &registry->metadata))
         return trm_err_set(err, TRM_EJOB,
                            "%s have loaded different kernels: the kernel was rebuilt during start-up, or a "
                            "host has its own copy",

@@ -1,7 +1,7 @@
 /* The identity of a job as a state directory holds it: whatever the bytes are, with a wrong or the right
  * checksum, they are refused or are what would be written. */
 #include "runtime/crc32c.h"
-#include "scheduler/state_dir.h"
+#include "scheduler/saved_identity.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -10,15 +10,20 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
 static void identity(const uint8_t *bytes, size_t len)
 {
-    static trm_identity found;
-    char output_dir[TRM_FS_PATH_BYTES_MAX];
+    static trm_saved_identity found, read_back;
     trm_err err;
-    if (trm_saved_identity_decode(bytes, len, &found, output_dir, sizeof output_dir, &err) != TRM_OK)
+    if (trm_saved_identity_decode(&found, bytes, len, &err) != TRM_OK)
         return;
     trm_writer again;
     trm_writer_init(&again);
-    trm_saved_identity_encode(&found, output_dir, &again);
-    if (!trm_writer_ok(&again) || again.len != len || memcmp(again.data, bytes, len) != 0)
+    trm_saved_identity_encode(&found.identity, found.output_dir, &again);
+    if (!trm_writer_ok(&again) ||
+        trm_saved_identity_decode(&read_back, again.data, again.len, &err) != TRM_OK ||
+        strcmp(found.output_dir, read_back.output_dir) != 0 ||
+        found.identity.params_hash != read_back.identity.params_hash)
+        abort();
+    size_t body = len - 12; /* of version 2: all but magic, version and checksum */
+    if (found.version == 2 && memcmp(again.data + again.len - 4 - body, bytes + 8, body) != 0)
         abort();
     trm_writer_close(&again);
 }
@@ -26,13 +31,15 @@ static void identity(const uint8_t *bytes, size_t len)
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
     identity(bytes, len);
-    trm_writer file;
-    trm_writer_init(&file);
-    trm_put_bytes(&file, "TRMI", 4);
-    trm_put_u32(&file, TRM_STATE_VERSION);
-    trm_put_bytes(&file, bytes, len);
-    trm_put_u32(&file, trm_crc32c(0, file.data, file.len));
-    identity(file.data, file.len);
-    trm_writer_close(&file);
+    for (uint32_t version = 1; version <= TRM_STATE_VERSION; version++) {
+        trm_writer file;
+        trm_writer_init(&file);
+        trm_put_bytes(&file, "TRMI", 4);
+        trm_put_u32(&file, version);
+        trm_put_bytes(&file, bytes, len);
+        trm_put_u32(&file, trm_crc32c(0, file.data, file.len));
+        identity(file.data, file.len);
+        trm_writer_close(&file);
+    }
     return 0;
 }

@@ -1,6 +1,7 @@
 /* Output and state directories: what is fresh, resumed, done, refused; and that what was refused
  * leaves nothing behind. */
 #include "jobs/names.h"
+#include "runtime/crc32c.h"
 #include "runtime/diag.h"
 #include "scheduler/state_clear.h"
 #include "scheduler/state_dir.h"
@@ -598,7 +599,7 @@ static void damage_and_other_versions_are_said(void **state)
     bytes[len - 9] ^= 1;
     bytes[4]++;
     temp_tree_file(&self.tree, "out/.trireme/identity", bytes, len);
-    assert_refused(&self, TRM_EVERSION, "it has version 3, this program reads version 2");
+    assert_refused(&self, TRM_ECORRUPT, "it is damaged; use --overwrite");
     bytes[4]--;
     temp_tree_file(&self.tree, "out/.trireme/identity", bytes, len);
     temp_tree_text(&self.tree, "out/.trireme/plan", "no plan");
@@ -608,6 +609,76 @@ static void damage_and_other_versions_are_said(void **state)
     assert_int_equal(self.dir.found, TRM_STATE_FRESH);
     close_it(&self);
     free(bytes);
+    place_close(&self);
+}
+
+static void write_identity_of(place *self, uint32_t version, const char *release)
+{
+    trm_writer file = {0};
+    trm_put_bytes(&file, "TRMI", 4);
+    trm_put_u32(&file, version);
+    trm_put_string(&file, release);
+    trm_put_string(&file, self->output);
+    trm_identity_encode(&self->submission.identity, &file);
+    trm_put_u32(&file, trm_crc32c(0, file.data, file.len));
+    temp_tree_file(&self->tree, "out/.trireme/identity", file.data, file.len);
+    trm_writer_close(&file);
+}
+
+static void a_newer_release_is_refused_by_name(void **state)
+{
+    place self;
+    place_init(&self);
+    assert_int_equal(open_it(&self), TRM_OK);
+    close_it(&self);
+    for (int overwrite = 0; overwrite < 2; overwrite++) {
+        self.spec.overwrite = overwrite;
+        write_identity_of(&self, 99, "0.2.7");
+        assert_refused(&self, TRM_EVERSION, "Trireme 0.2.7 wrote it");
+        write_identity_of(&self, 3, "0.100.0");
+        assert_refused(&self, TRM_EVERSION, "Trireme 0.100.0 wrote it");
+        assert_true(there(&self, "out/.trireme/plan") && !there(&self, "out/.trireme/old"));
+    }
+    write_identity_of(&self, 3, "0.2.99"); /* mends faults only */
+    assert_int_equal(open_it(&self), TRM_OK);
+    assert_int_equal(self.dir.found, TRM_STATE_RESUME);
+    close_it(&self);
+    place_close(&self);
+}
+
+static trm_state_found open_with_revision(place *self, uint32_t revision)
+{
+    self->metadata.kernel_crc = 0xb0d1ed00u + revision;
+    assert_int_equal(open_it(self), TRM_OK);
+    close_it(self);
+    return self->dir.found;
+}
+
+static void a_revised_kernel_redoes_only_an_unfinished_job(void **state)
+{
+    place self;
+    place_init(&self);
+    assert_int_equal(open_with_revision(&self, 2), TRM_STATE_FRESH);
+    temp_tree_text(&self.tree, "out/part-00000", "x\n");
+    assert_int_equal(open_with_revision(&self, 2), TRM_STATE_RESUME);
+    self.metadata.kernel_crc--;
+    assert_refused(&self, TRM_EVERSION, "a newer Trireme began it, with revision 2 of 'count'");
+    self.metadata.kernel_crc += 2;
+    self.metadata.params_hash++;
+    assert_refused(&self, TRM_EOUTPUT, "a parameter");
+    self.metadata.params_hash--;
+    self.metadata.folds = false; /* a revision may describe the job differently */
+    assert_int_equal(open_with_revision(&self, 3), TRM_STATE_FRESH);
+    assert_true(self.dir.replaces && there(&self, "out/part-00000"));
+    assert_int_equal(open_with_revision(&self, 3), TRM_STATE_RESUME);
+    place_close(&self);
+
+    place_init(&self);
+    open_with_revision(&self, 2);
+    run_to_success(&self);
+    assert_int_equal(open_with_revision(&self, 3), TRM_STATE_DONE);
+    self.spec.overwrite = true;
+    assert_int_equal(open_with_revision(&self, 3), TRM_STATE_FRESH);
     place_close(&self);
 }
 
@@ -1173,6 +1244,8 @@ int main(void)
         cmocka_unit_test(what_a_living_job_has_made_is_not_cleared),
         cmocka_unit_test(places_are_known_however_they_are_spelled),
         cmocka_unit_test(damage_and_other_versions_are_said),
+        cmocka_unit_test(a_newer_release_is_refused_by_name),
+        cmocka_unit_test(a_revised_kernel_redoes_only_an_unfinished_job),
         cmocka_unit_test(two_launches_do_not_share_an_output),
         cmocka_unit_test(a_state_elsewhere_belongs_to_one_output),
         cmocka_unit_test(what_a_crash_left_before_the_identity_is_cleared),

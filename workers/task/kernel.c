@@ -1,6 +1,7 @@
 #include "workers/task/kernel.h"
 
 #include "compat/interface1.h"
+#include "jobs/kernel_identity.h"
 #include "jobs/params.h"
 #include "runtime/crc32c.h"
 #include "runtime/diag.h"
@@ -18,7 +19,6 @@
 
 #define PATH_BYTES 4096u
 #define COPY_PIECE_BYTES 32768u
-#define HEADER_HASH 256u /* larger than any trm_format */
 
 /* Detects common mistakes before dlopen, whose messages about them are obscure. */
 static trm_status check_file(trm_kernel_note *note, const char *path, trm_err *err)
@@ -263,6 +263,7 @@ static trm_status open_kernel(trm_kernel *self, const trm_spec *spec, bool to_ru
         kernel.declared = trm_declared_get();
         memcpy(jobs, kernel.declared.all, sizeof jobs);
         status = check_declared(&kernel.declared, err);
+        trm_params_keep(&kernel.params, &kernel.declared); /* for now, the defaults */
         if (status == TRM_OK && to_run)
             status = configure(&kernel, jobs, spec, err);
         if (status == TRM_OK)
@@ -279,8 +280,8 @@ static trm_status open_kernel(trm_kernel *self, const trm_spec *spec, bool to_ru
         return status;
     }
     if (to_run)
-        kernel.metadata.params_hash =
-            trm_params_hash(&kernel.declared) + spec->format + (spec->header ? HEADER_HASH : 0);
+        trm_kernel_identify(&kernel.metadata, &kernel.params,
+                            kernel.handle && dlsym(kernel.handle, TRM_BUNDLED_SYMBOL), spec);
     *self = kernel;
     trm_params_keep(&self->params, &self->declared);
     return TRM_OK;
@@ -361,6 +362,12 @@ static uint32_t crc_of_file(const char *path)
     return got == 0 ? crc : 0;
 }
 
+static void identify_by_file(trm_kernel *self, uint32_t crc)
+{
+    if (!self->metadata.kernel_crc) /* else it is a bundled kernel's revision */
+        self->metadata.kernel_crc = crc;
+}
+
 /* Loads the user's file. Returns TRM_AGAIN unless its checksum is `kept_crc` both before and after loading; 0
  * accepts any. */
 static trm_status open_original(trm_kernel *self, const trm_spec *spec, uint32_t kept_crc, trm_err *err)
@@ -375,7 +382,7 @@ static trm_status open_original(trm_kernel *self, const trm_spec *spec, uint32_t
         return TRM_AGAIN;
     }
     if (status == TRM_OK)
-        self->metadata.kernel_crc = crc;
+        identify_by_file(self, crc);
     return status;
 }
 
@@ -399,7 +406,7 @@ trm_status trm_kernel_open_kept(trm_kernel *self, const trm_spec *spec, const ch
     kept.kernel_path = copy;
     status = trm_kernel_open(self, &kept, err);
     if (status == TRM_OK)
-        self->metadata.kernel_crc = kept_crc;
+        identify_by_file(self, kept_crc);
     else
         trm_err_wrap(err, "kernel '%.300s' has changed since the job began, and its saved copy is unusable",
                      spec->kernel_path);

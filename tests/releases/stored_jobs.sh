@@ -1,0 +1,127 @@
+#!/bin/sh
+# Jobs that earlier releases finished or began (jobs.txt), under this build.
+here=$(cd "$(dirname "$0")" && pwd)
+# shellcheck source=tests/releases/place.sh
+. "$here/place.sh"
+enter_namespaces "$@"
+# shellcheck source=tests/cluster/lib.sh
+. "$here/../cluster/lib.sh"
+plain_file_system
+mkdir "$work/place"
+take_place "$work/place" || exit 99
+
+# unpack RELEASE: afresh, and goes there.
+unpack() {
+    cd "$work" && rm -rf "${place:?}/$1" && tar -C "$place" -xpJ --no-same-owner -f "$here/$1.tar.xz" &&
+        cd "$place/$1" || exit 99
+}
+
+# again OUTPUT ARGUMENTS [STATUS]
+again() {
+    job_command "$trireme" "$1" "$2"
+    timeout "$JOB_SECONDS" sh -c "exec $command" </dev/null >"$work/stdout" 2>"$work/err"
+    status=$?
+    why="exit status $status"
+    [ $status = "${3:-0}" ]
+}
+
+says() { grep -q "$1" "$work/err" || { why="does not say: $1" && false; }; }
+arguments_of() { sed -n "s/^$1 $2 [a-z]* //p" "$here/jobs.txt"; }
+fingerprint() { find "$@" -type f -exec cksum {} + | sort -k 3; }
+result_files() { find "$1" -name .trireme -prune -o -type f -printf '%p %i %s %T@\n' | sort; }
+tasks_of() { sed -n 's/.*"event":"task",\("stage":"[a-z]*","task":[0-9]*\).*/\1/p' "$1/.trireme/events.jsonl"; }
+
+is_undisturbed() {
+    rm -rf undisturbed
+    again undisturbed "$2" || return 1
+    why='differs from an undisturbed run'
+    parts "$1" >"$work/parts"
+    [ -s "$work/parts" ] && parts undisturbed | cmp -s - "$work/parts"
+}
+
+is_done() {
+    before=$(result_files "$1")
+    again "$1" "$2" && says 'done already' || return 1
+    why='its files have changed'
+    [ "$before" = "$(result_files "$1")" ] || return 1
+    why='status or explain fails'
+    "$trireme" status "$1" >/dev/null 2>"$work/err" && "$trireme" explain "$1" >/dev/null 2>"$work/err"
+}
+
+is_resumed() {
+    kept=$(tasks_of "$1" | wc -l)
+    again "$1" "$2" || return 1
+    why='a committed task or a finished command ran again'
+    [ "$kept" -gt 0 ] && [ "$(tasks_of "$1" | wc -l)" -gt "$kept" ] && ! grep -q 'starting again' "$work/err" &&
+        [ -z "$(tasks_of "$1" | sort | uniq -d)" ] || return 1
+    case $1 in each*) [ "$(grep -cx 1 ran)" = 1 ] || return 1 ;; esac
+    is_undisturbed "$@"
+}
+
+is_redone() { again "$1" "$2" && says 'an earlier release began this job.*starting again' && is_undisturbed "$@"; }
+
+check() {
+    name=$1
+    shift
+    if "$@"; then pass "$name"; else fail "$name" "$why"; fi
+}
+
+for release in 1d356ee 8e393cf; do
+    unpack $release
+    grep "^$release " "$here/jobs.txt" >"$work/jobs"
+    while read -r _ job expected arguments; do
+        case $job-$(uname -m) in
+        own*-x86_64) ;;
+        own*) skip "$release $job" 'its kernel is for x86-64' && continue ;;
+        esac
+        check "$release $job is $expected" "is_$expected" "$job" "$arguments"
+    done <"$work/jobs"
+done
+
+# --- Another command is still another job ---------------------------------------------------------------
+is_refused() {
+    before=$(fingerprint "$1")
+    again "$1" "$2" 3 && says "$3" || return 1
+    why='its files have changed'
+    [ "$before" = "$(fingerprint "$1")" ]
+}
+
+for release in 1d356ee 8e393cf; do
+    unpack $release
+    check "$release: another parameter" is_refused wordcount 'run wordcount text' 'a parameter'
+    check "$release: another format" is_refused wordcount 'run wordcount -p lower --format csv text' 'a parameter'
+    check "$release: other records" is_refused wordcount 'run wordcount -p lower --records csv text' 'another job'
+    check "$release: another input" is_refused wordcount 'run wordcount -p lower edges' 'an input file was'
+    check "$release: an unfinished job" is_refused grep-begun 'run grep -p pattern=x --split-size 1K text' 'a parameter'
+    [ "$(uname -m)" != x86_64 ] || check "$release: a user's copy of a bundled kernel" \
+        is_refused grep-begun 'run ./own-grep.so -p pattern=e --split-size 1K text' 'has changed'
+    echo more >>text
+    check "$release: a changed input" is_refused wordcount 'run wordcount -p lower text' 'has changed'
+done
+
+# --- The old parts stay while the job is redone -----------------------------------------------------------
+keeps_old_parts() {
+    before=$(result_files grep-begun)
+    again grep-begun "$(arguments_of 1d356ee grep-begun) --line-max 4" 1 && says 'starting again' || return 1
+    why='the old parts have changed'
+    [ -n "$before" ] && [ "$before" = "$(result_files grep-begun)" ] &&
+        again grep-begun "$(arguments_of 1d356ee grep-begun)" &&
+        is_undisturbed grep-begun "$(arguments_of 1d356ee grep-begun)"
+}
+unpack 1d356ee
+check 'a job that is redone and fails keeps the old parts' keeps_old_parts
+
+# --- Scratch of another format ----------------------------------------------------------------------------
+recomputes() {
+    why='no stored run'
+    find scratch -name '*.run' | grep -q . || return 1
+    find scratch -name '*.run' -exec sh -c 'for run; do tr "\0-\377" "\1-\377\0" <"$run" >"$run.x"; mv "$run.x" "$run"; done' sh {} +
+    again "$1" "$2" && is_undisturbed "$@"
+}
+unpack 8e393cf
+for job in terasort-begun stream-begun; do
+    check "$job: runs that cannot be read are recomputed" recomputes $job "$(arguments_of 8e393cf $job)"
+done
+
+cd "$work" && umount "$place"
+finish
