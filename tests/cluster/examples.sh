@@ -1,5 +1,5 @@
 #!/bin/sh
-# The examples under a real mpirun, on text that is on every Debian machine, with 1, 2 and 4 ranks,
+# The examples under a real mpirun, on generated text, with 1, 2 and 4 ranks,
 # against programs that have nothing to do with them: tr, sort, uniq, grep and awk.
 # shellcheck source=tests/cluster/lib.sh
 . "${srcdir:-.}/tests/cluster/lib.sh"
@@ -7,20 +7,28 @@ LC_ALL=C
 export LC_ALL
 
 records=30000
-licenses=/usr/share/common-licenses
-headers=/usr/include
-for input in $licenses $headers; do
-    [ -d "$input" ] || { echo "skipped: $input is not there"; exit 77; }
-done
 
-# Enough for several tasks, little enough for a test. A job reads a directory's files by name. Fortran's modules
-# are gzip files, which cat does not read as a job does.
+# Enough for several tasks, little enough for a test: prose, and lines like source code with blank lines, tabs,
+# numbers, repeats and bytes beyond ASCII. Small files share a task, and the first is split.
 mkdir "$work/text"
-find $licenses $headers -type f ! -name '*.mod' | sort | awk 'NR % 16 == 0' | while read -r path; do
-    cp "$path" "$work/text/$(echo "${path#/}" | tr / _)"
-done
-find "$work/text" -type f -size +0 | sort >"$work/files"
-[ "$(wc -l <"$work/files")" -gt 20 ] || { echo "skipped: there is too little text on this machine"; exit 77; }
+"$trireme" gen text --bytes 1200K --seed 3 -o "$work/text/book" 2>"$work/err" || { fail 'gen text' 'failed'; finish; }
+awk -v dir="$work/text" 'BEGIN {
+    srand(9)
+    words = split("GNU General Public License license LICENSE Lesser int size_t Buffer buffer x86_64 na\303\257ve (void); /* */ - 0", word, " ")
+    for (file = 0; file < 40; file++) {
+        path = sprintf("%s/source-%02d.h", dir, file)
+        for (lines = 1 + rand() * rand() * 1500; lines > 0; lines--) {
+            kind = int(rand() * 10)
+            line = kind == 0 ? "#define MAX_" (rand() < .5 ? "OF(a) " : "N ") : kind == 1 ? "\t" : kind == 2 ? "  " : ""
+            if (kind == 3) line = sprintf("%d.%d ", rand() * 400 - 200, rand() * 10)
+            for (n = int(rand() * 9); n > 0; n--)
+                line = line word[1 + int(rand() * words)] (rand() < .1 ? int(rand() * 3000) : "") (rand() < .05 ? "\t" : " ")
+            print line >path
+        }
+        close(path)
+    }
+}'
+find "$work/text" -type f | sort >"$work/files"
 
 # job NAME RANKS ARGUMENT…: must be done, and leave nothing but its output.
 job() {
