@@ -11,6 +11,16 @@ packaging/$(VERSION): packaging/modulefile.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) packaging && $(relocate) \
 	    -e "s|@to_prefix@|`$(relative)='$(modulefiledir)' '$(prefix)'`|" $(srcdir)/packaging/modulefile.in >$@
 
+# For find_package(Trireme).
+cmakedir = $(libdir)/cmake/Trireme
+cmake_DATA = packaging/cmake/TriremeConfig.cmake packaging/cmake/TriremeConfigVersion.cmake
+cmake_templates = packaging/cmake/TriremeConfig.cmake.in packaging/cmake/TriremeConfigVersion.cmake.in
+CLEANFILES += $(cmake_DATA)
+EXTRA_DIST += $(cmake_templates)
+$(cmake_DATA): $(cmake_templates) Makefile
+	$(AM_V_GEN)$(MKDIR_P) packaging/cmake && $(relocate) \
+	    -e "s|@to_prefix@|`$(relative)='$(cmakedir)' '$(prefix)'`|" $(srcdir)/$@.in >$@
+
 # Completion: one file for both shells, each of which wants a name of its own.
 bashcompletiondir = $(datadir)/bash-completion/completions
 zshcompletiondir = $(datadir)/zsh/site-functions
@@ -37,5 +47,16 @@ portable: all
 	    "or later, and `objdump -p .libs/libtrireme.so | awk '/NEEDED.*mpi/ { print $$2 }'`"
 .PHONY: portable
 CLEANFILES += $(portable).tar.xz
+
+# `make deb`: the installed tree can be moved, so it goes to /usr whatever the prefix is.
+EXTRA_DIST += packaging/make-deb
+deb: all
+	rm -rf deb.tmp
+	$(MAKE) install DESTDIR="$(abs_builddir)/deb.tmp"
+	$(srcdir)/packaging/make-deb "deb.tmp$(prefix)" $(VERSION)
+	rm -rf deb.tmp
+.PHONY: deb
+CLEANFILES += trireme_$(VERSION)_*.deb
+
 clean-local:
-	rm -rf portable.tmp $(portable)
+	rm -rf deb.tmp portable.tmp $(portable)

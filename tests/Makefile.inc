@@ -501,6 +501,8 @@ dist_check_SCRIPTS += tests/house/links.sh
 TESTS += tests/house/links.sh
 dist_check_SCRIPTS += tests/house/installed.sh
 TESTS += tests/house/installed.sh
+dist_check_SCRIPTS += tests/house/glibc.sh tests/house/distributions.sh
+TESTS += tests/house/glibc.sh tests/house/distributions.sh
 cluster_scripts += tests/cluster/baselines.sh
 include tests/releases/Makefile.inc
 EXTRA_DIST += tests/cluster/lib.sh tests/support/sanitizers.sh tests/support/mpi_leaks.supp

@@ -163,6 +163,25 @@ page() {
 
 # --- Moved ----------------------------------------------------------------------------------
 # To a directory with a blank in its name, and nothing is left where it was.
+with_cmake() (
+    mkdir cmake && cp "$words/words.c" cmake && cd cmake || return 1
+    cat >CMakeLists.txt <<END
+cmake_minimum_required(VERSION 3.10)
+project(words C)
+find_package(Trireme 999 QUIET)
+if(Trireme_FOUND)
+  message(FATAL_ERROR "an older version is taken for the one requested")
+endif()
+find_package(Trireme 0.1 REQUIRED)
+find_package(Trireme $version EXACT REQUIRED)
+trireme_add_kernel(words words.c)
+add_executable(own words.c)
+target_link_libraries(own Trireme::Trireme)
+add_custom_target(job ALL Trireme::Command test ./words.so $words/data/LICENSE DEPENDS words)
+END
+    env -u PKG_CONFIG_PATH -u CC cmake -DCMAKE_PREFIX_PATH="$new" . && make && ./own -n 1 "$words/data/LICENSE" -o out
+)
+
 moved() {
     PATH=$plain_path
     cd "$work" || exit 1
@@ -183,6 +202,9 @@ moved() {
     ok "moved: … with the same result" sh -c 'cat before/part-* | sort >1; cat after/part-* | sort | cmp - 1'
     ok "moved: a program of one's own compiles" sh -c "$CC '$words/words.c' -o own $flags"
     ok "moved: … and runs" ./own -n 2 "$words/data/LICENSE" -o own-out
+    if command -v cmake >/dev/null 2>&1; then
+        ok "moved: CMake builds a kernel and a program, and both run" with_cmake
+    fi
     ok "moved: nothing was written into the tree" [ -z "$(find "$new" -newer "$work/then")" ]
 
     if command -v modulecmd >/dev/null 2>&1; then
