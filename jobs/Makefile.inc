@@ -15,5 +15,5 @@ libtrm_la_SOURCES += jobs/declared.c jobs/declared.h jobs/row.c jobs/row.h jobs/
 libtrm_la_SOURCES += jobs/total.c jobs/total.h
 libtrm_la_SOURCES += jobs/placement.h
 libtrm_la_SOURCES += jobs/record_begins.c jobs/record_begins.h
-libtrm_la_SOURCES += jobs/plan.c jobs/plan.h jobs/plan_codec.c
+libtrm_la_SOURCES += jobs/plan.c jobs/plan.h jobs/plan_codec.c jobs/plan_build.c jobs/stage_layout.c
 libtrm_la_SOURCES += jobs/metadata.c jobs/metadata.h

@@ -49,12 +49,6 @@ static const uint8_t *look_at(window *self, uint64_t at, size_t len)
     return self->len >= len && at + len <= self->begin + self->len ? self->bytes + (at - self->begin) : NULL;
 }
 
-bool trm_block_begins(const uint8_t *head, size_t len)
-{
-    return len >= 16 && memcmp(head, "\x1f\x8b\x08\x04", 4) == 0 &&
-           memcmp(head + 10, "\x06\0BC\x02\0", 6) == 0;
-}
-
 typedef struct block {
     uint64_t bytes, held; /* compressed and uncompressed size */
 } block;

@@ -13,9 +13,6 @@
 
 #define TRM_BLOCKS_UNKNOWN UINT64_MAX
 
-/* Whether `head` is the start of a BGZF block. Needs at least 16 bytes. */
-bool trm_block_begins(const uint8_t *head, size_t len);
-
 /* `at` holds `count` ascending offsets inside the file, counted across all files of the plan. Rounds each up
  * to the start of a block, and sets unpacked[i] to the uncompressed bytes before it, or TRM_BLOCKS_UNKNOWN.
  * Offsets past the last block's start, or past damage, move to the end of the file. Any thread. */

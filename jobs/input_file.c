@@ -3,7 +3,6 @@
 
 #include "jobs/input_file.h"
 
-#include "jobs/blocks.h"
 #include "runtime/crc32c.h"
 #include "runtime/file_calls.h"
 
@@ -249,4 +248,10 @@ trm_status trm_input_file_check_path(const trm_plan_file *file, trm_err *err)
     trm_status status = trm_input_file_check(file, fd, err);
     close(fd);
     return status;
+}
+
+bool trm_block_begins(const uint8_t *head, size_t len)
+{
+    return len >= 16 && memcmp(head, "\x1f\x8b\x08\x04", 4) == 0 &&
+           memcmp(head + 10, "\x06\0BC\x02\0", 6) == 0;
 }

@@ -50,5 +50,7 @@ uint32_t trm_input_file_sample(const trm_plan_file *file, int fd);
 trm_status trm_input_file_check(const trm_plan_file *file, int fd, trm_err *err);
 /* The same check for the file that is now at file->path. */
 trm_status trm_input_file_check_path(const trm_plan_file *file, trm_err *err);
+/* Whether `head` is the start of a BGZF block. Needs at least 16 bytes. */
+bool trm_block_begins(const uint8_t *head, size_t len);
 
 #endif

@@ -10,23 +10,6 @@
 #include <string.h>
 #include <unistd.h>
 
-_Noreturn void trm_called_outside(const char *what)
-{
-    char line[160];
-    int len = snprintf(line, sizeof line, "trireme: the kernel %s\n", what);
-    if (len > 0 && write(STDERR_FILENO, line, (size_t)len) < 0)
-        len = 0;
-    _exit(TRM_EXIT_EMIT_AFTER_END);
-}
-
-/* Fails the attempt for misuse of the API. The caller has set self->err. */
-static _Noreturn void misuse(trm_attempt *self)
-{
-    if (!self->escape)
-        trm_called_outside("called a Trireme function after its task ended");
-    trm_attempt_escape(self, TRM_EREFUSED);
-}
-
 static inline void check_thread(const trm_attempt *self)
 {
     if (__builtin_expect(self->thread != trm_thread_mark(), 0))
@@ -169,7 +152,7 @@ __attribute__((noinline)) static void emit_u64_otherwise(trm_attempt *self, cons
     const trm_row *row = value_row(self);
     if (self->mode != TRM_EMIT_ENDED && (row->numbers != 1 || row->text || row->piece[0].type != 'u')) {
         trm_err_set(&self->err, TRM_EREFUSED, "trm_emit_u64 was called where the value's row is not \"u\"");
-        misuse(self);
+        trm_attempt_misuse(self);
     }
     trm_emit(&self->task, key, key_len, &value, sizeof value);
 }
@@ -199,7 +182,7 @@ void trm_emitf(trm_task *task, const void *key, size_t key_len, const char *form
     const trm_row *row = value_row(self);
     if (self->mode != TRM_EMIT_ENDED && (row->numbers || !row->text)) {
         trm_err_set(&self->err, TRM_EREFUSED, "trm_emitf was called where the value's row is not \"s\"");
-        misuse(self);
+        trm_attempt_misuse(self);
     }
     trm_writer *room = self->mode == TRM_EMIT_COMBINE ? &self->combined_text : &self->text;
     char *text;
@@ -237,7 +220,7 @@ void trm_emit_to(trm_task *task, unsigned output, const void *key, size_t key_le
         else
             trm_err_set(&self->err, TRM_EREFUSED,
                         "trm_emit_to was called in a combine, or in a map whose pairs are not the output");
-        misuse(self);
+        trm_attempt_misuse(self);
     }
     trm_status status = trm_attempt_put(self, output, key, key_len, value, value_len);
     if (status != TRM_OK)
@@ -300,7 +283,7 @@ static void check_source(const trm_records *self, unsigned source)
                     "do not arrive by source");
     else
         return;
-    misuse(attempt);
+    trm_attempt_misuse(attempt);
 }
 
 const trm_record *trm_next_from(trm_records *self, unsigned source)
@@ -321,26 +304,7 @@ static uint32_t find_side(trm_attempt *self, const char *name)
         if (strcmp(metadata->side[i], name) == 0)
             return metadata->sources_count + i;
     trm_err_set(&self->err, TRM_EREFUSED, "the job has no side input '%.80s': .side = {…}", name);
-    misuse(self);
-}
-
-trm_records *trm_attempt_add_cursor(trm_attempt *self)
-{
-    trm_records *records = calloc(1, sizeof *records);
-    if (self->cursors_count == TRM_TASK_CURSORS_MAX && self->stage.kind != TRM_STAGE_DRIVER) {
-        free(records);
-        trm_err_set(&self->err, TRM_EREFUSED, "a task may have up to %u cursors over side inputs",
-                    TRM_TASK_CURSORS_MAX);
-        misuse(self);
-    }
-    if (!records) {
-        trm_err_set(&self->err, TRM_ENOMEM, "no memory to read a side input");
-        trm_attempt_escape(self, TRM_ENOMEM);
-    }
-    *records = (trm_records){.attempt = self, .next = self->cursors};
-    self->cursors = records;
-    self->cursors_count++;
-    return records;
+    trm_attempt_misuse(self);
 }
 
 /* Opens a side input that is a data set. Returns NULL for any other name. */
@@ -388,7 +352,7 @@ const char *trm_header(trm_task *task, unsigned source)
     if (source >= self->shape->sources) {
         trm_err_set(&self->err, TRM_EREFUSED, "the header of source %u was requested, but the job has %u",
                     source, self->shape->sources);
-        misuse(self);
+        trm_attempt_misuse(self);
     }
     for (unsigned i = 0; i < source; i++)
         of_plan += !self->about->data[i];
@@ -414,7 +378,7 @@ void trm_add(trm_task *task, unsigned total, double amount)
         else
             trm_err_set(&self->err, TRM_EREFUSED, "an infinite or NaN amount was added to the total '%s'",
                         self->env->metadata->totals[self->about->totals + total]);
-        misuse(self);
+        trm_attempt_misuse(self);
     }
     total += self->about->totals;
     double recent = self->recent[total], sum = recent + amount, part = sum - recent;

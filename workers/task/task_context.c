@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define KEY_RECORDS_MIN 1000u /* report a hot key only with this many records */
 #define KEY_SHARE 8u          /* and with 1/KEY_SHARE of its reduce's input */
@@ -583,32 +584,46 @@ trm_status trm_attempt_finish_run(trm_attempt *self, trm_collector_stats *stats,
     return TRM_OK;
 }
 
-/* ---- Dispatch by stage kind ------------------------------------------------------------- */
+/* ---- Cursors and misuse ---------------------------------------------------------------- */
 
-trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
+void trm_side_close(trm_side_cursor *cursor)
 {
-    uint32_t stage = trm_stages_find(env->stages, order->task);
-    if (stage == env->stages->count)
-        return trm_err_set(err, TRM_EPEER, "task %u was assigned, but the job has %u", order->task,
-                           trm_stages_tasks(env->stages));
-    env->board->kind = env->stages->at[stage].kind;
-    env->board->number = trm_stages_number(env->stages, order->task);
-    switch ((trm_stage_kind)env->stages->at[stage].kind) {
-    case TRM_STAGE_SAMPLE:
-        return trm_sample_task_run(env, order, report, err);
-    case TRM_STAGE_SPLIT:
-        return trm_split_task_run(env, order, report, err);
-    case TRM_STAGE_MAP:
-        if (env->metadata->job[env->stages->at[stage].job].sorted && env->stages->at[stage].partitions > 1 &&
-            !env->split_points)
-            return trm_err_set(err, TRM_EPEER, "a map task was assigned before the split points existed");
-        return trm_map_task_run(env, order, report, err);
-    case TRM_STAGE_REDUCE:
-        break;
-    case TRM_STAGE_SIDE:
-        return trm_side_task_run(env, order, report, err);
-    case TRM_STAGE_DRIVER:
-        return trm_driver_task_run(env, order, report, err);
+    if (cursor)
+        free(cursor->bytes);
+    free(cursor);
+}
+
+_Noreturn void trm_called_outside(const char *what)
+{
+    char line[160];
+    int len = snprintf(line, sizeof line, "trireme: the kernel %s\n", what);
+    if (len > 0 && write(STDERR_FILENO, line, (size_t)len) < 0)
+        len = 0;
+    _exit(TRM_EXIT_EMIT_AFTER_END);
+}
+
+_Noreturn void trm_attempt_misuse(trm_attempt *self)
+{
+    if (!self->escape)
+        trm_called_outside("called a Trireme function after its task ended");
+    trm_attempt_escape(self, TRM_EREFUSED);
+}
+
+trm_records *trm_attempt_add_cursor(trm_attempt *self)
+{
+    trm_records *records = calloc(1, sizeof *records);
+    if (self->cursors_count == TRM_TASK_CURSORS_MAX && self->stage.kind != TRM_STAGE_DRIVER) {
+        free(records);
+        trm_err_set(&self->err, TRM_EREFUSED, "a task may have up to %u cursors over side inputs",
+                    TRM_TASK_CURSORS_MAX);
+        trm_attempt_misuse(self);
     }
-    return trm_reduce_task_run(env, order, report, err);
+    if (!records) {
+        trm_err_set(&self->err, TRM_ENOMEM, "no memory to read a side input");
+        trm_attempt_escape(self, TRM_ENOMEM);
+    }
+    *records = (trm_records){.attempt = self, .next = self->cursors};
+    self->cursors = records;
+    self->cursors_count++;
+    return records;
 }

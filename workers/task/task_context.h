@@ -178,6 +178,8 @@ trm_status trm_attempt_guard(trm_attempt *self, trm_status (*body)(trm_attempt *
 /* Exits because the kernel used the API outside its task or thread, so the process can no longer be trusted.
  * `what` describes what the kernel did. */
 _Noreturn void trm_called_outside(const char *what);
+/* Fails the attempt for misuse of the API. The caller has set self->err. */
+_Noreturn void trm_attempt_misuse(trm_attempt *self);
 /* Jumps out of user code to the innermost guard. The caller has set self->err. */
 _Noreturn void trm_attempt_escape(trm_attempt *self, trm_status status);
 /* Whether a user function succeeded. If not, trm_attempt_refuse returns TRM_EKERNEL or TRM_EREFUSED, with the

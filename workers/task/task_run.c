@@ -1,0 +1,30 @@
+/* Runs an attempt by the kind of its stage. */
+#include "workers/task/task_context.h"
+
+trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
+{
+    uint32_t stage = trm_stages_find(env->stages, order->task);
+    if (stage == env->stages->count)
+        return trm_err_set(err, TRM_EPEER, "task %u was assigned, but the job has %u", order->task,
+                           trm_stages_tasks(env->stages));
+    env->board->kind = env->stages->at[stage].kind;
+    env->board->number = trm_stages_number(env->stages, order->task);
+    switch ((trm_stage_kind)env->stages->at[stage].kind) {
+    case TRM_STAGE_SAMPLE:
+        return trm_sample_task_run(env, order, report, err);
+    case TRM_STAGE_SPLIT:
+        return trm_split_task_run(env, order, report, err);
+    case TRM_STAGE_MAP:
+        if (env->metadata->job[env->stages->at[stage].job].sorted && env->stages->at[stage].partitions > 1 &&
+            !env->split_points)
+            return trm_err_set(err, TRM_EPEER, "a map task was assigned before the split points existed");
+        return trm_map_task_run(env, order, report, err);
+    case TRM_STAGE_REDUCE:
+        break;
+    case TRM_STAGE_SIDE:
+        return trm_side_task_run(env, order, report, err);
+    case TRM_STAGE_DRIVER:
+        return trm_driver_task_run(env, order, report, err);
+    }
+    return trm_reduce_task_run(env, order, report, err);
+}
