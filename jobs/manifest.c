@@ -1,6 +1,7 @@
 #include "jobs/manifest.h"
 
 #include "jobs/names.h"
+#include "runtime/crc32c.h"
 #include "runtime/json_reader.h"
 
 #include <stdio.h>
@@ -80,4 +81,29 @@ trm_status trm_manifest_check(trm_fs *fs, const char *dir, trm_err *err)
     status = find_parts(fs, dir, &doc, err);
     trm_json_doc_close(&doc);
     return status;
+}
+
+trm_status trm_each_read_result(uint64_t *failed, uint32_t *crc, const char *output, trm_err *err)
+{
+    char path[TRM_FS_PATH_BYTES_MAX + 16];
+    uint8_t *text;
+    size_t len;
+    trm_json_doc doc;
+    snprintf(path, sizeof path, "%s/%s", output, TRM_SUCCESS_NAME);
+    trm_status status = trm_fs_read_whole(trm_fs_posix(), path, MANIFEST_BYTES_MAX, &text, &len, err);
+    if (status != TRM_OK)
+        return status;
+    *crc = trm_crc32c(0, text, len);
+    status = trm_json_parse(&doc, text, len, err);
+    if (status == TRM_OK) {
+        *failed = trm_json_get_u64(&doc, trm_json_find(&doc, trm_json_root(&doc), "counters"), "failed", 0);
+        trm_json_doc_close(&doc);
+    }
+    free(text);
+    return status;
+}
+
+trm_status trm_each_count_failed(uint64_t *failed, const char *output, trm_err *err)
+{
+    return trm_each_read_result(failed, &(uint32_t){0}, output, err);
 }

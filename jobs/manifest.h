@@ -12,4 +12,9 @@
  * or exceeds the bounds of json_reader.h (about 200,000 parts). Otherwise the file system's error. */
 trm_status trm_manifest_check(trm_fs *fs, const char *dir, trm_err *err);
 
+/* Counts the failed commands of the job in `output`. Returns any error from reading its manifest. */
+trm_status trm_each_count_failed(uint64_t *failed, const char *output, trm_err *err);
+/* The same, and computes the checksum of the manifest. */
+trm_status trm_each_read_result(uint64_t *failed, uint32_t *crc, const char *output, trm_err *err);
+
 #endif

@@ -51,6 +51,9 @@
 #define TRM_CRASH_NAME "trireme.crash-" /* the host and the PID follow */
 #define TRM_SCRATCH_PREFIX "trireme-"   /* of a rank's directory in scratch; six characters follow */
 
+/* Precedes the sender's PID in the first line of a crash report, if no fault caused the signal. */
+#define TRM_CRASH_SENT_BY ", sent by process "
+
 /* Whether `head`, the zero-terminated start of a file, is that of a manifest. Other programs also write a
  * _SUCCESS, usually empty. */
 #define TRM_MANIFEST_HEAD_BYTES 63u /* enough for this test */

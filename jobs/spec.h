@@ -111,4 +111,10 @@ static inline bool trm_spec_is_passed_on(const trm_spec *spec)
     return spec->result && spec->result[0] == '-';
 }
 
+/* The location of the result, for messages. */
+static inline const char *trm_spec_result(const trm_spec *spec)
+{
+    return trm_spec_is_passed_on(spec) ? "standard output" : spec->result ? spec->result : spec->output_dir;
+}
+
 #endif

@@ -4,6 +4,7 @@ libtrm_la_SOURCES += runtime/bytes.c runtime/bytes.h
 libtrm_la_SOURCES += runtime/clock.c runtime/clock.h
 libtrm_la_SOURCES += runtime/decimal.c runtime/decimal.h
 libtrm_la_SOURCES += runtime/diag.c runtime/diag.h
+libtrm_la_SOURCES += runtime/human.c runtime/human.h
 libtrm_la_SOURCES += runtime/replog.h runtime/replog_queue.c runtime/replog_queue.h
 libtrm_la_SOURCES += runtime/replog_raft.c runtime/replog_raft.h
 libtrm_la_SOURCES += runtime/wal_writer.c runtime/wal_writer.h

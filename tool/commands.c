@@ -11,16 +11,16 @@
 #include "tool/explain.h"
 #include "tool/gen.h"
 #include "tool/help.h"
-#include "tool/job_status.h"
 #include "tool/kernels.h"
 #include "tool/launched.h"
 #include "tool/log.h"
 #include "tool/logs.h"
 #include "tool/mpi_version.h"
 #include "tool/new.h"
-#include "tool/report.h"
+#include "tool/report_command.h"
 #include "tool/run_command.h"
 #include "tool/sbatch.h"
+#include "tool/status_command.h"
 #include "tool/test_command.h"
 
 #include <stdio.h>

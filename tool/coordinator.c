@@ -7,7 +7,6 @@
 #include "runtime/diag.h"
 #include "tool/mpi_version.h"
 #include "tool/preparation.h"
-#include "tool/progress.h"
 #include "tool/registry.h"
 
 #include <stdio.h>
@@ -240,7 +239,7 @@ static void settle(trm_coordinator *self, uint64_t now_ns)
         self->begin = prepared->begin;
         self->life = LIFE_TELLING;
     } else if (prepared->status == TRM_OK) {
-        trm_info("done already: %s", trm_progress_result(self->spec));
+        trm_info("done already: %s", trm_spec_result(self->spec));
         refuse(self, TRM_OK, "done already");
     } else if (may_wait(self, prepared->status, now_ns)) {
         if (!self->try_ns)

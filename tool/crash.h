@@ -12,7 +12,4 @@ void trm_crash_watch(const trm_spec *spec, int rank, int argc, char **argv);
 /* Restores the previous handlers: any later code, such as destructors, belongs to the user's program. */
 void trm_crash_unwatch(void);
 
-/* Precedes the sender's PID in the first line of a report, if the signal was not caused by a fault. */
-#define TRM_CRASH_SENT_BY ", sent by process "
-
 #endif

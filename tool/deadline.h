@@ -10,7 +10,7 @@
 #ifndef TRM_TOOL_DEADLINE_H
 #define TRM_TOOL_DEADLINE_H
 
-#include "tool/options.h"
+#include "tool/launch_options.h"
 
 #define TRM_DEADLINE_VARIABLE "TRIREME_DEADLINE"
 

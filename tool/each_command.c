@@ -3,17 +3,17 @@
 #include "tool/each_command.h"
 
 #include "jobs/exit_code.h"
+#include "jobs/manifest.h"
 #include "jobs/names.h"
-#include "runtime/crc32c.h"
 #include "runtime/diag.h"
 #include "runtime/fs.h"
-#include "runtime/json_reader.h"
 #include "scheduler/state_dir.h"
 #include "scheduler/state_replace.h"
 #include "tool/help.h"
 #include "tool/launched.h"
 #include "tool/options.h"
 #include "tool/run_command.h"
+#include "tool/usage.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -23,7 +23,6 @@
 #include <unistd.h>
 
 #define LINES_BYTES_MAX (1u << 30)
-#define MANIFEST_BYTES_MAX (64u << 20)
 #define TASKS_MAX 2000u /* all tasks' files share one directory */
 #define MORE_ARGUMENTS 20
 #define VALUE_BYTES_MAX (128u << 10) /* Linux's limit for one argument */
@@ -447,32 +446,6 @@ static trm_status make_place(each *self, trm_err *err)
 
 /* ---- The job ---------------------------------------------------------------------------------------- */
 
-/* Reads the number of failed commands from the manifest, and computes its checksum. */
-static trm_status read_result(uint64_t *failed, uint32_t *crc, const char *output, trm_err *err)
-{
-    char path[TRM_FS_PATH_BYTES_MAX + 16];
-    uint8_t *text;
-    size_t len;
-    trm_json_doc doc;
-    snprintf(path, sizeof path, "%s/%s", output, TRM_SUCCESS_NAME);
-    trm_status status = trm_fs_read_whole(trm_fs_posix(), path, MANIFEST_BYTES_MAX, &text, &len, err);
-    if (status != TRM_OK)
-        return status;
-    *crc = trm_crc32c(0, text, len);
-    status = trm_json_parse(&doc, text, len, err);
-    if (status == TRM_OK) {
-        *failed = trm_json_get_u64(&doc, trm_json_find(&doc, trm_json_root(&doc), "counters"), "failed", 0);
-        trm_json_doc_close(&doc);
-    }
-    free(text);
-    return status;
-}
-
-trm_status trm_each_count_failed(uint64_t *failed, const char *output, trm_err *err)
-{
-    return read_result(failed, &(uint32_t){0}, output, err);
-}
-
 static trm_status stop_at_log(const char *name, void *context)
 {
     return strstr(name, ".log") ? TRM_AGAIN : TRM_OK;
@@ -509,7 +482,7 @@ static int conclude(each *self)
     trm_err err = {""};
     uint64_t failed = 0;
     uint32_t crc = 0;
-    trm_status status = read_result(&failed, &crc, self->output, &err);
+    trm_status status = trm_each_read_result(&failed, &crc, self->output, &err);
     if (status == TRM_OK && failed && !self->probe)
         status = check_unused(self, &err);
     if (status == TRM_AGAIN)
@@ -543,7 +516,7 @@ static int run(each *self)
     trm_err err;
     uint64_t failed;
     uint32_t crc;
-    trm_status found = self->round ? read_result(&failed, &crc, self->output, &err) : TRM_ELOST;
+    trm_status found = self->round ? trm_each_read_result(&failed, &crc, self->output, &err) : TRM_ELOST;
     if (found != TRM_OK && found != TRM_ELOST) {
         trm_error("cannot read the result in '%s': %s", self->output, err.text);
         return TRM_EXIT_LAUNCH;

@@ -10,13 +10,6 @@
 #ifndef TRM_TOOL_EACH_COMMAND_H
 #define TRM_TOOL_EACH_COMMAND_H
 
-#include "runtime/status.h"
-
-#include <stdint.h>
-
 int trm_each_command(int argc, char **argv);
-
-/* Counts the failed commands of the job in `output`. Returns any error from reading its manifest. */
-trm_status trm_each_count_failed(uint64_t *failed, const char *output, trm_err *err);
 
 #endif

@@ -6,8 +6,8 @@
 #include "runtime/clock.h"
 #include "runtime/diag.h"
 #include "tool/findings.h"
-#include "tool/help.h"
 #include "tool/terminal.h"
+#include "tool/usage.h"
 
 #include <stdio.h>
 #include <stdlib.h>

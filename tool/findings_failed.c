@@ -1,7 +1,6 @@
 /* Diagnoses failed and stalled jobs; see findings.h. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "tool/crash.h"
 #include "tool/findings_self.h"
 
 #include "jobs/names.h"

@@ -3,8 +3,8 @@
 #ifndef TRM_TOOL_FINDINGS_SELF_H
 #define TRM_TOOL_FINDINGS_SELF_H
 
+#include "runtime/human.h"
 #include "tool/findings.h"
-#include "tool/progress.h"
 
 #include <inttypes.h>
 #include <stdio.h>

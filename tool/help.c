@@ -2,16 +2,13 @@
 
 #include "tool/help.h"
 
-#include "jobs/exit_code.h"
 #include "tool/options.h"
-#include "tool/sbatch.h"
+#include "tool/sbatch_options.h"
+#include "tool/usage.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define LINE_CHARS 100u
-#define ITEM_INDENT 8
 
 /* Each line is a paragraph, except that "name TAB text" is an item, a line that begins with a TAB is printed
  * verbatim, and a line that ends with a colon is a section heading. '@' expands to the command's options. */
@@ -217,52 +214,6 @@ static const struct {
              "for one line per option.\n"},
 };
 
-void trm_help_wrap(const char *first, int indent, const char *text)
-{
-    size_t column = strlen(first);
-    fputs(first, stdout);
-    for (bool begins = true; *text; begins = false) {
-        size_t len = strcspn(text, " \t\n"), chars = 0;
-        for (size_t i = 0; i < len; i++)
-            chars += ((unsigned char)text[i] & 0xc0) != 0x80;
-        if (!begins && column + 1 + chars > LINE_CHARS) {
-            printf("\n%*s", indent, "");
-            column = (size_t)indent;
-        } else if (!begins) {
-            putchar(' ');
-            column++;
-        }
-        for (size_t i = 0; i < len; i++)
-            putchar((unsigned char)text[i] < ' ' || text[i] == 0x7f ? '?' : text[i]);
-        column += chars;
-        text += len + (text[len] != 0);
-    }
-    putchar('\n');
-}
-
-void trm_help_item(const char *name, const char *text, bool brief)
-{
-    char first[ITEM_INDENT + 1];
-    bool fits = strlen(name) < ITEM_INDENT - 2;
-    if (brief) {
-        const char *end = strstr(text, ". ");
-        printf("  %-35s %.*s\n", name, (int)(end ? (size_t)(end - text) : strlen(text) - 1), text);
-        return;
-    }
-    if (!fits)
-        printf("  %s\n", name);
-    snprintf(first, sizeof first, "  %-*s", ITEM_INDENT - 2, fits ? name : "");
-    trm_help_wrap(first, ITEM_INDENT, text);
-}
-
-void trm_help_option(char letter, const char *name, const char *argument, const char *text, bool brief)
-{
-    char left[64], letters[] = {'-', letter, ',', ' ', 0};
-    snprintf(left, sizeof left, "%s--%s%s%s", letter ? letters : "", name,
-             argument && argument[0] != '[' ? " " : "", argument ? argument : "");
-    trm_help_item(left, text, brief);
-}
-
 static void print_line(const char *command, char *line, bool brief)
 {
     char *tab = strchr(line, '\t');
@@ -302,10 +253,4 @@ bool trm_help_print(const char *command, bool brief)
             print_line(command ? command : "", line, brief);
     }
     return text != NULL;
-}
-
-int trm_help_hint(const char *command)
-{
-    fprintf(stderr, "`trireme %s --help` shows how to use it.\n", command);
-    return TRM_EXIT_USAGE;
 }

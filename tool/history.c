@@ -2,8 +2,8 @@
 
 #include "tool/history.h"
 
+#include "jobs/manifest.h"
 #include "jobs/names.h"
-#include "tool/each_command.h"
 #include "tool/job_status.h"
 
 #include <errno.h>

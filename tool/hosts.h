@@ -12,7 +12,7 @@
 #ifndef TRM_TOOL_HOSTS_H
 #define TRM_TOOL_HOSTS_H
 
-#include "tool/options.h"
+#include "tool/launch_options.h"
 
 #define TRM_HOSTS_MAX 4096u      /* distinct names; any more are not probed */
 #define TRM_HOSTS_AT_ONCE 64u    /* hosts probed per batch */

@@ -11,8 +11,8 @@
 #define TRM_TOOL_JOB_STATUS_H
 
 #include "runtime/json_reader.h"
+#include "scheduler/master.h"
 #include "scheduler/state_look.h"
-#include "tool/progress.h"
 
 #include <stdio.h>
 
@@ -52,7 +52,5 @@ void trm_standing_progress(const trm_standing *self, trm_progress *out);
  * NULL, prints before the rank list, which may fill a screen. */
 void trm_standing_print(const trm_standing *self, const char *now, void (*more)(const trm_standing *, FILE *),
                         FILE *out);
-
-int trm_status_command(int argc, char **argv);
 
 #endif

@@ -5,8 +5,9 @@
 #include "jobs/exit_code.h"
 #include "jobs/plan.h"
 #include "runtime/diag.h"
-#include "tool/help.h"
+#include "tool/launched.h"
 #include "tool/options.h"
+#include "tool/usage.h"
 #include "workers/task/kernel.h"
 
 #include <dirent.h>

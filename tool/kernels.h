@@ -4,10 +4,6 @@
 
 #include "jobs/spec.h"
 
-/* Environment variable that names the kernel directory. The default is the directory that was installed or
- * built with the running library. */
-#define TRM_KERNEL_DIR_VARIABLE "TRIREME_KERNEL_DIR"
-
 /* Sets spec->kernel_path from spec->kernel_name, which is a path if it contains a '/' and otherwise the name
  * of an installed kernel. Returns TRM_EJOB if no kernel has that name. The executors validate the file when
  * they load it. */

@@ -17,7 +17,6 @@
 #include "tool/mpirun.h"
 #include "tool/outlet.h"
 #include "tool/pipes.h"
-#include "tool/progress.h"
 #include "tool/relay.h"
 #include "tool/terminal.h"
 #include "tool/watchdog.h"
@@ -704,8 +703,7 @@ static int exit_code(launch *self)
         return self->result;
     if (is_done(self)) { /* rerunning with --overwrite would repeat the job */
         remove_rest(self);
-        trm_info("done: %s (mpirun was lost before it reported that)",
-                 trm_progress_result(&self->options->spec));
+        trm_info("done: %s (mpirun was lost before it reported that)", trm_spec_result(&self->options->spec));
         return TRM_EXIT_DONE;
     }
     if (self->interrupted) {

@@ -10,7 +10,7 @@
 #ifndef TRM_TOOL_LAUNCH_H
 #define TRM_TOOL_LAUNCH_H
 
-#include "tool/options.h"
+#include "tool/launch_options.h"
 
 /* Starts mpirun with this program and `argv` (argv[0] is the command's name) as its ranks. Prints any error
  * and returns the job's exit code. */

@@ -33,6 +33,11 @@
 #define TRM_OUTPUT_VARIABLE "TRIREME_OUTPUT"
 #define TRM_RELAUNCH_VARIABLE "TRIREME_RELAUNCH"
 #define TRM_COORDINATOR_VARIABLE "TRIREME_COORDINATOR"
+
+/* Environment variable that names the kernel directory. The default is the directory that was installed or
+ * built with the running library. */
+#define TRM_KERNEL_DIR_VARIABLE "TRIREME_KERNEL_DIR"
+
 #define TRM_LAUNCH_MARK '\x1e'
 #define TRM_LAUNCH_TOKEN_BYTES 17u /* 16 hexadecimal digits, terminated */
 

@@ -6,7 +6,7 @@
 #include "jobs/names.h"
 #include "runtime/diag.h"
 #include "runtime/wal.h"
-#include "tool/help.h"
+#include "tool/usage.h"
 
 #include <limits.h>
 #include <stdio.h>

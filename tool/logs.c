@@ -9,9 +9,9 @@
 #include "jobs/params.h"
 #include "runtime/diag.h"
 #include "runtime/json_reader.h"
-#include "tool/help.h"
 #include "tool/history.h"
 #include "tool/terminal.h"
+#include "tool/usage.h"
 
 #include <errno.h>
 #include <inttypes.h>

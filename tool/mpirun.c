@@ -9,7 +9,6 @@
 #include "runtime/transport.h"
 #include "runtime/variables.h"
 #include "tool/find_mpirun.h"
-#include "tool/kernels.h"
 #include "tool/launched.h"
 #include "workers/executor/descriptors.h"
 

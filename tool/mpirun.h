@@ -8,8 +8,8 @@
 #ifndef TRM_TOOL_MPIRUN_H
 #define TRM_TOOL_MPIRUN_H
 
+#include "tool/launch_options.h"
 #include "tool/mpi_version.h"
-#include "tool/options.h"
 
 #include <limits.h>
 #include <sys/types.h>

@@ -5,7 +5,7 @@
 #include "jobs/exit_code.h"
 #include "runtime/diag.h"
 #include "runtime/fs.h"
-#include "tool/help.h"
+#include "tool/usage.h"
 
 #include <ctype.h>
 #include <stdio.h>

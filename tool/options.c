@@ -7,8 +7,8 @@
 #include "jobs/shape.h"
 #include "runtime/clock.h"
 #include "runtime/codec.h"
-#include "tool/help.h"
 #include "tool/launched.h"
+#include "tool/usage.h"
 
 #include <inttypes.h>
 #include <limits.h>

@@ -2,6 +2,7 @@
 
 #include "tool/pipes.h"
 
+#include "jobs/exit_code.h"
 #include "jobs/names.h"
 #include "runtime/crc32c.h"
 #include "runtime/file_calls.h"
@@ -55,7 +56,8 @@ static _Noreturn void be_remover(const trm_pipes *self, const char *path, int un
     trm_descriptors_keep_only(kept, 2);
     while (read(until_fd, &byte, 1) < 0 && errno == EINTR)
         continue;
-    trm_watchdog_start(trm_spec_io_timeout_ms(self->spec), 0, -1); /* the launcher waits for this process */
+    /* the launcher waits for this process */
+    trm_watchdog_start(trm_spec_io_timeout_ms(self->spec), 0, TRM_EXIT_INTERRUPTED, -1, TRM_IO_TIMEOUT_HINT);
     for (int i = 0; i < LEAVE_LOOKS && trm_state_in_use(self->spec->output_dir, trm_fs_posix()); i++)
         poll(NULL, 0, LEAVE_LOOK_MS);
     trm_fs_remove_tree(trm_fs_posix(), path, NULL);

@@ -6,6 +6,7 @@
 #include "jobs/names.h"
 #include "runtime/clock.h"
 #include "runtime/diag.h"
+#include "runtime/human.h"
 #include "tool/launched.h"
 
 #include <inttypes.h>
@@ -16,28 +17,6 @@
 #define RATE_WEIGHT 0.25  /* weight of the latest sample in the displayed rate */
 #define FRACTION_MIN 0.02 /* progress needed before estimating the time left */
 #define RATE_TASKS_MIN 3  /* finished tasks needed before showing a task rate */
-
-void trm_human_bytes(double bytes, char out[TRM_HUMAN_BYTES])
-{
-    static const char *const units[] = {"B", "kB", "MB", "GB", "TB", "PB"};
-    unsigned unit = 0;
-    while (bytes >= 999.5 && unit < 5) {
-        bytes /= 1000;
-        unit++;
-    }
-    snprintf(out, TRM_HUMAN_BYTES, unit && bytes < 9.95 ? "%.1f %s" : "%.0f %s", bytes, units[unit]);
-}
-
-void trm_human_seconds(double seconds, char out[32])
-{
-    uint64_t whole = seconds < 0 ? 0 : (uint64_t)(seconds + 0.5);
-    if (whole < 60)
-        snprintf(out, 32, "%u s", (unsigned)whole);
-    else if (whole < 3600)
-        snprintf(out, 32, "%u min %u s", (unsigned)(whole / 60), (unsigned)(whole % 60));
-    else
-        snprintf(out, 32, "%" PRIu64 " h %u min", whole / 3600, (unsigned)(whole / 60 % 60));
-}
 
 /* ---- The line ---------------------------------------------------------------------------------- */
 
@@ -236,11 +215,6 @@ static void show_counters(const trm_progress *progress, const trm_counters *coun
     show_counter(TRM_DIAG_INFO, "copies_used", progress->copies_used);
 }
 
-const char *trm_progress_result(const trm_spec *spec)
-{
-    return trm_spec_is_passed_on(spec) ? "standard output" : spec->result ? spec->result : spec->output_dir;
-}
-
 void trm_progress_summary(const trm_progress *progress, const trm_counters *counters,
                           const trm_exact_total *totals, const trm_metadata *metadata, const trm_spec *spec)
 {
@@ -254,7 +228,7 @@ void trm_progress_summary(const trm_progress *progress, const trm_counters *coun
         trm_human_seconds(seconds, took);
     show_counters(progress, counters, totals, metadata);
     trm_info("done in %s: %u map task%s, %s read, %s written to %s", took, progress->of[TRM_STAGE_MAP].total,
-             progress->of[TRM_STAGE_MAP].total == 1 ? "" : "s", read, wrote, trm_progress_result(spec));
+             progress->of[TRM_STAGE_MAP].total == 1 ? "" : "s", read, wrote, trm_spec_result(spec));
     uint64_t skipped = counters->value[TRM_COUNTER_MAP_RECORDS_SKIPPED],
              escaped = counters->value[TRM_COUNTER_PAIRS_ESCAPED];
     if (escaped)

@@ -33,9 +33,6 @@ void trm_progress_show(trm_progress_view *self, const trm_progress *progress, ui
 void trm_progress_format(trm_progress_view *self, const trm_progress *progress, uint64_t now_ns,
                          char out[TRM_PROGRESS_TEXT_BYTES]);
 
-/* The location of the result, for messages. */
-const char *trm_progress_result(const trm_spec *spec);
-
 /* Prints the final summary: the work done, the time taken, the result's location, the counters, and the job's
  * own totals (NULL: none). */
 void trm_progress_summary(const trm_progress *progress, const trm_counters *counters,
@@ -44,11 +41,5 @@ void trm_progress_summary(const trm_progress *progress, const trm_counters *coun
 /* For an unfinished job, prints which tasks are kept and where, and how to resume or abandon it. Prints
  * nothing if no task is kept. */
 void trm_progress_kept(const trm_progress *progress, const trm_spec *spec, uint32_t exit_code);
-
-#define TRM_HUMAN_BYTES 16u
-/* "312", "4.5 MB", "1.2 GB": powers of 1000. */
-void trm_human_bytes(double bytes, char out[TRM_HUMAN_BYTES]);
-/* "12 s", "3 min 5 s", "2 h 10 min". */
-void trm_human_seconds(double seconds, char out[32]);
 
 #endif

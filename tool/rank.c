@@ -302,7 +302,9 @@ static void close_all(rank *self, int code, bool others_stay)
         report(self);
     trm_work_detach(self->report);
     trm_worker_destroy(self->worker);
-    trm_watchdog_start(trm_spec_io_timeout_ms(self->spec), code, -1); /* closing waits for the log's thread */
+    /* closing waits for the log's thread */
+    trm_watchdog_start(trm_spec_io_timeout_ms(self->spec), code, TRM_EXIT_INTERRUPTED, -1,
+                       TRM_IO_TIMEOUT_HINT);
     trm_control_destroy(self->control);
     trm_watchdog_stop();
     trm_neighbours_close(&self->neighbours);

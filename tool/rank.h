@@ -6,7 +6,7 @@
 #ifndef TRM_TOOL_RANK_H
 #define TRM_TOOL_RANK_H
 
-#include "tool/options.h"
+#include "tool/launch_options.h"
 
 #define TRM_LOOP_SLEEP_US_MIN 50u   /* shortest idle sleep; MPI has no wake-up and must be polled */
 #define TRM_LOOP_SLEEP_US_MAX 8000u /* longest idle sleep; a poll costs up to 100 microseconds */

@@ -2,7 +2,7 @@
 #ifndef TRM_TOOL_RANK_EXEC_H
 #define TRM_TOOL_RANK_EXEC_H
 
-#include "tool/options.h"
+#include "tool/launch_options.h"
 
 /* Unpacks the user's environment for the executors (runtime/environment.h). The loader reads
  * LD_LIBRARY_PATH only when a program starts, and mpirun may have put its own directories first. In that case

@@ -31,8 +31,6 @@
 #include "runtime/clock.h"
 #include "runtime/diag.h"
 #include "runtime/json.h"
-#include "tool/help.h"
-#include "tool/trace.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -628,8 +626,7 @@ void trm_report_compose(const trm_history *history, const trm_findings *findings
     trm_writer_close(&data);
 }
 
-/* ---- The command
- * ------------------------------------------------------------------------------------------- */
+/* ---- Writing ---------------------------------------------------------------------------------------- */
 
 /* In the state directory the report is private, like everything there, and is written in place so that a
  * killed rank leaves no temporary file. */
@@ -708,36 +705,4 @@ trm_status trm_report_check_path(const char *path, trm_err *err)
     if (strcmp(path, "-") == 0 || (lstat(path, &found) == 0 && !S_ISREG(found.st_mode)))
         return trm_err_set(err, TRM_EOUTPUT, "cannot write to '%s': it is not a regular file", path);
     return TRM_OK;
-}
-
-int trm_report_command(int argc, char **argv)
-{
-    const char *dir = NULL, *path = NULL;
-    bool trace = false;
-    trm_err err = {""};
-    for (int i = 1; i < argc; i++) {
-        bool is_trace = strcmp(argv[i], "--trace") == 0;
-        if ((is_trace || strcmp(argv[i], "-o") == 0 || strcmp(argv[i], "--output") == 0) && i + 1 < argc &&
-            !path) {
-            path = argv[++i];
-            trace = is_trace;
-        } else if (argv[i][0] == '-' || dir) {
-            trm_error("`trireme report` does not take '%s'", argv[i]);
-            return trm_help_hint("report");
-        } else {
-            dir = argv[i];
-        }
-    }
-    if (!dir) {
-        trm_error("Which directory? Name the output directory of a job, or its state directory");
-        return trm_help_hint("report");
-    }
-    path = path ? path : TRM_REPORT_NAME;
-    if (trm_report_check_path(path, &err) == TRM_OK &&
-        (trace ? trm_trace_write : trm_report_write)(dir, path, &err) == TRM_OK) {
-        trm_info("The %s is in %s", trace ? "trace" : "report", path);
-        return TRM_EXIT_DONE;
-    }
-    trm_error("%s", err.text);
-    return TRM_EXIT_REFUSED;
 }

@@ -25,6 +25,4 @@ trm_work *trm_report_begin(trm_background *background, const char *state_dir, tr
  * pipe or a link, such as /dev/stdout. */
 trm_status trm_report_check_path(const char *path, trm_err *err);
 
-int trm_report_command(int argc, char **argv);
-
 #endif

@@ -15,6 +15,7 @@
 #include "tool/launched.h"
 #include "tool/metrics.h"
 #include "tool/mpi_version.h"
+#include "tool/options.h"
 #include "tool/rank.h"
 #include "tool/watchdog.h"
 
@@ -107,7 +108,8 @@ static int be_rank(trm_options *options)
 
 static int be_launcher(const trm_options *options, int argc, char **argv)
 {
-    trm_watchdog_start(trm_spec_io_timeout_ms(&options->spec), TRM_EXIT_LAUNCH, STDERR_FILENO);
+    trm_watchdog_start(trm_spec_io_timeout_ms(&options->spec), TRM_EXIT_LAUNCH, TRM_EXIT_INTERRUPTED,
+                       STDERR_FILENO, TRM_IO_TIMEOUT_HINT);
     int code = trm_launch(options, argc, argv);
     trm_watchdog_stop();
     return code;

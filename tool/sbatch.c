@@ -8,6 +8,8 @@
 #include "tool/kernels.h"
 #include "tool/launched.h"
 #include "tool/options.h"
+#include "tool/sbatch_options.h"
+#include "tool/usage.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -19,28 +21,11 @@
 
 /* ---- The command line ------------------------------------------------------------------------------- */
 
-enum { NODES, CPUS, TIME, MEMORY, ACCOUNT, PARTITION, VALUES_COUNT, SUBMIT = VALUES_COUNT, OPTIONS_COUNT };
-
-static const struct {
-    char letter; /* 0: none, e.g. because `trireme run` uses the letter */
-    const char *name, *argument, *help;
-} options[OPTIONS_COUNT] = {
-    [NODES] = {'N', "nodes", "N", "Number of hosts [1]."},
-    [CPUS] = {'c', "cpus-per-task", "N", "Cores per rank [the whole host, exclusively]."},
-    [TIME] = {'t', "time", "TIME",
-              "The time limit of one launch [the partition's]. The job resumes in the next one."},
-    [MEMORY] = {0, "mem", "SIZE",
-                "Memory per host [all of it; with --cpus-per-task, the partition's default]."},
-    [ACCOUNT] = {'A', "account", "NAME", "The account to charge [your default]."},
-    [PARTITION] = {0, "partition", "NAME", "The Slurm partition [the default one]."},
-    [SUBMIT] = {0, "submit", NULL, "Submit the script to sbatch instead of printing it."},
-};
-
 /* Characters allowed in values: sbatch parses #SBATCH lines by its own rules. */
 #define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.,:+-/%@="
 
 typedef struct batch {
-    const char *values[VALUES_COUNT]; /* borrowed; NULL: not given */
+    const char *values[TRM_SBATCH_VALUES_COUNT]; /* borrowed; NULL: not given */
     bool submit;
     int argc; /* the command line of `trireme run` */
     char **argv;
@@ -48,33 +33,34 @@ typedef struct batch {
     char program[PATH_MAX], directory[PATH_MAX];
 } batch;
 
-/* Returns the index of option `arg`, or OPTIONS_COUNT. Sets *value to its attached value, or NULL. */
+/* Returns the index of option `arg`, or TRM_SBATCH_OPTIONS_COUNT. Sets *value to its attached value, or NULL.
+ */
 static unsigned find_option(const char *arg, const char **value)
 {
-    for (unsigned i = 0; i < OPTIONS_COUNT; i++) {
-        size_t len = strlen(options[i].name);
-        if (strncmp(arg, "--", 2) == 0 && strncmp(arg + 2, options[i].name, len) == 0 &&
+    for (unsigned i = 0; i < TRM_SBATCH_OPTIONS_COUNT; i++) {
+        size_t len = strlen(trm_sbatch_options[i].name);
+        if (strncmp(arg, "--", 2) == 0 && strncmp(arg + 2, trm_sbatch_options[i].name, len) == 0 &&
             (!arg[2 + len] || arg[2 + len] == '=')) {
             *value = arg[2 + len] ? arg + 3 + len : NULL;
             return i;
         }
-        if (options[i].letter && arg[0] == '-' && arg[1] == options[i].letter) {
+        if (trm_sbatch_options[i].letter && arg[0] == '-' && arg[1] == trm_sbatch_options[i].letter) {
             *value = arg[2] ? arg + 2 : NULL;
             return i;
         }
     }
-    return OPTIONS_COUNT;
+    return TRM_SBATCH_OPTIONS_COUNT;
 }
 
 static trm_status take_value(batch *self, unsigned option, const char *value, trm_err *err)
 {
-    if (option == SUBMIT) {
+    if (option == TRM_SBATCH_SUBMIT) {
         self->submit = true;
         return value ? trm_err_set(err, TRM_EUSAGE, "--submit takes no value") : TRM_OK;
     }
     if (!value || !value[0] || value[strspn(value, PLAIN)])
-        return trm_err_set(err, TRM_EUSAGE, "--%s takes %s, not '%s'", options[option].name,
-                           options[option].argument, value ? value : "");
+        return trm_err_set(err, TRM_EUSAGE, "--%s takes %s, not '%s'", trm_sbatch_options[option].name,
+                           trm_sbatch_options[option].argument, value ? value : "");
     self->values[option] = value;
     return TRM_OK;
 }
@@ -90,11 +76,11 @@ static trm_status read_arguments(batch *self, int argc, char **argv, trm_err *er
     for (int i = 0; i < argc && status == TRM_OK; i++) {
         const char *value = NULL;
         ended = ended || strcmp(argv[i], "--") == 0;
-        unsigned option = i == 0 || ended ? OPTIONS_COUNT : find_option(argv[i], &value);
-        if (option == OPTIONS_COUNT)
+        unsigned option = i == 0 || ended ? TRM_SBATCH_OPTIONS_COUNT : find_option(argv[i], &value);
+        if (option == TRM_SBATCH_OPTIONS_COUNT)
             self->argv[self->argc++] = argv[i];
         else
-            status = take_value(self, option, value || option == SUBMIT ? value : argv[++i], err);
+            status = take_value(self, option, value || option == TRM_SBATCH_SUBMIT ? value : argv[++i], err);
     }
     return status;
 }
@@ -128,18 +114,18 @@ static void put_resources(const batch *self, FILE *out)
     job = job ? job + 1 : self->run.spec.kernel_name;
     size_t len = strspn(job, PLAIN);
     fprintf(out, "#SBATCH --job-name=%.*s\n", len ? (int)len : 7, len ? job : "trireme");
-    if (!self->values[NODES])
+    if (!self->values[TRM_SBATCH_NODES])
         fputs("#SBATCH --nodes=1\n", out);
-    for (unsigned i = 0; i < VALUES_COUNT; i++)
+    for (unsigned i = 0; i < TRM_SBATCH_VALUES_COUNT; i++)
         if (self->values[i])
-            fprintf(out, "#SBATCH --%s=%s\n", options[i].name, self->values[i]);
+            fprintf(out, "#SBATCH --%s=%s\n", trm_sbatch_options[i].name, self->values[i]);
     if (self->run.ranks)
         fprintf(out, "#SBATCH --ntasks=%u\n", self->run.ranks);
     else
         fputs("#SBATCH --ntasks-per-node=1\n", out);
-    if (!self->values[CPUS])
+    if (!self->values[TRM_SBATCH_CPUS])
         fputs("#SBATCH --exclusive\n", out);
-    if (!self->values[CPUS] && !self->values[MEMORY])
+    if (!self->values[TRM_SBATCH_CPUS] && !self->values[TRM_SBATCH_MEMORY])
         fputs("#SBATCH --mem=0\n", out);
 }
 
@@ -218,12 +204,6 @@ static trm_status submit(const char *script, size_t len, trm_err *err)
     trm_launched_forget_job();
     execlp("sbatch", "sbatch", (char *)NULL);
     return trm_err_errno(err, TRM_ELAUNCH, errno, "cannot start sbatch");
-}
-
-void trm_sbatch_print_options(bool brief)
-{
-    for (unsigned i = 0; i < OPTIONS_COUNT; i++)
-        trm_help_option(options[i].letter, options[i].name, options[i].argument, options[i].help, brief);
 }
 
 static trm_status write_script(batch *self, trm_err *err)

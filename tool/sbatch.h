@@ -6,14 +6,9 @@
 #ifndef TRM_TOOL_SBATCH_H
 #define TRM_TOOL_SBATCH_H
 
-#include <stdbool.h>
-
 /* argv[0] is "sbatch". Arguments other than this command's own go to `trireme run`, and get the same checks
  * before anything is printed. With --submit this process execs sbatch. Prints any error and returns an exit
  * code. */
 int trm_sbatch_command(int argc, char **argv);
-
-/* Prints this command's own options, for `--help`. */
-void trm_sbatch_print_options(bool brief);
 
 #endif

@@ -19,6 +19,7 @@
 #include "tool/kernels.h"
 #include "tool/options.h"
 #include "tool/trial.h"
+#include "tool/usage.h"
 
 #include <ctype.h>
 #include <dlfcn.h>

@@ -7,6 +7,7 @@
 #include "runtime/diag.h"
 #include "tool/findings.h"
 #include "tool/job_status.h"
+#include "tool/progress.h"
 #include "tool/terminal.h"
 
 #include <errno.h>

@@ -2,8 +2,6 @@
 
 #include "tool/watchdog.h"
 
-#include "jobs/exit_code.h"
-#include "jobs/spec.h"
 #include "runtime/clock.h"
 #include "runtime/file_calls.h"
 #include "runtime/signals.h"
@@ -17,7 +15,8 @@
 
 static struct watchdog {
     uint64_t timeout_ms;
-    int exit_code, error_fd;
+    int exit_code, interrupted_code, error_fd;
+    const char *hint;
     bool runs, interrupted;
     bool stops; /* under `lock` */
     pthread_mutex_t lock;
@@ -43,8 +42,8 @@ static _Noreturn void end_process(bool interrupted, const char *why)
     alarm(WRITE_WAIT_S);
     if (self.error_fd >= 0)
         dprintf(self.error_fd, "trireme: error: %s%s%s; run the same command when it answers again\n",
-                interrupted ? "interrupted: " : "", why, interrupted ? "" : TRM_IO_TIMEOUT_HINT);
-    _exit(interrupted ? TRM_EXIT_INTERRUPTED : self.exit_code);
+                interrupted ? "interrupted: " : "", why, interrupted ? "" : self.hint);
+    _exit(interrupted ? self.interrupted_code : self.exit_code);
 }
 
 static bool is_stopped_after_a_look(void)
@@ -74,10 +73,15 @@ static void *watch(void *unused)
     return NULL;
 }
 
-void trm_watchdog_start(uint64_t timeout_ms, int exit_code, int error_fd)
+void trm_watchdog_start(uint64_t timeout_ms, int exit_code, int interrupted_code, int error_fd,
+                        const char *hint)
 {
     sigset_t all, before;
-    self = (struct watchdog){.timeout_ms = timeout_ms, .exit_code = exit_code, .error_fd = error_fd};
+    self = (struct watchdog){.timeout_ms = timeout_ms,
+                             .exit_code = exit_code,
+                             .interrupted_code = interrupted_code,
+                             .error_fd = error_fd,
+                             .hint = hint};
     pthread_condattr_t monotonic;
     pthread_condattr_init(&monotonic);
     pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);

@@ -11,10 +11,11 @@
 #define TRM_WATCHDOG_INTERRUPTED_MS 3000u /* the timeout once the user has asked to stop */
 
 /* Starts a thread that observes the recorded calls. When one has hung for `timeout_ms`, it writes one
- * sentence to `error_fd` (-1: none) and exits with `exit_code`, or with TRM_EXIT_INTERRUPTED after an
- * interrupt. If no thread can be created, calls go unobserved. One per process; a forked child may start its
- * own. */
-void trm_watchdog_start(uint64_t timeout_ms, int exit_code, int error_fd);
+ * sentence to `error_fd` (-1: none) and exits with `exit_code`, or with `interrupted_code` after an
+ * interrupt. Without an interrupt, the sentence includes `hint`, which is borrowed. If no thread can be
+ * created, calls go unobserved. One per process; a forked child may start its own. */
+void trm_watchdog_start(uint64_t timeout_ms, int exit_code, int interrupted_code, int error_fd,
+                        const char *hint);
 /* Notes an interrupt that the caller has taken. The watchdog sees pending signals by itself. */
 void trm_watchdog_interrupt(void);
 void trm_watchdog_stop(void); /* does nothing if it was not started */

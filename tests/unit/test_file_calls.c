@@ -1,6 +1,7 @@
 /* runtime/file_calls, tool/watchdog: which calls are recorded, and when one counts as hung. */
 #include "config.h" /* system extensions, before any header of the system */
 
+#include "jobs/spec.h"
 #include "runtime/file_calls.h"
 
 #include "jobs/exit_code.h"
@@ -161,9 +162,9 @@ static _Noreturn void hang(uint64_t timeout_ms, int number, int error_fd)
     sigfillset(&all);
     sigprocmask(SIG_SETMASK, &all, NULL);
     now_ms = 0;
-    trm_watchdog_start(timeout_ms, 0, error_fd);
+    trm_watchdog_start(timeout_ms, 0, TRM_EXIT_INTERRUPTED, error_fd, TRM_IO_TIMEOUT_HINT);
     trm_watchdog_stop();
-    trm_watchdog_start(timeout_ms, 77, error_fd);
+    trm_watchdog_start(timeout_ms, 77, TRM_EXIT_INTERRUPTED, error_fd, TRM_IO_TIMEOUT_HINT);
     if (number < 0)
         trm_watchdog_interrupt();
     else

@@ -4,6 +4,7 @@
 
 #include "tests/unit/command_case.h"
 #include "tool/job_status.h"
+#include "tool/status_command.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -9,6 +9,7 @@
 #include "tool/launch.h"
 #include "tool/launched.h"
 #include "tool/mpirun.h"
+#include "tool/options.h"
 #include "tool/terminal.h"
 
 #include <poll.h>

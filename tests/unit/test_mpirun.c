@@ -7,6 +7,7 @@
 #include "tool/ask.h"
 #include "tool/find_mpirun.h"
 #include "tool/mpirun.h"
+#include "tool/options.h"
 
 #include <dlfcn.h>
 #include <errno.h>

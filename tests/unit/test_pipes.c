@@ -5,6 +5,7 @@
 #include "runtime/crc32c.h"
 #include "scheduler/state_dir.h"
 #include "tests/unit/command_case.h"
+#include "tool/options.h"
 #include "tool/pipes.h"
 
 #include <errno.h>

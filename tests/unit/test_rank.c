@@ -59,7 +59,8 @@ trm_status trm_pool_start(trm_pool **out, const trm_spec *spec, int rank, trm_er
 { return make("pool", out, err); }
 void trm_pool_leaves(trm_pool *self, const char *path) { NOTE("%s ", path); }
 void trm_pool_stop(trm_pool *self, uint64_t grace_ms) { NOTE("~pool "); }
-void trm_watchdog_start(uint64_t timeout_ms, int exit_code, int error_fd) /* it needs the real clock */
+/* The real one needs the real clock. */
+void trm_watchdog_start(uint64_t timeout_ms, int exit_code, int interrupted_code, int error_fd, const char *hint)
 { world.watchdog_code = exit_code; }
 void trm_watchdog_stop(void) {}
 

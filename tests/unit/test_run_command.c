@@ -6,6 +6,7 @@
 #include "tool/kernels.h"
 #include "tool/launch.h"
 #include "tool/metrics.h"
+#include "tool/options.h"
 #include "tool/rank.h"
 #include "tool/run_command.h"
 #include "workers/task/kernel.h"
