@@ -29,9 +29,7 @@
 
 #define TRM_PAXOS_ACCEPTORS_MAX 31u
 #define TRM_PAXOS_VALUE_BYTES_MAX 1024u
-/* The largest encoded message. */
-#define TRM_PAXOS_MESSAGE_BYTES_MAX (TRM_PAXOS_VALUE_BYTES_MAX + 128u)
-/* Upper bound on rounds, enforced on received messages too. */
+/* Upper bound on rounds. */
 #define TRM_PAXOS_ROUND_MAX (1ull << 62)
 
 typedef struct trm_ballot {
@@ -68,11 +66,6 @@ typedef struct trm_paxos_message {
     trm_ballot other;      /* PROMISE: of the accepted value, round 0: none; REFUSED: promised */
     trm_paxos_value value; /* ACCEPT; PROMISE when other.round is not 0 */
 } trm_paxos_message;
-
-/* Appends the encoded message. */
-void trm_paxos_encode(const trm_paxos_message *message, trm_writer *out);
-/* TRM_ECORRUPT on anything that trm_paxos_encode does not write; TRM_EVERSION. */
-trm_status trm_paxos_decode(trm_paxos_message *out, const void *bytes, size_t len, trm_err *err);
 
 /* ---- Acceptor. ---- */
 

@@ -112,9 +112,6 @@ trm_status trm_raft_create(trm_raft **out, const trm_raft_options *options, cons
         return trm_err_set(err, TRM_ENOMEM, "no memory for a node of the replicated log");
     fill_options(self, options);
     self->random = options->seed;
-    /* Start at a random context, so that replies to reads from before a restart do not match new reads. */
-    uint64_t other = ~options->seed;
-    self->read_context = trm_random_next(&other) >> 4; /* well below TRM_RAFT_INDEX_MAX */
     self->now_ns = now_ns;
     self->role = self->role_told = TRM_RAFT_FOLLOWER;
     self->leader = self->leader_told = self->transfer_to = TRM_RAFT_NONE;
@@ -151,7 +148,6 @@ void raft_set_hard(trm_raft *self, uint64_t term, uint64_t vote)
         self->waited_for = 0;
         self->acked = 0;
         self->ack_due = false;
-        self->ack_context = 0;
         /* Drop messages that still wait for a disk write: they belong to the old term. */
         uint32_t kept = 0;
         for (uint32_t i = 0; i < self->pending_len; i++)
@@ -198,8 +194,6 @@ void raft_postpone_election(trm_raft *self)
 void raft_become_follower(trm_raft *self, uint64_t term, uint64_t leader)
 {
     bool is_new_term = term > self->term, led = self->role == TRM_RAFT_LEADER;
-    if (is_new_term || self->role != TRM_RAFT_FOLLOWER || leader != self->leader)
-        raft_reads_fail(self);
     if (is_new_term)
         raft_set_hard(self, term, TRM_RAFT_NONE);
     self->role = TRM_RAFT_FOLLOWER;
@@ -323,10 +317,6 @@ static void answer_old_term(trm_raft *self, const trm_raft_message *message)
     case TRM_RAFT_SNAPSHOT:
         answer = raft_message_to(self, TRM_RAFT_APPEND_RESULT, message->from);
         break;
-    case TRM_RAFT_READ:
-        answer = raft_message_to(self, TRM_RAFT_READ_RESULT, message->from);
-        answer.context = message->context;
-        break;
     default:
         raft_drop(self);
         return;
@@ -396,12 +386,6 @@ static trm_status handle(trm_raft *self, const trm_raft_message *message, trm_er
         return TRM_OK;
     case TRM_RAFT_TIMEOUT_NOW:
         return raft_on_timeout_now(self, message, err);
-    case TRM_RAFT_READ:
-        raft_on_read(self, message);
-        return TRM_OK;
-    case TRM_RAFT_READ_RESULT:
-        raft_on_read_result(self, message);
-        return TRM_OK;
     }
     raft_drop(self);
     return TRM_OK;
@@ -445,7 +429,6 @@ trm_status trm_raft_tick(trm_raft *self, uint64_t now_ns, trm_err *err)
 {
     if (now_ns > self->now_ns)
         self->now_ns = now_ns;
-    raft_reads_expire(self);
     if (self->role == TRM_RAFT_LEADER)
         return tick_leader(self, err);
     if (self->now_ns >= self->election_at_ns)
@@ -468,8 +451,7 @@ uint64_t trm_raft_wake_ns(const trm_raft *self)
         if (self->transfer_to != TRM_RAFT_NONE && self->transfer_until_ns < wake_ns)
             wake_ns = self->transfer_until_ns;
     }
-    uint64_t reads_ns = raft_reads_wake_ns(self);
-    return reads_ns < wake_ns ? reads_ns : wake_ns;
+    return wake_ns;
 }
 
 /* ---- The disk. ---- */
@@ -526,11 +508,8 @@ static void take_messages(trm_raft *self, trm_raft_update *out)
 {
     self->out_len = 0;
     self->out_more = false;
-    if (self->role == TRM_RAFT_LEADER) {
-        raft_reads_begin_round(self);
-        raft_reads_confirm(self);
+    if (self->role == TRM_RAFT_LEADER)
         raft_transfer_step(self);
-    }
     fill_pending(self);
     if (self->role == TRM_RAFT_LEADER)
         raft_fill_appends(self);
@@ -539,14 +518,6 @@ static void take_messages(trm_raft *self, trm_raft_update *out)
     out->messages = self->out;
     out->messages_len = self->out_len;
     out->more = self->out_more;
-}
-
-static void take_reads(trm_raft *self, trm_raft_update *out)
-{
-    raft_reads_finish(self);
-    out->reads = self->reads_done;
-    out->reads_len = self->reads_done_len;
-    self->reads_done_len = 0; /* the array stays valid until the next event */
 }
 
 static void take_role(trm_raft *self, trm_raft_update *out)
@@ -566,12 +537,11 @@ bool trm_raft_take(trm_raft *self, trm_raft_update *out)
     take_writes(self, out);
     take_messages(self, out);
     take_applies(self, out);
-    take_reads(self, out);
     take_role(self, out);
     raft_snapshot_step(self);
     out->snapshot = self->work;
     self->work = (trm_raft_snapshot_work){0};
-    return out->persist_sequence != 0 || out->messages_len > 0 || out->apply_len > 0 || out->reads_len > 0 ||
+    return out->persist_sequence != 0 || out->messages_len > 0 || out->apply_len > 0 ||
            out->snapshot.op != TRM_RAFT_SNAPSHOT_NOTHING || out->transfer != TRM_AGAIN || out->role_changed;
 }
 

@@ -1,10 +1,10 @@
 /* Raft (Ongaro, "Consensus: Bridging Theory and Practice", 2014, here "the thesis"): a log
  * of commands, the same on every voter, as long as a majority of the voters lives.
  *
- *   propose, change, read, transfer ──►┌──────┐──► hard state, entries to persist
+ *   propose, change, transfer       ──►┌──────┐──► hard state, entries to persist
  *   receive(message)                ──►│ raft │──► messages to send
  *   tick(now)                       ──►│      │──► committed entries to apply
- *   persisted(sequence)             ──►└──────┘──► reads to answer, a snapshot to store
+ *   persisted(sequence)             ──►└──────┘──► a snapshot to store
  *
  * No I/O, clock, call-backs or threads: the caller passes events in by function calls, and trm_raft_take
  * returns the work to do. All randomness comes from the seed in the options. runtime/wal.h stores the data
@@ -24,7 +24,7 @@
  *      send      Encode and send update.messages. They can go before this update is durable:
  *                the core holds back any message that must wait for the disk.
  *
- *      apply     Apply update.apply in order, then answer update.reads.
+ *      apply     Apply update.apply in order.
  *
  *      store     Do what update.snapshot says.
  *
@@ -78,8 +78,6 @@
 #define TRM_RAFT_CHUNK_BYTES_MAX (TRM_RAFT_MESSAGE_BYTES_MAX - 4096u)
 /* Messages per update. If more are pending, update.more is set. */
 #define TRM_RAFT_UPDATE_MESSAGES_MAX 512u
-/* Unanswered reads. Beyond this, trm_raft_read returns TRM_AGAIN. */
-#define TRM_RAFT_READS_MAX 256u
 /* Hard limit on unacknowledged APPENDs per node, regardless of the options. */
 #define TRM_RAFT_WINDOW_MESSAGES_MAX 256u
 /* Upper bound on terms and indexes, enforced on received messages too. */
@@ -134,8 +132,6 @@ typedef enum trm_raft_message_type {
     TRM_RAFT_SNAPSHOT = 7, /* InstallSnapshot, figure 5.3: one chunk */
     TRM_RAFT_SNAPSHOT_RESULT = 8,
     TRM_RAFT_TIMEOUT_NOW = 9, /* thesis 3.10 */
-    TRM_RAFT_READ = 10,       /* a follower asks the leader for a read index (thesis 6.4) */
-    TRM_RAFT_READ_RESULT = 11
 } trm_raft_message_type;
 
 /* Fields that a message type does not use are 0 and are not sent. */
@@ -148,12 +144,10 @@ typedef struct trm_raft_message {
     uint64_t to;
     uint64_t term; /* the sender's; PRE_VOTE and its grant: the proposed term */
     /* (PRE_)VOTE: last durable entry; APPEND: the preceding entry; APPEND_RESULT: last durable matching
-     * entry, or on reject the missing preceding entry; SNAPSHOT_RESULT: the snapshot's index; READ_RESULT:
-     * the read index */
+     * entry, or on reject the missing preceding entry; SNAPSHOT_RESULT: the snapshot's index */
     uint64_t index;
     uint64_t log_term;   /* (PRE_)VOTE, APPEND: the term of that entry; SNAPSHOT_RESULT: of the snapshot */
     uint64_t commit;     /* APPEND: the leader's commit index */
-    uint64_t context;    /* APPEND and its result: round of heartbeats; READ and its result: the request */
     uint64_t hint_index; /* rejecting APPEND_RESULT: last entry that may match */
     uint64_t hint_term;  /* the term of that entry (thesis 3.3, by terms) */
     uint64_t offset;     /* SNAPSHOT: of the chunk; SNAPSHOT_RESULT: bytes received */
@@ -285,14 +279,6 @@ trm_status trm_raft_change_members(trm_raft *self, trm_raft_change change, uint6
  * it drops the oldest hints. */
 void trm_raft_node_hint(trm_raft *self, uint64_t node, bool alive, uint32_t preference, uint64_t now_ns);
 
-/* Requests a linearizable read (thesis 6.4, ReadIndex). update.reads yields `id` with TRM_OK once the state
- * machine, after that update's `apply`, includes everything committed before this call. If it yields
- * TRM_EFENCED (the leader changed) or TRM_ETIMEOUT (after two election timeouts), retry. Each call gets one
- * answer, even with duplicate ids. A follower asks its leader.
- *
- * Returns TRM_EFENCED if no leader is known, or TRM_AGAIN if TRM_RAFT_READS_MAX reads are pending. */
-trm_status trm_raft_read(trm_raft *self, uint64_t id, uint64_t now_ns, trm_err *err);
-
 /* Transfers leadership to a voter (thesis 3.10): brings it up to date, then tells it to start an election.
  * Meanwhile proposals fail with TRM_AGAIN; update.transfer reports the outcome. A second call replaces the
  * first. No effect if `node` is the leader. TRM_EFENCED: this node is not the leader. TRM_EPEER: `node` is
@@ -342,11 +328,6 @@ typedef struct trm_raft_snapshot_work {
     bool install;
 } trm_raft_snapshot_work;
 
-typedef struct trm_raft_read_done {
-    uint64_t id;
-    trm_status status;
-} trm_raft_read_done;
-
 typedef struct trm_raft_update {
     /* 0 if there is nothing to persist. Otherwise one more than in the last update that had something. */
     uint64_t persist_sequence;
@@ -363,8 +344,6 @@ typedef struct trm_raft_update {
      * appear; the caller's are TRM_RAFT_COMMAND. Raft now considers them applied. */
     const trm_raft_entry *apply;
     size_t apply_len;
-    const trm_raft_read_done *reads; /* to be answered after `apply` */
-    size_t reads_len;
     trm_raft_snapshot_work snapshot;
     /* The outcome of a leadership transfer requested here. TRM_OK: another node leads, or this one has
      * stepped down. TRM_ETIMEOUT: an election timeout has passed, and this node still leads. TRM_EPEER: the

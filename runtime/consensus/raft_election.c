@@ -105,7 +105,6 @@ static void become_leader(trm_raft *self)
     self->counts.elections_won++;
     self->heartbeat_at_ns = self->now_ns + self->options.heartbeat_ns;
     self->transfer_to = TRM_RAFT_NONE;
-    self->round = 0;
     self->peers_len = 0;
     raft_peers_follow_members(self);
     self->uncommitted_bytes = 0;
@@ -121,7 +120,6 @@ trm_status raft_campaign(trm_raft *self, bool forced, trm_err *err)
 {
     raft_reset_election_timer(self);
     self->leader = TRM_RAFT_NONE;
-    raft_reads_fail(self);
     if (!raft_may_campaign(self) || self->term >= TRM_RAFT_INDEX_MAX)
         return TRM_OK;
     trm_status status = raft_log_reserve(&self->log, 1, err); /* for the leader's first entry */

@@ -6,7 +6,6 @@
  *   raft_progress.c   what the leader knows of each member
  *   raft_config.c     membership (chapter 4)
  *   raft_snapshot.c   snapshots, on both sides (chapter 5)
- *   raft_read.c       linearizable reads (6.4)
  *   raft_transfer.c   handing leadership over (3.10)
  *   raft_log.c        the log in memory
  *   raft_message.c    the bytes of a message
@@ -46,7 +45,6 @@ typedef struct raft_peer {
     uint64_t match;
     uint64_t next;
     uint64_t heard_ns; /* last reply in this term; initially the creation time */
-    uint64_t round;    /* newest heartbeat round that the peer has answered */
     uint64_t commit_told;
     bool probe_sent; /* TRM_RAFT_PROBE: wait for the answer */
     bool heartbeat_due;
@@ -67,16 +65,6 @@ typedef struct raft_hint {
     bool alive;
     uint32_t preference;
 } raft_hint;
-
-typedef struct raft_read {
-    uint64_t id;
-    uint64_t from;    /* requesting node; this node for a local read */
-    uint64_t context; /* from the request; follower: from its READ to the leader */
-    uint64_t round;   /* leader: round that a quorum must answer; 0: not begun */
-    uint64_t index;   /* read index; 0: not known yet */
-    uint64_t deadline_ns;
-    bool confirmed;
-} raft_read;
 
 /* A snapshot being received. */
 typedef struct raft_incoming {
@@ -130,7 +118,6 @@ struct trm_raft {
     uint64_t verified;   /* the log matches this term's leader up to here */
     uint64_t acked;      /* last index acknowledged to the leader */
     bool ack_due;
-    uint64_t ack_context;
     /* a candidate with an older log counts this node as a voter; a leader's message clears it */
     bool counted_on;
     bool own_vote_counted;
@@ -148,17 +135,10 @@ struct trm_raft {
     raft_peer peers[TRM_RAFT_NODES_MAX];
     uint32_t peers_len;
     raft_flight *flights;
-    uint64_t round; /* current heartbeat round, for reads */
     uint64_t transfer_to;
     uint64_t transfer_until_ns;
     bool transfer_asked;       /* TIMEOUT_NOW has been sent */
     trm_status transfer_ended; /* result of the transfer; TRM_AGAIN: none yet */
-
-    raft_read reads[TRM_RAFT_READS_MAX];
-    uint32_t reads_len;
-    uint64_t read_context; /* of the last READ sent */
-    trm_raft_read_done reads_done[TRM_RAFT_READS_MAX];
-    uint32_t reads_done_len;
 
     raft_hint hints[RAFT_HINTS_MAX];
     uint32_t hints_len;
@@ -232,7 +212,6 @@ bool raft_peer_active(const trm_raft *self, const raft_peer *peer);
 bool raft_peer_caught_up(const trm_raft *self, const raft_peer *peer);
 /* The highest value that a quorum of the voters has reached, when this node has `own`. */
 uint64_t raft_quorum_match(const trm_raft *self, uint64_t own);
-uint64_t raft_quorum_round(const trm_raft *self, uint64_t own);
 bool raft_quorum_active(const trm_raft *self);
 
 /* ---- raft_config.c ---- */
@@ -257,20 +236,6 @@ void raft_snapshot_step(trm_raft *self);
 trm_status raft_on_snapshot(trm_raft *self, const trm_raft_message *message, trm_err *err);
 void raft_on_snapshot_result(trm_raft *self, const trm_raft_message *message);
 void raft_fill_chunks(trm_raft *self, raft_peer *peer);
-
-/* ---- raft_read.c ---- */
-void raft_on_read(trm_raft *self, const trm_raft_message *message);
-void raft_on_read_result(trm_raft *self, const trm_raft_message *message);
-/* Starts a heartbeat round for the reads that need one (leader). */
-void raft_reads_begin_round(trm_raft *self);
-/* Confirms the reads whose round a quorum has answered (leader). */
-void raft_reads_confirm(trm_raft *self);
-/* Fails all unconfirmed reads after a change of leader or term. */
-void raft_reads_fail(trm_raft *self);
-void raft_reads_expire(trm_raft *self);
-uint64_t raft_reads_wake_ns(const trm_raft *self);
-/* Moves confirmed reads whose index is applied to reads_done. */
-void raft_reads_finish(trm_raft *self);
 
 /* ---- raft_transfer.c ---- */
 trm_status raft_on_timeout_now(trm_raft *self, const trm_raft_message *message, trm_err *err);

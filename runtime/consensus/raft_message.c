@@ -6,23 +6,20 @@
  *
  *   PRE_VOTE, VOTE     varint index, varint log_term
  *   … _RESULT          nothing
- *   APPEND             varint index, varint log_term, varint commit, varint context, varint
+ *   APPEND             varint index, varint log_term, varint commit, varint
  *                      count, entries: varint term above that of the one before, u8 type,
  *                      blob payload
- *   APPEND_RESULT      varint index, varint context; when it rejects: varint hint_index,
- *                      varint hint_term
+ *   APPEND_RESULT      varint index; when it rejects: varint hint_index, varint hint_term
  *   SNAPSHOT           varint index, varint term, varint data bytes of the snapshot, blob
  *                      config, varint offset, blob data
  *   SNAPSHOT_RESULT    varint index, varint log_term, varint offset
  *   TIMEOUT_NOW        nothing
- *   READ               varint context
- *   READ_RESULT        varint context, varint index
  */
 #include "runtime/consensus/raft.h"
 
 #include "runtime/crc32c.h"
 
-#define MESSAGE_VERSION 1u
+#define MESSAGE_VERSION 2u
 #define FLAG_REJECT 1u
 #define FLAG_FORCE 2u
 #define MESSAGE_BYTES_MIN (3u + 3u * 8u + 1u + 4u)
@@ -31,8 +28,8 @@ const char *trm_raft_message_name(trm_raft_message_type type)
 {
     static const char *const names[] = {
         "?",        "PRE_VOTE",        "PRE_VOTE_RESULT", "VOTE", "VOTE_RESULT", "APPEND", "APPEND_RESULT",
-        "SNAPSHOT", "SNAPSHOT_RESULT", "TIMEOUT_NOW",     "READ", "READ_RESULT"};
-    return type >= TRM_RAFT_PRE_VOTE && type <= TRM_RAFT_READ_RESULT ? names[type] : names[0];
+        "SNAPSHOT", "SNAPSHOT_RESULT", "TIMEOUT_NOW"};
+    return type >= TRM_RAFT_PRE_VOTE && type <= TRM_RAFT_TIMEOUT_NOW ? names[type] : names[0];
 }
 
 /* ---- Encoding. ---- */
@@ -42,7 +39,6 @@ static void put_append(const trm_raft_message *message, trm_writer *out)
     trm_put_varint(out, message->index);
     trm_put_varint(out, message->log_term);
     trm_put_varint(out, message->commit);
-    trm_put_varint(out, message->context);
     trm_put_varint(out, message->entries_len);
     uint64_t term = message->log_term;
     for (uint32_t i = 0; i < message->entries_len; i++) {
@@ -57,7 +53,6 @@ static void put_append(const trm_raft_message *message, trm_writer *out)
 static void put_append_result(const trm_raft_message *message, trm_writer *out)
 {
     trm_put_varint(out, message->index);
-    trm_put_varint(out, message->context);
     if (!message->reject)
         return;
     trm_put_varint(out, message->hint_index);
@@ -95,13 +90,6 @@ static void put_fields(const trm_raft_message *message, trm_writer *out)
         trm_put_varint(out, message->index);
         trm_put_varint(out, message->log_term);
         trm_put_varint(out, message->offset);
-        break;
-    case TRM_RAFT_READ:
-        trm_put_varint(out, message->context);
-        break;
-    case TRM_RAFT_READ_RESULT:
-        trm_put_varint(out, message->context);
-        trm_put_varint(out, message->index);
         break;
     case TRM_RAFT_PRE_VOTE_RESULT:
     case TRM_RAFT_VOTE_RESULT:
@@ -163,7 +151,6 @@ static void get_append(trm_reader *in, trm_raft_message *message, trm_raft_entry
 {
     get_place(in, &message->index, &message->log_term);
     message->commit = get_number(in);
-    message->context = get_number(in);
     if (message->log_term > message->term)
         trm_reader_fail(in);
     get_entries(in, message, room);
@@ -196,7 +183,6 @@ static void get_fields(trm_reader *in, trm_raft_message *message, trm_raft_entry
         break;
     case TRM_RAFT_APPEND_RESULT:
         message->index = get_number(in);
-        message->context = get_number(in);
         if (message->reject)
             get_place(in, &message->hint_index, &message->hint_term);
         break;
@@ -206,13 +192,6 @@ static void get_fields(trm_reader *in, trm_raft_message *message, trm_raft_entry
     case TRM_RAFT_SNAPSHOT_RESULT:
         get_place(in, &message->index, &message->log_term);
         message->offset = get_number(in);
-        break;
-    case TRM_RAFT_READ:
-        message->context = get_number(in);
-        break;
-    case TRM_RAFT_READ_RESULT:
-        message->context = get_number(in);
-        message->index = get_number(in);
         break;
     case TRM_RAFT_PRE_VOTE_RESULT:
     case TRM_RAFT_VOTE_RESULT:
@@ -226,7 +205,7 @@ static void get_fields(trm_reader *in, trm_raft_message *message, trm_raft_entry
 static bool is_result(trm_raft_message_type type)
 {
     return type == TRM_RAFT_PRE_VOTE_RESULT || type == TRM_RAFT_VOTE_RESULT ||
-           type == TRM_RAFT_APPEND_RESULT || type == TRM_RAFT_SNAPSHOT_RESULT || type == TRM_RAFT_READ_RESULT;
+           type == TRM_RAFT_APPEND_RESULT || type == TRM_RAFT_SNAPSHOT_RESULT;
 }
 
 static void get_head(trm_reader *in, trm_raft_message *message)

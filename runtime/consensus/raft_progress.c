@@ -163,19 +163,9 @@ static uint64_t match_of(const raft_peer *peer)
 {
     return peer->match;
 }
-static uint64_t round_of(const raft_peer *peer)
-{
-    return peer->round;
-}
-
 uint64_t raft_quorum_match(const trm_raft *self, uint64_t own)
 {
     return quorum_value(self, own, match_of);
-}
-
-uint64_t raft_quorum_round(const trm_raft *self, uint64_t own)
-{
-    return quorum_value(self, own, round_of);
 }
 
 bool raft_quorum_active(const trm_raft *self)

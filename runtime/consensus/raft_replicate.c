@@ -102,7 +102,6 @@ static void reject(trm_raft *self, const trm_raft_message *message)
     trm_raft_message answer = raft_message_to(self, TRM_RAFT_APPEND_RESULT, message->from);
     answer.reject = true;
     answer.index = message->index;
-    answer.context = message->context;
     answer.hint_index = raft_log_find_term(&self->log, from, message->log_term);
     answer.hint_term = raft_log_term(&self->log, answer.hint_index);
     raft_send(self, &answer, raft_hard_after(self));
@@ -175,8 +174,6 @@ static trm_status append(trm_raft *self, const trm_raft_message *message, uint32
 
 trm_status raft_on_append(trm_raft *self, const trm_raft_message *message, trm_err *err)
 {
-    if (message->context > self->ack_context)
-        self->ack_context = message->context;
     if (self->installing) { /* installing a snapshot: reply only to show liveness */
         self->ack_due = true;
         return TRM_OK;
@@ -214,7 +211,6 @@ void raft_fill_ack(trm_raft *self)
         return;
     *answer = raft_message_to(self, TRM_RAFT_APPEND_RESULT, self->leader);
     answer->index = self->verified < self->log.durable ? self->verified : self->log.durable;
-    answer->context = self->ack_context;
     self->acked = answer->index;
     self->ack_due = false;
 }
@@ -271,10 +267,6 @@ trm_status raft_on_append_result(trm_raft *self, const trm_raft_message *message
                            (unsigned long long)message->from, (unsigned long long)message->index);
     }
     peer->heard_ns = self->now_ns;
-    if (message->context > peer->round && message->context <= self->round) {
-        peer->round = message->context;
-        raft_reads_confirm(self);
-    }
     if (message->reject)
         on_rejection(self, peer, message);
     else
@@ -313,7 +305,6 @@ static bool fill_append(trm_raft *self, raft_peer *peer, uint32_t entries_len)
         message->log_term = raft_log_term(&self->log, peer->next - 1);
     } /* else index 0, which always matches: a pure heartbeat */
     message->commit = self->commit;
-    message->context = self->round;
     if (entries_len > 0)
         message->entries = raft_log_at(&self->log, peer->next);
     message->entries_len = entries_len;

@@ -2,6 +2,7 @@
  * checksums made good; a message that decodes goes to an acceptor and a proposer. */
 #include "runtime/consensus/paxos_store.h"
 #include "runtime/crc32c.h"
+#include "tests/support/paxos_codec.h"
 
 #include <stdlib.h>
 

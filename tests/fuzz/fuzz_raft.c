@@ -110,14 +110,13 @@ static void decode_members(const uint8_t *bytes, size_t len)
 static bool build(trm_raft_message *out, const uint8_t *spec, const trm_writer *config)
 {
     memset(out, 0, sizeof *out);
-    out->type = (trm_raft_message_type)(spec[0] % TRM_RAFT_READ_RESULT + 1);
+    out->type = (trm_raft_message_type)(spec[0] % TRM_RAFT_TIMEOUT_NOW + 1);
     out->group = 7;
     out->from = spec[1] % 4;
     out->term = spec[2] % 8 + 1u;
     out->index = spec[3] % 12;
     out->log_term = out->index > 0 ? spec[4] % out->term + 1 : 0;
     out->commit = spec[5] % 12;
-    out->context = spec[6] % 4;
     out->hint_index = spec[7] % 12;
     out->hint_term = out->hint_index > 0 ? spec[8] % 8 + 1u : 0;
     out->reject = spec[0] & 0x40;
@@ -158,8 +157,6 @@ static void play(trm_raft_role role, const uint8_t *bytes, size_t len)
             trm_raft_tick(raft, now_ns, &err);
         if (bytes[2] & 0x40)
             trm_raft_propose(raft, bytes, 3, &index, &term, &err);
-        if (bytes[2] & 0x20)
-            trm_raft_read(raft, bytes[3], now_ns, &err);
         if (bytes[2] & 0x10)
             trm_raft_change_members(raft, (trm_raft_change)(bytes[4] % 4 + 1), bytes[5] % 5, &index, &err);
         if (bytes[3] & 0x80)
@@ -185,7 +182,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
     if (!good)
         return 0;
     memcpy(good, bytes, len);
-    good[0] = 1;
+    good[0] = 2; /* the version */
     trm_store_u32(good + len - 4, trm_crc32c(0, good, len - 4));
     decode(good, len);
     free(good);

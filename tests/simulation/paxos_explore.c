@@ -20,6 +20,7 @@
  *   paxos_explore [BALLOTS [CRASHES]]    bounds: ballots begun, crashes of proposers
  */
 #include "runtime/consensus/paxos.h"
+#include "tests/support/paxos_codec.h"
 
 #include <inttypes.h>
 #include <stdio.h>

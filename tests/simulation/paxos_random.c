@@ -12,6 +12,7 @@
 #include "runtime/consensus/paxos_store.h"
 #include "runtime/diag.h"
 #include "tests/support/fs_mem.h"
+#include "tests/support/paxos_codec.h"
 
 #include <inttypes.h>
 #include <stdio.h>

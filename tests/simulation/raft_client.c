@@ -1,5 +1,6 @@
 /* Clients of the simulated nodes. Each does one thing at a time: a write of a value that
- * nobody else writes, or a read. A write that was not answered is proposed again under the
+ * nobody else writes, or a read. A read goes through the log as an empty command, and sees
+ * the registers when that is applied. A write that was not answered is proposed again under the
  * same number of the session, so it is done once; a client that gives up begins a new
  * session, and the history keeps the write as one that may have happened. */
 #include "tests/simulation/raft_world.h"
@@ -80,7 +81,8 @@ static void propose(world *w, uint32_t number, node *n)
     static trm_writer bytes;
     trm_writer_reset(&bytes);
     command what = {op->session, op->number, (uint32_t)op->linear.key, op->linear.value};
-    command_encode(&what, below(w, 8) ? below(w, 40) : below(w, w->mood.payload_max), &bytes);
+    if (op->linear.write)
+        command_encode(&what, below(w, 8) ? below(w, 40) : below(w, w->mood.payload_max), &bytes);
     trm_err err;
     uint64_t index, term;
     trm_status status = trm_raft_propose(n->raft, bytes.data, bytes.len, &index, &term, &err);
@@ -101,32 +103,6 @@ static void propose(world *w, uint32_t number, node *n)
     node_settle(w, n);
 }
 
-static void ask(world *w, uint32_t number, node *n)
-{
-    client *self = &w->clients[number];
-    trm_err err;
-    uint64_t id = (uint64_t)number << 32 | (self->turn + 1);
-    trm_status status = trm_raft_read(n->raft, id, node_clock(w, n), &err);
-    if (status != TRM_OK) {
-        if (status != TRM_EFENCED && status != TRM_AGAIN)
-            world_fail(w, "a read is refused: %s: %s", trm_status_name(status), err.text);
-        wake_after(w, number, 2 * MS + below(w, 40 * MS));
-        return;
-    }
-    if (n->reads_len == READS_OPEN_MAX)
-        world_fail(w, "n%" PRIu64 " takes more reads than it may", n->id);
-    n->reads[n->reads_len++] = (open_read){
-        .id = id,
-        .needs = w->truth.committed_last,
-        .deadline_ns = node_clock(w, n) + 4 * w->mood.options.election_ns + w->mood.options.heartbeat_ns,
-    };
-    wake_after(w, number, patience_ns(w));
-    self->slot = n->slot;
-    self->life = n->life;
-    self->index = 0;
-    node_settle(w, n);
-}
-
 void client_wake(world *w, uint32_t number, uint64_t turn)
 {
     client *self = &w->clients[number];
@@ -140,10 +116,8 @@ void client_wake(world *w, uint32_t number, uint64_t turn)
     node *n = whom(w);
     if (!n)
         wake_after(w, number, below(w, 30 * MS));
-    else if (w->ops[self->op].linear.write)
-        propose(w, number, n);
     else
-        ask(w, number, n);
+        propose(w, number, n);
 }
 
 /* ---- What it is told. ---- */
@@ -155,6 +129,9 @@ void clients_applied(world *w, node *n, const trm_raft_entry *entry)
         if (self->op == NOBODY || self->slot != n->slot || self->life != n->life ||
             self->index != entry->index)
             continue;
+        trm_linear_op *op = &w->ops[self->op].linear;
+        if (self->term == entry->term && !op->write)
+            op->value = n->machine.value[op->key];
         if (self->term == entry->term)
             finished(w, i);
         else
@@ -166,22 +143,6 @@ void clients_applied(world *w, node *n, const trm_raft_entry *entry)
         if (w->probed)
             w->ops[w->probe_op].linear.end = ++w->moment;
     }
-}
-
-void clients_read_done(world *w, node *n, uint64_t id, trm_status status)
-{
-    client *self = &w->clients[id >> 32];
-    if (self->op == NOBODY || self->slot != n->slot || self->life != n->life || self->turn != (uint32_t)id)
-        return; /* it has given up on this one */
-    if (status == TRM_OK) {
-        operation *op = &w->ops[self->op];
-        op->linear.value = n->machine.value[op->linear.key];
-        finished(w, (uint32_t)(id >> 32));
-        return;
-    }
-    if (status != TRM_EFENCED && status != TRM_ETIMEOUT)
-        world_fail(w, "a read ends with %s", trm_status_name(status));
-    wake_after(w, (uint32_t)(id >> 32), below(w, 10 * MS));
 }
 
 /* ---- The last write of a history: it shows that all goes on. ---- */

@@ -163,7 +163,6 @@ void node_stop(world *w, node *n, bool power, uint64_t down_ns)
     }
     disk_drop(n);
     n->life++;
-    n->reads_len = 0;
     n->paused_until_ns = 0;
     n->machine_must_crash = n->disk_full = n->wants_down = false;
     n->receiving = n->broken = n->saving = false;
@@ -216,9 +215,9 @@ static void trace_message(world *w, const char *what, const trm_raft_message *m)
     if (w->trace)
         world_trace(w,
                     "%s n%" PRIu64 " -> n%" PRIu64 " %s%s term %" PRIu64 " index %" PRIu64 "/%" PRIu64
-                    " entries %u commit %" PRIu64 " context %" PRIu64 " offset %" PRIu64,
+                    " entries %u commit %" PRIu64 " offset %" PRIu64,
                     what, m->from, m->to, trm_raft_message_name(m->type), m->reject ? " REJECT" : "", m->term,
-                    m->index, m->log_term, m->entries_len, m->commit, m->context, m->offset);
+                    m->index, m->log_term, m->entries_len, m->commit, m->offset);
 }
 
 static void post(world *w, node *n, const trm_raft_message *message)
@@ -335,25 +334,6 @@ static void apply(world *w, node *n, const trm_raft_update *update)
     }
 }
 
-static void answer_reads(world *w, node *n, const trm_raft_update *update)
-{
-    for (size_t i = 0; i < update->reads_len; i++) {
-        const trm_raft_read_done *done = &update->reads[i];
-        uint32_t at = 0;
-        while (at < n->reads_len && n->reads[at].id != done->id)
-            at++;
-        if (at == n->reads_len)
-            world_fail(w, "n%" PRIu64 " answers a read that nobody waits for", n->id);
-        if (done->status == TRM_OK && n->machine.index < n->reads[at].needs)
-            world_fail(w,
-                       "n%" PRIu64 " answers a read at entry %" PRIu64 "; %" PRIu64
-                       " was committed when it was asked for",
-                       n->id, n->machine.index, n->reads[at].needs);
-        n->reads[at] = n->reads[--n->reads_len];
-        clients_read_done(w, n, done->id, done->status);
-    }
-}
-
 static void copy_meta(disk_op *op, const trm_wal_snapshot *meta)
 {
     op->meta = *meta;
@@ -425,8 +405,6 @@ void node_tick(world *w, node *n)
     if (trm_raft_tick(n->raft, node_clock(w, n), &err) != TRM_OK)
         world_fail(w, "n%" PRIu64 ": tick: %s", n->id, err.text);
     node_settle(w, n);
-    if (n->raft)
-        check_reads(w, n);
 }
 
 void node_settle(world *w, node *n)
@@ -442,7 +420,6 @@ void node_settle(world *w, node *n)
             persist(w, n, &update);
         send_messages(w, n, &update);
         apply(w, n, &update);
-        answer_reads(w, n, &update);
         snapshot_work(w, n, &update);
         if (update.transfer != TRM_AGAIN)
             world_trace(w, "n%" PRIu64 ": its transfer has ended: %s", n->id,

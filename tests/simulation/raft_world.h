@@ -41,7 +41,6 @@
 #define KEYS 3u
 /* Of one slot. */
 #define WIPES_MAX 3u
-#define READS_OPEN_MAX 256u
 #define GROUP 7u
 #define NOBODY UINT32_MAX
 
@@ -100,12 +99,6 @@ typedef struct disk_op {
 
 /* ---- Node. ---- */
 
-typedef struct open_read {
-    uint64_t id;
-    uint64_t needs; /* what was committed when it was asked for */
-    uint64_t deadline_ns;
-} open_read;
-
 typedef struct node {
     uint32_t slot;
     uint64_t id;
@@ -135,8 +128,6 @@ typedef struct node {
     bool saving;          /* a snapshot of its own is waiting or being written */
     uint64_t saved_index; /* of the last one */
     uint64_t receiving_index;
-    open_read reads[READS_OPEN_MAX];
-    uint32_t reads_len;
     /* For the checks. */
     shadow log;                      /* as the core has it */
     shadow disk;                     /* as the disk surely has it */
@@ -170,7 +161,7 @@ typedef struct client {
     uint32_t turn; /* of its wakes; older ones are void */
     uint32_t slot; /* whom it has asked; NOBODY: nobody */
     uint32_t life;
-    uint64_t index; /* of its proposal, 0: it reads */
+    uint64_t index; /* of its proposal */
     uint64_t term;
     uint64_t give_up_ns;
 } client;
@@ -356,7 +347,6 @@ void client_wake(world *w, uint32_t number, uint64_t turn);
 void clients_applied(world *w, node *n, const trm_raft_entry *entry);
 /* A write that shows that all goes on: tries again until it is committed. */
 void probe(world *w);
-void clients_read_done(world *w, node *n, uint64_t id, trm_status status);
 
 /* ---- raft_chaos.c ---- */
 
@@ -388,8 +378,6 @@ void check_opened(world *w, node *n);
 void check_restored(world *w, node *n);
 /* Entries and hard state have become durable. */
 void check_durable(world *w, node *n, const disk_op *op);
-/* After a tick: every read is answered in time. */
-void check_reads(world *w, node *n);
 /* The log as a whole against the shadow. */
 void check_whole(world *w, node *n);
 /* All that is to be said of a history when it is over. */

@@ -51,11 +51,6 @@ typedef struct scenario_disk {
     size_t capacity;
 } scenario_disk;
 
-typedef struct scenario_read {
-    uint64_t id;
-    trm_status status; /* TRM_AGAIN: not answered */
-} scenario_read;
-
 typedef struct scenario_node {
     uint64_t id;
     bool first_voter; /* in the membership that the log begins with */
@@ -76,8 +71,6 @@ typedef struct scenario_node {
     size_t incoming_len;
     trm_wal_snapshot incoming_meta;
     uint8_t incoming_config[TRM_RAFT_MEMBERS_BYTES_MAX];
-    scenario_read *reads;
-    size_t reads_len;
     trm_status transferred; /* TRM_AGAIN: no transfer has ended */
     uint64_t term_seen;
     uint64_t commit_seen;

@@ -75,14 +75,6 @@ static void add_members(const trm_raft *raft, bool voter, text *out)
         add(out, "none");
 }
 
-static void add_reads(const scenario_node *node, text *out)
-{
-    for (size_t i = 0; i < node->reads_len; i++)
-        add(out, "%s%" PRIu64 ":%s", i > 0 ? " " : "", node->reads[i].id, status_word(node->reads[i].status));
-    if (node->reads_len == 0)
-        add(out, "none");
-}
-
 static bool number_field(const trm_raft_state *state, const char *field, uint64_t *out)
 {
     const struct {
@@ -143,8 +135,6 @@ static bool add_field(const scenario_node *node, const char *field, text *out)
         add_id(out, state.transfer_to);
     else if (strcmp(field, "transferred") == 0)
         add(out, "%s", status_word(node->transferred));
-    else if (strcmp(field, "reads") == 0)
-        add_reads(node, out);
     else
         return false;
     return true;

@@ -121,10 +121,13 @@ static bool send_field(scenario_world *world, trm_raft_message *message, const c
     struct {
         const char *name;
         uint64_t *field;
-    } fields[] = {{"term", &message->term},           {"index", &message->index},
-                  {"log_term", &message->log_term},   {"commit", &message->commit},
-                  {"context", &message->context},     {"hint_index", &message->hint_index},
-                  {"hint_term", &message->hint_term}, {"offset", &message->offset}};
+    } fields[] = {{"term", &message->term},
+                  {"index", &message->index},
+                  {"log_term", &message->log_term},
+                  {"commit", &message->commit},
+                  {"hint_index", &message->hint_index},
+                  {"hint_term", &message->hint_term},
+                  {"offset", &message->offset}};
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
         if (strcmp(name, fields[i].name) == 0)
             return value && scenario_number(world, value, TRM_RAFT_INDEX_MAX, fields[i].field);

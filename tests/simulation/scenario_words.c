@@ -69,7 +69,7 @@ bool scenario_status_word(const char *word, trm_status *out)
 
 bool scenario_message_word(const char *word, trm_raft_message_type *out)
 {
-    for (int type = TRM_RAFT_PRE_VOTE; type <= TRM_RAFT_READ_RESULT; type++) {
+    for (int type = TRM_RAFT_PRE_VOTE; type <= TRM_RAFT_TIMEOUT_NOW; type++) {
         if (strcmp(word, trm_raft_message_name((trm_raft_message_type)type)) != 0)
             continue;
         *out = (trm_raft_message_type)type;
@@ -389,22 +389,6 @@ static void do_change(scenario_world *world, const scenario_line *line)
     world->last = trm_raft_change_members(node->raft, (trm_raft_change)change, other, &index, &err);
 }
 
-static void do_read(scenario_world *world, const scenario_line *line)
-{
-    scenario_node *node = line->len == 3 ? running_word(world, line->words[1]) : NULL;
-    uint64_t id;
-    trm_err err;
-    if (!node || !scenario_number(world, line->words[2], UINT64_MAX, &id)) {
-        scenario_fail(world, "read NODE ID");
-        return;
-    }
-    world->last = trm_raft_read(node->raft, id, scenario_node_now(world, node), &err);
-    if (world->last != TRM_OK)
-        return;
-    node->reads = scenario_must(realloc(node->reads, (node->reads_len + 1) * sizeof *node->reads));
-    node->reads[node->reads_len++] = (scenario_read){id, TRM_AGAIN};
-}
-
 static void do_transfer(scenario_world *world, const scenario_line *line)
 {
     scenario_node *node = line->len == 3 ? running_word(world, line->words[1]) : NULL;
@@ -513,7 +497,6 @@ static const struct {
     {"propose", do_propose, true},
     {"fill", do_fill, true},
     {"change", do_change, true},
-    {"read", do_read, true},
     {"transfer", do_transfer, true},
     {"hint", do_hint, true},
     {"disk", do_disk, true},

@@ -219,9 +219,6 @@ void scenario_node_stop(scenario_world *world, scenario_node *node)
     }
     free(node->incoming);
     node->incoming = NULL;
-    free(node->reads);
-    node->reads = NULL;
-    node->reads_len = 0;
     for (uint32_t i = world->letters_len; i-- > 0;)
         if (world->letters[i].to == node->id)
             scenario_letter_drop(world, i);
@@ -270,11 +267,11 @@ void scenario_post(scenario_world *world, const trm_raft_message *message)
     bool is_cut = from && to && (world->cut[place_of(world, from)] >> place_of(world, to) & 1);
     scenario_trace(world,
                    "  %" PRIu64 "->%" PRIu64 " %s%s term %" PRIu64 " index %" PRIu64 "/%" PRIu64
-                   " commit %" PRIu64 " context %" PRIu64 " hint %" PRIu64 "/%" PRIu64 " entries %u%s",
+                   " commit %" PRIu64 " hint %" PRIu64 "/%" PRIu64 " entries %u%s",
                    message->from, message->to, trm_raft_message_name(message->type),
                    message->reject ? " reject" : "", message->term, message->index, message->log_term,
-                   message->commit, message->context, message->hint_index, message->hint_term,
-                   message->entries_len, is_cut ? " (cut)" : "");
+                   message->commit, message->hint_index, message->hint_term, message->entries_len,
+                   is_cut ? " (cut)" : "");
     if (!to || is_cut)
         return;
     if (world->letters_len == SCENARIO_MESSAGES_MAX) {
@@ -426,16 +423,6 @@ static void check(scenario_world *world, scenario_node *node)
 
 /* ---- The loop. ---- */
 
-static void answer_read(scenario_node *node, const trm_raft_read_done *done)
-{
-    for (size_t i = 0; i < node->reads_len; i++) {
-        if (node->reads[i].id != done->id || node->reads[i].status != TRM_AGAIN)
-            continue;
-        node->reads[i].status = done->status;
-        return;
-    }
-}
-
 static void send(scenario_world *world, scenario_node *node, const trm_raft_message *message)
 {
     trm_raft_message copy = *message;
@@ -455,8 +442,6 @@ static bool take(scenario_world *world, scenario_node *node)
         send(world, node, &update.messages[i]);
     for (size_t i = 0; i < update.apply_len; i++)
         apply(world, node, &update.apply[i]);
-    for (size_t i = 0; i < update.reads_len; i++)
-        answer_read(node, &update.reads[i]);
     take_chunk(world, node, &update.snapshot);
     if (update.transfer != TRM_AGAIN)
         node->transferred = update.transfer;

@@ -4,6 +4,7 @@
 
 #include "runtime/crc32c.h"
 #include "tests/support/fs_mem.h"
+#include "tests/support/paxos_codec.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -234,25 +234,6 @@ static void memory_refused_to_a_follower(void **state)
 
 /* ---- Bounds. ---- */
 
-static void reads_are_bounded(void **state)
-{
-    lead();
-    for (unsigned i = 0; i < TRM_RAFT_READS_MAX; i++)
-        assert_int_equal(trm_raft_read(raft, i, 0, &err), TRM_OK);
-    assert_int_equal(trm_raft_read(raft, 0, 0, &err), TRM_AGAIN);
-    trm_raft_message read = from(1, TRM_RAFT_READ, 1);
-    read.context = 5;
-    assert_int_equal(receive(&read), TRM_OK); /* refused to who asks, too */
-    assert_true(trm_raft_take(raft, &update));
-    assert_int_equal(update.messages[0].type, TRM_RAFT_READ_RESULT);
-    assert_true(update.messages[0].reject);
-    trm_raft_message newer = from(2, TRM_RAFT_APPEND, 2);
-    assert_int_equal(receive(&newer), TRM_OK);
-    assert_true(trm_raft_take(raft, &update));
-    assert_int_equal(update.reads_len, TRM_RAFT_READS_MAX);
-    assert_int_equal(update.reads[7].status, TRM_EFENCED);
-}
-
 static void answers_that_wait_for_the_disk_are_bounded(void **state)
 {
     start();
@@ -332,7 +313,7 @@ static void senders_of_an_old_term_learn_of_the_new_one(void **state)
     boot.hard.term = 5;
     assert_int_equal(create(&boot), TRM_OK);
     static const trm_raft_message_type asks[] = {TRM_RAFT_PRE_VOTE, TRM_RAFT_VOTE, TRM_RAFT_APPEND,
-                                                 TRM_RAFT_SNAPSHOT, TRM_RAFT_READ};
+                                                 TRM_RAFT_SNAPSHOT};
     for (size_t i = 0; i < sizeof asks / sizeof *asks; i++) {
         trm_raft_message m = from(1, asks[i], 3);
         assert_int_equal(receive(&m), TRM_OK);
@@ -476,7 +457,6 @@ int main(void)
         TEST(memory_refused_to_a_proposal),
         TEST(memory_refused_to_a_candidate),
         TEST(memory_refused_to_a_follower),
-        TEST(reads_are_bounded),
         TEST(answers_that_wait_for_the_disk_are_bounded),
         TEST(an_update_is_bounded),
         TEST(hints_are_bounded),

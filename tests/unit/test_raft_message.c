@@ -41,7 +41,6 @@ static trm_raft_message sample(trm_raft_message_type type, bool reject)
         out.index = 300;
         out.log_term = 7;
         out.commit = 200;
-        out.context = 5;
         out.entries = entries;
         out.entries_len = 3;
         entries[0] = (trm_raft_entry){301, 7, TRM_RAFT_COMMAND, (const uint8_t *)"abc", 3};
@@ -50,7 +49,6 @@ static trm_raft_message sample(trm_raft_message_type type, bool reject)
         break;
     case TRM_RAFT_APPEND_RESULT:
         out.index = 300;
-        out.context = 6;
         out.hint_index = reject ? 200 : 0;
         out.hint_term = reject ? 6 : 0;
         break;
@@ -64,13 +62,6 @@ static trm_raft_message sample(trm_raft_message_type type, bool reject)
         out.index = 40;
         out.log_term = 3;
         out.offset = 9;
-        break;
-    case TRM_RAFT_READ:
-        out.context = 8;
-        break;
-    case TRM_RAFT_READ_RESULT:
-        out.context = 8;
-        out.index = 303;
         break;
     default:
         break;
@@ -104,8 +95,8 @@ static void expect_same(const trm_raft_message *a, const trm_raft_message *b)
     assert_true(a->type == b->type && a->reject == b->reject && a->force == b->force &&
                 a->group == b->group && a->from == b->from && a->to == b->to && a->term == b->term &&
                 a->index == b->index && a->log_term == b->log_term && a->commit == b->commit &&
-                a->context == b->context && a->hint_index == b->hint_index && a->hint_term == b->hint_term &&
-                a->offset == b->offset && a->snapshot.term == b->snapshot.term);
+                a->hint_index == b->hint_index && a->hint_term == b->hint_term && a->offset == b->offset &&
+                a->snapshot.term == b->snapshot.term);
 }
 
 static trm_status decode(trm_raft_message *out, const trm_writer *bytes)
@@ -115,7 +106,7 @@ static trm_status decode(trm_raft_message *out, const trm_writer *bytes)
 
 static void every_message_round_trips_and_cuts_are_refused(void **state)
 {
-    for (int type = TRM_RAFT_PRE_VOTE; type <= TRM_RAFT_READ_RESULT; type++)
+    for (int type = TRM_RAFT_PRE_VOTE; type <= TRM_RAFT_TIMEOUT_NOW; type++)
         for (int reject = 0; reject <= may_reject((trm_raft_message_type)type); reject++) {
             trm_raft_message in = sample((trm_raft_message_type)type, reject), out;
             trm_writer bytes;
@@ -130,7 +121,7 @@ static void every_message_round_trips_and_cuts_are_refused(void **state)
                 assert_int_equal(decode(&out, &bytes), TRM_ECORRUPT);
                 bytes.data[at] ^= 1;
             }
-            bytes.data[0] = 2;
+            bytes.data[0] = 3;
             trm_store_u32(bytes.data + bytes.len - 4, trm_crc32c(0, bytes.data, bytes.len - 4));
             assert_int_equal(decode(&out, &bytes), TRM_EVERSION);
             trm_writer_close(&bytes);
@@ -154,12 +145,12 @@ static void what_nobody_may_send_is_refused(void **state)
     in = sample(kind, false);                                                                                \
     change;                                                                                                  \
     expect_refused(&in)
-    REFUSED(TRM_RAFT_READ, in.type = 0);
-    REFUSED(TRM_RAFT_READ, in.type = TRM_RAFT_READ_RESULT + 1);
-    REFUSED(TRM_RAFT_READ, in.term = 0);
-    REFUSED(TRM_RAFT_READ, in.term = TRM_RAFT_INDEX_MAX + 1);
-    REFUSED(TRM_RAFT_READ, in.reject = true);
-    REFUSED(TRM_RAFT_READ, in.force = true);
+    REFUSED(TRM_RAFT_TIMEOUT_NOW, in.type = 0);
+    REFUSED(TRM_RAFT_TIMEOUT_NOW, in.type = TRM_RAFT_TIMEOUT_NOW + 1);
+    REFUSED(TRM_RAFT_TIMEOUT_NOW, in.term = 0);
+    REFUSED(TRM_RAFT_TIMEOUT_NOW, in.term = TRM_RAFT_INDEX_MAX + 1);
+    REFUSED(TRM_RAFT_TIMEOUT_NOW, in.reject = true);
+    REFUSED(TRM_RAFT_TIMEOUT_NOW, in.force = true);
     REFUSED(TRM_RAFT_VOTE, in.log_term = 0);
     REFUSED(TRM_RAFT_VOTE, in.index = 0);
     REFUSED(TRM_RAFT_APPEND, in.index = TRM_RAFT_INDEX_MAX);
@@ -179,7 +170,7 @@ static void the_largest_entry_and_the_most_fit(void **state)
 {
     uint8_t *payload = calloc(1, TRM_RAFT_ENTRY_BYTES_MAX);
     trm_raft_message in = message(TRM_RAFT_APPEND), out;
-    in.group = in.index = in.commit = in.context = TRM_RAFT_INDEX_MAX - 2000;
+    in.group = in.index = in.commit = TRM_RAFT_INDEX_MAX - 2000;
     in.term = in.log_term = TRM_RAFT_INDEX_MAX;
     in.entries = entries;
     in.entries_len = 1;
