@@ -31,10 +31,28 @@ struct trm_records {
 /* `len` bytes, which are zeros without `bytes`, and the pad. */
 static inline char *trm_test_copy(const void *bytes, size_t len)
 {
-    char *copy = calloc(len + TRM_PAD_BYTES, 1);
+    char *copy = (char *)calloc(len + TRM_PAD_BYTES, 1);
     if (!copy)
         abort();
-    return bytes ? memcpy(copy, bytes, len) : copy;
+    return bytes ? (char *)memcpy(copy, bytes, len) : copy;
+}
+
+/* These assign each field, because C and C++ share no initialiser that is free of warnings. */
+static inline trm_record trm_test_record(void)
+{
+    trm_record record;
+    memset(&record, 0, sizeof record);
+    record.path = "";
+    return record;
+}
+
+static inline trm_task trm_test_task(bool reducing)
+{
+    trm_task task;
+    memset(&task, 0, sizeof task);
+    task.count = 1;
+    task.reducing = reducing;
+    return task;
 }
 
 static inline void trm_test_clear(void)
@@ -50,9 +68,12 @@ static inline void trm_test_clear(void)
 /* Calls `function` with a copy of one record. Returns what it returns. */
 static inline int trm_test_map(int (*function)(trm_task *, const trm_record *), const void *data, size_t len)
 {
-    trm_record record = {.data = trm_test_copy(data, len), .len = len, .path = ""};
+    trm_task task = trm_test_task(false);
+    trm_record record = trm_test_record();
+    record.data = trm_test_copy(data, len);
+    record.len = len;
     trm_test_clear();
-    int result = function(&(trm_task){.count = 1}, &record);
+    int result = function(&task, &record);
     free(record.data);
     return result;
 }
@@ -61,10 +82,12 @@ static inline int trm_test_map(int (*function)(trm_task *, const trm_record *), 
 static inline int trm_test_reduce(int (*function)(trm_task *, const void *, size_t, trm_records *),
                                   const void *key, size_t key_len, const trm_record *values, size_t count)
 {
-    trm_records cursor = {
-        values, values + count, {.key = trm_test_copy(key, key_len), .key_len = key_len, .path = ""}};
+    trm_task task = trm_test_task(true);
+    trm_records cursor = {values, values + count, trm_test_record()};
+    cursor.now.key = trm_test_copy(key, key_len);
+    cursor.now.key_len = key_len;
     trm_test_clear();
-    int result = function(&(trm_task){.count = 1, .reducing = true}, cursor.now.key, key_len, &cursor);
+    int result = function(&task, cursor.now.key, key_len, &cursor);
     free(cursor.now.key);
     free(cursor.now.data);
     return result;
@@ -76,14 +99,16 @@ void trm_emit_to(trm_task *task, unsigned output, const void *key, size_t key_le
                  size_t value_len)
 {
     (void)task;
-    trm_test.pairs = realloc(trm_test.pairs, (trm_test.count + 1) * sizeof *trm_test.pairs);
+    trm_test.pairs = (trm_record *)realloc(trm_test.pairs, (trm_test.count + 1) * sizeof *trm_test.pairs);
     if (!trm_test.pairs)
         abort();
-    trm_test.pairs[trm_test.count++] = (trm_record){.data = trm_test_copy(value, value_len),
-                                                    .len = value_len,
-                                                    .key = trm_test_copy(key, key_len),
-                                                    .key_len = key_len,
-                                                    .source = output};
+    trm_record pair = trm_test_record();
+    pair.data = trm_test_copy(value, value_len);
+    pair.len = value_len;
+    pair.key = trm_test_copy(key, key_len);
+    pair.key_len = key_len;
+    pair.source = output;
+    trm_test.pairs[trm_test.count++] = pair;
 }
 
 void trm_emit(trm_task *task, const void *key, size_t key_len, const void *value, size_t value_len)
@@ -124,6 +149,12 @@ const char *trm_header(trm_task *task, unsigned source)
 {
     (void)task, (void)source;
     return NULL;
+}
+
+uint32_t trm_task_partitions(const trm_task *task)
+{
+    (void)task;
+    return 1;
 }
 
 void trm_add(trm_task *task, unsigned total, double amount)

@@ -115,10 +115,13 @@ static const struct {
      "Examples:\n"
      "\ttrireme sbatch -N 4 -t 4:00:00 wordcount data -o out --submit\n"
      "\ttrireme sbatch -N 4 wordcount data -o out | sbatch --qos=long\n"},
-    {"new", "Usage: trireme new NAME\n"
+    {"new", "Usage: trireme new [--language c|c++] NAME\n"
             "\n"
             "Makes the directory NAME with a kernel of that name, a Makefile, and an input with its "
-            "expected result for `make check`.\n"},
+            "expected result for `make check`.\n"
+            "\n"
+            "Options:\n"
+            "--language c|c++\tThe language of the kernel [c].\n"},
     {"test", "Usage: trireme test [OPTION]... JOB [INPUT]...\n"
              "\n"
              "Runs a job in this process, without MPI, and prints the result: for tests, debuggers, "

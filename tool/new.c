@@ -20,46 +20,73 @@
     "int long main map register restrict return short signed sizeof static struct switch typedef union "     \
     "unsigned void volatile while "
 
+#define TAKEN_IN_CXX                                                                                         \
+    " alignas alignof and and_eq asm bitand bitor bool catch class compl concept const_cast consteval "      \
+    "constexpr constinit decltype delete dynamic_cast explicit export false friend mutable namespace new "   \
+    "noexcept not not_eq nullptr operator or or_eq private protected public reinterpret_cast requires "      \
+    "static_assert static_cast std template this throw true try typeid typename using virtual xor xor_eq "
+
 /* In names and texts '@' stands for the kernel's name. */
-static const struct {
-    const char *name, *text;
-} files[] = {
-    {"@.c", "#include <string.h>\n"
-            "#include <trireme.h>\n"
-            "\n"
-            "/* Gets the lines of the input, one after the other, and emits pairs of a key and a value. */\n"
-            "static int map(trm_task *task, const trm_record *line)\n"
-            "{\n"
-            "    for (char *word = strtok(line->data, \" \\t\"); word; word = strtok(NULL, \" \\t\"))\n"
-            "        trm_emit_u64(task, word, strlen(word), 1);\n"
-            "    return 0;\n"
-            "}\n"
-            "\n"
-            "/* A value is an unsigned number, and those of a key are added up. */\n"
-            "TRM_JOB(@, .help = \"count words\", .in = {{.map = map, .value = \"u\", .fold = trm_sum}});\n"},
-    {"Makefile",
-     "# make          builds the kernel; then: trireme run -n 4 ./@.so INPUT... -o OUTPUT\n"
-     "# make check    also runs it over input.txt; the result must be what is in expected.txt\n"
-     "# make -B check CFLAGS='-g -fsanitize=address,undefined -fno-sanitize-recover'    with sanitizers\n"
-     "# pkg-config also looks beside the program, for a trireme with a prefix of its own.\n"
-     "PKG_CONFIG = PKG_CONFIG_PATH=\"$$PKG_CONFIG_PATH:$$(dirname \"$$(command -v "
-     "trireme)\")/../lib/pkgconfig\" pkg-config\n"
-     "CPPFLAGS = $(shell $(PKG_CONFIG) --cflags trireme)\n"
-     "CFLAGS = -O2 -g -Wall\n"
-     "\n"
-     "@.so: @.c\n"
-     "\t$(CC) $(CPPFLAGS) $(CFLAGS) -fPIC -shared $< -o $@@\n"
-     "\n"
-     "check: @.so\n"
-     "\ttrireme test ./@.so input.txt >result.txt\n"
-     "\tdiff expected.txt result.txt\n"
-     "\n"
-     "clean:\n"
-     "\trm -f @.so result.txt\n"
-     "\n"
-     ".PHONY: check clean\n"},
-    {"input.txt", "to be or not to be\nthat is the question\n"},
-    {"expected.txt", "be\t2\nis\t1\nnot\t1\nor\t1\nquestion\t1\nthat\t1\nthe\t1\nto\t2\n"},
+static const char c_source[] =
+    "#include <string.h>\n"
+    "#include <trireme.h>\n"
+    "\n"
+    "/* Gets the lines of the input, one after the other, and emits pairs of a key and a value. */\n"
+    "static int map(trm_task *task, const trm_record *line)\n"
+    "{\n"
+    "    for (char *word = strtok(line->data, \" \\t\"); word; word = strtok(NULL, \" \\t\"))\n"
+    "        trm_emit_u64(task, word, strlen(word), 1);\n"
+    "    return 0;\n"
+    "}\n"
+    "\n"
+    "/* A value is an unsigned number, and those of a key are added up. */\n"
+    "TRM_JOB(@, .help = \"count words\", .in = {{.map = map, .value = \"u\", .fold = trm_sum}});\n";
+
+static const char cxx_source[] =
+    "#include <sstream>\n"
+    "#include <string>\n"
+    "#include <trireme.h>\n"
+    "\n"
+    "// Gets the lines of the input, one after the other, and emits pairs of a key and a value.\n"
+    "static int map(trm_task *task, const trm_record *line)\n"
+    "{\n"
+    "    std::istringstream words(std::string(line->data, line->len));\n"
+    "    for (std::string word; words >> word;)\n"
+    "        trm_emit_u64(task, word.data(), word.size(), 1);\n"
+    "    return 0;\n"
+    "}\n"
+    "\n"
+    "// A value is an unsigned number, and those of a key are added up.\n"
+    "TRM_JOB(@, .help = \"count words\", .in = {{.map = map, .value = \"u\", .fold = trm_sum}});\n";
+
+#define MAKEFILE(source, compiler, flags, standard)                                                          \
+    "# make          builds the kernel; then: trireme run -n 4 ./@.so INPUT... -o OUTPUT\n"                  \
+    "# make check    also runs it over input.txt; the result must be what is in expected.txt\n"              \
+    "# make -B check " flags "='-g -fsanitize=address,undefined -fno-sanitize-recover'    with sanitizers\n" \
+    "# pkg-config also looks beside the program, for a trireme with a prefix of its own.\n"                  \
+    "PKG_CONFIG = PKG_CONFIG_PATH=\"$$PKG_CONFIG_PATH:$$(dirname \"$$(command -v "                           \
+    "trireme)\")/../lib/pkgconfig\" pkg-config\n"                                                            \
+    "CPPFLAGS = $(shell $(PKG_CONFIG) --cflags trireme)\n" flags " = -O2 -g -Wall\n"                         \
+    "\n"                                                                                                     \
+    "@.so: " source "\n"                                                                                     \
+    "\t" compiler standard " $(CPPFLAGS) $(" flags ") -fPIC -shared $< -o $@@\n"                             \
+    "\n"                                                                                                     \
+    "check: @.so\n"                                                                                          \
+    "\ttrireme test ./@.so input.txt >result.txt\n"                                                          \
+    "\tdiff expected.txt result.txt\n"                                                                       \
+    "\n"                                                                                                     \
+    "clean:\n"                                                                                               \
+    "\trm -f @.so result.txt\n"                                                                              \
+    "\n"                                                                                                     \
+    ".PHONY: check clean\n"
+
+typedef struct language {
+    const char *name, *taken, *file, *source, *makefile;
+} language;
+
+static const language languages[] = {
+    {"c", TAKEN, "@.c", c_source, MAKEFILE("@.c", "$(CC)", "CFLAGS", "")},
+    {"c++", TAKEN TAKEN_IN_CXX, "@.cpp", cxx_source, MAKEFILE("@.cpp", "$(CXX)", "CXXFLAGS", " -std=c++17")},
 };
 
 /* Replaces '@' with `name` and "@@" with '@'. The caller frees the result. */
@@ -93,8 +120,8 @@ static trm_status write_file(const char *dir, const char *name, const char *file
     return status;
 }
 
-/* The name must also be a valid C identifier. */
-static bool is_name(const char *name)
+/* The name must also be a valid identifier. */
+static bool is_name(const char *name, const language *chosen)
 {
     size_t len = strlen(name);
     for (size_t i = 0; i < len; i++)
@@ -102,16 +129,24 @@ static bool is_name(const char *name)
             return false;
     char word[NAME_BYTES_MAX + 2];
     snprintf(word, sizeof word, " %s ", name);
-    return isalpha((unsigned char)name[0]) && len < NAME_BYTES_MAX && !strstr(TAKEN, word);
+    return isalpha((unsigned char)name[0]) && len < NAME_BYTES_MAX && !strstr(chosen->taken, word);
 }
 
-static trm_status make(const char *dir, trm_err *err)
+static trm_status make(const char *dir, const language *chosen, trm_err *err)
 {
+    const struct {
+        const char *name, *text;
+    } files[] = {
+        {chosen->file, chosen->source},
+        {"Makefile", chosen->makefile},
+        {"input.txt", "to be or not to be\nthat is the question\n"},
+        {"expected.txt", "be\t2\nis\t1\nnot\t1\nor\t1\nquestion\t1\nthat\t1\nthe\t1\nto\t2\n"},
+    };
     const char *slash = strrchr(dir, '/'), *name = slash ? slash + 1 : dir;
-    if (!is_name(name))
+    if (!is_name(name, chosen))
         return trm_err_set(err, TRM_EUSAGE,
                            "'%s' cannot name a kernel: use letters, digits and '_', start with a letter, and "
-                           "avoid names reserved in C",
+                           "avoid names reserved in its language",
                            name);
     trm_status status = trm_fs_make_dir(trm_fs_posix(), dir, TRM_FS_SHARED, err);
     if (status == TRM_AGAIN)
@@ -125,17 +160,43 @@ static trm_status make(const char *dir, trm_err *err)
     return status;
 }
 
+static const language *find_language(const char *name)
+{
+    for (size_t i = 0; i < sizeof languages / sizeof languages[0]; i++)
+        if (strcmp(languages[i].name, name) == 0)
+            return &languages[i];
+    return NULL;
+}
+
 int trm_new_command(int argc, char **argv)
 {
     trm_err err = {""};
-    if (argc != 2) {
+    static const char joined[] = "--language=";
+    const char *dir = NULL, *wanted = "c";
+    int names = 0;
+    for (int i = 1; i < argc; i++) {
+        if (strcmp(argv[i], "--language") == 0) {
+            wanted = ++i < argc ? argv[i] : "";
+        } else if (strncmp(argv[i], joined, strlen(joined)) == 0) {
+            wanted = argv[i] + strlen(joined);
+        } else {
+            dir = argv[i];
+            names++;
+        }
+    }
+    const language *chosen = find_language(wanted);
+    if (!chosen) {
+        trm_error("--language must be c or c++, not '%s'", wanted);
+        return trm_help_hint("new");
+    }
+    if (names != 1) {
         trm_error("`trireme new` takes the name of the kernel");
         return trm_help_hint("new");
     }
-    trm_status status = make(argv[1], &err);
+    trm_status status = make(dir, chosen, &err);
     if (status != TRM_OK)
         trm_error("%s", err.text);
     else
-        printf("Created %s. `cd %s && make check` builds the kernel and tests it.\n", argv[1], argv[1]);
+        printf("Created %s. `cd %s && make check` builds the kernel and tests it.\n", dir, dir);
     return (int)trm_exit_code_of(status);
 }

@@ -1,4 +1,4 @@
-/* `trireme new NAME`: a directory with a kernel, a Makefile and a test. */
+/* `trireme new [--language L] NAME`: a directory with a kernel, a Makefile and a test. */
 #ifndef TRM_TOOL_NEW_H
 #define TRM_TOOL_NEW_H
 
