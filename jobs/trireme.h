@@ -319,9 +319,14 @@ typedef struct trm_note {
 /* clang-format off */
 #define TRM_NOTE {8, 8, 1, "Trireme", TRM_ABI, TRM_VERSION}
 /* clang-format on */
+#ifdef __clang__ /* its sanitizer would put padding around the note */
+#define TRM_UNPADDED __attribute__((no_sanitize("address")))
+#else
+#define TRM_UNPADDED
+#endif
 #define TRM_DEFINE_NOTE(id)                                                                                  \
-    __attribute__((section(".note.trireme"), used, aligned(4))) static const trm_note trm_note_##id =        \
-        TRM_NOTE;
+    static const trm_note trm_note_##id TRM_UNPADDED                                                         \
+        __attribute__((section(".note.trireme"), used, aligned(4))) = TRM_NOTE;
 
 #ifndef __cplusplus
 
@@ -355,25 +360,32 @@ namespace trm_cxx
 namespace /* each kernel has its own */
 {
 
-[[maybe_unused]] constexpr int kind_of(uint64_t *)
+[[maybe_unused]] constexpr int kind_of(uint64_t *) noexcept
 {
     return TRM_DECLARE_U64;
 }
-[[maybe_unused]] constexpr int kind_of(int64_t *)
+[[maybe_unused]] constexpr int kind_of(int64_t *) noexcept
 {
     return TRM_DECLARE_I64;
 }
-[[maybe_unused]] constexpr int kind_of(double *)
+[[maybe_unused]] constexpr int kind_of(double *) noexcept
 {
     return TRM_DECLARE_F64;
 }
-[[maybe_unused]] constexpr int kind_of(bool *)
+[[maybe_unused]] constexpr int kind_of(bool *) noexcept
 {
     return TRM_DECLARE_BOOL;
 }
-[[maybe_unused]] constexpr int kind_of(const char **)
+[[maybe_unused]] constexpr int kind_of(const char **) noexcept
 {
     return TRM_DECLARE_STRING;
+}
+
+[[maybe_unused]] inline bool declare(uint32_t abi, int what, const char *name, const char *help,
+                                     const void *address) noexcept
+{
+    trm_declare(abi, what, name, help, address);
+    return true;
 }
 
 /* An exception must not reach the library, which is C. These turn it into the failure of each kind of
@@ -449,7 +461,7 @@ template <class Result, class... Args> struct guards {
 };
 
 /* Returns the function's wrapper, or with `on` false the function behind a wrapper. */
-template <class Result, class... Args> auto guard(Result (*function)(Args...), bool on)
+template <class Result, class... Args> auto guard(Result (*function)(Args...), bool on) noexcept
 {
     using all = guards<Result, Args...>;
     return all::find(function, on, std::make_index_sequence<all::slots>());
@@ -476,8 +488,9 @@ template <int order> struct fields;
         [[maybe_unused]] static constexpr const char *names[] = {#a, #b, #c, #d, #e, #f,                     \
                                                                  #g, #h, #i, #j, #k, nullptr};               \
         TRM_FIELD(a)                                                                                         \
-        TRM_FIELD(b) TRM_FIELD(c) TRM_FIELD(d) TRM_FIELD(e) TRM_FIELD(f) TRM_FIELD(g) TRM_FIELD(h)           \
-            TRM_FIELD(i) TRM_FIELD(j) TRM_FIELD(k)                                                           \
+        TRM_FIELD(b)                                                                                         \
+        TRM_FIELD(c) TRM_FIELD(d) TRM_FIELD(e) TRM_FIELD(f) TRM_FIELD(g) TRM_FIELD(h) TRM_FIELD(i)           \
+            TRM_FIELD(j) TRM_FIELD(k)                                                                        \
     }
 TRM_ORDER(0, help, in, out, side, totals, key, setup, cleanup, reduce, sorted, configure);
 TRM_ORDER(1, help, in, key, setup, reduce, cleanup, sorted, configure, out, side, totals);
@@ -512,7 +525,7 @@ constexpr bool follows(const char *text, const char *const *names)
     return *names != nullptr;
 }
 
-[[maybe_unused]] constexpr int order_of(const char *text)
+[[maybe_unused]] constexpr int order_of(const char *text) noexcept
 {
     return follows(text, fields<1>::names)   ? 1
            : follows(text, fields<2>::names) ? 2
@@ -571,7 +584,7 @@ template <class Fields> trm_job job_of(const char *name, const Fields &given) no
 #define TRM_DECLARE(id, what, name, help, address)                                                           \
     TRM_DEFINE_NOTE(id)                                                                                      \
     __attribute__((unused)) static const bool trm_declared_##id =                                            \
-        (trm_declare(TRM_ABI, what, name, help, address), true)
+        trm_cxx::declare(TRM_ABI, what, name, help, address)
 
 #endif
 
