@@ -388,6 +388,8 @@ fuzz_targets += tests/fuzz/fuzz_table
 tests_fuzz_fuzz_table_LDFLAGS = $(fuzz_ldflags)
 fuzz_targets += tests/fuzz/fuzz_wire
 tests_fuzz_fuzz_wire_LDFLAGS = $(fuzz_ldflags)
+fuzz_targets += tests/fuzz/fuzz_kernel_note
+tests_fuzz_fuzz_kernel_note_LDFLAGS = $(fuzz_ldflags)
 EXTRA_DIST += tests/fuzz/fuzz_main.c tests/fuzz/corpus
 if FUZZ
 fuzz_ldflags = $(AM_LDFLAGS) -fsanitize=fuzzer

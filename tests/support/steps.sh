@@ -6,7 +6,7 @@
 steps() {
     awk -v dir="$1" '
     /^<!-- file: .* -->$/ { out = dir "/" $3; next }
-    /^<!-- run (if [a-z]+ |with [^ ]+ for [^ ]+ )?-->$/ {
+    /^<!-- run (if [a-z+]+ |with [^ ]+ for [^ ]+ )?-->$/ {
         if ($3 == "with") { new = $4; old = $6 }
         out = sprintf("%s/step-%02d", dir, ++steps)
         if ($3 == "if") print "command -v " $4 " >/dev/null || exit 0" > out
