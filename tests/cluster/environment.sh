@@ -128,6 +128,11 @@ unset DISPLAY KRB5CCNAME SSH_AUTH_SOCK XDG_RUNTIME_DIR
 mpi='trireme test' on=
 kernel_sees 'a kernel' 1 test ./kernel.so line
 command_sees '--map' 1 test --map tr line
+# shellcheck disable=SC2086
+if [ "$sanitized" = 0 ] && $cc -fsanitize=address -fPIC -shared -I"$srcdir/jobs" kernel.c -Llibs -lneeded -o checked.so 2>err &&
+    grep -q libasan checked.so; then
+    kernel_sees 'a kernel whose sanitizer Trireme preloads' 1 test ./checked.so line
+fi
 
 mpi='its own MPI'
 on_one_host
@@ -137,6 +142,10 @@ case $("$trireme" version) in *'Open MPI'*)
     name='a variable that is set with --mpirun-option'
     run_job "$name" 0 -n 1 --mpirun-option=-x --mpirun-option=GIVEN=yes --map 'printenv GIVEN' line -o given &&
         if [ "$(parts given)" = yes ]; then pass "$name"; else fail "$name" 'it is missing'; fi
+    name="under the user's mpirun"
+    MINE=yes timeout -k 5 "$JOB_SECONDS" "$mpirun" -n 1 "$trireme" run --map 'printenv MINE OMPI_COMM_WORLD_RANK PMIX_RANK; :' \
+        line -o plain </dev/null 2>err
+    if [ "$(parts plain)" = yes ]; then pass "$name"; else fail "$name" "it sees: $(parts plain)"; fi
     name='a command that starts mpirun, with --cores'
     timeout -k 5 "$JOB_SECONDS" "$trireme" each "$mpirun --oversubscribe -n 2 echo {}" --cores 2 -o inner ::: a 2>err
     if [ "$(parts inner | xargs)" = 'a a' ]; then pass "$name"; else fail "$name" 'it has failed'; fi
