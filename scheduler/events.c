@@ -127,6 +127,7 @@ static void put_task(const trm_events *self, trm_json *json, uint32_t task)
     const trm_metadata *metadata = &self->turn->config->submission->metadata;
     if (metadata->jobs_count > 1 && trm_stage_kind_has_job(stage->kind))
         trm_json_string(json, "job_name", metadata->job[stage->job].name);
+    trm_json_string(json, "phase", trm_stages_kind_name(stages, task)); /* the older name of "stage" */
 }
 
 static void put_attempt(const trm_events *self, trm_json *json, uint32_t from, const trm_report *report)
@@ -198,6 +199,7 @@ static void put_unlisted(trm_events *self, stage_count *stage)
     trm_json_u64(json, "bytes", stage->unlisted.bytes);
     trm_json_u64(json, "records", stage->unlisted.records);
     trm_json_u64(json, "ms", stage->unlisted.ms);
+    trm_json_string(json, "phase", trm_stage_kind_name(stage->kind));
     put_some(json, "bytes_in", stage->unlisted.bytes_in);
     end(self);
     memset(&stage->unlisted, 0, sizeof stage->unlisted);

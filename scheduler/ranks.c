@@ -399,6 +399,7 @@ static void exclude(trm_ranks *self, uint32_t number, trm_rank_exclusion as, con
 {
     change(self, number, (trm_rank_state)self->at[number].is.state, as);
     note(self, number, "rank_excluded", why);
+    note(self, number, "rank_aside", why); /* its older name */
     trm_warn("rank %u on %s gets no more tasks: %s", number, trm_ranks_host(self, number), why);
 }
 

@@ -814,7 +814,8 @@ void trm_declared_print(const trm_declared *declared)
         const trm_declared_param *param = &declared->param[i];
         trm_param_name(param, name);
         trm_param_text(param, value, sizeof value);
-        bool missing = param->type == TRM_DECLARE_STRING && !*(const char *const *)param->variable;
+        bool missing =
+            param->required || (param->type == TRM_DECLARE_STRING && !*(const char *const *)param->variable);
         printf("    -p %s=…  %s%s%s", name, param->help ? param->help : "", param->help ? "; " : "",
                trm_param_kind(param));
         printf(missing ? " (required)\n" : " [%s]\n", value);

@@ -72,7 +72,7 @@ static void put_name(tracing *self, const char *of, uint64_t process, uint64_t n
 /* Writes the event's remaining fields as "args". */
 static void put_args(tracing *self, const trm_json_doc *doc)
 {
-    static const char *const said[] = {"v", "t", "event", "stage", "rank", "executor", "from", "to"};
+    static const char *const said[] = {"v", "t", "event", "stage", "phase", "rank", "executor", "from", "to"};
     trm_json_object(&self->json, "args");
     for (const trm_json_value *at = trm_json_first(doc, trm_json_root(doc)); at;
          at = trm_json_next(doc, at)) {
@@ -199,7 +199,7 @@ static void take_rank(tracing *self, const trm_json_doc *doc, const char *what)
         snprintf(name, sizeof name, "rank %" PRIu64 " on %.250s", rank, text(doc, "host"));
         put_name(self, "process_name", rank + 1, 0, name);
     }
-    if (strcmp(what, "rank_ready") != 0)
+    if (strcmp(what, "rank_ready") != 0 && strcmp(what, "rank_aside") != 0)
         put_instant(self, doc, what, "p", rank + 1, 0, number(doc, "t"));
 }
 

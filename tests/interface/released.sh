@@ -8,9 +8,6 @@
 library=$builddir/.libs/libtrireme.so
 if command -v python3 >/dev/null; then
     python3 "$here/surface.py" "$trireme" "$library" "$srcdir" >surface
-    # 8e393cf gave other names to the facts in releases/renamed. Delete a line there when its old name is back.
-    while read -r fact; do skip "$fact" 'renamed by 8e393cf'; done <"$here/releases/renamed"
-    cat "$here/releases/renamed" >>surface
     for release in 1d356ee 8e393cf; do
         # shellcheck disable=SC2016
         prints "$release: symbols, flags and JSON keys" '' \
