@@ -45,6 +45,7 @@ libtrm_la_SOURCES += tool/neighbours.c tool/neighbours.h
 libtrm_la_SOURCES += tool/node.c tool/node.h
 libtrm_la_SOURCES += tool/coordinator.c tool/coordinator.h
 libtrm_la_SOURCES += tool/options.c tool/options.h
+libtrm_la_SOURCES += tool/arguments.c tool/arguments.h
 libtrm_la_SOURCES += tool/launch_options.h
 libtrm_la_SOURCES += tool/outlet.c tool/outlet.h
 libtrm_la_SOURCES += tool/preparation.c tool/preparation.h

@@ -5,9 +5,9 @@
 #include "jobs/exit_code.h"
 #include "runtime/clock.h"
 #include "runtime/diag.h"
+#include "tool/arguments.h"
 #include "tool/findings.h"
 #include "tool/terminal.h"
-#include "tool/usage.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -36,14 +36,13 @@ static void print(const trm_findings *findings, const trm_history *history)
 
 int trm_explain_command(int argc, char **argv)
 {
-    if (argc != 2 || argv[1][0] == '-') {
-        trm_error("`trireme explain` takes one directory: the output of a job, or its state");
-        return trm_help_hint("explain");
-    }
+    const char *dir;
+    if (!trm_syntax_parse_one(&(trm_syntax){0}, NULL, &dir, TRM_JOB_DIRECTORY, argc, argv))
+        return TRM_EXIT_USAGE;
     static trm_history history;
     static trm_findings findings;
     trm_err err = {""};
-    trm_status status = trm_history_read(&history, argv[1], &err);
+    trm_status status = trm_history_read(&history, dir, &err);
     if (status == TRM_OK)
         status = trm_findings_make(&findings, &history, trm_clock_wall_ms(), &err);
     if (status == TRM_OK)

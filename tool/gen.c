@@ -4,10 +4,10 @@
 #include "runtime/diag.h"
 #include "runtime/fs.h"
 #include "tool/gen.h"
+#include "tool/arguments.h"
 #include "tool/gen_records.h"
 #include "tool/gen_text.h"
 
-#include <getopt.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -138,18 +138,6 @@ static trm_status run(generator *self, trm_err *err)
 
 /* ---- The command line ------------------------------------------------------------------ */
 
-enum { OPTION_WORDS = 256, OPTION_SKEW, OPTION_ASCII, OPTION_OVERWRITE };
-
-static const struct option options[] = {{"bytes", required_argument, NULL, 'b'},
-                                        {"records", required_argument, NULL, 'n'},
-                                        {"seed", required_argument, NULL, 's'},
-                                        {"words", required_argument, NULL, OPTION_WORDS},
-                                        {"skew", required_argument, NULL, OPTION_SKEW},
-                                        {"ascii", no_argument, NULL, OPTION_ASCII},
-                                        {"overwrite", no_argument, NULL, OPTION_OVERWRITE},
-                                        {"output", required_argument, NULL, 'o'},
-                                        {0}};
-
 static trm_status whole_number(const char *name, const char *text, uint64_t min, uint64_t max, uint64_t *out,
                                trm_err *err)
 {
@@ -168,8 +156,9 @@ static trm_status only_for(const generator *self, bool records, const char *name
     return trm_err_set(err, TRM_EUSAGE, "%s is an option of 'gen %s'", name, records ? "records" : "text");
 }
 
-static trm_status take_bytes(generator *self, const char *text, trm_err *err)
+static trm_status take_bytes(void *target, const trm_option *option, const char *text, trm_err *err)
 {
+    generator *self = target;
     if (self->bytes)
         return trm_err_set(err, TRM_EUSAGE, "the size is given twice");
     if (!trm_parse_size(text, &self->bytes) || self->bytes == 0 || self->bytes > INT64_MAX)
@@ -182,8 +171,9 @@ static trm_status take_bytes(generator *self, const char *text, trm_err *err)
     return TRM_OK;
 }
 
-static trm_status take_records(generator *self, const char *text, trm_err *err)
+static trm_status take_records(void *target, const trm_option *option, const char *text, trm_err *err)
 {
+    generator *self = target;
     trm_status status = only_for(self, true, "--records", err);
     if (status == TRM_OK && self->bytes)
         status = trm_err_set(err, TRM_EUSAGE, "the size is given twice");
@@ -193,8 +183,9 @@ static trm_status take_records(generator *self, const char *text, trm_err *err)
     return status;
 }
 
-static trm_status take_skew(generator *self, const char *text, trm_err *err)
+static trm_status take_skew(void *target, const trm_option *option, const char *text, trm_err *err)
 {
+    generator *self = target;
     trm_status status = only_for(self, false, "--skew", err);
     if (status == TRM_OK &&
         (!trm_parse_double(text, &self->skew) || self->skew < 0 || self->skew > TRM_GEN_SKEW_MAX))
@@ -203,37 +194,47 @@ static trm_status take_skew(generator *self, const char *text, trm_err *err)
     return status;
 }
 
-static trm_status take_option(generator *self, int option, char **argv, trm_err *err)
+static trm_status take_seed(void *target, const trm_option *option, const char *text, trm_err *err)
 {
-    trm_status status;
-    switch (option) {
-    case 'b':
-        return take_bytes(self, optarg, err);
-    case 'n':
-        return take_records(self, optarg, err);
-    case 's':
-        return whole_number("--seed", optarg, 0, INT64_MAX, &self->seed, err);
-    case OPTION_WORDS:
-        status = only_for(self, false, "--words", err);
-        return status == TRM_OK ? whole_number("--words", optarg, 1, TRM_GEN_WORDS_MAX, &self->words, err)
-                                : status;
-    case OPTION_SKEW:
-        return take_skew(self, optarg, err);
-    case OPTION_ASCII:
-        self->ascii = true;
-        return only_for(self, true, "--ascii", err);
-    case OPTION_OVERWRITE:
-        self->overwrite = true;
-        return TRM_OK;
-    case 'o':
-        self->path = optarg;
-        return TRM_OK;
-    case ':':
-        return trm_err_set(err, TRM_EUSAGE, "option %s needs a value", argv[optind - 1]);
-    default:
-        return trm_err_set(err, TRM_EUSAGE, "unknown option %s of 'gen'", argv[optind - 1]);
-    }
+    generator *self = target;
+    return whole_number("--seed", text, 0, INT64_MAX, &self->seed, err);
 }
+
+static trm_status take_words(void *target, const trm_option *option, const char *text, trm_err *err)
+{
+    generator *self = target;
+    trm_status status = only_for(self, false, "--words", err);
+    return status == TRM_OK ? whole_number("--words", text, 1, TRM_GEN_WORDS_MAX, &self->words, err) : status;
+}
+
+static trm_status take_ascii(void *target, const trm_option *option, const char *text, trm_err *err)
+{
+    generator *self = target;
+    self->ascii = true;
+    return only_for(self, true, "--ascii", err);
+}
+
+static trm_status refuse_operand(void *target, const char *operand, trm_err *err)
+{
+    const generator *self = target;
+    return trm_err_set(err, TRM_EUSAGE, "'gen %s': unexpected argument '%s'",
+                       self->records ? "records" : "text", operand);
+}
+
+static const trm_option options[] = {
+    {'b', "bytes", "SIZE", .read = take_bytes},
+    {'n', "records", "N", .read = take_records},
+    {'s', "seed", "N", .read = take_seed},
+    {0, "words", "N", .read = take_words},
+    {0, "skew", "S", .read = take_skew},
+    {0, "ascii", NULL, .read = take_ascii},
+    {0, "overwrite", NULL, .read = trm_option_flag, .at = offsetof(generator, overwrite)},
+    {'o', "output", "FILE", .read = trm_option_string, .at = offsetof(generator, path)},
+};
+static const trm_syntax syntax = {.options = options,
+                                  .count = sizeof options / sizeof options[0],
+                                  .take_operand = refuse_operand,
+                                  .abbreviates = true};
 
 static trm_status take_kind(generator *self, const char *kind, trm_err *err)
 {
@@ -249,15 +250,10 @@ static trm_status parse(generator *self, int argc, char **argv, trm_err *err)
 {
     const char *kind = argv[0];
     trm_status status = take_kind(self, kind, err);
-    opterr = 0;
-    optind = 0; /* reset getopt after any earlier parse */
-    int option;
-    while (status == TRM_OK && (option = getopt_long(argc, argv, ":b:n:s:o:", options, NULL)) != -1)
-        status = take_option(self, option, argv, err);
+    if (status == TRM_OK)
+        status = trm_syntax_parse(&syntax, self, argc, argv, err);
     if (status != TRM_OK)
         return status;
-    if (optind < argc)
-        return trm_err_set(err, TRM_EUSAGE, "'gen %s': unexpected argument '%s'", kind, argv[optind]);
     if (self->bytes == 0)
         return trm_err_set(err, TRM_EUSAGE, "'gen %s' needs %s", kind,
                            self->records ? "--bytes SIZE or --records N" : "--bytes SIZE");

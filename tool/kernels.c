@@ -5,9 +5,9 @@
 #include "jobs/exit_code.h"
 #include "jobs/plan.h"
 #include "runtime/diag.h"
+#include "tool/arguments.h"
 #include "tool/launched.h"
 #include "tool/options.h"
-#include "tool/usage.h"
 #include "workers/task/kernel.h"
 
 #include <dirent.h>
@@ -178,20 +178,19 @@ static int list_all(void)
 
 int trm_jobs_command(int argc, char **argv)
 {
-    if (argc > 2 || (argc == 2 && argv[1][0] == '-')) {
-        trm_error("`trireme jobs` takes at most one job name");
-        return trm_help_hint("jobs");
-    }
-    if (argc < 2)
+    const char *name;
+    if (!trm_syntax_parse_one(&(trm_syntax){0}, NULL, &name, NULL, argc, argv))
+        return TRM_EXIT_USAGE;
+    if (!name)
         return list_all();
     trm_err err = {""};
-    trm_spec spec = {.kernel_name = argv[1]};
+    trm_spec spec = {.kernel_name = (char *)(uintptr_t)name};
     trm_status status = trm_kernel_find(&spec, &err);
     if (status != TRM_OK) {
         trm_error("%s", err.text);
         return trm_exit_code_of(status);
     }
-    int code = show(argv[1], spec.kernel_path, true);
+    int code = show(name, spec.kernel_path, true);
     free(spec.kernel_path);
     return code;
 }

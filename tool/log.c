@@ -6,7 +6,7 @@
 #include "jobs/names.h"
 #include "runtime/diag.h"
 #include "runtime/wal.h"
-#include "tool/usage.h"
+#include "tool/arguments.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -101,20 +101,10 @@ int trm_log_command(int argc, char **argv)
 {
     const char *dir = NULL;
     bool entries = false;
-    for (int i = 1; i < argc; i++) {
-        if (strcmp(argv[i], "--entries") == 0) {
-            entries = true;
-        } else if (argv[i][0] == '-' || dir) {
-            trm_error("`trireme log` does not take '%s'", argv[i]);
-            return trm_help_hint("log");
-        } else {
-            dir = argv[i];
-        }
-    }
-    if (!dir) {
-        trm_error("missing directory (the output directory of a job, or its state directory)");
-        return trm_help_hint("log");
-    }
+    static const trm_option option = {.name = "entries", .read = trm_option_flag};
+    if (!trm_syntax_parse_one(&(trm_syntax){.options = &option, .count = 1}, &entries, &dir,
+                              TRM_JOB_DIRECTORY, argc, argv))
+        return TRM_EXIT_USAGE;
     trm_err err = {""};
     trm_status status = dump(trm_fs_posix(), dir, entries, &err);
     if (status == TRM_OK)

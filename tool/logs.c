@@ -6,12 +6,11 @@
 
 #include "jobs/exit_code.h"
 #include "jobs/names.h"
-#include "jobs/params.h"
 #include "runtime/diag.h"
 #include "runtime/json_reader.h"
+#include "tool/arguments.h"
 #include "tool/history.h"
 #include "tool/terminal.h"
-#include "tool/usage.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -82,28 +81,15 @@ static bool take(void *context, trm_json_doc *event)
 
 int trm_logs_command(int argc, char **argv)
 {
+    static const trm_option task = {0, "task", "N", .read = trm_option_u64, .max = INT64_MAX};
     static logs self;
     const char *dir = NULL;
     uint64_t damaged = 0;
     trm_err err = {""};
     self.task = UINT64_MAX;
-    for (int i = 1; i < argc; i++) {
-        int64_t number;
-        if (strcmp(argv[i], "--task") == 0 && i + 1 < argc && trm_parse_int(argv[i + 1], &number) &&
-            number >= 0) {
-            self.task = (uint64_t)number;
-            i++;
-        } else if (argv[i][0] == '-' || dir) {
-            trm_error("`trireme logs` does not take '%s'", argv[i]);
-            return trm_help_hint("logs");
-        } else {
-            dir = argv[i];
-        }
-    }
-    if (!dir) {
-        trm_error("missing directory (the output directory of a job, or its state directory)");
-        return trm_help_hint("logs");
-    }
+    if (!trm_syntax_parse_one(&(trm_syntax){.options = &task, .count = 1}, &self.task, &dir,
+                              TRM_JOB_DIRECTORY, argc, argv))
+        return TRM_EXIT_USAGE;
     trm_status status = trm_state_look_at(&self.look, dir, trm_fs_posix(), &err);
     if (status == TRM_OK)
         status = trm_read_events(self.look.state_dir, take, &self, &damaged, &err);

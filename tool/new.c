@@ -5,6 +5,7 @@
 #include "jobs/exit_code.h"
 #include "runtime/diag.h"
 #include "runtime/fs.h"
+#include "tool/arguments.h"
 #include "tool/usage.h"
 
 #include <ctype.h>
@@ -171,26 +172,14 @@ static const language *find_language(const char *name)
 int trm_new_command(int argc, char **argv)
 {
     trm_err err = {""};
-    static const char joined[] = "--language=";
-    const char *dir = NULL, *wanted = "c";
-    int names = 0;
-    for (int i = 1; i < argc; i++) {
-        if (strcmp(argv[i], "--language") == 0) {
-            wanted = ++i < argc ? argv[i] : "";
-        } else if (strncmp(argv[i], joined, strlen(joined)) == 0) {
-            wanted = argv[i] + strlen(joined);
-        } else {
-            dir = argv[i];
-            names++;
-        }
-    }
+    static const trm_option option = {0, "language", "c|c++", .read = trm_option_string};
+    const char *dir, *wanted = "c";
+    if (!trm_syntax_parse_one(&(trm_syntax){.options = &option, .count = 1}, &wanted, &dir,
+                              "name of the kernel", argc, argv))
+        return TRM_EXIT_USAGE;
     const language *chosen = find_language(wanted);
     if (!chosen) {
         trm_error("--language must be c or c++, not '%s'", wanted);
-        return trm_help_hint("new");
-    }
-    if (names != 1) {
-        trm_error("`trireme new` takes the name of the kernel");
         return trm_help_hint("new");
     }
     trm_status status = make(dir, chosen, &err);

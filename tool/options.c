@@ -7,8 +7,8 @@
 #include "jobs/shape.h"
 #include "runtime/clock.h"
 #include "runtime/codec.h"
+#include "tool/arguments.h"
 #include "tool/launched.h"
-#include "tool/usage.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -18,23 +18,9 @@
 #include <string.h>
 #include <unistd.h>
 
-typedef struct option_rule option_rule;
-typedef trm_status (*option_reader)(trm_options *self, const option_rule *option, const char *value,
-                                    trm_err *err);
-
-struct option_rule {
-    char letter; /* 0: none */
-    const char *name;
-    const char *argument; /* as shown by --help; NULL: a switch; in brackets: optional, given after '=' */
-    option_reader read;
-    size_t at; /* offset in trm_options */
-    uint64_t min, max;
-    const char *help;
-};
-
 /* ---- Option values ---------------------------------------------------------------------- */
 
-static void *place(trm_options *self, const option_rule *option)
+static void *place(trm_options *self, const trm_option *option)
 {
     return (char *)self + option->at;
 }
@@ -42,47 +28,6 @@ static void *place(trm_options *self, const option_rule *option)
 static trm_status no_memory(trm_err *err)
 {
     return trm_err_set(err, TRM_ENOMEM, "no memory for the options");
-}
-
-static trm_status read_flag(trm_options *self, const option_rule *option, const char *value, trm_err *err)
-{
-    *(bool *)place(self, option) = true;
-    return TRM_OK;
-}
-
-static trm_status check_bounds(const option_rule *option, const char *value, uint64_t number, trm_err *err)
-{
-    if (number >= option->min && number <= option->max)
-        return TRM_OK;
-    return trm_err_set(err, TRM_EUSAGE, "--%s %s is out of range: %" PRIu64 " to %" PRIu64, option->name,
-                       value, option->min, option->max);
-}
-
-static trm_status read_number(const option_rule *option, const char *value, uint64_t *out, trm_err *err)
-{
-    int64_t number;
-    if (!trm_parse_int(value, &number) || number < 0)
-        return trm_err_set(err, TRM_EUSAGE, "--%s takes a whole number, not '%s'", option->name, value);
-    *out = (uint64_t)number;
-    return check_bounds(option, value, *out, err);
-}
-
-static trm_status read_u32(trm_options *self, const option_rule *option, const char *value, trm_err *err)
-{
-    uint64_t number = 0;
-    trm_status status = read_number(option, value, &number, err);
-    if (status == TRM_OK)
-        *(uint32_t *)place(self, option) = (uint32_t)number;
-    return status;
-}
-
-static trm_status read_u64(trm_options *self, const option_rule *option, const char *value, trm_err *err)
-{
-    uint64_t number = 0;
-    trm_status status = read_number(option, value, &number, err);
-    if (status == TRM_OK)
-        *(uint64_t *)place(self, option) = number;
-    return status;
 }
 
 /* Formats a size with a unit: 16M instead of 16777216. */
@@ -98,7 +43,7 @@ static const char *size_text(uint64_t bytes, char out[24])
     return out;
 }
 
-static trm_status read_size(trm_options *self, const option_rule *option, const char *value, trm_err *err)
+static trm_status read_size(void *self, const trm_option *option, const char *value, trm_err *err)
 {
     uint64_t bytes;
     if (!trm_parse_size(value, &bytes))
@@ -126,7 +71,7 @@ static const char *duration_text(uint64_t ms, char out[24])
     return out;
 }
 
-static trm_status read_duration(trm_options *self, const option_rule *option, const char *value, trm_err *err)
+static trm_status read_duration(void *self, const trm_option *option, const char *value, trm_err *err)
 {
     uint64_t ms;
     if (!trm_parse_duration_ms(value, &ms))
@@ -141,7 +86,7 @@ static trm_status read_duration(trm_options *self, const option_rule *option, co
     return TRM_OK;
 }
 
-static trm_status read_text(trm_options *self, const option_rule *option, const char *value, trm_err *err)
+static trm_status read_text(void *self, const trm_option *option, const char *value, trm_err *err)
 {
     char **text = place(self, option);
     if (!value[0])
@@ -212,7 +157,7 @@ static char *absolute(const char *path)
     return out;
 }
 
-static trm_status read_path(trm_options *self, const option_rule *option, const char *value, trm_err *err)
+static trm_status read_path(void *self, const trm_option *option, const char *value, trm_err *err)
 {
     char **path = place(self, option);
     if (!value[0])
@@ -228,8 +173,9 @@ static trm_status read_path(trm_options *self, const option_rule *option, const 
 }
 
 /* "-" is standard output: see place_output. */
-static trm_status read_output(trm_options *self, const option_rule *option, const char *value, trm_err *err)
+static trm_status read_output(void *target, const trm_option *option, const char *value, trm_err *err)
 {
+    trm_options *self = target;
     if (strcmp(value, "-") != 0)
         return read_path(self, option, value, err);
     free(self->spec.output_dir);
@@ -237,17 +183,18 @@ static trm_status read_output(trm_options *self, const option_rule *option, cons
     return self->spec.output_dir ? TRM_OK : no_memory(err);
 }
 
-static trm_status read_skips(trm_options *self, const option_rule *option, const char *value, trm_err *err)
+static trm_status read_skips(void *target, const trm_option *option, const char *value, trm_err *err)
 {
+    trm_options *self = target;
     if (value)
-        return read_u32(self, option, value, err);
+        return trm_option_u32(self, option, value, err);
     self->spec.skips_max = TRM_SKIPS_DEFAULT;
     return TRM_OK;
 }
 
-static trm_status read_speculate(trm_options *self, const option_rule *option, const char *value,
-                                 trm_err *err)
+static trm_status read_speculate(void *target, const trm_option *option, const char *value, trm_err *err)
 {
+    trm_options *self = target;
     bool on = strcmp(value, "on") == 0;
     if (!on && strcmp(value, "off") != 0)
         return trm_err_set(err, TRM_EUSAGE, "--speculate takes on or off, not '%s'", value);
@@ -274,8 +221,9 @@ static trm_status add_param(trm_spec *spec, const char *name, size_t name_len, c
 }
 
 /* NAME=VALUE, or NAME alone for a boolean. */
-static trm_status read_param(trm_options *self, const option_rule *option, const char *value, trm_err *err)
+static trm_status read_param(void *target, const trm_option *option, const char *value, trm_err *err)
 {
+    trm_options *self = target;
     size_t len = strcspn(value, "=");
     if (len == 0)
         return trm_err_set(err, TRM_EUSAGE, "-p takes NAME=VALUE, not '%s'", value);
@@ -283,8 +231,9 @@ static trm_status read_param(trm_options *self, const option_rule *option, const
 }
 
 /* --map, --combine and --reduce select the `stream` kernel, which runs the commands. */
-static trm_status read_command(trm_options *self, const option_rule *option, const char *value, trm_err *err)
+static trm_status read_command(void *target, const trm_option *option, const char *value, trm_err *err)
 {
+    trm_options *self = target;
     trm_spec *spec = &self->spec;
     if (spec->own_program)
         return trm_err_set(err, TRM_EUSAGE, "--%s is for `trireme run`: this program has a job of its own",
@@ -311,8 +260,9 @@ static trm_status read_escaped(char **out, const char *text, trm_err *err)
 }
 
 /* lines:N, bytes:N, begin:TEXT, end:TEXT, csv, file */
-static trm_status read_records(trm_options *self, const option_rule *option, const char *value, trm_err *err)
+static trm_status read_records(void *target, const trm_option *option, const char *value, trm_err *err)
 {
+    trm_options *self = target;
     trm_spec *spec = &self->spec;
     const char *what = strchr(value, ':');
     size_t len = what ? (size_t)(what++ - value) : strlen(value);
@@ -343,16 +293,18 @@ static trm_status read_records(trm_options *self, const option_rule *option, con
     return TRM_OK;
 }
 
-static trm_status read_format(trm_options *self, const option_rule *option, const char *value, trm_err *err)
+static trm_status read_format(void *target, const trm_option *option, const char *value, trm_err *err)
 {
+    trm_options *self = target;
     self->spec.format = strcmp(value, "csv") == 0 ? TRM_TEXT_CSV : TRM_TEXT_JSON;
     return self->spec.format == TRM_TEXT_CSV || strcmp(value, "json") == 0
                ? TRM_OK
                : trm_err_set(err, TRM_EUSAGE, "--format takes csv or json, not '%s'", value);
 }
 
-static trm_status read_pack(trm_options *self, const option_rule *option, const char *value, trm_err *err)
+static trm_status read_pack(void *target, const trm_option *option, const char *value, trm_err *err)
 {
+    trm_options *self = target;
     static const char *const missing[] = {[TRM_PACK_ZSTD] = HAVE_LIBZSTD ? NULL : "libzstd",
                                           [TRM_PACK_XZ] = HAVE_LIBLZMA ? NULL : "liblzma",
                                           [TRM_PACK_BZIP2] = HAVE_LIBBZ2 ? NULL : "libbz2"};
@@ -363,8 +315,9 @@ static trm_status read_pack(trm_options *self, const option_rule *option, const 
                        missing[option->min]);
 }
 
-static trm_status read_bind(trm_options *self, const option_rule *option, const char *value, trm_err *err)
+static trm_status read_bind(void *target, const trm_option *option, const char *value, trm_err *err)
 {
+    trm_options *self = target;
     static const char *const names[] = {"core", "numa", "none"};
     for (unsigned i = 0; i < 3; i++) {
         if (strcmp(value, names[i]) == 0) {
@@ -375,8 +328,9 @@ static trm_status read_bind(trm_options *self, const option_rule *option, const 
     return trm_err_set(err, TRM_EUSAGE, "--bind takes core, numa or none, not '%s'", value);
 }
 
-static trm_status read_compress(trm_options *self, const option_rule *option, const char *value, trm_err *err)
+static trm_status read_compress(void *target, const trm_option *option, const char *value, trm_err *err)
 {
+    trm_options *self = target;
     trm_spec *spec = &self->spec;
     int64_t level = 1;
     if (strcmp(value, "auto") == 0)
@@ -396,9 +350,9 @@ static trm_status read_compress(trm_options *self, const option_rule *option, co
     return TRM_OK;
 }
 
-static trm_status read_mpirun_option(trm_options *self, const option_rule *option, const char *value,
-                                     trm_err *err)
+static trm_status read_mpirun_option(void *target, const trm_option *option, const char *value, trm_err *err)
 {
+    trm_options *self = target;
     if (self->mpirun_options_count == TRM_MPIRUN_OPTIONS_MAX)
         return trm_err_set(err, TRM_EUSAGE, "--%s is given more than %u times", option->name,
                            TRM_MPIRUN_OPTIONS_MAX);
@@ -409,14 +363,27 @@ static trm_status read_mpirun_option(trm_options *self, const option_rule *optio
     return TRM_OK;
 }
 
+static trm_status read_ranks(void *self, const trm_option *option, const char *value, trm_err *err)
+{
+    if (strcmp(value, "p") == 0) /* mpirun's spelling parses as -n p */
+        return trm_err_set(err, TRM_EUSAGE, "unknown option -np: use -n N for the number of ranks");
+    return trm_option_u32(self, option, value, err);
+}
+
+static trm_status read_help(void *self, const trm_option *option, const char *value, trm_err *err)
+{
+    *(bool *)place(self, option) = true;
+    return TRM_AGAIN;
+}
+
 /* ---- The table ------------------------------------------------------------------------------ */
 
 #define IN(field) offsetof(trm_options, field)
 #define SPEC(field) offsetof(trm_options, spec.field)
 #define HOUR_MS 3600000ull
 
-static const option_rule options[] = {
-    {'n', "ranks", "N", read_u32, IN(ranks), 1, TRM_RANKS_MAX,
+static const trm_option options[] = {
+    {'n', "ranks", "N", read_ranks, IN(ranks), 1, TRM_RANKS_MAX,
      "Number of ranks to start [one per core, or the batch allocation]."},
     {'o', "output", "DIR", read_output, SPEC(output_dir), 0, 0,
      "The output directory (required). - writes the result to standard output when the job is done. An "
@@ -438,14 +405,14 @@ static const option_rule options[] = {
      "TEXT is the delimiter. TEXT may contain \\n, \\r, \\t, \\f and \\\\: 'begin:\\n' is a blank line. "
      "'end:\\0' is a zero byte. csv is a row, which may contain quoted newlines. file is a whole file, up to "
      "--record-max."},
-    {0, "header", NULL, read_flag, SPEC(header), 0, 0,
+    {0, "header", NULL, trm_option_flag, SPEC(header), 0, 0,
      "Treat the first record of each file as column names. Each --map command receives it first; jobs that "
      "copy input rows to the output write it at the top of each part."},
     {0, "format", "csv|json", read_format, 0, 0, 0,
      "Write each pair as a CSV row or a JSON array, one per line [key, tab, value]."},
-    {0, "single", NULL, read_flag, IN(single), 0, 0,
+    {0, "single", NULL, trm_option_flag, IN(single), 0, 0,
      "Write the result to one file, named by -o. It appears when it is complete."},
-    {0, "overwrite", NULL, read_flag, SPEC(overwrite), 0, 0,
+    {0, "overwrite", NULL, trm_option_flag, SPEC(overwrite), 0, 0,
      "Replace a job's output; other files in its directory are kept. The old result stays until the new one "
      "is complete. Trireme refuses a directory that no job created, and resumes an unfinished run of the "
      "same job."},
@@ -455,25 +422,25 @@ static const option_rule options[] = {
      "Compress the parts with zstd. Later jobs can split them among tasks."},
     {0, "xz", NULL, read_pack, 0, TRM_PACK_XZ, 0, "Compress the parts with xz."},
     {0, "bzip2", NULL, read_pack, 0, TRM_PACK_BZIP2, 0, "Compress the parts with bzip2."},
-    {0, "partitions", "N", read_u32, SPEC(partitions), 1, TRM_PARTITIONS_MAX,
+    {0, "partitions", "N", trm_option_u32, SPEC(partitions), 1, TRM_PARTITIONS_MAX,
      "Number of output partitions [one per executor]."},
-    {0, "tasks", "N", read_u64, SPEC(tasks), 1, TRM_TASKS_MAX,
+    {0, "tasks", "N", trm_option_u64, SPEC(tasks), 1, TRM_TASKS_MAX,
      "Number of map tasks for a job without input [1]."},
     {0, "split-size", "SIZE", read_size, SPEC(split_bytes), 1, 1ull << 40,
      "Input size per map task [depends on the total input size]."},
     {0, "line-max", "SIZE", read_size, SPEC(line_bytes_max), 1, 1ull << 31, "Maximum line length [16M]."},
     {0, "record-max", "SIZE", read_size, SPEC(record_bytes_max), 1, 1ull << 31,
      "Maximum size of a whole-file record or a value [64M]."},
-    {0, "executors", "N", read_u32, SPEC(executors), 1, TRM_EXECUTORS_MAX,
+    {0, "executors", "N", trm_option_u32, SPEC(executors), 1, TRM_EXECUTORS_MAX,
      "Number of processes that run kernels, per rank [one per core]."},
-    {0, "cores", "N", read_u32, SPEC(executor_cores), 1, TRM_EXECUTORS_MAX,
+    {0, "cores", "N", trm_option_u32, SPEC(executor_cores), 1, TRM_EXECUTORS_MAX,
      "Cores per executor, for multithreaded kernels and commands [1]. Cannot be combined with --executors. "
      "Without -n, Open MPI then starts one rank per host."},
     {0, "bind", "core|numa|none", read_bind, 0, 0, 0, "CPU binding of each executor [core]."},
     {0, "memory", "SIZE", read_size, SPEC(memory_bytes), TRM_MEMORY_BYTES_MIN, 1ull << 50,
      "Memory limit for a rank and its executors [an equal share of four fifths of the host]. At least 16M. "
      "Data that does not fit is sorted on disk."},
-    {0, "max-attempts", "N", read_u32, SPEC(attempts_max), 1, 100,
+    {0, "max-attempts", "N", trm_option_u32, SPEC(attempts_max), 1, 100,
      "Maximum attempts per task [4]. If all of them fail, the job runs its other tasks and then fails."},
     {0, "task-timeout", "TIME", read_duration, SPEC(task_timeout_ms), 10, 8760 * HOUR_MS,
      "Time limit for one attempt of a task [no limit]. An attempt that takes longer fails."},
@@ -487,7 +454,7 @@ static const option_rule options[] = {
      "Start a second attempt of a slow task on an idle executor [on]. The first attempt to finish counts."},
     {0, "compress", "auto|none|zlib[:LEVEL]", read_compress, 0, 0, 0,
      "Compress spills and shuffled data [auto]. auto measures whether compression saves time."},
-    {0, "replicas", "N", read_u32, SPEC(replicas), 1, TRM_REPLICAS_MAX,
+    {0, "replicas", "N", trm_option_u32, SPEC(replicas), 1, TRM_REPLICAS_MAX,
      "Number of hosts that store each map output, 1 or 2 [1]. With 2, replicated maps do not run again when "
      "a host is lost."},
     {0, "scratch", "DIR", read_path, SPEC(scratch_dir), 0, 0,
@@ -496,15 +463,15 @@ static const option_rule options[] = {
      "Directory for the job's log, status and events [.trireme in the output]."},
     {0, "election-timeout", "TIME", read_duration, SPEC(election_timeout_ms), 50, HOUR_MS,
      "Elect a new leader if the current one is silent for this long [1s]."},
-    {0, "voters", "N", read_u32, SPEC(voters), 1, TRM_VOTERS_MAX,
+    {0, "voters", "N", trm_option_u32, SPEC(voters), 1, TRM_VOTERS_MAX,
      "Maximum number of ranks that vote on the job's log: an odd number up to 15 [5]. A majority of them "
      "must stay alive. With 1, losing rank 0 requires a new launch."},
-    {0, "unsafe-recover", NULL, read_flag, SPEC(unsafe_recover), 0, 0,
+    {0, "unsafe-recover", NULL, trm_option_flag, SPEC(unsafe_recover), 0, 0,
      "Resume even without a majority of the last launch's logs. Tasks recorded only in the missing logs run "
      "again."},
     {0, "host", "LIST", read_text, IN(hosts), 0, 0, "Hosts, in mpirun's syntax: a:2,b:2."},
     {0, "hostfile", "FILE", read_path, IN(hostfile), 0, 0, "A host file, in mpirun's syntax."},
-    {0, "relaunch", "N", read_u32, IN(relaunches), 0, TRM_RELAUNCHES_MAX,
+    {0, "relaunch", "N", trm_option_u32, IN(relaunches), 0, TRM_RELAUNCHES_MAX,
      "How many times to relaunch mpirun if it is lost [2]. A relaunch omits unreachable hosts from --host "
      "and --hostfile."},
     {0, "start-timeout", "TIME", read_duration, IN(start_timeout_ms), 100, 24 * HOUR_MS,
@@ -520,69 +487,18 @@ static const option_rule options[] = {
     {0, "metrics", "FILE", read_path, IN(metrics), 0, 0,
      "Write Prometheus metrics to FILE. Trireme updates it every five seconds and at the end, on the host "
      "where the command runs. The textfile collector of node_exporter reads files whose names end in .prom."},
-    {0, "report-bindings", NULL, read_flag, SPEC(report_bindings), 0, 0,
+    {0, "report-bindings", NULL, trm_option_flag, SPEC(report_bindings), 0, 0,
      "Print which executor runs on which core."},
-    {'q', "quiet", NULL, read_flag, SPEC(quiet), 0, 0, "Print errors only."},
-    {'v', "verbose", NULL, read_flag, SPEC(verbose), 0, 0, "Print more."},
-    {'h', "help", NULL, read_flag, IN(help), 0, 0, "Print this text. -h prints one line per option."},
+    {'q', "quiet", NULL, trm_option_flag, SPEC(quiet), 0, 0, "Print errors only."},
+    {'v', "verbose", NULL, trm_option_flag, SPEC(verbose), 0, 0, "Print more."},
+    {'h', "help", NULL, read_help, IN(help), 0, 0, "Print this text. -h prints one line per option."},
 };
-#define OPTIONS_COUNT (sizeof options / sizeof options[0])
 
 /* ---- Reading ---------------------------------------------------------------------------------- */
 
-typedef struct arguments {
-    int argc, next;
-    char **argv;
-} arguments;
-
-static trm_status read_value(trm_options *self, const option_rule *option, const char *value, arguments *args,
-                             trm_err *err)
+static trm_status take_argument(void *target, const char *arg, trm_err *err)
 {
-    bool may_be_left_out = option->argument && option->argument[0] == '[';
-    if (option->argument && !value && !may_be_left_out) {
-        if (args->next == args->argc)
-            return trm_err_set(err, TRM_EUSAGE, "--%s takes %s", option->name, option->argument);
-        value = args->argv[args->next++];
-    }
-    return option->read(self, option, value, err);
-}
-
-/* --name, --name VALUE, --name=VALUE */
-static trm_status read_long(trm_options *self, const char *arg, arguments *args, trm_err *err)
-{
-    size_t len = strcspn(arg, "=");
-    for (size_t i = 0; i < OPTIONS_COUNT; i++) {
-        if (strlen(options[i].name) != len || strncmp(options[i].name, arg, len) != 0)
-            continue;
-        if (arg[len] && !options[i].argument)
-            return trm_err_set(err, TRM_EUSAGE, "--%s takes no value", options[i].name);
-        return read_value(self, &options[i], arg[len] ? arg + len + 1 : NULL, args, err);
-    }
-    return trm_err_set(err, TRM_EUSAGE, "unknown option --%.*s", (int)(len < 64 ? len : 64), arg);
-}
-
-/* -q, -n 4, -n4, -qv */
-static trm_status read_short(trm_options *self, const char *arg, arguments *args, trm_err *err)
-{
-    if (strcmp(arg, "np") == 0) /* mpirun's spelling; would parse as -n p */
-        return trm_err_set(err, TRM_EUSAGE, "unknown option -np: use -n N for the number of ranks");
-    for (; *arg; arg++) {
-        size_t i = 0;
-        while (i < OPTIONS_COUNT && options[i].letter != *arg)
-            i++;
-        if (i == OPTIONS_COUNT)
-            return trm_err_set(err, TRM_EUSAGE, "unknown option -%c", *arg);
-        if (options[i].argument)
-            return read_value(self, &options[i], arg[1] ? arg + 1 : NULL, args, err);
-        trm_status status = options[i].read(self, &options[i], NULL, err);
-        if (status != TRM_OK)
-            return status;
-    }
-    return TRM_OK;
-}
-
-static trm_status take_argument(trm_options *self, const char *arg, trm_err *err)
-{
+    trm_options *self = target;
     trm_spec *spec = &self->spec;
     if ((spec->inputs_count & (spec->inputs_count - 1)) == 0) { /* double the capacity */
         size_t room = spec->inputs_count ? 2 * (size_t)spec->inputs_count : 1;
@@ -598,23 +514,8 @@ static trm_status take_argument(trm_options *self, const char *arg, trm_err *err
     return spec->inputs[spec->inputs_count++] ? TRM_OK : no_memory(err);
 }
 
-static trm_status read_all(trm_options *self, arguments *args, trm_err *err)
-{
-    bool options_ended = false;
-    trm_status status = TRM_OK;
-    while (args->next < args->argc && status == TRM_OK && !self->help) {
-        const char *arg = args->argv[args->next++];
-        if (options_ended || arg[0] != '-' || !arg[1])
-            status = take_argument(self, arg, err);
-        else if (strcmp(arg, "--") == 0)
-            options_ended = true;
-        else if (arg[1] == '-')
-            status = read_long(self, arg + 2, args, err);
-        else
-            status = read_short(self, arg + 1, args, err);
-    }
-    return status;
-}
+static const trm_syntax syntax = {
+    .options = options, .count = sizeof options / sizeof options[0], .take_operand = take_argument};
 
 /* The job is the first argument, unless a command or the program itself is the job. */
 static trm_status take_job(trm_spec *spec, trm_err *err)
@@ -733,8 +634,7 @@ trm_status trm_options_read(trm_options *self, int argc, char **argv, bool own_p
                                    .attempts_max = TRM_ATTEMPTS_DEFAULT,
                                    .replicas = 1,
                                    .compress_level = 1}};
-    arguments args = {.argc = argc, .next = 1, .argv = argv};
-    trm_status status = read_all(self, &args, err);
+    trm_status status = trm_syntax_parse(&syntax, self, argc, argv, err);
     return status == TRM_OK && !self->help ? fill_in(self, err) : status;
 }
 
@@ -824,8 +724,7 @@ void trm_declared_print(const trm_declared *declared)
 
 void trm_options_print(bool brief)
 {
-    for (size_t i = 0; i < OPTIONS_COUNT; i++)
-        trm_help_option(options[i].letter, options[i].name, options[i].argument, options[i].help, brief);
+    trm_syntax_print(&syntax, brief);
 }
 
 void trm_options_print_own_help(const char *program, const trm_declared *own)

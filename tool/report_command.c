@@ -5,35 +5,36 @@
 #include "jobs/exit_code.h"
 #include "jobs/names.h"
 #include "runtime/diag.h"
+#include "tool/arguments.h"
 #include "tool/report.h"
 #include "tool/trace.h"
-#include "tool/usage.h"
 
-#include <string.h>
+typedef struct report_options {
+    const char *page, *trace;
+} report_options;
+
+static trm_status read_file(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    const report_options *given = target;
+    if (given->page || given->trace)
+        return trm_err_set(err, TRM_EUSAGE, "`trireme report` writes one file: give -o or --trace once");
+    return trm_option_string(target, option, value, err);
+}
 
 int trm_report_command(int argc, char **argv)
 {
-    const char *dir = NULL, *path = NULL;
-    bool trace = false;
+    static const trm_option options[] = {
+        {'o', "output", "FILE", .read = read_file, .at = offsetof(report_options, page)},
+        {0, "trace", "FILE", .read = read_file, .at = offsetof(report_options, trace)},
+    };
+    static const trm_syntax syntax = {.options = options, .count = sizeof options / sizeof options[0]};
+    report_options given = {0};
+    const char *dir;
     trm_err err = {""};
-    for (int i = 1; i < argc; i++) {
-        bool is_trace = strcmp(argv[i], "--trace") == 0;
-        if ((is_trace || strcmp(argv[i], "-o") == 0 || strcmp(argv[i], "--output") == 0) && i + 1 < argc &&
-            !path) {
-            path = argv[++i];
-            trace = is_trace;
-        } else if (argv[i][0] == '-' || dir) {
-            trm_error("`trireme report` does not take '%s'", argv[i]);
-            return trm_help_hint("report");
-        } else {
-            dir = argv[i];
-        }
-    }
-    if (!dir) {
-        trm_error("Which directory? Name the output directory of a job, or its state directory");
-        return trm_help_hint("report");
-    }
-    path = path ? path : TRM_REPORT_NAME;
+    if (!trm_syntax_parse_one(&syntax, &given, &dir, TRM_JOB_DIRECTORY, argc, argv))
+        return TRM_EXIT_USAGE;
+    bool trace = given.trace != NULL;
+    const char *path = trace ? given.trace : given.page ? given.page : TRM_REPORT_NAME;
     if (trm_report_check_path(path, &err) == TRM_OK &&
         (trace ? trm_trace_write : trm_report_write)(dir, path, &err) == TRM_OK) {
         trm_info("The %s is in %s", trace ? "trace" : "report", path);

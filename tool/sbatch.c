@@ -21,69 +21,11 @@
 
 /* ---- The command line ------------------------------------------------------------------------------- */
 
-/* Characters allowed in values: sbatch parses #SBATCH lines by its own rules. */
-#define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.,:+-/%@="
-
 typedef struct batch {
-    const char *values[TRM_SBATCH_VALUES_COUNT]; /* borrowed; NULL: not given */
-    bool submit;
-    int argc; /* the command line of `trireme run` */
-    char **argv;
+    trm_sbatch_arguments given;
     trm_options run;
     char program[PATH_MAX], directory[PATH_MAX];
 } batch;
-
-/* Returns the index of option `arg`, or TRM_SBATCH_OPTIONS_COUNT. Sets *value to its attached value, or NULL.
- */
-static unsigned find_option(const char *arg, const char **value)
-{
-    for (unsigned i = 0; i < TRM_SBATCH_OPTIONS_COUNT; i++) {
-        size_t len = strlen(trm_sbatch_options[i].name);
-        if (strncmp(arg, "--", 2) == 0 && strncmp(arg + 2, trm_sbatch_options[i].name, len) == 0 &&
-            (!arg[2 + len] || arg[2 + len] == '=')) {
-            *value = arg[2 + len] ? arg + 3 + len : NULL;
-            return i;
-        }
-        if (trm_sbatch_options[i].letter && arg[0] == '-' && arg[1] == trm_sbatch_options[i].letter) {
-            *value = arg[2] ? arg + 2 : NULL;
-            return i;
-        }
-    }
-    return TRM_SBATCH_OPTIONS_COUNT;
-}
-
-static trm_status take_value(batch *self, unsigned option, const char *value, trm_err *err)
-{
-    if (option == TRM_SBATCH_SUBMIT) {
-        self->submit = true;
-        return value ? trm_err_set(err, TRM_EUSAGE, "--submit takes no value") : TRM_OK;
-    }
-    if (!value || !value[0] || value[strspn(value, PLAIN)])
-        return trm_err_set(err, TRM_EUSAGE, "--%s takes %s, not '%s'", trm_sbatch_options[option].name,
-                           trm_sbatch_options[option].argument, value ? value : "");
-    self->values[option] = value;
-    return TRM_OK;
-}
-
-/* Extracts this command's own options from any position; arguments after "--" are inputs. */
-static trm_status read_arguments(batch *self, int argc, char **argv, trm_err *err)
-{
-    trm_status status = TRM_OK;
-    bool ended = false;
-    self->argv = calloc((size_t)argc + 1, sizeof *self->argv);
-    if (!self->argv)
-        return trm_err_set(err, TRM_ENOMEM, "no memory for the arguments");
-    for (int i = 0; i < argc && status == TRM_OK; i++) {
-        const char *value = NULL;
-        ended = ended || strcmp(argv[i], "--") == 0;
-        unsigned option = i == 0 || ended ? TRM_SBATCH_OPTIONS_COUNT : find_option(argv[i], &value);
-        if (option == TRM_SBATCH_OPTIONS_COUNT)
-            self->argv[self->argc++] = argv[i];
-        else
-            status = take_value(self, option, value || option == TRM_SBATCH_SUBMIT ? value : argv[++i], err);
-    }
-    return status;
-}
 
 static trm_status find_places(batch *self, trm_err *err)
 {
@@ -98,7 +40,7 @@ static trm_status find_places(batch *self, trm_err *err)
 
 static void put_word(FILE *out, const char *word)
 {
-    if (word[0] && !word[strspn(word, PLAIN)]) {
+    if (word[0] && !word[strspn(word, TRM_SBATCH_PLAIN)]) {
         fputs(word, out);
         return;
     }
@@ -112,28 +54,29 @@ static void put_resources(const batch *self, FILE *out)
 {
     const char *job = strrchr(self->run.spec.kernel_name, '/');
     job = job ? job + 1 : self->run.spec.kernel_name;
-    size_t len = strspn(job, PLAIN);
+    size_t len = strspn(job, TRM_SBATCH_PLAIN);
     fprintf(out, "#SBATCH --job-name=%.*s\n", len ? (int)len : 7, len ? job : "trireme");
-    if (!self->values[TRM_SBATCH_NODES])
+    if (!self->given.values[TRM_SBATCH_NODES])
         fputs("#SBATCH --nodes=1\n", out);
     for (unsigned i = 0; i < TRM_SBATCH_VALUES_COUNT; i++)
-        if (self->values[i])
-            fprintf(out, "#SBATCH --%s=%s\n", trm_sbatch_options[i].name, self->values[i]);
+        if (self->given.values[i])
+            fprintf(out, "#SBATCH --%s=%s\n", trm_sbatch_options[i].name, self->given.values[i]);
     if (self->run.ranks)
         fprintf(out, "#SBATCH --ntasks=%u\n", self->run.ranks);
     else
         fputs("#SBATCH --ntasks-per-node=1\n", out);
-    if (!self->values[TRM_SBATCH_CPUS])
+    if (!self->given.values[TRM_SBATCH_CPUS])
         fputs("#SBATCH --exclusive\n", out);
-    if (!self->values[TRM_SBATCH_CPUS] && !self->values[TRM_SBATCH_MEMORY])
+    if (!self->given.values[TRM_SBATCH_CPUS] && !self->given.values[TRM_SBATCH_MEMORY])
         fputs("#SBATCH --mem=0\n", out);
 }
 
 static bool has_option(const batch *self, const char *name)
 {
     size_t len = strlen(name);
-    for (int i = 1; i < self->argc && strcmp(self->argv[i], "--") != 0; i++)
-        if (strncmp(self->argv[i], name, len) == 0 && (!self->argv[i][len] || self->argv[i][len] == '='))
+    for (int i = 1; i < self->given.argc && strcmp(self->given.argv[i], "--") != 0; i++)
+        if (strncmp(self->given.argv[i], name, len) == 0 &&
+            (!self->given.argv[i][len] || self->given.argv[i][len] == '='))
             return true;
     return false;
 }
@@ -147,9 +90,9 @@ static void put_command(const batch *self, FILE *out)
     fputs(" run", out);
     if (!has_option(self, "--scratch"))
         fputs(" --scratch \"${SLURM_TMPDIR:-${TMPDIR:-/tmp}}\"", out);
-    for (int i = 1; i < self->argc; i++) {
+    for (int i = 1; i < self->given.argc; i++) {
         putc(' ', out);
-        put_word(out, self->argv[i]);
+        put_word(out, self->given.argv[i]);
     }
     fputs(" &\n", out);
 }
@@ -215,7 +158,7 @@ static trm_status write_script(batch *self, trm_err *err)
     char *script = make_script(self, &len);
     if (!script)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the script");
-    if (self->submit)
+    if (self->given.submit)
         status = submit(script, len, err);
     else
         fwrite(script, 1, len, stdout);
@@ -225,11 +168,11 @@ static trm_status write_script(batch *self, trm_err *err)
 
 int trm_sbatch_command(int argc, char **argv)
 {
-    batch self = {.submit = false};
+    batch self = {.given.submit = false};
     trm_err err = {""};
-    trm_status status = read_arguments(&self, argc, argv, &err);
+    trm_status status = trm_sbatch_read(&self.given, argc, argv, &err);
     if (status == TRM_OK)
-        status = trm_options_read(&self.run, self.argc, self.argv, false, &err);
+        status = trm_options_read(&self.run, self.given.argc, self.given.argv, false, &err);
     bool read = status == TRM_OK;
     int code = TRM_EXIT_DONE;
     if (read && self.run.spec.stdin_path) {
@@ -256,6 +199,6 @@ int trm_sbatch_command(int argc, char **argv)
     if (!read && code == TRM_EXIT_USAGE)
         trm_help_hint("sbatch");
     trm_options_close(&self.run);
-    free(self.argv);
+    free(self.given.argv);
     return code;
 }

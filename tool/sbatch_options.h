@@ -2,7 +2,7 @@
 #ifndef TRM_TOOL_SBATCH_OPTIONS_H
 #define TRM_TOOL_SBATCH_OPTIONS_H
 
-#include <stdbool.h>
+#include "tool/arguments.h"
 
 enum {
     TRM_SBATCH_NODES,
@@ -16,12 +16,21 @@ enum {
     TRM_SBATCH_OPTIONS_COUNT
 };
 
-typedef struct trm_sbatch_option {
-    char letter; /* 0: none, e.g. because `trireme run` uses the letter */
-    const char *name, *argument, *help;
-} trm_sbatch_option;
+/* Characters allowed in values: sbatch parses #SBATCH lines by its own rules. */
+#define TRM_SBATCH_PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.,:+-/%@="
 
-extern const trm_sbatch_option trm_sbatch_options[TRM_SBATCH_OPTIONS_COUNT];
+typedef struct trm_sbatch_arguments {
+    const char *values[TRM_SBATCH_VALUES_COUNT]; /* borrowed; NULL: not given */
+    bool submit;
+    int argc; /* the command line of `trireme run` */
+    char **argv;
+} trm_sbatch_arguments;
+
+/* Extracts this command's own options from any position; arguments after "--" are inputs. Returns TRM_EUSAGE
+ * or TRM_ENOMEM. The caller frees self->argv, even after a failure. */
+trm_status trm_sbatch_read(trm_sbatch_arguments *self, int argc, char **argv, trm_err *err);
+
+extern const trm_option trm_sbatch_options[TRM_SBATCH_OPTIONS_COUNT];
 
 /* Prints this command's own options, for `--help`. */
 void trm_sbatch_print_options(bool brief);

@@ -4,11 +4,10 @@
 
 #include "jobs/exit_code.h"
 #include "runtime/diag.h"
+#include "tool/arguments.h"
 #include "tool/job_status.h"
 #include "tool/usage.h"
 #include "tool/watch.h"
-
-#include <string.h>
 
 static int show(const char *dir, bool json)
 {
@@ -29,24 +28,24 @@ static int show(const char *dir, bool json)
     return code;
 }
 
+typedef struct status_options {
+    bool json, watch;
+} status_options;
+
 int trm_status_command(int argc, char **argv)
 {
-    const char *dir = NULL;
-    bool json = false, watch = false;
-    for (int i = 1; i < argc; i++) {
-        if (strcmp(argv[i], "--json") == 0 && !watch) {
-            json = true;
-        } else if (strcmp(argv[i], "--watch") == 0 && !json) {
-            watch = true;
-        } else if (argv[i][0] == '-' || dir) {
-            trm_error("`trireme status` does not take '%s'%s", argv[i], json || watch ? " here" : "");
-            return trm_help_hint("status");
-        } else {
-            dir = argv[i];
-        }
+    static const trm_option options[] = {
+        {.name = "json", .read = trm_option_flag, .at = offsetof(status_options, json)},
+        {.name = "watch", .read = trm_option_flag, .at = offsetof(status_options, watch)},
+    };
+    static const trm_syntax syntax = {.options = options, .count = sizeof options / sizeof options[0]};
+    status_options given = {0};
+    const char *dir;
+    if (!trm_syntax_parse_one(&syntax, &given, &dir, TRM_JOB_DIRECTORY, argc, argv))
+        return TRM_EXIT_USAGE;
+    if (given.json && given.watch) {
+        trm_error("--json and --watch cannot be combined");
+        return trm_help_hint("status");
     }
-    if (dir)
-        return watch ? trm_watch(dir) : show(dir, json);
-    trm_error("missing directory (the output directory of a job, or its state directory)");
-    return trm_help_hint("status");
+    return given.watch ? trm_watch(dir) : show(dir, given.json);
 }

@@ -383,7 +383,7 @@ mkdir "$work/empty"
 status 'of an empty directory' 3 "there is no job in '$work/empty'" "$work/empty"
 status 'of a directory that is not there' 3 'there is no job in' "$work/nowhere"
 status 'of nothing' 2 'error: missing directory'
-status 'with an unknown option' 2 "does not take '--yaml'" --yaml "$work/out"
+status 'with an unknown option' 2 "unknown option --yaml" --yaml "$work/out"
 record=$work/out/.trireme/status.json
 cp "$record" "$work/record"
 damaged() { # NAME PATTERN: with $work/bad as the record

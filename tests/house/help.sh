@@ -39,7 +39,9 @@ check 'each command and option is in the manual' has_page
 # Options that are read without the table of `trireme run`.
 is_listed() {
     for command in $commands; do ./trireme "$command" --help; done >"$work/all"
-    sed -n -e 's/.*strcmp(argv\[i\], "\(--[a-z0-9-]*\)").*/\1/p' -e 's/.*{"\([a-z0-9-]*\)", [a-z]*_argument.*/--\1/p' "$srcdir"/tool/*.c |
+    grep -l 'trm_option ' "$srcdir"/tool/*.c | while read -r file; do
+        sed -En "s/.*\{(0,|'.',|\.name =) \"([a-z0-9-]+)\",.*/--\2/p" "$file"
+    done | grep -vx -e --farm | # `trireme each` passes it to its ranks
         sort -u | while read -r option; do grep -q -- "$option\b" "$work/all" || echo "no help has $option"; done
 }
 check 'each option that a command reads is in a help' is_listed

@@ -256,8 +256,10 @@ static void wrong_command_lines_are_named(void **state)
         {{"text", "--words", "0"}, "--words must be a whole number from 1 to 4194304, not '0'"},
         {{"text", "--words", "4194305"}, "--words must be a whole number from 1 to 4194304, not '4194305'"},
         {{"text", "--seed", "-1"}, "--seed must be a whole number from 0 to 9223372036854775807, not '-1'"},
-        {{"text", "--seed"}, "option --seed needs a value"},
-        {{"text", "--loud"}, "unknown option --loud of 'gen'"},
+        {{"text", "--seed"}, "--seed takes N"},
+        {{"text", "--loud"}, "unknown option --loud"},
+        {{"text", "--by=1M"}, "'gen text' needs -o FILE"},
+        {{"text", "--s", "1"}, "unknown option --s"},
         {{"text", "-b", "1", "-o", "/x", "more"}, "'gen text': unexpected argument 'more'"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
