@@ -44,6 +44,7 @@ typedef struct trm_spec {
     char *kernel_name; /* as given */
     char *kernel_path; /* NULL with own_program */
     bool own_program;  /* the job is the one that this program declares */
+    bool farm;         /* `trireme each` started the job: its total "failed" counts commands */
     trm_param_arg *params;
     unsigned params_count;
 
@@ -78,7 +79,7 @@ typedef struct trm_spec {
     uint32_t executor_cores; /* 0 means 1 */
     trm_bind_mode bind;
     uint64_t memory_bytes;  /* per rank; 0: its share of the machine */
-    uint64_t command_bytes; /* --memory of `each`, per executor; 0: not given */
+    uint64_t command_bytes; /* --memory of a farm, per executor; 0: not given */
     uint32_t attempts_max;
     uint64_t task_timeout_ms; /* 0: none */
     uint64_t io_timeout_ms;   /* read it with trm_spec_io_timeout_ms; 0: the default */

@@ -74,6 +74,7 @@ void trm_events_launch(trm_events *self)
     const trm_table_job *job = self->turn->job;
     trm_json *json = begin(self, "launch");
     trm_json_string(json, "job", job->identity.name);
+    trm_json_bool(json, "farm", self->turn->config->spec->farm);
     trm_json_u64(json, "epoch", self->turn->epoch);
     trm_json_u64(json, "term", self->turn->term);
     trm_json_u64(json, "leader", self->turn->own_rank);

@@ -177,6 +177,7 @@ static void compose(const trm_status_of *of, trm_writer *out)
     trm_json_object(&json, NULL);
     trm_json_u64(&json, "version", STATUS_VERSION);
     trm_json_string(&json, "job", turn->config->submission->identity.name);
+    trm_json_bool(&json, "farm", turn->config->spec->farm);
     trm_json_string(&json, "state", state_of(of));
     trm_json_string(&json, "phase", of->progress->phase);
     trm_json_u64(&json, "written_ms", turn->wall_ms);

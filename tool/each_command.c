@@ -24,7 +24,7 @@
 
 #define LINES_BYTES_MAX (1u << 30)
 #define TASKS_MAX 2000u /* all tasks' files share one directory */
-#define MORE_ARGUMENTS 20
+#define MORE_ARGUMENTS 21
 #define VALUE_BYTES_MAX (128u << 10) /* Linux's limit for one argument */
 #define LOCK_NAME ".trireme-each"    /* lock file in DIR.each; also marks it as Trireme's */
 
@@ -133,6 +133,7 @@ static trm_status compose(each *self, int given, char **options, trm_err *err)
     if (!self->argv || asprintf(&self->command_param, "command=%s", self->command) < 0)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the arguments");
     put_pair(self, "run", "each");
+    put(self, "--farm");
     put_pair(self, "--partitions", "1");
     put_pair(self, "--speculate", "off");
     put_pair(self, "-p", self->command_param);

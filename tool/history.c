@@ -262,6 +262,7 @@ static void take_launch(const reading *r)
     self->leader_ms = r->at_ms;
     free(self->job);
     self->job = strdup(text(r, "job"));
+    self->farm = trm_record_is_farm(r->doc, trm_json_root(r->doc));
     snprintf(self->compress, sizeof self->compress, "%s", text(r, "compress"));
     self->scratch = text(r, "scratch")[0] ? keep(self, text(r, "scratch")) : NULL;
     if (follows) {
@@ -460,11 +461,13 @@ trm_status trm_history_read(trm_history *self, const char *dir, trm_err *err)
     if (self->count)
         qsort(self->tasks, self->count, sizeof *self->tasks, by_begin);
     mark_speculative(self);
+    if (!self->job && self->has_status)
+        self->farm = trm_record_is_farm(&self->status, trm_json_root(&self->status));
     if (!self->job)
         self->job = strdup(self->has_status
                                ? trm_json_get_string(&self->status, trm_json_root(&self->status), "job", "")
                                : "");
-    if (self->look.done && !self->look.is_old && self->job && strcmp(self->job, "each") == 0)
+    if (self->look.done && !self->look.is_old && self->farm)
         trm_each_count_failed(&self->commands_failed, self->look.output_dir, NULL);
     return TRM_OK;
 }

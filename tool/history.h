@@ -92,6 +92,7 @@ typedef struct trm_history {
     uint64_t speculated, skipped, outputs_lost, ranks_lost;
     const char *scratch;                     /* of the last launch; NULL: not known */
     const char *last_loss;                   /* mark text for the last lost rank, or NULL */
+    bool farm;                               /* `trireme each` started the job */
     uint64_t commands_failed;                /* of `trireme each` */
     uint32_t crashes;                        /* of Trireme itself */
     const char *crash_name, *crash_headline; /* from one of the crash reports */

@@ -64,6 +64,13 @@ static uint64_t age_ms(const trm_json_doc *doc, const trm_json_value *record, ui
     return now_ms > written_ms ? now_ms - written_ms : 0; /* clocks differ */
 }
 
+bool trm_record_is_farm(const trm_json_doc *doc, const trm_json_value *record)
+{
+    /* In a record without the field, only the kernel's name marks a farm. */
+    bool named_each = strcmp(trm_json_get_string(doc, record, "job", ""), "each") == 0;
+    return trm_json_get_bool(doc, record, "farm", named_each);
+}
+
 /* The table in job_status.h. */
 static standing stands(const trm_json_doc *doc, const trm_json_value *record, const trm_state_look *look,
                        uint64_t now_ms)
@@ -446,8 +453,7 @@ void trm_standing_print(const trm_standing *self, const char *how_far,
 static bool ran_commands(const trm_standing *self)
 {
     return self->look.done && !self->look.is_old && self->record &&
-           trm_standing_exit_status(self) == TRM_EXIT_DONE &&
-           strcmp(trm_json_get_string(&self->doc, self->record, "job", ""), "each") == 0;
+           trm_standing_exit_status(self) == TRM_EXIT_DONE && trm_record_is_farm(&self->doc, self->record);
 }
 
 trm_status trm_standing_read(trm_standing *self, const char *dir, trm_err *err)

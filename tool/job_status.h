@@ -29,6 +29,8 @@ trm_status trm_record_read(const char *state_dir, trm_fs *fs, trm_json_doc *doc,
  * record. */
 int trm_record_judge(const trm_json_doc *doc, const trm_json_value *record, const trm_state_look *look,
                      uint64_t now_ms);
+/* Whether `trireme each` started the job. `record`: a status record or a `launch` event. */
+bool trm_record_is_farm(const trm_json_doc *doc, const trm_json_value *record);
 
 typedef struct trm_standing { /* a snapshot of a job's status */
     trm_state_look look;

@@ -489,6 +489,7 @@ static const trm_option options[] = {
      "where the command runs. The textfile collector of node_exporter reads files whose names end in .prom."},
     {0, "report-bindings", NULL, trm_option_flag, SPEC(report_bindings), 0, 0,
      "Print which executor runs on which core."},
+    {0, "farm", NULL, trm_option_flag, SPEC(farm), 0, 0, NULL}, /* from `trireme each` to its ranks */
     {'q', "quiet", NULL, trm_option_flag, SPEC(quiet), 0, 0, "Print errors only."},
     {'v', "verbose", NULL, trm_option_flag, SPEC(verbose), 0, 0, "Print more."},
     {'h', "help", NULL, read_help, IN(help), 0, 0, "Print this text. -h prints one line per option."},
@@ -602,7 +603,7 @@ static trm_status fill_in(trm_options *self, trm_err *err)
     if (spec->executors && spec->executor_cores)
         return trm_err_set(err, TRM_EUSAGE,
                            "--cores and --executors cannot be combined: each determines the other");
-    if (spec->kernel_name && strcmp(spec->kernel_name, "each") == 0) {
+    if (spec->farm) {
         spec->command_bytes = spec->memory_bytes;
         spec->memory_bytes = 0;
     }

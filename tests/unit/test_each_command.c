@@ -52,8 +52,9 @@ static void values_become_tasks(void **state)
 {
     static char lines[128 << 10];
     assert_int_equal(each("c -o out --partitions 2 ::: a -b c", 0), 0);
-    assert_has(job.arguments, "run each --partitions 1 --speculate off -p command=c -o out --partitions 2 -p "
-                              "rounds=0 --tasks 3 -p place=/");
+    assert_has(job.arguments,
+               "run each --farm --partitions 1 --speculate off -p command=c -o out --partitions 2 -p "
+               "rounds=0 --tasks 3 -p place=/");
     assert_string_equal(job.lines, "a\n-b\nc\n");
     assert_int_equal(each_line("a\n\nb", 4), 0);
     assert_string_equal(job.lines, "a\n\nb\n");

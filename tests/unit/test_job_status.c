@@ -4,6 +4,7 @@
 
 #include "tests/unit/command_case.h"
 #include "tool/job_status.h"
+#include "tool/report_command.h"
 #include "tool/status_command.h"
 
 #include <setjmp.h>
@@ -306,6 +307,30 @@ static void failed_commands_never_pass_for_success(void **state)
     assert_int_equal(status("out"), 0);
 }
 
+static void only_a_farm_counts_failed_commands(void **state)
+{
+    put_file("out/.trireme/lock", "");
+    put_file("out/_SUCCESS", json("{'counters':{'failed':2}}"));
+    put_file("out/.trireme/status.json", json("{'version':1,'state':'done','job':'each','farm':false}"));
+    assert_int_equal(status("out"), 0);
+    put_file("out/.trireme/status.json", json("{'version':1,'state':'done','job':'other','farm':true}"));
+    assert_int_equal(status("out"), TRM_EXIT_FAILED);
+}
+
+static void query_commands_take_the_spellings_of_run(void **state)
+{
+    put_file("-out/.trireme/lock", "");
+    put_file("-out/.trireme/status.json", json("{'version':1,'state':'done','job':'j'}"));
+    assert_int_equal(status("--json -- -out"), 0);
+    assert_int_equal(status("-out"), TRM_EXIT_USAGE);
+    split("report", "--output=page.html -- -out");
+    capture();
+    int code = trm_report_command(here.argc, here.argv);
+    restore_fds();
+    assert_int_equal(code, 0);
+    assert_int_equal(access("page.html", F_OK), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -317,6 +342,8 @@ int main(void)
         command_test(progress_is_read_back),
         command_test(the_command),
         command_test(failed_commands_never_pass_for_success),
+        command_test(only_a_farm_counts_failed_commands),
+        command_test(query_commands_take_the_spellings_of_run),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -174,7 +174,7 @@ static void each_mpirun_gets_its_own_options(void **state)
          "tcp -x LD_LIBRARY_PATH -x LD_PRELOAD " PACKED},
         {OPEN4, "j --cores 2", {0}, "tcp " PACKED " --map-by ppr:1:node trireme"},
         {OPEN4, "QUOTA=1 j", {0}, "tcp " PACKED " --map-by ppr:1:node trireme"},
-        {OPEN4, "each --memory 1G", {0}, "tcp " PACKED " --map-by ppr:1:node trireme"},
+        {OPEN4, "each --farm --memory 1G", {0}, "tcp " PACKED " --map-by ppr:1:node trireme"},
         {OPEN4, "j --cores 1 --memory 1G", {0}, "tcp " PACKED " trireme"},
         {OPEN4, "j --cores 2 -n 3", {.ranks = 3}, "tcp " PACKED " -np 3 trireme"},
         {OPEN4, "j --cores 2 --mpirun-option=--map-by=numa", {0}, "tcp " PACKED " --map-by=numa trireme"},

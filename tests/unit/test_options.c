@@ -380,11 +380,13 @@ static void test_values_and_defaults(void **state)
     setenv("TMPDIR", "/a//b/", 1);
     assert_string_equal(spec_of("j -oo")->scratch_dir, "/a/b");
     setenv("TMPDIR", "", 1);
-    const trm_spec *spec = spec_of("each -oo --memory 1G");
+    const trm_spec *spec = spec_of("j --farm -oo --memory 1G");
     assert_string_equal(spec->scratch_dir, "/tmp");
     assert_true(spec->command_bytes == 1 << 30 && !spec->memory_bytes);
     assert_true(spec->line_bytes_max == 16 << 20 && spec->record_bytes_max == 64 << 20);
     assert_true(spec->attempts_max == 4 && spec->replicas == 1 && spec->compress_level == 1);
+    spec = spec_of("each -oo --memory 1G");
+    assert_true(spec->memory_bytes == 1 << 30 && !spec->command_bytes);
 }
 
 static trm_status read_repeated(const char *argument, unsigned times)

@@ -277,11 +277,11 @@ static void every_value_has_its_key(void **state)
         assert_true(trm_status_file_is_due(&file, &turn, of.events, &wake_ns) &&
                     trm_journal_is_written(trm_events_journal(of.events)));
         const char *text = json_of(fs, STATUS);
-        assert_says(text,
-                    "{'version':1,'job':'t','state':'running','phase':'p','written_ms':3,'epoch':4,'term':5,"
-                    "'leader_rank':1,'leader_host':'h','leader_pid':77,'failovers':6,'ranks':["
-                    "{'rank':0,'host':'','pid':0,'state':'absent','voter':true},"
-                    "{'rank':1,'host':'h','pid':77,'state':'ready','voter':false}]");
+        assert_says(text, "{'version':1,'job':'t','farm':false,'state':'running',"
+                          "'phase':'p','written_ms':3,'epoch':4,'term':5,"
+                          "'leader_rank':1,'leader_host':'h','leader_pid':77,'failovers':6,'ranks':["
+                          "{'rank':0,'host':'','pid':0,'state':'absent','voter':true},"
+                          "{'rank':1,'host':'h','pid':77,'state':'ready','voter':false}]");
         assert_says(text, "'reduce':{'total':11,'done':12,'running':13}");
         assert_says(text,
                     "'stages':18,'stages_done':19,'working':[{'total':15,'done':16,'running':17,"
