@@ -1,6 +1,7 @@
 # runtime/: what every rank stands on and that knows nothing of jobs.
 libtrm_la_SOURCES += runtime/background.c runtime/background.h
 libtrm_la_SOURCES += runtime/bytes.c runtime/bytes.h
+libtrm_la_SOURCES += runtime/child.c runtime/child.h
 libtrm_la_SOURCES += runtime/clock.c runtime/clock.h
 libtrm_la_SOURCES += runtime/decimal.c runtime/decimal.h
 libtrm_la_SOURCES += runtime/diag.c runtime/diag.h

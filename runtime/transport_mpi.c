@@ -16,6 +16,7 @@
  */
 #include "config.h" /* system extensions, before any header of the system */
 
+#include "runtime/child.h"
 #include "runtime/transport.h"
 
 #include "runtime/bytes.h"
@@ -35,7 +36,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define TAG 1
@@ -122,18 +122,22 @@ static bool has_component(const char *name)
     return MPI_T_category_get_index(name, &index) == MPI_SUCCESS;
 }
 
+#define PMI_PROBE_MS 60000u /* the components may be on a slow file server */
+
+static int probe_pmi(int fd, const void *context)
+{
+    int provided;
+    bool lacks = MPI_T_init_thread(MPI_THREAD_SINGLE, &provided) == MPI_SUCCESS &&
+                 has_component("opal_pmix_isolated") && !has_component("opal_pmix_s1") &&
+                 !has_component("opal_pmix_s2") && !has_component("opal_pmix_cray");
+    return lacks ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
 /* Runs the query in a child process, because MPI_T loads all components and some of them start threads. */
 bool trm_transport_mpi_lacks_pmi(void)
 {
-    int provided, status;
-    pid_t child = fork();
-    if (child == 0) {
-        bool lacks = MPI_T_init_thread(MPI_THREAD_SINGLE, &provided) == MPI_SUCCESS &&
-                     has_component("opal_pmix_isolated") && !has_component("opal_pmix_s1") &&
-                     !has_component("opal_pmix_s2") && !has_component("opal_pmix_cray");
-        _exit(lacks ? EXIT_SUCCESS : EXIT_FAILURE);
-    }
-    return child > 0 && waitpid(child, &status, 0) == child && status == 0;
+    trm_child child;
+    return trm_child_start(&child, probe_pmi, NULL) && trm_child_end(&child, PMI_PROBE_MS) == 0;
 }
 
 /* ---- Shared memory ------------------------------------------------------------------------ */

@@ -3,6 +3,7 @@
 unit_tests += tests/unit/test_recover
 unit_tests += tests/unit/test_background
 unit_tests += tests/unit/test_bytes
+unit_tests += tests/unit/test_child
 unit_tests += tests/unit/test_codec
 unit_tests += tests/unit/test_compress_policy
 unit_tests += tests/unit/test_copies

@@ -3,6 +3,7 @@
 #include "tool/hosts.h"
 
 #include "jobs/params.h"
+#include "runtime/child.h"
 #include "runtime/clock.h"
 #include "runtime/fs.h"
 #include "tool/find_mpirun.h"
@@ -20,7 +21,6 @@
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-:@"
@@ -313,61 +313,44 @@ static _Noreturn void be_agent(const char *name, const trm_options *options)
     _exit(1);
 }
 
+typedef struct probe {
+    const char *name;
+    const trm_options *options;
+} probe;
+
 /* Probes one host, as the leader of a process group that includes the agent. Queries DNS last, so that a slow
  * name server cannot make a live host look dead. */
-static _Noreturn void be_asker(const char *name, const trm_options *options)
+static int be_asker(int fd, const void *context)
 {
+    const probe *self = context;
     sigset_t none;
-    int status;
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    setpgid(0, 0);
-    int null = open("/dev/null", O_RDWR);
-    if (null < 0 || dup2(null, STDIN_FILENO) < 0 || dup2(null, STDOUT_FILENO) < 0 ||
-        dup2(null, STDERR_FILENO) < 0)
-        _exit(1);
-    const char *address = strrchr(name, '@') ? strrchr(name, '@') + 1 : name;
+    if (!trm_child_isolate())
+        return 1;
+    const char *address = strrchr(self->name, '@') ? strrchr(self->name, '@') + 1 : self->name;
     if (is_this_host(address, AI_NUMERICHOST))
-        _exit(0);
+        return 0;
     pid_t agent = fork();
     if (agent == 0)
-        be_agent(name, options);
-    if (agent > 0 && waitpid(agent, &status, 0) == agent && WIFEXITED(status) && WEXITSTATUS(status) == 0)
-        _exit(0);
-    _exit(is_this_host(address, 0) ? 0 : 1);
+        be_agent(self->name, self->options);
+    return (agent > 0 && trm_child_reap(agent) == 0) || is_this_host(address, 0) ? 0 : 1;
 }
 
 typedef struct asking {
-    pid_t pid[TRM_HOSTS_AT_ONCE]; /* 0: finished, or never started */
-    trm_host *host;               /* the first host of the batch */
+    trm_child child[TRM_HOSTS_AT_ONCE]; /* pid 0: finished, or never started */
+    trm_host *host;                     /* the first host of the batch */
     unsigned count, left;
 } asking;
 
-static void take_answers(asking *self)
+/* With `all`, also kills the unfinished probes and marks their hosts as not answering. */
+static void take_answers(asking *self, bool all)
 {
     for (unsigned i = 0; i < self->count; i++) {
-        int status;
-        if (!self->pid[i] || waitpid(self->pid[i], &status, WNOHANG) != self->pid[i])
+        if (!self->child[i].pid || !(all || trm_child_wait(&self->child[i], 0)))
             continue;
-        self->host[i].answers = WIFEXITED(status) && WEXITSTATUS(status) == 0;
-        self->pid[i] = 0;
+        self->host[i].answers = trm_child_end(&self->child[i], 0) == 0;
         self->left--;
-    }
-}
-
-/* Kills the unfinished probes and marks their hosts as not answering. Kills the process group first, because
- * an agent may be a script. */
-static void give_up(asking *self)
-{
-    for (unsigned i = 0; i < self->count; i++) {
-        if (!self->pid[i])
-            continue;
-        kill(-self->pid[i], SIGKILL);
-        kill(self->pid[i], SIGKILL);
-        while (waitpid(self->pid[i], NULL, 0) < 0 && errno == EINTR)
-            continue;
-        self->host[i].answers = false;
     }
 }
 
@@ -377,7 +360,7 @@ static bool wait_for_answers(asking *self, int signal_fd)
     uint64_t until_ns = trm_clock_now_ns() + TRM_HOSTS_WAIT_MS * TRM_NS_PER_MS;
     struct signalfd_siginfo info;
     for (;;) {
-        take_answers(self);
+        take_answers(self, false);
         uint64_t now_ns = trm_clock_now_ns();
         if (!self->left || now_ns >= until_ns)
             return true;
@@ -395,16 +378,10 @@ bool trm_hosts_ask(trm_hosts *self, const trm_options *options, int signal_fd)
     for (size_t at = 0; at < self->count && undisturbed; at += TRM_HOSTS_AT_ONCE) {
         asking now = {.host = self->hosts + at};
         now.count = (unsigned)(self->count - at < TRM_HOSTS_AT_ONCE ? self->count - at : TRM_HOSTS_AT_ONCE);
-        fflush(NULL);
-        for (unsigned i = 0; i < now.count; i++) {
-            pid_t pid = fork();
-            if (pid == 0)
-                be_asker(now.host[i].name, options);
-            now.pid[i] = pid > 0 ? pid : 0;
-            now.left += pid > 0;
-        }
+        for (unsigned i = 0; i < now.count; i++)
+            now.left += trm_child_start(&now.child[i], be_asker, &(probe){now.host[i].name, options});
         undisturbed = wait_for_answers(&now, signal_fd);
-        give_up(&now);
+        take_answers(&now, true);
     }
     return undisturbed;
 }

@@ -4,6 +4,7 @@
 
 #include "jobs/exit_code.h"
 #include "jobs/plan.h"
+#include "runtime/child.h"
 #include "runtime/diag.h"
 #include "tool/arguments.h"
 #include "tool/launched.h"
@@ -21,7 +22,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define LOAD_SECONDS_MAX 10u /* per kernel */
+#define LOAD_MS_MAX 10000u /* per kernel */
 #define DIR_BYTES (PATH_MAX + 32u)
 
 /* Finds the kernels relative to the library, so the installation is relocatable. `out` holds DIR_BYTES. */
@@ -64,22 +65,21 @@ trm_status trm_kernel_find(trm_spec *spec, trm_err *err)
     return spec->kernel_path ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for the path of the kernel");
 }
 
-/* Runs `call` in a child process, because loading a kernel runs arbitrary code. `call` must return an exit
- * code within LOAD_SECONDS_MAX. */
-static int in_child(int (*call)(const void *context), const void *context, const char *path)
+/* Runs `call` in a child process, because loading a kernel runs arbitrary code. Within LOAD_MS_MAX, `call`
+ * must return an exit code or lift the limit by writing a byte. */
+static int in_child(trm_child_main *call, const void *context, const char *path)
 {
-    fflush(NULL);
-    pid_t child = fork();
-    if (child == 0) {
-        alarm(LOAD_SECONDS_MAX);
-        _exit(call(context));
+    trm_child child;
+    uint64_t left_ms = LOAD_MS_MAX;
+    char byte;
+    int status = -1;
+    if (trm_child_start(&child, call, context)) {
+        bool loaded = trm_child_read(&child, &byte, 1, &left_ms) > 0;
+        status = trm_child_end(&child, loaded ? TRM_CHILD_FOREVER : left_ms);
     }
-    int status = 0;
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
-        continue;
-    if (child > 0 && WIFSIGNALED(status) && WTERMSIG(status) == SIGPIPE)
+    if (status >= 0 && WIFSIGNALED(status) && WTERMSIG(status) == SIGPIPE)
         return TRM_EXIT_DONE; /* the reader closed the pipe */
-    if (child < 0 || !WIFEXITED(status)) {
+    if (status < 0 || !WIFEXITED(status)) {
         trm_error("kernel '%s' cannot be loaded", path);
         return TRM_EXIT_REFUSED;
     }
@@ -89,7 +89,7 @@ static int in_child(int (*call)(const void *context), const void *context, const
 /* ---- Checking ------------------------------------------------------------------------------ */
 
 /* Missing libraries and inputs are not errors: they may exist where and when the job runs. */
-static int check_in_child(const void *context)
+static int check_in_child(int fd, const void *context)
 {
     const trm_spec *spec = context;
     trm_err err = {""};
@@ -98,7 +98,8 @@ static int check_in_child(const void *context)
     trm_status status = trm_kernel_open(&kernel, spec, &err);
     bool may_change = status == TRM_EJOB && strstr(err.text, "cannot open shared object file");
     if (status == TRM_OK) {
-        alarm(0); /* the file system may be slow */
+        if (write(fd, "", 1) != 1) /* the file system may be slow */
+            return TRM_EXIT_LAUNCH;
         status = trm_plan_build(&plan, spec, &kernel.metadata, 1, TRM_MEMORY_BYTES_MIN, &err);
         may_change = status == TRM_EINPUT;
     }
@@ -121,7 +122,7 @@ typedef struct listed {
     bool whole;
 } listed;
 
-static int show_in_child(const void *context)
+static int show_in_child(int fd, const void *context)
 {
     const listed *self = context;
     trm_err err = {""};

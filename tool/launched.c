@@ -3,6 +3,7 @@
 #include "tool/launched.h"
 
 #include "jobs/params.h"
+#include "runtime/child.h"
 #include "runtime/machine.h"
 
 #include <errno.h>
@@ -246,6 +247,5 @@ void trm_launch_watch_end(pid_t watcher)
     if (!watcher)
         return;
     kill(watcher, SIGKILL);
-    while (waitpid(watcher, NULL, 0) < 0 && errno == EINTR)
-        continue;
+    trm_child_reap(watcher);
 }

@@ -3,6 +3,7 @@
 #include "tool/metrics.h"
 
 #include "jobs/exit_code.h"
+#include "runtime/child.h"
 #include "runtime/clock.h"
 #include "runtime/diag.h"
 #include "runtime/json.h"
@@ -14,14 +15,11 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define END_WAIT_MS 5000u /* for the last write; then the writer is abandoned */
-#define END_LOOK_MS 5
 
 /* ---- Text format ------------------------------------------------------------------------------------ */
 
@@ -248,41 +246,32 @@ static uint64_t written_ms(const trm_spec *spec)
 }
 
 /* The writer process. It exits when the command ends, for whatever reason. */
-static _Noreturn void be_writer(const char *path, const trm_spec *spec, int until_fd)
+static int be_writer(int until_fd, const void *context)
 {
-    static const int of_person[] = {SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGPIPE};
-    writing self = {.path = path, .spec = spec, .begun_ms = trm_clock_wall_ms()};
+    writing self = *(const writing *)context;
     const int kept[] = {until_fd, STDERR_FILENO};
     struct pollfd end = {.fd = until_fd, .events = POLLIN};
     uint8_t exit_status;
-    setsid();
-    for (size_t i = 0; i < sizeof of_person / sizeof of_person[0]; i++)
-        signal(of_person[i], SIG_IGN);
     trm_descriptors_keep_only(kept, 2);
-    self.before_ms = written_ms(spec);
+    self.before_ms = written_ms(self.spec);
     do
         write_metrics(&self, NULL, -1);
     while (poll(&end, 1, (int)TRM_METRICS_MS) <= 0);
     int code = read(until_fd, &exit_status, 1) == 1 ? exit_status : -1;
     write_metrics(&self, state_of(code), code);
-    _exit(0);
+    return 0;
 }
 
 void trm_metrics_begin(trm_metrics *self, const char *path, const trm_spec *spec)
 {
-    int ends[2];
+    trm_child writer;
     if (!path)
         return;
-    fflush(NULL);
-    pid_t pid = pipe2(ends, O_CLOEXEC) ? -1 : fork();
-    if (pid == 0)
-        be_writer(path, spec, ends[0]);
-    if (pid < 0) {
+    writing task = {.path = path, .spec = spec, .begun_ms = trm_clock_wall_ms()};
+    if (trm_child_start_follower(&writer, be_writer, &task))
+        *self = (trm_metrics){.writer = writer.pid, .fd = writer.fd};
+    else
         trm_warn("--metrics: cannot start the writer process; the job continues without it");
-        return;
-    }
-    close(ends[0]);
-    *self = (trm_metrics){.writer = pid, .fd = ends[1]};
 }
 
 void trm_metrics_end(trm_metrics *self, int exit_status)
@@ -293,7 +282,7 @@ void trm_metrics_end(trm_metrics *self, int exit_status)
     while (write(self->fd, &byte, 1) < 0 && errno == EINTR)
         continue;
     close(self->fd);
-    for (unsigned ms = 0; ms < END_WAIT_MS && waitpid(self->writer, NULL, WNOHANG) == 0; ms += END_LOOK_MS)
-        poll(NULL, 0, END_LOOK_MS);
+    if (trm_child_wait(&(trm_child){.pid = self->writer, .fd = -1}, END_WAIT_MS))
+        trm_child_reap(self->writer);
     self->writer = 0;
 }

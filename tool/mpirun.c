@@ -2,6 +2,7 @@
 
 #include "tool/mpirun.h"
 
+#include "runtime/child.h"
 #include "runtime/clock.h"
 #include "runtime/environment.h"
 #include "runtime/fs.h"
@@ -195,14 +196,12 @@ static bool group_ends(const trm_mpirun_process *process)
 static _Noreturn void be_guard(const trm_mpirun *self, const trm_mpirun_process *process, int lifeline_fd)
 {
     const int kept[] = {lifeline_fd, process->out_fd, process->err_fd};
-    struct pollfd closed = {.fd = lifeline_fd, .events = 0};
     sigset_t all;
     sigfillset(&all);
     sigprocmask(SIG_SETMASK, &all, NULL);
     prctl(PR_SET_NAME, "trm-guard");
     trm_descriptors_keep_only(kept, 3);
-    while (poll(&closed, 1, -1) < 1)
-        continue;
+    trm_child_await_parent(lifeline_fd, 0);
     setpgid(0, 0);
     kill(-process->pid, self->end_signal);
     if (!group_ends(process))

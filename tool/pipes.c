@@ -4,6 +4,7 @@
 
 #include "jobs/exit_code.h"
 #include "jobs/names.h"
+#include "runtime/child.h"
 #include "runtime/crc32c.h"
 #include "runtime/file_calls.h"
 #include "runtime/fs.h"
@@ -45,41 +46,33 @@ static trm_status parent_of(const char *path, char out[TRM_FS_PATH_BYTES_MAX], t
     return TRM_OK;
 }
 
-static _Noreturn void be_remover(const trm_pipes *self, const char *path, int until_fd)
+typedef struct removal {
+    const trm_pipes *pipes;
+    const char *path;
+} removal;
+
+static int be_remover(int until_fd, const void *context)
 {
-    static const int of_person[] = {SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGPIPE};
+    const removal *what = context;
+    const trm_pipes *self = what->pipes;
     const int kept[] = {until_fd, self->input_fd};
-    char byte;
-    setsid();
-    for (size_t i = 0; i < sizeof of_person / sizeof of_person[0]; i++)
-        signal(of_person[i], SIG_IGN);
     trm_descriptors_keep_only(kept, 2);
-    while (read(until_fd, &byte, 1) < 0 && errno == EINTR)
-        continue;
+    trm_child_await_parent(until_fd, POLLIN);
     /* the launcher waits for this process */
     trm_watchdog_start(trm_spec_io_timeout_ms(self->spec), 0, TRM_EXIT_INTERRUPTED, -1, TRM_IO_TIMEOUT_HINT);
     for (int i = 0; i < LEAVE_LOOKS && trm_state_in_use(self->spec->output_dir, trm_fs_posix()); i++)
         poll(NULL, 0, LEAVE_LOOK_MS);
-    trm_fs_remove_tree(trm_fs_posix(), path, NULL);
-    _exit(0);
+    trm_fs_remove_tree(trm_fs_posix(), what->path, NULL);
+    return 0;
 }
 
 static trm_status start_remover(trm_pipes *self, const char *path, trm_err *err)
 {
-    int ends[2];
-    if (pipe2(ends, O_CLOEXEC))
-        return trm_err_errno(err, TRM_ELAUNCH, errno, "cannot make a pipe");
-    fflush(NULL);
-    self->remover = fork();
-    if (self->remover == 0)
-        be_remover(self, path, ends[0]);
-    int error = errno;
-    close(ends[0]);
-    if (self->remover < 0) {
-        close(ends[1]);
-        return trm_err_errno(err, TRM_ELAUNCH, error, "cannot start a process");
-    }
-    self->remover_fd = ends[1];
+    trm_child remover;
+    if (!trm_child_start_follower(&remover, be_remover, &(removal){self, path}))
+        return trm_err_errno(err, TRM_ELAUNCH, errno, "cannot start a process");
+    self->remover = remover.pid;
+    self->remover_fd = remover.fd;
     return TRM_OK;
 }
 

@@ -10,6 +10,7 @@
 #include "tool/test_command.h"
 
 #include "jobs/exit_code.h"
+#include "runtime/child.h"
 #include "runtime/clock.h"
 #include "runtime/diag.h"
 #include "runtime/environment.h"
@@ -156,12 +157,10 @@ static _Noreturn void keep(test *self, int fd)
     char go;
     set_signals(SIG_IGN);
     while (read(fd, &go, 1) > 0) {
-        int how = -1;
         pid_t child = fork();
         if (child == 0)
             run_plainly(self);
-        while (child > 0 && waitpid(child, &how, 0) < 0 && errno == EINTR)
-            continue;
+        int how = child > 0 ? trm_child_reap(child) : -1;
         if (send(fd, &how, sizeof how, MSG_NOSIGNAL) < 0)
             break;
     }
@@ -194,8 +193,7 @@ static trm_status start_keeper(test *self, trm_err *err)
 static void end_keeper(const test *self)
 {
     close(self->keeper_fd);
-    while (waitpid(self->keeper, NULL, 0) < 0 && errno == EINTR)
-        continue;
+    trm_child_reap(self->keeper);
 }
 
 static trm_status keep_stdin(const char *path, trm_err *err)

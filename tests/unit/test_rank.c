@@ -169,7 +169,8 @@ static int run(const char *environment)
     world.now_ns = __real_trm_clock_now_ns() + 60 * TRM_NS_PER_S; /* real threads are joined by this clock */
     world.transport = (trm_transport){&ops, given("PMI_RANK"), given("ALONE") ? 1 : 3};
     capture();
-    int code = trm_rank_run(&(trm_options){.ranks = given("WANTED"), .spec.result = getenv("RESULT")});
+    int code = trm_rank_run(
+        &(trm_options){.ranks = given("WANTED"), .spec = {.scratch_dir = ".", .result = getenv("RESULT")}});
     restore_fds();
     assert_int_equal(waitpid(-1, NULL, WNOHANG), -1); /* the watcher is gone */
     for (char *at; (at = strchr(here.said, '\x1e'));)
@@ -292,7 +293,7 @@ static void hydra_never_sees_a_rank_die_of_a_signal(void **state)
         signal(SIGCHLD, SIG_IGN);
         setenv("LD_LIBRARY_PATH", library_path, 1);
         split("run", TOKEN "MPICH=1");
-        _exit(trm_rank_run(&(trm_options){0}));
+        _exit(trm_rank_run(&(trm_options){.spec.scratch_dir = "."}));
     }
     wait(&status);
     assert_int_equal(status, W_EXITCODE(128 + SIGKILL, 0));

@@ -49,8 +49,13 @@ void __wrap_trm_metrics_end(trm_metrics *self, int exit_status)
     measured = exit_status;
 }
 
+__typeof__(poll) __real_poll;
+static bool time_flies; /* waits for a child return at once */
+
 int __wrap_poll(struct pollfd *fds, nfds_t count, int ms)
 {
+    if (fds)
+        return time_flies ? 0 : __real_poll(fds, count, ms);
     APPEND(did, "wait ");
     return 0;
 }
@@ -144,7 +149,9 @@ trm_status __wrap_trm_kernel_open(trm_kernel *self, const trm_spec *spec, trm_er
 {
     if (strcmp(spec->kernel_path, "crashes") == 0)
         raise(SIGKILL);
-    return alarm(0) ? trm_err_set(err, TRM_EJOB, "%s", spec->kernel_path) : TRM_ELAUNCH; /* it may hang */
+    if (strcmp(spec->kernel_path, "hangs") == 0)
+        pause();
+    return trm_err_set(err, TRM_EJOB, "%s", spec->kernel_path);
 }
 
 static void a_check_forgives_only_what_may_change(void **state)
@@ -152,6 +159,9 @@ static void a_check_forgives_only_what_may_change(void **state)
     assert_int_equal(trm_kernel_check(&(trm_spec){.kernel_path = "crashes"}), TRM_EXIT_REFUSED);
     assert_int_equal(trm_kernel_check(&(trm_spec){.kernel_path = "is no kernel"}), TRM_EXIT_REFUSED);
     assert_int_equal(trm_kernel_check(&(trm_spec){.kernel_path = "cannot open shared object file"}), 0);
+    time_flies = true;
+    assert_int_equal(trm_kernel_check(&(trm_spec){.kernel_path = "hangs"}), TRM_EXIT_REFUSED);
+    time_flies = false;
 }
 
 static void a_program_lists_each_input_once_and_no_data_set(void **state)

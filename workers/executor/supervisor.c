@@ -3,6 +3,7 @@
 
 #include "workers/executor/supervisor.h"
 
+#include "runtime/child.h"
 #include "runtime/clock.h"
 #include "runtime/machine.h"
 #include "workers/executor/descriptors.h"
@@ -312,8 +313,7 @@ static void watch_rank(const supervisor *self)
         unlink(left);
     } else if (rank.fd >= 0 && fork() == 0) {
         trm_descriptors_keep_only(&rank.fd, 1);
-        while (poll(&rank, 1, -1) < 1)
-            continue;
+        trm_child_await_parent(rank.fd, rank.events);
         unlink(left);
         _exit(EXIT_SUCCESS);
     }

@@ -6,6 +6,7 @@
 #include "jobs/names.h"
 #include "jobs/spec.h"
 #include "runtime/background.h"
+#include "runtime/child.h"
 #include "runtime/file_calls.h"
 #include "runtime/fs.h"
 #include "runtime/machine.h"
@@ -13,7 +14,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,13 +21,10 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define NAME_PREFIX TRM_SCRATCH_PREFIX
 #define NAME_BYTES 14u /* "trireme-XXXXXX" */
-#define PROBE_LOOK_MS 100
-#define PROBE_END_MS 500u /* for a killed prober to exit; its call may be uninterruptible */
 #define BOOT_ID_BYTES 64u
 #define STAMP_BYTES 48u /* two numbers */
 
@@ -221,40 +218,25 @@ static trm_status make_below(const trm_scratch *self, const char *name, char *ou
 }
 
 /* Writes a byte to `fd` once the file system has answered. */
-static _Noreturn void be_prober(const char *base, int fd)
+static int be_prober(int fd, const void *base)
 {
     for (int standard = STDIN_FILENO; standard <= STDERR_FILENO; standard++) /* mpirun waits for their ends */
         close(standard);
     trm_scratch_is_tight(base);
     if (write(fd, "", 1) == 1)
         sweep(base);
-    _exit(0);
-}
-
-/* Waits for `events` or for the writer's exit. Time in which this process is suspended does not count. */
-static bool await_prober(int fd, short events, uint64_t timeout_ms)
-{
-    for (uint64_t ms = 0; ms < timeout_ms; ms += PROBE_LOOK_MS)
-        if (poll(&(struct pollfd){.fd = fd, .events = events}, 1, PROBE_LOOK_MS) > 0)
-            return true;
-    return false;
+    return 0;
 }
 
 trm_status trm_scratch_prepare(const char *base, uint64_t timeout_ms, trm_err *err)
 {
-    int ends[2];
-    if (pipe2(ends, O_CLOEXEC))
+    trm_child prober;
+    uint64_t left_ms = timeout_ms;
+    char byte;
+    if (!trm_child_start(&prober, be_prober, base))
         return TRM_OK;
-    pid_t child = fork();
-    if (child == 0)
-        be_prober(base, ends[1]);
-    close(ends[1]);
-    bool answers = child < 0 || await_prober(ends[0], POLLIN, timeout_ms);
-    if (child > 0 && !(answers && await_prober(ends[0], 0, TRM_SCRATCH_SWEEP_MS)))
-        kill(child, SIGKILL);
-    if (child > 0 && await_prober(ends[0], 0, PROBE_END_MS))
-        waitpid(child, NULL, 0);
-    close(ends[0]);
+    bool answers = trm_child_read(&prober, &byte, 1, &left_ms) >= 0;
+    trm_child_end(&prober, answers ? TRM_SCRATCH_SWEEP_MS : 0);
     if (answers)
         return TRM_OK;
     return trm_err_set(
