@@ -4,8 +4,8 @@
  *     pair ─▶ formatted into one buffer ─▶ [compressed] ─▶ CRC-32C ─▶ file ─▶ write-back ─▶ drop ─▶ sync
  *
  * Text: key TAB value NEWLINE, without the TAB if either row is "". Numbers are decimal and separated by
- * TABs; doubles use the fewest digits that round-trip. A newline, or a TAB in a key, is written as \n or
- * \t. Pairs: u32 key length · u32 value length · key · value. Raw: key, value.
+ * TABs; doubles have 15, 16 or 17 significant digits, the first count that round-trips. A newline, or a TAB
+ * in a key, is written as \n or \t. Pairs: u32 key length · u32 value length · key · value. Raw: key, value.
  */
 #ifndef TRM_WORKERS_PART_WRITER_H
 #define TRM_WORKERS_PART_WRITER_H
