@@ -36,7 +36,7 @@ has_page() {
 }
 check 'each command and option is in the manual' has_page
 
-# Options that are read without the table of `trireme run`.
+# The tables of options that have no help text of their own could differ from the help.
 is_listed() {
     for command in $commands; do ./trireme "$command" --help; done >"$work/all"
     grep -l 'trm_option ' "$srcdir"/tool/*.c | while read -r file; do
