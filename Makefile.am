@@ -49,7 +49,11 @@ include jobs/Makefile.inc
 include compat/Makefile.inc
 include scheduler/Makefile.inc
 include workers/Makefile.inc
-include tool/Makefile.inc
+include inspect/Makefile.inc
+include launcher/Makefile.inc
+include rank/Makefile.inc
+include cli/Makefile.inc
+include kernels/Makefile.inc
 include examples/Makefile.inc
 include packaging/Makefile.inc
 include docs/Makefile.inc

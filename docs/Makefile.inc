@@ -61,7 +61,7 @@ EXTRA_DIST += docs/man1.awk docs/man3.awk
 $(command_pages): trireme$(EXEEXT) docs/man1.awk
 	@$(MKDIR_P) docs
 	$(AM_V_GEN)command=`basename $@ .1 | sed 's/trireme-*//'` && $(AWK) -v program=./trireme -v command=$$command \
-	    -v date=`date -r $(srcdir)/tool/help.c +%F` -f $(srcdir)/docs/man1.awk >$@.new && mv $@.new $@
+	    -v date=`date -r $(srcdir)/cli/args/help.c +%F` -f $(srcdir)/docs/man1.awk >$@.new && mv $@.new $@
 docs/trireme.h.3: jobs/trireme.h docs/man3.awk
 	@$(MKDIR_P) docs
 	$(AM_V_GEN)$(AWK) -v date=`date -r $(srcdir)/jobs/trireme.h +%F` -f $(srcdir)/docs/man3.awk $(srcdir)/jobs/trireme.h >$@.new && mv $@.new $@

@@ -1,65 +1,52 @@
-# examples/: kernels, each one file and one page (docs/examples/). A kernel is two lines here.
-# They are installed, so that `trireme run NAME` finds them. Like users' kernels they are not linked with the
-# library: they are given the one that loads them.
-kernel_ldflags = $(AM_LDFLAGS) -module -avoid-version
-# TRM_BUNDLED_SYMBOL of jobs/kernel_identity.h; any value but 0 will do.
-kernel_ldflags += -Wl,--defsym=trm_bundled_kernel=1
-kernel_LTLIBRARIES += examples/wordcount.la
-examples_wordcount_la_LDFLAGS = $(kernel_ldflags)
-kernel_LTLIBRARIES += examples/grep.la
-examples_grep_la_LDFLAGS = $(kernel_ldflags)
-kernel_LTLIBRARIES += examples/teragen.la
-examples_teragen_la_LDFLAGS = $(kernel_ldflags)
-examples_teragen_la_LIBADD = $(ZLIB_LIBS)
-kernel_LTLIBRARIES += examples/terasort.la
-examples_terasort_la_LDFLAGS = $(kernel_ldflags)
-kernel_LTLIBRARIES += examples/teravalidate.la
-examples_teravalidate_la_LDFLAGS = $(kernel_ldflags)
-examples_teravalidate_la_LIBADD = $(ZLIB_LIBS)
-kernel_LTLIBRARIES += examples/invertedindex.la
-examples_invertedindex_la_LDFLAGS = $(kernel_ldflags)
-kernel_LTLIBRARIES += examples/sample.la
-examples_sample_la_LDFLAGS = $(kernel_ldflags)
-kernel_LTLIBRARIES += examples/distinct.la
-examples_distinct_la_SOURCES = examples/distinct.c examples/fields.h
-examples_distinct_la_LDFLAGS = $(kernel_ldflags)
-kernel_LTLIBRARIES += examples/sessions.la
-examples_sessions_la_LDFLAGS = $(kernel_ldflags)
-kernel_LTLIBRARIES += examples/join.la
-examples_join_la_SOURCES = examples/join.c examples/fields.h
-examples_join_la_LDFLAGS = $(kernel_ldflags)
-kernel_LTLIBRARIES += examples/mean.la
-examples_mean_la_LDFLAGS = $(kernel_ldflags)
-kernel_LTLIBRARIES += examples/sort.la
-examples_sort_la_SOURCES = examples/sort_lines.c examples/fields.h
-examples_sort_la_LDFLAGS = $(kernel_ldflags)
-kernel_LTLIBRARIES += examples/stream.la
-examples_stream_la_SOURCES = examples/stream.c examples/program.h
-examples_stream_la_LDFLAGS = $(kernel_ldflags)
-kernel_LTLIBRARIES += examples/each.la
-examples_each_la_SOURCES = examples/each.c examples/program.h examples/shell.h
-examples_each_la_LDFLAGS = $(kernel_ldflags)
-kernel_LTLIBRARIES += examples/suggest.la
-examples_suggest_la_LDFLAGS = $(kernel_ldflags)
-kernel_LTLIBRARIES += examples/kmeans.la
-examples_kmeans_la_LDFLAGS = $(kernel_ldflags)
-examples_kmeans_la_LIBADD = -lm
-kernel_LTLIBRARIES += examples/pagerank.la
-examples_pagerank_la_LDFLAGS = $(kernel_ldflags)
-examples_pagerank_la_LIBADD = -lm
-kernel_LTLIBRARIES += examples/pagerank_blocked.la
-examples_pagerank_blocked_la_LDFLAGS = $(kernel_ldflags)
-examples_pagerank_blocked_la_LIBADD = -lm
-kernel_LTLIBRARIES += examples/components.la
-examples_components_la_LDFLAGS = $(kernel_ldflags)
-kernel_LTLIBRARIES += examples/matmul.la
-examples_matmul_la_LDFLAGS = $(kernel_ldflags)
-kernel_LTLIBRARIES += examples/top.la
-examples_top_la_SOURCES = examples/top.c examples/fields.h
-examples_top_la_LDFLAGS = $(kernel_ldflags)
-
-# Nobody links to them: only the shared objects stay.
-install-data-hook:
-	for la in $(kernel_LTLIBRARIES); do rm -f "$(DESTDIR)$(kerneldir)/$${la##*/}"; done
-uninstall-hook:
-	for la in $(kernel_LTLIBRARIES); do so=$${la##*/}; rm -f "$(DESTDIR)$(kerneldir)/$${so%.la}.so"; done
+# examples/: bundled jobs that teach, each one file and one page (docs/examples/). They are built into kernels/,
+# where the command looks for all bundled jobs.
+kernel_LTLIBRARIES += kernels/components.la
+kernels_components_la_SOURCES = examples/components.c
+kernels_components_la_LDFLAGS = $(kernel_ldflags)
+kernel_LTLIBRARIES += kernels/grep.la
+kernels_grep_la_SOURCES = examples/grep.c
+kernels_grep_la_LDFLAGS = $(kernel_ldflags)
+kernel_LTLIBRARIES += kernels/invertedindex.la
+kernels_invertedindex_la_SOURCES = examples/invertedindex.c
+kernels_invertedindex_la_LDFLAGS = $(kernel_ldflags)
+kernel_LTLIBRARIES += kernels/kmeans.la
+kernels_kmeans_la_SOURCES = examples/kmeans.c
+kernels_kmeans_la_LDFLAGS = $(kernel_ldflags)
+kernels_kmeans_la_LIBADD = -lm
+kernel_LTLIBRARIES += kernels/matmul.la
+kernels_matmul_la_SOURCES = examples/matmul.c
+kernels_matmul_la_LDFLAGS = $(kernel_ldflags)
+kernel_LTLIBRARIES += kernels/mean.la
+kernels_mean_la_SOURCES = examples/mean.c
+kernels_mean_la_LDFLAGS = $(kernel_ldflags)
+kernel_LTLIBRARIES += kernels/pagerank.la
+kernels_pagerank_la_SOURCES = examples/pagerank.c
+kernels_pagerank_la_LDFLAGS = $(kernel_ldflags)
+kernels_pagerank_la_LIBADD = -lm
+kernel_LTLIBRARIES += kernels/pagerank_blocked.la
+kernels_pagerank_blocked_la_SOURCES = examples/pagerank_blocked.c
+kernels_pagerank_blocked_la_LDFLAGS = $(kernel_ldflags)
+kernels_pagerank_blocked_la_LIBADD = -lm
+kernel_LTLIBRARIES += kernels/sample.la
+kernels_sample_la_SOURCES = examples/sample.c
+kernels_sample_la_LDFLAGS = $(kernel_ldflags)
+kernel_LTLIBRARIES += kernels/sessions.la
+kernels_sessions_la_SOURCES = examples/sessions.c
+kernels_sessions_la_LDFLAGS = $(kernel_ldflags)
+kernel_LTLIBRARIES += kernels/suggest.la
+kernels_suggest_la_SOURCES = examples/suggest.c
+kernels_suggest_la_LDFLAGS = $(kernel_ldflags)
+kernel_LTLIBRARIES += kernels/teragen.la
+kernels_teragen_la_SOURCES = examples/teragen.c
+kernels_teragen_la_LDFLAGS = $(kernel_ldflags)
+kernels_teragen_la_LIBADD = $(ZLIB_LIBS)
+kernel_LTLIBRARIES += kernels/terasort.la
+kernels_terasort_la_SOURCES = examples/terasort.c
+kernels_terasort_la_LDFLAGS = $(kernel_ldflags)
+kernel_LTLIBRARIES += kernels/teravalidate.la
+kernels_teravalidate_la_SOURCES = examples/teravalidate.c
+kernels_teravalidate_la_LDFLAGS = $(kernel_ldflags)
+kernels_teravalidate_la_LIBADD = $(ZLIB_LIBS)
+kernel_LTLIBRARIES += kernels/wordcount.la
+kernels_wordcount_la_SOURCES = examples/wordcount.c
+kernels_wordcount_la_LDFLAGS = $(kernel_ldflags)

@@ -1,19 +1,39 @@
 # jobs/: what is to be done.
 include_HEADERS = jobs/trireme.h jobs/trireme_test.h
-libtrm_la_SOURCES += jobs/spec.h jobs/exit_code.h
-libtrm_la_SOURCES += jobs/counters.c jobs/counters.h
-libtrm_la_SOURCES += jobs/names.c jobs/names.h jobs/manifest.c jobs/manifest.h
-libtrm_la_SOURCES += jobs/stage.c jobs/stage.h jobs/calls.c jobs/calls.h
-libtrm_la_SOURCES += jobs/wire.c jobs/wire.h
-libtrm_la_SOURCES += jobs/command.c jobs/command.h
-libtrm_la_SOURCES += jobs/split_points.c jobs/split_points.h
-libtrm_la_SOURCES += jobs/table.c jobs/table_image.c jobs/table_calls.c jobs/table_self.h jobs/table.h
-libtrm_la_SOURCES += jobs/blocks.c jobs/blocks.h jobs/input_file.c jobs/input_file.h jobs/input_names.c jobs/input_names.h
-libtrm_la_SOURCES += jobs/inputs.c jobs/inputs.h
-libtrm_la_SOURCES += jobs/params.c jobs/params.h jobs/kernel_identity.c jobs/kernel_identity.h
-libtrm_la_SOURCES += jobs/declared.c jobs/declared.h jobs/row.c jobs/row.h jobs/shape.c jobs/shape.h
-libtrm_la_SOURCES += jobs/total.c jobs/total.h
-libtrm_la_SOURCES += jobs/placement.h
-libtrm_la_SOURCES += jobs/record_begins.c jobs/record_begins.h
-libtrm_la_SOURCES += jobs/plan.c jobs/plan.h jobs/plan_codec.c jobs/plan_build.c jobs/stage_layout.c
-libtrm_la_SOURCES += jobs/metadata.c jobs/metadata.h
+
+libtrm_la_SOURCES += jobs/model/calls.c jobs/model/calls.h
+libtrm_la_SOURCES += jobs/model/counters.c jobs/model/counters.h
+libtrm_la_SOURCES += jobs/model/declared.c jobs/model/declared.h
+libtrm_la_SOURCES += jobs/model/exit_code.h
+libtrm_la_SOURCES += jobs/model/kernel_identity.c jobs/model/kernel_identity.h
+libtrm_la_SOURCES += jobs/model/manifest.c jobs/model/manifest.h
+libtrm_la_SOURCES += jobs/model/metadata.c jobs/model/metadata.h
+libtrm_la_SOURCES += jobs/model/names.c jobs/model/names.h
+libtrm_la_SOURCES += jobs/model/params.c jobs/model/params.h
+libtrm_la_SOURCES += jobs/model/placement.h
+libtrm_la_SOURCES += jobs/model/row.c jobs/model/row.h
+libtrm_la_SOURCES += jobs/model/shape.c jobs/model/shape.h
+libtrm_la_SOURCES += jobs/model/spec.h
+libtrm_la_SOURCES += jobs/model/split_points.c jobs/model/split_points.h
+libtrm_la_SOURCES += jobs/model/stage.c jobs/model/stage.h
+libtrm_la_SOURCES += jobs/model/total.c jobs/model/total.h
+
+libtrm_la_SOURCES += jobs/plan/blocks.c jobs/plan/blocks.h
+libtrm_la_SOURCES += jobs/plan/input_file.c jobs/plan/input_file.h
+libtrm_la_SOURCES += jobs/plan/input_names.c jobs/plan/input_names.h
+libtrm_la_SOURCES += jobs/plan/inputs.c jobs/plan/inputs.h
+libtrm_la_SOURCES += jobs/plan/plan.c jobs/plan/plan.h
+libtrm_la_SOURCES += jobs/plan/plan_build.c
+libtrm_la_SOURCES += jobs/plan/plan_codec.c
+libtrm_la_SOURCES += jobs/plan/record_begins.c jobs/plan/record_begins.h
+libtrm_la_SOURCES += jobs/plan/stage_layout.c
+
+libtrm_la_SOURCES += jobs/protocol/launch_options.h
+libtrm_la_SOURCES += jobs/protocol/launched.c jobs/protocol/launched.h
+libtrm_la_SOURCES += jobs/protocol/wire.c jobs/protocol/wire.h
+
+libtrm_la_SOURCES += jobs/table/command.c jobs/table/command.h
+libtrm_la_SOURCES += jobs/table/table.c jobs/table/table.h
+libtrm_la_SOURCES += jobs/table/table_calls.c
+libtrm_la_SOURCES += jobs/table/table_image.c
+libtrm_la_SOURCES += jobs/table/table_self.h

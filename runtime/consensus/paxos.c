@@ -1,7 +1,7 @@
 /* See paxos.h. Numbers in brackets are the steps of "Paxos Made Simple", section 2.2. */
 #include "runtime/consensus/paxos.h"
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 
 #include <assert.h>
 

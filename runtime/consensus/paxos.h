@@ -20,8 +20,8 @@
 #ifndef TRM_RUNTIME_CONSENSUS_PAXOS_H
 #define TRM_RUNTIME_CONSENSUS_PAXOS_H
 
-#include "runtime/bytes.h"
-#include "runtime/status.h"
+#include "runtime/base/bytes.h"
+#include "runtime/base/status.h"
 
 #include <stdbool.h>
 #include <stddef.h>

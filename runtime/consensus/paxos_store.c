@@ -1,7 +1,7 @@
 /* See paxos_store.h. */
 #include "runtime/consensus/paxos_store.h"
 
-#include "runtime/crc32c.h"
+#include "runtime/base/crc32c.h"
 
 #include <stdio.h>
 #include <stdlib.h>

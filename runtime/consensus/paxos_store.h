@@ -17,7 +17,7 @@
 #define TRM_RUNTIME_CONSENSUS_PAXOS_STORE_H
 
 #include "runtime/consensus/paxos.h"
-#include "runtime/fs.h"
+#include "runtime/os/fs.h"
 
 /* Creates the store with the random `store_id` unless it exists, and sets *out to its actual id. Never
  * replaces an unreadable identity, but returns TRM_ECORRUPT or TRM_EVERSION. */

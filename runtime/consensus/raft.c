@@ -1,7 +1,7 @@
 /* See raft.h: creation, terms and roles, receive, tick, take. */
 #include "runtime/consensus/raft_internal.h"
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 
 #include <assert.h>
 #include <stdlib.h>

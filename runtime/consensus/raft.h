@@ -7,8 +7,8 @@
  *   persisted(sequence)             ──►└──────┘──► a snapshot to store
  *
  * No I/O, clock, call-backs or threads: the caller passes events in by function calls, and trm_raft_take
- * returns the work to do. All randomness comes from the seed in the options. runtime/wal.h stores the data
- * to persist.
+ * returns the work to do. All randomness comes from the seed in the options. runtime/wal/wal.h stores the
+ * data to persist.
  *
  * The loop of a node:
  *
@@ -56,9 +56,9 @@
 #ifndef TRM_RUNTIME_CONSENSUS_RAFT_H
 #define TRM_RUNTIME_CONSENSUS_RAFT_H
 
-#include "runtime/bytes.h"
-#include "runtime/status.h"
-#include "runtime/wal.h"
+#include "runtime/base/bytes.h"
+#include "runtime/base/status.h"
+#include "runtime/wal/wal.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -68,7 +68,7 @@
 #define TRM_RAFT_NONE TRM_WAL_VOTE_NONE
 /* Voters and learners together. */
 #define TRM_RAFT_NODES_MAX 64u
-/* The largest encoded message; fits a message of runtime/transport.h. */
+/* The largest encoded message; fits a message of runtime/mpi/transport.h. */
 #define TRM_RAFT_MESSAGE_BYTES_MAX (256u * 1024u)
 /* The largest payload of an entry: one always fits a message. */
 #define TRM_RAFT_ENTRY_BYTES_MAX (TRM_RAFT_MESSAGE_BYTES_MAX - 1024u)

@@ -17,7 +17,7 @@
  */
 #include "runtime/consensus/raft.h"
 
-#include "runtime/crc32c.h"
+#include "runtime/base/crc32c.h"
 
 #define MESSAGE_VERSION 2u
 #define FLAG_REJECT 1u

@@ -33,7 +33,7 @@ commands=${BENCH_COMMANDS:-20000}
 links=${BENCH_LINKS:-5000000}
 sections=${BENCH_ONLY:-wordcount,terasort,tasks,start,idle,memory,scaling,compress,programs,commands,bgzf,rounds,chain,core,failover}
 trireme=$here/trireme
-TRIREME_KERNEL_DIR=$here/examples/.libs
+TRIREME_KERNEL_DIR=$here/kernels/.libs
 OMPI_ALLOW_RUN_AS_ROOT=1 OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1
 OMPI_MCA_rmaps_base_oversubscribe=1
 LC_ALL=C

@@ -5,8 +5,8 @@
  *
  * Each line is the median of five. Beside the fold stands what is hard to beat: hashing the
  * words and doing nothing; beside the sort, a copy of the pairs. */
-#include "runtime/clock.h"
-#include "runtime/fs.h"
+#include "runtime/base/clock.h"
+#include "runtime/os/fs.h"
 #include "workers/sort/collector.h"
 #include "workers/sort/key.h"
 #include "workers/sort/merge.h"

@@ -3,10 +3,10 @@
  *
  *   bench_log [DIR]      a directory on the device to measure; default: here
  */
-#include "runtime/clock.h"
-#include "runtime/diag.h"
-#include "runtime/replog_raft.h"
-#include "runtime/wal.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/diag.h"
+#include "runtime/replog/replog_raft.h"
+#include "runtime/wal/wal.h"
 
 #include <poll.h>
 #include <stdio.h>

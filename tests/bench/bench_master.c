@@ -14,10 +14,10 @@
  */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "jobs/names.h"
-#include "runtime/clock.h"
-#include "runtime/diag.h"
-#include "scheduler/master.h"
+#include "jobs/model/names.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/diag.h"
+#include "scheduler/master/master.h"
 #include "tests/support/draw.h"
 #include "tests/support/fs_mem.h"
 #include "tests/support/one_job.h"
@@ -36,7 +36,7 @@
 #define HOST_RANKS 8u
 #define JOBS 10u /* of a program */
 #define TASK_NS (1000 * TRM_NS_PER_MS)
-#define MESSAGES_MAX 256u /* in one turn, as in tool/control.c */
+#define MESSAGES_MAX 256u /* in one turn, as in rank/control.c */
 #define OUT "/out"
 #define STATE "/out/.trireme"
 

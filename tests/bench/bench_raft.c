@@ -3,7 +3,7 @@
  *
  *   bench_raft [COMMITS]      of each run; medians of 5
  */
-#include "runtime/clock.h"
+#include "runtime/base/clock.h"
 #include "runtime/consensus/raft.h"
 
 #include <inttypes.h>

@@ -8,8 +8,8 @@
 
 #include "tests/cluster/chaos.h"
 
-#include "runtime/clock.h"
-#include "runtime/diag.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/diag.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -60,7 +60,7 @@ static bool world_make(chaos_world *self)
     if (!mkdtemp(self->dir))
         return false;
     snprintf(self->id, sizeof self->id, "chaos-%d-%s", (int)getpid(), self->dir + strlen(self->dir) - 6);
-    snprintf(kernels, sizeof kernels, "%s/examples/.libs", self->build);
+    snprintf(kernels, sizeof kernels, "%s/kernels/.libs", self->build);
     setenv("TRIREME_TEST_ID", self->id, 1);
     setenv("TRIREME_STRICT", "1", 1); /* a control loop that waits for a file ends its process */
     setenv("TRIREME_KERNEL_DIR", kernels, 1);

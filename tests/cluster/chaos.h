@@ -16,7 +16,7 @@
 #ifndef TRM_TESTS_CHAOS_H
 #define TRM_TESTS_CHAOS_H
 
-#include "runtime/status.h"
+#include "runtime/base/status.h"
 
 #include <signal.h>
 #include <stdbool.h>

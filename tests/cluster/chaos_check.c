@@ -4,9 +4,9 @@
 
 #include "tests/cluster/chaos_play.h"
 
-#include "runtime/clock.h"
-#include "runtime/fs.h"
-#include "runtime/json_reader.h"
+#include "runtime/base/clock.h"
+#include "runtime/os/fs.h"
+#include "runtime/base/json_reader.h"
 
 #include <dirent.h>
 #include <signal.h>

@@ -74,7 +74,7 @@ static bool check_answer(const chaos_world *world, chaos_job job)
                                   " cat ref-words/out/part-* | LC_ALL=C sort | cmp - words.want");
     case CHAOS_SORT:
         return chaos_shell(world,
-                           "TRIREME_KERNEL_DIR='%s/examples/.libs' '%s/trireme' run -n 2 teravalidate"
+                           "TRIREME_KERNEL_DIR='%s/kernels/.libs' '%s/trireme' run -n 2 teravalidate"
                            " -p strict -p records=19000 'ref-sort/out/part-*' -o valid",
                            world->build, world->build);
     case CHAOS_CHAIN:

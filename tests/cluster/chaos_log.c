@@ -7,11 +7,11 @@
 
 #include "tests/cluster/chaos_play.h"
 
-#include "jobs/table.h"
+#include "jobs/table/table.h"
 #include "runtime/consensus/raft.h"
-#include "runtime/fs.h"
-#include "runtime/json_reader.h"
-#include "runtime/wal.h"
+#include "runtime/os/fs.h"
+#include "runtime/base/json_reader.h"
+#include "runtime/wal/wal.h"
 
 #include <dirent.h>
 #include <inttypes.h>

@@ -3,8 +3,8 @@
 
 #include "tests/cluster/chaos.h"
 
-#include "runtime/fs.h"
-#include "tool/job_status.h"
+#include "runtime/os/fs.h"
+#include "inspect/job_status.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -3,8 +3,8 @@
 
 #include "tests/cluster/chaos_play.h"
 
-#include "jobs/exit_code.h"
-#include "runtime/clock.h"
+#include "jobs/model/exit_code.h"
+#include "runtime/base/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>

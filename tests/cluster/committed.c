@@ -2,10 +2,10 @@
  * *copy* of a job's log directory (opening a log repairs it). Prints `part N OUTPUT BYTES STATE` a line for
  * each that has a file, OUTPUT being the number of the job's output, then `all N` if none of the job's N is
  * missing. What decides is the longest log of the newest launch. */
-#include "jobs/table.h"
+#include "jobs/table/table.h"
 #include "runtime/consensus/raft.h"
-#include "runtime/diag.h"
-#include "runtime/wal.h"
+#include "runtime/base/diag.h"
+#include "runtime/wal/wal.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
 #
 # Every process that a script starts carries TRIREME_TEST_ID in its environment, so that none can
 # be overlooked; scratch goes to $work/scratch, so that no file can. With TRIREME_STRICT a control loop that
-# waits for a file ends its process and says where (runtime/background.h).
+# waits for a file ends its process and says where (runtime/os/background.h).
 #
 # For Trireme's processes, $work is on a slow file system (tests/support/hostile_fs.c): each call takes up to
 # TRM_TEST_SLOW_MS longer (default 2; `make soak-slow` uses 50), drawn from TRM_TEST_SEED.
@@ -25,7 +25,7 @@ command -v "$mpirun" >/dev/null 2>&1 || { echo "skipped: no mpirun"; exit 77; }
 work=$(mktemp -d) || exit 1
 mkdir "$work/scratch"
 TRIREME_TEST_ID=$$-$(basename "$work")
-TRIREME_KERNEL_DIR=$builddir/examples/.libs
+TRIREME_KERNEL_DIR=$builddir/kernels/.libs
 TMPDIR=$work/scratch
 TRIREME_STRICT=1
 export TRIREME_TEST_ID TRIREME_KERNEL_DIR TMPDIR TRIREME_STRICT

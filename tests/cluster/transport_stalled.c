@@ -5,7 +5,7 @@
  *
  * The transport is compiled in with a shorter patience than its own. */
 #define STALL_MS 200u
-#include "runtime/transport_mpi.c"
+#include "runtime/mpi/transport_mpi.c"
 
 #include <stdio.h>
 

@@ -8,10 +8,10 @@
  *
  * Whoever has got all messages says so by one more, and leaves when all others have said it: a rank that
  * leaves takes nothing more and sends nothing more. */
-#include "runtime/bytes.h"
-#include "runtime/clock.h"
-#include "runtime/crc32c.h"
-#include "runtime/transport.h"
+#include "runtime/base/bytes.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/crc32c.h"
+#include "runtime/mpi/transport.h"
 
 #include <poll.h>
 #include <signal.h>

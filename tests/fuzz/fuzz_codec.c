@@ -1,6 +1,6 @@
 /* Compressed bytes from outside: both libraries take anything, within the room that they are
  * given; and whatever is compressed comes back. */
-#include "runtime/codec.h"
+#include "runtime/base/codec.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* The identity of a job as a state directory holds it: whatever the bytes are, with a wrong or the right
  * checksum, they are refused or are what would be written. */
-#include "runtime/crc32c.h"
-#include "scheduler/saved_identity.h"
+#include "runtime/base/crc32c.h"
+#include "scheduler/state/saved_identity.h"
 
 #include <stdlib.h>
 #include <string.h>

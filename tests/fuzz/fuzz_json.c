@@ -1,6 +1,6 @@
 /* JSON that anybody may have written: whatever the bytes are, they are refused, or every value can be
  * walked over within its bounds. */
-#include "runtime/json_reader.h"
+#include "runtime/base/json_reader.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* A Paxos message and a register's file from outside, as they are and with their
  * checksums made good; a message that decodes goes to an acceptor and a proposer. */
 #include "runtime/consensus/paxos_store.h"
-#include "runtime/crc32c.h"
+#include "runtime/base/crc32c.h"
 #include "tests/support/paxos_codec.h"
 
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 /* What a state directory holds of a job's shape: the plan, the split points, the begin of a launch.
  * Whatever the bytes are, with a wrong or the right checksum, they are refused or are what would be
  * written; a plan that is taken covers its inputs exactly. */
-#include "jobs/plan.h"
-#include "jobs/split_points.h"
-#include "runtime/crc32c.h"
-#include "scheduler/epochs.h"
+#include "jobs/plan/plan.h"
+#include "jobs/model/split_points.h"
+#include "runtime/base/crc32c.h"
+#include "scheduler/state/epochs.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
  * small numbers so that they mean something. What decodes goes to a follower, a
  * candidate and a leader. */
 #include "runtime/consensus/raft.h"
-#include "runtime/crc32c.h"
+#include "runtime/base/crc32c.h"
 
 #include <stdlib.h>
 

@@ -6,7 +6,7 @@
  * And the same bytes as a list of inputs (@LIST). */
 #include "config.h" /* memfd_create, before any header of the system */
 
-#include "jobs/record_begins.h"
+#include "jobs/plan/record_begins.h"
 #include "tests/support/pack.h"
 #include "workers/task/reader.h"
 

@@ -1,7 +1,7 @@
 /* A list of inputs of any bytes at all: as they are, and with a right head and checksum. */
 #include "workers/runs/reduce_inputs.h"
 
-#include "runtime/crc32c.h"
+#include "runtime/base/crc32c.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* A run from outside: raw bytes, or bytes made a file with good checksums so that
  * what is behind them is reached: the index, blocks, records, compressed blocks. Whatever is
  * read must end, in order or with TRM_ECORRUPT, and within its memory. */
-#include "runtime/codec.h"
+#include "runtime/base/codec.h"
 #include "tests/support/fs_mem.h"
 #include "workers/runs/run_format.h"
 #include "workers/sort/merge.h"

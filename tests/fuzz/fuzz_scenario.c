@@ -1,6 +1,6 @@
 /* A scenario script from outside, as it is and with its bytes turned into statements: it
  * passes or fails, and that is all. */
-#include "runtime/diag.h"
+#include "runtime/base/diag.h"
 #include "tests/simulation/scenario.h"
 
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* A snapshot file from outside, as it is and with its checksums made good. */
-#include "runtime/crc32c.h"
-#include "runtime/wal_format.h"
+#include "runtime/base/crc32c.h"
+#include "runtime/wal/wal_format.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* The job table, given any commands and any image. Two replicas that were given the same bytes are
  * the same, one of them by way of an image; the sums of a table are those of its tasks. */
-#include "jobs/table.h"
-#include "runtime/crc32c.h"
+#include "jobs/table/table.h"
+#include "runtime/base/crc32c.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* A segment from outside: raw bytes behind a good header, or records with good checksums
  * and any content. Whatever opens must go on being a log: what is written then is read
  * again. */
-#include "runtime/diag.h"
-#include "runtime/wal_format.h"
+#include "runtime/base/diag.h"
+#include "runtime/wal/wal_format.h"
 #include "tests/support/fs_mem.h"
 
 #include <stdlib.h>

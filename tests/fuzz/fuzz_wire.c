@@ -1,6 +1,6 @@
 /* Messages of the control plane: raw bytes as a frame, and bytes behind a good header as the body
  * of a message of every kind. What decodes to its last byte must be what would be written. */
-#include "jobs/wire.h"
+#include "jobs/protocol/wire.h"
 
 #include <stdlib.h>
 #include <string.h>

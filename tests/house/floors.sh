@@ -11,8 +11,9 @@ passed=1 failed=0
 
 copy_tree() {
     rm -rf "$work/tree"
-    mkdir "$work/tree" && cp -r "$top/Makefile.am" "$top/runtime" "$top/jobs" "$top/scheduler" "$top/workers" \
-        "$top/compat" "$top/tool" "$top/examples" "$top/tests" "$work/tree" && chmod -R u+w "$work/tree" || exit 1
+    mkdir "$work/tree" || exit 1
+    (cd "$top" && cp -r Makefile.am runtime jobs compat scheduler workers inspect launcher rank cli kernels examples \
+        tests "$work/tree") && chmod -R u+w "$work/tree" || exit 1
 }
 
 # breach WHAT FILE LINE: appends the line to the file in the copy.
@@ -22,28 +23,35 @@ breach() {
 }
 
 copy_tree
-breach 'includes upward' runtime/bytes.c '#include "jobs/wire.h"'
-breach 'includes upward' jobs/wire.h '#include "workers/sort/key.h"'
-breach 'includes across' workers/sort/key.c '#include "scheduler/master.h"'
-breach 'includes across' scheduler/master.h '#include "workers/executor/pool.h"'
-breach 'workers/sort/ includes workers/task/' workers/sort/key.c '#include "workers/task/reader.h"'
-breach 'workers/shuffle/ includes workers/sort/' workers/shuffle/fetch.h '#include "workers/sort/key.h"'
+breach 'may not include' runtime/base/bytes.c '#include "jobs/protocol/wire.h"'
+breach 'may not include' jobs/protocol/wire.h '#include "workers/sort/key.h"'
+breach 'may not include' workers/sort/key.c '#include "scheduler/master/master.h"'
+breach 'may not include' scheduler/master/master.h '#include "workers/executor/pool.h"'
+breach 'may not include' workers/sort/key.c '#include "workers/task/reader.h"'
+breach 'may not include' workers/shuffle/fetch.h '#include "workers/sort/key.h"'
 breach 'is in no component' workers/alone.c '#include "workers/sort/key.h"'
-breach 'jobs/ includes tests/' jobs/wire.c '#include "tests/support/fs_mem.h"'
-breach 'include cycle' runtime/status.h '#include "runtime/bytes.h"
-#include "runtime/diag.h"
-#include "runtime/fs.h"'
-breach 'not in the source tree' jobs/wire.c '#include "jobs/nowhere.h"'
-breach 'no internal headers' examples/breach.c '#include "runtime/fs.h"'
-breach 'no internal headers' compat/rebind.c '#include "runtime/fs.h"'
-breach 'name shared by 2 files' jobs/bytes.h ''
+breach 'may not include' jobs/protocol/wire.c '#include "tests/support/fs_mem.h"'
+breach 'include cycle' runtime/base/status.h '#include "runtime/base/bytes.h"
+#include "runtime/base/diag.h"
+#include "runtime/os/fs.h"'
+breach 'may not include' runtime/base/json.c '#include "runtime/os/fs.h"'
+breach 'may not include' launcher/relay.c '#include "scheduler/master/master.h"'
+breach 'may not include' rank/node.c '#include "workers/sort/key.h"'
+breach 'may not include' cli/query/logs.c '#include "cli/run/sbatch.h"'
+breach 'may not include' kernels/breach2.c '#include "jobs/model/row.h"'
+printf 'void f(void)\n{\n    trm_inputs_expand();\n}\n' >>"$work/tree/jobs/plan/plan.c"
+echo 'jobs/plan/inputs call cycle' >>"$work/breaches"
+breach 'not in the source tree' jobs/protocol/wire.c '#include "jobs/nowhere.h"'
+breach 'may not include' examples/breach.c '#include "runtime/os/fs.h"'
+breach 'may not include' compat/rebind.c '#include "runtime/os/fs.h"'
+breach 'name shared by 2 files' jobs/model/bytes.h ''
 breach 'may use MPI' workers/sort/key.c '#include <mpi.h>'
 breach 'may use hwloc' workers/sort/key.c '#  include <hwloc.h> /* one look */'
 breach 'may use fsync and rename' workers/sort/key.c 'int f(int d) { return fsync (d); }'
-breach 'may use fsync and rename' jobs/plan.c 'int f(void) { return rename("/* a", "b"); }'
-breach 'may use the clock' scheduler/master.h 'static long f(void) { return time(0); }'
+breach 'may use fsync and rename' jobs/plan/plan.c 'int f(void) { return rename("/* a", "b"); }'
+breach 'may use the clock' scheduler/master/master.h 'static long f(void) { return time(0); }'
 breach 'unfinished work' workers/sort/key.c '/* TO''DO: later */'
-breach 'no Makefile.inc names it' workers/unnamed.h ''
+breach 'no Makefile.inc names it' workers/sort/unnamed.h ''
 "$top/scripts/check-includes" "$work/tree" >"$work/out" 2>&1 && failed=1
 while read -r file what; do
     if grep -F "$file" "$work/out" | grep -qF -- "$what"; then
@@ -60,7 +68,7 @@ copy_tree
 cat >>"$work/tree/workers/sort/key.c" <<'END'
 /* #include <mpi.h>, fsync(d), */ // rename(a, b), MPI_Send()
 static const char *text = "MPI_Send(\"time(0)\")"; /*
-#include "scheduler/master.h" */
+#include "scheduler/master/master.h" */
 END
 if "$top/scripts/check-includes" "$work/tree" >"$work/out" 2>&1; then
     passed=$((passed + 1))

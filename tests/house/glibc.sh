@@ -38,5 +38,5 @@ if grep -q '^defined 30 sem_clockwait$' "$work/glibc"; then
     [ "$(too_new "$work/new.so")" = sem_clockwait ] || { echo 'the check misses sem_clockwait'; exit 1; }
 fi
 
-found=$(too_new trireme .libs/libtrireme.so examples/.libs/*.so | xargs)
+found=$(too_new trireme .libs/libtrireme.so kernels/.libs/*.so | xargs)
 [ -z "$found" ] || { echo "not in glibc 2.$oldest: $found"; exit 1; }

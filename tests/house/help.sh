@@ -39,7 +39,7 @@ check 'each command and option is in the manual' has_page
 # The tables of options that have no help text of their own could differ from the help.
 is_listed() {
     for command in $commands; do ./trireme "$command" --help; done >"$work/all"
-    grep -l 'trm_option ' "$srcdir"/tool/*.c | while read -r file; do
+    grep -l 'trm_option ' "$srcdir"/cli/*.c "$srcdir"/cli/*/*.c | while read -r file; do
         sed -En "s/.*\{(0,|'.',|\.name =) \"([a-z0-9-]+)\",.*/--\2/p" "$file"
     done | grep -vx -e --farm | # `trireme each` passes it to its ranks
         sort -u | while read -r option; do grep -q -- "$option\b" "$work/all" || echo "no help has $option"; done

@@ -68,7 +68,7 @@ def job_keys(trireme, work):
 
 def words(tree, documented_only):
     found = set()
-    for folder in "runtime", "jobs", "scheduler", "workers", "tool":
+    for folder in "runtime", "jobs", "scheduler", "workers", "inspect", "launcher", "rank", "cli":
         for source in (tree / folder).rglob("*.c"):
             found.update(re.findall(r'"([a-z_]+)"', source.read_text(encoding="utf-8")))
     if documented_only:

@@ -8,11 +8,11 @@
 #ifndef TRM_TESTS_MASTER_WORLD_H
 #define TRM_TESTS_MASTER_WORLD_H
 
-#include "jobs/names.h"
-#include "runtime/clock.h"
-#include "runtime/diag.h"
-#include "scheduler/master.h"
-#include "scheduler/ranks.h"
+#include "jobs/model/names.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/diag.h"
+#include "scheduler/master/master.h"
+#include "scheduler/master/ranks.h"
 #include "tests/support/draw.h"
 #include "tests/support/fs_mem.h"
 #include "tests/support/replog_mem.h"

@@ -10,7 +10,7 @@
  *   paxos_random [SEED [HISTORIES]]
  */
 #include "runtime/consensus/paxos_store.h"
-#include "runtime/diag.h"
+#include "runtime/base/diag.h"
 #include "tests/support/fs_mem.h"
 #include "tests/support/paxos_codec.h"
 

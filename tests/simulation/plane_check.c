@@ -11,8 +11,8 @@
  * The expectations are kept here, beside the real table and without its code. */
 #include "tests/simulation/plane_world.h"
 
-#include "jobs/names.h"
-#include "runtime/crc32c.h"
+#include "jobs/model/names.h"
+#include "runtime/base/crc32c.h"
 #include "tests/support/sim_driver.h"
 
 #include <inttypes.h>

@@ -2,7 +2,7 @@
  * over. */
 #include "tests/simulation/plane_world.h"
 
-#include "jobs/exit_code.h"
+#include "jobs/model/exit_code.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -7,9 +7,9 @@
  * only if it is; what is done is there after a loss of power. */
 #include "tests/simulation/plane_world.h"
 
-#include "jobs/exit_code.h"
-#include "jobs/names.h"
-#include "scheduler/state_replace.h"
+#include "jobs/model/exit_code.h"
+#include "jobs/model/names.h"
+#include "scheduler/state/state_replace.h"
 #include "tests/support/fs_mem.h"
 
 #include <inttypes.h>

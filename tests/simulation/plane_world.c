@@ -2,8 +2,8 @@
  * must come to its end within a bounded time. */
 #include "tests/simulation/plane_world.h"
 
-#include "jobs/names.h"
-#include "runtime/diag.h"
+#include "jobs/model/names.h"
+#include "runtime/base/diag.h"
 #include "tests/support/fs_mem.h"
 #include "tests/support/one_job.h"
 #include "tests/support/sim_driver.h"

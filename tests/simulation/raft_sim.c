@@ -9,7 +9,7 @@
  */
 #include "config.h"
 
-#include "runtime/diag.h"
+#include "runtime/base/diag.h"
 #include "tests/simulation/raft_world.h"
 #include "tests/support/histories.h"
 

@@ -6,8 +6,8 @@
  * states and can be written on. */
 #include "tests/simulation/scenario.h"
 
-#include "runtime/fs.h"
-#include "runtime/wal.h"
+#include "runtime/os/fs.h"
+#include "runtime/wal/wal.h"
 #include "tests/support/fs_mem.h"
 
 #include <inttypes.h>

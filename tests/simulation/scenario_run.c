@@ -3,7 +3,7 @@
  *   scenario_run             all of them
  *   scenario_run FILE…       these; a failing one says the line and the state of all nodes
  */
-#include "runtime/diag.h"
+#include "runtime/base/diag.h"
 #include "tests/simulation/scenario.h"
 
 #include <dirent.h>

@@ -1,7 +1,7 @@
 /* See scenario.h: nodes, their disks, the network, what must always hold. */
 #include "tests/simulation/scenario.h"
 
-#include "runtime/crc32c.h"
+#include "runtime/base/crc32c.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

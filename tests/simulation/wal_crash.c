@@ -7,8 +7,8 @@
  *   wal_crash [SEED [HISTORIES]]     runs HISTORIES from SEED on; a failing one prints
  *                                    the command that replays it
  */
-#include "runtime/diag.h"
-#include "runtime/wal.h"
+#include "runtime/base/diag.h"
+#include "runtime/wal/wal.h"
 #include "tests/support/fs_mem.h"
 
 #include <inttypes.h>

@@ -3,8 +3,8 @@
 
 #include "tests/simulation/master_world.h"
 
-#include "jobs/names.h"
-#include "runtime/clock.h"
+#include "jobs/model/names.h"
+#include "runtime/base/clock.h"
 #include "tests/support/draw.h"
 #include "tests/support/sim_driver.h"
 #include "workers/runs/reduce_inputs.h"

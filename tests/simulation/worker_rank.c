@@ -5,7 +5,7 @@
 #include "tests/simulation/master_world.h"
 #include "tests/simulation/worker_pool.h"
 
-#include "runtime/clock.h"
+#include "runtime/base/clock.h"
 #include "tests/support/draw.h"
 #include "tests/support/fs_view.h"
 #include "workers/worker/worker_self.h"

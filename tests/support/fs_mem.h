@@ -12,7 +12,7 @@
 #ifndef TRM_TESTS_FS_MEM_H
 #define TRM_TESTS_FS_MEM_H
 
-#include "runtime/fs.h"
+#include "runtime/os/fs.h"
 
 /* Operations, for faults and counts. */
 enum {

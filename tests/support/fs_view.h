@@ -6,7 +6,7 @@
 #ifndef TRM_TESTS_FS_VIEW_H
 #define TRM_TESTS_FS_VIEW_H
 
-#include "runtime/fs.h"
+#include "runtime/os/fs.h"
 
 #include <stdbool.h>
 

@@ -2,7 +2,7 @@
 #ifndef TRM_TESTS_ONE_JOB_H
 #define TRM_TESTS_ONE_JOB_H
 
-#include "jobs/metadata.h"
+#include "jobs/model/metadata.h"
 
 #include <string.h>
 

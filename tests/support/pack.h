@@ -3,7 +3,7 @@
 #ifndef TRM_TESTS_PACK_H
 #define TRM_TESTS_PACK_H
 
-#include "jobs/input_file.h"
+#include "jobs/plan/input_file.h"
 
 #define TRM_TEST_BLOCK_BYTES 5u /* what a block of BGZF holds */
 

@@ -2,7 +2,7 @@
 
 #include "tests/support/paxos_codec.h"
 
-#include "runtime/crc32c.h"
+#include "runtime/base/crc32c.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 #ifndef TRM_TESTS_SUPPORT_PAXOS_CODEC_H
 #define TRM_TESTS_SUPPORT_PAXOS_CODEC_H
 
-#include "runtime/bytes.h"
+#include "runtime/base/bytes.h"
 #include "runtime/consensus/paxos.h"
 
 /* The largest encoded message. */

@@ -2,7 +2,7 @@
 #ifndef TRM_TESTS_POOL_WAIT_H
 #define TRM_TESTS_POOL_WAIT_H
 
-#include "runtime/clock.h"
+#include "runtime/base/clock.h"
 #include "workers/executor/pool.h"
 
 #include <poll.h>

@@ -7,7 +7,7 @@
 #ifndef TRM_TESTS_REPLOG_MEM_H
 #define TRM_TESTS_REPLOG_MEM_H
 
-#include "runtime/replog.h"
+#include "runtime/replog/replog.h"
 
 /* What is left when the process is gone. */
 typedef struct trm_log_disk trm_log_disk;

@@ -1,8 +1,8 @@
 /* See sim_driver.h. */
 #include "tests/support/sim_driver.h"
 
-#include "jobs/calls.h"
-#include "jobs/plan.h"
+#include "jobs/model/calls.h"
+#include "jobs/plan/plan.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #ifndef TRM_TESTS_SIM_DRIVER_H
 #define TRM_TESTS_SIM_DRIVER_H
 
-#include "jobs/table.h"
+#include "jobs/table/table.h"
 #include "tests/support/sim_tasks.h"
 
 /* Makes the metadata of a program (sim_program) that of one with a driver, which runs its jobs again and

@@ -2,10 +2,10 @@
 #ifndef TRM_TESTS_SIM_TASKS_H
 #define TRM_TESTS_SIM_TASKS_H
 
-#include "jobs/spec.h"
-#include "jobs/stage.h"
-#include "jobs/total.h"
-#include "jobs/wire.h"
+#include "jobs/model/spec.h"
+#include "jobs/model/stage.h"
+#include "jobs/model/total.h"
+#include "jobs/protocol/wire.h"
 #include "tests/support/draw.h"
 
 #define SIM_NO_RECORD UINT32_MAX

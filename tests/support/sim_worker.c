@@ -1,7 +1,7 @@
 /* See sim_worker.h. */
 #include "tests/support/sim_worker_self.h"
 
-#include "jobs/names.h"
+#include "jobs/model/names.h"
 #include "tests/support/sim_driver.h"
 
 #include <assert.h>

@@ -1,13 +1,13 @@
-/* Simulated workers: they obey the messages of jobs/wire.h as workers/ does, without processes,
+/* Simulated workers: they obey the messages of jobs/protocol/wire.h as workers/ does, without processes,
  * files of runs or bytes that are moved. Time and chance are the simulation's.
  */
 #ifndef TRM_TESTS_SIM_WORKER_H
 #define TRM_TESTS_SIM_WORKER_H
 
-#include "jobs/spec.h"
-#include "jobs/wire.h"
-#include "runtime/fs.h"
-#include "runtime/transport.h"
+#include "jobs/model/spec.h"
+#include "jobs/protocol/wire.h"
+#include "runtime/os/fs.h"
+#include "runtime/mpi/transport.h"
 #include "tests/support/sim_runs.h"
 #include "tests/support/sim_tasks.h"
 

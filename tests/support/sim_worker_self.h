@@ -2,7 +2,7 @@
 #ifndef TRM_TESTS_SIM_WORKER_SELF_H
 #define TRM_TESTS_SIM_WORKER_SELF_H
 
-#include "runtime/clock.h"
+#include "runtime/base/clock.h"
 #include "tests/support/draw.h"
 #include "tests/support/sim_worker.h"
 #include "workers/worker/unacked.h"

@@ -8,7 +8,7 @@
 #ifndef TRM_TESTS_TRANSPORT_MEM_H
 #define TRM_TESTS_TRANSPORT_MEM_H
 
-#include "runtime/transport.h"
+#include "runtime/mpi/transport.h"
 
 #include <stdbool.h>
 

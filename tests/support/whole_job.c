@@ -2,7 +2,7 @@
 
 #include "tests/support/whole_job.h"
 
-#include "jobs/names.h"
+#include "jobs/model/names.h"
 #include "tests/support/pool_wait.h"
 #include "workers/runs/reduce_inputs.h"
 #include "workers/runs/run_store.h"

@@ -1,7 +1,7 @@
 /* See board.h. */
 #include "workers/executor/board.h"
 
-#include "runtime/crc32c.h"
+#include "runtime/base/crc32c.h"
 
 #include <assert.h>
 #include <string.h>

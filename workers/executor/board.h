@@ -18,7 +18,7 @@
 #ifndef TRM_WORKERS_BOARD_H
 #define TRM_WORKERS_BOARD_H
 
-#include "runtime/file_calls.h"
+#include "runtime/os/file_calls.h"
 #include "workers/task/attempt.h"
 
 #include <stdbool.h>

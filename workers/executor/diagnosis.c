@@ -3,7 +3,7 @@
 
 #include "workers/executor/supervisor.h"
 
-#include "runtime/signals.h"
+#include "runtime/base/signals.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -9,7 +9,7 @@
 
 #include "workers/executor/executor.h"
 
-#include "runtime/clock.h"
+#include "runtime/base/clock.h"
 #include "workers/runs/timed_fs.h"
 
 #include <errno.h>

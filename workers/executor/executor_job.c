@@ -1,6 +1,6 @@
 /* Carries out an executor's orders: runs the job's kernel on the tasks of its plan. */
-#include "jobs/placement.h"
-#include "jobs/split_points.h"
+#include "jobs/model/placement.h"
+#include "jobs/model/split_points.h"
 #include "workers/executor/executor.h"
 #include "workers/runs/run_store.h"
 #include "workers/runs/timed_fs.h"

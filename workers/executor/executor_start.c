@@ -3,10 +3,10 @@
 
 #include "workers/executor/executor.h"
 
-#include "runtime/diag.h"
-#include "runtime/environment.h"
-#include "runtime/machine.h"
-#include "workers/executor/descriptors.h"
+#include "runtime/base/diag.h"
+#include "runtime/os/environment.h"
+#include "runtime/os/machine.h"
+#include "runtime/os/descriptors.h"
 
 #include <dlfcn.h>
 #include <errno.h>

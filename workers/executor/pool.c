@@ -3,8 +3,8 @@
 
 #include "workers/executor/pool_self.h"
 
-#include "runtime/background.h"
-#include "runtime/clock.h"
+#include "runtime/os/background.h"
+#include "runtime/base/clock.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -21,10 +21,10 @@
 #ifndef TRM_WORKERS_POOL_H
 #define TRM_WORKERS_POOL_H
 
-#include "jobs/metadata.h"
-#include "jobs/spec.h"
-#include "jobs/wire.h"
-#include "runtime/status.h"
+#include "jobs/model/metadata.h"
+#include "jobs/model/spec.h"
+#include "jobs/protocol/wire.h"
+#include "runtime/base/status.h"
 
 typedef struct trm_pool trm_pool;
 

@@ -3,9 +3,9 @@
 
 #include "workers/executor/pool_self.h"
 
-#include "runtime/diag.h"
-#include "runtime/machine.h"
-#include "workers/executor/descriptors.h"
+#include "runtime/base/diag.h"
+#include "runtime/os/machine.h"
+#include "runtime/os/descriptors.h"
 
 #include <errno.h>
 #include <stdlib.h>

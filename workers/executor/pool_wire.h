@@ -14,7 +14,7 @@
 #ifndef TRM_WORKERS_POOL_WIRE_H
 #define TRM_WORKERS_POOL_WIRE_H
 
-#include "jobs/wire.h"
+#include "jobs/protocol/wire.h"
 #include "workers/executor/pool.h"
 
 #define TRM_POOL_DATAGRAM_BYTES_MAX (144u * 1024u) /* Linux accepts up to 208 KiB */

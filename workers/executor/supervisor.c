@@ -3,10 +3,10 @@
 
 #include "workers/executor/supervisor.h"
 
-#include "runtime/child.h"
-#include "runtime/clock.h"
-#include "runtime/machine.h"
-#include "workers/executor/descriptors.h"
+#include "runtime/os/child.h"
+#include "runtime/base/clock.h"
+#include "runtime/os/machine.h"
+#include "runtime/os/descriptors.h"
 
 #include <assert.h>
 #include <errno.h>

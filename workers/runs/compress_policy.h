@@ -16,7 +16,7 @@
 #ifndef TRM_WORKERS_COMPRESS_POLICY_H
 #define TRM_WORKERS_COMPRESS_POLICY_H
 
-#include "jobs/spec.h"
+#include "jobs/model/spec.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,7 +1,7 @@
 /* Writing and reading the list of a reduce's inputs; format in reduce_inputs.h. */
 #include "workers/runs/reduce_inputs.h"
 
-#include "runtime/crc32c.h"
+#include "runtime/base/crc32c.h"
 #include "workers/runs/run_reader.h"
 
 #include <assert.h>

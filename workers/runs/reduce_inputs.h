@@ -13,8 +13,8 @@
 #ifndef TRM_WORKERS_REDUCE_INPUTS_H
 #define TRM_WORKERS_REDUCE_INPUTS_H
 
-#include "jobs/wire.h"
-#include "runtime/bytes.h"
+#include "jobs/protocol/wire.h"
+#include "runtime/base/bytes.h"
 #include "workers/runs/run.h"
 #include "workers/runs/run_store.h"
 

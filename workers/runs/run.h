@@ -33,8 +33,8 @@
 #ifndef TRM_WORKERS_RUN_H
 #define TRM_WORKERS_RUN_H
 
-#include "jobs/spec.h"
-#include "runtime/fs.h"
+#include "jobs/model/spec.h"
+#include "runtime/os/fs.h"
 
 #define TRM_RUN_MAGIC 0x524d5254u /* "TRMR" */
 #define TRM_RUN_VERSION 2u

@@ -1,7 +1,7 @@
 #include "workers/runs/run_format.h"
 
-#include "runtime/codec.h"
-#include "runtime/crc32c.h"
+#include "runtime/base/codec.h"
+#include "runtime/base/crc32c.h"
 
 #define BLOCK_CRC_AT 20u
 #define FOOTER_CRC_AT 24u

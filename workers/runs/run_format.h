@@ -2,7 +2,7 @@
 #ifndef TRM_WORKERS_RUN_FORMAT_H
 #define TRM_WORKERS_RUN_FORMAT_H
 
-#include "runtime/bytes.h"
+#include "runtime/base/bytes.h"
 #include "workers/runs/run.h"
 
 typedef struct trm_block_header {

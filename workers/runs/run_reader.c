@@ -1,6 +1,6 @@
 #include "workers/runs/run_reader.h"
 
-#include "runtime/crc32c.h"
+#include "runtime/base/crc32c.h"
 #include "workers/runs/run_format.h"
 #include "workers/runs/timed_fs.h"
 

@@ -6,8 +6,8 @@
 #ifndef TRM_WORKERS_RUN_READER_H
 #define TRM_WORKERS_RUN_READER_H
 
-#include "runtime/bytes.h"
-#include "runtime/codec.h"
+#include "runtime/base/bytes.h"
+#include "runtime/base/codec.h"
 #include "workers/runs/compress_policy.h"
 #include "workers/runs/run.h"
 

@@ -3,7 +3,7 @@
 #ifndef TRM_WORKERS_RUN_STORE_H
 #define TRM_WORKERS_RUN_STORE_H
 
-#include "runtime/status.h"
+#include "runtime/base/status.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -11,7 +11,7 @@
 /* Names of files, the same for who writes and who reads.
  * run:  <store>/m<task>.e<epoch>.a<attempt>.run
  * list of a reduce's inputs, written by its rank: <store>/r<task>.e<epoch>.a<attempt>.in
- * part: trm_part_attempt_name (jobs/names.h)
+ * part: trm_part_attempt_name (jobs/model/names.h)
  * directory of what merges write on the way: <store>/x<executor>. The next executor of this number removes
  * what one that was killed has left there.
  * Return TRM_ELIMIT when `out_bytes` is too small. */

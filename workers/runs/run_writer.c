@@ -1,7 +1,7 @@
 #include "workers/runs/run_writer.h"
 
-#include "runtime/bytes.h"
-#include "runtime/crc32c.h"
+#include "runtime/base/bytes.h"
+#include "runtime/base/crc32c.h"
 #include "workers/runs/run_format.h"
 #include "workers/runs/timed_fs.h"
 

@@ -7,7 +7,7 @@
 #ifndef TRM_WORKERS_RUN_WRITER_H
 #define TRM_WORKERS_RUN_WRITER_H
 
-#include "runtime/codec.h"
+#include "runtime/base/codec.h"
 #include "workers/runs/compress_policy.h"
 #include "workers/runs/run.h"
 

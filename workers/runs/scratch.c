@@ -3,13 +3,13 @@
 
 #include "workers/runs/scratch.h"
 
-#include "jobs/names.h"
-#include "jobs/spec.h"
-#include "runtime/background.h"
-#include "runtime/child.h"
-#include "runtime/file_calls.h"
-#include "runtime/fs.h"
-#include "runtime/machine.h"
+#include "jobs/model/names.h"
+#include "jobs/model/spec.h"
+#include "runtime/os/background.h"
+#include "runtime/os/child.h"
+#include "runtime/os/file_calls.h"
+#include "runtime/os/fs.h"
+#include "runtime/os/machine.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -15,7 +15,7 @@
 #ifndef TRM_WORKERS_SCRATCH_H
 #define TRM_WORKERS_SCRATCH_H
 
-#include "runtime/status.h"
+#include "runtime/base/status.h"
 
 #include <stdbool.h>
 

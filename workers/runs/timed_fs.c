@@ -1,6 +1,6 @@
 #include "workers/runs/timed_fs.h"
 
-#include "runtime/clock.h"
+#include "runtime/base/clock.h"
 
 static trm_fs_times times;
 

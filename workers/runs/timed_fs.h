@@ -3,7 +3,7 @@
 #ifndef TRM_WORKERS_TIMED_FS_H
 #define TRM_WORKERS_TIMED_FS_H
 
-#include "runtime/fs.h"
+#include "runtime/os/fs.h"
 
 typedef struct trm_fs_times {
     uint64_t read_ns, write_ns, sync_ns, compress_ns; /* since the process began */

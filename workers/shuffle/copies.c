@@ -1,8 +1,8 @@
 /* See copies.h. */
 #include "workers/shuffle/copies.h"
 
-#include "jobs/spec.h"
-#include "runtime/diag.h"
+#include "jobs/model/spec.h"
+#include "runtime/base/diag.h"
 #include "workers/runs/run_reader.h"
 #include "workers/runs/run_store.h"
 #include "workers/runs/scratch.h"

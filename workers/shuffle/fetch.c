@@ -5,7 +5,7 @@
  * old file is being removed, the fetch starts after the removal. */
 #include "workers/shuffle/fetch.h"
 
-#include "runtime/clock.h"
+#include "runtime/base/clock.h"
 #include "workers/shuffle/fetch_file.h"
 
 #include <assert.h>

@@ -13,8 +13,8 @@
 #ifndef TRM_WORKERS_FETCH_H
 #define TRM_WORKERS_FETCH_H
 
-#include "runtime/background.h"
-#include "runtime/fs.h"
+#include "runtime/os/background.h"
+#include "runtime/os/fs.h"
 #include "workers/shuffle/sender.h"
 
 #define TRM_FETCH_CREDITS 8u

@@ -7,9 +7,9 @@
 #ifndef TRM_WORKERS_FETCH_FILE_H
 #define TRM_WORKERS_FETCH_FILE_H
 
-#include "jobs/wire.h"
-#include "runtime/background.h"
-#include "runtime/fs.h"
+#include "jobs/protocol/wire.h"
+#include "runtime/os/background.h"
+#include "runtime/os/fs.h"
 
 typedef struct trm_fetch_buffer {
     struct trm_fetch_buffer *next;

@@ -2,7 +2,7 @@
  * the previous one. */
 #include "workers/shuffle/fetch_serve.h"
 
-#include "runtime/diag.h"
+#include "runtime/base/diag.h"
 #include "workers/runs/run_reader.h"
 #include "workers/runs/run_store.h"
 

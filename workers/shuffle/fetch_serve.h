@@ -6,8 +6,8 @@
 #ifndef TRM_WORKERS_FETCH_SERVE_H
 #define TRM_WORKERS_FETCH_SERVE_H
 
-#include "runtime/background.h"
-#include "runtime/fs.h"
+#include "runtime/os/background.h"
+#include "runtime/os/fs.h"
 #include "workers/shuffle/sender.h"
 
 #define TRM_SERVE_OPEN_MAX 32u    /* runs kept open */

@@ -3,7 +3,7 @@
 
 #include "workers/shuffle/recover.h"
 
-#include "runtime/diag.h"
+#include "runtime/base/diag.h"
 #include "workers/runs/run_reader.h"
 #include "workers/runs/run_store.h"
 

@@ -1,6 +1,6 @@
 /* Takes over the finished runs of another rank on this host, or of an earlier launch (RECOVER in
- * jobs/wire.h). Each run with a readable index is linked into this rank's store. The original name stays
- * until the job ends: if the master dies before the move is logged, the next master or launch may ask
+ * jobs/protocol/wire.h). Each run with a readable index is linked into this rank's store. The original name
+ * stays until the job ends: if the master dies before the move is logged, the next master or launch may ask
  * another rank to take over the same store. When the job ends, this rank removes the other scratch
  * directory's keep marker, so that it is deleted once unused.
  *

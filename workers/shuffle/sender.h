@@ -3,8 +3,8 @@
 #ifndef TRM_WORKERS_SENDER_H
 #define TRM_WORKERS_SENDER_H
 
-#include "jobs/wire.h"
-#include "runtime/transport.h"
+#include "jobs/protocol/wire.h"
+#include "runtime/mpi/transport.h"
 
 typedef struct trm_sender {
     trm_transport *transport;

@@ -1,9 +1,9 @@
 /* See shuffle.h. */
 #include "workers/shuffle/shuffle.h"
 
-#include "jobs/placement.h"
-#include "runtime/clock.h"
-#include "runtime/diag.h"
+#include "jobs/model/placement.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/diag.h"
 #include "workers/runs/run_store.h"
 
 #include <assert.h>

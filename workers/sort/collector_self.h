@@ -2,7 +2,7 @@
 #ifndef TRM_WORKERS_COLLECTOR_SELF_H
 #define TRM_WORKERS_COLLECTOR_SELF_H
 
-#include "jobs/split_points.h"
+#include "jobs/model/split_points.h"
 #include "workers/sort/collector.h"
 #include "workers/sort/fold_table.h"
 #include "workers/sort/key.h"

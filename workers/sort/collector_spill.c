@@ -1,7 +1,7 @@
 /* Spills the pairs or the fold table: sorts, combines, and writes one segment per partition. */
 #include "workers/sort/collector_self.h"
 
-#include "runtime/bytes.h"
+#include "runtime/base/bytes.h"
 #include "workers/sort/group_out.h"
 
 #include <assert.h>

@@ -3,8 +3,8 @@
 #ifndef TRM_WORKERS_FOLDS_H
 #define TRM_WORKERS_FOLDS_H
 
-#include "jobs/row.h"
-#include "runtime/bytes.h"
+#include "jobs/model/row.h"
+#include "runtime/base/bytes.h"
 
 #define TRM_FOLD_NUMBERS_MAX (TRM_FOLD_BYTES_MAX / 8)
 

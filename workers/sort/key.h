@@ -8,7 +8,7 @@
 #define TRM_WORKERS_KEY_H
 
 #include "config.h"
-#include "runtime/bytes.h"
+#include "runtime/base/bytes.h"
 
 /* The first 16 bytes of a key, padded with zeros. */
 typedef struct trm_key16 {

@@ -10,7 +10,7 @@
 #ifndef TRM_WORKERS_KEY_ORDER_H
 #define TRM_WORKERS_KEY_ORDER_H
 
-#include "jobs/shape.h"
+#include "jobs/model/shape.h"
 
 #define TRM_KEY_TAIL_BYTES_MAX (2u + 8u * TRM_ROW_MARKS_MAX)
 #define TRM_KEY_TOO_LONG SIZE_MAX

@@ -6,14 +6,14 @@
 #ifndef TRM_WORKERS_ATTEMPT_H
 #define TRM_WORKERS_ATTEMPT_H
 
-#include "jobs/counters.h"
-#include "jobs/metadata.h"
-#include "jobs/params.h"
-#include "jobs/plan.h"
-#include "jobs/shape.h"
-#include "jobs/spec.h"
-#include "jobs/wire.h"
-#include "runtime/fs.h"
+#include "jobs/model/counters.h"
+#include "jobs/model/metadata.h"
+#include "jobs/model/params.h"
+#include "jobs/plan/plan.h"
+#include "jobs/model/shape.h"
+#include "jobs/model/spec.h"
+#include "jobs/protocol/wire.h"
+#include "runtime/os/fs.h"
 #include "workers/runs/run_store.h"
 
 /* An executor's progress record, in shared memory. The executor writes it with relaxed atomics; the rank and

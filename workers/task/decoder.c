@@ -228,7 +228,7 @@ static trm_status decode_bzip2(trm_decoder *self)
 
 /* ---- Common code ----------------------------------------------------------------------- */
 
-/* A format whose library is missing has no name; jobs/input_file.c rejects such files earlier. */
+/* A format whose library is missing has no name; jobs/plan/input_file.c rejects such files earlier. */
 static const decoder_format formats[] = {
     [TRM_GZIP] = {"gzip", true, begin_gzip, decode_gzip, end_gzip},
     [TRM_BGZF] = {"gzip", true, begin_gzip, decode_gzip, end_gzip},

@@ -8,7 +8,7 @@
 #ifndef TRM_WORKERS_DECODER_H
 #define TRM_WORKERS_DECODER_H
 
-#include "jobs/input_file.h"
+#include "jobs/plan/input_file.h"
 
 /* Memory that any decoder may use beyond its executor's share: enough for files from gzip, bzip2, `xz -6` and
  * `zstd -19`. */

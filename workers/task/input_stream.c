@@ -1,7 +1,7 @@
 #include "workers/task/input_stream.h"
 
-#include "runtime/clock.h"
-#include "runtime/file_calls.h"
+#include "runtime/base/clock.h"
+#include "runtime/os/file_calls.h"
 #include "workers/runs/timed_fs.h"
 
 #include <assert.h>

@@ -1,7 +1,7 @@
 /* The bytes of one input file, in order, unpacked if it is compressed (decoder.h).
  *
  * The stream stops at the file's planned size, so a growing log gives every attempt the same records. A
- * file that is missing or otherwise changed gives TRM_EINPUT with its name (jobs/input_file.h); this is
+ * file that is missing or otherwise changed gives TRM_EINPUT with its name (jobs/plan/input_file.h); this is
  * checked on opening and after the last read. It uses only pread into the caller's memory, so a file that
  * shrinks causes an error rather than a signal. */
 #ifndef TRM_WORKERS_INPUT_STREAM_H

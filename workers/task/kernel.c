@@ -1,10 +1,10 @@
 #include "workers/task/kernel.h"
 
 #include "compat/interface1.h"
-#include "jobs/kernel_identity.h"
-#include "jobs/params.h"
-#include "runtime/crc32c.h"
-#include "runtime/diag.h"
+#include "jobs/model/kernel_identity.h"
+#include "jobs/model/params.h"
+#include "runtime/base/crc32c.h"
+#include "runtime/base/diag.h"
 #include "workers/task/kernel_note.h"
 
 #include <dlfcn.h>

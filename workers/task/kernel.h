@@ -2,9 +2,9 @@
 #ifndef TRM_WORKERS_KERNEL_H
 #define TRM_WORKERS_KERNEL_H
 
-#include "jobs/declared.h"
-#include "jobs/metadata.h"
-#include "jobs/params.h"
+#include "jobs/model/declared.h"
+#include "jobs/model/metadata.h"
+#include "jobs/model/params.h"
 
 typedef struct trm_kernel {
     void *handle;         /* NULL for a program's own jobs */

@@ -5,7 +5,7 @@
 #ifndef TRM_WORKERS_KERNEL_NOTE_H
 #define TRM_WORKERS_KERNEL_NOTE_H
 
-#include "runtime/status.h"
+#include "runtime/base/status.h"
 
 #include <stddef.h>
 #include <stdint.h>

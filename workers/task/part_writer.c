@@ -2,11 +2,11 @@
 
 #include "workers/task/part_writer.h"
 
-#include "runtime/bytes.h"
-#include "runtime/codec.h"
-#include "runtime/crc32c.h"
-#include "runtime/decimal.h"
-#include "runtime/json.h"
+#include "runtime/base/bytes.h"
+#include "runtime/base/codec.h"
+#include "runtime/base/crc32c.h"
+#include "runtime/base/decimal.h"
+#include "runtime/base/json.h"
 
 #include <assert.h>
 #include <math.h>
@@ -208,8 +208,8 @@ static trm_status write_out(trm_part_writer *self, const void *bytes, size_t len
                                                                                 : TRM_OK;
 }
 
-/* Compresses up to BLOCK_BYTES into a gzip member that records its own length (jobs/blocks.h). Returns that
- * length. */
+/* Compresses up to BLOCK_BYTES into a gzip member that records its own length (jobs/plan/blocks.h). Returns
+ * that length. */
 static size_t put_block(trm_part_writer *self, const uint8_t *bytes, size_t len, uint8_t *out)
 {
     /* The codec wraps the deflate data in a zlib header and checksum, which are overwritten below. */

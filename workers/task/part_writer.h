@@ -1,5 +1,5 @@
 /* Writes a part as text, binary pairs or raw bytes, optionally compressed. gzip and zstd use independently
- * readable blocks (jobs/blocks.h). The part is durable when finish returns.
+ * readable blocks (jobs/plan/blocks.h). The part is durable when finish returns.
  *
  *     pair ─▶ formatted into one buffer ─▶ [compressed] ─▶ CRC-32C ─▶ file ─▶ write-back ─▶ drop ─▶ sync
  *
@@ -10,9 +10,9 @@
 #ifndef TRM_WORKERS_PART_WRITER_H
 #define TRM_WORKERS_PART_WRITER_H
 
-#include "jobs/names.h"
-#include "jobs/row.h"
-#include "runtime/fs.h"
+#include "jobs/model/names.h"
+#include "jobs/model/row.h"
+#include "runtime/os/fs.h"
 
 #define TRM_PART_BUFFER_BYTES (256u * 1024u)
 /* Write-back starts after every so many bytes, so that the final sync has little left to do. */

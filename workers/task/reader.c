@@ -2,7 +2,7 @@
 
 #include "workers/task/reader.h"
 
-#include "jobs/record_begins.h"
+#include "jobs/plan/record_begins.h"
 
 #include <assert.h>
 #include <stdlib.h>

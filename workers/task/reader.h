@@ -1,4 +1,4 @@
-/* The records of a task's input, in whichever form (jobs/metadata.h), or of a side input.
+/* The records of a task's input, in whichever form (jobs/model/metadata.h), or of a side input.
  *
  *     pieces of the task ─▶ source (plain, compressed) ─▶ one buffer ─▶ records, in place
  *

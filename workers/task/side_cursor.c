@@ -1,5 +1,5 @@
 /* Reads the files of side tasks. */
-#include "runtime/crc32c.h"
+#include "runtime/base/crc32c.h"
 #include "workers/task/side_file.h"
 
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 #ifndef TRM_WORKERS_TASK_SIDE_FILE_H
 #define TRM_WORKERS_TASK_SIDE_FILE_H
 
-#include "jobs/names.h"
+#include "jobs/model/names.h"
 #include "workers/task/task_context.h"
 
 #include <stdio.h>

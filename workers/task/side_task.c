@@ -1,8 +1,8 @@
 /* Saves a data set that a driver, or every task of a job (.side), can read in full. Each side task writes
  * one partition to the state directory. The file stays until the program ends, because a driver replay or
  * a recomputed task may read it again. Tasks are repeatable, so it does not matter which attempt wrote it. */
-#include "jobs/names.h"
-#include "runtime/crc32c.h"
+#include "jobs/model/names.h"
+#include "runtime/base/crc32c.h"
 #include "workers/runs/reduce_inputs.h"
 #include "workers/task/side_file.h"
 

@@ -1,8 +1,8 @@
 /* See skipped.h. */
 #include "workers/task/skipped.h"
 
-#include "jobs/names.h"
-#include "runtime/json.h"
+#include "jobs/model/names.h"
+#include "runtime/base/json.h"
 
 #include <stdio.h>
 

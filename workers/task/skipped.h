@@ -12,7 +12,7 @@
 #define TRM_WORKERS_SKIPPED_H
 
 #include "jobs/trireme.h"
-#include "runtime/fs.h"
+#include "runtime/os/fs.h"
 
 #define TRM_SKIPPED_VERSION 1u
 

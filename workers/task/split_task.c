@@ -1,7 +1,7 @@
 /* Chooses a sorted job's split points: evenly spaced keys from the sample. They are saved in the state
  * directory and the log holds their checksum, because map outputs made with different split points cannot
  * be reduced together. */
-#include "jobs/split_points.h"
+#include "jobs/model/split_points.h"
 #include "workers/runs/reduce_inputs.h"
 #include "workers/runs/run_reader.h"
 #include "workers/task/task_context.h"

@@ -1,7 +1,7 @@
 #include "workers/runs/run_store.h"
 #include "workers/task/task_context.h"
 
-#include "runtime/clock.h"
+#include "runtime/base/clock.h"
 
 #include <assert.h>
 #include <limits.h>

@@ -2,7 +2,7 @@
  * with all data sets that the job writes. */
 #include "workers/task/task_context.h"
 
-#include "jobs/names.h"
+#include "jobs/model/names.h"
 
 #include <limits.h>
 

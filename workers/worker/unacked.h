@@ -9,8 +9,8 @@
 #ifndef TRM_WORKERS_UNACKED_H
 #define TRM_WORKERS_UNACKED_H
 
-#include "jobs/wire.h"
-#include "runtime/transport.h"
+#include "jobs/protocol/wire.h"
+#include "runtime/mpi/transport.h"
 
 #define UNACKED_NONE UINT32_MAX
 

@@ -9,9 +9,9 @@
 
 #include "workers/worker/worker_self.h"
 
-#include "runtime/clock.h"
-#include "runtime/diag.h"
-#include "runtime/machine.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/diag.h"
+#include "runtime/os/machine.h"
 
 #include <assert.h>
 #include <stdio.h>

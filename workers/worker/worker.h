@@ -10,11 +10,11 @@
 #ifndef TRM_WORKERS_WORKER_H
 #define TRM_WORKERS_WORKER_H
 
-#include "jobs/spec.h"
-#include "jobs/wire.h"
-#include "runtime/background.h"
-#include "runtime/fs.h"
-#include "runtime/transport.h"
+#include "jobs/model/spec.h"
+#include "jobs/protocol/wire.h"
+#include "runtime/os/background.h"
+#include "runtime/os/fs.h"
+#include "runtime/mpi/transport.h"
 #include "workers/executor/pool.h"
 
 typedef struct trm_worker trm_worker;

@@ -6,9 +6,9 @@
  * pending write would recreate files in it. */
 #include "workers/worker/worker_self.h"
 
-#include "jobs/exit_code.h"
-#include "runtime/clock.h"
-#include "runtime/diag.h"
+#include "jobs/model/exit_code.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/diag.h"
 #include "workers/runs/scratch.h"
 
 #include <stdio.h>

@@ -8,8 +8,8 @@
  * for the first idle executor. */
 #include "workers/worker/worker_self.h"
 
-#include "jobs/names.h"
-#include "runtime/diag.h"
+#include "jobs/model/names.h"
+#include "runtime/base/diag.h"
 #include "workers/runs/run_store.h"
 
 #include <assert.h>

@@ -1,0 +1,39 @@
+# cli/: the command. All but main.c is in the library, for programs that are jobs.
+bin_PROGRAMS += trireme
+trireme_SOURCES = cli/main.c
+# The program finds the library from its own place: in the build directory, and in an installed tree that was
+# moved. If it named libtrireme.la, libtool would write the absolute path of the library into it.
+trireme_LDADD = .libs/libtrireme.so
+trireme_DEPENDENCIES = libtrireme.la
+trireme_LDFLAGS = $(AM_LDFLAGS) -Wl,--allow-shlib-undefined
+trireme_LDFLAGS += -Wl,-rpath,'$$ORIGIN/.libs' -Wl,-rpath,'$$ORIGIN/'`$(relative)='$(bindir)' '$(libdir)'`
+libtrireme_la_SOURCES += cli/program.c
+
+libtrm_la_SOURCES += cli/commands.c cli/commands.h
+
+libtrm_la_SOURCES += cli/args/arguments.c cli/args/arguments.h
+libtrm_la_SOURCES += cli/args/help.c cli/args/help.h
+libtrm_la_SOURCES += cli/args/kernels.c cli/args/kernels.h
+libtrm_la_SOURCES += cli/args/options.c cli/args/options.h
+libtrm_la_SOURCES += cli/args/sbatch_options.c cli/args/sbatch_options.h
+libtrm_la_SOURCES += cli/args/usage.c cli/args/usage.h
+
+libtrm_la_SOURCES += cli/develop/gen.c cli/develop/gen.h
+libtrm_la_SOURCES += cli/develop/gen_random.h
+libtrm_la_SOURCES += cli/develop/gen_records.c cli/develop/gen_records.h
+libtrm_la_SOURCES += cli/develop/gen_text.c cli/develop/gen_text.h
+libtrm_la_SOURCES += cli/develop/new.c cli/develop/new.h
+libtrm_la_SOURCES += cli/develop/test_command.c cli/develop/test_command.h
+libtrm_la_SOURCES += cli/develop/trial.c cli/develop/trial.h
+
+libtrm_la_SOURCES += cli/query/explain.c cli/query/explain.h
+libtrm_la_SOURCES += cli/query/log.c cli/query/log.h
+libtrm_la_SOURCES += cli/query/logs.c cli/query/logs.h
+libtrm_la_SOURCES += cli/query/report_command.c cli/query/report_command.h
+libtrm_la_SOURCES += cli/query/status_command.c cli/query/status_command.h
+libtrm_la_SOURCES += cli/query/watch.c cli/query/watch.h
+
+libtrm_la_SOURCES += cli/run/crash.c cli/run/crash.h
+libtrm_la_SOURCES += cli/run/each_command.c cli/run/each_command.h
+libtrm_la_SOURCES += cli/run/run_command.c cli/run/run_command.h
+libtrm_la_SOURCES += cli/run/sbatch.c cli/run/sbatch.h

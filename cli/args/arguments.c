@@ -1,0 +1,196 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/args/arguments.h"
+
+#include "jobs/model/params.h"
+#include "runtime/base/diag.h"
+#include "cli/args/usage.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+static void *field(void *target, const trm_option *option)
+{
+    return (char *)target + option->at;
+}
+
+trm_status trm_option_string(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    *(const char **)field(target, option) = value;
+    return TRM_OK;
+}
+
+trm_status trm_option_flag(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    *(bool *)field(target, option) = true;
+    return TRM_OK;
+}
+
+static trm_status check_bounds(const trm_option *option, const char *value, uint64_t number, trm_err *err)
+{
+    if (number >= option->min && number <= option->max)
+        return TRM_OK;
+    return trm_err_set(err, TRM_EUSAGE, "--%s %s is out of range: %" PRIu64 " to %" PRIu64, option->name,
+                       value, option->min, option->max);
+}
+
+static trm_status read_number(const trm_option *option, const char *value, uint64_t *out, trm_err *err)
+{
+    int64_t number;
+    if (!trm_parse_int(value, &number) || number < 0)
+        return trm_err_set(err, TRM_EUSAGE, "--%s takes a whole number, not '%s'", option->name, value);
+    *out = (uint64_t)number;
+    return check_bounds(option, value, *out, err);
+}
+
+trm_status trm_option_u32(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    uint64_t number = 0;
+    trm_status status = read_number(option, value, &number, err);
+    if (status == TRM_OK)
+        *(uint32_t *)field(target, option) = (uint32_t)number;
+    return status;
+}
+
+trm_status trm_option_u64(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    uint64_t number = 0;
+    trm_status status = read_number(option, value, &number, err);
+    if (status == TRM_OK)
+        *(uint64_t *)field(target, option) = number;
+    return status;
+}
+
+typedef struct parser {
+    const trm_syntax *syntax;
+    void *target, *operand_target;
+    int argc, next;
+    char **argv;
+} parser;
+
+static const trm_option *find_name(const trm_syntax *syntax, const char *name, size_t len)
+{
+    const trm_option *abbreviated = NULL;
+    unsigned matches = 0;
+    for (size_t i = 0; i < syntax->count; i++) {
+        const trm_option *option = &syntax->options[i];
+        if (strncmp(option->name, name, len) != 0)
+            continue;
+        if (!option->name[len])
+            return option;
+        abbreviated = option;
+        matches++;
+    }
+    return syntax->abbreviates && matches == 1 ? abbreviated : NULL;
+}
+
+static const trm_option *find_letter(const trm_syntax *syntax, char letter)
+{
+    for (size_t i = 0; i < syntax->count; i++)
+        if (syntax->options[i].letter == letter)
+            return &syntax->options[i];
+    return NULL;
+}
+
+static trm_status take_operand(const parser *self, const char *arg, trm_err *err)
+{
+    return self->syntax->take_operand(self->operand_target, arg, err);
+}
+
+static trm_status read_value(parser *self, const trm_option *option, const char *value, trm_err *err)
+{
+    if (option->argument && !value && option->argument[0] != '[') {
+        if (self->next == self->argc)
+            return trm_err_set(err, TRM_EUSAGE, "--%s takes %s", option->name, option->argument);
+        value = self->argv[self->next++];
+    }
+    return option->read(self->target, option, value, err);
+}
+
+static trm_status read_long(parser *self, const char *arg, trm_err *err)
+{
+    const char *name = arg + 2;
+    size_t len = strcspn(name, "=");
+    const trm_option *option = find_name(self->syntax, name, len);
+    if (!option && self->syntax->passes_unknown)
+        return take_operand(self, arg, err);
+    if (!option)
+        return trm_err_set(err, TRM_EUSAGE, "unknown option --%.*s", (int)(len < 64 ? len : 64), name);
+    if (name[len] && !option->argument)
+        return trm_err_set(err, TRM_EUSAGE, "--%s takes no value", option->name);
+    return read_value(self, option, name[len] ? name + len + 1 : NULL, err);
+}
+
+static trm_status read_short(parser *self, const char *arg, trm_err *err)
+{
+    if (self->syntax->passes_unknown && !find_letter(self->syntax, arg[1]))
+        return take_operand(self, arg, err);
+    trm_status status = TRM_OK;
+    for (const char *at = arg + 1; *at && status == TRM_OK; at++) {
+        const trm_option *option = find_letter(self->syntax, *at);
+        if (!option)
+            return trm_err_set(err, TRM_EUSAGE, "unknown option -%c", *at);
+        if (option->argument)
+            return read_value(self, option, at[1] ? at + 1 : NULL, err);
+        status = read_value(self, option, NULL, err);
+    }
+    return status;
+}
+
+static trm_status read_all(parser *self, trm_err *err)
+{
+    bool options_ended = false;
+    trm_status status = TRM_OK;
+    while (self->next < self->argc && status == TRM_OK) {
+        const char *arg = self->argv[self->next++];
+        if (options_ended || arg[0] != '-' || !arg[1]) {
+            status = take_operand(self, arg, err);
+        } else if (strcmp(arg, "--") == 0) {
+            options_ended = true;
+            status = self->syntax->passes_unknown ? take_operand(self, arg, err) : TRM_OK;
+        } else {
+            status = arg[1] == '-' ? read_long(self, arg, err) : read_short(self, arg, err);
+        }
+    }
+    return status == TRM_AGAIN ? TRM_OK : status;
+}
+
+trm_status trm_syntax_parse(const trm_syntax *self, void *target, int argc, char **argv, trm_err *err)
+{
+    return read_all(&(parser){self, target, target, argc, 1, argv}, err);
+}
+
+static trm_status take_only_operand(void *target, const char *arg, trm_err *err)
+{
+    const char **operand = target;
+    if (*operand)
+        return trm_err_set(err, TRM_EUSAGE, "unexpected argument '%s'", arg);
+    *operand = arg;
+    return TRM_OK;
+}
+
+bool trm_syntax_parse_one(const trm_syntax *self, void *target, const char **operand, const char *required,
+                          int argc, char **argv)
+{
+    trm_err err = {""};
+    trm_syntax syntax = *self;
+    syntax.take_operand = take_only_operand;
+    *operand = NULL;
+    trm_status status = read_all(&(parser){&syntax, target, operand, argc, 1, argv}, &err);
+    if (status == TRM_OK && required && !*operand)
+        status = trm_err_set(&err, TRM_EUSAGE, "missing %s", required);
+    if (status == TRM_OK)
+        return true;
+    trm_error("%s", err.text);
+    trm_help_hint(argv[0]);
+    return false;
+}
+
+void trm_syntax_print(const trm_syntax *self, bool brief)
+{
+    for (size_t i = 0; i < self->count; i++) {
+        const trm_option *option = &self->options[i];
+        if (option->help)
+            trm_help_option(option->letter, option->name, option->argument, option->help, brief);
+    }
+}

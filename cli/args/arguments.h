@@ -1,0 +1,57 @@
+/* Parses the command line of any command, by a table of its options.
+ *
+ *     -q  -qv  -n 4  -n4  --name  --name VALUE  --name=VALUE
+ *
+ * Options and operands may be mixed. "--" ends the options, and "-" is an operand. */
+#ifndef TRM_CLI_ARGS_ARGUMENTS_H
+#define TRM_CLI_ARGS_ARGUMENTS_H
+
+#include "runtime/base/status.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+typedef struct trm_option trm_option;
+
+/* Stores `value` in `target`. `value` points into argv, and is NULL for a switch or an omitted value. Returns
+ * TRM_EUSAGE for a bad value, or TRM_AGAIN to ignore the remaining arguments. */
+typedef trm_status trm_option_reader(void *target, const trm_option *option, const char *value, trm_err *err);
+
+struct trm_option {
+    char letter; /* 0: none */
+    const char *name;
+    const char *argument; /* as shown by --help; NULL: a switch; in brackets: optional, given after '=' */
+    trm_option_reader *read;
+    size_t at; /* offset in the target */
+    uint64_t min, max;
+    const char *help; /* NULL: trm_syntax_print omits the option */
+};
+
+typedef struct trm_syntax {
+    const trm_option *options;
+    size_t count;
+    trm_status (*take_operand)(void *target, const char *operand, trm_err *err);
+    bool abbreviates;    /* accepts an unambiguous prefix of a long option */
+    bool passes_unknown; /* take_operand also receives unknown options and "--", for another parser */
+} trm_syntax;
+
+/* Parses argv[1] and on into `target`. Returns TRM_EUSAGE with a message that names the argument, or the
+ * first error of a reader. */
+trm_status trm_syntax_parse(const trm_syntax *self, void *target, int argc, char **argv, trm_err *err);
+
+/* The same for a command with one operand, which *operand borrows; ignores take_operand. `required` describes
+ * the operand if it must be given; otherwise *operand may be NULL. On an error, prints it with a hint for the
+ * command argv[0] and returns false. */
+bool trm_syntax_parse_one(const trm_syntax *self, void *target, const char **operand, const char *required,
+                          int argc, char **argv);
+#define TRM_JOB_DIRECTORY "directory (the output directory of a job, or its state directory)"
+
+/* Prints the options for --help. */
+void trm_syntax_print(const trm_syntax *self, bool brief);
+
+/* Readers for the field at option->at: a bool, a borrowed string, and numbers from option->min to
+ * option->max. */
+trm_option_reader trm_option_flag, trm_option_string, trm_option_u32, trm_option_u64;
+
+#endif

@@ -1,0 +1,259 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/args/help.h"
+
+#include "cli/args/options.h"
+#include "cli/args/sbatch_options.h"
+#include "cli/args/usage.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Each line is a paragraph, except that "name TAB text" is an item, a line that begins with a TAB is printed
+ * verbatim, and a line that ends with a colon is a section heading. '@' expands to the command's options. */
+static const struct {
+    const char *command, *text;
+} helps[] = {
+    {"", "Trireme runs batch jobs on clusters. Map and reduce functions, called kernels, are written in "
+         "C, or are programs in any language. The work is divided among the ranks of an MPI job. A job "
+         "survives the death of any rank, and the same command resumes one that was interrupted.\n"},
+    {"run",
+     "Usage: trireme run [OPTION]... JOB [INPUT]... -o DIR\n"
+     "\n"
+     "Runs a job, and writes its result to DIR. JOB is the name of an installed kernel (`trireme jobs` "
+     "lists them) or the path of a shared object, which has a '/' in it.\n"
+     "\n"
+     "The command starts mpirun. It may also be started by mpirun: `mpirun -n 4 trireme run ...`.\n"
+     "\n"
+     "An INPUT is a file, a directory (every file below it), a pattern, - for standard input, or @FILE with "
+     "one name per line. Some jobs have named inputs: NAME=INPUT. Files in gzip, zstd, xz and bzip2 are "
+     "unpacked. Directories and patterns leave out symbolic links, the output directory, unfinished files "
+     "(.new, .tmp, .part) and names that begin with '.' or '_'. Inputs must not change while the job runs, "
+     "but they may grow.\n"
+     "\n"
+     "When a job fails or is interrupted, its finished tasks are kept. Run the same command to resume it.\n"
+     "\n"
+     "Sizes take K, M, G or T, which are powers of 1024. Times take ms, s, m or h.\n"
+     "\n"
+     "Options:\n"
+     "@\n"
+     "Exit status:\n"
+     "0\tThe result is complete.\n"
+     "1\tThe job failed: a task failed in its last attempt. The same command runs only the unfinished "
+     "tasks.\n"
+     "2\tThe command line is wrong.\n"
+     "3\tAn input, the output, the state or the kernel is bad, or an input changed while the job ran. "
+     "Repeating the command will not help.\n"
+     "4\tThe job was interrupted. The same command resumes it.\n"
+     "5\tA disk, mpirun, MPI or a host failed. When it works again, the same command resumes the job.\n"
+     "\n"
+     "If you start mpirun yourself, it determines the exit status: check for _SUCCESS instead.\n"
+     "\n"
+     "Environment:\n"
+     "TMPDIR\tThe default for --scratch.\n"
+     "TRIREME_KERNEL_DIR\tLook for kernels here instead of in the installation.\n"
+     "TRIREME_HOST\tThe name of this host, if the system's is not unique.\n"
+     "\n"
+     "Files:\n"
+     "DIR/part-00000 ...\tThe result: a file for each partition that is not empty, sorted by key. Without "
+     "a reduce, a file for each map task.\n"
+     "DIR/_SUCCESS\tWritten last: the parts with their sizes and checksums, and the counters, in JSON.\n"
+     "DIR/.trireme\tThe state of the job, from which the same command resumes it.\n"
+     "\n"
+     "Examples:\n"
+     "\ttrireme run -n 4 wordcount 'data/*' -o out\n"
+     "\ttrireme run -n 4 ./words.so data -o out\n"
+     "\ttrireme run -n 4 --map './tokens.py' --reduce sum data -o out\n"},
+    {"each",
+     "Usage: trireme each 'COMMAND' [OPTION]... -o DIR [::: VALUE...]\n"
+     "\n"
+     "Runs COMMAND for each VALUE, or for each line of standard input. Commands that fail do not stop the "
+     "others, and the same `trireme each` runs only these again.\n"
+     "\n"
+     "All other options are those of `trireme run`, except --bzip2, --gzip, --header, --records, "
+     "--skip-bad-records, --task-timeout, --xz and --zstd.\n"
+     "\n"
+     "Options:\n"
+     "--cores N\tCores per command [1].\n"
+     "--memory SIZE\tMemory per command [an equal share]. As many run at a time as fit.\n"
+     "-p retries=N\tRetry a failed command up to N times [0].\n"
+     "-p timeout=S\tEnd a command after S seconds [no limit].\n"
+     "\n"
+     "Placeholders in COMMAND:\n"
+     "{}\tThe value. If there is no placeholder, the value is the last argument.\n"
+     "{.}\tThe value without its extension.\n"
+     "{/}\tThe value without its directory.\n"
+     "{/.}\tThe value without its directory and extension.\n"
+     "{//}\tIts directory.\n"
+     "{#}\tIts number, from 1.\n"
+     "\n"
+     "Exit status:\n"
+     "1\tSome commands failed. Other statuses are the same as for `trireme run`.\n"
+     "\n"
+     "Files:\n"
+     "DIR/part-00000\tWhat the commands printed, in the order of the values.\n"
+     "DIR/stderr\tWhat they printed to standard error.\n"
+     "DIR/log\tA line per command: host, time, exit status.\n"
+     "DIR/failed\tThe values whose command failed.\n"
+     "\n"
+     "Examples:\n"
+     "\ttrireme each './sim --seed {}' -o results <seeds.txt\n"
+     "\ttrireme each 'convert {} {.}.png' -o log ::: *.jpg\n"},
+    {"sbatch",
+     "Usage: trireme sbatch [OPTION]... JOB [INPUT]... -o DIR\n"
+     "\n"
+     "Prints a batch script in which Slurm runs `trireme run` with the same arguments. The job stops "
+     "before its time limit, Slurm queues the script again, and the job resumes, until it is done. "
+     "scancel ends it.\n"
+     "\n"
+     "All other options are those of `trireme run`. -n also sets the number of Slurm tasks; the default is "
+     "one rank per host.\n"
+     "\n"
+     "Options:\n"
+     "@\n"
+     "Examples:\n"
+     "\ttrireme sbatch -N 4 -t 4:00:00 wordcount data -o out --submit\n"
+     "\ttrireme sbatch -N 4 wordcount data -o out | sbatch --qos=long\n"},
+    {"new", "Usage: trireme new [--language c|c++] NAME\n"
+            "\n"
+            "Makes the directory NAME with a kernel of that name, a Makefile, and an input with its "
+            "expected result for `make check`.\n"
+            "\n"
+            "Options:\n"
+            "--language c|c++\tThe language of the kernel [c].\n"},
+    {"test", "Usage: trireme test [OPTION]... JOB [INPUT]...\n"
+             "\n"
+             "Runs a job in this process, without MPI, and prints the result: for tests, debuggers, "
+             "valgrind and sanitizers.\n"
+             "\n"
+             "It runs the job twice: with several map tasks and early combining, and with one map task "
+             "and none. If the results differ, the exit status is 1.\n"
+             "\n"
+             "It takes those options of `trireme run` that define the job: -p, --map, --combine, --reduce, "
+             "--records, --header, --tasks, --split-size, --line-max, --record-max, --scratch and --quiet.\n"
+             "\n"
+             "Examples:\n"
+             "\thead data | trireme test ./words.so -\n"},
+    {"status",
+     "Usage: trireme status [--watch | --json] DIR\n"
+     "\n"
+     "Shows a job's progress, ranks and outcome. DIR is its output or state directory, on any host.\n"
+     "\n"
+     "Options:\n"
+     "--watch\tKeep showing it, with its speed and the time left, until the job ends.\n"
+     "--json\tPrint the status record as JSON.\n"
+     "\n"
+     "Exit status:\n"
+     "0\tThe job runs, or its result is complete.\n"
+     "1\tThe job failed.\n"
+     "3\tThere is no job, its record is damaged, or an input changed while it ran.\n"
+     "4\tThe same command resumes the job.\n"
+     "5\tThe job ran out of disk space or hosts. The same command resumes it.\n"},
+    {"explain", "Usage: trireme explain DIR\n"
+                "\n"
+                "Explains why a job failed, is stalled or is slow, and which option or command helps. DIR is "
+                "its output or state directory. `trireme report` shows the same with pictures.\n"
+                "\n"
+                "Exit status:\n"
+                "0\tThere is a job.\n"
+                "3\tThere is no job in DIR.\n"},
+    {"report", "Usage: trireme report [-o FILE | --trace FILE] DIR\n"
+               "\n"
+               "Writes a page that shows what a job did, where its time went and what to change. It is "
+               "one file for any browser, and needs no network. DIR is the output or state directory of "
+               "the job.\n"
+               "\n"
+               "Options:\n"
+               "-o, --output FILE\tThe output file [report.html].\n"
+               "--trace FILE\tWrite a trace of the tasks instead, for ui.perfetto.dev or chrome://tracing.\n"
+               "\n"
+               "Exit status:\n"
+               "0\tThe file is written.\n"
+               "3\tThere is no job in DIR, or the file cannot be written.\n"},
+    {"logs", "Usage: trireme logs [--task N] DIR\n"
+             "\n"
+             "Prints what the kernels of a job have printed, and why attempts failed. DIR is the output or "
+             "state directory of the job. Trireme keeps the last 2.5 KB per task.\n"
+             "\n"
+             "Options:\n"
+             "--task N\tShow only map task N and reduce task N.\n"},
+    {"jobs", "Usage: trireme jobs [JOB]\n"
+             "\n"
+             "Lists the installed kernels, or shows one with its inputs and parameters.\n"},
+    {"gen", "Usage: trireme gen text --bytes SIZE [OPTION]... -o FILE\n"
+            "       trireme gen records (--bytes SIZE | --records N) [OPTION]... -o FILE\n"
+            "\n"
+            "Generates test input: text with natural word frequencies (Zipf's law), or the 100-byte records "
+            "of the sort benchmark.\n"
+            "\n"
+            "Options:\n"
+            "-b, --bytes SIZE\tHow large the file is, such as 64M.\n"
+            "-n, --records N\tHow many records.\n"
+            "-s, --seed N\tThe random seed; the same seed gives the same file [1].\n"
+            "--words N\tHow many different words, up to 4194304 [100000].\n"
+            "--skew S\tSkew of the word frequencies, from 0 to 4 [1]. Word number R is drawn in proportion "
+            "to 1/R^S.\n"
+            "--ascii\tMake printable records in lines, for sort(1).\n"
+            "--overwrite\tReplace FILE.\n"
+            "-o, --output FILE\tThe file. It appears when it is complete.\n"},
+    {"log", "Usage: trireme log [--entries] DIR\n"
+            "\n"
+            "Checks the logs of a job and prints what is in them, without changing them. DIR is the "
+            "output or state directory of the job, or the directory of one log.\n"
+            "\n"
+            "Options:\n"
+            "--entries\tPrint a line for each entry.\n"
+            "\n"
+            "Exit status:\n"
+            "0\tThe log is intact.\n"
+            "3\tThe log is damaged, or there is none.\n"},
+    {"version", "Usage: trireme version\n"
+                "\n"
+                "Prints the version of Trireme, and the MPI with which it was built.\n"},
+    {"help", "Usage: trireme help [COMMAND]\n"
+             "\n"
+             "Lists the commands, or prints the same as `trireme COMMAND --help`. Use -h instead of --help "
+             "for one line per option.\n"},
+};
+
+static void print_line(const char *command, char *line, bool brief)
+{
+    char *tab = strchr(line, '\t');
+    if (line[0] == '@') {
+        strcmp(command, "run") == 0 ? trm_options_print(brief) : trm_sbatch_print_options(brief);
+        putchar('\n');
+    } else if (tab == line) {
+        printf("    %s\n", line + 1);
+    } else if (tab) {
+        *tab = 0;
+        trm_help_item(line, tab + 1, brief);
+    } else if (line[0] == ' ' || !strncmp(line, "Usage:", 6)) {
+        puts(line);
+    } else {
+        trm_help_wrap("", 0, line);
+    }
+}
+
+bool trm_help_print(const char *command, bool brief)
+{
+    char line[1024];
+    const char *text = NULL;
+    bool in_options = false;
+    for (size_t i = 0; i < sizeof helps / sizeof helps[0]; i++)
+        if (strcmp(helps[i].command, command ? command : "") == 0)
+            text = helps[i].text;
+    const char *at = text;
+    for (unsigned number = 0; at && *at; number++) {
+        size_t len = strcspn(at, "\n");
+        snprintf(line, sizeof line, "%.*s", (int)len, at);
+        at += len + 1;
+        bool is_heading = len && line[len - 1] == ':';
+        in_options = is_heading ? strcmp(line, "Options:") == 0 : in_options;
+        if (brief && is_heading && in_options)
+            putchar('\n');
+        if (!brief || in_options || number == 0)
+            print_line(command ? command : "", line, brief);
+    }
+    return text != NULL;
+}

@@ -1,0 +1,740 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/args/options.h"
+
+#include "jobs/model/names.h"
+#include "jobs/model/params.h"
+#include "jobs/model/shape.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/codec.h"
+#include "cli/args/arguments.h"
+#include "jobs/protocol/launched.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* ---- Option values ---------------------------------------------------------------------- */
+
+static void *place(trm_options *self, const trm_option *option)
+{
+    return (char *)self + option->at;
+}
+
+static trm_status no_memory(trm_err *err)
+{
+    return trm_err_set(err, TRM_ENOMEM, "no memory for the options");
+}
+
+/* Formats a size with a unit: 16M instead of 16777216. */
+static const char *size_text(uint64_t bytes, char out[24])
+{
+    static const char units[] = "\0KMGT";
+    unsigned unit = 0;
+    while (bytes && bytes % 1024 == 0 && unit < 4) {
+        bytes /= 1024;
+        unit++;
+    }
+    snprintf(out, 24, "%" PRIu64 "%.1s", bytes, units + unit);
+    return out;
+}
+
+static trm_status read_size(void *self, const trm_option *option, const char *value, trm_err *err)
+{
+    uint64_t bytes;
+    if (!trm_parse_size(value, &bytes))
+        return trm_err_set(err, TRM_EUSAGE, "--%s takes a size such as 64M, not '%s'", option->name, value);
+    if (bytes < option->min || bytes > option->max) {
+        char min[24], max[24];
+        return trm_err_set(err, TRM_EUSAGE, "--%s %s is out of range: %s to %s", option->name, value,
+                           size_text(option->min, min), size_text(option->max, max));
+    }
+    *(uint64_t *)place(self, option) = bytes;
+    return TRM_OK;
+}
+
+/* Formats a duration with a unit: 30s instead of 30000ms. */
+static const char *duration_text(uint64_t ms, char out[24])
+{
+    static const struct {
+        uint64_t ms;
+        const char *name;
+    } units[] = {{3600000, "h"}, {60000, "m"}, {1000, "s"}, {1, "ms"}};
+    unsigned unit = 0;
+    while (ms % units[unit].ms)
+        unit++;
+    snprintf(out, 24, "%" PRIu64 "%s", ms / units[unit].ms, units[unit].name);
+    return out;
+}
+
+static trm_status read_duration(void *self, const trm_option *option, const char *value, trm_err *err)
+{
+    uint64_t ms;
+    if (!trm_parse_duration_ms(value, &ms))
+        return trm_err_set(err, TRM_EUSAGE, "--%s takes a time such as 500ms, 30s or 2h, not '%s'",
+                           option->name, value);
+    if (ms < option->min || ms > option->max) {
+        char min[24], max[24];
+        return trm_err_set(err, TRM_EUSAGE, "--%s %s is out of range: %s to %s", option->name, value,
+                           duration_text(option->min, min), duration_text(option->max, max));
+    }
+    *(uint64_t *)place(self, option) = ms;
+    return TRM_OK;
+}
+
+static trm_status read_text(void *self, const trm_option *option, const char *value, trm_err *err)
+{
+    char **text = place(self, option);
+    if (!value[0])
+        return trm_err_set(err, TRM_EUSAGE, "--%s takes %s, not an empty string", option->name,
+                           option->argument);
+    free(*text);
+    *text = strdup(value);
+    return *text ? TRM_OK : no_memory(err);
+}
+
+/* Removes "//", "/." and "/.." from an absolute path, in place. absolute() has resolved the symlinks before
+ * the last "..", so ".." just drops a component. */
+static void clean(char *path)
+{
+    char *to = path;
+    for (const char *at = path; *at;) {
+        at += strspn(at, "/");
+        size_t len = strcspn(at, "/");
+        if (len == 2 && at[0] == '.' && at[1] == '.') {
+            while (to > path && *--to != '/')
+                ;
+        } else if (len && !(len == 1 && at[0] == '.')) {
+            *to++ = '/';
+            memmove(to, at, len);
+            to += len;
+        }
+        at += len;
+    }
+    if (to == path)
+        *to++ = '/';
+    *to = 0;
+}
+
+/* Returns the offset just past the last "..", or 0 if there is none. */
+static size_t last_up(const char *path)
+{
+    size_t end = 0;
+    for (const char *at = path; (at = strstr(at, "/..")) != NULL; at += 3)
+        if (!at[3] || at[3] == '/')
+            end = (size_t)(at + 3 - path);
+    return end;
+}
+
+/* Returns the normalised absolute path, so that all launches of a job spell it the same way. Symlinks may
+ * differ between hosts, so only those before a ".." are resolved. */
+static char *absolute(const char *path)
+{
+    char here[PATH_MAX] = "", real[PATH_MAX];
+    if (path[0] != '/' && !getcwd(here, sizeof here))
+        return NULL;
+    char *out = NULL;
+    if (asprintf(&out, "%s/%s", here, path) < 0)
+        return NULL;
+    size_t up = last_up(out);
+    char after = out[up];
+    out[up] = 0;
+    if (up && realpath(out, real)) {
+        char *resolved = NULL;
+        out[up] = after;
+        int len = asprintf(&resolved, "%s/%s", real, out + up);
+        free(out);
+        out = len < 0 ? NULL : resolved;
+    } else {
+        out[up] = after;
+    }
+    if (out)
+        clean(out);
+    return out;
+}
+
+static trm_status read_path(void *self, const trm_option *option, const char *value, trm_err *err)
+{
+    char **path = place(self, option);
+    if (!value[0])
+        return trm_err_set(err, TRM_EUSAGE, "--%s takes %s, not an empty string", option->name,
+                           option->argument);
+    if (strlen(value) >= PATH_MAX / 2)
+        return trm_err_set(err, TRM_EUSAGE, "--%s: the path is too long", option->name);
+    free(*path);
+    *path = absolute(value);
+    return *path ? TRM_OK
+                 : trm_err_set(err, TRM_EUSAGE, "--%s %s: the working directory cannot be read", option->name,
+                               value);
+}
+
+/* "-" is standard output: see place_output. */
+static trm_status read_output(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_options *self = target;
+    if (strcmp(value, "-") != 0)
+        return read_path(self, option, value, err);
+    free(self->spec.output_dir);
+    self->spec.output_dir = strdup(value);
+    return self->spec.output_dir ? TRM_OK : no_memory(err);
+}
+
+static trm_status read_skips(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_options *self = target;
+    if (value)
+        return trm_option_u32(self, option, value, err);
+    self->spec.skips_max = TRM_SKIPS_DEFAULT;
+    return TRM_OK;
+}
+
+static trm_status read_speculate(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_options *self = target;
+    bool on = strcmp(value, "on") == 0;
+    if (!on && strcmp(value, "off") != 0)
+        return trm_err_set(err, TRM_EUSAGE, "--speculate takes on or off, not '%s'", value);
+    self->spec.never_twice = !on;
+    return TRM_OK;
+}
+
+static trm_status add_param(trm_spec *spec, const char *name, size_t name_len, const char *value,
+                            trm_err *err)
+{
+    if (spec->params_count == TRM_PARAMS_MAX)
+        return trm_err_set(err, TRM_EUSAGE, "more than %u parameters", TRM_PARAMS_MAX);
+    trm_param_arg arg = {.name = strndup(name, name_len), .value = value ? strdup(value) : NULL};
+    trm_param_arg *params = realloc(spec->params, (spec->params_count + 1) * sizeof *params);
+    if (params)
+        spec->params = params;
+    if (!params || !arg.name || (value && !arg.value)) {
+        free(arg.name);
+        free(arg.value);
+        return no_memory(err);
+    }
+    params[spec->params_count++] = arg;
+    return TRM_OK;
+}
+
+/* NAME=VALUE, or NAME alone for a boolean. */
+static trm_status read_param(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_options *self = target;
+    size_t len = strcspn(value, "=");
+    if (len == 0)
+        return trm_err_set(err, TRM_EUSAGE, "-p takes NAME=VALUE, not '%s'", value);
+    return add_param(&self->spec, value, len, value[len] ? value + len + 1 : NULL, err);
+}
+
+/* --map, --combine and --reduce select the `stream` kernel, which runs the commands. */
+static trm_status read_command(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_options *self = target;
+    trm_spec *spec = &self->spec;
+    if (spec->own_program)
+        return trm_err_set(err, TRM_EUSAGE, "--%s is for `trireme run`: this program has a job of its own",
+                           option->name);
+    if (!value[0])
+        return trm_err_set(err, TRM_EUSAGE, "--%s takes a command, not an empty string", option->name);
+    if (!spec->kernel_name)
+        spec->kernel_name = strdup("stream");
+    return spec->kernel_name ? add_param(spec, option->name, strlen(option->name), value, err)
+                             : no_memory(err);
+}
+
+/* Copies `text`, expanding \n, \r, \t, \f and \\; other backslashes stay. */
+static trm_status read_escaped(char **out, const char *text, trm_err *err)
+{
+    static const char letters[] = "nrtf\\";
+    char *to = *out = calloc(strlen(text) + 1, 1);
+    for (; to && *text; text++) {
+        const char *letter = *text == '\\' && text[1] ? strchr(letters, text[1]) : NULL;
+        *to++ = letter ? "\n\r\t\f\\"[letter - letters] : *text;
+        text += letter != NULL;
+    }
+    return to ? TRM_OK : no_memory(err);
+}
+
+/* lines:N, bytes:N, begin:TEXT, end:TEXT, csv, file */
+static trm_status read_records(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_options *self = target;
+    trm_spec *spec = &self->spec;
+    const char *what = strchr(value, ':');
+    size_t len = what ? (size_t)(what++ - value) : strlen(value);
+    int64_t lines = 0;
+    uint64_t bytes = 0;
+    free(spec->records.begin);
+    free(spec->records.end);
+    memset(&spec->records, 0, sizeof spec->records);
+    if (strcmp(value, "file") == 0) {
+        spec->records.file = true;
+    } else if (strcmp(value, "csv") == 0) {
+        spec->records.csv = true;
+    } else if (what && len == 5 && strncmp(value, "begin", len) == 0 && *what) {
+        return read_escaped(&spec->records.begin, what, err);
+    } else if (what && len == 3 && strncmp(value, "end", len) == 0 && *what) {
+        return read_escaped(&spec->records.end, strcmp(what, "\\0") ? what : "", err);
+    } else if (what && len == 5 && strncmp(value, "lines", len) == 0 && trm_parse_int(what, &lines) &&
+               lines > 0) {
+        spec->records.lines = lines < UINT32_MAX ? (uint32_t)lines : UINT32_MAX;
+    } else if (what && len == 5 && strncmp(value, "bytes", len) == 0 && trm_parse_size(what, &bytes) &&
+               bytes) {
+        spec->records.bytes = bytes;
+    } else {
+        return trm_err_set(err, TRM_EUSAGE,
+                           "--records takes lines:N, bytes:N, begin:TEXT, end:TEXT, csv or file, not '%s'",
+                           value);
+    }
+    return TRM_OK;
+}
+
+static trm_status read_format(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_options *self = target;
+    self->spec.format = strcmp(value, "csv") == 0 ? TRM_TEXT_CSV : TRM_TEXT_JSON;
+    return self->spec.format == TRM_TEXT_CSV || strcmp(value, "json") == 0
+               ? TRM_OK
+               : trm_err_set(err, TRM_EUSAGE, "--format takes csv or json, not '%s'", value);
+}
+
+static trm_status read_pack(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_options *self = target;
+    static const char *const missing[] = {[TRM_PACK_ZSTD] = HAVE_LIBZSTD ? NULL : "libzstd",
+                                          [TRM_PACK_XZ] = HAVE_LIBLZMA ? NULL : "liblzma",
+                                          [TRM_PACK_BZIP2] = HAVE_LIBBZ2 ? NULL : "libbz2"};
+    self->spec.pack = (trm_pack)option->min;
+    if (!missing[option->min])
+        return TRM_OK;
+    return trm_err_set(err, TRM_EUSAGE, "--%s: this program was built without %s; use --gzip", option->name,
+                       missing[option->min]);
+}
+
+static trm_status read_bind(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_options *self = target;
+    static const char *const names[] = {"core", "numa", "none"};
+    for (unsigned i = 0; i < 3; i++) {
+        if (strcmp(value, names[i]) == 0) {
+            self->spec.bind = (trm_bind_mode)i;
+            return TRM_OK;
+        }
+    }
+    return trm_err_set(err, TRM_EUSAGE, "--bind takes core, numa or none, not '%s'", value);
+}
+
+static trm_status read_compress(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_options *self = target;
+    trm_spec *spec = &self->spec;
+    int64_t level = 1;
+    if (strcmp(value, "auto") == 0)
+        spec->compress = TRM_COMPRESS_AUTO;
+    else if (strcmp(value, "none") == 0)
+        spec->compress = TRM_COMPRESS_NONE;
+    else if (strcmp(value, "zlib") == 0)
+        spec->compress = TRM_COMPRESS_ZLIB;
+    else if (strncmp(value, "zlib:", 5) == 0 && trm_parse_int(value + 5, &level) &&
+             level >= TRM_CODEC_LEVEL_MIN && level <= TRM_CODEC_LEVEL_MAX)
+        spec->compress = TRM_COMPRESS_ZLIB;
+    else
+        return trm_err_set(err, TRM_EUSAGE,
+                           "--compress takes auto, none, zlib or zlib:%d … zlib:%d, not '%s'",
+                           TRM_CODEC_LEVEL_MIN, TRM_CODEC_LEVEL_MAX, value);
+    spec->compress_level = (int)level;
+    return TRM_OK;
+}
+
+static trm_status read_mpirun_option(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_options *self = target;
+    if (self->mpirun_options_count == TRM_MPIRUN_OPTIONS_MAX)
+        return trm_err_set(err, TRM_EUSAGE, "--%s is given more than %u times", option->name,
+                           TRM_MPIRUN_OPTIONS_MAX);
+    char *copy = strdup(value);
+    if (!copy)
+        return no_memory(err);
+    self->mpirun_options[self->mpirun_options_count++] = copy;
+    return TRM_OK;
+}
+
+static trm_status read_ranks(void *self, const trm_option *option, const char *value, trm_err *err)
+{
+    if (strcmp(value, "p") == 0) /* mpirun's spelling parses as -n p */
+        return trm_err_set(err, TRM_EUSAGE, "unknown option -np: use -n N for the number of ranks");
+    return trm_option_u32(self, option, value, err);
+}
+
+static trm_status read_help(void *self, const trm_option *option, const char *value, trm_err *err)
+{
+    *(bool *)place(self, option) = true;
+    return TRM_AGAIN;
+}
+
+/* ---- The table ------------------------------------------------------------------------------ */
+
+#define IN(field) offsetof(trm_options, field)
+#define SPEC(field) offsetof(trm_options, spec.field)
+#define HOUR_MS 3600000ull
+
+static const trm_option options[] = {
+    {'n', "ranks", "N", read_ranks, IN(ranks), 1, TRM_RANKS_MAX,
+     "Number of ranks to start [one per core, or the batch allocation]."},
+    {'o', "output", "DIR", read_output, SPEC(output_dir), 0, 0,
+     "The output directory (required). - writes the result to standard output when the job is done. An "
+     "existing directory must be empty, or hold a result or an unfinished run of the same job; see "
+     "--overwrite."},
+    {'p', "param", "NAME=VALUE", read_param, 0, 0, 0, "Set a parameter of the job. NAME alone means true."},
+    {0, "map", "COMMAND", read_command, 0, 0, 0,
+     "Use a command instead of JOB: it reads lines and writes key TAB value lines. Optional if there is a "
+     "--reduce."},
+    {0, "combine", "COMMAND", read_command, 0, 0, 0,
+     "A command that shrinks each map's output before the shuffle. It reads one map's lines grouped by key, "
+     "and writes fewer."},
+    {0, "reduce", "COMMAND", read_command, 0, 0, 0,
+     "A command that reads the map output grouped by key and writes the result. Or one of the built-in "
+     "reducers count, sum, min and max."},
+    {0, "records", "FORM", read_records, 0, 0, 0,
+     "Record type: lines:N, bytes:N, begin:TEXT, end:TEXT, csv or file [lines:1]. Use lines:4 for FASTQ. "
+     "With begin:TEXT, each line that starts with TEXT begins a record, as in FASTA or mbox. With end:TEXT, "
+     "TEXT is the delimiter. TEXT may contain \\n, \\r, \\t, \\f and \\\\: 'begin:\\n' is a blank line. "
+     "'end:\\0' is a zero byte. csv is a row, which may contain quoted newlines. file is a whole file, up to "
+     "--record-max."},
+    {0, "header", NULL, trm_option_flag, SPEC(header), 0, 0,
+     "Treat the first record of each file as column names. Each --map command receives it first; jobs that "
+     "copy input rows to the output write it at the top of each part."},
+    {0, "format", "csv|json", read_format, 0, 0, 0,
+     "Write each pair as a CSV row or a JSON array, one per line [key, tab, value]."},
+    {0, "single", NULL, trm_option_flag, IN(single), 0, 0,
+     "Write the result to one file, named by -o. It appears when it is complete."},
+    {0, "overwrite", NULL, trm_option_flag, SPEC(overwrite), 0, 0,
+     "Replace a job's output; other files in its directory are kept. The old result stays until the new one "
+     "is complete. Trireme refuses a directory that no job created, and resumes an unfinished run of the "
+     "same job."},
+    {0, "gzip", NULL, read_pack, 0, TRM_PACK_GZIP, 0,
+     "Compress the parts with gzip. Later jobs can split them among tasks."},
+    {0, "zstd", NULL, read_pack, 0, TRM_PACK_ZSTD, 0,
+     "Compress the parts with zstd. Later jobs can split them among tasks."},
+    {0, "xz", NULL, read_pack, 0, TRM_PACK_XZ, 0, "Compress the parts with xz."},
+    {0, "bzip2", NULL, read_pack, 0, TRM_PACK_BZIP2, 0, "Compress the parts with bzip2."},
+    {0, "partitions", "N", trm_option_u32, SPEC(partitions), 1, TRM_PARTITIONS_MAX,
+     "Number of output partitions [one per executor]."},
+    {0, "tasks", "N", trm_option_u64, SPEC(tasks), 1, TRM_TASKS_MAX,
+     "Number of map tasks for a job without input [1]."},
+    {0, "split-size", "SIZE", read_size, SPEC(split_bytes), 1, 1ull << 40,
+     "Input size per map task [depends on the total input size]."},
+    {0, "line-max", "SIZE", read_size, SPEC(line_bytes_max), 1, 1ull << 31, "Maximum line length [16M]."},
+    {0, "record-max", "SIZE", read_size, SPEC(record_bytes_max), 1, 1ull << 31,
+     "Maximum size of a whole-file record or a value [64M]."},
+    {0, "executors", "N", trm_option_u32, SPEC(executors), 1, TRM_EXECUTORS_MAX,
+     "Number of processes that run kernels, per rank [one per core]."},
+    {0, "cores", "N", trm_option_u32, SPEC(executor_cores), 1, TRM_EXECUTORS_MAX,
+     "Cores per executor, for multithreaded kernels and commands [1]. Cannot be combined with --executors. "
+     "Without -n, Open MPI then starts one rank per host."},
+    {0, "bind", "core|numa|none", read_bind, 0, 0, 0, "CPU binding of each executor [core]."},
+    {0, "memory", "SIZE", read_size, SPEC(memory_bytes), TRM_MEMORY_BYTES_MIN, 1ull << 50,
+     "Memory limit for a rank and its executors [an equal share of four fifths of the host]. At least 16M. "
+     "Data that does not fit is sorted on disk."},
+    {0, "max-attempts", "N", trm_option_u32, SPEC(attempts_max), 1, 100,
+     "Maximum attempts per task [4]. If all of them fail, the job runs its other tasks and then fails."},
+    {0, "task-timeout", "TIME", read_duration, SPEC(task_timeout_ms), 10, 8760 * HOUR_MS,
+     "Time limit for one attempt of a task [no limit]. An attempt that takes longer fails."},
+    {0, "io-timeout", "TIME", read_duration, SPEC(io_timeout_ms), 1000, 8760 * HOUR_MS,
+     "Time limit for one of Trireme's file system calls [30s]. A rank gets no tasks while one of its calls "
+     "takes longer. If the job cannot continue without it, the job stops with status 5."},
+    {0, "skip-bad-records", "[=N]", read_skips, SPEC(skips_max), 1, TRM_SKIPS_MAX,
+     "Skip up to N records that make the kernel fail [none; 100 without N]. Trireme counts them and saves "
+     "them in skipped/ in the state directory."},
+    {0, "speculate", "on|off", read_speculate, 0, 0, 0,
+     "Start a second attempt of a slow task on an idle executor [on]. The first attempt to finish counts."},
+    {0, "compress", "auto|none|zlib[:LEVEL]", read_compress, 0, 0, 0,
+     "Compress spills and shuffled data [auto]. auto measures whether compression saves time."},
+    {0, "replicas", "N", trm_option_u32, SPEC(replicas), 1, TRM_REPLICAS_MAX,
+     "Number of hosts that store each map output, 1 or 2 [1]. With 2, replicated maps do not run again when "
+     "a host is lost."},
+    {0, "scratch", "DIR", read_path, SPEC(scratch_dir), 0, 0,
+     "Directory for intermediate data, on each host [$TMPDIR or /tmp]."},
+    {0, "state", "DIR", read_path, SPEC(state_dir), 0, 0,
+     "Directory for the job's log, status and events [.trireme in the output]."},
+    {0, "election-timeout", "TIME", read_duration, SPEC(election_timeout_ms), 50, HOUR_MS,
+     "Elect a new leader if the current one is silent for this long [1s]."},
+    {0, "voters", "N", trm_option_u32, SPEC(voters), 1, TRM_VOTERS_MAX,
+     "Maximum number of ranks that vote on the job's log: an odd number up to 15 [5]. A majority of them "
+     "must stay alive. With 1, losing rank 0 requires a new launch."},
+    {0, "unsafe-recover", NULL, trm_option_flag, SPEC(unsafe_recover), 0, 0,
+     "Resume even without a majority of the last launch's logs. Tasks recorded only in the missing logs run "
+     "again."},
+    {0, "host", "LIST", read_text, IN(hosts), 0, 0, "Hosts, in mpirun's syntax: a:2,b:2."},
+    {0, "hostfile", "FILE", read_path, IN(hostfile), 0, 0, "A host file, in mpirun's syntax."},
+    {0, "relaunch", "N", trm_option_u32, IN(relaunches), 0, TRM_RELAUNCHES_MAX,
+     "How many times to relaunch mpirun if it is lost [2]. A relaunch omits unreachable hosts from --host "
+     "and --hostfile."},
+    {0, "start-timeout", "TIME", read_duration, IN(start_timeout_ms), 100, 24 * HOUR_MS,
+     "Time limit for starting the ranks, and again for initialising MPI [5m]. After that Trireme terminates "
+     "mpirun and exits with status 5."},
+    {0, "time-left", "TIME", read_duration, IN(time_left_ms), TRM_TIME_LEFT_MS_MIN, 8760 * HOUR_MS,
+     "Time limit for the command, at least 30s [the batch job's remaining time]. Trireme starts no task that "
+     "cannot finish in time, and stops with exit status 4. Run the same command to resume."},
+    {0, "mpirun", "PROGRAM", read_text, IN(mpirun), 0, 0,
+     "The program that starts the ranks [the mpirun of the MPI that Trireme was built with]."},
+    {0, "mpirun-option", "ARG", read_mpirun_option, 0, 0, 0,
+     "One more argument for mpirun; may be repeated."},
+    {0, "metrics", "FILE", read_path, IN(metrics), 0, 0,
+     "Write Prometheus metrics to FILE. Trireme updates it every five seconds and at the end, on the host "
+     "where the command runs. The textfile collector of node_exporter reads files whose names end in .prom."},
+    {0, "report-bindings", NULL, trm_option_flag, SPEC(report_bindings), 0, 0,
+     "Print which executor runs on which core."},
+    {0, "farm", NULL, trm_option_flag, SPEC(farm), 0, 0, NULL}, /* from `trireme each` to its ranks */
+    {'q', "quiet", NULL, trm_option_flag, SPEC(quiet), 0, 0, "Print errors only."},
+    {'v', "verbose", NULL, trm_option_flag, SPEC(verbose), 0, 0, "Print more."},
+    {'h', "help", NULL, read_help, IN(help), 0, 0, "Print this text. -h prints one line per option."},
+};
+
+/* ---- Reading ---------------------------------------------------------------------------------- */
+
+static trm_status take_argument(void *target, const char *arg, trm_err *err)
+{
+    trm_options *self = target;
+    trm_spec *spec = &self->spec;
+    if ((spec->inputs_count & (spec->inputs_count - 1)) == 0) { /* double the capacity */
+        size_t room = spec->inputs_count ? 2 * (size_t)spec->inputs_count : 1;
+        char **inputs = realloc(spec->inputs, room * sizeof *inputs);
+        if (!inputs)
+            return no_memory(err);
+        spec->inputs = inputs;
+    }
+    if (spec->inputs_count == TRM_INPUTS_ARGS_MAX)
+        return trm_err_set(err, TRM_EUSAGE, "more than %u inputs: name them in a file, @FILE",
+                           TRM_INPUTS_ARGS_MAX);
+    spec->inputs[spec->inputs_count] = strdup(arg);
+    return spec->inputs[spec->inputs_count++] ? TRM_OK : no_memory(err);
+}
+
+static const trm_syntax syntax = {
+    .options = options, .count = sizeof options / sizeof options[0], .take_operand = take_argument};
+
+/* The job is the first argument, unless a command or the program itself is the job. */
+static trm_status take_job(trm_spec *spec, trm_err *err)
+{
+    if (!spec->own_program && !spec->kernel_name) {
+        if (!spec->inputs_count)
+            return trm_err_set(err, TRM_EUSAGE, "missing job (`trireme jobs` lists the installed jobs)");
+        spec->kernel_name = spec->inputs[0];
+        memmove(spec->inputs, spec->inputs + 1, --spec->inputs_count * sizeof *spec->inputs);
+    }
+    for (unsigned i = 0; i < spec->inputs_count; i++)
+        if (!spec->inputs[i][0])
+            return trm_err_set(err, TRM_EUSAGE, "an input's name is empty");
+    return TRM_OK;
+}
+
+/* Chooses the directory from which the launcher delivers the result (pipes.h). For `-o -` the launcher
+ * generates a name and passes it to its ranks. */
+static trm_status place_output(trm_options *self, trm_err *err)
+{
+    trm_spec *spec = &self->spec;
+    const char *told = trm_launch_token() ? getenv(TRM_OUTPUT_VARIABLE) : NULL;
+    bool passed_on = strcmp(spec->output_dir, "-") == 0;
+    if (!passed_on && !self->single)
+        return TRM_OK;
+    if (spec->state_dir)
+        return trm_err_set(err, TRM_EUSAGE, "--state requires an output directory and cannot be used with %s",
+                           passed_on ? "standard output" : "a single file");
+    spec->result = spec->output_dir;
+    if (!passed_on) {
+        spec->output_dir = malloc(PATH_MAX);
+        return spec->output_dir && trm_single_name(spec->result, spec->output_dir, PATH_MAX) == TRM_OK
+                   ? TRM_OK
+                   : no_memory(err);
+    }
+    spec->output_dir = told ? strdup(told) : NULL;
+    char *here = told ? NULL : absolute(access(".", W_OK) ? spec->scratch_dir : ".");
+    if (here && asprintf(&spec->output_dir, "%s/.trireme-%016" PRIx64 "/out", here, trm_clock_entropy()) < 0)
+        spec->output_dir = NULL;
+    free(here);
+    return spec->output_dir ? TRM_OK : no_memory(err);
+}
+
+/* Returns the '-' that stands for standard input in "-", "NAME=-", "@-" or "NAME=@-", or NULL. */
+static const char *find_stdin(const char *input)
+{
+    const char *name = strchr(input, '=');
+    name = name ? name + 1 : input;
+    name += *name == '@';
+    return strcmp(name, "-") == 0 ? name : NULL;
+}
+
+static trm_status place_stdin(trm_spec *spec, trm_err *err)
+{
+    const char *output = spec->result && !trm_spec_is_passed_on(spec) ? spec->result : spec->output_dir;
+    const char *name = strrchr(output, '/') + 1;
+    for (unsigned i = 0; i < spec->inputs_count; i++) {
+        const char *at = find_stdin(spec->inputs[i]);
+        char *kept = NULL;
+        if (!at)
+            continue;
+        if (!spec->stdin_path &&
+            asprintf(&spec->stdin_path, "%.*s.%s.stdin", (int)(name - output), output, name) < 0)
+            spec->stdin_path = NULL;
+        if (!spec->stdin_path ||
+            asprintf(&kept, "%.*s%s", (int)(at - spec->inputs[i]), spec->inputs[i], spec->stdin_path) < 0)
+            return no_memory(err);
+        free(spec->inputs[i]);
+        spec->inputs[i] = kept;
+    }
+    return TRM_OK;
+}
+
+static trm_status fill_in(trm_options *self, trm_err *err)
+{
+    trm_spec *spec = &self->spec;
+    trm_status status = take_job(spec, err);
+    if (status != TRM_OK)
+        return status;
+    if (!spec->output_dir)
+        return trm_err_set(err, TRM_EUSAGE, "missing output directory (-o DIR)");
+    if (strcmp(spec->output_dir, "/") == 0)
+        return trm_err_set(err, TRM_EUSAGE, "the root directory cannot be the output");
+    if (spec->executors && spec->executor_cores)
+        return trm_err_set(err, TRM_EUSAGE,
+                           "--cores and --executors cannot be combined: each determines the other");
+    if (spec->farm) {
+        spec->command_bytes = spec->memory_bytes;
+        spec->memory_bytes = 0;
+    }
+    if (spec->quiet && spec->verbose)
+        return trm_err_set(err, TRM_EUSAGE, "--quiet and --verbose cannot be combined");
+    if (!spec->scratch_dir) {
+        const char *tmp = getenv("TMPDIR");
+        spec->scratch_dir = absolute(tmp && tmp[0] ? tmp : "/tmp");
+    }
+    if (!spec->scratch_dir)
+        return no_memory(err);
+    status = place_output(self, err);
+    if (status == TRM_OK)
+        status = place_stdin(spec, err);
+    if (status != TRM_OK)
+        return status;
+    if (!spec->state_dir && asprintf(&spec->state_dir, "%s/%s", spec->output_dir, TRM_STATE_DIR_NAME) < 0)
+        spec->state_dir = NULL;
+    return spec->state_dir ? TRM_OK : no_memory(err);
+}
+
+trm_status trm_options_read(trm_options *self, int argc, char **argv, bool own_program, trm_err *err)
+{
+    *self = (trm_options){.relaunches = TRM_RELAUNCHES_DEFAULT,
+                          .start_timeout_ms = TRM_START_TIMEOUT_MS_DEFAULT,
+                          .spec = {.own_program = own_program,
+                                   .line_bytes_max = TRM_LINE_BYTES_DEFAULT,
+                                   .record_bytes_max = TRM_RECORD_BYTES_DEFAULT,
+                                   .attempts_max = TRM_ATTEMPTS_DEFAULT,
+                                   .replicas = 1,
+                                   .compress_level = 1}};
+    trm_status status = trm_syntax_parse(&syntax, self, argc, argv, err);
+    return status == TRM_OK && !self->help ? fill_in(self, err) : status;
+}
+
+void trm_options_close(trm_options *self)
+{
+    trm_spec *spec = &self->spec;
+    for (unsigned i = 0; i < spec->params_count; i++) {
+        free(spec->params[i].name);
+        free(spec->params[i].value);
+    }
+    for (unsigned i = 0; i < spec->inputs_count; i++)
+        free(spec->inputs[i]);
+    for (unsigned i = 0; i < self->mpirun_options_count; i++)
+        free(self->mpirun_options[i]);
+    free(spec->params);
+    free(spec->inputs);
+    free(spec->records.begin);
+    free(spec->records.end);
+    free(spec->kernel_name);
+    free(spec->kernel_path);
+    free(spec->output_dir);
+    free(spec->state_dir);
+    free(spec->scratch_dir);
+    free(spec->stdin_path);
+    free(spec->result);
+    free(self->hosts);
+    free(self->hostfile);
+    free(self->mpirun);
+    free(self->metrics);
+    *self = (trm_options){0};
+}
+
+/* ---- Help ------------------------------------------------------------------------------------------ */
+
+static bool is_data_set(const trm_declared *declared, const char *name)
+{
+    bool any = false;
+    for (uint32_t i = 0; i < declared->jobs && i < TRM_JOBS_MAX; i++)
+        any |= trm_job_writes(declared->all[i], name);
+    return any;
+}
+
+/* Whether one of the first `jobs` jobs reads the input `name`. */
+static bool is_read(const trm_declared *declared, uint32_t jobs, const char *name)
+{
+    bool any = false;
+    for (uint32_t i = 0; i < jobs * TRM_SOURCES_MAX; i++) {
+        const char *from = declared->all[i / TRM_SOURCES_MAX]->in[i % TRM_SOURCES_MAX].from;
+        any |= from && strcmp(from, name) == 0;
+    }
+    return any;
+}
+
+static void print_inputs(const trm_declared *declared, uint32_t number)
+{
+    const trm_job *job = declared->all[number];
+    for (unsigned i = 0; i < TRM_SOURCES_MAX; i++)
+        if (job->in[i].from && !is_data_set(declared, job->in[i].from) &&
+            !is_read(declared, number, job->in[i].from))
+            printf("    %s=INPUT\n", job->in[i].from);
+    for (unsigned i = 0; i < TRM_SIDES_MAX && job->side[i]; i++)
+        printf("    %s=INPUT  read whole by every task\n", job->side[i]);
+}
+
+void trm_declared_print(const trm_declared *declared)
+{
+    char name[TRM_PARAM_NAME_BYTES], value[256];
+    if (declared->driver) {
+        printf("    its driver '%s' runs the jobs", declared->driver_name);
+        for (uint32_t i = 0; i < declared->jobs && i < TRM_JOBS_MAX; i++)
+            printf("%s %s", i ? "," : "", declared->all[i]->name);
+        printf("\n");
+    }
+    for (uint32_t i = 0; i < declared->jobs && i < TRM_JOBS_MAX; i++)
+        print_inputs(declared, i);
+    for (uint32_t i = 0; i < declared->params_count; i++) {
+        const trm_declared_param *param = &declared->param[i];
+        trm_param_name(param, name);
+        trm_param_text(param, value, sizeof value);
+        bool missing =
+            param->required || (param->type == TRM_DECLARE_STRING && !*(const char *const *)param->variable);
+        printf("    -p %s=…  %s%s%s", name, param->help ? param->help : "", param->help ? "; " : "",
+               trm_param_kind(param));
+        printf(missing ? " (required)\n" : " [%s]\n", value);
+    }
+}
+
+void trm_options_print(bool brief)
+{
+    trm_syntax_print(&syntax, brief);
+}
+
+void trm_options_print_own_help(const char *program, const trm_declared *own)
+{
+    printf("Usage: %s [OPTION]... [INPUT]... -o DIR\n", program);
+    if (trm_declared_help(own)[0])
+        printf("%s: %s\n", trm_declared_name(own), trm_declared_help(own));
+    printf("\nInputs and parameters:\n");
+    trm_declared_print(own);
+    printf("\nOptions (see `trireme run --help` for details):\n");
+    trm_options_print(true);
+}

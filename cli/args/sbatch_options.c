@@ -1,0 +1,60 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/args/sbatch_options.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static trm_status read_plain(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_sbatch_arguments *self = target;
+    if (!value[0] || value[strspn(value, TRM_SBATCH_PLAIN)])
+        return trm_err_set(err, TRM_EUSAGE, "--%s takes %s, not '%s'", option->name, option->argument, value);
+    self->values[option - trm_sbatch_options] = value;
+    return TRM_OK;
+}
+
+/* An option has no letter if `trireme run` uses it. */
+const trm_option trm_sbatch_options[TRM_SBATCH_OPTIONS_COUNT] = {
+    [TRM_SBATCH_NODES] = {'N', "nodes", "N", read_plain, .help = "Number of hosts [1]."},
+    [TRM_SBATCH_CPUS] = {'c', "cpus-per-task", "N", read_plain,
+                         .help = "Cores per rank [the whole host, exclusively]."},
+    [TRM_SBATCH_TIME] =
+        {'t', "time", "TIME", read_plain,
+         .help = "The time limit of one launch [the partition's]. The job resumes in the next one."},
+    [TRM_SBATCH_MEMORY] = {0, "mem", "SIZE", read_plain,
+                           .help =
+                               "Memory per host [all of it; with --cpus-per-task, the partition's default]."},
+    [TRM_SBATCH_ACCOUNT] = {'A', "account", "NAME", read_plain,
+                            .help = "The account to charge [your default]."},
+    [TRM_SBATCH_PARTITION] = {0, "partition", "NAME", read_plain,
+                              .help = "The Slurm partition [the default one]."},
+    [TRM_SBATCH_SUBMIT] = {0, "submit", NULL, trm_option_flag, offsetof(trm_sbatch_arguments, submit),
+                           .help = "Submit the script to sbatch instead of printing it."},
+};
+
+static trm_status pass_on(void *target, const char *argument, trm_err *err)
+{
+    trm_sbatch_arguments *self = target;
+    self->argv[self->argc++] = (char *)(uintptr_t)argument;
+    return TRM_OK;
+}
+
+static const trm_syntax syntax = {.options = trm_sbatch_options,
+                                  .count = TRM_SBATCH_OPTIONS_COUNT,
+                                  .take_operand = pass_on,
+                                  .passes_unknown = true};
+
+trm_status trm_sbatch_read(trm_sbatch_arguments *self, int argc, char **argv, trm_err *err)
+{
+    *self = (trm_sbatch_arguments){.argc = 1, .argv = calloc((size_t)argc + 1, sizeof *self->argv)};
+    if (!self->argv)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the arguments");
+    self->argv[0] = argv[0];
+    return trm_syntax_parse(&syntax, self, argc, argv, err);
+}
+
+void trm_sbatch_print_options(bool brief)
+{
+    trm_syntax_print(&syntax, brief);
+}

@@ -1,0 +1,38 @@
+/* The options that `trireme sbatch` has besides those of `trireme run`. */
+#ifndef TRM_CLI_ARGS_SBATCH_OPTIONS_H
+#define TRM_CLI_ARGS_SBATCH_OPTIONS_H
+
+#include "cli/args/arguments.h"
+
+enum {
+    TRM_SBATCH_NODES,
+    TRM_SBATCH_CPUS,
+    TRM_SBATCH_TIME,
+    TRM_SBATCH_MEMORY,
+    TRM_SBATCH_ACCOUNT,
+    TRM_SBATCH_PARTITION,
+    TRM_SBATCH_VALUES_COUNT,
+    TRM_SBATCH_SUBMIT = TRM_SBATCH_VALUES_COUNT,
+    TRM_SBATCH_OPTIONS_COUNT
+};
+
+/* Characters allowed in values: sbatch parses #SBATCH lines by its own rules. */
+#define TRM_SBATCH_PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.,:+-/%@="
+
+typedef struct trm_sbatch_arguments {
+    const char *values[TRM_SBATCH_VALUES_COUNT]; /* borrowed; NULL: not given */
+    bool submit;
+    int argc; /* the command line of `trireme run` */
+    char **argv;
+} trm_sbatch_arguments;
+
+/* Extracts this command's own options from any position; arguments after "--" are inputs. Returns TRM_EUSAGE
+ * or TRM_ENOMEM. The caller frees self->argv, even after a failure. */
+trm_status trm_sbatch_read(trm_sbatch_arguments *self, int argc, char **argv, trm_err *err);
+
+extern const trm_option trm_sbatch_options[TRM_SBATCH_OPTIONS_COUNT];
+
+/* Prints this command's own options, for `--help`. */
+void trm_sbatch_print_options(bool brief);
+
+#endif

@@ -1,0 +1,128 @@
+/* Dispatches the subcommands of `trireme`. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/commands.h"
+
+#include "jobs/model/exit_code.h"
+#include "jobs/trireme.h"
+#include "runtime/base/diag.h"
+#include "runtime/os/machine.h"
+#include "cli/run/each_command.h"
+#include "cli/query/explain.h"
+#include "cli/develop/gen.h"
+#include "cli/args/help.h"
+#include "cli/args/kernels.h"
+#include "jobs/protocol/launched.h"
+#include "cli/query/log.h"
+#include "cli/query/logs.h"
+#include "runtime/mpi/mpi_version.h"
+#include "cli/develop/new.h"
+#include "cli/query/report_command.h"
+#include "cli/run/run_command.h"
+#include "cli/run/sbatch.h"
+#include "cli/query/status_command.h"
+#include "cli/develop/test_command.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static int run(int argc, char **argv)
+{
+    return trm_run_command(argc, argv, "trireme run", false);
+}
+
+static int version(int argc, char **argv)
+{
+    trm_mpi_version mpi;
+    trm_mpi_version_of_library(&mpi);
+    printf("trireme %s (interface %u), with %s\n", PACKAGE_VERSION, TRM_ABI, mpi.name);
+    return TRM_EXIT_DONE;
+}
+
+static int help(int argc, char **argv);
+
+static const struct {
+    const char *name;
+    int (*call)(int argc, char **argv); /* argv[0]: the command's name */
+    const char *help;
+} commands[] = {
+    {"run", run, "run a job"},
+    {"each", trm_each_command, "run a command for each of many values"},
+    {"sbatch", trm_sbatch_command, "generate a Slurm batch script for a job"},
+    {"new", trm_new_command, "create a kernel, with a Makefile and a test"},
+    {"test", trm_test_command, "run a job in one process, without MPI"},
+    {"status", trm_status_command, "show a job's progress"},
+    {"explain", trm_explain_command, "explain why a job failed, is stalled or is slow"},
+    {"report", trm_report_command, "write an HTML report on a job"},
+    {"logs", trm_logs_command, "show what a job's kernels printed"},
+    {"jobs", trm_jobs_command, "list the installed kernels, or show one"},
+    {"gen", trm_gen_command, "generate test input"},
+    {"log", trm_log_command, "check the log of a job and print it"},
+    {"version", version, "print the version"},
+    {"help", help, "list the commands, or explain one"},
+};
+#define COMMANDS_COUNT (sizeof commands / sizeof commands[0])
+
+static int refuse(const char *command)
+{
+    trm_error("unknown command '%s' (`trireme help` lists them)", command);
+    return TRM_EXIT_USAGE;
+}
+
+static int help(int argc, char **argv)
+{
+    if (argc > 1 && trm_help_print(argv[1], false))
+        return TRM_EXIT_DONE;
+    if (argc > 1)
+        return refuse(argv[1]);
+    printf("Usage: trireme COMMAND [ARGUMENT]...\n\n");
+    trm_help_print(NULL, false);
+    printf("\nCommands:\n");
+    for (size_t i = 0; i < COMMANDS_COUNT; i++)
+        printf("  %-10s %s\n", commands[i].name, commands[i].help);
+    printf("\n`trireme COMMAND --help` explains a command.\n");
+    return TRM_EXIT_DONE;
+}
+
+/* Prints the help if -h or --help appears anywhere before "--" or ":::", which are followed by operands. */
+static bool has_helped(int argc, char **argv)
+{
+    for (int i = 2; i < argc && strcmp(argv[i], "--") != 0 && strcmp(argv[i], ":::") != 0; i++) {
+        bool brief = strcmp(argv[i], "-h") == 0;
+        if (!brief && strcmp(argv[i], "--help") != 0)
+            continue;
+        if (trm_launched_number() == 0)
+            trm_help_print(argv[1], brief);
+        return true;
+    }
+    return false;
+}
+
+/* Detects write errors on stdout, such as a full disk or a closed descriptor. A closed pipe has already
+ * killed the process with SIGPIPE. */
+static int check_said(int code)
+{
+    if (fflush(stdout) == 0 && !ferror(stdout))
+        return code;
+    trm_error("cannot write to standard output");
+    return TRM_EXIT_LAUNCH;
+}
+
+int trm_command_main(int argc, char **argv)
+{
+    trm_machine_restore_signals();
+    if (argc < 2) {
+        trm_error("missing command (`trireme help` lists them)");
+        return TRM_EXIT_USAGE;
+    }
+    const char *name = argv[1];
+    if (strcmp(name, "--help") == 0 || strcmp(name, "-h") == 0)
+        name = "help";
+    else if (strcmp(name, "--version") == 0)
+        name = "version";
+    for (size_t i = 0; i < COMMANDS_COUNT; i++)
+        if (strcmp(commands[i].name, name) == 0)
+            return check_said(has_helped(argc, argv) ? (int)TRM_EXIT_DONE
+                                                     : commands[i].call(argc - 1, argv + 1));
+    return refuse(name);
+}

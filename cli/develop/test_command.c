@@ -1,0 +1,433 @@
+/* Runs the kernel twice, in strict and in plain mode (trial.h), and compares the results. The strict run
+ * is in this process, so it is the one that a debugger and the user see. The plain run is in a child of
+ * the keeper: a process forked before any user code runs, which removes all files however this process
+ * ends.
+ *
+ *     test ──┬─ strict run ─ result on standard output ─▶ go ─┐           ┌▶ compare ─ end
+ *            └─ keeper ─ waits ───────────────────────────────┴ plain run ┴ waits, removes files */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/develop/test_command.h"
+
+#include "jobs/model/exit_code.h"
+#include "runtime/os/child.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/diag.h"
+#include "runtime/os/environment.h"
+#include "runtime/os/fs.h"
+#include "runtime/base/signals.h"
+#include "cli/args/help.h"
+#include "cli/args/kernels.h"
+#include "cli/args/options.h"
+#include "cli/develop/trial.h"
+#include "cli/args/usage.h"
+
+#include <ctype.h>
+#include <dlfcn.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <math.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define ROUNDING 1e-9                        /* relative tolerance for doubles added in another order */
+#define PRELOAD_VARIABLE "TRIREME_PRELOADED" /* the sanitizer that was put first in LD_PRELOAD */
+#define SHOWN_BYTES 200
+#define KERNEL_BYTES_MAX (1u << 30)
+#define FAULT_STACK_BYTES (64u * 1024u)
+
+static trm_board board; /* progress of the strict run; signal handlers read it */
+
+typedef struct test {
+    trm_options options;
+    char dir[PATH_MAX], strict[PATH_MAX + 8], plain[PATH_MAX + 8];
+    pid_t keeper;
+    int keeper_fd;
+    trm_trial trial;
+} test;
+
+/* ---- The command line ----------------------------------------------------------------------- */
+
+/* Puts the output in the temporary directory, so that standard input is saved there too (pipes.h). */
+static trm_status read_options(test *self, int argc, char **argv, trm_err *err)
+{
+    const char *tmp = getenv("TMPDIR"), *name;
+    char output[PATH_MAX];
+    snprintf(self->dir, sizeof self->dir, "%s/trireme-test-%016" PRIx64, tmp && tmp[0] ? tmp : "/tmp",
+             trm_clock_entropy());
+    name = strrchr(self->dir, '/');
+    snprintf(output, sizeof output, "%.*s/out", PATH_MAX - 8, self->dir);
+    char **args = calloc((size_t)argc + 3, sizeof *args);
+    if (!args)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the options");
+    args[0] = argv[0];
+    args[1] = (char[]){"-o"};
+    args[2] = output;
+    memcpy(args + 3, argv + 1, ((size_t)argc - 1) * sizeof *args);
+    trm_options *options = &self->options;
+    trm_status status = trm_options_read(options, argc + 2, args, false, err);
+    free(args);
+    if (status != TRM_OK || options->help)
+        return status;
+    if (!strstr(options->spec.output_dir, name))
+        return trm_err_set(err, TRM_EUSAGE, "`trireme test` prints the result: leave out -o");
+    trm_diag_configure(options->spec.quiet ? TRM_DIAG_ERROR : TRM_DIAG_INFO, -1);
+    return trm_kernel_find(&options->spec, err);
+}
+
+/* ---- Sanitizers ------------------------------------------------------------------------------- */
+
+/* The address and thread sanitizers must be loaded first. If the kernel needs one, re-executes this program
+ * with it preloaded. */
+static void begin_with_sanitizer(const char *kernel_path, char **argv)
+{
+    static const char *const names[] = {"libasan.so", "libtsan.so"}, *const marks[] = {"__asan_init",
+                                                                                       "__tsan_init"};
+    const char *before = getenv("LD_PRELOAD");
+    char *preload = NULL;
+    uint8_t *kernel;
+    size_t len;
+    if (trm_fs_read_whole(trm_fs_posix(), kernel_path, KERNEL_BYTES_MAX, &kernel, &len, NULL) != TRM_OK)
+        return; /* the loader reports the error */
+    for (unsigned i = 0; i < 2; i++) {
+        const char *name = memmem(kernel, len, names[i], strlen(names[i]));
+        if (!name || (before && strstr(before, names[i])) || dlsym(RTLD_DEFAULT, marks[i]))
+            continue;
+        if (asprintf(&preload, "%s%s%s", name, before ? ":" : "", before ? before : "") < 0)
+            break;
+        setenv("LD_PRELOAD", preload, 1);
+        setenv(PRELOAD_VARIABLE, name, 1);
+        execv("/proc/self/exe", argv);
+        free(preload);
+    }
+    free(kernel);
+}
+
+/* Gives the kernel and its programs the environment that they have in a real run. */
+static void enter_environment(void)
+{
+    const char *preload = getenv("LD_PRELOAD"), *sanitizer = getenv(PRELOAD_VARIABLE);
+    if (preload && sanitizer && strncmp(preload, sanitizer, strlen(sanitizer)) == 0) {
+        const char *rest = preload + strlen(sanitizer);
+        if (*rest)
+            setenv("LD_PRELOAD", rest + 1, 1);
+        else
+            unsetenv("LD_PRELOAD");
+    }
+    unsetenv(PRELOAD_VARIABLE);
+    trm_environment_enter();
+}
+
+/* ---- The keeper, and the plain run --------------------------------------------------------------- */
+
+static void set_signals(void (*handler)(int))
+{
+    static const int numbers[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
+        signal(numbers[i], handler);
+}
+
+/* Saves the plain run's messages in a file, which is shown only on failure. */
+static _Noreturn void run_plainly(test *self)
+{
+    char words[PATH_MAX + 16];
+    trm_err err = {""};
+    trm_board here = {0};
+    set_signals(SIG_DFL);
+    snprintf(words, sizeof words, "%s/words", self->dir);
+    if (!freopen(words, "we", stderr) || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
+        _exit(TRM_EXIT_LAUNCH);
+    trm_trial trial = {.spec = &self->options.spec, .dir = self->plain, .plain = true, .board = &here};
+    trm_status status = trm_trial_run(&trial, &err);
+    if (status != TRM_OK)
+        trm_error("%s", err.text);
+    fflush(stdout);
+    _exit((int)trm_exit_code_of(status));
+}
+
+static _Noreturn void keep(test *self, int fd)
+{
+    char go;
+    set_signals(SIG_IGN);
+    while (read(fd, &go, 1) > 0) {
+        pid_t child = fork();
+        if (child == 0)
+            run_plainly(self);
+        int how = child > 0 ? trm_child_reap(child) : -1;
+        if (send(fd, &how, sizeof how, MSG_NOSIGNAL) < 0)
+            break;
+    }
+    trm_fs_remove_tree(trm_fs_posix(), self->dir, NULL);
+    _exit(0);
+}
+
+static trm_status start_keeper(test *self, trm_err *err)
+{
+    int fds[2];
+    if (mkdir(self->dir, 0700))
+        return trm_err_errno(err, TRM_EIO, errno, "the directory '%s' cannot be created (TMPDIR)", self->dir);
+    snprintf(self->strict, sizeof self->strict, "%s/strict", self->dir);
+    snprintf(self->plain, sizeof self->plain, "%s/plain", self->dir);
+    fflush(NULL);
+    self->keeper = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) ? -1 : fork();
+    if (self->keeper < 0) {
+        rmdir(self->dir);
+        return trm_err_errno(err, TRM_ELAUNCH, errno, "cannot start a second process");
+    }
+    if (self->keeper == 0) {
+        close(fds[0]);
+        keep(self, fds[1]);
+    }
+    close(fds[1]);
+    self->keeper_fd = fds[0];
+    return TRM_OK;
+}
+
+static void end_keeper(const test *self)
+{
+    close(self->keeper_fd);
+    trm_child_reap(self->keeper);
+}
+
+static trm_status keep_stdin(const char *path, trm_err *err)
+{
+    char piece[65536];
+    ssize_t got = 0;
+    FILE *kept = path ? fopen(path, "we") : NULL;
+    while (kept && (got = read(STDIN_FILENO, piece, sizeof piece)) > 0)
+        fwrite(piece, 1, (size_t)got, kept);
+    bool whole = !path || (kept && got == 0 && !ferror(kept));
+    if (kept && fclose(kept))
+        whole = false;
+    return whole ? TRM_OK
+                 : trm_err_set(err, TRM_EINPUT, "cannot read standard input or save it in '%s'", path);
+}
+
+/* ---- The strict run -------------------------------------------------------------------------------- */
+
+static void say_place(const char *what, const char *more)
+{
+    char line[sizeof board.place + 200];
+    int len = snprintf(line, sizeof line, "trireme: error: the kernel %s%s in %s task %u", what, more,
+                       trm_stage_kind_name(board.kind), board.number);
+    if (board.place[0])
+        len += snprintf(line + len, sizeof line - (size_t)len, ", at byte %llu of %s",
+                        (unsigned long long)board.place_offset, board.place);
+    line[len] = '\n';
+    if (write(STDERR_FILENO, line, (size_t)len + 1) < 0)
+        return;
+}
+
+/* Reports where the kernel crashed; the process then dies of the same signal. */
+static void on_fault(int number)
+{
+    char room[TRM_SIGNAL_NAME_BYTES];
+    if (board.began_ns)
+        say_place("died of ", trm_signal_name(number, room));
+}
+
+static void on_exit_of_kernel(void)
+{
+    if (!board.began_ns)
+        return;
+    say_place("called exit instead of returning", "");
+    _exit(TRM_EXIT_FAILED);
+}
+
+/* Keeps a sanitizer's signal handlers, which give more detail. */
+static void watch_faults(void)
+{
+    static const int numbers[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
+    static char stack[FAULT_STACK_BYTES];
+    sigaltstack(&(stack_t){.ss_sp = stack, .ss_size = sizeof stack}, NULL);
+    struct sigaction action = {.sa_handler = on_fault, .sa_flags = (int)SA_RESETHAND | SA_ONSTACK}, before;
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
+        if (sigaction(numbers[i], NULL, &before) == 0 && before.sa_handler == SIG_DFL)
+            sigaction(numbers[i], &action, NULL);
+    atexit(on_exit_of_kernel);
+}
+
+static trm_status print_file(const char *dir, const char *name, FILE *to, trm_err *err)
+{
+    char path[PATH_MAX + 32];
+    uint8_t *bytes;
+    size_t len;
+    snprintf(path, sizeof path, "%s/%s", dir, name);
+    trm_status status = trm_fs_read_whole(trm_fs_posix(), path, SIZE_MAX / 2, &bytes, &len, err);
+    if (status != TRM_OK)
+        return status;
+    fwrite(bytes, 1, len, to);
+    free(bytes);
+    return TRM_OK;
+}
+
+/* Sends both the kernel's stdout and its stderr to standard error. */
+static trm_status run_strictly(test *self, trm_err *err)
+{
+    int out = dup(STDOUT_FILENO);
+    if (out < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
+        return trm_err_errno(err, TRM_EIO, errno, "standard output and error must be open");
+    watch_faults();
+    self->trial = (trm_trial){.spec = &self->options.spec, .dir = self->strict, .board = &board};
+    trm_status status = trm_trial_run(&self->trial, err);
+    fflush(stdout);
+    dup2(out, STDOUT_FILENO);
+    close(out);
+    if (status == TRM_OK)
+        status = print_file(self->strict, "result", stdout, err);
+    fflush(stdout);
+    if (status == TRM_OK && !self->options.spec.quiet)
+        status = print_file(self->strict, "totals", stderr, err);
+    return status;
+}
+
+/* ---- The comparison ------------------------------------------------------------------------------------ */
+
+typedef struct text {
+    char *begin, *at, *end; /* NUL-terminated */
+} text;
+
+static bool is_of_number(char c)
+{
+    return isdigit((unsigned char)c) || (c && strchr("+-.eE", c));
+}
+
+/* Skips two numbers that differ only by rounding. The cursors may already be inside them. */
+static bool pass_rounded(text *a, text *b)
+{
+    const char *a_begin = a->at, *b_begin = b->at;
+    char *a_end, *b_end;
+    while (a_begin > a->begin && is_of_number(a_begin[-1])) {
+        a_begin--;
+        b_begin--;
+    }
+    double x = strtod(a_begin, &a_end), y = strtod(b_begin, &b_end);
+    size_t a_len = (size_t)(a_end - a_begin), b_len = (size_t)(b_end - b_begin);
+    bool whole = !memchr(a_begin, '.', a_len) && !memchr(b_begin, '.', b_len);
+    if (whole || a_end < a->at || b_end < b->at || !(fabs(x - y) <= ROUNDING * fmax(fabs(x), fabs(y))))
+        return false;
+    bool moved = a_end > a->at || b_end > b->at; /* else the difference is behind the numbers */
+    a->at = a_end;
+    b->at = b_end;
+    return moved;
+}
+
+/* Leaves both cursors at the first difference. */
+static bool are_same(text *a, text *b)
+{
+    for (;;) {
+        while (a->at < a->end && b->at < b->end && *a->at == *b->at) {
+            a->at++;
+            b->at++;
+        }
+        if (a->at == a->end && b->at == b->end)
+            return true;
+        if (!pass_rounded(a, b))
+            return false;
+    }
+}
+
+/* Copies the line that differs, truncating it if needed. */
+static void copy_line(const text *it, char out[SHOWN_BYTES])
+{
+    const char *begin = it->at;
+    size_t len = 0;
+    while (begin > it->begin && begin[-1] != '\n')
+        begin--;
+    for (; begin < it->end && *begin != '\n' && len < SHOWN_BYTES - 1; begin++)
+        out[len++] = (unsigned char)*begin < ' ' && *begin != '\t' ? '?' : *begin;
+    out[len] = 0;
+}
+
+static trm_status read_text(const char *dir, const char *name, text *out, trm_err *err)
+{
+    char path[PATH_MAX + 32];
+    size_t len;
+    snprintf(path, sizeof path, "%s/%s", dir, name);
+    trm_status status =
+        trm_fs_read_whole(trm_fs_posix(), path, SIZE_MAX / 2, (uint8_t **)&out->begin, &len, err);
+    if (status != TRM_OK)
+        return status;
+    out->at = out->begin;
+    out->end = out->begin + len;
+    return TRM_OK;
+}
+
+static trm_status compare(const test *self, const char *name, trm_err *err)
+{
+    text strict = {0}, plain = {0};
+    trm_status status = read_text(self->strict, name, &strict, err);
+    if (status == TRM_OK)
+        status = read_text(self->plain, name, &plain, err);
+    if (status == TRM_OK && !are_same(&strict, &plain)) {
+        char one[SHOWN_BYTES], other[SHOWN_BYTES];
+        copy_line(&strict, one);
+        copy_line(&plain, other);
+        status = trm_err_set(err, TRM_EKERNEL,
+                             "the %s depends on how the input is divided: '%s' with %u map tasks and "
+                             "combining, but '%s' with one map task and no combining%s",
+                             name, one, self->trial.tasks, other,
+                             self->trial.has_driver ? " (or on a global that the driver has changed: tasks "
+                                                      "see only its changes to TRM_PARAM parameters)"
+                                                    : "");
+    }
+    free(strict.begin);
+    free(plain.begin);
+    return status;
+}
+
+static trm_status check_plainly(const test *self, trm_err *err)
+{
+    int how = -1;
+    char room[TRM_SIGNAL_NAME_BYTES];
+    ssize_t got = write(self->keeper_fd, "g", 1);
+    if (got > 0)
+        got = TEMP_FAILURE_RETRY(read(self->keeper_fd, &how, sizeof how));
+    if (got == (ssize_t)sizeof how && how == 0) {
+        trm_status status = self->trial.has_doubles ? TRM_OK : compare(self, "result", err);
+        return status == TRM_OK ? compare(self, "totals", err) : status;
+    }
+    print_file(self->dir, "words", stderr, NULL);
+    return trm_err_set(err, TRM_EKERNEL,
+                       "the kernel fails when each input is one map task and nothing is combined%s%s",
+                       how > 0 && WIFSIGNALED(how) ? ": it dies of " : "",
+                       how > 0 && WIFSIGNALED(how) ? trm_signal_name(WTERMSIG(how), room) : "");
+}
+
+int trm_test_command(int argc, char **argv)
+{
+    static test self; /* static, so a sanitizer does not report its contents as leaks */
+    trm_err err = {""};
+    trm_status status = read_options(&self, argc, argv, &err);
+    if (status == TRM_OK && self.options.help) {
+        trm_help_print("test", false);
+        trm_options_close(&self.options);
+        return TRM_EXIT_DONE;
+    }
+    if (status == TRM_OK) {
+        begin_with_sanitizer(self.options.spec.kernel_path, argv - 1);
+        enter_environment();
+        status = start_keeper(&self, &err);
+    }
+    if (status == TRM_OK) {
+        status = keep_stdin(self.options.spec.stdin_path, &err);
+        if (status == TRM_OK)
+            status = run_strictly(&self, &err);
+        if (status == TRM_OK)
+            status = check_plainly(&self, &err);
+        end_keeper(&self);
+    }
+    if (status != TRM_OK)
+        trm_error("%s", err.text);
+    if (status == TRM_EUSAGE)
+        trm_help_hint("test");
+    trm_options_close(&self.options);
+    return (int)trm_exit_code_of(status);
+}

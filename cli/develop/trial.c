@@ -1,0 +1,308 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/develop/trial.h"
+
+#include "jobs/model/names.h"
+#include "jobs/model/total.h"
+#include "workers/runs/reduce_inputs.h"
+#include "workers/runs/run_store.h"
+#include "workers/task/kernel.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define MEMORY_BYTES (512ull << 20) /* mapped, but used only as needed */
+#define ONE_SPLIT_BYTES (1ull << 40)
+#define PAIRS_FIRST 1u
+#define PIECE_BYTES 65536u
+
+typedef struct trial {
+    trm_trial *how;
+    trm_spec spec;
+    trm_kernel kernel;
+    trm_job jobs[TRM_JOBS_MAX]; /* the kernel's jobs; a plain trial drops the combiners */
+    trm_plan plan;
+    trm_stages stages;
+    trm_calls calls;
+    uint32_t begun; /* calls started so far */
+    trm_executor_env env;
+    trm_exact_total totals[TRM_TOTALS_MAX];
+    trm_reduce_list list;
+    trm_report *report; /* one per task */
+    char runs[PATH_MAX], out[PATH_MAX];
+} trial;
+
+/* ---- Before the first task ---------------------------------------------------------------- */
+
+static trm_status make_dirs(trial *self, trm_err *err)
+{
+    trm_fs *fs = trm_fs_posix();
+    char attempts[PATH_MAX];
+    snprintf(self->runs, sizeof self->runs, "%s/runs", self->how->dir);
+    snprintf(self->out, sizeof self->out, "%s/out", self->how->dir);
+    if ((size_t)snprintf(attempts, sizeof attempts, "%s/" TRM_STATE_DIR_NAME "/" TRM_ATTEMPTS_NAME,
+                         self->out) >= sizeof attempts)
+        return trm_err_set(err, TRM_EUSAGE, "the path of the scratch directory is too long");
+    trm_status status = trm_fs_make_dirs(fs, self->runs, 0, err);
+    return status == TRM_OK ? trm_fs_make_dirs(fs, attempts, 0, err) : status;
+}
+
+/* If there is no reduce, the combiner takes its place and runs once over all values. */
+static void leave_out_combiners(trm_job *job)
+{
+    if (!job->reduce)
+        job->reduce = job->in[0].combine;
+    for (unsigned i = 0; i < TRM_SOURCES_MAX; i++)
+        job->in[i].combine = NULL;
+}
+
+static trm_status make_plan(trial *self, trm_err *err)
+{
+    trm_spec *spec = &self->spec;
+    const trm_metadata *metadata = &self->kernel.metadata;
+    if (self->how->plain)
+        spec->split_bytes = ONE_SPLIT_BYTES;
+    trm_status status = trm_plan_build(&self->plan, spec, metadata, 1, MEMORY_BYTES, err);
+    if (status == TRM_OK && !spec->split_bytes && self->plan.bytes) {
+        spec->split_bytes = self->plan.bytes / TRM_TRIAL_TASKS + 1;
+        trm_plan_close(&self->plan);
+        status = trm_plan_build(&self->plan, spec, metadata, 1, MEMORY_BYTES, err);
+    }
+    if (status != TRM_OK)
+        return status;
+    trm_stages_of_plan(&self->stages, &self->plan, metadata);
+    self->report = calloc(trm_stages_tasks(&self->stages), sizeof *self->report);
+    self->how->tasks = self->plan.tasks;
+    self->how->has_driver = metadata->has_driver;
+    return self->report ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for the tasks");
+}
+
+static bool has_doubles(const trm_shaped_job *of)
+{
+    const trm_shape *shape = &of->shape;
+    for (uint32_t i = 0; i < shape->outputs; i++) {
+        trm_format format = of->job->out[i].format;
+        for (uint32_t at = 0; (format == TRM_PAIRS || format == TRM_RAW) && at < TRM_ROW_PIECES_MAX; at++)
+            if (shape->out_value[i].piece[at].type == 'f' || shape->out_key[i].piece[at].type == 'f')
+                return true;
+    }
+    return false;
+}
+
+static trm_status prepare(trial *self, trm_err *err)
+{
+    self->spec = *self->how->spec;
+    trm_status status = make_dirs(self, err);
+    if (status == TRM_OK)
+        status = trm_kernel_open(&self->kernel, &self->spec, err);
+    if (status != TRM_OK)
+        return status;
+    for (uint32_t i = 0; i < self->kernel.metadata.jobs_count; i++) {
+        trm_shaped_job *job = &self->kernel.jobs[i];
+        self->jobs[i] = *job->job;
+        if (self->how->plain)
+            leave_out_combiners(&self->jobs[i]);
+        job->job = &self->jobs[i];
+        self->how->has_doubles |= has_doubles(job);
+    }
+    self->spec.output_dir = self->out;
+    self->spec.state_dir = self->out;
+    self->spec.result = self->out; /* the parts are concatenated */
+    self->spec.partitions = 1;
+    self->spec.pack = TRM_PACK_NONE;
+    self->spec.skips_max = 0;
+    self->env = (trm_executor_env){.fs = trm_fs_posix(),
+                                   .spec = &self->spec,
+                                   .jobs = self->kernel.jobs,
+                                   .data = &self->kernel.data,
+                                   .metadata = &self->kernel.metadata,
+                                   .plan = &self->plan,
+                                   .stages = &self->stages,
+                                   .calls = &self->calls,
+                                   .params = &self->kernel.params,
+                                   .run_store = self->runs,
+                                   .memory_bytes = MEMORY_BYTES,
+                                   .host_count = 1,
+                                   .pairs_first = self->how->plain ? 0 : PAIRS_FIRST,
+                                   .board = self->how->board};
+    return make_plan(self, err);
+}
+
+/* ---- Tasks ----------------------------------------------------------------------------------- */
+
+/* Adds the stages that the driver requested; their tasks run next. */
+static trm_status take_asked(trial *self, const trm_report *report, trm_err *err)
+{
+    trm_reader in;
+    trm_reader_init(&in, report->asked, report->asked_len);
+    trm_asked_decode(&self->calls, &self->stages, &in);
+    trm_report *grown = realloc(self->report, trm_stages_tasks(&self->stages) * sizeof *grown);
+    self->report = grown ? grown : self->report;
+    if (!grown || !trm_reader_ok(&in))
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the driver's requests");
+    return TRM_OK;
+}
+
+/* Records a driver call's totals after its last stage. Calls run one after another, except for those that
+ * write files. */
+static trm_status answer(trial *self, uint32_t stage, trm_err *err)
+{
+    uint32_t call = self->stages.at[stage].call;
+    double total[TRM_TOTALS_MAX];
+    bool ends = stage + 1 == self->stages.count || self->stages.at[stage + 1].call != call;
+    if (call == TRM_CALL_NONE || !ends || self->calls.at[call - 1].is_done)
+        return TRM_OK;
+    const trm_call *of = &self->calls.at[call - 1];
+    for (uint32_t i = 0; i < of->totals_count; i++)
+        total[i] = trm_total_round(&self->totals[of->totals + i]);
+    return trm_calls_answer(&self->calls, call - 1, total) == TRM_OK
+               ? TRM_OK
+               : trm_err_set(err, TRM_ENOMEM, "no memory for the driver's requests");
+}
+
+/* Resets the call's totals: only those of a job's last run count. */
+static void begin_call(trial *self, uint32_t stage)
+{
+    uint32_t call = self->stages.at[stage].call;
+    if (call <= self->begun)
+        return;
+    self->begun = call;
+    const trm_call *of = &self->calls.at[call - 1];
+    memset(&self->totals[of->totals], 0, of->totals_count * sizeof self->totals[0]);
+}
+
+static trm_status run_task(trial *self, uint32_t task, trm_err *err)
+{
+    trm_order order = {.task = task};
+    trm_report *report = &self->report[task];
+    *report = (trm_report){.task = task};
+    self->how->board->place[0] = 0; /* clear the previous task's input file */
+    self->how->board->began_ns = 1;
+    trm_status status = trm_task_run(&self->env, &order, report, err);
+    self->how->board->began_ns = 0;
+    if (status != TRM_OK) {
+        char job[TRM_JOB_LABEL_BYTES];
+        trm_err_wrap(err, "%s task %u%s", trm_stages_kind_name(&self->stages, task),
+                     trm_stages_number(&self->stages, task),
+                     trm_stages_job_label(&self->stages, job, &self->kernel.metadata, task));
+        return status;
+    }
+    trm_reader in;
+    trm_reader_init(&in, report->totals, report->totals_len);
+    if (report->totals_len)
+        trm_totals_decode(self->totals, self->kernel.metadata.totals_count, &in);
+    return report->asked_len ? take_asked(self, report, err) : TRM_OK;
+}
+
+static trm_status list_runs(trial *self, uint32_t task, const trm_stage *stage, trm_err *err)
+{
+    char path[PATH_MAX];
+    trm_reduce_list_begin(&self->list, task, 0);
+    for (uint32_t edge = 0; edge < stage->edges; edge++) {
+        const trm_stage *from = &self->stages.at[stage->edge[edge].stage];
+        for (uint32_t i = from->begin; i < from->end; i++) {
+            if (!self->report[i].output[0].bytes)
+                continue;
+            trm_status status = trm_run_name(self->runs, 0, i, 0, path, sizeof path);
+            if (status != TRM_OK)
+                return trm_err_set(err, status, "the path of the scratch directory is too long");
+            trm_reduce_list_file(&self->list, edge, path, &(trm_output_at){.task = i}, false);
+        }
+    }
+    trm_reduce_list_name(self->runs, 0, task, 0, path, sizeof path);
+    return trm_reduce_list_write(&self->list, trm_fs_posix(), path, err);
+}
+
+static trm_status run_tasks(trial *self, trm_err *err)
+{
+    trm_status status = TRM_OK;
+    for (uint32_t i = 0; i < self->stages.count && status == TRM_OK; i++) {
+        const trm_stage *stage = &self->stages.at[i];
+        begin_call(self, i);
+        for (uint32_t at = stage->begin; at < stage->end && status == TRM_OK; at++) {
+            uint32_t task = self->how->plain ? stage->end - 1 - (at - stage->begin) : at;
+            if (trm_stages_reads_runs(&self->stages, i))
+                status = list_runs(self, task, stage, err);
+            if (status == TRM_OK)
+                status = run_task(self, task, err);
+        }
+        if (status == TRM_OK)
+            status = answer(self, i, err);
+    }
+    return status;
+}
+
+/* ---- The result -------------------------------------------------------------------------------- */
+
+static bool copy_part(const trial *self, uint32_t output, uint32_t part, FILE *to)
+{
+    char path[PATH_MAX], piece[PIECE_BYTES];
+    size_t got;
+    trm_part_attempt_name(self->out, output, part, 0, 0, path, sizeof path);
+    FILE *from = fopen(path, "re");
+    while (from && (got = fread(piece, 1, sizeof piece, from)) > 0)
+        fwrite(piece, 1, got, to);
+    bool whole = from && !ferror(from);
+    if (from)
+        fclose(from);
+    return whole;
+}
+
+static FILE *open_file(const trial *self, const char *name)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/%s", self->how->dir, name);
+    return fopen(path, "wxe");
+}
+
+static trm_status write_result(const trial *self, trm_err *err)
+{
+    const trm_metadata *metadata = &self->kernel.metadata;
+    uint32_t first = trm_stages_parts(&self->stages) < self->stages.count
+                         ? self->stages.at[trm_stages_parts(&self->stages)].begin
+                         : 0;
+    FILE *result = open_file(self, "result"), *totals = open_file(self, "totals");
+    bool whole = result && totals;
+    for (uint32_t i = 0; i < metadata->outputs_count && whole; i++) {
+        if (metadata->outputs_count > 1)
+            fprintf(result, "==> %s <==\n", metadata->output[i]);
+        for (uint32_t task = first; task < trm_stages_tasks(&self->stages) && whole; task++)
+            if (self->report[task].output[i].bytes)
+                whole = copy_part(self, i, task - first, result);
+    }
+    for (uint32_t i = 0; i < metadata->totals_count && whole; i++) {
+        char number[TRM_TOTAL_TEXT_BYTES];
+        trm_total_text(&self->totals[i], number);
+        fprintf(totals, "%s\t%s\n", metadata->totals[i], number);
+    }
+    whole &= result && !ferror(result) && totals && !ferror(totals);
+    whole &= !result || fclose(result) == 0;
+    whole &= !totals || fclose(totals) == 0;
+    return whole ? TRM_OK
+                 : trm_err_set(err, TRM_EIO, "the result could not be written below '%s'", self->how->dir);
+}
+
+trm_status trm_trial_run(trm_trial *how, trm_err *err)
+{
+    trial *self = calloc(1, sizeof *self);
+    if (!self)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the job");
+    self->how = how;
+    trm_status status = prepare(self, err);
+    if (status == TRM_OK)
+        status = run_tasks(self, err);
+    if (status == TRM_OK)
+        status = write_result(self, err);
+    trm_executor_env_close(&self->env);
+    trm_plan_close(&self->plan);
+    trm_calls_close(&self->calls);
+    trm_reduce_list_close(&self->list);
+    free(self->report);
+    free(self->kernel.configured);
+    free(self->kernel.jobs);
+    free(self);
+    return status;
+}

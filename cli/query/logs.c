@@ -1,0 +1,102 @@
+/* Reads the event record (docs/events.md) in order. The end of stderr of failed attempts is in separate
+ * files, which exist only for the earliest failures. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/query/logs.h"
+
+#include "jobs/model/exit_code.h"
+#include "jobs/model/names.h"
+#include "runtime/base/diag.h"
+#include "runtime/base/json_reader.h"
+#include "cli/args/arguments.h"
+#include "inspect/history.h"
+#include "runtime/os/terminal.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define WORDS_BYTES_MAX 65536u
+
+typedef struct logs {
+    trm_state_look look;
+    uint64_t task; /* UINT64_MAX: all */
+    uint64_t epoch;
+    bool any; /* something was printed */
+} logs;
+
+/* Prints text without letting it control the terminal. */
+static void print_text(const char *text)
+{
+    size_t len = strlen(text);
+    trm_terminal_print(stdout, text, len);
+    if (len && text[len - 1] != '\n')
+        putchar('\n');
+}
+
+static void print_failure(const logs *self, const trm_json_doc *doc, const trm_json_value *event)
+{
+    char path[TRM_FS_PATH_BYTES_MAX + 128];
+    uint8_t *words = NULL;
+    size_t len;
+    snprintf(path, sizeof path, "%s/" TRM_STDERR_NAME "/%.16s-%05" PRIu64 ".e%" PRIu64 ".a%" PRIu64,
+             self->look.state_dir, trm_json_get_string(doc, event, "stage", ""),
+             trm_json_get_u64(doc, event, "task", 0), self->epoch,
+             trm_json_get_u64(doc, event, "attempt", 0));
+    bool found = trm_fs_read_whole(trm_fs_posix(), path, WORDS_BYTES_MAX, &words, &len, NULL) == TRM_OK;
+    print_text(found ? (const char *)words : trm_json_get_string(doc, event, "why", ""));
+    free(words);
+}
+
+static void show_event(logs *self, const trm_json_doc *doc)
+{
+    const trm_json_value *event = trm_json_root(doc);
+    const char *what = trm_json_get_string(doc, event, "event", "");
+    bool failed = strcmp(what, "failed") == 0;
+    uint64_t task = trm_json_get_u64(doc, event, "task", 0);
+    if (strcmp(what, "launch") == 0)
+        self->epoch = trm_json_get_u64(doc, event, "epoch", 0);
+    if ((!failed && strcmp(what, "printed") != 0) || (self->task != UINT64_MAX && self->task != task))
+        return;
+    self->any = true;
+    char job[TRM_JOB_LABEL_BYTES];
+    trm_job_label(job, trm_json_get_string(doc, event, "job_name", NULL),
+                  (uint32_t)trm_json_get_u64(doc, event, "call", 0));
+    printf("==> %.16s task %" PRIu64 "%s on rank %" PRIu64 "%s <==\n",
+           trm_json_get_string(doc, event, "stage", ""), task, job, trm_json_get_u64(doc, event, "rank", 0),
+           failed ? ", an attempt that failed" : "");
+    if (failed)
+        print_failure(self, doc, event);
+    else
+        print_text(trm_json_get_string(doc, event, "text", ""));
+}
+
+static bool take(void *context, trm_json_doc *event)
+{
+    show_event(context, event);
+    return false;
+}
+
+int trm_logs_command(int argc, char **argv)
+{
+    static const trm_option task = {0, "task", "N", .read = trm_option_u64, .max = INT64_MAX};
+    static logs self;
+    const char *dir = NULL;
+    uint64_t damaged = 0;
+    trm_err err = {""};
+    self.task = UINT64_MAX;
+    if (!trm_syntax_parse_one(&(trm_syntax){.options = &task, .count = 1}, &self.task, &dir,
+                              TRM_JOB_DIRECTORY, argc, argv))
+        return TRM_EXIT_USAGE;
+    trm_status status = trm_state_look_at(&self.look, dir, trm_fs_posix(), &err);
+    if (status == TRM_OK)
+        status = trm_read_events(self.look.state_dir, take, &self, &damaged, &err);
+    if (status != TRM_OK)
+        trm_error("%s", err.text);
+    else if (!self.any)
+        trm_info("nothing was printed, and no attempt has failed (commands of `trireme each` print into "
+                 "stderr/ of the output)");
+    return status == TRM_OK ? TRM_EXIT_DONE : TRM_EXIT_REFUSED;
+}

@@ -1,0 +1,51 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/query/status_command.h"
+
+#include "jobs/model/exit_code.h"
+#include "runtime/base/diag.h"
+#include "cli/args/arguments.h"
+#include "inspect/job_status.h"
+#include "cli/args/usage.h"
+#include "cli/query/watch.h"
+
+static int show(const char *dir, bool json)
+{
+    static trm_standing at;
+    trm_err err = {""};
+    if (trm_standing_read(&at, dir, &err) != TRM_OK) {
+        trm_error("%s", err.text);
+        return TRM_EXIT_REFUSED;
+    }
+    int code = trm_standing_exit_status(&at);
+    if (!json)
+        trm_standing_print(&at, NULL, NULL, stdout);
+    else if (!at.record)
+        trm_error("there is no record yet in '%s'", at.look.state_dir);
+    else
+        fwrite(at.bytes, 1, at.len, stdout);
+    trm_standing_close(&at);
+    return code;
+}
+
+typedef struct status_options {
+    bool json, watch;
+} status_options;
+
+int trm_status_command(int argc, char **argv)
+{
+    static const trm_option options[] = {
+        {.name = "json", .read = trm_option_flag, .at = offsetof(status_options, json)},
+        {.name = "watch", .read = trm_option_flag, .at = offsetof(status_options, watch)},
+    };
+    static const trm_syntax syntax = {.options = options, .count = sizeof options / sizeof options[0]};
+    status_options given = {0};
+    const char *dir;
+    if (!trm_syntax_parse_one(&syntax, &given, &dir, TRM_JOB_DIRECTORY, argc, argv))
+        return TRM_EXIT_USAGE;
+    if (given.json && given.watch) {
+        trm_error("--json and --watch cannot be combined");
+        return trm_help_hint("status");
+    }
+    return given.watch ? trm_watch(dir) : show(dir, given.json);
+}

@@ -1,0 +1,159 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/run/run_command.h"
+
+#include "jobs/model/exit_code.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/diag.h"
+#include "runtime/os/file_calls.h"
+#include "cli/run/crash.h"
+#include "runtime/mpi/transport.h"
+#include "launcher/deadline.h"
+#include "cli/args/help.h"
+#include "cli/args/kernels.h"
+#include "launcher/launch.h"
+#include "jobs/protocol/launched.h"
+#include "inspect/metrics.h"
+#include "runtime/mpi/mpi_version.h"
+#include "cli/args/options.h"
+#include "rank/rank.h"
+#include "runtime/os/watchdog.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define SILENT_MS 5000 /* lets rank 0 print the error: mpirun kills it when another rank fails */
+
+/* Whether this process prints the error. Usage and launch errors are the same everywhere, so only the first
+ * process prints them. But a kernel may be missing on just one host. That must be the case if our launcher
+ * started this rank, since the launcher found the kernel. */
+static bool speaks(trm_status status)
+{
+    bool everywhere = status == TRM_EUSAGE || status == TRM_ELAUNCH;
+    if (trm_launched_number() == 0 || (trm_launch_token() && !everywhere))
+        return true;
+    poll(NULL, 0, SILENT_MS);
+    return !everywhere;
+}
+
+static int refuse(trm_status status, const char *command, const trm_err *err)
+{
+    int code = (int)trm_exit_code_of(status);
+    if (!speaks(status))
+        return code;
+    unsigned number = trm_launched_number();
+    char text[16], host[256] = "";
+    gethostname(host, sizeof host - 1);
+    if (number == 0)
+        trm_error("%s", err->text);
+    else
+        trm_error("rank %u on %s: %s", number, host, err->text);
+    if (status == TRM_EUSAGE)
+        fprintf(stderr, "`%s --help` shows the options.\n", command);
+    snprintf(text, sizeof text, "%d", code);
+    trm_launch_tell("result", text);
+    return code;
+}
+
+/* Refuses unconnected copies started by srun: each would start the job. Ranks are also unconnected if Open
+ * MPI does not support srun's plugin. */
+static trm_status check_copies(trm_launched launched, trm_err *err)
+{
+    if (launched == TRM_LAUNCHED_ALONE || !trm_launched_by_srun())
+        return TRM_OK;
+    trm_mpi_version mpi;
+    trm_mpi_version_of_library(&mpi);
+    bool needs_pmi = mpi.family == TRM_MPI_OPEN && getenv("PMI_RANK") && !getenv("PMIX_RANK");
+    if (launched == TRM_LAUNCHED_RANK && !(needs_pmi && trm_transport_mpi_lacks_pmi()))
+        return TRM_OK;
+    return trm_err_set(err, TRM_ELAUNCH,
+                       "srun has started %u copies of this command instead of one MPI job: add --mpi=%s (for "
+                       "%s), or run the command once, without srun",
+                       trm_launched_count(), trm_mpi_srun_plugin(mpi.family), mpi.name);
+}
+
+/* Pipes need our launcher, because mpirun owns the ranks' standard input and output. */
+static trm_status check_pipes(const trm_options *options, trm_launched launched, trm_err *err)
+{
+    const trm_spec *spec = &options->spec;
+    if ((!spec->result && !spec->stdin_path) || trm_launch_token())
+        return TRM_OK;
+    if (launched != TRM_LAUNCHED_ALONE)
+        return trm_err_set(err, TRM_EUSAGE,
+                           "%s works only if trireme starts mpirun itself: leave out mpirun or srun",
+                           trm_spec_is_passed_on(spec) ? "-o -"
+                           : spec->result              ? "--single"
+                                                       : "standard input, '-',");
+    /* The next file opened would reuse a closed descriptor's number. */
+    if (spec->stdin_path && fcntl(STDIN_FILENO, F_GETFD) < 0)
+        return trm_err_set(err, TRM_EINPUT, "standard input is closed");
+    if (trm_spec_is_passed_on(spec) && fcntl(STDOUT_FILENO, F_GETFD) < 0)
+        return trm_err_set(err, TRM_EOUTPUT, "standard output is closed");
+    return TRM_OK;
+}
+
+static int be_rank(trm_options *options)
+{
+    options->spec.overwrite &= !trm_launch_keeps_output();
+    trm_deadline_take(options, trm_clock_wall_ms(), trm_clock_now_ns());
+    if (trm_launched_by_srun() && trm_launched_count() > 1 && trm_launched_number() == 0 &&
+        !options->spec.quiet)
+        trm_info("srun ends the job when a rank dies; use `trireme run` without srun to survive that");
+    return trm_rank_run(options);
+}
+
+static int be_launcher(const trm_options *options, int argc, char **argv)
+{
+    trm_watchdog_start(trm_spec_io_timeout_ms(&options->spec), TRM_EXIT_LAUNCH, TRM_EXIT_INTERRUPTED,
+                       STDERR_FILENO, TRM_IO_TIMEOUT_HINT);
+    int code = trm_launch(options, argc, argv);
+    trm_watchdog_stop();
+    return code;
+}
+
+int trm_run_command(int argc, char **argv, const char *command, bool own_program)
+{
+    static trm_file_calls calls; /* a hung thread may outlive this function */
+    trm_options options;
+    trm_err err = {""};
+    int code = TRM_EXIT_DONE;
+    trm_metrics metrics = {0}; /* the first process writes them for all ranks */
+    trm_declared own = trm_declared_get();
+    if (own_program && !own.job) {
+        trm_error("this program declares no job: TRM_JOB(name, …)");
+        return TRM_EXIT_REFUSED;
+    }
+    trm_file_calls_record(&calls);
+    trm_status status = trm_options_read(&options, argc, argv, own_program, &err);
+    if (status == TRM_OK && options.help) {
+        if (trm_launched_number() == 0)
+            own_program ? trm_options_print_own_help(command, &own) : (void)trm_help_print("run", false);
+    } else {
+        trm_launched launched = trm_launched_as(options.ranks);
+        if (status == TRM_OK)
+            status = check_copies(launched, &err);
+        if (status == TRM_OK)
+            status = check_pipes(&options, launched, &err);
+        if (status == TRM_OK)
+            status = trm_kernel_find(&options.spec, &err);
+        if (status == TRM_OK)
+            trm_crash_watch(&options.spec, launched == TRM_LAUNCHED_RANK ? (int)trm_launched_number() : -1,
+                            argc, argv);
+        if (status == TRM_OK && !trm_launch_token() && trm_launched_number() == 0)
+            trm_metrics_begin(&metrics, options.metrics, &options.spec);
+        if (status != TRM_OK)
+            code = refuse(status, command, &err);
+        else if (launched == TRM_LAUNCHED_RANK)
+            code = be_rank(&options);
+        else
+            code = be_launcher(&options, argc, argv);
+        trm_metrics_end(&metrics, code);
+        trm_crash_unwatch();
+    }
+    trm_options_close(&options);
+    return code;
+}

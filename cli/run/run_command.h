@@ -1,0 +1,12 @@
+/* `trireme run`. A program that declares a job and has no main runs the same code. */
+#ifndef TRM_CLI_RUN_RUN_COMMAND_H
+#define TRM_CLI_RUN_RUN_COMMAND_H
+
+#include <stdbool.h>
+
+/* argv[0] is the command's name. With `own_program` the kernel is this program. Runs as a rank if mpirun,
+ * srun or a similar launcher started this process; otherwise starts mpirun. Prints any error and returns an
+ * exit code. */
+int trm_run_command(int argc, char **argv, const char *command, bool own_program);
+
+#endif

@@ -1,0 +1,18 @@
+# inspect/: reads a job's record.
+# The page of `trireme report`, as the numbers of its bytes.
+EXTRA_DIST += inspect/report.html
+CLEANFILES += inspect/report_page.inc
+inspect/report_page.inc: inspect/report.html
+	@$(MKDIR_P) inspect
+	$(AM_V_GEN)od -An -v -tu1 $(srcdir)/inspect/report.html | sed 's/[0-9][0-9]*/&,/g' >$@.new && mv $@.new $@
+$(libtrm_la_OBJECTS): | inspect/report_page.inc
+
+libtrm_la_SOURCES += inspect/findings.c inspect/findings.h
+libtrm_la_SOURCES += inspect/findings_failed.c
+libtrm_la_SOURCES += inspect/findings_self.h
+libtrm_la_SOURCES += inspect/findings_slow.c
+libtrm_la_SOURCES += inspect/history.c inspect/history.h
+libtrm_la_SOURCES += inspect/job_status.c inspect/job_status.h
+libtrm_la_SOURCES += inspect/metrics.c inspect/metrics.h
+libtrm_la_SOURCES += inspect/report.c inspect/report.h
+libtrm_la_SOURCES += inspect/trace.c inspect/trace.h

@@ -1,0 +1,49 @@
+/* The calls that a driver has made so far, and their results.
+ *
+ * A driver is replayed from the start. A call in this list must be identical on every replay, and has its
+ * result once each of its tasks has finished once. A new call enters the list with the commit of the
+ * attempt that made it (command.h). Calls are never removed, so the list's capacity limits a program's
+ * length. */
+#ifndef TRM_JOBS_MODEL_CALLS_H
+#define TRM_JOBS_MODEL_CALLS_H
+
+#include "jobs/model/spec.h"
+#include "jobs/model/stage.h"
+#include "jobs/trireme.h"
+#include "runtime/base/bytes.h"
+
+#define TRM_CALLS_MAX TRM_STAGES_MAX
+#define TRM_CALL_PARAMS_MAX 8u            /* parameters that a driver may change for a call */
+#define TRM_CALLS_BYTES_MAX (48u * 1024u) /* encoded, with results; sent to every executor */
+
+typedef struct trm_call {
+    uint8_t job;
+    uint8_t totals, totals_count; /* the job's range of the program's totals */
+    uint8_t params_count;
+    uint8_t param[TRM_CALL_PARAMS_MAX];  /* parameters that differ from the command line */
+    uint64_t value[TRM_CALL_PARAMS_MAX]; /* their values, as raw bits */
+    bool is_done;
+    uint32_t answer; /* if is_done: index of its totals in trm_calls.total */
+} trm_call;
+
+typedef struct trm_calls {
+    uint32_t count, room;
+    trm_call *at;
+    double *total; /* totals of all finished calls */
+    uint32_t totals_count, totals_room;
+} trm_calls;
+
+void trm_calls_close(trm_calls *self); /* leaves an empty list */
+/* Errors: TRM_ENOMEM, or TRM_EJOB if the list is full. */
+trm_status trm_calls_add(trm_calls *self, const trm_call *call);
+/* Marks the call done and copies its totals_count values from `total`. Errors: TRM_ENOMEM. */
+trm_status trm_calls_answer(trm_calls *self, uint32_t call, const double *total);
+/* Whether both calls have the same job and parameters. */
+bool trm_call_same(const trm_call *a, const trm_call *b);
+
+/* Encodes the calls from `first` on, with their results. */
+void trm_calls_encode_from(const trm_calls *self, uint32_t first, trm_writer *out);
+/* Appends the decoded calls. Marks `in` failed on invalid input or if out of memory. */
+void trm_calls_decode_more(trm_calls *self, trm_reader *in);
+
+#endif

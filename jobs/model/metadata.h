@@ -1,0 +1,101 @@
+/* The description of a program's jobs, without their code. A rank never runs user code, so an executor
+ * loads the kernel, extracts this metadata and sends it to the rank. */
+#ifndef TRM_JOBS_MODEL_METADATA_H
+#define TRM_JOBS_MODEL_METADATA_H
+
+#include "jobs/model/shape.h"
+#include "jobs/model/spec.h"
+#include "runtime/base/bytes.h"
+
+#define TRM_JOB_NAME_BYTES 64u
+#define TRM_TOTAL_NAME_BYTES 48u
+#define TRM_INPUT_NAME_BYTES 64u
+#define TRM_OUTPUT_NAME_BYTES 64u
+#define TRM_FORM_BYTES_MAX (1u << 30) /* limit of a source's .bytes */
+#define TRM_FORM_LINES_MAX (1u << 20) /* limit of a source's .lines */
+
+/* How a source's files are cut into records. */
+typedef enum trm_form {
+    TRM_FORM_LINE = 0,
+    TRM_FORM_BLOCK,
+    TRM_FORM_FILE,
+    TRM_FORM_NONE,
+    TRM_FORM_LINES, /* `size` lines */
+    TRM_FORM_BYTES, /* `size` bytes */
+    TRM_FORM_BEGIN, /* lines that begin with `begin` */
+    TRM_FORM_CSV,
+    TRM_FORM_END /* up to the delimiter in `begin` */
+} trm_form;
+#define TRM_FORM_LAST TRM_FORM_END
+#define TRM_BEGIN_BYTES 64u
+
+typedef struct trm_record_form {
+    uint32_t form;               /* trm_form */
+    uint32_t size;               /* LINES, BYTES; else 0 */
+    char begin[TRM_BEGIN_BYTES]; /* for BEGIN and END (there "" means a zero byte); else "" */
+} trm_record_form;
+
+/* One job of a program. Its file sources, outputs and totals are ranges of the program's lists. */
+typedef struct trm_metadata_job {
+    char name[TRM_JOB_NAME_BYTES];
+    bool map_only;     /* what map emits is the output */
+    bool sorted;       /* needs split points before its maps run */
+    bool one_group;    /* all pairs have the same key */
+    bool reduces_data; /* its reduce reads a data set without a map */
+    uint8_t sources_count;
+    uint8_t data[TRM_SOURCES_MAX];   /* 1 + the data set that the source reads; 0: files */
+    bool maps[TRM_SOURCES_MAX];      /* whether the source has a map */
+    uint8_t sides;                   /* number of data sets read as side inputs */
+    uint8_t side[TRM_SIDES_MAX];     /* their indexes, from 0 */
+    uint8_t files;                   /* index of its first file source */
+    uint8_t data_sets;               /* number of data sets written; 0: it writes files */
+    uint8_t writes[TRM_OUTPUTS_MAX]; /* their indexes, from 0 */
+    uint8_t outputs, outputs_count;
+    uint8_t totals, totals_count;
+} trm_metadata_job;
+
+typedef struct trm_metadata {
+    char name[TRM_JOB_NAME_BYTES]; /* of the last job */
+    uint32_t jobs_count;
+    trm_metadata_job job[TRM_JOBS_MAX]; /* writers of a data set come before its readers */
+    uint32_t sources_count;
+    struct {
+        char from[TRM_INPUT_NAME_BYTES]; /* "": the inputs without a name */
+        trm_record_form form;
+    } source[TRM_SOURCES_MAX];
+    uint32_t sides_count;
+    char side[TRM_SIDES_MAX][TRM_INPUT_NAME_BYTES];
+    uint32_t outputs_count;
+    char output[TRM_OUTPUTS_MAX][TRM_OUTPUT_NAME_BYTES]; /* subdirectory; "": the output directory itself */
+    uint32_t totals_count;
+    char totals[TRM_TOTALS_MAX][TRM_TOTAL_NAME_BYTES];
+    bool has_driver;               /* a driver decides which jobs run, and how often */
+    bool map_only;                 /* true of all jobs */
+    bool folds;                    /* every source of files has a fold */
+    bool sorted;                   /* true of some job */
+    bool one_group;                /* true of all jobs */
+    uint64_t params_hash;          /* of names and values, set with them; must match on resume */
+    uint64_t params_hash_version1; /* the same as a state of version 1 has it */
+    /* CRC-32C of the shared object or program, or a bundled kernel's revision (kernel_identity.h); 0: unknown
+     */
+    uint32_t kernel_crc;
+} trm_metadata;
+
+/* Validates `job`, whose shape is already known, and appends its metadata to the program's. Zero `self`
+ * before the first job. On failure returns TRM_EJOB with the reason and leaves `self` unchanged. */
+trm_status trm_metadata_add(trm_metadata *self, const trm_job *job, const trm_shape *shape, trm_err *err);
+/* Checks that `job` was compiled for this library. Call it before reading any other field. */
+trm_status trm_job_check_version(const trm_job *job, trm_err *err);
+
+bool trm_record_form_valid(const trm_record_form *self);
+void trm_record_form_encode(const trm_record_form *self, trm_writer *out);
+void trm_record_form_decode(trm_record_form *self, trm_reader *in);
+
+/* The encoding is canonical. The decoder marks the reader failed on anything that trm_metadata_add could not
+ * have produced. */
+void trm_metadata_encode(const trm_metadata *self, trm_writer *out);
+void trm_metadata_decode(trm_metadata *self, trm_reader *in);
+/* Returns the CRC of the description without its parameters and its kernel, or 0 if out of memory. */
+uint32_t trm_metadata_checksum(const trm_metadata *self);
+
+#endif

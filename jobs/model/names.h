@@ -1,0 +1,91 @@
+/* Names in the output and state directories, shared by the code that writes, publishes and resumes.
+ *
+ *   OUT/part-00000 …          committed parts (".gz" with --gzip, and so on); an empty one has no file
+ *   OUT/NAME/part-00000 …     parts of a named output
+ *   OUT/_SUCCESS              the manifest, last of all
+ *   OUT/.trireme/             private; also the state directory, unless --state names another
+ *       lock                  held by the launch that writes
+ *       attempts/             parts that are prepared and not committed
+ *       elsewhere             with --state: the path of the state directory
+ *       old, replaced         with --overwrite: the result that is being replaced
+ * (scheduler/state/state_replace.h)
+ *
+ *   STATE/
+ *       identity              identifies the job; written atomically, checksummed
+ *       log/                  the replicated log of this store
+ *       plan                  derived once, checksummed
+ *       split-points-CRC      likewise
+ *       side-TASK             data sets that every task of a job can read in full
+ *       events.jsonl          the event history (docs/events.md)
+ *       stderr/               the end of stderr of failed attempts
+ *       skipped/              skipped records (--skip-bad-records)
+ *       status.json           the job's status, rewritten in full
+ *       bindings              each executor's core
+ *       report.html           the page of `trireme report`, updated every minute and at the end
+ *       trireme.crash-HOST-PID  the report of a crash of Trireme itself
+ */
+#ifndef TRM_JOBS_MODEL_NAMES_H
+#define TRM_JOBS_MODEL_NAMES_H
+
+#include "runtime/base/status.h"
+
+#include <stddef.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#define TRM_STATE_DIR_NAME ".trireme"
+#define TRM_SUCCESS_NAME "_SUCCESS"
+#define TRM_LOCK_NAME "lock"
+#define TRM_ATTEMPTS_NAME "attempts"
+#define TRM_ELSEWHERE_NAME "elsewhere"
+#define TRM_OLD_NAME "old"
+#define TRM_REPLACED_NAME "replaced"
+#define TRM_IDENTITY_NAME "identity"
+#define TRM_LOG_NAME "log"
+#define TRM_EVENTS_NAME "events.jsonl"
+#define TRM_STDERR_NAME "stderr"
+#define TRM_SKIPPED_NAME "skipped"
+#define TRM_STATUS_NAME "status.json"
+#define TRM_BINDINGS_NAME "bindings"
+#define TRM_SIDE_NAME "side-" /* the number of the task follows */
+#define TRM_REPORT_NAME "report.html"
+#define TRM_CRASH_NAME "trireme.crash-" /* the host and the PID follow */
+#define TRM_SCRATCH_PREFIX "trireme-"   /* of a rank's directory in scratch; six characters follow */
+
+/* Precedes the sender's PID in the first line of a crash report, if no fault caused the signal. */
+#define TRM_CRASH_SENT_BY ", sent by process "
+
+/* Whether `head`, the zero-terminated start of a file, is that of a manifest. Other programs also write a
+ * _SUCCESS, usually empty. */
+#define TRM_MANIFEST_HEAD_BYTES 63u /* enough for this test */
+bool trm_is_manifest(const char *head);
+
+/* Whether a name has the form part-NUMBER, with or without an extension. If so, sets *number, unless NULL. */
+bool trm_is_part_name(const char *name, uint64_t *number);
+
+/* Whether a name has the form trireme.crash-HOST-PID. */
+bool trm_is_crash_name(const char *name);
+
+/* How parts are compressed; these values are stored on disk. */
+typedef enum trm_pack {
+    TRM_PACK_NONE = 0,
+    TRM_PACK_GZIP = 1,
+    TRM_PACK_ZSTD = 2,
+    TRM_PACK_XZ = 3,
+    TRM_PACK_BZIP2 = 4
+} trm_pack;
+#define TRM_PACK_LAST TRM_PACK_BZIP2
+
+/* Formats <output>/part-00007 or part-00007.gz. `parts` is the total: all names of a job have the same number
+ * of digits, so `cat out/part-*` reads the parts in order. */
+trm_status trm_part_name(const char *output_dir, uint32_t part, uint32_t parts, trm_pack pack, char *out,
+                         size_t out_bytes);
+/* Formats DIR/.FILE.trireme, the output directory of a job whose result is the single file DIR/FILE. `file`
+ * must contain a '/'. */
+trm_status trm_single_name(const char *file, char *out, size_t out_bytes);
+/* Formats <output_dir>/.trireme/attempts/part-00007.o<output>.e<epoch>.a<attempt>. It is under the output
+ * directory even if the state is elsewhere, so that a rename can publish it. */
+trm_status trm_part_attempt_name(const char *output_dir, uint32_t output, uint32_t task, uint64_t epoch,
+                                 uint32_t attempt, char *out, size_t out_bytes);
+
+#endif

@@ -1,0 +1,48 @@
+/* Rows: the byte layout of a key or a value, as described in trireme.h. */
+#ifndef TRM_JOBS_MODEL_ROW_H
+#define TRM_JOBS_MODEL_ROW_H
+
+#include "jobs/trireme.h"
+#include "runtime/base/status.h"
+
+#define TRM_ROW_PIECES_MAX 16u
+#define TRM_ROW_NUMBERS_MAX (1u << 24)
+#define TRM_ROW_MARKS_MAX 31u
+
+typedef struct trm_row_piece { /* consecutive numbers of one type */
+    uint32_t count;
+    char type; /* 'u', 'i' or 'f' */
+    bool descending;
+} trm_row_piece;
+
+/* Numbers of 8 bytes each, optionally followed by bytes. A zeroed row is "". */
+typedef struct trm_row {
+    trm_row_piece piece[TRM_ROW_PIECES_MAX];
+    uint32_t pieces;
+    uint32_t numbers; /* in all pieces */
+    uint32_t marks;   /* leading numbers that are marked */
+    bool text;        /* variable-length bytes follow the numbers */
+} trm_row;
+
+/* Parses a description such as "<2us". Returns TRM_EJOB with a message that quotes it. */
+trm_status trm_row_parse(trm_row *self, const char *text, trm_err *err);
+bool trm_row_same(const trm_row *a, const trm_row *b);
+/* Whether the same numbers are marked, in the same way. */
+bool trm_row_same_marks(const trm_row *a, const trm_row *b);
+
+/* Whether `len` is a valid length for a key or value of this row. */
+static inline bool trm_row_fits(const trm_row *self, size_t len)
+{
+    size_t numbers = (size_t)self->numbers * 8;
+    return self->text ? len >= numbers : len == numbers;
+}
+
+/* The type of number `at`, which must be below `numbers`. */
+char trm_row_type(const trm_row *self, uint32_t at);
+
+/* Convert between a native number and 8 bytes whose memcmp order is the numeric order. -0 becomes 0, and all
+ * NaNs become one value, the largest. */
+uint64_t trm_number_encode(char type, bool descending, uint64_t number);
+uint64_t trm_number_decode(char type, bool descending, uint64_t bytes);
+
+#endif

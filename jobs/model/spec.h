@@ -1,0 +1,121 @@
+/* The validated options of one job. They are identical on all ranks, which share one command line. The
+ * spec lives as long as the process and owns its strings. */
+#ifndef TRM_JOBS_MODEL_SPEC_H
+#define TRM_JOBS_MODEL_SPEC_H
+
+#include "jobs/model/names.h"
+#include "jobs/trireme.h"
+#include "runtime/base/status.h"
+
+typedef enum trm_compress_mode {
+    TRM_COMPRESS_AUTO = 0,
+    TRM_COMPRESS_NONE,
+    TRM_COMPRESS_ZLIB
+} trm_compress_mode;
+typedef enum trm_bind_mode { TRM_BIND_CORE = 0, TRM_BIND_NUMA, TRM_BIND_NONE } trm_bind_mode;
+
+#define TRM_ATTEMPTS_DEFAULT 4u
+#define TRM_IO_TIMEOUT_MS_DEFAULT 30000u                       /* half a minute is left for shutting down */
+#define TRM_IO_TIMEOUT_HINT " (--io-timeout allows more time)" /* ends a message */
+#define TRM_SKIPS_DEFAULT 100u                                 /* --skip-bad-records without a number */
+#define TRM_SKIPS_MAX 65536u
+#define TRM_LINE_BYTES_DEFAULT (16ull << 20)
+#define TRM_RECORD_BYTES_DEFAULT (64ull << 20)
+#define TRM_SPLIT_BYTES_MIN (1ull << 20)
+#define TRM_SPLIT_BYTES_MAX (256ull << 20)
+#define TRM_MEMORY_BYTES_MIN (16ull << 20)
+#define TRM_EXECUTORS_MAX 256u
+#define TRM_RANKS_MAX 65536u
+#define TRM_PARTITIONS_MAX 65536u
+#define TRM_TASKS_MAX (1u << 30)
+
+/* -p name=value as given; converted to the declared type when the job is loaded. */
+typedef struct trm_param_arg {
+    char *name;
+    char *value;
+} trm_param_arg;
+
+#define TRM_REPLICAS_MAX 2u
+#define TRM_VOTERS_MAX 15u /* ranks that vote on the log */
+
+typedef struct trm_spec {
+    /* Which job: a built-in or installed kernel's name resolved to a path, a path, or
+     * the program itself, whose functions are only called in executors. */
+    char *kernel_name; /* as given */
+    char *kernel_path; /* NULL with own_program */
+    bool own_program;  /* the job is the one that this program declares */
+    bool farm;         /* `trireme each` started the job: its total "failed" counts commands */
+    trm_param_arg *params;
+    unsigned params_count;
+
+    /* --records: the record format for sources that read lines; fields as in trm_source. All zero: not
+     * given. */
+    struct {
+        uint32_t lines;
+        uint64_t bytes;
+        char *begin, *end;
+        bool file, csv;
+    } records;
+    bool header; /* the first record of each file is left out */
+
+    char **inputs; /* patterns, files, directories, as given */
+    unsigned inputs_count;
+    char *output_dir;  /* absolute */
+    char *state_dir;   /* absolute; output_dir/.trireme unless --state */
+    char *scratch_dir; /* absolute; where private directories are made */
+    char *stdin_path;  /* absolute; the ranks' copy of standard input; NULL: not an input */
+    char *result;      /* final destination: "-" (standard output) or a --single file; NULL: output_dir */
+    bool overwrite;
+    trm_pack pack;     /* --gzip, --zstd, --xz, --bzip2 */
+    trm_format format; /* of outputs that are text: TRM_TEXT_CSV, TRM_TEXT_JSON; 0: not given */
+
+    uint32_t partitions;  /* 0: chosen from the total number of executors */
+    uint64_t tasks;       /* of a job without input: --tasks, at least 1 */
+    uint64_t split_bytes; /* 0: chosen by trm_plan_build */
+    uint64_t line_bytes_max;
+    uint64_t record_bytes_max;
+
+    uint32_t executors;      /* per rank; 0: the rank's cores / executor_cores */
+    uint32_t executor_cores; /* 0 means 1 */
+    trm_bind_mode bind;
+    uint64_t memory_bytes;  /* per rank; 0: its share of the machine */
+    uint64_t command_bytes; /* --memory of a farm, per executor; 0: not given */
+    uint32_t attempts_max;
+    uint64_t task_timeout_ms; /* 0: none */
+    uint64_t io_timeout_ms;   /* read it with trm_spec_io_timeout_ms; 0: the default */
+    uint32_t skips_max;       /* --skip-bad-records, per job; 0: none */
+    bool never_twice;         /* --speculate off */
+    uint32_t replicas;        /* hosts on which a finished map output is kept: 1 or 2 */
+    trm_compress_mode compress;
+    int compress_level; /* zlib's, 1 … 9 */
+
+    uint64_t election_timeout_ms; /* silence of a leader after which another is elected; 0: the default */
+    uint32_t voters;              /* maximum number of voters; 0: the default */
+    bool unsafe_recover;          /* go on without a majority of the last launch's logs */
+
+    /* These apply to this launch, not to the job. */
+    uint64_t deadline_ns; /* on this host's clock (runtime/base/clock.h); 0: no limit */
+    bool has_full_time;   /* no later launch will have much more time */
+
+    bool quiet, verbose, report_bindings;
+} trm_spec;
+
+/* How long one of Trireme's file calls may make no progress before it counts as hung. */
+static inline uint64_t trm_spec_io_timeout_ms(const trm_spec *spec)
+{
+    return spec->io_timeout_ms ? spec->io_timeout_ms : TRM_IO_TIMEOUT_MS_DEFAULT;
+}
+
+/* Whether the result goes to standard output. Such a job keeps no state and cannot be resumed. */
+static inline bool trm_spec_is_passed_on(const trm_spec *spec)
+{
+    return spec->result && spec->result[0] == '-';
+}
+
+/* The location of the result, for messages. */
+static inline const char *trm_spec_result(const trm_spec *spec)
+{
+    return trm_spec_is_passed_on(spec) ? "standard output" : spec->result ? spec->result : spec->output_dir;
+}
+
+#endif

@@ -1,0 +1,219 @@
+#include "jobs/model/stage.h"
+
+#include "jobs/model/metadata.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+_Static_assert(TRM_TASKS_MAX + TRM_PARTITIONS_MAX + TRM_STAGE_SAMPLES_MAX < TRM_TASK_NUMBERS_MAX,
+               "every task has one");
+/* Maps of files, maps of data sets, reduces, and a sorted job's sample and split stages. */
+_Static_assert(TRM_SOURCES_MAX + 2 * TRM_JOBS_MAX + 2 <= TRM_STAGES_JOBS_MAX, "most programs fit");
+
+/* ---- Queries ----------------------------------------------------------------------------------------- */
+
+static bool reads_files(const trm_stages *self, uint32_t stage)
+{
+    return self->at[stage].kind == TRM_STAGE_MAP && !trm_stages_reads_runs(self, stage);
+}
+
+uint32_t trm_stages_parts(const trm_stages *self)
+{
+    uint32_t first = self->count;
+    while (first && trm_stage_leaves_parts(&self->at[first - 1]))
+        first--;
+    return first;
+}
+
+uint32_t trm_stages_parts_of(const trm_stages *self, uint32_t job, uint32_t *tasks)
+{
+    uint32_t begin = trm_stages_tasks(self);
+    *tasks = 0;
+    for (uint32_t i = self->count; i-- > trm_stages_parts(self);) {
+        if (self->at[i].job != job)
+            continue;
+        begin = self->at[i].begin;
+        *tasks += self->at[i].end - begin;
+    }
+    return begin;
+}
+
+uint32_t trm_stages_begin(const trm_stages *self, trm_stage_kind kind)
+{
+    uint32_t stage = 0;
+    while (stage < self->count && self->at[stage].kind != kind)
+        stage++;
+    return stage < self->count ? self->at[stage].begin : trm_stages_tasks(self);
+}
+
+/* Stages that read files come first, in job order as in the plan. That may differ from stage order, because
+ * stages that write parts come last. */
+static bool is_before(const trm_stages *self, uint32_t stage, uint32_t other)
+{
+    bool files = reads_files(self, stage), others_files = reads_files(self, other);
+    if (files && others_files && self->at[stage].job != self->at[other].job)
+        return self->at[stage].job < self->at[other].job;
+    return files == others_files ? stage < other : files;
+}
+
+uint32_t trm_stages_number(const trm_stages *self, uint32_t task)
+{
+    uint32_t stage = trm_stages_find(self, task), number = 0;
+    if (stage == self->count)
+        return task;
+    for (uint32_t i = 0; i < self->count; i++)
+        if (self->at[i].kind == self->at[stage].kind && is_before(self, i, stage))
+            number += self->at[i].end - self->at[i].begin;
+    return number + task - self->at[stage].begin;
+}
+
+uint32_t trm_stages_planned(const trm_stages *self, uint32_t task)
+{
+    const trm_stage *of = &self->at[trm_stages_find(self, task)];
+    return of->planned + task - of->begin;
+}
+
+/* Samples are evenly spaced over the job's map tasks. */
+uint32_t trm_stages_sampled(const trm_stages *self, uint32_t sample)
+{
+    uint32_t stage = trm_stages_find(self, sample), first = UINT32_MAX, maps = 0;
+    const trm_stage *of = &self->at[stage];
+    for (uint32_t i = stage + 1; i < self->count; i++) {
+        if (self->at[i].kind != TRM_STAGE_MAP || self->at[i].job != of->job)
+            continue;
+        first = first == UINT32_MAX ? self->at[i].begin : first;
+        maps += self->at[i].end - self->at[i].begin;
+    }
+    return first + (uint32_t)((uint64_t)(sample - of->begin) * maps / (of->end - of->begin));
+}
+
+const char *trm_stage_kind_name(unsigned kind)
+{
+    static const char *const names[TRM_STAGE_KINDS] = {"sample", "split", "map", "reduce", "driver", "side"};
+    return kind < TRM_STAGE_KINDS ? names[kind] : "unknown";
+}
+
+const char *trm_stages_kind_name(const trm_stages *self, uint32_t task)
+{
+    uint32_t stage = trm_stages_find(self, task);
+    return trm_stage_kind_name(stage < self->count ? self->at[stage].kind : TRM_STAGE_KINDS);
+}
+
+const char *trm_job_label(char out[TRM_JOB_LABEL_BYTES], const char *job, uint32_t call)
+{
+    out[0] = 0;
+    if (job && call != TRM_CALL_NONE)
+        snprintf(out, TRM_JOB_LABEL_BYTES, " of job '%.64s' (run %u)", job, call);
+    else if (job)
+        snprintf(out, TRM_JOB_LABEL_BYTES, " of job '%.64s'", job);
+    return out;
+}
+
+const char *trm_stages_job_label(const trm_stages *self, char out[TRM_JOB_LABEL_BYTES],
+                                 const trm_metadata *metadata, uint32_t task)
+{
+    uint32_t stage = trm_stages_find(self, task);
+    if (metadata->jobs_count < 2 || stage == self->count || !trm_stage_kind_has_job(self->at[stage].kind))
+        return trm_job_label(out, NULL, TRM_CALL_NONE);
+    return trm_job_label(out, metadata->job[self->at[stage].job].name, self->at[stage].call);
+}
+
+void trm_stages_encode_from(const trm_stages *self, uint32_t first, trm_writer *out)
+{
+    assert(self->count <= TRM_STAGES_MAX && first <= self->count);
+    trm_put_varint(out, self->count - first);
+    for (uint32_t i = first; i < self->count; i++) {
+        const trm_stage *at = &self->at[i];
+        trm_put_u8(out, at->kind);
+        trm_put_u8(out, at->job);
+        trm_put_u8(out, at->source);
+        trm_put_u8(out, at->edges);
+        trm_put_varint(out, at->call);
+        for (uint32_t edge = 0; edge < at->edges; edge++) {
+            trm_put_varint(out, at->edge[edge].stage);
+            trm_put_u8(out, at->edge[edge].data);
+            trm_put_varint(out, at->edge[edge].partition);
+        }
+        trm_put_u8(out, at->sides);
+        for (uint32_t side = 0; side < at->sides; side++)
+            trm_put_varint(out, at->side[side]);
+        trm_put_varint(out, at->planned);
+        trm_put_varint(out, at->end - at->begin);
+        trm_put_varint(out, at->partitions);
+        trm_put_u32(out, at->names);
+        trm_put_u8(out, at->is_gone);
+    }
+}
+
+/* Validates a decoded stage, including that everything it reads exists. */
+static bool is_sound(const trm_stages *self, uint32_t stage)
+{
+    const trm_stage *at = &self->at[stage];
+    bool drives = at->kind == TRM_STAGE_DRIVER;
+    bool sound = at->kind < TRM_STAGE_KINDS && at->job < TRM_JOBS_MAX &&
+                 at->source < (at->kind == TRM_STAGE_SIDE ? TRM_DATA_SETS_MAX : TRM_SOURCES_MAX) &&
+                 at->end <= TRM_TASK_NUMBERS_MAX && at->planned < TRM_TASKS_MAX &&
+                 (!drives || (!at->call && !at->partitions && at->end - at->begin == 1 && at->edges <= 1));
+    for (uint32_t i = 0; sound && i < at->edges; i++) {
+        const trm_edge *edge = &at->edge[i];
+        uint32_t partitions = edge->stage < stage ? self->at[edge->stage].partitions : 0;
+        sound =
+            edge->stage < stage && edge->data <= TRM_SOURCES_MAX &&
+            (drives || (!partitions == !trm_stages_reads_runs(self, stage) &&
+                        (!partitions || (uint64_t)edge->partition + (at->end - at->begin) <= partitions)));
+    }
+    for (uint32_t i = 0; sound && i < at->sides; i++)
+        sound = at->side[i] < stage && self->at[at->side[i]].kind == TRM_STAGE_SIDE;
+    return sound && (at->kind != TRM_STAGE_SIDE || (trm_stages_reads_runs(self, stage) && !at->partitions));
+}
+
+static void decode_edges(trm_stage *self, trm_reader *in)
+{
+    for (uint32_t i = 0; i < self->edges; i++) {
+        self->edge[i].stage = (uint16_t)trm_get_varint_max(in, TRM_STAGES_MAX - 1);
+        self->edge[i].data = trm_get_u8(in);
+        self->edge[i].partition = (uint32_t)trm_get_varint_max(in, TRM_PARTITIONS_MAX);
+    }
+}
+
+void trm_stages_decode_more(trm_stages *self, trm_reader *in)
+{
+    uint32_t before = self->count, begin = trm_stages_tasks(self);
+    uint32_t more = (uint32_t)trm_get_varint_max(in, TRM_STAGES_MAX - before);
+    for (uint32_t i = 0; i < more && trm_reader_ok(in); i++) {
+        trm_stage *at = &self->at[self->count];
+        *at = (trm_stage){.kind = trm_get_u8(in)};
+        at->job = trm_get_u8(in);
+        at->source = trm_get_u8(in);
+        at->edges = (uint8_t)trm_get_varint_max(in, TRM_SOURCES_MAX);
+        at->call = (uint16_t)trm_get_varint_max(in, UINT16_MAX);
+        decode_edges(at, in);
+        at->sides = (uint8_t)trm_get_varint_max(in, TRM_SIDES_MAX);
+        for (uint32_t side = 0; side < at->sides; side++)
+            at->side[side] = (uint16_t)trm_get_varint_max(in, TRM_STAGES_MAX - 1);
+        at->planned = (uint32_t)trm_get_varint_max(in, TRM_TASKS_MAX - 1);
+        at->begin = begin;
+        at->end = begin + (uint32_t)trm_get_varint_max(in, TRM_TASK_NUMBERS_MAX - begin);
+        at->partitions = (uint32_t)trm_get_varint_max(in, TRM_PARTITIONS_MAX);
+        at->names = trm_get_u32(in);
+        uint8_t gone = trm_get_u8(in);
+        at->is_gone = gone;
+        if (gone > 1)
+            trm_reader_fail(in);
+        begin = at->end;
+        self->count++;
+        if (!is_sound(self, self->count - 1))
+            trm_reader_fail(in);
+    }
+    if (!trm_reader_ok(in))
+        self->count = before;
+}
+
+void trm_stages_decode(trm_stages *self, trm_reader *in)
+{
+    *self = (trm_stages){0};
+    trm_stages_decode_more(self, in);
+    if (!self->count)
+        trm_reader_fail(in);
+}

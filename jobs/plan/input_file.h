@@ -1,0 +1,56 @@
+/* Detects an input file's compression from its first bytes, and checks that the file has not changed since
+ * planning.
+ *
+ * Many tasks, attempts and launches read the same input, and all must see the same data. A file may grow:
+ * bytes beyond the planned size are ignored. Any other change ends the job. Detection depends on the size:
+ *
+ *     smaller      always a change
+ *     the same     compare the modification time
+ *     larger       compare the inode (file replaced) and a sample of the planned bytes (file rewritten) */
+#ifndef TRM_JOBS_PLAN_INPUT_FILE_H
+#define TRM_JOBS_PLAN_INPUT_FILE_H
+
+#include "jobs/plan/plan.h"
+
+#include <sys/stat.h>
+#include <sys/types.h>
+
+/* These read-only calls retry a few times, because a busy shared file system has transient errors. stat
+ * returns 0 or an errno, and follows symbolic links if `follow`. open returns a descriptor, or -1 and sets
+ * errno. */
+int trm_input_file_stat(const char *path, bool follow, struct stat *about);
+int trm_input_file_open(const char *path, int more_flags);
+ssize_t trm_input_file_read(int fd, void *out, size_t bytes, uint64_t offset); /* as pread */
+
+/* Returns a plan entry with the file's size, mtime and inode; the other fields are zero. */
+trm_plan_file trm_input_file_of(const struct stat *about);
+
+/* Formats that readers decompress. BGZF is gzip that can be split (blocks.h). */
+typedef enum trm_compression {
+    TRM_PLAIN = 0,
+    TRM_GZIP,
+    TRM_BGZF,
+    TRM_ZSTD,
+    TRM_XZ,
+    TRM_BZIP2
+} trm_compression;
+
+/* Detects the compression of `file`, open as `fd`. Returns TRM_EINPUT if this build cannot read the format.
+ * With `whole_files`, a format that no build reads counts as TRM_PLAIN, because the kernel may decompress it.
+ * Plain data does not match by chance: all magic numbers have at least four bytes, and none is text. */
+trm_status trm_input_file_look(const trm_plan_file *file, int fd, bool whole_files,
+                               trm_compression *compression, trm_err *err);
+
+/* A checksum of a few evenly spaced blocks of the first file->bytes, including the first and the last block.
+ * It is 0 only if they cannot be read. */
+uint32_t trm_input_file_sample(const trm_plan_file *file, int fd);
+
+/* Checks that `fd` is the planned file, unchanged or appended to. Otherwise returns TRM_EINPUT and describes
+ * the change. Returns TRM_EIO if fstat fails. */
+trm_status trm_input_file_check(const trm_plan_file *file, int fd, trm_err *err);
+/* The same check for the file that is now at file->path. */
+trm_status trm_input_file_check_path(const trm_plan_file *file, trm_err *err);
+/* Whether `head` is the start of a BGZF block. Needs at least 16 bytes. */
+bool trm_block_begins(const uint8_t *head, size_t len);
+
+#endif

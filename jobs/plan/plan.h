@@ -1,0 +1,136 @@
+/* inputs → splits → tasks.
+ *
+ * The planner concatenates a job's files, source by source and in the given order (directories and
+ * patterns sorted by name). A map task is a byte range of that space: it may cover many small files or
+ * part of a large one, but only one source. Task k of n covers [begin[k], begin[k+1]). A line belongs to
+ * the task in which it begins.
+ *
+ * In plain files, boundaries fall at multiples of the split size. They move to the start of a record if
+ * records have a fixed size or cannot be recognised from mid-file (record_begins.h). Some files are never
+ * split: compressed ones (but see blocks.h), whole-file records, and small files that the planner has not
+ * inspected because there are many thousands.
+ *
+ *      source 0                                     source 1
+ *      file 0 ────────────────┤ file 1 ─┤ file 2 ──┤ file 3 ─────────────────┤
+ *      task 0 ──┤ task 1 ──┤ task 2 ────────┤ t. 3 ─┤ task 4 ─────────────────┤
+ *
+ * The plan is made once, by the coordinator, saved in the state directory (versioned,
+ * checksummed), and read by all. */
+#ifndef TRM_JOBS_PLAN_PLAN_H
+#define TRM_JOBS_PLAN_PLAN_H
+
+#include "jobs/model/metadata.h"
+#include "jobs/model/spec.h"
+#include "runtime/os/fs.h"
+
+#define TRM_PLAN_FILES_MAX (1u << 24)
+#define TRM_PLAN_SPLITS_MAX (1u << 24) /* tasks with an input */
+#define TRM_PLAN_NAME "plan"
+/* With an automatic split size, each file counts this many extra bytes, so that a task with many small files
+ * takes no longer than one with part of a large file. */
+#define TRM_PLAN_FILE_COST_BYTES (16u << 10)
+#define TRM_PLAN_TASKS_AN_EXECUTOR 8u
+/* Tasks per executor for a job that folds. They are large because every map task sorts and writes its table,
+ * and the merge reads it. The last quarter of the input gets half-size tasks, so that executors finish at
+ * about the same time. */
+#define TRM_PLAN_FOLDS_AN_EXECUTOR 4u
+
+typedef struct trm_plan_file {
+    char *path;        /* absolute */
+    uint64_t bytes;    /* on disk */
+    uint64_t mtime_ns; /* this and the next two detect changes: jobs/plan/input_file.h */
+    uint64_t inode;
+    uint32_t sample_crc; /* see trm_input_file_sample; 0: not known */
+    bool whole;          /* not split: compressed, or not examined */
+    bool blocks;         /* whole, but splittable at block starts: blocks.h */
+    uint64_t begin;      /* offset in the concatenation of all files */
+} trm_plan_file;
+
+/* One of the job's sources, or of its side inputs, which have files and no tasks. */
+typedef struct trm_plan_source {
+    trm_record_form form;
+    uint32_t files_end, tasks_end; /* each range starts at the previous source's end */
+} trm_plan_source;
+
+typedef struct trm_plan {
+    uint32_t sources_count, sides_count;
+    trm_plan_source source[TRM_SOURCES_MAX + TRM_SIDES_MAX]; /* the sources, then the side inputs */
+    uint64_t split_bytes;                                    /* of the first task */
+    uint64_t bytes;                                          /* of all files that are mapped */
+    uint32_t named_crc; /* of the input arguments; 0 with an @LIST, which may change */
+    trm_plan_file *files;
+    uint32_t files_count;
+    uint32_t tasks;
+    uint32_t partitions; /* 0 for a map-only job */
+    uint64_t *begin;     /* tasks + 1 entries; NULL for a job without input */
+    /* uncompressed offset of each task that starts inside a file with blocks; NULL: no such file */
+    uint64_t *unpacked;
+    uint32_t files_room;         /* private */
+    struct trm_plan_text *texts; /* private: storage for the paths */
+} trm_plan;
+
+/* One contiguous piece of a task's input. */
+typedef struct trm_piece {
+    const trm_plan_file *file;
+    uint64_t offset; /* in the file */
+    uint64_t bytes;
+    /* For a compressed file, as uncompressed offsets: the start of the piece, and the limit for the starts of
+     * its records (0: the end of the file). A record that starts on the boundary of two pieces belongs to the
+     * first. */
+    uint64_t unpacked, unpacked_end;
+} trm_piece;
+
+/* Expands the inputs (inputs.h), checks that each exists and is readable, and computes the splits.
+ * `executors` (over all ranks) and `memory_bytes` (per executor) guide the split size: several tasks per
+ * executor, the last ones smaller if the job folds, and no larger than the collector holds if it sorts. With
+ * spec->split_bytes, boundaries fall at its multiples in the concatenation of all plain files. The default is
+ * one partition per executor. If all inputs are empty, there is one task without records.
+ *
+ * Returns TRM_EINPUT with the input's name, also for a file whose size is not a multiple of a fixed record
+ * size, or TRM_EUSAGE for an unreasonable number of tasks or partitions. Reads no global state, so any thread
+ * may call it. */
+trm_status trm_plan_build(trm_plan *self, const trm_spec *spec, const trm_metadata *metadata,
+                          uint32_t executors, uint64_t memory_bytes, trm_err *err);
+void trm_plan_close(trm_plan *self);
+
+static inline bool trm_plan_is_without_input(const trm_plan *self)
+{
+    return self->source[0].form.form == TRM_FORM_NONE;
+}
+/* Return the index of the source that a task or a file belongs to. */
+uint32_t trm_plan_source_of_task(const trm_plan *self, uint32_t task);
+uint32_t trm_plan_source_of_file(const trm_plan *self, uint32_t file);
+static inline uint32_t trm_plan_first_task(const trm_plan *self, uint32_t source)
+{
+    return source ? self->source[source - 1].tasks_end : 0;
+}
+static inline uint32_t trm_plan_first_file(const trm_plan *self, uint32_t source)
+{
+    return source ? self->source[source - 1].files_end : 0;
+}
+
+/* Appends a copy of `file`, including its path, to a plan under construction. Errors: TRM_ENOMEM, or
+ * TRM_EINPUT beyond TRM_PLAN_FILES_MAX. */
+trm_status trm_plan_add_file(trm_plan *self, const trm_plan_file *file, trm_err *err);
+/* Sets each file's `begin` and the plan's `bytes`. All file sizes and each source's files_end must be set.
+ * Returns TRM_EINPUT if the total overflows. */
+trm_status trm_plan_lay_files(trm_plan *self, trm_err *err);
+
+/* The pieces of a task: fills up to `max` from piece number `first` on, returns how
+ * many. O(log files). Empty files are pieces too. */
+unsigned trm_plan_pieces(const trm_plan *self, uint32_t task, unsigned first, trm_piece *out, unsigned max);
+
+/* Format: plan_codec.c. The encoding ends with its CRC-32C. */
+void trm_plan_encode(const trm_plan *self, trm_writer *out);
+/* Safe on arbitrary bytes. Errors: TRM_ECORRUPT, TRM_EVERSION, TRM_ENOMEM. */
+trm_status trm_plan_decode(trm_plan *self, const void *bytes, size_t len, trm_err *err);
+/* Writes state_dir/plan atomically and durably. *crc identifies this plan in messages. */
+trm_status trm_plan_save(const trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t *crc,
+                         trm_err *err);
+/* TRM_ECORRUPT when the file is not the plan with this checksum. */
+trm_status trm_plan_load(trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t crc, trm_err *err);
+/* The same for a plan of version 1. It has files but no tasks: it can be compared, not run. */
+trm_status trm_plan_load_version1(trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t crc,
+                                  trm_err *err);
+
+#endif

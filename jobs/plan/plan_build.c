@@ -1,0 +1,507 @@
+/* Makes a plan: lists the inputs and cuts them into tasks. */
+#include "jobs/plan/plan.h"
+
+#include "jobs/plan/blocks.h"
+#include "jobs/plan/inputs.h"
+#include "jobs/plan/record_begins.h"
+#include "runtime/base/crc32c.h"
+#include "runtime/os/parallel.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Files up to the split size divided by this can stay whole without unbalancing tasks. */
+#define WHOLE_FILES_A_SPLIT 8u
+
+/* ---- Splitting ------------------------------------------------------------- */
+
+typedef struct cutter {
+    trm_plan *plan;
+    uint64_t split_bytes;
+    uint64_t whole_tasks; /* number of full-size tasks; later ones are half size */
+    uint64_t file_cost;
+    uint64_t weight; /* of the open task: bytes plus file costs */
+    uint32_t room;
+    trm_err *err;
+} cutter;
+
+/* Ends the open task at `at`, where the next begins. */
+static trm_status end_task(cutter *self, uint64_t at)
+{
+    trm_plan *plan = self->plan;
+    if (plan->tasks == TRM_PLAN_SPLITS_MAX)
+        return trm_err_set(self->err, TRM_EUSAGE,
+                           "splits of %llu bytes make more than %u tasks of this input: raise --split-size",
+                           (unsigned long long)self->split_bytes, TRM_PLAN_SPLITS_MAX);
+    if (plan->tasks + 2 > self->room) {
+        uint32_t room = self->room * 2;
+        uint64_t *begin = realloc(plan->begin, room * sizeof *begin);
+        if (!begin)
+            return trm_err_set(self->err, TRM_ENOMEM, "no memory for a plan of %u tasks", room);
+        plan->begin = begin;
+        self->room = room;
+    }
+    plan->begin[++plan->tasks] = at;
+    if (plan->tasks == self->whole_tasks)
+        self->split_bytes /= 2;
+    return TRM_OK;
+}
+
+/* Like end_task, but does not create an empty task. */
+static trm_status cut_at(cutter *self, uint64_t at)
+{
+    self->weight = 0;
+    return at == self->plan->begin[self->plan->tasks] ? TRM_OK : end_task(self, at);
+}
+
+static trm_status cut_file(cutter *self, const trm_plan_file *file, uint64_t unit)
+{
+    trm_status status = TRM_OK;
+    uint64_t whole = file->bytes + self->file_cost;
+    if (unit == 0) { /* the file cannot be split */
+        if (self->weight && self->weight + whole > self->split_bytes)
+            status = cut_at(self, file->begin);
+        self->weight += whole;
+        return status;
+    }
+    if (self->weight && self->weight + self->file_cost >= self->split_bytes)
+        status = cut_at(self, file->begin);
+    self->weight += self->file_cost;
+    uint64_t at = 0;
+    while (status == TRM_OK && self->weight + (file->bytes - at) > self->split_bytes) {
+        uint64_t room = self->split_bytes > self->weight ? self->split_bytes - self->weight : 0;
+        uint64_t step = room - room % unit;
+        /* An empty task must take at least one record; any other may end here. */
+        if (step == 0 && file->begin + at == self->plan->begin[self->plan->tasks])
+            step = unit;
+        if (step >= file->bytes - at)
+            break;
+        at += step;
+        status = cut_at(self, file->begin + at);
+    }
+    self->weight += file->bytes - at;
+    return status;
+}
+
+/* Returns the granularity, in bytes, at which the file may be split; 0 if it must stay whole. */
+static uint64_t unit_of(const trm_record_form *form, const trm_plan_file *file)
+{
+    if ((file->whole && !file->blocks) || form->form == TRM_FORM_FILE)
+        return 0;
+    return form->form == TRM_FORM_BYTES ? form->size : 1;
+}
+
+/* A source's last task ends with its last file. Even an empty source gets one task, because its setup may
+ * emit. */
+static trm_status cut_source(cutter *self, trm_plan_source *source, uint32_t file)
+{
+    trm_plan *plan = self->plan;
+    trm_status status = TRM_OK;
+    uint32_t first = plan->tasks;
+    uint64_t end = plan->begin[first];
+    for (; file < source->files_end && status == TRM_OK; file++) {
+        const trm_plan_file *at = &plan->files[file];
+        status = cut_file(self, at, unit_of(&source->form, at));
+        end = at->begin + at->bytes;
+    }
+    if (status == TRM_OK)
+        status = cut_at(self, end);
+    if (status == TRM_OK && plan->tasks == first)
+        status = end_task(self, end);
+    source->tasks_end = plan->tasks;
+    return status;
+}
+
+/* ---- Aligning tasks to blocks and records --------------------------------------- */
+
+/* Returns the first task that begins after `at`, or `tasks` if there is none. */
+static uint32_t first_task_behind(const trm_plan *self, uint64_t at)
+{
+    uint32_t low = 0, high = self->tasks;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (self->begin[middle] <= at)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+/* A task whose start can only be found by decompressing the blocks before it. */
+typedef struct measured {
+    const trm_plan_file *file; /* NULL: the task needs no measuring */
+    uint64_t from, at;         /* file offsets of the previous measured task (or 0) and this one */
+    uint32_t lines;            /* per record; 0: lines do not matter */
+    trm_blocks_held held;      /* first for [from, at), then summed for [0, at) */
+} measured;
+
+typedef struct moved_tasks {
+    const trm_plan *plan; /* with the original task boundaries */
+    uint64_t *begin, *unpacked;
+    measured *measured; /* by task */
+} moved_tasks;
+
+/* Moves the task starts within one file to block starts. Any thread. */
+static trm_status begin_at_blocks(void *context, uint32_t index, trm_err *err)
+{
+    const moved_tasks *self = context;
+    const trm_plan *plan = self->plan;
+    const trm_plan_file *file = &plan->files[index];
+    if (!file->blocks || file->bytes == 0)
+        return TRM_OK;
+    uint32_t first = first_task_behind(plan, file->begin);
+    uint32_t end = first_task_behind(plan, file->begin + file->bytes - 1);
+    if (first < end)
+        trm_blocks_find(file, self->begin + first, self->unpacked + first, end - first);
+    return TRM_OK;
+}
+
+static trm_status measure_before(void *context, uint32_t task, trm_err *err)
+{
+    measured *one = &((moved_tasks *)context)->measured[task];
+    uint64_t from = one->from;
+    return one->file ? trm_blocks_measure(one->file, &from, one->at, 0, &one->held, err) : TRM_OK;
+}
+
+/* If none of the task's blocks is a usable start, moves it to the end of the file; measure_blocks then makes
+ * it empty. */
+static trm_status begin_at_record(void *context, uint32_t task, trm_err *err)
+{
+    const moved_tasks *self = context;
+    const measured *one = &self->measured[task];
+    if (!one->file)
+        return TRM_OK;
+    trm_blocks_held held = one->held;
+    uint64_t at = one->at, end = one[1].file == one->file ? one[1].at : one->file->bytes;
+    trm_status status = one->lines ? trm_blocks_measure(one->file, &at, end, one->lines, &held, err) : TRM_OK;
+    self->begin[task] = one->file->begin + (at < end ? at : one->file->bytes);
+    self->unpacked[task] = at < end ? held.bytes : 0;
+    return status;
+}
+
+/* Selects the tasks whose uncompressed offset is unknown or whose lines must be counted. Returns whether
+ * there are any. */
+static bool choose_measured(const moved_tasks *self)
+{
+    const trm_plan *plan = self->plan;
+    bool any = false;
+    for (uint32_t task = 1; task < plan->tasks; task++) {
+        trm_piece piece;
+        measured *one = &self->measured[task];
+        if (!trm_plan_pieces(plan, task, 0, &piece, 1) || !piece.file->blocks || !piece.offset)
+            continue;
+        one->lines = plan->source[trm_plan_source_of_task(plan, task)].form.size;
+        one->from = one[-1].file == piece.file ? one[-1].at : 0;
+        one->at = self->begin[task] - piece.file->begin;
+        if (one->at < piece.file->bytes && (one->lines > 1 || self->unpacked[task] == TRM_BLOCKS_UNKNOWN))
+            one->file = piece.file;
+        any |= one->file != NULL;
+    }
+    return any;
+}
+
+static trm_status measure_blocks(moved_tasks *self, trm_err *err)
+{
+    uint32_t tasks = self->plan->tasks;
+    measured *all = self->measured = calloc((size_t)tasks + 1, sizeof *all);
+    if (!all)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for a plan of %u tasks", tasks);
+    trm_status status = choose_measured(self) ? trm_parallel_long(tasks, measure_before, self, err) : TRM_OK;
+    for (measured *one = all; one < all + tasks; one++) {
+        one->held.bytes += one->from ? one[-1].held.bytes : 0;
+        one->held.newlines += one->from ? one[-1].held.newlines : 0;
+    }
+    if (status == TRM_OK)
+        status = trm_parallel(tasks, begin_at_record, self, err);
+    for (uint32_t task = tasks; task-- > 1;) {
+        if (self->begin[task] > self->begin[task + 1]) {
+            self->begin[task] = self->begin[task + 1];
+            self->unpacked[task] = self->unpacked[task + 1];
+        }
+    }
+    free(all);
+    return status;
+}
+
+/* Leaves out tasks in which no block or record begins. */
+static void drop_empty_tasks(trm_plan *self)
+{
+    uint32_t kept = 0, task = 0;
+    for (uint32_t i = 0; i < self->sources_count; i++) {
+        uint32_t end = self->source[i].tasks_end;
+        for (task++; task < end; task++) {
+            if (self->begin[task] == self->begin[kept] || self->begin[task] == self->begin[end])
+                continue;
+            self->begin[++kept] = self->begin[task];
+            self->unpacked[kept] = self->unpacked[task];
+        }
+        self->begin[++kept] = self->begin[end];
+        self->unpacked[kept] = 0;
+        self->source[i].tasks_end = kept;
+    }
+    self->tasks = kept;
+}
+
+static trm_status move_begins(trm_plan *self, trm_err *err)
+{
+    bool blocks = false, records = false;
+    for (uint32_t i = 0; i < self->files_count; i++)
+        blocks |= self->files[i].blocks;
+    for (uint32_t i = 0; i < self->sources_count; i++)
+        records |= self->source[i].form.form == TRM_FORM_LINES || self->source[i].form.form == TRM_FORM_CSV;
+    if (!blocks && !records)
+        return TRM_OK;
+    size_t count = (size_t)self->tasks + 1;
+    moved_tasks moved = {.plan = self,
+                         .begin = malloc(count * sizeof *moved.begin),
+                         .unpacked = calloc(count, sizeof *moved.unpacked)};
+    trm_status status = TRM_OK;
+    if (moved.begin && moved.unpacked) {
+        memcpy(moved.begin, self->begin, count * sizeof *moved.begin);
+        if (blocks)
+            status = trm_parallel(self->files_count, begin_at_blocks, &moved, err);
+        if (blocks && status == TRM_OK)
+            status = measure_blocks(&moved, err);
+        if (records && status == TRM_OK)
+            status = trm_record_begins_find(self, moved.begin, err);
+    } else {
+        status = trm_err_set(err, TRM_ENOMEM, "no memory for a plan of %u tasks", self->tasks);
+    }
+    if (status != TRM_OK) {
+        free(moved.begin);
+        free(moved.unpacked);
+        return status;
+    }
+    free(self->begin);
+    self->begin = moved.begin;
+    self->unpacked = moved.unpacked;
+    drop_empty_tasks(self);
+    return TRM_OK;
+}
+
+static trm_status cut(trm_plan *self, uint64_t whole_tasks, uint64_t file_cost, trm_err *err)
+{
+    cutter state = {.plan = self,
+                    .split_bytes = self->split_bytes,
+                    .whole_tasks = whole_tasks,
+                    .file_cost = file_cost,
+                    .room = 64,
+                    .err = err};
+    self->begin = malloc(state.room * sizeof *self->begin);
+    if (!self->begin)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for a plan");
+    self->begin[0] = 0;
+    self->tasks = 0;
+    trm_status status = TRM_OK;
+    for (uint32_t i = 0; i < self->sources_count && status == TRM_OK; i++)
+        status = cut_source(&state, &self->source[i], trm_plan_first_file(self, i));
+    if (status == TRM_OK)
+        status = move_begins(self, err);
+    for (uint32_t i = 0; i < self->sides_count; i++)
+        self->source[self->sources_count + i].tasks_end = self->tasks;
+    return status;
+}
+
+/* Chooses enough tasks per executor to balance the load. For a job that sorts, a split must fit in the
+ * collector along with the index of its pairs, so that a map spills only once. */
+static uint64_t choose_split(const trm_plan *self, const trm_metadata *metadata, uint32_t executors,
+                             uint64_t memory_bytes, uint64_t *whole_tasks)
+{
+    uint64_t weight = self->bytes + (uint64_t)self->files_count * TRM_PLAN_FILE_COST_BYTES;
+    uint64_t most = TRM_SPLIT_BYTES_MAX;
+    if (!metadata->folds && !metadata->map_only && memory_bytes / 2 < most)
+        most = memory_bytes / 2;
+    unsigned each = metadata->folds ? TRM_PLAN_FOLDS_AN_EXECUTOR : TRM_PLAN_TASKS_AN_EXECUTOR;
+    uint64_t wanted = weight / ((uint64_t)executors * each) + 1;
+    bool halves = metadata->folds && wanted <= most && wanted >= 2 * TRM_SPLIT_BYTES_MIN;
+    if (wanted > most)
+        wanted = most;
+    if (wanted < TRM_SPLIT_BYTES_MIN)
+        wanted = TRM_SPLIT_BYTES_MIN;
+    /* Keep the number of tasks, but make them equal in size. */
+    uint64_t tasks = weight / wanted + (weight % wanted != 0);
+    *whole_tasks = halves ? tasks - tasks / 4 : UINT64_MAX;
+    uint64_t even = tasks ? weight / tasks + 1 : wanted;
+    const trm_record_form *form = &self->source[0].form;
+    uint64_t unit = form->form == TRM_FORM_BYTES && self->sources_count == 1 ? form->size : 1;
+    return (even + unit - 1) / unit * unit;
+}
+
+static trm_status check_files(const trm_plan *self, trm_err *err)
+{
+    for (uint32_t i = 0; i < self->files_count; i++) {
+        const trm_plan_file *file = &self->files[i];
+        const trm_record_form *form = &self->source[trm_plan_source_of_file(self, i)].form;
+        if (form->form == TRM_FORM_BYTES && !file->whole && file->bytes % form->size != 0)
+            return trm_err_set(err, TRM_EINPUT,
+                               "input '%s' has %llu bytes, which is not a multiple of the record size %u",
+                               file->path, (unsigned long long)file->bytes, form->size);
+    }
+    return TRM_OK;
+}
+
+static trm_status plan_without_input(trm_plan *self, const trm_spec *spec, const trm_metadata *metadata,
+                                     trm_err *err)
+{
+    uint64_t tasks = spec->tasks ? spec->tasks : 1;
+    if (tasks > TRM_TASKS_MAX)
+        return trm_err_set(err, TRM_EUSAGE, "--tasks %llu is more than %u", (unsigned long long)tasks,
+                           TRM_TASKS_MAX);
+    self->tasks = (uint32_t)tasks;
+    for (uint32_t i = 0; i < self->sources_count + self->sides_count; i++)
+        self->source[i].tasks_end = self->tasks;
+    return trm_inputs_look(self, UINT64_MAX, err); /* there may be side inputs */
+}
+
+/* ---- Named inputs ------------------------------------------------------------ */
+
+static const char *name_of(const trm_metadata *metadata, uint32_t number)
+{
+    return number < metadata->sources_count ? metadata->source[number].from
+                                            : metadata->side[number - metadata->sources_count];
+}
+
+/* Returns the source or side input that an input argument belongs to, or UINT32_MAX. A NAME= prefix selects
+ * the input of that name, if the job has one. Sets *path to the rest. */
+static uint32_t owner_of(const trm_metadata *metadata, char *word, char **path)
+{
+    uint32_t count = metadata->sources_count + metadata->sides_count, unnamed = UINT32_MAX;
+    size_t len = strcspn(word, "=");
+    *path = word;
+    for (uint32_t i = 0; i < count; i++) {
+        const char *name = name_of(metadata, i);
+        if (!name[0]) {
+            unnamed = metadata->source[i].form.form == TRM_FORM_NONE ? UINT32_MAX : i;
+        } else if (word[len] && strlen(name) == len && strncmp(name, word, len) == 0) {
+            *path = word + len + 1;
+            return i;
+        }
+    }
+    return unnamed;
+}
+
+/* Checksums the arguments, not the files: a directory may have grown when the command runs again. */
+static uint32_t crc_of_names(const trm_spec *spec, const trm_metadata *metadata)
+{
+    uint32_t crc = 0;
+    char *path;
+    for (unsigned i = 0; i < spec->inputs_count; i++) {
+        owner_of(metadata, spec->inputs[i], &path);
+        if (path[0] == '@')
+            return 0;
+        crc = trm_crc32c(crc, spec->inputs[i], strlen(spec->inputs[i]) + 1);
+    }
+    return crc;
+}
+
+static trm_status refuse_word(const trm_metadata *metadata, const char *word, trm_err *err)
+{
+    char names[256] = "";
+    size_t at = 0;
+    for (uint32_t i = 0; i < metadata->sources_count + metadata->sides_count && at < sizeof names; i++)
+        if (name_of(metadata, i)[0])
+            at += (size_t)snprintf(names + at, sizeof names - at, " %s=…", name_of(metadata, i));
+    if (!at)
+        return trm_err_set(err, TRM_EUSAGE, "job '%s' takes no input, but '%s' is given", metadata->name,
+                           word);
+    return trm_err_set(err, TRM_EUSAGE,
+                       "job '%s' takes inputs by name (%s), but '%s' has none of these names", metadata->name,
+                       names + 1, word);
+}
+
+/* Lists the files of all inputs, source by source. */
+static trm_status list_files(trm_plan *self, const trm_spec *spec, const trm_metadata *metadata, trm_err *err)
+{
+    uint32_t count = metadata->sources_count + metadata->sides_count;
+    char **words = malloc((spec->inputs_count + 1) * sizeof *words), *path;
+    trm_status status = words ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for the inputs");
+    for (unsigned i = 0; i < spec->inputs_count && status == TRM_OK; i++)
+        if (owner_of(metadata, spec->inputs[i], &path) == UINT32_MAX)
+            status = refuse_word(metadata, spec->inputs[i], err);
+    for (uint32_t owner = 0; owner < count && status == TRM_OK; owner++) {
+        unsigned own = 0;
+        const char *name = name_of(metadata, owner); /* jobs of a program may share an input */
+        for (unsigned i = 0; i < spec->inputs_count; i++)
+            own += strcmp(name_of(metadata, owner_of(metadata, spec->inputs[i], &words[own])), name) == 0;
+        if (own)
+            status = trm_inputs_expand(spec, words, own, self, err);
+        else if (name[0])
+            status = trm_err_set(err, TRM_EUSAGE, "job '%s' reads an input '%s', and none is given: %s=FILE",
+                                 metadata->name, name, name);
+        else if (metadata->source[owner].form.form != TRM_FORM_NONE)
+            status =
+                trm_err_set(err, TRM_EUSAGE, "job '%s' reads an input, and none is given", metadata->name);
+        self->source[owner].files_end = self->files_count;
+    }
+    free(words);
+    return status;
+}
+
+static trm_status plan_input(trm_plan *self, const trm_spec *spec, const trm_metadata *metadata,
+                             uint32_t executors, uint64_t memory_bytes, trm_err *err)
+{
+    uint64_t whole_tasks = UINT64_MAX;
+    if (spec->tasks > 1)
+        return trm_err_set(err, TRM_EUSAGE,
+                           "--tasks %llu is for jobs without input, but job '%s' reads input: use "
+                           "--split-size to set the size of its tasks",
+                           (unsigned long long)spec->tasks, metadata->name);
+    self->split_bytes = spec->split_bytes;
+    if (!self->split_bytes)
+        self->split_bytes = choose_split(self, metadata, executors, memory_bytes, &whole_tasks);
+    trm_status status = trm_inputs_look(self, self->split_bytes / WHOLE_FILES_A_SPLIT, err);
+    if (status == TRM_OK)
+        status = check_files(self, err);
+    return status == TRM_OK ? cut(self, whole_tasks, spec->split_bytes ? 0 : TRM_PLAN_FILE_COST_BYTES, err)
+                            : status;
+}
+
+/* A run holds the partitions of all data sets that its task writes. */
+static uint32_t partitions_max(const trm_metadata *metadata)
+{
+    uint32_t data_sets = 1;
+    for (uint32_t i = 0; i < metadata->jobs_count; i++)
+        data_sets = metadata->job[i].data_sets > data_sets ? metadata->job[i].data_sets : data_sets;
+    return TRM_PARTITIONS_MAX / data_sets;
+}
+
+static uint32_t choose_partitions(const trm_spec *spec, const trm_metadata *metadata, uint32_t executors)
+{
+    uint32_t partitions = spec->partitions ? spec->partitions : executors, most = partitions_max(metadata);
+    if (metadata->map_only)
+        return 0;
+    if (metadata->one_group)
+        return 1;
+    return partitions < most ? partitions : most;
+}
+
+trm_status trm_plan_build(trm_plan *self, const trm_spec *spec, const trm_metadata *metadata,
+                          uint32_t executors, uint64_t memory_bytes, trm_err *err)
+{
+    assert(executors > 0);
+    if (spec->partitions > partitions_max(metadata))
+        return trm_err_set(err, TRM_EUSAGE, "--partitions %u is more than the %u that job '%s' may have",
+                           spec->partitions, partitions_max(metadata), metadata->name);
+    trm_plan plan = {.sources_count = metadata->sources_count,
+                     .sides_count = metadata->sides_count,
+                     .partitions = choose_partitions(spec, metadata, executors),
+                     .named_crc = crc_of_names(spec, metadata)};
+    for (uint32_t i = 0; i < metadata->sources_count; i++)
+        plan.source[i].form = metadata->source[i].form;
+    trm_status status = list_files(&plan, spec, metadata, err);
+    if (status == TRM_OK)
+        status = trm_plan_lay_files(&plan, err);
+    if (status == TRM_OK)
+        status = trm_plan_is_without_input(&plan)
+                     ? plan_without_input(&plan, spec, metadata, err)
+                     : plan_input(&plan, spec, metadata, executors, memory_bytes, err);
+    if (status != TRM_OK) {
+        trm_plan_close(&plan);
+        return status;
+    }
+    *self = plan;
+    return TRM_OK;
+}

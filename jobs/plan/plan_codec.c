@@ -1,0 +1,302 @@
+/* The plan as bytes, in state_dir/plan.
+ *
+ *   u32 magic "TRMP" · u16 version · u8 sources · u8 side inputs ·
+ *   per source and side input { form (trm_record_form_encode) · varint files · varint tasks } ·
+ *   varint split bytes · u32 checksum of the input names · varint partitions ·
+ *   per file { varint length of the prefix shared with the previous path · blob rest of the path ·
+ *              varint bytes · varint mtime in ns · varint inode · u32 checksum of its end ·
+ *              u8 0, 1: whole, 2: in blocks } ·
+ *   per task, unless there is no input { varint length in the concatenated files } ·
+ *   per task that begins within a file in blocks { varint uncompressed offset } ·
+ *   u32 CRC-32C of everything before
+ *
+ * Of version 1 only the inputs are read:
+ *
+ *   magic · version · u8 form · u8 0 · varint record bytes · varint split bytes · varint tasks ·
+ *   varint partitions · varint files ·
+ *   per file { prefix and path as above · varint bytes · varint mtime in ns · u8 compressed } · … · CRC */
+#include "jobs/plan/plan.h"
+
+#include "runtime/base/crc32c.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PLAN_MAGIC 0x504d5254u /* "TRMP" */
+#define PLAN_VERSION 4u
+#define PATH_BYTES_MAX PATH_MAX
+#define PLAN_FILE_BYTES_MAX ((size_t)8 << 30)
+
+static size_t common_bytes(const char *a, const char *b)
+{
+    size_t n = 0;
+    while (a[n] && a[n] == b[n])
+        n++;
+    return n;
+}
+
+static bool begins_in_blocks(const trm_plan *self, uint32_t task)
+{
+    trm_piece piece;
+    return trm_plan_pieces(self, task, 0, &piece, 1) && piece.offset && piece.file->blocks;
+}
+
+void trm_plan_encode(const trm_plan *self, trm_writer *out)
+{
+    size_t at = out->len;
+    trm_put_u32(out, PLAN_MAGIC);
+    trm_put_u16(out, PLAN_VERSION);
+    trm_put_u8(out, (uint8_t)self->sources_count);
+    trm_put_u8(out, (uint8_t)self->sides_count);
+    for (uint32_t i = 0; i < self->sources_count + self->sides_count; i++) {
+        trm_record_form_encode(&self->source[i].form, out);
+        trm_put_varint(out, self->source[i].files_end - trm_plan_first_file(self, i));
+        trm_put_varint(out, self->source[i].tasks_end - trm_plan_first_task(self, i));
+    }
+    trm_put_varint(out, self->split_bytes);
+    trm_put_u32(out, self->named_crc);
+    trm_put_varint(out, self->partitions);
+    const char *before = "";
+    for (uint32_t i = 0; i < self->files_count; i++) {
+        const trm_plan_file *file = &self->files[i];
+        size_t common = common_bytes(before, file->path);
+        trm_put_varint(out, common);
+        trm_put_string(out, file->path + common);
+        trm_put_varint(out, file->bytes);
+        trm_put_varint(out, file->mtime_ns);
+        trm_put_varint(out, file->inode);
+        trm_put_u32(out, file->sample_crc);
+        trm_put_u8(out, (uint8_t)(file->whole + file->blocks));
+        before = file->path;
+    }
+    for (uint32_t k = 0; self->begin && k < self->tasks; k++)
+        trm_put_varint(out, self->begin[k + 1] - self->begin[k]);
+    for (uint32_t k = 1; self->unpacked && k < self->tasks; k++)
+        if (begins_in_blocks(self, k))
+            trm_put_varint(out, self->unpacked[k]);
+    if (trm_writer_ok(out))
+        trm_put_u32(out, trm_crc32c(0, out->data + at, out->len - at));
+}
+
+static trm_status decode_files(trm_plan *self, uint32_t count, unsigned version, trm_reader *in, trm_err *err)
+{
+    char path[PATH_BYTES_MAX + 1] = "";
+    size_t len = 0; /* of the previous path */
+    for (uint32_t i = 0; i < count && trm_reader_ok(in); i++) {
+        size_t common = (size_t)trm_get_varint_max(in, len);
+        if (!trm_reader_ok(in))
+            break;
+        char differs = path[common]; /* must change, or the common prefix is not maximal */
+        trm_get_string(in, path + common, sizeof path - common);
+        if (differs && path[common] == differs)
+            trm_reader_fail(in);
+        len = common + strlen(path + common);
+        trm_plan_file file = {.path = path};
+        file.bytes = trm_get_varint_max(in, INT64_MAX);
+        file.mtime_ns = trm_get_varint(in);
+        if (version > 1) {
+            file.inode = trm_get_varint(in);
+            file.sample_crc = trm_get_u32(in);
+        }
+        uint8_t whole = trm_get_u8(in);
+        file.whole = whole > 0;
+        file.blocks = whole == 2;
+        if (whole > 2 || path[0] != '/')
+            trm_reader_fail(in);
+        if (!trm_reader_ok(in))
+            break;
+        trm_status status = trm_plan_add_file(self, &file, err);
+        if (status == TRM_ENOMEM)
+            return status;
+        if (status != TRM_OK)
+            trm_reader_fail(in);
+    }
+    if (trm_plan_lay_files(self, err) != TRM_OK)
+        trm_reader_fail(in);
+    return TRM_OK;
+}
+
+/* Whether a reader can start at this task: not inside an unsplittable file or a fixed-size record. */
+static bool begins_soundly(const trm_plan *self, uint32_t task)
+{
+    trm_piece piece;
+    if (trm_plan_pieces(self, task, 0, &piece, 1) == 0 || piece.offset == 0)
+        return true;
+    const trm_record_form *form = &self->source[trm_plan_source_of_task(self, task)].form;
+    return (!piece.file->whole || piece.file->blocks) && form->form != TRM_FORM_FILE &&
+           (form->form != TRM_FORM_BYTES || piece.offset % form->size == 0);
+}
+
+static trm_status decode_tasks(trm_plan *self, trm_reader *in, trm_err *err)
+{
+    if (trm_plan_is_without_input(self))
+        return TRM_OK;
+    /* Each task takes at least one byte, so a forged count cannot cause a large allocation. */
+    if (self->tasks > TRM_PLAN_SPLITS_MAX + TRM_SOURCES_MAX || self->tasks > trm_reader_left(in)) {
+        trm_reader_fail(in);
+        return TRM_OK;
+    }
+    self->begin = calloc((size_t)self->tasks + 1, sizeof *self->begin);
+    self->unpacked = calloc((size_t)self->tasks + 1, sizeof *self->unpacked);
+    if (!self->begin || !self->unpacked)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for a plan of %u tasks", self->tasks);
+    for (uint32_t k = 0; k < self->tasks; k++) {
+        uint64_t bytes = trm_get_varint_max(in, self->bytes - self->begin[k]);
+        uint32_t source = trm_plan_source_of_task(self, k);
+        if (bytes == 0 && self->source[source].tasks_end - trm_plan_first_task(self, source) > 1)
+            trm_reader_fail(in);
+        self->begin[k + 1] = self->begin[k] + bytes;
+    }
+    for (uint32_t i = 0; i < self->sources_count; i++) {
+        uint32_t last = self->source[i].files_end;
+        uint64_t end = last < self->files_count ? self->files[last].begin : self->bytes;
+        if (self->begin[self->source[i].tasks_end] != end)
+            trm_reader_fail(in);
+    }
+    for (uint32_t k = 1; k < self->tasks && trm_reader_ok(in); k++) {
+        if (!begins_soundly(self, k))
+            trm_reader_fail(in);
+        else if (begins_in_blocks(self, k))
+            self->unpacked[k] = trm_get_varint_max(in, INT64_MAX);
+    }
+    return TRM_OK;
+}
+
+static void decode_sources(trm_plan *self, uint32_t *files, trm_reader *in)
+{
+    self->sources_count = trm_get_u8(in);
+    self->sides_count = trm_get_u8(in);
+    if (!self->sources_count || self->sources_count > TRM_SOURCES_MAX || self->sides_count > TRM_SIDES_MAX)
+        trm_reader_fail(in);
+    for (uint32_t i = 0; i < self->sources_count + self->sides_count && trm_reader_ok(in); i++) {
+        trm_plan_source *source = &self->source[i];
+        trm_record_form_decode(&source->form, in);
+        *files += (uint32_t)trm_get_varint_max(in, TRM_PLAN_FILES_MAX - *files);
+        uint32_t tasks = (uint32_t)trm_get_varint_max(in, TRM_TASKS_MAX - self->tasks);
+        self->tasks += tasks;
+        source->files_end = *files;
+        source->tasks_end = self->tasks;
+        bool none = source->form.form == TRM_FORM_NONE, side = i >= self->sources_count;
+        if ((tasks == 0) != side || (none && (*files || self->sources_count > 1 || side)))
+            trm_reader_fail(in);
+    }
+}
+
+static trm_status decode_body(trm_plan *self, trm_reader *in, trm_err *err)
+{
+    uint32_t files = 0;
+    decode_sources(self, &files, in);
+    self->split_bytes = trm_get_varint(in);
+    self->named_crc = trm_get_u32(in);
+    self->partitions = (uint32_t)trm_get_varint_max(in, TRM_PARTITIONS_MAX);
+    if (!trm_reader_ok(in))
+        return TRM_OK;
+    trm_status status = decode_files(self, files, PLAN_VERSION, in, err);
+    if (status == TRM_OK && trm_reader_ok(in))
+        status = decode_tasks(self, in, err);
+    return status;
+}
+
+static trm_status decode_inputs_of_version1(trm_plan *self, trm_reader *in, trm_err *err)
+{
+    static const trm_form forms[] = {TRM_FORM_LINE, TRM_FORM_BYTES, TRM_FORM_FILE, TRM_FORM_NONE,
+                                     TRM_FORM_BLOCK};
+    trm_plan_source *source = &self->source[self->sources_count++];
+    source->form.form = forms[trm_get_varint_max(in, sizeof forms / sizeof forms[0] - 1)];
+    trm_get_u8(in);
+    source->form.size = (uint32_t)trm_get_varint_max(in, TRM_FORM_BYTES_MAX);
+    self->split_bytes = trm_get_varint(in);
+    trm_get_varint(in);
+    self->partitions = (uint32_t)trm_get_varint_max(in, TRM_PARTITIONS_MAX);
+    source->files_end = (uint32_t)trm_get_varint_max(in, TRM_PLAN_FILES_MAX);
+    return trm_reader_ok(in) ? decode_files(self, source->files_end, 1, in, err) : TRM_OK;
+}
+
+static trm_status decode(trm_plan *self, const void *bytes, size_t len, unsigned expected, trm_err *err)
+{
+    trm_reader in;
+    if (len < 12 || trm_load_u32((const uint8_t *)bytes + len - 4) != trm_crc32c(0, bytes, len - 4))
+        return trm_err_set(err, TRM_ECORRUPT, "a plan of %zu bytes has a bad checksum", len);
+    trm_reader_init(&in, bytes, len - 4);
+    if (trm_get_u32(&in) != PLAN_MAGIC)
+        return trm_err_set(err, TRM_ECORRUPT, "not a valid plan");
+    unsigned version = trm_get_u16(&in);
+    if (version != expected)
+        return trm_err_set(err, TRM_EVERSION, "the plan has version %u; this program reads version %u",
+                           version, expected);
+    trm_plan plan = {0};
+    trm_status status =
+        version == 1 ? decode_inputs_of_version1(&plan, &in, err) : decode_body(&plan, &in, err);
+    if (status == TRM_OK && !(version == 1 ? trm_reader_ok(&in) : trm_reader_done(&in)))
+        status = trm_err_set(err, TRM_ECORRUPT, "a plan of %zu bytes is malformed", len);
+    if (status != TRM_OK) {
+        trm_plan_close(&plan);
+        return status;
+    }
+    *self = plan;
+    return TRM_OK;
+}
+
+trm_status trm_plan_decode(trm_plan *self, const void *bytes, size_t len, trm_err *err)
+{
+    return decode(self, bytes, len, PLAN_VERSION, err);
+}
+
+static trm_status plan_path(const char *state_dir, char *out, size_t out_bytes, trm_err *err)
+{
+    int len = snprintf(out, out_bytes, "%s/%s", state_dir, TRM_PLAN_NAME);
+    if (len < 0 || (size_t)len >= out_bytes)
+        return trm_err_set(err, TRM_ELIMIT, "the path of the state directory is too long: %s", state_dir);
+    return TRM_OK;
+}
+
+trm_status trm_plan_save(const trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t *crc, trm_err *err)
+{
+    char path[PATH_BYTES_MAX + 1];
+    trm_status status = plan_path(state_dir, path, sizeof path, err);
+    if (status != TRM_OK)
+        return status;
+    trm_writer out;
+    trm_writer_init(&out);
+    trm_plan_encode(self, &out);
+    status = trm_writer_ok(&out)
+                 ? trm_fs_write_whole(fs, path, out.data, out.len, 0, err)
+                 : trm_err_set(err, TRM_ENOMEM, "no memory to save a plan of %u tasks", self->tasks);
+    if (status == TRM_OK)
+        *crc = trm_load_u32(out.data + out.len - 4);
+    trm_writer_close(&out);
+    return status;
+}
+
+static trm_status load(trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t crc, unsigned version,
+                       trm_err *err)
+{
+    char path[PATH_BYTES_MAX + 1];
+    trm_status status = plan_path(state_dir, path, sizeof path, err);
+    if (status != TRM_OK)
+        return status;
+    uint8_t *bytes;
+    size_t len;
+    status = trm_fs_read_whole(fs, path, PLAN_FILE_BYTES_MAX, &bytes, &len, err);
+    if (status != TRM_OK)
+        return status;
+    if (len >= 4 && trm_load_u32(bytes + len - 4) != crc)
+        status = trm_err_set(err, TRM_ECORRUPT, "%s is not the plan of this job (checksum mismatch)", path);
+    else if ((status = decode(self, bytes, len, version, err)) != TRM_OK)
+        trm_err_wrap(err, "%s", path);
+    free(bytes);
+    return status;
+}
+
+trm_status trm_plan_load(trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t crc, trm_err *err)
+{
+    return load(self, fs, state_dir, crc, PLAN_VERSION, err);
+}
+
+trm_status trm_plan_load_version1(trm_plan *self, trm_fs *fs, const char *state_dir, uint32_t crc,
+                                  trm_err *err)
+{
+    return load(self, fs, state_dir, crc, 1, err);
+}

@@ -1,0 +1,188 @@
+/* See record_begins.h. */
+#include "jobs/plan/record_begins.h"
+
+#include "jobs/plan/input_file.h"
+#include "runtime/os/parallel.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#define WINDOW_BYTES (64u << 10)
+#define LANES 64u
+#define LARGE_BYTES (16u << 20)     /* total input that is worth several threads */
+#define UNDECIDED_BYTES (64u << 20) /* give up a CSV split after this much ambiguous data */
+
+typedef struct begins {
+    const trm_plan *plan;
+    uint64_t *begin;
+    uint64_t *lines; /* per task: newlines in its file before offset begin - 1 */
+} begins;
+
+/* A sequential reader of [at, end) of a file. */
+typedef struct window {
+    int fd;
+    uint64_t at, end;
+    uint8_t bytes[WINDOW_BYTES];
+} window;
+
+static window *open_window(const trm_plan_file *file, uint64_t at, uint64_t end)
+{
+    window *self = malloc(sizeof *self);
+    if (!self)
+        return NULL;
+    self->fd = trm_input_file_open(file->path, 0);
+    self->at = at;
+    self->end = end;
+    return self;
+}
+
+static void close_window(window *self)
+{
+    if (self && self->fd >= 0)
+        close(self->fd);
+    free(self);
+}
+
+/* Refills the window. Returns the bytes read; 0 at the end or on error. */
+static size_t read_on(window *self)
+{
+    uint64_t left = self->end - self->at;
+    ssize_t got = self->fd < 0 ? 0
+                               : trm_input_file_read(self->fd, self->bytes,
+                                                     left < WINDOW_BYTES ? left : WINDOW_BYTES, self->at);
+    self->at += got > 0 ? (uint64_t)got : 0;
+    return got > 0 ? (size_t)got : 0;
+}
+
+/* If the task starts inside a plain LINES or CSV file, sets *piece and returns the form; otherwise returns
+ * NULL. */
+static const trm_record_form *place_of(const trm_plan *plan, uint32_t task, trm_piece *piece)
+{
+    const trm_record_form *form = &plan->source[trm_plan_source_of_task(plan, task)].form;
+    bool found = (form->form == TRM_FORM_LINES || form->form == TRM_FORM_CSV) &&
+                 trm_plan_pieces(plan, task, 0, piece, 1) && piece->offset && !piece->file->whole;
+    return found ? form : NULL;
+}
+
+/* ---- Lines -------------------------------------------------------------------------------------- */
+
+uint64_t trm_count_newlines(const uint8_t *bytes, size_t len)
+{
+    uint64_t count = 0;
+    size_t i = 0;
+    while (len - i >= LANES) { /* written so that the compiler vectorizes it */
+        uint8_t lane[LANES] = {0};
+        for (unsigned turn = 0; turn < UINT8_MAX && len - i >= LANES; turn++, i += LANES)
+            for (unsigned k = 0; k < LANES; k++)
+                lane[k] = (uint8_t)(lane[k] + (bytes[i + k] == '\n'));
+        for (unsigned k = 0; k < LANES; k++)
+            count += lane[k];
+    }
+    for (; i < len; i++)
+        count += bytes[i] == '\n';
+    return count;
+}
+
+/* Counts the newlines between the previous task's start and this one's. */
+static trm_status count_before(void *context, uint32_t task, trm_err *err)
+{
+    const begins *self = context;
+    trm_piece piece, before;
+    const trm_record_form *form = task ? place_of(self->plan, task, &piece) : NULL;
+    if (!form || form->form != TRM_FORM_LINES)
+        return TRM_OK;
+    bool follows = place_of(self->plan, task - 1, &before) && before.file == piece.file;
+    window *on = open_window(piece.file, follows ? before.offset - 1 : 0, piece.offset - 1);
+    if (!on)
+        return trm_err_set(err, TRM_ENOMEM, "no memory to look for records in input '%s'", piece.file->path);
+    for (size_t got; (got = read_on(on)) > 0;)
+        self->lines[task] += trm_count_newlines(on->bytes, got);
+    trm_status status = TRM_OK;
+    if (on->at < on->end) /* all later tasks would begin within records */
+        status = trm_err_set(err, TRM_EIO, "input '%s' cannot be read at byte %llu", piece.file->path,
+                             (unsigned long long)on->at);
+    close_window(on);
+    return status;
+}
+
+static uint64_t find_line(window *on, uint64_t newlines)
+{
+    for (size_t got; (got = read_on(on)) > 0;)
+        for (size_t i = 0; i < got; i++)
+            if (on->bytes[i] == '\n' && --newlines == 0)
+                return on->at - got + i + 1;
+    return on->end;
+}
+
+/* ---- CSV ------------------------------------------------------------------------------------------ */
+
+static uint64_t find_row(window *on)
+{
+    trm_csv outside = TRM_CSV_OPEN, inside = TRM_CSV_QUOTED;
+    uint64_t begin = on->at, first = 0; /* the first row, if we started outside quotes */
+    char before = '"';                  /* skip leading quotes: they may be half of a pair */
+    bool quiet = true;
+    for (size_t got; (got = read_on(on)) > 0;) {
+        for (size_t i = 0; i < got; i++) {
+            char byte = (char)on->bytes[i];
+            if (before != '"' || !quiet) {
+                outside = trm_csv_step(outside, before, byte);
+                inside = trm_csv_step(inside, before, byte);
+                quiet = quiet && byte != '"';
+            }
+            before = byte;
+            if (byte != '\n' || outside != TRM_CSV_OPEN)
+                continue;
+            uint64_t next = on->at - got + i + 1;
+            if (inside == TRM_CSV_OPEN)
+                return next;
+            first = first ? first : next;
+        }
+        if (quiet && first && on->at - begin >= TRM_CSV_QUIET_BYTES)
+            return first;
+        if (on->at - begin >= UNDECIDED_BYTES)
+            break;
+    }
+    return on->end;
+}
+
+/* ---- Both ------------------------------------------------------------------------------------------- */
+
+static trm_status find_begin(void *context, uint32_t task, trm_err *err)
+{
+    const begins *self = context;
+    trm_piece piece;
+    const trm_record_form *form = task ? place_of(self->plan, task, &piece) : NULL;
+    if (!form)
+        return TRM_OK;
+    window *on = open_window(piece.file, piece.offset - 1, piece.file->bytes);
+    if (!on)
+        return trm_err_set(err, TRM_ENOMEM, "no memory to look for records in input '%s'", piece.file->path);
+    uint64_t at = form->form == TRM_FORM_CSV ? find_row(on)
+                                             : find_line(on, form->size - self->lines[task] % form->size);
+    self->begin[task] = piece.file->begin + at;
+    close_window(on);
+    return TRM_OK;
+}
+
+trm_status trm_record_begins_find(const trm_plan *plan, uint64_t *begin, trm_err *err)
+{
+    begins self = {.plan = plan, .begin = begin, .lines = calloc(plan->tasks, sizeof *self.lines)};
+    if (!self.lines)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for a plan of %u tasks", plan->tasks);
+    trm_piece piece, before;
+    trm_status (*parallel)(uint32_t, trm_parallel_call *, void *, trm_err *) =
+        plan->bytes < LARGE_BYTES ? trm_parallel : trm_parallel_long;
+    trm_status status = parallel(plan->tasks, count_before, &self, err);
+    for (uint32_t task = 1; task < plan->tasks; task++)
+        if (self.lines[task - 1] && place_of(plan, task, &piece) && place_of(plan, task - 1, &before) &&
+            before.file == piece.file)
+            self.lines[task] += self.lines[task - 1];
+    if (status == TRM_OK)
+        status = parallel(plan->tasks, find_begin, &self, err);
+    for (uint32_t task = plan->tasks; task-- > 1;) /* a later start may find an earlier row */
+        if (begin[task] > begin[task + 1])
+            begin[task] = begin[task + 1];
+    free(self.lines);
+    return status;
+}

@@ -1,0 +1,226 @@
+/* Builds the stages of stage.h from a plan. */
+#include "jobs/plan/plan.h"
+#include "jobs/model/stage.h"
+
+#include <assert.h>
+#include <string.h>
+
+typedef struct layout {
+    trm_stages *stages;
+    const trm_plan *plan;
+    const trm_metadata *metadata;
+} layout;
+
+static trm_stage *add(const layout *self, const trm_stages_job *of, trm_stage_kind kind, uint32_t tasks,
+                      uint32_t partitions)
+{
+    uint32_t begin = trm_stages_tasks(self->stages);
+    trm_stage *added = &self->stages->at[self->stages->count++];
+    *added = (trm_stage){.kind = (uint8_t)kind,
+                         .job = of->job,
+                         .call = of->call,
+                         .begin = begin,
+                         .end = begin + tasks,
+                         .partitions = partitions,
+                         .sides = self->metadata->job[of->job].sides};
+    memcpy(added->side, of->side, sizeof added->side);
+    return added;
+}
+
+static void read_stage(trm_stage *self, uint32_t stage)
+{
+    self->edge[self->edges++] = (trm_edge){.stage = (uint16_t)stage};
+}
+
+/* Adds a sorted job's sample and split stages, and returns whether it did. A single reduce needs none.
+ * Sampling a task without input means running all of it, so this samples only one such task per partition (by
+ * default, per executor). */
+static bool add_split_points(const layout *self, const trm_stages_job *job)
+{
+    const trm_metadata_job *of = &self->metadata->job[job->job];
+    const trm_plan *plan = self->plan;
+    uint32_t samples = TRM_STAGE_SAMPLES_MAX;
+    if (!of->sorted || of->one_group || plan->partitions < 2)
+        return false;
+    uint32_t maps =
+        plan->source[of->files + of->sources_count - 1].tasks_end - trm_plan_first_task(plan, of->files);
+    if (trm_plan_is_without_input(plan) && plan->partitions < samples)
+        samples = plan->partitions;
+    uint32_t sample = self->stages->count;
+    add(self, job, TRM_STAGE_SAMPLE, maps < samples ? maps : samples, 1);
+    read_stage(add(self, job, TRM_STAGE_SPLIT, 1, 0), sample);
+    return true;
+}
+
+static uint32_t reduces(const layout *self, uint32_t job)
+{
+    const trm_metadata_job *of = &self->metadata->job[job];
+    return of->map_only ? 0 : of->one_group && !of->reduces_data ? 1 : self->plan->partitions;
+}
+
+/* Returns the first map stage added. */
+static uint32_t add_maps(const layout *self, const trm_stages_job *job)
+{
+    const trm_metadata_job *of = &self->metadata->job[job->job];
+    uint32_t files = of->files;
+    bool has_split_points = add_split_points(self, job);
+    uint32_t first = self->stages->count;
+    for (uint32_t i = 0; i < of->sources_count; i++) {
+        if (!of->maps[i])
+            continue;
+        uint32_t tasks = self->plan->partitions, planned = 0;
+        if (!of->data[i]) {
+            planned = trm_plan_first_task(self->plan, files);
+            tasks = self->plan->source[files++].tasks_end - planned;
+        }
+        trm_stage *added = add(self, job, TRM_STAGE_MAP, tasks, reduces(self, job->job));
+        added->source = (uint8_t)i;
+        added->planned = planned;
+        if (of->data[i])
+            added->edge[added->edges++] = job->data[of->data[i] - 1];
+        else if (has_split_points)
+            read_stage(added, first - 1);
+    }
+    return first;
+}
+
+static void leave_data(const layout *self, trm_stages_job *job, uint32_t reduce)
+{
+    const trm_metadata_job *of = &self->metadata->job[job->job];
+    for (uint32_t i = 0; i < of->data_sets; i++)
+        job->data[of->writes[i]] =
+            (trm_edge){.stage = (uint16_t)reduce, .partition = i * self->plan->partitions};
+}
+
+/* The new stage reads the job's map stages, from `maps` on, and the data sets that have no map. */
+static void add_reduce(const layout *self, trm_stages_job *job, uint32_t maps)
+{
+    const trm_metadata_job *of = &self->metadata->job[job->job];
+    uint32_t reduce = self->stages->count;
+    trm_stage *added =
+        add(self, job, TRM_STAGE_REDUCE, reduces(self, job->job), of->data_sets * self->plan->partitions);
+    for (uint32_t i = 0; i < of->sources_count; i++) {
+        if (of->maps[i]) {
+            read_stage(added, maps++);
+        } else {
+            trm_edge *edge = &added->edge[added->edges++];
+            *edge = job->data[of->data[i] - 1];
+            edge->data = (uint8_t)(i + 1);
+        }
+    }
+    for (uint32_t i = 0; i < of->data_sets; i++)
+        added->names |= 1u << of->writes[i];
+    leave_data(self, job, reduce);
+}
+
+uint32_t trm_stages_add_side(trm_stages *self, const trm_plan *plan, uint32_t data, const trm_edge *from)
+{
+    uint32_t begin = trm_stages_tasks(self), number = self->count;
+    for (uint32_t i = 0; i < self->count; i++)
+        if (self->at[i].kind == TRM_STAGE_SIDE && self->at[i].edge[0].stage == from->stage &&
+            self->at[i].edge[0].partition == from->partition)
+            return i;
+    if (number == TRM_STAGES_MAX || begin > TRM_TASK_NUMBERS_MAX - plan->partitions)
+        return TRM_STAGES_MAX;
+    self->at[self->count++] = (trm_stage){.kind = TRM_STAGE_SIDE,
+                                          .source = (uint8_t)data,
+                                          .edges = 1,
+                                          .edge = {*from},
+                                          .begin = begin,
+                                          .end = begin + plan->partitions};
+    return number;
+}
+
+static void add_sides(const layout *self, trm_stages_job *job)
+{
+    const trm_metadata_job *of = &self->metadata->job[job->job];
+    for (uint32_t i = 0; i < of->sides; i++)
+        job->side[i] =
+            (uint16_t)trm_stages_add_side(self->stages, self->plan, of->side[i], &job->data[of->side[i]]);
+}
+
+static uint32_t count_stages(const trm_metadata_job *of)
+{
+    uint32_t stages = (of->sorted ? 2 : 0) + !of->map_only + of->sides;
+    for (uint32_t i = 0; i < of->sources_count; i++)
+        stages += of->maps[i];
+    return stages;
+}
+
+static uint64_t count_tasks(const layout *self, const trm_metadata_job *of)
+{
+    return (uint64_t)self->plan->tasks + TRM_STAGE_SAMPLES_MAX +
+           (uint64_t)self->plan->partitions * (of->sources_count + of->sides + 1u);
+}
+
+bool trm_stages_add(trm_stages *self, const trm_plan *plan, const trm_metadata *metadata,
+                    trm_stages_job *jobs, uint32_t count)
+{
+    const layout made = {.stages = self, .plan = plan, .metadata = metadata};
+    uint32_t maps[TRM_JOBS_MAX], stages = self->count;
+    uint64_t tasks = trm_stages_tasks(self);
+    assert(count <= TRM_JOBS_MAX);
+    for (uint32_t i = 0; i < count; i++) {
+        stages += count_stages(&metadata->job[jobs[i].job]);
+        tasks += count_tasks(&made, &metadata->job[jobs[i].job]);
+    }
+    if (stages > TRM_STAGES_MAX || tasks > TRM_TASK_NUMBERS_MAX)
+        return false;
+    for (uint32_t i = 0; i < count; i++)
+        add_sides(&made, &jobs[i]);
+    for (uint32_t i = 0; i < count; i++)
+        if (!metadata->job[jobs[i].job].map_only)
+            maps[i] = add_maps(&made, &jobs[i]);
+    for (uint32_t i = 0; i < count; i++) {
+        if (metadata->job[jobs[i].job].map_only)
+            add_maps(&made, &jobs[i]);
+        else
+            add_reduce(&made, &jobs[i], maps[i]);
+    }
+    return true;
+}
+
+/* A call's last stage writes the job's output. Returns `count` if the call has no stages. */
+uint32_t trm_stages_of_call(const trm_stages *self, uint32_t call)
+{
+    uint32_t stage = self->count;
+    while (stage && self->at[stage - 1].call != call)
+        stage--;
+    return stage ? stage - 1 : self->count;
+}
+
+void trm_stages_find_data(const trm_stages *self, const trm_plan *plan, const trm_metadata *metadata,
+                          trm_stages_job *job)
+{
+    leave_data(&(layout){.plan = plan, .metadata = metadata}, job, trm_stages_of_call(self, job->call));
+}
+
+bool trm_stages_add_driver(trm_stages *self, uint32_t after)
+{
+    if (self->count == TRM_STAGES_MAX)
+        return false;
+    uint32_t begin = trm_stages_tasks(self), count = self->count++;
+    self->at[count] = (trm_stage){.kind = TRM_STAGE_DRIVER, .begin = begin, .end = begin + 1};
+    if (after < count)
+        read_stage(&self->at[count], after);
+    return true;
+}
+
+void trm_stages_of_plan(trm_stages *self, const trm_plan *plan, const trm_metadata *metadata)
+{
+    trm_stages_job next = {.job = 0}, last[TRM_JOBS_MAX];
+    uint32_t count = 0;
+    self->count = 0;
+    if (metadata->has_driver) {
+        trm_stages_add_driver(self, 0);
+        return;
+    }
+    for (uint32_t job = 0; job < metadata->jobs_count; job++) {
+        next.job = (uint8_t)job;
+        if (metadata->job[job].data_sets)
+            trm_stages_add(self, plan, metadata, &next, 1);
+        else
+            last[count++] = next;
+    }
+    trm_stages_add(self, plan, metadata, last, count); /* metadata_add and plan_build guarantee room */
+}

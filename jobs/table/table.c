@@ -1,0 +1,774 @@
+/* Applying commands to the job table; see table.h for the rules, command.h for the forms.
+ *
+ * Every list is decoded twice: once to see that the whole command is well-formed, so that
+ * a damaged one changes nothing, and once to apply it. */
+#include "jobs/table/table_self.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+_Static_assert(TRM_RANKS_MAX - 1 <= UINT16_MAX, "a task keeps a rank in 16 bits");
+_Static_assert(sizeof(trm_table_task) == 16, "a million tasks are 16 MB");
+
+void trm_table_init(trm_table *self)
+{
+    *self = (trm_table){0};
+}
+
+static void job_destroy(trm_table_job *job)
+{
+    if (!job)
+        return;
+    free(job->task);
+    free(job->part);
+    free(job->skips);
+    free(job->text);
+    free(job->totals);
+    for (uint32_t i = 0; i < job->added_room; i++)
+        free(job->added[i]);
+    free(job->added);
+    trm_calls_close(&job->calls);
+    free(job);
+}
+
+void trm_table_close(trm_table *self)
+{
+    for (uint32_t i = 0; i < self->jobs_count; i++)
+        job_destroy(self->jobs[i]);
+    free(self->jobs);
+    free(self->members);
+    trm_table_init(self);
+}
+
+/* ---- Stages ---------------------------------------------------------------------------- */
+
+static void add_stage(trm_table_stage *sum, const trm_table_stage *of)
+{
+    sum->tasks += of->tasks;
+    sum->committed += of->committed;
+    sum->live += of->live;
+    sum->published += of->published;
+    sum->counted += of->counted;
+    sum->failures += of->failures;
+    sum->lost += of->lost;
+}
+
+trm_table_stage trm_table_kind(const trm_table_job *job, trm_stage_kind kind)
+{
+    trm_table_stage sum = {0};
+    for (uint32_t i = 0; i < job->stages.count; i++)
+        if (job->stages.at[i].kind == kind)
+            add_stage(&sum, &job->stage[i]);
+    return sum;
+}
+
+/* Whether the driver has yet to return, and so may still request any data set. */
+static bool is_driven(const trm_table_job *job)
+{
+    uint32_t last = job->stages.count - 1;
+    return job->stages.at[last].kind == TRM_STAGE_DRIVER && !job->stage[last].committed;
+}
+
+/* Whether the call or side data set that a driver waits for is complete. */
+static bool is_answered(const trm_table_job *job, uint32_t stage)
+{
+    if (job->stages.at[stage].kind == TRM_STAGE_SIDE)
+        return job->stage[stage].committed == job->stage[stage].tasks;
+    return job->calls.at[job->stages.at[stage].call - 1].is_done;
+}
+
+trm_table_stage trm_table_output(const trm_table_job *job)
+{
+    trm_table_stage sum = {0};
+    for (uint32_t i = trm_stages_parts(&job->stages); i < job->stages.count; i++)
+        add_stage(&sum, &job->stage[i]);
+    sum.tasks += is_driven(job);
+    return sum;
+}
+
+bool trm_table_has_inputs(const trm_table_job *job, uint32_t stage)
+{
+    const trm_stage *at = &job->stages.at[stage];
+    if (at->kind == TRM_STAGE_DRIVER)
+        return !at->edges || is_answered(job, at->edge[0].stage);
+    for (uint32_t i = 0; i < at->edges; i++) {
+        const trm_table_stage *input = &job->stage[at->edge[i].stage];
+        if ((job->stages.at[at->edge[i].stage].partitions ? input->live : input->committed) < input->tasks)
+            return false;
+    }
+    for (uint32_t i = 0; i < at->sides; i++)
+        if (job->stage[at->side[i]].committed < job->stage[at->side[i]].tasks)
+            return false;
+    return true;
+}
+
+/* One backward pass is enough, because a stage's inputs have lower numbers.
+ *
+ * A driver may request any data set that no later one has replaced. Its direct inputs are kept too, in case
+ * it is lost, but not their inputs: otherwise a loop would keep all its rounds. If a reader needs a dropped
+ * data set after all, it is recomputed starting from the input files. */
+void trm_table_find_use(trm_table_job *job)
+{
+    bool driven = is_driven(job);
+    uint32_t replaced = 0;
+    memset(job->use, 0, job->stages.count);
+    for (uint32_t i = job->stages.count; i-- > 0;) {
+        trm_stage *at = &job->stages.at[i];
+        bool is_whole = job->stage[i].committed == job->stage[i].tasks;
+        bool is_current = driven && at->names & ~replaced;
+        replaced |= at->names;
+        /* A job starts when the driver runs it. Once complete, it runs again only if a reader needs its
+         * output. */
+        if (is_current && job->stage[i].counted < job->stage[i].tasks)
+            job->use[i] |= TRM_USE_NOW;
+        if (!at->partitions)
+            job->use[i] |= TRM_USE_NOW;
+        else if (is_current)
+            job->use[i] |= TRM_USE_ONCE;
+        bool is_to_run = job->use[i] & TRM_USE_NOW && !is_whole;
+        uint8_t use = is_to_run ? TRM_USE_NOW | TRM_USE_ONCE : 0;
+        if (at->partitions && (is_current || at->call == TRM_CALL_NONE || !is_whole))
+            use |= job->use[i] & TRM_USE_ONCE;
+        if (at->kind == TRM_STAGE_DRIVER && at->edges && is_answered(job, at->edge[0].stage))
+            use = 0;
+        for (uint32_t edge = 0; edge < at->edges; edge++)
+            job->use[at->edge[edge].stage] |= use;
+        at->is_gone = at->call != TRM_CALL_NONE && at->partitions && is_whole && !job->use[i];
+    }
+}
+
+uint32_t trm_table_first_attempt(const trm_table *self)
+{
+    return self->masters ? (self->masters - 1) * TRM_MASTER_ATTEMPTS : 0;
+}
+
+void trm_table_masters_unknown(trm_table *self)
+{
+    uint32_t left = TRM_TABLE_MASTERS_MAX - self->masters;
+    self->masters += left < TRM_TABLE_MASTERS_UNKNOWN ? left : TRM_TABLE_MASTERS_UNKNOWN;
+}
+
+static trm_status no_memory(trm_err *err)
+{
+    return trm_err_set(err, TRM_ENOMEM, "no memory for the job table");
+}
+
+static trm_status malformed(trm_err *err, const char *what)
+{
+    return trm_err_set(err, TRM_ECORRUPT, "job table: a malformed %s command", what);
+}
+
+/* ---- jobs, launches, members --------------------------------------------------------- */
+
+/* Grows an array and zeroes the new items. */
+static bool grow(void **items, size_t before, size_t count, size_t item_bytes)
+{
+    uint8_t *grown = realloc(*items, (count + 1) * item_bytes);
+    if (!grown)
+        return false;
+    memset(grown + before * item_bytes, 0, (count + 1 - before) * item_bytes);
+    *items = grown;
+    return true;
+}
+
+bool trm_table_job_make(trm_table_job *job)
+{
+    uint32_t tasks = trm_stages_tasks(&job->stages), first = trm_stages_parts(&job->stages);
+    uint32_t parts_begin = first < job->stages.count ? job->stages.at[first].begin : tasks;
+    if (!grow((void **)&job->task, job->tasks, tasks, sizeof *job->task) ||
+        !grow((void **)&job->part, 0,
+              (size_t)(tasks - parts_begin) * job->identity.outputs, /* all added at once */
+              sizeof *job->part) ||
+        !grow((void **)&job->added, job->added_room, job->calls.count, sizeof *job->added))
+        return false;
+    if (!job->totals)
+        job->totals = calloc(job->identity.totals + 1, sizeof *job->totals);
+    job->tasks = tasks;
+    job->parts_begin = parts_begin;
+    job->added_room = job->calls.count;
+    for (uint32_t i = 0; i < job->stages.count; i++)
+        job->stage[i].tasks = job->stages.at[i].end - job->stages.at[i].begin;
+    trm_table_find_use(job);
+    return job->totals != NULL;
+}
+
+/* Whether the stages are in their initial state, before any driver call. */
+static bool is_uncalled(const trm_stages *stages)
+{
+    bool uncalled = true;
+    for (uint32_t i = 0; i < stages->count; i++)
+        uncalled &= stages->at[i].call == TRM_CALL_NONE &&
+                    (stages->at[i].kind != TRM_STAGE_DRIVER || (stages->count == 1 && !stages->at[i].edges));
+    return uncalled;
+}
+
+static trm_status apply_submit(trm_table *self, uint32_t number, trm_reader *body, trm_err *err)
+{
+    trm_table_job *job = calloc(1, sizeof *job);
+    if (!job)
+        return no_memory(err);
+    trm_identity_decode(&job->identity, body);
+    trm_stages_decode(&job->stages, body);
+    if (!trm_reader_done(body) || !is_uncalled(&job->stages)) {
+        job_destroy(job);
+        return malformed(err, "SUBMIT");
+    }
+    if (number != self->jobs_count || number >= TRM_TABLE_JOBS_MAX || self->epoch == 0) {
+        self->refused++;
+        job_destroy(job);
+        return TRM_OK;
+    }
+    job->submitted_epoch = self->epoch;
+    trm_table_job **jobs = realloc(self->jobs, (number + 1) * sizeof(*jobs));
+    if (jobs)
+        self->jobs = jobs;
+    if (!jobs || !trm_table_job_make(job)) {
+        job_destroy(job);
+        return no_memory(err);
+    }
+    jobs[number] = job;
+    self->jobs_count++;
+    return TRM_OK;
+}
+
+/* At the start of a launch no earlier attempt is running. Failure counts reset, and no run is known to be
+ * readable. */
+static void job_begin_epoch(trm_table_job *job, uint64_t epoch)
+{
+    for (uint32_t i = 0; i < job->stages.count; i++) {
+        const trm_stage *at = &job->stages.at[i];
+        job->stage[i].live = 0;
+        for (uint32_t task = at->begin; task < at->end; task++) {
+            trm_table_task *known = &job->task[task];
+            known->failures = 0;
+            if (!at->partitions || known->state != TRM_TASK_COMMITTED || !known->empty)
+                continue;
+            known->epoch = (uint32_t)epoch; /* an empty output is readable everywhere */
+            job->stage[i].live++;
+        }
+    }
+    if (job->state == TRM_JOB_DONE)
+        return;
+    job->state = TRM_JOB_RUNNING;
+    job->exit_code = 0;
+    free(job->text);
+    job->text = NULL;
+}
+
+static int member_compare(const void *a, const void *b)
+{
+    const trm_member *x = a, *y = b;
+    if (x->epoch != y->epoch)
+        return x->epoch < y->epoch ? -1 : 1;
+    return (x->rank > y->rank) - (x->rank < y->rank);
+}
+
+/* Members are kept in ascending order of (epoch, rank). */
+static uint32_t member_position(const trm_table *self, uint64_t epoch, uint32_t rank)
+{
+    trm_member wanted = {.epoch = epoch, .rank = rank};
+    uint32_t low = 0, high = self->members_count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (member_compare(&self->members[middle], &wanted) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+const trm_member *trm_table_member(const trm_table *self, uint64_t epoch, uint32_t rank)
+{
+    uint32_t at = member_position(self, epoch, rank);
+    bool there =
+        at < self->members_count && self->members[at].epoch == epoch && self->members[at].rank == rank;
+    return there ? &self->members[at] : NULL;
+}
+
+/* Marks all members of an epoch as wanted if any of them is. Members are sorted by epoch. */
+static void want_whole_epochs(const trm_table *self, uint8_t *wanted)
+{
+    for (uint32_t begin = 0, end; begin < self->members_count; begin = end) {
+        uint8_t any = 0;
+        for (end = begin; end < self->members_count && self->members[end].epoch == self->members[begin].epoch;
+             end++)
+            any |= wanted[end];
+        memset(wanted + begin, any, end - begin);
+    }
+}
+
+/* Marks the members that hold committed runs which may still be needed. */
+static void want_members(const trm_table *self, const trm_table_job *job, uint8_t *wanted)
+{
+    for (uint32_t i = 0; i < job->stages.count; i++) {
+        const trm_stage *at = &job->stages.at[i];
+        bool is_read = at->partitions && trm_table_may_want(job, i);
+        for (uint32_t number = at->begin; is_read && number < at->end; number++) {
+            const trm_table_task *task = &job->task[number];
+            if (task->state != TRM_TASK_COMMITTED || task->empty)
+                continue;
+            uint32_t member = member_position(self, task->epoch, task->rank);
+            if (member < self->members_count && self->members[member].epoch == task->epoch &&
+                self->members[member].rank == task->rank)
+                wanted[member] = 1;
+        }
+    }
+}
+
+/* Drops the members of launches that hold no committed run. Launches are kept whole, because a rank without
+ * runs of its own may hold replicas (--replicas 2). */
+static trm_status members_prune(trm_table *self, trm_err *err)
+{
+    if (self->members_count == 0)
+        return TRM_OK;
+    uint8_t *wanted = calloc(self->members_count, 1);
+    if (!wanted)
+        return no_memory(err);
+    for (uint32_t j = 0; j < self->jobs_count; j++)
+        if (self->jobs[j]->state != TRM_JOB_DONE)
+            want_members(self, self->jobs[j], wanted);
+    want_whole_epochs(self, wanted);
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < self->members_count; i++)
+        if (wanted[i])
+            self->members[kept++] = self->members[i];
+    self->members_count = kept;
+    free(wanted);
+    return TRM_OK;
+}
+
+static trm_status apply_epoch(trm_table *self, trm_reader *body, trm_err *err)
+{
+    trm_epoch epoch;
+    trm_epoch_decode(&epoch, body);
+    if (!trm_reader_done(body))
+        return malformed(err, "EPOCH");
+    if (epoch.epoch <= self->epoch) {
+        self->refused++;
+        return TRM_OK;
+    }
+    trm_status status = members_prune(self, err);
+    if (status != TRM_OK)
+        return status;
+    self->epoch = epoch.epoch;
+    self->epoch_ranks = epoch.ranks;
+    self->epoch_ms = epoch.wall_ms;
+    self->epoch_masters = 0;
+    self->master_term = 0;
+    for (uint32_t j = 0; j < self->jobs_count; j++)
+        job_begin_epoch(self->jobs[j], self->epoch);
+    return TRM_OK;
+}
+
+/* The term identifies a master, so a repeated command counts only once. */
+static trm_status apply_master(trm_table *self, trm_reader *body, trm_err *err)
+{
+    trm_mastership master;
+    trm_mastership_decode(&master, body);
+    if (!trm_reader_done(body))
+        return malformed(err, "MASTER");
+    bool older = self->epoch_masters && master.term <= self->master_term;
+    if (master.epoch != self->epoch || older || self->masters == TRM_TABLE_MASTERS_MAX) {
+        self->refused++;
+        return TRM_OK;
+    }
+    self->failovers += self->epoch_masters > 0;
+    self->epoch_masters++;
+    self->masters++;
+    self->master_term = master.term;
+    return TRM_OK;
+}
+
+static trm_status apply_member(trm_table *self, trm_reader *body, trm_err *err)
+{
+    trm_member member;
+    trm_member_decode(&member, body);
+    if (!trm_reader_done(body))
+        return malformed(err, "MEMBER");
+    uint32_t at = member_position(self, member.epoch, member.rank);
+    bool there = at < self->members_count && member_compare(&self->members[at], &member) == 0;
+    if (member.epoch != self->epoch || there || self->members_count >= TRM_TABLE_MEMBERS_MAX) {
+        self->refused++;
+        return TRM_OK;
+    }
+    if (self->members_count == self->members_capacity) {
+        uint32_t capacity = self->members_capacity ? self->members_capacity * 2 : 16;
+        trm_member *members = realloc(self->members, capacity * sizeof *members);
+        if (!members)
+            return no_memory(err);
+        self->members = members;
+        self->members_capacity = capacity;
+    }
+    memmove(&self->members[at + 1], &self->members[at], (self->members_count - at) * sizeof member);
+    self->members[at] = member;
+    self->members_count++;
+    return TRM_OK;
+}
+
+/* ---- tasks ----------------------------------------------------------------------------- */
+
+/* Returns the task and sets *stage, or returns NULL if there is no such task. */
+static trm_table_task *job_task(trm_table_job *job, uint32_t task, uint32_t *stage)
+{
+    *stage = trm_stages_find(&job->stages, task);
+    return *stage < job->stages.count ? &job->task[task] : NULL;
+}
+
+/* The job takes no more commands about its tasks, or the epoch is over. */
+static bool job_is_closed(const trm_table *self, const trm_table_job *job, uint64_t epoch)
+{
+    return epoch != self->epoch || job->state != TRM_JOB_RUNNING;
+}
+
+/* Adds an attempt's counters and totals. Called once per task, however often it is recomputed. */
+static trm_status count(trm_table_job *job, uint32_t stage, const trm_commit *commit)
+{
+    uint32_t call = job->stages.at[stage].call;
+    trm_exact_total *totals = call == TRM_CALL_NONE ? job->totals : trm_table_added(job, call - 1);
+    trm_reader in;
+    if (!totals)
+        return TRM_ENOMEM;
+    trm_counters_add(&job->counters, &commit->counters);
+    trm_reader_init(&in, commit->totals, commit->totals_len);
+    if (commit->totals_len)
+        trm_totals_decode(totals, job->identity.totals, &in);
+    job->task[commit->task].counted = 1;
+    bool is_whole = ++job->stage[stage].counted == job->stage[stage].tasks;
+    return is_whole && call != TRM_CALL_NONE ? trm_table_answer(job, call - 1) : TRM_OK;
+}
+
+/* Returns TRM_EFENCED if the table refuses the commit. */
+static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_commit *commit)
+{
+    uint32_t stage;
+    trm_table_task *task = job_task(job, commit->task, &stage);
+    if (!task || task->state != TRM_TASK_PENDING || commit->attempt < task->attempt)
+        return TRM_EFENCED;
+    bool drives = job->stages.at[stage].kind == TRM_STAGE_DRIVER;
+    if (drives && commit->asked_len) {
+        trm_status added =
+            trm_table_add_asked(&job->calls, &job->stages, &job->identity, commit->asked, commit->asked_len);
+        if (added != TRM_OK)
+            return added == TRM_ENOMEM ? TRM_ENOMEM : TRM_EFENCED;
+    }
+    if (drives && !trm_table_job_make(job))
+        return TRM_ENOMEM;
+    task = &job->task[commit->task];
+    trm_output_file *parts = trm_table_parts(job, commit->task);
+    task->state = TRM_TASK_COMMITTED;
+    task->attempt = commit->attempt;
+    task->rank = (uint16_t)commit->rank;
+    task->epoch = (uint32_t)self->epoch;
+    task->empty = 1;
+    for (uint32_t i = 0; i < (parts ? job->identity.outputs : 1); i++)
+        task->empty &= commit->output[i].bytes == 0;
+    if (parts)
+        memcpy(parts, commit->output, job->identity.outputs * sizeof *parts);
+    if (job->stages.at[stage].kind == TRM_STAGE_SPLIT)
+        job->split_points_crc = commit->output[0].crc;
+    job->stage[stage].committed++;
+    job->stage[stage].live++;
+    return task->counted ? TRM_OK : count(job, stage, commit);
+}
+
+static trm_status apply_commit(trm_table *self, uint32_t number, trm_table_job *job, trm_reader *body,
+                               const trm_table_watch *watch, trm_err *err)
+{
+    trm_commit commit;
+    uint64_t epoch = trm_get_varint(body);
+    trm_reader check = *body;
+    for (uint32_t previous = 0; trm_reader_left(&check);)
+        trm_commit_decode(&commit, &previous, &check);
+    if (!trm_reader_ok(body) || !trm_reader_done(&check))
+        return malformed(err, "COMMIT");
+    for (uint32_t previous = 0; trm_reader_left(body);) {
+        trm_commit_decode(&commit, &previous, body);
+        trm_status status = job_is_closed(self, job, epoch) ? TRM_EFENCED : commit_apply(self, job, &commit);
+        bool accepted = status == TRM_OK;
+        if (status == TRM_ENOMEM)
+            return no_memory(err);
+        self->refused += !accepted;
+        if (watch && accepted)
+            trm_table_find_use(job); /* the callback may query `use` */
+        if (watch && watch->committed)
+            watch->committed(watch->context, number, &commit, accepted);
+    }
+    return TRM_OK;
+}
+
+static trm_status apply_fail(trm_table *self, uint32_t number, trm_table_job *job, trm_reader *body,
+                             const trm_table_watch *watch, trm_err *err)
+{
+    trm_failure fail;
+    trm_failure_decode(&fail, body);
+    if (!trm_reader_done(body))
+        return malformed(err, "FAIL");
+    uint32_t stage;
+    trm_table_task *task = job_task(job, fail.task, &stage);
+    bool accepted = task && !job_is_closed(self, job, fail.epoch) && task->state == TRM_TASK_PENDING &&
+                    fail.attempt >= task->attempt;
+    uint32_t high = fail.attempt < UINT32_MAX ? fail.attempt + 1 : UINT32_MAX;
+    if (accepted && high <= task->failed_high)
+        accepted = false; /* a duplicate */
+    if (accepted) {
+        task->failed_high = high;
+        task->failures += task->failures < UINT8_MAX;
+        job->stage[stage].failures++;
+    }
+    self->refused += !accepted;
+    if (watch && watch->failed)
+        watch->failed(watch->context, number, &fail, accepted);
+    return TRM_OK;
+}
+
+/* Returns the task whose committed run, of any epoch, matches `ref`, and sets *stage. NULL if there is
+ * none. */
+static trm_table_task *task_of_run(trm_table_job *job, const trm_output_ref *ref, uint32_t *stage)
+{
+    trm_table_task *task = job_task(job, ref->task, stage);
+    bool current = task && job->stages.at[*stage].partitions && task->state == TRM_TASK_COMMITTED &&
+                   task->attempt == ref->attempt && task->epoch == ref->epoch;
+    return current ? task : NULL;
+}
+
+static trm_status refs_check(trm_reader check, trm_err *err, const char *name)
+{
+    trm_output_ref ref;
+    bool began = trm_reader_ok(&check);
+    for (uint32_t previous = 0; trm_reader_left(&check);)
+        trm_output_ref_decode(&ref, &previous, &check);
+    return began && trm_reader_done(&check) ? TRM_OK : malformed(err, name);
+}
+
+static trm_status apply_lost(trm_table *self, uint32_t number, trm_table_job *job, trm_reader *body,
+                             const trm_table_watch *watch, trm_err *err)
+{
+    uint64_t epoch = trm_get_varint(body);
+    trm_status status = refs_check(*body, err, "LOST");
+    if (status != TRM_OK)
+        return status;
+    for (uint32_t previous = 0; trm_reader_left(body);) {
+        trm_output_ref ref;
+        trm_output_ref_decode(&ref, &previous, body);
+        uint32_t stage;
+        trm_table_task *task = task_of_run(job, &ref, &stage);
+        bool accepted = task && !job_is_closed(self, job, epoch);
+        if (accepted) {
+            job->stage[stage].live -= task->epoch == self->epoch;
+            task->attempt++;
+            task->state = TRM_TASK_PENDING;
+            job->stage[stage].committed--;
+            job->stage[stage].lost++;
+        }
+        self->refused += !accepted;
+        if (watch && watch->lost)
+            watch->lost(watch->context, number, &ref, accepted);
+    }
+    return TRM_OK;
+}
+
+static trm_status apply_adopt(trm_table *self, uint32_t number, trm_table_job *job, trm_reader *body,
+                              const trm_table_watch *watch, trm_err *err)
+{
+    uint64_t epoch = trm_get_varint(body);
+    uint32_t rank = (uint32_t)trm_get_varint_max(body, TRM_RANKS_MAX - 1);
+    trm_status status = refs_check(*body, err, "MOVE");
+    if (status != TRM_OK)
+        return status;
+    for (uint32_t previous = 0; trm_reader_left(body);) {
+        trm_output_ref ref;
+        trm_output_ref_decode(&ref, &previous, body);
+        uint32_t stage;
+        trm_table_task *task = task_of_run(job, &ref, &stage);
+        bool accepted = task && !job_is_closed(self, job, epoch);
+        if (accepted) {
+            job->stage[stage].live += task->epoch != self->epoch;
+            task->epoch = (uint32_t)self->epoch;
+            task->rank = (uint16_t)rank;
+        }
+        self->refused += !accepted;
+        if (watch && watch->adopted)
+            watch->adopted(watch->context, number, rank, &ref, accepted);
+    }
+    return TRM_OK;
+}
+
+/* Returns the index of the first skip that is not below (task, record). */
+static uint32_t skip_position(const trm_table_job *job, uint32_t task, uint32_t record)
+{
+    uint32_t low = 0, high = job->skips_count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        const trm_table_skip *at = &job->skips[middle];
+        if (at->task < task || (at->task == task && at->record < record))
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+unsigned trm_table_skips(const trm_table_job *job, uint32_t task, uint32_t out[TRM_ORDER_SKIPS_MAX])
+{
+    unsigned count = 0;
+    for (uint32_t i = skip_position(job, task, 0); i < job->skips_count && job->skips[i].task == task; i++)
+        out[count++] = job->skips[i].record; /* apply_skip bounds them */
+    return count;
+}
+
+static trm_status skip_insert(trm_table_job *job, const trm_skip *skip, trm_err *err)
+{
+    if (job->skips_count == job->skips_room) {
+        uint32_t room = job->skips_room ? job->skips_room * 2 : 16;
+        trm_table_skip *grown = realloc(job->skips, room * sizeof *grown);
+        if (!grown)
+            return no_memory(err);
+        job->skips = grown;
+        job->skips_room = room;
+    }
+    uint32_t at = skip_position(job, skip->task, skip->record);
+    memmove(&job->skips[at + 1], &job->skips[at], (job->skips_count - at) * sizeof *job->skips);
+    job->skips[at] = (trm_table_skip){.task = skip->task, .record = skip->record};
+    job->skips_count++;
+    return TRM_OK;
+}
+
+static trm_status apply_skip(trm_table *self, uint32_t number, trm_table_job *job, trm_reader *body,
+                             const trm_table_watch *watch, trm_err *err)
+{
+    trm_skip skip;
+    trm_skip_decode(&skip, body);
+    if (!trm_reader_done(body))
+        return malformed(err, "SKIP");
+    uint32_t of_task[TRM_ORDER_SKIPS_MAX], at = skip_position(job, skip.task, skip.record);
+    bool there =
+        at < job->skips_count && job->skips[at].task == skip.task && job->skips[at].record == skip.record;
+    uint32_t stage;
+    trm_table_task *task = job_task(job, skip.task, &stage);
+    bool accepted = task && job->stages.at[stage].kind == TRM_STAGE_MAP &&
+                    !job_is_closed(self, job, skip.epoch) && task->state == TRM_TASK_PENDING && !there &&
+                    job->skips_count < TRM_SKIPS_MAX &&
+                    trm_table_skips(job, skip.task, of_task) < TRM_ORDER_SKIPS_MAX;
+    if (accepted) {
+        trm_status status = skip_insert(job, &skip, err);
+        if (status != TRM_OK)
+            return status;
+        if (skip.fence > task->attempt)
+            task->attempt = skip.fence;
+    }
+    self->refused += !accepted;
+    if (watch && watch->skipped)
+        watch->skipped(watch->context, number, &skip, accepted);
+    return TRM_OK;
+}
+
+static trm_status apply_published(trm_table *self, trm_table_job *job, trm_reader *body, trm_err *err)
+{
+    uint64_t epoch = trm_get_varint(body);
+    trm_reader check = *body;
+    for (uint32_t previous = 0; trm_reader_left(&check);)
+        trm_task_number_decode(&previous, &check);
+    if (!trm_reader_ok(body) || !trm_reader_done(&check))
+        return malformed(err, "PUBLISHED");
+    for (uint32_t previous = 0; trm_reader_left(body);) {
+        uint32_t stage, number_of_task = trm_task_number_decode(&previous, body);
+        trm_table_task *task = job_task(job, number_of_task, &stage);
+        bool accepted = task && number_of_task >= job->parts_begin && !job_is_closed(self, job, epoch) &&
+                        task->state == TRM_TASK_COMMITTED;
+        if (accepted) {
+            task->state = TRM_TASK_PUBLISHED;
+            job->stage[stage].published++;
+        }
+        self->refused += !accepted;
+    }
+    return TRM_OK;
+}
+
+static trm_status apply_finish(trm_table *self, trm_table_job *job, trm_reader *body, trm_err *err)
+{
+    trm_finish finish;
+    trm_finish_decode(&finish, body);
+    if (!trm_reader_done(body))
+        return malformed(err, "FINISH");
+    trm_table_stage output = trm_table_output(job);
+    bool premature = finish.state == TRM_JOB_DONE && output.published != output.tasks;
+    if (job_is_closed(self, job, finish.epoch) || premature) {
+        self->refused++;
+        return TRM_OK;
+    }
+    char *text = strdup(finish.text);
+    if (!text)
+        return no_memory(err);
+    job->text = text;
+    job->state = finish.state;
+    job->exit_code = finish.exit_code;
+    job->finished_ms = finish.wall_ms;
+    return TRM_OK;
+}
+
+static trm_status apply_to_job(trm_table *self, trm_command_type type, uint32_t number, trm_reader *body,
+                               const trm_table_watch *watch, trm_err *err)
+{
+    if (number >= self->jobs_count) { /* of a job that was refused */
+        self->refused++;
+        return TRM_OK;
+    }
+    trm_table_job *job = self->jobs[number];
+    trm_status status;
+    switch (type) {
+    case TRM_COMMAND_COMMIT:
+        status = apply_commit(self, number, job, body, watch, err);
+        trm_table_find_use(job);
+        return status;
+    case TRM_COMMAND_FAIL:
+        return apply_fail(self, number, job, body, watch, err);
+    case TRM_COMMAND_LOST:
+        status = apply_lost(self, number, job, body, watch, err);
+        trm_table_find_use(job);
+        return status;
+    case TRM_COMMAND_MOVE:
+        return apply_adopt(self, number, job, body, watch, err);
+    case TRM_COMMAND_PUBLISHED:
+        return apply_published(self, job, body, err);
+    case TRM_COMMAND_SKIP:
+        return apply_skip(self, number, job, body, watch, err);
+    case TRM_COMMAND_FINISH:
+        return apply_finish(self, job, body, err);
+    default:
+        return malformed(err, "unknown");
+    }
+}
+
+trm_status trm_table_apply(trm_table *self, const void *command, size_t len, const trm_table_watch *watch,
+                           trm_err *err)
+{
+    trm_command_type type;
+    uint32_t job;
+    trm_reader body;
+    trm_status status = trm_command_open(command, len, &type, &job, &body);
+    if (status != TRM_OK)
+        return trm_err_set(err, status, "job table: %s",
+                           status == TRM_EVERSION ? "a command of another version" : "not a command");
+    switch (type) {
+    case TRM_COMMAND_SUBMIT:
+        status = apply_submit(self, job, &body, err);
+        break;
+    case TRM_COMMAND_EPOCH:
+        status = apply_epoch(self, &body, err);
+        break;
+    case TRM_COMMAND_MASTER:
+        status = apply_master(self, &body, err);
+        break;
+    case TRM_COMMAND_MEMBER:
+        status = apply_member(self, &body, err);
+        break;
+    default:
+        status = apply_to_job(self, type, job, &body, watch, err);
+        break;
+    }
+    self->applied += status == TRM_OK;
+    return status;
+}

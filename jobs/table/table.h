@@ -1,0 +1,179 @@
+/* The job table: the replicated state machine, identical on every replica.
+ *
+ * Only trm_table_apply changes it, with the log's commands in order. Applying does not depend on clocks,
+ * pointers or randomness. Every replica ignores the same stale commands (an older epoch, a fenced attempt,
+ * an already committed task).
+ *
+ *   a task:  PENDING ──COMMIT──▶ COMMITTED ──PUBLISHED──▶ PUBLISHED   (parts)
+ *               ▲                    │
+ *               └───────LOST─────────┘                                (runs)
+ *
+ * A task that writes a part or split points stays committed across launches. A run is useful only while it
+ * is readable: it is `live` if it was committed or taken over in the current epoch. Lost output is
+ * recomputed only if a needed stage with unfinished tasks reads it.
+ *
+ * A driver's commit adds the stages it requested. Each call's totals accumulate separately until all its
+ * tasks have finished once. That fixes the call's result, whatever is lost later.
+ *
+ * The table also lists skipped bad records, so all later attempts skip the same ones under any master.
+ *
+ * Memory: 16 bytes per task, 24 more per output where a task leaves parts; 8 per skipped record. */
+#ifndef TRM_JOBS_TABLE_TABLE_H
+#define TRM_JOBS_TABLE_TABLE_H
+
+#include "jobs/table/command.h"
+#include "jobs/model/spec.h"
+
+#define TRM_TABLE_VERSION 8u
+/* Attempt numbers per task that one master may use: see trm_table_first_attempt. */
+#define TRM_MASTER_ATTEMPTS 1024u
+#define TRM_TABLE_MASTERS_MAX (UINT32_MAX / TRM_MASTER_ATTEMPTS)
+#define TRM_TABLE_MASTERS_UNKNOWN 1024u /* upper bound on masters in missing logs */
+#define TRM_TABLE_JOBS_MAX 4096u
+#define TRM_TABLE_MEMBERS_MAX (4u * TRM_RANKS_MAX)
+
+typedef enum trm_table_task_state {
+    TRM_TASK_PENDING = 0,
+    TRM_TASK_COMMITTED = 1,
+    TRM_TASK_PUBLISHED = 2
+} trm_table_task_state;
+
+typedef struct trm_table_task {
+    uint32_t attempt;     /* PENDING: attempts below it are fenced; else the committed one */
+    uint32_t epoch;       /* epoch of the commit or adoption */
+    uint32_t failed_high; /* 1 + the highest attempt whose failure was counted, saturating */
+    uint16_t rank;        /* rank of the commit or adoption */
+    uint8_t failures;     /* counted attempts of this epoch, saturating */
+    uint8_t state : 2;    /* trm_table_task_state */
+    uint8_t empty : 1;    /* nothing was written */
+    uint8_t counted : 1;  /* its counters were added; a recomputation adds none */
+} trm_table_task;
+
+/* Progress of one stage, or the sum of several. */
+typedef struct trm_table_stage {
+    uint32_t tasks;
+    uint32_t committed; /* COMMITTED or PUBLISHED */
+    uint32_t live;      /* committed or adopted in the current epoch */
+    uint32_t published;
+    uint32_t counted;  /* tasks whose counters were added to the job's */
+    uint64_t failures; /* all launches */
+    uint64_t lost;     /* lost outputs, all launches */
+} trm_table_stage;
+
+typedef struct trm_table_skip {
+    uint32_t task, record;
+} trm_table_skip;
+
+typedef struct trm_table_job {
+    trm_identity identity;
+    uint32_t state; /* trm_job_state */
+    uint32_t exit_code;
+    uint64_t submitted_epoch;
+    uint64_t finished_ms;
+    uint32_t split_points_crc; /* 0: none yet */
+    char *text;                /* of FINISH; NULL: none */
+    trm_stages stages;
+    trm_table_stage stage[TRM_STAGES_MAX];
+    uint8_t use[TRM_STAGES_MAX]; /* TRM_USE_* flags of each stage's output */
+    trm_calls calls;             /* the driver's calls */
+    trm_exact_total **added;     /* partial totals per call; NULL: none yet, or call done */
+    uint32_t added_room;
+    trm_table_task *task; /* of all stages: `tasks` of them */
+    uint32_t tasks;
+    uint32_t parts_begin;  /* the first task that writes parts */
+    trm_output_file *part; /* all parts: see trm_table_parts */
+    trm_table_skip *skips; /* in ascending order of (task, record) */
+    uint32_t skips_count, skips_room;
+    trm_counters counters;
+    trm_exact_total *totals; /* identity.totals entries; with a driver, from each job's last finished run */
+} trm_table_job;
+
+typedef struct trm_table {
+    uint64_t epoch; /* 0: no launch yet */
+    uint32_t epoch_ranks;
+    uint64_t epoch_ms;
+    uint32_t epoch_masters;    /* masters of this launch so far */
+    uint32_t masters;          /* of all launches, plus an allowance for missing logs */
+    uint64_t master_term;      /* of the latest master; 0: none yet */
+    uint64_t failovers;        /* master changes within a launch, over all launches */
+    uint64_t applied, refused; /* commands and items; statistics only */
+    trm_table_job **jobs;
+    uint32_t jobs_count;
+    trm_member *members; /* of this epoch, and of earlier ones whose map outputs still count */
+    uint32_t members_count, members_capacity;
+} trm_table;
+
+/* Callbacks that report each effect of a command as it is applied, for the leader's soft state. Any may be
+ * NULL. */
+typedef struct trm_table_watch {
+    void (*committed)(void *context, uint32_t job, const trm_commit *commit, bool accepted);
+    void (*failed)(void *context, uint32_t job, const trm_failure *fail, bool accepted);
+    void (*lost)(void *context, uint32_t job, const trm_output_ref *ref, bool accepted);
+    void (*adopted)(void *context, uint32_t job, uint32_t rank, const trm_output_ref *ref, bool accepted);
+    void (*skipped)(void *context, uint32_t job, const trm_skip *skip, bool accepted);
+    void *context;
+} trm_table_watch;
+
+void trm_table_init(trm_table *self);
+/* Allocates the tasks of a job whose identity, stages and calls are set, or those of newly added stages.
+ * Returns false if out of memory. For table_image.c. */
+bool trm_table_job_make(trm_table_job *job);
+trm_exact_total *trm_table_added(trm_table_job *job,
+                                 uint32_t call); /* the call's partial totals; NULL: no memory */
+void trm_table_find_use(trm_table_job *job);     /* call after any change to the job */
+void trm_table_close(trm_table *self);
+
+/* Applies one command of the log. `watch` may be NULL. Returns TRM_OK even if the rules refuse all or part of
+ * it, which counts in `refused`. TRM_ECORRUPT, TRM_EVERSION: not a command of this version. TRM_ENOMEM:
+ * nothing has changed, and the replica must stop. */
+trm_status trm_table_apply(trm_table *self, const void *command, size_t len, const trm_table_watch *watch,
+                           trm_err *err);
+
+/* Returns a task's identity.outputs parts, or NULL if it writes none. */
+static inline trm_output_file *trm_table_parts(const trm_table_job *job, uint32_t task)
+{
+    return task < job->parts_begin ? NULL
+                                   : &job->part[(size_t)(task - job->parts_begin) * job->identity.outputs];
+}
+/* Sum the progress of all stages of a kind, or of all that write parts. A driver's future calls count as one
+ * extra task. */
+trm_table_stage trm_table_kind(const trm_table_job *job, trm_stage_kind kind);
+trm_table_stage trm_table_output(const trm_table_job *job);
+/* Whether all inputs of a stage are available. */
+bool trm_table_has_inputs(const trm_table_job *job, uint32_t stage);
+enum { TRM_USE_NOW = 1, TRM_USE_ONCE = 2 };
+/* Whether the stage's output is needed now: it is still to be read, is the job's final output, or is a data
+ * set that a waiting driver requested and that has never been complete. */
+static inline bool trm_table_wants(const trm_table_job *job, uint32_t stage)
+{
+    return job->use[stage] & TRM_USE_NOW;
+}
+/* Whether the stage's runs are needed now or may be later: runs computed from them may be lost while still
+ * needed, and a driver may request any data set. */
+static inline bool trm_table_may_want(const trm_table_job *job, uint32_t stage)
+{
+    return job->use[stage] & TRM_USE_ONCE;
+}
+/* Validates a driver's request, which comes from a process that runs user code. Errors: TRM_ENOMEM,
+ * TRM_ECORRUPT. */
+trm_status trm_table_check_asked(const trm_table_job *job, const uint8_t *asked, uint32_t len);
+/* The records of a map task that are skipped, ascending; returns how many. */
+unsigned trm_table_skips(const trm_table_job *job, uint32_t task, uint32_t out[TRM_ORDER_SKIPS_MAX]);
+/* Returns the first of the newest master's TRM_MASTER_ATTEMPTS attempt numbers, the same for every task. No
+ * other master of any launch uses this range. All attempts fenced or committed earlier have lower numbers,
+ * and two runs with the same name come from the same attempt, wherever they are stored. */
+uint32_t trm_table_first_attempt(const trm_table *self);
+/* Skips the attempt numbers of later masters that only missing logs may record. This changes the launch's
+ * initial snapshot instead of using a command, because the launch may die before it logs one. */
+void trm_table_masters_unknown(trm_table *self);
+/* The member of (epoch, rank), or NULL. */
+const trm_member *trm_table_member(const trm_table *self, uint64_t epoch, uint32_t rank);
+
+/* The whole state, for a snapshot: equal tables have equal images, byte by byte.
+ *   u32 magic "TRMT" · u32 version · … · u32 CRC-32C of all before it */
+void trm_table_encode(const trm_table *self, trm_writer *out);
+/* `self` must be freshly initialised or closed, and is set only on TRM_OK. Errors: TRM_ECORRUPT,
+ * TRM_EVERSION, TRM_ENOMEM. */
+trm_status trm_table_decode(trm_table *self, const void *bytes, size_t len, trm_err *err);
+
+#endif

@@ -1,0 +1,29 @@
+# kernels/: bundled jobs that are features of the product. They are installed, so that `trireme run NAME` finds
+# them. Like users' kernels they are not linked with the library: they are given the one that loads them.
+kernel_ldflags = $(AM_LDFLAGS) -module -avoid-version
+# TRM_BUNDLED_SYMBOL of jobs/model/kernel_identity.h; any value but 0 will do.
+kernel_ldflags += -Wl,--defsym=trm_bundled_kernel=1
+kernel_LTLIBRARIES += kernels/distinct.la
+kernels_distinct_la_SOURCES = kernels/distinct.c kernels/fields.h
+kernels_distinct_la_LDFLAGS = $(kernel_ldflags)
+kernel_LTLIBRARIES += kernels/each.la
+kernels_each_la_SOURCES = kernels/each.c kernels/program.h kernels/shell.h
+kernels_each_la_LDFLAGS = $(kernel_ldflags)
+kernel_LTLIBRARIES += kernels/join.la
+kernels_join_la_SOURCES = kernels/join.c kernels/fields.h
+kernels_join_la_LDFLAGS = $(kernel_ldflags)
+kernel_LTLIBRARIES += kernels/sort.la
+kernels_sort_la_SOURCES = kernels/sort_lines.c kernels/fields.h
+kernels_sort_la_LDFLAGS = $(kernel_ldflags)
+kernel_LTLIBRARIES += kernels/stream.la
+kernels_stream_la_SOURCES = kernels/stream.c kernels/program.h
+kernels_stream_la_LDFLAGS = $(kernel_ldflags)
+kernel_LTLIBRARIES += kernels/top.la
+kernels_top_la_SOURCES = kernels/top.c kernels/fields.h
+kernels_top_la_LDFLAGS = $(kernel_ldflags)
+
+# Nobody links to them: only the shared objects stay.
+install-data-hook:
+	for la in $(kernel_LTLIBRARIES); do rm -f "$(DESTDIR)$(kerneldir)/$${la##*/}"; done
+uninstall-hook:
+	for la in $(kernel_LTLIBRARIES); do so=$${la##*/}; rm -f "$(DESTDIR)$(kerneldir)/$${so%.la}.so"; done

@@ -1,0 +1,12 @@
+# launcher/: what `trireme run` does outside mpirun.
+
+libtrm_la_SOURCES += launcher/ask.c launcher/ask.h
+libtrm_la_SOURCES += launcher/deadline.c launcher/deadline.h
+libtrm_la_SOURCES += launcher/find_mpirun.c launcher/find_mpirun.h
+libtrm_la_SOURCES += launcher/hosts.c launcher/hosts.h
+libtrm_la_SOURCES += launcher/launch.c launcher/launch.h
+libtrm_la_SOURCES += launcher/launch_hosts.c launcher/launch_hosts.h
+libtrm_la_SOURCES += launcher/mpirun.c launcher/mpirun.h
+libtrm_la_SOURCES += launcher/outlet.c launcher/outlet.h
+libtrm_la_SOURCES += launcher/pipes.c launcher/pipes.h
+libtrm_la_SOURCES += launcher/relay.c launcher/relay.h

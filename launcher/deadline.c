@@ -1,0 +1,141 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "launcher/deadline.h"
+
+#include "jobs/model/params.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/diag.h"
+#include "launcher/ask.h"
+#include "jobs/protocol/launched.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#define ANSWER_WAIT_MS 5000u
+#define ANSWER_BYTES 256u
+#define QSTAT_BYTES 65536u        /* qstat also prints the job's environment */
+#define TIME_S_MAX 10000000000ull /* seconds since 1970; still fits as nanoseconds */
+
+typedef struct limit {
+    uint64_t end_ms;   /* wall clock time; 0: no limit, or unknown */
+    uint64_t whole_ms; /* total time allowed; 0: unknown */
+} limit;
+
+/* ---- squeue and qstat ------------------------------------------------------------------------- */
+
+/* "1-02:03:04", "2:03:04" or "3:04"; 0: anything else, such as UNLIMITED. */
+static uint64_t duration_ms(const char *text)
+{
+    uint64_t total = 0;
+    unsigned parts = 0;
+    for (char before = ':';; before = *text++) {
+        size_t digits = strspn(text, "0123456789");
+        if (!digits || digits > 6 || parts++ == 4)
+            return 0;
+        total = total * (before == '-' ? 24 : 60) + strtoull(text, NULL, 10);
+        text += digits;
+        if (*text != '-' && *text != ':')
+            break;
+    }
+    return parts > 1 && !*text ? total * 1000 : 0;
+}
+
+/* Names a job array element as ARRAY_INDEX: its job ID may be that of the whole array, for which squeue lists
+ * all elements. */
+static limit limit_of_squeue(uint64_t wall_ms)
+{
+    const char *id = getenv("SLURM_JOB_ID"), *array = getenv("SLURM_ARRAY_JOB_ID"),
+               *element = getenv("SLURM_ARRAY_TASK_ID");
+    char job[64], answer[ANSWER_BYTES], left[32] = "", whole[32] = "";
+    if (!id)
+        return (limit){0};
+    if (array && element)
+        snprintf(job, sizeof job, "%s_%s", array, element);
+    else
+        snprintf(job, sizeof job, "%s", id);
+    char *const args[] = {
+        (char[]){"squeue"}, (char[]){"-h"}, (char[]){"-j"}, job, (char[]){"-o"}, (char[]){"%L %l"}, NULL};
+    if (trm_ask(args, ANSWER_WAIT_MS, answer, sizeof answer))
+        sscanf(answer, "%31s %31s", left, whole);
+    uint64_t left_ms = duration_ms(left);
+    return left_ms ? (limit){.end_ms = wall_ms + left_ms, .whole_ms = duration_ms(whole)} : (limit){0};
+}
+
+/* OpenPBS reports the job's start, in local time, and how long it may run. */
+static limit limit_of_qstat(void)
+{
+    char *job = getenv("PBS_JOBID"), answer[QSTAT_BYTES], whole[32] = "";
+    char *const args[] = {(char[]){"qstat"}, (char[]){"-f"}, job, NULL};
+    if (!job || !trm_ask(args, ANSWER_WAIT_MS, answer, sizeof answer))
+        return (limit){0};
+    const char *walltime = strstr(answer, " Resource_List.walltime = "), *begun = strstr(answer, " stime = ");
+    struct tm begin = {.tm_isdst = -1};
+    if (!walltime || !begun || sscanf(walltime, " %*s = %31s", whole) != 1 ||
+        !strptime(begun, " stime = %a %b %d %H:%M:%S %Y", &begin))
+        return (limit){0};
+    uint64_t whole_ms = duration_ms(whole);
+    return whole_ms ? (limit){.end_ms = (uint64_t)mktime(&begin) * 1000 + whole_ms, .whole_ms = whole_ms}
+                    : (limit){0};
+}
+
+/* ---- Finding the limit ------------------------------------------------------------------------- */
+
+/* Converts a variable with seconds since 1970 to milliseconds. Returns 0 if it is unset or invalid. */
+static uint64_t time_in(const char *variable)
+{
+    const char *text = getenv(variable);
+    int64_t seconds;
+    return text && trm_parse_int(text, &seconds) && seconds > 0 && (uint64_t)seconds < TIME_S_MAX
+               ? (uint64_t)seconds * 1000
+               : 0;
+}
+
+/* Ignores an end time in the past: the limit has since been raised, or the environment is another job's. */
+static limit limit_of_environment(uint64_t wall_ms)
+{
+    uint64_t begin_ms = time_in("SLURM_JOB_START_TIME"), end_ms = time_in("SLURM_JOB_END_TIME");
+    if (end_ms <= wall_ms)
+        return (limit){0};
+    return (limit){.end_ms = end_ms, .whole_ms = begin_ms && begin_ms < end_ms ? end_ms - begin_ms : 0};
+}
+
+static limit find(uint64_t time_left_ms, uint64_t wall_ms)
+{
+    if (time_left_ms)
+        return (limit){.end_ms = wall_ms + time_left_ms, .whole_ms = time_left_ms};
+    return limit_of_environment(wall_ms);
+}
+
+void trm_deadline_tell(uint64_t time_left_ms, uint64_t wall_ms)
+{
+    char text[64];
+    limit found = find(time_left_ms, wall_ms);
+    if (!found.end_ms)
+        found = limit_of_squeue(wall_ms);
+    if (!found.end_ms)
+        found = limit_of_qstat();
+    unsetenv(TRM_DEADLINE_VARIABLE);
+    if (found.end_ms <= wall_ms)
+        return;
+    trm_debug("the job may run for %" PRIu64 " s", (found.end_ms - wall_ms) / 1000);
+    snprintf(text, sizeof text, "%" PRIu64 " %" PRIu64, found.end_ms, found.whole_ms);
+    setenv(TRM_DEADLINE_VARIABLE, text, 1);
+}
+
+void trm_deadline_take(trm_options *options, uint64_t wall_ms, uint64_t now_ns)
+{
+    const char *told = getenv(TRM_DEADLINE_VARIABLE);
+    limit found = {0};
+    if (!trm_launch_token())
+        found = find(options->time_left_ms, wall_ms);
+    else if (told)
+        sscanf(told, "%" SCNu64 " %" SCNu64, &found.end_ms, &found.whole_ms);
+    if (!found.end_ms)
+        return;
+    uint64_t left_ms = found.end_ms > wall_ms ? found.end_ms - wall_ms : 0;
+    options->spec.deadline_ns = now_ns + left_ms * TRM_NS_PER_MS;
+    options->spec.has_full_time = found.whole_ms && left_ms >= found.whole_ms / 10 * 9;
+}

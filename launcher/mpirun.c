@@ -1,0 +1,406 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "launcher/mpirun.h"
+
+#include "runtime/os/child.h"
+#include "runtime/base/clock.h"
+#include "runtime/os/environment.h"
+#include "runtime/os/fs.h"
+#include "runtime/os/machine.h"
+#include "runtime/mpi/transport.h"
+#include "runtime/os/variables.h"
+#include "launcher/find_mpirun.h"
+#include "jobs/protocol/launched.h"
+#include "runtime/os/descriptors.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <libgen.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/auxv.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define ARGUMENTS_MAX 64u /* for mpirun, excluding the user's options, variables and the command */
+#define GROUP_LOOK_MS 50
+
+/* ---- Environment --------------------------------------------------------------------------------- */
+
+static trm_status check_root(trm_err *err)
+{
+    if (geteuid() != 0 || (getenv("OMPI_ALLOW_RUN_AS_ROOT") && getenv("OMPI_ALLOW_RUN_AS_ROOT_CONFIRM")))
+        return TRM_OK;
+    return trm_err_set(err, TRM_ELAUNCH,
+                       "Open MPI's mpirun does not run as root unless OMPI_ALLOW_RUN_AS_ROOT=1 and "
+                       "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1 are set in the environment");
+}
+
+/* The ranks divide the available cores themselves. These MPIs bind ranks in MPI_Init by default, and have no
+ * option to disable that. */
+static void leave_cores(void)
+{
+    setenv("I_MPI_PIN", "0", 0);           /* Intel MPI */
+    setenv("MV2_ENABLE_AFFINITY", "0", 0); /* MVAPICH */
+}
+
+/* ---- Arguments ------------------------------------------------------------------------------ */
+
+typedef struct arguments {
+    char **items;
+    size_t count;
+    char *names; /* room for the names of all variables */
+} arguments;
+
+static void put(arguments *args, const char *text)
+{
+    args->items[args->count++] = (char *)(uintptr_t)text;
+}
+
+static void put_pair(arguments *args, const char *name, const char *value)
+{
+    put(args, name);
+    put(args, value);
+}
+
+/* Sets a parameter of Open MPI unless the user has: mpirun refuses one that is given twice. */
+static void put_mca(arguments *args, const trm_options *options, const char *name, const char *value)
+{
+    char variable[64];
+    snprintf(variable, sizeof variable, "OMPI_MCA_%s", name);
+    if (getenv(variable))
+        return;
+    for (unsigned i = 1; i < options->mpirun_options_count; i++)
+        if (strstr(options->mpirun_options[i - 1], "mca") && strcmp(options->mpirun_options[i], name) == 0)
+            return;
+    put(args, "--mca");
+    put_pair(args, name, value);
+}
+
+/* Open MPI forwards only the variables that are named. The executors get the user's environment in packed
+ * form, but the loader needs its variables when a rank starts. The user's own program may read any variable
+ * then, as the constructors of OpenMP and BLAS libraries do. */
+static bool is_forwarded(const trm_options *options, const char *variable)
+{
+    return trm_variable_is_internal(variable) || trm_variable_is(variable, TRM_KERNEL_DIR_VARIABLE) ||
+           trm_variable_is(variable, "LD_LIBRARY_PATH") || trm_variable_is(variable, "LD_PRELOAD") ||
+           (options->spec.own_program && trm_variable_suits_ranks(variable));
+}
+
+/* Gives names only: a value would show in `ps`. */
+static void put_variables(arguments *args, const trm_options *options)
+{
+    char *name = args->names;
+    for (char **at = environ; at && *at; at++) {
+        if (!is_forwarded(options, *at))
+            continue;
+        size_t len = strcspn(*at, "=");
+        put_pair(args, "-x", memcpy(name, *at, len));
+        name += len + 1;
+    }
+}
+
+static void compose_open(arguments *args, const trm_options *options, const trm_mpirun_where *where)
+{
+    trm_mpi_version mpi;
+    trm_mpi_version_of_library(&mpi);
+    /* Without ULFM, Open MPI 5 terminates all ranks when a connection to another host breaks. PMIx reports
+     * the dead ranks. */
+    if (mpi.by_prrte && trm_transport_mpi_has_ulfm())
+        put_pair(args, "--with-ft", "ulfm");
+    else
+        put(args, "--enable-recovery");
+    put(args, "--oversubscribe");
+    put_pair(args, "--bind-to", "none");  /* the ranks divide the available cores themselves */
+    put_mca(args, options, "pml", "ob1"); /* transports with known behaviour when a rank dies */
+    put_mca(args, options, "btl", "self,vader,tcp");
+    if (where->hosts)
+        put_pair(args, "--host", where->hosts);
+    if (where->hostfile)
+        put_pair(args, "--hostfile", where->hostfile);
+    put_variables(args, options);
+}
+
+/* By default hydra does not bind ranks, allows oversubscription and forwards the environment. */
+static void compose_hydra(arguments *args, const trm_mpirun_where *where)
+{
+    put(args, "-disable-auto-cleanup");
+    if (where->hosts)
+        put_pair(args, "-hosts", where->hosts);
+    if (where->hostfile)
+        put_pair(args, "-f", where->hostfile);
+}
+
+/* Each rank runs at least one executor, so one rank per core would limit every executor to one core and its
+ * memory, and would exceed a CPU quota. */
+static bool wants_whole_hosts(const trm_options *options)
+{
+    for (unsigned i = 0; i < options->mpirun_options_count; i++)
+        if (strstr(options->mpirun_options[i], "-map-by"))
+            return false;
+    return !options->ranks && (options->spec.executor_cores > 1 || options->spec.command_bytes ||
+                               trm_machine_quota() < sysconf(_SC_NPROCESSORS_ONLN));
+}
+
+static void compose(arguments *args, const trm_mpirun *self, const trm_mpirun_where *where, const char *ranks)
+{
+    const trm_options *options = self->options;
+    put(args, self->path);
+    if (self->family == TRM_MPI_OPEN)
+        compose_open(args, options, where);
+    else if (self->family == TRM_MPI_MPICH)
+        compose_hydra(args, where);
+    if (self->family == TRM_MPI_OPEN && wants_whole_hosts(options))
+        put_pair(args, "--map-by", "ppr:1:node");
+    else if (where->ranks)
+        put_pair(args, "-np", ranks);
+    for (unsigned i = 0; i < options->mpirun_options_count; i++)
+        put(args, options->mpirun_options[i]);
+    put(args, self->program);
+    if (!options->spec.own_program)
+        put(args, "run");
+    for (int i = 1; i < self->argc; i++)
+        put(args, self->argv[i]);
+    args->items[args->count] = NULL;
+}
+
+/* ---- Starting --------------------------------------------------------------------------------- */
+
+/* Waits up to TRM_MPIRUN_END_MS for mpirun's process group to empty. Discards its output meanwhile: without a
+ * reader, mpirun would die of SIGPIPE before it has removed its files. */
+static bool group_ends(const trm_mpirun_process *process)
+{
+    struct pollfd fds[] = {{.fd = process->out_fd, .events = POLLIN},
+                           {.fd = process->err_fd, .events = POLLIN}};
+    uint64_t until_ns = trm_clock_now_ns() + TRM_MPIRUN_END_MS * TRM_NS_PER_MS;
+    char bytes[4096];
+    while (kill(-process->pid, 0) == 0) {
+        if (trm_clock_now_ns() >= until_ns)
+            return false;
+        poll(fds, 2, GROUP_LOOK_MS);
+        for (unsigned i = 0; i < 2; i++)
+            if (fds[i].revents && read(fds[i].fd, bytes, sizeof bytes) <= 0)
+                fds[i].fd = -1;
+    }
+    return true;
+}
+
+/* The guard is a member of mpirun's process group, so the group's ID cannot be reused while it waits. Its
+ * name must not match `pkill trireme`. */
+static _Noreturn void be_guard(const trm_mpirun *self, const trm_mpirun_process *process, int lifeline_fd)
+{
+    const int kept[] = {lifeline_fd, process->out_fd, process->err_fd};
+    sigset_t all;
+    sigfillset(&all);
+    sigprocmask(SIG_SETMASK, &all, NULL);
+    prctl(PR_SET_NAME, "trm-guard");
+    trm_descriptors_keep_only(kept, 3);
+    trm_child_await_parent(lifeline_fd, 0);
+    setpgid(0, 0);
+    kill(-process->pid, self->end_signal);
+    if (!group_ends(process))
+        kill(-process->pid, SIGKILL);
+    trm_mpirun_remove_files(self, process->pid);
+    _exit(EXIT_SUCCESS);
+}
+
+/* Waits for a byte on `lifeline`, which says that the guard exists. */
+static _Noreturn void be_mpirun(char **args, const int lifeline[2], int out_fd, int err_fd)
+{
+    sigset_t none;
+    char byte;
+    close(lifeline[1]);
+    if (read(lifeline[0], &byte, 1) != 1)
+        _exit(TRM_MPIRUN_UNSTARTED);
+    sigemptyset(&none);
+    sigprocmask(SIG_SETMASK, &none, NULL);
+    signal(SIGPIPE, SIG_DFL);
+    trm_machine_raise_files(); /* mpirun has pipes to every rank and hangs on a low limit */
+    trm_launched_forget();
+    leave_cores();
+    int null = open("/dev/null", O_RDONLY);
+    if (null >= 0 && dup2(null, STDIN_FILENO) >= 0 && dup2(out_fd, STDOUT_FILENO) >= 0 &&
+        dup2(err_fd, STDERR_FILENO) >= 0)
+        execv(args[0], args);
+    _exit(TRM_MPIRUN_UNSTARTED);
+}
+
+static void end_child(pid_t pid)
+{
+    if (pid <= 0)
+        return;
+    kill(pid, SIGKILL);
+    while (waitpid(pid, NULL, 0) < 0 && errno == EINTR)
+        continue;
+}
+
+/* Returns false with errno set. */
+static bool fork_both(const trm_mpirun *self, char **args, trm_mpirun_process *process, const int lifeline[2],
+                      int out_fd, int err_fd)
+{
+    fflush(NULL);
+    process->pid = fork();
+    if (process->pid == 0)
+        be_mpirun(args, lifeline, out_fd, err_fd);
+    if (process->pid < 0 || setpgid(process->pid, process->pid))
+        return false;
+    process->guard = fork();
+    if (process->guard == 0)
+        be_guard(self, process, lifeline[0]);
+    return process->guard > 0 && !setpgid(process->guard, process->pid) && write(lifeline[1], "", 1) == 1;
+}
+
+static trm_status start(const trm_mpirun *self, char **args, trm_mpirun_process *out, trm_err *err)
+{
+    int output[2] = {-1, -1}, errors[2] = {-1, -1}, lifeline[2] = {-1, -1};
+    bool piped = !pipe2(output, O_CLOEXEC) && !pipe2(errors, O_CLOEXEC) && !pipe2(lifeline, O_CLOEXEC);
+    trm_mpirun_process process = {.out_fd = output[0], .err_fd = errors[0], .lifeline_fd = lifeline[1]};
+    bool started = piped && fork_both(self, args, &process, lifeline, output[1], errors[1]);
+    int error = errno;
+    close(output[1]);
+    close(errors[1]);
+    close(lifeline[0]);
+    if (started) {
+        *out = process;
+        return TRM_OK;
+    }
+    end_child(process.guard);
+    end_child(process.pid);
+    close(output[0]);
+    close(errors[0]);
+    close(lifeline[1]);
+    return trm_err_errno(err, TRM_ELAUNCH, error, "cannot start %s", args[0]);
+}
+
+void trm_mpirun_end_guard(trm_mpirun_process *process)
+{
+    if (!process->guard)
+        return;
+    end_child(process->guard);
+    close(process->lifeline_fd);
+    process->guard = 0;
+}
+
+/* Prefers the path by which this program was invoked: it may be valid on other hosts even if its symlink
+ * target is not. */
+static trm_status find_program(char out[PATH_MAX], trm_err *err)
+{
+    const char *called = (const char *)(uintptr_t)getauxval(AT_EXECFN);
+    if (called && called[0] == '/' && strlen(called) < PATH_MAX) {
+        memcpy(out, called, strlen(called) + 1);
+        return TRM_OK;
+    }
+    ssize_t len = readlink("/proc/self/exe", out, PATH_MAX - 1);
+    if (len <= 0)
+        return trm_err_errno(err, TRM_ELAUNCH, errno, "this program's own path cannot be read");
+    out[len] = 0;
+    return TRM_OK;
+}
+
+trm_status trm_mpirun_init(trm_mpirun *self, const trm_options *options, int argc, char **argv, trm_err *err)
+{
+    self->options = options;
+    self->argc = argc;
+    self->argv = argv;
+    for (int i = 1; i < argc; i++)
+        if (strcmp(argv[i], ":") == 0)
+            return trm_err_set(err, TRM_EUSAGE,
+                               "mpirun treats ':' as the end of a command: write --OPTION=: or ./:");
+    trm_status status = trm_find_mpirun(options->mpirun, self->path, &self->family, err);
+    if (status == TRM_OK && self->family == TRM_MPI_OPEN)
+        status = check_root(err);
+    if (status == TRM_OK && self->family == TRM_MPI_UNKNOWN && (options->hosts || options->hostfile))
+        status = trm_err_set(err, TRM_ELAUNCH,
+                             "%s belongs to an unknown MPI, so Trireme cannot pass hosts to it; give them "
+                             "with --mpirun-option",
+                             self->path);
+    if (status != TRM_OK)
+        return status;
+    bool open = self->family == TRM_MPI_OPEN;
+    self->stop_signal = open ? SIGUSR1 : SIGTERM; /* hydra forwards SIGTERM; Open MPI's mpirun exits on it */
+    self->end_signal = open ? SIGTERM : SIGKILL;
+    status = trm_environment_pack(err);
+    return status == TRM_OK ? find_program(self->program, err) : status;
+}
+
+trm_status trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *where, trm_mpirun_process *out,
+                            trm_err *err)
+{
+    char ranks[16];
+    size_t room = ARGUMENTS_MAX + self->options->mpirun_options_count + (size_t)self->argc + 1;
+    size_t names_bytes = 1;
+    for (char **at = environ; at && *at; at++, room += 2)
+        names_bytes += strcspn(*at, "=") + 1;
+    arguments args = {.items = calloc(room, sizeof *args.items), .names = calloc(1, names_bytes)};
+    trm_status status;
+    snprintf(ranks, sizeof ranks, "%u", where->ranks);
+    if (args.items && args.names) {
+        compose(&args, self, where, ranks);
+        status = start(self, args.items, out, err);
+    } else {
+        status = trm_err_set(err, TRM_ENOMEM, "no memory for the arguments of mpirun");
+    }
+    free(args.items);
+    free(args.names);
+    return status;
+}
+
+/* Escapes `text` for glob(). Truncates it if it is too long. */
+static void escape(const char *text, char out[PATH_MAX])
+{
+    size_t len = 0;
+    for (; *text && len + 2 < PATH_MAX; text++) {
+        if (strchr("*?[\\", *text))
+            out[len++] = '\\';
+        out[len++] = *text;
+    }
+    out[len] = 0;
+}
+
+/* Open MPI 4 creates ompi.HOST.UID/pid.PID, and Open MPI 5 prterun.HOST.PID.UID. Each holds a few
+ * megabytes. */
+void trm_mpirun_remove_files(const trm_mpirun *self, pid_t pid)
+{
+    static const char *const variables[] = {"TMPDIR", "TEMP", "TMP"}; /* in mpirun's search order */
+    const char *dir = NULL;
+    char escaped[PATH_MAX], pattern[PATH_MAX + 64];
+    glob_t found = {.gl_pathc = 0};
+    for (size_t i = 0; !dir && i < sizeof variables / sizeof variables[0]; i++)
+        dir = getenv(variables[i]);
+    unsigned user = (unsigned)geteuid();
+    dir = dir ? dir : "/tmp";
+    if (self->family != TRM_MPI_OPEN)
+        return;
+    escape(dir, escaped);
+    snprintf(pattern, sizeof pattern, "%s/ompi.*.%u/pid.%d", escaped, user, (int)pid);
+    glob(pattern, GLOB_NOSORT, NULL, &found);
+    snprintf(pattern, sizeof pattern, "%s/prterun.*.%d.%u", escaped, (int)pid, user);
+    glob(pattern, GLOB_NOSORT | GLOB_APPEND, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        struct stat about;
+        if (lstat(found.gl_pathv[i], &about) || about.st_uid != geteuid())
+            continue;
+        trm_fs_remove_tree(trm_fs_posix(), found.gl_pathv[i], NULL);
+        char *parent = dirname(found.gl_pathv[i]);
+        if (strncmp(parent + strlen(dir), "/ompi.", 6) == 0)
+            rmdir(parent); /* succeeds only if it is now empty */
+    }
+    globfree(&found);
+}
+
+/* In recovery mode Open MPI's mpirun exits with 0 up to version 4, and with a rank's status from 5 on. Hydra
+ * combines all statuses, and dies of SIGPIPE when it reports exits to a host whose own ranks have already
+ * exited. */
+bool trm_mpirun_failed(const trm_mpirun *self, int wait_status, int result)
+{
+    int status = WEXITSTATUS(wait_status);
+    if (!WIFEXITED(wait_status))
+        return self->family != TRM_MPI_MPICH || WTERMSIG(wait_status) != SIGPIPE;
+    return self->family == TRM_MPI_OPEN && status != 0 && status != result;
+}

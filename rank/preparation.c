@@ -1,0 +1,195 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "rank/preparation.h"
+
+#include "jobs/model/kernel_identity.h"
+#include "runtime/base/diag.h"
+#include "scheduler/state/epochs.h"
+#include "rank/node.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static const char *interruption(const trm_preparation *self)
+{
+    return __atomic_load_n(&self->interrupted, __ATOMIC_ACQUIRE);
+}
+
+void trm_preparation_interrupt(trm_preparation *self, const char *why)
+{
+    __atomic_store_n(&self->interrupted, why, __ATOMIC_RELEASE);
+}
+
+static trm_status check_interruption(const trm_preparation *self, trm_err *err)
+{
+    const char *why = interruption(self);
+    return why ? trm_err_set(err, TRM_EINTERRUPTED, "%s", why) : TRM_OK;
+}
+
+/* Installed kernels may differ between hosts, because each may be built for its host's CPU. Bundled ones
+ * differ only if their revisions do. */
+static bool may_differ(const trm_spec *spec, const trm_metadata *metadata)
+{
+    return !trm_kernel_revision(metadata->kernel_crc) && !spec->own_program && spec->kernel_name &&
+           !strchr(spec->kernel_name, '/');
+}
+
+static trm_status submit(trm_preparation *self, trm_err *err)
+{
+    const trm_registry *registry = &self->registry;
+    if (!registry->able && registry->first_status != TRM_OK)
+        return trm_err_set(err, registry->first_status, "%s", registry->first_text);
+    if (!registry->able)
+        return trm_err_set(err, TRM_ELAUNCH, "no rank has working executors");
+    if (registry->other_kernel[0] && !may_differ(self->spec, &registry->metadata))
+        return trm_err_set(err, TRM_EJOB,
+                           "%s have loaded different kernels: the kernel was rebuilt during start-up, or a "
+                           "host has its own copy",
+                           registry->other_kernel);
+    if (self->spec->result && registry->metadata.outputs_count > 1)
+        return trm_err_set(err, TRM_EUSAGE, "the job has %u outputs, which need a directory: -o DIR",
+                           registry->metadata.outputs_count);
+    uint32_t executors = registry->executors < UINT32_MAX ? (uint32_t)registry->executors : UINT32_MAX;
+    trm_status status = trm_submission_init(&self->submission, self->spec, &registry->metadata, executors,
+                                            registry->executor_memory_bytes, err);
+    self->submitted = status == TRM_OK;
+    return status;
+}
+
+/* If rank 0 has handed the launch over, its host may not reach the logs either. So that the voters on other
+ * hosts are a majority, leaves out enough of that host's ranks. `host`: as for trm_node_choose. */
+static void limit_suspects(const trm_preparation *self, uint32_t *host, uint32_t ranks)
+{
+    const trm_registration *first = &self->registry.registration[0];
+    uint32_t own = host[self->platform->coordinator], others = 0;
+    if (!first->body || own == UINT32_MAX || own == first->host)
+        return;
+    for (uint32_t i = 0; i < ranks; i++)
+        others += host[i] != UINT32_MAX && host[i] != first->host;
+    uint32_t minority = ((self->spec->voters ? self->spec->voters : TRM_VOTERS_DEFAULT) - 1) / 2;
+    uint32_t allowed = others - 1 < minority ? others - 1 : minority;
+    for (uint32_t i = 0, suspects = 0; i < ranks; i++)
+        if (host[i] == first->host && suspects++ >= allowed)
+            host[i] = UINT32_MAX;
+}
+
+static trm_status choose_voters(trm_preparation *self, trm_raft_members *members, trm_err *err)
+{
+    uint32_t ranks = self->platform->transport->ranks;
+    uint32_t *host = malloc(ranks * sizeof *host);
+    trm_writer out = {0};
+    if (!host)
+        return trm_err_set(err, TRM_ENOMEM, "no memory to choose the voters");
+    for (uint32_t i = 0; i < ranks; i++)
+        host[i] = self->registry.registration[i].able ? self->registry.registration[i].host : UINT32_MAX;
+    limit_suspects(self, host, ranks);
+    self->begin.voters_wanted = trm_node_choose(host, ranks, self->spec->voters, members);
+    free(host);
+    trm_raft_members_encode(members, &out);
+    if (trm_writer_ok(&out) && out.len <= sizeof self->begin.members) {
+        memcpy(self->begin.members, out.data, out.len);
+        self->begin.members_len = (uint32_t)out.len;
+    }
+    trm_writer_close(&out);
+    return self->begin.members_len ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for the voters");
+}
+
+static trm_status begin_launch(trm_preparation *self, trm_err *err)
+{
+    trm_raft_members members;
+    trm_epochs_begun begun;
+    char launch[512];
+    uint64_t entropy = self->platform->entropy(self->platform->context);
+    const trm_registration *own = &self->registry.registration[self->platform->transport->rank];
+    snprintf(launch, sizeof launch, "process %" PRIu64 " on host %.256s (launch %016" PRIx64 ")", own->pid,
+             own->host_name ? own->host_name : "?", entropy);
+    trm_status status = choose_voters(self, &members, err);
+    trm_epochs_config config = {.fs = self->platform->fs,
+                                .state_dir = self->spec->state_dir,
+                                .ranks = self->platform->transport->ranks,
+                                .voters = &members,
+                                .launch = launch,
+                                .entropy = entropy,
+                                .unsafe_recover = self->spec->unsafe_recover};
+    if (status == TRM_OK)
+        status = trm_epochs_begin(&config, &begun, err);
+    if (status == TRM_ELOST || status == TRM_ECORRUPT) /* the state directory is incomplete or damaged */
+        status = TRM_EOUTPUT;
+    if (status != TRM_OK)
+        return status;
+    self->epoch = begun.epoch;
+    if (self->platform->transport->ranks < 3)
+        trm_debug("with fewer than 3 ranks, losing the leader requires a new launch");
+    return TRM_OK;
+}
+
+static trm_status prepare_all(trm_preparation *self, trm_err *err)
+{
+    trm_status status = submit(self, err);
+    if (status == TRM_OK)
+        status = check_interruption(self, err);
+    if (status == TRM_OK) {
+        status = trm_state_dir_open(&self->state_dir, self->spec, &self->submission, self->platform->fs, err);
+        self->opened = status == TRM_OK;
+    }
+    if (status == TRM_ECORRUPT) /* the job's identity or plan is damaged */
+        status = TRM_EOUTPUT;
+    if (status != TRM_OK || self->state_dir.found == TRM_STATE_DONE)
+        return status;
+    return begin_launch(self, err);
+}
+
+static void run(trm_work *work)
+{
+    trm_preparation *self = (trm_preparation *)work;
+    if (self->step == TRM_PREPARE_UNDO) {
+        if (self->opened)
+            trm_state_dir_undo(&self->state_dir);
+        self->opened = false;
+        return;
+    }
+    self->status = check_interruption(self, &self->err);
+    if (self->status == TRM_OK)
+        self->status =
+            self->step == TRM_PREPARE_ALL ? prepare_all(self, &self->err) : begin_launch(self, &self->err);
+}
+
+static void destroy(trm_work *work)
+{
+    trm_preparation *self = (trm_preparation *)work;
+    trm_registry_close(&self->registry);
+    if (self->opened)
+        trm_state_dir_close(&self->state_dir);
+    if (self->submitted)
+        trm_submission_close(&self->submission);
+    free(self);
+}
+
+trm_status trm_preparation_create(trm_preparation **out, const trm_spec *spec, const trm_platform *platform,
+                                  trm_registry *registry, trm_err *err)
+{
+    trm_preparation *self = calloc(1, sizeof *self);
+    if (!self)
+        return trm_err_set(err, TRM_ENOMEM, "no memory to begin the job");
+    self->work = (trm_work){.run = run, .destroy = destroy};
+    self->spec = spec;
+    self->platform = platform;
+    self->registry = *registry;
+    *registry = (trm_registry){0};
+    *out = self;
+    return TRM_OK;
+}
+
+void trm_preparation_begin(trm_preparation *self, trm_preparation_step step)
+{
+    self->step = step;
+    trm_background_submit(self->platform->background, &self->work);
+}
+
+void trm_preparation_destroy(trm_preparation *self)
+{
+    if (self)
+        trm_work_detach(&self->work);
+}

@@ -1,0 +1,353 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "rank/rank.h"
+
+#include "jobs/model/exit_code.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/diag.h"
+#include "runtime/os/machine.h"
+#include "runtime/mpi/pmix_deaths.h"
+#include "runtime/mpi/transport.h"
+#include "rank/control.h"
+#include "jobs/protocol/launched.h"
+#include "runtime/mpi/mpi_version.h"
+#include "rank/neighbours.h"
+#include "rank/rank_exec.h"
+#include "inspect/report.h"
+#include "runtime/os/watchdog.h"
+#include "workers/runs/scratch.h"
+#include "workers/worker/worker.h"
+
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define FDS_MAX 10u
+#define IDLE_PER_SLEEP 16u
+#define REPORT_MS 60000u      /* interval between reports of a running job */
+#define FILES_LINGER_MS 2000u /* wait at exit for an unresponsive file system */
+
+typedef struct rank {
+    const trm_spec *spec;
+    trm_platform platform;
+    trm_worker *worker;
+    trm_control *control;
+    trm_neighbours neighbours;
+    uint32_t sleep_us;
+    uint64_t longest_turn_ns;
+    bool under_hydra; /* MPICH or a derivative */
+    bool all_refuse;  /* start-up fails for the same reason on every rank */
+    uint64_t report_ns;
+    trm_work *report; /* the latest report's work item, or NULL */
+} rank;
+
+/* ---- Signals --------------------------------------------------------------------------------- */
+
+static volatile sig_atomic_t signalled;
+
+static void on_signal(int number)
+{
+    signalled = number;
+}
+
+static void catch_signals(bool under_hydra)
+{
+    struct sigaction action = {.sa_handler = on_signal};
+    sigaction(SIGTERM, &action, NULL);
+    sigaction(SIGINT, &action, NULL);
+    if (!under_hydra)
+        sigaction(SIGUSR1, &action, NULL);
+    signal(SIGPIPE, SIG_IGN);
+}
+
+/* ---- Callbacks for the control plane ----------------------------------------------------------- */
+
+static uint64_t entropy(void *context)
+{
+    return trm_clock_entropy();
+}
+
+static void worker_receive(void *worker, uint32_t from, const trm_wire_header *header, trm_reader *body,
+                           uint64_t now_ns)
+{
+    trm_worker_receive(worker, from, header, body, now_ns);
+}
+
+static bool worker_step(void *worker, uint64_t now_ns, uint64_t *wake_ns)
+{
+    return trm_worker_step(worker, now_ns, wake_ns);
+}
+
+static void worker_set_master(void *worker, uint32_t master, uint64_t epoch, uint64_t term)
+{
+    trm_worker_set_master(worker, master, epoch, term);
+}
+
+static void worker_leave(void *worker, const trm_end *end)
+{
+    trm_worker_leave(worker, end);
+}
+
+static bool worker_ended(void *worker, trm_end *end)
+{
+    return trm_worker_ended(worker, end);
+}
+
+static const trm_control_worker worker_ops = {.receive = worker_receive,
+                                              .step = worker_step,
+                                              .set_master = worker_set_master,
+                                              .leave = worker_leave,
+                                              .ended = worker_ended};
+
+static void meet(void *context, const trm_begin *begin)
+{
+    rank *self = context;
+    trm_neighbours_watch(&self->neighbours, begin);
+}
+
+static void hand_over(void *context, uint32_t successor)
+{
+    char text[16];
+    snprintf(text, sizeof text, "%u", successor);
+    trm_launch_tell("successor", text);
+}
+
+/* ---- The loop --------------------------------------------------------------------------------------- */
+
+/* MPI cannot wake the loop, so every message waits for a sleep to end, and starting a stage takes several
+ * messages in a row. A rank with an idle executor has a core to spare: it sleeps only a fraction of the time
+ * that it has already waited. */
+static uint64_t sleep_ns(const rank *self, uint64_t now_ns)
+{
+    uint64_t us = TRM_LOOP_SLEEP_US_MIN + trm_worker_idle_ns(self->worker, now_ns) / 1000 / IDLE_PER_SLEEP;
+    return (us < self->sleep_us ? us : self->sleep_us) * 1000;
+}
+
+/* Sleeps longer after each idle iteration, but never past `wake_ns`. */
+static void sleep_a_little(rank *self, uint64_t now_ns, uint64_t wake_ns)
+{
+    struct pollfd fds[FDS_MAX];
+    int numbers[FDS_MAX];
+    unsigned count = trm_worker_fds(self->worker, numbers, FDS_MAX - 3);
+    int log_fd = trm_control_fd(self->control), neighbours = trm_neighbours_fd(&self->neighbours);
+    unsigned files = count;
+    numbers[count++] = trm_background_fd(self->platform.background);
+    if (log_fd >= 0)
+        numbers[count++] = log_fd;
+    if (neighbours >= 0)
+        numbers[count++] = neighbours;
+    for (unsigned i = 0; i < count; i++)
+        fds[i] = (struct pollfd){.fd = numbers[i], .events = POLLIN};
+    uint64_t ns = sleep_ns(self, now_ns);
+    if (wake_ns <= now_ns)
+        ns = 0;
+    else if (wake_ns - now_ns < ns)
+        ns = wake_ns - now_ns;
+    struct timespec time = {.tv_nsec = (long)ns};
+    if (ppoll(fds, count, &time, NULL) > 0) {
+        if (fds[files].revents)
+            trm_background_woken(self->platform.background);
+        if (neighbours >= 0 && fds[count - 1].revents)
+            trm_neighbours_woken(&self->neighbours);
+    }
+    uint32_t longer = self->sleep_us * 3 / 2 + 1;
+    self->sleep_us = longer < TRM_LOOP_SLEEP_US_MAX ? longer : TRM_LOOP_SLEEP_US_MAX;
+}
+
+static void dead_step(rank *self, uint64_t now_ns)
+{
+    uint32_t dead;
+    while (trm_neighbours_next_dead(&self->neighbours, &dead, now_ns))
+        trm_control_rank_dead(self->control, dead, now_ns);
+    while (trm_pmix_deaths_next(&dead))
+        trm_control_rank_doubted(self->control, dead, now_ns);
+}
+
+/* Writes the HTML report if this rank leads. With `-o -` or --single, no directory remains to hold it. */
+static void report(rank *self)
+{
+    trm_work *before = self->report;
+    if (!trm_control_master(self->control) || self->spec->result)
+        return;
+    self->report = trm_report_begin(self->platform.background, self->spec->state_dir, before);
+    trm_work_detach(before);
+}
+
+/* Nothing here may block on a file system: this thread handles the heartbeats that keep the leader
+ * elected. */
+static void loop(rank *self, trm_end *end)
+{
+    self->report_ns = trm_clock_now_ns() + REPORT_MS * TRM_NS_PER_MS;
+    trm_blocking_forbid(true);
+    while (!trm_control_is_over(self->control, end)) {
+        uint64_t now_ns = trm_clock_now_ns();
+        uint64_t wake_ns = UINT64_MAX;
+        if (signalled)
+            trm_control_interrupt(self->control, now_ns);
+        dead_step(self, now_ns);
+        if (now_ns >= self->report_ns && (!self->report || trm_work_is_done(self->report))) {
+            self->report_ns = now_ns + REPORT_MS * TRM_NS_PER_MS;
+            report(self);
+        }
+        bool any = trm_control_turn(self->control, now_ns, trm_clock_wall_ms(), &wake_ns);
+        uint64_t turn_ns = trm_clock_now_ns() - now_ns;
+        self->longest_turn_ns = turn_ns > self->longest_turn_ns ? turn_ns : self->longest_turn_ns;
+        if (any)
+            self->sleep_us = self->sleep_us / 2 +
+                             TRM_LOOP_SLEEP_US_MIN; /* a single heartbeat must not cause busy polling */
+        else
+            sleep_a_little(self, now_ns, wake_ns);
+    }
+    trm_blocking_forbid(false);
+}
+
+/* ---- Start-up and shutdown --------------------------------------------------------------------------- */
+
+/* `started` is the process count according to the launcher. */
+static trm_status check_ranks(const trm_options *options, const trm_transport *transport, unsigned started,
+                              trm_err *err)
+{
+    if (started > 1 && transport->ranks == 1 && trm_launched_by_srun()) {
+        trm_mpi_version mpi;
+        trm_mpi_version_of_library(&mpi);
+        return trm_err_set(
+            err, TRM_ELAUNCH,
+            "srun has started %u processes that are not connected by MPI: use srun --mpi=%s for %s", started,
+            trm_mpi_srun_plugin(mpi.family), mpi.name);
+    }
+    if (started > 1 && transport->ranks == 1)
+        return trm_err_set(
+            err, TRM_ELAUNCH,
+            "the launcher has started %u processes that are not connected by MPI: it belongs to a different "
+            "MPI than this program. `trireme run` without a launcher finds the right one",
+            started);
+    if (trm_launch_token() || !options->ranks || options->ranks == transport->ranks)
+        return TRM_OK;
+    return trm_err_set(err, TRM_EUSAGE, "-n %u: already running under mpirun, with %u ranks", options->ranks,
+                       transport->ranks);
+}
+
+/* Rank 0 reports for the whole job, so its lines need no rank prefix. */
+static void name_rank(const trm_spec *spec, uint32_t number)
+{
+    trm_diag_level level = spec->quiet ? TRM_DIAG_ERROR : spec->verbose ? TRM_DIAG_DEBUG : TRM_DIAG_INFO;
+    trm_diag_configure(level, number == 0 && !spec->verbose ? -1 : (int)number);
+}
+
+static trm_status begin(rank *self, const trm_options *options, trm_err *err)
+{
+    trm_pool *pool = NULL;
+    trm_background *files = NULL; /* the worker's own pool, so a hung scratch blocks nothing else */
+    unsigned started = trm_launched_count(),
+             number = trm_launched_number(); /* read now: MPI_Init may set these variables */
+    trm_err pool_err = {""};
+    name_rank(self->spec, number);
+    if (number == 0)
+        trm_launch_tell("began", "0");
+    pid_t watcher = trm_launch_watch_begin();
+    trm_machine_raise_files(); /* for executors, MPI, neighbours and logs */
+    /* Fork before MPI_Init: a process forked later may not even exit cleanly. */
+    trm_status pool_status =
+        trm_scratch_prepare(self->spec->scratch_dir, trm_spec_io_timeout_ms(self->spec), &pool_err);
+    if (pool_status == TRM_OK)
+        pool_status = trm_pool_start(&pool, self->spec, (int)number, &pool_err);
+    catch_signals(self->under_hydra);
+    self->platform =
+        (trm_platform){.fs = trm_fs_posix(), .entropy = entropy, .longest_turn_ns = &self->longest_turn_ns};
+    trm_status status = trm_background_create(&self->platform.background, err);
+    if (status == TRM_OK)
+        status = trm_background_create(&files, err);
+    if (status == TRM_OK)
+        status = trm_transport_mpi_open(&self->platform.transport, err);
+    trm_launch_watch_end(watcher);
+    if (status == TRM_OK) {
+        if (pool)
+            trm_pool_leaves(pool, trm_transport_mpi_segment());
+        trm_pmix_deaths_begin();
+        self->platform.coordinator = trm_launch_coordinator(self->platform.transport->ranks);
+        self->platform.hand_over = trm_launch_may_follow() ? hand_over : NULL;
+        name_rank(self->spec, self->platform.transport->rank);
+        if (self->platform.transport->rank == 0)
+            trm_launch_tell("ready", "0");
+        status = check_ranks(options, self->platform.transport, started, err);
+        self->all_refuse = status != TRM_OK;
+    }
+    if (status != TRM_OK) {
+        trm_pool_stop(pool, 0);
+        trm_background_destroy(files, 0);
+        return status;
+    }
+    status = trm_worker_create(&self->worker, self->spec, trm_fs_posix(), files, self->platform.transport,
+                               pool, pool_status, pool_err.text, err);
+    trm_control_config config = {.spec = self->spec,
+                                 .platform = &self->platform,
+                                 .worker_ops = &worker_ops,
+                                 .worker = self->worker,
+                                 .meet = meet,
+                                 .context = self};
+    return status == TRM_OK ? trm_control_create(&self->control, &config, err) : status;
+}
+
+/* `others_stay`: trireme started mpirun, which continues without this rank. MPICH's MPI_Finalize never
+ * returns once a rank has died; exiting without it is harmless if trireme started mpirun. */
+static void close_all(rank *self, int code, bool others_stay)
+{
+    unsigned wait_s = others_stay ? 0 : self->under_hydra && trm_launch_token() ? 1 : TRM_FINALIZE_WAIT_S;
+    trm_transport *transport = self->platform.transport;
+    uint64_t dropped = self->control ? trm_control_dropped(self->control) : 0;
+    if (self->control)
+        report(self);
+    trm_work_detach(self->report);
+    trm_worker_destroy(self->worker);
+    /* closing waits for the log's thread */
+    trm_watchdog_start(trm_spec_io_timeout_ms(self->spec), code, TRM_EXIT_INTERRUPTED, -1,
+                       TRM_IO_TIMEOUT_HINT);
+    trm_control_destroy(self->control);
+    trm_watchdog_stop();
+    trm_neighbours_close(&self->neighbours);
+    trm_background_destroy(self->platform.background, FILES_LINGER_MS);
+    if (!transport)
+        return;
+    if (dropped)
+        trm_debug("%llu messages were malformed", (unsigned long long)dropped);
+    trm_transport_mpi_exit_status(code, wait_s);
+    transport->ops->close(transport, TRM_CLOSE_LINGER_MS);
+}
+
+int trm_rank_run(const trm_options *options)
+{
+    rank self = {.spec = &options->spec, .sleep_us = TRM_LOOP_SLEEP_US_MIN};
+    trm_err err = {""};
+    trm_end end = {0};
+    trm_mpi_version mpi;
+    unsigned number = trm_launched_number(); /* the launcher's index: to MPI, every process may be rank 0 */
+    trm_mpi_version_of_library(&mpi);
+    self.under_hydra = mpi.family == TRM_MPI_MPICH;
+    if (self.under_hydra)
+        signal(SIGUSR1, SIG_IGN);
+    trm_status status = trm_rank_take_environment(options, &err);
+    if (status == TRM_OK && self.under_hydra && trm_launch_token())
+        trm_rank_become_child();
+    if (status == TRM_OK)
+        status = begin(&self, options, &err);
+    if (status == TRM_OK) {
+        loop(&self, &end);
+    } else {
+        end.exit_code = (uint32_t)trm_exit_code_of(status);
+        if (!self.all_refuse || number == 0)
+            trm_error("%s", err.text);
+    }
+    /* Every rank that knows the job's result reports it: the leader may be gone by now. */
+    bool knows = status != TRM_OK || trm_control_knows_end(self.control, &end);
+    char text[16];
+    snprintf(text, sizeof text, "%u", knows ? end.exit_code : self.platform.transport->rank);
+    fflush(NULL);
+    if (!knows && end.exit_code == TRM_EXIT_LAUNCH)
+        trm_launch_tell("leaderless", text);
+    trm_launch_tell(knows ? "result" : "left", text);
+    close_all(&self, (int)end.exit_code, !knows && trm_launch_token());
+    return (int)end.exit_code;
+}

@@ -1,0 +1,141 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "rank/registry.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SILENT_NAMED_MAX 8u /* unregistered ranks listed in a message */
+
+trm_status trm_registry_init(trm_registry *self, uint32_t ranks, bool show_bindings, trm_err *err)
+{
+    *self = (trm_registry){.ranks = ranks, .show_bindings = show_bindings};
+    self->registration = calloc(ranks, sizeof *self->registration);
+    return self->registration ? TRM_OK
+                              : trm_err_set(err, TRM_ENOMEM, "no memory to register %u ranks", ranks);
+}
+
+void trm_registry_close(trm_registry *self)
+{
+    for (uint32_t i = 0; self->registration && i < self->ranks; i++) {
+        free(self->registration[i].body);
+        free(self->registration[i].host_name);
+    }
+    free(self->registration);
+    *self = (trm_registry){0};
+}
+
+static void print_bindings(const trm_hello *hello)
+{
+    const char *at = hello->bindings, *end = at + hello->bindings_len;
+    while (at < end) {
+        const char *newline = memchr(at, '\n', (size_t)(end - at));
+        int len = (int)((newline ? newline : end) - at);
+        fprintf(stderr, "%.*s\n", len, at);
+        at += len + 1;
+    }
+}
+
+static uint32_t number_host(const trm_registry *self, uint32_t rank)
+{
+    uint32_t hosts = 0;
+    for (uint32_t i = 0; i < self->ranks; i++) {
+        const trm_registration *other = &self->registration[i];
+        if (i == rank || !other->host_name)
+            continue;
+        if (strcmp(other->host_name, self->registration[rank].host_name) == 0 &&
+            other->boot == self->registration[rank].boot)
+            return other->host;
+        hosts = other->host + 1 > hosts ? other->host + 1 : hosts;
+    }
+    return hosts;
+}
+
+static void compare_kernels(trm_registry *self, uint32_t from, const trm_hello *hello)
+{
+    uint32_t first = self->metadata_from;
+    if (!self->other_kernel[0] && hello->metadata.kernel_crc != self->metadata.kernel_crc)
+        snprintf(self->other_kernel, sizeof self->other_kernel, "rank %u (on %.200s) and rank %u (on %.200s)",
+                 first, self->registration[first].host_name, from, hello->host);
+}
+
+static void take_able(trm_registry *self, uint32_t from, const trm_hello *hello)
+{
+    if (self->able)
+        compare_kernels(self, from, hello);
+    if (!self->able || from < self->metadata_from) {
+        self->metadata = hello->metadata;
+        self->metadata_from = from;
+    }
+    self->able++;
+    self->executors += hello->executors;
+    if (!self->executor_memory_bytes || hello->executor_memory_bytes < self->executor_memory_bytes)
+        self->executor_memory_bytes = hello->executor_memory_bytes;
+    if (self->show_bindings)
+        print_bindings(hello);
+}
+
+static void take_unable(trm_registry *self, uint32_t from, const trm_hello *hello)
+{
+    if (self->first_status != TRM_OK)
+        return;
+    self->first_status = (trm_status)hello->status;
+    bool is_of_job = hello->status == TRM_EJOB || hello->status == TRM_EUSAGE;
+    if (self->ranks > 1 && !is_of_job)
+        snprintf(self->first_text, sizeof self->first_text, "rank %u on %s: %.3800s", from, hello->host,
+                 hello->text);
+    else
+        snprintf(self->first_text, sizeof self->first_text, "%s", hello->text);
+}
+
+void trm_registry_take(trm_registry *self, uint32_t from, const trm_wire_header *header, trm_reader *body)
+{
+    trm_registration *slot = &self->registration[from];
+    size_t len = trm_reader_left(body);
+    uint8_t *copy = malloc(len ? len : 1);
+    trm_hello *hello = calloc(1, sizeof *hello);
+    if (copy && hello) {
+        memcpy(copy, body->at, len);
+        trm_hello_decode(hello, body);
+    }
+    char *host_name = hello && trm_reader_done(body) ? strdup(hello->host) : NULL;
+    if (!copy || !host_name || slot->body) {
+        free(copy);
+        free(host_name);
+        free(hello);
+        return;
+    }
+    *slot = (trm_registration){.body = copy,
+                               .len = len,
+                               .header = *header,
+                               .able = hello->status == TRM_OK,
+                               .pid = hello->pid,
+                               .boot = hello->boot,
+                               .processes = hello->processes,
+                               .host_name = host_name};
+    slot->host = number_host(self, from);
+    self->greeted++;
+    if (slot->able)
+        take_able(self, from, hello);
+    else
+        take_unable(self, from, hello);
+    free(hello);
+}
+
+bool trm_registration_is_near(const trm_registration *a, const trm_registration *b)
+{
+    return a->host == b->host && a->processes == b->processes;
+}
+
+void trm_registry_name_silent(const trm_registry *self, char *out, size_t out_bytes)
+{
+    uint32_t named = 0, silent = self->ranks - self->greeted;
+    size_t len = 0;
+    out[0] = 0;
+    for (uint32_t i = 0; i < self->ranks && named < SILENT_NAMED_MAX && len < out_bytes; i++)
+        if (!self->registration[i].body)
+            len += (size_t)snprintf(out + len, out_bytes - len, "%s%u", named++ ? ", " : "", i);
+    if (silent > named && len < out_bytes)
+        snprintf(out + len, out_bytes - len, " and %u more", silent - named);
+}

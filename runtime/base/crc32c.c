@@ -1,0 +1,127 @@
+/* CRC-32C, reflected polynomial 0x82f63b78. Uses the processor's instruction (SSE4.2) if available,
+ * otherwise eight tables, eight bytes per step. The first call makes the choice.
+ *
+ * The instruction has a latency of three cycles and a throughput of one per cycle, so long input is
+ * processed in three interleaved streams. A table shifts one stream's checksum past the bytes of the next:
+ * feeding zeros is linear in the bits of the register. */
+#include "runtime/base/crc32c.h"
+
+#include "runtime/base/bytes.h"
+
+#include <pthread.h>
+
+#define POLYNOMIAL 0x82f63b78u
+
+typedef uint32_t (*crc_function)(uint32_t crc, const uint8_t *at, size_t len);
+
+/* table[k][b]: what byte b contributes once k more bytes have followed. */
+static uint32_t table[8][256];
+
+static void table_fill(void)
+{
+    for (uint32_t byte = 0; byte < 256; byte++) {
+        uint32_t crc = byte;
+        for (int bit = 0; bit < 8; bit++)
+            crc = (crc >> 1) ^ (crc & 1 ? POLYNOMIAL : 0);
+        table[0][byte] = crc;
+    }
+    for (int more = 1; more < 8; more++)
+        for (uint32_t byte = 0; byte < 256; byte++) {
+            uint32_t before = table[more - 1][byte];
+            table[more][byte] = (before >> 8) ^ table[0][before & 0xff];
+        }
+}
+
+static uint32_t crc_by_table(uint32_t crc, const uint8_t *at, size_t len)
+{
+    for (; len >= 8; at += 8, len -= 8) {
+        uint64_t word = trm_load_u64(at) ^ crc;
+        crc = 0;
+        for (int byte = 0; byte < 8; byte++)
+            crc ^= table[7 - byte][(word >> (8 * byte)) & 0xff];
+    }
+    for (; len > 0; at++, len--)
+        crc = (crc >> 8) ^ table[0][(crc ^ *at) & 0xff];
+    return crc;
+}
+
+#if defined(__x86_64__)
+#include <nmmintrin.h>
+
+#define CHANNEL_BYTES 512u
+
+/* over_channel[k][b]: the register after CHANNEL_BYTES zeros, when its byte k was b. */
+static uint32_t over_channel[4][256];
+
+static void over_channel_fill(void)
+{
+    static const uint8_t zeros[CHANNEL_BYTES];
+    for (int k = 0; k < 4; k++)
+        for (uint32_t bit = 1; bit < 256; bit <<= 1) {
+            uint32_t moved = crc_by_table(bit << (8 * k), zeros, CHANNEL_BYTES);
+            for (uint32_t byte = 0; byte < bit; byte++)
+                over_channel[k][bit + byte] = over_channel[k][byte] ^ moved;
+        }
+}
+
+static uint32_t move_over_channel(uint32_t crc)
+{
+    return over_channel[0][crc & 0xff] ^ over_channel[1][crc >> 8 & 0xff] ^
+           over_channel[2][crc >> 16 & 0xff] ^ over_channel[3][crc >> 24];
+}
+
+__attribute__((target("sse4.2"))) static uint32_t crc_by_instruction(uint32_t crc, const uint8_t *at,
+                                                                     size_t len)
+{
+    uint64_t wide = crc;
+    for (; len >= 3 * CHANNEL_BYTES; at += 3 * CHANNEL_BYTES, len -= 3 * CHANNEL_BYTES) {
+        uint64_t second = 0, third = 0;
+        for (size_t i = 0; i < CHANNEL_BYTES; i += 8) {
+            wide = _mm_crc32_u64(wide, trm_load_u64(at + i));
+            second = _mm_crc32_u64(second, trm_load_u64(at + CHANNEL_BYTES + i));
+            third = _mm_crc32_u64(third, trm_load_u64(at + 2 * CHANNEL_BYTES + i));
+        }
+        wide = move_over_channel((uint32_t)wide) ^ second;
+        wide = move_over_channel((uint32_t)wide) ^ third;
+    }
+    for (; len >= 8; at += 8, len -= 8)
+        wide = _mm_crc32_u64(wide, trm_load_u64(at));
+    crc = (uint32_t)wide;
+    for (; len > 0; at++, len--)
+        crc = _mm_crc32_u8(crc, *at);
+    return crc;
+}
+
+static crc_function choose(void)
+{
+    __builtin_cpu_init();
+    over_channel_fill();
+    return __builtin_cpu_supports("sse4.2") ? crc_by_instruction : crc_by_table;
+}
+#else
+static crc_function choose(void)
+{
+    return crc_by_table;
+}
+#endif
+
+static pthread_once_t once = PTHREAD_ONCE_INIT;
+static crc_function chosen;
+
+static void decide(void)
+{
+    table_fill();
+    chosen = choose();
+}
+
+uint32_t trm_crc32c(uint32_t crc, const void *bytes, size_t len)
+{
+    pthread_once(&once, decide);
+    return ~chosen(~crc, bytes, len);
+}
+
+uint32_t trm_crc32c_portable(uint32_t crc, const void *bytes, size_t len)
+{
+    pthread_once(&once, decide);
+    return ~crc_by_table(~crc, bytes, len);
+}

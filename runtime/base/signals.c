@@ -1,0 +1,27 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "runtime/base/signals.h"
+
+#include <stdio.h>
+
+#define NAMED(name) [name] = #name
+
+/* glibc has sigabbrev_np only from 2.32 on. */
+static const char *const names[NSIG] = {
+    NAMED(SIGHUP),    NAMED(SIGINT),  NAMED(SIGQUIT), NAMED(SIGILL),  NAMED(SIGTRAP),   NAMED(SIGABRT),
+    NAMED(SIGBUS),    NAMED(SIGFPE),  NAMED(SIGKILL), NAMED(SIGUSR1), NAMED(SIGSEGV),   NAMED(SIGUSR2),
+    NAMED(SIGPIPE),   NAMED(SIGALRM), NAMED(SIGTERM), NAMED(SIGCHLD), NAMED(SIGCONT),   NAMED(SIGSTOP),
+    NAMED(SIGTSTP),   NAMED(SIGTTIN), NAMED(SIGTTOU), NAMED(SIGURG),  NAMED(SIGXCPU),   NAMED(SIGXFSZ),
+    NAMED(SIGPROF),   NAMED(SIGPOLL), NAMED(SIGPWR),  NAMED(SIGSYS),  NAMED(SIGVTALRM), NAMED(SIGWINCH),
+#ifdef SIGSTKFLT
+    NAMED(SIGSTKFLT),
+#endif
+};
+
+const char *trm_signal_name(int number, char room[TRM_SIGNAL_NAME_BYTES])
+{
+    if (number > 0 && number < NSIG && names[number])
+        return names[number];
+    snprintf(room, TRM_SIGNAL_NAME_BYTES, "signal %d", number);
+    return room;
+}

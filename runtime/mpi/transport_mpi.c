@@ -1,0 +1,759 @@
+/* The transport over MPI: the only file that calls it. Point-to-point on MPI_COMM_WORLD with
+ * one tag, everything non-blocking, nothing collective after MPI_Init.
+ *
+ *     send ──▶ a copy ──▶ queue of the destination ──▶ MPI_Isend, at most IN_FLIGHT_MAX each
+ *     MPI_Irecv from anybody, RECEIVES posted ──▶ order of the sender ──▶ ready ──▶ receive
+ *
+ * A message is u32 sequence · u32 length · payload. MPI matches one sender's messages in order but may
+ * complete them out of order: a large one needs a handshake, and a later small one does not. The sender
+ * therefore numbers the messages that MPI accepts for each destination, and the receiver holds early ones
+ * until the gap is filled. This backlog is bounded: a sender is never WINDOW messages ahead of one that is
+ * still in flight.
+ *
+ * MPI (Open MPI 4) does not report dead ranks: messages to one stay in flight for ever, and its queue
+ * fills to QUEUE_BYTES_MAX. After STALL_MS without progress, the transport empties the queue and drops
+ * further messages until a send completes (the rank was only suspended).
+ */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "runtime/os/child.h"
+#include "runtime/mpi/transport.h"
+
+#include "runtime/base/bytes.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/diag.h"
+#include "runtime/os/machine.h"
+
+#include <mpi.h>
+#ifdef __has_include
+#if __has_include(<mpi-ext.h>)
+#include <mpi-ext.h> /* Open MPI 5 declares there what it does when ranks die */
+#endif
+#endif
+
+#include <assert.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define TAG 1
+#define HEAD_BYTES 8u
+#define RECEIVES 16u
+#define READY_MAX 16u              /* receiving pauses when this many messages are ready */
+#define IN_FLIGHT_MAX 8u           /* to one rank */
+#define WINDOW 64u                 /* span from the oldest unfinished send; bits in `left` */
+#define HELD_MAX 256u              /* how far ahead a message may arrive; above WINDOW, for two routes */
+#define QUEUE_BYTES_MAX (4u << 20) /* to one rank, in flight included */
+#ifndef STALL_MS                   /* a test sets a shorter time */
+#define STALL_MS 30000u
+#endif
+#define SMALL_BYTES 4096u   /* payload of a small packet */
+#define SMALL_KEPT_MAX 256u /* packets kept for the next use */
+#define LARGE_KEPT_MAX 32u
+#define CLOSE_STEPS_MAX 1000u /* polls of a cancelled receive */
+
+typedef struct packet {
+    struct packet *next;
+    uint32_t peer;      /* where it came from, or goes to */
+    uint32_t room, len; /* capacity and length of the payload */
+    uint8_t bytes[];    /* head and payload */
+} packet;
+
+typedef struct packet_list {
+    packet *first, *last;
+} packet_list;
+
+typedef struct peer {
+    packet_list queue;    /* packets waiting for a send slot */
+    size_t pending_bytes; /* queued and in flight */
+    uint32_t in_flight;
+    uint32_t sequence_next; /* sequence number of the next send */
+    uint32_t sequence_left; /* all sends below this number have completed */
+    uint64_t left;          /* bit i: send sequence_left + i has completed */
+    uint32_t sequence_due;  /* sequence number expected next from the peer */
+    bool swallowing;        /* stalled: messages to the peer are dropped */
+    packet *held;           /* packets that arrived early, sorted by sequence */
+    uint64_t moved_ns;      /* when a send last completed, or sending started */
+} peer;
+
+typedef struct transport {
+    trm_transport base;
+    peer *peers;
+    packet_list ready;
+    unsigned ready_count;
+    packet *current; /* the packet that receive last returned */
+    size_t self_bytes;
+    MPI_Request receives[RECEIVES];
+    packet *receiving[RECEIVES];
+    MPI_Request *sends; /* sends in flight, without gaps */
+    packet **sending;
+    unsigned sends_count, sends_room;
+    int *indices; /* output buffer for MPI_Testsome */
+    MPI_Status *statuses;
+    packet *small_free, *large_free;
+    unsigned small_kept, large_kept;
+    uint64_t dropped;
+} transport;
+
+/* The exit status if MPI_Finalize hangs or is skipped. */
+static volatile sig_atomic_t watchdog_status;
+static unsigned finalize_wait_s = TRM_FINALIZE_WAIT_S;
+
+void trm_transport_mpi_exit_status(int status, unsigned wait_s)
+{
+    watchdog_status = status;
+    finalize_wait_s = wait_s;
+}
+
+void trm_transport_mpi_version(char *out, size_t out_bytes)
+{
+    static char text[MPI_MAX_LIBRARY_VERSION_STRING + 1];
+    int len = 0;
+    if (MPI_Get_library_version(text, &len) != MPI_SUCCESS)
+        text[0] = 0;
+    snprintf(out, out_bytes, "%s", text);
+}
+
+static bool has_component(const char *name)
+{
+    int index;
+    return MPI_T_category_get_index(name, &index) == MPI_SUCCESS;
+}
+
+#define PMI_PROBE_MS 60000u /* the components may be on a slow file server */
+
+static int probe_pmi(int fd, const void *context)
+{
+    int provided;
+    bool lacks = MPI_T_init_thread(MPI_THREAD_SINGLE, &provided) == MPI_SUCCESS &&
+                 has_component("opal_pmix_isolated") && !has_component("opal_pmix_s1") &&
+                 !has_component("opal_pmix_s2") && !has_component("opal_pmix_cray");
+    return lacks ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+/* Runs the query in a child process, because MPI_T loads all components and some of them start threads. */
+bool trm_transport_mpi_lacks_pmi(void)
+{
+    trm_child child;
+    return trm_child_start(&child, probe_pmi, NULL) && trm_child_end(&child, PMI_PROBE_MS) == 0;
+}
+
+/* ---- Shared memory ------------------------------------------------------------------------ */
+
+static char segment[TRM_SEGMENT_BYTES]; /* "": none, or it is removed */
+
+const char *trm_transport_mpi_segment(void)
+{
+    return segment;
+}
+
+/* Open MPI names a segment "vader_segment.HOST.USER.JOB.NUMBER" ("sm_segment.…" since version 5), where
+ * NUMBER is the local rank. This process also maps the segments of the host's other ranks. */
+static bool is_own_segment(const char *path)
+{
+    uint32_t number, count;
+    char end[16];
+    const char *name = strrchr(path, '/'), *dot = strrchr(path, '.');
+    trm_machine_local_rank(&number, &count);
+    snprintf(end, sizeof end, ".%u", number);
+    return name && dot > name && strcmp(dot, end) == 0 &&
+           (strncmp(name, "/vader_segment.", 15) == 0 || strncmp(name, "/sm_segment.", 12) == 0);
+}
+
+static void find_segment(void)
+{
+    char line[TRM_SEGMENT_BYTES + 128];
+    FILE *maps = fopen("/proc/self/maps", "re");
+    while (maps && !segment[0] && fgets(line, sizeof line, maps)) {
+        const char *path = strchr(line, '/');
+        line[strcspn(line, "\n")] = 0;
+        if (path && strlen(path) < sizeof segment && is_own_segment(path))
+            memcpy(segment, path, strlen(path) + 1);
+    }
+    if (maps)
+        fclose(maps);
+}
+
+/* ---- Packets ------------------------------------------------------------------------------ */
+
+static packet *packet_new(size_t room, size_t len)
+{
+    packet *made = malloc(sizeof *made + HEAD_BYTES + room);
+    if (made)
+        *made = (packet){.room = (uint32_t)room, .len = (uint32_t)len};
+    return made;
+}
+
+static packet *packet_take(transport *self, size_t len)
+{
+    bool small = len <= SMALL_BYTES;
+    packet **kept = small ? &self->small_free : &self->large_free;
+    packet *taken = *kept;
+    if (!taken)
+        return packet_new(small ? SMALL_BYTES : TRM_MESSAGE_BYTES_MAX, len);
+    *kept = taken->next;
+    *(small ? &self->small_kept : &self->large_kept) -= 1;
+    taken->next = NULL;
+    taken->len = (uint32_t)len;
+    return taken;
+}
+
+static void packet_give(transport *self, packet *given)
+{
+    if (!given)
+        return;
+    bool small = given->room == SMALL_BYTES;
+    unsigned *kept = small ? &self->small_kept : &self->large_kept;
+    bool reusable = small || given->room == TRM_MESSAGE_BYTES_MAX;
+    if (!reusable || *kept >= (small ? SMALL_KEPT_MAX : LARGE_KEPT_MAX)) {
+        free(given);
+        return;
+    }
+    packet **list = small ? &self->small_free : &self->large_free;
+    given->next = *list;
+    *list = given;
+    ++*kept;
+}
+
+static void list_add(packet_list *self, packet *last)
+{
+    last->next = NULL;
+    if (self->last)
+        self->last->next = last;
+    else
+        self->first = last;
+    self->last = last;
+}
+
+static packet *list_take(packet_list *self)
+{
+    packet *first = self->first;
+    if (first) {
+        self->first = first->next;
+        if (!self->first)
+            self->last = NULL;
+    }
+    return first;
+}
+
+/* ---- Results of MPI_Testsome -------------------------------------------------------------- */
+
+static int class_of(int error)
+{
+    int class = error;
+    if (error != MPI_SUCCESS)
+        MPI_Error_class(error, &class);
+    return class;
+}
+
+static bool any_completed(int result, int count)
+{
+    int class = class_of(result);
+    return (class == MPI_SUCCESS || class == MPI_ERR_IN_STATUS) && count != MPI_UNDEFINED && count > 0;
+}
+
+/* With ULFM (Open MPI 5 started with --with-ft, some MPICHs), a rank's death makes every MPI_ANY_SOURCE
+ * receive report an error. The receive stays posted, and continues once the death is acknowledged. */
+static bool stays_posted(int error)
+{
+#ifdef MPIX_ERR_PROC_FAILED_PENDING
+    return class_of(error) == MPIX_ERR_PROC_FAILED_PENDING &&
+           MPIX_Comm_failure_ack(MPI_COMM_WORLD) == MPI_SUCCESS;
+#else
+    return false;
+#endif
+}
+
+bool trm_transport_mpi_has_ulfm(void)
+{
+#ifdef MPIX_ERR_PROC_FAILED_PENDING
+    return true;
+#else
+    return false;
+#endif
+}
+
+/* ---- Sending ------------------------------------------------------------------------------ */
+
+static bool sends_grow(transport *self)
+{
+    unsigned room = self->sends_room ? self->sends_room * 2 : 64;
+    MPI_Request *sends = realloc(self->sends, room * sizeof *sends);
+    self->sends = sends ? sends : self->sends;
+    packet **sending = realloc(self->sending, room * sizeof *sending);
+    self->sending = sending ? sending : self->sending;
+    unsigned told = room > RECEIVES ? room : RECEIVES;
+    int *indices = realloc(self->indices, told * sizeof *indices);
+    self->indices = indices ? indices : self->indices;
+    MPI_Status *statuses = realloc(self->statuses, told * sizeof *statuses);
+    self->statuses = statuses ? statuses : self->statuses;
+    if (!sends || !sending || !indices || !statuses)
+        return false;
+    self->sends_room = room;
+    return true;
+}
+
+/* Passes a packet to MPI_Isend. False: MPI failed or memory ran out; the packet is then lost, as if the peer
+ * were dead. */
+static bool put_in_flight(transport *self, packet *out)
+{
+    peer *to = &self->peers[out->peer];
+    if (self->sends_count == self->sends_room && !sends_grow(self))
+        return false;
+    trm_store_u32(out->bytes, to->sequence_next);
+    trm_store_u32(out->bytes + 4, out->len);
+    if (MPI_Isend(out->bytes, (int)(HEAD_BYTES + out->len), MPI_BYTE, (int)out->peer, TAG, MPI_COMM_WORLD,
+                  &self->sends[self->sends_count]) != MPI_SUCCESS)
+        return false;
+    self->sending[self->sends_count++] = out;
+    to->sequence_next++;
+    to->in_flight++;
+    return true;
+}
+
+/* Sends a peer's queued packets, as far as its window allows. */
+static void pump(transport *self, peer *to)
+{
+    while (to->in_flight < IN_FLIGHT_MAX && to->sequence_next - to->sequence_left < WINDOW &&
+           to->queue.first) {
+        packet *out = list_take(&to->queue);
+        if (put_in_flight(self, out))
+            continue;
+        to->pending_bytes -= out->len;
+        self->dropped++;
+        packet_give(self, out);
+    }
+}
+
+static void empty_queue(transport *self, peer *to)
+{
+    packet *out;
+    while ((out = list_take(&to->queue))) {
+        to->pending_bytes -= out->len;
+        self->dropped++;
+        packet_give(self, out);
+    }
+}
+
+static packet *packet_of(transport *self, uint32_t to, const void *bytes, size_t len)
+{
+    /* A queue's bound counts payload, so a message that waits there must not take much more memory than that.
+     */
+    bool exact = self->peers[to].queue.first && len < TRM_MESSAGE_BYTES_MAX / 2;
+    packet *made = exact ? packet_new(len, len) : packet_take(self, len);
+    if (!made)
+        return NULL;
+    made->peer = to;
+    memcpy(made->bytes + HEAD_BYTES, bytes, len);
+    return made;
+}
+
+static trm_status send_to_self(transport *self, const void *bytes, size_t len)
+{
+    if (self->self_bytes && self->self_bytes + len > QUEUE_BYTES_MAX)
+        return TRM_AGAIN;
+    packet *made = packet_of(self, self->base.rank, bytes, len);
+    if (!made)
+        return TRM_AGAIN;
+    self->self_bytes += len;
+    list_add(&self->ready, made);
+    return TRM_OK;
+}
+
+/* Called when the peer's queue is full. After STALL_MS without progress, drops the queue and returns true. */
+static bool is_stalled(transport *self, peer *to)
+{
+    if (!to->swallowing && trm_clock_now_ns() - to->moved_ns < STALL_MS * TRM_NS_PER_MS)
+        return false;
+    if (!to->swallowing)
+        trm_debug("rank %u is not receiving; messages to it are dropped", (unsigned)(to - self->peers));
+    to->swallowing = true;
+    empty_queue(self, to);
+    return true;
+}
+
+static trm_status mpi_send(trm_transport *base, uint32_t to, const void *bytes, size_t len)
+{
+    transport *self = (transport *)base;
+    assert(to < base->ranks && len <= TRM_MESSAGE_BYTES_MAX);
+    if (to == base->rank)
+        return send_to_self(self, bytes, len);
+    peer *other = &self->peers[to];
+    if (other->swallowing) {
+        self->dropped++;
+        return TRM_OK;
+    }
+    if (other->pending_bytes && other->pending_bytes + len > QUEUE_BYTES_MAX)
+        return is_stalled(self, other) ? TRM_OK : TRM_AGAIN;
+    packet *made = packet_of(self, to, bytes, len);
+    if (!made)
+        return TRM_AGAIN;
+    if (other->in_flight == 0)
+        other->moved_ns = trm_clock_now_ns();
+    other->pending_bytes += len;
+    list_add(&other->queue, made);
+    pump(self, other);
+    return TRM_OK;
+}
+
+static void has_left(peer *to, const packet *done, uint64_t now_ns)
+{
+    uint32_t at = trm_load_u32(done->bytes) - to->sequence_left;
+    assert(at < WINDOW && to->in_flight > 0);
+    to->left |= 1ull << at;
+    while (to->left & 1) {
+        to->left >>= 1;
+        to->sequence_left++;
+    }
+    to->pending_bytes -= done->len;
+    to->in_flight--;
+    to->moved_ns = now_ns;
+    to->swallowing = false;
+}
+
+static unsigned take_sends(transport *self)
+{
+    int count = 0;
+    if (self->sends_count == 0)
+        return 0;
+    int result = MPI_Testsome((int)self->sends_count, self->sends, &count, self->indices, self->statuses);
+    if (!any_completed(result, count))
+        return 0;
+    uint64_t now_ns = trm_clock_now_ns();
+    for (int i = 0; i < count; i++) {
+        packet *done = self->sending[self->indices[i]];
+        self->sending[self->indices[i]] = NULL;
+        self->indices[i] = (int)done->peer;
+        has_left(&self->peers[done->peer], done, now_ns);
+        packet_give(self, done);
+    }
+    unsigned kept = 0;
+    for (unsigned i = 0; i < self->sends_count; i++) {
+        if (!self->sending[i])
+            continue;
+        self->sending[kept] = self->sending[i];
+        self->sends[kept++] = self->sends[i];
+    }
+    self->sends_count = kept;
+    for (int i = 0; i < count; i++) /* refill the freed send slots */
+        pump(self, &self->peers[self->indices[i]]);
+    return (unsigned)count;
+}
+
+/* ---- Receiving ------------------------------------------------------------------------------ */
+
+static void post_receive(transport *self, unsigned slot)
+{
+    if (!self->receiving[slot])
+        self->receiving[slot] = packet_take(self, TRM_MESSAGE_BYTES_MAX);
+    packet *room = self->receiving[slot];
+    if (!room || MPI_Irecv(room->bytes, (int)(HEAD_BYTES + room->room), MPI_BYTE, MPI_ANY_SOURCE, TAG,
+                           MPI_COMM_WORLD, &self->receives[slot]) != MPI_SUCCESS)
+        self->receives[slot] = MPI_REQUEST_NULL; /* take_receives retries */
+}
+
+/* Moves a small message out of a large packet, to save memory during a long wait. */
+static packet *shrink(transport *self, packet *large)
+{
+    packet *small = large->len <= SMALL_BYTES ? packet_take(self, large->len) : NULL;
+    if (!small)
+        return large;
+    small->peer = large->peer;
+    memcpy(small->bytes, large->bytes, HEAD_BYTES + large->len);
+    packet_give(self, large);
+    return small;
+}
+
+static void make_ready(transport *self, packet *in)
+{
+    list_add(&self->ready, in);
+    self->ready_count++;
+}
+
+static void hold(transport *self, peer *from, packet *early)
+{
+    uint32_t sequence = trm_load_u32(early->bytes);
+    packet **place = &from->held;
+    while (*place && (int32_t)(trm_load_u32((*place)->bytes) - sequence) < 0)
+        place = &(*place)->next;
+    if (*place && trm_load_u32((*place)->bytes) == sequence) {
+        self->dropped++;
+        packet_give(self, early);
+        return;
+    }
+    early = shrink(self, early);
+    early->next = *place;
+    *place = early;
+}
+
+/* Makes packets ready in the order in which they were sent. */
+static void take_in_order(transport *self, packet *in)
+{
+    peer *from = &self->peers[in->peer];
+    uint32_t ahead = trm_load_u32(in->bytes) - from->sequence_due;
+    if (ahead >= HELD_MAX) { /* a duplicate, or not a message of ours */
+        self->dropped++;
+        packet_give(self, in);
+    } else if (ahead > 0) {
+        hold(self, from, in);
+    } else {
+        from->sequence_due++;
+        make_ready(self, in);
+        while (from->held && trm_load_u32(from->held->bytes) == from->sequence_due) {
+            packet *next = from->held;
+            from->held = next->next;
+            from->sequence_due++;
+            make_ready(self, next);
+        }
+    }
+}
+
+static void take_message(transport *self, packet *in, MPI_Status *status)
+{
+    int bytes = 0;
+    bool whole = MPI_Get_count(status, MPI_BYTE, &bytes) == MPI_SUCCESS && bytes >= (int)HEAD_BYTES &&
+                 trm_load_u32(in->bytes + 4) == (uint32_t)bytes - HEAD_BYTES && status->MPI_SOURCE >= 0 &&
+                 (uint32_t)status->MPI_SOURCE < self->base.ranks;
+    if (!whole) {
+        self->dropped++;
+        packet_give(self, in);
+        return;
+    }
+    in->len = (uint32_t)bytes - HEAD_BYTES;
+    in->peer = (uint32_t)status->MPI_SOURCE;
+    take_in_order(self, in);
+}
+
+static unsigned take_receives(transport *self)
+{
+    int count = 0;
+    for (unsigned i = 0; i < RECEIVES && self->ready_count < READY_MAX; i++)
+        if (self->receives[i] == MPI_REQUEST_NULL)
+            post_receive(self, i);
+    int result = MPI_Testsome(RECEIVES, self->receives, &count, self->indices, self->statuses);
+    if (!any_completed(result, count))
+        return 0;
+    /* MPI_Testsome lists completions by slot, not in matching order. The sequence numbers restore the
+     * order. */
+    for (int i = 0; i < count; i++) {
+        unsigned slot = (unsigned)self->indices[i];
+        int error = result == MPI_SUCCESS ? MPI_SUCCESS : self->statuses[i].MPI_ERROR;
+        if (stays_posted(error))
+            continue;
+        packet *in = self->receiving[slot];
+        self->receiving[slot] = NULL;
+        if (error != MPI_SUCCESS) {
+            self->dropped++; /* longer than anything that we send, or its sender has died */
+            packet_give(self, in);
+        } else {
+            take_message(self, in, &self->statuses[i]);
+        }
+        if (self->ready_count < READY_MAX)
+            post_receive(self, slot);
+    }
+    return (unsigned)count;
+}
+
+static void release(transport *self)
+{
+    packet_give(self, self->current);
+    self->current = NULL;
+}
+
+static trm_status mpi_receive(trm_transport *base, uint32_t *from, const uint8_t **bytes, size_t *len)
+{
+    transport *self = (transport *)base;
+    release(self);
+    packet *in = list_take(&self->ready);
+    if (!in)
+        return TRM_AGAIN;
+    if (in->peer == base->rank)
+        self->self_bytes -= in->len;
+    else
+        self->ready_count--;
+    self->current = in;
+    *from = in->peer;
+    *bytes = in->bytes + HEAD_BYTES;
+    *len = in->len;
+    return TRM_OK;
+}
+
+static unsigned mpi_poll(trm_transport *base)
+{
+    transport *self = (transport *)base;
+    release(self);
+    unsigned sent = take_sends(self);
+    return sent + take_receives(self);
+}
+
+static size_t mpi_pending_bytes(trm_transport *base, uint32_t to)
+{
+    transport *self = (transport *)base;
+    return to == base->rank ? self->self_bytes : self->peers[to].pending_bytes;
+}
+
+/* ---- Open and close ------------------------------------------------------------------------ */
+
+/* Exits the process, instead of MPI_Finalize or while it hangs. */
+static _Noreturn void leave(void)
+{
+    if (segment[0])
+        unlink(segment);
+    _exit(watchdog_status);
+}
+
+static void on_alarm(int signal_number)
+{
+    leave();
+}
+
+/* MPI_Finalize may hang once a rank has died, so it runs under an alarm. */
+static void finalize(void)
+{
+    struct sigaction action = {.sa_handler = on_alarm};
+    sigaction(SIGALRM, &action, NULL);
+    alarm(finalize_wait_s);
+    MPI_Finalize();
+    alarm(0);
+}
+
+/* Packets of unfinished requests. MPI may access them until the process exits. */
+static packet *left_to_mpi;
+
+static void leave_to_mpi(packet *left)
+{
+    left->next = left_to_mpi;
+    left_to_mpi = left;
+}
+
+static void cancel_receives(transport *self)
+{
+    int done;
+    for (unsigned i = 0; i < RECEIVES; i++) {
+        if (self->receives[i] == MPI_REQUEST_NULL)
+            continue;
+        MPI_Cancel(&self->receives[i]);
+        done = 0;
+        for (unsigned step = 0; step < CLOSE_STEPS_MAX && !done; step++)
+            MPI_Test(&self->receives[i], &done, MPI_STATUS_IGNORE);
+        if (!done) {
+            leave_to_mpi(self->receiving[i]);
+            self->receiving[i] = NULL;
+        }
+    }
+}
+
+static void free_packets(packet *first)
+{
+    while (first) {
+        packet *next = first->next;
+        free(first);
+        first = next;
+    }
+}
+
+static void free_all(transport *self)
+{
+    for (unsigned i = 0; i < self->sends_count; i++)
+        leave_to_mpi(self->sending[i]);
+    for (unsigned i = 0; i < RECEIVES; i++)
+        free(self->receiving[i]);
+    for (uint32_t i = 0; self->peers && i < self->base.ranks; i++) {
+        free_packets(self->peers[i].queue.first);
+        free_packets(self->peers[i].held);
+    }
+    free_packets(self->ready.first);
+    free_packets(self->small_free);
+    free_packets(self->large_free);
+    free(self->current);
+    free(self->sends);
+    free(self->sending);
+    free(self->indices);
+    free(self->statuses);
+    free(self->peers);
+    free(self);
+}
+
+static bool all_sent(const transport *self)
+{
+    if (self->sends_count)
+        return false;
+    for (uint32_t i = 0; i < self->base.ranks; i++)
+        if (self->peers[i].queue.first)
+            return false;
+    return true;
+}
+
+static void mpi_close(trm_transport *base, uint64_t linger_ms)
+{
+    transport *self = (transport *)base;
+    uint64_t end_ns = trm_clock_now_ns() + linger_ms * TRM_NS_PER_MS;
+    while (!all_sent(self) && trm_clock_now_ns() < end_ns) {
+        mpi_poll(base);
+        packet *in;
+        while ((in = list_take(&self->ready))) { /* keep receiving: other ranks' sends may depend on it */
+            self->ready_count -= in->peer != base->rank;
+            packet_give(self, in);
+        }
+    }
+    if (self->dropped)
+        trm_debug("%llu messages were dropped", (unsigned long long)self->dropped);
+    if (!finalize_wait_s)
+        leave();
+    cancel_receives(self);
+    /* Open MPI 5 kills a rank in MPI_Finalize if mpirun is gone, so remove its segment first. Open MPI 4
+     * would complain about a missing segment. */
+    if (strstr(segment, "/sm_segment."))
+        unlink(segment);
+    finalize();
+    free_all(self);
+}
+
+static const trm_transport_ops mpi_ops = {.send = mpi_send,
+                                          .receive = mpi_receive,
+                                          .poll = mpi_poll,
+                                          .pending_bytes = mpi_pending_bytes,
+                                          .close = mpi_close};
+
+static trm_status begin_mpi(int *rank, int *ranks, trm_err *err)
+{
+    int begun = 0, provided = 0;
+    if (MPI_Initialized(&begun) != MPI_SUCCESS || begun)
+        return trm_err_set(err, TRM_ELAUNCH, "MPI has been started already");
+    /* Other threads (the log's writer) do not call MPI. */
+    if (MPI_Init_thread(NULL, NULL, MPI_THREAD_FUNNELED, &provided) != MPI_SUCCESS)
+        return trm_err_set(err, TRM_ELAUNCH, "MPI cannot be started");
+    MPI_Comm_set_errhandler(MPI_COMM_WORLD, MPI_ERRORS_RETURN);
+    MPI_Comm_set_errhandler(MPI_COMM_SELF, MPI_ERRORS_RETURN); /* MPI 4: for errors without a communicator */
+    if (MPI_Comm_rank(MPI_COMM_WORLD, rank) != MPI_SUCCESS ||
+        MPI_Comm_size(MPI_COMM_WORLD, ranks) != MPI_SUCCESS)
+        return trm_err_set(err, TRM_ELAUNCH, "cannot get this process's rank from MPI");
+    find_segment();
+    return TRM_OK;
+}
+
+trm_status trm_transport_mpi_open(trm_transport **out, trm_err *err)
+{
+    int rank = 0, ranks = 0;
+    trm_status status = begin_mpi(&rank, &ranks, err);
+    if (status != TRM_OK)
+        return status;
+    transport *self = calloc(1, sizeof *self);
+    if (self) {
+        self->base = (trm_transport){.ops = &mpi_ops, .rank = (uint32_t)rank, .ranks = (uint32_t)ranks};
+        for (unsigned i = 0; i < RECEIVES; i++)
+            self->receives[i] = MPI_REQUEST_NULL;
+        self->peers = calloc((size_t)ranks, sizeof *self->peers);
+        if (self->peers && sends_grow(self)) {
+            for (unsigned i = 0; i < RECEIVES; i++)
+                post_receive(self, i);
+            *out = &self->base;
+            return TRM_OK;
+        }
+        free_all(self);
+    }
+    finalize();
+    return trm_err_set(err, TRM_ENOMEM, "no memory for the messages of %d ranks", ranks);
+}

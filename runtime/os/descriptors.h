@@ -1,0 +1,11 @@
+/* Closes inherited descriptors in the pool's forked processes. A leaked end of a socket or pipe would hide
+ * its owner's death. */
+#ifndef TRM_RUNTIME_OS_DESCRIPTORS_H
+#define TRM_RUNTIME_OS_DESCRIPTORS_H
+
+/* Closes all descriptors except those in `kept`; negative entries are ignored. Asserts that `count` is at
+ * most TRM_DESCRIPTORS_KEPT_MAX. */
+#define TRM_DESCRIPTORS_KEPT_MAX 320u
+void trm_descriptors_keep_only(const int *kept, unsigned count);
+
+#endif

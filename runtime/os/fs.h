@@ -1,0 +1,135 @@
+/* The file system as a function table, so that tests can put a simulated disk in its place: one that loses
+ * unsynced writes, tears the last one, and fills up.
+ *
+ * fsync and rename are called in fs_posix.c and nowhere else. Only plain files are opened: a pipe or a
+ * device is refused with TRM_EIO. All calls block; the control loop leaves syncs to a thread of the log
+ * store. Paths are taken as given; nothing follows a symbolic link in the last component. Files are made
+ * 0600 and directories 0700 by default (`TRM_FS_SHARED`: 0666/0777 less umask, for the contents of the
+ * user's output directory). Errors: TRM_EIO, TRM_ENOSPACE or TRM_ENOMEM with the path and the system's
+ * error text; TRM_ELOST if the path does not exist.
+ */
+#ifndef TRM_RUNTIME_OS_FS_H
+#define TRM_RUNTIME_OS_FS_H
+
+#include "runtime/base/status.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+typedef struct trm_fs trm_fs;
+typedef struct trm_file trm_file;
+
+enum {
+    TRM_FS_READ = 1 << 0,
+    TRM_FS_WRITE = 1 << 1,
+    TRM_FS_CREATE = 1 << 2,    /* create the file if it is missing */
+    TRM_FS_EXCLUSIVE = 1 << 3, /* with CREATE: TRM_AGAIN if the file exists */
+    TRM_FS_TRUNCATE = 1 << 4,
+    TRM_FS_SHARED = 1 << 5,    /* permissions by umask */
+    TRM_FS_CONCURRENT = 1 << 6 /* only for trm_fs_write_whole */
+};
+
+/* Limits on path length and directory depth. */
+#define TRM_FS_PATH_BYTES_MAX 4096u
+#define TRM_FS_DEPTH_MAX 64u
+
+/* Called once per directory entry, except "." and "..". */
+typedef trm_status (*trm_fs_list_cb)(const char *name, void *context);
+
+typedef struct trm_fs_ops {
+    trm_status (*open)(trm_fs *fs, const char *path, int flags, trm_file **out, trm_err *err);
+    void (*close)(trm_file *file);
+    /* Reads up to `len` bytes at `offset`; *got < len only at the end. */
+    trm_status (*read_at)(trm_file *file, uint64_t offset, void *out, size_t len, size_t *got, trm_err *err);
+    /* Writes all `len` bytes or fails; after a failure the range's content is undefined. */
+    trm_status (*write_at)(trm_file *file, uint64_t offset, const void *bytes, size_t len, trm_err *err);
+    trm_status (*size)(trm_file *file, uint64_t *out, trm_err *err);
+    trm_status (*truncate)(trm_file *file, uint64_t len, trm_err *err);
+    /* Reserves and zero-writes [0, len), so that later writes change no metadata. */
+    trm_status (*allocate)(trm_file *file, uint64_t len, trm_err *err);
+    /* Content and length are durable when it returns TRM_OK. After a failure the
+     * file must be treated as lost: a second sync proves nothing. */
+    trm_status (*sync)(trm_file *file, trm_err *err);
+    trm_status (*sync_dir)(trm_fs *fs, const char *path, trm_err *err);
+    /* Renames a file or directory. A directory can replace only an empty directory. */
+    trm_status (*rename)(trm_fs *fs, const char *from, const char *to, trm_err *err);
+    /* Creates a hard link. TRM_OK also if `to` is already that file; TRM_AGAIN if it is another file. */
+    trm_status (*link)(trm_fs *fs, const char *from, const char *to, trm_err *err);
+    trm_status (*remove)(trm_fs *fs, const char *path, trm_err *err); /* a file or an empty directory */
+    trm_status (*make_dir)(trm_fs *fs, const char *path, int flags, trm_err *err); /* TRM_AGAIN: exists */
+    /* Checks that `path` is a directory, not a symbolic link, owned by this user and writable by nobody else.
+     * TRM_EIO: the message names the check that failed. */
+    trm_status (*check_own)(trm_fs *fs, const char *path, trm_err *err);
+    /* Checks that this user owns `path`, without following a link. TRM_EIO: the message names the owner. */
+    trm_status (*check_owner)(trm_fs *fs, const char *path, trm_err *err);
+    /* Whether two paths lead to the same thing, however they are spelled. */
+    trm_status (*same)(trm_fs *fs, const char *a, const char *b, bool *out, trm_err *err);
+    trm_status (*list)(trm_fs *fs, const char *path, trm_fs_list_cb each, void *context, trm_err *err);
+    /* Removes a tree, depth first; see trm_fs_remove_tree. */
+    trm_status (*remove_tree)(trm_fs *fs, const char *path, trm_err *err);
+    /* Locks the file exclusively for this handle, until the handle is closed or the process exits. Never
+     * waits. TRM_AGAIN: another handle holds the lock. */
+    trm_status (*lock)(trm_file *file, trm_err *err);
+    /* Whether another handle holds the lock. Takes no lock itself, so the query locks nobody out. False on
+     * file systems without locks. */
+    trm_status (*locked)(trm_file *file, bool *out, trm_err *err);
+    /* Starts write-back of [offset, offset + len) without waiting, so that a later sync is short. Only a
+     * hint; NULL if unsupported. */
+    void (*write_back)(trm_file *file, uint64_t offset, uint64_t len);
+    /* Waits for the `write_back` of [offset, offset + len), then evicts the range from the cache. For data
+     * that will not be read soon. Durability still needs `sync`, which does not repeat a device error
+     * reported here. NULL if there is no cache. */
+    trm_status (*drop)(trm_file *file, uint64_t offset, uint64_t len, trm_err *err);
+} trm_fs_ops;
+
+struct trm_fs {
+    const trm_fs_ops *ops;
+};
+struct trm_file {
+    trm_fs *fs;
+};
+
+/* The real file system; never freed. Any thread. */
+trm_fs *trm_fs_posix(void);
+
+/* Helpers built on trm_fs_ops, the same for every backend. */
+
+/* Replaces `path` atomically and durably: writes a temporary file, syncs it, renames it and syncs the
+ * directory. A crash leaves the old or the new file. The temporary file is `path`.new, and replaces any left
+ * by a crash, so writers of one path must exclude each other. With TRM_FS_CONCURRENT they need not: each uses
+ * `path`.RANDOM.new, and the last rename wins. */
+trm_status trm_fs_write_whole(trm_fs *fs, const char *path, const void *bytes, size_t len, int flags,
+                              trm_err *err);
+/* Reads `path` whole into memory from malloc, which the caller frees; refuses
+ * files above `max` with TRM_ELIMIT. One byte more is allocated and set to 0. */
+trm_status trm_fs_read_whole(trm_fs *fs, const char *path, size_t max, uint8_t **out, size_t *len,
+                             trm_err *err);
+/* Syncs the parent directory, so that the creation or removal of `path` is durable. */
+trm_status trm_fs_sync_name(trm_fs *fs, const char *path, trm_err *err);
+
+/* Sets *out to whether `path` is a directory; a link to one is not. */
+trm_status trm_fs_is_dir(trm_fs *fs, const char *path, bool *out, trm_err *err);
+/* Creates the directory `path` and syncs its parent, which must exist. TRM_AGAIN: `path` already exists. */
+trm_status trm_fs_make_dir(trm_fs *fs, const char *path, int flags, trm_err *err);
+/* Like trm_fs_make_dir, for a private directory. TRM_AGAIN: it exists and passes `check_own`. Call this
+ * before writing or removing anything in a directory that someone else may have created. */
+trm_status trm_fs_make_own_dir(trm_fs *fs, const char *path, trm_err *err);
+/* Whether the directory `path` is `dir` or is below it. False if either is missing. True if the answer is
+ * unknown, because callers then refuse to touch `dir`. */
+bool trm_fs_lies_in(trm_fs *fs, const char *path, const char *dir);
+/* Durably creates the directory `path` and any missing parents. */
+trm_status trm_fs_make_dirs(trm_fs *fs, const char *path, int flags, trm_err *err);
+/* Whether the directory is missing or empty. A network file system caches failed lookups, but must ask its
+ * server to create a name. So this tries to create what seems to be missing, and removes it again. False
+ * after other errors. */
+bool trm_fs_is_void(trm_fs *fs, const char *path);
+/* Removes a tree, depth first, never following a link; TRM_OK when it is not there.
+ * Refuses trees deeper than TRM_FS_DEPTH_MAX with TRM_ELIMIT. */
+trm_status trm_fs_remove_tree(trm_fs *fs, const char *path, trm_err *err);
+/* Recursively removes the entries of `dir` for which `takes` returns true. Repeats until a pass removes
+ * nothing, because a listing may skip names during removal. Continues after a failed removal, and returns the
+ * last such error. */
+trm_status trm_fs_remove_some(trm_fs *fs, const char *dir, bool (*takes)(const char *name), trm_err *err);
+
+#endif

@@ -1,0 +1,473 @@
+/* The POSIX backend of the file system. See fs.h for the contract.
+ *
+ * No call follows a link in a path's last component. Files are opened close-on-exec and non-blocking, so a
+ * pipe in place of a log file cannot hang the process. */
+#include "config.h"
+
+#include "runtime/os/fs.h"
+
+#include "runtime/base/diag.h"
+#include "runtime/os/file_calls.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* Zeros are written in pieces of this size by `allocate`. */
+#define ZERO_BYTES (256u * 1024u)
+
+typedef struct posix_file {
+    trm_file base;
+    int fd;
+    char path[];
+} posix_file;
+
+static int fd_of(trm_file *file)
+{
+    return ((posix_file *)file)->fd;
+}
+static const char *path_of(trm_file *file)
+{
+    return ((posix_file *)file)->path;
+}
+
+static trm_status failed(trm_err *err, const char *verb, const char *path)
+{
+    int number = errno;
+    trm_status status = number == ENOENT || number == ENOTDIR ? TRM_ELOST : TRM_EIO;
+    return trm_err_errno(err, status, number, "cannot %s %s", verb, path);
+}
+
+static trm_status failed_to(trm_err *err, const char *verb, const char *from, const char *to)
+{
+    int number = errno;
+    trm_status status = number == ENOENT || number == ENOTDIR ? TRM_ELOST : TRM_EIO;
+    return trm_err_errno(err, status, number, "cannot %s %s to %s", verb, from, to);
+}
+
+static int open_flags(int flags)
+{
+    int out = O_CLOEXEC | O_NOFOLLOW | O_NOCTTY | O_NONBLOCK;
+    out |= flags & TRM_FS_WRITE ? O_RDWR : O_RDONLY;
+    out |= flags & TRM_FS_CREATE ? O_CREAT : 0;
+    out |= flags & TRM_FS_EXCLUSIVE ? O_EXCL : 0;
+    out |= flags & TRM_FS_TRUNCATE ? O_TRUNC : 0;
+    return out;
+}
+
+static trm_status posix_open(trm_fs *fs, const char *path, int flags, trm_file **out, trm_err *err)
+{
+    TRM_FILE_CALL("open", path);
+    size_t path_bytes = strlen(path) + 1;
+    posix_file *file = malloc(sizeof *file + path_bytes);
+    if (!file)
+        return trm_err_set(err, TRM_ENOMEM, "no memory to open %s", path);
+    file->base.fs = fs;
+    memcpy(file->path, path, path_bytes);
+    trm_status status = TRM_OK;
+    file->fd = open(path, open_flags(flags), flags & TRM_FS_SHARED ? 0666 : 0600);
+    if (file->fd < 0) {
+        status = errno == EEXIST ? trm_err_set(err, TRM_AGAIN, "%s already exists", path)
+                                 : failed(err, "open", path);
+        goto free_file;
+    }
+    struct stat about;
+    if (fstat(file->fd, &about) != 0) {
+        status = failed(err, "open", path);
+        goto close_fd;
+    }
+    if (!S_ISREG(about.st_mode)) {
+        status = trm_err_set(err, TRM_EIO, "%s is not a regular file", path);
+        goto close_fd;
+    }
+    *out = &file->base;
+    return TRM_OK;
+close_fd:
+    close(file->fd);
+free_file:
+    free(file);
+    return status;
+}
+
+static void posix_close(trm_file *file)
+{
+    TRM_FILE_CALL("close", path_of(file));
+    close(fd_of(file));
+    free(file);
+}
+
+static trm_status posix_read_at(trm_file *file, uint64_t offset, void *out, size_t len, size_t *got,
+                                trm_err *err)
+{
+    TRM_FILE_CALL("read", path_of(file));
+    size_t done = 0;
+    while (done < len) {
+        ssize_t now = pread(fd_of(file), (uint8_t *)out + done, len - done, (off_t)(offset + done));
+        if (now < 0 && errno == EINTR)
+            continue;
+        if (now < 0)
+            return failed(err, "read", path_of(file));
+        if (now == 0)
+            break;
+        done += (size_t)now;
+    }
+    *got = done;
+    return TRM_OK;
+}
+
+static trm_status posix_write_at(trm_file *file, uint64_t offset, const void *bytes, size_t len, trm_err *err)
+{
+    TRM_FILE_CALL("write", path_of(file));
+    size_t done = 0;
+    while (done < len) {
+        ssize_t now = pwrite(fd_of(file), (const uint8_t *)bytes + done, len - done, (off_t)(offset + done));
+        if (now < 0 && errno == EINTR)
+            continue;
+        if (now < 0)
+            return failed(err, "write", path_of(file));
+        done += (size_t)now;
+    }
+    return TRM_OK;
+}
+
+static trm_status posix_size(trm_file *file, uint64_t *out, trm_err *err)
+{
+    struct stat about;
+    TRM_FILE_CALL("stat", path_of(file));
+    if (fstat(fd_of(file), &about) != 0)
+        return failed(err, "get the size of", path_of(file));
+    *out = (uint64_t)about.st_size;
+    return TRM_OK;
+}
+
+static trm_status posix_truncate(trm_file *file, uint64_t len, trm_err *err)
+{
+    TRM_FILE_CALL("truncate", path_of(file));
+    while (ftruncate(fd_of(file), (off_t)len) != 0)
+        if (errno != EINTR)
+            return failed(err, "set the length of", path_of(file));
+    return TRM_OK;
+}
+
+static trm_status posix_allocate(trm_file *file, uint64_t len, trm_err *err)
+{
+    TRM_FILE_CALL("allocate", path_of(file));
+    /* Reserve the space first, to detect a full disk before writing. If the file system cannot reserve,
+     * writing the zeros allocates it. */
+    while (fallocate(fd_of(file), 0, 0, (off_t)len) != 0) {
+        if (errno == EINTR)
+            continue;
+        if (errno == EOPNOTSUPP || errno == ENOSYS)
+            break;
+        return failed(err, "reserve space for", path_of(file));
+    }
+    static const uint8_t zeros[ZERO_BYTES];
+    trm_status status = TRM_OK;
+    for (uint64_t at = 0; at < len && status == TRM_OK; at += ZERO_BYTES)
+        status =
+            posix_write_at(file, at, zeros, len - at < ZERO_BYTES ? (size_t)(len - at) : ZERO_BYTES, err);
+    return status;
+}
+
+static trm_status posix_sync(trm_file *file, trm_err *err)
+{
+    TRM_FILE_CALL("sync", path_of(file));
+    /* Never retry, even on EINTR: a failed sync may have dropped the data. */
+    if (fdatasync(fd_of(file)) != 0)
+        return failed(err, "sync", path_of(file));
+    return TRM_OK;
+}
+
+static void posix_write_back(trm_file *file, uint64_t offset, uint64_t len)
+{
+    TRM_FILE_CALL("write", path_of(file));
+    (void)sync_file_range(fd_of(file), (off_t)offset, (off_t)len, SYNC_FILE_RANGE_WRITE);
+}
+
+static trm_status posix_drop(trm_file *file, uint64_t offset, uint64_t len, trm_err *err)
+{
+    int fd = fd_of(file);
+    TRM_FILE_CALL("write", path_of(file));
+    /* Any errno may be a device error (ENODATA: bad medium; ENOLINK: path down), which sync would not report
+     * again. So ignore only ENOSYS, which leaves everything to sync. */
+    if (sync_file_range(fd, (off_t)offset, (off_t)len, SYNC_FILE_RANGE_WAIT_BEFORE) != 0)
+        return errno == ENOSYS ? TRM_OK : failed(err, "write", path_of(file));
+    (void)posix_fadvise(fd, (off_t)offset, (off_t)len, POSIX_FADV_DONTNEED);
+    return TRM_OK;
+}
+
+static trm_status posix_sync_dir(trm_fs *fs, const char *path, trm_err *err)
+{
+    TRM_FILE_CALL("sync", path);
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0)
+        return failed(err, "open the directory", path);
+    trm_status status = TRM_OK;
+    /* Some file systems cannot sync a directory and need not: EINVAL. */
+    if (fsync(fd) != 0 && errno != EINVAL)
+        status = failed(err, "sync the directory", path);
+    close(fd);
+    return status;
+}
+
+static trm_status posix_rename(trm_fs *fs, const char *from, const char *to, trm_err *err)
+{
+    TRM_FILE_CALL("rename", from);
+    return rename(from, to) == 0 ? TRM_OK : failed_to(err, "rename", from, to);
+}
+
+static trm_status posix_same(trm_fs *fs, const char *a, const char *b, bool *out, trm_err *err)
+{
+    struct stat one, other;
+    TRM_FILE_CALL("lstat", a);
+    if (lstat(a, &one) != 0)
+        return failed(err, "look at", a);
+    if (lstat(b, &other) != 0)
+        return failed(err, "look at", b);
+    *out = one.st_dev == other.st_dev && one.st_ino == other.st_ino;
+    return TRM_OK;
+}
+
+static trm_status posix_link(trm_fs *fs, const char *from, const char *to, trm_err *err)
+{
+    TRM_FILE_CALL("link", from);
+    if (link(from, to) == 0)
+        return TRM_OK;
+    if (errno == EEXIST) {
+        bool same = false;
+        if (posix_same(fs, from, to, &same, NULL) == TRM_OK && same)
+            return TRM_OK;
+        return trm_err_set(err, TRM_AGAIN, "cannot link %s to %s: a different file already exists", from, to);
+    }
+    return failed_to(err, "link", from, to);
+}
+
+/* unlink reports EPERM both for a directory and for a protected file. If the path then turns out not to be a
+ * directory, it is the latter, and must not be reported as missing. */
+static trm_status failed_as_dir(trm_err *err, const char *path)
+{
+    if (errno == ENOTDIR)
+        errno = EPERM;
+    return failed(err, "remove", path);
+}
+
+static trm_status posix_remove(trm_fs *fs, const char *path, trm_err *err)
+{
+    TRM_FILE_CALL("remove", path);
+    if (unlink(path) == 0)
+        return TRM_OK;
+    if (errno != EISDIR && errno != EPERM)
+        return failed(err, "remove", path);
+    return rmdir(path) == 0 ? TRM_OK : failed_as_dir(err, path);
+}
+
+static trm_status posix_make_dir(trm_fs *fs, const char *path, int flags, trm_err *err)
+{
+    TRM_FILE_CALL("mkdir", path);
+    if (mkdir(path, flags & TRM_FS_SHARED ? 0777 : 0700) == 0)
+        return TRM_OK;
+    if (errno != EEXIST)
+        return failed(err, "make the directory", path);
+    struct stat about;
+    if (stat(path, &about) != 0)
+        return failed(err, "look at", path);
+    if (!S_ISDIR(about.st_mode))
+        return trm_err_set(err, TRM_EIO, "%s exists and is not a directory", path);
+    return trm_err_set(err, TRM_AGAIN, "%s already exists", path);
+}
+
+/* Whether files that this process creates get `owner`. Some file servers map root, or all users, to another
+ * user; a temporary directory shows which. */
+static bool is_owner_of_mine(const char *path, uid_t owner)
+{
+    char probe[TRM_FS_PATH_BYTES_MAX];
+    struct stat about;
+    if (snprintf(probe, sizeof probe, "%s.XXXXXX", path) >= (int)sizeof probe || !mkdtemp(probe))
+        return false;
+    bool mine = lstat(probe, &about) == 0 && about.st_uid == owner;
+    rmdir(probe);
+    return mine;
+}
+
+static trm_status check_owner(const char *path, struct stat *about, trm_err *err)
+{
+    TRM_FILE_CALL("lstat", path);
+    if (lstat(path, about) != 0)
+        return failed(err, "look at", path);
+    if (about->st_uid != geteuid() && !is_owner_of_mine(path, about->st_uid))
+        return trm_err_set(err, TRM_EIO, "%s belongs to another user (%u)", path, (unsigned)about->st_uid);
+    return TRM_OK;
+}
+
+static trm_status posix_check_owner(trm_fs *fs, const char *path, trm_err *err)
+{
+    struct stat about;
+    return check_owner(path, &about, err);
+}
+
+static trm_status posix_check_own(trm_fs *fs, const char *path, trm_err *err)
+{
+    struct stat about;
+    trm_status status = check_owner(path, &about, err);
+    if (status != TRM_OK)
+        return status;
+    if (!S_ISDIR(about.st_mode))
+        return trm_err_set(err, TRM_EIO, "%s exists and is %s", path,
+                           S_ISLNK(about.st_mode) ? "a symbolic link, which is not followed"
+                                                  : "not a directory");
+    if (about.st_mode & 022)
+        return trm_err_set(err, TRM_EIO,
+                           "other users may write to %s (its mode is %03o): run chmod go-w on it first", path,
+                           (unsigned)about.st_mode & 0777);
+    return TRM_OK;
+}
+
+static bool is_dot(const char *name)
+{
+    return strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
+}
+
+static trm_status posix_list(trm_fs *fs, const char *path, trm_fs_list_cb each, void *context, trm_err *err)
+{
+    TRM_FILE_CALL("list", path);
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0)
+        return failed(err, "open the directory", path);
+    DIR *dir = fdopendir(fd);
+    if (!dir) {
+        close(fd);
+        return failed(err, "list", path);
+    }
+    trm_status status = TRM_OK;
+    while (status == TRM_OK) {
+        trm_file_call_progress();
+        errno = 0;
+        struct dirent *entry = readdir(dir);
+        if (!entry) {
+            if (errno)
+                status = failed(err, "list", path);
+            break;
+        }
+        if (!is_dot(entry->d_name))
+            status = each(entry->d_name, context);
+    }
+    closedir(dir);
+    return status;
+}
+
+static trm_status remove_below(int parent, const char *name, unsigned depth, trm_err *err);
+
+/* Empties the open directory `fd`, and closes `fd`. */
+static trm_status empty_dir(int fd, const char *name, unsigned depth, trm_err *err)
+{
+    DIR *dir = fdopendir(fd);
+    if (!dir) {
+        close(fd);
+        return failed(err, "list", name);
+    }
+    trm_status status = TRM_OK;
+    struct dirent *entry;
+    while (status == TRM_OK && (entry = readdir(dir)) != NULL)
+        if (!is_dot(entry->d_name))
+            status = remove_below(fd, entry->d_name, depth + 1, err);
+    closedir(dir);
+    return status;
+}
+
+/* Every step is relative to an open directory and no path is resolved twice, so nobody can swap in a symbolic
+ * link between two lookups. Ignores ENOENT, because other processes may be removing the same tree. */
+static trm_status remove_below(int parent, const char *name, unsigned depth, trm_err *err)
+{
+    trm_file_call_progress();
+    if (unlinkat(parent, name, 0) == 0 || errno == ENOENT)
+        return TRM_OK;
+    if (errno != EISDIR && errno != EPERM)
+        return failed(err, "remove", name);
+    if (depth >= TRM_FS_DEPTH_MAX)
+        return trm_err_set(err, TRM_ELIMIT, "cannot remove %s: more than %u directories deep", name,
+                           TRM_FS_DEPTH_MAX);
+    int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0)
+        return errno == ENOENT ? TRM_OK : failed_as_dir(err, name);
+    trm_status status = empty_dir(fd, name, depth, err);
+    if (status == TRM_OK && unlinkat(parent, name, AT_REMOVEDIR) != 0 && errno != ENOENT)
+        status = failed(err, "remove the directory", name);
+    return status;
+}
+
+static trm_status posix_remove_tree(trm_fs *fs, const char *path, trm_err *err)
+{
+    TRM_FILE_CALL("remove", path);
+    trm_status status = remove_below(AT_FDCWD, path, 0, err);
+    if (status != TRM_OK)
+        trm_err_wrap(err, "%s", path);
+    return status;
+}
+
+static trm_status posix_lock(trm_file *file, trm_err *err)
+{
+    TRM_FILE_CALL("lock", path_of(file));
+    /* The lock belongs to the open file description, not the process: it also excludes other handles in this
+     * process, and closing those does not release it. It works across hosts if the file system's locks do. */
+    struct flock all = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    if (fcntl(fd_of(file), F_OFD_SETLK, &all) == 0)
+        return TRM_OK;
+    if (errno == EAGAIN || errno == EACCES)
+        return trm_err_set(err, TRM_AGAIN, "%s is locked by another process", path_of(file));
+    if (errno == ENOSYS || errno == EOPNOTSUPP || errno == ENOLCK) {
+        trm_warn(
+            "%s: this file system has no locks; two launches at the same time would not notice each other",
+            path_of(file));
+        return TRM_OK;
+    }
+    return failed(err, "lock", path_of(file));
+}
+
+static trm_status posix_locked(trm_file *file, bool *out, trm_err *err)
+{
+    TRM_FILE_CALL("lock", path_of(file));
+    struct flock all = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    if (fcntl(fd_of(file), F_OFD_GETLK, &all) == 0)
+        *out = all.l_type != F_UNLCK;
+    else if (errno == ENOSYS || errno == EOPNOTSUPP || errno == ENOLCK)
+        *out = false;
+    else
+        return failed(err, "query the lock of", path_of(file));
+    return TRM_OK;
+}
+
+static const trm_fs_ops posix_ops = {
+    .open = posix_open,
+    .close = posix_close,
+    .read_at = posix_read_at,
+    .write_at = posix_write_at,
+    .size = posix_size,
+    .truncate = posix_truncate,
+    .allocate = posix_allocate,
+    .sync = posix_sync,
+    .sync_dir = posix_sync_dir,
+    .rename = posix_rename,
+    .link = posix_link,
+    .remove = posix_remove,
+    .make_dir = posix_make_dir,
+    .check_own = posix_check_own,
+    .check_owner = posix_check_owner,
+    .same = posix_same,
+    .list = posix_list,
+    .remove_tree = posix_remove_tree,
+    .lock = posix_lock,
+    .locked = posix_locked,
+    .write_back = posix_write_back,
+    .drop = posix_drop,
+};
+
+trm_fs *trm_fs_posix(void)
+{
+    static trm_fs posix = {&posix_ops};
+    return &posix;
+}

@@ -1,0 +1,312 @@
+/* See machine.h. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "runtime/os/machine.h"
+
+#include <ctype.h>
+#include <dlfcn.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#define MEMORY_UNKNOWN_BYTES (1ull << 30)
+#define PATH_BYTES 1024
+#define LOCAL_RANKS_MAX 65536ul
+#define SLURM_MIB_MAX (1ul << 32) /* larger memory sizes are implausible */
+#define SLURM_TIMES_MAX 65536ul   /* larger CPU or GPU counts are implausible */
+
+/* Reads a decimal integer from the environment; false if it is unset or malformed. */
+static bool env_number(const char *name, unsigned long *out)
+{
+    const char *text = getenv(name);
+    if (!text || !isdigit((unsigned char)*text))
+        return false;
+    char *end;
+    errno = 0;
+    unsigned long value = strtoul(text, &end, 10);
+    /* Slurm writes "4(x2)" and "4,3". Use the first number, which applies to most nodes. */
+    if (errno || (*end && *end != '(' && *end != ','))
+        return false;
+    *out = value;
+    return true;
+}
+
+void trm_machine_local_rank(uint32_t *local_rank, uint32_t *local_ranks)
+{
+    static const char *const names[][2] = {
+        {"OMPI_COMM_WORLD_LOCAL_RANK", "OMPI_COMM_WORLD_LOCAL_SIZE"}, /* Open MPI */
+        {"MPI_LOCALRANKID", "MPI_LOCALNRANKS"},                       /* MPICH's Hydra */
+        {"PMI_LOCAL_RANK", "PMI_LOCAL_SIZE"},
+        {"PALS_LOCAL_RANKID", "PALS_LOCAL_SIZE"},
+        {"SLURM_LOCALID", "SLURM_NTASKS_PER_NODE"},
+        {"SLURM_LOCALID", "SLURM_STEP_TASKS_PER_NODE"},
+        {"SLURM_LOCALID", "SLURM_TASKS_PER_NODE"},
+    };
+    *local_rank = 0;
+    *local_ranks = 1;
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        unsigned long rank, ranks;
+        if (!env_number(names[i][0], &rank) || !env_number(names[i][1], &ranks))
+            continue;
+        if (rank >= ranks || ranks > LOCAL_RANKS_MAX)
+            continue;
+        *local_rank = (uint32_t)rank;
+        *local_ranks = (uint32_t)ranks;
+        return;
+    }
+}
+
+/* The first words of a small file as numbers; false when one of them is "max", below 0 or not there. */
+static bool file_numbers(const char *path, uint64_t *out, unsigned count)
+{
+    FILE *file = fopen(path, "re");
+    if (!file)
+        return false;
+    unsigned found = 0;
+    long long value;
+    for (; found < count && fscanf(file, "%lld", &value) == 1 && value >= 0; found++)
+        out[found] = (uint64_t)value;
+    fclose(file);
+    return found == count;
+}
+
+/* The number after `name` in a file of lines "name number …". */
+static bool line_number(const char *path, const char *name, uint64_t *out)
+{
+    FILE *file = fopen(path, "re");
+    if (!file)
+        return false;
+    char line[256];
+    size_t name_len = strlen(name);
+    unsigned long long value;
+    bool found = false;
+    while (!found && fgets(line, sizeof line, file))
+        found = !strncmp(line, name, name_len) && sscanf(line + name_len, " %llu", &value) == 1;
+    fclose(file);
+    if (found)
+        *out = value;
+    return found;
+}
+
+static void lower(uint64_t *least, uint64_t value)
+{
+    if (value < *least)
+        *least = value;
+}
+
+/* Lowers `least` to the limit in one cgroup directory. */
+typedef void limit_fn(uint64_t *least, const char *dir, bool version_2);
+
+/* A cgroup's free memory is its limit minus its usage, not counting the reclaimable page cache. memory.high
+ * counts as a limit, because a process above it is throttled until it hardly runs. */
+static void lower_by_memory(uint64_t *least, const char *dir, bool version_2)
+{
+    char path[PATH_BYTES + 64];
+    uint64_t limit = UINT64_MAX, high, used = 0, cache = 0, active = 0;
+    snprintf(path, sizeof path, "%s/%s", dir, version_2 ? "memory.max" : "memory.limit_in_bytes");
+    file_numbers(path, &limit, 1);
+    snprintf(path, sizeof path, "%s/memory.high", dir);
+    if (version_2 && file_numbers(path, &high, 1))
+        lower(&limit, high);
+    if (limit == UINT64_MAX)
+        return;
+    snprintf(path, sizeof path, "%s/%s", dir, version_2 ? "memory.current" : "memory.usage_in_bytes");
+    file_numbers(path, &used, 1);
+    snprintf(path, sizeof path, "%s/memory.stat", dir);
+    line_number(path, version_2 ? "inactive_file" : "total_inactive_file", &cache);
+    line_number(path, version_2 ? "active_file" : "total_active_file", &active);
+    cache += active;
+    used -= cache < used ? cache : used;
+    lower(least, limit > used ? limit - used : 0);
+}
+
+/* A cgroup's CPU limit is its quota divided by its period, rounded up. "max" (-1 in version 1) means no
+ * limit. */
+static void lower_by_quota(uint64_t *least, const char *dir, bool version_2)
+{
+    char path[PATH_BYTES + 64];
+    uint64_t quota_and_period_us[2];
+    snprintf(path, sizeof path, "%s/%s", dir, version_2 ? "cpu.max" : "cpu.cfs_quota_us");
+    if (!file_numbers(path, quota_and_period_us, version_2 ? 2 : 1))
+        return;
+    snprintf(path, sizeof path, "%s/cpu.cfs_period_us", dir);
+    if (!version_2 && !file_numbers(path, quota_and_period_us + 1, 1))
+        return;
+    if (quota_and_period_us[0] && quota_and_period_us[1])
+        lower(least, (quota_and_period_us[0] - 1) / quota_and_period_us[1] + 1);
+}
+
+/* Applies `lower_by` to each directory from the process's cgroup up to the mount's root. In a container the
+ * path in /proc/self/cgroup may not exist; the root is then the process's cgroup. */
+static void lower_by_path(uint64_t *least, const char *root, const char *below, bool version_2,
+                          limit_fn *lower_by)
+{
+    char dir[PATH_BYTES];
+    int len = snprintf(dir, sizeof dir, "%s%s", root, below);
+    size_t root_len = strlen(root);
+    if (len < 0 || (size_t)len >= sizeof dir)
+        return;
+    for (;;) {
+        lower_by(least, dir, version_2);
+        char *slash = strrchr(dir, '/');
+        if (!slash || (size_t)(slash - dir) < root_len)
+            break;
+        *slash = 0;
+    }
+}
+
+/* Whether a list such as "cpu,cpuacct" contains `controller`. "cpuset" does not match "cpu". */
+static bool has_controller(const char *list, const char *controller)
+{
+    size_t len = strlen(controller);
+    for (const char *at = list; at; at = strchr(at, ',') ? strchr(at, ',') + 1 : NULL)
+        if (strncmp(at, controller, len) == 0 && (at[len] == ',' || !at[len]))
+            return true;
+    return false;
+}
+
+static void lower_by_cgroups(uint64_t *least, const char *proc, const char *cgroup, const char *controller,
+                             limit_fn *lower_by)
+{
+    char path[PATH_BYTES], line[PATH_BYTES], root[PATH_BYTES];
+    snprintf(path, sizeof path, "%s/self/cgroup", proc);
+    FILE *file = fopen(path, "re");
+    if (!file)
+        return;
+    while (fgets(line, sizeof line, file)) { /* NUMBER:CONTROLLERS:PATH; no controllers in version 2 */
+        line[strcspn(line, "\n")] = 0;
+        char *controllers = strchr(line, ':');
+        char *below = controllers ? strchr(controllers + 1, ':') : NULL;
+        if (!below)
+            continue;
+        *below++ = 0;
+        if (controllers[1] == 0) {
+            lower_by_path(least, cgroup, below, true, lower_by);
+        } else if (has_controller(controllers + 1, controller)) {
+            snprintf(root, sizeof root, "%.1000s/%s", cgroup, controller);
+            lower_by_path(least, root, below, false, lower_by);
+        }
+    }
+    fclose(file);
+}
+
+uint64_t trm_machine_memory_at(const char *proc, const char *cgroup)
+{
+    char path[PATH_BYTES];
+    uint64_t least = UINT64_MAX, kib;
+    snprintf(path, sizeof path, "%s/meminfo", proc);
+    if (line_number(path, "MemAvailable:", &kib) || line_number(path, "MemTotal:", &kib))
+        lower(&least, kib * 1024);
+    lower_by_cgroups(&least, proc, cgroup, "memory", lower_by_memory);
+    return least == UINT64_MAX ? MEMORY_UNKNOWN_BYTES : least;
+}
+
+/* Applies the job's Slurm memory limit on this host, which Slurm may enforce without cgroups. It is in MiB
+ * per node, CPU or GPU. */
+static void lower_by_slurm(uint64_t *least)
+{
+    static const char *const names[][2] = {{"SLURM_MEM_PER_NODE", NULL},
+                                           {"SLURM_MEM_PER_CPU", "SLURM_CPUS_ON_NODE"},
+                                           {"SLURM_MEM_PER_GPU", "SLURM_GPUS_ON_NODE"}};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        unsigned long mib, times = 1;
+        if (!env_number(names[i][0], &mib) || (names[i][1] && !env_number(names[i][1], &times)))
+            continue;
+        if (mib > 0 && mib < SLURM_MIB_MAX && times > 0 && times < SLURM_TIMES_MAX)
+            lower(least, (uint64_t)mib * times << 20);
+    }
+}
+
+uint64_t trm_machine_memory_bytes(void)
+{
+    uint64_t least = trm_machine_memory_at("/proc", "/sys/fs/cgroup");
+    lower_by_slurm(&least);
+    return least;
+}
+
+uint32_t trm_machine_quota_at(const char *proc, const char *cgroup)
+{
+    uint64_t least = UINT32_MAX;
+    lower_by_cgroups(&least, proc, cgroup, "cpu", lower_by_quota);
+    return (uint32_t)least;
+}
+
+uint32_t trm_machine_quota(void)
+{
+    return trm_machine_quota_at("/proc", "/sys/fs/cgroup");
+}
+
+void trm_machine_restore_signals(void)
+{
+    void (*restore)(void);
+    *(void **)&restore = dlsym(RTLD_DEFAULT, "ucs_debug_disable_signals");
+    if (restore)
+        restore();
+}
+
+void trm_machine_raise_files(void)
+{
+    struct rlimit files;
+    if (getrlimit(RLIMIT_NOFILE, &files) || files.rlim_cur >= TRM_FILES_MAX)
+        return;
+    files.rlim_cur = files.rlim_max < TRM_FILES_MAX ? files.rlim_max : TRM_FILES_MAX;
+    setrlimit(RLIMIT_NOFILE, &files);
+}
+
+void trm_machine_forget(bool (*is_meant)(const char *variable))
+{
+    char name[256];
+    for (size_t i = 0; environ && environ[i];) {
+        size_t len = strcspn(environ[i], "=");
+        /* unsetenv does not remove an entry without "=" */
+        if (is_meant(environ[i]) && len < sizeof name && environ[i][len]) {
+            memcpy(name, environ[i], len);
+            name[len] = 0;
+            unsetenv(name); /* the next variable moves to index i */
+        } else {
+            i++;
+        }
+    }
+}
+
+int trm_machine_pidfd(uint64_t pid)
+{
+#ifdef SYS_pidfd_open
+    return (int)syscall(SYS_pidfd_open, (pid_t)pid, 0);
+#else
+    errno = ENOSYS;
+    return -1;
+#endif
+}
+
+void trm_machine_boot_id(char *out, size_t out_bytes)
+{
+    out[0] = 0;
+    FILE *file = fopen("/proc/sys/kernel/random/boot_id", "re");
+    if (!file)
+        return;
+    if (!fgets(out, (int)out_bytes, file))
+        out[0] = 0;
+    fclose(file);
+    out[strcspn(out, "\n")] = 0;
+}
+
+void trm_machine_identity(uint64_t *boot, uint64_t *processes)
+{
+    char id[64];
+    struct stat space;
+    unsigned digits = 0;
+    trm_machine_boot_id(id, sizeof id);
+    *boot = 0;
+    for (const char *at = id; *at && digits < 16; at++)
+        if (isxdigit((unsigned char)*at)) {
+            *boot = *boot << 4 | (uint64_t)(isdigit((unsigned char)*at) ? *at - '0' : (*at | 32) - 'a' + 10);
+            digits++;
+        }
+    *processes = stat("/proc/self/ns/pid", &space) ? 0 : (uint64_t)space.st_ino;
+}

@@ -1,0 +1,65 @@
+/* Cores and NUMA nodes: which of them this process may use, and how to bind to one.
+ *
+ * The only file that calls hwloc is topology.c. A topology is made once, in the rank,
+ * before anything is forked, and holds the set of processors that the process was given
+ * (by mpirun, Slurm, a cgroup, taskset) at that moment. Ranks that were all given the same
+ * set divide it:
+ *
+ *     the rank's set   cause                      the rank uses
+ *     exclusive        bound by the launcher      all of it
+ *     shared by all    launched without binding   slice number local_rank of local_ranks
+ *     shared by some   e.g. --bind-to socket      its share by count; executors float on the set,
+ *                                                 because the rank cannot tell which ranks share it
+ */
+#ifndef TRM_RUNTIME_OS_TOPOLOGY_H
+#define TRM_RUNTIME_OS_TOPOLOGY_H
+
+#include "runtime/base/status.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+typedef struct trm_topology trm_topology;
+
+/* What a process is bound to. */
+typedef enum trm_grain {
+    TRM_GRAIN_CORE = 0, /* its own cores; prefers their NUMA node's memory */
+    TRM_GRAIN_NUMA = 1, /* the rank's cores on one NUMA node; prefers its memory */
+    TRM_GRAIN_NONE = 2  /* all of the rank's processors */
+} trm_grain;
+
+#define TRM_PLACE_TEXT_BYTES 192u
+
+/* Reads the machine's topology and this process's CPU set. The caller destroys *out; a child forked before
+ * that may keep using its copy. TRM_ELAUNCH, TRM_ENOMEM. */
+trm_status trm_topology_create(trm_topology **out, trm_err *err);
+void trm_topology_destroy(trm_topology *self); /* NULL is fine */
+
+/* Takes this rank's share, as the table above says. `set_is_shared`: every rank of this host
+ * was given the same set (see trm_topology_set_is_shared). At least one core is left. */
+void trm_topology_share(trm_topology *self, uint32_t local_rank, uint32_t local_ranks, bool set_is_shared);
+/* Limits the rank's core count to its CPU quota, `processors` (at least 1). If that lowers the count,
+ * executors are not bound to particular cores: other processes with a quota have the same CPU set, and all
+ * would pick the same first cores. Call after trm_topology_share. */
+void trm_topology_limit(trm_topology *self, uint32_t processors);
+/* Sets the number of processes to bind. If there are more cores than processes, each gets an equal share.
+ * Call this last. */
+void trm_topology_divide(trm_topology *self, unsigned processes);
+/* Whether the launcher (or, without one, the parent) has the same CPU set as this process, which means that
+ * it did not bind the ranks. */
+bool trm_topology_set_is_shared(const trm_topology *self);
+
+/* How many cores this rank has; at least 1. */
+unsigned trm_topology_cores(const trm_topology *self);
+/* How many cores the machine (or the container) has. */
+unsigned trm_topology_machine_cores(const trm_topology *self);
+
+/* Binds the calling process to core (or node) `index`, modulo their number. Ignores a failure to set the
+ * memory policy. TRM_ELAUNCH: the system refused the CPU binding. */
+trm_status trm_topology_bind(const trm_topology *self, trm_grain grain, unsigned index, trm_err *err);
+/* Describes the binding that trm_topology_bind chooses: "core 3 (cpus 3,35), NUMA node 1". */
+void trm_topology_describe(const trm_topology *self, trm_grain grain, unsigned index, char *out,
+                           size_t out_bytes);
+
+#endif

@@ -1,0 +1,64 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "runtime/os/variables.h"
+
+#include <string.h>
+
+#define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
+
+/* `patterns` holds names separated by blanks. One that ends in "*" is a prefix. */
+static bool matches(const char *variable, const char *patterns)
+{
+    while (*patterns) {
+        size_t len = strcspn(patterns, "* ");
+        if (strncmp(variable, patterns, len) == 0 && (patterns[len] == '*' || variable[len] == '='))
+            return true;
+        patterns += len + strspn(patterns + len, "* ");
+    }
+    return false;
+}
+
+bool trm_variable_is(const char *variable, const char *name)
+{
+    size_t len = strcspn(name, "=");
+    return strncmp(variable, name, len) == 0 && variable[len] == '=';
+}
+
+bool trm_variable_is_internal(const char *variable)
+{
+    return matches(variable, "TRIREME_LAUNCH TRIREME_TERMINAL TRIREME_KEEP TRIREME_OUTPUT TRIREME_RELAUNCH "
+                             "TRIREME_COORDINATOR TRIREME_DEADLINE TRIREME_CHILD TRIREME_PACKED*");
+}
+
+bool trm_variable_is_of_rank(const char *variable)
+{
+    if (matches(variable, "OMPI_MCA_orte_* OMPI_MCA_ess* OMPI_MCA_pmix OMPI_MCA_initial_wdir "
+                          "OMPI_MCA_hwloc_base_binding_policy OMPI_MCA_rmaps_base_mapping_policy "
+                          "OMPI_MCA_mpi_oversubscribe OMPI_MCA_shmem_RUNTIME_QUERY_hint "
+                          "MPIR_CVAR_CH3_INTERFACE_HOSTNAME"))
+        return true;
+    return matches(variable, "PMIX_* PMI_* PMI2_* PRTE_* HYDI_* MPI_LOCAL* OMPI_*") &&
+           !matches(variable, "PMIX_MCA_* PRTE_MCA_* OMPI_MCA_* OMPI_ALLOW_* PRTE_ALLOW_* "
+                              "OMPI_CC OMPI_CXX OMPI_FC");
+}
+
+bool trm_variable_is_local_dir(const char *variable)
+{
+    return matches(variable, "TMPDIR SLURM_TMPDIR XDG_RUNTIME_DIR");
+}
+
+bool trm_variable_is_of_host(const char *variable)
+{
+    return trm_variable_is_local_dir(variable) ||
+           matches(variable, "HOSTNAME TRIREME_HOST DISPLAY KRB5CCNAME SSH_AUTH_SOCK "
+                             "CUDA_VISIBLE_DEVICES ROCR_VISIBLE_DEVICES HIP_VISIBLE_DEVICES "
+                             "GPU_DEVICE_ORDINAL ZE_AFFINITY_MASK SLURMD_NODENAME SLURM_CPUS_ON_NODE "
+                             "SLURM_GPUS_ON_NODE SLURM_TOPOLOGY_ADDR PBS_NODENUM");
+}
+
+bool trm_variable_suits_ranks(const char *variable)
+{
+    size_t len = strspn(variable, NAME_CHARACTERS);
+    return len && variable[len] == '=' && !trm_variable_is_of_host(variable) &&
+           !matches(variable, "OMPI_* PRTE_* PMI* SLURM* PBS_* LSB_* FLUX_* PALS_* PWD _");
+}

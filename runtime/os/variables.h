@@ -1,0 +1,28 @@
+/* Whom an environment variable belongs to. Each function takes an entry of `environ`: "NAME=VALUE". */
+#ifndef TRM_RUNTIME_OS_VARIABLES_H
+#define TRM_RUNTIME_OS_VARIABLES_H
+
+#include <stdbool.h>
+
+/* Whether the entry has the name that `name` holds up to its end or its first "=". */
+bool trm_variable_is(const char *variable, const char *name);
+
+/* Whether Trireme's launcher sets it for the ranks. */
+bool trm_variable_is_internal(const char *variable);
+
+/* Whether an MPI launcher sets it to tell a rank about its job. An MPI program that inherited it would
+ * mistake itself for that rank, and mpirun refuses to start inside another mpirun. A guess from the name:
+ * users may set such names too. */
+bool trm_variable_is_of_rank(const char *variable);
+
+/* Whether it describes one host or one login, so that each host's own value is the right one. */
+bool trm_variable_is_of_host(const char *variable);
+
+/* Whether it names a directory that may exist on one host only. */
+bool trm_variable_is_local_dir(const char *variable);
+
+/* Whether a rank on another host may start with it: its name is plain, and neither that host nor MPI nor a
+ * batch system has a value of its own for it. */
+bool trm_variable_suits_ranks(const char *variable);
+
+#endif

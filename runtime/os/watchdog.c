@@ -1,0 +1,114 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "runtime/os/watchdog.h"
+
+#include "runtime/base/clock.h"
+#include "runtime/os/file_calls.h"
+#include "runtime/base/signals.h"
+
+#include <pthread.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#define LOOK_MS 250u
+#define WRITE_WAIT_S 5u /* standard error may be on the same file system */
+
+static struct watchdog {
+    uint64_t timeout_ms;
+    int exit_code, interrupted_code, error_fd;
+    const char *hint;
+    bool runs, interrupted;
+    bool stops; /* under `lock` */
+    pthread_mutex_t lock;
+    pthread_cond_t stop;
+    pthread_t thread;
+} self;
+
+static bool is_interrupted(void)
+{
+    sigset_t pending;
+    sigpending(&pending);
+    return __atomic_load_n(&self.interrupted, __ATOMIC_RELAXED) || sigismember(&pending, SIGINT) ||
+           sigismember(&pending, SIGTERM) || sigismember(&pending, SIGHUP) || sigismember(&pending, SIGUSR1);
+}
+
+static _Noreturn void end_process(bool interrupted, const char *why)
+{
+    sigset_t timer;
+    sigemptyset(&timer);
+    sigaddset(&timer, SIGALRM);
+    signal(SIGALRM, SIG_DFL);
+    pthread_sigmask(SIG_UNBLOCK, &timer, NULL);
+    alarm(WRITE_WAIT_S);
+    if (self.error_fd >= 0)
+        dprintf(self.error_fd, "trireme: error: %s%s%s; run the same command when it answers again\n",
+                interrupted ? "interrupted: " : "", why, interrupted ? "" : self.hint);
+    _exit(interrupted ? self.interrupted_code : self.exit_code);
+}
+
+static bool is_stopped_after_a_look(void)
+{
+    uint64_t until_ns = trm_clock_now_ns() + LOOK_MS * TRM_NS_PER_MS;
+    struct timespec until = {(time_t)(until_ns / TRM_NS_PER_S), (long)(until_ns % TRM_NS_PER_S)};
+    pthread_mutex_lock(&self.lock);
+    while (!self.stops && pthread_cond_timedwait(&self.stop, &self.lock, &until) == 0)
+        continue;
+    bool stops = self.stops;
+    pthread_mutex_unlock(&self.lock);
+    return stops;
+}
+
+static void *watch(void *unused)
+{
+    trm_file_observer observer = {.timeout_ms = self.timeout_ms};
+    char why[TRM_FILE_CALL_TEXT_BYTES];
+    do {
+        bool interrupted = is_interrupted();
+        if (interrupted && observer.timeout_ms > TRM_WATCHDOG_INTERRUPTED_MS)
+            observer.timeout_ms = TRM_WATCHDOG_INTERRUPTED_MS;
+        trm_file_observer_tick(&observer, trm_clock_now_ns());
+        if (trm_file_observer_find(&observer, trm_file_calls_recorded(), 0, why))
+            end_process(interrupted, why);
+    } while (!is_stopped_after_a_look());
+    return NULL;
+}
+
+void trm_watchdog_start(uint64_t timeout_ms, int exit_code, int interrupted_code, int error_fd,
+                        const char *hint)
+{
+    sigset_t all, before;
+    self = (struct watchdog){.timeout_ms = timeout_ms,
+                             .exit_code = exit_code,
+                             .interrupted_code = interrupted_code,
+                             .error_fd = error_fd,
+                             .hint = hint};
+    pthread_condattr_t monotonic;
+    pthread_condattr_init(&monotonic);
+    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(&self.stop, &monotonic);
+    pthread_condattr_destroy(&monotonic);
+    pthread_mutex_init(&self.lock, NULL);
+    trm_signals_but_crashes(&all);
+    pthread_sigmask(SIG_BLOCK, &all, &before);
+    self.runs = pthread_create(&self.thread, NULL, watch, NULL) == 0;
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+}
+
+void trm_watchdog_interrupt(void)
+{
+    __atomic_store_n(&self.interrupted, true, __ATOMIC_RELAXED);
+}
+
+void trm_watchdog_stop(void)
+{
+    if (!self.runs)
+        return;
+    pthread_mutex_lock(&self.lock);
+    self.stops = true;
+    pthread_cond_signal(&self.stop);
+    pthread_mutex_unlock(&self.lock);
+    pthread_join(self.thread, NULL);
+    pthread_cond_destroy(&self.stop);
+    pthread_mutex_destroy(&self.lock);
+    self.runs = false;
+}

@@ -1,0 +1,67 @@
+/* Outstanding attempts: assigned, and not known to have ended. Each is in its rank's list. A task has at
+ * most two; the second is speculative or was assigned by an earlier master.
+ *
+ * The master acknowledges an attempt only when its outcome is in the log or no longer needed. If the
+ * master dies before that, the rank still has the report. */
+#ifndef TRM_SCHEDULER_MASTER_ATTEMPTS_H
+#define TRM_SCHEDULER_MASTER_ATTEMPTS_H
+
+#include "scheduler/master/ranks.h"
+
+#define TRM_RUNNING_NONE UINT32_MAX
+
+typedef struct trm_running {
+    uint32_t task, attempt, rank;
+    uint32_t since_ms; /* when it was ordered or, once known, began (trm_turn_ms) */
+    uint32_t next;     /* the rank's next attempt in dispatch order, or TRM_RUNNING_NONE */
+    uint32_t previous;
+    uint32_t other;                     /* the task's other attempt, or TRM_RUNNING_NONE */
+    uint32_t executor, seen_ms, ran_ms; /* from its last heartbeat: executor, time, run time so far */
+    uint16_t stage;
+    bool begun;       /* its executor has begun it */
+    bool recalled;    /* the master has asked the rank to give it back */
+    bool speculative; /* the task already had an attempt */
+} trm_running;
+
+typedef struct trm_attempts trm_attempts;
+
+/* For turn->job; borrows turn, ranks and events. TRM_ENOMEM. */
+trm_status trm_attempts_create(trm_attempts **out, const trm_turn *turn, trm_ranks *ranks, trm_events *events,
+                               trm_err *err);
+bool trm_attempts_grow(trm_attempts *self);    /* call after stages were added; false: no memory */
+void trm_attempts_destroy(trm_attempts *self); /* NULL is fine */
+
+/* The pointer is valid until the next attempt is added. */
+const trm_running *trm_attempts_at(const trm_attempts *self, uint32_t number);
+uint32_t trm_attempts_of_rank(const trm_attempts *self, uint32_t rank); /* the first, or TRM_RUNNING_NONE */
+uint32_t trm_attempts_last_of_rank(const trm_attempts *self, uint32_t rank);
+uint32_t trm_attempts_of_task(const trm_attempts *self, uint32_t task); /* the first, or TRM_RUNNING_NONE */
+uint32_t trm_attempts_find(const trm_attempts *self, uint32_t task, uint32_t rank, uint32_t attempt);
+uint32_t trm_attempts_count(const trm_attempts *self, uint32_t rank); /* of all stages */
+uint32_t trm_attempts_count_of(const trm_attempts *self, uint32_t rank, uint32_t stage);
+/* Whether any attempt of the stage can finish as things stand. One that waits for a lost run cannot. */
+bool trm_attempts_go_on(const trm_attempts *self, uint32_t stage);
+uint32_t trm_attempts_doubled(const trm_attempts *self, uint32_t stage); /* tasks with two attempts */
+
+/* Reserves memory for adding `count` more attempts. False: no memory. */
+bool trm_attempts_reserve(trm_attempts *self, uint32_t count);
+/* False: no memory, or the task already has two attempts. */
+bool trm_attempts_add(trm_attempts *self, uint32_t task, uint32_t rank, uint32_t attempt);
+void trm_attempts_remove(trm_attempts *self, uint32_t number);
+/* If the attempt is known to have begun, records that the master no longer waits for its report. */
+void trm_attempts_note_abandoned(const trm_attempts *self, uint32_t number, const char *why);
+void trm_attempts_note_all_abandoned(const trm_attempts *self, const char *why);
+/* Removes the attempt and tells its rank to cancel it. If the send queue is full, the attempt runs to its end
+ * in vain. */
+void trm_attempts_cancel(trm_attempts *self, uint32_t number);
+/* Cancels an attempt that is not tracked here: another master ordered it, and it is not needed. */
+void trm_attempts_end(const trm_attempts *self, uint32_t rank, uint32_t task, uint32_t attempt);
+void trm_attempts_recalled(trm_attempts *self, uint32_t number);
+void trm_attempts_begun(trm_attempts *self, uint32_t from, const trm_begun *said);
+void trm_attempts_forgive(trm_attempts *self); /* the loop stalled: do not count that time against attempts */
+
+/* Tells the rank that it may forget the attempt. */
+void trm_attempts_acknowledge(trm_attempts *self, uint32_t rank, uint32_t task, uint32_t attempt);
+bool trm_attempts_step(trm_attempts *self, uint64_t *wake_ns);
+
+#endif

@@ -1,0 +1,36 @@
+/* Assigns tasks to ranks. A rank gets just enough to keep its executors busy for a while, so the remaining
+ * tasks go to the first free rank; near the end it gets at most its fair share. A task with a preferred
+ * rank runs there, unless that rank is busy and another is idle. O(1) per task. */
+#ifndef TRM_SCHEDULER_MASTER_DISPATCH_H
+#define TRM_SCHEDULER_MASTER_DISPATCH_H
+
+#include "scheduler/master/attempts.h"
+#include "scheduler/master/bisection.h"
+#include "scheduler/master/proposals.h"
+#include "scheduler/master/tasks.h"
+
+#define TRM_ORDERS_FRAME_MAX 2048u /* orders in one frame */
+#define TRM_AHEAD_TASKS_MAX 512u   /* tasks assigned at once, per executor */
+
+typedef struct trm_dispatch {
+    const trm_turn *turn;
+    trm_events *events;
+    trm_proposals *proposals;
+    trm_ranks *ranks;
+    trm_tasks *tasks;
+    trm_attempts *attempts;
+    trm_bisection *bisection;
+    uint32_t idle_rank; /* the idle rank that the last search found */
+    /* search for busy ranks to steal tasks from: last rank examined; ranks left per stage */
+    uint32_t busy_at, busy_left[TRM_STAGES_MAX];
+    bool any_idle;                         /* a rank got nothing while tasks wait for other ranks */
+    uint64_t idle_ns;                      /* when to retry those idle ranks; 0: there are none */
+    uint32_t picked[TRM_ORDERS_FRAME_MAX]; /* tasks in the frame being built */
+} trm_dispatch;
+
+/* Assigns tasks to the ranks that want some. Returns whether it assigned any. */
+bool trm_dispatch_step(trm_dispatch *self, uint64_t *wake_ns);
+/* Requeues all of the rank's tasks, except those that have another attempt elsewhere. */
+void trm_dispatch_take_back(trm_dispatch *self, uint32_t rank, const char *why);
+
+#endif

@@ -1,0 +1,915 @@
+/* Sequences each turn and routes events between the master's modules; only this file knows them all. A
+ * module never calls a higher one. It records an event for this file to pass on, or a verdict (turn.h).
+ *
+ *     turn ◀─ events ◀─ ranks ◀─ tasks ◀─ attempts ◀─ bisection ◀─ dispatch ◀─ speculation ◀─ reports
+ *       ▲       ▲         ▲        ▲                                                             │
+ *       └─ proposals ◀─ publish    └─ replicas ◀─ outputs ◀──────────────────────────────────────┘ */
+#include "scheduler/master/master.h"
+
+#include "jobs/model/exit_code.h"
+#include "runtime/base/diag.h"
+#include "scheduler/master/bye.h"
+#include "scheduler/master/overview.h"
+#include "scheduler/master/reports.h"
+#include "scheduler/master/stalls.h"
+#include "scheduler/master/status_file.h"
+#include "scheduler/master/time_limit.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PAUSED_MS 1000u /* after a longer loop stall, silence proves nothing */
+
+struct trm_master {
+    trm_master_config config;
+    trm_turn turn;
+    trm_verdict verdict;
+    trm_replica *replica;
+    trm_table_watch watch;
+    trm_events *events;
+    trm_proposals *proposals;
+    trm_ranks *ranks;
+    trm_outputs *outputs;
+    /* The job's modules. NULL if the job has not begun, or ended before this master started. If `stalls`
+     * exists, all of them do. */
+    trm_tasks *tasks;
+    trm_attempts *attempts;
+    trm_replicas *replicas;
+    trm_bisection *bisection;
+    trm_dispatch *dispatch;
+    trm_speculation *speculation;
+    trm_publish *publish;
+    trm_reports *reports;
+    trm_stalls *stalls;
+    bool submitted;
+    bool late[TRM_STAGES_MAX]; /* stages whose tasks would not finish in the time left */
+    uint64_t step_ns;
+    uint64_t dropped;
+
+    /* The end. */
+    bool deposed;                 /* another rank leads */
+    trm_status unable;            /* TRM_OK: this rank can lead */
+    char why[TRM_TEXT_BYTES_MAX]; /* why this master is deposed or unable */
+    trm_end end;
+    uint64_t flush_ns; /* interrupted job: deadline for the log flush; 0: not started */
+    bool bye_begun;
+    trm_bye bye;
+    trm_status_file status;
+};
+
+/* ---- Life cycle ------------------------------------------------------------------------------- */
+
+static trm_status check_log(const trm_master *self, trm_err *err)
+{
+    const trm_table *table = self->turn.table;
+    if (table->epoch > self->turn.epoch)
+        return trm_err_set(err, TRM_EFENCED, "a later launch owns the job");
+    if (table->jobs_count == 0)
+        return TRM_OK;
+    const trm_identity *saved = &table->jobs[0]->identity, *now = &self->config.submission->identity;
+    if (!trm_identity_same_job(saved, now, err)) {
+        trm_err_wrap(err, "the log belongs to another job");
+        return TRM_EOUTPUT;
+    }
+    if (saved->plan_crc != now->plan_crc || saved->tasks != now->tasks ||
+        saved->partitions != now->partitions)
+        return trm_err_set(err, TRM_ECORRUPT, "the log and the plan in %s belong to different jobs",
+                           self->config.spec->state_dir);
+    return TRM_OK;
+}
+
+/* With several voters, the log may still yield commands that were proposed before this rank became leader.
+ * EPOCH and MASTER follow them, so they are all applied before the job begins. */
+static void propose_launch(trm_master *self)
+{
+    trm_epoch epoch = {.epoch = self->turn.epoch, .ranks = self->config.ranks, .wall_ms = self->turn.wall_ms};
+    trm_mastership master = {.epoch = self->turn.epoch, .term = self->turn.term};
+    if (self->turn.epoch != self->turn.table->epoch) { /* else another rank of this launch has led before */
+        trm_epoch_encode(&epoch, trm_proposals_begin(self->proposals, TRM_COMMAND_EPOCH));
+        trm_proposals_end(self->proposals);
+    }
+    trm_mastership_encode(&master, trm_proposals_begin(self->proposals, TRM_COMMAND_MASTER));
+    trm_proposals_end(self->proposals);
+}
+
+/* ---- Callbacks for committed commands -------------------------------------------------------------- */
+
+static void on_committed(void *context, uint32_t job, const trm_commit *commit, bool accepted)
+{
+    trm_master *self = context;
+    if (self->reports)
+        trm_reports_committed(self->reports, commit, accepted);
+}
+
+static void on_failed(void *context, uint32_t job, const trm_failure *fail, bool accepted)
+{
+    trm_master *self = context;
+    if (self->reports)
+        trm_reports_failed(self->reports, fail, accepted);
+}
+
+static void on_lost(void *context, uint32_t job, const trm_output_ref *ref, bool accepted)
+{
+    trm_master *self = context;
+    if (self->stalls)
+        trm_outputs_lost(self->outputs, ref);
+}
+
+static void on_adopted(void *context, uint32_t job, uint32_t rank, const trm_output_ref *ref, bool accepted)
+{
+    trm_master *self = context;
+    if (self->stalls)
+        trm_outputs_adopted(self->outputs, rank, ref, accepted);
+}
+
+static void on_skipped(void *context, uint32_t job, const trm_skip *skip, bool accepted)
+{
+    trm_master *self = context;
+    if (self->bisection && skip->task < trm_stages_tasks(&self->turn.job->stages))
+        trm_bisection_skipped(self->bisection, skip, accepted);
+}
+
+static void on_restoring(void *context)
+{
+    trm_master *self = context;
+    self->turn.job = NULL;
+    self->replica->watch = NULL;
+    trm_turn_end(&self->turn, TRM_ENDING_DEPOSED, TRM_EFENCED,
+                 "the state of the job was replaced by that of another rank");
+}
+
+/* ---- Creation ---------------------------------------------------------------------------------------- */
+
+static trm_status make_base(trm_master *self, trm_err *err)
+{
+    trm_replog_state log;
+    trm_status status = trm_replica_catch_up(self->replica, err);
+    if (status != TRM_OK)
+        return status;
+    trm_replog_state_get(self->replica->log, &log);
+    self->turn.term = log.term;
+    self->turn.own_rank = log.leader_rank;
+    self->turn.epoch = self->config.epoch ? self->config.epoch : self->turn.table->epoch + 1;
+    status = check_log(self, err);
+    if (status == TRM_OK)
+        status = trm_events_create(&self->events, &self->turn, err);
+    if (status == TRM_OK)
+        status = trm_proposals_create(&self->proposals, &self->turn, self->replica, err);
+    if (status == TRM_OK)
+        status = trm_ranks_create(&self->ranks, &self->turn, self->events, err);
+    if (status == TRM_OK)
+        status =
+            trm_outputs_create(&self->outputs, &self->turn, self->events, self->proposals, self->ranks, err);
+    return status;
+}
+
+trm_status trm_master_create(trm_master **out, const trm_master_config *config, trm_err *err)
+{
+    assert(config->ranks > 0 && config->ranks <= TRM_RANKS_MAX);
+    trm_master *self = calloc(1, sizeof *self);
+    if (!self)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the master");
+    self->config = *config;
+    self->replica = config->replica;
+    self->turn = (trm_turn){.config = &self->config,
+                            .table = &self->replica->table,
+                            .wall_ms = config->wall_ms,
+                            .verdict = &self->verdict};
+    self->watch = (trm_table_watch){.committed = on_committed,
+                                    .failed = on_failed,
+                                    .lost = on_lost,
+                                    .adopted = on_adopted,
+                                    .skipped = on_skipped,
+                                    .context = self};
+    trm_status status = make_base(self, err);
+    if (status != TRM_OK) {
+        trm_master_destroy(self);
+        return status;
+    }
+    self->replica->restoring = on_restoring;
+    self->replica->context = self;
+    propose_launch(self);
+    *out = self;
+    return TRM_OK;
+}
+
+void trm_master_destroy(trm_master *self)
+{
+    if (!self)
+        return;
+    if (self->replica->context == self) {
+        self->replica->watch = NULL;
+        self->replica->restoring = NULL;
+        self->replica->context = NULL;
+    }
+    trm_bye_close(&self->bye);
+    trm_status_file_close(&self->status);
+    trm_stalls_destroy(self->stalls);
+    trm_reports_destroy(self->reports);
+    trm_publish_destroy(self->publish);
+    trm_speculation_destroy(self->speculation);
+    free(self->dispatch);
+    trm_bisection_destroy(self->bisection);
+    trm_outputs_destroy(self->outputs);
+    trm_replicas_destroy(self->replicas);
+    trm_attempts_destroy(self->attempts);
+    trm_tasks_destroy(self->tasks);
+    trm_ranks_destroy(self->ranks);
+    trm_proposals_destroy(self->proposals);
+    trm_events_destroy(self->events);
+    free(self);
+}
+
+/* ---- The end ------------------------------------------------------------------------------------------- */
+
+/* Whether to keep a failed job's runs in scratch. As after an interrupt, the same command then runs only the
+ * unfinished tasks. False if no committed run can be of use. */
+static bool keeps_runs(const trm_master *self)
+{
+    const trm_table_job *job = self->turn.job;
+    for (uint32_t i = 0; i < job->stages.count; i++)
+        if (job->stages.at[i].partitions && job->stage[i].committed && trm_table_may_want(job, i))
+            return true;
+    return false;
+}
+
+static void set_end(trm_master *self, uint32_t exit_code, bool keep_runs, const char *text)
+{
+    self->end = (trm_end){.exit_code = exit_code, .keep_runs = keep_runs};
+    snprintf(self->end.text, sizeof self->end.text, "%s", text);
+}
+
+static void finish(trm_master *self, trm_job_state state, uint32_t exit_code, const char *text)
+{
+    if (self->turn.life >= TRM_LIFE_FLUSH)
+        return;
+    self->turn.life = TRM_LIFE_FLUSH;
+    set_end(self, exit_code, state == TRM_JOB_FAILED && keeps_runs(self), text);
+    if (self->turn.job->state != TRM_JOB_RUNNING)
+        return; /* the log already records the end */
+    trm_finish command = {.epoch = self->turn.epoch,
+                          .state = (uint32_t)state,
+                          .exit_code = exit_code,
+                          .wall_ms = self->turn.wall_ms};
+    memcpy(command.text, self->end.text, sizeof command.text);
+    trm_finish_encode(&command, trm_proposals_begin(self->proposals, TRM_COMMAND_FINISH));
+    trm_proposals_end(self->proposals);
+}
+
+void trm_master_interrupt(trm_master *self, const char *why)
+{
+    if (self->turn.life >= TRM_LIFE_FLUSH)
+        return;
+    self->turn.interrupted = true;
+    self->turn.life = self->turn.life == TRM_LIFE_RUN ? TRM_LIFE_FLUSH : TRM_LIFE_END;
+    set_end(self, TRM_EXIT_INTERRUPTED, true, why);
+}
+
+/* Stops the job because no rank can continue it. It can be resumed later. */
+static void give_up(trm_master *self, trm_status status, const char *why)
+{
+    if (self->turn.life >= TRM_LIFE_END)
+        return;
+    trm_error("the job stops here: %s", why);
+    set_end(self, (uint32_t)trm_exit_code_of(status), true, why);
+    self->turn.life = TRM_LIFE_END;
+}
+
+/* Stops this master from sending or writing. If the job is already over, the master stays to announce that:
+ * it may have lost its quorum only because voters have exited. */
+static void step_down(trm_master *self, trm_ending ending, trm_status status, const char *why)
+{
+    if (self->deposed || self->turn.life >= TRM_LIFE_END)
+        return;
+    if (ending == TRM_ENDING_DEPOSED)
+        self->deposed = true;
+    else
+        self->unable = status;
+    snprintf(self->why, sizeof self->why, "%s", why);
+    trm_debug("this rank is no longer the leader: %s", why);
+}
+
+static void obey_verdict(trm_master *self)
+{
+    trm_ending ending = self->verdict.ending;
+    trm_status status = self->verdict.status;
+    const char *why = self->verdict.why;
+    self->verdict.ending = TRM_ENDING_NONE;
+    switch (ending) {
+    case TRM_ENDING_NONE:
+        break;
+    case TRM_ENDING_INTERRUPT:
+        trm_master_interrupt(self, why);
+        break;
+    case TRM_ENDING_FAIL:
+        finish(self, TRM_JOB_FAILED, (uint32_t)trm_exit_code_of(status), why);
+        break;
+    case TRM_ENDING_UNABLE:
+    case TRM_ENDING_DEPOSED:
+        if (ending == TRM_ENDING_DEPOSED || self->config.may_be_followed) {
+            step_down(self, ending, status, why);
+            break;
+        } /* fall through */
+    case TRM_ENDING_GIVE_UP:
+        give_up(self, status, why);
+        break;
+    }
+}
+
+static bool has_stepped_down(const trm_master *self)
+{
+    return self->deposed || self->unable != TRM_OK;
+}
+
+bool trm_master_deposed(const trm_master *self, trm_err *why)
+{
+    if (self->deposed)
+        trm_err_set(why, TRM_EFENCED, "%.500s", self->why);
+    return self->deposed;
+}
+
+bool trm_master_is_unable(const trm_master *self, trm_end *end)
+{
+    if (self->unable == TRM_OK || self->deposed)
+        return false;
+    *end = (trm_end){.exit_code = (uint32_t)trm_exit_code_of(self->unable), .keep_runs = true};
+    memcpy(end->text, self->why, sizeof end->text);
+    return true;
+}
+
+void trm_master_end_here(trm_master *self)
+{
+    trm_status why = self->unable;
+    self->unable = TRM_OK;
+    give_up(self, why, self->why);
+}
+
+/* ---- Rank events and requests to end ---------------------------------------------------------------- */
+
+static void settle(trm_master *self)
+{
+    uint32_t rank;
+    unsigned news;
+    const char *why;
+    while (trm_ranks_news(self->ranks, &rank, &news, &why)) {
+        if (news & TRM_RANK_BACK)
+            trm_outputs_tell_again(self->outputs, rank);
+        if (!self->stalls)
+            continue;
+        if (news & TRM_RANK_BACK)
+            trm_stalls_over(self->stalls, rank);
+        if (news & TRM_RANK_EXCLUDED)
+            trm_tasks_leave_rank(self->tasks, rank);
+        if (news & TRM_RANK_STOPPED)
+            trm_dispatch_take_back(self->dispatch, rank, why);
+        if (news & TRM_RANK_LEFT) {
+            trm_outputs_rank_left(self->outputs, rank);
+            trm_replicas_rank_left(self->replicas, rank);
+        }
+    }
+    obey_verdict(self);
+}
+
+/* ---- Starting the job ------------------------------------------------------------------------------- */
+
+static trm_status make_dispatch(trm_master *self, trm_err *err)
+{
+    self->dispatch = calloc(1, sizeof *self->dispatch);
+    if (!self->dispatch)
+        return trm_err_set(err, TRM_ENOMEM, "no memory to assign tasks");
+    self->dispatch->turn = &self->turn;
+    self->dispatch->events = self->events;
+    self->dispatch->proposals = self->proposals;
+    self->dispatch->ranks = self->ranks;
+    self->dispatch->tasks = self->tasks;
+    self->dispatch->attempts = self->attempts;
+    self->dispatch->bisection = self->bisection;
+    return TRM_OK;
+}
+
+static trm_status make_job(trm_master *self, trm_err *err)
+{
+    const trm_turn *turn = &self->turn;
+    trm_status status = trm_tasks_create(&self->tasks, turn, self->ranks, err);
+    if (status == TRM_OK)
+        status = trm_attempts_create(&self->attempts, turn, self->ranks, self->events, err);
+    if (status == TRM_OK)
+        status = trm_replicas_create(&self->replicas, turn, self->events, self->ranks, self->tasks, err);
+    if (status == TRM_OK)
+        status = trm_bisection_create(&self->bisection, turn, self->events, self->proposals, self->tasks,
+                                      self->attempts, err);
+    if (status == TRM_OK)
+        status = make_dispatch(self, err);
+    if (status == TRM_OK)
+        status = trm_speculation_create(&self->speculation, self->dispatch, err);
+    if (status == TRM_OK)
+        status = trm_reports_create(&self->reports, self->dispatch, self->speculation, self->replicas,
+                                    self->outputs, self->publish, err);
+    if (status == TRM_OK)
+        status = trm_stalls_create(&self->stalls, self->dispatch, self->outputs, err);
+    return status == TRM_OK ? trm_outputs_begin(self->outputs, self->tasks, self->replicas, err) : status;
+}
+
+static trm_status begin_job(trm_master *self, trm_err *err)
+{
+    self->turn.job = self->turn.table->jobs[0];
+    trm_status status = check_log(self, err);
+    if (status == TRM_OK && !trm_ranks_begin(self->ranks))
+        status = trm_err_set(err, TRM_ENOMEM, "no memory for a master of %u ranks", self->config.ranks);
+    if (status == TRM_OK)
+        status = trm_publish_create(&self->publish, &self->turn, self->proposals, err);
+    return status == TRM_OK && self->turn.job->state == TRM_JOB_RUNNING ? make_job(self, err) : status;
+}
+
+static void submit(trm_master *self)
+{
+    if (self->submitted)
+        return;
+    trm_writer *out = trm_proposals_begin(self->proposals, TRM_COMMAND_SUBMIT);
+    trm_identity_encode(&self->config.submission->identity, out);
+    trm_stages_encode(&self->config.submission->stages, out);
+    trm_proposals_end(self->proposals);
+    self->submitted = true;
+}
+
+static void begin_to_run(trm_master *self)
+{
+    const trm_table_job *job = self->turn.job;
+    self->turn.life = TRM_LIFE_RUN;
+    self->turn.run_ns = self->turn.now_ns;
+    self->replica->watch = &self->watch;
+    trm_events_launch(self->events);
+    trm_ranks_note_ready(self->ranks);
+    trm_ranks_all_want(self->ranks);
+    if (job->state == TRM_JOB_RUNNING)
+        return;
+    /* An earlier launch finished the job, or the previous master ended it. */
+    if (job->state == TRM_JOB_DONE)
+        trm_publish_restore(self->publish);
+    finish(self, (trm_job_state)job->state, job->exit_code, job->text ? job->text : "");
+}
+
+static bool begin_step(trm_master *self)
+{
+    const trm_table *table = self->turn.table;
+    trm_err err = {""};
+    if (table->epoch > self->turn.epoch)
+        give_up(self, TRM_EFENCED, "a later launch owns the job");
+    bool is_master = table->epoch == self->turn.epoch && table->master_term == self->turn.term;
+    if (!is_master && table->masters == TRM_TABLE_MASTERS_MAX)
+        give_up(self, TRM_EOUTPUT, "too many leader changes: remove the output directory and start again");
+    if (!is_master || self->turn.life != TRM_LIFE_BEGIN)
+        return false; /* the log has not confirmed this master yet */
+    if (!table->jobs_count) {
+        submit(self);
+        return false;
+    }
+    self->turn.follows = table->epoch_masters > 1;
+    trm_status status = begin_job(self, &err);
+    if (status == TRM_OK)
+        begin_to_run(self);
+    else
+        trm_turn_end(&self->turn, TRM_ENDING_UNABLE, status, "%s", err.text);
+    return true;
+}
+
+/* ---- Incoming frames ---------------------------------------------------------------------------- */
+
+/* TRM_OK if both describe the same job; TRM_EJOB, TRM_ENOMEM. */
+static trm_status compare_jobs(const trm_metadata *a, const trm_metadata *b)
+{
+    trm_writer first = {0}, second = {0};
+    trm_metadata_encode(a, &first);
+    trm_metadata_encode(b, &second);
+    trm_status status = trm_writer_ok(&first) && trm_writer_ok(&second) ? TRM_OK : TRM_ENOMEM;
+    if (status == TRM_OK && (first.len != second.len || memcmp(first.data, second.data, first.len) != 0))
+        status = TRM_EJOB;
+    trm_writer_close(&first);
+    trm_writer_close(&second);
+    return status;
+}
+
+static void welcome(trm_master *self, uint32_t from, const trm_hello *hello)
+{
+    trm_status_file_bindings(&self->status, hello);
+    if (trm_table_member(self->turn.table, self->turn.epoch, from))
+        return;
+    trm_member member = {.epoch = self->turn.epoch, .rank = from, .pid = hello->pid};
+    memcpy(member.host, hello->host, sizeof member.host);
+    memcpy(member.run_store, hello->run_store, sizeof member.run_store);
+    trm_member_encode(&member, trm_proposals_begin(self->proposals, TRM_COMMAND_MEMBER));
+    trm_proposals_end(self->proposals);
+}
+
+static void take_hello(trm_master *self, uint32_t from, const trm_hello *hello)
+{
+    if (hello->status != TRM_OK) {
+        trm_ranks_unfit(self->ranks, from, hello->host, (trm_status)hello->status, hello->text);
+        return;
+    }
+    trm_status status = compare_jobs(&hello->metadata, &self->config.submission->metadata);
+    if (status == TRM_EJOB)
+        trm_ranks_unfit(self->ranks, from, hello->host, status,
+                        "it loaded a different kernel from the one that the job began with");
+    else if (status == TRM_OK && trm_ranks_hello(self->ranks, from, hello))
+        welcome(self, from, hello);
+}
+
+/* If memory runs out, the frame is ignored and the rank resends it. */
+static bool on_hello(trm_master *self, uint32_t from, trm_reader *body)
+{
+    trm_hello *hello = malloc(sizeof *hello);
+    if (hello)
+        trm_hello_decode(hello, body);
+    bool whole = hello && trm_reader_done(body);
+    if (whole)
+        take_hello(self, from, hello);
+    free(hello);
+    return whole;
+}
+
+static bool on_pulse(trm_master *self, uint32_t from, trm_reader *body)
+{
+    trm_pulse pulse;
+    trm_blocked blocked;
+    trm_begun begun;
+    trm_pulse_decode(&pulse, body);
+    if (pulse.blocked)
+        trm_blocked_decode(&blocked, body);
+    trm_reader check = *body;
+    while (trm_reader_left(&check) && trm_reader_ok(&check))
+        trm_begun_decode(&begun, &check);
+    if (!trm_reader_ok(&check))
+        return false;
+    bool runs = trm_turn_runs(&self->turn) && trm_ranks_at(self->ranks, from)->state == TRM_RANK_READY;
+    while (runs && trm_reader_left(body)) {
+        trm_begun_decode(&begun, body);
+        trm_attempts_begun(self->attempts, from, &begun);
+    }
+    if (runs)
+        trm_stalls_pulse(self->stalls, from, &pulse, &blocked);
+    trm_ranks_pulse(self->ranks, from, &pulse);
+    if (pulse.blocked && trm_proposals_are_stuck(self->proposals))
+        trm_stalls_of_log(&self->turn, self->ranks, from, &blocked);
+    return true;
+}
+
+/* Validates the whole frame before applying any of it. */
+static bool on_resync(trm_master *self, uint32_t from, trm_reader *body)
+{
+    trm_resync resync;
+    trm_order order;
+    trm_resync_decode(&resync, body);
+    trm_reader check = *body;
+    while (trm_reader_left(&check) && trm_reader_ok(&check))
+        trm_order_decode(&order, &check);
+    if (!trm_reader_ok(&check) || trm_ranks_at(self->ranks, from)->state != TRM_RANK_READY)
+        return false;
+    while (trm_reader_left(body)) {
+        trm_order_decode(&order, body);
+        trm_reports_recovered(self->reports, from, &order);
+    }
+    if (resync.last)
+        trm_ranks_resynced(self->ranks, from);
+    return true;
+}
+
+static bool on_reports(trm_master *self, uint32_t from, trm_reader *body)
+{
+    bool of_use = true;
+    trm_stalls_over(self->stalls, from);
+    trm_ranks_want(self->ranks, from);
+    while (trm_reader_left(body) && trm_turn_runs(&self->turn)) {
+        trm_report report;
+        trm_report_decode(&report, body);
+        if (!trm_reader_ok(body))
+            return false;
+        of_use &= trm_reports_take(self->reports, from, &report);
+    }
+    return of_use;
+}
+
+static bool on_lost_runs(trm_master *self, uint32_t from, trm_reader *body)
+{
+    while (trm_reader_left(body) && trm_turn_runs(&self->turn)) {
+        trm_output_at at;
+        trm_output_at_decode(&at, body);
+        if (!trm_reader_ok(body))
+            return false;
+        trm_outputs_complaint(self->outputs, from, &at);
+    }
+    return true;
+}
+
+static bool on_recovered(trm_master *self, uint32_t from, trm_reader *body)
+{
+    trm_recovered held;
+    trm_recovered_decode(&held, body);
+    trm_left_store *store = trm_reader_ok(body) ? trm_outputs_store(self->outputs, from, &held.store) : NULL;
+    while (store && trm_reader_left(body)) {
+        trm_output_at at;
+        trm_output_at_decode(&at, body);
+        if (!trm_reader_ok(body))
+            break;
+        trm_outputs_found(self->outputs, store, from, &at);
+    }
+    if (store && held.last)
+        trm_outputs_store_done(self->outputs, store);
+    return store && trm_reader_ok(body);
+}
+
+static bool on_copied(trm_master *self, uint32_t from, trm_reader *body)
+{
+    while (trm_reader_left(body)) {
+        trm_copied copied;
+        trm_copied_decode(&copied, body);
+        if (!trm_reader_ok(body))
+            return false;
+        trm_replicas_copied(self->replicas, from, &copied);
+    }
+    return true;
+}
+
+/* The sender reports another rank's death. The master has not seen it, so it only suspects that rank. */
+static bool on_gone(trm_master *self, uint32_t from, trm_reader *body)
+{
+    uint32_t rank = trm_get_u32(body);
+    if (!trm_reader_done(body) || rank >= self->config.ranks || rank == from)
+        return false;
+    trm_ranks_suspect(self->ranks, rank);
+    return true;
+}
+
+/* Dispatches a frame; returns false if it was rejected. Ignores frames about tasks unless the job is
+ * running. */
+static bool obey(trm_master *self, uint32_t from, uint8_t type, trm_reader *body)
+{
+    switch (type) {
+    case TRM_WIRE_HELLO:
+        return on_hello(self, from, body);
+    case TRM_WIRE_PULSE:
+        return on_pulse(self, from, body);
+    case TRM_WIRE_GONE:
+        return on_gone(self, from, body);
+    case TRM_WIRE_BYE:
+        trm_ranks_bye(self->ranks, from);
+        return true;
+    case TRM_WIRE_RESYNC:
+        return !trm_turn_runs(&self->turn) || on_resync(self, from, body);
+    case TRM_WIRE_REPORT:
+        return !trm_turn_runs(&self->turn) || on_reports(self, from, body);
+    case TRM_WIRE_LOST:
+        return !trm_turn_runs(&self->turn) || on_lost_runs(self, from, body);
+    case TRM_WIRE_RECOVERED:
+        return !trm_turn_runs(&self->turn) || on_recovered(self, from, body);
+    case TRM_WIRE_COPIED:
+        return !trm_turn_runs(&self->turn) || on_copied(self, from, body);
+    default:
+        return false;
+    }
+}
+
+/* Whether the frame has this master's epoch and term. HELLO needs only this epoch, or none. */
+static bool is_of_here(const trm_master *self, const trm_wire_header *header)
+{
+    if (header->type == TRM_WIRE_HELLO)
+        return header->epoch == 0 || header->epoch == self->turn.epoch;
+    return header->epoch == self->turn.epoch && header->term == self->turn.term;
+}
+
+static void take_time(trm_master *self, uint64_t now_ns)
+{
+    self->turn.now_ns = now_ns > self->turn.now_ns ? now_ns : self->turn.now_ns;
+}
+
+void trm_master_receive(trm_master *self, uint32_t from, const trm_wire_header *header, trm_reader *body,
+                        uint64_t now_ns)
+{
+    take_time(self, now_ns);
+    bool early = header->type == TRM_WIRE_PULSE && header->epoch == 0; /* before SETUP */
+    if (from >= self->config.ranks || has_stepped_down(self) || self->turn.life == TRM_LIFE_ENDED ||
+        (!early && !is_of_here(self, header)) ||
+        (trm_ranks_is_dead(self->ranks, from) && header->type != TRM_WIRE_REPORT)) {
+        self->dropped++;
+        return;
+    }
+    if (header->type != TRM_WIRE_BYE)
+        trm_ranks_heard(self->ranks, from);
+    if (!early)
+        self->dropped += !obey(self, from, header->type, body);
+    settle(self);
+}
+
+void trm_master_rank_dead(trm_master *self, uint32_t rank)
+{
+    assert(rank < self->config.ranks);
+    if (self->deposed)
+        return;
+    trm_ranks_dead(self->ranks, rank);
+    settle(self);
+}
+
+/* ---- A step --------------------------------------------------------------------------------------- */
+
+/* If the loop itself has stalled (suspended laptop, debugger, SIGSTOP), resets the timers so that no rank
+ * counts as silent. */
+static void forgive_silence(trm_master *self)
+{
+    if (self->step_ns && self->turn.now_ns - self->step_ns <= PAUSED_MS * TRM_NS_PER_MS)
+        return;
+    trm_ranks_forgive_silence(self->ranks);
+    if (self->attempts)
+        trm_attempts_forgive(self->attempts);
+}
+
+/* Steps the modules of a running job, from locating runs to assigning tasks. */
+static bool run_step(trm_master *self, uint64_t *wake_ns)
+{
+    trm_time_limit_step(&self->turn, self->ranks, self->tasks, self->attempts, self->late, wake_ns);
+    if (!trm_turn_runs(&self->turn))
+        return true;
+    bool any = trm_outputs_step(self->outputs, wake_ns);
+    bool settled = trm_outputs_are_settled(self->outputs) && !trm_ranks_await_resync(self->ranks, wake_ns);
+    any |= trm_replicas_step(self->replicas, settled, wake_ns);
+    any |= trm_dispatch_step(self->dispatch, wake_ns);
+    trm_speculation_step(self->speculation, wake_ns);
+    any |= trm_attempts_step(self->attempts, wake_ns);
+    return any;
+}
+
+static void publish_step(trm_master *self, bool *any, uint64_t *wake_ns)
+{
+    *any |= trm_publish_step(self->publish, wake_ns);
+    if (trm_publish_is_done(self->publish) && trm_turn_runs(&self->turn))
+        finish(self, TRM_JOB_DONE, 0, "");
+    else if (self->reports)
+        trm_reports_step(self->reports);
+}
+
+/* Whether the log has everything that it needs before the job ends. */
+static bool is_flushed(trm_master *self, uint64_t *wake_ns)
+{
+    if (!self->turn.interrupted)
+        return self->turn.job->state != TRM_JOB_RUNNING && !trm_publish_writes_manifest(self->publish);
+    if (!self->flush_ns)
+        self->flush_ns = trm_turn_in(&self->turn, TRM_FLUSH_MS);
+    trm_wake_at(wake_ns, self->flush_ns);
+    return self->turn.now_ns >= self->flush_ns ||
+           (trm_proposals_are_decided(self->proposals) && trm_publish_is_idle(self->publish));
+}
+
+static trm_status_of status_of(trm_master *self, const trm_progress *progress)
+{
+    return (trm_status_of){.turn = &self->turn,
+                           .events = self->events,
+                           .ranks = self->ranks,
+                           .attempts = self->attempts,
+                           .progress = progress,
+                           .replicas_missing = self->replicas ? trm_replicas_missing(self->replicas) : 0,
+                           .failed_tasks = self->reports ? trm_reports_failed_tasks(self->reports) : 0,
+                           .end = self->turn.life >= TRM_LIFE_END ? &self->end : NULL};
+}
+
+/* Writes the final status before notifying any rank, so that if this master dies, another one can announce
+ * the end. */
+static bool end_step(trm_master *self, uint64_t *wake_ns)
+{
+    bool any = false, over = false;
+    if (self->turn.life == TRM_LIFE_FLUSH && is_flushed(self, wake_ns))
+        self->turn.life = TRM_LIFE_END;
+    if (self->turn.life != TRM_LIFE_END)
+        return false;
+    if (!self->bye_begun) {
+        trm_progress progress;
+        trm_master_progress(self, &progress);
+        trm_status_of of = status_of(self, &progress);
+        trm_status_file_write_end(&self->status, &of);
+        trm_bye_begin(&self->bye, &self->turn, self->ranks);
+        self->bye_begun = any = true;
+    }
+    if (trm_status_file_end_is_written(&self->status, &self->turn, self->events, wake_ns))
+        any |= trm_bye_step(&self->bye, &self->turn, self->ranks, &self->end, &over, wake_ns);
+    if (over)
+        self->turn.life = TRM_LIFE_ENDED;
+    return any;
+}
+
+static void record_step(trm_master *self, uint64_t *wake_ns)
+{
+    trm_progress progress;
+    if (self->turn.job && self->turn.life < TRM_LIFE_END) {
+        trm_events_phase(self->events, trm_master_phase(self));
+        if (trm_status_file_is_due(&self->status, &self->turn, self->events, wake_ns)) {
+            trm_master_progress(self, &progress);
+            trm_status_of of = status_of(self, &progress);
+            trm_status_file_write(&self->status, &of);
+        }
+    }
+    trm_journal_step(trm_events_journal(self->events), self->turn.now_ns, wake_ns);
+}
+
+bool trm_master_step(trm_master *self, uint64_t now_ns, uint64_t wall_ms, uint64_t *wake_ns)
+{
+    take_time(self, now_ns);
+    self->turn.wall_ms = wall_ms;
+    if (!self->turn.begun_ns)
+        self->turn.begun_ns = self->turn.now_ns;
+    forgive_silence(self);
+    self->step_ns = self->turn.now_ns;
+    if (self->turn.life == TRM_LIFE_ENDED || self->deposed)
+        return false;
+    bool any = trm_proposals_step(self->proposals, wake_ns);
+    settle(self);
+    if (self->turn.life == TRM_LIFE_BEGIN && !has_stepped_down(self))
+        any |= begin_step(self);
+    settle(self);
+    if (has_stepped_down(self))
+        return any;
+    any |= trm_ranks_step(self->ranks, wake_ns);
+    settle(self);
+    if (trm_turn_runs(&self->turn))
+        any |= run_step(self, wake_ns);
+    settle(self);
+    if (self->publish && self->turn.life < TRM_LIFE_END)
+        publish_step(self, &any, wake_ns);
+    any |= trm_proposals_flush(self->proposals, wake_ns);
+    settle(self);
+    if (has_stepped_down(self))
+        return any;
+    any |= end_step(self, wake_ns);
+    record_step(self, wake_ns);
+    return any;
+}
+
+bool trm_master_ended(const trm_master *self, trm_end *end)
+{
+    if (self->turn.life != TRM_LIFE_ENDED)
+        return false;
+    *end = self->end;
+    return true;
+}
+
+/* ---- Queries ---------------------------------------------------------------------------------------- */
+
+bool trm_master_rank_lives(const trm_master *self, uint32_t rank)
+{
+    const trm_rank *at = rank < self->config.ranks ? trm_ranks_at(self->ranks, rank) : NULL;
+    return at && at->state != TRM_RANK_LOST && at->state != TRM_RANK_GONE;
+}
+
+bool trm_master_is_over(const trm_master *self)
+{
+    return self->turn.life >= TRM_LIFE_END;
+}
+
+const trm_table *trm_master_table(const trm_master *self)
+{
+    return self->turn.table;
+}
+
+uint64_t trm_master_epoch(const trm_master *self)
+{
+    return self->turn.epoch;
+}
+
+void trm_master_counters(const trm_master *self, trm_counters *out)
+{
+    *out = self->turn.job ? self->turn.job->counters : (trm_counters){0};
+}
+
+const trm_exact_total *trm_master_totals(const trm_master *self)
+{
+    return self->turn.job ? self->turn.job->totals : NULL;
+}
+
+const char *trm_master_phase(const trm_master *self)
+{
+    return trm_overview_phase(&self->turn);
+}
+
+void trm_master_progress(const trm_master *self, trm_progress *out)
+{
+    const trm_turn *turn = &self->turn;
+    uint64_t since_ms =
+        turn->table->epoch_ms; /* the launch may have begun under another master, on another host */
+    *out = (trm_progress){.phase = trm_master_phase(self),
+                          .ranks = self->config.ranks,
+                          .ranks_alive = trm_ranks_sums(self->ranks)->ready,
+                          .epoch = turn->epoch,
+                          .term = turn->term,
+                          .launch_ms = turn->wall_ms > since_ms ? turn->wall_ms - since_ms : 0,
+                          .failovers = turn->table->failovers,
+                          .dropped = self->dropped,
+                          .bytes_total = self->config.submission->plan.bytes};
+    if (turn->job)
+        trm_overview_add_job(turn, self->ranks, self->tasks, self->stalls ? self->attempts : NULL, out);
+    if (!self->stalls)
+        return;
+    out->outputs_copied = trm_replicas_sums(self->replicas)->made;
+    out->outputs_copied_bytes = trm_replicas_sums(self->replicas)->bytes;
+    out->copies_used = trm_outputs_replicas_used(self->outputs);
+    out->speculated = trm_speculation_made(self->speculation);
+    out->speculated_won = trm_speculation_won(self->speculation);
+}

@@ -1,0 +1,717 @@
+/* See outputs.h. */
+#include "scheduler/master/outputs.h"
+
+#include "runtime/base/crc32c.h"
+#include "runtime/base/diag.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define FRAME_MAX 4096u          /* runs in one OUTPUTS */
+#define TELL_RANK_US 10u         /* pause per rank between OUTPUTS, so large jobs batch more */
+#define REFS_MAX 4096u           /* runs per LOST or MOVE command */
+#define LOOK_STEP_MAX 32768u     /* tasks checked per step for runs of lost ranks */
+#define UNREADABLE_MAX 10u       /* times that an unreadable run is replaced before the job fails */
+#define RECOVER_SILENT_MS 60000u /* timeout for a silent rank that is taking over stores */
+#define STORE_BUCKETS 4096u      /* a power of 2; a resume may have one store per earlier rank */
+
+struct trm_left_store {
+    struct trm_left_store *next, *previous;
+    struct trm_left_store *next_hashed; /* in its bucket */
+    uint64_t epoch;                     /* epoch of the store's owner */
+    uint32_t rank;                      /* rank of the store's owner */
+    uint32_t adopter;                   /* TRM_RANK_NONE: nobody yet */
+    bool sent;
+    bool late;           /* a run was added after RECOVER; its reply may have been missed */
+    bool gone;           /* the remaining runs are lost: use replicas or recompute */
+    trm_task_list tasks; /* tasks in state TRM_SOFT_RECOVERED */
+    char host[TRM_HOST_NAME_BYTES];
+    char path[TRM_STORE_PATH_BYTES];
+};
+
+typedef struct change { /* to be proposed */
+    uint32_t task;
+    uint32_t rank;   /* the run's new owner; TRM_RANK_NONE: the run is lost */
+    bool is_replica; /* the new owner holds a replica */
+} change;
+
+struct trm_outputs {
+    const trm_turn *turn;
+    trm_events *events;
+    trm_proposals *proposals;
+    trm_ranks *ranks;
+    trm_tasks *tasks;
+    trm_replicas *replicas;
+    uint32_t *list; /* tasks whose runs are announced, in order */
+    size_t count, room;
+    size_t *told;    /* per rank: entries of `list` sent so far */
+    bool due;        /* some rank has not been sent the whole list */
+    uint64_t due_ns; /* earliest time for the next OUTPUTS */
+    trm_left_store *stores;
+    trm_left_store *bucket[STORE_BUCKETS]; /* by epoch and path */
+    /* time of the last RECOVER or RECOVERED; per rank, because a rank takes over one store at a time, and a
+     * large one is slow */
+    uint64_t *heard_ns;
+    trm_task_link *links;        /* for the stores' task lists; NULL until needed */
+    uint32_t look_at, look_left; /* scan for unreachable runs: next task, tasks left */
+    change *changes;
+    uint32_t changes_count, changes_room;
+    uint64_t replicas_used;
+};
+
+static const trm_table_task *known(const trm_outputs *self, uint32_t task)
+{
+    return &self->turn->job->task[task];
+}
+
+/* Whether the task's output is a run. */
+static bool has_run(const trm_outputs *self, uint32_t task)
+{
+    const trm_stages *stages = &self->turn->job->stages;
+    uint32_t stage = trm_stages_find(stages, task);
+    return stage < stages->count && stages->at[stage].partitions;
+}
+
+static bool is_of_use(const trm_outputs *self, uint32_t task)
+{
+    const trm_table_job *job = self->turn->job;
+    return trm_table_may_want(job, trm_stages_find(&job->stages, task));
+}
+
+static bool is_live(const trm_outputs *self, uint32_t task)
+{
+    return known(self, task)->state == TRM_TASK_COMMITTED && known(self, task)->epoch == self->turn->epoch;
+}
+
+static bool is_idle(const trm_outputs *self, uint32_t task)
+{
+    return trm_tasks_at(self->tasks, task)->state == TRM_SOFT_IDLE;
+}
+
+static void no_memory(const trm_outputs *self)
+{
+    trm_turn_end(self->turn, TRM_ENDING_UNABLE, TRM_ENOMEM, "no memory to track map outputs");
+}
+
+static bool room_for_one(void **items, size_t *room, size_t count, size_t item_bytes)
+{
+    if (count < *room)
+        return true;
+    size_t more = *room ? *room * 2 : 1024;
+    void *grown = realloc(*items, more * item_bytes);
+    if (!grown)
+        return false;
+    *items = grown;
+    *room = more;
+    return true;
+}
+
+/* ---- Announcing run locations ------------------------------------------------------------------- */
+
+static void tell(trm_outputs *self, uint32_t task)
+{
+    if (!room_for_one((void **)&self->list, &self->room, self->count, sizeof *self->list)) {
+        no_memory(self);
+        return;
+    }
+    self->list[self->count++] = task;
+    self->due = true;
+}
+
+/* Skips a run that is no longer live. It is announced when it is live again. */
+static void put_output(const trm_outputs *self, uint32_t number, trm_writer *frame)
+{
+    const trm_table_task *task = known(self, number);
+    /* An empty run has no location, and its rank may come from a launch with more ranks. */
+    trm_output_at output = {
+        .task = number, .attempt = task->attempt, .rank = task->empty ? 0 : task->rank, .empty = task->empty};
+    if (is_live(self, number))
+        trm_output_at_encode(&output, frame);
+}
+
+/* Builds an OUTPUTS frame from list[at] on. Returns the index where the next frame begins. */
+static size_t compose(trm_outputs *self, size_t at)
+{
+    size_t end = self->count - at > FRAME_MAX ? at + FRAME_MAX : self->count;
+    trm_writer *frame = trm_ranks_frame(self->ranks, TRM_WIRE_OUTPUTS);
+    for (size_t i = at; i < end; i++)
+        put_output(self, self->list[i], frame);
+    return end;
+}
+
+/* Sends a moved run's location to this rank only. Every rank may complain about the run, and a broadcast per
+ * complaint would repeat it to all. If the send queue is full, the rank will complain again. */
+static void tell_one(trm_outputs *self, uint32_t task, uint32_t rank)
+{
+    if (!trm_outputs_are_told(self, rank) || trm_ranks_at(self->ranks, rank)->setup_due)
+        return; /* tell_all will send it */
+    put_output(self, task, trm_ranks_frame(self->ranks, TRM_WIRE_OUTPUTS));
+    trm_ranks_send(self->ranks, rank);
+}
+
+/* Ranks are usually at the same position in the list, so one frame serves many. */
+static bool tell_all(trm_outputs *self, uint64_t *wake_ns)
+{
+    bool any = false, left = false;
+    size_t begin = SIZE_MAX, end = 0;
+    for (uint32_t i = 0; i < self->turn->config->ranks; i++) {
+        const trm_rank *rank = trm_ranks_at(self->ranks, i);
+        if (rank->state != TRM_RANK_READY || self->told[i] == self->count)
+            continue;
+        if (!rank->setup_due && self->told[i] != begin) {
+            begin = self->told[i];
+            end = compose(self, begin);
+        }
+        if (!rank->setup_due && trm_ranks_send(self->ranks, i) == TRM_OK) {
+            self->told[i] = end;
+            any = true;
+        } else {
+            trm_wake_at(wake_ns, trm_turn_in(self->turn, TRM_SEND_AGAIN_MS));
+        }
+        left |= self->told[i] != self->count;
+    }
+    self->due = left;
+    self->due_ns = self->turn->now_ns + (uint64_t)self->turn->config->ranks * TELL_RANK_US * 1000;
+    return any;
+}
+
+static bool tell_step(trm_outputs *self, uint64_t *wake_ns)
+{
+    if (!self->due || !self->count)
+        return false;
+    if (self->turn->now_ns >= self->due_ns)
+        return tell_all(self, wake_ns);
+    trm_wake_at(wake_ns, self->due_ns);
+    return false;
+}
+
+void trm_outputs_tell_again(trm_outputs *self, uint32_t rank)
+{
+    self->told[rank] = 0;
+    self->due = true;
+}
+
+bool trm_outputs_are_told(const trm_outputs *self, uint32_t rank)
+{
+    return self->told[rank] == self->count;
+}
+
+/* ---- Changes ---------------------------------------------------------------------------------------- */
+
+static void propose(trm_outputs *self, uint32_t task, uint32_t rank, bool is_replica)
+{
+    size_t room = self->changes_room;
+    if (!room_for_one((void **)&self->changes, &room, self->changes_count, sizeof *self->changes)) {
+        no_memory(self);
+        return;
+    }
+    self->changes_room = (uint32_t)room;
+    self->changes[self->changes_count++] = (change){task, rank, is_replica};
+    trm_tasks_decide(self->tasks, task, rank == TRM_RANK_NONE ? TRM_SOFT_FAILING : TRM_SOFT_PREPARED, rank,
+                     known(self, task)->attempt);
+}
+
+static void lose(trm_outputs *self, uint32_t task)
+{
+    if (trm_tasks_lost(self->tasks, task, 1))
+        propose(self, task, TRM_RANK_NONE, false);
+    else
+        trm_turn_end(self->turn, TRM_ENDING_FAIL, TRM_EIO, "the output of %s task %u was lost %u times",
+                     trm_stages_kind_name(&self->turn->job->stages, task),
+                     trm_stages_number(&self->turn->job->stages, task), TRM_TASK_RETURNS_MAX + 1);
+}
+
+static void give_up_reading(const trm_outputs *self, uint32_t task, uint32_t reader, uint32_t owner)
+{
+    char name[TRM_TASK_NAME_BYTES];
+    const char *store = trm_ranks_at(self->ranks, owner)->run_store;
+    trm_task_name(self->turn, task, name);
+    trm_turn_end(self->turn, TRM_ENDING_FAIL, TRM_EIO,
+                 "the output of %s stays unreadable although it was made again; the last time, rank %u on %s "
+                 "could not read it "
+                 "from %s on %s: check that disk, or choose another --scratch",
+                 name, reader, trm_ranks_host(self->ranks, reader), store ? store : "scratch",
+                 trm_ranks_host(self->ranks, owner));
+}
+
+/* Replaces the run with its replica on `rank`. */
+static void move(trm_outputs *self, uint32_t task, uint32_t rank)
+{
+    self->replicas_used++;
+    propose(self, task, rank, true);
+}
+
+/* Proposes one command for consecutive changes with the same new owner. Returns the index after them. */
+static uint32_t propose_some(trm_outputs *self, uint32_t at)
+{
+    const change *first = &self->changes[at];
+    bool lost = first->rank == TRM_RANK_NONE;
+    trm_writer *out = trm_proposals_begin(self->proposals, lost ? TRM_COMMAND_LOST : TRM_COMMAND_MOVE);
+    uint32_t end = at, previous = 0;
+    trm_put_varint(out, self->turn->epoch);
+    if (!lost)
+        trm_put_varint(out, first->rank);
+    for (; end < self->changes_count && end - at < REFS_MAX; end++) {
+        const change *next = &self->changes[end];
+        if (next->rank != first->rank || next->is_replica != first->is_replica)
+            break;
+        const trm_table_task *task = known(self, next->task);
+        trm_output_ref_encode(
+            &(trm_output_ref){.epoch = task->epoch, .task = next->task, .attempt = task->attempt}, &previous,
+            out);
+    }
+    trm_events_count(self->events, lost ? "lost" : first->is_replica ? "copies_used" : "adopted", end - at);
+    trm_proposals_end(self->proposals);
+    return end;
+}
+
+static bool changes_step(trm_outputs *self)
+{
+    bool any = self->changes_count;
+    for (uint32_t at = 0; at < self->changes_count;)
+        at = propose_some(self, at);
+    self->changes_count = 0;
+    return any;
+}
+
+/* Schedules one scan of all tasks for runs left by lost ranks and earlier launches. The scan is spread over
+ * several steps. */
+static void look_again(trm_outputs *self)
+{
+    self->look_left = self->turn->job->parts_begin;
+}
+
+void trm_outputs_lost(trm_outputs *self, const trm_output_ref *ref)
+{
+    if (ref->task >= self->turn->job->parts_begin ||
+        trm_tasks_at(self->tasks, ref->task)->state != TRM_SOFT_FAILING)
+        return;
+    trm_tasks_rest(self->tasks, ref->task);
+    const trm_table_task *was = known(self, ref->task);
+    if (was->state != TRM_TASK_PENDING)
+        return;
+    /* A working rank that has lost a run may have a bad disk, and lose the next one too. */
+    bool suspect = was->epoch == self->turn->epoch && was->rank < self->turn->config->ranks &&
+                   trm_rank_works(trm_ranks_at(self->ranks, was->rank));
+    trm_tasks_keep_from(self->tasks, ref->task, suspect ? was->rank : TRM_RANK_NONE);
+    trm_tasks_queue(self->tasks, ref->task, true);
+    look_again(self); /* the task's inputs may be needed again */
+}
+
+/* ---- Reports of unreadable runs ---------------------------------------------------------------------- */
+
+void trm_outputs_complaint(trm_outputs *self, uint32_t from, const trm_output_at *at)
+{
+    uint32_t task = at->task, ranks = self->turn->config->ranks;
+    if (!has_run(self, task) || !is_live(self, task) || !is_idle(self, task) || known(self, task)->empty)
+        return; /* already known and being handled */
+    uint32_t has_it = known(self, task)->rank;
+    const trm_rank *rank = has_it < ranks ? trm_ranks_at(self->ranks, has_it) : NULL;
+    if (rank && (rank->state == TRM_RANK_ABSENT || trm_rank_has_left(rank)))
+        return; /* the owner may still come; else its store is taken over */
+    if (known(self, task)->attempt != at->attempt || has_it != at->rank) {
+        tell_one(self, task, from); /* the run has moved */
+        return;
+    }
+    if (!is_of_use(self, task))
+        return;
+    trm_debug("rank %u cannot read the output of task %u on rank %u", from, task, at->rank);
+    uint32_t holder = trm_replicas_holder(self->replicas, task);
+    if (holder == TRM_RANK_NONE && trm_replicas_may_come(self->replicas))
+        return; /* the rank will complain again */
+    if (!trm_tasks_lost(self->tasks, task, TRM_TASK_RETURNS_MAX / UNREADABLE_MAX))
+        give_up_reading(self, task, from, at->rank);
+    else if (holder != TRM_RANK_NONE)
+        move(self, task, holder);
+    else
+        propose(self, task, TRM_RANK_NONE, false);
+}
+
+/* ---- Stores that are to be taken over -------------------------------------------------------------- */
+
+static trm_left_store **bucket_of(trm_outputs *self, uint64_t epoch, const char *path)
+{
+    return &self->bucket[trm_crc32c((uint32_t)epoch, path, strlen(path)) & (STORE_BUCKETS - 1)];
+}
+
+static trm_left_store *store_of(trm_outputs *self, uint64_t epoch, uint32_t rank, const char *host,
+                                const char *path)
+{
+    trm_left_store **bucket = bucket_of(self, epoch, path);
+    for (trm_left_store *at = *bucket; at; at = at->next_hashed)
+        if (at->epoch == epoch && at->rank == rank)
+            return at;
+    trm_left_store *made = calloc(1, sizeof *made);
+    if (!made)
+        return NULL;
+    *made = (trm_left_store){.next = self->stores,
+                             .next_hashed = *bucket,
+                             .epoch = epoch,
+                             .rank = rank,
+                             .adopter = TRM_RANK_NONE,
+                             .tasks = TRM_TASK_LIST_EMPTY};
+    snprintf(made->host, sizeof made->host, "%s", host);
+    snprintf(made->path, sizeof made->path, "%s", path);
+    if (made->next)
+        made->next->previous = made;
+    self->stores = *bucket = made;
+    return made;
+}
+
+static void store_free(trm_outputs *self, trm_left_store *gone)
+{
+    trm_left_store **at = bucket_of(self, gone->epoch, gone->path);
+    while (*at != gone)
+        at = &(*at)->next_hashed;
+    *at = gone->next_hashed;
+    *(gone->previous ? &gone->previous->next : &self->stores) = gone->next;
+    if (gone->next)
+        gone->next->previous = gone->previous;
+    free(gone);
+}
+
+/* Adds the task's run to those to take over from `store`. False: no memory. */
+static bool store_put(trm_outputs *self, trm_left_store *store, uint32_t task)
+{
+    if (!self->links)
+        self->links = malloc(self->turn->job->parts_begin * sizeof *self->links);
+    if (!self->links || !store)
+        return false;
+    trm_task_list_put(&store->tasks, self->links, task);
+    trm_tasks_decide(self->tasks, task, TRM_SOFT_RECOVERED, store->rank, known(self, task)->attempt);
+    return true;
+}
+
+static uint32_t store_take(trm_outputs *self, trm_left_store *store, uint32_t task)
+{
+    trm_task_list_remove(&store->tasks, self->links, task);
+    trm_tasks_rest(self->tasks, task);
+    return task;
+}
+
+/* Whether the store's owner is back and serves its runs again. */
+static bool is_back(const trm_outputs *self, const trm_left_store *store)
+{
+    return store->epoch == self->turn->epoch && trm_rank_serves(trm_ranks_at(self->ranks, store->rank));
+}
+
+/* Gives up on the store's remaining runs: uses replicas where they exist, and recomputes the rest. */
+static void give_up(trm_outputs *self, trm_left_store *store)
+{
+    while (store->tasks.count && is_back(self, store))
+        store_take(self, store, store->tasks.first);
+    if (store->tasks.count)
+        trm_debug("%u runs of rank %u, launch %llu, on %s are gone", store->tasks.count, store->rank,
+                  (unsigned long long)store->epoch, store->host);
+    while (store->tasks.count && trm_turn_runs(self->turn)) {
+        uint32_t task = store_take(self, store, store->tasks.first);
+        uint32_t holder = trm_replicas_holder(self->replicas, task);
+        if (!is_of_use(self, task))
+            continue;
+        if (holder != TRM_RANK_NONE)
+            move(self, task, holder);
+        else
+            lose(self, task);
+    }
+}
+
+/* Whether unknown replicas may still be reported, by ranks or from stores that are being taken over. */
+static bool replicas_may_come(const trm_outputs *self)
+{
+    for (const trm_left_store *at = self->stores; at && trm_replicas_exist(self->replicas); at = at->next)
+        if (!at->gone)
+            return true;
+    return trm_replicas_may_come(self->replicas);
+}
+
+/* Treats the runs that were not found in the store as lost. False: postponed, because a replica may still be
+ * reported. */
+static bool store_gone(trm_outputs *self, trm_left_store *store)
+{
+    store->gone = true;
+    if (store->tasks.count && replicas_may_come(self))
+        return false;
+    give_up(self, store);
+    return true;
+}
+
+/* ---- Creation and destruction ------------------------------------------------------------------------ */
+
+trm_status trm_outputs_create(trm_outputs **out, const trm_turn *turn, trm_events *events,
+                              trm_proposals *proposals, trm_ranks *ranks, trm_err *err)
+{
+    trm_outputs *self = calloc(1, sizeof *self);
+    bool made = self != NULL;
+    if (made) {
+        *self = (trm_outputs){.turn = turn, .events = events, .proposals = proposals, .ranks = ranks};
+        self->told = calloc(turn->config->ranks, sizeof *self->told);
+        self->heard_ns = calloc(turn->config->ranks, sizeof *self->heard_ns);
+        made = self->told && self->heard_ns;
+    }
+    for (uint32_t i = 0; made && i < turn->table->members_count; i++) {
+        const trm_member *member = &turn->table->members[i];
+        if (member->epoch < turn->epoch && member->run_store[0] == '/')
+            made = store_of(self, member->epoch, member->rank, member->host, member->run_store) != NULL;
+    }
+    if (!made) {
+        trm_outputs_destroy(self);
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the stores of earlier launches");
+    }
+    *out = self;
+    return TRM_OK;
+}
+
+void trm_outputs_destroy(trm_outputs *self)
+{
+    if (!self)
+        return;
+    while (self->stores) {
+        trm_left_store *next = self->stores->next;
+        free(self->stores);
+        self->stores = next;
+    }
+    free(self->list);
+    free(self->told);
+    free(self->heard_ns);
+    free(self->links);
+    free(self->changes);
+    free(self);
+}
+
+trm_status trm_outputs_begin(trm_outputs *self, trm_tasks *tasks, trm_replicas *replicas, trm_err *err)
+{
+    self->tasks = tasks;
+    self->replicas = replicas;
+    for (uint32_t i = 0; i < self->turn->job->parts_begin; i++) {
+        if (!has_run(self, i) || !is_live(self, i))
+            continue;
+        tell(self, i);
+        trm_replicas_want(replicas, i);
+    }
+    look_again(self); /* for runs of ranks already lost, and of earlier launches */
+    return TRM_OK;
+}
+
+bool trm_outputs_grow(trm_outputs *self)
+{
+    trm_task_link *links =
+        self->links ? realloc(self->links, self->turn->job->parts_begin * sizeof *links) : NULL;
+    bool grown = links || !self->links;
+    self->links = links ? links : self->links;
+    look_again(self); /* a driver may ask for runs that were long unneeded */
+    return grown;
+}
+
+/* ---- Ranks that are gone ---------------------------------------------------------------------------- */
+
+void trm_outputs_rank_left(trm_outputs *self, uint32_t rank)
+{
+    look_again(self);
+}
+
+static bool take_over(trm_outputs *self, uint32_t task, uint32_t rank)
+{
+    const trm_rank *at = trm_ranks_at(self->ranks, rank);
+    trm_left_store *store = store_of(self, self->turn->epoch, rank, at->host_name, at->run_store);
+    if (store && store->gone)
+        store->sent = store->gone = false;
+    if (store)
+        store->late = store->sent;
+    return store_put(self, store, task);
+}
+
+/* Schedules the takeover of a run that is still needed but whose rank or launch is gone. False: no memory. */
+static bool look_at(trm_outputs *self, uint32_t task)
+{
+    const trm_table_task *at = known(self, task);
+    if (!has_run(self, task) || at->state != TRM_TASK_COMMITTED || at->empty || !is_idle(self, task) ||
+        !is_of_use(self, task))
+        return true;
+    if (is_live(self, task))
+        return at->rank >= self->turn->config->ranks ||
+               !trm_rank_has_left(trm_ranks_at(self->ranks, at->rank)) || take_over(self, task, at->rank);
+    const trm_member *member = trm_table_member(self->turn->table, at->epoch, at->rank);
+    bool known_where = member && member->run_store[0];
+    trm_left_store *store =
+        store_of(self, at->epoch, at->rank, known_where ? member->host : "an unknown host",
+                 known_where ? member->run_store : "");
+    if (store && !known_where)
+        store->gone = true; /* a long-unneeded, forgotten store; replicas may exist */
+    return store_put(self, store, task);
+}
+
+static bool look_step(trm_outputs *self, uint64_t *wake_ns)
+{
+    bool any = self->look_left;
+    for (uint32_t i = 0; i < LOOK_STEP_MAX && self->look_left; i++, self->look_left--) {
+        if (!look_at(self, self->look_at)) {
+            no_memory(self);
+            return true;
+        }
+        self->look_at = (self->look_at + 1) % self->turn->job->parts_begin;
+    }
+    if (self->look_left)
+        trm_wake_at(wake_ns, self->turn->now_ns);
+    return any;
+}
+
+/* The rank may have left since it reported the run. */
+void trm_outputs_committed(trm_outputs *self, uint32_t task, uint32_t rank)
+{
+    tell(self, task);
+    trm_replicas_want(self->replicas, task);
+    if (trm_rank_has_left(trm_ranks_at(self->ranks, rank)) && !known(self, task)->empty &&
+        trm_turn_runs(self->turn) && !take_over(self, task, rank))
+        no_memory(self);
+}
+
+void trm_outputs_adopted(trm_outputs *self, uint32_t rank, const trm_output_ref *ref, bool accepted)
+{
+    if (ref->task >= self->turn->job->parts_begin ||
+        trm_tasks_at(self->tasks, ref->task)->state != TRM_SOFT_PREPARED ||
+        known(self, ref->task)->state != TRM_TASK_COMMITTED)
+        return;
+    trm_tasks_rest(self->tasks, ref->task);
+    if (accepted)
+        trm_outputs_committed(self, ref->task, rank);
+    const trm_table_stage *stage =
+        &self->turn->job->stage[trm_stages_find(&self->turn->job->stages, ref->task)];
+    if (stage->live == stage->tasks)
+        trm_ranks_all_want(self->ranks); /* for the next stage */
+}
+
+/* ---- Choosing the rank that takes over a store ------------------------------------------------------ */
+
+/* Picks a rank on another host for a store of an earlier launch, because scratch may be shared. A rank that
+ * cannot see the store says so at once. Spreads the stores over the ranks. */
+static uint32_t adopter_elsewhere(const trm_outputs *self, const trm_left_store *store)
+{
+    uint32_t ranks = self->turn->config->ranks;
+    const uint32_t candidates[] = {store->rank % ranks, self->turn->own_rank};
+    for (unsigned i = 0; i < 2 && store->epoch < self->turn->epoch; i++)
+        if (candidates[i] < ranks && trm_rank_answers(trm_ranks_at(self->ranks, candidates[i])))
+            return candidates[i];
+    return TRM_RANK_NONE;
+}
+
+/* Prefers the lowest responding rank on the store's host, which is often the leader. TRM_RANK_NONE: no rank
+ * can take over. *may_come: a suitable rank may still register. */
+static uint32_t adopter_for(trm_outputs *self, const trm_left_store *store, bool *may_come)
+{
+    uint32_t first = TRM_RANK_NONE, at = trm_ranks_on_host(self->ranks, store->host);
+    bool own = store->epoch == self->turn->epoch;
+    for (; at != TRM_RANK_NONE; at = trm_ranks_at(self->ranks, at)->next_on_host)
+        if (trm_rank_answers(trm_ranks_at(self->ranks, at)) && !(own && store->rank == at) && at < first)
+            first = at;
+    *may_come = trm_ranks_sums(self->ranks)->absent > 0;
+    return first == TRM_RANK_NONE && !*may_come ? adopter_elsewhere(self, store) : first;
+}
+
+static void send_recover(trm_outputs *self, trm_left_store *store)
+{
+    trm_store what = {.epoch = store->epoch};
+    memcpy(what.path, store->path, sizeof what.path);
+    trm_store_encode(&what, trm_ranks_frame(self->ranks, TRM_WIRE_RECOVER));
+    if (trm_ranks_send(self->ranks, store->adopter) != TRM_OK)
+        return;
+    store->sent = true;
+    store->late = false;
+    self->heard_ns[store->adopter] = self->turn->now_ns;
+}
+
+/* Chooses an adopter if needed, and returns whether the store has one. *done: there is none, and none will
+ * come. */
+static bool find_adopter(trm_outputs *self, trm_left_store *store, bool *done)
+{
+    bool may_come;
+    if (store->adopter != TRM_RANK_NONE && !trm_rank_answers(trm_ranks_at(self->ranks, store->adopter))) {
+        store->adopter = TRM_RANK_NONE;
+        store->sent = false;
+    }
+    if (store->adopter == TRM_RANK_NONE) {
+        store->adopter = adopter_for(self, store, &may_come);
+        *done = store->adopter == TRM_RANK_NONE && !may_come;
+    }
+    return store->adopter != TRM_RANK_NONE;
+}
+
+/* Returns whether the store is finished. *unheard caches replicas_may_come for one step, because there may be
+ * as many stores as ranks; UINT8_MAX: not computed yet. */
+static bool store_step(trm_outputs *self, trm_left_store *store, uint8_t *unheard)
+{
+    bool done = false;
+    if ((store->gone || !store->sent) && is_back(self, store)) {
+        give_up(self, store);
+        return true;
+    }
+    if (store->gone) {
+        if (*unheard == UINT8_MAX)
+            *unheard = replicas_may_come(self);
+        if (store->tasks.count && *unheard)
+            return false;
+        give_up(self, store);
+        return true;
+    }
+    if (!find_adopter(self, store, &done))
+        return done && store_gone(self, store);
+    if (!store->sent && !self->look_left && !trm_ranks_at(self->ranks, store->adopter)->setup_due)
+        send_recover(self, store);
+    return store->sent &&
+           self->turn->now_ns > self->heard_ns[store->adopter] + RECOVER_SILENT_MS * TRM_NS_PER_MS &&
+           store_gone(self, store);
+}
+
+/* Matches the adopter too, because stores on different hosts may have the same path. */
+trm_left_store *trm_outputs_store(trm_outputs *self, uint32_t from, const trm_store *what)
+{
+    trm_left_store *at = *bucket_of(self, what->epoch, what->path);
+    while (at && (at->epoch != what->epoch || at->adopter != from || strcmp(at->path, what->path) != 0))
+        at = at->next_hashed;
+    if (at)
+        self->heard_ns[from] = self->turn->now_ns;
+    return at;
+}
+
+/* A run that was never committed, or is not of use any more, is left where it is. */
+void trm_outputs_found(trm_outputs *self, trm_left_store *store, uint32_t from, const trm_output_at *at)
+{
+    if (at->task >= self->turn->job->parts_begin)
+        return;
+    const trm_table_task *task = known(self, at->task);
+    if (trm_tasks_at(self->tasks, at->task)->state != TRM_SOFT_RECOVERED || task->epoch != store->epoch ||
+        task->rank != store->rank || task->attempt != at->attempt)
+        return;
+    propose(self, store_take(self, store, at->task), from, false);
+}
+
+void trm_outputs_store_done(trm_outputs *self, trm_left_store *store)
+{
+    if (store->late && store->tasks.count)
+        store->sent = false; /* send RECOVER again */
+    else if (store->sent && store_gone(self, store))
+        store_free(self, store);
+}
+
+bool trm_outputs_are_settled(const trm_outputs *self)
+{
+    return !self->stores && !self->look_left;
+}
+
+uint64_t trm_outputs_replicas_used(const trm_outputs *self)
+{
+    return self->replicas_used;
+}
+
+bool trm_outputs_step(trm_outputs *self, uint64_t *wake_ns)
+{
+    uint8_t unheard = UINT8_MAX;
+    bool any = look_step(self, wake_ns);
+    for (trm_left_store *at = self->stores, *next; at && trm_turn_runs(self->turn); at = next) {
+        next = at->next;
+        if (store_step(self, at, &unheard))
+            store_free(self, at);
+    }
+    any |= changes_step(self);
+    return tell_step(self, wake_ns) || any;
+}

@@ -1,0 +1,399 @@
+/* See speculation.h. */
+#include "scheduler/master/speculation.h"
+
+#include "scheduler/master/time_limit.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define FREE 8u                 /* base budget of non-winning attempts per stage */
+#define SHARE 10u               /* plus one per SHARE tasks; beyond that, one at a time */
+#define OF_TASK_FREE 8u         /* attempts per task before the timeout starts doubling */
+#define OF_TASK_OWN_MAX 4u      /* attempts per task before its own rank is avoided */
+#define LOOK_MS 250u            /* interval between scans */
+#define LOOK_MAX 64u            /* speculative attempts per scan */
+#define OVERDUE_FACTOR 2u       /* multiple of the task's expected duration */
+#define OVERDUE_MS_MIN 1000u    /* shorter tasks are not worth a second executor */
+#define OVERDUE_BLIND_MS 60000u /* timeout until the stage has a duration estimate */
+#define STUCK_MS 500u           /* longest wait in a rank's queue while others are idle */
+#define RECALLS_MAX 50u         /* a task returned this often is no longer recalled */
+
+struct trm_speculation {
+    const trm_turn *turn;
+    trm_events *events;
+    trm_proposals *proposals;
+    trm_ranks *ranks;
+    trm_tasks *tasks;
+    trm_attempts *attempts;
+    trm_bisection *bisection;
+    uint8_t *times;                   /* by task: speculative attempts so far */
+    uint32_t times_count;             /* number of tasks in `times` */
+    uint32_t useless[TRM_STAGES_MAX]; /* speculative attempts so far that have not won */
+    uint32_t looked;
+    uint64_t look_ns, made, won;
+};
+
+trm_status trm_speculation_create(trm_speculation **out, const trm_dispatch *on, trm_err *err)
+{
+    trm_speculation *self = calloc(1, sizeof *self);
+    if (self) {
+        *self = (trm_speculation){.turn = on->turn,
+                                  .events = on->events,
+                                  .proposals = on->proposals,
+                                  .ranks = on->ranks,
+                                  .tasks = on->tasks,
+                                  .attempts = on->attempts,
+                                  .bisection = on->bisection};
+    }
+    if (!self || !trm_speculation_grow(self)) {
+        trm_speculation_destroy(self);
+        return trm_err_set(err, TRM_ENOMEM, "no memory to look for stragglers");
+    }
+    *out = self;
+    return TRM_OK;
+}
+
+bool trm_speculation_grow(trm_speculation *self)
+{
+    uint32_t tasks = trm_stages_tasks(&self->turn->job->stages);
+    uint8_t *times = realloc(self->times, (size_t)tasks + 1);
+    if (!times)
+        return false;
+    memset(times + self->times_count, 0, tasks + 1 - self->times_count);
+    self->times = times;
+    self->times_count = tasks;
+    return true;
+}
+
+void trm_speculation_destroy(trm_speculation *self)
+{
+    if (self)
+        free(self->times);
+    free(self);
+}
+
+uint64_t trm_speculation_made(const trm_speculation *self)
+{
+    return self->made;
+}
+
+uint64_t trm_speculation_won(const trm_speculation *self)
+{
+    return self->won;
+}
+
+/* ---- Time -------------------------------------------------------------------------------------- */
+
+/* The timeout doubles after OF_TASK_FREE speculative attempts: the task may have hung on each rank in turn,
+ * but it may also be slow everywhere, and must be able to finish. */
+static bool is_overdue(const trm_speculation *self, const trm_running *at)
+{
+    uint32_t times = self->times[at->task], more = times > OF_TASK_FREE ? times - OF_TASK_FREE : 0;
+    uint32_t ms = (trm_turn_ms(self->turn) - at->since_ms) >> (more < 31 ? more : 31);
+    if (!trm_tasks_stage(self->tasks, at->stage)->task_us)
+        return ms > OVERDUE_BLIND_MS;
+    return ms > OVERDUE_MS_MIN &&
+           (uint64_t)ms * 1000 > trm_tasks_expected_us(self->tasks, at->task) * OVERDUE_FACTOR;
+}
+
+void trm_speculation_decided(trm_speculation *self, uint32_t number, bool success)
+{
+    trm_running winner = *trm_attempts_at(self->attempts, number);
+    uint32_t first = trm_attempts_of_task(self->attempts, winner.task);
+    uint32_t other = first == number ? winner.other : first;
+    if (other == TRM_RUNNING_NONE)
+        return;
+    trm_running loser = *trm_attempts_at(self->attempts, other);
+    bool won = success && winner.speculative, slowly = loser.begun && is_overdue(self, &loser);
+    self->won += won;
+    if (won && self->useless[winner.stage]) /* an earlier master's attempts were not counted */
+        self->useless[winner.stage]--;
+    trm_attempts_cancel(self->attempts, other);
+    if (won && slowly && winner.rank != loser.rank)
+        trm_ranks_lost_race(self->ranks, loser.rank);
+}
+
+/* ---- Idle executors ------------------------------------------------------------------------------ */
+
+/* Counts the attempts that occupy an executor of the rank. Those that have not begun and wait for runs to be
+ * recomputed do not count. */
+static uint32_t holding(const trm_speculation *self, uint32_t number)
+{
+    const trm_table_job *job = self->turn->job;
+    uint32_t busy = trm_attempts_count(self->attempts, number);
+    for (uint32_t stage = 0; stage < job->stages.count; stage++) {
+        if (!trm_attempts_count_of(self->attempts, number, stage) || trm_table_has_inputs(job, stage))
+            continue;
+        uint32_t at = trm_attempts_of_rank(self->attempts, number);
+        for (; at != TRM_RUNNING_NONE; at = trm_attempts_at(self->attempts, at)->next)
+            busy -= trm_attempts_at(self->attempts, at)->stage == stage &&
+                    !trm_attempts_at(self->attempts, at)->begun;
+    }
+    return busy;
+}
+
+static uint32_t idle_executors(const trm_speculation *self, uint32_t number)
+{
+    const trm_rank *rank = trm_ranks_at(self->ranks, number);
+    if (!trm_rank_takes_orders(rank, self->turn->now_ns))
+        return 0;
+    uint32_t busy = holding(self, number);
+    return busy < rank->executors ? rank->executors - busy : 0;
+}
+
+/* Counts the rank's attempts that have begun or, with `soon`, are not overdue yet. The result is capped at
+ * its number of executors. */
+static uint32_t busy_executors(const trm_speculation *self, uint32_t number, bool soon)
+{
+    uint32_t busy = 0, executors = trm_ranks_at(self->ranks, number)->executors;
+    uint32_t at = trm_attempts_of_rank(self->attempts, number);
+    while (at != TRM_RUNNING_NONE && busy < executors) {
+        const trm_running *it = trm_attempts_at(self->attempts, at);
+        busy += it->begun || (soon && !is_overdue(self, it));
+        at = it->next;
+    }
+    return busy;
+}
+
+/* Whether a rank with an overdue task has an idle executor. Overdue attempts that have not begun are queued
+ * on a hung executor, so they occupy no other. */
+static bool is_idle_beside_hung(const trm_speculation *self, uint32_t number)
+{
+    const trm_rank *rank = trm_ranks_at(self->ranks, number);
+    return trm_rank_takes_orders(rank, self->turn->now_ns) &&
+           busy_executors(self, number, true) < rank->executors;
+}
+
+/* Picks the idle rank with the fewest lost races, then the most idle executors. Falls back to `has_it`, which
+ * already runs the task. Returns TRM_RANK_NONE if no rank is idle. */
+static uint32_t idle_rank(const trm_speculation *self, uint32_t has_it)
+{
+    uint32_t best = TRM_RANK_NONE, most = 0, least = 0;
+    for (uint32_t i = 0; i < self->turn->config->ranks; i++) {
+        uint32_t idle = i == has_it ? 0 : idle_executors(self, i),
+                 lost = trm_ranks_at(self->ranks, i)->races_lost;
+        if (!idle || (best != TRM_RANK_NONE && (lost > least || (lost == least && idle <= most))))
+            continue;
+        most = idle;
+        least = lost;
+        best = i;
+    }
+    return best == TRM_RANK_NONE && is_idle_beside_hung(self, has_it) ? has_it : best;
+}
+
+/* ---- Recalling tasks -------------------------------------------------------------------------------- */
+
+/* The number of tasks that idle executors can run before the next scan. Visits all ranks. */
+static uint32_t wanted_by_idle(const trm_speculation *self, uint32_t stage)
+{
+    uint64_t us = trm_tasks_stage(self->tasks, stage)->task_us, each = us ? 1 + LOOK_MS * 1000 / us : 1;
+    uint32_t idle = 0;
+    for (uint32_t i = 0; i < self->turn->config->ranks; i++)
+        idle += idle_executors(self, i);
+    return (uint32_t)(idle * (each < TRM_AHEAD_TASKS_MAX ? each : TRM_AHEAD_TASKS_MAX));
+}
+
+/* Finds the first attempt from `at` on that has waited too long and may be recalled. An attempt is recalled
+ * only once, because the rank may have begun it, and a task never so often that it would fail for too many
+ * returns. */
+static uint32_t find_stuck(const trm_speculation *self, uint32_t stage, uint32_t at)
+{
+    uint32_t now_ms = trm_turn_ms(self->turn);
+    for (; at != TRM_RUNNING_NONE; at = trm_attempts_at(self->attempts, at)->next) {
+        const trm_running *it = trm_attempts_at(self->attempts, at);
+        bool alone = it->other == TRM_RUNNING_NONE;
+        if (it->stage == stage && alone && !it->begun && !it->recalled && now_ms - it->since_ms >= STUCK_MS &&
+            trm_tasks_at(self->tasks, it->task)->returns < RECALLS_MAX)
+            break;
+    }
+    return at;
+}
+
+/* Recalls tasks that wait on rank `number` while an executor is idle elsewhere. *wanted: how many more the
+ * idle executors can take; UINT32_MAX if not computed yet. */
+static void ask_back(trm_speculation *self, uint32_t stage, uint32_t number, uint32_t *wanted)
+{
+    const trm_attempts *attempts = self->attempts;
+    uint32_t first = find_stuck(self, stage, trm_attempts_of_rank(attempts, number)), count = 0;
+    if (first == TRM_RUNNING_NONE || !*wanted ||
+        busy_executors(self, number, false) < trm_ranks_at(self->ranks, number)->executors)
+        return;
+    if (*wanted == UINT32_MAX)
+        *wanted = wanted_by_idle(self, stage);
+    uint32_t most = *wanted < TRM_ORDERS_FRAME_MAX ? *wanted : TRM_ORDERS_FRAME_MAX;
+    trm_writer *frame = trm_ranks_frame(self->ranks, TRM_WIRE_RECALL);
+    for (uint32_t at = first; at != TRM_RUNNING_NONE && count < most;
+         at = find_stuck(self, stage, trm_attempts_at(attempts, at)->next)) {
+        const trm_running *it = trm_attempts_at(attempts, at);
+        bool trial = trm_bisection_has(self->bisection, it->task);
+        trm_order order = {.task = it->task,
+                           .attempt = it->attempt,
+                           .probe = trial, /* so that the rank reports it as a trial run */
+                           .end = trial};  /* any record range will do */
+        trm_order_encode(&order, frame);
+        count++;
+    }
+    if (!count || trm_ranks_send(self->ranks, number) != TRM_OK)
+        return; /* the next scan may retry */
+    *wanted -= count;
+    for (uint32_t at = first, next; count > 0; at = next, count--) {
+        next = find_stuck(self, stage, trm_attempts_at(attempts, at)->next);
+        trm_attempts_recalled(self->attempts, at);
+    }
+}
+
+/* ---- Speculative attempts ---------------------------------------------------------------------------- */
+
+static bool run_twice(trm_speculation *self, const trm_running *first, uint32_t to)
+{
+    trm_running it = *first;
+    trm_order order = {.task = it.task, .attempt = trm_tasks_at(self->tasks, it.task)->attempts};
+    trm_bisection_order(self->bisection, &order);
+    if (!trm_attempts_reserve(self->attempts, 1))
+        return false;
+    trm_order_encode(&order, trm_ranks_frame(self->ranks, TRM_WIRE_ORDER));
+    if (trm_ranks_send(self->ranks, to) != TRM_OK)
+        return false;
+    trm_attempts_add(self->attempts, it.task, to, trm_tasks_start_another(self->tasks, it.task));
+    self->times[it.task]++;
+    self->useless[it.stage]++;
+    self->made++;
+    trm_events_speculated(self->events, &order, to, it.rank);
+    return true;
+}
+
+/* Never speculates on a task that waits for recomputed input or is no longer needed. */
+static bool may_run_twice(const trm_speculation *self, const trm_running *at)
+{
+    const trm_table_job *job = self->turn->job;
+    if (!trm_table_wants(job, at->stage) || !trm_table_has_inputs(job, at->stage))
+        return false;
+    const trm_stage *stage = &self->turn->job->stages.at[at->stage];
+    bool known = trm_tasks_stage(self->tasks, at->stage)->task_us;
+    bool pays = known && self->useless[at->stage] < FREE + (stage->end - stage->begin) / SHARE;
+    bool share = pays || !trm_attempts_doubled(self->attempts, at->stage) ||
+                 (known && trm_ranks_at(self->ranks, at->rank)->excluded);
+    return share && trm_time_limit_tasks(self->turn, self->tasks, at->stage) && is_overdue(self, at);
+}
+
+/* Cancels an overdue speculative attempt; a third attempt may be faster. It went to an idle executor, so its
+ * rank loses a race even if the attempt has not begun. */
+static void drop_slow(trm_speculation *self, const trm_running *first)
+{
+    trm_running second = *trm_attempts_at(self->attempts, first->other);
+    uint32_t rank = first->rank;
+    if (!is_overdue(self, &second))
+        return;
+    trm_attempts_cancel(self->attempts, first->other);
+    if (second.rank != rank)
+        trm_ranks_lost_race(self->ranks, second.rank);
+}
+
+/* Moves a slow trial run to another rank instead of duplicating it. With a task timeout the trial gets its
+ * full time, because the hang may be what bisection is looking for. The allowed time doubles with each
+ * return, so that a trial that is slow everywhere can finish. */
+static bool move_slow_trial(trm_speculation *self, uint32_t number)
+{
+    trm_running it = *trm_attempts_at(self->attempts, number);
+    uint32_t ms = trm_turn_ms(self->turn) - it.since_ms, times = trm_tasks_at(self->tasks, it.task)->returns;
+    if (self->turn->config->spec->task_timeout_ms || !is_overdue(self, &it) ||
+        ms <= OVERDUE_MS_MIN << (times < 16 ? times : 16))
+        return false;
+    trm_attempts_cancel(self->attempts, number);
+    trm_tasks_keep_from(self->tasks, it.task, it.rank);
+    trm_tasks_return(self->tasks, it.task, false, "its executor is slow");
+    if (it.begun)
+        trm_ranks_lost_race(self->ranks, it.rank);
+    return true;
+}
+
+/* Returns false to end the scan: no rank is idle, an order could not be sent, or LOOK_MAX is reached. */
+static bool look_at_rank(trm_speculation *self, uint32_t stage, uint32_t number)
+{
+    uint32_t at = trm_attempts_of_rank(self->attempts, number), next;
+    for (; at != TRM_RUNNING_NONE; at = next) {
+        const trm_running *it = trm_attempts_at(self->attempts, at);
+        next = it->next;
+        if (it->stage != stage || trm_attempts_of_task(self->attempts, it->task) != at)
+            continue;
+        if (trm_bisection_has(self->bisection, it->task)) {
+            if (move_slow_trial(self, at))
+                return true; /* the list has changed */
+            continue;
+        }
+        if (it->other != TRM_RUNNING_NONE) {
+            drop_slow(self, it);
+            next = trm_attempts_at(self->attempts, at)->next;
+        }
+        if (it->other != TRM_RUNNING_NONE || !may_run_twice(self, it))
+            continue;
+        uint32_t to = self->looked++ < LOOK_MAX ? idle_rank(self, number) : TRM_RANK_NONE;
+        if (to == number && self->times[it->task] >= OF_TASK_OWN_MAX &&
+            trm_ranks_sums(self->ranks)->executors > trm_ranks_at(self->ranks, number)->executors)
+            continue; /* wait for another rank to become idle */
+        if (to == TRM_RANK_NONE || !run_twice(self, it, to))
+            return false;
+    }
+    return true;
+}
+
+/* If the ranks in use make no progress, readmits those that were excluded for being slow. */
+static void use_slow_again(trm_speculation *self, uint32_t stage)
+{
+    if (!trm_tasks_are_stalled(self->tasks, stage))
+        return;
+    for (uint32_t i = 0; i < self->turn->config->ranks; i++) {
+        const trm_rank *rank = trm_ranks_at(self->ranks, i);
+        if (rank->excluded == TRM_RANK_BAD && rank->races_lost >= TRM_RANK_RACES_LOST_MAX &&
+            rank->state == TRM_RANK_READY)
+            trm_ranks_use_again(self->ranks, i, "no other rank makes progress");
+    }
+}
+
+/* Whether any stage of this kind has runnable tasks waiting: the maps of all sources share the same
+ * executors. Tasks without inputs do not count, because they depend on the running ones. */
+static bool any_waits(const trm_speculation *self, unsigned kind)
+{
+    const trm_stages *stages = &self->turn->job->stages;
+    for (uint32_t i = 0; i < stages->count; i++)
+        if (stages->at[i].kind == kind && trm_tasks_may_run(self->tasks, i))
+            return true;
+    return false;
+}
+
+/* Recalls and speculates only when no task of the same kind is waiting. Returns false to end the scan. */
+static bool look_at_stage(trm_speculation *self, uint32_t stage)
+{
+    const trm_soft_stage *in = trm_tasks_stage(self->tasks, stage);
+    uint32_t wanted = UINT32_MAX;
+    bool go_on = true;
+    if (!in->running)
+        return true;
+    use_slow_again(self, stage);
+    if (any_waits(self, self->turn->job->stages.at[stage].kind))
+        return true;
+    for (uint32_t i = 0; i < self->turn->config->ranks && !in->waiting && in->running && go_on; i++) {
+        ask_back(self, stage, i, &wanted);
+        go_on = trm_turn_runs(self->turn) &&
+                (self->turn->config->spec->never_twice || look_at_rank(self, stage, i));
+    }
+    return go_on;
+}
+
+void trm_speculation_step(trm_speculation *self, uint64_t *wake_ns)
+{
+    uint32_t stages = self->turn->job->stages.count;
+    if (self->turn->now_ns >= self->look_ns) {
+        self->look_ns = trm_turn_in(self->turn, LOOK_MS);
+        self->looked = 0;
+        bool go_on =
+            !trm_ranks_await_resync(self->ranks, wake_ns) && !trm_proposals_are_many(self->proposals);
+        for (uint32_t stage = 0; stage < stages && go_on; stage++)
+            go_on = look_at_stage(self, stage);
+        if (trm_ranks_any_wants(self->ranks)) /* a trial run was requeued, or a rank readmitted */
+            trm_wake_at(wake_ns, self->turn->now_ns);
+    }
+    for (uint32_t stage = 0; stage < stages; stage++)
+        if (trm_tasks_stage(self->tasks, stage)->running)
+            trm_wake_at(wake_ns, self->look_ns);
+}

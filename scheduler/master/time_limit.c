@@ -1,0 +1,103 @@
+/* See time_limit.h. */
+#include "scheduler/master/time_limit.h"
+
+#include <stdio.h>
+
+#define END_MS 20000u /* to sync the log, tell all ranks and end MPI */
+
+_Static_assert(END_MS >= TRM_FLUSH_MS + TRM_BYE_MS, "a launch can end in time");
+
+/* The time left for running tasks. */
+static uint64_t left_ns(const trm_turn *turn)
+{
+    uint64_t until_ns = trm_turn_in(turn, END_MS), deadline_ns = turn->config->spec->deadline_ns;
+    return deadline_ns > until_ns ? deadline_ns - until_ns : 0;
+}
+
+uint64_t trm_time_limit_tasks(const trm_turn *turn, const trm_tasks *tasks, uint32_t stage)
+{
+    uint64_t us = trm_tasks_stage(tasks, stage)->task_us;
+    return turn->config->spec->deadline_ns && us ? left_ns(turn) / 1000 / us : UINT64_MAX;
+}
+
+static const char *time_text(uint64_t ms, char out[32])
+{
+    bool minutes = ms >= 120000;
+    snprintf(out, 32, "%llu %s", (unsigned long long)(ms / (minutes ? 60000 : 1000)), minutes ? "min" : "s");
+    return out;
+}
+
+static uint32_t find_running(const trm_turn *turn, const trm_attempts *attempts)
+{
+    for (uint32_t i = 0; i < turn->config->ranks; i++) {
+        uint32_t first = trm_attempts_of_rank(attempts, i);
+        if (first != TRM_RUNNING_NONE)
+            return trm_attempts_at(attempts, first)->task;
+    }
+    return TRM_TASK_NONE;
+}
+
+/* Whether the next launch would get no further than this one. After a failover the master cannot tell,
+ * because it does not know what finished earlier. */
+static bool is_in_vain(const trm_turn *turn, const trm_tasks *tasks)
+{
+    return turn->config->spec->has_full_time && !turn->follows && !trm_tasks_learnt_ns(tasks);
+}
+
+static const char *goes_on(const trm_turn *turn)
+{
+    return trm_spec_is_passed_on(turn->config->spec) ? "" : "; run the same command to resume the job";
+}
+
+static void stop_late(const trm_turn *turn, const trm_tasks *tasks, const trm_attempts *attempts)
+{
+    char name[TRM_TASK_NAME_BYTES];
+    uint32_t running = find_running(turn, attempts);
+    if (!is_in_vain(turn, tasks) || running == TRM_TASK_NONE) {
+        trm_turn_end(turn, TRM_ENDING_INTERRUPT, TRM_OK, "stopped shortly before the time limit%s",
+                     goes_on(turn));
+        return;
+    }
+    trm_task_name(turn, running, name);
+    trm_turn_end(turn, TRM_ENDING_FAIL, TRM_EFAILED,
+                 "no task finished before the time limit, and %s is still running: give the job more time, "
+                 "or start it again with smaller tasks (--split-size, --tasks, --partitions)",
+                 name);
+}
+
+static void stop_early(const trm_turn *turn, const trm_tasks *tasks, uint32_t stage)
+{
+    char takes[32], left[32];
+    trm_turn_end(turn, TRM_ENDING_INTERRUPT, TRM_OK,
+                 "stopped %s before the time limit (%u s are reserved for shutdown): another %s task takes "
+                 "about %s and would be cut off%s",
+                 time_text(left_ns(turn) / TRM_NS_PER_MS + END_MS, left), END_MS / 1000,
+                 trm_stage_kind_name(turn->job->stages.at[stage].kind),
+                 time_text(trm_tasks_stage(tasks, stage)->task_us / 1000, takes), goes_on(turn));
+}
+
+void trm_time_limit_step(const trm_turn *turn, trm_ranks *ranks, const trm_tasks *tasks,
+                         const trm_attempts *attempts, bool late[TRM_STAGES_MAX], uint64_t *wake_ns)
+{
+    uint32_t first_late = turn->job->stages.count;
+    bool goes_on = false, faster = false;
+    if (!turn->config->spec->deadline_ns || trm_ranks_await_resync(ranks, wake_ns))
+        return;
+    if (!left_ns(turn)) {
+        stop_late(turn, tasks, attempts);
+        return;
+    }
+    trm_wake_at(wake_ns, turn->config->spec->deadline_ns - END_MS * TRM_NS_PER_MS);
+    for (uint32_t i = 0; i < turn->job->stages.count; i++) {
+        bool waits = trm_tasks_may_run(tasks, i), in_time = trm_time_limit_tasks(turn, tasks, i);
+        goes_on |= trm_attempts_go_on(attempts, i) || (waits && in_time);
+        bool is_late = waits && !in_time;
+        faster |= late[i] && !is_late;
+        late[i] = is_late;
+        first_late = is_late && i < first_late ? i : first_late;
+    }
+    if (faster)
+        trm_ranks_all_want(ranks); /* tasks are faster than estimated */
+    if (first_late < turn->job->stages.count && !goes_on)
+        stop_early(turn, tasks, first_late);
+}

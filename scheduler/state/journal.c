@@ -1,0 +1,205 @@
+#include "scheduler/state/journal.h"
+
+#include "jobs/model/names.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/diag.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- Writing, in the background ----------------------------------------------------------------------- */
+
+typedef enum write_kind { WRITE_APPEND = 0, WRITE_NEW, WRITE_REPLACE, WRITE_DURABLE } write_kind;
+
+typedef struct record_write {
+    trm_work work;
+    trm_fs *fs;
+    write_kind kind;
+    trm_writer bytes;
+    trm_status status;
+    trm_err err;
+    char path[TRM_FS_PATH_BYTES_MAX];
+} record_write;
+
+/* Appends after the events of earlier launches. First ends any line that a crash cut short. */
+static trm_status append(record_write *self, trm_file *file)
+{
+    uint64_t at = 0;
+    uint8_t last = '\n';
+    size_t got;
+    trm_status status = self->fs->ops->size(file, &at, &self->err);
+    if (status == TRM_OK && at)
+        status = self->fs->ops->read_at(file, at - 1, &last, 1, &got, &self->err);
+    if (status == TRM_OK && last != '\n')
+        status = self->fs->ops->write_at(file, at++, "\n", 1, &self->err);
+    return status == TRM_OK ? self->fs->ops->write_at(file, at, self->bytes.data, self->bytes.len, &self->err)
+                            : status;
+}
+
+static trm_status write_file(record_write *self, const char *path, int flags)
+{
+    trm_file *file;
+    trm_status status =
+        self->fs->ops->open(self->fs, path, TRM_FS_WRITE | TRM_FS_CREATE | flags, &file, &self->err);
+    if (status != TRM_OK)
+        return status;
+    status = self->kind == WRITE_APPEND
+                 ? append(self, file)
+                 : self->fs->ops->write_at(file, 0, self->bytes.data, self->bytes.len, &self->err);
+    self->fs->ops->close(file);
+    return status;
+}
+
+/* Replaces the file atomically but without a sync: its content is stale a second later. */
+static trm_status replace(record_write *self)
+{
+    char aside[TRM_FS_PATH_BYTES_MAX];
+    if ((size_t)snprintf(aside, sizeof aside, "%s.new", self->path) >= sizeof aside)
+        return trm_err_set(&self->err, TRM_EOUTPUT, "the path is too long: %.200s…", self->path);
+    trm_status status = write_file(self, aside, TRM_FS_TRUNCATE);
+    return status == TRM_OK ? self->fs->ops->rename(self->fs, aside, self->path, &self->err) : status;
+}
+
+static void run(trm_work *work)
+{
+    record_write *self = (record_write *)work;
+    switch (self->kind) {
+    case WRITE_APPEND:
+        self->status = write_file(self, self->path, 0);
+        break;
+    case WRITE_NEW:
+        self->status = write_file(self, self->path, TRM_FS_TRUNCATE);
+        break;
+    case WRITE_REPLACE:
+        self->status = replace(self);
+        break;
+    case WRITE_DURABLE:
+        self->status =
+            trm_fs_write_whole(self->fs, self->path, self->bytes.data, self->bytes.len, 0, &self->err);
+        break;
+    }
+    if (self->status != TRM_OK && self->kind != WRITE_APPEND)
+        trm_debug("cannot write %s: %s", self->path, self->err.text);
+}
+
+static void destroy(trm_work *work)
+{
+    record_write *self = (record_write *)work;
+    trm_writer_close(&self->bytes);
+    free(self);
+}
+
+/* ---- The control loop's side ------------------------------------------------------------------------- */
+
+void trm_journal_init(trm_journal *self, trm_fs *fs, trm_background *background, const char *state_dir)
+{
+    *self = (trm_journal){.fs = fs, .background = background, .state_dir = state_dir};
+    trm_writer_init(&self->gathered);
+}
+
+/* Collects the result of the last write, if it has finished. */
+static void look_at_last(trm_journal *self)
+{
+    const record_write *last = (const record_write *)self->last;
+    if (!last || !trm_work_is_done(self->last))
+        return;
+    if (last->status != TRM_OK && last->kind == WRITE_APPEND) {
+        if (!self->given_up)
+            trm_warn("can no longer record events: %s", last->err.text);
+        self->given_up = true;
+    }
+    trm_work_detach(self->last);
+    self->last = NULL;
+}
+
+/* Takes ownership of the bytes in `from`. */
+static void submit(trm_journal *self, write_kind kind, const char *name, trm_writer *from)
+{
+    record_write *now = trm_writer_ok(from) ? calloc(1, sizeof *now) : NULL;
+    if (!now ||
+        (size_t)snprintf(now->path, sizeof now->path, "%s/%s", self->state_dir, name) >= sizeof now->path) {
+        free(now); /* drop the write: no memory, or the path is too long */
+        trm_writer_reset(from);
+        return;
+    }
+    now->work = (trm_work){.run = run, .destroy = destroy};
+    now->fs = self->fs;
+    now->kind = kind;
+    now->bytes = *from;
+    trm_writer_init(from);
+    look_at_last(self);
+    trm_background_submit_after(self->background, &now->work, self->last);
+    trm_work_detach(self->last);
+    self->last = &now->work;
+}
+
+bool trm_journal_is_written(trm_journal *self)
+{
+    look_at_last(self);
+    return !self->last;
+}
+
+void trm_journal_flush(trm_journal *self)
+{
+    if (self->gathered.len && !self->given_up)
+        submit(self, WRITE_APPEND, TRM_EVENTS_NAME, &self->gathered);
+}
+
+trm_json *trm_journal_begin(trm_journal *self, const char *what, uint64_t wall_ms)
+{
+    self->json = (trm_json){.out = &self->gathered};
+    trm_json_object(&self->json, NULL);
+    trm_json_u64(&self->json, "v", TRM_EVENTS_VERSION);
+    trm_json_u64(&self->json, "t", wall_ms);
+    trm_json_string(&self->json, "event", what);
+    return &self->json;
+}
+
+void trm_journal_end(trm_journal *self)
+{
+    trm_json_close(&self->json);
+    trm_json_line(&self->json);
+    if (!trm_writer_ok(&self->gathered) || self->given_up || self->gathered.len > TRM_EVENTS_BYTES_MAX)
+        trm_writer_reset(&self->gathered);
+    else if (self->gathered.len >= TRM_EVENTS_BYTES && trm_journal_is_written(self))
+        trm_journal_flush(self);
+}
+
+void trm_journal_step(trm_journal *self, uint64_t now_ns, uint64_t *wake_ns)
+{
+    if (!self->gathered.len) {
+        self->flush_ns = now_ns + TRM_EVENTS_FLUSH_MS * TRM_NS_PER_MS;
+    } else if (now_ns < self->flush_ns) {
+        *wake_ns = self->flush_ns < *wake_ns ? self->flush_ns : *wake_ns;
+    } else if (trm_journal_is_written(self)) { /* otherwise the finished write wakes the loop */
+        trm_journal_flush(self);
+    }
+}
+
+void trm_journal_words(trm_journal *self, const char *name, const char *text, size_t len)
+{
+    char below[256];
+    trm_writer words;
+    if (self->words >= TRM_WORDS_FILES_MAX || !len)
+        return;
+    self->words++;
+    trm_writer_init(&words);
+    trm_put_bytes(&words, text, len);
+    snprintf(below, sizeof below, TRM_STDERR_NAME "/%.200s", name);
+    submit(self, WRITE_NEW, below, &words);
+    trm_writer_close(&words);
+}
+
+void trm_journal_replace(trm_journal *self, const char *name, trm_writer *from, bool durable)
+{
+    submit(self, durable ? WRITE_DURABLE : WRITE_REPLACE, name, from);
+}
+
+void trm_journal_close(trm_journal *self)
+{
+    trm_journal_flush(self);
+    trm_work_detach(self->last);
+    self->last = NULL;
+    trm_writer_close(&self->gathered);
+}

@@ -1,0 +1,98 @@
+#include "config.h" /* PACKAGE_VERSION */
+
+#include "scheduler/state/saved_identity.h"
+
+#include "jobs/model/names.h"
+#include "runtime/base/crc32c.h"
+#include "scheduler/state/state_clear.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define IDENTITY_MAGIC 0x494d5254u /* "TRMI" */
+#define RELEASE_BYTES 32u
+#define VERSION1_NO_INPUT 3u
+
+void trm_saved_identity_encode(const trm_identity *identity, const char *output_dir, trm_writer *out)
+{
+    size_t at = out->len;
+    trm_put_u32(out, IDENTITY_MAGIC);
+    trm_put_u32(out, TRM_STATE_VERSION);
+    trm_put_string(out, PACKAGE_VERSION);
+    trm_put_string(out, output_dir);
+    trm_identity_encode(identity, out);
+    if (trm_writer_ok(out))
+        trm_put_u32(out, trm_crc32c(0, out->data + at, out->len - at));
+}
+
+static void decode_version1(trm_identity *self, trm_reader *in)
+{
+    memset(self, 0, sizeof *self);
+    trm_get_string(in, self->kernel, sizeof self->kernel);
+    trm_get_string(in, self->name, sizeof self->name);
+    self->kernel_crc = trm_get_u32(in);
+    self->params_hash = trm_get_u64(in);
+    self->plan_crc = trm_get_u32(in);
+    self->tasks = (uint32_t)trm_get_varint_max(in, TRM_TASKS_MAX);
+    self->partitions = (uint32_t)trm_get_varint_max(in, TRM_PARTITIONS_MAX);
+    self->asked_partitions = (uint32_t)trm_get_varint_max(in, TRM_PARTITIONS_MAX);
+    self->asked_split_bytes = trm_get_varint(in);
+    self->without_input = trm_get_varint(in) == VERSION1_NO_INPUT;
+    trm_get_varint(in); /* the output's format and whether it is sorted follow from the kernel */
+    trm_get_varint(in);
+    self->pack = trm_get_varint_max(in, 1) ? TRM_PACK_GZIP : TRM_PACK_NONE;
+    trm_get_varint(in); /* so does the number of counters */
+}
+
+/* Orders releases by their first two numbers: a third one only mends faults, and changes no format. */
+static uint64_t series_of(const char *release)
+{
+    char *rest;
+    uint64_t major = strtoul(release, &rest, 10);
+    return major << 32 | (*rest == '.' ? (uint32_t)strtoul(rest + 1, NULL, 10) : 0);
+}
+
+trm_status trm_saved_identity_decode(trm_saved_identity *self, const void *bytes, size_t len, trm_err *err)
+{
+    char release[RELEASE_BYTES] = "";
+    trm_reader in;
+    size_t body = len < sizeof(uint32_t) ? 0 : len - sizeof(uint32_t);
+    trm_reader_init(&in, bytes, body);
+    bool magic = trm_get_u32(&in) == IDENTITY_MAGIC;
+    self->version = trm_get_u32(&in);
+    if (!trm_reader_ok(&in) || !magic)
+        return trm_err_set(err, TRM_ECORRUPT, "not a job identity file");
+    if (self->version >= 3)
+        trm_get_string(&in, release, sizeof release);
+    if (!trm_reader_ok(&in) || !self->version ||
+        trm_load_u32((const uint8_t *)bytes + body) != trm_crc32c(0, bytes, body))
+        return trm_err_set(err, TRM_ECORRUPT, "it is damaged");
+    if (self->version > TRM_STATE_VERSION || series_of(release) > series_of(PACKAGE_VERSION))
+        return trm_err_set(err, TRM_EVERSION,
+                           "Trireme %s wrote it, and this is " PACKAGE_VERSION
+                           ": use that release or a later one, or name another output",
+                           release);
+    trm_get_string(&in, self->output_dir, sizeof self->output_dir);
+    if (self->version == 1)
+        decode_version1(&self->identity, &in);
+    else
+        trm_identity_decode(&self->identity, &in);
+    return trm_reader_done(&in) ? TRM_OK : trm_err_set(err, TRM_ECORRUPT, "it is damaged");
+}
+
+trm_status trm_saved_identity_load(trm_saved_identity *self, trm_fs *fs, const char *state_dir, trm_err *err)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    trm_status status = trm_state_path(path, state_dir, TRM_IDENTITY_NAME, err);
+    if (status == TRM_OK)
+        status = trm_fs_read_whole(fs, path, TRM_SAVED_IDENTITY_BYTES_MAX, &bytes, &len, err);
+    if (status != TRM_OK)
+        return status == TRM_ELIMIT ? TRM_ECORRUPT : status;
+    status = trm_saved_identity_decode(self, bytes, len, err);
+    if (status != TRM_OK)
+        trm_err_wrap(err, "%s", path);
+    free(bytes);
+    return status;
+}

@@ -1,0 +1,35 @@
+/* STATE/identity, the file by which a launch recognises the job of a state directory:
+ *
+ *   u32 magic "TRMI" · u32 version · string release · string output directory · identity as in SUBMIT ·
+ *   u32 CRC-32C
+ *
+ * Every later version keeps the first three fields and the checksum at the end, so that this release can name
+ * the one that wrote it. Versions 1 and 2 have no release; version 1 has a shorter identity. */
+#ifndef TRM_SCHEDULER_STATE_SAVED_IDENTITY_H
+#define TRM_SCHEDULER_STATE_SAVED_IDENTITY_H
+
+#include "jobs/table/command.h"
+#include "runtime/os/fs.h"
+
+#define TRM_STATE_VERSION 3u
+#define TRM_SAVED_IDENTITY_BYTES_MAX (64ul * 1024u)
+
+typedef struct trm_saved_identity {
+    uint32_t version;
+    /* Of version 1: params_hash is as trm_metadata's params_hash_version1, and the fields that describe the
+     * job (metadata_crc, outputs, totals, sorted) are zero. */
+    trm_identity identity;
+    char output_dir[TRM_FS_PATH_BYTES_MAX];
+} trm_saved_identity;
+
+/* Appends the file in the current version. */
+void trm_saved_identity_encode(const trm_identity *identity, const char *output_dir, trm_writer *out);
+
+/* Reads any version up to the current one. Safe on arbitrary bytes. TRM_ECORRUPT; TRM_EVERSION: a newer
+ * release wrote it, which the message names. *self is unspecified after a failure. */
+trm_status trm_saved_identity_decode(trm_saved_identity *self, const void *bytes, size_t len, trm_err *err);
+
+/* Reads and decodes the file in `state_dir`. TRM_ELOST: there is none; also the file system's errors. */
+trm_status trm_saved_identity_load(trm_saved_identity *self, trm_fs *fs, const char *state_dir, trm_err *err);
+
+#endif

@@ -1,0 +1,660 @@
+/* See state_dir.h. */
+#include "scheduler/state/state_dir.h"
+
+#include "jobs/model/manifest.h"
+#include "jobs/model/names.h"
+#include "runtime/base/diag.h"
+#include "scheduler/state/epochs.h"
+#include "scheduler/state/saved_job.h"
+#include "scheduler/state/state_clear.h"
+#include "scheduler/state/state_look.h"
+#include "scheduler/state/state_replace.h"
+
+#include <assert.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PATH_BYTES TRM_FS_PATH_BYTES_MAX
+#define LOOKS_MAX 3u /* rechecks after an old result's state is restored */
+
+/* ---- Names ---------------------------------------------------------------------------------- */
+
+static trm_status private_path(const trm_state_dir *self, char out[PATH_BYTES], trm_err *err)
+{
+    return trm_state_path(out, self->spec->output_dir, TRM_STATE_DIR_NAME, err);
+}
+
+/* Different paths may name the same directory. Paths that do not exist are compared as strings. */
+static bool is_same_place(const trm_state_dir *self, const char *a, const char *b)
+{
+    bool same = false;
+    return strcmp(a, b) == 0 || (self->fs->ops->same(self->fs, a, b, &same, NULL) == TRM_OK && same);
+}
+
+/* Maps file system errors to TRM_EOUTPUT, except for transient errors and a full disk. */
+static trm_status blame_output(trm_status status, const trm_err *err)
+{
+    if (status == TRM_EIO && err && trm_err_is_transient(err->text))
+        return status;
+    return status == TRM_EIO || status == TRM_ELOST || status == TRM_ELIMIT ? TRM_EOUTPUT : status;
+}
+
+/* ---- The identity --------------------------------------------------------------------------- */
+
+/* The job identity saved in the state directory. */
+typedef struct saved_job {
+    trm_status status; /* TRM_OK; TRM_ELOST: nothing is saved; else it cannot be read */
+    trm_err why;
+    trm_saved_identity file;
+} saved_job;
+
+static void read_identity(const trm_state_dir *self, const char *dir, saved_job *out)
+{
+    out->status = trm_saved_identity_load(&out->file, self->fs, dir, &out->why);
+}
+
+static trm_status save_identity(trm_state_dir *self, const trm_submission *submission, trm_err *err)
+{
+    char path[PATH_BYTES];
+    trm_writer out;
+    trm_writer_init(&out);
+    trm_saved_identity_encode(&submission->identity, self->spec->output_dir, &out);
+    trm_status status = trm_writer_ok(&out)
+                            ? trm_state_path(path, self->spec->state_dir, TRM_IDENTITY_NAME, err)
+                            : trm_err_set(err, TRM_ENOMEM, "no memory for the job's identity");
+    if (status == TRM_OK)
+        status = trm_fs_write_whole(self->fs, path, out.data, out.len, 0, err);
+    trm_writer_close(&out);
+    return status;
+}
+
+/* ---- Making directories ----------------------------------------------------------------------- */
+
+/* Durably creates `path` and its parents, and records the topmost new directory in first_made. */
+static trm_status make_dirs_noted(trm_state_dir *self, const char *path, trm_err *err)
+{
+    char part[PATH_BYTES];
+    size_t len = strlen(path);
+    trm_status status = TRM_OK;
+    if (len >= sizeof part)
+        return trm_err_set(err, TRM_EOUTPUT, "the path is too long: %.200s…", path);
+    for (size_t at = 1; at <= len && status == TRM_OK; at++) {
+        if ((path[at] != '/' && path[at] != '\0') || path[at - 1] == '/')
+            continue;
+        memcpy(part, path, at);
+        part[at] = '\0';
+        status = trm_fs_make_dir(self->fs, part, TRM_FS_SHARED, err);
+        if (status == TRM_AGAIN) {
+            status = TRM_OK;
+        } else if (status == TRM_OK && !self->first_made[0]) {
+            memcpy(self->first_made, part, at + 1);
+        }
+    }
+    return status;
+}
+
+/* Creates one private directory. *made: it did not exist before. */
+static trm_status make_one(trm_state_dir *self, const char *path, bool *made, trm_err *err)
+{
+    trm_status status = trm_fs_make_own_dir(self->fs, path, err);
+    *made = status == TRM_OK;
+    return status == TRM_AGAIN ? TRM_OK : status;
+}
+
+typedef struct listing {
+    uint64_t names; /* entries other than .trireme */
+    bool private_dir, success;
+    bool job;         /* the directory holds or held a job */
+    bool other_state; /* that job has work in another state directory than the command's */
+    bool pending;     /* the entries are an old result that a job is going to replace */
+    char other[128];  /* an entry that no job created; "": none */
+} listing;
+
+static trm_status note_name(const char *name, void *context)
+{
+    listing *self = context;
+    bool success = strcmp(name, TRM_SUCCESS_NAME) == 0;
+    if (strcmp(name, TRM_STATE_DIR_NAME) == 0) {
+        self->private_dir = true;
+        return TRM_OK;
+    }
+    self->names++;
+    self->success |= success;
+    if (!success && !trm_is_part_name(name, NULL) && strcmp(name, TRM_SUCCESS_NAME ".new") != 0 &&
+        !self->other[0])
+        snprintf(self->other, sizeof self->other, "%s", name);
+    return TRM_OK;
+}
+
+/* Creates the output directory if it is missing. Refuses a symbolic link. */
+static trm_status take_output(trm_state_dir *self, trm_err *err)
+{
+    const char *dir = self->spec->output_dir;
+    trm_fs *fs = self->fs;
+    trm_status status = fs->ops->list(fs, dir, note_name, &(listing){0}, err);
+    if (status != TRM_ELOST)
+        return status;
+    status = trm_fs_make_dir(fs, dir, TRM_FS_SHARED, err);
+    if (status == TRM_AGAIN)
+        return trm_err_set(err, TRM_EOUTPUT,
+                           "the output directory '%s' is a symbolic link: specify its target instead", dir);
+    if (status == TRM_ELOST)
+        status = make_dirs_noted(self, dir, err);
+    else if (status == TRM_OK)
+        snprintf(self->first_made, sizeof self->first_made, "%s", dir);
+    if (status != TRM_OK)
+        trm_err_wrap(err, "the output directory '%s' cannot be created", dir);
+    return status;
+}
+
+/* Whether the state directory is inside the output directory, where it would be replaced as part of the
+ * result. */
+static bool lies_in_output(const trm_state_dir *self)
+{
+    const char *dir = self->spec->output_dir, *state = self->spec->state_dir;
+    char parent[PATH_BYTES]; /* the state directory itself may not exist yet */
+    size_t len = strlen(dir);
+    snprintf(parent, sizeof parent, "%s", state);
+    return (strncmp(state, dir, len) == 0 && (state[len] == '/' || !state[len])) ||
+           trm_fs_lies_in(self->fs, state, dir) || trm_fs_lies_in(self->fs, dirname(parent), dir);
+}
+
+/* Locks the output directory against other launches. */
+static trm_status take_lock(trm_state_dir *self, trm_err *err)
+{
+    char dir[PATH_BYTES], path[PATH_BYTES];
+    trm_status status = private_path(self, dir, err);
+    if (status == TRM_OK)
+        status = make_one(self, dir, &self->made_private, err);
+    if (status == TRM_OK)
+        status = trm_state_path(path, dir, TRM_LOCK_NAME, err);
+    if (status == TRM_OK)
+        status = self->fs->ops->open(self->fs, path, TRM_FS_WRITE | TRM_FS_CREATE, &self->lock, err);
+    if (status != TRM_OK) {
+        trm_err_wrap(err, "the output directory '%s' cannot be written", self->spec->output_dir);
+        return status;
+    }
+    status = self->fs->ops->lock(self->lock, err);
+    if (status == TRM_AGAIN) {
+        self->made_private = false; /* the other launch owns it now */
+        self->first_made[0] = '\0';
+        return trm_err_set(err, TRM_EFENCED, "another launch is writing to the output directory '%s'",
+                           self->spec->output_dir);
+    }
+    self->elsewhere = !is_same_place(self, dir, self->spec->state_dir);
+    if (status == TRM_OK && self->elsewhere && lies_in_output(self))
+        return trm_err_set(err, TRM_EOUTPUT,
+                           "the state directory '%.400s' is inside the output directory: name another",
+                           self->spec->state_dir);
+    return status;
+}
+
+/* ---- Deciding ------------------------------------------------------------------------------------ */
+
+/* Reads the path of the output's external state directory; "" if the state is inside the output directory. */
+static trm_status read_elsewhere(trm_state_dir *self, const char *private_dir, char out[PATH_BYTES],
+                                 trm_err *err)
+{
+    char path[PATH_BYTES];
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    trm_status status = trm_state_path(path, private_dir, TRM_ELSEWHERE_NAME, err);
+    if (status == TRM_OK)
+        status = trm_fs_read_whole(self->fs, path, PATH_BYTES - 1, &bytes, &len, err);
+    out[0] = '\0';
+    if (status == TRM_OK) {
+        len = strnlen((const char *)bytes, len);
+        memcpy(out, bytes, len);
+        out[len] = '\0';
+    }
+    free(bytes);
+    return status == TRM_ELOST ? TRM_OK : status;
+}
+
+/* Compares with what is saved in `dir`; TRM_OK: it is the same job. */
+static trm_status compare(const trm_state_dir *self, const char *dir, const saved_job *saved,
+                          const trm_submission *submission, bool done, trm_job_age *age, trm_err *err)
+{
+    if (self->elsewhere && !is_same_place(self, saved->file.output_dir, self->spec->output_dir))
+        return trm_err_set(err, TRM_EOUTPUT, "the state directory '%.400s' belongs to the output '%.400s'",
+                           self->spec->state_dir, saved->file.output_dir);
+    return trm_saved_job_compare(&saved->file, dir, self->fs, submission, done, age, err);
+}
+
+static trm_status refuse_as_it_is(const trm_state_dir *self, const listing *found, trm_err *err)
+{
+    return trm_err_set(
+        err, TRM_EOUTPUT, "the output directory '%s' is not empty%s%s%s%s", self->spec->output_dir,
+        found->other[0] ? " ('" : "", found->other, found->other[0] ? "' is in it)" : "",
+        found->job ? ": choose another, or use --overwrite"
+                   : ", and there is no job in it: remove it yourself, or name another output");
+}
+
+/* Another user's result is never replaced. */
+static trm_status check_result(const trm_state_dir *self, trm_err *err)
+{
+    char path[PATH_BYTES];
+    trm_status status = trm_state_path(path, self->spec->output_dir, TRM_SUCCESS_NAME, err);
+    return status == TRM_OK ? self->fs->ops->check_owner(self->fs, path, err) : status;
+}
+
+static trm_status refuse(trm_state_dir *self, const saved_job *saved, trm_status status, trm_err *err)
+{
+    const char *dir = self->spec->output_dir;
+    trm_err why = saved->status != TRM_OK ? saved->why : *err;
+    if (status != TRM_EOUTPUT)
+        return trm_err_set(err, status, "the state of the job in '%.300s' cannot be read: %.640s%s", dir,
+                           why.text, status == TRM_ECORRUPT ? "; use --overwrite to start again" : "");
+    return trm_err_set(
+        err, status,
+        "the output directory '%.300s' belongs to another job: %.600s; use --overwrite to start again", dir,
+        why.text);
+}
+
+static bool is_of_this(const trm_state_dir *self, const saved_job *saved)
+{
+    return saved->status == TRM_OK && is_same_place(self, saved->file.output_dir, self->spec->output_dir);
+}
+
+/* An external state directory must be missing, be empty, or belong to this output. */
+static trm_status check_state_elsewhere(trm_state_dir *self, const saved_job *saved, trm_err *err)
+{
+    listing found = {0};
+    if (is_of_this(self, saved))
+        return TRM_OK;
+    if (saved->status == TRM_OK)
+        return trm_err_set(err, TRM_EOUTPUT, "the state directory '%.400s' belongs to the output '%.400s'",
+                           self->spec->state_dir, saved->file.output_dir);
+    trm_status status = self->fs->ops->list(self->fs, self->spec->state_dir, note_name, &found, err);
+    if (status == TRM_OK && (found.names || found.private_dir))
+        return trm_err_set(err, TRM_EOUTPUT, "the state directory '%s' is not empty", self->spec->state_dir);
+    return status == TRM_ELOST ? TRM_OK : status;
+}
+
+/* The old result stays until the new one is complete. */
+static trm_status put_aside(trm_state_dir *self, const saved_job *saved, const listing *found,
+                            bool with_state, trm_err *err)
+{
+    char private_dir[PATH_BYTES];
+    trm_status status = private_path(self, private_dir, err);
+    bool has_job = found->private_dir && saved->status != TRM_ELOST &&
+                   !trm_state_has_nothing_done(self->spec->state_dir, self->fs);
+    if (status == TRM_OK && with_state)
+        status = trm_replace_discard(self->fs, self->spec, err);
+    if (status != TRM_OK)
+        return status;
+    self->replaces = found->names || has_job || found->other_state || found->pending;
+    if (self->replaces)
+        return trm_replace_begin(self->fs, self->spec, with_state, err);
+    if (with_state)
+        status = trm_state_clear(self->fs, self->spec->state_dir, err);
+    return status == TRM_OK ? trm_state_clear(self->fs, private_dir, err) : status;
+}
+
+/* Runs every check before changing anything. `own`: the output points to the external state directory, which
+ * has no identity because a launch died before saving it. */
+static trm_status begin_anew(trm_state_dir *self, const saved_job *saved, const listing *found,
+                             const char *lies, bool own, trm_err *err)
+{
+    trm_status status = TRM_OK;
+    if (found->names && !found->job)
+        return refuse_as_it_is(self, found, err);
+    if (found->names)
+        status = trm_state_may_clear(self->fs, self->spec->output_dir, err);
+    if (status == TRM_OK)
+        status = trm_epochs_check_idle(self->fs, lies, err);
+    if (status == TRM_OK && self->elsewhere)
+        status = trm_epochs_check_idle(self->fs, self->spec->state_dir, err);
+    if (status == TRM_EFENCED)
+        trm_err_wrap(err, "another launch is writing to the output directory '%s'", self->spec->output_dir);
+    if (status == TRM_OK && self->elsewhere && !own)
+        status = check_state_elsewhere(self, saved, err);
+    bool with_state = self->elsewhere && (own || is_of_this(self, saved));
+    if (status == TRM_OK && found->success)
+        status = check_result(self, err);
+    if (status == TRM_OK)
+        status = put_aside(self, saved, found, with_state, err);
+    if (status == TRM_OK)
+        self->found = TRM_STATE_FRESH;
+    return status;
+}
+
+/* If the command matches the old result that an unfinished job was going to replace, the user no longer wants
+ * that job: discards it and returns true. */
+static bool return_to_old(trm_state_dir *self, const char *lies, const trm_submission *submission,
+                          trm_err *err)
+{
+    char old[PATH_BYTES];
+    trm_err why = {""};
+    if (!trm_replace_pending(self->fs, self->spec->output_dir) ||
+        trm_state_path(old, self->spec->state_dir, TRM_OLD_NAME, &why) != TRM_OK)
+        return false;
+    saved_job *saved = calloc(1, sizeof *saved);
+    if (!saved)
+        return false;
+    read_identity(self, old, saved);
+    bool same = saved->status == TRM_OK &&
+                compare(self, old, saved, submission, true, &(trm_job_age){0}, &why) == TRM_OK;
+    free(saved);
+    if (!same || trm_epochs_check_idle(self->fs, lies, &why) != TRM_OK ||
+        trm_replace_give_up(self->fs, self->spec->output_dir, lies, &why) != TRM_OK)
+        return false;
+    trm_info("discarding the unfinished job that would have replaced this result");
+    return true;
+}
+
+/* True if unknown. */
+static bool has_work(trm_fs *fs, const char *state_dir)
+{
+    char path[PATH_BYTES];
+    return trm_state_path(path, state_dir, TRM_IDENTITY_NAME, NULL) == TRM_OK &&
+           fs->ops->check_owner(fs, path, NULL) != TRM_ELOST && !trm_state_has_nothing_done(state_dir, fs);
+}
+
+/* Implements the table in state_dir.h. TRM_AGAIN: an old result's state was restored; call again. */
+static trm_status decide(trm_state_dir *self, trm_submission *submission, listing *found, saved_job *saved,
+                         trm_err *err)
+{
+    char private_dir[PATH_BYTES], elsewhere[PATH_BYTES];
+    trm_status status = private_path(self, private_dir, err);
+    if (status == TRM_OK)
+        status = read_elsewhere(self, private_dir, elsewhere, err);
+    if (status != TRM_OK)
+        return status;
+    bool overwrite = self->spec->overwrite;
+    const char *lies = elsewhere[0] ? elsewhere : private_dir;
+    bool here = is_same_place(self, lies, self->spec->state_dir);
+    if (self->elsewhere) /* before trusting or removing anything in it */
+        status = self->fs->ops->check_own(self->fs, self->spec->state_dir, err);
+    if (status != TRM_OK && status != TRM_ELOST) {
+        trm_err_wrap(err, "the state directory cannot be used");
+        return status;
+    }
+    read_identity(self, self->spec->state_dir, saved);
+    if (saved->status == TRM_EIO || saved->status == TRM_ENOSPACE || saved->status == TRM_ENOMEM)
+        return refuse(self, saved, saved->status, err); /* it may be readable later */
+    if (saved->status == TRM_EVERSION) /* only the newer release knows how to replace it safely */
+        return refuse(self, saved, saved->status, err);
+    /* An old/ in a directory of the user's, or in the state of another output, must stay as it is. */
+    bool paired = saved->status == TRM_OK ? is_of_this(self, saved) : here, back = false;
+    status = trm_replace_recover(self->fs, self->spec->output_dir, lies,
+                                 paired ? self->spec->state_dir : private_dir, &back, err);
+    if (status == TRM_OK)
+        status = trm_replace_find_pending(self->fs, self->spec->output_dir, &found->pending, err);
+    if (status != TRM_OK || back)
+        return status == TRM_OK ? TRM_AGAIN : status;
+    bool success = found->success && !found->pending;
+    found->other_state = found->private_dir && !here && has_work(self->fs, lies);
+    found->job = elsewhere[0] || trm_state_shows_job(self->spec->output_dir, self->fs);
+    if (((found->names && found->private_dir && found->job && !here) || found->other_state) && !overwrite)
+        return trm_err_set(
+            err, TRM_EOUTPUT,
+            "the state of the job in '%.400s' is in '%.400s': specify that directory with --state",
+            self->spec->output_dir, lies);
+    bool begun = saved->status != TRM_ELOST && found->private_dir;
+    if (begun && here) {
+        trm_job_age age = TRM_JOB_CURRENT;
+        status = saved->status == TRM_OK
+                     ? compare(self, self->spec->state_dir, saved, submission, success, &age, err)
+                     : saved->status;
+        if (status == TRM_ENOMEM)
+            return status;
+        if (status == TRM_EIO || status == TRM_EVERSION) /* it may be readable later, so replace nothing */
+            return refuse(self, saved, status, err);
+        bool keeps =
+            status == TRM_OK &&
+            !(success && overwrite && !self->spec->result); /* spec->result: it has yet to be delivered */
+        if (keeps && age == TRM_JOB_CURRENT) {
+            self->found = success ? TRM_STATE_DONE : TRM_STATE_RESUME;
+            return trm_submission_resume(submission, &saved->file.identity, self->fs, self->spec->state_dir,
+                                         err);
+        }
+        if (keeps)
+            trm_saved_job_say_age(&saved->file, age, success);
+        if (keeps && success) {
+            self->found = TRM_STATE_DONE;
+            return TRM_OK;
+        }
+        bool replaces = overwrite || (status == TRM_EOUTPUT && !found->names &&
+                                      trm_state_has_nothing_done(self->spec->state_dir, self->fs));
+        if (status != TRM_OK && !replaces)
+            return return_to_old(self, lies, submission, err) ? TRM_AGAIN : refuse(self, saved, status, err);
+    } else if (found->names && !overwrite) {
+        return refuse_as_it_is(self, found, err);
+    }
+    bool own = elsewhere[0] && here && saved->status == TRM_ELOST;
+    return begin_anew(self, saved, found, lies, own, err);
+}
+
+/* ---- Creating the state ----------------------------------------------------------------------------- */
+
+/* Syncs every component of `path`: a launch may have created it and died before syncing. Errors are ignored,
+ * because no launch created the entries of a directory that cannot be read. */
+static void sync_names(trm_fs *fs, const char *path)
+{
+    char part[PATH_BYTES];
+    trm_err err;
+    size_t len = strlen(path);
+    for (size_t at = 1; at <= len && len < sizeof part; at++) {
+        if ((path[at] != '/' && path[at] != '\0') || path[at - 1] == '/')
+            continue;
+        memcpy(part, path, at);
+        part[at] = '\0';
+        trm_fs_sync_name(fs, part, &err);
+    }
+}
+
+/* Saves the identity last: its presence means that everything else is there. */
+static trm_status make_fresh(trm_state_dir *self, const trm_submission *submission, trm_err *err)
+{
+    char private_dir[PATH_BYTES], path[PATH_BYTES];
+    const char *state = self->spec->state_dir;
+    uint32_t crc;
+    trm_status status = private_path(self, private_dir, err);
+    if (status == TRM_OK && self->elsewhere) {
+        status = make_one(self, state, &self->made_state, err);
+        if (status == TRM_OK)
+            status = trm_state_path(path, private_dir, TRM_ELSEWHERE_NAME, err);
+        if (status == TRM_OK)
+            status = trm_fs_write_whole(self->fs, path, state, strlen(state), 0, err);
+    }
+    if (status == TRM_OK)
+        status = trm_plan_save(&submission->plan, self->fs, state, &crc, err);
+    assert(status != TRM_OK || crc == submission->identity.plan_crc);
+    if (status == TRM_OK)
+        sync_names(self->fs, self->spec->output_dir);
+    if (status == TRM_OK && self->elsewhere)
+        sync_names(self->fs, state);
+    if (status == TRM_OK)
+        status = save_identity(self, submission, err);
+    return status;
+}
+
+static trm_status make_rest(trm_state_dir *self, trm_err *err)
+{
+    char private_dir[PATH_BYTES], path[PATH_BYTES];
+    bool made;
+    trm_status status = private_path(self, private_dir, err);
+    if (status == TRM_OK)
+        status = trm_state_path(path, private_dir, TRM_ATTEMPTS_NAME, err);
+    if (status == TRM_OK)
+        status = make_one(self, path, &made, err);
+    if (status == TRM_OK)
+        status = trm_state_path(path, self->spec->state_dir, TRM_STDERR_NAME, err);
+    if (status == TRM_OK)
+        status = make_one(self, path, &made, err);
+    if (status == TRM_OK)
+        status = self->fs->ops->sync_dir(self->fs, private_dir, err);
+    if (status == TRM_OK)
+        status = self->fs->ops->sync_dir(self->fs, self->spec->output_dir, err);
+    return status;
+}
+
+/* Makes sure that the result of a finished job is still complete, and durable: the last launch may have died
+ * between renaming the files and syncing them. */
+static trm_status confirm_done(trm_state_dir *self, trm_err *err)
+{
+    const char *dir = self->spec->output_dir;
+    trm_err why = {""};
+    trm_status status = self->spec->result ? TRM_OK : trm_manifest_check(self->fs, dir, &why);
+    if (status != TRM_OK)
+        return trm_err_set(err, status, "%s%s", why.text,
+                           status == TRM_ELOST ? ": use --overwrite to compute it again" : "");
+    return self->fs->ops->sync_dir(self->fs, dir, err);
+}
+
+trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_submission *submission,
+                              trm_fs *fs, trm_err *err)
+{
+    *self = (trm_state_dir){.fs = fs, .spec = spec};
+    saved_job *saved = calloc(1, sizeof *saved);
+    if (!saved)
+        return trm_err_set(err, TRM_ENOMEM, "no memory to examine the output directory");
+    trm_status status = take_output(self, err);
+    if (status == TRM_OK)
+        status = take_lock(self, err);
+    if (status == TRM_OK)
+        status = TRM_AGAIN;
+    for (unsigned i = 0; i <= LOOKS_MAX && status == TRM_AGAIN; i++) {
+        listing found = {0}; /* under the lock: another launch may have written until now */
+        status = fs->ops->list(fs, spec->output_dir, note_name, &found, err);
+        found.private_dir = !self->made_private;
+        if (status == TRM_OK)
+            status = decide(self, submission, &found, saved, err);
+    }
+    free(saved);
+    if (status == TRM_OK && self->found != TRM_STATE_FRESH)
+        trm_state_tidy(self->fs, self->spec);
+    if (status == TRM_OK && self->found == TRM_STATE_FRESH)
+        status = make_fresh(self, submission, err);
+    if (status == TRM_OK && self->found == TRM_STATE_DONE)
+        status = confirm_done(self, err);
+    if (status == TRM_OK && self->found == TRM_STATE_DONE)
+        trm_state_dir_remove_attempts(spec, fs); /* the last launch may have died before doing so */
+    else if (status == TRM_OK)
+        status = make_rest(self, err);
+    if (status != TRM_OK)
+        trm_state_dir_undo(self);
+    return blame_output(status, err);
+}
+
+/* An attempt that is killed while it saves a skipped record leaves this (workers/task/skipped.c). */
+static bool is_unfinished_record(const char *name)
+{
+    const char *dot = strrchr(name, '.');
+    return strncmp(name, "map-", 4) == 0 && dot && strcmp(dot, ".new") == 0;
+}
+
+void trm_state_dir_remove_attempts(const trm_spec *spec, trm_fs *fs)
+{
+    char path[PATH_BYTES];
+    trm_err err = {""};
+    int len = snprintf(path, sizeof path, "%s/" TRM_STATE_DIR_NAME "/" TRM_ATTEMPTS_NAME, spec->output_dir);
+    trm_status status = len < (int)sizeof path ? trm_fs_remove_tree(fs, path, &err) : TRM_OK;
+    if (status != TRM_OK && status != TRM_ELOST)
+        trm_debug("cannot remove obsolete attempt files: %s", err.text);
+    trm_fs_remove_some(fs, spec->state_dir, trm_state_is_side_name, &err);
+    if (trm_state_path(path, spec->state_dir, TRM_SKIPPED_NAME, &err) == TRM_OK)
+        trm_fs_remove_some(fs, path, is_unfinished_record, &err);
+    trm_replace_end(fs, spec);
+}
+
+trm_status trm_state_dir_hold(trm_file **out, const trm_spec *spec, trm_fs *fs, trm_err *err)
+{
+    trm_state_dir self = {.fs = fs, .spec = spec};
+    char dir[PATH_BYTES], path[PATH_BYTES];
+    trm_file *file = NULL;
+    trm_status status = private_path(&self, dir, err);
+    if (status == TRM_OK)
+        status = trm_state_path(path, dir, TRM_LOCK_NAME, err);
+    if (status == TRM_OK)
+        status = fs->ops->open(fs, path, TRM_FS_WRITE | TRM_FS_CREATE, &file, err);
+    if (status != TRM_OK)
+        return status;
+    status = fs->ops->lock(file, err);
+    if (status != TRM_OK) {
+        fs->ops->close(file);
+        return status;
+    }
+    *out = file;
+    return TRM_OK;
+}
+
+trm_status trm_state_dir_submission(trm_submission *out, const trm_spec *spec, const trm_metadata *metadata,
+                                    trm_fs *fs, trm_err *err)
+{
+    trm_state_dir self = {.fs = fs, .spec = spec};
+    saved_job *saved = calloc(1, sizeof *saved);
+    if (!saved)
+        return trm_err_set(err, TRM_ENOMEM, "no memory to read the job's identity");
+    read_identity(&self, spec->state_dir, saved);
+    trm_status status = saved->status;
+    trm_plan plan;
+    if (status != TRM_OK)
+        *err = saved->why;
+    else
+        status = trm_plan_load(&plan, fs, spec->state_dir, saved->file.identity.plan_crc, err);
+    if (status == TRM_OK)
+        *out = (trm_submission){.metadata = *metadata,
+                                .plan = plan,
+                                .identity = saved->file.identity,
+                                .replaces = trm_replace_pending(fs, spec->output_dir)};
+    if (status == TRM_OK)
+        trm_stages_of_plan(&out->stages, &out->plan, metadata);
+    free(saved);
+    return status;
+}
+
+/* ---- Undo and close ---------------------------------------------------------------------------------- */
+
+/* Removes the directories that this launch created, deepest first. Non-empty ones stay. */
+static void remove_made(trm_state_dir *self)
+{
+    char path[PATH_BYTES];
+    snprintf(path, sizeof path, "%s", self->spec->output_dir);
+    size_t first = strlen(self->first_made), len = strlen(path);
+    while (first && len >= first) {
+        trm_status status = self->fs->ops->remove(self->fs, path, NULL);
+        if (status != TRM_OK && status != TRM_ELOST)
+            return;
+        while (len > 0 && path[len - 1] != '/')
+            len--;
+        while (len > 0 && path[len - 1] == '/')
+            len--;
+        path[len] = '\0';
+    }
+}
+
+void trm_state_dir_undo(trm_state_dir *self)
+{
+    char private_dir[PATH_BYTES], path[PATH_BYTES];
+    bool fresh = self->found == TRM_STATE_FRESH && !self->replaces;
+    trm_err err = {""};
+    if (self->replaces &&
+        trm_replace_give_up(self->fs, self->spec->output_dir, self->spec->state_dir, &err) != TRM_OK)
+        trm_warn("could not restore the state of the old result; the next launch will do so: %s", err.text);
+    if (private_path(self, private_dir, NULL) == TRM_OK) {
+        if (fresh && self->elsewhere)
+            trm_state_clear(self->fs, self->spec->state_dir, NULL);
+        if (self->made_state)
+            self->fs->ops->remove(self->fs, self->spec->state_dir, NULL);
+        if (fresh)
+            trm_state_clear(self->fs, private_dir, NULL);
+        if (self->made_private || fresh) {
+            if (trm_state_path(path, private_dir, TRM_LOCK_NAME, NULL) == TRM_OK)
+                self->fs->ops->remove(self->fs, path, NULL);
+            self->fs->ops->remove(self->fs, private_dir, NULL);
+        }
+    }
+    trm_state_dir_close(self);
+    remove_made(self);
+}
+
+void trm_state_dir_close(trm_state_dir *self)
+{
+    if (self->lock)
+        self->fs->ops->close(self->lock);
+    self->lock = NULL;
+}

@@ -1,0 +1,536 @@
+#include "scheduler/state/state_replace.h"
+
+#include "jobs/model/names.h"
+#include "runtime/base/diag.h"
+#include "scheduler/state/state_clear.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define OLD_OUTPUT_NAME "output"
+#define MANIFEST_BYTES_MAX (1u << 30)
+#define EMPTY_MANIFEST_BYTES_MAX (64u << 10)
+#define PATH_BYTES TRM_FS_PATH_BYTES_MAX
+
+/* Paths within a state directory. */
+typedef struct places {
+    char old[PATH_BYTES], half[PATH_BYTES], replaced[PATH_BYTES];
+    char output[PATH_BYTES]; /* in old/ */
+    bool has_old, has_half, has_replaced, has_output;
+} places;
+
+static trm_status find_places(const char *dir, places *out, trm_err *err)
+{
+    trm_status status = trm_state_path(out->old, dir, TRM_OLD_NAME, err);
+    if (status == TRM_OK)
+        status = trm_state_path(out->half, dir, TRM_OLD_NAME ".new", err);
+    if (status == TRM_OK)
+        status = trm_state_path(out->replaced, dir, TRM_REPLACED_NAME, err);
+    return status == TRM_OK ? trm_state_path(out->output, out->old, OLD_OUTPUT_NAME, err) : status;
+}
+
+/* A path that cannot be examined is assumed to exist. */
+static bool is_there(trm_fs *fs, const char *path)
+{
+    return fs->ops->check_owner(fs, path, NULL) != TRM_ELOST;
+}
+
+/* Sets *out to whether `path` exists. After an error this is unknown, and the caller must not act on *out. */
+static trm_status find_name(trm_fs *fs, const char *path, bool *out, trm_err *err)
+{
+    bool same;
+    trm_err why = {""};
+    trm_status status = fs->ops->same(fs, path, path, &same, &why);
+    *out = status == TRM_OK;
+    if (status == TRM_OK || status == TRM_ELOST)
+        return TRM_OK;
+    if (err)
+        *err = why;
+    return status;
+}
+
+/* Like find_name, for a directory whose entries are moved. A link in its place is an error. */
+static trm_status find_own_dir(trm_fs *fs, const char *path, bool *out, trm_err *err)
+{
+    trm_status status = find_name(fs, path, out, err);
+    if (status == TRM_OK && *out)
+        status = fs->ops->check_own(fs, path, err);
+    return status == TRM_EIO && err && !trm_err_is_transient(err->text) ? TRM_EOUTPUT : status;
+}
+
+/* Builds the paths and checks which exist. Callers remove state based on the result. */
+static trm_status look(trm_fs *fs, const char *dir, places *out, trm_err *err)
+{
+    trm_status status = find_places(dir, out, err);
+    if (status == TRM_OK)
+        status = find_own_dir(fs, out->old, &out->has_old, err);
+    if (status == TRM_OK)
+        status = find_own_dir(fs, out->half, &out->has_half, err);
+    if (status == TRM_OK)
+        status = find_name(fs, out->replaced, &out->has_replaced, err);
+    return status == TRM_OK ? find_name(fs, out->output, &out->has_output, err) : status;
+}
+
+static bool is_same_place(trm_fs *fs, const char *a, const char *b)
+{
+    bool same = false;
+    return strcmp(a, b) == 0 || (fs->ops->same(fs, a, b, &same, NULL) == TRM_OK && same);
+}
+
+/* ---- Moving directory entries ------------------------------------------------------------------------ */
+
+typedef struct moving {
+    trm_fs *fs;
+    const char *from, *to;
+    bool (*takes)(const char *name); /* NULL: all */
+    uint64_t *moved;
+    uint64_t count;
+    uint64_t parts; /* the old job's parts have lower numbers */
+    trm_err *err;
+} moving;
+
+static trm_status move_one(const char *name, void *context)
+{
+    moving *self = context;
+    char from[PATH_BYTES], to[PATH_BYTES];
+    if (self->takes && !self->takes(name))
+        return TRM_OK;
+    trm_status status = trm_state_path(from, self->from, name, self->err);
+    if (status == TRM_OK)
+        status = trm_state_path(to, self->to, name, self->err);
+    if (status == TRM_OK)
+        status = self->fs->ops->check_owner(self->fs, from, self->err);
+    if (status == TRM_OK)
+        status = self->fs->ops->rename(self->fs, from, to, self->err);
+    if (status == TRM_OK) {
+        self->count++;
+        if (self->moved)
+            __atomic_add_fetch(self->moved, 1, __ATOMIC_RELAXED);
+        return TRM_OK;
+    }
+    if (status == TRM_ELOST && !is_there(self->fs, from))
+        return TRM_OK; /* already moved or removed since the listing */
+    return status;
+}
+
+/* Moves the entries durably. A listing may skip entries while the directory changes, so this repeats until
+ * nothing moves. */
+static trm_status move_all(moving *self)
+{
+    trm_status status = TRM_OK;
+    do {
+        self->count = 0;
+        status = self->fs->ops->list(self->fs, self->from, move_one, self, self->err);
+    } while (status == TRM_OK && self->count);
+    if (status == TRM_OK)
+        status = self->fs->ops->sync_dir(self->fs, self->to, self->err);
+    return status == TRM_OK ? self->fs->ops->sync_dir(self->fs, self->from, self->err) : status;
+}
+
+static trm_status rename_dir(trm_fs *fs, const char *from, const char *to, trm_err *err)
+{
+    trm_status status = fs->ops->rename(fs, from, to, err);
+    return status == TRM_OK ? trm_fs_sync_name(fs, to, err) : status;
+}
+
+/* ---- The state ----------------------------------------------------------------------------------------- */
+
+static trm_status put_aside(trm_fs *fs, const char *dir, trm_err *err)
+{
+    places at;
+    trm_status status = find_places(dir, &at, err);
+    if (status == TRM_OK)
+        status = trm_fs_make_own_dir(fs, at.half, err);
+    if (status == TRM_AGAIN)
+        status = TRM_OK;
+    moving names = {.fs = fs, .from = dir, .to = at.half, .takes = trm_state_is_own_name, .err = err};
+    if (status == TRM_OK)
+        status = move_all(&names);
+    return status == TRM_OK ? rename_dir(fs, at.half, at.old, err) : status;
+}
+
+/* Restores the old state. After the rename, all remaining files belong to the old job. */
+static trm_status put_back(trm_fs *fs, const char *dir, trm_err *err)
+{
+    places at;
+    trm_status status = look(fs, dir, &at, err);
+    if (status == TRM_OK && at.has_old) {
+        status = trm_state_clear(fs, dir, err);
+        if (status == TRM_OK)
+            status = rename_dir(fs, at.old, at.half, err);
+    }
+    if (status != TRM_OK || !(at.has_old || at.has_half))
+        return status;
+    moving names = {.fs = fs, .from = at.half, .to = dir, .err = err};
+    status = move_all(&names);
+    return status == TRM_OK ? fs->ops->remove(fs, at.half, err) : status;
+}
+
+trm_status trm_replace_find_pending(trm_fs *fs, const char *output_dir, bool *out, trm_err *err)
+{
+    char old[PATH_BYTES];
+    trm_status status = trm_state_path(old, output_dir, TRM_STATE_DIR_NAME "/" TRM_OLD_NAME, err);
+    return status == TRM_OK ? find_name(fs, old, out, err) : status;
+}
+
+bool trm_replace_pending(trm_fs *fs, const char *output_dir)
+{
+    bool pending = false;
+    return trm_replace_find_pending(fs, output_dir, &pending, NULL) != TRM_OK || pending;
+}
+
+/* ---- The result ------------------------------------------------------------------------------------- */
+
+bool trm_replace_is_switching(trm_fs *fs, const char *output_dir)
+{
+    char dir[PATH_BYTES];
+    places at;
+    return trm_state_path(dir, output_dir, TRM_STATE_DIR_NAME, NULL) != TRM_OK ||
+           look(fs, dir, &at, NULL) != TRM_OK || at.has_output || at.has_replaced;
+}
+
+trm_status trm_replace_in_the_way(const char *path, trm_err *err)
+{
+    return trm_err_set(err, TRM_EOUTPUT,
+                       "'%.400s' is in the way of an output of this job: move it, then run the same command",
+                       path);
+}
+
+static bool is_manifest(const char *name)
+{
+    return strcmp(name, TRM_SUCCESS_NAME) == 0;
+}
+
+static bool is_not_manifest(const char *name)
+{
+    return !is_manifest(name);
+}
+
+/* A part or a manifest. */
+static bool is_result(const char *name)
+{
+    char part[32];
+    size_t digits = strncmp(name, "part-", 5) == 0 ? strspn(name + 5, "0123456789") : 0;
+    for (trm_pack pack = TRM_PACK_NONE; digits >= 5 && pack <= TRM_PACK_LAST; pack++)
+        if (trm_part_name("", 0, 1, pack, part, sizeof part) == TRM_OK &&
+            strcmp(name + 5 + digits, part + strcspn(part, ".")) == 0)
+            return true;
+    return is_manifest(name) || strcmp(name, TRM_SUCCESS_NAME ".new") == 0;
+}
+
+/* Prepares the same move for the subdirectory `name`. */
+static trm_status descend(const moving *self, const char *name, char paths[2][PATH_BYTES], moving *out)
+{
+    *out = *self;
+    out->from = paths[0];
+    out->to = paths[1];
+    trm_status status = trm_state_path(paths[0], self->from, name, self->err);
+    return status == TRM_OK ? trm_state_path(paths[1], self->to, name, self->err) : status;
+}
+
+static trm_status read_manifest(trm_fs *fs, const char *dir, size_t max, uint8_t **out, trm_err *err)
+{
+    char path[PATH_BYTES];
+    size_t len;
+    trm_status status = trm_state_path(path, dir, TRM_SUCCESS_NAME, err);
+    return status == TRM_OK ? trm_fs_read_whole(fs, path, max, out, &len, err) : status;
+}
+
+/* Sets files->parts from the manifest that has been moved. An unfinished job has none. */
+static trm_status count_parts(moving *files, bool is_output)
+{
+    static const char key[] = ",\"partitions\":";
+    uint8_t *text = NULL;
+    trm_status status = read_manifest(files->fs, files->to, MANIFEST_BYTES_MAX, &text, files->err);
+    const char *count = text && trm_is_manifest((char *)text) ? strstr((char *)text, key) : NULL;
+    files->parts = count ? strtoull(count + sizeof key - 1, NULL, 10) : is_output ? UINT64_MAX : 0;
+    if (text && !count && !is_output)
+        status = trm_replace_in_the_way(files->from, files->err);
+    free(text);
+    return status == TRM_ELOST ? TRM_OK : status;
+}
+
+/* Something of the user's with the name of a part can neither be removed nor stay among the new parts. */
+static trm_status check_part(const char *name, void *context)
+{
+    const moving *files = context;
+    char path[PATH_BYTES];
+    uint64_t number;
+    bool is_dir = false;
+    if (!is_result(name) || !trm_is_part_name(name, &number))
+        return TRM_OK;
+    trm_status status = trm_state_path(path, files->from, name, files->err);
+    if (status == TRM_OK)
+        status = trm_fs_is_dir(files->fs, path, &is_dir, files->err);
+    if (files->moved)
+        __atomic_add_fetch(files->moved, 1, __ATOMIC_RELAXED);
+    return is_dir || number >= files->parts ? trm_replace_in_the_way(path, files->err) : status;
+}
+
+/* _SUCCESS must never be present while a part is missing, so it is moved out first and restored last.
+ * `is_output`: the old job has written to this directory, or may have. */
+static trm_status take_files(moving *files, bool is_output)
+{
+    trm_status status = trm_fs_make_own_dir(files->fs, files->to, files->err);
+    files->takes = is_manifest;
+    if (status == TRM_OK || status == TRM_AGAIN)
+        status = move_all(files);
+    if (status == TRM_OK)
+        status = count_parts(files, is_output);
+    if (status == TRM_OK)
+        status = files->fs->ops->list(files->fs, files->from, check_part, files, files->err);
+    files->takes = is_result;
+    return status == TRM_OK ? move_all(files) : status;
+}
+
+static trm_status restore_files(moving *files)
+{
+    files->takes = is_not_manifest;
+    trm_status status = move_all(files);
+    files->takes = NULL;
+    if (status == TRM_OK)
+        status = move_all(files);
+    return status == TRM_OK ? files->fs->ops->remove(files->fs, files->from, files->err) : status;
+}
+
+/* If the output's directory is gone, the caller renames the whole directory instead. */
+static trm_status restore_named(const char *name, void *context)
+{
+    char paths[2][PATH_BYTES];
+    moving files;
+    trm_status status = descend(context, name, paths, &files);
+    if (status != TRM_OK || is_result(name) || !is_there(files.fs, files.to))
+        return status;
+    ((moving *)context)->count++;
+    return restore_files(&files);
+}
+
+static trm_status restore_result(trm_fs *fs, const char *output_dir, const places *at, trm_err *err)
+{
+    moving files = {.fs = fs, .from = at->output, .to = output_dir, .err = err};
+    trm_status status;
+    if (!at->has_output)
+        return TRM_OK;
+    do {
+        files.count = 0;
+        status = fs->ops->list(fs, at->output, restore_named, &files, err);
+    } while (status == TRM_OK && files.count);
+    return status == TRM_OK ? restore_files(&files) : status;
+}
+
+typedef struct switching {
+    const moving *top;
+    const trm_metadata *metadata; /* of the new job */
+    uint8_t *manifest;            /* of the old result; NULL: none */
+} switching;
+
+/* Parts alone prove nothing: they may be the user's copy. An output without parts is not in the job's
+ * manifest, but has its own. */
+static bool is_old_output(const switching *self, const char *name, const char *dir)
+{
+    char entry[PATH_BYTES];
+    uint8_t *own;
+    snprintf(entry, sizeof entry, "\"name\":\"%s/part-", name);
+    if (self->manifest && strstr((char *)self->manifest, entry))
+        return true;
+    if (read_manifest(self->top->fs, dir, EMPTY_MANIFEST_BYTES_MAX, &own, NULL) != TRM_OK)
+        return false;
+    bool empty = trm_is_manifest((char *)own) && strstr((char *)own, "\"files\":[]");
+    free(own);
+    return empty;
+}
+
+static bool is_new_output(const switching *self, const char *name)
+{
+    for (uint32_t i = 0; i < self->metadata->outputs_count; i++)
+        if (strcmp(name, self->metadata->output[i]) == 0)
+            return true;
+    return false;
+}
+
+static trm_status stop_at_state(const char *name, void *context)
+{
+    return strcmp(name, TRM_STATE_DIR_NAME) == 0 ? TRM_ELOST : TRM_OK;
+}
+
+/* TRM_ELOST: `path` is a file, a link, or the output directory of another job. */
+static trm_status check_plain_dir(trm_fs *fs, const char *path, trm_err *err)
+{
+    return fs->ops->list(fs, path, stop_at_state, NULL, err);
+}
+
+/* Moves the parts and the manifest out of `name`, if that is a named output of either job. */
+static trm_status take_named(const char *name, void *context)
+{
+    const switching *self = context;
+    char paths[2][PATH_BYTES];
+    moving files;
+    trm_status status = descend(self->top, name, paths, &files);
+    if (status != TRM_OK || name[0] == '.')
+        return status;
+    if (files.moved) /* examining many of the user's files is progress, too */
+        __atomic_add_fetch(files.moved, 1, __ATOMIC_RELAXED);
+    bool needed = is_new_output(self, name), old = is_old_output(self, name, files.from);
+    if (!needed && !old)
+        return TRM_OK;
+    status = files.fs->ops->check_owner(files.fs, files.from, files.err);
+    if (status == TRM_OK)
+        status = check_plain_dir(files.fs, files.from, files.err);
+    if (status == TRM_ELOST && needed)
+        return trm_replace_in_the_way(files.from, files.err);
+    return status == TRM_OK      ? take_files(&files, old || !self->manifest)
+           : status == TRM_ELOST ? TRM_OK
+                                 : status;
+}
+
+static trm_status take_result(moving *files, const trm_metadata *metadata)
+{
+    switching both = {.top = files, .metadata = metadata};
+    trm_status status = take_files(files, true);
+    if (status != TRM_OK)
+        return status;
+    status = read_manifest(files->fs, files->to, MANIFEST_BYTES_MAX, &both.manifest, files->err);
+    if (status == TRM_OK || status == TRM_ELOST)
+        status = files->fs->ops->list(files->fs, files->from, take_named, &both, files->err);
+    free(both.manifest);
+    return status;
+}
+
+static trm_status remove_if_empty(const char *name, void *context)
+{
+    const switching *self = context;
+    const moving *files = self->top;
+    char path[PATH_BYTES];
+    /* A directory that is used again keeps its permissions. A driver may not have run the output's job. */
+    bool stays = is_new_output(self, name) && !self->metadata->has_driver;
+    if (!is_result(name) && !stays && trm_state_path(path, files->from, name, NULL) == TRM_OK &&
+        check_plain_dir(files->fs, path, NULL) == TRM_OK)
+        files->fs->ops->remove(files->fs, path, NULL);
+    return TRM_OK;
+}
+
+trm_status trm_replace_begin(trm_fs *fs, const trm_spec *spec, bool shared, trm_err *err)
+{
+    char dir[PATH_BYTES];
+    places at;
+    trm_status status = trm_state_path(dir, spec->output_dir, TRM_STATE_DIR_NAME, err);
+    if (status == TRM_OK)
+        status = look(fs, dir, &at, err);
+    if (status == TRM_OK && shared) /* recovery judges the state directory by the names in this one */
+        status = fs->ops->sync_dir(fs, dir, err);
+    bool pending = status == TRM_OK && at.has_old;
+    if (pending)
+        status = restore_result(fs, spec->output_dir, &at, err);
+    if (status == TRM_OK && shared)
+        status = pending ? trm_state_clear(fs, spec->state_dir, err) : put_aside(fs, spec->state_dir, err);
+    if (status != TRM_OK)
+        return status;
+    return pending ? trm_state_clear(fs, dir, err) : put_aside(fs, dir, err);
+}
+
+trm_status trm_replace_make_room(trm_fs *fs, const char *output_dir, const trm_metadata *metadata,
+                                 uint64_t *moved, trm_err *err)
+{
+    char dir[PATH_BYTES];
+    places at;
+    trm_status status = trm_state_path(dir, output_dir, TRM_STATE_DIR_NAME, err);
+    if (status == TRM_OK)
+        status = look(fs, dir, &at, err);
+    if (status != TRM_OK || !at.has_old)
+        return status;
+    moving files = {.fs = fs, .from = output_dir, .to = at.output, .moved = moved, .err = err};
+    status = take_result(&files, metadata);
+    if (status == TRM_OK)
+        status = rename_dir(fs, at.old, at.replaced, err);
+    if (status == TRM_OK)
+        status = trm_state_path(at.output, at.replaced, OLD_OUTPUT_NAME, err);
+    if (status == TRM_OK)
+        return fs->ops->list(fs, at.output, remove_if_empty,
+                             &(switching){.top = &files, .metadata = metadata}, err);
+    trm_err why = {""};
+    if (look(fs, dir, &at, &why) != TRM_OK || restore_result(fs, output_dir, &at, &why) != TRM_OK)
+        trm_warn("a part of the old result is in %s: %s", at.output, why.text);
+    return status;
+}
+
+/* ---- Giving up and finishing ------------------------------------------------------------------------ */
+
+trm_status trm_replace_give_up(trm_fs *fs, const char *output_dir, const char *state_dir, trm_err *err)
+{
+    char dir[PATH_BYTES];
+    places at, elsewhere;
+    trm_status status = trm_state_path(dir, output_dir, TRM_STATE_DIR_NAME, err);
+    if (status == TRM_OK)
+        status = look(fs, dir, &at, err);
+    if (status == TRM_OK)
+        status = look(fs, state_dir, &elsewhere, err);
+    if (status != TRM_OK)
+        return status;
+    bool here = is_same_place(fs, dir, state_dir);
+    status = restore_result(fs, output_dir, &at, err);
+    if (status == TRM_OK && !here && at.has_old && !elsewhere.has_half)
+        status = trm_state_clear(fs, state_dir, err); /* the new job's log must not outlive its parts */
+    if (status == TRM_OK)
+        status = put_back(fs, dir, err);
+    return status == TRM_OK && !here ? put_back(fs, state_dir, err) : status;
+}
+
+trm_status trm_replace_recover(trm_fs *fs, const char *output_dir, const char *lies, const char *state_dir,
+                               bool *out, trm_err *err)
+{
+    char dir[PATH_BYTES], identity[PATH_BYTES];
+    places at, elsewhere;
+    trm_status status = trm_state_path(dir, output_dir, TRM_STATE_DIR_NAME, err);
+    if (status == TRM_OK)
+        status = trm_state_path(identity, lies, TRM_IDENTITY_NAME, err);
+    if (status == TRM_OK)
+        status = look(fs, dir, &at, err);
+    if (status == TRM_OK)
+        status = look(fs, state_dir, &elsewhere, err);
+    bool begun = false;
+    if (status == TRM_OK)
+        status = find_name(fs, identity, &begun, err);
+    if (status != TRM_OK)
+        return status;
+    *out = at.has_half || (at.has_old && !begun);
+    if (*out)
+        return trm_replace_give_up(fs, output_dir, lies, err);
+    *out = !at.has_old && !at.has_replaced && (elsewhere.has_old || elsewhere.has_half);
+    return *out ? put_back(fs, state_dir, err) : TRM_OK;
+}
+
+static trm_status remove_durably(trm_fs *fs, const char *path, trm_err *err)
+{
+    trm_status status = trm_fs_remove_tree(fs, path, err);
+    return status == TRM_OK ? trm_fs_sync_name(fs, path, err) : status;
+}
+
+/* Without replaced/, the next launch would restore the old/ of a separate state directory, so that goes
+ * first. */
+trm_status trm_replace_discard(trm_fs *fs, const trm_spec *spec, trm_err *err)
+{
+    char dir[PATH_BYTES];
+    places at, elsewhere;
+    trm_status status = trm_state_path(dir, spec->output_dir, TRM_STATE_DIR_NAME, err);
+    if (status == TRM_OK)
+        status = look(fs, dir, &at, err);
+    if (status == TRM_OK)
+        status = find_places(spec->state_dir, &elsewhere, err);
+    if (status != TRM_OK || !at.has_replaced)
+        return status;
+    status = remove_durably(fs, elsewhere.old, err);
+    return status == TRM_OK || status == TRM_ELOST ? remove_durably(fs, at.replaced, err) : status;
+}
+
+void trm_replace_end(trm_fs *fs, const trm_spec *spec)
+{
+    char manifest[PATH_BYTES];
+    trm_err err = {""};
+    bool complete = false;
+    trm_status status = trm_state_path(manifest, spec->output_dir, TRM_SUCCESS_NAME, &err);
+    if (status == TRM_OK)
+        status = find_name(fs, manifest, &complete, &err);
+    if (status == TRM_OK && complete && trm_replace_discard(fs, spec, &err) != TRM_OK)
+        trm_debug("could not remove all of the old result: %s", err.text);
+}

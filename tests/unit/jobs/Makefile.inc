@@ -1,0 +1,28 @@
+# The unit tests of jobs/.
+jobs_tests =
+jobs_tests += tests/unit/jobs/test_counters
+jobs_tests += tests/unit/jobs/test_split_points
+jobs_tests += tests/unit/jobs/test_table
+jobs_tests += tests/unit/jobs/test_driven
+jobs_tests += tests/unit/jobs/test_kernel_identity
+jobs_tests += tests/unit/jobs/test_launched
+jobs_tests += tests/unit/jobs/test_named_inputs
+jobs_tests += tests/unit/jobs/test_params
+jobs_tests += tests/unit/jobs/test_row
+jobs_tests += tests/unit/jobs/test_input_faults
+tests_unit_jobs_test_input_faults_LDFLAGS = $(one_failure_ldflags) -Wl,--wrap=pread,--wrap=trm_input_file_open
+jobs_tests += tests/unit/jobs/test_plan_splits
+tests_unit_jobs_test_plan_splits_LDFLAGS = $(one_failure_ldflags)
+jobs_tests += tests/unit/jobs/test_stage
+jobs_tests += tests/unit/jobs/test_table_history
+tests_unit_jobs_test_table_history_LDFLAGS = $(nth_call_ldflags)
+jobs_tests += tests/unit/jobs/test_wire
+jobs_tests += tests/unit/jobs/test_total
+jobs_tests += tests/unit/jobs/test_plan
+tests_unit_jobs_test_plan_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_input_file_read
+jobs_tests += tests/unit/jobs/test_metadata
+
+unit_tests += $(jobs_tests)
+check-jobs:
+	@$(MAKE) check-one T='$(jobs_tests)'
+.PHONY: check-jobs

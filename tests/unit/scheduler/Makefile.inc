@@ -1,0 +1,34 @@
+# The unit tests of scheduler/.
+scheduler_tests =
+scheduler_tests += tests/unit/scheduler/test_events
+scheduler_tests += tests/unit/scheduler/test_epochs
+scheduler_tests += tests/unit/scheduler/test_state_dir
+scheduler_tests += tests/unit/scheduler/test_state_clear
+scheduler_tests += tests/unit/scheduler/test_state_faults
+tests_unit_scheduler_test_state_faults_LDFLAGS = $(one_failure_ldflags)
+scheduler_tests += tests/unit/scheduler/test_epochs_faults
+tests_unit_scheduler_test_epochs_faults_LDFLAGS = $(one_failure_ldflags)
+scheduler_tests += tests/unit/scheduler/test_publish
+tests_unit_scheduler_test_publish_LDFLAGS = $(one_failure_ldflags)
+scheduler_tests += tests/unit/scheduler/test_status_file
+tests_unit_scheduler_test_status_file_LDFLAGS = $(one_failure_ldflags)
+scheduler_tests += tests/unit/scheduler/test_submission
+scheduler_tests += tests/unit/scheduler/test_master
+scheduler_tests += tests/unit/scheduler/test_master_copies
+scheduler_tests += tests/unit/scheduler/test_master_deadline
+scheduler_tests += tests/unit/scheduler/test_master_failures
+scheduler_tests += tests/unit/scheduler/test_master_ranks
+scheduler_tests += tests/unit/scheduler/test_master_twice
+scheduler_tests += tests/unit/scheduler/test_master_outputs
+scheduler_tests += tests/unit/scheduler/test_master_health
+scheduler_tests += tests/unit/scheduler/test_master_life
+scheduler_tests += tests/unit/scheduler/test_master_orders
+scheduler_tests += tests/unit/scheduler/test_master_reports
+scheduler_tests += tests/unit/scheduler/test_master_runs
+scheduler_tests += tests/unit/scheduler/test_master_memory
+tests_unit_scheduler_test_master_memory_LDFLAGS = $(nth_call_ldflags)
+
+unit_tests += $(scheduler_tests)
+check-scheduler:
+	@$(MAKE) check-one T='$(scheduler_tests)'
+.PHONY: check-scheduler

@@ -1,0 +1,351 @@
+/* workers/runs: runs whose checksums are right and whose content is not, large indexes, slices, and every
+ * call failing. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "workers/runs/run_format.h"
+
+#include "runtime/base/crc32c.h"
+#include "workers/runs/run_store.h"
+#include "workers/runs/timed_fs.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <cmocka.h>
+
+#include "tests/support/sort_case.h"
+
+enum { HEAD = TRM_RUN_BLOCK_HEADER_BYTES, BLOCK = TRM_RUN_BLOCK_BYTES };
+
+static trm_run_totals totals;
+static trm_compress_policy policy;
+
+static int set_up(void **state)
+{
+    trm_compress_policy_init(&policy, TRM_COMPRESS_ZLIB, 1, 0);
+    return sort_case_begin();
+}
+
+static int tear_down(void **state)
+{
+    return sort_case_end();
+}
+
+static void impossible_block_headers_are_refused(void **state)
+{
+    /* raw, stored, records, partition, codec, kind; the first two are possible */
+    static const trm_block_header headers[] = {
+        {BLOCK, BLOCK, 1, 0, 0, 2}, {9, 8, 1, 0, 1, 0}, {0, 0, 1, 0, 0, 0},  {BLOCK + 1, 8, 1, 0, 1, 0},
+        {9, 0, 1, 0, 1, 0},         {9, 8, 1, 0, 0, 0}, {9, 10, 1, 0, 0, 0}, {9, 9, 1, 0, 1, 0},
+        {9, 8, 1, 0, 2, 0},         {9, 9, 1, 0, 0, 3}};
+    trm_block_header header;
+    for (size_t i = 0; i < sizeof headers / sizeof *headers; i++) {
+        trm_block_header_store(filler, &headers[i]);
+        assert_int_equal(trm_block_header_load(&header, filler), i < 2);
+        filler[18 + i % 2] = 1;
+        assert_false(trm_block_header_load(&header, filler));
+    }
+}
+
+static void impossible_segments_are_refused(void **state)
+{
+    /* partition, spill, offset, stored, raw, records, largest record, largest block, blocks; the first two
+     * are possible */
+    static const trm_segment segments[] = {
+        {2, 1, 932, 68, 20, 10, 20, 10, 2}, {2, 1, 0, 49, 20, 1, 2, 20, 2},
+        {3, 1, 0, 68, 20, 1, 2, 10, 2},     {2, 0, 0, 68, 20, 1, 2, 10, 2},
+        {1, 9, 0, 68, 20, 1, 2, 10, 2},     {2, 1, 933, 68, 20, 1, 2, 10, 2},
+        {2, 1, 1001, 68, 20, 1, 2, 10, 2},  {2, 1, 0, 48, 20, 1, 2, 10, 2},
+        {2, 1, 0, 69, 20, 1, 2, 10, 2},     {2, 1, 0, 68, 21, 1, 2, 10, 2},
+        {2, 1, 0, 68, 20, 0, 2, 10, 2},     {2, 1, 0, 68, 20, 11, 2, 10, 2},
+        {2, 1, 0, 68, 20, 1, 1, 10, 2},     {2, 1, 0, 68, 20, 1, 21, 10, 2},
+        {2, 1, 0, 68, 20, 1, 2, 21, 2},     {2, 1, 0, 68, BLOCK + 1, 1, 2, BLOCK + 1, 2}};
+    for (size_t i = 0; i < sizeof segments / sizeof *segments; i++) {
+        trm_writer page = {0};
+        trm_segment got;
+        uint64_t last = 2ull << 32;
+        trm_run_index_encode(&page, &segments[i], 1, 0, 0, 3);
+        assert_int_equal(trm_run_page_decode(page.data, 1, 3, 1000, &last, &got), i < 2);
+        assert_memory_equal(&got, &segments[i], sizeof got);
+        trm_writer_close(&page);
+    }
+}
+
+static void impossible_footers_are_refused(void **state)
+{
+    static const uint32_t changes[][3] = {{4, 9, TRM_OK},
+                                          {20, TRM_RUN_VERSION + 1, TRM_EVERSION},
+                                          {20, TRM_RUN_VERSION - 1, TRM_EVERSION},
+                                          {0, 1, TRM_ECORRUPT},
+                                          {0, UINT32_MAX, TRM_ECORRUPT}};
+    for (size_t i = 0; i < 5; i++) {
+        trm_writer run = {0};
+        trm_run_index index;
+        trm_run_index_encode(&run, NULL, 0, 0, 0, 1);
+        trm_store_u32(run.data + changes[i][0], changes[i][1]);
+        trm_store_u32(run.data + 24, trm_crc32c(0, run.data, 24));
+        assert_int_equal(trm_run_index_load(&index, nth_fs(),
+                                            temp_tree_file(&own_dir, "run", run.data, run.len), 0, 0, &err),
+                         changes[i][2]);
+        trm_writer_close(&run);
+    }
+}
+
+/* Reads a segment with a buffer of exactly the size that it asks for. */
+static trm_status read_segment(const trm_segment_at *at, uint64_t *records)
+{
+    trm_block_reader shared;
+    trm_segment_reader reader;
+    trm_file *file;
+    size_t bytes = trm_segment_buffer_bytes(&at->segment);
+    trm_status status = trm_block_reader_init(&shared, &policy, ticks_ns, &err);
+    if (status != TRM_OK)
+        return status;
+    status = nth_open(nth_fs(), at->path, TRM_FS_READ, &file, &err);
+    if (status == TRM_OK) {
+        trm_store_u64(arena.base + bytes, UINT64_MAX);
+        trm_segment_reader_init(&reader, at, file, &shared, arena.base, bytes);
+        for (*records = 0; (status = trm_segment_next(&reader, &err)) == TRM_OK; ++*records)
+            assert_true(reader.key + reader.key_len + (reader.spread ? 0 : reader.value_len) + 16 <=
+                        arena.base + bytes);
+        assert_true(trm_load_u64(arena.base + bytes) == UINT64_MAX);
+        nth_close(file);
+    }
+    trm_block_reader_close(&shared);
+    return status == TRM_EOF ? TRM_OK : status;
+}
+
+static void blocks_that_do_not_fit_together_are_refused(void **state)
+{
+    /* A block is its kind and its bytes. z: said to be compressed; p: of another partition. */
+    static const struct {
+        const char *blocks[3];
+        int cut;
+        uint64_t records;
+        const char *why;
+    } cases[] = {
+        {{"1\1\3k", "2ab", "2c"}, 0, 1, NULL},
+        {{"1\1\3k", "2ab"}, 0, 1, "cut off"},
+        {{"1\1\3k", "2abcd"}, 0, 1, "large value is damaged"},
+        {{"1\1\3k", "0abc"}, 0, 1, "large value is damaged"},
+        {{"1\1\3kx", "2abc"}, 0, 0, "record is damaged"},
+        {{"2\1\1kv"}, 0, 0, "no head"},
+        {{"0\1\2kv"}, 0, 0, "record is damaged"},
+        {{"0\1\1kv\1\2kv"}, 0, 1, "record is damaged"},
+        {{"0\1\1kv\1"}, 0, 1, "record is damaged"},
+        {{"0\1\1kv\1\1kv\1\1kv"}, 0, 2, "record is damaged"},
+        {{"0\1\1kv"}, 0, 1, "records are missing"},
+        {{"0\1\1kv"}, 1, 0, "invalid block header"},
+        {{"0\1\1kv"}, -9, 0, "end of file"},
+        {{"p\1\1kv"}, 0, 0, "invalid block header"},
+        {{"0\1\12k0123456789"}, 0, 0, "invalid block header"},
+        {{"z\1\1kv"}, 0, 0, "does not decompress"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        uint8_t run[200];
+        size_t len = 0;
+        uint64_t records;
+        for (size_t k = 0; k < 3 && cases[i].blocks[k]; k++) {
+            const char *block = cases[i].blocks[k];
+            uint32_t n = (uint32_t)strlen(block + 1);
+            memcpy(run + len + HEAD, block + 1, n);
+            trm_block_header_store(
+                run + len, &(trm_block_header){n + (*block == 'z'), n, 1, *block == 'p', *block == 'z',
+                                               *block < 'a' ? (uint8_t)(*block - '0') : 0});
+            len += HEAD + n;
+        }
+        trm_segment_at at = {.path = temp_tree_file(&own_dir, "run", run, len),
+                             .segment = {.stored_bytes = (uint64_t)((int)len - cases[i].cut),
+                                         .records = i ? 2 : 1,
+                                         .block_bytes_max = 12}};
+        assert_int_equal(read_segment(&at, &records), i ? TRM_ECORRUPT : TRM_OK);
+        if (records != cases[i].records || (i && !strstr(err.text, cases[i].why)))
+            fail_msg("case %zu: %s", i, err.text);
+    }
+}
+
+/* One record per segment; its value is the start of `filler`. */
+static trm_status write_run(trm_compress_policy *how, uint32_t spills, uint32_t partitions, size_t value_len)
+{
+    trm_run_writer *writer = NULL;
+    trm_status status = trm_run_writer_create(&writer, nth_fs(), how, ticks_ns, &err);
+    if (status == TRM_OK)
+        status = trm_run_writer_open(writer, "run", 7, 3, partitions, &err);
+    for (uint32_t i = 0; i < spills * partitions && status == TRM_OK; i++) {
+        status = trm_run_writer_segment(writer, i / partitions, i % partitions, false, &err);
+        if (status == TRM_OK)
+            status = trm_run_writer_put(writer, &i, 4, filler, value_len, &err);
+    }
+    if (status == TRM_OK && (status = trm_run_writer_finish(writer, &totals, &err)) != TRM_OK)
+        assert_false(exists("run") || trm_run_writer_is_open(writer));
+    trm_run_writer_destroy(writer);
+    return status;
+}
+
+/* The index fits behind the data in the writer's buffer, fits only alone, or does not fit. */
+static void an_index_of_any_size_is_written_and_only_its_pages_are_read(void **state)
+{
+    static const uint32_t sizes[] = {1, 64, 65, 9000, 12000};
+    for (size_t i = 0; i < 5; i++) {
+        struct stat about;
+        trm_segment_at at;
+        uint64_t records;
+        for (nth_begin(); nth_next();) {
+            unlink("run");
+            trm_status status = write_run(&policy, 1, sizes[i], 1);
+            assert_true(status == nth_stop() && exists("run") == (status == TRM_OK) && nth.held == 0);
+        }
+        OK(stat("run", &about));
+        assert_int_equal(totals.file_bytes, about.st_size);
+        assert_true(totals.raw_bytes == 7 * sizes[i] && totals.stored_bytes == (HEAD + 7) * sizes[i]);
+        for (uint32_t partition = 0; partition < sizes[i]; partition += 64) {
+            nth.bytes_read = nth.reads = 0;
+            assert_int_equal(segments_of("run", partition, partition + 1, &at, 1), 1);
+            assert_true(nth.reads <= 2 && nth.bytes_read < 12000);
+        }
+        OK(read_segment(&at, &records));
+    }
+    OK(write_run(NULL, 2, 33000, 0)); /* not even the directory is within the first read */
+    for (nth_begin(); nth_next();) {
+        trm_run_index index = {0};
+        trm_status status = trm_run_index_load(&index, nth_fs(), "run", 32, 34, &err);
+        assert_true(status == nth_stop() && index.count == (status == TRM_OK ? 4 : 0));
+        trm_run_index_close(&index);
+    }
+}
+
+static void a_slice_is_a_run_of_its_partitions(void **state)
+{
+    static const uint32_t ranges[][2] = {{0, 4}, {0, 3}, {1, 4}, {2, 3}};
+    trm_file *file;
+    trm_run_slice slice = {0};
+    trm_segment_at all[280];
+    uint64_t records;
+    OK(write_run(NULL, 70, 4, 5)); /* a partition is on several pages */
+    OK(nth_open(nth_fs(), "run", TRM_FS_READ, &file, &err));
+    for (size_t i = 0; i < 4; i++) {
+        for (nth_begin(); nth_next();) {
+            trm_run_slice_close(&slice);
+            trm_status status = trm_run_slice_open(&slice, file, "run", ranges[i][0], ranges[i][1], &err);
+            if (status == TRM_OK)
+                status = trm_run_slice_read(&slice, file, 0, filler, slice.total_bytes, &err);
+            assert_int_equal(status, nth_stop());
+        }
+        assert_true(slice.task == 7 && slice.attempt == 3 && slice.partitions == 4);
+        size_t count =
+            segments_of(temp_tree_file(&own_dir, "slice", filler, slice.total_bytes), 0, 4, all, 280);
+        assert_int_equal(count, 70 * (ranges[i][1] - ranges[i][0]));
+        while (count--)
+            assert_true(all[count].segment.spill == count % 70 &&
+                        read_segment(&all[count], &records) == TRM_OK);
+    }
+    OK(truncate("run", 100));
+    assert_int_equal(trm_run_slice_read(&slice, file, 0, filler, 100, &err), TRM_ECORRUPT);
+    trm_run_slice_close(&slice);
+    nth_close(file);
+}
+
+/* Blocks that shrink a lot, a little and not at all follow each other. */
+static void compression_is_decided_and_timed_block_by_block(void **state)
+{
+    trm_segment_at at;
+    uint64_t records, before_ns = trm_timed_fs_times()->compress_ns;
+    memset(filler, 0, BLOCK + 8000);
+    memset(filler + 2 * BLOCK, 0, 2000); /* too little gain */
+    memset(filler + 3 * BLOCK, 0, BLOCK);
+    nth.writes = 0;
+    OK(write_run(&policy, 1, 1, sizeof filler));
+    assert_true(policy.blocks_no_gain == 2 && policy.ratio > 2 &&
+                policy.disk_bytes_s == (double)totals.file_bytes * 1e6 && nth.writes == 1);
+    segments_of("run", 0, 1, &at, 1);
+    OK(read_segment(&at, &records));
+    assert_true(policy.decompress_bytes_s == BLOCK * 1e6);
+    assert_int_equal(trm_timed_fs_times()->compress_ns - before_ns, (5 + 3) * 1000);
+    for (nth_begin(); nth_next();) {
+        trm_status status = read_segment(&at, &records);
+        assert_true(is_injected(status));
+    }
+
+    for (size_t i = 0; i < 30000; i++)
+        filler[i] = (uint8_t)('a' + i * i / 977 % 7);
+    OK(write_run(&policy, 1, 1, 30000));
+    uint64_t fastest = totals.stored_bytes;
+    trm_compress_policy_init(&policy, TRM_COMPRESS_ZLIB, 9, 0);
+    OK(write_run(&policy, 1, 1, 30000));
+    assert_true(totals.stored_bytes < fastest);
+}
+
+static void a_new_run_does_not_change_the_file_that_had_its_name(void **state)
+{
+    OK(write_run(NULL, 1, 3, 1));
+    OK(link("run", "replica"));
+    OK(write_run(NULL, 1, 2, 1));
+    assert_int_equal(segments_of("replica", 0, 9, NULL, 0), 3);
+}
+
+static void names_are_whole_or_refused(void **state)
+{
+    char name[32];
+    OK(trm_run_name("s", 1ull << 32, 2, 3, name, 24));
+    assert_string_equal(name, "s/m2.e4294967296.a3.run");
+    assert_int_equal(trm_run_name("s", 1ull << 32, 2, 3, name, 23), TRM_ELIMIT);
+    OK(trm_reduce_list_name("s", 1, 2, 3, name, sizeof name));
+    assert_string_equal(name, "s/r2.e1.a3.in");
+    OK(trm_executor_scratch_name("s", 4, name, 5));
+    assert_string_equal(name, "s/x4");
+    assert_int_equal(trm_executor_scratch_name("s", 4, name, 4), TRM_ELIMIT);
+}
+
+static trm_status cannot_remove(trm_fs *fs, const char *path, trm_err *why)
+{
+    return TRM_EIO;
+}
+
+static void a_writer_starts_afresh_after_any_failure(void **state)
+{
+    trm_fs_ops ops = *nth_fs()->ops;
+    trm_fs fs = {&ops};
+    trm_run_writer *writer;
+    trm_segment_at at;
+    uint64_t records;
+    OK(trm_run_writer_create(&writer, &fs, NULL, NULL, &err));
+    for (nth_begin(); nth_next();) {
+        trm_status status = trm_run_writer_open(writer, "run", 0, 0, 1, &err);
+        if (status == TRM_OK)
+            status = trm_run_writer_put_key(writer, "k", 1, 1000000, &err);
+        for (int i = 0; i < 10 && status == TRM_OK; i++)
+            status = trm_run_writer_put_value(writer, filler, 100000, &err);
+        if (status == TRM_OK)
+            status = trm_run_writer_put_record(writer, "\1\1kv", 4, &err);
+        assert_int_equal(status, nth_stop());
+        if (trm_run_writer_is_open(writer))
+            trm_run_writer_abort(writer);
+        OK(trm_run_writer_open(writer, "run", 0, 0, 1, &err) ||
+           trm_run_writer_put_record(writer, "\1\1kv", 4, &err) ||
+           trm_run_writer_finish(writer, &totals, &err));
+        assert_true(segments_of("run", 0, 1, &at, 1) == 1 && totals.records == 1 &&
+                    at.segment.record_bytes_max == 4);
+        OK(read_segment(&at, &records));
+    }
+    ops.remove = cannot_remove; /* the old file must not be overwritten in place */
+    assert_int_equal(trm_run_writer_open(writer, "run", 0, 0, 1, &err), TRM_EIO);
+    trm_run_writer_destroy(writer);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+    const struct CMUnitTest tests[] = {
+        TEST(impossible_block_headers_are_refused),
+        TEST(impossible_segments_are_refused),
+        TEST(impossible_footers_are_refused),
+        TEST(blocks_that_do_not_fit_together_are_refused),
+        TEST(an_index_of_any_size_is_written_and_only_its_pages_are_read),
+        TEST(a_slice_is_a_run_of_its_partitions),
+        TEST(compression_is_decided_and_timed_block_by_block),
+        TEST(a_new_run_does_not_change_the_file_that_had_its_name),
+        TEST(names_are_whole_or_refused),
+        TEST(a_writer_starts_afresh_after_any_failure),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,7 +1,0 @@
-/* `trireme explain`: diagnoses a failed, stalled or slow job, and suggests remedies. */
-#ifndef TRM_TOOL_EXPLAIN_H
-#define TRM_TOOL_EXPLAIN_H
-
-int trm_explain_command(int argc, char **argv);
-
-#endif

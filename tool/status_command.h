@@ -1,8 +1,0 @@
-/* `trireme status`: prints the status of a job (job_status.h). */
-#ifndef TRM_TOOL_STATUS_COMMAND_H
-#define TRM_TOOL_STATUS_COMMAND_H
-
-/* Returns the exit status. */
-int trm_status_command(int argc, char **argv);
-
-#endif

@@ -1,9 +1,0 @@
-/* `trireme status --watch`: the same as `trireme status`, again and again until the job has ended. On a
- * terminal it is drawn in place; elsewhere there is a plain line now and then. */
-#ifndef TRM_TOOL_WATCH_H
-#define TRM_TOOL_WATCH_H
-
-/* Returns the exit status that `trireme status` gives at the end. */
-int trm_watch(const char *dir);
-
-#endif
