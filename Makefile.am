@@ -27,7 +27,8 @@ EXTRA_PROGRAMS =
 EXTRA_DIST =
 nobase_dist_doc_DATA =
 CLEANFILES = trireme.pc
-TESTS = $(cluster_tests)
+all_tests = $(cluster_tests)
+TESTS = $(all_tests)
 unit_tests =
 quick_tests =
 
@@ -60,14 +61,20 @@ include docs/Makefile.inc
 include tests/Makefile.inc
 
 EXTRA_DIST += libtrireme.map trireme.pc.in autogen.sh .clang-format .clang-tidy .editorconfig .ci/run
-EXTRA_DIST += scripts/demo scripts/test scripts/lib.sh scripts/check-includes scripts/in-debian13
+EXTRA_DIST += scripts/demo scripts/test scripts/lint scripts/lib.sh scripts/check-includes scripts/in-debian13
 
 # A test that hangs is a test that fails.
 TEST_LIMIT = 1800
 LOG_COMPILER = timeout
 AM_LOG_FLAGS = -k 20 $(TEST_LIMIT)
 
+# Builds and runs only the unit tests T, after what any of them may load: make check-one T=tests/unit/jobs/test_row
+check-one: $(kernel_LTLIBRARIES) $(check_LTLIBRARIES)
+	@test -n '$(T)' || { echo 'name a test: make check-one T=tests/unit/LAYER/test_NAME'; exit 2; }
+	@$(MAKE) $(T)
+	@$(MAKE) check-TESTS TESTS='$(T)' check_PROGRAMS= check_LTLIBRARIES=
+
 # The tests that are one process each and take seconds: what the sanitizers see.
 check-unit:
-	$(MAKE) check TESTS='$(quick_tests)'
-.PHONY: check-unit
+	@$(MAKE) check-one T='$(quick_tests)'
+.PHONY: check-one check-unit

@@ -50,6 +50,17 @@ needs_of_the_build() {
     need libbz2-dev have_header bzlib.h
 }
 
+# Other versions of clang-format lay the same code out differently.
+needs_of_the_linter() {
+    clang_format=clang-format-14
+    need clang-format-14 have_command $clang_format
+    need clang-tidy have_command clang-tidy
+    need shellcheck have_command shellcheck
+    need flake8 have_command flake8
+    need mypy have_command mypy
+    need git have_command git
+}
+
 as_administrator() {
     if [ "$(id -u)" = 0 ]; then
         "$@"

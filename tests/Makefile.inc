@@ -32,10 +32,15 @@ include tests/releases/Makefile.inc
 
 if HAVE_CMOCKA
 check_PROGRAMS += $(unit_tests)
-TESTS += $(unit_tests)
+all_tests += $(unit_tests)
 quick_tests += $(unit_tests)
 endif
 LDADD = libtrm_support.la libtrm.la $(CMOCKA_LIBS)
+if HAVE_CMOCKA
+# Named as an object, because nothing refers to it.
+EXTRA_libtrm_support_la_SOURCES = tests/support/case_filter.c
+LDADD += tests/support/case_filter.lo
+endif
 
 # The tests of the consensus core and of the log: scripts/coverage measures them, and
 # scripts/mutate expects each planted bug to be caught by one of them.

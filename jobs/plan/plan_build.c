@@ -229,6 +229,7 @@ static trm_status measure_blocks(moved_tasks *self, trm_err *err)
 /* Leaves out tasks in which no block or record begins. */
 static void drop_empty_tasks(trm_plan *self)
 {
+    assert(self->begin);
     uint32_t kept = 0, task = 0;
     for (uint32_t i = 0; i < self->sources_count; i++) {
         uint32_t end = self->source[i].tasks_end;

@@ -80,6 +80,15 @@ bool trm_err_is_transient(const char *text);
 trm_status trm_err_errno(trm_err *err, trm_status status, int error_number, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
+#ifdef __clang_analyzer__ /* it reads one file at a time, and would take a failure for a success */
+#define trm_err_set(err, status, ...) (trm_err_set(err, status, __VA_ARGS__), trm_same_status(status))
+#define trm_err_errno(err, status, ...) (trm_err_errno(err, status, __VA_ARGS__), trm_same_status(status))
+static inline trm_status trm_same_status(trm_status status)
+{
+    return status;
+}
+#endif
+
 /* Prepends "prefix: " to the message in `err`, which may be NULL. */
 void trm_err_wrap(trm_err *err, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

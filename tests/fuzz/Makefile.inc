@@ -42,6 +42,6 @@ noinst_PROGRAMS += $(fuzz_targets)
 else
 fuzz_ldflags = $(AM_LDFLAGS)
 check_PROGRAMS += $(fuzz_targets)
-TESTS += $(fuzz_targets)
+all_tests += $(fuzz_targets)
 quick_tests += $(fuzz_targets)
 endif

@@ -2,7 +2,7 @@
 # releases/ has frozen copies of each release's headers, and what that release's own binaries printed.
 interface_scripts = tests/interface/released.sh tests/interface/interface1.sh tests/interface/languages.sh
 dist_check_SCRIPTS += $(interface_scripts)
-TESTS += $(interface_scripts)
+all_tests += $(interface_scripts)
 EXTRA_DIST += tests/interface/compile.sh tests/interface/surface.py tests/interface/releases
 EXTRA_DIST += tests/interface/public_layout.c tests/interface/interface1_jobs.c tests/interface/interface2_job.c
 EXTRA_DIST += tests/interface/program.cpp tests/interface/unit_test.cpp

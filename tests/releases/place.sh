@@ -18,6 +18,7 @@ enter_namespaces() {
 take_place() { mount --bind "$1" "$place" && hostname localhost; }
 
 # job_command TRIREME OUTPUT ARGUMENTS: sets $command for eval. The options follow `run`, or each's command.
+# shellcheck disable=SC2034
 job_command() {
     options="-n 1 --executors 1 --scratch scratch -o $2"
     case $3 in

@@ -4,7 +4,7 @@ unit_tests += tests/simulation/wal_crash
 
 # Scenarios: scripts in tests/scenarios, played by one program.
 check_PROGRAMS += tests/simulation/scenario_run
-TESTS += tests/simulation/scenario_run
+all_tests += tests/simulation/scenario_run
 EXTRA_DIST += tests/scenarios
 unit_tests += tests/simulation/master_sim
 tests_simulation_master_sim_SOURCES = tests/simulation/master_world.h tests/simulation/master_check.c

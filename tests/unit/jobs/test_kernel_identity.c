@@ -25,13 +25,14 @@ static trm_metadata identify(top kernel)
     trm_declared declared = {.job = &job, .jobs = 1};
     trm_declared_param *param = declared.param;
     if (kernel.has_new_params)
-        *param++ = (trm_declared_param){"unit", "", TRM_DECLARE_STRING, &unit};
-    *param++ = (trm_declared_param){"separator", "", TRM_DECLARE_STRING, &separator};
-    *param++ = (trm_declared_param){"n", "", TRM_DECLARE_U64, &n};
-    *param++ = kernel.field_is_text ? (trm_declared_param){"field", "", TRM_DECLARE_STRING, &field_text}
-                                    : (trm_declared_param){"field", "", TRM_DECLARE_U64, &field};
+        *param++ = (trm_declared_param){"unit", "", TRM_DECLARE_STRING, &unit, false};
+    *param++ = (trm_declared_param){"separator", "", TRM_DECLARE_STRING, &separator, false};
+    *param++ = (trm_declared_param){"n", "", TRM_DECLARE_U64, &n, false};
+    *param++ = kernel.field_is_text
+                   ? (trm_declared_param){"field", "", TRM_DECLARE_STRING, &field_text, false}
+                   : (trm_declared_param){"field", "", TRM_DECLARE_U64, &field, false};
     if (kernel.has_new_params)
-        *param++ = (trm_declared_param){"quiet", "", TRM_DECLARE_BOOL, &quiet};
+        *param++ = (trm_declared_param){"quiet", "", TRM_DECLARE_BOOL, &quiet, false};
     declared.params_count = (uint32_t)(param - declared.param);
 
     trm_param_arg given[] = {{"field", kernel.field}, {"unit", kernel.unit}, {"quiet", kernel.quiet}};
