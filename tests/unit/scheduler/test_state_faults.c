@@ -1,6 +1,7 @@
 /* Output and state directories over many commands, with calls that fail, crashes and losses of power. */
 #include "runtime/base/diag.h"
 #include "scheduler/state/state_clear.h"
+#include "scheduler/state/saved_identity.h"
 #include "scheduler/state/state_dir.h"
 #include "scheduler/state/state_look.h"
 #include "scheduler/state/state_replace.h"
