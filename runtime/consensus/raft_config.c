@@ -307,7 +307,7 @@ trm_status raft_mend(trm_raft *self, trm_err *err)
     if (self->options.voters_wanted == 0 || refuse_now(self, NULL) != TRM_OK)
         return TRM_OK;
     trm_raft_change change;
-    uint64_t node;
+    uint64_t node = 0;
     trm_raft_members next = self->members;
     if (!choose(self, &change, &node) || apply_change(&next, change, node, NULL) != TRM_OK ||
         !can_commit(self, &next))

@@ -345,12 +345,9 @@ static trm_left_store *store_of(trm_outputs *self, uint64_t epoch, uint32_t rank
     trm_left_store *made = calloc(1, sizeof *made);
     if (!made)
         return NULL;
-    *made = (trm_left_store){.next = self->stores,
-                             .next_hashed = *bucket,
-                             .epoch = epoch,
-                             .rank = rank,
-                             .adopter = TRM_RANK_NONE,
-                             .tasks = TRM_TASK_LIST_EMPTY};
+    *made = (trm_left_store){
+        .next = self->stores, .next_hashed = *bucket, .epoch = epoch, .rank = rank, .adopter = TRM_RANK_NONE};
+    made->tasks = TRM_TASK_LIST_EMPTY;
     snprintf(made->host, sizeof made->host, "%s", host);
     snprintf(made->path, sizeof made->path, "%s", path);
     if (made->next)

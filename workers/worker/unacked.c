@@ -10,7 +10,8 @@
 
 void trm_unacked_init(trm_unacked *self)
 {
-    *self = (trm_unacked){.free = UNACKED_NONE, .held = EMPTY, .due = EMPTY, .kept = EMPTY};
+    *self = (trm_unacked){.free = UNACKED_NONE};
+    self->held = self->due = self->kept = EMPTY;
 }
 
 void trm_unacked_close(trm_unacked *self)
