@@ -357,6 +357,12 @@ static trm_status open_last(const trm_epochs_config *config, last_launch *self, 
 {
     rank_list ranks = {0};
     trm_status status = read_epoch_file(config, self->epoch, &self->voters, err);
+    if (status == TRM_ECORRUPT) {
+        trm_err why = *err;
+        return trm_err_set(err, status,
+                           "the job cannot be resumed: %.800s; remove the output directory to start again",
+                           why.text);
+    }
     if (status == TRM_OK)
         status = open_logs(config, self, &ranks, err);
     free(ranks.rank);

@@ -293,8 +293,8 @@ static trm_status put_aside(trm_state_dir *self, const saved_job *saved, const l
     return status == TRM_OK ? trm_state_clear(self->fs, private_dir, err) : status;
 }
 
-/* Runs every check before changing anything. `own`: the output points to the external state directory, which
- * has no identity because a launch died before saving it. */
+/* Runs every check before changing anything. `own`: the output points to the external state directory, whose
+ * identity is damaged, or missing because a launch died before saving it. */
 static trm_status begin_anew(trm_state_dir *self, const saved_job *saved, const listing *found,
                              const char *lies, bool own, trm_err *err)
 {
@@ -424,7 +424,7 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
     } else if (found->names && !overwrite) {
         return refuse_as_it_is(self, found, err);
     }
-    bool own = elsewhere[0] && here && saved->status == TRM_ELOST;
+    bool own = elsewhere[0] && here && (saved->status == TRM_ELOST || saved->status == TRM_ECORRUPT);
     return begin_anew(self, saved, found, lies, own, err);
 }
 

@@ -406,6 +406,7 @@ static void test_damage(void **state)
     temp_tree_file(&self.tree, "log/epoch-1", "nonsense", 8);
     assert_int_equal(begin(&self, &begun, &err), TRM_ECORRUPT);
     assert_non_null(strstr(err.text, "epoch-1"));
+    assert_non_null(strstr(err.text, "to start again"));
     temp_tree_close(&self.tree);
 }
 

@@ -726,6 +726,29 @@ static void a_state_elsewhere_belongs_to_one_output(void **state)
     place_close(&self);
 }
 
+static void overwrite_replaces_a_damaged_external_state(void **state)
+{
+    place self;
+    place_init(&self);
+    self.spec.state_dir = self.other_state;
+    run_to_success(&self);
+    temp_tree_text(&self.tree, "state/identity", "damaged");
+    temp_tree_text(&self.tree, "state/notes", "the user's");
+    assert_refused(&self, TRM_ECORRUPT, "use --overwrite");
+    self.spec.overwrite = true;
+    snprintf(self.output, sizeof self.output, "%s/second", self.tree.path);
+    assert_refused(&self, TRM_EOUTPUT, "is not empty"); /* this output does not point to it */
+    snprintf(self.output, sizeof self.output, "%s/out", self.tree.path);
+    assert_int_equal(open_it(&self), TRM_OK);
+    assert_int_equal(self.dir.found, TRM_STATE_FRESH);
+    assert_true(self.dir.replaces && there(&self, "out/part-00000") && there(&self, "state/notes"));
+    close_it(&self);
+    assert_int_equal(open_it(&self), TRM_OK);
+    assert_int_equal(self.dir.found, TRM_STATE_RESUME);
+    close_it(&self);
+    place_close(&self);
+}
+
 static void what_a_crash_left_before_the_identity_is_cleared(void **state)
 {
     place self;
@@ -1248,6 +1271,7 @@ int main(void)
         cmocka_unit_test(a_revised_kernel_redoes_only_an_unfinished_job),
         cmocka_unit_test(two_launches_do_not_share_an_output),
         cmocka_unit_test(a_state_elsewhere_belongs_to_one_output),
+        cmocka_unit_test(overwrite_replaces_a_damaged_external_state),
         cmocka_unit_test(what_a_crash_left_before_the_identity_is_cleared),
         cmocka_unit_test(its_names_outlive_a_loss_of_power),
         cmocka_unit_test(an_old_result_outlives_a_job_that_is_given_up),
