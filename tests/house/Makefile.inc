@@ -11,3 +11,5 @@ dist_check_SCRIPTS += tests/house/installed.sh
 all_tests += tests/house/installed.sh
 dist_check_SCRIPTS += tests/house/glibc.sh tests/house/distributions.sh
 all_tests += tests/house/glibc.sh tests/house/distributions.sh
+dist_check_SCRIPTS += tests/house/lint.sh
+all_tests += tests/house/lint.sh
