@@ -67,16 +67,16 @@ link_as_released() {
     compile -o "$@" -L"$work/unversioned" -ltrireme -Wl,-rpath,"$builddir/.libs"
 }
 
-# page NAME: runs the commands of docs/NAME.md.
+# page FILE: runs the commands of docs/FILE.
 page() {
     # shellcheck source=/dev/null
     . "$srcdir/tests/support/steps.sh"
     mkdir "$work/$1"
-    steps "$work/$1" "$srcdir/docs/$1.md"
+    steps "$work/$1" "$srcdir/docs/$1"
     cd "$work/$1" || exit 1
     for step in step-*; do
         needs=$(sed -n '1s/^command -v \([^ ]*\) .*/\1/p' "$step")
-        if command -v "${needs:-sh}" >/dev/null; then ok "$1.md: $step" sh -e "$step"; else skip "$1.md: $step" "no $needs"; fi
+        if command -v "${needs:-sh}" >/dev/null; then ok "$1: $step" sh -e "$step"; else skip "$1: $step" "no $needs"; fi
     done
     cd "$work" || exit 1
 }

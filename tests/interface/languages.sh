@@ -34,5 +34,5 @@ fi
 says 'an unknown language' 2 "must be c or c\+\+, not 'go'" "$trireme" new --language=go other
 says 'no language' 2 'language takes c\|c\+\+' "$trireme" new other --language
 says 'a keyword of C++ as a name' 2 'cannot name a kernel' "$trireme" new --language c++ class
-page languages
+page languages.md
 finish
