@@ -24,6 +24,12 @@ static unsigned revision_of(const trm_saved_identity *saved)
     return lies_in(identity, "trireme/kernels") || lies_in(identity, "examples/.libs") ? 1 : 0;
 }
 
+/* Version 1 has no checksum for a standalone program, and knows it by its job's name alone. */
+static bool is_unchecked_program(const trm_saved_identity *saved)
+{
+    return saved->version == 1 && !saved->identity.kernel[0];
+}
+
 /* Rewrites a saved identity as this release would have written it for the same command. */
 static trm_job_age translate(trm_identity *then, const trm_saved_identity *saved,
                              const trm_submission *submission)
@@ -36,6 +42,8 @@ static trm_job_age translate(trm_identity *then, const trm_saved_identity *saved
         then->kernel_crc = now->kernel_crc;
         age = was < is ? TRM_JOB_OLD_KERNEL : age;
     }
+    if (is_unchecked_program(saved) && !now->kernel[0])
+        then->kernel_crc = now->kernel_crc;
     if (saved->version == 1)
         then->params_hash += now->params_hash - submission->metadata.params_hash_version1;
     if (age != TRM_JOB_CURRENT) { /* the job's description may have changed with its code */
@@ -107,6 +115,9 @@ void trm_saved_job_say_age(const trm_saved_identity *saved, trm_job_age age, boo
         trm_warn("an earlier release began this job, and '%s' has been revised since (see NEWS): starting "
                  "again; the old parts stay until the new ones are complete",
                  name);
+    else if (is_unchecked_program(saved) && done)
+        trm_warn("an earlier release made this result, and did not record the program's checksum: if the "
+                 "program has changed since, use --overwrite");
     else if (age == TRM_JOB_OLD_STATE && !done)
         trm_warn("an earlier release began this job, and its state (version 1) cannot be resumed: starting "
                  "again; the old parts stay until the new ones are complete");

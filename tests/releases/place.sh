@@ -23,6 +23,7 @@ job_command() {
     options="-n 1 --executors 1 --scratch scratch -o $2"
     case $3 in
     *' ::: '*) command="$1 ${3%% ::: *} $options ::: ${3#* ::: }" ;;
+    ./*) command="$3 $options" ;;
     *) command="$1 $3 $options" ;;
     esac
 }

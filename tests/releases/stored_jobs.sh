@@ -16,6 +16,11 @@ unpack() {
         cd "$place/$1" || exit 99
 }
 
+build_program() {
+    $(sed -n 's/^CC = //p' "$builddir/Makefile") -I"$builddir/compat/include" standalone.c -o standalone \
+        -L"$builddir/.libs" -Wl,-rpath,"$builddir/.libs" -ltrireme || exit 99
+}
+
 # again OUTPUT ARGUMENTS [STATUS]
 again() {
     job_command "$trireme" "$1" "$2"
@@ -72,11 +77,21 @@ for release in 1d356ee 8e393cf; do
     while read -r _ job expected arguments; do
         case $job-$(uname -m) in
         own*-x86_64) ;;
+        program*) [ "$sanitized" = 0 ] || { skip "$release $job" 'the program would lack the sanitizers' && continue; }
+            [ -e standalone ] || build_program ;;
         own*) skip "$release $job" 'its kernel is for x86-64' && continue ;;
         esac
         check "$release $job is $expected" "is_$expected" "$job" "$arguments"
     done <"$work/jobs"
 done
+
+warns_of_unchecked_program() { again program "$(arguments_of 1d356ee program)" && says "program's checksum"; }
+if [ "$sanitized" = 0 ]; then
+    unpack 1d356ee
+    build_program
+    check '1d356ee: a program without a checksum gets a warning' warns_of_unchecked_program
+    check '1d356ee: a bundled kernel is not that program' again program 'run grep -p pattern=E text' 3
+fi
 
 # --- Another command is still another job ---------------------------------------------------------------
 is_refused() {
