@@ -138,9 +138,9 @@ static void expect_sign(launch *self)
 /* Stops waiting for an mpirun that is stuck in a system call. */
 static void leave_mpirun(launch *self)
 {
-    trm_warn("mpirun (process %d) is blocked on a file server or a disk and does not exit; no longer waiting "
+    trm_warn("%s (process %d) is blocked on a file server or a disk and does not exit; no longer waiting "
              "for it",
-             (int)self->mpirun.pid);
+             self->command.name, (int)self->mpirun.pid);
     self->wait_status = SIGKILL;
     self->mpirun.pid = 0;
     self->next_ns = 0;
@@ -551,10 +551,10 @@ static void say_how(const launch *self, char out[128])
     else if (self->err.no_session)
         snprintf(out, 128, "Open MPI could not create its session directory");
     else if (WIFSIGNALED(self->wait_status))
-        snprintf(out, 128, "mpirun was killed by signal %d before the job was done",
+        snprintf(out, 128, "%s was killed by signal %d before the job was done", self->command.name,
                  WTERMSIG(self->wait_status));
     else
-        snprintf(out, 128, "mpirun ended with status %d before the job was done",
+        snprintf(out, 128, "%s ended with status %d before the job was done", self->command.name,
                  WEXITSTATUS(self->wait_status));
 }
 
@@ -703,7 +703,8 @@ static int exit_code(launch *self)
         return self->result;
     if (is_done(self)) { /* rerunning with --overwrite would repeat the job */
         remove_rest(self);
-        trm_info("done: %s (mpirun was lost before it reported that)", trm_spec_result(&self->options->spec));
+        trm_info("done: %s (%s was lost before it reported that)", trm_spec_result(&self->options->spec),
+                 self->command.name);
         return TRM_EXIT_DONE;
     }
     if (self->interrupted) {
@@ -712,7 +713,7 @@ static int exit_code(launch *self)
     }
     say_how(self, how);
     if (WIFEXITED(self->wait_status) && WEXITSTATUS(self->wait_status) == TRM_MPIRUN_UNSTARTED)
-        trm_error("mpirun could not be started: %s", self->command.path);
+        trm_error("%s could not be started: %s", self->command.name, self->command.path);
     else if (!is_lost(self))
         trm_error("mpirun ended with status %d before it had started a rank; see its messages above",
                   WEXITSTATUS(self->wait_status));

@@ -148,7 +148,8 @@ static bool wants_whole_hosts(const trm_options *options)
                                trm_machine_quota() < sysconf(_SC_NPROCESSORS_ONLN));
 }
 
-static void compose(arguments *args, const trm_mpirun *self, const trm_mpirun_where *where, const char *ranks)
+static void compose_mpirun(arguments *args, const trm_mpirun *self, const trm_mpirun_where *where,
+                           const char *ranks)
 {
     const trm_options *options = self->options;
     put(args, self->path);
@@ -162,8 +163,14 @@ static void compose(arguments *args, const trm_mpirun *self, const trm_mpirun_wh
         put_pair(args, "-np", ranks);
     for (unsigned i = 0; i < options->mpirun_options_count; i++)
         put(args, options->mpirun_options[i]);
+}
+
+static void compose(arguments *args, const trm_mpirun *self, const trm_mpirun_where *where, const char *ranks)
+{
+    if (!self->local)
+        compose_mpirun(args, self, where, ranks);
     put(args, self->program);
-    if (!options->spec.own_program)
+    if (!self->options->spec.own_program)
         put(args, "run");
     for (int i = 1; i < self->argc; i++)
         put(args, self->argv[i]);
@@ -303,13 +310,45 @@ static trm_status find_program(char out[PATH_MAX], trm_err *err)
     return TRM_OK;
 }
 
-trm_status trm_mpirun_init(trm_mpirun *self, const trm_options *options, int argc, char **argv, trm_err *err)
+/* Whether neither the command nor its environment asks for ranks or hosts. */
+static bool is_local(const trm_options *options)
 {
-    self->options = options;
-    self->argc = argc;
-    self->argv = argv;
-    for (int i = 1; i < argc; i++)
-        if (strcmp(argv[i], ":") == 0)
+    /* An allocation of a batch system, or a setting from which an mpirun takes hosts. */
+    static const char *const variables[] = {"SLURM_JOB_ID",
+                                            "PBS_JOBID",
+                                            "LSB_JOBID",
+                                            "PE_HOSTFILE",
+                                            "FLUX_URI",
+                                            "OMPI_MCA_orte_default_hostfile",
+                                            "PRTE_MCA_prte_default_hostfile",
+                                            "HYDRA_HOST_FILE",
+                                            "I_MPI_HYDRA_HOST_FILE"};
+    for (size_t i = 0; i < sizeof variables / sizeof variables[0]; i++)
+        if (getenv(variables[i]))
+            return false;
+    return !options->ranks && !options->hosts && !options->hostfile && !options->mpirun &&
+           !options->mpirun_options_count && options->spec.voters <= 1 && options->spec.replicas <= 1 &&
+           sysconf(_SC_NPROCESSORS_ONLN) <= TRM_EXECUTORS_MAX;
+}
+
+static trm_status init_local(trm_mpirun *self, trm_err *err)
+{
+    self->name = "the rank";
+    self->family = TRM_MPI_UNKNOWN;
+    self->stop_signal = SIGTERM;
+    self->end_signal = SIGKILL;
+    if (setenv(TRM_LOCAL_VARIABLE, "1", 1))
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the environment");
+    return find_program(self->path, err);
+}
+
+static trm_status init_mpirun(trm_mpirun *self, trm_err *err)
+{
+    const trm_options *options = self->options;
+    self->name = "mpirun";
+    unsetenv(TRM_LOCAL_VARIABLE);
+    for (int i = 1; i < self->argc; i++)
+        if (strcmp(self->argv[i], ":") == 0)
             return trm_err_set(err, TRM_EUSAGE,
                                "mpirun treats ':' as the end of a command: write --OPTION=: or ./:");
     trm_status status = trm_find_mpirun(options->mpirun, self->path, &self->family, err);
@@ -325,7 +364,18 @@ trm_status trm_mpirun_init(trm_mpirun *self, const trm_options *options, int arg
     bool open = self->family == TRM_MPI_OPEN;
     self->stop_signal = open ? SIGUSR1 : SIGTERM; /* hydra forwards SIGTERM; Open MPI's mpirun exits on it */
     self->end_signal = open ? SIGTERM : SIGKILL;
-    status = trm_environment_pack(err);
+    return TRM_OK;
+}
+
+trm_status trm_mpirun_init(trm_mpirun *self, const trm_options *options, int argc, char **argv, trm_err *err)
+{
+    self->options = options;
+    self->argc = argc;
+    self->argv = argv;
+    self->local = is_local(options);
+    trm_status status = self->local ? init_local(self, err) : init_mpirun(self, err);
+    if (status == TRM_OK)
+        status = trm_environment_pack(err);
     return status == TRM_OK ? find_program(self->program, err) : status;
 }
 

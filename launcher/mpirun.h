@@ -3,6 +3,9 @@
  * mpirun runs in recovery mode, so that ranks can die individually, and leaves core binding to the ranks.
  * It leads its own process group, so a terminal's SIGINT does not reach it.
  *
+ * A job that needs only this host is *local*: its only rank takes the place of mpirun, which saves most of
+ * the time that a small job takes.
+ *
  * A second child, the guard, ends that group if the launcher dies. A parent-death signal cannot do this: it
  * misses an mpirun that a script has started, and nothing follows it if mpirun waits for a frozen host. */
 #ifndef TRM_LAUNCHER_MPIRUN_H
@@ -21,6 +24,8 @@ typedef struct trm_mpirun {
     int argc; /* each rank's command: its name, then its arguments */
     char **argv;
     char path[PATH_MAX], program[PATH_MAX];
+    bool local;
+    const char *name;      /* for messages: "mpirun" or "the rank" */
     trm_mpi_family family; /* determines the option syntax */
     int stop_signal;       /* forwarded to the ranks, which stop the job cleanly */
     int end_signal;        /* terminates mpirun and all ranks */

@@ -247,7 +247,8 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
     name_rank(self->spec, number);
     if (number == 0)
         trm_launch_tell("began", "0");
-    pid_t watcher = trm_launch_watch_begin();
+    bool local = trm_launch_is_local();
+    pid_t watcher = local ? 0 : trm_launch_watch_begin();
     trm_machine_raise_files(); /* for executors, MPI, neighbours and logs */
     /* Fork before MPI_Init: a process forked later may not even exit cleanly. */
     trm_status pool_status =
@@ -261,12 +262,14 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
     if (status == TRM_OK)
         status = trm_background_create(&files, err);
     if (status == TRM_OK)
-        status = trm_transport_mpi_open(&self->platform.transport, err);
+        status = (local ? trm_transport_local_open : trm_transport_mpi_open)(&self->platform.transport, err);
     trm_launch_watch_end(watcher);
-    if (status == TRM_OK) {
+    if (status == TRM_OK && !local) {
         if (pool)
             trm_pool_leaves(pool, trm_transport_mpi_segment());
         trm_pmix_deaths_begin();
+    }
+    if (status == TRM_OK) {
         self->platform.coordinator = trm_launch_coordinator(self->platform.transport->ranks);
         self->platform.hand_over = trm_launch_may_follow() ? hand_over : NULL;
         name_rank(self->spec, self->platform.transport->rank);
@@ -325,7 +328,7 @@ int trm_rank_run(const trm_options *options)
     trm_mpi_version mpi;
     unsigned number = trm_launched_number(); /* the launcher's index: to MPI, every process may be rank 0 */
     trm_mpi_version_of_library(&mpi);
-    self.under_hydra = mpi.family == TRM_MPI_MPICH;
+    self.under_hydra = mpi.family == TRM_MPI_MPICH && !trm_launch_is_local();
     if (self.under_hydra)
         signal(SIGUSR1, SIG_IGN);
     trm_status status = trm_rank_take_environment(options, &err);

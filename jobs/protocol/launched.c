@@ -24,6 +24,11 @@ const char *trm_launch_token(void)
     return token && strlen(token) == TRM_LAUNCH_TOKEN_BYTES - 1 ? token : NULL;
 }
 
+bool trm_launch_is_local(void)
+{
+    return trm_launch_token() && getenv(TRM_LOCAL_VARIABLE);
+}
+
 /* ---- Launcher detection ------------------------------------------------------------------------------ */
 
 /* The variables in which launchers pass the process index and count. The first match wins: mpirun may run

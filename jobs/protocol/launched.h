@@ -8,6 +8,7 @@
  *   TRIREME_OUTPUT       where ranks write the output for `-o -`
  *   TRIREME_RELAUNCH     set when the launcher would start another launch after this one
  *   TRIREME_COORDINATOR  the rank that coordinates this launch, if it is not rank 0
+ *   TRIREME_LOCAL        set when the launcher has started the only rank itself, without mpirun
  *   TRIREME_PACKED…      the user's environment (runtime/os/environment.h)
  *
  *   0x1e TOKEN " began " RANK \n        rank 0 runs, and starts MPI now …
@@ -33,6 +34,7 @@
 #define TRM_OUTPUT_VARIABLE "TRIREME_OUTPUT"
 #define TRM_RELAUNCH_VARIABLE "TRIREME_RELAUNCH"
 #define TRM_COORDINATOR_VARIABLE "TRIREME_COORDINATOR"
+#define TRM_LOCAL_VARIABLE "TRIREME_LOCAL"
 
 /* Environment variable that names the kernel directory. The default is the directory that was installed or
  * built with the running library. */
@@ -63,6 +65,8 @@ void trm_launched_forget(void);
 /* Unsets the environment variables of the rank and of its Slurm job. Call it in the process that execs
  * sbatch, which passes its whole environment to the new job. */
 void trm_launched_forget_job(void);
+/* Whether this is the only rank, and must not start MPI. */
+bool trm_launch_is_local(void);
 /* Whether the launcher draws progress on a terminal. */
 bool trm_launch_has_terminal(void);
 /* Whether this command itself produced the contents of the output directory. */

@@ -43,6 +43,9 @@ struct trm_transport {
     uint32_t ranks;
 };
 
+/* Opens the transport of a job that has one rank and does not use MPI. Errors: TRM_ENOMEM. */
+trm_status trm_transport_local_open(trm_transport **out, trm_err *err);
+
 /* Starts MPI with MPI_ERRORS_RETURN. Call once, after forking the pool, from the control loop's thread. Close
  * *out with ops->close, which also calls MPI_Finalize under a watchdog: it may never return once a rank has
  * died. */

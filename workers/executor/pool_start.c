@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -73,6 +74,14 @@ static trm_status take_cores(trm_pool *self, const trm_spec *spec, uint32_t loca
     return TRM_OK;
 }
 
+/* How much an executor may map under `ulimit -v`. The other half is for libraries, stacks and the kernel. */
+static uint64_t address_space_bytes(void)
+{
+    struct rlimit limit;
+    return getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY ? limit.rlim_cur / 2
+                                                                                : UINT64_MAX;
+}
+
 static trm_status take_memory(trm_pool *self, const trm_spec *spec, uint32_t local_rank, uint32_t local_ranks,
                               trm_err *err)
 {
@@ -86,6 +95,8 @@ static trm_status take_memory(trm_pool *self, const trm_spec *spec, uint32_t loc
         self->executors = (unsigned)most;
     trm_topology_divide(self->topology, self->executors);
     self->executor_memory_bytes = spec->command_bytes ? spec->command_bytes : own / self->executors;
+    if (!spec->command_bytes && self->executor_memory_bytes > address_space_bytes())
+        self->executor_memory_bytes = address_space_bytes();
     if (spec->command_bytes > bytes / self->executors && local_rank == 0)
         trm_warn("--memory: this host has only %llu MiB for each command that it runs",
                  (unsigned long long)(bytes / self->executors >> 20));
