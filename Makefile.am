@@ -2,6 +2,7 @@
 ACLOCAL_AMFLAGS = -I m4
 AM_CPPFLAGS = -I$(srcdir) -I$(srcdir)/jobs -I$(builddir)
 AM_CFLAGS = $(TRM_CFLAGS) $(HWLOC_CFLAGS) $(ZLIB_CFLAGS) $(LIBDEFLATE_CFLAGS) $(LIBZSTD_CFLAGS) $(LIBLZMA_CFLAGS)
+AM_CFLAGS += $(LIBISAL_CFLAGS)
 AM_LDFLAGS = $(TRM_LDFLAGS)
 AM_DEFAULT_SOURCE_EXT = .c
 
@@ -34,7 +35,7 @@ quick_tests =
 
 # Everything, for the library, the command and the tests alike. The installed
 # library shows what libtrireme.map lists and nothing else.
-format_libs = $(LIBZSTD_LIBS) $(LIBLZMA_LIBS) $(LIBBZ2_LIBS)
+format_libs = $(LIBISAL_LIBS) $(LIBZSTD_LIBS) $(LIBLZMA_LIBS) $(LIBBZ2_LIBS)
 libtrm_la_SOURCES =
 libtrm_la_CPPFLAGS = $(AM_CPPFLAGS) $(MPI_CFLAGS) $(PMIX_CFLAGS)
 libtrm_la_LIBADD = $(MPI_LIBS) $(HWLOC_LIBS) $(ZLIB_LIBS) $(LIBDEFLATE_LIBS) $(format_libs)

@@ -39,9 +39,18 @@ AS_IF([test "x$with_libdeflate" != xno], [
     [AS_IF([test "x$with_libdeflate" = xyes], [AC_MSG_ERROR([libdeflate was requested but not found])])])])
 AS_IF([test $have_libdeflate = yes], [AC_DEFINE([HAVE_LIBDEFLATE], [1], [libdeflate is there])])
 
+# Optional: a faster reader of gzip inputs.
+AC_ARG_WITH([libisal], [AS_HELP_STRING([--without-libisal], [read gzip inputs with zlib])], [], [with_libisal=check])
+have_libisal=0
+AS_IF([test "x$with_libisal" != xno], [
+  PKG_CHECK_MODULES([LIBISAL], [libisal >= 2.30], [have_libisal=1],
+    [AS_IF([test "x$with_libisal" = xyes], [AC_MSG_ERROR([libisal was requested but not found])])])])
+AC_DEFINE_UNQUOTED([HAVE_LIBISAL], [$have_libisal], [ISA-L is there: 1, or 0])
+
 # Optional: formats in which inputs are read; without its library a file is refused.
 dnl TRM_FORMAT(LIBRARY, the same in capitals, FORMAT, what looks for it and sets have_LIBRARY=1)
 formats=gzip
+AS_IF([test $have_libisal = 1], [formats="gzip by ISA-L"])
 m4_define([TRM_FORMAT], [
   AC_ARG_WITH([$1], [AS_HELP_STRING([--without-$1], [build without $3 support])], [], [with_$1=check])
   have_$1=0

@@ -3,9 +3,6 @@
 kernel_LTLIBRARIES += kernels/components.la
 kernels_components_la_SOURCES = examples/components.c
 kernels_components_la_LDFLAGS = $(kernel_ldflags)
-kernel_LTLIBRARIES += kernels/grep.la
-kernels_grep_la_SOURCES = examples/grep.c
-kernels_grep_la_LDFLAGS = $(kernel_ldflags)
 kernel_LTLIBRARIES += kernels/invertedindex.la
 kernels_invertedindex_la_SOURCES = examples/invertedindex.c
 kernels_invertedindex_la_LDFLAGS = $(kernel_ldflags)

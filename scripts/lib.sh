@@ -45,6 +45,7 @@ needs_of_the_build() {
     need libhwloc-dev have_module hwloc
     need zlib1g-dev have_module zlib
     need libdeflate-dev have_module libdeflate
+    need libisal-dev have_module libisal
     need libzstd-dev have_module libzstd
     need liblzma-dev have_module liblzma
     need libbz2-dev have_header bzlib.h

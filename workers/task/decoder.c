@@ -7,6 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <zlib.h>
+#if HAVE_LIBISAL
+#include <isa-l/igzip_lib.h>
+#endif
 #if HAVE_LIBZSTD
 #include <zstd.h>
 #include <zstd_errors.h>
@@ -62,6 +65,10 @@ struct trm_decoder {
         bz_stream bzip2;
 #endif
     } lib;
+#if HAVE_LIBISAL
+    bool past_header;          /* of a gzip member: `body` takes over from zlib */
+    struct inflate_state body; /* its compressed data and its trailer */
+#endif
     uint8_t buffer[IN_BYTES];
 };
 
@@ -84,10 +91,13 @@ static void moved(trm_decoder *self, size_t in_bytes, size_t out_bytes)
 
 static bool begin_gzip(trm_decoder *self)
 {
+#if HAVE_LIBISAL
+    self->past_header = false;
+#endif
     return (self->ready ? inflateReset(&self->lib.gzip) : inflateInit2(&self->lib.gzip, 15 + 16)) == Z_OK;
 }
 
-static trm_status decode_gzip(trm_decoder *self)
+static trm_status decode_with_zlib(trm_decoder *self, int flush)
 {
     z_stream *stream = &self->lib.gzip;
     unsigned in = bytes_32(self->in_bytes), out = bytes_32(self->out_bytes);
@@ -95,7 +105,7 @@ static trm_status decode_gzip(trm_decoder *self)
     stream->avail_in = in;
     stream->next_out = self->out;
     stream->avail_out = out;
-    int result = inflate(stream, Z_NO_FLUSH);
+    int result = inflate(stream, flush);
     moved(self, in - stream->avail_in, out - stream->avail_out);
     self->why = stream->msg ? stream->msg : "unknown format";
     return result == Z_OK || result == Z_BUF_ERROR ? TRM_OK
@@ -103,6 +113,43 @@ static trm_status decode_gzip(trm_decoder *self)
            : result == Z_MEM_ERROR                 ? TRM_ENOMEM
                                                    : TRM_EINPUT;
 }
+
+#if HAVE_LIBISAL
+#define ZLIB_BETWEEN_BLOCKS 128 /* in data_type; with Z_BLOCK, first after the header */
+
+static trm_status decode_with_isal(trm_decoder *self)
+{
+    struct inflate_state *body = &self->body;
+    unsigned in = bytes_32(self->in_bytes), out = bytes_32(self->out_bytes);
+    body->next_in = (uint8_t *)(uintptr_t)self->in;
+    body->avail_in = in;
+    body->next_out = self->out;
+    body->avail_out = out;
+    int result = isal_inflate(body);
+    moved(self, in - body->avail_in, out - body->avail_out);
+    self->why = result == ISAL_INCORRECT_CHECKSUM ? "incorrect data check" : "invalid compressed data";
+    return result < 0 ? TRM_EINPUT : body->block_state == ISAL_BLOCK_FINISH ? TRM_EOF : TRM_OK;
+}
+
+/* ISA-L inflates two to three times as fast. zlib reads the header, which may arrive in pieces. */
+static trm_status decode_gzip(trm_decoder *self)
+{
+    if (self->past_header)
+        return decode_with_isal(self);
+    trm_status status = decode_with_zlib(self, Z_BLOCK);
+    self->past_header = status == TRM_OK && self->lib.gzip.data_type & ZLIB_BETWEEN_BLOCKS;
+    if (self->past_header) {
+        isal_inflate_init(&self->body);
+        self->body.crc_flag = ISAL_GZIP_NO_HDR_VER;
+    }
+    return status;
+}
+#else
+static trm_status decode_gzip(trm_decoder *self)
+{
+    return decode_with_zlib(self, Z_NO_FLUSH);
+}
+#endif
 
 static void end_gzip(trm_decoder *self)
 {

@@ -3,6 +3,9 @@ kernels_tests =
 kernels_tests += tests/unit/kernels/test_examples
 tests_unit_kernels_test_examples_LDFLAGS = $(kernel_host_ldflags)
 tests_unit_kernels_test_examples_LDADD = $(LDADD) $(ZLIB_LIBS)
+kernels_tests += tests/unit/kernels/test_grep_filter
+tests_unit_kernels_test_grep_filter_SOURCES = tests/unit/kernels/test_grep_filter.c kernels/grep_filter.c
+tests_unit_kernels_test_grep_filter_CFLAGS = $(AM_CFLAGS)
 
 unit_tests += $(kernels_tests)
 check-kernels:

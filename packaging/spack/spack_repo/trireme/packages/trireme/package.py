@@ -14,6 +14,7 @@ class Trireme(AutotoolsPackage):
 
     version("main", branch="main")
 
+    variant("libisal", default=True, description="Read gzip inputs two to three times as fast as with zlib")
     variant("libdeflate", default=True, description="Compress two to three times as fast as with zlib alone")
     variant("libzstd", default=True, description="Read inputs in zstd")
     variant("liblzma", default=True, description="Read inputs in xz")
@@ -29,6 +30,7 @@ class Trireme(AutotoolsPackage):
     depends_on("mpi")
     depends_on("hwloc@2:")
     depends_on("zlib-api")
+    depends_on("isa-l@2.30:", when="+libisal")
     depends_on("libdeflate", when="+libdeflate")
     depends_on("zstd", when="+libzstd")
     depends_on("xz", when="+liblzma")
@@ -42,6 +44,7 @@ class Trireme(AutotoolsPackage):
         return [
             f"CC={self.spec['mpi'].mpicc}",
             *self.with_or_without("libdeflate"),
+            *self.with_or_without("libisal"),
             *self.with_or_without("libzstd"),
             *self.with_or_without("liblzma"),
             *self.with_or_without("libbz2"),

@@ -3,6 +3,8 @@
  *
  * Pattern and lines are UTF-8, whatever the locale is: all hosts of a job must find the same lines.
  */
+#include "grep_filter.h"
+
 #include <trireme.h>
 
 #include <inttypes.h>
@@ -22,6 +24,8 @@ TRM_PARAM(bool, offset, false, "write each line's byte offset");
 TRM_PARAM(bool, count, false, "write no lines, only count them");
 
 static regex_t compiled;
+static grep_filter filter;
+static uint64_t counts[2]; /* this task's totals: trm_add costs more than ruling a line out */
 
 static char *text; /* a line with its prefix; grows */
 static size_t text_room;
@@ -58,12 +62,15 @@ static const char *configure(trm_job *job)
 {
     static char why[256];
     (void)job;
-    if (wants_characters(pattern) && !take_utf8() && !is_ascii(pattern))
+    bool multibyte = wants_characters(pattern) && take_utf8();
+    if (!multibyte && !is_ascii(pattern))
         return "this host has no locale for the pattern: install C.UTF-8 or en_US.UTF-8";
-    int error = regcomp(&compiled, pattern, REG_EXTENDED | (ignore_case ? REG_ICASE : 0));
+    int error = regcomp(&compiled, pattern, REG_EXTENDED | REG_NOSUB | (ignore_case ? REG_ICASE : 0));
     size_t len = (size_t)snprintf(why, sizeof why, "the pattern is wrong: ");
     if (error)
         regerror(error, &compiled, why + len, sizeof why - len);
+    else
+        grep_filter_init(&filter, pattern, ignore_case, multibyte);
     return error ? why : NULL;
 }
 
@@ -71,7 +78,9 @@ static const char *configure(trm_job *job)
 static bool matches(const trm_record *line)
 {
     regmatch_t range = {.rm_so = 0, .rm_eo = (regoff_t)line->len};
-    return (regexec(&compiled, line->data, 1, &range, REG_STARTEND) == 0) != invert;
+    bool found = grep_filter_passes(&filter, line->data, line->len) &&
+                 (filter.exact || regexec(&compiled, line->data, 1, &range, REG_STARTEND) == 0);
+    return found != invert;
 }
 
 static bool make_room(size_t need)
@@ -105,10 +114,10 @@ static int write_with_place(trm_task *task, const trm_record *line)
 
 static int map(trm_task *task, const trm_record *line)
 {
-    trm_add(task, LINES, 1);
+    counts[LINES]++;
     if (!matches(line))
         return 0;
-    trm_add(task, MATCHES, 1);
+    counts[MATCHES]++;
     if (count)
         return 0;
     if (path || offset)
@@ -117,5 +126,19 @@ static int map(trm_task *task, const trm_record *line)
     return 0;
 }
 
+static int setup(trm_task *task)
+{
+    counts[LINES] = counts[MATCHES] = 0;
+    return 0;
+}
+
+static int cleanup(trm_task *task)
+{
+    trm_add(task, LINES, (double)counts[LINES]);
+    trm_add(task, MATCHES, (double)counts[MATCHES]);
+    return 0;
+}
+
 TRM_JOB(grep, .help = "writes the lines that match a regular expression", .in = {{.map = map}}, .key = "",
-        .configure = configure, .totals = {[LINES] = "lines", [MATCHES] = "matches"});
+        .configure = configure, .setup = setup, .cleanup = cleanup,
+        .totals = {[LINES] = "lines", [MATCHES] = "matches"});

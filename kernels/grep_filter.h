@@ -1,0 +1,32 @@
+/* Rules out most lines before regexec sees them.
+ *
+ * From a POSIX extended regular expression it derives a few *needles*, one of which is in every match. A
+ * needle is a short sequence of byte sets: "qu[aeiou]" is one. Whatever the parser does not understand counts
+ * as matching anything, so the filter may pass too many lines, but never too few. */
+#ifndef TRM_KERNELS_GREP_FILTER_H
+#define TRM_KERNELS_GREP_FILTER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define GREP_NEEDLES_MAX 8u /* a bit each */
+#define GREP_NEEDLE_BYTES_MAX 16u
+#define GREP_PROBES 3u /* leading bytes of the needles that vector code compares */
+
+typedef struct grep_filter {
+    uint8_t needles;                            /* a bit for each; 0: every line passes */
+    bool exact;                                 /* a line that passes matches */
+    bool vectors;                               /* use AVX2 */
+    uint8_t allows[GREP_NEEDLE_BYTES_MAX][256]; /* the needles that take this byte at this position */
+    uint8_t ends[GREP_NEEDLE_BYTES_MAX];        /* the needles whose last byte is at this position */
+    uint8_t low[GREP_PROBES][16], high[GREP_PROBES][16]; /* `allows` by each half of a byte */
+} grep_filter;
+
+/* `pattern` is one that regcomp has accepted; with `multibyte`, in a UTF-8 locale. */
+void grep_filter_init(grep_filter *self, const char *pattern, bool ignore_case, bool multibyte);
+
+/* Returns false only if the line cannot match. Reads up to 64 bytes past its end (TRM_PAD_BYTES). */
+bool grep_filter_passes(const grep_filter *self, const char *line, size_t len);
+
+#endif
