@@ -8,6 +8,7 @@
 #include "runtime/base/crc32c.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/fs.h"
+#include "runtime/os/parallel.h"
 #include "runtime/base/json_reader.h"
 #include "scheduler/state/state_look.h"
 #include "jobs/protocol/launched.h"
@@ -172,8 +173,12 @@ static trm_status keep_input(const trm_pipes *self, char *piece, trm_err *err)
 static trm_status put(trm_pipes *self, const char *bytes, size_t len, trm_err *err)
 {
     if (self->file) {
+        const trm_fs_ops *ops = self->file->fs->ops;
+        trm_status status = ops->write_at(self->file, self->file_bytes, bytes, len, err);
+        if (len == PIECE_BYTES)
+            ops->write_back(self->file, self->file_bytes, len); /* so that little is left for the sync */
         self->file_bytes += len;
-        return self->file->fs->ops->write_at(self->file, self->file_bytes - len, bytes, len, err);
+        return status;
     }
     if (write_all(STDOUT_FILENO, bytes, len) == TRM_OK)
         return TRM_OK;
@@ -183,18 +188,33 @@ static trm_status put(trm_pipes *self, const char *bytes, size_t len, trm_err *e
                : trm_err_errno(err, TRM_EIO, errno, "the result cannot be written to standard output");
 }
 
-static trm_status pass_on(trm_pipes *self, const char *name, uint64_t crc, char *piece, trm_err *err)
+/* A part of the result, as the manifest lists it. */
+typedef struct listed_part {
+    const trm_pipes *pipes;
+    const char *name;
+    uint64_t crc;
+    uint64_t bytes, offset; /* its place in the result file */
+} listed_part;
+
+static trm_status open_part(const listed_part *listed, char path[TRM_FS_PATH_BYTES_MAX], trm_file **out,
+                            trm_err *err)
 {
-    char path[TRM_FS_PATH_BYTES_MAX];
     trm_fs *fs = trm_fs_posix();
-    trm_file *part;
+    if ((size_t)snprintf(path, TRM_FS_PATH_BYTES_MAX, "%s/%s", listed->pipes->spec->output_dir,
+                         listed->name) >= TRM_FS_PATH_BYTES_MAX)
+        return trm_err_set(err, TRM_EOUTPUT, "the output's path is too long");
+    return fs->ops->open(fs, path, TRM_FS_READ, out, err);
+}
+
+static trm_status pass_on(trm_pipes *self, const listed_part *listed, trm_err *err)
+{
+    char path[TRM_FS_PATH_BYTES_MAX], *piece = malloc(PIECE_BYTES);
+    trm_fs *fs = trm_fs_posix();
+    trm_file *part = NULL;
     size_t len = PIECE_BYTES;
     uint32_t found = 0;
-    if ((size_t)snprintf(path, sizeof path, "%s/%s", self->spec->output_dir, name) >= sizeof path)
-        return trm_err_set(err, TRM_EOUTPUT, "the output's path is too long");
-    trm_status status = fs->ops->open(fs, path, TRM_FS_READ, &part, err);
-    if (status != TRM_OK)
-        return status;
+    trm_status status = piece ? open_part(listed, path, &part, err)
+                              : trm_err_set(err, TRM_ENOMEM, "no memory for the result");
     for (uint64_t at = 0; status == TRM_OK && len == PIECE_BYTES && !self->unread; at += len) {
         status = fs->ops->read_at(part, at, piece, PIECE_BYTES, &len, err);
         if (status == TRM_OK) {
@@ -202,13 +222,51 @@ static trm_status pass_on(trm_pipes *self, const char *name, uint64_t crc, char 
             status = put(self, piece, len, err);
         }
     }
-    fs->ops->close(part);
-    if (status == TRM_OK && !self->unread && found != crc)
+    if (part)
+        fs->ops->close(part);
+    free(piece);
+    if (status == TRM_OK && !self->unread && found != listed->crc)
         return trm_err_set(err, TRM_EIO, "'%s' was damaged after it had been written", path);
     return status;
 }
 
-static trm_status pass_all_on(trm_pipes *self, char *piece, trm_err *err)
+static trm_status measure_part(void *parts, uint32_t index, trm_err *err)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    listed_part *listed = (listed_part *)parts + index;
+    trm_file *part = NULL;
+    trm_status status = open_part(listed, path, &part, err);
+    if (status != TRM_OK)
+        return status;
+    status = part->fs->ops->size(part, &listed->bytes, err);
+    part->fs->ops->close(part);
+    return status;
+}
+
+static trm_status copy_part(void *parts, uint32_t index, trm_err *err)
+{
+    const listed_part *listed = (const listed_part *)parts + index;
+    trm_pipes own = *listed->pipes;
+    own.file_bytes = listed->offset;
+    return pass_on(&own, listed, err);
+}
+
+/* A file has a place for each part, so several threads fill it; a pipe takes them in turn. */
+static trm_status pass_parts_on(trm_pipes *self, listed_part *parts, uint32_t count, trm_err *err)
+{
+    trm_status status = TRM_OK;
+    if (!self->file) {
+        for (uint32_t i = 0; i < count && status == TRM_OK && !self->unread; i++)
+            status = pass_on(self, &parts[i], err);
+        return status;
+    }
+    status = trm_parallel(count, measure_part, parts, err);
+    for (uint32_t i = 1; i < count; i++)
+        parts[i].offset = parts[i - 1].offset + parts[i - 1].bytes;
+    return status == TRM_OK ? trm_parallel_long(count, copy_part, parts, err) : status;
+}
+
+static trm_status pass_all_on(trm_pipes *self, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX + sizeof TRM_SUCCESS_NAME];
     uint8_t *text;
@@ -222,11 +280,18 @@ static trm_status pass_all_on(trm_pipes *self, char *piece, trm_err *err)
     free(text);
     if (status != TRM_OK)
         return status;
-    const trm_json_value *file = trm_json_first(&doc, trm_json_find(&doc, trm_json_root(&doc), "files"));
-    for (; file && status == TRM_OK && !self->unread; file = trm_json_next(&doc, file)) {
-        uint64_t crc = strtoul(trm_json_get_string(&doc, file, "crc32c", ""), NULL, 16);
-        status = pass_on(self, trm_json_get_string(&doc, file, "name", ""), crc, piece, err);
-    }
+    const trm_json_value *first = trm_json_first(&doc, trm_json_find(&doc, trm_json_root(&doc), "files"));
+    uint32_t count = 0;
+    for (const trm_json_value *file = first; file; file = trm_json_next(&doc, file))
+        count++;
+    listed_part *parts = calloc(count + 1, sizeof *parts), *next = parts;
+    for (const trm_json_value *file = first; file && parts; file = trm_json_next(&doc, file))
+        *next++ = (listed_part){.pipes = self,
+                                .name = trm_json_get_string(&doc, file, "name", ""),
+                                .crc = strtoul(trm_json_get_string(&doc, file, "crc32c", ""), NULL, 16)};
+    status = parts ? pass_parts_on(self, parts, count, err)
+                   : trm_err_set(err, TRM_ENOMEM, "no memory for the result");
+    free(parts);
     trm_json_doc_close(&doc);
     return status;
 }
@@ -273,7 +338,7 @@ static trm_status keep_mode(const char *old, const char *path, trm_err *err)
 }
 
 /* Writes the result file in the state directory, and renames it into place once it is synced. */
-static trm_status make_file(trm_pipes *self, char *piece, trm_err *err)
+static trm_status make_file(trm_pipes *self, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
     const trm_spec *spec = self->spec;
@@ -284,7 +349,7 @@ static trm_status make_file(trm_pipes *self, char *piece, trm_err *err)
         fs, path, TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE | TRM_FS_SHARED, &self->file, err);
     if (status != TRM_OK)
         return status;
-    status = pass_all_on(self, piece, err);
+    status = pass_all_on(self, err);
     if (status == TRM_OK)
         status = fs->ops->sync(self->file, err);
     fs->ops->close(self->file);
@@ -333,14 +398,8 @@ trm_status trm_pipes_deliver(trm_pipes *self, trm_err *err)
 {
     if (!self->spec->result)
         return TRM_OK;
-    char *piece = malloc(PIECE_BYTES);
-    if (!piece)
-        return trm_err_set(err, TRM_ENOMEM, "no memory for the result");
     heed_signals();
-    trm_status status =
-        trm_spec_is_passed_on(self->spec) ? pass_all_on(self, piece, err) : make_file(self, piece, err);
-    free(piece);
-    return status;
+    return trm_spec_is_passed_on(self->spec) ? pass_all_on(self, err) : make_file(self, err);
 }
 
 static void await_remover(const trm_pipes *self)

@@ -14,7 +14,7 @@
  * All ranks can see these paths if they see the working directory. If that is not writable, scratch is
  * used instead. A separate process removes them when the launcher exits for any reason.
  *
- * Runs on the launcher's only thread, which does not use MPI. */
+ * Runs in the launcher, which does not use MPI. */
 #ifndef TRM_LAUNCHER_PIPES_H
 #define TRM_LAUNCHER_PIPES_H
 

@@ -221,6 +221,7 @@ trm_status __wrap_trm_mpirun_init(trm_mpirun *self, const trm_options *options, 
     if (getenv("NO_MPIRUN"))
         return trm_err_set(err, TRM_EUSAGE, "no mpirun");
     self->family = hydra ? TRM_MPI_MPICH : TRM_MPI_OPEN;
+    self->name = "mpirun";
     self->stop_signal = hydra ? SIGTERM : SIGUSR1;
     self->end_signal = hydra ? SIGKILL : SIGTERM;
     return TRM_OK;
