@@ -13,7 +13,7 @@ libtrm_la_SOURCES += workers/executor/supervisor.c workers/executor/supervisor.h
 
 libtrm_la_SOURCES += workers/runs/compress_policy.c workers/runs/compress_policy.h
 libtrm_la_SOURCES += workers/runs/reduce_inputs.c workers/runs/reduce_inputs.h
-libtrm_la_SOURCES += workers/runs/run.h
+libtrm_la_SOURCES += workers/runs/record.h workers/runs/run.h
 libtrm_la_SOURCES += workers/runs/run_format.c workers/runs/run_format.h
 libtrm_la_SOURCES += workers/runs/run_reader.c workers/runs/run_reader.h
 libtrm_la_SOURCES += workers/runs/run_store.c workers/runs/run_store.h
@@ -34,7 +34,7 @@ libtrm_la_SOURCES += workers/sort/collector.c workers/sort/collector.h
 libtrm_la_SOURCES += workers/sort/collector_merge.c
 libtrm_la_SOURCES += workers/sort/collector_self.h
 libtrm_la_SOURCES += workers/sort/collector_spill.c
-libtrm_la_SOURCES += workers/sort/fold_table.c workers/sort/fold_table.h
+libtrm_la_SOURCES += workers/sort/pair_buffer.c workers/sort/pair_buffer.h
 libtrm_la_SOURCES += workers/sort/folds.c workers/sort/folds.h
 libtrm_la_SOURCES += workers/sort/group.c workers/sort/group.h
 libtrm_la_SOURCES += workers/sort/group_out.h
@@ -43,7 +43,7 @@ libtrm_la_SOURCES += workers/sort/key_order.c workers/sort/key_order.h
 libtrm_la_SOURCES += workers/sort/merge.c workers/sort/merge.h
 libtrm_la_SOURCES += workers/sort/merge_plan.c
 libtrm_la_SOURCES += workers/sort/merge_self.h
-libtrm_la_SOURCES += workers/sort/merge_tree.c workers/sort/merge_tree.h
+libtrm_la_SOURCES += workers/sort/slab.c workers/sort/slab.h
 libtrm_la_SOURCES += workers/sort/sort.c workers/sort/sort.h
 
 libtrm_la_SOURCES += workers/task/attempt.h

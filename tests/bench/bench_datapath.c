@@ -224,21 +224,16 @@ static void bench_words(trm_arena arena, size_t bytes, uint32_t partitions)
 
 /* ---- TeraSort ------------------------------------------------------------------------------ */
 
-static trm_sort_key locate(const trm_sort_keys *self, uint64_t where)
-{
-    return (trm_sort_key){(const uint8_t *)self->base + (where & TRM_SORT_PLACE_MASK), TERA_KEY_BYTES};
-}
-
 static void bench_sort_alone(const uint8_t *records, size_t n)
 {
     double sorting[ROUNDS];
     trm_sort_entry *entries = malloc(2 * n * sizeof *entries);
-    trm_sort_keys keys = {locate, records};
     for (unsigned round = 0; entries && round < ROUNDS; round++) {
         for (size_t i = 0; i < n; i++)
-            entries[i] = (trm_sort_entry){trm_key_prefix(records + i * 100, TERA_KEY_BYTES), i * 100};
+            entries[i] = (trm_sort_entry){trm_sort_prefix(records + i * 100, TERA_KEY_BYTES),
+                                          {trm_sort_key_make(i * 100, TERA_KEY_BYTES, 2, 1)}};
         uint64_t t0 = trm_clock_now_ns();
-        trm_sort(entries, entries + n, n, 1, &keys);
+        trm_sort(entries, entries + n, n, records, 0);
         sorting[round] = (double)(trm_clock_now_ns() - t0);
     }
     report("records: sort the index alone", sorting, n, n * 100);

@@ -7,9 +7,9 @@
 #include "tests/support/draw.h"
 #include "tests/support/fs_mem.h"
 #include "workers/sort/collector.h"
-#include "workers/sort/fold_table.h"
 #include "workers/sort/key.h"
 #include "workers/sort/merge.h"
+#include "workers/sort/pair_buffer.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -37,6 +37,8 @@ typedef enum key_kind {
     KEYS_NESTED,
     KEYS_LONG,
     KEYS_HIGH,
+    KEYS_ONE_LENGTH,
+    KEYS_RISING,
     KEY_KINDS
 } key_kind;
 typedef enum reduction {
@@ -136,6 +138,15 @@ static inline size_t draw_key(datapath_case *c, uint8_t *key)
         memset(key, 0xff, len);
         if (len > 8 && one_in(r, 2))
             key[len - 1] = (uint8_t)trm_draw_next(r);
+        break;
+    case KEYS_ONE_LENGTH: /* a few are frequent */
+        len = 1 + c->seed % 9;
+        for (size_t i = 0, spread = one_in(r, 1 + c->seed % 23) ? 2 : 255; i < len; i++)
+            key[i] = (uint8_t)(1 + trm_draw_below(r, spread));
+        break;
+    case KEYS_RISING: /* each spill has a range of its own, and meets the next in one key */
+        len = (size_t)snprintf((char *)key, 32, "%0*zu", 6 + (int)(c->seed % 20),
+                               c->table_count / (1 + c->seed % 7));
         break;
     case KEY_KINDS:
         break;

@@ -47,7 +47,7 @@
 #define TRM_RUN_BLOCK_VALUE 2u
 
 #define TRM_RUN_BLOCK_BYTES (128u * 1024u) /* raw, at most */
-#define TRM_RUN_RECORD_HEAD_BYTES_MAX 20u  /* two varints */
+#define TRM_RUN_RECORD_HEAD_BYTES_MAX 9    /* two varints: of a key, and of a value below 4 TiB */
 #define TRM_RUN_SEGMENTS_MAX (1u << 24)
 
 typedef struct trm_segment {

@@ -452,6 +452,8 @@ static trm_status parse_record(trm_segment_reader *self, bool head, trm_err *err
     trm_reader in;
     trm_reader_init(&in, self->at, (size_t)(self->end - self->at));
     uint64_t key_len = trm_get_varint_max(&in, TRM_KEY_BYTES_MAX), value_len = trm_get_varint(&in);
+    if (in.at - self->at > TRM_RUN_RECORD_HEAD_BYTES_MAX)
+        trm_reader_fail(&in);
     const uint8_t *key = trm_get_bytes(&in, (size_t)key_len);
     const uint8_t *value =
         head ? NULL : trm_get_bytes(&in, value_len < SIZE_MAX ? (size_t)value_len : SIZE_MAX);

@@ -132,6 +132,20 @@ static inline trm_status trm_segment_next(trm_segment_reader *self, trm_err *err
     }
     return trm_segment_next_slow(self, err);
 }
+/* The unread part of the present block, for a caller that parses and checks many records at once. */
+typedef struct trm_segment_rest {
+    const uint8_t *at, *end;
+    uint64_t records; /* left in the segment */
+} trm_segment_rest;
+static inline trm_segment_rest trm_segment_rest_of(const trm_segment_reader *self)
+{
+    return (trm_segment_rest){self->at, self->end, self->records_left};
+}
+static inline void trm_segment_skip_to(trm_segment_reader *self, trm_segment_rest rest)
+{
+    self->at = rest.at;
+    self->records_left = rest.records;
+}
 /* Gets the next piece of a spread value, which is never empty and is valid until the next call. Returns
  * TRM_EOF after the last. The first call invalidates the key, so copy that first. */
 trm_status trm_segment_value(trm_segment_reader *self, const uint8_t **piece, size_t *len, trm_err *err);

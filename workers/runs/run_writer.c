@@ -46,7 +46,7 @@ trm_status trm_run_writer_create(trm_run_writer **out, trm_fs *fs, trm_compress_
     self->fs = fs;
     self->policy = policy;
     self->now_ns = now_ns;
-    self->out = malloc(OUT_BYTES);
+    self->out = malloc(OUT_BYTES + TRM_COPY_SLACK);
     trm_status status = TRM_OK;
     if (policy && policy->mode != TRM_COMPRESS_NONE) {
         status = trm_codec_create(&self->codec, TRM_CODEC_BACKEND_BEST, policy->level, err);
@@ -254,34 +254,35 @@ trm_status trm_run_writer_segment(trm_run_writer *self, uint32_t spill, uint32_t
 
 /* ---- Records --------------------------------------------------------------------- */
 
-/* Reserves space for a whole record of `len` bytes. On failure returns NULL and sets *status and err. */
-static uint8_t *record_room(trm_run_writer *self, size_t len, trm_status *status, trm_err *err)
+trm_status trm_run_writer_reserve(trm_run_writer *self, size_t len, trm_run_space *out, trm_err *err)
 {
-    assert(self->file && self->value_left == 0);
-    *status = TRM_OK;
+    assert(self->file && self->value_left == 0 && len <= TRM_RUN_BLOCK_BYTES);
     if (block_is_open(self) && self->used - self->block + len > TRM_RUN_BLOCK_BYTES)
         close_block(self, TRM_RUN_BLOCK_RECORDS);
-    if (!block_is_open(self)) {
-        *status = open_block(self, err);
-        if (*status != TRM_OK)
-            return NULL;
-    }
-    uint8_t *at = self->out + self->used;
-    self->used += len;
-    self->block_records++;
-    if (len > self->segment.record_bytes_max)
-        self->segment.record_bytes_max = len;
-    return at;
+    trm_status status = block_is_open(self) ? TRM_OK : open_block(self, err);
+    if (status == TRM_OK)
+        *out = (trm_run_space){self->out + self->used, self->out + self->block + TRM_RUN_BLOCK_BYTES, 0, 0};
+    return status;
 }
 
-trm_status trm_run_writer_put_record(trm_run_writer *self, const void *record, size_t len, trm_err *err)
+void trm_run_writer_commit(trm_run_writer *self, const trm_run_space *space)
 {
-    trm_status status;
-    assert(len <= TRM_RUN_BLOCK_BYTES);
-    uint8_t *at = record_room(self, len, &status, err);
-    if (at)
-        memcpy(at, record, len);
-    return status;
+    assert(space->records && space->at <= space->end);
+    self->used = (size_t)(space->at - self->out);
+    self->block_records += space->records;
+    if (space->record_bytes_max > self->segment.record_bytes_max)
+        self->segment.record_bytes_max = space->record_bytes_max;
+}
+
+/* Takes space for a whole record of `len` bytes. On failure returns NULL and sets *status and err. */
+static uint8_t *record_room(trm_run_writer *self, size_t len, trm_status *status, trm_err *err)
+{
+    trm_run_space space;
+    *status = trm_run_writer_reserve(self, len, &space, err);
+    if (*status != TRM_OK)
+        return NULL;
+    trm_run_writer_commit(self, &(trm_run_space){space.at + len, space.end, 1, len});
+    return space.at;
 }
 
 trm_status trm_run_writer_put_key(trm_run_writer *self, const void *key, size_t key_len, uint64_t value_len,

@@ -9,6 +9,7 @@
 
 #include "runtime/base/codec.h"
 #include "workers/runs/compress_policy.h"
+#include "workers/runs/record.h"
 #include "workers/runs/run.h"
 
 #define TRM_RUN_WRITE_BYTES (512u * 1024u)
@@ -44,8 +45,18 @@ trm_status trm_run_writer_segment(trm_run_writer *self, uint32_t spill, uint32_t
 /* Appends a pair to the segment; keys must not decrease (not checked). */
 trm_status trm_run_writer_put(trm_run_writer *self, const void *key, size_t key_len, const void *value,
                               size_t value_len, trm_err *err);
-/* The same for a record already encoded as in run.h; `len` is at most TRM_RUN_BLOCK_BYTES. */
-trm_status trm_run_writer_put_record(trm_run_writer *self, const void *record, size_t len, trm_err *err);
+
+/* Space in the open block, for a caller that lays out many records itself. */
+typedef struct trm_run_space {
+    uint8_t *at, *end; /* TRM_COPY_SLACK bytes after the end may be overwritten too */
+    uint32_t records;  /* laid out so far */
+    size_t record_bytes_max;
+} trm_run_space;
+/* Gets space for at least one record of `len` bytes, at most TRM_RUN_BLOCK_BYTES. The caller lays out that
+ * record and any others that fit, and commits before any other call. */
+trm_status trm_run_writer_reserve(trm_run_writer *self, size_t len, trm_run_space *out, trm_err *err);
+void trm_run_writer_commit(trm_run_writer *self, const trm_run_space *space);
+
 /* Starts a record whose value comes in pieces. Before anything else, the caller must pass `value_len` bytes
  * to trm_run_writer_put_value, in any number of calls. */
 trm_status trm_run_writer_put_key(trm_run_writer *self, const void *key, size_t key_len, uint64_t value_len,

@@ -1,16 +1,10 @@
 /* Takes the pairs that a task emits and leaves a run: sorted by (partition, key), combined or
  * folded, spilled whenever its memory is full.
  *
- * General:  [ pairs, as records of run.h → … ← 16-byte index entries ]  the gap
- *           always has room for a second copy of the index, which the sort needs.
- * Fold:     an open-addressing table of (key, accumulator) updated in place; keys of up to
- *           16 bytes and accumulators of up to 8 lie in the slots, the rest behind them.
- *
- * With several data sets, each one with a fold has its own table, and the others share the space for
- * pairs. The arena is divided evenly.
+ * Each data set has an equal share of the arena for its pairs (pair_buffer.h), and spills on its own.
  *
  * No malloc, lock or system call per record; a spill costs a sort and large writes. A pair larger than a
- * quarter of the memory becomes a separate spill, written directly from the caller's memory. The collector
+ * quarter of that share becomes a separate spill, written directly from the caller's memory. The collector
  * rejects pairs that would not fit in a reduce's memory.
  *
  * Each executor creates one collector and reuses it for every attempt, so its memory stays warm.
@@ -28,12 +22,12 @@
 
 typedef struct trm_collector trm_collector;
 struct trm_split_points;
-struct trm_fold_table;
+struct trm_pair_buffer;
 
 typedef struct trm_collector_options {
     trm_fs *fs;
     /* caller-owned memory for pairs and tables, at least TRM_COLLECTOR_BYTES_MIN; the collector allocates
-     * only TRM_RUN_WRITER_BYTES more */
+     * only TRM_RUN_WRITER_BYTES more, a queue per data set and 4 bytes per partition */
     trm_arena arena;
     uint32_t partitions; /* 1 … TRM_PARTITIONS_MAX */
     /* each has `partitions` consecutive partitions; 0: pairs for a reduce, treated as one */
@@ -55,16 +49,24 @@ typedef struct trm_collector_options {
      * another TRM_MERGE_BYTES and an arena of at least TRM_MERGE_ARENA_BYTES_MIN. Copied. NULL: never
      * merge. */
     const char *scratch_dir;
-    uint32_t spills_max; /* merge above this; 0: TRM_COLLECTOR_SPILLS_MAX */
+    uint32_t spills_max; /* merge above this; 0: TRM_COLLECTOR_SPILLS_MAX per data set */
     /* Without a fold: the number of pairs in the first spill. The limit n becomes 2n + 1 after each spill, so
      * that small inputs exercise `combine` as large ones do. 0: spill when memory is full. */
     uint32_t pairs_first;
+    bool folds_at_once; /* a user's fold gets each value within its emit, if the table has the key */
 } trm_collector_options;
+
+/* How many spills took the ways that the data chooses. */
+typedef struct trm_collector_paths {
+    uint32_t spills_in_entries; /* sorted the pairs themselves */
+    uint32_t spills_bypassing;  /* had given up the hash table */
+} trm_collector_paths;
 
 typedef struct trm_collector_stats {
     uint64_t records_in, bytes_in; /* pairs added; bytes of their keys and values */
     uint64_t sort_ns;              /* measured only if now_ns is set */
-    trm_run_totals run;            /* valid after finish; run.file_bytes 0: there is no run */
+    trm_collector_paths paths;
+    trm_run_totals run; /* valid after finish; run.file_bytes 0: there is no run */
 } trm_collector_stats;
 
 /* Copies the options; what they point to must outlive the collector. TRM_ENOMEM. */
@@ -85,11 +87,8 @@ trm_status trm_collector_begin(trm_collector *self, const char *path, uint32_t t
  * failure only abort, begin and destroy may be called. Must not be called from combine. */
 trm_status trm_collector_add(trm_collector *self, const void *key, size_t key_len, const void *value,
                              size_t value_len, trm_err *err);
-/* Fast path for short keys with 8-byte values, between begin and finish: the caller queues pairs inline in
- * this table, and calls trm_collector_settle when the queue is full. Returns NULL if the job has no built-in
- * fold. trm_collector_settle fails like trm_collector_add. */
-struct trm_fold_table *trm_collector_table(trm_collector *self);
-trm_status trm_collector_settle(trm_collector *self, trm_err *err);
+/* The buffer of the current data set, for trm_pair_buffer_add_short until the attempt ends. */
+struct trm_pair_buffer *trm_collector_buffer(trm_collector *self);
 /* Spills the remaining pairs and closes the run. Leaves no file on failure or if nothing was added. */
 trm_status trm_collector_finish(trm_collector *self, trm_collector_stats *stats, trm_err *err);
 void trm_collector_abort(trm_collector *self);

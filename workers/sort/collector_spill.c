@@ -1,23 +1,29 @@
-/* Spills the pairs or the fold table: sorts, combines, and writes one segment per partition. */
+/* Spills the pairs of a data set: sorts them, folds or combines, and writes one segment per partition.
+ *
+ * The sort moves an entry per pair, which says where the pair is. If all keys have the same length of up to 8
+ * bytes, and all values too, the entry holds the pair itself, and nothing is fetched at random. */
 #include "workers/sort/collector_self.h"
 
-#include "runtime/base/bytes.h"
 #include "workers/sort/group_out.h"
 
 #include <assert.h>
 
 #define PREFETCH_LINE_BYTES 64u
 #define PREFETCH_BYTES_MAX 512u /* per pair; hardware prefetch covers the rest */
-#define PREFETCH_AHEAD 16u      /* entries: their pairs are all over the arena */
+#define PREFETCH_AHEAD 24u      /* entries: their pairs are all over the buffer */
+#define SUFFIX_BYTES_MAX 4u
 
 /* State shared by the steps of one spill; lives on the stack. */
 typedef struct spilling {
-    size_t pair_bytes; /* average pair size, capped, plus one cache line */
     trm_collector *collector;
-    const trm_sort_entry *entries;
+    const uint8_t *records;
+    trm_sort_entry *entries;
     size_t count;
-    uint32_t partition; /* of the open segment; UINT32_MAX: none */
-    size_t cut_at;      /* partitioned by sorting: the first entry of the next partition */
+    size_t suffix;   /* bytes that end every key, and that the sort leaves out */
+    bool in_entries; /* the entries hold the pairs, which all look like `first` */
+    trm_stored_pair first;
+    size_t pair_bytes; /* average pair size, capped */
+    size_t written;    /* records, unless combined */
 } spilling;
 
 static trm_status need_file(trm_collector *self, trm_err *err)
@@ -45,43 +51,130 @@ trm_status trm_collector_open_segment(trm_collector *self, uint32_t partition, t
     return trm_run_writer_segment(self->writer, self->spills, partition, remote, err);
 }
 
-/* ---- Pairs ----------------------------------------------------------------------- */
+/* ---- Sorting --------------------------------------------------------------------- */
 
-typedef struct pair {
-    const uint8_t *record, *key, *value;
-    size_t key_len, value_len;
-} pair;
-
-static inline pair pair_at(const uint8_t *base, uint64_t where)
+/* An ordered key without marked numbers ends with its source, and with a terminator if it has bytes. Leaving
+ * them out keeps the order, because a prefix sorts first. */
+static size_t suffix_of(const trm_collector *self)
 {
-    const uint8_t *at = base + (where & TRM_SORT_PLACE_MASK);
-    pair p = {.record = at};
-    if (__builtin_expect(!((at[0] | at[1]) & 0x80), 1)) {
-        p.key_len = at[0];
-        p.value_len = at[1];
-        p.key = at + 2;
-    } else {
-        trm_reader in;
-        trm_reader_init(&in, at, TRM_RUN_RECORD_HEAD_BYTES_MAX);
-        p.key_len = (size_t)trm_get_varint(&in);
-        p.value_len = (size_t)trm_get_varint(&in);
-        assert(trm_reader_ok(&in));
-        p.key = in.at;
+    const trm_key_order *order = self->order;
+    return order->tail[self->options.source] != 2 ? 0 : order->shape->key.text ? SUFFIX_BYTES_MAX : 2;
+}
+
+static bool fit_in_entries(const spilling *s, size_t bytes)
+{
+    size_t stride = 2 + s->first.key_len + s->first.value_len;
+    if (s->collector->options.combine || s->first.key_len > 8 + s->suffix || s->first.value_len > 8 ||
+        bytes != stride * s->count)
+        return false;
+    unsigned differ = 0;
+    for (const uint8_t *at = s->records; at < s->records + bytes; at += stride)
+        differ |= (unsigned)(at[0] ^ s->records[0]) | (unsigned)(at[1] ^ s->records[1]);
+    return !differ;
+}
+
+/* The record at `at`. With `alike` its lengths are known, so the next can be read before it has arrived. */
+static inline trm_stored_pair pair_at(const uint8_t *at, trm_stored_pair first, bool alike)
+{
+    return alike ? (trm_stored_pair){at + 2, at + 2 + first.key_len, first.key_len, first.value_len}
+                 : trm_record_load(at);
+}
+
+/* Makes the entries, by partition, and sets `ends` to where each partition ends. */
+__attribute__((always_inline)) static inline void make_entries(const spilling *s, uint32_t partitions,
+                                                               uint32_t *ends, bool alike)
+{
+    const trm_stored_pair first = s->first;
+    const size_t count = s->count, suffix = s->suffix;
+    const size_t tail = s->collector->order->tail[s->collector->options.source];
+    const uint8_t *records = s->records, *at = records;
+    trm_sort_entry *entries = s->entries;
+    uint32_t *partition = (uint32_t *)(entries + count);
+    memset(ends, 0, partitions * sizeof *ends);
+    for (size_t i = 0; partitions > 1 && i < count; i++) {
+        trm_stored_pair p = pair_at(at, first, alike);
+        ends[partition[i] = trm_key_partition(p.key, p.key_len - tail, partitions)]++;
+        at = p.value + p.value_len;
     }
-    p.value = p.key + p.key_len;
-    return p;
+    for (uint32_t i = 0, begin = 0; i < partitions; i++) {
+        uint32_t pairs = ends[i];
+        ends[i] = begin;
+        begin += pairs;
+    }
+    at = records;
+    for (size_t i = 0; i < count; i++) {
+        trm_stored_pair p = pair_at(at, first, alike);
+        trm_sort_entry *to = &entries[partitions > 1 ? ends[partition[i]]++ : i];
+        to->prefix = trm_sort_prefix(p.key, p.key_len - suffix);
+        if (alike)
+            to->value = trm_load_u64(p.value);
+        else
+            to->key =
+                trm_sort_key_make((size_t)(p.key - records), p.key_len - suffix, (size_t)(p.key - at), 1);
+        at = p.value + p.value_len;
+    }
+    ends[partitions - 1] = (uint32_t)count;
 }
 
-static trm_sort_key locate_pair(const trm_sort_keys *keys, uint64_t where)
+static inline trm_stored_pair pair_of(const spilling *s, size_t i)
 {
-    pair p = pair_at(keys->base, where);
-    return (trm_sort_key){p.key, p.key_len};
+    trm_sort_key key = s->entries[i].key;
+    return trm_record_load(s->records + key.place - trm_sort_key_head(key));
 }
 
-static trm_sort_key locate_slot(const trm_sort_keys *keys, uint64_t where)
+/* For globally sorted output: the partition of entry i. */
+static uint32_t partition_of(const spilling *s, size_t i)
 {
-    return trm_fold_table_key(keys->base, (size_t)(where & TRM_SORT_PLACE_MASK));
+    uint8_t key[8 + SUFFIX_BYTES_MAX];
+    trm_stored_pair p = s->in_entries ? s->first : pair_of(s, i);
+    if (s->in_entries) {
+        trm_store_u64(key, __builtin_bswap64(s->entries[i].prefix));
+        memcpy(key + p.key_len - s->suffix, p.value - s->suffix, s->suffix);
+        p.key = key;
+    }
+    return trm_split_points_find(s->collector->options.split_points, p.key, p.key_len);
 }
+
+static void find_cuts(const spilling *s, uint32_t *ends)
+{
+    uint32_t partition = 0;
+    for (size_t low = 0; low < s->count;) {
+        for (uint32_t next = partition_of(s, low); partition < next;)
+            ends[partition++] = (uint32_t)low;
+        for (size_t high = s->count; low < high;) {
+            size_t middle = low + (high - low) / 2;
+            if (partition_of(s, middle) == partition)
+                low = middle + 1;
+            else
+                high = middle;
+        }
+    }
+    while (partition < s->collector->options.partitions)
+        ends[partition++] = (uint32_t)s->count;
+}
+
+/* Sorts by partition and key, and sets the collector's `ends`. */
+static void sort(const spilling *s)
+{
+    trm_collector *self = s->collector;
+    uint64_t (*now_ns)(void) = self->options.now_ns;
+    uint64_t begun_ns = now_ns ? now_ns() : 0;
+    uint32_t hashed = self->options.split_points ? 1 : self->options.partitions, *ends = self->ends;
+    if (s->in_entries)
+        make_entries(s, hashed, ends, true);
+    else
+        make_entries(s, hashed, ends, false);
+    for (uint32_t i = 0, from = 0; i < hashed; from = ends[i++])
+        if (s->in_entries)
+            trm_sort_prefixes(s->entries + from, s->entries + s->count, ends[i] - from);
+        else
+            trm_sort(s->entries + from, s->entries + s->count, ends[i] - from, s->records, 0);
+    if (self->options.split_points)
+        find_cuts(s, ends);
+    self->sort_ns += now_ns ? now_ns() - begun_ns : 0;
+}
+
+/* ---- Writing --------------------------------------------------------------------- */
 
 /* Prefetches the cache lines of an upcoming pair, assuming average size. Always inlined: gcc treats a
  * function that only prefetches as having no effect, and removes calls to it. */
@@ -89,90 +182,84 @@ __attribute__((always_inline)) static inline void prefetch_pair(const spilling *
 {
     if (i + PREFETCH_AHEAD >= s->count)
         return;
-    uint64_t where = s->entries[i + PREFETCH_AHEAD].where;
-    const uint8_t *at = s->collector->arena.base + (where & TRM_SORT_PLACE_MASK);
-    for (const uint8_t *end = at + s->pair_bytes; at < end; at += PREFETCH_LINE_BYTES)
-        __builtin_prefetch(at);
+    const uint8_t *at = s->records + s->entries[i + PREFETCH_AHEAD].key.place - 2;
+    size_t done = 0;
+    do
+        __builtin_prefetch(at + done);
+    while ((done += PREFETCH_LINE_BYTES) < s->pair_bytes);
+    __builtin_prefetch(at + s->pair_bytes);
 }
 
-/* ---- Segments -------------------------------------------------------------------- */
-
-/* For globally sorted output: returns the first entry at or after `from` whose key is not below split point
- * `cut`. */
-static size_t find_cut(const spilling *s, const trm_sort_keys *keys, uint32_t cut, size_t from)
+/* Lays out records from entry `i` on while they fit, and returns the first entry that is left. */
+static size_t lay_records(const spilling *from, size_t i, size_t end, trm_run_space *out)
 {
-    const trm_split_points *split_points = s->collector->options.split_points;
-    const uint8_t *cut_key = split_points->keys + split_points->begin[cut];
-    size_t cut_len = (size_t)(split_points->begin[cut + 1] - split_points->begin[cut]), low = from,
-           high = s->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        trm_sort_key key = keys->locate(keys, s->entries[middle].where);
-        if (trm_key_compare(key.bytes, key.len, cut_key, cut_len) < 0)
-            low = middle + 1;
-        else
-            high = middle;
+    const spilling s = *from;
+    const trm_fold *fold = s.collector->buffer->fold;
+    trm_run_space space = *out;
+    for (; i < end; i++) {
+        prefetch_pair(&s, i);
+        trm_sort_key key = s.entries[i].key;
+        const uint8_t *record = s.records + key.place - trm_sort_key_head(key);
+        trm_stored_pair p = trm_record_load(record);
+        if (fold && trm_sort_key_repeats(key)) {
+            trm_fold_into(fold, space.at - p.value_len, p.value);
+            continue;
+        }
+        size_t len = (size_t)(p.value + p.value_len - record);
+        if (len > (size_t)(space.end - space.at))
+            break;
+        trm_copy_padded(space.at, record, len);
+        space.at += len;
+        space.records++;
+        space.record_bytes_max = len > space.record_bytes_max ? len : space.record_bytes_max;
     }
-    return low;
+    *out = space;
+    return i;
 }
 
-/* Opens the segment of entry i, if it is not the one that is open. */
-static trm_status segment_of(spilling *s, const trm_sort_keys *keys, size_t i, trm_err *err)
+/* The same for pairs that lie in their entries. */
+static size_t lay_entries(const spilling *s, size_t i, size_t end, trm_run_space *out)
 {
-    trm_collector *self = s->collector;
-    uint32_t partition = (uint32_t)(s->entries[i].where >> TRM_SORT_PLACE_BITS);
-    if (self->partitioning == TRM_COLLECTOR_BY_SORTING) {
-        if (i < s->cut_at)
-            return TRM_OK;
-        trm_sort_key key = keys->locate(keys, s->entries[i].where);
-        partition = trm_split_points_find(self->options.split_points, key.bytes, key.len);
-        s->cut_at = partition + 1 < self->options.partitions ? find_cut(s, keys, partition, i) : s->count;
-        assert(s->cut_at > i);
+    const trm_fold *fold = s->collector->buffer->fold;
+    const size_t key_len = s->first.key_len, len = 2 + key_len + s->first.value_len,
+                 own = key_len - s->suffix;
+    const uint64_t head = key_len | s->first.value_len << 8, suffix = trm_load_u64(s->first.key + own);
+    const trm_sort_entry *entries = s->entries;
+    uint8_t *at = out->at, *last = out->end - len;
+    for (; i < end && at <= last; at += len) {
+        trm_sort_entry pair = entries[i++];
+        for (; fold && i < end && entries[i].prefix == pair.prefix; i++)
+            if (fold->op == TRM_FOLD_OP_SUM_U64)
+                pair.value += entries[i].value;
+            else
+                pair.value = trm_fold_one(fold, pair.value, entries[i].value);
+        trm_store_u64(at, head);
+        trm_store_u64(at + 2, __builtin_bswap64(pair.prefix));
+        trm_store_u64(at + 2 + own, suffix);
+        trm_store_u64(at + 2 + key_len, pair.value);
     }
-    if (partition == s->partition)
-        return TRM_OK;
-    s->partition = partition;
-    return trm_collector_open_segment(self, partition, err);
+    *out = (trm_run_space){at, out->end, (uint32_t)((size_t)(at - out->at) / len), len};
+    return i;
 }
 
-static trm_status write_pairs(spilling *s, const trm_sort_keys *keys, trm_err *err)
+static trm_status write_pairs(spilling *s, size_t i, size_t end, trm_err *err)
 {
-    const uint8_t *base = s->collector->arena.base;
     trm_run_writer *writer = s->collector->writer;
-    for (size_t i = 0; i < s->count; i++) {
-        prefetch_pair(s, i);
-        trm_status status = segment_of(s, keys, i, err);
-        if (status != TRM_OK)
-            return status;
-        pair p = pair_at(base, s->entries[i].where);
-        size_t len = (size_t)(p.value + p.value_len - p.record);
-        status = len <= TRM_RUN_BLOCK_BYTES
-                     ? trm_run_writer_put_record(writer, p.record, len, err)
-                     : trm_run_writer_put(writer, p.key, p.key_len, p.value, p.value_len, err);
-        if (status != TRM_OK)
-            return status;
+    trm_status status = TRM_OK;
+    while (i < end && status == TRM_OK) {
+        trm_run_space space;
+        trm_stored_pair p = s->in_entries ? s->first : pair_of(s, i);
+        size_t len = trm_varint_bytes(p.key_len) + trm_varint_bytes(p.value_len) + p.key_len + p.value_len;
+        if (len > TRM_RUN_BLOCK_BYTES) {
+            status = trm_run_writer_put(writer, p.key, p.key_len, p.value, p.value_len, err);
+            i++;
+        } else if ((status = trm_run_writer_reserve(writer, len, &space, err)) == TRM_OK) {
+            i = s->in_entries ? lay_entries(s, i, end, &space) : lay_records(s, i, end, &space);
+            trm_run_writer_commit(writer, &space);
+            s->written += space.records;
+        }
     }
-    return TRM_OK;
-}
-
-static trm_status write_table(spilling *s, const trm_sort_keys *keys, trm_err *err)
-{
-    const trm_fold_table *table = s->collector->table;
-    size_t state_bytes = table->fold->bytes;
-    for (size_t i = 0; i < s->count; i++) {
-        if (i + PREFETCH_AHEAD < s->count)
-            __builtin_prefetch(&table->slots[s->entries[i + PREFETCH_AHEAD].where & TRM_SORT_PLACE_MASK]);
-        trm_status status = segment_of(s, keys, i, err);
-        if (status != TRM_OK)
-            return status;
-        size_t at = (size_t)(s->entries[i].where & TRM_SORT_PLACE_MASK);
-        trm_sort_key key = trm_fold_table_key(table, at);
-        status = trm_run_writer_put(s->collector->writer, key.bytes, key.len, trm_fold_table_state(table, at),
-                                    state_bytes, err);
-        if (status != TRM_OK)
-            return status;
-    }
-    return TRM_OK;
+    return status;
 }
 
 /* ---- Combining -------------------------------------------------------------------- */
@@ -180,67 +267,60 @@ static trm_status write_table(spilling *s, const trm_sort_keys *keys, trm_err *e
 typedef struct pair_group {
     trm_group group;
     const spilling *spilling;
-    size_t next, end;    /* next unread entry; end of the entries */
+    size_t next, end;    /* next unread entry; end of the partition */
     uint64_t bytes_left; /* value bytes that the combiner may still read */
     bool ended;
 } pair_group;
 
-static bool same_key(const spilling *s, const pair_group *g, const pair *p)
-{
-    size_t len = trm_key_group_len(s->collector->order, p->key, p->key_len);
-    return len == g->group.key_len && memcmp(p->key, g->group.key, len) == 0;
-}
-
-/* Whether entry i belongs to the open segment and has the group's key, and its value may be combined with
- * those before; else it begins another group. */
+/* Whether entry i has the group's key, and its value may be combined with those before; else it begins
+ * another group. */
 static bool in_group(const pair_group *g, size_t i)
 {
     const spilling *s = g->spilling;
-    if (i >= g->end ||
-        s->entries[i].where >> TRM_SORT_PLACE_BITS != s->entries[g->next - 1].where >> TRM_SORT_PLACE_BITS)
+    if (i >= g->end)
         return false;
-    pair p = pair_at(s->collector->arena.base, s->entries[i].where);
-    return trm_combine_takes(p.value_len, g->bytes_left) && same_key(s, g, &p);
+    trm_stored_pair p = pair_of(s, i);
+    if (!trm_combine_takes(p.value_len, g->bytes_left))
+        return false;
+    return trm_sort_key_repeats(s->entries[i].key) ||
+           (trm_key_group_len(s->collector->order, p.key, p.key_len) == g->group.key_len &&
+            trm_key_same(p.key, g->group.key, g->group.key_len));
 }
 
 static trm_status next_value(trm_group *group, const void **value, size_t *value_len, trm_err *err)
 {
     pair_group *g = (pair_group *)group;
-    const spilling *s = g->spilling;
-    if (!g->ended && g->next < g->end) {
-        prefetch_pair(s, g->next);
-        pair p = pair_at(s->collector->arena.base, s->entries[g->next].where);
-        *value = p.value;
-        *value_len = p.value_len;
-        g->bytes_left -= p.value_len < g->bytes_left ? p.value_len : g->bytes_left;
-        g->next++;
-        g->ended = !in_group(g, g->next);
-        return TRM_OK;
-    }
-    return TRM_EOF;
+    if (g->ended)
+        return TRM_EOF;
+    prefetch_pair(g->spilling, g->next);
+    trm_stored_pair p = pair_of(g->spilling, g->next++);
+    *value = p.value;
+    *value_len = p.value_len;
+    g->bytes_left -= p.value_len;
+    g->ended = !in_group(g, g->next);
+    return TRM_OK;
 }
 
-/* Combines the group that starts at entry i. Sets *after to the first entry after it. */
-static trm_status combine_from(spilling *s, size_t i, size_t *after, trm_err *err)
+/* Combines the group that starts at entry *i, and moves *i past it. */
+static trm_status combine_from(const spilling *s, size_t *i, size_t end, trm_err *err)
 {
     const trm_collector_options *o = &s->collector->options;
     const trm_key_order *order = s->collector->order;
-    pair p = pair_at(s->collector->arena.base, s->entries[i].where);
+    size_t first = (*i)++;
+    trm_stored_pair p = pair_of(s, first);
     uint64_t most = trm_combine_bytes_max(o->record_bytes_max, o->merge_bytes);
     pair_group g = {.group = {.key = p.key,
                               .key_len = trm_key_group_len(order, p.key, p.key_len),
                               .source = o->source,
                               .next = next_value},
                     .spilling = s,
-                    .next = i + 1,
-                    .end = s->count,
+                    .next = first,
+                    .end = end,
                     .bytes_left = most > p.value_len ? most - p.value_len : 0};
+    prefetch_pair(s, first);
     /* A single value needs no combining. */
-    if (!trm_combine_takes(p.value_len, most) || !in_group(&g, i + 1)) {
-        *after = i + 1;
+    if (!trm_combine_takes(p.value_len, most) || !in_group(&g, first + 1))
         return trm_run_writer_put(s->collector->writer, p.key, p.key_len, p.value, p.value_len, err);
-    }
-    g.next = i;
     g.bytes_left = most;
     trm_group_out out = {.writer = s->collector->writer,
                          .order = order,
@@ -249,122 +329,69 @@ static trm_status combine_from(spilling *s, size_t i, size_t *after, trm_err *er
                          .merge_bytes = o->merge_bytes,
                          .source = o->source};
     trm_status status = o->combine(o->combine_context, &g.group, &out, err);
-    if (g.next == i) /* the combiner read no value */
-        g.next = i + 1;
+    if (g.next == first) /* the combiner read no value */
+        g.next++;
     while (status == TRM_OK && !g.ended && in_group(&g, g.next))
         g.next++;
-    *after = g.next;
+    *i = g.next;
     return status;
 }
 
-static trm_status write_combined(spilling *s, const trm_sort_keys *keys, trm_err *err)
+static trm_status write_combined(const spilling *s, size_t i, size_t end, trm_err *err)
 {
     trm_status status = TRM_OK;
-    for (size_t i = 0; status == TRM_OK && i < s->count;) {
-        status = segment_of(s, keys, i, err);
-        if (status == TRM_OK)
-            status = combine_from(s, i, &i, err);
-    }
+    while (status == TRM_OK && i < end)
+        status = combine_from(s, &i, end, err);
     return status;
 }
 
 /* ---- Spills ----------------------------------------------------------------------- */
 
-static uint32_t sorted_partitions(const trm_collector *self)
+trm_status trm_collector_spill(trm_collector *self, trm_err *err)
 {
-    return self->partitioning == TRM_COLLECTOR_BY_SORTING ? 1 : trm_collector_partitions(self);
-}
-
-static trm_sort_entry *sort(trm_collector *self, trm_sort_entry *entries, trm_sort_entry *scratch,
-                            size_t count, const trm_sort_keys *keys)
-{
-    uint64_t (*now_ns)(void) = self->options.now_ns;
-    uint64_t begun_ns = now_ns ? now_ns() : 0;
-    trm_sort_entry *sorted = trm_sort(entries, scratch, count, sorted_partitions(self), keys);
-    self->sort_ns += now_ns ? now_ns() - begun_ns : 0;
-    return sorted;
-}
-
-trm_status trm_collector_spill_pairs(trm_collector *self, trm_err *err)
-{
-    trm_status status = self->count ? need_file(self, err) : TRM_OK;
-    if (status != TRM_OK || self->count == 0)
+    trm_pair_buffer *buffer = self->buffer;
+    trm_status status = buffer->count ? need_file(self, err) : TRM_OK;
+    if (status != TRM_OK || buffer->count == 0)
         return status;
-    trm_sort_keys keys = {locate_pair, self->arena.base};
-    trm_sort_entry *scratch = self->entries - self->count;
-    assert((uint8_t *)scratch >= self->pairs);
-    size_t average = (size_t)(self->pairs - self->arena.base) / self->count;
-    spilling s = {
-        .pair_bytes = (average < PREFETCH_BYTES_MAX ? average : PREFETCH_BYTES_MAX) + PREFETCH_LINE_BYTES - 1,
-        .collector = self,
-        .entries = sort(self, self->entries, scratch, self->count, &keys),
-        .count = self->count,
-        .partition = UINT32_MAX,
-    };
-    status = self->options.combine ? write_combined(&s, &keys, err) : write_pairs(&s, &keys, err);
-    self->pairs = self->arena.base;
-    self->entries = trm_collector_entries_end(self);
-    self->count = 0;
-    self->spills++;
-    return status;
-}
-
-static trm_status sort_and_write(trm_collector *self, trm_err *err)
-{
-    trm_fold_table *table = self->table;
-    trm_sort_keys keys = {locate_slot, table};
-    trm_sort_entry *scratch, *entries = trm_fold_table_entries(table, &scratch);
-    for (size_t i = 0; sorted_partitions(self) > 1 && i < table->used; i++) {
-        trm_sort_key key = trm_fold_table_key(table, (size_t)entries[i].where);
-        entries[i].where |= (uint64_t)trm_collector_partition(self, key.bytes, key.len)
-                            << TRM_SORT_PLACE_BITS;
+    size_t bytes = (size_t)(buffer->at - buffer->records), average = bytes / buffer->count;
+    spilling s = {.collector = self,
+                  .records = buffer->records,
+                  .entries = trm_pair_buffer_entries(buffer),
+                  .count = buffer->count,
+                  .suffix = suffix_of(self),
+                  .first = trm_record_load(buffer->records),
+                  .pair_bytes = average < PREFETCH_BYTES_MAX ? average : PREFETCH_BYTES_MAX};
+    s.in_entries = fit_in_entries(&s, bytes);
+    self->paths.spills_in_entries += s.in_entries;
+    self->paths.spills_bypassing += buffer->fold && !buffer->looks_up;
+    sort(&s);
+    for (uint32_t i = 0, from = 0; i < self->options.partitions && status == TRM_OK; from = self->ends[i++]) {
+        if (from == self->ends[i])
+            continue;
+        status = trm_collector_open_segment(self, self->first_partition + i, err);
+        if (status == TRM_OK)
+            status = self->options.combine ? write_combined(&s, from, self->ends[i], err)
+                                           : write_pairs(&s, from, self->ends[i], err);
     }
-    spilling s = {
-        .collector = self,
-        .entries = sort(self, entries, scratch, table->used, &keys),
-        .count = table->used,
-        .partition = UINT32_MAX,
-    };
-    trm_status status = write_table(&s, &keys, err);
-    trm_fold_table_clear(table);
-    return status;
-}
-
-static trm_status spill_table(trm_collector *self, trm_err *err)
-{
-    trm_status status = need_file(self, err);
-    if (status == TRM_OK)
-        status = sort_and_write(self, err);
+    trm_pair_buffer_spilled(buffer, buffer->fold ? s.written : s.count);
     self->spills++;
     return status;
-}
-
-/* The queued pairs may fill the table more than once. */
-trm_status trm_collector_settle(trm_collector *self, trm_err *err)
-{
-    trm_status status = TRM_OK;
-    while (status == TRM_OK && trm_fold_table_settle(self->table) == TRM_AGAIN)
-        status = spill_table(self, err);
-    return status;
-}
-
-trm_status trm_collector_spill_table(trm_collector *self, trm_err *err)
-{
-    trm_status status = trm_collector_settle(self, err);
-    return status == TRM_OK && self->table->used ? spill_table(self, err) : status;
 }
 
 trm_status trm_collector_spill_pair(trm_collector *self, const void *key, size_t key_len, const void *value,
                                     size_t value_len, trm_err *err)
 {
-    uint32_t partition = self->partitioning == TRM_COLLECTOR_BY_SORTING
-                             ? trm_split_points_find(self->options.split_points, key, key_len)
-                             : trm_collector_partition(self, key, key_len);
+    const trm_collector_options *o = &self->options;
+    uint32_t partition =
+        o->split_points ? trm_split_points_find(o->split_points, key, key_len)
+                        : trm_key_partition(key, trm_key_group_len(self->order, key, key_len), o->partitions);
     trm_status status = need_file(self, err);
     if (status == TRM_OK)
-        status = trm_collector_open_segment(self, partition, err);
+        status = trm_collector_open_segment(self, self->first_partition + partition, err);
     if (status == TRM_OK)
         status = trm_run_writer_put(self->writer, key, key_len, value, value_len, err);
+    self->buffer->pairs_spilled++;
+    self->buffer->bytes_in += key_len + value_len;
     self->spills++;
     return status;
 }

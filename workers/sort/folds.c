@@ -1,5 +1,7 @@
 #include "workers/sort/folds.h"
 
+#include "workers/runs/record.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -26,7 +28,6 @@ void trm_fold_init(trm_fold *self, void (*call)(void *into, const void *value), 
     for (uint32_t i = 0; i < row->numbers; i++) {
         self->type[i] = trm_row_type(row, i); /* a user fold may call a built-in one */
         self->number[i] = (uint8_t)(what < 0 ? TRM_FOLD_OP_CALL : op_of(what, self->type[i]));
-        self->rounds |= self->number[i] == TRM_FOLD_OP_CALL || self->number[i] == TRM_FOLD_OP_SUM_F64;
     }
     if (what >= 0)
         self->op = row->numbers == 1 ? (trm_fold_op)self->number[0] : TRM_FOLD_OP_ROW;
@@ -34,16 +35,20 @@ void trm_fold_init(trm_fold *self, void (*call)(void *into, const void *value), 
 
 void trm_fold_slowly(const trm_fold *self, void *into, const void *value)
 {
-    uint64_t aligned[TRM_FOLD_NUMBERS_MAX], *to = into;
-    memcpy(aligned, value, self->bytes);
+    uint8_t *to = into;
     if (self->op == TRM_FOLD_OP_CALL) {
+        uint64_t aligned[2][TRM_FOLD_NUMBERS_MAX];
+        trm_copy_words(aligned[0], into, self->bytes);
+        trm_copy_words(aligned[1], value, self->bytes);
         current = self;
-        self->call(into, aligned);
+        self->call(aligned[0], aligned[1]);
         current = NULL;
+        trm_copy_words(into, aligned[0], self->bytes);
         return;
     }
-    for (size_t i = 0; i < self->bytes / 8; i++)
-        to[i] = trm_fold_u64((trm_fold_op)self->number[i], to[i], aligned[i]);
+    for (size_t i = 0; i < self->bytes / 8; i++, to += 8)
+        trm_store_u64(to, trm_fold_u64((trm_fold_op)self->number[i], trm_load_u64(to),
+                                       trm_load_u64((const uint8_t *)value + 8 * i)));
 }
 
 static void fold_each(int what, void *into, const void *value)

@@ -25,7 +25,6 @@ typedef enum trm_fold_op {
 typedef struct trm_fold {
     size_t bytes; /* of a value */
     trm_fold_op op;
-    bool rounds;                          /* may round, so the result depends on fold order */
     uint8_t number[TRM_FOLD_NUMBERS_MAX]; /* trm_fold_op of each number, if built-in */
     char type[TRM_FOLD_NUMBERS_MAX];      /* type of each number */
     void (*call)(void *into, const void *value);
@@ -96,7 +95,7 @@ static inline uint64_t trm_fold_u64(trm_fold_op op, uint64_t a, uint64_t b)
     return a;
 }
 
-/* Works for any fold: folds `value`, which may be unaligned, into `into`, which must be 8-byte aligned. */
+/* Works for any fold: folds `value` into `into`. Both may be unaligned. */
 void trm_fold_slowly(const trm_fold *self, void *into, const void *value);
 static inline void trm_fold_into(const trm_fold *self, void *into, const void *value)
 {
@@ -104,6 +103,12 @@ static inline void trm_fold_into(const trm_fold *self, void *into, const void *v
         trm_store_u64(into, trm_fold_u64(self->op, trm_load_u64(into), trm_load_u64(value)));
     else
         trm_fold_slowly(self, into, value);
+}
+/* The same for a row of one number. */
+static inline uint64_t trm_fold_one(const trm_fold *self, uint64_t into, uint64_t value)
+{
+    trm_fold_into(self, &into, &value);
+    return into;
 }
 
 #endif

@@ -6,6 +6,7 @@
 #ifndef TRM_WORKERS_GROUP_H
 #define TRM_WORKERS_GROUP_H
 
+#include "workers/runs/record.h"
 #include "workers/sort/key_order.h"
 
 #include <stddef.h>
@@ -16,14 +17,24 @@ struct trm_group {
     const void *key; /* encoded (key_order.h); valid, at a fixed address, until the next group is requested */
     size_t key_len;  /* without the tail */
     uint32_t source; /* of the value returned last */
+    uint32_t ready;  /* so many more values of that source lie in consecutive records … */
+    const uint8_t *record; /* … from here on */
     trm_status (*next)(trm_group *self, const void **value, size_t *value_len, trm_err *err);
 };
 
 /* Gets the next value, valid until the next call. Returns TRM_OK, TRM_EOF at the end (also on later calls),
- * or a read error. The group's producer skips unread values. */
+ * or a read error. The group's producer skips unread values. 16 bytes are readable at the key and at each
+ * value. */
 static inline trm_status trm_group_next(trm_group *self, const void **value, size_t *value_len, trm_err *err)
 {
-    return self->next(self, value, value_len, err);
+    if (!self->ready)
+        return self->next(self, value, value_len, err);
+    trm_stored_pair pair = trm_record_load(self->record);
+    self->ready--;
+    self->record = pair.value + pair.value_len;
+    *value = pair.value;
+    *value_len = pair.value_len;
+    return TRM_OK;
 }
 
 /* Where a combiner's pairs go. */

@@ -48,9 +48,3 @@ uint64_t trm_key_hash_long(const void *key, size_t len, uint64_t seed)
     h = trm_key_mix(trm_load_u64(at) ^ h, trm_load_u64(at + 8) ^ TRM_KEY_HASH_B ^ (uint64_t)len);
     return trm_key_mix(h ^ seed, TRM_KEY_HASH_B);
 }
-
-uint32_t trm_key_partition(const void *key, size_t key_len, uint32_t partitions)
-{
-    uint64_t hash = trm_key_hash_seeded(key, key_len, TRM_KEY_HASH_SEED);
-    return trm_hash_partition(trm_key_mix(hash ^ TRM_KEY_HASH_SEED, TRM_KEY_HASH_B), partitions);
-}

@@ -27,6 +27,7 @@ static inline trm_key16 trm_key16_load(const void *key, size_t len)
 {
 #ifndef TRM_SANITIZED
     if (__builtin_expect(((uintptr_t)key & (TRM_KEY_PAGE_BYTES - 1)) <= TRM_KEY_PAGE_BYTES - 16, 1)) {
+        __asm__("" : "+r"(key)); /* the compiler must not know where the key ends */
         const uint64_t *mask = trm_key_masks[len < 16 ? len : 16];
         return (trm_key16){trm_load_u64(key) & mask[0], trm_load_u64((const uint8_t *)key + 8) & mask[1]};
     }
@@ -34,19 +35,11 @@ static inline trm_key16 trm_key16_load(const void *key, size_t len)
     return trm_key16_load_exactly(key, len);
 }
 
-/* The first 8 bytes as an integer with the same sort order. */
-static inline uint64_t trm_key_prefix(const void *key, size_t len)
+/* Whether one of the first `len` bytes, at most 16, is zero (Warren, Hacker's Delight, 6-1). */
+static inline bool trm_key16_has_zero(trm_key16 k, size_t len)
 {
-#ifndef TRM_SANITIZED
-    if (__builtin_expect(len >= 8, 1))
-        return __builtin_bswap64(trm_load_u64(key));
-    if (((uintptr_t)key & (TRM_KEY_PAGE_BYTES - 1)) <= TRM_KEY_PAGE_BYTES - 8)
-        return __builtin_bswap64(trm_load_u64(key) & trm_key_masks[len][0]);
-#endif
-    uint8_t room[8] = {0};
-    if (len)
-        memcpy(room, key, len < 8 ? len : 8);
-    return __builtin_bswap64(trm_load_u64(room));
+    const uint64_t ones = 0x0101010101010101ull, *mask = trm_key_masks[len];
+    return (((k.low - ones) & ~k.low & mask[0]) | ((k.high - ones) & ~k.high & mask[1])) & ones << 7;
 }
 
 /* Whether two keys of the same length are equal. Compares short keys inline, which is cheaper than a call. */
@@ -91,13 +84,17 @@ static inline uint64_t trm_key_hash_seeded(const void *key, size_t len, uint64_t
                      : trm_key_hash_long(key, len, seed);
 }
 
-/* The partition that hashing gives a key: the same in every process and version of a job. */
-uint32_t trm_key_partition(const void *key, size_t key_len, uint32_t partitions);
-
 /* Maps a hash's upper 32 bits to [0, partitions). */
 static inline uint32_t trm_hash_partition(uint64_t hash, uint32_t partitions)
 {
     return (uint32_t)(((hash >> 32) * partitions) >> 32);
+}
+
+/* The partition that hashing gives a key: the same in every process and version of a job. */
+static inline uint32_t trm_key_partition(const void *key, size_t key_len, uint32_t partitions)
+{
+    uint64_t hash = trm_key_hash_seeded(key, key_len, TRM_KEY_HASH_SEED);
+    return trm_hash_partition(trm_key_mix(hash ^ TRM_KEY_HASH_SEED, TRM_KEY_HASH_B), partitions);
 }
 
 #endif

@@ -1,6 +1,20 @@
 #include "workers/sort/key_order.h"
 
-#include "workers/sort/key.h"
+static void choose_form(trm_key_order *self)
+{
+    const trm_row *row = &self->shape->key;
+    if (row->text && !row->numbers)
+        self->form = self->ordered ? TRM_KEY_TEXT_ORDERED : TRM_KEY_TEXT;
+    if (row->text || row->numbers < 1 || row->numbers > 2)
+        return;
+    for (uint32_t i = 0; i < row->numbers; i++) {
+        const trm_row_piece *piece = &row->piece[i < row->piece[0].count ? 0 : 1];
+        if (piece->type == 'f')
+            return;
+        self->flip[i] = trm_number_encode(piece->type, piece->descending, 0);
+    }
+    self->form = row->numbers == 1 ? TRM_KEY_INTEGER : TRM_KEY_INTEGERS;
+}
 
 void trm_key_order_init(trm_key_order *self, const trm_shape *shape, bool reduces)
 {
@@ -10,6 +24,7 @@ void trm_key_order_init(trm_key_order *self, const trm_shape *shape, bool reduce
     for (uint32_t i = 0; i < shape->sources && self->ordered; i++)
         self->tail[i] = (uint8_t)(2 + 8 * shape->value[i].marks);
     self->plain = !self->ordered && !shape->key.numbers;
+    choose_form(self);
 }
 
 void trm_key_order_of_data(trm_key_order *self, trm_shape *shape, const trm_row *key, const trm_row *value)
@@ -52,8 +67,8 @@ static uint8_t *encode_bytes(const uint8_t *from, size_t len, uint8_t *to, const
     return to;
 }
 
-__attribute__((noinline)) static size_t encode(const trm_key_order *self, uint32_t source, const void *key,
-                                               size_t key_len, const void *value, uint8_t *out)
+size_t trm_key_encode(const trm_key_order *self, uint32_t source, const void *key, size_t key_len,
+                      const void *value, uint8_t *out)
 {
     const trm_row *row = &self->shape->key, *of_value = &self->shape->value[source];
     size_t numbers = (size_t)row->numbers * 8, tail = self->tail[source];
@@ -77,43 +92,10 @@ __attribute__((noinline)) static size_t encode(const trm_key_order *self, uint32
     return (size_t)(at - out);
 }
 
-/* Whether one of the first `len` bytes, at most 16, is zero (Warren, Hacker's Delight, 6-1). */
-static inline bool has_zero(trm_key16 k, size_t len)
-{
-    const uint64_t ones = 0x0101010101010101ull, *mask = trm_key_masks[len];
-    return (((k.low - ones) & ~k.low & mask[0]) | ((k.high - ones) & ~k.high & mask[1])) & ones << 7;
-}
-
-/* Most ordered keys are short texts without marked numbers. They are stored as two whole words: the collector
- * loads whole words next, and a load that spans several smaller stores stalls the processor. */
-size_t trm_key_encode(const trm_key_order *self, uint32_t source, const void *key, size_t key_len,
-                      const void *value, uint8_t *out)
-{
-    if (!self->shape->key.numbers && self->tail[source] == 2 && key_len >= 1 && key_len <= 16 - 4) {
-        trm_key16 k = trm_key16_load(key, key_len);
-        if (!has_zero(k, key_len)) {
-            trm_store_u64(out, k.low);
-            trm_store_u64(out + 8, k.high);
-            if (source)
-                out[key_len + 3] = (uint8_t)source;
-            return key_len + 4;
-        }
-    }
-    return encode(self, source, key, key_len, value, out);
-}
-
-static size_t decode_bytes(const uint8_t *from, size_t len, uint8_t *to, size_t room)
+static size_t decode_bytes(const uint8_t *from, size_t len, uint8_t *to)
 {
     uint8_t *begin = to;
     len = len >= 2 ? len - 2 : 0; /* drop the terminator */
-    if (len >= 1 && len <= 16) {
-        trm_key16 k = trm_key16_load(from, len);
-        if (!has_zero(k, len) && room >= 16) {
-            trm_store_u64(to, k.low);
-            trm_store_u64(to + 8, k.high);
-            return len;
-        }
-    }
     while (len) {
         const uint8_t *zero = memchr(from, 0, len);
         size_t some = zero ? (size_t)(zero - from) + 1 : len;
@@ -137,7 +119,7 @@ size_t trm_key_decode(const trm_key_order *self, const void *group, size_t group
             trm_store_u64(
                 to, trm_number_decode(row->piece[i].type, row->piece[i].descending, trm_load_u64(from)));
     if (row->text && self->ordered) {
-        to += decode_bytes(from, left, to, TRM_KEY_BYTES_MAX - (size_t)(to - out));
+        to += decode_bytes(from, left, to);
     } else if (left) {
         memcpy(to, from, left);
         to += left;

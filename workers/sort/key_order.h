@@ -11,15 +11,27 @@
 #define TRM_WORKERS_KEY_ORDER_H
 
 #include "jobs/model/shape.h"
+#include "workers/sort/key.h"
 
 #define TRM_KEY_TAIL_BYTES_MAX (2u + 8u * TRM_ROW_MARKS_MAX)
 #define TRM_KEY_TOO_LONG SIZE_MAX
+
+/* The rows of keys that are encoded and decoded inline, in two words. */
+typedef enum trm_key_form {
+    TRM_KEY_OTHER = 0,
+    TRM_KEY_TEXT,         /* "s", plain */
+    TRM_KEY_TEXT_ORDERED, /* "s" */
+    TRM_KEY_INTEGER,      /* "u" or "i" */
+    TRM_KEY_INTEGERS      /* two of them */
+} trm_key_form;
 
 /* Data sets also use the ordered encoding, with source 0; each reader substitutes its own source number. */
 typedef struct trm_key_order {
     const trm_shape *shape;
     bool plain, ordered;
     uint8_t tail[TRM_SOURCES_MAX]; /* tail length by source; 0 unless ordered */
+    trm_key_form form;
+    uint64_t flip[2]; /* of integers: the encoding of 0 */
 } trm_key_order;
 
 /* Borrows the shape. `reduces`: the job has a reduce, or a combine that takes its place, which may ask from
@@ -45,7 +57,61 @@ static inline size_t trm_key_group_len(const trm_key_order *self, const void *ke
  * does not fit. `key` and `value` must match their rows. Not for plain keys. */
 size_t trm_key_encode(const trm_key_order *self, uint32_t source, const void *key, size_t key_len,
                       const void *value, uint8_t *out);
+/* The same in two words, for the most common keys. Returns false for all others, and for a key that does not
+ * match its row. */
+__attribute__((always_inline)) static inline bool trm_key_encode_short(const trm_key_order *self,
+                                                                       uint32_t source, const void *key,
+                                                                       size_t key_len, trm_key16 *out,
+                                                                       size_t *out_len)
+{
+    size_t tail = self->tail[source];
+    if (self->form == TRM_KEY_TEXT && key_len - 1 < 16) {
+        *out = trm_key16_load(key, key_len);
+        *out_len = key_len;
+    } else if (self->form == TRM_KEY_INTEGER && key_len == 8 && tail <= 2) {
+        *out = (trm_key16){__builtin_bswap64(trm_load_u64(key)) ^ self->flip[0], tail ? source << 8 : 0};
+        *out_len = 8 + tail;
+    } else if (self->form == TRM_KEY_TEXT_ORDERED && key_len - 1 < 12 && tail == 2) {
+        *out = trm_key16_load(key, key_len);
+        *out_len = key_len + 4;
+        if (trm_key16_has_zero(*out, key_len))
+            return false;
+        uint64_t last = (uint64_t)source << (key_len + 3) % 8 * 8;
+        out->low |= key_len + 3 < 8 ? last : 0;
+        out->high |= key_len + 3 < 8 ? 0 : last;
+    } else if (self->form == TRM_KEY_INTEGERS && key_len == 16 && !tail) {
+        *out = (trm_key16){__builtin_bswap64(trm_load_u64(key)) ^ self->flip[0],
+                           __builtin_bswap64(trm_load_u64((const uint8_t *)key + 8)) ^ self->flip[1]};
+        *out_len = 16;
+    } else {
+        return false;
+    }
+    return true;
+}
+
 /* Decodes a group into its native key and returns the length. `out` holds TRM_KEY_BYTES_MAX. */
 size_t trm_key_decode(const trm_key_order *self, const void *group, size_t group_len, uint8_t *out);
+
+/* The same for the most common groups, followed by a zero byte; returns SIZE_MAX for all others. Reads 16
+ * bytes. It stores whole words, because a load that spans several smaller stores stalls the processor. */
+static inline size_t trm_key_decode_short(const trm_key_order *self, const uint8_t *group, size_t len,
+                                          uint64_t *out)
+{
+    trm_key16 k = {trm_load_u64(group), trm_load_u64(group + 8)};
+    if (self->form >= TRM_KEY_INTEGER) {
+        bool two = self->form == TRM_KEY_INTEGERS;
+        out[0] = __builtin_bswap64(k.low ^ self->flip[0]);
+        out[1] = two ? __builtin_bswap64(k.high ^ self->flip[1]) : 0;
+        out[2] = 0;
+        return len == (two ? 16u : 8u) ? len : SIZE_MAX;
+    }
+    len -= self->form == TRM_KEY_TEXT_ORDERED ? 2 : 0;
+    if (self->form == TRM_KEY_OTHER || len > 16 || (self->ordered && trm_key16_has_zero(k, len)))
+        return SIZE_MAX;
+    out[0] = k.low & trm_key_masks[len][0];
+    out[1] = k.high & trm_key_masks[len][1];
+    out[2] = 0;
+    return len;
+}
 
 #endif

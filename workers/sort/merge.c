@@ -1,5 +1,7 @@
 #include "workers/sort/merge_self.h"
 
+#include "workers/sort/group_out.h"
+
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -28,11 +30,11 @@ trm_status trm_merge_create(trm_merge **out, const trm_merge_options *options, t
     self->options.scratch_dir = strdup(options->scratch_dir);
     self->folds = options->fold[0] && !options->order->ordered;
     self->key = malloc(TRM_KEY_BYTES_MAX + KEY_SLACK);
-    self->folded_key = malloc(TRM_KEY_BYTES_MAX + KEY_SLACK);
+    self->last_key = malloc(TRM_KEY_BYTES_MAX + KEY_SLACK);
     self->lost = TRM_MERGE_NOT_AN_INPUT;
     self->fan_in = fan_in_allowed();
     trm_status status = trm_block_reader_init(&self->blocks, options->policy, options->now_ns, err);
-    if (status == TRM_OK && (!self->key || !self->folded_key || !self->options.scratch_dir))
+    if (status == TRM_OK && (!self->key || !self->last_key || !self->options.scratch_dir))
         status = trm_err_set(err, TRM_ENOMEM, "no memory for a merge");
     if (status != TRM_OK) {
         trm_merge_destroy(self);
@@ -52,16 +54,17 @@ void trm_merge_destroy(trm_merge *self)
     trm_block_reader_close(&self->blocks);
     free((char *)(uintptr_t)self->options.scratch_dir);
     free(self->key);
-    free(self->folded_key);
+    free(self->last_key);
     free(self);
 }
 
 void trm_merge_close_cursors(trm_merge *self)
 {
-    for (uint32_t i = 0; i < self->tree.count; i++)
-        trm_merge_cursor_release(&self->tree.cursors[i]);
-    self->tree.count = self->tree.left = 0;
-    self->in_group = false;
+    for (uint32_t i = 0; i < self->slabs.count; i++)
+        trm_merge_cursor_release(&self->slabs.cursors[i]);
+    self->slabs = (trm_slabs){.last_key = self->last_key};
+    self->group.ready = 0;
+    self->group_ended = true;
 }
 
 void trm_merge_close(trm_merge *self)
@@ -91,258 +94,271 @@ void trm_merge_stats_get(const trm_merge *self, trm_merge_stats *out)
 
 /* ---- Cursors --------------------------------------------------------------------- */
 
-trm_status trm_merge_failed_at(trm_merge *self, const trm_merge_source *source, trm_status status)
+/* Records which input is unreadable; returns `status`. */
+static trm_status failed_at(trm_merge *self, const trm_merge_source *source, trm_status status)
 {
     if (status == TRM_ELOST || status == TRM_ECORRUPT)
         self->lost = source->input;
     return status;
 }
 
-/* Opens sources [first, first + count), which must fit in the arena, and reads their first records. Adjacent
- * segments of one file share its handle. */
+static trm_status bound_failed(trm_merge *self, trm_status status)
+{
+    return status == TRM_EOF
+               ? status
+               : failed_at(self, &self->sources[self->slabs.cursors[self->slabs.bound].source], status);
+}
+
+/* How many records of the sources get one key of a window beyond the least, so that the windows end at about
+ * the same key and fit in the arena. */
+static uint64_t records_per_key(const trm_merge *self, const trm_merge_source *sources, uint32_t count)
+{
+    size_t spare = trm_merge_cursors_room(self);
+    uint64_t records = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        assert(spare >= trm_merge_cursor_bytes(&sources[i]));
+        spare -= trm_merge_cursor_bytes(&sources[i]);
+        records += sources[i].at.segment.records;
+    }
+    size_t keys = spare / TRM_SLAB_KEY_BYTES < TRM_SLAB_KEYS ? spare / TRM_SLAB_KEY_BYTES : TRM_SLAB_KEYS;
+    return keys ? records / keys + 1 : UINT64_MAX;
+}
+
+static void drop_file(trm_merge *self, trm_merge_file *file)
+{
+    if (file->users && --file->users == 0)
+        self->options.fs->ops->close(file->file);
+}
+
+/* arena: [ cursors │ files │ their order │ buffer, window │ buffer, window │ … │ entries ] */
 trm_status trm_merge_open_cursors(trm_merge *self, size_t first, uint32_t count, trm_err *err)
 {
-    uint8_t *at = self->options.arena.base;
     trm_fs *fs = self->options.fs;
-    trm_merge_cursor *cursors = (trm_merge_cursor *)at;
-    trm_merge_node *nodes = (trm_merge_node *)(cursors + count);
-    trm_merge_file *files = (trm_merge_file *)(nodes + count), *file = files;
-    at = (uint8_t *)(files + count);
-    self->tree = (trm_merge_tree){.cursors = cursors, .nodes = nodes};
+    trm_slabs *slabs = &self->slabs;
+    uint64_t per_key = records_per_key(self, self->sources + first, count);
+    slabs->base = self->options.arena.base;
+    slabs->cursors = (trm_merge_cursor *)slabs->base;
+    trm_merge_file *files = (trm_merge_file *)(slabs->cursors + count), *file = files;
+    slabs->order = (uint32_t *)(files + count);
+    uint8_t *at = (uint8_t *)(slabs->order + count + count % 2);
     trm_status status = TRM_OK;
     *file = (trm_merge_file){0};
     for (uint32_t i = 0; i < count && status == TRM_OK; i++) {
         const trm_merge_source *source = &self->sources[first + i];
-        trm_merge_cursor *cursor = &cursors[i];
-        if (i == 0 || strcmp(source->at.path, source[-1].at.path)) {
-            if (i && --file->users == 0) { /* drop this loop's reference */
-                fs->ops->close(file->file);
-                file->file = NULL;
-            }
+        trm_merge_cursor *cursor = &slabs->cursors[i];
+        if (i == 0 || strcmp(source->at.path, source[-1].at.path) != 0) {
+            drop_file(self, file); /* this loop's reference */
             file = &files[i];
             *file = (trm_merge_file){0};
             status = fs->ops->open(fs, source->at.path, TRM_FS_READ, &file->file, err);
             if (status != TRM_OK) {
                 trm_err_wrap(err, "output of map task %u (attempt %u)", source->at.task, source->at.attempt);
-                file->users = 0;
-                status = trm_merge_failed_at(self, source, status);
-                break;
+                return failed_at(self, source, status);
             }
             file->users = 1;
         }
         size_t bytes = trm_segment_buffer_bytes(&source->at.segment);
         file->users++;
-        *cursor = (trm_merge_cursor){.file = file, .source = (uint32_t)(first + i), .data = source->at.data};
-        self->tree.count++;
+        *cursor = (trm_merge_cursor){.file = file,
+                                     .source = (uint32_t)(first + i),
+                                     .data = source->at.data,
+                                     .window = (trm_sort_key *)(at + bytes),
+                                     .room = trm_merge_window_min(source) +
+                                             (uint32_t)(source->at.segment.records / per_key)};
+        slabs->count++;
         trm_segment_reader_init(&cursor->reader, &source->at, file->file, &self->blocks, at, bytes);
-        at += bytes;
-        status = trm_merge_failed_at(self, source, trm_merge_cursor_next(cursor, err));
-        if (status == TRM_OK && cursor->reader.offset == cursor->reader.offset_end)
-            trm_merge_cursor_release(cursor); /* the whole segment is buffered */
+        at = (uint8_t *)(cursor->window + cursor->room);
+        status = failed_at(self, source, trm_merge_cursor_fill(cursor, slabs->base, err));
     }
-    assert(at <= self->options.arena.base + trm_merge_cursors_room(self));
-    if (file->users && --file->users == 0)
-        fs->ops->close(file->file);
+    drop_file(self, file);
+    slabs->entries = (trm_sort_entry *)at;
     if (status == TRM_OK)
-        trm_merge_tree_build(&self->tree);
+        trm_slabs_begin(slabs);
     return status;
 }
 
-static inline trm_status advance(trm_merge *self, trm_err *err)
+/* ---- Entries ---------------------------------------------------------------------- */
+
+/* Makes sure that there is an unread entry, the *next* entry. Returns TRM_EOF at the end. */
+static inline trm_status peek(trm_merge *self, trm_err *err)
 {
-    trm_status status = trm_merge_tree_advance(&self->tree, err);
-    if (__builtin_expect(status != TRM_OK, 0))
-        trm_merge_failed_at(self, &self->sources[trm_merge_tree_champion(&self->tree)->source], status);
-    return status;
+    if (__builtin_expect(self->slabs.at != self->slabs.end, 1))
+        return TRM_OK;
+    trm_status status = trm_slabs_next(&self->slabs, err);
+    return status == TRM_OK ? status : bound_failed(self, status);
 }
 
-trm_status trm_merge_advance(trm_merge *self, trm_err *err)
+static inline const uint8_t *key_of(const trm_merge *self, trm_sort_key entry)
 {
-    return advance(self, err);
+    return self->slabs.base + entry.place;
 }
 
-/* ---- Groups ---------------------------------------------------------------------- */
+static inline const uint8_t *record_of(const trm_merge *self, trm_sort_key entry)
+{
+    return key_of(self, entry) - trm_sort_key_head(entry);
+}
 
-/* Whether the champion's key is the group's. */
-static inline bool same_key(const trm_merge *self)
+static inline uint32_t source_of(const trm_merge *self, trm_sort_key entry)
+{
+    return trm_key_source(self->options.order, key_of(self, entry), trm_sort_key_len(entry));
+}
+
+/* Copies the key of the next entry, which becomes that of the group. */
+static inline void take_key(trm_merge *self)
+{
+    trm_sort_key entry = self->slabs.at->key;
+    const uint8_t *key = key_of(self, entry);
+    size_t len = trm_sort_key_len(entry);
+    memcpy(self->key, key, 16);
+    if (len > 16)
+        memcpy(self->key, key, len);
+    self->group.key = self->key;
+    self->group.key_len = trm_key_group_len(self->options.order, key, len);
+    self->group.source = source_of(self, entry);
+}
+
+/* Whether the next entry belongs to the group, as the entry before it does. */
+__attribute__((always_inline)) static inline bool continues_group(const trm_merge *self)
 {
     const trm_key_order *order = self->options.order;
-    if (self->tree.left == 0)
-        return false;
-    if (self->tree.repeats)
-        return true;
-    const trm_segment_reader *r = &trm_merge_tree_champion(&self->tree)->reader;
-    if (order->ordered) {
-        size_t len = trm_key_group_len(order, r->key, r->key_len);
-        return len == self->group.key_len && trm_key_same(r->key, self->key, len);
-    }
-    return self->tree.nodes[0].prefix == self->prefix && r->key_len == self->group.key_len &&
-           (r->key_len <= 8 || trm_key_same(r->key, self->key, r->key_len));
+    trm_sort_key entry = self->slabs.at->key;
+    if (trm_sort_key_repeats(entry) || !order->ordered)
+        return trm_sort_key_repeats(entry);
+    size_t len = trm_key_group_len(order, key_of(self, entry), trm_sort_key_len(entry));
+    return len == self->group.key_len && trm_key_same(key_of(self, entry), self->key, len);
 }
 
-static inline uint32_t champion_source(const trm_merge *self)
+/* Reassembles the value, larger than a block, of the entry that was read last. Overwrites its key. */
+static trm_status assemble_value(trm_merge *self, const void **value, size_t *value_len, trm_err *err)
 {
-    const trm_segment_reader *r = &trm_merge_tree_champion(&self->tree)->reader;
-    return trm_key_source(self->options.order, r->key, r->key_len);
-}
-
-/* Copies the champion's key and returns its length. May read a little past its end. */
-static inline size_t copy_key(const trm_merge *self, uint8_t *to)
-{
-    const trm_segment_reader *r = &trm_merge_tree_champion(&self->tree)->reader;
-    memcpy(to, r->key, 16);
-    if (r->key_len > 16)
-        memcpy(to + 16, r->key + 16, r->key_len - 16);
-    return r->key_len;
-}
-
-/* The champion's key becomes the group's. */
-static inline void begin_group(trm_merge *self)
-{
-    size_t len = copy_key(self, self->key);
-    self->group.key = self->key;
-    self->group.key_len = trm_key_group_len(self->options.order, self->key, len);
-    self->group.source = trm_key_source(self->options.order, self->key, len);
-    self->prefix = self->tree.nodes[0].prefix;
-}
-
-/* Reassembles a value that is larger than a block. */
-static trm_status registry_value(trm_merge *self, trm_segment_reader *r, trm_err *err)
-{
+    trm_segment_reader *r = &self->slabs.cursors[self->slabs.bound].reader;
     size_t at = 0, len;
     const uint8_t *piece;
+    trm_status status = TRM_OK;
     if (r->value_len >= self->value_room_bytes)
-        return trm_err_set(err, TRM_ECORRUPT, "'%s' has a larger value than its index says", r->source->path);
-    trm_status status;
-    while ((status = trm_segment_value(r, &piece, &len, err)) == TRM_OK) {
+        status =
+            trm_err_set(err, TRM_ECORRUPT, "'%s' has a larger value than its index says", r->source->path);
+    while (status == TRM_OK && (status = trm_segment_value(r, &piece, &len, err)) == TRM_OK) {
         memcpy(self->value_room + at, piece, len);
         at += len;
     }
-    return status == TRM_EOF ? TRM_OK : status;
+    *value = self->value_room;
+    *value_len = at;
+    return status == TRM_EOF ? TRM_OK : bound_failed(self, status);
 }
 
-static inline trm_status champion_value(trm_merge *self, const void **value, size_t *value_len, trm_err *err)
+/* Reads the next entry: returns its first value, and leaves the others ready in the group. */
+static inline trm_status take_values(trm_merge *self, const void **value, size_t *value_len, trm_err *err)
 {
-    trm_merge_cursor *champion = trm_merge_tree_champion(&self->tree);
-    trm_segment_reader *r = &champion->reader;
-    *value = r->value;
-    *value_len = (size_t)r->value_len;
-    if (__builtin_expect(!r->spread, 1))
-        return TRM_OK;
-    trm_status status = registry_value(self, r, err);
-    *value = self->value_room;
-    return status == TRM_OK ? status : trm_merge_failed_at(self, &self->sources[champion->source], status);
+    trm_sort_key entry = self->slabs.at++->key;
+    if (__builtin_expect(!trm_sort_key_records(entry), 0))
+        return assemble_value(self, value, value_len, err);
+    trm_stored_pair pair = trm_record_load(record_of(self, entry));
+    self->group.ready = trm_sort_key_records(entry) - 1;
+    self->group.record = pair.value + pair.value_len;
+    *value = pair.value;
+    *value_len = pair.value_len;
+    return TRM_OK;
+}
+
+/* Reads only the first record of the next entry. */
+static trm_status take_value(trm_merge *self, const void **value, size_t *value_len, trm_err *err)
+{
+    trm_sort_key entry = self->slabs.at->key;
+    trm_status status = take_values(self, value, value_len, err);
+    if (status != TRM_OK || !self->group.ready)
+        return status;
+    trm_stored_pair next = trm_record_load(self->group.record);
+    trm_sort_key rest = trm_sort_key_make((size_t)(next.key - self->slabs.base), next.key_len,
+                                          (size_t)(next.key - self->group.record), self->group.ready);
+    memcpy(self->slabs.base + rest.place, key_of(self, entry), next.key_len); /* with the reader's source */
+    rest.about |= TRM_SORT_SAME;
+    (--self->slabs.at)->key = rest;
+    self->group.ready = 0;
+    return TRM_OK;
 }
 
 /* ---- Folding ----------------------------------------------------------------------- */
 
-static trm_status wrong_state(trm_merge *self, const trm_fold *fold, trm_err *err)
+__attribute__((noinline, cold)) static trm_status wrong_state(trm_merge *self, const trm_fold *fold,
+                                                              size_t len, trm_err *err)
 {
-    trm_merge_cursor *champion = trm_merge_tree_champion(&self->tree);
-    trm_err_set(err, TRM_ECORRUPT, "'%s' has a folded value of %" PRIu64 " bytes; expected %zu",
-                champion->reader.source->path, champion->reader.value_len, fold->bytes);
-    return trm_merge_failed_at(self, &self->sources[champion->source], TRM_ECORRUPT);
+    const uint8_t *key = key_of(self, self->slabs.at->key);
+    const trm_merge_cursor *cursor = &self->slabs.cursors[self->slabs.count - 1];
+    while (cursor->reader.buffer > key)
+        cursor--;
+    trm_err_set(err, TRM_ECORRUPT, "'%s' has a folded value of %zu bytes; expected %zu",
+                cursor->reader.source->path, len, fold->bytes);
+    return failed_at(self, &self->sources[cursor->source], TRM_ECORRUPT);
 }
 
-/* Whether the champion's key, including its tail, equals the key being folded. */
-static inline bool same_folded_key(const trm_merge *self)
-{
-    if (self->tree.nodes[0].prefix != self->prefix || self->tree.left == 0)
-        return false;
-    const trm_segment_reader *r = &trm_merge_tree_champion(&self->tree)->reader;
-    return r->key_len == self->folded_key_len &&
-           (r->key_len <= 8 || trm_key_same(r->key, self->folded_key, r->key_len));
-}
-
-trm_status trm_merge_fold(trm_merge *self, const trm_fold *fold, trm_err *err)
+/* Folds all pairs with the key of the next entry, including its tail, into self->state. */
+__attribute__((always_inline)) static inline trm_status fold_key(trm_merge *self, const trm_fold *fold,
+                                                                 trm_err *err)
 {
     bool first = true;
-    self->folded_key_len = copy_key(self, self->folded_key);
-    self->prefix = self->tree.nodes[0].prefix;
+    trm_status status;
     do {
-        const trm_segment_reader *r = &trm_merge_tree_champion(&self->tree)->reader;
-        if (r->value_len != fold->bytes || r->spread)
-            return wrong_state(self, fold, err);
-        if (first)
-            memcpy(self->state, r->value, fold->bytes);
-        else
-            trm_fold_into(fold, self->state, r->value);
-        first = false;
-        trm_status status = advance(self, err);
-        if (status != TRM_OK)
-            return status;
-    } while (same_folded_key(self));
-    return TRM_OK;
+        trm_sort_key entry = self->slabs.at->key;
+        const uint8_t *record = record_of(self, entry);
+        uint32_t left = trm_sort_key_records(entry);
+        do {
+            trm_stored_pair pair = trm_record_load(record);
+            if (pair.value_len != fold->bytes || !left)
+                return wrong_state(self, fold, pair.value_len, err);
+            if (first)
+                trm_copy_words(self->state, pair.value, pair.value_len);
+            else
+                trm_fold_into(fold, self->state, pair.value);
+            first = false;
+            record = pair.value + pair.value_len;
+        } while (--left);
+        self->slabs.at++;
+    } while ((status = peek(self, err)) == TRM_OK && trm_sort_key_repeats(self->slabs.at->key));
+    return status == TRM_EOF ? TRM_OK : status;
 }
 
 /* ---- Groups and their values ---------------------------------------------------------- */
 
-/* The champion must belong to the group and must not have been returned yet. */
-static trm_status give_value(trm_merge *self, const void **value, size_t *value_len, trm_err *err)
+/* Returns TRM_OK if the next entry belongs to the group, otherwise TRM_EOF or an error. */
+static inline trm_status peek_in_group(trm_merge *self, trm_err *err)
 {
-    uint32_t source = self->group.source = champion_source(self);
-    const trm_fold *fold = self->options.fold[source];
+    trm_status status = self->group_ended ? TRM_EOF : peek(self, err);
+    if (status == TRM_OK && !self->fresh && !continues_group(self))
+        status = TRM_EOF;
+    self->group_ended = status == TRM_EOF;
     self->fresh = false;
-    if (!fold) {
-        self->group_bytes_left -= trm_merge_tree_champion(&self->tree)->reader.value_len;
-        return champion_value(self, value, value_len, err);
-    }
-    trm_status status = trm_merge_fold(self, fold, err);
-    *value = self->state;
-    *value_len = fold->bytes;
-    self->fresh = true; /* the champion is already past the folded pairs */
-    self->group_ended = status == TRM_OK && !same_key(self);
     return status;
 }
 
 static trm_status next_value(trm_group *group, const void **value, size_t *value_len, trm_err *err)
 {
     trm_merge *self = (trm_merge *)group;
-    if (self->group_ended)
-        return TRM_EOF;
-    if (!self->fresh) {
-        trm_status status = advance(self, err);
-        if (status != TRM_OK)
-            return status;
-        self->fresh = true;
-        if (!same_key(self) || (self->one_source && champion_source(self) != group->source) ||
-            (self->one_source && !trm_combine_takes(trm_merge_tree_champion(&self->tree)->reader.value_len,
-                                                    self->group_bytes_left))) {
-            self->group_ended = true;
-            return TRM_EOF;
-        }
-    }
-    return give_value(self, value, value_len, err);
+    trm_status status = peek_in_group(self, err);
+    if (status != TRM_OK)
+        return status;
+    group->source = source_of(self, self->slabs.at->key);
+    const trm_fold *fold = self->options.fold[group->source];
+    if (!fold)
+        return take_values(self, value, value_len, err);
+    *value = self->state;
+    *value_len = fold->bytes;
+    return fold_key(self, fold, err);
 }
 
-/* Skips the group's unread values. */
-trm_status trm_merge_end_group(trm_merge *self, trm_err *err)
+static trm_status next_group(trm_merge *self, trm_err *err)
 {
-    while (!self->group_ended) {
-        trm_status status = advance(self, err);
-        if (status != TRM_OK)
-            return status;
-        self->group_ended =
-            !same_key(self) || (self->one_source && champion_source(self) != self->group.source);
-    }
-    self->in_group = false;
-    return TRM_OK;
-}
-
-trm_status trm_merge_next_group(trm_merge *self, trm_err *err)
-{
-    if (self->in_group) {
-        trm_status status = trm_merge_end_group(self, err);
-        if (status != TRM_OK)
-            return status;
-    }
-    if (self->tree.left == 0)
-        return TRM_EOF;
-    begin_group(self);
+    trm_status status;
+    self->group.ready = 0;
+    while ((status = peek_in_group(self, err)) == TRM_OK) /* skips unread values */
+        self->slabs.at++;
+    status = status == TRM_EOF ? peek(self, err) : status;
+    if (status != TRM_OK)
+        return status;
+    take_key(self);
     self->group.next = next_value;
-    self->in_group = self->fresh = true;
-    self->group_ended = self->one_source = false;
-    self->group_bytes_left = UINT64_MAX;
+    self->fresh = true;
+    self->group_ended = false;
     return TRM_OK;
 }
 
@@ -360,16 +376,14 @@ static trm_status next_folded(trm_group *group, const void **value, size_t *valu
 
 trm_status trm_merge_next(trm_merge *self, trm_group **group, trm_err *err)
 {
-    trm_status status = TRM_OK;
+    trm_status status;
     if (!self->folds) {
-        status = trm_merge_next_group(self, err);
-    } else if (self->tree.left == 0) {
-        status = TRM_EOF;
-    } else {
-        status = trm_merge_fold(self, self->options.fold[0], err);
+        status = next_group(self, err);
+    } else if ((status = peek(self, err)) == TRM_OK) {
+        take_key(self);
+        self->group.next = next_folded;
         self->fresh = true;
-        self->group =
-            (trm_group){.key = self->folded_key, .key_len = self->folded_key_len, .next = next_folded};
+        status = fold_key(self, self->options.fold[0], err);
     }
     if (__builtin_expect(status != TRM_OK, 0))
         return status;
@@ -378,26 +392,133 @@ trm_status trm_merge_next(trm_merge *self, trm_group **group, trm_err *err)
     return TRM_OK;
 }
 
-/* Here `in_group` means that the champion has already been returned. */
 trm_status trm_merge_next_pair(trm_merge *self, trm_merge_pair *out, trm_err *err)
 {
     assert(!self->options.fold[0]);
-    if (self->in_group && self->tree.left) {
-        trm_status status = advance(self, err);
-        if (__builtin_expect(status != TRM_OK, 0))
+    if (self->group.ready) {
+        out->key = self->pair_key;
+        out->key_len = self->pair_key_len;
+        return trm_group_next(&self->group, &out->value, &out->value_len, err);
+    }
+    trm_status status = peek(self, err);
+    if (__builtin_expect(status != TRM_OK, 0))
+        return status;
+    trm_sort_key entry = self->slabs.at->key;
+    bool begins = self->group_ended || !continues_group(self);
+    if (begins && self->options.order->ordered)
+        take_key(self);
+    self->stats.groups += begins;
+    self->group_ended = false;
+    out->key = self->pair_key = trm_sort_key_records(entry) ? key_of(self, entry) : self->last_key;
+    out->key_len = self->pair_key_len = trm_sort_key_len(entry);
+    return take_values(self, &out->value, &out->value_len, err);
+}
+
+/* ---- Writing ------------------------------------------------------------------------- */
+
+static trm_status copy_spread(trm_merge *self, trm_run_writer *writer, trm_err *err)
+{
+    trm_segment_reader *r = &self->slabs.cursors[self->slabs.bound].reader;
+    const uint8_t *piece;
+    size_t len;
+    self->slabs.at++;
+    trm_status status = trm_run_writer_put_key(writer, r->key, r->key_len, r->value_len, err);
+    while (status == TRM_OK) {
+        status = bound_failed(self, trm_segment_value(r, &piece, &len, err));
+        if (status == TRM_OK)
+            status = trm_run_writer_put_value(writer, piece, len, err);
+    }
+    return status == TRM_EOF ? TRM_OK : status;
+}
+
+/* Copies the next record unchanged. */
+static trm_status copy_record(trm_merge *self, trm_run_writer *writer, trm_err *err)
+{
+    trm_sort_key entry = self->slabs.at->key;
+    const void *value;
+    size_t len;
+    if (!trm_sort_key_records(entry))
+        return copy_spread(self, writer, err);
+    trm_status status = take_value(self, &value, &len, err);
+    return status == TRM_OK
+               ? trm_run_writer_put(writer, key_of(self, entry), trm_sort_key_len(entry), value, len, err)
+               : status;
+}
+
+static trm_status write_folded(trm_merge *self, const trm_fold *fold, trm_run_writer *writer, trm_err *err)
+{
+    size_t key_len = trm_sort_key_len(self->slabs.at->key);
+    take_key(self);
+    trm_status status = fold_key(self, fold, err);
+    return status == TRM_OK ? trm_run_writer_put(writer, self->key, key_len, self->state, fold->bytes, err)
+                            : status;
+}
+
+static bool combiner_takes_next(const trm_merge *self)
+{
+    return trm_combine_takes(trm_record_load(record_of(self, self->slabs.at->key)).value_len,
+                             self->group_bytes_left);
+}
+
+/* Like peek_in_group, for the values of one source. */
+static trm_status peek_in_batch(trm_merge *self, trm_err *err)
+{
+    trm_status status = peek_in_group(self, err);
+    self->group_ended |= status == TRM_OK && source_of(self, self->slabs.at->key) != self->group.source;
+    return self->group_ended ? TRM_EOF : status;
+}
+
+static trm_status next_in_batch(trm_group *group, const void **value, size_t *value_len, trm_err *err)
+{
+    trm_merge *self = (trm_merge *)group;
+    trm_status status = peek_in_batch(self, err);
+    self->group_ended |= status == TRM_OK && !combiner_takes_next(self);
+    if (status != TRM_OK || self->group_ended)
+        return self->group_ended ? TRM_EOF : status;
+    status = take_value(self, value, value_len, err);
+    self->group_bytes_left -= *value_len;
+    return status;
+}
+
+/* A combiner may concatenate its values, so it gets a key's values in batches of bounded size. A single value
+ * over that bound is copied unchanged. */
+static trm_status write_combined(trm_merge *self, uint32_t source, trm_run_writer *writer, trm_err *err)
+{
+    const trm_merge_options *o = &self->options;
+    self->group_bytes_left = trm_combine_bytes_max(o->value_bytes_max, o->merge_bytes);
+    if (!combiner_takes_next(self))
+        return copy_record(self, writer, err);
+    take_key(self);
+    self->group.next = next_in_batch;
+    self->fresh = true;
+    self->group_ended = false;
+    trm_group_out out = {.writer = writer,
+                         .order = o->order,
+                         .group = &self->group,
+                         .record_bytes_max = o->value_bytes_max,
+                         .merge_bytes = o->merge_bytes,
+                         .source = source};
+    trm_status status = o->combine[source](o->combine_context, &self->group, &out, err);
+    if (status != TRM_OK)
+        return status;
+    while ((status = peek_in_batch(self, err)) == TRM_OK) /* skips unread values */
+        self->slabs.at++;
+    return status == TRM_EOF ? TRM_OK : status;
+}
+
+trm_status trm_merge_write(trm_merge *self, trm_run_writer *writer, trm_err *err)
+{
+    const trm_merge_options *o = &self->options;
+    trm_status status;
+    while ((status = peek(self, err)) == TRM_OK) {
+        uint32_t source = source_of(self, self->slabs.at->key);
+        status = o->fold[source]      ? write_folded(self, o->fold[source], writer, err)
+                 : o->combine[source] ? write_combined(self, source, writer, err)
+                                      : copy_record(self, writer, err);
+        if (status != TRM_OK)
             return status;
     }
-    if (self->tree.left == 0)
-        return TRM_EOF;
-    const trm_segment_reader *r = &trm_merge_tree_champion(&self->tree)->reader;
-    bool next_group = !self->in_group || !same_key(self);
-    if (next_group || r->spread)
-        begin_group(self);
-    self->stats.groups += next_group;
-    self->in_group = true;
-    out->key = r->spread ? self->key : r->key; /* reassembling the value overwrites r->key */
-    out->key_len = r->key_len;
-    return champion_value(self, &out->value, &out->value_len, err);
+    return status == TRM_EOF ? TRM_OK : status;
 }
 
 trm_status trm_merge_open(trm_merge *self, const char *name, const trm_segment_at *segments, size_t count,

@@ -1,10 +1,10 @@
 /* Merges sorted segments, from any number of files, into one stream of groups: a key with its values.
  *
- *     segments ─┬─ as many as memory and file descriptors allow ──▶ loser tree ──▶ groups
+ *     segments ─┬─ as many as memory and file descriptors allow ──▶ slabs ──▶ groups
  *               └─ too many: neighbours are merged in passes, the smallest first (folded and
  *                  combined on the way), into scratch runs that are removed once read
  *
- * Memory: the arena holds one block buffer per segment (smaller for a small segment). If a value is larger
+ * Memory: the arena holds the slab (slab.h) and one block buffer per segment. If a value is larger
  * than a block, up to half of the arena is used to assemble it. The merge needs TRM_MERGE_BYTES in
  * addition.
  *

@@ -1,6 +1,5 @@
 /* Plans a merge: all segments at once if memory and descriptors allow, otherwise adjacent segments first,
  * in passes that write to scratch. */
-#include "workers/sort/group_out.h"
 #include "workers/sort/merge_self.h"
 
 #include <assert.h>
@@ -21,91 +20,12 @@ void trm_merge_drop_source(trm_merge *self, trm_merge_source *source)
 
 /* ---- Passes ---------------------------------------------------------------------- */
 
-static trm_status copy_spread(trm_merge *self, trm_segment_reader *r, trm_err *err)
-{
-    const uint8_t *piece;
-    size_t len;
-    trm_status status = trm_run_writer_put_key(self->writer, r->key, r->key_len, r->value_len, err);
-    while (status == TRM_OK) {
-        status = trm_segment_value(r, &piece, &len, err);
-        if (status == TRM_OK)
-            status = trm_run_writer_put_value(self->writer, piece, len, err);
-    }
-    return status == TRM_EOF ? TRM_OK : status;
-}
-
-/* Copies the next record unchanged. */
-static trm_status copy_champion(trm_merge *self, trm_err *err)
-{
-    trm_merge_cursor *champion = trm_merge_tree_champion(&self->tree);
-    trm_segment_reader *r = &champion->reader;
-    trm_status status =
-        r->spread ? trm_merge_failed_at(self, &self->sources[champion->source], copy_spread(self, r, err))
-                  : trm_run_writer_put_record(self->writer, r->record, r->record_len, err);
-    return status == TRM_OK ? trm_merge_advance(self, err) : status;
-}
-
-static trm_status write_folded(trm_merge *self, const trm_fold *fold, trm_err *err)
-{
-    trm_status status = trm_merge_fold(self, fold, err);
-    return status == TRM_OK ? trm_run_writer_put(self->writer, self->folded_key, self->folded_key_len,
-                                                 self->state, fold->bytes, err)
-                            : status;
-}
-
-/* A combiner may concatenate its values, so it gets a key's values in batches of bounded size. A single value
- * over that bound is copied unchanged. */
-static trm_status write_combined(trm_merge *self, uint32_t source, trm_err *err)
-{
-    const trm_merge_options *o = &self->options;
-    const uint64_t most = trm_combine_bytes_max(o->value_bytes_max, o->merge_bytes);
-    if (!trm_combine_takes(trm_merge_tree_champion(&self->tree)->reader.value_len, most))
-        return copy_champion(self, err);
-    trm_status status = trm_merge_next_group(self, err);
-    if (status != TRM_OK)
-        return status;
-    trm_group_out out = {.writer = self->writer,
-                         .order = o->order,
-                         .group = &self->group,
-                         .record_bytes_max = o->value_bytes_max,
-                         .merge_bytes = o->merge_bytes,
-                         .source = source};
-    self->one_source = true;
-    self->group_bytes_left = most;
-    status = o->combine[source](o->combine_context, &self->group, &out, err);
-    return status == TRM_OK ? trm_merge_end_group(self, err) : status;
-}
-
-/* Writes all remaining records, folded or combined where their source allows it. */
-static trm_status write_all(trm_merge *self, trm_err *err)
-{
-    const trm_merge_options *o = &self->options;
-    trm_status status = TRM_OK;
-    while (status == TRM_OK && self->tree.left) {
-        const trm_segment_reader *r = &trm_merge_tree_champion(&self->tree)->reader;
-        uint32_t source = trm_key_source(o->order, r->key, r->key_len);
-        status = o->fold[source]      ? write_folded(self, o->fold[source], err)
-                 : o->combine[source] ? write_combined(self, source, err)
-                                      : copy_champion(self, err);
-    }
-    return status;
-}
-
 static char *scratch_path(const trm_merge *self)
 {
     char path[PATH_MAX];
     int len = snprintf(path, sizeof path, "%s/%s.p%u.merge", self->options.scratch_dir, self->name,
                        self->scratch_files);
     return len > 0 && (size_t)len < sizeof path ? strdup(path) : NULL;
-}
-
-trm_status trm_merge_write(trm_merge *self, trm_run_writer *writer, trm_err *err)
-{
-    trm_run_writer *own = self->writer;
-    self->writer = writer;
-    trm_status status = write_all(self, err);
-    self->writer = own;
-    return status;
 }
 
 static trm_status write_pass(trm_merge *self, const char *path, trm_err *err)
@@ -119,7 +39,7 @@ static trm_status write_pass(trm_merge *self, const char *path, trm_err *err)
     if (status == TRM_OK)
         status = trm_run_writer_segment(self->writer, 0, 0, false, err);
     if (status == TRM_OK)
-        status = write_all(self, err);
+        status = trm_merge_write(self, self->writer, err);
     return status == TRM_OK ? trm_run_writer_finish(self->writer, NULL, err) : status;
 }
 

@@ -1,10 +1,10 @@
-/* Merge internals, shared by merge.c (cursors and groups) and merge_plan.c (merge order and passes). */
+/* Merge internals, shared by merge.c (cursors and groups) and merge_plan.c (passes). */
 #ifndef TRM_WORKERS_MERGE_SELF_H
 #define TRM_WORKERS_MERGE_SELF_H
 
 #include "workers/sort/folds.h"
 #include "workers/sort/merge.h"
-#include "workers/sort/merge_tree.h"
+#include "workers/sort/slab.h"
 
 #define TRM_MERGE_NOT_AN_INPUT UINT32_MAX
 
@@ -18,17 +18,15 @@ struct trm_merge {
     trm_group group; /* must be first: it is cast back to the merge */
     trm_merge_options options;
     bool folds; /* fast path: each key's values fold into one */
-    trm_merge_tree tree;
-    uint64_t prefix; /* of the group's key */
-    bool in_group;   /* a group is being read */
-    bool fresh;      /* the champion has not been returned yet */
-    bool group_ended;
-    bool one_source;           /* the group ends where the values of another source begin */
+    trm_slabs slabs;
+    bool fresh;                /* the group has not returned a value yet */
+    bool group_ended;          /* also before the first group */
     uint64_t group_bytes_left; /* value bytes still allowed; see write_combined */
-    uint32_t fan_in;           /* segments that may be open at once */
-    uint8_t *key;              /* stable copy of the group's key; TRM_KEY_BYTES_MAX */
-    uint8_t *folded_key;       /* likewise for the key being folded, with its tail */
-    size_t folded_key_len;
+    const uint8_t *pair_key;   /* of the pairs that are ready for trm_merge_next_pair */
+    size_t pair_key_len;
+    uint32_t fan_in;   /* segments that may be open at once */
+    uint8_t *key;      /* stable copy of the group's key; TRM_KEY_BYTES_MAX */
+    uint8_t *last_key; /* for the slabs */
     uint64_t state[TRM_FOLD_BYTES_MAX / 8];
     uint8_t *value_room; /* for values larger than a block; at the arena's end */
     size_t value_room_bytes;
@@ -47,30 +45,24 @@ struct trm_merge {
 /* Memory for cursors and their buffers. */
 static inline size_t trm_merge_cursors_room(const trm_merge *self)
 {
-    return self->options.arena.bytes - self->value_room_bytes;
+    size_t room = self->options.arena.bytes - self->value_room_bytes;
+    return room < TRM_SORT_BYTES_MAX ? room : TRM_SORT_BYTES_MAX;
+}
+static inline uint32_t trm_merge_window_min(const trm_merge_source *source)
+{
+    uint64_t records = source->at.segment.records;
+    return records < TRM_SLAB_WINDOW_MIN ? (uint32_t)records + !records : TRM_SLAB_WINDOW_MIN;
 }
 static inline size_t trm_merge_cursor_bytes(const trm_merge_source *source)
 {
-    return sizeof(trm_merge_cursor) + sizeof(trm_merge_node) + sizeof(trm_merge_file) +
-           trm_segment_buffer_bytes(&source->at.segment);
+    return sizeof(trm_merge_cursor) + sizeof(trm_merge_file) + sizeof(uint64_t) +
+           trm_merge_window_min(source) * TRM_SLAB_KEY_BYTES + trm_segment_buffer_bytes(&source->at.segment);
 }
 
 /* merge.c. Opens sources [first, first + count), which must fit in the arena, and reads their first records;
  * trm_merge_close_cursors closes them. Adjacent segments of one file share its handle. */
 trm_status trm_merge_open_cursors(trm_merge *self, size_t first, uint32_t count, trm_err *err);
 void trm_merge_close_cursors(trm_merge *self);
-/* Records which input is unreadable; returns `status`. */
-trm_status trm_merge_failed_at(trm_merge *self, const trm_merge_source *source, trm_status status);
-/* Moves to the next record in merged order. */
-trm_status trm_merge_advance(trm_merge *self, trm_err *err);
-/* Sets self->group to the next key and its values. Returns TRM_EOF at the end. */
-trm_status trm_merge_next_group(trm_merge *self, trm_err *err);
-/* Skips the group's unread values. */
-trm_status trm_merge_end_group(trm_merge *self, trm_err *err);
-/* Folds all pairs with the champion's key, including its tail, into self->folded_key and self->state, and
- * advances past them. `fold` is the fold of their source. */
-trm_status trm_merge_fold(trm_merge *self, const trm_fold *fold, trm_err *err);
-
 /* merge_plan.c. Copies the segment list, reserves room for large values, and runs passes until the remaining
  * sources fit in one merge. */
 trm_status trm_merge_plan(trm_merge *self, const char *name, const trm_segment_at *segments, size_t count,

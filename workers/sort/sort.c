@@ -1,191 +1,304 @@
-#include "workers/sort/key.h"
 #include "workers/sort/sort.h"
 
 #include <assert.h>
-#include <string.h>
 
-#define INSERTION_MAX 20u /* entries that are sorted by insertion */
-#define DIGIT_BITS_MAX 11u
-#define DIGITS_MAX (1u << DIGIT_BITS_MAX)
-#define KEY_STEP 8u /* bytes of the key in a prefix */
+#define INSERTION_MAX 16u  /* entries that are sorted by insertion */
+#define CACHED_MAX 16384u  /* entries that fit in the second-level cache, with their scratch */
+#define DIGIT_BITS_MAX 11u /* of one pass */
+#define KEY_STEP 8u        /* bytes of the key in a prefix */
+#define SKIPPED_MAX 64u    /* common bytes skipped at once; bounds the work that a late difference wastes */
+#define PREFETCH_AHEAD 16u
 
 typedef trm_sort_entry entry;
 
-/* ---- Bytes ------------------------------------------------------------------- */
+/* ---- Digits -------------------------------------------------------------------- */
 
-/* Whether a sorts before b. Their keys agree in the first `depth` bytes, and their prefixes hold the next
- * 8. */
-static bool bytes_less(const entry *a, const entry *b, const trm_sort_keys *keys, size_t depth)
+static bool gathers; /* the processor packs scattered bits in one fast instruction */
+
+void trm_sort_set_portable(bool portable)
 {
-    if (a->prefix != b->prefix)
-        return a->prefix < b->prefix;
-    trm_sort_key x = keys->locate(keys, a->where), y = keys->locate(keys, b->where);
-    size_t from = depth + KEY_STEP;
-    if (x.len <= from || y.len <= from)
-        return x.len < y.len;
-    return trm_key_compare(x.bytes + from, x.len - from, y.bytes + from, y.len - from) < 0;
+#if defined(__x86_64__)
+    __builtin_cpu_init();
+    gathers = !portable && __builtin_cpu_supports("bmi2") && !__builtin_cpu_is("amdfam15h") &&
+              !__builtin_cpu_is("amdfam17h"); /* these take hundreds of cycles */
+#endif
 }
 
-static void insertion_sort(entry *e, size_t n, const trm_sort_keys *keys, size_t depth)
+__attribute__((constructor)) static void choose_instructions(void)
+{
+    trm_sort_set_portable(false);
+}
+
+typedef struct digit {
+    uint64_t mask; /* its bits in a prefix; adjacent unless `gathered` */
+    unsigned shift, bits;
+} digit;
+
+/* Up to `bits` of the highest bits of `differ`, which is not 0. */
+static inline digit digit_from(uint64_t differ, unsigned bits, bool gathered)
+{
+    digit d = {0, 0, 0};
+    if (!gathered) {
+        unsigned top = 64 - (unsigned)__builtin_clzll(differ), low = (unsigned)__builtin_ctzll(differ);
+        d.bits = top - low < bits ? top - low : bits;
+        d.shift = top - d.bits;
+        d.mask = ((1ull << d.bits) - 1) << d.shift;
+    }
+    for (; gathered && d.bits < bits && differ != d.mask; d.bits++)
+        d.mask |= 1ull << (63 - __builtin_clzll(differ ^ d.mask));
+    return d;
+}
+
+static inline uint32_t digit_of(digit d, uint64_t prefix, bool gathered)
+{
+#if defined(__x86_64__)
+    if (gathered) {
+        uint64_t packed;
+        __asm__ volatile("pextq %2, %1, %0" : "=r"(packed) : "r"(prefix), "r"(d.mask));
+        return (uint32_t)packed;
+    }
+#endif
+    return (uint32_t)((prefix & d.mask) >> d.shift);
+}
+
+/* ---- Prefixes ------------------------------------------------------------------- */
+
+static inline void insertion_sort(entry *e, size_t n)
 {
     for (size_t i = 1; i < n; i++) {
         entry moving = e[i];
         size_t j = i;
-        for (; j > 0 && bytes_less(&moving, &e[j - 1], keys, depth); j--)
+        for (; j > 0 && moving.prefix < e[j - 1].prefix; j--)
             e[j] = e[j - 1];
         e[j] = moving;
     }
 }
 
-/* For entries whose prefixes are all equal. Moves keys that end within the prefix to the front, ordered by
- * length (equal length means equal key), and returns their count. Loads the next 8 bytes of the other keys.
- * The partition bits, which are the same in all entries, temporarily hold each key's length class. */
-static size_t descend(entry *e, entry *scratch, size_t n, const trm_sort_keys *keys, size_t depth)
+static inline void counts_to_starts(uint32_t *counts, size_t n)
 {
-    size_t at[KEY_STEP + 2] = {0}, from = depth + KEY_STEP, end = 0;
-    const uint64_t partition = e[0].where & ~TRM_SORT_PLACE_MASK;
-    for (size_t i = 0; i < n; i++) {
-        trm_sort_key key = keys->locate(keys, e[i].where);
-        size_t rank = key.len > from ? KEY_STEP + 1 : key.len > depth ? key.len - depth : 0;
-        at[rank]++;
-        e[i].where = (e[i].where & TRM_SORT_PLACE_MASK) | (uint64_t)rank << TRM_SORT_PLACE_BITS;
-        if (key.len > from)
-            e[i].prefix = trm_key_prefix(key.bytes + from, key.len - from);
-    }
-    size_t longer = at[KEY_STEP + 1];
-    for (size_t i = 0; i < n && longer == n; i++)
-        e[i].where = (e[i].where & TRM_SORT_PLACE_MASK) | partition;
-    if (longer == n)
-        return 0;
-    for (size_t rank = 0; rank < KEY_STEP + 2; rank++) {
-        size_t count = at[rank];
-        at[rank] = end;
-        end += count;
-    }
-    for (size_t i = 0; i < n; i++) {
-        size_t rank = (size_t)(e[i].where >> TRM_SORT_PLACE_BITS);
-        scratch[at[rank]++] = (entry){e[i].prefix, (e[i].where & TRM_SORT_PLACE_MASK) | partition};
-    }
-    memcpy(e, scratch, n * sizeof e[0]);
-    return n - longer;
-}
-
-static unsigned digit_bits(size_t n)
-{
-    unsigned bits = 63 - (unsigned)__builtin_clzll(n);
-    return bits < DIGIT_BITS_MAX ? bits : DIGIT_BITS_MAX;
-}
-
-/* Distributes by `bits` bits from `shift` on; the entries agree in those above. Leaves the
- * end of bucket d in ends[d] and returns the size of the largest. */
-static size_t distribute(entry *e, entry *scratch, size_t n, unsigned shift, unsigned bits, uint32_t *ends)
-{
-    size_t buckets = (size_t)1 << bits, largest = 0;
-    uint64_t mask = buckets - 1;
-    memset(ends, 0, buckets * sizeof ends[0]);
-    for (size_t i = 0; i < n; i++)
-        ends[e[i].prefix >> shift & mask]++;
     uint32_t at = 0;
-    for (size_t d = 0; d < buckets; d++) {
-        uint32_t count = ends[d];
-        largest = count > largest ? count : largest;
-        ends[d] = at;
+    for (size_t i = 0; i < n; i++) {
+        uint32_t count = counts[i];
+        counts[i] = at;
         at += count;
     }
-    for (size_t i = 0; i < n; i++)
-        scratch[ends[e[i].prefix >> shift & mask]++] = e[i];
-    memcpy(e, scratch, n * sizeof e[0]);
-    return largest;
 }
 
-/* Sorts entries whose keys agree in their first `depth` bytes. Calls itself for all buckets
- * but the largest, so it is never deeper than log2(n). */
-static void sort_bytes(entry *e, entry *scratch, size_t n, const trm_sort_keys *keys, size_t depth)
+/* One pass by the highest digit, then each bucket on its own. */
+__attribute__((always_inline)) static inline void sort_from_top(entry *e, entry *scratch, size_t n,
+                                                                uint64_t differ, unsigned bits, bool gathered)
 {
-    uint32_t ends[DIGITS_MAX];
-    while (n > INSERTION_MAX) {
-        uint64_t differ = 0;
-        for (size_t i = 1; i < n; i++)
-            differ |= e[i].prefix ^ e[0].prefix;
-        if (differ == 0) {
-            size_t done = descend(e, scratch, n, keys, depth);
-            e += done;
-            n -= done;
-            depth += KEY_STEP;
+    uint32_t ends[1u << DIGIT_BITS_MAX];
+    digit d = digit_from(differ, bits, gathered);
+    size_t buckets = (size_t)1 << d.bits;
+    memset(ends, 0, buckets * sizeof *ends);
+    for (size_t i = 0; i < n; i++)
+        ends[digit_of(d, e[i].prefix, gathered)]++;
+    counts_to_starts(ends, buckets);
+    for (size_t i = 0; i < n; i++) {
+        entry *to = &scratch[ends[digit_of(d, e[i].prefix, gathered)]++];
+        *to = e[i];
+        __builtin_prefetch(to + 8, 1);
+    }
+    if (!(differ & ~d.mask)) {
+        memcpy(e, scratch, n * sizeof *e);
+        return;
+    }
+    for (size_t i = 0, from = 0; i < buckets; from = ends[i++]) {
+        memcpy(e + from, scratch + from, (ends[i] - from) * sizeof *e);
+        trm_sort_prefixes(e + from, scratch, ends[i] - from);
+    }
+}
+
+/* Two passes by the halves of the highest digit, then the ties that are out of order. */
+__attribute__((always_inline)) static inline void sort_in_cache(entry *e, entry *scratch, size_t n,
+                                                                uint64_t differ, unsigned bits, bool gathered)
+{
+    uint32_t low[1u << DIGIT_BITS_MAX], high[1u << DIGIT_BITS_MAX];
+    digit d = digit_from(differ, bits, gathered);
+    unsigned half = d.bits / 2;
+    uint32_t lows = 1u << half, highs = 1u << (d.bits - half);
+    memset(low, 0, lows * sizeof *low);
+    memset(high, 0, highs * sizeof *high);
+    for (size_t i = 0; i < n; i++) {
+        uint32_t both = digit_of(d, e[i].prefix, gathered);
+        low[both & (lows - 1)]++;
+        high[both >> half]++;
+    }
+    counts_to_starts(low, lows);
+    counts_to_starts(high, highs);
+    for (size_t i = 0; i < n; i++)
+        scratch[low[digit_of(d, e[i].prefix, gathered) & (lows - 1)]++] = e[i];
+    for (size_t i = 0; i < n; i++)
+        e[high[digit_of(d, scratch[i].prefix, gathered) >> half]++] = scratch[i];
+    for (size_t i = differ & ~d.mask ? 1 : n; i < n; i++) {
+        if (__builtin_expect(e[i].prefix >= e[i - 1].prefix, 1))
             continue;
-        }
-        unsigned bits = digit_bits(n), top = 64 - (unsigned)__builtin_clzll(differ);
-        unsigned shift = top > bits ? top - bits : 0;
-        size_t largest = distribute(e, scratch, n, shift, bits, ends);
-        if (largest <= INSERTION_MAX / 2)
-            break; /* nearly sorted: finish by insertion */
-        size_t from = 0, keep = 0, keep_n = 0;
-        for (size_t d = 0; d < (size_t)1 << bits; d++) {
-            size_t count = ends[d] - from;
-            if (count == largest && keep_n == 0) {
-                keep = from;
-                keep_n = count;
-            } else if (count > 1) {
-                sort_bytes(e + from, scratch, count, keys, depth);
-            }
-            from = ends[d];
-        }
-        e += keep;
-        n = keep_n;
+        uint64_t tie = e[i].prefix & d.mask;
+        size_t from = i - 1;
+        while (from && (e[from - 1].prefix & d.mask) == tie)
+            from--;
+        while (i + 1 < n && (e[i + 1].prefix & d.mask) == tie)
+            i++;
+        trm_sort_prefixes(e + from, scratch, i + 1 - from);
     }
-    insertion_sort(e, n, keys, depth);
 }
 
-/* Input emitted in order needs no sort. Other input usually fails this check within a few entries. */
-static bool is_sorted(const entry *e, size_t n, const trm_sort_keys *keys)
+__attribute__((always_inline)) static inline void radix_sort(entry *e, entry *scratch, size_t n,
+                                                             bool gathered)
 {
+    uint64_t differ = 0;
+    size_t ordered = 1;
+    while (ordered < n && e[ordered].prefix >= e[ordered - 1].prefix)
+        ordered++;
+    if (ordered == n)
+        return;
     for (size_t i = 1; i < n; i++)
-        if (bytes_less(&e[i], &e[i - 1], keys, 0))
-            return false;
-    return true;
+        differ |= e[i].prefix ^ e[0].prefix;
+    unsigned log = 64 - (unsigned)__builtin_clzll(n);
+    if (n > CACHED_MAX) /* buckets of about a thousand entries, if the keys are spread evenly */
+        sort_from_top(e, scratch, n, differ, log < 18 ? 8 : log < 20 ? log - 10 : 10, gathered);
+    else
+        sort_in_cache(e, scratch, n, differ, log + 7, gathered);
+}
+_Static_assert(CACHED_MAX < 1u << (2 * DIGIT_BITS_MAX - 7), "two passes cover 7 bits more than the count");
+
+__attribute__((noinline)) static void sort_gathered(entry *e, entry *scratch, size_t n)
+{
+    radix_sort(e, scratch, n, true);
 }
 
-/* ---- Partitions ---------------------------------------------------------------- */
-
-/* One stable pass by `bits` bits of the partition. `turned`: from the last entry to the first. */
-static void partition_pass(const entry *e, entry *out, size_t n, unsigned shift, unsigned bits, bool turned)
+__attribute__((noinline)) static void sort_shifted(entry *e, entry *scratch, size_t n)
 {
-    const entry *at = turned ? e + n - 1 : e;
-    ptrdiff_t step = turned ? -1 : 1;
-    uint32_t ends[DIGITS_MAX] = {0};
-    uint64_t mask = ((uint64_t)1 << bits) - 1;
-    for (size_t i = 0; i < n; i++)
-        ends[e[i].where >> shift & mask]++;
-    uint32_t begin = 0;
-    for (size_t d = 0; d <= mask; d++) {
-        uint32_t count = ends[d];
-        ends[d] = begin;
-        begin += count;
-    }
-    for (size_t i = 0; i < n; i++, at += step)
-        out[ends[at->where >> shift & mask]++] = *at;
+    radix_sort(e, scratch, n, false);
 }
 
-trm_sort_entry *trm_sort(trm_sort_entry *entries, trm_sort_entry *scratch, size_t count, uint32_t partitions,
-                         const trm_sort_keys *keys)
+void trm_sort_prefixes(trm_sort_entry *entries, trm_sort_entry *scratch, size_t count)
 {
-    assert(count <= UINT32_MAX && partitions > 0 && partitions <= 1u << (64 - TRM_SORT_PLACE_BITS));
-    entry *e = entries, *other = scratch;
-    unsigned bits = partitions > 1 ? 32 - (unsigned)__builtin_clz(partitions - 1) : 0, done = 0;
-    do { /* at least one pass, to put the oldest entry first */
-        unsigned step = bits - done < DIGIT_BITS_MAX ? bits - done : DIGIT_BITS_MAX;
-        partition_pass(e, other, count, TRM_SORT_PLACE_BITS + done, step, done == 0);
-        entry *swapped = e;
-        e = other;
-        other = swapped;
-        done += step;
-    } while (done < bits);
-    for (size_t from = 0, to; from < count; from = to) {
-        uint64_t partition = e[from].where >> TRM_SORT_PLACE_BITS;
-        for (to = bits ? from + 1 : count; to < count && e[to].where >> TRM_SORT_PLACE_BITS == partition;)
-            to++;
-        if (!is_sorted(e + from, to - from, keys))
-            sort_bytes(e + from, other + from, to - from, keys, 0);
+    assert(count <= UINT32_MAX);
+    if (count <= INSERTION_MAX)
+        insertion_sort(entries, count);
+    else if (gathers)
+        sort_gathered(entries, scratch, count);
+    else
+        sort_shifted(entries, scratch, count);
+}
+
+/* ---- Keys ------------------------------------------------------------------------ */
+
+/* Entries whose keys, padded with zeros, agree in their first `depth` bytes. */
+typedef struct tied {
+    entry *e;
+    size_t n, depth;
+} tied;
+
+static inline void mark(entry *e, bool same)
+{
+    e->key.about = (e->key.about & ~TRM_SORT_SAME) | (same ? TRM_SORT_SAME : 0);
+}
+
+/* Finishes the keys that end within the depth: they come first, by length. */
+static tied drop_ended(tied t, entry *scratch)
+{
+    size_t ended = 0;
+    for (size_t i = 0; i < t.n; i++) {
+        size_t len = trm_sort_key_len(t.e[i].key);
+        t.e[i].prefix = len <= t.depth ? len : t.depth + 1;
+        ended += len <= t.depth;
     }
-    return e;
+    trm_sort_prefixes(t.e, scratch, t.n);
+    for (size_t i = 0; i < ended; i++)
+        mark(&t.e[i], i && t.e[i].prefix == t.e[i - 1].prefix);
+    return (tied){t.e + ended, t.n - ended, t.depth};
+}
+
+/* Returns the offset, at most `end`, of the first byte in which the keys differ. None is shorter than `end`.
+ */
+static inline size_t common_bytes(tied t, const uint8_t *base, size_t end)
+{
+    const uint8_t *first = base + t.e[0].key.place;
+    for (size_t i = 1; i < t.n && end > t.depth; i++) {
+        const uint8_t *key = base + t.e[i].key.place;
+        for (size_t at = t.depth; at < end; at += KEY_STEP) {
+            uint64_t differ = trm_load_u64(key + at) ^ trm_load_u64(first + at);
+            if (differ) {
+                at += (unsigned)__builtin_ctzll(differ) / 8;
+                end = at < end ? at : end;
+            }
+        }
+    }
+    return end;
+}
+
+/* Loads the prefixes at which the keys begin to differ. Returns the entries that are left to sort. */
+static inline tied descend(tied t, entry *scratch, const uint8_t *base)
+{
+    size_t shortest = SIZE_MAX, longest = 0;
+    for (size_t i = 0; i < t.n; i++) {
+        size_t len = trm_sort_key_len(t.e[i].key);
+        shortest = len < shortest ? len : shortest;
+        longest = len > longest ? len : longest;
+    }
+    if (shortest <= t.depth)
+        t = drop_ended(t, scratch);
+    else
+        t.depth = common_bytes(t, base, shortest < t.depth + SKIPPED_MAX ? shortest : t.depth + SKIPPED_MAX);
+    if (t.depth == longest) {
+        for (size_t i = 0; i < t.n; i++)
+            mark(&t.e[i], i > 0);
+        t.n = 0;
+    }
+    for (size_t i = 0; i < t.n; i++) {
+        if (i + PREFETCH_AHEAD < t.n)
+            __builtin_prefetch(base + t.e[i + PREFETCH_AHEAD].key.place + t.depth);
+        t.e[i].prefix =
+            trm_sort_prefix(base + t.e[i].key.place + t.depth, trm_sort_key_len(t.e[i].key) - t.depth);
+    }
+    return t;
+}
+
+/* Marks the entries from `i` on whose prefixes show that they repeat a key. Returns the first entry that ties
+ * with the one before but may have another key, or `n`. */
+static inline size_t mark_until_tie(entry *e, size_t i, size_t n, size_t end)
+{
+    for (; i < n; i++) {
+        bool tie = e[i].prefix == e[i - 1].prefix;
+        size_t len = trm_sort_key_len(e[i].key);
+        if (tie & ((len > end) | (len != trm_sort_key_len(e[i - 1].key))))
+            break;
+        mark(&e[i], tie);
+    }
+    return i;
+}
+
+/* Calls itself only for ties of at most half the entries, so it is never deeper than log2(count). */
+void trm_sort(trm_sort_entry *entries, trm_sort_entry *scratch, size_t count, const uint8_t *base,
+              size_t depth)
+{
+    for (tied all = {entries, count, depth}, large; all.n; all = large) {
+        entry *e = all.e;
+        size_t end = all.depth + KEY_STEP, fetched = 0;
+        large = (tied){NULL, 0, 0};
+        trm_sort_prefixes(e, scratch, all.n);
+        for (size_t done = 0; done < all.n;) {
+            mark(&e[done], false);
+            size_t to = mark_until_tie(e, done + 1, all.n, end), from = to - 1;
+            if (to == all.n)
+                break;
+            uint64_t prefix = e[to].prefix;
+            while (from > done && e[from - 1].prefix == prefix)
+                from--;
+            while (to < all.n && e[to].prefix == prefix)
+                to++;
+            /* Where there is one tie there are more, and the keys of a spill are all over the memory. */
+            for (fetched = fetched > to ? fetched : to; fetched < to + PREFETCH_AHEAD && fetched < all.n;)
+                __builtin_prefetch(base + e[fetched++].key.place + end);
+            tied rest = descend((tied){e + from, to - from, end}, scratch, base);
+            if (rest.n > all.n / 2)
+                large = rest;
+            else if (rest.n)
+                trm_sort(rest.e, scratch, rest.n, base, rest.depth);
+            done = to;
+        }
+    }
 }

@@ -15,8 +15,7 @@ static trm_status map_pair(trm_attempt *self, const trm_merge_pair *pair)
     const trm_key_order *order = &self->data->order;
     size_t group_len = trm_key_group_len(order, pair->key, pair->key_len);
     trm_record record = {.key = rooms->map_key, .source = self->task.source, .path = ""};
-    record.key_len = trm_key_decode(order, pair->key, group_len, (uint8_t *)rooms->map_key);
-    ((char *)rooms->map_key)[record.key_len] = 0;
+    record.key_len = trm_attempt_show_key(rooms->map_key, order, pair->key, group_len);
     record.value = trm_attempt_show_value(rooms->map_value, pair->value, pair->value_len);
     record.len = pair->value_len;
     int result = self->job->in[self->task.source].map(&self->task, &record);

@@ -7,6 +7,7 @@
 #include "runtime/base/crc32c.h"
 #include "runtime/base/decimal.h"
 #include "runtime/base/json.h"
+#include "workers/sort/key.h"
 
 #include <assert.h>
 #include <math.h>
@@ -296,17 +297,32 @@ static inline trm_status append(trm_part_writer *self, const void *bytes, size_t
 
 /* ---- Pairs to bytes ---------------------------------------------------------------- */
 
-static size_t format_u64(uint64_t value, char *out)
+/* The 8 decimal digits of a number below 10^8, the first in the lowest byte. Each step halves all groups of
+ * digits at once. */
+static inline uint64_t eight_digits(uint64_t value)
 {
-    char digits[20];
-    size_t n = 0;
-    do {
-        digits[n++] = (char)('0' + value % 10);
-        value /= 10;
-    } while (value);
-    for (size_t i = 0; i < n; i++)
-        out[i] = digits[n - 1 - i];
-    return n;
+    uint64_t fours = value / 10000 | value % 10000 << 32;
+    uint64_t high = (fours * 10486 >> 20) & 0x0000007f0000007full;
+    uint64_t twos = high | (fours - high * 100) << 16;
+    high = (twos * 103 >> 10) & 0x000f000f000f000full;
+    return high | (twos - high * 10) << 8;
+}
+
+/* May write up to 8 bytes past the digits. */
+static inline size_t format_u64(uint64_t value, char *out)
+{
+    const uint64_t zeros = 0x3030303030303030ull, group = 100000000;
+    uint64_t rest[2];
+    size_t groups = 0;
+    for (; value >= group; value /= group)
+        rest[groups++] = value % group;
+    uint64_t digits = eight_digits(value);
+    unsigned leading = (unsigned)__builtin_ctzll(digits | 1ull << 56) / 8;
+    size_t len = 8 - leading;
+    trm_store_u64(out, (digits | zeros) >> 8 * leading);
+    for (; groups; len += 8)
+        trm_store_u64(out + len, eight_digits(rest[--groups]) | zeros);
+    return len;
 }
 
 static size_t format_i64(int64_t value, char *out)
@@ -384,8 +400,8 @@ static trm_status put_columns(trm_part_writer *self, const trm_row *row, bool in
     return at ? put_escaped(self, bytes, len, in_key, at, err) : append(self, bytes, len, err);
 }
 
-static trm_status put_text(trm_part_writer *self, const void *key, size_t key_len, const void *value,
-                           size_t value_len, trm_err *err)
+__attribute__((noinline)) static trm_status put_text(trm_part_writer *self, const void *key, size_t key_len,
+                                                     const void *value, size_t value_len, trm_err *err)
 {
     bool escaped = false, has_key = self->key->numbers || self->key->text,
          has_value = self->value->numbers || self->value->text;
@@ -396,6 +412,68 @@ static trm_status put_text(trm_part_writer *self, const void *key, size_t key_le
         status = put_columns(self, self->value, false, value, value_len, &escaped, err);
     self->totals.escaped += escaped;
     return status == TRM_OK ? append(self, "\n", 1, err) : status;
+}
+
+/* ---- Text that needs no escapes ------------------------------------------------------ */
+
+typedef uint8_t bytes16 __attribute__((vector_size(16)));
+typedef uint64_t words16 __attribute__((vector_size(16)));
+
+/* Copies bytes, and up to 16 more. False: one of them is a newline or `other`. */
+static inline bool copy_plain(uint8_t *to, const uint8_t *from, size_t len, uint8_t other)
+{
+    bytes16 some, found;
+    if (len <= 16) {
+        trm_key16 words = trm_key16_load(from, len);
+        some = (bytes16)(words16){words.low, words.high};
+        found = (bytes16)((some == '\n') | (some == other));
+        memcpy(to, &some, 16);
+    } else {
+        memcpy(&some, from + len - 16, 16);
+        found = (bytes16)((some == '\n') | (some == other));
+        memcpy(to + len - 16, &some, 16);
+        for (size_t at = 0; at < len - 16; at += 16) {
+            memcpy(&some, from + at, 16);
+            found |= (bytes16)((some == '\n') | (some == other));
+            memcpy(to + at, &some, 16);
+        }
+    }
+    return !(((words16)found)[0] | ((words16)found)[1]);
+}
+
+/* Lays out the columns of a row, each followed by a TAB. Returns their end, or NULL if one needs escapes. */
+__attribute__((always_inline)) static inline uint8_t *
+lay_columns(uint8_t *to, const trm_row *row, const uint8_t *bytes, size_t len, bool in_key)
+{
+    uint32_t left = row->numbers;
+    for (const trm_row_piece *piece = row->piece; left; piece++)
+        for (uint32_t i = 0; i < piece->count; i++, left--, bytes += 8, len -= 8) {
+            to += piece->type == 'u' ? format_u64(trm_load_u64(bytes), (char *)to)
+                                     : trm_number_format(piece->type, bytes, (char *)to);
+            *to++ = '\t';
+        }
+    if (!row->text)
+        return to;
+    if (len && !copy_plain(to, bytes, len, in_key ? '\t' : '\n'))
+        return NULL;
+    to[len] = '\t';
+    return to + len + 1;
+}
+
+/* Formats a line straight into the buffer. False: it may not fit, or it needs escapes. */
+static inline bool lay_text(trm_part_writer *self, const void *key, size_t key_len, const void *value,
+                            size_t value_len)
+{
+    size_t numbers = (size_t)self->key->numbers + self->value->numbers;
+    uint8_t *begin = self->buffer + self->used, *to;
+    if (key_len + value_len + (numbers + 1) * (TRM_NUMBER_BYTES_MAX + 1) >=
+            TRM_PART_BUFFER_BYTES - self->used ||
+        !(to = lay_columns(begin, self->key, key, key_len, true)) ||
+        !(to = lay_columns(to, self->value, value, value_len, false)) || to == begin)
+        return false;
+    to[-1] = '\n';
+    self->used += (size_t)(to - begin);
+    return true;
 }
 
 /* ---- CSV and JSON lines ------------------------------------------------------------ */
@@ -509,8 +587,9 @@ static trm_status split_line(trm_part_writer *self, const uint8_t *bytes, size_t
     return status == TRM_OK ? put_bytes(self, bytes, len, alone, err) : status;
 }
 
-static trm_status put_line(trm_part_writer *self, const uint8_t *key, size_t key_len, const uint8_t *value,
-                           size_t value_len, trm_err *err)
+__attribute__((noinline)) static trm_status put_line(trm_part_writer *self, const uint8_t *key,
+                                                     size_t key_len, const uint8_t *value, size_t value_len,
+                                                     trm_err *err)
 {
     bool json = self->format == TRM_TEXT_JSON, has_key = self->key->numbers || self->key->text,
          has_value = self->value->numbers || self->value->text,
@@ -560,7 +639,9 @@ trm_status trm_part_writer_put(trm_part_writer *self, const void *key, size_t ke
     if (!trm_row_fits(self->value, value_len))
         return refuse("value", value_len, err);
     if (self->format == TRM_TEXT)
-        return put_text(self, key, key_len, value, value_len, err);
+        return lay_text(self, key, key_len, value, value_len)
+                   ? TRM_OK
+                   : put_text(self, key, key_len, value, value_len, err);
     if (self->format == TRM_TEXT_CSV || self->format == TRM_TEXT_JSON)
         return put_line(self, key, key_len, value, value_len, err);
     if (self->format == TRM_RAW && (const uint8_t *)key + key_len == (const uint8_t *)value)

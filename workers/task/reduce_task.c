@@ -32,7 +32,7 @@ static trm_status write_folded(trm_attempt *self, trm_group *group)
 {
     uint64_t all[TRM_FOLD_BYTES_MAX / 8];
     const void *value;
-    size_t len, key_len = trm_attempt_show_key(self, group);
+    size_t len, key_len = trm_attempt_show_key(self->rooms->key, &self->keys, group->key, group->key_len);
     trm_status status = trm_group_next(group, &value, &len, &self->err);
     if (status == TRM_OK && self->keys.ordered) {
         memcpy(all, value, len);
@@ -56,7 +56,7 @@ static trm_status pass_pairs(trm_attempt *self)
         status = trm_merge_next_pair(self->merge, &it, &self->err);
         if (status == TRM_OK && !self->keys.plain) {
             size_t group_len = trm_key_group_len(&self->keys, it.key, it.key_len);
-            it.key_len = trm_key_decode(&self->keys, it.key, group_len, (uint8_t *)self->rooms->key);
+            it.key_len = trm_attempt_show_key(self->rooms->key, &self->keys, it.key, group_len);
             it.key = self->rooms->key;
         }
         if (status == TRM_OK)

@@ -67,9 +67,7 @@ static trm_status begin_run(trm_attempt *self)
     bool as_they_come =
         self->keys.plain && self->shape->key.text && (folds || (value->text && !value->numbers));
     self->mode = as_they_come ? TRM_EMIT_COLLECT : TRM_EMIT_COLLECT_CODED;
-    self->table = as_they_come && value->numbers == 1 && value->piece[0].type == 'u'
-                      ? trm_collector_table(self->collector)
-                      : NULL;
+    trm_attempt_open_route(self, 0, &self->keys, self->task.source);
     return TRM_OK;
 }
 
@@ -106,8 +104,8 @@ __attribute__((noinline)) static trm_status emit_otherwise(trm_attempt *self, co
         return status == TRM_OK
                    ? trm_collector_add(self->collector, key, key_len, value, value_len, &self->err)
                    : status;
-    case TRM_EMIT_PART:
-        status = self->last ? check_last(self, key, key_len, value, value_len) : TRM_OK;
+    case TRM_EMIT_PART: /* by the last combine */
+        status = check_last(self, key, key_len, value, value_len);
         return status == TRM_OK ? trm_attempt_put(self, 0, key, key_len, value, value_len) : status;
     case TRM_EMIT_COMBINE:
         status = encode(self, self->group_out->source, &key, &key_len, value, value_len, rooms->combined);
@@ -125,16 +123,38 @@ __attribute__((noinline)) static trm_status emit_otherwise(trm_attempt *self, co
     return TRM_OK;
 }
 
-void trm_emit(trm_task *task, const void *key, size_t key_len, const void *value, size_t value_len)
+/* Whether the pair could take the route. */
+__attribute__((always_inline)) static inline bool emit_short(const trm_attempt *self,
+                                                             const trm_emit_route *route, const void *key,
+                                                             size_t key_len, const void *value,
+                                                             size_t value_len)
 {
-    trm_attempt *self = attempt_of(task);
+    trm_key16 words;
+    size_t len;
+    return route->buffer && route->mode == self->mode && value_len - route->value_min <= route->value_span &&
+           trm_key_encode_short(&route->keys, route->source, key, key_len, &words, &len) &&
+           trm_pair_buffer_add_short(route->buffer, words, len, value, value_len);
+}
+
+__attribute__((noinline)) static void emit_any(trm_attempt *self, const void *key, size_t key_len,
+                                               const void *value, size_t value_len)
+{
     if (__builtin_expect(!key_len, 0))
         key = ""; /* it may be NULL */
     trm_status status = self->mode == TRM_EMIT_COLLECT
                             ? trm_collector_add(self->collector, key, key_len, value, value_len, &self->err)
+                        : self->mode == TRM_EMIT_PART && !self->last
+                            ? trm_attempt_put(self, 0, key, key_len, value, value_len)
                             : emit_otherwise(self, key, key_len, value, value_len);
     if (__builtin_expect(status != TRM_OK, 0))
         trm_attempt_escape(self, status);
+}
+
+void trm_emit(trm_task *task, const void *key, size_t key_len, const void *value, size_t value_len)
+{
+    trm_attempt *self = attempt_of(task);
+    if (!emit_short(self, &self->route[0], key, key_len, value, value_len))
+        emit_any(self, key, key_len, value, value_len);
 }
 
 /* The row that an emitted value must match in the current mode. */
@@ -149,31 +169,18 @@ static const trm_row *value_row(const trm_attempt *self)
 __attribute__((noinline)) static void emit_u64_otherwise(trm_attempt *self, const void *key, size_t key_len,
                                                          uint64_t value)
 {
-    const trm_row *row = value_row(self);
-    if (self->mode != TRM_EMIT_ENDED && (row->numbers != 1 || row->text || row->piece[0].type != 'u')) {
+    if (self->mode != TRM_EMIT_ENDED && !trm_row_is_u64(value_row(self))) {
         trm_err_set(&self->err, TRM_EREFUSED, "trm_emit_u64 was called where the value's row is not \"u\"");
         trm_attempt_misuse(self);
     }
-    trm_emit(&self->task, key, key_len, &value, sizeof value);
-}
-
-__attribute__((noinline)) static void settle(trm_attempt *self)
-{
-    trm_status status = trm_collector_settle(self->collector, &self->err);
-    if (status != TRM_OK)
-        trm_attempt_escape(self, status);
+    emit_any(self, key, key_len, &value, sizeof value);
 }
 
 void trm_emit_u64(trm_task *task, const void *key, size_t key_len, uint64_t value)
 {
     trm_attempt *self = attempt_of(task);
-    bool is_short = key_len - 1 < TRM_FOLD_KEY_INLINE; /* excludes empty keys, which may be NULL */
-    if (__builtin_expect(self->table && is_short, 1)) {
-        if (__builtin_expect(!trm_fold_table_wait(self->table, key, key_len, value), 0))
-            settle(self);
-        return;
-    }
-    emit_u64_otherwise(self, key, key_len, value);
+    if (!self->route[0].takes_u64 || !emit_short(self, &self->route[0], key, key_len, &value, sizeof value))
+        emit_u64_otherwise(self, key, key_len, value);
 }
 
 void trm_emitf(trm_task *task, const void *key, size_t key_len, const char *format, ...)
@@ -205,10 +212,9 @@ void trm_emitf(trm_task *task, const void *key, size_t key_len, const char *form
     trm_emit(task, key, key_len, text, (size_t)len);
 }
 
-void trm_emit_to(trm_task *task, unsigned output, const void *key, size_t key_len, const void *value,
-                 size_t value_len)
+__attribute__((noinline)) static void emit_any_to(trm_attempt *self, unsigned output, const void *key,
+                                                  size_t key_len, const void *value, size_t value_len)
 {
-    trm_attempt *self = attempt_of(task);
     if (self->mode == TRM_EMIT_ENDED)
         trm_called_outside("emitted after its task ended");
     if (self->mode == TRM_EMIT_SAMPLE) /* the real map task will emit it */
@@ -227,9 +233,18 @@ void trm_emit_to(trm_task *task, unsigned output, const void *key, size_t key_le
         trm_attempt_escape(self, status);
 }
 
+void trm_emit_to(trm_task *task, unsigned output, const void *key, size_t key_len, const void *value,
+                 size_t value_len)
+{
+    trm_attempt *self = attempt_of(task);
+    if (self->mode != TRM_EMIT_PART || output >= TRM_OUTPUTS_MAX ||
+        !emit_short(self, &self->route[output], key, key_len, value, value_len))
+        emit_any_to(self, output, key, key_len, value, value_len);
+}
+
 /* ---- Cursors ------------------------------------------------------------------------- */
 
-static trm_status fetch_value(trm_records *self)
+__attribute__((always_inline)) static inline trm_status fetch_value(trm_records *self)
 {
     trm_attempt *attempt = self->attempt;
     const void *value;
@@ -244,17 +259,23 @@ static trm_status fetch_value(trm_records *self)
     return TRM_OK;
 }
 
+__attribute__((noinline)) static trm_status fetch_side(trm_records *self)
+{
+    if (self->side)
+        return trm_side_next(self->attempt, self->side, &self->record);
+    trm_status status = trm_record_reader_next(self->reader, &self->attempt->err);
+    if (status == TRM_OK)
+        self->record = self->reader->record;
+    return status;
+}
+
 /* Advances, unless the current record is held back. Returns false at the end. */
-static bool fetch(trm_records *self)
+__attribute__((always_inline)) static inline bool fetch(trm_records *self)
 {
     check_thread(self->attempt);
     if (self->held || self->ended)
         return !self->ended;
-    trm_status status = self->group  ? fetch_value(self)
-                        : self->side ? trm_side_next(self->attempt, self->side, &self->record)
-                                     : trm_record_reader_next(self->reader, &self->attempt->err);
-    if (status == TRM_OK && self->reader)
-        self->record = self->reader->record;
+    trm_status status = self->group ? fetch_value(self) : fetch_side(self);
     if (status != TRM_OK && status != TRM_EOF)
         trm_attempt_escape(self->attempt, status);
     self->ended = status != TRM_OK;
@@ -288,7 +309,9 @@ static void check_source(const trm_records *self, unsigned source)
 
 const trm_record *trm_next_from(trm_records *self, unsigned source)
 {
-    check_source(self, source);
+    if (!self->by_source || source >= self->attempt->shape->sources)
+        check_source(self, source);
+    self->by_source = true;
     while (fetch(self)) {
         self->held = self->record.source > source;
         if (self->record.source >= source)

@@ -271,7 +271,8 @@ trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *rep
 {
     running = NULL;
     self->mode = TRM_EMIT_ENDED;
-    self->table = NULL;
+    for (uint32_t i = 0; i < TRM_OUTPUTS_MAX; i++)
+        self->route[i].buffer = NULL;
     close_cursors(self);
     report_totals(self, report);
     if (status == TRM_ECORRUPT && !report->unreadable_len && trm_err_is_transient(self->err.text))
@@ -341,37 +342,12 @@ trm_status trm_attempt_call(trm_attempt *self, int (*function)(trm_task *), cons
 
 /* ---- Groups --------------------------------------------------------------------------- */
 
-/* A value too large for `buffer` already has its own, with room for the NUL. */
-char *trm_attempt_show_value(uint64_t *buffer, const void *value, size_t len)
-{
-    char *room = len <= TRM_COMBINE_VALUE_BYTES_MAX ? (char *)buffer : (char *)(uintptr_t)value;
-    if (room != value && len)
-        memcpy(room, value, len);
-    room[len] = 0;
-    return room;
-}
-
-static size_t show_key(trm_attempt *self, const trm_key_order *order, const void *group, size_t len)
-{
-    uint8_t *out = (uint8_t *)self->rooms->key;
-    if (order->plain)
-        memcpy(out, group, len);
-    else
-        len = trm_key_decode(order, group, len, out);
-    out[len] = 0;
-    return len;
-}
-
-size_t trm_attempt_show_key(trm_attempt *self, const trm_group *group)
-{
-    return show_key(self, &self->keys, group->key, group->key_len);
-}
-
 static void describe_key(trm_attempt *self, const trm_key_order *order, const void *group, size_t group_len,
                          char out[TRM_KEY_TEXT_BYTES])
 {
     char shown[TRM_TASK_KEY_SHOWN_BYTES + 1];
-    size_t all = show_key(self, order, group, group_len), len = all < sizeof shown ? all : sizeof shown - 1;
+    size_t all = trm_attempt_show_key(self->rooms->key, order, group, group_len),
+           len = all < sizeof shown ? all : sizeof shown - 1;
     const uint8_t *key = (const uint8_t *)self->rooms->key;
     const trm_row *row = &order->shape->key;
     if (row->numbers && len >= 8) { /* the first column is enough */
@@ -396,9 +372,13 @@ void trm_attempt_say_key(trm_attempt *self, const trm_key_order *order, const vo
 trm_status trm_attempt_call_group(trm_attempt *self, trm_group_function function, const char *name,
                                   trm_group *group)
 {
-    size_t len = trm_attempt_show_key(self, group);
-    trm_records values = {.attempt = self, .group = group};
+    size_t len = trm_attempt_show_key(self->rooms->key, &self->keys, group->key, group->key_len);
+    trm_records values; /* field by field: the compiler's way to clear it is slow */
+    values.attempt = self;
     values.record = (trm_record){.key = self->rooms->key, .key_len = len, .path = ""};
+    values.group = group;
+    values.values = 0;
+    values.ended = values.held = values.by_source = false;
     int result = function(&self->task, self->rooms->key, len, &values);
     if (self->mode == TRM_EMIT_PART && values.values > self->key_records) {
         self->key_records = values.values;
@@ -508,6 +488,7 @@ trm_status trm_attempt_need_collector(trm_attempt *self)
         .seed = trm_clock_entropy(),
         .scratch_dir = scratch_dir,
         .pairs_first = env->pairs_first,
+        .folds_at_once = env->spec->skips_max > 0, /* so that a crash names its record */
     };
     if (self->stage.kind == TRM_STAGE_MAP) {
         collect_for_reduce(self, &options);
@@ -567,6 +548,22 @@ trm_status trm_attempt_begin_run(trm_attempt *self)
     status = trm_collector_begin(self->collector, path, self->order.task, self->order.attempt, &self->err);
     self->begun = status == TRM_OK;
     return status;
+}
+
+void trm_attempt_open_route(trm_attempt *self, uint32_t output, const trm_key_order *keys, uint32_t source)
+{
+    const trm_row *value = &keys->shape->value[source];
+    size_t least = (size_t)value->numbers * 8, most = value->text ? TRM_RECORD_SHORT_MAX : least;
+    most = most < record_bytes_max(self->env) ? most : record_bytes_max(self->env);
+    if (least > most || most > TRM_RECORD_SHORT_MAX)
+        return;
+    self->route[output] = (trm_emit_route){.buffer = trm_collector_buffer(self->collector),
+                                           .mode = self->mode,
+                                           .source = source,
+                                           .value_min = least,
+                                           .value_span = most - least,
+                                           .takes_u64 = trm_row_is_u64(value),
+                                           .keys = *keys};
 }
 
 trm_status trm_attempt_finish_run(trm_attempt *self, trm_collector_stats *stats, trm_report *report)

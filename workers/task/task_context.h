@@ -17,9 +17,9 @@
 #define TRM_WORKERS_TASK_CONTEXT_H
 
 #include "workers/sort/collector.h"
-#include "workers/sort/fold_table.h"
 #include "workers/sort/group_out.h"
 #include "workers/sort/merge.h"
+#include "workers/sort/pair_buffer.h"
 #include "workers/task/attempt.h"
 #include "workers/task/part_writer.h"
 #include "workers/task/reader.h"
@@ -53,6 +53,17 @@ typedef struct trm_key_sample {
     uint64_t stride, until_next;
 } trm_key_sample;
 
+/* The short way of an emit to the collector: a short pair that fits its rows goes straight to its buffer. The
+ * first pair of an attempt takes the general way, which opens the route. */
+typedef struct trm_emit_route {
+    trm_pair_buffer *buffer; /* NULL: closed */
+    trm_emit_mode mode;      /* in which it applies */
+    uint32_t source;
+    size_t value_min, value_span; /* a value has from value_min to value_min + value_span bytes */
+    bool takes_u64;
+    trm_key_order keys;
+} trm_emit_route;
+
 typedef struct trm_attempt trm_attempt;
 
 /* How the pairs of a data set are stored in runs. */
@@ -79,6 +90,7 @@ struct trm_records {
     trm_record_reader *reader; /* for a side input of files */
     trm_side_cursor *side;     /* for a side input that is a data set */
     bool ended;
+    bool by_source;           /* trm_next_from has been found to be allowed */
     bool held;                /* `record` was read but not yet returned */
     struct trm_records *next; /* list of side input cursors */
 };
@@ -102,7 +114,7 @@ struct trm_attempt {
     bool begun;       /* a pair was emitted, so the run has begun */
     uintptr_t thread; /* the only one that may emit */
     trm_collector *collector;
-    trm_fold_table *table; /* the collector's, while trm_emit_u64 may use it; or NULL */
+    trm_emit_route route[TRM_OUTPUTS_MAX]; /* of a map: the first; of a reduce: by data set */
 
     trm_executor_env *env;
     trm_order order; /* remains valid after the attempt ends */
@@ -141,6 +153,11 @@ struct trm_attempt {
     trm_rooms *rooms;
     trm_writer text, combined_text; /* trm_emitf buffers; combine may run inside an emit */
 };
+
+static inline bool trm_row_is_u64(const trm_row *row)
+{
+    return row->numbers == 1 && !row->text && row->piece[0].type == 'u';
+}
 
 #define TRM_THREAD_FORKED 0u /* trm_attempt.thread in a forked child; matches no thread */
 
@@ -197,6 +214,8 @@ trm_status trm_attempt_need_merge(trm_attempt *self);
 
 /* Begins the attempt's output run, creating the collector if needed. */
 trm_status trm_attempt_begin_run(trm_attempt *self);
+/* Opens a route, for the present mode, to the collector's current data set. */
+void trm_attempt_open_route(trm_attempt *self, uint32_t output, const trm_key_order *keys, uint32_t source);
 /* Finishes the run and records it in the report. */
 trm_status trm_attempt_finish_run(trm_attempt *self, trm_collector_stats *stats, trm_report *report);
 
@@ -231,10 +250,34 @@ void trm_key_sample_add(trm_key_sample *self, const void *key, size_t key_len);
 /* Calls the job's setup or cleanup; `function` may be NULL. */
 trm_status trm_attempt_call(trm_attempt *self, int (*function)(trm_task *), const char *name);
 
-/* Returns a value as user code sees it: aligned and NUL-terminated. `buffer` is one of trm_rooms. */
-char *trm_attempt_show_value(uint64_t *buffer, const void *value, size_t len);
-/* Decodes the group's key for user code into self->rooms->key; returns its length. */
-size_t trm_attempt_show_key(trm_attempt *self, const trm_group *group);
+/* Returns a value of a group as user code sees it: aligned and NUL-terminated. `buffer` is one of trm_rooms;
+ * a value too large for it already has its own, with room for the NUL. */
+static inline char *trm_attempt_show_value(uint64_t *buffer, const void *value, size_t len)
+{
+    if (len <= 16) { /* whole words, because a load that spans several smaller stores stalls the processor */
+        buffer[0] = trm_load_u64(value) & trm_key_masks[len][0];
+        buffer[1] = trm_load_u64((const uint8_t *)value + 8) & trm_key_masks[len][1];
+        buffer[2] = 0;
+        return (char *)buffer;
+    }
+    char *room = len <= TRM_COMBINE_VALUE_BYTES_MAX ? memcpy(buffer, value, len) : (char *)(uintptr_t)value;
+    room[len] = 0;
+    return room;
+}
+/* Decodes a group's key for user code, with a NUL, into `buffer`, one of trm_rooms; returns its length. */
+static inline size_t trm_attempt_show_key(uint64_t *buffer, const trm_key_order *order, const void *group,
+                                          size_t group_len)
+{
+    size_t len = trm_key_decode_short(order, group, group_len, buffer);
+    if (len != SIZE_MAX)
+        return len;
+    if (order->plain)
+        memcpy(buffer, group, len = group_len);
+    else
+        len = trm_key_decode(order, group, group_len, (uint8_t *)buffer);
+    ((char *)buffer)[len] = 0;
+    return len;
+}
 /* Adds the key to the message of an error caused by user code. `group` is encoded according to `order`. */
 void trm_attempt_say_key(trm_attempt *self, const trm_key_order *order, const void *group, size_t group_len);
 /* Calls reduce or combine with a group's decoded key and its values. */

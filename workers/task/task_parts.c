@@ -39,7 +39,7 @@ static trm_status put_header(trm_attempt *self, void *context)
     return header ? trm_part_writer_put_header(self->part[*output], header, &self->err) : TRM_OK;
 }
 
-static trm_status open_part(trm_attempt *self, uint32_t output)
+__attribute__((noinline)) static trm_status open_part(trm_attempt *self, uint32_t output)
 {
     const trm_executor_env *env = self->env;
     const trm_shape *shape = self->shape;
@@ -71,8 +71,8 @@ static trm_status check_pair(trm_attempt *self, size_t key_len, size_t value_len
     return TRM_OK;
 }
 
-static trm_status put_data(trm_attempt *self, uint32_t output, const void *key, size_t key_len,
-                           const void *value, size_t value_len)
+__attribute__((noinline)) static trm_status put_data(trm_attempt *self, uint32_t output, const void *key,
+                                                     size_t key_len, const void *value, size_t value_len)
 {
     const trm_kept_data *to = &self->data[output];
     bool key_fits = trm_row_fits(&to->shape.key, key_len);
@@ -92,6 +92,9 @@ static trm_status put_data(trm_attempt *self, uint32_t output, const void *key, 
                            "its value and counting zero bytes twice",
                            key_len, TRM_KEY_BYTES_MAX);
     trm_collector_turn_to(self->collector, output);
+    bool combines = !self->job->reduce && self->job->in[0].combine; /* then each key must be checked */
+    if (!self->route[output].buffer && !combines)
+        trm_attempt_open_route(self, output, &to->order, 0);
     return trm_collector_add(self->collector, kept, len, value, value_len, &self->err);
 }
 

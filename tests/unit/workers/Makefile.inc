@@ -6,6 +6,7 @@ workers_tests += tests/unit/workers/test_copies
 workers_tests += tests/unit/workers/test_datapath
 workers_tests += tests/unit/workers/test_fetch
 workers_tests += tests/unit/workers/test_folds
+workers_tests += tests/unit/workers/test_pair_buffer
 workers_tests += tests/unit/workers/test_kernel
 tests_unit_workers_test_kernel_LDFLAGS = $(kernel_host_ldflags) -Wl,--wrap=trm_declared_begin
 workers_tests += tests/unit/workers/test_key_order

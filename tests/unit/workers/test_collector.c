@@ -3,7 +3,7 @@
 
 #include "workers/sort/collector.h"
 
-#include "workers/sort/fold_table.h"
+#include "workers/sort/pair_buffer.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -136,7 +136,6 @@ static void an_attempt_counts_only_its_own_pairs(void **state)
     begin();
     for (int round = 0; round < 4; round++) {
         begin_again(); /* also after an attempt that was not ended */
-        assert_null(trm_collector_table(collector));
         for (int i = 0; i < 1 + 3 + 7; i++)
             OK(add("abc", 2));
         trm_collector_turn_to(collector, 1);
@@ -363,30 +362,6 @@ static void keys_with_the_same_hash_stay_apart(void **state)
     }
 }
 
-/* Slots, sort space and long keys share the arena, whichever fills it. */
-static void a_full_table_has_room_to_sort(void **state)
-{
-    trm_fold wide = {.bytes = 24, .op = TRM_FOLD_OP_ROW};
-    for (size_t len = 8; len < 600; len += len / 8) {
-        trm_fold_table table;
-        size_t bytes = (256 + len % 3 * 60) << 10, used = 0;
-        trm_fold_table_init(&table, (trm_arena){arena.base, bytes}, len % 2 ? &wide : &adding, options.seed);
-        for (int round = 0; round < 2; round++, trm_fold_table_clear(&table)) {
-            for (used = 0; trm_fold_table_add(&table, filler + used, len, filler + used) == TRM_OK;)
-                used++;
-            assert_true(table.pairs_in >= used && used * (len + 120) > bytes / 5);
-            trm_sort_entry *scratch, *entries = trm_fold_table_entries(&table, &scratch);
-            memset(scratch, 0, used * sizeof *scratch);
-            assert_true((uint8_t *)(scratch + used) <= arena.base + bytes);
-            for (size_t i = 0; i < used; i++) {
-                trm_sort_key key = trm_fold_table_key(&table, entries[i].where);
-                assert_true(key.len == len && trm_key_prefix(key.bytes, len) == entries[i].prefix &&
-                            !memcmp(key.bytes, trm_fold_table_state(&table, entries[i].where), 8));
-            }
-        }
-    }
-}
-
 static void a_key_may_end_where_memory_ends(void **state)
 {
     size_t page = (size_t)getpagesize();
@@ -395,8 +370,7 @@ static void a_key_may_end_where_memory_ends(void **state)
     OK(mprotect(two.base + page, page, PROT_NONE));
     for (size_t len = 1; len <= 40; len++) {
         const uint8_t *key = memcpy(two.base + page - len, filler, len);
-        assert_true(trm_key_same(key, filler, len) &&
-                    trm_key_prefix(key, len) == trm_key_prefix(filler, len));
+        assert_true(trm_key_same(key, filler, len));
         assert_int_equal(trm_key_partition(key, len, 60000), trm_key_partition(filler, len, 60000));
         for (uint8_t *at = two.base + page - len; at < key + len; *at++ ^= 1) { /* every byte counts */
             *at ^= 1;
@@ -513,7 +487,6 @@ int main(void)
         TEST(partitions_behind_a_slow_link_are_compressed),
         TEST(a_path_is_never_cut),
         TEST(keys_with_the_same_hash_stay_apart),
-        TEST(a_full_table_has_room_to_sort),
         TEST(a_key_may_end_where_memory_ends),
         TEST(an_arena_is_whole_pages_and_is_given_back),
         TEST(merged_spills_are_combined_within_the_limit_of_the_reduce),

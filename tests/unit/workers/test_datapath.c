@@ -17,6 +17,7 @@
 #define SLICE_PARTITIONS 32u /* of workers/sort/collector_merge.c */
 
 static uint64_t first_case = 1, cases = CASES, all_spills, all_passes, all_merged, all_sliced, all_mixed;
+static uint64_t all_in_entries, all_cut_in_entries, all_bypassing, all_short;
 
 /* ---- The reference ----------------------------------------------------------------------- */
 
@@ -125,6 +126,7 @@ static trm_collector *make_collector(datapath_case *c, uint32_t source)
         .seed = c->seed,
         .scratch_dir = c->map_bytes >= TRM_MERGE_ARENA_BYTES_MIN ? "scratch" : NULL,
         .spills_max = c->seed % 3 + 1,
+        .folds_at_once = c->seed / 2 % 2,
     };
     CHECK_OK(c, trm_collector_create(&collector, &options, &err));
     return collector;
@@ -162,22 +164,26 @@ static bool run_map(datapath_case *c, trm_collector *collector, uint32_t map, si
         trm_collector_abort(collector);
     }
     CHECK_OK(c, trm_collector_begin(collector, path, map, 1, &err));
-    trm_fold_table *table = trm_collector_table(collector);
+    trm_pair_buffer *buffer = trm_collector_buffer(collector);
     for (size_t i = 0; i < pairs; i++) {
         size_t key_len = draw_key(c, key), value_len = draw_value(c, c->reduction[source], value);
-        size_t kept_len = keep_key(c, source, key, key_len, kept);
-        if (i % 2 && kept_len <= TRM_FOLD_KEY_INLINE && table) {
-            if (!trm_fold_table_wait(table, kept, kept_len, trm_load_u64(value)))
-                CHECK_OK(c, trm_collector_settle(collector, &err));
-        } else {
+        size_t kept_len = keep_key(c, source, key, key_len, kept), len;
+        trm_key16 words;
+        if (i % 2 && value_len <= TRM_RECORD_SHORT_MAX &&
+            trm_key_encode_short(&c->order, source, key, key_len, &words, &len) &&
+            trm_pair_buffer_add_short(buffer, words, len, value, value_len))
+            all_short++;
+        else
             CHECK_OK(c, trm_collector_add(collector, kept, kept_len, value, value_len, &err));
-        }
         expect(c, source, key, key_len, value, value_len);
     }
     CHECK_OK(c, trm_collector_finish(collector, &stats, &err));
     CHECK(c, stats.records_in == pairs);
     CHECK(c, (stats.run.file_bytes > 0) == (pairs > 0));
     c->spills += stats.run.spills;
+    all_in_entries += stats.paths.spills_in_entries;
+    all_cut_in_entries += c->by_split_points ? stats.paths.spills_in_entries : 0;
+    all_bypassing += stats.paths.spills_bypassing;
     bool merged = stats.run.spills > c->seed % 3 + 1 && stats.run.segments <= c->partitions;
     all_merged += merged;
     all_sliced += merged && stats.run.segments > SLICE_PARTITIONS;
@@ -381,6 +387,9 @@ static void draw_case(datapath_case *c, uint64_t seed)
         c->sources = SOURCES;
         c->reduction[seed / 10 % SOURCES] = COMBINED;
     }
+    bool many = seed % 30 == 7; /* so many keys that a fold gives up its table */
+    if (many)
+        c->reduction[0] = (reduction)(FOLD_SUM + seed / 30 % 3);
     draw_shape(c);
     c->by_split_points = one_in(r, 3);
     c->through_slice = one_in(r, 2);
@@ -414,6 +423,12 @@ static void draw_case(datapath_case *c, uint64_t seed)
             c->map_bytes = TRM_MERGE_ARENA_BYTES_MIN;
         }
     }
+    if (many) {
+        c->keys = seed % 60 == 7 ? KEYS_ONE_LENGTH : KEYS_BINARY;
+        c->maps = 1;
+        c->map_bytes = 16u << 20;
+        c->pairs = 120000;
+    }
     if (large) {
         c->keys = KEYS_WORDS;
         c->by_split_points = true;
@@ -433,6 +448,7 @@ static void run_case(uint64_t seed)
     bool has_run[MAPS_MAX];
     draw_case(c, seed);
     timing = c;
+    trm_sort_set_portable(seed % 3 == 0);
     c->fs = trm_fs_mem_create(seed);
     assert_non_null(c->fs);
     CHECK_OK(c, c->fs->ops->make_dir(c->fs, "store", 0, &err));
@@ -501,6 +517,8 @@ static void the_data_path_sorts_split_points_and_reduces(void **state)
         assert_true(all_passes > CASES / 10);
         assert_true(all_merged > CASES / 40);
         assert_true(all_sliced > 0);
+        assert_true(all_in_entries > 0 && all_in_entries < all_spills / 2 && all_cut_in_entries > 0);
+        assert_true(all_bypassing > 0 && all_short > 0);
         assert_true(all_mixed > CASES / 30);
     }
 }

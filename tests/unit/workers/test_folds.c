@@ -1,6 +1,6 @@
 /* workers/folds: trm_sum, trm_min and trm_max do to each number of a row what they say, by whichever way they
  * are called, and in any order of the values. */
-#include "workers/sort/fold_table.h"
+#include "workers/sort/folds.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -177,33 +177,6 @@ static void the_order_does_not_matter(void **state)
             }
 }
 
-static size_t keys_until_full(trm_fold_table *table, size_t key_len)
-{
-    char key[128] = "";
-    const double value[2] = {1, 2};
-    trm_fold_table_begin(table);
-    for (size_t count = 0;; count++) {
-        memcpy(key, &count, sizeof count);
-        if (trm_fold_table_add(table, key, key_len, value) == TRM_AGAIN)
-            return count;
-    }
-}
-
-/* Which of a key's values are summed before a spill decides on the last bits. */
-static void a_table_of_doubles_is_full_when_it_was_before(void **state)
-{
-    trm_arena arena;
-    trm_fold_table table;
-    trm_fold fold = fold_of(trm_sum, "2f");
-    trm_err err;
-    assert_int_equal(trm_arena_open(&arena, 2u << 20, &err), TRM_OK);
-    trm_fold_table_init(&table, arena, &fold, 1);
-    size_t first = keys_until_full(&table, 100);
-    assert_true(keys_until_full(&table, 16) > first);
-    assert_int_equal(keys_until_full(&table, 100), first);
-    trm_arena_close(&arena);
-}
-
 /* They cannot know what the bytes are. */
 static void outside_of_a_fold_they_end_the_process(void **state)
 {
@@ -236,7 +209,6 @@ int main(void)
         cmocka_unit_test(the_longest_row_is_folded),
         cmocka_unit_test(a_function_of_the_users_may_do_more),
         cmocka_unit_test(the_order_does_not_matter),
-        cmocka_unit_test(a_table_of_doubles_is_full_when_it_was_before),
         cmocka_unit_test(outside_of_a_fold_they_end_the_process),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -296,6 +296,17 @@ static void names_are_whole_or_refused(void **state)
     assert_int_equal(trm_executor_scratch_name("s", 4, name, 4), TRM_ELIMIT);
 }
 
+static trm_status put_in_space(trm_run_writer *to)
+{
+    trm_run_space space;
+    trm_status status = trm_run_writer_reserve(to, 4, &space, &err);
+    if (status != TRM_OK)
+        return status;
+    trm_store_u32(space.at, 1 | 1 << 8 | 'k' << 16 | 'v' << 24);
+    trm_run_writer_commit(to, &(trm_run_space){space.at + 4, space.end, 1, 4});
+    return TRM_OK;
+}
+
 static trm_status cannot_remove(trm_fs *fs, const char *path, trm_err *why)
 {
     return TRM_EIO;
@@ -316,12 +327,11 @@ static void a_writer_starts_afresh_after_any_failure(void **state)
         for (int i = 0; i < 10 && status == TRM_OK; i++)
             status = trm_run_writer_put_value(writer, filler, 100000, &err);
         if (status == TRM_OK)
-            status = trm_run_writer_put_record(writer, "\1\1kv", 4, &err);
+            status = put_in_space(writer);
         assert_int_equal(status, nth_stop());
         if (trm_run_writer_is_open(writer))
             trm_run_writer_abort(writer);
-        OK(trm_run_writer_open(writer, "run", 0, 0, 1, &err) ||
-           trm_run_writer_put_record(writer, "\1\1kv", 4, &err) ||
+        OK(trm_run_writer_open(writer, "run", 0, 0, 1, &err) || put_in_space(writer) ||
            trm_run_writer_finish(writer, &totals, &err));
         assert_true(segments_of("run", 0, 1, &at, 1) == 1 && totals.records == 1 &&
                     at.segment.record_bytes_max == 4);

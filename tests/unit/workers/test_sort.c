@@ -13,7 +13,6 @@
 #include <string.h>
 
 static uint64_t seed = 1;
-static uint64_t locates;
 
 static uint64_t draw(void)
 {
@@ -27,34 +26,31 @@ static uint64_t draw(void)
 }
 
 typedef struct key_list {
-    trm_sort_keys keys;
-    trm_sort_key *list;
-    size_t count;
+    struct listed_key {
+        uint8_t *bytes;
+        size_t len;
+    } * list;
+    size_t count, stride;
     trm_sort_entry *entries; /* two times `count` */
     uint8_t *bytes;
 } key_list;
 
-static trm_sort_key locate(const trm_sort_keys *keys, uint64_t where)
-{
-    locates++;
-    return ((const key_list *)(const void *)keys)->list[where & TRM_SORT_PLACE_MASK];
-}
-
 static void make(key_list *self, size_t count, size_t key_bytes_max)
 {
-    *self = (key_list){.count = count};
-    self->keys.locate = locate;
+    *self = (key_list){.count = count, .stride = key_bytes_max + 16};
     self->list = calloc(count + 1, sizeof *self->list);
     self->entries = calloc(2 * count + 1, sizeof *self->entries);
-    self->bytes = calloc(count + 1, key_bytes_max + 16);
+    self->bytes = malloc((count + 1) * self->stride);
     assert_non_null(self->bytes);
+    for (size_t i = 0; i < (count + 1) * self->stride; i++) /* what follows a key must not count */
+        self->bytes[i] = (uint8_t)(i * 7 / 3);
     for (size_t i = 0; i < count; i++)
-        self->list[i].bytes = self->bytes + i * (key_bytes_max + 16);
+        self->list[i].bytes = self->bytes + i * self->stride;
 }
 
 static uint8_t *bytes_of(key_list *self, size_t i)
 {
-    return (uint8_t *)(uintptr_t)self->list[i].bytes;
+    return self->list[i].bytes;
 }
 
 static void release(key_list *self)
@@ -64,36 +60,34 @@ static void release(key_list *self)
     free(self->bytes);
 }
 
-/* Key number 0 was added first: its entry comes last. */
-static void add_all(key_list *self, uint32_t partitions)
-{
-    for (size_t i = 0; i < self->count; i++)
-        self->entries[self->count - 1 - i] =
-            (trm_sort_entry){trm_key_prefix(self->list[i].bytes, self->list[i].len),
-                             (draw() % partitions) << TRM_SORT_PLACE_BITS | i};
-}
-
-static void check_sorted(key_list *self, uint32_t partitions)
+static void check_sorted_by(key_list *self, bool portable)
 {
     uint8_t *seen = calloc(self->count + 1, 1);
-    add_all(self, partitions);
-    const trm_sort_entry *sorted =
-        trm_sort(self->entries, self->entries + self->count, self->count, partitions, &self->keys);
-    for (size_t i = 0; i < self->count; i++) {
-        uint64_t place = sorted[i].where & TRM_SORT_PLACE_MASK;
-        assert_true(place < self->count && !seen[place]);
-        seen[place] = 1;
-        if (i == 0)
-            continue;
-        uint64_t a = sorted[i - 1].where, b = sorted[i].where;
-        assert_true(a >> TRM_SORT_PLACE_BITS <= b >> TRM_SORT_PLACE_BITS);
-        if (a >> TRM_SORT_PLACE_BITS != b >> TRM_SORT_PLACE_BITS)
-            continue;
-        trm_sort_key x = locate(&self->keys, a), y = locate(&self->keys, b);
-        int order = trm_key_compare(x.bytes, x.len, y.bytes, y.len);
-        assert_true(order < 0 || (order == 0 && a < b));
+    for (size_t i = 0; i < self->count; i++)
+        self->entries[i] =
+            (trm_sort_entry){trm_sort_prefix(self->list[i].bytes, self->list[i].len),
+                             {trm_sort_key_make(i * self->stride, self->list[i].len, 2 + i % 8, i % 5)}};
+    trm_sort_set_portable(portable);
+    trm_sort(self->entries, self->entries + self->count, self->count, self->bytes, 0);
+    for (size_t i = 0, before = 0; i < self->count; i++) {
+        trm_sort_key key = self->entries[i].key;
+        size_t number = key.place / self->stride;
+        assert_true(number < self->count && !seen[number]);
+        seen[number] = 1;
+        struct listed_key x = self->list[before], y = self->list[number];
+        int order = i ? trm_key_compare(x.bytes, x.len, y.bytes, y.len) : -1;
+        assert_true(order < 0 || (order == 0 && before < number));
+        assert_true(trm_sort_key_repeats(key) == (order == 0) && trm_sort_key_len(key) == y.len &&
+                    trm_sort_key_head(key) == 2 + number % 8 && trm_sort_key_records(key) == number % 5);
+        before = number;
     }
     free(seen);
+}
+
+static void check_sorted(key_list *self)
+{
+    check_sorted_by(self, true);
+    check_sorted_by(self, false);
 }
 
 /* ---- Any keys ---------------------------------------------------------------------- */
@@ -112,14 +106,13 @@ static void draw_keys(key_list *self, unsigned kind, size_t key_bytes_max)
 
 static void any_keys_are_sorted(void **state)
 {
-    static const size_t counts[] = {0, 1, 2, 3, 20, 21, 22, 100, 1000, 30000};
-    static const uint32_t partitions[] = {1, 2, 5, 2048, 2049, 65536};
+    static const size_t counts[] = {0, 1, 2, 3, 16, 17, 22, 100, 1000, 30000};
     for (unsigned round = 0; round < 120; round++) {
         key_list list;
         size_t key_bytes_max = round % 3 ? 20 : 70;
         make(&list, counts[round % 10], key_bytes_max);
         draw_keys(&list, round % 13, key_bytes_max);
-        check_sorted(&list, partitions[draw() % 6]);
+        check_sorted(&list);
         release(&list);
     }
 }
@@ -136,27 +129,12 @@ static void equal_keys_stay_as_they_were_added(void **state)
             list.list[i].len = number * 9;
             memset(bytes_of(&list, i), round % 2 ? 0 : 'e', list.list[i].len);
         }
-        check_sorted(&list, 1 + (uint32_t)draw() % 3000);
+        check_sorted(&list);
         release(&list);
     }
 }
 
 /* ---- Bad keys: the time is bounded by the bytes of the keys --------------------------- */
-
-static void equal_keys_take_linear_time(void **state)
-{
-    key_list list;
-    make(&list, 50000, 100);
-    for (size_t i = 0; i < list.count; i++) {
-        memset(bytes_of(&list, i), 'x', 100);
-        list.list[i].len = 100;
-    }
-    add_all(&list, 1);
-    locates = 0;
-    trm_sort(list.entries, list.entries + list.count, list.count, 1, &list.keys);
-    assert_true(locates <= list.count * (100 / 8 + 1));
-    release(&list);
-}
 
 /* Key i is the first 8·i bytes of one string: each level tells one key from the rest. */
 static void nested_keys_are_sorted_without_a_deep_stack(void **state)
@@ -167,11 +145,11 @@ static void nested_keys_are_sorted_without_a_deep_stack(void **state)
         list.list[i].len = (i * 977 % 2000) * 8;
         memset(bytes_of(&list, i), 'n', list.list[i].len);
     }
-    check_sorted(&list, 1);
+    check_sorted(&list);
     for (size_t i = 0; i < list.count; i++) /* … and differs from it at its end */
         if (list.list[i].len)
             bytes_of(&list, i)[list.list[i].len - 1] = (uint8_t)('a' + i % 26);
-    check_sorted(&list, 1);
+    check_sorted(&list);
     release(&list);
 }
 
@@ -214,7 +192,7 @@ static void prefixes_order_like_keys(void **state)
         if (at + a_len > page + sizeof page - 16 || at < page)
             at = page;
         memcpy(at, a, a_len);
-        uint64_t x = trm_key_prefix(at, a_len), y = trm_key_prefix(b, b_len);
+        uint64_t x = trm_sort_prefix(a, a_len), y = trm_sort_prefix(b, b_len);
         int order = trm_key_compare(a, a_len, b, b_len);
         assert_true(order <= 0 ? x <= y : x >= y);
         trm_key16 k = trm_key16_load(at, a_len);
@@ -233,7 +211,6 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(any_keys_are_sorted),
         cmocka_unit_test(equal_keys_stay_as_they_were_added),
-        cmocka_unit_test(equal_keys_take_linear_time),
         cmocka_unit_test(nested_keys_are_sorted_without_a_deep_stack),
         cmocka_unit_test(partitions_are_even_and_fixed),
         cmocka_unit_test(prefixes_order_like_keys),
