@@ -14,6 +14,7 @@ libtrm_la_SOURCES += workers/executor/supervisor.c workers/executor/supervisor.h
 libtrm_la_SOURCES += workers/runs/compress_policy.c workers/runs/compress_policy.h
 libtrm_la_SOURCES += workers/runs/reduce_inputs.c workers/runs/reduce_inputs.h
 libtrm_la_SOURCES += workers/runs/record.h workers/runs/run.h
+libtrm_la_SOURCES += workers/runs/run_columns.c workers/runs/run_columns.h
 libtrm_la_SOURCES += workers/runs/run_format.c workers/runs/run_format.h
 libtrm_la_SOURCES += workers/runs/run_reader.c workers/runs/run_reader.h
 libtrm_la_SOURCES += workers/runs/run_store.c workers/runs/run_store.h

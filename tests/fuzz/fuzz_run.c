@@ -33,13 +33,22 @@ static void put_block(trm_writer *file, trm_reader *in, trm_segment *segment)
     if (header.codec) /* claims to be compressed, and may be */
         header.raw_bytes = (uint32_t)(stored * 2 + (shape >> 1 & 1));
     header.stored_bytes = (uint32_t)stored;
+    if (header.codec && shape & 0x40 && stored > 8) { /* by columns: the lengths fit the mask */
+        size_t width = 1 + body[7] % 64, varying = (size_t)__builtin_popcountll(trm_load_u64(body) << 8);
+        header.codec = TRM_RUN_CODEC_COLUMNS;
+        header.records = (uint32_t)(varying && stored > 8 + width ? (stored - 8 - width) / varying : 9);
+        header.raw_bytes = (uint32_t)(header.records * width);
+    }
     uint8_t *at = trm_writer_extend(file, TRM_RUN_BLOCK_HEADER_BYTES + stored);
     if (!at || !body)
         return;
     memcpy(at + TRM_RUN_BLOCK_HEADER_BYTES, body, stored);
+    if (header.codec == TRM_RUN_CODEC_COLUMNS)
+        at[TRM_RUN_BLOCK_HEADER_BYTES + 7] = 0; /* it gave the width */
     trm_block_header_store(at, &header);
     segment->stored_bytes += TRM_RUN_BLOCK_HEADER_BYTES + stored;
     segment->raw_bytes += header.raw_bytes;
+    segment->records += header.codec == TRM_RUN_CODEC_COLUMNS && header.records ? header.records - 1 : 0;
     segment->blocks++;
     if (header.raw_bytes > segment->block_bytes_max)
         segment->block_bytes_max = header.raw_bytes;

@@ -1,7 +1,8 @@
 /* A run: one file with the output of one map attempt, which the reduces read.
  *
  * Sorted segments, one per spill and partition, each a sequence of blocks; each block
- * holds whole records, stored as they are or in zlib's format, with its own checksum.
+ * holds whole records, stored as they are, by columns (run_columns.h) or in zlib's format,
+ * with its own checksum.
  * The index says where each segment lies; empty segments are not listed.
  *
  *   segment (spill 0, partition 0) │ (0, 1) │ … │ (1, 0) │ … │ page │ page │ … │ directory │ footer
@@ -45,6 +46,7 @@
 #define TRM_RUN_BLOCK_RECORDS 0u
 #define TRM_RUN_BLOCK_HEAD 1u
 #define TRM_RUN_BLOCK_VALUE 2u
+#define TRM_RUN_CODEC_COLUMNS 16u /* the other codecs are those of codec.h */
 
 #define TRM_RUN_BLOCK_BYTES (128u * 1024u) /* raw, at most */
 #define TRM_RUN_RECORD_HEAD_BYTES_MAX 9    /* two varints: of a key, and of a value below 4 TiB */

@@ -31,9 +31,9 @@ bool trm_block_header_load(trm_block_header *header, const uint8_t *at)
     };
     if (header->raw_bytes == 0 || header->raw_bytes > TRM_RUN_BLOCK_BYTES || header->stored_bytes == 0)
         return false;
-    if (header->codec == TRM_CODEC_NONE
-            ? header->stored_bytes != header->raw_bytes
-            : header->codec != TRM_CODEC_ZLIB || header->stored_bytes >= header->raw_bytes)
+    bool packed = header->codec == TRM_CODEC_ZLIB || header->codec == TRM_RUN_CODEC_COLUMNS;
+    if (packed ? header->stored_bytes >= header->raw_bytes
+               : header->codec != TRM_CODEC_NONE || header->stored_bytes != header->raw_bytes)
         return false;
     return header->kind <= TRM_RUN_BLOCK_VALUE && at[18] == 0 && at[19] == 0;
 }

@@ -1,6 +1,7 @@
 #include "workers/runs/run_reader.h"
 
 #include "runtime/base/crc32c.h"
+#include "workers/runs/run_columns.h"
 #include "workers/runs/run_format.h"
 #include "workers/runs/timed_fs.h"
 
@@ -354,6 +355,13 @@ static trm_status unpack(trm_segment_reader *self, const trm_block_header *heade
                          trm_err *err)
 {
     trm_block_reader *shared = self->shared;
+    if (header->codec == TRM_RUN_CODEC_COLUMNS) {
+        self->at = self->buffer;
+        return trm_columns_unpack(stored, header->stored_bytes, header->records, self->buffer,
+                                  header->raw_bytes)
+                   ? TRM_OK
+                   : bad_block(self, "a block does not decompress", err);
+    }
     uint64_t began = shared->now_ns ? shared->now_ns() : 0;
     if (trm_codec_decompress(shared->codec, stored, header->stored_bytes, self->buffer, header->raw_bytes,
                              NULL))

@@ -2,6 +2,7 @@
 
 #include "runtime/base/bytes.h"
 #include "runtime/base/crc32c.h"
+#include "workers/runs/run_columns.h"
 #include "workers/runs/run_format.h"
 #include "workers/runs/timed_fs.h"
 
@@ -162,12 +163,26 @@ static trm_status open_block(trm_run_writer *self, trm_err *err)
     return TRM_OK;
 }
 
+/* Cheap enough to pay on any disk, if it saves a quarter. */
+static uint8_t pack_columns(trm_run_writer *self, size_t raw, size_t *stored)
+{
+    size_t packed =
+        trm_columns_pack(self->out + self->block, raw, self->block_records, self->packed, raw / 4 * 3);
+    if (packed == 0)
+        return TRM_CODEC_NONE;
+    memcpy(self->out + self->block, self->packed, packed);
+    *stored = packed;
+    return TRM_RUN_CODEC_COLUMNS;
+}
+
 /* Compresses the open block in place if that is wanted and gains anything. Returns the codec. */
-static trm_codec_id pack(trm_run_writer *self, size_t raw, size_t *stored)
+static uint8_t pack(trm_run_writer *self, size_t raw, size_t *stored)
 {
     *stored = raw;
-    if (!self->codec || raw < COMPRESS_BYTES_MIN || !trm_compress_policy_wants(self->policy, self->remote))
+    if (!self->codec || raw < COMPRESS_BYTES_MIN)
         return TRM_CODEC_NONE;
+    if (!trm_compress_policy_wants(self->policy, self->remote))
+        return pack_columns(self, raw, stored);
     uint64_t began = self->now_ns ? self->now_ns() : 0;
     size_t packed =
         trm_codec_compress(self->codec, self->out + self->block, raw, self->packed, raw - raw / 32);
@@ -196,7 +211,7 @@ static void close_block(trm_run_writer *self, uint8_t kind)
         .partition = self->segment.partition,
         .kind = kind,
     };
-    header.codec = (uint8_t)pack(self, raw, &stored);
+    header.codec = pack(self, raw, &stored);
     header.stored_bytes = (uint32_t)stored;
     trm_block_header_store(self->out + self->block - TRM_RUN_BLOCK_HEADER_BYTES, &header);
     self->used = self->block + stored;
