@@ -1,5 +1,5 @@
-/* CRC-32C, reflected polynomial 0x82f63b78. Uses the processor's instruction (SSE4.2) if available,
- * otherwise eight tables, eight bytes per step. The first call makes the choice.
+/* CRC-32C, reflected polynomial 0x82f63b78. Uses the processor's instruction (SSE4.2, ARMv8) if
+ * available, otherwise eight tables, eight bytes per step. The first call makes the choice.
  *
  * The instruction has a latency of three cycles and a throughput of one per cycle, so long input is
  * processed in three interleaved streams. A table shifts one stream's checksum past the bytes of the next:
@@ -48,6 +48,39 @@ static uint32_t crc_by_table(uint32_t crc, const uint8_t *at, size_t len)
 #if defined(__x86_64__)
 #include <nmmintrin.h>
 
+#define USES_INSTRUCTION __attribute__((target("sse4.2")))
+#define crc_of_word _mm_crc32_u64
+#define crc_of_byte _mm_crc32_u8
+
+static bool has_instruction(void)
+{
+    __builtin_cpu_init();
+    return __builtin_cpu_supports("sse4.2");
+}
+#elif defined(__aarch64__)
+#include <sys/auxv.h>
+
+/* In assembly, because compilers differ in how one function may use the intrinsics. */
+#define USES_INSTRUCTION
+static inline uint64_t crc_of_word(uint64_t crc, uint64_t word)
+{
+    __asm__(".arch_extension crc\n\tcrc32cx %w0, %w0, %x1" : "+r"(crc) : "r"(word));
+    return crc;
+}
+
+static inline uint32_t crc_of_byte(uint32_t crc, uint8_t byte)
+{
+    __asm__(".arch_extension crc\n\tcrc32cb %w0, %w0, %w1" : "+r"(crc) : "r"(byte));
+    return crc;
+}
+
+static bool has_instruction(void)
+{
+    return getauxval(AT_HWCAP) & HWCAP_CRC32;
+}
+#endif
+
+#ifdef USES_INSTRUCTION
 #define CHANNEL_BYTES 512u
 
 /* over_channel[k][b]: the register after CHANNEL_BYTES zeros, when its byte k was b. */
@@ -70,33 +103,31 @@ static uint32_t move_over_channel(uint32_t crc)
            over_channel[2][crc >> 16 & 0xff] ^ over_channel[3][crc >> 24];
 }
 
-__attribute__((target("sse4.2"))) static uint32_t crc_by_instruction(uint32_t crc, const uint8_t *at,
-                                                                     size_t len)
+USES_INSTRUCTION static uint32_t crc_by_instruction(uint32_t crc, const uint8_t *at, size_t len)
 {
     uint64_t wide = crc;
     for (; len >= 3 * CHANNEL_BYTES; at += 3 * CHANNEL_BYTES, len -= 3 * CHANNEL_BYTES) {
         uint64_t second = 0, third = 0;
         for (size_t i = 0; i < CHANNEL_BYTES; i += 8) {
-            wide = _mm_crc32_u64(wide, trm_load_u64(at + i));
-            second = _mm_crc32_u64(second, trm_load_u64(at + CHANNEL_BYTES + i));
-            third = _mm_crc32_u64(third, trm_load_u64(at + 2 * CHANNEL_BYTES + i));
+            wide = crc_of_word(wide, trm_load_u64(at + i));
+            second = crc_of_word(second, trm_load_u64(at + CHANNEL_BYTES + i));
+            third = crc_of_word(third, trm_load_u64(at + 2 * CHANNEL_BYTES + i));
         }
         wide = move_over_channel((uint32_t)wide) ^ second;
         wide = move_over_channel((uint32_t)wide) ^ third;
     }
     for (; len >= 8; at += 8, len -= 8)
-        wide = _mm_crc32_u64(wide, trm_load_u64(at));
+        wide = crc_of_word(wide, trm_load_u64(at));
     crc = (uint32_t)wide;
     for (; len > 0; at++, len--)
-        crc = _mm_crc32_u8(crc, *at);
+        crc = crc_of_byte(crc, *at);
     return crc;
 }
 
 static crc_function choose(void)
 {
-    __builtin_cpu_init();
     over_channel_fill();
-    return __builtin_cpu_supports("sse4.2") ? crc_by_instruction : crc_by_table;
+    return has_instruction() ? crc_by_instruction : crc_by_table;
 }
 #else
 static crc_function choose(void)
