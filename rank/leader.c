@@ -77,6 +77,7 @@ static trm_status make_master(trm_leader *self, uint64_t wall_ms, trm_err *err)
                                 .is_voter = is_voter,
                                 .is_voter_context = self,
                                 .may_be_followed = trm_node_voters(self->node) > 1,
+                                .commit_gather_us = TRM_COMMIT_GATHER_US,
                                 .seed = platform->entropy(platform->context),
                                 .wall_ms = wall_ms};
     return status == TRM_OK ? trm_master_create(&self->master, &config, err) : status;

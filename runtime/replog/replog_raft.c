@@ -637,7 +637,7 @@ trm_status trm_replog_raft_open(trm_replog **out, const trm_replog_raft_config *
     if (status == TRM_OK && config->disk_ns)
         status = trm_wal_writer_start_stepped(&self->writer, wal, err);
     else if (status == TRM_OK)
-        status = trm_wal_writer_start(&self->writer, wal, config->sync_interval_us, err);
+        status = trm_wal_writer_start(&self->writer, wal, err);
     else if (wal)
         trm_wal_close(wal);
     if (status != TRM_OK) {

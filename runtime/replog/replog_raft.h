@@ -24,13 +24,12 @@ typedef struct trm_replog_raft_config {
     const trm_raft_members *first_members; /* NULL: this node joins an existing group */
     const void *image;                     /* initial state, the same on all first voters; NULL: none */
     size_t image_len;
-    uint32_t voters_wanted;    /* 0: the membership changes only when asked */
-    uint32_t sync_interval_us; /* 0: the writer's default */
-    size_t pending_bytes_max;  /* limit on uncommitted proposals; 0: the core's default */
-    size_t snapshot_bytes;     /* logged bytes after which wants_snapshot; 0: 16 MiB */
-    uint64_t election_ns;      /* 0: the core's default */
-    uint64_t keep_entries;     /* 0: the core's default */
-    uint32_t segment_bytes;    /* of the log's first segment; 0: the log's default */
+    uint32_t voters_wanted;   /* 0: the membership changes only when asked */
+    size_t pending_bytes_max; /* limit on uncommitted proposals; 0: the core's default */
+    size_t snapshot_bytes;    /* logged bytes after which wants_snapshot; 0: 16 MiB */
+    uint64_t election_ns;     /* 0: the core's default */
+    uint64_t keep_entries;    /* 0: the core's default */
+    uint32_t segment_bytes;   /* of the log's first segment; 0: the log's default */
     /* NULL: a thread writes the log. Otherwise (in simulations) step writes it, and this returns how long
      * each write or sync keeps the disk busy. */
     uint64_t (*disk_ns)(void *context);

@@ -17,8 +17,6 @@
 #include <time.h>
 #include <unistd.h>
 
-/* A batch of this size does not wait for the sync interval. */
-#define EAGER_BYTES (256u * 1024u)
 /* Snapshots are written in pieces, so that batches can be written in between. */
 #define PIECE_BYTES (1024u * 1024u)
 #define NO_SPACE_RETRY_MS 50u
@@ -57,7 +55,6 @@ struct trm_wal_writer {
     trm_wal *wal;
     trm_wal_batch writing;
     uint64_t writing_mark;
-    uint64_t sync_interval_ns, sync_begun_ns;
     trm_err told_why; /* the control loop's copy */
 };
 
@@ -102,7 +99,6 @@ static bool write_batch(trm_wal_writer *self)
 {
     for (;;) {
         pthread_mutex_unlock(&self->mutex);
-        self->sync_begun_ns = trm_clock_now_ns();
         trm_err err;
         trm_status status = trm_wal_write(self->wal, &self->writing, &err);
         if (status == TRM_OK)
@@ -118,13 +114,6 @@ static bool write_batch(trm_wal_writer *self)
             return false;
         wait_until(self, trm_clock_now_ns() + NO_SPACE_RETRY_MS * TRM_NS_PER_MS);
     }
-}
-
-/* Whether to delay `filling`, because it is small and the last sync was recent. */
-static bool too_early(const trm_wal_writer *self)
-{
-    return !self->stop && !self->image.install && trm_wal_batch_bytes(&self->filling) < EAGER_BYTES &&
-           trm_clock_now_ns() < self->sync_begun_ns + self->sync_interval_ns;
 }
 
 /* One step of saving a snapshot: begin, write a piece, or commit. TRM_EOF: the snapshot is saved. */
@@ -213,12 +202,10 @@ static void *thread_main(void *argument)
     bool sound = true;
     pthread_mutex_lock(&self->mutex);
     while (sound) {
-        if (trm_wal_batch_bytes(&self->filling) > 0 && !too_early(self)) {
+        if (trm_wal_batch_bytes(&self->filling) > 0) {
             sound = batch_turn(self);
         } else if (self->image.bytes && !self->stop) {
             save_image(self);
-        } else if (trm_wal_batch_bytes(&self->filling) > 0) {
-            wait_until(self, self->sync_begun_ns + self->sync_interval_ns);
         } else if (self->stop) {
             break;
         } else if (!self->prepared) {
@@ -411,13 +398,12 @@ static trm_status make(trm_wal_writer **out, trm_wal *wal, trm_err *err)
     return TRM_OK;
 }
 
-trm_status trm_wal_writer_start(trm_wal_writer **out, trm_wal *wal, uint32_t sync_interval_us, trm_err *err)
+trm_status trm_wal_writer_start(trm_wal_writer **out, trm_wal *wal, trm_err *err)
 {
     trm_wal_writer *self;
     trm_status status = make(&self, wal, err);
     if (status != TRM_OK)
         return status;
-    self->sync_interval_ns = 1000ull * (sync_interval_us ? sync_interval_us : TRM_WAL_SYNC_INTERVAL_US);
     self->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     status = self->event_fd < 0 ? trm_err_errno(err, TRM_EIO, errno, "cannot make an event descriptor")
                                 : start_thread(self, err);

@@ -15,8 +15,6 @@
 
 #include "runtime/wal/wal.h"
 
-#define TRM_WAL_SYNC_INTERVAL_US 2000u
-
 typedef struct trm_wal_writer trm_wal_writer;
 
 typedef struct trm_wal_writer_news {
@@ -27,9 +25,8 @@ typedef struct trm_wal_writer_news {
     trm_status image;
 } trm_wal_writer_news;
 
-/* Takes ownership of `wal`, even on failure. Syncs at most once per `sync_interval_us` (0: the default),
- * unless the batch is large. TRM_ENOMEM, TRM_EIO, TRM_ELAUNCH. */
-trm_status trm_wal_writer_start(trm_wal_writer **out, trm_wal *wal, uint32_t sync_interval_us, trm_err *err);
+/* Takes ownership of `wal`, even on failure. TRM_ENOMEM, TRM_EIO, TRM_ELAUNCH. */
+trm_status trm_wal_writer_start(trm_wal_writer **out, trm_wal *wal, trm_err *err);
 /* Like trm_wal_writer_start, but without a thread, for simulations: only trm_wal_writer_turn writes.
  * TRM_ENOMEM. */
 trm_status trm_wal_writer_start_stepped(trm_wal_writer **out, trm_wal *wal, trm_err *err);

@@ -25,6 +25,8 @@
 #include "scheduler/state/replica.h"
 #include "scheduler/state/submission.h"
 
+#define TRM_COMMIT_GATHER_US 2000u /* the usual commit_gather_us */
+
 typedef struct trm_master trm_master;
 
 /* Where frames go. `send` copies; TRM_AGAIN: try again on the next step. */
@@ -47,6 +49,7 @@ typedef struct trm_master_config {
     /* True if the log has other voters. A master that cannot continue then lets its rank decide what happens
      * to the job. Otherwise the master ends the job. */
     bool may_be_followed;
+    uint32_t commit_gather_us; /* how long a commit may wait for others to share a sync of the log */
     trm_outbox outbox;
     uint32_t ranks;
     uint64_t epoch; /* of this launch; 0: one more than the last that is in the log */

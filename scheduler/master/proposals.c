@@ -31,7 +31,9 @@ struct trm_proposals {
     bool failed;                  /* the log can no longer be applied or written */
     trm_writer commit;            /* the COMMIT batch being built */
     uint32_t commit_items, commit_previous;
-    trm_writer composed; /* the command being built */
+    uint64_t commit_due_ns; /* when that batch has gathered for long enough */
+    bool commit_is_awaited; /* it completes a stage */
+    trm_writer composed;    /* the command being built */
 };
 
 trm_status trm_proposals_create(trm_proposals **out, const trm_turn *turn, trm_replica *replica, trm_err *err)
@@ -93,6 +95,7 @@ static void close_commit(trm_proposals *self)
     if (self->commit_items)
         enqueue(self, &self->commit, true);
     self->commit_items = 0;
+    self->commit_is_awaited = false;
 }
 
 trm_writer *trm_proposals_begin(trm_proposals *self, trm_command_type type)
@@ -107,15 +110,17 @@ void trm_proposals_end(trm_proposals *self)
     enqueue(self, &self->composed, false);
 }
 
-void trm_proposals_commit(trm_proposals *self, const trm_commit *commit)
+void trm_proposals_commit(trm_proposals *self, const trm_commit *commit, bool ends_stage)
 {
     if (!self->commit_items) {
         trm_command_begin(&self->commit, TRM_COMMAND_COMMIT, 0);
         trm_put_varint(&self->commit, self->turn->epoch);
         self->commit_previous = 0;
+        self->commit_due_ns = self->turn->now_ns + 1000ull * self->turn->config->commit_gather_us;
     }
     trm_commit_encode(commit, &self->commit_previous, &self->commit);
     self->commit_items++;
+    self->commit_is_awaited |= ends_stage;
     if (self->commit.len >= COMMIT_BYTES || self->commit_items == COMMIT_ITEMS_MAX)
         close_commit(self);
 }
@@ -180,8 +185,11 @@ static bool propose(trm_proposals *self, const command *first, uint64_t *wake_ns
 bool trm_proposals_flush(trm_proposals *self, uint64_t *wake_ns)
 {
     bool any = false;
-    if (!self->commit_index && !self->first)
+    bool is_due = self->turn->now_ns >= self->commit_due_ns;
+    if (!self->first && (self->commit_is_awaited || (is_due && !self->commit_index)))
         close_commit(self);
+    if (self->commit_items && !is_due)
+        trm_wake_at(wake_ns, self->commit_due_ns);
     while (self->first && !self->failed && !self->full && propose(self, self->first, wake_ns)) {
         command *taken = self->first;
         self->waiting_bytes -= taken->len;

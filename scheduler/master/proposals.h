@@ -1,9 +1,10 @@
 /* Commands on their way into the replicated log, and the log itself.
  *
  *     begin, end ─▶ queue ─▶ the log takes it ─▶ applied to the job table (replica.h)
- *     commit ─▶ gathered while a COMMIT is undecided ─▶ queue
+ *     commit ─▶ gathered for commit_gather_us, and while a COMMIT is undecided ─▶ queue
  *
- * Commits are thus batched under load, and not delayed otherwise. */
+ * Many short tasks thus share a sync of the log. The commit that completes a stage is never held back,
+ * because the next stage waits for it. */
 #ifndef TRM_SCHEDULER_MASTER_PROPOSALS_H
 #define TRM_SCHEDULER_MASTER_PROPOSALS_H
 
@@ -21,7 +22,7 @@ void trm_proposals_destroy(trm_proposals *self); /* NULL is fine */
  * another. Running out of memory ends this master. */
 trm_writer *trm_proposals_begin(trm_proposals *self, trm_command_type type);
 void trm_proposals_end(trm_proposals *self);
-void trm_proposals_commit(trm_proposals *self, const trm_commit *commit);
+void trm_proposals_commit(trm_proposals *self, const trm_commit *commit, bool ends_stage);
 
 /* Steps the log and applies committed commands. Returns whether it made progress. */
 bool trm_proposals_step(trm_proposals *self, uint64_t *wake_ns);

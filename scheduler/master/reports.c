@@ -149,7 +149,9 @@ static void prepared(trm_reports *self, uint32_t from, const trm_report *report)
                          .asked = report->asked,
                          .asked_len = report->asked_len};
     memcpy(commit.output, report->output, sizeof commit.output);
-    trm_proposals_commit(self->on.proposals, &commit);
+    const trm_soft_stage *left =
+        trm_tasks_stage(self->on.tasks, trm_stages_find(&self->on.turn->job->stages, report->task));
+    trm_proposals_commit(self->on.proposals, &commit, !left->waiting && !left->running);
 }
 
 /* Whether the driver waits for the call that this stage belongs to, and the result is now available. */

@@ -104,18 +104,14 @@ static void send_nowhere(void *context, uint32_t to, const void *bytes, size_t l
     abort(); /* one voter has nobody to talk to */
 }
 
-static trm_replog *open_replog(const char *path, uint32_t interval_us)
+static trm_replog *open_replog(const char *path)
 {
     trm_replog *log;
     trm_replog_state state;
     trm_raft_members voters = {0};
     must(trm_raft_members_set(&voters, 0, true));
-    trm_replog_raft_config config = {.dir = path,
-                                     .group = 1,
-                                     .first_members = &voters,
-                                     .sync_interval_us = interval_us,
-                                     .snapshot_bytes = 1u << 30,
-                                     .send = send_nowhere};
+    trm_replog_raft_config config = {
+        .dir = path, .group = 1, .first_members = &voters, .snapshot_bytes = 1u << 30, .send = send_nowhere};
     must(trm_replog_raft_open(&log, &config, trm_clock_now_ns(), &err));
     must(trm_raft_campaign(trm_replog_raft_core(log), trm_clock_now_ns(), &err));
     for (trm_replog_state_get(log, &state); !state.leader; trm_replog_state_get(log, &state)) {
@@ -139,7 +135,7 @@ static double replog_commits(const char *dir, uint64_t outstanding)
 {
     char path[600];
     snprintf(path, sizeof path, "%s/replog", dir);
-    trm_replog *log = open_replog(path, 1);
+    trm_replog *log = open_replog(path);
     static const uint8_t command[COMMAND_BYTES];
     uint64_t begin = trm_clock_now_ns(), done = 0, proposed = 0, index, wake = UINT64_MAX;
     while (trm_clock_now_ns() - begin < RUN_NS) {
@@ -170,7 +166,7 @@ static void paced(const char *dir)
 {
     char path[600];
     snprintf(path, sizeof path, "%s/replog", dir);
-    trm_replog *log = open_replog(path, 0);
+    trm_replog *log = open_replog(path);
     static const uint8_t command[COMMAND_BYTES];
     double cpu = cpu_seconds();
     uint64_t begin = trm_clock_now_ns(), index = 0, done = 0, wake = UINT64_MAX;

@@ -92,6 +92,7 @@ static void lead(history *self, uint32_t rank)
                                 .fs = self->fs,
                                 .replica = &self->replicas[rank],
                                 .may_be_followed = true,
+                                .commit_gather_us = TRM_COMMIT_GATHER_US,
                                 .outbox = {outbox_send, trm_transport_net_rank(self->net, rank)},
                                 .ranks = self->ranks,
                                 .epoch = self->epoch,

@@ -90,7 +90,6 @@ static void start(world *self, uint32_t rank, const trm_raft_members *members, c
                                      .image = image,
                                      .image_len = image ? strlen(image) : 0,
                                      .voters_wanted = 3,
-                                     .sync_interval_us = 1,
                                      .snapshot_bytes = 2000,
                                      .keep_entries = 5,
                                      .send = send,

@@ -24,8 +24,6 @@
 #include <sys/resource.h>
 #include <sys/wait.h>
 
-#define HOUR_US 3600000000u
-
 static trm_err err;
 static unsigned threads, threads_allowed;
 static sem_t gate, entered;
@@ -299,14 +297,14 @@ static void a_writer_that_cannot_start_closes_its_log(void **state)
         trm_wal *wal = open_wal();
         threads_allowed = n < 3;
         nth_fail(n);
-        assert_int_not_equal(trm_wal_writer_start(&writer, wal, 0, &err), TRM_OK);
+        assert_int_not_equal(trm_wal_writer_start(&writer, wal, &err), TRM_OK);
         nth_stop();
     }
 }
 
-static void only_small_batches_wait_for_the_sync_interval(void **state)
+static void batches_and_snapshots_are_written_in_order(void **state)
 {
-    OK(trm_wal_writer_start(&writer, open_wal(), HOUR_US, &err));
+    OK(trm_wal_writer_start(&writer, open_wal(), &err));
     while (!waits)
         poll(NULL, 0, 1); /* an idle thread sleeps */
     put(1, 256 << 10);
@@ -314,11 +312,10 @@ static void only_small_batches_wait_for_the_sync_interval(void **state)
     while (!exists("log/spare"))
         poll(NULL, 0, 1); /* idle time prepares the next segment */
     put(2, 1);
-    while (!timed_waits)
-        poll(NULL, 0, 1);
+    UNTIL(news.durable == 2);
     OK(save(1, false));
     UNTIL(news.image_ended);
-    assert_true(news.durable == 1 && news.image == TRM_OK);
+    assert_true(news.durable == 2 && news.image == TRM_OK);
     put(3, 256 << 10);
     UNTIL(news.durable == 3);
     assert_false(news.image_ended);
@@ -332,7 +329,7 @@ static void only_small_batches_wait_for_the_sync_interval(void **state)
 
 static void a_mark_is_durable_after_its_own_sync(void **state)
 {
-    OK(trm_wal_writer_start(&writer, open_wal(), 1, &err));
+    OK(trm_wal_writer_start(&writer, open_wal(), &err));
     gated = true;
     put(1, 1);
     sem_wait(&entered);
@@ -357,7 +354,7 @@ static void a_mark_is_durable_after_its_own_sync(void **state)
 
 static void after_a_failure_nothing_more_is_written(void **state)
 {
-    OK(trm_wal_writer_start(&writer, open_wal(), 1, &err));
+    OK(trm_wal_writer_start(&writer, open_wal(), &err));
     put(1, 1);
     UNTIL(news.durable == 1);
     sync_status = TRM_EIO;
@@ -378,14 +375,10 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
-        TEST(a_pool_starts_the_threads_that_it_needs),
-        TEST(a_pool_without_threads_works_in_the_caller),
-        TEST(a_forbidden_call_aborts_only_in_strict_mode),
-        TEST(parallel_calls_use_the_threads_that_they_get),
-        TEST(a_writer_that_cannot_start_closes_its_log),
-        TEST(only_small_batches_wait_for_the_sync_interval),
-        TEST(a_mark_is_durable_after_its_own_sync),
-        TEST(after_a_failure_nothing_more_is_written),
+        TEST(a_pool_starts_the_threads_that_it_needs),     TEST(a_pool_without_threads_works_in_the_caller),
+        TEST(a_forbidden_call_aborts_only_in_strict_mode), TEST(parallel_calls_use_the_threads_that_they_get),
+        TEST(a_writer_that_cannot_start_closes_its_log),   TEST(batches_and_snapshots_are_written_in_order),
+        TEST(a_mark_is_durable_after_its_own_sync),        TEST(after_a_failure_nothing_more_is_written),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

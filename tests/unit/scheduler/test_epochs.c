@@ -64,12 +64,8 @@ static trm_replog *open_log(world *self, uint64_t epoch, uint32_t rank)
     trm_err err = {""};
     trm_replog *log = NULL;
     assert_int_equal(trm_epoch_store_name(self->tree.path, epoch, rank, dir, &err), TRM_OK);
-    trm_replog_raft_config config = {.dir = dir,
-                                     .rank = rank,
-                                     .group = epoch,
-                                     .first_members = &self->voters,
-                                     .sync_interval_us = 1,
-                                     .send = send_nowhere};
+    trm_replog_raft_config config = {
+        .dir = dir, .rank = rank, .group = epoch, .first_members = &self->voters, .send = send_nowhere};
     if (trm_replog_raft_open(&log, &config, TRM_NS_PER_S, &err) != TRM_OK)
         fail_msg("%s", err.text);
     return log;
