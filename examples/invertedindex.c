@@ -1,9 +1,9 @@
 /* invertedindex: for each word the documents that it is in, in the order of the input. A document is a file;
- * a word is a longest run of ASCII letters and digits, in lower case.
+ * a word is a longest run of letters and digits, in lower case.
  *
  * A key's values arrive in input order, so those of one document are adjacent and skipping repeats removes
  * all duplicates. The combiner does this early; the reduce joins the rest into one line. */
-#include <trireme.h>
+#include "letters.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -22,9 +22,11 @@ static int map(trm_task *task, const trm_record *line)
         document = slash + 1;
     if (line->offset == 0)
         trm_add(task, DOCUMENTS, 1);
+    if (blank_other_characters(task, line->data, line->len, true))
+        return -1;
     size_t document_len = strlen(document);
     for (char *at = line->data, *end = at + line->len, *word; at < end; at++) {
-        for (word = at; at < end && isascii(*at) && isalnum((unsigned char)*at); at++)
+        for (word = at; at < end && (!isascii(*at) || isalnum((unsigned char)*at)); at++)
             *at = (char)(*at >= 'A' && *at <= 'Z' ? *at + ('a' - 'A') : *at);
         if (at > word)
             trm_emit(task, word, (size_t)(at - word), document, document_len);
@@ -78,5 +80,6 @@ static int reduce(trm_task *task, const void *word, size_t word_len, trm_records
     return 0;
 }
 
-TRM_JOB(invertedindex, .help = "lists the files that contain each word (a run of ASCII letters and digits)",
-        .in = {{.map = map, .combine = combine}}, .reduce = reduce, .totals = {[DOCUMENTS] = "documents"});
+TRM_JOB(invertedindex, .help = "lists the files that contain each word (a run of letters and digits)",
+        .in = {{.map = map, .combine = combine, .reading = TRM_READ_UTF16}}, .reduce = reduce,
+        .totals = {[DOCUMENTS] = "documents"});

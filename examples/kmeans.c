@@ -21,33 +21,42 @@ TRM_PARAM(uint64_t, k, 8, "number of centres");
 TRM_PARAM(uint64_t, columns, 2, "coordinates per point");
 TRM_PARAM(double, precision, 1e-6, "stop when the centres move less than this in total");
 TRM_PARAM(uint64_t, rounds, 100, "maximum number of rounds");
+TRM_PARAM(const char *, fields, "", "the fields with the coordinates, by number or name; default: all");
 
 /* ---- Points --------------------------------------------------------------------------------- */
 
+/* A point's key is a hash of its coordinates, so the result does not depend on how the file spells them. */
 static int read_point(trm_task *task, const trm_record *line)
 {
+    const trm_parsed *row = trm_fields(task, line);
     double point[COLUMNS_MAX];
-    char *at = line->data;
+    uint64_t hash = 1, bits;
+    if (row->count != columns)
+        return trm_fail(task, "-p fields cannot name a column with a comma: give its number");
+    for (size_t i = columns; !*fields && i < row->width; i++)
+        if (row->all[i].len)
+            return trm_fail(task,
+                            "expected %llu numbers: \"%.80s\" (set -p columns, or choose with -p fields)",
+                            (unsigned long long)columns, line->data);
     for (uint64_t i = 0; i < columns; i++) {
-        char *end;
-        point[i] = strtod(at, &end);
-        if (end == at || !isfinite(point[i]) || (*end != '\t' && *end))
-            return trm_fail(task, "expected %llu numbers: \"%.80s\"", (unsigned long long)columns,
-                            line->data);
-        at = *end ? end + 1 : end;
+        point[i] = trm_field_f64(task, &row->field[i]);
+        if (!isfinite(point[i]))
+            return trm_fail(task, "expected finite numbers: \"%.80s\"", line->data);
+        memcpy(&bits, &point[i], sizeof bits);
+        hash = (hash ^ bits ^ bits >> 32) * 0x9e3779b97f4a7c15u;
+        hash = (hash ^ hash >> 32) * 0xbf58476d1ce4e5b9u;
     }
-    trm_emit(task, &line->offset, sizeof line->offset, point, columns * sizeof *point);
+    trm_emit(task, &hash, sizeof hash, point, columns * sizeof *point);
     return 0;
 }
 
-/* Gives each point a pseudo-random number independent of its coordinates. The k lowest become the initial
- * centres. */
+/* The k different points with the lowest keys become the initial centres. */
 static int draw_lot(trm_task *task, const trm_record *point)
 {
     struct {
         uint64_t lot;
         double point[COLUMNS_MAX];
-    } drawn = {.lot = *(uint64_t *)point->key * 0x9e3779b97f4a7c15u};
+    } drawn = {.lot = *(uint64_t *)point->key};
     memcpy(drawn.point, point->value, point->len);
     trm_emit(task, "", 0, &drawn, sizeof drawn.lot + point->len);
     return 0;
@@ -56,8 +65,11 @@ static int draw_lot(trm_task *task, const trm_record *point)
 static int keep_first(trm_task *task, const void *key, size_t key_len, trm_records *drawn)
 {
     const trm_record *next;
-    for (uint64_t i = 0; i < k && (next = trm_next(drawn)); i++)
-        trm_emit(task, key, key_len, next->value, next->len);
+    for (uint64_t i = 0, before = 0; i < k && (next = trm_next(drawn)); before = *(uint64_t *)next->value)
+        if (!i || *(uint64_t *)next->value != before) {
+            trm_emit(task, key, key_len, next->value, next->len);
+            i++;
+        }
     return 0;
 }
 
@@ -66,8 +78,11 @@ static int make_centres(trm_task *task, const void *key, size_t key_len, trm_rec
     const trm_record *next;
     (void)key;
     (void)key_len;
-    for (uint64_t i = 0; i < k && (next = trm_next(drawn)); i++)
-        trm_emit(task, &i, sizeof i, (double *)next->value + 1, next->len - sizeof(double));
+    for (uint64_t i = 0, before = 0; i < k && (next = trm_next(drawn)); before = *(uint64_t *)next->value)
+        if (!i || *(uint64_t *)next->value != before) {
+            trm_emit(task, &i, sizeof i, (double *)next->value + 1, next->len - sizeof(double));
+            i++;
+        }
     return 0;
 }
 
@@ -141,6 +156,11 @@ static char point_row[8] = "2f", drawn_row[16] = "<u2f", sum_row[8] = "3f";
 
 static const char *set_rows(trm_job *job)
 {
+    if (*fields) {
+        columns = 1;
+        for (const char *at = fields; (at = strchr(at, ',')); at++)
+            columns++;
+    }
     if (columns < 1 || columns > COLUMNS_MAX || k < 1)
         return "-p columns must be 1 to 30, and -p k at least 1";
     snprintf(point_row, sizeof point_row, "%uf", (unsigned)columns);
@@ -150,8 +170,21 @@ static const char *set_rows(trm_job *job)
     return NULL;
 }
 
+static const char *choose_fields(trm_job *job)
+{
+    static char first[COLUMNS_MAX * sizeof "30,"];
+    const char *wrong = set_rows(job);
+    for (unsigned i = 0, len = 0; !wrong && i < columns; i++)
+        len += (unsigned)sprintf(first + len, "%s%u", i ? "," : "", i + 1);
+    job->in[0].fields = *fields ? fields : first;
+    job->in[0].separator = job->in[0].input == TRM_CSV ? NULL : "\t;, ";
+    job->in[0].reading = TRM_READ_TABLE | TRM_READ_COMMENTS | TRM_READ_ANY_COMMENTS;
+    return wrong;
+}
+
 #define ROWS .key = "u", .configure = set_rows
-TRM_JOB(load, ROWS, .in = {{.map = read_point, .value = point_row}}, .out = {{.to = "points"}});
+TRM_JOB(load, .key = "u", .configure = choose_fields, .in = {{.map = read_point, .value = point_row}},
+        .out = {{.to = "points"}});
 TRM_JOB(seed, .configure = set_rows, .key = "",
         .in = {{.from = "points", .map = draw_lot, .value = drawn_row, .combine = keep_first}},
         .reduce = make_centres, .out = {{.to = "centres", .key = "u", .value = point_row}});

@@ -19,20 +19,29 @@ TRM_PARAM(uint64_t, band, 256, "rows of the product computed at once; B is sent 
 
 enum { A, B };
 
+/* NumPy's header would be taken for numbers. */
+static int check_format(trm_task *task, const trm_record *row)
+{
+    return row->offset || memcmp(row->data, "\x93NUMPY", 6) != 0
+               ? 0
+               : trm_fail(task, "this is a .npy file: write raw doubles with numpy's tofile()");
+}
+
 static int give_to_band(trm_task *task, const trm_record *row)
 {
     uint64_t number = row->offset / row->len, at = number / band;
     if (number >= rows)
-        return trm_fail(task, "a has more rows than -p rows says");
+        return trm_fail(task,
+                        "a has more rows than -p rows says (it must hold raw doubles, unlike a .npy file)");
     trm_emit(task, &at, sizeof at, row->data, row->len);
-    return 0;
+    return check_format(task, row);
 }
 
 static int give_to_all(trm_task *task, const trm_record *row)
 {
     for (uint64_t at = 0; at * band < rows; at++)
         trm_emit(task, &at, sizeof at, row->data, row->len);
-    return 0;
+    return check_format(task, row);
 }
 
 /* Copies up to `room` rows to `out` and returns their count. */

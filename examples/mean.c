@@ -4,8 +4,9 @@
 #include <trireme.h>
 
 #include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
+#include <math.h>
+
+TRM_PARAM(const char *, fields, "1,2", "the fields with the name and the number");
 
 typedef struct sum {
     double sum;
@@ -14,22 +15,33 @@ typedef struct sum {
 
 static int map(trm_task *task, const trm_record *line)
 {
-    char *semicolon = strchr(line->data, ';'), *end = semicolon;
-    sum one = {.count = 1};
-    if (semicolon)
-        one.sum = strtod(semicolon + 1, &end);
-    if (!semicolon || end == semicolon + 1 || *end)
-        return trm_fail(task, "expected NAME;NUMBER: \"%.80s\"", line->data);
-    trm_emit(task, line->data, (size_t)(semicolon - line->data), &one, sizeof one);
+    const trm_parsed *row = trm_fields(task, line);
+    if (row->count != 2)
+        return trm_fail(task, "-p fields takes two fields: the name and the number");
+    sum one = {trm_field_f64(task, &row->field[1]), 1};
+    trm_emit(task, row->field[0].data, row->field[0].len, &one, sizeof one);
     return 0;
 }
 
+/* Writes two decimals, or 15 digits if the mean needs more. */
 static int reduce(trm_task *task, const void *place, size_t len, trm_records *values)
 {
     const sum *all = trm_next(values)->value;
-    trm_emitf(task, place, len, "%.2f\t%" PRIu64, all->sum / (double)all->count, all->count);
+    double mean = all->sum / (double)all->count;
+    if (fabs(mean * 100 - round(mean * 100)) <= fabs(mean) * 1e-12)
+        trm_emitf(task, place, len, "%.2f\t%" PRIu64, mean, all->count);
+    else
+        trm_emitf(task, place, len, "%.15g\t%" PRIu64, mean, all->count);
     return 0;
 }
 
+static const char *configure(trm_job *job)
+{
+    job->in[0].fields = fields;
+    job->in[0].separator = job->in[0].input == TRM_CSV ? NULL : ";\t,";
+    return NULL;
+}
+
 TRM_JOB(mean, .help = "computes the mean of the numbers for each name", .reduce = reduce,
-        .in = {{.map = map, .value = "fu", .fold = trm_sum}});
+        .configure = configure,
+        .in = {{.map = map, .value = "fu", .fold = trm_sum, .reading = TRM_READ_TABLE | TRM_READ_COMMENTS}});

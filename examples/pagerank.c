@@ -12,12 +12,12 @@
 
 #include <math.h>
 #include <stdio.h>
-#include <string.h>
 
 TRM_PARAM(double, damping, 0.85, "the fraction of its rank that a page passes on");
 TRM_PARAM(double, precision, 1e-6, "stop when ranks move less than this, on average");
 TRM_PARAM(uint64_t, rounds, 100, "stop after this many rounds at the latest");
 TRM_PARAM(double, spare, 0, "set by the driver: the share that each page gets from pages without links");
+TRM_PARAM(const char *, fields, "1,2", "the two fields of a link, by number or name");
 
 typedef struct page {
     double rank;
@@ -26,13 +26,24 @@ typedef struct page {
 
 /* ---- Links ------------------------------------------------------------------------------- */
 
+/* Other fields, such as weights, are ignored. */
+static const char *choose_fields(trm_job *job)
+{
+    job->in[0].fields = fields;
+    job->in[0].separator = job->in[0].input == TRM_CSV ? NULL : "\t,; ";
+    job->in[0].reading = TRM_READ_TABLE | TRM_READ_COMMENTS;
+    return NULL;
+}
+
 static int read_link(trm_task *task, const trm_record *line)
 {
-    size_t from = strcspn(line->data, "\t"), to = from + 1;
-    size_t end = line->len - (line->len && line->data[line->len - 1] == '\r');
-    if (!from || to >= end)
-        return trm_fail(task, "expected two pages with a TAB between them: \"%.80s\"", line->data);
-    trm_emit(task, line->data, from, line->data + to, end - to);
+    const trm_parsed *row = trm_fields(task, line);
+    if (row->count != 2)
+        return trm_fail(task, "-p fields takes two fields: a page and one that it links to");
+    const trm_field *from = &row->field[0], *to = &row->field[1];
+    if (!from->len || !to->len)
+        return trm_fail(task, "expected two pages: \"%.80s\"", line->data);
+    trm_emit(task, from->data, from->len, to->data, to->len);
     return 0;
 }
 
@@ -76,7 +87,7 @@ static int write_rank(trm_task *task, const trm_record *self)
     return 0;
 }
 
-TRM_JOB(load, .in = {{.map = read_link}}, .out = {{.to = "links"}});
+TRM_JOB(load, .in = {{.map = read_link}}, .configure = choose_fields, .out = {{.to = "links"}});
 TRM_JOB(start, .in = {{.from = "links", .map = find_pages, .value = "fu", .fold = trm_sum}}, .reduce = begin,
         .out = {{.to = "pages", .value = "fu"}, {.to = "shares", .value = "f"}});
 TRM_JOB(step, .in = {{.from = "pages"}, {.from = "shares", .fold = trm_sum}, {.from = "links"}},
@@ -90,14 +101,15 @@ static int pagerank(trm_driver *driver)
     double moved;
     trm_run(driver, &load);
     trm_run(driver, &start);
-    spare = 1; /* there are no shares yet: the first round gives every page rank 1 */
+    spare = 1; /* there are no shares yet: round 0 gives every page rank 1 */
     do {
         trm_run(driver, &step);
         double count = fmax(trm_total(driver, &step, COUNT), 1);
         spare = trm_total(driver, &step, DANGLING) / count;
         moved = trm_total(driver, &step, MOVED) / count;
-        printf("round %llu: ranks have moved by %.3g\n", (unsigned long long)++round, moved);
-    } while (round < rounds && moved > precision);
+        if (round)
+            printf("round %llu: ranks have moved by %.3g\n", (unsigned long long)round, moved);
+    } while (round++ < rounds && moved > precision);
     trm_run(driver, &show);
     return 0;
 }

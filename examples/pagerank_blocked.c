@@ -18,6 +18,7 @@ TRM_PARAM(double, damping, 0.85, "the fraction of its rank that a page passes on
 TRM_PARAM(double, precision, 1e-6, "stop when ranks move less than this, on average");
 TRM_PARAM(uint64_t, rounds, 100, "stop after this many rounds at the latest");
 TRM_PARAM(double, spare, 0, "set by the driver: the share that each page gets from pages without links");
+TRM_PARAM(const char *, fields, "1,2", "the two fields of a link, by number or name");
 
 #define PAGES (1u << 28) /* at most: 2 GB of sums per executor */
 #define BLOCK 2048u      /* pages per key */
@@ -65,15 +66,13 @@ static int extend(trm_task *task, uint32_t page, size_t item_bytes)
 
 /* ---- Links ------------------------------------------------------------------------------- */
 
-/* Returns the end of the number, or NULL if there is none below PAGES. */
-static const char *parse_page(const char *text, uint32_t *page)
+/* Other fields, such as weights, are ignored. */
+static const char *choose_fields(trm_job *job)
 {
-    const char *at = text;
-    uint64_t number = 0;
-    while (*at >= '0' && *at <= '9' && number < PAGES)
-        number = number * 10 + (uint64_t)(*at++ - '0');
-    *page = (uint32_t)number;
-    return at > text && number < PAGES ? at : NULL;
+    job->in[0].fields = fields;
+    job->in[0].separator = job->in[0].input == TRM_CSV ? NULL : "\t,; ";
+    job->in[0].reading = TRM_READ_TABLE | TRM_READ_COMMENTS | TRM_READ_ANY_COMMENTS;
+    return NULL;
 }
 
 static void emit_batch(trm_task *task, uint64_t block)
@@ -86,12 +85,14 @@ static void emit_batch(trm_task *task, uint64_t block)
 
 static int read_link(trm_task *task, const trm_record *line)
 {
-    uint32_t from, to;
-    const char *tab = parse_page(line->data, &from);
-    const char *end = tab && *tab == '\t' ? parse_page(tab + 1, &to) : NULL;
-    if (!end || end + (*end == '\r') != line->data + line->len)
-        return trm_fail(task, "expected two numbers below 2^28 with a TAB between them: \"%.80s\"",
+    const trm_parsed *row = trm_fields(task, line);
+    if (row->count != 2)
+        return trm_fail(task, "-p fields takes two fields: a page and one that it links to");
+    uint64_t source = trm_field_u64(task, &row->field[0]), target = trm_field_u64(task, &row->field[1]);
+    if (source >= PAGES || target >= PAGES)
+        return trm_fail(task, "expected two numbers below 2^28: \"%.80s\" (use pagerank instead)",
                         line->data);
+    uint32_t from = (uint32_t)source, to = (uint32_t)target;
     if (from / BLOCK >= blocks && extend(task, from, sizeof(batch)))
         return -1;
     batch *own = (batch *)items + from / BLOCK;
@@ -209,7 +210,7 @@ static int write_ranks(trm_task *task, const trm_record *block)
 }
 
 TRM_JOB(load, .in = {{.map = read_link}}, .key = "u", .setup = clear_items, .cleanup = emit_batches,
-        .out = {{.to = "links"}});
+        .configure = choose_fields, .out = {{.to = "links"}});
 TRM_JOB(start, .in = {{.from = "links"}}, .setup = clear_items, .reduce = count_links, .cleanup = emit_shares,
         .out = {{.to = "shares"}, {.to = "ranks"}, {.to = "degrees"}});
 TRM_JOB(step, .in = {{.from = "shares"}, {.from = "ranks"}, {.from = "degrees"}, {.from = "links"}},
@@ -228,8 +229,9 @@ static int pagerank_blocked(trm_driver *driver)
         double count = fmax(trm_total(driver, &step, COUNT), 1);
         spare = trm_total(driver, &step, DANGLING) / count;
         moved = trm_total(driver, &step, MOVED) / count;
-        printf("round %llu: ranks have moved by %.3g\n", (unsigned long long)++round, moved);
-    } while (round < rounds && moved > precision);
+        if (round) /* round 0 gives every page rank 1 */
+            printf("round %llu: ranks have moved by %.3g\n", (unsigned long long)round, moved);
+    } while (round++ < rounds && moved > precision);
     trm_run(driver, &show);
     return 0;
 }

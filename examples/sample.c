@@ -1,92 +1,139 @@
-/* sample: selects N random lines, or a fraction of all lines.
+/* sample: selects N random records, or a fraction of all records.
  *
- * Each line gets a random number that depends only on the seed, the file and the line's offset, not on
- * splits or failures. The sample is the N lines with the smallest numbers. */
+ * Each record gets a random number that depends only on the seed and on how many records come before it, not
+ * on names, splits or failures. So paired files give paired samples. A first job counts the records of each
+ * task; the sample is the N records with the smallest numbers.
+ *
+ *     records ─┬─▶ count ─▶ counts ─┐
+ *              └────────────────────┴─▶ sample ─▶ files */
 #include <trireme.h>
 
+#include <stdlib.h>
 #include <string.h>
 
 TRM_PARAM(uint64_t, n, 0, "how many lines");
 TRM_PARAM(double, fraction, 0, "instead of n: the fraction of lines to keep, up to 1");
 TRM_PARAM(uint64_t, seed, 1, "the random seed");
 
-/* FNV-1a of the path, then the last steps of splitmix64. */
-static uint64_t draw(const trm_record *line)
+static uint64_t number; /* of the next record: within the task while counting, then within the input */
+
+/* ---- Counting ------------------------------------------------------------------------------- */
+
+static int begin_count(trm_task *task)
 {
-    uint64_t x = seed ^ 0xcbf29ce484222325ull;
-    for (const char *at = line->path; *at; at++)
-        x = (x ^ (unsigned char)*at) * 0x100000001b3ull;
-    x += (line->offset + 1) * 0x9e3779b97f4a7c15ull;
+    (void)task;
+    number = 0;
+    return 0;
+}
+
+static int count_record(trm_task *task, const trm_record *record)
+{
+    (void)task, (void)record;
+    number++;
+    return 0;
+}
+
+static int emit_count(trm_task *task)
+{
+    if (!task->reducing)
+        trm_emit(task, "", 0, (uint64_t[]){task->index, number}, 2 * sizeof number);
+    return 0;
+}
+
+/* ---- Drawing -------------------------------------------------------------------------------- */
+
+/* map drops records whose lot has fewer than `zeros` leading zero bits: this task has already seen n smaller
+ * ones. */
+static unsigned zeros;
+static uint64_t smaller;
+static bool is_table;
+
+/* Both jobs read the same input in the same way, so their tasks are the same. */
+static int setup(trm_task *task)
+{
+    trm_records *counts = trm_side(task, "counts");
+    number = smaller = zeros = 0;
+    for (const trm_record *next; (next = trm_next(counts));) {
+        const uint64_t *count = next->value;
+        number += count[0] < task->index ? count[1] : 0;
+    }
+    is_table = trm_columns(task, 0)->is_table;
+    return 0;
+}
+
+/* The last steps of splitmix64. */
+static uint64_t mix(uint64_t x)
+{
     x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9ull;
     x = (x ^ x >> 27) * 0x94d049bb133111ebull;
     return x ^ x >> 31;
 }
 
-static int map_fraction(trm_task *task, const trm_record *line)
+static uint64_t draw(void)
 {
-    line->data[line->len] = '\n'; /* replaces the terminating zero */
-    if ((double)(draw(line) >> 11) * 0x1p-53 < fraction)
-        trm_emit(task, "", 0, line->data, line->len + 1);
+    return mix(mix(seed) + ++number * 0x9e3779b97f4a7c15ull);
+}
+
+/* A row of a table gets the columns of the first file. */
+static trm_field text_of(trm_task *task, const trm_record *record)
+{
+    const trm_parsed *row = is_table ? trm_fields(task, record) : NULL;
+    return (trm_field){.data = row ? row->line : record->data, .len = row ? row->len : record->len};
+}
+
+static int map_fraction(trm_task *task, const trm_record *record)
+{
+    trm_field text = text_of(task, record);
+    if ((double)(draw() >> 11) * 0x1p-53 < fraction)
+        trm_emit_record(task, text.data, text.len);
     return 0;
 }
 
-/* map drops lines whose number has fewer than `zeros` leading zero bits: this task has already seen n smaller
- * ones. */
-static unsigned zeros;
-static uint64_t smaller;
-
-static int setup(trm_task *task)
+static int map(trm_task *task, const trm_record *record)
 {
-    (void)task;
-    zeros = 0;
-    smaller = 0;
-    return 0;
-}
-
-static int map(trm_task *task, const trm_record *line)
-{
-    static struct {
-        uint64_t number;
-        char line[1 << 20];
-    } item;
-    item.number = draw(line);
-    if (item.number >> (63 - zeros) > 1)
+    static char *item; /* the lot and the record; grows */
+    static size_t room;
+    trm_field text = text_of(task, record);
+    uint64_t lot = draw();
+    if (lot >> (63 - zeros) > 1)
         return 0;
-    if (item.number >> (63 - zeros) == 0 && ++smaller == n) {
+    if (lot >> (63 - zeros) == 0 && ++smaller == n) {
         zeros++;
         smaller = 0;
     }
-    if (line->len >= sizeof item.line)
-        return trm_fail(task, "a line of %zu bytes is too long", line->len);
-    memcpy(item.line, line->data, line->len);
-    item.line[line->len] = '\n';
-    trm_emit(task, "", 0, &item, sizeof item.number + line->len + 1);
-    return 0;
-}
-
-static int pass_on(trm_task *task, trm_records *items, size_t skip)
-{
-    const trm_record *item;
-    for (uint64_t i = 0; i < n && (item = trm_next(items)); i++)
-        trm_emit(task, "", 0, item->data + skip, item->len - skip);
+    if (sizeof lot + text.len > room) {
+        free(item);
+        item = malloc(2 * (sizeof lot + text.len));
+        room = item ? 2 * (sizeof lot + text.len) : 0;
+    }
+    if (!item)
+        return trm_fail(task, "no memory for a record of %zu bytes", text.len);
+    memcpy(item, &lot, sizeof lot);
+    memcpy(item + sizeof lot, text.data, text.len);
+    trm_emit(task, "", 0, item, sizeof lot + text.len);
     return 0;
 }
 
 static int combine(trm_task *task, const void *key, size_t key_len, trm_records *items)
 {
-    (void)key, (void)key_len;
-    return pass_on(task, items, 0);
+    const trm_record *item;
+    for (uint64_t i = 0; i < n && (item = trm_next(items)); i++)
+        trm_emit(task, key, key_len, item->data, item->len);
+    return 0;
 }
 
 static int reduce(trm_task *task, const void *key, size_t key_len, trm_records *items)
 {
+    const trm_record *item;
     (void)key, (void)key_len;
-    return pass_on(task, items, sizeof(uint64_t)); /* without the number */
+    for (uint64_t i = 0; i < n && (item = trm_next(items)); i++)
+        trm_emit_record(task, item->data + sizeof(uint64_t), item->len - sizeof(uint64_t));
+    return 0;
 }
 
 static const char *header(trm_task *task)
 {
-    return trm_header(task, 0);
+    return trm_columns(task, 0)->line;
 }
 
 static const char *configure(trm_job *job)
@@ -95,12 +142,16 @@ static const char *configure(trm_job *job)
         return "specify a number of lines (-p n=1000) or a fraction (-p fraction=0.01)";
     if (n > 0)
         return NULL;
-    job->in[0] = (trm_source){.map = map_fraction};
-    job->setup = NULL;
+    job->in[0].map = map_fraction;
+    job->in[0].value = NULL;
+    job->in[0].combine = NULL;
     job->reduce = NULL;
     return NULL;
 }
 
+#define RECORDS .fields = "", .reading = TRM_READ_UTF16 | TRM_READ_MARKS
+TRM_JOB(count, .key = "", .setup = begin_count, .cleanup = emit_count,
+        .in = {{.map = count_record, .value = "uu", RECORDS}}, .out = {{.to = "counts"}});
 TRM_JOB(sample, .help = "draws lines at random", .key = "", .setup = setup, .reduce = reduce,
-        .configure = configure, .in = {{.map = map, .value = "<us", .combine = combine}},
-        .out = {{.format = TRM_RAW, .value = "s", .header = header}});
+        .configure = configure, .in = {{.map = map, .value = "<us", .combine = combine, RECORDS}},
+        .side = {"counts"}, .out = {{.format = TRM_RECORDS, .value = "s", .header = header}});

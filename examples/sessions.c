@@ -10,43 +10,54 @@
 #include <trireme.h>
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { USERS, EVENTS };
 
 TRM_PARAM(int64_t, idle, 1800, "seconds without an event that end a session");
+TRM_PARAM(const char *, user_fields, "1,2", "the fields of users with the id and the name");
+TRM_PARAM(const char *, event_fields, "1,2", "the fields of events with the id and the seconds");
 
-static int map_user(trm_task *task, const trm_record *line)
+static int map(trm_task *task, const trm_record *line)
 {
-    size_t id = strcspn(line->data, "\t");
-    if (id == line->len)
-        return trm_fail(task, "no tab in \"%.80s\"", line->data);
-    trm_emit(task, line->data, id, line->data + id + 1, line->len - id - 1);
+    const trm_parsed *row = trm_fields(task, line);
+    if (row->count != 2)
+        return trm_fail(task, "-p user-fields and -p event-fields take two fields each");
+    const trm_field *id = &row->field[0], *what = &row->field[1];
+    if (line->source == EVENTS) {
+        int64_t at = trm_field_i64(task, what);
+        trm_emit(task, id->data, id->len, &at, sizeof at);
+        return 0;
+    }
+    /* In a plain file of ids and names, the name is the rest of the line. */
+    bool rest =
+        row->separator == '\t' && !row->quoted && !trm_header(task, USERS) && strcmp(user_fields, "1,2") == 0;
+    trm_emit(task, id->data, id->len, what->data, rest ? row->len - id->len - 1 : what->len);
     return 0;
 }
 
-static int map_event(trm_task *task, const trm_record *line)
+static const char *configure(trm_job *job)
 {
-    size_t id = strcspn(line->data, "\t");
-    char *end = line->data + id;
-    int64_t at = strtoll(end, &end, 10);
-    if (id == line->len || *end)
-        return trm_fail(task, "expected an id and seconds: \"%.80s\"", line->data);
-    trm_emit(task, line->data, id, &at, sizeof at);
-    return 0;
+    for (unsigned i = USERS; i <= EVENTS; i++) {
+        job->in[i].fields = i == USERS ? user_fields : event_fields;
+        job->in[i].separator = job->in[i].input == TRM_CSV ? NULL : "\t;,";
+        job->in[i].reading = TRM_READ_TABLE | TRM_READ_COMMENTS;
+    }
+    return NULL;
 }
 
 static int reduce(trm_task *task, const void *id, size_t id_len, trm_records *values)
 {
     const trm_record *user = trm_next_from(values, USERS), *event;
-    char name[256] = "";
+    static char *name;
     if (!user) {
         trm_emit_to(task, 1, id, id_len, "", 0);
         return 0;
     }
-    snprintf(name, sizeof name, "%s", user->data);
+    free(name);
+    if (!(name = strdup(user->data)))
+        return trm_fail(task, "no memory for a name of %zu bytes", user->len);
     event = trm_next_from(values, EVENTS);
     while (event) {
         int64_t begin = *(int64_t *)event->value, last = begin, events = 0;
@@ -58,7 +69,8 @@ static int reduce(trm_task *task, const void *id, size_t id_len, trm_records *va
     return 0;
 }
 
-TRM_JOB(sessions, .help = "joins users with their events and groups the events into sessions",
-        .in = {[USERS] = {.from = "users", .map = map_user},
-               [EVENTS] = {.from = "events", .map = map_event, .value = "<i"}},
-        .reduce = reduce, .out = {{.file = "sessions"}, {.file = "unknown", .value = ""}});
+TRM_JOB(
+    sessions, .help = "joins users with their events and groups the events into sessions",
+    .in = {[USERS] = {.from = "users", .map = map}, [EVENTS] = {.from = "events", .map = map, .value = "<i"}},
+    .reduce = reduce, .configure = configure,
+    .out = {{.file = "sessions"}, {.file = "unknown", .value = ""}});

@@ -18,14 +18,28 @@
 
 TRM_PARAM(uint64_t, n, 5, "suggestions per person");
 TRM_PARAM(uint64_t, most, 1000, "ignore common acquaintances who know more people than this");
+TRM_PARAM(const char *, fields, "1,2", "the two fields of an acquaintance, by number or name");
+
+/* Other fields, such as weights, are ignored. */
+static const char *choose_fields(trm_job *job)
+{
+    job->in[0].fields = fields;
+    job->in[0].separator = job->in[0].input == TRM_CSV ? NULL : "\t,; ";
+    job->in[0].reading = TRM_READ_TABLE | TRM_READ_COMMENTS;
+    return NULL;
+}
 
 static int acquaintance(trm_task *task, const trm_record *line)
 {
-    size_t first = strcspn(line->data, "\t"), second = first + 1;
-    if (first == line->len || !first || second == line->len)
-        return trm_fail(task, "expected two names: \"%.80s\"", line->data);
-    trm_emit(task, line->data, first, line->data + second, line->len - second);
-    trm_emit(task, line->data + second, line->len - second, line->data, first);
+    const trm_parsed *row = trm_fields(task, line);
+    if (row->count != 2)
+        return trm_fail(task, "-p fields takes two fields: people who know each other");
+    const trm_field *one = &row->field[0], *other = &row->field[1];
+    if (!one->len || !other->len || memchr(one->data, '\t', one->len) ||
+        memchr(other->data, '\t', other->len))
+        return trm_fail(task, "expected two names without tabs: \"%.80s\"", line->data);
+    trm_emit(task, one->data, one->len, other->data, other->len);
+    trm_emit(task, other->data, other->len, one->data, one->len);
     return 0;
 }
 
@@ -84,7 +98,7 @@ static int choose(trm_task *task, const void *person, size_t len, trm_records *s
 }
 
 TRM_JOB(acquaint, .help = "suggests people who have acquaintances in common", .in = {{.map = acquaintance}},
-        .reduce = introduce,
+        .configure = choose_fields, .reduce = introduce,
         .out = {[KNOWN] = {.to = "known", .value = ""}, [COMMON] = {.to = "common", .value = "u"}});
 TRM_JOB(compare, .in = {[KNOWN] = {.from = "known"}, [COMMON] = {.from = "common", .fold = trm_sum}},
         .reduce = leave_strangers, .out = {{.to = "strangers", .value = ">us"}});

@@ -1,10 +1,9 @@
-/* wordcount: how often each word occurs. A word is a longest run of ASCII letters and digits, as
- * `tr -cs '[:alnum:]' '\n'` finds them in the C locale.
+/* wordcount: how often each word occurs. A word is a longest run of letters and digits, in any script.
  *
  * An example of a fast kernel. It reads blocks, because line boundaries do not matter. Branch-free code
  * turns 64 bytes into a 64-bit mask of word characters; words begin and end where adjacent bits differ.
  * The fold adds in place, so an emit is one hash table look-up. */
-#include <trireme.h>
+#include "letters.h"
 
 #include <endian.h>
 #include <string.h>
@@ -19,7 +18,7 @@ _Static_assert(STEP_BYTES <= TRM_PAD_BYTES, "a step may begin at a block's end")
 
 TRM_PARAM(bool, lower, false, "count words as if they were in lower case");
 
-/* Returns one bit per byte, set for letters and digits. Bit 0 is the first byte. */
+/* Returns one bit per byte, set for letters, digits and bytes from 0x80. Bit 0 is the first byte. */
 #if defined(__SSE2__)
 static inline uint64_t word_bits(const char *step)
 {
@@ -30,7 +29,7 @@ static inline uint64_t word_bits(const char *step)
         __m128i digit = _mm_sub_epi8(c, _mm_set1_epi8('0'));
         __m128i in_word = _mm_or_si128(_mm_cmpeq_epi8(_mm_min_epu8(letter, _mm_set1_epi8(25)), letter),
                                        _mm_cmpeq_epi8(_mm_min_epu8(digit, _mm_set1_epi8(9)), digit));
-        bits |= (uint64_t)(uint32_t)_mm_movemask_epi8(in_word) << i;
+        bits |= (uint64_t)(uint32_t)_mm_movemask_epi8(_mm_or_si128(in_word, c)) << i;
     }
     return bits;
 }
@@ -40,7 +39,8 @@ static uint64_t word_bits(const char *step)
     uint8_t in_word[STEP_BYTES];
     for (unsigned i = 0; i < STEP_BYTES; i++) {
         uint8_t c = (uint8_t)step[i];
-        in_word[i] = (uint8_t)((uint8_t)((c | 0x20) - 'a') < 26) | (uint8_t)((uint8_t)(c - '0') < 10);
+        in_word[i] =
+            (uint8_t)((uint8_t)((c | 0x20) - 'a') < 26) | (uint8_t)((uint8_t)(c - '0') < 10) | c >> 7;
     }
     uint64_t bits = 0, eight;
     for (unsigned i = STEP_BYTES; i > 0; i -= 8) {
@@ -85,11 +85,13 @@ static void find_words(trm_task *task, const char *text, size_t len)
 
 static int map(trm_task *task, const trm_record *block)
 {
+    if (blank_other_characters(task, block->data, block->len, lower))
+        return -1;
     if (lower)
         make_lower(block->data, block->len);
     find_words(task, block->data, block->len);
     return 0;
 }
 
-TRM_JOB(wordcount, .help = "counts words: runs of ASCII letters and digits",
-        .in = {{.input = TRM_BLOCK, .map = map, .value = "u", .fold = trm_sum}});
+TRM_JOB(wordcount, .help = "counts words: runs of letters and digits",
+        .in = {{.input = TRM_BLOCK, .map = map, .value = "u", .fold = trm_sum, .reading = TRM_READ_UTF16}});

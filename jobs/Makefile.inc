@@ -37,3 +37,4 @@ libtrm_la_SOURCES += jobs/table/table.c jobs/table/table.h
 libtrm_la_SOURCES += jobs/table/table_calls.c
 libtrm_la_SOURCES += jobs/table/table_image.c
 libtrm_la_SOURCES += jobs/table/table_self.h
+libtrm_la_SOURCES += jobs/model/number_text.c jobs/plan/text_encoding.c jobs/plan/text_encoding.h

@@ -115,6 +115,22 @@ typedef enum trm_input {
     TRM_CSV    /* a CSV row; it spans several lines if a quoted field does */
 } trm_input;
 
+/* How a source of files tolerates the ways in which text is saved; combine them with '|'. Any of them also
+ * makes a tar archive an error. Blocks and records of several lines honour only the first two, and records of
+ * `bytes`, `end` or TRM_FILE none. */
+typedef enum trm_reading {
+    TRM_READ_UTF16 = 1,  /* UTF-16 arrives as UTF-8 */
+    TRM_READ_MARKS = 2,  /* a byte order mark is left out, and in a file without LF, CR ends a line */
+    TRM_READ_CRLF = 4,   /* a CR at the end of a record is left out */
+    TRM_READ_BLANKS = 8, /* blank lines and a first line "sep=;" are left out */
+    TRM_READ_TEXT = 7,
+    TRM_READ_TABLE = 15,
+    TRM_READ_NOTES = 16, /* skips rows of separators only, and lines with '#' or '%' first and no separator */
+    TRM_READ_COMMENTS = 32, /* also lines that begin with "# " or "% ", and Matrix Market's line of sizes */
+    TRM_READ_ANY_COMMENTS = 64, /* also all other lines that begin with '#' or '%' */
+    TRM_READ_RAGGED = 128       /* a row may lack some of `fields` even without --header */
+} trm_reading;
+
 typedef struct trm_source {
     /* The name of a data set of this program, or of an input on the command line (`users=FILE`). NULL selects
      * the unnamed inputs. Several jobs may read the same input. */
@@ -139,7 +155,16 @@ typedef struct trm_source {
      * also a record. "\n" matches a blank line. */
     const char *begin;
     const char *end; /* Or everything up to this delimiter, which is left out; "" is a zero byte */
-    const void *reserved[7];
+    /* Makes the source a table for trm_fields(). Lists the fields that map wants, by number from 1 or, with
+     * --header, by name: "1,amount". "" chooses none. Quote a name that contains a comma. */
+    const char *fields;
+    /* The separator of a table, or several of which each file's first lines choose one. " " is any run of
+     * blanks. Default: TAB; for TRM_CSV a comma, semicolon, TAB or '|'. --separator overrides it. */
+    const char *separator;
+    /* trm_reading. Default: TRM_READ_TABLE with `fields`, else the bytes as they are. A source with `fields`
+     * always has TRM_READ_TABLE for CSV and with --header. */
+    uint64_t reading;
+    const void *reserved[4];
 } trm_source;
 
 typedef enum trm_format {
@@ -153,8 +178,13 @@ typedef enum trm_format {
     /* The next two are lossless, and equivalent to TRM_TEXT with --format. Each number and each "s" field of
      * the key and value is one column. If there is no key and the value is just "s", the value is split into
      * columns at TABs. */
-    TRM_TEXT_CSV, /* RFC 4180 quoting, with a newline after each row */
-    TRM_TEXT_JSON /* an RFC 8259 array; an invalid UTF-8 byte becomes the character \udc00 + byte */
+    TRM_TEXT_CSV,  /* RFC 4180 quoting, with a newline after each row */
+    TRM_TEXT_JSON, /* an RFC 8259 array; an invalid UTF-8 byte becomes the character \udc00 + byte */
+    /* CSV in which a text that a spreadsheet would run as a formula gets a leading "'". Not lossless. */
+    TRM_TEXT_SHEET,
+    /* For trm_emit_record() and trm_emit_row(): records that can be read as the job's last source of files is
+     * read, with its separator, quoting and delimiter. --format converts them, and the header. */
+    TRM_RECORDS
 } trm_format;
 
 typedef struct trm_output {
@@ -265,6 +295,82 @@ TRM_API void trm_add(trm_task *task, unsigned total, double amount);
  *
  * To allow a retry, call trm_fail() and then `return 1;`. */
 TRM_API int trm_fail(trm_task *task, const char *format, ...) TRM_PRINTF(2, 3);
+
+/* ---- Fields and numbers ------------------------------------------------------------------------------
+ *
+ *     static int map(trm_task *task, const trm_record *line)
+ *     {
+ *         const trm_field *field = trm_fields(task, line)->field;
+ *         double amount = trm_field_f64(task, &field[1]);
+ *         trm_emit(task, field[0].data, field[0].len, &amount, sizeof amount);
+ *         return 0;
+ *     }
+ *     TRM_JOB(sums, .in = {{.map = map, .fields = "city,amount", .value = "f", .fold = trm_sum}});
+ *
+ * The functions that take a task do not return if the input is malformed: the task fails as with trm_fail(),
+ * and the message names the file, the line and the cause. */
+
+typedef struct trm_field {
+    const char *data; /* without CSV quotes; no zero byte follows */
+    size_t len;
+    uint32_t column; /* from 0 */
+    bool missing;    /* the row ends before this field, which is then empty */
+    bool comma;      /* the first numbers of its column in this file have decimal commas */
+} trm_field;
+
+/* A row with the separator and the order of columns of its source's first file, whichever file it is from. */
+typedef struct trm_parsed {
+    const trm_field *field; /* those that the source's `fields` lists, in that order */
+    size_t count;
+    const trm_field *all; /* all fields; with --header as many as the header has */
+    size_t width;
+    const char *line; /* the row as text, followed by a zero byte */
+    size_t len;
+    char separator;
+    bool quoted;   /* `line` has a field in quotes */
+    bool is_table; /* the source is read with TRM_READ_TABLE */
+} trm_parsed;
+
+/* Splits the record that map was given; its source must have `fields`. The result is valid until map returns.
+ * Fails for a stray quote, a row that is wider than the header, or without --header a missing field. */
+TRM_API const trm_parsed *trm_fields(trm_task *task, const trm_record *record);
+
+/* Returns the header of a source that has `fields`, valid until the task ends. Without --header, or if the
+ * source has no record, `line` is NULL, `width` is 0 and the chosen fields are missing. */
+TRM_API const trm_parsed *trm_columns(trm_task *task, unsigned source);
+
+/* Return a field's number, which may have blanks around it, and a decimal comma unless commas separate the
+ * fields. They fail for anything else, for a number out of range, and for one like "1,250" unless --decimal
+ * or its column shows what it means. */
+TRM_API double trm_field_f64(trm_task *task, const trm_field *field);
+TRM_API int64_t trm_field_i64(trm_task *task, const trm_field *field);
+TRM_API uint64_t trm_field_u64(trm_task *task, const trm_field *field);
+/* The same, but returns the number with all its digits, as text that trm_read_f64() accepts. The text is
+ * valid as long as the field, and until the next call of these four functions. */
+TRM_API trm_field trm_field_number(trm_task *task, const trm_field *field);
+
+/* Returns the fields as one row of a TRM_RECORDS output, without a line end. A zero byte follows. It is valid
+ * until the next trm_join() or trm_emit_row(). Fails if a field needs quotes and the source is not CSV. */
+TRM_API trm_field trm_join(trm_task *task, const trm_field *fields, size_t count);
+
+/* Write a record, given without its delimiter, or a row of fields to output 0, which must have the format
+ * TRM_RECORDS. Call them from reduce, or from map in a map-only job. */
+TRM_API void trm_emit_record(trm_task *task, const void *data, size_t len);
+TRM_API void trm_emit_row(trm_task *task, const trm_field *fields, size_t count);
+
+/* Convert exactly `len` bytes, in any locale and on any thread. They return false, and leave *out unchanged,
+ * unless the text is one number within the type's range, without blanks. trm_read_f64() accepts what strtod
+ * does, and rounds as it does. */
+TRM_API bool trm_read_f64(const char *text, size_t len, double *out);
+TRM_API bool trm_read_i64(const char *text, size_t len, int64_t *out);
+TRM_API bool trm_read_u64(const char *text, size_t len, uint64_t *out);
+
+/* Write a number and a zero byte, in any locale and on any thread, and return the length. A double is laid
+ * out as by %g, with 15, 16 or 17 digits: the first that read back as the same number. */
+#define TRM_NUMBER_BYTES 32u
+TRM_API size_t trm_write_f64(char out[TRM_NUMBER_BYTES], double value);
+TRM_API size_t trm_write_i64(char out[TRM_NUMBER_BYTES], int64_t value);
+TRM_API size_t trm_write_u64(char out[TRM_NUMBER_BYTES], uint64_t value);
 
 /* ---- A driver ----------------------------------------------------------------------------------------
  *
@@ -489,8 +595,9 @@ template <int order> struct fields;
                                                                  #g, #h, #i, #j, #k, nullptr};               \
         TRM_FIELD(a)                                                                                         \
         TRM_FIELD(b)                                                                                         \
-        TRM_FIELD(c) TRM_FIELD(d) TRM_FIELD(e) TRM_FIELD(f) TRM_FIELD(g) TRM_FIELD(h) TRM_FIELD(i)           \
-            TRM_FIELD(j) TRM_FIELD(k)                                                                        \
+        TRM_FIELD(c)                                                                                         \
+        TRM_FIELD(d) TRM_FIELD(e) TRM_FIELD(f) TRM_FIELD(g) TRM_FIELD(h) TRM_FIELD(i) TRM_FIELD(j)           \
+            TRM_FIELD(k)                                                                                     \
     }
 TRM_ORDER(0, help, in, out, side, totals, key, setup, cleanup, reduce, sorted, configure);
 TRM_ORDER(1, help, in, key, setup, reduce, cleanup, sorted, configure, out, side, totals);

@@ -10,6 +10,8 @@
 
 #include <trireme.h>
 
+#include <errno.h>
+#include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,6 +24,14 @@ static struct {
     double totals[TRM_TOTALS_MAX];
     char failure[1024]; /* of trm_fail */
 } trm_test;
+
+/* How trm_fields reads a record here: there is no file, so fields have numbers only, and numbers are plain. A
+ * test sets these as the job's source has them. Default: all fields, separated by TABs, without quotes. */
+static struct {
+    const char *fields;
+    char separator;
+    bool csv;
+} trm_test_source;
 
 struct trm_records {
     const trm_record *next, *end;
@@ -65,6 +75,22 @@ static inline void trm_test_clear(void)
     memset(&trm_test, 0, sizeof trm_test);
 }
 
+static jmp_buf *trm_test_escape; /* for the functions that do not return on malformed input */
+
+static inline int trm_test_call_map(int (*function)(trm_task *, const trm_record *), trm_task *task,
+                                    const trm_record *record)
+{
+    static jmp_buf here;
+    trm_test_escape = &here;
+    if (setjmp(here)) {
+        trm_test_escape = NULL;
+        return -1;
+    }
+    int result = function(task, record);
+    trm_test_escape = NULL;
+    return result;
+}
+
 /* Calls `function` with a copy of one record. Returns what it returns. */
 static inline int trm_test_map(int (*function)(trm_task *, const trm_record *), const void *data, size_t len)
 {
@@ -73,7 +99,7 @@ static inline int trm_test_map(int (*function)(trm_task *, const trm_record *), 
     record.data = trm_test_copy(data, len);
     record.len = len;
     trm_test_clear();
-    int result = function(&task, &record);
+    int result = trm_test_call_map(function, &task, &record);
     free(record.data);
     return result;
 }
@@ -171,6 +197,179 @@ int trm_fail(trm_task *task, const char *format, ...)
     vsnprintf(trm_test.failure, sizeof trm_test.failure, format, args);
     va_end(args);
     return -1;
+}
+
+static inline void trm_test_reject(const char *what, const char *text, size_t len)
+{
+    trm_fail(NULL, "%s: \"%.*s\"", what, (int)len, text);
+    if (trm_test_escape)
+        longjmp(*trm_test_escape, 1);
+    fprintf(stderr, "%s\n", trm_test.failure);
+    abort();
+}
+
+static inline char trm_test_separator(void)
+{
+    return trm_test_source.separator ? trm_test_source.separator : trm_test_source.csv ? ',' : '\t';
+}
+
+const trm_parsed *trm_columns(trm_task *task, unsigned source)
+{
+    static trm_parsed none;
+    (void)task, (void)source;
+    none.separator = trm_test_separator();
+    none.is_table = true;
+    return &none;
+}
+
+/* Copies the field at `at` to `to` without its quotes. Returns the position after it. */
+static inline const char *trm_test_field(trm_field *field, char *to, const char *at, const char *end)
+{
+    bool quotes = trm_test_source.csv && at < end && *at == '"', inside = quotes;
+    field->data = to;
+    for (at += quotes; at < end && (inside || *at != trm_test_separator()); at++)
+        if (!quotes || *at != '"' || ((inside = !inside) && at[-1] == '"'))
+            to[field->len++] = *at;
+    if (inside)
+        trm_test_reject("a quote is never closed", field->data, field->len);
+    return at;
+}
+
+const trm_parsed *trm_fields(trm_task *task, const trm_record *record)
+{
+    static trm_parsed row;
+    static char *memory;
+    const char *list = trm_test_source.fields, *end = record->data + record->len;
+    size_t most = record->len + 1 + (list ? strlen(list) : 0);
+    free(memory);
+    memory = trm_test_copy(NULL, most * sizeof(trm_field) + record->len);
+    trm_field *all = (trm_field *)(void *)memory;
+    row = *trm_columns(task, 0);
+    row.line = record->data;
+    row.len = record->len;
+    row.quoted = trm_test_source.csv && memchr(row.line, '"', row.len);
+    for (const char *at = record->data; at <= end; at++, row.width++) {
+        all[row.width].column = (uint32_t)row.width;
+        at = trm_test_field(&all[row.width], (char *)(all + most) + (at - record->data), at, end);
+    }
+    row.all = all;
+    row.field = list ? all + row.width : all;
+    row.count = list ? 0 : row.width;
+    for (char *next; list && *list; list = next + (*next == ',')) {
+        size_t number = strtoul(list, &next, 10);
+        if (number < 1 || number > row.width)
+            trm_test_reject("a field is missing", record->data, record->len);
+        all[row.width + row.count++] = all[number - 1];
+    }
+    return &row;
+}
+
+/* `type` is 'f', 'i' or 'u'. */
+static inline bool trm_test_read(char type, const char *text, size_t len, void *out)
+{
+    char *copy = trm_test_copy(text, len), *end;
+    union {
+        double f;
+        int64_t i;
+        uint64_t u;
+    } number;
+    errno = 0;
+    if (type == 'f')
+        number.f = strtod(copy, &end);
+    else if (type == 'i')
+        number.i = strtoll(copy, &end, 10);
+    else
+        number.u = strtoull(copy, &end, 10);
+    bool in_range = !errno || (type == 'f' && number.f < 1 && number.f > -1);
+    bool good = *copy > ' ' && end == copy + len && in_range && !(type == 'u' && *copy == '-');
+    free(copy);
+    if (good)
+        memcpy(out, &number, sizeof number);
+    return good;
+}
+
+#define TRM_TEST_NUMBER(name, type, letter)                                                                  \
+    bool trm_read_##name(const char *text, size_t len, type(*out))                                           \
+    {                                                                                                        \
+        return trm_test_read(letter, text, len, out);                                                        \
+    }                                                                                                        \
+    type trm_field_##name(trm_task *task, const trm_field *field)                                            \
+    {                                                                                                        \
+        type number = 0;                                                                                     \
+        (void)task;                                                                                          \
+        if (!trm_read_##name(field->data, field->len, &number))                                              \
+            trm_test_reject("no number", field->data, field->len);                                           \
+        return number;                                                                                       \
+    }
+TRM_TEST_NUMBER(f64, double, 'f')
+TRM_TEST_NUMBER(i64, int64_t, 'i')
+TRM_TEST_NUMBER(u64, uint64_t, 'u')
+#undef TRM_TEST_NUMBER
+
+trm_field trm_field_number(trm_task *task, const trm_field *field)
+{
+    trm_field_f64(task, field);
+    return *field;
+}
+
+size_t trm_write_f64(char out[TRM_NUMBER_BYTES], double value)
+{
+    int digits = 15, len;
+    do
+        len = snprintf(out, TRM_NUMBER_BYTES, "%.*g", digits, value);
+    while (++digits <= 17 && (strtod(out, NULL) < value || strtod(out, NULL) > value));
+    return (size_t)len;
+}
+
+size_t trm_write_i64(char out[TRM_NUMBER_BYTES], int64_t value)
+{
+    return (size_t)snprintf(out, TRM_NUMBER_BYTES, "%lld", (long long)value);
+}
+
+size_t trm_write_u64(char out[TRM_NUMBER_BYTES], uint64_t value)
+{
+    return (size_t)snprintf(out, TRM_NUMBER_BYTES, "%llu", (unsigned long long)value);
+}
+
+trm_field trm_join(trm_task *task, const trm_field *fields, size_t count)
+{
+    static trm_field row;
+    static char *text;
+    size_t most = 0;
+    (void)task;
+    for (size_t i = 0; i < count; i++)
+        most += 2 * fields[i].len + 3;
+    char *made = trm_test_copy(NULL, most), *to = made;
+    for (const trm_field *field = fields; field < fields + count; field++) {
+        bool quotes = false;
+        for (const char *at = field->data; trm_test_source.csv && at < field->data + field->len; at++)
+            quotes = quotes || *at == trm_test_separator() || *at == '"' || *at == '\n' || *at == '\r';
+        if (field > fields)
+            *to++ = trm_test_separator();
+        if (quotes)
+            *to++ = '"';
+        for (const char *at = field->data; at < field->data + field->len; *to++ = *at++)
+            if (quotes && *at == '"')
+                *to++ = '"';
+        if (quotes)
+            *to++ = '"';
+    }
+    free(text);
+    row.data = text = made;
+    row.len = (size_t)(to - made);
+    return row;
+}
+
+/* A record becomes the value of a pair without a key. */
+void trm_emit_record(trm_task *task, const void *data, size_t len)
+{
+    trm_emit(task, "", 0, data, len);
+}
+
+void trm_emit_row(trm_task *task, const trm_field *fields, size_t count)
+{
+    trm_field row = trm_join(task, fields, count);
+    trm_emit_record(task, row.data, row.len);
 }
 
 void trm_declare(uint32_t abi, int what, const char *name, const char *help, const void *address)

@@ -4,7 +4,7 @@ kernel_ldflags = $(AM_LDFLAGS) -module -avoid-version
 # TRM_BUNDLED_SYMBOL of jobs/model/kernel_identity.h; any value but 0 will do.
 kernel_ldflags += -Wl,--defsym=trm_bundled_kernel=1
 kernel_LTLIBRARIES += kernels/distinct.la
-kernels_distinct_la_SOURCES = kernels/distinct.c kernels/fields.h
+kernels_distinct_la_SOURCES = kernels/distinct.c kernels/fields.h kernels/long_keys.h
 kernels_distinct_la_LDFLAGS = $(kernel_ldflags)
 kernel_LTLIBRARIES += kernels/each.la
 kernels_each_la_SOURCES = kernels/each.c kernels/program.h kernels/shell.h
@@ -12,11 +12,15 @@ kernels_each_la_LDFLAGS = $(kernel_ldflags)
 kernel_LTLIBRARIES += kernels/grep.la
 kernels_grep_la_SOURCES = kernels/grep.c kernels/grep_filter.c kernels/grep_filter.h
 kernels_grep_la_LDFLAGS = $(kernel_ldflags)
+kernel_LTLIBRARIES += kernels/group.la
+kernels_group_la_SOURCES = kernels/group_rows.c kernels/fields.h
+kernels_group_la_LDFLAGS = $(kernel_ldflags)
+kernels_group_la_LIBADD = -lm
 kernel_LTLIBRARIES += kernels/join.la
 kernels_join_la_SOURCES = kernels/join.c kernels/fields.h
 kernels_join_la_LDFLAGS = $(kernel_ldflags)
 kernel_LTLIBRARIES += kernels/sort.la
-kernels_sort_la_SOURCES = kernels/sort_lines.c kernels/fields.h
+kernels_sort_la_SOURCES = kernels/sort_lines.c kernels/fields.h kernels/long_keys.h kernels/sort_key.h
 kernels_sort_la_LDFLAGS = $(kernel_ldflags)
 kernel_LTLIBRARIES += kernels/stream.la
 kernels_stream_la_SOURCES = kernels/stream.c kernels/program.h

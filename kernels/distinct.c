@@ -1,44 +1,138 @@
-/* distinct: counts the distinct lines, or values of a field, and all lines. The two totals appear in
- * _SUCCESS and on the terminal. With -p lines it also writes the distinct values. */
-#include "fields.h"
+/* distinct: counts the distinct lines, or values of some fields, and all lines. The two totals appear in
+ * _SUCCESS and on the terminal. With -p lines it also writes the distinct values.
+ *
+ * A pair is a key without a value. The map drops repeats that it still remembers, the combiner all others. */
+#include "long_keys.h"
+
+#define RECENT_BITS 15u
+#define RECENT_BYTES (1u << 20)
+#define RECENT_KEY_BYTES_MAX 256u
+#define TRIAL_KEYS 65536u /* remembering pauses after this many keys if few were repeats … */
+#define PAUSED_TRIALS 15u /* … for this many times as long */
 
 enum { DISTINCT, ALL };
 
-TRM_PARAM(uint64_t, field, 0, "the field to compare; 0: the whole line");
+TRM_PARAM(const char *, field, "0", "the fields to compare, by number or name; 0: the whole line");
 TRM_PARAM(bool, lines, false, "write each distinct line or field once");
 
-static bool rows; /* keys are whole CSV rows, written unchanged */
+/* Keys that this task has emitted. A key replaces another with the same slot. */
+static struct {
+    uint32_t slot[1u << RECENT_BITS]; /* offset in `bytes` * 512 + length + 1; 0: free */
+    char bytes[RECENT_BYTES];
+    uint32_t used, keys, repeats, paused;
+} recent;
 
-static int map(trm_task *task, const trm_record *line)
+static uint64_t records;
+static bool splits;
+
+static void forget(void)
 {
-    size_t len = line->len;
-    const char *at = field ? find_field(line, field, &len) : line->data;
-    if (!at)
-        return trm_fail(task, "no field %d in \"%.80s\"", (int)field, line->data);
-    if (field)
-        at = read_field(at, &len);
-    trm_emit_u64(task, at, len, 1);
+    memset(recent.slot, 0, sizeof recent.slot);
+    recent.used = 0;
+}
+
+static uint32_t slot_of(const char *key, size_t len)
+{
+    uint64_t hash = len, word = 0;
+    for (; len >= sizeof word; key += sizeof word, len -= sizeof word) {
+        memcpy(&word, key, sizeof word);
+        hash = (hash ^ hash >> 29 ^ word) * 0x9e3779b97f4a7c15u;
+    }
+    for (word = 0; len; len--)
+        word = word << 8 | (unsigned char)*key++;
+    return (uint32_t)((hash ^ hash >> 29 ^ word) * 0x9e3779b97f4a7c15u >> (64 - RECENT_BITS));
+}
+
+static bool is_recent(const char *key, size_t len)
+{
+    if (++recent.keys == TRIAL_KEYS) {
+        recent.paused = recent.paused                     ? recent.paused - 1
+                        : recent.repeats < TRIAL_KEYS / 8 ? PAUSED_TRIALS
+                                                          : 0;
+        recent.keys = recent.repeats = 0;
+    }
+    if (recent.paused || len > RECENT_KEY_BYTES_MAX)
+        return false;
+    uint32_t *slot = &recent.slot[slot_of(key, len)];
+    if (*slot % 512 == len + 1 && memcmp(recent.bytes + *slot / 512, key, len) == 0) {
+        recent.repeats++;
+        return true;
+    }
+    if (recent.used + len > RECENT_BYTES)
+        forget();
+    memcpy(recent.bytes + recent.used, key, len);
+    *slot = recent.used * 512 + (uint32_t)len + 1;
+    recent.used += (uint32_t)len;
+    return false;
+}
+
+static int setup(trm_task *task)
+{
+    const trm_parsed *columns = trm_columns(task, 0);
+    splits = columns->count || columns->is_table;
+    records = recent.keys = recent.repeats = recent.paused = 0;
+    forget();
     return 0;
 }
 
-static int reduce(trm_task *task, const void *line, size_t len, trm_records *counts)
+/* The key is a row with as few quotes as possible, so that "Oslo" equals Oslo. */
+static int map(trm_task *task, const trm_record *line)
 {
-    trm_add(task, DISTINCT, 1);
-    trm_add(task, ALL, (double)*(uint64_t *)trm_next(counts)->value);
-    if (lines)
-        trm_emit(task, line, len, "\n", rows);
+    trm_field key = {.data = line->data, .len = line->len};
+    if (splits) {
+        const trm_parsed *row = trm_fields(task, line);
+        bool whole = !row->quoted && !row->all[row->width - 1].missing;
+        key = row->count ? trm_join(task, row->field, row->count)
+              : whole    ? (trm_field){.data = row->line, .len = row->len}
+                         : trm_join(task, row->all, row->width);
+    }
+    records++;
+    if (!is_recent(key.data, key.len))
+        emit_keyed(task, key.data, key.len, "", 0);
     return 0;
+}
+
+static int cleanup(trm_task *task)
+{
+    trm_add(task, ALL, (double)records);
+    return 0;
+}
+
+static void count(trm_task *task, const char *key, size_t key_len, const char *value, size_t len)
+{
+    (void)value, (void)len;
+    trm_add(task, DISTINCT, 1);
+    if (lines)
+        trm_emit_record(task, key, key_len);
+}
+
+static int reduce(trm_task *task, const void *key, size_t len, trm_records *values)
+{
+    if (len == HEAD_BYTES)
+        each_long_pair(task, key, values, true, count);
+    else
+        count(task, key, len, "", 0);
+    return 0;
+}
+
+static const char *header(trm_task *task)
+{
+    const trm_parsed *columns = trm_columns(task, 0);
+    if (!lines || !columns->line)
+        return NULL;
+    return columns->count ? trm_join(task, columns->field, columns->count).data : columns->line;
 }
 
 static const char *configure(trm_job *job)
 {
-    const char *wrong = check_separator(job);
-    rows = quotes && !field;
-    if (rows)
-        job->out[0] = (trm_output){.format = TRM_RAW, .header = lines ? same_header : NULL};
-    return wrong;
+    if (field[strspn(field, "0")])
+        job->in[0].fields = field;
+    else
+        job->in[0].reading = TRM_READ_TEXT; /* a blank line is a line */
+    return set_separator(job);
 }
 
-TRM_JOB(distinct, .help = "counts distinct lines", .in = {{.map = map, .value = "u", .fold = trm_sum}},
-        .reduce = reduce, .configure = configure, .out = {{.value = ""}},
+TRM_JOB(distinct, .help = "counts distinct lines", .in = {{.map = map, .combine = keep_first, .fields = ""}},
+        .setup = setup, .cleanup = cleanup, .reduce = reduce, .configure = configure,
+        .out = {{.format = TRM_RECORDS, .header = header}},
         .totals = {[DISTINCT] = "distinct", [ALL] = "lines"});

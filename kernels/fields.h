@@ -1,76 +1,79 @@
-/* Selects the part of a line that a job looks at. Shared by the examples that use fields; copy it with
- * them. */
+/* What the jobs on tables share; copy it with them. */
 #ifndef TRM_KERNELS_FIELDS_H
 #define TRM_KERNELS_FIELDS_H
 
 #include <trireme.h>
 
+#include <stdlib.h>
 #include <string.h>
 
 TRM_PARAM(const char *, separator, "",
-          "field separator; a space matches any run of blanks; default: tab, or comma with --records csv");
+          "field separator; a space matches any run of blanks; default: tab, or detected with --records csv");
 
-static char between;
-static bool quotes; /* CSV input: fields may be quoted */
-
-/* Use this as a job's `configure`. */
-static const char *check_separator(trm_job *job)
+/* Gives the separator to the job's sources. Use it as `configure`, or call it from there. */
+static const char *set_separator(trm_job *job)
 {
-    quotes = job->in[0].input == TRM_CSV;
-    between = *separator ? *separator : quotes ? ',' : '\t';
-    if (strcmp(separator, "\\t") == 0) /* a literal backslash and t */
-        between = '\t';
-    else if (strlen(separator) > 1)
-        return "the separator must be one character";
-    return NULL;
+    bool tab = strcmp(separator, "\\t") == 0; /* a literal backslash and t */
+    for (trm_source *in = job->in; in->map; in++)
+        in->separator = tab ? "\t" : separator;
+    return tab || strlen(separator) <= 1 ? NULL : "the separator must be one character";
 }
 
-/* Header function for an output of unchanged lines: with --header it repeats the input's column names. */
+/* Header function for an output of unchanged rows. */
 static inline const char *same_header(trm_task *task)
 {
-    return trm_header(task, 0);
+    return trm_columns(task, 0)->line;
 }
 
-/* Returns field `number` (from 1) of a line and sets its length, or returns NULL if the line has fewer
- * fields. A CSV field includes its quotes; read_field removes them. */
-static char *find_field(const trm_record *line, uint64_t number, size_t *len)
+/* Fails unless a parameter names exactly one field of the source. */
+static inline int expect_one_field(trm_task *task, unsigned source, const char *parameter)
 {
-    bool blanks = between == ' ';
-    char *at = line->data, *begin, *end = at + line->len;
-    end -= quotes && at < end && end[-1] == '\r'; /* CSV rows may end with CRLF */
-    for (;; at++) {
-        while (blanks && at < end && (*at == ' ' || *at == '\t'))
-            at++;
-        begin = at;
-        while (quotes && at < end && *at == '"') { /* skip past the next quote, closing or doubled */
-            char *next = memchr(at + 1, '"', (size_t)(end - at) - 1);
-            at = next ? next + 1 : end;
-        }
-        while (at < end && *at != between && !(blanks && *at == '\t'))
-            at++;
-        *len = (size_t)(at - begin);
-        if (--number == 0)
-            return begin;
-        if (at == end)
-            return NULL;
-    }
+    return trm_columns(task, source)->count == 1
+               ? 0
+               : trm_fail(task, "-p %s takes one field: a number, or with --header a name", parameter);
 }
 
-/* Returns a field's text without CSV quoting, valid until the next call. */
-static const char *read_field(const char *field, size_t *len)
+typedef struct buffer {
+    char *data;
+    size_t len, room;
+} buffer;
+
+/* Appends `len` bytes and returns where they go. Without memory the process ends, and the task is retried. */
+static inline char *extend(buffer *self, size_t len)
 {
-    static char plain[TRM_KEY_BYTES_MAX + 2]; /* a longer field is too long for a key anyway */
-    size_t plain_len = 0;
-    if (!quotes || !*len || *field != '"')
-        return field;
-    for (const char *at = field + 1, *end = field + *len; at < end && plain_len < sizeof plain - 1; at++) {
-        at += *at == '"'; /* skip the closing quote, or the first of a pair */
-        if (at < end)
-            plain[plain_len++] = *at;
+    if (self->len + len >= self->room) {
+        self->room = 2 * (self->len + len) + 64;
+        self->data = realloc(self->data, self->room);
+        if (!self->data)
+            abort();
     }
-    plain[plain_len] = '\0';
-    *len = plain_len;
-    return plain;
+    self->len += len;
+    return self->data + self->len - len;
+}
+
+static inline void append(buffer *self, const void *bytes, size_t len)
+{
+    memcpy(extend(self, len), bytes, len);
+}
+
+/* A number that keeps all digits of a 64-bit integer. Such numbers order by `nearest`, then by `rest`. */
+typedef struct exact {
+    double nearest;
+    int64_t rest; /* the integer minus `nearest`, which is 0 below 2^53 */
+} exact;
+
+static inline exact read_exact(trm_task *task, const trm_field *field)
+{
+    exact number = {.nearest = trm_field_f64(task, field)};
+    double size = number.nearest < 0 ? -number.nearest : number.nearest;
+    if (!(size >= 0x1p53 && size <= 0x1p64))
+        return number;
+    trm_field text = trm_field_number(task, field);
+    bool negative = *text.data == '-';
+    uint64_t whole;
+    if (trm_read_u64(text.data + negative, text.len - negative, &whole))
+        number.rest = (int64_t)(whole - (size < 0x1p64 ? (uint64_t)size : 0)) * (negative ? -1 : 1);
+    return number;
 }
 
 #endif

@@ -108,12 +108,21 @@ static int write_with_place(trm_task *task, const trm_record *line)
     if (offset)
         len += (size_t)sprintf(text + len, "%" PRIu64 ":", line->offset);
     memcpy(text + len, line->data, line->len);
-    trm_emit(task, "", 0, text, len + line->len);
+    trm_emit_record(task, text, len + line->len);
     return 0;
 }
 
+static bool is_table; /* CSV or --header: rows get the columns of the first file */
+
 static int map(trm_task *task, const trm_record *line)
 {
+    trm_record arranged;
+    if (is_table) {
+        const trm_parsed *row = trm_fields(task, line);
+        arranged = (trm_record){
+            .data = (char *)row->line, .len = row->len, .path = line->path, .offset = line->offset};
+        line = &arranged;
+    }
     counts[LINES]++;
     if (!matches(line))
         return 0;
@@ -122,14 +131,20 @@ static int map(trm_task *task, const trm_record *line)
         return 0;
     if (path || offset)
         return write_with_place(task, line);
-    trm_emit(task, "", 0, line->data, line->len);
+    trm_emit_record(task, line->data, line->len);
     return 0;
 }
 
 static int setup(trm_task *task)
 {
     counts[LINES] = counts[MATCHES] = 0;
+    is_table = trm_columns(task, 0)->is_table;
     return 0;
+}
+
+static const char *header(trm_task *task)
+{
+    return count || path || offset ? NULL : trm_columns(task, 0)->line;
 }
 
 static int cleanup(trm_task *task)
@@ -139,6 +154,7 @@ static int cleanup(trm_task *task)
     return 0;
 }
 
-TRM_JOB(grep, .help = "writes the lines that match a regular expression", .in = {{.map = map}}, .key = "",
-        .configure = configure, .setup = setup, .cleanup = cleanup,
-        .totals = {[LINES] = "lines", [MATCHES] = "matches"});
+TRM_JOB(grep, .help = "writes the lines that match a regular expression",
+        .in = {{.map = map, .fields = "", .reading = TRM_READ_UTF16}}, .key = "",
+        .out = {{.format = TRM_RECORDS, .header = header}}, .configure = configure, .setup = setup,
+        .cleanup = cleanup, .totals = {[LINES] = "lines", [MATCHES] = "matches"});

@@ -2,156 +2,149 @@
  *
  *     trireme run join left=orders.tsv right=customers.tsv -p left-field=3 -o out
  *
- * A key's values arrive source by source. The reduce holds those of the first source in memory and streams
- * those of the second, so the left side of a key may be of any size. */
-#define _GNU_SOURCE
+ * The key is the join field, and the value is the other fields, each after a separator. A key's values arrive
+ * source by source. The reduce holds those of the first source in memory and streams those of the second, so
+ * the left side of a key may be of any size. */
 #include "fields.h"
 
-#include <stdio.h>
-#include <stdlib.h>
+enum { RIGHT, LEFT }; /* the output has the separator of the last source */
 
-enum { RIGHT, LEFT };
-
-TRM_PARAM(uint64_t, left_field, 1, "the join field of left");
-TRM_PARAM(uint64_t, right_field, 1, "the join field of right");
+TRM_PARAM(const char *, left_field, "1", "the join field of left, by number or name");
+TRM_PARAM(const char *, right_field, "1", "the join field of right, by number or name");
 TRM_PARAM(bool, left_outer, false, "also write unmatched lines of left");
 TRM_PARAM(bool, right_outer, false, "also write unmatched lines of right");
 TRM_PARAM(bool, unpaired, false, "write only unmatched lines of left");
 
-/* The key is the unquoted join field. The value is the other fields, each preceded by a separator. */
-static int map(trm_task *task, const trm_record *line)
-{
-    uint64_t number = line->source == LEFT ? left_field : right_field;
-    size_t len;
-    char *field = find_field(line, number, &len);
-    if (!field)
-        return trm_fail(task, "no field %d in \"%.80s\"", (int)number, line->data);
-    if (strlen(line->data) < line->len)
-        return trm_fail(task, "unexpected zero byte after \"%.80s\"", line->data);
-    char *behind = field + len;
-    const char *key = read_field(field, &len);
-    if (quotes && behind[0] && line->data[line->len - 1] == '\r')
-        line->data[line->len - 1] = '\0';
-    if (number == 1)
-        trm_emitf(task, key, len, "%s", behind);
-    else
-        trm_emitf(task, key, len, "%c%.*s%s", field[-1], (int)(field - line->data - 1), line->data, behind);
-    return 0;
-}
+static char between;
+static buffer missing[2]; /* the value of an unmatched side: empty columns with --header */
 
-/* Returns the column names of a joined line. */
-static const char *header(trm_task *task)
+static bool has_right_columns(void)
 {
-    static char *made;
-    char *side[] = {[RIGHT] = NULL, [LEFT] = NULL}, *field[2];
-    size_t len[2];
-    free(made);
-    made = NULL;
-    for (unsigned i = RIGHT; i <= LEFT; i++) {
-        const char *names = trm_header(task, i);
-        side[i] = names ? strdup(names) : NULL;
-        if (!side[i])
-            break;
-        side[i][strcspn(side[i], "\r")] = '\0';
-        trm_record line = {.data = side[i], .len = strlen(side[i])};
-        field[i] = find_field(&line, i == LEFT ? left_field : right_field, &len[i]);
-    }
-    if (side[LEFT] && field[LEFT] && field[RIGHT]) {
-        const char *left = side[LEFT], *right = side[RIGHT];
-        if (unpaired && !right_outer) { /* no line has columns of right */
-            right = field[RIGHT];
-            field[RIGHT][len[RIGHT]] = '\0';
-        }
-        int left_before = (int)(field[LEFT] - left), right_before = (int)(field[RIGHT] - right);
-        if (asprintf(&made, "%.*s%.*s%.*s%s%.*s%.*s%s", (int)len[LEFT], field[LEFT], left_before > 0,
-                     &between, left_before - (left_before > 0), left, field[LEFT] + len[LEFT],
-                     right_before > 0, &between, right_before - (right_before > 0), right,
-                     field[RIGHT] + len[RIGHT]) < 0)
-            made = NULL;
-    }
-    free(side[LEFT]);
-    free(side[RIGHT]);
-    return made;
+    return !unpaired || right_outer;
 }
-
-static char *missing[2]; /* filler for an unmatched side: empty columns with --header */
 
 static int setup(trm_task *task)
 {
-    for (unsigned i = RIGHT; task->reducing && i <= LEFT; i++) {
-        const char *names = unpaired && !right_outer ? NULL : trm_header(task, i);
-        free(missing[i]);
-        if (!(missing[i] = strdup(names ? names : "")))
-            return -1;
-        trm_record line = {.data = missing[i], .len = strlen(missing[i])};
-        size_t others = 0, len;
-        while (find_field(&line, others + 2, &len))
-            others++;
-        memset(missing[i], between, others);
-        missing[i][others] = '\0';
+    between = trm_columns(task, LEFT)->separator;
+    for (unsigned side = RIGHT; side <= LEFT; side++) {
+        size_t width = trm_columns(task, side)->width, others = width && has_right_columns() ? width - 1 : 0;
+        missing[side].len = 0;
+        memset(extend(&missing[side], others), between, others);
     }
+    return expect_one_field(task, LEFT, "left-field") ? -1 : expect_one_field(task, RIGHT, "right-field");
+}
+
+/* Appends the fields other than the join field to a list of them. */
+static void list_others(buffer *list, const trm_parsed *row)
+{
+    for (size_t i = 0; i < row->width; i++)
+        if (i != row->field->column)
+            append(list, &row->all[i], sizeof(trm_field));
+}
+
+static trm_field join_list(trm_task *task, const buffer *list)
+{
+    return trm_join(task, (const trm_field *)(const void *)list->data, list->len / sizeof(trm_field));
+}
+
+static trm_field others_of(trm_task *task, const trm_parsed *row)
+{
+    static buffer made;
+    const trm_field *key = row->field, nothing = {.data = ""};
+    bool as_written = !row->quoted && row->separator == between && between != ' ' &&
+                      row->all[0].data == row->line && !row->all[row->width - 1].missing;
+    made.len = 0;
+    if (!as_written) {
+        append(&made, &nothing, sizeof nothing);
+        list_others(&made, row);
+        return row->width > 1 ? join_list(task, &made) : nothing;
+    }
+    size_t before = (size_t)(key->data - row->line);
+    trm_field behind = {.data = key->data + key->len, .len = row->len - before - key->len};
+    if (!key->column)
+        return behind;
+    append(&made, &between, 1);
+    append(&made, row->line, before - 1);
+    append(&made, behind.data, behind.len);
+    return (trm_field){.data = made.data, .len = made.len};
+}
+
+static int map(trm_task *task, const trm_record *line)
+{
+    const trm_parsed *row = trm_fields(task, line);
+    trm_field others = others_of(task, row);
+    trm_emit(task, row->field->data, row->field->len, others.data, others.len);
     return 0;
 }
 
-static char *kept; /* values of right, each zero-terminated; grows */
-static size_t kept_room;
-
-/* Appends `value` to `kept`. Returns the new length, or 0 if out of memory. */
-static size_t keep(size_t kept_len, const char *value)
+static const char *header(trm_task *task)
 {
-    size_t len = strlen(value) + 1;
-    if (kept_len + len > kept_room) {
-        char *more = realloc(kept, 2 * (kept_len + len));
-        if (!more)
-            return 0;
-        kept = more;
-        kept_room = 2 * (kept_len + len);
-    }
-    memcpy(kept + kept_len, value, len);
-    return kept_len + len;
+    static buffer names;
+    const trm_parsed *left = trm_columns(task, LEFT), *right = trm_columns(task, RIGHT);
+    if (!left->line && !right->line)
+        return NULL;
+    names.len = 0;
+    append(&names, left->line ? left->field : right->field, sizeof(trm_field));
+    list_others(&names, left);
+    if (has_right_columns())
+        list_others(&names, right);
+    return join_list(task, &names).data;
 }
 
-/* Turns the key back into a field, with CSV quotes if needed. */
-static const char *write_field(const char *key, size_t *len)
+static buffer kept; /* the values of right, each after its length */
+
+static void keep(const char *value, size_t len)
 {
-    static char field[2 * TRM_KEY_BYTES_MAX + 2];
-    const char special[] = {between, '"', '\n', '\r', '\0'};
-    size_t field_len = 0;
-    if (!quotes || !key[strcspn(key, special)])
-        return key;
-    field[field_len++] = '"';
-    for (; *key; key++) {
-        if (*key == '"')
-            field[field_len++] = '"';
-        field[field_len++] = *key;
+    append(&kept, &len, sizeof len);
+    append(&kept, value, len);
+}
+
+/* Writes the row so far with each value of right. */
+static void write_rows(trm_task *task, buffer *row)
+{
+    size_t begin = row->len;
+    for (size_t at = 0, len; at < kept.len; at += sizeof len + len) {
+        memcpy(&len, kept.data + at, sizeof len);
+        row->len = begin;
+        append(row, kept.data + at + sizeof len, len);
+        trm_emit_record(task, row->data, row->len);
     }
-    field[field_len++] = '"';
-    *len = field_len;
-    return field;
 }
 
 static int reduce(trm_task *task, const void *key, size_t len, trm_records *values)
 {
-    const trm_record none = {.data = missing[LEFT]};
-    size_t kept_len = 0;
+    static buffer row;
+    const trm_record none = {.data = missing[LEFT].data, .len = missing[LEFT].len};
+    kept.len = row.len = 0;
     for (const trm_record *right; (right = trm_next_from(values, RIGHT));)
-        if (!(kept_len = keep(kept_len, right->data)))
-            return trm_fail(task, "no memory for all lines of right with \"%.80s\"", (const char *)key);
+        keep(right->data, right->len);
     const trm_record *left = trm_next_from(values, LEFT);
-    if (unpaired && left && kept_len)
+    if (unpaired && left && kept.len)
         return 0;
     if (!left && right_outer)
         left = &none;
-    if (!kept_len && (left_outer || unpaired))
-        kept_len = keep(0, missing[RIGHT]);
-    const char *field = write_field(key, &len);
-    for (; left; left = trm_next_from(values, LEFT))
-        for (const char *right = kept; right < kept + kept_len; right += strlen(right) + 1)
-            trm_emitf(task, field, len, "%s%s\n", left->data, right);
+    if (!kept.len && (left_outer || unpaired))
+        keep(missing[RIGHT].data, missing[RIGHT].len);
+    if (!left || !kept.len)
+        return 0;
+    trm_field field = trm_join(task, (trm_field[]){{.data = key, .len = len}, {.data = ""}}, 2);
+    append(&row, field.data, field.len - 1); /* without the separator */
+    for (; left; left = trm_next_from(values, LEFT)) {
+        row.len = field.len - 1;
+        append(&row, left->data, left->len);
+        write_rows(task, &row);
+    }
     return 0;
 }
 
+static const char *configure(trm_job *job)
+{
+    job->in[LEFT].fields = left_field;
+    job->in[RIGHT].fields = right_field;
+    return set_separator(job);
+}
+
 TRM_JOB(join, .help = "joins lines of two inputs by a field", .setup = setup, .reduce = reduce,
-        .out = {{.format = TRM_RAW, .header = header}},
+        .out = {{.format = TRM_RECORDS, .header = header}},
         .in = {[RIGHT] = {.from = "right", .map = map}, [LEFT] = {.from = "left", .map = map}},
-        .configure = check_separator);
+        .configure = configure);

@@ -1,134 +1,158 @@
-/* sort: sorts lines like sort(1). The concatenation of the parts is sorted.
+/* sort: sorts lines like sort(1), or the rows of a table. The concatenation of the parts is sorted.
  *
- * The framework orders keys as memcmp does, so the sort fields are encoded to make byte order the
- * requested order:
- *
- *     text      its bytes, 0 as 0 1 · 0 0                      so that a prefix comes first
- *     number    128 · u16 count of digits before the point · all digits · 0
- *     negative  the same, each byte subtracted from 255        likewise for a reversed field
+ * Trireme orders keys as memcmp does, so the kernel only builds a key whose bytes have the requested order.
  */
-#include "fields.h"
-
-#include <ctype.h>
-#include <stdlib.h>
+#include "long_keys.h"
+#include "sort_key.h"
 
 #define FIELDS_MAX 16
 
-enum { WITHOUT_FIELD };
+enum { WITHOUT_FIELD, NOT_NUMBERS };
 
-TRM_PARAM(const char *, key, "",
-          "fields to sort by, such as 2n,1r: n is numeric, r reverse; n alone: the line");
+TRM_PARAM(
+    const char *, key, "",
+    "fields to sort by, such as 2n,1r or price:n,town: n is numeric, g allows exponents, r is reverse; n "
+    "alone: the line");
 TRM_PARAM(bool, unique, false, "keep only the first line for each key");
 
-static struct field {
-    uint64_t number; /* from 1; 0: the whole line */
-    bool numeric, reverse;
-} fields[FIELDS_MAX];
-static unsigned fields_count;
+typedef struct part {
+    trm_field name; /* its number or name; empty: the whole line */
+    bool numeric, general, reverse;
+} part;
 
-static unsigned char made[TRM_KEY_BYTES_MAX + 1], flip; /* flip: 255 reverses the order */
-static size_t made_len;
+static part parts[FIELDS_MAX];
+static unsigned parts_count;
+static bool is_table; /* CSV or --header; other input is sorted exactly as by sort(1) */
 
-static void put(int byte)
+static int setup(trm_task *task)
 {
-    made[made_len] = (unsigned char)byte ^ flip;
-    made_len += made_len < TRM_KEY_BYTES_MAX;
+    is_table = trm_columns(task, 0)->is_table;
+    return 0;
 }
 
-static void put_text(const char *at, const char *end)
+/* In a table a field must be a number or empty. Elsewhere its start counts, as in sort(1). */
+static void put_numeric(trm_task *task, buffer *made, const part *by, trm_field field)
 {
-    for (; at < end; at++) {
-        put(*at);
-        if (!*at)
-            put(1);
+    bool strict = is_table && by->name.len && field.len;
+    if (strict)
+        field = trm_field_number(task, &field);
+    const char *end = field.data + field.len;
+    decimal number = read_decimal(field.data, end, by->general || strict);
+    if (number.end < end && by->name.len)
+        trm_add(task, NOT_NUMBERS, 1);
+    if (number.end == field.data && (by->general || strict))
+        put_word(made, 0); /* before all numbers */
+    else
+        put_number(made, &number);
+}
+
+static void map_fields(trm_task *task, const trm_parsed *row)
+{
+    static buffer made;
+    const trm_field *next = row->field;
+    made.len = 0;
+    for (const part *by = parts; by < parts + parts_count; by++) {
+        trm_field field = by->name.len ? *next++ : (trm_field){.data = row->line, .len = row->len};
+        if (!by->name.len && row->quoted)
+            field = trm_join(task, row->all, row->width);
+        size_t begin = made.len;
+        if (field.missing)
+            trm_add(task, WITHOUT_FIELD, 1);
+        field.len -=
+            field.len && field.data + field.len == row->line + row->len && field.data[field.len - 1] == '\r';
+        if (by->numeric)
+            put_numeric(task, &made, by, field);
+        else
+            put_text(&made, field.data, field.len, by + 1 == parts + parts_count && !by->reverse);
+        if (by->reverse)
+            flip_from(&made, begin);
     }
-    put(0);
-    put(0);
-}
-
-/* Encodes the number, of any length, at the start of the text. A missing number counts as 0. */
-static void put_number(const char *at, const char *end)
-{
-    while (at < end && isblank((unsigned char)*at))
-        at++;
-    bool negative = at < end && *at == '-';
-    for (at += negative; at < end && *at == '0';)
-        at++;
-    const char *point = at;
-    while (point < end && isdigit((unsigned char)*point))
-        point++;
-    const char *last = point; /* excludes the fraction's trailing zeros */
-    for (const char *i = point + 1; i < end && *point == '.' && isdigit((unsigned char)*i); i++)
-        last = *i != '0' ? i + 1 : last;
-    negative = negative && last > at;
-    flip ^= negative ? 255 : 0;
-    put(128);
-    put((int)((point - at) >> 8));
-    put((int)(point - at));
-    for (; at < last; at++)
-        if (at != point)
-            put(*at);
-    put(0);
-    flip ^= negative ? 255 : 0;
+    emit_keyed(task, made.data, made.len, row->line, row->len);
 }
 
 static int map(trm_task *task, const trm_record *line)
 {
-    if (!fields_count) {
-        trm_emit(task, line->data, line->len, "\n", 1);
+    const trm_parsed *row = parts_count || is_table ? trm_fields(task, line) : NULL;
+    if (!row) {
+        emit_keyed(task, line->data, line->len, "", 0);
+    } else if (parts_count) {
+        map_fields(task, row);
+    } else {
+        trm_field plain = row->quoted ? trm_join(task, row->all, row->width)
+                                      : (trm_field){.data = row->line, .len = row->len};
+        bool same = plain.len == row->len && memcmp(plain.data, row->line, row->len) == 0;
+        emit_keyed(task, plain.data, plain.len, row->line, same ? 0 : row->len);
+    }
+    return 0;
+}
+
+static void write_line(trm_task *task, const char *its_key, size_t key_len, const char *line, size_t len)
+{
+    bool is_key = !parts_count && !len;
+    trm_emit_record(task, is_key ? its_key : line, is_key ? key_len : len);
+}
+
+static int reduce(trm_task *task, const void *its_key, size_t len, trm_records *lines)
+{
+    if (len == HEAD_BYTES) {
+        each_long_pair(task, its_key, lines, unique, write_line);
         return 0;
     }
-    made_len = 0;
-    for (const struct field *field = fields; field < fields + fields_count; field++) {
-        size_t len = line->len;
-        const char *at = field->number ? find_field(line, field->number, &len) : line->data;
-        if (!at) {
-            trm_add(task, WITHOUT_FIELD, 1);
-            at = "", len = 0;
-        } else if (field->number) {
-            at = read_field(at, &len);
-        }
-        flip = field->reverse ? 255 : 0;
-        (field->numeric ? put_number : put_text)(at, at + len);
-    }
-    if (made_len == TRM_KEY_BYTES_MAX)
-        return trm_fail(task, "the fields to sort by are too long: \"%.80s\"", line->data);
-    line->data[line->len] = '\n'; /* replaces the terminating zero */
-    trm_emit(task, made, made_len, line->data, line->len + 1);
-    return 0;
-}
-
-static int first(trm_task *task, const void *its, size_t len, trm_records *lines)
-{
-    const trm_record *line = trm_next(lines);
-    trm_emit(task, its, len, line->data, line->len);
-    return 0;
-}
-
-/* Without fields the line is the key, and its value is the newline. */
-static int reduce(trm_task *task, const void *line, size_t len, trm_records *lines)
-{
     for (const trm_record *next = trm_next(lines); next; next = unique ? NULL : trm_next(lines))
-        trm_emit(task, line, fields_count ? 0 : len, next->data, next->len);
+        write_line(task, its_key, len, next->data, next->len);
     return 0;
+}
+
+/* Reads "2nr", "nr", "price" or "price:nr". */
+static part read_part(const char *at, size_t len)
+{
+    const char *end = at + len, *flags = end;
+    while (flags > at && strchr("ngr", flags[-1]))
+        flags--;
+    size_t digits = strspn(at, "0123456789");
+    bool colon = flags > at && flags[-1] == ':';
+    flags = colon || at + digits == flags ? flags : end;
+    part read = {.name = {.data = at, .len = (size_t)(flags - at) - colon},
+                 .general = memchr(flags, 'g', (size_t)(end - flags)),
+                 .reverse = memchr(flags, 'r', (size_t)(end - flags))};
+    read.numeric = read.general || memchr(flags, 'n', (size_t)(end - flags));
+    read.name.len = strspn(at, "0") < read.name.len ? read.name.len : 0;
+    return read;
+}
+
+/* sort(1) spells field 2 as "2,2". */
+static bool repeats(const part *before, const part *next)
+{
+    return !before->numeric && !before->reverse && before->name.len == next->name.len &&
+           memcmp(before->name.data, next->name.data, next->name.len) == 0;
 }
 
 static const char *configure(trm_job *job)
 {
-    fields_count = 0;
-    for (char *at = (char *)key; *at; at += *at == ',') {
-        struct field field = {.number = isdigit((unsigned char)*at) ? strtoull(at, &at, 10) : 0};
-        for (; *at == 'n' || *at == 'r'; at++)
-            *(*at == 'n' ? &field.numeric : &field.reverse) = true;
-        if ((*at && *at != ',') || fields_count == FIELDS_MAX)
+    static buffer list;
+    list.len = parts_count = 0;
+    for (const char *at = key; *at; at += *at == ',') {
+        const char *quote = *at == '"' ? strchr(at + 1, '"') : NULL, *from = quote ? quote : at;
+        size_t len = (size_t)(from - at) + strcspn(from, ",");
+        part next = read_part(at, len);
+        parts_count -= parts_count && repeats(&parts[parts_count - 1], &next);
+        if (parts_count == FIELDS_MAX)
             return "the key must be up to 16 fields, such as 2n,1r: a number, n for numeric, r for reverse";
-        fields[fields_count++] = field;
+        parts[parts_count++] = next;
+        at += len;
     }
-    if (unique)
-        job->in[0].combine = first;
-    return check_separator(job);
+    for (const part *by = parts; by < parts + parts_count; by++) {
+        append(&list, ",", list.len && by->name.len);
+        append(&list, by->name.data, by->name.len);
+    }
+    append(&list, "", 1);
+    job->in[0].fields = list.data;
+    job->in[0].reading |= parts_count ? TRM_READ_MARKS : 0;
+    job->in[0].combine = unique ? keep_first : NULL;
+    return set_separator(job);
 }
 
-TRM_JOB(sort, .help = "sorts lines, whole or by fields", .in = {{.map = map}}, .reduce = reduce,
-        .sorted = true, .out = {{.format = TRM_RAW, .header = same_header}}, .configure = configure,
-        .totals = {[WITHOUT_FIELD] = "without_field"});
+TRM_JOB(sort, .help = "sorts lines, whole or by fields",
+        .in = {{.map = map, .fields = "", .reading = TRM_READ_UTF16 | TRM_READ_RAGGED}}, .setup = setup,
+        .reduce = reduce, .sorted = true, .out = {{.format = TRM_RECORDS, .header = same_header}},
+        .configure = configure, .totals = {[WITHOUT_FIELD] = "without_field", [NOT_NUMBERS] = "not_numbers"});

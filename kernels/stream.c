@@ -22,18 +22,22 @@
 TRM_PARAM(const char *, map, "",
           "a command that reads lines and writes \"key TAB value\" lines; default: pass the input through");
 TRM_PARAM(const char *, reduce, "",
-          "a command that reads those lines grouped by key; or count, sum, min, max");
+          "a command that reads those lines grouped by key; or count, sum, min, max, mean");
 TRM_PARAM(const char *, combine, "", "a command that reads one map's lines grouped by key and writes fewer");
 TRM_PARAM(bool, pairs, false, "use binary pairs instead of lines: two 32-bit lengths, key, value");
 TRM_PARAM(bool, per_file, false, "a process for each file, with its path in $TRIREME_FILE");
 TRM_PARAM(const char *, totals, "", "A,B: lines \"reporter:counter:GROUP,A,N\" on standard error add N to A");
 TRM_PARAM(uint64_t, files, 0, "set automatically: a checksum of the files that the commands name");
+TRM_PARAM(bool, sort_values, false, "give --reduce the lines of each key sorted, not in input order");
 
 static const struct ready_made {
     const char *name, *value; /* value: a row format */
     void (*fold)(void *into, const void *value);
-} ready_made[] = {
-    {"count", "u", trm_sum}, {"sum", "f", trm_sum}, {"min", "f", trm_min}, {"max", "f", trm_max}};
+} ready_made[] = {{"count", "u", trm_sum},
+                  {"sum", "f", trm_sum},
+                  {"min", "f", trm_min},
+                  {"max", "f", trm_max},
+                  {"mean", "fu", trm_sum}};
 
 static const struct ready_made *ready; /* the built-in reduce in use, or NULL */
 static const char *commands[3];        /* map, reduce, combine; "": there is none */
@@ -53,6 +57,13 @@ static const char combined[] = "exec 4>&1; set -- \"$1\" $({"
                                "  { (eval \"$1\") >&4 3>&- 4>&-; echo --combine $? >&3; }; } 3>&1);"
                                "while shift; [ $# -gt 0 ]; do [ $2 = 0 ] || { echo \"$1 ended with status "
                                "$2\" >&2; exit $2; }; shift; done";
+
+/* Sorts by key and value for a reducer ($0), which may stop reading early. */
+static const char sorted[] =
+    "exec 4>&1; set -- $({"
+    "  { LC_ALL=C sort -S 64M -t '\t' -k 1,1 3>&- 4>&-; s=$?; [ $s = 141 ] || echo $s >&3; } |"
+    "  { (eval \"$0\") >&4 3>&- 4>&-; echo $? >&3; }; } 3>&1);"
+    "for s; do [ $s = 0 ] || exit $s; done";
 
 typedef struct text {
     char *data;
@@ -126,24 +137,70 @@ static void take_pairs(trm_task *task, text *self, bool all)
         trm_fail(task, "the output of '%.300s' ends in the middle of a pair", commands[task->reducing]);
 }
 
+static void emit_number(trm_task *task, const trm_field *key, double number)
+{
+    struct {
+        double sum;
+        uint64_t count;
+    } one = {number, 1};
+    trm_emit(task, key->data, key->len, &one, ready->value[1] ? sizeof one : sizeof number);
+}
+
+static int write_mean(trm_task *task, const void *key, size_t key_len, trm_records *values)
+{
+    const void *all = trm_next(values)->value;
+    double mean = *(const double *)all / (double)((const uint64_t *)all)[1];
+    trm_emit(task, key, key_len, &mean, sizeof mean);
+    return 0;
+}
+
+/* Takes a line for a built-in reduce of numbers. Skips blank lines, and comments without a tab. */
+static void fold_line(trm_task *task, const char *line, size_t len)
+{
+    size_t mark = len >= 3 && memcmp(line, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+    line += mark;
+    len -= mark;
+    while (len && line[len - 1] == '\r')
+        len--;
+    const char *tab = memchr(line, '\t', len);
+    if (tab ? !line[strspn(line, " \t\r")] : *line == '#' || *line == '%' || !line[strspn(line, " \r")])
+        return;
+    if (!tab) {
+        trm_fail(task, "no number after a tab, for --reduce %s: \"%.200s\"", reduce, line);
+        return;
+    }
+    trm_field key = {.data = line, .len = (size_t)(tab - line)};
+    emit_number(task, &key,
+                trm_field_f64(task, &(trm_field){.data = tab + 1, .len = len - key.len - 1, .column = 1}));
+}
+
+/* A built-in reduce without a map takes the first two fields of CSV. */
+static int map_row(trm_task *task, const trm_record *line)
+{
+    const trm_parsed *row = trm_fields(task, line);
+    if (row->count == 1)
+        trm_emit_u64(task, row->field->data, row->field->len, 1);
+    else
+        emit_number(task, row->field, trm_field_f64(task, &row->field[1]));
+    return 0;
+}
+
 static void emit_line(trm_task *task, char *line, size_t len)
 {
     if (task->reducing || !reduce[0]) {
         trm_emit(task, "", 0, line, len);
         return;
     }
-    char *tab = memchr(line, '\t', len), *end = tab;
-    size_t key = tab ? (size_t)(tab - line) : len;
-    if (!ready) {
-        trm_emit(task, line, key, line + key, len - key);
-    } else if (ready->value[0] == 'u') {
-        trm_emit_u64(task, line, key, 1);
-    } else {
-        double number = tab ? strtod(tab + 1, &end) : 0;
-        if (!tab || end == tab + 1 || *end)
-            trm_fail(task, "no number after a tab, for --reduce %s: \"%.200s\"", reduce, line);
-        trm_emit(task, line, key, &number, sizeof number);
+    if (ready && ready->value[0] == 'f') {
+        fold_line(task, line, len);
+        return;
     }
+    char *tab = memchr(line, '\t', len);
+    size_t key = tab ? (size_t)(tab - line) : len;
+    if (!ready)
+        trm_emit(task, line, key, line + key, len - key);
+    else /* count; the CR of an input file is no part of a key */
+        trm_emit_u64(task, line, key - (!map[0] && !tab && key && line[key - 1] == '\r'), 1);
 }
 
 static void take_output(trm_task *task, bool all)
@@ -247,7 +304,8 @@ static int start(const trm_task *task)
 {
     const char *command = commands[task->reducing];
     const char *combiner = task->reducing || !combine[0] ? NULL : combine;
-    const char *arguments[] = {"/bin/sh", "-c", combiner ? combined : command, command, combiner, NULL};
+    const char *script = combiner ? combined : task->reducing && sort_values ? sorted : command;
+    const char *arguments[] = {"/bin/sh", "-c", script, command, combiner, NULL};
     signal(SIGPIPE, SIG_IGN); /* this process only: the program keeps SIGPIPE */
     int error = program_begin(&running, (char **)(uintptr_t)arguments, true);
     if (error) {
@@ -423,6 +481,8 @@ static const char *configure(trm_job *job)
         return "--combine requires commands for both --map and --reduce";
     if (pairs && (!map[0] || (ready && ready != ready_made)))
         return "-p pairs requires --map, and the only built-in reduce that accepts pairs is count";
+    if (sort_values && (!reduce[0] || ready || pairs))
+        return "-p sort-values requires a command for --reduce, and lines instead of pairs";
     if (strlen(totals) >= sizeof names)
         return "there are too many totals";
     char *name = strtok(strcpy(names, totals), ",");
@@ -434,12 +494,21 @@ static const char *configure(trm_job *job)
     if (ready) {
         job->in[0].value = ready->value;
         job->in[0].fold = ready->fold;
+        job->reduce = ready->value[1] ? write_mean : NULL;
+        job->out[0].value = ready->value[1] ? "f" : NULL;
         commands[1] = "";
     } else if (reduce[0]) {
         job->reduce = feed_group;
         job->out[0].key = pairs ? NULL : "";
     } else if (!pairs) {
         job->key = "";
+    }
+    if (job->in[0].input == TRM_CSV || (ready && !map[0]))
+        job->in[0].reading = TRM_READ_UTF16 | TRM_READ_MARKS;
+    if (ready && !map[0] && job->in[0].input == TRM_CSV) {
+        job->in[0].map = map_row;
+        job->in[0].fields = ready == ready_made ? "1" : "1,2";
+        job->in[0].reading = TRM_READ_TABLE | TRM_READ_NOTES;
     }
     if (pairs && !ready)
         job->out[0].format = TRM_PAIRS;
@@ -450,9 +519,32 @@ static const char *configure(trm_job *job)
 
 /* ---- Tasks ------------------------------------------------------------------------------------------ */
 
+/* Hadoop Streaming passes its settings with '_' for '.', under their present and their former names. */
+static void set_variables(trm_task *task)
+{
+    char number[TRM_NUMBER_BYTES], id[64];
+    trm_write_u64(number, task->index);
+    setenv("TRIREME_TASK", number, 1);
+    setenv("mapreduce_task_partition", number, 1);
+    setenv("mapred_task_partition", number, 1);
+    setenv("mapreduce_task_ismap", task->reducing ? "false" : "true", 1);
+    setenv("mapred_task_is_map", task->reducing ? "false" : "true", 1);
+    trm_write_u64(number, reduce[0] ? trm_task_partitions(task) : 0);
+    setenv("mapreduce_job_reduces", number, 1);
+    setenv("mapred_reduce_tasks", number, 1);
+    setenv("mapreduce_job_id", "job_trireme_0001", 1);
+    setenv("mapred_job_id", "job_trireme_0001", 1);
+    snprintf(id, sizeof id, "task_trireme_0001_%c_%06" PRIu64, task->reducing ? 'r' : 'm', task->index);
+    setenv("mapreduce_task_id", id, 1);
+    setenv("mapred_tip_id", id, 1);
+    snprintf(id, sizeof id, "attempt_trireme_0001_%c_%06" PRIu64 "_0", task->reducing ? 'r' : 'm',
+             task->index);
+    setenv("mapreduce_task_attempt_id", id, 1);
+    setenv("mapred_task_id", id, 1);
+}
+
 static int begin(trm_task *task)
 {
-    char number[24];
     abandon();
     begun = false;
     if (!commands[task->reducing][0])
@@ -462,8 +554,7 @@ static int begin(trm_task *task)
                         "a file named in '%s' has changed since the job began: restore it, or start again "
                         "with --overwrite",
                         commands[task->reducing]);
-    snprintf(number, sizeof number, "%" PRIu64, task->index);
-    setenv("TRIREME_TASK", number, 1);
+    set_variables(task);
     return task->reducing ? start(task) : 0; /* a map needs the first record's path and header */
 }
 
@@ -473,6 +564,8 @@ static int start_for(trm_task *task, const char *path)
     if (begun && !whole_files && strcmp(file, path) == 0)
         return 0;
     const char *header = trm_header(task, 0);
+    if (header && strncmp(header, "\xef\xbb\xbf", 3) == 0) /* a byte order mark is no part of a name */
+        header += 3;
     bool same = header ? columns && strcmp(columns, header) == 0 : !columns;
     bool goes_on = begun && !whole_files && !per_file && same;
     int result = goes_on ? 0 : finish(task);

@@ -3,6 +3,7 @@
 #include "launcher/hosts.h"
 
 #include "jobs/model/params.h"
+#include "jobs/plan/text_encoding.h"
 #include "runtime/os/child.h"
 #include "runtime/base/clock.h"
 #include "runtime/os/fs.h"
@@ -136,6 +137,19 @@ static void add(trm_hosts *self, const host_entry *entry)
     memcpy(host->name, entry->name, sizeof host->name);
 }
 
+/* mpirun takes a CR or a byte order mark for a syntax error. */
+static bool clean_file(trm_hosts *self)
+{
+    size_t len = self->file_len;
+    char *text = realloc(self->file, len + 1);
+    if (!text)
+        return false;
+    self->file = text;
+    bool cr = memchr(text, '\r', len), cleaned = trm_text_clean(&self->file, &self->file_len);
+    self->converted = cr || self->file_len != len;
+    return cleaned;
+}
+
 trm_status trm_hosts_init(trm_hosts *self, const char *list, const char *hostfile, trm_err *err)
 {
     host_entry entry;
@@ -148,6 +162,10 @@ trm_status trm_hosts_init(trm_hosts *self, const char *list, const char *hostfil
             return TRM_EINPUT;
     }
     self->file = (char *)text;
+    if (hostfile && !clean_file(self)) {
+        trm_hosts_close(self);
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the hosts");
+    }
     self->hosts = calloc(TRM_HOSTS_MAX, sizeof *self->hosts);
     if (!self->hosts) {
         trm_hosts_close(self);

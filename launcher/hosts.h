@@ -29,6 +29,7 @@ typedef struct trm_hosts {
     const char *list; /* borrowed; NULL: not given */
     char *file;       /* the text of the hostfile, owned; NULL: not given */
     size_t file_len;
+    bool converted;  /* `file` differs from the hostfile, which was not plain UTF-8 with LF */
     trm_host *hosts; /* each name once */
     size_t count;
 } trm_hosts;

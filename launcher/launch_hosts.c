@@ -142,7 +142,7 @@ trm_status trm_launch_hosts_check(trm_launch_hosts *self, int signal_fd, trm_err
     trm_status status = trm_hosts_init(&hosts, options->hosts, options->hostfile, err);
     if (status != TRM_OK)
         return status;
-    if (hydra && hosts.file)
+    if ((hydra && hosts.file) || hosts.converted)
         status = make_hostfile(self, &hosts, err);
     trm_hosts_close(&hosts);
     return status;

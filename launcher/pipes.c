@@ -63,6 +63,10 @@ static int be_remover(int until_fd, const void *context)
     trm_watchdog_start(trm_spec_io_timeout_ms(self->spec), 0, TRM_EXIT_INTERRUPTED, -1, TRM_IO_TIMEOUT_HINT);
     for (int i = 0; i < LEAVE_LOOKS && trm_state_in_use(self->spec->output_dir, trm_fs_posix()); i++)
         poll(NULL, 0, LEAVE_LOOK_MS);
+    char path[TRM_FS_PATH_BYTES_MAX];
+    for (unsigned i = 1; i <= self->spec->more_pipes && trm_spec_pipe_path(self->spec, i, path, sizeof path);
+         i++)
+        trm_fs_remove_tree(trm_fs_posix(), path, NULL);
     trm_fs_remove_tree(trm_fs_posix(), what->path, NULL);
     return 0;
 }
@@ -120,37 +124,38 @@ static trm_status write_all(int fd, const char *bytes, size_t len)
 
 /* Derives the file's mtime from its checksum. The same command with the same data is thus the same job, which
  * resumes or is already done; different data counts as a changed input. */
-static trm_status stamp(const trm_pipes *self, uint32_t crc, trm_err *err)
+static trm_status stamp(const char *path, uint32_t crc, trm_err *err)
 {
     struct timespec at = {.tv_sec = crc >> 2, .tv_nsec = 1000 * (1 + (crc & 3))}, times[] = {at, at};
-    TRM_FILE_CALL("set the time of", self->spec->stdin_path);
-    if (utimensat(AT_FDCWD, self->spec->stdin_path, times, 0) == 0)
+    TRM_FILE_CALL("set the time of", path);
+    if (utimensat(AT_FDCWD, path, times, 0) == 0)
         return TRM_OK;
-    return trm_err_errno(err, TRM_EIO, errno, "'%s'", self->spec->stdin_path);
+    return trm_err_errno(err, TRM_EIO, errno, "'%s'", path);
 }
 
-static ssize_t read_input(char *piece)
+static ssize_t read_input(int fd, char *piece)
 {
     ssize_t len;
-    while ((len = read(STDIN_FILENO, piece, PIECE_BYTES)) < 0 && (errno == EINTR || errno == EAGAIN))
-        poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, -1);
+    while ((len = read(fd, piece, PIECE_BYTES)) < 0 && (errno == EINTR || errno == EAGAIN))
+        poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, -1);
     return len;
 }
 
 static int open_empty(const char *path)
 {
     TRM_FILE_CALL("open", path);
-    return open(path, O_WRONLY | O_TRUNC | O_NOFOLLOW | O_CLOEXEC);
+    return open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
 }
 
-static trm_status keep_input(const trm_pipes *self, char *piece, trm_err *err)
+static trm_status keep_input(const trm_spec *spec, unsigned number, char *piece, trm_err *err)
 {
-    const char *path = self->spec->stdin_path;
+    char path[TRM_FS_PATH_BYTES_MAX];
+    trm_spec_pipe_path(spec, number, path, sizeof path); /* the options have checked its length */
     uint32_t crc = 0;
     ssize_t len = 0;
     int fd = open_empty(path);
     bool kept = fd >= 0;
-    while (kept && (len = read_input(piece)) > 0) {
+    while (kept && (len = read_input(spec->pipes[number], piece)) > 0) {
         TRM_FILE_CALL("write", path);
         crc = trm_crc32c(crc, piece, (size_t)len);
         kept = write_all(fd, piece, (size_t)len) == TRM_OK;
@@ -165,7 +170,7 @@ static trm_status keep_input(const trm_pipes *self, char *piece, trm_err *err)
         return trm_err_errno(err, TRM_EINPUT, error, "standard input cannot be read");
     if (!kept)
         return trm_err_errno(err, TRM_EIO, error, "cannot save standard input in '%s'", path);
-    return stamp(self, crc, err);
+    return stamp(path, crc, err);
 }
 
 /* ---- The result -------------------------------------------------------------------------------------- */
@@ -388,8 +393,9 @@ trm_status trm_pipes_open(trm_pipes *self, const trm_spec *spec, trm_err *err)
     if (status != TRM_OK || !spec->stdin_path)
         return status;
     char *piece = malloc(PIECE_BYTES);
-    status =
-        piece ? keep_input(self, piece, err) : trm_err_set(err, TRM_ENOMEM, "no memory for standard input");
+    status = piece ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for standard input");
+    for (unsigned i = 0; i <= spec->more_pipes && status == TRM_OK; i++)
+        status = keep_input(spec, i, piece, err);
     free(piece);
     return status;
 }

@@ -235,6 +235,11 @@ void trm_progress_summary(const trm_progress *progress, const trm_counters *coun
         trm_warn("%" PRIu64 " pair%s a newline or a tab in a column; the output has \\n and \\t there "
                  "(--format csv keeps them)",
                  escaped, escaped == 1 ? " had" : "s had");
+    for (uint32_t i = 0; totals && i < metadata->totals_count; i++)
+        if (strcmp(metadata->totals[i], "not_numbers") == 0 && !trm_total_is_zero(&totals[i]))
+            trm_warn("%.0f numeric fields were not wholly numbers, and only their start counted (sort reads "
+                     "exponents with g in place of n)",
+                     trm_total_round(&totals[i]));
     if (skipped)
         trm_warn("%" PRIu64 " bad record%s skipped: see %s/" TRM_SKIPPED_NAME, skipped,
                  skipped == 1 ? " was" : "s were", spec->state_dir);

@@ -48,6 +48,10 @@ libtrm_la_SOURCES += workers/sort/slab.c workers/sort/slab.h
 libtrm_la_SOURCES += workers/sort/sort.c workers/sort/sort.h
 
 libtrm_la_SOURCES += workers/task/attempt.h
+libtrm_la_SOURCES += workers/task/text_stream.c workers/task/text_stream.h workers/task/file_head.c workers/task/file_head.h
+libtrm_la_SOURCES += workers/task/dialect.c workers/task/dialect.h workers/task/input_table.c workers/task/input_table.h
+libtrm_la_SOURCES += workers/task/table_layout.c workers/task/table_numbers.c workers/task/table_output.c
+libtrm_la_SOURCES += workers/task/table_sources.c workers/task/table_emit.c
 libtrm_la_SOURCES += workers/task/decoder.c workers/task/decoder.h
 libtrm_la_SOURCES += workers/task/driver_task.c
 libtrm_la_SOURCES += workers/task/input_stream.c workers/task/input_stream.h

@@ -296,10 +296,33 @@ static trm_status read_records(void *target, const trm_option *option, const cha
 static trm_status read_format(void *target, const trm_option *option, const char *value, trm_err *err)
 {
     trm_options *self = target;
-    self->spec.format = strcmp(value, "csv") == 0 ? TRM_TEXT_CSV : TRM_TEXT_JSON;
-    return self->spec.format == TRM_TEXT_CSV || strcmp(value, "json") == 0
+    self->spec.format = strcmp(value, "csv") == 0           ? TRM_TEXT_CSV
+                        : strcmp(value, "json") == 0        ? TRM_TEXT_JSON
+                        : strcmp(value, "spreadsheet") == 0 ? TRM_TEXT_SHEET
+                                                            : TRM_TEXT;
+    return self->spec.format
                ? TRM_OK
-               : trm_err_set(err, TRM_EUSAGE, "--format takes csv or json, not '%s'", value);
+               : trm_err_set(err, TRM_EUSAGE, "--format takes csv, json or spreadsheet, not '%s'", value);
+}
+
+static trm_status read_separator(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_options *self = target;
+    const char *separator = strcmp(value, "\\t") == 0 ? "\t" : value;
+    if (strlen(separator) != 1 || strchr("\"\r\n", *separator))
+        return trm_err_set(err, TRM_EUSAGE,
+                           "--separator takes one character other than a quote, or \\t, not '%s'", value);
+    self->spec.separator[0] = *separator;
+    return TRM_OK;
+}
+
+static trm_status read_decimal(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_options *self = target;
+    if (strcmp(value, ".") != 0 && strcmp(value, ",") != 0)
+        return trm_err_set(err, TRM_EUSAGE, "--decimal takes '.' or ',', not '%s'", value);
+    self->spec.decimal[0] = *value;
+    return TRM_OK;
 }
 
 static trm_status read_pack(void *target, const trm_option *option, const char *value, trm_err *err)
@@ -398,7 +421,7 @@ static const trm_option options[] = {
      "and writes fewer."},
     {0, "reduce", "COMMAND", read_command, 0, 0, 0,
      "A command that reads the map output grouped by key and writes the result. Or one of the built-in "
-     "reducers count, sum, min and max."},
+     "reducers count, sum, min, max and mean."},
     {0, "records", "FORM", read_records, 0, 0, 0,
      "Record type: lines:N, bytes:N, begin:TEXT, end:TEXT, csv or file [lines:1]. Use lines:4 for FASTQ. "
      "With begin:TEXT, each line that starts with TEXT begins a record, as in FASTA or mbox. With end:TEXT, "
@@ -408,8 +431,17 @@ static const trm_option options[] = {
     {0, "header", NULL, trm_option_flag, SPEC(header), 0, 0,
      "Treat the first record of each file as column names. Each --map command receives it first; jobs that "
      "copy input rows to the output write it at the top of each part."},
-    {0, "format", "csv|json", read_format, 0, 0, 0,
-     "Write each pair as a CSV row or a JSON array, one per line [key, tab, value]."},
+    {0, "skip-lines", "N", trm_option_u32, SPEC(skip_lines), 0, UINT32_MAX,
+     "Skip the first N lines of each file, such as a title above the header."},
+    {0, "separator", "C", read_separator, 0, 0, 0,
+     "The character between fields [tab; detected for CSV]. A space matches any run of blanks."},
+    {0, "decimal", "C", read_decimal, 0, 0, 0,
+     "The decimal mark of numbers in fields, '.' or ',' [detected]. With it, numbers may have thousands "
+     "separators."},
+    {0, "format", "FORMAT", read_format, 0, 0, 0,
+     "Write each pair or row as csv, json (an array per line) or spreadsheet [key, tab, value]. spreadsheet "
+     "is "
+     "CSV in which text that begins with =, +, - or @ stays text."},
     {0, "single", NULL, trm_option_flag, IN(single), 0, 0,
      "Write the result to one file, named by -o. It appears when it is complete."},
     {0, "overwrite", NULL, trm_option_flag, SPEC(overwrite), 0, 0,
@@ -560,29 +592,50 @@ static trm_status place_output(trm_options *self, trm_err *err)
     return spec->output_dir ? TRM_OK : no_memory(err);
 }
 
-/* Returns the '-' that stands for standard input in "-", "NAME=-", "@-" or "NAME=@-", or NULL. */
-static const char *find_stdin(const char *input)
+/* Returns the name in "NAME", "INPUT=NAME", "@NAME" or "INPUT=@NAME" if it stands for a descriptor of this
+ * process, which no rank has: "-", /dev/stdin, or what a shell passes for <(command). Otherwise NULL. */
+static const char *find_pipe(const char *input, int *fd)
 {
     const char *name = strchr(input, '=');
+    uint64_t number = STDIN_FILENO;
     name = name ? name + 1 : input;
     name += *name == '@';
-    return strcmp(name, "-") == 0 ? name : NULL;
+    const char *digits = strncmp(name, "/dev/fd/", 8) == 0          ? name + 8
+                         : strncmp(name, "/proc/self/fd/", 14) == 0 ? name + 14
+                                                                    : NULL;
+    bool found = digits ? trm_read_u64(digits, strlen(digits), &number) && number <= INT32_MAX
+                        : strcmp(name, "-") == 0 || strcmp(name, "/dev/stdin") == 0;
+    *fd = (int)number;
+    return found ? name : NULL;
 }
 
 static trm_status place_stdin(trm_spec *spec, trm_err *err)
 {
     const char *output = spec->result && !trm_spec_is_passed_on(spec) ? spec->result : spec->output_dir;
     const char *name = strrchr(output, '/') + 1;
-    for (unsigned i = 0; i < spec->inputs_count; i++) {
-        const char *at = find_stdin(spec->inputs[i]);
-        char *kept = NULL;
+    for (unsigned i = 0, count = 0; i < spec->inputs_count; i++) {
+        char *kept = NULL, path[PATH_MAX];
+        unsigned number = 0;
+        int fd;
+        const char *at = find_pipe(spec->inputs[i], &fd);
         if (!at)
             continue;
+        while (number < count && spec->pipes[number] != fd)
+            number++;
+        if (number == TRM_PIPES_MAX)
+            return trm_err_set(err, TRM_EUSAGE, "more than %u inputs are pipes: save some to files",
+                               TRM_PIPES_MAX);
+        spec->pipes[number] = fd;
+        count += number == count;
+        spec->more_pipes = count - 1;
         if (!spec->stdin_path &&
-            asprintf(&spec->stdin_path, "%.*s.%s.stdin", (int)(name - output), output, name) < 0)
+            asprintf(&spec->stdin_path, "%.*s.%s.stdin", (int)(name - output), output, name) < 0) {
             spec->stdin_path = NULL;
-        if (!spec->stdin_path ||
-            asprintf(&kept, "%.*s%s", (int)(at - spec->inputs[i]), spec->inputs[i], spec->stdin_path) < 0)
+            return no_memory(err);
+        }
+        if (!trm_spec_pipe_path(spec, number, path, sizeof path))
+            return trm_err_set(err, TRM_EUSAGE, "the output's path is too long");
+        if (asprintf(&kept, "%.*s%s", (int)(at - spec->inputs[i]), spec->inputs[i], path) < 0)
             return no_memory(err);
         free(spec->inputs[i]);
         spec->inputs[i] = kept;

@@ -196,18 +196,29 @@ static void end_keeper(const test *self)
     trm_child_reap(self->keeper);
 }
 
-static trm_status keep_stdin(const char *path, trm_err *err)
+static trm_status keep_pipe(int fd, const char *path, trm_err *err)
 {
     char piece[65536];
     ssize_t got = 0;
-    FILE *kept = path ? fopen(path, "we") : NULL;
-    while (kept && (got = read(STDIN_FILENO, piece, sizeof piece)) > 0)
+    FILE *kept = fopen(path, "we");
+    while (kept && (got = read(fd, piece, sizeof piece)) > 0)
         fwrite(piece, 1, (size_t)got, kept);
-    bool whole = !path || (kept && got == 0 && !ferror(kept));
+    bool whole = kept && got == 0 && !ferror(kept);
     if (kept && fclose(kept))
         whole = false;
     return whole ? TRM_OK
                  : trm_err_set(err, TRM_EINPUT, "cannot read standard input or save it in '%s'", path);
+}
+
+static trm_status keep_pipes(const trm_spec *spec, trm_err *err)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    trm_status status = TRM_OK;
+    for (unsigned i = 0; spec->stdin_path && i <= spec->more_pipes && status == TRM_OK; i++) {
+        trm_spec_pipe_path(spec, i, path, sizeof path);
+        status = keep_pipe(spec->pipes[i], path, err);
+    }
+    return status;
 }
 
 /* ---- The strict run -------------------------------------------------------------------------------- */
@@ -417,7 +428,7 @@ int trm_test_command(int argc, char **argv)
         status = start_keeper(&self, &err);
     }
     if (status == TRM_OK) {
-        status = keep_stdin(self.options.spec.stdin_path, &err);
+        status = keep_pipes(&self.options.spec, &err);
         if (status == TRM_OK)
             status = run_strictly(&self, &err);
         if (status == TRM_OK)

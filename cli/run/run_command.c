@@ -89,8 +89,11 @@ static trm_status check_pipes(const trm_options *options, trm_launched launched,
                            : spec->result              ? "--single"
                                                        : "standard input, '-',");
     /* The next file opened would reuse a closed descriptor's number. */
-    if (spec->stdin_path && fcntl(STDIN_FILENO, F_GETFD) < 0)
-        return trm_err_set(err, TRM_EINPUT, "standard input is closed");
+    for (unsigned i = 0; spec->stdin_path && i <= spec->more_pipes; i++)
+        if (fcntl(spec->pipes[i], F_GETFD) < 0)
+            return spec->pipes[i]
+                       ? trm_err_set(err, TRM_EINPUT, "input '/dev/fd/%d' is not open", spec->pipes[i])
+                       : trm_err_set(err, TRM_EINPUT, "standard input is closed");
     if (trm_spec_is_passed_on(spec) && fcntl(STDOUT_FILENO, F_GETFD) < 0)
         return trm_err_set(err, TRM_EOUTPUT, "standard output is closed");
     return TRM_OK;

@@ -14,27 +14,27 @@ static const struct bundled {
     uint8_t revision;
     const char *hashed;
 } bundled_kernels[] = {
-    {"components", 1, ""},
-    {"distinct", 1, "separator:s field:u lines:b"},
+    {"components", 2, ""},
+    {"distinct", 2, "separator:s field:u lines:b"},
     {"each", 1, "command:s place:s retries:u timeout:f rounds:u guard:u probe:b list:u"},
     {"grep", 1, "pattern:s ignore_case:b invert:b path:b offset:b count:b"},
-    {"invertedindex", 1, "names:b separator:s"},
-    {"join", 1, "separator:s left_field:u right_field:u left_outer:b right_outer:b unpaired:b"},
-    {"kmeans", 1, "k:u columns:u precision:f rounds:u"},
+    {"invertedindex", 2, "names:b separator:s"},
+    {"join", 2, "separator:s left_field:u right_field:u left_outer:b right_outer:b unpaired:b"},
+    {"kmeans", 2, "k:u columns:u precision:f rounds:u"},
     {"matmul", 1, "rows:u inner:u columns:u band:u"},
-    {"mean", 1, ""},
-    {"pagerank", 1, "damping:f precision:f rounds:u spare:f"},
-    {"pagerank_blocked", 1, "damping:f precision:f rounds:u spare:f"},
-    {"sample", 1, "n:u fraction:f seed:u"},
-    {"sessions", 1, "idle:i"},
-    {"sort", 1, "separator:s key:s unique:b"},
+    {"mean", 2, ""},
+    {"pagerank", 2, "damping:f precision:f rounds:u spare:f"},
+    {"pagerank_blocked", 2, "damping:f precision:f rounds:u spare:f"},
+    {"sample", 2, "n:u fraction:f seed:u"},
+    {"sessions", 2, "idle:i"},
+    {"sort", 2, "separator:s key:s unique:b"},
     {"stream", 1, "map:s reduce:s combine:s pairs:b per_file:b totals:s files:u"},
-    {"suggest", 1, "n:u most:u"},
+    {"suggest", 2, "n:u most:u"},
     {"teragen", 1, "records:u"},
     {"terasort", 1, ""},
     {"teravalidate", 1, "strict:b records:u checksum:s"},
-    {"top", 1, "separator:s n:u field:u"},
-    {"wordcount", 1, "lower:b"},
+    {"top", 2, "separator:s n:u field:u"},
+    {"wordcount", 2, "lower:b"},
 };
 
 /* A parameter as it is hashed. */
@@ -153,13 +153,26 @@ static struct bundled find_bundled(const char *name)
     return (struct bundled){name, 1, ""};
 }
 
+/* grep writes other parts than at revision 1 only for --records and --header, and stream has other pairs only
+ * for CSV. Their other jobs keep their work. */
+static uint8_t revision_for(struct bundled kernel, const trm_spec *spec)
+{
+    bool records = spec->records.csv || spec->records.lines || spec->records.bytes || spec->records.begin ||
+                   spec->records.end || spec->records.file;
+    return kernel.revision + ((strcmp(kernel.name, "grep") == 0 && (records || spec->header)) ||
+                              (strcmp(kernel.name, "stream") == 0 && spec->records.csv));
+}
+
 void trm_kernel_identify(trm_metadata *metadata, const trm_params *defaults, bool bundled,
                          const trm_spec *spec)
 {
     uint64_t more = spec->format + (spec->header ? HEADER_HASH : 0);
+    const uint8_t table[] = {(uint8_t)spec->separator[0], (uint8_t)spec->decimal[0]};
+    if (table[0] || table[1] || spec->skip_lines)
+        more += mix(mix(HASH_START, table, sizeof table), &spec->skip_lines, sizeof spec->skip_lines);
     if (bundled) {
         struct bundled kernel = find_bundled(metadata->name);
-        metadata->kernel_crc = REVISION_TAG | kernel.revision;
+        metadata->kernel_crc = REVISION_TAG | revision_for(kernel, spec);
         more += hash_others(defaults, hash_listed(metadata, defaults->declared, kernel.hashed));
     } else {
         identify_users(metadata, defaults->declared);

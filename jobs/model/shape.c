@@ -225,7 +225,7 @@ static trm_status read_output(trm_shape *self, const trm_job *job, uint32_t outp
 {
     const trm_output *out = &job->out[output];
     trm_row *key = &self->out_key[output], *value = &self->out_value[output];
-    if ((unsigned)out->format > TRM_TEXT_JSON)
+    if ((unsigned)out->format > TRM_RECORDS)
         return trm_err_set(err, TRM_EJOB, "job '%s': output %u: there is no format %u", job->name, output,
                            (unsigned)out->format);
     trm_status status = check_data(job, output, err);

@@ -7,6 +7,8 @@
 #include "jobs/trireme.h"
 #include "runtime/base/status.h"
 
+#include <stdio.h>
+
 typedef enum trm_compress_mode {
     TRM_COMPRESS_AUTO = 0,
     TRM_COMPRESS_NONE,
@@ -35,6 +37,7 @@ typedef struct trm_param_arg {
     char *value;
 } trm_param_arg;
 
+#define TRM_PIPES_MAX 64u /* inputs such as <(command) */
 #define TRM_REPLICAS_MAX 2u
 #define TRM_VOTERS_MAX 15u /* ranks that vote on the log */
 
@@ -56,7 +59,10 @@ typedef struct trm_spec {
         char *begin, *end;
         bool file, csv;
     } records;
-    bool header; /* the first record of each file is left out */
+    bool header;         /* the first record of each file is left out */
+    uint32_t skip_lines; /* lines before the first record of each file */
+    char separator[2];   /* of the fields of tables; "": the source's own */
+    char decimal[2];     /* "." or ","; "": not given */
 
     char **inputs; /* patterns, files, directories, as given */
     unsigned inputs_count;
@@ -64,10 +70,13 @@ typedef struct trm_spec {
     char *state_dir;   /* absolute; output_dir/.trireme unless --state */
     char *scratch_dir; /* absolute; where private directories are made */
     char *stdin_path;  /* absolute; the ranks' copy of standard input; NULL: not an input */
-    char *result;      /* final destination: "-" (standard output) or a --single file; NULL: output_dir */
+    /* The descriptors that are inputs. The first is copied to stdin_path: see trm_spec_pipe_path. */
+    int pipes[TRM_PIPES_MAX];
+    unsigned more_pipes; /* how many follow the first */
+    char *result;        /* final destination: "-" (standard output) or a --single file; NULL: output_dir */
     bool overwrite;
     trm_pack pack;     /* --gzip, --zstd, --xz, --bzip2 */
-    trm_format format; /* of outputs that are text: TRM_TEXT_CSV, TRM_TEXT_JSON; 0: not given */
+    trm_format format; /* of outputs that are text: TRM_TEXT_CSV, _JSON or _SHEET; 0: not given */
 
     uint32_t partitions;  /* 0: chosen from the total number of executors */
     uint64_t tasks;       /* of a job without input: --tasks, at least 1 */
@@ -104,6 +113,14 @@ typedef struct trm_spec {
 static inline uint64_t trm_spec_io_timeout_ms(const trm_spec *spec)
 {
     return spec->io_timeout_ms ? spec->io_timeout_ms : TRM_IO_TIMEOUT_MS_DEFAULT;
+}
+
+/* Writes the path of the copy of pipe `number`, from 0 to more_pipes. Returns false if it is too long. */
+static inline bool trm_spec_pipe_path(const trm_spec *spec, unsigned number, char *out, size_t room)
+{
+    int len = number ? snprintf(out, room, "%s-%u", spec->stdin_path, number)
+                     : snprintf(out, room, "%s", spec->stdin_path);
+    return len >= 0 && (size_t)len < room;
 }
 
 /* Whether the result goes to standard output. Such a job keeps no state and cannot be resumed. */

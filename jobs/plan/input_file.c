@@ -3,6 +3,7 @@
 
 #include "jobs/plan/input_file.h"
 
+#include "jobs/plan/text_encoding.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/os/file_calls.h"
 
@@ -17,6 +18,9 @@
 #define SAMPLE_BLOCK_BYTES 4096u
 #define NS_PER_S 1000000000u
 #define FUSE_MAGIC 0x65735546
+
+#define BGZF_END_BYTES 28u /* the empty block that ends a file */
+#define BGZF_BLOCK_BYTES_MAX 65536u
 
 #define TRIES_MAX 4u
 
@@ -137,6 +141,35 @@ static const char *other_compression(const uint8_t *head, size_t len)
     return is_lzma(head, len) ? "lzma" : NULL;
 }
 
+/* Whether the file ends with a BGZF block that holds data. The decoder detects a cut within a block. */
+static bool lacks_bgzf_end(const trm_plan_file *file, int fd)
+{
+    uint8_t tail[BGZF_BLOCK_BYTES_MAX];
+    size_t len = file->bytes < sizeof tail ? (size_t)file->bytes : sizeof tail;
+    if (len < BGZF_END_BYTES || trm_input_file_read(fd, tail, 4, file->bytes - 4) != 4 ||
+        !trm_load_u32(tail) || trm_input_file_read(fd, tail, len, file->bytes - len) != (ssize_t)len)
+        return false;
+    for (size_t at = 0; at + BGZF_END_BYTES <= len; at++)
+        if (trm_block_begins(tail + at, len - at) &&
+            (tail[at + 16] | (size_t)tail[at + 17] << 8) + 1 == len - at)
+            return true;
+    return false;
+}
+
+bool trm_input_file_needs_converting(const trm_plan_file *file, int fd)
+{
+    uint8_t head[TRM_SNIFF_BYTES];
+    size_t most = file->bytes < sizeof head ? (size_t)file->bytes : sizeof head;
+    TRM_FILE_CALL("read", file->path);
+    ssize_t got =
+        trm_input_file_read(fd, head, most < TRM_SNIFF_FIRST_BYTES ? most : TRM_SNIFF_FIRST_BYTES, 0);
+    if (got < 0 || trm_text_encoding(head, (size_t)got))
+        return true; /* an unreadable file stays whole, and its reader looks again */
+    if (got == TRM_SNIFF_FIRST_BYTES && trm_text_needs_more(head, (size_t)got))
+        got = trm_input_file_read(fd, head, most, 0);
+    return got < 0 || trm_text_has_cr_lines(head, (size_t)got);
+}
+
 trm_status trm_input_file_look(const trm_plan_file *file, int fd, bool whole_files,
                                trm_compression *compression, trm_err *err)
 {
@@ -157,6 +190,11 @@ trm_status trm_input_file_look(const trm_plan_file *file, int fd, bool whole_fil
             err, TRM_EINPUT,
             "input '%s' is compressed by %s, which is not supported: decompress it, or use gzip", file->path,
             other);
+    if (found == TRM_BGZF && lacks_bgzf_end(file, fd))
+        return trm_err_set(err, TRM_EINPUT,
+                           "BGZF input '%s' is truncated: it lacks the end-of-file block; if it is complete "
+                           "all the same, compress it again",
+                           file->path);
     *compression = found;
     return TRM_OK;
 }

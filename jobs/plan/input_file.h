@@ -35,11 +35,15 @@ typedef enum trm_compression {
     TRM_BZIP2
 } trm_compression;
 
-/* Detects the compression of `file`, open as `fd`. Returns TRM_EINPUT if this build cannot read the format.
+/* Detects the compression of `file`, open as `fd`. Returns TRM_EINPUT if this build cannot read the format,
+ * or if BGZF lacks its end.
  * With `whole_files`, a format that no build reads counts as TRM_PLAIN, because the kernel may decompress it.
  * Plain data does not match by chance: all magic numbers have at least four bytes, and none is text. */
 trm_status trm_input_file_look(const trm_plan_file *file, int fd, bool whole_files,
                                trm_compression *compression, trm_err *err);
+
+/* Whether a plain file is text that a reader may have to convert from its start (text_encoding.h). */
+bool trm_input_file_needs_converting(const trm_plan_file *file, int fd);
 
 /* A checksum of a few evenly spaced blocks of the first file->bytes, including the first and the last block.
  * It is 0 only if they cannot be read. */

@@ -6,6 +6,7 @@
 #include "jobs/plan/input_names.h"
 #include "jobs/model/manifest.h"
 #include "jobs/model/names.h"
+#include "jobs/plan/text_encoding.h"
 #include "runtime/os/background.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/parallel.h"
@@ -559,6 +560,8 @@ static trm_status keep_list(expansion *self, const char *path)
     trm_status status = read_list(path, &text, &len, self->err);
     if (status != TRM_OK)
         return status;
+    if (!trm_text_clean(&text, &len))
+        status = trm_err_set(self->err, TRM_ENOMEM, "no memory for the list of inputs '%s'", path);
     uint32_t before = self->named_count;
     for (char *at = text, *end = text + len; at < end && status == TRM_OK; from.line++) {
         char *stop = memchr(at, '\n', (size_t)(end - at));
@@ -817,7 +820,9 @@ static trm_status look_into_file(void *context, uint32_t index, trm_err *err)
     trm_compression compression = TRM_PLAIN;
     trm_status status = trm_input_file_look(file, fd, form->form == TRM_FORM_FILE, &compression, err);
     bool ambiguous = form->form == TRM_FORM_END && overlaps_itself(form->begin);
-    file->whole = compression != TRM_PLAIN || ambiguous;
+    bool text = form->form != TRM_FORM_FILE && form->form != TRM_FORM_BYTES && form->form != TRM_FORM_END;
+    file->whole =
+        compression != TRM_PLAIN || ambiguous || (text && trm_input_file_needs_converting(file, fd));
     file->blocks = (compression == TRM_BGZF || compression == TRM_ZSTD) && !ambiguous &&
                    is_cut_at_blocks(self->plan, file, (trm_form)form->form);
     file->sample_crc = trm_input_file_sample(file, fd);

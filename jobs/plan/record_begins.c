@@ -5,9 +5,12 @@
 #include "runtime/os/parallel.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #define WINDOW_BYTES (64u << 10)
+#define MARK_BYTES 3u   /* a byte order mark … */
+#define MARK_END '\xbf' /* … and its last byte */
 #define LANES 64u
 #define LARGE_BYTES (16u << 20)     /* total input that is worth several threads */
 #define UNDECIDED_BYTES (64u << 20) /* give up a CSV split after this much ambiguous data */
@@ -116,27 +119,44 @@ static uint64_t find_line(window *on, uint64_t newlines)
 
 /* ---- CSV ------------------------------------------------------------------------------------------ */
 
+/* Steps the states, outside and inside quotes at first, for each separator and for a reader that knows none.
+ * Returns whether all are outside quotes now. */
+static bool step_all(trm_csv state[sizeof TRM_CSV_SEPARATORS][2], char before, char byte)
+{
+    bool open = true;
+    for (size_t i = 0; i < sizeof TRM_CSV_SEPARATORS; i++)
+        for (size_t inside = 0; inside < 2; inside++) {
+            state[i][inside] = trm_csv_step(state[i][inside], TRM_CSV_SEPARATORS[i], before, byte);
+            open &= state[i][inside] == TRM_CSV_OPEN;
+        }
+    return open;
+}
+
 static uint64_t find_row(window *on)
 {
-    trm_csv outside = TRM_CSV_OPEN, inside = TRM_CSV_QUOTED;
-    uint64_t begin = on->at, first = 0; /* the first row, if we started outside quotes */
+    trm_csv state[sizeof TRM_CSV_SEPARATORS][2];
+    uint64_t begin = on->at, first = 0; /* the first row, if there are no quotes */
     char before = '"';                  /* skip leading quotes: they may be half of a pair */
-    bool quiet = true;
+    bool quiet = true, open = false;
+    for (size_t i = 0; i < sizeof TRM_CSV_SEPARATORS; i++) {
+        state[i][0] = TRM_CSV_OPEN;
+        state[i][1] = TRM_CSV_QUOTED;
+    }
     for (size_t got; (got = read_on(on)) > 0;) {
-        for (size_t i = 0; i < got; i++) {
+        bool idle = quiet && first && !memchr(on->bytes, '"', got);
+        for (size_t i = idle ? got - 1 : 0; i < got; i++) {
             char byte = (char)on->bytes[i];
-            if (before != '"' || !quiet) {
-                outside = trm_csv_step(outside, before, byte);
-                inside = trm_csv_step(inside, before, byte);
-                quiet = quiet && byte != '"';
+            uint64_t next = on->at - got + i + 1;
+            if (next == MARK_BYTES + 1 && before == MARK_END && byte == '"')
+                before = '"'; /* only some readers open a field after a byte order mark */
+            if ((before != '"' || !quiet) && (byte == '"' || before == '"')) {
+                open = step_all(state, before, byte);
+                quiet = false;
             }
             before = byte;
-            if (byte != '\n' || outside != TRM_CSV_OPEN)
-                continue;
-            uint64_t next = on->at - got + i + 1;
-            if (inside == TRM_CSV_OPEN)
+            if (byte == '\n' && open)
                 return next;
-            first = first ? first : next;
+            first = first || byte != '\n' ? first : next;
         }
         if (quiet && first && on->at - begin >= TRM_CSV_QUIET_BYTES)
             return first;

@@ -3,9 +3,10 @@
  * For `lines`, several threads read the file once more and count the newlines before each boundary.
  *
  * A CSV row may contain quoted newlines, so an offset is either inside or outside quotes. The scan follows
- * both interpretations until they agree on the start of a row, usually after one or two quoted fields. One
- * of them was right, so a row certainly starts there. It assumes that TRM_CSV_QUIET_BYTES without a quote
- * are outside quotes; the task that reads the preceding rows detects if that was wrong. */
+ * both interpretations, for each separator, until they all agree on the start of a row, usually after one or
+ * two quoted fields. One of them was right, so a row certainly starts there. It assumes that
+ * TRM_CSV_QUIET_BYTES without a quote are outside quotes; the task that reads the preceding rows detects if
+ * that was wrong. */
 #ifndef TRM_JOBS_PLAN_RECORD_BEGINS_H
 #define TRM_JOBS_PLAN_RECORD_BEGINS_H
 
@@ -20,23 +21,27 @@ trm_status trm_record_begins_find(const trm_plan *plan, uint64_t *begin, trm_err
 
 uint64_t trm_count_newlines(const uint8_t *bytes, size_t len);
 
-/* CSV as in RFC 4180. A quote is special only at the start of a field, after a comma or another common
- * separator. Elsewhere it is an ordinary byte, as in most programs. */
+/* CSV as in RFC 4180. A quote is special only at the start of a field. Elsewhere it is an ordinary byte, as
+ * in most programs. */
+#define TRM_CSV_SEPARATORS ",;\t|"
 typedef enum trm_csv {
     TRM_CSV_OPEN = 0, /* outside quotes */
     TRM_CSV_QUOTED,
     TRM_CSV_QUOTE /* after a quote that closes the field unless doubled */
 } trm_csv;
 
-/* Returns the state after `byte`; `before` is '\n' at the start of a file. A row ends when a newline yields
+/* Returns the state after `byte`; `before` is '\n' at the start of a file. If `separator` is not one of
+ * TRM_CSV_SEPARATORS, a field may start after any of them. A row ends when a newline yields
  * TRM_CSV_OPEN. */
-static inline trm_csv trm_csv_step(trm_csv state, char before, char byte)
+static inline trm_csv trm_csv_step(trm_csv state, char separator, char before, char byte)
 {
     if (state == TRM_CSV_QUOTED)
         return byte == '"' ? TRM_CSV_QUOTE : TRM_CSV_QUOTED;
     if (byte != '"')
         return TRM_CSV_OPEN;
-    bool opens = before == ',' || before == '\n' || before == ';' || before == '\t' || before == '|';
+    bool known = separator && strchr(TRM_CSV_SEPARATORS, separator);
+    bool opens =
+        before == '\n' || (known ? before == separator : before && strchr(TRM_CSV_SEPARATORS, before));
     return state == TRM_CSV_QUOTE || opens ? TRM_CSV_QUOTED : TRM_CSV_OPEN;
 }
 

@@ -41,6 +41,8 @@ soak-chaos: $(bin_PROGRAMS) $(kernel_LTLIBRARIES) $(chaos_kernels) tests/cluster
 cluster_scripts += tests/cluster/baselines.sh
 EXTRA_DIST += tests/cluster/lib.sh tests/support/sanitizers.sh tests/support/mpi_leaks.supp
 cluster_scripts += tests/cluster/examples.sh
+cluster_scripts += tests/cluster/files.sh
+EXTRA_DIST += tests/cluster/file_forms.py tests/cluster/file_cases.py tests/cluster/file_tables.py tests/cluster/file_jobs.py
 cluster_scripts += tests/cluster/stream.sh tests/cluster/each.sh tests/cluster/pipes.sh
 cluster_scripts += tests/cluster/bad_input.sh tests/cluster/failover.sh tests/cluster/hosts.sh tests/cluster/jobs.sh
 cluster_scripts += tests/cluster/data_sets.sh tests/cluster/driver.sh tests/cluster/outputs.sh tests/cluster/poison.sh tests/cluster/stragglers.sh

@@ -82,7 +82,7 @@ static bool is_quoted(const uint8_t *text, size_t len, size_t *rows)
     trm_csv state = TRM_CSV_OPEN;
     *rows = 0;
     for (size_t i = 0; i < len; i++) {
-        state = trm_csv_step(state, i ? (char)text[i - 1] : '\n', (char)text[i]);
+        state = trm_csv_step(state, 0, i ? (char)text[i - 1] : '\n', (char)text[i]);
         *rows += text[i] == '\n' && state == TRM_CSV_OPEN;
     }
     return state == TRM_CSV_QUOTED;
@@ -152,6 +152,9 @@ static void read_all(const trm_plan *plan, size_t buffer_bytes, const uint8_t *t
     uint32_t form = plan->source[0].form.form;
     bool lines = form == TRM_FORM_LINE || form == TRM_FORM_BLOCK;
     check(status == TRM_EOF || status == TRM_EINPUT || status == TRM_ELIMIT);
+    while (text && status == TRM_EOF && form == TRM_FORM_LINES && at < len &&
+           (text[at] == '\n' || text[at] == '\r'))
+        at++; /* blank lines at the end */
     if (text && status == TRM_EOF)
         check(at == len && !(lines && has_long_line(text, len, 0)));
     if (text && status == TRM_ELIMIT)

@@ -142,7 +142,8 @@ static unsigned set_format(trm_job *job, trm_format format)
         used |= i == 0 || memcmp(&job->out[i], &unused, sizeof unused) != 0;
         if (!used || job->out[i].to || job->out[i].format == TRM_RAW)
             continue;
-        job->out[i].format = format;
+        if (job->out[i].format != TRM_RECORDS) /* those are converted as they are written */
+            job->out[i].format = format;
         set++;
     }
     return set;
@@ -232,6 +233,34 @@ static trm_status check_header(const trm_metadata *metadata, trm_err *err)
     return TRM_OK;
 }
 
+/* Rejects the options for tables if they would have no effect, lack a header, or would shift records of
+ * several lines. */
+static trm_status check_table_options(const trm_kernel *self, const trm_spec *spec, trm_err *err)
+{
+    const trm_metadata *metadata = &self->metadata;
+    bool fields = false, lines = true;
+    for (uint32_t i = 0; i < metadata->jobs_count; i++)
+        for (unsigned source = 0; source < TRM_SOURCES_MAX; source++) {
+            const char *list = self->jobs[i].job->in[source].fields;
+            fields |= list != NULL;
+            if (list && !spec->header && list[strspn(list, "0123456789,")])
+                return trm_err_set(
+                    err, TRM_EUSAGE,
+                    "job '%s' has no fields '%.200s': number them from 1, or use --header to name them",
+                    metadata->name, list);
+        }
+    for (uint32_t i = 0; i < metadata->sources_count; i++)
+        lines &=
+            metadata->source[i].form.form <= TRM_FORM_BLOCK || metadata->source[i].form.form == TRM_FORM_CSV;
+    if (!fields && (spec->separator[0] || spec->decimal[0]))
+        return trm_err_set(err, TRM_EUSAGE, "job '%s' reads no fields: leave out --%s", metadata->name,
+                           spec->separator[0] ? "separator" : "decimal");
+    if (!lines && spec->skip_lines)
+        return trm_err_set(err, TRM_EUSAGE, "job '%s' reads neither lines nor CSV: leave out --skip-lines",
+                           metadata->name);
+    return TRM_OK;
+}
+
 static trm_status read_jobs(trm_kernel *self, const trm_job **jobs, trm_err *err)
 {
     uint32_t count = self->declared.jobs;
@@ -270,6 +299,8 @@ static trm_status open_kernel(trm_kernel *self, const trm_spec *spec, bool to_ru
             status = read_jobs(&kernel, jobs, err);
         if (status == TRM_OK && to_run && spec->header)
             status = check_header(&kernel.metadata, err);
+        if (status == TRM_OK && to_run)
+            status = check_table_options(&kernel, spec, err);
         if (status == TRM_EJOB)
             trm_kernel_note_explain(&note, err);
         if (status == TRM_EJOB && !spec->own_program)

@@ -106,8 +106,7 @@ trm_status trm_attempt_map_records(trm_attempt *self, bool sample)
     /* Add the input position to errors caused by user code. */
     if ((status == TRM_EKERNEL || status == TRM_EREFUSED || status == TRM_ERECORD) && reader->records_in &&
         reader->record.path[0])
-        trm_err_wrap(&self->err, "'%s' at byte %llu", reader->record.path,
-                     (unsigned long long)reader->record.offset);
+        trm_record_reader_say_record(reader, &self->err);
     trm_record_reader_end(reader);
     self->counters.value[TRM_COUNTER_MAP_RECORDS_IN] =
         reader->records_in - self->counters.value[TRM_COUNTER_MAP_RECORDS_SKIPPED];

@@ -10,7 +10,6 @@
 #include "workers/sort/key.h"
 
 #include <assert.h>
-#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -297,63 +296,14 @@ static inline trm_status append(trm_part_writer *self, const void *bytes, size_t
 
 /* ---- Pairs to bytes ---------------------------------------------------------------- */
 
-/* The 8 decimal digits of a number below 10^8, the first in the lowest byte. Each step halves all groups of
- * digits at once. */
-static inline uint64_t eight_digits(uint64_t value)
-{
-    uint64_t fours = value / 10000 | value % 10000 << 32;
-    uint64_t high = (fours * 10486 >> 20) & 0x0000007f0000007full;
-    uint64_t twos = high | (fours - high * 100) << 16;
-    high = (twos * 103 >> 10) & 0x000f000f000f000full;
-    return high | (twos - high * 10) << 8;
-}
-
-/* May write up to 8 bytes past the digits. */
-static inline size_t format_u64(uint64_t value, char *out)
-{
-    const uint64_t zeros = 0x3030303030303030ull, group = 100000000;
-    uint64_t rest[2];
-    size_t groups = 0;
-    for (; value >= group; value /= group)
-        rest[groups++] = value % group;
-    uint64_t digits = eight_digits(value);
-    unsigned leading = (unsigned)__builtin_ctzll(digits | 1ull << 56) / 8;
-    size_t len = 8 - leading;
-    trm_store_u64(out, (digits | zeros) >> 8 * leading);
-    for (; groups; len += 8)
-        trm_store_u64(out + len, eight_digits(rest[--groups]) | zeros);
-    return len;
-}
-
-static size_t format_i64(int64_t value, char *out)
-{
-    if (value >= 0)
-        return format_u64((uint64_t)value, out);
-    *out = '-';
-    return 1 + format_u64(-(uint64_t)value, out + 1);
-}
-
-static size_t format_f64(double value, char *out)
-{
-    if (fabs(value) < 1e15 && value == (double)(int64_t)value && !(value == 0 && signbit(value)))
-        return format_i64((int64_t)value, out);
-    int len = 0;
-    for (int digits = 15; digits <= 17; digits++) {
-        len = trm_decimal_write(out, TRM_NUMBER_BYTES_MAX, digits, value);
-        if (trm_decimal_read(out, NULL) == value)
-            break;
-    }
-    return (size_t)len;
-}
-
 size_t trm_number_format(char type, const void *number, char out[TRM_NUMBER_BYTES_MAX])
 {
     uint64_t word = trm_load_u64(number);
     double real;
     memcpy(&real, number, sizeof real);
-    return type == 'u'   ? format_u64(word, out)
-           : type == 'i' ? format_i64((int64_t)word, out)
-                         : format_f64(real, out);
+    return type == 'u'   ? trm_write_u64(out, word)
+           : type == 'i' ? trm_write_i64(out, (int64_t)word)
+                         : trm_write_f64(out, real);
 }
 
 /* Finds the first byte that must be escaped in a column, or returns NULL. */
@@ -448,7 +398,7 @@ lay_columns(uint8_t *to, const trm_row *row, const uint8_t *bytes, size_t len, b
     uint32_t left = row->numbers;
     for (const trm_row_piece *piece = row->piece; left; piece++)
         for (uint32_t i = 0; i < piece->count; i++, left--, bytes += 8, len -= 8) {
-            to += piece->type == 'u' ? format_u64(trm_load_u64(bytes), (char *)to)
+            to += piece->type == 'u' ? trm_decimal_u64(trm_load_u64(bytes), (char *)to)
                                      : trm_number_format(piece->type, bytes, (char *)to);
             *to++ = '\t';
         }
@@ -502,11 +452,19 @@ static size_t find_special(const uint8_t *bytes, size_t len, bool json, char esc
     return len;
 }
 
+/* Whether a spreadsheet would run the text as a formula (CWE-1236). It reads a signed number as a number. */
+static bool is_formula(const trm_part_writer *self, const uint8_t *bytes, size_t len)
+{
+    double number;
+    return self->format == TRM_TEXT_SHEET && len && *bytes && strchr("=+-@\t\r", *bytes) &&
+           !(trm_read_f64((const char *)bytes, len, &number) && !memchr(bytes, 'n', len));
+}
+
 static trm_status put_quoted(trm_part_writer *self, const uint8_t *bytes, size_t len, bool json, trm_err *err)
 {
     char escape[8];
     size_t plain;
-    trm_status status = append(self, "\"", 1, err);
+    trm_status status = append(self, "\"'", 1u + is_formula(self, bytes, len), err);
     while (status == TRM_OK && (plain = find_special(bytes, len, json, escape)) < len) {
         status = append(self, bytes, plain, err);
         if (status == TRM_OK)
@@ -548,8 +506,9 @@ static size_t format_column(char type, const uint8_t *number, bool json, char ou
 static trm_status put_bytes(trm_part_writer *self, const uint8_t *bytes, size_t len, bool alone, trm_err *err)
 {
     bool json = self->format == TRM_TEXT_JSON;
-    return json || needs_quotes(bytes, len, alone) ? put_quoted(self, bytes, len, json, err)
-                                                   : append(self, bytes, len, err);
+    return json || needs_quotes(bytes, len, alone) || is_formula(self, bytes, len)
+               ? put_quoted(self, bytes, len, json, err)
+               : append(self, bytes, len, err);
 }
 
 /* Writes the columns of a row. `before`: other columns precede them. */
@@ -609,6 +568,34 @@ trm_status trm_part_writer_put_header(trm_part_writer *self, const char *line, t
     return status == TRM_OK ? append(self, "\n", 1, err) : status;
 }
 
+trm_status trm_part_writer_put_record(trm_part_writer *self, const char *data, size_t len, const char *end,
+                                      size_t end_len, trm_err *err)
+{
+    trm_status status = append(self, data, len, err);
+    return status != TRM_OK ? status
+           : end_len == 1   ? append(self, end, 1, err)
+                            : append(self, end, end_len, err);
+}
+
+trm_status trm_part_writer_put_columns(trm_part_writer *self, const trm_field *fields, size_t count,
+                                       trm_err *err)
+{
+    bool json = self->format == TRM_TEXT_JSON;
+    trm_status status = append(self, "[", json, err);
+    for (size_t i = 0; i < count && status == TRM_OK; i++) {
+        status = append(self, ",", i > 0, err);
+        if (status == TRM_OK)
+            status = put_bytes(self, (const uint8_t *)fields[i].data, fields[i].len, count == 1, err);
+    }
+    return status == TRM_OK ? append(self, json ? "]\n" : "\n", json + 1u, err) : status;
+}
+
+void trm_part_writer_count(trm_part_writer *self, size_t len)
+{
+    self->totals.records++;
+    self->totals.pair_bytes += len;
+}
+
 static trm_status refuse(const char *what, size_t len, trm_err *err)
 {
     return trm_err_set(err, TRM_EREFUSED,
@@ -642,7 +629,7 @@ trm_status trm_part_writer_put(trm_part_writer *self, const void *key, size_t ke
         return lay_text(self, key, key_len, value, value_len)
                    ? TRM_OK
                    : put_text(self, key, key_len, value, value_len, err);
-    if (self->format == TRM_TEXT_CSV || self->format == TRM_TEXT_JSON)
+    if (self->format >= TRM_TEXT_CSV)
         return put_line(self, key, key_len, value, value_len, err);
     if (self->format == TRM_RAW && (const uint8_t *)key + key_len == (const uint8_t *)value)
         return append(self, key, key_len + value_len, err); /* contiguous, as in a run */

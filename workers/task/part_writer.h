@@ -43,6 +43,13 @@ trm_status trm_part_writer_open(trm_part_writer *self, const char *path, trm_err
 bool trm_part_writer_is_open(const trm_part_writer *self);
 /* Writes a header line, which does not count as a record. */
 trm_status trm_part_writer_put_header(trm_part_writer *self, const char *line, trm_err *err);
+/* These write bytes and their delimiter, or texts as a line of CSV or JSON. They count no record:
+ * trm_part_writer_count does, for one of `len` bytes. */
+trm_status trm_part_writer_put_record(trm_part_writer *self, const char *data, size_t len, const char *end,
+                                      size_t end_len, trm_err *err);
+trm_status trm_part_writer_put_columns(trm_part_writer *self, const trm_field *fields, size_t count,
+                                       trm_err *err);
+void trm_part_writer_count(trm_part_writer *self, size_t len);
 /* Returns TRM_EREFUSED if a length does not fit its row, TRM_ERECORD for pairs of 4 GiB or more, or a write
  * error. The caller must then abort. */
 trm_status trm_part_writer_put(trm_part_writer *self, const void *key, size_t key_len, const void *value,
@@ -52,7 +59,7 @@ trm_status trm_part_writer_finish(trm_part_writer *self, trm_part_totals *totals
 /* Closes and removes the file; nothing when none is open. */
 void trm_part_writer_abort(trm_part_writer *self);
 
-#define TRM_NUMBER_BYTES_MAX 32u
+#define TRM_NUMBER_BYTES_MAX TRM_NUMBER_BYTES
 /* A native 8-byte number, of type 'u', 'i' or 'f', as text; returns its length. */
 size_t trm_number_format(char type, const void *number, char out[TRM_NUMBER_BYTES_MAX]);
 

@@ -27,6 +27,7 @@ void trm_record_reader_init(trm_record_reader *self, uint64_t line_bytes_max, ui
 void trm_record_reader_close(trm_record_reader *self)
 {
     trm_input_stream_destroy(&self->stream);
+    trm_text_stream_close(&self->text);
     free(self->buffer);
     for (unsigned i = 0; i < TRM_SOURCES_MAX; i++)
         free(self->headers[i].text);
@@ -51,7 +52,11 @@ static void begin(trm_record_reader *self, const trm_plan *plan, uint32_t source
     self->form = &plan->source[source].form;
     self->task = task;
     self->board = board ? board : &self->no_board;
-    self->lines = self->form->form == TRM_FORM_LINE;
+    self->quotes = self->form->form == TRM_FORM_CSV;
+    self->lines = self->form->form == TRM_FORM_LINE || self->quotes;
+    self->picky = self->quotes || self->rules[source].reading &
+                                      ~(uint64_t)(TRM_READ_UTF16 | TRM_READ_MARKS | TRM_READ_RAGGED);
+    self->head = (trm_file_head){0};
     memset(self->nothing, 0, sizeof self->nothing);
     self->lent = NULL;
     self->record = (trm_record){.data = self->nothing, .path = "", .source = source};
@@ -132,7 +137,7 @@ static unsigned long long piece_end(const trm_record_reader *self)
     const trm_piece *piece = piece_of(self);
     uint64_t place = self->stride < TRM_READER_PLACE_BYTES ? self->stride : TRM_READER_PLACE_BYTES;
     bool cut = is_read_in_places(self) && piece->bytes > place;
-    if (self->stream.compression)
+    if (self->stream.compression || trm_text_stream_converts(&self->text))
         return piece->unpacked_end ? piece->unpacked_end + delimiter_len(self) - 1 : UINT64_MAX;
     return piece->offset + (cut ? place : piece->bytes) + delimiter_len(self) - 1;
 }
@@ -208,7 +213,8 @@ static trm_status refill(trm_record_reader *self, trm_err *err)
     uint64_t beyond = have > LOOKAHEAD_BYTES ? have : LOOKAHEAD_BYTES;
     uint64_t want = here >= end ? beyond : end - here > room ? room : end - here + beyond;
     size_t got;
-    status = trm_input_stream_read(&self->stream, self->buffer + have, want < room ? want : room, &got, err);
+    status = trm_text_stream_read(&self->text, &self->stream, self->buffer + have, want < room ? want : room,
+                                  &got, err);
     if (status != TRM_OK)
         return status;
     self->end += got;
@@ -325,6 +331,34 @@ static trm_status skip_to_begin(trm_record_reader *self, trm_err *err)
     }
 }
 
+static uint64_t reading_of(const trm_record_reader *self)
+{
+    return self->rules[self->source].reading & ~(uint64_t)TRM_READ_RAGGED;
+}
+
+static trm_status read_head(trm_record_reader *self, const trm_plan_file *file, trm_err *err)
+{
+    const trm_text_rules *rules = &self->rules[self->source];
+    if (file == self->file || (!rules->separators && !rules->skip_lines))
+        return TRM_OK;
+    trm_status status = trm_file_head_read(&self->head, rules, file, self->stream.memory_bytes, err);
+    if (!has_lines(self) && !self->quotes)
+        self->head.preamble = 0;
+    return status;
+}
+
+static trm_status skip_preamble(trm_record_reader *self, trm_err *err)
+{
+    trm_status status = TRM_OK;
+    while (status == TRM_OK && position(self, self->end) < self->head.preamble && !self->ended) {
+        self->at = self->end;
+        status = refill(self, err);
+    }
+    if (position(self, self->at) < self->head.preamble && position(self, self->end) >= self->head.preamble)
+        self->at = self->buffer + (self->head.preamble - self->base);
+    return status;
+}
+
 static trm_status open_piece(trm_record_reader *self, trm_err *err)
 {
     const trm_piece *piece = piece_of(self);
@@ -332,8 +366,11 @@ static trm_status open_piece(trm_record_reader *self, trm_err *err)
     bool blocks = piece->file->blocks, skip = (has_lines(self) || begins || blocks) && piece->offset > 0;
     uint64_t at = piece->offset - (skip && !blocks), from = blocks ? piece->unpacked : at;
     say_place(self, piece->file->path, from + skip);
-    trm_status status =
-        trm_input_stream_open(&self->stream, piece, at, self->form->form == TRM_FORM_FILE, err);
+    trm_status status = read_head(self, piece->file, err);
+    if (status == TRM_OK)
+        status = trm_input_stream_open(&self->stream, piece, at, self->form->form == TRM_FORM_FILE, err);
+    if (status == TRM_OK)
+        status = trm_text_stream_begin(&self->text, &self->stream, piece, reading_of(self), err);
     if (status != TRM_OK)
         return status;
     if (self->room > room_max(self))
@@ -350,6 +387,8 @@ static trm_status open_piece(trm_record_reader *self, trm_err *err)
         status = begins ? skip_to_begin(self, err) : skip_line(self, err);
         self->from = position(self, self->at);
     }
+    if (status == TRM_OK)
+        status = skip_preamble(self, err);
     set_limit(self);
     return status;
 }
@@ -428,7 +467,7 @@ static trm_status advance_line(trm_record_reader *self, trm_err *err)
 
 static bool is_header(const trm_record_reader *self)
 {
-    return self->header && position(self, self->at) == 0;
+    return self->header && position(self, self->at) == self->head.preamble;
 }
 
 /* Returns the end of the block in [at, end): after the piece's last line if that is fully buffered, else
@@ -531,6 +570,14 @@ static trm_status read_on(trm_record_reader *self, size_t len, trm_err *err)
     return refill(self, err);
 }
 
+static bool has_only_line_ends(const trm_record_reader *self)
+{
+    const char *at = self->at;
+    while (at < self->end && (*at == '\n' || *at == '\r'))
+        at++;
+    return at == self->end;
+}
+
 /* The newline of the last line does not belong to the record. */
 static trm_status advance_lines(trm_record_reader *self, trm_err *err)
 {
@@ -544,7 +591,7 @@ static trm_status advance_lines(trm_record_reader *self, trm_err *err)
         scanned = (size_t)((newline ? newline + 1 : self->end) - self->at);
         if (newline)
             continue;
-        if (self->ended && self->at == self->end)
+        if (self->ended && has_only_line_ends(self))
             return TRM_EOF;
         if (self->ended) /* the last line may end without a newline */
             return lines + 1 == self->form->size && self->end[-1] != '\n' ? give_lines(self, scanned, 0, err)
@@ -579,7 +626,7 @@ static trm_status advance_begun(trm_record_reader *self, trm_err *err)
 
 /* Finds the newline that ends the CSV row at `begin`, resuming at `at` with parser state `*state`. Returns
  * `end` if there is none. */
-static char *find_row_end(const char *begin, char *at, const char *end, trm_csv *state)
+static char *find_row_end(const char *begin, char *at, const char *end, char separator, trm_csv *state)
 {
     trm_csv now = *state;
     for (; at < end; at++) {
@@ -594,35 +641,47 @@ static char *find_row_end(const char *begin, char *at, const char *end, trm_csv 
         }
         if (at == end || *at == '\n')
             break;
-        now = trm_csv_step(now, at > begin ? at[-1] : '\n', *at);
+        now = trm_csv_step(now, separator, at > begin ? at[-1] : '\n', *at);
     }
     *state = now;
     return at;
 }
 
+static trm_status refuse_quote(trm_record_reader *self, const char *what, const char *advice, trm_err *err)
+{
+    trm_err_set(err, TRM_EINPUT, "%s: close it or double it%s", what, advice);
+    self->record.offset = position(self, self->at);
+    trm_record_reader_say_record(self, err);
+    return TRM_EINPUT;
+}
+
 static trm_status advance_row(trm_record_reader *self, trm_err *err)
 {
     trm_csv state = TRM_CSV_OPEN;
-    unsigned long long from = position(self, self->at), end = piece_end(self);
+    uint64_t from = position(self, self->at), end = piece_end(self);
     if (from >= end)
         return TRM_EOF;
     for (size_t scanned = 0;;) {
-        char *newline = find_row_end(self->at, self->at + scanned, self->end, &state);
+        size_t mark =
+            from || !reading_of(self) ? 0 : trm_text_mark_bytes(self->at, (size_t)(self->end - self->at));
+        char *newline =
+            find_row_end(self->at + mark, self->at + scanned, self->end, self->head.separator, &state);
         bool ends = newline < self->end;
         scanned = (size_t)(newline - self->at);
+        if (self->ended && !ends && state == TRM_CSV_QUOTED)
+            return refuse_quote(
+                self, "the input ends within quotes, because a quote in this row is never closed", "", err);
         if (position(self, newline) + ends > end && (ends || self->ended))
-            return trm_err_set(
-                err, TRM_EINPUT,
-                "input '%s' has more than %u bytes without a quote within a quoted field, in the "
-                "row at byte %llu, and a task begins there: raise --split-size",
-                self->record.path, TRM_CSV_QUIET_BYTES, from);
-        if (ends || (self->ended && state != TRM_CSV_QUOTED))
+            return refuse_quote(self, "a quote in this row is not closed where the next task begins",
+                                "; if the field really has a megabyte without a quote, raise --split-size",
+                                err);
+        if (ends || self->ended)
             return scanned || ends ? give_lines(self, scanned, ends, err) : TRM_EOF;
-        if (self->ended)
-            return trm_err_set(err, TRM_EINPUT,
-                               "input '%s' ends within quotes, in the row that begins at byte %llu",
-                               self->record.path, from);
         trm_status status = read_on(self, scanned, err);
+        if (status == TRM_ELIMIT && state == TRM_CSV_QUOTED && scanned > TRM_CSV_QUIET_BYTES)
+            return refuse_quote(self,
+                                "a quote in this row is never closed, or not within the limit for a record",
+                                "; if the field really is that long, raise --record-max and --memory", err);
         if (status != TRM_OK)
             return status;
     }
@@ -691,6 +750,19 @@ static trm_status keep_header(trm_record_reader *self, uint32_t source, const tr
     return TRM_OK;
 }
 
+/* Begins `other` at a file of `source`, and reads the first record there or in a later file. */
+static trm_status read_first(trm_record_reader *other, const trm_record_reader *self, const trm_plan *plan,
+                             uint32_t source, const trm_plan_file *file, trm_err *err)
+{
+    trm_record_reader_init(other, self->line_bytes_max, self->record_bytes_max, self->room_max);
+    other->rules[source] = self->rules[source];
+    other->buffer_bytes = LOOKAHEAD_BYTES;
+    begin(other, plan, source, TRM_READER_ALL, NULL);
+    other->pieces_before = (unsigned)(file - &plan->files[trm_plan_first_file(plan, source)]);
+    other->one_line = true;
+    return trm_record_reader_next(other, err);
+}
+
 trm_status trm_record_reader_header(trm_record_reader *self, const trm_plan *plan, uint32_t source,
                                     const char **out, trm_err *err)
 {
@@ -702,11 +774,7 @@ trm_status trm_record_reader_header(trm_record_reader *self, const trm_plan *pla
         return TRM_OK;
     if (self->headers[source].file != file) {
         trm_record_reader other;
-        trm_record_reader_init(&other, self->line_bytes_max, self->record_bytes_max, self->room_max);
-        begin(&other, plan, source, TRM_READER_ALL, NULL);
-        other.pieces_before = (unsigned)(file - &plan->files[first]);
-        other.one_line = true;
-        status = trm_record_reader_next(&other, err);
+        status = read_first(&other, self, plan, source, file, err);
         if (status == TRM_OK)
             status = keep_header(self, source, file, &other.record, err);
         trm_record_reader_close(&other);
@@ -714,6 +782,59 @@ trm_status trm_record_reader_header(trm_record_reader *self, const trm_plan *pla
     if (status == TRM_OK)
         *out = self->headers[source].text;
     return status == TRM_EOF ? TRM_OK : status;
+}
+
+trm_status trm_record_reader_look(trm_record_reader *self, const trm_plan *plan, uint32_t source,
+                                  const trm_plan_file *file, trm_file_head *head, char **first, trm_err *err)
+{
+    trm_status status = TRM_OK;
+    if (file == self->file && (!first || self->headers[source].file == file)) {
+        *head = self->head;
+        if (first)
+            *first = strdup(self->headers[source].text);
+    } else {
+        trm_record_reader other;
+        status = file->bytes ? read_first(&other, self, plan, source, file, err) : TRM_EOF;
+        if (status == TRM_OK && other.file != file)
+            status = TRM_EOF;
+        if (status == TRM_OK)
+            *head = other.head;
+        if (status == TRM_OK && first)
+            *first = strdup(other.record.data);
+        if (file->bytes)
+            trm_record_reader_close(&other);
+    }
+    return status == TRM_OK && first && !*first
+               ? trm_err_set(err, TRM_ENOMEM, "no memory for the names of columns of input '%s'", file->path)
+               : status;
+}
+
+void trm_record_reader_say_record(const trm_record_reader *self, trm_err *err)
+{
+    unsigned long long offset = self->record.offset, line = 0;
+    if (self->file && reading_of(self))
+        line = trm_file_line_at(self->file, reading_of(self), offset, self->stream.memory_bytes);
+    if (line)
+        trm_err_wrap(err, "'%s' at byte %llu, line %llu", self->record.path, offset, line);
+    else
+        trm_err_wrap(err, "'%s' at byte %llu", self->record.path, offset);
+}
+
+/* Applies the source's trm_reading to the record. Returns false if it is to be left out. */
+static bool clean(trm_record_reader *self)
+{
+    trm_record *record = &self->record;
+    uint64_t reading = reading_of(self);
+    size_t mark =
+        reading & TRM_READ_MARKS && !record->offset ? trm_text_mark_bytes(record->data, record->len) : 0;
+    record->data += mark;
+    record->len -= mark;
+    while (reading & TRM_READ_CRLF && record->len && record->data[record->len - 1] == '\r')
+        record->data[--record->len] = 0;
+    if (mark && !record->len && (self->ended || self->form->form == TRM_FORM_BLOCK))
+        return false;
+    return (self->rules[self->source].header && record->offset == self->head.preamble) ||
+           !trm_line_is_skipped(reading, self->head.separator, record->data, record->len);
 }
 
 trm_status trm_record_reader_advance(trm_record_reader *self, trm_err *err)
@@ -733,6 +854,11 @@ trm_status trm_record_reader_advance(trm_record_reader *self, trm_err *err)
             return status;
         bool header = is_header(self);
         status = advance_in_piece(self, err);
+        if (status == TRM_OK && reading_of(self) && !clean(self)) {
+            self->records_in--;
+            take_lent(self);
+            continue;
+        }
         if (status == TRM_OK && header) {
             self->records_in--;
             status = keep_header(self, self->source, self->file, &self->record, err);

@@ -15,7 +15,7 @@
 #define TRM_WORKERS_READER_H
 
 #include "workers/task/attempt.h"
-#include "workers/task/input_stream.h"
+#include "workers/task/file_head.h"
 
 #define TRM_READER_BUFFER_BYTES (256u * 1024u)
 #define TRM_READER_PIECES 16u
@@ -31,7 +31,11 @@ typedef struct trm_record_reader {
     uint64_t line_bytes_max;
     uint64_t records_in;
     trm_board *board;
-    bool lines;
+    bool lines;         /* a record is a line, as a rule */
+    bool picky;         /* some lines need more than cutting: see trm_record_reader_is_plain */
+    bool quotes;        /* CSV */
+    trm_file_head head; /* of `file`; all zero unless its source has fields or skips lines */
+    trm_text_rules rules[TRM_SOURCES_MAX + TRM_SIDES_MAX]; /* by source; the caller sets them before begin */
 
     /* Private. */
     char *buffer;
@@ -62,6 +66,7 @@ typedef struct trm_record_reader {
         char *text; /* its first record */
     } headers[TRM_SOURCES_MAX];
     trm_input_stream stream;
+    trm_text_stream text;
     trm_board no_board;
 } trm_record_reader;
 
@@ -87,6 +92,13 @@ trm_status trm_record_reader_advance(trm_record_reader *self, trm_err *err);
  * read. Fails like trm_record_reader_next. */
 trm_status trm_record_reader_header(trm_record_reader *self, const trm_plan *plan, uint32_t source,
                                     const char **out, trm_err *err);
+/* Gets the head of one file of `source` and, unless `first` is NULL, a copy of its first record, which the
+ * caller frees. Returns TRM_EOF if the file has no record, or fails like trm_record_reader_next. */
+trm_status trm_record_reader_look(trm_record_reader *self, const trm_plan *plan, uint32_t source,
+                                  const trm_plan_file *file, trm_file_head *head, char **first, trm_err *err);
+/* Puts the place of the last record before the message. For text it counts the lines, which reads the file
+ * again. */
+void trm_record_reader_say_record(const trm_record_reader *self, trm_err *err);
 /* Closes what is open; safe in every state. */
 void trm_record_reader_end(trm_record_reader *self);
 /* Uncompressed bytes of the records given out so far, newlines included. */
@@ -103,6 +115,17 @@ static inline trm_status trm_record_reader_give(trm_record_reader *self, char *a
     return TRM_OK;
 }
 
+/* Whether a line is a record as it stands. Blank lines, comments and empty rows begin with a separator or
+ * with a byte up to '%'. */
+static inline bool trm_record_reader_is_plain(const trm_record_reader *self, const char *line,
+                                              const char *newline)
+{
+    size_t len = (size_t)(newline - line);
+    return (unsigned char)*line > '%' && *line != self->head.separator && newline[-1] != '\r' &&
+           (!self->quotes ||
+            (newline < self->limit && len <= self->record_bytes_max && !memchr(line, '"', len)));
+}
+
 /* Reads the next record into self->record; returns TRM_EOF after the last. See input_stream.h for TRM_EINPUT
  * and other errors. TRM_ELIMIT means that a line or file exceeds its limit; the message gives the position
  * and the option to raise. */
@@ -110,7 +133,8 @@ static inline trm_status trm_record_reader_next(trm_record_reader *self, trm_err
 {
     if (self->lines && self->at < self->limit) {
         char *newline = memchr(self->at, '\n', (size_t)(self->end - self->at));
-        if (newline && (uint64_t)(newline - self->at) <= self->line_bytes_max) {
+        if (newline && (uint64_t)(newline - self->at) <= self->line_bytes_max &&
+            (!self->picky || trm_record_reader_is_plain(self, self->at, newline))) {
             char *line = self->at;
             self->at = newline + 1;
             return trm_record_reader_give(self, line, (size_t)(newline - line));

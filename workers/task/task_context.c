@@ -63,6 +63,7 @@ static void destroy(trm_attempt *self)
     trm_merge_destroy(self->merge);
     for (uint32_t i = 0; i < TRM_OUTPUTS_MAX; i++)
         trm_part_writer_destroy(self->part[i]);
+    trm_attempt_close_tables(self);
     trm_record_reader_close(&self->reader);
     if (self->arena.base)
         trm_arena_close(&self->arena);
@@ -133,6 +134,7 @@ static void take_job(trm_attempt *self)
     self->job = job;
     self->shape = &of->shape;
     self->about = &self->env->metadata->job[self->stage.job];
+    trm_attempt_take_sources(self);
     trm_key_order_init(&self->keys, self->shape, job->reduce || job->in[0].combine);
     for (uint32_t i = 0; i < self->shape->sources; i++)
         if (job->in[i].fold)

@@ -142,7 +142,8 @@ struct trm_attempt {
     trm_key_sample sample;
     trm_writer lost;
     trm_record_reader reader;
-    trm_records *cursors; /* over side inputs */
+    struct trm_tables *tables; /* input_table.h; NULL until the job asks for fields */
+    trm_records *cursors;      /* over side inputs */
     unsigned cursors_count;
     trm_part_writer *part[TRM_OUTPUTS_MAX]; /* NULL until the output's first pair */
     trm_board *board, no_board;             /* the executor's board, or else `no_board` */
@@ -224,6 +225,15 @@ trm_status trm_attempt_put(trm_attempt *self, uint32_t output, const void *key, 
                            const void *value, size_t value_len);
 /* Finishes all parts and records them in the report. If one fails, none remains. */
 trm_status trm_attempt_finish_parts(trm_attempt *self, trm_report *report);
+
+/* Returns the writer of an output's part, which it opens if necessary. */
+trm_status trm_attempt_need_part(trm_attempt *self, uint32_t output, trm_part_writer **out);
+
+/* table_sources.c: tells the reader how the sources of a new job are read; frees what was kept of their tables. */
+void trm_attempt_take_sources(trm_attempt *self);
+void trm_attempt_close_tables(trm_attempt *self);
+/* table_output.c: writes a record or the header of a TRM_RECORDS output. Call it under a guard. */
+trm_status trm_attempt_put_record(trm_attempt *self, trm_part_writer *part, const char *data, size_t len);
 
 /* task_inputs.c: the runs that the task reads. Always call trm_attempt_close_inputs, with the status of
  * reading them; it closes the merge and lists unreadable inputs in the report. */

@@ -36,6 +36,8 @@ static trm_status put_header(trm_attempt *self, void *context)
     const char *header = self->job->out[*output].header(&self->task);
     if (self->failed && !failed_before)
         return TRM_EREFUSED;
+    if (header && self->job->out[*output].format == TRM_RECORDS)
+        return trm_attempt_put_record(self, self->part[*output], header, strlen(header));
     return header ? trm_part_writer_put_header(self->part[*output], header, &self->err) : TRM_OK;
 }
 
@@ -43,11 +45,13 @@ __attribute__((noinline)) static trm_status open_part(trm_attempt *self, uint32_
 {
     const trm_executor_env *env = self->env;
     const trm_shape *shape = self->shape;
+    trm_format format = self->job->out[output].format;
     trm_status status = TRM_OK;
+    if (format == TRM_RECORDS)
+        format = env->spec->format ? env->spec->format : TRM_RAW;
     if (!self->part[output])
-        status = trm_part_writer_create(&self->part[output], env->fs, self->job->out[output].format,
-                                        &shape->out_key[output], &shape->out_value[output], env->spec->pack,
-                                        &self->err);
+        status = trm_part_writer_create(&self->part[output], env->fs, format, &shape->out_key[output],
+                                        &shape->out_value[output], env->spec->pack, &self->err);
     char path[PATH_MAX];
     if (status == TRM_OK)
         status = part_path(self, output, path);
@@ -55,6 +59,14 @@ __attribute__((noinline)) static trm_status open_part(trm_attempt *self, uint32_
         status = trm_part_writer_open(self->part[output], path, &self->err);
     return status == TRM_OK && begins_file(self, output) ? trm_attempt_guard(self, put_header, &output)
                                                          : status;
+}
+
+trm_status trm_attempt_need_part(trm_attempt *self, uint32_t output, trm_part_writer **out)
+{
+    bool open = self->part[output] && trm_part_writer_is_open(self->part[output]);
+    trm_status status = open ? TRM_OK : open_part(self, output);
+    *out = self->part[output];
+    return status;
 }
 
 static trm_status check_pair(trm_attempt *self, size_t key_len, size_t value_len)

@@ -1,5 +1,6 @@
 # The unit tests of jobs/.
 jobs_tests =
+jobs_tests += tests/unit/jobs/test_number_text
 jobs_tests += tests/unit/jobs/test_counters
 jobs_tests += tests/unit/jobs/test_split_points
 jobs_tests += tests/unit/jobs/test_table

@@ -273,7 +273,7 @@ static void outputs_that_cannot_be(void **state)
     "job 't': output 0: .file names a directory with letters, digits, '_', '-' and '.', "                    \
     "which begins with a letter or a digit, and not with \"part-\": not '" name "'"
     const mistake cases[] = {
-        {JOB(.in = MAP, .out = {{.format = 5}}), "job 't': output 0: there is no format 5"},
+        {JOB(.in = MAP, .out = {{.format = 7}}), "job 't': output 0: there is no format 7"},
         {JOB(.in = MAP, .out = {{.file = ""}}), NO_DIRECTORY("")},
         {JOB(.in = MAP, .out = {{.file = "a/b"}}), NO_DIRECTORY("a/b")},
         {JOB(.in = MAP, .out = {{.file = ".."}}), NO_DIRECTORY("..")},

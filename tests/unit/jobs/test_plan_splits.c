@@ -156,6 +156,7 @@ static void blocks_of_full_size(void **state)
     trm_store_u32(bytes + 65531, 65536);
     assert_blocks(65535, 40, 65536); /* a header lies across the end of the first MiB */
     trm_store_u32(bytes + 65535 + 65531, 65537);
+    trm_store_u32(bytes + 40 * 65535 - 4, 0); /* a complete file ends with an empty block */
     temp_tree_file(&tree, "f", bytes, 40 * 65535);
     assert_int_equal(tasks_of(1, 65535), 1);
 }

@@ -76,7 +76,7 @@ static char *run(size_t *len)
         fail_msg("%s: %s", trm_status_name(status), job.err.text);
     char *all = calloc(1, 1);
     *len = 0;
-    for (uint32_t i = 0; i < (job.plan.partitions ? job.plan.partitions : job.plan.tasks); i++) {
+    for (uint32_t i = 0; i < job.plan.partitions + job.plan.tasks; i++) {
         size_t more;
         uint8_t *part = whole_job_part(&job, i, &more);
         all = realloc(all, *len + more + 1);
@@ -155,6 +155,7 @@ static void check_counts(const char *lower)
     job.spec.inputs_count = 1;
     load(BUILT("wordcount"));
     give("lower", lower);
+    give("ascii", "true");
     char *all = run(&len);
     count_plainly(text, text_len, *lower == 't');
     unsigned lines = 0;
@@ -310,7 +311,7 @@ static void mean_quotes_what_it_does_not_know(void **state)
     job.spec.inputs_count = 1;
     load(BUILT("mean"));
     assert_int_equal(whole_job_run(&job), TRM_EREFUSED);
-    assert_non_null(strstr(job.err.text, "at byte 7: expected NAME;NUMBER: \"Lima;2 or 3\""));
+    assert_non_null(strstr(job.err.text, "at byte 7, line 2: no number in field 2: \"2 or 3\""));
 }
 
 /* Of equal numbers the first ones of the input, whichever tasks they are in. */
@@ -371,7 +372,7 @@ static void sort_refuses_a_wrong_key(void **state)
         load(BUILT("sort"));
         give(wrong[i][0], wrong[i][1]);
         assert_int_equal(whole_job_run(&job), TRM_EUSAGE);
-        assert_non_null(strstr(job.err.text, i < 3 ? "such as 2n,1r" : "must be one character"));
+        assert_non_null(strstr(job.err.text, i < 3 ? "number them from 1" : "must be one character"));
         close_all(state);
         init(state);
     }
@@ -507,15 +508,12 @@ static void fields_of_csv_may_be_quoted(void **state)
         "1,\"b, c\",\"10\"\r\n2,\"two\nlines\",9\n\"3\",\"say \"\"hi\"\"\",-1\n4,two,\n";
     static const char *const jobs[][6] = {
         {"sort", "key", "3nr",
-         "1,\"b, c\",\"10\"\r\n2,\"two\nlines\",9\n4,two,\n\"3\",\"say \"\"hi\"\"\",-1\n"},
-        {"sort", "key", "2r",
-         "2,\"two\nlines\",9\n4,two,\n\"3\",\"say \"\"hi\"\"\",-1\n1,\"b, c\",\"10\"\r\n"},
-        {"distinct", "lines", "true",
-         "\"3\",\"say \"\"hi\"\"\",-1\n1,\"b, c\",\"10\"\r\n2,\"two\nlines\",9\n4,two,\n"},
-        {"distinct", "lines", "true", "b, c\nsay \"hi\"\ntwo\ntwo\\nlines\n", "field", "2"},
+         "1,\"b, c\",\"10\"\n2,\"two\nlines\",9\n4,two,\n\"3\",\"say \"\"hi\"\"\",-1\n"},
+        {"sort", "key", "2r", "2,\"two\nlines\",9\n4,two,\n\"3\",\"say \"\"hi\"\"\",-1\n1,\"b, c\",\"10\"\n"},
+        {"distinct", "lines", "true", "1,\"b, c\",10\n2,\"two\nlines\",9\n3,\"say \"\"hi\"\"\",-1\n4,two,\n"},
+        {"distinct", "lines", "true", "\"b, c\"\n\"say \"\"hi\"\"\"\n\"two\nlines\"\ntwo\n", "field", "2"},
         {"top", "n", "3", "4,two,\n\"3\",\"say \"\"hi\"\"\",-1\n2,\"two\nlines\",9\n", "field", "1"},
-        {"join", "left-field", "2",
-         "\"b, c\",1,\"10\",x\n\"say \"\"hi\"\"\",\"3\",-1,\"y,z\"\ntwo,4,,\"\"\n"},
+        {"join", "left-field", "2", "\"b, c\",1,10,x\n\"say \"\"hi\"\"\",3,-1,\"y,z\"\ntwo,4,,\n"},
     };
     for (unsigned i = 0; i < sizeof jobs / sizeof *jobs; i++) {
         static char names[2][600];

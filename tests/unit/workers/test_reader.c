@@ -136,7 +136,8 @@ static trm_status read_plan(const trm_plan *plan, const setting *with, trm_write
         status = status == TRM_EOF ? TRM_OK : status;
     }
     if (status == TRM_OK && plan->files_count && !plan->files[0].whole)
-        assert_int_equal(bytes_in, plan->bytes);
+        assert_in_range(plan->bytes - bytes_in, 0,
+                        with->form.form == TRM_FORM_LINES ? with->form.size - 1 : 0);
     trm_record_reader_close(&reader);
     return status;
 }
@@ -382,6 +383,9 @@ static bool put_records(trm_writer *out, uint32_t file, const trm_record_form *f
             continue;
         }
         next = next_record(form, text, len, at, &whole);
+        if (!whole && form->form == TRM_FORM_LINES && text[at] == '\n' &&
+            !memcmp(text + at, text + at + 1, len - at - 1))
+            break; /* blank lines at the end */
         if (!whole) {
             *bad = at;
             return false;
@@ -413,7 +417,8 @@ static uint32_t read_records(const trm_record_form *form, unsigned count, char *
     char sentence[1200];
     if (form->form == TRM_FORM_CSV)
         snprintf(sentence, sizeof sentence,
-                 "input '%s' ends within quotes, in the row that begins at byte %zu",
+                 "'%s' at byte %zu: the input ends within quotes, because a quote in this row is never "
+                 "closed: close it or double it",
                  file < count ? paths[file] : "", bad);
     else
         snprintf(sentence, sizeof sentence,
@@ -540,7 +545,7 @@ static void long_rows_of_csv(void **state)
         assert_int_equal(read_plan(&plan, &with, &got, &err), quoted ? TRM_EINPUT : TRM_OK);
         if (quoted)
             assert_non_null(
-                strstr(err.text, "in the row at byte 0, and a task begins there: raise --split-size"));
+                strstr(err.text, "at byte 0: a quote in this row is not closed where the next task begins"));
         trm_writer_close(&got);
         trm_plan_close(&plan);
     }
@@ -1229,6 +1234,7 @@ static void blocks_at_every_split(void **state)
         size_t len = round % 3 ? 0 : trm_test_pack(TRM_BGZF, "", 0, bytes, sizeof bytes);
         len += trm_test_pack(TRM_BGZF, text, first, bytes + len, sizeof bytes - len);
         len += trm_test_pack(TRM_BGZF, text + first, text_len - first, bytes + len, sizeof bytes - len);
+        len += trm_test_pack(TRM_BGZF, "", 0, bytes + len, sizeof bytes - len);
         if (zstd)
             len = pack_frames(&random, text, text_len, bytes, sizeof bytes);
         char *path = temp_tree_file(&tree, "f", bytes, len);
@@ -1271,10 +1277,11 @@ static void damaged_blocks_lose_nothing(void **state)
     static const unsigned splits[] = {4096, 1, 40, 79};
     uint8_t bytes[1024];
     size_t len = trm_test_pack(TRM_BGZF, text, strlen(text), bytes, sizeof bytes);
+    size_t end = trm_test_pack(TRM_BGZF, "", 0, bytes + len, sizeof bytes - len);
     unsigned refused = 0;
     for (size_t bit = 8 * 16; bit < 8 * len; bit++) {
         bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
-        char *path = temp_tree_file(&tree, "f", bytes, len);
+        char *path = temp_tree_file(&tree, "f", bytes, len + end);
         bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
         trm_writer whole = {0};
         trm_status whole_status = TRM_OK;

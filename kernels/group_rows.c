@@ -1,0 +1,245 @@
+/* group: counts the rows of each key, and computes sums, minima, maxima and means of other columns.
+ *
+ *     trireme run group --records csv --header -p by=town -p sum=price -p mean=age sales.csv -o out
+ *
+ * The value is the count, followed by the state of each aggregate, and one fold combines them all. Integers,
+ * and numbers with up to six decimals, are added exactly as millionths; any others as doubles. */
+#include "fields.h"
+
+#include <math.h>
+#include <stdio.h>
+
+#define WORDS_MAX (TRM_FOLD_BYTES_MAX / 8)
+#define SCALE 1000000
+#define SCALED_MAX 1e9 /* below this, a double tells all millionths apart */
+#define SUM_BYTES 64u  /* of a sum as text */
+
+TRM_PARAM(const char *, by, "", "the key columns, by number or name, such as town,year; default: one group");
+TRM_PARAM(const char *, sum, "", "columns to add up");
+TRM_PARAM(const char *, min, "", "columns of which to find the smallest number");
+TRM_PARAM(const char *, max, "", "columns of which to find the largest number");
+TRM_PARAM(const char *, mean, "", "columns to average");
+
+__extension__ typedef __int128 wide __attribute__((aligned(8)));
+
+typedef struct total {
+    wide millionths;
+    double others;
+    uint64_t count; /* only a mean has it */
+} total;
+
+typedef enum kind { SUM, MIN, MAX, MEAN, KINDS } kind;
+
+static const char *const kind_names[KINDS] = {"sum", "min", "max", "mean"};
+static const unsigned kind_words[KINDS] = {3, 2, 2, 4};
+
+static kind aggregates[WORDS_MAX];
+static size_t keys, aggregates_count, words;
+
+/* ---- The state of an aggregate ------------------------------------------------------------------------ */
+
+static bool is_less(const exact *one, const exact *other)
+{
+    return one->nearest < other->nearest || (one->nearest == other->nearest && one->rest < other->rest);
+}
+
+static wide whole_of(exact number)
+{
+    return (wide)number.nearest + number.rest;
+}
+
+static total total_of(exact number)
+{
+    double size = fabs(number.nearest);
+    if (size < SCALED_MAX) {
+        int64_t scaled = (int64_t)(number.nearest * SCALE + copysign(0.5, number.nearest));
+        if ((double)scaled / SCALE == number.nearest)
+            return (total){.millionths = scaled, .count = 1};
+    } else if (size <= 0x1p64 && floor(size) == size) {
+        return (total){.millionths = whole_of(number) * SCALE, .count = 1};
+    }
+    return (total){.others = number.nearest, .count = 1};
+}
+
+/* An empty cell counts for nothing. A minimum or maximum is NaN until it has a number. */
+static int map(trm_task *task, const trm_record *line)
+{
+    const trm_parsed *row = trm_fields(task, line);
+    uint64_t value[WORDS_MAX], *at = value + 1;
+    value[0] = 1;
+    for (size_t i = 0; i < aggregates_count; at += kind_words[aggregates[i++]]) {
+        const trm_field *field = &row->field[keys + i];
+        exact number = field->len ? read_exact(task, field) : (exact){.nearest = NAN};
+        if (field->len && isnan(number.nearest))
+            return trm_fail(task, "no number in field %u: \"%.80s\"", field->column + 1, row->line);
+        if (aggregates[i] == MIN || aggregates[i] == MAX) {
+            memcpy(at, &number, sizeof number);
+            continue;
+        }
+        total one = field->len ? total_of(number) : (total){0};
+        memcpy(at, &one, 3 * sizeof *at);
+        if (aggregates[i] == MEAN)
+            at[3] = one.count;
+    }
+    trm_field key = keys == 1 ? row->field[0] : trm_join(task, row->field, keys);
+    trm_emit(task, key.data, key.len, value, words * sizeof *value);
+    return 0;
+}
+
+static void fold(void *into, const void *value)
+{
+    uint64_t *to = into;
+    const uint64_t *from = value;
+    *to++ += *from++;
+    for (size_t i = 0; i < aggregates_count; i++) {
+        kind what = aggregates[i];
+        if (what == SUM || what == MEAN) {
+            total all, one;
+            memcpy(&all, to, 3 * sizeof *to);
+            memcpy(&one, from, 3 * sizeof *from);
+            all.millionths += one.millionths;
+            all.others += one.others;
+            memcpy(to, &all, 3 * sizeof *to);
+            if (what == MEAN)
+                to[3] += from[3];
+        } else {
+            exact best, one;
+            memcpy(&best, to, sizeof best);
+            memcpy(&one, from, sizeof one);
+            if (isnan(best.nearest) || (what == MIN ? is_less(&one, &best) : is_less(&best, &one)))
+                memcpy(to, &one, sizeof one);
+        }
+        to += kind_words[what];
+        from += kind_words[what];
+    }
+}
+
+/* ---- The result ---------------------------------------------------------------------------------------- */
+
+static size_t write_millionths(char out[SUM_BYTES], wide millionths)
+{
+    char digits[SUM_BYTES];
+    size_t count = 0, len = millionths < 0, zeros = 0;
+    wide left = millionths < 0 ? -millionths : millionths;
+    for (; left > UINT64_MAX; left /= 10)
+        digits[count++] = (char)('0' + (int)(left % 10));
+    for (uint64_t low = (uint64_t)left; low || count <= 6; low /= 10)
+        digits[count++] = (char)('0' + low % 10);
+    while (zeros < 6 && digits[zeros] == '0')
+        zeros++;
+    for (*out = '-'; count > zeros; out[len++] = digits[--count])
+        if (count == 6)
+            out[len++] = '.';
+    return len;
+}
+
+static size_t write_aggregate(char out[SUM_BYTES], kind what, const uint64_t *state)
+{
+    if (what == MIN || what == MAX) {
+        exact number;
+        memcpy(&number, state, sizeof number);
+        double size = fabs(number.nearest);
+        if (size <= 0x1p64 && floor(size) == size)
+            return write_millionths(out, whole_of(number) * SCALE);
+        return isnan(size) ? 0 : trm_write_f64(out, number.nearest);
+    }
+    total all = {.count = 1};
+    memcpy(&all, state, kind_words[what] * sizeof *state);
+    if (what == SUM && all.others == 0)
+        return write_millionths(out, all.millionths);
+    double count = (double)all.count;
+    return all.count ? trm_write_f64(out, (double)all.millionths / (SCALE * count) + all.others / count) : 0;
+}
+
+static int reduce(trm_task *task, const void *key, size_t len, trm_records *values)
+{
+    static buffer row;
+    char text[WORDS_MAX][SUM_BYTES];
+    trm_field fields[WORDS_MAX] = {{.data = key, .len = len}};
+    const uint64_t *state = trm_next(values)->value;
+    fields[1] = (trm_field){.data = text[0], .len = trm_write_u64(text[0], *state++)};
+    for (size_t i = 0; i < aggregates_count; state += kind_words[aggregates[i++]])
+        fields[2 + i] =
+            (trm_field){.data = text[1 + i], .len = write_aggregate(text[1 + i], aggregates[i], state)};
+    row.len = 0;
+    if (keys > 1) { /* the key is already a row */
+        append(&row, key, len);
+        fields[0].len = 0;
+    }
+    trm_field rest = trm_join(task, fields + !keys, aggregates_count + 2 - !keys);
+    append(&row, rest.data, rest.len);
+    trm_emit_record(task, row.data, row.len);
+    return 0;
+}
+
+static const char *header(trm_task *task)
+{
+    static buffer list, text;
+    const trm_parsed *columns = trm_columns(task, 0);
+    if (!columns->line)
+        return NULL;
+    list.len = text.len = 0;
+    char *at = extend(&text, aggregates_count * (sizeof "mean_" + columns->len));
+    append(&list, columns->field, keys * sizeof(trm_field));
+    append(&list, &(trm_field){.data = "count", .len = strlen("count")}, sizeof(trm_field));
+    for (size_t i = 0; i < aggregates_count; i++) {
+        const trm_field *of = &columns->field[keys + i];
+        int len = sprintf(at, "%s_%.*s", kind_names[aggregates[i]], (int)of->len, of->data);
+        append(&list, &(trm_field){.data = at, .len = (size_t)len}, sizeof(trm_field));
+        at += len;
+    }
+    return trm_join(task, (const trm_field *)(const void *)list.data, list.len / sizeof(trm_field)).data;
+}
+
+/* ---- The job ------------------------------------------------------------------------------------------- */
+
+/* Appends a parameter's columns to the list, and returns their number. */
+static size_t add_columns(buffer *list, const char *columns)
+{
+    size_t count = *columns != 0;
+    bool quoted = false;
+    for (const char *at = columns; *at; at++) {
+        quoted ^= *at == '"';
+        count += *at == ',' && !quoted;
+    }
+    append(list, ",", list->len && count);
+    append(list, columns, strlen(columns));
+    return count;
+}
+
+static int setup(trm_task *task)
+{
+    return trm_columns(task, 0)->count == keys + aggregates_count
+               ? 0
+               : trm_fail(task, "write the name of a column in double quotes if it contains a comma");
+}
+
+static const char *configure(trm_job *job)
+{
+    static buffer list;
+    static char row[TRM_NUMBER_BYTES];
+    const char *const columns[KINDS] = {sum, min, max, mean};
+    list.len = aggregates_count = 0;
+    words = 1;
+    keys = add_columns(&list, by);
+    for (kind what = SUM; what < KINDS; what++)
+        for (size_t left = add_columns(&list, columns[what]); left; left--) {
+            words += kind_words[what];
+            if (words > WORDS_MAX)
+                return "too many aggregates: there is room for 31 numbers, of which a sum takes 3, a mean 4, "
+                       "and a "
+                       "minimum or maximum 2";
+            aggregates[aggregates_count++] = what;
+        }
+    append(&list, "", 1);
+    snprintf(row, sizeof row, "%zuu", words);
+    job->in[0].fields = list.data;
+    job->in[0].value = row;
+    job->in[0].fold = aggregates_count ? fold : trm_sum;
+    return set_separator(job);
+}
+
+TRM_JOB(group, .help = "counts, adds up and averages columns for each key",
+        .in = {{.map = map, .value = "u", .fold = trm_sum, .reading = TRM_READ_TABLE | TRM_READ_NOTES}},
+        .setup = setup, .reduce = reduce, .out = {{.format = TRM_RECORDS, .header = header}},
+        .configure = configure);

@@ -1,0 +1,131 @@
+/* Encodes fields so that memcmp gives the order that sort is asked for. No encoding is a prefix of another.
+ *
+ *     text      its bytes, 0 as 0 1 · 0 0
+ *     number    a big-endian word: bit 63 set · 11 bits of exponent · 15 digits in 50 bits · 0 · "more"
+ *               with "more": the exponent in 8 bytes, if it is out of range · the other digits · 0
+ *     negative  the same, each byte subtracted from 255; likewise for a reversed field
+ *
+ * So a number may have any length, and nearly all take 8 bytes. */
+#ifndef TRM_KERNELS_SORT_KEY_H
+#define TRM_KERNELS_SORT_KEY_H
+
+#include "fields.h"
+
+#include <endian.h>
+#include <strings.h>
+
+#define WORD_DIGITS 15
+#define EXPONENT_BIAS 1000 /* the field is 1 for all smaller exponents, and 2 * bias for all larger ones */
+#define WORD_ZERO (1ull << 63)
+#define WORD_INFINITY (UINT64_MAX - 3)
+
+typedef struct decimal {
+    const char *first, *last; /* the significant digits, which may have the point between them */
+    const char *end;          /* where the number ends; its text's start if there is none */
+    int64_t exponent;         /* the number is 0.DIGITS * 10^exponent */
+    bool negative, infinite;
+} decimal;
+
+static inline bool is_digit(const char *at, const char *end)
+{
+    return at < end && (unsigned)(*at - '0') <= 9;
+}
+
+static inline const char *read_exponent(decimal *number, const char *at, const char *end)
+{
+    if (end - at < 2 || (*at | 0x20) != 'e')
+        return at;
+    const char *digit = at + 1 + (at[1] == '-' || at[1] == '+');
+    int64_t size = 0;
+    if (!is_digit(digit, end))
+        return at;
+    for (; is_digit(digit, end); digit++)
+        size = size < INT32_MAX ? size * 10 + (*digit - '0') : size;
+    number->exponent += at[1] == '-' ? -size : size;
+    return digit;
+}
+
+/* Reads the number at the start of the text as `sort -n` does, or if `general` as `sort -g`. */
+static inline decimal read_decimal(const char *at, const char *end, bool general)
+{
+    decimal number = {.end = at};
+    const char *point = NULL;
+    while (at < end && (*at == ' ' || *at == '\t'))
+        at++;
+    number.negative = at < end && *at == '-';
+    at += number.negative || (general && at < end && *at == '+');
+    const char *begin = at;
+    for (; is_digit(at, end) || (at < end && *at == '.' && !point); at++) {
+        point = *at == '.' ? at : point;
+        number.first = !number.first && *at > '0' ? at : number.first;
+        number.last = *at > '0' ? at + 1 : number.last;
+    }
+    if (number.first)
+        number.exponent = (point ? point : at) - number.first + (point && point < number.first);
+    if (at - begin > (point != NULL)) {
+        number.end = general ? read_exponent(&number, at, end) : at;
+    } else if (general && end - begin >= 3 && strncasecmp(begin, "inf", 3) == 0) {
+        number.infinite = true;
+        number.end = begin + (end - begin >= 8 && strncasecmp(begin, "infinity", 8) == 0 ? 8 : 3);
+    }
+    number.negative &= number.first || number.infinite;
+    return number;
+}
+
+static inline void put_word(buffer *key, uint64_t word)
+{
+    word = htobe64(word);
+    append(key, &word, sizeof word);
+}
+
+static inline void flip_from(buffer *key, size_t begin)
+{
+    for (size_t i = begin; i < key->len; i++)
+        key->data[i] = (char)~key->data[i];
+}
+
+static inline void put_size(buffer *key, const decimal *number)
+{
+    int64_t field = number->exponent + EXPONENT_BIAS;
+    bool in_range = field > 1 && field < 2 * EXPONENT_BIAS;
+    const char *at = number->first;
+    uint64_t digits = 0;
+    for (int i = 0; in_range && i < WORD_DIGITS; i++) {
+        at += at < number->last && *at == '.';
+        digits = digits * 10 + (at < number->last ? (uint64_t)(*at++ - '0') : 0);
+    }
+    field = in_range ? field : field <= 1 ? 1 : 2 * EXPONENT_BIAS;
+    put_word(key, WORD_ZERO | (uint64_t)field << 52 | digits << 2 | (at < number->last));
+    if (at == number->last)
+        return;
+    if (!in_range)
+        put_word(key, (uint64_t)number->exponent + WORD_ZERO);
+    for (; at < number->last; at++)
+        append(key, at, *at != '.');
+    append(key, "", 1);
+}
+
+static inline void put_number(buffer *key, const decimal *number)
+{
+    size_t begin = key->len;
+    if (number->first)
+        put_size(key, number);
+    else
+        put_word(key, number->infinite ? WORD_INFINITY : WORD_ZERO);
+    if (number->negative)
+        flip_from(key, begin);
+}
+
+/* `last`: nothing follows in the key and the field is not reversed, so it needs no end. */
+static inline void put_text(buffer *key, const char *at, size_t len, bool last)
+{
+    for (const char *zero; !last && (zero = memchr(at, 0, len)); at = zero + 1) {
+        append(key, at, (size_t)(zero - at) + 1);
+        append(key, "\1", 1);
+        len -= (size_t)(zero - at) + 1;
+    }
+    append(key, at, len);
+    append(key, "\0", last ? 0 : 2);
+}
+
+#endif

@@ -1,0 +1,216 @@
+/* See dialect.h. */
+#include "config.h"
+
+#include "workers/task/dialect.h"
+
+#include <stdlib.h>
+#if defined(__SSE2__)
+#include <emmintrin.h>
+#endif
+
+#define STEP_BYTES 16u
+
+static bool is_blank(char byte)
+{
+    return byte == ' ' || byte == '\t';
+}
+
+trm_field trm_field_trim(trm_field field)
+{
+    for (; field.len && is_blank(*field.data); field.len--)
+        field.data++;
+    while (field.len && is_blank(field.data[field.len - 1]))
+        field.len--;
+    return field;
+}
+
+bool trm_splitter_reserve(trm_splitter *self, size_t count)
+{
+    if (count <= self->room)
+        return true;
+    trm_field *more = realloc(self->field, 2 * count * sizeof *more);
+    if (!more)
+        return false;
+    self->field = more;
+    self->room = 2 * count;
+    return true;
+}
+
+bool trm_splitter_pad(trm_splitter *self, size_t count)
+{
+    if (!trm_splitter_reserve(self, count))
+        return false;
+    for (; self->count < count; self->count++)
+        self->field[self->count] = (trm_field){.data = "", .column = (uint32_t)self->count, .missing = true};
+    return true;
+}
+
+void trm_splitter_close(trm_splitter *self)
+{
+    free(self->field);
+    trm_writer_close(&self->unquoted);
+    *self = (trm_splitter){0};
+}
+
+/* ---- Splitting ---------------------------------------------------------------------------------------- */
+
+/* Reads the field whose opening quote is at `at`. Returns the position after its closing quote, or NULL. A
+ * field with doubled quotes is copied to *spare, which then moves on. */
+static const char *read_quoted(trm_field *field, const char *at, const char *end, char **spare)
+{
+    char *copy = *spare;
+    for (const char *from = at + 1, *quote; (quote = memchr(from, '"', (size_t)(end - from)));
+         from = quote + 2) {
+        bool doubled = quote + 1 < end && quote[1] == '"';
+        if (!doubled && from == at + 1) {
+            *field = (trm_field){.data = from, .len = (size_t)(quote - from)};
+            return quote + 1;
+        }
+        *spare = mempcpy(*spare, from, (size_t)(quote - from) + doubled);
+        if (!doubled) {
+            *field = (trm_field){.data = copy, .len = (size_t)(*spare - copy)};
+            return quote + 1;
+        }
+    }
+    return NULL;
+}
+
+static const char *find_separator(char separator, const char *at, const char *end)
+{
+    if (separator != ' ') {
+        const char *found = memchr(at, separator, (size_t)(end - at));
+        return found ? found : end;
+    }
+    while (at < end && !is_blank(*at))
+        at++;
+    return at;
+}
+
+trm_split_result trm_splitter_split(trm_splitter *self, trm_dialect dialect, const char *row, size_t len)
+{
+    const char *end = row + len;
+    char *spare = NULL;
+    self->count = 0;
+    self->quoted = false;
+    for (const char *at = row;; at++) {
+        while (dialect.separator == ' ' && at < end && is_blank(*at))
+            at++;
+        if (dialect.separator == ' ' && at == end && self->count)
+            return TRM_SPLIT_DONE;
+        if (!trm_splitter_reserve(self, self->count + 1))
+            return TRM_SPLIT_NO_MEMORY;
+        trm_field *field = &self->field[self->count];
+        if (dialect.quotes && at < end && *at == '"') {
+            if (!spare) {
+                trm_writer_reset(&self->unquoted);
+                if (!(spare = (char *)trm_writer_extend(&self->unquoted, len)))
+                    return TRM_SPLIT_NO_MEMORY;
+            }
+            self->quoted = true;
+            if (!(at = read_quoted(field, at, end, &spare)))
+                return TRM_SPLIT_UNCLOSED;
+            if (at < end && *at != dialect.separator && !(dialect.separator == ' ' && is_blank(*at)))
+                return TRM_SPLIT_AFTER_QUOTE;
+        } else {
+            *field =
+                (trm_field){.data = at, .len = (size_t)(find_separator(dialect.separator, at, end) - at)};
+            at += field->len;
+        }
+        field->column = (uint32_t)self->count++;
+        if (at == end)
+            return TRM_SPLIT_DONE;
+    }
+}
+
+/* Returns one bit for each of STEP_BYTES bytes, set where it equals `byte`. */
+static inline uint32_t find_all(const char *at, char byte)
+{
+#if defined(__SSE2__)
+    return (uint32_t)_mm_movemask_epi8(
+        _mm_cmpeq_epi8(_mm_loadu_si128((const __m128i *)at), _mm_set1_epi8(byte)));
+#else
+    const uint64_t ones = 0x0101010101010101u, low = 0x7f * ones;
+    uint32_t bits = 0;
+    for (unsigned i = 0; i < STEP_BYTES; i += 8) { /* Warren, Hacker's Delight, 6-1 */
+        uint64_t other = trm_load_u64(at + i) ^ ((uint8_t)byte * ones);
+        uint64_t same = ~(((other & low) + low) | other | low);
+        bits |= (uint32_t)((same >> 7) * 0x0102040810204080u >> 56) << i;
+    }
+    return bits;
+#endif
+}
+
+trm_split_result trm_splitter_split_padded(trm_splitter *self, trm_dialect dialect, const char *row,
+                                           size_t len)
+{
+    size_t count = 0, begin = 0;
+    if (dialect.separator == ' ' || !len)
+        return trm_splitter_split(self, dialect, row, len);
+    for (size_t at = 0; at < len; at += STEP_BYTES) {
+        uint32_t within = len - at < STEP_BYTES ? (1u << (len - at)) - 1 : UINT32_MAX;
+        if (dialect.quotes && find_all(row + at, '"') & within)
+            return trm_splitter_split(self, dialect, row, len);
+        if (count + STEP_BYTES + 1 > self->room && !trm_splitter_reserve(self, count + STEP_BYTES + 1))
+            return TRM_SPLIT_NO_MEMORY;
+        trm_field *field = self->field;
+        for (uint32_t bits = find_all(row + at, dialect.separator) & within; bits;
+             bits &= bits - 1, count++) {
+            size_t end = at + (unsigned)__builtin_ctz(bits);
+            field[count] = (trm_field){.data = row + begin, .len = end - begin, .column = (uint32_t)count};
+            begin = end + 1;
+        }
+    }
+    self->field[count] = (trm_field){.data = row + begin, .len = len - begin, .column = (uint32_t)count};
+    self->count = count + 1;
+    self->quoted = false;
+    return TRM_SPLIT_DONE;
+}
+
+/* ---- Joining ------------------------------------------------------------------------------------------ */
+
+/* Copies a field, and returns whether it needs quotes. */
+static bool copy_plain(char *to, trm_dialect dialect, const trm_field *field)
+{
+    bool special = false, separates = false;
+    for (size_t i = 0; i < field->len; i++) {
+        char byte = to[i] = field->data[i];
+        separates |= byte == dialect.separator;
+        special |= byte == '"' || byte == '\n' || byte == '\r';
+    }
+    return separates || (dialect.quotes && special);
+}
+
+static char *copy_quoted(char *to, const trm_field *field)
+{
+    *to++ = '"';
+    for (size_t i = 0; i < field->len; i++) {
+        if (field->data[i] == '"')
+            *to++ = '"';
+        *to++ = field->data[i];
+    }
+    *to++ = '"';
+    return to;
+}
+
+bool trm_dialect_join(trm_dialect dialect, const trm_field *fields, size_t count, trm_writer *out)
+{
+    size_t most = 1;
+    bool fits = true;
+    for (size_t i = 0; i < count; i++)
+        most += 2 * fields[i].len + 3;
+    trm_writer_reset(out);
+    char *begin = (char *)trm_writer_extend(out, most), *to = begin;
+    if (!begin)
+        return false;
+    for (size_t i = 0; i < count; i++) {
+        if (i)
+            *to++ = dialect.separator;
+        bool special = copy_plain(to, dialect, &fields[i]);
+        bool blank_row = count == 1 && !trm_field_trim(fields[i]).len; /* readers skip those */
+        to = dialect.quotes && (special || blank_row) ? copy_quoted(to, &fields[i]) : to + fields[i].len;
+        fits &= dialect.quotes || !special;
+    }
+    *to = 0;
+    out->len = (size_t)(to - begin);
+    return fits;
+}

@@ -1,0 +1,291 @@
+/* See file_head.h. */
+#include "workers/task/file_head.h"
+
+#include "jobs/plan/record_begins.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#define HEAD_BYTES (32u << 10)
+#define HEAD_BYTES_MAX (16u << 20)
+#define COUNTED_BYTES_MAX (1u << 30) /* how far lines are counted for a message */
+#define SEPARATOR_ROWS 20u           /* rows that decide the separator */
+#define NUMBER_ROWS 200u             /* rows that are searched for decimal commas */
+
+typedef struct lines {
+    const char *at, *end;
+    bool all; /* the file ends at `end` */
+} lines;
+
+/* Takes the next complete line, without its line end. */
+static bool next_line(lines *self, trm_field *line)
+{
+    const char *newline = memchr(self->at, '\n', (size_t)(self->end - self->at));
+    if (!newline && (!self->all || self->at == self->end))
+        return false;
+    *line = (trm_field){.data = self->at, .len = (size_t)((newline ? newline : self->end) - self->at)};
+    while (line->len && line->data[line->len - 1] == '\r')
+        line->len--;
+    self->at = newline ? newline + 1 : self->end;
+    return true;
+}
+
+static bool is_marked(const char *line, size_t len)
+{
+    return len && (*line == '#' || *line == '%');
+}
+
+bool trm_line_is_skipped(uint64_t reading, char separator, const char *line, size_t len)
+{
+    if (is_marked(line, len))
+        return reading & TRM_READ_ANY_COMMENTS ||
+               (reading & TRM_READ_COMMENTS && len > 1 && (line[1] == ' ' || line[1] == '%')) ||
+               (reading & (TRM_READ_NOTES | TRM_READ_COMMENTS) && !memchr(line, separator, len));
+    bool cells = false;
+    for (size_t i = 0; i < len; i++) {
+        if (line[i] != ' ' && line[i] != '\t' && line[i] != separator)
+            return false;
+        cells |= line[i] == separator && separator != ' ';
+    }
+    return reading & (cells ? TRM_READ_NOTES : TRM_READ_BLANKS);
+}
+
+trm_marked trm_number_marked(trm_field number, char mark)
+{
+    const char *at = number.data, *end = at + number.len;
+    at += at < end && (*at == '-' || *at == '+');
+    const char *first = at;
+    while (at < end && isdigit((unsigned char)*at))
+        at++;
+    if (at == end || *at != mark)
+        return TRM_MARKED_NOT;
+    const char *fraction = ++at;
+    while (at < end && isdigit((unsigned char)*at))
+        at++;
+    int64_t exponent;
+    if (at == fraction ||
+        (at < end && !((*at | 0x20) == 'e' && trm_read_i64(at + 1, end - at - 1, &exponent))))
+        return TRM_MARKED_NOT;
+    bool thousands =
+        at == end && at - fraction == 3 && fraction - first <= 4 && *first >= '1' && *first <= '9';
+    return thousands ? TRM_MARKED_EITHER : TRM_MARKED_FRACTION;
+}
+
+/* ---- Rows of the sample -------------------------------------------------------------------------------- */
+
+/* Splits the next row that is neither blank nor, perhaps, a comment. Returns TRM_SPLIT_UNCLOSED at the end.
+ */
+static trm_split_result next_row(lines *self, trm_dialect dialect, bool comments, trm_splitter *fields)
+{
+    trm_field first, last;
+    do {
+        if (!next_line(self, &first))
+            return TRM_SPLIT_UNCLOSED;
+    } while (!trm_field_trim(first).len || (comments && is_marked(first.data, first.len)));
+    trm_split_result result = trm_splitter_split(fields, dialect, first.data, first.len);
+    while (result == TRM_SPLIT_UNCLOSED && next_line(self, &last))
+        if (memchr(last.data, '"', last.len))
+            result =
+                trm_splitter_split(fields, dialect, first.data, (size_t)(last.data - first.data) + last.len);
+    return result;
+}
+
+typedef struct fit {
+    size_t first;       /* fields of the first row */
+    bool everywhere;    /* every row has several fields */
+    bool even;          /* and as many as the first */
+    bool within_digits; /* it only occurs between digits */
+} fit;
+
+static fit try_separator(lines sample, const trm_text_rules *rules, char separator, trm_splitter *fields)
+{
+    fit found = {.everywhere = true, .even = true, .within_digits = true};
+    for (unsigned row = 0; row < SEPARATOR_ROWS; row++) {
+        bool comments = rules->reading & TRM_READ_NOTES && !(rules->header && rules->csv && !row);
+        trm_split_result result = next_row(&sample, (trm_dialect){separator, rules->csv}, comments, fields);
+        if (result == TRM_SPLIT_UNCLOSED)
+            break;
+        size_t count = result == TRM_SPLIT_DONE ? fields->count : 0;
+        found.first = row ? found.first : count;
+        found.everywhere &= count > 1;
+        found.even &= count == found.first;
+        for (size_t i = 1; i < count; i++) {
+            const trm_field *left = &fields->field[i - 1], *right = left + 1;
+            found.within_digits &= left->len && right->len && isdigit((unsigned char)*right->data) &&
+                                   isdigit((unsigned char)left->data[left->len - 1]);
+        }
+    }
+    found.everywhere &= found.first > 1;
+    found.even &= found.everywhere;
+    return found;
+}
+
+/* Prefers a separator that is in every row, in CSV equally often, to one that is only in the first. */
+static void find_separator(trm_file_head *self, const trm_text_rules *rules, lines sample,
+                           trm_splitter *fields)
+{
+    unsigned best = 0;
+    fit chosen = {0};
+    self->separator = rules->separators[0];
+    for (const char *candidate = rules->separators; rules->separators[1] && *candidate; candidate++) {
+        fit found = try_separator(sample, rules, *candidate, fields);
+        unsigned score = (found.first > 1) + found.everywhere + (found.even && rules->csv);
+        bool rivals = score == best && chosen.even && found.even && self->separator == ',';
+        if (rivals && (chosen.within_digits || (rules->header && found.first > chosen.first)))
+            self->rival = *candidate;
+        if (score > best) {
+            best = score;
+            chosen = found;
+            self->separator = *candidate;
+        }
+    }
+}
+
+static void find_commas(trm_file_head *self, const trm_text_rules *rules, lines sample, trm_splitter *fields)
+{
+    uint64_t points = 0;
+    trm_dialect dialect = {self->separator, rules->csv};
+    for (unsigned row = 0; row < NUMBER_ROWS && next_row(&sample, dialect, false, fields) == TRM_SPLIT_DONE;
+         row++)
+        for (size_t i = 0; i < fields->count; i++) {
+            trm_field number = trm_field_trim(fields->field[i]);
+            self->commas |= (uint64_t)(trm_number_marked(number, ',') == TRM_MARKED_FRACTION)
+                            << (i < 63 ? i : 63);
+            points |= (uint64_t)(trm_number_marked(number, '.') == TRM_MARKED_FRACTION) << (i < 63 ? i : 63);
+        }
+    self->commas &= ~points;
+}
+
+/* ---- The preamble -------------------------------------------------------------------------------------- */
+
+/* Takes Excel's line "sep=;", which may be quoted or padded with separators. Returns its separator, or 0. */
+static char take_declaration(lines *self)
+{
+    lines rest = *self;
+    trm_field line;
+    if (!next_line(&rest, &line) || line.len < 5)
+        return 0;
+    size_t quoted = line.len >= 7 && line.data[0] == '"' && line.data[6] == '"';
+    char separator = line.data[quoted + 4];
+    for (size_t i = 5 + 2 * quoted; i < line.len; i++)
+        if (line.data[i] != separator)
+            return 0;
+    if (strncasecmp(line.data + quoted, "sep=", 4) != 0 || isalnum((unsigned char)separator) ||
+        separator == '"')
+        return 0;
+    *self = rest;
+    return separator;
+}
+
+/* Skips what `reading` leaves out, and Matrix Market's line of sizes. A header may look like a comment. */
+static bool find_first_record(lines *self, const trm_text_rules *rules, char separator)
+{
+    static const char market[] = "%%MatrixMarket";
+    uint64_t reading = rules->reading;
+    bool sizes = reading & TRM_READ_COMMENTS && (size_t)(self->end - self->at) >= sizeof market &&
+                 memcmp(self->at, market, sizeof market - 1) == 0;
+    trm_field line;
+    if (rules->header && !sizes)
+        reading &= ~(uint64_t)(TRM_READ_COMMENTS | TRM_READ_ANY_COMMENTS);
+    for (lines rest = *self; next_line(&rest, &line); *self = rest) {
+        if (trm_line_is_skipped(reading, separator, line.data, line.len))
+            continue;
+        if (!sizes)
+            return true;
+        sizes = false;
+    }
+    return self->all;
+}
+
+trm_status trm_file_head_examine(trm_file_head *self, const trm_text_rules *rules, const char *text,
+                                 size_t len, bool all)
+{
+    const char *begin = text + trm_text_mark_bytes(text, len);
+    lines rest = {.at = begin, .end = text + len, .all = all};
+    trm_file_head head = {0};
+    trm_splitter fields = {0};
+    trm_field line;
+    if (!trm_splitter_reserve(&fields, HEAD_BYTES / 64))
+        return TRM_ENOMEM;
+    bool declares = rules->separators && rules->reading & TRM_READ_BLANKS;
+    char declared = (char)(declares && !rules->skip_lines ? take_declaration(&rest) : 0);
+    uint32_t skipped = 0;
+    while (skipped < rules->skip_lines && next_line(&rest, &line))
+        skipped++;
+    if (rules->separators)
+        find_separator(&head, rules, rest, &fields);
+    if (declared)
+        head = (trm_file_head){.separator = declared};
+    bool complete = (all || skipped == rules->skip_lines) && find_first_record(&rest, rules, head.separator);
+    if (head.separator && head.separator != ',')
+        find_commas(&head, rules, rest, &fields);
+    trm_splitter_close(&fields);
+    head.preamble = rest.at == begin ? 0 : (uint64_t)(rest.at - text);
+    *self = head;
+    return complete ? TRM_OK : TRM_AGAIN;
+}
+
+/* Reads until `bytes` has `want`, or the input ends. */
+static trm_status read_until(trm_text_stream *text, trm_input_stream *input, trm_writer *bytes, size_t want,
+                             trm_err *err)
+{
+    size_t len = bytes->len, got = 1;
+    trm_status status = TRM_OK;
+    if (!trm_writer_extend(bytes, want - len))
+        return TRM_ENOMEM;
+    for (; status == TRM_OK && got && len < want; len += got)
+        status = trm_text_stream_read(text, input, bytes->data + len, want - len, &got, err);
+    bytes->len = len;
+    return status;
+}
+
+trm_status trm_file_head_read(trm_file_head *self, const trm_text_rules *rules, const trm_plan_file *file,
+                              uint64_t memory_bytes, trm_err *err)
+{
+    const trm_piece piece = {.file = file, .bytes = file->bytes};
+    trm_input_stream input = {.memory_bytes = memory_bytes};
+    trm_text_stream text = {0};
+    trm_writer bytes = {0};
+    trm_status status = trm_input_stream_open(&input, &piece, 0, false, err);
+    if (status == TRM_OK)
+        status = trm_text_stream_begin(&text, &input, &piece, rules->reading, err);
+    for (size_t want = HEAD_BYTES; status == TRM_OK; want *= 2) {
+        status = read_until(&text, &input, &bytes, want, err);
+        if (status == TRM_OK)
+            status = trm_file_head_examine(self, rules, (char *)bytes.data, bytes.len,
+                                           bytes.len < want || want == HEAD_BYTES_MAX);
+        if (status == TRM_OK && self->preamble == HEAD_BYTES_MAX)
+            status = trm_err_set(err, TRM_EINPUT,
+                                 "input '%s' has no record in its first %u MiB: remove the lines before it",
+                                 file->path, HEAD_BYTES_MAX >> 20);
+        if (status != TRM_AGAIN)
+            break;
+        status = TRM_OK;
+    }
+    trm_writer_close(&bytes);
+    trm_text_stream_close(&text);
+    trm_input_stream_destroy(&input);
+    return status == TRM_ENOMEM ? trm_err_set(err, status, "no memory to read input '%s'", file->path)
+                                : status;
+}
+
+uint64_t trm_file_line_at(const trm_plan_file *file, uint64_t reading, uint64_t offset, uint64_t memory_bytes)
+{
+    const trm_piece piece = {.file = file, .bytes = file->bytes};
+    trm_input_stream input = {.memory_bytes = memory_bytes};
+    trm_text_stream text = {0};
+    uint8_t bytes[HEAD_BYTES];
+    uint64_t line = 1;
+    bool good = offset <= COUNTED_BYTES_MAX / (file->whole ? 8 : 1) &&
+                trm_input_stream_open(&input, &piece, 0, false, NULL) == TRM_OK &&
+                trm_text_stream_begin(&text, &input, &piece, reading, NULL) == TRM_OK;
+    for (size_t got = 0; good && offset; offset -= got) {
+        size_t want = offset < sizeof bytes ? (size_t)offset : sizeof bytes;
+        good = trm_text_stream_read(&text, &input, bytes, want, &got, NULL) == TRM_OK && got;
+        line += good ? trm_count_newlines(bytes, got) : 0;
+    }
+    trm_text_stream_close(&text);
+    trm_input_stream_destroy(&input);
+    return good ? line : 0;
+}

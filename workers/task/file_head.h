@@ -1,0 +1,48 @@
+/* What the first lines of a table show: where its records begin, its separator, and its decimal commas. Every
+ * task that reads a part of the file derives the same from the same bytes. */
+#ifndef TRM_WORKERS_FILE_HEAD_H
+#define TRM_WORKERS_FILE_HEAD_H
+
+#include "workers/task/dialect.h"
+#include "workers/task/text_stream.h"
+
+/* How one source is read: its trm_source, completed by the command line. All zero: as bytes. */
+typedef struct trm_text_rules {
+    uint64_t reading;       /* trm_reading */
+    const char *separators; /* the candidates, the most likely first; NULL: the source has no fields */
+    bool csv, header;
+    uint32_t skip_lines;
+} trm_text_rules;
+
+typedef struct trm_file_head {
+    uint64_t preamble; /* bytes of the lines before the first record: titles, "sep=;", comments, blanks */
+    uint64_t commas;   /* bit N: column N has decimal commas; the last bit stands for all further columns */
+    char separator;    /* 0 if the source has no fields */
+    char rival;        /* a separator that fits as well as the comma, or 0 */
+} trm_file_head;
+
+/* Examines the first `len` bytes of a file; `all`: it has no more. Returns TRM_AGAIN if they end before the
+ * first record, or TRM_ENOMEM. */
+trm_status trm_file_head_examine(trm_file_head *self, const trm_text_rules *rules, const char *text,
+                                 size_t len, bool all);
+/* Reads and examines the start of `file`. `memory_bytes` limits decompression. Fails like
+ * trm_text_stream_begin. */
+trm_status trm_file_head_read(trm_file_head *self, const trm_text_rules *rules, const trm_plan_file *file,
+                              uint64_t memory_bytes, trm_err *err);
+
+/* Returns the number, from 1, of the line at `offset`; 0 if the file is unreadable or the line too far in. */
+uint64_t trm_file_line_at(const trm_plan_file *file, uint64_t reading, uint64_t offset,
+                          uint64_t memory_bytes);
+
+/* Whether `reading` leaves out this line, which has no line end, as blank or as a comment. */
+bool trm_line_is_skipped(uint64_t reading, char separator, const char *line, size_t len);
+
+/* How a number with one `mark` between its digits reads. */
+typedef enum trm_marked {
+    TRM_MARKED_NOT = 0,  /* it is no such number */
+    TRM_MARKED_FRACTION, /* 12,5 */
+    TRM_MARKED_EITHER    /* 1,250: the mark may also separate thousands */
+} trm_marked;
+trm_marked trm_number_marked(trm_field number, char mark);
+
+#endif

@@ -1,0 +1,168 @@
+/* See input_table.h. */
+#include "workers/task/input_table.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+void trm_attempt_reject(trm_attempt *self, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    vsnprintf(self->err.text, sizeof self->err.text, format, args);
+    va_end(args);
+    trm_attempt_escape(self, TRM_EREFUSED);
+}
+
+void trm_attempt_lack_memory(trm_attempt *self)
+{
+    trm_attempt_escape(self, trm_err_set(&self->err, TRM_ENOMEM, "no memory for the fields of a record"));
+}
+
+/* ---- A job's sources ----------------------------------------------------------------------------------- */
+
+trm_tables *trm_attempt_tables(trm_attempt *self)
+{
+    if (!self->tables && !(self->tables = calloc(1, sizeof *self->tables)))
+        trm_attempt_lack_memory(self);
+    return self->tables;
+}
+
+trm_input_table *trm_attempt_table(trm_attempt *self, unsigned source)
+{
+    if (source >= self->shape->sources || self->about->data[source] || !self->job->in[source].fields)
+        trm_attempt_reject(
+            self, "fields of source %u were requested, but it reads no files or has no .fields", source);
+    trm_input_table *table = &trm_attempt_tables(self)->of[source];
+    if (table->ready)
+        return table;
+    table->source = trm_attempt_source_in_plan(self, source);
+    table->rules = &self->reader.rules[table->source];
+    trm_status status = trm_input_table_prepare(table, self, self->job->in[source].fields);
+    if (status != TRM_OK)
+        trm_attempt_escape(self, status);
+    return table;
+}
+
+const trm_parsed *trm_columns(trm_task *task, unsigned source)
+{
+    return &trm_attempt_table(trm_attempt_of(task), source)->columns;
+}
+
+/* ---- A record ------------------------------------------------------------------------------------------ */
+
+__attribute__((noinline)) static trm_input_table *turn_to_record(trm_attempt *self, const trm_record *record)
+{
+    if (record != &self->reader.record || !self->reader.file)
+        trm_attempt_reject(self, "trm_fields works only on the record of a file that map was given");
+    trm_input_table *table = trm_attempt_table(self, record->source);
+    trm_status status = trm_input_table_turn_to(table, self, self->reader.file);
+    if (status != TRM_OK)
+        trm_attempt_escape(self, status);
+    return table;
+}
+
+_Noreturn static void reject_quotes(trm_attempt *self, const trm_input_table *table, trm_split_result result,
+                                    const trm_record *record)
+{
+    if (result == TRM_SPLIT_NO_MEMORY)
+        trm_attempt_lack_memory(self);
+    trm_attempt_reject(
+        self,
+        "field %zu has %s: \"%.80s\"; close the quote or double it, or read quotes as text with "
+        "--separator in place of --records csv",
+        table->split.count + 1,
+        result == TRM_SPLIT_UNCLOSED ? "a quote that is never closed" : "text after its closing quote",
+        record->data);
+}
+
+_Noreturn static void reject_short(trm_attempt *self, const trm_input_table *table, const trm_record *record)
+{
+    const char *advice = table->split.count > 1 ? ""
+                         : !table->rules->csv && strpbrk(record->data, ",;")
+                             ? " (use --records csv or --separator if it has another separator)"
+                         : record->offset == table->own.head.preamble
+                             ? " (use --skip-lines N to skip a title, or set --separator)"
+                             : "";
+    trm_attempt_reject(self, "no field %zu in \"%.80s\"%s", table->needed, record->data, advice);
+}
+
+/* Gives the row the header's width. Spreadsheets omit empty cells at the end of a row, or add some. */
+static void fit_header(trm_attempt *self, trm_input_table *table, const trm_record *record)
+{
+    trm_splitter *split = &table->split;
+    size_t width = table->own.names.count;
+    for (size_t i = width; i < split->count; i++)
+        if (split->field[i].len)
+            trm_attempt_reject(
+                self,
+                "the row has %zu fields, but the header \"%.80s\" has %zu: \"%.80s\"; use "
+                "--skip-lines N if a title is above the header, set --separator, or quote the field",
+                split->count, table->own.header, width, record->data);
+    if (split->count > width && !trm_dialect_join(table->own.dialect, split->field, width, &table->line))
+        trm_attempt_lack_memory(self);
+    if (split->count > width) {
+        split->count = width;
+        table->row.line = (char *)table->line.data;
+        table->row.len = table->line.len;
+    }
+    if (!trm_splitter_pad(split, width))
+        trm_attempt_lack_memory(self);
+}
+
+/* Rewrites the row as the source's first file would have it. */
+static void rearrange(trm_attempt *self, trm_input_table *table)
+{
+    trm_parsed *row = &table->row;
+    if (!trm_splitter_reserve(&table->arranged, row->width))
+        trm_attempt_lack_memory(self);
+    for (uint32_t i = 0; i < row->width; i++) {
+        table->arranged.field[i] = row->all[table->own.header ? table->order[i] : i];
+        table->arranged.field[i].column = i;
+    }
+    row->all = table->arranged.field;
+    trm_dialect_join(table->first.dialect, row->all, row->width, &table->line);
+    if (!trm_writer_ok(&table->line))
+        trm_attempt_lack_memory(self);
+    row->line = (char *)table->line.data;
+    row->len = table->line.len;
+    row->quoted = table->rules->csv && memchr(row->line, '"', row->len);
+}
+
+static void mark_commas(trm_input_table *table)
+{
+    for (size_t i = 0; i < table->split.count; i++)
+        table->split.field[i].comma = table->own.head.commas >> (i < 63 ? i : 63) & 1;
+}
+
+const trm_parsed *trm_fields(trm_task *task, const trm_record *record)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    trm_input_table *table =
+        self->tables && record == &self->reader.record ? &self->tables->of[record->source] : NULL;
+    if (!table || !table->ready || table->own.file != self->reader.file || !table->own.file)
+        table = turn_to_record(self, record);
+    trm_splitter *split = &table->split;
+    trm_parsed *row = &table->row;
+    trm_split_result result = trm_splitter_split_padded(split, table->own.dialect, record->data, record->len);
+    if (result != TRM_SPLIT_DONE)
+        reject_quotes(self, table, result, record);
+    row->line = record->data;
+    row->len = record->len;
+    row->quoted = split->quoted;
+    if (table->own.header && split->count != table->own.names.count)
+        fit_header(self, table, record);
+    if (split->count < table->needed && !(table->rules->reading & TRM_READ_RAGGED))
+        reject_short(self, table, record);
+    if (table->own.head.commas)
+        mark_commas(table);
+    row->all = split->field;
+    row->width = split->count;
+    if (table->rearranges)
+        rearrange(self, table);
+    for (size_t i = 0; i < row->count; i++) {
+        uint32_t column = table->asked[i].column;
+        table->chosen.field[i] = column < row->width ? row->all[column] : table->asked[i];
+    }
+    return row;
+}

@@ -1,0 +1,80 @@
+/* A source of files as one table: trm_fields and its relatives of trireme.h.
+ *
+ *     record ─▶ split in its file's dialect ─▶ checked against the header ─▶ arranged ─▶ chosen fields
+ *
+ * The source's first file that has a record sets the separator and the order of the columns. Rows of other
+ * files are rearranged to match, so a kernel sees one layout. */
+#ifndef TRM_WORKERS_INPUT_TABLE_H
+#define TRM_WORKERS_INPUT_TABLE_H
+
+#include "workers/task/task_context.h"
+
+/* The separator and header of one file. */
+typedef struct trm_layout {
+    const trm_plan_file *file; /* NULL: none */
+    trm_file_head head;
+    trm_dialect dialect;
+    char *header;       /* NULL without --header */
+    trm_splitter names; /* its fields */
+} trm_layout;
+
+typedef struct trm_input_table {
+    bool ready; /* `first`, `chosen` and `columns` are set */
+    const trm_text_rules *rules;
+    uint32_t source; /* in the plan */
+    trm_layout first, own;
+    trm_splitter chosen; /* the fields that the source asks for */
+    trm_field *asked;    /* the same of the header */
+    size_t needed;       /* fields that a row must have */
+    trm_parsed columns, row;
+    bool rearranges; /* `own` differs from `first` */
+    uint32_t *order; /* then, with a header: for each column of `first`, its index in `own` */
+    trm_splitter split, arranged;
+    trm_writer line;
+} trm_input_table;
+
+/* An executor's state for the sources of its current job. */
+typedef struct trm_tables {
+    trm_input_table of[TRM_SOURCES_MAX];
+    trm_input_table *written; /* the table whose dialect the output has; NULL: not known yet */
+    trm_splitter converted;
+    trm_writer joined, number;
+} trm_tables;
+
+/* Returns the index in the plan of a source of files of the job. */
+uint32_t trm_attempt_source_in_plan(const trm_attempt *self, unsigned source);
+
+/* These end the attempt on failure, so only user code may be their caller. */
+trm_tables *trm_attempt_tables(trm_attempt *self);
+/* `source` is a source of the job that has .fields. */
+trm_input_table *trm_attempt_table(trm_attempt *self, unsigned source);
+/* Ends the attempt because of the current record. Such a failure is not retried. */
+_Noreturn void trm_attempt_reject(trm_attempt *self, const char *format, ...) TRM_PRINTF(2, 3);
+_Noreturn void trm_attempt_lack_memory(trm_attempt *self);
+
+/* Returns the attempt behind a handle, if this thread may use it. */
+static inline trm_attempt *trm_attempt_of(trm_task *task)
+{
+    trm_attempt *self = (trm_attempt *)task;
+    if (__builtin_expect(self->thread != trm_thread_mark() || !self->escape, 0))
+        trm_called_outside("called a Trireme function outside its task's thread");
+    return self;
+}
+
+/* The length at which messages cut a field or a line. */
+static inline int trm_shown_len(size_t len)
+{
+    return len < 80 ? (int)len : 80;
+}
+
+/* table_layout.c. Reads the layout of a file of the table; layout->file stays NULL if it has no record. */
+trm_status trm_layout_read(trm_layout *self, trm_attempt *attempt, const trm_input_table *table,
+                           const trm_plan_file *file);
+void trm_layout_close(trm_layout *self);
+/* Sets table->own, ->rearranges and ->order for a file. Returns TRM_EINPUT if its columns are not the first
+ * file's. */
+trm_status trm_input_table_turn_to(trm_input_table *self, trm_attempt *attempt, const trm_plan_file *file);
+/* Reads the first file's layout, finds the columns that `fields` names, and compares the next files. */
+trm_status trm_input_table_prepare(trm_input_table *self, trm_attempt *attempt, const char *fields);
+
+#endif

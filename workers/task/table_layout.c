@@ -1,0 +1,229 @@
+/* The headers of a table's files: reads them, finds columns by name, and matches one file to another. */
+#include "workers/task/input_table.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#define COMPARED_FILES 32u /* files whose headers every executor checks before its first record */
+#define COLUMNS_MAX (1u << 20)
+#define NO_COLUMN UINT32_MAX
+#define TWO_COLUMNS (UINT32_MAX - 1)
+
+static trm_status no_memory(trm_err *err)
+{
+    return trm_err_set(err, TRM_ENOMEM, "no memory for the columns of an input");
+}
+
+void trm_layout_close(trm_layout *self)
+{
+    free(self->header);
+    trm_splitter_close(&self->names);
+    *self = (trm_layout){0};
+}
+
+/* Spreadsheets pad a title with separators. */
+static bool is_title(const trm_splitter *names)
+{
+    for (size_t i = 1; i < names->count; i++)
+        if (names->field[i].len)
+            return false;
+    return names->count > 1;
+}
+
+static trm_status split_header(trm_layout *self, trm_err *err)
+{
+    trm_split_result result =
+        trm_splitter_split(&self->names, self->dialect, self->header, strlen(self->header));
+    if (result == TRM_SPLIT_NO_MEMORY)
+        return no_memory(err);
+    if (result != TRM_SPLIT_DONE)
+        return trm_err_set(
+            err, TRM_EINPUT,
+            "the header of input '%s' has a stray quote in column %zu: \"%.80s\"; correct it, or "
+            "set --separator",
+            self->file->path, self->names.count + 1, self->header);
+    if (is_title(&self->names))
+        return trm_err_set(
+            err, TRM_EINPUT,
+            "the header of input '%s' looks like a title: \"%.80s\"; use --skip-lines N to skip "
+            "the lines above the column names",
+            self->file->path, self->header);
+    return TRM_OK;
+}
+
+trm_status trm_layout_read(trm_layout *self, trm_attempt *attempt, const trm_input_table *table,
+                           const trm_plan_file *file)
+{
+    trm_layout_close(self);
+    trm_status status =
+        trm_record_reader_look(&attempt->reader, attempt->env->plan, table->source, file, &self->head,
+                               table->rules->header ? &self->header : NULL, &attempt->err);
+    if (status != TRM_OK)
+        return status == TRM_EOF ? TRM_OK : status;
+    self->file = file;
+    self->dialect = (trm_dialect){self->head.separator, table->rules->csv};
+    return self->header ? split_header(self, &attempt->err) : TRM_OK;
+}
+
+/* ---- Names --------------------------------------------------------------------------------------------- */
+
+static bool is_same(trm_field one, trm_field other, bool loosely)
+{
+    if (!loosely)
+        return one.len == other.len && memcmp(one.data, other.data, one.len) == 0;
+    one = trm_field_trim(one);
+    other = trm_field_trim(other);
+    return one.len == other.len && strncasecmp(one.data, other.data, one.len) == 0;
+}
+
+/* Prefers the exact name to one in another case or with blanks around it. */
+static uint32_t find_name(const trm_splitter *names, trm_field name)
+{
+    uint32_t found = NO_COLUMN;
+    for (int loosely = 0; loosely < 2 && found == NO_COLUMN; loosely++)
+        for (uint32_t i = 0; i < names->count; i++)
+            if (is_same(names->field[i], name, loosely))
+                found = found == NO_COLUMN ? i : TWO_COLUMNS;
+    return found;
+}
+
+static trm_status find_column(const trm_input_table *self, trm_field name, uint32_t *column, trm_err *err)
+{
+    const trm_layout *first = &self->first;
+    uint64_t number = 0;
+    bool numbered = trm_read_u64(name.data, name.len, &number);
+    bool ragged = self->rules->reading & TRM_READ_RAGGED && !first->header;
+    if (numbered && number && (ragged || number <= (first->header ? first->names.count : COLUMNS_MAX))) {
+        *column = (uint32_t)(number < COLUMNS_MAX ? number : COLUMNS_MAX) - 1;
+        return TRM_OK;
+    }
+    if (!self->rules->header)
+        return trm_err_set(err, TRM_EINPUT,
+                           "there is no field '%.*s': number fields from 1, or use --header to name them",
+                           trm_shown_len(name.len), name.data);
+    *column = first->header ? find_name(&first->names, name) : 0; /* an input without records has any name */
+    if (*column == TWO_COLUMNS)
+        return trm_err_set(err, TRM_EINPUT, "input '%s' has two columns '%.*s': choose one by its number",
+                           first->file->path, trm_shown_len(name.len), name.data);
+    if (*column == NO_COLUMN)
+        return trm_err_set(err, TRM_EINPUT, "input '%s' has no column '%.*s': its header is \"%.300s\"%s",
+                           first->file->path, trm_shown_len(name.len), name.data, first->header,
+                           first->names.count > 1 ? ""
+                           : self->rules->csv     ? "; set --separator, or skip a title with --skip-lines N"
+                                              : "; use --records csv or --separator, or skip a title with "
+                                                "--skip-lines N");
+    return TRM_OK;
+}
+
+static trm_status choose_columns(trm_input_table *self, const char *fields, trm_err *err)
+{
+    trm_splitter *chosen = &self->chosen;
+    trm_field list = {.data = fields, .len = strlen(fields)};
+    bool one_name = strchr(fields, ',') && find_name(&self->first.names, list) != NO_COLUMN;
+    trm_split_result result =
+        trm_splitter_split(chosen, (trm_dialect){one_name ? 0 : ',', !one_name}, fields, list.len);
+    if (result != TRM_SPLIT_DONE && result != TRM_SPLIT_NO_MEMORY)
+        return trm_err_set(err, TRM_EINPUT, "the list of fields has a stray quote: %.200s", fields);
+    chosen->count = list.len ? chosen->count : 0;
+    free(self->asked);
+    if (result != TRM_SPLIT_DONE || !(self->asked = calloc(chosen->count + 1, sizeof *self->asked)))
+        return no_memory(err);
+    self->needed = 0;
+    for (size_t i = 0; i < chosen->count; i++) {
+        uint32_t column = 0;
+        trm_status status = find_column(self, chosen->field[i], &column, err);
+        if (status != TRM_OK)
+            return status;
+        self->asked[i] = self->first.header ? self->first.names.field[column]
+                                            : (trm_field){.data = "", .column = column, .missing = true};
+        self->needed = column >= self->needed ? column + 1 : self->needed;
+    }
+    return TRM_OK;
+}
+
+/* ---- Other files --------------------------------------------------------------------------------------- */
+
+/* Columns with the same name keep their order. */
+static bool match_columns(const trm_splitter *first, const trm_splitter *own, uint32_t *order, bool *taken)
+{
+    for (uint32_t i = 0; i < first->count; i++) {
+        uint32_t at =
+            i < own->count && !taken[i] && is_same(first->field[i], own->field[i], false) ? i : NO_COLUMN;
+        for (int loosely = 0; loosely < 2; loosely++)
+            for (uint32_t other = 0; other < own->count && at == NO_COLUMN; other++)
+                at =
+                    !taken[other] && is_same(first->field[i], own->field[other], loosely) ? other : NO_COLUMN;
+        if (at == NO_COLUMN)
+            return false;
+        taken[order[i] = at] = true;
+    }
+    return first->count == own->count;
+}
+
+static trm_status match_headers(trm_input_table *self, trm_err *err)
+{
+    const trm_layout *first = &self->first, *own = &self->own;
+    bool *taken = calloc(own->names.count, sizeof *taken);
+    if (!self->order)
+        self->order = calloc(first->names.count, sizeof *self->order);
+    bool enough = taken && self->order,
+         same = enough && match_columns(&first->names, &own->names, self->order, taken);
+    free(taken);
+    if (!enough)
+        return no_memory(err);
+    if (!same)
+        return trm_err_set(err, TRM_EINPUT,
+                           "the inputs have different columns: '%s' has \"%.200s\", but '%s' has \"%.200s\"; "
+                           "give them the same names, or run the job on each",
+                           first->file->path, first->header, own->file->path, own->header);
+    for (uint32_t i = 0; i < first->names.count; i++)
+        self->rearranges |= self->order[i] != i;
+    return TRM_OK;
+}
+
+trm_status trm_input_table_turn_to(trm_input_table *self, trm_attempt *attempt, const trm_plan_file *file)
+{
+    trm_layout *own = &self->own;
+    trm_status status = trm_layout_read(own, attempt, self, file);
+    if (status == TRM_OK && own->file && own->head.rival && self->chosen.count)
+        status = trm_err_set(
+            &attempt->err, TRM_EINPUT,
+            "the fields of input '%s' may be separated by ',' or by '%s': choose with --separator",
+            file->path, own->head.rival == '\t' ? "\\t" : (char[]){own->head.rival, 0});
+    self->rearranges = own->dialect.separator != self->first.dialect.separator;
+    if (status == TRM_OK && own->header && self->first.header)
+        status = match_headers(self, &attempt->err);
+    if (status != TRM_OK)
+        trm_layout_close(own);
+    return status;
+}
+
+trm_status trm_input_table_prepare(trm_input_table *self, trm_attempt *attempt, const char *fields)
+{
+    const trm_plan *plan = attempt->env->plan;
+    trm_layout *first = &self->first;
+    uint32_t file = trm_plan_first_file(plan, self->source), end = plan->source[self->source].files_end;
+    trm_status status = TRM_OK;
+    trm_layout_close(first);
+    for (; file < end && status == TRM_OK && !first->file; file++)
+        status = trm_layout_read(first, attempt, self, &plan->files[file]);
+    if (!first->file)
+        first->dialect = (trm_dialect){self->rules->separators[0], self->rules->csv};
+    if (status == TRM_OK)
+        status = choose_columns(self, fields, &attempt->err);
+    for (uint32_t i = file; first->header && i < end && i - file < COMPARED_FILES && status == TRM_OK; i++)
+        status = trm_input_table_turn_to(self, attempt, &plan->files[i]);
+    self->row = self->columns = (trm_parsed){.field = self->asked,
+                                             .count = self->chosen.count,
+                                             .all = first->names.field,
+                                             .width = first->names.count,
+                                             .line = first->header,
+                                             .len = first->header ? strlen(first->header) : 0,
+                                             .separator = first->dialect.separator,
+                                             .quoted = first->names.quoted,
+                                             .is_table = self->rules->reading & TRM_READ_BLANKS};
+    self->row.field = self->chosen.field;
+    self->ready = status == TRM_OK;
+    return status;
+}

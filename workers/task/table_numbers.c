@@ -1,0 +1,163 @@
+/* Fields as numbers: trm_field_… of trireme.h. A plain number takes the short way; any other is first
+ * rewritten with a decimal point and without thousands separators, or rejected if it could mean two things.
+ */
+#include "workers/task/input_table.h"
+
+#include <ctype.h>
+
+_Noreturn static void reject(trm_attempt *self, const trm_field *field, const char *what, const char *advice)
+{
+    const trm_record_reader *reader = &self->reader;
+    bool first = reader->file && !reader->header && reader->record.offset == reader->head.preamble;
+    trm_attempt_reject(self, "%s in field %u: \"%.*s\"%s", what, field->column + 1, trm_shown_len(field->len),
+                       field->data,
+                       advice  ? advice
+                       : first ? " (use --header to skip a header line)"
+                               : " (correct it, or use --skip-bad-records)");
+}
+
+static bool begins_with(const char *at, const char *end, const char *text)
+{
+    return (size_t)(end - at) >= strlen(text) && memcmp(at, text, strlen(text)) == 0;
+}
+
+/* Returns the length of a thousands separator at `at` that exactly three digits follow, or 0. */
+static size_t group_mark(const char *at, const char *end, char decimal)
+{
+    const char *const marks[] = {decimal == ',' ? "." : ",", " ", "'", "\u00a0", "\u202f", "\u2019"};
+    for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
+        if (!begins_with(at, end, marks[i]))
+            continue;
+        const char *digits = at + strlen(marks[i]), *after = digits;
+        while (after < end && isdigit((unsigned char)*after))
+            after++;
+        return after - digits == 3 ? strlen(marks[i]) : 0;
+    }
+    return 0;
+}
+
+/* Rewrites a number whose decimal mark is `decimal`. Sets *grouped if it had thousands separators. Returns
+ * whether the result is a number. */
+static bool rewrite(trm_writer *out, trm_field number, char decimal, bool *grouped)
+{
+    const char *at = number.data, *end = at + number.len;
+    bool whole = true;
+    double value;
+    trm_writer_reset(out);
+    *grouped = false;
+    if (begins_with(at, end, "\u2212")) { /* a typographic minus */
+        trm_put_u8(out, '-');
+        at += strlen("\u2212");
+    }
+    for (size_t digits = 0; at < end; at++) {
+        size_t mark = whole && digits && digits <= 3 && !(digits == 1 && at[-1] == '0')
+                          ? group_mark(at, end, decimal)
+                          : 0;
+        *grouped |= mark > 0;
+        at += mark;
+        if (*at == '.' && decimal == ',')
+            return false;
+        digits = isdigit((unsigned char)*at) ? (mark ? 0 : digits) + 1 : 0;
+        whole &= *at != decimal;
+        trm_put_u8(out, (uint8_t)(*at == decimal ? '.' : *at));
+    }
+    return trm_writer_ok(out) && out->len && trm_read_f64((char *)out->data, out->len, &value);
+}
+
+static bool is_comma_separated(const trm_attempt *self)
+{
+    return self->reader.head.separator == ',';
+}
+
+/* Without --decimal, a comma is a decimal mark only where it cannot separate thousands, or where other
+ * numbers of its column show that. */
+static bool guess(trm_attempt *self, trm_writer *out, const trm_field *field, trm_field number)
+{
+    static const char advice[] = "; say which mark is the decimal one with --decimal . or --decimal ,";
+    bool grouped, other_grouped;
+    if (trm_number_marked(number, ',') == TRM_MARKED_FRACTION && !is_comma_separated(self))
+        return rewrite(out, number, ',', &grouped);
+    if (field->comma && rewrite(out, number, ',', &other_grouped) && !other_grouped)
+        return true;
+    if (field->comma && trm_number_marked(number, '.') == TRM_MARKED_EITHER)
+        reject(self, field, "a point among decimal commas, which may separate thousands,", advice);
+    bool with_point = rewrite(out, number, '.', &grouped);
+    if (with_point && !grouped)
+        return true;
+    if (with_point || rewrite(out, number, ',', &other_grouped))
+        reject(self, field, "a number that may have thousands separators", advice);
+    return false;
+}
+
+static trm_field plain_number(trm_attempt *self, const trm_field *field)
+{
+    trm_writer *out = &trm_attempt_tables(self)->number;
+    trm_field number = trm_field_trim(*field);
+    char decimal = self->env->spec->decimal[0];
+    bool grouped, good = decimal ? rewrite(out, number, decimal, &grouped) : guess(self, out, field, number);
+    if (!trm_writer_ok(out))
+        trm_attempt_lack_memory(self);
+    if (!good)
+        reject(self, field, "no number", NULL);
+    return (trm_field){.data = (char *)out->data, .len = out->len, .column = field->column};
+}
+
+/* Whether a point in the field is certainly a decimal point. */
+static bool has_plain_points(const trm_attempt *self, const trm_field *field)
+{
+    return !field->comma && self->env->spec->decimal[0] != ',';
+}
+
+trm_field trm_field_number(trm_task *task, const trm_field *field)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    size_t at = field->len && *field->data == '-', digits = 0, points = 0;
+    for (; at < field->len && ((unsigned)(field->data[at] - '0') <= 9 || field->data[at] == '.'); at++)
+        *(field->data[at] == '.' ? &points : &digits) += 1;
+    bool plain = at == field->len && digits && points <= has_plain_points(self, field);
+    return plain ? *field : plain_number(self, field);
+}
+
+double trm_field_f64(trm_task *task, const trm_field *field)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    double value = 0;
+    if (has_plain_points(self, field) && trm_read_f64(field->data, field->len, &value))
+        return value;
+    trm_field number = plain_number(self, field);
+    trm_read_f64(number.data, number.len, &value);
+    return value;
+}
+
+/* Spreadsheets and data frames write whole numbers as 12.0. */
+static trm_field plain_integer(trm_attempt *self, const trm_field *field)
+{
+    trm_field number = plain_number(self, field);
+    size_t len = number.len;
+    while (len && number.data[len - 1] == '0')
+        len--;
+    number.len = len && number.data[len - 1] == '.' ? len - 1 : number.len;
+    return number;
+}
+
+int64_t trm_field_i64(trm_task *task, const trm_field *field)
+{
+    int64_t value;
+    if (trm_read_i64(field->data, field->len, &value))
+        return value;
+    trm_field number = plain_integer(trm_attempt_of(task), field);
+    if (!trm_read_i64(number.data, number.len, &value))
+        reject(trm_attempt_of(task), field, "no whole number from -2^63 to 2^63 - 1", NULL);
+    return value;
+}
+
+uint64_t trm_field_u64(trm_task *task, const trm_field *field)
+{
+    uint64_t value;
+    if (trm_read_u64(field->data, field->len, &value))
+        return value;
+    trm_field number = plain_integer(trm_attempt_of(task), field);
+    if (!trm_read_u64(number.data, number.len, &value))
+        reject(trm_attempt_of(task), field, "no whole number from 0 to 2^64 - 1", NULL);
+    return value;
+}

@@ -1,0 +1,65 @@
+/* How the sources of a job are read, and the lifetime of their tables. */
+#include "workers/task/input_table.h"
+
+#include <stdlib.h>
+
+uint32_t trm_attempt_source_in_plan(const trm_attempt *self, unsigned source)
+{
+    uint32_t of_plan = self->about->files;
+    for (unsigned i = 0; i < source; i++)
+        of_plan += !self->about->data[i];
+    return of_plan;
+}
+
+static trm_text_rules rules_of(const trm_source *in, const trm_spec *spec)
+{
+    trm_text_rules rules = {.reading = in->reading,
+                            .csv = in->input == TRM_CSV,
+                            .header = spec->header,
+                            .skip_lines = spec->skip_lines};
+    if (in->fields) {
+        rules.reading |= !in->reading || rules.csv || rules.header ? TRM_READ_TABLE : 0;
+        rules.reading |= rules.reading & (TRM_READ_COMMENTS | TRM_READ_ANY_COMMENTS) ? TRM_READ_NOTES : 0;
+        rules.separators = spec->separator[0]                ? spec->separator
+                           : in->separator && *in->separator ? in->separator
+                           : !rules.csv                      ? "\t"
+                           : rules.header                    ? ",;\t|"
+                                                             : ",;\t";
+    }
+    if (in->bytes || in->end || in->input == TRM_FILE || in->input == TRM_NONE)
+        rules.reading &= TRM_READ_RAGGED;
+    else if (in->lines || in->begin || in->input == TRM_BLOCK)
+        rules.reading &= TRM_READ_RAGGED | TRM_READ_UTF16 | TRM_READ_MARKS;
+    return rules;
+}
+
+void trm_attempt_close_tables(trm_attempt *self)
+{
+    trm_tables *tables = self->tables;
+    if (!tables)
+        return;
+    for (trm_input_table *table = tables->of; table < tables->of + TRM_SOURCES_MAX; table++) {
+        trm_layout_close(&table->first);
+        trm_layout_close(&table->own);
+        trm_splitter_close(&table->chosen);
+        trm_splitter_close(&table->split);
+        trm_splitter_close(&table->arranged);
+        trm_writer_close(&table->line);
+        free(table->asked);
+        free(table->order);
+    }
+    trm_splitter_close(&tables->converted);
+    trm_writer_close(&tables->joined);
+    trm_writer_close(&tables->number);
+    free(tables);
+    self->tables = NULL;
+}
+
+void trm_attempt_take_sources(trm_attempt *self)
+{
+    trm_attempt_close_tables(self);
+    for (unsigned i = 0; i < self->shape->sources; i++)
+        if (!self->about->data[i])
+            self->reader.rules[trm_attempt_source_in_plan(self, i)] =
+                rules_of(&self->job->in[i], self->env->spec);
+}
