@@ -24,9 +24,14 @@ static void share_arena(trm_collector *self)
     if (self->pair_bytes_max > TRM_SORT_BYTES_MAX / 2)
         self->pair_bytes_max = TRM_SORT_BYTES_MAX / 2;
     for (uint32_t i = 0; i < o->data_sets; i++) {
-        bool at_once = o->folds_at_once && o->fold[i] && o->fold[i]->op == TRM_FOLD_OP_CALL;
-        trm_pair_buffer_init(&self->buffers[i], (trm_arena){o->arena.base + i * share, share}, o->fold[i],
-                             o->seed, o->partitions, at_once);
+        trm_pair_buffer_options options = {.arena = {o->arena.base + i * share, share},
+                                           .fold = o->fold[i],
+                                           .seed = o->seed,
+                                           .partitions = o->partitions,
+                                           .at_once = o->folds_at_once && o->fold[i] &&
+                                                      o->fold[i]->op == TRM_FOLD_OP_CALL,
+                                           .loops = o->traces != NULL};
+        trm_pair_buffer_init(&self->buffers[i], &options);
     }
 }
 
@@ -112,7 +117,11 @@ trm_status trm_collector_begin(trm_collector *self, const char *path, uint32_t t
     self->sort_ns = 0;
     self->paths = (trm_collector_paths){0};
     for (uint32_t i = 0; i < self->options.data_sets; i++) {
-        trm_pair_buffer_begin(&self->buffers[i]);
+        trm_pair_trace *traces = self->options.traces;
+        trm_pair_buffer_begin(&self->buffers[i], traces ? traces[i] : (trm_pair_trace){0});
+        self->traces[i] = (trm_pair_trace){0};
+        if (traces)
+            traces[i] = self->traces[i]; /* unless the attempt finishes */
         if (self->options.pairs_first && !self->options.fold[i])
             self->buffers[i].count_max = self->options.pairs_first;
     }
@@ -158,6 +167,8 @@ trm_status trm_collector_finish(trm_collector *self, trm_collector_stats *stats,
     uint32_t spills = self->spills;
     if (status == TRM_OK && self->chunks)
         status = merge_spills(self, err);
+    else if (status == TRM_OK && self->options.traces)
+        memcpy(self->options.traces, self->traces, self->options.data_sets * sizeof *self->traces);
     if (status == TRM_OK && trm_run_writer_is_open(self->writer))
         status = trm_run_writer_finish(self->writer, &done.run, err);
     done.run.spills = spills;

@@ -23,6 +23,7 @@
 typedef struct trm_collector trm_collector;
 struct trm_split_points;
 struct trm_pair_buffer;
+struct trm_pair_trace;
 
 typedef struct trm_collector_options {
     trm_fs *fs;
@@ -54,12 +55,16 @@ typedef struct trm_collector_options {
      * that small inputs exercise `combine` as large ones do. 0: spill when memory is full. */
     uint32_t pairs_first;
     bool folds_at_once; /* a user's fold gets each value within its emit, if the table has the key */
+    /* For a task of a loop, by data set: what the previous attempt has left in the arena, which a collector
+     * with the same options reads and updates (pair_buffer.h). NULL: none. */
+    struct trm_pair_trace *traces;
 } trm_collector_options;
 
 /* How many spills took the ways that the data chooses. */
 typedef struct trm_collector_paths {
     uint32_t spills_in_entries; /* sorted the pairs themselves */
     uint32_t spills_bypassing;  /* had given up the hash table */
+    uint32_t spills_replayed;   /* had the pairs and the order of the previous attempt */
 } trm_collector_paths;
 
 typedef struct trm_collector_stats {

@@ -21,6 +21,7 @@ struct trm_collector {
     trm_pair_buffer *buffers;      /* by data set */
     uint32_t *ends;                /* in a spill, by partition: the end of its entries */
     trm_collector_paths paths;
+    trm_pair_trace traces[TRM_OUTPUTS_MAX]; /* of the last spills */
     trm_run_writer *writer;
     uint8_t *waiting; /* with a combiner: the pair that triggered the spill */
     char *path;

@@ -347,6 +347,26 @@ static trm_status write_combined(const spilling *s, size_t i, size_t end, trm_er
 
 /* ---- Spills ----------------------------------------------------------------------- */
 
+/* Sorts, unless the previous attempt has left the order of the same records: its entries, then its ends. */
+static void order_entries(spilling *s, size_t bytes)
+{
+    trm_collector *self = s->collector;
+    const trm_pair_buffer *buffer = self->buffer;
+    size_t ends_bytes = self->options.partitions * sizeof *self->ends;
+    bool again = buffer->replays && buffer->traced == buffer->before.pairs;
+    s->in_entries = !again && fit_in_entries(s, bytes);
+    if (again && buffer->before.sorted) {
+        memcpy(self->ends, s->entries + s->count, ends_bytes);
+        self->paths.spills_replayed++;
+    } else {
+        sort(s);
+    }
+    bool stays = buffer->traces && !s->in_entries && ends_bytes <= s->count * sizeof *s->entries;
+    if (stays)
+        memcpy(s->entries + s->count, self->ends, ends_bytes);
+    self->traces[buffer - self->buffers] = (trm_pair_trace){buffer->traces ? buffer->traced : 0, stays};
+}
+
 trm_status trm_collector_spill(trm_collector *self, trm_err *err)
 {
     trm_pair_buffer *buffer = self->buffer;
@@ -361,10 +381,9 @@ trm_status trm_collector_spill(trm_collector *self, trm_err *err)
                   .suffix = suffix_of(self),
                   .first = trm_record_load(buffer->records),
                   .pair_bytes = average < PREFETCH_BYTES_MAX ? average : PREFETCH_BYTES_MAX};
-    s.in_entries = fit_in_entries(&s, bytes);
+    order_entries(&s, bytes);
     self->paths.spills_in_entries += s.in_entries;
     self->paths.spills_bypassing += buffer->fold && !buffer->looks_up;
-    sort(&s);
     for (uint32_t i = 0, from = 0; i < self->options.partitions && status == TRM_OK; from = self->ends[i++]) {
         if (from == self->ends[i])
             continue;

@@ -33,22 +33,15 @@ void trm_fold_init(trm_fold *self, void (*call)(void *into, const void *value), 
         self->op = row->numbers == 1 ? (trm_fold_op)self->number[0] : TRM_FOLD_OP_ROW;
 }
 
-void trm_fold_slowly(const trm_fold *self, void *into, const void *value)
+void trm_fold_call(const trm_fold *self, void *into, const void *value)
 {
-    uint8_t *to = into;
-    if (self->op == TRM_FOLD_OP_CALL) {
-        uint64_t aligned[2][TRM_FOLD_NUMBERS_MAX];
-        trm_copy_words(aligned[0], into, self->bytes);
-        trm_copy_words(aligned[1], value, self->bytes);
-        current = self;
-        self->call(aligned[0], aligned[1]);
-        current = NULL;
-        trm_copy_words(into, aligned[0], self->bytes);
-        return;
-    }
-    for (size_t i = 0; i < self->bytes / 8; i++, to += 8)
-        trm_store_u64(to, trm_fold_u64((trm_fold_op)self->number[i], trm_load_u64(to),
-                                       trm_load_u64((const uint8_t *)value + 8 * i)));
+    uint64_t aligned[2][TRM_FOLD_NUMBERS_MAX];
+    trm_copy_words(aligned[0], into, self->bytes);
+    trm_copy_words(aligned[1], value, self->bytes);
+    current = self;
+    self->call(aligned[0], aligned[1]);
+    current = NULL;
+    trm_copy_words(into, aligned[0], self->bytes);
 }
 
 static void fold_each(int what, void *into, const void *value)

@@ -95,15 +95,32 @@ static inline uint64_t trm_fold_u64(trm_fold_op op, uint64_t a, uint64_t b)
     return a;
 }
 
-/* Works for any fold: folds `value` into `into`. Both may be unaligned. */
-void trm_fold_slowly(const trm_fold *self, void *into, const void *value);
-static inline void trm_fold_into(const trm_fold *self, void *into, const void *value)
+/* trm_fold_into for a user's function. */
+void trm_fold_call(const trm_fold *self, void *into, const void *value);
+
+__attribute__((always_inline)) static inline void trm_fold_number(trm_fold_op op, void *into,
+                                                                  const void *value)
+{
+    uint64_t a = trm_load_u64(into), b = trm_load_u64(value);
+    trm_store_u64(into, op == TRM_FOLD_OP_SUM_U64   ? a + b /* sums need no jump table */
+                        : op == TRM_FOLD_OP_SUM_F64 ? trm_fold_u64(TRM_FOLD_OP_SUM_F64, a, b)
+                                                    : trm_fold_u64(op, a, b));
+}
+
+/* Folds `value` into `into`. Both may be unaligned. */
+__attribute__((always_inline)) static inline void trm_fold_into(const trm_fold *self, void *into,
+                                                                const void *value)
 {
     if (self->op > TRM_FOLD_OP_ROW)
-        trm_store_u64(into, trm_fold_u64(self->op, trm_load_u64(into), trm_load_u64(value)));
+        trm_fold_number(self->op, into, value);
+    else if (self->op == TRM_FOLD_OP_CALL)
+        trm_fold_call(self, into, value);
     else
-        trm_fold_slowly(self, into, value);
+        for (size_t i = 0; i < self->bytes / 8; i++)
+            trm_fold_number((trm_fold_op)self->number[i], (uint8_t *)into + 8 * i,
+                            (const uint8_t *)value + 8 * i);
 }
+
 /* The same for a row of one number. */
 static inline uint64_t trm_fold_one(const trm_fold *self, uint64_t into, uint64_t value)
 {

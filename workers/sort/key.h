@@ -15,18 +15,24 @@ typedef struct trm_key16 {
     uint64_t low, high; /* as loaded: byte 0 is the lowest of `low` */
 } trm_key16;
 
-extern const uint64_t trm_key_masks[17][2];
+extern const uint64_t trm_key_masks[17][2] __attribute__((visibility("hidden")));
 
 #define TRM_KEY_PAGE_BYTES 4096u
 
 /* Slow path: never reads past the key. */
 trm_key16 trm_key16_load_exactly(const void *key, size_t len);
 
+/* Whether trm_key16_load is quick at this address. After this test it compiles to no call. */
+static inline bool trm_key16_in_page(const void *key)
+{
+    return __builtin_expect(((uintptr_t)key & (TRM_KEY_PAGE_BYTES - 1)) <= TRM_KEY_PAGE_BYTES - 16, 1);
+}
+
 /* Loads up to 16 bytes. Reads past the key's end, but never into another page. */
-static inline trm_key16 trm_key16_load(const void *key, size_t len)
+__attribute__((always_inline)) static inline trm_key16 trm_key16_load(const void *key, size_t len)
 {
 #ifndef TRM_SANITIZED
-    if (__builtin_expect(((uintptr_t)key & (TRM_KEY_PAGE_BYTES - 1)) <= TRM_KEY_PAGE_BYTES - 16, 1)) {
+    if (trm_key16_in_page(key)) {
         __asm__("" : "+r"(key)); /* the compiler must not know where the key ends */
         const uint64_t *mask = trm_key_masks[len < 16 ? len : 16];
         return (trm_key16){trm_load_u64(key) & mask[0], trm_load_u64((const uint8_t *)key + 8) & mask[1]};
@@ -36,7 +42,7 @@ static inline trm_key16 trm_key16_load(const void *key, size_t len)
 }
 
 /* Whether one of the first `len` bytes, at most 16, is zero (Warren, Hacker's Delight, 6-1). */
-static inline bool trm_key16_has_zero(trm_key16 k, size_t len)
+__attribute__((always_inline)) static inline bool trm_key16_has_zero(trm_key16 k, size_t len)
 {
     const uint64_t ones = 0x0101010101010101ull, *mask = trm_key_masks[len];
     return (((k.low - ones) & ~k.low & mask[0]) | ((k.high - ones) & ~k.high & mask[1])) & ones << 7;

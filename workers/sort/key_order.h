@@ -76,9 +76,10 @@ __attribute__((always_inline)) static inline bool trm_key_encode_short(const trm
         *out_len = key_len + 4;
         if (trm_key16_has_zero(*out, key_len))
             return false;
-        uint64_t last = (uint64_t)source << (key_len + 3) % 8 * 8;
-        out->low |= key_len + 3 < 8 ? last : 0;
-        out->high |= key_len + 3 < 8 ? 0 : last;
+        if (source && key_len + 3 < 8)
+            out->low |= (uint64_t)source << (key_len + 3) * 8;
+        else if (source)
+            out->high |= (uint64_t)source << (key_len + 3 - 8) * 8;
     } else if (self->form == TRM_KEY_INTEGERS && key_len == 16 && !tail) {
         *out = (trm_key16){__builtin_bswap64(trm_load_u64(key)) ^ self->flip[0],
                            __builtin_bswap64(trm_load_u64((const uint8_t *)key + 8)) ^ self->flip[1]};

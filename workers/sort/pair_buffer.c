@@ -11,7 +11,6 @@
 #define SLOTS_MAX (8u << 20)
 #define KEYS_ON_TRIAL (64u << 10) /* from here on a table must earn its growth … */
 #define KEYS_PER_HIT 7u           /* … with a hit for so many new keys */
-#define KEYS_CACHED 4096u         /* so many records need no prefetch */
 
 /* ---- The table ------------------------------------------------------------------- */
 
@@ -23,7 +22,7 @@ static size_t slots_of(const trm_pair_buffer *self)
 /* Each size of table has a place of its own, before that of the next smaller one. */
 static void take_table(trm_pair_buffer *self, size_t slots)
 {
-    self->slots = (uint64_t *)self->records - 2 * slots;
+    self->slots = self->tables_end - 2 * slots;
     self->shift = 32 - (unsigned)__builtin_ctzll(slots);
     self->keys_max = slots < SLOTS_SPARSE && slots < self->slots_max ? slots / 8 : slots / 2;
     self->hits_before = self->hits;
@@ -58,7 +57,7 @@ static bool review_table(trm_pair_buffer *self)
     bool largest = slots_of(self) == self->slots_max;
     bool finds = (self->hits - self->hits_before) * KEYS_PER_HIT >= self->keys - self->keys_before;
     if (!finds && (largest || (self->keys >= KEYS_ON_TRIAL && !self->trusts)))
-        self->looks_up = false;
+        self->looks_up = self->traces = false;
     else if (largest)
         return false;
     else
@@ -68,23 +67,28 @@ static bool review_table(trm_pair_buffer *self)
 
 /* ---- Spills ---------------------------------------------------------------------- */
 
-void trm_pair_buffer_init(trm_pair_buffer *self, trm_arena arena, const trm_fold *fold, uint64_t seed,
-                          uint32_t partitions, bool at_once)
+void trm_pair_buffer_init(trm_pair_buffer *self, const trm_pair_buffer_options *options)
 {
-    size_t slots = fold ? SLOTS_FIRST : 0;
-    while (fold && slots < SLOTS_MAX && 4 * slots * sizeof *self->slots <= arena.bytes / 3)
+    trm_arena arena = options->arena;
+    size_t slots = options->fold ? SLOTS_FIRST : 0;
+    size_t trace_bytes = options->fold && options->loops ? arena.bytes / 32 * 8 : 0;
+    arena.bytes -= trace_bytes;
+    self->trace = trace_bytes ? (uint32_t *)(arena.base + arena.bytes) : NULL;
+    self->trace_room = trace_bytes / sizeof *self->trace;
+    while (slots && slots < SLOTS_MAX && 4 * slots * sizeof *self->slots <= arena.bytes / 3)
         slots *= 2;
-    size_t tables = 2 * slots * sizeof *self->slots, wanted = (size_t)partitions * PARTITION_BYTES;
+    size_t tables = 2 * slots * sizeof *self->slots, wanted = (size_t)options->partitions * PARTITION_BYTES;
     assert(tables + SLACK <= arena.bytes / 2);
-    self->fold = fold;
-    self->seed = seed;
-    self->queued_max = at_once ? 1 : TRM_PAIR_QUEUE;
+    self->fold = options->fold;
+    self->seed = options->seed;
+    self->queued_max = options->at_once ? 1 : TRM_PAIR_QUEUE;
     self->slots_max = slots;
-    self->records = arena.base + tables;
+    self->records = arena.base;
+    self->tables_end = (uint64_t *)(arena.base + arena.bytes);
     self->capacity = arena.bytes - tables - SLACK;
     self->capacity = self->capacity < TRM_SORT_BYTES_MAX ? self->capacity : TRM_SORT_BYTES_MAX;
     wanted = wanted > LIMIT_FIRST ? wanted : LIMIT_FIRST;
-    self->limit_first = wanted < self->capacity ? wanted : self->capacity;
+    self->limit_first = wanted < self->capacity && !self->trace ? wanted : self->capacity;
 }
 
 static bool extend(trm_pair_buffer *self)
@@ -101,19 +105,22 @@ static void clear(trm_pair_buffer *self)
     self->room = self->limit;
     self->count = self->keys = 0;
     self->hits = 0;
+    self->traced = 0;
     self->looks_up = self->fold != NULL;
     if (self->fold)
         take_table(self, SLOTS_FIRST);
 }
 
-void trm_pair_buffer_begin(trm_pair_buffer *self)
+void trm_pair_buffer_begin(trm_pair_buffer *self, trm_pair_trace before)
 {
     self->limit = self->limit_first;
     self->count_max = SIZE_MAX;
     self->queued = self->spills = 0;
     self->key_bytes_queued = 0;
     self->bytes_in = self->pairs_spilled = 0;
-    self->trusts = false;
+    self->trusts = self->traces = self->trace != NULL;
+    self->replays = self->traces && before.pairs;
+    self->before = before;
     clear(self);
 }
 
@@ -121,6 +128,7 @@ void trm_pair_buffer_spilled(trm_pair_buffer *self, size_t written)
 {
     uint64_t pairs = self->count + self->hits;
     self->pairs_spilled += pairs;
+    self->traces = self->replays = false;
     self->trusts = written <= pairs / 4 * 3;
     if (++self->spills % SPILLS_PER_DOUBLING == 0 || self->trusts)
         extend(self);
@@ -162,8 +170,7 @@ bool trm_pair_buffer_append(trm_pair_buffer *self, const void *key, size_t key_l
 
 bool trm_pair_buffer_queue(trm_pair_buffer *self, const void *key, size_t key_len, const void *value)
 {
-    uint64_t hash = trm_key_hash_seeded(key, key_len, self->seed);
-    trm_queued_pair *pair = trm_pair_buffer_push(self, hash, key_len, value, self->fold->bytes);
+    trm_queued_pair *pair = &self->queue[self->queued];
     bool copied = true;
     if (key_len <= TRM_PAIR_KEY_SHORT) {
         pair->key.words = trm_key16_load(key, key_len);
@@ -174,6 +181,7 @@ bool trm_pair_buffer_queue(trm_pair_buffer *self, const void *key, size_t key_le
         pair->key.bytes = key;
         copied = false;
     }
+    trm_pair_buffer_push(self, key_len, value, self->fold->bytes);
     return copied && self->queued < self->queued_max;
 }
 
@@ -199,88 +207,183 @@ __attribute__((noinline)) static bool insert(trm_pair_buffer *self, unsigned i)
     return true;
 }
 
-/* Returns the value of a record if it has the pair's key, or NULL. Their tags are equal. */
-__attribute__((always_inline)) static inline uint8_t *value_if_same(uint8_t *record,
-                                                                    const trm_queued_pair *pair, size_t head)
+/* Whether a record has the pair's key. `head` is what precedes a short key. */
+__attribute__((always_inline)) static inline bool has_key(const uint8_t *record, const trm_queued_pair *pair,
+                                                          size_t head)
 {
     if (__builtin_expect(pair->key_len <= TRM_PAIR_KEY_SHORT, 1)) {
         const uint64_t *mask = trm_key_masks[pair->key_len];
-        uint64_t differ = ((trm_load_u64(record + head) ^ pair->key.words.low) & mask[0]) |
-                          ((trm_load_u64(record + head + 8) ^ pair->key.words.high) & mask[1]);
-        return differ ? NULL : record + head + pair->key_len;
+        return !(((trm_load_u64(record + head) ^ pair->key.words.low) & mask[0]) |
+                 ((trm_load_u64(record + head + 8) ^ pair->key.words.high) & mask[1]) |
+                 (record[0] ^ pair->key_len));
     }
     trm_stored_pair stored = trm_record_load(record);
-    bool same = stored.key_len == pair->key_len && memcmp(stored.key, pair->key.bytes, pair->key_len) == 0;
-    return same ? record + (stored.value - record) : NULL;
+    return stored.key_len == pair->key_len && memcmp(stored.key, pair->key.bytes, pair->key_len) == 0;
 }
 
-/* Folds queued pairs into their records, from `i` on, and returns the first that has none. Inlined per fold,
- * to avoid a switch per pair. */
-__attribute__((always_inline)) static inline unsigned fold_known(trm_pair_buffer *self, unsigned i,
-                                                                 trm_fold_op op)
+static inline uint8_t *value_of(uint8_t *record, const trm_queued_pair *pair, size_t head)
 {
-    const uint64_t *slots = self->slots;
-    uint8_t *records = self->records;
-    size_t mask = slots_of(self) - 1, bytes = op > TRM_FOLD_OP_ROW ? 8 : self->fold->bytes, key_bytes = 0;
-    size_t head = bytes > TRM_RECORD_SHORT_MAX ? 3 : 2;
-    unsigned first = i, shift = self->shift, queued = self->queued;
-    for (; i < queued; i++) {
-        const trm_queued_pair *pair = &self->queue[i];
-        uint8_t *into = NULL;
-        for (size_t at = pair->tag >> shift; slots[at]; at = (at + 1) & mask)
-            if (slots[at] >> 32 == pair->tag &&
-                (into = value_if_same(records + (uint32_t)slots[at], pair, head)))
-                break;
-        if (!into)
-            break;
-        key_bytes += pair->key_len;
-        if (op > TRM_FOLD_OP_ROW)
-            trm_store_u64(into, trm_fold_u64(op, trm_load_u64(into), pair->value));
-        else
-            trm_fold_slowly(self->fold, into, queued_value(self, i));
-    }
-    self->hits += i - first;
-    self->bytes_in += key_bytes + (i - first) * bytes;
-    return i;
+    if (__builtin_expect(pair->key_len > TRM_PAIR_KEY_SHORT, 0))
+        head += trm_varint_bytes(pair->key_len) - 1;
+    return record + head + pair->key_len;
 }
 
-__attribute__((always_inline)) static inline unsigned settle(trm_pair_buffer *self, trm_fold_op op)
+__attribute__((always_inline)) static inline void fold_into(const trm_pair_buffer *self, trm_fold_op op,
+                                                            uint8_t *into, unsigned i)
 {
-    unsigned i = 0;
-    while ((i = self->looks_up ? fold_known(self, i, op) : i) < self->queued && insert(self, i))
-        i++;
-    return i;
+    if (op > TRM_FOLD_OP_ROW)
+        trm_store_u64(into, trm_fold_u64(op, trm_load_u64(into), self->queue[i].value));
+    else
+        trm_fold_into(self->fold, into, queued_value(self, i));
 }
 
-/* The slots have arrived by now. A key is nearly always in its first slot or the next. */
-__attribute__((always_inline)) static inline void prefetch_records(const trm_pair_buffer *self)
+/* Returns the record with the pair's key, or NULL. */
+static uint8_t *find(const trm_pair_buffer *self, const trm_queued_pair *pair, size_t head)
 {
     size_t mask = slots_of(self) - 1;
-    for (unsigned i = 0; i < self->queued; i++) {
+    for (size_t at = pair->tag >> self->shift; self->slots[at]; at = (at + 1) & mask)
+        if (self->slots[at] >> 32 == pair->tag &&
+            has_key(self->records + (uint32_t)self->slots[at], pair, head))
+            return self->records + (uint32_t)self->slots[at];
+    return NULL;
+}
+
+/* The first step, when the slots have arrived: finds each pair's likely record and prefetches it. */
+static void find_slots(trm_pair_buffer *self)
+{
+    const uint64_t *slots = self->slots;
+    const uint8_t *records = self->records;
+    size_t mask = slots_of(self) - 1;
+    for (unsigned i = 0, queued = self->queued, shift = self->shift; i < queued; i++) {
         uint32_t tag = self->queue[i].tag;
-        size_t at = tag >> self->shift;
-        at = (at + (self->slots[at] >> 32 != tag)) & mask;
-        const uint8_t *record = self->records + (uint32_t)self->slots[at];
-        __builtin_prefetch(record, 1);
-        __builtin_prefetch(record + 2 + self->queue[i].key_len + 7, 1);
+        size_t at = tag >> shift;
+        at += (slots[at] >> 32 != tag) & (slots[at] != 0); /* too often for a branch */
+        while (slots[at & mask] >> 32 != tag && slots[at & mask])
+            at++;
+        uint64_t slot = self->found[i] = slots[at & mask];
+        __builtin_prefetch(records + (uint32_t)slot, 1);
+        __builtin_prefetch(records + (uint32_t)slot + 2 + self->queue[i].key_len + 7, 1);
     }
+}
+
+/* The second step: folds or inserts the pairs in order, and returns how many. */
+__attribute__((always_inline)) static inline unsigned look_up(trm_pair_buffer *self, trm_fold_op op,
+                                                              size_t bytes, size_t head)
+{
+    uint32_t unused[TRM_PAIR_QUEUE], *trace = self->traces ? self->trace + self->traced : unused;
+    uint8_t *records = self->records;
+    size_t key_bytes = 0, hits = 0;
+    unsigned i = 0, queued = self->queued;
+    for (bool looks_up = true; i < queued; i++) {
+        const trm_queued_pair *pair = &self->queue[i];
+        uint8_t *record = records + (uint32_t)self->found[i];
+        bool found = self->found[i] && looks_up && has_key(record, pair, head);
+        if (__builtin_expect(!found, 0) && !(looks_up && (record = find(self, pair, head)))) {
+            self->hits += hits;
+            self->bytes_in += key_bytes + hits * bytes;
+            hits = key_bytes = 0;
+            trace[i] = (uint32_t)(self->at - records);
+            if (!insert(self, i))
+                break;
+            looks_up = self->looks_up;
+            continue;
+        }
+        trace[i] = (uint32_t)(record - records);
+        hits++;
+        key_bytes += pair->key_len;
+        fold_into(self, op, value_of(record, pair, head), i);
+    }
+    self->hits += hits;
+    self->bytes_in += key_bytes + hits * bytes;
+    self->traced += i;
+    return i;
+}
+
+/* ---- Replaying ------------------------------------------------------------------- */
+
+/* Folds the pairs into the records that the trace names, as long as those have their keys. Returns how many.
+ */
+__attribute__((always_inline)) static inline unsigned replay(trm_pair_buffer *self, trm_fold_op op,
+                                                             size_t bytes, size_t head)
+{
+    const uint32_t *trace = self->trace + self->traced;
+    uint8_t *records = self->records, *at = self->at;
+    size_t key_bytes = 0, fresh = 0, left = self->before.pairs - self->traced;
+    unsigned i = 0, end = left < self->queued ? (unsigned)left : self->queued;
+    for (; i < end && has_key(records + trace[i], &self->queue[i], head); i++) {
+        uint8_t *into = value_of(records + trace[i], &self->queue[i], head);
+        key_bytes += self->queue[i].key_len;
+        if (into < at) {
+            fold_into(self, op, into, i);
+        } else {
+            trm_copy_words(into, bytes == 8 ? &self->queue[i].value : self->values[i], bytes);
+            at = into + bytes;
+            fresh++;
+        }
+    }
+    self->at = at;
+    self->count += fresh;
+    self->hits += i - fresh;
+    self->bytes_in += key_bytes + i * bytes;
+    self->traced += i;
+    return i;
+}
+
+/* Builds the table as the pairs so far would have. They have all been through it before, without a spill. */
+static void stop_replaying(trm_pair_buffer *self)
+{
+    const uint8_t *next = self->records;
+    self->replays = false;
+    self->hits = 0;
+    for (size_t i = 0; i < self->traced; i++) {
+        if (self->records + self->trace[i] != next) {
+            self->hits++;
+            continue;
+        }
+        trm_stored_pair stored = trm_record_load(next);
+        trm_queued_pair pair = {.key.bytes = stored.key, .key_len = (uint32_t)stored.key_len};
+        if (stored.key_len <= TRM_PAIR_KEY_SHORT)
+            pair.key.words = trm_key16_load(stored.key, stored.key_len);
+        bool fits = self->keys < self->keys_max || (review_table(self) && self->looks_up);
+        assert(fits);
+        place(self->slots, slots_of(self) - 1, self->shift,
+              (uint64_t)trm_pair_tag(self, &pair, stored.key_len) << 32 | self->trace[i]);
+        self->keys++;
+        self->room -= stored.key_len + stored.value_len + TRM_PAIR_OVERHEAD;
+        next = stored.value + stored.value_len;
+    }
+    for (unsigned i = 0; i < self->queued; i++)
+        self->queue[i].tag = trm_pair_tag(self, &self->queue[i], self->queue[i].key_len);
+}
+
+/* ---- Settling -------------------------------------------------------------------- */
+
+/* Returns how many pairs it has added. Inlined per fold, to avoid a switch per pair. */
+__attribute__((always_inline)) static inline unsigned add_queued(trm_pair_buffer *self, trm_fold_op op)
+{
+    size_t bytes = op > TRM_FOLD_OP_ROW ? 8 : self->fold->bytes, head = bytes > TRM_RECORD_SHORT_MAX ? 3 : 2;
+    if (self->replays)
+        return replay(self, op, bytes, head);
+    self->traces &= self->traced + 2 * TRM_PAIR_QUEUE <= self->trace_room;
+    find_slots(self);
+    return look_up(self, op, bytes, head);
 }
 
 bool trm_pair_buffer_settle(trm_pair_buffer *self)
 {
-    if (!self->queued)
-        return true;
-    if (self->keys > KEYS_CACHED)
-        prefetch_records(self);
-    trm_fold_op op = self->fold->op;
-    unsigned done = op == TRM_FOLD_OP_SUM_U64   ? settle(self, TRM_FOLD_OP_SUM_U64)
-                    : op == TRM_FOLD_OP_SUM_F64 ? settle(self, TRM_FOLD_OP_SUM_F64)
-                                                : settle(self, op);
-    self->queued -= done;
-    if (self->queued) {
+    while (self->queued) {
+        trm_fold_op op = self->fold->op;
+        unsigned done = op == TRM_FOLD_OP_SUM_U64   ? add_queued(self, TRM_FOLD_OP_SUM_U64)
+                        : op == TRM_FOLD_OP_SUM_F64 ? add_queued(self, TRM_FOLD_OP_SUM_F64)
+                                                    : add_queued(self, op);
+        self->queued -= done;
+        if (!self->queued)
+            break;
         memmove(self->queue, self->queue + done, self->queued * sizeof *self->queue);
         memmove(self->values, self->values + done, self->queued * sizeof *self->values);
-        return false;
+        if (!self->replays)
+            return false;
+        stop_replaying(self);
     }
     self->key_bytes_queued = 0;
     return true;

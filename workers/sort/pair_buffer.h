@@ -1,6 +1,6 @@
 /* The pairs of one data set between two spills, as records of run.h in the order in which they came.
  *
- *     arena:  [ … ← hash tables │ records → … │ room for two sort entries per record ]
+ *     arena:  [ records → … │ room for two sort entries per record │ … ← hash tables │ trace ]
  *
  * With a fold, a hash table finds the record of a key, and a value is folded into it in place. The table
  * grows only while it finds keys. Otherwise pairs bypass it until the next spill, which folds equal keys
@@ -9,8 +9,13 @@
  * The buffer uses only the start of a large arena, which stays in the processor's caches and needs no fresh
  * pages. It takes more if that saves output, if there are many partitions, or after several spills.
  *
- * Every decision depends on the pairs and the options alone, so sums of doubles are the same in each
- * attempt. */
+ * The task of a loop often emits the same keys in the same order in every round. So it may keep a *trace*:
+ * the record of each pair. The next task finds the records still there and *replays* the trace: it compares
+ * each key with its record, and needs neither the table nor a sort. At the first other key it builds the
+ * table that it would have had by then.
+ *
+ * Apart from that, which changes no result, every decision depends on the pairs and the options alone, so
+ * sums of doubles are the same in each attempt. */
 #ifndef TRM_WORKERS_PAIR_BUFFER_H
 #define TRM_WORKERS_PAIR_BUFFER_H
 
@@ -30,10 +35,16 @@ typedef struct trm_queued_pair {
         trm_key16 words;
         const uint8_t *bytes; /* of a key that is not short */
     } key;
-    uint32_t tag; /* 27 bits of the hash, then the key's length up to 31 */
+    uint32_t tag; /* from the hash; never 0 */
     uint32_t key_len;
     uint64_t value; /* if it is one number */
 } trm_queued_pair;
+
+/* What a task has left in a buffer's arena. Zero it whenever anything else writes there. */
+typedef struct trm_pair_trace {
+    size_t pairs;
+    bool sorted; /* the spill has left its order too */
+} trm_pair_trace;
 
 typedef struct trm_pair_buffer {
     uint8_t *at; /* where the next record goes */
@@ -46,8 +57,12 @@ typedef struct trm_pair_buffer {
     unsigned shift;  /* the first slot to try: tag >> shift */
     uint64_t seed;
     const trm_fold *fold; /* NULL: none */
+    uint32_t *trace;      /* NULL: none is kept */
+    size_t traced;        /* pairs so far, while `traces` */
+    bool traces, replays;
 
     uint8_t *records;
+    uint64_t *tables_end;
     size_t limit, limit_first, capacity;
     size_t keys, keys_max, slots_max;
     uint64_t hits, hits_before; /* since the spill; up to the table's last growth */
@@ -55,17 +70,29 @@ typedef struct trm_pair_buffer {
     bool trusts; /* the last spill showed that keys repeat */
     uint32_t spills;
     uint64_t pairs_spilled; /* since begin */
+    size_t trace_room;
+    trm_pair_trace before; /* that is replayed */
     size_t key_bytes_queued;
     trm_queued_pair queue[TRM_PAIR_QUEUE];
+    uint64_t found[TRM_PAIR_QUEUE]; /* while settling: the first slot with the pair's tag, or 0 */
     uint64_t values[TRM_PAIR_QUEUE][TRM_FOLD_NUMBERS_MAX + 1]; /* of several numbers */
     uint8_t long_keys[TRM_PAIR_QUEUE_KEY_BYTES];
 } trm_pair_buffer;
 
-/* Borrows the arena, of at least 64 KiB, and `fold`. With `at_once` no pair waits in the queue. */
-void trm_pair_buffer_init(trm_pair_buffer *self, trm_arena arena, const trm_fold *fold, uint64_t seed,
-                          uint32_t partitions, bool at_once);
-/* Forgets all pairs and all that was learnt from them. Call it before the first pair. */
-void trm_pair_buffer_begin(trm_pair_buffer *self);
+typedef struct trm_pair_buffer_options {
+    trm_arena arena;      /* at least 64 KiB */
+    const trm_fold *fold; /* NULL: none */
+    uint64_t seed;
+    uint32_t partitions;
+    bool at_once; /* no pair waits in the queue */
+    bool loops;   /* with a fold: keep a trace, and therefore spill as late as possible */
+} trm_pair_buffer_options;
+
+/* Borrows the arena and the fold. */
+void trm_pair_buffer_init(trm_pair_buffer *self, const trm_pair_buffer_options *options);
+/* Forgets all pairs and all that was learnt from them. Call it before the first pair. `before` is what a
+ * buffer with the same arena and fold has left, or zero. */
+void trm_pair_buffer_begin(trm_pair_buffer *self, trm_pair_trace before);
 /* Forgets the records, of which a spill has left `written`. Keeps the queue. */
 void trm_pair_buffer_spilled(trm_pair_buffer *self, size_t written);
 
@@ -83,20 +110,32 @@ static inline trm_sort_entry *trm_pair_buffer_entries(const trm_pair_buffer *sel
     return (trm_sort_entry *)(self->at + (-(uintptr_t)self->at & 63));
 }
 
-/* Queues a pair, except for its key, which the caller stores. */
-static inline trm_queued_pair *trm_pair_buffer_push(trm_pair_buffer *self, uint64_t hash, size_t key_len,
-                                                    const void *value, size_t value_len)
+static inline uint32_t trm_pair_tag(const trm_pair_buffer *self, const trm_queued_pair *pair, size_t len)
 {
-    unsigned i = self->queued++;
-    uint32_t tag = ((uint32_t)(hash >> 32) & ~31u) | (uint32_t)(key_len < 30 ? key_len + 1 : 31);
+    uint64_t hash = len <= TRM_PAIR_KEY_SHORT ? trm_key16_hash(pair->key.words, len, self->seed)
+                                              : trm_key_hash_long(pair->key.bytes, len, self->seed);
+    return (uint32_t)(hash >> 32) | 1;
+}
+
+/* Queues the pair whose key the caller has stored at the end of the queue. */
+__attribute__((always_inline)) static inline void trm_pair_buffer_push(trm_pair_buffer *self, size_t key_len,
+                                                                       const void *value, size_t value_len)
+{
+    unsigned i = self->queued;
     trm_queued_pair *pair = &self->queue[i];
-    __builtin_prefetch(&self->slots[tag >> self->shift]);
-    pair->tag = tag;
-    pair->key_len = (uint32_t)key_len;
     pair->value = trm_load_u64(value);
+    pair->key_len = (uint32_t)key_len;
+    if (self->replays) {
+        const uint8_t *record = self->records + self->trace[self->traced + i];
+        __builtin_prefetch(record, 1);
+        __builtin_prefetch(record + key_len + 9, 1);
+    } else {
+        uint32_t tag = pair->tag = trm_pair_tag(self, pair, key_len);
+        __builtin_prefetch(&self->slots[tag >> self->shift]);
+    }
+    self->queued = i + 1;
     if (value_len > 8)
         trm_copy_words(self->values[i], value, value_len);
-    return pair;
 }
 
 /* The fast way to add a pair with a short key, whose value fits the fold and has at most TRM_RECORD_SHORT_MAX
@@ -109,8 +148,10 @@ __attribute__((always_inline)) static inline bool trm_pair_buffer_add_short(trm_
     if (self->looks_up) {
         if (self->queued + 1 >= self->queued_max)
             return false;
-        uint64_t hash = trm_key16_hash(key, key_len, self->seed);
-        trm_pair_buffer_push(self, hash, key_len, value, value_len)->key.words = key;
+        if (key_len > TRM_PAIR_KEY_SHORT)
+            __builtin_unreachable();
+        self->queue[self->queued].key.words = key;
+        trm_pair_buffer_push(self, key_len, value, value_len);
         return true;
     }
     size_t len = key_len + value_len;

@@ -132,6 +132,7 @@ __attribute__((always_inline)) static inline bool emit_short(const trm_attempt *
     trm_key16 words;
     size_t len;
     return route->buffer && route->mode == self->mode && value_len - route->value_min <= route->value_span &&
+           trm_key16_in_page(key) &&
            trm_key_encode_short(&route->keys, route->source, key, key_len, &words, &len) &&
            trm_pair_buffer_add_short(route->buffer, words, len, value, value_len);
 }
@@ -150,10 +151,20 @@ __attribute__((noinline)) static void emit_any(trm_attempt *self, const void *ke
         trm_attempt_escape(self, status);
 }
 
+__attribute__((noinline)) static void emit_routed(trm_attempt *self, const void *key, size_t key_len,
+                                                  const void *value, size_t value_len)
+{
+    if (!emit_short(self, &self->route[0], key, key_len, value, value_len))
+        emit_any(self, key, key_len, value, value_len);
+}
+
+/* A value of one number has a copy of the route's code to itself, which needs no call and few registers. */
 void trm_emit(trm_task *task, const void *key, size_t key_len, const void *value, size_t value_len)
 {
     trm_attempt *self = attempt_of(task);
-    if (!emit_short(self, &self->route[0], key, key_len, value, value_len))
+    if (value_len != 8 && self->route[0].buffer)
+        emit_routed(self, key, key_len, value, value_len);
+    else if (value_len != 8 || !emit_short(self, &self->route[0], key, key_len, value, 8))
         emit_any(self, key, key_len, value, value_len);
 }
 
@@ -233,12 +244,21 @@ __attribute__((noinline)) static void emit_any_to(trm_attempt *self, unsigned ou
         trm_attempt_escape(self, status);
 }
 
+__attribute__((noinline)) static void emit_routed_to(trm_attempt *self, unsigned output, const void *key,
+                                                     size_t key_len, const void *value, size_t value_len)
+{
+    if (!emit_short(self, &self->route[output], key, key_len, value, value_len))
+        emit_any_to(self, output, key, key_len, value, value_len);
+}
+
 void trm_emit_to(trm_task *task, unsigned output, const void *key, size_t key_len, const void *value,
                  size_t value_len)
 {
     trm_attempt *self = attempt_of(task);
-    if (self->mode != TRM_EMIT_PART || output >= TRM_OUTPUTS_MAX ||
-        !emit_short(self, &self->route[output], key, key_len, value, value_len))
+    bool routed = self->mode == TRM_EMIT_PART && output < TRM_OUTPUTS_MAX;
+    if (routed && value_len != 8)
+        emit_routed_to(self, output, key, key_len, value, value_len);
+    else if (!routed || !emit_short(self, &self->route[output], key, key_len, value, 8))
         emit_any_to(self, output, key, key_len, value, value_len);
 }
 
@@ -282,11 +302,35 @@ __attribute__((always_inline)) static inline bool fetch(trm_records *self)
     return !self->ended;
 }
 
-const trm_record *trm_next(trm_records *self)
+/* Returns the next value if it is at hand and short, without a call. */
+__attribute__((always_inline)) static inline const trm_record *next_ready(trm_records *self)
+{
+    trm_group *group = self->group;
+    if (!group->ready || self->attempt->thread != trm_thread_mark())
+        return NULL;
+    const uint8_t *at = group->record;
+    size_t key_len = at[0], len = at[1];
+    if (key_len > TRM_RECORD_SHORT_MAX || len > 16)
+        return NULL;
+    group->ready--;
+    group->record = at + 2 + key_len + len;
+    self->record.data = trm_attempt_show_value(self->attempt->rooms->value, at + 2 + key_len, len);
+    self->record.len = len;
+    self->values++;
+    return &self->record;
+}
+
+__attribute__((noinline)) static const trm_record *next_any(trm_records *self)
 {
     bool any = fetch(self);
     self->held = false;
     return any ? &self->record : NULL;
+}
+
+const trm_record *trm_next(trm_records *self)
+{
+    const trm_record *ready = self->group && !self->held ? next_ready(self) : NULL;
+    return ready ? ready : next_any(self);
 }
 
 static void check_source(const trm_records *self, unsigned source)
@@ -307,7 +351,7 @@ static void check_source(const trm_records *self, unsigned source)
     trm_attempt_misuse(attempt);
 }
 
-const trm_record *trm_next_from(trm_records *self, unsigned source)
+__attribute__((noinline)) static const trm_record *next_any_from(trm_records *self, unsigned source)
 {
     if (!self->by_source || source >= self->attempt->shape->sources)
         check_source(self, source);
@@ -318,6 +362,13 @@ const trm_record *trm_next_from(trm_records *self, unsigned source)
             return self->held ? NULL : &self->record;
     }
     return NULL;
+}
+
+const trm_record *trm_next_from(trm_records *self, unsigned source)
+{
+    const trm_record *ready =
+        self->by_source && self->record.source == source && !self->held ? next_ready(self) : NULL;
+    return ready ? ready : next_any_from(self, source);
 }
 
 static uint32_t find_side(trm_attempt *self, const char *name)

@@ -31,6 +31,10 @@ static uint64_t record_bytes_max(const trm_executor_env *env)
 
 static trm_status need_arena(trm_attempt *self)
 {
+    const trm_job *reduced = self->stage.kind == TRM_STAGE_REDUCE ? self->job : NULL;
+    if (self->traced_job != reduced)
+        memset(self->traces, 0, sizeof self->traces);
+    self->traced_job = reduced;
     if (self->arena.base)
         return TRM_OK;
     const trm_executor_env *env = self->env;
@@ -435,15 +439,15 @@ static bool merges_and_collects(const trm_attempt *self)
     return self->stage.partitions && trm_stages_reads_runs(self->env->stages, self->stage_number);
 }
 
-/* The part of the arena for the merge or the collector. If the task uses both, the merge gets the first
- * half. */
+/* The part of the arena for the merge or the collector. If the task uses both, the collector gets the
+ * first half, whose pages earlier maps have made resident. */
 static trm_arena share_of(const trm_attempt *self, bool merges)
 {
     size_t half = self->arena.bytes / 2 / TRM_ARENA_PAGE_BYTES * TRM_ARENA_PAGE_BYTES;
     if (!merges_and_collects(self))
         return self->arena;
-    return merges ? (trm_arena){self->arena.base, half}
-                  : (trm_arena){self->arena.base + half, self->arena.bytes - half};
+    return !merges ? (trm_arena){self->arena.base, half}
+                   : (trm_arena){self->arena.base + half, self->arena.bytes - half};
 }
 
 /* The smallest arena in which a later task may merge this task's pairs. */
@@ -497,6 +501,7 @@ trm_status trm_attempt_need_collector(trm_attempt *self)
     } else {
         options.partitions = env->plan->partitions;
         options.data_sets = self->shape->outputs;
+        options.traces = env->metadata->has_driver ? self->traces : NULL;
         for (uint32_t i = 0; i < options.data_sets; i++) {
             options.order[i] = &self->data[i].order;
             options.fold[i] = self->data[i].folds ? &self->data[i].fold : NULL;

@@ -84,15 +84,15 @@ typedef struct trm_side_cursor {
 
 struct trm_records {
     trm_attempt *attempt;
+    bool ended;                /* not beside `held`: one load of both would wait for the store to either */
     trm_record record;         /* the current record */
+    bool by_source;            /* trm_next_from has been found to be allowed */
     trm_group *group;          /* NULL: a side input */
     uint64_t values;           /* values read from `group` */
     trm_record_reader *reader; /* for a side input of files */
     trm_side_cursor *side;     /* for a side input that is a data set */
-    bool ended;
-    bool by_source;           /* trm_next_from has been found to be allowed */
-    bool held;                /* `record` was read but not yet returned */
-    struct trm_records *next; /* list of side input cursors */
+    bool held;                 /* `record` was read but not yet returned */
+    struct trm_records *next;  /* list of side input cursors */
 };
 
 /* Key and value buffers. User code gets `key` and `value`, and may write to them. */
@@ -150,6 +150,8 @@ struct trm_attempt {
     trm_merge *merge;
     bool merging; /* this attempt has opened it */
     trm_arena arena;
+    const trm_job *traced_job; /* whose reduces alone have used the arena since `traces` were zeroed */
+    trm_pair_trace traces[TRM_OUTPUTS_MAX];
     trm_compress_policy policy;
     trm_rooms *rooms;
     trm_writer text, combined_text; /* trm_emitf buffers; combine may run inside an emit */

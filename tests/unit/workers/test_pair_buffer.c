@@ -23,8 +23,9 @@ static void begin(const char *row_text, size_t bytes, uint64_t seed, bool at_onc
     trm_row row;
     assert_int_equal(trm_row_parse(&row, row_text, NULL), TRM_OK);
     trm_fold_init(&fold, trm_sum, &row);
-    trm_pair_buffer_init(&buffer, (trm_arena){arena.base, bytes}, &fold, seed, 1, at_once);
-    trm_pair_buffer_begin(&buffer);
+    trm_pair_buffer_init(&buffer,
+                         &(trm_pair_buffer_options){{arena.base, bytes}, &fold, seed, 1, at_once, false});
+    trm_pair_buffer_begin(&buffer, (trm_pair_trace){0});
 }
 
 /* False: the buffer is full; a pair that it has queued stays there. */
@@ -69,7 +70,7 @@ static void a_spill_that_folds_much_spares_the_table_its_trial(void **state)
     add_keys(0, 70000, 1);
     add_keys(0, 70000, 1);
     assert_int_equal(buffer.count, 70000);
-    trm_pair_buffer_begin(&buffer);
+    trm_pair_buffer_begin(&buffer, (trm_pair_trace){0});
     add_keys(0, 70000, 1);
     assert_false(buffer.looks_up);
 }
@@ -83,7 +84,7 @@ static void more_memory_is_taken_only_if_it_pays(void **state)
         trm_pair_buffer_spilled(&buffer, buffer.count);
         assert_int_equal(add_keys(0, first * 3 / 2, 1), spills < 4 ? first : first * 3 / 2);
     }
-    trm_pair_buffer_begin(&buffer);
+    trm_pair_buffer_begin(&buffer, (trm_pair_trace){0});
     assert_int_equal(add_keys(0, first + 1000, 3), first + 1000);
 }
 
@@ -126,7 +127,7 @@ static void sums_depend_on_no_seed_queue_or_earlier_task(void **state)
         uint64_t first = sum_doubles(seed, bytes);
         begin(row, bytes, 0xd1342543de82ef95u, true);
         assert_int_equal(sum_doubles(seed, bytes), first);
-        trm_pair_buffer_begin(&buffer);
+        trm_pair_buffer_begin(&buffer, (trm_pair_trace){0});
         assert_int_equal(sum_doubles(seed, bytes), first);
     }
 }
