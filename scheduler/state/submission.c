@@ -178,6 +178,9 @@ static bool is_same_place(const trm_plan *saved, uint32_t i, const trm_plan *now
 bool trm_plan_same_inputs(const trm_plan *saved, const trm_plan *now, bool goes_on, trm_err *err)
 {
     bool may_be_more = goes_on && saved->named_crc && saved->named_crc == now->named_crc;
+    /* A revised job may read the same inputs once more, in further sources. */
+    bool again = saved->sources_count && saved->sources_count < now->sources_count;
+    uint32_t files = again ? now->source[saved->sources_count - 1].files_end : now->files_count;
     uint32_t at = 0; /* index into now->files */
     for (uint32_t i = 0; i < saved->files_count; i++, at++) {
         const trm_plan_file *file = &saved->files[i];
@@ -196,10 +199,9 @@ bool trm_plan_same_inputs(const trm_plan *saved, const trm_plan *now, bool goes_
             return false;
         }
     }
-    if (saved->files_count != now->files_count && !may_be_more)
-        return differ(err, "the number of input files", saved->files_count, now->files_count);
-    if (saved->files_count != now->files_count)
-        trm_info("ignoring %u input files that were added after the job began",
-                 now->files_count - saved->files_count);
+    if (saved->files_count != files && !may_be_more)
+        return differ(err, "the number of input files", saved->files_count, files);
+    if (saved->files_count != files)
+        trm_info("ignoring %u input files that were added after the job began", files - saved->files_count);
     return true;
 }

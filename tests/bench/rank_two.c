@@ -113,7 +113,7 @@ static void *run_rounds(void *argument)
     uint32_t begin = begin_of(me), end = begin_of(me + 1), count = 0;
     for (uint32_t i = 0; i < pages; i++)
         count += is_page[i];
-    for (unsigned round = 0; round < rounds; round++) {
+    for (unsigned round = 0; round <= rounds; round++) { /* round 0 gives every page rank 1 */
         double spare = round ? (dangling[0] + dangling[1]) / count : 1, mine = 0;
         for (uint32_t i = begin; i < end; i++) {
             double sum = 0;

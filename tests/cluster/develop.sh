@@ -48,7 +48,7 @@ tried 'a driver' 0 '^round [0-9]*: 0 edges have moved$' components "$work/edges"
 [ "$(grep -c '^round 1:' "$work/err")" = 1 ] || fail 'a driver' 'what it prints comes more than once'
 printf '0\t1\r\n1\t0\r\n' >"$work/edges"
 for kernel in pagerank pagerank_blocked; do
-    tried "$kernel with CR LF" 0 '^round 2: ' $kernel "$work/edges"
+    tried "$kernel with CR LF" 0 '^round 1: ' $kernel "$work/edges"
     [ "$(tr '\t\n' '  ' <"$work/said")" = '0 1.000000000 1 1.000000000 ' ] || fail "$kernel with CR LF" 'a wrong result'
 done
 printf '268435456\t0\n' >"$work/edges"
@@ -58,7 +58,7 @@ tried 'a driver that looks at the clock' 1 'is not deterministic' -p how=time "$
 tried 'a driver that sets a global' 1 'a global that the driver has changed' -p how=global "$kernels/kernel_driver.so" "$work/nodes"
 tried 'a driver that fails' 1 '^round 3: ' -p how=fails "$kernels/kernel_driver.so" "$work/nodes"
 "$trireme" jobs components >"$work/said" 2>"$work/err"
-grep -q '^components  *finds which nodes' "$work/said" && grep -q "'components' runs the jobs load, join_larger, join_smaller, show$" "$work/said" &&
+grep -q '^components  *finds which nodes' "$work/said" && grep -q "'components' runs the jobs load, shift, join_larger, join_smaller, show$" "$work/said" &&
     pass 'what a driver runs' || fail 'what a driver runs' "$(cat "$work/said")"
 
 # ---- Mistakes ------------------------------------------------------------------------------------------

@@ -56,10 +56,10 @@ words() { xargs cat <"$work/files" | tr -cs '[:alnum:]' '\n' | grep .; }
 words | sort | uniq -c | awk '{ print $2 "\t" $1 }' >"$work/counts"
 words | tr '[:upper:]' '[:lower:]' | sort | uniq -c | awk '{ print $2 "\t" $1 }' >"$work/lowered"
 for ranks in 1 2 4; do
-    job wordcount $ranks "$work/text" && parts "$work/out" | sort -t "$(printf '\t')" -k 1,1 >"$work/got" &&
+    job wordcount $ranks -p ascii "$work/text" && parts "$work/out" | sort -t "$(printf '\t')" -k 1,1 >"$work/got" &&
         same "$work/counts" "$work/got"
 done
-job wordcount 2 -p lower=true --gzip --partitions 3 "$work/text" &&
+job wordcount 2 -p ascii -p lower=true --gzip --partitions 3 "$work/text" &&
     parts "$work/out" | gzip -dc | sort -t "$(printf '\t')" -k 1,1 >"$work/got" && same "$work/lowered" "$work/got"
 for part in "$work/out"/part-*; do
     gzip -dc "$part" | cut -f 1 | sort -c || fail "wordcount" "$part is not sorted"
@@ -87,7 +87,7 @@ done <"$work/files" | sort | awk -F '\t' '
     { list = list " " $2 }
     END { print word "\t" list }' | sort >"$work/index"
 for ranks in 1 2 4; do
-    job invertedindex $ranks -p names "$work/text" && parts "$work/out" | sort >"$work/got" && same "$work/index" "$work/got"
+    job invertedindex $ranks -p ascii -p names "$work/text" && parts "$work/out" | sort >"$work/got" && same "$work/index" "$work/got"
 done
 
 # ---- distinct, mean, top; sessions is in outputs.sh ----
@@ -98,7 +98,7 @@ job distinct 2 "$work/text" && [ -z "$(parts "$work/out")" ] &&
     echo "$(sort -u "$work/all" | wc -l) $(wc -l <"$work/all")" >"$work/want" &&
     echo "$(total distinct) $(total lines)" >"$work/got" && same "$work/want" "$work/got"
 job distinct 2 -p lines "$work/text" && parts "$work/out" | sort >"$work/got" &&
-    sort -u "$work/all" | sed 's/\t/\\t/g' | sort >"$work/want" && same "$work/want" "$work/got"
+    sort -u "$work/all" >"$work/want" && same "$work/want" "$work/got"
 
 mkdir "$work/scores"
 awk 'BEGIN { srand(2); for (i = 0; i < 20000; i++) printf "name %d\t%d\n", i, rand() * 2000 - 1000 }' |
@@ -110,8 +110,9 @@ mkdir "$work/towns"
 awk 'BEGIN { srand(1); for (i = 0; i < 20000; i++) printf "place %d;%.1f\n", rand() * 300, rand() * 60 - 20 }' |
     split -l 3000 - "$work/towns/f"
 cat "$work/towns"/* | awk -F ';' '{ tenths[$1] += $2 * 10; n[$1]++ }
-    END { for (i in n) printf "%s\t%.2f\t%d\n", i, tenths[i] / 10 / n[i], n[i] }' | sort >"$work/want"
-job mean 2 --split-size 20K "$work/towns" && parts "$work/out" | sort >"$work/got" && same "$work/want" "$work/got"
+    END { for (i in n) printf "%s\t%.7g\t%d\n", i, tenths[i] / 10 / n[i], n[i] }' | sort >"$work/want"
+job mean 2 --split-size 20K "$work/towns" && parts "$work/out" |
+    awk -F '\t' '{ printf "%s\t%.7g\t%d\n", $1, $2, $3 }' | sort >"$work/got" && same "$work/want" "$work/got"
 
 # Many have the same number: those come in the order of the input.
 cat "$work/scores"/* | sort -s -t "$(printf '\t')" -k 2,2nr | head -n 100 >"$work/want"

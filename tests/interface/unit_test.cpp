@@ -19,8 +19,31 @@ static int count(trm_task *task, const void *key, size_t key_len, trm_records *v
     return !task->reducing;
 }
 
+static int double_price(trm_task *task, const trm_record *line)
+{
+    const trm_field *field = trm_fields(task, line)->field;
+    char twice[TRM_NUMBER_BYTES];
+    trm_field row[2] = {field[0], field[1]};
+    row[1].len = trm_write_f64(twice, 2 * trm_field_f64(task, &field[1]));
+    row[1].data = twice;
+    trm_emit_row(task, row, 2);
+    return 0;
+}
+
+static bool reads_fields()
+{
+    const char good[] = "1.25,\"a, \"\"b\"\"\"", bad[] = "n/a,c";
+    trm_test_source.fields = "2,1";
+    trm_test_source.csv = true;
+    return trm_test_map(double_price, good, strlen(good)) == 0 &&
+           strcmp(trm_test.pairs[0].data, "\"a, \"\"b\"\"\",2.5") == 0 &&
+           trm_test_map(double_price, bad, strlen(bad)) == -1 && strstr(trm_test.failure, "no number");
+}
+
 int main()
 {
+    if (!reads_fields())
+        return 1;
     if (trm_test_map(map, "to be", 5) != 0 || trm_test.count != 1 || strcmp(trm_test.pairs[0].data, "5") != 0)
         return 1;
     const trm_record values[2] = {};

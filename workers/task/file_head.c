@@ -31,9 +31,16 @@ static bool next_line(lines *self, trm_field *line)
     return true;
 }
 
+/* Whether the line begins like a comment. A spreadsheet's errors, such as #N/A and #DIV/0!, are cells. */
 static bool is_marked(const char *line, size_t len)
 {
-    return len && (*line == '#' || *line == '%');
+    size_t word = 1;
+    if (!len || *line != '#')
+        return len && *line == '%';
+    while (word < len && (isupper((unsigned char)line[word]) || line[word] == '/' || line[word] == '0'))
+        word++;
+    return word < 4 ||
+           !(memcmp(line, "#N/A", 4) == 0 || (word < len && (line[word] == '!' || line[word] == '?')));
 }
 
 bool trm_line_is_skipped(uint64_t reading, char separator, const char *line, size_t len)
@@ -145,7 +152,7 @@ static void find_separator(trm_file_head *self, const trm_text_rules *rules, lin
 static void find_commas(trm_file_head *self, const trm_text_rules *rules, lines sample, trm_splitter *fields)
 {
     uint64_t points = 0;
-    trm_dialect dialect = {self->separator, rules->csv};
+    trm_dialect dialect = {self->separator, rules->csv || self->quotes};
     for (unsigned row = 0; row < NUMBER_ROWS && next_row(&sample, dialect, false, fields) == TRM_SPLIT_DONE;
          row++)
         for (size_t i = 0; i < fields->count; i++) {
@@ -218,6 +225,9 @@ trm_status trm_file_head_examine(trm_file_head *self, const trm_text_rules *rule
     if (declared)
         head = (trm_file_head){.separator = declared};
     bool complete = (all || skipped == rules->skip_lines) && find_first_record(&rest, rules, head.separator);
+    /* Where the job finds the separator itself, it also finds quotes. Between tabs they are mostly text. */
+    head.quotes = rules->separators && rules->separators[1] &&
+                  (head.separator == ',' || head.separator == ';' || (rest.at < rest.end && *rest.at == '"'));
     if (head.separator && head.separator != ',')
         find_commas(&head, rules, rest, &fields);
     trm_splitter_close(&fields);

@@ -18,6 +18,7 @@ typedef struct trm_file_head {
     uint64_t preamble; /* bytes of the lines before the first record: titles, "sep=;", comments, blanks */
     uint64_t commas;   /* bit N: column N has decimal commas; the last bit stands for all further columns */
     char separator;    /* 0 if the source has no fields */
+    bool quotes;       /* fields may be quoted, although the source is not CSV */
     char rival;        /* a separator that fits as well as the comma, or 0 */
 } trm_file_head;
 

@@ -126,7 +126,7 @@ static void rearrange(trm_attempt *self, trm_input_table *table)
         trm_attempt_lack_memory(self);
     row->line = (char *)table->line.data;
     row->len = table->line.len;
-    row->quoted = table->rules->csv && memchr(row->line, '"', row->len);
+    row->quoted = table->first.dialect.quotes && memchr(row->line, '"', row->len);
 }
 
 static void mark_commas(trm_input_table *table)
@@ -145,6 +145,9 @@ const trm_parsed *trm_fields(trm_task *task, const trm_record *record)
     trm_splitter *split = &table->split;
     trm_parsed *row = &table->row;
     trm_split_result result = trm_splitter_split_padded(split, table->own.dialect, record->data, record->len);
+    if (result != TRM_SPLIT_DONE && !table->rules->csv) /* then stray quotes are text */
+        result = trm_splitter_split(split, (trm_dialect){.separator = table->own.dialect.separator},
+                                    record->data, record->len);
     if (result != TRM_SPLIT_DONE)
         reject_quotes(self, table, result, record);
     row->line = record->data;

@@ -62,7 +62,7 @@ trm_status trm_layout_read(trm_layout *self, trm_attempt *attempt, const trm_inp
     if (status != TRM_OK)
         return status == TRM_EOF ? TRM_OK : status;
     self->file = file;
-    self->dialect = (trm_dialect){self->head.separator, table->rules->csv};
+    self->dialect = (trm_dialect){self->head.separator, table->rules->csv || self->head.quotes};
     return self->header ? split_header(self, &attempt->err) : TRM_OK;
 }
 
@@ -109,7 +109,7 @@ static trm_status find_column(const trm_input_table *self, trm_field name, uint3
     if (*column == NO_COLUMN)
         return trm_err_set(err, TRM_EINPUT, "input '%s' has no column '%.*s': its header is \"%.300s\"%s",
                            first->file->path, trm_shown_len(name.len), name.data, first->header,
-                           first->names.count > 1 ? ""
+                           first->names.count > 1 ? " (--skip-lines N skips lines above it)"
                            : self->rules->csv     ? "; set --separator, or skip a title with --skip-lines N"
                                               : "; use --records csv or --separator, or skip a title with "
                                                 "--skip-lines N");

@@ -93,6 +93,8 @@ static trm_field plain_number(trm_attempt *self, const trm_field *field)
 {
     trm_writer *out = &trm_attempt_tables(self)->number;
     trm_field number = trm_field_trim(*field);
+    if (number.len > 2 && number.data[0] == '"' && number.data[number.len - 1] == '"') /* outside CSV */
+        number = (trm_field){.data = number.data + 1, .len = number.len - 2};
     char decimal = self->env->spec->decimal[0];
     bool grouped, good = decimal ? rewrite(out, number, decimal, &grouped) : guess(self, out, field, number);
     if (!trm_writer_ok(out))
