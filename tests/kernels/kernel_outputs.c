@@ -9,6 +9,7 @@
 #pragma pop_macro("TRM_JOB")
 
 #include <fcntl.h>
+#include <stdio.h>
 #include <unistd.h>
 
 TRM_PARAM(const char *, gate, "/", "the file");
@@ -26,7 +27,8 @@ static int setup(trm_task *task)
     return 0;
 }
 
-TRM_JOB(outputs, .setup = setup,
-        .in = {[USERS] = {.from = "users", .map = map_user},
-               [EVENTS] = {.from = "events", .map = map_event, .value = "<i"}},
-        .reduce = reduce, .out = {{.file = "sessions"}, {.file = "unknown", .value = ""}});
+TRM_JOB(
+    outputs, .setup = setup,
+    .in = {[USERS] = {.from = "users", .map = map}, [EVENTS] = {.from = "events", .map = map, .value = "<i"}},
+    .configure = configure, .reduce = reduce,
+    .out = {{.file = "sessions"}, {.file = "unknown", .value = ""}});
