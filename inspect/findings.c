@@ -79,11 +79,15 @@ static trm_stage_sum *stage_of(trm_findings *self, const trm_past *task)
     uint32_t at = 0;
     while (at < self->stages && !trm_stage_sum_has(&self->stage[at], task))
         at++;
-    if (at == TRM_STAGES_MAX)
+    if (at == TRM_FINDINGS_STAGES_MAX)
         return &self->stage[at - 1];
     if (at == self->stages)
-        self->stage[self->stages++] = (trm_stage_sum){
-            .kind = task->kind, .job = task->job, .call = task->call, .longest = SIZE_MAX, .tail = SIZE_MAX};
+        self->stage[self->stages++] = (trm_stage_sum){.kind = task->kind,
+                                                      .job = task->job,
+                                                      .call = task->call,
+                                                      .has_later = at >= TRM_FINDINGS_STAGES_APART,
+                                                      .longest = SIZE_MAX,
+                                                      .tail = SIZE_MAX};
     return &self->stage[at];
 }
 

@@ -5,6 +5,8 @@
 
 #include "inspect/history.h"
 
+#define TRM_FINDINGS_STAGES_APART 1024u /* later stages of a long loop are summed by job and kind */
+#define TRM_FINDINGS_STAGES_MAX (TRM_FINDINGS_STAGES_APART + TRM_STAGE_KINDS * TRM_JOBS_MAX)
 #define TRM_FINDINGS_MAX 24u
 #define TRM_FINDING_BYTES 1024u
 #define TRM_FINDING_ENDS UINT64_MAX /* cost of a finding that ended or blocks the job */
@@ -40,18 +42,20 @@ typedef struct trm_stage_sum {
     uint64_t tail_ms;
     uint64_t median_bytes_in, bytes_in, bytes, remote_bytes;
     uint64_t spills, merge_passes;
+    bool has_later; /* it stands for all later calls of its job too */
 } trm_stage_sum;
 
 static inline bool trm_stage_sum_has(const trm_stage_sum *self, const trm_past *task)
 {
-    return self->kind == task->kind && self->job == task->job && self->call == task->call;
+    return self->kind == task->kind && self->job == task->job &&
+           (self->call == task->call || (self->has_later && task->call > self->call));
 }
 
 typedef struct trm_findings {
     char summary[TRM_FINDING_BYTES];  /* a sentence or two */
     const char *state;                /* "done", "failed", "running", "interrupted" (resumable) */
     uint32_t executors, hosts, ranks; /* of the last launch */
-    trm_stage_sum stage[TRM_STAGES_MAX];
+    trm_stage_sum stage[TRM_FINDINGS_STAGES_MAX];
     uint32_t stages;
     trm_finding at[TRM_FINDINGS_MAX]; /* costliest first */
     uint32_t count;

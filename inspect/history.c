@@ -151,7 +151,7 @@ static void take_attempt(const reading *r, trm_attempt_end_kind end)
     *task = (trm_past){
         .kind = (uint8_t)kind,
         .end = (uint8_t)end,
-        .job = (uint8_t)(small(r, "job") % TRM_STAGES_MAX),
+        .job = (uint8_t)(small(r, "job") % TRM_HISTORY_JOBS_MAX),
         .call = small(r, "call"),
         .task = small(r, "task"),
         .attempt = small(r, "attempt"),
@@ -278,8 +278,8 @@ static void take_launch(const reading *r)
         free(self->jobs[i]);
     self->jobs_count = 0;
     const trm_json_value *jobs = trm_json_find(r->doc, r->event, "jobs");
-    for (const trm_json_value *at = trm_json_first(r->doc, jobs); at && self->jobs_count < TRM_STAGES_MAX;
-         at = trm_json_next(r->doc, at))
+    for (const trm_json_value *at = trm_json_first(r->doc, jobs);
+         at && self->jobs_count < TRM_HISTORY_JOBS_MAX; at = trm_json_next(r->doc, at))
         self->jobs[self->jobs_count++] =
             strdup(at->kind == TRM_JSON_STRING ? r->doc->text + at->text_at : "");
 }

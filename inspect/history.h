@@ -9,6 +9,7 @@
 
 /* The most attempts that are kept. Beyond that, which takes many launches, the oldest are dropped. */
 #define TRM_HISTORY_TASKS_MAX 1000000u
+#define TRM_HISTORY_JOBS_MAX 256u
 #define TRM_HISTORY_MARKS_MAX 2000u
 #define TRM_HISTORY_SECOND_MAX 1000u
 
@@ -70,7 +71,7 @@ typedef struct trm_second { /* a speculative attempt */
 typedef struct trm_history {
     trm_state_look look;
     char *job; /* of the last launch; "" as long as nothing is known */
-    char *jobs[TRM_STAGES_MAX];
+    char *jobs[TRM_HISTORY_JOBS_MAX];
     uint32_t jobs_count;
     uint32_t launches, leaders; /* `leaders` includes the first of each launch */
     uint64_t begun_ms, first_order_ms, ended_ms;

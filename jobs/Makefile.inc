@@ -16,7 +16,9 @@ libtrm_la_SOURCES += jobs/model/shape.c jobs/model/shape.h
 libtrm_la_SOURCES += jobs/model/spec.h
 libtrm_la_SOURCES += jobs/model/split_points.c jobs/model/split_points.h
 libtrm_la_SOURCES += jobs/model/stage.c jobs/model/stage.h
+libtrm_la_SOURCES += jobs/model/stage_set.h
 libtrm_la_SOURCES += jobs/model/total.c jobs/model/total.h
+libtrm_la_SOURCES += jobs/model/update.c jobs/model/update.h
 
 libtrm_la_SOURCES += jobs/plan/blocks.c jobs/plan/blocks.h
 libtrm_la_SOURCES += jobs/plan/input_file.c jobs/plan/input_file.h

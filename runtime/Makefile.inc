@@ -1,5 +1,6 @@
 # runtime/: what every rank stands on and that knows nothing of jobs.
 
+libtrm_la_SOURCES += runtime/base/array.h
 libtrm_la_SOURCES += runtime/base/bytes.c runtime/base/bytes.h
 libtrm_la_SOURCES += runtime/base/clock.c runtime/base/clock.h
 libtrm_la_SOURCES += runtime/base/codec.c runtime/base/codec.h

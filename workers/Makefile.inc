@@ -64,6 +64,7 @@ libtrm_la_SOURCES += workers/task/part_writer.c workers/task/part_writer.h
 libtrm_la_SOURCES += workers/task/reader.c workers/task/reader.h
 libtrm_la_SOURCES += workers/task/reduce_task.c
 libtrm_la_SOURCES += workers/task/sample_task.c
+libtrm_la_SOURCES += workers/task/side_cache.c workers/task/side_cache.h
 libtrm_la_SOURCES += workers/task/side_cursor.c
 libtrm_la_SOURCES += workers/task/side_file.h
 libtrm_la_SOURCES += workers/task/side_task.c

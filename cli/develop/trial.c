@@ -73,8 +73,8 @@ static trm_status make_plan(trial *self, trm_err *err)
     }
     if (status != TRM_OK)
         return status;
-    trm_stages_of_plan(&self->stages, &self->plan, metadata);
-    self->report = calloc(trm_stages_tasks(&self->stages), sizeof *self->report);
+    if (trm_stages_of_plan(&self->stages, &self->plan, metadata))
+        self->report = calloc(trm_stages_tasks(&self->stages), sizeof *self->report);
     self->how->tasks = self->plan.tasks;
     self->how->has_driver = metadata->has_driver;
     return self->report ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for the tasks");
@@ -220,7 +220,7 @@ static trm_status run_tasks(trial *self, trm_err *err)
 {
     trm_status status = TRM_OK;
     for (uint32_t i = 0; i < self->stages.count && status == TRM_OK; i++) {
-        const trm_stage *stage = &self->stages.at[i];
+        const trm_stage copy = self->stages.at[i], *stage = &copy; /* a driver moves the list */
         begin_call(self, i);
         for (uint32_t at = stage->begin; at < stage->end && status == TRM_OK; at++) {
             uint32_t task = self->how->plain ? stage->end - 1 - (at - stage->begin) : at;
@@ -298,6 +298,7 @@ trm_status trm_trial_run(trm_trial *how, trm_err *err)
         status = write_result(self, err);
     trm_executor_env_close(&self->env);
     trm_plan_close(&self->plan);
+    trm_stages_close(&self->stages);
     trm_calls_close(&self->calls);
     trm_reduce_list_close(&self->list);
     free(self->report);

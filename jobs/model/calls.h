@@ -13,8 +13,8 @@
 #include "runtime/base/bytes.h"
 
 #define TRM_CALLS_MAX TRM_STAGES_MAX
-#define TRM_CALL_PARAMS_MAX 8u            /* parameters that a driver may change for a call */
-#define TRM_CALLS_BYTES_MAX (48u * 1024u) /* encoded, with results; sent to every executor */
+#define TRM_CALL_PARAMS_MAX 8u /* parameters that a driver may change for a call */
+#define TRM_CALL_BYTES_MAX (4u + 9u * TRM_CALL_PARAMS_MAX) /* encoded, without results */
 
 typedef struct trm_call {
     uint8_t job;
@@ -31,9 +31,15 @@ typedef struct trm_calls {
     trm_call *at;
     double *total; /* totals of all finished calls */
     uint32_t totals_count, totals_room;
+    uint16_t *answered; /* the finished calls, in the order in which this list learnt their results */
+    uint32_t answers, answers_room;
 } trm_calls;
 
 void trm_calls_close(trm_calls *self); /* leaves an empty list */
+/* Makes room for `more` calls, so that adding them cannot fail. Returns false if out of memory. */
+bool trm_calls_reserve(trm_calls *self, uint32_t more);
+/* Returns to the state in which the list had `count` calls and `answers` results. */
+void trm_calls_truncate(trm_calls *self, uint32_t count, uint32_t answers);
 /* Errors: TRM_ENOMEM, or TRM_EJOB if the list is full. */
 trm_status trm_calls_add(trm_calls *self, const trm_call *call);
 /* Marks the call done and copies its totals_count values from `total`. Errors: TRM_ENOMEM. */
@@ -41,6 +47,9 @@ trm_status trm_calls_answer(trm_calls *self, uint32_t call, const double *total)
 /* Whether both calls have the same job and parameters. */
 bool trm_call_same(const trm_call *a, const trm_call *b);
 
+/* One call without its results. The encoding says whether results follow, which sets the decoded is_done. */
+void trm_call_encode(const trm_call *self, bool has_results, trm_writer *out);
+void trm_call_decode(trm_call *self, trm_reader *in);
 /* Encodes the calls from `first` on, with their results. */
 void trm_calls_encode_from(const trm_calls *self, uint32_t first, trm_writer *out);
 /* Appends the decoded calls. Marks `in` failed on invalid input or if out of memory. */

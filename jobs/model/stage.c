@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 _Static_assert(TRM_TASKS_MAX + TRM_PARTITIONS_MAX + TRM_STAGE_SAMPLES_MAX < TRM_TASK_NUMBERS_MAX,
@@ -11,12 +12,66 @@ _Static_assert(TRM_TASKS_MAX + TRM_PARTITIONS_MAX + TRM_STAGE_SAMPLES_MAX < TRM_
 /* Maps of files, maps of data sets, reduces, and a sorted job's sample and split stages. */
 _Static_assert(TRM_SOURCES_MAX + 2 * TRM_JOBS_MAX + 2 <= TRM_STAGES_JOBS_MAX, "most programs fit");
 
-/* ---- Queries ----------------------------------------------------------------------------------------- */
+/* ---- The list ---------------------------------------------------------------------------------------- */
 
-static bool reads_files(const trm_stages *self, uint32_t stage)
+void trm_stages_close(trm_stages *self)
 {
-    return self->at[stage].kind == TRM_STAGE_MAP && !trm_stages_reads_runs(self, stage);
+    if (self->room)
+        free(self->at);
+    *self = (trm_stages){0};
 }
+
+bool trm_stages_reserve(trm_stages *self, uint32_t more)
+{
+    if (self->count + more <= self->room || !more)
+        return true;
+    uint32_t room = 2 * self->count + more;
+    trm_stage *grown = realloc(self->room ? self->at : NULL, room * sizeof *grown);
+    if (!grown)
+        return false;
+    if (!self->room && self->count)
+        memcpy(grown, self->at, self->count * sizeof *grown);
+    self->at = grown;
+    self->room = room;
+    return true;
+}
+
+static uint32_t class_of(const trm_stages *self, uint32_t stage)
+{
+    const trm_stage *at = &self->at[stage];
+    return at->kind == TRM_STAGE_MAP && !trm_stages_reads_runs(self, stage) ? TRM_STAGE_KINDS + at->job
+                                                                            : at->kind;
+}
+
+void trm_stages_count_tasks(trm_stages *self, uint32_t first)
+{
+    for (uint32_t i = first; i < self->count; i++) {
+        uint32_t *tasks = &self->tasks_of[class_of(self, i)];
+        self->at[i].earlier = *tasks;
+        *tasks += self->at[i].end - self->at[i].begin;
+    }
+}
+
+bool trm_stages_extend(trm_stages *self, const trm_stages *from)
+{
+    uint32_t first = self->count;
+    if (from->count <= first)
+        return true;
+    if (!trm_stages_reserve(self, from->count - first))
+        return false;
+    memcpy(&self->at[first], &from->at[first], (from->count - first) * sizeof *self->at);
+    self->count = from->count;
+    trm_stages_count_tasks(self, first);
+    return true;
+}
+
+void trm_stages_truncate(trm_stages *self, uint32_t count)
+{
+    for (; self->count > count; self->count--)
+        self->tasks_of[class_of(self, self->count - 1)] = self->at[self->count - 1].earlier;
+}
+
+/* ---- Queries ----------------------------------------------------------------------------------------- */
 
 uint32_t trm_stages_parts(const trm_stages *self)
 {
@@ -49,22 +104,15 @@ uint32_t trm_stages_begin(const trm_stages *self, trm_stage_kind kind)
 
 /* Stages that read files come first, in job order as in the plan. That may differ from stage order, because
  * stages that write parts come last. */
-static bool is_before(const trm_stages *self, uint32_t stage, uint32_t other)
-{
-    bool files = reads_files(self, stage), others_files = reads_files(self, other);
-    if (files && others_files && self->at[stage].job != self->at[other].job)
-        return self->at[stage].job < self->at[other].job;
-    return files == others_files ? stage < other : files;
-}
-
 uint32_t trm_stages_number(const trm_stages *self, uint32_t task)
 {
-    uint32_t stage = trm_stages_find(self, task), number = 0;
+    uint32_t stage = trm_stages_find(self, task);
     if (stage == self->count)
         return task;
-    for (uint32_t i = 0; i < self->count; i++)
-        if (self->at[i].kind == self->at[stage].kind && is_before(self, i, stage))
-            number += self->at[i].end - self->at[i].begin;
+    uint32_t own = class_of(self, stage), number = self->at[stage].earlier;
+    uint32_t end = own == TRM_STAGE_MAP ? TRM_STAGE_CLASSES : own;
+    for (uint32_t files = TRM_STAGE_KINDS; files < end; files++)
+        number += self->tasks_of[files];
     return number + task - self->at[stage].begin;
 }
 
@@ -119,11 +167,11 @@ const char *trm_stages_job_label(const trm_stages *self, char out[TRM_JOB_LABEL_
     return trm_job_label(out, metadata->job[self->at[stage].job].name, self->at[stage].call);
 }
 
-void trm_stages_encode_from(const trm_stages *self, uint32_t first, trm_writer *out)
+void trm_stages_encode_range(const trm_stages *self, uint32_t first, uint32_t end, trm_writer *out)
 {
-    assert(self->count <= TRM_STAGES_MAX && first <= self->count);
-    trm_put_varint(out, self->count - first);
-    for (uint32_t i = first; i < self->count; i++) {
+    assert(first <= end && end <= self->count && self->count <= TRM_STAGES_MAX);
+    trm_put_varint(out, end - first);
+    for (uint32_t i = first; i < end; i++) {
         const trm_stage *at = &self->at[i];
         trm_put_u8(out, at->kind);
         trm_put_u8(out, at->job);
@@ -177,43 +225,72 @@ static void decode_edges(trm_stage *self, trm_reader *in)
     }
 }
 
-void trm_stages_decode_more(trm_stages *self, trm_reader *in)
+static void decode_one(trm_stage *self, uint32_t begin, trm_reader *in)
 {
-    uint32_t before = self->count, begin = trm_stages_tasks(self);
-    uint32_t more = (uint32_t)trm_get_varint_max(in, TRM_STAGES_MAX - before);
-    for (uint32_t i = 0; i < more && trm_reader_ok(in); i++) {
-        trm_stage *at = &self->at[self->count];
-        *at = (trm_stage){.kind = trm_get_u8(in)};
-        at->job = trm_get_u8(in);
-        at->source = trm_get_u8(in);
-        at->edges = (uint8_t)trm_get_varint_max(in, TRM_SOURCES_MAX);
-        at->call = (uint16_t)trm_get_varint_max(in, UINT16_MAX);
-        decode_edges(at, in);
-        at->sides = (uint8_t)trm_get_varint_max(in, TRM_SIDES_MAX);
-        for (uint32_t side = 0; side < at->sides; side++)
-            at->side[side] = (uint16_t)trm_get_varint_max(in, TRM_STAGES_MAX - 1);
-        at->planned = (uint32_t)trm_get_varint_max(in, TRM_TASKS_MAX - 1);
-        at->begin = begin;
-        at->end = begin + (uint32_t)trm_get_varint_max(in, TRM_TASK_NUMBERS_MAX - begin);
-        at->partitions = (uint32_t)trm_get_varint_max(in, TRM_PARTITIONS_MAX);
-        at->names = trm_get_u32(in);
-        uint8_t gone = trm_get_u8(in);
-        at->is_gone = gone;
-        if (gone > 1)
-            trm_reader_fail(in);
-        begin = at->end;
-        self->count++;
-        if (!is_sound(self, self->count - 1))
-            trm_reader_fail(in);
-    }
-    if (!trm_reader_ok(in))
-        self->count = before;
+    *self = (trm_stage){.kind = trm_get_u8(in), .begin = begin};
+    self->job = trm_get_u8(in);
+    self->source = trm_get_u8(in);
+    self->edges = (uint8_t)trm_get_varint_max(in, TRM_SOURCES_MAX);
+    self->call = (uint16_t)trm_get_varint_max(in, UINT16_MAX);
+    decode_edges(self, in);
+    self->sides = (uint8_t)trm_get_varint_max(in, TRM_SIDES_MAX);
+    for (uint32_t side = 0; side < self->sides; side++)
+        self->side[side] = (uint16_t)trm_get_varint_max(in, TRM_STAGES_MAX - 1);
+    self->planned = (uint32_t)trm_get_varint_max(in, TRM_TASKS_MAX - 1);
+    self->end = begin + (uint32_t)trm_get_varint_max(in, TRM_TASK_NUMBERS_MAX - begin);
+    self->partitions = (uint32_t)trm_get_varint_max(in, TRM_PARTITIONS_MAX);
+    self->names = trm_get_u32(in);
+    uint8_t gone = trm_get_u8(in);
+    self->is_gone = gone;
+    if (gone > 1)
+        trm_reader_fail(in);
 }
 
-void trm_stages_decode(trm_stages *self, trm_reader *in)
+trm_status trm_stages_decode_range(trm_stages *self, uint32_t *at, trm_reader *in)
 {
-    *self = (trm_stages){0};
-    trm_stages_decode_more(self, in);
-    if (!self->count)
+    uint32_t before = self->count, more = (uint32_t)trm_get_varint_max(in, TRM_STAGES_MAX - *at);
+    uint32_t end = *at + more;
+    assert(*at <= before);
+    if (more > trm_reader_left(in) / TRM_STAGE_BYTES_MIN)
         trm_reader_fail(in);
+    if (trm_reader_ok(in) && end > before && !trm_stages_reserve(self, end - before)) {
+        trm_reader_fail(in);
+        return TRM_ENOMEM;
+    }
+    for (uint32_t i = *at; i < end && trm_reader_ok(in); i++) {
+        trm_stage found;
+        decode_one(&found, i ? self->at[i - 1].end : 0, in);
+        if (i < before && trm_reader_ok(in) && found.end != self->at[i].end) {
+            trm_reader_fail(in);
+            return TRM_EJOB;
+        }
+        if (i < before)
+            continue;
+        self->at[self->count++] = found;
+        if (!is_sound(self, i))
+            trm_reader_fail(in);
+    }
+    if (!trm_reader_ok(in)) {
+        self->count = before;
+        return TRM_ECORRUPT;
+    }
+    trm_stages_count_tasks(self, before);
+    *at = end;
+    return TRM_OK;
+}
+
+trm_status trm_stages_decode_more(trm_stages *self, trm_reader *in)
+{
+    uint32_t at = self->count;
+    return trm_stages_decode_range(self, &at, in);
+}
+
+trm_status trm_stages_decode(trm_stages *self, trm_reader *in)
+{
+    trm_stages_close(self);
+    trm_status status = trm_stages_decode_more(self, in);
+    if (status != TRM_OK || self->count)
+        return status;
+    trm_reader_fail(in);
+    return TRM_ECORRUPT;
 }

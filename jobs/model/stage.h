@@ -26,8 +26,9 @@
 #include "jobs/trireme.h"
 #include "runtime/base/bytes.h"
 
-#define TRM_STAGES_MAX 1024u                                                  /* of a program */
-#define TRM_STAGE_BYTES_MAX (28u + 6u * TRM_SOURCES_MAX + 2u * TRM_SIDES_MAX) /* encoded */
+#define TRM_STAGES_MAX 65535u   /* of a program; indexes have 16 bits */
+#define TRM_STAGE_BYTES_MIN 14u /* encoded */
+#define TRM_STAGE_BYTES_MAX (28u + 8u * TRM_SOURCES_MAX + 3u * TRM_SIDES_MAX)
 #define TRM_STAGES_JOBS_MAX 64u         /* of all jobs, without a driver's (trm_metadata_add checks) */
 #define TRM_TASK_NUMBERS_MAX (1u << 31) /* across all stages */
 #define TRM_STAGE_SAMPLES_MAX 64u       /* tasks of a sample stage */
@@ -64,17 +65,35 @@ typedef struct trm_stage {
     uint32_t names;               /* bit mask of data sets written; later stages supersede them */
     bool is_gone;                 /* its runs are never needed again: trm_table_find_use */
     uint32_t partitions;          /* of its output runs; 0: it writes parts or split points */
+    uint32_t earlier;             /* tasks of its class in earlier stages: trm_stages_count_tasks */
 } trm_stage;
 
+/* Stages that map files form one class per job; all others one per kind. */
+#define TRM_STAGE_CLASSES (TRM_STAGE_KINDS + TRM_JOBS_MAX)
+
+/* All zero is an empty list. Adding stages may move `at`. */
 typedef struct trm_stages {
     uint32_t count;
-    trm_stage at[TRM_STAGES_MAX];
+    trm_stage *at;
+    uint32_t room; /* entries allocated; 0: `at` is borrowed, and copied before the list grows */
+    uint32_t tasks_of[TRM_STAGE_CLASSES];
 } trm_stages;
+
+void trm_stages_close(trm_stages *self); /* leaves an empty list */
+/* Makes room for `more` stages, so that adding them cannot fail. Returns false if out of memory. */
+bool trm_stages_reserve(trm_stages *self, uint32_t more);
+/* Appends the stages of `from` that `self`, an earlier copy of it, lacks. Returns false if out of memory. */
+bool trm_stages_extend(trm_stages *self, const trm_stages *from);
+/* Removes the stages from `count` on. */
+void trm_stages_truncate(trm_stages *self, uint32_t count);
+/* Call after appending the stages from `first` on, so that trm_stages_number knows their tasks. */
+void trm_stages_count_tasks(trm_stages *self, uint32_t first);
 
 struct trm_plan;
 struct trm_metadata;
-/* Builds the stages of a planned program; with a driver, only the stage of its first attempt. */
-void trm_stages_of_plan(trm_stages *self, const struct trm_plan *plan, const struct trm_metadata *metadata);
+/* Builds the stages of a planned program; with a driver, only the stage of its first attempt. Returns false
+ * if out of memory. */
+bool trm_stages_of_plan(trm_stages *self, const struct trm_plan *plan, const struct trm_metadata *metadata);
 
 #define TRM_DATA_SETS_MAX 32u /* of a program */
 /* A job to add stages for, with the locations of the data sets that it reads. */
@@ -88,9 +107,10 @@ typedef struct trm_stages_job {
  * write parts come last. Returns false, and changes nothing, if there is no room. */
 bool trm_stages_add(trm_stages *self, const struct trm_plan *plan, const struct trm_metadata *metadata,
                     trm_stages_job *jobs, uint32_t count);
-/* For a call whose stages already exist, updates job->data as trm_stages_add did. */
-void trm_stages_find_data(const trm_stages *self, const struct trm_plan *plan,
-                          const struct trm_metadata *metadata, trm_stages_job *job);
+/* For a call whose stages already exist, updates job->data as trm_stages_add did. Searches from stage `first`
+ * on, and returns the stage after the call's last. */
+uint32_t trm_stages_find_data(const trm_stages *self, uint32_t first, const struct trm_plan *plan,
+                              const struct trm_metadata *metadata, trm_stages_job *job);
 /* Returns the last stage whose trm_stage.call equals `call`. */
 uint32_t trm_stages_of_call(const trm_stages *self, uint32_t call);
 /* Finds or adds the SIDE stage for the data set at `from`. Returns its index, or TRM_STAGES_MAX if there is
@@ -166,14 +186,18 @@ static inline bool trm_stage_kind_has_job(unsigned kind)
     return kind != TRM_STAGE_DRIVER && kind != TRM_STAGE_SIDE;
 }
 
-/* Encodes the stages from `first` on. */
-void trm_stages_encode_from(const trm_stages *self, uint32_t first, trm_writer *out);
+/* Encodes the stages [first, end). */
+void trm_stages_encode_range(const trm_stages *self, uint32_t first, uint32_t end, trm_writer *out);
 static inline void trm_stages_encode(const trm_stages *self, trm_writer *out)
 {
-    trm_stages_encode_from(self, 0, out);
+    trm_stages_encode_range(self, 0, self->count, out);
 }
-/* Appends the decoded stages. On invalid input, marks `in` failed and changes nothing. */
-void trm_stages_decode_more(trm_stages *self, trm_reader *in);
-void trm_stages_decode(trm_stages *self, trm_reader *in);
+/* Decodes a range that begins at stage *at <= count, appends the stages that are new, and advances *at. On
+ * TRM_ECORRUPT, TRM_ENOMEM or TRM_EJOB (a known stage has other tasks), marks `in` failed and changes
+ * nothing. */
+trm_status trm_stages_decode_range(trm_stages *self, uint32_t *at, trm_reader *in);
+/* The same for a range that follows the last stage, and for one that replaces all and is not empty. */
+trm_status trm_stages_decode_more(trm_stages *self, trm_reader *in);
+trm_status trm_stages_decode(trm_stages *self, trm_reader *in);
 
 #endif

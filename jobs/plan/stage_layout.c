@@ -116,11 +116,12 @@ static void add_reduce(const layout *self, trm_stages_job *job, uint32_t maps)
 uint32_t trm_stages_add_side(trm_stages *self, const trm_plan *plan, uint32_t data, const trm_edge *from)
 {
     uint32_t begin = trm_stages_tasks(self), number = self->count;
-    for (uint32_t i = 0; i < self->count; i++)
+    for (uint32_t i = from->stage; i < self->count; i++)
         if (self->at[i].kind == TRM_STAGE_SIDE && self->at[i].edge[0].stage == from->stage &&
             self->at[i].edge[0].partition == from->partition)
             return i;
-    if (number == TRM_STAGES_MAX || begin > TRM_TASK_NUMBERS_MAX - plan->partitions)
+    if (number == TRM_STAGES_MAX || begin > TRM_TASK_NUMBERS_MAX - plan->partitions ||
+        !trm_stages_reserve(self, 1))
         return TRM_STAGES_MAX;
     self->at[self->count++] = (trm_stage){.kind = TRM_STAGE_SIDE,
                                           .source = (uint8_t)data,
@@ -128,6 +129,7 @@ uint32_t trm_stages_add_side(trm_stages *self, const trm_plan *plan, uint32_t da
                                           .edge = {*from},
                                           .begin = begin,
                                           .end = begin + plan->partitions};
+    trm_stages_count_tasks(self, number);
     return number;
 }
 
@@ -164,10 +166,12 @@ bool trm_stages_add(trm_stages *self, const trm_plan *plan, const trm_metadata *
         stages += count_stages(&metadata->job[jobs[i].job]);
         tasks += count_tasks(&made, &metadata->job[jobs[i].job]);
     }
-    if (stages > TRM_STAGES_MAX || tasks > TRM_TASK_NUMBERS_MAX)
+    if (stages > TRM_STAGES_MAX || tasks > TRM_TASK_NUMBERS_MAX ||
+        !trm_stages_reserve(self, stages - self->count))
         return false;
     for (uint32_t i = 0; i < count; i++)
         add_sides(&made, &jobs[i]);
+    uint32_t first = self->count;
     for (uint32_t i = 0; i < count; i++)
         if (!metadata->job[jobs[i].job].map_only)
             maps[i] = add_maps(&made, &jobs[i]);
@@ -177,6 +181,7 @@ bool trm_stages_add(trm_stages *self, const trm_plan *plan, const trm_metadata *
         else
             add_reduce(&made, &jobs[i], maps[i]);
     }
+    trm_stages_count_tasks(self, first);
     return true;
 }
 
@@ -189,38 +194,46 @@ uint32_t trm_stages_of_call(const trm_stages *self, uint32_t call)
     return stage ? stage - 1 : self->count;
 }
 
-void trm_stages_find_data(const trm_stages *self, const trm_plan *plan, const trm_metadata *metadata,
-                          trm_stages_job *job)
+uint32_t trm_stages_find_data(const trm_stages *self, uint32_t first, const trm_plan *plan,
+                              const trm_metadata *metadata, trm_stages_job *job)
 {
-    leave_data(&(layout){.plan = plan, .metadata = metadata}, job, trm_stages_of_call(self, job->call));
+    uint32_t end = first;
+    while (end < self->count && self->at[end].call != job->call)
+        end++;
+    while (end < self->count && self->at[end].call == job->call)
+        end++;
+    leave_data(&(layout){.plan = plan, .metadata = metadata}, job, end - 1);
+    return end;
 }
 
 bool trm_stages_add_driver(trm_stages *self, uint32_t after)
 {
-    if (self->count == TRM_STAGES_MAX)
+    if (self->count == TRM_STAGES_MAX || !trm_stages_reserve(self, 1))
         return false;
     uint32_t begin = trm_stages_tasks(self), count = self->count++;
     self->at[count] = (trm_stage){.kind = TRM_STAGE_DRIVER, .begin = begin, .end = begin + 1};
     if (after < count)
         read_stage(&self->at[count], after);
+    trm_stages_count_tasks(self, count);
     return true;
 }
 
-void trm_stages_of_plan(trm_stages *self, const trm_plan *plan, const trm_metadata *metadata)
+bool trm_stages_of_plan(trm_stages *self, const trm_plan *plan, const trm_metadata *metadata)
 {
     trm_stages_job next = {.job = 0}, last[TRM_JOBS_MAX];
     uint32_t count = 0;
-    self->count = 0;
-    if (metadata->has_driver) {
-        trm_stages_add_driver(self, 0);
-        return;
-    }
+    trm_stages_close(self);
+    if (!trm_stages_reserve(self, TRM_STAGES_JOBS_MAX))
+        return false;
+    if (metadata->has_driver)
+        return trm_stages_add_driver(self, 0);
+    bool fits = true; /* metadata_add and plan_build check the limits, so only memory can run out */
     for (uint32_t job = 0; job < metadata->jobs_count; job++) {
         next.job = (uint8_t)job;
         if (metadata->job[job].data_sets)
-            trm_stages_add(self, plan, metadata, &next, 1);
+            fits &= trm_stages_add(self, plan, metadata, &next, 1);
         else
             last[count++] = next;
     }
-    trm_stages_add(self, plan, metadata, last, count); /* metadata_add and plan_build guarantee room */
+    return fits && trm_stages_add(self, plan, metadata, last, count);
 }

@@ -118,8 +118,6 @@ void trm_setup_encode_head(const trm_setup *self, trm_writer *out)
 {
     trm_put_u32(out, self->plan_crc);
     trm_put_u32(out, self->split_points_crc);
-    trm_stages_encode(&self->stages, out);
-    trm_calls_encode_from(&self->calls, 0, out);
     trm_put_varint(out, self->peers_count);
 }
 
@@ -129,11 +127,32 @@ void trm_setup_encode_peer(uint32_t host, const char *run_store, trm_writer *out
     trm_put_string(out, run_store);
 }
 
+/* Kept stages go as distances from the one before, which take about a byte each; 0 ends the list. */
+void trm_setup_encode_tail(const trm_setup *self, trm_update_mark *sent, trm_writer *out)
+{
+    uint32_t count = self->drops_runs ? self->stages.count : 0;
+    trm_put_u8(out, self->drops_runs);
+    for (uint32_t from = 0, stage; (stage = trm_stage_set_next(&self->kept, from, count)) < count;
+         from = stage + 1)
+        trm_put_varint(out, stage + 1 - from);
+    trm_put_varint(out, 0);
+    trm_update_encode(&self->stages, &self->calls, sent, out);
+}
+
 void trm_setup_encode(const trm_setup *self, trm_writer *out)
 {
     trm_setup_encode_head(self, out);
     for (uint32_t i = 0; i < self->peers_count; i++)
         trm_setup_encode_peer(self->peers[i].host, self->peers[i].run_store, out);
+    trm_setup_encode_tail(self, &(trm_update_mark){0}, out);
+}
+
+static void decode_kept(trm_setup *self, trm_reader *in)
+{
+    self->drops_runs = trm_get_varint_max(in, 1);
+    for (uint32_t from = 0, step; (step = (uint32_t)trm_get_varint_max(in, TRM_STAGES_MAX - from));
+         from += step)
+        trm_stage_set_add(&self->kept, from + step - 1);
 }
 
 trm_status trm_setup_decode(trm_setup *self, trm_reader *in)
@@ -141,26 +160,30 @@ trm_status trm_setup_decode(trm_setup *self, trm_reader *in)
     trm_setup found = {0};
     found.plan_crc = trm_get_u32(in);
     found.split_points_crc = trm_get_u32(in);
-    trm_stages_decode(&found.stages, in);
-    trm_calls_decode_more(&found.calls, in);
+    if (trm_reader_ok(in) && self->stages.count && found.plan_crc != self->plan_crc)
+        return TRM_EJOB;
     found.peers_count = (uint32_t)trm_get_varint_max(in, TRM_RANKS_MAX);
     if (found.peers_count > trm_reader_left(in) / PEER_BYTES_MIN)
         trm_reader_fail(in);
     if (trm_reader_ok(in) && found.peers_count) {
         found.peers = calloc(found.peers_count, sizeof *found.peers);
-        if (!found.peers) {
-            trm_setup_close(&found);
+        if (!found.peers)
             return TRM_ENOMEM;
-        }
     }
     for (uint32_t i = 0; i < found.peers_count && trm_reader_ok(in); i++) {
         found.peers[i].host = get_u32_varint(in);
         trm_get_string(in, found.peers[i].run_store, sizeof found.peers[i].run_store);
     }
-    if (!trm_reader_ok(in)) {
-        trm_setup_close(&found);
-        return TRM_ECORRUPT;
+    decode_kept(&found, in);
+    trm_status status = trm_update_decode(&self->stages, &self->calls, &self->received, in);
+    if (status != TRM_OK) {
+        free(found.peers);
+        return status;
     }
+    free(self->peers);
+    found.stages = self->stages;
+    found.calls = self->calls;
+    found.received = self->received;
     *self = found;
     return TRM_OK;
 }
@@ -168,6 +191,7 @@ trm_status trm_setup_decode(trm_setup *self, trm_reader *in)
 void trm_setup_close(trm_setup *self)
 {
     free(self->peers);
+    trm_stages_close(&self->stages);
     trm_calls_close(&self->calls);
     *self = (trm_setup){0};
 }
@@ -333,16 +357,16 @@ static void get_effort(trm_effort *self, trm_reader *in)
 void trm_asked_encode(const trm_calls *calls, const trm_stages *stages, uint32_t first, trm_writer *out)
 {
     trm_calls_encode_from(calls, 0, out);
-    trm_stages_encode_from(stages, first, out);
+    trm_stages_encode_range(stages, first, stages->count, out);
 }
 
 void trm_asked_decode(trm_calls *calls, trm_stages *stages, trm_reader *in)
 {
-    uint32_t before = calls->count;
+    uint32_t before = calls->count, answers = calls->answers;
     trm_calls_decode_more(calls, in);
     trm_stages_decode_more(stages, in);
     if (!trm_reader_ok(in))
-        calls->count = before; /* none of them has an answer yet */
+        trm_calls_truncate(calls, before, answers);
 }
 
 void trm_report_encode(const trm_report *self, trm_writer *out)

@@ -42,13 +42,15 @@
 #include "jobs/model/counters.h"
 #include "jobs/model/metadata.h"
 #include "jobs/model/stage.h"
+#include "jobs/model/stage_set.h"
 #include "jobs/model/total.h"
+#include "jobs/model/update.h"
 #include "runtime/base/bytes.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 17u
+#define TRM_WIRE_VERSION 18u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -114,6 +116,7 @@ typedef struct trm_peer {                 /* in SETUP: what a worker must know o
     char run_store[TRM_STORE_PATH_BYTES]; /* "" unless on the receiver's host, to keep the frame small */
 } trm_peer;
 
+/* A frame carries one update of the stages and calls (update.h). A rank answers only the last. */
 typedef struct trm_setup {
     uint32_t plan_crc;
     uint32_t split_points_crc; /* of state_dir/split-points-CRC; 0: no split points (yet) */
@@ -121,6 +124,9 @@ typedef struct trm_setup {
     trm_calls calls; /* of a driver; from malloc after decoding */
     uint32_t peers_count;
     trm_peer *peers; /* from malloc after decoding; trm_setup_close */
+    bool drops_runs; /* the runs of all stages that are not `kept` may be removed */
+    trm_stage_set kept;
+    trm_update_mark received; /* set by decoding */
 } trm_setup;
 
 /* Sent by the rank that prepared the job, in a frame of the new epoch. While it prepares, that rank
@@ -317,7 +323,11 @@ void trm_setup_encode(const trm_setup *self, trm_writer *out);
 /* Encodes a SETUP without an array of peers: write the head, then peers_count peers. */
 void trm_setup_encode_head(const trm_setup *self, trm_writer *out);
 void trm_setup_encode_peer(uint32_t host, const char *run_store, trm_writer *out);
-trm_status trm_setup_decode(trm_setup *self, trm_reader *in); /* TRM_ENOMEM, TRM_ECORRUPT */
+/* Ends a frame after the head and the peers, and advances *sent. trm_setup_encode begins at the zero mark. */
+void trm_setup_encode_tail(const trm_setup *self, trm_update_mark *sent, trm_writer *out);
+/* Updates `self`, which is zeroed or holds the earlier frames, from the rest of `in`. Errors: those of
+ * trm_update_decode; a frame of another plan is TRM_EJOB. Call trm_setup_close even after an error. */
+trm_status trm_setup_decode(trm_setup *self, trm_reader *in);
 void trm_setup_close(trm_setup *self);
 void trm_order_encode(const trm_order *self, trm_writer *out); /* ORDER, RESYNC, ACK, CANCEL */
 void trm_order_decode(trm_order *self, trm_reader *in);

@@ -4,6 +4,8 @@
  * a damaged one changes nothing, and once to apply it. */
 #include "jobs/table/table_self.h"
 
+#include "runtime/base/array.h"
+
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,6 +31,9 @@ static void job_destroy(trm_table_job *job)
     for (uint32_t i = 0; i < job->added_room; i++)
         free(job->added[i]);
     free(job->added);
+    free(job->stage);
+    free(job->use);
+    trm_stages_close(&job->stages);
     trm_calls_close(&job->calls);
     free(job);
 }
@@ -104,17 +109,19 @@ bool trm_table_has_inputs(const trm_table_job *job, uint32_t stage)
     return true;
 }
 
-/* One backward pass is enough, because a stage's inputs have lower numbers.
+/* One backward pass is enough, because a stage's inputs have lower numbers. It visits only the active
+ * stages, which include all that have changed: no other stage makes its inputs needed.
  *
  * A driver may request any data set that no later one has replaced. Its direct inputs are kept too, in case
  * it is lost, but not their inputs: otherwise a loop would keep all its rounds. If a reader needs a dropped
  * data set after all, it is recomputed starting from the input files. */
-void trm_table_find_use(trm_table_job *job)
+static void update_use(trm_table_job *job)
 {
     bool driven = is_driven(job);
     uint32_t replaced = 0;
-    memset(job->use, 0, job->stages.count);
-    for (uint32_t i = job->stages.count; i-- > 0;) {
+    for (uint32_t i = job->stages.count; trm_stage_set_previous(&job->active, &i);)
+        job->use[i] = 0;
+    for (uint32_t i = job->stages.count; trm_stage_set_previous(&job->active, &i);) {
         trm_stage *at = &job->stages.at[i];
         bool is_whole = job->stage[i].committed == job->stage[i].tasks;
         bool is_current = driven && at->names & ~replaced;
@@ -136,7 +143,18 @@ void trm_table_find_use(trm_table_job *job)
         for (uint32_t edge = 0; edge < at->edges; edge++)
             job->use[at->edge[edge].stage] |= use;
         at->is_gone = at->call != TRM_CALL_NONE && at->partitions && is_whole && !job->use[i];
+        for (uint32_t edge = 0; use && edge < at->edges; edge++)
+            trm_stage_set_add(&job->active, at->edge[edge].stage);
+        if (at->partitions ? !job->use[i] : is_whole)
+            trm_stage_set_remove(&job->active, i);
     }
+}
+
+void trm_table_find_use(trm_table_job *job)
+{
+    for (uint32_t i = 0; i < job->stages.count; i++)
+        trm_stage_set_add(&job->active, i);
+    update_use(job);
 }
 
 uint32_t trm_table_first_attempt(const trm_table *self)
@@ -162,35 +180,30 @@ static trm_status malformed(trm_err *err, const char *what)
 
 /* ---- jobs, launches, members --------------------------------------------------------- */
 
-/* Grows an array and zeroes the new items. */
-static bool grow(void **items, size_t before, size_t count, size_t item_bytes)
-{
-    uint8_t *grown = realloc(*items, (count + 1) * item_bytes);
-    if (!grown)
-        return false;
-    memset(grown + before * item_bytes, 0, (count + 1 - before) * item_bytes);
-    *items = grown;
-    return true;
-}
-
 bool trm_table_job_make(trm_table_job *job)
 {
     uint32_t tasks = trm_stages_tasks(&job->stages), first = trm_stages_parts(&job->stages);
     uint32_t parts_begin = first < job->stages.count ? job->stages.at[first].begin : tasks;
-    if (!grow((void **)&job->task, job->tasks, tasks, sizeof *job->task) ||
-        !grow((void **)&job->part, 0,
-              (size_t)(tasks - parts_begin) * job->identity.outputs, /* all added at once */
-              sizeof *job->part) ||
-        !grow((void **)&job->added, job->added_room, job->calls.count, sizeof *job->added))
+    if (!trm_array_grow((void **)&job->task, job->tasks, tasks, sizeof *job->task) ||
+        !trm_array_grow((void **)&job->part, 0,
+                        (size_t)(tasks - parts_begin) * job->identity.outputs, /* all added at once */
+                        sizeof *job->part) ||
+        !trm_array_grow((void **)&job->added, job->added_room, job->calls.count, sizeof *job->added) ||
+        !trm_array_grow((void **)&job->stage, job->stages_made, job->stages.count, sizeof *job->stage) ||
+        !trm_array_grow((void **)&job->use, job->stages_made, job->stages.count, sizeof *job->use) ||
+        (is_driven(job) && !trm_table_reserve_asked(job)))
         return false;
     if (!job->totals)
         job->totals = calloc(job->identity.totals + 1, sizeof *job->totals);
     job->tasks = tasks;
     job->parts_begin = parts_begin;
     job->added_room = job->calls.count;
-    for (uint32_t i = 0; i < job->stages.count; i++)
+    for (uint32_t i = job->stages_made; i < job->stages.count; i++) {
         job->stage[i].tasks = job->stages.at[i].end - job->stages.at[i].begin;
-    trm_table_find_use(job);
+        trm_stage_set_add(&job->active, i);
+    }
+    job->stages_made = job->stages.count;
+    update_use(job);
     return job->totals != NULL;
 }
 
@@ -210,7 +223,10 @@ static trm_status apply_submit(trm_table *self, uint32_t number, trm_reader *bod
     if (!job)
         return no_memory(err);
     trm_identity_decode(&job->identity, body);
-    trm_stages_decode(&job->stages, body);
+    if (trm_stages_decode(&job->stages, body) == TRM_ENOMEM) {
+        job_destroy(job);
+        return no_memory(err);
+    }
     if (!trm_reader_done(body) || !is_uncalled(&job->stages)) {
         job_destroy(job);
         return malformed(err, "SUBMIT");
@@ -437,7 +453,7 @@ static trm_status count(trm_table_job *job, uint32_t stage, const trm_commit *co
         trm_totals_decode(totals, job->identity.totals, &in);
     job->task[commit->task].counted = 1;
     bool is_whole = ++job->stage[stage].counted == job->stage[stage].tasks;
-    return is_whole && call != TRM_CALL_NONE ? trm_table_answer(job, call - 1) : TRM_OK;
+    return is_whole && call != TRM_CALL_NONE ? trm_table_answer(job, stage) : TRM_OK;
 }
 
 /* Returns TRM_EFENCED if the table refuses the commit. */
@@ -448,12 +464,10 @@ static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_co
     if (!task || task->state != TRM_TASK_PENDING || commit->attempt < task->attempt)
         return TRM_EFENCED;
     bool drives = job->stages.at[stage].kind == TRM_STAGE_DRIVER;
-    if (drives && commit->asked_len) {
-        trm_status added =
-            trm_table_add_asked(&job->calls, &job->stages, &job->identity, commit->asked, commit->asked_len);
-        if (added != TRM_OK)
-            return added == TRM_ENOMEM ? TRM_ENOMEM : TRM_EFENCED;
-    }
+    if (drives && commit->asked_len &&
+        trm_table_add_asked(&job->calls, &job->stages, &job->identity, commit->asked, commit->asked_len) !=
+            TRM_OK)
+        return TRM_EFENCED;
     if (drives && !trm_table_job_make(job))
         return TRM_ENOMEM;
     task = &job->task[commit->task];
@@ -471,6 +485,7 @@ static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_co
         job->split_points_crc = commit->output[0].crc;
     job->stage[stage].committed++;
     job->stage[stage].live++;
+    trm_stage_set_add(&job->active, stage);
     return task->counted ? TRM_OK : count(job, stage, commit);
 }
 
@@ -492,7 +507,7 @@ static trm_status apply_commit(trm_table *self, uint32_t number, trm_table_job *
             return no_memory(err);
         self->refused += !accepted;
         if (watch && accepted)
-            trm_table_find_use(job); /* the callback may query `use` */
+            update_use(job); /* the callback may query `use` */
         if (watch && watch->committed)
             watch->committed(watch->context, number, &commit, accepted);
     }
@@ -562,6 +577,7 @@ static trm_status apply_lost(trm_table *self, uint32_t number, trm_table_job *jo
             task->state = TRM_TASK_PENDING;
             job->stage[stage].committed--;
             job->stage[stage].lost++;
+            trm_stage_set_add(&job->active, stage);
         }
         self->refused += !accepted;
         if (watch && watch->lost)
@@ -721,13 +737,13 @@ static trm_status apply_to_job(trm_table *self, trm_command_type type, uint32_t 
     switch (type) {
     case TRM_COMMAND_COMMIT:
         status = apply_commit(self, number, job, body, watch, err);
-        trm_table_find_use(job);
+        update_use(job);
         return status;
     case TRM_COMMAND_FAIL:
         return apply_fail(self, number, job, body, watch, err);
     case TRM_COMMAND_LOST:
         status = apply_lost(self, number, job, body, watch, err);
-        trm_table_find_use(job);
+        update_use(job);
         return status;
     case TRM_COMMAND_MOVE:
         return apply_adopt(self, number, job, body, watch, err);

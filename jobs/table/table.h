@@ -73,10 +73,12 @@ typedef struct trm_table_job {
     uint32_t split_points_crc; /* 0: none yet */
     char *text;                /* of FINISH; NULL: none */
     trm_stages stages;
-    trm_table_stage stage[TRM_STAGES_MAX];
-    uint8_t use[TRM_STAGES_MAX]; /* TRM_USE_* flags of each stage's output */
-    trm_calls calls;             /* the driver's calls */
-    trm_exact_total **added;     /* partial totals per call; NULL: none yet, or call done */
+    trm_table_stage *stage;  /* one per stage */
+    uint8_t *use;            /* TRM_USE_* flags of each stage's output */
+    uint32_t stages_made;    /* entries of `stage` and `use` */
+    trm_stage_set active;    /* see trm_table_next_active */
+    trm_calls calls;         /* the driver's calls */
+    trm_exact_total **added; /* partial totals per call; NULL: none yet, or call done */
     uint32_t added_room;
     trm_table_task *task; /* of all stages: `tasks` of them */
     uint32_t tasks;
@@ -120,7 +122,7 @@ void trm_table_init(trm_table *self);
 bool trm_table_job_make(trm_table_job *job);
 trm_exact_total *trm_table_added(trm_table_job *job,
                                  uint32_t call); /* the call's partial totals; NULL: no memory */
-void trm_table_find_use(trm_table_job *job);     /* call after any change to the job */
+void trm_table_find_use(trm_table_job *job);     /* call after changing the job without a command */
 void trm_table_close(trm_table *self);
 
 /* Applies one command of the log. `watch` may be NULL. Returns TRM_OK even if the rules refuse all or part of
@@ -154,8 +156,14 @@ static inline bool trm_table_may_want(const trm_table_job *job, uint32_t stage)
 {
     return job->use[stage] & TRM_USE_ONCE;
 }
-/* Validates a driver's request, which comes from a process that runs user code. Errors: TRM_ENOMEM,
- * TRM_ECORRUPT. */
+/* Returns the first active stage from `stage` on, or the number of stages. A stage is active if its runs may
+ * be wanted, or if it leaves none and has unfinished tasks. Only active stages get tasks assigned, and a loop
+ * has few of them however many rounds it has run. */
+static inline uint32_t trm_table_next_active(const trm_table_job *job, uint32_t stage)
+{
+    return trm_stage_set_next(&job->active, stage, job->stages.count);
+}
+/* Validates a driver's request, which comes from a process that runs user code. Errors: TRM_ECORRUPT. */
 trm_status trm_table_check_asked(const trm_table_job *job, const uint8_t *asked, uint32_t len);
 /* The records of a map task that are skipped, ascending; returns how many. */
 unsigned trm_table_skips(const trm_table_job *job, uint32_t task, uint32_t out[TRM_ORDER_SKIPS_MAX]);

@@ -36,49 +36,48 @@ static bool is_in_order(const trm_stages *stages, uint32_t first_stage, uint32_t
     return in_order;
 }
 
-/* The decoder takes lack of memory for an invalid request, but all replicas must refuse the same ones. */
-static bool has_room_for_all(trm_calls *calls)
+#define ASKED_ITEMS_MAX (TRM_ASKED_BYTES_MAX / TRM_STAGE_BYTES_MIN) /* each call has a stage */
+
+bool trm_table_reserve_asked(trm_table_job *job)
 {
-    trm_call *all = realloc(calls->at, TRM_CALLS_MAX * sizeof *all);
-    if (!all)
-        return false;
-    calls->at = all;
-    calls->room = TRM_CALLS_MAX;
-    return true;
+    return trm_stages_reserve(&job->stages, ASKED_ITEMS_MAX) &&
+           trm_calls_reserve(&job->calls, ASKED_ITEMS_MAX);
+}
+
+/* Whether decoding stays within the room that trm_table_reserve_asked has made. */
+static bool has_room(const trm_calls *calls, const trm_stages *stages, trm_reader in)
+{
+    return trm_reader_left(&in) <= TRM_ASKED_BYTES_MAX && trm_get_varint(&in) <= ASKED_ITEMS_MAX &&
+           calls->count + ASKED_ITEMS_MAX <= calls->room && stages->count + ASKED_ITEMS_MAX <= stages->room;
 }
 
 trm_status trm_table_add_asked(trm_calls *calls, trm_stages *stages, const trm_identity *of,
                                const uint8_t *asked, uint32_t len)
 {
-    uint32_t first_stage = stages->count, first_call = calls->count;
+    uint32_t first_stage = stages->count, first_call = calls->count, answers = calls->answers;
     trm_reader in;
-    if (!has_room_for_all(calls))
-        return TRM_ENOMEM;
     trm_reader_init(&in, asked, len);
+    if (!has_room(calls, stages, in))
+        return TRM_ECORRUPT;
     trm_asked_decode(calls, stages, &in);
     bool sound = trm_reader_done(&in) && is_in_order(stages, first_stage, first_call, calls->count, of);
     for (uint32_t i = first_call; i < calls->count; i++)
         sound &= !calls->at[i].is_done && calls->at[i].totals + calls->at[i].totals_count <= (int)of->totals;
     if (sound)
         return TRM_OK;
-    stages->count = first_stage;
-    calls->count = first_call;
+    trm_stages_truncate(stages, first_stage);
+    trm_calls_truncate(calls, first_call, answers);
     return TRM_ECORRUPT;
 }
 
+/* Decodes into the spare room behind the table's lists, which leaves the table as it is. */
 trm_status trm_table_check_asked(const trm_table_job *job, const uint8_t *asked, uint32_t len)
 {
-    trm_stages *stages = malloc(sizeof *stages);
-    trm_calls calls = {0};
-    trm_status status = stages ? TRM_OK : TRM_ENOMEM;
-    for (uint32_t i = 0; i < job->calls.count && status == TRM_OK; i++)
-        status = trm_calls_add(&calls, &job->calls.at[i]);
-    if (status == TRM_OK) {
-        *stages = job->stages;
-        status = trm_table_add_asked(&calls, stages, &job->identity, asked, len);
-    }
-    trm_calls_close(&calls);
-    free(stages);
+    trm_stages stages = job->stages;
+    trm_calls calls = {.count = job->calls.count, .room = job->calls.room, .at = job->calls.at};
+    trm_status status = trm_table_add_asked(&calls, &stages, &job->identity, asked, len);
+    free(calls.total);
+    free(calls.answered);
     return status;
 }
 
@@ -99,13 +98,26 @@ static bool is_last_run(const trm_calls *self, uint32_t call)
     return true;
 }
 
-trm_status trm_table_answer(trm_table_job *job, uint32_t call)
+/* A call's stages all come from one attempt of the driver, so they lie between two driver stages. */
+static bool is_counted(const trm_table_job *job, uint32_t stage)
 {
+    const trm_stage *at = job->stages.at;
+    uint32_t first = stage;
+    while (first && at[first - 1].kind != TRM_STAGE_DRIVER)
+        first--;
+    for (uint32_t i = first; i < job->stages.count && at[i].kind != TRM_STAGE_DRIVER; i++)
+        if (at[i].call == at[stage].call && job->stage[i].counted < job->stage[i].tasks)
+            return false;
+    return true;
+}
+
+trm_status trm_table_answer(trm_table_job *job, uint32_t stage)
+{
+    uint32_t call = job->stages.at[stage].call - 1u;
     const trm_call *of = &job->calls.at[call];
     double total[TRM_TOTALS_MAX];
-    for (uint32_t i = 0; i < job->stages.count; i++)
-        if (job->stages.at[i].call == call + 1 && job->stage[i].counted < job->stage[i].tasks)
-            return TRM_OK;
+    if (!is_counted(job, stage))
+        return TRM_OK;
     const trm_exact_total *added = trm_table_added(job, call);
     if (!added)
         return TRM_ENOMEM;

@@ -198,7 +198,8 @@ static bool calls_are_sound(const trm_table_job *job)
 static trm_status job_decode(trm_table_job *job, uint64_t epoch, trm_reader *in)
 {
     trm_identity_decode(&job->identity, in);
-    trm_stages_decode(&job->stages, in);
+    if (trm_stages_decode(&job->stages, in) == TRM_ENOMEM)
+        return TRM_ENOMEM;
     trm_calls_decode_more(&job->calls, in);
     job->state = (uint32_t)trm_get_varint_max(in, TRM_JOB_FAILED);
     job->exit_code = (uint32_t)trm_get_varint_max(in, 255);

@@ -4,12 +4,15 @@
 
 #include "jobs/table/table.h"
 
-/* Decodes a driver attempt's request and appends its calls and stages. Adds nothing on TRM_ENOMEM, or
- * on TRM_ECORRUPT if it is invalid. */
+/* Makes room for the largest request of a driver, so that no replica refuses one for lack of memory. Returns
+ * false if out of memory. */
+bool trm_table_reserve_asked(trm_table_job *job);
+/* Decodes a driver attempt's request and appends its calls and stages. Adds nothing, and returns
+ * TRM_ECORRUPT, if it is invalid. */
 trm_status trm_table_add_asked(trm_calls *calls, trm_stages *stages, const trm_identity *of,
                                const uint8_t *asked, uint32_t len);
-/* Call this after the first commit of each task of a call. After the last one, it records the call's result.
- * Errors: TRM_ENOMEM. */
-trm_status trm_table_answer(trm_table_job *job, uint32_t call);
+/* Call this after the first commit of all tasks of a stage with a call. After the last such stage, it records
+ * the call's result. Errors: TRM_ENOMEM. */
+trm_status trm_table_answer(trm_table_job *job, uint32_t stage);
 
 #endif

@@ -2,6 +2,8 @@
 #include "scheduler/master/attempts.h"
 
 #include <assert.h>
+#include "runtime/base/array.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,6 +19,11 @@ typedef struct held {
     bool listed; /* the rank is in `telling` */
 } held;
 
+typedef struct stage_sum {
+    uint32_t count, begun; /* attempts; those that have begun */
+    uint32_t doubled;      /* tasks with two attempts */
+} stage_sum;
+
 struct trm_attempts {
     const trm_turn *turn;
     trm_ranks *ranks;
@@ -27,11 +34,10 @@ struct trm_attempts {
     uint32_t *of_task;            /* each task's first attempt */
     uint32_t tasks, stages_count; /* allocated sizes of of_task and of_stage */
     held *of_rank;
-    uint32_t *of_stage;               /* attempts per stage and rank */
-    uint32_t count[TRM_STAGES_MAX];   /* attempts per stage */
-    uint32_t begun[TRM_STAGES_MAX];   /* attempts per stage that have begun */
-    uint32_t doubled[TRM_STAGES_MAX]; /* tasks per stage with two attempts */
-    uint32_t *telling;                /* ranks with ACKs to be sent */
+    uint32_t *of_stage; /* attempts per stage and rank */
+    stage_sum *stage;
+    trm_stage_set busy; /* stages with attempts */
+    uint32_t *telling;  /* ranks with ACKs to be sent */
     uint32_t telling_count;
 };
 
@@ -68,7 +74,8 @@ bool trm_attempts_grow(trm_attempts *self)
     self->of_task = of_task ? of_task : self->of_task;
     uint32_t *of_stage = realloc(self->of_stage, ranks * stages * sizeof *of_stage);
     self->of_stage = of_stage ? of_stage : self->of_stage;
-    if (!of_task || !of_stage)
+    if (!of_task || !of_stage ||
+        !trm_array_grow((void **)&self->stage, self->stages_count, stages, sizeof *self->stage))
         return false;
     memset(of_task + self->tasks, 0xff, (tasks - self->tasks) * sizeof *of_task); /* TRM_RUNNING_NONE */
     memset(of_stage + ranks * self->stages_count, 0,
@@ -88,6 +95,7 @@ void trm_attempts_destroy(trm_attempts *self)
     free(self->of_task);
     free(self->of_rank);
     free(self->of_stage);
+    free(self->stage);
     free(self->telling);
     free(self);
 }
@@ -137,14 +145,20 @@ uint32_t trm_attempts_count_of(const trm_attempts *self, uint32_t rank, uint32_t
     return stage < self->stages_count ? *count_of(self, rank, stage) : 0; /* growing may have failed */
 }
 
+uint32_t trm_attempts_next_stage(const trm_attempts *self, uint32_t stage)
+{
+    return trm_stage_set_next(&self->busy, stage, self->stages->count);
+}
+
 uint32_t trm_attempts_doubled(const trm_attempts *self, uint32_t stage)
 {
-    return self->doubled[stage];
+    return self->stage[stage].doubled;
 }
 
 bool trm_attempts_go_on(const trm_attempts *self, uint32_t stage)
 {
-    return self->begun[stage] || (self->count[stage] && trm_table_has_inputs(self->turn->job, stage));
+    return trm_stage_set_has(&self->busy, stage) &&
+           (self->stage[stage].begun || trm_table_has_inputs(self->turn->job, stage));
 }
 
 /* ---- Adding and removing -------------------------------------------------------------------------- */
@@ -195,8 +209,9 @@ bool trm_attempts_add(trm_attempts *self, uint32_t task, uint32_t rank, uint32_t
     of->last = number;
     of->count++;
     ++*count_of(self, rank, self->at[number].stage);
-    self->count[self->at[number].stage]++;
-    self->doubled[self->at[number].stage] += first != TRM_RUNNING_NONE;
+    self->stage[self->at[number].stage].count++;
+    trm_stage_set_add(&self->busy, self->at[number].stage);
+    self->stage[self->at[number].stage].doubled += first != TRM_RUNNING_NONE;
     *(first == TRM_RUNNING_NONE ? &self->of_task[task] : &self->at[first].other) = number;
     return true;
 }
@@ -209,10 +224,11 @@ void trm_attempts_remove(trm_attempts *self, uint32_t number)
     *(at->next == TRM_RUNNING_NONE ? &of->last : &self->at[at->next].previous) = at->previous;
     of->count--;
     --*count_of(self, at->rank, at->stage);
-    self->count[at->stage]--;
-    self->begun[at->stage] -= at->begun;
+    if (!--self->stage[at->stage].count)
+        trm_stage_set_remove(&self->busy, at->stage);
+    self->stage[at->stage].begun -= at->begun;
     uint32_t *first = &self->of_task[at->task];
-    self->doubled[at->stage] -= self->at[*first].other != TRM_RUNNING_NONE;
+    self->stage[at->stage].doubled -= self->at[*first].other != TRM_RUNNING_NONE;
     *(*first == number ? first : &self->at[*first].other) = at->other;
     at->next = self->free;
     self->free = number;
@@ -275,7 +291,7 @@ void trm_attempts_begun(trm_attempts *self, uint32_t from, const trm_begun *said
     if (self->at[number].begun)
         return;
     self->at[number].begun = true;
-    self->begun[self->at[number].stage]++;
+    self->stage[self->at[number].stage].begun++;
     self->at[number].since_ms = trm_turn_ms(self->turn) - said->ms;
 }
 

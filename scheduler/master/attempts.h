@@ -39,6 +39,8 @@ uint32_t trm_attempts_of_task(const trm_attempts *self, uint32_t task); /* the f
 uint32_t trm_attempts_find(const trm_attempts *self, uint32_t task, uint32_t rank, uint32_t attempt);
 uint32_t trm_attempts_count(const trm_attempts *self, uint32_t rank); /* of all stages */
 uint32_t trm_attempts_count_of(const trm_attempts *self, uint32_t rank, uint32_t stage);
+/* The first stage from `stage` on that has attempts, or the number of stages. */
+uint32_t trm_attempts_next_stage(const trm_attempts *self, uint32_t stage);
 /* Whether any attempt of the stage can finish as things stand. One that waits for a lost run cannot. */
 bool trm_attempts_go_on(const trm_attempts *self, uint32_t stage);
 uint32_t trm_attempts_doubled(const trm_attempts *self, uint32_t stage); /* tasks with two attempts */

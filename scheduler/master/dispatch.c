@@ -189,9 +189,10 @@ static bool feed_rank(trm_dispatch *self, uint32_t number, uint64_t *wake_ns)
         trm_wake_at(wake_ns, rank->pause_ns);
         return false;
     }
-    for (uint32_t stage = trm_tasks_first_stage(self->tasks); stage < self->turn->job->stages.count && room;
-         stage++)
-        if (trm_tasks_may_run(self->tasks, stage))
+    const trm_table_job *job = self->turn->job;
+    for (uint32_t stage = trm_table_next_active(job, 0); stage < job->stages.count;
+         stage = trm_table_next_active(job, stage + 1))
+        if (room && trm_tasks_may_run(self->tasks, stage))
             room = feed(self, number, stage, &any);
     if (!room) {
         trm_ranks_want(self->ranks, number);
@@ -204,11 +205,12 @@ static bool feed_rank(trm_dispatch *self, uint32_t number, uint64_t *wake_ns)
  * idle steal tasks that wait for busy ranks. */
 static bool feed_all(trm_dispatch *self, const uint32_t *ranks, uint32_t count, uint64_t *wake_ns)
 {
+    const trm_table_job *job = self->turn->job;
     bool any = false;
     for (unsigned round = 0; round < 2 && (!round || self->any_idle); round++) {
         self->any_idle = false;
-        for (uint32_t stage = trm_tasks_first_stage(self->tasks); stage < self->turn->job->stages.count;
-             stage++)
+        for (uint32_t stage = trm_table_next_active(job, 0); stage < job->stages.count;
+             stage = trm_table_next_active(job, stage + 1))
             self->busy_left[stage] = round ? self->turn->config->ranks : 0;
         for (uint32_t i = 0; i < count && trm_turn_runs(self->turn); i++)
             any |= feed_rank(self, ranks[i], wake_ns);

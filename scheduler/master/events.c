@@ -10,8 +10,9 @@
 #define SLOW_MAX 5000u   /* slow tasks listed beyond TRM_EVENT_TASKS_MAX */
 #define SLOW_MS 100u     /* a faster task never counts as slow */
 
-#define STAGE_FIRST 1000u  /* tasks per stage listed despite TRM_EVENT_TASKS_MAX */
-#define LISTED_MAX 100000u /* STAGE_FIRST applies up to this many tasks per launch */
+#define STAGE_FIRST 1000u    /* tasks per stage listed despite TRM_EVENT_TASKS_MAX */
+#define LISTED_MAX 100000u   /* STAGE_FIRST applies up to this many tasks per launch */
+#define STAGES_COUNTED 1024u /* later stages of a long loop reuse the entries */
 
 typedef struct stage_count {
     uint8_t kind, job;
@@ -27,7 +28,7 @@ struct trm_events {
     trm_journal journal;
     const char *phase;
     unsigned tasks, failures, abandoned; /* events written of each kind */
-    stage_count stage[TRM_STAGES_MAX];
+    stage_count stage[STAGES_COUNTED];
     uint32_t stages; /* entries of `stage` in use */
     unsigned slow;   /* slow tasks listed beyond TRM_EVENT_TASKS_MAX */
     uint64_t replicas, replica_bytes;
@@ -211,6 +212,7 @@ static stage_count *count_of(trm_events *self, uint32_t task)
     const trm_stages *stages = &self->turn->job->stages;
     uint32_t number = trm_stages_find(stages, task);
     const trm_stage *stage = &stages->at[number];
+    number %= STAGES_COUNTED;
     stage_count *count = &self->stage[number];
     if (count->kind != stage->kind || count->job != stage->job || count->call != stage->call) {
         put_unlisted(self, count);

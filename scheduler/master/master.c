@@ -515,6 +515,8 @@ static void take_hello(trm_master *self, uint32_t from, const trm_hello *hello)
                         "it loaded a different kernel from the one that the job began with");
     else if (status == TRM_OK && trm_ranks_hello(self->ranks, from, hello))
         welcome(self, from, hello);
+    else if (status == TRM_OK) /* it ignores OUTPUTS while it lacks a SETUP */
+        trm_outputs_tell_again(self->outputs, from);
 }
 
 /* If memory runs out, the frame is ignored and the rank resends it. */

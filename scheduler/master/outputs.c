@@ -538,10 +538,26 @@ static bool look_at(trm_outputs *self, uint32_t task)
     return store_put(self, store, task);
 }
 
+/* Moves the scan past the tasks of stages that are not active. */
+static void skip_unused(trm_outputs *self)
+{
+    const trm_table_job *job = self->turn->job;
+    uint32_t stage = trm_table_next_active(job, trm_stages_find(&job->stages, self->look_at));
+    uint32_t next = stage < job->stages.count ? job->stages.at[stage].begin : job->parts_begin;
+    next = next < job->parts_begin ? next : job->parts_begin;
+    if (next <= self->look_at + 1)
+        return;
+    uint32_t skipped = next - self->look_at - 1; /* look_step passes the last one */
+    skipped = skipped < self->look_left ? skipped : self->look_left - 1;
+    self->look_at += skipped;
+    self->look_left -= skipped;
+}
+
 static bool look_step(trm_outputs *self, uint64_t *wake_ns)
 {
     bool any = self->look_left;
     for (uint32_t i = 0; i < LOOK_STEP_MAX && self->look_left; i++, self->look_left--) {
+        skip_unused(self);
         if (!look_at(self, self->look_at)) {
             no_memory(self);
             return true;

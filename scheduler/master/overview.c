@@ -4,9 +4,9 @@
  * driver. Such a stage exists until all parts are committed. */
 static uint32_t stage_now(const trm_table_job *job)
 {
-    uint32_t stage = 0;
+    uint32_t stage = trm_table_next_active(job, 0);
     while (!trm_table_wants(job, stage) || job->stage[stage].committed == job->stage[stage].tasks)
-        stage++;
+        stage = trm_table_next_active(job, stage + 1);
     return stage;
 }
 
@@ -33,7 +33,8 @@ const char *trm_overview_phase(const trm_turn *turn)
 static bool is_mapping(const trm_turn *turn, const trm_attempts *attempts, uint32_t rank)
 {
     const trm_stages *stages = &turn->job->stages;
-    for (uint32_t i = 0; i < stages->count; i++)
+    for (uint32_t i = trm_attempts_next_stage(attempts, 0); i < stages->count;
+         i = trm_attempts_next_stage(attempts, i + 1))
         if (stages->at[i].kind == TRM_STAGE_MAP && !trm_stages_reads_runs(stages, i) &&
             trm_attempts_count_of(attempts, rank, i))
             return true;
@@ -64,8 +65,7 @@ static void put_call(const trm_turn *turn, uint32_t first, trm_progress *out)
     while (first + 1 < job->stages.count && job->stage[first].committed == job->stage[first].tasks)
         first++;
     out->job = turn->config->submission->metadata.job[working_of(job, first).job].name;
-    for (uint32_t i = 0; i < job->calls.count; i++)
-        out->calls += job->calls.at[i].is_done;
+    out->calls += job->calls.answers;
 }
 
 static bool is_of(const trm_table_job *job, uint32_t stage, const trm_working *work)

@@ -27,6 +27,7 @@ typedef struct rank {
     uint8_t news;
     const char *news_why;
     uint64_t heard_ns, setup_ns;
+    trm_update_mark sent; /* in SETUP, since its last HELLO */
     uint64_t full_ns;     /* since when sends to it fail; 0: they succeed */
     uint32_t failed_task; /* the latest of its consecutive failed tasks */
     uint32_t refusals;    /* pauses in a row */
@@ -642,6 +643,7 @@ static bool welcome(trm_ranks *self, uint32_t number, const trm_hello *hello)
 bool trm_ranks_hello(trm_ranks *self, uint32_t from, const trm_hello *hello)
 {
     rank *at = &self->at[from];
+    at->sent = (trm_update_mark){0};
     bool first = !at->greeted && at->is.state != TRM_RANK_GONE && welcome(self, from, hello);
     if (at->is.state == TRM_RANK_READY) /* also on a repeated HELLO: it missed the last SETUP */
         trm_ranks_set_up(self, from);
@@ -650,7 +652,7 @@ bool trm_ranks_hello(trm_ranks *self, uint32_t from, const trm_hello *hello)
 }
 
 /* Lists only the run stores on the rank's own host, to bound the frame size. Returns false if the send must
- * be retried. */
+ * be retried, or if more frames must follow. */
 static bool send_setup(trm_ranks *self, uint32_t number)
 {
     const trm_table_job *job = self->turn->job;
@@ -658,7 +660,10 @@ static bool send_setup(trm_ranks *self, uint32_t number)
                        .split_points_crc = job->split_points_crc,
                        .stages = job->stages,
                        .calls = job->calls,
-                       .peers_count = self->count};
+                       .peers_count = self->count,
+                       .drops_runs = job->stages.at[0].kind == TRM_STAGE_DRIVER,
+                       .kept = job->active};
+    trm_update_mark sent = self->at[number].sent;
     trm_writer *frame = trm_ranks_frame(self, TRM_WIRE_SETUP);
     trm_setup_encode_head(&setup, frame);
     for (uint32_t i = 0; i < self->count; i++) {
@@ -666,11 +671,13 @@ static bool send_setup(trm_ranks *self, uint32_t number)
         bool near = at->run_store && at->is.host == self->at[number].is.host;
         trm_setup_encode_peer(at->is.host, near ? at->run_store : "", frame);
     }
+    trm_setup_encode_tail(&setup, &sent, frame);
     if (trm_ranks_send(self, number) != TRM_OK)
         return false;
+    self->at[number].sent = sent;
     self->at[number].is.resynced = false; /* any RESYNC so far answered the previous SETUP */
     self->at[number].setup_ns = self->turn->now_ns;
-    return true;
+    return sent.is_whole;
 }
 
 /* Each SETUP lists all ranks, so when thousands join at once, only some SETUPs are sent per step. */
@@ -689,8 +696,10 @@ static bool setup_step(trm_ranks *self, uint64_t *wake_ns)
             break;
         }
         peers += self->count;
+        trm_update_mark before = self->at[number].sent;
         at->setup_due = !send_setup(self, number);
-        any |= !at->setup_due;
+        any |= !at->setup_due || self->at[number].sent.stages != before.stages ||
+               self->at[number].sent.answers != before.answers;
         left |= at->setup_due;
         trm_ranks_want(self, number);
     }

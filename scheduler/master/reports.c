@@ -202,6 +202,9 @@ void trm_reports_committed(trm_reports *self, const trm_commit *commit, bool acc
         trm_ranks_all_want(self->on.ranks); /* for the next stage */
     if (is_awaited(job, stage))
         trm_ranks_set_up_all(self->on.ranks); /* the rank that runs the driver needs the result */
+    if (job->stages.at[stage].call != TRM_CALL_NONE && job->stage[stage].lost &&
+        job->stage[stage].committed == job->stage[stage].tasks)
+        trm_ranks_set_up_all(self->on.ranks); /* else a loop that is recomputed would keep all its rounds */
 }
 
 /* ---- Failed --------------------------------------------------------------------------------------- */
@@ -500,15 +503,14 @@ static bool end_attempt(trm_reports *self, uint32_t from, const trm_report *repo
     return false;
 }
 
-/* Turns an invalid driver request into a failure of the attempt that made it. Without memory to check it, the
- * table decides. */
+/* Turns an invalid driver request into a failure of the attempt that made it. */
 static void check_asked(const trm_reports *self, trm_report *report)
 {
     static const char text[] = "the driver's request is invalid, which indicates memory corruption";
     const trm_table_job *job = self->on.turn->job;
     bool drives = trm_stages_has(&job->stages, report->task, TRM_STAGE_DRIVER);
     if (!report->asked_len || report->status != TRM_OK ||
-        (drives && trm_table_check_asked(job, report->asked, report->asked_len) != TRM_ECORRUPT))
+        (drives && trm_table_check_asked(job, report->asked, report->asked_len) == TRM_OK))
         return;
     report->status = TRM_EKERNEL;
     report->asked_len = 0;

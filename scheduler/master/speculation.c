@@ -3,6 +3,8 @@
 
 #include "scheduler/master/time_limit.h"
 
+#include "runtime/base/array.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -26,9 +28,10 @@ struct trm_speculation {
     trm_tasks *tasks;
     trm_attempts *attempts;
     trm_bisection *bisection;
-    uint8_t *times;                   /* by task: speculative attempts so far */
-    uint32_t times_count;             /* number of tasks in `times` */
-    uint32_t useless[TRM_STAGES_MAX]; /* speculative attempts so far that have not won */
+    uint8_t *times;       /* by task: speculative attempts so far */
+    uint32_t times_count; /* number of tasks in `times` */
+    uint32_t *useless;    /* by stage: speculative attempts so far that have not won */
+    uint32_t useless_count;
     uint32_t looked;
     uint64_t look_ns, made, won;
 };
@@ -56,6 +59,10 @@ trm_status trm_speculation_create(trm_speculation **out, const trm_dispatch *on,
 bool trm_speculation_grow(trm_speculation *self)
 {
     uint32_t tasks = trm_stages_tasks(&self->turn->job->stages);
+    uint32_t stages = self->turn->job->stages.count;
+    if (!trm_array_grow((void **)&self->useless, self->useless_count, stages, sizeof *self->useless))
+        return false;
+    self->useless_count = stages;
     uint8_t *times = realloc(self->times, (size_t)tasks + 1);
     if (!times)
         return false;
@@ -67,8 +74,10 @@ bool trm_speculation_grow(trm_speculation *self)
 
 void trm_speculation_destroy(trm_speculation *self)
 {
-    if (self)
-        free(self->times);
+    if (!self)
+        return;
+    free(self->times);
+    free(self->useless);
     free(self);
 }
 
@@ -121,7 +130,8 @@ static uint32_t holding(const trm_speculation *self, uint32_t number)
 {
     const trm_table_job *job = self->turn->job;
     uint32_t busy = trm_attempts_count(self->attempts, number);
-    for (uint32_t stage = 0; stage < job->stages.count; stage++) {
+    for (uint32_t stage = trm_attempts_next_stage(self->attempts, 0); stage < job->stages.count;
+         stage = trm_attempts_next_stage(self->attempts, stage + 1)) {
         if (!trm_attempts_count_of(self->attempts, number, stage) || trm_table_has_inputs(job, stage))
             continue;
         uint32_t at = trm_attempts_of_rank(self->attempts, number);
@@ -355,7 +365,8 @@ static void use_slow_again(trm_speculation *self, uint32_t stage)
 static bool any_waits(const trm_speculation *self, unsigned kind)
 {
     const trm_stages *stages = &self->turn->job->stages;
-    for (uint32_t i = 0; i < stages->count; i++)
+    for (uint32_t i = trm_table_next_active(self->turn->job, 0); i < stages->count;
+         i = trm_table_next_active(self->turn->job, i + 1))
         if (stages->at[i].kind == kind && trm_tasks_may_run(self->tasks, i))
             return true;
     return false;
@@ -388,12 +399,12 @@ void trm_speculation_step(trm_speculation *self, uint64_t *wake_ns)
         self->looked = 0;
         bool go_on =
             !trm_ranks_await_resync(self->ranks, wake_ns) && !trm_proposals_are_many(self->proposals);
-        for (uint32_t stage = 0; stage < stages && go_on; stage++)
+        for (uint32_t stage = trm_attempts_next_stage(self->attempts, 0); stage < stages && go_on;
+             stage = trm_attempts_next_stage(self->attempts, stage + 1))
             go_on = look_at_stage(self, stage);
         if (trm_ranks_any_wants(self->ranks)) /* a trial run was requeued, or a rank readmitted */
             trm_wake_at(wake_ns, self->turn->now_ns);
     }
-    for (uint32_t stage = 0; stage < stages; stage++)
-        if (trm_tasks_stage(self->tasks, stage)->running)
-            trm_wake_at(wake_ns, self->look_ns);
+    if (trm_attempts_next_stage(self->attempts, 0) < stages)
+        trm_wake_at(wake_ns, self->look_ns);
 }

@@ -2,6 +2,7 @@
 #include "scheduler/master/tasks.h"
 
 #include "jobs/model/placement.h"
+#include "runtime/base/array.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -25,8 +26,7 @@ struct trm_tasks {
     trm_soft_task *at;
     trm_task_link *links;
     uint32_t tasks, stages_count; /* initialised so far */
-    uint32_t first;               /* earlier stages have no waiting tasks */
-    stage stage[TRM_STAGES_MAX];
+    stage *stage;
     uint64_t learnt_ns;
 };
 
@@ -68,7 +68,8 @@ bool trm_tasks_grow(trm_tasks *self)
     self->at = at ? at : self->at;
     trm_task_link *links = realloc(self->links, ((size_t)tasks + 1) * sizeof *links);
     self->links = links ? links : self->links;
-    if (!at || !links)
+    if (!at || !links ||
+        !trm_array_grow((void **)&self->stage, self->stages_count, self->stages->count, sizeof *self->stage))
         return false;
     for (; self->stages_count < self->stages->count; self->stages_count++)
         if (!make_stage(self, self->stages_count))
@@ -87,8 +88,9 @@ void trm_tasks_destroy(trm_tasks *self)
 {
     if (!self)
         return;
-    for (uint32_t i = 0; i < TRM_STAGES_MAX; i++)
+    for (uint32_t i = 0; i < self->stages_count; i++)
         free(self->stage[i].preferred);
+    free(self->stage);
     free(self->at);
     free(self->links);
     free(self);
@@ -101,21 +103,15 @@ const trm_soft_task *trm_tasks_at(const trm_tasks *self, uint32_t task)
 
 const trm_soft_stage *trm_tasks_stage(const trm_tasks *self, uint32_t number)
 {
-    return &self->stage[number].is;
+    static const trm_soft_stage none;
+    return number < self->stages_count ? &self->stage[number].is : &none; /* growing may have failed */
 }
 
 bool trm_tasks_may_run(const trm_tasks *self, uint32_t number)
 {
     const trm_table_job *job = self->turn->job;
-    return self->stage[number].is.waiting && trm_table_wants(job, number) &&
+    return trm_tasks_stage(self, number)->waiting && trm_table_wants(job, number) &&
            trm_table_has_inputs(job, number);
-}
-
-uint32_t trm_tasks_first_stage(trm_tasks *self)
-{
-    while (self->first < self->stages_count && !self->stage[self->first].is.waiting)
-        self->first++;
-    return self->first;
 }
 
 /* ---- Queues -------------------------------------------------------------------------------------- */
@@ -162,7 +158,6 @@ void trm_tasks_queue(trm_tasks *self, uint32_t task, bool first)
     else
         trm_task_list_put(list, self->links, task);
     self->stage[number].is.waiting++;
-    self->first = number < self->first ? number : self->first;
     trm_ranks_all_want(self->ranks);
 }
 
@@ -249,7 +244,7 @@ void trm_tasks_failed_on(trm_tasks *self, uint32_t task, uint32_t rank)
 
 void trm_tasks_leave_rank(trm_tasks *self, uint32_t rank)
 {
-    for (uint32_t i = trm_tasks_first_stage(self); i < self->stages->count; i++) {
+    for (uint32_t i = 0; i < self->stages_count; i++) {
         trm_task_list *list = self->stage[i].preferred ? &self->stage[i].preferred[rank] : NULL;
         while (list && list->count) {
             uint32_t task = list->first;

@@ -50,8 +50,6 @@ bool trm_tasks_grow(trm_tasks *self);    /* call after stages are added; false: 
 
 const trm_soft_task *trm_tasks_at(const trm_tasks *self, uint32_t task);
 const trm_soft_stage *trm_tasks_stage(const trm_tasks *self, uint32_t stage);
-/* The first stage with waiting tasks, or the number of stages if there is none. */
-uint32_t trm_tasks_first_stage(trm_tasks *self);
 /* Whether the stage has waiting tasks that need only a rank to run. */
 bool trm_tasks_may_run(const trm_tasks *self, uint32_t stage);
 

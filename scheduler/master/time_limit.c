@@ -88,9 +88,13 @@ void trm_time_limit_step(const trm_turn *turn, trm_ranks *ranks, const trm_tasks
         return;
     }
     trm_wake_at(wake_ns, turn->config->spec->deadline_ns - END_MS * TRM_NS_PER_MS);
-    for (uint32_t i = 0; i < turn->job->stages.count; i++) {
+    for (uint32_t i = trm_attempts_next_stage(attempts, 0); i < turn->job->stages.count;
+         i = trm_attempts_next_stage(attempts, i + 1))
+        goes_on |= trm_attempts_go_on(attempts, i);
+    for (uint32_t i = trm_table_next_active(turn->job, 0); i < turn->job->stages.count;
+         i = trm_table_next_active(turn->job, i + 1)) {
         bool waits = trm_tasks_may_run(tasks, i), in_time = trm_time_limit_tasks(turn, tasks, i);
-        goes_on |= trm_attempts_go_on(attempts, i) || (waits && in_time);
+        goes_on |= waits && in_time;
         bool is_late = waits && !in_time;
         faster |= late[i] && !is_late;
         late[i] = is_late;

@@ -601,8 +601,10 @@ trm_status trm_state_dir_submission(trm_submission *out, const trm_spec *spec, c
                                 .plan = plan,
                                 .identity = saved->file.identity,
                                 .replaces = trm_replace_pending(fs, spec->output_dir)};
-    if (status == TRM_OK)
-        trm_stages_of_plan(&out->stages, &out->plan, metadata);
+    if (status == TRM_OK && !trm_stages_of_plan(&out->stages, &out->plan, metadata)) {
+        trm_submission_close(out);
+        status = trm_err_set(err, TRM_ENOMEM, "no memory for the stages of the job");
+    }
     free(saved);
     return status;
 }

@@ -20,11 +20,11 @@ static uint32_t crc_of_plan(const trm_plan *plan)
     return crc;
 }
 
-static void take_plan(trm_submission *self)
+static bool take_plan(trm_submission *self)
 {
     self->identity.tasks = self->plan.tasks;
     self->identity.partitions = self->plan.partitions;
-    trm_stages_of_plan(&self->stages, &self->plan, &self->metadata);
+    return trm_stages_of_plan(&self->stages, &self->plan, &self->metadata);
 }
 
 trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const trm_metadata *metadata,
@@ -50,9 +50,8 @@ trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const
     identity->sorted = metadata->sorted;
     identity->pack = spec->pack;
     identity->plan_crc = crc_of_plan(&made.plan);
-    take_plan(&made);
-    if (!identity->plan_crc || !identity->metadata_crc) {
-        trm_plan_close(&made.plan);
+    if (!take_plan(&made) || !identity->plan_crc || !identity->metadata_crc) {
+        trm_submission_close(&made);
         return trm_err_set(err, TRM_ENOMEM, "no memory for a plan of %u tasks", identity->tasks);
     }
     *self = made;
@@ -62,6 +61,7 @@ trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const
 void trm_submission_close(trm_submission *self)
 {
     trm_plan_close(&self->plan);
+    trm_stages_close(&self->stages);
 }
 
 static uint64_t bytes_of(const trm_plan *plan)

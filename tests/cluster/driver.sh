@@ -156,8 +156,5 @@ wrong silent 1 'a job that writes files'
 : >"$gate"
 wrong shorter 1 'returned after 2 calls' -p gate="$gate"
 wrong text 1 "the parameter 'how', which is text"
-plain_file_system # a thousand stages
-wrong endless 1 'limit of 1024 stages.*check that its loop ends'
-wrong million 1 'limit of 1024 stages.*check that its loop ends'
 
 finish

@@ -13,7 +13,7 @@ static void decode(const uint8_t *bytes, size_t len)
     static trm_pool_died died;
     static trm_report report;
     static trm_order orders[TRM_POOL_QUEUE_MAX];
-    trm_pool_setup_msg setup;
+    trm_pool_setup_msg setup = {0};
     trm_pool_command command;
     uint64_t generation;
     unsigned count;
@@ -23,6 +23,8 @@ static void decode(const uint8_t *bytes, size_t len)
     switch (kind) {
     case TRM_POOL_KIND_SETUP:
         trm_pool_setup_decode(&setup, &in);
+        trm_stages_close(&setup.stages);
+        trm_calls_close(&setup.calls);
         break;
     case TRM_POOL_KIND_ORDERS:
         trm_pool_orders_decode(&generation, orders, TRM_POOL_QUEUE_MAX, &count, &in);

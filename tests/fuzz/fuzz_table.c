@@ -76,10 +76,12 @@ static uint64_t tasks_asked(const uint8_t *command, size_t len)
     trm_reader in;
     if (trm_command_open(command, len, &type, &job, &in) != TRM_OK || type != TRM_COMMAND_SUBMIT)
         return 0;
-    trm_stages stages;
+    trm_stages stages = {0};
     trm_identity_decode(&identity, &in);
     trm_stages_decode(&stages, &in);
-    return trm_reader_done(&in) ? (uint64_t)trm_stages_tasks(&stages) * identity.outputs : 0;
+    uint64_t tasks = trm_stages_tasks(&stages);
+    trm_stages_close(&stages);
+    return trm_reader_done(&in) ? tasks * identity.outputs : 0;
 }
 
 /* What a table needs to have anything to refuse: a launch and a job of a few tasks. */
@@ -105,10 +107,12 @@ static void begin(trm_table *table, uint8_t shape)
     bool driven = maps == 8;
     trm_stages stages = {
         .count = 1 + (partitions > 0),
-        .at = {{.kind = TRM_STAGE_MAP, .end = maps, .partitions = partitions},
-               {.kind = TRM_STAGE_REDUCE, .edges = 1, .begin = maps, .end = maps + partitions}}};
-    if (driven)
-        stages = (trm_stages){.count = 1, .at = {{.kind = TRM_STAGE_DRIVER, .end = 1}}};
+        .at = (trm_stage[]){{.kind = TRM_STAGE_MAP, .end = maps, .partitions = partitions},
+                            {.kind = TRM_STAGE_REDUCE, .edges = 1, .begin = maps, .end = maps + partitions}}};
+    if (driven) {
+        stages.count = 1;
+        stages.at[0] = (trm_stage){.kind = TRM_STAGE_DRIVER, .end = 1};
+    }
     trm_stages_encode(&stages, &command);
     check(trm_table_apply(table, command.data, command.len, NULL, &err) == TRM_OK);
     trm_writer_close(&command);
@@ -117,14 +121,14 @@ static void begin(trm_table *table, uint8_t shape)
 /* A job of two stages, and then another attempt of the driver unless it leaves parts. */
 static void put_asked(const trm_table_job *job, uint8_t shape, trm_writer *out)
 {
-    static trm_stages stages;
+    trm_stages stages = {0};
     trm_calls calls = {0};
     trm_call call = {.totals = shape & 1, .totals_count = 1};
     uint16_t number = (uint16_t)(job->calls.count + 1);
     uint32_t begin = trm_stages_tasks(&job->stages), first = job->stages.count, runs = shape & 2 ? 2 : 0;
     if (first + 3 > TRM_STAGES_MAX)
         return;
-    stages = job->stages;
+    check(trm_stages_extend(&stages, &job->stages) && trm_stages_reserve(&stages, 3));
     stages.at[first] = (trm_stage){
         .kind = TRM_STAGE_MAP, .call = number, .begin = begin, .end = begin + shape / 4 % 4, .partitions = 2};
     begin = stages.at[first].end;
@@ -140,6 +144,7 @@ static void put_asked(const trm_table_job *job, uint8_t shape, trm_writer *out)
         trm_stages_add_driver(&stages, trm_stages_of_call(&stages, number));
     check(trm_calls_add(&calls, &call) == TRM_OK);
     trm_asked_encode(&calls, &stages, first, out);
+    trm_stages_close(&stages);
     trm_calls_close(&calls);
 }
 

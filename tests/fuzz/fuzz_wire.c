@@ -38,6 +38,7 @@ static void setup(trm_reader *in, trm_writer *out)
     trm_setup message = {0};
     if (trm_setup_decode(&message, in) != TRM_OK) {
         check(!message.peers);
+        trm_setup_close(&message);
         trm_reader_fail(in);
         return;
     }

@@ -14,7 +14,7 @@ TRM_PARAM(const char *, gate, "/", "the file");
 TRM_PARAM(uint64_t, after, 0, "the round that waits");
 TRM_PARAM(uint64_t, rounds, 8, "at least");
 TRM_PARAM(const char *, how, "right",
-          "or: late, time, endless, million, hangs, fails, crashes, aborts, exits, early, unknown, text, "
+          "or: late, time, hangs, fails, crashes, aborts, exits, early, unknown, text, "
           "global, silent, half, without_first, side, shorter");
 TRM_PARAM(uint64_t, number, 0, "of the round: the driver sets it");
 TRM_PARAM(int64_t, shift, 1, "whom a node tells: the driver sets it");
@@ -143,11 +143,9 @@ static int drive(trm_driver *driver)
     if (!is("without_first") && !is("silent"))
         trm_run(driver, &first_texts);
     fprintf(stderr, "round 0: on standard error\n");
-    for (unsigned i = 0; is("million") && i < 1000000; i++)
-        trm_run(driver, &step);
     if (is("shorter") && unlink(gate) != 0) /* only the first attempt finds the file */
         return 0;
-    for (number = 1; number <= rounds || is("endless"); number++) {
+    for (number = 1; number <= rounds; number++) {
         struct timespec now;
         clock_gettime(CLOCK_MONOTONIC, &now);
         shift = is("time") ? now.tv_nsec : (int64_t)sum % 991;
@@ -160,8 +158,6 @@ static int drive(trm_driver *driver)
             abort();
         }
         trm_run(driver, &step);
-        for (unsigned i = 0; is("endless") && i < 5; i++) /* it reaches the limit in fewer rounds */
-            trm_run(driver, &aside);
         if (number % 3 == 0) /* several rounds may be asked for at once */
             sum += trm_total(driver, &step, SUM);
         for (unsigned again = 0; number == 6 && again < 100; again++) /* as if there were many rounds */

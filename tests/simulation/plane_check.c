@@ -31,6 +31,7 @@ void check_close(world *w)
 {
     truth *t = &w->truth;
     free(t->all.task);
+    trm_stages_close(&t->stages);
     free(t->part_once);
     free(t->items);
     free(t->orders);
@@ -110,7 +111,9 @@ static void make_tasks(world *w, const trm_table_job *job)
         if (job->stages.at[i].kind != t->stages.at[i].kind || job->stages.at[i].end != t->stages.at[i].end ||
             job->stages.at[i].call != t->stages.at[i].call)
             world_fail(w, "stage %u is another one than before", i);
-    t->stages = job->stages;
+    trm_stages_close(&t->stages);
+    if (!trm_stages_extend(&t->stages, &job->stages))
+        abort();
     known->tasks = tasks;
     known->task = realloc(known->task, tasks * sizeof *known->task);
     if (!known->task)
@@ -368,7 +371,8 @@ static void remember_parts(truth *t)
         for (uint32_t i = 0; i < count; i++)
             t->was_complete &= t->part_once[i] = t->all.task[begin + i].once;
     }
-    t->all.tasks = t->stages.count = 0;
+    t->all.tasks = 0;
+    trm_stages_close(&t->stages);
 }
 
 /* A launch went on without a majority of logs: what it has found is what there is. */

@@ -69,6 +69,7 @@ void trm_pool_stop(trm_pool *self, uint64_t grace_ms)
     trm_writer_close(&self->totals);
     trm_writer_close(&self->lost);
     trm_writer_close(&self->asked);
+    trm_stages_close(&self->stages);
     trm_calls_close(&self->calls);
     free(self);
 }
@@ -120,9 +121,8 @@ trm_status trm_pool_setup(trm_pool *self, const trm_setup *setup, uint64_t epoch
     trm_reader_init(&in, self->asked.data, self->asked.len);
     trm_calls_close(&self->calls);
     trm_calls_decode_more(&self->calls, &in);
-    if (!trm_reader_done(&in))
+    if (!trm_reader_done(&in) || !trm_stages_extend(&self->stages, &setup->stages))
         abort();
-    self->stages = setup->stages;
     self->epoch = epoch;
     return TRM_OK;
 }

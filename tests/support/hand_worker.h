@@ -507,6 +507,11 @@ static inline void tell_many(trm_wire_type type, uint32_t task, uint32_t count)
 
 static inline void say_setup(void)
 {
+    w.setup.drops_runs = true;
+    w.setup.kept = (trm_stage_set){{0}};
+    for (uint32_t i = 0; i < w.setup.stages.count; i++)
+        if (!w.setup.stages.at[i].is_gone)
+            trm_stage_set_add(&w.setup.kept, i);
     trm_setup_encode(&w.setup, &w.frame);
     say(TRM_WIRE_SETUP);
 }
@@ -602,7 +607,8 @@ static inline void prepare(void)
     strcpy(w.peers[OWN].run_store, w.store);
     strcpy(w.peers[NEAR].run_store, "/near");
     w.setup = (trm_setup){.plan_crc = 1, .peers_count = RANKS, .peers = w.peers, .stages.count = 3};
-    trm_stage *stage = w.setup.stages.at;
+    static trm_stage stage[8];
+    w.setup.stages.at = stage;
     stage[0] = (trm_stage){.kind = TRM_STAGE_MAP, .end = 3, .partitions = PARTITIONS};
     stage[1] = (trm_stage){.kind = TRM_STAGE_MAP, .begin = 3, .end = 100, .partitions = 2 * PARTITIONS};
     stage[2] = (trm_stage){.kind = TRM_STAGE_REDUCE, .edges = 1, .begin = 100, .end = 100 + PARTITIONS};

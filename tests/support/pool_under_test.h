@@ -281,8 +281,9 @@ static inline trm_pool_event *next(fixture *self)
 
 static inline void set_up_all(fixture *self, uint32_t plan_crc)
 {
-    trm_setup setup = {.plan_crc = plan_crc,
-                       .stages = {.count = 1, .at = {{.kind = TRM_STAGE_MAP, .end = 1000}}}};
+    static trm_stage maps = {.kind = TRM_STAGE_MAP, .end = 1000};
+    static trm_setup setup = {.stages = {.count = 1, .at = &maps}};
+    setup.plan_crc = plan_crc;
     assert_int_equal(trm_pool_setup(self->pool, &setup, 1), TRM_OK);
 }
 

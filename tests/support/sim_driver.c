@@ -84,7 +84,7 @@ static void run(driver *self, uint32_t job)
     self->job.call = (uint16_t)(self->made + 1);
     if (self->made < self->known->count) {
         must(trm_call_same(&self->known->at[self->made], &call), "it was another one before", self->made);
-        trm_stages_find_data(&self->stages, &self->plan, self->metadata, &self->job);
+        trm_stages_find_data(&self->stages, 0, &self->plan, self->metadata, &self->job);
     } else {
         must(trm_calls_add(&self->calls, &call) == TRM_OK &&
                  trm_stages_add(&self->stages, &self->plan, self->metadata, &self->job, 1),
@@ -136,7 +136,8 @@ void sim_drive(const trm_spec *spec, const trm_metadata *metadata, const trm_sta
         abort();
     self->metadata = metadata;
     self->known = calls;
-    self->stages = *stages;
+    if (!trm_stages_extend(&self->stages, stages))
+        abort();
     self->draw = trm_draw_from(metadata->params_hash);
     const trm_stage *own = &stages->at[stages->count - 1]; /* what the attempt before has waited for */
     uint32_t before = own->edges ? stages->at[own->edge[0].stage].call : TRM_CALL_NONE;
@@ -148,6 +149,7 @@ void sim_drive(const trm_spec *spec, const trm_metadata *metadata, const trm_sta
     trm_writer_reset(out);
     trm_asked_encode(&self->calls, &self->stages, stages->count, out);
     trm_calls_close(&self->calls);
+    trm_stages_close(&self->stages);
     trm_plan_close(&self->plan);
     free(self);
 }

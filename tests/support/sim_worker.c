@@ -372,21 +372,22 @@ static void executors_step(sim_worker *self, uint64_t *wake_ns)
 
 static void on_setup(sim_worker *self, const trm_wire_header *header, trm_reader *body)
 {
-    trm_setup setup;
-    if (trm_setup_decode(&setup, body) != TRM_OK || !trm_reader_done(body)) {
+    uint32_t before = self->tasks;
+    trm_status status = trm_setup_decode(&self->setup, body);
+    if (status != TRM_OK) {
+        self->attached &= status != TRM_AGAIN;
         self->dropped++;
         return;
     }
-    uint32_t before = trm_stages_tasks(&self->setup.stages), tasks = trm_stages_tasks(&setup.stages);
-    assert(tasks >= before && setup.stages.count >= self->setup.stages.count);
+    if (!self->setup.received.is_whole)
+        return;
+    uint32_t tasks = self->tasks = trm_stages_tasks(&self->setup.stages);
     self->known = must(realloc(self->known, (tasks + 1) * sizeof *self->known));
     self->lost_ns = must(realloc(self->lost_ns, (tasks + 1) * sizeof *self->lost_ns));
     for (uint32_t i = before; i < tasks; i++) {
         self->known[i] = (trm_output_at){.rank = NOWHERE};
         self->lost_ns[i] = 0;
     }
-    trm_setup_close(&self->setup);
-    self->setup = setup;
     self->epoch = header->epoch;
     self->term = header->term;
     self->set_up = self->attached = self->resync_due = self->copies_due = true;

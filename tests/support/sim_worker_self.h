@@ -29,6 +29,7 @@ struct sim_worker {
     bool hello_sent, set_up, attached, resync_due, ended;
     bool mute; /* it says that it lives, and answers nothing */
     trm_end end;
+    uint32_t tasks; /* of the last whole SETUP */
     trm_setup setup;
     trm_output_at *known; /* by task; rank NOWHERE: not known */
     uint64_t *lost_ns;    /* when LOST may be said again */

@@ -46,6 +46,7 @@ void whole_job_close(whole_job *self)
     if (self->pool)
         trm_pool_stop(self->pool, 1000);
     trm_kernel_close(&self->kernel);
+    trm_stages_close(&self->stages);
     trm_plan_close(&self->plan);
     trm_split_points_close(&self->split_points);
     trm_calls_close(&self->calls);

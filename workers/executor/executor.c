@@ -30,6 +30,7 @@ typedef struct executor {
     const trm_executor_args *args;
     trm_channel *channel;
     void *job;
+    trm_pool_setup_msg setup;
     trm_status setup_status;
     trm_err setup_err;
     trm_order orders[TRM_POOL_QUEUE_MAX];
@@ -283,11 +284,12 @@ static void obey(executor *self, const uint8_t *bytes, size_t len)
     trm_reader_init(&in, bytes, len);
     switch (trm_get_u8(&in)) {
     case TRM_POOL_KIND_SETUP: {
-        trm_pool_setup_msg setup;
-        trm_pool_setup_decode(&setup, &in);
-        if (trm_reader_done(&in))
-            self->setup_status = self->args->ops->setup(self->job, &setup, &self->setup_err);
-        trm_calls_close(&setup.calls);
+        trm_status status = trm_pool_setup_decode(&self->setup, &in);
+        if (status == TRM_ENOMEM || status == TRM_AGAIN) /* an update is missed only for lack of memory */
+            self->setup_status =
+                trm_err_set(&self->setup_err, TRM_ENOMEM, "no memory for the stages of the job");
+        else if (status == TRM_OK && self->setup.received.is_whole)
+            self->setup_status = self->args->ops->setup(self->job, &self->setup, &self->setup_err);
         break;
     }
     case TRM_POOL_KIND_ORDERS: {

@@ -35,8 +35,8 @@ typedef struct trm_executor_place {
 typedef struct trm_executor_ops {
     /* Loads the job, once. `place` outlives the job. */
     trm_status (*open)(const trm_executor_place *place, void **job, trm_metadata *metadata, trm_err *err);
-    /* Called before the first order and whenever the setup changes. May take ownership of setup->calls,
-     * leaving it empty. */
+    /* Called before the first order and whenever the setup changes. `setup` is the same object in
+     * every call, and lives as long as the executor. */
     trm_status (*setup)(void *job, trm_pool_setup_msg *setup, trm_err *err);
     /* As trm_map_task_run, for the order's stage. */
     trm_status (*run)(void *job, const trm_order *order, trm_report *report, trm_err *err);

@@ -12,8 +12,9 @@
 typedef struct executor_job {
     trm_executor_env env; /* must be first: partition_is_remote casts from it */
     trm_kernel kernel;
-    trm_pool_setup_msg setup;
-    trm_plan plan; /* plan.tasks == 0: not loaded */
+    const trm_pool_setup_msg *setup;
+    uint32_t plan_crc, split_points_crc; /* of the last successful setup */
+    trm_plan plan;                       /* plan.tasks == 0: not loaded */
     trm_split_points split_points;
 } executor_job;
 
@@ -45,8 +46,6 @@ static trm_status job_open(const trm_executor_place *place, void **out, trm_meta
         .data = &self->kernel.data,
         .metadata = &self->kernel.metadata,
         .plan = &self->plan,
-        .stages = &self->setup.stages,
-        .calls = &self->setup.calls,
         .params = &self->kernel.params,
         .run_store = place->run_store,
         .memory_bytes = place->memory_bytes,
@@ -64,9 +63,9 @@ static trm_status job_open(const trm_executor_place *place, void **out, trm_meta
 static bool partition_is_remote(const trm_executor_env *env, uint32_t partition)
 {
     const executor_job *self = (const executor_job *)env;
-    uint32_t home = trm_partition_home(partition, env->plan->partitions, self->setup.ranks);
-    for (uint32_t i = 0; i < self->setup.near_count; i++)
-        if (home >= self->setup.near[i].first && home < self->setup.near[i].end)
+    uint32_t home = trm_partition_home(partition, env->plan->partitions, self->setup->ranks);
+    for (uint32_t i = 0; i < self->setup->near_count; i++)
+        if (home >= self->setup->near[i].first && home < self->setup->near[i].end)
             return false;
     return true;
 }
@@ -74,7 +73,7 @@ static bool partition_is_remote(const trm_executor_env *env, uint32_t partition)
 /* A different plan means a different job: discards all state from earlier attempts. */
 static trm_status take_plan(executor_job *self, uint32_t crc, trm_err *err)
 {
-    if (self->plan.tasks && self->setup.plan_crc == crc)
+    if (self->plan.tasks && self->plan_crc == crc)
         return TRM_OK;
     trm_executor_env_close(&self->env);
     trm_plan_close(&self->plan);
@@ -92,7 +91,7 @@ static trm_status take_plan(executor_job *self, uint32_t crc, trm_err *err)
 
 static trm_status take_split_points(executor_job *self, uint32_t crc, trm_err *err)
 {
-    if (crc == 0 || (self->env.split_points && self->setup.split_points_crc == crc))
+    if (crc == 0 || (self->env.split_points && self->split_points_crc == crc))
         return TRM_OK;
     trm_split_points split_points;
     trm_status status =
@@ -119,9 +118,11 @@ static trm_status job_setup(void *job, trm_pool_setup_msg *setup, trm_err *err)
         status = take_split_points(self, setup->split_points_crc, err);
     if (status != TRM_OK)
         return status;
-    trm_calls_close(&self->setup.calls);
-    self->setup = *setup;
-    setup->calls = (trm_calls){0};
+    self->setup = setup;
+    self->plan_crc = setup->plan_crc;
+    self->split_points_crc = setup->split_points_crc;
+    self->env.stages = &setup->stages;
+    self->env.calls = &setup->calls;
     self->env.epoch = setup->epoch;
     self->env.host_count = setup->hosts;
     self->env.partition_is_remote = setup->hosts > 1 && setup->ranks ? partition_is_remote : NULL;

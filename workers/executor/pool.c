@@ -76,11 +76,23 @@ static void command(trm_pool *self, trm_pool_kind kind, unsigned executor, uint6
 
 /* ---- To the executors ------------------------------------------------------------------- */
 
+/* An executor that is far behind may need several calls, because its socket fills up. */
 static trm_status send_setup(trm_pool *self, unsigned executor)
 {
-    const trm_writer *setup = &self->setup;
-    if (send(self->member[executor].fd, setup->data, setup->len, MSG_DONTWAIT | MSG_NOSIGNAL) < 0)
-        return TRM_AGAIN;
+    trm_pool_member *member = &self->member[executor];
+    trm_pool_setup_msg message = self->setup;
+    message.stages = self->program->stages;
+    message.calls = self->program->calls;
+    do {
+        trm_update_mark sent = member->sent;
+        trm_writer_reset(&self->out);
+        trm_pool_setup_encode(&message, &sent, &self->out);
+        if (!trm_writer_ok(&self->out))
+            return TRM_ENOMEM;
+        if (send(member->fd, self->out.data, self->out.len, MSG_DONTWAIT | MSG_NOSIGNAL) < 0)
+            return TRM_AGAIN;
+        member->sent = sent;
+    } while (!member->sent.is_whole);
     return TRM_OK;
 }
 
@@ -120,20 +132,13 @@ static void find_near(trm_pool_setup_msg *out, const trm_setup *setup)
 
 trm_status trm_pool_setup(trm_pool *self, const trm_setup *setup, uint64_t epoch)
 {
-    trm_pool_setup_msg message = {.plan_crc = setup->plan_crc,
-                                  .split_points_crc = setup->split_points_crc,
-                                  .epoch = epoch,
-                                  .hosts = count_hosts(setup),
-                                  .ranks = setup->peers_count,
-                                  .stages = setup->stages,
-                                  .calls = setup->calls};
-    find_near(&message, setup);
-    trm_writer_reset(&self->setup);
-    trm_pool_setup_encode(&message, &self->setup);
-    if (!trm_writer_ok(&self->setup)) {
-        trm_writer_reset(&self->setup);
-        return TRM_ENOMEM;
-    }
+    self->setup = (trm_pool_setup_msg){.plan_crc = setup->plan_crc,
+                                       .split_points_crc = setup->split_points_crc,
+                                       .epoch = epoch,
+                                       .hosts = count_hosts(setup),
+                                       .ranks = setup->peers_count};
+    find_near(&self->setup, setup);
+    self->program = setup;
     for (unsigned i = 0; i < self->executors; i++)
         self->member[i].set_up = false;
     return TRM_OK; /* each executor gets it before its next orders */
@@ -143,8 +148,7 @@ trm_status trm_pool_submit(trm_pool *self, uint32_t executor, const trm_order *o
 {
     assert(executor < self->executors && count <= TRM_POOL_QUEUE_MAX);
     trm_pool_member *member = &self->member[executor];
-    if (!self->setup.len || !member->ready || member->condemned ||
-        member->queued + count > TRM_POOL_QUEUE_MAX)
+    if (!self->program || !member->ready || member->condemned || member->queued + count > TRM_POOL_QUEUE_MAX)
         return TRM_AGAIN;
     if (!member->set_up) {
         trm_status status = send_setup(self, executor);
@@ -242,7 +246,9 @@ static bool take_report(trm_pool *self, unsigned executor, trm_reader *in, trm_p
     out->kind = TRM_POOL_REPORT;
     out->status = (trm_status)out->report.status;
     member->set_up &= out->status == TRM_OK; /* if it could not read the plan, it tries again */
-    if (out->status)                         /* the first line is the error; printed output follows */
+    if (out->status == TRM_ENOMEM)           /* it may have missed an update */
+        member->sent = (trm_update_mark){0};
+    if (out->status) /* the first line is the error; printed output follows */
         snprintf(out->err.text, sizeof out->err.text, "%.*s",
                  (int)bytes_before(out->report.text, out->report.text_len, '\n'), out->report.text);
     out->report.executor = executor;
@@ -376,6 +382,7 @@ static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
 
     bool unready = !member->ready && !member->failed;
     member->has_died = member->ready = member->condemned = member->set_up = member->cancelled = false;
+    member->sent = (trm_update_mark){0};
     member->queued = member->finished = 0;
     member->unready_deaths = unready ? member->unready_deaths + 1 : 0;
     if (self->supervisor_gone) {

@@ -82,6 +82,7 @@ const char *trm_pool_run_store(const trm_pool *self);
  * including replacements, receives it before its first order. Call it again when split points exist or a
  * driver has added stages. An executor that cannot read the plan or split points fails its attempts with the
  * reason. After TRM_ENOMEM the pool accepts no orders until this is called again. */
+/* The pool reads the stages and calls of `setup` until the next call; they may grow meanwhile. */
 trm_status trm_pool_setup(trm_pool *self, const trm_setup *setup, uint64_t epoch);
 
 /* Sends `count` orders (at most TRM_POOL_QUEUE_MAX) to one executor, all or none; it runs them in order. A

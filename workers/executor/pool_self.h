@@ -3,6 +3,7 @@
 #define TRM_WORKERS_POOL_SELF_H
 
 #include "workers/executor/pool.h"
+#include "workers/executor/pool_wire.h"
 #include "workers/executor/supervisor.h"
 
 #include <stdio.h>
@@ -14,6 +15,7 @@ typedef struct trm_pool_member {
     uint64_t generation;     /* of the live executor, or of the next one */
     bool ready;              /* READY received */
     bool set_up;             /* SETUP sent; orders must wait for it */
+    trm_update_mark sent;    /* in SETUP */
     bool failed;             /* the kernel cannot be loaded */
     bool condemned;          /* KILL sent for invalid data: the ring is ignored */
     bool cancelled;          /* KILL sent to cancel an order */
@@ -41,7 +43,8 @@ struct trm_pool {
     int supervisor_fd;
     pid_t supervisor_pid;
     bool supervisor_gone, told_gone;
-    trm_writer setup; /* the message that every executor gets before its first order; empty: none yet */
+    trm_pool_setup_msg setup; /* what every executor gets before its first order, without the lists */
+    const trm_setup *program; /* borrowed, for its stages and calls; NULL: no setup yet */
     trm_metadata metadata;
     unsigned turn, streak; /* next executor to poll; consecutive events taken from it */
     uint64_t dropped;

@@ -37,7 +37,6 @@ void trm_pool_free(trm_pool *self)
     trm_channels_close(&self->channels);
     trm_topology_destroy(self->topology);
     trm_writer_close(&self->out);
-    trm_writer_close(&self->setup);
     free(self->bindings);
     free(self->member);
     free(self->order_fds);

@@ -4,9 +4,8 @@
 #include <assert.h>
 
 _Static_assert(TRM_LAST_WORDS_BYTES + TRM_ERR_TEXT_BYTES < TRM_TEXT_BYTES_MAX, "both fit into a report");
-_Static_assert(TRM_STAGES_MAX *TRM_STAGE_BYTES_MAX + TRM_CALLS_BYTES_MAX + TRM_POOL_NEAR_MAX * 10 + 64 <
-                   TRM_POOL_DATAGRAM_BYTES_MAX,
-               "the largest program fits into a datagram");
+_Static_assert(TRM_UPDATE_BYTES_MAX + TRM_POOL_NEAR_MAX * 10 + 64 < TRM_POOL_DATAGRAM_BYTES_MAX,
+               "the largest update fits into a datagram");
 _Static_assert(TRM_POOL_QUEUE_MAX *TRM_ORDER_BYTES_MAX + 16 < TRM_POOL_DATAGRAM_BYTES_MAX,
                "a full queue fits into a datagram");
 
@@ -19,14 +18,12 @@ static trm_status get_status(trm_reader *in)
     return TRM_ECORRUPT;
 }
 
-void trm_pool_setup_encode(const trm_pool_setup_msg *self, trm_writer *out)
+void trm_pool_setup_encode(const trm_pool_setup_msg *self, trm_update_mark *sent, trm_writer *out)
 {
     trm_put_u8(out, TRM_POOL_KIND_SETUP);
     trm_put_u32(out, self->plan_crc);
     trm_put_u32(out, self->split_points_crc);
     trm_put_u64(out, self->epoch);
-    trm_stages_encode(&self->stages, out);
-    trm_calls_encode_from(&self->calls, 0, out);
     trm_put_varint(out, self->hosts);
     trm_put_varint(out, self->ranks);
     trm_put_varint(out, self->near_count);
@@ -34,16 +31,14 @@ void trm_pool_setup_encode(const trm_pool_setup_msg *self, trm_writer *out)
         trm_put_varint(out, self->near[i].first);
         trm_put_varint(out, self->near[i].end);
     }
+    trm_update_encode(&self->stages, &self->calls, sent, out);
 }
 
-void trm_pool_setup_decode(trm_pool_setup_msg *self, trm_reader *in)
+static void decode_place(trm_pool_setup_msg *self, trm_reader *in)
 {
     self->plan_crc = trm_get_u32(in);
     self->split_points_crc = trm_get_u32(in);
     self->epoch = trm_get_u64(in);
-    trm_stages_decode(&self->stages, in);
-    self->calls = (trm_calls){0};
-    trm_calls_decode_more(&self->calls, in);
     self->hosts = (uint32_t)trm_get_varint_max(in, TRM_RANKS_MAX);
     self->ranks = (uint32_t)trm_get_varint_max(in, TRM_RANKS_MAX);
     self->near_count = (uint32_t)trm_get_varint_max(in, TRM_POOL_NEAR_MAX);
@@ -55,6 +50,19 @@ void trm_pool_setup_decode(trm_pool_setup_msg *self, trm_reader *in)
             trm_reader_fail(in);
         before = range->end;
     }
+}
+
+trm_status trm_pool_setup_decode(trm_pool_setup_msg *self, trm_reader *in)
+{
+    trm_pool_setup_msg found;
+    decode_place(&found, in);
+    trm_status status = trm_update_decode(&self->stages, &self->calls, &self->received, in);
+    found.stages = self->stages;
+    found.calls = self->calls;
+    found.received = self->received;
+    if (status == TRM_OK)
+        *self = found;
+    return status;
 }
 
 void trm_pool_orders_encode(uint64_t generation, const trm_order *orders, unsigned count, trm_writer *out)

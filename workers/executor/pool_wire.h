@@ -1,8 +1,8 @@
 /* Messages between the rank, the supervisor and the executors of one pool. They never leave the host or
  * outlive the launch. Each is one datagram or one ring record.
  *
- *     rank → executor    SETUP   u8 kind · plan and split points · epoch · stages · calls · hosts ·
- *                                ranks · varint count · ranges of ranks
+ *     rank → executor    SETUP   u8 kind · plan and split points · epoch · hosts ·
+ *                                ranks · varint count · ranges of ranks · an update (update.h)
  *                        ORDERS  u8 kind · u64 generation · varint count · orders
  *     executor → rank    READY   u8 kind · u64 generation · varint status · text · metadata
  *     (in its ring)      REPORT  u8 kind · u64 generation · report
@@ -42,7 +42,8 @@ typedef struct trm_pool_setup_msg {
     uint32_t split_points_crc;
     uint64_t epoch;
     trm_stages stages;
-    trm_calls calls; /* from malloc after decoding */
+    trm_calls calls;
+    trm_update_mark received; /* set by decoding */
     uint32_t hosts;
     uint32_t ranks;      /* of the job */
     uint32_t near_count; /* ranges of this host's ranks; ascending, with gaps */
@@ -72,8 +73,11 @@ typedef struct trm_pool_command { /* RESPAWN, KILL, STOP */
 } trm_pool_command;
 
 /* Encoders write the kind byte; decoders expect the caller to have read it. */
-void trm_pool_setup_encode(const trm_pool_setup_msg *self, trm_writer *out);
-void trm_pool_setup_decode(trm_pool_setup_msg *self, trm_reader *in);
+/* Encodes the next update after *sent, and advances it. */
+void trm_pool_setup_encode(const trm_pool_setup_msg *self, trm_update_mark *sent, trm_writer *out);
+/* Updates `self`, which is zeroed or holds the earlier messages and owns its lists. Errors: those of
+ * trm_update_decode, which change nothing. */
+trm_status trm_pool_setup_decode(trm_pool_setup_msg *self, trm_reader *in);
 void trm_pool_orders_encode(uint64_t generation, const trm_order *orders, unsigned count, trm_writer *out);
 /* Decodes up to `max` orders. Marks `in` as failed if there are more or the message is malformed. */
 void trm_pool_orders_decode(uint64_t *generation, trm_order *orders, unsigned max, unsigned *count,

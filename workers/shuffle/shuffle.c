@@ -150,7 +150,8 @@ static bool make_preferred(trm_shuffle *self, uint32_t new)
         for (uint32_t edge = 0; edge < at->edges && first < end && trm_stages_reads_runs(&self->stages, i);
              edge++) {
             uint32_t stage = at->edge[edge].stage, before = at->edge[edge].partition;
-            if (range_of(self, self->stages.at[stage].begin, before + first, before + end))
+            if (self->stages.at[stage].is_gone ||
+                range_of(self, self->stages.at[stage].begin, before + first, before + end))
                 continue;
             range *made = range_make(self, stage, before + first, before + end);
             if (!made)
@@ -166,9 +167,10 @@ static bool make_preferred(trm_shuffle *self, uint32_t new)
 
 static bool make_known(trm_shuffle *self)
 {
-    uint32_t tasks = 0;
-    for (uint32_t i = 0; i < self->stages.count; i++)
-        tasks = self->stages.at[i].partitions ? self->stages.at[i].end : tasks;
+    uint32_t tasks = self->tasks;
+    for (uint32_t i = self->preferred; i < self->stages.count; i++)
+        tasks =
+            self->stages.at[i].partitions && self->stages.at[i].end > tasks ? self->stages.at[i].end : tasks;
     known *grown = realloc(self->known, tasks * sizeof *grown + 1);
     if (!grown)
         return false;
@@ -199,9 +201,9 @@ trm_status trm_shuffle_create(trm_shuffle **out, trm_fs *fs, trm_background *bac
                           .sender = sender,
                           .run_store = run_store,
                           .rank = transport->rank,
-                          .ranks = transport->ranks,
-                          .stages = setup->stages};
-    trm_status status = make_ranks(self) && make_known(self) && make_preferred(self, 0)
+                          .ranks = transport->ranks};
+    trm_status status = trm_stages_extend(&self->stages, &setup->stages) && make_ranks(self) &&
+                                make_known(self) && make_preferred(self, 0)
                             ? take_peers(self, setup)
                             : TRM_ENOMEM;
     if (status == TRM_OK)
@@ -236,6 +238,7 @@ void trm_shuffle_destroy(trm_shuffle *self)
     free(self->store);
     free(self->host);
     free(self->known);
+    trm_stages_close(&self->stages);
     free(self->later);
     free(self->lost);
     free(self);
@@ -528,22 +531,21 @@ bool trm_shuffle_block(trm_shuffle *self, uint32_t from, const trm_block *block,
 
 trm_status trm_shuffle_set_up(trm_shuffle *self, const trm_setup *setup)
 {
-    uint32_t before = self->stages.count, new = self->tasks;
-    if (setup->stages.count > before) {
-        self->stages = setup->stages;
-        if (!make_known(self) || !make_preferred(self, new)) {
-            self->stages.count = before;
-            return TRM_ENOMEM;
-        }
-    }
+    uint32_t new = self->tasks;
+    if (!trm_stages_extend(&self->stages, &setup->stages) ||
+        (self->preferred < self->stages.count && (!make_known(self) || !make_preferred(self, new))))
+        return TRM_ENOMEM;
     return take_peers(self, setup);
 }
 
 void trm_shuffle_forget(trm_shuffle *self, uint32_t stage, void (*remove)(void *context, const char *path),
                         void *context)
 {
-    const trm_stage *at = &self->stages.at[stage];
+    if (stage >= self->preferred)
+        return; /* the SETUP that brought it ran out of memory */
+    trm_stage *at = &self->stages.at[stage];
     char run[TRM_FETCH_PATH_BYTES];
+    at->is_gone = true;
     for (range *of = self->ranges; of; of = of->next) {
         if (of->stage != stage || !of->stays)
             continue;

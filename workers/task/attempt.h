@@ -15,6 +15,7 @@
 #include "jobs/protocol/wire.h"
 #include "runtime/os/fs.h"
 #include "workers/runs/run_store.h"
+#include "workers/task/side_cache.h"
 
 /* An executor's progress record, in shared memory. The executor writes it with relaxed atomics; the rank and
  * the supervisor read it without a system call. */
@@ -42,7 +43,7 @@ typedef struct trm_executor_env {
     const trm_data_sets *data;  /* data sets passed between the jobs */
     const trm_metadata *metadata;
     const trm_plan *plan;
-    const trm_stages *stages;                    /* from the plan, plus those that a driver added */
+    trm_stages *stages;                          /* of the program; a driver appends to them while it runs */
     const trm_calls *calls;                      /* the driver's calls; NULL: no driver */
     trm_params *params;                          /* NULL: parameters never change */
     const struct trm_split_points *split_points; /* for range partitioning; NULL: none (yet) */
@@ -54,6 +55,7 @@ typedef struct trm_executor_env {
     bool (*partition_is_remote)(const struct trm_executor_env *env, uint32_t partition); /* may be NULL */
     uint32_t pairs_first; /* see trm_collector_options; usually 0 */
     trm_board *board;
+    trm_side_cache sides;        /* for drivers; initially zero */
     struct trm_attempt *attempt; /* state reused across attempts; initially NULL */
 } trm_executor_env;
 

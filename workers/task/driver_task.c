@@ -21,12 +21,18 @@
 #include <unistd.h>
 
 #define EXIT_POLL_MS 100 /* a process that the driver has started may keep its output open */
+/* An attempt that has added this many stages waits for them, so that its request stays small. */
+#define NEW_STAGES_MAX 256u
+/* The last call may exceed that, and the jobs that write files follow. */
+#define NEW_STAGES_ROOM (NEW_STAGES_MAX + 2 * (TRM_STAGES_JOBS_MAX + TRM_JOBS_MAX * TRM_SIDES_MAX))
 
 struct trm_driver {
     trm_attempt *attempt;
     const trm_executor_env *env;
     trm_calls calls;             /* calls that are new in this attempt */
     trm_stages *stages;          /* including the stages of the new calls */
+    uint32_t known_stages;       /* before this attempt */
+    uint32_t replayed;           /* the stage after those of the last replayed call */
     uint32_t made;               /* calls so far, old ones and new ones */
     uint32_t last[TRM_JOBS_MAX]; /* 1 + the last call of each job; 0: none */
     trm_edge data[TRM_DATA_SETS_MAX];
@@ -163,24 +169,15 @@ static trm_status no_room(const trm_driver *self, trm_err *err)
 {
     return trm_err_set(
         err, TRM_EREFUSED,
-        "after %u calls of trm_run the program has reached its limit of %u stages (or of %u KB of "
-        "parameters and totals): check that its loop ends; for more rounds, read totals less often, "
-        "or write the state to files and continue in a second command",
-        self->made, TRM_STAGES_MAX, TRM_CALLS_BYTES_MAX / 1024);
+        "after %u calls of trm_run the program has reached its limit of %u stages: check that its loop ends; "
+        "for more rounds, read totals less often, or write the state to files and continue in a second "
+        "command",
+        self->made, TRM_STAGES_MAX);
 }
 
 static void too_many(trm_driver *self)
 {
     trm_attempt_escape(self->attempt, no_room(self, &self->attempt->err));
-}
-
-/* The encoded size of the calls and their results, which are sent to every executor. */
-static size_t bytes_of(const trm_calls *calls)
-{
-    size_t bytes = 0;
-    for (uint32_t i = 0; i < calls->count; i++)
-        bytes += 4 + 9u * calls->at[i].params_count + 8u * calls->at[i].totals_count;
-    return bytes;
 }
 
 static void add_call(trm_driver *self, const trm_call *call)
@@ -190,9 +187,14 @@ static void add_call(trm_driver *self, const trm_call *call)
         trm_err_set(&self->attempt->err, TRM_ENOMEM, "no memory for a call of the driver");
         trm_attempt_escape(self->attempt, TRM_ENOMEM);
     }
-    if (status != TRM_OK || self->made >= TRM_CALLS_MAX ||
-        bytes_of(self->env->calls) + bytes_of(&self->calls) > TRM_CALLS_BYTES_MAX)
+    if (status != TRM_OK || self->made >= TRM_CALLS_MAX)
         too_many(self);
+}
+
+static _Noreturn void wait_for(trm_driver *self, uint32_t stage)
+{
+    self->awaited = stage;
+    trm_attempt_escape(self->attempt, TRM_AGAIN);
 }
 
 void trm_run(trm_driver *self, const trm_job *job)
@@ -213,10 +215,14 @@ void trm_run(trm_driver *self, const trm_job *job)
     memcpy(next.data, self->data, sizeof next.data);
     if (self->made < self->env->calls->count) {
         compare(self, &call);
-        trm_stages_find_data(self->stages, self->env->plan, metadata, &next);
+        self->replayed = trm_stages_find_data(self->stages, self->replayed, self->env->plan, metadata, &next);
     } else {
         if (of->sorted && self->last[number])
             refuse(self, "trm_run(%s): a .sorted job can be run only once", of->name);
+        if (self->stages->count - self->known_stages >= NEW_STAGES_MAX)
+            wait_for(self, trm_stages_of_call(self->stages, self->made));
+        if (self->shown_from) /* the last attempt stopped just above */
+            show_output(self);
         add_call(self, &call);
         if (!trm_stages_add(self->stages, self->env->plan, metadata, &next, 1))
             too_many(self);
@@ -225,12 +231,6 @@ void trm_run(trm_driver *self, const trm_job *job)
     for (uint32_t i = 0; i < of->data_sets; i++)
         self->written |= 1u << of->writes[i];
     self->last[number] = ++self->made;
-}
-
-static _Noreturn void wait_for(trm_driver *self, uint32_t stage)
-{
-    self->awaited = stage;
-    trm_attempt_escape(self->attempt, TRM_AGAIN);
 }
 
 double trm_total(trm_driver *self, const trm_job *job, unsigned total)
@@ -266,7 +266,7 @@ trm_records *trm_read(trm_driver *self, const char *name)
     if (stage == TRM_STAGES_MAX)
         too_many(self);
     trm_status status = TRM_ELOST;
-    if (stage < self->env->stages->count)
+    if (stage < self->known_stages)
         status = trm_attempt_open_side(self->attempt, stage, &records);
     if (status == TRM_ELOST)
         wait_for(self, stage);
@@ -303,7 +303,7 @@ static trm_status report_asked(const trm_driver *self, trm_report *report, trm_e
 {
     trm_writer *out = &self->attempt->lost; /* free to reuse: a driver reports no lost inputs */
     trm_writer_reset(out);
-    trm_asked_encode(&self->calls, self->stages, self->env->stages->count, out);
+    trm_asked_encode(&self->calls, self->stages, self->known_stages, out);
     if (!trm_writer_ok(out))
         return trm_err_set(err, TRM_ENOMEM, "no memory for the driver's requests");
     if (out->len > TRM_ASKED_BYTES_MAX)
@@ -351,21 +351,20 @@ static trm_status run_here(trm_executor_env *env, const trm_order *order, int pr
     if (status != TRM_OK)
         return status;
     trm_driver *driver = calloc(1, sizeof *driver);
-    trm_stages *stages = malloc(sizeof *stages);
-    if (!driver || !stages) {
+    if (!driver) {
         status = trm_err_set(&self->err, TRM_ENOMEM, "no memory for the driver");
     } else {
-        *stages = *env->stages;
         driver->attempt = self;
         driver->env = env;
-        driver->stages = stages;
+        driver->stages = env->stages;
+        driver->known_stages = env->stages->count;
         driver->new_output = printed;
         driver->shown_from = waited_for(self);
         status = drive(driver, report);
         trm_calls_close(&driver->calls);
+        trm_stages_truncate(env->stages, driver->known_stages);
     }
     free(driver);
-    free(stages);
     return trm_attempt_end(self, status, report, err);
 }
 
@@ -473,5 +472,9 @@ static trm_status run_in_test(trm_executor_env *env, const trm_order *order, trm
 trm_status trm_driver_task_run(trm_executor_env *env, const trm_order *order, trm_report *report,
                                trm_err *err)
 {
+    trm_side_cache_fill(&env->sides, env);
+    if (!trm_stages_reserve(env->stages,
+                            NEW_STAGES_ROOM)) /* before the fork, or every child would copy them */
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the driver");
     return env->pairs_first ? run_in_test(env, order, report, err) : run_apart(env, order, report, err);
 }

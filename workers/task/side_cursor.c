@@ -1,5 +1,4 @@
 /* Reads the files of side tasks. */
-#include "runtime/base/crc32c.h"
 #include "workers/task/side_file.h"
 
 #include <stdlib.h>
@@ -18,11 +17,10 @@ static trm_status load(trm_attempt *self, trm_side_cursor *cursor)
                                    &self->err);
     if (status != TRM_OK)
         return status;
-    size_t len = cursor->len;
-    if (len < 8 || trm_load_u32(cursor->bytes + len - 8) != SIDE_MAGIC ||
-        trm_load_u32(cursor->bytes + len - 4) != trm_crc32c(0, cursor->bytes, len - 4))
+    if (!side_is_sound(cursor->bytes, cursor->len))
         return trm_err_set(&self->err, TRM_ECORRUPT, "%s is damaged", path);
-    cursor->len -= 8;
+    cursor->pairs = cursor->bytes;
+    cursor->len -= SIDE_END_BYTES;
     return TRM_OK;
 }
 
@@ -31,8 +29,11 @@ trm_status trm_attempt_open_side(trm_attempt *self, uint32_t stage, trm_records 
     const trm_stage *of = &self->env->stages->at[stage];
     char path[TRM_FS_PATH_BYTES_MAX];
     trm_file *file;
+    const trm_side_cache *cache = &self->env->sides;
+    bool is_cached =
+        self->stage.kind == TRM_STAGE_DRIVER && stage < cache->stages && cache->stage[stage].is_there;
     trm_status status = TRM_OK;
-    for (uint32_t i = of->begin; i < of->end && status == TRM_OK; i++) {
+    for (uint32_t i = of->begin; i < of->end && !is_cached && status == TRM_OK; i++) {
         status = side_path(self->env, i, path, &self->err);
         if (status == TRM_OK)
             status = self->env->fs->ops->open(self->env->fs, path, TRM_FS_READ, &file, &self->err);
@@ -46,6 +47,9 @@ trm_status trm_attempt_open_side(trm_attempt *self, uint32_t stage, trm_records 
     if (!records->side)
         return trm_err_set(&self->err, TRM_ENOMEM, "no memory to read a data set");
     *records->side = (trm_side_cursor){.task = of->begin, .end = of->end};
+    if (is_cached)
+        *records->side = (trm_side_cursor){
+            .pairs = cache->pairs.data, .at = cache->stage[stage].begin, .len = cache->stage[stage].end};
     *out = records;
     return TRM_OK;
 }
@@ -57,7 +61,7 @@ trm_status trm_side_next(trm_attempt *self, trm_side_cursor *cursor, trm_record 
         if (status != TRM_OK)
             return status;
     }
-    uint8_t *at = cursor->bytes + cursor->at;
+    uint8_t *at = cursor->pairs + cursor->at;
     *record = (trm_record){.key_len = trm_load_u32(at), .len = trm_load_u32(at + 4), .path = ""};
     record->key = at + 8;
     record->value = at + 8 + padded(record->key_len);

@@ -115,6 +115,7 @@ void trm_executor_env_close(trm_executor_env *env)
     if (env->attempt)
         destroy(env->attempt);
     env->attempt = NULL;
+    trm_side_cache_close(&env->sides);
 }
 
 /* Sets self->number and self->task. A sample task uses those of the map task that it samples. */

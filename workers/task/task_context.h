@@ -79,6 +79,7 @@ typedef struct trm_kept_data {
 typedef struct trm_side_cursor {
     uint32_t task, end; /* tasks whose files are not loaded yet */
     uint8_t *bytes;     /* the contents of one task's file */
+    uint8_t *pairs;     /* `bytes`, or those of the side cache */
     size_t at, len;
 } trm_side_cursor;
 

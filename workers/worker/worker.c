@@ -93,6 +93,7 @@ void trm_worker_destroy(trm_worker *self)
     trm_unacked_close(&self->unacked);
     trm_writer_close(&self->report);
     trm_sender_close(&self->sender);
+    trm_setup_close(&self->setup);
     free(self);
 }
 
@@ -122,59 +123,64 @@ uint64_t trm_worker_epoch(const trm_worker *self)
 
 /* ---- Frames in --------------------------------------------------------------------------------- */
 
-/* A later SETUP of the same job. Only the split points, the peers and a driver's stages may have changed. */
-static trm_status set_up_again(trm_worker *self, const trm_setup *setup)
-{
-    if ((self->set_up && setup->plan_crc != self->setup.plan_crc) ||
-        setup->stages.count < self->setup.stages.count ||
-        trm_stages_tasks(&setup->stages) < trm_stages_tasks(&self->setup.stages))
-        return TRM_ECORRUPT;
-    return trm_shuffle_set_up(self->shuffle, setup);
-}
-
 static void remove_run(void *context, const char *path)
 {
     worker_remove(context, path);
 }
 
 /* Removes the runs and replicas of stages that have become obsolete since the last SETUP. */
-static void forget_gone(trm_worker *self, const trm_setup *setup)
+static void forget_gone(trm_worker *self)
 {
-    for (uint32_t i = 0; i < self->setup.stages.count; i++) {
-        if (!setup->stages.at[i].is_gone || self->setup.stages.at[i].is_gone)
+    trm_stages *stages = &self->setup.stages;
+    const trm_stage_set *kept = &self->setup.kept;
+    if (!self->setup.drops_runs)
+        return;
+    for (uint32_t i = self->marked; trm_stage_set_previous(&self->kept, &i);) {
+        if (trm_stage_set_has(kept, i) || !stages->at[i].partitions || !self->shuffle)
             continue;
         trm_shuffle_forget(self->shuffle, i, remove_run, self);
-        trm_copies_forget(self->copies, &setup->stages.at[i], remove_run, self);
+        trm_copies_forget(self->copies, &stages->at[i], remove_run, self);
     }
+    for (; self->marked < stages->count; self->marked++)
+        stages->at[self->marked].is_gone = !trm_stage_set_has(kept, self->marked);
+    self->kept = *kept;
 }
 
-static void on_setup(trm_worker *self, const trm_wire_header *header, trm_reader *body)
+/* Returns whether the frame completes self->setup. */
+static bool take_setup(trm_worker *self, trm_reader *body, uint64_t now_ns)
 {
-    trm_setup setup = {0};
-    trm_err err = {""};
-    trm_status status = trm_setup_decode(&setup, body);
-    if (status != TRM_OK || !trm_reader_done(body)) {
-        self->attached &= status != TRM_ENOMEM; /* HELLO requests it again */
-        trm_setup_close(&setup);
+    uint32_t split_points_crc = self->setup.split_points_crc;
+    trm_status status = trm_setup_decode(&self->setup, body);
+    if (status != TRM_OK) {
+        self->hello_due |= status == TRM_AGAIN && self->attached;
+        self->attached &= status == TRM_ECORRUPT; /* else HELLO requests it again, from the start */
         self->dropped++;
-        return;
+        return false;
     }
+    self->pool_setup_due |= !self->set_up || self->setup.split_points_crc != split_points_crc ||
+                            self->setup.stages.at[0].kind == TRM_STAGE_DRIVER;
+    if (!self->setup.received.is_whole)
+        self->hello_ns = now_ns + HELLO_AGAIN_MS * MS; /* a HELLO would restart the frames */
+    return self->setup.received.is_whole;
+}
+
+static void on_setup(trm_worker *self, const trm_wire_header *header, trm_reader *body, uint64_t now_ns)
+{
+    trm_err err = {""};
+    if (!take_setup(self, body, now_ns))
+        return;
     self->sender.epoch = header->epoch;
     self->sender.term = header->term;
     self->attached = false;
-    status = self->shuffle ? set_up_again(self, &setup)
-                           : trm_shuffle_create(&self->shuffle, self->fs, self->background, &self->sender,
-                                                self->run_store, &setup, &err);
-    bool news = !self->set_up || setup.split_points_crc != self->setup.split_points_crc ||
-                setup.stages.at[0].kind == TRM_STAGE_DRIVER;
-    if (status == TRM_OK && self->pool && news)
-        status = trm_pool_setup(self->pool, &setup, header->epoch);
+    forget_gone(self);
+    trm_status status = self->shuffle
+                            ? trm_shuffle_set_up(self->shuffle, &self->setup)
+                            : trm_shuffle_create(&self->shuffle, self->fs, self->background, &self->sender,
+                                                 self->run_store, &self->setup, &err);
+    if (status == TRM_OK && self->pool && self->pool_setup_due)
+        status = trm_pool_setup(self->pool, &self->setup, header->epoch);
     if (status == TRM_OK) {
-        forget_gone(self, &setup);
-        trm_calls_close(&setup.calls); /* the executors have them */
-        self->setup = setup;
-        self->setup.peers = NULL;
-        self->setup.peers_count = 0;
+        self->pool_setup_due = false;
         self->set_up = self->attached = true;
         self->resync_due = true;
         self->resync_at = 0;
@@ -187,7 +193,9 @@ static void on_setup(trm_worker *self, const trm_wire_header *header, trm_reader
                      err.text[0] ? err.text : trm_status_name(status));
         self->set_up_failed = true;
     }
-    trm_setup_close(&setup);
+    free(self->setup.peers); /* a kilobyte per rank */
+    self->setup.peers = NULL;
+    self->setup.peers_count = 0;
 }
 
 /* Applies a list entirely or not at all: `one` first decodes every item with `obey` false. */
@@ -327,7 +335,7 @@ void trm_worker_receive(trm_worker *self, uint32_t from, const trm_wire_header *
     self->news_ns = now_ns;
     switch (header->type) {
     case TRM_WIRE_SETUP:
-        on_setup(self, header, body);
+        on_setup(self, header, body, now_ns);
         break;
     case TRM_WIRE_ORDER:
         on_list(self, body, on_order);

@@ -65,7 +65,10 @@ struct trm_worker {
     trm_status pool_status; /* sent in HELLO; TRM_AGAIN: no executor is up yet */
     char pool_text[TRM_TEXT_BYTES_MAX];
     trm_metadata metadata;
-    trm_setup setup; /* without peers */
+    trm_setup setup;
+    bool pool_setup_due; /* the executors lack something of `setup` */
+    trm_stage_set kept;  /* setup.kept when runs were last removed */
+    uint32_t marked;     /* stages whose is_gone agrees with `kept` */
     uint64_t hello_ns, pulse_ns, heard_ns, step_ns;
     uint64_t news_ns; /* of the last frame or executor event that was more than a heartbeat */
     uint64_t dropped;

@@ -82,7 +82,10 @@ static void nothing_is_added_beyond_the_limits(void **state)
     for (uint8_t job = 0; job < 3; job++)
         for (unsigned over = 0; over < 3; over++) {
             uint32_t count = TRM_STAGES_MAX - needs[job][0] + (over == 1);
-            stages = (trm_stages){.count = count};
+            trm_stages_close(&stages);
+            assert_true(trm_stages_reserve(&stages, TRM_STAGES_MAX));
+            memset(stages.at, 0, count * sizeof *stages.at);
+            stages.count = count;
             stages.at[count - 1].end = over == 2 ? TRM_TASK_NUMBERS_MAX - needs[job][1] + 1 : 0;
             assert_int_equal(trm_stages_add(&stages, &plan, &metadata,
                                             &(trm_stages_job){.job = job, .data[1].partition = 3}, 1),
@@ -117,9 +120,9 @@ static bool decodes(void)
 
 static void unsound_stages_are_refused(void **state)
 {
-    trm_stage *at = stages.at, *driver = &at[STAGES];
     trm_stages_of_plan(&stages, &plan, &metadata);
     trm_stages_add_driver(&stages, SORT);
+    trm_stage *at = stages.at, *driver = &at[STAGES];
     WITH(at[SORT].is_gone, true, decodes() && back.at[SORT].is_gone && back.at[SORT].names == 3);
     WITH(at[MAP_B].call, 300, decodes() && back.at[MAP_B].call == 300 && back.at[MAP_B].planned == 105);
     WITH(at[SIDE_1].source, TRM_DATA_SETS_MAX - 1, decodes() && back.at[JOIN].side[1] == SIDE_0);
@@ -158,17 +161,18 @@ static bool is_taken(void)
     trm_writer_reset(&bytes);
     trm_asked_encode(&(trm_calls){.count = calls.count - 1, .at = call + 1, .total = answers}, &stages, 1,
                      &bytes);
-    table.stages = stages;
-    table.stages.count = 1;
-    table.calls = (trm_calls){.count = 1, .at = call};
+    trm_stages_truncate(&table.stages, 0);
+    table.calls.count = 0;
+    assert_true(trm_stages_extend(&table.stages, &(trm_stages){.count = 1, .at = stages.at}) &&
+                trm_calls_add(&table.calls, call) == TRM_OK && trm_table_reserve_asked(&table));
     return trm_table_check_asked(&table, bytes.data, (uint32_t)bytes.len) == TRM_OK;
 }
 
 static void impossible_requests_are_refused(void **state)
 {
     trm_stages_job job = {.job = 1, .call = 2};
+    trm_stages_truncate(&stages, 0);
     trm_stage *at = stages.at + 1;
-    stages.count = 0;
     trm_stages_add_driver(&stages, 0);
     trm_stages_add(&stages, &plan, &metadata, &job, 1);
     trm_stages_add_driver(&stages, trm_stages_add_side(&stages, &plan, 1, &job.data[1]));
@@ -192,6 +196,8 @@ static void impossible_requests_are_refused(void **state)
     assert_int_equal(trm_table_check_asked(&table, bytes.data, (uint32_t)bytes.len), TRM_ECORRUPT);
     trm_stages_add_driver(&stages, 1 + SORT);
     assert_false(is_taken());
+    trm_stages_close(&table.stages);
+    trm_calls_close(&table.calls);
 }
 
 static void a_damaged_list_adds_no_call(void **state)
@@ -221,7 +227,12 @@ static void the_last_run_of_a_job_gives_its_totals(void **state)
     for (unsigned order = 0; order < 3; order++) {
         trm_exact_total totals[2] = {{{0}}}, *added[3] = {NULL};
         double last[2] = {0};
-        table = (trm_table_job){.identity.totals = 2, .totals = totals, .added = added};
+        table = (trm_table_job){
+            .identity.totals = 2,
+            .totals = totals,
+            .added = added,
+            .stages = {.count = 3, .at = (trm_stage[]){{.call = 1}, {.call = 2}, {.call = 3}}},
+            .stage = (trm_table_stage[3]){{0}}};
         for (uint8_t i = 0; i < 3; i++)
             trm_calls_add(&table.calls, &(trm_call){.job = i / 2, .totals = i / 2, .totals_count = 1});
         for (unsigned i = 0; i < 3; i++) {

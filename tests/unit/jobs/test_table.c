@@ -38,6 +38,7 @@ static void make_epoch(uint64_t epoch)
 #define TOTALS 2u
 #define JOBS_MAX 16u
 
+static trm_stage stage_room[JOBS_MAX][8];
 static trm_stages stages_of[JOBS_MAX]; /* as they were submitted last */
 
 static void put_stage(trm_stages *to, trm_stage_kind kind, uint32_t tasks, uint32_t partitions,
@@ -71,7 +72,7 @@ static void make_submit_of(uint32_t job, uint32_t tasks, uint32_t partitions, ui
     trm_command_begin(&command, TRM_COMMAND_SUBMIT, job);
     trm_identity_encode(&identity, &command);
     trm_stages *stages = &stages_of[job % JOBS_MAX];
-    *stages = (trm_stages){0};
+    *stages = (trm_stages){.at = stage_room[job % JOBS_MAX]};
     put_stage(stages, TRM_STAGE_MAP, tasks, partitions, 0, 0);
     if (partitions)
         put_stage(stages, TRM_STAGE_REDUCE, partitions, 0, 0, 1);
@@ -833,7 +834,7 @@ static void what_is_lost_is_wanted_upward(void **state)
     trm_table_init(&table);
     make_epoch(1);
     apply(&table, NULL);
-    stages_of[0] = (trm_stages){0};
+    stages_of[0] = (trm_stages){.at = stage_room[0]};
     put_stage(&stages_of[0], TRM_STAGE_MAP, 2, 2, 0, 0);
     put_stage(&stages_of[0], TRM_STAGE_REDUCE, 2, 2, 0, 1);
     put_stage(&stages_of[0], TRM_STAGE_REDUCE, 2, 0, 1, 2);
@@ -865,7 +866,7 @@ static void split_points_are_made_once(void **state)
     trm_table_init(&table);
     make_epoch(1);
     apply(&table, NULL);
-    stages_of[0] = (trm_stages){0};
+    stages_of[0] = (trm_stages){.at = stage_room[0]};
     put_stage(&stages_of[0], TRM_STAGE_SAMPLE, 2, 1, 0, 0);
     put_stage(&stages_of[0], TRM_STAGE_SPLIT, 1, 0, 0, 1);
     put_stage(&stages_of[0], TRM_STAGE_MAP, 2, 2, 1, 2);

@@ -35,16 +35,17 @@ static const trm_identity identity = {.kernel = "/k.so",
 
 /* A driver makes a data set (call 1), shares it, replaces it twice (2, 3) and writes it out (4). */
 #define READS(number) .edges = 1, .edge[0].stage = number
-static trm_stages stages = {
-    .at = {{.kind = TRM_STAGE_DRIVER, .end = 1},
-           {.kind = TRM_STAGE_MAP, .begin = 1, .end = 3, .call = 1, .partitions = 1, .names = 1},
-           {.kind = TRM_STAGE_SIDE, .begin = 3, .end = 4, READS(1)},
-           {.kind = TRM_STAGE_DRIVER, .begin = 4, .end = 5, READS(2)},
-           {.kind = TRM_STAGE_REDUCE, .begin = 5, .end = 6, .call = 2, .partitions = 1, .names = 1, READS(1)},
-           {.kind = TRM_STAGE_REDUCE, .begin = 6, .end = 7, .call = 3, .partitions = 1, .names = 1, READS(4)},
-           {.kind = TRM_STAGE_DRIVER, .begin = 7, .end = 8, READS(5)},
-           {.kind = TRM_STAGE_SIDE, .begin = 8, .end = 9, READS(5)},
-           {.kind = TRM_STAGE_MAP, .begin = 9, .end = 10, .call = 4, .sides = 1, .side = {7}}}};
+static trm_stage all[16] = {
+    {.kind = TRM_STAGE_DRIVER, .end = 1},
+    {.kind = TRM_STAGE_MAP, .begin = 1, .end = 3, .call = 1, .partitions = 1, .names = 1},
+    {.kind = TRM_STAGE_SIDE, .begin = 3, .end = 4, READS(1)},
+    {.kind = TRM_STAGE_DRIVER, .begin = 4, .end = 5, READS(2)},
+    {.kind = TRM_STAGE_REDUCE, .begin = 5, .end = 6, .call = 2, .partitions = 1, .names = 1, READS(1)},
+    {.kind = TRM_STAGE_REDUCE, .begin = 6, .end = 7, .call = 3, .partitions = 1, .names = 1, READS(4)},
+    {.kind = TRM_STAGE_DRIVER, .begin = 7, .end = 8, READS(5)},
+    {.kind = TRM_STAGE_SIDE, .begin = 8, .end = 9, READS(5)},
+    {.kind = TRM_STAGE_MAP, .begin = 9, .end = 10, .call = 4, .sides = 1, .side = {7}}};
+static trm_stages stages = {.at = all};
 
 /* ---- The history -------------------------------------------------------------------------------- */
 
@@ -298,9 +299,10 @@ static void a_malformed_or_repeated_command_changes_nothing(void **state)
 
 static void impossible_values_are_malformed(void **state)
 {
-    static trm_stages called = {1, {{.kind = TRM_STAGE_MAP, .end = 1, .call = 1}}};
-    static trm_stages behind_driver = {
-        2, {{.kind = TRM_STAGE_DRIVER, .end = 1}, {.kind = TRM_STAGE_MAP, .begin = 1, .end = 2}}};
+    trm_stages called = {.count = 1, .at = (trm_stage[]){{.kind = TRM_STAGE_MAP, .end = 1, .call = 1}}};
+    trm_stages behind_driver = {.count = 2,
+                                .at = (trm_stage[]){{.kind = TRM_STAGE_DRIVER, .end = 1},
+                                                    {.kind = TRM_STAGE_MAP, .begin = 1, .end = 2}}};
     make_history();
     replay(&table, half_mapped);
     steps = 0;
@@ -386,7 +388,7 @@ static void failure_counts_saturate(void **state)
 
 static void the_skipped_records_of_a_job_are_bounded(void **state)
 {
-    static trm_stages maps = {1, {{.kind = TRM_STAGE_MAP, .end = TRM_SKIPS_MAX + 1}}};
+    trm_stages maps = {.count = 1, .at = (trm_stage[]){{.kind = TRM_STAGE_MAP, .end = TRM_SKIPS_MAX + 1}}};
     steps = 0;
     add_epoch(EPOCH);
     add_submit(&maps);

@@ -240,6 +240,10 @@ static void setup_names_the_stores_of_the_same_host(void **state)
     assert_int_equal(trm_table_member(&w->replica.table, 1, 2)->pid, 102);
     for (unsigned masters = 0; masters < 2; masters++) {
         trm_reader in;
+        setup = (trm_setup){.plan_crc = w->submission.identity.plan_crc,
+                            .received.stages = masters ? 0 : w->submission.stages.count};
+        assert_true(masters ||
+                    trm_stages_extend(&setup.stages, &w->submission.stages)); /* from the first SETUP */
         trm_reader_init(&in, peer[0].setup, peer[0].setup_len);
         assert_int_equal(trm_setup_decode(&setup, &in), TRM_OK);
         assert_int_equal(setup.plan_crc, w->submission.identity.plan_crc);

@@ -10,7 +10,7 @@
 static void prepare_driver(size_t ranks, uint32_t hosts)
 {
     prepare(ranks, (shape){.tasks = 3, .partitions = 2, .hosts = hosts, .replicas = 2});
-    w->submission.stages.count = 0;
+    trm_stages_truncate(&w->submission.stages, 0);
     trm_stages_add_driver(&w->submission.stages, 0);
 }
 
@@ -30,12 +30,11 @@ static void request(given *of, uint32_t calls, const trm_stages *stages, size_t 
 /* The driver's first attempt runs three maps and waits for them. Its second one reduces their output. */
 static void drive(given *of, size_t missing_bytes)
 {
-    static trm_stages stages = {
-        .at = {
-            [1] = {.kind = TRM_STAGE_MAP, .call = 1, .begin = 1, .end = 4, .partitions = 2, .names = 1},
-            [2] = {.kind = TRM_STAGE_DRIVER, .begin = 4, .end = 5, .edges = 1, .edge[0].stage = 1},
-            [3] = {
-                .kind = TRM_STAGE_REDUCE, .call = 2, .begin = 5, .end = 7, .edges = 1, .edge[0].stage = 1}}};
+    static trm_stage all[16] = {
+        [1] = {.kind = TRM_STAGE_MAP, .call = 1, .begin = 1, .end = 4, .partitions = 2, .names = 1},
+        [2] = {.kind = TRM_STAGE_DRIVER, .begin = 4, .end = 5, .edges = 1, .edge[0].stage = 1},
+        [3] = {.kind = TRM_STAGE_REDUCE, .call = 2, .begin = 5, .end = 7, .edges = 1, .edge[0].stage = 1}};
+    static trm_stages stages = {.at = all};
     stages.count = of->number ? 4 : 3;
     request(of, 1, &stages, missing_bytes);
 }
@@ -70,23 +69,13 @@ static void an_invalid_request_fails_its_attempt(void **state)
     assert_int_equal(said("two"), 1);
 }
 
-static void a_request_that_the_table_refuses_is_made_again(void **state)
-{
-    prepare_driver(1, 1);
-    register_ranks("1");
-    IN_MASTER(false);
-    nth.left = 1; /* the master cannot check it */
-    drive(oldest(0), 1);
-    assert_true(w->replica.table.refused == 1 && w->count == 2 && w->given[0].forgotten);
-    assert_false(said("two") || events("'printed'"));
-}
-
 static void running_tasks_are_not_disturbed_by_a_request(void **state)
 {
-    static trm_stages stages = {
-        .at = {[1] = {.kind = TRM_STAGE_MAP, .call = 1, .begin = 1, .end = 4, .partitions = 2, .names = 1},
-               [2] = {.kind = TRM_STAGE_DRIVER, .begin = 4, .end = 5},
-               [3] = {.kind = TRM_STAGE_DRIVER, .begin = 5, .end = 6, .edges = 1, .edge[0].stage = 1}}};
+    static trm_stage all[16] = {
+        [1] = {.kind = TRM_STAGE_MAP, .call = 1, .begin = 1, .end = 4, .partitions = 2, .names = 1},
+        [2] = {.kind = TRM_STAGE_DRIVER, .begin = 4, .end = 5},
+        [3] = {.kind = TRM_STAGE_DRIVER, .begin = 5, .end = 6, .edges = 1, .edge[0].stage = 1}};
+    static trm_stages stages = {.at = all};
     prepare_driver(1, 1);
     register_ranks("4");
     for (uint32_t i = 0; i < 2; i++) {
@@ -104,24 +93,25 @@ static void running_tasks_are_not_disturbed_by_a_request(void **state)
 /* Three rounds replace a data set. Nobody looks for the first one until it may be read again. */
 static void runs_that_are_needed_again_are_looked_for(void **state)
 {
-    static trm_stages stages = {
-        .at = {[1] = {.kind = TRM_STAGE_MAP, .call = 1, .begin = 1, .end = 2, .partitions = 1, .names = 1},
-               [2] = {.kind = TRM_STAGE_REDUCE,
-                      .call = 2,
-                      .begin = 2,
-                      .end = 3,
-                      .partitions = 1,
-                      .names = 1,
-                      READS(1)},
-               [3] = {.kind = TRM_STAGE_REDUCE,
-                      .call = 3,
-                      .begin = 3,
-                      .end = 4,
-                      .partitions = 1,
-                      .names = 1,
-                      READS(2)},
-               [4] = {.kind = TRM_STAGE_DRIVER, .begin = 4, .end = 5, READS(3)},
-               [5] = {.kind = TRM_STAGE_REDUCE, .call = 4, .begin = 5, .end = 6, READS(1)}}};
+    static trm_stage all[16] = {
+        [1] = {.kind = TRM_STAGE_MAP, .call = 1, .begin = 1, .end = 2, .partitions = 1, .names = 1},
+        [2] = {.kind = TRM_STAGE_REDUCE,
+               .call = 2,
+               .begin = 2,
+               .end = 3,
+               .partitions = 1,
+               .names = 1,
+               READS(1)},
+        [3] = {.kind = TRM_STAGE_REDUCE,
+               .call = 3,
+               .begin = 3,
+               .end = 4,
+               .partitions = 1,
+               .names = 1,
+               READS(2)},
+        [4] = {.kind = TRM_STAGE_DRIVER, .begin = 4, .end = 5, READS(3)},
+        [5] = {.kind = TRM_STAGE_REDUCE, .call = 4, .begin = 5, .end = 6, READS(1)}};
+    static trm_stages stages = {.at = all};
     enum { LOST, REQUESTED, FORGOTTEN, CASES };
     for (unsigned how = 0; how < CASES; how++) {
         prepare_driver(2, 1);
@@ -149,10 +139,10 @@ static void runs_that_are_needed_again_are_looked_for(void **state)
 
 static void takeovers_and_searches_grow_with_the_job(void **state)
 {
-    static trm_stages stages = {
-        .at = {[3] = {.kind = TRM_STAGE_MAP, .call = 2, .begin = 5, .end = 1005, .partitions = 2, .names = 2},
-               [4] = {.kind = TRM_STAGE_DRIVER, .begin = 1005, .end = 1006, READS(3)}},
-        .count = 5};
+    static trm_stage all[16] = {
+        [3] = {.kind = TRM_STAGE_MAP, .call = 2, .begin = 5, .end = 1005, .partitions = 2, .names = 2},
+        [4] = {.kind = TRM_STAGE_DRIVER, .begin = 1005, .end = 1006, READS(3)}};
+    static trm_stages stages = {.at = all, .count = 5};
     prepare_driver(3, 3);
     w->submission.identity.tasks = 1000;
     w->spec.skips_max = 1;
@@ -308,7 +298,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(ranks_hear_of_new_stages_and_results_before_they_need_them),
         cmocka_unit_test(an_invalid_request_fails_its_attempt),
-        cmocka_unit_test(a_request_that_the_table_refuses_is_made_again),
         cmocka_unit_test(running_tasks_are_not_disturbed_by_a_request),
         cmocka_unit_test(runs_that_are_needed_again_are_looked_for),
         cmocka_unit_test(takeovers_and_searches_grow_with_the_job),

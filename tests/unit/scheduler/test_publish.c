@@ -388,14 +388,15 @@ static void each_job_has_its_own_parts(void **state)
                                                   {.outputs = 2, .outputs_count = 1}}};
     static trm_exact_total none;
     static trm_output_file parts[5 * 3] = {[1 * 3 + 1] = {.bytes = 1}, [4 * 3 + 2] = {.bytes = 2}};
-    static trm_table_job of = {.identity.pack = TRM_PACK_GZIP,
-                               .part = parts,
-                               .totals = &none,
-                               .stage = {{.tasks = 7}, {.tasks = 2}, {.tasks = 3}},
-                               .stages = {3,
-                                          {{.kind = TRM_STAGE_MAP, .job = 1, .end = 7, .partitions = 2},
-                                           {.kind = TRM_STAGE_REDUCE, .job = 1, .begin = 7, .end = 9},
-                                           {.kind = TRM_STAGE_MAP, .job = 2, .begin = 9, .end = 12}}}};
+    trm_table_job of = {
+        .identity.pack = TRM_PACK_GZIP,
+        .part = parts,
+        .totals = &none,
+        .stage = (trm_table_stage[]){{.tasks = 7}, {.tasks = 2}, {.tasks = 3}},
+        .stages = {.count = 3,
+                   .at = (trm_stage[]){{.kind = TRM_STAGE_MAP, .job = 1, .end = 7, .partitions = 2},
+                                       {.kind = TRM_STAGE_REDUCE, .job = 1, .begin = 7, .end = 9},
+                                       {.kind = TRM_STAGE_MAP, .job = 2, .begin = 9, .end = 12}}}};
     trm_fs *fs = may_fail(trm_fs_mem_create(1));
     put_text(fs, "/out/x", "");
     trm_write_manifest *work = trm_write_manifest_create(fs, "/out", &of, &metadata);

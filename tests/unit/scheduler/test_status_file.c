@@ -404,8 +404,10 @@ static void a_driver_shows_its_newest_calls(void **state)
                   {TRM_STAGE_DRIVER, 0, 0, "deciding"}, {TRM_STAGE_SAMPLE, 2, 3, "sampling"},
                   {TRM_STAGE_MAP, 2, 3, "mapping"},     {TRM_STAGE_REDUCE, 0, 4, "reducing"}};
     static trm_submission submission = {.metadata.job = {{.name = "a"}, {.name = "b"}, {.name = "c"}}};
-    static trm_table_job job = {
-        .stages.count = 8,
+    trm_table_job job = {
+        .stages = {.count = 8, .at = (trm_stage[8]){{0}}},
+        .stage = (trm_table_stage[8]){{0}},
+        .use = (uint8_t[8]){0},
         .skips_count = 9,
         .counters.value = {[TRM_COUNTER_MAP_BYTES_IN] = 40, [TRM_COUNTER_MAP_RECORDS_IN] = 41}};
     static __typeof__(job.calls.at[0]) calls[] = {{.is_done = true}, {.is_done = false}, {.is_done = true}};
@@ -415,6 +417,7 @@ static void a_driver_shows_its_newest_calls(void **state)
                      .verdict = &(trm_verdict){0}};
     job.calls.at = calls;
     job.calls.count = 3;
+    job.calls.answers = 2;
     for (uint16_t i = 0; i < 8; i++) {
         job.stages.at[i] = (trm_stage){.kind = stages[i].kind,
                                        .job = stages[i].job,
@@ -423,6 +426,7 @@ static void a_driver_shows_its_newest_calls(void **state)
                                        .edge = {{.stage = (uint16_t)(i - 1)}}};
         job.stage[i] = (trm_table_stage){.tasks = i + 1u, .failures = 2, .lost = 3};
         job.use[i] = TRM_USE_NOW;
+        trm_stage_set_add(&job.active, i);
     }
     for (unsigned i = 0; i < 8; i++) {
         trm_progress at = {0};

@@ -212,29 +212,37 @@ static int many_steps(trm_driver *driver)
     return 0;
 }
 
-/* The driver and "counts" take 3 stages. A call of "step" with 8 parameters takes 92 bytes. */
+/* The driver and "counts" take 3 stages. Empty stages fill the list, all but ROOM entries. */
 static void a_program_may_reach_its_limits_exactly(void **state)
 {
+    enum { ROOM = 100 };
     static const struct {
         const char *how;
         unsigned most;
-    } cases[] = {{"files", TRM_STAGES_MAX - 4},
-                 {"total", TRM_STAGES_MAX - 4},
-                 {"read", TRM_STAGES_MAX - 5},
-                 {"parameters", (TRM_CALLS_BYTES_MAX - 4) / 92}};
+    } cases[] = {{"files", ROOM - 4}, {"total", ROOM - 4}, {"read", ROOM - 5}};
     begin(many_steps);
     assert_int_equal(whole_job_open(&job), TRM_OK);
-    for (unsigned i = 0; i < 16; i++) {
+    assert_true(trm_stages_reserve(&job.stages, TRM_STAGES_MAX));
+    while (job.stages.count <= TRM_STAGES_MAX - ROOM)
+        job.stages.at[job.stages.count++] = (trm_stage){.begin = 1, .end = 1};
+    for (unsigned i = 0; i < 12; i++) {
         how = cases[i / 4].how;
         steps = cases[i / 4].most + i % 4;
         assert_int_equal(whole_job_attempt(&job, 0), i % 4 ? TRM_EREFUSED : TRM_OK);
-        assert_true(i % 4 == 0 || strstr(job.err.text, "has reached its limit"));
+        assert_true(i % 4 == 0 || strstr(job.err.text, "has reached its limit of 65535 stages"));
     }
-    steps = cases[3].most; /* the calls of earlier attempts count too */
+}
+
+static void a_driver_that_never_waits_asks_for_a_few_stages_at_a_time(void **state)
+{
+    begin(many_steps);
+    assert_int_equal(whole_job_open(&job), TRM_OK);
+    how = "parameters";
+    steps = 10000;
     assert_int_equal(whole_job_order(&job, TRM_STAGE_DRIVER, 0), TRM_OK);
-    job.calls.count--; /* "show" */
-    steps++;
-    assert_int_equal(whole_job_attempt(&job, 0), TRM_EREFUSED);
+    const trm_stage *last = &job.stages.at[job.stages.count - 1];
+    assert_in_range(job.stages.count, 100, 1000);
+    assert_true(last->kind == TRM_STAGE_DRIVER && last->edge[0].stage == job.stages.count - 2);
 }
 
 /* ---- Its process ----------------------------------------------------------------------------- */
@@ -320,6 +328,7 @@ int main(void)
         PROGRAM_TEST(jobs_see_the_parameters_and_data_of_their_call),
         PROGRAM_TEST(mistakes_are_named),
         PROGRAM_TEST(a_program_may_reach_its_limits_exactly),
+        PROGRAM_TEST(a_driver_that_never_waits_asks_for_a_few_stages_at_a_time),
         PROGRAM_TEST(an_attempt_leaves_only_its_report),
         PROGRAM_TEST(the_executor_ends_as_its_driver_did),
         PROGRAM_TEST(a_known_call_without_a_result_is_waited_for),

@@ -334,8 +334,8 @@ static trm_status print_setup(uint32_t task, trm_report *report)
 static void every_executor_learns_which_ranks_are_near(void **state)
 {
     static trm_peer peers[600];
-    trm_setup setup = {
-        11, 12, {1, {{.kind = TRM_STAGE_MAP, .end = 9}}}, .peers_count = COUNT(peers), .peers = peers};
+    trm_setup setup = {11, 12, .stages = {.count = 1, .at = (trm_stage[]){{.kind = TRM_STAGE_MAP, .end = 9}}},
+                       .peers_count = COUNT(peers), .peers = peers};
     for (uint32_t i = 0; i < COUNT(peers); i++)
         peers[i] = i % 2 || i == 2 ? (trm_peer){7, "/near"} : (trm_peer){i % 4, ""};
     begin(print_setup, 2);

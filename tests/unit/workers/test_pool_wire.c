@@ -19,13 +19,14 @@ static void messages_round_trip(void **state)
     trm_pool_setup_msg setup = {.plan_crc = 1,
                                 .split_points_crc = 2,
                                 .epoch = 1ull << 40,
-                                .stages = {.count = 1, .at = {{.kind = TRM_STAGE_MAP, .end = 7}}},
+                                .stages = {.count = 1,
+                                           .at = (trm_stage[]){{.kind = TRM_STAGE_MAP, .end = 7}}},
                                 .hosts = 3,
                                 .ranks = 9,
                                 .near_count = 2,
                                 .near = {{0, 2}, {5, 9}}},
-                       setup_in;
-    trm_pool_setup_encode(&setup, &out);
+                       setup_in = {0};
+    trm_pool_setup_encode(&setup, &(trm_update_mark){0}, &out);
     trm_reader_init(&in, out.data, out.len);
     assert_int_equal(trm_get_u8(&in), TRM_POOL_KIND_SETUP);
     trm_pool_setup_decode(&setup_in, &in);
@@ -41,11 +42,12 @@ static void messages_round_trip(void **state)
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         setup.near[1] = wrong[i];
         trm_writer_reset(&out);
-        trm_pool_setup_encode(&setup, &out);
+        trm_pool_setup_encode(&setup, &(trm_update_mark){0}, &out);
         trm_reader_init(&in, out.data + 1, out.len - 1);
         trm_pool_setup_decode(&setup_in, &in);
         assert_false(trm_reader_done(&in));
     }
+    trm_stages_close(&setup_in.stages);
 
     trm_writer_reset(&out);
     static trm_pool_died died, died_in;

@@ -22,9 +22,10 @@ enum { OWN, NEIGHBOUR, FAR, RANKS };
 /* Reduces are numbered behind the maps. */
 static trm_stages stages_of(uint32_t maps)
 {
-    return (trm_stages){.count = 2,
-                        .at = {{.kind = TRM_STAGE_MAP, .end = maps, .partitions = RANKS},
-                               {.kind = TRM_STAGE_REDUCE, .edges = 1, .begin = maps, .end = maps + RANKS}}};
+    static trm_stage at[2];
+    at[0] = (trm_stage){.kind = TRM_STAGE_MAP, .end = maps, .partitions = RANKS};
+    at[1] = (trm_stage){.kind = TRM_STAGE_REDUCE, .edges = 1, .begin = maps, .end = maps + RANKS};
+    return (trm_stages){.count = 2, .at = at};
 }
 
 typedef struct world {
@@ -266,8 +267,8 @@ static void a_million_maps_are_looked_at_in_steps(void **state)
 {
     enum { MANY = 5 * TRM_SHUFFLE_STEP_MAPS / 2 };
     world self;
-    trm_setup setup = {.stages = stages_of(MANY)};
     begin(&self, OWN);
+    trm_setup setup = {.stages = stages_of(MANY)};
     trm_shuffle *shuffle;
     assert_int_equal(trm_shuffle_create(&shuffle, self.fs, NULL, &self.sender, STORE, &setup, &self.err),
                      TRM_OK);

@@ -299,7 +299,10 @@ static void sweep(uint32_t task)
             uint32_t got = attempt();
             if (now.calls < now.at)
                 break;
-            check_failure();
+            if (job.status == TRM_OK && trm_stages_has(&job.stages, task, TRM_STAGE_DRIVER))
+                CHECK(got == right); /* a driver does without its cache of side files */
+            else
+                check_failure();
             CHECK(open_descriptors() == open_before);
             got = attempt();
             CHECK(job.status == TRM_OK && got == right && !job.report.unreadable_len);

@@ -163,8 +163,10 @@ static void say_setup(world *self, uint32_t master, uint64_t term)
     trm_setup setup = {
         .plan_crc = 1,
         .stages = {.count = 2,
-                   .at = {{.kind = TRM_STAGE_MAP, .end = 100, .partitions = PARTITIONS},
-                          {.kind = TRM_STAGE_REDUCE, .edges = 1, .begin = 100, .end = 100 + PARTITIONS}}},
+                   .at =
+                       (trm_stage[]){
+                           {.kind = TRM_STAGE_MAP, .end = 100, .partitions = PARTITIONS},
+                           {.kind = TRM_STAGE_REDUCE, .edges = 1, .begin = 100, .end = 100 + PARTITIONS}}},
         .peers_count = 3,
         .peers = peers};
     trm_setup_encode(&setup, begin(&frame, TRM_WIRE_SETUP, term));

@@ -130,7 +130,9 @@ static void peers_are_not_heard_before_setup(void **state)
 static void the_setup_of_another_job_is_refused(void **state)
 {
     static trm_setup good;
+    trm_stage good_stages[3];
     good = w.setup;
+    memcpy(good_stages, w.setup.stages.at, sizeof good_stages);
     for (unsigned how = 0; how < 3; how++) {
         w.setup.plan_crc += how == 0;
         w.setup.stages.at[2].end -= how == 1;
@@ -141,6 +143,7 @@ static void the_setup_of_another_job_is_refused(void **state)
         expect(TRM_WIRE_RESYNC, "");
         expect(SUBMITTED, "");
         w.setup = good;
+        memcpy(w.setup.stages.at, good_stages, sizeof good_stages);
         say_setup();
         expect(TRM_WIRE_RESYNC, "end");
     }
@@ -603,8 +606,8 @@ static void a_rank_without_a_pool_says_why_and_keeps_no_runs(void **state)
 
 static void every_setup_of_a_driver_reaches_the_executors(void **state)
 {
-    w.setup.stages.count = 0;
-    trm_stages_add_driver(&w.setup.stages, 0);
+    w.setup.stages.count = 1;
+    w.setup.stages.at[0] = (trm_stage){.kind = TRM_STAGE_DRIVER, .end = 1};
     join();
     w.setup.calls = (trm_calls){.count = 1, .at = &(trm_call){0}};
     say_setup();
