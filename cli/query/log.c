@@ -51,7 +51,10 @@ static trm_status dump_each(trm_fs *fs, const char *dir, const stores *found, bo
         trm_status status = trm_wal_exists(fs, path, &is_log, &why);
         if (status == TRM_OK && !is_log)
             continue; /* the launch died before it created a log */
-        printf("%s\n", path);
+        char shown[PATH_MAX];
+        memcpy(shown, path, strlen(path) + 1);
+        trm_diag_mask_controls(shown, strlen(shown));
+        printf("%s\n", shown);
         *any = true;
         if (status == TRM_OK)
             status = trm_wal_dump(fs, path, entries, stdout, &why);

@@ -30,8 +30,7 @@ void trm_diag_redirect(void (*put)(void *context, const char *line, size_t len),
     put_context = context;
 }
 
-/* Replaces control characters, so that file names and kernel messages cannot control the terminal. */
-static void take_controls(char *text, size_t len)
+void trm_diag_mask_controls(char *text, size_t len)
 {
     for (uint8_t *at = (uint8_t *)text, *end = at + len; at < end; at++)
         if ((*at < 0x20 && *at != '\n' && *at != '\t') || *at == 0x7f)
@@ -56,7 +55,7 @@ void trm_diag(trm_diag_level level, const char *format, ...)
     size_t len = (size_t)at + (more > 0 ? (size_t)more : 0);
     if (len > sizeof line - 2)
         len = sizeof line - 2;
-    take_controls(line, len);
+    trm_diag_mask_controls(line, len);
     line[len++] = '\n';
     if (put_line)
         put_line(put_context, line, len);

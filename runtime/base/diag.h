@@ -26,6 +26,9 @@ trm_diag_level trm_diag_level_max(void);
  * direct writes. */
 void trm_diag_redirect(void (*put)(void *context, const char *line, size_t len), void *context);
 
+/* Replaces control characters, so that file names and kernel messages cannot control the terminal. */
+void trm_diag_mask_controls(char *text, size_t len);
+
 void trm_diag(trm_diag_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 #define trm_error(...) trm_diag(TRM_DIAG_ERROR, __VA_ARGS__)

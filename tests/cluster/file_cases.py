@@ -85,6 +85,7 @@ CASES = [
     ("top a -p n=1", 'a\t"9"\nb\t"10"\n', "", 'b\t"10"\n'),
     ("components a", "#DIV/0!\t2\n", "", no("line 1: no number")),
     ("mean a", "a;0.001\na;0.003\n", "", "a\t0.002\t2\n"),
+    ("--reduce sum a --split-size 1M", "a\t1\nb\t2\nc\tx\n", "", no("line 3: no number")),
     ("--reduce mean a", "a\t1\r\na\t2\r\n", "", "a\t1.5\n"),
     ("--reduce cat -p sort-values a", "a\t2\na b\t0\na\t1\n", "", "a\t1\na\t2\na b\t0\n"),
     ("--reduce 'exit 3' -p sort-values a", "a\t2\n", "", no("status 3")),

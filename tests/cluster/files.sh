@@ -29,4 +29,11 @@ if run_job 'a hostfile from Windows' 0 -q -n 1 --hostfile "$work/hosts" wordcoun
 else
     fail 'a hostfile from Windows' 'mpirun complains'
 fi
+out=$work/$(printf 'o\033[31m')
+if run_job 'a name with escape codes' 0 -q wordcount "$work/right" -o "$out" &&
+    "$trireme" log "$out" | grep -qF 'o?[31m'; then
+    pass 'a name with escape codes'
+else
+    fail 'a name with escape codes' 'log prints them'
+fi
 finish

@@ -9,7 +9,8 @@ void trm_attempt_reject(trm_attempt *self, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    vsnprintf(self->err.text, sizeof self->err.text, format, args);
+    if (!self->failed) /* keep the first message, as trm_fail does */
+        vsnprintf(self->err.text, sizeof self->err.text, format, args);
     va_end(args);
     trm_attempt_escape(self, TRM_EREFUSED);
 }

@@ -64,7 +64,7 @@ static void begin(trm_record_reader *self, const trm_plan *plan, uint32_t source
     self->records_in = self->bytes_before = self->base = self->from = 0;
     self->piece = self->pieces = self->pieces_before = 0;
     self->stride = 0;
-    self->opened = self->given = self->one_line = self->header = false;
+    self->opened = self->given = self->pinpointed = self->one_line = self->header = false;
     self->board->place[0] = 0;
     __atomic_store_n(&self->board->place_offset, 0, __ATOMIC_RELAXED);
 }
@@ -279,6 +279,9 @@ static trm_status skip_line(trm_record_reader *self, trm_err *err)
         self->at = newline ? newline + 1 : self->end;
         if (newline || self->ended || position(self, self->at) >= piece_end(self))
             return TRM_OK;
+        uint64_t skipped = position(self, self->at) - self->from;
+        if (skipped > self->line_bytes_max && skipped > TRM_LINE_BYTES_DEFAULT) /* its own task fails too */
+            return too_large(self, self->line_bytes_max, "--line-max", err);
         trm_status status = refill(self, err);
         if (status != TRM_OK)
             return status;
@@ -341,10 +344,12 @@ static trm_status read_head(trm_record_reader *self, const trm_plan_file *file, 
     const trm_text_rules *rules = &self->rules[self->source];
     if (file == self->file || (!rules->separators && !rules->skip_lines))
         return TRM_OK;
-    trm_status status = trm_file_head_read(&self->head, rules, file, self->stream.memory_bytes, err);
-    if (!has_lines(self) && !self->quotes)
-        self->head.preamble = 0;
-    return status;
+    bool examines =
+        rules->skip_lines || rules->separators[1] || rules->reading & (TRM_READ_BLANKS | TRM_READ_NOTES);
+    if (examines && (has_lines(self) || self->quotes))
+        return trm_file_head_read(&self->head, rules, file, self->stream.memory_bytes, err);
+    self->head.separator = (char)(rules->separators ? rules->separators[0] : 0);
+    return TRM_OK;
 }
 
 static trm_status skip_preamble(trm_record_reader *self, trm_err *err)
@@ -809,10 +814,20 @@ trm_status trm_record_reader_look(trm_record_reader *self, const trm_plan *plan,
                : status;
 }
 
+bool trm_record_reader_pinpoint(trm_record_reader *self, const char *at)
+{
+    if (self->form->form != TRM_FORM_BLOCK)
+        return true;
+    self->pinpointed = (uintptr_t)at - (uintptr_t)self->record.data <= self->record.len;
+    if (self->pinpointed)
+        self->record.offset = position(self, at);
+    return self->pinpointed;
+}
+
 void trm_record_reader_say_record(const trm_record_reader *self, trm_err *err)
 {
     unsigned long long offset = self->record.offset, line = 0;
-    if (self->file && reading_of(self))
+    if (self->file && reading_of(self) && (self->form->form != TRM_FORM_BLOCK || self->pinpointed))
         line = trm_file_line_at(self->file, reading_of(self), offset, self->stream.memory_bytes);
     if (line)
         trm_err_wrap(err, "'%s' at byte %llu, line %llu", self->record.path, offset, line);

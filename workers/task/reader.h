@@ -57,6 +57,7 @@ typedef struct trm_record_reader {
     bool one_line;             /* one line per block; the caller sets it after begin */
     bool header;               /* skip each file's first record; set likewise */
     const trm_plan_file *file; /* last file that this task opened */
+    bool pinpointed;           /* record.offset was moved to a place within the block */
     bool given;                /* the whole-file or no-input record was returned */
     uint64_t stride;           /* distance between sample positions; 0: read all */
     uint64_t from;             /* offset of the open piece's first record */
@@ -99,6 +100,9 @@ trm_status trm_record_reader_look(trm_record_reader *self, const trm_plan *plan,
 /* Puts the place of the last record before the message. For text it counts the lines, which reads the file
  * again. */
 void trm_record_reader_say_record(const trm_record_reader *self, trm_err *err);
+/* Before a failure: if `at` is within the last block, makes that the place to report. Returns false if the
+ * record is a block and `at` is elsewhere. */
+bool trm_record_reader_pinpoint(trm_record_reader *self, const char *at);
 /* Closes what is open; safe in every state. */
 void trm_record_reader_end(trm_record_reader *self);
 /* Uncompressed bytes of the records given out so far, newlines included. */

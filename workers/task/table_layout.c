@@ -192,7 +192,7 @@ trm_status trm_input_table_turn_to(trm_input_table *self, trm_attempt *attempt, 
             "the fields of input '%s' may be separated by ',' or by '%s': choose with --separator",
             file->path, own->head.rival == '\t' ? "\\t" : (char[]){own->head.rival, 0});
     self->rearranges = own->dialect.separator != self->first.dialect.separator;
-    if (status == TRM_OK && own->header && self->first.header)
+    if (status == TRM_OK && own->file && own->header && self->first.file)
         status = match_headers(self, &attempt->err);
     if (status != TRM_OK)
         trm_layout_close(own);

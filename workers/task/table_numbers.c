@@ -7,13 +7,14 @@
 
 _Noreturn static void reject(trm_attempt *self, const trm_field *field, const char *what, const char *advice)
 {
-    const trm_record_reader *reader = &self->reader;
-    bool first = reader->file && !reader->header && reader->record.offset == reader->head.preamble;
+    trm_record_reader *reader = &self->reader;
+    bool placed = reader->file && !self->failed && trm_record_reader_pinpoint(reader, field->data);
+    bool first = placed && !reader->header && reader->record.offset == reader->head.preamble;
     trm_attempt_reject(self, "%s in field %u: \"%.*s\"%s", what, field->column + 1, trm_shown_len(field->len),
                        field->data,
                        advice  ? advice
                        : first ? " (use --header to skip a header line)"
-                               : " (correct it, or use --skip-bad-records)");
+                               : " (correct it, or use --skip-bad-records; --header skips a line of names)");
 }
 
 static bool begins_with(const char *at, const char *end, const char *text)

@@ -232,7 +232,8 @@ trm_status trm_attempt_finish_parts(trm_attempt *self, trm_report *report);
 /* Returns the writer of an output's part, which it opens if necessary. */
 trm_status trm_attempt_need_part(trm_attempt *self, uint32_t output, trm_part_writer **out);
 
-/* table_sources.c: tells the reader how the sources of a new job are read; frees what was kept of their tables. */
+/* table_sources.c: tells the reader how the sources of a new job are read; frees what was kept of their
+ * tables. */
 void trm_attempt_take_sources(trm_attempt *self);
 void trm_attempt_close_tables(trm_attempt *self);
 /* table_output.c: writes a record or the header of a TRM_RECORDS output. Call it under a guard. */
