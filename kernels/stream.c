@@ -27,8 +27,8 @@ TRM_PARAM(const char *, combine, "", "a command that reads one map's lines group
 TRM_PARAM(bool, pairs, false, "use binary pairs instead of lines: two 32-bit lengths, key, value");
 TRM_PARAM(bool, per_file, false, "a process for each file, with its path in $TRIREME_FILE");
 TRM_PARAM(const char *, totals, "", "A,B: lines \"reporter:counter:GROUP,A,N\" on standard error add N to A");
-TRM_PARAM(uint64_t, files, 0, "set automatically: a checksum of the files that the commands name");
 TRM_PARAM(bool, sort_values, false, "give --reduce the lines of each key sorted, not in input order");
+TRM_PARAM(uint64_t, files, 0, "set automatically: a checksum of the files that the commands name");
 
 static const struct ready_made {
     const char *name, *value; /* value: a row format */
