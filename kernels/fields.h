@@ -38,15 +38,26 @@ typedef struct buffer {
     size_t len, room;
 } buffer;
 
-/* Appends `len` bytes and returns where they go. Without memory the process ends, and the task is retried. */
+/* Makes room for `len` more bytes. Returns false if out of memory. */
+static inline bool reserve(buffer *self, size_t len)
+{
+    if (self->len + len < self->room)
+        return true;
+    size_t room = 2 * (self->len + len) + 64;
+    char *data = realloc(self->data, room);
+    if (!data)
+        return false;
+    self->data = data;
+    self->room = room;
+    return true;
+}
+
+/* Appends `len` bytes and returns where they go. Without memory the process ends, and the task is retried; so
+ * call reserve first for a buffer that may hold many records. */
 static inline char *extend(buffer *self, size_t len)
 {
-    if (self->len + len >= self->room) {
-        self->room = 2 * (self->len + len) + 64;
-        self->data = realloc(self->data, self->room);
-        if (!self->data)
-            abort();
-    }
+    if (!reserve(self, len))
+        abort();
     self->len += len;
     return self->data + self->len - len;
 }

@@ -138,7 +138,9 @@ static int map(trm_task *task, const trm_record *line)
 static int setup(trm_task *task)
 {
     counts[LINES] = counts[MATCHES] = 0;
-    is_table = trm_columns(task, 0)->is_table;
+    const trm_parsed *columns = trm_columns(task, 0);
+    is_table =
+        columns->is_table && (columns->width > 1 || columns->separator != '\t'); /* else it is a text */
     return 0;
 }
 

@@ -116,8 +116,11 @@ static int reduce(trm_task *task, const void *key, size_t len, trm_records *valu
     static buffer row;
     const trm_record none = {.data = missing[LEFT].data, .len = missing[LEFT].len};
     kept.len = row.len = 0;
-    for (const trm_record *right; (right = trm_next_from(values, RIGHT));)
+    for (const trm_record *right; (right = trm_next_from(values, RIGHT));) {
+        if (!reserve(&kept, sizeof right->len + right->len))
+            return trm_fail(task, "no memory for all lines of right with \"%.80s\"", (const char *)key);
         keep(right->data, right->len);
+    }
     const trm_record *left = trm_next_from(values, LEFT);
     if (unpaired && left && kept.len)
         return 0;

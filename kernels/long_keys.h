@@ -63,6 +63,11 @@ static inline void each_long_pair(trm_task *task, const void *head, trm_records 
     pairs.len = bytes.len = 0;
     for (const trm_record *next; (next = trm_next(values)); count++) {
         size_t rest_len = *(uint64_t *)next->value, len = next->len - sizeof(uint64_t);
+        if (!reserve(&bytes, len)) {
+            trm_fail(task, "no memory for all records whose keys begin with these %u bytes: raise --memory",
+                     HEAD_BYTES);
+            return;
+        }
         append(&pairs, &(long_pair){NULL, rest_len, len - rest_len, count}, sizeof(long_pair));
         append(&bytes, next->data + sizeof(uint64_t), len);
     }

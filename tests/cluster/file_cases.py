@@ -73,6 +73,7 @@ CASES = [
     ("sort a --format spreadsheet", "=1+1\t-5\t@x\t-a\n", "", "\"'=1+1\",-5,\"'@x\",\"'-a\"\n"),
     ("sort a --format csv", "=1+1\t-5\n", "", "=1+1,-5\n"),
     ("grep a -p pattern=c " + TABLE, 'n,t\n1,a\n2,"c\nd"\n', "", 'n,t\n2,"c\nd"\n'),
+    ("grep a -p pattern=a --header", "log\na\tb\n", "", "log\na\tb\n"),
     ("grep a -p pattern=a", "\ufeffa\r\nb\r\n", "", "\ufeffa\r\n"),
     (r"sample a -p fraction=1 --header --records 'end://\n'", "h\n//\nID a\n//\n", "", "h\n//\nID a\n//\n"),
     ("sample a -p fraction=1 --records lines:4", READS, "", READS),
