@@ -163,7 +163,7 @@ static void fold_line(trm_task *task, const char *line, size_t len)
     while (len && line[len - 1] == '\r')
         len--;
     const char *tab = memchr(line, '\t', len);
-    if (tab ? !line[strspn(line, " \t\r")] : *line == '#' || *line == '%' || !line[strspn(line, " \r")])
+    if (strspn(line, " \t\r") >= len || (!tab && (*line == '#' || *line == '%')))
         return;
     if (!tab) {
         trm_fail(task, "no number after a tab, for --reduce %s: \"%.200s\"", reduce, line);

@@ -154,7 +154,7 @@ if command -v python3 >/dev/null 2>&1 && python3 "$work/odd.py" make >"$work/odd
 else
     skip '--format' 'there is no python3'
 fi
-piped '--format of what has no columns' 2 sort - -o - --format csv && pass "$name"
+piped '--format of what has no columns' 2 terasort - -o - --format csv && pass "$name"
 
 # ---- Deaths ----
 # begin NAME: a job of standard input whose tasks wait for the gate
