@@ -93,9 +93,11 @@ __attribute__((always_inline)) static inline void make_entries(const spilling *s
     memset(ends, 0, partitions * sizeof *ends);
     for (size_t i = 0; partitions > 1 && i < count; i++) {
         trm_stored_pair p = pair_at(at, first, alike);
-        ends[partition[i] = trm_key_partition(p.key, p.key_len - tail, partitions)]++;
+        partition[i] = trm_key_partition(p.key, p.key_len - tail, partitions);
         at = p.value + p.value_len;
     }
+    for (size_t i = 0; partitions > 1 && i < count; i++) /* on its own, or each count waits for a hash */
+        ends[partition[i]]++;
     for (uint32_t i = 0, begin = 0; i < partitions; i++) {
         uint32_t pairs = ends[i];
         ends[i] = begin;
@@ -277,14 +279,13 @@ typedef struct pair_group {
 static bool in_group(const pair_group *g, size_t i)
 {
     const spilling *s = g->spilling;
-    if (i >= g->end)
+    bool has_marks = s->collector->order->tail[g->group.source] > 2;
+    if (i >= g->end || !(has_marks || trm_sort_key_repeats(s->entries[i].key)))
         return false;
     trm_stored_pair p = pair_of(s, i);
-    if (!trm_combine_takes(p.value_len, g->bytes_left))
-        return false;
-    return trm_sort_key_repeats(s->entries[i].key) ||
-           (trm_key_group_len(s->collector->order, p.key, p.key_len) == g->group.key_len &&
-            trm_key_same(p.key, g->group.key, g->group.key_len));
+    return trm_combine_takes(p.value_len, g->bytes_left) &&
+           (!has_marks || (trm_key_group_len(s->collector->order, p.key, p.key_len) == g->group.key_len &&
+                           trm_key_same(p.key, g->group.key, g->group.key_len)));
 }
 
 static trm_status next_value(trm_group *group, const void **value, size_t *value_len, trm_err *err)
@@ -337,11 +338,18 @@ static trm_status combine_from(const spilling *s, size_t *i, size_t end, trm_err
     return status;
 }
 
-static trm_status write_combined(const spilling *s, size_t i, size_t end, trm_err *err)
+static trm_status write_combined(spilling *s, size_t i, size_t end, trm_err *err)
 {
+    bool has_marks = s->collector->order->tail[s->collector->options.source] > 2;
     trm_status status = TRM_OK;
-    while (status == TRM_OK && i < end)
-        status = combine_from(s, &i, end, err);
+    while (status == TRM_OK && i < end) {
+        size_t singles = i; /* the end of the keys with one value, which are copied in bulk */
+        while (!has_marks && singles < end &&
+               (singles + 1 == end || !trm_sort_key_repeats(s->entries[singles + 1].key)))
+            singles++;
+        status = singles > i ? write_pairs(s, i, singles, err) : combine_from(s, &i, end, err);
+        i = singles > i ? singles : i;
+    }
     return status;
 }
 

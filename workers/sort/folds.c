@@ -37,9 +37,12 @@ void trm_fold_call(const trm_fold *self, void *into, const void *value)
 {
     uint64_t aligned[2][TRM_FOLD_NUMBERS_MAX];
     trm_copy_words(aligned[0], into, self->bytes);
-    trm_copy_words(aligned[1], value, self->bytes);
+    if ((uintptr_t)value % 8) {
+        trm_copy_words(aligned[1], value, self->bytes);
+        value = aligned[1];
+    }
     current = self;
-    self->call(aligned[0], aligned[1]);
+    self->call(aligned[0], value);
     current = NULL;
     trm_copy_words(into, aligned[0], self->bytes);
 }

@@ -33,12 +33,19 @@ void trm_key_order_of_data(trm_key_order *self, trm_shape *shape, const trm_row 
     trm_key_order_init(self, shape, true);
 }
 
+static inline uint64_t encode_number(const trm_row_piece *piece, uint64_t number)
+{
+    if (piece->type == 'f')
+        return trm_number_encode(piece->type, piece->descending, number);
+    return __builtin_bswap64(number ^ (uint64_t)(piece->type == 'i') << 63) ^ -(uint64_t)piece->descending;
+}
+
 /* The first `count` numbers of a row. */
-static uint8_t *encode_numbers(const trm_row *row, uint32_t count, const uint8_t *from, uint8_t *to)
+static inline uint8_t *encode_numbers(const trm_row *row, uint32_t count, const uint8_t *from, uint8_t *to)
 {
     for (const trm_row_piece *piece = row->piece; count; piece++)
         for (uint32_t i = 0; i < piece->count && count; i++, count--, from += 8, to += 8)
-            trm_store_u64(to, trm_number_encode(piece->type, piece->descending, trm_load_u64(from)));
+            trm_store_u64(to, encode_number(piece, trm_load_u64(from)));
     return to;
 }
 

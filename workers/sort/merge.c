@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 
 #define KEY_SLACK 16u
+#define PREFETCH_AHEAD 8 /* entries: their records have left the first-level cache */
 
 /* Leaves half of the file descriptors for the user's kernel. */
 static uint32_t fan_in_allowed(void)
@@ -209,6 +210,8 @@ static inline void take_key(trm_merge *self)
     trm_sort_key entry = self->slabs.at->key;
     const uint8_t *key = key_of(self, entry);
     size_t len = trm_sort_key_len(entry);
+    if (self->slabs.end - self->slabs.at > PREFETCH_AHEAD)
+        __builtin_prefetch(key_of(self, self->slabs.at[PREFETCH_AHEAD].key));
     memcpy(self->key, key, 16);
     if (len > 16)
         memcpy(self->key, key, len);

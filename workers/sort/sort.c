@@ -7,6 +7,8 @@
 #define DIGIT_BITS_MAX 11u /* of one pass */
 #define KEY_STEP 8u        /* bytes of the key in a prefix */
 #define SKIPPED_MAX 64u    /* common bytes skipped at once; bounds the work that a late difference wastes */
+#define SQUEEZED_MAX 32u   /* bytes of a key from which one prefix may be taken */
+#define SQUEEZE_SAMPLE 32u
 #define PREFETCH_AHEAD 16u
 
 typedef trm_sort_entry entry;
@@ -272,10 +274,9 @@ static inline size_t mark_until_tie(entry *e, size_t i, size_t n, size_t end)
 }
 
 /* Calls itself only for ties of at most half the entries, so it is never deeper than log2(count). */
-void trm_sort(trm_sort_entry *entries, trm_sort_entry *scratch, size_t count, const uint8_t *base,
-              size_t depth)
+static void sort_keys(tied given, entry *scratch, const uint8_t *base)
 {
-    for (tied all = {entries, count, depth}, large; all.n; all = large) {
+    for (tied all = given, large; all.n; all = large) {
         entry *e = all.e;
         size_t end = all.depth + KEY_STEP, fetched = 0;
         large = (tied){NULL, 0, 0};
@@ -297,8 +298,75 @@ void trm_sort(trm_sort_entry *entries, trm_sort_entry *scratch, size_t count, co
             if (rest.n > all.n / 2)
                 large = rest;
             else if (rest.n)
-                trm_sort(rest.e, scratch, rest.n, base, rest.depth);
+                sort_keys(rest, scratch, base);
             done = to;
         }
     }
+}
+
+/* ---- Keys of one length -------------------------------------------------------------- */
+
+/* Whether the keys have one length and, by a sample, a prefix wastes two bytes or more. */
+static bool prefixes_are_sparse(tied t)
+{
+    if (t.n < 2 * SQUEEZE_SAMPLE || trm_sort_key_len(t.e[0].key) <= t.depth + KEY_STEP)
+        return false;
+    uint64_t differ = 0;
+    unsigned constant = 0;
+    for (size_t i = 0; i < SQUEEZE_SAMPLE; i++)
+        differ |= t.e[i * (t.n / SQUEEZE_SAMPLE)].prefix ^ t.e[0].prefix;
+    for (unsigned i = 0; i < KEY_STEP; i++)
+        constant += !(uint8_t)(differ >> 8 * i);
+    size_t alike = 1;
+    while (constant >= 2 && alike < t.n && trm_sort_key_len(t.e[alike].key) == trm_sort_key_len(t.e[0].key))
+        alike++;
+    return alike == t.n;
+}
+
+/* Rows of numbers are mostly zeros, so their prefixes tie. This makes prefixes of the first 8 bytes that
+ * vary, and returns the depth that they appear to have: 8 less than where equal ones show the keys to agree.
+ */
+static size_t squeeze(tied t, const uint8_t *base)
+{
+    size_t len = trm_sort_key_len(t.e[0].key) - t.depth, picks = 0, end = 0;
+    uint64_t differ[SQUEEZED_MAX / 8] = {0};
+    uint8_t pick[KEY_STEP] = {0};
+    len = len < SQUEEZED_MAX ? len : SQUEEZED_MAX;
+    base += t.depth;
+    const uint8_t *first = base + t.e[0].key.place;
+    for (size_t i = 1; i < t.n; i++) {
+        const uint8_t *key = base + t.e[i].key.place;
+        __builtin_prefetch(base + t.e[i + PREFETCH_AHEAD < t.n ? i + PREFETCH_AHEAD : i].key.place);
+        differ[0] |= trm_load_u64(key) ^ trm_load_u64(first);
+        differ[1] |= trm_load_u64(key + 8) ^ trm_load_u64(first + 8);
+        differ[2] |= len > 16 ? trm_load_u64(key + 16) ^ trm_load_u64(first + 16) : 0;
+        differ[3] |= len > 24 ? trm_load_u64(key + 24) ^ trm_load_u64(first + 24) : 0;
+    }
+    for (; end < len; end++) {
+        bool varies = (uint8_t)(differ[end / 8] >> end % 8 * 8) != 0;
+        if (varies && picks == KEY_STEP)
+            break;
+        if (varies)
+            pick[picks++] = (uint8_t)end;
+    }
+    for (size_t i = 0; i < t.n; i++) {
+        const uint8_t *key = base + t.e[i].key.place;
+        __builtin_prefetch(base + t.e[i + PREFETCH_AHEAD < t.n ? i + PREFETCH_AHEAD : i].key.place);
+        uint64_t prefix =
+            (uint32_t)key[pick[0]] << 24 | key[pick[1]] << 16 | key[pick[2]] << 8 | key[pick[3]];
+        if (picks > 4)
+            prefix = prefix << 32 | (uint32_t)key[pick[4]] << 24 | (uint32_t)key[pick[5]] << 16 |
+                     (uint32_t)key[pick[6]] << 8 | key[pick[7]];
+        t.e[i].prefix = prefix >> 8 * (-picks % 4);
+    }
+    return t.depth + end - KEY_STEP;
+}
+
+void trm_sort(trm_sort_entry *entries, trm_sort_entry *scratch, size_t count, const uint8_t *base,
+              size_t depth)
+{
+    tied all = {entries, count, depth};
+    if (prefixes_are_sparse(all))
+        all.depth = squeeze(all, base);
+    sort_keys(all, scratch, base);
 }

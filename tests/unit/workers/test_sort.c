@@ -117,6 +117,25 @@ static void any_keys_are_sorted(void **state)
     }
 }
 
+/* Like rows of numbers: only some bytes vary, and some of those only in one key. */
+static void keys_of_one_length_are_sorted(void **state)
+{
+    for (unsigned round = 0; round < 400; round++) {
+        key_list list;
+        size_t len = 7 + round % 40;
+        uint64_t varying = draw() & draw() & (round % 3 ? draw() : UINT64_MAX);
+        make(&list, 60 + draw() % 400, len + 1);
+        for (size_t i = 0; i < list.count; i++) {
+            list.list[i].len = len + (round % 10 == 0 && i == list.count - 1);
+            for (size_t j = 0; j <= len; j++)
+                bytes_of(&list, i)[j] = varying >> j & 1 ? (uint8_t)(draw() % 2 * 200) : (uint8_t)j;
+        }
+        bytes_of(&list, draw() % list.count)[draw() % len] ^= (uint8_t)(round % 2);
+        check_sorted(&list);
+        release(&list);
+    }
+}
+
 /* Of few different keys, whatever their lengths: all that matters is the order in which they were added. */
 static void equal_keys_stay_as_they_were_added(void **state)
 {
@@ -210,6 +229,7 @@ int main(int argc, char **argv)
                   (unsigned long long)seed);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(any_keys_are_sorted),
+        cmocka_unit_test(keys_of_one_length_are_sorted),
         cmocka_unit_test(equal_keys_stay_as_they_were_added),
         cmocka_unit_test(nested_keys_are_sorted_without_a_deep_stack),
         cmocka_unit_test(partitions_are_even_and_fixed),
