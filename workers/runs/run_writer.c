@@ -355,9 +355,31 @@ trm_status trm_run_writer_put_value(trm_run_writer *self, const void *piece, siz
     return TRM_OK;
 }
 
+static inline void copy_short(uint8_t *to, const uint8_t *from, size_t len)
+{
+    if (len >= 8 && len <= 16) {
+        trm_store_u64(to, trm_load_u64(from));
+        trm_store_u64(to + len - 8, trm_load_u64(from + len - 8));
+    } else if (len) {
+        memcpy(to, from, len);
+    }
+}
+
 trm_status trm_run_writer_put(trm_run_writer *self, const void *key, size_t key_len, const void *value,
                               size_t value_len, trm_err *err)
 {
+    size_t len = 2 + key_len + value_len;
+    bool is_short = (key_len | value_len) <= TRM_RECORD_SHORT_MAX && len <= self->segment.record_bytes_max;
+    if (is_short && self->block_records && self->used - self->block + len <= TRM_RUN_BLOCK_BYTES) {
+        uint8_t *at = self->out + self->used;
+        self->used += len;
+        self->block_records++;
+        at[0] = (uint8_t)key_len;
+        at[1] = (uint8_t)value_len;
+        copy_short(at + 2, key, key_len);
+        copy_short(at + 2 + key_len, value, value_len);
+        return TRM_OK;
+    }
     trm_status status = trm_run_writer_put_key(self, key, key_len, value_len, err);
     return status == TRM_OK && value_len ? trm_run_writer_put_value(self, value, value_len, err) : status;
 }
