@@ -19,6 +19,20 @@ static void check(bool holds)
         abort();
 }
 
+/* Makes a block one of columns, whose lengths fit its mask unless `wrong`. Returns the mask. */
+static uint64_t make_columns(trm_block_header *header, const uint8_t *body, bool wrong)
+{
+    uint32_t width = 1 + body[7] % 64u, stored = header->stored_bytes;
+    uint64_t mask = trm_load_u64(body) & UINT64_MAX >> (wrong ? 0 : 64 - width);
+    uint32_t varying = (uint32_t)__builtin_popcountll(mask);
+    header->codec = TRM_RUN_CODEC_COLUMNS;
+    header->records = varying && stored > 8 + width ? (stored - 8 - width) / varying : 9;
+    header->raw_bytes = header->records * width;
+    if (!wrong && stored >= 8 + width + header->records * varying)
+        header->stored_bytes = 8 + width + header->records * varying;
+    return mask;
+}
+
 /* One block of whatever the input says, with the right checksum; its partition is mostly 0. */
 static void put_block(trm_writer *file, trm_reader *in, trm_segment *segment)
 {
@@ -33,18 +47,14 @@ static void put_block(trm_writer *file, trm_reader *in, trm_segment *segment)
     if (header.codec) /* claims to be compressed, and may be */
         header.raw_bytes = (uint32_t)(stored * 2 + (shape >> 1 & 1));
     header.stored_bytes = (uint32_t)stored;
-    if (header.codec && shape & 0x40 && stored > 8) { /* by columns: the lengths fit the mask */
-        size_t width = 1 + body[7] % 64, varying = (size_t)__builtin_popcountll(trm_load_u64(body) << 8);
-        header.codec = TRM_RUN_CODEC_COLUMNS;
-        header.records = (uint32_t)(varying && stored > 8 + width ? (stored - 8 - width) / varying : 9);
-        header.raw_bytes = (uint32_t)(header.records * width);
-    }
+    uint64_t mask = header.codec && shape & 0x40 && stored > 8 ? make_columns(&header, body, shape & 2) : 0;
+    stored = header.stored_bytes;
     uint8_t *at = trm_writer_extend(file, TRM_RUN_BLOCK_HEADER_BYTES + stored);
     if (!at || !body)
         return;
     memcpy(at + TRM_RUN_BLOCK_HEADER_BYTES, body, stored);
     if (header.codec == TRM_RUN_CODEC_COLUMNS)
-        at[TRM_RUN_BLOCK_HEADER_BYTES + 7] = 0; /* it gave the width */
+        trm_store_u64(at + TRM_RUN_BLOCK_HEADER_BYTES, mask);
     trm_block_header_store(at, &header);
     segment->stored_bytes += TRM_RUN_BLOCK_HEADER_BYTES + stored;
     segment->raw_bytes += header.raw_bytes;

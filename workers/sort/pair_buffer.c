@@ -237,15 +237,15 @@ __attribute__((always_inline)) static inline void fold_into(const trm_pair_buffe
         trm_fold_into(self->fold, into, queued_value(self, i));
 }
 
-/* Returns the record with the pair's key, or NULL. */
-static uint8_t *find(const trm_pair_buffer *self, const trm_queued_pair *pair, size_t head)
+/* Returns the slot of the pair's key, or 0. */
+static uint64_t find(const trm_pair_buffer *self, const trm_queued_pair *pair, size_t head)
 {
-    size_t mask = slots_of(self) - 1;
-    for (size_t at = pair->tag >> self->shift; self->slots[at]; at = (at + 1) & mask)
+    size_t mask = slots_of(self) - 1, at = pair->tag >> self->shift;
+    for (; self->slots[at]; at = (at + 1) & mask)
         if (self->slots[at] >> 32 == pair->tag &&
             has_key(self->records + (uint32_t)self->slots[at], pair, head))
-            return self->records + (uint32_t)self->slots[at];
-    return NULL;
+            break;
+    return self->slots[at];
 }
 
 /* The first step, when the slots have arrived: finds each pair's likely record and prefetches it. */
@@ -276,9 +276,9 @@ __attribute__((always_inline)) static inline unsigned look_up(trm_pair_buffer *s
     unsigned i = 0, queued = self->queued;
     for (bool looks_up = true; i < queued; i++) {
         const trm_queued_pair *pair = &self->queue[i];
-        uint8_t *record = records + (uint32_t)self->found[i];
-        bool found = self->found[i] && looks_up && has_key(record, pair, head);
-        if (__builtin_expect(!found, 0) && !(looks_up && (record = find(self, pair, head)))) {
+        uint64_t slot = self->found[i];
+        bool found = slot && looks_up && has_key(records + (uint32_t)slot, pair, head);
+        if (__builtin_expect(!found, 0) && !(looks_up && (slot = find(self, pair, head)))) {
             self->hits += hits;
             self->bytes_in += key_bytes + hits * bytes;
             hits = key_bytes = 0;
@@ -288,10 +288,10 @@ __attribute__((always_inline)) static inline unsigned look_up(trm_pair_buffer *s
             looks_up = self->looks_up;
             continue;
         }
-        trace[i] = (uint32_t)(record - records);
+        trace[i] = (uint32_t)slot;
         hits++;
         key_bytes += pair->key_len;
-        fold_into(self, op, value_of(record, pair, head), i);
+        fold_into(self, op, value_of(records + (uint32_t)slot, pair, head), i);
     }
     self->hits += hits;
     self->bytes_in += key_bytes + hits * bytes;

@@ -33,7 +33,7 @@ static void take_short_records(trm_merge_cursor *self, const uint8_t *base)
 {
     trm_segment_rest rest = trm_segment_rest_of(&self->reader);
     trm_sort_key *to = self->window + self->count, *end = self->window + self->room;
-    const uint8_t *before = NULL;
+    const uint8_t *before = rest.at;
     size_t before_len = SIZE_MAX;
     uint32_t repeats = 0;
     while (rest.records && rest.end - rest.at >= 2) {

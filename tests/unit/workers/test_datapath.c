@@ -387,11 +387,16 @@ static void draw_case(datapath_case *c, uint64_t seed)
         c->sources = SOURCES;
         c->reduction[seed / 10 % SOURCES] = COMBINED;
     }
-    bool many = seed % 30 == 7; /* so many keys that a fold gives up its table */
+    bool many = seed % 30 == 17; /* so many keys that a fold gives up its table */
     if (many)
         c->reduction[0] = (reduction)(FOLD_SUM + seed / 30 % 3);
+    bool tiny = seed % 30 == 11; /* pairs that are sorted in their entries, and cut at split points */
+    if (tiny) {
+        c->keys = KEYS_ONE_LENGTH;
+        c->reduction[0] = FOLD_SUM;
+    }
     draw_shape(c);
-    c->by_split_points = one_in(r, 3);
+    c->by_split_points = one_in(r, 3) || tiny;
     c->through_slice = one_in(r, 2);
     c->partitions = partition_counts[trm_draw_below(r, sizeof partition_counts / sizeof partition_counts[0])];
     c->maps = 1 + (uint32_t)trm_draw_below(r, MAPS_MAX);
@@ -424,7 +429,7 @@ static void draw_case(datapath_case *c, uint64_t seed)
         }
     }
     if (many) {
-        c->keys = seed % 60 == 7 ? KEYS_ONE_LENGTH : KEYS_BINARY;
+        c->keys = seed % 60 == 17 ? KEYS_ONE_LENGTH : KEYS_BINARY;
         c->maps = 1;
         c->map_bytes = 16u << 20;
         c->pairs = 120000;
@@ -464,7 +469,7 @@ static void run_case(uint64_t seed)
             trm_collector_destroy(collector);
             collector = make_collector(c, source);
         }
-        has_run[map] = run_map(c, collector, map, one_in(&c->random, 6) ? 0 : c->pairs / c->maps);
+        has_run[map] = run_map(c, collector, map, c->maps > 1 && one_in(&c->random, 6) ? 0 : c->pairs / c->maps);
     }
     trm_collector_destroy(collector);
     settle(c);
