@@ -15,8 +15,9 @@
 #define FRAME_MAGIC 0x524d5254u /* "TRMR": marks our messages on the shared network */
 #define FRAME_HEAD_BYTES 4u
 #define SNAPSHOT_BYTES (16u * 1024u * 1024u)
-#define COMMAND_COST_BYTES 24u       /* per-command overhead in the queue and the log */
-#define TAKES_MAX 256u               /* updates of the core in one step */
+#define COMMAND_COST_BYTES 24u /* per-command overhead in the queue and the log */
+#define TAKES_MAX 256u         /* updates of the core in one step */
+#define SNAPSHOT_ENTRIES 4096u /* small entries that are synced one by one take a block of the log each */
 #define INSTALL_BYTES_MAX (1u << 30) /* limit on a snapshot from another node */
 
 _Static_assert(TRM_REPLOG_COMMAND_BYTES_MAX <= TRM_RAFT_ENTRY_BYTES_MAX, "a command is an entry");
@@ -414,8 +415,10 @@ static int raft_fd(const trm_replog *base)
 static bool raft_wants_snapshot(const trm_replog *base)
 {
     const raft_log *self = (const raft_log *)base;
-    return self->logged_bytes >= self->snapshot_bytes && !self->saving.bytes && !self->installing &&
-           self->delivered_index > self->image_index;
+    bool is_long = self->logged_bytes >= self->snapshot_bytes ||
+                   (self->snapshot_bytes == SNAPSHOT_BYTES &&
+                    self->delivered_index >= self->image_index + SNAPSHOT_ENTRIES);
+    return is_long && !self->saving.bytes && !self->installing && self->delivered_index > self->image_index;
 }
 
 /* The snapshot covers the items that raft_next has yielded, but the core describes the entries that it has

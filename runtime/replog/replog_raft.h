@@ -26,7 +26,7 @@ typedef struct trm_replog_raft_config {
     size_t image_len;
     uint32_t voters_wanted;   /* 0: the membership changes only when asked */
     size_t pending_bytes_max; /* limit on uncommitted proposals; 0: the core's default */
-    size_t snapshot_bytes;    /* logged bytes after which wants_snapshot; 0: 16 MiB */
+    size_t snapshot_bytes;    /* logged bytes after which wants_snapshot; 0: 16 MiB, or 4,096 entries */
     uint64_t election_ns;     /* 0: the core's default */
     uint64_t keep_entries;    /* 0: the core's default */
     uint32_t segment_bytes;   /* of the log's first segment; 0: the log's default */
