@@ -81,5 +81,6 @@ libtrm_la_SOURCES += workers/worker/unacked.c workers/worker/unacked.h
 libtrm_la_SOURCES += workers/worker/worker.c workers/worker/worker.h
 libtrm_la_SOURCES += workers/worker/worker_end.c
 libtrm_la_SOURCES += workers/worker/worker_files.c
+libtrm_la_SOURCES += workers/worker/worker_parts.c
 libtrm_la_SOURCES += workers/worker/worker_orders.c
 libtrm_la_SOURCES += workers/worker/worker_self.h

@@ -81,6 +81,10 @@ typedef struct trm_fs_ops {
      * that will not be read soon. Durability still needs `sync`, which does not repeat a device error
      * reported here. NULL if there is no cache. */
     trm_status (*drop)(trm_file *file, uint64_t offset, uint64_t len, trm_err *err);
+    /* Returns the error that closing the file would report. A network file system reports failed writes
+     * there, and only once, so call this before closing a file that another handle will sync. NULL: no such
+     * errors. */
+    trm_status (*flush)(trm_file *file, trm_err *err);
 } trm_fs_ops;
 
 struct trm_fs {

@@ -183,6 +183,16 @@ static trm_status posix_sync(trm_file *file, trm_err *err)
     return TRM_OK;
 }
 
+/* Linux flushes at every close, not only at the last. */
+static trm_status posix_flush(trm_file *file, trm_err *err)
+{
+    TRM_FILE_CALL("close", path_of(file));
+    int copy = fcntl(fd_of(file), F_DUPFD_CLOEXEC, 0);
+    if (copy < 0 || close(copy) != 0)
+        return failed(err, "write", path_of(file));
+    return TRM_OK;
+}
+
 static void posix_write_back(trm_file *file, uint64_t offset, uint64_t len)
 {
     TRM_FILE_CALL("write", path_of(file));
@@ -464,6 +474,7 @@ static const trm_fs_ops posix_ops = {
     .locked = posix_locked,
     .write_back = posix_write_back,
     .drop = posix_drop,
+    .flush = posix_flush,
 };
 
 trm_fs *trm_fs_posix(void)

@@ -273,6 +273,14 @@ static trm_status check_state_elsewhere(trm_state_dir *self, const saved_job *sa
     return status == TRM_ELOST ? TRM_OK : status;
 }
 
+/* Whether this launch has just made the directory, and it holds nothing but the lock. */
+static bool is_untouched(const trm_state_dir *self, const char *private_dir)
+{
+    listing found = {0};
+    return self->made_private &&
+           self->fs->ops->list(self->fs, private_dir, note_name, &found, NULL) == TRM_OK && found.names == 1;
+}
+
 /* The old result stays until the new one is complete. */
 static trm_status put_aside(trm_state_dir *self, const saved_job *saved, const listing *found,
                             bool with_state, trm_err *err)
@@ -290,7 +298,8 @@ static trm_status put_aside(trm_state_dir *self, const saved_job *saved, const l
         return trm_replace_begin(self->fs, self->spec, with_state, err);
     if (with_state)
         status = trm_state_clear(self->fs, self->spec->state_dir, err);
-    return status == TRM_OK ? trm_state_clear(self->fs, private_dir, err) : status;
+    return status == TRM_OK && !is_untouched(self, private_dir) ? trm_state_clear(self->fs, private_dir, err)
+                                                                : status;
 }
 
 /* Runs every check before changing anything. `own`: the output points to the external state directory, whose
@@ -472,21 +481,29 @@ static trm_status make_fresh(trm_state_dir *self, const trm_submission *submissi
     return status;
 }
 
+/* The caller syncs the directory that holds it. */
+static trm_status make_unsynced(trm_state_dir *self, const char *dir, const char *name, trm_err *err)
+{
+    char path[PATH_BYTES];
+    bool made;
+    trm_status status = trm_state_path(path, dir, name, err);
+    if (status != TRM_OK || self->fs->ops->make_dir(self->fs, path, 0, NULL) == TRM_OK)
+        return status;
+    return make_one(self, path, &made, err);
+}
+
 static trm_status make_rest(trm_state_dir *self, trm_err *err)
 {
-    char private_dir[PATH_BYTES], path[PATH_BYTES];
-    bool made;
+    char private_dir[PATH_BYTES];
     trm_status status = private_path(self, private_dir, err);
     if (status == TRM_OK)
-        status = trm_state_path(path, private_dir, TRM_ATTEMPTS_NAME, err);
+        status = make_unsynced(self, private_dir, TRM_ATTEMPTS_NAME, err);
     if (status == TRM_OK)
-        status = make_one(self, path, &made, err);
-    if (status == TRM_OK)
-        status = trm_state_path(path, self->spec->state_dir, TRM_STDERR_NAME, err);
-    if (status == TRM_OK)
-        status = make_one(self, path, &made, err);
+        status = make_unsynced(self, self->spec->state_dir, TRM_STDERR_NAME, err);
     if (status == TRM_OK)
         status = self->fs->ops->sync_dir(self->fs, private_dir, err);
+    if (status == TRM_OK && self->elsewhere)
+        status = self->fs->ops->sync_dir(self->fs, self->spec->state_dir, err);
     if (status == TRM_OK)
         status = self->fs->ops->sync_dir(self->fs, self->spec->output_dir, err);
     return status;

@@ -311,11 +311,6 @@ static trm_status write_part(trm_pool *self, const trm_order *order, uint32_t ou
     if (status != TRM_OK)
         return status;
     status = fs->ops->write_at(file, 0, bytes, len, NULL);
-    if (status == TRM_OK)
-        status = fs->ops->sync(file, NULL);
-    *strrchr(path, '/') = '\0';
-    if (status == TRM_OK)
-        status = fs->ops->sync_dir(fs, path, NULL);
     fs->ops->close(file);
     return status;
 }

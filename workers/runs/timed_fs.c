@@ -50,6 +50,12 @@ static trm_status timed_sync(trm_file *file, trm_err *err)
     return timed(trm_fs_posix()->ops->sync(file, err), begun_ns, &times.sync_ns);
 }
 
+static trm_status timed_flush(trm_file *file, trm_err *err)
+{
+    uint64_t begun_ns = trm_clock_now_ns();
+    return timed(trm_fs_posix()->ops->flush(file, err), begun_ns, &times.sync_ns);
+}
+
 static trm_status timed_sync_dir(trm_fs *fs, const char *path, trm_err *err)
 {
     uint64_t begun_ns = trm_clock_now_ns();
@@ -67,6 +73,7 @@ trm_fs *trm_timed_fs(void)
         ops.write_at = timed_write_at;
         ops.write_back = timed_write_back;
         ops.drop = timed_drop;
+        ops.flush = timed_flush;
         ops.sync = timed_sync;
         ops.sync_dir = timed_sync_dir;
     }

@@ -67,7 +67,7 @@ typedef struct trm_executor_env {
 void trm_executor_env_close(trm_executor_env *env);
 
 /* Runs the attempt to completion. On TRM_OK, `report` describes the prepared output: a run in the run store
- * under trm_run_name, or a synced part under trm_part_attempt_name. If output[0].bytes is 0, there was
+ * under trm_run_name, or an unsynced part under trm_part_attempt_name. If output[0].bytes is 0, there was
  * nothing to write and there is no file. On failure, `err` has the reason and no files remain.
  *
  * The caller sets task and attempt in `report`; this function fills in counters, output and unreadable. After

@@ -641,27 +641,14 @@ trm_status trm_part_writer_put(trm_part_writer *self, const void *key, size_t ke
 
 /* ---- Finishing --------------------------------------------------------------------- */
 
-static trm_status sync_directory(trm_part_writer *self, trm_err *err)
-{
-    char *slash = strrchr(self->path, '/');
-    if (!slash)
-        return self->fs->ops->sync_dir(self->fs, ".", err);
-    *slash = 0;
-    trm_status status = self->fs->ops->sync_dir(self->fs, slash == self->path ? "/" : self->path, err);
-    *slash = '/';
-    return status;
-}
-
 trm_status trm_part_writer_finish(trm_part_writer *self, trm_part_totals *totals, trm_err *err)
 {
     assert(self->file);
     trm_status status = flush(self, err);
     if (status == TRM_OK && self->pack == TRM_PACK_GZIP)
         status = write_out(self, last_block, sizeof last_block - 1, err);
-    if (status == TRM_OK)
-        status = self->fs->ops->sync(self->file, err);
-    if (status == TRM_OK)
-        status = sync_directory(self, err);
+    if (status == TRM_OK && self->fs->ops->flush)
+        status = self->fs->ops->flush(self->file, err);
     if (status != TRM_OK) {
         trm_part_writer_abort(self);
         return status;

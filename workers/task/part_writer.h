@@ -1,7 +1,7 @@
 /* Writes a part as text, binary pairs or raw bytes, optionally compressed. gzip and zstd use independently
  * readable blocks (jobs/plan/blocks.h). The part is durable when finish returns.
  *
- *     pair ─▶ formatted into one buffer ─▶ [compressed] ─▶ CRC-32C ─▶ file ─▶ write-back ─▶ drop ─▶ sync
+ *     pair ─▶ formatted into one buffer ─▶ [compressed] ─▶ CRC-32C ─▶ file ─▶ write-back ─▶ drop
  *
  * Text: key TAB value NEWLINE, without the TAB if either row is "". Numbers are decimal and separated by
  * TABs; doubles have 15, 16 or 17 significant digits, the first count that round-trips. A newline, or a TAB
@@ -54,7 +54,7 @@ void trm_part_writer_count(trm_part_writer *self, size_t len);
  * error. The caller must then abort. */
 trm_status trm_part_writer_put(trm_part_writer *self, const void *key, size_t key_len, const void *value,
                                size_t value_len, trm_err *err);
-/* Writes the rest, syncs file and directory, closes. On failure the file is removed. */
+/* Writes the rest, and closes. The rank syncs the file (worker_parts.c). On failure the file is removed. */
 trm_status trm_part_writer_finish(trm_part_writer *self, trm_part_totals *totals, trm_err *err);
 /* Closes and removes the file; nothing when none is open. */
 void trm_part_writer_abort(trm_part_writer *self);

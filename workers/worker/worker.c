@@ -416,7 +416,8 @@ static bool is_blocked(trm_worker *self, uint64_t now_ns, trm_blocked *out)
 static void say_pulse(trm_worker *self, uint64_t now_ns)
 {
     trm_blocked blocked;
-    trm_pulse pulse = {.queued = self->ready.count + self->reduces.count + self->lists_count,
+    trm_pulse pulse = {.queued =
+                           self->ready.count + self->reduces.count + self->lists_count + self->unsynced_count,
                        .dropped = self->dropped,
                        .blocked = is_blocked(self, now_ns, &blocked)};
     if (self->pool) {
@@ -537,6 +538,7 @@ bool trm_worker_step(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns)
     if (self->set_up)
         any |= data_step(self, now_ns, wake_ns);
     any |= worker_feed(self);
+    any |= worker_parts_step(self);
     any |= talk_step(self, now_ns, wake_ns);
     return any;
 }

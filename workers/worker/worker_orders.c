@@ -147,7 +147,8 @@ bool worker_reports_send(trm_worker *self)
  * have a limit. */
 static bool has_room(trm_worker *self)
 {
-    if (self->unacked.bytes >= KEPT_BYTES_MAX || self->useless.len >= USELESS_BYTES_MAX)
+    if (self->unacked.bytes >= KEPT_BYTES_MAX || self->useless.len >= USELESS_BYTES_MAX ||
+        self->unsynced_count >= UNSYNCED_MAX)
         return false;
     return self->unacked.due_bytes < REPORTS_BYTES_MAX || worker_reports_send(self);
 }
@@ -359,7 +360,8 @@ static void on_report(trm_worker *self, trm_report *report)
         if (!report->probe)
             learn_time(self, report);
     }
-    add_report(self, report);
+    if (!worker_parts_hold(self, report))
+        add_report(self, report);
 }
 
 static void no_executor_left(trm_worker *self, trm_status status, const char *why)

@@ -17,9 +17,11 @@
 #define PAUSE_MS 1000u          /* a longer stall of our loop resets that timeout */
 #define STOP_GRACE_MS 200u      /* for executors at the end */
 #define ORDERS_MAX (TRM_EXECUTORS_MAX * TRM_POOL_QUEUE_MAX)
-#define EVENTS_STEP_MAX 4096u        /* pool events per step */
-#define LOST_FRAME_MAX 4096u         /* outputs in one LOST */
-#define LISTS_MAX 8u                 /* reduce input lists being built or written */
+#define EVENTS_STEP_MAX 4096u /* pool events per step */
+#define LOST_FRAME_MAX 4096u  /* outputs in one LOST */
+#define LISTS_MAX 8u          /* reduce input lists being built or written */
+#define SYNCS_MAX 4u          /* batches of parts being synced */
+#define UNSYNCED_MAX 1024u    /* attempts whose parts are not synced yet; beyond it, pool events wait */
 #define USELESS_BYTES_MAX (1u << 20) /* paths to remove; beyond it, pool events wait */
 #define REPORTS_BYTES_MAX (1u << 20) /* unsent reports; beyond it, pool events wait */
 #define KEPT_BYTES_MAX (64u << 20)   /* likewise for all unacknowledged reports */
@@ -33,6 +35,8 @@ typedef struct order_queue {
 } order_queue;
 
 typedef struct worker_list worker_list;
+typedef struct worker_parts worker_parts;
+typedef struct worker_sync worker_sync;
 typedef struct worker_removal worker_removal;
 typedef struct worker_closing worker_closing;
 
@@ -86,6 +90,9 @@ struct trm_worker {
     trm_file_observer observer; /* of this process and the executors */
     worker_list *lists[LISTS_MAX];
     unsigned lists_count;
+    worker_parts *unsynced, *unsynced_last; /* attempts that wait for a batch */
+    uint32_t unsynced_count;                /* including those in batches */
+    worker_sync *syncs[SYNCS_MAX];
     trm_writer useless;      /* NUL-terminated paths to remove */
     worker_removal *removal; /* the batch of removals in flight */
     trm_work *mark;          /* writes scratch's keep mark; NULL: not requested */
@@ -133,6 +140,11 @@ bool worker_list_next(trm_worker *self, trm_order *order, trm_status *status, tr
 void worker_remove(trm_worker *self, const char *path);
 void worker_removals_step(trm_worker *self);
 void worker_files_close(trm_worker *self);
+/* Takes the report of an attempt that has left parts, and releases it when they are durable. Returns false
+ * for any other report. */
+bool worker_parts_hold(trm_worker *self, const trm_report *report);
+bool worker_parts_step(trm_worker *self);
+void worker_parts_close(trm_worker *self); /* removes the parts that were never reported */
 
 /* Preallocates the shutdown state. Returns false if out of memory. */
 bool worker_end_create(trm_worker *self);

@@ -427,13 +427,6 @@ static trm_status failing_sync(trm_file *file, trm_err *err)
     return trm_fs_posix()->ops->sync(file, err);
 }
 
-static trm_status failing_sync_dir(trm_fs *fs, const char *path, trm_err *err)
-{
-    if (syncs_left-- == 0)
-        return trm_err_set(err, TRM_EIO, "no sync");
-    return trm_fs_posix()->ops->sync_dir(fs, path, err);
-}
-
 static trm_status write_much(trm_part_writer *writer, const char *path, trm_err *err)
 {
     static char value[50000];
@@ -451,14 +444,13 @@ static void a_failing_disk_leaves_nothing(void **state)
 {
     failing_ops = *trm_fs_posix()->ops;
     failing_ops.write_at = failing_write;
-    failing_ops.sync = failing_sync;
-    failing_ops.sync_dir = failing_sync_dir;
+    failing_ops.flush = failing_sync;
     trm_part_writer *writer;
     trm_err err;
     char *path = temp_tree_name(&tree, "part");
     assert_int_equal(
         trm_part_writer_create(&writer, &failing_fs, TRM_RAW, row_of("s"), row_of("s"), false, &err), TRM_OK);
-    for (unsigned bad = 0; bad < 22; bad++) {
+    for (unsigned bad = 0; bad < 21; bad++) {
         writes_left = bad < 20 ? bad : 1000;
         syncs_left = bad < 20 ? 1000 : bad - 20;
         assert_int_equal(write_much(writer, path, &err), bad < 20 ? TRM_ENOSPACE : TRM_EIO);
@@ -544,7 +536,7 @@ static void a_part_after_one_that_was_given_up_is_whole(void **state)
     for (size_t i = 0; i < sizeof value; i++) /* deflate keeps less of it back */
         value[i] = (uint8_t)((random = random * 6364136223846793005u + 1442695040888963407u) >> 33);
     failing_ops = *trm_fs_posix()->ops;
-    failing_ops.sync = failing_sync;
+    failing_ops.flush = failing_sync;
     for (unsigned how = 0; how < 4; how++) {
         char back[64];
         trm_part_writer *writer;

@@ -721,7 +721,7 @@ static void a_part_goes_when_the_next_one_fails(void **state)
     open_naughty(&it, &job, false);
     trm_fs_ops ops = *it.job.env.fs->ops;
     trm_fs fs = {&ops};
-    ops.sync = sync_some;
+    ops.flush = sync_some;
     it.job.env.fs = &fs;
     for (syncs_left = 0; syncs_left < 2;) {
         unsigned before = syncs_left;

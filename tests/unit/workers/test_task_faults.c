@@ -3,7 +3,8 @@
  *
  * The attempt must fail with the cause, blame only the input that was unreadable, and leave no file,
  * descriptor or memory behind. The executor's next attempt must have the fault-free result. Whatever a
- * successful attempt writes outside scratch must be synced. */
+ * successful attempt writes outside scratch must be synced, except parts: those are flushed, and the rank
+ * syncs them. */
 #include "config.h"
 
 #include "runtime/base/crc32c.h"
@@ -123,7 +124,7 @@ static void name_made(const char *path)
     unsigned i = 0;
     while (unsynced_names[i][0])
         i++;
-    if (!is_scratch(path))
+    if (!is_scratch(path) && !strstr(path, "/attempts/"))
         sprintf(unsynced_names[i], "%.*s", (int)(strrchr(path, '/') - path), path);
 }
 
@@ -174,6 +175,12 @@ static trm_status on_sync(trm_file *file, trm_err *err)
     return OR_FAIL(handle_of(file)->path, TRM_OK);
 }
 
+static trm_status on_flush(trm_file *file, trm_err *err)
+{
+    handle_of(file)->dirty &= !strstr(handle_of(file)->path, "/attempts/");
+    return OR_FAIL(handle_of(file)->path, TRM_OK);
+}
+
 static trm_status on_sync_dir(trm_fs *fs, const char *path, trm_err *err)
 {
     for (unsigned i = 0; i < 8; i++)
@@ -206,6 +213,7 @@ static trm_fs *faulty_fs(void)
     ops.read_at = on_read;
     ops.write_at = on_write;
     ops.sync = on_sync;
+    ops.flush = on_flush;
     ops.sync_dir = on_sync_dir;
     ops.rename = on_rename;
     ops.make_dir = on_make_dir;

@@ -404,6 +404,45 @@ static void the_parts_of_a_killed_reduce_are_removed(void **state)
 }
 
 /* Each way to end, at each point of the way. */
+static void finish_with_part(void)
+{
+    temp_tree_dir(&w.tree, ".trireme");
+    temp_tree_dir(&w.tree, ".trireme/attempts");
+    temp_tree_text(&w.tree, ".trireme/attempts/part-00009.o0.e5.a3", "x");
+    finish(0, TRM_OK, .output = {{.bytes = 1}});
+}
+
+static unsigned syncs_left;
+
+static trm_status sync_some_files(trm_file *file, trm_err *err)
+{
+    return syncs_left-- ? TRM_OK : trm_err_set(err, TRM_ENOSPACE, "full");
+}
+
+static trm_status sync_some_directories(trm_fs *fs, const char *path, trm_err *err)
+{
+    return sync_some_files(NULL, err);
+}
+
+static void a_part_is_reported_only_if_file_and_directory_are_synced(void **state)
+{
+    for (unsigned good = 0; good < 3; good++) {
+        joined(state);
+        w.ops.sync = sync_some_files;
+        w.ops.sync_dir = sync_some_directories;
+        say_outputs(FAR);
+        answer_all();
+        tell(TRM_WIRE_ORDER, "109.3");
+        answer_all();
+        syncs_left = good;
+        finish_with_part();
+        settle();
+        expect(TRM_WIRE_REPORT, good < 2 ? "109.3:ENOSPACE" : "109.3:OK");
+        assert_string_equal(files_in(".trireme/attempts"), good < 2 ? "" : "part-00009.o0.e5.a3");
+        destroyed(state);
+    }
+}
+
 static void a_reduce_is_reported_once_and_leaves_no_file(void **state)
 {
     enum { FETCHES, IS_LISTED, WAITS, RUNS };
@@ -431,7 +470,7 @@ static void a_reduce_is_reported_once_and_leaves_no_file(void **state)
             if (point != RUNS && how > 1)
                 ready(0);
             if (how == 2)
-                finish(0, TRM_OK, .output = {{.bytes = 1}});
+                finish_with_part();
             else if (w.pool.queued[0])
                 die(0, .status = TRM_ELIMIT, .running = true);
             settle();
@@ -652,6 +691,7 @@ int main(void)
         TEST(joined, a_death_costs_only_the_running_attempt),
         cmocka_unit_test(the_parts_of_a_killed_reduce_are_removed),
         cmocka_unit_test(a_reduce_is_reported_once_and_leaves_no_file),
+        cmocka_unit_test(a_part_is_reported_only_if_file_and_directory_are_synced),
         cmocka_unit_test(a_rank_without_a_supervisor_returns_all_orders),
         TEST(joined, orders_beyond_the_bounds_are_returned),
         TEST(joined, a_run_is_reported_only_after_scratch_is_marked),
