@@ -22,7 +22,7 @@ typedef struct spilling {
     size_t suffix;   /* bytes that end every key, and that the sort leaves out */
     bool in_entries; /* the entries hold the pairs, which all look like `first` */
     trm_stored_pair first;
-    size_t pair_bytes; /* average pair size, capped */
+    size_t pair_bytes; /* the last byte that the copy of an average pair reads, capped */
     size_t written;    /* records, unless combined */
 } spilling;
 
@@ -388,7 +388,8 @@ trm_status trm_collector_spill(trm_collector *self, trm_err *err)
                   .count = buffer->count,
                   .suffix = suffix_of(self),
                   .first = trm_record_load(buffer->records),
-                  .pair_bytes = average < PREFETCH_BYTES_MAX ? average : PREFETCH_BYTES_MAX};
+                  .pair_bytes =
+                      (average < PREFETCH_BYTES_MAX ? average : PREFETCH_BYTES_MAX) | (TRM_COPY_SLACK - 1)};
     order_entries(&s, bytes);
     self->paths.spills_in_entries += s.in_entries;
     self->paths.spills_bypassing += buffer->fold && !buffer->looks_up;

@@ -249,7 +249,7 @@ static uint64_t find(const trm_pair_buffer *self, const trm_queued_pair *pair, s
 }
 
 /* The first step, when the slots have arrived: finds each pair's likely record and prefetches it. */
-static void find_slots(trm_pair_buffer *self)
+static void find_slots(trm_pair_buffer *self, size_t bytes)
 {
     const uint64_t *slots = self->slots;
     const uint8_t *records = self->records;
@@ -261,8 +261,7 @@ static void find_slots(trm_pair_buffer *self)
         while (slots[at & mask] >> 32 != tag && slots[at & mask])
             at++;
         uint64_t slot = self->found[i] = slots[at & mask];
-        __builtin_prefetch(records + (uint32_t)slot, 1);
-        __builtin_prefetch(records + (uint32_t)slot + 2 + self->queue[i].key_len + 7, 1);
+        trm_pair_prefetch(records + (uint32_t)slot, self->queue[i].key_len + bytes);
     }
 }
 
@@ -365,7 +364,7 @@ __attribute__((always_inline)) static inline unsigned add_queued(trm_pair_buffer
     if (self->replays)
         return replay(self, op, bytes, head);
     self->traces &= self->traced + 2 * TRM_PAIR_QUEUE <= self->trace_room;
-    find_slots(self);
+    find_slots(self, bytes);
     return look_up(self, op, bytes, head);
 }
 

@@ -117,6 +117,13 @@ static inline uint32_t trm_pair_tag(const trm_pair_buffer *self, const trm_queue
     return (uint32_t)(hash >> 32) | 1;
 }
 
+/* Prefetches both ends of a record. A comparison reads two words of the key, however short it is. */
+__attribute__((always_inline)) static inline void trm_pair_prefetch(const uint8_t *record, size_t pair_len)
+{
+    __builtin_prefetch(record, 1);
+    __builtin_prefetch(record + 1 + (pair_len > TRM_PAIR_KEY_SHORT ? pair_len : TRM_PAIR_KEY_SHORT), 1);
+}
+
 /* Queues the pair whose key the caller has stored at the end of the queue. */
 __attribute__((always_inline)) static inline void trm_pair_buffer_push(trm_pair_buffer *self, size_t key_len,
                                                                        const void *value, size_t value_len)
@@ -126,9 +133,7 @@ __attribute__((always_inline)) static inline void trm_pair_buffer_push(trm_pair_
     pair->value = trm_load_u64(value);
     pair->key_len = (uint32_t)key_len;
     if (self->replays) {
-        const uint8_t *record = self->records + self->trace[self->traced + i];
-        __builtin_prefetch(record, 1);
-        __builtin_prefetch(record + key_len + 9, 1);
+        trm_pair_prefetch(self->records + self->trace[self->traced + i], key_len + value_len);
     } else {
         uint32_t tag = pair->tag = trm_pair_tag(self, pair, key_len);
         __builtin_prefetch(&self->slots[tag >> self->shift]);
