@@ -25,6 +25,9 @@ static void take_table(trm_pair_buffer *self, size_t slots)
     self->slots = self->tables_end - 2 * slots;
     self->shift = 32 - (unsigned)__builtin_ctzll(slots);
     self->keys_max = slots < SLOTS_SPARSE && slots < self->slots_max ? slots / 8 : slots / 2;
+    /* A small table has no misses to wait for, and queueing several numbers costs a copy. */
+    bool is_direct = slots < SLOTS_SPARSE && self->fold->bytes > 8 && !self->trace;
+    self->queued_max = self->at_once || is_direct ? 1 : TRM_PAIR_QUEUE;
     self->hits_before = self->hits;
     self->keys_before = self->keys;
     memset(self->slots, 0, slots * sizeof *self->slots);
@@ -81,7 +84,7 @@ void trm_pair_buffer_init(trm_pair_buffer *self, const trm_pair_buffer_options *
     assert(tables + SLACK <= arena.bytes / 2);
     self->fold = options->fold;
     self->seed = options->seed;
-    self->queued_max = options->at_once ? 1 : TRM_PAIR_QUEUE;
+    self->at_once = options->at_once;
     self->slots_max = slots;
     self->records = arena.base;
     self->tables_end = (uint64_t *)(arena.base + arena.bytes);
@@ -238,7 +241,8 @@ __attribute__((always_inline)) static inline void fold_into(const trm_pair_buffe
 }
 
 /* Returns the slot of the pair's key, or 0. */
-static uint64_t find(const trm_pair_buffer *self, const trm_queued_pair *pair, size_t head)
+__attribute__((always_inline)) static inline uint64_t find(const trm_pair_buffer *self,
+                                                           const trm_queued_pair *pair, size_t head)
 {
     size_t mask = slots_of(self) - 1, at = pair->tag >> self->shift;
     for (; self->slots[at]; at = (at + 1) & mask)
@@ -246,6 +250,21 @@ static uint64_t find(const trm_pair_buffer *self, const trm_queued_pair *pair, s
             has_key(self->records + (uint32_t)self->slots[at], pair, head))
             break;
     return self->slots[at];
+}
+
+bool trm_pair_buffer_fold_now(trm_pair_buffer *self, trm_key16 key, size_t key_len, const void *value)
+{
+    trm_queued_pair pair = {.key.words = key, .key_len = (uint32_t)key_len};
+    if (key_len > TRM_PAIR_KEY_SHORT || self->traces)
+        return false;
+    pair.tag = trm_pair_tag(self, &pair, key_len);
+    uint64_t slot = find(self, &pair, 2);
+    if (!slot)
+        return false;
+    self->hits++;
+    self->bytes_in += key_len + self->fold->bytes;
+    trm_fold_into(self->fold, self->records + (uint32_t)slot + 2 + key_len, value);
+    return true;
 }
 
 /* The first step, when the slots have arrived: finds each pair's likely record and prefetches it. */

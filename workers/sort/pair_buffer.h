@@ -67,6 +67,7 @@ typedef struct trm_pair_buffer {
     size_t keys, keys_max, slots_max;
     uint64_t hits, hits_before; /* since the spill; up to the table's last growth */
     size_t keys_before;
+    bool at_once;
     bool trusts; /* the last spill showed that keys repeat */
     uint32_t spills;
     uint64_t pairs_spilled; /* since begin */
@@ -103,6 +104,9 @@ bool trm_pair_buffer_append(trm_pair_buffer *self, const void *key, size_t key_l
 bool trm_pair_buffer_queue(trm_pair_buffer *self, const void *key, size_t key_len, const void *value);
 /* Empties the queue. False: spill, then call it again. */
 bool trm_pair_buffer_settle(trm_pair_buffer *self);
+
+/* For trm_pair_buffer_add_short, when no pair may wait. False: nothing was added. */
+bool trm_pair_buffer_fold_now(trm_pair_buffer *self, trm_key16 key, size_t key_len, const void *value);
 
 /* The room for 2 * count sort entries. */
 static inline trm_sort_entry *trm_pair_buffer_entries(const trm_pair_buffer *self)
@@ -152,7 +156,8 @@ __attribute__((always_inline)) static inline bool trm_pair_buffer_add_short(trm_
 {
     if (self->looks_up) {
         if (self->queued + 1 >= self->queued_max)
-            return false;
+            return value_len > 8 && self->queued_max == 1 &&
+                   trm_pair_buffer_fold_now(self, key, key_len, value);
         if (key_len > TRM_PAIR_KEY_SHORT)
             __builtin_unreachable();
         self->queue[self->queued].key.words = key;
