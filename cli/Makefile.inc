@@ -12,6 +12,7 @@ libtrireme_la_SOURCES += cli/program.c
 libtrm_la_SOURCES += cli/commands.c cli/commands.h
 
 libtrm_la_SOURCES += cli/args/arguments.c cli/args/arguments.h
+libtrm_la_SOURCES += cli/args/farm_options.c cli/args/farm_options.h
 libtrm_la_SOURCES += cli/args/help.c cli/args/help.h
 libtrm_la_SOURCES += cli/args/kernels.c cli/args/kernels.h
 libtrm_la_SOURCES += cli/args/options.c cli/args/options.h
@@ -34,6 +35,14 @@ libtrm_la_SOURCES += cli/query/status_command.c cli/query/status_command.h
 libtrm_la_SOURCES += cli/query/watch.c cli/query/watch.h
 
 libtrm_la_SOURCES += cli/run/crash.c cli/run/crash.h
-libtrm_la_SOURCES += cli/run/each_command.c cli/run/each_command.h
 libtrm_la_SOURCES += cli/run/run_command.c cli/run/run_command.h
 libtrm_la_SOURCES += cli/run/sbatch.c cli/run/sbatch.h
+
+libtrm_la_SOURCES += cli/farm/each_command.c cli/farm/each_command.h
+libtrm_la_SOURCES += cli/farm/farm_list.c cli/farm/farm_list.h
+libtrm_la_SOURCES += cli/farm/farm_store.c cli/farm/farm_store.h
+libtrm_la_SOURCES += cli/farm/farm_template.c cli/farm/farm_template.h
+libtrm_la_SOURCES += cli/farm/farm_upgrade.c cli/farm/farm_upgrade.h
+libtrm_la_SOURCES += cli/farm/farm_values.c cli/farm/farm_values.h
+libtrm_la_SOURCES += cli/farm/farm_watch.c cli/farm/farm_watch.h
+libtrm_la_SOURCES += cli/farm/shell.h

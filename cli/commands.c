@@ -7,7 +7,7 @@
 #include "jobs/trireme.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/machine.h"
-#include "cli/run/each_command.h"
+#include "cli/farm/each_command.h"
 #include "cli/query/explain.h"
 #include "cli/develop/gen.h"
 #include "cli/args/help.h"

@@ -9,6 +9,7 @@ $(libtrm_la_OBJECTS): | inspect/report_page.inc
 
 libtrm_la_SOURCES += inspect/findings.c inspect/findings.h
 libtrm_la_SOURCES += inspect/findings_failed.c
+libtrm_la_SOURCES += inspect/findings_farm.c
 libtrm_la_SOURCES += inspect/findings_self.h
 libtrm_la_SOURCES += inspect/findings_slow.c
 libtrm_la_SOURCES += inspect/history.c inspect/history.h

@@ -307,14 +307,24 @@ static void summarise(trm_findings *self, const trm_history *history, uint64_t n
         maps = tasks_done(history, "map", maps);
         reduces = tasks_done(history, "reduce", reduces);
     }
+    const trm_json_value *commands =
+        history->has_status ? trm_json_find(&history->status, trm_json_root(&history->status), "commands")
+                            : NULL;
+    if (commands) {
+        maps = trm_json_get_u64(&history->status, commands, "done", 0);
+        reduces = 0;
+    }
     size_t len = (size_t)snprintf(
         self->summary, sizeof self->summary,
-        "%.100s %s %s on %" PRIu32 " executor%s, %" PRIu32 " rank%s and %" PRIu32 " host%s: %" PRIu64
-        " map task%s",
-        history->job && history->job[0] ? history->job : "The job", verbs[verb],
+        "%.100s %s %s on %" PRIu32 " executor%s, %" PRIu32 " rank%s and %" PRIu32 " host%s: %" PRIu64 " %s%s",
+        history->farm                     ? "The farm"
+        : history->job && history->job[0] ? history->job
+                                          : "The job",
+        verbs[verb],
         trm_text_ms(history->begun_ms ? ended_ms - history->begun_ms - history->paused_ms : 0).is,
         self->executors, self->executors == 1 ? "" : "s", self->ranks, self->ranks == 1 ? "" : "s",
-        self->hosts, self->hosts == 1 ? "" : "s", maps, maps == 1 ? "" : "s");
+        self->hosts, self->hosts == 1 ? "" : "s", maps, commands ? "command" : "map task",
+        maps == 1 ? "" : "s");
     if (reduces)
         len += (size_t)snprintf(self->summary + len, sizeof self->summary - len,
                                 " and %" PRIu64 " reduce task%s", reduces, reduces == 1 ? "" : "s");
@@ -342,7 +352,10 @@ trm_status trm_findings_make(trm_findings *self, const trm_history *history, uin
         return status;
     summarise(self, history, now_ms);
     trm_findings_failed(self, history, now_ms);
-    trm_findings_slow(self, history);
+    if (history->farm) /* commands differ, so their times say nothing about hosts or settings */
+        trm_findings_farm(self, history);
+    else
+        trm_findings_slow(self, history);
     keep_worthy(self, history->ended_ms - history->begun_ms - history->paused_ms);
     qsort(self->at, self->count, sizeof *self->at, by_cost);
     return TRM_OK;

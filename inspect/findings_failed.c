@@ -163,15 +163,6 @@ static void add_crashes(trm_findings *self, const trm_history *history)
 /* Adds findings for gaps in the result: failed commands and skipped records. */
 static void add_left_out(trm_findings *self, const trm_history *history)
 {
-    if (history->commands_failed) {
-        trm_finding *made = trm_findings_add(self, "commands", UINT32_MAX, TRM_FINDING_ENDS);
-        made->always = true;
-        WHAT(made,
-             "%" PRIu64
-             " of the commands failed: '%.400s/failed' has their values, '%.400s/stderr' their messages.",
-             history->commands_failed, history->look.output_dir, history->look.output_dir);
-        HELP(made, "The same command runs only these again.");
-    }
     if (history->skipped) {
         trm_finding *made = trm_findings_add(self, "skipped", UINT32_MAX, 0);
         made->always = true;

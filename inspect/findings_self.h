@@ -38,6 +38,7 @@ static inline trm_text trm_text_bytes(uint64_t bytes)
 }
 
 void trm_findings_failed(trm_findings *self, const trm_history *history, uint64_t now_ms);
+void trm_findings_farm(trm_findings *self, const trm_history *history);
 void trm_findings_slow(trm_findings *self, const trm_history *history);
 
 #endif

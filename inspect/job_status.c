@@ -166,16 +166,20 @@ void trm_standing_progress(const trm_standing *self, trm_progress *out)
     const trm_json_value *record = self->record, *working = trm_json_find(doc, record, "working"),
                          *ranks = trm_json_find(doc, record, "ranks"),
                          *tasks = trm_json_find(doc, record, "tasks");
-    *out = (trm_progress){.phase = phase_of(doc, record),
-                          .job = trm_json_get_string(doc, record, "called", NULL),
-                          .calls = small(doc, record, "calls_done"),
-                          .stages = small(doc, record, "stages"),
-                          .stages_done = small(doc, record, "stages_done"),
-                          .bytes_in = trm_json_get_u64(doc, record, "bytes_in", 0),
-                          .bytes_total = trm_json_get_u64(doc, record, "bytes_total", 0),
-                          .attempts_failed = trm_json_get_u64(doc, record, "attempts_failed", 0),
-                          .records_skipped = trm_json_get_u64(doc, record, "records_skipped", 0),
-                          .outputs_lost = trm_json_get_u64(doc, record, "outputs_lost", 0)};
+    *out = (trm_progress){
+        .phase = phase_of(doc, record),
+        .job = trm_json_get_string(doc, record, "called", NULL),
+        .calls = small(doc, record, "calls_done"),
+        .stages = small(doc, record, "stages"),
+        .stages_done = small(doc, record, "stages_done"),
+        .bytes_in = trm_json_get_u64(doc, record, "bytes_in", 0),
+        .commands = trm_json_get_u64(doc, trm_json_find(doc, record, "commands"), "total", 0),
+        .commands_done = trm_json_get_u64(doc, trm_json_find(doc, record, "commands"), "done", 0),
+        .commands_failed = trm_json_get_u64(doc, trm_json_find(doc, record, "commands"), "failed", 0),
+        .bytes_total = trm_json_get_u64(doc, record, "bytes_total", 0),
+        .attempts_failed = trm_json_get_u64(doc, record, "attempts_failed", 0),
+        .records_skipped = trm_json_get_u64(doc, record, "records_skipped", 0),
+        .outputs_lost = trm_json_get_u64(doc, record, "outputs_lost", 0)};
     for (unsigned kind = 0; kind < TRM_STAGE_KINDS; kind++)
         out->of[kind] = take_stage(doc, trm_json_find(doc, tasks, trm_stage_kind_name(kind)));
     for (const trm_json_value *at = trm_json_first(doc, working);
@@ -334,6 +338,11 @@ static void print_progress(FILE *out, const trm_json_doc *doc, const trm_json_va
 {
     char in[TRM_HUMAN_BYTES], total[TRM_HUMAN_BYTES];
     const trm_json_value *tasks = trm_json_find(doc, record, "tasks");
+    const trm_json_value *commands = trm_json_find(doc, record, "commands");
+    if (commands)
+        fprintf(out, "  commands  %" PRIu64 " of %" PRIu64 " done, %" PRIu64 " failed\n",
+                trm_json_get_u64(doc, commands, "done", 0), trm_json_get_u64(doc, commands, "total", 0),
+                trm_json_get_u64(doc, commands, "failed", 0));
     print_stages(out, doc, record);
     print_stage(out, doc, tasks, "sample", "samples", now);
     print_stage(out, doc, tasks, "map", "maps", now);

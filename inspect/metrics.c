@@ -127,6 +127,12 @@ static void put_record(const composing *c, const trm_standing *at)
     put_one(c, "stages", "gauge", "Stages of the program; a driver adds some.", progress.stages);
     put_one(c, "stages_done", "gauge", "Stages that are done.", progress.stages_done);
     put_tasks(c, &progress);
+    if (progress.commands) {
+        put_one(c, "commands", "gauge", "Commands of a farm.", (double)progress.commands);
+        put_one(c, "commands_done", "gauge", "Commands that have ended.", (double)progress.commands_done);
+        put_one(c, "commands_failed", "gauge", "Commands that have failed.",
+                (double)progress.commands_failed);
+    }
     put_one(c, "input_size_bytes", "gauge", "Size of the input files.", (double)progress.bytes_total);
     /* Gauges, not counters: the input of a failed attempt is subtracted again. */
     put_one(c, "input_read_bytes", "gauge", "Input that was read, unpacked.", (double)progress.bytes_in);
@@ -210,6 +216,11 @@ static void write_metrics(writing *self, const char *state, int exit_status)
     if (at.record && trm_json_get_u64(&at.doc, at.record, "written_ms", 0) == self->before_ms &&
         exit_status != TRM_EXIT_DONE)
         trm_standing_close(&at);
+    if (exit_status == TRM_EXIT_DONE && at.record &&
+        trm_json_get_u64(&at.doc, trm_json_find(&at.doc, at.record, "commands"), "failed", 0)) {
+        exit_status = TRM_EXIT_FAILED; /* a farm's job ends well although its commands fail */
+        state = "failed";
+    }
     FILE *out = open_memstream(&text, &len);
     if (out) {
         trm_metrics_compose(&at, self->spec,

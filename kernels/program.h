@@ -15,6 +15,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/ioctl.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -62,6 +63,8 @@ static inline int program_begin(program *self, char *const *words, bool reads)
 {
     int theirs[3] = {-1, -1, -1};
     volatile int error = 0; /* shared with the vfork child */
+    static bool adopts;     /* orphans, so that none that has ended is left in the group */
+    adopts = adopts || prctl(PR_SET_CHILD_SUBREAPER, 1) == 0;
     *self = (program){.fd = {-1, -1, -1}};
     for (int i = reads ? 0 : 1; i < 3 && !error; i++) {
         int ends[2];
@@ -151,6 +154,26 @@ static inline int program_end(program *self)
         continue;
     self->pid = 0;
     return self->status;
+}
+#define PROGRAM_REST_KILLED                                                                                  \
+    "the command ended, but left processes running, which were killed: end it with `wait` (/bin/sh reads "   \
+    "&> as & and >)"
+
+/* After program_end: gives the processes that the program has left a second, or until `until_ns` if that is
+ * not 0, and kills them. Returns whether there were any to kill. */
+static inline bool program_kill_rest(const program *self, int64_t until_ns)
+{
+    until_ns = until_ns ? until_ns : self->given_up ? self->given_up : program_now_ns() + PROGRAM_REST_NS;
+    for (bool killed = false;; poll(NULL, 0, 2)) {
+        pid_t child;
+        while ((child = waitpid(-1, NULL, WNOHANG)) > 0)
+            continue;
+        bool late = program_now_ns() >= until_ns;
+        if (child < 0 || !program_signal(self, late ? SIGKILL : 0) ||
+            program_now_ns() >= until_ns + 5ll * PROGRAM_REST_NS)
+            return killed;
+        killed = late;
+    }
 }
 
 #endif

@@ -29,6 +29,8 @@ TRM_PARAM(bool, per_file, false, "a process for each file, with its path in $TRI
 TRM_PARAM(const char *, totals, "", "A,B: lines \"reporter:counter:GROUP,A,N\" on standard error add N to A");
 TRM_PARAM(bool, sort_values, false, "give --reduce the lines of each key sorted, not in input order");
 TRM_PARAM(uint64_t, files, 0, "set automatically: a checksum of the files that the commands name");
+TRM_PARAM(const char *, shell, "/bin/sh", "the shell that runs the commands; bash is bash with pipefail");
+TRM_PARAM(uint64_t, maps, 0, "set automatically: a checksum of all that the maps' output depends on");
 
 static const struct ready_made {
     const char *name, *value; /* value: a row format */
@@ -305,7 +307,9 @@ static int start(const trm_task *task)
     const char *command = commands[task->reducing];
     const char *combiner = task->reducing || !combine[0] ? NULL : combine;
     const char *script = combiner ? combined : task->reducing && sort_values ? sorted : command;
-    const char *arguments[] = {"/bin/sh", "-c", script, command, combiner, NULL};
+    const char *plain[] = {shell, "-c", script, command, combiner, NULL};
+    const char *strict[] = {shell, "-o", "pipefail", "-c", script, command, combiner, NULL};
+    const char **arguments = strcmp(shell, "bash") == 0 ? strict : plain;
     signal(SIGPIPE, SIG_IGN); /* this process only: the program keeps SIGPIPE */
     int error = program_begin(&running, (char **)(uintptr_t)arguments, true);
     if (error) {
@@ -354,8 +358,9 @@ static int finish(trm_task *task)
     take_words(task, true);
     const char *command = commands[task->reducing];
     int status = program_end(&running);
+    bool left = program_kill_rest(&running, 0);
     if (!status)
-        return 0;
+        return left ? trm_fail(task, "'%.300s': " PROGRAM_REST_KILLED, command) : 0;
     const char *of = (per_file || whole_files) && !task->reducing ? file : "";
     if (WIFSIGNALED(status))
         trm_fail(task, "%.400s%s'%.300s' was killed by signal %d (%s)", of, *of ? ": " : "", command,
@@ -430,6 +435,21 @@ static uint64_t sum_files(bool content)
             at += len;
         }
     }
+    return hash;
+}
+
+/* Leaves out a --reduce command and the files that it names, so that they can be corrected. */
+static uint64_t sum_maps(void)
+{
+    const char *reducer = commands[1], *texts[] = {map, combine, totals, shell,
+                                                   ready       ? reduce
+                                                   : reduce[0] ? "command"
+                                                               : ""};
+    commands[1] = "";
+    uint64_t hash = mix(mix(sum_files(true), &pairs, sizeof pairs), &per_file, sizeof per_file);
+    commands[1] = reducer;
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
+        hash = mix(hash, texts[i], strlen(texts[i]) + 1);
     return hash;
 }
 
@@ -514,6 +534,7 @@ static const char *configure(trm_job *job)
         job->out[0].format = TRM_PAIRS;
     files_stamp = sum_files(false);
     files = sum_files(true);
+    maps = sum_maps();
     return NULL;
 }
 

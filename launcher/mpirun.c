@@ -144,8 +144,9 @@ static bool wants_whole_hosts(const trm_options *options)
     for (unsigned i = 0; i < options->mpirun_options_count; i++)
         if (strstr(options->mpirun_options[i], "-map-by"))
             return false;
-    return !options->ranks && (options->spec.executor_cores > 1 || options->spec.command_bytes ||
-                               trm_machine_quota() < sysconf(_SC_NPROCESSORS_ONLN));
+    return !options->ranks &&
+           (options->whole_hosts || options->spec.gpus || options->spec.executor_cores > 1 ||
+            options->spec.command_bytes || trm_machine_quota() < sysconf(_SC_NPROCESSORS_ONLN));
 }
 
 static void compose_mpirun(arguments *args, const trm_mpirun *self, const trm_mpirun_where *where,

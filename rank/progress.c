@@ -104,7 +104,7 @@ static void add_time_left(const trm_progress_view *self, const trm_progress *pro
     const trm_stage_progress *stage = current(progress);
     double gone = fraction - self->began_fraction;
     bool last_ones = !reads_input(progress) && stage->done + stage->running >= stage->total && stage->running;
-    bool is_last = progress->stages_done + 1 >= progress->stages && !progress->job;
+    bool is_last = progress->commands || (progress->stages_done + 1 >= progress->stages && !progress->job);
     if (gone < FRACTION_MIN || fraction >= 1 || last_ones)
         return;
     trm_human_seconds((double)(now_ns - self->phase_ns) / 1e9 * (1 - fraction) / gone, left);
@@ -141,8 +141,17 @@ void trm_progress_format(trm_progress_view *self, const trm_progress *progress, 
     look_at_rate(self, progress, now_ns);
     if (progress->job)
         add(&line, "run %u, %s: ", progress->calls + 1, progress->job);
-    add(&line, "%s", progress->phase);
-    if (stage) {
+    bool runs_commands = progress->commands && strcmp(progress->phase, "mapping") == 0;
+    add(&line, "%s",
+        runs_commands                 ? "running"
+        : progress->commands && stage ? "collecting"
+                                      : progress->phase);
+    if (stage && progress->commands) {
+        if (runs_commands)
+            add_time_left(self, progress, fraction_done(progress, stage), now_ns, &line);
+        add(&line, ": %" PRIu64 " of %" PRIu64 " commands done, %" PRIu64 " failed", progress->commands_done,
+            progress->commands, progress->commands_failed);
+    } else if (stage) {
         double fraction = fraction_done(progress, stage);
         add(&line, " %.0f%%", fraction > 0.99 && stage->done < stage->total ? 99 : 100 * fraction);
         add_time_left(self, progress, fraction, now_ns, &line);
@@ -226,6 +235,11 @@ void trm_progress_summary(const trm_progress *progress, const trm_counters *coun
         snprintf(took, sizeof took, "%.2f s", seconds);
     else
         trm_human_seconds(seconds, took);
+    if (progress->commands) {
+        trm_info("ended after %s: %" PRIu64 " commands, %" PRIu64 " failed; the output is in %s", took,
+                 progress->commands_done, progress->commands_failed, trm_spec_result(spec));
+        return;
+    }
     show_counters(progress, counters, totals, metadata);
     trm_info("done in %s: %u map task%s, %s read, %s written to %s", took, progress->of[TRM_STAGE_MAP].total,
              progress->of[TRM_STAGE_MAP].total == 1 ? "" : "s", read, wrote, trm_spec_result(spec));

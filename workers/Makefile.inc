@@ -9,6 +9,7 @@ libtrm_la_SOURCES += workers/executor/pool.c workers/executor/pool.h
 libtrm_la_SOURCES += workers/executor/pool_self.h
 libtrm_la_SOURCES += workers/executor/pool_start.c
 libtrm_la_SOURCES += workers/executor/pool_wire.c workers/executor/pool_wire.h
+libtrm_la_SOURCES += workers/executor/slots.c workers/executor/slots.h
 libtrm_la_SOURCES += workers/executor/supervisor.c workers/executor/supervisor.h
 
 libtrm_la_SOURCES += workers/runs/compress_policy.c workers/runs/compress_policy.h

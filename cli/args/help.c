@@ -2,6 +2,7 @@
 
 #include "cli/args/help.h"
 
+#include "cli/args/farm_options.h"
 #include "cli/args/options.h"
 #include "cli/args/sbatch_options.h"
 #include "cli/args/usage.h"
@@ -65,41 +66,48 @@ static const struct {
      "\ttrireme run -n 4 wordcount 'data/*' -o out\n"
      "\ttrireme run -n 4 ./words.so data -o out\n"
      "\ttrireme run -n 4 --map './tokens.py' --reduce sum data -o out\n"},
-    {"each",
-     "Usage: trireme each 'COMMAND' [OPTION]... -o DIR [::: VALUE...]\n"
-     "\n"
-     "Runs COMMAND for each VALUE, or for each line of standard input. Commands that fail do not stop the "
-     "others, and the same `trireme each` runs only these again.\n"
-     "\n"
-     "All other options are those of `trireme run`, except --bzip2, --gzip, --header, --records, "
-     "--skip-bad-records, --task-timeout, --xz and --zstd.\n"
-     "\n"
-     "Options:\n"
-     "--cores N\tCores per command [1].\n"
-     "--memory SIZE\tMemory per command [an equal share]. As many run at a time as fit.\n"
-     "-p retries=N\tRetry a failed command up to N times [0].\n"
-     "-p timeout=S\tEnd a command after S seconds [no limit].\n"
-     "\n"
-     "Placeholders in COMMAND:\n"
-     "{}\tThe value. If there is no placeholder, the value is the last argument.\n"
-     "{.}\tThe value without its extension.\n"
-     "{/}\tThe value without its directory.\n"
-     "{/.}\tThe value without its directory and extension.\n"
-     "{//}\tIts directory.\n"
-     "{#}\tIts number, from 1.\n"
-     "\n"
-     "Exit status:\n"
-     "1\tSome commands failed. Other statuses are the same as for `trireme run`.\n"
-     "\n"
-     "Files:\n"
-     "DIR/part-00000\tWhat the commands printed, in the order of the values.\n"
-     "DIR/stderr\tWhat they printed to standard error.\n"
-     "DIR/log\tA line per command: host, time, exit status.\n"
-     "DIR/failed\tThe values whose command failed.\n"
-     "\n"
-     "Examples:\n"
-     "\ttrireme each './sim --seed {}' -o results <seeds.txt\n"
-     "\ttrireme each 'convert {} {.}.png' -o log ::: *.jpg\n"},
+    {"each", "Usage: trireme each [OPTION]... COMMAND [::: VALUE... | :::: FILE...]...\n"
+             "\n"
+             "Runs COMMAND for each VALUE, or for each line of standard input, as GNU parallel does. Several "
+             "lists give every "
+             "combination; :::+ and ::::+ pair a list with the one before. Without -o the output goes to "
+             "standard output, in order.\n"
+             "\n"
+             "With -o DIR the results are kept: the same `trireme each`, also with other values, runs only "
+             "the commands that have "
+             "not succeeded. Options may also follow a COMMAND that is one quoted argument.\n"
+             "\n"
+             "All other options are those of `trireme run`, except --bzip2, --gzip, --records, "
+             "--skip-bad-records, --task-timeout, --xz and --zstd.\n"
+             "\n"
+             "Options:\n"
+             "--cores N\tCores per command [1].\n"
+             "--gpus N\tGPUs per command [0]. No two running commands share one.\n"
+             "--memory SIZE\tMemory per command [an equal share]. As many run at a time as fit.\n"
+             "@\n"
+             "Placeholders in COMMAND:\n"
+             "{}\tThe value. If there is no placeholder, the value is the last argument.\n"
+             "{.}\tThe value without its extension.\n"
+             "{/}\tThe value without its directory.\n"
+             "{/.}\tThe value without its directory and extension.\n"
+             "{//}\tIts directory.\n"
+             "{#}\tThe number of the command, from 1.\n"
+             "{%}\tIts slot: a number that no other running command on its host has.\n"
+             "{1}\tThe first list or column; also {2}, {-1}, {1.}, {1/} and so on.\n"
+             "\n"
+             "Exit status:\n"
+             "1\tSome commands failed. Other statuses are the same as for `trireme run`.\n"
+             "\n"
+             "Files:\n"
+             "DIR/part-00000\tWhat the commands printed, in the order of the values.\n"
+             "DIR/stderr\tWhat they printed to standard error.\n"
+             "DIR/log\tA line per command: host, time, exit status.\n"
+             "DIR/failed\tThe values whose command failed.\n"
+             "\n"
+             "Examples:\n"
+             "\ttrireme each './sim --seed {}' -o results <seeds.txt\n"
+             "\ttrireme each 'convert {} {.}.png' -o log ::: *.jpg\n"
+             "\ttrireme each --gpus 1 -o sweep ./train --rate {1} --depth {2} ::: 0.1 0.01 ::: 4 8\n"},
     {"sbatch",
      "Usage: trireme sbatch [OPTION]... JOB [INPUT]... -o DIR\n"
      "\n"
@@ -221,7 +229,9 @@ static void print_line(const char *command, char *line, bool brief)
 {
     char *tab = strchr(line, '\t');
     if (line[0] == '@') {
-        strcmp(command, "run") == 0 ? trm_options_print(brief) : trm_sbatch_print_options(brief);
+        (strcmp(command, "run") == 0    ? trm_options_print
+         : strcmp(command, "each") == 0 ? trm_farm_options_print
+                                        : trm_sbatch_print_options)(brief);
         putchar('\n');
     } else if (tab == line) {
         printf("    %s\n", line + 1);

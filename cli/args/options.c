@@ -9,6 +9,7 @@
 #include "runtime/base/codec.h"
 #include "cli/args/arguments.h"
 #include "jobs/protocol/launched.h"
+#include "runtime/os/topology.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -240,6 +241,7 @@ static trm_status read_command(void *target, const trm_option *option, const cha
                            option->name);
     if (!value[0])
         return trm_err_set(err, TRM_EUSAGE, "--%s takes a command, not an empty string", option->name);
+    spec->maps_by_command |= strcmp(option->name, "map") == 0;
     if (!spec->kernel_name)
         spec->kernel_name = strdup("stream");
     return spec->kernel_name ? add_param(spec, option->name, strlen(option->name), value, err)
@@ -405,6 +407,14 @@ static trm_status read_help(void *self, const trm_option *option, const char *va
 #define SPEC(field) offsetof(trm_options, spec.field)
 #define HOUR_MS 3600000ull
 
+static trm_status read_farm(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_spec *spec = &((trm_options *)target)->spec;
+    spec->farm = true;
+    spec->farm_commands = value ? strtoull(value, NULL, 10) : 0;
+    return TRM_OK;
+}
+
 static const trm_option options[] = {
     {'n', "ranks", "N", read_ranks, IN(ranks), 1, TRM_RANKS_MAX,
      "Number of ranks to start [one per core, or the batch allocation]."},
@@ -422,6 +432,9 @@ static const trm_option options[] = {
     {0, "reduce", "COMMAND", read_command, 0, 0, 0,
      "A command that reads the map output grouped by key and writes the result. Or one of the built-in "
      "reducers count, sum, min, max and mean."},
+    {0, "shell", "PROGRAM", read_command, 0, 0, 0,
+     "The shell that runs these commands [/bin/sh]. 'bash' is bash with pipefail, so that every program of a "
+     "pipeline must succeed."},
     {0, "records", "FORM", read_records, 0, 0, 0,
      "Record type: lines:N, bytes:N, begin:TEXT, end:TEXT, csv or file [lines:1]. Use lines:4 for FASTQ. "
      "With begin:TEXT, each line that starts with TEXT begins a record, as in FASTA or mbox. With end:TEXT, "
@@ -468,6 +481,9 @@ static const trm_option options[] = {
     {0, "cores", "N", trm_option_u32, SPEC(executor_cores), 1, TRM_EXECUTORS_MAX,
      "Cores per executor, for multithreaded kernels and commands [1]. Cannot be combined with --executors. "
      "Without -n, Open MPI then starts one rank per host."},
+    {0, "gpus", "N", trm_option_u32, SPEC(gpus), 1, TRM_GPUS_MAX,
+     "GPUs per executor, from those that its host has for the job. A host runs as many executors as it has "
+     "GPUs for."},
     {0, "bind", "core|numa|none", read_bind, 0, 0, 0, "CPU binding of each executor [core]."},
     {0, "memory", "SIZE", read_size, SPEC(memory_bytes), TRM_MEMORY_BYTES_MIN, 1ull << 50,
      "Memory limit for a rank and its executors [an equal share of four fifths of the host]. At least 16M. "
@@ -521,7 +537,8 @@ static const trm_option options[] = {
      "where the command runs. The textfile collector of node_exporter reads files whose names end in .prom."},
     {0, "report-bindings", NULL, trm_option_flag, SPEC(report_bindings), 0, 0,
      "Print which executor runs on which core."},
-    {0, "farm", NULL, trm_option_flag, SPEC(farm), 0, 0, NULL}, /* from `trireme each` to its ranks */
+    {0, "farm", "[=COMMANDS]", read_farm, 0, 0, 0, NULL}, /* these two go from `trireme each` to its job */
+    {0, "whole-hosts", NULL, trm_option_flag, IN(whole_hosts), 0, 0, NULL},
     {'q', "quiet", NULL, trm_option_flag, SPEC(quiet), 0, 0, "Print errors only."},
     {'v', "verbose", NULL, trm_option_flag, SPEC(verbose), 0, 0, "Print more."},
     {'h', "help", NULL, read_help, IN(help), 0, 0, "Print this text. -h prints one line per option."},
@@ -790,4 +807,9 @@ void trm_options_print_own_help(const char *program, const trm_declared *own)
     trm_declared_print(own);
     printf("\nOptions (see `trireme run --help` for details):\n");
     trm_options_print(true);
+}
+
+const trm_syntax *trm_options_syntax(void)
+{
+    return &syntax;
 }

@@ -13,6 +13,8 @@
  * set, checks nothing else. The caller closes `self`, even after a failure. */
 trm_status trm_options_read(trm_options *self, int argc, char **argv, bool own_program, trm_err *err);
 void trm_options_close(trm_options *self);
+/* The table of the options. */
+const struct trm_syntax *trm_options_syntax(void);
 
 /* Print the options for `trireme run --help`, and the help of a standalone job program. */
 void trm_options_print(bool brief);

@@ -16,7 +16,7 @@ static const struct bundled {
 } bundled_kernels[] = {
     {"components", 2, ""},
     {"distinct", 2, "separator:s field:u lines:b"},
-    {"each", 1, "command:s place:s retries:u timeout:f rounds:u guard:u probe:b list:u"},
+    {"each", 2, "command:s place:s retries:u timeout:f rounds:u guard:u probe:b list:u"},
     {"grep", 1, "pattern:s ignore_case:b invert:b path:b offset:b count:b"},
     {"invertedindex", 2, "names:b separator:s"},
     {"join", 2, "separator:s left_field:u right_field:u left_outer:b right_outer:b unpaired:b"},
@@ -145,6 +145,17 @@ static uint64_t hash_others(const trm_params *defaults, uint64_t listed)
     return sum;
 }
 
+/* Sets maps_hash from the parameter `maps`, if there is one, and returns that parameter's bit. */
+static uint64_t take_maps(trm_metadata *metadata, const trm_declared *declared, uint64_t options)
+{
+    for (uint32_t i = 0; i < declared->params_count; i++)
+        if (strcmp(declared->param[i].name, "maps") == 0 && declared->param[i].type == TRM_DECLARE_U64) {
+            metadata->maps_hash = *(const uint64_t *)declared->param[i].variable + options;
+            return 1ull << i;
+        }
+    return 0;
+}
+
 static struct bundled find_bundled(const char *name)
 {
     for (size_t i = 0; i < sizeof bundled_kernels / sizeof bundled_kernels[0]; i++)
@@ -173,7 +184,8 @@ void trm_kernel_identify(trm_metadata *metadata, const trm_params *defaults, boo
     if (bundled) {
         struct bundled kernel = find_bundled(metadata->name);
         metadata->kernel_crc = REVISION_TAG | revision_for(kernel, spec);
-        more += hash_others(defaults, hash_listed(metadata, defaults->declared, kernel.hashed));
+        uint64_t listed = hash_listed(metadata, defaults->declared, kernel.hashed);
+        more += hash_others(defaults, listed | take_maps(metadata, defaults->declared, more));
     } else {
         identify_users(metadata, defaults->declared);
     }

@@ -7,7 +7,10 @@
  * redone.
  *
  * A new parameter of a bundled kernel needs no new revision if its default keeps the old behaviour: it counts
- * only when it has another value. A number may also become a string that accepts more. */
+ * only when it has another value. A number may also become a string that accepts more.
+ *
+ * A bundled kernel may set a parameter `maps` to a hash of all that its maps' output depends on. While no
+ * reduce is done, its other parameters may then change. */
 #ifndef TRM_JOBS_MODEL_KERNEL_IDENTITY_H
 #define TRM_JOBS_MODEL_KERNEL_IDENTITY_H
 

@@ -1,7 +1,6 @@
 #include "jobs/model/manifest.h"
 
 #include "jobs/model/names.h"
-#include "runtime/base/crc32c.h"
 #include "runtime/base/json_reader.h"
 
 #include <stdio.h>
@@ -83,7 +82,7 @@ trm_status trm_manifest_check(trm_fs *fs, const char *dir, trm_err *err)
     return status;
 }
 
-trm_status trm_each_read_result(uint64_t *failed, uint32_t *crc, const char *output, trm_err *err)
+trm_status trm_each_read_counts(trm_each_counts *out, const char *output, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX + 16];
     uint8_t *text;
@@ -93,10 +92,12 @@ trm_status trm_each_read_result(uint64_t *failed, uint32_t *crc, const char *out
     trm_status status = trm_fs_read_whole(trm_fs_posix(), path, MANIFEST_BYTES_MAX, &text, &len, err);
     if (status != TRM_OK)
         return status;
-    *crc = trm_crc32c(0, text, len);
     status = trm_json_parse(&doc, text, len, err);
     if (status == TRM_OK) {
-        *failed = trm_json_get_u64(&doc, trm_json_find(&doc, trm_json_root(&doc), "counters"), "failed", 0);
+        const trm_json_value *counters = trm_json_find(&doc, trm_json_root(&doc), "counters");
+        *out = (trm_each_counts){.commands = trm_json_get_u64(&doc, counters, "commands", 0),
+                                 .failed = trm_json_get_u64(&doc, counters, "failed", 0),
+                                 .skipped = trm_json_get_u64(&doc, counters, "skipped", 0)};
         trm_json_doc_close(&doc);
     }
     free(text);
@@ -105,5 +106,9 @@ trm_status trm_each_read_result(uint64_t *failed, uint32_t *crc, const char *out
 
 trm_status trm_each_count_failed(uint64_t *failed, const char *output, trm_err *err)
 {
-    return trm_each_read_result(failed, &(uint32_t){0}, output, err);
+    trm_each_counts counts;
+    trm_status status = trm_each_read_counts(&counts, output, err);
+    if (status == TRM_OK)
+        *failed = counts.failed;
+    return status;
 }

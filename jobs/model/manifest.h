@@ -14,7 +14,11 @@ trm_status trm_manifest_check(trm_fs *fs, const char *dir, trm_err *err);
 
 /* Counts the failed commands of the job in `output`. Returns any error from reading its manifest. */
 trm_status trm_each_count_failed(uint64_t *failed, const char *output, trm_err *err);
-/* The same, and computes the checksum of the manifest. */
-trm_status trm_each_read_result(uint64_t *failed, uint32_t *crc, const char *output, trm_err *err);
+
+typedef struct trm_each_counts {
+    uint64_t commands, failed; /* that have run; those of them that failed */
+    uint64_t skipped;          /* left out by --halt */
+} trm_each_counts;
+trm_status trm_each_read_counts(trm_each_counts *out, const char *output, trm_err *err);
 
 #endif

@@ -44,10 +44,12 @@ typedef struct trm_param_arg {
 typedef struct trm_spec {
     /* Which job: a built-in or installed kernel's name resolved to a path, a path, or
      * the program itself, whose functions are only called in executors. */
-    char *kernel_name; /* as given */
-    char *kernel_path; /* NULL with own_program */
-    bool own_program;  /* the job is the one that this program declares */
-    bool farm;         /* `trireme each` started the job: its total "failed" counts commands */
+    char *kernel_name;      /* as given */
+    char *kernel_path;      /* NULL with own_program */
+    bool own_program;       /* the job is the one that this program declares */
+    bool maps_by_command;   /* --map: a record may take any time, so even a small input is split */
+    bool farm;              /* `trireme each` started the job: its total "failed" counts commands */
+    uint64_t farm_commands; /* in its list */
     trm_param_arg *params;
     unsigned params_count;
 
@@ -86,6 +88,7 @@ typedef struct trm_spec {
 
     uint32_t executors;      /* per rank; 0: the rank's cores / executor_cores */
     uint32_t executor_cores; /* 0 means 1 */
+    uint32_t gpus;           /* per executor */
     trm_bind_mode bind;
     uint64_t memory_bytes;  /* per rank; 0: its share of the machine */
     uint64_t command_bytes; /* --memory of a farm, per executor; 0: not given */

@@ -14,6 +14,7 @@
 
 /* Files up to the split size divided by this can stay whole without unbalancing tasks. */
 #define WHOLE_FILES_A_SPLIT 8u
+#define COMMAND_INPUT_BYTES_MIN 4096u /* a smaller input of --map is one task */
 
 /* ---- Splitting ------------------------------------------------------------- */
 
@@ -331,6 +332,19 @@ static uint64_t choose_split(const trm_plan *self, const trm_metadata *metadata,
     return (even + unit - 1) / unit * unit;
 }
 
+/* A small input of --map, such as a list of file names, may be hours of work. Returns a size that gives each
+ * executor one task, and so one start of the program; 0 if the usual choice is good enough. */
+static uint64_t split_for_commands(const trm_plan *self, const trm_spec *spec, uint32_t executors)
+{
+    uint64_t weight = self->bytes + (uint64_t)self->files_count * TRM_PLAN_FILE_COST_BYTES;
+    if (!spec->maps_by_command || self->bytes < COMMAND_INPUT_BYTES_MIN ||
+        weight >= executors * TRM_SPLIT_BYTES_MIN)
+        return 0;
+    const trm_record_form *form = &self->source[0].form;
+    uint64_t unit = form->form == TRM_FORM_BYTES ? form->size : 1;
+    return (self->bytes / executors + unit) / unit * unit;
+}
+
 static trm_status check_files(const trm_plan *self, trm_err *err)
 {
     for (uint32_t i = 0; i < self->files_count; i++) {
@@ -450,13 +464,14 @@ static trm_status plan_input(trm_plan *self, const trm_spec *spec, const trm_met
                            "--tasks %llu is for jobs without input, but job '%s' reads input: use "
                            "--split-size to set the size of its tasks",
                            (unsigned long long)spec->tasks, metadata->name);
-    self->split_bytes = spec->split_bytes;
+    uint64_t exact_bytes = spec->split_bytes ? spec->split_bytes : split_for_commands(self, spec, executors);
+    self->split_bytes = exact_bytes;
     if (!self->split_bytes)
         self->split_bytes = choose_split(self, metadata, executors, memory_bytes, &whole_tasks);
     trm_status status = trm_inputs_look(self, self->split_bytes / WHOLE_FILES_A_SPLIT, err);
     if (status == TRM_OK)
         status = check_files(self, err);
-    return status == TRM_OK ? cut(self, whole_tasks, spec->split_bytes ? 0 : TRM_PLAN_FILE_COST_BYTES, err)
+    return status == TRM_OK ? cut(self, whole_tasks, exact_bytes ? 0 : TRM_PLAN_FILE_COST_BYTES, err)
                             : status;
 }
 

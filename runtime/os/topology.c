@@ -305,3 +305,43 @@ void trm_topology_describe(const trm_topology *self, trm_grain grain, unsigned i
     else
         snprintf(out, out_bytes, "cpus %s%s%s", cpus_text, node, nodes_text);
 }
+
+/* ---- GPUs ----------------------------------------------------------------------------------------- */
+
+/* A display controller or a processing accelerator. Intel's VGA class is the processor's own graphics. */
+static bool is_gpu(const struct hwloc_pcidev_attr_s *device, trm_gpu_vendor vendor)
+{
+    return device->vendor_id == vendor && (device->class_id >> 8 == 0x03 || device->class_id >> 8 == 0x12) &&
+           !(vendor == TRM_GPU_INTEL && device->class_id != 0x0380);
+}
+
+unsigned trm_topology_gpus(trm_gpu out[TRM_GPUS_MAX])
+{
+    static const trm_gpu_vendor vendors[] = {TRM_GPU_NVIDIA, TRM_GPU_AMD, TRM_GPU_INTEL};
+    hwloc_topology_t hwloc;
+    uint64_t addresses[TRM_GPUS_MAX];
+    unsigned count = 0;
+    if (hwloc_topology_init(&hwloc))
+        return 0;
+    hwloc_topology_set_type_filter(hwloc, HWLOC_OBJ_PCI_DEVICE, HWLOC_TYPE_FILTER_KEEP_ALL);
+    bool loaded = hwloc_topology_load(hwloc) == 0;
+    for (size_t i = 0; loaded && !count && i < sizeof vendors / sizeof vendors[0]; i++)
+        for (hwloc_obj_t at = NULL; (at = hwloc_get_next_pcidev(hwloc, at)) && count < TRM_GPUS_MAX;) {
+            if (!is_gpu(&at->attr->pcidev, vendors[i]))
+                continue;
+            hwloc_obj_t near = hwloc_get_non_io_ancestor_obj(hwloc, at);
+            hwloc_obj_t core =
+                hwloc_get_next_obj_inside_cpuset_by_type(hwloc, near->cpuset, HWLOC_OBJ_PU, NULL);
+            const struct hwloc_pcidev_attr_s *pci = &at->attr->pcidev;
+            uint64_t address = (uint64_t)pci->domain << 24 | pci->bus << 16 | pci->dev << 8 | pci->func;
+            unsigned slot = count++; /* hwloc lists them by package, not by address */
+            for (; slot && addresses[slot - 1] > address; slot--) {
+                out[slot] = out[slot - 1];
+                addresses[slot] = addresses[slot - 1];
+            }
+            out[slot] = (trm_gpu){vendors[i], core ? core->logical_index : 0};
+            addresses[slot] = address;
+        }
+    hwloc_topology_destroy(hwloc);
+    return count;
+}

@@ -61,5 +61,19 @@ trm_status trm_topology_bind(const trm_topology *self, trm_grain grain, unsigned
 /* Describes the binding that trm_topology_bind chooses: "core 3 (cpus 3,35), NUMA node 1". */
 void trm_topology_describe(const trm_topology *self, trm_grain grain, unsigned index, char *out,
                            size_t out_bytes);
+#define TRM_GPUS_MAX 64u /* of a host */
+typedef enum trm_gpu_vendor {
+    TRM_GPU_NVIDIA = 0x10de,
+    TRM_GPU_AMD = 0x1002,
+    TRM_GPU_INTEL = 0x8086
+} trm_gpu_vendor;
+typedef struct trm_gpu {
+    trm_gpu_vendor vendor;
+    unsigned first_core; /* the lowest of the cores that are nearest to it */
+} trm_gpu;
+
+/* Lists the host's GPUs of one vendor, in the order of the PCI bus, and returns their number. It searches for
+ * devices, which is slow. */
+unsigned trm_topology_gpus(trm_gpu out[TRM_GPUS_MAX]);
 
 #endif

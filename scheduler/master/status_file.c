@@ -164,6 +164,13 @@ static void put_sums(const trm_status_of *of, trm_json *json)
     trm_json_u64(json, "bytes_in", at->bytes_in);
     trm_json_u64(json, "bytes_total", at->bytes_total);
     trm_json_u64(json, "records_in", at->records_in);
+    if (at->commands) {
+        trm_json_object(json, "commands");
+        trm_json_u64(json, "total", at->commands);
+        trm_json_u64(json, "done", at->commands_done);
+        trm_json_u64(json, "failed", at->commands_failed);
+        trm_json_close(json);
+    }
     trm_json_u64(json, "launch_ms", at->launch_ms);
     if (of->turn->config->longest_turn_ns)
         trm_json_u64(json, "longest_turn_us", *of->turn->config->longest_turn_ns / 1000);

@@ -13,14 +13,16 @@
 #define RELEASE_BYTES 32u
 #define VERSION1_NO_INPUT 3u
 
-void trm_saved_identity_encode(const trm_identity *identity, const char *output_dir, trm_writer *out)
+void trm_saved_identity_encode(const trm_saved_identity *self, trm_writer *out)
 {
     size_t at = out->len;
     trm_put_u32(out, IDENTITY_MAGIC);
     trm_put_u32(out, TRM_STATE_VERSION);
     trm_put_string(out, PACKAGE_VERSION);
-    trm_put_string(out, output_dir);
-    trm_identity_encode(identity, out);
+    trm_put_string(out, self->output_dir);
+    trm_identity_encode(&self->identity, out);
+    trm_put_u64(out, self->params_hash);
+    trm_put_u64(out, self->maps_hash);
     if (trm_writer_ok(out))
         trm_put_u32(out, trm_crc32c(0, out->data + at, out->len - at));
 }
@@ -77,6 +79,8 @@ trm_status trm_saved_identity_decode(trm_saved_identity *self, const void *bytes
         decode_version1(&self->identity, &in);
     else
         trm_identity_decode(&self->identity, &in);
+    self->params_hash = self->version >= 3 ? trm_get_u64(&in) : self->identity.params_hash;
+    self->maps_hash = self->version >= 3 ? trm_get_u64(&in) : 0;
     return trm_reader_done(&in) ? TRM_OK : trm_err_set(err, TRM_ECORRUPT, "it is damaged");
 }
 

@@ -1,10 +1,10 @@
 /* STATE/identity, the file by which a launch recognises the job of a state directory:
  *
  *   u32 magic "TRMI" · u32 version · string release · string output directory · identity as in SUBMIT ·
- *   u32 CRC-32C
+ *   u64 hash of the parameters now · u64 hash of the maps · u32 CRC-32C
  *
  * Every later version keeps the first three fields and the checksum at the end, so that this release can name
- * the one that wrote it. Versions 1 and 2 have no release; version 1 has a shorter identity. */
+ * the one that wrote it. Versions 1 and 2 have no release and no hashes; version 1 has a shorter identity. */
 #ifndef TRM_SCHEDULER_STATE_SAVED_IDENTITY_H
 #define TRM_SCHEDULER_STATE_SAVED_IDENTITY_H
 
@@ -19,11 +19,13 @@ typedef struct trm_saved_identity {
     /* Of version 1: params_hash is as trm_metadata's params_hash_version1, and the fields that describe the
      * job (metadata_crc, outputs, totals, sorted) are zero. */
     trm_identity identity;
+    /* The identity stays as the log has it, even if the parameters of the reduce are corrected. */
+    uint64_t params_hash, maps_hash;
     char output_dir[TRM_FS_PATH_BYTES_MAX];
 } trm_saved_identity;
 
 /* Appends the file in the current version. */
-void trm_saved_identity_encode(const trm_identity *identity, const char *output_dir, trm_writer *out);
+void trm_saved_identity_encode(const trm_saved_identity *self, trm_writer *out);
 
 /* Reads any version up to the current one. Safe on arbitrary bytes. TRM_ECORRUPT; TRM_EVERSION: a newer
  * release wrote it, which the message names. *self is unspecified after a failure. */

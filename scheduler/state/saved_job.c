@@ -38,6 +38,7 @@ static trm_job_age translate(trm_identity *then, const trm_saved_identity *saved
     unsigned was = revision_of(saved), is = trm_kernel_revision(now->kernel_crc);
     trm_job_age age = saved->version == 1 ? TRM_JOB_OLD_STATE : TRM_JOB_CURRENT;
     *then = saved->identity;
+    then->params_hash = saved->params_hash;
     if (was && is) {
         then->kernel_crc = now->kernel_crc;
         age = was < is ? TRM_JOB_OLD_KERNEL : age;

@@ -1,6 +1,7 @@
 /* See state_dir.h. */
 #include "scheduler/state/state_dir.h"
 
+#include "jobs/farm/farm_files.h"
 #include "jobs/model/manifest.h"
 #include "jobs/model/names.h"
 #include "runtime/base/diag.h"
@@ -55,12 +56,12 @@ static void read_identity(const trm_state_dir *self, const char *dir, saved_job 
     out->status = trm_saved_identity_load(&out->file, self->fs, dir, &out->why);
 }
 
-static trm_status save_identity(trm_state_dir *self, const trm_submission *submission, trm_err *err)
+static trm_status save_identity(trm_state_dir *self, const trm_saved_identity *saved, trm_err *err)
 {
     char path[PATH_BYTES];
     trm_writer out;
     trm_writer_init(&out);
-    trm_saved_identity_encode(&submission->identity, self->spec->output_dir, &out);
+    trm_saved_identity_encode(saved, &out);
     trm_status status = trm_writer_ok(&out)
                             ? trm_state_path(path, self->spec->state_dir, TRM_IDENTITY_NAME, err)
                             : trm_err_set(err, TRM_ENOMEM, "no memory for the job's identity");
@@ -120,6 +121,8 @@ static trm_status note_name(const char *name, void *context)
         self->private_dir = true;
         return TRM_OK;
     }
+    if (strcmp(name, TRM_FARM_NAME) == 0) /* `trireme each` has made it for this job */
+        return TRM_OK;
     self->names++;
     self->success |= success;
     if (!success && !trm_is_part_name(name, NULL) && strcmp(name, TRM_SUCCESS_NAME ".new") != 0 &&
@@ -362,6 +365,28 @@ static bool has_work(trm_fs *fs, const char *state_dir)
            fs->ops->check_owner(fs, path, NULL) != TRM_ELOST && !trm_state_has_nothing_done(state_dir, fs);
 }
 
+/* If the command differs from the unfinished job only in a reduce that has not yet succeeded once, makes it
+ * the job's command, so that the finished maps are kept. */
+static trm_status correct_reduce(trm_state_dir *self, saved_job *saved, const trm_submission *submission,
+                                 trm_err *err)
+{
+    uint64_t before = saved->file.params_hash;
+    trm_job_age age = TRM_JOB_CURRENT;
+    if (!saved->file.maps_hash || saved->file.maps_hash != submission->metadata.maps_hash ||
+        before == submission->identity.params_hash ||
+        !trm_state_has_no_reduce_done(self->spec->state_dir, self->fs))
+        return TRM_OK;
+    saved->file.params_hash = submission->identity.params_hash;
+    if (compare(self, self->spec->state_dir, saved, submission, false, &age, &(trm_err){""}) != TRM_OK ||
+        age != TRM_JOB_CURRENT ||
+        trm_epochs_check_idle(self->fs, self->spec->state_dir, &(trm_err){""}) != TRM_OK) {
+        saved->file.params_hash = before;
+        return TRM_OK;
+    }
+    trm_info("the reduce has changed; keeping the finished maps");
+    return save_identity(self, &saved->file, err);
+}
+
 /* Implements the table in state_dir.h. TRM_AGAIN: an old result's state was restored; call again. */
 static trm_status decide(trm_state_dir *self, trm_submission *submission, listing *found, saved_job *saved,
                          trm_err *err)
@@ -403,6 +428,9 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
             "the state of the job in '%.400s' is in '%.400s': specify that directory with --state",
             self->spec->output_dir, lies);
     bool begun = saved->status != TRM_ELOST && found->private_dir;
+    if (begun && here && saved->status == TRM_OK && (!found->names || found->pending) &&
+        (status = correct_reduce(self, saved, submission, err)) != TRM_OK)
+        return status;
     if (begun && here) {
         trm_job_age age = TRM_JOB_CURRENT;
         status = saved->status == TRM_OK
@@ -476,9 +504,11 @@ static trm_status make_fresh(trm_state_dir *self, const trm_submission *submissi
         sync_names(self->fs, self->spec->output_dir);
     if (status == TRM_OK && self->elsewhere)
         sync_names(self->fs, state);
-    if (status == TRM_OK)
-        status = save_identity(self, submission, err);
-    return status;
+    trm_saved_identity saved = {.identity = submission->identity,
+                                .params_hash = submission->identity.params_hash,
+                                .maps_hash = submission->metadata.maps_hash};
+    snprintf(saved.output_dir, sizeof saved.output_dir, "%s", self->spec->output_dir);
+    return status == TRM_OK ? save_identity(self, &saved, err) : status;
 }
 
 /* The caller syncs the directory that holds it. */

@@ -77,16 +77,16 @@ bool trm_state_shows_job(const char *output_dir, trm_fs *fs)
     return is_manifest(output_dir, fs);
 }
 
-static bool says_nothing_done(const trm_json_doc *doc)
+static bool says_nothing_done(const trm_json_doc *doc, bool but_maps)
 {
     const trm_json_value *root = trm_json_root(doc), *tasks = trm_json_find(doc, root, "tasks");
     const char *state = trm_json_get_string(doc, root, "state", "");
     bool ended = strcmp(state, "failed") == 0 || strcmp(state, "interrupted") == 0;
-    return ended && trm_json_get_u64(doc, trm_json_find(doc, tasks, "map"), "done", 1) == 0 &&
+    return ended && (but_maps || trm_json_get_u64(doc, trm_json_find(doc, tasks, "map"), "done", 1) == 0) &&
            trm_json_get_u64(doc, trm_json_find(doc, tasks, "reduce"), "done", 1) == 0;
 }
 
-bool trm_state_has_nothing_done(const char *state_dir, trm_fs *fs)
+static bool has_nothing_done(const char *state_dir, trm_fs *fs, bool but_maps)
 {
     char path[PATH_BYTES];
     trm_json_doc doc;
@@ -96,11 +96,21 @@ bool trm_state_has_nothing_done(const char *state_dir, trm_fs *fs)
         trm_fs_read_whole(fs, path, RECORD_BYTES_MAX, &bytes, &len, NULL) != TRM_OK)
         return false;
     bool read = trm_json_parse(&doc, bytes, len, NULL) == TRM_OK;
-    bool nothing = read && says_nothing_done(&doc);
+    bool nothing = read && says_nothing_done(&doc, but_maps);
     if (read)
         trm_json_doc_close(&doc);
     free(bytes);
     return nothing;
+}
+
+bool trm_state_has_nothing_done(const char *state_dir, trm_fs *fs)
+{
+    return has_nothing_done(state_dir, fs, false);
+}
+
+bool trm_state_has_no_reduce_done(const char *state_dir, trm_fs *fs)
+{
+    return has_nothing_done(state_dir, fs, true);
 }
 
 static bool is_locked(probing *self, const char *output_dir)

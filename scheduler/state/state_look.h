@@ -24,6 +24,8 @@ bool trm_state_shows_job(const char *output_dir, trm_fs *fs);
 /* Whether the last launch recorded that it ended with no task done, so that another job can replace it
  * without loss. Returns false if unknown. */
 bool trm_state_has_nothing_done(const char *state_dir, trm_fs *fs);
+/* The same, but maps may be done. */
+bool trm_state_has_no_reduce_done(const char *state_dir, trm_fs *fs);
 
 /* Whether a launch is writing to the output directory. Returns false if unknown. */
 bool trm_state_in_use(const char *output_dir, trm_fs *fs);

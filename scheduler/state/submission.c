@@ -91,6 +91,7 @@ trm_status trm_submission_resume(trm_submission *self, const trm_identity *saved
     self->identity.plan_crc = saved->plan_crc;
     self->identity.kernel_crc =
         saved->kernel_crc; /* as the log has it, which an earlier release may have begun */
+    self->identity.params_hash = saved->params_hash;
     take_plan(self);
     return TRM_OK;
 }

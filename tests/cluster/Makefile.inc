@@ -51,6 +51,7 @@ cluster_scripts += tests/cluster/deaths.sh tests/cluster/edges.sh tests/cluster/
 cluster_scripts += tests/cluster/develop.sh tests/cluster/program.sh
 cluster_scripts += tests/cluster/explain.sh tests/cluster/report.sh tests/cluster/watch.sh tests/cluster/metrics.sh
 cluster_scripts += tests/cluster/crash.sh tests/cluster/given.sh tests/cluster/log_command.sh tests/cluster/relaunch.sh
+cluster_scripts += tests/cluster/like_parallel.sh tests/cluster/sweeps.sh
 cluster_scripts += tests/cluster/local.sh
 cluster_scripts += tests/cluster/sbatch.sh
 cluster_scripts += tests/cluster/mpis.sh tests/cluster/environment.sh

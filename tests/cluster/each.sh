@@ -20,12 +20,11 @@ each() {
 is() { # WHAT EXPECTED, of the last one
     if [ "$1" = "$2" ]; then pass "$name"; else fail "$name" "'$1', not '$2'"; fi
 }
-clear() { rm -rf "$out" "$out.each" "$ran"; }
+clear() { rm -rf "$out" "$ran"; }
 
 # ---- Values ----
 seq 100 >"$in" && each 'by number' 0 'expr {} "*" 2' && is "$(parts "$out" | md5sum)" "$(seq 2 2 200 | md5sum)"
 is "$(parts "$out/log" | awk -F '\t' 'NR == 1 { print $1, $7 } NR == 43 { print $1, $6, $7, $8, $9 }' | xargs)" 'Seq Exitval 42 3 0 0 expr 42 * 2'
-[ ! -e "$out.each" ] || fail "$name" 'what is done was not removed'
 run_job 'its result as an input' 0 -n 1 --map cat "$out" -o - && is "$(grep -o 'also reading [^,]*' "$work/err")" "also reading '$out/log'"
 clear
 printf '%s\n' "it's" 'a  b' '$(touch x)' '-n' '*' '' 'ä\n' >"$in" && each 'odd ones, without a shell' 0 'printf %s,' && is "$(parts "$out")" "it's,a  b,\$(touch x),-n,*,,ä\\n,"
@@ -59,7 +58,7 @@ EOF" ::: 1 && is "$(grep -c 'write <<WORD' "$work/err") $(find "$work" -name 'ou
 clear
 each 'no number' 1 'echo $((1 + {} + 1))' ::: '2 2' 3 && is "$(parts "$out")" 5
 clear
-each 'two lists' 2 echo ::: a b ::: 1 2 && pass "$name"
+each 'two lists' 0 echo ::: a b ::: 1 2 && is "$(parts "$out" | xargs)" 'a 1 a 2 b 1 b 2'
 clear
 each 'parts of a value' 0 'echo {#} {} {.} {/} {//} {/.}' ::: a/b.c d .e /f && is "$(parts "$out" | xargs)" \
     '1 a/b.c a/b b.c a b 2 d d d . d 3 .e .e .e . .e 4 /f /f f / f'
@@ -82,9 +81,14 @@ grep -q '10 of 12 commands are done already' "$work/said" && pass 'they fail onc
 seq 12 >"$in" && each 'they fail again' 1 "$try" && is "$(sort -n "$ran" | uniq -c | awk '$1 > 1 { print $2 }' | xargs)" '7 9'
 rm "$work/broken"
 seq 12 >"$in" && each 'and then do not' 0 "$try" && is "$(parts "$out" | xargs) $(wc -l <"$ran")" '1 2 3 4 5 6 7 8 9 10 11 12 18'
-[ ! -s "$out/failed/part-00000" ] && [ ! -e "$out.each" ] || fail "$name" 'something is left of the failures'
+[ ! -s "$out/failed/part-00000" ] || fail "$name" 'something is left of the failures'
 seq 12 >"$in" && each 'all are done' 0 "$try" && is "$(wc -l <"$ran")" 18
-seq 13 >"$in" && each 'other values' 3 "$try" && is "$(parts "$out" | wc -l) $(find "$work" -name 'out.*')" '12 '
+seq 13 >"$in" && each 'one more value' 0 "$try" && is "$(parts "$out" | xargs) $(wc -l <"$ran")" "$(seq 13 | xargs) 19"
+each 'fewer, in another order, one of them twice' 0 "$try" ::: 5 14 2 5 && is "$(parts "$out" | xargs) $(tail -n +20 "$ran" | sort -n | xargs)" '5 14 2 5 5 14'
+each 'a value that comes back' 0 "$try" ::: 9 && is "$(parts "$out" | xargs) $(wc -l <"$ran")" '9 21'
+each 'another command' 3 echo ::: 9 && is "$(parts "$out" | xargs)" 9
+rm -r "$out/.each" && each 'done, without saved results' 0 "$try" ::: 9 && each 'which other values need' 3 "$try" ::: 9 1 && is "$(wc -l <"$ran")" 21
+each 'all again' 0 "$try" --overwrite ::: 9 1 && is "$(wc -l <"$ran")" 23
 clear
 
 seq 2 >"$in" && each 'both fail' 1 "echo {}; exit {}" -o "$work/new/out" && rm -r "$work/new/out" &&
@@ -97,7 +101,8 @@ each 'takes too long' 1 'eval {}' -p timeout=0.5 ::: 'trap "" TERM; sleep 1000' 
     '(trap "" TERM; sleep 1000) & trap "exit 0" TERM; wait' 'exec timeout 1000 sleep 1000' &&
     is "$(parts "$out/log" | awk -F '\t' 'NR > 1 { print $7, $8 }' | xargs)" '0 9 0 15 0 9 0 15'
 clear
-seq 2 >"$in" && each 'leaves something in the background' 0 'sleep 1000 & while :; do echo x; done >&2 & echo {}' && is "$(parts "$out" | xargs)" '1 2'
+seq 2 >"$in" && each 'leaves something in the background' 1 '[ {} = 1 ] && sleep 0.1 || sleep 1000 >&- 2>&- & echo {}' &&
+    is "$(parts "$out" | xargs) $(parts "$out/failed") $(parts "$out/stderr" | grep -c 'were killed')" '1 2 2 1'
 clear
 seq 3 >"$in" && each 'writes without end' 1 'echo {}; [ {} != 2 ] || while :; do echo y; done' -p timeout=0.2 &&
     is "$(parts "$out" | grep -v y | xargs) $(parts "$out/failed")" '1 2 3 2'
@@ -120,9 +125,9 @@ clear
 
 # ---- Over an earlier result ----
 try="echo {} >'$out'/{}.txt; [ {} = 1 ] || [ -e '$out/log/notes' ] && echo {}"
-seq 2 >"$in" && each 'files of its own' 1 "$try" && mv "$out" "$work/moved" &&
-    each 'moved alone' 3 "$try" -o "$work/moved" && is "$(grep -c 'rename .*moved.each' "$work/err")" 1
-mv "$work/moved" "$out" && echo mine >"$out/log/notes"
+seq 2 >"$in" && each 'files of its own' 1 "$try" && mv "$out" "$work/moved" && mkdir "$out" &&
+    each 'a retry after a move' 1 "$try" -o "$work/moved" && is "$(ls "$out")" 2.txt
+rm -r "$out" && mv "$work/moved" "$out" && echo mine >"$out/log/notes"
 each 'a retry keeps other files' 0 "$try" && is "$(cat "$out"/*.txt "$out/log/notes" | xargs)" '1 2 mine'
 
 waits="[ {} = 3 ] || { : >'$ran'; sleep 1000; }"
@@ -132,8 +137,8 @@ await 'it runs' test -e "$ran" || fail 'interrupted' "$why"
 kill -TERM $job
 wait $job
 rm -rf "$work/scratch"/trireme-*
-each 'a third command' 3 echo && is "$(xargs <"$out.each/run/lines")" '3 4'
-each 'back to the first' 0 "$try" && is "$(parts "$out" | xargs) $(find "$out"* -name out.each -o -name old)" '1 2 '
+each 'a third command' 3 echo && pass "$name"
+each 'back to the first' 0 "$try" && is "$(parts "$out" | xargs) $(find "$out" -name old)" '1 2 '
 
 name='a mistyped command'
 timeout -k 60 "$JOB_SECONDS" "$trireme" each "$work/nosuch" -q -n 2 -o "$out" --overwrite ::: 5 6 2>"$work/err"
@@ -148,9 +153,7 @@ each 'a result with a failure' 1 "$try" && each 'a refused replacement' 2 "$try"
 timeout -k 60 "$JOB_SECONDS" "$trireme" each false -q -n 1 -o "$out" --overwrite ::: 5 2>"$work/err"
 rm -rf "$work/scratch"/trireme-*
 each 'its retry survives these' 1 "$try" && is "$(sort "$ran" | xargs) $(parts "$out")" '1 2 2 1'
-mv "$out.each" "$work/kept" && each 'its progress is gone' 1 "$try" &&
-    is "$(grep -c 'is gone: use --overwrite' "$work/err") $(find "$work" -name out.each -path "$out*")" '1 '
-mv "$work/kept" "$out.each" && run_job 'another job' 0 -n 1 wordcount "$ran" -o "$out" --overwrite && before=$(cat "$out/_SUCCESS") &&
+run_job 'another job' 0 -n 1 wordcount "$ran" -o "$out" --overwrite && before=$(cat "$out/_SUCCESS") &&
     each "a retry leaves another job's result" 3 "$try" && is "$(cat "$out/_SUCCESS")" "$before"
 clear
 
@@ -161,22 +164,18 @@ is "$? $(ls "$work/linked")" '3 '
 rm "$out/log" && each 'and is removed' 0 "$try" ::: 1 && chmod 710 "$out/log" &&
     each "an output's directory keeps its mode" 0 echo --overwrite ::: 2 && is "$(stat -c %a "$out/log")" 710
 clear
-mkdir -m 700 "$out.each" "$out.each/run" && : >"$out.each/.trireme-each" && echo comm >"$out.each/run/command.new" &&
-    echo '0 0 0 0 0 0 0 0 1 1 of-others' >"$out.each/run/0.0.log"
-seq 2 >"$in" && each 'a launch that was cut short at its begin' 0 echo && is "$(parts "$out" | xargs)" '1 2'
+mkdir "$out" && echo mine >"$out/notes"
+seq 2 >"$in" && each "somebody else's directory" 3 echo --overwrite && is "$(ls -A "$out")" notes
 clear
-mkdir "$out.each" && echo mine >"$out.each/command"
-seq 2 >"$in" && each "somebody else's directory" 3 echo --overwrite && is "$(cat "$out.each/command")" mine
-clear
-each 'no quotes' 2 ./sim -x 3 ::: 1
-grep -q 'unknown option -x' "$work/err" && grep -q 'the whole command in quotes' "$work/err" && pass "$name" || fail "$name" 'it is not said'
+each 'a mistyped option' 2 './sim {}' --retreis 3 ::: 1 && is "$(grep -c 'option --retreis is not supported' "$work/err") $(ls -d "$out" 2>/dev/null)" '1 '
 each 'a limit for tasks' 2 echo --task-timeout 3 ::: 1
-grep -q 'p timeout=SECONDS' "$work/err" && pass "$name" || fail "$name" 'it is not said'
+grep -q 'use --timeout' "$work/err" && pass "$name" || fail "$name" 'it is not said'
 
 # A file that cannot be read is not one that is missing.
 try="echo {} >>'$ran'; [ {} = 1 ]"
-seq 2 >"$in" && each 'one fails' 1 "$try" && mv "$out.each/run/round" "$work" && mkdir "$out.each/run/round" &&
-    each 'the round cannot be read' 5 "$try" && pass "$name"
+seq 2 >"$in" && each 'one fails' 1 "$try" && mv "$out/.each/passes" "$work" && mkdir "$out/.each/passes" &&
+    each 'its state cannot be read' 5 "$try" && pass "$name"
+rmdir "$out/.each/passes" && head -c 30 "$work/passes" >"$out/.each/passes" && each 'or is damaged' 3 "$try" && is "$(wc -l <"$ran")" 2
 clear
 
 # A full disk: what a command has printed for which there was no room does not keep the room from others.
@@ -186,8 +185,8 @@ if mount -t tmpfs -o size=3m trireme-test "$work/small" 2>/dev/null; then
     name='a full disk' # with it the job fails, and keeps what is in scratch
     seq 20 | "$trireme" each "$print" -q -n 2 --executors 2 -o "$work/small/out" --state "$work/state" 2>"$work/err"
     grep -q 'No space left' "$work/err" || fail "$name" 'it is not said'
-    kept=$(cat "$work/small/out.each/run"/*.log | wc -l)
-    is "$(($(cat "$work/small/out.each/run"/*.out | wc -c) / 300000))" "$kept"
+    kept=$(cat "$work/small/out/.each"/*.log | wc -l)
+    is "$(($(cat "$work/small/out/.each"/*.out | wc -c) / 300000))" "$kept"
     mount -o remount,size=60m "$work/small" && : >"$ran"
     seq 20 >"$in" && each 'and then there is room' 0 "$print" -o "$work/small/out" --state "$work/state" &&
         is "$(parts "$work/small/out" | tr -d 'x\n') $(wc -l <"$ran")" "$(seq 20 | tr -d '\n') $((20 - kept))"
@@ -237,6 +236,19 @@ begin 'the command dies' && {
     wait $job
     is "$? $(parts "$out/failed")" '1 20'
     again
+}
+grow() {
+    : >"$work/gate"
+    seq 45 | timeout -k 60 "$JOB_SECONDS" "$trireme" each "$work_hard" -q -o "$out" 2>"$work/err"
+    is "$(parts "$out" | xargs) $(grep end "$ran" | grep -vx 'end 20' | sort | uniq -d)" "$(seq 45 | xargs) "
+}
+all_but_one_logged() { [ "$("$trireme" each --finished -o "$out" | wc -l)" = 39 ]; }
+begin 'it is killed, and grows' && {
+    await 'the finished results can be read' all_but_one_logged || fail "$name" "$why"
+    kill -9 "$(pgrep -P $job)"
+    wait $job
+    no_process_left
+    grow
 }
 begin 'the launcher dies' && { kill -9 "$(pgrep -P $job)"; wait $job; no_process_left; again; }
 begin 'its executor dies' && { kill -9 "$(parent "$(waiting)")"; end; }

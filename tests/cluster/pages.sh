@@ -49,7 +49,7 @@ inputs() {
 }
 
 cd "$srcdir/docs" || exit 1
-for page in launching.md inputs.md outputs.md batch-systems.md failures.md monitoring.md each.md streaming.md examples/*.md; do
+for page in launching.md inputs.md outputs.md batch-systems.md failures.md monitoring.md each.md python.md streaming.md examples/*.md; do
     page=$srcdir/docs/$page
     name=$(basename "$page" .md)
     mkdir "$work/$name" && cd "$work/$name" && inputs && steps . "$page" || exit 1

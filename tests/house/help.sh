@@ -15,7 +15,7 @@ check() { # NAME COMMAND…: it prints what is wrong
 }
 commands=$(./trireme help | sed -n 's/^  \([a-z]*\)  .*/\1/p')
 # options COMMAND: that its help lists
-options() { ./trireme "$1" -h | sed -n '/^Options:/,$s/^  \(-[a-zA-Z], \)*\(--[a-z0-9-]*\).*/\2/p'; }
+options() { ./trireme "$1" -h | sed -n '/^Options:/,$s/^  \(-[a-zA-Z0], \)*\(--[a-z0-9-]*\).*/\2/p'; }
 
 has_help() {
     for command in $commands; do
@@ -41,7 +41,7 @@ is_listed() {
     for command in $commands; do ./trireme "$command" --help; done >"$work/all"
     grep -l 'trm_option ' "$srcdir"/cli/*.c "$srcdir"/cli/*/*.c | while read -r file; do
         sed -En "s/.*\{(0,|'.',|\.name =) \"([a-z0-9-]+)\",.*/--\2/p" "$file"
-    done | grep -vx -e --farm | # `trireme each` passes it to its ranks
+    done | grep -vx -e --farm -e --whole-hosts -e --dryrun | # `trireme each` passes two to its ranks; a second spelling
         sort -u | while read -r option; do grep -q -- "$option\b" "$work/all" || echo "no help has $option"; done
 }
 check 'each option that a command reads is in a help' is_listed
@@ -85,6 +85,7 @@ known() {
         for word in $words; do
             case $word in
             -- | :::) break ;;
+            ./*) [ "$command" = each ] && break || continue ;;
             --[a-z]*) word=${word%%[=[]*} ;;
             -[a-zA-Z]*) word=$(printf %.2s "$word") ;;
             *) continue ;;

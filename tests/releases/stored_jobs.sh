@@ -59,8 +59,15 @@ is_resumed() {
     why='a committed task or a finished command ran again'
     [ "$kept" -gt 0 ] && [ "$(tasks_of "$1" | wc -l)" -gt "$kept" ] && ! grep -q 'starting again' "$work/err" &&
         [ -z "$(tasks_of "$1" | sort | uniq -d)" ] || return 1
-    case $1 in each*) [ "$(grep -cx 1 ran)" = 1 ] || return 1 ;; esac
     is_undisturbed "$@"
+}
+
+# A farm's tasks start again, and find their commands' results.
+is_continued() {
+    cat "$1.each/run"/*.log | awk '{ print $1 + 1 }' >"$work/finished"
+    again "$1" "$2" || return 1
+    why='a finished command ran again'
+    [ -s "$work/finished" ] && [ ! -e "$1.each" ] && ! sort ran | uniq -d | grep -qxf "$work/finished" && is_undisturbed "$@"
 }
 
 is_redone() { again "$1" "$2" && says 'an earlier release began this job.*starting again' && is_undisturbed "$@"; }

@@ -50,6 +50,7 @@ typedef struct trm_executor_args {
     const trm_executor_ops *ops;
     const trm_topology *topology;
     trm_grain grain;
+    const struct trm_slots *slots; /* NULL: sets no variables */
     trm_channels channels;
     uint64_t generation;
     int order_fd, wake_fd, output_fd; /* output_fd: the kernels' stdout and stderr */

@@ -5,6 +5,7 @@
 
 #include "runtime/base/diag.h"
 #include "runtime/os/environment.h"
+#include "workers/executor/slots.h"
 #include "runtime/os/machine.h"
 #include "runtime/os/descriptors.h"
 
@@ -137,6 +138,8 @@ void trm_executor_prepare(trm_executor_args *args)
         trm_warn("%s; it runs unbound", err.text);
     set_limits(args);
     trm_environment_enter();
+    if (args->slots)
+        trm_slots_enter(args->slots, args->place.executor);
     trm_channels_keep_only(&args->channels, args->place.executor);
 }
 

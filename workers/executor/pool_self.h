@@ -4,6 +4,7 @@
 
 #include "workers/executor/pool.h"
 #include "workers/executor/pool_wire.h"
+#include "workers/executor/slots.h"
 #include "workers/executor/supervisor.h"
 
 #include <stdio.h>
@@ -36,6 +37,7 @@ struct trm_pool {
     trm_scratch scratch;
     const char *output_dir; /* borrowed, of the job */
     trm_channels channels;
+    trm_slots slots;
     trm_topology *topology;
     trm_pool_member *member;
     int *order_fds; /* the executors' ends; only until the supervisor is forked */

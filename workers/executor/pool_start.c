@@ -70,7 +70,12 @@ static trm_status take_cores(trm_pool *self, const trm_spec *spec, uint32_t loca
     if (self->executors > TRM_EXECUTORS_MAX)
         return trm_err_set(err, TRM_EUSAGE, "%u executors exceed the limit of %u", self->executors,
                            TRM_EXECUTORS_MAX);
-    return TRM_OK;
+    status = trm_slots_init(&self->slots, local_rank, local_ranks, spec->gpus, err);
+    bool limited =
+        spec->executors || spec->executor_cores; /* else the GPUs decide, even if they outnumber the cores */
+    if (status == TRM_OK && spec->gpus && (!limited || self->slots.groups < self->executors))
+        self->executors = self->slots.groups;
+    return status;
 }
 
 /* How much an executor may map under `ulimit -v`. The other half is for libraries, stacks and the kernel. */
@@ -93,6 +98,9 @@ static trm_status take_memory(trm_pool *self, const trm_spec *spec, uint32_t loc
     if (!spec->executors && most && most < self->executors) /* many cores and little memory: a container */
         self->executors = (unsigned)most;
     trm_topology_divide(self->topology, self->executors);
+    unsigned cores = trm_topology_cores(self->topology) / self->executors;
+    self->slots.cores = cores + !cores;
+    self->slots.starts_mpi = spec->farm;
     self->executor_memory_bytes = spec->command_bytes ? spec->command_bytes : own / self->executors;
     if (!spec->command_bytes && self->executor_memory_bytes > address_space_bytes())
         self->executor_memory_bytes = address_space_bytes();
@@ -175,6 +183,7 @@ static trm_status fork_supervisor(trm_pool *self, const trm_spec *spec, const tr
         .spec = spec,
         .ops = ops,
         .topology = self->topology,
+        .slots = &self->slots,
         .scratch = &self->scratch,
         .channels = self->channels,
         .executors = self->executors,

@@ -200,6 +200,7 @@ static _Noreturn void become_executor(supervisor *self, unsigned index, int outp
                   .memory_bytes = args->executor_memory_bytes},
         .ops = args->ops,
         .topology = args->topology,
+        .slots = args->slots,
         .grain = (trm_grain)args->spec->bind,
         .channels = args->channels,
         .generation = self->children[index].generation,

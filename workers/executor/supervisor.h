@@ -21,6 +21,7 @@ typedef struct trm_supervisor_args {
     const trm_spec *spec;
     const trm_executor_ops *ops;
     const trm_topology *topology;
+    const struct trm_slots *slots;
     const trm_scratch *scratch;
     trm_channels channels;
     unsigned executors;

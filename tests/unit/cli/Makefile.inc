@@ -1,8 +1,6 @@
 # The unit tests of cli/.
 cli_tests =
 cli_tests += tests/unit/cli/test_gen
-cli_tests += tests/unit/cli/test_each_command
-tests_unit_cli_test_each_command_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_run_command
 cli_tests += tests/unit/cli/test_run_command
 tests_unit_cli_test_run_command_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_launch,--wrap=trm_rank_run,--wrap=poll
 tests_unit_cli_test_run_command_LDFLAGS += -Wl,--wrap=trm_metrics_begin,--wrap=trm_metrics_end,--wrap=trm_kernel_open

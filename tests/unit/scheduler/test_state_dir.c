@@ -620,6 +620,8 @@ static void write_identity_of(place *self, uint32_t version, const char *release
     trm_put_string(&file, release);
     trm_put_string(&file, self->output);
     trm_identity_encode(&self->submission.identity, &file);
+    trm_put_u64(&file, self->submission.identity.params_hash);
+    trm_put_u64(&file, 0);
     trm_put_u32(&file, trm_crc32c(0, file.data, file.len));
     temp_tree_file(&self->tree, "out/.trireme/identity", file.data, file.len);
     trm_writer_close(&file);

@@ -1,0 +1,69 @@
+/* The command line of `trireme each`: its own options, which are GNU parallel's, those of `trireme run`, the
+ * command and the sources of values.
+ *
+ *     [OPTION…] [COMMAND WORD…] [::: VALUE… | :::: FILE…]…       as in GNU parallel
+ *     [OPTION…] COMMAND OPTION… [::: VALUE… | :::: FILE…]…       a command of one argument
+ *
+ * What follows a command's first argument is options if that argument has a blank or a '{' and an option
+ * comes next, or if it is all known options and -o is among them. */
+#ifndef TRM_CLI_ARGS_FARM_OPTIONS_H
+#define TRM_CLI_ARGS_FARM_OPTIONS_H
+
+#include "runtime/base/status.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define TRM_FARM_SOURCES_MAX 64u
+
+typedef enum trm_mark_kind {
+    TRM_MARK_VALUE,     /* {} */
+    TRM_MARK_STEM,      /* {.} */
+    TRM_MARK_BASE,      /* {/} */
+    TRM_MARK_DIR,       /* {//} */
+    TRM_MARK_BASE_STEM, /* {/.} */
+    TRM_MARK_NUMBER,    /* {#} */
+    TRM_MARK_SLOT,      /* {%} */
+    TRM_MARK_KINDS
+} trm_mark_kind;
+
+typedef struct trm_farm_source {
+    const char *file; /* "-": standard input; NULL: `words` */
+    char **words;
+    unsigned words_count;
+    bool linked; /* goes in step with the source before */
+} trm_farm_source;
+
+/* Strings point into argv, except for `command` and the array `run`. */
+typedef struct trm_farm_options {
+    char *command; /* its words joined by blanks; "": the values are the commands */
+    trm_farm_source source[TRM_FARM_SOURCES_MAX];
+    unsigned sources;
+    const char **run; /* the arguments for `trireme run` */
+    int run_count;
+
+    const char *mark[TRM_MARK_KINDS];  /* spellings of the placeholders */
+    const char *list_mark, *file_mark; /* ":::" and "::::" */
+    const char *delimiter, *last_value, *colsep, *results, *shell, *jobs, *halt, *timeout;
+    uint32_t per_command; /* -N; UINT32_MAX: not given */
+    uint32_t tries;       /* --retries; 0: not given */
+    bool null, header, link, skip_empty, tag, dry_run, finished, keep_order;
+    bool has_output, help;
+} trm_farm_options;
+
+/* argv[0] is the command's name. Errors: TRM_EUSAGE, TRM_ENOMEM. Close `self` even after a failure. */
+trm_status trm_farm_options_read(trm_farm_options *self, int argc, char **argv, trm_err *err);
+void trm_farm_options_close(trm_farm_options *self);
+void trm_farm_options_print(bool brief);
+
+typedef struct trm_farm_halt {
+    uint64_t count; /* 0: never */
+    const char *on; /* "fail", "success" or "done" */
+    bool now;
+} trm_farm_halt;
+
+/* These convert the text of --halt, for a farm of `commands`, and that of -j. Errors: TRM_EUSAGE. */
+trm_status trm_farm_halt_read(trm_farm_halt *out, const char *text, uint64_t commands, trm_err *err);
+trm_status trm_farm_jobs_read(unsigned *out, const char *text, unsigned processors, trm_err *err);
+
+#endif

@@ -1,0 +1,18 @@
+/* Writes the list of a farm's pass (jobs/farm/farm_files.h). */
+#ifndef TRM_CLI_FARM_FARM_LIST_H
+#define TRM_CLI_FARM_FARM_LIST_H
+
+#include "cli/farm/farm_template.h"
+
+typedef struct trm_farm_listed {
+    uint64_t tasks;
+    uint64_t done; /* commands with a success from an earlier pass */
+    uint64_t hash; /* of the commands, without those successes */
+} trm_farm_listed;
+
+/* Writes DIR/PASS.list durably. Each success in the passes from `since` on is given to one command with the
+ * same words. Errors: TRM_EUSAGE if the list is too large, TRM_EIO, TRM_ENOSPACE, TRM_ENOMEM. */
+trm_status trm_farm_list_write(trm_farm_listed *out, const char *dir, uint32_t pass, uint32_t since,
+                               trm_farm_template *commands, trm_err *err);
+
+#endif

@@ -1,0 +1,257 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/farm/farm_values.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define VALUE_BYTES_MAX (128u << 10) /* Linux's limit for one argument */
+#define SPELLING_BYTES 256u
+
+/* Replaces \t, \n, \r and \0, keeps other backslashes, and returns the length. */
+static size_t unescape(const char *text, char out[SPELLING_BYTES])
+{
+    static const char letters[] = "tnr0", bytes[] = "\t\n\r";
+    size_t len = 0;
+    for (; *text && len + 2 < SPELLING_BYTES; text++) {
+        const char *letter = *text == '\\' && text[1] ? strchr(letters, text[1]) : NULL;
+        if (*text == '\\' && text[1] && !letter)
+            out[len++] = *text++;
+        out[len++] = letter ? bytes[letter - letters] : *text;
+        text += letter != NULL;
+    }
+    out[len] = 0;
+    return len;
+}
+
+/* ---- Reading the lists ----------------------------------------------------------------------------- */
+
+static uint64_t values_count(const trm_farm_values *self)
+{
+    return self->starts.len / sizeof(uint32_t);
+}
+
+static trm_status too_long(trm_err *err)
+{
+    return trm_err_set(err, TRM_EUSAGE,
+                       "a farm takes up to %u commands and %lu MiB of values: split the list, or give "
+                       "several values to each command with -N",
+                       TRM_FARM_COMMANDS_MAX, TRM_FARM_LISTS_BYTES_MAX >> 20);
+}
+
+/* TRM_EOF: this value ends its list. `number` counts from 1. */
+static trm_status add_value(trm_farm_values *self, trm_span value, uint64_t number, trm_err *err)
+{
+    const trm_farm_options *options = self->options;
+    size_t blanks = 0;
+    if (options->last_value && strlen(options->last_value) == value.len &&
+        !memcmp(options->last_value, value.at, value.len))
+        return TRM_EOF;
+    if (memchr(value.at, 0, value.len))
+        return trm_err_set(err, TRM_EUSAGE,
+                           "value %" PRIu64 " contains a zero byte: give -0 for the output of find -print0",
+                           number);
+    if (value.len >= VALUE_BYTES_MAX)
+        return trm_err_set(err, TRM_EUSAGE,
+                           "value %" PRIu64 " has %zu bytes: a command takes no more than %u", number,
+                           value.len, VALUE_BYTES_MAX - 1);
+    while (blanks < value.len && strchr(" \t", value.at[blanks]))
+        blanks++;
+    if (options->skip_empty && blanks == value.len)
+        return TRM_OK;
+    if (self->text.len + value.len >= TRM_FARM_LISTS_BYTES_MAX)
+        return too_long(err);
+    trm_put_u32(&self->starts, (uint32_t)self->text.len);
+    trm_put_bytes(&self->text, value.at, value.len);
+    trm_put_u8(&self->text, 0);
+    return trm_writer_ok(&self->text) && trm_writer_ok(&self->starts)
+               ? TRM_OK
+               : trm_err_set(err, TRM_ENOMEM, "no memory for the values");
+}
+
+static trm_status read_file(trm_writer *out, const char *file, trm_err *err)
+{
+    char piece[65536];
+    bool is_input = strcmp(file, "-") == 0;
+    if (is_input && isatty(STDIN_FILENO))
+        return trm_err_set(err, TRM_EUSAGE,
+                           "no values: give them after ::: or on standard input, one per line");
+    int fd = is_input ? STDIN_FILENO : open(file, O_RDONLY | O_CLOEXEC);
+    ssize_t got = -1;
+    while (fd >= 0 && out->len < TRM_FARM_LISTS_BYTES_MAX && trm_writer_ok(out) &&
+           ((got = read(fd, piece, sizeof piece)) > 0 || (got < 0 && errno == EINTR)))
+        trm_put_bytes(out, piece, got > 0 ? (size_t)got : 0);
+    int error = errno;
+    if (fd >= 0 && !is_input)
+        close(fd);
+    if (got < 0)
+        return is_input ? trm_err_errno(err, TRM_EINPUT, error, "standard input cannot be read")
+                        : trm_err_errno(err, TRM_EINPUT, error, "the list '%.400s' cannot be read", file);
+    if (!trm_writer_ok(out))
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the values");
+    return got ? too_long(err) : TRM_OK;
+}
+
+/* Lines may have a byte order mark, and end with LF, CRLF or CR. Other delimiters are taken as they are. */
+static trm_status split_values(trm_farm_values *self, const char *at, const char *end, trm_err *err)
+{
+    const trm_farm_options *options = self->options;
+    char delimiter[SPELLING_BYTES];
+    size_t len = unescape(options->null ? "\\0" : options->delimiter ? options->delimiter : "\\n", delimiter);
+    bool lines = !options->null && !options->delimiter;
+    if (!len)
+        return trm_err_set(err, TRM_EUSAGE, "the delimiter is empty");
+    if (lines && end - at >= 2 && (!memcmp(at, "\xff\xfe", 2) || !memcmp(at, "\xfe\xff", 2)))
+        return trm_err_set(
+            err, TRM_EUSAGE,
+            "the list of values is UTF-16: save it as UTF-8, or pipe it through iconv -f UTF-16");
+    if (lines && end - at >= 3 && !memcmp(at, "\xef\xbb\xbf", 3))
+        at += 3;
+    if (lines && !memchr(at, '\n', (size_t)(end - at)))
+        delimiter[0] = '\r';
+    trm_status status = TRM_OK;
+    for (uint64_t number = 1; at < end && status == TRM_OK; number++) {
+        const char *next = memmem(at, (size_t)(end - at), delimiter, len);
+        trm_span value = {at, (size_t)((next ? next : end) - at)};
+        value.len -= lines && value.len && at[value.len - 1] == '\r';
+        status = add_value(self, value, number, err);
+        at = next ? next + len : end;
+    }
+    return status;
+}
+
+static trm_status read_list(trm_farm_values *self, const trm_farm_source *source, trm_err *err)
+{
+    trm_writer file = {0};
+    trm_status status = source->file ? read_file(&file, source->file, err) : TRM_OK;
+    if (status == TRM_OK && file.len)
+        status = split_values(self, (const char *)file.data, (const char *)file.data + file.len, err);
+    for (unsigned i = 0; i < source->words_count && status == TRM_OK; i++)
+        status = add_value(self, (trm_span){source->words[i], strlen(source->words[i])}, i + 1, err);
+    trm_writer_close(&file);
+    return status == TRM_EOF ? TRM_OK : status;
+}
+
+/* ---- Combinations ------------------------------------------------------------------------------------- */
+
+static bool add_column(trm_farm_row *row, const char *at, size_t len)
+{
+    if (row->count == row->room) {
+        trm_span *more = realloc(row->at, (2 * row->room + 8) * sizeof *more);
+        if (!more)
+            return false;
+        row->at = more;
+        row->room = 2 * row->room + 8;
+    }
+    row->at[row->count++] = (trm_span){at, len};
+    return true;
+}
+
+/* Columns lose the blanks around them, as in GNU parallel. */
+static bool add_columns(const trm_farm_values *self, uint64_t value, trm_farm_row *row)
+{
+    const char *at =
+        (const char *)self->text.data + trm_load_u32(self->starts.data + value * sizeof(uint32_t));
+    if (!self->splits)
+        return add_column(row, at, strlen(at));
+    for (bool more = true; more;) {
+        regmatch_t found = {0};
+        more = regexec(&self->colsep, at, 1, &found, 0) == 0 && found.rm_eo > found.rm_so;
+        const char *begin = at, *end = more ? at + found.rm_so : at + strlen(at);
+        while (begin < end && strchr(" \t", *begin))
+            begin++;
+        while (begin < end && strchr(" \t", end[-1]))
+            end--;
+        if (!add_column(row, begin, (size_t)(end - begin)))
+            return false;
+        at += more ? found.rm_eo : 0;
+    }
+    return true;
+}
+
+/* The last list changes fastest. Lists joined by '+' end with the shortest, those of --link with the longest.
+ */
+static trm_status count_combinations(trm_farm_values *self, trm_err *err)
+{
+    const trm_farm_options *options = self->options;
+    uint64_t per_command =
+        options->per_command && options->per_command != UINT32_MAX ? options->per_command : 1;
+    self->combinations = 1;
+    for (unsigned end = options->sources, begin; end > 0; end = begin) {
+        uint64_t steps = self->list[end - 1].count;
+        for (begin = end - 1; begin > 0 && (options->link || options->source[begin].linked); begin--) {
+            uint64_t count = self->list[begin - 1].count;
+            steps = !count || !steps ? 0 : options->link == (count > steps) ? count : steps;
+        }
+        for (unsigned i = begin; i < end; i++) {
+            self->list[i].period = self->combinations;
+            self->list[i].steps = steps;
+        }
+        if (__builtin_mul_overflow(self->combinations, steps, &self->combinations))
+            return too_long(err);
+    }
+    self->commands = self->combinations / per_command + (self->combinations % per_command != 0);
+    return self->commands > TRM_FARM_COMMANDS_MAX ? too_long(err) : TRM_OK;
+}
+
+static trm_status take_colsep(trm_farm_values *self, trm_err *err)
+{
+    char pattern[SPELLING_BYTES];
+    if (!self->options->colsep)
+        return TRM_OK;
+    unescape(self->options->colsep, pattern);
+    if (strcmp(pattern, "|") == 0)
+        memcpy(pattern, "[|]", sizeof "[|]");
+    self->splits = regcomp(&self->colsep, pattern, REG_EXTENDED) == 0;
+    if (!self->splits || regexec(&self->colsep, "", 0, NULL, 0) == 0)
+        return trm_err_set(
+            err, TRM_EUSAGE,
+            "--colsep '%.80s' must be an extended regular expression that matches at least one character",
+            self->options->colsep);
+    return TRM_OK;
+}
+
+trm_status trm_farm_values_read(trm_farm_values *self, const trm_farm_options *options, trm_err *err)
+{
+    *self = (trm_farm_values){.options = options};
+    trm_status status = take_colsep(self, err);
+    for (unsigned i = 0; i < options->sources && status == TRM_OK; i++) {
+        self->list[i].first = values_count(self);
+        status = read_list(self, &options->source[i], err);
+        self->list[i].count = values_count(self) - self->list[i].first;
+    }
+    for (unsigned i = 0; i < options->sources && status == TRM_OK && options->header; i++) {
+        if (!self->list[i].count)
+            continue;
+        self->list[i].count--;
+        if (!add_columns(self, self->list[i].first++, &self->names))
+            status = trm_err_set(err, TRM_ENOMEM, "no memory for the values");
+    }
+    return status == TRM_OK ? count_combinations(self, err) : status;
+}
+
+void trm_farm_values_close(trm_farm_values *self)
+{
+    if (self->splits)
+        regfree(&self->colsep);
+    trm_writer_close(&self->text);
+    trm_writer_close(&self->starts);
+    free(self->names.at);
+}
+
+bool trm_farm_values_row(const trm_farm_values *self, uint64_t command, trm_farm_row *row)
+{
+    uint64_t count = self->options->per_command == UINT32_MAX ? 1 : self->options->per_command;
+    row->count = 0;
+    for (uint64_t at = command * count; at < (command + 1) * count && at < self->combinations; at++)
+        for (unsigned i = 0; i < self->options->sources; i++) {
+            uint64_t step = at / self->list[i].period % self->list[i].steps;
+            if (!add_columns(self, self->list[i].first + step % self->list[i].count, row))
+                return false;
+        }
+    return true;
+}

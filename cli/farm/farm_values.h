@@ -1,0 +1,51 @@
+/* A farm's lists of values, and the combination of them that each command gets. Combinations are computed
+ * when asked for, so memory grows with the lists, not with their product. */
+#ifndef TRM_CLI_FARM_FARM_VALUES_H
+#define TRM_CLI_FARM_FARM_VALUES_H
+
+#include "cli/args/farm_options.h"
+#include "runtime/base/bytes.h"
+
+#include <regex.h>
+
+#define TRM_FARM_COMMANDS_MAX 10000000u
+#define TRM_FARM_LISTS_BYTES_MAX (256ul << 20)
+
+typedef struct trm_span {
+    const char *at;
+    size_t len;
+} trm_span;
+
+/* The values of one command: {1} is at[0]. */
+typedef struct trm_farm_row {
+    trm_span *at;
+    size_t count, room;
+} trm_farm_row;
+
+typedef struct trm_farm_values {
+    const trm_farm_options *options;
+    uint64_t commands;
+    trm_farm_row names; /* of the columns, with --header */
+
+    /* Private. */
+    trm_writer text;   /* every value, with a zero byte */
+    trm_writer starts; /* a u32 for each: where it begins in `text` */
+    struct {
+        uint64_t first, count;  /* in `starts` */
+        uint64_t period, steps; /* its value changes every `period` combinations, and repeats after `steps` */
+    } list[TRM_FARM_SOURCES_MAX];
+    uint64_t combinations;
+    bool splits;
+    regex_t colsep;
+} trm_farm_values;
+
+/* Reads all lists. Borrows `options`. Errors: TRM_EUSAGE, TRM_EINPUT, TRM_ENOMEM. Close `self` even after
+ * one. */
+trm_status trm_farm_values_read(trm_farm_values *self, const trm_farm_options *options, trm_err *err);
+void trm_farm_values_close(trm_farm_values *self);
+
+/* Sets `row`, which began as zeros, to the values of a command; they point into `self`. The caller frees
+ * row->at. Returns false if out of memory. */
+bool trm_farm_values_row(const trm_farm_values *self, uint64_t command, trm_farm_row *row);
+
+#endif

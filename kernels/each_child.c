@@ -1,0 +1,152 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "each_child.h"
+#include "program.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PIECE_BYTES (64u << 10)
+#define KILL_NS 5000000000ll /* after SIGTERM */
+#define SHELL_WORDS 4u
+
+typedef struct child {
+    program running;
+    const char *tag;
+    each_saved *saved;
+    bool mid_line[2];
+    int64_t signal_ns; /* when the next signal is due; 0: never */
+    int sent;          /* the last one; 0: none */
+} child;
+
+/* Returns 0 or an errno. A shell gets what cannot be executed: it has built-ins, and reports missing
+ * programs. */
+static int start(child *self, const trm_farm_command *command)
+{
+    const char **words = calloc(SHELL_WORDS + command->words_count + 1, sizeof *words), *at = command->words;
+    if (!words)
+        return ENOMEM;
+    memcpy(words, (const char *[]){"/bin/sh", "-c", "\"$@\"", "sh"}, SHELL_WORDS * sizeof *words);
+    for (size_t i = 0; i < command->words_count; i++, at += strlen(at) + 1)
+        words[SHELL_WORDS + i] = at;
+    int error =
+        command->words_count ? program_begin(&self->running, (char **)(words + SHELL_WORDS), false) : ENOENT;
+    if (error)
+        error = program_begin(&self->running, (char **)words, false);
+    free(words);
+    return error;
+}
+
+static bool save_bytes(each_saved *self, unsigned stream, const char *bytes, size_t len)
+{
+    if (len && self->fd[stream] < 0)
+        self->fd[stream] =
+            trm_farm_open_of(self->dir, self->by, stream ? "err" : "out", O_WRONLY | O_CREAT | O_TRUNC);
+    self->len[stream] += len;
+    return !len || (self->fd[stream] >= 0 && trm_farm_write(self->fd[stream], bytes, len));
+}
+
+static bool save(child *self, unsigned stream, const char *bytes, size_t len)
+{
+    if (!self->tag[0] || !len)
+        return save_bytes(self->saved, stream, bytes, len);
+    char *tagged = NULL;
+    size_t tagged_len = 0;
+    FILE *out = open_memstream(&tagged, &tagged_len);
+    if (!out)
+        return false;
+    for (size_t at = 0; at < len; at++) {
+        if (!self->mid_line[stream])
+            fputs(self->tag, out);
+        fputc_unlocked(bytes[at], out);
+        self->mid_line[stream] = bytes[at] != '\n';
+    }
+    bool good = fclose(out) == 0 && save_bytes(self->saved, stream, tagged, tagged_len);
+    free(tagged);
+    return good;
+}
+
+static bool say(child *self, const char *words)
+{
+    return save(self, 1, words, strlen(words));
+}
+
+static void keep_time(child *self)
+{
+    if (!self->signal_ns || program_now_ns() < self->signal_ns || (self->running.ended && !self->sent))
+        return;
+    self->sent = self->sent ? SIGKILL : SIGTERM;
+    self->signal_ns = self->sent == SIGTERM ? program_now_ns() + KILL_NS : 0;
+    program_signal(&self->running, self->sent);
+}
+
+/* Output goes through pipes: a command that opens /dev/stdout would truncate a file. */
+static each_ending attend(child *self, bool (*must_stop)(void))
+{
+    static char piece[PIECE_BYTES];
+    program *running = &self->running;
+    bool watches = self->signal_ns || must_stop; /* also a command that has closed its output */
+    while (running->fd[1] >= 0 || running->fd[2] >= 0 || (watches && !running->ended)) {
+        bool ready[3];
+        program_wait(running, false, ready);
+        for (int i = 1; i < 3; i++)
+            if (ready[i] &&
+                !save(self, (unsigned)i - 1, piece, program_take(running, i, piece, sizeof piece)))
+                return EACH_UNSAVED;
+        keep_time(self);
+        if (must_stop && !running->ended && must_stop())
+            return EACH_STOPPED;
+    }
+    return EACH_ENDED;
+}
+
+static double wall_seconds(void)
+{
+    struct timespec time;
+    clock_gettime(CLOCK_REALTIME, &time);
+    return (double)time.tv_sec + (double)time.tv_nsec * 1e-9;
+}
+
+static each_ending finish(child *self, each_ending ending, trm_farm_result *result)
+{
+    int error = errno;
+    if (ending != EACH_ENDED)
+        program_signal(&self->running, SIGKILL);
+    int status = program_end(&self->running);
+    result->status = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
+    result->signal = WIFSIGNALED(status) ? WTERMSIG(status) : self->sent; /* it may exit 0 after a timeout */
+    bool left = program_kill_rest(&self->running, self->sent == SIGTERM ? self->signal_ns : 0);
+    errno = error;
+    if (ending != EACH_ENDED)
+        return ending;
+    if (left && (self->sent || trm_farm_succeeded(result)))
+        result->signal = SIGKILL;
+    if (self->sent)
+        return say(self, "trireme: the command ran out of time\n") ? ending : EACH_UNSAVED;
+    return !left || say(self, "trireme: " PROGRAM_REST_KILLED "\n") ? ending : EACH_UNSAVED;
+}
+
+each_ending each_child_run(trm_farm_command *command, each_saved *saved, double limit_s,
+                           bool (*must_stop)(void))
+{
+    int64_t began_ns = program_now_ns();
+    child self = {.tag = command->tag,
+                  .saved = saved,
+                  .signal_ns = limit_s > 0 ? began_ns + (int64_t)(limit_s * 1e9) : 0};
+    trm_farm_result *result = &command->result;
+    *result = (trm_farm_result){
+        .by = saved->by, .at = {saved->len[0], saved->len[1]}, .status = 127, .began = wall_seconds()};
+    gethostname(result->host, sizeof result->host - 1);
+    int error = start(&self, command);
+    each_ending ending = EACH_ENDED;
+    if (!error)
+        ending = finish(&self, attend(&self, must_stop), result);
+    else if (!say(&self, "trireme: cannot start the command: ") || !say(&self, strerror(error)) ||
+             !say(&self, "\n"))
+        ending = EACH_UNSAVED;
+    result->seconds = (double)(program_now_ns() - began_ns) * 1e-9;
+    for (unsigned i = 0; i < 2; i++)
+        result->len[i] = saved->len[i] - result->at[i];
+    return ending;
+}

@@ -1,0 +1,26 @@
+/* Runs one command of a farm, and saves what it prints. */
+#ifndef TRM_KERNELS_EACH_CHILD_H
+#define TRM_KERNELS_EACH_CHILD_H
+
+#include "jobs/farm/farm_files.h"
+
+/* The files of one attempt. A stream's file is created when a command first prints to it. */
+typedef struct each_saved {
+    const char *dir;
+    trm_farm_attempt by;
+    int fd[2];       /* -1: not created yet */
+    uint64_t len[2]; /* bytes written */
+} each_saved;
+
+typedef enum each_ending {
+    EACH_ENDED,   /* command->result is set, apart from its number and key */
+    EACH_STOPPED, /* killed because `must_stop` said so; it has no result */
+    EACH_UNSAVED  /* its output could not be saved: see errno */
+} each_ending;
+
+/* `limit_s`: 0 for none. `must_stop` is asked several times per second, and may be NULL. Any process that the
+ * command leaves behind in this process's group is killed, and the command then counts as failed. */
+each_ending each_child_run(trm_farm_command *command, each_saved *saved, double limit_s,
+                           bool (*must_stop)(void));
+
+#endif
