@@ -7,33 +7,28 @@ EXTRA_PROGRAMS += tests/bench/bench_raft
 EXTRA_PROGRAMS += tests/bench/bench_kernel
 tests_bench_bench_kernel_LDFLAGS = $(kernel_host_ldflags)
 
-# What whole jobs are measured against: hand-written, without the library; checked by the
-# test suite.
-check_PROGRAMS += tests/bench/count_two
-tests_bench_count_two_LDADD =
-check_PROGRAMS += tests/bench/radix_two
-tests_bench_radix_two_LDADD =
-check_PROGRAMS += tests/bench/rank_two
-tests_bench_rank_two_LDADD =
-check_PROGRAMS += tests/bench/peak_memory
+# What `make bench` needs.
+EXTRA_PROGRAMS += tests/bench/peak_memory tests/bench/peers/digest tests/bench/peers/make_input tests/bench/peers/measure
 tests_bench_peak_memory_LDADD =
-check_PROGRAMS += tests/bench/empty_mpi
-tests_bench_empty_mpi_CPPFLAGS = $(AM_CPPFLAGS) $(MPI_CFLAGS)
-tests_bench_empty_mpi_LDADD = $(MPI_LIBS)
-check_LTLIBRARIES += tests/bench/kernel_empty.la
+tests_bench_peers_digest_LDADD =
+tests_bench_peers_make_input_LDADD =
+tests_bench_peers_measure_LDADD =
+bench_kernels = tests/bench/kernel_empty.la tests/bench/kernel_paced.la tests/bench/kernel_steps.la
+bench_kernels += tests/bench/peers/groupsum.la tests/bench/peers/kmers.la tests/bench/peers/stations.la
+check_LTLIBRARIES += $(bench_kernels)
 tests_bench_kernel_empty_la_LDFLAGS = $(test_kernel_flags)
-check_LTLIBRARIES += tests/bench/kernel_paced.la
 tests_bench_kernel_paced_la_LDFLAGS = $(test_kernel_flags)
-check_LTLIBRARIES += tests/bench/kernel_textrank.la
-tests_bench_kernel_textrank_la_LDFLAGS = $(test_kernel_flags)
-check_LTLIBRARIES += tests/bench/kernel_steps.la
 tests_bench_kernel_steps_la_LDFLAGS = $(test_kernel_flags)
+tests_bench_peers_groupsum_la_LDFLAGS = $(test_kernel_flags)
+tests_bench_peers_kmers_la_LDFLAGS = $(test_kernel_flags)
+tests_bench_peers_stations_la_LDFLAGS = $(test_kernel_flags)
 
 # What docs/performance.md shows; tests/bench/bench.sh says how to measure less.
 EXTRA_DIST += tests/bench/bench.sh tests/bench/bench_failover.sh
-bench_needs = $(bin_PROGRAMS) $(kernel_LTLIBRARIES) tests/bench/kernel_empty.la tests/bench/kernel_paced.la tests/bench/kernel_textrank.la
-bench_needs += tests/bench/count_two$(EXEEXT) tests/bench/radix_two$(EXEEXT) tests/bench/rank_two$(EXEEXT)
-bench_needs += tests/bench/kernel_steps.la tests/bench/peak_memory$(EXEEXT) tests/bench/empty_mpi$(EXEEXT)
+EXTRA_DIST += tests/bench/peers/compare.py tests/bench/peers/workloads.py
+EXTRA_DIST += tests/bench/peers/with_polars.py tests/bench/peers/with_spark.py
+bench_needs = $(bin_PROGRAMS) $(kernel_LTLIBRARIES) $(bench_kernels) tests/bench/peak_memory$(EXEEXT)
+bench_needs += tests/bench/peers/digest$(EXEEXT) tests/bench/peers/make_input$(EXEEXT) tests/bench/peers/measure$(EXEEXT)
 bench_needs += tests/bench/bench_raft$(EXEEXT) tests/bench/bench_log$(EXEEXT)
 bench: $(bench_needs)
 	@srcdir='$(srcdir)' builddir=. CC='$(CC)' $(srcdir)/tests/bench/bench.sh

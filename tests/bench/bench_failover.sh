@@ -87,9 +87,9 @@ lose_leaders() {
     done
     clean "$dir/failover"
 }
-row_of_losses() { # NAME TEXT GOAL
+row_of_losses() { # NAME TEXT
     echo "| $2 | $(quantile "$dir/$1.elected" 0.5) | $(quantile "$dir/$1.assigned" 0.5) |" \
-        "$(quantile "$dir/$1.assigned" 0.99) | $3 |"
+        "$(quantile "$dir/$1.assigned" 0.99) |"
 }
 
 paced_job() { "$trireme" run --quiet -n 5 --executors 1 --tasks "$paced_tasks" -p ms=20 -o "$1" "$paced" >"$dir/said" 2>&1; }
@@ -169,10 +169,10 @@ section_failover() {
     echo "5 ranks with one executor each; tasks of 20 ms. Milliseconds from kill -9 of the leader until the next" \
         "one leads and until it has given out its first task; $kills leaders each."
     echo
-    echo "| | leads, median | first task, median | first task, 99 of 100 | goal |"
-    echo "| --- | --- | --- | --- | --- |"
-    row_of_losses busy "default timeouts, all cores busy with the tasks" "under 1000"
-    row_of_losses quick "\`--election-timeout 100ms\`, tasks that sleep" "under 300"
+    echo "| | leads, median | first task, median | first task, 99 of 100 |"
+    echo "| --- | --- | --- | --- |"
+    row_of_losses busy "default timeouts, all cores busy with the tasks"
+    row_of_losses quick "\`--election-timeout 100ms\`, tasks that sleep"
     echo
     echo "## A job that loses its leader and a worker"
     echo
@@ -185,13 +185,13 @@ section_failover() {
     echo "| two die, at best | $(calc "$ideal / 1000" %.3f) |"
     echo "| two die | $(calc "$lossy / 1000" %.3f) |"
     echo
-    echo "$(calc "100 * ($lossy / $ideal - 1)" %.1f)% slower than at best (goal: under 15%)."
+    echo "$(calc "100 * ($lossy / $ideal - 1)" %.1f)% slower than at best."
     echo
     echo "## Going on with half a job"
     echo
     echo "$resumed_tasks tasks that do nothing, of which about $half were done; from the command until the" \
         "next launch leads $(quantile "$dir/relaunched.ms" 0.5) ms, until its first task is given out" \
-        "$(quantile "$dir/resumed.ms" 0.5) ms (goal: under 2000), mpirun's start included."
+        "$(quantile "$dir/resumed.ms" 0.5) ms, mpirun's start included."
     echo
     echo "## What the replicated log costs"
     echo

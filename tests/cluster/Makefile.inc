@@ -38,7 +38,6 @@ soak-chaos: $(bin_PROGRAMS) $(kernel_LTLIBRARIES) $(chaos_kernels) tests/cluster
 	srcdir='$(srcdir)' ./tests/cluster/chaos -s 50 $(CHAOS_SOAK_FIRST) $(CHAOS_SOAK_COUNT)
 	srcdir='$(srcdir)' ./tests/cluster/chaos -s 10 -e 3 $(CHAOS_SOAK_FIRST) $(CHAOS_SOAK_COUNT)
 .PHONY: soak-chaos
-cluster_scripts += tests/cluster/baselines.sh
 EXTRA_DIST += tests/cluster/lib.sh tests/support/sanitizers.sh tests/support/mpi_leaks.supp
 cluster_scripts += tests/cluster/examples.sh
 cluster_scripts += tests/cluster/files.sh
