@@ -5,6 +5,7 @@
 
 #include "jobs/plan/text_encoding.h"
 #include "runtime/base/crc32c.h"
+#include "runtime/os/background.h"
 #include "runtime/os/file_calls.h"
 
 #include <errno.h>
@@ -58,6 +59,8 @@ ssize_t trm_input_file_read(int fd, void *out, size_t bytes, uint64_t offset)
 {
     unsigned tries = 0;
     size_t done = 0;
+    trm_blocking("read", NULL); /* a long scan of one file is progress */
+    trm_file_call_progress();
     while (done < bytes) { /* callers take a short read for the end of the file */
         ssize_t got = pread(fd, (char *)out + done, bytes - done, (off_t)(offset + done));
         if (got == 0)

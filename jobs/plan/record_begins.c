@@ -92,7 +92,7 @@ static trm_status count_before(void *context, uint32_t task, trm_err *err)
     const begins *self = context;
     trm_piece piece, before;
     const trm_record_form *form = task ? place_of(self->plan, task, &piece) : NULL;
-    if (!form || form->form != TRM_FORM_LINES)
+    if (!form || form->form != TRM_FORM_LINES || form->size == 1) /* every line begins a record of one line */
         return TRM_OK;
     bool follows = place_of(self->plan, task - 1, &before) && before.file == piece.file;
     window *on = open_window(piece.file, follows ? before.offset - 1 : 0, piece.offset - 1);

@@ -5,6 +5,7 @@
 #include "jobs/plan/input_names.h"
 #include "jobs/plan/inputs.h"
 #include "runtime/base/diag.h"
+#include "runtime/os/background.h"
 #include "tests/support/pack.h"
 #include "tests/support/one_failure.h"
 #include "tests/support/temp_tree.h"
@@ -485,6 +486,39 @@ static void a_failed_call_moves_no_task(void **state)
     }
 }
 
+/* The coordinator takes a planner that starts no file call for --io-timeout to be hung. */
+static void every_read_of_a_scan_counts_as_progress(void **state)
+{
+    char byte;
+    int fd = open(temp_tree_file(&tree, "scanned", "abc", 3), O_RDONLY);
+    for (uint64_t at = 0; at < 3; at++) {
+        uint64_t calls = trm_blocking_calls();
+        assert_int_equal(trm_input_file_read(fd, &byte, 1, at), 1);
+        assert_true(trm_blocking_calls() > calls);
+    }
+    close(fd);
+}
+
+static void records_of_one_line_are_not_counted(void **state)
+{
+    static char text[4u << 20];
+    uint64_t calls[2];
+    for (size_t i = 0; i < sizeof text; i++)
+        text[i] = i % 10 == 9 ? '\n' : 'x';
+    temp_tree_file(&tree, "lines", text, sizeof text);
+    spec.split_bytes = sizeof text / 2;
+    for (uint32_t lines = 1; lines <= 2; lines++) {
+        trm_plan plan;
+        metadata.source[0].form = (trm_record_form){TRM_FORM_LINES, lines, ""};
+        uint64_t before = trm_blocking_calls();
+        assert_int_equal(build(&plan, "lines"), TRM_OK);
+        calls[lines - 1] = trm_blocking_calls() - before;
+        assert_true(plan.tasks > 1 && plan.begin[1] % (10ull * lines) == 0);
+        trm_plan_close(&plan);
+    }
+    assert_true(calls[0] < calls[1]);
+}
+
 #define IN_TREE(test) cmocka_unit_test_setup_teardown(test, enter_tree, leave_tree)
 
 int main(void)
@@ -492,6 +526,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         IN_TREE(directories_with_and_without_entry_types),
         IN_TREE(patterns_and_lists),
+        IN_TREE(every_read_of_a_scan_counts_as_progress),
+        IN_TREE(records_of_one_line_are_not_counted),
         IN_TREE(a_pattern_notices_a_listing_that_breaks_off),
         IN_TREE(manifests_are_known_by_their_content),
         IN_TREE(the_jobs_own_directories_are_not_read),
