@@ -16,6 +16,7 @@
 #define DRIVER_SLOW_MS 500u
 #define SHORT_TASK_MS 20u
 #define SHORT_TASKS_PER_EXECUTOR 50u
+#define NETWORK_FULL_MS_MIN 1000u
 #define LINK_BYTES_MS 100e3 /* assumed bandwidth between hosts, in bytes per ms */
 
 /* Converts executor time to wall time by spreading it over all executors. */
@@ -414,6 +415,25 @@ static void add_short_tasks(trm_findings *self, const trm_history *history, cons
 /* ---- Between the stages
  * ------------------------------------------------------------------------------------ */
 
+/* Reports the time for which blocks queued in the network during the last launch. Returns whether it did. */
+static bool add_network(trm_findings *self, const trm_history *history)
+{
+    const trm_json_doc *doc = &history->status;
+    uint64_t full_ms =
+        history->has_status ? trm_json_get_u64(doc, trm_json_root(doc), "network_full_ms", 0) : 0;
+    if (full_ms < NETWORK_FULL_MS_MIN)
+        return false;
+    trm_finding *made = trm_findings_add(self, "network", UINT32_MAX, full_ms);
+    WHAT(made, "The network was the limit for %s: %s of pairs crossed between hosts.",
+         trm_text_ms(full_ms).is,
+         trm_text_bytes(trm_json_get_u64(doc, trm_json_root(doc), "network_bytes", 0)).is);
+    HELP(made,
+         "%sEmit less: a `.fold` or `.combine` merges the values of a key before the shuffle. Check that "
+         "MPI uses the fast network (docs/launching.md).",
+         strcmp(history->compress, "none") == 0 ? "Leave `--compress none` out. " : "");
+    return true;
+}
+
 /* Reports idle time between the last map and the first reduce. */
 static void add_shuffle(trm_findings *self, const trm_stage_sum *stage)
 {
@@ -493,6 +513,7 @@ static bool is_complete(const trm_findings *self, const trm_stage_sum *stage)
 
 void trm_findings_slow(trm_findings *self, const trm_history *history)
 {
+    bool is_network = add_network(self, history);
     for (uint32_t i = 0; i < self->stages; i++) {
         const trm_stage_sum *stage = &self->stage[i];
         if (stage->kind == TRM_STAGE_DRIVER) { /* it runs alone, between the jobs that it calls */
@@ -511,8 +532,10 @@ void trm_findings_slow(trm_findings *self, const trm_history *history)
         add_busy_hosts(self, history, stage);
         add_waiting(self, history, stage);
         add_short_tasks(self, history, stage);
-        add_shuffle(self, stage);
+        if (!is_network)
+            add_shuffle(self, stage);
     }
     add_losses(self, history);
-    add_compression(self, history);
+    if (!is_network) /* else every byte saved was worth it */
+        add_compression(self, history);
 }

@@ -334,6 +334,19 @@ static void print_stages(FILE *out, const trm_json_doc *doc, const trm_json_valu
     putc('\n', out);
 }
 
+static void print_network(FILE *out, const trm_json_doc *doc, const trm_json_value *record)
+{
+    char bytes[TRM_HUMAN_BYTES], full[32];
+    uint64_t sent = trm_json_get_u64(doc, record, "network_bytes", 0);
+    uint64_t full_s = trm_json_get_u64(doc, record, "network_full_ms", 0) / 1000;
+    if (!sent)
+        return;
+    trm_human_bytes((double)sent, bytes);
+    trm_human_seconds((double)full_s, full);
+    fprintf(out, "  network   %s between hosts%s%s\n", bytes, full_s ? "; it was the limit for " : "",
+            full_s ? full : "");
+}
+
 static void print_progress(FILE *out, const trm_json_doc *doc, const trm_json_value *record, standing now)
 {
     char in[TRM_HUMAN_BYTES], total[TRM_HUMAN_BYTES];
@@ -353,6 +366,7 @@ static void print_progress(FILE *out, const trm_json_doc *doc, const trm_json_va
     trm_human_bytes((double)bytes_total, total);
     print_longest(out, doc, record);
     fprintf(out, "  input     %s%s of %s\n", in, bytes_in > bytes_total ? " (unpacked)" : "", total);
+    print_network(out, doc, record);
     fprintf(out, "  attempts  ");
     print_number(out, doc, record, "attempts_failed");
     fprintf(out, " failed; outputs lost: ");

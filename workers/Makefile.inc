@@ -27,6 +27,7 @@ libtrm_la_SOURCES += workers/shuffle/copies.c workers/shuffle/copies.h
 libtrm_la_SOURCES += workers/shuffle/fetch.c workers/shuffle/fetch.h
 libtrm_la_SOURCES += workers/shuffle/fetch_file.c workers/shuffle/fetch_file.h
 libtrm_la_SOURCES += workers/shuffle/fetch_serve.c workers/shuffle/fetch_serve.h
+libtrm_la_SOURCES += workers/shuffle/fetch_window.c workers/shuffle/fetch_window.h
 libtrm_la_SOURCES += workers/shuffle/recover.c workers/shuffle/recover.h
 libtrm_la_SOURCES += workers/shuffle/sender.c workers/shuffle/sender.h
 libtrm_la_SOURCES += workers/shuffle/shuffle.c workers/shuffle/shuffle.h

@@ -513,6 +513,7 @@ void trm_pulse_encode(const trm_pulse *self, trm_writer *out)
     trm_put_varint(out, self->bytes_in);
     trm_put_varint(out, self->records_in);
     trm_put_varint(out, self->fetched_bytes);
+    trm_put_varint(out, self->link_full_ms);
     trm_put_varint(out, self->dropped);
     trm_put_varint(out, self->blocked);
 }
@@ -525,6 +526,7 @@ void trm_pulse_decode(trm_pulse *self, trm_reader *in)
     self->bytes_in = trm_get_varint(in);
     self->records_in = trm_get_varint(in);
     self->fetched_bytes = trm_get_varint(in);
+    self->link_full_ms = trm_get_varint(in);
     self->dropped = trm_get_varint(in);
     self->blocked = get_bool(in);
 }
@@ -566,6 +568,7 @@ void trm_begun_encode(const trm_begun *self, trm_writer *out)
     trm_put_varint(out, self->attempt);
     trm_put_varint(out, self->ms);
     trm_put_varint(out, self->executor);
+    trm_put_varint(out, self->run_bytes);
 }
 
 void trm_begun_decode(trm_begun *self, trm_reader *in)
@@ -575,6 +578,7 @@ void trm_begun_decode(trm_begun *self, trm_reader *in)
     self->attempt = get_u32_varint(in);
     self->ms = get_u32_varint(in);
     self->executor = get_u32_varint(in);
+    self->run_bytes = trm_get_varint(in);
 }
 
 void trm_begin_encode(const trm_begin *self, trm_writer *out)
@@ -656,6 +660,7 @@ void trm_block_encode(const trm_block *self, trm_writer *out)
     trm_put_varint(out, self->first);
     trm_put_varint(out, self->last);
     trm_put_varint(out, self->status);
+    trm_put_varint(out, self->held_us);
     trm_put_varint(out, self->offset);
     trm_put_varint(out, self->total_bytes);
     trm_put_blob(out, self->bytes, self->bytes_len);
@@ -666,6 +671,7 @@ void trm_block_decode(trm_block *self, trm_reader *in)
     memset(self, 0, sizeof *self);
     get_range(in, &self->task, &self->attempt, &self->first, &self->last);
     self->status = get_status(in);
+    self->held_us = get_u32_varint(in);
     self->offset = trm_get_varint(in);
     self->total_bytes = trm_get_varint(in);
     size_t len = 0;

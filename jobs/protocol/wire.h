@@ -50,7 +50,7 @@
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 18u
+#define TRM_WIRE_VERSION 19u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -260,6 +260,7 @@ typedef struct trm_pulse {
     uint64_t bytes_in; /* read by running attempts so far */
     uint64_t records_in;
     uint64_t fetched_bytes; /* by this rank, since it began */
+    uint64_t link_full_ms;  /* for how long its blocks have queued in the network */
     uint64_t dropped;       /* messages discarded */
     bool blocked;           /* a trm_blocked follows */
 } trm_pulse;
@@ -277,6 +278,7 @@ typedef struct trm_begun {
     uint32_t task, attempt;
     uint32_t ms; /* since it began, saturating */
     uint32_t executor;
+    uint64_t run_bytes; /* stored bytes of the runs that it reads; 0: none, or not known yet */
 } trm_begun;
 
 typedef struct trm_end {
@@ -298,7 +300,8 @@ typedef struct trm_fetch {
 typedef struct trm_block {
     uint32_t task, attempt;
     uint32_t first, last;
-    uint32_t status; /* TRM_OK, TRM_ELOST, TRM_ECORRUPT */
+    uint32_t status;  /* TRM_OK, TRM_ELOST, TRM_ECORRUPT */
+    uint32_t held_us; /* from the arrival of the FETCH to this reply, saturating */
     uint64_t offset;
     uint64_t total_bytes; /* of the whole range, with its index in front (see run.h) */
     const uint8_t *bytes; /* not copied */

@@ -288,11 +288,20 @@ void trm_attempts_begun(trm_attempts *self, uint32_t from, const trm_begun *said
     self->at[number].executor = said->executor;
     self->at[number].seen_ms = trm_turn_ms(self->turn);
     self->at[number].ran_ms = said->ms;
+    self->at[number].run_mib =
+        said->run_bytes >> 20 < UINT32_MAX ? (uint32_t)(said->run_bytes >> 20) : UINT32_MAX;
     if (self->at[number].begun)
         return;
     self->at[number].begun = true;
     self->stage[self->at[number].stage].begun++;
     self->at[number].since_ms = trm_turn_ms(self->turn) - said->ms;
+}
+
+void trm_attempts_fetching(trm_attempts *self, uint32_t rank)
+{
+    for (uint32_t at = self->of_rank[rank].first; at != TRM_RUNNING_NONE; at = self->at[at].next)
+        if (!self->at[at].begun && trm_stages_reads_runs(self->stages, self->at[at].stage))
+            self->at[at].since_ms = trm_turn_ms(self->turn);
 }
 
 void trm_attempts_forgive(trm_attempts *self)

@@ -17,6 +17,7 @@ typedef struct trm_running {
     uint32_t previous;
     uint32_t other;                     /* the task's other attempt, or TRM_RUNNING_NONE */
     uint32_t executor, seen_ms, ran_ms; /* from its last heartbeat: executor, time, run time so far */
+    uint32_t run_mib;                   /* likewise: the size of the runs that it reads, saturating */
     uint16_t stage;
     bool begun;       /* its executor has begun it */
     bool recalled;    /* the master has asked the rank to give it back */
@@ -60,6 +61,8 @@ void trm_attempts_cancel(trm_attempts *self, uint32_t number);
 void trm_attempts_end(const trm_attempts *self, uint32_t rank, uint32_t task, uint32_t attempt);
 void trm_attempts_recalled(trm_attempts *self, uint32_t number);
 void trm_attempts_begun(trm_attempts *self, uint32_t from, const trm_begun *said);
+/* Input is arriving at the rank: restarts the time of its attempts that read runs and have not begun. */
+void trm_attempts_fetching(trm_attempts *self, uint32_t rank);
 void trm_attempts_forgive(trm_attempts *self); /* the loop stalled: do not count that time against attempts */
 
 /* Tells the rank that it may forget the attempt. */

@@ -550,6 +550,8 @@ static bool on_pulse(trm_master *self, uint32_t from, trm_reader *body)
         trm_begun_decode(&begun, body);
         trm_attempts_begun(self->attempts, from, &begun);
     }
+    if (runs && pulse.fetched_bytes != trm_ranks_at(self->ranks, from)->pulse.fetched_bytes)
+        trm_attempts_fetching(self->attempts, from);
     if (runs)
         trm_stalls_pulse(self->stalls, from, &pulse, &blocked);
     trm_ranks_pulse(self->ranks, from, &pulse);

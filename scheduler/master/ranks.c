@@ -18,10 +18,11 @@
 #define REFUSALS_MAX 50u          /* consecutive pauses that make a rank unfit */
 
 typedef struct rank {
-    trm_rank is;    /* the public part; comes first */
-    bool dead;      /* its process is gone: it never comes back */
-    bool suspected; /* another rank reported it dead, perhaps wrongly */
-    bool greeted;   /* has sent HELLO to this master */
+    trm_rank is;            /* the public part; comes first */
+    uint64_t fetched_bytes; /* in the sum; outlasts the pulse of a rank that leaves */
+    bool dead;              /* its process is gone: it never comes back */
+    bool suspected;         /* another rank reported it dead, perhaps wrongly */
+    bool greeted;           /* has sent HELLO to this master */
     bool end_due;
     bool wants; /* wants tasks: it is in `wanting` */
     uint8_t news;
@@ -573,7 +574,14 @@ void trm_ranks_heard(trm_ranks *self, uint32_t number)
 
 void trm_ranks_pulse(trm_ranks *self, uint32_t from, const trm_pulse *pulse)
 {
-    self->at[from].is.pulse = *pulse;
+    rank *at = &self->at[from];
+    at->is.pulse = *pulse;
+    if (pulse->fetched_bytes > at->fetched_bytes) {
+        self->sum.fetched_bytes += pulse->fetched_bytes - at->fetched_bytes;
+        at->fetched_bytes = pulse->fetched_bytes;
+    }
+    if (pulse->link_full_ms > self->sum.link_full_ms)
+        self->sum.link_full_ms = pulse->link_full_ms;
 }
 
 void trm_ranks_bye(trm_ranks *self, uint32_t from)

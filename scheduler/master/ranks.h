@@ -92,7 +92,9 @@ uint32_t trm_ranks_on_host(const trm_ranks *self, const char *name);
 
 typedef struct trm_ranks_sum {
     uint32_t ready, absent, hosts;
-    uint32_t executors; /* on ranks that are eligible for orders */
+    uint32_t executors;     /* on ranks that are eligible for orders */
+    uint64_t fetched_bytes; /* by all ranks in this launch, as far as their pulses have told */
+    uint64_t link_full_ms;  /* the longest that one rank's blocks have queued in the network */
 } trm_ranks_sum;
 const trm_ranks_sum *trm_ranks_sums(const trm_ranks *self);
 

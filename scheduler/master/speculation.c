@@ -93,6 +93,16 @@ uint64_t trm_speculation_won(const trm_speculation *self)
 
 /* ---- Time -------------------------------------------------------------------------------------- */
 
+/* A task that reads more runs than the others of its stage is as slow on any rank. The others count as at
+ * least 1 MiB, because the time of a smaller task says little about its bytes. */
+static double expected_us(const trm_speculation *self, const trm_running *at)
+{
+    double us = (double)trm_tasks_expected_us(self->tasks, at->task);
+    double usual_mib = (double)trm_tasks_stage(self->tasks, at->stage)->run_bytes / (1 << 20);
+    double share = at->run_mib / (usual_mib > 1 ? usual_mib : 1);
+    return share > 1 ? us * share : us;
+}
+
 /* The timeout doubles after OF_TASK_FREE speculative attempts: the task may have hung on each rank in turn,
  * but it may also be slow everywhere, and must be able to finish. */
 static bool is_overdue(const trm_speculation *self, const trm_running *at)
@@ -101,8 +111,7 @@ static bool is_overdue(const trm_speculation *self, const trm_running *at)
     uint32_t ms = (trm_turn_ms(self->turn) - at->since_ms) >> (more < 31 ? more : 31);
     if (!trm_tasks_stage(self->tasks, at->stage)->task_us)
         return ms > OVERDUE_BLIND_MS;
-    return ms > OVERDUE_MS_MIN &&
-           (uint64_t)ms * 1000 > trm_tasks_expected_us(self->tasks, at->task) * OVERDUE_FACTOR;
+    return ms > OVERDUE_MS_MIN && ms * 1000.0 > expected_us(self, at) * OVERDUE_FACTOR;
 }
 
 void trm_speculation_decided(trm_speculation *self, uint32_t number, bool success)

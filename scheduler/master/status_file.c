@@ -172,6 +172,8 @@ static void put_sums(const trm_status_of *of, trm_json *json)
         trm_json_close(json);
     }
     trm_json_u64(json, "launch_ms", at->launch_ms);
+    trm_json_u64(json, "network_bytes", trm_ranks_sums(of->ranks)->fetched_bytes);
+    trm_json_u64(json, "network_full_ms", trm_ranks_sums(of->ranks)->link_full_ms);
     if (of->turn->config->longest_turn_ns)
         trm_json_u64(json, "longest_turn_us", *of->turn->config->longest_turn_ns / 1000);
 }

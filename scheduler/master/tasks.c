@@ -279,7 +279,11 @@ void trm_tasks_learn(trm_tasks *self, const trm_report *report)
 {
     uint64_t ms = report->ended_ms > report->started_ms ? report->ended_ms - report->started_ms : 0;
     uint64_t us = ms ? (ms < TASK_MS_MAX ? ms : TASK_MS_MAX) * 1000 : TASK_US_MIN;
-    uint64_t *mean = &self->stage[trm_stages_find(self->stages, report->task)].is.task_us;
+    trm_soft_stage *in = &self->stage[trm_stages_find(self->stages, report->task)].is;
+    const uint64_t *counter = report->counters.value;
+    uint64_t bytes = counter[TRM_COUNTER_SHUFFLE_LOCAL_BYTES] + counter[TRM_COUNTER_SHUFFLE_REMOTE_BYTES];
+    uint64_t *mean = &in->task_us;
+    in->run_bytes = *mean ? (in->run_bytes * 7 + bytes) / 8 : bytes;
     *mean = *mean ? (*mean * 7 + us) / 8 : us;
     if (*mean < TASK_US_MIN)
         *mean = TASK_US_MIN;

@@ -138,6 +138,9 @@ void begin_launch(history *self, uint32_t ranks, uint32_t hosts)
                                          .seed = trm_draw_next(&self->draw),
                                          .delay_max_ns = below(self, 3) * TRM_NS_PER_MS,
                                          .queue_bytes_max = often(self, 100) ? 300 : 0};
+#ifdef REAL_WORKERS
+    options.link_bytes_s = options.seed % 4 ? 0 : 100000u << (options.seed / 4 % 6); /* slow links */
+#endif
     self->net = trm_transport_net_create(&options);
     trm_transport_net_set_now(self->net, self->now_ns);
     make_workers(self);

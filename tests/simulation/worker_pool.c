@@ -173,6 +173,11 @@ void trm_pool_progress(const trm_pool *self, uint64_t *bytes_in, uint64_t *recor
         *running += self->at[i].end_ns != 0;
 }
 
+void trm_pool_set_link(trm_pool *self, uint64_t bytes_s)
+{
+    /* These executors do not compress. */
+}
+
 bool trm_pool_begun(const trm_pool *self, uint32_t number, uint64_t now_ns, trm_begun *out)
 {
     const executor *at = &self->at[number];

@@ -40,6 +40,7 @@ typedef struct given {
     bool forgotten;                 /* its rank need not keep what became of it */
     bool as_probe;                  /* as it was asked back */
     uint64_t began_ns;              /* 0: it has not begun, as far as was said */
+    uint64_t run_bytes;             /* what it reads, as its pulses say */
     trm_order order;
     trm_stage_kind kind; /* of its task … */
     uint32_t number;     /* … and its number among those */
@@ -221,7 +222,8 @@ static inline void say_pulse_of(world *self, uint32_t from, const trm_pulse *pul
             at->began_ns = self->now_ns;
         trm_begun begun = {.task = at->order.task,
                            .attempt = at->order.attempt,
-                           .ms = (uint32_t)((self->now_ns - at->began_ns) / MS)};
+                           .ms = (uint32_t)((self->now_ns - at->began_ns) / MS),
+                           .run_bytes = at->run_bytes};
         trm_begun_encode(&begun, &body);
         runs++;
     }

@@ -326,6 +326,11 @@ void trm_pool_progress(const trm_pool *self, uint64_t *bytes_in, uint64_t *recor
     *running = !!self->queued[0] + !!self->queued[1];
 }
 
+void trm_pool_set_link(trm_pool *self, uint64_t bytes_s)
+{
+    assert_true(bytes_s > 0);
+}
+
 bool trm_pool_begun(const trm_pool *self, uint32_t executor, uint64_t now_ns, trm_begun *out)
 {
     *out = (trm_begun){.task = self->queue[executor]->task, .attempt = self->queue[executor]->attempt};
@@ -568,7 +573,7 @@ static inline void answer(trm_status status, const void *slice, uint64_t total, 
     assert_true(status != TRM_OK || of->offset < total);
     most = most < of->bytes ? most : of->bytes;
     most = most < total - of->offset ? most : (uint32_t)(total - of->offset);
-    trm_block_encode(&(trm_block){of->task, of->attempt, of->first, of->last, status, of->offset, total,
+    trm_block_encode(&(trm_block){of->task, of->attempt, of->first, of->last, status, 0, of->offset, total,
                                   (const uint8_t *)slice + of->offset, most},
                      &w.frame);
     deliver(asked.to, TRM_WIRE_BLOCK, EPOCH, 0); /* peers need not know the same term */

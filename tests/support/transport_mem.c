@@ -19,7 +19,8 @@ typedef struct endpoint {
     trm_transport base;
     trm_transport_net *net;
     bool dead;
-    message *first; /* on their way to it, by the time of arrival */
+    uint64_t sent_ns; /* when its link has carried all that it has sent */
+    message *first;   /* on their way to it, by the time of arrival */
     message *arrived, *arrived_last;
     message *current; /* what receive has given out */
     size_t *queued;   /* bytes on their way to it, by sender */
@@ -90,6 +91,11 @@ static trm_status mem_send(trm_transport *base, uint32_t to, const void *bytes, 
     assert(made);
     uint64_t spread = net->options.delay_max_ns - net->options.delay_min_ns;
     uint64_t delay = net->options.delay_min_ns + (spread ? draw(net) % (spread + 1) : 0);
+    if (net->options.link_bytes_s && to != base->rank) {
+        self->sent_ns = self->sent_ns > net->now_ns ? self->sent_ns : net->now_ns;
+        self->sent_ns += len * 1000000000ull / net->options.link_bytes_s;
+        delay += self->sent_ns - net->now_ns;
+    }
     *made = (message){.at_ns = net->now_ns + (to == base->rank ? 0 : delay), .from = base->rank, .len = len};
     memcpy(made->bytes, bytes, len);
     post(other, made);

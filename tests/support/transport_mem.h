@@ -19,6 +19,7 @@ typedef struct trm_transport_net_options {
     uint64_t seed;
     uint64_t delay_min_ns, delay_max_ns; /* of a message; 0, 0: there at the next poll */
     unsigned loss_permille;              /* messages that never arrive; none to oneself */
+    uint64_t link_bytes_s;               /* what each rank can send, in one queue; 0: no limit */
     size_t queue_bytes_max;              /* between two ranks; 0: 4 MiB */
     /* Told of each message that is taken, before it is on its way; NULL: nobody is. */
     void (*sent)(void *context, uint32_t from, uint32_t to, const void *bytes, size_t len);

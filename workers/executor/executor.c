@@ -186,7 +186,7 @@ static void skip_words(executor *self)
 static void begin_order(executor *self, const trm_order *order, uint64_t now_ns)
 {
     trm_board *board = &self->channel->board;
-    board->bytes_in = board->records_in = board->record = board->place_offset = 0;
+    board->bytes_in = board->records_in = board->record = board->place_offset = board->run_bytes = 0;
     board->place[0] = 0;
     board->kind = TRM_STAGE_KINDS; /* the task code fills it in */
     board->number = order->task;

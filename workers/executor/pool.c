@@ -328,11 +328,20 @@ bool trm_pool_begun(const trm_pool *self, uint32_t executor, uint64_t now_ns, tr
         return false;
     const trm_order *order = &member->queue[(member->first + running) % TRM_POOL_QUEUE_MAX];
     uint64_t ms = now_ns > began_ns ? (now_ns - began_ns) / TRM_NS_PER_MS : 0;
-    *out = (trm_begun){.task = order->task,
-                       .attempt = order->attempt,
-                       .ms = ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX,
-                       .executor = executor};
+    *out = (trm_begun){
+        .task = order->task,
+        .attempt = order->attempt,
+        .ms = ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX,
+        .executor = executor,
+        .run_bytes = __atomic_load_n(&self->channels.channel[executor].board.run_bytes, __ATOMIC_RELAXED)};
     return true;
+}
+
+void trm_pool_set_link(trm_pool *self, uint64_t bytes_s)
+{
+    for (unsigned i = 0; i < self->executors; i++)
+        __atomic_store_n(&self->channels.channel[i].board.link_bytes_s, bytes_s / self->executors + 1,
+                         __ATOMIC_RELAXED);
 }
 
 bool trm_pool_blocked(const trm_pool *self, const trm_file_observer *observer, trm_blocked *out)

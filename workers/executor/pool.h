@@ -105,6 +105,8 @@ void trm_pool_progress(const trm_pool *self, uint64_t *bytes_in, uint64_t *recor
 /* Gets the executor's running attempt and its age; `now_ns` is from trm_clock_now_ns. Returns false if the
  * executor is idle. */
 bool trm_pool_begun(const trm_pool *self, uint32_t executor, uint64_t now_ns, trm_begun *out);
+/* Tells each executor its share of the rank's measured link to other hosts, for --compress auto. */
+void trm_pool_set_link(trm_pool *self, uint64_t bytes_s);
 /* Whether a running attempt is in a file call that `observer` considers hung. If so, describes it in *out. */
 bool trm_pool_blocked(const trm_pool *self, const trm_file_observer *observer, trm_blocked *out);
 

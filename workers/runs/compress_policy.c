@@ -25,6 +25,11 @@ void trm_compress_policy_init(trm_compress_policy *self, trm_compress_mode mode,
     };
 }
 
+void trm_compress_policy_set_link(trm_compress_policy *self, double link_bytes_s)
+{
+    self->link_bytes_s = link_bytes_s;
+}
+
 static double known_or(double average, double guess)
 {
     return average > 0 ? average : guess;

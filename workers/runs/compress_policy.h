@@ -6,9 +6,9 @@
  *
  * C and D are one core's compression and decompression speeds in bytes per second. B is the bandwidth
  * available to the data: the link for a partition that is reduced on another host, otherwise the disk.
- * `auto` measures all but the link, as moving averages: ratio and C on sampled blocks, D on block reads,
- * the disk on run writes. While compression is off, it samples single blocks at intervals that double up
- * to TRM_COMPRESS_PROBE_MAX, or never if the disk is faster than any codec.
+ * `auto` keeps moving averages: ratio and C on sampled blocks, D on block reads, the disk on run writes. The
+ * rank measures the link (workers/shuffle/fetch_window.h). While compression is off, it samples single blocks
+ * at intervals that double up to TRM_COMPRESS_PROBE_MAX, or never if the disk is faster than any codec.
  *
  * Each executor keeps one policy for its lifetime, so measurements carry over between tasks. The policy
  * reads no clock; callers pass in nanoseconds.
@@ -33,10 +33,11 @@ typedef struct trm_compress_policy {
     uint64_t blocks_no_gain;
 } trm_compress_policy;
 
-/* `link_bytes_s` is one executor's expected bandwidth to other hosts, or 0 if the job runs on one host. An
- * estimate (such as 100 MB/s for a gigabit port) is good enough. */
+/* `link_bytes_s` is one executor's expected bandwidth to other hosts, or 0 if the job runs on one host. It
+ * holds until trm_compress_policy_set_link gives a measurement. */
 void trm_compress_policy_init(trm_compress_policy *self, trm_compress_mode mode, int level,
                               double link_bytes_s);
+void trm_compress_policy_set_link(trm_compress_policy *self, double link_bytes_s);
 
 /* Whether to try to compress the next block of a segment whose partition is read on another
  * host (`remote`) or on this one. */

@@ -43,6 +43,7 @@ typedef struct list {
 
 typedef struct peer {
     list waiting, more;
+    trm_fetch_window window;
     uint32_t credits; /* outstanding requests */
     bool busy;        /* listed in the fetcher's `busy` */
 } peer;
@@ -52,6 +53,7 @@ typedef struct credit {
     uint32_t bytes;
     uint32_t tries;
     uint64_t offset;
+    uint64_t asked_ns;
     uint64_t due_ns; /* reply deadline; UINT64_MAX: writing the reply */
 } credit;
 
@@ -76,6 +78,7 @@ struct trm_fetcher {
     credit credits[TRM_FETCH_CREDITS_ALL];
     uint32_t credits_out;
     uint64_t bytes;
+    trm_link link;
 };
 
 /* ---- Lists and table --------------------------------------------------------------------- */
@@ -217,8 +220,10 @@ trm_status trm_fetcher_create(trm_fetcher **out, trm_fs *fs, trm_background *bac
                               .removals = {NONE, NONE}};
         self->peers = malloc(ranks * sizeof *self->peers);
         self->busy = malloc(ranks * sizeof *self->busy);
-        for (uint32_t i = 0; self->peers && i < ranks; i++)
+        for (uint32_t i = 0; self->peers && i < ranks; i++) {
             self->peers[i] = (peer){.waiting = {NONE, NONE}, .more = {NONE, NONE}};
+            trm_fetch_window_init(&self->peers[i].window);
+        }
         for (uint32_t i = 0; i < TRM_FETCH_CREDITS_ALL; i++)
             self->credits[i].slice = NONE;
         if (self->peers && self->busy && grow(self)) {
@@ -544,6 +549,31 @@ static bool keep_block(trm_fetcher *self, slice *to, credit *answered, const trm
     return true;
 }
 
+/* The peer delivers, so its other requests are only waiting their turn. */
+static void postpone(trm_fetcher *self, uint32_t from, uint64_t now_ns)
+{
+    for (uint32_t i = 0; i < TRM_FETCH_CREDITS_ALL; i++) {
+        credit *with = &self->credits[i];
+        if (with->slice != NONE && with->due_ns != 0 && with->due_ns != UINT64_MAX &&
+            self->slices[with->slice].from == from)
+            with->due_ns = now_ns + TRM_FETCH_TIMEOUT_MS * TRM_NS_PER_MS;
+    }
+}
+
+static void adapt(trm_fetcher *self, peer *from, const credit *answered, const trm_block *block,
+                  uint64_t now_ns)
+{
+    uint64_t took_ns = now_ns - answered->asked_ns, held_ns = block->held_us * 1000ull;
+    trm_fetch_reply reply = {.now_ns = now_ns,
+                             .delay_ns = took_ns > held_ns ? took_ns - held_ns : 0,
+                             .bytes = block->bytes_len,
+                             .credits = from->credits};
+    if (answered->tries) /* nobody knows which of the requests this answers */
+        trm_fetch_window_init(&from->window);
+    else
+        trm_fetch_window_replied(&from->window, &self->link, &reply);
+}
+
 bool trm_fetcher_take(trm_fetcher *self, uint32_t from, const trm_block *block, uint64_t now_ns)
 {
     trm_slice_id id = {block->task, block->attempt, block->first, block->last};
@@ -564,6 +594,8 @@ bool trm_fetcher_take(trm_fetcher *self, uint32_t from, const trm_block *block, 
     }
     if (!keep_block(self, to, answered, block))
         return true;
+    adapt(self, &self->peers[from], answered, block, now_ns);
+    postpone(self, from, now_ns);
     to->total = block->total_bytes;
     to->got += block->bytes_len;
     self->bytes += block->bytes_len;
@@ -586,6 +618,7 @@ static bool ask(trm_fetcher *self, credit *with, uint64_t now_ns)
     trm_fetch_encode(&fetch, trm_sender_begin(self->sender, TRM_WIRE_FETCH));
     if (trm_sender_send(self->sender, of->from) != TRM_OK)
         return false;
+    with->asked_ns = now_ns;
     with->due_ns = now_ns + TRM_FETCH_TIMEOUT_MS * TRM_NS_PER_MS;
     return true;
 }
@@ -599,10 +632,9 @@ static bool ask_next(trm_fetcher *self, uint32_t number, uint64_t now_ns)
         if (self->credits[i].slice == NONE)
             with = &self->credits[i];
     assert(with);
-    uint64_t left = of->total ? of->total - of->asked : TRM_FETCH_BLOCK_BYTES;
-    *with = (credit){.slice = number,
-                     .offset = of->asked,
-                     .bytes = left < TRM_FETCH_BLOCK_BYTES ? (uint32_t)left : TRM_FETCH_BLOCK_BYTES};
+    uint32_t most = trm_fetch_window_request_bytes(&self->peers[of->from].window);
+    uint64_t left = of->total ? of->total - of->asked : most;
+    *with = (credit){.slice = number, .offset = of->asked, .bytes = left < most ? (uint32_t)left : most};
     if (!ask(self, with, now_ns)) {
         *with = (credit){.slice = NONE};
         return false;
@@ -617,7 +649,7 @@ static bool ask_next(trm_fetcher *self, uint32_t number, uint64_t now_ns)
 static bool ask_peer(trm_fetcher *self, uint32_t number, uint64_t now_ns)
 {
     peer *to = &self->peers[number];
-    if (to->credits == TRM_FETCH_CREDITS || self->credits_out == TRM_FETCH_CREDITS_ALL)
+    if (to->credits >= trm_fetch_window_credits(&to->window) || self->credits_out == TRM_FETCH_CREDITS_ALL)
         return false;
     uint32_t at = to->more.first;
     if (at != NONE) {
@@ -721,6 +753,10 @@ bool trm_fetcher_step(trm_fetcher *self, uint64_t now_ns, uint64_t *wake_ns)
 uint64_t trm_fetcher_bytes(const trm_fetcher *self)
 {
     return self->bytes;
+}
+const trm_link *trm_fetcher_link(const trm_fetcher *self)
+{
+    return &self->link;
 }
 uint32_t trm_fetcher_open(const trm_fetcher *self)
 {

@@ -4,10 +4,11 @@
  *     want ─▶ waiting at its peer ─▶ FETCH, the first block ─▶ FETCH …, those behind it, several
  *             at once ─▶ all bytes written ─▶ taken by trm_fetcher_next
  *
- * Each outstanding FETCH uses a credit: at most TRM_FETCH_CREDITS per peer and TRM_FETCH_CREDITS_ALL in
- * total. The credit returns when the block has been written in the background, so a slow disk slows the
- * senders but never the control loop. An unanswered request is resent after TRM_FETCH_TIMEOUT_MS, and the
- * slice fails after TRM_FETCH_TRIES. Unrequested blocks are dropped.
+ * Each outstanding FETCH uses a credit: as many per peer as its window allows (fetch_window.h), and
+ * TRM_FETCH_CREDITS_ALL in total. The credit returns when the block has been written in the background, so a
+ * slow disk slows the senders but never the control loop. A request is resent once its peer has delivered no
+ * block at all for TRM_FETCH_TIMEOUT_MS, and the slice fails after TRM_FETCH_TRIES. Unrequested blocks are
+ * dropped.
  *
  * No clock: time is passed in. Files are not synced, because lost data can be fetched or computed again. */
 #ifndef TRM_WORKERS_FETCH_H
@@ -15,9 +16,9 @@
 
 #include "runtime/os/background.h"
 #include "runtime/os/fs.h"
+#include "workers/shuffle/fetch_window.h"
 #include "workers/shuffle/sender.h"
 
-#define TRM_FETCH_CREDITS 8u
 #define TRM_FETCH_CREDITS_ALL 64u
 #define TRM_FETCH_TIMEOUT_MS 5000u
 #define TRM_FETCH_TRIES 4u
@@ -59,5 +60,6 @@ bool trm_fetcher_next(trm_fetcher *self, trm_slice_id *id, trm_status *status, t
 
 uint64_t trm_fetcher_bytes(const trm_fetcher *self); /* total bytes of accepted blocks */
 uint32_t trm_fetcher_open(const trm_fetcher *self);  /* requested slices that are unfinished */
+const trm_link *trm_fetcher_link(const trm_fetcher *self);
 
 #endif

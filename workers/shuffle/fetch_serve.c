@@ -14,6 +14,7 @@
 typedef struct request {
     uint32_t from;
     trm_fetch fetch;
+    uint64_t came_ns;
 } request;
 
 typedef struct answer {
@@ -207,12 +208,12 @@ static open_run *find_run(trm_fetch_server *self, const trm_fetch *fetch)
 
 /* ---- Requests ---------------------------------------------------------------------------------------- */
 
-bool trm_fetch_server_request(trm_fetch_server *self, uint32_t from, const trm_fetch *fetch)
+bool trm_fetch_server_request(trm_fetch_server *self, uint32_t from, const trm_fetch *fetch, uint64_t now_ns)
 {
     if (self->count == TRM_SERVE_QUEUE_MAX || fetch->first >= fetch->last || fetch->bytes == 0)
         return false;
     self->queue[(self->first + self->count++) % TRM_SERVE_QUEUE_MAX] =
-        (request){.from = from, .fetch = *fetch};
+        (request){.from = from, .fetch = *fetch, .came_ns = now_ns};
     return true;
 }
 
@@ -264,14 +265,16 @@ static uint32_t told_status(trm_status status)
 }
 
 /* Sends a block. If the transport is full, requeues the request, so the block is read again. */
-static void tell(trm_fetch_server *self, const open_run *run, const answer *read)
+static void tell(trm_fetch_server *self, const open_run *run, const answer *read, uint64_t now_ns)
 {
     const trm_fetch *fetch = &read->asked.fetch;
+    uint64_t held_us = now_ns > read->asked.came_ns ? (now_ns - read->asked.came_ns) / 1000 : 0;
     trm_block block = {.task = fetch->task,
                        .attempt = fetch->attempt,
                        .first = fetch->first,
                        .last = fetch->last,
                        .offset = fetch->offset,
+                       .held_us = held_us < UINT32_MAX ? (uint32_t)held_us : UINT32_MAX,
                        .bytes = read->bytes};
     if (read->status == TRM_OK) {
         block.total_bytes = run->slice.total_bytes;
@@ -283,23 +286,23 @@ static void tell(trm_fetch_server *self, const open_run *run, const answer *read
     }
     trm_block_encode(&block, trm_sender_begin(self->sender, TRM_WIRE_BLOCK));
     if (trm_sender_send(self->sender, read->asked.from) != TRM_OK)
-        trm_fetch_server_request(self, read->asked.from, fetch);
+        trm_fetch_server_request(self, read->asked.from, fetch, read->asked.came_ns);
 }
 
-static void end_reading(trm_fetch_server *self, open_run *run)
+static void end_reading(trm_fetch_server *self, open_run *run, uint64_t now_ns)
 {
     run->on_its_way = false;
     while (run->reading) {
         answer *read = run->reading;
         run->reading = read->next;
-        tell(self, run, read);
+        tell(self, run, read, now_ns);
         read->next = self->spare;
         self->spare = read;
         self->answers--;
     }
 }
 
-bool trm_fetch_server_step(trm_fetch_server *self)
+bool trm_fetch_server_step(trm_fetch_server *self, uint64_t now_ns)
 {
     bool any = false;
     for (unsigned i = 0; i < TRM_SERVE_OPEN_MAX && self->answers; i++) {
@@ -307,7 +310,7 @@ bool trm_fetch_server_step(trm_fetch_server *self)
         if (!run || !run->on_its_way || !trm_work_is_done(&run->work))
             continue;
         any = true;
-        end_reading(self, run);
+        end_reading(self, run, now_ns);
         run->over |= run->status != TRM_OK;
         if (run->over && !run->next)
             close_run(self, &self->runs[i]);

@@ -21,9 +21,9 @@ trm_status trm_fetch_server_create(trm_fetch_server **out, trm_fs *fs, trm_backg
                                    trm_sender *sender, const char *run_store, trm_err *err);
 void trm_fetch_server_destroy(trm_fetch_server *self);
 /* Queues a FETCH. Returns false and drops it if the queue is full or the request is invalid. */
-bool trm_fetch_server_request(trm_fetch_server *self, uint32_t from, const trm_fetch *fetch);
+bool trm_fetch_server_request(trm_fetch_server *self, uint32_t from, const trm_fetch *fetch, uint64_t now_ns);
 /* Sends the blocks that have been read and starts more reads. Returns whether it made progress. */
-bool trm_fetch_server_step(trm_fetch_server *self);
+bool trm_fetch_server_step(trm_fetch_server *self, uint64_t now_ns);
 /* Closes the open runs. Call it before removing the store, or after replacing its runs. */
 void trm_fetch_server_reset(trm_fetch_server *self);
 

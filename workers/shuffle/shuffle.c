@@ -699,6 +699,11 @@ uint64_t trm_shuffle_fetched_bytes(const trm_shuffle *self)
     return trm_fetcher_bytes(self->fetcher);
 }
 
+const trm_link *trm_shuffle_link(const trm_shuffle *self)
+{
+    return trm_fetcher_link(self->fetcher);
+}
+
 void trm_shuffle_stores(const trm_shuffle *self, trm_writer *out)
 {
     for (uint32_t i = 0; i < self->ranks; i++)

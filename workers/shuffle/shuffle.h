@@ -69,5 +69,6 @@ void trm_shuffle_unreadable(trm_shuffle *self, uint32_t task, const trm_output_a
 void trm_shuffle_stores(const trm_shuffle *self, trm_writer *out);
 
 uint64_t trm_shuffle_fetched_bytes(const trm_shuffle *self);
+const trm_link *trm_shuffle_link(const trm_shuffle *self); /* as the fetches have measured it */
 
 #endif

@@ -218,6 +218,9 @@ trm_status trm_attempt_begin(trm_attempt **out, trm_executor_env *env, const trm
         return TRM_ENOMEM;
     }
     find_task(self);
+    uint64_t link_bytes_s = __atomic_load_n(&self->board->link_bytes_s, __ATOMIC_RELAXED);
+    if (link_bytes_s)
+        trm_compress_policy_set_link(&self->policy, (double)link_bytes_s);
     self->failed = self->begun = false;
     self->last = NULL;
     self->err.text[0] = 0;

@@ -32,6 +32,7 @@ trm_status trm_attempt_open_merge(trm_attempt *self, const trm_reduce_inputs *in
     value[TRM_COUNTER_SHUFFLE_LOCAL_BYTES] = inputs->local_bytes;
     value[TRM_COUNTER_SHUFFLE_REMOTE_BYTES] = inputs->remote_bytes;
     value[TRM_COUNTER_SHUFFLE_RAW_BYTES] = inputs->raw_bytes;
+    __atomic_store_n(&self->board->run_bytes, inputs->local_bytes + inputs->remote_bytes, __ATOMIC_RELAXED);
     snprintf(name, sizeof name, "r%u.a%u", self->order.task, self->order.attempt);
     trm_status status = trm_attempt_need_merge(self);
     self->merging = status == TRM_OK;

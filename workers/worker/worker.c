@@ -289,11 +289,11 @@ static void on_end(trm_worker *self, trm_reader *body)
         trm_worker_leave(self, &end);
 }
 
-static void on_fetch(trm_worker *self, uint32_t from, trm_reader *body)
+static void on_fetch(trm_worker *self, uint32_t from, trm_reader *body, uint64_t now_ns)
 {
     trm_fetch fetch;
     trm_fetch_decode(&fetch, body);
-    if (!trm_reader_done(body) || !trm_fetch_server_request(self->server, from, &fetch))
+    if (!trm_reader_done(body) || !trm_fetch_server_request(self->server, from, &fetch, now_ns))
         self->dropped++;
 }
 
@@ -362,7 +362,7 @@ void trm_worker_receive(trm_worker *self, uint32_t from, const trm_wire_header *
         on_end(self, body);
         break;
     case TRM_WIRE_FETCH:
-        on_fetch(self, from, body);
+        on_fetch(self, from, body, now_ns);
         break;
     case TRM_WIRE_BLOCK:
         on_block(self, from, body, now_ns);
@@ -413,6 +413,11 @@ static bool is_blocked(trm_worker *self, uint64_t now_ns, trm_blocked *out)
            trm_file_observer_find(&self->observer, trm_file_calls_recorded(), 0, out->text);
 }
 
+static uint64_t fetched_bytes(const trm_worker *self)
+{
+    return trm_shuffle_fetched_bytes(self->shuffle) + trm_copies_bytes(self->copies);
+}
+
 static void say_pulse(trm_worker *self, uint64_t now_ns)
 {
     trm_blocked blocked;
@@ -429,8 +434,13 @@ static void say_pulse(trm_worker *self, uint64_t now_ns)
     }
     if (self->mark && !trm_work_is_done(self->mark))
         pulse.queued++; /* a report waits for it; the master must not take the rank for idle */
-    if (self->shuffle)
-        pulse.fetched_bytes = trm_shuffle_fetched_bytes(self->shuffle) + trm_copies_bytes(self->copies);
+    if (self->shuffle) {
+        pulse.fetched_bytes = self->pulsed_bytes = fetched_bytes(self);
+        const trm_link *link = trm_shuffle_link(self->shuffle);
+        pulse.link_full_ms = link->full_ns / MS;
+        if (self->pool && link->bytes_s)
+            trm_pool_set_link(self->pool, link->bytes_s);
+    }
     trm_writer *frame = trm_sender_begin(&self->sender, TRM_WIRE_PULSE);
     trm_pulse_encode(&pulse, frame);
     if (pulse.blocked)
@@ -499,7 +509,7 @@ static void watch_master(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns)
 static bool data_step(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns)
 {
     bool any = trm_shuffle_step(self->shuffle, now_ns, wake_ns);
-    any |= trm_fetch_server_step(self->server);
+    any |= trm_fetch_server_step(self->server, now_ns);
     any |= trm_adopter_step(self->adopter, self->master);
     any |= trm_copies_step(self->copies, now_ns, wake_ns);
     if (trm_copies_replaced(self->copies))
@@ -516,7 +526,9 @@ static bool talk_step(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns)
     any |= self->resync_due && told && worker_resync_send(self);
     any |= self->unacked.due_bytes && worker_reports_send(self);
     any |= say_lost(self);
-    if (self->hello_sent && now_ns >= self->pulse_ns)
+    /* A reduce is about to start, and the job may end before the next pulse is due. */
+    bool fetched = self->lists_count && fetched_bytes(self) != self->pulsed_bytes;
+    if (self->hello_sent && (now_ns >= self->pulse_ns || fetched))
         say_pulse(self, now_ns);
     *wake_ns = self->hello_sent && self->pulse_ns < *wake_ns ? self->pulse_ns : *wake_ns;
     *wake_ns = self->hello_sent && !self->attached && self->hello_ns < *wake_ns ? self->hello_ns : *wake_ns;

@@ -61,9 +61,9 @@ static void plain_messages_arrive(void **state)
     ARRIVES(recovered, {U64(0), "/store"}, true);
     ARRIVES(copy, TASK, U32(0), RANK, U64(0));
     ARRIVES(copied, TASK, U32(0), U64(0), TRM_ENOSPACE, U64(1));
-    ARRIVES(pulse, U32(0), U32(1), U64(0), U64(1), U64(2), U64(3), true);
+    ARRIVES(pulse, U32(0), U32(1), U64(0), U64(1), U64(2), U64(3), U64(4), true);
     ARRIVES(blocked, U32(0), "read /in");
-    ARRIVES(begun, TASK, U32(0), U32(1), TRM_EXECUTORS_MAX - 1);
+    ARRIVES(begun, TASK, U32(0), U32(1), TRM_EXECUTORS_MAX - 1, U64(0));
     ARRIVES(leads, 3, {0, 1, RANK});
     ARRIVES(begin, 5, 3, "abc", 2, {{RANK, U64(0)}, {1, 2}});
     ARRIVES(begin, .neighbours = TRM_BEGIN_NEIGHBOURS_MAX);
@@ -82,7 +82,7 @@ static void a_hello_arrives(void **state)
 
 static void a_block_arrives(void **state)
 {
-    SEND(block, true, TASK, U32(0), 2, 5, TRM_OK, U64(3), U64(0), BYTES("abc"), 3);
+    SEND(block, true, TASK, U32(0), 2, 5, TRM_OK, U32(1), U64(3), U64(0), BYTES("abc"), 3);
     BORROWED(bytes);
     assert_memory_equal(&got, &sent, sizeof got);
 }

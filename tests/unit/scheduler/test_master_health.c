@@ -792,6 +792,39 @@ static void a_slow_or_full_log_is_waited_for(void **state)
     }
 }
 
+/* Reduce 0 has read 2 MiB in 100 ms, and its rank is idle. Returns reduce 1. */
+static given *begin_last_reduce(void)
+{
+    START("11", .tasks = 2, .partitions = 2);
+    w->spec.never_twice = false;
+    finish_maps();
+    run_ms(SOON_MS);
+    send_report(reduce(0), (trm_report){.started_ms = 7000,
+                                        .ended_ms = 7100,
+                                        .counters.value[TRM_COUNTER_SHUFFLE_REMOTE_BYTES] = 2u << 20});
+    assert_int_not_equal(reduce(0)->to, reduce(1)->to);
+    return reduce(1);
+}
+
+static void a_reduce_is_not_speculated_while_its_input_arrives(void **state)
+{
+    given *last = begin_last_reduce();
+    w->runs[last->to] = 0;
+    for (unsigned i = 0; i < 20; i++) {
+        peer[last->to].pulse.fetched_bytes += 1000;
+        run_ms(500);
+    }
+    assert_between(0, 2000, progress().speculated);
+}
+
+static void a_large_reduce_has_more_time(void **state)
+{
+    given *last = begin_last_reduce();
+    w->runs[last->to] = 1;
+    last->run_bytes = 100u << 20;
+    assert_between(9500, 11000, progress().speculated);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -800,6 +833,8 @@ int main(void)
         cmocka_unit_test(a_rank_that_returns_is_told_what_it_missed),
         cmocka_unit_test(a_rank_that_returns_has_its_full_time_to_answer),
         cmocka_unit_test(an_unfit_rank_stays_unfit),
+        cmocka_unit_test(a_reduce_is_not_speculated_while_its_input_arrives),
+        cmocka_unit_test(a_large_reduce_has_more_time),
         cmocka_unit_test(a_rank_that_never_registers_is_given_up),
         cmocka_unit_test(a_suspended_master_blames_nobody),
         cmocka_unit_test(silence_is_noticed_without_any_frame),

@@ -283,13 +283,13 @@ static void every_value_has_its_key(void **state)
                           "{'rank':0,'host':'','pid':0,'state':'absent','voter':true},"
                           "{'rank':1,'host':'h','pid':77,'state':'ready','voter':false}]");
         assert_says(text, "'reduce':{'total':11,'done':12,'running':13}");
-        assert_says(text,
-                    "'stages':18,'stages_done':19,'working':[{'total':15,'done':16,'running':17,"
-                    "'stage':'map','job':1,'name':'second','call':14,'reads_input':true}],"
-                    "'called':'c','calls_done':10,'attempts_failed':20,'tasks_failed':21,"
-                    "'outputs_lost':22,'outputs_copied':23,'outputs_copied_bytes':24,'copies_used':25,"
-                    "'copies_missing':26,'records_skipped':27,'speculated':28,'speculated_won':29,"
-                    "'bytes_in':30,'bytes_total':31,'records_in':32,'launch_ms':33,'longest_turn_us':34}");
+        assert_says(text, "'stages':18,'stages_done':19,'working':[{'total':15,'done':16,'running':17,"
+                          "'stage':'map','job':1,'name':'second','call':14,'reads_input':true}],"
+                          "'called':'c','calls_done':10,'attempts_failed':20,'tasks_failed':21,"
+                          "'outputs_lost':22,'outputs_copied':23,'outputs_copied_bytes':24,'copies_used':25,"
+                          "'copies_missing':26,'records_skipped':27,'speculated':28,'speculated_won':29,"
+                          "'bytes_in':30,'bytes_total':31,'records_in':32,'launch_ms':33,"
+                          "'network_bytes':0,'network_full_ms':0,'longest_turn_us':34}");
 
         hello.bindings_len = 1;
         trm_status_file_bindings(&file, &hello);

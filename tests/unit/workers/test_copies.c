@@ -105,7 +105,7 @@ static void take(world *self, uint32_t number, uint32_t from, trm_wire_type type
     if (number == OWNER) {
         assert_int_equal(type, TRM_WIRE_FETCH);
         trm_fetch_decode(&fetch, body);
-        assert_true(trm_fetch_server_request(self->server, from, &fetch));
+        assert_true(trm_fetch_server_request(self->server, from, &fetch, self->now_ns));
     } else if (number == COPIER) {
         assert_int_equal(type, TRM_WIRE_BLOCK);
         trm_block_decode(&block, body);
@@ -141,7 +141,7 @@ static bool step(world *self, uint64_t *wake_ns)
     for (uint32_t i = 0; i < RANKS; i++)
         receive(self, i);
     bool any = trm_background_turn(self->background, self->now_ns, wake_ns);
-    any |= trm_fetch_server_step(self->server);
+    any |= trm_fetch_server_step(self->server, self->now_ns);
     return self->copies ? any | trm_copies_step(self->copies, self->now_ns, wake_ns) : any;
 }
 

@@ -42,6 +42,7 @@ typedef struct world {
     trm_transport_net *net;
     node nodes[RANKS];
     uint64_t now_ns;
+    uint64_t beat_ns, beat_most_ns; /* when heartbeats are due, 0: never; the longest that one has taken */
     trm_err err;
 } world;
 
@@ -123,6 +124,11 @@ static void receive(world *self, uint32_t number)
     size_t len;
     transport->ops->poll(transport);
     while (transport->ops->receive(transport, &from, &bytes, &len) == TRM_OK) {
+        if (len == sizeof self->beat_ns) {
+            uint64_t took_ns = self->now_ns - trm_load_u64(bytes);
+            self->beat_most_ns = took_ns > self->beat_most_ns ? took_ns : self->beat_most_ns;
+            continue;
+        }
         trm_wire_header header;
         trm_reader body;
         assert_int_equal(trm_wire_open(bytes, len, &header, &body), TRM_OK);
@@ -132,7 +138,7 @@ static void receive(world *self, uint32_t number)
             trm_fetch_decode(&fetch, &body);
             assert_true(trm_reader_done(&body));
             count_out(self, from, number, 1);
-            assert_true(trm_fetch_server_request(own->server, from, &fetch));
+            assert_true(trm_fetch_server_request(own->server, from, &fetch, self->now_ns));
         } else {
             trm_block block;
             assert_int_equal(header.type, TRM_WIRE_BLOCK);
@@ -144,14 +150,27 @@ static void receive(world *self, uint32_t number)
     }
 }
 
+static void beat(world *self)
+{
+    uint8_t sent[sizeof self->beat_ns];
+    trm_store_u64(sent, self->now_ns);
+    for (uint32_t i = 0; i < RANKS; i++) {
+        trm_transport *transport = self->nodes[i].sender.transport;
+        assert_int_equal(transport->ops->send(transport, (i + 1) % RANKS, sent, sizeof sent), TRM_OK);
+    }
+    self->beat_ns = self->now_ns + TRM_PULSE_MS * TRM_NS_PER_MS;
+}
+
 static bool step(world *self, uint64_t *wake_ns)
 {
     bool any = false;
+    if (self->beat_ns && self->now_ns >= self->beat_ns)
+        beat(self);
     for (uint32_t i = 0; i < RANKS; i++) {
         node *own = &self->nodes[i];
         receive(self, i);
         any |= trm_background_turn(own->background, self->now_ns, wake_ns);
-        any |= trm_fetch_server_step(own->server);
+        any |= trm_fetch_server_step(own->server, self->now_ns);
         any |= trm_fetcher_step(own->fetcher, self->now_ns, wake_ns);
     }
     return any;
@@ -283,6 +302,77 @@ static void slices_arrive_whole(void **state)
 static void slices_arrive_through_loss(void **state)
 {
     all_fetch_from_all(120);
+}
+
+/* Everybody fetches 3 MB from everybody at 4 Mbit/s. Times are virtual. */
+static void a_slow_link_is_filled_and_heartbeats_still_pass(void **state)
+{
+    const uint64_t rate = 500000, needed = (RANKS - 1) * 2500000ull;
+    trm_transport_net_options options = clean;
+    trm_transport_net_counts counts;
+    trm_slice_id id;
+    world self;
+    options.link_bytes_s = rate;
+    world_init(&self, &options);
+    for (uint32_t from = 0; from < RANKS; from++) {
+        make_run(&self, from, from, 0, 3000000); /* one partition of six is empty */
+        for (uint32_t to = 0; to < RANKS; to++)
+            if (to != from)
+                want(&self, to, from, (trm_slice_id){from, 0, 0, PARTITIONS});
+    }
+    self.beat_ns = 1;
+    run(&self);
+    for (uint32_t to = 0; to < RANKS; to++) {
+        const trm_link *link = trm_fetcher_link(self.nodes[to].fetcher);
+        for (uint32_t i = 1; i < RANKS; i++) {
+            assert_int_equal(ended(&self, to, &id), TRM_OK);
+            expect_slice(&self, to, id.task, &id);
+        }
+        assert_in_range(link->bytes_s, rate / 2, rate * 2);
+        assert_in_range(link->full_ns, self.now_ns / 2, self.now_ns);
+    }
+    trm_transport_net_counts_get(self.net, &counts);
+    assert_in_range(counts.bytes, RANKS * needed, RANKS * needed * 102 / 100);
+    assert_in_range(self.now_ns, 1, needed * TRM_NS_PER_S / rate * 125 / 100);
+    assert_in_range(self.beat_most_ns, 1, 500 * TRM_NS_PER_MS);
+    world_close(&self);
+}
+
+/* Eight first requests take 33 s, which is more than all tries of one. */
+static void a_peer_that_delivers_is_not_asked_twice(void **state)
+{
+    trm_transport_net_options options = clean;
+    trm_slice_id id;
+    world self;
+    options.link_bytes_s = 2000;
+    world_init(&self, &options);
+    for (uint32_t task = 0; task < TRM_FETCH_CREDITS; task++) {
+        make_run(&self, 1, task, 0, 12000);
+        want(&self, 0, 1, (trm_slice_id){task, 0, 0, PARTITIONS});
+    }
+    run(&self);
+    for (uint32_t task = 0; task < TRM_FETCH_CREDITS; task++)
+        assert_int_equal(ended(&self, 0, &id), TRM_OK);
+    assert_int_equal(self.nodes[0].stray, 0);
+    world_close(&self);
+}
+
+/* Smaller requests would make a slow disk slower still. */
+static void a_slow_disk_at_the_peer_is_not_taken_for_a_slow_link(void **state)
+{
+    trm_transport_net_counts counts;
+    trm_slice_id id;
+    world self;
+    world_init(&self, &clean);
+    self.nodes[1].disk_ns = TRM_NS_PER_S;
+    make_run(&self, 1, 0, 0, 6000000);
+    want(&self, 0, 1, (trm_slice_id){0, 0, 0, PARTITIONS});
+    run(&self);
+    assert_int_equal(ended(&self, 0, &id), TRM_OK);
+    assert_int_equal(trm_fetcher_link(self.nodes[0].fetcher)->full_ns, 0);
+    trm_transport_net_counts_get(self.net, &counts);
+    assert_in_range(counts.sent, 2, 2 * 70);
+    world_close(&self);
 }
 
 static void what_is_not_there_is_lost(void **state)
@@ -594,6 +684,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slices_arrive_whole),
         cmocka_unit_test(slices_arrive_through_loss),
+        cmocka_unit_test(a_slow_link_is_filled_and_heartbeats_still_pass),
+        cmocka_unit_test(a_peer_that_delivers_is_not_asked_twice),
+        cmocka_unit_test(a_slow_disk_at_the_peer_is_not_taken_for_a_slow_link),
         cmocka_unit_test(what_is_not_there_is_lost),
         cmocka_unit_test(what_cannot_be_read_is_corrupt),
         cmocka_unit_test(a_peer_that_takes_nothing_for_a_moment_is_not_given_up),

@@ -242,11 +242,12 @@ static void a_pulse_counts_orders_wherever_they_wait(void **state)
     tell_many(TRM_WIRE_ORDER, 7, 11);
     tell_many(TRM_WIRE_ORDER, 104, LISTS_MAX + 3);
     assert_int_equal(w.wake_ns, w.now_ns + TRM_PULSE_MS * TRM_NS_PER_MS);
+    expect(TRM_WIRE_PULSE, "7.0 7.3"); /* tells the fetched bytes before the job can end */
     pass_ms(TRM_PULSE_MS - 1);
     expect(TRM_WIRE_PULSE, "");
     pass_ms(1);
     expect(TRM_WIRE_PULSE, "7.0 7.3");
-    static const trm_pulse wanted = {2, 9 + LISTS_MAX + 3, 900, 30, 7, 0, false};
+    static const trm_pulse wanted = {2, 9 + LISTS_MAX + 3, 900, 30, 7, 0, 0, false};
     assert_memory_equal(&w.pulse, &wanted, sizeof wanted);
     w.disk_hangs = false;
     while (w.pool.queued[0] || w.pool.queued[1])

@@ -1,0 +1,62 @@
+/* See fetch_window.h. */
+#include "workers/shuffle/fetch_window.h"
+
+#include "runtime/base/clock.h"
+
+#define WINDOW_FIRST (TRM_FETCH_CREDITS * TRM_FETCH_BYTES_MIN)
+#define WINDOW_MAX (TRM_FETCH_CREDITS * TRM_FETCH_BLOCK_BYTES)
+#define QUEUE_NS (TRM_WINDOW_QUEUE_MS * TRM_NS_PER_MS)
+
+void trm_fetch_window_init(trm_fetch_window *self)
+{
+    self->bytes = WINDOW_FIRST;
+}
+
+uint32_t trm_fetch_window_credits(const trm_fetch_window *self)
+{
+    return self->bytes < WINDOW_FIRST ? self->bytes / TRM_FETCH_BYTES_MIN : TRM_FETCH_CREDITS;
+}
+
+uint32_t trm_fetch_window_request_bytes(const trm_fetch_window *self)
+{
+    return self->bytes / trm_fetch_window_credits(self);
+}
+
+/* Counts only the time in which this reply was in the network and no earlier one was. */
+static void measure(trm_link *self, const trm_fetch_reply *reply, uint64_t queued_ns)
+{
+    uint64_t gap_ns = reply->now_ns - self->arrival_ns;
+    uint64_t busy_ns = gap_ns < reply->delay_ns ? gap_ns : reply->delay_ns;
+    self->arrival_ns = reply->now_ns;
+    self->full_ns += queued_ns >= QUEUE_NS / 2 ? busy_ns : 0;
+    self->period_ns += busy_ns;
+    self->period_bytes += reply->bytes;
+    if (self->period_ns < TRM_LINK_PERIOD_MS * TRM_NS_PER_MS && self->period_bytes < TRM_LINK_PERIOD_BYTES)
+        return;
+    uint64_t bytes_s = self->period_bytes * TRM_NS_PER_S / (self->period_ns + 1) + 1;
+    self->bytes_s = self->bytes_s ? (3 * self->bytes_s + bytes_s) / 4 : bytes_s;
+    self->period_ns = self->period_bytes = 0;
+}
+
+/* A window that is not filled proves nothing about the link: a trickle must not open it for a later flood. */
+static bool was_filled(const trm_fetch_window *self, const trm_fetch_reply *reply)
+{
+    return self->bytes < WINDOW_FIRST || (reply->credits > TRM_FETCH_CREDITS / 2 &&
+                                          reply->bytes >= trm_fetch_window_request_bytes(self) / 4);
+}
+
+void trm_fetch_window_replied(trm_fetch_window *self, trm_link *link, const trm_fetch_reply *reply)
+{
+    uint64_t delay_ns = reply->delay_ns ? reply->delay_ns : 1, bytes = self->bytes;
+    if (!link->base_ns || delay_ns < link->base_ns)
+        link->base_ns = delay_ns;
+    uint64_t queued_ns = delay_ns - link->base_ns;
+    measure(link, reply, queued_ns);
+    if (queued_ns > QUEUE_NS) {
+        uint64_t excess = reply->bytes - reply->bytes * QUEUE_NS / queued_ns;
+        bytes = bytes > TRM_FETCH_BYTES_MIN + excess ? bytes - excess : TRM_FETCH_BYTES_MIN;
+    } else if (was_filled(self, reply)) {
+        bytes += reply->bytes * (QUEUE_NS - queued_ns) / QUEUE_NS;
+    }
+    self->bytes = bytes < WINDOW_MAX ? (uint32_t)bytes : WINDOW_MAX;
+}

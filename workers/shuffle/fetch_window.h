@@ -1,0 +1,45 @@
+/* How many bytes a fetcher may have requested from one peer, and how fast its link is.
+ *
+ * Heartbeats, votes and orders share a connection with the blocks, and no priority helps once a block is in
+ * a socket's buffer. So the fetcher keeps that queue short. It times each reply, less the time for which the
+ * peer held the request. What exceeds the shortest such delay was spent in queues. Below
+ * TRM_WINDOW_QUEUE_MS the window grows, at most doubling per round trip; above it, the window shrinks in
+ * proportion. It settles at what the peer's share of the link carries in that time. */
+#ifndef TRM_WORKERS_FETCH_WINDOW_H
+#define TRM_WORKERS_FETCH_WINDOW_H
+
+#include "jobs/protocol/wire.h"
+
+#define TRM_FETCH_CREDITS 8u             /* most requests to one peer */
+#define TRM_FETCH_BYTES_MIN (8u * 1024u) /* of a request; smaller ones would be mostly headers */
+#define TRM_WINDOW_QUEUE_MS 100u
+#define TRM_LINK_PERIOD_MS 100u            /* a measurement of the rate ends after this time … */
+#define TRM_LINK_PERIOD_BYTES (4ull << 20) /* … or this many bytes */
+
+/* What the replies of all peers show. Zero it to begin. */
+typedef struct trm_link {
+    uint64_t base_ns;                 /* the shortest delay; 0: no reply yet */
+    uint64_t arrival_ns;              /* of the last reply */
+    uint64_t period_ns, period_bytes; /* of the measurement under way */
+    uint64_t bytes_s;                 /* while replies were in the network; 0: not measured yet */
+    uint64_t full_ns;                 /* total time in which replies queued in the network */
+} trm_link;
+
+typedef struct trm_fetch_window {
+    uint32_t bytes;
+} trm_fetch_window;
+
+typedef struct trm_fetch_reply {
+    uint64_t now_ns;
+    uint64_t delay_ns; /* from the request to its reply, less the time at the peer */
+    uint32_t bytes;
+    uint32_t credits; /* in use at the peer, this one included */
+} trm_fetch_reply;
+
+void trm_fetch_window_init(trm_fetch_window *self);
+uint32_t trm_fetch_window_credits(const trm_fetch_window *self);       /* 1 to TRM_FETCH_CREDITS */
+uint32_t trm_fetch_window_request_bytes(const trm_fetch_window *self); /* up to TRM_FETCH_BLOCK_BYTES */
+/* Adapts the window and the link to the reply to a request that was sent only once. */
+void trm_fetch_window_replied(trm_fetch_window *self, trm_link *link, const trm_fetch_reply *reply);
+
+#endif
