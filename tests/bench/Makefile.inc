@@ -33,3 +33,11 @@ bench_needs += tests/bench/bench_raft$(EXEEXT) tests/bench/bench_log$(EXEEXT)
 bench: $(bench_needs)
 	@srcdir='$(srcdir)' builddir=. CC='$(CC)' $(srcdir)/tests/bench/bench.sh
 .PHONY: bench
+
+# The shuffle between hosts that are made of network namespaces.
+EXTRA_DIST += tests/bench/bench_shuffle.sh
+check_LTLIBRARIES += tests/bench/kernel_blobs.la
+tests_bench_kernel_blobs_la_LDFLAGS = $(test_kernel_flags)
+bench-shuffle: $(bin_PROGRAMS) $(kernel_LTLIBRARIES) tests/bench/kernel_blobs.la
+	@builddir=. $(srcdir)/tests/bench/bench_shuffle.sh
+.PHONY: bench-shuffle

@@ -1,0 +1,128 @@
+#!/bin/sh
+# The shuffle between hosts, as counts and ratios: bench_shuffle.sh [link | share | auto | balance]…
+#
+#   link      8 hosts at 10 Mbit/s each: time and bytes over those needed, leader changes, lost outputs
+#   share     2 hosts at 100 Mbit/s: the share of the link that the job uses, start-up included
+#   auto      2 hosts at 40 Mbit/s: the bytes that `--compress auto` sends, over those of zlib
+#   balance   one host: the largest part of a sort over the mean
+#
+# Hosts are network namespaces that this script makes and removes, so all but `balance` need root, `ip`, `tc` and
+# Open MPI 4. Run it in the build directory, or as `make bench-shuffle`.
+set -u
+builddir=$(cd "${builddir:-.}" && pwd)
+trireme=$builddir/trireme blobs=$builddir/tests/bench/.libs/kernel_blobs.so
+export TRIREME_KERNEL_DIR="$builddir/kernels/.libs" LC_ALL=C OMPI_ALLOW_RUN_AS_ROOT=1 OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1
+work=$(mktemp -d) || exit 1
+prefix=trm-bench-$$ net=10.78.0 hosts=0 out=$work/out
+
+hosts_remove() {
+    [ "$hosts" -gt 0 ] || return 0
+    for name in $(seq "$hosts") switch; do
+        ip netns pids "$prefix-$name" 2>/dev/null | while read -r pid; do kill -9 "$pid" 2>/dev/null; done
+        ip netns delete "$prefix-$name" 2>/dev/null
+    done
+    hosts=0
+}
+trap 'hosts_remove; rm -rf "$work"' EXIT
+trap 'exit 1' INT TERM HUP
+
+# hosts_start COUNT MBIT: each host can send that many Mbit/s.
+hosts_start() {
+    hosts_remove
+    hosts=$1 mbit=$2 list=localhost:1 switch=$prefix-switch
+    ip netns add "$switch" && ip -n "$switch" link add bridge type bridge && ip -n "$switch" link set bridge up || return 1
+    for h in $(seq "$hosts"); do
+        mkdir -p "$work/ompi$h"
+        [ "$h" = 1 ] || list=$list,$net.$h:1
+        ip netns add "$prefix-$h" && ip -n "$prefix-$h" link set lo up &&
+            ip -n "$switch" link add "port$h" type veth peer name eth0 netns "$prefix-$h" &&
+            ip -n "$switch" link set "port$h" master bridge up && ip -n "$prefix-$h" addr add "$net.$h/24" dev eth0 &&
+            ip -n "$prefix-$h" link set eth0 up &&
+            tc -n "$prefix-$h" qdisc add dev eth0 root tbf rate "${mbit}mbit" burst 64k latency 20ms || return 1
+    done
+    cat >"$work/in-place-of-ssh" <<AGENT
+#!/bin/sh
+h=\${1##*.}
+shift
+exec unshare --uts --mount ip netns exec "$prefix-\$h" env OMPI_MCA_orte_tmpdir_base="$work/ompi\$h" \
+    sh -c "hostname host\$h; mount -t tmpfs tmpfs /dev/shm; \$*"
+AGENT
+    chmod +x "$work/in-place-of-ssh"
+}
+
+run() {
+    rm -rf "$out"
+    "$@" --scratch "$work" -o "$out" </dev/null 2>"$work/err" || { tail -5 "$work/err"; exit 1; }
+}
+
+on_hosts() {
+    # shellcheck disable=SC2016
+    run unshare --uts ip netns exec "$prefix-1" sh -c 'hostname host1 && exec "$@"' sh env OMPI_MCA_btl=tcp,self \
+        OMPI_MCA_btl_tcp_if_include="$net.0/24" OMPI_MCA_oob_tcp_if_include="$net.0/24" \
+        OMPI_MCA_plm_rsh_agent="$work/in-place-of-ssh" OMPI_MCA_plm_rsh_no_tree_spawn=1 \
+        OMPI_MCA_orte_tmpdir_base="$work/ompi1" OMPI_MCA_orte_keep_fqdn_hostnames=1 \
+        timeout -k 5 400 "$trireme" run -n "$hosts" --host "$list" --bind none --executors 1 "$@"
+}
+
+number() { sed -n "s/.*\"$1\": *\([0-9]*\).*/\1/p" "$out/$2" | head -1; }
+status() { number "$1" .trireme/status.json; }
+needed() { number shuffle_remote_bytes _SUCCESS; }
+ratio() { awk -v a="$1" -v b="$2" 'BEGIN { printf "%.2f", a / b }'; }
+link_ms() { echo $(($(needed) * 8 / 1000 / mbit / hosts)); }
+
+# What the interfaces have sent, with the headers of TCP and IP, and all control messages.
+wire_bytes() {
+    for h in $(seq "$hosts"); do tc -n "$prefix-$h" -s qdisc show dev eth0; done |
+        awk '$1 == "Sent" { sum += $2 } END { printf "%.0f", sum }'
+}
+
+largest_over_mean() {
+    wc -c "$out"/part-* | awk -v parts="$1" '$2 != "total" { sum += $1; most = $1 > most ? $1 : most }
+        END { printf "%.2f", most * parts / sum }'
+}
+
+section_link() {
+    on_hosts --compress none --tasks 16 -p count=2000 "$blobs"
+    echo "8 hosts at 10 Mbit/s, $(($(needed) / 1000000)) MB:" \
+        "time over that at link rate $(ratio "$(status launch_ms)" "$(link_ms)");" \
+        "bytes over those needed $(ratio "$(status network_bytes)" "$(needed)")," \
+        "with all headers $(ratio "$(wire_bytes)" "$(needed)");" \
+        "leader changes $(status failovers); outputs lost $(status outputs_lost); speculated $(status speculated)"
+}
+
+section_share() {
+    on_hosts --compress none --tasks 64 -p count=800 "$blobs"
+    echo "2 hosts at 100 Mbit/s, $(($(needed) / 1000000)) MB: share of the link in use $(ratio "$(link_ms)" "$(status launch_ms)")"
+}
+
+section_auto() {
+    awk 'BEGIN { for (i = 0; i < 700000; i++) printf "%08d GET /catalog/items/%d HTTP/1.1 200 Mozilla/5.0 (X11; Linux)\n",
+        i * 7919 % 700000, i % 97 }' >"$work/log"
+    on_hosts --compress zlib sort "$work/log"
+    zlib=$(status network_bytes)
+    on_hosts --compress auto sort "$work/log"
+    echo "2 hosts at 40 Mbit/s, data that shrinks $(ratio "$(number shuffle_raw_bytes _SUCCESS)" $((2 * zlib))) times:" \
+        "bytes of auto over zlib's $(ratio "$(status network_bytes)" "$zlib")"
+}
+
+section_balance() {
+    awk 'BEGIN { for (i = 0; i < 2000000; i++) printf "key%09d\t%d\n", i, i }' >"$work/ordered"
+    run "$trireme" run --partitions 1024 --split-size 100K sort "$work/ordered"
+    echo "ordered input, 1024 partitions: largest part over the mean $(largest_over_mean 1024)"
+    awk 'BEGIN { for (i = 0; i < 500000; i++) printf "%010d%089d\n", i % 2 ? 500000000 : rand() * 1e9, i }' >"$work/hot"
+    run "$trireme" run --partitions 16 --split-size 500K terasort "$work/hot"
+    echo "terasort, a key with half the data, 16 partitions: largest part over the mean $(largest_over_mean 16)"
+}
+
+no_hosts() { echo "$section: skipped: cannot make hosts: $(head -1 "$work/err")"; }
+
+[ $# -gt 0 ] || set -- link share auto balance
+for section; do
+    case $section in
+    link) if hosts_start 8 10 2>"$work/err"; then section_link; else no_hosts; fi ;;
+    share) if hosts_start 2 100 2>"$work/err"; then section_share; else no_hosts; fi ;;
+    auto) if hosts_start 2 40 2>"$work/err"; then section_auto; else no_hosts; fi ;;
+    balance) section_balance ;;
+    *) echo "no section '$section': there are link, share, auto and balance" >&2; exit 2 ;;
+    esac
+done
