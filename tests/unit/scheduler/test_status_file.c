@@ -411,7 +411,7 @@ static void a_driver_shows_its_newest_calls(void **state)
         .skips_count = 9,
         .counters.value = {[TRM_COUNTER_MAP_BYTES_IN] = 40, [TRM_COUNTER_MAP_RECORDS_IN] = 41}};
     static __typeof__(job.calls.at[0]) calls[] = {{.is_done = true}, {.is_done = false}, {.is_done = true}};
-    trm_turn turn = {.config = &(trm_master_config){.submission = &submission},
+    trm_turn turn = {.config = &(trm_master_config){.submission = &submission, .spec = &(trm_spec){0}},
                      .job = &job,
                      .life = TRM_LIFE_RUN,
                      .verdict = &(trm_verdict){0}};
