@@ -12,6 +12,7 @@
 
 #include <math.h>
 #include <stdio.h>
+#include <string.h>
 
 TRM_PARAM(double, damping, 0.85, "the fraction of its rank that a page passes on");
 TRM_PARAM(double, precision, 1e-6, "stop when ranks move less than this, on average");
@@ -44,6 +45,8 @@ static int read_link(trm_task *task, const trm_record *line)
     if (!from->len || !to->len)
         return trm_fail(task, "expected two pages: \"%.80s\"", line->data);
     trm_emit(task, from->data, from->len, to->data, to->len);
+    if (row->mirrored && (from->len != to->len || memcmp(from->data, to->data, to->len) != 0))
+        trm_emit(task, to->data, to->len, from->data, from->len);
     return 0;
 }
 

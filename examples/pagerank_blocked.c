@@ -83,6 +83,17 @@ static void emit_batch(trm_task *task, uint64_t block)
     own->count = 0;
 }
 
+static int add_link(trm_task *task, uint32_t from, uint32_t to)
+{
+    if (from / BLOCK >= blocks && extend(task, from, sizeof(batch)))
+        return -1;
+    batch *own = (batch *)items + from / BLOCK;
+    own->links[own->count++] = (edge){(uint16_t)(from % BLOCK), to};
+    if (own->count == BATCH)
+        emit_batch(task, from / BLOCK);
+    return 0;
+}
+
 static int read_link(trm_task *task, const trm_record *line)
 {
     const trm_parsed *row = trm_fields(task, line);
@@ -92,14 +103,9 @@ static int read_link(trm_task *task, const trm_record *line)
     if (source >= PAGES || target >= PAGES)
         return trm_fail(task, "expected two numbers below 2^28: \"%.80s\" (use pagerank instead)",
                         line->data);
-    uint32_t from = (uint32_t)source, to = (uint32_t)target;
-    if (from / BLOCK >= blocks && extend(task, from, sizeof(batch)))
+    if (row->mirrored && source != target && add_link(task, (uint32_t)target, (uint32_t)source))
         return -1;
-    batch *own = (batch *)items + from / BLOCK;
-    own->links[own->count++] = (edge){(uint16_t)(from % BLOCK), to};
-    if (own->count == BATCH)
-        emit_batch(task, from / BLOCK);
-    return 0;
+    return add_link(task, (uint32_t)source, (uint32_t)target);
 }
 
 static int emit_batches(trm_task *task)

@@ -55,6 +55,8 @@ static void put_help(trm_finding *out, const trm_history *history, const trm_pas
     else if (strcmp(status, "TRM_EINPUT") == 0)
         HELP(out, "Inputs must not change while a job runs. Run the same command with `--overwrite` to start "
                   "again.");
+    else if (strcmp(status, "TRM_ETEXT") == 0)
+        HELP(out, "Correct the file or the command as the message says, and add `--overwrite`.");
     else if (strcmp(status, "TRM_EIO") == 0)
         HELP(out, "Look at the disk or the file server that the message names. When it works again the same "
                   "command resumes the job.");

@@ -121,7 +121,7 @@ typedef enum trm_input {
 typedef enum trm_reading {
     TRM_READ_UTF16 = 1,  /* UTF-16 arrives as UTF-8 */
     TRM_READ_MARKS = 2,  /* a byte order mark is left out, and in a file without LF, CR ends a line */
-    TRM_READ_CRLF = 4,   /* a CR at the end of a record is left out */
+    TRM_READ_CRLF = 4,   /* a CR at the end of a record is left out; with MARKS, a mark at its start */
     TRM_READ_BLANKS = 8, /* blank lines and a first line "sep=;" are left out */
     TRM_READ_TEXT = 7,
     TRM_READ_TABLE = 15,
@@ -316,6 +316,7 @@ typedef struct trm_field {
     uint32_t column; /* from 0 */
     bool missing;    /* the row ends before this field, which is then empty */
     bool comma;      /* the first numbers of its column in this file have decimal commas */
+    bool unsure;     /* its file was found to have semicolons, and they show no decimal point either */
 } trm_field;
 
 /* A row with the separator and the order of columns of its source's first file, whichever file it is from. */
@@ -329,6 +330,8 @@ typedef struct trm_parsed {
     char separator;
     bool quoted;   /* `line` has a field in quotes */
     bool is_table; /* the source is read with TRM_READ_TABLE */
+    bool
+        mirrored; /* the row is from a symmetric Matrix Market file, so it also stands for its mirror image */
 } trm_parsed;
 
 /* Splits the record that map was given; its source must have `fields`. The result is valid until map returns.

@@ -236,10 +236,10 @@ static const char *configure(trm_job *job)
     job->in[0].fields = list.data;
     job->in[0].value = row;
     job->in[0].fold = aggregates_count ? fold : trm_sum;
+    job->in[0].reading |= aggregates_count ? TRM_READ_NOTES : 0; /* otherwise #tag may be a whole row */
     return set_separator(job);
 }
 
 TRM_JOB(group, .help = "counts, adds up and averages columns for each key",
-        .in = {{.map = map, .value = "u", .fold = trm_sum, .reading = TRM_READ_TABLE | TRM_READ_NOTES}},
-        .setup = setup, .reduce = reduce, .out = {{.format = TRM_RECORDS, .header = header}},
-        .configure = configure);
+        .in = {{.map = map, .value = "u", .fold = trm_sum, .reading = TRM_READ_TABLE}}, .setup = setup,
+        .reduce = reduce, .out = {{.format = TRM_RECORDS, .header = header}}, .configure = configure);

@@ -25,6 +25,7 @@ static inline trm_exit_code trm_exit_code_of(trm_status status)
     case TRM_EUSAGE:
         return TRM_EXIT_USAGE;
     case TRM_EINPUT:
+    case TRM_ETEXT:
     case TRM_EOUTPUT:
     case TRM_EJOB:
     case TRM_EVERSION:

@@ -45,6 +45,7 @@ typedef enum trm_status {
     TRM_EOUTPUT = 65, /* the output location is refused or not writable */
     TRM_EJOB = 66,    /* the kernel cannot be loaded, or its description is wrong */
     TRM_EFAILED = 67, /* a task failed its last attempt */
+    TRM_ETEXT = 68,   /* an input's encoding, quotes or columns are refused, as they would be on any host */
 
     /* Scope: the launch. */
     TRM_EUSAGE = 80,       /* the command line is invalid */

@@ -376,8 +376,9 @@ static void failed_for_good(trm_reports *self, const failure *last, unsigned fai
         self->failed_status = bad_scratch ? TRM_EIO : (trm_status)last->fail.status;
         memcpy(self->failed_text, text, sizeof text);
     }
-    /* No launch can resume after an input has changed, so running the other tasks would be pointless. */
-    bool is_of_use = last->fail.status != TRM_EINPUT;
+    /* No launch can resume after an input has changed, or with the option that a refused text needs, so
+     * running the other tasks would be pointless. */
+    bool is_of_use = last->fail.status != TRM_EINPUT && last->fail.status != TRM_ETEXT;
     uint32_t done = job->stage[trm_stages_find(&job->stages, last->fail.task)].committed;
     if (!is_of_use || self->failed_tasks > done + FAILED_FREE) {
         fail_job(self);
@@ -401,7 +402,8 @@ void trm_reports_failed(trm_reports *self, const trm_failure *fail, bool accepte
     trm_tasks_rest(self->on.tasks, fail->task);
     if (accepted)
         see_who_is_to_blame(self, fail, known->failures);
-    bool last = known->failures >= self->on.turn->config->spec->attempts_max || fail->status == TRM_EREFUSED;
+    bool last = known->failures >= self->on.turn->config->spec->attempts_max ||
+                fail->status == TRM_EREFUSED || fail->status == TRM_ETEXT;
     if (accepted && last) {
         failed_for_good(self, known_failure, known->failures);
     } else if (known->state == TRM_TASK_PENDING) {

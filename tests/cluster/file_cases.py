@@ -28,6 +28,7 @@ TABLE = "--records csv --header "
 LONG = "A" * 70000
 SALES = 'town,"kind, of",price\nOslo,a,0.1\nBonn,b,\nOslo,a,0.2\nOslo,"b,c",9007199254740993\n'
 READS = "".join(f"@r{i}\nACGT\n+\nIIII\n" for i in range(3))
+TRIANGLE = "%%MatrixMarket matrix coordinate pattern symmetric\r\n2 2 2\n1 1\n2 1\n"
 no = re.compile
 
 # Arguments, the files a and b, and the result.
@@ -82,6 +83,13 @@ CASES = [
     ("group a -p 'by=\"kind, of\",town' " + TABLE, SALES, "",
      '"kind, of",town,count\n"b,c",Oslo,1\na,Oslo,2\nb,Bonn,1\n'),
     ("group a -p sum=2 -p mean=2", "a\t0.1\nb\t0.2\nc\t\nd\t-1.8\n", "", "4\t-1.5\t-0.5\n"),
+    ("group a -p by=1", "#fun\nx\n#fun\n", "", "#fun\t2\nx\t1\n"),
+    ("group a -p by=1", "\ufeffa\n\ufeffa\n\ufeffa\n", "", "a\t3\n"),
+    ("group a -p sum=v " + TABLE, "k;v\na;980\nb;1.250\n", "", no("line 3: .*thousands.*--decimal")),
+    ("group a -p sum=v --decimal . " + TABLE, "k;v\na;980\nb;1.250\n", "", "count;sum_v\n2;981.25\n"),
+    ("group a -p sum=v " + TABLE, "k;v\na;0.5\nb;1.250\n", "", "count;sum_v\n2;1.75\n"),
+    ("group a -p sum=v " + TABLE, "k;v\na;-0,5\nb;1,250\nc;7\n", "", "count;sum_v\n3;7.75\n"),
+    ("group a -p sum=v " + TABLE, "k;v\na;0,5\nb;1,2,5\n", "", no("line 3: no number")),
     ("mean a", '"a";"1"\na;2\n"b" c;3\n', "", '"b" c\t3.00\t1\na\t1.50\t2\n'),
     ("top a -p n=1", 'a\t"9"\nb\t"10"\n', "", 'b\t"10"\n'),
     ("components a", "#DIV/0!\t2\n", "", no("line 1: no number")),
@@ -101,6 +109,9 @@ CASES = [
     ("components a", "%%MatrixMarket matrix\n% c\n9 9 1\n1 2 0.5\n", "", "1\t1\n2\t1\n"),
     ("pagerank a -p rounds=1", "# From\tTo\na\tb\t0.5\nb\tb\t2\n", "", "a\t0.150000000\nb\t1.850000000\n"),
     ("pagerank_blocked a -p rounds=1", "0\t1\n1\t1\n", "", "0\t0.150000000\n1\t1.850000000\n"),
+    ("pagerank a -p rounds=1", TRIANGLE, "", "1\t1.425000000\n2\t0.575000000\n"),
+    ("pagerank_blocked a -p rounds=1", TRIANGLE.replace("1 1\n2 1", "0 0\n1 0"), "",
+     "0\t1.425000000\n1\t0.575000000\n"),
     ("sessions users=a events=b", f"1\t{'é' * 200}\n", "1\t5\n", no(f"1\t{'é' * 200}\t5\t0\t1\n")),
     ("wordcount a -p lower", "Über—über «Straße»\nПривет हिन्दी\n", "", "straße\t1\nüber\t2\nпривет\t1\nहिन्दी\t1\n"),
     ("wordcount a -p ascii", "Über\n", "", "ber\t1\n"),

@@ -22,6 +22,14 @@ else
     fail 'two pipes' 'another result, or a copy is left'
 fi
 
+printf 'a,b\n1,2\n' >"$work/table"
+if run_job 'an unknown column' 3 top -p field=c --records csv --header "$work/table" -o "$work/top" &&
+    grep -q "failed 1 time,.*no column 'c'" "$work/err"; then
+    pass 'an unknown column is not retried'
+else
+    fail 'an unknown column' 'it is retried, or not named'
+fi
+
 printf '\357\273\277localhost slots=2\r\n' >"$work/hosts"
 if run_job 'a hostfile from Windows' 0 -q -n 1 --hostfile "$work/hosts" wordcount "$work/right" -o "$work/words" &&
     [ ! -s "$work/err" ]; then

@@ -151,7 +151,7 @@ static void read_all(const trm_plan *plan, size_t buffer_bytes, const uint8_t *t
         status = read_task(&reader, plan, task, text, len, &at);
     uint32_t form = plan->source[0].form.form;
     bool lines = form == TRM_FORM_LINE || form == TRM_FORM_BLOCK;
-    check(status == TRM_EOF || status == TRM_EINPUT || status == TRM_ELIMIT);
+    check(status == TRM_EOF || status == TRM_EINPUT || status == TRM_ETEXT || status == TRM_ELIMIT);
     while (text && status == TRM_EOF && form == TRM_FORM_LINES && at < len &&
            (text[at] == '\n' || text[at] == '\r'))
         at++; /* blank lines at the end */
@@ -160,7 +160,7 @@ static void read_all(const trm_plan *plan, size_t buffer_bytes, const uint8_t *t
     if (text && status == TRM_ELIMIT)
         check(lines && has_long_line(text, len, at));
     size_t rows;
-    if (text && status == TRM_EINPUT && form == TRM_FORM_CSV)
+    if (text && status == TRM_ETEXT && form == TRM_FORM_CSV)
         check(is_quoted(text + at, len - at, &rows) && rows == 0);
     else if (text && status == TRM_EINPUT) /* too few lines for another record */
         check(form == TRM_FORM_LINES && count_newlines(text + at, len - at) < plan->source[0].form.size);

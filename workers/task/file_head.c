@@ -162,6 +162,8 @@ static void find_commas(trm_file_head *self, const trm_text_rules *rules, lines 
             points |= (uint64_t)(trm_number_marked(number, '.') == TRM_MARKED_FRACTION) << (i < 63 ? i : 63);
         }
     self->commas &= ~points;
+    /* Spreadsheets write semicolons where the decimal mark is a comma, and there 1.250 is a whole number. */
+    self->unsure = rules->csv && rules->separators[1] && self->separator == ';' ? ~points : 0;
 }
 
 /* ---- The preamble -------------------------------------------------------------------------------------- */
@@ -185,13 +187,31 @@ static char take_declaration(lines *self)
     return separator;
 }
 
+static bool is_matrix_market(lines text)
+{
+    static const char banner[] = "%%MatrixMarket";
+    return (size_t)(text.end - text.at) >= sizeof banner && memcmp(text.at, banner, sizeof banner - 1) == 0;
+}
+
+/* The last word of Matrix Market's banner is general, symmetric, skew-symmetric or hermitian. */
+static bool is_mirrored(lines text)
+{
+    static const char *const words[] = {"symmetric", "hermitian"};
+    trm_field line;
+    if (!is_matrix_market(text) || !next_line(&text, &line))
+        return false;
+    line = trm_field_trim(line);
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
+        if (strncasecmp(line.data + line.len - strlen(words[i]), words[i], strlen(words[i])) == 0)
+            return true;
+    return false;
+}
+
 /* Skips what `reading` leaves out, and Matrix Market's line of sizes. A header may look like a comment. */
 static bool find_first_record(lines *self, const trm_text_rules *rules, char separator)
 {
-    static const char market[] = "%%MatrixMarket";
     uint64_t reading = rules->reading;
-    bool sizes = reading & TRM_READ_COMMENTS && (size_t)(self->end - self->at) >= sizeof market &&
-                 memcmp(self->at, market, sizeof market - 1) == 0;
+    bool sizes = reading & TRM_READ_COMMENTS && is_matrix_market(*self);
     trm_field line;
     if (rules->header && !sizes)
         reading &= ~(uint64_t)(TRM_READ_COMMENTS | TRM_READ_ANY_COMMENTS);
@@ -224,6 +244,7 @@ trm_status trm_file_head_examine(trm_file_head *self, const trm_text_rules *rule
         find_separator(&head, rules, rest, &fields);
     if (declared)
         head = (trm_file_head){.separator = declared};
+    head.mirrored = is_mirrored(rest);
     bool complete = (all || skipped == rules->skip_lines) && find_first_record(&rest, rules, head.separator);
     /* Where the job finds the separator itself, it also finds quotes. Between tabs they are mostly text. */
     head.quotes = rules->separators && rules->separators[1] &&
@@ -266,7 +287,7 @@ trm_status trm_file_head_read(trm_file_head *self, const trm_text_rules *rules, 
             status = trm_file_head_examine(self, rules, (char *)bytes.data, bytes.len,
                                            bytes.len < want || want == HEAD_BYTES_MAX);
         if (status == TRM_OK && self->preamble == HEAD_BYTES_MAX)
-            status = trm_err_set(err, TRM_EINPUT,
+            status = trm_err_set(err, TRM_ETEXT,
                                  "input '%s' has no record in its first %u MiB: remove the lines before it",
                                  file->path, HEAD_BYTES_MAX >> 20);
         if (status != TRM_AGAIN)

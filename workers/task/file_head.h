@@ -17,6 +17,8 @@ typedef struct trm_text_rules {
 typedef struct trm_file_head {
     uint64_t preamble; /* bytes of the lines before the first record: titles, "sep=;", comments, blanks */
     uint64_t commas;   /* bit N: column N has decimal commas; the last bit stands for all further columns */
+    uint64_t unsure;   /* likewise: a point in column N may separate thousands */
+    bool mirrored;     /* a Matrix Market file that lists one triangle of its matrix */
     char separator;    /* 0 if the source has no fields */
     bool quotes;       /* fields may be quoted, although the source is not CSV */
     char rival;        /* a separator that fits as well as the comma, or 0 */

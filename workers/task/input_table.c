@@ -132,8 +132,11 @@ static void rearrange(trm_attempt *self, trm_input_table *table)
 
 static void mark_commas(trm_input_table *table)
 {
-    for (size_t i = 0; i < table->split.count; i++)
-        table->split.field[i].comma = table->own.head.commas >> (i < 63 ? i : 63) & 1;
+    uint64_t commas = table->own.head.commas, unsure = table->own.head.unsure;
+    for (size_t i = 0; i < table->split.count; i++) {
+        table->split.field[i].comma = commas >> (i < 63 ? i : 63) & 1;
+        table->split.field[i].unsure = unsure >> (i < 63 ? i : 63) & 1;
+    }
 }
 
 const trm_parsed *trm_fields(trm_task *task, const trm_record *record)
@@ -154,11 +157,12 @@ const trm_parsed *trm_fields(trm_task *task, const trm_record *record)
     row->line = record->data;
     row->len = record->len;
     row->quoted = split->quoted;
+    row->mirrored = table->own.head.mirrored;
     if (table->own.header && split->count != table->own.names.count)
         fit_header(self, table, record);
     if (split->count < table->needed && !(table->rules->reading & TRM_READ_RAGGED))
         reject_short(self, table, record);
-    if (table->own.head.commas)
+    if (table->own.head.commas | table->own.head.unsure)
         mark_commas(table);
     row->all = split->field;
     row->width = split->count;

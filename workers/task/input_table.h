@@ -71,7 +71,7 @@ static inline int trm_shown_len(size_t len)
 trm_status trm_layout_read(trm_layout *self, trm_attempt *attempt, const trm_input_table *table,
                            const trm_plan_file *file);
 void trm_layout_close(trm_layout *self);
-/* Sets table->own, ->rearranges and ->order for a file. Returns TRM_EINPUT if its columns are not the first
+/* Sets table->own, ->rearranges and ->order for a file. Returns TRM_ETEXT if its columns are not the first
  * file's. */
 trm_status trm_input_table_turn_to(trm_input_table *self, trm_attempt *attempt, const trm_plan_file *file);
 /* Reads the first file's layout, finds the columns that `fields` names, and compares the next files. */

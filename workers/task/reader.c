@@ -654,10 +654,10 @@ static char *find_row_end(const char *begin, char *at, const char *end, char sep
 
 static trm_status refuse_quote(trm_record_reader *self, const char *what, const char *advice, trm_err *err)
 {
-    trm_err_set(err, TRM_EINPUT, "%s: close it or double it%s", what, advice);
+    trm_err_set(err, TRM_ETEXT, "%s: close it or double it%s", what, advice);
     self->record.offset = position(self, self->at);
     trm_record_reader_say_record(self, err);
-    return TRM_EINPUT;
+    return TRM_ETEXT;
 }
 
 static trm_status advance_row(trm_record_reader *self, trm_err *err)
@@ -840,8 +840,9 @@ static bool clean(trm_record_reader *self)
 {
     trm_record *record = &self->record;
     uint64_t reading = reading_of(self);
-    size_t mark =
-        reading & TRM_READ_MARKS && !record->offset ? trm_text_mark_bytes(record->data, record->len) : 0;
+    /* Files that were joined with cat have marks in the middle. */
+    bool marked = reading & TRM_READ_MARKS && (!record->offset || reading & TRM_READ_CRLF);
+    size_t mark = marked ? trm_text_mark_bytes(record->data, record->len) : 0;
     record->data += mark;
     record->len -= mark;
     while (reading & TRM_READ_CRLF && record->len && record->data[record->len - 1] == '\r')

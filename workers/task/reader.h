@@ -125,14 +125,15 @@ static inline bool trm_record_reader_is_plain(const trm_record_reader *self, con
                                               const char *newline)
 {
     size_t len = (size_t)(newline - line);
-    return (unsigned char)*line > '%' && *line != self->head.separator && newline[-1] != '\r' &&
+    return (unsigned char)*line > '%' && *line != '\xef' && *line != self->head.separator &&
+           newline[-1] != '\r' &&
            (!self->quotes ||
             (newline < self->limit && len <= self->record_bytes_max && !memchr(line, '"', len)));
 }
 
 /* Reads the next record into self->record; returns TRM_EOF after the last. See input_stream.h for TRM_EINPUT
- * and other errors. TRM_ELIMIT means that a line or file exceeds its limit; the message gives the position
- * and the option to raise. */
+ * and other errors. TRM_ETEXT means a refused encoding or an unclosed quote. TRM_ELIMIT means that a line or
+ * file exceeds its limit; the message gives the position and the option to raise. */
 static inline trm_status trm_record_reader_next(trm_record_reader *self, trm_err *err)
 {
     if (self->lines && self->at < self->limit) {

@@ -39,13 +39,13 @@ static trm_status split_header(trm_layout *self, trm_err *err)
         return no_memory(err);
     if (result != TRM_SPLIT_DONE)
         return trm_err_set(
-            err, TRM_EINPUT,
+            err, TRM_ETEXT,
             "the header of input '%s' has a stray quote in column %zu: \"%.80s\"; correct it, or "
             "set --separator",
             self->file->path, self->names.count + 1, self->header);
     if (is_title(&self->names))
         return trm_err_set(
-            err, TRM_EINPUT,
+            err, TRM_ETEXT,
             "the header of input '%s' looks like a title: \"%.80s\"; use --skip-lines N to skip "
             "the lines above the column names",
             self->file->path, self->header);
@@ -99,15 +99,15 @@ static trm_status find_column(const trm_input_table *self, trm_field name, uint3
         return TRM_OK;
     }
     if (!self->rules->header)
-        return trm_err_set(err, TRM_EINPUT,
+        return trm_err_set(err, TRM_ETEXT,
                            "there is no field '%.*s': number fields from 1, or use --header to name them",
                            trm_shown_len(name.len), name.data);
     *column = first->header ? find_name(&first->names, name) : 0; /* an input without records has any name */
     if (*column == TWO_COLUMNS)
-        return trm_err_set(err, TRM_EINPUT, "input '%s' has two columns '%.*s': choose one by its number",
+        return trm_err_set(err, TRM_ETEXT, "input '%s' has two columns '%.*s': choose one by its number",
                            first->file->path, trm_shown_len(name.len), name.data);
     if (*column == NO_COLUMN)
-        return trm_err_set(err, TRM_EINPUT, "input '%s' has no column '%.*s': its header is \"%.300s\"%s",
+        return trm_err_set(err, TRM_ETEXT, "input '%s' has no column '%.*s': its header is \"%.300s\"%s",
                            first->file->path, trm_shown_len(name.len), name.data, first->header,
                            first->names.count > 1 ? " (--skip-lines N skips lines above it)"
                            : self->rules->csv     ? "; set --separator, or skip a title with --skip-lines N"
@@ -124,7 +124,7 @@ static trm_status choose_columns(trm_input_table *self, const char *fields, trm_
     trm_split_result result =
         trm_splitter_split(chosen, (trm_dialect){one_name ? 0 : ',', !one_name}, fields, list.len);
     if (result != TRM_SPLIT_DONE && result != TRM_SPLIT_NO_MEMORY)
-        return trm_err_set(err, TRM_EINPUT, "the list of fields has a stray quote: %.200s", fields);
+        return trm_err_set(err, TRM_ETEXT, "the list of fields has a stray quote: %.200s", fields);
     chosen->count = list.len ? chosen->count : 0;
     free(self->asked);
     if (result != TRM_SPLIT_DONE || !(self->asked = calloc(chosen->count + 1, sizeof *self->asked)))
@@ -173,7 +173,7 @@ static trm_status match_headers(trm_input_table *self, trm_err *err)
     if (!enough)
         return no_memory(err);
     if (!same)
-        return trm_err_set(err, TRM_EINPUT,
+        return trm_err_set(err, TRM_ETEXT,
                            "the inputs have different columns: '%s' has \"%.200s\", but '%s' has \"%.200s\"; "
                            "give them the same names, or run the job on each",
                            first->file->path, first->header, own->file->path, own->header);
@@ -188,7 +188,7 @@ trm_status trm_input_table_turn_to(trm_input_table *self, trm_attempt *attempt, 
     trm_status status = trm_layout_read(own, attempt, self, file);
     if (status == TRM_OK && own->file && own->head.rival && self->chosen.count)
         status = trm_err_set(
-            &attempt->err, TRM_EINPUT,
+            &attempt->err, TRM_ETEXT,
             "the fields of input '%s' may be separated by ',' or by '%s': choose with --separator",
             file->path, own->head.rival == '\t' ? "\\t" : (char[]){own->head.rival, 0});
     self->rearranges = own->dialect.separator != self->first.dialect.separator;

@@ -80,8 +80,8 @@ static bool guess(trm_attempt *self, trm_writer *out, const trm_field *field, tr
         return rewrite(out, number, ',', &grouped);
     if (field->comma && rewrite(out, number, ',', &other_grouped) && !other_grouped)
         return true;
-    if (field->comma && trm_number_marked(number, '.') == TRM_MARKED_EITHER)
-        reject(self, field, "a point among decimal commas, which may separate thousands,", advice);
+    if ((field->comma || field->unsure) && trm_number_marked(number, '.') == TRM_MARKED_EITHER)
+        reject(self, field, "a point that may separate thousands", advice);
     bool with_point = rewrite(out, number, '.', &grouped);
     if (with_point && !grouped)
         return true;
@@ -108,7 +108,8 @@ static trm_field plain_number(trm_attempt *self, const trm_field *field)
 /* Whether a point in the field is certainly a decimal point. */
 static bool has_plain_points(const trm_attempt *self, const trm_field *field)
 {
-    return !field->comma && self->env->spec->decimal[0] != ',';
+    return !field->comma && self->env->spec->decimal[0] != ',' &&
+           !(field->unsure && field->len > 4 && field->data[field->len - 4] == '.');
 }
 
 trm_field trm_field_number(trm_task *task, const trm_field *field)

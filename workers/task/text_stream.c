@@ -35,7 +35,7 @@ static trm_status choose(trm_text_stream *self, trm_input_stream *input, uint64_
     if (reading & TRM_READ_UTF16)
         self->encoding = trm_text_encoding(self->memory, self->raw);
     if (self->encoding == TRM_UTF32)
-        return trm_err_set(err, TRM_EINPUT,
+        return trm_err_set(err, TRM_ETEXT,
                            "input '%s' is in UTF-32: convert it with iconv -f UTF-32 -t UTF-8",
                            input->file->path);
     if (self->encoding) {
@@ -65,12 +65,12 @@ trm_status trm_text_stream_begin(trm_text_stream *self, trm_input_stream *input,
     self->at = self->memory;
     self->end = self->memory + self->raw;
     if (trm_text_is_tar(self->memory, self->raw))
-        return trm_err_set(err, TRM_EINPUT,
+        return trm_err_set(err, TRM_ETEXT,
                            "input '%s' is a tar archive: unpack it with tar -xf, and name its files", path);
     status = piece->file->whole ? choose(self, input, reading, err) : TRM_OK;
     if (status == TRM_OK && piece->unpacked_end && (self->encoding || self->cr_lines))
         return trm_err_set(
-            err, TRM_EINPUT,
+            err, TRM_ETEXT,
             "input '%s' is compressed in blocks and has %s, so it cannot be split: decompress it", path,
             self->encoding ? "UTF-16 text" : "CR line ends");
     return status;

@@ -17,7 +17,7 @@ typedef struct trm_text_stream {
 } trm_text_stream;
 
 /* Begins a piece; `input` was just opened for it. A zeroed stream is valid. With `reading` 0, or within
- * a file, the stream passes bytes through. Returns TRM_EINPUT for a tar archive and for text that it cannot
+ * a file, the stream passes bytes through. Returns TRM_ETEXT for a tar archive and for text that it cannot
  * convert, or an error of the input. */
 trm_status trm_text_stream_begin(trm_text_stream *self, trm_input_stream *input, const trm_piece *piece,
                                  uint64_t reading, trm_err *err);

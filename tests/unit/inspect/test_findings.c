@@ -341,6 +341,7 @@ static void failures(void **state)
         {"TRM_ETIMEOUT", "--skip-bad-records"},
         {"TRM_ERECORD", "--line-max"},
         {"TRM_EINPUT", "--overwrite"},
+        {"TRM_ETEXT", "Correct the file"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         begin();

@@ -542,7 +542,7 @@ static void long_rows_of_csv(void **state)
         trm_writer got = {0};
         plan_files(&plan, &with, 1, &path);
         assert_int_equal(plan.tasks, quoted ? 2 : 3);
-        assert_int_equal(read_plan(&plan, &with, &got, &err), quoted ? TRM_EINPUT : TRM_OK);
+        assert_int_equal(read_plan(&plan, &with, &got, &err), quoted ? TRM_ETEXT : TRM_OK);
         if (quoted)
             assert_non_null(
                 strstr(err.text, "at byte 0: a quote in this row is not closed where the next task begins"));
