@@ -61,6 +61,21 @@ static total total_of(exact number)
     return (total){.others = number.nearest, .count = 1};
 }
 
+/* These go word by word, because a wide load of words that were just stored singly stalls the processor. */
+static total load_total(const uint64_t *at)
+{
+    total state = {.millionths = (wide)(int64_t)at[1] * ((wide)1 << 64) + at[0]};
+    memcpy(&state.others, &at[2], sizeof state.others);
+    return state;
+}
+
+static void store_total(uint64_t *at, total state)
+{
+    at[0] = (uint64_t)state.millionths;
+    at[1] = (uint64_t)(state.millionths >> 64);
+    memcpy(&at[2], &state.others, sizeof state.others);
+}
+
 /* An empty cell counts for nothing. A minimum or maximum is NaN until it has a number. */
 static int map(trm_task *task, const trm_record *line)
 {
@@ -71,13 +86,15 @@ static int map(trm_task *task, const trm_record *line)
         const trm_field *field = &row->field[keys + i];
         exact number = field->len ? read_exact(task, field) : (exact){.nearest = NAN};
         if (field->len && isnan(number.nearest))
-            return trm_fail(task, "no number in field %u: \"%.80s\"", field->column + 1, row->line);
+            return trm_fail(
+                task, "no number in field %u: \"%.80s\" (leave the cell empty, or use --skip-bad-records)",
+                field->column + 1, row->line);
         if (aggregates[i] == MIN || aggregates[i] == MAX) {
             memcpy(at, &number, sizeof number);
             continue;
         }
         total one = field->len ? total_of(number) : (total){0};
-        memcpy(at, &one, 3 * sizeof *at);
+        store_total(at, one);
         if (aggregates[i] == MEAN)
             at[3] = one.count;
     }
@@ -94,12 +111,10 @@ static void fold(void *into, const void *value)
     for (size_t i = 0; i < aggregates_count; i++) {
         kind what = aggregates[i];
         if (what == SUM || what == MEAN) {
-            total all, one;
-            memcpy(&all, to, 3 * sizeof *to);
-            memcpy(&one, from, 3 * sizeof *from);
+            total all = load_total(to), one = load_total(from);
             all.millionths += one.millionths;
             all.others += one.others;
-            memcpy(to, &all, 3 * sizeof *to);
+            store_total(to, all);
             if (what == MEAN)
                 to[3] += from[3];
         } else {
@@ -143,8 +158,8 @@ static size_t write_aggregate(char out[SUM_BYTES], kind what, const uint64_t *st
             return write_millionths(out, whole_of(number) * SCALE);
         return isnan(size) ? 0 : trm_write_f64(out, number.nearest);
     }
-    total all = {.count = 1};
-    memcpy(&all, state, kind_words[what] * sizeof *state);
+    total all = load_total(state);
+    all.count = what == MEAN ? state[3] : 1;
     if (what == SUM && all.others == 0)
         return write_millionths(out, all.millionths);
     double count = (double)all.count;

@@ -55,11 +55,15 @@ static inline decimal read_decimal(const char *at, const char *end, bool general
     number.negative = at < end && *at == '-';
     at += number.negative || (general && at < end && *at == '+');
     const char *begin = at;
-    for (; is_digit(at, end) || (at < end && *at == '.' && !point); at++) {
+    for (; is_digit(at, end) || (at < end && *at == '.' && !point); at++)
         point = *at == '.' ? at : point;
-        number.first = !number.first && *at > '0' ? at : number.first;
-        number.last = *at > '0' ? at + 1 : number.last;
-    }
+    const char *first = begin, *last = at;
+    while (first < last && *first <= '0') /* a zero or the point */
+        first++;
+    while (first < last && last[-1] <= '0')
+        last--;
+    number.first = first < last ? first : NULL;
+    number.last = last;
     if (number.first)
         number.exponent = (point ? point : at) - number.first + (point && point < number.first);
     if (at - begin > (point != NULL)) {
@@ -80,20 +84,38 @@ static inline void put_word(buffer *key, uint64_t word)
 
 static inline void flip_from(buffer *key, size_t begin)
 {
-    for (size_t i = begin; i < key->len; i++)
-        key->data[i] = (char)~key->data[i];
+    for (char *at = key->data + begin, *end = key->data + key->len; at < end; at++)
+        *at = (char)~*at;
 }
 
 static inline void put_size(buffer *key, const decimal *number)
 {
+    static const uint64_t powers[WORD_DIGITS + 1] = {1,
+                                                     10,
+                                                     100,
+                                                     1000,
+                                                     10000,
+                                                     100000,
+                                                     1000000,
+                                                     10000000,
+                                                     100000000,
+                                                     1000000000,
+                                                     10000000000,
+                                                     100000000000,
+                                                     1000000000000,
+                                                     10000000000000,
+                                                     100000000000000,
+                                                     1000000000000000};
     int64_t field = number->exponent + EXPONENT_BIAS;
     bool in_range = field > 1 && field < 2 * EXPONENT_BIAS;
     const char *at = number->first;
     uint64_t digits = 0;
-    for (int i = 0; in_range && i < WORD_DIGITS; i++) {
-        at += at < number->last && *at == '.';
-        digits = digits * 10 + (at < number->last ? (uint64_t)(*at++ - '0') : 0);
+    int count = 0;
+    for (; in_range && count < WORD_DIGITS && at < number->last; count++) {
+        at += *at == '.'; /* a digit follows, since the last significant one is no point */
+        digits = digits * 10 + (uint64_t)(*at++ - '0');
     }
+    digits *= powers[WORD_DIGITS - count];
     field = in_range ? field : field <= 1 ? 1 : 2 * EXPONENT_BIAS;
     put_word(key, WORD_ZERO | (uint64_t)field << 52 | digits << 2 | (at < number->last));
     if (at == number->last)

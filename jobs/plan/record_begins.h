@@ -30,6 +30,13 @@ typedef enum trm_csv {
     TRM_CSV_QUOTE /* after a quote that closes the field unless doubled */
 } trm_csv;
 
+static inline bool trm_csv_is_separator(char byte)
+{
+    const char *all = TRM_CSV_SEPARATORS;
+    _Static_assert(sizeof TRM_CSV_SEPARATORS == 5, "every separator is compared");
+    return byte == all[0] || byte == all[1] || byte == all[2] || byte == all[3];
+}
+
 /* Returns the state after `byte`; `before` is '\n' at the start of a file. If `separator` is not one of
  * TRM_CSV_SEPARATORS, a field may start after any of them. A row ends when a newline yields
  * TRM_CSV_OPEN. */
@@ -39,9 +46,8 @@ static inline trm_csv trm_csv_step(trm_csv state, char separator, char before, c
         return byte == '"' ? TRM_CSV_QUOTE : TRM_CSV_QUOTED;
     if (byte != '"')
         return TRM_CSV_OPEN;
-    bool known = separator && strchr(TRM_CSV_SEPARATORS, separator);
-    bool opens =
-        before == '\n' || (known ? before == separator : before && strchr(TRM_CSV_SEPARATORS, before));
+    bool opens = before == '\n' ||
+                 (trm_csv_is_separator(separator) ? before == separator : trm_csv_is_separator(before));
     return state == TRM_CSV_QUOTE || opens ? TRM_CSV_QUOTED : TRM_CSV_OPEN;
 }
 

@@ -3,12 +3,9 @@
 
 #include "workers/task/dialect.h"
 
-#include <stdlib.h>
-#if defined(__SSE2__)
-#include <emmintrin.h>
-#endif
+#include "workers/task/byte_search.h"
 
-#define STEP_BYTES 16u
+#include <stdlib.h>
 
 static bool is_blank(char byte)
 {
@@ -54,13 +51,22 @@ void trm_splitter_close(trm_splitter *self)
 
 /* ---- Splitting ---------------------------------------------------------------------------------------- */
 
+/* Returns the first `byte` from `at`, or `end`. */
+static inline const char *find(const char *at, const char *end, char byte, bool padded)
+{
+    if (padded)
+        return trm_search_first(at, end, byte);
+    const char *found = memchr(at, byte, (size_t)(end - at));
+    return found ? found : end;
+}
+
 /* Reads the field whose opening quote is at `at`. Returns the position after its closing quote, or NULL. A
  * field with doubled quotes is copied to *spare, which then moves on. */
-static const char *read_quoted(trm_field *field, const char *at, const char *end, char **spare)
+static inline const char *read_quoted(trm_field *field, const char *at, const char *end, char **spare,
+                                      bool padded)
 {
     char *copy = *spare;
-    for (const char *from = at + 1, *quote; (quote = memchr(from, '"', (size_t)(end - from)));
-         from = quote + 2) {
+    for (const char *from = at + 1, *quote; (quote = find(from, end, '"', padded)) < end; from = quote + 2) {
         bool doubled = quote + 1 < end && quote[1] == '"';
         if (!doubled && from == at + 1) {
             *field = (trm_field){.data = from, .len = (size_t)(quote - from)};
@@ -75,18 +81,17 @@ static const char *read_quoted(trm_field *field, const char *at, const char *end
     return NULL;
 }
 
-static const char *find_separator(char separator, const char *at, const char *end)
+static inline const char *find_separator(char separator, const char *at, const char *end, bool padded)
 {
-    if (separator != ' ') {
-        const char *found = memchr(at, separator, (size_t)(end - at));
-        return found ? found : end;
-    }
+    if (separator != ' ')
+        return find(at, end, separator, padded);
     while (at < end && !is_blank(*at))
         at++;
     return at;
 }
 
-trm_split_result trm_splitter_split(trm_splitter *self, trm_dialect dialect, const char *row, size_t len)
+__attribute__((always_inline)) static inline trm_split_result
+split_by_field(trm_splitter *self, trm_dialect dialect, const char *row, size_t len, bool padded)
 {
     const char *end = row + len;
     char *spare = NULL;
@@ -97,7 +102,7 @@ trm_split_result trm_splitter_split(trm_splitter *self, trm_dialect dialect, con
             at++;
         if (dialect.separator == ' ' && at == end && self->count)
             return TRM_SPLIT_DONE;
-        if (!trm_splitter_reserve(self, self->count + 1))
+        if (self->count >= self->room && !trm_splitter_reserve(self, self->count + 1))
             return TRM_SPLIT_NO_MEMORY;
         trm_field *field = &self->field[self->count];
         if (dialect.quotes && at < end && *at == '"') {
@@ -107,13 +112,13 @@ trm_split_result trm_splitter_split(trm_splitter *self, trm_dialect dialect, con
                     return TRM_SPLIT_NO_MEMORY;
             }
             self->quoted = true;
-            if (!(at = read_quoted(field, at, end, &spare)))
+            if (!(at = read_quoted(field, at, end, &spare, padded)))
                 return TRM_SPLIT_UNCLOSED;
             if (at < end && *at != dialect.separator && !(dialect.separator == ' ' && is_blank(*at)))
                 return TRM_SPLIT_AFTER_QUOTE;
         } else {
-            *field =
-                (trm_field){.data = at, .len = (size_t)(find_separator(dialect.separator, at, end) - at)};
+            *field = (trm_field){.data = at,
+                                 .len = (size_t)(find_separator(dialect.separator, at, end, padded) - at)};
             at += field->len;
         }
         field->column = (uint32_t)self->count++;
@@ -122,22 +127,9 @@ trm_split_result trm_splitter_split(trm_splitter *self, trm_dialect dialect, con
     }
 }
 
-/* Returns one bit for each of STEP_BYTES bytes, set where it equals `byte`. */
-static inline uint32_t find_all(const char *at, char byte)
+trm_split_result trm_splitter_split(trm_splitter *self, trm_dialect dialect, const char *row, size_t len)
 {
-#if defined(__SSE2__)
-    return (uint32_t)_mm_movemask_epi8(
-        _mm_cmpeq_epi8(_mm_loadu_si128((const __m128i *)at), _mm_set1_epi8(byte)));
-#else
-    const uint64_t ones = 0x0101010101010101u, low = 0x7f * ones;
-    uint32_t bits = 0;
-    for (unsigned i = 0; i < STEP_BYTES; i += 8) { /* Warren, Hacker's Delight, 6-1 */
-        uint64_t other = trm_load_u64(at + i) ^ ((uint8_t)byte * ones);
-        uint64_t same = ~(((other & low) + low) | other | low);
-        bits |= (uint32_t)((same >> 7) * 0x0102040810204080u >> 56) << i;
-    }
-    return bits;
-#endif
+    return split_by_field(self, dialect, row, len, false);
 }
 
 trm_split_result trm_splitter_split_padded(trm_splitter *self, trm_dialect dialect, const char *row,
@@ -146,14 +138,15 @@ trm_split_result trm_splitter_split_padded(trm_splitter *self, trm_dialect diale
     size_t count = 0, begin = 0;
     if (dialect.separator == ' ' || !len)
         return trm_splitter_split(self, dialect, row, len);
-    for (size_t at = 0; at < len; at += STEP_BYTES) {
-        uint32_t within = len - at < STEP_BYTES ? (1u << (len - at)) - 1 : UINT32_MAX;
-        if (dialect.quotes && find_all(row + at, '"') & within)
-            return trm_splitter_split(self, dialect, row, len);
-        if (count + STEP_BYTES + 1 > self->room && !trm_splitter_reserve(self, count + STEP_BYTES + 1))
+    for (size_t at = 0; at < len; at += TRM_SEARCH_BYTES) {
+        uint32_t within = trm_search_within(len - at);
+        if (dialect.quotes && trm_search_all(row + at, '"') & within)
+            return split_by_field(self, dialect, row, len, true);
+        if (count + TRM_SEARCH_BYTES + 1 > self->room &&
+            !trm_splitter_reserve(self, count + TRM_SEARCH_BYTES + 1))
             return TRM_SPLIT_NO_MEMORY;
         trm_field *field = self->field;
-        for (uint32_t bits = find_all(row + at, dialect.separator) & within; bits;
+        for (uint32_t bits = trm_search_all(row + at, dialect.separator) & within; bits;
              bits &= bits - 1, count++) {
             size_t end = at + (unsigned)__builtin_ctz(bits);
             field[count] = (trm_field){.data = row + begin, .len = end - begin, .column = (uint32_t)count};

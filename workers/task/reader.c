@@ -3,6 +3,7 @@
 #include "workers/task/reader.h"
 
 #include "jobs/plan/record_begins.h"
+#include "workers/task/byte_search.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -56,6 +57,7 @@ static void begin(trm_record_reader *self, const trm_plan *plan, uint32_t source
     self->lines = self->form->form == TRM_FORM_LINE || self->quotes;
     self->picky = self->quotes || self->rules[source].reading &
                                       ~(uint64_t)(TRM_READ_UTF16 | TRM_READ_MARKS | TRM_READ_RAGGED);
+    self->drops_cr = self->rules[source].reading & TRM_READ_CRLF;
     self->head = (trm_file_head){0};
     memset(self->nothing, 0, sizeof self->nothing);
     self->lent = NULL;
@@ -634,22 +636,27 @@ static trm_status advance_begun(trm_record_reader *self, trm_err *err)
 static char *find_row_end(const char *begin, char *at, const char *end, char separator, trm_csv *state)
 {
     trm_csv now = *state;
-    for (; at < end; at++) {
-        if (now == TRM_CSV_QUOTED) {
-            char *quote = memchr(at, '"', (size_t)(end - at));
-            at = quote ? quote : at + (end - at);
-        } else {
-            while (at < end && *at != '"' && *at != '\n') {
-                now = TRM_CSV_OPEN;
-                at++;
+    size_t len = (size_t)(end - at);
+    for (size_t step = 0; step < len; step += TRM_SEARCH_BYTES) {
+        uint32_t bits = trm_search_all(at + step, '"') | trm_search_all(at + step, '\n');
+        for (bits &= trm_search_within(len - step); bits; bits &= bits - 1) {
+            char *found = at + step + __builtin_ctz(bits), before = (char)(found > begin ? found[-1] : '\n');
+            now = trm_csv_step(now == TRM_CSV_QUOTE && before != '"' ? TRM_CSV_OPEN : now, separator, before,
+                               *found);
+            if (*found == '\n' && now == TRM_CSV_OPEN) {
+                *state = now;
+                return found;
             }
         }
-        if (at == end || *at == '\n')
-            break;
-        now = trm_csv_step(now, separator, at > begin ? at[-1] : '\n', *at);
     }
     *state = now;
-    return at;
+    return at + len;
+}
+
+bool trm_record_reader_row_ends(const trm_record_reader *self, const char *newline)
+{
+    trm_csv state = TRM_CSV_OPEN;
+    return find_row_end(self->at, self->at, newline + 1, self->head.separator, &state) == newline;
 }
 
 static trm_status refuse_quote(trm_record_reader *self, const char *what, const char *advice, trm_err *err)

@@ -34,6 +34,7 @@ typedef struct trm_record_reader {
     bool lines;         /* a record is a line, as a rule */
     bool picky;         /* some lines need more than cutting: see trm_record_reader_is_plain */
     bool quotes;        /* CSV */
+    bool drops_cr;      /* TRM_READ_CRLF */
     trm_file_head head; /* of `file`; all zero unless its source has fields or skips lines */
     trm_text_rules rules[TRM_SOURCES_MAX + TRM_SIDES_MAX]; /* by source; the caller sets them before begin */
 
@@ -119,16 +120,20 @@ static inline trm_status trm_record_reader_give(trm_record_reader *self, char *a
     return TRM_OK;
 }
 
-/* Whether a line is a record as it stands. Blank lines, comments and empty rows begin with a separator or
- * with a byte up to '%'. */
-static inline bool trm_record_reader_is_plain(const trm_record_reader *self, const char *line,
-                                              const char *newline)
+/* Whether the CSV row at self->at ends at its first newline. */
+bool trm_record_reader_row_ends(const trm_record_reader *self, const char *newline);
+
+/* Whether the line at self->at is a record as it stands, apart from one CR. Blank lines, comments and empty
+ * rows begin with a separator or with a byte up to '%' other than a quote; 0xef may begin a byte order mark.
+ */
+static inline bool trm_record_reader_is_plain(const trm_record_reader *self, const char *newline)
 {
+    const char *line = self->at;
     size_t len = (size_t)(newline - line);
-    return (unsigned char)*line > '%' && *line != '\xef' && *line != self->head.separator &&
-           newline[-1] != '\r' &&
-           (!self->quotes ||
-            (newline < self->limit && len <= self->record_bytes_max && !memchr(line, '"', len)));
+    return ((unsigned char)*line > '%' || *line == '"') && *line != '\xef' && *line != self->head.separator &&
+           (newline[-1] != '\r' || newline[-2] != '\r') &&
+           (!self->quotes || (newline < self->limit && len <= self->record_bytes_max &&
+                              (!memchr(line, '"', len) || trm_record_reader_row_ends(self, newline))));
 }
 
 /* Reads the next record into self->record; returns TRM_EOF after the last. See input_stream.h for TRM_EINPUT
@@ -139,9 +144,11 @@ static inline trm_status trm_record_reader_next(trm_record_reader *self, trm_err
     if (self->lines && self->at < self->limit) {
         char *newline = memchr(self->at, '\n', (size_t)(self->end - self->at));
         if (newline && (uint64_t)(newline - self->at) <= self->line_bytes_max &&
-            (!self->picky || trm_record_reader_is_plain(self, self->at, newline))) {
+            (!self->picky || trm_record_reader_is_plain(self, newline))) {
             char *line = self->at;
             self->at = newline + 1;
+            if (self->drops_cr && newline[-1] == '\r')
+                newline--;
             return trm_record_reader_give(self, line, (size_t)(newline - line));
         }
     }

@@ -90,13 +90,31 @@ static bool guess(trm_attempt *self, trm_writer *out, const trm_field *field, tr
     return false;
 }
 
+/* The short way for digits with a decimal comma. Returns false for any other text. */
+static bool replace_comma(trm_writer *out, const trm_field *field)
+{
+    size_t sign = field->len && *field->data == '-', commas = 0;
+    trm_writer_reset(out);
+    char *to = field->len > sign ? (char *)trm_writer_extend(out, field->len) : NULL;
+    for (size_t i = 0; to && i < field->len; i++) {
+        char byte = field->data[i];
+        if (byte != ',' && (unsigned)(byte - '0') > 9 && i >= sign)
+            return false;
+        commas += byte == ',';
+        to[i] = (char)(byte == ',' ? '.' : byte);
+    }
+    return to && commas <= 1 && field->len > sign + commas;
+}
+
 static trm_field plain_number(trm_attempt *self, const trm_field *field)
 {
     trm_writer *out = &trm_attempt_tables(self)->number;
+    char decimal = self->env->spec->decimal[0];
+    if ((decimal ? decimal == ',' : field->comma) && replace_comma(out, field))
+        return (trm_field){.data = (char *)out->data, .len = out->len, .column = field->column};
     trm_field number = trm_field_trim(*field);
     if (number.len > 2 && number.data[0] == '"' && number.data[number.len - 1] == '"') /* outside CSV */
         number = (trm_field){.data = number.data + 1, .len = number.len - 2};
-    char decimal = self->env->spec->decimal[0];
     bool grouped, good = decimal ? rewrite(out, number, decimal, &grouped) : guess(self, out, field, number);
     if (!trm_writer_ok(out))
         trm_attempt_lack_memory(self);
