@@ -237,8 +237,8 @@ static void print_head(FILE *out, const trm_standing *self, standing now, const 
         fprintf(out, ": %s, exit status %d%s", state, own_exit_status(doc, record),
                 strcmp(state, "failed")
                     ? ""
-                    : "; fix the error below, then run the same command to do the rest; if the fix is "
-                      "another option, kernel or input, start again with --overwrite");
+                    : "; fix the error below, then run the same command to do the rest; if the kernel, "
+                      "an option or an input has changed, start again with --overwrite");
     } else if (now == DONE_UNSAID) {
         fprintf(out, ": done; its status record is out of date");
     } else if (now == RESUMABLE) {

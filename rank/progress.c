@@ -273,7 +273,7 @@ void trm_progress_kept(const trm_progress *progress, const trm_spec *spec, uint3
     if (exit_code == TRM_EXIT_FAILED ||
         exit_code == TRM_EXIT_REFUSED) { /* without a fix, the same command may fail again */
         trm_info("%u of %u map tasks%s are done and kept%s; fix the error, then run the same command to do "
-                 "the rest; if the fix is another option, kernel or input, start again with --overwrite",
+                 "the rest; if the kernel, an option or an input has changed, start again with --overwrite",
                  maps->done, maps->total, of_reduces, place);
         return;
     }

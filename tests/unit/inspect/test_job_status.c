@@ -111,7 +111,8 @@ static void what_people_read(void **state)
               "\"why\":\"map 3\\u001b[2J\\u009b: no\\nstack\"," REST "}",
               false, false),
         "words: failed, exit status 1; fix the error below, then run the same command to do the rest; if the "
-        "fix is another option, kernel or input, start again with --overwrite\n  why       map 3?[2J?: no\n  "
+        "kernel, an option or an input has changed, start again with --overwrite\n  why       map 3?[2J?: "
+        "no\n  "
         "        "
         "  stack\n" TASKS BODY "  written   12 s ago\n");
     assert_non_null(strstr(print(NULL, true, false), "no status record yet"));

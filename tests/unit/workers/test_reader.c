@@ -412,7 +412,7 @@ static uint32_t read_records(const trm_record_form *form, unsigned count, char *
     trm_err err = {""};
     plan_files(&plan, &with, count, paths);
     trm_status status = read_plan(&plan, &with, &got, &err);
-    if (status != (file == count ? TRM_OK : TRM_EINPUT))
+    if (status != (file == count ? TRM_OK : form->form == TRM_FORM_CSV ? TRM_ETEXT : TRM_EINPUT))
         fail_msg("'%s': %s", texts[0], status ? err.text : "its last record is not whole");
     char sentence[1200];
     if (form->form == TRM_FORM_CSV)
