@@ -311,8 +311,7 @@ static trm_status find_program(char out[PATH_MAX], trm_err *err)
     return TRM_OK;
 }
 
-/* Whether neither the command nor its environment asks for ranks or hosts. */
-static bool is_local(const trm_options *options)
+bool trm_mpirun_is_local(const trm_options *options)
 {
     /* An allocation of a batch system, or a setting from which an mpirun takes hosts. */
     static const char *const variables[] = {"SLURM_JOB_ID",
@@ -373,7 +372,7 @@ trm_status trm_mpirun_init(trm_mpirun *self, const trm_options *options, int arg
     self->options = options;
     self->argc = argc;
     self->argv = argv;
-    self->local = is_local(options);
+    self->local = trm_mpirun_is_local(options);
     trm_status status = self->local ? init_local(self, err) : init_mpirun(self, err);
     if (status == TRM_OK)
         status = trm_environment_pack(err);

@@ -31,6 +31,9 @@ typedef struct trm_mpirun {
     int end_signal;        /* terminates mpirun and all ranks */
 } trm_mpirun;
 
+/* Whether neither the command nor its environment asks for ranks or hosts. */
+bool trm_mpirun_is_local(const trm_options *options);
+
 /* The rank placement for one launch; initially taken from the options. */
 typedef struct trm_mpirun_where {
     uint32_t ranks;               /* 0: mpirun decides */

@@ -12,6 +12,7 @@
 #include "jobs/model/manifest.h"
 #include "jobs/model/params.h"
 #include "jobs/protocol/launched.h"
+#include "launcher/mpirun.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/child.h"
 #include "scheduler/state/saved_identity.h"
@@ -30,6 +31,7 @@
 #include <unistd.h>
 
 #define MORE_ARGUMENTS 40
+#define TASKS_PER_SLOT 128u /* enough to balance the load; each task creates files */
 
 typedef struct each {
     trm_farm_options options;
@@ -43,6 +45,7 @@ typedef struct each {
     char output[TRM_FS_PATH_BYTES_MAX], state[TRM_FS_PATH_BYTES_MAX];
     char temporary[TRM_FS_PATH_BYTES_MAX]; /* holds the output without -o; "": there is none */
     trm_child remover;
+    uint64_t tasks_max;
     bool anew, quiet; /* --overwrite, --quiet */
 } each;
 
@@ -106,6 +109,16 @@ static trm_status check_run_options(const trm_spec *spec, trm_err *err)
     return wrong ? trm_err_set(err, TRM_EUSAGE, "%s", wrong) : TRM_OK;
 }
 
+/* How many cores an allocation has is known only once its ranks run. */
+static uint64_t count_tasks_max(const trm_options *options)
+{
+    uint64_t slots = (uint64_t)sysconf(_SC_NPROCESSORS_ONLN);
+    slots = options->spec.executors > slots ? options->spec.executors : slots;
+    return trm_mpirun_is_local(options) && slots < TRM_FARM_TASKS_MAX / TASKS_PER_SLOT
+               ? slots * TASKS_PER_SLOT
+               : TRM_FARM_TASKS_MAX;
+}
+
 /* The user's options follow the defaults, and so override them. */
 static trm_status compose(each *self, trm_err *err)
 {
@@ -127,6 +140,7 @@ static trm_status compose(each *self, trm_err *err)
     if (status == TRM_OK)
         status = check_run_options(&read.spec, err);
     if (status == TRM_OK) {
+        self->tasks_max = count_tasks_max(&read);
         self->anew = read.spec.overwrite;
         self->quiet = read.spec.quiet || (!self->options.has_output && !read.spec.verbose);
         snprintf(self->output, sizeof self->output, "%s", read.spec.output_dir);
@@ -356,7 +370,7 @@ static int run_pass(each *self, bool is_farm, trm_err *err)
 {
     trm_farm_store *store = &self->store;
     trm_farm_pass before = store->latest;
-    trm_status status = trm_farm_store_begin(store, &self->commands, self->anew, err);
+    trm_status status = trm_farm_store_begin(store, &self->commands, self->anew, self->tasks_max, err);
     if (status != TRM_OK)
         return -(int)status;
     bool guarded = store->latest.since > store->published.number && has_result(self);

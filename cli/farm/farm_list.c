@@ -155,7 +155,7 @@ static trm_status write_tasks(listing *self, trm_file *file, trm_err *err)
 }
 
 trm_status trm_farm_list_write(trm_farm_listed *out, const char *dir, uint32_t pass, uint32_t since,
-                               trm_farm_template *commands, trm_err *err)
+                               trm_farm_template *commands, uint64_t tasks_max, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX + 32];
     trm_fs *fs = trm_fs_posix();
@@ -163,8 +163,7 @@ trm_status trm_farm_list_write(trm_farm_listed *out, const char *dir, uint32_t p
     uint64_t count = commands->values->commands;
     listing self = {.commands = commands,
                     .before = {.dir = dir, .since = since, .err = err},
-                    .head = {.commands = count,
-                             .tasks = count < TRM_FARM_TASKS_MAX ? count + !count : TRM_FARM_TASKS_MAX}};
+                    .head = {.commands = count, .tasks = count < tasks_max ? count + !count : tasks_max}};
     memcpy(self.head.magic, TRM_FARM_MAGIC, sizeof self.head.magic);
     snprintf(path, sizeof path, "%s/%u.list", dir, pass);
     trm_status status = find_earlier(&self.before);

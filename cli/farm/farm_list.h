@@ -10,9 +10,10 @@ typedef struct trm_farm_listed {
     uint64_t hash; /* of the commands, without those successes */
 } trm_farm_listed;
 
-/* Writes DIR/PASS.list durably. Each success in the passes from `since` on is given to one command with the
- * same words. Errors: TRM_EUSAGE if the list is too large, TRM_EIO, TRM_ENOSPACE, TRM_ENOMEM. */
+/* Writes DIR/PASS.list durably, cut into at most `tasks_max` tasks. Each success in the passes from `since`
+ * on is given to one command with the same words. Errors: TRM_EUSAGE if the list is too large, TRM_EIO,
+ * TRM_ENOSPACE, TRM_ENOMEM. */
 trm_status trm_farm_list_write(trm_farm_listed *out, const char *dir, uint32_t pass, uint32_t since,
-                               trm_farm_template *commands, trm_err *err);
+                               trm_farm_template *commands, uint64_t tasks_max, trm_err *err);
 
 #endif

@@ -164,7 +164,8 @@ uint64_t trm_farm_command_hash(const char *command)
     return key.half[0];
 }
 
-trm_status trm_farm_store_begin(trm_farm_store *self, trm_farm_template *commands, bool anew, trm_err *err)
+trm_status trm_farm_store_begin(trm_farm_store *self, trm_farm_template *commands, bool anew,
+                                uint64_t tasks_max, trm_err *err)
 {
     trm_farm_pass next = {.number = self->highest + 1,
                           .command = trm_farm_command_hash(commands->values->options->command)};
@@ -181,7 +182,8 @@ trm_status trm_farm_store_begin(trm_farm_store *self, trm_farm_template *command
     bool unfinished = is_latest && !self->latest.ended;
     next.since = base && (!anew || unfinished) ? base->since : next.number;
     trm_farm_listed listed;
-    trm_status status = trm_farm_list_write(&listed, self->dir, next.number, next.since, commands, err);
+    trm_status status =
+        trm_farm_list_write(&listed, self->dir, next.number, next.since, commands, tasks_max, err);
     if (status != TRM_OK)
         return status;
     self->tasks = listed.tasks;
@@ -189,6 +191,10 @@ trm_status trm_farm_store_begin(trm_farm_store *self, trm_farm_template *command
     next.list = listed.hash;
     if (is_latest && self->latest.list == next.list && (unfinished || (self->latest.complete && !anew))) {
         char name[32], path[PATH_BYTES];
+        trm_farm_task first; /* the pass keeps the tasks with which it began */
+        if (trm_farm_task_load(&first, self->dir, self->latest.number, 0))
+            self->tasks = first.head.tasks;
+        trm_farm_task_close(&first);
         snprintf(name, sizeof name, "%u.list", next.number);
         return trm_fs_posix()->ops->remove(trm_fs_posix(), path_of(self, name, path), err);
     }

@@ -39,8 +39,10 @@ void trm_farm_store_close(trm_farm_store *self);
 uint64_t trm_farm_command_hash(const char *command);
 
 /* Chooses the pass for these commands, and makes it `latest`. TRM_EOUTPUT: the farm has another command, and
- * `anew` (--overwrite) is not set. */
-trm_status trm_farm_store_begin(trm_farm_store *self, trm_farm_template *commands, bool anew, trm_err *err);
+ * `anew` (--overwrite) is not set. A new pass has at most `tasks_max` tasks, which is at most
+ * TRM_FARM_TASKS_MAX. */
+trm_status trm_farm_store_begin(trm_farm_store *self, trm_farm_template *commands, bool anew,
+                                uint64_t tasks_max, trm_err *err);
 /* Writes `passes` durably. */
 trm_status trm_farm_store_save(const trm_farm_store *self, trm_err *err);
 /* Notes that the latest pass's output is in place, and removes the results that no longer count. */

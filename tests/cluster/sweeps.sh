@@ -95,6 +95,14 @@ is 'a halted farm goes on' "$(each -j1 "$try" -o halted ::: 1 2 3 4) $(xargs <ra
 rm mended
 is 'it does not replace a result' "$(each -j1 --halt 1 '[ {} = 1 ]' --overwrite -o halted ::: 1 2 3) $(parts halted/log | wc -l)" 'status 1 5'
 
+stops='echo {} >>once; [ {} != 300 ] || [ -e stopped ] || { : >stopped; sleep 100; }; echo {}'
+seq 600 >list
+"$trireme" each -j1 "$stops" -o moved :::: list 2>err &
+job=$!
+await 'the farm is half done' test -e stopped && kill $job
+wait $job
+is 'begun on one host, resumed on ranks' "$(each -n 2 "$stops" -o moved :::: list) $(parts moved | cksum) $(wc -l <once)" "status 0 $(cksum <list) 601"
+
 # --- --map -----------------------------------------------------------------------------------------------------
 seq 2000 >list
 is 'a short list uses every executor once' "$("$trireme" run -q --executors 4 --map 'wc -l' list -o - | awk '$1 > 400 { n++; all += $1 } END { print n, all }')" '4 2000'
