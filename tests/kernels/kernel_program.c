@@ -26,7 +26,7 @@ static int setup(trm_task *task)
     return 0;
 }
 
-TRM_JOB(first, .in = {{.map = acquaintance}}, .reduce = introduce,
+TRM_JOB(first, .in = {{.map = acquaintance, .fields = "1,2"}}, .reduce = introduce,
         .out = {[KNOWN] = {.to = "known", .value = ""}, [COMMON] = {.to = "common", .value = "u"}});
 TRM_JOB(second, .in = {[KNOWN] = {.from = "known"}, [COMMON] = {.from = "common", .fold = trm_sum}},
         .reduce = leave_strangers, .out = {{.to = "strangers", .value = ">us"}});
