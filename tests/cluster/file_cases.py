@@ -61,6 +61,7 @@ CASES = [
     ("sort a", "\ufeffb\r\n\na\r\n", "", "\na\r\n\ufeffb\r\n"),
     ("sort a -p key=n", "\ufeff10\n9\n", "", "9\n10\n"),
     ("sort a -p unique " + CSV, '"Oslo",1\r\nOslo,1\r\nOslo,1', "", '"Oslo",1\n'),
+    ("sort a -p key=n", "2\n1.25\n1.5\n100.5\n200\n", "", "1.25\n1.5\n2\n100.5\n200\n"),
     ("sort a -p key=2,2n", "a\t10\nb\t9\n", "", "b\t9\na\t10\n"),
     ("sort a -p key=g", "1e+22\n7\n-inf\n1e-08\nx\n+0.5\n-1e2000\n-3e1500\n", "",
      "x\n-inf\n-1e2000\n-3e1500\n1e-08\n+0.5\n7\n1e+22\n"),
