@@ -7,20 +7,14 @@
 #include <stdlib.h>
 
 #define NAMED_MAX 3u
-#define SLOW_SECONDS                                                                                         \
-    1.0 /* a command is slow if it takes this much more than twice the mean of the others                    \
-         */
+#define SLOW_SECONDS 1.0 /* a slow command takes this much more than twice the mean of the others */
 
 typedef struct tally {
     char dir[TRM_FS_PATH_BYTES_MAX + sizeof TRM_FARM_NAME];
     unsigned pass;
-    uint64_t done, failed;
+    uint64_t done;
     double seconds;
-    char failure[NAMED_MAX][200];
-    struct {
-        double seconds;
-        char text[120], host[64];
-    } longest[NAMED_MAX];
+    trm_farm_sum *sum;
 } tally;
 
 static trm_status note_list(const char *name, void *context)
@@ -36,49 +30,56 @@ static trm_status note_list(const char *name, void *context)
 static void count(tally *self, const trm_farm_command *command)
 {
     const trm_farm_result *result = &command->result;
-    if (!trm_farm_succeeded(result) && self->failed++ < NAMED_MAX)
-        trm_farm_say_failure(self->dir, command, self->failure[self->failed - 1], sizeof self->failure[0]);
+    if (!trm_farm_succeeded(result) && self->sum->failed++ < TRM_FINDINGS_COMMANDS_MAX)
+        trm_farm_say_failure(self->dir, command, self->sum->failure[self->sum->failed - 1],
+                             sizeof self->sum->failure[0]);
     if (command->earlier[0]) /* it took no time in this pass */
         return;
     self->done++;
     self->seconds += result->seconds;
-    unsigned at = NAMED_MAX - 1;
-    if (result->seconds <= self->longest[at].seconds)
+    unsigned at = TRM_FINDINGS_COMMANDS_MAX - 1;
+    if (result->seconds <= self->sum->longest[at].seconds)
         return;
-    for (; at && self->longest[at - 1].seconds < result->seconds; at--)
-        self->longest[at] = self->longest[at - 1];
-    self->longest[at].seconds = result->seconds;
-    snprintf(self->longest[at].text, sizeof self->longest[at].text, "%s", command->text);
-    memcpy(self->longest[at].host, result->host, sizeof result->host);
+    for (; at && self->sum->longest[at - 1].seconds < result->seconds; at--)
+        self->sum->longest[at] = self->sum->longest[at - 1];
+    self->sum->longest[at].began = result->began;
+    self->sum->longest[at].seconds = result->seconds;
+    snprintf(self->sum->longest[at].text, sizeof self->sum->longest[at].text, "%s", command->text);
+    memcpy(self->sum->longest[at].host, result->host, sizeof result->host);
 }
 
 static void count_all(tally *self)
 {
-    for (uint64_t i = 0, tasks = 1; i < tasks; i++) {
+    for (unsigned i = 0; i == 0 || (i < self->sum->tasks && i < TRM_FARM_TASKS_MAX); i++) {
         trm_farm_task task;
-        tasks = trm_farm_task_load(&task, self->dir, self->pass, (unsigned)i) ? task.head.tasks : tasks;
+        uint64_t failed = self->sum->failed;
+        if (trm_farm_task_load(&task, self->dir, self->pass, i)) {
+            self->sum->commands = task.head.commands;
+            self->sum->tasks = task.head.tasks;
+        }
         for (uint64_t k = 0; k < task.count; k++)
             if (task.command[k].done)
                 count(self, &task.command[k]);
+        self->sum->has_failure[i] = self->sum->failed > failed;
         trm_farm_task_close(&task);
     }
 }
 
 static void add_failed(trm_findings *self, const trm_history *history, const tally *all)
 {
-    uint64_t failed = all->failed ? all->failed : history->commands_failed;
+    uint64_t failed = all->sum->failed ? all->sum->failed : history->commands_failed;
     const char *output = history->look.output_dir;
     if (!failed)
         return;
     trm_finding *made = trm_findings_add(self, "commands", UINT32_MAX, TRM_FINDING_ENDS);
     made->always = true;
     size_t len = (size_t)WHAT(made, "%" PRIu64 " of the commands failed", failed);
-    for (unsigned i = 0; i < NAMED_MAX && i < all->failed && len < sizeof made->what; i++)
+    for (unsigned i = 0; i < NAMED_MAX && i < all->sum->failed && len < sizeof made->what; i++)
         len += (size_t)snprintf(made->what + len, sizeof made->what - len, "%s %s", i ? ";" : ":",
-                                all->failure[i]);
+                                all->sum->failure[i]);
     if (len < sizeof made->what)
         snprintf(made->what + len, sizeof made->what - len, "%s",
-                 failed > NAMED_MAX && all->failed ? "; and more." : ".");
+                 failed > NAMED_MAX && all->sum->failed ? "; and more." : ".");
     if (history->commands_failed)
         HELP(made,
              "'%.300s/failed' has their values, '%.300s/stderr' their messages. The same command runs only "
@@ -98,8 +99,8 @@ static void add_slow(trm_findings *self, const tally *all)
     double rest = all->seconds, usual = 0;
     unsigned slow = 0;
     for (unsigned i = 0; i < NAMED_MAX && i + 1 < all->done; i++) {
-        rest -= all->longest[i].seconds;
-        if (all->longest[i].seconds > 2 * rest / (double)(all->done - i - 1) + SLOW_SECONDS) {
+        rest -= all->sum->longest[i].seconds;
+        if (all->sum->longest[i].seconds > 2 * rest / (double)(all->done - i - 1) + SLOW_SECONDS) {
             slow = i + 1;
             usual = rest / (double)(all->done - slow);
         }
@@ -107,11 +108,11 @@ static void add_slow(trm_findings *self, const tally *all)
     if (!slow)
         return;
     made = trm_findings_add(self, "slow commands", UINT32_MAX,
-                            (uint64_t)((all->longest[0].seconds - usual) * 1e3));
+                            (uint64_t)((all->sum->longest[0].seconds - usual) * 1e3));
     for (unsigned i = 0; i < slow && len < sizeof made->what; i++)
         len += (size_t)snprintf(
-            made->what + len, sizeof made->what - len, "'%s' took %s on %s, ", all->longest[i].text,
-            trm_text_ms((uint64_t)(all->longest[i].seconds * 1e3)).is, all->longest[i].host);
+            made->what + len, sizeof made->what - len, "'%s' took %s on %s, ", all->sum->longest[i].text,
+            trm_text_ms((uint64_t)(all->sum->longest[i].seconds * 1e3)).is, all->sum->longest[i].host);
     if (len < sizeof made->what)
         snprintf(made->what + len, sizeof made->what - len, "the other commands %s on average.",
                  trm_text_ms((uint64_t)(usual * 1e3)).is);
@@ -120,7 +121,7 @@ static void add_slow(trm_findings *self, const tally *all)
 
 void trm_findings_farm(trm_findings *self, const trm_history *history)
 {
-    tally all = {.pass = 0};
+    tally all = {.sum = &self->farm};
     snprintf(all.dir, sizeof all.dir, "%s/" TRM_FARM_NAME, history->look.output_dir);
     trm_fs_posix()->ops->list(trm_fs_posix(), all.dir, note_list, &all, NULL);
     count_all(&all);

@@ -347,15 +347,10 @@ static void print_network(FILE *out, const trm_json_doc *doc, const trm_json_val
             full_s ? full : "");
 }
 
-static void print_progress(FILE *out, const trm_json_doc *doc, const trm_json_value *record, standing now)
+static void print_tasks(FILE *out, const trm_json_doc *doc, const trm_json_value *record, standing now)
 {
     char in[TRM_HUMAN_BYTES], total[TRM_HUMAN_BYTES];
     const trm_json_value *tasks = trm_json_find(doc, record, "tasks");
-    const trm_json_value *commands = trm_json_find(doc, record, "commands");
-    if (commands)
-        fprintf(out, "  commands  %" PRIu64 " of %" PRIu64 " done, %" PRIu64 " failed\n",
-                trm_json_get_u64(doc, commands, "done", 0), trm_json_get_u64(doc, commands, "total", 0),
-                trm_json_get_u64(doc, commands, "failed", 0));
     print_stages(out, doc, record);
     print_stage(out, doc, tasks, "sample", "samples", now);
     print_stage(out, doc, tasks, "map", "maps", now);
@@ -366,6 +361,19 @@ static void print_progress(FILE *out, const trm_json_doc *doc, const trm_json_va
     trm_human_bytes((double)bytes_total, total);
     print_longest(out, doc, record);
     fprintf(out, "  input     %s%s of %s\n", in, bytes_in > bytes_total ? " (unpacked)" : "", total);
+}
+
+static void print_progress(FILE *out, const trm_json_doc *doc, const trm_json_value *record, standing now)
+{
+    const trm_json_value *commands = trm_json_find(doc, record, "commands");
+    if (commands) {
+        fprintf(out, "  commands  %" PRIu64 " of %" PRIu64 " done, %" PRIu64 " failed\n",
+                trm_json_get_u64(doc, commands, "done", 0), trm_json_get_u64(doc, commands, "total", 0),
+                trm_json_get_u64(doc, commands, "failed", 0));
+        print_longest(out, doc, record);
+    } else {
+        print_tasks(out, doc, record, now);
+    }
     print_network(out, doc, record);
     fprintf(out, "  attempts  ");
     print_number(out, doc, record, "attempts_failed");

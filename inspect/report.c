@@ -17,8 +17,8 @@
  *                  each number is the maximum of `each` adjacent partitions
  *     keys         [{key, records, of, task, job, call}], the heaviest first
  *     ranks        [{rank, host, pid, executors, lost, tasks, busy_ms, bytes_in, bytes, remote_bytes}]
- *     counters     as in the event `end`
- *     bindings     text
+ *     farm         {commands, tasks, failed, failures: [text]}, only of a farm. Its `slow` are commands, and
+ * a block has failed if one of its commands has counters     as in the event `end` bindings     text
  *
  * There are at most BLOCKS_MAX blocks for any number of tasks. Adjacent blocks that are too short to see
  * are merged, and with too many executors a lane shows a whole rank or host. */
@@ -76,7 +76,7 @@ typedef struct lane {
 } lane;
 
 typedef struct placed { /* an attempt in its lane */
-    uint32_t lane;
+    uint32_t lane, code;
     const trm_past *task;
 } placed;
 
@@ -119,9 +119,11 @@ static int by_lane(const void *a, const void *b)
     return x->task < y->task ? -1 : x->task > y->task; /* tasks are stored in start order */
 }
 
-static uint32_t code_of(const trm_past *task)
+static uint32_t code_of(const composing *c, const trm_past *task)
 {
-    return task->kind + 8u * task->end + 32u * task->speculative;
+    bool failed = task->kind == TRM_STAGE_MAP && task->end == TRM_ATTEMPT_DONE &&
+                  task->task < TRM_FARM_TASKS_MAX && c->findings->farm.has_failure[task->task];
+    return task->kind + 8u * (failed ? TRM_ATTEMPT_FAILED : task->end) + 32u * task->speculative;
 }
 
 /* Merges tasks with the same lane and code that are shorter than `least_ms` and less than `least_ms` apart.
@@ -132,7 +134,7 @@ static size_t make_blocks(const placed *tasks, size_t count, uint64_t least_ms, 
     block *last_of[CODES] = {NULL};
     for (size_t i = 0; i < count; i++) {
         const trm_past *task = tasks[i].task;
-        uint32_t code = code_of(task);
+        uint32_t code = tasks[i].code;
         block *last = last_of[code];
         bool is_short = trm_past_ms(task) < least_ms;
         if (last && is_short && last->lane == tasks[i].lane && task->from_ms < last->to_ms + least_ms &&
@@ -187,7 +189,7 @@ static void put_lanes(const composing *c, placed *tasks, block *blocks)
         while (at < lanes_count && !is_same_lane(history, &lanes[at], task->rank, task->executor, is))
             at++;
         if (at < lanes_count)
-            tasks[count++] = (placed){at, task};
+            tasks[count++] = (placed){at, code_of(c, task), task};
     }
     if (count)
         qsort(tasks, count, sizeof *tasks, by_lane);
@@ -373,6 +375,32 @@ static void put_slow(const composing *c)
     free(room);
 }
 
+static void put_farm(const composing *c)
+{
+    const trm_farm_sum *farm = &c->findings->farm;
+    trm_json_object(c->json, "farm");
+    trm_json_u64(c->json, "commands", farm->commands);
+    trm_json_u64(c->json, "tasks", farm->tasks);
+    trm_json_u64(c->json, "failed", farm->failed);
+    trm_json_list(c->json, "failures");
+    for (unsigned i = 0; i < TRM_FINDINGS_COMMANDS_MAX && i < farm->failed; i++)
+        trm_json_string(c->json, NULL, farm->failure[i]);
+    trm_json_close(c->json);
+    trm_json_close(c->json);
+    trm_json_list(c->json, "slow");
+    for (unsigned i = 0; i < TRM_FINDINGS_COMMANDS_MAX && farm->longest[i].text[0] &&
+                         farm->longest[i].seconds * SLOW_SHARE >= farm->longest[0].seconds;
+         i++) {
+        trm_json_object(c->json, NULL);
+        trm_json_string(c->json, "name", farm->longest[i].text);
+        trm_json_string(c->json, "where", farm->longest[i].host);
+        trm_json_u64(c->json, "ms", (uint64_t)(farm->longest[i].seconds * 1e3));
+        trm_json_u64(c->json, "at", since_begin(c, (uint64_t)(farm->longest[i].began * 1e3)));
+        trm_json_close(c->json);
+    }
+    trm_json_close(c->json);
+}
+
 /* `room` is scratch space for PARTITIONS_MAX numbers. */
 static void put_partitions(const composing *c, uint64_t *room, const trm_stage_sum *stage)
 {
@@ -550,7 +578,10 @@ static void put_data(const composing *c, uint64_t now_ms)
     put_load(c);
     put_marks(c);
     put_running(c);
-    put_slow(c);
+    if (c->findings->farm.tasks)
+        put_farm(c);
+    else
+        put_slow(c);
     put_all_partitions(c);
     put_keys(c);
     put_ranks(c);

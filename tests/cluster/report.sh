@@ -125,6 +125,11 @@ job many-tasks 0 -n 1 --executors 2 --tasks 100000 --partitions 4 "$builddir/tes
 printf 'one\nbad\n' >"$work/<b>&amp;"
 job failed 1 -n 1 "$kernels/kernel_slow.so" "$work/<b>&amp;" && shows 'failed after' '/<b>&amp;' '</script><img src=x'
 
+name=farm
+rm -rf "$work/out"
+"$trireme" each -q -o "$work/out" 'sleep 0.0{}; [ {} != 2 ]' ::: 1 2 3 2>"$work/err"
+shows "Failed commands\s+1 of 3 commands\s+'sleep 0.02" 'The slowest commands' 'commands\s+(collecting\s+)?failed\s'
+
 seq 0 99 >"$work/nodes"
 job forty-rounds 0 -n 1 --executors 2 --partitions 2 -p rounds=40 "$kernels/kernel_driver.so" "$work/nodes" && shows 'call 40: reduce'
 
