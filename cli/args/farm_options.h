@@ -51,6 +51,12 @@ typedef struct trm_farm_options {
     bool has_output, help;
 } trm_farm_options;
 
+/* Whether the command line asks for more than one plain value per command. */
+static inline bool trm_farm_options_have_columns(const trm_farm_options *self)
+{
+    return self->sources > 1 || self->colsep || self->header || self->per_command != UINT32_MAX;
+}
+
 /* argv[0] is the command's name. Errors: TRM_EUSAGE, TRM_ENOMEM. Close `self` even after a failure. */
 trm_status trm_farm_options_read(trm_farm_options *self, int argc, char **argv, trm_err *err);
 void trm_farm_options_close(trm_farm_options *self);

@@ -374,6 +374,10 @@ static int run_pass(each *self, bool is_farm, trm_err *err)
     if (status != TRM_OK)
         return -(int)status;
     bool guarded = store->latest.since > store->published.number && has_result(self);
+    if (self->anew && store->resumed)
+        trm_warn("this repeats an interrupted run, so --overwrite keeps the results that it had. If you have "
+                 "changed the program, remove '%s' or name another output",
+                 self->output);
     if (store->done && !store->latest.complete && !self->quiet)
         trm_info("%" PRIu64 " of %" PRIu64 " commands are done already", store->done, self->values.commands);
     if (is_farm &&

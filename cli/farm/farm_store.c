@@ -184,6 +184,11 @@ trm_status trm_farm_store_begin(trm_farm_store *self, trm_farm_template *command
     trm_farm_listed listed;
     trm_status status =
         trm_farm_list_write(&listed, self->dir, next.number, next.since, commands, tasks_max, err);
+    if (status == TRM_OK && anew && unfinished && self->latest.list && self->latest.list != listed.hash) {
+        next.since = next.number; /* other values: this does not repeat the interrupted run */
+        status = trm_farm_list_write(&listed, self->dir, next.number, next.since, commands, tasks_max, err);
+    }
+    self->resumed = unfinished && next.since != next.number;
     if (status != TRM_OK)
         return status;
     self->tasks = listed.tasks;

@@ -15,7 +15,7 @@ typedef struct trm_farm_pass {
     uint32_t number;  /* from 1; 0: there is none */
     uint32_t since;   /* successes count from this pass on */
     uint64_t command; /* hash of the command with its placeholders */
-    uint64_t list;    /* hash of all its commands */
+    uint64_t list;    /* hash of all its commands; 0: not known */
     bool ended;       /* the next `trireme each` does not resume it */
     bool complete;    /* all its commands have succeeded */
 } trm_farm_pass;
@@ -27,6 +27,7 @@ typedef struct trm_farm_store {
     uint64_t tasks, done; /* of the latest pass; `done` commands have succeeded in earlier ones */
     trm_file *lock;
     bool made_output;
+    bool resumed; /* the latest pass keeps the results of an interrupted one */
 } trm_farm_store;
 
 /* Reads `passes`, if it exists, and changes nothing. Errors: TRM_EOUTPUT, TRM_EVERSION, TRM_EIO. */

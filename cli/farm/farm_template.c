@@ -4,13 +4,16 @@
 
 #include "cli/farm/shell.h"
 
+#include <ctype.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #define SPECIAL "\"'\\$`|&;<>()*?[]#~=!\n\t" /* a command without them needs no shell */
-#define HARMLESS "-+_.,:/@%0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define NAME "_0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define HARMLESS "-+.,:/@%" NAME
 #define SLOT "TRIREME_SLOT"
 
 /* Text of the command, or a placeholder. */
@@ -66,33 +69,76 @@ static size_t read_mark(const trm_farm_values *values, const char *at, piece *ou
     return rest ? (size_t)(digits + len - at) + rest : 0;
 }
 
-/* How many columns a placeholder may ask for. Lines may differ in their number of columns. */
-static long columns_max(const trm_farm_options *options)
+/* Whether the command takes its value by {} or one of its forms, and never by number. */
+static bool takes_whole(const trm_farm_template *self)
 {
-    long per_command = options->per_command == UINT32_MAX ? 1 : options->per_command;
-    return options->colsep ? INT32_MAX : per_command * options->sources;
+    bool whole = false;
+    for (const piece *at = self->piece; at < self->piece + self->pieces; at++) {
+        if (at->is_mark && at->column)
+            return false;
+        whole |= at->is_mark && at->kind != TRM_MARK_SLOT && at->kind != TRM_MARK_NUMBER;
+    }
+    return whole;
 }
 
-/* A number beyond the columns is text, as in the regular expression a{3}. But beside another numbered
- * placeholder, and outside quotes, it is a mistake. */
-static trm_status find_pieces(trm_farm_template *self, const char *command, trm_err *err)
+/* Whether the braces at `at` may be a program's own syntax, as in a{3} or "{1}".format(). With one value per
+ * command {} serves, so {1} in quotes is text beside it, or after a bracket. */
+static bool is_text(const trm_farm_template *self, const char *at, const piece *found, bool has_whole)
 {
-    shell_reader shell = {.text = command};
+    const trm_farm_options *options = self->values->options;
+    if (!trm_farm_values_have_column(self->values, (uint64_t)labs(found->column)))
+        return true;
+    return found->quotes != SHELL_BARE && !trm_farm_options_have_columns(options) &&
+           (has_whole || strchr("])", at[-1]));
+}
+
+/* Returns the length of what looks like {name}, or 0. */
+static size_t name_length(const char *at)
+{
+    size_t len = *at == '{' && isalpha((unsigned char)at[1]) ? 1 + strspn(at + 1, NAME) : 0;
+    size_t rest = len ? read_kind(at + len, &(piece){.column = 0}) : 0;
+    return rest ? len + rest : 0;
+}
+
+static trm_status check_braces(const trm_farm_template *self, const char *at, const piece *found,
+                               trm_err *err)
+{
+    const trm_farm_row *names = &self->values->names;
+    if (*at == '{' && at[1 + strspn(at + 1, "-0123456789")] == '=' && strstr(at, "=}"))
+        return trm_err_set(err, TRM_EUSAGE,
+                           "{= =} is not supported: compute the text in the command, with $(…)");
+    if (found->is_mark && found->quotes == SHELL_VERBATIM)
+        return trm_err_set(err, TRM_EUSAGE, "a placeholder cannot be replaced within <<'WORD': write <<WORD");
+    if (!found->is_mark && found->quotes == SHELL_BARE && names->count && name_length(at))
+        return trm_err_set(
+            err, TRM_EUSAGE,
+            "the header has no column for %.*s: it has %zu, and the first is '%.*s'. Check the "
+            "name and --colsep",
+            (int)name_length(at), at, names->count, (int)(names->at[0].len < 80 ? names->at[0].len : 80),
+            names->at[0].at);
+    return TRM_OK;
+}
+
+/* A number beyond the columns is a mistake where columns are in use, unless it may be a repeat count in a
+ * quoted regular expression. */
+static trm_status find_pieces(trm_farm_template *self, const char *command, bool has_whole, trm_err *err)
+{
+    shell_reader shell = {.text = command, .extended = self->shell};
     trm_span beyond = {NULL, 0};
-    bool numbered = false;
+    bool numbered = trm_farm_options_have_columns(self->values->options);
+    self->plain = !self->shell;
+    self->pieces = 0;
     for (const char *at = command, *next; *at; at = next) {
         piece found = {.quotes = shell.open[shell.depth]};
         size_t len = read_mark(self->values, at, &found);
-        found.is_mark = len && labs(found.column) <= columns_max(self->values->options);
-        if (len && !found.is_mark && found.quotes == SHELL_BARE)
+        found.is_mark = len && !(found.column && is_text(self, at, &found, has_whole));
+        if (len && !found.is_mark &&
+            (found.quotes == SHELL_BARE || !(isalnum((unsigned char)at[-1]) || strchr("]).", at[-1]))))
             beyond = (trm_span){at, len};
         numbered |= found.is_mark && found.column;
-        if (*at == '{' && at[1 + strspn(at + 1, "-0123456789")] == '=' && strstr(at, "=}"))
-            return trm_err_set(err, TRM_EUSAGE,
-                               "{= =} is not supported: compute the text in the command, with $(…)");
-        if (found.is_mark && found.quotes == SHELL_VERBATIM)
-            return trm_err_set(err, TRM_EUSAGE,
-                               "a placeholder cannot be replaced within <<'WORD': write <<WORD");
+        trm_status status = check_braces(self, at, &found, err);
+        if (status != TRM_OK)
+            return status;
         next = found.is_mark ? at + len : shell_step(&shell, at);
         found.text = (trm_span){at, (size_t)(next - at)};
         self->plain &= found.is_mark ? found.kind != TRM_MARK_SLOT : !strchr(SPECIAL, *at);
@@ -102,9 +148,9 @@ static trm_status find_pieces(trm_farm_template *self, const char *command, trm_
             self->piece[self->pieces++] = found;
     }
     if (beyond.at && numbered)
-        return trm_err_set(err, TRM_EUSAGE,
-                           "there is no column for %.*s: add a list, or split the values with --colsep",
-                           (int)beyond.len, beyond.at);
+        return trm_err_set(err, TRM_EUSAGE, "there is no column for %.*s: %s", (int)beyond.len, beyond.at,
+                           self->values->options->colsep ? "check that --colsep is the list's separator"
+                                                         : "add a list, or split the values with --colsep");
     return TRM_OK;
 }
 
@@ -126,12 +172,13 @@ trm_status trm_farm_template_init(trm_farm_template *self, const trm_farm_values
     *self = (trm_farm_template){.values = values, .shell = options->shell};
     if (!self->shell && uses_function(options->command))
         self->shell = "/bin/bash";
-    self->plain = !self->shell;
     self->piece = calloc(strlen(options->command) + 2, sizeof *self->piece);
     if (!self->piece)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the command");
-    trm_status status = find_pieces(self, options->command, err);
+    trm_status status = find_pieces(self, options->command, true, err);
     bool marked = false;
+    if (!takes_whole(self))
+        status = find_pieces(self, options->command, false, err);
     for (size_t i = 0; i < self->pieces; i++)
         marked |= self->piece[i].is_mark;
     if (!marked && self->pieces && options->per_command) {
@@ -185,7 +232,7 @@ static bool is_harmless(trm_span value)
 
 static void put_quoted(trm_writer *out, trm_span value, shell_quotes quotes)
 {
-    const char *around = quotes == SHELL_SINGLE ? "'" : quotes == SHELL_DOUBLE ? "\"" : "";
+    const char *around = quotes == SHELL_BARE ? "" : quotes == SHELL_DOUBLE ? "\"" : "'";
     if (quotes > SHELL_DOUBLE || (is_harmless(value) && (value.len || quotes != SHELL_BARE))) {
         trm_put_bytes(out, value.at, value.len);
         return;
@@ -194,7 +241,7 @@ static void put_quoted(trm_writer *out, trm_span value, shell_quotes quotes)
     put(out, "'");
     for (size_t i = 0; i < value.len; i++)
         value.at[i] == '\'' ? put(out, "'\\''") : trm_put_u8(out, (uint8_t)value.at[i]);
-    put(out, "'");
+    put(out, quotes == SHELL_ESCAPED ? "'$" : "'");
     put(out, around);
 }
 
@@ -205,6 +252,7 @@ typedef struct expansion {
     size_t arguments; /* of the script */
     size_t words;     /* of a plain command, so far ended */
     bool in_word;
+    trm_span runnable; /* a value that the shell might run */
 } expansion;
 
 static void end_word(expansion *self)
@@ -232,14 +280,27 @@ static void add_text(expansion *self, trm_span text)
 
 static void add_variable(expansion *self, const char *name, shell_quotes quotes)
 {
-    static const char *const around[][2] = {[SHELL_BARE] = {"\"${", "}\""},
-                                            [SHELL_SINGLE] = {"'\"${", "}\"'"},
-                                            [SHELL_DOUBLE] = {"${", "}"},
-                                            [SHELL_SUM] = {"${", ":?is no number}"},
-                                            [SHELL_HERE] = {"${", "}"}};
+    static const char *const around[][2] = {
+        [SHELL_BARE] = {"\"${", "}\""},          [SHELL_SINGLE] = {"'\"${", "}\"'"},
+        [SHELL_ESCAPED] = {"'\"${", "}\"$'"},    [SHELL_DOUBLE] = {"${", "}"},
+        [SHELL_SUM] = {"${", ":?is no number}"}, [SHELL_HERE] = {"${", "}"}};
     put(&self->of->script, around[quotes][0]);
     put(&self->of->script, name);
     put(&self->of->script, around[quotes][1]);
+}
+
+/* Wherever bash expects a number, as in [[ "$x" -eq 1 ]] or ${s:x}, it expands a subscript in the variable's
+ * value, and so runs a[$(…)]. Quotes do not prevent that. */
+static bool has_active_subscript(trm_span value)
+{
+    bool open = false, expands = false;
+    for (size_t i = 1; i < value.len; i++) {
+        if (expands && value.at[i] == ']')
+            return true;
+        expands |= open && (value.at[i] == '$' || value.at[i] == '`');
+        open |= value.at[i] == '[' && strchr(NAME, value.at[i - 1]);
+    }
+    return false;
 }
 
 static void add_value(expansion *self, trm_span value, shell_quotes quotes)
@@ -252,6 +313,8 @@ static void add_value(expansion *self, trm_span value, shell_quotes quotes)
         self->in_word = true;
         return;
     }
+    if (of->shell && has_active_subscript(value))
+        self->runnable = value;
     snprintf(name, sizeof name, "_trm%zu", ++self->arguments);
     add_variable(self, name, quotes);
     if (quotes != SHELL_SUM || is_harmless(value)) /* in $((…)) bash would run a[$(…)] */
@@ -367,6 +430,26 @@ static bool put_rest(trm_farm_template *self, trm_farm_command *out)
     return true;
 }
 
+static trm_status check_command(const expansion *made, const trm_farm_command *command, uint64_t number,
+                                trm_err *err)
+{
+    if (made->runnable.at)
+        return trm_err_set(err, TRM_EUSAGE,
+                           "%.100s could run the value '%.*s' of command %" PRIu64
+                           " as code: remove the value, or "
+                           "use the default shell",
+                           made->of->shell, (int)(made->runnable.len < 80 ? made->runnable.len : 80),
+                           made->runnable.at, number + 1);
+    for (const char *at = command->results; at && *at; at = strchr(at + 1, '/'))
+        if (strcspn(at + 1, "/") > NAME_MAX)
+            return trm_err_set(err, TRM_EUSAGE,
+                               "a value of command %" PRIu64
+                               " is too long to name a directory under --results: "
+                               "use -o, or let the command write to a file named by {#}",
+                               number + 1);
+    return TRM_OK;
+}
+
 trm_status trm_farm_template_expand(trm_farm_template *self, uint64_t number, bool quoted,
                                     trm_farm_command *out, trm_err *err)
 {
@@ -392,5 +475,6 @@ trm_status trm_farm_template_expand(trm_farm_template *self, uint64_t number, bo
     out->text = (const char *)self->text.data;
     out->words = self->words.len ? (const char *)self->words.data : "";
     out->words_bytes = self->words.len;
-    return good ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for command %" PRIu64, number + 1);
+    return good ? check_command(&made, out, number, err)
+                : trm_err_set(err, TRM_ENOMEM, "no memory for command %" PRIu64, number + 1);
 }

@@ -25,7 +25,8 @@ trm_status trm_farm_template_init(trm_farm_template *self, const trm_farm_values
 void trm_farm_template_close(trm_farm_template *self);
 
 /* Sets the strings of `out` for the command `number`, from 0; they are valid until the next call. With
- * `quoted`, out->text can be given to a shell. Errors: TRM_ENOMEM. */
+ * `quoted`, out->text can be given to a shell. Errors: TRM_EUSAGE for a value that cannot be used;
+ * TRM_ENOMEM. */
 trm_status trm_farm_template_expand(trm_farm_template *self, uint64_t number, bool quoted,
                                     trm_farm_command *out, trm_err *err);
 

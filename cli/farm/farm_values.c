@@ -243,6 +243,24 @@ void trm_farm_values_close(trm_farm_values *self)
     free(self->names.at);
 }
 
+bool trm_farm_values_have_column(const trm_farm_values *self, uint64_t column)
+{
+    uint64_t rows = self->options->per_command == UINT32_MAX ? 1 : self->options->per_command, columns = 0;
+    trm_farm_row row = {.count = 0};
+    for (unsigned i = 0; i < self->options->sources; i++) {
+        uint64_t widest = 1; /* lines may differ in their number of columns */
+        for (uint64_t k = 0; self->splits && k < self->list[i].count && (columns + widest) * rows < column;
+             k++) {
+            row.count = 0;
+            uint64_t count = add_columns(self, self->list[i].first + k, &row) ? row.count : column;
+            widest = count > widest ? count : widest;
+        }
+        columns += widest;
+    }
+    free(row.at);
+    return columns * rows >= column || !self->commands;
+}
+
 bool trm_farm_values_row(const trm_farm_values *self, uint64_t command, trm_farm_row *row)
 {
     uint64_t count = self->options->per_command == UINT32_MAX ? 1 : self->options->per_command;

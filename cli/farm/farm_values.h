@@ -44,6 +44,9 @@ typedef struct trm_farm_values {
 trm_status trm_farm_values_read(trm_farm_values *self, const trm_farm_options *options, trm_err *err);
 void trm_farm_values_close(trm_farm_values *self);
 
+/* Whether any command may have this many values. True if there are no commands. */
+bool trm_farm_values_have_column(const trm_farm_values *self, uint64_t column);
+
 /* Sets `row`, which began as zeros, to the values of a command; they point into `self`. The caller frees
  * row->at. Returns false if out of memory. */
 bool trm_farm_values_row(const trm_farm_values *self, uint64_t command, trm_farm_row *row);

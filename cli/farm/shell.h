@@ -12,6 +12,7 @@
 typedef enum shell_quotes {
     SHELL_BARE, /* also in $(…), (…) and `…`, whatever surrounds them */
     SHELL_SINGLE,
+    SHELL_ESCAPED, /* $'…' */
     SHELL_DOUBLE,
     SHELL_SUM,     /* $((…)) */
     SHELL_HERE,    /* the body of <<WORD */
@@ -20,6 +21,7 @@ typedef enum shell_quotes {
 
 typedef struct shell_reader {
     const char *text;
+    bool extended; /* the shell has $'…' and ((…)), as bash, ksh and zsh do */
     unsigned depth;
     shell_quotes open[SHELL_NESTING_MAX]; /* open[depth] is the innermost */
     char closer[SHELL_NESTING_MAX];       /* the character that closes each level */
@@ -57,15 +59,18 @@ static inline const char *shell_step(shell_reader *self, const char *at)
         self->depth--;
     } else if (*at == '\n' && self->word && (bare || now >= SHELL_HERE)) {
         shell_here(self, at + 1);
-    } else if (now == SHELL_SINGLE || now == SHELL_VERBATIM) {
-        return at + 1;
+    } else if (now == SHELL_SINGLE || now == SHELL_ESCAPED || now == SHELL_VERBATIM) {
+        return at + 1 + (now == SHELL_ESCAPED && *at == '\\' && at[1]);
+    } else if (self->extended && bare && *at == '$' && at[1] == '\'') {
+        shell_open(self, SHELL_ESCAPED, '\'');
+        return at + 2;
     } else if ((*at == '\\' && at[1]) || (*at == '$' && (at[1] == '{' || at[1] == '$'))) {
         return at + 2;
     } else if (*at == '$' && at[1] == '(') {
         shell_open(self, at[2] == '(' ? SHELL_SUM : SHELL_BARE, ')');
         return at + 2;
     } else if (*at == '(' && (bare || now == SHELL_SUM)) {
-        shell_open(self, now, ')');
+        shell_open(self, self->extended && at[1] == '(' && strstr(at, "))") ? SHELL_SUM : now, ')');
     } else if (*at == '`' || (bare && (*at == '"' || *at == '\''))) {
         shell_open(self, *at == '`' ? SHELL_BARE : *at == '"' ? SHELL_DOUBLE : SHELL_SINGLE, *at);
     } else if (bare && *at == '#' && (at == self->text || strchr(" \t\n;&|", at[-1]))) {

@@ -22,6 +22,12 @@ is 'an endless list' "$(yes 123456789012345678901234567890 | each true) $(said '
 is 'an endless product' "$(seq 1000 >list && each true :::: list list list list list list list) $(said 'up to')" 'status 2 1'
 is 'Perl' "$(each echo '{= s/a/b/ =}' ::: a) $(said '{= =} is not')" 'status 2 1'
 is 'a missing column' "$(each 'touch out_{1}_{2}' ::: a,1) $(said 'no column for {2}')" 'status 2 1'
+is 'a column that no line has' "$(each --colsep , echo '{1}' '"{2}"' ::: 'a;1') $(said 'no column for {2}')" 'status 2 1'
+is 'a column that one line has' "$(each --colsep , 'echo {2} | grep -E "^x{3}|^$"' ::: a b,xxx c,x)" 'xxx status 1'
+is 'a mistyped name' "$(each --header : echo '{sed}' ::: seed 1) $(said "no column for {sed}.*'seed'")" 'status 2 1'
+is "a program's own {1}" "$(each --dry-run "f '{1}' {}" ::: a) $(each --dry-run "f '[0-9]{1}'" ::: a) $(each --dry-run "f '{1}'" ::: a)" \
+    'f {1} a status 0 f [0-9]{1} a status 0 f a status 0'
+is 'a value too long for --results' "$(each --results long 'touch x' ::: "$(printf %0256d 1)") $(ls x 2>/dev/null)" 'status 2 '
 is 'an unknown option' "$(each --pipe cat ::: a) $(said '--pipe is not')" 'status 2 1'
 is "run's letters" "$(each echo -qn 1 -p retries=1 -o letters ::: a) $(parts letters)" 'status 0 a'
 is 'columns are never code' "$(each --colsep , 'echo {1}; echo "{2}"' ::: '$(touch x),`touch x`') $(ls x 2>/dev/null)" '$(touch x) `touch x` status 0 '
@@ -31,6 +37,9 @@ is 'a reader that leaves' "$(seq 100000 | "$trireme" each echo 2>err | head -n 1
 # --- Shells and MPI programs --------------------------------------------------------------------------------
 is 'a pipeline' "$(each 'cat {} | wc -l' ::: nosuch)" '0 status 0'
 is 'with pipefail' "$(each --shell bash '[[ {} ]] && cat {} | wc -l' ::: nosuch)" '0 status 1'
+is "bash's numbers are never code" "$(each --shell bash '[[ {} -eq 1 ]]' ::: 'a[$(touch x)]') $(ls x 2>/dev/null)" 'status 2 '
+is "bash's quotes and shifts" "$(each --shell bash "((x = 1 << 2))
+    printf %s, \$'\\x41\\'{}\\x42' {} | tr \"' \" _" ::: 'a b')" 'A_a_bB,a_b,status 0'
 is '&> in /bin/sh' "$(each '(sleep 100) & >{}.log' ::: a) $(said 'were killed')" 'status 1 2'
 refused 'pipefail for --map' 1 'ended with status' --max-attempts 1 --shell bash --map 'false | cat' list
 rm -r out
@@ -88,6 +97,7 @@ sleep 1.5 # makes the waiting command a slow one
 wait $job
 is 'the metrics say so in the end' "$(sed -n 's/^trireme_job_exit_status.* //p' metrics)" 1
 is 'explain names the slow command, and no host' "$("$trireme" explain out | tr -s ' \n' ' ' | grep "'case 2 in.* took " | grep -vc 'is slow')" 1
+is 'status speaks only of commands' "$("$trireme" status out | grep -c '^  \(input\|maps\|reduces\) ')" 0
 
 try='echo {} >>ran; [ -e mended ]'
 each -j1 --halt soon,fail=2 "$try" -o halted ::: 1 2 3 4 >/dev/null && : >mended
@@ -102,6 +112,22 @@ job=$!
 await 'the farm is half done' test -e stopped && kill $job
 wait $job
 is 'begun on one host, resumed on ranks' "$(each -n 2 "$stops" -o moved :::: list) $(parts moved | cksum) $(wc -l <once)" "status 0 $(cksum <list) 601"
+
+# interrupted ARGUMENT…: stops the farm in its second command
+versioned='[ {} != 2 ] || [ -e go ] || { : >waits; sleep 1000; }; cat version'
+interrupted() {
+    rm -f go waits
+    "$trireme" each -j1 -o versions "$versioned" "$@" 2>err &
+    job=$!
+    await 'it waits' test -e waits || fail 'interrupted' "$why"
+    kill -TERM $job
+    wait $job
+    : >go
+}
+echo old >version && interrupted ::: 1 2 && echo new >version
+is '--overwrite warns that it resumes' "$(each -o versions --overwrite "$versioned" ::: 1 2) $(parts versions | xargs) $(said 'keeps the results')" 'status 0 old new 1'
+interrupted ::: 1 2 2
+is 'but not with other values' "$(each -o versions --overwrite "$versioned" ::: 1 3) $(parts versions | xargs) $(said 'keeps the results')" 'status 0 new new 0'
 
 # --- --map -----------------------------------------------------------------------------------------------------
 seq 2000 >list
