@@ -10,6 +10,7 @@
 #include "cli/run/run_command.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/model/manifest.h"
+#include "jobs/model/names.h"
 #include "jobs/model/params.h"
 #include "jobs/protocol/launched.h"
 #include "launcher/mpirun.h"
@@ -223,11 +224,18 @@ static int print_finished(each *self, trm_err *err)
 /* ---- The job ----------------------------------------------------------------------------------------------
  */
 
-/* TRM_OK: the output's job is a farm. TRM_ELOST: it has none, or another kind. */
+/* TRM_OK: the output's job is a farm. TRM_ELOST: it has none, or another kind. A launch that was killed
+ * before its job began may have moved the state aside, and the next one restores it (state_replace.h). */
 static trm_status find_farm(const each *self, trm_err *err)
 {
     static trm_saved_identity saved;
-    trm_status status = trm_saved_identity_load(&saved, trm_fs_posix(), self->state, err);
+    static const char *const places[] = {"", "/" TRM_OLD_NAME ".new", "/" TRM_OLD_NAME};
+    char dir[TRM_FS_PATH_BYTES_MAX + 16];
+    trm_status status = TRM_ELOST;
+    for (size_t i = 0; i < sizeof places / sizeof places[0] && status == TRM_ELOST; i++) {
+        snprintf(dir, sizeof dir, "%s%s", self->state, places[i]);
+        status = trm_saved_identity_load(&saved, trm_fs_posix(), dir, err);
+    }
     if (status == TRM_OK)
         return strcmp(saved.identity.name, "each") == 0 ? TRM_OK : TRM_ELOST;
     return status == TRM_EIO || status == TRM_EVERSION ? status : TRM_ELOST;

@@ -129,6 +129,11 @@ is '--overwrite warns that it resumes' "$(each -o versions --overwrite "$version
 interrupted ::: 1 2 2
 is 'but not with other values' "$(each -o versions --overwrite "$versioned" ::: 1 3) $(parts versions | xargs) $(said 'keeps the results')" 'status 0 new new 0'
 
+for aside in old.new old; do
+    mkdir versions/.trireme/$aside && mv versions/.trireme/identity versions/.trireme/plan versions/.trireme/$aside
+    is "killed while its state moves to $aside" "$(each -o versions "$versioned" ::: 1 3 $aside) $(parts versions | xargs)" 'status 0 new new new'
+done
+
 # --- --map -----------------------------------------------------------------------------------------------------
 seq 2000 >list
 is 'a short list uses every executor once' "$("$trireme" run -q --executors 4 --map 'wc -l' list -o - | awk '$1 > 400 { n++; all += $1 } END { print n, all }')" '4 2000'
