@@ -10,6 +10,7 @@
 
 #define SPLIT_POINTS_MAGIC 0x434d5254u /* "TRMC" */
 #define SPLIT_POINTS_VERSION 1u
+#define SPLIT_POINTS_VERSION_SHARED 2u
 
 int trm_split_points_compare(const void *a, size_t a_len, const void *b, size_t b_len)
 {
@@ -103,7 +104,7 @@ trm_status trm_split_points_init(trm_split_points *self, const trm_split_points_
     return TRM_OK;
 }
 
-uint32_t trm_split_points_find(const trm_split_points *self, const void *key, size_t key_len)
+static uint32_t count_not_above(const trm_split_points *self, const void *key, size_t key_len)
 {
     const uint8_t *bytes = key;
     if (key_len == 0) { /* only empty split points are not above it */
@@ -125,12 +126,34 @@ uint32_t trm_split_points_find(const trm_split_points *self, const void *key, si
     return low;
 }
 
+static bool is_point(const trm_split_points *self, uint32_t point, const void *key, size_t key_len)
+{
+    return trm_split_points_compare(self->keys + self->begin[point], point_len(self, point), key, key_len) ==
+           0;
+}
+
+uint32_t trm_split_points_find(const trm_split_points *self, const void *key, size_t key_len)
+{
+    uint32_t end = count_not_above(self, key, key_len);
+    if (!self->shares_keys || !self->maps || end < 2 || !is_point(self, end - 2, key, key_len))
+        return end;
+    uint32_t low = 0, high = end - 2; /* the first split point that equals the key is in [low, high] */
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (is_point(self, middle, key, key_len))
+            high = middle;
+        else
+            low = middle + 1;
+    }
+    return low + 1 + (uint32_t)((uint64_t)self->map * (end - low - 1) / self->maps);
+}
+
 void trm_split_points_encode(const trm_split_points *self, trm_writer *out)
 {
     assert(self->partitions > 0);
     size_t begin = out->len;
     trm_put_u32(out, SPLIT_POINTS_MAGIC);
-    trm_put_u32(out, SPLIT_POINTS_VERSION);
+    trm_put_u32(out, self->shares_keys ? SPLIT_POINTS_VERSION_SHARED : SPLIT_POINTS_VERSION);
     trm_put_u32(out, self->partitions);
     trm_put_u64(out, self->begin[self->partitions - 1]);
     for (uint32_t i = 0; i + 1 < self->partitions; i++)
@@ -153,9 +176,9 @@ trm_status trm_split_points_decode(trm_split_points *self, const void *bytes, si
     if (trm_get_u32(&in) != SPLIT_POINTS_MAGIC)
         return split_points_corrupt(err, "not a file of split points");
     uint32_t version = trm_get_u32(&in);
-    if (version != SPLIT_POINTS_VERSION)
-        return trm_err_set(err, TRM_EVERSION, "split points of version %u, this program reads %u", version,
-                           SPLIT_POINTS_VERSION);
+    if (version != SPLIT_POINTS_VERSION && version != SPLIT_POINTS_VERSION_SHARED)
+        return trm_err_set(err, TRM_EVERSION, "split points of version %u, this program reads up to %u",
+                           version, SPLIT_POINTS_VERSION_SHARED);
     if (trm_load_u32((const uint8_t *)bytes + len - 4) != trm_crc32c(0, bytes, len - 4))
         return split_points_corrupt(err, "the checksum is wrong");
     uint32_t partitions = trm_get_u32(&in);
@@ -192,6 +215,7 @@ trm_status trm_split_points_decode(trm_split_points *self, const void *bytes, si
         return split_points_corrupt(err, "malformed");
     }
     split_points_index(&found);
+    found.shares_keys = version == SPLIT_POINTS_VERSION_SHARED;
     *self = found;
     return TRM_OK;
 }

@@ -3,6 +3,11 @@
  * concatenated parts are sorted. They are computed once from sampled keys, saved in the state directory,
  * and read by every executor.
  *
+ * A frequent key is several split points, and the partitions between them would stay empty. With
+ * `shares_keys` it goes there instead: the maps, in order, are dealt out to those partitions, so equal keys
+ * keep their order. The file then has version 2. All maps of a job must agree on this, whichever release
+ * runs them.
+ *
  *   file: u32 magic "TRMC" · u32 version · u32 partitions · u64 bytes of the keys ·
  *         per split point: varint length · key      · u32 CRC-32C of all before it
  *
@@ -24,6 +29,8 @@ typedef struct trm_split_points {
     uint64_t *begin;     /* `partitions` entries: split point i is [begin[i], begin[i + 1]) of keys */
     uint64_t *prefix;    /* first 8 bytes of each split point, big-endian, zero-padded */
     uint32_t first[257]; /* first[b]: split points that are empty or start with a byte below b */
+    bool shares_keys;
+    uint32_t map, maps; /* with `shares_keys`: the map that asks, and how many there are; not in the file */
 } trm_split_points;
 
 typedef struct trm_split_points_key {

@@ -11,20 +11,29 @@ static trm_status end_records(trm_attempt *self, trm_status status)
     return trm_attempt_call(self, self->job->cleanup, "cleanup");
 }
 
-static trm_status map_body(trm_attempt *self, void *context)
+static trm_status map_split(trm_attempt *self, bool sample)
 {
-    const bool *sample = context;
-    const trm_job *job = self->job;
-    int (*const map)(trm_task *, const trm_record *) = job->in[self->task.source].map;
+    int (*const map)(trm_task *, const trm_record *) = self->job->in[self->task.source].map;
     trm_record_reader *reader = &self->reader;
-    trm_status status = trm_attempt_call(self, job->setup, "setup");
+    trm_status status = TRM_OK;
     while (status == TRM_OK && (status = trm_record_reader_next(reader, &self->err)) == TRM_OK) {
         int result = map(&self->task, &reader->record);
         if (!trm_attempt_went_well(self, result))
             status = trm_attempt_refuse(self, "map", result);
-        else if (*sample && !trm_sample_goes_on(reader))
+        else if (sample && !trm_sample_goes_on(self))
             status = TRM_EOF;
     }
+    return status;
+}
+
+static trm_status map_body(trm_attempt *self, void *context)
+{
+    const bool *sample = context;
+    trm_status status = trm_attempt_call(self, self->job->setup, "setup");
+    if (status == TRM_OK)
+        status = map_split(self, *sample);
+    while (status == TRM_EOF && *sample && trm_sample_visit(self))
+        status = map_split(self, true);
     return end_records(self, status);
 }
 
@@ -91,15 +100,23 @@ static void name_record(const trm_attempt *self, trm_report *report)
 
 /* ---- A task ------------------------------------------------------------------------------- */
 
+void trm_attempt_begin_reading(trm_attempt *self, uint32_t split)
+{
+    const trm_executor_env *env = self->env;
+    trm_record_reader *reader = &self->reader;
+    trm_record_reader_begin(reader, env->plan, split, env->board);
+    reader->header = env->spec->header;
+    reader->record.source = self->task.source; /* the plan numbers the sources of files of all jobs */
+}
+
 trm_status trm_attempt_map_records(trm_attempt *self, bool sample)
 {
     const trm_executor_env *env = self->env;
     trm_record_reader *reader = &self->reader;
-    trm_record_reader_begin(reader, env->plan, self->number, env->board);
-    reader->header = env->spec->header;
-    reader->record.source = self->task.source; /* the plan numbers the sources of files of all jobs */
     if (sample)
-        trm_record_reader_spread(reader, TRM_SAMPLE_PLACES);
+        trm_sample_visit(self);
+    else
+        trm_attempt_begin_reading(self, self->number);
     bool left_out = self->order.probe || self->order.skips_count; /* skips may come from an earlier launch */
     bool numbered = self->stage.kind == TRM_STAGE_MAP && (env->spec->skips_max || left_out);
     trm_status status = trm_attempt_guard(self, numbered ? map_body_numbered : map_body, &sample);

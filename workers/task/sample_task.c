@@ -1,6 +1,6 @@
 /* Samples map output keys, from which a range-partitioned job chooses its split points. It reads records
  * at many offsets, because one offset is not representative if the input is already sorted. The keys are
- * written as a run with one partition. */
+ * written as a run with one partition; each value is the key's weight, a u32. */
 #include "workers/runs/run_store.h"
 #include "workers/runs/run_writer.h"
 #include "workers/task/task_context.h"
@@ -10,12 +10,14 @@
 static trm_status put_keys(trm_attempt *self, trm_run_writer *writer)
 {
     trm_reader in;
+    uint8_t weight[4];
+    trm_store_u32(weight, trm_sample_weight(self));
     trm_status status = trm_run_writer_segment(writer, 0, 0, false, &self->err);
     trm_reader_init(&in, self->sample.keys.data, self->sample.keys.len);
     while (status == TRM_OK && trm_reader_left(&in)) {
         size_t len;
         const uint8_t *key = trm_get_blob(&in, TRM_KEY_BYTES_MAX, &len);
-        status = trm_run_writer_put(writer, key, len, "", 0, &self->err);
+        status = trm_run_writer_put(writer, key, len, weight, sizeof weight, &self->err);
     }
     return status;
 }
@@ -54,7 +56,7 @@ trm_status trm_sample_task_run(trm_executor_env *env, const trm_order *order, tr
     trm_status status = trm_attempt_begin(&self, env, order, err);
     if (status != TRM_OK)
         return status;
-    trm_key_sample_reset(&self->sample);
+    trm_sample_plan(self);
     self->mode = TRM_EMIT_SAMPLE;
     status = trm_attempt_map_records(self, true);
     self->mode = TRM_EMIT_ENDED;

@@ -1,6 +1,6 @@
-/* Chooses a sorted job's split points: evenly spaced keys from the sample. They are saved in the state
- * directory and the log holds their checksum, because map outputs made with different split points cannot
- * be reduced together. */
+/* Chooses a sorted job's split points: keys from the sample, evenly spaced by weight. They are saved in the
+ * state directory and the log holds their checksum, because map outputs made with different split points
+ * cannot be reduced together. */
 #include "jobs/model/split_points.h"
 #include "workers/runs/reduce_inputs.h"
 #include "workers/runs/run_reader.h"
@@ -9,15 +9,21 @@
 #include <limits.h>
 #include <stdlib.h>
 
+typedef struct sampled {
+    const uint8_t *bytes;
+    uint32_t len, weight;
+} sampled;
+
 typedef struct samples {
-    trm_writer bytes; /* blobs */
-    trm_split_points_key *key;
+    trm_writer bytes; /* per key: blob, varint weight */
+    sampled *key;
     size_t count;
+    uint64_t weight; /* of all keys */
 } samples;
 
 static int compare_keys(const void *a, const void *b)
 {
-    const trm_split_points_key *x = a, *y = b;
+    const sampled *x = a, *y = b;
     return trm_split_points_compare(x->bytes, x->len, y->bytes, y->len);
 }
 
@@ -35,6 +41,9 @@ static trm_status read_records(samples *out, const trm_segment_at *at, trm_file 
     trm_status status;
     while ((status = trm_segment_next(&reader, err)) == TRM_OK) {
         trm_put_blob(&out->bytes, reader.key, reader.key_len);
+        uint32_t weight = reader.value_len == 4 ? trm_load_u32(reader.value) : 1; /* 0.1.0 wrote none */
+        trm_put_varint(&out->bytes, weight);
+        out->weight += weight;
         out->count++;
     }
     free(buffer);
@@ -64,8 +73,12 @@ static trm_status sort_keys(samples *self, trm_err *err)
     if (!self->key || !trm_writer_ok(&self->bytes))
         return trm_err_set(err, TRM_ENOMEM, "no memory for %zu sampled keys", self->count);
     trm_reader_init(&in, self->bytes.data, self->bytes.len);
-    for (size_t i = 0; i < self->count; i++)
-        self->key[i].bytes = trm_get_blob(&in, TRM_KEY_BYTES_MAX, &self->key[i].len);
+    for (size_t i = 0; i < self->count; i++) {
+        size_t len;
+        const uint8_t *bytes = trm_get_blob(&in, TRM_KEY_BYTES_MAX, &len);
+        self->key[i] =
+            (sampled){.bytes = bytes, .len = (uint32_t)len, .weight = (uint32_t)trm_get_varint(&in)};
+    }
     if (self->count)
         qsort(self->key, self->count, sizeof *self->key, compare_keys);
     return TRM_OK;
@@ -74,20 +87,40 @@ static trm_status sort_keys(samples *self, trm_err *err)
 /* ---- Saving ----------------------------------------------------------------------------------- */
 
 /* Without any sample all split points are "". */
-static trm_status save(const samples *from, const trm_executor_env *env, trm_report *report, trm_err *err)
+static void choose(const samples *from, trm_split_points_key *points, uint32_t partitions)
 {
+    uint64_t share = from->weight / partitions, rest = from->weight % partitions, before = 0;
+    size_t at = 0;
+    for (uint32_t i = 1; i < partitions; i++) {
+        while (at + 1 < from->count && before + from->key[at].weight <= share * i + rest * i / partitions)
+            before += from->key[at++].weight;
+        points[i - 1] = from->count ? (trm_split_points_key){from->key[at].bytes, from->key[at].len}
+                                    : (trm_split_points_key){.bytes = (const uint8_t *)""};
+    }
+}
+
+/* Whether no function ever sees the values of a key together. */
+static bool may_share_keys(const trm_attempt *self)
+{
+    const trm_job *job = self->job;
+    return !job->reduce && !job->in[0].fold && !job->in[0].combine && self->shape->sources == 1 &&
+           !self->shape->writes_data;
+}
+
+static trm_status save(const samples *from, const trm_attempt *self, trm_report *report, trm_err *err)
+{
+    const trm_executor_env *env = self->env;
     uint32_t partitions = env->plan->partitions;
     trm_split_points_key *points = calloc(partitions, sizeof *points);
     trm_split_points split_points;
     if (!points)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the split points of %u partitions", partitions);
-    for (uint32_t i = 0; i + 1 < partitions; i++)
-        points[i] = from->count ? from->key[(uint64_t)from->count * (i + 1) / partitions]
-                                : (trm_split_points_key){.bytes = (const uint8_t *)""};
+    choose(from, points, partitions);
     trm_status status = trm_split_points_init(&split_points, points, partitions, err);
     free(points);
     if (status != TRM_OK)
         return status;
+    split_points.shares_keys = from->count && may_share_keys(self);
     status = trm_split_points_save(&split_points, env->fs, env->spec->state_dir, &report->output[0].crc, err);
     report->output[0].records = partitions - 1;
     report->output[0].bytes = split_points.begin[partitions - 1];
@@ -109,7 +142,7 @@ static trm_status split(trm_attempt *self, const trm_reduce_inputs *inputs, trm_
     if (status == TRM_OK)
         status = sort_keys(&all, &self->err);
     if (status == TRM_OK)
-        status = save(&all, self->env, report, &self->err);
+        status = save(&all, self, report, &self->err);
     trm_writer_close(&all.bytes);
     free(all.key);
     return status;

@@ -471,7 +471,7 @@ static void collect_for_reduce(trm_attempt *self, trm_collector_options *options
     options->order[0] = &self->keys;
     options->source = source;
     options->fold[0] = self->job->in[source].fold ? &self->fold[source] : NULL;
-    options->split_points = is_sorted ? env->split_points : NULL;
+    options->split_points = is_sorted && env->split_points ? &self->split_points : NULL;
     options->combine = self->job->in[source].combine ? combine_group : NULL;
 }
 
@@ -549,6 +549,11 @@ trm_status trm_attempt_begin_run(trm_attempt *self)
 {
     const trm_executor_env *env = self->env;
     char path[PATH_MAX];
+    if (env->split_points) {
+        self->split_points = *env->split_points;
+        self->split_points.map = (uint32_t)self->task.index;
+        self->split_points.maps = (uint32_t)self->task.count;
+    }
     trm_status status = trm_attempt_need_collector(self);
     if (status != TRM_OK)
         return status;

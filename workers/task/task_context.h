@@ -20,6 +20,7 @@
 #include "workers/sort/group_out.h"
 #include "workers/sort/merge.h"
 #include "workers/sort/pair_buffer.h"
+#include "jobs/model/split_points.h"
 #include "workers/task/attempt.h"
 #include "workers/task/part_writer.h"
 #include "workers/task/reader.h"
@@ -35,7 +36,7 @@
  */
 #define TRM_TASK_LINK_BYTES_S 10e6
 #define TRM_TASK_KEY_SHOWN_BYTES 64u /* of a key in a message */
-#define TRM_SAMPLE_PLACES 64u        /* input positions that a sample task reads */
+#define TRM_SAMPLE_PLACES 64u        /* input positions that a sample task reads, at least */
 #define TRM_TASK_CURSORS_MAX 64u     /* side input cursors per task; no limit for drivers */
 
 typedef enum trm_emit_mode {
@@ -53,6 +54,12 @@ typedef enum trm_emit_mode {
 typedef struct trm_key_sample {
     trm_writer keys;
     uint64_t stride, until_next;
+    uint32_t count; /* of `keys` */
+    uint32_t scale; /* multiplies the room for keys and the input that is read */
+    /* The task stands for `splits` map tasks from plan number `first` on, and reads `visits` of them. */
+    uint32_t first, splits, visits, visited;
+    uint32_t places;     /* per visit */
+    uint64_t records_in; /* of the visits before the current one */
 } trm_key_sample;
 
 /* The short way of an emit to the collector: a short pair that fits its rows goes straight to its buffer. The
@@ -143,6 +150,7 @@ struct trm_attempt {
     uint64_t added;                    /* bit mask of the totals that were added to */
     trm_writer totals_out;
     trm_key_sample sample;
+    trm_split_points split_points; /* borrows those of `env`, and adds the running map's place */
     trm_writer lost;
     trm_record_reader reader;
     struct trm_tables *tables; /* input_table.h; NULL until the job asks for fields */
@@ -260,7 +268,7 @@ void trm_side_close(trm_side_cursor *cursor);
 /* Allocates a cursor, which is freed when the attempt ends. */
 trm_records *trm_attempt_add_cursor(trm_attempt *self);
 
-void trm_key_sample_reset(trm_key_sample *self);
+void trm_key_sample_reset(trm_key_sample *self); /* to an empty sample of the smallest size */
 void trm_key_sample_add(trm_key_sample *self, const void *key, size_t key_len);
 
 /* Calls the job's setup or cleanup; `function` may be NULL. */
@@ -303,9 +311,17 @@ trm_status trm_attempt_call_group(trm_attempt *self, trm_group_function function
 
 /* map_task.c: runs setup, map and cleanup under the guard, over all of the task's records or a sample. */
 trm_status trm_attempt_map_records(trm_attempt *self, bool sample);
+/* Begins the reader at the split with this number in the plan. */
+void trm_attempt_begin_reading(trm_attempt *self, uint32_t split);
 /* map_pairs.c: the same for the pairs of a data set. */
 trm_status trm_attempt_map_pairs(trm_attempt *self, trm_report *report);
-/* sample_task.c: called after each sampled record; returns whether to read another. */
-bool trm_sample_goes_on(trm_record_reader *reader);
+/* key_sample.c: resets the attempt's sample, and chooses its size and the splits that it reads. */
+void trm_sample_plan(trm_attempt *self);
+/* Begins the reader at the next of those splits. Returns false if there is none. */
+bool trm_sample_visit(trm_attempt *self);
+/* Called after each sampled record; returns whether to read another of this split. */
+bool trm_sample_goes_on(trm_attempt *self);
+/* After the last visit: the bytes of input that each sampled key stands for, in proportion; at least 1. */
+uint32_t trm_sample_weight(const trm_attempt *self);
 
 #endif
