@@ -134,6 +134,8 @@ for aside in old.new old; do
     is "killed while its state moves to $aside" "$(each -o versions "$versioned" ::: 1 3 $aside) $(parts versions | xargs)" 'status 0 new new new'
 done
 
+is '--tag on a finished farm tags every line' "$(each --tag -o versions "$versioned" ::: 1) $(parts versions | xargs)" 'status 0 1 new'
+
 # --- --map -----------------------------------------------------------------------------------------------------
 seq 2000 >list
 is 'a short list uses every executor once' "$("$trireme" run -q --executors 4 --map 'wc -l' list -o - | awk '$1 > 400 { n++; all += $1 } END { print n, all }')" '4 2000'
