@@ -9,11 +9,14 @@
 #include <string.h>
 
 #define CRC_AT (TRM_WIRE_HEADER_BYTES - 4u)
+#define TYPE_AT 6u
 #define PEER_BYTES_MIN 2u /* smallest encoded peer */
 
 static uint32_t frame_crc(const uint8_t *frame, size_t len)
 {
     uint32_t crc = trm_crc32c(0, frame, CRC_AT);
+    if (frame[TYPE_AT] == TRM_WIRE_BLOCK && len > TRM_BLOCK_HEAD_BYTES)
+        len = TRM_BLOCK_HEAD_BYTES;
     return trm_crc32c(crc, frame + TRM_WIRE_HEADER_BYTES, len - TRM_WIRE_HEADER_BYTES);
 }
 
@@ -30,12 +33,16 @@ void trm_wire_begin(trm_writer *out, const trm_wire_header *header)
     trm_put_u32(out, 0);
 }
 
+void trm_wire_seal_bytes(uint8_t *frame, size_t len)
+{
+    assert(len >= TRM_WIRE_HEADER_BYTES);
+    trm_store_u32(frame + CRC_AT, frame_crc(frame, len));
+}
+
 void trm_wire_seal(trm_writer *out)
 {
-    if (!trm_writer_ok(out))
-        return;
-    assert(out->len >= TRM_WIRE_HEADER_BYTES);
-    trm_store_u32(out->data + CRC_AT, frame_crc(out->data, out->len));
+    if (trm_writer_ok(out))
+        trm_wire_seal_bytes(out->data, out->len);
 }
 
 trm_status trm_wire_open(const void *bytes, size_t len, trm_wire_header *header, trm_reader *body)
@@ -652,7 +659,7 @@ void trm_fetch_decode(trm_fetch *self, trm_reader *in)
     self->bytes = (uint32_t)trm_get_varint_max(in, TRM_FETCH_BLOCK_BYTES);
 }
 
-void trm_block_encode(const trm_block *self, trm_writer *out)
+void trm_block_encode_head(const trm_block *self, trm_writer *out)
 {
     assert(self->bytes_len <= TRM_FETCH_BLOCK_BYTES);
     trm_put_varint(out, self->task);
@@ -663,7 +670,13 @@ void trm_block_encode(const trm_block *self, trm_writer *out)
     trm_put_varint(out, self->held_us);
     trm_put_varint(out, self->offset);
     trm_put_varint(out, self->total_bytes);
-    trm_put_blob(out, self->bytes, self->bytes_len);
+    trm_put_varint(out, self->bytes_len);
+}
+
+void trm_block_encode(const trm_block *self, trm_writer *out)
+{
+    trm_block_encode_head(self, out);
+    trm_put_bytes(out, self->bytes, self->bytes_len);
 }
 
 void trm_block_decode(trm_block *self, trm_reader *in)

@@ -31,10 +31,10 @@
  * SETUP and that rank's last RESYNC.
  *
  * Frame (little-endian): u32 magic "TRMW" · u16 version · u8 type · u8 0 · u64 epoch ·
- * u64 term · u32 CRC-32C of everything but itself · body. A frame that does not decode
- * to the last byte is dropped and counted, never obeyed; so is one of another epoch, or
- * of an older term. Bodies are bounded by TRM_MESSAGE_BYTES_MAX; lists are split over
- * several frames. */
+ * u64 term · u32 CRC-32C of everything but itself · body. The CRC of a BLOCK ends after
+ * TRM_BLOCK_HEAD_BYTES, because every byte of a run has a checksum that its reader verifies. A frame that
+ * does not decode to the last byte is dropped and counted, never obeyed; so is one of another epoch, or of an
+ * older term. Bodies are bounded by TRM_MESSAGE_BYTES_MAX; lists are split over several frames. */
 #ifndef TRM_JOBS_PROTOCOL_WIRE_H
 #define TRM_JOBS_PROTOCOL_WIRE_H
 
@@ -59,6 +59,7 @@
 #define TRM_TEXT_BYTES_MAX 4096u               /* an error with the end of the kernel's stderr */
 #define TRM_BINDINGS_BYTES_MAX 16384u          /* the printed map of a rank's executors */
 #define TRM_FETCH_BLOCK_BYTES (256u * 1024u)   /* the payload of a BLOCK */
+#define TRM_BLOCK_HEAD_BYTES 128u              /* no less than a BLOCK frame without its payload */
 #define TRM_RESYNC_FRAME_MAX 4096u             /* attempts in one RESYNC, or ACK */
 #define TRM_COPIED_FRAME_MAX 4096u             /* replicas in one COPIED */
 #define TRM_ASKED_BYTES_MAX (64u * 1024u)      /* calls and stages of one attempt of a driver */
@@ -312,6 +313,7 @@ typedef struct trm_block {
  * the checksum. */
 void trm_wire_begin(trm_writer *out, const trm_wire_header *header);
 void trm_wire_seal(trm_writer *out);
+void trm_wire_seal_bytes(uint8_t *frame, size_t len); /* for a frame that was put together elsewhere */
 /* Checks magic, version, type and checksum, and points `body` at the rest, whose fields it does not validate.
  * Errors: TRM_ECORRUPT, TRM_EVERSION. */
 trm_status trm_wire_open(const void *bytes, size_t len, trm_wire_header *header, trm_reader *body);
@@ -373,6 +375,7 @@ void trm_end_decode(trm_end *self, trm_reader *in);
 void trm_fetch_encode(const trm_fetch *self, trm_writer *out);
 void trm_fetch_decode(trm_fetch *self, trm_reader *in);
 void trm_block_encode(const trm_block *self, trm_writer *out);
+void trm_block_encode_head(const trm_block *self, trm_writer *out); /* all but `bytes`, which must follow */
 void trm_block_decode(trm_block *self, trm_reader *in);
 
 #endif

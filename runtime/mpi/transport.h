@@ -15,9 +15,36 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 
 /* The largest message: a data block of a fetch with its header. */
 #define TRM_MESSAGE_BYTES_MAX (256u * 1024u + 512u)
+
+#define TRM_PACKET_HEAD_BYTES 8u /* the transport's own, in front of a message */
+
+/* The memory of one message. Packets change hands between the transport and its user, so that file threads
+ * read and write large messages in place. Any thread may free() a packet that it owns. */
+typedef struct trm_packet {
+    struct trm_packet *next; /* these fields are the transport's */
+    uint32_t peer;           /* where it came from, or goes to */
+    uint32_t room, len;      /* capacity and length of the payload */
+    uint32_t skip;           /* unused bytes before the head */
+    uint8_t bytes[];         /* head and payload */
+} trm_packet;
+
+/* Allocates a packet whose payload has room for TRM_MESSAGE_BYTES_MAX. NULL: no memory. */
+static inline trm_packet *trm_packet_create(void)
+{
+    trm_packet *made = malloc(sizeof *made + TRM_PACKET_HEAD_BYTES + TRM_MESSAGE_BYTES_MAX);
+    if (made)
+        *made = (trm_packet){.room = TRM_MESSAGE_BYTES_MAX};
+    return made;
+}
+
+static inline uint8_t *trm_packet_payload(trm_packet *self)
+{
+    return self->bytes + TRM_PACKET_HEAD_BYTES;
+}
 
 typedef struct trm_transport trm_transport;
 
@@ -28,6 +55,14 @@ typedef struct trm_transport_ops {
     /* The next message that has arrived. On TRM_OK *bytes is valid until the next
      * call of receive or poll. TRM_AGAIN: none. */
     trm_status (*receive)(trm_transport *self, uint32_t *from, const uint8_t **bytes, size_t *len);
+    /* The next two avoid a copy, and are NULL in a transport that cannot. *packet is a full-sized packet of
+     * the caller's; afterwards it may be another one, which the caller owns instead.
+     *
+     * Like send, for the `len` bytes from byte `at` of the packet's payload. */
+    trm_status (*send_packet)(trm_transport *self, uint32_t to, trm_packet **packet, size_t at, size_t len);
+    /* Trades *packet for that of the message that receive last gave, whose bytes then stay valid. Returns
+     * false and changes nothing if that message is too small to be worth it. */
+    bool (*keep_packet)(trm_transport *self, trm_packet **packet);
     /* Makes progress on sends and receives. Returns how many have completed, so that the loop knows whether
      * it may sleep. */
     unsigned (*poll)(trm_transport *self);

@@ -1,7 +1,7 @@
 /* The transport over MPI: the only file that calls it. Point-to-point on MPI_COMM_WORLD with
  * one tag, everything non-blocking, nothing collective after MPI_Init.
  *
- *     send ──▶ a copy ──▶ queue of the destination ──▶ MPI_Isend, at most IN_FLIGHT_MAX each
+ *     send ──▶ a copy, or the caller's packet ──▶ queue of the destination ──▶ MPI_Isend, IN_FLIGHT_MAX each
  *     MPI_Irecv from anybody, RECEIVES posted ──▶ order of the sender ──▶ ready ──▶ receive
  *
  * A message is u32 sequence · u32 length · payload. MPI matches one sender's messages in order but may
@@ -39,7 +39,7 @@
 #include <unistd.h>
 
 #define TAG 1
-#define HEAD_BYTES 8u
+#define HEAD_BYTES TRM_PACKET_HEAD_BYTES
 #define RECEIVES 16u
 #define READY_MAX 16u              /* receiving pauses when this many messages are ready */
 #define IN_FLIGHT_MAX 8u           /* to one rank */
@@ -49,17 +49,13 @@
 #ifndef STALL_MS                   /* a test sets a shorter time */
 #define STALL_MS 30000u
 #endif
-#define SMALL_BYTES 4096u   /* payload of a small packet */
-#define SMALL_KEPT_MAX 256u /* packets kept for the next use */
+#define SMALL_BYTES 4096u                          /* payload of a small packet */
+#define SMALL_KEPT_MAX 256u                        /* packets kept for the next use */
+#define LENT_BYTES_MIN (TRM_MESSAGE_BYTES_MAX / 8) /* a shorter message is copied */
 #define LARGE_KEPT_MAX 32u
 #define CLOSE_STEPS_MAX 1000u /* polls of a cancelled receive */
 
-typedef struct packet {
-    struct packet *next;
-    uint32_t peer;      /* where it came from, or goes to */
-    uint32_t room, len; /* capacity and length of the payload */
-    uint8_t bytes[];    /* head and payload */
-} packet;
+typedef trm_packet packet;
 
 typedef struct packet_list {
     packet *first, *last;
@@ -197,6 +193,7 @@ static packet *packet_take(transport *self, size_t len)
     *(small ? &self->small_kept : &self->large_kept) -= 1;
     taken->next = NULL;
     taken->len = (uint32_t)len;
+    taken->skip = 0;
     return taken;
 }
 
@@ -302,9 +299,10 @@ static bool put_in_flight(transport *self, packet *out)
     peer *to = &self->peers[out->peer];
     if (self->sends_count == self->sends_room && !sends_grow(self))
         return false;
-    trm_store_u32(out->bytes, to->sequence_next);
-    trm_store_u32(out->bytes + 4, out->len);
-    if (MPI_Isend(out->bytes, (int)(HEAD_BYTES + out->len), MPI_BYTE, (int)out->peer, TAG, MPI_COMM_WORLD,
+    uint8_t *head = out->bytes + out->skip;
+    trm_store_u32(head, to->sequence_next);
+    trm_store_u32(head + 4, out->len);
+    if (MPI_Isend(head, (int)(HEAD_BYTES + out->len), MPI_BYTE, (int)out->peer, TAG, MPI_COMM_WORLD,
                   &self->sends[self->sends_count]) != MPI_SUCCESS)
         return false;
     self->sending[self->sends_count++] = out;
@@ -374,6 +372,21 @@ static bool is_stalled(transport *self, peer *to)
     return true;
 }
 
+static bool has_room(const peer *to, size_t len)
+{
+    return !to->pending_bytes || to->pending_bytes + len <= QUEUE_BYTES_MAX;
+}
+
+static void enqueue(transport *self, packet *out)
+{
+    peer *to = &self->peers[out->peer];
+    if (to->in_flight == 0)
+        to->moved_ns = trm_clock_now_ns();
+    to->pending_bytes += out->len;
+    list_add(&to->queue, out);
+    pump(self, to);
+}
+
 static trm_status mpi_send(trm_transport *base, uint32_t to, const void *bytes, size_t len)
 {
     transport *self = (transport *)base;
@@ -385,22 +398,36 @@ static trm_status mpi_send(trm_transport *base, uint32_t to, const void *bytes, 
         self->dropped++;
         return TRM_OK;
     }
-    if (other->pending_bytes && other->pending_bytes + len > QUEUE_BYTES_MAX)
+    if (!has_room(other, len))
         return is_stalled(self, other) ? TRM_OK : TRM_AGAIN;
     packet *made = packet_of(self, to, bytes, len);
     if (!made)
         return TRM_AGAIN;
-    if (other->in_flight == 0)
-        other->moved_ns = trm_clock_now_ns();
-    other->pending_bytes += len;
-    list_add(&other->queue, made);
-    pump(self, other);
+    enqueue(self, made);
+    return TRM_OK;
+}
+
+static trm_status mpi_send_packet(trm_transport *base, uint32_t to, packet **lent, size_t at, size_t len)
+{
+    transport *self = (transport *)base;
+    packet *out = *lent;
+    assert(to < base->ranks && out->room == TRM_MESSAGE_BYTES_MAX && at + len <= out->room);
+    bool goes = len >= LENT_BYTES_MIN && to != base->rank && !self->peers[to].swallowing &&
+                has_room(&self->peers[to], len);
+    packet *other = goes ? packet_take(self, TRM_MESSAGE_BYTES_MAX) : NULL;
+    if (!other)
+        return mpi_send(base, to, trm_packet_payload(out) + at, len);
+    *lent = other;
+    out->peer = to;
+    out->len = (uint32_t)len;
+    out->skip = (uint32_t)at;
+    enqueue(self, out);
     return TRM_OK;
 }
 
 static void has_left(peer *to, const packet *done, uint64_t now_ns)
 {
-    uint32_t at = trm_load_u32(done->bytes) - to->sequence_left;
+    uint32_t at = trm_load_u32(done->bytes + done->skip) - to->sequence_left;
     assert(at < WINDOW && to->in_flight > 0);
     to->left |= 1ull << at;
     while (to->left & 1) {
@@ -580,6 +607,18 @@ static trm_status mpi_receive(trm_transport *base, uint32_t *from, const uint8_t
     return TRM_OK;
 }
 
+static bool mpi_keep_packet(trm_transport *base, packet **lent)
+{
+    transport *self = (transport *)base;
+    packet *kept = self->current;
+    if (!kept || kept->room != TRM_MESSAGE_BYTES_MAX || kept->len < LENT_BYTES_MIN)
+        return false;
+    packet_give(self, *lent);
+    *lent = kept;
+    self->current = NULL;
+    return true;
+}
+
 static unsigned mpi_poll(trm_transport *base)
 {
     transport *self = (transport *)base;
@@ -713,6 +752,8 @@ static void mpi_close(trm_transport *base, uint64_t linger_ms)
 
 static const trm_transport_ops mpi_ops = {.send = mpi_send,
                                           .receive = mpi_receive,
+                                          .send_packet = mpi_send_packet,
+                                          .keep_packet = mpi_keep_packet,
                                           .poll = mpi_poll,
                                           .pending_bytes = mpi_pending_bytes,
                                           .close = mpi_close};

@@ -245,11 +245,8 @@ void trm_fetcher_path(const trm_fetcher *self, const trm_slice_id *id, char *out
 
 static void free_spare(trm_fetcher *self)
 {
-    while (self->spare) {
-        trm_fetch_buffer *next = self->spare->next;
-        free(self->spare);
-        self->spare = next;
-    }
+    trm_fetch_buffers_free(self->spare);
+    self->spare = NULL;
 }
 
 void trm_fetcher_destroy(trm_fetcher *self)
@@ -529,7 +526,7 @@ static trm_fetch_buffer *take_spare(trm_fetcher *self)
 {
     trm_fetch_buffer *spare = self->spare;
     if (!spare)
-        return malloc(sizeof *spare);
+        return trm_fetch_buffer_create();
     self->spare = spare->next;
     return spare;
 }
@@ -543,7 +540,10 @@ static bool keep_block(trm_fetcher *self, slice *to, credit *answered, const trm
     buffer->offset = block->offset;
     buffer->bytes_len = block->bytes_len;
     buffer->credit = (uint32_t)(answered - self->credits);
-    memcpy(buffer->bytes, block->bytes, block->bytes_len);
+    trm_transport *transport = self->sender->transport;
+    bool kept = transport->ops->keep_packet && transport->ops->keep_packet(transport, &buffer->packet);
+    buffer->bytes =
+        kept ? block->bytes : memcpy(trm_packet_payload(buffer->packet), block->bytes, block->bytes_len);
     trm_fetch_file_add(to->file, buffer);
     answered->due_ns = UINT64_MAX;
     return true;

@@ -48,7 +48,8 @@ trm_status trm_fetcher_want(trm_fetcher *self, const trm_slice_id *id, uint32_t 
  * another of the same name. */
 void trm_fetcher_forget(trm_fetcher *self, const trm_slice_id *id);
 
-/* Handles a BLOCK. Returns false if it was not requested. */
+/* Handles a BLOCK, which must be the message that the transport last gave: the fetcher may keep its packet.
+ * Returns false if it was not requested. */
 bool trm_fetcher_take(trm_fetcher *self, uint32_t from, const trm_block *block, uint64_t now_ns);
 /* Sends as many requests as the credits allow. Returns whether it made progress. */
 bool trm_fetcher_step(trm_fetcher *self, uint64_t now_ns, uint64_t *wake_ns);

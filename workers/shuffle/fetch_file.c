@@ -33,10 +33,20 @@ static void run(trm_work *work)
         end_file(self, self->remove);
 }
 
-static void free_buffers(trm_fetch_buffer *first)
+trm_fetch_buffer *trm_fetch_buffer_create(void)
+{
+    trm_fetch_buffer *made = malloc(sizeof *made);
+    if (made && (made->packet = trm_packet_create()))
+        return made;
+    free(made);
+    return NULL;
+}
+
+void trm_fetch_buffers_free(trm_fetch_buffer *first)
 {
     while (first) {
         trm_fetch_buffer *next = first->next;
+        free(first->packet);
         free(first);
         first = next;
     }
@@ -46,8 +56,8 @@ static void destroy(trm_work *work)
 {
     trm_fetch_file *self = (trm_fetch_file *)work;
     end_file(self, self->file != NULL);
-    free_buffers(self->writing);
-    free_buffers(self->next);
+    trm_fetch_buffers_free(self->writing);
+    trm_fetch_buffers_free(self->next);
     free(self);
 }
 

@@ -8,6 +8,7 @@
 #define TRM_WORKERS_FETCH_FILE_H
 
 #include "jobs/protocol/wire.h"
+#include "runtime/mpi/transport.h"
 #include "runtime/os/background.h"
 #include "runtime/os/fs.h"
 
@@ -15,9 +16,13 @@ typedef struct trm_fetch_buffer {
     struct trm_fetch_buffer *next;
     uint64_t offset;
     uint32_t bytes_len;
-    uint32_t credit; /* the request's credit, held until the block is written */
-    uint8_t bytes[TRM_FETCH_BLOCK_BYTES];
+    uint32_t credit;      /* the request's credit, held until the block is written */
+    const uint8_t *bytes; /* within `packet` */
+    trm_packet *packet;
 } trm_fetch_buffer;
+
+trm_fetch_buffer *trm_fetch_buffer_create(void);      /* NULL: no memory */
+void trm_fetch_buffers_free(trm_fetch_buffer *first); /* a list */
 
 typedef struct trm_fetch_file {
     trm_work work;

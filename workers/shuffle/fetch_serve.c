@@ -22,8 +22,11 @@ typedef struct answer {
     request asked;
     trm_status status;
     uint32_t bytes_len;
-    uint8_t bytes[TRM_FETCH_BLOCK_BYTES];
+    trm_packet *packet; /* the block is read into it, behind room for the frame's head */
 } answer;
+
+_Static_assert(TRM_BLOCK_HEAD_BYTES + TRM_FETCH_BLOCK_BYTES <= TRM_MESSAGE_BYTES_MAX,
+               "a block fits a packet");
 
 /* An open slice of a run. While its work item is in flight, the work item owns all fields except the last
  * group. */
@@ -77,6 +80,7 @@ static void free_answers(answer *first)
 {
     while (first) {
         answer *next = first->next;
+        free(first->packet);
         free(first);
         first = next;
     }
@@ -107,7 +111,9 @@ static trm_status read_block(open_run *self, answer *to)
     uint64_t left = total - fetch->offset;
     uint32_t most = fetch->bytes < TRM_FETCH_BLOCK_BYTES ? fetch->bytes : TRM_FETCH_BLOCK_BYTES;
     to->bytes_len = left < most ? (uint32_t)left : most;
-    return trm_run_slice_read(&self->slice, self->file, fetch->offset, to->bytes, to->bytes_len, &self->err);
+    return trm_run_slice_read(&self->slice, self->file, fetch->offset,
+                              trm_packet_payload(to->packet) + TRM_BLOCK_HEAD_BYTES, to->bytes_len,
+                              &self->err);
 }
 
 static void run(trm_work *work)
@@ -217,13 +223,22 @@ bool trm_fetch_server_request(trm_fetch_server *self, uint32_t from, const trm_f
     return true;
 }
 
+static answer *answer_create(void)
+{
+    answer *made = malloc(sizeof *made);
+    if (made && (made->packet = trm_packet_create()))
+        return made;
+    free(made);
+    return NULL;
+}
+
 static answer *answer_make(trm_fetch_server *self)
 {
     answer *made = self->spare;
     if (made)
         self->spare = made->next;
     else
-        made = malloc(sizeof *made);
+        made = answer_create();
     self->answers += made != NULL;
     return made;
 }
@@ -265,7 +280,7 @@ static uint32_t told_status(trm_status status)
 }
 
 /* Sends a block. If the transport is full, requeues the request, so the block is read again. */
-static void tell(trm_fetch_server *self, const open_run *run, const answer *read, uint64_t now_ns)
+static void tell(trm_fetch_server *self, const open_run *run, answer *read, uint64_t now_ns)
 {
     const trm_fetch *fetch = &read->asked.fetch;
     uint64_t held_us = now_ns > read->asked.came_ns ? (now_ns - read->asked.came_ns) / 1000 : 0;
@@ -274,8 +289,7 @@ static void tell(trm_fetch_server *self, const open_run *run, const answer *read
                        .first = fetch->first,
                        .last = fetch->last,
                        .offset = fetch->offset,
-                       .held_us = held_us < UINT32_MAX ? (uint32_t)held_us : UINT32_MAX,
-                       .bytes = read->bytes};
+                       .held_us = held_us < UINT32_MAX ? (uint32_t)held_us : UINT32_MAX};
     if (read->status == TRM_OK) {
         block.total_bytes = run->slice.total_bytes;
         block.bytes_len = read->bytes_len;
@@ -284,8 +298,8 @@ static void tell(trm_fetch_server *self, const open_run *run, const answer *read
                   read->asked.from, run->err.text);
         block.status = told_status(read->status);
     }
-    trm_block_encode(&block, trm_sender_begin(self->sender, TRM_WIRE_BLOCK));
-    if (trm_sender_send(self->sender, read->asked.from) != TRM_OK)
+    trm_block_encode_head(&block, trm_sender_begin(self->sender, TRM_WIRE_BLOCK));
+    if (trm_sender_send_packet(self->sender, read->asked.from, &read->packet, block.bytes_len) != TRM_OK)
         trm_fetch_server_request(self, read->asked.from, fetch, read->asked.came_ns);
 }
 

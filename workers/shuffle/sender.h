@@ -16,6 +16,9 @@ typedef struct trm_sender {
 trm_writer *trm_sender_begin(trm_sender *self, trm_wire_type type);
 /* Returns TRM_AGAIN and drops the frame if the transport is full. Can also fail with TRM_ENOMEM. */
 trm_status trm_sender_send(trm_sender *self, uint32_t to);
+/* The same for a frame that ends with the `len` bytes at byte TRM_BLOCK_HEAD_BYTES of the packet's payload.
+ * The writer's bytes are put in front of them. *packet may be traded for another (transport.h). */
+trm_status trm_sender_send_packet(trm_sender *self, uint32_t to, trm_packet **packet, size_t len);
 void trm_sender_close(trm_sender *self);
 
 #endif

@@ -218,6 +218,23 @@ static void every_byte_of_a_frame_is_checked(void **state)
     trm_writer_close(&out);
 }
 
+static void the_checksum_of_a_block_covers_its_longest_head(void **state)
+{
+    static const uint8_t bytes[TRM_FETCH_BLOCK_BYTES];
+    trm_wire_header header = {.type = TRM_WIRE_BLOCK};
+    trm_block block = {U32(0), U32(0), U32(0), U32(0), TRM_OK, U32(0), U64(0), U64(0), bytes, sizeof bytes};
+    trm_wire_begin(&out, &header);
+    trm_block_encode(&block, &out);
+    trm_wire_seal(&out);
+    assert_true(out.len - sizeof bytes <= TRM_BLOCK_HEAD_BYTES);
+    for (size_t at = 0; at <= TRM_BLOCK_HEAD_BYTES; at++) {
+        out.data[at] ^= 1;
+        assert_int_equal(trm_wire_open(out.data, out.len, &header, &in) == TRM_OK,
+                         at == TRM_BLOCK_HEAD_BYTES);
+        out.data[at] ^= 1;
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -230,6 +247,7 @@ int main(void)
         cmocka_unit_test(lists_that_are_too_long_are_refused),
         cmocka_unit_test(a_drivers_request_is_applied_whole_or_not_at_all),
         cmocka_unit_test(every_byte_of_a_frame_is_checked),
+        cmocka_unit_test(the_checksum_of_a_block_covers_its_longest_head),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

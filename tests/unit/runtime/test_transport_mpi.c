@@ -245,6 +245,37 @@ static void messages_arrive_whole_and_in_order(void **state)
     assert_true(nth.held - held_before < 14 << 20); /* few packets are kept for reuse */
 }
 
+static void a_large_message_is_sent_and_received_in_place(void **state)
+{
+    enum { AT = 77 };
+    uint32_t from;
+    const uint8_t *bytes;
+    size_t len;
+    trm_packet *own = trm_packet_create();
+    for (uint32_t number = 0; number < 4; number++) {
+        bool is_large = number % 2 == 0;
+        size_t sent_len = is_large ? BLOCK : 100;
+        uint8_t *message = memset(trm_packet_payload(own) + AT, (int)number + 1, sent_len);
+        assert_int_equal(net->ops->send_packet(net, 1, &own, AT, sent_len), TRM_OK);
+        request *out = pending(1, 0), *in = arrive(1, 0);
+        assert_int_equal(out->bytes + HEAD == message, is_large);
+        memset(trm_packet_payload(own), 0, TRM_MESSAGE_BYTES_MAX); /* the caller may use what it has now */
+        memcpy(in->bytes, out->bytes, (size_t)(in->len = out->len));
+        out->done = true;
+        net->ops->poll(net);
+        assert_int_equal(net->ops->receive(net, &from, &bytes, &len), TRM_OK);
+        assert_int_equal(net->ops->keep_packet(net, &own), is_large);
+        assert_int_equal(bytes == trm_packet_payload(own), is_large);
+        assert_true(len == sent_len && bytes[0] == number + 1 && bytes[len - 1] == number + 1);
+        assert_int_equal(net->ops->pending_bytes(net, 1), 0);
+    }
+    trm_packet *before = own;
+    fill(1, BLOCK);
+    assert_int_equal(net->ops->send_packet(net, 1, &own, AT, BLOCK), TRM_AGAIN);
+    assert_ptr_equal(own, before);
+    free(own);
+}
+
 static void a_sender_stays_within_its_window(void **state)
 {
     OK(put(1, 0, 5));
@@ -435,6 +466,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(messages_arrive_whole_and_in_order),
         TEST(a_sender_stays_within_its_window),
+        TEST(a_large_message_is_sent_and_received_in_place),
         TEST(each_queue_has_its_bound),
         TEST(small_messages_to_a_dead_rank_take_little_memory),
         TEST(a_rank_is_stalled_from_30_s_after_its_last_progress_until_its_next),

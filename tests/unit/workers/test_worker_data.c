@@ -449,7 +449,7 @@ static void a_server_bounds_its_requests_buffers_and_files(void **state)
     for (uint32_t i = 0; i <= TRM_SERVE_QUEUE_MAX; i++)
         ask(FAR, (trm_fetch){0, 7, 0, i < 200 ? 1 + i % 40 : 1, 0, 10});
     settle();
-    assert_in_range(w.allocations - before, 1, 2 * TRM_SERVE_BLOCKS_MAX);
+    assert_in_range(w.allocations - before, 1, 3 * TRM_SERVE_BLOCKS_MAX); /* answer, packet and run */
     w.disk_hangs = false;
     settle();
     assert_int_equal(taken(TRM_WIRE_BLOCK), TRM_SERVE_QUEUE_MAX);
