@@ -269,6 +269,11 @@ static void a_large_message_is_sent_and_received_in_place(void **state)
         assert_true(len == sent_len && bytes[0] == number + 1 && bytes[len - 1] == number + 1);
         assert_int_equal(net->ops->pending_bytes(net, 1), 0);
     }
+    assert_int_equal(net->ops->send_packet(net, 1, &own, AT, BLOCK), TRM_OK);
+    pending(1, 0)->done = true;
+    net->ops->poll(net);
+    assert_int_equal(put(1, 4711, BLOCK), TRM_OK); /* copied into that same packet */
+    assert_int_equal(trm_load_u32(pending(1, 0)->bytes + HEAD), 4711);
     trm_packet *before = own;
     fill(1, BLOCK);
     assert_int_equal(net->ops->send_packet(net, 1, &own, AT, BLOCK), TRM_AGAIN);

@@ -650,6 +650,35 @@ static void skipped_records_of_different_tasks_are_all_kept(void **state)
         assert_int_equal(access(temp_tree_name(&tree, "state/skipped/map-%05u.record-0", i), F_OK), 0);
 }
 
+static bool all_are_remote(const trm_executor_env *env, uint32_t partition)
+{
+    return true;
+}
+
+static void add_a_host(uint32_t task)
+{
+    job.env.host_count = 2;
+    job.env.partition_is_remote = all_are_remote;
+}
+
+static void auto_compresses_for_the_link_that_the_rank_has_measured(void **state)
+{
+    static char text[1000 * 1000 + 1];
+    uint64_t stored[2];
+    for (size_t i = 0; i < 1000; i++)
+        snprintf(text + i * 1000, 1001, "%0999zu\n", i);
+    for (unsigned is_slow = 0; is_slow < 2; is_slow++) {
+        PROGRAM(JOB("a", .in = {{COUNT_LINES, .fold = trm_sum}}));
+        input("", text);
+        job.spec.compress = TRM_COMPRESS_AUTO;
+        job.before = add_a_host;
+        job.board.link_bytes_s = is_slow ? 1 : 1ull << 50;
+        succeeds();
+        stored[is_slow] = COUNTED(RUN_BYTES_STORED);
+    }
+    assert_in_range(stored[1], 1, stored[0] / 2);
+}
+
 /* ---- Samples --------------------------------------------------------------------------------- */
 
 static unsigned records_seen;
@@ -844,6 +873,7 @@ int main(void)
         PROGRAM_TEST(merge_passes_combine_and_are_counted),
         PROGRAM_TEST(a_data_set_is_stored_folded_if_all_readers_fold),
         PROGRAM_TEST(skipped_records_of_different_tasks_are_all_kept),
+        PROGRAM_TEST(auto_compresses_for_the_link_that_the_rank_has_measured),
         PROGRAM_TEST(a_sample_reads_little),
         PROGRAM_TEST(a_full_sample_stays_evenly_spaced),
         PROGRAM_TEST(split_points_are_whole_keys_of_all_sources),
