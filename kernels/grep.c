@@ -43,7 +43,7 @@ static bool wants_characters(const char *at)
     for (; *at; at++) {
         bool one = *at == '.' && at[1] != '*'; /* .* matches the same, by bytes or by characters */
         bool set = *at == '[' && at[1] && strchr("^:.=", at[1]);
-        bool escape = *at == '\\' && at[1] >= 'A'; /* \w and the like */
+        bool escape = *at == '\\' && (at[1] >= 'A' || at[1] == '<' || at[1] == '>'); /* \w and the like */
         if (one || set || escape || (unsigned char)*at >= 0x80)
             return true;
         at += *at == '\\' && at[1];

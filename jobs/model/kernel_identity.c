@@ -164,14 +164,24 @@ static struct bundled find_bundled(const char *name)
     return (struct bundled){name, 1, ""};
 }
 
-/* grep writes other parts than at revision 1 only for --records and --header, and stream has other pairs only
- * for CSV. Their other jobs keep their work. */
+static bool has_word_edge(const trm_spec *spec)
+{
+    for (unsigned i = 0; i < spec->params_count; i++)
+        if (spec->params[i].value &&
+            (strstr(spec->params[i].value, "\\<") || strstr(spec->params[i].value, "\\>")))
+            return true;
+    return false;
+}
+
+/* grep writes other parts than at revision 1 only for --records, --header, \< and \>, and stream has other
+ * pairs only for CSV. Their other jobs keep their work. */
 static uint8_t revision_for(struct bundled kernel, const trm_spec *spec)
 {
     bool records = spec->records.csv || spec->records.lines || spec->records.bytes || spec->records.begin ||
                    spec->records.end || spec->records.file;
-    return kernel.revision + ((strcmp(kernel.name, "grep") == 0 && (records || spec->header)) ||
-                              (strcmp(kernel.name, "stream") == 0 && spec->records.csv));
+    return kernel.revision +
+           ((strcmp(kernel.name, "grep") == 0 && (records || spec->header || has_word_edge(spec))) ||
+            (strcmp(kernel.name, "stream") == 0 && spec->records.csv));
 }
 
 void trm_kernel_identify(trm_metadata *metadata, const trm_params *defaults, bool bundled,

@@ -75,6 +75,8 @@ for ranks in 1 2 4; do
 done
 job grep 2 -p pattern=license -p ignore-case -p path -p offset "$work/text" && parts "$work/out" >"$work/got" &&
     same "$work/places" "$work/got"
+printf 'äab\nab\nabä\n' >"$work/edges" && echo ab >"$work/lines"
+job grep 1 -p 'pattern=\<ab\>' "$work/edges" && parts "$work/out" >"$work/got" && same "$work/lines" "$work/got"
 
 # ---- invertedindex ----
 
