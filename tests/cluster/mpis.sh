@@ -115,7 +115,7 @@ all_of() {
 
     name="$1: there is only another MPI's mpirun"
     rm -rf "$work/out"
-    timeout 60 env PATH="$work/module" "$trireme" run wordcount "$work/input" -o "$work/out" 2>"$work/err"
+    timeout 60 env PATH="$work/module" "$trireme" run -n 2 wordcount "$work/input" -o "$work/out" 2>"$work/err"
     got=$?
     if [ $got -ne 5 ] || [ -e "$work/out" ]; then fail "$name" "exit status $got"
     elif ! grep -q "belongs to .*, but this program was built with $1 .* load the module" "$work/err"; then fail "$name" 'it does not say so'

@@ -117,7 +117,7 @@ shows() { # PATTERN…: the page of the job $name
     printf '%s\n' "$@" >"$pages/$name.html.expected"
 }
 
-job one-task 0 -n 1 --map cat "$work/lines" && shows ': 1 map task'
+job one-task 0 -n 1 --executors 1 --map cat "$work/lines" && shows ': 1 map task'
 
 job many-tasks 0 -n 1 --executors 2 --tasks 100000 --partitions 4 "$builddir/tests/bench/.libs/kernel_empty.so" &&
     shows '100000 map tasks and 4 reduce tasks' 'map\s+100.000' 'Skew of partitions'
