@@ -62,7 +62,8 @@ void trm_key_sample_add(trm_key_sample *self, const void *key, size_t key_len)
 
 static uint32_t between(uint32_t value, uint32_t least, uint32_t most)
 {
-    return value < least ? least : value > most ? most : value;
+    value = value < most ? value : most;
+    return value > least ? value : least;
 }
 
 /* A task stands for the maps up to the next task's, within its source. The first task of a source also stands
