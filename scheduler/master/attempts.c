@@ -300,8 +300,10 @@ void trm_attempts_begun(trm_attempts *self, uint32_t from, const trm_begun *said
 void trm_attempts_fetching(trm_attempts *self, uint32_t rank)
 {
     for (uint32_t at = self->of_rank[rank].first; at != TRM_RUNNING_NONE; at = self->at[at].next)
-        if (!self->at[at].begun && trm_stages_reads_runs(self->stages, self->at[at].stage))
+        if (!self->at[at].begun && trm_stages_reads_runs(self->stages, self->at[at].stage)) {
             self->at[at].since_ms = trm_turn_ms(self->turn);
+            self->at[at].fetching = true;
+        }
 }
 
 void trm_attempts_forgive(trm_attempts *self)

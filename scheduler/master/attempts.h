@@ -20,6 +20,7 @@ typedef struct trm_running {
     uint32_t run_mib;                   /* likewise: the size of the runs that it reads, saturating */
     uint16_t stage;
     bool begun;       /* its executor has begun it */
+    bool fetching;    /* input has arrived at its rank while it waited */
     bool recalled;    /* the master has asked the rank to give it back */
     bool speculative; /* the task already had an attempt */
 } trm_running;

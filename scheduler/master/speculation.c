@@ -17,6 +17,7 @@
 #define OVERDUE_FACTOR 2u       /* multiple of the task's expected duration */
 #define OVERDUE_MS_MIN 1000u    /* shorter tasks are not worth a second executor */
 #define OVERDUE_BLIND_MS 60000u /* timeout until the stage has a duration estimate */
+#define FETCH_PAUSE_MS 5000u    /* on a full link, TCP may deliver nothing for seconds */
 #define STUCK_MS 500u           /* longest wait in a rank's queue while others are idle */
 #define RECALLS_MAX 50u         /* a task returned this often is no longer recalled */
 
@@ -109,6 +110,8 @@ static bool is_overdue(const trm_speculation *self, const trm_running *at)
 {
     uint32_t times = self->times[at->task], more = times > OF_TASK_FREE ? times - OF_TASK_FREE : 0;
     uint32_t ms = (trm_turn_ms(self->turn) - at->since_ms) >> (more < 31 ? more : 31);
+    if (at->fetching && !at->begun && ms <= FETCH_PAUSE_MS)
+        return false;
     if (!trm_tasks_stage(self->tasks, at->stage)->task_us)
         return ms > OVERDUE_BLIND_MS;
     return ms > OVERDUE_MS_MIN && ms * 1000.0 > expected_us(self, at) * OVERDUE_FACTOR;

@@ -76,6 +76,12 @@ wire_bytes() {
         awk '$1 == "Sent" { sum += $2 } END { printf "%.0f", sum }'
 }
 
+# Maps go to whichever host is free, so on crowded cores one host may have more to send than the others.
+busiest_ms() {
+    for h in $(seq "$hosts"); do tc -n "$prefix-$h" -s qdisc show dev eth0; done |
+        awk -v mbit="$mbit" '$1 == "Sent" && $2 > most { most = $2 } END { printf "%.0f", most * 8 / 1000 / mbit }'
+}
+
 largest_over_mean() {
     wc -c "$out"/part-* | awk -v parts="$1" '$2 != "total" { sum += $1; most = $1 > most ? $1 : most }
         END { printf "%.2f", most * parts / sum }'
@@ -84,7 +90,8 @@ largest_over_mean() {
 section_link() {
     on_hosts --compress none --tasks 16 -p count=2000 "$blobs"
     echo "8 hosts at 10 Mbit/s, $(($(needed) / 1000000)) MB:" \
-        "time over that at link rate $(ratio "$(status launch_ms)" "$(link_ms)");" \
+        "time over that at link rate $(ratio "$(status launch_ms)" "$(link_ms)")," \
+        "over that of the busiest link $(ratio "$(status launch_ms)" "$(busiest_ms)");" \
         "bytes over those needed $(ratio "$(status network_bytes)" "$(needed)")," \
         "with all headers $(ratio "$(wire_bytes)" "$(needed)");" \
         "leader changes $(status failovers); outputs lost $(status outputs_lost); speculated $(status speculated)"
