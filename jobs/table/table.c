@@ -464,12 +464,16 @@ static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_co
     if (!task || task->state != TRM_TASK_PENDING || commit->attempt < task->attempt)
         return TRM_EFENCED;
     bool drives = job->stages.at[stage].kind == TRM_STAGE_DRIVER;
+    uint32_t stages = job->stages.count, calls = job->calls.count, answers = job->calls.answers;
     if (drives && commit->asked_len &&
         trm_table_add_asked(&job->calls, &job->stages, &job->identity, commit->asked, commit->asked_len) !=
             TRM_OK)
         return TRM_EFENCED;
-    if (drives && !trm_table_job_make(job))
+    if (drives && !trm_table_job_make(job)) { /* the table has no rows for the new stages */
+        trm_stages_truncate(&job->stages, stages);
+        trm_calls_truncate(&job->calls, calls, answers);
         return TRM_ENOMEM;
+    }
     task = &job->task[commit->task];
     trm_output_file *parts = trm_table_parts(job, commit->task);
     task->state = TRM_TASK_COMMITTED;
