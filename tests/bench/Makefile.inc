@@ -30,6 +30,7 @@ EXTRA_DIST += tests/bench/peers/with_polars.py tests/bench/peers/with_spark.py
 bench_needs = $(bin_PROGRAMS) $(kernel_LTLIBRARIES) $(bench_kernels) tests/bench/peak_memory$(EXEEXT)
 bench_needs += tests/bench/peers/digest$(EXEEXT) tests/bench/peers/make_input$(EXEEXT) tests/bench/peers/measure$(EXEEXT)
 bench_needs += tests/bench/bench_raft$(EXEEXT) tests/bench/bench_log$(EXEEXT)
+bench_needs += tests/bench/kernel_blobs.la
 bench: $(bench_needs)
 	@srcdir='$(srcdir)' builddir=. CC='$(CC)' $(srcdir)/tests/bench/bench.sh
 .PHONY: bench
@@ -38,6 +39,3 @@ bench: $(bench_needs)
 EXTRA_DIST += tests/bench/bench_shuffle.sh
 check_LTLIBRARIES += tests/bench/kernel_blobs.la
 tests_bench_kernel_blobs_la_LDFLAGS = $(test_kernel_flags)
-bench-shuffle: $(bin_PROGRAMS) $(kernel_LTLIBRARIES) tests/bench/kernel_blobs.la
-	@builddir=. $(srcdir)/tests/bench/bench_shuffle.sh
-.PHONY: bench-shuffle

@@ -7,7 +7,7 @@
 # in the page cache; nothing is dropped. Every result is checked.
 #
 #   BENCH_BYTES    size of the inputs; 250000000, or with K, M or G
-#   BENCH_ONLY     sections, with commas: peers,memory,programs,bgzf,tasks,chain,sweep,idle,failover; and, not by
+#   BENCH_ONLY     sections, with commas: peers,memory,programs,bgzf,tasks,chain,sweep,idle,failover,shuffle; and, not by
 #                  default, core. peers/compare.py has more settings
 #   BENCH_DATA     keeps the inputs of `peers` for the next time; default: a temporary directory
 #   BENCH_RUNS     runs of each; 5
@@ -25,7 +25,7 @@ bytes=${BENCH_BYTES:-250000000}
 runs=${BENCH_RUNS:-5}
 tasks=${BENCH_TASKS:-1000000}
 limit=${BENCH_LIMIT:-128M}
-sections=${BENCH_ONLY:-peers,memory,programs,bgzf,tasks,chain,sweep,idle,failover}
+sections=${BENCH_ONLY:-peers,memory,programs,bgzf,tasks,chain,sweep,idle,failover,shuffle}
 trireme=$here/trireme
 TRIREME_KERNEL_DIR=$here/kernels/.libs
 OMPI_ALLOW_RUN_AS_ROOT=1 OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1
@@ -366,6 +366,13 @@ section_idle() {
     done <"$dir/idle.ranks"
     echo
     wait "$running" || die 'the job whose ranks are idle failed'
+}
+
+section_shuffle() {
+    echo "## The shuffle between hosts"
+    echo
+    builddir=$here "$source/tests/bench/bench_shuffle.sh" || die "the shuffle failed"
+    echo
 }
 
 section_core() {

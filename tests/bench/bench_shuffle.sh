@@ -7,7 +7,7 @@
 #   balance   one host: the largest part of a sort over the mean
 #
 # Hosts are network namespaces that this script makes and removes, so all but `balance` need root, `ip`, `tc` and
-# Open MPI 4. Run it in the build directory, or as `make bench-shuffle`.
+# Open MPI 4. Run it in the build directory, or as `BENCH_ONLY=shuffle make bench`.
 set -u
 builddir=$(cd "${builddir:-.}" && pwd)
 trireme=$builddir/trireme blobs=$builddir/tests/bench/.libs/kernel_blobs.so
