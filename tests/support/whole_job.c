@@ -324,7 +324,7 @@ static trm_status publish(whole_job *self, uint32_t task)
 
 static trm_status run_stage(whole_job *self, uint32_t stage)
 {
-    const trm_stage *at = &self->stages.at[stage];
+    const trm_stage copy = self->stages.at[stage], *at = &copy; /* a driver moves the list */
     trm_status status = TRM_OK;
     for (uint32_t task = at->begin; task < at->end && status == TRM_OK; task++) {
         if (trm_stages_reads_runs(&self->stages, stage))
@@ -343,7 +343,7 @@ trm_status whole_job_run(whole_job *self)
 {
     trm_status status = whole_job_open(self);
     for (uint32_t i = 0; i < self->stages.count && status == TRM_OK; i++) {
-        const trm_stage *at = &self->stages.at[i];
+        const trm_stage copy = self->stages.at[i], *at = &copy;
         if (at->kind == TRM_STAGE_REDUCE && self->mapped) {
             trm_executor_env_close(&self->env);
             self->mapped();

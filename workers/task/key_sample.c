@@ -92,7 +92,8 @@ void trm_sample_plan(trm_attempt *self)
     uint32_t visits = between(plan->partitions * PARTITION_VISITS / tasks, 1,
                               SAMPLE_RECORDS_MAX * sample->scale / VISIT_RECORDS_MIN);
     bool is_costly = form == TRM_FORM_NONE || form == TRM_FORM_FILE; /* a visit may be all of a map's work */
-    sample->visits = is_costly ? 1 : between(visits, 1, sample->splits);
+    visits = visits < sample->splits ? visits : sample->splits;
+    sample->visits = is_costly || !visits ? 1 : visits;
     sample->places = between(TRM_SAMPLE_PLACES * sample->scale / sample->visits, 1, UINT32_MAX);
 }
 

@@ -329,7 +329,7 @@ static void split_points_that_make_no_sense_are_refused(void **state)
         unsigned at, byte;
         trm_status status;
     } cases[] = {{21, 'b', TRM_OK},     {21, 'c', TRM_ECORRUPT}, {25, 'a', TRM_ECORRUPT},
-                 {0, 0, TRM_ECORRUPT},  {4, 2, TRM_EVERSION},    {8, 0, TRM_ECORRUPT},
+                 {0, 0, TRM_ECORRUPT},  {4, 3, TRM_EVERSION},    {8, 0, TRM_ECORRUPT},
                  {8, 3, TRM_ECORRUPT},  {8, 5, TRM_ECORRUPT},    {12, 0, TRM_ECORRUPT},
                  {12, 4, TRM_ECORRUPT}, {19, 1, TRM_ECORRUPT}};
     const trm_split_points_key keys[] = {

@@ -469,7 +469,8 @@ static void run_case(uint64_t seed)
             trm_collector_destroy(collector);
             collector = make_collector(c, source);
         }
-        has_run[map] = run_map(c, collector, map, c->maps > 1 && one_in(&c->random, 6) ? 0 : c->pairs / c->maps);
+        has_run[map] =
+            run_map(c, collector, map, c->maps > 1 && one_in(&c->random, 6) ? 0 : c->pairs / c->maps);
     }
     trm_collector_destroy(collector);
     settle(c);
