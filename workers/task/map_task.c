@@ -100,15 +100,6 @@ static void name_record(const trm_attempt *self, trm_report *report)
 
 /* ---- A task ------------------------------------------------------------------------------- */
 
-void trm_attempt_begin_reading(trm_attempt *self, uint32_t split)
-{
-    const trm_executor_env *env = self->env;
-    trm_record_reader *reader = &self->reader;
-    trm_record_reader_begin(reader, env->plan, split, env->board);
-    reader->header = env->spec->header;
-    reader->record.source = self->task.source; /* the plan numbers the sources of files of all jobs */
-}
-
 trm_status trm_attempt_map_records(trm_attempt *self, bool sample)
 {
     const trm_executor_env *env = self->env;

@@ -640,3 +640,12 @@ trm_records *trm_attempt_add_cursor(trm_attempt *self)
     self->cursors_count++;
     return records;
 }
+
+void trm_attempt_begin_reading(trm_attempt *self, uint32_t split)
+{
+    const trm_executor_env *env = self->env;
+    trm_record_reader *reader = &self->reader;
+    trm_record_reader_begin(reader, env->plan, split, env->board);
+    reader->header = env->spec->header;
+    reader->record.source = self->task.source; /* the plan numbers the sources of files of all jobs */
+}
