@@ -207,7 +207,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
     if (trm_reader_ok(&in) && again.len) /* one value has one encoding */
         check(again.len == (size_t)(in.at - from) && memcmp(again.data, from, again.len) == 0);
     if (frame.len > TRM_WIRE_HEADER_BYTES) { /* a bit that has turned on the way */
-        frame.data[bytes[0] % frame.len] ^= (uint8_t)(1u << len % 8);
+        bool has_own_crcs = header.type == TRM_WIRE_BLOCK && frame.len > TRM_BLOCK_HEAD_BYTES;
+        frame.data[bytes[0] % (has_own_crcs ? TRM_BLOCK_HEAD_BYTES : frame.len)] ^= (uint8_t)(1u << len % 8);
         check(trm_wire_open(frame.data, frame.len, &found, &in) != TRM_OK);
     }
     trm_writer_close(&again);
