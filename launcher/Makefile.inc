@@ -7,6 +7,7 @@ libtrm_la_SOURCES += launcher/hosts.c launcher/hosts.h
 libtrm_la_SOURCES += launcher/launch.c launcher/launch.h
 libtrm_la_SOURCES += launcher/launch_hosts.c launcher/launch_hosts.h
 libtrm_la_SOURCES += launcher/mpirun.c launcher/mpirun.h
+libtrm_la_SOURCES += launcher/network.c launcher/network.h
 libtrm_la_SOURCES += launcher/outlet.c launcher/outlet.h
 libtrm_la_SOURCES += launcher/pipes.c launcher/pipes.h
 libtrm_la_SOURCES += launcher/relay.c launcher/relay.h

@@ -15,6 +15,7 @@
 #include "inspect/job_status.h"
 #include "launcher/launch_hosts.h"
 #include "launcher/mpirun.h"
+#include "launcher/network.h"
 #include "launcher/outlet.h"
 #include "launcher/pipes.h"
 #include "launcher/relay.h"
@@ -64,9 +65,10 @@ typedef struct launch {
     trm_mpirun_process mpirun; /* pid 0: not running; a descriptor of -1: closed */
     int wait_status;
     trm_relay out, err;
+    trm_network network;
     int result;                /* -1: not known */
     bool pushed;               /* a signal was sent to mpirun */
-    bool given_up;             /* mpirun was ended: no leader, or MPI could not start */
+    bool given_up;             /* mpirun was ended: no leader, or MPI froze or could not start */
     uint64_t look_ns;          /* next check of the job record; 0: no rank has left */
     uint64_t told_ms, told_ns; /* the record's timestamp; the last sign of life */
     bool looked;               /* the record has been checked since a rank left */
@@ -171,10 +173,26 @@ static bool is_stopping(const launch *self)
     return self->interrupted && self->next_ns && self->next_signal == self->command.end_signal;
 }
 
+/* Ends the launch when a rank was stuck in MPI: the others are probably stuck too, or soon will be. Returns
+ * false if the line is not about the network. */
+static bool told_of_network(launch *self, const char *kind, const char *text)
+{
+    bool froze_before = self->network.froze;
+    if (self->result >= 0 || !trm_network_told(&self->network, kind, text))
+        return false;
+    if (self->network.froze && !froze_before && !self->given_up) {
+        self->given_up = true;
+        send_signal(self, self->command.end_signal);
+    }
+    return true;
+}
+
 static void told(void *context, const char *kind, const char *text)
 {
     launch *self = context;
     int64_t number;
+    if (told_of_network(self, kind, text))
+        return;
     self->start_ns = 0;
     self->rank_runs = true;
     bool died = strcmp(kind, "died") == 0 && !self->mpi_runs && !self->pushed;
@@ -184,6 +202,7 @@ static void told(void *context, const char *kind, const char *text)
     if (died || strcmp(kind, "began") == 0)
         expect_sign(self);
     self->mpi_runs |= strcmp(kind, "ready") == 0;
+    self->out.mpi_runs = self->mpi_runs; /* UCX prints to standard output */
     if (strcmp(kind, "ready") == 0 && is_stopping(self))
         send_signal(self, self->command.stop_signal);
     if (strcmp(kind, "progress") == 0) {
@@ -464,15 +483,18 @@ static void prepare_relay(launch *self, trm_relay *relay)
     memcpy(relay->token, self->token, sizeof self->token);
 }
 
-/* Prints a hint: ranks that cannot reach each other fail or hang while MPI starts, and MPI suggests no
- * fix. */
+static trm_network_loss loss_of(const launch *self)
+{
+    if (self->rank_runs && !self->mpi_runs)
+        return TRM_NETWORK_UNSTARTED;
+    return self->leaderless ? TRM_NETWORK_LEADERLESS : TRM_NETWORK_OTHER;
+}
+
 static void advise(const launch *self)
 {
     bool several = self->options->hosts || self->options->hostfile || getenv("SLURM_JOB_ID");
-    if (several && self->rank_runs && !self->mpi_runs && self->result < 0 && !self->interrupted)
-        trm_warn("MPI has not started on all ranks. If their hosts have a local-only network interface "
-                 "(docker0, virbr0), %s",
-                 trm_mpi_interfaces(self->command.family));
+    if (loss_of(self) == TRM_NETWORK_UNSTARTED && self->result < 0 && !self->interrupted)
+        trm_network_advise(&self->network, self->command.family, several);
 }
 
 static trm_status run_once(launch *self, uint32_t relaunch, trm_err *err)
@@ -485,6 +507,7 @@ static trm_status run_once(launch *self, uint32_t relaunch, trm_err *err)
     self->successor = 0;
     self->unmounted[0] = 0;
     self->stuck = NULL;
+    self->network = (trm_network){.froze = false};
     self->start_ms = record_written_ms(self);
     set_environment(self, relaunch == self->options->relaunches);
     prepare_relay(self, &self->out);
@@ -494,7 +517,9 @@ static trm_status run_once(launch *self, uint32_t relaunch, trm_err *err)
     if (status == TRM_OK)
         wait_for_end(self);
     trm_mpirun_end_guard(&self->mpirun);
-    if (self->successor) /* the launch has failed, but not the job */
+    bool stopped_by_freeze =
+        self->network.froze && !self->interrupted && self->result == TRM_EXIT_INTERRUPTED;
+    if (self->successor || stopped_by_freeze) /* the launch has failed, but not the job */
         self->result = -1;
     progress_clear(self);
     close_fd(&self->mpirun.out_fd);
@@ -533,10 +558,11 @@ static bool lacks_mounts(const launch *self)
 }
 
 /* Do not relaunch after a start-up hang or without mounts: it would recur and cost the full timeout each
- * time. */
+ * time. Another network may not hang. */
 static bool may_go_again(const launch *self)
 {
-    return is_lost(self) && !self->stuck && !lacks_mounts(self);
+    return is_lost(self) && (!self->stuck || trm_network_is_suspect(&self->network, loss_of(self))) &&
+           !lacks_mounts(self);
 }
 
 /* ---- Relaunching ------------------------------------------------------------------------------------- */
@@ -545,6 +571,8 @@ static void say_how(const launch *self, char out[128])
 {
     if (self->stuck)
         snprintf(out, 128, "%s, so mpirun was terminated", self->stuck);
+    else if (self->network.froze)
+        snprintf(out, 128, "the network froze before the job was done");
     else if (self->successor)
         snprintf(out, 128, "rank 0 cannot prepare the job, so rank %u on another host will try",
                  self->successor);
@@ -631,7 +659,8 @@ static trm_status prepare_again(launch *self, uint32_t done, trm_err *err)
     char how[128];
     say_how(self, how);
     ms = ms < PAUSE_MS_MAX ? ms : PAUSE_MS_MAX;
-    trm_warn("%s: relaunching in %" PRIu64 " s (%u of %u)", how, ms / 1000, done + 1,
+    trm_warn("%s: relaunching%s in %" PRIu64 " s (%u of %u)", how,
+             trm_network_fall_back(&self->network, loss_of(self)), ms / 1000, done + 1,
              self->options->relaunches);
     if (!wait_ms_undisturbed(self, ms) ||
         !wait_for_ranks(self, self->successor ? HANDOVER_WAIT_MS : LOCK_WAIT_MS))
@@ -657,6 +686,7 @@ static trm_status run(launch *self, trm_err *err)
     self->success_known = stat_success(self, &self->success_then);
     unsetenv(TRM_KEEP_VARIABLE);
     unsetenv(TRM_COORDINATOR_VARIABLE);
+    trm_network_begin();
     if (status == TRM_OK && !self->interrupted)
         status = run_once(self, 0, err);
     for (uint32_t done = 0; status == TRM_OK && may_go_again(self) && done < self->options->relaunches;

@@ -69,20 +69,6 @@ static void put_pair(arguments *args, const char *name, const char *value)
     put(args, value);
 }
 
-/* Sets a parameter of Open MPI unless the user has: mpirun refuses one that is given twice. */
-static void put_mca(arguments *args, const trm_options *options, const char *name, const char *value)
-{
-    char variable[64];
-    snprintf(variable, sizeof variable, "OMPI_MCA_%s", name);
-    if (getenv(variable))
-        return;
-    for (unsigned i = 1; i < options->mpirun_options_count; i++)
-        if (strstr(options->mpirun_options[i - 1], "mca") && strcmp(options->mpirun_options[i], name) == 0)
-            return;
-    put(args, "--mca");
-    put_pair(args, name, value);
-}
-
 /* Open MPI forwards only the variables that are named. The executors get the user's environment in packed
  * form, but the loader needs its variables when a rank starts. The user's own program may read any variable
  * then, as the constructors of OpenMP and BLAS libraries do. */
@@ -117,9 +103,7 @@ static void compose_open(arguments *args, const trm_options *options, const trm_
     else
         put(args, "--enable-recovery");
     put(args, "--oversubscribe");
-    put_pair(args, "--bind-to", "none");  /* the ranks divide the available cores themselves */
-    put_mca(args, options, "pml", "ob1"); /* transports with known behaviour when a rank dies */
-    put_mca(args, options, "btl", "self,vader,tcp");
+    put_pair(args, "--bind-to", "none"); /* the ranks divide the available cores themselves */
     if (where->hosts)
         put_pair(args, "--host", where->hosts);
     if (where->hostfile)

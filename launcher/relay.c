@@ -2,6 +2,8 @@
 
 #include "launcher/relay.h"
 
+#include "launcher/network.h"
+
 #include <string.h>
 
 #define RULE_DASHES_MIN 40u
@@ -45,15 +47,6 @@ static bool is_open_mpis(const char *line)
            (after[0] == ':' && after[1 + strspn(after + 1, "0123456789")] == ']' && after[1] != ']');
 }
 
-/* Returns the text after the prefix of UCX, which MPICH uses ("[NUMBER.NUMBER] [HOST:PROCESS:THREAD]
- * FILE:LINE  UCX  "), or NULL for other lines. */
-static const char *text_of_ucx(const char *line)
-{
-    size_t time = strspn(line, "[0123456789.");
-    const char *mark = strstr(line, "  UCX  ");
-    return line[0] == '[' && time > 2 && strncmp(line + time, "] [", 3) == 0 && mark ? mark + 7 : NULL;
-}
-
 /* "[proxy:0:0@HOST] " and "[mpiexec@HOST] ": MPICH's launcher. */
 static bool is_hydras(const char *line)
 {
@@ -81,9 +74,7 @@ static bool is_of_finalize(const char *line)
 /* Keeps MPICH's errors until all ranks run, because they explain a failed start. */
 static bool is_mpichs_noise(const trm_relay *self, const char *line)
 {
-    const char *ucx = text_of_ucx(line);
-    return (ucx && strncmp(ucx, "WARN ", 5) == 0) ||
-           (self->mpi_runs && (ucx || is_hydras(line) || is_of_finalize(line)));
+    return self->mpi_runs && (is_hydras(line) || is_of_finalize(line));
 }
 
 static bool is_noise(const trm_relay *self, const char *line)
@@ -92,7 +83,7 @@ static bool is_noise(const trm_relay *self, const char *line)
         return true;
     if (strncmp(line, "[warn] Epoll ", 13) == 0) /* libevent, about the socket to a dead rank */
         return true;
-    if (is_mpichs_noise(self, line))
+    if (is_mpichs_noise(self, line) || trm_network_is_noise(line, self->mpi_runs))
         return true;
     for (size_t i = 0; i < sizeof noise / sizeof noise[0] && is_open_mpis(line); i++)
         if (strstr(line, noise[i]))

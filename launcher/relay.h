@@ -24,7 +24,7 @@ typedef struct trm_relay {
     trm_relay_calls calls;
     char token[TRM_LAUNCH_TOKEN_BYTES];
     bool keep_noise;
-    bool mpi_runs;   /* a rank has sent "ready" on this stream */
+    bool mpi_runs;   /* a rank has sent "ready"; the owner sets it for other streams */
     bool no_session; /* before that, Open MPI said that it could not create its session directory */
     char line[TRM_RELAY_LINE_BYTES];
     size_t line_len;

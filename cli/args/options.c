@@ -353,6 +353,20 @@ static trm_status read_bind(void *target, const trm_option *option, const char *
     return trm_err_set(err, TRM_EUSAGE, "--bind takes core, numa or none, not '%s'", value);
 }
 
+static trm_status read_network(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_options *self = target;
+    if (strcmp(value, "auto") == 0)
+        self->network = TRM_NETWORK_AUTO;
+    else if (strcmp(value, "fast") == 0)
+        self->network = TRM_NETWORK_FAST;
+    else if (strcmp(value, "tcp") == 0)
+        self->network = TRM_NETWORK_TCP;
+    else
+        return trm_err_set(err, TRM_EUSAGE, "--network takes auto, fast or tcp, not '%s'", value);
+    return TRM_OK;
+}
+
 static trm_status read_compress(void *target, const trm_option *option, const char *value, trm_err *err)
 {
     trm_options *self = target;
@@ -528,6 +542,10 @@ static const trm_option options[] = {
     {0, "time-left", "TIME", read_duration, IN(time_left_ms), TRM_TIME_LEFT_MS_MIN, 8760 * HOUR_MS,
      "Time limit for the command, at least 30s [the batch job's remaining time]. Trireme starts no task that "
      "cannot finish in time, and stops with exit status 4. Run the same command to resume."},
+    {0, "network", "auto|fast|tcp", read_network, 0, 0, 0,
+     "The network between hosts [auto]. auto uses a fast network where MPI is expected to survive the death "
+     "of a rank on it. fast leaves the choice to MPI; a death may then cost a relaunch. tcp tolerates "
+     "failures best, and overrides the site's settings."},
     {0, "mpirun", "PROGRAM", read_text, IN(mpirun), 0, 0,
      "The program that starts the ranks [the mpirun of the MPI that Trireme was built with]."},
     {0, "mpirun-option", "ARG", read_mpirun_option, 0, 0, 0,

@@ -3,6 +3,7 @@
 #define TRM_JOBS_PROTOCOL_LAUNCH_OPTIONS_H
 
 #include "jobs/model/spec.h"
+#include "runtime/mpi/network_choice.h"
 
 #define TRM_MPIRUN_OPTIONS_MAX 64u
 #define TRM_INPUTS_ARGS_MAX 1000000u
@@ -13,6 +14,7 @@
 
 typedef struct trm_options {
     trm_spec spec; /* what every rank needs */
+    trm_network_mode network;
 
     /* Launcher settings. */
     uint32_t ranks;            /* 0: not given */

@@ -9,10 +9,14 @@
  *   TRIREME_RELAUNCH     set when the launcher would start another launch after this one
  *   TRIREME_COORDINATOR  the rank that coordinates this launch, if it is not rank 0
  *   TRIREME_LOCAL        set when the launcher has started the only rank itself, without mpirun
+ *   TRIREME_NETWORK      set when the network has made a launch fail: the ranks use TCP
  *   TRIREME_PACKED…      the user's environment (runtime/os/environment.h)
  *
  *   0x1e TOKEN " began " RANK \n        rank 0 runs, and starts MPI now …
  *   0x1e TOKEN " ready " RANK \n        … MPI and all ranks have started
+ *   0x1e TOKEN " network " WHO \n       it may not be TCP: by Trireme's choice ("trial") or not ("other")
+ *   0x1e TOKEN " settings " TEXT \n     these settings of the user or the site choose the network
+ *   0x1e TOKEN " froze " TEXT \n        this rank was stuck in an MPI call, and exits
  *   0x1e TOKEN " died " TEXT \n         this rank ("1 on HOST") has died before MPI had started
  *   0x1e TOKEN " successor " RANK \n    rank 0 cannot prepare the job: relaunch with this coordinator
  *   0x1e TOKEN " unmounted " RANK \n    the state directory does not exist on this rank's host
@@ -35,6 +39,7 @@
 #define TRM_RELAUNCH_VARIABLE "TRIREME_RELAUNCH"
 #define TRM_COORDINATOR_VARIABLE "TRIREME_COORDINATOR"
 #define TRM_LOCAL_VARIABLE "TRIREME_LOCAL"
+#define TRM_NETWORK_VARIABLE "TRIREME_NETWORK"
 
 /* Environment variable that names the kernel directory. The default is the directory that was installed or
  * built with the running library. */

@@ -106,5 +106,8 @@ bool trm_transport_mpi_has_ulfm(void);
 /* Whether this is an Open MPI 4 that was built without Slurm's PMI: its MPI_Init ends a process that
  * `srun --mpi=pmi2` has started. False when in doubt. Forks: call it before MPI_Init and any thread. */
 bool trm_transport_mpi_lacks_pmi(void);
+/* Gets the paths of Open MPI's parameter files, separated by commas, the strongest first; "" if they are
+ * unknown. Forks: call it before MPI_Init and any thread. */
+void trm_transport_mpi_parameter_files(char *out, size_t out_bytes);
 
 #endif

@@ -28,7 +28,7 @@ bool trm_variable_is_internal(const char *variable)
 {
     return matches(variable, "TRIREME_LAUNCH TRIREME_TERMINAL TRIREME_KEEP TRIREME_OUTPUT TRIREME_RELAUNCH "
                              "TRIREME_COORDINATOR TRIREME_DEADLINE TRIREME_CHILD TRIREME_LOCAL "
-                             "TRIREME_PACKED*");
+                             "TRIREME_NETWORK TRIREME_PACKED*");
 }
 
 bool trm_variable_is_of_rank(const char *variable)

@@ -241,6 +241,8 @@ trm_status __wrap_trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_wher
     require(!pipe2(out, O_NONBLOCK) && !pipe2(errors, O_NONBLOCK), "there are no pipes");
     strcpy(world.token, trm_launch_token());
     NOTE("start%s%s", trm_launch_keeps_output() ? " keep" : "", trm_launch_has_terminal() ? " tty" : "");
+    if (getenv(TRM_NETWORK_VARIABLE))
+        APPEND(world.trace, " tcp");
     if (trm_launch_coordinator(100))
         APPEND(world.trace, " by %u%s", trm_launch_coordinator(100), trm_launch_may_follow() ? "" : " last");
     require(world.options.relaunches || !trm_launch_may_follow(), "a relaunch is promised");
@@ -413,6 +415,36 @@ static void a_lost_launch_is_repeated(void **state)
     PLAY("", RUNS "1 exit 1; 3 exit 1", "0 start; 2 start; 3 status 5", "before it had started a rank");
     PLAY(ONCE, RUNS "1 left", "0 start; 16 TERM; 21 KILL; 36.3 status 5", "killed by signal 9");
     PLAY("--host a", "1 exit 127", "0 start 0 of a; 1 status 5", "could not be started");
+}
+
+static void a_frozen_launch_is_ended_and_repeated_over_tcp(void **state)
+{
+#define FAST "0 network other; " RUNS
+    PLAY("", FAST "9 froze rank 1 is stuck; 10 froze too; 10 exit 0; 12 crash; 15 result 0; 15 exit 0",
+         "0 start; 9 TERM; 11 start tcp; 14 start tcp; 15 status 0",
+         "froze before the job was done: relaunching over TCP");
+    PLAY("TRIREME_NETWORK=tcp", RUNS "9 froze; 10 result 4; 10 exit 0; 12 result 0; 12 exit 0",
+         "0 start; 9 TERM; 11 start; 12 status 0", "!TCP");
+    PLAY(ONCE, FAST "9 froze rank 1 is stuck; 9 result 4; 10 exit 0", "0 start; 9 TERM; 10 status 5",
+         "rank 1 is stuck");
+    PLAY("", FAST "9 result 0; 10 froze; 11 exit 0", "0 start; 11 status 0", "!trireme");
+    PLAY("", FAST "1 signal; 2 froze; 3 exit 0", "0 start; 1 USR1; 2 TERM; 3 status 4", "!relaunching");
+    PLAY("", FAST "1 leaderless; 1 exit 0; 3 result 0; 3 exit 0", "0 start; 2 start tcp; 3 status 0",
+         "over TCP");
+    PLAY("", FAST "1 crash; 3 result 0; 3 exit 0", "0 start; 2 start; 3 status 0", "!TCP");
+    PLAY("", FAST "1 stdout [1.5] [a:1:0] x.c:1  UCX  ERROR x\n; 2 result 0; 2 exit 0", "0 start; 2 status 0",
+         "");
+    assert_int_equal(world.received, 0);
+}
+
+static void a_network_that_does_not_start_is_named(void **state)
+{
+    PLAY("", "1 began; 1 network trial; 2 exit 1; 4 result 0; 4 exit 0", "0 start; 3 start tcp; 4 status 0",
+         "with the fast network allowed");
+    PLAY("", "1 began; 1 network trial; 302 exit 1; 304 began; 605 exit 1",
+         "0 start; 301 TERM; 303 start tcp; 604 TERM; 605 status 5", "over TCP");
+    PLAY("--relaunch 1", "1 began; 1 network other; 1 settings A=b; 2 exit 1; 4 crash",
+         "0 start; 3 start; 4 status 5", "not started with A=b: correct");
 }
 
 static void a_launch_without_a_session_directory_is_repeated(void **state)
@@ -597,6 +629,8 @@ int main(void)
         command_test(an_mpirun_that_stays_is_ended_step_by_step),
         command_test(signals_stop_the_job),
         command_test(a_lost_launch_is_repeated),
+        command_test(a_frozen_launch_is_ended_and_repeated_over_tcp),
+        command_test(a_network_that_does_not_start_is_named),
         command_test(a_launch_without_a_session_directory_is_repeated),
         command_test(a_stop_is_repeated_only_if_mpirun_has_failed),
         command_test(start_up_is_bounded),

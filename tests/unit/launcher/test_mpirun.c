@@ -154,15 +154,11 @@ static void each_mpirun_gets_its_own_options(void **state)
         {OPEN4,
          "j -n 5",
          {3, "a", "f"},
-         "--enable-recovery --oversubscribe --bind-to none --mca pml ob1 --mca btl self,vader,tcp --host a "
+         "--enable-recovery --oversubscribe --bind-to none --host a "
          "--hostfile f " PACKED " -np 3 trireme run j -n 5 -o o --mpirun ./mpirun\n"},
         {OPEN5, "j", {0}, "--with-ft ulfm --oversubscribe"},
         {OPEN5, "NO_ULFM=1 j", {0}, "--enable-recovery --oversubscribe"},
-        {OPEN4, "OMPI_MCA_btl=x j", {0}, "none --mca pml ob1 " PACKED " trireme"},
-        {OPEN4,
-         "j --mpirun-option=-mca --mpirun-option=pml --mpirun-option=btl",
-         {0},
-         "none --mca btl self,vader,tcp " PACKED " -mca pml btl trireme"},
+        {OPEN4, "TRIREME_NETWORK=tcp j", {0}, "none -x TRIREME_NETWORK " PACKED " trireme"},
         {OPEN4,
          "TRIREME_LAUNCH=1 TRIREME_TERMINAL=1 TRIREME_KEEP=1 TRIREME_KERNEL_DIR=1 TRIREME_DEADLINE=1 "
          "TRIREME_OUTPUT=1 j",
@@ -172,13 +168,13 @@ static void each_mpirun_gets_its_own_options(void **state)
         {OPEN4,
          "LD_LIBRARY_PATH=a LD_PRELOAD= OTHER=1 j",
          {0},
-         "tcp -x LD_LIBRARY_PATH -x LD_PRELOAD " PACKED},
-        {OPEN4, "j --cores 2", {0}, "tcp " PACKED " --map-by ppr:1:node trireme"},
-        {OPEN4, "QUOTA=1 j", {0}, "tcp " PACKED " --map-by ppr:1:node trireme"},
-        {OPEN4, "each --farm --memory 1G", {0}, "tcp " PACKED " --map-by ppr:1:node trireme"},
-        {OPEN4, "j --cores 1 --memory 1G", {0}, "tcp " PACKED " trireme"},
-        {OPEN4, "j --cores 2 -n 3", {.ranks = 3}, "tcp " PACKED " -np 3 trireme"},
-        {OPEN4, "j --cores 2 --mpirun-option=--map-by=numa", {0}, "tcp " PACKED " --map-by=numa trireme"},
+         "none -x LD_LIBRARY_PATH -x LD_PRELOAD " PACKED},
+        {OPEN4, "j --cores 2", {0}, "none " PACKED " --map-by ppr:1:node trireme"},
+        {OPEN4, "QUOTA=1 j", {0}, "none " PACKED " --map-by ppr:1:node trireme"},
+        {OPEN4, "each --farm --memory 1G", {0}, "none " PACKED " --map-by ppr:1:node trireme"},
+        {OPEN4, "j --cores 1 --memory 1G", {0}, "none " PACKED " trireme"},
+        {OPEN4, "j --cores 2 -n 3", {.ranks = 3}, "none " PACKED " -np 3 trireme"},
+        {OPEN4, "j --cores 2 --mpirun-option=--map-by=numa", {0}, "none " PACKED " --map-by=numa trireme"},
         {MPICH, "j --cores 2", {3, "a", "f"}, "-disable-auto-cleanup -hosts a -f f -np 3 trireme run j"},
     };
     for (size_t i = 0; i < COUNT(cases); i++) {
@@ -189,7 +185,7 @@ static void each_mpirun_gets_its_own_options(void **state)
     }
     assert_int_equal(prepare(OPEN4, "A=1 B%=1 TMPDIR=. SLURM_NODEID=0 C=1 in"), TRM_OK);
     options.spec.own_program = true;
-    assert_has(start((trm_mpirun_where){0}, 0), "tcp -x A -x C " PACKED " trireme in");
+    assert_has(start((trm_mpirun_where){0}, 0), "none -x A -x C " PACKED " trireme in");
     assert_int_equal(prepare("?", "in"), TRM_OK);
     options.spec.own_program = true;
     assert_string_equal(start((trm_mpirun_where){.ranks = 2}, 0),

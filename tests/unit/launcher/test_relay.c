@@ -138,6 +138,7 @@ static void test_mpich(void **state)
     static const char noise[] =
         "[1797826754.229467] [a:12747:0]            sock.c:325  UCX  ERROR connect(fd=38) failed: Connection "
         "refused\n" RULE "ORTE was unable to reliably start one or more daemons.\n" RULE
+        "[a:12747] ../../ompi/mca/pml/ucx/pml_ucx.c:875  Error: ucx send failed: Connection reset\n"
         "MPICH: Builtin communicator 44000000 has pending 8 references.\n"
         "[proxy:0:0@a] HYDU_sock_write (utils/sock/sock.c:254): write error (Bad file descriptor)\n"
         "[mpiexec@a] control_cb (pm/pmiserv/pmiserv_cb.c:206): assert (!closed) failed\n"
@@ -147,7 +148,7 @@ static void test_mpich(void **state)
         "MPIDI_UCX_mpi_finalize_hook(373):  returned failed request in UCX netmod\n";
     static const char others[] =
         "Abort(1): Fatal error in internal_Init_thread: Other MPI error, error stack:\n"
-        "MPII_Init_thread(209)....: \n"
+        "MPII_Init_thread(209)....: \n[1] see pml_ucx.c:875\n"
         "[1] UCX  WARN  is what my kernel says\n[12.5] mine:  UCX  WARN \n[proxy: no] \n[mpiexec] failed\n"
         "Finalize(3): mine\nAbort(3): Finalize\nMPI: we finalize (1)\nthe proxy said [proxy:0:0@a] x\n" RULE
         "Out of memory\n" RULE;

@@ -69,6 +69,9 @@ void trm_transport_mpi_exit_status(int status, unsigned wait_s)
 { NOTE("%s(%d) ", wait_s > 1 ? "finalize" : wait_s ? "briefly" : "exit", status == world.watchdog_code ? status : -1); }
 const char *trm_transport_mpi_segment(void) { return "segment"; }
 void trm_transport_mpi_version(char *out, size_t bytes) { strcpy(out, given("MPICH") ? "MPICH" : "Open MPI"); }
+void trm_network_choose(trm_network_choice *out, trm_network_mode mode, const trm_mpi_version *mpi, bool one_host)
+{ *out = (trm_network_choice){given("FAST"), given("FAST") > 1, ""};
+  if (given("FAST")) { NOTE("network(%d,%d) ", mode, one_host); strcpy(out->settings, given("FAST") > 1 ? "" : "A=b"); } }
 void trm_pmix_deaths_begin(void) { world.doubted = given("DOUBTED"); }
 bool trm_pmix_deaths_next(uint32_t *rank) { return world.doubted && (*rank = world.doubted--); }
 
@@ -169,8 +172,9 @@ static int run(const char *environment)
     world.now_ns = __real_trm_clock_now_ns() + 60 * TRM_NS_PER_S; /* real threads are joined by this clock */
     world.transport = (trm_transport){&ops, given("PMI_RANK"), given("ALONE") ? 1 : 3};
     capture();
-    int code = trm_rank_run(
-        &(trm_options){.ranks = given("WANTED"), .spec = {.scratch_dir = ".", .result = getenv("RESULT")}});
+    int code = trm_rank_run(&(trm_options){.ranks = given("WANTED"),
+                                           .network = (trm_network_mode)given("MODE"),
+                                           .spec = {.scratch_dir = ".", .result = getenv("RESULT")}});
     restore_fds();
     assert_int_equal(waitpid(-1, NULL, WNOHANG), -1); /* the watcher is gone */
     for (char *at; (at = strchr(here.said, '\x1e'));)
@@ -193,6 +197,11 @@ static void from_start_to_end(void **state)
         {TOKEN "PMI_RANK=2 CODE=5 LEFT=1", 5, "exit(5)", "leaderless 2\nleft 2\n"},
         {TOKEN "MPICH=1 TRIREME_CHILD=1", 0, "briefly(0)", "began"},
         {"MPICH=1 LEFT=1 CODE=4 WANTED=3", 4, "finalize(4)", ""},
+        {TOKEN "FAST=1 MODE=1", 0, "pool network(1,0) mpi", "began 0\nnetwork other\nsettings A=b\nready"},
+        {TOKEN "FAST=2 PMI_RANK=0 PMI_SIZE=1", 0, "network(0,1)", "began 0\nnetwork trial\nready"},
+        {TOKEN "FAST=1 PMI_RANK=1 TRIREME_NETWORK=tcp", 0, "network(2,0)", "result"},
+        {"FAST=1 MODE=2", 0, "network(2,0)", ""},
+        {"FAST=1", 0, "pool mpi", ""},
         {"FAILS=pool", 0, "pool mpi no-pool worker control", ""},
         {TOKEN "FAILS=mpi PMI_RANK=2", 5, "pool mpi ~pool ", "trireme[2]: error: no-mpi \nresult 5\n"},
         {"FAILS=worker", 5, "segment worker finalize(5)", "trireme: error: no-worker"},

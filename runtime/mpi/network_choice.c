@@ -1,0 +1,233 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "runtime/mpi/network_choice.h"
+
+#include "runtime/mpi/transport.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define VALUE_BYTES 256u
+#define BLANKS " \t\r\n"
+
+static void name_setting(trm_network_choice *self, const char *name, const char *value, const char *file)
+{
+    size_t len = strlen(self->settings);
+    snprintf(self->settings + len, sizeof self->settings - len, "%s%s=%s%s%s", len ? ", " : "", name, value,
+             file ? " in " : "", file ? file : "");
+}
+
+/* ---- Open MPI ------------------------------------------------------------------------------------------
+ * Three frameworks decide: pml is ucx, cm (which uses an mtl) or ob1 (which uses btls). The value of each is
+ * a list of the components to use, or after "^" a list of those to leave out. */
+
+enum { PML, BTL, MTL, FRAMEWORKS };
+static const char *const variables[FRAMEWORKS] = {"OMPI_MCA_pml", "OMPI_MCA_btl", "OMPI_MCA_mtl"};
+#define PREFIX_BYTES (sizeof "OMPI_MCA_" - 1)
+
+static bool lists(const char *value, const char *component)
+{
+    for (const char *at = value + (value[0] == '^'); *at; at += *at == ',') {
+        size_t len = strcspn(at, ",");
+        if (len == strlen(component) && strncmp(at, component, len) == 0)
+            return true;
+        at += len;
+    }
+    return false;
+}
+
+static bool allows(const char *value, const char *component)
+{
+    return !value[0] || lists(value, component) != (value[0] == '^');
+}
+
+/* Whether a list of btls has TCP and no other network. */
+static bool is_only_tcp(const char *btls)
+{
+    static const char *const local[] = {"self", "vader", "sm", "tcp"};
+    if (!btls || btls[0] == '^' || !lists(btls, "tcp"))
+        return false;
+    size_t others = 1;
+    for (const char *at = btls; (at = strchr(at, ',')); at++)
+        others++;
+    for (size_t i = 0; i < sizeof local / sizeof local[0]; i++)
+        others -= lists(btls, local[i]);
+    return others == 0;
+}
+
+/* The settings of the user and the site. The environment, which includes mpirun's options, wins over the
+ * parameter files. */
+typedef struct given {
+    char value[FRAMEWORKS][VALUE_BYTES]; /* "": nothing */
+    const char *file[FRAMEWORKS];        /* where it is from, in `files`; NULL: from no file */
+    char files[2 * PATH_MAX];
+} given;
+
+/* A line is "NAME = VALUE". The last line of a file wins, and the first file. */
+static void read_line(given *self, const char *file, char *line)
+{
+    char *rest;
+    const char *name = strchr(line, '=') ? strtok_r(line, BLANKS "=", &rest) : NULL;
+    const char *value = name ? strtok_r(NULL, BLANKS "=\"", &rest) : NULL;
+    for (unsigned i = 0; name && i < FRAMEWORKS; i++) {
+        if (strcmp(name, variables[i] + PREFIX_BYTES) != 0 || getenv(variables[i]) ||
+            (self->file[i] && self->file[i] != file))
+            continue;
+        snprintf(self->value[i], VALUE_BYTES, "%s", value ? value : "");
+        self->file[i] = file;
+    }
+}
+
+static void read_files(given *self)
+{
+    char line[1024], *rest;
+    trm_transport_mpi_parameter_files(self->files, sizeof self->files);
+    for (char *path = strtok_r(self->files, ",", &rest); path; path = strtok_r(NULL, ",", &rest)) {
+        FILE *file = fopen(path, "re");
+        while (file && fgets(line, sizeof line, file))
+            read_line(self, path, line);
+        if (file)
+            fclose(file);
+    }
+}
+
+static void read_environment(given *self)
+{
+    memset(self, 0, sizeof *self);
+    for (unsigned i = 0; i < FRAMEWORKS; i++) {
+        const char *value = getenv(variables[i]);
+        snprintf(self->value[i], VALUE_BYTES, "%s", value ? value : "");
+    }
+}
+
+/* Returns the variable by which `mpirun --tune` or `-am` names more files, or NULL. */
+static const char *tuning_variable(void)
+{
+    static const char *const names[] = {"OMPI_MCA_mca_base_envar_file_prefix",
+                                        "OMPI_MCA_mca_base_param_file_prefix"};
+    return getenv(names[0]) ? names[0] : getenv(names[1]) ? names[1] : NULL;
+}
+
+/* To leave out components that TCP does not need is not yet a choice of a network. */
+static bool is_choice(const given *self, unsigned framework)
+{
+    const char *value = self->value[framework];
+    return (value[0] && value[0] != '^') || (framework == PML && !allows(value, "ob1")) ||
+           (framework == BTL && !allows(value, "tcp"));
+}
+
+static bool has_chosen(const given *self)
+{
+    return is_choice(self, PML) || is_choice(self, BTL) || is_choice(self, MTL);
+}
+
+/* Open MPI 5 takes "vader" for its "sm". */
+static void use_tcp(const given *self)
+{
+    const char *btls = self->value[BTL];
+    bool shares = btls[0] != '^' || !(lists(btls, "vader") || lists(btls, "sm"));
+    setenv(variables[PML], "ob1", 1);
+    setenv(variables[BTL], is_only_tcp(btls) ? btls : shares ? "self,vader,tcp" : "self,tcp", 1);
+}
+
+/* With ULFM, Open MPI 5 replaces the files' values by its own, unless they are in the environment. `frees`:
+ * empty values are copied too, which allows all components. */
+static void follow(trm_network_choice *out, const given *self, bool frees)
+{
+    const char *tuning = tuning_variable();
+    for (unsigned i = 0; i < FRAMEWORKS; i++) {
+        if (!tuning && (frees || self->value[i][0]))
+            setenv(variables[i], self->value[i], 0);
+        if (is_choice(self, i))
+            name_setting(out, variables[i] + (self->file[i] ? PREFIX_BYTES : 0), self->value[i],
+                         self->file[i]);
+    }
+    if (tuning)
+        name_setting(out, tuning, getenv(tuning), NULL);
+    out->may_fall_back = true;
+}
+
+/* Leaves out `components` and those that are given: a variable replaces a file's value. */
+static void leave_out(const given *self, unsigned framework, const char *components)
+{
+    char value[2 * VALUE_BYTES];
+    const char *more = self->value[framework];
+    snprintf(value, sizeof value, "^%s%s%s", components, more[0] ? "," : "", more + (more[0] == '^'));
+    setenv(variables[framework], value, 1);
+}
+
+/* Over libfabric (cm, btl ofi) a death freezes or ends other ranks, and openib, usnic and portals4 are not
+ * known to do better. That leaves UCX: as a pml in Open MPI 4, and in Open MPI 5 as the btl uct, because its
+ * fault tolerance needs ob1. Returns false if that is left out as well. */
+static bool allow_ucx(const given *self, const trm_mpi_version *mpi)
+{
+    if (mpi->by_prrte ? !allows(self->value[BTL], "uct") : !allows(self->value[PML], "ucx"))
+        return false;
+    if (mpi->by_prrte)
+        setenv(variables[PML], "ob1", 1);
+    else
+        leave_out(self, PML, "cm");
+    leave_out(self, BTL, mpi->by_prrte ? "ofi,usnic,portals4" : "ofi,usnic,portals4,openib,uct");
+    return true;
+}
+
+/* Whether the settings can only mean TCP. Left alone, Open MPI would prefer UCX to btls that are named. */
+static bool asks_for_tcp(const given *self)
+{
+    const char *pml = self->value[PML], *mtl = self->value[MTL];
+    return is_only_tcp(self->value[BTL]) && allows(pml, "ob1") &&
+           (!pml[0] || pml[0] == '^' || strcmp(pml, "ob1") == 0) && (!mtl[0] || mtl[0] == '^');
+}
+
+/* On one host nothing beats shared memory, and other components take time to load. So the files, which are
+ * about the network, do not count there. */
+static void choose_for_open_mpi(trm_network_choice *out, trm_network_mode mode, const trm_mpi_version *mpi,
+                                bool one_host)
+{
+    given settings;
+    read_environment(&settings);
+    bool is_auto = mode == TRM_NETWORK_AUTO;
+    if (mode != TRM_NETWORK_TCP && !asks_for_tcp(&settings) &&
+        (!is_auto || !one_host || has_chosen(&settings)))
+        read_files(&settings);
+    bool is_open = mode != TRM_NETWORK_TCP && !asks_for_tcp(&settings);
+    if (is_open && (!is_auto || has_chosen(&settings) || tuning_variable()))
+        follow(out, &settings, !is_auto && mpi->by_prrte);
+    else if (is_open && !one_host && allow_ucx(&settings, mpi))
+        out->may_fall_back = out->is_trial = true;
+    else
+        use_tcp(&settings);
+}
+
+/* ---- MPICH and its derivatives ---------------------------------------------------------------------------
+ * Each is built for either UCX or libfabric, and ignores the variables of the other. */
+
+static void choose_for_mpich(trm_network_choice *out, trm_network_mode mode, const trm_mpi_version *mpi)
+{
+    static const char *const names[] = {"UCX_TLS", "FI_PROVIDER", "I_MPI_FABRICS", "I_MPI_OFI_PROVIDER"};
+    if (mode != TRM_NETWORK_TCP) {
+        for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+            if (getenv(names[i]))
+                name_setting(out, names[i], getenv(names[i]), NULL);
+        out->may_fall_back = strncmp(mpi->name, "Cray", 4) != 0; /* it is made for its own network */
+        return;
+    }
+    const char *devices = getenv("UCX_NET_DEVICES");
+    if (devices && strchr(devices, ':')) /* "mlx5_0:1" is no interface for TCP */
+        unsetenv("UCX_NET_DEVICES");
+    setenv("UCX_TLS", "tcp,sm,self", 1);
+    setenv("FI_PROVIDER", "tcp", 1);
+    setenv("I_MPI_OFI_PROVIDER", "tcp", 1);
+}
+
+void trm_network_choose(trm_network_choice *out, trm_network_mode mode, const trm_mpi_version *mpi,
+                        bool one_host)
+{
+    *out = (trm_network_choice){.may_fall_back = false};
+    if (mpi->family == TRM_MPI_OPEN)
+        choose_for_open_mpi(out, mode, mpi, one_host);
+    else if (mpi->family == TRM_MPI_MPICH)
+        choose_for_mpich(out, mode, mpi);
+}

@@ -1,0 +1,133 @@
+/* runtime/mpi/network_choice: the variables that a rank sets, for each MPI, mode and setting. */
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "runtime/mpi/network_choice.h"
+#include "runtime/mpi/transport.h"
+#include "tests/support/command_case.h"
+
+#define OPEN4 "Open MPI v4.1.4"
+#define OPEN5 "Open MPI v5.0.7"
+#define TCP "pml=ob1 btl=self,vader,tcp "
+#define DEBIAN "# pml = cm\nbtl_base_warn=0\nmtl = ^ofi\nbtl = ^uct,openib,ofi\npml = ^ucx\n"
+
+static unsigned probes;
+
+__typeof__(trm_transport_mpi_parameter_files) __wrap_trm_transport_mpi_parameter_files;
+void __wrap_trm_transport_mpi_parameter_files(char *out, size_t out_bytes)
+{
+    probes++;
+    snprintf(out, out_bytes, "home,missing,site");
+}
+
+/* Returns the environment afterwards, and what the launcher would be told. */
+static const char *choose(const char *library, trm_network_mode mode, bool one_host, const char *variables)
+{
+    static const char *const names[] = {"OMPI_MCA_pml",    "OMPI_MCA_btl", "OMPI_MCA_mtl",      "UCX_TLS",
+                                        "UCX_NET_DEVICES", "FI_PROVIDER",  "I_MPI_OFI_PROVIDER"};
+    static char text[2048];
+    char words[256], *rest;
+    trm_mpi_version mpi;
+    trm_network_choice choice;
+    clearenv();
+    snprintf(words, sizeof words, "%s", variables);
+    for (char *word = strtok_r(words, " ", &rest); word; word = strtok_r(NULL, " ", &rest)) {
+        const char *name = strsep(&word, "=");
+        setenv(name, word, 1);
+    }
+    trm_mpi_version_read(library, &mpi);
+    probes = 0;
+    trm_network_choose(&choice, mode, &mpi, one_host);
+    text[0] = 0;
+    for (size_t i = 0; i < COUNT(names); i++)
+        if (getenv(names[i]))
+            APPEND(text, "%s=%s ", names[i] + (i < 3 ? 9 : 0), getenv(names[i]));
+    APPEND(text, "%s%s%s", choice.is_trial ? "trial " : "", choice.may_fall_back ? "| " : "",
+           choice.settings);
+    return text;
+}
+
+#define HOSTS(library, mode, variables, expected)                                                            \
+    assert_string_equal(choose(library, TRM_NETWORK_##mode, false, variables), expected)
+#define ALONE(library, mode, variables, expected)                                                            \
+    assert_string_equal(choose(library, TRM_NETWORK_##mode, true, variables), expected)
+
+static void ucx_is_allowed_and_libfabric_is_not(void **state)
+{
+    HOSTS(OPEN4, AUTO, "", "pml=^cm btl=^ofi,usnic,portals4,openib,uct trial | ");
+    HOSTS(OPEN5, AUTO, "", "pml=ob1 btl=^ofi,usnic,portals4 trial | ");
+    HOSTS(OPEN5, FAST, "", "pml= btl= mtl= | ");
+    HOSTS(OPEN4, TCP, "", TCP);
+    HOSTS("?", TCP, "", "");
+}
+
+static void one_host_uses_shared_memory_without_asking(void **state)
+{
+    put_file("site", "pml = ucx\n");
+    ALONE(OPEN4, AUTO, "", TCP);
+    assert_int_equal(probes, 0);
+    ALONE(OPEN4, AUTO, "OMPI_MCA_btl=^openib", TCP);
+    ALONE(OPEN4, AUTO, "OMPI_MCA_btl=^openib,vader", "pml=ob1 btl=self,tcp ");
+    ALONE(OPEN4, AUTO, "OMPI_MCA_btl=tcp,self", "pml=ob1 btl=tcp,self ");
+    assert_int_equal(probes, 0);
+    ALONE(OPEN4, AUTO, "OMPI_MCA_pml=cm", "pml=cm | OMPI_MCA_pml=cm");
+    ALONE(OPEN4, FAST, "", "pml=ucx | pml=ucx in site");
+}
+
+static void what_is_left_out_stays_out(void **state)
+{
+    put_file("site", DEBIAN);
+    HOSTS(OPEN4, AUTO, "", TCP);
+    HOSTS(OPEN5, AUTO, "", TCP);
+    HOSTS(OPEN4, AUTO, "OMPI_MCA_pml=^v",
+          "pml=^cm,v btl=^ofi,usnic,portals4,openib,uct,uct,openib,ofi trial | ");
+    HOSTS(OPEN5, AUTO, "OMPI_MCA_btl=^sm", "pml=ob1 btl=^ofi,usnic,portals4,sm trial | ");
+    HOSTS(OPEN4, AUTO, "OMPI_MCA_pml=ucx", "pml=ucx btl=^uct,openib,ofi mtl=^ofi | OMPI_MCA_pml=ucx");
+    put_file("site", "pml = ^ucx2,cm\n");
+    HOSTS(OPEN4, AUTO, "", "pml=^cm,ucx2,cm btl=^ofi,usnic,portals4,openib,uct trial | ");
+}
+
+static void a_choice_is_followed_and_named(void **state)
+{
+    HOSTS(OPEN4, AUTO, "OMPI_MCA_btl=^vader,tcp", "btl=^vader,tcp | OMPI_MCA_btl=^vader,tcp");
+    HOSTS(OPEN4, AUTO, "OMPI_MCA_pml=^ob1", "pml=^ob1 | OMPI_MCA_pml=^ob1");
+    HOSTS(OPEN4, AUTO, "OMPI_MCA_btl=self,tcp,x", "btl=self,tcp,x | OMPI_MCA_btl=self,tcp,x");
+    HOSTS(OPEN4, AUTO, "OMPI_MCA_btl=self,tcp OMPI_MCA_mtl=ofi",
+          "btl=self,tcp mtl=ofi | OMPI_MCA_btl=self,tcp, OMPI_MCA_mtl=ofi");
+    HOSTS(OPEN4, AUTO, "OMPI_MCA_mca_base_envar_file_prefix=x", "| OMPI_MCA_mca_base_envar_file_prefix=x");
+    put_file("site", "pml = ucx\nmtl=psm2\n  mtl =\t\"ofi\"\nbtl\n");
+    HOSTS(OPEN5, AUTO, "", "pml=ucx mtl=ofi | pml=ucx in site, mtl=ofi in site");
+    put_file("home", "pml=cm\n");
+    HOSTS(OPEN4, AUTO, "OMPI_MCA_mtl=psm", "pml=cm mtl=psm | pml=cm in home, OMPI_MCA_mtl=psm");
+    put_file("home", "pml=\nmtl=\nbtl=self,sm,tcp");
+    HOSTS(OPEN5, AUTO, "", "pml=ob1 btl=self,sm,tcp ");
+}
+
+static void tcp_overrides_all(void **state)
+{
+    put_file("site", "pml = ucx\n");
+    HOSTS(OPEN4, TCP, "OMPI_MCA_pml=cm OMPI_MCA_btl=self OMPI_MCA_mtl=ofi", TCP "mtl=ofi ");
+    HOSTS(OPEN4, TCP, "OMPI_MCA_pml=ucx OMPI_MCA_btl=self,tcp", "pml=ob1 btl=self,tcp ");
+#define MPICH_TCP "FI_PROVIDER=tcp I_MPI_OFI_PROVIDER=tcp "
+    HOSTS("MPICH 4.0", TCP, "UCX_TLS=rc UCX_NET_DEVICES=mlx5_0:1", "UCX_TLS=tcp,sm,self " MPICH_TCP);
+    HOSTS("MPICH 4.0", TCP, "UCX_NET_DEVICES=lo", "UCX_TLS=tcp,sm,self UCX_NET_DEVICES=lo " MPICH_TCP);
+}
+
+static void mpich_keeps_its_default(void **state)
+{
+    HOSTS("MPICH 4.0", AUTO, "", "| ");
+    HOSTS("Intel(R) MPI 2021", FAST, "FI_PROVIDER=efa", "FI_PROVIDER=efa | FI_PROVIDER=efa");
+    HOSTS("CRAY MPICH 8.1", AUTO, "", "");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        command_test(ucx_is_allowed_and_libfabric_is_not),
+        command_test(one_host_uses_shared_memory_without_asking),
+        command_test(what_is_left_out_stays_out),
+        command_test(a_choice_is_followed_and_named),
+        command_test(tcp_overrides_all),
+        command_test(mpich_keeps_its_default),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
