@@ -265,6 +265,7 @@ static void take_launch(const reading *r)
     self->farm = trm_record_is_farm(r->doc, trm_json_root(r->doc));
     snprintf(self->compress, sizeof self->compress, "%s", text(r, "compress"));
     self->scratch = text(r, "scratch")[0] ? keep(self, text(r, "scratch")) : NULL;
+    self->transport = text(r, "transport")[0] ? keep(self, text(r, "transport")) : NULL;
     if (follows) {
         mark(r, UINT32_MAX, true, "Rank %" PRIu64 " is the new leader, in term %" PRIu64, number(r, "leader"),
              number(r, "term"));

@@ -92,6 +92,7 @@ typedef struct trm_history {
     char compress[8]; /* the last launch's --compress: "auto", "none", "zlib" */
     uint64_t speculated, skipped, outputs_lost, ranks_lost;
     const char *scratch;                     /* of the last launch; NULL: not known */
+    const char *transport;                   /* of the last launch; NULL: none, or not known */
     const char *last_loss;                   /* mark text for the last lost rank, or NULL */
     bool farm;                               /* `trireme each` started the job */
     uint64_t commands_failed;                /* of `trireme each` */

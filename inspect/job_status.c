@@ -419,6 +419,15 @@ static void print_leader(FILE *out, const trm_json_doc *doc, const trm_json_valu
     putc('\n', out);
 }
 
+static void print_transport(FILE *out, const trm_json_doc *doc, const trm_json_value *record)
+{
+    if (!trm_json_find(doc, record, "transport"))
+        return;
+    fprintf(out, "  transport ");
+    print_member(out, doc, record, "transport");
+    putc('\n', out);
+}
+
 static void print_ranks(FILE *out, const trm_json_doc *doc, const trm_json_value *record)
 {
     const trm_json_value *ranks = trm_json_find(doc, record, "ranks");
@@ -475,6 +484,7 @@ void trm_standing_print(const trm_standing *self, const char *how_far,
     if (more)
         more(self, out);
     print_leader(out, doc, record);
+    print_transport(out, doc, record);
     print_ranks(out, doc, record);
     print_age(out, doc, record, now, self->now_ms);
 }

@@ -555,6 +555,7 @@ static void put_data(const composing *c, uint64_t now_ms)
     trm_json_string(c->json, "state", c->findings->state);
     trm_json_string(c->json, "summary", c->findings->summary);
     trm_json_string(c->json, "dir", history->look.output_dir);
+    trm_json_string(c->json, "transport", history->transport ? history->transport : "");
     trm_json_u64(c->json, "made_ms", now_ms);
     trm_json_u64(c->json, "begun_ms", history->begun_ms);
     trm_json_u64(c->json, "ended_ms", history->ended_ms);

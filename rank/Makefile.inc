@@ -7,6 +7,7 @@ libtrm_la_SOURCES += rank/leader.c rank/leader.h
 libtrm_la_SOURCES += rank/leader_files.c rank/leader_files.h
 libtrm_la_SOURCES += rank/leaderless.c rank/leaderless.h
 libtrm_la_SOURCES += rank/neighbours.c rank/neighbours.h
+libtrm_la_SOURCES += rank/rank_network.c rank/rank_network.h
 libtrm_la_SOURCES += rank/node.c rank/node.h
 libtrm_la_SOURCES += rank/platform.h
 libtrm_la_SOURCES += rank/preparation.c rank/preparation.h

@@ -353,6 +353,8 @@ void trm_control_rank_dead(trm_control *self, uint32_t rank, uint64_t now_ns)
         return;
     self->deaths += !self->dead[rank];
     self->dead[rank] = 1;
+    if (self->transport->ops->forget)
+        self->transport->ops->forget(self->transport, rank);
     trm_control_rank_doubted(self, rank, now_ns);
     trm_drain_goes(&self->drain, rank);
     if (self->leader)

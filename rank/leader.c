@@ -70,6 +70,7 @@ static trm_status make_master(trm_leader *self, uint64_t wall_ms, trm_err *err)
                                 .fs = platform->fs,
                                 .background = platform->background,
                                 .longest_turn_ns = platform->longest_turn_ns,
+                                .transport_name = platform->transport_name,
                                 .replica = trm_node_replica(self->node),
                                 .outbox = {.send = send, .context = platform->transport},
                                 .ranks = platform->transport->ranks,

@@ -12,6 +12,7 @@ typedef struct trm_platform {
     trm_fs *fs;
     trm_background *background; /* runs blocking file operations; NULL: they run inline */
     trm_transport *transport;
+    const char *transport_name;         /* for the status; NULL: the job uses no MPI */
     uint64_t (*entropy)(void *context); /* as trm_clock_entropy */
     uint64_t (*disk_ns)(void *context); /* as in replog_raft.h; NULL: a thread writes this rank's log */
     /* Called for every log item after it is applied; may be NULL. */

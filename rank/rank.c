@@ -12,6 +12,7 @@
 #include "jobs/protocol/launched.h"
 #include "runtime/mpi/mpi_version.h"
 #include "rank/neighbours.h"
+#include "rank/rank_network.h"
 #include "rank/rank_exec.h"
 #include "inspect/report.h"
 #include "runtime/os/watchdog.h"
@@ -237,25 +238,6 @@ static void name_rank(const trm_spec *spec, uint32_t number)
     trm_diag_configure(level, number == 0 && !spec->verbose ? -1 : (int)number);
 }
 
-/* Under the user's own launcher nothing would relaunch the job, so MPI chooses unless an option says
- * otherwise. */
-static void choose_network(const trm_options *options, unsigned number, unsigned started)
-{
-    trm_network_choice choice;
-    trm_mpi_version mpi;
-    uint32_t local_rank, local_ranks;
-    if (!trm_launch_token() && options->network != TRM_NETWORK_TCP)
-        return;
-    trm_mpi_version_of_library(&mpi);
-    trm_machine_local_rank(&local_rank, &local_ranks);
-    trm_network_choose(&choice, getenv(TRM_NETWORK_VARIABLE) ? TRM_NETWORK_TCP : options->network, &mpi,
-                       local_ranks == started);
-    if (number == 0 && choice.may_fall_back)
-        trm_launch_tell("network", choice.is_trial ? "trial" : "other");
-    if (number == 0 && choice.settings[0])
-        trm_launch_tell("settings", choice.settings);
-}
-
 static trm_status begin(rank *self, const trm_options *options, trm_err *err)
 {
     trm_pool *pool = NULL;
@@ -275,7 +257,7 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
     if (pool_status == TRM_OK)
         pool_status = trm_pool_start(&pool, self->spec, (int)number, &pool_err);
     if (!local)
-        choose_network(options, number, started);
+        trm_rank_network_choose(options, number, started);
     catch_signals(self->under_hydra);
     self->platform =
         (trm_platform){.fs = trm_fs_posix(), .entropy = entropy, .longest_turn_ns = &self->longest_turn_ns};
@@ -294,6 +276,9 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
         self->platform.coordinator = trm_launch_coordinator(self->platform.transport->ranks);
         self->platform.hand_over = trm_launch_may_follow() ? hand_over : NULL;
         name_rank(self->spec, self->platform.transport->rank);
+        if (!local)
+            self->platform.transport_name =
+                trm_rank_network_watch(self->spec, self->platform.transport->rank);
         if (self->platform.transport->rank == 0)
             trm_launch_tell("ready", "0");
         status = check_ranks(options, self->platform.transport, started, err);

@@ -4,6 +4,7 @@
 
 #include "runtime/mpi/transport.h"
 
+#include <dlfcn.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -230,4 +231,79 @@ void trm_network_choose(trm_network_choice *out, trm_network_mode mode, const tr
         choose_for_open_mpi(out, mode, mpi, one_host);
     else if (mpi->family == TRM_MPI_MPICH)
         choose_for_mpich(out, mode, mpi);
+}
+
+/* ---- The name ------------------------------------------------------------------------------------------ */
+
+typedef int group_find(const char *project, const char *framework, const char *component);
+
+static void append(char out[TRM_NETWORK_NAME_BYTES], const char *text)
+{
+    size_t len = strlen(out);
+    snprintf(out + len, TRM_NETWORK_NAME_BYTES - len, "%s", text);
+}
+
+/* Appends those of `components`, which ends with NULL, that are open. */
+static void append_open(char out[TRM_NETWORK_NAME_BYTES], group_find *find, const char *project,
+                        const char *framework, const char *const *components)
+{
+    unsigned found = 0;
+    for (; *components; components++) {
+        if (find(project, framework, *components) < 0)
+            continue;
+        append(out, found++ ? ", " : " (");
+        append(out, strcmp(*components, "vader") == 0 ? "sm" : *components);
+    }
+    append(out, found ? ")" : "");
+}
+
+/* Open MPI drops the parameters of each component that it does not use. MPI_T would show that as well, but
+ * starting it loads all components again. */
+static bool name_open_mpi(char out[TRM_NETWORK_NAME_BYTES])
+{
+    static const char *const pmls[] = {"ob1", "ucx", "cm", "yalla", "pami"};
+    static const char *const mtls[] = {"ofi", "psm2", "psm", "portals4", NULL};
+    static const char *const btls[] = {"vader", "sm",   "smcuda", "tcp",      "uct", "openib",
+                                       "ofi",   "ugni", "usnic",  "portals4", NULL};
+    group_find *find;
+    *(void **)&find = dlsym(RTLD_DEFAULT, "mca_base_var_group_find");
+    for (size_t i = 0; find && i < sizeof pmls / sizeof pmls[0]; i++) {
+        if (find("ompi", "pml", pmls[i]) < 0)
+            continue;
+        append(out, pmls[i]);
+        if (strcmp(pmls[i], "ob1") == 0)
+            append_open(out, find, "opal", "btl", btls);
+        if (strcmp(pmls[i], "cm") == 0)
+            append_open(out, find, "ompi", "mtl", mtls);
+        return true;
+    }
+    return false;
+}
+
+/* MPICH states its device in its version text. It does not tell what UCX or libfabric have chosen. */
+static bool name_mpich(char out[TRM_NETWORK_NAME_BYTES], const char *version)
+{
+    const char *device = strstr(version, "MPICH Device:");
+    if (!device || sscanf(device, "MPICH Device: %63s", out) != 1)
+        return false;
+    const char *narrowed = strstr(out, "ucx")   ? getenv("UCX_TLS")
+                           : strstr(out, "ofi") ? getenv("FI_PROVIDER")
+                                                : NULL;
+    if (narrowed) {
+        append(out, " (");
+        append(out, narrowed);
+        append(out, ")");
+    }
+    return true;
+}
+
+void trm_network_name(char out[TRM_NETWORK_NAME_BYTES])
+{
+    char version[TRM_MPI_TEXT_BYTES];
+    trm_mpi_version mpi;
+    trm_transport_mpi_version(version, sizeof version);
+    trm_mpi_version_read(version, &mpi);
+    out[0] = 0;
+    if (!(mpi.family == TRM_MPI_OPEN ? name_open_mpi(out) : name_mpich(out, version)))
+        snprintf(out, TRM_NETWORK_NAME_BYTES, "chosen by %s", mpi.name);
 }

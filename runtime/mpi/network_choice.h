@@ -30,4 +30,9 @@ typedef struct trm_network_choice {
 void trm_network_choose(trm_network_choice *out, trm_network_mode mode, const trm_mpi_version *mpi,
                         bool one_host);
 
+/* Names the transport that MPI has really opened: "ob1 (sm, tcp)", "ucx", "cm (ofi)", "ch4:ucx". Call it
+ * after MPI_Init. */
+#define TRM_NETWORK_NAME_BYTES 128u
+void trm_network_name(char out[TRM_NETWORK_NAME_BYTES]);
+
 #endif

@@ -5,7 +5,7 @@
  * ranks while both live. Nothing here detects a dead peer (see docs: MPI tells
  * nothing); a message to a dead rank is dropped after a bounded time or a bounded
  * queue. Everything received is untrusted bytes.
- * One thread: the control loop. No call blocks.
+ * One thread: the control loop. No call blocks, unless MPI freezes (call_watchdog.h).
  */
 #ifndef TRM_RUNTIME_MPI_TRANSPORT_H
 #define TRM_RUNTIME_MPI_TRANSPORT_H
@@ -68,6 +68,9 @@ typedef struct trm_transport_ops {
     unsigned (*poll)(trm_transport *self);
     /* Bytes queued for `to` and not yet taken by the network. */
     size_t (*pending_bytes)(trm_transport *self, uint32_t to);
+    /* Drops all queued and future messages to a rank that is certainly dead: on some networks, a send to it
+     * never returns. NULL in a transport that does not care. */
+    void (*forget)(trm_transport *self, uint32_t rank);
     /* Waits up to `linger_ms` for queued messages to be sent, then closes. */
     void (*close)(trm_transport *self, uint64_t linger_ms);
 } trm_transport_ops;
@@ -90,6 +93,11 @@ trm_status trm_transport_mpi_open(trm_transport **out, trm_err *err);
  * the process. */
 #define TRM_FINALIZE_WAIT_S 10u
 void trm_transport_mpi_exit_status(int status, unsigned wait_s);
+/* For another thread, when an MPI call is stuck. The first makes the process exit with `status` within
+ * TRM_FINALIZE_WAIT_S, whatever blocks; it returns false and does nothing if the exit status is already set.
+ * The second exits now, without MPI_Finalize. */
+bool trm_transport_mpi_give_up(int status);
+_Noreturn void trm_transport_mpi_exit(void);
 
 /* The shared-memory file through which the host's other ranks reach this one; "" if there is none.
  * MPI_Finalize removes it, and so does mpirun if the rank dies. If both processes are killed, the file is

@@ -22,6 +22,7 @@
 #include "runtime/base/bytes.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
+#include "runtime/mpi/call_watchdog.h"
 #include "runtime/os/machine.h"
 
 #include <mpi.h>
@@ -70,6 +71,7 @@ typedef struct peer {
     uint64_t left;          /* bit i: send sequence_left + i has completed */
     uint32_t sequence_due;  /* sequence number expected next from the peer */
     bool swallowing;        /* stalled: messages to the peer are dropped */
+    bool dead;              /* the same, for good */
     packet *held;           /* packets that arrived early, sorted by sequence */
     uint64_t moved_ns;      /* when a send last completed, or sending started */
 } peer;
@@ -95,12 +97,14 @@ typedef struct transport {
 
 /* The exit status if MPI_Finalize hangs or is skipped. */
 static volatile sig_atomic_t watchdog_status;
+static bool has_exit_status;
 static unsigned finalize_wait_s = TRM_FINALIZE_WAIT_S;
 
 void trm_transport_mpi_exit_status(int status, unsigned wait_s)
 {
     watchdog_status = status;
     finalize_wait_s = wait_s;
+    __atomic_store_n(&has_exit_status, true, __ATOMIC_RELEASE);
 }
 
 void trm_transport_mpi_version(char *out, size_t out_bytes)
@@ -269,6 +273,14 @@ static packet *list_take(packet_list *self)
 
 /* ---- Results of MPI_Testsome -------------------------------------------------------------- */
 
+static int test_some(transport *self, MPI_Request *requests, unsigned requests_count, int *count)
+{
+    trm_call_begin(TRM_CALL_NO_PEER);
+    int result = MPI_Testsome((int)requests_count, requests, count, self->indices, self->statuses);
+    trm_call_end();
+    return result;
+}
+
 static int class_of(int error)
 {
     int class = error;
@@ -288,8 +300,12 @@ static bool any_completed(int result, int count)
 static bool stays_posted(int error)
 {
 #ifdef MPIX_ERR_PROC_FAILED_PENDING
-    return class_of(error) == MPIX_ERR_PROC_FAILED_PENDING &&
-           MPIX_Comm_failure_ack(MPI_COMM_WORLD) == MPI_SUCCESS;
+    if (class_of(error) != MPIX_ERR_PROC_FAILED_PENDING)
+        return false;
+    trm_call_begin(TRM_CALL_NO_PEER);
+    int result = MPIX_Comm_failure_ack(MPI_COMM_WORLD);
+    trm_call_end();
+    return result == MPI_SUCCESS;
 #else
     return false;
 #endif
@@ -334,8 +350,11 @@ static bool put_in_flight(transport *self, packet *out)
     uint8_t *head = out->bytes + out->skip;
     trm_store_u32(head, to->sequence_next);
     trm_store_u32(head + 4, out->len);
-    if (MPI_Isend(head, (int)(HEAD_BYTES + out->len), MPI_BYTE, (int)out->peer, TAG, MPI_COMM_WORLD,
-                  &self->sends[self->sends_count]) != MPI_SUCCESS)
+    trm_call_begin(out->peer);
+    int result = MPI_Isend(head, (int)(HEAD_BYTES + out->len), MPI_BYTE, (int)out->peer, TAG, MPI_COMM_WORLD,
+                           &self->sends[self->sends_count]);
+    trm_call_end();
+    if (result != MPI_SUCCESS)
         return false;
     self->sending[self->sends_count++] = out;
     to->sequence_next++;
@@ -457,6 +476,14 @@ static trm_status mpi_send_packet(trm_transport *base, uint32_t to, packet **len
     return TRM_OK;
 }
 
+static void mpi_forget(trm_transport *base, uint32_t rank)
+{
+    transport *self = (transport *)base;
+    assert(rank < base->ranks);
+    self->peers[rank].dead = self->peers[rank].swallowing = true;
+    empty_queue(self, &self->peers[rank]);
+}
+
 static void has_left(peer *to, const packet *done, uint64_t now_ns)
 {
     uint32_t at = trm_load_u32(done->bytes + done->skip) - to->sequence_left;
@@ -469,7 +496,7 @@ static void has_left(peer *to, const packet *done, uint64_t now_ns)
     to->pending_bytes -= done->len;
     to->in_flight--;
     to->moved_ns = now_ns;
-    to->swallowing = false;
+    to->swallowing = to->dead;
 }
 
 static unsigned take_sends(transport *self)
@@ -477,7 +504,7 @@ static unsigned take_sends(transport *self)
     int count = 0;
     if (self->sends_count == 0)
         return 0;
-    int result = MPI_Testsome((int)self->sends_count, self->sends, &count, self->indices, self->statuses);
+    int result = test_some(self, self->sends, self->sends_count, &count);
     if (!any_completed(result, count))
         return 0;
     uint64_t now_ns = trm_clock_now_ns();
@@ -508,9 +535,11 @@ static void post_receive(transport *self, unsigned slot)
     if (!self->receiving[slot])
         self->receiving[slot] = packet_take(self, TRM_MESSAGE_BYTES_MAX);
     packet *room = self->receiving[slot];
+    trm_call_begin(TRM_CALL_NO_PEER);
     if (!room || MPI_Irecv(room->bytes, (int)(HEAD_BYTES + room->room), MPI_BYTE, MPI_ANY_SOURCE, TAG,
                            MPI_COMM_WORLD, &self->receives[slot]) != MPI_SUCCESS)
         self->receives[slot] = MPI_REQUEST_NULL; /* take_receives retries */
+    trm_call_end();
 }
 
 /* Moves a small message out of a large packet, to save memory during a long wait. */
@@ -591,7 +620,7 @@ static unsigned take_receives(transport *self)
     for (unsigned i = 0; i < RECEIVES && self->ready_count < READY_MAX; i++)
         if (self->receives[i] == MPI_REQUEST_NULL)
             post_receive(self, i);
-    int result = MPI_Testsome(RECEIVES, self->receives, &count, self->indices, self->statuses);
+    int result = test_some(self, self->receives, RECEIVES, &count);
     if (!any_completed(result, count))
         return 0;
     /* MPI_Testsome lists completions by slot, not in matching order. The sequence numbers restore the
@@ -668,7 +697,7 @@ static size_t mpi_pending_bytes(trm_transport *base, uint32_t to)
 /* ---- Open and close ------------------------------------------------------------------------ */
 
 /* Exits the process, instead of MPI_Finalize or while it hangs. */
-static _Noreturn void leave(void)
+_Noreturn void trm_transport_mpi_exit(void)
 {
     if (segment[0])
         unlink(segment);
@@ -677,15 +706,29 @@ static _Noreturn void leave(void)
 
 static void on_alarm(int signal_number)
 {
-    leave();
+    trm_transport_mpi_exit();
+}
+
+static void exit_after(unsigned seconds)
+{
+    struct sigaction action = {.sa_handler = on_alarm};
+    sigaction(SIGALRM, &action, NULL);
+    alarm(seconds);
+}
+
+bool trm_transport_mpi_give_up(int status)
+{
+    if (__atomic_load_n(&has_exit_status, __ATOMIC_ACQUIRE))
+        return false;
+    watchdog_status = status;
+    exit_after(TRM_FINALIZE_WAIT_S);
+    return true;
 }
 
 /* MPI_Finalize may hang once a rank has died, so it runs under an alarm. */
 static void finalize(void)
 {
-    struct sigaction action = {.sa_handler = on_alarm};
-    sigaction(SIGALRM, &action, NULL);
-    alarm(finalize_wait_s);
+    exit_after(finalize_wait_s);
     MPI_Finalize();
     alarm(0);
 }
@@ -749,10 +792,8 @@ static void free_all(transport *self)
 
 static bool all_sent(const transport *self)
 {
-    if (self->sends_count)
-        return false;
     for (uint32_t i = 0; i < self->base.ranks; i++)
-        if (self->peers[i].queue.first)
+        if (self->peers[i].queue.first || (self->peers[i].in_flight && !self->peers[i].dead))
             return false;
     return true;
 }
@@ -772,8 +813,10 @@ static void mpi_close(trm_transport *base, uint64_t linger_ms)
     if (self->dropped)
         trm_debug("%llu messages were dropped", (unsigned long long)self->dropped);
     if (!finalize_wait_s)
-        leave();
+        trm_transport_mpi_exit();
+    trm_call_begin(TRM_CALL_NO_PEER);
     cancel_receives(self);
+    trm_call_end();
     /* Open MPI 5 kills a rank in MPI_Finalize if mpirun is gone, so remove its segment first. Open MPI 4
      * would complain about a missing segment. */
     if (strstr(segment, "/sm_segment."))
@@ -788,6 +831,7 @@ static const trm_transport_ops mpi_ops = {.send = mpi_send,
                                           .keep_packet = mpi_keep_packet,
                                           .poll = mpi_poll,
                                           .pending_bytes = mpi_pending_bytes,
+                                          .forget = mpi_forget,
                                           .close = mpi_close};
 
 /* Over TCP, Open MPI sends a message of more than 64 KiB only after a handshake. Its reply queues behind the

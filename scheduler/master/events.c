@@ -89,6 +89,8 @@ void trm_events_launch(trm_events *self)
     trm_json_string(json, "compress", compress[self->turn->config->spec->compress]);
     if (self->turn->config->spec->scratch_dir)
         trm_json_string(json, "scratch", self->turn->config->spec->scratch_dir);
+    if (self->turn->config->transport_name)
+        trm_json_string(json, "transport", self->turn->config->transport_name);
     trm_json_list(json, "jobs");
     for (uint32_t i = 0; i < metadata->jobs_count; i++)
         trm_json_string(json, NULL, metadata->job[i].name);

@@ -42,6 +42,7 @@ typedef struct trm_master_config {
     /* runs file operations; NULL: they run inline. Work items may outlive the master, and spec and fs must
      * outlive them */
     trm_background *background;
+    const char *transport_name;      /* for the status and the events; NULL: none */
     const uint64_t *longest_turn_ns; /* longest loop iteration, for the status; NULL: not measured */
     trm_replica *replica;            /* its log must be the leader; borrowed until trm_master_destroy */
     bool (*is_voter)(void *context, uint32_t rank); /* for the status; NULL: the leader is the only voter */

@@ -196,6 +196,8 @@ static void compose(const trm_status_of *of, trm_writer *out)
     trm_json_string(&json, "leader_host", own->host_name ? own->host_name : "");
     trm_json_u64(&json, "leader_pid", own->pid);
     trm_json_u64(&json, "failovers", of->progress->failovers);
+    if (turn->config->transport_name)
+        trm_json_string(&json, "transport", turn->config->transport_name);
     put_ranks(of, &json);
     put_tasks(of->progress, &json);
     put_working(of, &json);

@@ -53,7 +53,7 @@ cluster_scripts += tests/cluster/crash.sh tests/cluster/given.sh tests/cluster/l
 cluster_scripts += tests/cluster/like_parallel.sh tests/cluster/sweeps.sh
 cluster_scripts += tests/cluster/local.sh
 cluster_scripts += tests/cluster/sbatch.sh
-cluster_scripts += tests/cluster/mpis.sh tests/cluster/environment.sh
+cluster_scripts += tests/cluster/mpis.sh tests/cluster/networks.sh tests/cluster/environment.sh
 cluster_scripts += tests/cluster/recipes.sh tests/cluster/operations.sh tests/cluster/pages.sh
 
 # The command once more, with MPICH, for mpis.sh: its own transport_mpi.c stands before that of the library.

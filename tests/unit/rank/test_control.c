@@ -154,6 +154,26 @@ static void die(uint32_t rank)
     trm_control_rank_dead(world.control, rank, world.now_ns);
 }
 
+static uint32_t forgotten;
+
+static void forget(trm_transport *self, uint32_t rank)
+{
+    forgotten |= 1u << rank;
+}
+
+static void the_transport_forgets_the_dead_but_not_the_doubted(void **state)
+{
+    begin();
+    trm_transport *transport = trm_transport_net_rank(world.net, OWN);
+    trm_transport_ops ops = *transport->ops;
+    ops.forget = forget;
+    transport->ops = &ops;
+    die(1);
+    trm_control_rank_doubted(world.control, 0, world.now_ns);
+    assert_int_equal(forgotten, 1u << 1);
+    end();
+}
+
 static void without_a_majority_it_leaves(void **state)
 {
     begin();
@@ -348,6 +368,7 @@ static void a_rank_that_leaves_does_not_speak_for_the_job(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_transport_forgets_the_dead_but_not_the_doubted),
         cmocka_unit_test(without_a_majority_it_leaves),
         cmocka_unit_test(any_frame_of_who_leads_keeps_it),
         cmocka_unit_test(frames_of_others_do_not_keep_it),

@@ -3,6 +3,7 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "runtime/base/clock.h"
+#include "runtime/mpi/call_watchdog.h"
 #include "runtime/mpi/pmix_deaths.h"
 #include "tests/support/command_case.h"
 #include "rank/control.h"
@@ -32,6 +33,9 @@ static struct {
     unsigned turns, watched, dead, doubted;
     int watchdog_code;
     bool woken;
+    uint64_t stuck_ms;
+    trm_call_stuck_cb *stuck;
+    jmp_buf exit;
 } world;
 
 /* The environment describes the case. */
@@ -72,6 +76,10 @@ void trm_transport_mpi_version(char *out, size_t bytes) { strcpy(out, given("MPI
 void trm_network_choose(trm_network_choice *out, trm_network_mode mode, const trm_mpi_version *mpi, bool one_host)
 { *out = (trm_network_choice){given("FAST"), given("FAST") > 1, ""};
   if (given("FAST")) { NOTE("network(%d,%d) ", mode, one_host); strcpy(out->settings, given("FAST") > 1 ? "" : "A=b"); } }
+void trm_network_name(char out[TRM_NETWORK_NAME_BYTES]) { strcpy(out, "ucx"); }
+void trm_call_watchdog_start(uint64_t timeout_ms, trm_call_stuck_cb *stuck) { world.stuck_ms = timeout_ms; world.stuck = stuck; }
+bool trm_transport_mpi_give_up(int status) { world.watchdog_code = given("ENDED") ? 0 : status; return !given("ENDED"); }
+void trm_transport_mpi_exit(void) { longjmp(world.exit, 1); }
 void trm_pmix_deaths_begin(void) { world.doubted = given("DOUBTED"); }
 bool trm_pmix_deaths_next(uint32_t *rank) { return world.doubted && (*rank = world.doubted--); }
 
@@ -174,7 +182,9 @@ static int run(const char *environment)
     capture();
     int code = trm_rank_run(&(trm_options){.ranks = given("WANTED"),
                                            .network = (trm_network_mode)given("MODE"),
-                                           .spec = {.scratch_dir = ".", .result = getenv("RESULT")}});
+                                           .spec = {.scratch_dir = ".",
+                                                    .result = getenv("RESULT"),
+                                                    .election_timeout_ms = given("ELECTION_MS")}});
     restore_fds();
     assert_int_equal(waitpid(-1, NULL, WNOHANG), -1); /* the watcher is gone */
     for (char *at; (at = strchr(here.said, '\x1e'));)
@@ -230,6 +240,27 @@ static void from_start_to_end(void **state)
     }
     assert_int_equal(world.longest_ns, 30 * TRM_NS_PER_S);
     assert_true(getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur > 200);
+}
+
+static const char *said_when_stuck(const char *environment, uint32_t peer)
+{
+    run(environment);
+    here.said[0] = 0;
+    capture();
+    if (!setjmp(world.exit))
+        world.stuck(peer, world.stuck_ms);
+    restore_fds();
+    return here.said;
+}
+
+static void a_stuck_call_ends_the_rank(void **state)
+{
+    assert_has(said_when_stuck(TOKEN "PMI_RANK=2 ELECTION_MS=1000", 1),
+               " froze rank 2 has been stuck sending to rank 1 for 10 s; the transport ucx");
+    assert_int_equal(world.watchdog_code, 5);
+    assert_has(said_when_stuck("ELECTION_MS=50", TRM_CALL_NO_PEER),
+               "error: rank 0 has been stuck in an MPI call for 5 s");
+    assert_string_equal(said_when_stuck(TOKEN "ENDED=1", 1), "");
 }
 
 static void an_idle_loop_backs_off(void **state)
@@ -312,6 +343,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         command_test(from_start_to_end),
+        command_test(a_stuck_call_ends_the_rank),
         command_test(an_idle_loop_backs_off),
         command_test(signals_interrupt),
         command_test(a_file_call_aborts_only_within_the_loop),

@@ -445,6 +445,23 @@ static void closing_ends_the_process_and_removes_only_its_segment(void **state)
     }
 }
 
+static void nothing_is_sent_to_a_forgotten_rank(void **state)
+{
+    for (uint32_t i = 0; i < 12; i++)
+        OK(put(1, i, 5));
+    net->ops->forget(net, 1);
+    pending(1, 0)->done = true; /* a send may still complete */
+    net->ops->poll(net);
+    OK(put(1, 12, 5) || put(3, 0, 5));
+    assert_int_equal(mpi.sent, 8 + 1);
+    pending(3, 0)->done = true;
+    mpi.tick_ns = TRM_NS_PER_MS;
+    net->ops->close(net, 5000);
+    net = NULL;
+    assert_true(mpi.now_ns < 1001 * TRM_NS_PER_S); /* nor does closing wait for it */
+    held_before = nth.held;
+}
+
 /* A peer that closes at the same time waits for its own sends. */
 static void closing_goes_on_receiving_until_all_is_sent(void **state)
 {
@@ -475,6 +492,7 @@ int main(void)
         TEST(each_queue_has_its_bound),
         TEST(small_messages_to_a_dead_rank_take_little_memory),
         TEST(a_rank_is_stalled_from_30_s_after_its_last_progress_until_its_next),
+        TEST(nothing_is_sent_to_a_forgotten_rank),
         TEST(refused_requests_leave_no_gap),
         TEST(foreign_and_repeated_messages_are_dropped),
         TEST(receiving_pauses_while_nobody_reads),
