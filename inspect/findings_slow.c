@@ -521,7 +521,7 @@ void trm_findings_slow(trm_findings *self, const trm_history *history)
             continue;
         }
         add_slow_ranks(self, history, stage);
-        if (is_complete(self, stage) && stage->kind != TRM_STAGE_SIDE) { /* side tasks run one at a time */
+        if (is_complete(self, stage) && trm_stage_kind_has_job(stage->kind)) { /* the others may run alone */
             add_tail(self, history, stage);
             add_few_tasks(self, history, stage);
         }

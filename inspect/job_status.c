@@ -13,7 +13,7 @@
 #include <string.h>
 
 #define EXIT_STATUS_MAX 125u /* higher values are not a program's own exit status */
-#define STAGES_FEW 5u        /* a job has up to four: samples, split points, maps and reduces */
+#define STAGES_FEW 5u        /* most jobs have up to four: samples, split points, maps and reduces */
 
 /* ---- The record ------------------------------------------------------------------------------- */
 
@@ -127,8 +127,8 @@ bool trm_standing_runs(const trm_standing *self)
 /* Returns a static string, because a progress view keeps the phase after the record is freed. */
 static const char *phase_of(const trm_json_doc *doc, const trm_json_value *record)
 {
-    static const char *const phases[] = {"starting", "sampling",   "mapping", "reducing", "sharing",
-                                         "deciding", "publishing", "ending",  "ended"};
+    static const char *const phases[] = {"starting", "scanning", "sampling",   "mapping", "reducing",
+                                         "sharing",  "deciding", "publishing", "ending",  "ended"};
     const char *phase = trm_json_get_string(doc, record, "phase", "");
     for (size_t i = 0; i < sizeof phases / sizeof phases[0]; i++)
         if (strcmp(phase, phases[i]) == 0)

@@ -28,6 +28,7 @@ libtrm_la_SOURCES += jobs/plan/plan.c jobs/plan/plan.h
 libtrm_la_SOURCES += jobs/plan/plan_build.c
 libtrm_la_SOURCES += jobs/plan/plan_codec.c
 libtrm_la_SOURCES += jobs/plan/record_begins.c jobs/plan/record_begins.h
+libtrm_la_SOURCES += jobs/plan/starts.c jobs/plan/starts.h
 libtrm_la_SOURCES += jobs/plan/stage_layout.c
 
 libtrm_la_SOURCES += jobs/protocol/launch_options.h

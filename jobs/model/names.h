@@ -15,6 +15,7 @@
  *       log/                  the replicated log of this store
  *       plan                  derived once, checksummed
  *       split-points-CRC      likewise
+ *       task-starts           where the maps start, if the input had to be scanned
  *       side-TASK             data sets that every task of a job can read in full
  *       events.jsonl          the event history (docs/events.md)
  *       stderr/               the end of stderr of failed attempts
@@ -47,6 +48,7 @@
 #define TRM_SKIPPED_NAME "skipped"
 #define TRM_STATUS_NAME "status.json"
 #define TRM_BINDINGS_NAME "bindings"
+#define TRM_STARTS_NAME "task-starts"
 #define TRM_SIDE_NAME "side-" /* the number of the task follows */
 #define TRM_REPORT_NAME "report.html"
 #define TRM_CRASH_NAME "trireme.crash-" /* the host and the PID follow */

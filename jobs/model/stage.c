@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-_Static_assert(TRM_TASKS_MAX + TRM_PARTITIONS_MAX + TRM_STAGE_SAMPLES_MAX < TRM_TASK_NUMBERS_MAX,
+_Static_assert(TRM_TASKS_MAX + TRM_PARTITIONS_MAX + TRM_STAGE_SAMPLES_MAX + TRM_STAGE_SCANS_MAX <
+                   TRM_TASK_NUMBERS_MAX,
                "every task has one");
 /* Maps of files, maps of data sets, reduces, and a sorted job's sample and split stages. */
 _Static_assert(TRM_SOURCES_MAX + 2 * TRM_JOBS_MAX + 2 <= TRM_STAGES_JOBS_MAX, "most programs fit");
@@ -138,7 +139,8 @@ uint32_t trm_stages_sampled(const trm_stages *self, uint32_t sample)
 
 const char *trm_stage_kind_name(unsigned kind)
 {
-    static const char *const names[TRM_STAGE_KINDS] = {"sample", "split", "map", "reduce", "driver", "side"};
+    static const char *const names[TRM_STAGE_KINDS] = {"sample", "split", "map", "reduce",
+                                                       "driver", "side",  "scan"};
     return kind < TRM_STAGE_KINDS ? names[kind] : "unknown";
 }
 

@@ -6,6 +6,7 @@
  *     files ─▶ map ═╗                                                      a job with two sources
  *     files ─▶ map ═╩▶ reduce ─▶ parts
  *     files ─▶ sample ══▶ split ─▶ map ══▶ reduce ─▶ parts                 a sorted job
+ *     files ─▶ scan ══▶ scan ─▶ map ══▶ reduce ─▶ parts                    an input that must be scanned
  *     files ─▶ map ══▶ reduce ══▶ map ══▶ reduce ─▶ parts                  two jobs with a data set between
  *     files ─▶ map ══▶ reduce ═╦▶ reduce ─▶ parts                          … that is read as it is
  *     files ─▶ map ════════════╝
@@ -32,6 +33,7 @@
 #define TRM_STAGES_JOBS_MAX 64u         /* of all jobs, without a driver's (trm_metadata_add checks) */
 #define TRM_TASK_NUMBERS_MAX (1u << 31) /* across all stages */
 #define TRM_STAGE_SAMPLES_MAX 64u       /* tasks of a sample stage */
+#define TRM_STAGE_SCANS_MAX 4096u       /* tasks of a scan stage: one task reads all their runs */
 
 typedef enum trm_stage_kind {
     TRM_STAGE_SAMPLE = 0, /* samples map output keys from across the input */
@@ -39,9 +41,10 @@ typedef enum trm_stage_kind {
     TRM_STAGE_MAP,        /* one stage for each source */
     TRM_STAGE_REDUCE,
     TRM_STAGE_DRIVER, /* one task: adds stages */
-    TRM_STAGE_SIDE    /* copies a data set to the state directory, for all tasks */
+    TRM_STAGE_SIDE,   /* copies a data set to the state directory, for all tasks */
+    TRM_STAGE_SCAN    /* two stages: the first scans the input, the second saves where the maps start */
 } trm_stage_kind;
-#define TRM_STAGE_KINDS 6u
+#define TRM_STAGE_KINDS 7u
 #define TRM_CALL_NONE 0u
 
 /* A stage's dependency on another stage. */
@@ -178,12 +181,13 @@ const char *trm_stages_kind_name(const trm_stages *self, uint32_t task);
  * driver's call (trm_stage.call). Empty if `job` is NULL. Returns `out`. */
 #define TRM_JOB_LABEL_BYTES 96u
 const char *trm_job_label(char out[TRM_JOB_LABEL_BYTES], const char *job, uint32_t call);
-/* The same for a task; empty for a single job, and for driver and side tasks, which belong to no job. */
+/* The same for a task; empty for a single job, and for driver, side and scan tasks, which belong to no job.
+ */
 const char *trm_stages_job_label(const trm_stages *self, char out[TRM_JOB_LABEL_BYTES],
                                  const struct trm_metadata *metadata, uint32_t task);
 static inline bool trm_stage_kind_has_job(unsigned kind)
 {
-    return kind != TRM_STAGE_DRIVER && kind != TRM_STAGE_SIDE;
+    return kind != TRM_STAGE_DRIVER && kind != TRM_STAGE_SIDE && kind != TRM_STAGE_SCAN;
 }
 
 /* Encodes the stages [first, end). */

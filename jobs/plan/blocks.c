@@ -4,49 +4,62 @@
 #include "jobs/plan/blocks.h"
 
 #include "jobs/plan/input_file.h"
-#include "jobs/plan/record_begins.h"
 #include "runtime/base/bytes.h"
+#include "runtime/os/file_calls.h"
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
-#include <zlib.h>
-#if HAVE_LIBZSTD
-#include <zstd.h>
-#endif
 
 #define WINDOW_BYTES (1u << 20)
-#define PIECE_BYTES (128u << 10)
+#define GLANCE_BYTES 4096u      /* read after a long jump, because another is likely to follow */
+#define JUMP_BYTES (256u << 10) /* more than a block of either format */
 #define HEAD_BYTES 18u
 #define BLOCK_BYTES_MIN 26u /* header, an empty deflate block, trailer */
+#define BLOCK_BYTES_MAX 65536u
 #define BLOCK_UNPACKED_MAX 65536u
 #define ZSTD_FRAME 0xfd2fb528u
 #define ZSTD_SKIPPED 0x184d2a50u /* first of 16 magics of skippable frames */
 #define ZSTD_FRAME_BYTES_MAX (64u << 20)
 
-/* A read buffer that only moves forward in the file. */
 typedef struct window {
     const trm_plan_file *file;
     int fd;
+    int error;     /* the errno of a read that failed */
+    size_t length; /* of a read; at most WINDOW_BYTES */
     uint64_t begin;
     size_t len;
-    uint8_t bytes[WINDOW_BYTES];
+    uint8_t bytes[];
 } window;
+
+static window *create_window(const trm_plan_file *file, int fd, uint64_t length)
+{
+    length = length < WINDOW_BYTES ? length : WINDOW_BYTES;
+    window *self = malloc(sizeof *self + length);
+    if (self)
+        *self = (window){.file = file, .fd = fd, .length = (size_t)length};
+    return self;
+}
 
 /* Returns `len` bytes at offset `at`, or NULL past the end or on a read error. */
 static const uint8_t *look_at(window *self, uint64_t at, size_t len)
 {
-    if (at + len > self->file->bytes)
+    if (at + len > self->file->bytes || self->error)
         return NULL;
-    if (at + len > self->begin + self->len) {
+    if (at < self->begin || at + len > self->begin + self->len) {
         uint64_t left = self->file->bytes - at;
-        ssize_t got =
-            trm_input_file_read(self->fd, self->bytes, left < WINDOW_BYTES ? left : WINDOW_BYTES, at);
+        size_t want = !self->len || at > self->begin + self->len + JUMP_BYTES ? GLANCE_BYTES : self->length;
+        want = left < want ? (size_t)left : want;
+        TRM_FILE_CALL("read", self->file->path);
+        ssize_t got = trm_input_file_read(self->fd, self->bytes, want, at);
+        if (got != (ssize_t)want) {
+            self->error = got < 0 ? errno : ENODATA;
+            return NULL;
+        }
         self->begin = at;
-        self->len = got > 0 ? (size_t)got : 0;
+        self->len = want;
     }
-    return self->len >= len && at + len <= self->begin + self->len ? self->bytes + (at - self->begin) : NULL;
+    return self->bytes + (at - self->begin);
 }
 
 typedef struct block {
@@ -87,7 +100,7 @@ static bool look_at_zstd(window *on, uint64_t at, block *out)
     head = look_at(on, here, before + content);
     if (!head)
         return false;
-    out->held = content ? 0 : TRM_BLOCKS_UNKNOWN;
+    out->held = content ? 0 : TRM_UNPACKED_UNKNOWN;
     for (size_t i = 0; i < content; i++)
         out->held |= (uint64_t)head[before + i] << 8 * i;
     out->held += content == 2 ? 256 : 0;
@@ -108,23 +121,18 @@ void trm_blocks_find(const trm_plan_file *file, uint64_t *at, uint64_t *unpacked
 {
     uint64_t begin = 0, before = 0;
     uint32_t done = 0;
-    window *on = malloc(sizeof *on);
-    int fd = on ? trm_input_file_open(file->path, 0) : -1;
-    if (fd >= 0) {
-        on->file = file;
-        on->fd = fd;
-        on->begin = on->len = 0;
-    }
-    const uint8_t *head = fd >= 0 ? look_at(on, 0, HEAD_BYTES) : NULL;
-    bool gzip = head && trm_block_begins(head, HEAD_BYTES);
-    for (block now; head && done < count && (gzip ? look_at_bgzf : look_at_zstd)(on, begin, &now);
-         begin += now.bytes) {
+    int fd = trm_input_file_open(file->path, 0);
+    window *on = fd >= 0 ? create_window(file, fd, WINDOW_BYTES) : NULL;
+    const uint8_t *head = on ? look_at(on, 0, HEAD_BYTES) : NULL;
+    for (; head && done < count && trm_block_begins(head, HEAD_BYTES); done++)
+        unpacked[done] = TRM_UNPACKED_UNKNOWN;
+    for (block now; head && done < count && look_at_zstd(on, begin, &now); begin += now.bytes) {
         for (; done < count && at[done] <= file->begin + begin; done++) {
             at[done] = file->begin + begin;
             unpacked[done] = before;
         }
-        bool known = before != TRM_BLOCKS_UNKNOWN && now.held != TRM_BLOCKS_UNKNOWN;
-        before = known ? before + now.held : TRM_BLOCKS_UNKNOWN;
+        bool known = before != TRM_UNPACKED_UNKNOWN && now.held != TRM_UNPACKED_UNKNOWN;
+        before = known ? before + now.held : TRM_UNPACKED_UNKNOWN;
     }
     for (; done < count; done++) {
         at[done] = file->begin + file->bytes;
@@ -135,93 +143,35 @@ void trm_blocks_find(const trm_plan_file *file, uint64_t *at, uint64_t *unpacked
     free(on);
 }
 
-/* ---- Decompression ----------------------------------------------------------------------------------- */
-
-typedef struct unpacker {
-    z_stream gzip; /* zstd also uses its next_in, avail_in and avail_out */
-    void *zstd;    /* a ZSTD_DCtx; NULL: the file is in gzip */
-    uint8_t in[PIECE_BYTES], out[PIECE_BYTES];
-} unpacker;
-
-/* Refills `out`. Returns TRM_EOF at the end of a block, TRM_EINPUT for corrupt data. */
-static trm_status unpack(unpacker *self)
+/* Returns the first offset from `from` on with a block that another block, or the end of the file, follows.
+ */
+static uint64_t guess_block(window *on, uint64_t from)
 {
-    z_stream *stream = &self->gzip;
-    stream->next_out = self->out;
-    stream->avail_out = PIECE_BYTES;
-#if HAVE_LIBZSTD
-    if (self->zstd) {
-        ZSTD_inBuffer in = {stream->next_in, stream->avail_in, 0};
-        ZSTD_outBuffer out = {self->out, PIECE_BYTES, 0};
-        size_t result = ZSTD_decompressStream(self->zstd, &out, &in);
-        stream->next_in += in.pos;
-        stream->avail_in -= (uInt)in.pos;
-        stream->avail_out -= (uInt)out.pos;
-        return ZSTD_isError(result) ? TRM_EINPUT : result ? TRM_OK : TRM_EOF;
-    }
-#endif
-    int result = inflate(stream, Z_NO_FLUSH);
-    if (result == Z_STREAM_END && inflateReset(stream) == Z_OK)
-        return TRM_EOF;
-    return result == Z_OK ? TRM_OK : TRM_EINPUT;
+    block one, next;
+    for (uint64_t at = from; at < from + BLOCK_BYTES_MAX && at < on->file->bytes; at++)
+        if (look_at_bgzf(on, at, &one) &&
+            (at + one.bytes == on->file->bytes || look_at_bgzf(on, at + one.bytes, &next)))
+            return at;
+    return TRM_BLOCKS_NONE;
 }
 
-/* After TRM_EIO, errno has the cause. */
-static trm_status measure(unpacker *self, int fd, uint64_t *at, uint64_t end, uint32_t lines,
-                          trm_blocks_held *held)
+trm_status trm_blocks_follow(trm_blocks_span *span, const trm_plan_file *file, int fd, uint64_t end,
+                             bool guess, trm_err *err)
 {
-    z_stream *stream = &self->gzip;
-    trm_status status = TRM_EOF;
-    while (status != TRM_EOF || (*at < end && (!lines || held->newlines % lines != lines - 1))) {
-        if (!stream->avail_in) {
-            ssize_t got =
-                trm_input_file_read(fd, self->in, end - *at < PIECE_BYTES ? end - *at : PIECE_BYTES, *at);
-            if (got < 0)
-                return TRM_EIO;
-            stream->next_in = self->in;
-            stream->avail_in = (uInt)got;
-        }
-        uInt had = stream->avail_in;
-        status = unpack(self);
-        size_t len = PIECE_BYTES - stream->avail_out;
-        if (status == TRM_EINPUT || (!had && !len))
-            return TRM_EINPUT;
-        *at += had - stream->avail_in;
-        held->bytes += len;
-        held->newlines += trm_count_newlines(self->out, len);
-    }
-    return TRM_OK;
-}
-
-trm_status trm_blocks_measure(const trm_plan_file *file, uint64_t *at, uint64_t end, uint32_t lines,
-                              trm_blocks_held *held, trm_err *err)
-{
-    uint8_t head[HEAD_BYTES] = {0};
-    unpacker *self = calloc(1, sizeof *self);
-    if (!self || inflateInit2(&self->gzip, 15 + 16) != Z_OK) {
-        free(self);
+    window *on = create_window(file, fd, (end > span->from ? end - span->from : 0) + JUMP_BYTES);
+    if (!on)
         return trm_err_set(err, TRM_ENOMEM, "no memory to look for blocks in input '%s'", file->path);
+    uint64_t from = guess ? guess_block(on, span->from) : span->from;
+    *span = (trm_blocks_span){.from = from, .to = file->bytes};
+    block now;
+    for (uint64_t at = from; from != TRM_BLOCKS_NONE && look_at_bgzf(on, at, &now); at += now.bytes) {
+        if (at >= end) {
+            span->to = at;
+            break;
+        }
+        span->held += now.held;
     }
-    int fd = trm_input_file_open(file->path, 0);
-    trm_status status = fd < 0 || trm_input_file_read(fd, head, sizeof head, 0) < 0 ? TRM_EIO : TRM_OK;
-    bool gzip = trm_block_begins(head, sizeof head);
-#if HAVE_LIBZSTD
-    if (status == TRM_OK && !gzip && !(self->zstd = ZSTD_createDCtx()))
-        status = TRM_ENOMEM;
-#endif
-    if (status == TRM_OK)
-        status = measure(self, fd, at, end, lines, held);
-    if (status == TRM_EINPUT)
-        trm_err_set(err, status, "%s input '%s' is corrupt before byte %llu", gzip ? "gzip" : "zstd",
-                    file->path, (unsigned long long)end);
-    else if (status != TRM_OK)
-        status = trm_err_errno(err, status, errno, "input '%s' cannot be read", file->path);
-    if (fd >= 0)
-        close(fd);
-#if HAVE_LIBZSTD
-    ZSTD_freeDCtx(self->zstd);
-#endif
-    inflateEnd(&self->gzip);
-    free(self);
-    return status;
+    int error = on->error;
+    free(on);
+    return error ? trm_err_errno(err, TRM_EIO, error, "input '%s' cannot be read", file->path) : TRM_OK;
 }

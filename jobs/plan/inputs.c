@@ -781,10 +781,13 @@ trm_status trm_inputs_expand(const trm_spec *spec, char *const *inputs, unsigned
 
 /* ---- Examining file contents ------------------------------------------------------------------------- */
 
+#define WHOLE_FILES_AN_EXECUTOR 4u
+
 typedef struct looking {
     trm_plan *plan;
     uint32_t stride;
     uint64_t whole_bytes_max;
+    uint32_t executors;
 } looking;
 
 /* With the delimiter "||", a reader that starts within "|||||" cannot tell where records end. */
@@ -796,12 +799,15 @@ static bool overlaps_itself(const char *delimiter)
     return false;
 }
 
-/* To count lines, the planner must decompress a whole file on its few threads. If there are many files,
- * leaving them unsplit keeps more cores busy. */
-static bool is_cut_at_blocks(const trm_plan *plan, const trm_plan_file *file, trm_form form)
+/* To count its lines, the scan decompresses a file once more. That does not pay for a file that is so small a
+ * part of the input that all executors are busy without splitting it. */
+static bool is_cut_at_blocks(const looking *self, uint32_t index)
 {
+    const trm_plan *plan = self->plan;
+    uint32_t source = trm_plan_source_of_file(plan, index), form = plan->source[source].form.form;
+    uint64_t files = (uint64_t)self->executors * WHOLE_FILES_AN_EXECUTOR;
     if (form == TRM_FORM_LINES)
-        return file->bytes >= plan->bytes / TRM_PARALLEL_THREADS_MAX;
+        return !trm_plan_counts_lines(plan, source) || plan->files[index].bytes >= plan->bytes / files;
     return form == TRM_FORM_LINE || form == TRM_FORM_BLOCK || form == TRM_FORM_BEGIN || form == TRM_FORM_END;
 }
 
@@ -823,16 +829,16 @@ static trm_status look_into_file(void *context, uint32_t index, trm_err *err)
     bool text = form->form != TRM_FORM_FILE && form->form != TRM_FORM_BYTES && form->form != TRM_FORM_END;
     file->whole =
         compression != TRM_PLAIN || ambiguous || (text && trm_input_file_needs_converting(file, fd));
-    file->blocks = (compression == TRM_BGZF || compression == TRM_ZSTD) && !ambiguous &&
-                   is_cut_at_blocks(self->plan, file, (trm_form)form->form);
+    file->blocks =
+        (compression == TRM_BGZF || compression == TRM_ZSTD) && !ambiguous && is_cut_at_blocks(self, index);
     file->sample_crc = trm_input_file_sample(file, fd);
     close(fd);
     return status;
 }
 
-trm_status trm_inputs_look(trm_plan *plan, uint64_t whole_bytes_max, trm_err *err)
+trm_status trm_inputs_look(trm_plan *plan, uint64_t whole_bytes_max, uint32_t executors, trm_err *err)
 {
     looking self = {plan, (plan->files_count + TRM_INPUTS_LOOKS_MAX - 1) / TRM_INPUTS_LOOKS_MAX,
-                    whole_bytes_max};
+                    whole_bytes_max, executors};
     return trm_parallel(plan->files_count, look_into_file, &self, err);
 }

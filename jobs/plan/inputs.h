@@ -39,6 +39,6 @@ trm_status trm_inputs_expand(const trm_spec *spec, char *const *inputs, unsigned
 /* Detects the compression of all files larger than `whole_bytes_max`, which may be split, and of a sample of
  * the others. The rest stay whole, and the reader examines them. Returns TRM_EINPUT for an unreadable file or
  * an unsupported compression. */
-trm_status trm_inputs_look(trm_plan *plan, uint64_t whole_bytes_max, trm_err *err);
+trm_status trm_inputs_look(trm_plan *plan, uint64_t whole_bytes_max, uint32_t executors, trm_err *err);
 
 #endif

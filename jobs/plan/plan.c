@@ -112,14 +112,18 @@ static uint32_t first_file_from(const trm_plan *self, uint32_t low, uint32_t hig
     return low;
 }
 
-unsigned trm_plan_pieces(const trm_plan *self, uint32_t task, unsigned first, trm_piece *out, unsigned max)
+trm_task_start trm_plan_start(const trm_plan *self, uint32_t task)
 {
-    assert(task < self->tasks);
-    if (!self->begin)
-        return 0;
+    return (trm_task_start){.begin = self->begin[task],
+                            .unpacked = self->unpacked ? self->unpacked[task] : 0};
+}
+
+unsigned trm_plan_pieces_between(const trm_plan *self, uint32_t task, const trm_task_start starts[2],
+                                 unsigned first, trm_piece *out, unsigned max)
+{
     uint32_t source = trm_plan_source_of_task(self, task);
     uint32_t files = trm_plan_first_file(self, source), files_end = self->source[source].files_end;
-    uint64_t begin = self->begin[task], end = self->begin[task + 1];
+    uint64_t begin = starts[0].begin, end = starts[1].begin;
     uint32_t low = first_file_from(self, files, files_end, begin);
     if (low > files && self->files[low - 1].begin + self->files[low - 1].bytes > begin)
         low--;
@@ -132,12 +136,44 @@ unsigned trm_plan_pieces(const trm_plan *self, uint32_t task, unsigned first, tr
         uint64_t from = file->begin > begin ? file->begin : begin;
         uint64_t to = file->begin + file->bytes < end ? file->begin + file->bytes : end;
         out[count] = (trm_piece){.file = file, .offset = from - file->begin, .bytes = to - from};
-        bool blocks = file->blocks && self->unpacked; /* NULL while the planner searches for blocks */
-        if (blocks && from > file->begin)
-            out[count].unpacked = self->unpacked[task];
-        if (blocks && to < file->begin + file->bytes)
-            out[count].unpacked_end = self->unpacked[task + 1] + 1;
+        if (from > file->begin) {
+            out[count].unpacked = file->blocks ? starts[0].unpacked : 0;
+            out[count].lines = starts[0].lines;
+        }
+        if (file->blocks && to < file->begin + file->bytes)
+            out[count].unpacked_end = starts[1].unpacked + 1;
         count++;
     }
     return count;
+}
+
+unsigned trm_plan_pieces(const trm_plan *self, uint32_t task, unsigned first, trm_piece *out, unsigned max)
+{
+    assert(task < self->tasks);
+    if (!self->begin)
+        return 0;
+    const trm_task_start starts[2] = {trm_plan_start(self, task), trm_plan_start(self, task + 1)};
+    return trm_plan_pieces_between(self, task, starts, first, out, max);
+}
+
+/* ---- Starts that a scan finds ------------------------------------------------- */
+
+bool trm_plan_needs_scan(const trm_plan *self, uint32_t task, trm_piece *piece)
+{
+    if (task < self->scan_first || task >= self->scan_end || !trm_plan_pieces(self, task, 0, piece, 1) ||
+        !piece->offset)
+        return false;
+    return piece->file->blocks ? piece->unpacked == TRM_UNPACKED_UNKNOWN
+                               : trm_plan_counts_lines(self, trm_plan_source_of_task(self, task));
+}
+
+void trm_plan_find_scans(trm_plan *self)
+{
+    trm_piece piece;
+    self->scan_first = 0;
+    self->scan_end = self->tasks;
+    while (self->scan_end && !trm_plan_needs_scan(self, self->scan_end - 1, &piece))
+        self->scan_end--;
+    while (self->scan_first < self->scan_end && !trm_plan_needs_scan(self, self->scan_first, &piece))
+        self->scan_first++;
 }

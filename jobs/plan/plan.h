@@ -6,9 +6,13 @@
  * the task in which it begins.
  *
  * In plain files, boundaries fall at multiples of the split size. They move to the start of a record if
- * records have a fixed size or cannot be recognised from mid-file (record_begins.h). Some files are never
- * split: compressed ones (but see blocks.h), whole-file records, and small files that the planner has not
- * inspected because there are many thousands.
+ * records have a fixed size or are CSV rows (record_begins.h). Some files are never split: compressed ones
+ * (but see blocks.h), whole-file records, and small files that the planner has not inspected because there
+ * are many thousands.
+ *
+ * The planner does not read whole files. If a task's start depends on all that precedes it in its file, as in
+ * BGZF or with records of several lines, the plan only says roughly where it is, and a scan stage finds it
+ * (workers/task/scan.h).
  *
  *      source 0                                     source 1
  *      file 0 ────────────────┤ file 1 ─┤ file 2 ──┤ file 3 ─────────────────┤
@@ -52,6 +56,15 @@ typedef struct trm_plan_source {
     uint32_t files_end, tasks_end; /* each range starts at the previous source's end */
 } trm_plan_source;
 
+#define TRM_UNPACKED_UNKNOWN UINT64_MAX
+
+/* Where a task's input begins. */
+typedef struct trm_task_start {
+    uint64_t begin;    /* in the concatenation of all files */
+    uint64_t unpacked; /* inside a file with blocks: the uncompressed offset */
+    uint32_t lines;    /* of a record of several lines: those to skip after the line that the start cuts */
+} trm_task_start;
+
 typedef struct trm_plan {
     uint32_t sources_count, sides_count;
     trm_plan_source source[TRM_SOURCES_MAX + TRM_SIDES_MAX]; /* the sources, then the side inputs */
@@ -63,10 +76,13 @@ typedef struct trm_plan {
     uint32_t tasks;
     uint32_t partitions; /* 0 for a map-only job */
     uint64_t *begin;     /* tasks + 1 entries; NULL for a job without input */
-    /* uncompressed offset of each task that starts inside a file with blocks; NULL: no such file */
+    /* uncompressed offset of each task that starts inside a file with blocks, or TRM_UNPACKED_UNKNOWN;
+     * NULL: no such file */
     uint64_t *unpacked;
-    uint32_t files_room;         /* private */
-    struct trm_plan_text *texts; /* private: storage for the paths */
+    uint32_t scan_first, scan_end; /* the tasks that need a scan lie in this range; both 0 if none does */
+    uint32_t crc;                  /* of the encoding that it was decoded from; else 0 */
+    uint32_t files_room;           /* private */
+    struct trm_plan_text *texts;   /* private: storage for the paths */
 } trm_plan;
 
 /* One contiguous piece of a task's input. */
@@ -78,6 +94,7 @@ typedef struct trm_piece {
      * its records (0: the end of the file). A record that starts on the boundary of two pieces belongs to the
      * first. */
     uint64_t unpacked, unpacked_end;
+    uint32_t lines; /* see trm_task_start */
 } trm_piece;
 
 /* Expands the inputs (inputs.h), checks that each exists and is readable, and computes the splits.
@@ -96,6 +113,11 @@ void trm_plan_close(trm_plan *self);
 static inline bool trm_plan_is_without_input(const trm_plan *self)
 {
     return self->source[0].form.form == TRM_FORM_NONE;
+}
+/* Whether a reader must know how many lines precede it to find a record. */
+static inline bool trm_plan_counts_lines(const trm_plan *self, uint32_t source)
+{
+    return self->source[source].form.form == TRM_FORM_LINES && self->source[source].form.size > 1;
 }
 /* Return the index of the source that a task or a file belongs to. */
 uint32_t trm_plan_source_of_task(const trm_plan *self, uint32_t task);
@@ -119,6 +141,16 @@ trm_status trm_plan_lay_files(trm_plan *self, trm_err *err);
 /* The pieces of a task: fills up to `max` from piece number `first` on, returns how
  * many. O(log files). Empty files are pieces too. */
 unsigned trm_plan_pieces(const trm_plan *self, uint32_t task, unsigned first, trm_piece *out, unsigned max);
+/* The same, given the true starts of the task and of the next one. Some pieces may then have no bytes. */
+unsigned trm_plan_pieces_between(const trm_plan *self, uint32_t task, const trm_task_start starts[2],
+                                 unsigned first, trm_piece *out, unsigned max);
+/* Returns the planned start of a task with input; for `tasks`, the end of the last one. */
+trm_task_start trm_plan_start(const trm_plan *self, uint32_t task);
+/* Whether only a scan can find the true start of `task`, which may be `tasks`. If so, sets *piece to the
+ * task's first planned piece. */
+bool trm_plan_needs_scan(const trm_plan *self, uint32_t task, trm_piece *piece);
+/* Sets scan_first and scan_end, once the tasks are final. */
+void trm_plan_find_scans(trm_plan *self);
 
 /* Format: plan_codec.c. The encoding ends with its CRC-32C. */
 void trm_plan_encode(const trm_plan *self, trm_writer *out);

@@ -131,21 +131,12 @@ static uint32_t first_task_behind(const trm_plan *self, uint64_t at)
     return low;
 }
 
-/* A task whose start can only be found by decompressing the blocks before it. */
-typedef struct measured {
-    const trm_plan_file *file; /* NULL: the task needs no measuring */
-    uint64_t from, at;         /* file offsets of the previous measured task (or 0) and this one */
-    uint32_t lines;            /* per record; 0: lines do not matter */
-    trm_blocks_held held;      /* first for [from, at), then summed for [0, at) */
-} measured;
-
 typedef struct moved_tasks {
     const trm_plan *plan; /* with the original task boundaries */
     uint64_t *begin, *unpacked;
-    measured *measured; /* by task */
 } moved_tasks;
 
-/* Moves the task starts within one file to block starts. Any thread. */
+/* Moves the task starts within one file to block starts, or leaves that to the scan. Any thread. */
 static trm_status begin_at_blocks(void *context, uint32_t index, trm_err *err)
 {
     const moved_tasks *self = context;
@@ -157,74 +148,10 @@ static trm_status begin_at_blocks(void *context, uint32_t index, trm_err *err)
     uint32_t end = first_task_behind(plan, file->begin + file->bytes - 1);
     if (first < end)
         trm_blocks_find(file, self->begin + first, self->unpacked + first, end - first);
+    if (trm_plan_counts_lines(plan, trm_plan_source_of_file(plan, index)))
+        for (uint32_t task = first; task < end && self->begin[task] < file->begin + file->bytes; task++)
+            self->unpacked[task] = TRM_UNPACKED_UNKNOWN;
     return TRM_OK;
-}
-
-static trm_status measure_before(void *context, uint32_t task, trm_err *err)
-{
-    measured *one = &((moved_tasks *)context)->measured[task];
-    uint64_t from = one->from;
-    return one->file ? trm_blocks_measure(one->file, &from, one->at, 0, &one->held, err) : TRM_OK;
-}
-
-/* If none of the task's blocks is a usable start, moves it to the end of the file; measure_blocks then makes
- * it empty. */
-static trm_status begin_at_record(void *context, uint32_t task, trm_err *err)
-{
-    const moved_tasks *self = context;
-    const measured *one = &self->measured[task];
-    if (!one->file)
-        return TRM_OK;
-    trm_blocks_held held = one->held;
-    uint64_t at = one->at, end = one[1].file == one->file ? one[1].at : one->file->bytes;
-    trm_status status = one->lines ? trm_blocks_measure(one->file, &at, end, one->lines, &held, err) : TRM_OK;
-    self->begin[task] = one->file->begin + (at < end ? at : one->file->bytes);
-    self->unpacked[task] = at < end ? held.bytes : 0;
-    return status;
-}
-
-/* Selects the tasks whose uncompressed offset is unknown or whose lines must be counted. Returns whether
- * there are any. */
-static bool choose_measured(const moved_tasks *self)
-{
-    const trm_plan *plan = self->plan;
-    bool any = false;
-    for (uint32_t task = 1; task < plan->tasks; task++) {
-        trm_piece piece;
-        measured *one = &self->measured[task];
-        if (!trm_plan_pieces(plan, task, 0, &piece, 1) || !piece.file->blocks || !piece.offset)
-            continue;
-        one->lines = plan->source[trm_plan_source_of_task(plan, task)].form.size;
-        one->from = one[-1].file == piece.file ? one[-1].at : 0;
-        one->at = self->begin[task] - piece.file->begin;
-        if (one->at < piece.file->bytes && (one->lines > 1 || self->unpacked[task] == TRM_BLOCKS_UNKNOWN))
-            one->file = piece.file;
-        any |= one->file != NULL;
-    }
-    return any;
-}
-
-static trm_status measure_blocks(moved_tasks *self, trm_err *err)
-{
-    uint32_t tasks = self->plan->tasks;
-    measured *all = self->measured = calloc((size_t)tasks + 1, sizeof *all);
-    if (!all)
-        return trm_err_set(err, TRM_ENOMEM, "no memory for a plan of %u tasks", tasks);
-    trm_status status = choose_measured(self) ? trm_parallel_long(tasks, measure_before, self, err) : TRM_OK;
-    for (measured *one = all; one < all + tasks; one++) {
-        one->held.bytes += one->from ? one[-1].held.bytes : 0;
-        one->held.newlines += one->from ? one[-1].held.newlines : 0;
-    }
-    if (status == TRM_OK)
-        status = trm_parallel(tasks, begin_at_record, self, err);
-    for (uint32_t task = tasks; task-- > 1;) {
-        if (self->begin[task] > self->begin[task + 1]) {
-            self->begin[task] = self->begin[task + 1];
-            self->unpacked[task] = self->unpacked[task + 1];
-        }
-    }
-    free(all);
-    return status;
 }
 
 /* Leaves out tasks in which no block or record begins. */
@@ -253,7 +180,7 @@ static trm_status move_begins(trm_plan *self, trm_err *err)
     for (uint32_t i = 0; i < self->files_count; i++)
         blocks |= self->files[i].blocks;
     for (uint32_t i = 0; i < self->sources_count; i++)
-        records |= self->source[i].form.form == TRM_FORM_LINES || self->source[i].form.form == TRM_FORM_CSV;
+        records |= self->source[i].form.form == TRM_FORM_CSV;
     if (!blocks && !records)
         return TRM_OK;
     size_t count = (size_t)self->tasks + 1;
@@ -265,8 +192,6 @@ static trm_status move_begins(trm_plan *self, trm_err *err)
         memcpy(moved.begin, self->begin, count * sizeof *moved.begin);
         if (blocks)
             status = trm_parallel(self->files_count, begin_at_blocks, &moved, err);
-        if (blocks && status == TRM_OK)
-            status = measure_blocks(&moved, err);
         if (records && status == TRM_OK)
             status = trm_record_begins_find(self, moved.begin, err);
     } else {
@@ -302,6 +227,8 @@ static trm_status cut(trm_plan *self, uint64_t whole_tasks, uint64_t file_cost, 
         status = cut_source(&state, &self->source[i], trm_plan_first_file(self, i));
     if (status == TRM_OK)
         status = move_begins(self, err);
+    if (status == TRM_OK)
+        trm_plan_find_scans(self);
     for (uint32_t i = 0; i < self->sides_count; i++)
         self->source[self->sources_count + i].tasks_end = self->tasks;
     return status;
@@ -368,7 +295,7 @@ static trm_status plan_without_input(trm_plan *self, const trm_spec *spec, const
     self->tasks = (uint32_t)tasks;
     for (uint32_t i = 0; i < self->sources_count + self->sides_count; i++)
         self->source[i].tasks_end = self->tasks;
-    return trm_inputs_look(self, UINT64_MAX, err); /* there may be side inputs */
+    return trm_inputs_look(self, UINT64_MAX, 1, err); /* there may be side inputs */
 }
 
 /* ---- Named inputs ------------------------------------------------------------ */
@@ -468,7 +395,7 @@ static trm_status plan_input(trm_plan *self, const trm_spec *spec, const trm_met
     self->split_bytes = exact_bytes;
     if (!self->split_bytes)
         self->split_bytes = choose_split(self, metadata, executors, memory_bytes, &whole_tasks);
-    trm_status status = trm_inputs_look(self, self->split_bytes / WHOLE_FILES_A_SPLIT, err);
+    trm_status status = trm_inputs_look(self, self->split_bytes / WHOLE_FILES_A_SPLIT, executors, err);
     if (status == TRM_OK)
         status = check_files(self, err);
     return status == TRM_OK ? cut(self, whole_tasks, exact_bytes ? 0 : TRM_PLAN_FILE_COST_BYTES, err)

@@ -7,8 +7,11 @@
  *              varint bytes · varint mtime in ns · varint inode · u32 checksum of its end ·
  *              u8 0, 1: whole, 2: in blocks } ·
  *   per task, unless there is no input { varint length in the concatenated files } ·
- *   per task that begins within a file in blocks { varint uncompressed offset } ·
+ *   per task that begins within a file in blocks { varint uncompressed offset; 2^64 - 1: unknown } ·
  *   u32 CRC-32C of everything before
+ *
+ * A plan has version 5 if some task needs a scan. Otherwise it has version 4, in which every task begins at a
+ * known offset, and in the last line of a record or directly after it.
  *
  * Of version 1 only the inputs are read:
  *
@@ -26,6 +29,7 @@
 
 #define PLAN_MAGIC 0x504d5254u /* "TRMP" */
 #define PLAN_VERSION 4u
+#define PLAN_VERSION_SCANNED 5u
 #define PATH_BYTES_MAX PATH_MAX
 #define PLAN_FILE_BYTES_MAX ((size_t)8 << 30)
 
@@ -47,7 +51,7 @@ void trm_plan_encode(const trm_plan *self, trm_writer *out)
 {
     size_t at = out->len;
     trm_put_u32(out, PLAN_MAGIC);
-    trm_put_u16(out, PLAN_VERSION);
+    trm_put_u16(out, self->scan_end ? PLAN_VERSION_SCANNED : PLAN_VERSION);
     trm_put_u8(out, (uint8_t)self->sources_count);
     trm_put_u8(out, (uint8_t)self->sides_count);
     for (uint32_t i = 0; i < self->sources_count + self->sides_count; i++) {
@@ -129,7 +133,15 @@ static bool begins_soundly(const trm_plan *self, uint32_t task)
            (form->form != TRM_FORM_BYTES || piece.offset % form->size == 0);
 }
 
-static trm_status decode_tasks(trm_plan *self, trm_reader *in, trm_err *err)
+static uint64_t decode_unpacked(unsigned version, trm_reader *in)
+{
+    uint64_t unpacked = trm_get_varint(in);
+    if (unpacked > INT64_MAX && (unpacked != TRM_UNPACKED_UNKNOWN || version != PLAN_VERSION_SCANNED))
+        trm_reader_fail(in);
+    return unpacked;
+}
+
+static trm_status decode_tasks(trm_plan *self, unsigned version, trm_reader *in, trm_err *err)
 {
     if (trm_plan_is_without_input(self))
         return TRM_OK;
@@ -159,8 +171,10 @@ static trm_status decode_tasks(trm_plan *self, trm_reader *in, trm_err *err)
         if (!begins_soundly(self, k))
             trm_reader_fail(in);
         else if (begins_in_blocks(self, k))
-            self->unpacked[k] = trm_get_varint_max(in, INT64_MAX);
+            self->unpacked[k] = decode_unpacked(version, in);
     }
+    if (version == PLAN_VERSION_SCANNED && trm_reader_ok(in))
+        trm_plan_find_scans(self);
     return TRM_OK;
 }
 
@@ -184,7 +198,7 @@ static void decode_sources(trm_plan *self, uint32_t *files, trm_reader *in)
     }
 }
 
-static trm_status decode_body(trm_plan *self, trm_reader *in, trm_err *err)
+static trm_status decode_body(trm_plan *self, unsigned version, trm_reader *in, trm_err *err)
 {
     uint32_t files = 0;
     decode_sources(self, &files, in);
@@ -193,9 +207,11 @@ static trm_status decode_body(trm_plan *self, trm_reader *in, trm_err *err)
     self->partitions = (uint32_t)trm_get_varint_max(in, TRM_PARTITIONS_MAX);
     if (!trm_reader_ok(in))
         return TRM_OK;
-    trm_status status = decode_files(self, files, PLAN_VERSION, in, err);
+    trm_status status = decode_files(self, files, version, in, err);
     if (status == TRM_OK && trm_reader_ok(in))
-        status = decode_tasks(self, in, err);
+        status = decode_tasks(self, version, in, err);
+    if (version == PLAN_VERSION_SCANNED && !self->scan_end)
+        trm_reader_fail(in);
     return status;
 }
 
@@ -223,12 +239,12 @@ static trm_status decode(trm_plan *self, const void *bytes, size_t len, unsigned
     if (trm_get_u32(&in) != PLAN_MAGIC)
         return trm_err_set(err, TRM_ECORRUPT, "not a valid plan");
     unsigned version = trm_get_u16(&in);
-    if (version != expected)
+    if (version != expected && (version != PLAN_VERSION_SCANNED || expected != PLAN_VERSION))
         return trm_err_set(err, TRM_EVERSION, "the plan has version %u; this program reads version %u",
                            version, expected);
-    trm_plan plan = {0};
+    trm_plan plan = {.crc = trm_load_u32((const uint8_t *)bytes + len - 4)};
     trm_status status =
-        version == 1 ? decode_inputs_of_version1(&plan, &in, err) : decode_body(&plan, &in, err);
+        version == 1 ? decode_inputs_of_version1(&plan, &in, err) : decode_body(&plan, version, &in, err);
     if (status == TRM_OK && !(version == 1 ? trm_reader_ok(&in) : trm_reader_done(&in)))
         status = trm_err_set(err, TRM_ECORRUPT, "a plan of %zu bytes is malformed", len);
     if (status != TRM_OK) {

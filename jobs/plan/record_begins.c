@@ -18,7 +18,6 @@
 typedef struct begins {
     const trm_plan *plan;
     uint64_t *begin;
-    uint64_t *lines; /* per task: newlines in its file before offset begin - 1 */
 } begins;
 
 /* A sequential reader of [at, end) of a file. */
@@ -57,16 +56,6 @@ static size_t read_on(window *self)
     return got > 0 ? (size_t)got : 0;
 }
 
-/* If the task starts inside a plain LINES or CSV file, sets *piece and returns the form; otherwise returns
- * NULL. */
-static const trm_record_form *place_of(const trm_plan *plan, uint32_t task, trm_piece *piece)
-{
-    const trm_record_form *form = &plan->source[trm_plan_source_of_task(plan, task)].form;
-    bool found = (form->form == TRM_FORM_LINES || form->form == TRM_FORM_CSV) &&
-                 trm_plan_pieces(plan, task, 0, piece, 1) && piece->offset && !piece->file->whole;
-    return found ? form : NULL;
-}
-
 /* ---- Lines -------------------------------------------------------------------------------------- */
 
 uint64_t trm_count_newlines(const uint8_t *bytes, size_t len)
@@ -84,37 +73,6 @@ uint64_t trm_count_newlines(const uint8_t *bytes, size_t len)
     for (; i < len; i++)
         count += bytes[i] == '\n';
     return count;
-}
-
-/* Counts the newlines between the previous task's start and this one's. */
-static trm_status count_before(void *context, uint32_t task, trm_err *err)
-{
-    const begins *self = context;
-    trm_piece piece, before;
-    const trm_record_form *form = task ? place_of(self->plan, task, &piece) : NULL;
-    if (!form || form->form != TRM_FORM_LINES || form->size == 1) /* every line begins a record of one line */
-        return TRM_OK;
-    bool follows = place_of(self->plan, task - 1, &before) && before.file == piece.file;
-    window *on = open_window(piece.file, follows ? before.offset - 1 : 0, piece.offset - 1);
-    if (!on)
-        return trm_err_set(err, TRM_ENOMEM, "no memory to look for records in input '%s'", piece.file->path);
-    for (size_t got; (got = read_on(on)) > 0;)
-        self->lines[task] += trm_count_newlines(on->bytes, got);
-    trm_status status = TRM_OK;
-    if (on->at < on->end) /* all later tasks would begin within records */
-        status = trm_err_set(err, TRM_EIO, "input '%s' cannot be read at byte %llu", piece.file->path,
-                             (unsigned long long)on->at);
-    close_window(on);
-    return status;
-}
-
-static uint64_t find_line(window *on, uint64_t newlines)
-{
-    for (size_t got; (got = read_on(on)) > 0;)
-        for (size_t i = 0; i < got; i++)
-            if (on->bytes[i] == '\n' && --newlines == 0)
-                return on->at - got + i + 1;
-    return on->end;
 }
 
 /* ---- CSV ------------------------------------------------------------------------------------------ */
@@ -166,43 +124,29 @@ static uint64_t find_row(window *on)
     return on->end;
 }
 
-/* ---- Both ------------------------------------------------------------------------------------------- */
-
 static trm_status find_begin(void *context, uint32_t task, trm_err *err)
 {
     const begins *self = context;
+    const trm_plan *plan = self->plan;
     trm_piece piece;
-    const trm_record_form *form = task ? place_of(self->plan, task, &piece) : NULL;
-    if (!form)
+    if (plan->source[trm_plan_source_of_task(plan, task)].form.form != TRM_FORM_CSV ||
+        !trm_plan_pieces(plan, task, 0, &piece, 1) || !piece.offset || piece.file->whole)
         return TRM_OK;
     window *on = open_window(piece.file, piece.offset - 1, piece.file->bytes);
     if (!on)
         return trm_err_set(err, TRM_ENOMEM, "no memory to look for records in input '%s'", piece.file->path);
-    uint64_t at = form->form == TRM_FORM_CSV ? find_row(on)
-                                             : find_line(on, form->size - self->lines[task] % form->size);
-    self->begin[task] = piece.file->begin + at;
+    self->begin[task] = piece.file->begin + find_row(on);
     close_window(on);
     return TRM_OK;
 }
 
 trm_status trm_record_begins_find(const trm_plan *plan, uint64_t *begin, trm_err *err)
 {
-    begins self = {.plan = plan, .begin = begin, .lines = calloc(plan->tasks, sizeof *self.lines)};
-    if (!self.lines)
-        return trm_err_set(err, TRM_ENOMEM, "no memory for a plan of %u tasks", plan->tasks);
-    trm_piece piece, before;
-    trm_status (*parallel)(uint32_t, trm_parallel_call *, void *, trm_err *) =
-        plan->bytes < LARGE_BYTES ? trm_parallel : trm_parallel_long;
-    trm_status status = parallel(plan->tasks, count_before, &self, err);
-    for (uint32_t task = 1; task < plan->tasks; task++)
-        if (self.lines[task - 1] && place_of(plan, task, &piece) && place_of(plan, task - 1, &before) &&
-            before.file == piece.file)
-            self.lines[task] += self.lines[task - 1];
-    if (status == TRM_OK)
-        status = parallel(plan->tasks, find_begin, &self, err);
+    begins self = {.plan = plan, .begin = begin};
+    trm_status status =
+        (plan->bytes < LARGE_BYTES ? trm_parallel : trm_parallel_long)(plan->tasks, find_begin, &self, err);
     for (uint32_t task = plan->tasks; task-- > 1;) /* a later start may find an earlier row */
         if (begin[task] > begin[task + 1])
             begin[task] = begin[task + 1];
-    free(self.lines);
     return status;
 }

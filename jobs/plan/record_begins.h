@@ -1,6 +1,4 @@
-/* Finds task boundaries in plain files whose records cannot be recognised from an arbitrary offset.
- *
- * For `lines`, several threads read the file once more and count the newlines before each boundary.
+/* Finds task boundaries in plain CSV files, whose rows cannot be recognised from an arbitrary offset.
  *
  * A CSV row may contain quoted newlines, so an offset is either inside or outside quotes. The scan follows
  * both interpretations, for each separator, until they all agree on the start of a row, usually after one or
@@ -15,8 +13,7 @@
 #define TRM_CSV_QUIET_BYTES (1u << 20)
 
 /* Moves each task that starts inside such a file to the first record boundary it can identify, or to the end
- * of the file. `begin` is a copy of plan->begin. Errors: TRM_ENOMEM, or TRM_EIO if it cannot count the
- * lines. */
+ * of the file. `begin` is a copy of plan->begin. Can fail with TRM_ENOMEM. */
 trm_status trm_record_begins_find(const trm_plan *plan, uint64_t *begin, trm_err *err);
 
 uint64_t trm_count_newlines(const uint8_t *bytes, size_t len);

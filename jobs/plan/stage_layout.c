@@ -32,6 +32,47 @@ static void read_stage(trm_stage *self, uint32_t stage)
     self->edge[self->edges++] = (trm_edge){.stage = (uint16_t)stage};
 }
 
+/* Returns the stage that completes the scan, or `count` if there is none. */
+static uint32_t find_scan(const trm_stages *stages)
+{
+    uint32_t stage = 0;
+    while (stages->tasks_of[TRM_STAGE_SCAN] && stages->at[stage].kind != TRM_STAGE_SCAN)
+        stage++;
+    return stages->tasks_of[TRM_STAGE_SCAN] ? stage + 1 : stages->count;
+}
+
+/* Whether a map of this job's files may need the scan. */
+static bool needs_scan(const trm_plan *plan, const trm_metadata_job *of)
+{
+    uint32_t end = of->files;
+    for (uint32_t i = 0; i < of->sources_count; i++)
+        end += !of->data[i];
+    return end > of->files && trm_plan_first_task(plan, of->files) < plan->scan_end &&
+           trm_plan_first_task(plan, end) > plan->scan_first;
+}
+
+/* One scan serves all jobs of a program, and all their runs. */
+static void add_scan(const layout *self)
+{
+    trm_stages *stages = self->stages;
+    uint32_t first = stages->count, begin = trm_stages_tasks(stages);
+    uint32_t tasks = self->plan->scan_end - self->plan->scan_first;
+    if (find_scan(stages) < first)
+        return;
+    uint32_t end = begin + (tasks < TRM_STAGE_SCANS_MAX ? tasks : TRM_STAGE_SCANS_MAX);
+    stages->at[stages->count++] =
+        (trm_stage){.kind = TRM_STAGE_SCAN, .begin = begin, .end = end, .partitions = 1};
+    stages->at[stages->count] = (trm_stage){.kind = TRM_STAGE_SCAN, .begin = end, .end = end + 1};
+    read_stage(&stages->at[stages->count++], first);
+    trm_stages_count_tasks(stages, first);
+}
+
+static void await_scan(const layout *self, trm_stage *stage)
+{
+    if (needs_scan(self->plan, &self->metadata->job[stage->job]))
+        read_stage(stage, find_scan(self->stages));
+}
+
 /* Adds a sorted job's sample and split stages, and returns whether it did. A single reduce needs none.
  * Sampling a task without input means running all of it, so this samples only one such task per partition (by
  * default, per executor). */
@@ -47,7 +88,7 @@ static bool add_split_points(const layout *self, const trm_stages_job *job)
     if (trm_plan_is_without_input(plan) && plan->partitions < samples)
         samples = plan->partitions;
     uint32_t sample = self->stages->count;
-    add(self, job, TRM_STAGE_SAMPLE, maps < samples ? maps : samples, 1);
+    await_scan(self, add(self, job, TRM_STAGE_SAMPLE, maps < samples ? maps : samples, 1));
     read_stage(add(self, job, TRM_STAGE_SPLIT, 1, 0), sample);
     return true;
 }
@@ -80,6 +121,8 @@ static uint32_t add_maps(const layout *self, const trm_stages_job *job)
             added->edge[added->edges++] = job->data[of->data[i] - 1];
         else if (has_split_points)
             read_stage(added, first - 1);
+        else
+            await_scan(self, added);
     }
     return first;
 }
@@ -161,14 +204,20 @@ bool trm_stages_add(trm_stages *self, const trm_plan *plan, const trm_metadata *
     const layout made = {.stages = self, .plan = plan, .metadata = metadata};
     uint32_t maps[TRM_JOBS_MAX], stages = self->count;
     uint64_t tasks = trm_stages_tasks(self);
+    bool scans = false;
     assert(count <= TRM_JOBS_MAX);
     for (uint32_t i = 0; i < count; i++) {
+        scans |= needs_scan(plan, &metadata->job[jobs[i].job]);
         stages += count_stages(&metadata->job[jobs[i].job]);
         tasks += count_tasks(&made, &metadata->job[jobs[i].job]);
     }
+    stages += scans ? 2 : 0;
+    tasks += scans ? TRM_STAGE_SCANS_MAX + 1 : 0;
     if (stages > TRM_STAGES_MAX || tasks > TRM_TASK_NUMBERS_MAX ||
         !trm_stages_reserve(self, stages - self->count))
         return false;
+    if (scans)
+        add_scan(&made);
     for (uint32_t i = 0; i < count; i++)
         add_sides(&made, &jobs[i]);
     uint32_t first = self->count;

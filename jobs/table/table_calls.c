@@ -15,8 +15,8 @@ static bool fits_plan(const trm_stages *stages, uint32_t stage, const trm_identi
                                                 : at->planned + tasks <= plan->tasks;
 }
 
-/* Checks that each new stage belongs to a new call, or is a side stage or the driver's next attempt, and that
- * stages which write parts come last. */
+/* Checks that each new stage belongs to a new call, or is a side or scan stage or the driver's next attempt,
+ * and that stages which write parts come last. */
 static bool is_in_order(const trm_stages *stages, uint32_t first_stage, uint32_t first_call, uint32_t calls,
                         const trm_identity *plan)
 {
@@ -24,7 +24,8 @@ static bool is_in_order(const trm_stages *stages, uint32_t first_stage, uint32_t
     for (uint32_t i = first_stage; i < stages->count; i++) {
         const trm_stage *at = &stages->at[i];
         bool drives = at->kind == TRM_STAGE_DRIVER;
-        bool leaves_parts = trm_stage_leaves_parts(at), aside = at->kind == TRM_STAGE_SIDE;
+        bool leaves_parts = trm_stage_leaves_parts(at),
+             aside = at->kind == TRM_STAGE_SIDE || at->kind == TRM_STAGE_SCAN;
         const trm_stage *awaited = drives && at->edges ? &stages->at[at->edge[0].stage] : NULL;
         in_order &= drives ? i + 1 == stages->count
                            : at->call <= calls && (aside ? !at->call : at->call > first_call) &&

@@ -74,8 +74,8 @@ typedef struct trm_working {
 } trm_working;
 
 typedef struct trm_progress {
-    const char *phase; /* "starting", "sampling", "mapping", "reducing", "sharing" (side data), "deciding" (a
-                          driver), "publishing", "ending", "ended" */
+    const char *phase; /* "starting", "scanning", "sampling", "mapping", "reducing", "sharing" (side data),
+                          "deciding" (a driver), "publishing", "ending", "ended" */
     const char *job;   /* the job that the driver is running now; else NULL */
     uint32_t calls;    /* the driver's finished calls */
     trm_stage_progress of[TRM_STAGE_KINDS]; /* sums per stage kind; with a driver, for its last calls */

@@ -25,6 +25,7 @@ const char *trm_overview_phase(const trm_turn *turn)
            : kind == TRM_STAGE_REDUCE ? "reducing"
            : kind == TRM_STAGE_MAP    ? "mapping"
            : kind == TRM_STAGE_SIDE   ? "sharing"
+           : kind == TRM_STAGE_SCAN   ? "scanning"
                                       : "sampling";
 }
 

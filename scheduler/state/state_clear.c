@@ -20,6 +20,7 @@ trm_status trm_state_path(char out[TRM_FS_PATH_BYTES_MAX], const char *dir, cons
 static const char *const state_names[] = {TRM_IDENTITY_NAME,
                                           TRM_LOG_NAME,
                                           "plan",
+                                          TRM_STARTS_NAME,
                                           "attempts",
                                           TRM_EVENTS_NAME,
                                           TRM_STDERR_NAME,
@@ -52,10 +53,19 @@ static bool is_split_points_name(const char *name)
            strspn(name + sizeof prefix - 1, "0123456789abcdef") == 8;
 }
 
+/* task-starts.RANDOM.new */
+static bool is_new_starts_name(const char *name)
+{
+    static const char prefix[] = TRM_STARTS_NAME ".";
+    const char *rest = strncmp(name, prefix, sizeof prefix - 1) == 0 ? name + sizeof prefix - 1 : "";
+    return strcmp(rest + strspn(rest, "0123456789."), "new") == 0;
+}
+
 /* Files of split points are named by their checksums, and those of side data by their tasks. */
 static bool has_number(const char *name)
 {
-    return is_split_points_name(name) || trm_state_is_side_name(name) || trm_is_crash_name(name);
+    return is_split_points_name(name) || trm_state_is_side_name(name) || trm_is_crash_name(name) ||
+           is_new_starts_name(name);
 }
 
 trm_status trm_state_clear(trm_fs *fs, const char *dir, trm_err *err)

@@ -1,12 +1,13 @@
 #!/bin/sh
-# The shuffle between hosts, as counts and ratios: bench_shuffle.sh [link | share | auto | balance]…
+# The shuffle between hosts, as counts and ratios: bench_shuffle.sh [link | share | auto | balance | plan]…
 #
 #   link      8 hosts at 10 Mbit/s each: time and bytes over those needed, leader changes, lost outputs
 #   share     2 hosts at 100 Mbit/s: the share of the link that the job uses, start-up included
 #   auto      2 hosts at 40 Mbit/s: the bytes that `--compress auto` sends, over those of zlib
 #   balance   one host: the largest part of a sort over the mean
+#   plan      one host: the share of an input that rank 0 reads, by the bytes that the kernel counts for its process
 #
-# Hosts are network namespaces that this script makes and removes, so all but `balance` need root, `ip`, `tc` and
+# Hosts are network namespaces that this script makes and removes, so the first three need root, `ip`, `tc` and
 # Open MPI 4. Run it in the build directory, or as `BENCH_ONLY=shuffle make bench`.
 set -u
 builddir=$(cd "${builddir:-.}" && pwd)
@@ -121,15 +122,50 @@ section_balance() {
     echo "terasort, a key with half the data, 16 partitions: largest part over the mean $(largest_over_mean 16)"
 }
 
+# rank_0_share NAME FILE [OPTION…]. The first map notes what its rank has read by then: the input, but also libraries,
+# /proc and /sys. So the same job on a single record is subtracted.
+rank_0_share() {
+    name=$1 file=$2
+    shift 2
+    for input in "$work/one" "$file"; do
+        rm -rf "$work/first"
+        least=${bytes:-0}
+        run "$trireme" run "$@" --map "sh '$work/note-reads'" "$input"
+        bytes=$(sed -n 's/^rchar: //p' "$work/first/io")
+    done
+    size=$(wc -c <"$file")
+    echo "$name, $((size / 1000000)) MB in $(grep -c '"task","stage":"map"' "$out/.trireme/events.jsonl") maps:" \
+        "rank 0 reads $(ratio $((100 * (bytes - least))) "$size")%"
+}
+
+section_plan() {
+    cat >"$work/note-reads" <<NOTE
+if mkdir '$work/first' 2>/dev/null; then
+    until grep -qs '"leader_pid"' '$out/.trireme/status.json'; do sleep 0.1; done
+    cat "/proc/\$(sed -n 's/.*"leader_pid": *\([0-9]*\).*/\1/p' '$out/.trireme/status.json')/io" >'$work/first/io'
+fi
+cat >/dev/null
+NOTE
+    awk 'BEGIN { for (i = 0; i < 1000000; i++) printf "@%d\n%.15f%.15f\n+\n%.15f%.15f\n", i, rand(), rand(), rand(), rand() }' \
+        >"$work/reads"
+    head -4 "$work/reads" >"$work/one"
+    run "$trireme" run --gzip grep -p pattern=. "$work/reads"
+    cat "$out"/part-* >"$work/reads.gz"
+    rank_0_share FASTQ "$work/reads" --records lines:4
+    rank_0_share BGZF "$work/reads.gz"
+    rank_0_share 'BGZF FASTQ' "$work/reads.gz" --records lines:4
+}
+
 no_hosts() { echo "$section: skipped: cannot make hosts: $(head -1 "$work/err")"; }
 
-[ $# -gt 0 ] || set -- link share auto balance
+[ $# -gt 0 ] || set -- link share auto balance plan
 for section; do
     case $section in
     link) if hosts_start 8 10 2>"$work/err"; then section_link; else no_hosts; fi ;;
     share) if hosts_start 2 100 2>"$work/err"; then section_share; else no_hosts; fi ;;
     auto) if hosts_start 2 40 2>"$work/err"; then section_auto; else no_hosts; fi ;;
     balance) section_balance ;;
-    *) echo "no section '$section': there are link, share, auto and balance" >&2; exit 2 ;;
+    plan) section_plan ;;
+    *) echo "no section '$section': there are link, share, auto, balance and plan" >&2; exit 2 ;;
     esac
 done

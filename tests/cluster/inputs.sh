@@ -149,6 +149,29 @@ run_job 'an empty result' 0 -n 1 grep -p pattern=nothing "$work/d/in" -o "$work/
 rm -rf "$work/out"
 run_job 'a sort of nothing' 0 -n 2 terasort "$work/none" -o "$work/out" && result 'a sort of nothing' ''
 
+# ---- Inputs that are scanned -----------------------------------------------------------------------------
+
+scans() { grep -c '"event":"task","stage":"scan"' "$work/out/.trireme/events.jsonl"; }
+rm -rf "$work/out"
+awk 'BEGIN { for (i = 0; i < 60000; i++) printf "%d\t%d\n", i, i % 7 + 60000 }' >"$in/edges"
+run_job 'BGZF is written' 0 -n 1 --gzip grep -p pattern=. "$in/edges" -o "$work/bgzf"
+name='a driver reads BGZF in many tasks'
+run_job "$name" 0 -n 3 --executors 1 --split-size 20K components "$work/bgzf" -o "$work/out" && {
+    [ "$(scans)" -gt 3 ] && [ "$(parts "$work/out" | awk '$2 == ($1 % 60000) % 7' | wc -l)" = 60007 ] && pass "$name" ||
+        fail "$name" 'no scan, or another result'
+}
+
+name='a job that is resumed does not scan again'
+rm -rf "$work/out" "$gate" "$gate.waiting"
+set -- -n 1 --executors 1 --records lines:3 --split-size 20K "$work/bgzf" -o "$work/out" \
+    --map "[ -e '$gate' ] || { : >'$gate.waiting'; exit 1; }; paste - - -"
+if run_job "$name" 1 "$@" && before=$(scans) && : >"$gate" && run_job "$name" 0 "$@"; then
+    parts "$work/out" >"$work/got"
+    [ -e "$gate.waiting" ] && [ "$(scans)" = "$before" ] && paste - - - <"$in/edges" | cmp -s - "$work/got" && pass "$name" ||
+        fail "$name" 'it scans again, or has another result'
+fi
+
+[ -n "${TRM_TEST_FULL:-}" ] || finish
 name='more than 100,000 parts'
 plain_file_system
 rm -rf "$work/out"

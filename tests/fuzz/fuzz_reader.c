@@ -8,7 +8,7 @@
 
 #include "jobs/plan/record_begins.h"
 #include "tests/support/pack.h"
-#include "workers/task/reader.h"
+#include "tests/support/scanned.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -145,7 +145,8 @@ static void read_all(const trm_plan *plan, size_t buffer_bytes, const uint8_t *t
     trm_record_reader reader;
     trm_record_reader_init(&reader, LINE_MAX_BYTES, 1 << 16, 1 << 20);
     reader.buffer_bytes = buffer_bytes;
-    trm_status status = TRM_EOF;
+    trm_status status = scan_for(&reader, plan, NULL);
+    status = status == TRM_OK ? TRM_EOF : status;
     size_t at = 0;
     for (uint32_t task = 0; task < plan->tasks && status == TRM_EOF; task++)
         status = read_task(&reader, plan, task, text, len, &at);

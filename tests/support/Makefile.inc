@@ -30,6 +30,7 @@ libtrm_support_la_SOURCES += tests/support/pack.c tests/support/pack.h
 libtrm_support_la_LIBADD = $(ZLIB_LIBS) $(format_libs)
 libtrm_support_la_SOURCES += tests/support/linear.c tests/support/linear.h
 libtrm_support_la_SOURCES += tests/support/paxos_codec.c tests/support/paxos_codec.h
+libtrm_support_la_SOURCES += tests/support/scanned.h
 libtrm_support_la_SOURCES += tests/support/whole_job.c tests/support/whole_job.h
 libtrm_support_la_SOURCES += tests/simulation/scenario.h tests/simulation/scenario_expect.c
 libtrm_support_la_SOURCES += tests/simulation/scenario_log.c tests/simulation/scenario_network.c

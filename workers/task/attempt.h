@@ -86,6 +86,7 @@ trm_status trm_sample_task_run(trm_executor_env *env, const trm_order *order, tr
                                trm_err *err);
 trm_status trm_split_task_run(trm_executor_env *env, const trm_order *order, trm_report *report,
                               trm_err *err);
+trm_status trm_scan_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err);
 trm_status trm_side_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err);
 trm_status trm_driver_task_run(trm_executor_env *env, const trm_order *order, trm_report *report,
                                trm_err *err);

@@ -23,8 +23,8 @@
 #define EXIT_POLL_MS 100 /* a process that the driver has started may keep its output open */
 /* An attempt that has added this many stages waits for them, so that its request stays small. */
 #define NEW_STAGES_MAX 256u
-/* The last call may exceed that, and the jobs that write files follow. */
-#define NEW_STAGES_ROOM (NEW_STAGES_MAX + 2 * (TRM_STAGES_JOBS_MAX + TRM_JOBS_MAX * TRM_SIDES_MAX))
+/* The last call may exceed that, and the jobs that write files follow; the scan has two stages. */
+#define NEW_STAGES_ROOM (NEW_STAGES_MAX + 2 + 2 * (TRM_STAGES_JOBS_MAX + TRM_JOBS_MAX * TRM_SIDES_MAX))
 
 struct trm_driver {
     trm_attempt *attempt;

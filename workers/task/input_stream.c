@@ -29,11 +29,11 @@ static trm_status refuse_shrunk(const trm_plan_file *file, uint64_t bytes, trm_e
                        file->path, (unsigned long long)file->bytes, (unsigned long long)bytes);
 }
 
-/* Reads stored bytes without decompressing. *got is short only at the file size recorded in the plan. */
+/* Reads stored bytes without decompressing. *got is short only at self->end. */
 static trm_status read_stored(void *context, void *out, size_t room, size_t *got, trm_err *err)
 {
     trm_input_stream *self = context;
-    uint64_t left = self->file->bytes - self->at, begun_ns = trm_clock_now_ns();
+    uint64_t left = self->end - self->at, begun_ns = trm_clock_now_ns();
     size_t want = room < left ? room : (size_t)left, done = 0;
     while (done < want) {
         TRM_FILE_CALL("read", self->file->path);
@@ -78,6 +78,7 @@ trm_status trm_input_stream_open(trm_input_stream *self, const trm_piece *piece,
     self->fd = fd;
     self->file = file;
     self->at = offset;
+    self->end = file->bytes;
     self->compression = TRM_PLAIN;
     trm_status status = trm_input_file_check(file, fd, err);
     if (status == TRM_OK && file->whole)

@@ -14,8 +14,9 @@ typedef struct trm_input_stream {
     int fd;
     trm_compression compression; /* detected from the first bytes, not the name */
     uint64_t at;                 /* file offset of the next stored byte */
-    trm_decoder *decoder;        /* NULL until it is needed, kept until destroy */
-    uint64_t memory_bytes;       /* the decoder's memory limit; set by the caller */
+    uint64_t end; /* where reading stops: the planned size, unless the caller lowers it after opening */
+    trm_decoder *decoder;  /* NULL until it is needed, kept until destroy */
+    uint64_t memory_bytes; /* the decoder's memory limit; set by the caller */
 } trm_input_stream;
 
 /* Opens the file of `piece` (borrowed) at `offset`, which for a compressed file must be the start of the

@@ -273,15 +273,17 @@ void trm_record_reader_leave_place(trm_record_reader *self)
 
 /* Moves `at` to the first line that starts in or after the piece. The stream was opened one byte before the
  * piece, in case the piece starts right after a newline. A block-compressed file is opened at the block
- * instead, and a line that starts exactly there belongs to the previous piece. */
-static trm_status skip_line(trm_record_reader *self, trm_err *err)
+ * instead, and a line that starts exactly there belongs to the previous piece. Skips `lines` more. */
+static trm_status skip_line(trm_record_reader *self, uint32_t lines, trm_err *err)
 {
     for (;;) {
         char *newline = memchr(self->at, '\n', (size_t)(self->end - self->at));
         self->at = newline ? newline + 1 : self->end;
-        if (newline || self->ended || position(self, self->at) >= piece_end(self))
+        if ((newline ? !lines-- : self->ended) || position(self, self->at) >= piece_end(self))
             return TRM_OK;
-        uint64_t skipped = position(self, self->at) - self->from;
+        if (newline)
+            continue;
+        uint64_t skipped = has_lines(self) ? position(self, self->at) - self->from : 0;
         if (skipped > self->line_bytes_max && skipped > TRM_LINE_BYTES_DEFAULT) /* its own task fails too */
             return too_large(self, self->line_bytes_max, "--line-max", err);
         trm_status status = refill(self, err);
@@ -370,7 +372,8 @@ static trm_status open_piece(trm_record_reader *self, trm_err *err)
 {
     const trm_piece *piece = piece_of(self);
     bool begins = self->form->form == TRM_FORM_BEGIN || self->form->form == TRM_FORM_END;
-    bool blocks = piece->file->blocks, skip = (has_lines(self) || begins || blocks) && piece->offset > 0;
+    bool lines = has_lines(self) || self->form->form == TRM_FORM_LINES;
+    bool blocks = piece->file->blocks, skip = (lines || begins) && piece->offset > 0;
     uint64_t at = piece->offset - (skip && !blocks), from = blocks ? piece->unpacked : at;
     say_place(self, piece->file->path, from + skip);
     trm_status status = read_head(self, piece->file, err);
@@ -391,7 +394,7 @@ static trm_status open_piece(trm_record_reader *self, trm_err *err)
     if (!self->buffer)
         status = grow(self, self->buffer_bytes, err);
     if (status == TRM_OK && skip) {
-        status = begins ? skip_to_begin(self, err) : skip_line(self, err);
+        status = begins ? skip_to_begin(self, err) : skip_line(self, piece->lines, err);
         self->from = position(self, self->at);
     }
     if (status == TRM_OK)
@@ -404,7 +407,8 @@ static unsigned list_pieces(trm_record_reader *self)
 {
     const trm_plan *plan = self->plan;
     if (self->task != TRM_READER_ALL)
-        return trm_plan_pieces(plan, self->task, self->pieces_before, self->ahead, TRM_READER_PIECES);
+        return trm_plan_pieces_between(plan, self->task, self->starts, self->pieces_before, self->ahead,
+                                       TRM_READER_PIECES);
     uint32_t file = trm_plan_first_file(plan, self->source) + self->pieces_before;
     unsigned count = 0;
     for (; file < plan->source[self->source].files_end && count < TRM_READER_PIECES; file++)
@@ -412,9 +416,24 @@ static unsigned list_pieces(trm_record_reader *self)
     return count;
 }
 
+static trm_status take_starts(trm_record_reader *self, trm_err *err)
+{
+    trm_piece piece;
+    if (trm_plan_needs_scan(self->plan, self->task, &piece) ||
+        trm_plan_needs_scan(self->plan, self->task + 1, &piece))
+        return self->find_starts(self->starts_context, self->task, self->starts, err);
+    self->starts[0] = trm_plan_start(self->plan, self->task);
+    self->starts[1] = trm_plan_start(self->plan, self->task + 1);
+    return TRM_OK;
+}
+
 /* Opens the next piece that can hold a record. Returns TRM_EOF if there is none. */
 static trm_status next_piece(trm_record_reader *self, trm_err *err)
 {
+    bool is_first = self->task != TRM_READER_ALL && !self->pieces && !self->pieces_before;
+    trm_status status = is_first ? take_starts(self, err) : TRM_OK;
+    if (status != TRM_OK)
+        return status;
     for (;;) {
         if (self->piece == self->pieces) {
             self->pieces_before += self->pieces;

@@ -22,6 +22,9 @@
 #define TRM_READER_PLACE_BYTES (16u * 1024u)
 #define TRM_READER_ALL UINT32_MAX
 
+/* Gets the true starts of `task` and of the next one, for a plan that needs a scan. */
+typedef trm_status trm_starts_finder(void *context, uint32_t task, trm_task_start starts[2], trm_err *err);
+
 typedef struct trm_record_reader {
     /* Hot fields, used for every record. */
     char *at, *end;    /* the unread part of the buffer */
@@ -37,6 +40,8 @@ typedef struct trm_record_reader {
     bool drops_cr;      /* TRM_READ_CRLF */
     trm_file_head head; /* of `file`; all zero unless its source has fields or skips lines */
     trm_text_rules rules[TRM_SOURCES_MAX + TRM_SIDES_MAX]; /* by source; the caller sets them before begin */
+    trm_starts_finder *find_starts;                        /* likewise, if the plan needs a scan */
+    void *starts_context;
 
     /* Private. */
     char *buffer;
@@ -52,6 +57,7 @@ typedef struct trm_record_reader {
     char lent_byte;                        /* the original value of *lent */
     char nothing[TRM_PAD_BYTES + 1];       /* the record of a task without input */
     unsigned piece, pieces, pieces_before; /* index in `ahead`; its count; pieces before it */
+    trm_task_start starts[2];              /* set with the first pieces */
     trm_piece ahead[TRM_READER_PIECES];
     bool opened;               /* ahead[piece] is being read */
     bool ended;                /* the stream has no more bytes */

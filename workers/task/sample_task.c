@@ -1,50 +1,20 @@
 /* Samples map output keys, from which a range-partitioned job chooses its split points. It reads records
  * at many offsets, because one offset is not representative if the input is already sorted. The keys are
  * written as a run with one partition; each value is the key's weight, a u32. */
-#include "workers/runs/run_store.h"
-#include "workers/runs/run_writer.h"
-#include "workers/task/task_context.h"
-
-#include <limits.h>
+#include "workers/task/small_runs.h"
 
 static trm_status put_keys(trm_attempt *self, trm_run_writer *writer)
 {
     trm_reader in;
     uint8_t weight[4];
     trm_store_u32(weight, trm_sample_weight(self));
-    trm_status status = trm_run_writer_segment(writer, 0, 0, false, &self->err);
+    trm_status status = TRM_OK;
     trm_reader_init(&in, self->sample.keys.data, self->sample.keys.len);
     while (status == TRM_OK && trm_reader_left(&in)) {
         size_t len;
         const uint8_t *key = trm_get_blob(&in, TRM_KEY_BYTES_MAX, &len);
         status = trm_run_writer_put(writer, key, len, weight, sizeof weight, &self->err);
     }
-    return status;
-}
-
-static trm_status write_run(trm_attempt *self, trm_report *report)
-{
-    const trm_executor_env *env = self->env;
-    char path[PATH_MAX];
-    trm_run_writer *writer;
-    trm_run_totals totals;
-    if (!self->sample.keys.len)
-        return TRM_OK;
-    if (trm_run_name(env->run_store, env->epoch, self->order.task, self->order.attempt, path, sizeof path) !=
-        TRM_OK)
-        return trm_err_set(&self->err, TRM_ELIMIT, "the path of the run store is too long: %s",
-                           env->run_store);
-    trm_status status = trm_run_writer_create(&writer, env->fs, NULL, NULL, &self->err);
-    if (status != TRM_OK)
-        return status;
-    status = trm_run_writer_open(writer, path, self->order.task, self->order.attempt, 1, &self->err);
-    if (status == TRM_OK)
-        status = put_keys(self, writer);
-    if (status == TRM_OK)
-        status = trm_run_writer_finish(writer, &totals, &self->err);
-    if (status == TRM_OK)
-        report->output[0] = (trm_output_file){.bytes = totals.file_bytes, .records = totals.records};
-    trm_run_writer_destroy(writer);
     return status;
 }
 
@@ -62,8 +32,8 @@ trm_status trm_sample_task_run(trm_executor_env *env, const trm_order *order, tr
     self->mode = TRM_EMIT_ENDED;
     if (status == TRM_OK && !trm_writer_ok(&self->sample.keys))
         status = trm_err_set(&self->err, TRM_ENOMEM, "no memory for a sample of keys");
-    if (status == TRM_OK)
-        status = write_run(self, report);
+    if (status == TRM_OK && self->sample.keys.len)
+        status = trm_small_run_write(self, report, put_keys);
     status = trm_attempt_end(self, status, report, err);
     memset(&report->counters, 0, sizeof report->counters);
     report->totals_len = 0;

@@ -2,11 +2,8 @@
  * state directory and the log holds their checksum, because map outputs made with different split points
  * cannot be reduced together. */
 #include "jobs/model/split_points.h"
-#include "workers/runs/reduce_inputs.h"
-#include "workers/runs/run_reader.h"
-#include "workers/task/task_context.h"
+#include "workers/task/small_runs.h"
 
-#include <limits.h>
 #include <stdlib.h>
 
 typedef struct sampled {
@@ -29,41 +26,14 @@ static int compare_keys(const void *a, const void *b)
 
 /* ---- Reading -------------------------------------------------------------------------------- */
 
-static trm_status read_records(samples *out, const trm_segment_at *at, trm_file *file,
-                               trm_block_reader *blocks, trm_err *err)
+static void take_key(void *context, const trm_segment_reader *pair)
 {
-    trm_segment_reader reader;
-    size_t bytes = trm_segment_buffer_bytes(&at->segment);
-    uint8_t *buffer = malloc(bytes);
-    if (!buffer)
-        return trm_err_set(err, TRM_ENOMEM, "no memory for the sampled keys");
-    trm_segment_reader_init(&reader, at, file, blocks, buffer, bytes);
-    trm_status status;
-    while ((status = trm_segment_next(&reader, err)) == TRM_OK) {
-        trm_put_blob(&out->bytes, reader.key, reader.key_len);
-        uint32_t weight = reader.value_len == 4 ? trm_load_u32(reader.value) : 1; /* 0.1.0 wrote none */
-        trm_put_varint(&out->bytes, weight);
-        out->weight += weight;
-        out->count++;
-    }
-    free(buffer);
-    return status == TRM_EOF ? TRM_OK : status;
-}
-
-static trm_status read_segment(samples *out, trm_fs *fs, const trm_segment_at *at, trm_err *err)
-{
-    trm_block_reader blocks;
-    trm_file *file;
-    trm_status status = trm_block_reader_init(&blocks, NULL, NULL, err);
-    if (status != TRM_OK)
-        return status;
-    status = fs->ops->open(fs, at->path, TRM_FS_READ, &file, err);
-    if (status == TRM_OK) {
-        status = read_records(out, at, file, &blocks, err);
-        fs->ops->close(file);
-    }
-    trm_block_reader_close(&blocks);
-    return status;
+    samples *self = context;
+    uint32_t weight = pair->value_len == 4 ? trm_load_u32(pair->value) : 1; /* 0.1.0 wrote none */
+    trm_put_blob(&self->bytes, pair->key, pair->key_len);
+    trm_put_varint(&self->bytes, weight);
+    self->weight += weight;
+    self->count++;
 }
 
 static trm_status sort_keys(samples *self, trm_err *err)
@@ -130,15 +100,10 @@ static trm_status save(const samples *from, const trm_attempt *self, trm_report 
 
 /* ---- The task ------------------------------------------------------------------------------------ */
 
-static trm_status split(trm_attempt *self, const trm_reduce_inputs *inputs, trm_report *report)
+static trm_status split(trm_attempt *self, trm_report *report)
 {
     samples all = {.count = 0};
-    trm_status status = TRM_OK;
-    for (size_t i = 0; i < inputs->count && status == TRM_OK; i++) {
-        status = read_segment(&all, self->env->fs, &inputs->segments[i], &self->err);
-        if (status == TRM_ELOST || status == TRM_ECORRUPT)
-            trm_attempt_lose_input(self, inputs, &inputs->segments[i]);
-    }
+    trm_status status = trm_small_runs_read(self, report, take_key, &all);
     if (status == TRM_OK)
         status = sort_keys(&all, &self->err);
     if (status == TRM_OK)
@@ -151,13 +116,8 @@ static trm_status split(trm_attempt *self, const trm_reduce_inputs *inputs, trm_
 trm_status trm_split_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
 {
     trm_attempt *self;
-    trm_reduce_inputs inputs;
     trm_status status = trm_attempt_begin(&self, env, order, err);
     if (status != TRM_OK)
         return status;
-    status = trm_attempt_open_inputs(self, &inputs);
-    if (status == TRM_OK)
-        status = split(self, &inputs, report);
-    trm_attempt_close_inputs(self, &inputs, status, report);
-    return trm_attempt_end(self, status, report, err);
+    return trm_attempt_end(self, split(self, report), report, err);
 }

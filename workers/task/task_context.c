@@ -1,6 +1,7 @@
 #include "workers/runs/run_store.h"
 #include "workers/task/task_context.h"
 
+#include "jobs/plan/starts.h"
 #include "runtime/base/clock.h"
 
 #include <assert.h>
@@ -82,6 +83,12 @@ static void destroy(trm_attempt *self)
     free(self);
 }
 
+static trm_status find_starts(void *context, uint32_t task, trm_task_start starts[2], trm_err *err)
+{
+    const trm_executor_env *env = context;
+    return trm_starts_load(starts, env->plan, task, env->fs, env->spec->state_dir, err);
+}
+
 _Static_assert(_Alignof(trm_attempt) <= _Alignof(max_align_t), "it comes from calloc");
 
 static trm_status create(trm_executor_env *env, trm_err *err)
@@ -97,6 +104,8 @@ static trm_status create(trm_executor_env *env, trm_err *err)
     trm_record_reader_init(&self->reader,
                            spec->line_bytes_max ? spec->line_bytes_max : TRM_LINE_BYTES_DEFAULT,
                            record_bytes_max(env), record_share(env));
+    self->reader.find_starts = find_starts;
+    self->reader.starts_context = env;
     /* Totals are encoded when the output is finished, and nothing may fail then. */
     if (!self->rooms || !self->totals || !trm_writer_extend(&self->totals_out, TRM_TOTALS_BYTES_MAX)) {
         destroy(self);

@@ -23,6 +23,8 @@ trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_repor
         break;
     case TRM_STAGE_SIDE:
         return trm_side_task_run(env, order, report, err);
+    case TRM_STAGE_SCAN:
+        return trm_scan_task_run(env, order, report, err);
     case TRM_STAGE_DRIVER:
         return trm_driver_task_run(env, order, report, err);
     }

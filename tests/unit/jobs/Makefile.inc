@@ -21,7 +21,6 @@ tests_unit_jobs_test_table_history_LDFLAGS = $(nth_call_ldflags)
 jobs_tests += tests/unit/jobs/test_wire
 jobs_tests += tests/unit/jobs/test_total
 jobs_tests += tests/unit/jobs/test_plan
-tests_unit_jobs_test_plan_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_input_file_read
 jobs_tests += tests/unit/jobs/test_metadata
 
 unit_tests += $(jobs_tests)

@@ -106,7 +106,7 @@ static void check_source(const trm_plan *plan, uint32_t source)
                 assert_int_equal(trm_plan_source_of_file(plan, file), source);
                 assert_ptr_equal(pieces[i].file, at);
                 assert_int_equal(pieces[i].offset, offset);
-                if ((at->whole && !at->blocks) || form->form == TRM_FORM_FILE || form->form == TRM_FORM_LINES)
+                if ((at->whole && !at->blocks) || form->form == TRM_FORM_FILE)
                     assert_int_equal(pieces[i].bytes, at->bytes);
                 if (form->form == TRM_FORM_BYTES)
                     assert_int_equal(pieces[i].bytes % form->size, 0);
@@ -747,38 +747,6 @@ static void many_sources_in_one_plan(void **state)
     }
 }
 
-static int reads_left = -1; /* before the one that fails */
-
-ssize_t __wrap_trm_input_file_read(int fd, void *out, size_t bytes, uint64_t offset);
-ssize_t __real_trm_input_file_read(int fd, void *out, size_t bytes, uint64_t offset);
-ssize_t __wrap_trm_input_file_read(int fd, void *out, size_t bytes, uint64_t offset)
-{
-    if (__atomic_fetch_sub(&reads_left, 1, __ATOMIC_RELAXED) != 0)
-        return __real_trm_input_file_read(fd, out, bytes, offset);
-    errno = EIO;
-    return -1;
-}
-
-/* Later launches use the same plan, so a wrong cut would outlast the failure of the file server. */
-static void a_failed_read_cuts_no_record(void **state)
-{
-    static const trm_metadata four_lines = {ONE_SOURCE(TRM_FORM_LINES, 4)};
-    temp_tree_text(&tree, "f", "1\n2\n3\n4\n1\n2\n3\n4\n1\n2\n3\n4\n1\n2\n3\n4\n1\n2\n3\n4\n");
-    for (int bad = 0; reads_left < 0; bad++) {
-        trm_plan plan;
-        trm_err err;
-        reads_left = bad;
-        if (build_one(&plan, &four_lines, 7, &err, kept("f")) != TRM_OK) {
-            assert_true(reads_left < 0 && strstr(err.text, "/f' cannot be read"));
-            continue;
-        }
-        for (uint32_t task = 0; task < plan.tasks; task++)
-            assert_int_equal(plan.begin[task] % 8, 0);
-        trm_plan_close(&plan);
-    }
-    reads_left = -1;
-}
-
 /* A file that takes no room on the disk. */
 static char *sparse_file(const char *name, uint64_t bytes)
 {
@@ -915,8 +883,7 @@ static void a_plan_is_saved_and_loaded(void **state)
     trm_plan_close(&back);
 }
 
-/* Tasks of files in BGZF begin with a block, in every source and beside other files, and are saved as they
- * are. */
+/* Tasks that begin in BGZF need a scan, in every source and beside other files, and are saved as they are. */
 static void files_in_blocks_are_cut(void **state)
 {
     uint8_t packed[1024];
@@ -941,10 +908,7 @@ static void files_in_blocks_are_cut(void **state)
         for (uint32_t task = 0; task < plan.tasks; task++) {
             trm_piece piece;
             assert_int_equal(trm_plan_pieces(&plan, task, 0, &piece, 1), 1);
-            if (piece.offset && piece.file->blocks) {
-                assert_memory_equal(packed + piece.offset, packed, 16);
-                assert_true(piece.unpacked % TRM_TEST_BLOCK_BYTES == 0 || piece.unpacked == 19);
-            }
+            assert_int_equal(trm_plan_needs_scan(&plan, task, &piece), piece.offset && piece.file->blocks);
         }
         trm_writer out, again;
         trm_writer_init(&out);
@@ -952,6 +916,7 @@ static void files_in_blocks_are_cut(void **state)
         trm_plan_encode(&plan, &out);
         assert_int_equal(trm_plan_decode(&back, out.data, out.len, &err), TRM_OK);
         expect_same(&plan, &back);
+        assert_true(back.scan_first == plan.scan_first && back.scan_end == plan.scan_end);
         trm_plan_encode(&back, &again);
         assert_int_equal(out.len, again.len);
         assert_memory_equal(out.data, again.data, out.len);
@@ -1015,7 +980,6 @@ int main(void)
         IN_TREE(gzip_is_known_by_content),
         IN_TREE(every_layout_is_covered_once),
         IN_TREE(many_sources_in_one_plan),
-        IN_TREE(a_failed_read_cuts_no_record),
         IN_TREE(split_size_is_chosen),
         IN_TREE(absurd_numbers_are_refused),
         IN_TREE(a_plan_is_saved_and_loaded),

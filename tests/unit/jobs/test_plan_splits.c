@@ -7,10 +7,11 @@
 #include "jobs/model/split_points.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
-#include "runtime/os/parallel.h"
 #include "tests/support/pack.h"
 #include "tests/support/one_failure.h"
 #include "tests/support/temp_tree.h"
+
+#include <fcntl.h>
 
 #define MIB (1ull << 20)
 
@@ -119,17 +120,11 @@ static void which_records_are_split(void **state)
     metadata.source[0].form = (trm_record_form){TRM_FORM_BYTES, (uint32_t)len + 1, ""};
     assert_int_equal(tasks_of(1, 30), 1); /* the compressed size says nothing of the records */
     metadata.source[0].form = (trm_record_form){TRM_FORM_LINES, 2, ""};
-    /* The planner does not decompress many files to count their lines. */
-    assert_int_equal(tasks_of(TRM_PARALLEL_THREADS_MAX + 1, 30), TRM_PARALLEL_THREADS_MAX + 1);
-    /* The count begins again in each file. */
-    assert_true(tasks_of(3, 50) > 3);
-    for (uint32_t task = 0; task < plan.tasks; task++)
-        if (plan.begin[task] % len)
-            assert_true(plan.unpacked[task] <= 21 && plan.unpacked[task] / 3 % 2 == 1);
-    bytes[20] ^= 0xff;
-    temp_tree_file(&tree, "f", bytes, len);
-    assert_int_equal(build(1, 50), TRM_EINPUT);
-    assert_says(err.text, "is corrupt before byte");
+    /* The scan does not decompress more than four files per executor to count their lines. */
+    assert_true(tasks_of(8, 30) > 8);
+    assert_int_equal(tasks_of(9, 30), 9);
+    metadata.source[0].form.size = 1;
+    assert_true(tasks_of(9, 30) > 9);
 }
 
 /* The file is `count` times a block that holds `held` bytes. Each is found, from its start or from before it.
@@ -146,19 +141,29 @@ static void assert_blocks(size_t len, uint32_t count, uint64_t held)
     trm_blocks_find(&file, at, unpacked, count);
     for (uint32_t i = 1; i <= count; i++) {
         assert_int_equal(at[i - 1], 1000 + i * len);
-        assert_int_equal(unpacked[i - 1], i == count ? 0 : held == TRM_BLOCKS_UNKNOWN ? held : i * held);
+        assert_int_equal(unpacked[i - 1], i == count ? 0 : held == TRM_UNPACKED_UNKNOWN ? held : i * held);
     }
 }
 
 static void blocks_of_full_size(void **state)
 {
-    memcpy(bytes, "\x1f\x8b\x08\x04\0\0\0\0\0\xff\x06\0BC\x02\0\xfe\xff", 18);
-    trm_store_u32(bytes + 65531, 65536);
-    assert_blocks(65535, 40, 65536); /* a header lies across the end of the first MiB */
-    trm_store_u32(bytes + 65535 + 65531, 65537);
-    trm_store_u32(bytes + 40 * 65535 - 4, 0); /* a complete file ends with an empty block */
-    temp_tree_file(&tree, "f", bytes, 40 * 65535);
-    assert_int_equal(tasks_of(1, 65535), 1);
+    const size_t len = 40 * 65535;
+    memset(bytes, 0, len);
+    for (size_t at = 0; at < len; at += 65535) { /* a header lies across the end of the first MiB */
+        memcpy(bytes + at, "\x1f\x8b\x08\x04\0\0\0\0\0\xff\x06\0BC\x02\0\xfe\xff", 18);
+        trm_store_u32(bytes + at + 65531, at == len - 2 * 65535 ? 65537 : 65536);
+    }
+    trm_plan_file file = {.path = temp_tree_file(&tree, "f", bytes, len), .bytes = len};
+    int fd = open(file.path, O_RDONLY);
+    for (uint64_t block = 1; block < 40; block++) {
+        trm_blocks_span span = {.from = block % 2};
+        assert_int_equal(trm_blocks_follow(&span, &file, fd, block * 65535 - block % 3, span.from, &err),
+                         TRM_OK);
+        assert_int_equal(span.from, block % 2 * 65535);
+        assert_int_equal(span.to, block < 38 ? block * 65535 : len); /* one block claims to hold too much */
+        assert_true(block >= 38 || span.held == (block - block % 2) * 65536);
+    }
+    close(fd);
 }
 
 /* RFC 8878, 3.1.1: each combination of the fields of a header, with each kind of block. */
@@ -183,7 +188,7 @@ static void every_header_of_zstd(void **state)
             trm_store_u32(bytes + 4, skipped);
             trm_store_u32(bytes + 8, skipped == 4 ? (uint32_t)(at - frame) : 1);
         }
-        static const uint64_t held[] = {TRM_BLOCKS_UNKNOWN, 5,
+        static const uint64_t held[] = {TRM_UNPACKED_UNKNOWN, 5,
                                         0x0405 + 256, [4] = 0x02030405, [8] = 0x0102030405};
         assert_blocks((size_t)(at - bytes), 4, held[content]);
     }
@@ -200,27 +205,15 @@ static void frames_of_mixed_kinds_and_damaged_ones(void **state)
         bytes[40] ^= len == 50;
         trm_blocks_find(&(trm_plan_file){.path = temp_tree_file(&tree, "f", bytes, len), .bytes = len}, at,
                         unpacked, 4);
-        assert_true(unpacked[0] == 1 && unpacked[1] == TRM_BLOCKS_UNKNOWN &&
-                    unpacked[2] == TRM_BLOCKS_UNKNOWN);
+        assert_true(unpacked[0] == 1 && unpacked[1] == TRM_UNPACKED_UNKNOWN &&
+                    unpacked[2] == TRM_UNPACKED_UNKNOWN);
         assert_true(at[2] == 30 && (at[3] == len || len == 49));
     }
     bytes[40] ^= 1;
     temp_tree_file(&tree, "f", bytes, 50);
     for (uint32_t task = 0; HAVE_LIBZSTD && task < tasks_of(2, 10); task++)
-        assert_true(plan.tasks == 10 && plan.unpacked[task] == task % 5);
-}
-
-static void a_header_of_bgzf_is_checked(void **state)
-{
-    size_t len = trm_test_pack(TRM_BGZF, "x", 1, bytes, 1000), second = bytes[16] + 1u;
-    for (unsigned i = 0; i < 16; i++) {
-        bytes[second + i] ^= 1;
-        temp_tree_file(&tree, "f", bytes, len);
-        bytes[second + i] ^= 1;
-        assert_int_equal(tasks_of(1, second), i < 4 || i >= 10 ? 1 : 2);
-    }
-    temp_tree_file(&tree, "f", bytes, len - 1);
-    assert_int_equal(tasks_of(1, second), 1);
+        assert_true(plan.tasks == 10 &&
+                    plan.unpacked[task] == (task % 5 < 2 ? task % 5 : TRM_UNPACKED_UNKNOWN));
 }
 
 static void a_plan_has_limits(void **state)
@@ -230,31 +223,6 @@ static void a_plan_has_limits(void **state)
     assert_int_equal(tasks_of(2, 0), 1);
     plan.files[0].bytes = plan.files[1].bytes = 1ull << 62;
     assert_int_equal(trm_plan_lay_files(&plan, &err), TRM_EINPUT);
-}
-
-static void a_block_that_is_cut_short_is_corrupt(void **state)
-{
-    for (trm_compression format = TRM_BGZF; format <= TRM_ZSTD; format++) {
-        size_t text = format == TRM_ZSTD ? 300000 : 20;
-        size_t len = trm_test_pack(format, memset(bytes + MIB, '\n', text), text, bytes, MIB);
-        trm_plan_file file = {.path = temp_tree_file(&tree, "f", bytes, len), .bytes = len};
-        for (unsigned cut = 0; len && cut < 2; cut++) {
-            trm_blocks_held held = {1, 2};
-            uint64_t at = 0;
-            assert_int_equal(trm_blocks_measure(&file, &at, len - cut, 0, &held, &err),
-                             cut ? TRM_EINPUT : TRM_OK);
-            assert_true(cut || (at == len && held.bytes == text + 1 && held.newlines == text + 2));
-        }
-    }
-}
-
-static void lines_are_counted_across_buffers(void **state)
-{
-    metadata.source[0].form = (trm_record_form){TRM_FORM_LINES, 100003, ""};
-    temp_tree_file(&tree, "f", memset(bytes, '\n', 400012), 400012);
-    assert_int_equal(tasks_of(2, 70001), 8);
-    for (uint32_t task = 0; task < 8; task++)
-        assert_int_equal(plan.begin[task], task * 100003);
 }
 
 static void no_task_begins_in_a_long_quoted_field(void **state)
@@ -312,7 +280,7 @@ static void a_plan_that_no_reader_can_follow_is_refused(void **state)
         if (i == 11)
             trm_put_u8(&out, 0);
         out.data[0] ^= i == 12;
-        out.data[4] ^= i == 13;
+        out.data[4] ^= (uint8_t)(2 * (i == 13));
         seal(&out);
         if (trm_plan_decode(&back, out.data, out.len, &err) != (i == 13 ? TRM_EVERSION
                                                                 : i     ? TRM_ECORRUPT
@@ -403,15 +371,12 @@ int main(void)
         IN_TREE(which_records_are_split),
         IN_TREE(blocks_of_full_size),
         IN_TREE(every_header_of_zstd),
-        IN_TREE(a_block_that_is_cut_short_is_corrupt),
-        IN_TREE(lines_are_counted_across_buffers),
         IN_TREE(no_task_begins_in_a_long_quoted_field),
         IN_TREE(a_plan_that_no_reader_can_follow_is_refused),
         IN_TREE(split_points_that_make_no_sense_are_refused),
         IN_TREE(the_largest_split_points_are_saved_or_the_failure_is_reported),
         IN_TREE(a_plan_is_saved_or_the_failure_is_reported),
         IN_TREE(frames_of_mixed_kinds_and_damaged_ones),
-        IN_TREE(a_header_of_bgzf_is_checked),
         IN_TREE(a_plan_has_limits),
         IN_TREE(a_task_begins_after_a_long_row_without_quotes),
     };

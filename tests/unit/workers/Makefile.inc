@@ -25,6 +25,9 @@ tests_unit_workers_test_skipped_LDADD = $(LDADD) $(ZLIB_LIBS)
 workers_tests += tests/unit/workers/test_sort
 workers_tests += tests/unit/workers/test_task
 workers_tests += tests/unit/workers/test_sample
+workers_tests += tests/unit/workers/test_scan
+tests_unit_workers_test_scan_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pread
+tests_unit_workers_test_scan_LDADD = $(LDADD) $(ZLIB_LIBS)
 workers_tests += tests/unit/workers/test_task_failures
 workers_tests += tests/unit/workers/test_task_api
 workers_tests += tests/unit/workers/test_driver

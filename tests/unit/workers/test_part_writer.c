@@ -14,6 +14,7 @@
 #include <stddef.h>
 #include <cmocka.h>
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <math.h>
 #include <zlib.h>
@@ -349,9 +350,12 @@ static void sizes(void **state)
             assert_memory_equal(back, expected, len);
             assert_true(gzip != 1 || totals.file_bytes < len * 3 / 4);
             trm_plan_file file = {.path = path, .bytes = totals.file_bytes};
-            uint64_t last = totals.file_bytes - 28, unpacked;
-            trm_blocks_find(&file, &last, &unpacked, gzip > 0); /* it can be read from there */
-            assert_true(!gzip || (last == totals.file_bytes - 28 && unpacked == len));
+            trm_blocks_span span = {.from = 0};
+            int fd = open(path, O_RDONLY);
+            assert_int_equal(trm_blocks_follow(&span, &file, fd, totals.file_bytes - 28, false, NULL),
+                             TRM_OK);
+            assert_true(!gzip || (span.to == totals.file_bytes - 28 && span.held == len));
+            close(fd);
         }
         trm_part_writer_destroy(writer);
     }

@@ -15,6 +15,7 @@
 
 #include <fcntl.h>
 
+#include "tests/support/scanned.h"
 #include "tests/support/temp_tree.h"
 
 static temp_tree tree;
@@ -102,7 +103,7 @@ static trm_status read_plan(const trm_plan *plan, const setting *with, trm_write
     trm_board board = {0};
     trm_record_reader_init(&reader, with->line_bytes_max, with->record_bytes_max, with->memory_bytes);
     reader.buffer_bytes = with->buffer_bytes;
-    trm_status status = TRM_OK;
+    trm_status status = scan_for(&reader, plan, err);
     uint64_t bytes_in = 0;
     for (uint32_t task = 0; task < plan->tasks && status == TRM_OK; task++) {
         trm_record_reader_begin(&reader, plan, task, &board);

@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include "tests/support/pack.h"
+#include "tests/support/scanned.h"
 #include "tests/support/temp_tree.h"
 #include "workers/task/reader.h"
 
@@ -81,6 +82,7 @@ static bool plan_file(unsigned form, trm_compression format, const void *bytes, 
     temp_tree_file(&tree, "f", format ? packed : bytes, len);
     plan_tree(form, split_bytes);
     trm_record_reader_init(&reader, sizeof text, sizeof text, 21u << 20);
+    assert_int_equal(scan_for(&reader, &plan, &err), TRM_OK);
     return true;
 }
 
@@ -260,16 +262,16 @@ static void the_dictionary_of_xz_has_a_bound(void **state)
     assert_int_equal(read_all(0), TRM_EOF);
 }
 
-/* The plan is wrong about the second boundary only, so the decoder has met one before. */
+/* The scan is wrong about the second boundary only, so the decoder has met one before. */
 static void adjacent_blocks_must_line_up(void **state)
 {
     plan_file(LINE, TRM_BGZF, records, strlen(records), 60);
     assert_true(plan.tasks > 2);
-    plan.unpacked[2]++;
+    scanned_starts[2].unpacked++;
     assert_int_equal(read_all(0), TRM_EINPUT);
     assert_non_null(strstr(err.text, "block lengths do not match"));
-    plan.unpacked[2]--;
-    plan.begin[2]++;
+    scanned_starts[2].unpacked--;
+    scanned_starts[2].begin++;
     assert_int_equal(read_all(0), TRM_EINPUT);
     assert_non_null(strstr(err.text, "block lengths do not match"));
 }
