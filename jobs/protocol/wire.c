@@ -649,6 +649,8 @@ void trm_fetch_encode(const trm_fetch *self, trm_writer *out)
     trm_put_varint(out, self->last);
     trm_put_varint(out, self->offset);
     trm_put_varint(out, self->bytes);
+    trm_put_varint(out, self->more);
+    trm_put_bytes(out, self->names, (size_t)self->more * TRM_FETCH_NAME_BYTES);
 }
 
 void trm_fetch_decode(trm_fetch *self, trm_reader *in)
@@ -657,6 +659,8 @@ void trm_fetch_decode(trm_fetch *self, trm_reader *in)
     get_range(in, &self->task, &self->attempt, &self->first, &self->last);
     self->offset = trm_get_varint(in);
     self->bytes = (uint32_t)trm_get_varint_max(in, TRM_FETCH_BLOCK_BYTES);
+    self->more = (uint32_t)trm_get_varint_max(in, self->offset ? 0 : TRM_FETCH_MORE_MAX);
+    self->names = self->more ? trm_get_bytes(in, (size_t)self->more * TRM_FETCH_NAME_BYTES) : NULL;
 }
 
 void trm_block_encode_head(const trm_block *self, trm_writer *out)
@@ -670,6 +674,8 @@ void trm_block_encode_head(const trm_block *self, trm_writer *out)
     trm_put_varint(out, self->held_us);
     trm_put_varint(out, self->offset);
     trm_put_varint(out, self->total_bytes);
+    trm_put_varint(out, self->more);
+    trm_put_varint(out, self->names_crc);
     trm_put_varint(out, self->bytes_len);
 }
 
@@ -687,10 +693,12 @@ void trm_block_decode(trm_block *self, trm_reader *in)
     self->held_us = get_u32_varint(in);
     self->offset = trm_get_varint(in);
     self->total_bytes = trm_get_varint(in);
+    self->more = (uint32_t)trm_get_varint_max(in, TRM_FETCH_MORE_MAX);
+    self->names_crc = get_u32_varint(in);
     size_t len = 0;
     self->bytes = trm_get_blob(in, TRM_FETCH_BLOCK_BYTES, &len);
     self->bytes_len = (uint32_t)len;
     bool fits = self->offset <= self->total_bytes && len <= self->total_bytes - self->offset;
-    if (self->status == TRM_OK ? !fits : len != 0)
+    if ((self->status == TRM_OK ? !fits : len != 0) || (self->more && (!len || len != self->total_bytes)))
         trm_reader_fail(in);
 }

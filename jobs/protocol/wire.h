@@ -50,7 +50,7 @@
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 19u
+#define TRM_WIRE_VERSION 20u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -59,6 +59,8 @@
 #define TRM_TEXT_BYTES_MAX 4096u               /* an error with the end of the kernel's stderr */
 #define TRM_BINDINGS_BYTES_MAX 16384u          /* the printed map of a rank's executors */
 #define TRM_FETCH_BLOCK_BYTES (256u * 1024u)   /* the payload of a BLOCK */
+#define TRM_FETCH_MORE_MAX 63u                 /* further runs that a FETCH may name */
+#define TRM_FETCH_NAME_BYTES 8u                /* of each: u32 task, u32 attempt */
 #define TRM_BLOCK_HEAD_BYTES 128u              /* no less than a BLOCK frame without its payload */
 #define TRM_RESYNC_FRAME_MAX 4096u             /* attempts in one RESYNC, or ACK */
 #define TRM_COPIED_FRAME_MAX 4096u             /* replicas in one COPIED */
@@ -290,12 +292,15 @@ typedef struct trm_end {
 
 /* A range of the run of (task, attempt): the stored bytes of partitions
  * [first, last), from `offset` within that range on. A FETCH is a credit for one
- * BLOCK of at most `bytes`. */
+ * BLOCK of at most `bytes`. At offset 0 it may name more runs. The BLOCK may then be a whole pack
+ * (workers/runs/run_pack.h) of this run and the first few of those. */
 typedef struct trm_fetch {
     uint32_t task, attempt;
     uint32_t first, last;
     uint64_t offset;
     uint32_t bytes;
+    uint32_t more;
+    const uint8_t *names; /* of `more` runs; not copied */
 } trm_fetch;
 
 typedef struct trm_block {
@@ -307,6 +312,8 @@ typedef struct trm_block {
     uint64_t total_bytes; /* of the whole range, with its index in front (see run.h) */
     const uint8_t *bytes; /* not copied */
     uint32_t bytes_len;
+    uint32_t more;      /* further runs in it */
+    uint32_t names_crc; /* of their names: the reply may be to an earlier FETCH, which named others */
 } trm_block;
 
 /* trm_wire_begin resets `out` and writes a frame header. Append the body, then call trm_wire_seal to fill in

@@ -15,8 +15,15 @@ static void decode(const uint8_t *bytes, size_t len)
     if (trm_reduce_inputs_decode(&inputs, bytes, len, "fuzz", &err) != TRM_OK)
         return;
     for (uint32_t i = 0; i < inputs.files_count; i++)
-        if (!inputs.files[i].path[0] || (i && inputs.files[i].output.task <= inputs.files[i - 1].output.task))
+        if (!inputs.files[i].path[0])
             abort();
+    for (uint64_t i = 0, next = 0; i < inputs.maps_count; i++) {
+        const trm_reduce_map *map = &inputs.maps[i];
+        if (map->file >= inputs.files_count ||
+            ((uint64_t)inputs.files[map->file].edge << 32 | map->task) < next)
+            abort();
+        next = ((uint64_t)inputs.files[map->file].edge << 32 | map->task) + 1;
+    }
     trm_reduce_inputs_close(&inputs);
 }
 

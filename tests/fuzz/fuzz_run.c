@@ -2,6 +2,7 @@
  * what is behind them is reached: the index, blocks, records, compressed blocks. Whatever is
  * read must end, in order or with TRM_ECORRUPT, and within its memory. */
 #include "runtime/base/codec.h"
+#include "runtime/base/crc32c.h"
 #include "tests/support/fs_mem.h"
 #include "workers/runs/run_format.h"
 #include "workers/sort/merge.h"
@@ -82,7 +83,8 @@ static void make_run(trm_writer *file, const uint8_t *bytes, size_t len)
         if (shape == 0xff)
             s->raw_bytes = trm_get_varint(&in);
     }
-    trm_run_index_encode(file, segments, count, 1, 0, 2);
+    trm_run_index_encode(file, segments,
+                         (trm_run_footer){len % 2 ? 1 : TRM_RUN_PACK, 0, 2, 0, 2, count, 0, 0});
 }
 
 typedef enum key_kind { PLAIN, FOLDED, ORDERED, KINDS } key_kind;
@@ -151,6 +153,21 @@ static void use(trm_fs *fs, trm_arena arena, const uint8_t *bytes, size_t len)
         merge(fs, arena, kind);
 }
 
+/* A page of any bytes, with the right checksum. */
+static void read_page(const uint8_t *bytes, size_t len)
+{
+    trm_run_footer footer = {len % 2 ? 1 : TRM_RUN_PACK, 0, 9, 2, 7, 0, 3, 0};
+    trm_writer page = {0};
+    trm_run_page reader;
+    trm_put_bytes(&page, bytes, len);
+    trm_put_u32(&page, trm_crc32c(TRM_RUN_MAGIC + 1, bytes, len));
+    check(trm_run_page_open(&reader, &footer, 1, page.data, page.len, 1000));
+    while (trm_run_page_next(&reader) == TRM_OK)
+        check(reader.segment.partition >= 5 && reader.segment.partition < 7 &&
+              reader.segment.offset <= 1000 && reader.segment.stored_bytes <= 1000 - reader.segment.offset);
+    trm_writer_close(&page);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
     static trm_arena arena;
@@ -159,6 +176,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
         check(trm_arena_open(&arena, TRM_MERGE_ARENA_BYTES_MIN, &err) == TRM_OK);
     if (len == 0)
         return 0;
+    read_page(bytes, len);
     trm_fs *fs = trm_fs_mem_create(1);
     check(fs != NULL);
     if (bytes[0] == 0) {

@@ -11,7 +11,8 @@
 #define HEAD_BYTES 20u
 #define FILES_AT 16u
 #define CRC_BYTES 4u
-#define FILE_BYTES_MIN 6u /* smallest encoded file entry */
+#define FILE_BYTES_MIN 7u /* smallest encoded entry of a file */
+#define MAP_BYTES_MIN 2u  /* and of any input */
 
 /* ---- Writing ---------------------------------------------------------------------------- */
 
@@ -20,14 +21,14 @@ void trm_reduce_list_begin(trm_reduce_list *self, uint32_t task, uint32_t attemp
     trm_writer_reset(&self->out);
     self->task = task;
     self->attempt = attempt;
-    self->files = 0;
+    self->files = self->maps = 0;
     self->next = 0;
     trm_put_u32(&self->out, TRM_REDUCE_LIST_MAGIC);
     trm_put_u16(&self->out, TRM_REDUCE_LIST_VERSION);
     trm_put_u16(&self->out, 0);
     trm_put_u32(&self->out, task);
     trm_put_u32(&self->out, attempt);
-    trm_put_u32(&self->out, 0); /* file count, filled in at the end */
+    trm_put_u32(&self->out, 0); /* the number of inputs, filled in at the end */
 }
 
 static uint64_t place_of(uint32_t edge, const trm_output_at *output)
@@ -35,17 +36,29 @@ static uint64_t place_of(uint32_t edge, const trm_output_at *output)
     return (uint64_t)edge << 32 | output->task;
 }
 
-void trm_reduce_list_file(trm_reduce_list *self, uint32_t edge, const char *path, const trm_output_at *output,
-                          bool fetched)
+uint32_t trm_reduce_list_file(trm_reduce_list *self, uint32_t edge, const char *path,
+                              const trm_output_at *output, bool fetched)
 {
     assert(place_of(edge, output) >= self->next && strlen(path) < TRM_REDUCE_LIST_PATH_BYTES);
     self->next = place_of(edge, output) + 1;
-    self->files++;
-    trm_put_u8(&self->out, (uint8_t)(2 * edge + fetched));
+    self->maps++;
+    trm_put_varint(&self->out, fetched);
+    trm_put_u8(&self->out, (uint8_t)(2 * edge + output->empty));
     trm_put_varint(&self->out, output->task);
     trm_put_varint(&self->out, output->attempt);
     trm_put_varint(&self->out, output->rank);
     trm_put_string(&self->out, path);
+    return self->files++;
+}
+
+void trm_reduce_list_again(trm_reduce_list *self, uint32_t file, uint32_t task, bool fetched)
+{
+    uint32_t before = (uint32_t)self->next - 1;
+    assert(file < self->files && task > before);
+    self->next += task - before;
+    self->maps++;
+    trm_put_varint(&self->out, 2 * (file + 1ull) + fetched);
+    trm_put_varint(&self->out, task - before);
 }
 
 trm_status trm_reduce_list_write(trm_reduce_list *self, trm_fs *fs, const char *path, trm_err *err)
@@ -53,7 +66,7 @@ trm_status trm_reduce_list_write(trm_reduce_list *self, trm_fs *fs, const char *
     trm_writer *out = &self->out;
     if (!trm_writer_ok(out))
         return trm_err_set(err, TRM_ENOMEM, "no memory for the list of inputs of reduce %u", self->task);
-    trm_store_u32(out->data + FILES_AT, self->files);
+    trm_store_u32(out->data + FILES_AT, self->maps);
     trm_put_u32(out, trm_crc32c(0, out->data, out->len));
     if (!trm_writer_ok(out))
         return trm_err_set(err, TRM_ENOMEM, "no memory for the list of inputs of reduce %u", self->task);
@@ -83,9 +96,9 @@ static void get_file(trm_reduce_input *file, trm_reader *in, char **paths, uint6
 {
     size_t len = 0;
     uint8_t how = trm_get_u8(in);
-    file->fetched = how & 1;
     file->edge = how / 2;
     file->output = (trm_output_at){.task = (uint32_t)trm_get_varint_max(in, TRM_TASK_NUMBERS_MAX - 1)};
+    file->output.empty = how & 1;
     file->output.attempt = (uint32_t)trm_get_varint_max(in, UINT32_MAX);
     file->output.rank = (uint32_t)trm_get_varint_max(in, TRM_RANKS_MAX - 1);
     const uint8_t *path = trm_get_blob(in, TRM_REDUCE_LIST_PATH_BYTES - 1, &len);
@@ -101,20 +114,42 @@ static void get_file(trm_reduce_input *file, trm_reader *in, char **paths, uint6
     *next = place_of(file->edge, &file->output) + 1;
 }
 
-/* Decodes everything after the header. The caller frees the allocations, even on failure. */
-static trm_status decode_files(trm_reduce_inputs *self, trm_reader *in, uint32_t files)
+static void get_map(trm_reduce_inputs *self, trm_reader *in, char **paths, uint64_t *next)
 {
-    if (files > trm_reader_left(in) / FILE_BYTES_MIN)
+    uint64_t how = trm_get_varint_max(in, 2 * (uint64_t)self->files_count + 1);
+    trm_reduce_map map = {.file = how < 2 ? self->files_count : (uint32_t)(how / 2 - 1), .fetched = how & 1};
+    trm_reduce_input *file = &self->files[map.file];
+    if (how < 2) {
+        file->fetched = map.fetched;
+        get_file(file, in, paths, next);
+        map.task = file->output.task;
+        self->files_count++;
+    } else {
+        uint32_t before = (uint32_t)*next - 1;
+        map.task = before + (uint32_t)trm_get_varint_max(in, TRM_TASK_NUMBERS_MAX - 1 - before);
+        if (map.task == before || !file->output.empty || file->edge != *next >> 32)
+            trm_reader_fail(in);
+        *next += map.task - before;
+    }
+    self->maps[self->maps_count++] = map;
+}
+
+/* Decodes everything after the header. The caller frees the allocations, even on failure. */
+static trm_status decode_files(trm_reduce_inputs *self, trm_reader *in, uint32_t maps)
+{
+    size_t files = trm_reader_left(in) / FILE_BYTES_MIN;
+    if (maps > trm_reader_left(in) / MAP_BYTES_MIN)
         return TRM_ECORRUPT;
     /* The paths fit: each one's NUL takes the place of its length prefix. */
     self->paths = malloc(trm_reader_left(in) + 1);
-    self->files = malloc((files + 1ul) * sizeof *self->files);
-    if (!self->paths || !self->files)
+    self->files = malloc(((files < maps ? files : maps) + 1) * sizeof *self->files);
+    self->maps = malloc((maps + 1ul) * sizeof *self->maps);
+    if (!self->paths || !self->files || !self->maps)
         return TRM_ENOMEM;
     char *paths = self->paths;
     uint64_t next = 0;
-    for (; self->files_count < files && trm_reader_ok(in); self->files_count++)
-        get_file(&self->files[self->files_count], in, &paths, &next);
+    while (self->maps_count < maps && trm_reader_ok(in))
+        get_map(self, in, &paths, &next);
     return trm_reader_done(in) ? TRM_OK : TRM_ECORRUPT;
 }
 
@@ -148,50 +183,42 @@ trm_status trm_reduce_inputs_decode(trm_reduce_inputs *self, const void *bytes, 
 
 /* ---- Segments ------------------------------------------------------------------------------ */
 
-static bool add_segments(trm_reduce_inputs *self, const trm_reduce_input *file, const trm_run_index *index,
-                         uint8_t data)
-{
-    if (self->count + index->count > self->room) {
-        size_t room = (self->count + index->count) * 2;
-        trm_segment_at *grown = realloc(self->segments, room * sizeof *grown);
-        if (!grown)
-            return false;
-        self->segments = grown;
-        self->room = room;
-    }
-    for (uint32_t i = 0; i < index->count; i++) {
-        const trm_segment *segment = &index->segments[i];
-        self->segments[self->count++] =
-            (trm_segment_at){file->path, *segment, file->output.task, file->output.attempt, data};
-        *(file->fetched ? &self->remote_bytes : &self->local_bytes) += segment->stored_bytes;
-        self->raw_bytes += segment->raw_bytes;
-    }
-    return true;
-}
+/* The segments that the files have for the partition, one file after the other. */
+typedef struct findings {
+    trm_writer segments; /* of trm_segment */
+    struct span {
+        size_t at, end;
+    } * spans; /* by file: its segments that no map has been compared with */
+} findings;
 
-static trm_status find_in_file(trm_reduce_inputs *self, trm_fs *fs, const trm_edge *edge, uint32_t number,
-                               const trm_reduce_input *file, trm_err *err)
+static trm_status find_in_file(const trm_reduce_inputs *self, trm_fs *fs, uint32_t partition, uint32_t number,
+                               findings *out, trm_err *err)
 {
     trm_run_index index;
-    uint32_t partition = edge->partition + number;
+    const trm_reduce_input *file = &self->files[number];
     trm_status status = trm_run_index_load(&index, fs, file->path, partition, partition + 1, err);
     if (status == TRM_ENOMEM)
         return status;
     if (status != TRM_OK) /* the run is recomputed after any disk error */
         return status == TRM_ECORRUPT || status == TRM_EVERSION ? TRM_ECORRUPT : TRM_ELOST;
-    if (index.task != file->output.task || index.attempt != file->output.attempt ||
-        index.partitions <= partition)
+    size_t at = out->segments.len / sizeof *index.segments;
+    out->spans[number] = (struct span){at, at + index.count};
+    if (index.count)
+        trm_put_bytes(&out->segments, index.segments, index.count * sizeof *index.segments);
+    if ((file->output.empty ? index.task != TRM_RUN_PACK
+                            : index.task != file->output.task || index.attempt != file->output.attempt) ||
+        partition < index.first || partition >= index.last)
         status = trm_err_set(err, TRM_ECORRUPT, "%s: not the run of task %u, attempt %u", file->path,
                              file->output.task, file->output.attempt);
-    else if (!add_segments(self, file, &index, edge->data))
+    else if (!trm_writer_ok(&out->segments))
         status = trm_err_set(err, TRM_ENOMEM, "no memory for the segments of reduce %u", self->task);
     trm_run_index_close(&index);
     return status;
 }
 
 /* Files are often lost together. Checks them all, so that the reduce does not fail once per missing file. */
-trm_status trm_reduce_inputs_find(trm_reduce_inputs *self, trm_fs *fs, const trm_stage *stage,
-                                  uint32_t number, trm_writer *lost, trm_err *err)
+static trm_status find_in_files(const trm_reduce_inputs *self, trm_fs *fs, const trm_stage *stage,
+                                uint32_t number, findings *out, trm_writer *lost, trm_err *err)
 {
     trm_status first = TRM_OK;
     for (uint32_t i = 0; i < self->files_count; i++) {
@@ -200,7 +227,7 @@ trm_status trm_reduce_inputs_find(trm_reduce_inputs *self, trm_fs *fs, const trm
             return trm_err_set(err, TRM_EPEER, "the list of inputs of task %u belongs to another stage",
                                self->task);
         trm_status status =
-            find_in_file(self, fs, &stage->edge[self->files[i].edge], number, &self->files[i], &why);
+            find_in_file(self, fs, stage->edge[self->files[i].edge].partition + number, i, out, &why);
         if (status != TRM_OK && first == TRM_OK) {
             first = status;
             *err = why;
@@ -216,6 +243,46 @@ trm_status trm_reduce_inputs_find(trm_reduce_inputs *self, trm_fs *fs, const trm
         }
     }
     return first;
+}
+
+/* Takes the segments in the order of the maps, which does not depend on the files that hold them. */
+static trm_status order_segments(trm_reduce_inputs *self, const trm_stage *stage, findings *from,
+                                 trm_err *err)
+{
+    const trm_segment *all = (const trm_segment *)(void *)from->segments.data;
+    if (!all)
+        return TRM_OK;
+    self->segments = malloc(from->segments.len / sizeof *all * sizeof *self->segments);
+    if (!self->segments)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the segments of reduce %u", self->task);
+    for (const trm_reduce_map *map = self->maps; map < self->maps + self->maps_count; map++) {
+        const trm_reduce_input *file = &self->files[map->file];
+        struct span *span = &from->spans[map->file];
+        for (; span->at < span->end && all[span->at].task <= map->task; span->at++) {
+            const trm_segment *s = &all[span->at];
+            if (s->task != map->task)
+                continue;
+            self->segments[self->count++] =
+                (trm_segment_at){file->path, *s, s->task, s->attempt, stage->edge[file->edge].data};
+            *(map->fetched ? &self->remote_bytes : &self->local_bytes) += s->stored_bytes;
+            self->raw_bytes += s->raw_bytes;
+        }
+    }
+    return TRM_OK;
+}
+
+trm_status trm_reduce_inputs_find(trm_reduce_inputs *self, trm_fs *fs, const trm_stage *stage,
+                                  uint32_t number, trm_writer *lost, trm_err *err)
+{
+    findings all = {.spans = calloc(self->files_count + 1ul, sizeof *all.spans)};
+    if (!all.spans)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the segments of reduce %u", self->task);
+    trm_status status = find_in_files(self, fs, stage, number, &all, lost, err);
+    if (status == TRM_OK)
+        status = order_segments(self, stage, &all, err);
+    trm_writer_close(&all.segments);
+    free(all.spans);
+    return status;
 }
 
 trm_status trm_reduce_inputs_load(trm_reduce_inputs *self, trm_fs *fs, const char *path, uint32_t task,
@@ -244,6 +311,7 @@ trm_status trm_reduce_inputs_load(trm_reduce_inputs *self, trm_fs *fs, const cha
 void trm_reduce_inputs_close(trm_reduce_inputs *self)
 {
     free(self->files);
+    free(self->maps);
     free(self->segments);
     free(self->paths);
     *self = (trm_reduce_inputs){0};

@@ -2,13 +2,15 @@
  * when all of them are on this host, and that the executor reads. Lives and dies with the attempt,
  * never leaves the host, is not synced.
  *
- *   u32 magic "TRML" · u16 version · u16 0 · u32 reduce task · u32 attempt · u32 files ·
- *   per file, in the order of the edges of the task's stage, and of the tasks of each:
- *       u8 2 * edge + fetched (0 a run opened in place, 1 a slice that was fetched) · varint map task ·
- *       varint map attempt · varint the rank that has the output · blob path (no 0 in it)
- *   u32 CRC-32C of everything before it
+ *   u32 magic "TRML" · u16 version · u16 0 · u32 reduce task · u32 attempt · u32 inputs ·
+ *   per input, in the order of the edges of the task's stage, and of the tasks of each, either of:
+ *       varint fetched (0 it is from this host, 1 from another) · u8 2 * edge + is a pack · varint map task ·
+ *           varint map attempt · varint the rank that has the output · blob path (no 0 in it)
+ *       varint 2 * (1 + the number of an earlier file, a pack) + fetched · varint map task, less the one
+ * before u32 CRC-32C of everything before it
  *
- * The task finds its segments in each file's index, under the partition that the edge names.
+ * The task finds its segments in each file's index, under the partition that the edge names. Of a pack
+ * it reads only the map tasks that are listed with it; the others have been computed again or moved.
  */
 #ifndef TRM_WORKERS_REDUCE_INPUTS_H
 #define TRM_WORKERS_REDUCE_INPUTS_H
@@ -21,7 +23,7 @@
 #include <stdbool.h>
 
 #define TRM_REDUCE_LIST_MAGIC 0x4c4d5254u /* "TRML" */
-#define TRM_REDUCE_LIST_VERSION 3u
+#define TRM_REDUCE_LIST_VERSION 4u
 #define TRM_REDUCE_LIST_BYTES_MAX (1u << 30)
 #define TRM_REDUCE_LIST_PATH_BYTES 2048u /* limit for a run's path */
 
@@ -29,17 +31,24 @@
 
 typedef struct trm_reduce_input {
     const char *path;
-    trm_output_at output;
+    trm_output_at output; /* of a pack: the first that is listed, marked `empty`, which no other is */
     uint8_t edge;
     bool fetched;
 } trm_reduce_input;
+
+typedef struct trm_reduce_map {
+    uint32_t task, file;
+    bool fetched;
+} trm_reduce_map;
 
 typedef struct trm_reduce_inputs {
     uint32_t task, attempt; /* of the reduce */
     trm_reduce_input *files;
     uint32_t files_count;
+    trm_reduce_map *maps; /* which file has each map's output, in the order of the list */
+    uint32_t maps_count;
     trm_segment_at *segments; /* input of trm_merge_open, ordered by (edge, map task, spill) */
-    size_t count, room;       /* count 0: the partition is empty */
+    size_t count;             /* count 0: the partition is empty */
     uint64_t local_bytes;     /* stored bytes of segments opened in place */
     uint64_t remote_bytes;    /* stored bytes of segments fetched from other hosts */
     uint64_t raw_bytes;       /* of both, uncompressed */
@@ -64,14 +73,17 @@ void trm_reduce_inputs_close(trm_reduce_inputs *self);
 
 typedef struct trm_reduce_list { /* zero-initialise; keeps its memory from one list to the next */
     trm_writer out;
-    uint32_t task, attempt, files;
+    uint32_t task, attempt, files, maps;
     uint64_t next; /* lower bound for the next file's (edge, map task) */
 } trm_reduce_list;
 
 void trm_reduce_list_begin(trm_reduce_list *self, uint32_t task, uint32_t attempt);
-/* Adds a run or slice. Within an edge, map tasks must be in increasing order. */
-void trm_reduce_list_file(trm_reduce_list *self, uint32_t edge, const char *path, const trm_output_at *output,
-                          bool fetched);
+/* Adds a map's output, with the run, slice or pack that holds it. Within an edge, map tasks must be in
+ * increasing order. Returns the file's number. */
+uint32_t trm_reduce_list_file(trm_reduce_list *self, uint32_t edge, const char *path,
+                              const trm_output_at *output, bool fetched);
+/* Adds another output of the same edge as the last, in a pack that is already listed. */
+void trm_reduce_list_again(trm_reduce_list *self, uint32_t file, uint32_t task, bool fetched);
 /* Ends the list and writes it to `path`, which is replaced. TRM_ELIMIT above
  * TRM_REDUCE_LIST_BYTES_MAX; TRM_ENOMEM, TRM_EIO, TRM_ENOSPACE. */
 trm_status trm_reduce_list_write(trm_reduce_list *self, trm_fs *fs, const char *path, trm_err *err);

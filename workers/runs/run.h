@@ -5,19 +5,24 @@
  * with its own checksum.
  * The index says where each segment lies; empty segments are not listed.
  *
- *   segment (spill 0, partition 0) │ (0, 1) │ … │ (1, 0) │ … │ page │ page │ … │ directory │ footer
+ *   segment (spill 0, partition 0) │ (0, 1) │ … │ (1, 0) │ … │ page │ page │ … │ directory │ layout │ footer
  *
- * The index is ordered by partition, then spill, and cut into pages of TRM_RUN_PAGE_SEGMENTS with
- * checksums of their own: a reduce reads the footer, the directory and the page or two that name its
- * partition, whatever the number of partitions. A slice, which is sent to another host, is a run with only
- * some partitions; its blocks are exact copies of the original's.
+ * The index is ordered by partition, map task and spill. Each page lists the segments of the same number of
+ * partitions, TRM_RUN_PAGE_SEGMENTS on average, so a reduce reads the footer, two entries of the directory
+ * and one page, whatever the number of partitions.
  *
- *   page       per segment {u32 partition · u32 spill · u64 offset · u64 stored bytes ·
- *              u64 raw bytes · u64 records · u64 largest record · u32 largest block, raw ·
- *              u32 blocks} · u32 CRC-32C of the page before it
- *   directory  per page u32 the partition of its first segment
- *   footer     u32 segments · u32 map task · u32 attempt · u32 partitions · u32 CRC-32C of the
- *              directory · u16 version · u16 0 · u32 CRC-32C of the 24 bytes before · u32 magic "TRMR"
+ * Two other kinds of file have this format, with exact copies of the original blocks. A *slice* has only some
+ * partitions of a run. A *pack* (run_pack.h) has the same partitions of several runs.
+ *
+ *   page       per segment, as varints: partition, less that of the segment before or the page's first ·
+ *              in a pack: map task · its attempt XOR that of the segment before ·
+ *              spill · offset, less the end of the segment before (zigzag) · blocks · raw bytes ·
+ *              bytes saved by compression · records · largest record · what the largest block lacks of a full
+ *              one or of the raw bytes; then u32 CRC-32C, begun with the magic plus the page's number
+ *   directory  per page u32 where it ends, from the first page's start
+ *   layout     u32 first partition · u32 last, exclusive · u32 partitions per page · u32 bytes of all pages
+ *   footer     u32 segments · u32 map task, or TRM_RUN_PACK · u32 attempt · u32 partitions · u32 CRC-32C of
+ *              the layout · u16 version · u16 0 · u32 CRC-32C of the 24 bytes before · u32 magic "TRMR"
  *   block      u32 raw bytes · u32 stored bytes · u32 records · u32 partition · u8 codec ·
  *              u8 kind · u16 0 · u32 CRC-32C of the 20 bytes before and the stored bytes ·
  *              stored bytes
@@ -38,10 +43,12 @@
 #include "runtime/os/fs.h"
 
 #define TRM_RUN_MAGIC 0x524d5254u /* "TRMR" */
-#define TRM_RUN_VERSION 2u
+#define TRM_RUN_VERSION 3u
+#define TRM_RUN_PACK UINT32_MAX
 #define TRM_RUN_FOOTER_BYTES 32u
-#define TRM_RUN_INDEX_ENTRY_BYTES 56u
-#define TRM_RUN_PAGE_SEGMENTS 64u
+#define TRM_RUN_LAYOUT_BYTES 16u
+#define TRM_RUN_INDEX_ENTRY_BYTES 64u /* of a segment in memory; in a file of under 4 GiB it takes less */
+#define TRM_RUN_PAGE_SEGMENTS 16u
 #define TRM_RUN_BLOCK_HEADER_BYTES 24u
 #define TRM_RUN_BLOCK_RECORDS 0u
 #define TRM_RUN_BLOCK_HEAD 1u
@@ -62,6 +69,7 @@ typedef struct trm_segment {
     uint64_t record_bytes_max; /* of its largest record */
     uint32_t block_bytes_max;  /* raw bytes of its largest block */
     uint32_t blocks;
+    uint32_t task, attempt; /* of its map; set when an index is read */
 } trm_segment;
 
 /* The location of one sorted segment, as input for a merge. */

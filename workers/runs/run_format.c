@@ -46,73 +46,104 @@ bool trm_block_check(const uint8_t *header_at, const uint8_t *stored, size_t sto
 
 /* ---- The index -------------------------------------------------------------------- */
 
-static void encode_page(trm_writer *out, const trm_segment *segments, uint32_t count)
+static uint64_t block_bound(uint64_t raw_bytes)
 {
-    size_t begin = out->len;
-    for (uint32_t i = 0; i < count; i++) {
-        const trm_segment *s = &segments[i];
-        trm_put_u32(out, s->partition);
-        trm_put_u32(out, s->spill);
-        trm_put_u64(out, s->offset);
-        trm_put_u64(out, s->stored_bytes);
-        trm_put_u64(out, s->raw_bytes);
-        trm_put_u64(out, s->records);
-        trm_put_u64(out, s->record_bytes_max);
-        trm_put_u32(out, s->block_bytes_max);
-        trm_put_u32(out, s->blocks);
-    }
-    if (trm_writer_ok(out))
-        trm_put_u32(out, trm_crc32c(0, out->data + begin, out->len - begin));
+    return raw_bytes < TRM_RUN_BLOCK_BYTES ? raw_bytes : TRM_RUN_BLOCK_BYTES;
 }
 
-void trm_run_index_encode(trm_writer *out, const trm_segment *segments, uint32_t count, uint32_t task,
-                          uint32_t attempt, uint32_t partitions)
+static uint64_t uncompressed_bytes(const trm_segment *s)
 {
-    for (uint32_t i = 0; i < count; i += TRM_RUN_PAGE_SEGMENTS)
-        encode_page(out, segments + i, count - i < TRM_RUN_PAGE_SEGMENTS ? count - i : TRM_RUN_PAGE_SEGMENTS);
-    size_t directory = out->len;
-    for (uint32_t i = 0; i < count; i += TRM_RUN_PAGE_SEGMENTS)
-        trm_put_u32(out, segments[i].partition);
-    size_t footer = out->len;
-    trm_put_u32(out, count);
-    trm_put_u32(out, task);
-    trm_put_u32(out, attempt);
-    trm_put_u32(out, partitions);
-    trm_put_u32(out, trm_writer_ok(out) ? trm_crc32c(0, out->data + directory, footer - directory) : 0);
+    return s->raw_bytes + (uint64_t)s->blocks * TRM_RUN_BLOCK_HEADER_BYTES;
+}
+
+static void put_segment(trm_writer *out, const trm_segment *s, const trm_segment *before, bool pack)
+{
+    uint8_t entry[11 * TRM_VARINT_BYTES_MAX], *at = trm_varint_store(entry, s->partition - before->partition);
+    uint64_t gap = s->offset - before->offset - before->stored_bytes;
+    if (pack)
+        at = trm_varint_store(trm_varint_store(at, s->task), s->attempt ^ before->attempt);
+    at = trm_varint_store(at, s->spill);
+    at = trm_varint_store(at, gap << 1 ^ -(gap >> 63));
+    at = trm_varint_store(at, s->blocks);
+    at = trm_varint_store(at, s->raw_bytes);
+    at = trm_varint_store(at, uncompressed_bytes(s) - s->stored_bytes);
+    at = trm_varint_store(at, s->records);
+    at = trm_varint_store(at, s->record_bytes_max);
+    at = trm_varint_store(at, block_bound(s->raw_bytes) - s->block_bytes_max);
+    trm_put_bytes(out, entry, (size_t)(at - entry));
+}
+
+static uint32_t crc_from(const trm_writer *out, uint32_t seed, size_t begin)
+{
+    return trm_writer_ok(out) && out->len > begin ? trm_crc32c(seed, out->data + begin, out->len - begin)
+                                                  : seed;
+}
+
+static void put_end(trm_writer *out, const trm_run_footer *about)
+{
+    size_t layout = out->len, footer = layout + TRM_RUN_LAYOUT_BYTES;
+    trm_put_u32(out, about->first);
+    trm_put_u32(out, about->last);
+    trm_put_u32(out, about->page_partitions);
+    trm_put_u32(out, about->pages_bytes);
+    uint32_t layout_crc = crc_from(out, 0, layout);
+    trm_put_u32(out, about->segments);
+    trm_put_u32(out, about->task);
+    trm_put_u32(out, about->attempt);
+    trm_put_u32(out, about->partitions);
+    trm_put_u32(out, layout_crc);
     trm_put_u16(out, TRM_RUN_VERSION);
     trm_put_u16(out, 0);
-    trm_put_u32(out, trm_writer_ok(out) ? trm_crc32c(0, out->data + footer, FOOTER_CRC_AT) : 0);
+    trm_put_u32(out, crc_from(out, 0, footer));
     trm_put_u32(out, TRM_RUN_MAGIC);
 }
 
-trm_status trm_run_footer_load(const uint8_t *at, trm_run_footer *footer)
+void trm_run_index_encode(trm_writer *out, const trm_segment *segments, trm_run_footer about)
 {
+    uint32_t wanted = about.segments / TRM_RUN_PAGE_SEGMENTS + 1, next = 0;
+    size_t begin = out->len;
+    trm_writer directory = {0};
+    about.page_partitions = (about.last - about.first + wanted - 1) / wanted;
+    for (uint32_t page = 0; page < trm_run_pages(&about); page++) {
+        size_t page_begin = out->len;
+        bool is_last = page + 1 == trm_run_pages(&about);
+        trm_segment before = {.partition = about.first + page * about.page_partitions};
+        while (next < about.segments &&
+               (is_last || trm_run_page_of(&about, segments[next].partition) <= page)) {
+            put_segment(out, &segments[next], &before, about.task == TRM_RUN_PACK);
+            before = segments[next++];
+        }
+        trm_put_u32(out, crc_from(out, TRM_RUN_MAGIC + page, page_begin));
+        trm_put_u32(&directory, (uint32_t)(out->len - begin));
+    }
+    about.pages_bytes = (uint32_t)(out->len - begin);
+    trm_put_bytes(out, directory.data, directory.len);
+    out->failed |= !trm_writer_ok(&directory);
+    trm_writer_close(&directory);
+    put_end(out, &about);
+}
+
+trm_status trm_run_footer_load(const uint8_t *layout, trm_run_footer *footer)
+{
+    const uint8_t *at = layout + TRM_RUN_LAYOUT_BYTES;
     if (trm_load_u32(at + FOOTER_CRC_AT + 4) != TRM_RUN_MAGIC ||
         trm_load_u32(at + FOOTER_CRC_AT) != trm_crc32c(0, at, FOOTER_CRC_AT))
         return TRM_ECORRUPT;
     if (trm_load_u32(at + 20) != TRM_RUN_VERSION)
         return TRM_EVERSION;
-    *footer = (trm_run_footer){.segments = trm_load_u32(at),
+    *footer = (trm_run_footer){.first = trm_load_u32(layout),
+                               .last = trm_load_u32(layout + 4),
+                               .page_partitions = trm_load_u32(layout + 8),
+                               .pages_bytes = trm_load_u32(layout + 12),
+                               .segments = trm_load_u32(at),
                                .task = trm_load_u32(at + 4),
                                .attempt = trm_load_u32(at + 8),
-                               .partitions = trm_load_u32(at + 12),
-                               .directory_crc = trm_load_u32(at + 16)};
-    return footer->segments <= TRM_RUN_SEGMENTS_MAX ? TRM_OK : TRM_ECORRUPT;
-}
-
-static void segment_load(trm_segment *s, const uint8_t *at)
-{
-    *s = (trm_segment){
-        .partition = trm_load_u32(at),
-        .spill = trm_load_u32(at + 4),
-        .offset = trm_load_u64(at + 8),
-        .stored_bytes = trm_load_u64(at + 16),
-        .raw_bytes = trm_load_u64(at + 24),
-        .records = trm_load_u64(at + 32),
-        .record_bytes_max = trm_load_u64(at + 40),
-        .block_bytes_max = trm_load_u32(at + 48),
-        .blocks = trm_load_u32(at + 52),
-    };
+                               .partitions = trm_load_u32(at + 12)};
+    return trm_load_u32(at + 16) == trm_crc32c(0, layout, TRM_RUN_LAYOUT_BYTES) &&
+                   footer->segments <= TRM_RUN_SEGMENTS_MAX && footer->first < footer->last &&
+                   footer->last <= footer->partitions && footer->page_partitions
+               ? TRM_OK
+               : TRM_ECORRUPT;
 }
 
 /* A segment's sizes and counts must be consistent, because readers size their buffers from them. */
@@ -126,20 +157,58 @@ static bool segment_possible(const trm_segment *s)
            s->record_bytes_max >= 2 && s->record_bytes_max <= s->raw_bytes && s->records <= s->raw_bytes / 2;
 }
 
-bool trm_run_page_decode(const uint8_t *at, uint32_t count, uint32_t partitions, uint64_t end, uint64_t *last,
-                         trm_segment *segments)
+bool trm_run_page_open(trm_run_page *self, const trm_run_footer *footer, uint32_t number, const uint8_t *at,
+                       size_t len, uint64_t data_bytes)
 {
-    size_t len = (size_t)count * TRM_RUN_INDEX_ENTRY_BYTES;
-    if (trm_crc32c(0, at, len) != trm_load_u32(at + len))
+    if (len < 4 || trm_crc32c(TRM_RUN_MAGIC + number, at, len - 4) != trm_load_u32(at + len - 4))
         return false;
-    for (uint32_t i = 0; i < count; i++) {
-        trm_segment *s = &segments[i];
-        segment_load(s, at + (size_t)i * TRM_RUN_INDEX_ENTRY_BYTES);
-        uint64_t number = (uint64_t)s->partition << 32 | s->spill;
-        if (!segment_possible(s) || s->partition >= partitions || s->offset > end ||
-            s->stored_bytes > end - s->offset || (*last != UINT64_MAX && number <= *last))
-            return false;
-        *last = number;
-    }
+    uint64_t first = footer->first + (uint64_t)number * footer->page_partitions;
+    uint64_t end = first + footer->page_partitions;
+    *self = (trm_run_page){.footer = footer,
+                           .data_bytes = data_bytes,
+                           .partitions_end = end < footer->last ? end : footer->last,
+                           .segment = {.partition = (uint32_t)first}};
+    trm_reader_init(&self->in, at, len - 4);
     return true;
+}
+
+static uint32_t get_u32(trm_reader *in)
+{
+    return (uint32_t)trm_get_varint_max(in, UINT32_MAX);
+}
+
+static bool follows(const trm_segment *s, const trm_segment *before)
+{
+    return !before->blocks || s->partition > before->partition || s->task > before->task ||
+           (s->task == before->task && s->spill > before->spill);
+}
+
+trm_status trm_run_page_next(trm_run_page *self)
+{
+    trm_reader *in = &self->in;
+    const trm_segment *before = &self->segment;
+    trm_segment s = {.task = self->footer->task, .attempt = self->footer->attempt};
+    if (trm_reader_done(in))
+        return TRM_EOF;
+    s.partition =
+        before->partition + (uint32_t)trm_get_varint_max(in, self->partitions_end - 1 - before->partition);
+    if (s.task == TRM_RUN_PACK) {
+        s.task = get_u32(in);
+        s.attempt = get_u32(in) ^ before->attempt;
+    }
+    s.spill = get_u32(in);
+    uint64_t gap = trm_get_varint(in);
+    s.offset = before->offset + before->stored_bytes + (gap >> 1 ^ -(gap & 1));
+    s.blocks = get_u32(in);
+    s.raw_bytes = trm_get_varint_max(in, UINT64_MAX / 2);
+    s.stored_bytes = uncompressed_bytes(&s) - trm_get_varint_max(in, s.raw_bytes);
+    s.records = trm_get_varint(in);
+    s.record_bytes_max = trm_get_varint(in);
+    s.block_bytes_max =
+        (uint32_t)(block_bound(s.raw_bytes) - trm_get_varint_max(in, block_bound(s.raw_bytes)));
+    if (!trm_reader_ok(in) || !segment_possible(&s) || !follows(&s, before) || s.offset > self->data_bytes ||
+        s.stored_bytes > self->data_bytes - s.offset)
+        return TRM_ECORRUPT;
+    self->segment = s;
+    return TRM_OK;
 }

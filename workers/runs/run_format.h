@@ -18,30 +18,41 @@ void trm_block_header_store(uint8_t *at, const trm_block_header *header);
 bool trm_block_header_load(trm_block_header *header, const uint8_t *at);
 bool trm_block_check(const uint8_t *header_at, const uint8_t *stored, size_t stored_bytes);
 
-/* The decoded footer of a run. */
+/* The layout and the footer, decoded. */
 typedef struct trm_run_footer {
-    uint32_t segments, task, attempt, partitions;
-    uint32_t directory_crc;
+    uint32_t task, attempt, partitions;
+    uint32_t first, last; /* the partitions that the file holds */
+    uint32_t segments, page_partitions, pages_bytes;
 } trm_run_footer;
+#define TRM_RUN_END_BYTES (TRM_RUN_LAYOUT_BYTES + TRM_RUN_FOOTER_BYTES)
 
-/* Appends pages, directory and footer. `segments` are ordered by (partition, spill). */
-void trm_run_index_encode(trm_writer *out, const trm_segment *segments, uint32_t count, uint32_t task,
-                          uint32_t attempt, uint32_t partitions);
+/* Appends pages, directory, layout and footer. Takes the fields up to `segments` from `about`. The segments
+ * must be in the order of the index, and first < last. */
+void trm_run_index_encode(trm_writer *out, const trm_segment *segments, trm_run_footer about);
 
-/* Decodes TRM_RUN_FOOTER_BYTES. Errors: TRM_ECORRUPT or TRM_EVERSION, without a message. */
+/* Decodes TRM_RUN_END_BYTES. Errors: TRM_ECORRUPT or TRM_EVERSION, without a message. */
 trm_status trm_run_footer_load(const uint8_t *at, trm_run_footer *footer);
-static inline uint32_t trm_run_pages(uint32_t segments)
+/* The page that lists a partition of the file, and the number of pages. */
+static inline uint32_t trm_run_page_of(const trm_run_footer *footer, uint32_t partition)
 {
-    return (segments + TRM_RUN_PAGE_SEGMENTS - 1) / TRM_RUN_PAGE_SEGMENTS;
+    return (partition - footer->first) / footer->page_partitions;
 }
-/* The total size of all index pages. */
-static inline uint64_t trm_run_pages_bytes(uint32_t segments)
+static inline uint32_t trm_run_pages(const trm_run_footer *footer)
 {
-    return (uint64_t)segments * TRM_RUN_INDEX_ENTRY_BYTES + (uint64_t)trm_run_pages(segments) * 4;
+    return trm_run_page_of(footer, footer->last - 1) + 1;
 }
-/* Decodes a page of `count` segments. They must sort after *last (partition << 32 | spill; UINT64_MAX for the
- * first page), lie within [0, end) of the file and have consistent sizes. */
-bool trm_run_page_decode(const uint8_t *at, uint32_t count, uint32_t partitions, uint64_t end, uint64_t *last,
-                         trm_segment *segments);
+
+/* Reads the segments of one page. */
+typedef struct trm_run_page {
+    trm_reader in;
+    const trm_run_footer *footer;
+    uint64_t data_bytes, partitions_end;
+    trm_segment segment; /* the last one read */
+} trm_run_page;
+/* Returns false if the checksum is wrong. The segments must lie within the file's first `data_bytes`. */
+bool trm_run_page_open(trm_run_page *self, const trm_run_footer *footer, uint32_t number, const uint8_t *at,
+                       size_t len, uint64_t data_bytes);
+/* TRM_EOF after the last segment; TRM_ECORRUPT if one is out of order or has impossible sizes. */
+trm_status trm_run_page_next(trm_run_page *self);
 
 #endif

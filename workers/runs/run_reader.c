@@ -9,8 +9,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define TAIL_BYTES 4096u /* read at once from the end of a run: most indexes fit */
-#define SLACK_BYTES 16u  /* readable padding after a buffer's records */
+#define TAIL_BYTES 512u /* read at once from the end of a run: an index of 30 segments fits */
+#define SLACK_BYTES 16u /* readable padding after a buffer's records */
 
 static trm_status damaged(trm_err *err, const char *path, uint64_t offset, const char *what)
 {
@@ -46,22 +46,21 @@ static trm_status read_end(run_end *self, trm_err *err)
     if (status != TRM_OK)
         return status;
     size_t len = bytes < TAIL_BYTES ? (size_t)bytes : TAIL_BYTES;
-    if (len < TRM_RUN_FOOTER_BYTES)
+    if (len < TRM_RUN_END_BYTES)
         return damaged(err, self->path, bytes, "it is too short for a run");
     self->tail_at = bytes - len;
     status = read_exactly(self->file, self->path, self->tail_at, self->tail, len, err);
     if (status != TRM_OK)
         return status;
-    status = trm_run_footer_load(self->tail + len - TRM_RUN_FOOTER_BYTES, &self->footer);
+    status = trm_run_footer_load(self->tail + len - TRM_RUN_END_BYTES, &self->footer);
     if (status == TRM_EVERSION)
         return trm_err_set(err, status, "'%s' is a run of another version", self->path);
-    uint64_t directory_bytes = (uint64_t)trm_run_pages(self->footer.segments) * 4;
-    uint64_t index_bytes =
-        trm_run_pages_bytes(self->footer.segments) + directory_bytes + TRM_RUN_FOOTER_BYTES;
+    uint64_t directory_bytes = status == TRM_OK ? trm_run_pages(&self->footer) * 4ull : 0;
+    uint64_t index_bytes = self->footer.pages_bytes + directory_bytes + TRM_RUN_END_BYTES;
     if (status != TRM_OK || index_bytes > bytes)
         return damaged(err, self->path, bytes, "it has no valid trailer");
     self->pages_at = bytes - index_bytes;
-    self->directory_at = bytes - TRM_RUN_FOOTER_BYTES - directory_bytes;
+    self->directory_at = bytes - TRM_RUN_END_BYTES - directory_bytes;
     return TRM_OK;
 }
 
@@ -80,52 +79,71 @@ static trm_status index_bytes(const run_end *self, uint64_t offset, size_t len, 
     return read_exactly(self->file, self->path, offset, *own, len, err);
 }
 
-/* Finds the pages that may list partitions [first, last). If a page starts with `first`, the previous page
- * may also hold segments of that partition. */
-static trm_status find_pages(const run_end *self, uint32_t first, uint32_t last, uint32_t *from, uint32_t *to,
-                             trm_err *err)
+/* Adds a page's segments of partitions [first, last) to the index, which has *room. */
+static trm_status read_page(trm_run_index *self, uint32_t *room, trm_run_page *page, uint32_t first,
+                            uint32_t last)
 {
-    uint32_t pages = trm_run_pages(self->footer.segments);
-    const uint8_t *directory;
+    trm_status status;
+    while ((status = trm_run_page_next(page)) == TRM_OK && page->segment.partition < last) {
+        if (page->segment.partition < first)
+            continue;
+        if (self->count == page->footer->segments)
+            return TRM_ECORRUPT;
+        if (self->count == *room) {
+            *room = *room * 2 + 4;
+            trm_segment *grown = realloc(self->segments, *room * sizeof *grown);
+            if (!grown)
+                return TRM_ENOMEM;
+            self->segments = grown;
+        }
+        self->segments[self->count++] = page->segment;
+    }
+    return status == TRM_EOF ? TRM_OK : status;
+}
+
+/* Reads the segments of partitions [first, last). `ends` is the directory from the entry of the first
+ * partition's page on, and that page begins at `begin`. A wrong entry shows in the pages' checksums. */
+static trm_status read_pages(trm_run_index *self, const run_end *end, uint32_t begin, const uint8_t *ends,
+                             uint32_t first, uint32_t last, trm_err *err)
+{
+    const trm_run_footer *footer = &end->footer;
+    uint32_t from = trm_run_page_of(footer, first), pages = trm_run_page_of(footer, last - 1) + 1 - from;
+    uint32_t stop = trm_load_u32(ends + (pages - 1) * 4ul), room = 0;
+    const uint8_t *at;
     uint8_t *own = NULL;
-    trm_status status = index_bytes(self, self->directory_at, (size_t)pages * 4, &directory, &own, err);
-    if (status == TRM_OK && trm_crc32c(0, directory, (size_t)pages * 4) != self->footer.directory_crc)
-        status = damaged(err, self->path, self->directory_at, "its directory has a wrong checksum");
-    *from = *to = 0;
-    for (; status == TRM_OK && *to < pages && trm_load_u32(directory + *to * 4ul) < last; ++*to)
-        if (trm_load_u32(directory + *to * 4ul) < first)
-            *from = *to;
+    if (begin >= stop || stop > footer->pages_bytes)
+        return damaged(err, end->path, end->directory_at, "its directory is wrong");
+    trm_status status = index_bytes(end, end->pages_at + begin, stop - begin, &at, &own, err);
+    for (uint32_t i = 0; status == TRM_OK && i < pages; i++) {
+        trm_run_page page;
+        uint32_t next = trm_load_u32(ends + i * 4ul);
+        bool opens = next > begin && next <= stop &&
+                     trm_run_page_open(&page, footer, from + i, at, next - begin, end->pages_at);
+        status = opens ? read_page(self, &room, &page, first, last) : TRM_ECORRUPT;
+        if (status == TRM_ENOMEM)
+            trm_err_set(err, status, "no memory for the index of '%s'", end->path);
+        else if (status != TRM_OK)
+            damaged(err, end->path, end->pages_at + begin,
+                    "a page of its index has a wrong checksum or shape");
+        else
+            at += next - begin;
+        begin = next;
+    }
     free(own);
     return status;
 }
 
-/* Reads pages [from, to) and keeps the segments of partitions [first, last). */
-static trm_status read_pages(trm_run_index *self, const run_end *end, uint32_t from, uint32_t to,
-                             uint32_t first, uint32_t last, trm_err *err)
+static trm_status read_segments(trm_run_index *self, const run_end *end, uint32_t first, uint32_t last,
+                                trm_err *err)
 {
-    const size_t page_bytes = TRM_RUN_PAGE_SEGMENTS * TRM_RUN_INDEX_ENTRY_BYTES + 4;
-    uint64_t offset = end->pages_at + from * page_bytes, last_number = UINT64_MAX;
-    uint32_t all = end->footer.segments, begin = from * TRM_RUN_PAGE_SEGMENTS;
-    uint32_t left = (to * TRM_RUN_PAGE_SEGMENTS < all ? to * TRM_RUN_PAGE_SEGMENTS : all) - begin;
-    const uint8_t *at;
+    uint32_t from = trm_run_page_of(&end->footer, first), to = trm_run_page_of(&end->footer, last - 1) + 1;
+    size_t before = from ? 4 : 0; /* the entry of the page before tells where the first begins */
+    const uint8_t *ends;
     uint8_t *own = NULL;
-    trm_status status = index_bytes(end, offset, (size_t)trm_run_pages_bytes(left), &at, &own, err);
-    self->segments = status == TRM_OK ? malloc(left * sizeof *self->segments) : NULL;
-    if (status == TRM_OK && !self->segments)
-        status = trm_err_set(err, TRM_ENOMEM, "no memory for the index of '%s'", end->path);
-    while (status == TRM_OK && left) {
-        uint32_t count = left < TRM_RUN_PAGE_SEGMENTS ? left : TRM_RUN_PAGE_SEGMENTS, kept = 0;
-        trm_segment *page = self->segments + self->count;
-        if (!trm_run_page_decode(at, count, self->partitions, end->pages_at, &last_number, page))
-            status = damaged(err, end->path, offset, "a page of its index has a wrong checksum or shape");
-        for (uint32_t i = 0; status == TRM_OK && i < count; i++)
-            if (page[i].partition >= first && page[i].partition < last)
-                page[kept++] = page[i];
-        self->count += kept;
-        at += page_bytes;
-        offset += page_bytes;
-        left -= count;
-    }
+    trm_status status = index_bytes(end, end->directory_at + from * 4ull - before, (to - from) * 4ul + before,
+                                    &ends, &own, err);
+    if (status == TRM_OK)
+        status = read_pages(self, end, from ? trm_load_u32(ends) : 0, ends + before, first, last, err);
     free(own);
     return status;
 }
@@ -134,16 +152,18 @@ trm_status trm_run_index_read(trm_run_index *self, trm_file *file, const char *p
                               uint32_t last, trm_err *err)
 {
     run_end end = {.file = file, .path = path};
-    uint32_t from = 0, to = 0;
     trm_status status = read_end(&end, err);
     if (status != TRM_OK)
         return status;
-    trm_run_index found = {
-        .task = end.footer.task, .attempt = end.footer.attempt, .partitions = end.footer.partitions};
+    trm_run_index found = {.task = end.footer.task,
+                           .attempt = end.footer.attempt,
+                           .partitions = end.footer.partitions,
+                           .first = end.footer.first,
+                           .last = end.footer.last};
+    first = first > found.first ? first : found.first;
+    last = last < found.last ? last : found.last;
     if (first < last)
-        status = find_pages(&end, first, last, &from, &to, err);
-    if (status == TRM_OK && from < to)
-        status = read_pages(&found, &end, from, to, first, last, err);
+        status = read_segments(&found, &end, first, last, err);
     if (status == TRM_OK)
         *self = found;
     else
@@ -178,7 +198,7 @@ size_t trm_run_index_segments(const trm_run_index *self, const char *path, uint3
         if (s->partition < first || s->partition >= last)
             continue;
         if (found >= skip && found - skip < max)
-            out[found - skip] = (trm_segment_at){path, *s, self->task, self->attempt, 0};
+            out[found - skip] = (trm_segment_at){path, *s, s->task, s->attempt, 0};
         found++;
     }
     return found > skip ? found - skip : 0;
@@ -198,7 +218,8 @@ static void add_piece(trm_run_slice *self, const trm_segment *segment)
     self->tail_at += segment->stored_bytes;
 }
 
-static trm_status lay_out(trm_run_slice *self, const trm_run_index *index, trm_err *err)
+static trm_status lay_out(trm_run_slice *self, const trm_run_index *index, uint32_t first, uint32_t last,
+                          trm_err *err)
 {
     trm_segment *segments = malloc((index->count + 1ul) * sizeof *segments);
     self->pieces = malloc((index->count + 1ul) * sizeof *self->pieces);
@@ -209,8 +230,13 @@ static trm_status lay_out(trm_run_slice *self, const trm_run_index *index, trm_e
     }
     bool room = self->pieces && segments;
     if (room)
-        trm_run_index_encode(&self->tail, segments, index->count, index->task, index->attempt,
-                             index->partitions);
+        trm_run_index_encode(&self->tail, segments,
+                             (trm_run_footer){.task = index->task,
+                                              .attempt = index->attempt,
+                                              .partitions = index->partitions,
+                                              .first = first,
+                                              .last = last,
+                                              .segments = index->count});
     free(segments);
     return room && trm_writer_ok(&self->tail)
                ? TRM_OK
@@ -236,13 +262,15 @@ trm_status trm_run_slice_open(trm_run_slice *self, trm_file *file, const char *p
     trm_status status = trm_run_index_read(&index, file, path, 0, 0, err);
     if (status != TRM_OK)
         return status;
+    if (first < index.first || first >= last || last > index.last)
+        return trm_err_set(err, TRM_ECORRUPT, "'%s' does not have partitions %u to %u", path, first, last);
     trm_run_slice made = {.task = index.task, .attempt = index.attempt, .partitions = index.partitions};
     if (first == 0 && last == index.partitions) {
         status = take_whole(&made, file, err);
     } else {
         status = trm_run_index_read(&index, file, path, first, last, err);
         if (status == TRM_OK)
-            status = lay_out(&made, &index, err);
+            status = lay_out(&made, &index, first, last, err);
         trm_run_index_close(&index);
     }
     made.total_bytes = made.tail_at + made.tail.len;

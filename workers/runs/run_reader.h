@@ -14,14 +14,15 @@
 /* ---- The index ------------------------------------------------------------ */
 
 typedef struct trm_run_index {
-    uint32_t task, attempt; /* of the map that wrote it */
+    uint32_t task, attempt; /* of the map that wrote it; task TRM_RUN_PACK: of several */
     uint32_t partitions;
+    uint32_t first, last; /* the partitions that the file holds */
     uint32_t count;
-    trm_segment *segments; /* by partition, then spill; from malloc */
+    trm_segment *segments; /* by partition, map task and spill; from malloc */
 } trm_run_index;
 
-/* Loads a run's index entries for partitions [first, last), in one or two reads. If first == last, loads only
- * the run's identity. Checks that every segment lies within the file. The caller closes `self`. Errors:
+/* Loads a run's index entries for partitions [first, last), in one to three reads. If first == last, loads
+ * only the run's identity. Checks that every segment lies within the file. The caller closes `self`. Errors:
  * TRM_ELOST, TRM_ECORRUPT, TRM_EVERSION, TRM_ENOMEM, TRM_EIO. */
 trm_status trm_run_index_load(trm_run_index *self, trm_fs *fs, const char *path, uint32_t first,
                               uint32_t last, trm_err *err);

@@ -16,6 +16,12 @@ trm_status trm_run_name(const char *store, uint64_t epoch, uint32_t task, uint32
     return name(store, 'm', epoch, task, attempt, "run", out, out_bytes);
 }
 
+trm_status trm_pack_name(const char *store, uint64_t epoch, uint32_t number, bool made_here, char *out,
+                         size_t out_bytes)
+{
+    return name(store, 'p', epoch, number, made_here, "run", out, out_bytes);
+}
+
 trm_status trm_reduce_list_name(const char *store, uint64_t epoch, uint32_t task, uint32_t attempt, char *out,
                                 size_t out_bytes)
 {

@@ -5,12 +5,14 @@
 
 #include "runtime/base/status.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 /* Names of files, the same for who writes and who reads.
  * run:  <store>/m<task>.e<epoch>.a<attempt>.run
  * list of a reduce's inputs, written by its rank: <store>/r<task>.e<epoch>.a<attempt>.in
+ * pack: <store>/p<number>.e<epoch>.a<0 if it was fetched, 1 if made here>.run
  * part: trm_part_attempt_name (jobs/model/names.h)
  * directory of what merges write on the way: <store>/x<executor>. The next executor of this number removes
  * what one that was killed has left there.
@@ -18,6 +20,8 @@
 trm_status trm_executor_scratch_name(const char *store, uint32_t executor, char *out, size_t out_bytes);
 trm_status trm_run_name(const char *store, uint64_t epoch, uint32_t task, uint32_t attempt, char *out,
                         size_t out_bytes);
+trm_status trm_pack_name(const char *store, uint64_t epoch, uint32_t number, bool made_here, char *out,
+                         size_t out_bytes);
 trm_status trm_reduce_list_name(const char *store, uint64_t epoch, uint32_t task, uint32_t attempt, char *out,
                                 size_t out_bytes);
 

@@ -400,8 +400,12 @@ static trm_status write_index(trm_run_writer *self, trm_err *err)
     trm_writer_init(&index);
     if (self->totals.spills > 1) /* with one spill they are already sorted */
         qsort(self->segments, self->segments_count, sizeof *self->segments, by_partition);
-    trm_run_index_encode(&index, self->segments, self->segments_count, self->task, self->attempt,
-                         self->partitions);
+    trm_run_index_encode(&index, self->segments,
+                         (trm_run_footer){.task = self->task,
+                                          .attempt = self->attempt,
+                                          .partitions = self->partitions,
+                                          .last = self->partitions,
+                                          .segments = self->segments_count});
     trm_status status = TRM_OK;
     if (!trm_writer_ok(&index))
         status = trm_err_set(err, TRM_ENOMEM, "no memory for the index of a run");

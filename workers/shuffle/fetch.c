@@ -1,206 +1,13 @@
-/* See fetch.h. Slices are found by their id (a hash table of chains), and each is in at most
- * one list: waiting at its peer, at its peer with more to ask for, done, or to be removed.
- *
- * A slice's entry exists while any operation on its file is pending. If it is requested again while the
- * old file is being removed, the fetch starts after the removal. */
-#include "workers/shuffle/fetch.h"
+/* See fetch.h. A slice's entry exists while any operation on its file is pending. If it is requested again
+ * while the old file is being removed, the fetch starts after the removal. */
+#include "workers/shuffle/fetch_self.h"
 
 #include "runtime/base/clock.h"
-#include "workers/shuffle/fetch_file.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define NONE UINT32_MAX
-#define BUCKETS_MIN 64u
-#define SLICE_BYTES_MAX (1ull << 46)
-#define REMOVALS_MAX 8u /* concurrent removals of complete files */
-#define FILES_MAX (TRM_FETCH_CREDITS_ALL + REMOVALS_MAX)
-
-typedef enum place { IN_NO_LIST = 0, IN_WAITING, IN_MORE, IN_DONE, IN_REMOVAL } place;
-
-typedef struct slice {
-    trm_slice_id id;
-    uint32_t from;
-    uint32_t again; /* rank to refetch a forgotten slice from, or NONE */
-    uint8_t place;
-    bool used;
-    bool ended, forgotten;   /* `status` is final; discarded, only file cleanup remains */
-    uint32_t next, previous; /* links in its list or the free list */
-    uint32_t next_hashed;    /* in its bucket */
-    uint64_t total;          /* 0: not known yet */
-    uint64_t asked, got;
-    trm_fetch_file *file; /* from the first request until closed or removed */
-    trm_status status;
-    char *why; /* error message; may be NULL */
-} slice;
-
-typedef struct list {
-    uint32_t first, last;
-} list;
-
-typedef struct peer {
-    list waiting, more;
-    trm_fetch_window window;
-    uint32_t credits; /* outstanding requests */
-    bool busy;        /* listed in the fetcher's `busy` */
-} peer;
-
-typedef struct credit {
-    uint32_t slice; /* NONE: free */
-    uint32_t bytes;
-    uint32_t tries;
-    uint64_t offset;
-    uint64_t asked_ns;
-    uint64_t due_ns; /* reply deadline; UINT64_MAX: writing the reply */
-} credit;
-
-struct trm_fetcher {
-    trm_fs *fs;
-    trm_background *background;
-    trm_sender *sender;
-    const char *run_store;
-    uint32_t ranks;
-    char kind;
-    peer *peers;
-    uint32_t *busy; /* peers with queued or outstanding requests */
-    uint32_t busy_count, turn;
-    slice *slices;
-    uint32_t count, room, free;
-    uint32_t open; /* requested slices that are unfinished */
-    uint32_t *buckets, buckets_count;
-    list done, removals;
-    trm_fetch_file *files[FILES_MAX]; /* being fetched, closed or removed */
-    uint32_t files_count, removals_out;
-    trm_fetch_buffer *spare; /* free list; released when idle */
-    credit credits[TRM_FETCH_CREDITS_ALL];
-    uint32_t credits_out;
-    uint64_t bytes;
-    trm_link link;
-};
-
-/* ---- Lists and table --------------------------------------------------------------------- */
-
-static list *list_of(trm_fetcher *self, const slice *of)
-{
-    return of->place == IN_DONE      ? &self->done
-           : of->place == IN_REMOVAL ? &self->removals
-           : of->place == IN_WAITING ? &self->peers[of->from].waiting
-                                     : &self->peers[of->from].more;
-}
-
-static void list_add(trm_fetcher *self, uint32_t number, place where)
-{
-    slice *added = &self->slices[number];
-    assert(added->place == IN_NO_LIST);
-    added->place = (uint8_t)where;
-    list *to = list_of(self, added);
-    added->next = NONE;
-    added->previous = to->last;
-    *(to->last == NONE ? &to->first : &self->slices[to->last].next) = number;
-    to->last = number;
-}
-
-static void list_remove(trm_fetcher *self, uint32_t number)
-{
-    slice *gone = &self->slices[number];
-    if (gone->place == IN_NO_LIST)
-        return;
-    list *from = list_of(self, gone);
-    *(gone->previous == NONE ? &from->first : &self->slices[gone->previous].next) = gone->next;
-    *(gone->next == NONE ? &from->last : &self->slices[gone->next].previous) = gone->previous;
-    gone->place = IN_NO_LIST;
-}
-
-static uint32_t hash(const trm_slice_id *id)
-{
-    uint64_t z = ((uint64_t)id->task << 32 | id->attempt) * 0x9e3779b97f4a7c15ull;
-    z ^= ((uint64_t)id->first << 32 | id->last) * 0xbf58476d1ce4e5b9ull;
-    return (uint32_t)((z ^ (z >> 29)) * 0x94d049bb133111ebull >> 32);
-}
-
-static bool same(const trm_slice_id *a, const trm_slice_id *b)
-{
-    return a->task == b->task && a->attempt == b->attempt && a->first == b->first && a->last == b->last;
-}
-
-static uint32_t find(const trm_fetcher *self, const trm_slice_id *id)
-{
-    uint32_t at = self->buckets[hash(id) & (self->buckets_count - 1)];
-    while (at != NONE && !same(&self->slices[at].id, id))
-        at = self->slices[at].next_hashed;
-    return at;
-}
-
-static void hash_in(trm_fetcher *self, uint32_t number)
-{
-    uint32_t *bucket = &self->buckets[hash(&self->slices[number].id) & (self->buckets_count - 1)];
-    self->slices[number].next_hashed = *bucket;
-    *bucket = number;
-}
-
-static void hash_out(trm_fetcher *self, uint32_t number)
-{
-    uint32_t *at = &self->buckets[hash(&self->slices[number].id) & (self->buckets_count - 1)];
-    while (*at != number)
-        at = &self->slices[*at].next_hashed;
-    *at = self->slices[number].next_hashed;
-}
-
-/* Doubles the slice array and rehashes, with one bucket per slot. */
-static bool grow(trm_fetcher *self)
-{
-    uint32_t room = self->room ? self->room * 2 : BUCKETS_MIN;
-    slice *slices = realloc(self->slices, room * sizeof *slices);
-    if (!slices)
-        return false;
-    self->slices = slices;
-    uint32_t *buckets = malloc(room * sizeof *buckets);
-    if (!buckets)
-        return false;
-    free(self->buckets);
-    self->buckets = buckets;
-    self->buckets_count = self->room = room;
-    for (uint32_t i = 0; i < room; i++)
-        buckets[i] = NONE;
-    for (uint32_t i = 0; i < self->count; i++)
-        if (slices[i].used)
-            hash_in(self, i);
-    return true;
-}
-
-static uint32_t slice_make(trm_fetcher *self)
-{
-    uint32_t number = self->free;
-    if (number != NONE) {
-        self->free = self->slices[number].next;
-        return number;
-    }
-    return self->count == self->room && !grow(self) ? NONE : self->count++;
-}
-
-static bool slice_add(trm_fetcher *self, const slice *what, uint32_t *number)
-{
-    *number = slice_make(self);
-    if (*number == NONE)
-        return false;
-    self->slices[*number] = *what;
-    hash_in(self, *number);
-    return true;
-}
-
-static void slice_free(trm_fetcher *self, uint32_t number)
-{
-    slice *gone = &self->slices[number];
-    assert(!gone->file);
-    list_remove(self, number);
-    hash_out(self, number);
-    free(gone->why);
-    *gone = (slice){.next = self->free};
-    self->free = number;
-}
 
 /* ---- Creation and destruction -------------------------------------------------------------- */
 
@@ -226,7 +33,7 @@ trm_status trm_fetcher_create(trm_fetcher **out, trm_fs *fs, trm_background *bac
         }
         for (uint32_t i = 0; i < TRM_FETCH_CREDITS_ALL; i++)
             self->credits[i].slice = NONE;
-        if (self->peers && self->busy && grow(self)) {
+        if (self->peers && self->busy && fetch_grow(self)) {
             *out = self;
             return TRM_OK;
         }
@@ -277,6 +84,7 @@ static void make_busy(trm_fetcher *self, uint32_t number)
 
 static void release(trm_fetcher *self, credit *gone)
 {
+    fetch_end_along(self, gone);
     self->peers[self->slices[gone->slice].from].credits--;
     self->credits_out--;
     gone->slice = NONE;
@@ -292,7 +100,7 @@ static void drop_credits(trm_fetcher *self, uint32_t number)
 
 static void begin(trm_fetcher *self, uint32_t number)
 {
-    list_add(self, number, IN_WAITING);
+    fetch_list_add(self, number, IN_WAITING);
     make_busy(self, self->slices[number].from);
 }
 
@@ -301,15 +109,16 @@ static void end_slice(trm_fetcher *self, uint32_t number)
 {
     slice *ended = &self->slices[number];
     if (!ended->forgotten) {
-        list_add(self, number, IN_DONE);
+        fetch_list_add(self, number, IN_DONE);
     } else if (ended->again == NONE) {
-        slice_free(self, number);
+        fetch_slice_free(self, number);
     } else {
         free(ended->why);
         *ended = (slice){.id = ended->id,
                          .from = ended->again,
                          .again = NONE,
                          .used = true,
+                         .may_pack = ended->may_pack,
                          .status = TRM_AGAIN,
                          .next_hashed = ended->next_hashed};
         begin(self, number);
@@ -325,44 +134,57 @@ static void forget(trm_fetcher *self, uint32_t number)
     if (gone->forgotten)
         return;
     drop_credits(self, number);
-    list_remove(self, number);
+    fetch_list_remove(self, number);
     gone->ended = gone->forgotten = true;
+    gone->along = 0;
     if (whole)
-        list_add(self, number, IN_REMOVAL);
+        fetch_list_add(self, number, IN_REMOVAL);
     else if (!gone->file)
         end_slice(self, number);
 }
 
 void trm_fetcher_forget(trm_fetcher *self, const trm_slice_id *id)
 {
-    uint32_t number = find(self, id);
+    uint32_t number = fetch_find(self, id);
     slice whole = {.id = *id, .again = NONE, .used = true, .ended = true, .forgotten = true};
     if (number != NONE)
         forget(self, number);
-    else if (slice_add(self, &whole, &number)) /* else it is removed with the store */
-        list_add(self, number, IN_REMOVAL);
+    else if (fetch_slice_add(self, &whole, &number)) /* else it is removed with the store */
+        fetch_list_add(self, number, IN_REMOVAL);
 }
 
-trm_status trm_fetcher_want(trm_fetcher *self, const trm_slice_id *id, uint32_t from)
+static trm_status want(trm_fetcher *self, const trm_slice_id *id, uint32_t from, bool may_pack)
 {
     assert(from < self->ranks && id->first < id->last);
-    uint32_t number = find(self, id);
+    uint32_t number = fetch_find(self, id);
     if (number != NONE && self->slices[number].from == from && !self->slices[number].ended)
         return TRM_OK;
     if (number != NONE) {
         forget(self, number);
-        number = find(self, id);
+        number = fetch_find(self, id);
     }
     if (number != NONE) {
         self->slices[number].again = from;
+        self->slices[number].may_pack = may_pack;
     } else {
-        slice wanted = {.id = *id, .from = from, .again = NONE, .used = true, .status = TRM_AGAIN};
-        if (!slice_add(self, &wanted, &number))
+        slice wanted = {
+            .id = *id, .from = from, .again = NONE, .used = true, .may_pack = may_pack, .status = TRM_AGAIN};
+        if (!fetch_slice_add(self, &wanted, &number))
             return TRM_ENOMEM;
         begin(self, number);
     }
     self->open++;
     return TRM_OK;
+}
+
+trm_status trm_fetcher_want(trm_fetcher *self, const trm_slice_id *id, uint32_t from)
+{
+    return want(self, id, from, false);
+}
+
+trm_status trm_fetcher_want_packed(trm_fetcher *self, const trm_slice_id *id, uint32_t from)
+{
+    return want(self, id, from, true);
 }
 
 /* ---- Finishing a slice ------------------------------------------------------------------------ */
@@ -373,7 +195,7 @@ static void finish(trm_fetcher *self, uint32_t number, trm_status status, const 
     slice *ended = &self->slices[number];
     assert(!ended->ended && ended->file);
     drop_credits(self, number);
-    list_remove(self, number);
+    fetch_list_remove(self, number);
     ended->ended = true;
     ended->status = status;
     ended->why = why ? strdup(why) : NULL;
@@ -388,9 +210,15 @@ bool trm_fetcher_next(trm_fetcher *self, trm_slice_id *id, trm_status *status, t
     const slice *ended = &self->slices[number];
     *id = ended->id;
     *status = ended->status;
+    self->last_pack = ended->status == TRM_OK ? ended->pack : 0;
     trm_err_set(err, ended->status, "%s", ended->why ? ended->why : "");
-    slice_free(self, number);
+    fetch_slice_free(self, number);
     return true;
+}
+
+uint32_t trm_fetcher_pack(const trm_fetcher *self)
+{
+    return self->last_pack;
 }
 
 /* ---- Files ---------------------------------------------------------------------------------------- */
@@ -430,6 +258,7 @@ static void settle(trm_fetcher *self, credit *answered, const trm_fetch_buffer *
         release(self, answered);
         return;
     }
+    fetch_end_along(self, answered);
     *answered = (credit){.slice = answered->slice, /* the next step sends the request */
                          .offset = written,
                          .bytes = (uint32_t)(end - written)};
@@ -496,7 +325,7 @@ static bool files_step(trm_fetcher *self)
         uint32_t number = self->removals.first;
         if (!file_add(self, number, true))
             break;
-        list_remove(self, number);
+        fetch_list_remove(self, number);
         any |= file_step(self, self->files_count - 1);
     }
     return any;
@@ -537,6 +366,12 @@ static bool keep_block(trm_fetcher *self, slice *to, credit *answered, const trm
     trm_fetch_buffer *buffer = take_spare(self);
     if (!buffer)
         return false;
+    if (block->more && !fetch_rename_as_pack(self, to)) {
+        buffer->next = self->spare;
+        self->spare = buffer;
+        return false;
+    }
+    answered->packed = block->more;
     buffer->offset = block->offset;
     buffer->bytes_len = block->bytes_len;
     buffer->credit = (uint32_t)(answered - self->credits);
@@ -577,10 +412,11 @@ static void adapt(trm_fetcher *self, peer *from, const credit *answered, const t
 bool trm_fetcher_take(trm_fetcher *self, uint32_t from, const trm_block *block, uint64_t now_ns)
 {
     trm_slice_id id = {block->task, block->attempt, block->first, block->last};
-    uint32_t number = find(self, &id);
+    uint32_t number = fetch_find(self, &id);
     slice *to = number == NONE ? NULL : &self->slices[number];
     credit *answered = to && to->from == from && !to->ended ? credit_of(self, number, block->offset) : NULL;
-    if (!answered || (block->status == TRM_OK && block->bytes_len > answered->bytes))
+    if (!answered || (block->status == TRM_OK && block->bytes_len > answered->bytes) ||
+        (block->more && !fetch_names_match(self, answered, block)))
         return false;
     if (block->status != TRM_OK) {
         refused(self, number, (trm_status)block->status);
@@ -596,11 +432,13 @@ bool trm_fetcher_take(trm_fetcher *self, uint32_t from, const trm_block *block, 
         return true;
     adapt(self, &self->peers[from], answered, block, now_ns);
     postpone(self, from, now_ns);
+    uint64_t each = block->total_bytes / (block->more + 1) + 1;
+    self->peers[from].slice_bytes = each < UINT32_MAX ? (uint32_t)each : UINT32_MAX;
     to->total = block->total_bytes;
     to->got += block->bytes_len;
     self->bytes += block->bytes_len;
     if (first && to->asked < to->total)
-        list_add(self, number, IN_MORE);
+        fetch_list_add(self, number, IN_MORE);
     return true;
 }
 
@@ -614,7 +452,9 @@ static bool ask(trm_fetcher *self, credit *with, uint64_t now_ns)
                        .first = of->id.first,
                        .last = of->id.last,
                        .offset = with->offset,
-                       .bytes = with->bytes};
+                       .bytes = with->bytes,
+                       .more = with->more,
+                       .names = self->names[with - self->credits]};
     trm_fetch_encode(&fetch, trm_sender_begin(self->sender, TRM_WIRE_FETCH));
     if (trm_sender_send(self->sender, of->from) != TRM_OK)
         return false;
@@ -635,7 +475,10 @@ static bool ask_next(trm_fetcher *self, uint32_t number, uint64_t now_ns)
     uint32_t most = trm_fetch_window_request_bytes(&self->peers[of->from].window);
     uint64_t left = of->total ? of->total - of->asked : most;
     *with = (credit){.slice = number, .offset = of->asked, .bytes = left < most ? (uint32_t)left : most};
+    if (of->place == IN_WAITING)
+        fetch_take_along(self, with);
     if (!ask(self, with, now_ns)) {
+        fetch_end_along(self, with);
         *with = (credit){.slice = NONE};
         return false;
     }
@@ -656,7 +499,7 @@ static bool ask_peer(trm_fetcher *self, uint32_t number, uint64_t now_ns)
         if (!ask_next(self, at, now_ns))
             return false;
         if (self->slices[at].asked >= self->slices[at].total)
-            list_remove(self, at);
+            fetch_list_remove(self, at);
         return true;
     }
     at = to->waiting.first;
@@ -667,7 +510,7 @@ static bool ask_peer(trm_fetcher *self, uint32_t number, uint64_t now_ns)
         file_drop(self, self->files_count - 1);
         return false;
     }
-    list_remove(self, at);
+    fetch_list_remove(self, at);
     return true;
 }
 

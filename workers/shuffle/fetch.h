@@ -10,6 +10,9 @@
  * block at all for TRM_FETCH_TIMEOUT_MS, and the slice fails after TRM_FETCH_TRIES. Unrequested blocks are
  * dropped.
  *
+ * While a peer's slices are small, one FETCH names several of those that wait. They arrive as one pack
+ * (run_pack.h), in one BLOCK and one file.
+ *
  * No clock: time is passed in. Files are not synced, because lost data can be fetched or computed again. */
 #ifndef TRM_WORKERS_FETCH_H
 #define TRM_WORKERS_FETCH_H
@@ -44,6 +47,8 @@ void trm_fetcher_path(const trm_fetcher *self, const trm_slice_id *id, char *out
 /* Asks `from` for a slice, behind what it was asked for before. One that is being fetched
  * from there already goes on; one from elsewhere begins again. TRM_ENOMEM. */
 trm_status trm_fetcher_want(trm_fetcher *self, const trm_slice_id *id, uint32_t from);
+/* The same for a slice that may arrive in a pack. Only one fetcher of a store may use this. */
+trm_status trm_fetcher_want_packed(trm_fetcher *self, const trm_slice_id *id, uint32_t from);
 /* Discards a slice; trm_fetcher_next will not report it. Removes its file, complete or not, before writing
  * another of the same name. */
 void trm_fetcher_forget(trm_fetcher *self, const trm_slice_id *id);
@@ -58,6 +63,9 @@ bool trm_fetcher_step(trm_fetcher *self, uint64_t now_ns, uint64_t *wake_ns);
  * TRM_ELOST: the peer does not have it or does not answer. TRM_ECORRUPT: the peer cannot read it or sent an
  * invalid reply. TRM_EIO, TRM_ENOSPACE: the local write failed. */
 bool trm_fetcher_next(trm_fetcher *self, trm_slice_id *id, trm_status *status, trm_err *err);
+/* The number (trm_pack_name) of the pack that holds the slice that trm_fetcher_next gave last, or 0 if it has
+ * its own file. The slices of a pack come one after the other, and the caller removes the pack. */
+uint32_t trm_fetcher_pack(const trm_fetcher *self);
 
 uint64_t trm_fetcher_bytes(const trm_fetcher *self); /* total bytes of accepted blocks */
 uint32_t trm_fetcher_open(const trm_fetcher *self);  /* requested slices that are unfinished */

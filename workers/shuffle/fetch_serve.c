@@ -2,10 +2,14 @@
  * the previous one. */
 #include "workers/shuffle/fetch_serve.h"
 
+#include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
+#include "workers/runs/run_pack.h"
 #include "workers/runs/run_reader.h"
 #include "workers/runs/run_store.h"
 
+#include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #define STEP_REQUESTS 64u            /* requests examined per step */
@@ -15,6 +19,7 @@ typedef struct request {
     uint32_t from;
     trm_fetch fetch;
     uint64_t came_ns;
+    uint8_t *names; /* owned; the copy that fetch.names points to */
 } request;
 
 typedef struct answer {
@@ -22,6 +27,7 @@ typedef struct answer {
     request asked;
     trm_status status;
     uint32_t bytes_len;
+    uint32_t more;      /* not 0: a pack, with this many further runs */
     trm_packet *packet; /* the block is read into it, behind room for the frame's head */
 } answer;
 
@@ -33,6 +39,8 @@ _Static_assert(TRM_BLOCK_HEAD_BYTES + TRM_FETCH_BLOCK_BYTES <= TRM_MESSAGE_BYTES
 typedef struct open_run {
     trm_work work;
     trm_fs *fs;
+    char store[TRM_STORE_PATH_BYTES];
+    uint64_t epoch;
     trm_fetch what; /* task, attempt, first, last */
     trm_file *file;
     trm_run_slice slice;
@@ -80,6 +88,7 @@ static void free_answers(answer *first)
 {
     while (first) {
         answer *next = first->next;
+        free(first->asked.names);
         free(first->packet);
         free(first);
         first = next;
@@ -116,15 +125,56 @@ static trm_status read_block(open_run *self, answer *to)
                               &self->err);
 }
 
+static trm_status put_in_packet(void *context, const void *bytes, size_t len, trm_err *err)
+{
+    answer *to = context;
+    assert(to->bytes_len + len <= TRM_FETCH_BLOCK_BYTES);
+    memcpy(trm_packet_payload(to->packet) + TRM_BLOCK_HEAD_BYTES + to->bytes_len, bytes, len);
+    to->bytes_len += (uint32_t)len;
+    return TRM_OK;
+}
+
+static bool add_run(const open_run *self, trm_run_pack *pack, trm_pack_member run)
+{
+    char path[sizeof self->path];
+    trm_err err;
+    return trm_run_name(self->store, self->epoch, run.task, run.attempt, path, sizeof path) == TRM_OK &&
+           trm_run_pack_add(pack, self->fs, path, &run, 1, UINT64_MAX, &err) == TRM_OK;
+}
+
+/* Packs the named runs up to the first that does not fit or cannot be read. That one is requested again, and
+ * then gets an answer of its own. Returns false if there is nothing to pack. */
+static bool read_pack(const open_run *self, answer *to)
+{
+    const trm_fetch *fetch = &to->asked.fetch;
+    trm_run_pack pack;
+    trm_err err;
+    trm_run_pack_init(&pack, fetch->first, fetch->last,
+                      fetch->bytes < TRM_FETCH_BLOCK_BYTES ? fetch->bytes : TRM_FETCH_BLOCK_BYTES);
+    bool fits = add_run(self, &pack, (trm_pack_member){fetch->task, fetch->attempt});
+    for (const uint8_t *name = fetch->names; fits && to->more < fetch->more; name += TRM_FETCH_NAME_BYTES) {
+        fits = add_run(self, &pack, (trm_pack_member){trm_load_u32(name), trm_load_u32(name + 4)});
+        to->more += fits;
+    }
+    if (to->more && trm_run_pack_finish(&pack, put_in_packet, to, &err) != TRM_OK)
+        to->more = 0;
+    trm_run_pack_close(&pack);
+    return to->more > 0;
+}
+
 static void run(trm_work *work)
 {
     open_run *self = (open_run *)work;
-    if (!self->file) {
-        self->status = self->fs->ops->open(self->fs, self->path, TRM_FS_READ, &self->file, &self->err);
-        if (self->status == TRM_OK)
-            self->status = open_slice(self);
-    }
     for (answer *at = self->reading; at; at = at->next) {
+        at->status = TRM_OK;
+        at->more = at->bytes_len = 0;
+        if (at->asked.fetch.more && read_pack(self, at))
+            continue;
+        if (self->status == TRM_OK && !self->file) {
+            self->status = self->fs->ops->open(self->fs, self->path, TRM_FS_READ, &self->file, &self->err);
+            if (self->status == TRM_OK)
+                self->status = open_slice(self);
+        }
         if (self->status == TRM_OK)
             self->status = read_block(self, at);
         at->status = self->status;
@@ -169,6 +219,8 @@ void trm_fetch_server_destroy(trm_fetch_server *self)
     for (unsigned i = 0; i < TRM_SERVE_OPEN_MAX; i++)
         trm_work_detach(self->runs[i] ? &self->runs[i]->work : NULL);
     free_answers(self->spare);
+    for (unsigned i = 0; i < self->count; i++)
+        free(self->queue[(self->first + i) % TRM_SERVE_QUEUE_MAX].names);
     free(self->queue);
     free(self);
 }
@@ -204,7 +256,11 @@ static open_run *find_run(trm_fetch_server *self, const trm_fetch *fetch)
         return NULL;
     if (*room)
         close_run(self, room);
-    *made = (open_run){.work = {.run = run, .destroy = destroy}, .fs = self->fs, .what = *fetch};
+    *made = (open_run){.work = {.run = run, .destroy = destroy},
+                       .fs = self->fs,
+                       .epoch = self->sender->epoch,
+                       .what = *fetch};
+    snprintf(made->store, sizeof made->store, "%s", self->run_store);
     made->last = &made->next;
     made->status = trm_run_name(self->run_store, self->sender->epoch, fetch->task, fetch->attempt, made->path,
                                 sizeof made->path);
@@ -218,8 +274,14 @@ bool trm_fetch_server_request(trm_fetch_server *self, uint32_t from, const trm_f
 {
     if (self->count == TRM_SERVE_QUEUE_MAX || fetch->first >= fetch->last || fetch->bytes == 0)
         return false;
-    self->queue[(self->first + self->count++) % TRM_SERVE_QUEUE_MAX] =
-        (request){.from = from, .fetch = *fetch, .came_ns = now_ns};
+    size_t names_bytes = (size_t)fetch->more * TRM_FETCH_NAME_BYTES;
+    request asked = {.from = from, .fetch = *fetch, .came_ns = now_ns};
+    asked.fetch.names = asked.names = names_bytes ? malloc(names_bytes) : NULL;
+    if (asked.names)
+        memcpy(asked.names, fetch->names, names_bytes);
+    else
+        asked.fetch.more = 0;
+    self->queue[(self->first + self->count++) % TRM_SERVE_QUEUE_MAX] = asked;
     return true;
 }
 
@@ -291,7 +353,10 @@ static void tell(trm_fetch_server *self, const open_run *run, answer *read, uint
                        .offset = fetch->offset,
                        .held_us = held_us < UINT32_MAX ? (uint32_t)held_us : UINT32_MAX};
     if (read->status == TRM_OK) {
-        block.total_bytes = run->slice.total_bytes;
+        block.total_bytes = read->more ? read->bytes_len : run->slice.total_bytes;
+        block.more = read->more;
+        block.names_crc =
+            read->more ? trm_crc32c(0, fetch->names, (size_t)read->more * TRM_FETCH_NAME_BYTES) : 0;
         block.bytes_len = read->bytes_len;
     } else {
         trm_debug("task %u, attempt %u cannot be served to rank %u: %s", fetch->task, fetch->attempt,
@@ -310,6 +375,8 @@ static void end_reading(trm_fetch_server *self, open_run *run, uint64_t now_ns)
         answer *read = run->reading;
         run->reading = read->next;
         tell(self, run, read, now_ns);
+        free(read->asked.names);
+        read->asked.names = NULL;
         read->next = self->spare;
         self->spare = read;
         self->answers--;

@@ -1,5 +1,6 @@
 /* Serves this rank's runs to other hosts. It reads a few blocks at a time in the background, then sends
- * them. It keeps a few runs open, each with its pending reads.
+ * them. It keeps a few runs open, each with its pending reads. A request that names several small runs is
+ * answered with one pack.
  *
  *     FETCH ─▶ queue ─ a block is free, the peer has room ─▶ its run's next ─ read ─▶ BLOCK
  */

@@ -1,5 +1,5 @@
 /* See shuffle.h. */
-#include "workers/shuffle/shuffle.h"
+#include "workers/shuffle/shuffle_self.h"
 
 #include "jobs/model/placement.h"
 #include "runtime/base/clock.h"
@@ -9,73 +9,6 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define NOWHERE UINT32_MAX     /* known.rank: no commit is known */
-#define EMPTY (UINT32_MAX - 1) /* known.rank: committed, but emitted nothing */
-#define UNKNOWN_HOST UINT32_MAX
-#define RANGES_MAX 4096u /* reduces of other ranks' partitions at once */
-
-typedef enum input_state {
-    UNKNOWN = 0,
-    MISSING, /* reported as LOST; waiting for a new location */
-    WANTED,
-    READY
-} input_state;
-
-typedef struct known {
-    uint32_t attempt, rank;
-    /* These flags outlive the range that set them: */
-    bool fetch_only; /* it cannot be opened in place */
-    bool was_bad;    /* a task could not read a fetched slice of it */
-    bool is_lost;    /* reported as LOST; cleared at the next retry */
-} known;
-
-/* The state of one task's output within a range. */
-typedef struct input {
-    uint8_t state;
-    uint8_t fetched; /* READY: a slice of the own store, not a run in place */
-    uint8_t tries;   /* failed tries */
-} input;
-
-typedef struct range {
-    uint32_t stage;       /* the stage that wrote the runs */
-    uint32_t first, last; /* partitions [first, last) of those runs */
-    uint32_t begin, end;  /* the stage's tasks */
-    uint32_t users;       /* assigned attempts that read it; 0: being cleared */
-    bool stays;           /* the rank counts as a user, for tasks that prefer it */
-    uint32_t at;          /* task cursor: rises to place, falls to clear */
-    uint32_t ready;
-    input *inputs; /* of task begin + i */
-    trm_status failure;
-    trm_err why;
-    struct range *next;
-} range;
-
-typedef struct again { /* a scheduled retry */
-    uint32_t first, last, task;
-    uint64_t due_ns;
-} again;
-
-struct trm_shuffle {
-    trm_fs *fs;
-    trm_sender *sender;
-    const char *run_store;
-    trm_fetcher *fetcher;
-    trm_stages stages;
-    uint32_t preferred; /* first stage without its preferred ranges */
-    uint32_t rank, ranks;
-    uint32_t tasks; /* size of `known`: up to the last task whose run is read */
-    uint32_t *host; /* by rank */
-    char **store;   /* by rank; NULL: cannot be opened here */
-    known *known;   /* by task */
-    range *ranges;  /* those that prefer this rank first */
-    uint32_t ranges_count;
-    again *later;
-    uint32_t later_count, later_room;
-    trm_output_at *lost;
-    uint32_t lost_at, lost_count, lost_room;
-    uint64_t now_ns;
-};
 
 /* ---- Creation and destruction --------------------------------------------------------------- */
 
@@ -92,11 +25,6 @@ static trm_status take_peers(trm_shuffle *self, const trm_setup *setup)
             return TRM_ENOMEM;
     }
     return TRM_OK;
-}
-
-static input *input_of(const range *of, uint32_t task)
-{
-    return &of->inputs[task - of->begin];
 }
 
 static bool reads(const range *of, uint32_t task)
@@ -198,6 +126,7 @@ trm_status trm_shuffle_create(trm_shuffle **out, trm_fs *fs, trm_background *bac
         return trm_err_set(err, TRM_ENOMEM, "no memory for the shuffle");
     const trm_transport *transport = sender->transport;
     *self = (trm_shuffle){.fs = fs,
+                          .background = background,
                           .sender = sender,
                           .run_store = run_store,
                           .rank = transport->rank,
@@ -219,6 +148,7 @@ trm_status trm_shuffle_create(trm_shuffle **out, trm_fs *fs, trm_background *bac
 
 static void range_free(range *gone)
 {
+    trm_writer_close(&gone->loose);
     free(gone->inputs);
     free(gone);
 }
@@ -227,6 +157,7 @@ void trm_shuffle_destroy(trm_shuffle *self)
 {
     if (!self)
         return;
+    shuffle_packs_close(self);
     while (self->ranges) {
         range *next = self->ranges->next;
         range_free(self->ranges);
@@ -295,21 +226,13 @@ bool trm_shuffle_lost(trm_shuffle *self, trm_output_at *out)
 
 /* ---- Input state transitions ------------------------------------------------------------------------ */
 
-static trm_slice_id slice_of(const trm_shuffle *self, const range *of, uint32_t task, uint32_t attempt)
-{
-    return (trm_slice_id){.task = task, .attempt = attempt, .first = of->first, .last = of->last};
-}
-
 /* Discards the range's input from this attempt of the task. */
 static void clear(trm_shuffle *self, range *of, uint32_t task, uint32_t attempt)
 {
     input *in = input_of(of, task);
     if (in->state == READY)
         of->ready--;
-    if (in->state == WANTED || in->fetched) {
-        trm_slice_id id = slice_of(self, of, task, attempt);
-        trm_fetcher_forget(self->fetcher, &id);
-    }
+    shuffle_drop_file(self, of, task, attempt);
     in->fetched = 0;
     in->state = UNKNOWN;
 }
@@ -359,9 +282,10 @@ static void place(trm_shuffle *self, range *of, uint32_t task)
         miss(self, of, task);
     } else if (is_near(self, at->rank) && !at->fetch_only) {
         add_ready(of, task, false);
+        shuffle_packs_offer(self, of, task);
     } else {
         trm_slice_id id = slice_of(self, of, task, at->attempt);
-        if (trm_fetcher_want(self->fetcher, &id, at->rank) == TRM_OK)
+        if ((at->alone ? trm_fetcher_want : trm_fetcher_want_packed)(self->fetcher, &id, at->rank) == TRM_OK)
             in->state = WANTED;
         else
             look_again(self, of, task, TRM_SHUFFLE_AGAIN_MS);
@@ -380,12 +304,30 @@ static void failed_here(trm_shuffle *self, range *of, uint32_t task, trm_status 
     look_again(self, of, task, TRM_SHUFFLE_AGAIN_MS);
 }
 
+/* Any member's run may be the cause, or only the copy. */
+static void unpack(trm_shuffle *self, range *of, uint32_t slot)
+{
+    trm_writer tasks = self->packs[slot - 1].tasks;
+    self->packs[slot - 1].tasks = (trm_writer){0};
+    for (size_t at = 0; at < tasks.len; at += 4) {
+        uint32_t task = trm_load_u32(tasks.data + at);
+        if (input_of(of, task)->pack != slot)
+            continue;
+        self->known[task].alone = true;
+        clear(self, of, task, self->known[task].attempt);
+        place(self, of, task);
+    }
+    trm_writer_close(&tasks);
+}
+
 /* A reduce could not read the file of an input. */
 static void failed_to_read(trm_shuffle *self, range *of, uint32_t task, bool damaged)
 {
     const input *in = input_of(of, task);
     known *at = &self->known[task];
-    if (in->fetched && !at->was_bad) { /* the copy may be bad, and the run good */
+    if (in->pack) {
+        unpack(self, of, in->pack);
+    } else if (in->fetched && !at->was_bad) { /* the copy may be bad, and the run good */
         at->was_bad = true;
         clear(self, of, task, at->attempt);
         place(self, of, task);
@@ -396,21 +338,6 @@ static void failed_to_read(trm_shuffle *self, range *of, uint32_t task, bool dam
     } else {
         lose(self, of, task, "a reduce could not read it");
     }
-}
-
-static void input_path(const trm_shuffle *self, const range *of, uint32_t task, char *out)
-{
-    const known *at = &self->known[task];
-    if (input_of(of, task)->fetched) {
-        trm_slice_id id = slice_of(self, of, task, at->attempt);
-        trm_fetcher_path(self->fetcher, &id, out);
-        return;
-    }
-    const char *store = at->rank == self->rank ? self->run_store : self->store[at->rank];
-    trm_status status =
-        trm_run_name(store, self->sender->epoch, task, at->attempt, out, TRM_FETCH_PATH_BYTES);
-    assert(status == TRM_OK); /* a store's path is bounded by TRM_STORE_PATH_BYTES */
-    (void)status;
 }
 
 /* ---- Steps ------------------------------------------------------------------------------------------ */
@@ -447,8 +374,12 @@ static bool take_fetched(trm_shuffle *self)
         any = true;
         if (!of || input_of(of, id.task)->state != WANTED)
             continue;
-        if (status == TRM_OK) {
+        uint32_t number = trm_fetcher_pack(self->fetcher);
+        if (number && !shuffle_packs_arrived(self, of, id.task, number)) {
+            failed_here(self, of, id.task, TRM_ENOMEM, "no memory to keep track of a pack");
+        } else if (status == TRM_OK) {
             add_ready(of, id.task, true);
+            shuffle_packs_offer(self, of, id.task);
         } else if (status == TRM_ELOST || status == TRM_ECORRUPT) {
             lose(self, of, id.task, err.text);
         } else {
@@ -502,7 +433,7 @@ static bool ranges_step(trm_shuffle *self)
     for (range **at = &self->ranges; *at && left;) {
         range *of = *at;
         range_step(self, of, &left);
-        if (of->users || of->at > of->begin) {
+        if (of->users || of->at > of->begin || of->packing) {
             at = &of->next;
             continue;
         }
@@ -519,7 +450,8 @@ bool trm_shuffle_step(trm_shuffle *self, uint64_t now_ns, uint64_t *wake_ns)
     bool any = self->later_count && look_at_due(self, wake_ns);
     any |= trm_fetcher_step(self->fetcher, now_ns, wake_ns);
     any |= take_fetched(self);
-    return ranges_step(self) || any;
+    any |= ranges_step(self);
+    return shuffle_packs_step(self) || any;
 }
 
 bool trm_shuffle_block(trm_shuffle *self, uint32_t from, const trm_block *block, uint64_t now_ns)
@@ -565,7 +497,7 @@ void trm_shuffle_forget(trm_shuffle *self, uint32_t stage, void (*remove)(void *
 /* Whether an input stays valid when the same attempt's output moves to `rank`. */
 static bool stays(const trm_shuffle *self, const input *in, uint32_t rank)
 {
-    return in->state == READY && (in->fetched || is_near(self, rank));
+    return in->state == READY && (in->fetched || in->pack || is_near(self, rank));
 }
 
 void trm_shuffle_output(trm_shuffle *self, const trm_output_at *at)
@@ -648,28 +580,45 @@ trm_status trm_shuffle_state(trm_shuffle *self, uint32_t task, trm_err *err)
             *err = of->why;
             return of->failure;
         }
-        status = of->ready == of->end - of->begin ? status : TRM_AGAIN;
+        status = is_complete(of) && shuffle_packs_settled(self, of) ? status : TRM_AGAIN;
     }
     return status;
 }
 
-bool trm_shuffle_list(const trm_shuffle *self, uint32_t task, uint32_t *at, trm_reduce_list *out)
+static void list_input(trm_shuffle *self, const range *of, uint32_t edge, uint32_t task, trm_reduce_list *out)
 {
-    char run[TRM_FETCH_PATH_BYTES];
+    char path[TRM_FETCH_PATH_BYTES];
+    const input *in = input_of(of, task);
+    const known *it = &self->known[task];
+    pack *holder = in->pack ? &self->packs[in->pack - 1] : NULL;
+    if (holder && holder->listed_in == self->batches) {
+        trm_reduce_list_again(out, holder->listed_as, task, in->fetched);
+        return;
+    }
+    shuffle_input_path(self, of, task, path);
+    uint32_t file = trm_reduce_list_file(
+        out, edge, path,
+        &(trm_output_at){.task = task, .attempt = it->attempt, .rank = it->rank, .empty = holder != NULL},
+        in->fetched);
+    if (holder) {
+        holder->listed_in = self->batches;
+        holder->listed_as = file;
+    }
+}
+
+bool trm_shuffle_list(trm_shuffle *self, uint32_t task, uint32_t *at, trm_reduce_list *out)
+{
     uint32_t left = TRM_SHUFFLE_STEP_MAPS, before = 0; /* `before`: inputs on earlier edges */
     for (uint32_t edge = 0; edge < stage_of(self, task)->edges; edge++) {
         range *of = range_with(self, task, edge);
         uint32_t count = of->end - of->begin;
         assert(of->ready == count);
+        of->sealed = true;
+        self->batches++;
         for (; *at < before + count && left; ++*at, left--) {
             uint32_t from = of->begin + *at - before;
-            const known *it = &self->known[from];
-            if (it->rank == EMPTY)
-                continue;
-            input_path(self, of, from, run);
-            trm_reduce_list_file(out, edge, run,
-                                 &(trm_output_at){.task = from, .attempt = it->attempt, .rank = it->rank},
-                                 input_of(of, from)->fetched);
+            if (self->known[from].rank != EMPTY)
+                list_input(self, of, edge, from, out);
         }
         before += count;
         if (*at < before)
@@ -681,7 +630,8 @@ bool trm_shuffle_list(const trm_shuffle *self, uint32_t task, uint32_t *at, trm_
 static void unreadable(trm_shuffle *self, range *of, const trm_output_at *at, trm_status status)
 {
     if (!of || !reads(of, at->task) || self->known[at->task].attempt != at->attempt ||
-        self->known[at->task].rank != at->rank || input_of(of, at->task)->state != READY)
+        self->known[at->task].rank != at->rank || input_of(of, at->task)->state != READY ||
+        at->empty != (input_of(of, at->task)->pack != 0))
         return; /* already handled, or moved since it was listed */
     failed_to_read(self, of, at->task, status == TRM_ECORRUPT);
 }

@@ -13,7 +13,11 @@
  * opened in place is fetched, if its rank can serve it (hosts are identified by name, and names can
  * mislead).
  *
- * Control loop; no clock. 12 bytes per task, and 3 per task and range. */
+ * Small inputs are packed (run_pack.h), so that a reduce's cost follows its data and not the number of maps:
+ * by the rank that sends them, and again here, if enough reduces will read them. Packs are copies. If one
+ * cannot be read, its members are found again one by one.
+ *
+ * Control loop; no clock. 12 bytes per task, and 12 per task and range. */
 #ifndef TRM_WORKERS_SHUFFLE_H
 #define TRM_WORKERS_SHUFFLE_H
 
@@ -27,9 +31,19 @@ typedef struct trm_shuffle trm_shuffle;
 #define TRM_SHUFFLE_STEP_MAPS 8192u /* maps examined per step; there may be a million */
 #define TRM_SHUFFLE_LOST_MS 15000u  /* delay before repeating a LOST that had no effect */
 
+#define TRM_PACK_WORKS_MAX 4u
+#define TRM_PACK_BYTES_MAX (32ul << 20) /* of a pack made here, and so of each work item's memory */
+/* Opening a file costs a reduce as much as copying some 25 KB. An input is packed if it has at most … */
+#define TRM_PACK_SEGMENT_BYTES 8192u /* … this much per partition, … */
+#define TRM_PACK_WAVE_BYTES 65536u   /* … and this much per reduce that one executor will run */
+#define TRM_PACK_PARTITIONS_MIN 4u
+#define TRM_PACK_OPENS_MIN 256u /* that each executor must be spared, or the last inputs stay as they are */
+
 /* Copies what it needs from `setup` and borrows the other arguments. Can fail with TRM_ENOMEM. */
 trm_status trm_shuffle_create(trm_shuffle **out, trm_fs *fs, trm_background *background, trm_sender *sender,
                               const char *run_store, const trm_setup *setup, trm_err *err);
+/* Lets the shuffle pack inputs here, for that many executors, using at most about `memory_bytes`. */
+void trm_shuffle_allow_packing(trm_shuffle *self, uint32_t executors, uint64_t memory_bytes);
 void trm_shuffle_destroy(trm_shuffle *self);
 /* Applies a later SETUP of the same job: ranks that joined late, and stages that a driver added. Can fail
  * with TRM_ENOMEM. */
@@ -58,7 +72,7 @@ trm_status trm_shuffle_state(trm_shuffle *self, uint32_t task, trm_err *err);
 /* Appends a batch of the task's inputs, starting at index *at, to the list `out`, which the caller has begun.
  * trm_shuffle_state must have returned TRM_OK. Returns true after the last input. If an input moves between
  * calls, the task fails to find it and the shuffle locates it again. */
-bool trm_shuffle_list(const trm_shuffle *self, uint32_t task, uint32_t *at, trm_reduce_list *out);
+bool trm_shuffle_list(trm_shuffle *self, uint32_t task, uint32_t *at, trm_reduce_list *out);
 /* Handles a listed output that the task could not read; `status` is TRM_ELOST or TRM_ECORRUPT. Gets the
  * output another way if possible, else reports it as LOST. Does nothing if the output has moved since. */
 void trm_shuffle_unreadable(trm_shuffle *self, uint32_t task, const trm_output_at *at, trm_status status,

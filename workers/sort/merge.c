@@ -131,33 +131,62 @@ static void drop_file(trm_merge *self, trm_merge_file *file)
         self->options.fs->ops->close(file->file);
 }
 
+/* The files that were opened last, each with a reference. Segments of several packs alternate. */
+typedef struct recent_files {
+    struct recent_file {
+        const char *path;
+        trm_merge_file *file;
+    } at[TRM_MERGE_RECENT_FILES];
+    uint32_t count, room;
+} recent_files;
+
+/* Sets *out to the source's open file, which is `spare` if it had to be opened. */
+static trm_status share_file(trm_merge *self, recent_files *recent, const trm_merge_source *source,
+                             trm_merge_file *spare, trm_merge_file **out, trm_err *err)
+{
+    trm_fs *fs = self->options.fs;
+    struct recent_file found = {source->at.path, spare};
+    uint32_t i = 0;
+    if (!recent->count || strcmp(recent->at[0].path, found.path) != 0)
+        while (i < recent->count && recent->at[i].path != found.path)
+            i++;
+    if (i < recent->count) {
+        found = recent->at[i];
+    } else {
+        if (i == recent->room)
+            drop_file(self, recent->at[i = --recent->count].file);
+        *spare = (trm_merge_file){.users = 1};
+        trm_status status = fs->ops->open(fs, found.path, TRM_FS_READ, &spare->file, err);
+        if (status != TRM_OK) {
+            trm_err_wrap(err, "output of map task %u (attempt %u)", source->at.task, source->at.attempt);
+            return failed_at(self, source, status);
+        }
+        recent->count++;
+    }
+    memmove(recent->at + 1, recent->at, i * sizeof found);
+    recent->at[0] = found;
+    *out = found.file;
+    return TRM_OK;
+}
+
 /* arena: [ cursors │ files │ their order │ buffer, window │ buffer, window │ … │ entries ] */
 trm_status trm_merge_open_cursors(trm_merge *self, size_t first, uint32_t count, trm_err *err)
 {
-    trm_fs *fs = self->options.fs;
     trm_slabs *slabs = &self->slabs;
     uint64_t per_key = records_per_key(self, self->sources + first, count);
+    recent_files recent = {.room = 1 + self->fan_in * (TRM_MERGE_RECENT_FILES - 1) / TRM_MERGE_FAN_IN_MAX};
     slabs->base = self->options.arena.base;
     slabs->cursors = (trm_merge_cursor *)slabs->base;
     trm_merge_file *files = (trm_merge_file *)(slabs->cursors + count), *file = files;
     slabs->order = (uint32_t *)(files + count);
     uint8_t *at = (uint8_t *)(slabs->order + count + count % 2);
     trm_status status = TRM_OK;
-    *file = (trm_merge_file){0};
     for (uint32_t i = 0; i < count && status == TRM_OK; i++) {
         const trm_merge_source *source = &self->sources[first + i];
         trm_merge_cursor *cursor = &slabs->cursors[i];
-        if (i == 0 || strcmp(source->at.path, source[-1].at.path) != 0) {
-            drop_file(self, file); /* this loop's reference */
-            file = &files[i];
-            *file = (trm_merge_file){0};
-            status = fs->ops->open(fs, source->at.path, TRM_FS_READ, &file->file, err);
-            if (status != TRM_OK) {
-                trm_err_wrap(err, "output of map task %u (attempt %u)", source->at.task, source->at.attempt);
-                return failed_at(self, source, status);
-            }
-            file->users = 1;
-        }
+        status = share_file(self, &recent, source, &files[i], &file, err);
+        if (status != TRM_OK)
+            break;
         size_t bytes = trm_segment_buffer_bytes(&source->at.segment);
         file->users++;
         *cursor = (trm_merge_cursor){.file = file,
@@ -171,7 +200,8 @@ trm_status trm_merge_open_cursors(trm_merge *self, size_t first, uint32_t count,
         at = (uint8_t *)(cursor->window + cursor->room);
         status = failed_at(self, source, trm_merge_cursor_fill(cursor, slabs->base, err));
     }
-    drop_file(self, file);
+    while (recent.count)
+        drop_file(self, recent.at[--recent.count].file);
     slabs->entries = (trm_sort_entry *)at;
     if (status == TRM_OK)
         trm_slabs_begin(slabs);

@@ -21,8 +21,9 @@
 #include "workers/sort/folds.h"
 #include "workers/sort/group.h"
 
-#define TRM_MERGE_FAN_IN_MAX 512u /* open segments; also capped at half the fd limit */
-#define TRM_MERGE_FAN_IN_MIN 4u   /* lower bound, whatever the fd limit */
+#define TRM_MERGE_FAN_IN_MAX 512u  /* open segments; also capped at half the fd limit */
+#define TRM_MERGE_FAN_IN_MIN 4u    /* lower bound, whatever the fd limit */
+#define TRM_MERGE_RECENT_FILES 64u /* kept open besides, for other segments; fewer under a low fd limit */
 #define TRM_MERGE_ARENA_BYTES_MIN (1024u * 1024u)
 #define TRM_MERGE_BYTES (TRM_BLOCK_READER_BYTES + TRM_RUN_WRITER_BYTES + 256u * 1024u)
 

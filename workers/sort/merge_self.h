@@ -60,7 +60,7 @@ static inline size_t trm_merge_cursor_bytes(const trm_merge_source *source)
 }
 
 /* merge.c. Opens sources [first, first + count), which must fit in the arena, and reads their first records;
- * trm_merge_close_cursors closes them. Adjacent segments of one file share its handle. */
+ * trm_merge_close_cursors closes them. Nearby segments of one file share its handle. */
 trm_status trm_merge_open_cursors(trm_merge *self, size_t first, uint32_t count, trm_err *err);
 void trm_merge_close_cursors(trm_merge *self);
 /* merge_plan.c. Copies the segment list, reserves room for large values, and runs passes until the remaining

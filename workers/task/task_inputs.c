@@ -50,7 +50,7 @@ void trm_attempt_show_progress(trm_attempt *self)
 void trm_attempt_lose_input(trm_attempt *self, const trm_reduce_inputs *inputs, const trm_segment_at *segment)
 {
     for (uint32_t i = 0; i < inputs->files_count; i++)
-        if (inputs->files[i].output.task == segment->task)
+        if (inputs->files[i].path == segment->path)
             trm_output_at_encode(&inputs->files[i].output, &self->lost);
 }
 

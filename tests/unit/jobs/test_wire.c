@@ -68,7 +68,8 @@ static void plain_messages_arrive(void **state)
     ARRIVES(begin, 5, 3, "abc", 2, {{RANK, U64(0)}, {1, 2}});
     ARRIVES(begin, .neighbours = TRM_BEGIN_NEIGHBOURS_MAX);
     ARRIVES(end, 255, true, "why");
-    ARRIVES(fetch, TASK, U32(0), TRM_PARTITIONS_MAX - 1, TRM_PARTITIONS_MAX, U64(0), TRM_FETCH_BLOCK_BYTES);
+    ARRIVES(fetch, TASK, U32(0), TRM_PARTITIONS_MAX - 1, TRM_PARTITIONS_MAX, U64(0), TRM_FETCH_BLOCK_BYTES, 0,
+            NULL);
 }
 
 static void a_hello_arrives(void **state)
@@ -82,7 +83,7 @@ static void a_hello_arrives(void **state)
 
 static void a_block_arrives(void **state)
 {
-    SEND(block, true, TASK, U32(0), 2, 5, TRM_OK, U32(1), U64(3), U64(0), BYTES("abc"), 3);
+    SEND(block, true, TASK, U32(0), 2, 5, TRM_OK, U32(1), U64(3), U64(0), BYTES("abc"), 3, 0, U32(2));
     BORROWED(bytes);
     assert_memory_equal(&got, &sent, sizeof got);
 }
@@ -143,6 +144,10 @@ static void impossible_values_are_refused(void **state)
     IS_VALID(false, fetch, .first = 2, .last = 1);
     IS_VALID(false, fetch, .last = TRM_PARTITIONS_MAX + 1);
     IS_VALID(false, fetch, .bytes = TRM_FETCH_BLOCK_BYTES + 1);
+    IS_VALID(true, fetch, .more = 1, .names = BYTES("12345678"));
+    IS_VALID(false, fetch, .offset = 1, .more = 1, .names = BYTES("12345678"));
+    IS_VALID(true, block, .total_bytes = 3, .bytes = BYTES("abc"), .bytes_len = 3, .more = 1);
+    IS_VALID(false, block, .total_bytes = 4, .bytes = BYTES("abc"), .bytes_len = 3, .more = 1);
     IS_VALID(false, block, .offset = 10, .total_bytes = 9);
     IS_VALID(false, block, .offset = 7, .total_bytes = 9, .bytes = BYTES("abc"), .bytes_len = 3);
     IS_VALID(false, block, .status = TRM_ELOST, .total_bytes = 9, .bytes = BYTES("abc"), .bytes_len = 3);
@@ -222,7 +227,18 @@ static void the_checksum_of_a_block_covers_its_longest_head(void **state)
 {
     static const uint8_t bytes[TRM_FETCH_BLOCK_BYTES];
     trm_wire_header header = {.type = TRM_WIRE_BLOCK};
-    trm_block block = {U32(0), U32(0), U32(0), U32(0), TRM_OK, U32(0), U64(0), U64(0), bytes, sizeof bytes};
+    trm_block block = {U32(0),
+                       U32(0),
+                       U32(0),
+                       U32(0),
+                       TRM_OK,
+                       U32(0),
+                       U64(0),
+                       U64(0),
+                       bytes,
+                       sizeof bytes,
+                       TRM_FETCH_MORE_MAX,
+                       U32(0)};
     trm_wire_begin(&out, &header);
     trm_block_encode(&block, &out);
     trm_wire_seal(&out);

@@ -19,6 +19,7 @@ workers_tests += tests/unit/workers/test_run
 workers_tests += tests/unit/workers/test_run_columns
 workers_tests += tests/unit/workers/test_scratch
 workers_tests += tests/unit/workers/test_shuffle
+workers_tests += tests/unit/workers/test_packing
 workers_tests += tests/unit/workers/test_skipped
 tests_unit_workers_test_skipped_LDFLAGS = $(kernel_host_ldflags)
 tests_unit_workers_test_skipped_LDADD = $(LDADD) $(ZLIB_LIBS)

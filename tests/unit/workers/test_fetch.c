@@ -328,7 +328,7 @@ static void a_slow_link_is_filled_and_heartbeats_still_pass(void **state)
             assert_int_equal(ended(&self, to, &id), TRM_OK);
             expect_slice(&self, to, id.task, &id);
         }
-        assert_in_range(link->bytes_s, rate / 2, rate * 2);
+        assert_in_range(link->bytes_s, rate / RANKS, rate * 2); /* at the end, a share of one sender */
         assert_in_range(link->full_ns, self.now_ns / 2, self.now_ns);
     }
     trm_transport_net_counts_get(self.net, &counts);

@@ -5,6 +5,7 @@
 #include "workers/runs/run_format.h"
 
 #include "runtime/base/crc32c.h"
+#include "workers/runs/run_pack.h"
 #include "workers/runs/run_store.h"
 #include "workers/runs/timed_fs.h"
 
@@ -17,6 +18,7 @@
 
 enum { HEAD = TRM_RUN_BLOCK_HEADER_BYTES, BLOCK = TRM_RUN_BLOCK_BYTES };
 
+static trm_pack_member writes_as = {7, 3};
 static trm_run_totals totals;
 static trm_compress_policy policy;
 
@@ -52,21 +54,26 @@ static void impossible_segments_are_refused(void **state)
     /* partition, spill, offset, stored, raw, records, largest record, largest block, blocks; the first two
      * are possible */
     static const trm_segment segments[] = {
-        {2, 1, 932, 68, 20, 10, 20, 10, 2}, {2, 1, 0, 49, 20, 1, 2, 20, 2},
-        {3, 1, 0, 68, 20, 1, 2, 10, 2},     {2, 0, 0, 68, 20, 1, 2, 10, 2},
-        {1, 9, 0, 68, 20, 1, 2, 10, 2},     {2, 1, 933, 68, 20, 1, 2, 10, 2},
-        {2, 1, 1001, 68, 20, 1, 2, 10, 2},  {2, 1, 0, 48, 20, 1, 2, 10, 2},
-        {2, 1, 0, 69, 20, 1, 2, 10, 2},     {2, 1, 0, 68, 21, 1, 2, 10, 2},
-        {2, 1, 0, 68, 20, 0, 2, 10, 2},     {2, 1, 0, 68, 20, 11, 2, 10, 2},
-        {2, 1, 0, 68, 20, 1, 1, 10, 2},     {2, 1, 0, 68, 20, 1, 21, 10, 2},
-        {2, 1, 0, 68, 20, 1, 2, 21, 2},     {2, 1, 0, 68, BLOCK + 1, 1, 2, BLOCK + 1, 2}};
+        {2, 1, 932, 68, 20, 10, 20, 10, 2, 0, 0}, {2, 1, 0, 49, 20, 1, 2, 20, 2, 0, 0},
+        {3, 1, 0, 68, 20, 1, 2, 10, 2, 0, 0},     {2, 0, 0, 68, 20, 1, 2, 10, 2, 0, 0},
+        {1, 9, 0, 68, 20, 1, 2, 10, 2, 0, 0},     {2, 1, 933, 68, 20, 1, 2, 10, 2, 0, 0},
+        {2, 1, 1001, 68, 20, 1, 2, 10, 2, 0, 0},  {2, 1, 0, 48, 20, 1, 2, 10, 2, 0, 0},
+        {2, 1, 0, 69, 20, 1, 2, 10, 2, 0, 0},     {2, 1, 0, 68, 21, 1, 2, 10, 2, 0, 0},
+        {2, 1, 0, 68, 20, 0, 2, 10, 2, 0, 0},     {2, 1, 0, 68, 20, 11, 2, 10, 2, 0, 0},
+        {2, 1, 0, 68, 20, 1, 1, 10, 2, 0, 0},     {2, 1, 0, 68, 20, 1, 21, 10, 2, 0, 0},
+        {2, 1, 0, 68, 20, 1, 2, 21, 2, 0, 0},     {2, 1, 0, 68, BLOCK + 1, 1, 2, BLOCK + 1, 2, 0, 0}};
     for (size_t i = 0; i < sizeof segments / sizeof *segments; i++) {
         trm_writer page = {0};
-        trm_segment got;
-        uint64_t last = 2ull << 32;
-        trm_run_index_encode(&page, &segments[i], 1, 0, 0, 3);
-        assert_int_equal(trm_run_page_decode(page.data, 1, 3, 1000, &last, &got), i < 2);
-        assert_memory_equal(&got, &segments[i], sizeof got);
+        trm_run_page reader;
+        trm_run_footer footer;
+        trm_segment two[] = {{2, 0, 0, 49, 20, 1, 2, 20, 2, 0, 0}, segments[i]};
+        trm_run_index_encode(&page, two, (trm_run_footer){.partitions = 3, .last = 3, .segments = 2});
+        OK(trm_run_footer_load(page.data + page.len - TRM_RUN_END_BYTES, &footer));
+        assert_true(trm_run_page_open(&reader, &footer, 0, page.data, footer.pages_bytes, 1000));
+        OK(trm_run_page_next(&reader));
+        assert_int_equal(trm_run_page_next(&reader), i < 2 ? TRM_OK : TRM_ECORRUPT);
+        assert_memory_equal(&reader.segment, &two[i < 2], sizeof *two);
+        assert_false(trm_run_page_open(&reader, &footer, 1, page.data, footer.pages_bytes, 1000));
         trm_writer_close(&page);
     }
 }
@@ -76,14 +83,16 @@ static void impossible_footers_are_refused(void **state)
     static const uint32_t changes[][3] = {{4, 9, TRM_OK},
                                           {20, TRM_RUN_VERSION + 1, TRM_EVERSION},
                                           {20, TRM_RUN_VERSION - 1, TRM_EVERSION},
-                                          {0, 1, TRM_ECORRUPT},
+                                          {12, 0, TRM_ECORRUPT},
+                                          {16, 0, TRM_ECORRUPT},
                                           {0, UINT32_MAX, TRM_ECORRUPT}};
-    for (size_t i = 0; i < 5; i++) {
+    for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
         trm_writer run = {0};
         trm_run_index index;
-        trm_run_index_encode(&run, NULL, 0, 0, 0, 1);
-        trm_store_u32(run.data + changes[i][0], changes[i][1]);
-        trm_store_u32(run.data + 24, trm_crc32c(0, run.data, 24));
+        trm_run_index_encode(&run, NULL, (trm_run_footer){.partitions = 1, .last = 1});
+        uint8_t *footer = run.data + run.len - TRM_RUN_FOOTER_BYTES;
+        trm_store_u32(footer + changes[i][0], changes[i][1]);
+        trm_store_u32(footer + 24, trm_crc32c(0, footer, 24));
         assert_int_equal(trm_run_index_load(&index, nth_fs(),
                                             temp_tree_file(&own_dir, "run", run.data, run.len), 0, 0, &err),
                          changes[i][2]);
@@ -170,7 +179,7 @@ static trm_status write_run(trm_compress_policy *how, uint32_t spills, uint32_t 
     trm_run_writer *writer = NULL;
     trm_status status = trm_run_writer_create(&writer, nth_fs(), how, ticks_ns, &err);
     if (status == TRM_OK)
-        status = trm_run_writer_open(writer, "run", 7, 3, partitions, &err);
+        status = trm_run_writer_open(writer, "run", writes_as.task, writes_as.attempt, partitions, &err);
     for (uint32_t i = 0; i < spills * partitions && status == TRM_OK; i++) {
         status = trm_run_writer_segment(writer, i / partitions, i % partitions, false, &err);
         if (status == TRM_OK)
@@ -185,7 +194,7 @@ static trm_status write_run(trm_compress_policy *how, uint32_t spills, uint32_t 
 /* The index fits behind the data in the writer's buffer, fits only alone, or does not fit. */
 static void an_index_of_any_size_is_written_and_only_its_pages_are_read(void **state)
 {
-    static const uint32_t sizes[] = {1, 64, 65, 9000, 12000};
+    static const uint32_t sizes[] = {1, 64, 65, 18000, 80000};
     for (size_t i = 0; i < 5; i++) {
         struct stat about;
         trm_segment_at at;
@@ -198,10 +207,10 @@ static void an_index_of_any_size_is_written_and_only_its_pages_are_read(void **s
         OK(stat("run", &about));
         assert_int_equal(totals.file_bytes, about.st_size);
         assert_true(totals.raw_bytes == 7 * sizes[i] && totals.stored_bytes == (HEAD + 7) * sizes[i]);
-        for (uint32_t partition = 0; partition < sizes[i]; partition += 64) {
+        for (uint32_t partition = 0; partition < sizes[i]; partition += 1 + sizes[i] / 100) {
             nth.bytes_read = nth.reads = 0;
             assert_int_equal(segments_of("run", partition, partition + 1, &at, 1), 1);
-            assert_true(nth.reads <= 2 && nth.bytes_read < 12000);
+            assert_true(nth.reads <= 3 && nth.bytes_read < 800);
         }
         OK(read_segment(&at, &records));
     }
@@ -221,7 +230,7 @@ static void a_slice_is_a_run_of_its_partitions(void **state)
     trm_run_slice slice = {0};
     trm_segment_at all[280];
     uint64_t records;
-    OK(write_run(NULL, 70, 4, 5)); /* a partition is on several pages */
+    OK(write_run(NULL, 70, 4, 5)); /* a page has only one partition */
     OK(nth_open(nth_fs(), "run", TRM_FS_READ, &file, &err));
     for (size_t i = 0; i < 4; i++) {
         for (nth_begin(); nth_next();) {
@@ -243,6 +252,49 @@ static void a_slice_is_a_run_of_its_partitions(void **state)
     assert_int_equal(trm_run_slice_read(&slice, file, 0, filler, 100, &err), TRM_ECORRUPT);
     trm_run_slice_close(&slice);
     nth_close(file);
+}
+
+static trm_status pack_two(const trm_pack_member *other, size_t budget, uint64_t most)
+{
+    trm_run_pack pack;
+    trm_run_pack_init(&pack, 1, 3, budget);
+    trm_status status =
+        trm_run_pack_add(&pack, nth_fs(), "run", &(trm_pack_member){7, 3}, 1, UINT64_MAX, &err);
+    if (status == TRM_OK)
+        status = trm_run_pack_add(&pack, nth_fs(), "other", other, 1, most, &err);
+    if (status == TRM_OK)
+        status = trm_run_pack_save(&pack, nth_fs(), "pack", &err);
+    trm_run_pack_close(&pack);
+    return status;
+}
+
+static void a_pack_has_the_segments_of_its_members_in_order(void **state)
+{
+    const trm_pack_member other = {5, 1};
+    const uint64_t bytes = 2 * 2 * (HEAD + 11); /* of each run in two partitions */
+    trm_segment_at all[8];
+    uint64_t records;
+    writes_as = other;
+    OK(write_run(NULL, 2, 4, 5) || rename("run", "other"));
+    writes_as = (trm_pack_member){7, 3};
+    OK(write_run(NULL, 2, 4, 5));
+    assert_int_equal(pack_two(&other, 4096, bytes - 1), TRM_ELIMIT);
+    assert_int_equal(pack_two(&other, 2 * (bytes + 4 * TRM_RUN_INDEX_ENTRY_BYTES), bytes), TRM_AGAIN);
+    assert_int_equal(pack_two(&(trm_pack_member){5, 2}, 4096, bytes), TRM_ECORRUPT);
+    for (nth_begin(); nth_next();) {
+        unlink("pack");
+        trm_status status = pack_two(&other, 4096, bytes);
+        assert_true(status == nth_stop() && exists("pack") == (status == TRM_OK) && nth.held == 0);
+    }
+    assert_int_equal(segments_of("pack", 0, 4, all, 8), 8);
+    for (unsigned i = 0; i < 8; i++) {
+        assert_true(all[i].segment.partition == 1 + i / 4 && all[i].segment.spill == i % 2);
+        assert_true(i % 4 < 2 ? all[i].task == 5 && all[i].attempt == 1
+                              : all[i].task == 7 && all[i].attempt == 3);
+        OK(read_segment(&all[i], &records));
+    }
+    OK(rename("pack", "other") || pack_two(&other, 4096, bytes)); /* its copy of task 7 is left out */
+    assert_int_equal(segments_of("pack", 0, 4, NULL, 0), 8);
 }
 
 /* Blocks that shrink a lot, a little and not at all follow each other. */
@@ -352,6 +404,7 @@ int main(void)
         TEST(blocks_that_do_not_fit_together_are_refused),
         TEST(an_index_of_any_size_is_written_and_only_its_pages_are_read),
         TEST(a_slice_is_a_run_of_its_partitions),
+        TEST(a_pack_has_the_segments_of_its_members_in_order),
         TEST(compression_is_decided_and_timed_block_by_block),
         TEST(a_new_run_does_not_change_the_file_that_had_its_name),
         TEST(names_are_whole_or_refused),

@@ -60,7 +60,7 @@ static void settle(world *self)
 {
     trm_output_at lost;
     uint64_t wake_ns = UINT64_MAX;
-    for (unsigned i = 0; i < 10; i++) {
+    for (unsigned i = 0; i < 3 * MAPS; i++) { /* these peers never pack */
         trm_shuffle_step(self->shuffle, self->now_ns, &wake_ns);
         if (self->answers)
             answer(self);
@@ -312,7 +312,7 @@ static void a_range_that_is_dropped_halfway_leaves_no_file(void **state)
     uint64_t wake_ns = UINT64_MAX;
     unsigned files = 0;
     trm_shuffle *shuffle;
-    trm_block block = {MANY - 1, 0, 1, 2, TRM_OK, 0, 0, 1, (const uint8_t *)"", 1};
+    trm_block block = {MANY - 1, 0, 1, 2, TRM_OK, 0, 0, 1, (const uint8_t *)"", 1, 0, 0};
     begin(&self, OWN);
     assert_int_equal(trm_shuffle_create(&shuffle, self.fs, NULL, &self.sender, STORE,
                                         &(trm_setup){.stages = stages_of(MANY)}, &self.err),

@@ -361,6 +361,7 @@ static void a_silent_peer_is_asked_a_fixed_number_of_times(void **state)
 /* In each round the outputs are replaced at another point of their way. */
 static void credits_are_shared_fairly_and_always_return(void **state)
 {
+    enum { TOTAL = TRM_FETCH_BLOCK_BYTES / 2 + 1 }; /* too large for a request to name two */
     w.setup.stages.at[2].edge[0].stage = 1;
     w.peers[NEAR] = (trm_peer){0};
     join();
@@ -382,9 +383,9 @@ static void credits_are_shared_fairly_and_always_return(void **state)
         while (round == 4 && w.fetches_count)
             answer(TRM_ELOST, "", 0, 0);
         for (unsigned i = 0; round == 3 && i < TRM_FETCH_CREDITS_ALL; i++)
-            answer(TRM_OK, slice, 100, 10);
-        if (round == 1 || round == 2)
-            answer_all();
+            answer(TRM_OK, slice, TOTAL, 10);
+        while ((round == 1 || round == 2) && w.fetches_count)
+            answer(TRM_OK, slice, TOTAL, TOTAL);
         assert_int_equal(taken(TRM_WIRE_LOST), round == 4 ? 90 : 0);
         w.disk_hangs = true;
     }
@@ -400,7 +401,7 @@ static void ask(uint32_t from, trm_fetch fetch)
 
 static trm_status served(uint32_t attempt, uint32_t first, uint32_t last, uint64_t offset)
 {
-    ask(FAR, (trm_fetch){0, attempt, first, last, offset, 10});
+    ask(FAR, (trm_fetch){0, attempt, first, last, offset, 10, 0, NULL});
     settle();
     assert_int_equal(taken(TRM_WIRE_BLOCK), 1);
     return (trm_status)w.block.status;
@@ -422,8 +423,8 @@ static void exactly_what_is_requested_is_served(void **state)
     assert_int_equal(served(7, 2, 4, total), TRM_ECORRUPT);
     assert_true(served(7, 2, 4, total - 1) == TRM_OK && w.block.bytes_len == 1);
     assert_int_equal(w.open_files, 3);
-    ask(FAR, (trm_fetch){0, 7, 2, 2, 0, 10});
-    ask(FAR, (trm_fetch){0, 7, 2, 4, 0, 0});
+    ask(FAR, (trm_fetch){0, 7, 2, 2, 0, 10, 0, NULL});
+    ask(FAR, (trm_fetch){0, 7, 2, 4, 0, 0, 0, NULL});
     settle();
     expect(TRM_WIRE_BLOCK, "");
 }
@@ -433,7 +434,7 @@ static void a_congested_peer_delays_only_its_own_blocks(void **state)
     make_run("own/m0.e5.a7.run", 0, 7, PARTITIONS);
     w.room[FAR] = 1;
     for (unsigned i = 0; i < 41; i++)
-        ask(i < 40 ? FAR : OTHER_FAR, (trm_fetch){0, 7, 0, 1, 0, 10});
+        ask(i < 40 ? FAR : OTHER_FAR, (trm_fetch){0, 7, 0, 1, 0, 10, 0, NULL});
     settle();
     expect(TRM_WIRE_BLOCK, "0.7:OK@1 0.7:OK@4");
     w.room[FAR] = -1;
@@ -447,7 +448,7 @@ static void a_server_bounds_its_requests_buffers_and_files(void **state)
     long before = w.allocations;
     w.disk_hangs = true;
     for (uint32_t i = 0; i <= TRM_SERVE_QUEUE_MAX; i++)
-        ask(FAR, (trm_fetch){0, 7, 0, i < 200 ? 1 + i % 40 : 1, 0, 10});
+        ask(FAR, (trm_fetch){0, 7, 0, i < 200 ? 1 + i % 40 : 1, 0, 10, 0, NULL});
     settle();
     assert_in_range(w.allocations - before, 1, 3 * TRM_SERVE_BLOCKS_MAX); /* answer, packet and run */
     w.disk_hangs = false;
@@ -472,7 +473,7 @@ static void a_replica_is_served_in_place_of_the_file_it_replaces(void **state)
         for (unsigned i = 0; !w.items[TRM_WIRE_COPIED]; i++) {
             assert_true(i < 100);
             if (is_read)
-                ask(FAR, (trm_fetch){0, 7, 0, 1, 0, 10});
+                ask(FAR, (trm_fetch){0, 7, 0, 1, 0, 10, 0, NULL});
             step();
         }
         settle();
@@ -638,7 +639,7 @@ static void request_everything(const char *orders)
     tell(TRM_WIRE_ORDER, orders);
     say_copy(0, 7, FAR, 0);
     say_recover("old", 4);
-    ask(FAR, (trm_fetch){0, 8, 0, 1, 0, 10});
+    ask(FAR, (trm_fetch){0, 8, 0, 1, 0, 10, 0, NULL});
 }
 
 static void complete_everything(void)
@@ -747,7 +748,7 @@ static void a_partial_slice_does_not_outlive_the_worker(void **state)
         say_outputs(FAR);
         for (unsigned i = 0; i < blocks; i++) {
             w.disk_hangs = i > 0;
-            ask(FAR, (trm_fetch){0, 8, 0, 1, 0, 10});
+            ask(FAR, (trm_fetch){0, 8, 0, 1, 0, 10, 0, NULL});
             answer(TRM_OK, slice, sizeof slice, UINT32_MAX);
         }
         trm_worker_destroy(w.worker);
