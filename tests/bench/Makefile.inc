@@ -30,12 +30,19 @@ EXTRA_DIST += tests/bench/peers/with_polars.py tests/bench/peers/with_spark.py
 bench_needs = $(bin_PROGRAMS) $(kernel_LTLIBRARIES) $(bench_kernels) tests/bench/peak_memory$(EXEEXT)
 bench_needs += tests/bench/peers/digest$(EXEEXT) tests/bench/peers/make_input$(EXEEXT) tests/bench/peers/measure$(EXEEXT)
 bench_needs += tests/bench/bench_raft$(EXEEXT) tests/bench/bench_log$(EXEEXT)
-bench_needs += tests/bench/kernel_blobs.la
+bench_needs += tests/bench/kernel_blobs.la tests/bench/shuffle_probe.la tests/bench/plain_mpi$(EXEEXT)
 bench: $(bench_needs)
 	@srcdir='$(srcdir)' builddir=. CC='$(CC)' $(srcdir)/tests/bench/bench.sh
 .PHONY: bench
 
 # The shuffle between hosts that are made of network namespaces.
-EXTRA_DIST += tests/bench/bench_shuffle.sh
+EXTRA_DIST += tests/bench/bench_shuffle.sh tests/bench/bench_costs.sh tests/bench/shuffle_hosts.sh
 check_LTLIBRARIES += tests/bench/kernel_blobs.la
 tests_bench_kernel_blobs_la_LDFLAGS = $(test_kernel_flags)
+check_LTLIBRARIES += tests/bench/shuffle_probe.la
+tests_bench_shuffle_probe_la_LDFLAGS = $(test_kernel_flags)
+tests_bench_shuffle_probe_la_CFLAGS = $(AM_CFLAGS) -U_FORTIFY_SOURCE
+tests_bench_shuffle_probe_la_LIBADD = -ldl
+EXTRA_PROGRAMS += tests/bench/plain_mpi
+tests_bench_plain_mpi_CPPFLAGS = $(AM_CPPFLAGS) $(MPI_CFLAGS)
+tests_bench_plain_mpi_LDADD = $(MPI_LIBS)

@@ -372,6 +372,7 @@ section_shuffle() {
     echo "## The shuffle between hosts"
     echo
     builddir=$here "$source/tests/bench/bench_shuffle.sh" || die "the shuffle failed"
+    builddir=$here "$source/tests/bench/bench_costs.sh" || die "the shuffle failed"
     echo
 }
 

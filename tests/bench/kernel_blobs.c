@@ -3,13 +3,14 @@
 
 #include <stdint.h>
 
-TRM_PARAM(uint64_t, count, 1000, "values per map, of 8000 bytes each");
+TRM_PARAM(uint64_t, count, 1000, "values per map");
+TRM_PARAM(uint64_t, size, 8000, "bytes of each value, at most 8000");
 
 static int map(trm_task *task, const trm_record *record)
 {
     static const char value[8000];
     for (uint64_t i = 0; i < count; i++)
-        trm_emit(task, &i, sizeof i, value, sizeof value);
+        trm_emit(task, &i, sizeof i, value, size < sizeof value ? size : sizeof value);
     return 0;
 }
 
