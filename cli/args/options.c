@@ -378,12 +378,17 @@ static trm_status read_compress(void *target, const trm_option *option, const ch
         spec->compress = TRM_COMPRESS_NONE;
     else if (strcmp(value, "zlib") == 0)
         spec->compress = TRM_COMPRESS_ZLIB;
+    else if (strcmp(value, "zstd") == 0 && trm_codec_has_zstd())
+        spec->compress = TRM_COMPRESS_ZSTD;
+    else if (strcmp(value, "zstd") == 0)
+        return trm_err_set(err, TRM_EUSAGE,
+                           "this trireme was built without libzstd: use --compress zlib or auto");
     else if (strncmp(value, "zlib:", 5) == 0 && trm_parse_int(value + 5, &level) &&
              level >= TRM_CODEC_LEVEL_MIN && level <= TRM_CODEC_LEVEL_MAX)
         spec->compress = TRM_COMPRESS_ZLIB;
     else
         return trm_err_set(err, TRM_EUSAGE,
-                           "--compress takes auto, none, zlib or zlib:%d … zlib:%d, not '%s'",
+                           "--compress takes auto, none, zstd, zlib or zlib:%d … zlib:%d, not '%s'",
                            TRM_CODEC_LEVEL_MIN, TRM_CODEC_LEVEL_MAX, value);
     spec->compress_level = (int)level;
     return TRM_OK;
@@ -514,8 +519,9 @@ static const trm_option options[] = {
      "them in skipped/ in the state directory."},
     {0, "speculate", "on|off", read_speculate, 0, 0, 0,
      "Start a second attempt of a slow task on an idle executor [on]. The first attempt to finish counts."},
-    {0, "compress", "auto|none|zlib[:LEVEL]", read_compress, 0, 0, 0,
-     "Compress spills and shuffled data [auto]. auto measures whether compression saves time."},
+    {0, "compress", "auto|none|zstd|zlib[:LEVEL]", read_compress, 0, 0, 0,
+     "Compress spills and shuffled data [auto]. auto measures whether compression saves time, and with which "
+     "codec."},
     {0, "replicas", "N", trm_option_u32, SPEC(replicas), 1, TRM_REPLICAS_MAX,
      "Number of hosts that store each map output, 1 or 2 [1]. With 2, replicated maps do not run again when "
      "a host is lost."},

@@ -12,7 +12,8 @@
 typedef enum trm_compress_mode {
     TRM_COMPRESS_AUTO = 0,
     TRM_COMPRESS_NONE,
-    TRM_COMPRESS_ZLIB
+    TRM_COMPRESS_ZLIB,
+    TRM_COMPRESS_ZSTD
 } trm_compress_mode;
 typedef enum trm_bind_mode { TRM_BIND_CORE = 0, TRM_BIND_NUMA, TRM_BIND_NONE } trm_bind_mode;
 

@@ -1,4 +1,4 @@
-/* Compression in zlib's format (RFC 1950), a block at a time.
+/* Compression in zlib's format (RFC 1950) or, if it is built in, in zstd's, a block at a time.
  *
  * zlib is always available. If configure found libdeflate (HAVE_LIBDEFLATE), it does the same work two to
  * three times as fast. Each can read the other's output.
@@ -8,11 +8,12 @@
 
 #include "runtime/base/status.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 /* How bytes are compressed; these values are stored on disk. */
-typedef enum trm_codec_id { TRM_CODEC_NONE = 0, TRM_CODEC_ZLIB = 1 } trm_codec_id;
+typedef enum trm_codec_id { TRM_CODEC_NONE = 0, TRM_CODEC_ZLIB = 1, TRM_CODEC_ZSTD = 2 } trm_codec_id;
 
 #define TRM_CODEC_LEVEL_MIN 1
 #define TRM_CODEC_LEVEL_MAX 9
@@ -41,6 +42,13 @@ size_t trm_codec_compress(trm_codec *self, const void *raw, size_t raw_len, void
  * may be anything at all. */
 trm_status trm_codec_decompress(trm_codec *self, const void *stored, size_t stored_len, void *out,
                                 size_t raw_len, trm_err *err);
+
+/* The same two for zstd's fastest level. Its frames have no checksum. Without zstd, nothing shrinks and
+ * everything is damaged. */
+bool trm_codec_has_zstd(void);
+size_t trm_codec_compress_zstd(trm_codec *self, const void *raw, size_t raw_len, void *out, size_t out_bytes);
+trm_status trm_codec_decompress_zstd(trm_codec *self, const void *stored, size_t stored_len, void *out,
+                                     size_t raw_len, trm_err *err);
 
 /* "libdeflate" or "zlib". */
 const char *trm_codec_backend_name(const trm_codec *self);

@@ -85,7 +85,7 @@ void trm_events_launch(trm_events *self)
     trm_json_u64(json, "maps_committed", trm_table_kind(job, TRM_STAGE_MAP).committed);
     trm_json_u64(json, "reduces_committed", trm_table_kind(job, TRM_STAGE_REDUCE).committed);
     const trm_metadata *metadata = &self->turn->config->submission->metadata;
-    static const char *const compress[] = {"auto", "none", "zlib"};
+    static const char *const compress[] = {"auto", "none", "zlib", "zstd"};
     trm_json_string(json, "compress", compress[self->turn->config->spec->compress]);
     if (self->turn->config->spec->scratch_dir)
         trm_json_string(json, "scratch", self->turn->config->spec->scratch_dir);

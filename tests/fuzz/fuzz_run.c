@@ -43,7 +43,7 @@ static void put_block(trm_writer *file, trm_reader *in, trm_segment *segment)
     trm_block_header header = {.partition = shape & 0x80 && shape & 0x40, .kind = (shape >> 2) % 4};
     size_t stored = raw < left ? raw : left;
     header.raw_bytes = (uint32_t)stored;
-    header.codec = shape & 1;
+    header.codec = shape & 1 ? TRM_CODEC_ZLIB + stored % 2 : TRM_CODEC_NONE;
     header.records = shape >> 4 & 3;
     if (header.codec) /* claims to be compressed, and may be */
         header.raw_bytes = (uint32_t)(stored * 2 + (shape >> 1 & 1));

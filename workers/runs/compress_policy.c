@@ -7,6 +7,7 @@
 /* Estimates used before the first measurement: zlib's fastest level on a slow core. */
 #define COMPRESS_BYTES_S_GUESS 150e6
 #define DECOMPRESS_BYTES_S_GUESS 450e6
+#define ZSTD_FASTER_GUESS 2.5
 #define RATIO_GUESS 2.0
 /* Do not probe if the disk is this many times faster than the codec: even a perfect ratio would save less
  * than compression costs. */
@@ -45,25 +46,33 @@ static double bytes_s(size_t bytes, uint64_t ns)
     return (double)bytes * 1e9 / (double)ns;
 }
 
-/* Whether compressing is faster than moving the raw bytes at `bandwidth`. */
-static bool pays(const trm_compress_policy *self, double bandwidth)
+static trm_codec_figures *figures(trm_compress_policy *self, trm_codec_id codec)
 {
-    double ratio = known_or(self->ratio, RATIO_GUESS);
-    double seconds_a_byte = 1 / known_or(self->compress_bytes_s, COMPRESS_BYTES_S_GUESS) +
-                            1 / known_or(self->decompress_bytes_s, DECOMPRESS_BYTES_S_GUESS);
-    return (1 - 1 / ratio) / seconds_a_byte > bandwidth;
+    return codec == TRM_CODEC_ZSTD ? &self->zstd : &self->zlib;
 }
 
-static bool auto_wants(trm_compress_policy *self, bool remote)
+static trm_codec_figures expected(trm_compress_policy *self, trm_codec_id codec)
 {
-    double bandwidth = remote && self->link_bytes_s > 0 ? self->link_bytes_s : self->disk_bytes_s;
-    if (bandwidth == 0)
-        return false; /* no write measured yet: do not compress */
-    if (pays(self, bandwidth)) {
+    const trm_codec_figures *known = figures(self, codec);
+    double faster = codec == TRM_CODEC_ZSTD ? ZSTD_FASTER_GUESS : 1;
+    return (trm_codec_figures){known_or(known->ratio, RATIO_GUESS),
+                               known_or(known->compress_bytes_s, faster * COMPRESS_BYTES_S_GUESS),
+                               known_or(known->decompress_bytes_s, faster * DECOMPRESS_BYTES_S_GUESS)};
+}
+
+/* The seconds per raw byte that a codec saves, against moving the raw bytes at `bandwidth`. */
+static double saving(trm_codec_figures codec, double bandwidth)
+{
+    return (1 - 1 / codec.ratio) / bandwidth - 1 / codec.compress_bytes_s - 1 / codec.decompress_bytes_s;
+}
+
+static bool is_wanted(trm_compress_policy *self, trm_codec_figures best, double bandwidth)
+{
+    if (saving(best, bandwidth) > 0) {
         self->probe_interval = self->probe_in = TRM_COMPRESS_PROBE_MIN;
         return true;
     }
-    if (bandwidth > DISK_MUCH_FASTER * known_or(self->compress_bytes_s, COMPRESS_BYTES_S_GUESS))
+    if (bandwidth > DISK_MUCH_FASTER * best.compress_bytes_s)
         return false;
     if (--self->probe_in)
         return false;
@@ -73,26 +82,44 @@ static bool auto_wants(trm_compress_policy *self, bool remote)
     return true;
 }
 
-bool trm_compress_policy_wants(trm_compress_policy *self, bool remote)
+static trm_codec_id auto_wants(trm_compress_policy *self, bool remote)
 {
-    return self->mode == TRM_COMPRESS_ZLIB || (self->mode == TRM_COMPRESS_AUTO && auto_wants(self, remote));
+    double bandwidth = remote && self->link_bytes_s > 0 ? self->link_bytes_s : self->disk_bytes_s;
+    if (bandwidth == 0)
+        return TRM_CODEC_NONE; /* no write measured yet: do not compress */
+    trm_codec_figures by_zlib = expected(self, TRM_CODEC_ZLIB), by_zstd = expected(self, TRM_CODEC_ZSTD);
+    bool zstd = self->has_zstd && saving(by_zstd, bandwidth) > saving(by_zlib, bandwidth);
+    if (!is_wanted(self, zstd ? by_zstd : by_zlib, bandwidth))
+        return TRM_CODEC_NONE;
+    bool other =
+        self->has_zstd && self->blocks_wanted++ % TRM_COMPRESS_OTHER_EVERY == TRM_COMPRESS_OTHER_EVERY / 4;
+    return zstd != other ? TRM_CODEC_ZSTD : TRM_CODEC_ZLIB;
 }
 
-void trm_compress_policy_compressed(trm_compress_policy *self, size_t raw_bytes, size_t stored_bytes,
-                                    uint64_t ns)
+trm_codec_id trm_compress_policy_wants(trm_compress_policy *self, bool remote)
+{
+    return self->mode == TRM_COMPRESS_AUTO   ? auto_wants(self, remote)
+           : self->mode == TRM_COMPRESS_ZLIB ? TRM_CODEC_ZLIB
+           : self->mode == TRM_COMPRESS_ZSTD ? TRM_CODEC_ZSTD
+                                             : TRM_CODEC_NONE;
+}
+
+void trm_compress_policy_compressed(trm_compress_policy *self, trm_codec_id codec, size_t raw_bytes,
+                                    size_t stored_bytes, uint64_t ns)
 {
     assert(stored_bytes <= raw_bytes);
     self->blocks_no_gain += stored_bytes == 0;
     if (raw_bytes == 0 || ns == 0)
         return;
-    average(&self->ratio, stored_bytes ? (double)raw_bytes / (double)stored_bytes : 1.0);
-    average(&self->compress_bytes_s, bytes_s(raw_bytes, ns));
+    average(&figures(self, codec)->ratio, stored_bytes ? (double)raw_bytes / (double)stored_bytes : 1.0);
+    average(&figures(self, codec)->compress_bytes_s, bytes_s(raw_bytes, ns));
 }
 
-void trm_compress_policy_decompressed(trm_compress_policy *self, size_t raw_bytes, uint64_t ns)
+void trm_compress_policy_decompressed(trm_compress_policy *self, trm_codec_id codec, size_t raw_bytes,
+                                      uint64_t ns)
 {
     if (raw_bytes && ns)
-        average(&self->decompress_bytes_s, bytes_s(raw_bytes, ns));
+        average(&figures(self, codec)->decompress_bytes_s, bytes_s(raw_bytes, ns));
 }
 
 void trm_compress_policy_wrote(trm_compress_policy *self, size_t bytes, uint64_t ns)

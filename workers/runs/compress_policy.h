@@ -1,4 +1,4 @@
-/* Which blocks are worth compressing (--compress auto|none|zlib[:LEVEL]).
+/* Which blocks are worth compressing (--compress auto|none|zstd|zlib[:LEVEL]).
  *
  * Compression pays when what it saves is more than what it costs:
  *
@@ -10,6 +10,9 @@
  * rank measures the link (workers/shuffle/fetch_window.h). While compression is off, it samples single blocks
  * at intervals that double up to TRM_COMPRESS_PROBE_MAX, or never if the disk is faster than any codec.
  *
+ * With two codecs, it takes the one that saves more time, and gives the other every
+ * TRM_COMPRESS_OTHER_EVERY-th block, so that its figures follow the data too.
+ *
  * Each executor keeps one policy for its lifetime, so measurements carry over between tasks. The policy
  * reads no clock; callers pass in nanoseconds.
  */
@@ -17,6 +20,7 @@
 #define TRM_WORKERS_COMPRESS_POLICY_H
 
 #include "jobs/model/spec.h"
+#include "runtime/base/codec.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -24,12 +28,21 @@
 #define TRM_COMPRESS_PROBE_MIN 16u   /* blocks between probes, at first */
 #define TRM_COMPRESS_PROBE_MAX 1024u /* blocks between probes, at most */
 
+#define TRM_COMPRESS_OTHER_EVERY 32u
+
+typedef struct trm_codec_figures {
+    double ratio, compress_bytes_s, decompress_bytes_s; /* averages; 0: not known */
+} trm_codec_figures;
+
 typedef struct trm_compress_policy {
     trm_compress_mode mode;
     int level;
-    double link_bytes_s;                                              /* 0: no other host */
-    double ratio, compress_bytes_s, decompress_bytes_s, disk_bytes_s; /* averages; 0: not known */
-    uint32_t probe_interval, probe_in;                                /* blocks */
+    bool has_zstd;       /* `auto` may choose it; set this after trm_compress_policy_init */
+    double link_bytes_s; /* 0: no other host */
+    double disk_bytes_s; /* an average; 0: not known */
+    trm_codec_figures zlib, zstd;
+    uint32_t probe_interval, probe_in; /* blocks */
+    uint32_t blocks_wanted;
     uint64_t blocks_no_gain;
 } trm_compress_policy;
 
@@ -39,13 +52,14 @@ void trm_compress_policy_init(trm_compress_policy *self, trm_compress_mode mode,
                               double link_bytes_s);
 void trm_compress_policy_set_link(trm_compress_policy *self, double link_bytes_s);
 
-/* Whether to try to compress the next block of a segment whose partition is read on another
+/* The codec to try, if any, on the next block of a segment whose partition is read on another
  * host (`remote`) or on this one. */
-bool trm_compress_policy_wants(trm_compress_policy *self, bool remote);
+trm_codec_id trm_compress_policy_wants(trm_compress_policy *self, bool remote);
 /* A block was compressed in `ns`; stored_bytes 0: it did not shrink. */
-void trm_compress_policy_compressed(trm_compress_policy *self, size_t raw_bytes, size_t stored_bytes,
-                                    uint64_t ns);
-void trm_compress_policy_decompressed(trm_compress_policy *self, size_t raw_bytes, uint64_t ns);
+void trm_compress_policy_compressed(trm_compress_policy *self, trm_codec_id codec, size_t raw_bytes,
+                                    size_t stored_bytes, uint64_t ns);
+void trm_compress_policy_decompressed(trm_compress_policy *self, trm_codec_id codec, size_t raw_bytes,
+                                      uint64_t ns);
 /* A write of a run took `ns`. */
 void trm_compress_policy_wrote(trm_compress_policy *self, size_t bytes, uint64_t ns);
 

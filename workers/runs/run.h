@@ -1,7 +1,7 @@
 /* A run: one file with the output of one map attempt, which the reduces read.
  *
  * Sorted segments, one per spill and partition, each a sequence of blocks; each block
- * holds whole records, stored as they are, by columns (run_columns.h) or in zlib's format,
+ * holds whole records, stored as they are, by columns (run_columns.h) or compressed (codec.h),
  * with its own checksum.
  * The index says where each segment lies; empty segments are not listed.
  *

@@ -31,7 +31,8 @@ bool trm_block_header_load(trm_block_header *header, const uint8_t *at)
     };
     if (header->raw_bytes == 0 || header->raw_bytes > TRM_RUN_BLOCK_BYTES || header->stored_bytes == 0)
         return false;
-    bool packed = header->codec == TRM_CODEC_ZLIB || header->codec == TRM_RUN_CODEC_COLUMNS;
+    bool packed = header->codec == TRM_CODEC_ZLIB || header->codec == TRM_CODEC_ZSTD ||
+                  header->codec == TRM_RUN_CODEC_COLUMNS;
     if (packed ? header->stored_bytes >= header->raw_bytes
                : header->codec != TRM_CODEC_NONE || header->stored_bytes != header->raw_bytes)
         return false;

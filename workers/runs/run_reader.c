@@ -391,13 +391,15 @@ static trm_status unpack(trm_segment_reader *self, const trm_block_header *heade
                    : bad_block(self, "a block does not decompress", err);
     }
     uint64_t began = shared->now_ns ? shared->now_ns() : 0;
-    if (trm_codec_decompress(shared->codec, stored, header->stored_bytes, self->buffer, header->raw_bytes,
-                             NULL))
-        return bad_block(self, "a block does not decompress", err);
+    trm_status status = (header->codec == TRM_CODEC_ZSTD ? trm_codec_decompress_zstd : trm_codec_decompress)(
+        shared->codec, stored, header->stored_bytes, self->buffer, header->raw_bytes, err);
+    if (status != TRM_OK)
+        return status == TRM_ECORRUPT ? bad_block(self, "a block does not decompress", err) : status;
     uint64_t took_ns = shared->now_ns ? shared->now_ns() - began : 0;
     trm_timed_fs_times()->compress_ns += took_ns;
     if (shared->policy)
-        trm_compress_policy_decompressed(shared->policy, header->raw_bytes, took_ns);
+        trm_compress_policy_decompressed(shared->policy, (trm_codec_id)header->codec, header->raw_bytes,
+                                         took_ns);
     self->at = self->buffer;
     return TRM_OK;
 }

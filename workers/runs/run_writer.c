@@ -181,19 +181,20 @@ static uint8_t pack(trm_run_writer *self, size_t raw, size_t *stored)
     *stored = raw;
     if (!self->codec || raw < COMPRESS_BYTES_MIN)
         return TRM_CODEC_NONE;
-    if (!trm_compress_policy_wants(self->policy, self->remote))
+    trm_codec_id codec = trm_compress_policy_wants(self->policy, self->remote);
+    if (codec == TRM_CODEC_NONE)
         return pack_columns(self, raw, stored);
     uint64_t began = self->now_ns ? self->now_ns() : 0;
-    size_t packed =
-        trm_codec_compress(self->codec, self->out + self->block, raw, self->packed, raw - raw / 32);
+    size_t packed = (codec == TRM_CODEC_ZSTD ? trm_codec_compress_zstd : trm_codec_compress)(
+        self->codec, self->out + self->block, raw, self->packed, raw - raw / 32);
     uint64_t took_ns = self->now_ns ? self->now_ns() - began : 0;
     trm_timed_fs_times()->compress_ns += took_ns;
-    trm_compress_policy_compressed(self->policy, raw, packed, took_ns);
+    trm_compress_policy_compressed(self->policy, codec, raw, packed, took_ns);
     if (packed == 0)
         return TRM_CODEC_NONE;
     memcpy(self->out + self->block, self->packed, packed);
     *stored = packed;
-    return TRM_CODEC_ZLIB;
+    return (uint8_t)codec;
 }
 
 static bool block_is_open(const trm_run_writer *self)

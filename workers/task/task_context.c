@@ -114,6 +114,7 @@ static trm_status create(trm_executor_env *env, trm_err *err)
     int level = spec->compress_level ? spec->compress_level : 1;
     trm_compress_policy_init(&self->policy, spec->compress, level,
                              env->host_count > 1 ? TRM_TASK_LINK_BYTES_S : 0);
+    self->policy.has_zstd = trm_codec_has_zstd();
     self->stage_number = UINT32_MAX;
     env->attempt = self;
     return TRM_OK;

@@ -25,8 +25,8 @@ static unsigned run(trm_compress_policy *policy, bool remote, unsigned blocks, d
         if (trm_compress_policy_wants(policy, remote)) {
             compressed++;
             stored = ratio > 1 ? (size_t)(BLOCK / ratio) : 0;
-            trm_compress_policy_compressed(policy, BLOCK, stored, at_rate(BLOCK, codec_mb_s));
-            trm_compress_policy_decompressed(policy, BLOCK, at_rate(BLOCK, 3 * codec_mb_s));
+            trm_compress_policy_compressed(policy, TRM_CODEC_ZLIB, BLOCK, stored, at_rate(BLOCK, codec_mb_s));
+            trm_compress_policy_decompressed(policy, TRM_CODEC_ZLIB, BLOCK, at_rate(BLOCK, 3 * codec_mb_s));
             stored = stored ? stored : BLOCK;
         }
         trm_compress_policy_wrote(policy, 4 * stored, at_rate(4.0 * (double)stored, disk_mb_s));
@@ -102,11 +102,11 @@ static void one_odd_measurement_changes_little(void **state)
     run(&policy, false, 100, 50, 300, 3);
     trm_compress_policy before = policy;
     trm_compress_policy_wrote(&policy, BLOCK, 0); /* not measured */
-    trm_compress_policy_decompressed(&policy, BLOCK, 0);
-    trm_compress_policy_compressed(&policy, BLOCK, 1, 0);
+    trm_compress_policy_decompressed(&policy, TRM_CODEC_ZLIB, BLOCK, 0);
+    trm_compress_policy_compressed(&policy, TRM_CODEC_ZLIB, BLOCK, 1, 0);
     assert_true(policy.disk_bytes_s == before.disk_bytes_s &&
-                policy.compress_bytes_s == before.compress_bytes_s &&
-                policy.decompress_bytes_s == before.decompress_bytes_s);
+                policy.zlib.compress_bytes_s == before.zlib.compress_bytes_s &&
+                policy.zlib.decompress_bytes_s == before.zlib.decompress_bytes_s);
     assert_int_equal(run(&policy, false, 3, 50, 300, 1), 3);
 }
 
@@ -119,6 +119,31 @@ static void probes_are_frequent_again_after_compression_has_paid(void **state)
     assert_int_equal(run(&policy, false, 7 * TRM_COMPRESS_PROBE_MIN, 400, 300, 3), 3);
 }
 
+/* zlib shrinks the data 4 times at 100 MB/s, and zstd 3 times at 400. */
+static void the_codec_that_saves_more_time_is_chosen(void **state)
+{
+    static const struct {
+        double link_bytes_s;
+        trm_codec_id best;
+    } cases[] = {
+        {1e6, TRM_CODEC_ZLIB}, {30e6, TRM_CODEC_ZSTD}, {150e6, TRM_CODEC_ZSTD}, {400e6, TRM_CODEC_NONE}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        trm_compress_policy policy;
+        unsigned chosen = 0;
+        trm_compress_policy_init(&policy, TRM_COMPRESS_AUTO, 1, cases[i].link_bytes_s);
+        policy.has_zstd = true;
+        for (unsigned block = 0; block < 1000; block++) {
+            trm_codec_id codec = trm_compress_policy_wants(&policy, true);
+            bool zstd = codec == TRM_CODEC_ZSTD;
+            chosen += codec == cases[i].best;
+            if (codec != TRM_CODEC_NONE)
+                trm_compress_policy_compressed(&policy, codec, 120000, zstd ? 40000 : 30000,
+                                               zstd ? 300000 : 1200000);
+        }
+        assert_in_range(chosen, 900, 1000);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -127,6 +152,7 @@ int main(void)
         cmocka_unit_test(a_slow_disk_is_spared),
         cmocka_unit_test(a_slow_link_is_spared_whatever_the_disk),
         cmocka_unit_test(what_does_not_shrink_is_soon_left_alone_but_asked_again),
+        cmocka_unit_test(the_codec_that_saves_more_time_is_chosen),
         cmocka_unit_test(the_formula_decides),
         cmocka_unit_test(one_odd_measurement_changes_little),
         cmocka_unit_test(probes_are_frequent_again_after_compression_has_paid),

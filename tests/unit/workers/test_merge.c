@@ -316,8 +316,8 @@ static void passes_follow_the_compression_policy(void **state)
     add_runs(5, 140, 1, 1000);
     OK(create(8));
     OK(read_all(VALUES));
-    assert_true(stats.pass_stored_bytes < 20000 && policy.compress_bytes_s > 0 &&
-                policy.decompress_bytes_s > 0);
+    assert_true(stats.pass_stored_bytes < 20000 && policy.zlib.compress_bytes_s > 0 &&
+                policy.zlib.decompress_bytes_s > 0);
 }
 
 static void a_merge_cleans_up_when_it_is_destroyed_or_its_path_is_too_long(void **state)

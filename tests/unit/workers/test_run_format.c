@@ -39,7 +39,7 @@ static void impossible_block_headers_are_refused(void **state)
     static const trm_block_header headers[] = {
         {BLOCK, BLOCK, 1, 0, 0, 2}, {9, 8, 1, 0, 1, 0}, {0, 0, 1, 0, 0, 0},  {BLOCK + 1, 8, 1, 0, 1, 0},
         {9, 0, 1, 0, 1, 0},         {9, 8, 1, 0, 0, 0}, {9, 10, 1, 0, 0, 0}, {9, 9, 1, 0, 1, 0},
-        {9, 8, 1, 0, 2, 0},         {9, 9, 1, 0, 0, 3}};
+        {9, 8, 1, 0, 3, 0},         {9, 9, 1, 0, 0, 3}};
     trm_block_header header;
     for (size_t i = 0; i < sizeof headers / sizeof *headers; i++) {
         trm_block_header_store(filler, &headers[i]);
@@ -307,11 +307,11 @@ static void compression_is_decided_and_timed_block_by_block(void **state)
     memset(filler + 3 * BLOCK, 0, BLOCK);
     nth.writes = 0;
     OK(write_run(&policy, 1, 1, sizeof filler));
-    assert_true(policy.blocks_no_gain == 2 && policy.ratio > 2 &&
+    assert_true(policy.blocks_no_gain == 2 && policy.zlib.ratio > 2 &&
                 policy.disk_bytes_s == (double)totals.file_bytes * 1e6 && nth.writes == 1);
     segments_of("run", 0, 1, &at, 1);
     OK(read_segment(&at, &records));
-    assert_true(policy.decompress_bytes_s == BLOCK * 1e6);
+    assert_true(policy.zlib.decompress_bytes_s == BLOCK * 1e6);
     assert_int_equal(trm_timed_fs_times()->compress_ns - before_ns, (5 + 3) * 1000);
     for (nth_begin(); nth_next();) {
         trm_status status = read_segment(&at, &records);
@@ -325,6 +325,12 @@ static void compression_is_decided_and_timed_block_by_block(void **state)
     trm_compress_policy_init(&policy, TRM_COMPRESS_ZLIB, 9, 0);
     OK(write_run(&policy, 1, 1, 30000));
     assert_true(totals.stored_bytes < fastest);
+
+    trm_compress_policy_init(&policy, TRM_COMPRESS_ZSTD, 1, 0);
+    OK(write_run(&policy, 1, 1, 30000));
+    segments_of("run", 0, 1, &at, 1);
+    OK(read_segment(&at, &records));
+    assert_int_equal(totals.stored_bytes < 10000 && policy.zstd.decompress_bytes_s > 0, trm_codec_has_zstd());
 }
 
 static void a_new_run_does_not_change_the_file_that_had_its_name(void **state)
