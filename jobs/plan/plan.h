@@ -34,6 +34,10 @@
  * takes no longer than one with part of a large file. */
 #define TRM_PLAN_FILE_COST_BYTES (16u << 10)
 #define TRM_PLAN_TASKS_AN_EXECUTOR 8u
+/* Fewer, down to this, if a map would otherwise have less than a segment of this size for each partition:
+ * small segments cost more per byte and compress worse. */
+#define TRM_PLAN_TASKS_AN_EXECUTOR_MIN 3u
+#define TRM_PLAN_SEGMENT_BYTES (64ull << 10)
 /* Tasks per executor for a job that folds. They are large because every map task sorts and writes its table,
  * and the merge reads it. The last quarter of the input gets half-size tasks, so that executors finish at
  * about the same time. */

@@ -246,6 +246,10 @@ static uint64_t choose_split(const trm_plan *self, const trm_metadata *metadata,
     unsigned each = metadata->folds ? TRM_PLAN_FOLDS_AN_EXECUTOR : TRM_PLAN_TASKS_AN_EXECUTOR;
     uint64_t wanted = weight / ((uint64_t)executors * each) + 1;
     bool halves = metadata->folds && wanted <= most && wanted >= 2 * TRM_SPLIT_BYTES_MIN;
+    uint64_t for_segments = self->partitions * TRM_PLAN_SEGMENT_BYTES;
+    uint64_t in_fewest = weight / ((uint64_t)executors * TRM_PLAN_TASKS_AN_EXECUTOR_MIN) + 1;
+    if (!metadata->folds && wanted < for_segments)
+        wanted = for_segments < in_fewest ? for_segments : in_fewest;
     if (wanted > most)
         wanted = most;
     if (wanted < TRM_SPLIT_BYTES_MIN)

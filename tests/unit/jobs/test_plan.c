@@ -784,6 +784,14 @@ static void split_size_is_chosen(void **state)
     check_cover(&plan);
     trm_plan_close(&plan);
 
+    static const uint32_t by_partitions[][2] = {{2, 16}, {160, 10}, {4096, 6}}; /* tasks */
+    for (size_t i = 0; i < 3; i++) {
+        spec.partitions = by_partitions[i][0];
+        assert_int_equal(trm_plan_build(&plan, &spec, &sorts, 2, 1u << 30, &err), TRM_OK);
+        assert_in_range(plan.tasks, by_partitions[i][1], by_partitions[i][1] + 1);
+        trm_plan_close(&plan);
+    }
+
     assert_int_equal(truncate(path, 100), 0);
     assert_int_equal(trm_plan_build(&plan, &spec, &sorts, 1, 8u << 20, &err), TRM_OK);
     assert_int_equal(plan.tasks, 1);
