@@ -89,7 +89,8 @@ typedef struct chaos_schedule {
     uint64_t seed;
     chaos_job job;
     unsigned ranks, executors;
-    bool hosts; /* several of them: `ranks` on CHAOS_HOSTS */
+    bool hosts;    /* several of them: `ranks` on CHAOS_HOSTS */
+    unsigned mbit; /* of each host's link; 0: no limit */
     const char *compress;
     unsigned steps;
     chaos_step step[CHAOS_STEPS_MAX];
@@ -130,6 +131,7 @@ bool chaos_shell(const chaos_world *world, const char *format, ...) __attribute_
 bool chaos_hosts_make(chaos_world *world);
 void chaos_hosts_remove(chaos_world *world);
 bool chaos_hosts_link(const chaos_world *world, unsigned host, bool up);
+bool chaos_hosts_limit(const chaos_world *world, unsigned mbit); /* 0: no limit */
 
 /* ---- One schedule being played ------------------------------------------------------------------------ */
 

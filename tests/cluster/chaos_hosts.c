@@ -31,3 +31,8 @@ bool chaos_hosts_link(const chaos_world *world, unsigned host, bool up)
 {
     return script(world, up ? "heal" : "cut", host);
 }
+
+bool chaos_hosts_limit(const chaos_world *world, unsigned mbit)
+{
+    return script(world, "limit", mbit);
+}

@@ -4,6 +4,7 @@
 #
 #   chaos_hosts.sh make ID DIRECTORY           makes them; what they need lies in DIRECTORY
 #   chaos_hosts.sh cut | heal ID DIRECTORY N   takes the link of host N down, or up again
+#   chaos_hosts.sh limit ID DIRECTORY MBIT     sets what each host can send; 0: no limit
 #   chaos_hosts.sh run ID DIRECTORY COMMAND…   runs trireme on host 1, with ranks on all of them
 #   chaos_hosts.sh remove ID DIRECTORY
 set -u
@@ -49,6 +50,12 @@ make) make || { remove; exit 1; } ;;
 remove) remove ;;
 cut) : >"$directory/down$1" && ip -n "$switch" link set "port$1" down ;;
 heal) rm -f "$directory/down$1" && ip -n "$switch" link set "port$1" up ;;
+limit)
+    for h in $hosts; do
+        tc -n "$(name "$h")" qdisc delete dev eth0 root 2>/dev/null
+        [ "$1" = 0 ] || tc -n "$(name "$h")" qdisc add dev eth0 root tbf rate "$1mbit" burst 16k latency 100ms || exit 1
+    done
+    ;;
 run)
     program=$1
     shift 2 # and its "run"

@@ -372,7 +372,8 @@ bool chaos_play_run(chaos_world *world, const chaos_schedule *schedule, bool *sk
     if (*skipped)
         return true;
     snprintf(name, sizeof name, "seed-%llu", (unsigned long long)schedule->seed);
-    if (!chaos_reference_make(world, schedule->job))
+    if (!chaos_reference_make(world, schedule->job) ||
+        (schedule->hosts && !chaos_hosts_limit(world, schedule->mbit)))
         return false;
     bool well =
         chaos_play_begin(&play, world, schedule, name) && chaos_play_steps(&play) && chaos_check(&play);

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #define HOSTS_EVERY 8u /* seeds that are a multiple are played on several hosts */
+#define SLOW_MBIT 10u  /* the links in every third of those */
 
 static const struct {
     const char *words;
@@ -81,6 +82,7 @@ void chaos_schedule_draw(chaos_schedule *out, uint64_t seed)
     *out = (chaos_schedule){.seed = seed, .hosts = seed % HOSTS_EVERY == 0};
     out->job = (chaos_job)trm_draw_below(&draw, CHAOS_JOBS);
     out->ranks = out->hosts ? 5 : ranks_of[trm_draw_below(&draw, 3)];
+    out->mbit = out->hosts && seed / HOSTS_EVERY % 3 == 1 ? SLOW_MBIT : 0;
     out->executors = trm_draw_often(&draw, 300) ? 2 : 1;
     out->compress = compress[trm_draw_below(&draw, 3)];
     unsigned steps = 1 + (unsigned)trm_draw_below(&draw, CHAOS_STEPS_MAX - 1), way = 0, alive = out->ranks;
@@ -116,8 +118,10 @@ void chaos_schedule_print(const chaos_schedule *self, FILE *out)
 {
     fprintf(out, "seed %llu: %s, %u ranks%s, %u executor%s each, --compress %s\n",
             (unsigned long long)self->seed, chaos_job_name(self->job), self->ranks,
-            self->hosts ? " on 3 hosts" : "", self->executors, self->executors > 1 ? "s" : "",
-            self->compress);
+            self->mbit    ? " on 3 hosts with slow links"
+            : self->hosts ? " on 3 hosts"
+                          : "",
+            self->executors, self->executors > 1 ? "s" : "", self->compress);
     for (unsigned i = 0; i < self->steps; i++) {
         fprintf(out, "    ");
         chaos_step_print(&self->step[i], out);

@@ -61,4 +61,9 @@ if sorts 'auto compresses for a slow link'; then
     [ "$packed" -le $((sent * 2 / 3)) ] && pass "$what: $packed bytes" || fail "$what" "$packed bytes of $sent"
 fi
 
+for h in 1 2 3; do tc -n "$(host_name $h)" qdisc delete dev eth0 root; done
+if sorts 'tiny runs are packed' -v --split-size 12K --partitions 60; then
+    grep -q 'packed [0-9]* inputs' "$work/err" && pass "$what" || fail "$what" 'nothing was packed'
+fi
+
 finish

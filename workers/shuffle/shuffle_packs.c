@@ -5,6 +5,7 @@
  * An input changes its file only before the range's first list is written. */
 #include "workers/shuffle/shuffle_self.h"
 
+#include "runtime/base/diag.h"
 #include "workers/runs/run_store.h"
 
 #include <assert.h>
@@ -260,6 +261,8 @@ static void end(trm_shuffle *self, const packing *done)
             trm_put_u32(&of->loose, trm_packer_members(packer, source)->task);
     }
     if (slot) {
+        trm_debug("packed %u inputs of partitions %u to %u", self->packs[slot - 1].live - 1, of->first,
+                  of->last - 1);
         trm_packer_keep(packer);
         pack_leave(self, slot);
     }
