@@ -136,7 +136,6 @@ static void forget(trm_fetcher *self, uint32_t number)
     drop_credits(self, number);
     fetch_list_remove(self, number);
     gone->ended = gone->forgotten = true;
-    gone->along = 0;
     if (whole)
         fetch_list_add(self, number, IN_REMOVAL);
     else if (!gone->file)

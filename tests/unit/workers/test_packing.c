@@ -4,6 +4,7 @@
 #include "workers/shuffle/shuffle.h"
 
 #include "runtime/base/clock.h"
+#include "runtime/base/crc32c.h"
 #include "tests/support/draw.h"
 #include "tests/support/fs_mem.h"
 #include "tests/support/transport_mem.h"
@@ -350,22 +351,21 @@ static void a_missing_run_among_the_named_costs_that_map(void **state)
     end();
 }
 
-/* The first run is asked for again, with other runs, before the answer to the first request arrives. */
+/* It may answer an earlier request for the same first run, which named other runs. */
 static void a_pack_of_other_runs_than_were_named_is_dropped(void **state)
 {
+    uint8_t names[2 * TRM_FETCH_NAME_BYTES] = {0};
+    trm_block block = {.task = 1, .last = HOME, .total_bytes = 1, .bytes = names, .bytes_len = 1, .more = 2};
     begin(7, 0, 0);
     commit(0, 0, FAR);
     run(UINT32_MAX);
     for (uint32_t task = 1; task < MAPS; task++)
         commit(task, 0, FAR);
     trm_shuffle_step(w.shuffle, w.now_ns, &(uint64_t){UINT64_MAX});
-    trm_transport_net_set_now(w.net, w.now_ns += 2 * TRM_NS_PER_MS);
-    receive(FAR);
-    commit(2, 1, FAR);
-    for (uint32_t i = 0; i < 2; i++)
-        trm_shuffle_output(w.shuffle, &(trm_output_at){.task = 1, .attempt = 1 - i, .rank = FAR});
-    for (uint32_t task = 3; task < MAPS; task++)
-        commit(task, 1, FAR);
+    trm_store_u32(names, 2);
+    trm_store_u64(names + TRM_FETCH_NAME_BYTES, 1ull << 32 | 3); /* another attempt */
+    block.names_crc = trm_crc32c(0, names, sizeof names);
+    assert_false(trm_shuffle_block(w.shuffle, FAR, &block, w.now_ns));
     assert_int_equal(reduce_home(), 0);
     end();
 }
