@@ -78,4 +78,5 @@ check-one: $(kernel_LTLIBRARIES) $(check_LTLIBRARIES)
 # The tests that are one process each and take seconds: what the sanitizers see.
 check-unit:
 	@$(MAKE) check-one T='$(quick_tests)'
-.PHONY: check-one check-unit
+unit-programs: $(kernel_LTLIBRARIES) $(check_LTLIBRARIES) $(quick_tests)
+.PHONY: check-one check-unit unit-programs
