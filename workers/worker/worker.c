@@ -177,9 +177,9 @@ static void on_setup(trm_worker *self, const trm_wire_header *header, trm_reader
                             ? trm_shuffle_set_up(self->shuffle, &self->setup)
                             : trm_shuffle_create(&self->shuffle, self->fs, self->background, &self->sender,
                                                  self->run_store, &self->setup, &err);
-    if (status == TRM_OK) /* a quarter of the eighth that the rank keeps for itself */
+    if (status == TRM_OK && self->pool) /* executors have seven eighths; packs get a quarter of the rest */
         trm_shuffle_allow_packing(self->shuffle, self->executors,
-                                  self->spec->memory_bytes ? self->spec->memory_bytes / 32 : UINT64_MAX);
+                                  self->executors * trm_pool_executor_memory_bytes(self->pool) / 28);
     if (status == TRM_OK && self->pool && self->pool_setup_due)
         status = trm_pool_setup(self->pool, &self->setup, header->epoch);
     if (status == TRM_OK) {
