@@ -224,7 +224,11 @@ typedef struct trm_job {
      * are set, with a copy of the job. It may modify the copy and the parameters, and must give the same
      * result in every process. Returns NULL, or an error message that stops the job from running. */
     const char *(*configure)(struct trm_job *job);
-    const void *reserved[7];
+    /* For a `sorted` job with one source: a key that would fill several parts may be divided among reduce
+     * tasks, each of which gets a consecutive range of its values. Set it only if concatenating what they
+     * emit gives the same result as one call of `reduce`. */
+    bool divisible;
+    const void *reserved[6];
 } trm_job;
 
 /* Declares a job at file scope: TRM_JOB(words, .in = …, .reduce = …); `words` is both the job's name and a
@@ -592,20 +596,21 @@ template <class Job> void guard_all(Job *job, bool on)
  * and TRM_JOB picks one by the text of its arguments. A new field of trm_job belongs in each of them. */
 template <int order> struct fields;
 #define TRM_FIELD(name) decltype(trm_job::name) name{};
-#define TRM_ORDER(order, a, b, c, d, e, f, g, h, i, j, k)                                                    \
+#define TRM_ORDER(order, a, b, c, d, e, f, g, h, i, j, k, l)                                                 \
     template <> struct fields<order> {                                                                       \
-        [[maybe_unused]] static constexpr const char *names[] = {#a, #b, #c, #d, #e, #f,                     \
-                                                                 #g, #h, #i, #j, #k, nullptr};               \
+        [[maybe_unused]] static constexpr const char *names[] = {#a, #b, #c, #d, #e, #f,     #g,             \
+                                                                 #h, #i, #j, #k, #l, nullptr};               \
         TRM_FIELD(a)                                                                                         \
         TRM_FIELD(b)                                                                                         \
         TRM_FIELD(c)                                                                                         \
-        TRM_FIELD(d) TRM_FIELD(e) TRM_FIELD(f) TRM_FIELD(g) TRM_FIELD(h) TRM_FIELD(i) TRM_FIELD(j)           \
-            TRM_FIELD(k)                                                                                     \
+        TRM_FIELD(d)                                                                                         \
+        TRM_FIELD(e) TRM_FIELD(f) TRM_FIELD(g) TRM_FIELD(h) TRM_FIELD(i) TRM_FIELD(j) TRM_FIELD(k)           \
+            TRM_FIELD(l)                                                                                     \
     }
-TRM_ORDER(0, help, in, out, side, totals, key, setup, cleanup, reduce, sorted, configure);
-TRM_ORDER(1, help, in, key, setup, reduce, cleanup, sorted, configure, out, side, totals);
-TRM_ORDER(2, help, key, setup, reduce, cleanup, sorted, configure, out, side, totals, in);
-TRM_ORDER(3, help, configure, key, setup, in, reduce, cleanup, sorted, out, side, totals);
+TRM_ORDER(0, help, in, out, side, totals, key, setup, cleanup, reduce, sorted, divisible, configure);
+TRM_ORDER(1, help, in, key, setup, reduce, cleanup, sorted, divisible, configure, out, side, totals);
+TRM_ORDER(2, help, key, setup, reduce, cleanup, sorted, divisible, configure, out, side, totals, in);
+TRM_ORDER(3, help, configure, key, setup, in, reduce, cleanup, sorted, divisible, out, side, totals);
 #undef TRM_ORDER
 #undef TRM_FIELD
 
@@ -665,6 +670,7 @@ template <class Fields> trm_job job_of(const char *name, const Fields &given) no
     job.cleanup = given.cleanup;
     job.reduce = given.reduce;
     job.sorted = given.sorted;
+    job.divisible = given.divisible;
     job.configure = given.configure;
     guard_all(&job, true);
     return job;

@@ -3,9 +3,23 @@
  *     trireme run join left=orders.tsv right=customers.tsv -p left-field=3 -o out
  *
  * The key is the join field, and the value is the other fields, each after a separator. A key's values arrive
- * source by source. The reduce holds those of the first source in memory and streams those of the second, so
- * the left side of a key may be of any size. */
+ * source by source. The reduce keeps those of the first source, in a file if there are many, and streams
+ * those of the second.
+ *
+ * With `spread`, every key ends with a zero byte and the number of a share, which is 0 for ordinary keys. The
+ * left lines of a frequent key are dealt out to all shares, and each share gets a copy of its right lines. */
+#define _GNU_SOURCE
 #include "fields.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#define SPREAD_KEYS_MAX 64
+#define SHARES_MAX 65536u
+#define SUFFIX_BYTES 3u
+#define KEPT_BYTES_MAX (2u << 20) /* in memory */
 
 enum { RIGHT, LEFT }; /* the output has the separator of the last source */
 
@@ -14,6 +28,14 @@ TRM_PARAM(const char *, right_field, "1", "the join field of right, by number or
 TRM_PARAM(bool, left_outer, false, "also write unmatched lines of left");
 TRM_PARAM(bool, right_outer, false, "also write unmatched lines of right");
 TRM_PARAM(bool, unpaired, false, "write only unmatched lines of left");
+TRM_PARAM(const char *, spread, "", "very frequent keys of left, separated by commas, that many tasks share");
+TRM_PARAM(uint64_t, shares, 256, "into how many shares each key of spread is divided");
+
+static struct frequent {
+    trm_field key;
+    uint64_t lines; /* of left, in this task */
+} frequent[SPREAD_KEYS_MAX];
+static unsigned frequent_count;
 
 static char between;
 static buffer missing[2]; /* the value of an unmatched side: empty columns with --header */
@@ -26,6 +48,8 @@ static bool has_right_columns(void)
 static int setup(trm_task *task)
 {
     between = trm_columns(task, LEFT)->separator;
+    for (unsigned i = 0; i < frequent_count; i++)
+        frequent[i].lines = 0;
     for (unsigned side = RIGHT; side <= LEFT; side++) {
         size_t width = trm_columns(task, side)->width, others = width && has_right_columns() ? width - 1 : 0;
         missing[side].len = 0;
@@ -69,11 +93,41 @@ static trm_field others_of(trm_task *task, const trm_parsed *row)
     return (trm_field){.data = made.data, .len = made.len};
 }
 
+static void emit_to_share(trm_task *task, const trm_field *key, uint64_t share, const trm_field *others)
+{
+    static buffer made;
+    made.len = 0;
+    append(&made, key->data, key->len);
+    append(&made, (unsigned char[SUFFIX_BYTES]){0, (unsigned char)(share >> 8), (unsigned char)share},
+           SUFFIX_BYTES);
+    trm_emit(task, made.data, made.len, others->data, others->len);
+}
+
+/* A task's first line of a key goes to share 0, so that share knows whether left has the key at all. */
+static void emit_spread(trm_task *task, const trm_field *key, const trm_field *others)
+{
+    struct frequent *at = frequent, *end = frequent + frequent_count;
+    while (at < end && (at->key.len != key->len || memcmp(at->key.data, key->data, key->len) != 0))
+        at++;
+    if (at == end) {
+        emit_to_share(task, key, 0, others);
+    } else if (task->source == LEFT) {
+        emit_to_share(task, key, at->lines ? (task->index + at->lines) % shares : 0, others);
+        at->lines++;
+    } else {
+        for (uint64_t share = 0; share < shares; share++)
+            emit_to_share(task, key, share, others);
+    }
+}
+
 static int map(trm_task *task, const trm_record *line)
 {
     const trm_parsed *row = trm_fields(task, line);
     trm_field others = others_of(task, row);
-    trm_emit(task, row->field->data, row->field->len, others.data, others.len);
+    if (frequent_count)
+        emit_spread(task, row->field, &others);
+    else
+        trm_emit(task, row->field->data, row->field->len, others.data, others.len);
     return 0;
 }
 
@@ -91,63 +145,139 @@ static const char *header(trm_task *task)
     return join_list(task, &names).data;
 }
 
-static buffer kept; /* the values of right, each after its length */
+/* The values of right, each after its length: the earlier ones in `file`, if there is one, then the rest. */
+static struct {
+    FILE *file;
+    uint64_t in_file; /* values */
+    uint64_t count;   /* all values */
+    buffer rest;
+} kept;
 
-static void keep(const char *value, size_t len)
+static const char *temporary_directory(void)
 {
-    append(&kept, &len, sizeof len);
-    append(&kept, value, len);
+    const char *dir = getenv("TMPDIR");
+    return dir && *dir ? dir : "/tmp";
 }
 
-/* Writes the row so far with each value of right. */
-static void write_rows(trm_task *task, buffer *row)
+/* The file has no name, so it ends with the process at the latest. */
+static FILE *create_file(void)
 {
-    size_t begin = row->len;
-    for (size_t at = 0, len; at < kept.len; at += sizeof len + len) {
-        memcpy(&len, kept.data + at, sizeof len);
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/join-XXXXXX", temporary_directory());
+    int fd = mkstemp(path);
+    if (fd < 0)
+        return NULL;
+    unlink(path);
+    FILE *file = fdopen(fd, "w+");
+    if (!file)
+        close(fd);
+    return file;
+}
+
+static int forget(trm_task *task)
+{
+    (void)task;
+    if (kept.file)
+        fclose(kept.file);
+    kept.file = NULL;
+    kept.in_file = kept.count = kept.rest.len = 0;
+    return 0;
+}
+
+/* Returns false, with errno, if the file cannot be written. */
+static bool keep(const char *value, size_t len)
+{
+    if (kept.rest.len > KEPT_BYTES_MAX) {
+        kept.file = kept.file ? kept.file : create_file();
+        if (!kept.file || fwrite(kept.rest.data, kept.rest.len, 1, kept.file) != 1 || fflush(kept.file) != 0)
+            return false;
+        kept.in_file = kept.count;
+        kept.rest.len = 0;
+    }
+    append(&kept.rest, &len, sizeof len);
+    append(&kept.rest, value, len);
+    kept.count++;
+    return true;
+}
+
+/* Writes the row so far with each value of right. Returns false, with errno, if the file cannot be read. */
+static bool write_rows(trm_task *task, buffer *row)
+{
+    size_t begin = row->len, len;
+    if (kept.file && fseek(kept.file, 0, SEEK_SET) != 0)
+        return false;
+    for (uint64_t i = 0; kept.file && i < kept.in_file; i++) {
         row->len = begin;
-        append(row, kept.data + at + sizeof len, len);
+        if (fread(&len, sizeof len, 1, kept.file) != 1 || fread(extend(row, len), 1, len, kept.file) != len)
+            return false;
         trm_emit_record(task, row->data, row->len);
     }
+    for (size_t at = 0; at < kept.rest.len; at += sizeof len + len) {
+        memcpy(&len, kept.rest.data + at, sizeof len);
+        row->len = begin;
+        append(row, kept.rest.data + at + sizeof len, len);
+        trm_emit_record(task, row->data, row->len);
+    }
+    return true;
+}
+
+/* Another attempt may have more luck, on another host. */
+static int refuse_file(trm_task *task, const char *key)
+{
+    trm_fail(
+        task,
+        "the lines of right with \"%.80s\" cannot be kept in %s: %s; set TMPDIR to a directory with room",
+        key, temporary_directory(), strerror(errno));
+    return 1;
 }
 
 static int reduce(trm_task *task, const void *key, size_t len, trm_records *values)
 {
     static buffer row;
     const trm_record none = {.data = missing[LEFT].data, .len = missing[LEFT].len};
-    kept.len = row.len = 0;
-    for (const trm_record *right; (right = trm_next_from(values, RIGHT));) {
-        if (!reserve(&kept, sizeof right->len + right->len))
-            return trm_fail(task, "no memory for all lines of right with \"%.80s\"", (const char *)key);
-        keep(right->data, right->len);
-    }
+    len -= frequent_count ? SUFFIX_BYTES : 0;
+    bool is_copy = frequent_count && memcmp((const char *)key + len, "\0\0", SUFFIX_BYTES) != 0;
+    forget(task);
+    row.len = 0;
+    for (const trm_record *right; (right = trm_next_from(values, RIGHT));)
+        if (!keep(right->data, right->len))
+            return refuse_file(task, key);
     const trm_record *left = trm_next_from(values, LEFT);
-    if (unpaired && left && kept.len)
+    if (unpaired && left && kept.count)
         return 0;
-    if (!left && right_outer)
+    if (!left && right_outer && !is_copy)
         left = &none;
-    if (!kept.len && (left_outer || unpaired))
+    if (!kept.count && (left_outer || unpaired))
         keep(missing[RIGHT].data, missing[RIGHT].len);
-    if (!left || !kept.len)
+    if (!left || !kept.count)
         return 0;
     trm_field field = trm_join(task, (trm_field[]){{.data = key, .len = len}, {.data = ""}}, 2);
     append(&row, field.data, field.len - 1); /* without the separator */
     for (; left; left = trm_next_from(values, LEFT)) {
         row.len = field.len - 1;
         append(&row, left->data, left->len);
-        write_rows(task, &row);
+        if (!write_rows(task, &row))
+            return refuse_file(task, key);
     }
     return 0;
 }
 
 static const char *configure(trm_job *job)
 {
+    frequent_count = 0;
+    for (const char *at = *spread ? spread : NULL; at; at = strchr(at, ',') ? strchr(at, ',') + 1 : NULL) {
+        if (frequent_count == SPREAD_KEYS_MAX)
+            return "spread takes up to 64 keys";
+        frequent[frequent_count++].key = (trm_field){.data = at, .len = strcspn(at, ",")};
+    }
+    if (shares < 1 || shares > SHARES_MAX)
+        return "shares must be from 1 to 65536";
     job->in[LEFT].fields = left_field;
     job->in[RIGHT].fields = right_field;
     return set_separator(job);
 }
 
 TRM_JOB(join, .help = "joins lines of two inputs by a field", .setup = setup, .reduce = reduce,
-        .out = {{.format = TRM_RECORDS, .header = header}},
+        .cleanup = forget, .out = {{.format = TRM_RECORDS, .header = header}},
         .in = {[RIGHT] = {.from = "right", .map = map}, [LEFT] = {.from = "left", .map = map}},
         .configure = configure);

@@ -149,6 +149,7 @@ static const char *configure(trm_job *job)
     job->in[0].fields = list.data;
     job->in[0].reading |= parts_count ? TRM_READ_MARKS : 0;
     job->in[0].combine = unique ? keep_first : NULL;
+    job->divisible = !unique; /* long keys, which reduce sorts further, are never split points */
     return set_separator(job);
 }
 

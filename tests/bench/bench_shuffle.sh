@@ -4,7 +4,7 @@
 #   link      8 hosts at 10 Mbit/s each: time and bytes over those needed, leader changes, lost outputs
 #   share     2 hosts at 100 Mbit/s: the share of the link that the job uses, start-up included
 #   auto      2 hosts at 40 Mbit/s: the bytes that `--compress auto` sends, over those of zlib
-#   balance   one host: the largest part of a sort over the mean
+#   balance   one host: the largest part of a sort or a join over the mean
 #   plan      one host: the share of an input that rank 0 reads, by the bytes that the kernel counts for its process
 #
 # Hosts are network namespaces that this script makes and removes, so the first three need root, `ip`, `tc` and
@@ -120,6 +120,14 @@ section_balance() {
     awk 'BEGIN { for (i = 0; i < 500000; i++) printf "%010d%089d\n", i % 2 ? 500000000 : rand() * 1e9, i }' >"$work/hot"
     run "$trireme" run --partitions 16 --split-size 500K terasort "$work/hot"
     echo "terasort, a key with half the data, 16 partitions: largest part over the mean $(largest_over_mean 16)"
+    awk 'BEGIN { for (i = 0; i < 1000000; i++) printf "%06d\t%012d\n", i % 2 ? 50000 : rand() * 1e5, i }' >"$work/hot"
+    run "$trireme" run --partitions 16 --split-size 200K sort -p key=1 "$work/hot"
+    echo "sort, the same: $(largest_over_mean 16)"
+    awk 'BEGIN { for (i = 0; i < 100000; i++) printf "%06d\tname\n", i }' >"$work/names"
+    run "$trireme" run --partitions 16 --split-size 200K join "left=$work/hot" "right=$work/names"
+    whole=$(largest_over_mean 16)
+    run "$trireme" run --partitions 16 --split-size 200K join -p spread=050000 "left=$work/hot" "right=$work/names"
+    echo "join, the same: $whole; with -p spread $(largest_over_mean 16)"
 }
 
 # rank_0_share NAME FILE [OPTION…]. The first map notes what its rank has read by then: the input, but also libraries,

@@ -69,12 +69,12 @@ static void choose(const samples *from, trm_split_points_key *points, uint32_t p
     }
 }
 
-/* Whether no function ever sees the values of a key together. */
+/* Whether no function needs to see all values of a key together. */
 static bool may_share_keys(const trm_attempt *self)
 {
     const trm_job *job = self->job;
-    return !job->reduce && !job->in[0].fold && !job->in[0].combine && self->shape->sources == 1 &&
-           !self->shape->writes_data;
+    bool divisible = job->reduce ? job->divisible : !job->in[0].fold && !job->in[0].combine;
+    return divisible && self->shape->sources == 1 && !self->shape->writes_data;
 }
 
 static trm_status save(const samples *from, const trm_attempt *self, trm_report *report, trm_err *err)

@@ -465,18 +465,21 @@ static void sessions_are_made(void **state)
     expect_file(1, "9\n");
 }
 
-static void expect_joined(const char *param, const char *value, const char *expected)
+static void load_join(const char *left, const char *right)
 {
     static char names[2][600];
-    snprintf(names[0], sizeof names[0], "left=%s",
-             temp_tree_text(&tree, "left", "a,1,x\nb,2,y\nc,1,z\n,3,\ne,,\n"));
-    snprintf(names[1], sizeof names[1], "right=%s",
-             temp_tree_text(&tree, "right", "1,one\n4,four\n1,uno\n3,\n"));
+    snprintf(names[0], sizeof names[0], "left=%s", temp_tree_text(&tree, "left", left));
+    snprintf(names[1], sizeof names[1], "right=%s", temp_tree_text(&tree, "right", right));
     inputs[0] = names[0];
     inputs[1] = names[1];
     job.spec.inputs_count = 2;
-    job.spec.partitions = 1;
     load(BUILT("join"));
+}
+
+static void expect_joined(const char *param, const char *value, const char *expected)
+{
+    load_join("a,1,x\nb,2,y\nc,1,z\n,3,\ne,,\n", "1,one\n4,four\n1,uno\n3,\n");
+    job.spec.partitions = 1;
     give("separator", ",");
     give("left-field", "2");
     if (param)
@@ -498,6 +501,127 @@ static void join_pairs_lines(void **state)
     expect_joined("right-outer", "true", expected);
     expect_joined("unpaired", "true", ",e,\n2,b,y\n");
     expect_joined("right-field", "2", ",e,,3\n");
+}
+
+static int by_text(const void *one, const void *other)
+{
+    return strcmp(*(char *const *)one, *(char *const *)other);
+}
+
+/* Ends the job. Returns its lines in order, each with a zero byte, and sets *most to the largest part's
+ * bytes. */
+static trm_writer sorted_lines(size_t *most)
+{
+    size_t len, part_len, count = 0;
+    char *all = run(&len), **lines = calloc(len + 1, sizeof *lines);
+    trm_writer out = {0};
+    for (char *line = strtok(all, "\n"); line; line = strtok(NULL, "\n"))
+        lines[count++] = line;
+    qsort(lines, count, sizeof *lines, by_text);
+    for (size_t i = 0; i < count; i++)
+        trm_put_bytes(&out, lines[i], strlen(lines[i]) + 1);
+    *most = 0;
+    for (uint32_t i = 0; i < job.plan.partitions; i++) {
+        free(whole_job_part(&job, i, &part_len));
+        *most = part_len > *most ? part_len : *most;
+    }
+    free(lines);
+    free(all);
+    whole_job_close(&job);
+    begin_job();
+    return out;
+}
+
+/* Half of the lines have the key "m", and each has its number as the second field. */
+static const char *skewed_lines(void)
+{
+    static char text[4000 * 12];
+    for (size_t i = 0, at = 0; i < 4000; i++)
+        at += (size_t)(i % 2 ? sprintf(text + at, "m\t%04zu\n", i)
+                             : sprintf(text + at, "%c%zu\t%04zu\n", i % 4 ? 'a' : 'z', i * 7 % 500, i));
+    return text;
+}
+
+/* The spread keys are on both sides often, on both sides once, only on the right, and only on the left. */
+static void join_spreads_a_frequent_key(void **state)
+{
+    static const char *const modes[] = {"left-outer", "right-outer", "unpaired"};
+    static char left[4000 * 12 + 20];
+    snprintf(left, sizeof left, "%s\tempty\n", skewed_lines());
+    for (unsigned mode = 0; mode < 3; mode++) {
+        trm_writer got[2];
+        size_t most[2];
+        for (unsigned spreads = 0; spreads < 2; spreads++) {
+            load_join(left, "m\tx\n\tnone\nalone\ty\nm\ty\na14\tz\nmm\tw\n");
+            job.spec.partitions = 8;
+            give(modes[mode], "true");
+            give("spread", spreads ? "m,,alone,z0" : "");
+            got[spreads] = sorted_lines(&most[spreads]);
+        }
+        assert_true(got[0].len > 10000 && got[0].len == got[1].len);
+        assert_memory_equal(got[0].data, got[1].data, got[0].len);
+        assert_true(mode == 2 || (most[0] > got[0].len / 2 && most[1] < got[0].len / 8 * 3 / 2));
+        trm_writer_close(&got[0]);
+        trm_writer_close(&got[1]);
+    }
+}
+
+/* Key "a" has 5 MB on the right. Key "b" follows it in the same task. */
+static void join_keeps_many_lines_in_a_file(void **state)
+{
+    enum { LINES = 5000, WIDTH = 1000 };
+    char *right = malloc(LINES * (WIDTH + 3) + 5), *want = malloc(2 * LINES * (WIDTH + 5) + 7), *at = want;
+    size_t len = 0;
+    for (unsigned i = 0; i < LINES; i++)
+        len += (size_t)sprintf(right + len, "a\t%*u\n", (int)(WIDTH - i % 7), i);
+    memcpy(right + len, "b\ty\n", 5);
+    for (unsigned i = 0; i < 2 * LINES; i++)
+        at += sprintf(at, "a\t%u\t%*u\n", i / LINES, (int)(WIDTH - i % LINES % 7), i % LINES);
+    memcpy(at, "b\tx\ty\n", 7);
+    char *before = getenv("TMPDIR") ? strdup(getenv("TMPDIR")) : NULL;
+    for (unsigned fails = 0; fails < 2; fails++) {
+        load_join("a\t0\nb\tx\na\t1\n", right);
+        job.spec.partitions = 1;
+        job.spec.split_bytes = 0;
+        setenv("TMPDIR", fails ? "/nonexistent" : tree.path, 1);
+        char *got = fails ? NULL : run(&len);
+        if (fails)
+            assert_true(whole_job_run(&job) == TRM_EKERNEL && strstr(job.err.text, "kept in /nonexistent"));
+        else
+            assert_true(strcmp(got, want) == 0);
+        free(got);
+        whole_job_close(&job);
+        begin_job();
+    }
+    before ? setenv("TMPDIR", before, 1) : unsetenv("TMPDIR");
+    free(before);
+    free(right);
+    free(want);
+}
+
+static void sort_divides_a_frequent_key_unless_it_is_unique(void **state)
+{
+    for (unsigned is_unique = 0; is_unique < 2; is_unique++) {
+        size_t len, part_len, lines = 0;
+        inputs[0] = temp_tree_text(&tree, "lines", skewed_lines());
+        job.spec.inputs_count = 1;
+        job.spec.partitions = 16;
+        job.spec.split_bytes = 500;
+        load(BUILT("sort"));
+        give("key", "1");
+        give("unique", is_unique ? "true" : "false");
+        char *all = run(&len), *before = "";
+        for (char *line = strtok(all, "\n"); line; before = line, line = strtok(NULL, "\n"), lines++)
+            assert_true(strcmp(before, line) < 0); /* the numbers show that it is stable */
+        assert_int_equal(lines, is_unique ? 251 : 4000);
+        for (uint32_t i = 0; i < 16 && !is_unique; i++) {
+            free(whole_job_part(&job, i, &part_len));
+            assert_in_range(part_len, 0, len / 16 * 3 / 2);
+        }
+        free(all);
+        whole_job_close(&job);
+        begin_job();
+    }
 }
 
 /* A field in quotes may have separators, newlines and quotes; it is the same as one without. Rows may end as
@@ -782,6 +906,9 @@ int main(void)
         TEST(distinct_counts_lines),
         TEST(sessions_are_made),
         TEST(join_pairs_lines),
+        TEST(join_spreads_a_frequent_key),
+        TEST(join_keeps_many_lines_in_a_file),
+        TEST(sort_divides_a_frequent_key_unless_it_is_unique),
         TEST(fields_of_csv_may_be_quoted),
         TEST(teragen_lays_records_out),
         TEST(terasort_sorts),

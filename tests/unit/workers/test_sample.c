@@ -151,7 +151,9 @@ static void a_frequent_key_is_shared_in_order_unless_it_is_reduced(void **state)
     static const trm_job sorts = {WHOLE_JOB("sorts"), .in = {{.map = map_hot}}, .sorted = true};
     static const trm_job reduces = {WHOLE_JOB("reduces"), .in = {{.map = map_hot}}, .reduce = copy_values,
                                     .sorted = true};
-    trm_writer shared = {0}, whole = {0};
+    static const trm_job divides = {WHOLE_JOB("divides"), .in = {{.map = map_hot}}, .reduce = copy_values,
+                                    .sorted = true, .divisible = true};
+    trm_writer shared = {0}, whole = {0}, divided = {0};
     char *lines = malloc(LINES * LINE_BYTES + 1);
     write_lines(lines, ANY);
     size_t most_shared = sort_hot(&sorts, lines, &shared), most_whole = sort_hot(&reduces, lines, &whole);
@@ -160,6 +162,10 @@ static void a_frequent_key_is_shared_in_order_unless_it_is_reduced(void **state)
     assert_memory_equal(shared.data, whole.data, whole.len);
     assert_in_range(most_shared, 1, shared.len / PARTITIONS * 3 / 2);
     assert_in_range(most_whole, whole.len * 2 / 5, whole.len);
+    assert_in_range(sort_hot(&divides, lines, &divided), 1, whole.len / PARTITIONS * 3 / 2);
+    assert_int_equal(divided.len, whole.len);
+    assert_memory_equal(divided.data, whole.data, whole.len);
+    trm_writer_close(&divided);
     trm_writer_close(&shared);
     trm_writer_close(&whole);
     free(lines);
