@@ -24,6 +24,8 @@
 #define BGZF_BLOCK_BYTES_MAX 65536u
 
 #define TRIES_MAX 4u
+#define LEASE_POLL_US 10000u
+#define LEASE_POLLS_MAX 6000u /* a minute; Linux breaks a lease after 45 s by default */
 
 static bool may_try_again(int number, unsigned *tries)
 {
@@ -44,14 +46,28 @@ int trm_input_file_stat(const char *path, bool follow, struct stat *about)
     return 0;
 }
 
+/* A file server that exports the file may hold a lease on it. The failed open has asked for it back. */
+static bool waits_for_lease(int number, unsigned *polls)
+{
+    if (number != EWOULDBLOCK || ++*polls > LEASE_POLLS_MAX)
+        return false;
+    trm_file_call_progress();
+    usleep(LEASE_POLL_US);
+    return true;
+}
+
+/* O_NONBLOCK keeps a pipe in the file's place from blocking the call. Reads must not have it: Lustre fails
+ * them under a group lock. */
 int trm_input_file_open(const char *path, int more_flags)
 {
-    unsigned tries = 0;
+    unsigned tries = 0, polls = 0;
     int fd;
     TRM_FILE_CALL("open", path);
     do
         fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY | more_flags);
-    while (fd < 0 && may_try_again(errno, &tries));
+    while (fd < 0 && (waits_for_lease(errno, &polls) || may_try_again(errno, &tries)));
+    if (fd >= 0)
+        fcntl(fd, F_SETFL, 0);
     return fd;
 }
 

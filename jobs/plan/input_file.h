@@ -16,8 +16,8 @@
 #include <sys/types.h>
 
 /* These read-only calls retry a few times, because a busy shared file system has transient errors. stat
- * returns 0 or an errno, and follows symbolic links if `follow`. open returns a descriptor, or -1 and sets
- * errno. */
+ * returns 0 or an errno, and follows symbolic links if `follow`. open waits for a lease to be given up,
+ * and returns a descriptor, or -1 and sets errno. */
 int trm_input_file_stat(const char *path, bool follow, struct stat *about);
 int trm_input_file_open(const char *path, int more_flags);
 ssize_t trm_input_file_read(int fd, void *out, size_t bytes, uint64_t offset); /* as pread */

@@ -514,7 +514,7 @@ static trm_status keep_matches(expansion *self, const char *pattern)
 
 static trm_status read_list(const char *path, char **out, size_t *len, trm_err *err)
 {
-    int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC | O_NOCTTY);
+    int fd = trm_input_file_open(path, 0);
     if (fd < 0)
         return trm_err_errno(err, TRM_EINPUT, errno, "the list of inputs '%s' cannot be read", path);
     struct stat about;

@@ -286,7 +286,7 @@ static const decoder_format formats[] = {
     [TRM_XZ] = {"xz", false, begin_xz, decode_xz, end_xz},
 #endif
 #if HAVE_LIBBZ2
-    [TRM_BZIP2] = {"bzip2", false, begin_bzip2, decode_bzip2, end_bzip2},
+    [TRM_BZIP2] = {"bzip2", true, begin_bzip2, decode_bzip2, end_bzip2},
 #endif
 };
 

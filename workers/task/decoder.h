@@ -1,7 +1,7 @@
 /* Decompresses input. A table of formats puts each format's library behind one call.
  *
  * A file may hold any number of consecutive members (frames, streams), followed by the padding that its
- * format allows: zeros in gzip, zeros in multiples of four in xz, skippable frames in zstd. Damage,
+ * format allows: zeros in gzip and bzip2, zeros in multiples of four in xz, skippable frames in zstd. Damage,
  * truncation and other trailing bytes give TRM_EINPUT with name and offset. So does a file that needs too
  * much memory to decompress, as those from `xz -9` and `zstd --ultra --long` may.
  */

@@ -13,6 +13,7 @@
 #include <dirent.h>
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <sys/vfs.h>
 
 static temp_tree tree;
@@ -502,6 +503,28 @@ static void every_read_of_a_scan_counts_as_progress(void **state)
     close(fd);
 }
 
+static int leased;
+
+static void give_up_lease(int number)
+{
+    fcntl(leased, F_SETLEASE, F_UNLCK);
+}
+
+static void a_file_under_a_lease_is_opened(void **state)
+{
+    char *path = temp_tree_text(&tree, "leased", "abc");
+    leased = open(path, O_RDWR);
+    void (*before)(int) = signal(SIGIO, give_up_lease);
+    bool has_lease = fcntl(leased, F_SETLEASE, F_WRLCK) == 0;
+    int fd = trm_input_file_open(path, 0), flags = fcntl(fd, F_GETFL);
+    close(fd);
+    close(leased);
+    signal(SIGIO, before);
+    if (!has_lease)
+        skip();
+    assert_true(fd >= 0 && !(flags & O_NONBLOCK));
+}
+
 #define IN_TREE(test) cmocka_unit_test_setup_teardown(test, enter_tree, leave_tree)
 
 int main(void)
@@ -509,6 +532,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         IN_TREE(directories_with_and_without_entry_types),
         IN_TREE(patterns_and_lists),
+        IN_TREE(a_file_under_a_lease_is_opened),
         IN_TREE(every_read_of_a_scan_counts_as_progress),
         IN_TREE(a_pattern_notices_a_listing_that_breaks_off),
         IN_TREE(manifests_are_known_by_their_content),

@@ -1027,7 +1027,7 @@ static void members_one_after_the_other(void **state)
         len += trm_test_pack(format, "o\nthree", 7, bytes + len, sizeof bytes - len);
         expect_lines(usual(TRM_FORM_LINE), temp_tree_file(&tree, "f", bytes, len), "one\ntwo\nthree",
                      format_names[format]);
-        bool padded = format <= TRM_BGZF || format == TRM_XZ;
+        bool padded = format != TRM_ZSTD;
         for (unsigned padding = 4; padding < 40 && padded; padding += 12)
             expect_lines(usual(TRM_FORM_LINE), temp_tree_file(&tree, "f", bytes, len + padding),
                          "one\ntwo\nthree", format_names[format]);
@@ -1174,7 +1174,9 @@ static void damage_is_named(void **state)
         expect_error(&with, temp_tree_file(&tree, "f", copy, two + 100), TRM_EINPUT, "is corrupt at byte");
         memset(copy + two, 0, 50);
         expect_error(&with, temp_tree_file(&tree, "f", copy, two + 100), TRM_EINPUT,
-                     format == TRM_GZIP ? "data that is not gzip at byte" : "is corrupt at byte");
+                     format == TRM_GZIP    ? "data that is not gzip at byte"
+                     : format == TRM_BZIP2 ? "data that is not bzip2 at byte"
+                                           : "is corrupt at byte");
         flipped_bits_are_noticed(text, bytes, len);
         with = usual(TRM_FORM_BYTES);
         with.form.size = 20; /* 44 bytes in all */
