@@ -4,6 +4,7 @@ libtrm_la_SOURCES += workers/executor/board.c workers/executor/board.h
 libtrm_la_SOURCES += workers/executor/diagnosis.c
 libtrm_la_SOURCES += workers/executor/executor.c workers/executor/executor.h
 libtrm_la_SOURCES += workers/executor/executor_job.c
+libtrm_la_SOURCES += workers/executor/shared_plan.c workers/executor/shared_plan.h
 libtrm_la_SOURCES += workers/executor/executor_start.c
 libtrm_la_SOURCES += workers/executor/pool.c workers/executor/pool.h
 libtrm_la_SOURCES += workers/executor/pool_self.h

@@ -2,6 +2,7 @@
 #include "jobs/model/placement.h"
 #include "jobs/model/split_points.h"
 #include "workers/executor/executor.h"
+#include "workers/executor/shared_plan.h"
 #include "workers/runs/run_store.h"
 #include "workers/runs/timed_fs.h"
 #include "workers/task/kernel.h"
@@ -14,7 +15,7 @@ typedef struct executor_job {
     trm_kernel kernel;
     const trm_pool_setup_msg *setup;
     uint32_t plan_crc, split_points_crc; /* of the last successful setup */
-    trm_plan plan;                       /* plan.tasks == 0: not loaded */
+    trm_shared_plan shared;              /* plan.tasks == 0: not loaded */
     trm_split_points split_points;
 } executor_job;
 
@@ -45,7 +46,7 @@ static trm_status job_open(const trm_executor_place *place, void **out, trm_meta
         .jobs = self->kernel.jobs,
         .data = &self->kernel.data,
         .metadata = &self->kernel.metadata,
-        .plan = &self->plan,
+        .plan = &self->shared.plan,
         .params = &self->kernel.params,
         .run_store = place->run_store,
         .memory_bytes = place->memory_bytes,
@@ -73,15 +74,12 @@ static bool partition_is_remote(const trm_executor_env *env, uint32_t partition)
 /* A different plan means a different job: discards all state from earlier attempts. */
 static trm_status take_plan(executor_job *self, uint32_t crc, trm_err *err)
 {
-    if (self->plan.tasks && self->plan_crc == crc)
+    if (self->shared.plan.tasks && self->plan_crc == crc)
         return TRM_OK;
     trm_executor_env_close(&self->env);
-    trm_plan_close(&self->plan);
-    self->plan = (trm_plan){0};
-    trm_plan plan;
-    trm_status status = trm_plan_load(&plan, self->env.fs, self->env.spec->state_dir, crc, err);
-    if (status == TRM_OK)
-        self->plan = plan;
+    trm_shared_plan_close(&self->shared);
+    trm_status status = trm_shared_plan_load(&self->shared, self->env.fs, self->env.spec->state_dir, crc,
+                                             self->env.run_store, err);
     if (status == TRM_ELOST) { /* the leader has read it, so no task is to blame */
         trm_err_wrap(err, "the state directory is not mounted on this host, or was removed");
         status = TRM_EPEER;
@@ -98,9 +96,9 @@ static trm_status take_split_points(executor_job *self, uint32_t crc, trm_err *e
         trm_split_points_load(&split_points, self->env.fs, self->env.spec->state_dir, crc, err);
     if (status != TRM_OK)
         return status;
-    if (split_points.partitions != self->plan.partitions) {
+    if (split_points.partitions != self->shared.plan.partitions) {
         status = trm_err_set(err, TRM_ECORRUPT, "the split points are for %u partitions, the plan has %u",
-                             split_points.partitions, self->plan.partitions);
+                             split_points.partitions, self->shared.plan.partitions);
         trm_split_points_close(&split_points);
         return status;
     }

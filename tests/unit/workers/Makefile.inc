@@ -18,6 +18,7 @@ workers_tests += tests/unit/workers/test_replay
 workers_tests += tests/unit/workers/test_run
 workers_tests += tests/unit/workers/test_run_columns
 workers_tests += tests/unit/workers/test_scratch
+workers_tests += tests/unit/workers/test_shared_plan
 workers_tests += tests/unit/workers/test_shuffle
 workers_tests += tests/unit/workers/test_packing
 workers_tests += tests/unit/workers/test_skipped
