@@ -224,7 +224,7 @@ typedef struct trm_job {
      * are set, with a copy of the job. It may modify the copy and the parameters, and must give the same
      * result in every process. Returns NULL, or an error message that stops the job from running. */
     const char *(*configure)(struct trm_job *job);
-    /* For a `sorted` job with one source: a key that would fill several parts may be divided among reduce
+    /* For a `sorted` job with one source: a very frequent key may be divided among reduce
      * tasks, each of which gets a consecutive range of its values. Set it only if concatenating what they
      * emit gives the same result as one call of `reduce`. */
     bool divisible;
@@ -604,8 +604,8 @@ template <int order> struct fields;
         TRM_FIELD(b)                                                                                         \
         TRM_FIELD(c)                                                                                         \
         TRM_FIELD(d)                                                                                         \
-        TRM_FIELD(e) TRM_FIELD(f) TRM_FIELD(g) TRM_FIELD(h) TRM_FIELD(i) TRM_FIELD(j) TRM_FIELD(k)           \
-            TRM_FIELD(l)                                                                                     \
+        TRM_FIELD(e)                                                                                         \
+        TRM_FIELD(f) TRM_FIELD(g) TRM_FIELD(h) TRM_FIELD(i) TRM_FIELD(j) TRM_FIELD(k) TRM_FIELD(l)           \
     }
 TRM_ORDER(0, help, in, out, side, totals, key, setup, cleanup, reduce, sorted, divisible, configure);
 TRM_ORDER(1, help, in, key, setup, reduce, cleanup, sorted, divisible, configure, out, side, totals);

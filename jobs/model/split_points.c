@@ -10,7 +10,8 @@
 
 #define SPLIT_POINTS_MAGIC 0x434d5254u /* "TRMC" */
 #define SPLIT_POINTS_VERSION 1u
-#define SPLIT_POINTS_VERSION_SHARED 2u
+#define SPLIT_POINTS_VERSION_DEALT 2u
+#define SPLIT_POINTS_VERSION_DIVIDED 3u
 
 int trm_split_points_compare(const void *a, size_t a_len, const void *b, size_t b_len)
 {
@@ -42,8 +43,10 @@ static size_t point_len(const trm_split_points *self, uint32_t point)
 static void split_points_index(trm_split_points *self)
 {
     uint32_t points = self->partitions - 1, point = 0;
-    for (uint32_t i = 0; i < points; i++)
+    for (uint32_t i = 0; i < points; i++) {
         self->prefix[i] = key_prefix(self->keys + self->begin[i], point_len(self, i));
+        self->divides_keys |= self->first_map[i] > 0;
+    }
     for (unsigned byte = 0; byte <= 256; byte++) {
         while (point < points && (point_len(self, point) == 0 || self->keys[self->begin[point]] < byte))
             point++;
@@ -58,7 +61,8 @@ static trm_status split_points_allocate(trm_split_points *self, uint32_t partiti
     self->keys = malloc(bytes + 1);
     self->begin = calloc(partitions, sizeof *self->begin);
     self->prefix = calloc(partitions, sizeof *self->prefix);
-    if (self->keys && self->begin && self->prefix)
+    self->first_map = calloc(partitions, sizeof *self->first_map);
+    if (self->keys && self->begin && self->prefix && self->first_map)
         return TRM_OK;
     trm_split_points_close(self);
     return trm_err_set(err, TRM_ENOMEM, "no memory for the split points of %u partitions", partitions);
@@ -69,7 +73,20 @@ void trm_split_points_close(trm_split_points *self)
     free(self->keys);
     free(self->begin);
     free(self->prefix);
+    free(self->first_map);
     *self = (trm_split_points){0};
+}
+
+static bool is_above(const trm_split_points_key *one, const trm_split_points_key *other)
+{
+    int order = trm_split_points_compare(one->bytes, one->len, other->bytes, other->len);
+    return order ? order > 0 : one->first_map > other->first_map;
+}
+
+static trm_split_points_key point_at(const trm_split_points *self, uint32_t point)
+{
+    return (trm_split_points_key){self->keys + self->begin[point], point_len(self, point),
+                                  self->first_map[point]};
 }
 
 trm_status trm_split_points_init(trm_split_points *self, const trm_split_points_key *keys,
@@ -83,7 +100,7 @@ trm_status trm_split_points_init(trm_split_points *self, const trm_split_points_
         if (keys[i].len > TRM_KEY_BYTES_MAX)
             return trm_err_set(err, TRM_EINPUT, "split point %u has %zu bytes: more than a key may have", i,
                                keys[i].len);
-        if (i && trm_split_points_compare(keys[i - 1].bytes, keys[i - 1].len, keys[i].bytes, keys[i].len) > 0)
+        if (i && is_above(&keys[i - 1], &keys[i]))
             return trm_err_set(err, TRM_EINPUT, "split point %u is below the one before it", i);
         bytes += keys[i].len;
     }
@@ -94,6 +111,7 @@ trm_status trm_split_points_init(trm_split_points *self, const trm_split_points_
     uint64_t at = 0;
     for (uint32_t i = 0; i + 1 < partitions; i++) {
         made.begin[i] = at;
+        made.first_map[i] = keys[i].first_map;
         if (keys[i].len)
             memcpy(made.keys + at, keys[i].bytes, keys[i].len);
         at += keys[i].len;
@@ -126,16 +144,31 @@ static uint32_t count_not_above(const trm_split_points *self, const void *key, s
     return low;
 }
 
+/* Returns the first split point below `end` that is above `key`, or `end`. */
+static uint32_t first_above(const trm_split_points *self, const trm_split_points_key *key, uint32_t end)
+{
+    uint32_t low = 0;
+    while (low < end) {
+        uint32_t middle = low + (end - low) / 2;
+        trm_split_points_key point = point_at(self, middle);
+        if (is_above(&point, key))
+            end = middle;
+        else
+            low = middle + 1;
+    }
+    return low;
+}
+
 static bool is_point(const trm_split_points *self, uint32_t point, const void *key, size_t key_len)
 {
     return trm_split_points_compare(self->keys + self->begin[point], point_len(self, point), key, key_len) ==
            0;
 }
 
-uint32_t trm_split_points_find(const trm_split_points *self, const void *key, size_t key_len)
+/* `end` split points are not above the key. */
+static uint32_t deal(const trm_split_points *self, const void *key, size_t key_len, uint32_t end)
 {
-    uint32_t end = count_not_above(self, key, key_len);
-    if (!self->shares_keys || !self->maps || end < 2 || !is_point(self, end - 2, key, key_len))
+    if (!self->maps || end < 2 || !is_point(self, end - 2, key, key_len))
         return end;
     uint32_t low = 0, high = end - 2; /* the first split point that equals the key is in [low, high] */
     while (low < high) {
@@ -148,16 +181,29 @@ uint32_t trm_split_points_find(const trm_split_points *self, const void *key, si
     return low + 1 + (uint32_t)((uint64_t)self->map * (end - low - 1) / self->maps);
 }
 
+uint32_t trm_split_points_find(const trm_split_points *self, const void *key, size_t key_len)
+{
+    uint32_t end = count_not_above(self, key, key_len);
+    if (end && self->first_map[end - 1] > self->map)
+        return first_above(self, &(trm_split_points_key){key, key_len, self->map}, end);
+    return self->deals_keys ? deal(self, key, key_len, end) : end;
+}
+
 void trm_split_points_encode(const trm_split_points *self, trm_writer *out)
 {
     assert(self->partitions > 0);
     size_t begin = out->len;
     trm_put_u32(out, SPLIT_POINTS_MAGIC);
-    trm_put_u32(out, self->shares_keys ? SPLIT_POINTS_VERSION_SHARED : SPLIT_POINTS_VERSION);
+    trm_put_u32(out, self->divides_keys ? SPLIT_POINTS_VERSION_DIVIDED
+                     : self->deals_keys ? SPLIT_POINTS_VERSION_DEALT
+                                        : SPLIT_POINTS_VERSION);
     trm_put_u32(out, self->partitions);
     trm_put_u64(out, self->begin[self->partitions - 1]);
-    for (uint32_t i = 0; i + 1 < self->partitions; i++)
+    for (uint32_t i = 0; i + 1 < self->partitions; i++) {
         trm_put_blob(out, self->keys + self->begin[i], point_len(self, i));
+        if (self->divides_keys)
+            trm_put_varint(out, self->first_map[i]);
+    }
     if (trm_writer_ok(out))
         trm_put_u32(out, trm_crc32c(0, out->data + begin, out->len - begin));
 }
@@ -176,9 +222,9 @@ trm_status trm_split_points_decode(trm_split_points *self, const void *bytes, si
     if (trm_get_u32(&in) != SPLIT_POINTS_MAGIC)
         return split_points_corrupt(err, "not a file of split points");
     uint32_t version = trm_get_u32(&in);
-    if (version != SPLIT_POINTS_VERSION && version != SPLIT_POINTS_VERSION_SHARED)
+    if (version < SPLIT_POINTS_VERSION || version > SPLIT_POINTS_VERSION_DIVIDED)
         return trm_err_set(err, TRM_EVERSION, "split points of version %u, this program reads up to %u",
-                           version, SPLIT_POINTS_VERSION_SHARED);
+                           version, SPLIT_POINTS_VERSION_DIVIDED);
     if (trm_load_u32((const uint8_t *)bytes + len - 4) != trm_crc32c(0, bytes, len - 4))
         return split_points_corrupt(err, "the checksum is wrong");
     uint32_t partitions = trm_get_u32(&in);
@@ -204,18 +250,22 @@ trm_status trm_split_points_decode(trm_split_points *self, const void *bytes, si
         if (key_len)
             memcpy(found.keys + at, key, key_len);
         at += key_len;
-        if (i)
-            ascends = ascends && trm_split_points_compare(found.keys + found.begin[i - 1],
-                                                          found.begin[i] - found.begin[i - 1],
-                                                          found.keys + found.begin[i], key_len) <= 0;
+        if (version == SPLIT_POINTS_VERSION_DIVIDED)
+            found.first_map[i] = (uint32_t)trm_get_varint_max(&in, UINT32_MAX);
+        if (i) {
+            trm_split_points_key before = point_at(&found, i - 1);
+            ascends &= !is_above(&before, &(trm_split_points_key){key, key_len, found.first_map[i]});
+        }
     }
     found.begin[partitions - 1] = at;
-    if (!trm_reader_done(&in) || at != key_bytes || !ascends) {
+    bool sound = trm_reader_done(&in) && at == key_bytes && ascends;
+    if (sound)
+        split_points_index(&found);
+    if (!sound || found.divides_keys != (version == SPLIT_POINTS_VERSION_DIVIDED)) {
         trm_split_points_close(&found);
         return split_points_corrupt(err, "malformed");
     }
-    split_points_index(&found);
-    found.shares_keys = version == SPLIT_POINTS_VERSION_SHARED;
+    found.deals_keys = version == SPLIT_POINTS_VERSION_DEALT;
     *self = found;
     return TRM_OK;
 }

@@ -3,13 +3,13 @@
  * concatenated parts are sorted. They are computed once from sampled keys, saved in the state directory,
  * and read by every executor.
  *
- * A frequent key is several split points, and the partitions between them would stay empty. With
- * `shares_keys` it goes there instead: the maps, in order, are dealt out to those partitions, so equal keys
- * keep their order. The file then has version 2. All maps of a job must agree on this, whichever release
- * runs them.
+ * A frequent key can be divided among partitions by the map that emits it, so that equal keys keep their
+ * order. A split point is then a key and a map: pairs with that key from earlier maps are below it. The file
+ * has version 3. In version 2, which is only read, a key that is several split points is dealt out evenly to
+ * the partitions between them. All maps of a job must agree on this, whichever release runs them.
  *
  *   file: u32 magic "TRMC" · u32 version · u32 partitions · u64 bytes of the keys ·
- *         per split point: varint length · key      · u32 CRC-32C of all before it
+ *         per split point: varint length · key · in version 3, varint map      · u32 CRC-32C of all before it
  *
  * That checksum names the split points in SETUP and in the log.
  */
@@ -29,16 +29,19 @@ typedef struct trm_split_points {
     uint64_t *begin;     /* `partitions` entries: split point i is [begin[i], begin[i + 1]) of keys */
     uint64_t *prefix;    /* first 8 bytes of each split point, big-endian, zero-padded */
     uint32_t first[257]; /* first[b]: split points that are empty or start with a byte below b */
-    bool shares_keys;
-    uint32_t map, maps; /* with `shares_keys`: the map that asks, and how many there are; not in the file */
+    uint32_t *first_map; /* by split point: the first map whose pairs with that key are not below it */
+    bool divides_keys;   /* some first_map is not 0 */
+    bool deals_keys;     /* version 2 */
+    uint32_t map, maps;  /* the map that asks, and how many there are; not in the file */
 } trm_split_points;
 
 typedef struct trm_split_points_key {
     const uint8_t *bytes;
     size_t len;
+    uint32_t first_map;
 } trm_split_points_key;
 
-/* Makes split points of partitions - 1 ascending keys, which are copied; equal ones leave the
+/* Makes split points of partitions - 1 ascending keys and maps, which are copied; equal ones leave the
  * partitions between them empty. TRM_ENOMEM; TRM_EINPUT when they do not ascend, a key is
  * over TRM_KEY_BYTES_MAX, or partitions is 0 or over TRM_PARTITIONS_MAX. */
 trm_status trm_split_points_init(trm_split_points *self, const trm_split_points_key *keys,

@@ -122,7 +122,10 @@ section_balance() {
     echo "terasort, a key with half the data, 16 partitions: largest part over the mean $(largest_over_mean 16)"
     awk 'BEGIN { for (i = 0; i < 1000000; i++) printf "%06d\t%012d\n", i % 2 ? 50000 : rand() * 1e5, i }' >"$work/hot"
     run "$trireme" run --partitions 16 --split-size 200K sort -p key=1 "$work/hot"
-    echo "sort, the same: $(largest_over_mean 16)"
+    scattered=$(largest_over_mean 16)
+    cat "$out"/part-* >"$work/ordered"
+    run "$trireme" run --partitions 16 --split-size 200K sort -p key=1 "$work/ordered"
+    echo "sort, the same: $scattered; if the input is ordered $(largest_over_mean 16)"
     awk 'BEGIN { for (i = 0; i < 100000; i++) printf "%06d\tname\n", i }' >"$work/names"
     run "$trireme" run --partitions 16 --split-size 200K join "left=$work/hot" "right=$work/names"
     whole=$(largest_over_mean 16)

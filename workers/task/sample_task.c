@@ -1,19 +1,24 @@
 /* Samples map output keys, from which a range-partitioned job chooses its split points. It reads records
  * at many offsets, because one offset is not representative if the input is already sorted. The keys are
- * written as a run with one partition; each value is the key's weight, a u32. */
+ * written as a run with one partition; each value is the key's weight and the map that it stands for, two
+ * u32. */
 #include "workers/task/small_runs.h"
 
 static trm_status put_keys(trm_attempt *self, trm_run_writer *writer)
 {
     trm_reader in;
-    uint8_t weight[4];
-    trm_store_u32(weight, trm_sample_weight(self));
+    const trm_key_sample *sample = &self->sample;
+    uint8_t value[8];
+    uint32_t first_map = sample->first - (self->number - (uint32_t)self->task.index);
+    trm_store_u32(value, trm_sample_weight(self));
     trm_status status = TRM_OK;
-    trm_reader_init(&in, self->sample.keys.data, self->sample.keys.len);
-    while (status == TRM_OK && trm_reader_left(&in)) {
+    trm_reader_init(&in, sample->keys.data, sample->keys.len);
+    for (uint64_t i = 0; status == TRM_OK && i < sample->count;
+         i++) { /* they are in the order of the input */
         size_t len;
         const uint8_t *key = trm_get_blob(&in, TRM_KEY_BYTES_MAX, &len);
-        status = trm_run_writer_put(writer, key, len, weight, sizeof weight, &self->err);
+        trm_store_u32(value + 4, first_map + (uint32_t)(i * sample->splits / sample->count));
+        status = trm_run_writer_put(writer, key, len, value, sizeof value, &self->err);
     }
     return status;
 }

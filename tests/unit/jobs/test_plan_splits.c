@@ -297,11 +297,11 @@ static void split_points_that_make_no_sense_are_refused(void **state)
         unsigned at, byte;
         trm_status status;
     } cases[] = {{21, 'b', TRM_OK},     {21, 'c', TRM_ECORRUPT}, {25, 'a', TRM_ECORRUPT},
-                 {0, 0, TRM_ECORRUPT},  {4, 3, TRM_EVERSION},    {8, 0, TRM_ECORRUPT},
+                 {0, 0, TRM_ECORRUPT},  {4, 4, TRM_EVERSION},    {8, 0, TRM_ECORRUPT},
                  {8, 3, TRM_ECORRUPT},  {8, 5, TRM_ECORRUPT},    {12, 0, TRM_ECORRUPT},
                  {12, 4, TRM_ECORRUPT}, {19, 1, TRM_ECORRUPT}};
     const trm_split_points_key keys[] = {
-        {(const uint8_t *)"a", 1}, {(const uint8_t *)"b", 1}, {(const uint8_t *)"c", 1}};
+        {(const uint8_t *)"a", 1, 0}, {(const uint8_t *)"b", 1, 0}, {(const uint8_t *)"c", 1, 0}};
     trm_split_points points;
     for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         trm_writer out = {0};
@@ -323,7 +323,7 @@ static void the_largest_split_points_are_saved_or_the_failure_is_reported(void *
     static trm_split_points_key keys[TRM_PARTITIONS_MAX];
     trm_split_points points = {0};
     assert_int_equal(trm_split_points_init(&points, keys, TRM_PARTITIONS_MAX + 1, &err), TRM_EINPUT);
-    keys[TRM_PARTITIONS_MAX - 2] = (trm_split_points_key){bytes, TRM_KEY_BYTES_MAX + 1};
+    keys[TRM_PARTITIONS_MAX - 2] = (trm_split_points_key){bytes, TRM_KEY_BYTES_MAX + 1, 0};
     assert_int_equal(trm_split_points_init(&points, keys, TRM_PARTITIONS_MAX, &err), TRM_EINPUT);
     keys[TRM_PARTITIONS_MAX - 2].len--;
     for (long call = 0; call == 0 || has_failed(); call++) {

@@ -111,7 +111,7 @@ static void what_is_encoded_is_decoded_and_every_damage_noticed(void **state)
 
 static void descending_keys_are_refused(void **state)
 {
-    const trm_split_points_key keys[] = {{(const uint8_t *)"b", 1}, {(const uint8_t *)"a", 1}};
+    const trm_split_points_key keys[] = {{(const uint8_t *)"b", 1, 0}, {(const uint8_t *)"a", 1, 0}};
     trm_split_points split_points;
     trm_err err;
     assert_int_equal(trm_split_points_init(&split_points, keys, 3, &err), TRM_EINPUT);
@@ -133,7 +133,7 @@ static trm_status rename_after_another_attempt(trm_fs *fs, const char *from, con
 /* If they shared a temporary file, one attempt could rename it while the other has written half of it. */
 static void two_attempts_save_at_the_same_time(void **state)
 {
-    const trm_split_points_key key = {(const uint8_t *)"a", 1};
+    const trm_split_points_key key = {(const uint8_t *)"a", 1, 0};
     trm_fs_ops ops = *trm_fs_posix()->ops;
     trm_fs fs = {.ops = &ops};
     uint32_t crc;
@@ -151,7 +151,7 @@ static void saved_split_points_are_loaded_by_their_checksum(void **state)
 {
     char dir[] = "/tmp/trm-test-split-points-XXXXXX";
     assert_non_null(mkdtemp(dir));
-    const trm_split_points_key keys[] = {{(const uint8_t *)"a", 1}, {(const uint8_t *)"b", 1}};
+    const trm_split_points_key keys[] = {{(const uint8_t *)"a", 1, 0}, {(const uint8_t *)"b", 1, 0}};
     trm_split_points split_points, others, found;
     uint32_t crc = 0, others_crc = 0;
     char from[128], to[128];
@@ -178,6 +178,41 @@ static void saved_split_points_are_loaded_by_their_checksum(void **state)
     assert_int_equal(trm_fs_remove_tree(fs, dir, &err), TRM_OK);
 }
 
+/* Saves and reads the points, and returns the partitions of keys "a" to "d" for each of six maps. */
+static const char *partitions_by_map(trm_split_points *points, unsigned version)
+{
+    static char out[6 * 5];
+    trm_writer saved = {0};
+    trm_split_points_encode(points, &saved);
+    trm_split_points_close(points);
+    assert_int_equal(saved.data[4], version);
+    assert_int_equal(trm_split_points_decode(points, saved.data, saved.len, NULL), TRM_OK);
+    points->maps = 6;
+    for (uint32_t i = 0; i < sizeof out; i++) {
+        points->map = i / 5;
+        out[i] = (char)(i % 5 == 4 ? ' ' : '0' + trm_split_points_find(points, &"abcd"[i % 5], 1));
+    }
+    out[sizeof out - 1] = 0;
+    trm_split_points_close(points);
+    trm_writer_close(&saved);
+    return out;
+}
+
+static void a_key_is_divided_by_its_maps(void **state)
+{
+    const uint8_t *b = (const uint8_t *)"b", *d = (const uint8_t *)"d";
+    trm_split_points_key keys[] = {{b, 1, 1}, {b, 1, 2}, {b, 1, 5}, {d, 1, 0}};
+    trm_split_points points;
+    assert_int_equal(trm_split_points_init(&points, keys, 5, NULL), TRM_OK);
+    assert_string_equal(partitions_by_map(&points, 3), "0034 0134 0234 0234 0234 0334");
+    keys[1].first_map = 0;
+    assert_int_equal(trm_split_points_init(&points, keys, 5, NULL), TRM_EINPUT);
+    keys[0].first_map = keys[2].first_map = 0;
+    assert_int_equal(trm_split_points_init(&points, keys, 5, NULL), TRM_OK);
+    points.deals_keys = true;
+    assert_string_equal(partitions_by_map(&points, 2), "0134 0134 0134 0234 0234 0234");
+}
+
 int main(int argc, char **argv)
 {
     const char *given = argc > 1 ? argv[1] : getenv("TRM_TEST_SEED");
@@ -187,6 +222,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(find_counts_the_split_points_not_above),
         cmocka_unit_test(what_is_encoded_is_decoded_and_every_damage_noticed),
+        cmocka_unit_test(a_key_is_divided_by_its_maps),
         cmocka_unit_test(descending_keys_are_refused),
         cmocka_unit_test(two_attempts_save_at_the_same_time),
         cmocka_unit_test(saved_split_points_are_loaded_by_their_checksum),

@@ -459,7 +459,8 @@ static void a_split_point_belongs_to_the_partition_that_it_begins(void **state)
     trm_split_points points;
     trm_segment_at all[4];
     OK(trm_split_points_init(
-        &points, (trm_split_points_key[]){{(const uint8_t *)"b", 1}, {(const uint8_t *)"c", 1}}, 3, &err));
+        &points, (trm_split_points_key[]){{(const uint8_t *)"b", 1, 0}, {(const uint8_t *)"c", 1, 0}}, 3,
+        &err));
     options.split_points = &points;
     options.partitions = 3;
     begin();

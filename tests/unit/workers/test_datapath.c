@@ -362,7 +362,7 @@ static void draw_split_points(datapath_case *c)
     if (c->partitions > 2)
         qsort(drawn, c->partitions - 1, sizeof *drawn, by_key);
     for (uint32_t i = 0; i + 1 < c->partitions; i++)
-        split_points[i] = (trm_split_points_key){drawn[i].key, drawn[i].key_len};
+        split_points[i] = (trm_split_points_key){drawn[i].key, drawn[i].key_len, 0};
     CHECK_OK(c, trm_split_points_init(&c->split_points, split_points, c->partitions, &err));
     free(split_points);
     free(drawn);

@@ -204,7 +204,7 @@ static uint32_t save_split_point(const temp_tree *tree, const char *key)
     trm_split_points points;
     uint32_t crc;
     assert_int_equal(
-        trm_split_points_init(&points, &(trm_split_points_key){(const uint8_t *)key, 1}, 2, &err), TRM_OK);
+        trm_split_points_init(&points, &(trm_split_points_key){(const uint8_t *)key, 1, 0}, 2, &err), TRM_OK);
     assert_int_equal(trm_split_points_save(&points, trm_fs_posix(), tree->path, &crc, &err), TRM_OK);
     trm_split_points_close(&points);
     return crc;

@@ -171,12 +171,35 @@ static void a_frequent_key_is_shared_in_order_unless_it_is_reduced(void **state)
     free(lines);
 }
 
+/* The middle half of the input has the key "m". */
+static int map_burst(trm_task *task, const trm_record *line)
+{
+    bool is_hot = line->offset / (LINES * LINE_BYTES / 4) % 3;
+    trm_emit(task, is_hot ? "mmmmmmmm" : line->data, LINE_BYTES - 1, line->data, line->len);
+    return 0;
+}
+
+static void a_key_is_divided_evenly_if_only_some_maps_have_it(void **state)
+{
+    static const trm_job sorts = {WHOLE_JOB("sorts"), .in = {{.map = map_burst}}, .sorted = true};
+    trm_writer out = {0};
+    char *lines = malloc(LINES * LINE_BYTES + 1);
+    write_lines(lines, ASCENDING);
+    size_t most = sort_hot(&sorts, lines, &out), width = out.len / LINES;
+    assert_in_range(most, 1, out.len / PARTITIONS * 3 / 2);
+    for (size_t at = width; at < out.len; at += width)
+        assert_true(memcmp(out.data + at - width, out.data + at, width) < 0);
+    trm_writer_close(&out);
+    free(lines);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(ranges_are_equal),
         cmocka_unit_test(ordered_input_is_cut_evenly_into_many_ranges),
         cmocka_unit_test(a_frequent_key_is_shared_in_order_unless_it_is_reduced),
+        cmocka_unit_test(a_key_is_divided_evenly_if_only_some_maps_have_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
