@@ -36,9 +36,9 @@ static uint32_t crc_by_table(uint32_t crc, const uint8_t *at, size_t len)
 {
     for (; len >= 8; at += 8, len -= 8) {
         uint64_t word = trm_load_u64(at) ^ crc;
-        crc = 0;
-        for (int byte = 0; byte < 8; byte++)
-            crc ^= table[7 - byte][(word >> (8 * byte)) & 0xff];
+        crc = table[7][word & 0xff] ^ table[6][word >> 8 & 0xff] ^ table[5][word >> 16 & 0xff] ^
+              table[4][word >> 24 & 0xff] ^ table[3][word >> 32 & 0xff] ^ table[2][word >> 40 & 0xff] ^
+              table[1][word >> 48 & 0xff] ^ table[0][word >> 56];
     }
     for (; len > 0; at++, len--)
         crc = (crc >> 8) ^ table[0][(crc ^ *at) & 0xff];
