@@ -125,6 +125,8 @@ begin 'a rank that does not lead is killed' 3 && {
     kill -9 $(processes trireme 1) 2>/dev/null
     end && { grep -q 'rank 1 .*its tasks are reassigned' "$work/err" || fail "$name" 'it is not said'; }
 }
+[ -n "${TRM_TEST_FULL:-}" ] || finish
+
 # Longer than anybody waits for a sign of life.
 begin 'the first rank is stopped and goes on' 3 && {
     stopped=$(processes trireme 0)

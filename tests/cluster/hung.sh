@@ -63,16 +63,6 @@ name='the input hangs for all ranks'
 hangs_midway '*' "$work/input" -n 3
 ends 5 && says "error: .*has not answered '[a-z]+ $work/input' for 8 s" && resumes
 
-# Nothing but the rank itself ends it here.
-name='the log hangs for one rank under a plain mpirun'
-launcher="$mpirun --oversubscribe --bind-to none -n 3"
-hangs_midway 2 "$work/out/.trireme/log" -n 3
-launcher=
-wait "$job"
-got=$?
-rm "$work/hang"
-if [ $got -lt 124 ]; then is_right; else fail "$name" 'mpirun does not end'; fi
-
 name="the leader's log hangs"
 hangs_midway leader "$work/out/.trireme/log" -n 3
 ends 0 && says "no longer keeps a copy of the job's log: .*has not answered" && is_right
@@ -92,21 +82,6 @@ hang 1 "$work/scratch/other"
 start -n 3 --scratch "$work/scratch/other"
 await 'the result' test -e "$work/out/_SUCCESS" && no_process_left || fail "$name" "$why" # while it still hangs
 ends 0 && says "scratch directory $work/scratch/other has not answered for 8 s" && is_right
-
-name='the runs of an earlier launch hang when the job resumes'
-rm -rf "$work/out" "$gate" "$gate.waiting"
-mkdir "$work/scratch/earlier"
-start -n 1 --scratch "$work/scratch/earlier"
-await 'the rank is at the gate' are_at_gate 1 || fail "$name" "$why"
-kill "$job"
-ends 4 && {
-    hang '*' "$work/scratch/earlier"
-    : >"$gate"
-    JOB_SECONDS=$((JOB_SECONDS + 60)) # the master waits a minute for them
-    start -n 1
-    JOB_SECONDS=$((JOB_SECONDS - 60))
-    ends 0 && says 'outputs_lost +3$' && is_right
-}
 
 name='the output of another job hangs, which has runs in the same scratch'
 rm -rf "$work/out" "$gate" "$gate.waiting"
@@ -147,5 +122,33 @@ await 'mpirun' test -e "$work/traps" || fail "$name" "$why"
 hang '*' "$work/out"
 kill "$job"
 ends 4 && says "error: interrupted: .* for 3 s" && nothing_left "$name" && pass "$name"
+
+[ -n "${TRM_TEST_FULL:-}" ] || finish
+rm -f "$work/hang"
+
+# Nothing but the rank itself ends it here.
+name='the log hangs for one rank under a plain mpirun'
+launcher="$mpirun --oversubscribe --bind-to none -n 3"
+hangs_midway 2 "$work/out/.trireme/log" -n 3
+launcher=
+wait "$job"
+got=$?
+rm "$work/hang"
+if [ $got -lt 124 ]; then is_right; else fail "$name" 'mpirun does not end'; fi
+
+name='the runs of an earlier launch hang when the job resumes'
+rm -rf "$work/out" "$gate" "$gate.waiting"
+mkdir "$work/scratch/earlier"
+start -n 1 --scratch "$work/scratch/earlier"
+await 'the rank is at the gate' are_at_gate 1 || fail "$name" "$why"
+kill "$job"
+ends 4 && {
+    hang '*' "$work/scratch/earlier"
+    : >"$gate"
+    JOB_SECONDS=$((JOB_SECONDS + 60)) # the master waits a minute for them
+    start -n 1
+    JOB_SECONDS=$((JOB_SECONDS - 60))
+    ends 0 && says 'outputs_lost +3$' && is_right
+}
 
 finish
