@@ -44,7 +44,7 @@ static void run_lock(trm_work *work)
 {
     trm_take_lock *self = (trm_take_lock *)work;
     trm_err err;
-    if (trm_state_dir_hold(&self->lock, self->spec, self->platform->fs, &err) != TRM_OK)
+    if (trm_state_dir_take_over(&self->lock, self->spec, self->platform->fs, &err) != TRM_OK)
         self->lock = NULL;
 }
 

@@ -6,6 +6,7 @@
 #include "jobs/model/names.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/epochs.h"
+#include "scheduler/state/lock_holder.h"
 #include "scheduler/state/saved_job.h"
 #include "scheduler/state/state_clear.h"
 #include "scheduler/state/state_look.h"
@@ -180,12 +181,19 @@ static trm_status take_lock(trm_state_dir *self, trm_err *err)
         return status;
     }
     status = self->fs->ops->lock(self->lock, err);
-    if (status == TRM_AGAIN) {
+    if (status == TRM_AGAIN)
+        status = trm_err_set(err, TRM_EFENCED, "another launch is writing to the output directory '%s'",
+                             self->spec->output_dir);
+    if (status == TRM_OK)
+        status = trm_lock_holder_check(self->lock, self->spec, err);
+    if (status == TRM_EFENCED) {
         self->made_private = false; /* the other launch owns it now */
         self->first_made[0] = '\0';
-        return trm_err_set(err, TRM_EFENCED, "another launch is writing to the output directory '%s'",
-                           self->spec->output_dir);
+        return status;
     }
+    self->holds = status == TRM_OK;
+    if (self->holds)
+        trm_lock_holder_write(self->lock, self->spec);
     self->elsewhere = !is_same_place(self, dir, self->spec->state_dir);
     if (status == TRM_OK && self->elsewhere && lies_in_output(self))
         return trm_err_set(err, TRM_EOUTPUT,
@@ -584,6 +592,8 @@ trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_sub
         status = make_rest(self, err);
     if (status != TRM_OK)
         trm_state_dir_undo(self);
+    else if (self->found == TRM_STATE_DONE)
+        trm_lock_holder_clear(self->lock);
     return blame_output(status, err);
 }
 
@@ -608,7 +618,7 @@ void trm_state_dir_remove_attempts(const trm_spec *spec, trm_fs *fs)
     trm_replace_end(fs, spec);
 }
 
-trm_status trm_state_dir_hold(trm_file **out, const trm_spec *spec, trm_fs *fs, trm_err *err)
+static trm_status open_locked(trm_file **out, const trm_spec *spec, trm_fs *fs, trm_err *err)
 {
     trm_state_dir self = {.fs = fs, .spec = spec};
     char dir[PATH_BYTES], path[PATH_BYTES];
@@ -624,6 +634,28 @@ trm_status trm_state_dir_hold(trm_file **out, const trm_spec *spec, trm_fs *fs, 
     if (status != TRM_OK) {
         fs->ops->close(file);
         return status;
+    }
+    *out = file;
+    return TRM_OK;
+}
+
+trm_status trm_state_dir_take_over(trm_file **out, const trm_spec *spec, trm_fs *fs, trm_err *err)
+{
+    trm_status status = open_locked(out, spec, fs, err);
+    if (status == TRM_OK)
+        trm_lock_holder_write(*out, spec);
+    return status;
+}
+
+trm_status trm_state_dir_hold(trm_file **out, const trm_spec *spec, trm_fs *fs, trm_err *err)
+{
+    trm_file *file = NULL;
+    trm_status status = open_locked(&file, spec, fs, err);
+    if (status != TRM_OK)
+        return status;
+    if (trm_lock_holder_check(file, spec, err) != TRM_OK) {
+        fs->ops->close(file);
+        return TRM_AGAIN;
     }
     *out = file;
     return TRM_OK;
@@ -681,6 +713,8 @@ void trm_state_dir_undo(trm_state_dir *self)
     char private_dir[PATH_BYTES], path[PATH_BYTES];
     bool fresh = self->found == TRM_STATE_FRESH && !self->replaces;
     trm_err err = {""};
+    if (self->holds && self->lock)
+        trm_lock_holder_clear(self->lock);
     if (self->replaces &&
         trm_replace_give_up(self->fs, self->spec->output_dir, self->spec->state_dir, &err) != TRM_OK)
         trm_warn("could not restore the state of the old result; the next launch will do so: %s", err.text);

@@ -26,7 +26,7 @@
  * identity, not by path. The state directory is private (0700); the output directory follows the umask. A
  * lock file in the output directory excludes concurrent launches, from trm_state_dir_open to
  * trm_state_dir_close. That lock dies with the rank that holds it, so the logs must also be unlocked
- * before anything is removed. */
+ * before anything is removed. lock_holder.h covers locks that are local to a host. */
 #ifndef TRM_SCHEDULER_STATE_STATE_DIR_H
 #define TRM_SCHEDULER_STATE_STATE_DIR_H
 
@@ -44,6 +44,7 @@ typedef struct trm_state_dir {
     const trm_spec *spec;
     trm_state_found found;
     trm_file *lock;
+    bool holds;                             /* the lock file names this process */
     bool elsewhere;                         /* the state directory is not the output's own */
     bool replaces;                          /* the old result remains; its state was moved aside */
     bool made_private, made_state;          /* created by this launch; undo removes them */
@@ -71,6 +72,8 @@ trm_status trm_state_dir_submission(trm_submission *out, const trm_spec *spec, c
 
 /* Takes the output directory's lock for the leader after its holder has died. The caller closes *out.
  * TRM_AGAIN: the lock is still held; any other error says why it cannot be taken. */
+trm_status trm_state_dir_take_over(trm_file **out, const trm_spec *spec, trm_fs *fs, trm_err *err);
+/* The same for a process that is part of no launch. May block for seconds (lock_holder.h). */
 trm_status trm_state_dir_hold(trm_file **out, const trm_spec *spec, trm_fs *fs, trm_err *err);
 
 #endif

@@ -4,6 +4,9 @@ scheduler_tests += tests/unit/scheduler/test_events
 scheduler_tests += tests/unit/scheduler/test_epochs
 scheduler_tests += tests/unit/scheduler/test_state_dir
 scheduler_tests += tests/unit/scheduler/test_state_clear
+scheduler_tests += tests/unit/scheduler/test_lock_holder
+tests_unit_scheduler_test_lock_holder_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=poll,--wrap=__poll_chk
+tests_unit_scheduler_test_lock_holder_LDFLAGS += -Wl,--wrap=trm_machine_boot_id,--wrap=trm_clock_wall_ms
 scheduler_tests += tests/unit/scheduler/test_state_faults
 tests_unit_scheduler_test_state_faults_LDFLAGS = $(one_failure_ldflags)
 scheduler_tests += tests/unit/scheduler/test_epochs_faults

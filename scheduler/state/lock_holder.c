@@ -1,0 +1,149 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "scheduler/state/lock_holder.h"
+
+#include "jobs/model/names.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/crc32c.h"
+#include "runtime/base/json_reader.h"
+#include "runtime/os/machine.h"
+#include "scheduler/state/state_look.h"
+
+#include <inttypes.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define LINE_BYTES 256u /* the line is padded to this, so that it replaces the last one in one write */
+#define CRC_AT (LINE_BYTES - 9u) /* eight digits and a newline */
+#define RECORD_BYTES_MAX (64u << 20)
+#define LOOK_MS 250u
+
+typedef struct holder {
+    char boot[64], host[128];
+    uint64_t taken_ms;
+    uint32_t record_crc;
+} holder;
+
+typedef struct record {
+    uint32_t crc; /* 0: there is none, or it cannot be read */
+    uint64_t written_ms;
+    bool has_ended;
+} record;
+
+static bool read_holder(trm_file *lock, holder *out)
+{
+    char line[LINE_BYTES + 1] = "", *at;
+    size_t got;
+    int used = 0;
+    if (lock->fs->ops->read_at(lock, 0, line, LINE_BYTES, &got, NULL) != TRM_OK ||
+        strtoul(line + CRC_AT, NULL, 16) != trm_crc32c(0, line, CRC_AT) ||
+        sscanf(line, "%63s%n", out->boot, &used) != 1)
+        return false;
+    out->taken_ms = strtoull(line + used, &at, 10);
+    out->record_crc = (uint32_t)strtoul(at, &at, 16);
+    return sscanf(at, " %127[!-~]", out->host) == 1;
+}
+
+static record read_record(trm_fs *fs, const char *state_dir)
+{
+    char path[TRM_FS_PATH_BYTES_MAX + sizeof TRM_STATUS_NAME];
+    record out = {.crc = 0};
+    trm_json_doc doc;
+    uint8_t *bytes;
+    size_t len;
+    snprintf(path, sizeof path, "%s/" TRM_STATUS_NAME, state_dir);
+    if (trm_fs_read_whole(fs, path, RECORD_BYTES_MAX, &bytes, &len, NULL) != TRM_OK)
+        return out;
+    if (trm_json_parse(&doc, bytes, len, NULL) == TRM_OK) {
+        out.crc = trm_crc32c(0, bytes, len);
+        out.written_ms = trm_json_get_u64(&doc, trm_json_root(&doc), "written_ms", 0);
+        out.has_ended =
+            strcmp(trm_json_get_string(&doc, trm_json_root(&doc), "state", "running"), "running") != 0;
+        trm_json_doc_close(&doc);
+    }
+    free(bytes);
+    return out;
+}
+
+void trm_lock_holder_write(trm_file *lock, const trm_spec *spec)
+{
+    char line[LINE_BYTES + 1], boot[64], host[128] = "?";
+    const trm_fs_ops *ops = lock->fs->ops;
+    trm_machine_boot_id(boot, sizeof boot);
+    gethostname(host, sizeof host - 1);
+    int len = snprintf(line, sizeof line, "%s %" PRIu64 " %08" PRIx32 " %s", boot[0] ? boot : host,
+                       trm_clock_wall_ms(), read_record(lock->fs, spec->state_dir).crc, host);
+    if (len < 0 || (size_t)len >= CRC_AT)
+        return;
+    memset(line + len, ' ', CRC_AT - (size_t)len);
+    snprintf(line + CRC_AT, sizeof line - CRC_AT, "%08" PRIx32 "\n", trm_crc32c(0, line, CRC_AT));
+    if (ops->write_at(lock, 0, line, LINE_BYTES, NULL) == TRM_OK && ops->flush)
+        ops->flush(lock, NULL); /* a network file system sends it now */
+}
+
+static bool is_here(const holder *last)
+{
+    char boot[64];
+    trm_machine_boot_id(boot, sizeof boot);
+    return !boot[0] || strcmp(boot, last->boot) == 0;
+}
+
+static bool is_old(const holder *last, const record *seen)
+{
+    uint64_t sign_ms = seen->written_ms > last->taken_ms ? seen->written_ms : last->taken_ms;
+    uint64_t now_ms = trm_clock_wall_ms();
+    return now_ms > sign_ms && now_ms - sign_ms > TRM_HOLDER_OLD_MS;
+}
+
+/* The other launch may keep its state elsewhere, and may not have said so yet. */
+static record read_record_of_output(trm_fs *fs, const char *output_dir)
+{
+    trm_state_look look;
+    return trm_state_look_at(&look, output_dir, fs, NULL) == TRM_OK ? read_record(fs, look.state_dir)
+                                                                    : (record){.crc = 0};
+}
+
+/* A launch that has just lost its mpirun writes for a moment longer, so only changes that go on for the quiet
+ * time prove it alive. */
+static bool keeps_writing(trm_fs *fs, const char *output_dir, const holder *last, uint64_t quiet_ms)
+{
+    record seen = read_record_of_output(fs, output_dir);
+    if (is_old(last, &seen))
+        return false;
+    uint64_t until_ms = seen.crc == last->record_crc ? quiet_ms + TRM_HOLDER_START_MS : quiet_ms;
+    for (uint64_t waited_ms = LOOK_MS; waited_ms <= until_ms; waited_ms += LOOK_MS) {
+        if (seen.has_ended && seen.crc != last->record_crc)
+            return false;
+        poll(NULL, 0, LOOK_MS);
+        record now = read_record_of_output(fs, output_dir);
+        if (!now.crc || now.crc == seen.crc)
+            continue;
+        if (waited_ms >= quiet_ms && !now.has_ended)
+            return true;
+        until_ms = waited_ms + quiet_ms;
+        seen = now;
+    }
+    return false;
+}
+
+void trm_lock_holder_clear(trm_file *lock)
+{
+    lock->fs->ops->truncate(lock, 0, NULL);
+}
+
+trm_status trm_lock_holder_check(trm_file *lock, const trm_spec *spec, trm_err *err)
+{
+    holder last;
+    if (!read_holder(lock, &last) || is_here(&last) ||
+        !keeps_writing(lock->fs, spec->output_dir, &last,
+                       TRM_HOLDER_QUIET_MS + 2 * spec->election_timeout_ms))
+        return TRM_OK;
+    return trm_err_set(
+        err, TRM_EFENCED,
+        "another launch is writing to the output directory '%s' from host %s, although it is not "
+        "locked here: the locks of this file system are local to each host",
+        spec->output_dir, last.host);
+}

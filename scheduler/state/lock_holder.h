@@ -1,0 +1,31 @@
+/* Keeps a second launch out where a file system's locks are local to each host, as BeeGFS's are by default.
+ *
+ * Whoever takes the output directory's lock for a launch writes a line into the lock file:
+ *
+ *     BOOT_ID  MILLISECONDS_SINCE_1970  CRC_OF_STATUS_JSON  HOST  …  CRC_OF_THE_LINE
+ *
+ * To get the lock proves that a holder on the same boot has gone. Of a holder elsewhere it proves nothing.
+ * That one has gone if status.json has since recorded an end, or stays unchanged for longer than an election
+ * takes: a leader writes it every second.
+ *
+ * This narrows the gap and cannot close it: a suspended launch looks dead, and two launches may both read
+ * the line before either writes it. So errors are ignored, and never keep a job from running. */
+#ifndef TRM_SCHEDULER_STATE_LOCK_HOLDER_H
+#define TRM_SCHEDULER_STATE_LOCK_HOLDER_H
+
+#include "jobs/model/spec.h"
+#include "runtime/os/fs.h"
+
+#define TRM_HOLDER_QUIET_MS 3000u  /* and two election timeouts */
+#define TRM_HOLDER_START_MS 25000u /* more, for a holder that has not written the status yet */
+#define TRM_HOLDER_OLD_MS 120000u  /* older signs of life need no watching; allows for clocks that differ */
+
+/* Call with the lock just taken. Blocks for the times above, or twice that, if the last holder is on another
+ * host and has recorded no end. TRM_EFENCED: its launch is running; the message names the host. */
+trm_status trm_lock_holder_check(trm_file *lock, const trm_spec *spec, trm_err *err);
+/* Writes this process's line. */
+void trm_lock_holder_write(trm_file *lock, const trm_spec *spec);
+/* Removes it again, if the launch will not write a status. */
+void trm_lock_holder_clear(trm_file *lock);
+
+#endif
