@@ -33,6 +33,7 @@ enum {
 /* Limits on path length and directory depth. */
 #define TRM_FS_PATH_BYTES_MAX 4096u
 #define TRM_FS_DEPTH_MAX 64u
+#define TRM_FS_BUSY_MS 10000u
 
 /* Called once per directory entry, except "." and "..". */
 typedef trm_status (*trm_fs_list_cb)(const char *name, void *context);
@@ -52,7 +53,8 @@ typedef struct trm_fs_ops {
      * file must be treated as lost: a second sync proves nothing. */
     trm_status (*sync)(trm_file *file, trm_err *err);
     trm_status (*sync_dir)(trm_fs *fs, const char *path, trm_err *err);
-    /* Renames a file or directory. A directory can replace only an empty directory. */
+    /* Renames a file or directory. A directory can replace only an empty directory. Waits up to
+     * TRM_FS_BUSY_MS while a file is busy: BeeGFS moves none to another directory while it is open. */
     trm_status (*rename)(trm_fs *fs, const char *from, const char *to, trm_err *err);
     /* Creates a hard link. TRM_OK also if `to` is already that file; TRM_AGAIN if it is another file. */
     trm_status (*link)(trm_fs *fs, const char *from, const char *to, trm_err *err);
@@ -96,6 +98,19 @@ struct trm_file {
 
 /* The real file system; never freed. Any thread. */
 trm_fs *trm_fs_posix(void);
+
+/* Whether `path` is on a file system in memory (tmpfs, ramfs). If so, *free_bytes is the room there, or
+ * UINT64_MAX if it has no limit. */
+bool trm_fs_posix_is_memory(const char *path, uint64_t *free_bytes);
+/* Whether `path` is on a disk of this host, or in its memory. False when in doubt. */
+bool trm_fs_posix_is_local(const char *path);
+/* From now on, in this process and its forks, writes to files below `dir` fail with TRM_ENOSPACE if they
+ * would make its file system grow by more than `bytes`, whoever has written the rest. For scratch in memory,
+ * which the system would kill the job for. NULL removes the bound. Call it while no other thread uses files.
+ */
+void trm_fs_posix_bound(const char *dir, uint64_t bytes);
+/* Whether there is such a bound, and less than 1/16 of it is left. */
+bool trm_fs_posix_is_near_bound(void);
 
 /* Helpers built on trm_fs_ops, the same for every backend. */
 

@@ -12,14 +12,17 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 /* Zeros are written in pieces of this size by `allocate`. */
 #define ZERO_BYTES (256u * 1024u)
+#define BUSY_LOOK_MS 100u
 
 typedef struct posix_file {
     trm_file base;
@@ -49,6 +52,80 @@ static trm_status failed_to(trm_err *err, const char *verb, const char *from, co
     trm_status status = number == ENOENT || number == ENOTDIR ? TRM_ELOST : TRM_EIO;
     return trm_err_errno(err, status, number, "cannot %s %s to %s", verb, from, to);
 }
+
+/* ---- Kinds of file systems, and the bound on scratch in memory ---- */
+
+#define TMPFS 0x01021994u
+#define RAMFS 0x858458f6u
+
+bool trm_fs_posix_is_memory(const char *path, uint64_t *free_bytes)
+{
+    struct statfs about;
+    TRM_FILE_CALL("look at", path);
+    if (statfs(path, &about) != 0 || ((uint32_t)about.f_type != TMPFS && (uint32_t)about.f_type != RAMFS))
+        return false;
+    *free_bytes = about.f_blocks ? (uint64_t)about.f_bavail * (uint64_t)about.f_bsize : UINT64_MAX;
+    return true;
+}
+
+bool trm_fs_posix_is_local(const char *path)
+{
+    static const uint32_t types[] = {TMPFS,
+                                     RAMFS,
+                                     0xef53 /* ext2 to ext4 */,
+                                     0x58465342 /* XFS */,
+                                     0x9123683e /* Btrfs */,
+                                     0xf2f52010 /* F2FS */,
+                                     0x2fc12fc1 /* ZFS */};
+    struct statfs about;
+    TRM_FILE_CALL("look at", path);
+    if (statfs(path, &about) != 0)
+        return false;
+    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++)
+        if ((uint32_t)about.f_type == types[i])
+            return true;
+    return false;
+}
+
+static struct {
+    char dir[TRM_FS_PATH_BYTES_MAX];
+    size_t dir_len; /* 0: there is no bound */
+    uint64_t bytes, used_max_bytes;
+} bound;
+
+static uint64_t used_bytes(void)
+{
+    struct statfs about;
+    return statfs(bound.dir, &about) == 0
+               ? (uint64_t)(about.f_blocks - about.f_bfree) * (uint64_t)about.f_bsize
+               : 0;
+}
+
+void trm_fs_posix_bound(const char *dir, uint64_t bytes)
+{
+    snprintf(bound.dir, sizeof bound.dir, "%s", dir ? dir : "");
+    bound.dir_len = strlen(bound.dir);
+    bound.bytes = bytes;
+    bound.used_max_bytes = used_bytes() + bytes;
+}
+
+bool trm_fs_posix_is_near_bound(void)
+{
+    return bound.dir_len && used_bytes() + bound.bytes / 16 > bound.used_max_bytes;
+}
+
+static trm_status check_bound(const char *path, size_t len, trm_err *err)
+{
+    if (!bound.dir_len || strncmp(path, bound.dir, bound.dir_len) != 0 || path[bound.dir_len] != '/' ||
+        used_bytes() + len <= bound.used_max_bytes)
+        return TRM_OK;
+    return trm_err_set(err, TRM_ENOSPACE,
+                       "cannot write %s: scratch is in memory, and has used the %llu MiB that this host can "
+                       "spare; give --scratch a directory on a disk",
+                       path, (unsigned long long)(bound.bytes >> 20));
+}
+
+/* ---- The operations ---- */
 
 static int open_flags(int flags)
 {
@@ -123,6 +200,9 @@ static trm_status posix_read_at(trm_file *file, uint64_t offset, void *out, size
 static trm_status posix_write_at(trm_file *file, uint64_t offset, const void *bytes, size_t len, trm_err *err)
 {
     TRM_FILE_CALL("write", path_of(file));
+    trm_status status = check_bound(path_of(file), len, err);
+    if (status != TRM_OK)
+        return status;
     size_t done = 0;
     while (done < len) {
         ssize_t now = pwrite(fd_of(file), (const uint8_t *)bytes + done, len - done, (off_t)(offset + done));
@@ -228,7 +308,13 @@ static trm_status posix_sync_dir(trm_fs *fs, const char *path, trm_err *err)
 static trm_status posix_rename(trm_fs *fs, const char *from, const char *to, trm_err *err)
 {
     TRM_FILE_CALL("rename", from);
-    return rename(from, to) == 0 ? TRM_OK : failed_to(err, "rename", from, to);
+    for (unsigned waited_ms = 0; rename(from, to) != 0; waited_ms += BUSY_LOOK_MS) {
+        if (errno != EBUSY || waited_ms >= TRM_FS_BUSY_MS)
+            return failed_to(err, "rename", from, to);
+        poll(NULL, 0, BUSY_LOOK_MS);
+        trm_file_call_progress();
+    }
+    return TRM_OK;
 }
 
 static trm_status posix_same(trm_fs *fs, const char *a, const char *b, bool *out, trm_err *err)

@@ -4,6 +4,7 @@
 #include "workers/executor/pool_self.h"
 
 #include "runtime/base/diag.h"
+#include "runtime/os/fs.h"
 #include "runtime/os/machine.h"
 #include "runtime/os/descriptors.h"
 
@@ -86,12 +87,27 @@ static uint64_t address_space_bytes(void)
                                                                                 : UINT64_MAX;
 }
 
+/* Returns this rank's memory. Scratch in memory gets up to half of the host's first, or more if --memory
+ * leaves more. Then *scratch_bytes is how much the host's ranks may write there; otherwise it is 0. A farm
+ * writes next to nothing there. */
+static uint64_t share_memory(const trm_spec *spec, uint32_t local_ranks, uint64_t *scratch_bytes)
+{
+    uint64_t host = trm_machine_memory_bytes(), room = 0, scratch = host / 2;
+    uint64_t usable = host / MEMORY_PART_DENOMINATOR * MEMORY_PART_NUMERATOR;
+    if (!spec->farm)
+        trm_fs_posix_is_memory(spec->scratch_dir, &room);
+    if (spec->memory_bytes && spec->memory_bytes < (usable - scratch) / local_ranks)
+        scratch = usable - spec->memory_bytes * local_ranks;
+    *scratch_bytes = room < scratch ? room : scratch;
+    if (spec->memory_bytes)
+        return spec->memory_bytes;
+    return (host - *scratch_bytes) / MEMORY_PART_DENOMINATOR * MEMORY_PART_NUMERATOR / local_ranks;
+}
+
 static trm_status take_memory(trm_pool *self, const trm_spec *spec, uint32_t local_rank, uint32_t local_ranks,
                               trm_err *err)
 {
-    uint64_t bytes = spec->memory_bytes;
-    if (!bytes)
-        bytes = trm_machine_memory_bytes() / MEMORY_PART_DENOMINATOR * MEMORY_PART_NUMERATOR / local_ranks;
+    uint64_t bytes = share_memory(spec, local_ranks, &self->scratch_bytes);
     uint64_t own = bytes - bytes / RANK_PART_DENOMINATOR, most = own / EXECUTOR_MEMORY_BYTES_MIN;
     if (spec->command_bytes) /* always run at least one */
         most = bytes > spec->command_bytes ? bytes / spec->command_bytes : 1;
@@ -224,6 +240,12 @@ trm_status trm_pool_start_with(trm_pool **out, const trm_spec *spec, int rank_hi
         status = trm_channels_init(&self->channels, self->executors, err);
     if (!status)
         status = trm_scratch_create(&self->scratch, spec->scratch_dir, err);
+    if (!status) {
+        trm_fs_posix_bound(self->scratch_bytes ? self->scratch.path : NULL, self->scratch_bytes);
+        if (self->scratch_bytes && local_rank == 0)
+            trm_debug("scratch is in memory, and may use %llu MiB on this host",
+                      (unsigned long long)(self->scratch_bytes >> 20));
+    }
     if (!status)
         status = fork_supervisor(self, spec, ops, rank_fd, err);
     if (rank_fd >= 0)

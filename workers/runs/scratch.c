@@ -26,6 +26,7 @@
 #define NAME_PREFIX TRM_SCRATCH_PREFIX
 #define NAME_BYTES 14u /* "trireme-XXXXXX" */
 #define BOOT_ID_BYTES 64u
+#define HOST_BYTES 128u
 #define STAMP_BYTES 48u /* two numbers */
 
 /* Removes `owner` last, so that a sweep can finish the removal if this process is killed. Reaches the other
@@ -96,21 +97,30 @@ static bool is_kept(int dir)
            (!kept_for[0] || !stamp[0] || strcmp(kept_for, stamp) == 0);
 }
 
+/* `owner` is a boot id, a NUL and a host name. Another boot may be another host of a shared file system,
+ * whose locks are not seen here. On this host's own disk and under its name, it is an earlier boot. */
+static bool is_of_this_host(const char *owner, const char *boot_id, const char *base)
+{
+    char host[HOST_BYTES] = "";
+    gethostname(host, sizeof host - 1);
+    return strcmp(owner, boot_id) == 0 ||
+           (host[0] && strcmp(owner + strlen(owner) + 1, host) == 0 && trm_fs_posix_is_local(base));
+}
+
 /* Whether the open directory `dir` is abandoned. If so, *lock holds its lock, so that only one sweeper
  * removes it. An empty `boot_id` skips the boot check: the caller knows that nobody needs the directory. */
-static bool take_abandoned(int dir, const char *boot_id, int *lock)
+static bool take_abandoned(const char *base, int dir, const char *boot_id, int *lock)
 {
     struct stat about;
     if (fstat(dir, &about) || about.st_uid != geteuid() || is_kept(dir))
         return false;
-    int fd = openat(dir, "owner", O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    int fd = openat(dir, "owner", O_RDWR | O_NOFOLLOW | O_CLOEXEC); /* NFS locks only what may be written */
     if (fd < 0)
         return false;
-    char owner[BOOT_ID_BYTES] = "";
-    ssize_t len = read(fd, owner, sizeof owner - 1);
-    /* The owner locks before it writes: a file with a boot id and no lock has no owner. Another
-     * boot may be another host of a shared file system, whose locks are not seen here. */
-    if (len <= 0 || (boot_id[0] && strcmp(owner, boot_id)) || flock(fd, LOCK_EX | LOCK_NB)) {
+    char owner[BOOT_ID_BYTES + HOST_BYTES + 2] = "";
+    ssize_t len = read(fd, owner, sizeof owner - 2);
+    /* The owner locks before it writes: a file with a boot id and no lock has no owner. */
+    if (len <= 0 || (boot_id[0] && !is_of_this_host(owner, boot_id, base)) || flock(fd, LOCK_EX | LOCK_NB)) {
         close(fd);
         return false;
     }
@@ -124,7 +134,7 @@ static bool remove_if_abandoned(const char *base, int base_fd, const char *name,
     if (dir < 0)
         return false;
     int lock = -1;
-    bool taken = take_abandoned(dir, boot_id, &lock);
+    bool taken = take_abandoned(base, dir, boot_id, &lock);
     close(dir);
     if (!taken)
         return false;
@@ -201,8 +211,10 @@ static trm_status lock_it(trm_scratch *self, const char *boot_id, trm_err *err)
     if (self->lock_fd < 0)
         return trm_err_errno(err, TRM_EIO, errno, "%s", path);
     /* Without lock support, write no boot id, so that sweeps never remove the directory. */
-    size_t len = strlen(boot_id);
-    if (!flock(self->lock_fd, LOCK_EX | LOCK_NB) && write(self->lock_fd, boot_id, len) != (ssize_t)len)
+    char owner[BOOT_ID_BYTES + HOST_BYTES], host[HOST_BYTES] = "";
+    gethostname(host, sizeof host - 1);
+    size_t len = boot_id[0] ? (size_t)snprintf(owner, sizeof owner, "%s%c%s", boot_id, 0, host) : 0;
+    if (!flock(self->lock_fd, LOCK_EX | LOCK_NB) && write(self->lock_fd, owner, len) != (ssize_t)len)
         return trm_err_errno(err, TRM_EIO, errno, "%s", path);
     return TRM_OK;
 }
@@ -316,7 +328,8 @@ bool trm_scratch_is_tight(const char *path)
 {
     struct statvfs about;
     TRM_FILE_CALL("look at", path);
-    return statvfs(path, &about) == 0 && about.f_bavail < about.f_blocks / 16;
+    return (statvfs(path, &about) == 0 && about.f_bavail < about.f_blocks / 16) ||
+           trm_fs_posix_is_near_bound();
 }
 
 void trm_scratch_close(trm_scratch *self)

@@ -2,8 +2,8 @@
  * of kernels.
  *
  *     SCRATCH/trireme-XXXXXX/      0700, a name that nobody can guess (mkdtemp)
- *         owner                    identifies the boot that created it; locked (flock) while the
- *                                  rank or its supervisor is alive
+ *         owner                    the boot and the host that created it; locked (flock) while
+ *                                  the rank or its supervisor is alive
  *         keep                     exists if the directory must stay; identifies the job by its
  *                                  output directory and its start time there
  *         runs/                    the run store
@@ -11,7 +11,7 @@
  *
  * The last of the rank and its supervisor to exit removes the directory. If both are killed at once, the
  * next rank to create or remove a directory in the same place cleans up. It removes unlocked directories
- * of this user and this boot, unless they are kept for a job that can still be resumed. */
+ * of this user and this host, unless they are kept for a job that can still be resumed. */
 #ifndef TRM_WORKERS_SCRATCH_H
 #define TRM_WORKERS_SCRATCH_H
 

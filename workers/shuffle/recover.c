@@ -7,6 +7,7 @@
 #include "workers/runs/run_reader.h"
 #include "workers/runs/run_store.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -231,16 +232,27 @@ static trm_status check_run(taking *self, const found_run *run, const char *path
     return status;
 }
 
+/* Moves the run if the file system has no hard links between directories, as BeeGFS before 7.4. Its old store
+ * belongs to a rank that is gone. */
+static trm_status link_or_move(taking *self, const char *from, const char *to)
+{
+    trm_fs *fs = self->at.fs;
+    trm_status status = fs->ops->link(fs, from, to, &self->err);
+    bool refused = status == TRM_EIO &&
+                   (strstr(self->err.text, strerror(EPERM)) || strstr(self->err.text, strerror(EOPNOTSUPP)));
+    return refused ? fs->ops->rename(fs, from, to, &self->err) : status;
+}
+
 /* An existing file with this name is from the same attempt, whichever rank made it: see
  * trm_table_first_attempt. */
 static trm_status give_name(taking *self, const found_run *run, const char *from, const char *to)
 {
     trm_fs *fs = self->at.fs;
-    trm_status status = fs->ops->link(fs, from, to, &self->err);
+    trm_status status = link_or_move(self, from, to);
     if (status != TRM_AGAIN || check_run(self, run, to) == TRM_OK)
         return status == TRM_AGAIN ? TRM_OK : status;
     status = fs->ops->remove(fs, to, &self->err);
-    return status == TRM_OK ? fs->ops->link(fs, from, to, &self->err) : status;
+    return status == TRM_OK ? link_or_move(self, from, to) : status;
 }
 
 static bool take_run(taking *self, const found_run *run)
@@ -273,7 +285,7 @@ static bool take_copy(taking *self, found_run *run)
         is_there(fs, copy, &run->bytes) || !is_there(fs, from, &run->bytes))
         return false;
     return check_run(self, run, from) == TRM_OK && give_name(self, run, from, to) == TRM_OK &&
-           fs->ops->link(fs, from, copy, &self->err) == TRM_OK;
+           fs->ops->link(fs, to, copy, &self->err) == TRM_OK;
 }
 
 static void run_taking(trm_work *work)

@@ -20,6 +20,9 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/statvfs.h>
+#include <sys/vfs.h>
+
+enum { EXT4 = 0xef53, TMPFS = 0x01021994 };
 
 static trm_err err;
 static trm_fs *fs;
@@ -31,7 +34,8 @@ static struct {
     bool bytewise;       /* reads and writes move one byte */
     uid_t other_user;    /* added to this process's user ID */
     const char *foreign; /* this path has another owner and device */
-    fsblkcnt_t available;
+    fsblkcnt_t available, used;
+    long type; /* of the file system; 0: none that is known */
     uint64_t now_ns;
 } sys;
 
@@ -83,7 +87,7 @@ WRAP(int, fstat, (int fd, struct stat *about), fd, about)
 WRAP(int, ftruncate, (int fd, off_t len), fd, len)
 WRAP(int, fallocate, (int fd, int mode, off_t at, off_t len), fd, mode, at, len)
 WRAP(int, fcntl, (int fd, int what, void *lock), fd, what, lock)
-WRAP(int, flock, (int fd, int how), fd, how)
+WRAP(int, flock, (int fd, int how), (__real_fcntl(fd, F_GETFL, NULL) & O_ACCMODE) ? fd : -1, how) /* as NFS */
 WRAP(int, rename, (const char *from, const char *to), from, to)
 WRAP(int, link, (const char *from, const char *to), from, to)
 WRAP(int, unlink, (const char *path), path)
@@ -97,6 +101,9 @@ REPLACE(int, lstat, (const char *path, struct stat *about),
         fails("lstat") ? -1 : as_seen(__real_lstat(path, about), path, about))
 REPLACE(int, statvfs, (const char *path, struct statvfs *out),
         (*out = (struct statvfs){.f_blocks = 1600, .f_bfree = 800, .f_bavail = sys.available}, -fails("statvfs")))
+REPLACE(int, statfs, (const char *path, struct statfs *out),
+        (*out = (struct statfs){.f_type = sys.type, .f_bsize = 10, .f_blocks = 1600, .f_bfree = 1600 - sys.used,
+                                .f_bavail = 1600 - sys.used}, 0))
 REPLACE(uid_t, geteuid, (void), __real_geteuid() + sys.other_user)
 REPLACE(uint64_t, trm_clock_now_ns, (void), ++sys.now_ns)
 /* clang-format on */
@@ -553,6 +560,60 @@ static void only_this_users_unused_scratch_is_removed(void **state)
     assert_true(is_swept());
 }
 
+/* Changes one byte of the boot id, or of the host name after it. */
+static void change_owner(off_t at)
+{
+    int fd =
+        open(temp_tree_name(&own_dir, "%s/owner", strrchr(scratch.path, '/') + 1), O_WRONLY | O_CLOEXEC, 0);
+    assert_int_equal(pwrite(fd, "!", 1, at), 1);
+    close(fd);
+}
+
+static void scratch_of_an_earlier_boot_is_removed_from_a_local_disk(void **state)
+{
+    leave_scratch(NULL);
+    change_owner(0);
+    assert_false(is_swept());
+    sys.type = EXT4;
+    assert_true(is_swept());
+    leave_scratch(NULL);
+    change_owner(0);
+    change_owner(37);
+    assert_false(is_swept()); /* this host may export the disk to that one */
+}
+
+static void scratch_in_memory_is_bounded(void **state)
+{
+    static const char bytes[16];
+    uint64_t room = 0;
+    trm_file *file;
+    assert_false(trm_fs_posix_is_memory(".", &room));
+    sys.type = TMPFS;
+    sys.used = 100;
+    sys.available = 1000;
+    assert_true(trm_fs_posix_is_memory(".", &room) && room == 15000);
+    OK(mkdir("d", 0700) || fs->ops->open(fs, "d/f", TRM_FS_WRITE | TRM_FS_CREATE, &file, &err));
+    trm_fs_posix_bound("d", 1600);
+    sys.used += 150;
+    assert_false(trm_scratch_is_tight("d"));
+    sys.used += 9;
+    assert_true(trm_scratch_is_tight("d"));
+    OK(fs->ops->write_at(file, 0, bytes, 10, &err));
+    assert_int_equal(fs->ops->write_at(file, 0, bytes, 11, &err), TRM_ENOSPACE);
+    assert_non_null(strstr(err.text, "scratch is in memory"));
+    OK(fs->ops->write_at(handle, 0, bytes, 11, &err)); /* elsewhere */
+    trm_fs_posix_bound(NULL, 0);
+    OK(fs->ops->write_at(file, 0, bytes, 11, &err));
+    fs->ops->close(file);
+}
+
+static void a_busy_file_is_renamed_when_it_is_free(void **state)
+{
+    refuse("rename", EBUSY, 0);
+    OK(fs->ops->rename(fs, "f", "g", &err));
+    assert_true(!sys.call && exists("g"));
+}
+
 static void one_sweep_removes_many(void **state)
 {
     trm_scratch all[5];
@@ -605,6 +666,9 @@ int main(void)
         TEST(scratch_in_use_or_kept_survives_any_failure_of_a_sweep),
         TEST(the_keep_mark_is_set_replaced_and_removed),
         TEST(only_this_users_unused_scratch_is_removed),
+        TEST(scratch_of_an_earlier_boot_is_removed_from_a_local_disk),
+        TEST(scratch_in_memory_is_bounded),
+        TEST(a_busy_file_is_renamed_when_it_is_free),
         TEST(one_sweep_removes_many),
         TEST(a_cached_lookup_does_not_make_a_directory_missing),
         TEST(scratch_is_tight_below_a_sixteenth),

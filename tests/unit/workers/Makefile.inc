@@ -47,7 +47,7 @@ workers_tests += tests/unit/workers/test_executor
 tests_unit_workers_test_executor_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fork,--wrap=socketpair,--wrap=eventfd,--wrap=calloc
 tests_unit_workers_test_executor_LDFLAGS += -Wl,--wrap=trm_clock_wall_ms,--wrap=trm_clock_cpu_ns,--wrap=trm_clock_queued_ns
 tests_unit_workers_test_executor_LDFLAGS += -Wl,--wrap=trm_timed_fs_times,--wrap=trm_topology_cores,--wrap=trm_topology_limit
-tests_unit_workers_test_executor_LDFLAGS += -Wl,--wrap=trm_machine_quota,--wrap=trm_machine_memory_bytes,--wrap=send,--wrap=trm_clock_now_ns
+tests_unit_workers_test_executor_LDFLAGS += -Wl,--wrap=trm_machine_quota,--wrap=trm_machine_memory_bytes,--wrap=trm_fs_posix_is_memory,--wrap=send,--wrap=trm_clock_now_ns
 workers_tests += tests/unit/workers/test_executor_parts
 tests_unit_workers_test_executor_parts_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=munmap,--wrap=getpagesize,--wrap=syscall
 tests_unit_workers_test_executor_parts_LDFLAGS += -Wl,--wrap=trm_kernel_open_kept,--wrap=trm_plan_load,--wrap=trm_task_run

@@ -22,7 +22,7 @@ static struct {
     unsigned sends_fail;        /* a bit for each, from now on */
     uint64_t leap_ns, ahead_ns; /* added to the clock at each reading; in all */
     uint32_t quota, cores;
-    uint64_t memory_bytes, wall_ms, cpu_ns, queued_ns;
+    uint64_t memory_bytes, tmpfs_bytes, wall_ms, cpu_ns, queued_ns;
     trm_fs_times fs;
 } machine;
 
@@ -88,6 +88,12 @@ WRAP(void, trm_topology_limit, trm_topology *self, uint32_t processors)
 READS(unsigned, trm_topology_cores, const trm_topology *self, machine.cores)
 READS(uint32_t, trm_machine_quota, void, machine.quota)
 READS(uint64_t, trm_machine_memory_bytes, void, machine.memory_bytes)
+WRAP(bool, trm_fs_posix_is_memory, const char *path, uint64_t *free_bytes)
+{
+    *free_bytes = machine.tmpfs_bytes;
+    return machine.tmpfs_bytes;
+}
+
 READS(uint64_t, trm_clock_wall_ms, void, machine.wall_ms)
 READS(uint64_t, trm_clock_cpu_ns, void, machine.cpu_ns)
 READS(uint64_t, trm_clock_queued_ns, void, machine.queued_ns)
@@ -172,7 +178,7 @@ static void cores_and_memory_are_divided_among_ranks_and_executors(void **state)
         const char *rank; /* of two on the host */
         unsigned quota, host_mib, cores, executors, memory_mib, command_mib;
         trm_status status;
-        unsigned count, each_mib;
+        unsigned count, each_mib, tmpfs_mib, scratch_mib;
     } cases[] = {
         {"0", 5, 960, .count = 2, .each_mib = 168},
         {"1", 5, 960, .count = 3, .each_mib = 112},
@@ -185,6 +191,10 @@ static void cores_and_memory_are_divided_among_ranks_and_executors(void **state)
         {"0", 2, 960, .executors = 7, .memory_mib = 32, .count = 7, .each_mib = 4},
         {"0", 2, 960, .executors = 7, .memory_mib = 31, .status = TRM_EUSAGE},
         {"0", 2, 9600, .executors = TRM_EXECUTORS_MAX + 1, .status = TRM_EUSAGE},
+        {"0", 1, 960, .count = 1, .each_mib = 168, .tmpfs_mib = 9000, .scratch_mib = 480},
+        {"0", 1, 960, .count = 1, .each_mib = 280, .tmpfs_mib = 160, .scratch_mib = 160},
+        {"0", 1, 960, .memory_mib = 64, .count = 1, .each_mib = 56, .tmpfs_mib = 9000, .scratch_mib = 640},
+        {"0", 1, 960, .memory_mib = 800, .count = 1, .each_mib = 700, .tmpfs_mib = 9000, .scratch_mib = 480},
         {"0", 2, 10, .status = TRM_ELAUNCH},
     };
     setenv("OMPI_COMM_WORLD_LOCAL_SIZE", "2", 1);
@@ -192,6 +202,7 @@ static void cores_and_memory_are_divided_among_ranks_and_executors(void **state)
         setenv("OMPI_COMM_WORLD_LOCAL_RANK", cases[i].rank, 1);
         machine.quota = cases[i].quota;
         machine.memory_bytes = cases[i].host_mib * MIB;
+        machine.tmpfs_bytes = (uint64_t)cases[i].tmpfs_mib * MIB;
         init(&it, cases[i].executors);
         it.spec.executor_cores = cases[i].cores;
         it.spec.memory_bytes = cases[i].memory_mib * MIB;
@@ -199,6 +210,7 @@ static void cores_and_memory_are_divided_among_ranks_and_executors(void **state)
         assert_int_equal(trm_pool_start_with(&it.pool, &it.spec, 0, &ops, NULL), cases[i].status);
         assert_int_equal(it.pool ? trm_pool_executors(it.pool) : 0, cases[i].count);
         assert_int_equal(it.pool ? trm_pool_executor_memory_bytes(it.pool) / MIB : 0, cases[i].each_mib);
+        assert_int_equal(it.pool ? it.pool->scratch_bytes / MIB : 0, cases[i].scratch_mib);
         trm_pool_stop(it.pool, 0);
         temp_tree_close(&it.tree);
     }

@@ -8,6 +8,8 @@
 #include "workers/runs/run_store.h"
 #include "workers/runs/run_writer.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -349,10 +351,35 @@ static void a_copy_of_what_lies_there_is_taken_as_one(void **state)
     world_close(&self);
 }
 
+static int link_error;
+
+/* In place of the system's. BeeGFS links only within a directory. */
+int link(const char *from, const char *to)
+{
+    size_t dir_len = (size_t)(strrchr(from, '/') - from) + 1;
+    errno = link_error;
+    return link_error && strncmp(from, to, dir_len) != 0 ? -1 : linkat(AT_FDCWD, from, AT_FDCWD, to, 0);
+}
+
+static void runs_are_moved_where_they_cannot_be_linked(void **state)
+{
+    world self;
+    world_init(&self);
+    char *store = make_store(&self, "store");
+    make_run(store, EPOCH, 1, 10);
+    link_error = EIO;
+    assert_int_equal(adopt(&self, store, EPOCH), 0);
+    link_error = EPERM;
+    assert_int_equal(adopt(&self, store, EPOCH), 1);
+    link_error = 0;
+    world_close(&self);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(runs_stay_where_they_were),
+        cmocka_unit_test(runs_are_moved_where_they_cannot_be_linked),
         cmocka_unit_test(another_master_is_told_all),
         cmocka_unit_test(what_is_gone_is_not_said_to_be_held),
         cmocka_unit_test(what_lies_there_already_is_held),

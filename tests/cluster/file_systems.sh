@@ -1,0 +1,58 @@
+#!/bin/sh
+# File systems as clusters have them: scratch in memory, and locks that are local to each host.
+. "${srcdir:-.}/tests/cluster/lib.sh"
+LC_ALL=C
+export LC_ALL
+# shellcheck source=tests/support/probe.sh
+. "$srcdir/tests/support/probe.sh"
+own_segments
+
+name='scratch in memory fails as a full disk, and the job resumes on a disk'
+if [ "$(stat -f -c %T "$segments")" != tmpfs ] || [ "$(stat -f -c %T "$work")" = tmpfs ] || [ "$sanitized" = 1 ]; then
+    skip "$name" 'it needs a tmpfs, a disk and no sanitizer'
+else
+    seq -f '%0200.0f' 200000 >"$work/long" # 40 MB, with 64 MiB of memory
+    set -- --executors 1 --compress none --max-attempts 1 wordcount "$work/long" -o "$work/out"
+    SLURM_MEM_PER_NODE=64 run_job "$name" '[15]' --scratch "$segments" "$@" &&
+        { grep -q 'scratch is in memory, and has used the 32 MiB' "$work/err" || { fail "$name" 'it does not say so' && false; }; } &&
+        SLURM_MEM_PER_NODE=64 run_job "$name" 0 "$@" &&
+        if [ "$(parts "$work/out" | wc -l)" = 200000 ]; then pass "$name"; else fail "$name" 'the result is wrong'; fi
+    rm -rf "${segments:?}"/*
+fi
+
+# The first launch runs under another boot id. A copy of its lock file has its contents but not its lock.
+echo 00000000-0000-0000-0000-000000000000 >"$work/boot"
+cat >"$work/elsewhere" <<ELSEWHERE
+#!/bin/sh
+exec unshare --mount sh -c 'mount --bind "$work/boot" /proc/sys/kernel/random/boot_id && exec "\$@"' sh "\$@"
+ELSEWHERE
+chmod +x "$work/elsewhere"
+start_elsewhere() {
+    on=$work/elsewhere
+    start || return
+    on=
+    cp "$work/out/.trireme/lock" "$work/lock" && mv "$work/lock" "$work/out/.trireme/lock"
+}
+if ! "$work/elsewhere" true 2>/dev/null; then
+    skip 'local locks' 'this user cannot make mount namespaces'
+    finish
+fi
+
+name='local locks: a second launch is refused where locks are local'
+if start_elsewhere; then
+    timeout "$JOB_SECONDS" "$trireme" run --election-timeout 500ms --overwrite wordcount "$work/input" -o "$work/out" 2>"$work/second"
+    got=$?
+    grep -q 'error: another launch is writing .* local to each host' "$work/second" ||
+        fail "$name" "exit status $got: $(cat "$work/second")"
+    done_after 0
+fi
+
+name='local locks: a launch that has died elsewhere is resumed'
+if [ -n "${TRM_TEST_FULL:-}" ] && start_elsewhere; then
+    kill -9 "$job" "$leader"
+    wait "$job"
+    no_process_left || fail "$name" "$why"
+    launch
+    done_after 0
+fi
+finish
