@@ -69,6 +69,7 @@ libtrm_la_SOURCES += workers/task/map_pairs.c
 libtrm_la_SOURCES += workers/task/map_task.c
 libtrm_la_SOURCES += workers/task/part_writer.c workers/task/part_writer.h
 libtrm_la_SOURCES += workers/task/reader.c workers/task/reader.h
+libtrm_la_SOURCES += workers/task/reader_buffer.c workers/task/reader_forms.c workers/task/reader_self.h
 libtrm_la_SOURCES += workers/task/reduce_task.c
 libtrm_la_SOURCES += workers/task/sample_task.c
 libtrm_la_SOURCES += workers/task/scan.c workers/task/scan.h

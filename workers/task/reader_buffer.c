@@ -1,0 +1,97 @@
+/* The record reader's buffer, and positions in it. */
+#include "workers/task/reader_self.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+uint64_t trm_record_reader_bytes_in(const trm_record_reader *self)
+{
+    if (!self->opened)
+        return self->bytes_before;
+    uint64_t here = position(self, self->at);
+    return self->bytes_before + (here > self->from ? here - self->from : 0);
+}
+
+void trm_record_reader_say_record(const trm_record_reader *self, trm_err *err)
+{
+    unsigned long long offset = self->record.offset, line = 0;
+    if (self->file && reading_of(self) && (self->form->form != TRM_FORM_BLOCK || self->pinpointed))
+        line = trm_file_line_at(self->file, reading_of(self), offset, self->stream.memory_bytes);
+    if (line)
+        trm_err_wrap(err, "'%s' at byte %llu, line %llu", self->record.path, offset, line);
+    else
+        trm_err_wrap(err, "'%s' at byte %llu", self->record.path, offset);
+}
+
+trm_status trm_record_reader_too_large(const trm_record_reader *self, uint64_t max, const char *option,
+                                       trm_err *err)
+{
+    const char *path = piece_of(self)->file->path;
+    if (self->form->form == TRM_FORM_FILE)
+        return trm_err_set(err, TRM_ELIMIT,
+                           "input '%s' is larger than the record limit of %llu bytes: raise %s", path,
+                           (unsigned long long)max, option);
+    return trm_err_set(err, TRM_ELIMIT, "%s of input '%s' at byte %llu is longer than %llu bytes: raise %s",
+                       has_lines(self) ? "the line" : "the record", path,
+                       (unsigned long long)position(self, self->at), (unsigned long long)max, option);
+}
+
+trm_status trm_record_reader_grow(trm_record_reader *self, uint64_t want, trm_err *err)
+{
+    uint64_t most = room_max(self);
+    if (want > most)
+        return trm_record_reader_too_large(self, most, "--memory", err);
+    uint64_t room = self->room ? self->room : self->buffer_bytes;
+    while (room < want)
+        room = room * 2;
+    if (room > most)
+        room = most;
+    size_t at = (size_t)(self->at - self->buffer), end = (size_t)(self->end - self->buffer);
+    char *buffer = realloc(self->buffer, room + TRM_PAD_BYTES);
+    if (!buffer)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for a record of %llu bytes of input '%s'",
+                           (unsigned long long)want, piece_of(self)->file->path);
+    buffer[room] = '\0'; /* some regexec versions scan for a NUL despite a length */
+    self->buffer = buffer;
+    self->room = room;
+    self->at = buffer + at;
+    self->end = buffer + end;
+    return TRM_OK;
+}
+
+void trm_record_reader_set_limit(trm_record_reader *self)
+{
+    uint64_t end = piece_end(self);
+    if (position(self, self->end) <= end)
+        self->limit = self->end;
+    else
+        self->limit = end > position(self, self->at) ? self->buffer + (end - self->base) : self->at;
+}
+
+trm_status trm_record_reader_refill(trm_record_reader *self, trm_err *err)
+{
+    size_t have = (size_t)(self->end - self->at);
+    if (self->at > self->buffer) {
+        self->base += (uint64_t)(self->at - self->buffer);
+        memmove(self->buffer, self->at, have);
+        self->at = self->buffer;
+        self->end = self->buffer + have;
+    }
+    trm_status status = have == self->room ? trm_record_reader_grow(self, (uint64_t)have + 1, err) : TRM_OK;
+    if (status != TRM_OK)
+        return status;
+    uint64_t room = self->room - have, end = piece_end(self), here = position(self, self->end);
+    uint64_t beyond = have > LOOKAHEAD_BYTES ? have : LOOKAHEAD_BYTES;
+    uint64_t want = here >= end ? beyond : end - here > room ? room : end - here + beyond;
+    size_t got;
+    status = trm_text_stream_read(&self->text, &self->stream, self->buffer + have, want < room ? want : room,
+                                  &got, err);
+    if (status != TRM_OK)
+        return status;
+    self->end += got;
+    self->ended = got == 0;
+    trm_record_reader_set_limit(self);
+    __atomic_store_n(&self->board->bytes_in, trm_record_reader_bytes_in(self) + got, __ATOMIC_RELAXED);
+    __atomic_store_n(&self->board->records_in, self->records_in, __ATOMIC_RELAXED);
+    return TRM_OK;
+}

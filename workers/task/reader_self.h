@@ -1,0 +1,82 @@
+/* What the files of the record reader share (reader.h): reader.c walks the pieces, reader_forms.c cuts the
+ * open one into records, and reader_buffer.c holds its bytes. Errors are those of trm_record_reader_next. */
+#ifndef TRM_WORKERS_TASK_READER_SELF_H
+#define TRM_WORKERS_TASK_READER_SELF_H
+
+#include "workers/task/reader.h"
+
+/* Initial read-ahead past the end of a piece, to find the end of its last line. */
+#define LOOKAHEAD_BYTES 4096u
+
+static inline uint64_t position(const trm_record_reader *self, const char *at)
+{
+    return self->base + (uint64_t)(at - self->buffer);
+}
+
+static inline bool has_lines(const trm_record_reader *self)
+{
+    return self->form->form == TRM_FORM_LINE || self->form->form == TRM_FORM_BLOCK;
+}
+
+static inline const trm_piece *piece_of(const trm_record_reader *self)
+{
+    return &self->ahead[self->piece];
+}
+
+static inline bool is_read_in_places(const trm_record_reader *self)
+{
+    return self->stride && !piece_of(self)->file->whole;
+}
+
+static inline size_t delimiter_len(const trm_record_reader *self)
+{
+    return self->form->form == TRM_FORM_END && self->form->begin[0] ? strlen(self->form->begin) : 1;
+}
+
+/* The end offset of the part of the piece that is read. Records are assigned to pieces as if the preceding
+ * delimiter were only its first byte. */
+static inline unsigned long long piece_end(const trm_record_reader *self)
+{
+    const trm_piece *piece = piece_of(self);
+    uint64_t place = self->stride < TRM_READER_PLACE_BYTES ? self->stride : TRM_READER_PLACE_BYTES;
+    bool cut = is_read_in_places(self) && piece->bytes > place;
+    if (self->stream.compression || trm_text_stream_converts(&self->text))
+        return piece->unpacked_end ? piece->unpacked_end + delimiter_len(self) - 1 : UINT64_MAX;
+    return piece->offset + (cut ? place : piece->bytes) + delimiter_len(self) - 1;
+}
+
+/* The maximum buffer size for the open file. Except for gzip, the decompression window may take half of the
+ * memory. */
+static inline uint64_t room_max(const trm_record_reader *self)
+{
+    uint64_t half = self->room_max / 2;
+    bool shared = self->stream.compression > TRM_BGZF && half > TRM_DECODER_BYTES_MIN;
+    return shared ? half : self->room_max;
+}
+
+static inline uint64_t reading_of(const trm_record_reader *self)
+{
+    return self->rules[self->source].reading & ~(uint64_t)TRM_READ_RAGGED;
+}
+
+static inline bool is_header(const trm_record_reader *self)
+{
+    return self->header && position(self, self->at) == self->head.preamble;
+}
+
+/* Grows the buffer to at least `want` bytes, to hold one record. */
+trm_status trm_record_reader_grow(trm_record_reader *self, uint64_t want, trm_err *err);
+/* Moves unread bytes to the front and reads more after them. Sets `self->ended` at the end of the input. */
+trm_status trm_record_reader_refill(trm_record_reader *self, trm_err *err);
+/* Updates `self->limit` after the buffer or the piece has changed. */
+void trm_record_reader_set_limit(trm_record_reader *self);
+/* Returns TRM_ELIMIT for the record at `self->at`, with the advice to raise `option`. */
+trm_status trm_record_reader_too_large(const trm_record_reader *self, uint64_t max, const char *option,
+                                       trm_err *err);
+
+/* For a piece that was just opened inside its file: moves `self->at` to the first record that is its own. */
+trm_status trm_record_reader_skip_to_record(trm_record_reader *self, trm_err *err);
+/* Reads the next record of the open piece, or returns TRM_EOF. */
+trm_status trm_record_reader_advance_in_piece(trm_record_reader *self, trm_err *err);
+
+#endif
