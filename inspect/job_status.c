@@ -352,6 +352,7 @@ static void print_tasks(FILE *out, const trm_json_doc *doc, const trm_json_value
     char in[TRM_HUMAN_BYTES], total[TRM_HUMAN_BYTES];
     const trm_json_value *tasks = trm_json_find(doc, record, "tasks");
     print_stages(out, doc, record);
+    print_stage(out, doc, tasks, "scan", "scans", now);
     print_stage(out, doc, tasks, "sample", "samples", now);
     print_stage(out, doc, tasks, "map", "maps", now);
     print_stage(out, doc, tasks, "reduce", "reduces", now);

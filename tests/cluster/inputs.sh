@@ -167,7 +167,8 @@ set -- -n 1 --executors 1 --records lines:3 --split-size 20K "$work/bgzf" -o "$w
     --map "[ -e '$gate' ] || { : >'$gate.waiting'; exit 1; }; paste - - -"
 if run_job "$name" 1 "$@" && before=$(scans) && : >"$gate" && run_job "$name" 0 "$@"; then
     parts "$work/out" >"$work/got"
-    [ -e "$gate.waiting" ] && [ "$(scans)" = "$before" ] && paste - - - <"$in/edges" | cmp -s - "$work/got" && pass "$name" ||
+    [ -e "$gate.waiting" ] && [ "$(scans)" = "$before" ] && "$trireme" status "$work/out" | grep -q "scans  *$before of" &&
+        paste - - - <"$in/edges" | cmp -s - "$work/got" && pass "$name" ||
         fail "$name" 'it scans again, or has another result'
 fi
 

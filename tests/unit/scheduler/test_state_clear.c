@@ -66,6 +66,9 @@ static void files_with_similar_names_stay(void **state)
         bool stays;
     } files[] = {{"/state/side-12", false},
                  {"/state/side-12.new", false},
+                 {"/state/task-starts", false},
+                 {"/state/task-starts.4711.new", false},
+                 {"/state/task-starts.txt", true},
                  {"/state/split-points-00c0ffee", false},
                  {"/state/split-points-00c0ffee.new", false},
                  {"/state/side-effects.txt", true},
