@@ -179,17 +179,27 @@ static int map_burst(trm_task *task, const trm_record *line)
     return 0;
 }
 
+/* Each sample task stands for many maps, and for several partitions. */
 static void a_key_is_divided_evenly_if_only_some_maps_have_it(void **state)
 {
+    enum { MANY = 256, MAPS = 5000 };
     static const trm_job sorts = {WHOLE_JOB("sorts"), .in = {{.map = map_burst}}, .sorted = true};
-    trm_writer out = {0};
+    uint32_t in[MANY] = {0}, before = 0;
+    whole_job job;
     char *lines = malloc(LINES * LINE_BYTES + 1);
     write_lines(lines, ASCENDING);
-    size_t most = sort_hot(&sorts, lines, &out), width = out.len / LINES;
-    assert_in_range(most, 1, out.len / PARTITIONS * 3 / 2);
-    for (size_t at = width; at < out.len; at += width)
-        assert_true(memcmp(out.data + at - width, out.data + at, width) < 0);
-    trm_writer_close(&out);
+    temp_tree_init(&tree);
+    char *input = temp_tree_file(&tree, "lines", lines, LINES * LINE_BYTES);
+    open_lines(&job, &sorts, &input, MANY, MAPS);
+    assert_int_equal(whole_job_sample(&job), TRM_OK);
+    for (uint32_t i = LINES / 4; i < LINES / 4 * 3; i++) {
+        job.split_points.map = i / (LINES / MAPS);
+        uint32_t partition = trm_split_points_find(&job.split_points, "mmmmmmmm", LINE_BYTES - 1);
+        assert_true(partition >= before && ++in[partition] <= LINES / MANY * 3 / 2);
+        before = partition;
+    }
+    whole_job_close(&job);
+    temp_tree_close(&tree);
     free(lines);
 }
 
