@@ -1,6 +1,5 @@
 # launcher/: what `trireme run` does outside mpirun.
 
-libtrm_la_SOURCES += launcher/ask.c launcher/ask.h
 libtrm_la_SOURCES += launcher/deadline.c launcher/deadline.h
 libtrm_la_SOURCES += launcher/find_mpirun.c launcher/find_mpirun.h
 libtrm_la_SOURCES += launcher/hosts.c launcher/hosts.h

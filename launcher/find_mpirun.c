@@ -2,7 +2,7 @@
 
 #include "launcher/find_mpirun.h"
 
-#include "launcher/ask.h"
+#include "runtime/os/ask.h"
 
 #include <dlfcn.h>
 #include <fcntl.h>

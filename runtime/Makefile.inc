@@ -35,6 +35,8 @@ libtrm_la_SOURCES += runtime/mpi/transport.h
 libtrm_la_SOURCES += runtime/mpi/transport_local.c
 libtrm_la_SOURCES += runtime/mpi/transport_mpi.c
 
+libtrm_la_SOURCES += runtime/os/allocation.c runtime/os/allocation.h
+libtrm_la_SOURCES += runtime/os/ask.c runtime/os/ask.h
 libtrm_la_SOURCES += runtime/os/background.c runtime/os/background.h
 libtrm_la_SOURCES += runtime/os/child.c runtime/os/child.h
 libtrm_la_SOURCES += runtime/os/descriptors.c runtime/os/descriptors.h

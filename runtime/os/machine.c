@@ -3,6 +3,9 @@
 
 #include "runtime/os/machine.h"
 
+#include "runtime/os/allocation.h"
+#include "runtime/os/ask.h"
+
 #include <ctype.h>
 #include <dlfcn.h>
 #include <errno.h>
@@ -17,6 +20,7 @@
 #define MEMORY_UNKNOWN_BYTES (1ull << 30)
 #define PATH_BYTES 1024
 #define LOCAL_RANKS_MAX 65536ul
+#define FLUX_WAIT_MS 10000u
 #define SLURM_MIB_MAX (1ul << 32) /* larger memory sizes are implausible */
 #define SLURM_TIMES_MAX 65536ul   /* larger CPU or GPU counts are implausible */
 
@@ -36,23 +40,70 @@ static bool env_number(const char *name, unsigned long *out)
     return true;
 }
 
+/* Returns false if `flux job taskmap` does not print a number. */
+static bool ask_flux(const char *question, unsigned long about, unsigned long *out)
+{
+    char option[64], answer[32], *end, *job = getenv("FLUX_JOB_ID");
+    char *const args[] = {(char[]){"flux"}, (char[]){"job"}, (char[]){"taskmap"}, option, job, NULL};
+    snprintf(option, sizeof option, "--%s=%lu", question, about);
+    if (!job || !trm_ask(args, FLUX_WAIT_MS, answer, sizeof answer) || !isdigit((unsigned char)answer[0]))
+        return false;
+    *out = strtoul(answer, &end, 10);
+    return *end == '\n';
+}
+
+/* Flux has no variable for the number of tasks on a host. If it does not answer, assume an even spread. It is
+ * asked only once, because a process must not fork after MPI has started. */
+static unsigned long ranks_of_flux(unsigned long local_rank)
+{
+    static bool asked;
+    static unsigned long answer;
+    unsigned long ranks, hosts, rank, host;
+    if (!env_number("FLUX_JOB_SIZE", &ranks) || !env_number("FLUX_JOB_NNODES", &hosts) || !ranks || !hosts)
+        return 0;
+    if (hosts == 1 || hosts == ranks)
+        return ranks / hosts;
+    if (!asked && !(env_number("FLUX_TASK_RANK", &rank) && ask_flux("nodeid", rank, &host) &&
+                    ask_flux("ntasks", host, &answer)))
+        answer = 0;
+    asked = true;
+    unsigned long even = (ranks - 1) / hosts + 1;
+    return answer ? answer : even > local_rank ? even : local_rank + 1;
+}
+
+/* Only the step's own list is reliable: a step inherits SLURM_NTASKS_PER_NODE even if it ignores it. */
+static unsigned long ranks_of_step(unsigned long local_rank)
+{
+    unsigned long host = 0;
+    env_number("SLURM_NODEID", &host);
+    return trm_slurm_count_at(getenv("SLURM_STEP_TASKS_PER_NODE"), (uint32_t)host);
+}
+
 void trm_machine_local_rank(uint32_t *local_rank, uint32_t *local_ranks)
 {
-    static const char *const names[][2] = {
-        {"OMPI_COMM_WORLD_LOCAL_RANK", "OMPI_COMM_WORLD_LOCAL_SIZE"}, /* Open MPI */
-        {"MPI_LOCALRANKID", "MPI_LOCALNRANKS"},                       /* MPICH's Hydra */
-        {"PMI_LOCAL_RANK", "PMI_LOCAL_SIZE"},
-        {"PALS_LOCAL_RANKID", "PALS_LOCAL_SIZE"},
-        {"SLURM_LOCALID", "SLURM_NTASKS_PER_NODE"},
-        {"SLURM_LOCALID", "SLURM_STEP_TASKS_PER_NODE"},
-        {"SLURM_LOCALID", "SLURM_TASKS_PER_NODE"},
+    static const struct {
+        const char *rank, *ranks;
+        unsigned long (*count)(unsigned long local_rank); /* in place of `ranks`; 0: unknown */
+    } sources[] = {
+        {"OMPI_COMM_WORLD_LOCAL_RANK", "OMPI_COMM_WORLD_LOCAL_SIZE", NULL}, /* Open MPI */
+        {"MPI_LOCALRANKID", "MPI_LOCALNRANKS", NULL},                       /* MPICH's Hydra */
+        {"PMI_LOCAL_RANK", "PMI_LOCAL_SIZE", NULL},
+        {"PALS_LOCAL_RANKID", "PALS_LOCAL_SIZE", NULL},
+        {"FLUX_TASK_LOCAL_ID", NULL, ranks_of_flux}, /* Flux may itself run in a step of Slurm */
+        {"SLURM_LOCALID", NULL, ranks_of_step},
+        {"SLURM_LOCALID", "SLURM_NTASKS_PER_NODE", NULL},
+        {"SLURM_LOCALID", "SLURM_TASKS_PER_NODE", NULL},
     };
     *local_rank = 0;
     *local_ranks = 1;
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        unsigned long rank, ranks;
-        if (!env_number(names[i][0], &rank) || !env_number(names[i][1], &ranks))
+    for (size_t i = 0; i < sizeof sources / sizeof sources[0]; i++) {
+        unsigned long rank, ranks = 0;
+        if (!env_number(sources[i].rank, &rank))
             continue;
+        if (sources[i].count)
+            ranks = sources[i].count(rank);
+        else
+            env_number(sources[i].ranks, &ranks);
         if (rank >= ranks || ranks > LOCAL_RANKS_MAX)
             continue;
         *local_rank = (uint32_t)rank;

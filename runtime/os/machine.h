@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 /* Gets this rank's index on its host, and the number of ranks there, from the environment of Open MPI, MPICH,
- * PMIx or Slurm. Defaults to (0, 1). Main thread. */
+ * PALS, Flux or Slurm. Defaults to (0, 1). The first call may run `flux`. Main thread. */
 void trm_machine_local_rank(uint32_t *local_rank, uint32_t *local_ranks);
 
 /* Returns the available memory in bytes: the minimum of the host's available memory and the limits of Slurm

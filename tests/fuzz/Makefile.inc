@@ -1,6 +1,8 @@
 # Fuzz targets: with --enable-fuzz (clang) they are fuzzers; else the test suite runs
 # them over drawn inputs (fuzz_main.c). A target is tests/fuzz/fuzz_NAME.c and two lines.
 fuzz_targets =
+fuzz_targets += tests/fuzz/fuzz_allocation
+tests_fuzz_fuzz_allocation_LDFLAGS = $(fuzz_ldflags)
 fuzz_targets += tests/fuzz/fuzz_codec
 tests_fuzz_fuzz_codec_LDFLAGS = $(fuzz_ldflags)
 fuzz_targets += tests/fuzz/fuzz_environment

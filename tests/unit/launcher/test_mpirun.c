@@ -5,7 +5,7 @@
 #include "runtime/os/machine.h"
 #include "runtime/mpi/transport.h"
 #include "tests/support/command_case.h"
-#include "launcher/ask.h"
+#include "runtime/os/ask.h"
 #include "launcher/find_mpirun.h"
 #include "launcher/mpirun.h"
 #include "cli/args/options.h"

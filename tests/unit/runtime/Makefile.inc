@@ -1,5 +1,6 @@
 # The unit tests of runtime/.
 runtime_tests =
+runtime_tests += tests/unit/runtime/test_allocation
 runtime_tests += tests/unit/runtime/test_background
 runtime_tests += tests/unit/runtime/test_bytes
 runtime_tests += tests/unit/runtime/test_child

@@ -1,6 +1,6 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "launcher/ask.h"
+#include "runtime/os/ask.h"
 
 #include "runtime/os/child.h"
 

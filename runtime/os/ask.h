@@ -1,7 +1,7 @@
-/* Queries another program that may hang or print without end: mpirun for its version, squeue for the time
- * limit. */
-#ifndef TRM_LAUNCHER_ASK_H
-#define TRM_LAUNCHER_ASK_H
+/* Queries another program that may hang or print without end: mpirun for its version, a batch system about
+ * the job. */
+#ifndef TRM_RUNTIME_OS_ASK_H
+#define TRM_RUNTIME_OS_ASK_H
 
 #include <stdbool.h>
 #include <stddef.h>
