@@ -18,13 +18,15 @@ static trm_status read_plain(void *target, const trm_option *option, const char 
 const trm_option trm_sbatch_options[TRM_SBATCH_OPTIONS_COUNT] = {
     [TRM_SBATCH_NODES] = {'N', "nodes", "N", read_plain, .help = "Number of hosts [1]."},
     [TRM_SBATCH_CPUS] = {'c', "cpus-per-task", "N", read_plain,
-                         .help = "Cores per rank [the whole host, exclusively]."},
+                         .help = "Cores per host, or per rank with -n [the whole host, exclusively]."},
     [TRM_SBATCH_TIME] =
         {'t', "time", "TIME", read_plain,
          .help = "The time limit of one launch [the partition's]. The job resumes in the next one."},
     [TRM_SBATCH_MEMORY] = {0, "mem", "SIZE", read_plain,
                            .help =
                                "Memory per host [all of it; with --cpus-per-task, the partition's default]."},
+    [TRM_SBATCH_GPUS] = {0, "gpus-per-node", "N", read_plain,
+                         .help = "GPUs per host [as many as --gpus gives to one executor]."},
     [TRM_SBATCH_ACCOUNT] = {'A', "account", "NAME", read_plain,
                             .help = "The account to charge [your default]."},
     [TRM_SBATCH_PARTITION] = {0, "partition", "NAME", read_plain,
@@ -36,8 +38,9 @@ const trm_option trm_sbatch_options[TRM_SBATCH_OPTIONS_COUNT] = {
 static trm_status pass_on(void *target, const char *argument, trm_err *err)
 {
     trm_sbatch_arguments *self = target;
-    self->argv[self->argc++] = (char *)(uintptr_t)argument;
-    return TRM_OK;
+    self->is_farm = self->argc == 1 && strcmp(argument, "each") == 0;
+    self->argv[self->is_farm ? 0 : self->argc++] = (char *)(uintptr_t)argument;
+    return self->is_farm ? TRM_AGAIN : TRM_OK; /* its options and its commands may look like ours */
 }
 
 static const trm_syntax syntax = {.options = trm_sbatch_options,
@@ -51,7 +54,11 @@ trm_status trm_sbatch_read(trm_sbatch_arguments *self, int argc, char **argv, tr
     if (!self->argv)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the arguments");
     self->argv[0] = argv[0];
-    return trm_syntax_parse(&syntax, self, argc, argv, err);
+    trm_status status = trm_syntax_parse(&syntax, self, argc, argv, err);
+    for (int i = 1; self->is_farm && i < argc; i++)
+        if (self->argc > 1 || argv[i - 1] == self->argv[0])
+            self->argv[self->argc++] = argv[i];
+    return status;
 }
 
 void trm_sbatch_print_options(bool brief)

@@ -4,6 +4,7 @@
 
 #include "jobs/model/exit_code.h"
 #include "runtime/base/diag.h"
+#include "cli/args/farm_options.h"
 #include "cli/args/help.h"
 #include "cli/args/kernels.h"
 #include "jobs/protocol/launched.h"
@@ -24,8 +25,76 @@
 typedef struct batch {
     trm_sbatch_arguments given;
     trm_options run;
+    bool has_scratch;
     char program[PATH_MAX], directory[PATH_MAX];
 } batch;
+
+static trm_status read_run(batch *self, int argc, char **argv, trm_err *err)
+{
+    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
+        self->has_scratch |= strcmp(argv[i], "--scratch") == 0 || strncmp(argv[i], "--scratch=", 10) == 0;
+    trm_status status = trm_options_read(&self->run, argc, argv, false, err);
+    if (status == TRM_OK && self->run.spec.stdin_path)
+        return trm_err_set(err, TRM_EUSAGE, "a batch job has no standard input: save the data to a file");
+    if (status == TRM_OK && trm_spec_is_passed_on(&self->run.spec)) /* the job would be requeued forever */
+        return trm_err_set(err, TRM_EUSAGE, "a batch job cannot resume with -o -: give %s",
+                           self->given.is_farm ? "-o DIR" : "-o FILE --single");
+    return status;
+}
+
+static trm_status check_farm(const trm_farm_options *farm, trm_err *err)
+{
+    trm_farm_halt halt;
+    unsigned jobs;
+    if (!farm->has_output)
+        return trm_err_set(err, TRM_EUSAGE, "a batch job cannot resume without an output: give -o DIR");
+    for (unsigned i = 0; i < farm->sources; i++) {
+        const char *file = farm->source[i].file;
+        if (file && (strcmp(file, "-") == 0 || strncmp(file, "/dev/fd/", 8) == 0))
+            return trm_err_set(
+                err, TRM_EUSAGE,
+                "a batch job has no standard input or pipes: give the values after %s, or a file "
+                "of them after %s",
+                farm->list_mark, farm->file_mark);
+    }
+    trm_status status = farm->jobs ? trm_farm_jobs_read(&jobs, farm->jobs, 1, err) : TRM_OK;
+    return status == TRM_OK ? trm_farm_halt_read(&halt, farm->halt, 1, err) : status;
+}
+
+/* Reads the options that the farm gives to its job. */
+static trm_status read_farm(batch *self, trm_err *err)
+{
+    static const char *const head[] = {"run", "each", "--farm=0"};
+    enum { HEAD = sizeof head / sizeof head[0] };
+    trm_farm_options farm;
+    trm_status status = trm_farm_options_read(&farm, self->given.argc, self->given.argv, err);
+    self->run.help = farm.help;
+    if (status == TRM_OK && !farm.help)
+        status = check_farm(&farm, err);
+    if (status == TRM_OK && !farm.help) {
+        char **argv = calloc(HEAD + (size_t)farm.run_count + 1, sizeof *argv);
+        for (int i = 0; argv && i < HEAD + farm.run_count; i++)
+            argv[i] = (char *)(uintptr_t)(i < HEAD ? head[i] : farm.run[i - HEAD]);
+        status = argv ? read_run(self, HEAD + farm.run_count, argv, err)
+                      : trm_err_set(err, TRM_ENOMEM, "no memory for the arguments");
+        free(argv);
+    }
+    trm_farm_options_close(&farm);
+    return status;
+}
+
+static trm_status read_command(batch *self, int argc, char **argv, trm_err *err)
+{
+    trm_status status = trm_sbatch_read(&self->given, argc, argv, err);
+    if (status != TRM_OK || self->given.is_farm)
+        return status == TRM_OK ? read_farm(self, err) : status;
+    status = read_run(self, self->given.argc, self->given.argv, err);
+    if (status == TRM_OK && !self->run.help && strcmp(self->run.spec.kernel_name, "each") == 0)
+        return trm_err_set(err, TRM_EUSAGE,
+                           "only options of `trireme sbatch` may come before 'each': put '%s' after it",
+                           self->given.argv[1]);
+    return status;
+}
 
 static trm_status find_places(batch *self, trm_err *err)
 {
@@ -61,6 +130,8 @@ static void put_resources(const batch *self, FILE *out)
     for (unsigned i = 0; i < TRM_SBATCH_VALUES_COUNT; i++)
         if (self->given.values[i])
             fprintf(out, "#SBATCH --%s=%s\n", trm_sbatch_options[i].name, self->given.values[i]);
+    if (self->run.spec.gpus && !self->given.values[TRM_SBATCH_GPUS])
+        fprintf(out, "#SBATCH --gpus-per-node=%u\n", self->run.spec.gpus);
     if (self->run.ranks)
         fprintf(out, "#SBATCH --ntasks=%u\n", self->run.ranks);
     else
@@ -71,24 +142,14 @@ static void put_resources(const batch *self, FILE *out)
         fputs("#SBATCH --mem=0\n", out);
 }
 
-static bool has_option(const batch *self, const char *name)
-{
-    size_t len = strlen(name);
-    for (int i = 1; i < self->given.argc && strcmp(self->given.argv[i], "--") != 0; i++)
-        if (strncmp(self->given.argv[i], name, len) == 0 &&
-            (!self->given.argv[i][len] || self->given.argv[i][len] == '='))
-            return true;
-    return false;
-}
-
 static void put_command(const batch *self, FILE *out)
 {
     fputs("cd ", out);
     put_word(out, self->directory);
     fputs(" || exit\n", out);
     put_word(out, self->program);
-    fputs(" run", out);
-    if (!has_option(self, "--scratch"))
+    fputs(self->given.is_farm ? " each" : " run", out);
+    if (!self->has_scratch)
         fputs(" --scratch \"${SLURM_TMPDIR:-${TMPDIR:-/tmp}}\"", out);
     for (int i = 1; i < self->given.argc; i++) {
         putc(' ', out);
@@ -100,6 +161,7 @@ static void put_command(const batch *self, FILE *out)
 static const char head[] = "#SBATCH --output=%x-%j.out\n"
                            "#SBATCH --open-mode=append\n"
                            "#SBATCH --requeue\n"
+                           "#SBATCH --no-kill\n"
                            "\n"
                            "# The job stops before the time limit. Slurm then queues this script again, and "
                            "the same command resumes\n"
@@ -170,24 +232,14 @@ int trm_sbatch_command(int argc, char **argv)
 {
     batch self = {.given.submit = false};
     trm_err err = {""};
-    trm_status status = trm_sbatch_read(&self.given, argc, argv, &err);
-    if (status == TRM_OK)
-        status = trm_options_read(&self.run, self.given.argc, self.given.argv, false, &err);
+    trm_status status = read_command(&self, argc, argv, &err);
     bool read = status == TRM_OK;
     int code = TRM_EXIT_DONE;
-    if (read && self.run.spec.stdin_path) {
-        read = false;
-        status = trm_err_set(&err, TRM_EUSAGE, "a batch job has no standard input: save the data to a file");
-    }
-    if (read && trm_spec_is_passed_on(&self.run.spec)) { /* the job would be requeued forever */
-        read = false;
-        status = trm_err_set(&err, TRM_EUSAGE, "a batch job cannot resume with -o -: give -o FILE --single");
-    }
     if (read && self.run.help) {
         trm_help_print("sbatch", false);
     } else if (read) {
         status = trm_kernel_find(&self.run.spec, &err);
-        if (status == TRM_OK)
+        if (status == TRM_OK && !self.given.is_farm)
             code = trm_kernel_check(&self.run.spec);
         if (status == TRM_OK && code == TRM_EXIT_DONE)
             status = write_script(&self, &err);

@@ -27,6 +27,12 @@ refused_options 2 '--time takes TIME' --time '1 #' wordcount data -o out
 refused_options 2 '--submit takes no value' --submit=now wordcount data -o out
 refused_options 2 'cannot resume with -o -' wordcount data -o -
 refused_options 3 'nothing' nothing data -o out
+refused_options 2 'give -o DIR' each echo ::: a
+refused_options 2 'no standard input' each -o out echo
+refused_options 2 'no standard input' each -o out echo :::: -
+refused_options 2 '--halt' each -o out --halt sometimes echo ::: a
+refused_options 2 '--gpus' each -o out --gpus many echo ::: a
+refused_options 2 "put '-n' after it" -n 2 each -o out echo
 
 # What the ranks would refuse is refused before the job is queued, in the same words.
 echo text >data
@@ -80,7 +86,7 @@ if ! diff arguments want >err; then fail "$title" 'they are others'
 elif [ -e oops ]; then fail "$title" 'a shell has read them'
 else pass "$title"; fi
 title='what Slurm is to give'
-sed -n '/^$/q; s/^#SBATCH --//p' script | grep -v '^output\|^open-mode\|^requeue' | tr '\n' ' ' >given
+sed -n '/^$/q; s/^#SBATCH --//p' script | grep -v '^output\|^open-mode\|^requeue\|^no-kill' | tr '\n' ' ' >given
 [ "$(cat given)" = 'job-name=grep nodes=1 cpus-per-task=2 mem=4G account=a ntasks=8 ' ] && pass "$title" || fail "$title" "$(cat given)"
 for line in '|exclusive mem=0' '--mem=4G|mem=4G exclusive' '-c2|cpus-per-task=2'; do
     title="cores and memory with '${line%|*}'"
@@ -88,6 +94,15 @@ for line in '|exclusive mem=0' '--mem=4G|mem=4G exclusive' '-c2|cpus-per-task=2'
     given=$("$trireme" sbatch ${line%|*} wordcount data -o out 2>err | sed -n 's/^#SBATCH --\(mem\|cpus\|exclusive\)/\1/p' | xargs)
     [ "$given" = "${line#*|}" ] && pass "$title" || fail "$title" "$given"
 done
+
+title='a farm keeps its own options, and asks for GPUs'
+"$trireme" sbatch -N 2 each -N 3 --gpus 2 -o out sort -t , --scratch ::: "$odd" --submit >farm 2>err
+sed "s|^/[^ ]* each|$work/job each|" farm | sh 2>>err
+printf '%s\n' each --scratch "$TMPDIR" -N 3 --gpus 2 -o out sort -t , --scratch ::: "$odd" --submit >want
+given=$(sed -n '/^$/q; s/^#SBATCH --\(job-name\|nodes\|gpus\)/\1/p' farm | xargs)
+more=$("$trireme" sbatch --gpus-per-node a100:4 each --gpus 2 -o out echo ::: a | sed -n 's/^#SBATCH --gpus//p')
+diff arguments want >>err && [ "$given $more" = 'job-name=each nodes=2 gpus-per-node=2 -per-node=a100:4' ] && pass "$title" ||
+    fail "$title" "$given $more"
 
 # ends SHELL CODE REQUEUED: the script under SHELL ends with CODE, and is queued again so many times.
 ends() {
