@@ -37,6 +37,7 @@ libtrm_la_SOURCES += cli/query/watch.c cli/query/watch.h
 libtrm_la_SOURCES += cli/run/crash.c cli/run/crash.h
 libtrm_la_SOURCES += cli/run/run_command.c cli/run/run_command.h
 libtrm_la_SOURCES += cli/run/sbatch.c cli/run/sbatch.h
+libtrm_la_SOURCES += cli/run/shuffles.c cli/run/shuffles.h
 
 libtrm_la_SOURCES += cli/farm/each_command.c cli/farm/each_command.h
 libtrm_la_SOURCES += cli/farm/farm_list.c cli/farm/farm_list.h

@@ -2,6 +2,8 @@
 
 #include "launcher/find_mpirun.h"
 
+#include "runtime/mpi/mpi_version.h"
+#include "runtime/os/allocation.h"
 #include "runtime/os/ask.h"
 
 #include <dlfcn.h>
@@ -53,7 +55,7 @@ static bool beside_library(const char *name, char out[PATH_MAX])
            is_program(out);
 }
 
-static bool is_script(const char *path)
+bool trm_is_script(const char *path)
 {
     char begin[2] = "";
     int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -65,43 +67,65 @@ static bool is_script(const char *path)
 
 /* ---- Querying versions --------------------------------------------------------------------------- */
 
-/* Returns false if the program printed nothing. */
-static bool ask(char *path, trm_mpi_version *out)
+typedef enum fitness { FITS, MAY_FIT, FITS_NOT } fitness;
+
+typedef struct candidate {
+    char path[PATH_MAX]; /* "": none */
+    trm_mpi_version mpi;
+    trm_launcher_kind kind;
+} candidate;
+
+static trm_launcher_kind kind_of(trm_mpi_family family)
 {
+    return family == TRM_MPI_OPEN    ? TRM_LAUNCHER_OPEN
+           : family == TRM_MPI_MPICH ? TRM_LAUNCHER_HYDRA
+                                     : TRM_LAUNCHER_UNKNOWN;
+}
+
+/* PALS prints "mpiexec version 1.8.0 revision …". It starts MPICH's ranks, and Open MPI's only through PMIx.
+ */
+static fitness look(candidate *self, const trm_mpi_version *own)
+{
+    static const char of_pals[] = "mpiexec version ";
     char text[ANSWER_BYTES];
-    char *const args[] = {path, (char[]){"--version"}, NULL};
+    char *const args[] = {self->path, (char[]){"--version"}, NULL};
     trm_ask(args, TRM_MPIRUN_ASK_MS, text, sizeof text);
-    trm_mpi_version_read(text, out);
-    return text[0] != 0;
+    trm_mpi_version_read(text, &self->mpi);
+    if (!text[0])
+        self->mpi = *own;
+    self->kind = kind_of(self->mpi.family);
+    if (self->kind == TRM_LAUNCHER_UNKNOWN && strncmp(text, of_pals, sizeof of_pals - 1) == 0) {
+        self->kind = TRM_LAUNCHER_PALS;
+        return own->family == TRM_MPI_OPEN ? MAY_FIT : FITS;
+    }
+    if (own->family == TRM_MPI_UNKNOWN ||
+        (self->mpi.family == own->family && self->mpi.by_prrte == own->by_prrte))
+        return FITS;
+    return self->mpi.family == TRM_MPI_UNKNOWN ? MAY_FIT : FITS_NOT;
 }
 
 /* ---- The choice ------------------------------------------------------------------------------------ */
 
-typedef enum fitness { FITS, MAY_FIT, FITS_NOT } fitness;
-
-static fitness look(char *path, const trm_mpi_version *own, trm_mpi_version *found)
+static trm_status take_given(candidate *out, const char *given, const trm_mpi_version *own, trm_err *err)
 {
-    if (!ask(path, found))
-        *found = *own;
-    if (own->family == TRM_MPI_UNKNOWN || (found->family == own->family && found->by_prrte == own->by_prrte))
-        return FITS;
-    return found->family == TRM_MPI_UNKNOWN ? MAY_FIT : FITS_NOT;
-}
-
-static trm_status take_given(const char *given, const trm_mpi_version *own, char *path,
-                             trm_mpi_family *family, trm_err *err)
-{
-    trm_mpi_version found = *own;
-    if (!trm_on_path(given, path))
+    const char *slash = strrchr(given, '/');
+    if (!trm_on_path(given, out->path))
         return trm_err_set(err, TRM_ELAUNCH, "--mpirun %s: there is no such program, or it is not executable",
                            given);
-    if (!is_script(path) && look(path, own, &found) == FITS_NOT)
+    out->kind = strcmp(slash ? slash + 1 : given, "srun") == 0 ? TRM_LAUNCHER_SRUN : kind_of(own->family);
+    if (out->kind != TRM_LAUNCHER_SRUN && !trm_is_script(out->path) && look(out, own) == FITS_NOT)
         return trm_err_set(
             err, TRM_ELAUNCH,
             "--mpirun %s belongs to %s, but this program was built with %s and needs its mpirun", given,
-            found.name, own->name);
-    *family = found.family;
+            out->mpi.name, own->name);
     return TRM_OK;
+}
+
+/* Outside an allocation srun would wait in the queue. */
+static bool find_srun(candidate *out)
+{
+    out->kind = TRM_LAUNCHER_SRUN;
+    return trm_allocation_system() == TRM_BATCH_SLURM && trm_on_path("srun", out->path);
 }
 
 /* Prefer hydra if it is installed: the mpirun beside it may be a script that does not forward signals. */
@@ -111,40 +135,62 @@ static const char *const names[][5] = {
     [TRM_MPI_MPICH] = {"mpiexec.hydra", "mpirun", "mpiexec", "mpirun.mpich"},
 };
 
-trm_status trm_find_mpirun(const char *given, char path[PATH_MAX], trm_mpi_family *family, trm_err *err)
+/* Keeps the first candidate of each fitness, and stops at one that fits. */
+static void search(candidate first[FITS_NOT + 1], const trm_mpi_version *own)
 {
-    trm_mpi_version own, found, other = {.name = ""};
-    char other_path[PATH_MAX] = "", maybe[PATH_MAX] = "";
-    trm_mpi_version_of_library(&own);
-    if (given)
-        return take_given(given, &own, path, family, err);
-    for (unsigned beside = 0; beside < 2; beside++) {
-        for (const char *const *name = names[own.family]; *name; name++) {
-            if (!(beside ? beside_library(*name, path) : trm_on_path(*name, path)))
+    candidate next;
+    for (unsigned beside = 0; beside < 2; beside++)
+        for (const char *const *name = names[own->family]; *name && !first[FITS].path[0]; name++) {
+            if (!(beside ? beside_library(*name, next.path) : trm_on_path(*name, next.path)))
                 continue;
-            fitness fits = look(path, &own, &found);
-            *family = found.family;
-            if (fits == FITS)
-                return TRM_OK;
-            if (fits == MAY_FIT && !maybe[0])
-                memcpy(maybe, path, PATH_MAX);
-            if (fits == FITS_NOT && !other_path[0]) {
-                memcpy(other_path, path, PATH_MAX);
-                other = found;
-            }
+            fitness fits = look(&next, own);
+            if (!first[fits].path[0])
+                first[fits] = next;
         }
-    }
-    *family = TRM_MPI_UNKNOWN;
-    memcpy(path, maybe, PATH_MAX);
-    if (maybe[0])
+}
+
+/* Cray MPICH comes without hydra: one on the PATH belongs to another MPICH. */
+static bool find_of_cray(candidate *out, const trm_mpi_version *own)
+{
+    return (trm_on_path("mpiexec", out->path) && look(out, own) == FITS && out->kind == TRM_LAUNCHER_PALS) ||
+           find_srun(out);
+}
+
+static trm_status find(candidate *out, const trm_mpi_version *own, trm_err *err)
+{
+    candidate first[FITS_NOT + 1] = {{.path = ""}};
+    if (own->is_cray && find_of_cray(out, own))
         return TRM_OK;
-    if (other_path[0])
+    search(first, own);
+    *out = first[first[FITS].path[0] ? FITS : MAY_FIT];
+    if (out->path[0] || find_srun(out))
+        return TRM_OK;
+    if (first[FITS_NOT].path[0])
         return trm_err_set(err, TRM_ELAUNCH,
                            "%s belongs to %s, but this program was built with %s: load the module of that "
                            "MPI, or name its mpirun with --mpirun",
-                           other_path, other.name, own.name);
+                           first[FITS_NOT].path, first[FITS_NOT].mpi.name, own->name);
+    if (trm_on_path("srun", out->path))
+        return trm_err_set(
+            err, TRM_ELAUNCH,
+            "no mpirun of %s on the PATH, and srun needs an allocation: use `trireme sbatch` or "
+            "salloc, or name an mpirun with --mpirun",
+            own->name);
     return trm_err_set(err, TRM_ELAUNCH,
                        "no mpirun on the PATH: this program was built with %s; load its module (Debian: "
                        "install %s), or name its mpirun with --mpirun",
-                       own.name, own.family == TRM_MPI_MPICH ? "mpich" : "openmpi-bin");
+                       own->name, own->family == TRM_MPI_MPICH ? "mpich" : "openmpi-bin");
+}
+
+trm_status trm_find_mpirun(const char *given, char path[PATH_MAX], trm_launcher_kind *kind, trm_err *err)
+{
+    trm_mpi_version own;
+    candidate found = {.path = ""};
+    trm_mpi_version_of_library(&own);
+    trm_status status = given ? take_given(&found, given, &own, err) : find(&found, &own, err);
+    if (status != TRM_OK)
+        return status;
+    memcpy(path, found.path, PATH_MAX);
+    *kind = found.kind;
+    return TRM_OK;
 }

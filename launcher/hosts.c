@@ -137,6 +137,13 @@ static void add(trm_hosts *self, const host_entry *entry)
     memcpy(host->name, entry->name, sizeof host->name);
 }
 
+void trm_hosts_add(trm_hosts *self, const char *name)
+{
+    host_entry entry;
+    set_name(&entry, name, strlen(name));
+    add(self, &entry);
+}
+
 /* mpirun takes a CR or a byte order mark for a syntax error. */
 static bool clean_file(trm_hosts *self)
 {
@@ -208,9 +215,26 @@ uint32_t trm_hosts_slots(const trm_hosts *self, bool all)
     return known && sum < UINT32_MAX ? (uint32_t)sum : 0;
 }
 
-char *trm_hosts_rest_of_list(const trm_hosts *self)
+static char *rest_of_names(const trm_hosts *self, char separator, size_t *len)
+{
+    char *out = malloc(self->count * TRM_HOST_NAME_BYTES + 1), *end = out;
+    for (size_t i = 0; out && i < self->count; i++)
+        if (self->hosts[i].answers)
+            end += sprintf(end, "%s%c", self->hosts[i].name, separator);
+    *len = out ? (size_t)(end - out) : 0;
+    return out;
+}
+
+char *trm_hosts_rest_of_list(const trm_hosts *self, trm_host_format format)
 {
     host_entry entry;
+    if (format == TRM_HOSTS_NAMES) {
+        size_t len;
+        char *names = rest_of_names(self, ',', &len);
+        if (names)
+            names[len ? len - 1 : 0] = 0;
+        return names;
+    }
     char *out = calloc(1, strlen(self->list) + 2), *end = out;
     for (const char *at = self->list; out && next_of_list(&at, &entry);) {
         if (!is_left(self, &entry))
@@ -223,9 +247,12 @@ char *trm_hosts_rest_of_list(const trm_hosts *self)
     return out;
 }
 
-char *trm_hosts_rest_of_file(const trm_hosts *self, bool for_hydra, size_t *len)
+char *trm_hosts_rest_of_file(const trm_hosts *self, trm_host_format format, size_t *len)
 {
     host_entry entry;
+    if (format == TRM_HOSTS_NAMES)
+        return rest_of_names(self, '\n', len);
+    bool for_hydra = format == TRM_HOSTS_FOR_HYDRA;
     char *out = malloc(self->file_len + 1), *end = out;
     for (size_t at = 0; out && next_of_file(self, &at, &entry);) {
         if (!is_left(self, &entry))
@@ -313,7 +340,7 @@ static bool is_this_host(const char *name, int flags)
     return same;
 }
 
-static _Noreturn void be_agent(const char *name, const trm_options *options)
+static _Noreturn void be_agent(const char *name, const trm_options *options, const char *const *agent)
 {
     char text[4096] = "ssh -o BatchMode=yes -o ConnectTimeout=5";
     char own_name[TRM_HOST_NAME_BYTES], *words[TRM_AGENT_WORDS_MAX + 3];
@@ -321,7 +348,9 @@ static _Noreturn void be_agent(const char *name, const trm_options *options)
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (given)
         snprintf(text, sizeof text, "%s", given);
-    unsigned count = trm_agent_words(text, words);
+    unsigned count = agent ? 0 : trm_agent_words(text, words);
+    for (; agent && agent[count] && count < TRM_AGENT_WORDS_MAX; count++)
+        words[count] = (char *)(uintptr_t)agent[count];
     snprintf(own_name, sizeof own_name, "%s", name);
     words[count] = own_name;
     words[count + 1] = (char[]){"true"};
@@ -334,6 +363,7 @@ static _Noreturn void be_agent(const char *name, const trm_options *options)
 typedef struct probe {
     const char *name;
     const trm_options *options;
+    const char *const *agent;
 } probe;
 
 /* Probes one host, as the leader of a process group that includes the agent. Queries DNS last, so that a slow
@@ -347,12 +377,12 @@ static int be_asker(int fd, const void *context)
     if (!trm_child_isolate())
         return 1;
     const char *address = strrchr(self->name, '@') ? strrchr(self->name, '@') + 1 : self->name;
-    if (is_this_host(address, AI_NUMERICHOST))
+    if (!self->agent && is_this_host(address, AI_NUMERICHOST))
         return 0;
     pid_t agent = fork();
     if (agent == 0)
-        be_agent(self->name, self->options);
-    return (agent > 0 && trm_child_reap(agent) == 0) || is_this_host(address, 0) ? 0 : 1;
+        be_agent(self->name, self->options, self->agent);
+    return (agent > 0 && trm_child_reap(agent) == 0) || (!self->agent && is_this_host(address, 0)) ? 0 : 1;
 }
 
 typedef struct asking {
@@ -397,7 +427,8 @@ bool trm_hosts_ask(trm_hosts *self, const trm_options *options, int signal_fd)
         asking now = {.host = self->hosts + at};
         now.count = (unsigned)(self->count - at < TRM_HOSTS_AT_ONCE ? self->count - at : TRM_HOSTS_AT_ONCE);
         for (unsigned i = 0; i < now.count; i++)
-            now.left += trm_child_start(&now.child[i], be_asker, &(probe){now.host[i].name, options});
+            now.left +=
+                trm_child_start(&now.child[i], be_asker, &(probe){now.host[i].name, options, self->agent});
         undisturbed = wait_for_answers(&now, signal_fd);
         take_answers(&now, true);
     }

@@ -32,12 +32,24 @@ typedef struct trm_hosts {
     bool converted;  /* `file` differs from the hostfile, which was not plain UTF-8 with LF */
     trm_host *hosts; /* each name once */
     size_t count;
+    /* The words of a probe before the host's name, ending with NULL. It probes the local host too. NULL: the
+     * agent of mpirun. */
+    const char *const *agent;
 } trm_hosts;
+
+/* How a launcher takes hosts. */
+typedef enum trm_host_format {
+    TRM_HOSTS_AS_GIVEN,
+    TRM_HOSTS_FOR_HYDRA, /* in a file, NAME:N in place of "slots=N" */
+    TRM_HOSTS_NAMES      /* each name once, and nothing else */
+} trm_host_format;
 
 /* All hosts start out marked as answering. TRM_EINPUT: the hostfile cannot be read; TRM_ENOMEM. There is
  * nothing to close after a failure. */
 trm_status trm_hosts_init(trm_hosts *self, const char *list, const char *hostfile, trm_err *err);
 void trm_hosts_close(trm_hosts *self);
+/* Adds a host to probe that is in neither the list nor the file. */
+void trm_hosts_add(trm_hosts *self, const char *name);
 
 /* Probes every host and sets `answers`. `signal_fd` is a signalfd that includes SIGCHLD. Returns false if
  * another signal interrupted the probing. If fork fails for a host, it is assumed to answer. */
@@ -47,10 +59,9 @@ bool trm_hosts_ask(trm_hosts *self, const trm_options *options, int signal_fd);
  * count. */
 uint32_t trm_hosts_slots(const trm_hosts *self, bool all);
 /* Return the host list or the hostfile text without the hosts that do not answer; NULL if out of memory. The
- * caller frees the result. `for_hydra`: rewrite "slots=N" as NAME:N, the only form that MPICH's launcher
- * accepts. */
-char *trm_hosts_rest_of_list(const trm_hosts *self);
-char *trm_hosts_rest_of_file(const trm_hosts *self, bool for_hydra, size_t *len);
+ * caller frees the result. */
+char *trm_hosts_rest_of_list(const trm_hosts *self, trm_host_format format);
+char *trm_hosts_rest_of_file(const trm_hosts *self, trm_host_format format, size_t *len);
 
 #define TRM_AGENT_WORDS_MAX 32u
 

@@ -142,7 +142,7 @@ static void leave_mpirun(launch *self)
 {
     trm_warn("%s (process %d) is blocked on a file server or a disk and does not exit; no longer waiting "
              "for it",
-             self->command.name, (int)self->mpirun.pid);
+             self->command.launcher->name, (int)self->mpirun.pid);
     self->wait_status = SIGKILL;
     self->mpirun.pid = 0;
     self->next_ns = 0;
@@ -160,17 +160,17 @@ static void send_signal(launch *self, int number)
     self->next_ns = 0;
     if (number == SIGKILL)
         signal_later(self, 0, KILL_WAIT_MS);
-    else if (number == self->command.end_signal)
+    else if (number == self->command.launcher->end_signal)
         signal_later(self, SIGKILL, TRM_MPIRUN_END_MS);
     else
-        signal_later(self, self->command.end_signal, STOP_WAIT_MS);
+        signal_later(self, self->command.launcher->end_signal, STOP_WAIT_MS);
 }
 
 /* Whether mpirun has received only the stop signal so far. It may drop that signal if its ranks are not
  * running yet. */
 static bool is_stopping(const launch *self)
 {
-    return self->interrupted && self->next_ns && self->next_signal == self->command.end_signal;
+    return self->interrupted && self->next_ns && self->next_signal == self->command.launcher->end_signal;
 }
 
 /* Ends the launch when a rank was stuck in MPI: the others are probably stuck too, or soon will be. Returns
@@ -182,7 +182,7 @@ static bool told_of_network(launch *self, const char *kind, const char *text)
         return false;
     if (self->network.froze && !froze_before && !self->given_up) {
         self->given_up = true;
-        send_signal(self, self->command.end_signal);
+        send_signal(self, self->command.launcher->end_signal);
     }
     return true;
 }
@@ -204,14 +204,14 @@ static void told(void *context, const char *kind, const char *text)
     self->mpi_runs |= strcmp(kind, "ready") == 0;
     self->out.mpi_runs = self->mpi_runs; /* UCX prints to standard output */
     if (strcmp(kind, "ready") == 0 && is_stopping(self))
-        send_signal(self, self->command.stop_signal);
+        send_signal(self, self->command.launcher->stop_signal);
     if (strcmp(kind, "progress") == 0) {
         show_progress(self, text);
     } else if (strcmp(kind, "result") == 0 && trm_parse_int(text, &number) && number >= 0 && number < 128) {
         progress_clear(self);
         self->result = (int)number;
         self->look_ns = 0; /* the record no longer matters, and its file system may be what has failed */
-        signal_later(self, self->command.end_signal, RESULT_WAIT_MS);
+        signal_later(self, self->command.launcher->end_signal, RESULT_WAIT_MS);
     } else if (strcmp(kind, "successor") == 0 && trm_parse_int(text, &number) && number > 0 &&
                number < TRM_RANKS_MAX) {
         self->successor = (uint32_t)number;
@@ -232,7 +232,7 @@ static void told(void *context, const char *kind, const char *text)
  * jobs. Blocking such a signal would deliver it to the signalfd. */
 static trm_status catch_signals(launch *self, trm_err *err)
 {
-    static const int of_person[] = {SIGINT, SIGTERM, SIGHUP, SIGUSR1};
+    static const int of_person[] = {SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGUSR2};
     struct sigaction before;
     sigset_t set;
     sigemptyset(&set);
@@ -255,7 +255,8 @@ static void on_person(launch *self, const struct signalfd_siginfo *info)
         return;
     if (!self->interrupted)
         trm_info("stopping; finished tasks are kept. Press Ctrl-C again to stop immediately");
-    send_signal(self, self->interrupted ? self->command.end_signal : self->command.stop_signal);
+    send_signal(self,
+                self->interrupted ? self->command.launcher->end_signal : self->command.launcher->stop_signal);
     self->interrupted = true;
     trm_watchdog_interrupt();
 }
@@ -319,9 +320,9 @@ static void look_step(launch *self)
     self->look_ns = now_ns + LEFT_LOOK_MS * TRM_NS_PER_MS;
     if (now_ns < self->told_ns + LEFT_WAIT_MS * TRM_NS_PER_MS || self->next_ns || self->pushed)
         return;
-    trm_warn("ranks have left and the job has no leader: terminating mpirun");
+    trm_warn("ranks have left and the job has no leader: terminating %s", self->command.launcher->name);
     self->given_up = true;
-    send_signal(self, self->command.end_signal);
+    send_signal(self, self->command.launcher->end_signal);
 }
 
 /* Terminates an mpirun that hangs during start-up. If mpirun hides the ranks' messages, a changed job record
@@ -335,14 +336,14 @@ static void start_step(launch *self)
         return;
     if (self->rank_died) {
         self->given_up = true;
-        send_signal(self, self->command.end_signal);
+        send_signal(self, self->command.launcher->end_signal);
         return;
     }
     self->stuck = self->rank_runs ? "MPI has not started on all ranks" : "mpirun has started no rank";
     trm_warn("%s after %g s: terminating mpirun (check ulimit, and look for a hung host or file system; "
              "--start-timeout allows more time)",
              self->stuck, (double)self->options->start_timeout_ms / 1e3);
-    send_signal(self, self->command.end_signal);
+    send_signal(self, self->command.launcher->end_signal);
 }
 
 /* Reaps mpirun if it has exited. Kills the rest of its process group first, while its pid cannot be
@@ -353,7 +354,8 @@ static void reap(launch *self)
     if (!self->mpirun.pid || waitid(P_PID, (id_t)self->mpirun.pid, &info, WEXITED | WNOWAIT | WNOHANG) ||
         !info.si_pid)
         return;
-    kill(-self->mpirun.pid, SIGKILL);
+    if (info.si_code == CLD_EXITED || !self->command.launcher->has_helper)
+        kill(-self->mpirun.pid, SIGKILL);
     if (waitpid(self->mpirun.pid, &self->wait_status, 0) != self->mpirun.pid)
         return;
     if (WIFSIGNALED(self->wait_status))
@@ -499,7 +501,6 @@ static void advise(const launch *self)
 
 static trm_status run_once(launch *self, uint32_t relaunch, trm_err *err)
 {
-    trm_mpirun_where where = trm_launch_hosts_where(&self->hosts);
     self->result = -1;
     self->next_ns = self->look_ns = self->told_ms = 0;
     self->pushed = self->given_up = self->leaderless = self->rank_runs = self->mpi_runs = false;
@@ -512,7 +513,7 @@ static trm_status run_once(launch *self, uint32_t relaunch, trm_err *err)
     set_environment(self, relaunch == self->options->relaunches);
     prepare_relay(self, &self->out);
     prepare_relay(self, &self->err);
-    trm_status status = trm_mpirun_start(&self->command, &where, &self->mpirun, err);
+    trm_status status = trm_mpirun_start(&self->command, &self->hosts.where, &self->mpirun, err);
     expect_sign(self);
     if (status == TRM_OK)
         wait_for_end(self);
@@ -546,7 +547,7 @@ static bool is_unstarted(const launch *self)
  * also counts: when it loses a host it may terminate all ranks, which then stop cleanly. */
 static bool is_lost(const launch *self)
 {
-    bool failed = trm_mpirun_failed(&self->command, self->wait_status, self->result);
+    bool failed = self->command.launcher->failed(self->wait_status, self->result);
     bool stopped = self->result == TRM_EXIT_INTERRUPTED && (self->given_up || (failed && !self->pushed));
     return (self->result < 0 || stopped) && !self->interrupted && !is_unstarted(self);
 }
@@ -579,10 +580,10 @@ static void say_how(const launch *self, char out[128])
     else if (self->err.no_session)
         snprintf(out, 128, "Open MPI could not create its session directory");
     else if (WIFSIGNALED(self->wait_status))
-        snprintf(out, 128, "%s was killed by signal %d before the job was done", self->command.name,
+        snprintf(out, 128, "%s was killed by signal %d before the job was done", self->command.launcher->name,
                  WTERMSIG(self->wait_status));
     else
-        snprintf(out, 128, "%s ended with status %d before the job was done", self->command.name,
+        snprintf(out, 128, "%s ended with status %d before the job was done", self->command.launcher->name,
                  WEXITSTATUS(self->wait_status));
 }
 
@@ -734,7 +735,7 @@ static int exit_code(launch *self)
     if (is_done(self)) { /* rerunning with --overwrite would repeat the job */
         remove_rest(self);
         trm_info("done: %s (%s was lost before it reported that)", trm_spec_result(&self->options->spec),
-                 self->command.name);
+                 self->command.launcher->name);
         return TRM_EXIT_DONE;
     }
     if (self->interrupted) {
@@ -743,10 +744,10 @@ static int exit_code(launch *self)
     }
     say_how(self, how);
     if (WIFEXITED(self->wait_status) && WEXITSTATUS(self->wait_status) == TRM_MPIRUN_UNSTARTED)
-        trm_error("%s could not be started: %s", self->command.name, self->command.path);
+        trm_error("%s could not be started: %s", self->command.launcher->name, self->command.path);
     else if (!is_lost(self))
-        trm_error("mpirun ended with status %d before it had started a rank; see its messages above",
-                  WEXITSTATUS(self->wait_status));
+        trm_error("%s ended with status %d before it had started a rank; see its messages above",
+                  self->command.launcher->name, WEXITSTATUS(self->wait_status));
     else if (lacks_mounts(self))
         trm_error("'%s' does not exist on the host of rank %s, and too few voters can reach it: the output "
                   "and its state must "

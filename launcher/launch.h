@@ -4,7 +4,7 @@
  * (relay.h). The job's result comes from the leader, because mpirun does not know it. In recovery mode
  * mpirun may never exit, so the launcher terminates it a bounded time after the result.
  *
- *     SIGINT or SIGTERM ─▶ a signal that mpirun forwards (Open MPI: SIGUSR1, MPICH: SIGTERM)
+ *     SIGINT or SIGTERM ─▶ a signal that mpirun forwards (launchers.h)
  *                       ─▶ the master stops the job, resumable ─▶ result
  *     a second Ctrl-C, or no result in time ─▶ a signal that terminates mpirun, then SIGKILL */
 #ifndef TRM_LAUNCHER_LAUNCH_H

@@ -4,6 +4,10 @@
 
 #include "runtime/base/diag.h"
 #include "launcher/hosts.h"
+#include "launcher/ranks_per_host.h"
+#include "launcher/slurm_hosts.h"
+#include "runtime/os/machine.h"
+#include "runtime/os/topology.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -13,11 +17,17 @@
 #include <unistd.h>
 
 #define LEFT_OUT_BYTES 512u /* for the host names in the warning */
+/* Options of the launchers with which the user places the ranks, and those that only count ranks or name
+ * hosts. */
+#define MAPPING_OPTIONS "map-by ppn perhost ntasks-per-node"
+#define PLACING_OPTIONS                                                                                      \
+    MAPPING_OPTIONS                                                                                          \
+    " n np c ntasks N nodes npernode pernode npersocket rankfile rf H host hosts hostlist f "                \
+    "hostfile machinefile w nodelist exclude"
 
 void trm_launch_hosts_init(trm_launch_hosts *self, const trm_options *options, const trm_mpirun *command)
 {
-    *self = (trm_launch_hosts){
-        .options = options, .command = command, .hostfile_fd = -1, .ranks = options->ranks};
+    *self = (trm_launch_hosts){.options = options, .command = command, .hostfile_fd = -1};
 }
 
 void trm_launch_hosts_close(trm_launch_hosts *self)
@@ -27,23 +37,55 @@ void trm_launch_hosts_close(trm_launch_hosts *self)
     self->hostfile_fd = -1;
     free(self->list);
     self->list = NULL;
+    trm_allocation_close(&self->allocation);
 }
 
-/* Most mpiruns are built without the library that gets the host list from OpenPBS. */
-static const char *hostfile_of_pbs(void)
+static trm_status no_memory(trm_err *err)
 {
-    const char *file = getenv("PBS_JOBID") ? getenv("PBS_NODEFILE") : NULL;
-    return file && access(file, R_OK) == 0 ? file : NULL;
+    return trm_err_set(err, TRM_ENOMEM, "no memory for the hosts");
 }
 
-trm_mpirun_where trm_launch_hosts_where(const trm_launch_hosts *self)
+/* ---- Ranks ------------------------------------------------------------------------------------ */
+
+/* Sets the numbers in `where`. `slots` are those of the remaining hosts and `all_slots` those of all; 0:
+ * unknown. A script in place of mpirun may place the ranks, as an option may. */
+static void place(trm_launch_hosts *self, trm_host_sizes sizes, uint32_t slots, uint32_t all_slots)
 {
     const trm_options *options = self->options;
-    const char *given = options->hosts || options->hostfile ? options->hostfile : hostfile_of_pbs();
-    return (trm_mpirun_where){.ranks = self->ranks,
-                              .hosts = self->list ? self->list : options->hosts,
-                              .hostfile = self->hostfile_fd >= 0 ? self->hostfile : given};
+    const trm_launcher *launcher = self->command->launcher;
+    trm_mpirun_where *where = &self->where;
+    uint32_t wanted = options->ranks;
+    if (trm_launcher_has_option(options, PLACING_OPTIONS) ||
+        (self->command->is_script && !launcher->needs_ranks))
+        sizes.hosts = 0;
+    sizes.has_slots = slots > sizes.hosts;
+    sizes.has_quota = trm_machine_quota() < sysconf(_SC_NPROCESSORS_ONLN);
+    where->hosts_count = sizes.hosts;
+    where->per_host =
+        trm_launcher_has_option(options, MAPPING_OPTIONS) ? 0 : trm_ranks_per_host(options, &sizes);
+    where->ranks = wanted && slots && wanted <= all_slots && wanted > slots ? slots : wanted;
+    if (where->ranks != wanted)
+        trm_warn("starting %u ranks instead of %u: the remaining hosts have no more slots", where->ranks,
+                 wanted);
+    if (!wanted && sizes.hosts && launcher->needs_ranks)
+        where->ranks = where->per_host   ? where->per_host * sizes.hosts
+                       : sizes.has_slots ? slots
+                                         : sizes.hosts;
 }
+
+/* Returns 0 if they cannot be counted. */
+static uint32_t count_cores_here(bool of_machine)
+{
+    trm_topology *topology;
+    trm_err err;
+    if (trm_topology_create(&topology, &err) != TRM_OK)
+        return 0;
+    uint32_t cores = of_machine ? trm_topology_machine_cores(topology) : trm_topology_cores(topology);
+    trm_topology_destroy(topology);
+    return cores;
+}
+
+/* ---- Hosts that do not answer ----------------------------------------------------------------- */
 
 /* Returns the number of unreachable hosts and writes their names to `names`. */
 static uint32_t name_silent(const trm_hosts *hosts, char names[LEFT_OUT_BYTES])
@@ -64,14 +106,30 @@ static uint32_t name_silent(const trm_hosts *hosts, char names[LEFT_OUT_BYTES])
     return count;
 }
 
+/* Returns TRM_AGAIN if no host answers. */
+static trm_status report_silent(const trm_hosts *hosts, bool undisturbed, trm_err *err)
+{
+    char names[LEFT_OUT_BYTES];
+    uint32_t silent = name_silent(hosts, names);
+    if (!undisturbed)
+        return trm_err_set(err, TRM_EINTERRUPTED, "interrupted by a signal");
+    if (silent && silent == hosts->count)
+        return trm_err_set(err, TRM_AGAIN, "no host answers: %s", names);
+    if (silent)
+        trm_warn("%u of %zu hosts do not answer and are left out: %s", silent, hosts->count, names);
+    return TRM_OK;
+}
+
+/* ---- Hosts that the user names ---------------------------------------------------------------- */
+
 /* Writes a hostfile without the unreachable hosts to a memfd, which mpirun can read and which needs no
  * cleanup. */
 static trm_status make_hostfile(trm_launch_hosts *self, const trm_hosts *hosts, trm_err *err)
 {
     size_t len;
-    char *text = trm_hosts_rest_of_file(hosts, self->command->family == TRM_MPI_MPICH, &len);
+    char *text = trm_hosts_rest_of_file(hosts, self->command->launcher->host_format, &len);
     if (!text)
-        return trm_err_set(err, TRM_ENOMEM, "no memory for the hosts");
+        return no_memory(err);
     if (self->hostfile_fd >= 0)
         close(self->hostfile_fd);
     self->hostfile_fd = memfd_create("trireme-hostfile", MFD_CLOEXEC);
@@ -80,70 +138,156 @@ static trm_status make_hostfile(trm_launch_hosts *self, const trm_hosts *hosts, 
     if (!written)
         return trm_err_errno(err, TRM_ELAUNCH, errno, "cannot write the host file");
     snprintf(self->hostfile, sizeof self->hostfile, "/proc/%d/fd/%d", (int)getpid(), self->hostfile_fd);
+    self->where.hostfile = self->hostfile;
     return TRM_OK;
 }
 
-static trm_status leave_out(trm_launch_hosts *self, const trm_hosts *hosts, trm_err *err)
+static uint32_t count_answers(const trm_hosts *hosts)
 {
-    uint32_t wanted = self->options->ranks, all = trm_hosts_slots(hosts, true);
-    uint32_t rest = trm_hosts_slots(hosts, false);
-    trm_status status = TRM_OK;
-    if (hosts->list) {
+    uint32_t count = 0;
+    for (size_t i = 0; i < hosts->count; i++)
+        count += hosts->hosts[i].answers;
+    return count;
+}
+
+/* Without `probes`, a hostfile that mpirun can read is passed on as it is. */
+static trm_status take_named(trm_launch_hosts *self, bool probes, int signal_fd, trm_err *err)
+{
+    trm_hosts hosts;
+    const trm_options *options = self->options;
+    trm_host_format format = self->command->launcher->host_format;
+    bool list_only = options->hosts && format == TRM_HOSTS_NAMES; /* --host selects from the hostfile */
+    trm_status status = trm_hosts_init(&hosts, options->hosts, list_only ? NULL : options->hostfile, err);
+    if (status != TRM_OK)
+        return status;
+    if (probes)
+        status = report_silent(&hosts, trm_hosts_ask(&hosts, options, signal_fd), err);
+    if (status == TRM_OK && hosts.list) {
         free(self->list);
-        self->list = trm_hosts_rest_of_list(hosts);
-        status = self->list ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for the hosts");
+        self->where.hosts = self->list = trm_hosts_rest_of_list(&hosts, format);
+        status = self->list ? TRM_OK : no_memory(err);
     }
-    if (status == TRM_OK && hosts->file)
-        status = make_hostfile(self, hosts, err);
-    self->ranks = wanted && all && rest && wanted <= all && wanted > rest ? rest : wanted;
-    if (status == TRM_OK && self->ranks != wanted)
-        trm_warn("starting %u ranks instead of %u: the remaining hosts have no more slots", self->ranks,
-                 wanted);
+    if (status == TRM_OK && hosts.file) {
+        self->where.hostfile = options->hostfile;
+        if (probes || hosts.converted || format != TRM_HOSTS_AS_GIVEN)
+            status = make_hostfile(self, &hosts, err);
+    }
+    if (status == TRM_OK)
+        place(self, (trm_host_sizes){.hosts = count_answers(&hosts)}, trm_hosts_slots(&hosts, false),
+              trm_hosts_slots(&hosts, true));
+    trm_hosts_close(&hosts);
     return status;
+}
+
+/* ---- Hosts of an allocation ------------------------------------------------------------------- */
+
+static uint32_t count_slots(const trm_allocation *allocation)
+{
+    uint64_t slots = 0;
+    for (uint32_t i = 0; i < allocation->count; i++)
+        slots += allocation->hosts[i].slots;
+    return slots < UINT32_MAX ? (uint32_t)slots : 0;
+}
+
+static void place_in(trm_launch_hosts *self, const trm_allocation *left)
+{
+    trm_host_sizes sizes = {.hosts = left->count};
+    bool needs_cores = left->count && !self->options->ranks;
+    uint32_t here = needs_cores ? count_cores_here(left->system == TRM_BATCH_SLURM) : 0;
+    for (uint32_t i = 0; i < left->count; i++) {
+        uint32_t cores = trm_allocation_cores(left, i, here);
+        sizes.cores_least = !i || cores < sizes.cores_least ? cores : sizes.cores_least;
+        sizes.cores_most = cores > sizes.cores_most ? cores : sizes.cores_most;
+    }
+    place(self, sizes, count_slots(left), count_slots(&self->allocation));
+}
+
+/* `hosts` has the first hosts of the allocation, in its order; any more are kept. */
+static trm_status take_rest_of_slurm(trm_launch_hosts *self, const trm_hosts *hosts, trm_err *err)
+{
+    const trm_allocation *all = &self->allocation;
+    trm_allocation left = {.system = all->system, .hosts = calloc(all->count, sizeof *all->hosts)};
+    if (!left.hosts)
+        return no_memory(err);
+    for (uint32_t i = 0; i < all->count; i++)
+        if (i >= hosts->count || hosts->hosts[i].answers)
+            left.hosts[left.count++] = all->hosts[i]; /* borrows the name */
+    self->has_shrunk |= left.count < all->count;
+    trm_status status = self->has_shrunk ? trm_slurm_hosts_export(&left, err) : TRM_OK;
+    place_in(self, &left);
+    free(left.hosts);
+    return status;
+}
+
+static trm_status take_slurm(trm_launch_hosts *self, bool probes, int signal_fd, trm_err *err)
+{
+    trm_hosts hosts;
+    trm_status status = trm_hosts_init(&hosts, NULL, NULL, err);
+    if (status != TRM_OK)
+        return status;
+    for (uint32_t i = 0; i < self->allocation.count; i++)
+        trm_hosts_add(&hosts, self->allocation.hosts[i].name);
+    if (!probes)
+        trm_slurm_hosts_ask(&hosts);
+    status = report_silent(&hosts, !probes || trm_slurm_hosts_probe(&hosts, self->options, signal_fd), err);
+    if (status == TRM_OK)
+        status = take_rest_of_slurm(self, &hosts, err);
+    trm_hosts_close(&hosts);
+    return status;
+}
+
+/* Most mpiruns are built without the library that gets the host list from OpenPBS. PALS would take a host
+ * that has several slots for several hosts. */
+static trm_status take_nodefile(trm_launch_hosts *self, trm_err *err)
+{
+    trm_hosts hosts;
+    const char *file = getenv("PBS_JOBID") ? getenv("PBS_NODEFILE") : NULL;
+    self->where.hostfile = file && access(file, R_OK) == 0 ? file : NULL;
+    if (!self->where.hostfile || self->command->launcher->host_format != TRM_HOSTS_NAMES ||
+        count_slots(&self->allocation) == self->allocation.count)
+        return TRM_OK;
+    trm_status status = trm_hosts_init(&hosts, NULL, file, err);
+    if (status != TRM_OK)
+        return status;
+    status = make_hostfile(self, &hosts, err);
+    trm_hosts_close(&hosts);
+    return status;
+}
+
+/* ---- The choice ------------------------------------------------------------------------------- */
+
+static trm_status take(trm_launch_hosts *self, bool probes, int signal_fd, trm_err *err)
+{
+    if (self->options->hosts || self->options->hostfile)
+        return take_named(self, probes, signal_fd, err);
+    if (self->allocation.system == TRM_BATCH_SLURM && self->allocation.count > 1)
+        return take_slurm(self, probes, signal_fd, err);
+    if (trm_mpirun_wants_one_host(self->options)) { /* it has too many processors for one rank */
+        uint32_t cores = count_cores_here(false);
+        place(self, (trm_host_sizes){.hosts = 1, .cores_least = cores, .cores_most = cores}, 0, 0);
+        return TRM_OK;
+    }
+    place_in(self, &self->allocation);
+    return take_nodefile(self, err);
+}
+
+/* Reports an unreadable hostfile more clearly than mpirun does. Hydra waits forever for an unreachable host,
+ * so named hosts are probed for it. Under Slurm it does not use ssh, which may be forbidden there. */
+trm_status trm_launch_hosts_check(trm_launch_hosts *self, int signal_fd, trm_err *err)
+{
+    const trm_options *options = self->options;
+    trm_launcher_kind kind = self->command->launcher->kind;
+    bool named = options->hosts || options->hostfile;
+    if (kind == TRM_LAUNCHER_LOCAL)
+        return TRM_OK;
+    if (!named)
+        trm_allocation_read(&self->allocation);
+    bool probes = named && kind == TRM_LAUNCHER_HYDRA && trm_allocation_system() != TRM_BATCH_SLURM;
+    trm_status status = take(self, probes, signal_fd, err);
+    return status == TRM_AGAIN ? TRM_ELAUNCH : status;
 }
 
 trm_status trm_launch_hosts_choose(trm_launch_hosts *self, int signal_fd, trm_err *err)
 {
-    trm_hosts hosts;
-    const trm_options *options = self->options;
-    if (!options->hosts && !options->hostfile)
-        return TRM_OK;
-    trm_status status = trm_hosts_init(&hosts, options->hosts, options->hostfile, err);
-    if (status != TRM_OK)
-        return status;
-    char names[LEFT_OUT_BYTES];
-    bool asked = trm_hosts_ask(&hosts, options, signal_fd);
-    uint32_t silent = name_silent(&hosts, names);
-    if (!asked)
-        status = trm_err_set(err, TRM_EINTERRUPTED, "interrupted by a signal");
-    else if (silent && silent == hosts.count)
-        status = trm_err_set(err, TRM_AGAIN, "no host answers: %s", names);
-    else {
-        if (silent)
-            trm_warn("%u of %zu hosts do not answer and are left out: %s", silent, hosts.count, names);
-        status = leave_out(self, &hosts, err);
-    }
-    trm_hosts_close(&hosts);
-    return status;
-}
-
-/* Reports an unreadable hostfile more clearly than mpirun does. Hydra waits forever for an unreachable host
- * and has its own file format, so it gets a filtered list and file. Under Slurm hydra does not use ssh, which
- * may be forbidden there, so hosts are not probed. */
-trm_status trm_launch_hosts_check(trm_launch_hosts *self, int signal_fd, trm_err *err)
-{
-    trm_hosts hosts;
-    const trm_options *options = self->options;
-    bool hydra = self->command->family == TRM_MPI_MPICH;
-    if (hydra && !getenv("SLURM_JOB_ID")) {
-        trm_status chosen = trm_launch_hosts_choose(self, signal_fd, err);
-        return chosen == TRM_AGAIN ? TRM_ELAUNCH : chosen;
-    }
-    trm_status status = trm_hosts_init(&hosts, options->hosts, options->hostfile, err);
-    if (status != TRM_OK)
-        return status;
-    if ((hydra && hosts.file) || hosts.converted)
-        status = make_hostfile(self, &hosts, err);
-    trm_hosts_close(&hosts);
-    return status;
+    return self->command->launcher->kind == TRM_LAUNCHER_LOCAL ? TRM_OK : take(self, true, signal_fd, err);
 }

@@ -7,8 +7,7 @@
 #include "runtime/os/environment.h"
 #include "runtime/os/fs.h"
 #include "runtime/os/machine.h"
-#include "runtime/mpi/transport.h"
-#include "runtime/os/variables.h"
+#include "runtime/os/topology.h"
 #include "launcher/find_mpirun.h"
 #include "jobs/protocol/launched.h"
 #include "runtime/os/descriptors.h"
@@ -28,7 +27,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define ARGUMENTS_MAX 64u /* for mpirun, excluding the user's options, variables and the command */
 #define GROUP_LOOK_MS 50
 
 /* ---- Environment --------------------------------------------------------------------------------- */
@@ -48,118 +46,6 @@ static void leave_cores(void)
 {
     setenv("I_MPI_PIN", "0", 0);           /* Intel MPI */
     setenv("MV2_ENABLE_AFFINITY", "0", 0); /* MVAPICH */
-}
-
-/* ---- Arguments ------------------------------------------------------------------------------ */
-
-typedef struct arguments {
-    char **items;
-    size_t count;
-    char *names; /* room for the names of all variables */
-} arguments;
-
-static void put(arguments *args, const char *text)
-{
-    args->items[args->count++] = (char *)(uintptr_t)text;
-}
-
-static void put_pair(arguments *args, const char *name, const char *value)
-{
-    put(args, name);
-    put(args, value);
-}
-
-/* Open MPI forwards only the variables that are named. The executors get the user's environment in packed
- * form, but the loader needs its variables when a rank starts. The user's own program may read any variable
- * then, as the constructors of OpenMP and BLAS libraries do. */
-static bool is_forwarded(const trm_options *options, const char *variable)
-{
-    return trm_variable_is_internal(variable) || trm_variable_is(variable, TRM_KERNEL_DIR_VARIABLE) ||
-           trm_variable_is(variable, "LD_LIBRARY_PATH") || trm_variable_is(variable, "LD_PRELOAD") ||
-           (options->spec.own_program && trm_variable_suits_ranks(variable));
-}
-
-/* Gives names only: a value would show in `ps`. */
-static void put_variables(arguments *args, const trm_options *options)
-{
-    char *name = args->names;
-    for (char **at = environ; at && *at; at++) {
-        if (!is_forwarded(options, *at))
-            continue;
-        size_t len = strcspn(*at, "=");
-        put_pair(args, "-x", memcpy(name, *at, len));
-        name += len + 1;
-    }
-}
-
-static void compose_open(arguments *args, const trm_options *options, const trm_mpirun_where *where)
-{
-    trm_mpi_version mpi;
-    trm_mpi_version_of_library(&mpi);
-    /* Without ULFM, Open MPI 5 terminates all ranks when a connection to another host breaks. PMIx reports
-     * the dead ranks. */
-    if (mpi.by_prrte && trm_transport_mpi_has_ulfm())
-        put_pair(args, "--with-ft", "ulfm");
-    else
-        put(args, "--enable-recovery");
-    put(args, "--oversubscribe");
-    put_pair(args, "--bind-to", "none"); /* the ranks divide the available cores themselves */
-    if (where->hosts)
-        put_pair(args, "--host", where->hosts);
-    if (where->hostfile)
-        put_pair(args, "--hostfile", where->hostfile);
-    put_variables(args, options);
-}
-
-/* By default hydra does not bind ranks, allows oversubscription and forwards the environment. */
-static void compose_hydra(arguments *args, const trm_mpirun_where *where)
-{
-    put(args, "-disable-auto-cleanup");
-    if (where->hosts)
-        put_pair(args, "-hosts", where->hosts);
-    if (where->hostfile)
-        put_pair(args, "-f", where->hostfile);
-}
-
-/* Each rank runs at least one executor, so one rank per core would limit every executor to one core and its
- * memory, and would exceed a CPU quota. */
-static bool wants_whole_hosts(const trm_options *options)
-{
-    for (unsigned i = 0; i < options->mpirun_options_count; i++)
-        if (strstr(options->mpirun_options[i], "-map-by"))
-            return false;
-    return !options->ranks &&
-           (options->whole_hosts || options->spec.gpus || options->spec.executor_cores > 1 ||
-            options->spec.command_bytes || trm_machine_quota() < sysconf(_SC_NPROCESSORS_ONLN));
-}
-
-static void compose_mpirun(arguments *args, const trm_mpirun *self, const trm_mpirun_where *where,
-                           const char *ranks)
-{
-    const trm_options *options = self->options;
-    put(args, self->path);
-    if (self->family == TRM_MPI_OPEN)
-        compose_open(args, options, where);
-    else if (self->family == TRM_MPI_MPICH)
-        compose_hydra(args, where);
-    if (self->family == TRM_MPI_OPEN && wants_whole_hosts(options))
-        put_pair(args, "--map-by", "ppr:1:node");
-    else if (where->ranks)
-        put_pair(args, "-np", ranks);
-    for (unsigned i = 0; i < options->mpirun_options_count; i++)
-        put(args, options->mpirun_options[i]);
-}
-
-static void compose(arguments *args, const trm_mpirun *self, const trm_mpirun_where *where, const char *ranks)
-{
-    if (!self->local)
-        compose_mpirun(args, self, where, ranks);
-    put(args, self->program);
-    if (!self->options->spec.own_program)
-        put(args, "run");
-    for (int i = 1; i < self->argc; i++)
-        put(args, self->argv[i]);
-    args->items[args->count] = NULL;
 }
 
 /* ---- Starting --------------------------------------------------------------------------------- */
@@ -195,7 +81,7 @@ static _Noreturn void be_guard(const trm_mpirun *self, const trm_mpirun_process 
     trm_descriptors_keep_only(kept, 3);
     trm_child_await_parent(lifeline_fd, 0);
     setpgid(0, 0);
-    kill(-process->pid, self->end_signal);
+    kill(-process->pid, self->launcher->end_signal);
     if (!group_ends(process))
         kill(-process->pid, SIGKILL);
     trm_mpirun_remove_files(self, process->pid);
@@ -203,7 +89,8 @@ static _Noreturn void be_guard(const trm_mpirun *self, const trm_mpirun_process 
 }
 
 /* Waits for a byte on `lifeline`, which says that the guard exists. */
-static _Noreturn void be_mpirun(char **args, const int lifeline[2], int out_fd, int err_fd)
+static _Noreturn void be_mpirun(const trm_mpirun *self, const trm_mpirun_where *where, char **args,
+                                const int lifeline[2], int out_fd, int err_fd)
 {
     sigset_t none;
     char byte;
@@ -216,6 +103,10 @@ static _Noreturn void be_mpirun(char **args, const int lifeline[2], int out_fd, 
     trm_machine_raise_files(); /* mpirun has pipes to every rank and hangs on a low limit */
     trm_launched_forget();
     leave_cores();
+    if (self->launcher->prepare)
+        self->launcher->prepare(self->options, where);
+    if (self->launcher->stop_signal != SIGUSR2) /* LSF sends it to all processes, and hydra would die of it */
+        signal(SIGUSR2, SIG_IGN);
     int null = open("/dev/null", O_RDONLY);
     if (null >= 0 && dup2(null, STDIN_FILENO) >= 0 && dup2(out_fd, STDOUT_FILENO) >= 0 &&
         dup2(err_fd, STDERR_FILENO) >= 0)
@@ -233,13 +124,13 @@ static void end_child(pid_t pid)
 }
 
 /* Returns false with errno set. */
-static bool fork_both(const trm_mpirun *self, char **args, trm_mpirun_process *process, const int lifeline[2],
-                      int out_fd, int err_fd)
+static bool fork_both(const trm_mpirun *self, const trm_mpirun_where *where, char **args,
+                      trm_mpirun_process *process, const int lifeline[2], int out_fd, int err_fd)
 {
     fflush(NULL);
     process->pid = fork();
     if (process->pid == 0)
-        be_mpirun(args, lifeline, out_fd, err_fd);
+        be_mpirun(self, where, args, lifeline, out_fd, err_fd);
     if (process->pid < 0 || setpgid(process->pid, process->pid))
         return false;
     process->guard = fork();
@@ -248,12 +139,13 @@ static bool fork_both(const trm_mpirun *self, char **args, trm_mpirun_process *p
     return process->guard > 0 && !setpgid(process->guard, process->pid) && write(lifeline[1], "", 1) == 1;
 }
 
-static trm_status start(const trm_mpirun *self, char **args, trm_mpirun_process *out, trm_err *err)
+static trm_status start(const trm_mpirun *self, const trm_mpirun_where *where, char **args,
+                        trm_mpirun_process *out, trm_err *err)
 {
     int output[2] = {-1, -1}, errors[2] = {-1, -1}, lifeline[2] = {-1, -1};
     bool piped = !pipe2(output, O_CLOEXEC) && !pipe2(errors, O_CLOEXEC) && !pipe2(lifeline, O_CLOEXEC);
     trm_mpirun_process process = {.out_fd = output[0], .err_fd = errors[0], .lifeline_fd = lifeline[1]};
-    bool started = piped && fork_both(self, args, &process, lifeline, output[1], errors[1]);
+    bool started = piped && fork_both(self, where, args, &process, lifeline, output[1], errors[1]);
     int error = errno;
     close(output[1]);
     close(errors[1]);
@@ -295,7 +187,7 @@ static trm_status find_program(char out[PATH_MAX], trm_err *err)
     return TRM_OK;
 }
 
-bool trm_mpirun_is_local(const trm_options *options)
+bool trm_mpirun_wants_one_host(const trm_options *options)
 {
     /* An allocation of a batch system, or a setting from which an mpirun takes hosts. */
     static const char *const variables[] = {"SLURM_JOB_ID",
@@ -311,16 +203,17 @@ bool trm_mpirun_is_local(const trm_options *options)
         if (getenv(variables[i]))
             return false;
     return !options->ranks && !options->hosts && !options->hostfile && !options->mpirun &&
-           !options->mpirun_options_count && options->spec.voters <= 1 && options->spec.replicas <= 1 &&
-           sysconf(_SC_NPROCESSORS_ONLN) <= TRM_EXECUTORS_MAX;
+           !options->mpirun_options_count && options->spec.voters <= 1 && options->spec.replicas <= 1;
+}
+
+bool trm_mpirun_is_local(const trm_options *options)
+{
+    return trm_mpirun_wants_one_host(options) && sysconf(_SC_NPROCESSORS_ONLN) <= TRM_EXECUTORS_MAX;
 }
 
 static trm_status init_local(trm_mpirun *self, trm_err *err)
 {
-    self->name = "the rank";
-    self->family = TRM_MPI_UNKNOWN;
-    self->stop_signal = SIGTERM;
-    self->end_signal = SIGKILL;
+    self->launcher = &trm_launchers[TRM_LAUNCHER_LOCAL];
     if (setenv(TRM_LOCAL_VARIABLE, "1", 1))
         return trm_err_set(err, TRM_ENOMEM, "no memory for the environment");
     return find_program(self->path, err);
@@ -329,35 +222,36 @@ static trm_status init_local(trm_mpirun *self, trm_err *err)
 static trm_status init_mpirun(trm_mpirun *self, trm_err *err)
 {
     const trm_options *options = self->options;
-    self->name = "mpirun";
+    trm_launcher_kind kind;
     unsetenv(TRM_LOCAL_VARIABLE);
     for (int i = 1; i < self->argc; i++)
         if (strcmp(self->argv[i], ":") == 0)
             return trm_err_set(err, TRM_EUSAGE,
                                "mpirun treats ':' as the end of a command: write --OPTION=: or ./:");
-    trm_status status = trm_find_mpirun(options->mpirun, self->path, &self->family, err);
-    if (status == TRM_OK && self->family == TRM_MPI_OPEN)
-        status = check_root(err);
-    if (status == TRM_OK && self->family == TRM_MPI_UNKNOWN && (options->hosts || options->hostfile))
-        status = trm_err_set(err, TRM_ELAUNCH,
-                             "%s belongs to an unknown MPI, so Trireme cannot pass hosts to it; give them "
-                             "with --mpirun-option",
-                             self->path);
+    trm_status status = trm_find_mpirun(options->mpirun, self->path, &kind, err);
     if (status != TRM_OK)
         return status;
-    bool open = self->family == TRM_MPI_OPEN;
-    self->stop_signal = open ? SIGUSR1 : SIGTERM; /* hydra forwards SIGTERM; Open MPI's mpirun exits on it */
-    self->end_signal = open ? SIGTERM : SIGKILL;
-    return TRM_OK;
+    self->launcher = &trm_launchers[kind];
+    self->is_script = options->mpirun && trm_is_script(self->path);
+    if (kind == TRM_LAUNCHER_UNKNOWN && (options->hosts || options->hostfile))
+        return trm_err_set(err, TRM_ELAUNCH,
+                           "%s belongs to an unknown MPI, so Trireme cannot pass hosts to it; give them "
+                           "with --mpirun-option",
+                           self->path);
+    return kind == TRM_LAUNCHER_OPEN ? check_root(err) : TRM_OK;
 }
 
 trm_status trm_mpirun_init(trm_mpirun *self, const trm_options *options, int argc, char **argv, trm_err *err)
 {
+    trm_mpi_version mpi;
+    trm_mpi_version_of_library(&mpi);
+    self->family = mpi.family;
     self->options = options;
     self->argc = argc;
     self->argv = argv;
-    self->local = trm_mpirun_is_local(options);
-    trm_status status = self->local ? init_local(self, err) : init_mpirun(self, err);
+    self->is_script = false;
+    unsetenv(TRM_UNBOUND_VARIABLE);
+    trm_status status = trm_mpirun_is_local(options) ? init_local(self, err) : init_mpirun(self, err);
     if (status == TRM_OK)
         status = trm_environment_pack(err);
     return status == TRM_OK ? find_program(self->program, err) : status;
@@ -366,22 +260,12 @@ trm_status trm_mpirun_init(trm_mpirun *self, const trm_options *options, int arg
 trm_status trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *where, trm_mpirun_process *out,
                             trm_err *err)
 {
-    char ranks[16];
-    size_t room = ARGUMENTS_MAX + self->options->mpirun_options_count + (size_t)self->argc + 1;
-    size_t names_bytes = 1;
-    for (char **at = environ; at && *at; at++, room += 2)
-        names_bytes += strcspn(*at, "=") + 1;
-    arguments args = {.items = calloc(room, sizeof *args.items), .names = calloc(1, names_bytes)};
-    trm_status status;
-    snprintf(ranks, sizeof ranks, "%u", where->ranks);
-    if (args.items && args.names) {
-        compose(&args, self, where, ranks);
-        status = start(self, args.items, out, err);
-    } else {
-        status = trm_err_set(err, TRM_ENOMEM, "no memory for the arguments of mpirun");
-    }
-    free(args.items);
-    free(args.names);
+    char **args = trm_launcher_arguments(self->launcher, self->path, self->options, where, self->program,
+                                         self->argc, self->argv);
+    if (!args)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the arguments of mpirun");
+    trm_status status = start(self, where, args, out, err);
+    free(args);
     return status;
 }
 
@@ -409,7 +293,7 @@ void trm_mpirun_remove_files(const trm_mpirun *self, pid_t pid)
         dir = getenv(variables[i]);
     unsigned user = (unsigned)geteuid();
     dir = dir ? dir : "/tmp";
-    if (self->family != TRM_MPI_OPEN)
+    if (self->launcher->kind != TRM_LAUNCHER_OPEN)
         return;
     escape(dir, escaped);
     snprintf(pattern, sizeof pattern, "%s/ompi.*.%u/pid.%d", escaped, user, (int)pid);
@@ -426,15 +310,4 @@ void trm_mpirun_remove_files(const trm_mpirun *self, pid_t pid)
             rmdir(parent); /* succeeds only if it is now empty */
     }
     globfree(&found);
-}
-
-/* In recovery mode Open MPI's mpirun exits with 0 up to version 4, and with a rank's status from 5 on. Hydra
- * combines all statuses, and dies of SIGPIPE when it reports exits to a host whose own ranks have already
- * exited. */
-bool trm_mpirun_failed(const trm_mpirun *self, int wait_status, int result)
-{
-    int status = WEXITSTATUS(wait_status);
-    if (!WIFEXITED(wait_status))
-        return self->family != TRM_MPI_MPICH || WTERMSIG(wait_status) != SIGPIPE;
-    return self->family == TRM_MPI_OPEN && status != 0 && status != result;
 }

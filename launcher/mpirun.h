@@ -1,6 +1,5 @@
-/* Builds the arguments for this MPI's mpirun, and starts it.
+/* Starts mpirun, or the program that does its work here (launchers.h).
  *
- * mpirun runs in recovery mode, so that ranks can die individually, and leaves core binding to the ranks.
  * It leads its own process group, so a terminal's SIGINT does not reach it.
  *
  * A job that needs only this host is *local*: its only rank takes the place of mpirun, which saves most of
@@ -11,7 +10,7 @@
 #ifndef TRM_LAUNCHER_MPIRUN_H
 #define TRM_LAUNCHER_MPIRUN_H
 
-#include "jobs/protocol/launch_options.h"
+#include "launcher/launchers.h"
 #include "runtime/mpi/mpi_version.h"
 
 #include <limits.h>
@@ -24,21 +23,15 @@ typedef struct trm_mpirun {
     int argc; /* each rank's command: its name, then its arguments */
     char **argv;
     char path[PATH_MAX], program[PATH_MAX];
-    bool local;
-    const char *name;      /* for messages: "mpirun" or "the rank" */
-    trm_mpi_family family; /* determines the option syntax */
-    int stop_signal;       /* forwarded to the ranks, which stop the job cleanly */
-    int end_signal;        /* terminates mpirun and all ranks */
+    const trm_launcher *launcher;
+    trm_mpi_family family; /* of this program's MPI */
+    bool is_script;        /* --mpirun names a script */
 } trm_mpirun;
 
 /* Whether neither the command nor its environment asks for ranks or hosts. */
+bool trm_mpirun_wants_one_host(const trm_options *options);
+/* The same, and one rank can use all of this host. */
 bool trm_mpirun_is_local(const trm_options *options);
-
-/* The rank placement for one launch; initially taken from the options. */
-typedef struct trm_mpirun_where {
-    uint32_t ranks;               /* 0: mpirun decides */
-    const char *hosts, *hostfile; /* NULL: not given; the file is in this mpirun's format */
-} trm_mpirun_where;
 
 typedef struct trm_mpirun_process {
     pid_t pid;          /* also the ID of its process group */
@@ -60,10 +53,6 @@ void trm_mpirun_end_guard(trm_mpirun_process *process);
 
 /* Removes the temporary directory left by a killed mpirun with this `pid`. */
 void trm_mpirun_remove_files(const trm_mpirun *self, pid_t pid);
-
-/* Whether mpirun itself failed, judging by its wait() status. Some mpiruns just pass on the ranks' exit
- * status, which does not count. `result` is the job's exit code. */
-bool trm_mpirun_failed(const trm_mpirun *self, int wait_status, int result);
 
 #define TRM_MPIRUN_UNSTARTED 127 /* exit status if mpirun could not be executed */
 

@@ -77,11 +77,49 @@ static bool is_mpichs_noise(const trm_relay *self, const char *line)
     return self->mpi_runs && (is_hydras(line) || is_of_finalize(line));
 }
 
+static bool has_any(const char *line, const char *const *marks)
+{
+    for (; *marks; marks++)
+        if (strstr(line, *marks))
+            return true;
+    return false;
+}
+
+/* Slurm's reports of ranks that have ended. Those that give a cause stay: memory, a time limit, a host. Its
+ * daemon begins a line with its name or, in newer versions, with the time. */
+static bool is_of_slurm_step(const char *line)
+{
+    static const char *const of_srun[] = {": Exited with exit code ", ": Killed\n",
+                                          ": Terminated\n",           "Job step aborted",
+                                          "Force Terminated",         "forcing job termination",
+                                          "Terminating StepId",       NULL};
+    if (strncmp(line, "srun: ", 6) == 0)
+        return has_any(line, of_srun);
+    if (strncmp(line, "slurmstepd", 10) != 0 && strncmp(line, "[20", 3) != 0)
+        return false;
+    bool has_cause = strstr(line, " DUE TO ") && !strstr(line, " DUE TO TASK FAILURE");
+    return strstr(line, " mpi/pmix") || (strstr(line, "error: *** STEP ") && !has_cause);
+}
+
+/* "HOST: rank 3 exited with code 4" and "HOST: rank 3 died from signal 9". */
+static bool is_of_pals(const char *line)
+{
+    const char *rank = line + strcspn(line, ": ");
+    if (strncmp(rank, ": rank ", 7) != 0)
+        return false;
+    const char *end = rank + 7 + strspn(rank + 7, "0123456789");
+    return strncmp(end, " exited with code ", 18) == 0 || strncmp(end, " died from signal ", 18) == 0;
+}
+
 static bool is_noise(const trm_relay *self, const char *line)
 {
     if (strncmp(line, "mpirun", 6) == 0 && strstr(line, ": Forwarding signal "))
         return true;
     if (strncmp(line, "[warn] Epoll ", 13) == 0) /* libevent, about the socket to a dead rank */
+        return true;
+    if (strcmp(line, "srun: cluster configuration lacks support for cpu binding\n") == 0)
+        return true; /* none was wanted */
+    if (self->mpi_runs && (is_of_slurm_step(line) || is_of_pals(line)))
         return true;
     if (is_mpichs_noise(self, line) || trm_network_is_noise(line, self->mpi_runs))
         return true;

@@ -3,6 +3,7 @@
 libtrm_la_SOURCES += rank/control.c rank/control.h
 libtrm_la_SOURCES += rank/coordinator.c rank/coordinator.h
 libtrm_la_SOURCES += rank/drain.c rank/drain.h
+libtrm_la_SOURCES += rank/idle_cores.c rank/idle_cores.h
 libtrm_la_SOURCES += rank/leader.c rank/leader.h
 libtrm_la_SOURCES += rank/leader_files.c rank/leader_files.h
 libtrm_la_SOURCES += rank/leaderless.c rank/leaderless.h

@@ -21,6 +21,7 @@ typedef struct trm_platform {
     size_t snapshot_bytes;           /* as in replog_raft.h */
     const uint64_t *longest_turn_ns; /* longest control loop iteration; NULL: not measured */
     uint32_t coordinator;            /* the rank that prepares this launch; the same on all ranks */
+    uint64_t cores_given;            /* for the coordinator: as in idle_cores.h; 0: unknown */
     /* Asks for another launch, with `rank` as its coordinator; NULL: there will be none. */
     void (*hand_over)(void *context, uint32_t rank);
     void *context;

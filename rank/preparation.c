@@ -2,6 +2,7 @@
 
 #include "rank/preparation.h"
 
+#include "rank/idle_cores.h"
 #include "jobs/model/kernel_identity.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/epochs.h"
@@ -55,6 +56,8 @@ static trm_status submit(trm_preparation *self, trm_err *err)
     trm_status status = trm_submission_init(&self->submission, self->spec, &registry->metadata, executors,
                                             registry->executor_memory_bytes, err);
     self->submitted = status == TRM_OK;
+    if (self->submitted)
+        trm_idle_cores_warn(self->spec, registry->executors, self->platform->cores_given);
     return status;
 }
 

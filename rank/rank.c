@@ -9,6 +9,7 @@
 #include "runtime/mpi/pmix_deaths.h"
 #include "runtime/mpi/transport.h"
 #include "rank/control.h"
+#include "rank/idle_cores.h"
 #include "jobs/protocol/launched.h"
 #include "runtime/mpi/mpi_version.h"
 #include "rank/neighbours.h"
@@ -59,6 +60,7 @@ static void catch_signals(bool under_hydra)
     struct sigaction action = {.sa_handler = on_signal};
     sigaction(SIGTERM, &action, NULL);
     sigaction(SIGINT, &action, NULL);
+    sigaction(SIGUSR2, &action, NULL); /* LSF's warning, and the signal that srun forwards */
     if (!under_hydra)
         sigaction(SIGUSR1, &action, NULL);
     signal(SIGPIPE, SIG_IGN);
@@ -217,7 +219,7 @@ static trm_status check_ranks(const trm_options *options, const trm_transport *t
         return trm_err_set(
             err, TRM_ELAUNCH,
             "srun has started %u processes that are not connected by MPI: use srun --mpi=%s for %s", started,
-            trm_mpi_srun_plugin(mpi.family), mpi.name);
+            trm_mpi_srun_plugin(&mpi), mpi.name);
     }
     if (started > 1 && transport->ranks == 1)
         return trm_err_set(
@@ -274,6 +276,8 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
     }
     if (status == TRM_OK) {
         self->platform.coordinator = trm_launch_coordinator(self->platform.transport->ranks);
+        if (pool && !local && self->platform.coordinator == self->platform.transport->rank)
+            self->platform.cores_given = trm_cores_given(trm_pool_topology(pool));
         self->platform.hand_over = trm_launch_may_follow() ? hand_over : NULL;
         name_rank(self->spec, self->platform.transport->rank);
         if (!local)
@@ -338,7 +342,7 @@ int trm_rank_run(const trm_options *options)
     if (self.under_hydra)
         signal(SIGUSR1, SIG_IGN);
     trm_status status = trm_rank_take_environment(options, &err);
-    if (status == TRM_OK && self.under_hydra && trm_launch_token())
+    if (status == TRM_OK && self.under_hydra && trm_launch_token() && getenv("MPI_LOCALRANKID"))
         trm_rank_become_child();
     if (status == TRM_OK)
         status = begin(&self, options, &err);

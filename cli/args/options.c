@@ -436,7 +436,8 @@ static trm_status read_farm(void *target, const trm_option *option, const char *
 
 static const trm_option options[] = {
     {'n', "ranks", "N", read_ranks, IN(ranks), 1, TRM_RANKS_MAX,
-     "Number of ranks to start [one per core, or the batch allocation]."},
+     "Number of ranks to start [one on this host; the slots of the hosts; in an allocation of whole hosts, "
+     "one per host, or one per 16 cores if the job shuffles]."},
     {'o', "output", "DIR", read_output, SPEC(output_dir), 0, 0,
      "The output directory (required). - writes the result to standard output when the job is done. An "
      "existing directory must be empty, or hold a result or an unfinished run of the same job; see "
@@ -499,7 +500,7 @@ static const trm_option options[] = {
      "Number of processes that run kernels, per rank [one per core]."},
     {0, "cores", "N", trm_option_u32, SPEC(executor_cores), 1, TRM_EXECUTORS_MAX,
      "Cores per executor, for multithreaded kernels and commands [1]. Cannot be combined with --executors. "
-     "Without -n, Open MPI then starts one rank per host."},
+     "Without -n, each host then has one rank."},
     {0, "gpus", "N", trm_option_u32, SPEC(gpus), 1, TRM_GPUS_MAX,
      "GPUs per executor, from those that its host has for the job. A host runs as many executors as it has "
      "GPUs for."},
@@ -540,8 +541,8 @@ static const trm_option options[] = {
     {0, "host", "LIST", read_text, IN(hosts), 0, 0, "Hosts, in mpirun's syntax: a:2,b:2."},
     {0, "hostfile", "FILE", read_path, IN(hostfile), 0, 0, "A host file, in mpirun's syntax."},
     {0, "relaunch", "N", trm_option_u32, IN(relaunches), 0, TRM_RELAUNCHES_MAX,
-     "How many times to relaunch mpirun if it is lost [2]. A relaunch omits unreachable hosts from --host "
-     "and --hostfile."},
+     "How many times to relaunch mpirun if it is lost [2]. A relaunch omits unreachable hosts from --host, "
+     "--hostfile and a Slurm allocation."},
     {0, "start-timeout", "TIME", read_duration, IN(start_timeout_ms), 100, 24 * HOUR_MS,
      "Time limit for starting the ranks, and again for initialising MPI [5m]. After that Trireme terminates "
      "mpirun and exits with status 5."},
@@ -553,7 +554,8 @@ static const trm_option options[] = {
      "of a rank on it. fast leaves the choice to MPI; a death may then cost a relaunch. tcp tolerates "
      "failures best, and overrides the site's settings."},
     {0, "mpirun", "PROGRAM", read_text, IN(mpirun), 0, 0,
-     "The program that starts the ranks [the mpirun of the MPI that Trireme was built with]."},
+     "The program that starts the ranks [the mpirun of the MPI that Trireme was built with; else the mpiexec "
+     "of PALS, or srun]."},
     {0, "mpirun-option", "ARG", read_mpirun_option, 0, 0, 0,
      "One more argument for mpirun; may be repeated."},
     {0, "metrics", "FILE", read_path, IN(metrics), 0, 0,

@@ -7,6 +7,8 @@
 #include "runtime/base/diag.h"
 #include "runtime/os/file_calls.h"
 #include "cli/run/crash.h"
+#include "cli/run/shuffles.h"
+#include "runtime/os/allocation.h"
 #include "runtime/mpi/transport.h"
 #include "launcher/deadline.h"
 #include "cli/args/help.h"
@@ -73,7 +75,7 @@ static trm_status check_copies(trm_launched launched, trm_err *err)
     return trm_err_set(err, TRM_ELAUNCH,
                        "srun has started %u copies of this command instead of one MPI job: add --mpi=%s (for "
                        "%s), or run the command once, without srun",
-                       trm_launched_count(), trm_mpi_srun_plugin(mpi.family), mpi.name);
+                       trm_launched_count(), trm_mpi_srun_plugin(&mpi), mpi.name);
 }
 
 /* Pipes need our launcher, because mpirun owns the ranks' standard input and output. */
@@ -104,13 +106,17 @@ static int be_rank(trm_options *options)
     options->spec.overwrite &= !trm_launch_keeps_output();
     trm_deadline_take(options, trm_clock_wall_ms(), trm_clock_now_ns());
     if (trm_launched_by_srun() && trm_launched_count() > 1 && trm_launched_number() == 0 &&
-        !options->spec.quiet)
-        trm_info("srun ends the job when a rank dies; use `trireme run` without srun to survive that");
+        !trm_launch_token() && !options->spec.quiet)
+        trm_info(
+            "srun ends the job when a rank dies; use `trireme run` without srun in front to survive that");
     return trm_rank_run(options);
 }
 
-static int be_launcher(const trm_options *options, int argc, char **argv)
+static int be_launcher(trm_options *options, int argc, char **argv)
 {
+    /* Only an allocation tells the cores of several hosts. */
+    if (!options->ranks && trm_allocation_system() != TRM_BATCH_NONE)
+        options->shuffles = trm_job_shuffles(&options->spec);
     trm_watchdog_start(trm_spec_io_timeout_ms(&options->spec), TRM_EXIT_LAUNCH, TRM_EXIT_INTERRUPTED,
                        STDERR_FILENO, TRM_IO_TIMEOUT_HINT);
     int code = trm_launch(options, argc, argv);

@@ -78,6 +78,11 @@ bool trm_launched_by_srun(void)
     return find_launcher() == SRUN;
 }
 
+bool trm_launched_all_get_usr2(void)
+{
+    return getenv("LSB_JOBID") || (trm_launch_token() && trm_launched_by_srun());
+}
+
 /* ---- In a step of srun ----------------------------------------------------------------------------------
  * A step is ranks, or a shell, or a script, and all that these start inherits its environment: also the steps
  * inside it, and what sbatch submits from there. */
@@ -170,6 +175,10 @@ void trm_launched_forget(void)
 {
     trm_machine_forget(is_of_rank);
     setenv("SLURM_OVERLAP", "1", 0);
+    if (!getenv("SLURM_JOB_ID"))
+        return;
+    setenv("SLURM_NO_KILL", "set", 0);   /* srun refuses "1" */
+    setenv("SLURM_CPU_BIND", "none", 1); /* in a step it holds that step's masks */
 }
 
 void trm_launched_forget_job(void)

@@ -62,10 +62,14 @@ trm_launched trm_launched_as(unsigned wanted);
 unsigned trm_launched_number(void);
 /* The number of processes that the launcher started, or 0 if unknown. */
 unsigned trm_launched_count(void);
-/* Whether srun itself started the ranks. It ends all of them when one dies. */
+/* Whether srun itself started the ranks. It may end all of them when one dies. */
 bool trm_launched_by_srun(void);
+/* Whether SIGUSR2, which stops the job, reaches all processes and not only the ranks: under LSF, and under an
+ * srun that `trireme run` has started. */
+bool trm_launched_all_get_usr2(void);
 /* Unsets the environment variables that mark a process as a rank, and lets mpirun's Slurm steps share the
- * allocation with the calling shell. Call it in the process that execs mpirun. */
+ * allocation with the calling shell, use all of its CPUs and outlive a host. Call it in the process that
+ * execs mpirun. */
 void trm_launched_forget(void);
 /* Unsets the environment variables of the rank and of its Slurm job. Call it in the process that execs
  * sbatch, which passes its whole environment to the new job. */

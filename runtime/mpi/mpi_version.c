@@ -56,6 +56,7 @@ void trm_mpi_version_read(const char *text, trm_mpi_version *out)
     size_t len = number ? strspn(number, "0123456789.") : 0;
     snprintf(out->name, sizeof out->name, "%s%s%.*s", name, len ? " " : "", (int)(len < 16 ? len : 16),
              len ? number : "");
+    out->is_cray = strcmp(name, "Cray MPICH") == 0;
     out->by_prrte = strcmp(name, "PRRTE") == 0 || (strcmp(name, "Open MPI") == 0 && len && atoi(number) >= 5);
 }
 
@@ -67,9 +68,9 @@ const char *trm_mpi_interfaces(trm_mpi_family family)
                : "exclude it by setting OMPI_MCA_btl_tcp_if_exclude=lo,docker0,virbr0 in the environment";
 }
 
-const char *trm_mpi_srun_plugin(trm_mpi_family family)
+const char *trm_mpi_srun_plugin(const trm_mpi_version *mpi)
 {
-    return family == TRM_MPI_MPICH ? "pmi2" : "pmix";
+    return mpi->is_cray ? "cray_shasta" : mpi->family == TRM_MPI_MPICH ? "pmi2" : "pmix";
 }
 
 void trm_mpi_version_of_library(trm_mpi_version *out)

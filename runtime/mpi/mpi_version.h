@@ -16,6 +16,7 @@ typedef struct trm_mpi_version {
     trm_mpi_family family;
     char name[64]; /* for messages: "Open MPI 4.1.4"; "an unknown MPI" */
     bool by_prrte; /* PRRTE starts its ranks: Open MPI from 5 on */
+    bool is_cray;  /* Cray MPICH: srun or PALS starts its ranks */
 } trm_mpi_version;
 
 void trm_mpi_version_read(const char *text, trm_mpi_version *out);
@@ -25,7 +26,7 @@ void trm_mpi_version_of_library(trm_mpi_version *out);
 
 /* For messages: advice on local-only network interfaces that MPI mistakes for routes to other hosts. */
 const char *trm_mpi_interfaces(trm_mpi_family family);
-/* For messages: the srun plugin that starts ranks of this family. */
-const char *trm_mpi_srun_plugin(trm_mpi_family family);
+/* The srun plugin that starts ranks of this MPI. */
+const char *trm_mpi_srun_plugin(const trm_mpi_version *mpi);
 
 #endif

@@ -156,9 +156,9 @@ void trm_topology_divide(trm_topology *self, unsigned processes)
 
 static bool is_launcher(const char *command)
 {
-    static const char *const names[] = {"mpirun",          "orterun",   "orted",   "prted",
-                                        "prterun",         "prte",      "mpiexec", "mpiexec.hydra",
-                                        "hydra_pmi_proxy", "slurmstepd"};
+    static const char *const names[] = {"mpirun",          "orterun",    "orted",     "prted",
+                                        "prterun",         "prte",       "mpiexec",   "mpiexec.hydra",
+                                        "hydra_pmi_proxy", "slurmstepd", "flux-shell"};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         if (!strcmp(command, names[i]))
             return true;
@@ -201,14 +201,36 @@ static pid_t find_launcher(void)
     return getppid();
 }
 
+/* The caller frees the result; NULL if it cannot be read. */
+static hwloc_bitmap_t set_of_launcher(const trm_topology *self)
+{
+    hwloc_bitmap_t set = hwloc_bitmap_alloc();
+    if (set && !hwloc_get_proc_cpubind(self->hwloc, find_launcher(), set, 0) &&
+        !hwloc_bitmap_and(set, set, hwloc_topology_get_topology_cpuset(self->hwloc)))
+        return set;
+    hwloc_bitmap_free(set);
+    return NULL;
+}
+
 bool trm_topology_set_is_shared(const trm_topology *self)
 {
-    hwloc_bitmap_t other = hwloc_bitmap_alloc();
-    bool same = other && !hwloc_get_proc_cpubind(self->hwloc, find_launcher(), other, 0) &&
-                !hwloc_bitmap_and(other, other, hwloc_topology_get_topology_cpuset(self->hwloc)) &&
-                hwloc_bitmap_isequal(other, self->set);
+    if (getenv(TRM_UNBOUND_VARIABLE))
+        return true;
+    hwloc_bitmap_t other = set_of_launcher(self);
+    bool same = other && hwloc_bitmap_isequal(other, self->set);
     hwloc_bitmap_free(other);
     return same;
+}
+
+unsigned trm_topology_launcher_cores(const trm_topology *self)
+{
+    hwloc_bitmap_t set = set_of_launcher(self);
+    int depth = hwloc_get_type_or_below_depth(self->hwloc, HWLOC_OBJ_CORE);
+    unsigned cores = 0;
+    for (unsigned i = 0; set && i < self->machine; i++)
+        cores += hwloc_bitmap_intersects(hwloc_get_obj_by_depth(self->hwloc, depth, i)->cpuset, set) != 0;
+    hwloc_bitmap_free(set);
+    return cores > self->given ? cores : self->given;
 }
 
 /* ---- Binding ---------------------------------------------------------------- */

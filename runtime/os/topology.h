@@ -47,8 +47,12 @@ void trm_topology_limit(trm_topology *self, uint32_t processors);
  * Call this last. */
 void trm_topology_divide(trm_topology *self, unsigned processes);
 /* Whether the launcher (or, without one, the parent) has the same CPU set as this process, which means that
- * it did not bind the ranks. */
+ * it did not bind the ranks. Slurm's daemon is not confined to the job's CPUs, so `trireme run` sets
+ * TRM_UNBOUND_VARIABLE when it tells srun not to bind. */
 bool trm_topology_set_is_shared(const trm_topology *self);
+#define TRM_UNBOUND_VARIABLE "TRIREME_UNBOUND"
+/* How many cores that launcher may use; at least as many as this process was given. */
+unsigned trm_topology_launcher_cores(const trm_topology *self);
 
 /* How many cores this rank has; at least 1. */
 unsigned trm_topology_cores(const trm_topology *self);

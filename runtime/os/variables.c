@@ -28,7 +28,7 @@ bool trm_variable_is_internal(const char *variable)
 {
     return matches(variable, "TRIREME_LAUNCH TRIREME_TERMINAL TRIREME_KEEP TRIREME_OUTPUT TRIREME_RELAUNCH "
                              "TRIREME_COORDINATOR TRIREME_DEADLINE TRIREME_CHILD TRIREME_LOCAL "
-                             "TRIREME_NETWORK TRIREME_PACKED*");
+                             "TRIREME_NETWORK TRIREME_UNBOUND TRIREME_PACKED*");
 }
 
 bool trm_variable_is_of_rank(const char *variable)
@@ -37,6 +37,10 @@ bool trm_variable_is_of_rank(const char *variable)
                           "OMPI_MCA_hwloc_base_binding_policy OMPI_MCA_rmaps_base_mapping_policy "
                           "OMPI_MCA_mpi_oversubscribe OMPI_MCA_shmem_RUNTIME_QUERY_hint "
                           "MPIR_CVAR_CH3_INTERFACE_HOSTNAME"))
+        return true;
+    /* An MPI program that finds these takes itself for a rank of srun, PALS or Flux. */
+    if (matches(variable, "SLURM_STEP_ID SLURM_STEPID SLURM_STEP_NUM_TASKS PALS_APID PALS_APINFO PALS_RANKID "
+                          "PALS_LOCAL_* PALS_NODEID PALS_SPOOL_DIR FLUX_PMI_LIBRARY_PATH"))
         return true;
     return matches(variable, "PMIX_* PMI_* PMI2_* PRTE_* HYDI_* MPI_LOCAL* OMPI_*") &&
            !matches(variable, "PMIX_MCA_* PRTE_MCA_* OMPI_MCA_* OMPI_ALLOW_* PRTE_ALLOW_* "

@@ -29,7 +29,8 @@ static bool is_interrupted(void)
     sigset_t pending;
     sigpending(&pending);
     return __atomic_load_n(&self.interrupted, __ATOMIC_RELAXED) || sigismember(&pending, SIGINT) ||
-           sigismember(&pending, SIGTERM) || sigismember(&pending, SIGHUP) || sigismember(&pending, SIGUSR1);
+           sigismember(&pending, SIGTERM) || sigismember(&pending, SIGHUP) ||
+           sigismember(&pending, SIGUSR1) || sigismember(&pending, SIGUSR2);
 }
 
 static _Noreturn void end_process(bool interrupted, const char *why)

@@ -52,8 +52,9 @@ cluster_scripts += tests/cluster/explain.sh tests/cluster/report.sh tests/cluste
 cluster_scripts += tests/cluster/crash.sh tests/cluster/given.sh tests/cluster/log_command.sh tests/cluster/relaunch.sh
 cluster_scripts += tests/cluster/like_parallel.sh tests/cluster/sweeps.sh
 cluster_scripts += tests/cluster/local.sh
-cluster_scripts += tests/cluster/sbatch.sh
 cluster_scripts += tests/cluster/mpis.sh tests/cluster/networks.sh tests/cluster/environment.sh
+cluster_scripts += tests/cluster/sbatch.sh tests/cluster/launchers.sh
+EXTRA_DIST += tests/cluster/slurm_launchers.sh tests/support/pals_mpiexec.sh
 cluster_scripts += tests/cluster/recipes.sh tests/cluster/operations.sh tests/cluster/pages.sh
 
 # The command once more, with MPICH, for mpis.sh: its own transport_mpi.c stands before that of the library.

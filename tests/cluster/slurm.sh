@@ -1,7 +1,7 @@
 #!/bin/sh
 # A real Slurm of two hosts: the batch script that `trireme sbatch` makes, which is queued again in the middle and
 # goes on, and is ended by scancel; shells of srun and salloc, in which `trireme run` is a launcher; ranks that srun
-# starts, and copies that are none; ranks and leaders that die in an allocation.
+# starts, and copies that are none; ranks and leaders that die in an allocation; and slurm_launchers.sh.
 srcdir=${srcdir:-.}
 builddir=${builddir:-.}
 # shellcheck source=tests/support/slurm.sh
@@ -149,7 +149,7 @@ srun_refused() { # PLUGIN RIGHT-PLUGIN
 
 all_of() { # MPI PLUGIN WRONG-PLUGIN
     started_by="trireme run in $slurm"
-    for plugin in none pmi2 pmix; do
+    for plugin in "$2" ${TRM_TEST_FULL:+none "$3"}; do
         typed "srun --mpi=$plugin -N 2 -n 4 --pty bash --norc --noediting" <<TYPED
 ./job $2-$plugin -n 3
 exit
@@ -158,7 +158,7 @@ TYPED
     done
 
     on='salloc --quiet -N 2 --ntasks-per-node 2'
-    probe "$1"
+    [ -z "${TRM_TEST_FULL:-}" ] || probe "$1"
 
     started_by="srun of $slurm"
     title="srun --mpi=$2 starts the ranks"
@@ -171,6 +171,9 @@ TYPED
 
 case $("$trireme" version) in *'Open MPI'*) all_of 'Open MPI' pmix pmi2 ;; esac
 use_mpich && all_of MPICH pmi2 pmix
+
+# shellcheck source=tests/cluster/slurm_launchers.sh
+. "$srcdir/tests/cluster/slurm_launchers.sh"
 
 [ ! -e oops ] || fail 'names of files' 'a shell has read one'
 finish

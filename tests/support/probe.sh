@@ -100,3 +100,13 @@ use_mpich() {
     skip 'MPICH' 'it is not here beside the other MPI (Debian: mpich, libmpich-dev)'
     return 1
 }
+
+# hide_mpiruns: $no_mpirun is a PATH with every program but the launchers of MPI.
+hide_mpiruns() {
+    mkdir "$work/programs"
+    for dir in $(echo "$PATH" | tr ':' ' '); do
+        cp -sn "$dir"/* "$work/programs" 2>/dev/null
+    done
+    rm -f "$work"/programs/mpirun* "$work"/programs/mpiexec*
+    no_mpirun=$work/programs
+}

@@ -85,8 +85,8 @@ SelectTypeParameters=CR_Core
 MpiDefault=pmix
 SlurmdParameters=config_overrides
 LaunchParameters=use_interactive_step
-NodeName=n1 NodeAddr=10.79.0.1 CPUs=4 RealMemory=2000
-NodeName=n2 NodeAddr=10.79.0.2 CPUs=4 RealMemory=2000
+NodeName=n1 NodeAddr=10.79.0.1 CPUs=32 RealMemory=2000
+NodeName=n2 NodeAddr=10.79.0.2 CPUs=32 RealMemory=2000
 PartitionName=all Nodes=ALL Default=YES State=UP
 CONF
     # Newer ones want systemd for their cgroups.
@@ -95,6 +95,11 @@ CONF
 
 # slurm_program DIR NAME. Debian calls it NAME-wlm; newer ones run under their own name only.
 slurm_program() { ln -sf "$(command -v "$2-wlm" || command -v "$2")" "$1/$2"; }
+
+slurm_start_host() { # DIR NAME
+    env -u TRIREME_TEST_ID nsenter --net="/run/netns/$2" unshare --uts sh -c 'hostname "$0" && exec "$@"' "$2" \
+        "$1/slurmd" -D -d "$1/slurmstepd" >"$1/$2.out" 2>&1 &
+}
 
 slurm_start() {
     libraries=$(find "$SLURM_ROOT/usr/lib" -name '*.so*' -printf '%h\n' | sort -u | tr '\n' ':')
@@ -109,10 +114,7 @@ slurm_start() {
     # The daemons are no processes of a job.
     env -u TRIREME_TEST_ID "$1/slurmctld" -D >"$1/slurmctld.out" 2>&1 &
     controller=$!
-    for host in n1 n2; do
-        env -u TRIREME_TEST_ID nsenter --net=/run/netns/$host unshare --uts sh -c 'hostname "$0" && exec "$@"' $host \
-            "$1/slurmd" -D -d "$1/slurmstepd" >"$1/$host.out" 2>&1 &
-    done
+    for host in n1 n2; do slurm_start_host "$1" $host; done
     for _ in $(seq 600); do
         [ "$(sinfo -h -N -t idle -o %N 2>"$1/sinfo.log" | wc -l)" != 2 ] || return 0
         kill -0 $controller 2>/dev/null || break # sinfo waits for seconds each time

@@ -19,6 +19,11 @@
 #define UNREADY_DEATHS_MAX 3u /* this many deaths before READY mean an unloadable kernel */
 #define STOP_WAIT_MS 6000u    /* for the supervisor to exit, after the grace period */
 
+const trm_topology *trm_pool_topology(const trm_pool *self)
+{
+    return self->topology;
+}
+
 unsigned trm_pool_executors(const trm_pool *self)
 {
     return self->executors;

@@ -64,6 +64,8 @@ typedef struct trm_pool_event {
 trm_status trm_pool_start(trm_pool **out, const trm_spec *spec, int rank_hint, trm_err *err);
 
 unsigned trm_pool_executors(const trm_pool *self);
+/* The result belongs to the pool. */
+const struct trm_topology *trm_pool_topology(const trm_pool *self);
 uint64_t trm_pool_executor_memory_bytes(const trm_pool *self);
 /* Text that maps the rank and its executors to cores and NUMA nodes, one per line. */
 const char *trm_pool_bindings(const trm_pool *self);

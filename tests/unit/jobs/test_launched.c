@@ -175,6 +175,8 @@ static void forgetting(void **state)
     assert_string_equal(getenv("A"), "b");
     assert_string_equal(getenv("SLURM_JOB_ID"), "12");
     assert_string_equal(getenv("SLURM_OVERLAP"), "1");
+    assert_string_equal(getenv("SLURM_NO_KILL"), "set");
+    assert_string_equal(getenv("SLURM_CPU_BIND"), "none");
     setenv("SLURM_OVERLAP", "0", 1);
     trm_launched_forget();
     assert_string_equal(getenv("SLURM_OVERLAP"), "0"); /* a person has set it */

@@ -56,7 +56,7 @@ static void lists(void **state)
         gone(&hosts, cases[i].gone);
         if (i + 1 < sizeof cases / sizeof cases[0])
             assert_int_equal(trm_hosts_slots(&hosts, false), cases[i].left);
-        char *rest = trm_hosts_rest_of_list(&hosts);
+        char *rest = trm_hosts_rest_of_list(&hosts, TRM_HOSTS_AS_GIVEN);
         assert_string_equal(rest, cases[i].rest);
         free(rest);
         trm_hosts_close(&hosts);
@@ -75,7 +75,7 @@ static void hostfiles(void **state)
     assert_int_equal(hosts.count, 3);
     assert_int_equal(trm_hosts_slots(&hosts, true), 0); /* ^d has none */
     gone(&hosts, "b");
-    char *rest = trm_hosts_rest_of_file(&hosts, false, &len);
+    char *rest = trm_hosts_rest_of_file(&hosts, TRM_HOSTS_AS_GIVEN, &len);
     rest[len] = 0;
     assert_string_equal(rest, "# hosts\n\na slots=2 max_slots=4\nc max_slots=9 slots=1\n^d\n");
     free(rest);
@@ -92,7 +92,7 @@ static void hostfiles(void **state)
     assert_int_equal(trm_hosts_init(&hosts, NULL, path, &err), TRM_OK);
     assert_int_equal(hosts.count, 6);
     gone(&hosts, "d");
-    rest = trm_hosts_rest_of_file(&hosts, true, &len);
+    rest = trm_hosts_rest_of_file(&hosts, TRM_HOSTS_FOR_HYDRA, &len);
     rest[len] = 0;
     assert_string_equal(rest, "a:2\nb:3 binding=rr\nc\nfe80::1:2\ne:5\n");
     free(rest);

@@ -76,6 +76,7 @@ static void act(const char *verb, const char *text)
     int number = atoi(text), signal_number = !strcmp(text, "HUP")    ? SIGHUP
                                              : !strcmp(text, "INT")  ? SIGINT
                                              : !strcmp(text, "USR1") ? SIGUSR1
+                                             : !strcmp(text, "USR2") ? SIGUSR2
                                                                      : SIGTERM;
     if (!strcmp(verb, "exit") || !strcmp(verb, "orphans")) { /* orphans keep the pipes open */
         end_mpirun(W_EXITCODE(number, 0), *verb == 'e');
@@ -192,6 +193,7 @@ int __wrap_kill(pid_t pid, int number)
         world.group_killed = number == SIGKILL;
     else
         NOTE("%s; ", number == SIGUSR1   ? "USR1"
+                     : number == SIGUSR2 ? "USR2"
                      : number == SIGTERM ? "TERM"
                      : number == SIGKILL ? "KILL"
                                          : "?");
@@ -201,6 +203,7 @@ int __wrap_kill(pid_t pid, int number)
 int __wrap_waitid(idtype_t type, id_t id, siginfo_t *info, int flags)
 {
     info->si_pid = world.exited ? MPIRUN_PID : 0;
+    info->si_code = WIFEXITED(world.status) ? CLD_EXITED : CLD_KILLED;
     return 0;
 }
 
@@ -208,7 +211,9 @@ pid_t __wrap_waitpid(pid_t pid, int *status, int flags)
 {
     if (pid != MPIRUN_PID)
         return __real_waitpid(pid, status, flags);
-    require(world.exited && world.group_killed, "mpirun's process group outlives it");
+    bool helper_needed = getenv("SRUN") && WIFSIGNALED(world.status);
+    require(world.exited && world.group_killed != helper_needed,
+            "mpirun's process group outlives it, or srun's helper does not");
     *status = world.status;
     world.runs = false;
     return pid;
@@ -221,9 +226,9 @@ trm_status __wrap_trm_mpirun_init(trm_mpirun *self, const trm_options *options, 
     if (getenv("NO_MPIRUN"))
         return trm_err_set(err, TRM_EUSAGE, "no mpirun");
     self->family = hydra ? TRM_MPI_MPICH : TRM_MPI_OPEN;
-    self->name = "mpirun";
-    self->stop_signal = hydra ? SIGTERM : SIGUSR1;
-    self->end_signal = hydra ? SIGKILL : SIGTERM;
+    self->launcher = &trm_launchers[hydra            ? TRM_LAUNCHER_HYDRA
+                                    : getenv("SRUN") ? TRM_LAUNCHER_SRUN
+                                                     : TRM_LAUNCHER_OPEN];
     return TRM_OK;
 }
 
@@ -288,7 +293,7 @@ bool __wrap_trm_terminal_look(int fd, trm_terminal_size *out)
 
 static void play(launch_case it)
 {
-    static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGPIPE};
+    static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGUSR2, SIGPIPE};
     char line[4096];
     int shown[2];
     start_afresh();
@@ -515,6 +520,15 @@ static void a_launch_without_a_leader_is_ended(void **state)
          "0 start; 16 TERM; 18 start; 35 TERM; 36 status 5", "");
 }
 
+static void srun_is_stopped_and_relaunched(void **state)
+{
+    PLAY("SRUN=1", RUNS "1 signal USR2; 2 result 4; 2 exit 4", "0 start; 1 USR2; 2 status 4", "stopping");
+    PLAY("SRUN=1", RUNS "1 result 4; 1 exit 4", "0 start; 1 status 4", "");
+    PLAY("SRUN=1", RUNS "1 result 4; 1 exit 137; 3 result 0; 3 exit 0", "0 start; 2 start; 3 status 0",
+         "srun ended");
+    PLAY("SRUN=1", RUNS "1 crash; 3 result 1; 3 exit 1", "0 start; 2 start; 3 status 1", "srun was killed");
+}
+
 static void a_relaunch_waits_for_the_lock(void **state)
 {
     PLAY("", "0 lock; 1 crash; 9 unlock; 10 result 0; 10 exit 0", "0 start; 9 start; 10 status 0",
@@ -635,6 +649,7 @@ int main(void)
         command_test(a_stop_is_repeated_only_if_mpirun_has_failed),
         command_test(start_up_is_bounded),
         command_test(a_launch_without_a_leader_is_ended),
+        command_test(srun_is_stopped_and_relaunched),
         command_test(a_relaunch_waits_for_the_lock),
         command_test(only_a_new_manifest_means_done),
         command_test(hosts_that_do_not_answer_are_left_out),

@@ -2,7 +2,6 @@
  * MPI. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/machine.h"
 #include "runtime/mpi/transport.h"
 #include "tests/support/command_case.h"
 #include "runtime/os/ask.h"
@@ -20,6 +19,8 @@
 #define OPEN4 "Open MPI v4.1.4"
 #define OPEN5 "Open MPI v5.0.7"
 #define MPICH "MPICH 4.0"
+#define CRAY "MPI VERSION    : CRAY MPICH version 8.1.27.26 (ANL base 3.4a2)"
+#define PALS "mpiexec version 1.8.0 revision 1"
 #define PACKED "-x TRIREME_PACKED -x TRIREME_PACKED_0"
 #define HANG_S 120u
 
@@ -42,12 +43,6 @@ void __wrap_trm_transport_mpi_version(char *out, size_t out_bytes)
 bool __wrap_trm_transport_mpi_has_ulfm(void)
 {
     return !getenv("NO_ULFM");
-}
-
-__typeof__(trm_machine_quota) __wrap_trm_machine_quota;
-uint32_t __wrap_trm_machine_quota(void)
-{
-    return getenv("QUOTA") ? (uint32_t)sysconf(_SC_NPROCESSORS_ONLN) - 1 : UINT32_MAX;
 }
 
 /* A program's version is its text. */
@@ -77,27 +72,43 @@ static void the_mpirun_of_the_library_is_found(void **state)
 {
     static const struct {
         const char *library, *given, *programs[6]; /* path and version of each */
-        int family;                                /* -1: it fails */
+        int kind;                                  /* -1: it fails */
         const char *result;                        /* the path, or a part of the message */
     } cases[] = {
-        {OPEN4, NULL, {"a/mpirun", OPEN4, "b/mpirun", OPEN4, "bin/mpirun", OPEN4}, TRM_MPI_OPEN, "a/mpirun"},
-        {OPEN4, NULL, {"a/mpirun/x", OPEN4, "mpirun", OPEN4, "b/mpirun", ""}, TRM_MPI_OPEN, "b/mpirun"},
+        {OPEN4,
+         NULL,
+         {"a/mpirun", OPEN4, "b/mpirun", OPEN4, "bin/mpirun", OPEN4},
+         TRM_LAUNCHER_OPEN,
+         "a/mpirun"},
+        {OPEN4, NULL, {"a/mpirun/x", OPEN4, "mpirun", OPEN4, "b/mpirun", ""}, TRM_LAUNCHER_OPEN, "b/mpirun"},
         {OPEN4,
          NULL,
          {"a/mpirun", MPICH, "a/mpiexec", "?", "b/mpirun.openmpi", OPEN4},
-         TRM_MPI_OPEN,
+         TRM_LAUNCHER_OPEN,
          "b/mpirun.openmpi"},
-        {OPEN5, NULL, {"a/mpirun", OPEN4, "bin/mpiexec", OPEN5}, TRM_MPI_OPEN, "lib/../bin/mpiexec"},
-        {MPICH, NULL, {"a/mpirun", MPICH, "b/mpiexec.hydra", MPICH}, TRM_MPI_MPICH, "b/mpiexec.hydra"},
-        {MPICH, NULL, {"a/mpirun", "?", "a/mpiexec", "?", "bin/mpirun", OPEN4}, TRM_MPI_UNKNOWN, "a/mpirun"},
-        {"?", NULL, {"b/mpiexec", MPICH}, TRM_MPI_MPICH, "b/mpiexec"},
+        {OPEN5, NULL, {"a/mpirun", OPEN4, "bin/mpiexec", OPEN5}, TRM_LAUNCHER_OPEN, "lib/../bin/mpiexec"},
+        {MPICH, NULL, {"a/mpirun", MPICH, "b/mpiexec.hydra", MPICH}, TRM_LAUNCHER_HYDRA, "b/mpiexec.hydra"},
+        {MPICH,
+         NULL,
+         {"a/mpirun", "?", "a/mpiexec", "?", "bin/mpirun", OPEN4},
+         TRM_LAUNCHER_UNKNOWN,
+         "a/mpirun"},
+        {"?", NULL, {"b/mpiexec", MPICH}, TRM_LAUNCHER_HYDRA, "b/mpiexec"},
         {OPEN4, NULL, {"a/mpirun", OPEN5, "a/mpiexec", MPICH}, -1, "a/mpirun belongs to Open MPI 5.0.7, but"},
         {MPICH, NULL, {NULL}, -1, "install mpich"},
         {OPEN4, "mine", {"a/mpirun", OPEN4}, -1, "no such program"},
         {OPEN4, "lib/libmpi.so", {NULL}, -1, "no such program"},
         {OPEN4, "mine", {"b/mine", MPICH}, -1, "belongs to MPICH 4.0"},
-        {OPEN4, "c/mine", {"c/mine", "#! " MPICH}, TRM_MPI_OPEN, "c/mine"},
-        {OPEN4, "mine", {"b/mine", "?"}, TRM_MPI_UNKNOWN, "b/mine"},
+        {OPEN4, "c/mine", {"c/mine", "#! " MPICH}, TRM_LAUNCHER_OPEN, "c/mine"},
+        {OPEN4, "mine", {"b/mine", "?"}, TRM_LAUNCHER_UNKNOWN, "b/mine"},
+        {OPEN4, NULL, {"a/srun", "", "b/mpirun", OPEN4}, TRM_LAUNCHER_OPEN, "b/mpirun"},
+        {OPEN4, NULL, {"a/mpirun", MPICH, "b/srun", ""}, TRM_LAUNCHER_SRUN, "b/srun"},
+        {OPEN4, NULL, {"b/srun", ""}, -1, "srun needs an allocation"},
+        {OPEN4, "srun", {"a/mpirun", OPEN4, "b/srun", "#!"}, TRM_LAUNCHER_SRUN, "b/srun"},
+        {CRAY, NULL, {"a/mpiexec", MPICH, "b/srun", ""}, TRM_LAUNCHER_SRUN, "b/srun"},
+        {CRAY, NULL, {"a/mpiexec.hydra", MPICH, "b/mpiexec", PALS}, TRM_LAUNCHER_PALS, "b/mpiexec"},
+        {MPICH, NULL, {"a/mpirun", "?", "b/mpiexec", PALS}, TRM_LAUNCHER_PALS, "b/mpiexec"},
+        {OPEN4, NULL, {"a/mpiexec", PALS, "bin/mpirun", OPEN4}, TRM_LAUNCHER_OPEN, "bin/mpirun"},
     };
     for (size_t i = 0; i < COUNT(cases); i++) {
         start_afresh();
@@ -106,9 +117,12 @@ static void the_mpirun_of_the_library_is_found(void **state)
         library = cases[i].library;
         for (size_t at = 0; at < 6 && cases[i].programs[at]; at += 2)
             install(cases[i].programs[at], cases[i].programs[at + 1]);
-        trm_status status = trm_find_mpirun(cases[i].given, mpirun.path, &mpirun.family, &err);
+        trm_launcher_kind kind = TRM_LAUNCHER_LOCAL;
+        if (cases[i].kind != -1 && !cases[i].given)
+            setenv("SLURM_JOB_ID", "1", 1);
+        trm_status status = trm_find_mpirun(cases[i].given, mpirun.path, &kind, &err);
         assert_has(status == TRM_OK ? mpirun.path : err.text, cases[i].result);
-        assert_int_equal(status == TRM_ELAUNCH ? -1 : (int)mpirun.family, cases[i].family);
+        assert_int_equal(status == TRM_ELAUNCH ? -1 : (int)kind, cases[i].kind);
     }
 }
 
@@ -153,7 +167,7 @@ static void each_mpirun_gets_its_own_options(void **state)
     } cases[] = {
         {OPEN4,
          "j -n 5",
-         {3, "a", "f"},
+         {.ranks = 3, .hosts = "a", .hostfile = "f"},
          "--enable-recovery --oversubscribe --bind-to none --host a "
          "--hostfile f " PACKED " -np 3 trireme run j -n 5 -o o --mpirun ./mpirun\n"},
         {OPEN5, "j", {0}, "--with-ft ulfm --oversubscribe"},
@@ -169,18 +183,17 @@ static void each_mpirun_gets_its_own_options(void **state)
          "LD_LIBRARY_PATH=a LD_PRELOAD= OTHER=1 j",
          {0},
          "none -x LD_LIBRARY_PATH -x LD_PRELOAD " PACKED},
-        {OPEN4, "j --cores 2", {0}, "none " PACKED " --map-by ppr:1:node trireme"},
-        {OPEN4, "QUOTA=1 j", {0}, "none " PACKED " --map-by ppr:1:node trireme"},
-        {OPEN4, "each --farm --memory 1G", {0}, "none " PACKED " --map-by ppr:1:node trireme"},
-        {OPEN4, "j --cores 1 --memory 1G", {0}, "none " PACKED " trireme"},
-        {OPEN4, "j --cores 2 -n 3", {.ranks = 3}, "none " PACKED " -np 3 trireme"},
-        {OPEN4, "j --cores 2 --mpirun-option=--map-by=numa", {0}, "none " PACKED " --map-by=numa trireme"},
-        {MPICH, "j --cores 2", {3, "a", "f"}, "-disable-auto-cleanup -hosts a -f f -np 3 trireme run j"},
+        {OPEN4, "j", {.per_host = 4}, "none " PACKED " --map-by ppr:4:node trireme"},
+        {MPICH, "j", {.per_host = 4}, "cleanup -ppn 4 trireme"},
+        {MPICH,
+         "j --cores 2",
+         {.ranks = 3, .hosts = "a", .hostfile = "f"},
+         "-disable-auto-cleanup -hosts a -f f -np 3 trireme run j"},
     };
     for (size_t i = 0; i < COUNT(cases); i++) {
         assert_int_equal(prepare(cases[i].library, cases[i].line), TRM_OK);
-        assert_int_equal(mpirun.stop_signal, mpirun.family == TRM_MPI_OPEN ? SIGUSR1 : SIGTERM);
-        assert_int_equal(mpirun.end_signal, mpirun.family == TRM_MPI_OPEN ? SIGTERM : SIGKILL);
+        assert_int_equal(mpirun.launcher->stop_signal, mpirun.family == TRM_MPI_OPEN ? SIGUSR1 : SIGTERM);
+        assert_int_equal(mpirun.launcher->end_signal, mpirun.family == TRM_MPI_OPEN ? SIGTERM : SIGKILL);
         assert_has(start(cases[i].where, 0), cases[i].arguments);
     }
     assert_int_equal(prepare(OPEN4, "A=1 B%=1 TMPDIR=. SLURM_NODEID=0 C=1 in"), TRM_OK);
@@ -192,6 +205,35 @@ static void each_mpirun_gets_its_own_options(void **state)
                         "-np 2 trireme in -o o --mpirun ./mpirun\n");
     unlink("mpirun");
     start((trm_mpirun_where){0}, TRM_MPIRUN_UNSTARTED);
+}
+
+/* Returns the arguments, and then the variables that tell something. */
+static const char *start_as(trm_launcher_kind kind, const char *mpi, const char *line, trm_mpirun_where where)
+{
+    assert_int_equal(prepare(mpi, line), TRM_OK);
+    install("mpirun",
+            "#!/bin/sh\necho \"$* ($TRIREME_UNBOUND $SLURM_CPUS_PER_TASK$SLURM_LABELIO$PALS_LABEL)\"\n");
+    mpirun.launcher = &trm_launchers[kind];
+    return start(where, 0);
+}
+
+static void srun_and_pals_are_told_everything(void **state)
+{
+    static const trm_mpirun_where even = {.ranks = 8, .per_host = 4, .hosts_count = 2};
+    assert_string_equal(
+        start_as(TRM_LAUNCHER_SRUN, CRAY, "SLURM_JOB_ID=1 SLURM_CPUS_PER_TASK=8 SLURM_LABELIO=1 j", even),
+        "--mpi=cray_shasta --kill-on-bad-exit=0 --no-kill --wait=0 --cpu-bind=none --export=ALL --overcommit "
+        "--nodes 2 --ntasks 8 --ntasks-per-node 4 trireme run j -o o --mpirun ./mpirun (1 )\n");
+    assert_has(start_as(TRM_LAUNCHER_SRUN, MPICH, "j", (trm_mpirun_where){.ranks = 1, .hosts_count = 2}),
+               "ALL --nodes 1 --ntasks 1 trireme");
+    assert_has(start_as(TRM_LAUNCHER_SRUN, MPICH, "SLURM_MPI_TYPE=none SLURM_STEP_ID=0 j", even),
+               "--mpi=pmi2 ");
+    assert_null(strstr(start_as(TRM_LAUNCHER_SRUN, MPICH, "SLURM_MPI_TYPE=pmix j", even), "--mpi="));
+    assert_has(start_as(TRM_LAUNCHER_SRUN, OPEN4, "j --mpirun-option=--cpu-bind=cores", even), "( )");
+    assert_string_equal(start_as(TRM_LAUNCHER_PALS, CRAY, "PALS_LABEL=1 j",
+                                 (trm_mpirun_where){.ranks = 5, .hosts_count = 2, .hostfile = "f"}),
+                        "--no-transfer --no-abort-on-failure --cpu-bind none --envall --hostfile f -n 5 "
+                        "--ppn 3 trireme run j -o o --mpirun ./mpirun ( )\n");
 }
 
 static void what_mpirun_would_get_wrong_is_refused(void **state)
@@ -326,13 +368,13 @@ static void only_the_killed_mpiruns_files_are_removed(void **state)
         put_file(names[i], "kept");
     setenv("TMPDIR", "t[m]p", 1);
     setenv("TMP", "elsewhere", 1);
-    mpirun.family = TRM_MPI_OPEN;
+    mpirun.launcher = &trm_launchers[TRM_LAUNCHER_OPEN];
     trm_mpirun_remove_files(&mpirun, 7);
-    mpirun.family = TRM_MPI_MPICH;
+    mpirun.launcher = &trm_launchers[TRM_LAUNCHER_HYDRA];
     trm_mpirun_remove_files(&mpirun, 77);
     for (unsigned i = 0; i < 4; i++)
         assert_string_equal(text_of(names[i]), i < 2 ? "(missing)" : "kept");
-    mpirun.family = TRM_MPI_OPEN;
+    mpirun.launcher = &trm_launchers[TRM_LAUNCHER_OPEN];
     trm_mpirun_remove_files(&mpirun, 77);
     assert_string_equal(names_in("t[m]p"), "");
     put_file(names[1], "kept");
@@ -347,6 +389,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         command_test(the_mpirun_of_the_library_is_found),
         command_test(each_mpirun_gets_its_own_options),
+        command_test(srun_and_pals_are_told_everything),
         command_test(what_mpirun_would_get_wrong_is_refused),
         command_test(mpirun_does_not_inherit_the_launchers_state),
         command_test(an_orphaned_mpirun_can_print_and_clean_up),

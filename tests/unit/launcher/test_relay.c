@@ -206,6 +206,28 @@ static void test_a_banner_does_not_hide_a_result(void **state)
     assert_string_equal(got->told, "result(3)");
 }
 
+static void test_srun_and_pals(void **state)
+{
+    static const char noise[] =
+        "srun: error: n2: tasks 2-3: Exited with exit code 4\nsrun: error: n1: task 0: Killed\n"
+        "srun: Job step aborted: Waiting up to 32 seconds for job step to finish.\n"
+        "slurmstepd-n1: error:  mpi/pmix_v4: _errhandler: n1 [0]: Error handler invoked: status = -61\n"
+        "[2026-01-02T03:04:05.678] error: *** STEP 3.0 ON n1 CANCELLED AT 2026-01-02T03:04:05 DUE TO TASK "
+        "FAILURE ***\n"
+        "slurmstepd: error: *** STEP 3.0 ON n1 CANCELLED AT 2026-01-02T03:04:05 ***\n"
+        "x1.site: rank 3 exited with code 4\nx1: rank 0 died from signal 9\n";
+    static const char others[] =
+        "srun: error: n1: task 0: Out Of Memory\nsrun: error: Node failure on n2\n"
+        "slurmstepd: error: *** STEP 3.0 ON n1 CANCELLED AT 2026-01-02T03:04:05 DUE TO TIME LIMIT ***\n"
+        "my job: task 0: Killed\nmy tool: rank 0 died from signal 9\n";
+    static char text[4096];
+    assert_string_equal(relay(noise, sizeof noise - 1, 11, false)->shown, noise);
+    snprintf(text, sizeof text,
+             "srun: cluster configuration lacks support for cpu binding\n\x1e" TOKEN " ready 0\n%s%s", noise,
+             others);
+    assert_string_equal(relay(text, strlen(text), 11, false)->shown, others);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -215,6 +237,7 @@ int main(void)
         cmocka_unit_test(test_banner_too_long),
         cmocka_unit_test(test_the_words_of_a_kernel_are_kept),
         cmocka_unit_test(test_mpich),
+        cmocka_unit_test(test_srun_and_pals),
         cmocka_unit_test(test_line_too_long),
         cmocka_unit_test(test_marks_that_are_none),
         cmocka_unit_test(test_only_the_start_of_a_line_is_a_start),

@@ -7,6 +7,7 @@
 #include "runtime/mpi/pmix_deaths.h"
 #include "tests/support/command_case.h"
 #include "rank/control.h"
+#include "rank/idle_cores.h"
 #include "rank/neighbours.h"
 #include "rank/rank.h"
 #include "inspect/report.h"
@@ -72,6 +73,8 @@ trm_status trm_transport_mpi_open(trm_transport **out, trm_err *err) { return ma
 void trm_transport_mpi_exit_status(int status, unsigned wait_s)
 { NOTE("%s(%d) ", wait_s > 1 ? "finalize" : wait_s ? "briefly" : "exit", status == world.watchdog_code ? status : -1); }
 const char *trm_transport_mpi_segment(void) { return "segment"; }
+const trm_topology *trm_pool_topology(const trm_pool *self) { return NULL; }
+uint64_t trm_cores_given(const trm_topology *topology) { return 0; }
 void trm_transport_mpi_version(char *out, size_t bytes) { strcpy(out, given("MPICH") ? "MPICH" : "Open MPI"); }
 void trm_network_choose(trm_network_choice *out, trm_network_mode mode, const trm_mpi_version *mpi, bool one_host)
 { *out = (trm_network_choice){given("FAST"), given("FAST") > 1, ""};
@@ -205,7 +208,7 @@ static void from_start_to_end(void **state)
         {TOKEN "PMI_RANK=2 CODE=5", 5, "control ~worker ~control finalize(5)", "result 5\n"},
         {TOKEN "PMI_RANK=2 CODE=4 LEFT=1", 4, "exit(4)", "left 2\n"},
         {TOKEN "PMI_RANK=2 CODE=5 LEFT=1", 5, "exit(5)", "leaderless 2\nleft 2\n"},
-        {TOKEN "MPICH=1 TRIREME_CHILD=1", 0, "briefly(0)", "began"},
+        {TOKEN "MPICH=1 MPI_LOCALRANKID=0 TRIREME_CHILD=1", 0, "briefly(0)", "began"},
         {"MPICH=1 LEFT=1 CODE=4 WANTED=3", 4, "finalize(4)", ""},
         {TOKEN "FAST=1 MODE=1", 0, "pool network(1,0) mpi", "began 0\nnetwork other\nsettings A=b\nready"},
         {TOKEN "FAST=2 PMI_RANK=0 PMI_SIZE=1", 0, "network(0,1)", "began 0\nnetwork trial\nready"},
@@ -285,11 +288,8 @@ static void signals_interrupt(void **state)
     static const struct {
         int number;
         bool mpich, interrupts;
-    } cases[] = {{SIGTERM, true, true},
-                 {SIGINT, false, true},
-                 {SIGUSR1, false, true},
-                 {SIGUSR1, true, false},
-                 {SIGPIPE, false, false}};
+    } cases[] = {{SIGTERM, true, true},  {SIGINT, false, true}, {SIGUSR1, false, true},
+                 {SIGUSR1, true, false}, {SIGUSR2, true, true}, {SIGPIPE, false, false}};
     for (size_t i = 0; i < COUNT(cases); i++) {
         char line[64];
         int status;
@@ -332,7 +332,7 @@ static void hydra_never_sees_a_rank_die_of_a_signal(void **state)
     if (fork() == 0) {
         signal(SIGCHLD, SIG_IGN);
         setenv("LD_LIBRARY_PATH", library_path, 1);
-        split("run", TOKEN "MPICH=1");
+        split("run", TOKEN "MPICH=1 MPI_LOCALRANKID=0");
         _exit(trm_rank_run(&(trm_options){.spec.scratch_dir = "."}));
     }
     wait(&status);

@@ -1,0 +1,128 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "launcher/slurm_hosts.h"
+
+#include "runtime/os/ask.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SQUEUE_WAIT_MS 5000u
+#define SQUEUE_BYTES (1u << 20)
+#define ALL_WAIT_MS 5000u /* for one step on all hosts; after that, each is probed */
+/* SLURM_OVERLAP in place of --overlap, which srun has only since 20.11. */
+#define PROBE "env", "SLURM_OVERLAP=1", "srun", "--mpi=none", "--cpu-bind=none", "--ntasks-per-node=1"
+
+static bool is_listed(const trm_allocation *listed, const char *name)
+{
+    for (uint32_t i = 0; i < listed->count; i++)
+        if (strcmp(listed->hosts[i].name, name) == 0)
+            return true;
+    return false;
+}
+
+/* The ID of a job array's last element stands for the whole array, so the line of this job is picked. */
+static bool read_squeue(trm_allocation *listed, char *answer)
+{
+    const char *job = getenv("SLURM_JOB_ID");
+    const char *const args[] = {"squeue", "-h", "-j", job, "-o", "%A %N", NULL};
+    if (!job || !trm_ask((char *const *)(uintptr_t)args, SQUEUE_WAIT_MS, answer, SQUEUE_BYTES))
+        return false;
+    size_t len = strlen(job);
+    for (char *line = answer, *end; (end = strchr(line, '\n')); line = end + 1) {
+        *end = 0;
+        if (strncmp(line, job, len) == 0 && line[len] == ' ')
+            return trm_allocation_add_slurm(listed, line + len + 1);
+    }
+    return false;
+}
+
+void trm_slurm_hosts_ask(trm_hosts *hosts)
+{
+    trm_allocation listed = {0};
+    char *answer = malloc(SQUEUE_BYTES);
+    bool known = answer && read_squeue(&listed, answer), any = false;
+    for (size_t i = 0; known && i < hosts->count && !any; i++)
+        any = is_listed(&listed, hosts->hosts[i].name);
+    for (size_t i = 0; any && i < hosts->count; i++)
+        hosts->hosts[i].answers = is_listed(&listed, hosts->hosts[i].name);
+    trm_allocation_close(&listed);
+    free(answer);
+}
+
+/* One step is much cheaper for Slurm than a step per host. */
+static bool all_answer(size_t count)
+{
+    char number[24], *answer = malloc(count + 2);
+    snprintf(number, sizeof number, "%zu", count);
+    const char *const args[] = {PROBE, "--nodes", number, "--ntasks", number, "echo", NULL};
+    bool all = answer && trm_ask((char *const *)(uintptr_t)args, ALL_WAIT_MS, answer, count + 2) &&
+               strlen(answer) >= count;
+    free(answer);
+    return all;
+}
+
+bool trm_slurm_hosts_probe(trm_hosts *hosts, const trm_options *options, int signal_fd)
+{
+    static const char *const agent[] = {PROBE, "--nodes=1", "--ntasks=1", "--nodelist", NULL};
+    size_t left = 0;
+    trm_slurm_hosts_ask(hosts);
+    for (size_t i = 0; i < hosts->count; i++)
+        left += hosts->hosts[i].answers;
+    if (left < 2 || all_answer(left))
+        return true;
+    hosts->agent = agent;
+    bool undisturbed = trm_hosts_ask(hosts, options, signal_fd);
+    for (size_t i = 0; i < hosts->count; i++)
+        if (hosts->hosts[i].answers)
+            return undisturbed;
+    for (size_t i = 0; i < hosts->count; i++)
+        hosts->hosts[i].answers = true;
+    trm_slurm_hosts_ask(hosts);
+    return undisturbed;
+}
+
+typedef enum column { NAMES, CPUS, TASKS } column;
+
+static bool export_list(const trm_allocation *left, const char *variable, column which)
+{
+    char *text = NULL;
+    size_t len;
+    FILE *out = open_memstream(&text, &len);
+    if (!out)
+        return false;
+    for (uint32_t i = 0; i < left->count; i++) {
+        const trm_allocated_host *host = &left->hosts[i];
+        uint32_t count = which == TASKS && host->slots ? host->slots : host->cpus;
+        if (which == NAMES)
+            fprintf(out, "%s%s", i ? "," : "", host->name);
+        else
+            fprintf(out, "%s%u", i ? "," : "", count ? count : 1);
+    }
+    bool set = fclose(out) == 0 && setenv(variable, text, 1) == 0;
+    free(text);
+    return set;
+}
+
+/* Leaves a variable unset that is unset. */
+static bool replace_count(const char *variable, uint64_t count)
+{
+    char text[24];
+    snprintf(text, sizeof text, "%llu", (unsigned long long)count);
+    return !getenv(variable) || setenv(variable, text, 1) == 0;
+}
+
+trm_status trm_slurm_hosts_export(const trm_allocation *left, trm_err *err)
+{
+    uint64_t tasks = 0;
+    for (uint32_t i = 0; i < left->count; i++)
+        tasks += left->hosts[i].slots ? left->hosts[i].slots : 1;
+    bool set = export_list(left, "SLURM_JOB_NODELIST", NAMES) && export_list(left, "SLURM_NODELIST", NAMES) &&
+               export_list(left, "SLURM_JOB_CPUS_PER_NODE", CPUS) &&
+               export_list(left, "SLURM_TASKS_PER_NODE", TASKS) &&
+               replace_count("SLURM_JOB_NUM_NODES", left->count) &&
+               replace_count("SLURM_NNODES", left->count) && replace_count("SLURM_NTASKS", tasks) &&
+               replace_count("SLURM_NPROCS", tasks);
+    return set ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for the hosts");
+}

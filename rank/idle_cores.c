@@ -1,0 +1,35 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "rank/idle_cores.h"
+
+#include "runtime/base/diag.h"
+#include "runtime/os/allocation.h"
+#include "runtime/os/machine.h"
+
+#include <inttypes.h>
+
+uint64_t trm_cores_given(const trm_topology *topology)
+{
+    trm_allocation allocation;
+    uint32_t offered = trm_topology_launcher_cores(topology);
+    if (trm_machine_quota() < offered)
+        return 0;
+    trm_allocation_read(&allocation);
+    uint32_t here = allocation.system == TRM_BATCH_SLURM ? trm_topology_machine_cores(topology) : offered;
+    uint64_t cores = allocation.count ? 0 : offered;
+    for (uint32_t i = 0; i < allocation.count; i++)
+        cores += trm_allocation_cores(&allocation, i, here);
+    trm_allocation_close(&allocation);
+    return cores;
+}
+
+void trm_idle_cores_warn(const trm_spec *spec, uint64_t executors, uint64_t cores_given)
+{
+    uint64_t used = executors * (spec->executor_cores ? spec->executor_cores : 1);
+    if (spec->executors || spec->gpus || spec->command_bytes || used * 2 >= cores_given)
+        return;
+    trm_warn("the job uses %" PRIu64 " of the %" PRIu64
+             " cores that it was given: start a rank on every host, without binding (srun --cpu-bind=none, "
+             "mpirun --bind-to none); --report-bindings shows the cores and memory of each rank",
+             used, cores_given);
+}
