@@ -5,6 +5,7 @@
 #include "runtime/mpi/transport.h"
 
 #include <dlfcn.h>
+#include <glob.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -133,13 +134,13 @@ static void use_tcp(const given *self)
     setenv(variables[BTL], is_only_tcp(btls) ? btls : shares ? "self,vader,tcp" : "self,tcp", 1);
 }
 
-/* With ULFM, Open MPI 5 replaces the files' values by its own, unless they are in the environment. `frees`:
- * empty values are copied too, which allows all components. */
-static void follow(trm_network_choice *out, const given *self, bool frees)
+/* Open MPI 5's fault tolerance crashes in MPI_Testsome with any pml but ob1. It also replaces the values of
+ * the files by its own, so they are copied to the environment. */
+static void follow(trm_network_choice *out, const given *self, const trm_mpi_version *mpi)
 {
     const char *tuning = tuning_variable();
     for (unsigned i = 0; i < FRAMEWORKS; i++) {
-        if (!tuning && (frees || self->value[i][0]))
+        if (!tuning && self->value[i][0])
             setenv(variables[i], self->value[i], 0);
         if (is_choice(self, i))
             name_setting(out, variables[i] + (self->file[i] ? PREFIX_BYTES : 0), self->value[i],
@@ -147,6 +148,8 @@ static void follow(trm_network_choice *out, const given *self, bool frees)
     }
     if (tuning)
         name_setting(out, tuning, getenv(tuning), NULL);
+    if (mpi->by_prrte && strcmp(self->value[PML], "ob1") != 0)
+        setenv("OMPI_MCA_mpi_ft_enable", "0", 1);
     out->may_fall_back = true;
 }
 
@@ -195,7 +198,7 @@ static void choose_for_open_mpi(trm_network_choice *out, trm_network_mode mode, 
         read_files(&settings);
     bool is_open = mode != TRM_NETWORK_TCP && !asks_for_tcp(&settings);
     if (is_open && (!is_auto || has_chosen(&settings) || tuning_variable()))
-        follow(out, &settings, !is_auto && mpi->by_prrte);
+        follow(out, &settings, mpi);
     else if (is_open && !one_host && allow_ucx(&settings, mpi))
         out->may_fall_back = out->is_trial = true;
     else
@@ -243,16 +246,28 @@ static void append(char out[TRM_NETWORK_NAME_BYTES], const char *text)
     snprintf(out + len, TRM_NETWORK_NAME_BYTES - len, "%s", text);
 }
 
-/* Appends those of `components`, which ends with NULL, that are open. */
+static bool has_rdma_device(void)
+{
+    glob_t found;
+    if (glob("/sys/class/infiniband/*", GLOB_NOSORT, NULL, &found) != 0)
+        return false;
+    globfree(&found);
+    return true;
+}
+
+/* Appends those of `components`, which ends with NULL, that are in use. Open MPI 4 calls sm "vader", and
+ * Open MPI 5 keeps uct open without a device. */
 static void append_open(char out[TRM_NETWORK_NAME_BYTES], group_find *find, const char *project,
                         const char *framework, const char *const *components)
 {
     unsigned found = 0;
     for (; *components; components++) {
-        if (find(project, framework, *components) < 0)
+        bool is_open = find(project, framework, *components) >= 0 ||
+                       (strcmp(*components, "sm") == 0 && find(project, framework, "vader") >= 0);
+        if (!is_open || (strcmp(*components, "uct") == 0 && !has_rdma_device()))
             continue;
         append(out, found++ ? ", " : " (");
-        append(out, strcmp(*components, "vader") == 0 ? "sm" : *components);
+        append(out, *components);
     }
     append(out, found ? ")" : "");
 }
@@ -263,8 +278,8 @@ static bool name_open_mpi(char out[TRM_NETWORK_NAME_BYTES])
 {
     static const char *const pmls[] = {"ob1", "ucx", "cm", "yalla", "pami"};
     static const char *const mtls[] = {"ofi", "psm2", "psm", "portals4", NULL};
-    static const char *const btls[] = {"vader", "sm",   "smcuda", "tcp",      "uct", "openib",
-                                       "ofi",   "ugni", "usnic",  "portals4", NULL};
+    static const char *const btls[] = {"sm",  "smcuda", "tcp",   "uct",      "openib",
+                                       "ofi", "ugni",   "usnic", "portals4", NULL};
     group_find *find;
     *(void **)&find = dlsym(RTLD_DEFAULT, "mca_base_var_group_find");
     for (size_t i = 0; find && i < sizeof pmls / sizeof pmls[0]; i++) {

@@ -8,8 +8,9 @@ export LC_ALL
 . "$srcdir/tests/support/probe.sh"
 
 case $("$trireme" version) in
-*'Open MPI 4'*) ;;
-*) echo 'skipped: these settings are for Open MPI 4' && exit 77 ;;
+*'Open MPI 4'*) version=4 ;;
+*'Open MPI'*) version=5 ;;
+*) echo 'skipped: these settings are for Open MPI' && exit 77 ;;
 esac
 [ "$sanitized" = 0 ] || { echo 'skipped: UCX and libfabric replace the allocator' && exit 77; }
 export UCX_NET_DEVICES=lo UCX_TLS=tcp,self FI_TCP_IFACE=lo FI_PROVIDER='tcp,ofi_rxm' OMPI_MCA_btl_tcp_if_include=lo
@@ -94,7 +95,8 @@ OMPI_MCA_mca_base_param_files=$work/site.conf run_job "$name" 5 -n 1 --network f
 if over ucx; then
     deaths ucx together 0
     deaths ucx apart 0
-
+fi
+if [ $version = 4 ] && over ucx; then
     name='ucx: UCX is the default if the site does not leave it out'
     : >"$work/site.conf"
     on="env OMPI_MCA_mca_base_param_files=$work/site.conf OMPI_MCA_pml_ucx_tls=any OMPI_MCA_pml_ucx_devices=any"

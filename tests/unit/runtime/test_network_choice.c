@@ -5,6 +5,8 @@
 #include "runtime/mpi/transport.h"
 #include "tests/support/command_case.h"
 
+#include <dlfcn.h>
+
 #define OPEN4 "Open MPI v4.1.4"
 #define OPEN5 "Open MPI v5.0.7"
 #define TCP "pml=ob1 btl=self,vader,tcp "
@@ -22,8 +24,9 @@ void __wrap_trm_transport_mpi_parameter_files(char *out, size_t out_bytes)
 /* Returns the environment afterwards, and what the launcher would be told. */
 static const char *choose(const char *library, trm_network_mode mode, bool one_host, const char *variables)
 {
-    static const char *const names[] = {"OMPI_MCA_pml",    "OMPI_MCA_btl", "OMPI_MCA_mtl",      "UCX_TLS",
-                                        "UCX_NET_DEVICES", "FI_PROVIDER",  "I_MPI_OFI_PROVIDER"};
+    static const char *const names[] = {
+        "OMPI_MCA_pml", "OMPI_MCA_btl",    "OMPI_MCA_mtl", "OMPI_MCA_mpi_ft_enable",
+        "UCX_TLS",      "UCX_NET_DEVICES", "FI_PROVIDER",  "I_MPI_OFI_PROVIDER"};
     static char text[2048];
     char words[256], *rest;
     trm_mpi_version mpi;
@@ -40,7 +43,7 @@ static const char *choose(const char *library, trm_network_mode mode, bool one_h
     text[0] = 0;
     for (size_t i = 0; i < COUNT(names); i++)
         if (getenv(names[i]))
-            APPEND(text, "%s=%s ", names[i] + (i < 3 ? 9 : 0), getenv(names[i]));
+            APPEND(text, "%s=%s ", names[i] + (i < 4 ? 9 : 0), getenv(names[i]));
     APPEND(text, "%s%s%s", choice.is_trial ? "trial " : "", choice.may_fall_back ? "| " : "",
            choice.settings);
     return text;
@@ -55,7 +58,7 @@ static void ucx_is_allowed_and_libfabric_is_not(void **state)
 {
     HOSTS(OPEN4, AUTO, "", "pml=^cm btl=^ofi,usnic,portals4,openib,uct trial | ");
     HOSTS(OPEN5, AUTO, "", "pml=ob1 btl=^ofi,usnic,portals4 trial | ");
-    HOSTS(OPEN5, FAST, "", "pml= btl= mtl= | ");
+    HOSTS(OPEN5, FAST, "", "mpi_ft_enable=0 | ");
     HOSTS(OPEN4, TCP, "", TCP);
     HOSTS("?", TCP, "", "");
 }
@@ -95,7 +98,8 @@ static void a_choice_is_followed_and_named(void **state)
           "btl=self,tcp mtl=ofi | OMPI_MCA_btl=self,tcp, OMPI_MCA_mtl=ofi");
     HOSTS(OPEN4, AUTO, "OMPI_MCA_mca_base_envar_file_prefix=x", "| OMPI_MCA_mca_base_envar_file_prefix=x");
     put_file("site", "pml = ucx\nmtl=psm2\n  mtl =\t\"ofi\"\nbtl\n");
-    HOSTS(OPEN5, AUTO, "", "pml=ucx mtl=ofi | pml=ucx in site, mtl=ofi in site");
+    HOSTS(OPEN5, AUTO, "", "pml=ucx mtl=ofi mpi_ft_enable=0 | pml=ucx in site, mtl=ofi in site");
+    HOSTS(OPEN5, FAST, "OMPI_MCA_pml=ob1 OMPI_MCA_mtl=^x", "pml=ob1 mtl=^x | OMPI_MCA_pml=ob1");
     put_file("home", "pml=cm\n");
     HOSTS(OPEN4, AUTO, "OMPI_MCA_mtl=psm", "pml=cm mtl=psm | pml=cm in home, OMPI_MCA_mtl=psm");
     put_file("home", "pml=\nmtl=\nbtl=self,sm,tcp");
@@ -119,6 +123,52 @@ static void mpich_keeps_its_default(void **state)
     HOSTS("CRAY MPICH 8.1", AUTO, "", "");
 }
 
+static const char *version, *groups;
+
+__typeof__(trm_transport_mpi_version) __wrap_trm_transport_mpi_version;
+void __wrap_trm_transport_mpi_version(char *out, size_t out_bytes)
+{
+    snprintf(out, out_bytes, "%s", version);
+}
+
+static int find_group(const char *project, const char *framework, const char *component)
+{
+    char name[64];
+    snprintf(name, sizeof name, "%s_%s_%s ", project, framework, component);
+    return strstr(groups, name) ? 1 : -1;
+}
+
+__typeof__(dlsym) __wrap_dlsym;
+void *__wrap_dlsym(void *handle, const char *name)
+{
+    __typeof__(&find_group) find = find_group;
+    void *address;
+    memcpy((void *)&address, (void *)&find, sizeof address);
+    return address;
+}
+
+static const char *name_of(const char *library, const char *open_groups)
+{
+    static char name[TRM_NETWORK_NAME_BYTES];
+    version = library;
+    groups = open_groups;
+    trm_network_name(name);
+    return name;
+}
+
+static void the_name_is_that_of_what_is_open(void **state)
+{
+    assert_string_equal(name_of(OPEN4, "ompi_pml_ob1 opal_btl_tcp opal_btl_vader "), "ob1 (sm, tcp)");
+    assert_string_equal(name_of(OPEN5, "ompi_pml_ob1 opal_btl_sm opal_btl_vader "), "ob1 (sm)");
+    assert_string_equal(name_of(OPEN4, "ompi_pml_ucx opal_btl_tcp "), "ucx");
+    assert_string_equal(name_of(OPEN4, "ompi_pml_cm ompi_mtl_psm2 opal_btl_tcp "), "cm (psm2)");
+    assert_string_equal(name_of(OPEN4, ""), "chosen by Open MPI 4.1.4");
+    setenv("UCX_TLS", "rc", 1);
+    assert_string_equal(name_of("MPICH Version: 4.0\nMPICH Device:\tch4:ucx\nMPICH", ""), "ch4:ucx (rc)");
+    assert_string_equal(name_of("MPICH Version: 4.0\nMPICH Device:  ch4:ofi\n", ""), "ch4:ofi");
+    assert_string_equal(name_of("Intel(R) MPI Library 2021.17", ""), "chosen by Intel MPI 2021.17");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -128,6 +178,7 @@ int main(void)
         command_test(a_choice_is_followed_and_named),
         command_test(tcp_overrides_all),
         command_test(mpich_keeps_its_default),
+        command_test(the_name_is_that_of_what_is_open),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
