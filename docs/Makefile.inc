@@ -16,6 +16,7 @@ nobase_dist_doc_DATA += docs/kernels.md
 nobase_dist_doc_DATA += docs/fields.md
 nobase_dist_doc_DATA += docs/languages.md
 nobase_dist_doc_DATA += docs/launching.md
+nobase_dist_doc_DATA += docs/network.md
 nobase_dist_doc_DATA += docs/monitoring.md
 nobase_dist_doc_DATA += docs/outputs.md
 nobase_dist_doc_DATA += docs/performance.md
