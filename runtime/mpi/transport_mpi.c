@@ -140,12 +140,14 @@ bool trm_transport_mpi_lacks_pmi(void)
     return trm_child_start(&child, probe_pmi, NULL) && trm_child_end(&child, PROBE_MS) == 0;
 }
 
-/* Without a path for components, MPI_T starts in a few milliseconds. */
+/* Without a path for components, MPI_T loads only those that are built in. With fault tolerance, Open MPI 5
+ * would add a file of its own. */
 static int probe_parameter_files(int fd, const void *context)
 {
     int provided, index, count;
     MPI_T_cvar_handle handle;
-    if (setenv("OMPI_MCA_mca_base_component_path", "/dev/null", 1) || !trm_child_isolate())
+    if (setenv("OMPI_MCA_mca_base_component_path", "/dev/null", 1) ||
+        setenv("OMPI_MCA_mpi_ft_enable", "0", 1) || !trm_child_isolate())
         return EXIT_FAILURE;
     MPI_T_init_thread(MPI_THREAD_SINGLE,
                       &provided); /* fails if a file asks for a component, but late enough */
