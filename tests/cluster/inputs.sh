@@ -103,7 +103,7 @@ run_job "$name" 3 -n 1 --executors 1 --split-size 12 -p gate="$gate" -p after=1 
 
 mkdir "$work/d"
 echo 'one two' >"$work/d/in"
-for way in d 'd/*' 'd/.//'; do
+for way in d ${TRM_TEST_FULL:+'d/*' 'd/.//'}; do
     rm -rf "$work/d/out"
     for again in first 'done already' overwritten; do
         name="the output in '$way', $again"
