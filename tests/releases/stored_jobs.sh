@@ -58,9 +58,12 @@ is_resumed() {
     again "$1" "$2" || return 1
     why='a committed task or a finished command ran again'
     [ "$kept" -gt 0 ] && [ "$(tasks_of "$1" | wc -l)" -gt "$kept" ] && ! grep -q 'starting again' "$work/err" &&
-        [ -z "$(tasks_of "$1" | sort | uniq -d)" ] || return 1
-    is_undisturbed "$@"
+        [ -z "$(tasks_of "$1" | sort | uniq -d | grep -v "${3:-^$}")" ] || return 1
+    is_undisturbed "$1" "$2"
 }
+
+# Its runs have an earlier format, so only the tasks that wrote them run again.
+is_recomputed() { is_resumed "$1" "$2" '"map"\|"reduce"\|"sample"'; }
 
 # A farm's tasks start again, and find their commands' results.
 is_continued() {
