@@ -9,8 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+static bool has_named_settings;
+
 void trm_network_begin(void)
 {
+    has_named_settings = false;
     unsetenv(TRM_NETWORK_VARIABLE);
 }
 
@@ -48,8 +51,11 @@ const char *trm_network_fall_back(const trm_network *self, trm_network_loss loss
 /* Ranks that cannot reach each other fail or hang while MPI starts, and MPI suggests no fix. */
 void trm_network_advise(const trm_network *self, trm_mpi_family family, bool several)
 {
+    if (self->choice.settings[0] && has_named_settings)
+        return;
+    has_named_settings |= self->choice.settings[0] != 0;
     if (self->choice.settings[0])
-        trm_warn("MPI has not started with %s: correct these settings, or use --network tcp",
+        trm_warn("MPI has not started with %s: check these settings, or use --network tcp",
                  self->choice.settings);
     else if (self->choice.is_trial)
         trm_warn("MPI has not started with the fast network allowed; --network tcp does not try it");

@@ -31,8 +31,8 @@ bool trm_network_is_suspect(const trm_network *self, trm_network_loss loss);
 /* Makes later launches use TCP if the network is suspect. Returns words to follow "relaunching": " over TCP"
  * or "". */
 const char *trm_network_fall_back(const trm_network *self, trm_network_loss loss);
-/* After a launch whose MPI did not start: warns of the likely cause, if there is one. `several`: the ranks
- * may be on several hosts. */
+/* After a launch whose MPI did not start: warns of the likely cause, if there is one, and of settings only
+ * once. `several`: the ranks may be on several hosts. */
 void trm_network_advise(const trm_network *self, trm_mpi_family family, bool several);
 /* Whether a line of output is a transport's report of something that Trireme handles. Until `mpi_runs`,
  * errors are not: they explain a failed start. */

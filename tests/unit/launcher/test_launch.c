@@ -448,8 +448,10 @@ static void a_network_that_does_not_start_is_named(void **state)
          "with the fast network allowed");
     PLAY("", "1 began; 1 network trial; 302 exit 1; 304 began; 605 exit 1",
          "0 start; 301 TERM; 303 start tcp; 604 TERM; 605 status 5", "over TCP");
-    PLAY("--relaunch 1", "1 began; 1 network other; 1 settings A=b; 2 exit 1; 4 crash",
-         "0 start; 3 start; 4 status 5", "not started with A=b: correct");
+    PLAY("--relaunch 1",
+         "1 began; 1 network other; 1 settings A=b; 2 exit 1; 4 began; 4 settings A=b; 4 crash",
+         "0 start; 3 start; 4 status 5", "not started with A=b: check");
+    assert_null(strstr(strstr(here.said, "A=b") + 1, "A=b"));
 }
 
 static void a_launch_without_a_session_directory_is_repeated(void **state)
