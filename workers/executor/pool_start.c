@@ -88,8 +88,8 @@ static uint64_t address_space_bytes(void)
 }
 
 /* Returns this rank's memory. Scratch in memory gets up to half of the host's first, or more if --memory
- * leaves more. Then *scratch_bytes is how much the host's ranks may write there; otherwise it is 0. A farm
- * writes next to nothing there. */
+ * leaves more; a farm writes next to nothing there. *scratch_bytes is the bound on what the host's ranks
+ * write there, or 0 if none is needed: scratch is on a disk, or is full before that. */
 static uint64_t share_memory(const trm_spec *spec, uint32_t local_ranks, uint64_t *scratch_bytes)
 {
     uint64_t host = trm_machine_memory_bytes(), room = 0, scratch = host / 2;
@@ -98,10 +98,11 @@ static uint64_t share_memory(const trm_spec *spec, uint32_t local_ranks, uint64_
         trm_fs_posix_is_memory(spec->scratch_dir, &room);
     if (spec->memory_bytes && spec->memory_bytes < (usable - scratch) / local_ranks)
         scratch = usable - spec->memory_bytes * local_ranks;
-    *scratch_bytes = room < scratch ? room : scratch;
+    *scratch_bytes = room > scratch ? scratch : 0;
     if (spec->memory_bytes)
         return spec->memory_bytes;
-    return (host - *scratch_bytes) / MEMORY_PART_DENOMINATOR * MEMORY_PART_NUMERATOR / local_ranks;
+    return (host - (room < scratch ? room : scratch)) / MEMORY_PART_DENOMINATOR * MEMORY_PART_NUMERATOR /
+           local_ranks;
 }
 
 static trm_status take_memory(trm_pool *self, const trm_spec *spec, uint32_t local_rank, uint32_t local_ranks,

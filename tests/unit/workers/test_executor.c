@@ -192,7 +192,7 @@ static void cores_and_memory_are_divided_among_ranks_and_executors(void **state)
         {"0", 2, 960, .executors = 7, .memory_mib = 31, .status = TRM_EUSAGE},
         {"0", 2, 9600, .executors = TRM_EXECUTORS_MAX + 1, .status = TRM_EUSAGE},
         {"0", 1, 960, .count = 1, .each_mib = 168, .tmpfs_mib = 9000, .scratch_mib = 480},
-        {"0", 1, 960, .count = 1, .each_mib = 280, .tmpfs_mib = 160, .scratch_mib = 160},
+        {"0", 1, 960, .count = 1, .each_mib = 280, .tmpfs_mib = 160},
         {"0", 1, 960, .memory_mib = 64, .count = 1, .each_mib = 56, .tmpfs_mib = 9000, .scratch_mib = 640},
         {"0", 1, 960, .memory_mib = 800, .count = 1, .each_mib = 700, .tmpfs_mib = 9000, .scratch_mib = 480},
         {"0", 2, 10, .status = TRM_ELAUNCH},
