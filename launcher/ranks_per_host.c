@@ -2,6 +2,16 @@
 
 #include "launcher/ranks_per_host.h"
 
+static uint32_t smaller(uint32_t a, uint32_t b)
+{
+    return a < b ? a : b;
+}
+
+static uint32_t larger(uint32_t a, uint32_t b)
+{
+    return a > b ? a : b;
+}
+
 uint32_t trm_ranks_per_host(const trm_options *options, const trm_host_sizes *sizes)
 {
     const trm_spec *spec = &options->spec;
@@ -18,10 +28,12 @@ uint32_t trm_ranks_per_host(const trm_options *options, const trm_host_sizes *si
 
     uint32_t executors = sizes->cores_most / (spec->executor_cores ? spec->executor_cores : 1);
     uint32_t least = executors ? (executors - 1) / TRM_EXECUTORS_MAX + 1 : 1;
-    if (overrides_slots || !options->shuffles || sizes->hosts == 1)
+    if (overrides_slots)
+        return least;
+    uint32_t for_voters = (spec->voters + sizes->hosts - 1) / sizes->hosts; /* --voters asks for ranks */
+    least = larger(least, smaller(for_voters, sizes->cores_least));
+    if (!options->shuffles || sizes->hosts == 1)
         return least;
     uint32_t wanted = (sizes->cores_least + TRM_CORES_PER_RANK / 2) / TRM_CORES_PER_RANK;
-    uint32_t most = TRM_RANKS_CHOSEN_MAX / sizes->hosts;
-    wanted = wanted < most ? wanted : most;
-    return wanted > least ? wanted : least;
+    return larger(least, smaller(wanted, TRM_RANKS_CHOSEN_MAX / sizes->hosts));
 }

@@ -11,8 +11,11 @@
 #define SQUEUE_WAIT_MS 5000u
 #define SQUEUE_BYTES (1u << 20)
 #define ALL_WAIT_MS 5000u /* for one step on all hosts; after that, each is probed */
-/* SLURM_OVERLAP in place of --overlap, which srun has only since 20.11. */
-#define PROBE "env", "SLURM_OVERLAP=1", "srun", "--mpi=none", "--cpu-bind=none", "--ntasks-per-node=1"
+/* SLURM_OVERLAP in place of --overlap, which srun has only since 20.11. SLURM_GPUS counts those of all hosts.
+ */
+#define PROBE                                                                                                \
+    "env", "-uSLURM_GPUS", "-uSLURM_LABELIO", "SLURM_OVERLAP=1", "srun", "--mpi=none", "--cpu-bind=none",    \
+        "--ntasks-per-node=1"
 
 static bool is_listed(const trm_allocation *listed, const char *name)
 {
@@ -118,6 +121,7 @@ trm_status trm_slurm_hosts_export(const trm_allocation *left, trm_err *err)
     uint64_t tasks = 0;
     for (uint32_t i = 0; i < left->count; i++)
         tasks += left->hosts[i].slots ? left->hosts[i].slots : 1;
+    unsetenv("SLURM_GPUS"); /* without it a step gets those of its hosts */
     bool set = export_list(left, "SLURM_JOB_NODELIST", NAMES) && export_list(left, "SLURM_NODELIST", NAMES) &&
                export_list(left, "SLURM_JOB_CPUS_PER_NODE", CPUS) &&
                export_list(left, "SLURM_TASKS_PER_NODE", TASKS) &&

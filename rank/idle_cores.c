@@ -26,7 +26,7 @@ uint64_t trm_cores_given(const trm_topology *topology)
 void trm_idle_cores_warn(const trm_spec *spec, uint64_t executors, uint64_t cores_given)
 {
     uint64_t used = executors * (spec->executor_cores ? spec->executor_cores : 1);
-    if (spec->executors || spec->gpus || spec->command_bytes || used * 2 >= cores_given)
+    if (spec->executors || spec->gpus || spec->memory_bytes || spec->command_bytes || used * 2 >= cores_given)
         return;
     trm_warn("the job uses %" PRIu64 " of the %" PRIu64
              " cores that it was given: start a rank on every host, without binding (srun --cpu-bind=none, "

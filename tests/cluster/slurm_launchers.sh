@@ -128,13 +128,12 @@ neighbour_takes_over() { # MPI
     done_after 0 && has_launches 4 && no_map_ran_again
 }
 neighbour_takes_over "$mpi_of_build"
-if full; then
-    use_mpich && neighbour_takes_over MPICH
-    trireme=$builddir/trireme
-    name='a job without a shuffle has one rank on each host'
-    rm -rf out
-    $whole_hosts "$trireme" run --map cat "$input" -o out 2>err && has_launches 2 && held || fail "$name" 'it has not'
-fi
+full && use_mpich && neighbour_takes_over MPICH
+trireme=$builddir/trireme
+
+name='a job without a shuffle has one rank on each host'
+rm -rf out
+$whole_hosts "$trireme" run --map cat "$input" -o out 2>err && has_launches 2 && held || fail "$name" 'it has not'
 
 # ---- A host is lost ---------------------------------------------------------------------------------------------
 

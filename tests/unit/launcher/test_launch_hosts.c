@@ -129,7 +129,8 @@ static void each_allocation_is_placed(void **state)
 
 static void a_host_that_slurm_has_taken_is_left_out_at_once(void **state)
 {
-    assert_string_equal(first(TRM_LAUNCHER_SRUN, TASKS "LISTED=n[1,3] j -n 7"), "5/0/2");
+    assert_string_equal(first(TRM_LAUNCHER_SRUN, TASKS "LISTED=n[1,3] SLURM_GPUS=6 j -n 7"), "5/0/2");
+    assert_null(getenv("SLURM_GPUS"));
     assert_has(here.said, "left out: n2\n");
     assert_string_equal(getenv("SLURM_JOB_NODELIST"), "n1,n3");
     assert_string_equal(getenv("SLURM_NODELIST"), "n1,n3");

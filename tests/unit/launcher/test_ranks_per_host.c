@@ -22,6 +22,8 @@ static void examples(void **state)
         {"j", true, {HOSTS(1, 128, 128)}, 1},
         {"j", false, {HOSTS(4, 128, 128)}, 1},
         {"j", true, {HOSTS(4, 32, 128)}, 2},
+        {"j --voters 5", false, {HOSTS(2, 64, 64)}, 3},
+        {"j --voters 5", true, {HOSTS(2, 2, 2)}, 2},
         /* many hosts */
         {"j", true, {HOSTS(256, 128, 128)}, 8},
         {"j", true, {HOSTS(1000, 128, 128)}, 2},

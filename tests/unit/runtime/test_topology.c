@@ -584,16 +584,21 @@ static int below_a_wrapper(int cpu)
 {
     int status;
     prctl(PR_SET_NAME, "a) S 1 (wrapper");
-    if (fork() == 0)
-        _exit(trm_topology_set_is_shared(create_with("0-7")) ||
-              !trm_topology_set_is_shared(create_with("0-30")));
+    if (fork() == 0) {
+        trm_topology *bound = create_with("0-7");
+        bool right = !trm_topology_set_is_shared(bound) && trm_topology_set_is_shared(create_with("0-30")) &&
+                     trm_topology_launcher_cores(bound) == trm_topology_machine_cores(bound) &&
+                     trm_topology_cores(bound) < trm_topology_machine_cores(bound);
+        setenv(TRM_UNBOUND_VARIABLE, "1", 1);
+        _exit(!right || !trm_topology_set_is_shared(bound));
+    }
     return wait(&status) < 0 || status;
 }
 
 static void the_set_is_compared_with_the_launchers(void **state)
 {
-    static const char *const names[] = {"mpirun",  "orted",           "prted",     "prterun",
-                                        "mpiexec", "hydra_pmi_proxy", "slurmstepd"};
+    static const char *const names[] = {"mpirun",  "orted",           "prted",      "prterun",
+                                        "mpiexec", "hydra_pmi_proxy", "slurmstepd", "flux-shell"};
     made_up.launcher = getpid();
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         prctl(PR_SET_NAME, names[i]);
