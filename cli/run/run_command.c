@@ -108,7 +108,7 @@ static int be_rank(trm_options *options)
     if (trm_launched_by_srun() && trm_launched_count() > 1 && trm_launched_number() == 0 &&
         !trm_launch_token() && !options->spec.quiet)
         trm_info(
-            "srun ends the job when a rank dies; use `trireme run` without srun in front to survive that");
+            "srun may end the job when a rank dies; use `trireme run` without srun in front to survive that");
     return trm_rank_run(options);
 }
 

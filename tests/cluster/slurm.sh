@@ -164,7 +164,7 @@ TYPED
     title="srun --mpi=$2 starts the ranks"
     by_srun "$2"
     is_right "$title" $got 2
-    [ "$(grep -c 'srun ends the job when a rank dies' err)" = 1 ] || fail "$title" 'it does not say that no rank may die'
+    [ "$(grep -c 'srun may end the job when a rank dies' err)" = 1 ] || fail "$title" 'it does not say that no rank may die'
     srun_refused none "$2"
     srun_refused "$3" "$2"
 }

@@ -83,7 +83,7 @@ static void a_process_takes_its_role(void **state)
     run(TOKEN "./j - -o - --overwrite", -1, "rank overwrite 8", NULL);
     run(TOKEN "TRIREME_KEEP=1 ./j -o o --overwrite", -1, "rank 8", NULL);
     run("TRIREME_LAUNCH=short ./j -o o", -1, "metrics launch 7", NULL);
-    run(SRUN "PMIX_RANK=0 ./j -o o", -1, "metrics rank 8", "srun ends the job");
+    run(SRUN "PMIX_RANK=0 ./j -o o", -1, "metrics rank 8", "srun may end the job");
     run(SRUN "PMIX_RANK=0 ./j -o o -q", -1, "metrics rank 8", NULL);
     run(SRUN "PMIX_RANK=1 SLURM_PROCID=1 ./j -o o", -1, "rank 8", NULL);
     run("SLURM_STEP_NUM_TASKS=1 ./j -o o", -1, "metrics launch 7", NULL);
