@@ -17,13 +17,11 @@
 #include <unistd.h>
 
 #define LEFT_OUT_BYTES 512u /* for the host names in the warning */
-/* Options of the launchers with which the user places the ranks, and those that only count ranks or name
- * hosts. */
+/* Options of the launchers with which the user maps ranks to hosts, names hosts, or does either or counts
+ * ranks. */
 #define MAPPING_OPTIONS "map-by ppn perhost ntasks-per-node"
-#define PLACING_OPTIONS                                                                                      \
-    MAPPING_OPTIONS                                                                                          \
-    " n np c ntasks N nodes npernode pernode npersocket rankfile rf H host hosts hostlist f "                \
-    "hostfile machinefile w nodelist exclude"
+#define HOST_OPTIONS "rankfile rf H host hosts hostlist f hostfile machinefile w nodelist exclude"
+#define PLACING_OPTIONS MAPPING_OPTIONS " " HOST_OPTIONS " n np c ntasks N nodes npernode pernode npersocket"
 
 void trm_launch_hosts_init(trm_launch_hosts *self, const trm_options *options, const trm_mpirun *command)
 {
@@ -202,6 +200,28 @@ static void place_in(trm_launch_hosts *self, const trm_allocation *left)
     place(self, sizes, count_slots(left), count_slots(&self->allocation));
 }
 
+/* Names the hosts to the launcher. It would not be enough to shorten Slurm's variables: srun may choose any
+ * host that it still takes for part of the job. */
+static trm_status name_rest(trm_launch_hosts *self, const trm_allocation *left, trm_err *err)
+{
+    size_t len;
+    FILE *out = open_memstream(&self->list, &len);
+    if (!out)
+        return no_memory(err);
+    for (uint32_t i = 0; i < left->count; i++) {
+        const trm_allocated_host *host = &left->hosts[i];
+        uint32_t slots = host->slots ? host->slots : host->cpus;
+        fprintf(out, "%s%s", i ? "," : "", host->name);
+        if (slots && self->command->launcher->host_format != TRM_HOSTS_NAMES)
+            fprintf(out, ":%u", slots);
+    }
+    if (fclose(out) != 0)
+        return no_memory(err);
+    self->where.hosts = self->list;
+    unsetenv("SLURM_GPUS"); /* it counts those of all hosts; without it a step gets those of its own */
+    return TRM_OK;
+}
+
 /* `hosts` has the first hosts of the allocation, in its order; any more are kept. */
 static trm_status take_rest_of_slurm(trm_launch_hosts *self, const trm_hosts *hosts, trm_err *err)
 {
@@ -212,8 +232,10 @@ static trm_status take_rest_of_slurm(trm_launch_hosts *self, const trm_hosts *ho
     for (uint32_t i = 0; i < all->count; i++)
         if (i >= hosts->count || hosts->hosts[i].answers)
             left.hosts[left.count++] = all->hosts[i]; /* borrows the name */
-    self->has_shrunk |= left.count < all->count;
-    trm_status status = self->has_shrunk ? trm_slurm_hosts_export(&left, err) : TRM_OK;
+    free(self->list);
+    self->where.hosts = self->list = NULL;
+    bool names = left.count < all->count && !trm_launcher_has_option(self->options, HOST_OPTIONS);
+    trm_status status = names ? name_rest(self, &left, err) : TRM_OK;
     place_in(self, &left);
     free(left.hosts);
     return status;

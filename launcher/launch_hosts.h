@@ -10,7 +10,6 @@ typedef struct trm_launch_hosts {
     const trm_options *options;
     const trm_mpirun *command; /* identifies the launcher */
     trm_allocation allocation; /* as the job began; read only if no option names hosts */
-    bool has_shrunk;           /* the environment no longer describes `allocation` */
     char *list;                /* owned; NULL: none was made */
     int hostfile_fd;           /* -1: none was made */
     char hostfile[64];

@@ -2,6 +2,7 @@
 
 #include "launcher/slurm_hosts.h"
 
+#include "runtime/os/allocation.h"
 #include "runtime/os/ask.h"
 
 #include <stdio.h>
@@ -84,49 +85,4 @@ bool trm_slurm_hosts_probe(trm_hosts *hosts, const trm_options *options, int sig
         hosts->hosts[i].answers = true;
     trm_slurm_hosts_ask(hosts);
     return undisturbed;
-}
-
-typedef enum column { NAMES, CPUS, TASKS } column;
-
-static bool export_list(const trm_allocation *left, const char *variable, column which)
-{
-    char *text = NULL;
-    size_t len;
-    FILE *out = open_memstream(&text, &len);
-    if (!out)
-        return false;
-    for (uint32_t i = 0; i < left->count; i++) {
-        const trm_allocated_host *host = &left->hosts[i];
-        uint32_t count = which == TASKS && host->slots ? host->slots : host->cpus;
-        if (which == NAMES)
-            fprintf(out, "%s%s", i ? "," : "", host->name);
-        else
-            fprintf(out, "%s%u", i ? "," : "", count ? count : 1);
-    }
-    bool set = fclose(out) == 0 && setenv(variable, text, 1) == 0;
-    free(text);
-    return set;
-}
-
-/* Leaves a variable unset that is unset. */
-static bool replace_count(const char *variable, uint64_t count)
-{
-    char text[24];
-    snprintf(text, sizeof text, "%llu", (unsigned long long)count);
-    return !getenv(variable) || setenv(variable, text, 1) == 0;
-}
-
-trm_status trm_slurm_hosts_export(const trm_allocation *left, trm_err *err)
-{
-    uint64_t tasks = 0;
-    for (uint32_t i = 0; i < left->count; i++)
-        tasks += left->hosts[i].slots ? left->hosts[i].slots : 1;
-    unsetenv("SLURM_GPUS"); /* without it a step gets those of its hosts */
-    bool set = export_list(left, "SLURM_JOB_NODELIST", NAMES) && export_list(left, "SLURM_NODELIST", NAMES) &&
-               export_list(left, "SLURM_JOB_CPUS_PER_NODE", CPUS) &&
-               export_list(left, "SLURM_TASKS_PER_NODE", TASKS) &&
-               replace_count("SLURM_JOB_NUM_NODES", left->count) &&
-               replace_count("SLURM_NNODES", left->count) && replace_count("SLURM_NTASKS", tasks) &&
-               replace_count("SLURM_NPROCS", tasks);
-    return set ? TRM_OK : trm_err_set(err, TRM_ENOMEM, "no memory for the hosts");
 }

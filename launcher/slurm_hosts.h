@@ -1,4 +1,4 @@
-/* Finds the hosts that a Slurm job has lost, and hides them from the next launch.
+/* Finds the hosts that a Slurm job has lost.
  *
  * With --no-kill a job keeps its allocation when a host fails, but its environment still lists that host,
  * and every launcher reads the hosts there. Slurm notices a failure only after SlurmdTimeout, 300 s by
@@ -7,15 +7,11 @@
 #define TRM_LAUNCHER_SLURM_HOSTS_H
 
 #include "launcher/hosts.h"
-#include "runtime/os/allocation.h"
 
 /* Marks the hosts that squeue no longer lists for the job. If it does not answer, all stay. */
 void trm_slurm_hosts_ask(trm_hosts *hosts);
 /* Marks the hosts on which srun cannot start a command. If that is all of them, Slurm itself has failed, and
  * they stay. `signal_fd` and the result are as for trm_hosts_ask. */
 bool trm_slurm_hosts_probe(trm_hosts *hosts, const trm_options *options, int signal_fd);
-/* Sets the variables that describe the job's hosts, as Slurm does when a job shrinks. `left` has at least one
- * host. Errors: TRM_ENOMEM. */
-trm_status trm_slurm_hosts_export(const trm_allocation *left, trm_err *err);
 
 #endif

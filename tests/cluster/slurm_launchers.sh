@@ -139,18 +139,25 @@ $whole_hosts "$trireme" run --map cat "$input" -o out 2>err && has_launches 2 &&
 
 # ---- A host is lost ---------------------------------------------------------------------------------------------
 
-# Slurm is not told: it would notice only after minutes.
-name='a relaunch leaves out a host that has died' on=$whole_hosts
-if full && midway; then
+# Slurm is not told: it would notice only after minutes. The first host dies, which srun would pick.
+host_dies() { # MPI LAUNCHER PREFIX
+    name="$1: a relaunch by $2 leaves out a host that has died" on="$whole_hosts $3"
+    midway || return
     # shellcheck disable=SC2046
-    kill -9 $(ip netns pids n2) "$(mpirun_of "$(launcher_of)")"
-    rm -rf scratch/*.n2.* # Open MPI's files on that host
-    done_after 1 && has_launches '4 1' && { grep -q 'left out: n2$' err || fail "$name" 'it does not say so'; }
-    slurm_start_host "$work/slurm" n2
-    scontrol update NodeName=n2 State=down Reason=test && scontrol update NodeName=n2 State=resume
+    kill -9 $(ip netns pids n1) "$(mpirun_of "$(launcher_of)")"
+    rm -rf scratch/*.n1.* # Open MPI's files on that host
+    done_after 1 && has_launches '4 1' && { grep -q 'left out: n1$' err || fail "$name" 'it does not say so'; }
+    slurm_start_host "$work/slurm" n1
+    scontrol update NodeName=n1 State=down Reason=test && scontrol update NodeName=n1 State=resume
+}
+if full; then
+    host_dies "$mpi_of_build" mpirun ''
+    host_dies "$mpi_of_build" srun "$only_srun"
+    use_mpich && host_dies MPICH mpirun ''
+    trireme=$builddir/trireme
 fi
 
-name='a batch job keeps its allocation when Slurm takes a host away'
+name='an allocation is kept when Slurm takes a host away'
 "$trireme" sbatch -N 2 wordcount input -o out | sed '/^$/q' >script
 cat >>script <<'SCRIPT'
 scontrol update NodeName=n2 State=down Reason=test

@@ -9,7 +9,7 @@
 #include <signal.h>
 #include <sys/signalfd.h>
 
-#define SLURM "SLURM_JOB_ID=7 SLURM_JOB_NODELIST=n[1-3] SLURM_JOB_CPUS_PER_NODE=64(x3) SLURM_JOB_NUM_NODES=3 "
+#define SLURM "SLURM_JOB_ID=7 SLURM_JOB_NODELIST=n[1-3] SLURM_JOB_CPUS_PER_NODE=64(x3) "
 #define ONE_TASK SLURM "SLURM_NTASKS=3 SLURM_TASKS_PER_NODE=1(x3) "
 #define TASKS SLURM "SLURM_NTASKS=7 SLURM_TASKS_PER_NODE=3,2(x2) "
 #define PBS "PBS_JOBID=1 PBS_NODEFILE="
@@ -129,19 +129,17 @@ static void each_allocation_is_placed(void **state)
 
 static void a_host_that_slurm_has_taken_is_left_out_at_once(void **state)
 {
-    assert_string_equal(first(TRM_LAUNCHER_SRUN, TASKS "LISTED=n[1,3] SLURM_GPUS=6 j -n 7"), "5/0/2");
-    assert_null(getenv("SLURM_GPUS"));
+    assert_string_equal(first(TRM_LAUNCHER_OPEN, TASKS "LISTED=n[1,3] SLURM_GPUS=6 j -n 7"),
+                        "5/0/2 n1:3,n3:2");
     assert_has(here.said, "left out: n2\n");
-    assert_string_equal(getenv("SLURM_JOB_NODELIST"), "n1,n3");
-    assert_string_equal(getenv("SLURM_NODELIST"), "n1,n3");
-    assert_string_equal(getenv("SLURM_TASKS_PER_NODE"), "3,2");
-    assert_string_equal(getenv("SLURM_JOB_CPUS_PER_NODE"), "64,64");
-    assert_string_equal(getenv("SLURM_JOB_NUM_NODES"), "2");
-    assert_string_equal(getenv("SLURM_NTASKS"), "5");
+    assert_null(getenv("SLURM_GPUS"));
     assert_string_equal(text_of("probes"), "(missing)");
     end();
+    assert_string_equal(first(TRM_LAUNCHER_HYDRA, SLURM "LISTED=n2 j --executors 1"), "0/0/1 n2:64");
+    end();
+    assert_string_equal(first(TRM_LAUNCHER_OPEN, SLURM "LISTED=n2 j --mpirun-option=-H"), "0/0/0");
+    end();
     assert_string_equal(first(TRM_LAUNCHER_SRUN, ONE_TASK "LISTED=other j"), "12/4/3");
-    assert_string_equal(getenv("SLURM_JOB_NODELIST"), "n[1-3]");
     end();
 }
 
@@ -150,10 +148,8 @@ static void a_relaunch_probes_the_hosts(void **state)
     first(TRM_LAUNCHER_SRUN, ONE_TASK "LISTED=n[1-3] j");
     assert_string_equal(again(""), "12/4/3");
     assert_string_equal(text_of("probes"), "3\n"); /* one step for all */
-    assert_string_equal(again("n1"), "8/4/2");
-    assert_string_equal(getenv("SLURM_JOB_NODELIST"), "n2,n3");
+    assert_string_equal(again("n1"), "8/4/2 n2,n3");
     assert_string_equal(again("n1 n2 n3"), "12/4/3"); /* srun itself has failed */
-    assert_string_equal(getenv("SLURM_JOB_NODELIST"), "n1,n2,n3");
     end();
 }
 
