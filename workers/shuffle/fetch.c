@@ -401,7 +401,9 @@ static void adapt(trm_fetcher *self, peer *from, const credit *answered, const t
     trm_fetch_reply reply = {.now_ns = now_ns,
                              .delay_ns = took_ns > held_ns ? took_ns - held_ns : 0,
                              .bytes = block->bytes_len,
-                             .credits = from->credits};
+                             .credits = from->credits,
+                             .credits_are_short =
+                                 self->credits_out > TRM_FETCH_CREDITS_ALL - TRM_FETCH_CREDITS};
     if (answered->tries) /* nobody knows which of the requests this answers */
         trm_fetch_window_init(&from->window);
     else

@@ -41,8 +41,19 @@ static void measure(trm_link *self, const trm_fetch_reply *reply, uint64_t queue
 /* A window that is not filled proves nothing about the link: a trickle must not open it for a later flood. */
 static bool was_filled(const trm_fetch_window *self, const trm_fetch_reply *reply)
 {
-    return self->bytes < WINDOW_FIRST || (reply->credits > TRM_FETCH_CREDITS / 2 &&
-                                          reply->bytes >= trm_fetch_window_request_bytes(self) / 4);
+    bool has_demand = reply->credits > TRM_FETCH_CREDITS / 2 || reply->credits_are_short;
+    return self->bytes < WINDOW_FIRST ||
+           (has_demand && reply->bytes >= trm_fetch_window_request_bytes(self) / 4);
+}
+
+/* With many peers, each can use only a part of its window. The whole, which it gets as soon as the others
+ * finish, would bring that many times the replies, and that many times the queue. */
+static uint64_t growth(const trm_fetch_window *self, const trm_fetch_reply *reply, uint64_t queued_ns)
+{
+    uint32_t credits = trm_fetch_window_credits(self);
+    uint64_t times = reply->credits_are_short && reply->credits < credits ? credits / reply->credits : 1;
+    return times * queued_ns < QUEUE_NS ? times * reply->bytes * (QUEUE_NS - times * queued_ns) / QUEUE_NS
+                                        : 0;
 }
 
 void trm_fetch_window_replied(trm_fetch_window *self, trm_link *link, const trm_fetch_reply *reply)
@@ -56,7 +67,7 @@ void trm_fetch_window_replied(trm_fetch_window *self, trm_link *link, const trm_
         uint64_t excess = reply->bytes - reply->bytes * QUEUE_NS / queued_ns;
         bytes = bytes > TRM_FETCH_BYTES_MIN + excess ? bytes - excess : TRM_FETCH_BYTES_MIN;
     } else if (was_filled(self, reply)) {
-        bytes += reply->bytes * (QUEUE_NS - queued_ns) / QUEUE_NS;
+        bytes += growth(self, reply, queued_ns);
     }
     self->bytes = bytes < WINDOW_MAX ? (uint32_t)bytes : WINDOW_MAX;
 }

@@ -33,7 +33,8 @@ typedef struct trm_fetch_reply {
     uint64_t now_ns;
     uint64_t delay_ns; /* from the request to its reply, less the time at the peer */
     uint32_t bytes;
-    uint32_t credits; /* in use at the peer, this one included */
+    uint32_t credits;       /* in use at the peer, this one included */
+    bool credits_are_short; /* the limit for all peers together holds requests back */
 } trm_fetch_reply;
 
 void trm_fetch_window_init(trm_fetch_window *self);

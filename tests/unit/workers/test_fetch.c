@@ -21,6 +21,7 @@
 #include <string.h>
 
 #define RANKS 4u
+#define RANKS_MAX 25u /* more peers than can have half of their credits at once */
 #define PARTITIONS 6u
 #define EPOCH 7u
 #define HOUR_NS (3600u * TRM_NS_PER_S)
@@ -33,14 +34,15 @@ typedef struct node {
     trm_fetch_server *server;
     trm_fetcher *fetcher;
     char store[32];
-    uint32_t out[RANKS], out_most; /* FETCHes under way, by peer; the most at once of any */
+    uint32_t out[RANKS_MAX], out_most; /* FETCHes under way, by peer; the most at once of any */
     uint64_t stray;
 } node;
 
 typedef struct world {
     trm_fs *fs;
     trm_transport_net *net;
-    node nodes[RANKS];
+    node nodes[RANKS_MAX];
+    uint32_t ranks;
     uint64_t now_ns;
     uint64_t beat_ns, beat_most_ns; /* when heartbeats are due, 0: never; the longest that one has taken */
     trm_err err;
@@ -55,9 +57,10 @@ static uint64_t disk_ns(void *context)
 static void world_init(world *self, const trm_transport_net_options *options)
 {
     memset(self, 0, sizeof *self);
+    self->ranks = options->ranks;
     self->fs = trm_fs_mem_create(3);
     self->net = trm_transport_net_create(options);
-    for (uint32_t i = 0; i < RANKS; i++) {
+    for (uint32_t i = 0; i < self->ranks; i++) {
         node *own = &self->nodes[i];
         snprintf(own->store, sizeof own->store, "/store%u", i);
         assert_int_equal(self->fs->ops->make_dir(self->fs, own->store, 0, &self->err), TRM_OK);
@@ -69,14 +72,14 @@ static void world_init(world *self, const trm_transport_net_options *options)
                                                  own->store, &self->err),
                          0);
         assert_int_equal(trm_fetcher_create(&own->fetcher, self->fs, own->background, &own->sender,
-                                            own->store, RANKS, 'f', &self->err),
+                                            own->store, self->ranks, 'f', &self->err),
                          TRM_OK);
     }
 }
 
 static void world_close(world *self)
 {
-    for (uint32_t i = 0; i < RANKS; i++) {
+    for (uint32_t i = 0; i < self->ranks; i++) {
         trm_fetcher_destroy(self->nodes[i].fetcher);
         trm_fetch_server_destroy(self->nodes[i].server);
         trm_background_destroy(self->nodes[i].background, 0);
@@ -154,9 +157,9 @@ static void beat(world *self)
 {
     uint8_t sent[sizeof self->beat_ns];
     trm_store_u64(sent, self->now_ns);
-    for (uint32_t i = 0; i < RANKS; i++) {
+    for (uint32_t i = 0; i < self->ranks; i++) {
         trm_transport *transport = self->nodes[i].sender.transport;
-        assert_int_equal(transport->ops->send(transport, (i + 1) % RANKS, sent, sizeof sent), TRM_OK);
+        assert_int_equal(transport->ops->send(transport, (i + 1) % self->ranks, sent, sizeof sent), TRM_OK);
     }
     self->beat_ns = self->now_ns + TRM_PULSE_MS * TRM_NS_PER_MS;
 }
@@ -166,7 +169,7 @@ static bool step(world *self, uint64_t *wake_ns)
     bool any = false;
     if (self->beat_ns && self->now_ns >= self->beat_ns)
         beat(self);
-    for (uint32_t i = 0; i < RANKS; i++) {
+    for (uint32_t i = 0; i < self->ranks; i++) {
         node *own = &self->nodes[i];
         receive(self, i);
         any |= trm_background_turn(own->background, self->now_ns, wake_ns);
@@ -336,6 +339,41 @@ static void a_slow_link_is_filled_and_heartbeats_still_pass(void **state)
     assert_in_range(self.now_ns, 1, needed * TRM_NS_PER_S / rate * 125 / 100);
     assert_in_range(self.beat_most_ns, 1, 500 * TRM_NS_PER_MS);
     world_close(&self);
+}
+
+/* Rank 0 fetches 1 MB from each of the others. Returns the mean size of a block. */
+static uint64_t fetch_from_many(uint64_t link_bytes_s)
+{
+    const uint64_t needed = (RANKS_MAX - 1) * 1000000ull;
+    trm_transport_net_options options = clean;
+    trm_transport_net_counts counts;
+    trm_slice_id id;
+    world self;
+    options.ranks = RANKS_MAX;
+    options.link_bytes_s = link_bytes_s;
+    world_init(&self, &options);
+    for (uint32_t from = 1; from < RANKS_MAX; from++) {
+        make_run(&self, from, from, 0, 1200000);
+        want(&self, 0, from, (trm_slice_id){from, 0, 0, PARTITIONS});
+    }
+    self.beat_ns = 1;
+    run(&self);
+    for (uint32_t from = 1; from < RANKS_MAX; from++)
+        assert_int_equal(ended(&self, 0, &id), TRM_OK);
+    assert_in_range(self.beat_most_ns, 0, 500 * TRM_NS_PER_MS);
+    trm_transport_net_counts_get(self.net, &counts);
+    world_close(&self);
+    return needed / (counts.sent / 2);
+}
+
+static void requests_grow_when_many_peers_share_the_credits(void **state)
+{
+    assert_in_range(fetch_from_many(0), TRM_FETCH_BLOCK_BYTES / 8, TRM_FETCH_BLOCK_BYTES);
+}
+
+static void many_slow_peers_still_let_heartbeats_pass(void **state)
+{
+    fetch_from_many(250000);
 }
 
 /* Eight first requests take 33 s, which is more than all tries of one. */
@@ -685,6 +723,8 @@ int main(void)
         cmocka_unit_test(slices_arrive_whole),
         cmocka_unit_test(slices_arrive_through_loss),
         cmocka_unit_test(a_slow_link_is_filled_and_heartbeats_still_pass),
+        cmocka_unit_test(requests_grow_when_many_peers_share_the_credits),
+        cmocka_unit_test(many_slow_peers_still_let_heartbeats_pass),
         cmocka_unit_test(a_peer_that_delivers_is_not_asked_twice),
         cmocka_unit_test(a_slow_disk_at_the_peer_is_not_taken_for_a_slow_link),
         cmocka_unit_test(what_is_not_there_is_lost),
