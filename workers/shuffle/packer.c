@@ -4,8 +4,12 @@
 #include "runtime/base/diag.h"
 
 #include <assert.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/statvfs.h>
+
+#define PAGE_BYTES 4096u /* the least that a file takes */
 
 const trm_pack_member *trm_packer_members(const trm_packer *self, const trm_packer_source *source)
 {
@@ -30,6 +34,22 @@ static uint32_t add_sources(trm_packer *self, trm_run_pack *pack)
     return added;
 }
 
+/* A pack is optional, and the runs in it stay. It must not take the space of those that are yet to come. */
+static bool has_room(const trm_packer *self, const trm_run_pack *pack)
+{
+    char dir[sizeof self->path];
+    struct statvfs about;
+    uint64_t bytes = self->budget - pack->left, members = 0;
+    for (uint32_t i = 0; i < self->count; i++)
+        members += self->sources[i].status == TRM_OK ? self->sources[i].members : 0;
+    uint64_t each = bytes / (members ? members : 1) + PAGE_BYTES;
+    snprintf(dir, sizeof dir, "%s", self->path);
+    if (statvfs(dirname(dir), &about) != 0 || !about.f_blocks)
+        return true;
+    uint64_t room = (uint64_t)about.f_bavail * about.f_frsize;
+    return !trm_fs_posix_is_near_bound() && room > bytes && (room - bytes) / each >= self->inputs_to_come;
+}
+
 static void run(trm_work *work)
 {
     trm_packer *self = (trm_packer *)work;
@@ -40,8 +60,9 @@ static void run(trm_work *work)
         return;
     }
     trm_run_pack_init(&pack, self->first, self->last, self->budget);
-    self->status =
-        add_sources(self, &pack) < 2 ? TRM_EOF : trm_run_pack_save(&pack, self->fs, self->path, &err);
+    self->status = add_sources(self, &pack) < 2 || !has_room(self, &pack)
+                       ? TRM_EOF
+                       : trm_run_pack_save(&pack, self->fs, self->path, &err);
     trm_run_pack_close(&pack);
     if (self->status != TRM_OK && self->status != TRM_EOF)
         trm_debug("runs cannot be packed: %s", err.text);

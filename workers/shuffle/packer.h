@@ -22,10 +22,11 @@ typedef struct trm_packer {
     uint32_t first, last;
     size_t budget;
     uint64_t source_bytes_max;
+    uint64_t inputs_to_come;   /* the pack must leave space for this many more like its members; 0 at first */
     trm_writer paths, members; /* NUL-terminated; of trm_pack_member */
     trm_packer_source sources[TRM_PACKER_SOURCES_MAX];
     uint32_t count;
-    trm_status status; /* TRM_OK: the pack is written; TRM_EOF: fewer than two sources could be packed */
+    trm_status status; /* TRM_OK: the pack is written; TRM_EOF: too few sources, or too little space */
     char path[TRM_FETCH_PATH_BYTES];
 } trm_packer;
 

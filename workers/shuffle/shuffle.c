@@ -260,14 +260,6 @@ static void add_ready(range *of, uint32_t task, bool fetched)
     of->ready++;
 }
 
-static bool is_near(const trm_shuffle *self, uint32_t rank)
-{
-    if (rank == self->rank)
-        return true;
-    return self->store[rank] && self->host[rank] != UNKNOWN_HOST &&
-           self->host[rank] == self->host[self->rank];
-}
-
 /* Makes an UNKNOWN or MISSING input ready, or starts fetching it, if its location is known. */
 static void place(trm_shuffle *self, range *of, uint32_t task)
 {

@@ -206,6 +206,16 @@ static bool is_added(const trm_packer *packer, const range *of, uint32_t task)
     return false;
 }
 
+/* Each rank of this host has as many missing inputs. Twice that allows for larger ones and for other packs.
+ */
+static uint64_t inputs_to_come(const trm_shuffle *self, const range *of)
+{
+    uint64_t ranks = 0;
+    for (uint32_t i = 0; i < self->ranks; i++)
+        ranks += is_near(self, i);
+    return 2 * ranks * (of->end - of->begin - of->ready);
+}
+
 static void begin(trm_shuffle *self, range *of)
 {
     char path[TRM_FETCH_PATH_BYTES];
@@ -219,6 +229,7 @@ static void begin(trm_shuffle *self, range *of)
         of->sealed = true;
         return;
     }
+    packer->inputs_to_come = inputs_to_come(self, of);
     while (of->loose.len && packer->count < TRM_PACKER_SOURCES_MAX) {
         of->loose.len -= 4;
         uint32_t task = trm_load_u32(of->loose.data + of->loose.len);

@@ -112,6 +112,14 @@ static inline trm_slice_id slice_of(const trm_shuffle *self, const range *of, ui
     return (trm_slice_id){.task = task, .attempt = attempt, .first = of->first, .last = of->last};
 }
 
+static inline bool is_near(const trm_shuffle *self, uint32_t rank)
+{
+    if (rank == self->rank)
+        return true;
+    return self->store[rank] && self->host[rank] != UNKNOWN_HOST &&
+           self->host[rank] == self->host[self->rank];
+}
+
 static inline bool is_complete(const range *of)
 {
     return of->ready == of->end - of->begin;

@@ -1,6 +1,7 @@
 /* workers/shuffle: small inputs travel and lie in packs. Whatever is packed with what, lost, damaged or
  * computed again, a reduce reads each map's committed attempt exactly once, in the order of the maps. */
 #include "workers/shuffle/fetch_serve.h"
+#include "workers/shuffle/packer.h"
 #include "workers/shuffle/shuffle.h"
 
 #include "runtime/base/clock.h"
@@ -295,6 +296,29 @@ static void without_space_for_packs_the_runs_are_read(void **state)
     end();
 }
 
+/* The packer asks the system for the free space, so the pack's directory must also exist there. */
+static void a_pack_leaves_space_for_the_runs_to_come(void **state)
+{
+    char path[64];
+    begin(3, 0, 0);
+    OK(w.fs->ops->make_dir(w.fs, "/tmp", 0, &w.err));
+    commit(0, 0, OWN);
+    commit(1, 0, OWN);
+    for (unsigned fits = 0; fits < 2; fits++) {
+        trm_packer *packer = trm_packer_create(w.fs, "/tmp/pack", 0, HOME, 1 << 20, 1 << 20);
+        for (uint32_t task = 0; task < 2; task++) {
+            OK(trm_run_name(stores[OWN], EPOCH, task, 0, path, sizeof path));
+            trm_packer_source_add(packer, path);
+            trm_packer_member_add(packer, (trm_pack_member){task, 0});
+        }
+        packer->inputs_to_come = fits ? 10 : 1ull << 50;
+        packer->work.run(&packer->work);
+        assert_int_equal(packer->status, fits ? TRM_OK : TRM_EOF);
+        packer->work.destroy(&packer->work);
+    }
+    end();
+}
+
 static void damage(const char *path, uint64_t offset)
 {
     trm_file *file;
@@ -396,6 +420,7 @@ int main(void)
         cmocka_unit_test(one_request_brings_many_runs_in_one_file),
         cmocka_unit_test(a_reduce_opens_few_files),
         cmocka_unit_test(without_space_for_packs_the_runs_are_read),
+        cmocka_unit_test(a_pack_leaves_space_for_the_runs_to_come),
         cmocka_unit_test(a_bad_pack_costs_no_map),
         cmocka_unit_test(a_bad_run_in_a_pack_costs_that_map),
         cmocka_unit_test(a_missing_run_among_the_named_costs_that_map),
