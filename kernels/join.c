@@ -155,7 +155,8 @@ static struct {
 
 static const char *temporary_directory(void)
 {
-    const char *dir = getenv("TMPDIR");
+    const char *dir = getenv("TRIREME_SCRATCH");
+    dir = dir ? dir : getenv("TMPDIR");
     return dir && *dir ? dir : "/tmp";
 }
 
@@ -226,7 +227,7 @@ static int refuse_file(trm_task *task, const char *key)
 {
     trm_fail(
         task,
-        "the lines of right with \"%.80s\" cannot be kept in %s: %s; set TMPDIR to a directory with room",
+        "the lines of right with \"%.80s\" cannot be kept in %s: %s; give --scratch a directory with room",
         key, temporary_directory(), strerror(errno));
     return 1;
 }

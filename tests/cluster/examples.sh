@@ -264,6 +264,15 @@ joins 4 ''
 joins 1 '-p left-outer -p right-outer' -a 1 -a 2
 joins 2 '-p unpaired' -v 1
 
+# The lines of a key that do not fit in memory go to scratch. Nobody can write to /proc.
+awk 'BEGIN { for (i = 0; i < 3000; i++) printf "key\t%1000d\n", i }' >"$work/want"
+echo key >"$work/key"
+rm -rf "$work/out"
+name='join, a large key'
+(export TMPDIR=/proc && run_job "$name" 0 -q join "left=$work/key" "right=$work/want" --scratch "$work" -o "$work/out")
+parts "$work/out" >"$work/got"
+same "$work/want" "$work/got"
+
 # ---- sample: the same whatever the ranks and splits, and all of it from the input ----
 
 job sample 4 -p n=500 "$work/text" && parts "$work/out" >"$work/want" && job sample 1 --split-size 100K -p n=500 "$work/text" &&

@@ -144,6 +144,8 @@ void trm_executor_prepare(trm_executor_args *args)
     trm_environment_enter();
     if (args->slots)
         trm_slots_enter(args->slots, args->place.executor);
+    if (args->place.run_store)
+        setenv("TRIREME_SCRATCH", args->place.run_store, 1);
     trm_channels_keep_only(&args->channels, args->place.executor);
 }
 
