@@ -58,14 +58,14 @@ on="env PATH=$no_mpirun HYDRA=$(command -v mpiexec.hydra) PALS_LOG=$work/pals PB
 started_by='trireme run with a stand-in for PALS'
 
 name='PALS: the leader dies, and then the job is stopped'
-if start && lose_leader; then
+if full && start && lose_leader; then
     kill -TERM $job
     ended 4 '[01]' && [ "$(sort -u pals)" = '3 1 a,b,c' ] && ! grep -q 'before the job confirmed' err && held ||
         fail "$name" "the stop was not clean, or the ranks were $(cat pals)"
+    name='PALS: … and the same command goes on'
+    launch
+    done_after 0
 fi
-name='PALS: … and the same command goes on'
-launch
-done_after 0
 
 name='PALS: a farm, whose commands are not ranks'
 printf 'a\na\nb\nb\n' >nodes

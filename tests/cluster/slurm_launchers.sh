@@ -42,6 +42,7 @@ deaths_under_srun() { # MPI
     on="$whole_hosts $only_srun" started_by="trireme run with srun of $slurm"
     name="$1: the job is stopped"
     if midway; then
+        has_launches 4
         was_srun=$(own_processes | grep -c ' srun$') was_mpirun=$(own_processes | grep -c ' mpi')
         kill -TERM "$(launcher_of)"
         ended 4 0 && nothing_failed "$name" && quiet &&
@@ -105,13 +106,13 @@ batch() { # COMMAND…: submits a job, and says whether it completes
     is_state COMPLETED
 }
 
-name='a batch script runs a farm with srun, a rank on each host'
-rm -rf out
-"$trireme" sbatch -N 2 each -o out 'echo {}' ::: a b c >script 2>err
-batch env PATH="$no_mpirun" sbatch --parsable script && [ "$(parts out | xargs)" = 'a b c' ] && has_launches 2 && held ||
-    fail "$name" 'it has failed, or has another result'
-
 if full; then
+    name='a batch script runs a farm with srun, a rank on each host'
+    rm -rf out
+    "$trireme" sbatch -N 2 each -o out 'echo {}' ::: a b c >script 2>err
+    batch env PATH="$no_mpirun" sbatch --parsable script && [ "$(parts out | xargs)" = 'a b c' ] && has_launches 2 && held ||
+        fail "$name" 'it has failed, or has another result'
+
     name='a command of a rank that srun has started is in no step'
     rm -rf out
     srun --mpi="$plugin_of_build" -N 2 -n 2 "$trireme" run --map 'env | grep -c ^SLURM_STEP_ID= || :' "$input" -o out 2>err &&
@@ -121,7 +122,7 @@ fi
 # ---- Several ranks on each host ---------------------------------------------------------------------------------
 
 neighbour_takes_over() { # MPI
-    on=$whole_hosts started_by="trireme run in $slurm"
+    on=$whole_hosts
     name="$1: one of the two ranks of a host dies, and no map runs again"
     midway || return
     last_rank_has_maps || fail "$name" 'the rank has run no map'
@@ -129,7 +130,8 @@ neighbour_takes_over() { # MPI
     await 'the rank is lost' grep -q '"rank_lost".*"rank":3[,}]' "$event_record" || fail "$name" "$why"
     done_after 0 && has_launches 4 && no_map_ran_again
 }
-neighbour_takes_over "$mpi_of_build"
+started_by="trireme run in $slurm"
+full && neighbour_takes_over "$mpi_of_build"
 full && use_mpich && neighbour_takes_over MPICH
 trireme=$builddir/trireme
 
