@@ -376,6 +376,17 @@ static void many_slow_peers_still_let_heartbeats_pass(void **state)
     fetch_from_many(250000);
 }
 
+static void a_trickle_does_not_open_the_window(void **state)
+{
+    trm_fetch_window window;
+    trm_link link = {0};
+    trm_fetch_reply reply = {.delay_ns = 1000, .bytes = TRM_FETCH_BYTES_MIN, .credits = 1};
+    trm_fetch_window_init(&window);
+    for (reply.now_ns = 0; reply.now_ns < 100 * TRM_NS_PER_MS; reply.now_ns += TRM_NS_PER_MS)
+        trm_fetch_window_replied(&window, &link, &reply);
+    assert_int_equal(trm_fetch_window_request_bytes(&window), TRM_FETCH_BYTES_MIN);
+}
+
 /* Eight first requests take 33 s, which is more than all tries of one. */
 static void a_peer_that_delivers_is_not_asked_twice(void **state)
 {
@@ -725,6 +736,7 @@ int main(void)
         cmocka_unit_test(a_slow_link_is_filled_and_heartbeats_still_pass),
         cmocka_unit_test(requests_grow_when_many_peers_share_the_credits),
         cmocka_unit_test(many_slow_peers_still_let_heartbeats_pass),
+        cmocka_unit_test(a_trickle_does_not_open_the_window),
         cmocka_unit_test(a_peer_that_delivers_is_not_asked_twice),
         cmocka_unit_test(a_slow_disk_at_the_peer_is_not_taken_for_a_slow_link),
         cmocka_unit_test(what_is_not_there_is_lost),

@@ -284,6 +284,19 @@ static void a_reduce_opens_few_files(void **state)
     }
 }
 
+/* A reduce may be reading the files of a list, and packing would remove them. */
+static void nothing_is_packed_after_the_first_list(void **state)
+{
+    begin(2, 0, 1);
+    commit_all(OWN);
+    assert_int_equal(reduce(0), 0);
+    for (uint32_t task = 0; task < MAPS; task++)
+        commit(task, 1, OWN);
+    assert_int_equal(reduce(1), 0);
+    assert_int_equal(w.files, MAPS);
+    end();
+}
+
 static void without_space_for_packs_the_runs_are_read(void **state)
 {
     begin(3, 0, 1);
@@ -419,6 +432,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_request_brings_many_runs_in_one_file),
         cmocka_unit_test(a_reduce_opens_few_files),
+        cmocka_unit_test(nothing_is_packed_after_the_first_list),
         cmocka_unit_test(without_space_for_packs_the_runs_are_read),
         cmocka_unit_test(a_pack_leaves_space_for_the_runs_to_come),
         cmocka_unit_test(a_bad_pack_costs_no_map),
