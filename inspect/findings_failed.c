@@ -51,7 +51,8 @@ static void put_help(trm_finding *out, const trm_history *history, const trm_pas
              task->task, dir.is);
     else if (strcmp(status, "TRM_ERECORD") == 0)
         HELP(out, "Raise the limit that the message names: `--line-max SIZE` for lines, `--record-max SIZE` "
-                  "for files and values. The same command then resumes the job.");
+                  "for files and values. The same command then resumes the job. The limit for keys is fixed: "
+                  "use a shorter key.");
     else if (strcmp(status, "TRM_EINPUT") == 0)
         HELP(out, "Inputs must not change while a job runs. Run the same command with `--overwrite` to start "
                   "again.");

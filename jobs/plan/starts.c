@@ -85,7 +85,7 @@ trm_status trm_starts_load(trm_task_start starts[2], const trm_plan *plan, uint3
     }
     if (status == TRM_ELOST || status == TRM_ECORRUPT ||
         (status == TRM_OK && starts[0].begin > starts[1].begin))
-        return trm_err_set(err, TRM_ECORRUPT, "%s is missing or damaged: remove the output and start again",
+        return trm_err_set(err, TRM_EINPUT, "%s is missing or damaged: remove the output and start again",
                            path);
     return status;
 }

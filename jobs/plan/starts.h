@@ -16,7 +16,7 @@
  * may call it at once. */
 trm_status trm_starts_save(const trm_task_start *starts, const trm_plan *plan, trm_fs *fs,
                            const char *state_dir, trm_err *err);
-/* Gets the starts of `task` and of the next one. Returns TRM_ECORRUPT if the file is missing, damaged or
+/* Gets the starts of `task` and of the next one. Returns TRM_EINPUT if the file is missing, damaged or
  * another plan's, or the file system's error. */
 trm_status trm_starts_load(trm_task_start starts[2], const trm_plan *plan, uint32_t task, trm_fs *fs,
                            const char *state_dir, trm_err *err);

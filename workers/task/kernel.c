@@ -256,7 +256,8 @@ static trm_status check_table_options(const trm_kernel *self, const trm_spec *sp
         return trm_err_set(err, TRM_EUSAGE, "job '%s' reads no fields: leave out --%s", metadata->name,
                            spec->separator[0] ? "separator" : "decimal");
     if (!lines && spec->skip_lines)
-        return trm_err_set(err, TRM_EUSAGE, "job '%s' reads neither lines nor CSV: leave out --skip-lines",
+        return trm_err_set(err, TRM_EUSAGE,
+                           "job '%s' reads neither single lines nor CSV: leave out --skip-lines",
                            metadata->name);
     return TRM_OK;
 }

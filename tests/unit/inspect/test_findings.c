@@ -340,6 +340,7 @@ static void failures(void **state)
         {"TRM_ELIMIT", "--memory SIZE"},
         {"TRM_ETIMEOUT", "--skip-bad-records"},
         {"TRM_ERECORD", "--line-max"},
+        {"TRM_ERECORD", "shorter key"},
         {"TRM_EINPUT", "--overwrite"},
         {"TRM_ETEXT", "Correct the file"},
     };

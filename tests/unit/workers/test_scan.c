@@ -251,7 +251,7 @@ static void saved_starts_are_checked(void **state)
     size_t len;
     plan_bytes(packed, store_blocks(packed, (const uint8_t *)text, strlen(text), 50), 3, 900);
     assert_true(plan.tasks == 3 && scan_plan(&plan, &err) == TRM_OK);
-    assert_int_equal(trm_starts_load(two, &plan, 1, fs, tree.path, &err), TRM_ECORRUPT);
+    assert_int_equal(trm_starts_load(two, &plan, 1, fs, tree.path, &err), TRM_EINPUT);
     assert_non_null(strstr(err.text, "is missing or damaged"));
     assert_int_equal(trm_starts_save(scanned_starts + 1, &plan, fs, tree.path, &err), TRM_OK);
     for (uint32_t task = 0; task < 3; task++) {
@@ -261,7 +261,7 @@ static void saved_starts_are_checked(void **state)
                     two[1].begin == scanned_starts[task + 1].begin);
     }
     plan.crc++;
-    assert_int_equal(trm_starts_load(two, &plan, 1, fs, tree.path, &err), TRM_ECORRUPT);
+    assert_int_equal(trm_starts_load(two, &plan, 1, fs, tree.path, &err), TRM_EINPUT);
     plan.crc--;
     assert_int_equal(trm_fs_read_whole(fs, temp_tree_name(&tree, TRM_STARTS_NAME), 100, &bytes, &len, &err),
                      TRM_OK);
@@ -269,7 +269,7 @@ static void saved_starts_are_checked(void **state)
         bytes[i / 2] ^= 1;
         temp_tree_file(&tree, TRM_STARTS_NAME, bytes, i % 2 ? len : i / 2);
         bytes[i / 2] ^= 1;
-        assert_int_equal(trm_starts_load(two, &plan, 1, fs, tree.path, &err), TRM_ECORRUPT);
+        assert_int_equal(trm_starts_load(two, &plan, 1, fs, tree.path, &err), TRM_EINPUT);
     }
     free(bytes);
 }
