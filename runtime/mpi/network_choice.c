@@ -125,13 +125,14 @@ static bool has_chosen(const given *self)
     return is_choice(self, PML) || is_choice(self, BTL) || is_choice(self, MTL);
 }
 
-/* Open MPI 5 takes "vader" for its "sm". */
+/* Open MPI 5 takes "vader" for its "sm". MPI does not start without "self". */
 static void use_tcp(const given *self)
 {
     const char *btls = self->value[BTL];
-    bool shares = btls[0] != '^' || !(lists(btls, "vader") || lists(btls, "sm"));
+    bool names_sm = lists(btls, "vader") || lists(btls, "sm");
+    bool shares = is_only_tcp(btls) ? names_sm : btls[0] != '^' || !names_sm;
     setenv(variables[PML], "ob1", 1);
-    setenv(variables[BTL], is_only_tcp(btls) ? btls : shares ? "self,vader,tcp" : "self,tcp", 1);
+    setenv(variables[BTL], shares ? "self,vader,tcp" : "self,tcp", 1);
 }
 
 /* Open MPI 5's fault tolerance crashes in MPI_Testsome with any pml but ob1. It also replaces the values of

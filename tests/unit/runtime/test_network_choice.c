@@ -70,7 +70,7 @@ static void one_host_uses_shared_memory_without_asking(void **state)
     assert_int_equal(probes, 0);
     ALONE(OPEN4, AUTO, "OMPI_MCA_btl=^openib", TCP);
     ALONE(OPEN4, AUTO, "OMPI_MCA_btl=^openib,vader", "pml=ob1 btl=self,tcp ");
-    ALONE(OPEN4, AUTO, "OMPI_MCA_btl=tcp,self", "pml=ob1 btl=tcp,self ");
+    ALONE(OPEN4, AUTO, "OMPI_MCA_btl=tcp,self", "pml=ob1 btl=self,tcp ");
     assert_int_equal(probes, 0);
     ALONE(OPEN4, AUTO, "OMPI_MCA_pml=cm", "pml=cm | OMPI_MCA_pml=cm");
     ALONE(OPEN4, FAST, "", "pml=ucx | pml=ucx in site");
@@ -103,7 +103,7 @@ static void a_choice_is_followed_and_named(void **state)
     put_file("home", "pml=cm\n");
     HOSTS(OPEN4, AUTO, "OMPI_MCA_mtl=psm", "pml=cm mtl=psm | pml=cm in home, OMPI_MCA_mtl=psm");
     put_file("home", "pml=\nmtl=\nbtl=self,sm,tcp");
-    HOSTS(OPEN5, AUTO, "", "pml=ob1 btl=self,sm,tcp ");
+    HOSTS(OPEN5, AUTO, "", TCP);
 }
 
 static void tcp_overrides_all(void **state)
@@ -111,6 +111,7 @@ static void tcp_overrides_all(void **state)
     put_file("site", "pml = ucx\n");
     HOSTS(OPEN4, TCP, "OMPI_MCA_pml=cm OMPI_MCA_btl=self OMPI_MCA_mtl=ofi", TCP "mtl=ofi ");
     HOSTS(OPEN4, TCP, "OMPI_MCA_pml=ucx OMPI_MCA_btl=self,tcp", "pml=ob1 btl=self,tcp ");
+    HOSTS(OPEN4, TCP, "OMPI_MCA_btl=tcp", "pml=ob1 btl=self,tcp ");
 #define MPICH_TCP "FI_PROVIDER=tcp I_MPI_OFI_PROVIDER=tcp "
     HOSTS("MPICH 4.0", TCP, "UCX_TLS=rc UCX_NET_DEVICES=mlx5_0:1", "UCX_TLS=tcp,sm,self " MPICH_TCP);
     HOSTS("MPICH 4.0", TCP, "UCX_NET_DEVICES=lo", "UCX_TLS=tcp,sm,self UCX_NET_DEVICES=lo " MPICH_TCP);
