@@ -83,13 +83,23 @@ static trm_status read_farm(batch *self, trm_err *err)
     return status;
 }
 
+/* Whether 'each' follows an option that sbatch has passed on. */
+static bool has_late_each(const trm_sbatch_arguments *given)
+{
+    for (int i = 2; i < given->argc; i++)
+        if (strcmp(given->argv[i], "each") == 0)
+            return given->argv[1][0] == '-';
+    return false;
+}
+
 static trm_status read_command(batch *self, int argc, char **argv, trm_err *err)
 {
     trm_status status = trm_sbatch_read(&self->given, argc, argv, err);
     if (status != TRM_OK || self->given.is_farm)
         return status == TRM_OK ? read_farm(self, err) : status;
     status = read_run(self, self->given.argc, self->given.argv, err);
-    if (status == TRM_OK && !self->run.help && strcmp(self->run.spec.kernel_name, "each") == 0)
+    if (status == TRM_OK ? !self->run.help && strcmp(self->run.spec.kernel_name, "each") == 0
+                         : has_late_each(&self->given))
         return trm_err_set(err, TRM_EUSAGE,
                            "only options of `trireme sbatch` may come before 'each': put '%s' after it",
                            self->given.argv[1]);

@@ -33,6 +33,7 @@ refused_options 2 'no standard input' each -o out echo :::: -
 refused_options 2 '--halt' each -o out --halt sometimes echo ::: a
 refused_options 2 '--gpus' each -o out --gpus many echo ::: a
 refused_options 2 "put '-n' after it" -n 2 each -o out echo
+refused_options 2 "put '-n' after it" -n 2 each -j 2 -o out echo
 
 # What the ranks would refuse is refused before the job is queued, in the same words.
 echo text >data
