@@ -115,6 +115,8 @@ static void nobody_waits_without_need(void **state)
     expect(TRM_OK, 0);
     other_begins("running", 0, 2000, "interrupted");
     expect(TRM_OK, 2000);
+    other_begins("running", 0, QUIET_MS, "interrupted"); /* its end is no sign of life */
+    expect(TRM_OK, QUIET_MS);
     other_begins("running", 0, 0, "");
     world.boot = "there";
     expect(TRM_OK, 0);
