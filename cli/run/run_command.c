@@ -72,6 +72,11 @@ static trm_status check_copies(trm_launched launched, trm_err *err)
     bool needs_pmi = mpi.family == TRM_MPI_OPEN && getenv("PMI_RANK") && !getenv("PMIX_RANK");
     if (launched == TRM_LAUNCHED_RANK && !(needs_pmi && trm_transport_mpi_lacks_pmi()))
         return TRM_OK;
+    if (trm_launch_token())
+        return trm_err_set(err, TRM_ELAUNCH,
+                           "srun has started %u processes that are not connected by MPI: %s needs "
+                           "--mpirun-option=--mpi=%s; check SLURM_MPI_TYPE and `srun --mpi=list`",
+                           trm_launched_count(), mpi.name, trm_mpi_srun_plugin(&mpi));
     return trm_err_set(err, TRM_ELAUNCH,
                        "srun has started %u copies of this command instead of one MPI job: add --mpi=%s (for "
                        "%s), or run the command once, without srun",
