@@ -154,8 +154,10 @@ static void send_signal(launch *self, int number)
         leave_mpirun(self);
         return;
     }
-    if (self->mpirun.pid)
+    if (self->mpirun.pid && number != TRM_STOP_BY_INPUT)
         kill(self->mpirun.pid, number);
+    else if (self->mpirun.pid && write(self->mpirun.lifeline_fd, "\n", 1) != 1)
+        trm_debug("%s takes no input", self->command.launcher->name); /* the end signal follows */
     self->pushed = true;
     self->next_ns = 0;
     if (number == SIGKILL)

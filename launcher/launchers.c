@@ -176,7 +176,8 @@ static void compose_srun(trm_arguments *args, const trm_options *options, const 
 }
 
 /* srun reads its options from variables too, and sbatch, salloc and an outer srun set them for tasks of
- * another shape. A label or a file for the output would hide the ranks' marked lines. */
+ * another shape. A label or a file for the output would hide the ranks' marked lines, and one for the input
+ * the request to stop. */
 static void prepare_srun(const trm_options *options, const trm_mpirun_where *where)
 {
     static const char *const shape[] = {
@@ -184,8 +185,9 @@ static void prepare_srun(const trm_options *options, const trm_mpirun_where *whe
         "SLURM_GPUS_PER_TASK",   "SLURM_GPU_BIND",        "SLURM_TRES_BIND",      "SLURM_MEM_BIND",
         "SLURM_NTASKS_PER_NODE", "SLURM_NTASKS_PER_CORE", "SLURM_NTASKS_PER_GPU", "SLURM_NTASKS_PER_TRES",
         "SLURM_DISTRIBUTION",    "SLURM_EXACT",           "SLURM_EXCLUSIVE",      "SLURM_HINT"};
-    static const char *const others[] = {"SLURM_LABELIO", "SLURM_STDOUTMODE", "SLURM_STDERRMODE",
-                                         "SLURM_BCAST"};
+    static const char *const others[] = {"SLURM_LABELIO",   "SLURM_STDOUTMODE", "SLURM_STDERRMODE",
+                                         "SLURM_STDINMODE", "SRUN_INPUT",       "SRUN_OUTPUT",
+                                         "SRUN_ERROR",      "SLURM_BCAST"};
     for (size_t i = 0; where->ranks && i < sizeof shape / sizeof shape[0]; i++)
         unsetenv(shape[i]);
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
@@ -253,7 +255,7 @@ const trm_launcher trm_launchers[TRM_LAUNCHER_KINDS] = {
      .compose = compose_hydra},
     {.kind = TRM_LAUNCHER_SRUN,
      .name = "srun",
-     .stop_signal = SIGUSR2,
+     .stop_signal = TRM_STOP_BY_INPUT,
      .end_signal = SIGTERM,
      .host_format = TRM_HOSTS_NAMES,
      .needs_ranks = true,

@@ -9,6 +9,8 @@
 #include "jobs/protocol/launch_options.h"
 #include "launcher/hosts.h"
 
+#include <signal.h>
+
 /* The rank placement for one launch. */
 typedef struct trm_mpirun_where {
     uint32_t ranks;               /* in all; 0: mpirun decides */
@@ -26,6 +28,10 @@ typedef enum trm_launcher_kind {
     TRM_LAUNCHER_LOCAL,   /* none: the only rank takes its place */
     TRM_LAUNCHER_KINDS
 } trm_launcher_kind;
+
+/* As a stop signal: a byte on the launcher's standard input, which it copies to every rank. srun would send a
+ * signal to every process of the step, and a task could end with the output of half a pipeline. */
+#define TRM_STOP_BY_INPUT SIGIO
 
 typedef struct trm_arguments trm_arguments;
 

@@ -105,10 +105,9 @@ static _Noreturn void be_mpirun(const trm_mpirun *self, const trm_mpirun_where *
     leave_cores();
     if (self->launcher->prepare)
         self->launcher->prepare(self->options, where);
-    if (self->launcher->stop_signal != SIGUSR2) /* LSF sends it to all processes, and hydra would die of it */
-        signal(SIGUSR2, SIG_IGN);
-    int null = open("/dev/null", O_RDONLY);
-    if (null >= 0 && dup2(null, STDIN_FILENO) >= 0 && dup2(out_fd, STDOUT_FILENO) >= 0 &&
+    signal(SIGUSR2, SIG_IGN); /* LSF sends it to all processes, and hydra would die of it */
+    int in_fd = self->launcher->stop_signal == TRM_STOP_BY_INPUT ? lifeline[0] : open("/dev/null", O_RDONLY);
+    if (in_fd >= 0 && dup2(in_fd, STDIN_FILENO) >= 0 && dup2(out_fd, STDOUT_FILENO) >= 0 &&
         dup2(err_fd, STDERR_FILENO) >= 0)
         execv(args[0], args);
     _exit(TRM_MPIRUN_UNSTARTED);

@@ -37,7 +37,7 @@ typedef struct trm_mpirun_process {
     pid_t pid;          /* also the ID of its process group */
     int out_fd, err_fd; /* read mpirun's stdout and stderr */
     pid_t guard;        /* 0: none */
-    int lifeline_fd;    /* the guard acts when this is closed */
+    int lifeline_fd;    /* the guard acts when this is closed; also takes TRM_STOP_BY_INPUT */
 } trm_mpirun_process;
 
 /* Finds the paths of mpirun and of this program, and packs the environment for the executors. Borrows

@@ -20,11 +20,14 @@
 #include "workers/runs/scratch.h"
 #include "workers/worker/worker.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #define FDS_MAX 10u
@@ -55,15 +58,35 @@ static void on_signal(int number)
     signalled = number;
 }
 
+static void on_input(int number)
+{
+    int error = errno, waiting = 0;
+    if (ioctl(STDIN_FILENO, FIONREAD, &waiting) == 0 && waiting > 0) /* the end of the input raises it too */
+        signalled = number;
+    errno = error;
+}
+
+/* Through srun, the launcher asks for a stop on standard input (launcher/launchers.h). */
+static void watch_input(void)
+{
+    struct sigaction action = {.sa_handler = on_input};
+    sigaction(SIGIO, &action, NULL);
+    if (fcntl(STDIN_FILENO, F_SETOWN, getpid()) == 0)
+        fcntl(STDIN_FILENO, F_SETFL, fcntl(STDIN_FILENO, F_GETFL) | O_ASYNC);
+    on_input(SIGIO);
+}
+
 static void catch_signals(bool under_hydra)
 {
     struct sigaction action = {.sa_handler = on_signal};
     sigaction(SIGTERM, &action, NULL);
     sigaction(SIGINT, &action, NULL);
-    sigaction(SIGUSR2, &action, NULL); /* LSF's warning, and the signal that srun forwards */
+    sigaction(SIGUSR2, &action, NULL); /* LSF's warning */
     if (!under_hydra)
         sigaction(SIGUSR1, &action, NULL);
     signal(SIGPIPE, SIG_IGN);
+    if (trm_launch_token() && trm_launched_by_srun())
+        watch_input();
 }
 
 /* ---- Callbacks for the control plane ----------------------------------------------------------- */

@@ -78,11 +78,6 @@ bool trm_launched_by_srun(void)
     return find_launcher() == SRUN;
 }
 
-bool trm_launched_all_get_usr2(void)
-{
-    return getenv("LSB_JOBID") || (trm_launch_token() && trm_launched_by_srun());
-}
-
 /* ---- In a step of srun ----------------------------------------------------------------------------------
  * A step is ranks, or a shell, or a script, and all that these start inherits its environment: also the steps
  * inside it, and what sbatch submits from there. */

@@ -64,9 +64,6 @@ unsigned trm_launched_number(void);
 unsigned trm_launched_count(void);
 /* Whether srun itself started the ranks. It may end all of them when one dies. */
 bool trm_launched_by_srun(void);
-/* Whether SIGUSR2, which stops the job, reaches all processes and not only the ranks: under LSF, and under an
- * srun that `trireme run` has started. */
-bool trm_launched_all_get_usr2(void);
 /* Unsets the environment variables that mark a process as a rank, and lets mpirun's Slurm steps share the
  * allocation with the calling shell, use all of its CPUs and outlive a host. Call it in the process that
  * execs mpirun. */

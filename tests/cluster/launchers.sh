@@ -9,9 +9,14 @@ full() { [ -n "${TRM_TEST_FULL:-}" ]; }
 
 # ---- LSF: at the run limit every process of the job gets SIGUSR2 ------------------------------------------------
 
+no_task_runs() { ! own_processes | grep -q ' trireme-x'; }
 lsf() {
     name="$1: SIGUSR2 stops the job cleanly" on='env LSB_JOBID=1' started_by='trireme run in a stand-in for LSF'
     start -n 2 || return
+    # No task may finish or fail after the signal, however late the ranks act on it.
+    # shellcheck disable=SC2046
+    kill -USR2 $(own_processes | awk '$2 == "trireme-pool" { print $1 }')
+    await 'the tasks are ended' no_task_runs || fail "$name" "$why"
     # shellcheck disable=SC2046
     kill -USR2 $(own_processes | cut -d ' ' -f 1) 2>/dev/null
     ended 4 0 || return

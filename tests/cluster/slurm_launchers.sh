@@ -74,14 +74,18 @@ commands_under_srun() { # MPI
     # shellcheck disable=SC2086
     srun --mpi=none -N 1 -n 1 -c 2 $only_srun SLURM_LABELIO=1 "$trireme" run -n 2 wordcount "$input" -o single --single 2>err &&
         sort single | cmp -s - want && held || fail "$name" 'another result'
+    name="$1: a site's plugin that does not fit is named"
+    $on SLURM_MPI_TYPE=none "$trireme" run wordcount "$input" -o unconnected 2>err
+    [ $? = 5 ] && grep -q 'error: .*--mpirun-option=--mpi=.*SLURM_MPI_TYPE' err && held || fail "$name" 'it is not'
     name="$1: the exit status is the job's"
     rm -rf out
     $on "$trireme" run --max-attempts 1 --map false "$input" -o out 2>err
     [ $? = 1 ] && ! grep -q relaunching err && held || fail "$name" 'it is not 1'
     rm -rf out scratch/trireme-*
-    name="$1: a farm that is stopped has no failed commands"
+    name="$1: a farm that is stopped has no failed or truncated commands"
     rm -f "$gate" "$gate.waiting"
-    set -- each -o out ": >$gate.waiting; until [ -e $gate ]; do sleep 0.1; done; echo {}" ::: 1 2 3 4 5 6
+    printf '#!/bin/sh\n: >%s.waiting; until [ -e %s ]; do sleep 0.1; done; echo "$1"\n' "$gate" "$gate" >producer
+    set -- each -o out 'env --default-signal sh producer {} | cat' ::: 1 2 3 4 5 6
     $on "$trireme" "$@" 2>err &
     job=$!
     await 'a command runs' is_waiting && kill -TERM "$(launcher_of)"

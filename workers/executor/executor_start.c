@@ -3,7 +3,6 @@
 
 #include "workers/executor/executor.h"
 
-#include "jobs/protocol/launched.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/environment.h"
 #include "workers/executor/slots.h"
@@ -59,9 +58,6 @@ static void reset_signals(void)
     struct sigaction action = {.sa_handler = SIG_DFL};
     for (int number = 1; number < NSIG; number++)
         sigaction(number, &action, NULL); /* fails for SIGKILL, SIGSTOP and libc's own */
-    /* The request to stop must not make a task or a command fail. Programs inherit this. */
-    if (trm_launched_all_get_usr2())
-        signal(SIGUSR2, SIG_IGN);
     sigset_t none;
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);

@@ -27,7 +27,8 @@
 #define OUTPUT_READS_MAX 8u /* per pipe and iteration; more than a pipe holds */
 #define TICK_MS_MIN 5u      /* interval between timeout checks */
 #define TICK_MS_MAX 250u
-#define END_WAIT_MS 5000u /* for killed processes to exit */
+#define END_WAIT_MS 5000u   /* for killed processes to exit */
+#define STOP_HOLD_MS 10000u /* for the rank to stop after SIGUSR2 */
 #define ADOPTED_READ_BYTES 4096u
 
 typedef enum life { LIFE_ALIVE = 1, LIFE_DEAD, LIFE_TOLD, LIFE_WAITING } life;
@@ -51,6 +52,7 @@ typedef struct supervisor {
     child *children;
     int signal_fd;
     pid_t own_pid, rank_pid;
+    uint64_t hold_ns; /* no death is reported before this time */
     trm_writer out;
 } supervisor;
 
@@ -163,9 +165,9 @@ static void reap(supervisor *self)
     }
 }
 
-static void send_deaths(supervisor *self)
+static void send_deaths(supervisor *self, uint64_t now_ns)
 {
-    for (unsigned i = 0; i < self->args->executors; i++) {
+    for (unsigned i = 0; now_ns >= self->hold_ns && i < self->args->executors; i++) {
         child *at = &self->children[i];
         if (at->life != LIFE_DEAD)
             continue;
@@ -410,6 +412,21 @@ static uint64_t run_timers(supervisor *self, uint64_t now_ns)
     return next_ns;
 }
 
+/* LSF stops a job by sending SIGUSR2 to every process. Executors die of it, which is no failure of their
+ * tasks. One that handles it must not finish its task either: the signal may have killed a part of a
+ * pipeline. */
+static void on_signal(supervisor *self)
+{
+    struct signalfd_siginfo info;
+    if (read(self->signal_fd, &info, sizeof info) <= 0)
+        return;
+    if (info.ssi_signo == SIGUSR2) {
+        signal_all(self, SIGKILL);
+        self->hold_ns = trm_clock_now_ns() + STOP_HOLD_MS * TRM_NS_PER_MS;
+    }
+    reap(self);
+}
+
 static void turn(supervisor *self)
 {
     unsigned count = self->args->executors;
@@ -420,7 +437,7 @@ static void turn(supervisor *self)
         polled[2 + i] = (struct pollfd){.fd = self->children[i].output_fd, .events = POLLIN};
     uint64_t now_ns = trm_clock_now_ns();
     uint64_t next_ns = run_timers(self, now_ns);
-    send_deaths(self);
+    send_deaths(self, now_ns);
     int wait_ms = next_ns == UINT64_MAX ? -1 : (int)((next_ns - now_ns) / TRM_NS_PER_MS + 1);
     /* An executor just started by run_timers is not in the poll set yet, so do not block. */
     for (unsigned i = 0; i < count; i++)
@@ -433,11 +450,8 @@ static void turn(supervisor *self)
     for (unsigned i = 0; i < count; i++)
         if (polled[2 + i].revents && polled[2 + i].fd == self->children[i].output_fd)
             read_output(self, i);
-    if (polled[1].revents) {
-        struct signalfd_siginfo drained;
-        if (read(self->signal_fd, &drained, sizeof drained) > 0)
-            reap(self);
-    }
+    if (polled[1].revents)
+        on_signal(self);
 }
 
 /* Starts a new session: the rank alone handles signals from a terminal or launcher, and the supervisor
@@ -456,6 +470,7 @@ static void settle(supervisor *self)
     sigset_t blocked;
     sigemptyset(&blocked);
     sigaddset(&blocked, SIGCHLD);
+    sigaddset(&blocked, SIGUSR2); /* a blocked signal is queued although it is ignored */
     sigprocmask(SIG_SETMASK, &blocked, NULL);
 
     const trm_supervisor_args *args = self->args;

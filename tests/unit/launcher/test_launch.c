@@ -35,7 +35,7 @@ static struct {
     int64_t now_ms;
     unsigned polls, flood; /* lines that mpirun has yet to print */
     size_t printed, received;
-    int out, err, reader, status;
+    int in, out, err, reader, status;
     bool runs, exited, group_killed, files_left, paused;
     trm_file *lock;
 } world;
@@ -137,6 +137,8 @@ static bool act_until(int64_t until_ms)
 static void move_output(void)
 {
     char line[FLOOD_LINE_BYTES];
+    if (read(world.in, line, 1) == 1)
+        NOTE("%s; ", "input");
     for (ssize_t len; !world.paused && (len = read(world.reader, line, sizeof line)) > 0;)
         world.received += (size_t)len;
     memset(line, 'x', sizeof line);
@@ -193,7 +195,6 @@ int __wrap_kill(pid_t pid, int number)
         world.group_killed = number == SIGKILL;
     else
         NOTE("%s; ", number == SIGUSR1   ? "USR1"
-                     : number == SIGUSR2 ? "USR2"
                      : number == SIGTERM ? "TERM"
                      : number == SIGKILL ? "KILL"
                                          : "?");
@@ -235,7 +236,7 @@ trm_status __wrap_trm_mpirun_init(trm_mpirun *self, const trm_options *options, 
 trm_status __wrap_trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *where,
                                    trm_mpirun_process *process, trm_err *err)
 {
-    int out[2] = {0}, errors[2] = {0};
+    int in[2] = {0}, out[2] = {0}, errors[2] = {0};
     if (getenv("NO_FORK"))
         return trm_err_set(err, TRM_ELAUNCH, "cannot fork");
     require(signal(SIGCHLD, SIG_DFL) == SIG_DFL, "mpirun's status will be discarded");
@@ -243,7 +244,8 @@ trm_status __wrap_trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_wher
     require(strcmp(world.token, trm_launch_token()) != 0, "the token is reused");
     require(!world.files_left, "the files of a killed mpirun remain");
     close_pipes();
-    require(!pipe2(out, O_NONBLOCK) && !pipe2(errors, O_NONBLOCK), "there are no pipes");
+    require(!pipe2(in, O_NONBLOCK) && !pipe2(out, O_NONBLOCK) && !pipe2(errors, O_NONBLOCK),
+            "there are no pipes");
     strcpy(world.token, trm_launch_token());
     NOTE("start%s%s", trm_launch_keeps_output() ? " keep" : "", trm_launch_has_terminal() ? " tty" : "");
     if (getenv(TRM_NETWORK_VARIABLE))
@@ -257,7 +259,9 @@ trm_status __wrap_trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_wher
     require(!where->hostfile || text_of(where->hostfile)[0], "the host file is empty");
     APPEND(world.trace, "; ");
     require(!process->guard, "the guard of the last mpirun remains");
-    *process = (trm_mpirun_process){.pid = MPIRUN_PID, .out_fd = out[0], .err_fd = errors[0], .guard = 1};
+    *process = (trm_mpirun_process){
+        .pid = MPIRUN_PID, .out_fd = out[0], .err_fd = errors[0], .guard = 1, .lifeline_fd = in[1]};
+    world.in = in[0];
     world.out = out[1];
     world.err = errors[1];
     world.runs = true;
@@ -267,6 +271,11 @@ trm_status __wrap_trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_wher
 
 void __wrap_trm_mpirun_end_guard(trm_mpirun_process *process)
 {
+    if (process->guard) {
+        close(process->lifeline_fd);
+        close(world.in);
+    }
+    world.in = -1;
     process->guard = 0;
 }
 
@@ -299,7 +308,7 @@ static void play(launch_case it)
     start_afresh();
     memset(&world, 0, sizeof world);
     world.script = it.script;
-    world.out = world.err = -1;
+    world.in = world.out = world.err = -1;
     for (size_t i = 0; i < COUNT(signals); i++) {
         signal(signals[i], SIG_IGN); /* discards a pending one */
         signal(signals[i], SIG_DFL);
@@ -524,7 +533,7 @@ static void a_launch_without_a_leader_is_ended(void **state)
 
 static void srun_is_stopped_and_relaunched(void **state)
 {
-    PLAY("SRUN=1", RUNS "1 signal USR2; 2 result 4; 2 exit 4", "0 start; 1 USR2; 2 status 4", "stopping");
+    PLAY("SRUN=1", RUNS "1 signal USR2; 2 result 4; 2 exit 4", "0 start; 1 input; 2 status 4", "stopping");
     PLAY("SRUN=1", RUNS "1 result 4; 1 exit 4", "0 start; 1 status 4", "");
     PLAY("SRUN=1", RUNS "1 result 4; 1 exit 137; 3 result 0; 3 exit 0", "0 start; 2 start; 3 status 0",
          "srun ended");

@@ -211,8 +211,8 @@ static void each_mpirun_gets_its_own_options(void **state)
 static const char *start_as(trm_launcher_kind kind, const char *mpi, const char *line, trm_mpirun_where where)
 {
     assert_int_equal(prepare(mpi, line), TRM_OK);
-    install("mpirun",
-            "#!/bin/sh\necho \"$* ($TRIREME_UNBOUND $SLURM_CPUS_PER_TASK$SLURM_LABELIO$PALS_LABEL)\"\n");
+    install("mpirun", "#!/bin/sh\necho \"$* ($TRIREME_UNBOUND "
+                      "$SLURM_CPUS_PER_TASK$SLURM_LABELIO$SRUN_ERROR$PALS_LABEL)\"\n");
     mpirun.launcher = &trm_launchers[kind];
     return start(where, 0);
 }
@@ -229,6 +229,7 @@ static void srun_and_pals_are_told_everything(void **state)
     assert_has(start_as(TRM_LAUNCHER_SRUN, MPICH, "SLURM_MPI_TYPE=none SLURM_STEP_ID=0 j", even),
                "--mpi=pmi2 ");
     assert_null(strstr(start_as(TRM_LAUNCHER_SRUN, MPICH, "SLURM_MPI_TYPE=pmix j", even), "--mpi="));
+    assert_has(start_as(TRM_LAUNCHER_SRUN, OPEN4, "SRUN_ERROR=f j", even), "(1 )");
     assert_has(start_as(TRM_LAUNCHER_SRUN, OPEN4, "j --mpirun-option=--cpu-bind=cores", even), "( )");
     assert_string_equal(start_as(TRM_LAUNCHER_PALS, CRAY, "PALS_LABEL=1 j",
                                  (trm_mpirun_where){.ranks = 5, .hosts_count = 2, .hostfile = "f"}),

@@ -649,7 +649,7 @@ static trm_status handle_sigterm(uint32_t task, trm_report *report)
 
 static void only_the_rank_stops_the_pool_and_kernels_get_their_grace(void **state)
 {
-    static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGPIPE, SIGALRM, SIGUSR1, SIGUSR2};
+    static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGPIPE, SIGALRM, SIGUSR1};
     signal(SIGCHLD, SIG_IGN); /* as a launcher may leave it */
     begin(handle_sigterm, 1);
     signal(SIGCHLD, SIG_DFL);
