@@ -28,6 +28,41 @@ static uint32_t target_of(const trm_dispatch *self, const trm_rank *rank, uint32
     return (in_time < each ? (uint32_t)in_time : each) * rank->executors;
 }
 
+static bool is_shared_out(const trm_dispatch *self, uint32_t stage)
+{
+    const trm_stages *stages = &self->turn->job->stages;
+    return trm_ranks_sums(self->ranks)->hosts > 1 && stages->at[stage].kind == TRM_STAGE_MAP &&
+           stages->at[stage].partitions && !trm_stages_reads_runs(stages, stage) &&
+           stage + 1 >= self->share_stage;
+}
+
+/* Limits the `room` that a rank has for tasks to what is left of its share, until the wait is over. */
+static uint32_t within_share(trm_dispatch *self, uint32_t number, uint32_t stage, uint32_t room,
+                             uint64_t *wake_ns)
+{
+    const trm_stage *at = &self->turn->job->stages.at[stage];
+    trm_dispatch_share *own = &self->shares[number];
+    uint64_t executors = trm_ranks_sums(self->ranks)->executors;
+    uint64_t share =
+        ((uint64_t)(at->end - at->begin) * trm_ranks_at(self->ranks, number)->executors + executors - 1) /
+        executors;
+    if (own->stage != stage)
+        *own = (trm_dispatch_share){.stage = stage};
+    uint64_t ms = trm_tasks_stage(self->tasks, stage)->out_bytes / TRM_SHARE_LINK_BYTES_MS;
+    if (!ms || (self->share_stage == stage + 1 && self->turn->now_ns >= self->share_ns))
+        return room;
+    if (own->given < share)
+        return room < share - own->given ? room : (uint32_t)(share - own->given);
+    if (self->share_stage != stage + 1) {
+        self->share_stage = stage + 1;
+        self->share_ns = trm_turn_in(self->turn, ms < TRM_SHARE_WAIT_MS_MAX ? ms : TRM_SHARE_WAIT_MS_MAX);
+    }
+    if (!self->idle_ns || self->share_ns < self->idle_ns)
+        self->idle_ns = self->share_ns;
+    trm_wake_at(wake_ns, self->share_ns);
+    return 0;
+}
+
 /* Whether a rank other than `number` and `but` has an idle executor and has lost fewer than `lost` races.
  * Starts with the rank that was idle last time, which usually still is. */
 static bool another_is_idle(trm_dispatch *self, uint32_t stage, uint32_t number, uint32_t lost, uint32_t but)
@@ -145,7 +180,7 @@ static void unpick(trm_dispatch *self, uint32_t count)
 }
 
 /* Tops up the rank's tasks of the stage to their target. False: no memory, or the send queue is full. */
-static bool feed(trm_dispatch *self, uint32_t number, uint32_t stage, bool *any)
+static bool feed(trm_dispatch *self, uint32_t number, uint32_t stage, bool *any, uint64_t *wake_ns)
 {
     const trm_rank *rank = trm_ranks_at(self->ranks, number);
     uint32_t target = target_of(self, rank, stage), count = 0;
@@ -154,6 +189,9 @@ static bool feed(trm_dispatch *self, uint32_t number, uint32_t stage, bool *any)
     if (has >= target || (has > 2 * rank->executors && target - has < target / 4))
         return true;
     uint32_t room = target - has < TRM_ORDERS_FRAME_MAX ? target - has : TRM_ORDERS_FRAME_MAX;
+    bool shared_out = is_shared_out(self, stage);
+    if (shared_out)
+        room = within_share(self, number, stage, room, wake_ns);
     trm_writer *frame = trm_ranks_frame(self->ranks, TRM_WIRE_ORDER);
     while (count < room) {
         uint32_t task = pick(self, stage, number, has + count);
@@ -174,6 +212,7 @@ static bool feed(trm_dispatch *self, uint32_t number, uint32_t stage, bool *any)
     for (uint32_t i = 0; i < count; i++)
         trm_attempts_add(self->attempts, self->picked[i], number,
                          trm_tasks_start(self->tasks, self->picked[i]));
+    self->shares[number].given += shared_out ? count : 0;
     *any = true;
     return true;
 }
@@ -193,7 +232,7 @@ static bool feed_rank(trm_dispatch *self, uint32_t number, uint64_t *wake_ns)
     for (uint32_t stage = trm_table_next_active(job, 0); stage < job->stages.count;
          stage = trm_table_next_active(job, stage + 1))
         if (room && trm_tasks_may_run(self->tasks, stage))
-            room = feed(self, number, stage, &any);
+            room = feed(self, number, stage, &any, wake_ns);
     if (!room) {
         trm_ranks_want(self->ranks, number);
         trm_wake_at(wake_ns, trm_turn_in(self->turn, TRM_SEND_AGAIN_MS));

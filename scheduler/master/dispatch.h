@@ -1,6 +1,10 @@
 /* Assigns tasks to ranks. A rank gets just enough to keep its executors busy for a while, so the remaining
  * tasks go to the first free rank; near the end it gets at most its fair share. A task with a preferred
- * rank runs there, unless that rank is busy and another is idle. O(1) per task. */
+ * rank runs there, unless that rank is busy and another is idle. O(1) per task.
+ *
+ * A map's output leaves through its host's link, and the shuffle lasts as long as the busiest link. So a rank
+ * that has had its share of a stage's maps first leaves the rest to others, for about as long as a slow link
+ * needs for one more output. This happens once per stage, so a fast rank is not held back for long. */
 #ifndef TRM_SCHEDULER_MASTER_DISPATCH_H
 #define TRM_SCHEDULER_MASTER_DISPATCH_H
 
@@ -9,8 +13,14 @@
 #include "scheduler/master/proposals.h"
 #include "scheduler/master/tasks.h"
 
-#define TRM_ORDERS_FRAME_MAX 2048u /* orders in one frame */
-#define TRM_AHEAD_TASKS_MAX 512u   /* tasks assigned at once, per executor */
+#define TRM_ORDERS_FRAME_MAX 2048u     /* orders in one frame */
+#define TRM_AHEAD_TASKS_MAX 512u       /* tasks assigned at once, per executor */
+#define TRM_SHARE_LINK_BYTES_MS 25000u /* the slow link */
+#define TRM_SHARE_WAIT_MS_MAX 500u
+
+typedef struct trm_dispatch_share {
+    uint32_t stage, given; /* the last stage of maps that the rank got tasks of, and how many */
+} trm_dispatch_share;
 
 typedef struct trm_dispatch {
     const trm_turn *turn;
@@ -26,6 +36,9 @@ typedef struct trm_dispatch {
     bool any_idle;                         /* a rank got nothing while tasks wait for other ranks */
     uint64_t idle_ns;                      /* when to retry those idle ranks; 0: there are none */
     uint32_t picked[TRM_ORDERS_FRAME_MAX]; /* tasks in the frame being built */
+    uint32_t share_stage;                  /* 1 + the last stage in which a rank has had its share, or 0 */
+    uint64_t share_ns;                     /* when the wait in that stage ends */
+    trm_dispatch_share shares[];           /* by rank */
 } trm_dispatch;
 
 /* Assigns tasks to the ranks that want some. Returns whether it assigned any. */

@@ -376,7 +376,8 @@ static void settle(trm_master *self)
 
 static trm_status make_dispatch(trm_master *self, trm_err *err)
 {
-    self->dispatch = calloc(1, sizeof *self->dispatch);
+    self->dispatch =
+        calloc(1, sizeof *self->dispatch + self->turn.config->ranks * sizeof *self->dispatch->shares);
     if (!self->dispatch)
         return trm_err_set(err, TRM_ENOMEM, "no memory to assign tasks");
     self->dispatch->turn = &self->turn;

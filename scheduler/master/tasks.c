@@ -284,6 +284,7 @@ void trm_tasks_learn(trm_tasks *self, const trm_report *report)
     uint64_t bytes = counter[TRM_COUNTER_SHUFFLE_LOCAL_BYTES] + counter[TRM_COUNTER_SHUFFLE_REMOTE_BYTES];
     uint64_t *mean = &in->task_us;
     in->run_bytes = *mean ? (in->run_bytes * 7 + bytes) / 8 : bytes;
+    in->out_bytes = *mean ? (in->out_bytes * 7 + report->output[0].bytes) / 8 : report->output[0].bytes;
     *mean = *mean ? (*mean * 7 + us) / 8 : us;
     if (*mean < TASK_US_MIN)
         *mean = TASK_US_MIN;

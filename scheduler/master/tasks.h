@@ -40,6 +40,7 @@ typedef struct trm_soft_stage {
     uint32_t waiting, running; /* tasks */
     uint64_t task_us;          /* estimated task duration; 0: none has finished */
     uint64_t run_bytes;        /* the size of the runs that a task read in that time */
+    uint64_t out_bytes;        /* and of the output that it wrote */
 } trm_soft_stage;
 
 typedef struct trm_tasks trm_tasks;

@@ -1,6 +1,7 @@
 /* scheduler/master/dispatch, tasks, speculation, time_limit: which task is ordered where, and when. */
 #include "config.h" /* system extensions, before any header of the system */
 
+#include "scheduler/master/dispatch.h"
 #include "tests/support/timed_master.h"
 
 /* ---- Dispatch ----------------------------------------------------------------------------------- */
@@ -16,6 +17,27 @@ static void a_rank_gets_enough_for_a_while_and_no_more_than_its_share(void **sta
         assert_int_equal(in_hand(0), c->at_first);
         succeed(map(0), c->took_ms);
         assert_int_equal(in_hand(0), c->then);
+    }
+}
+
+/* Rank 1 stands still with two of its four maps. */
+static void a_rank_that_has_had_its_share_of_maps_waits_once(void **state)
+{
+    static const struct {
+        uint32_t hosts, bytes, wait_ms;
+    } cases[] = {{2, 5000000, 200}, {2, 500000000, TRM_SHARE_WAIT_MS_MAX}, {2, 1, 0}, {1, 5000000, 0}};
+    for (EACH(c, cases)) {
+        START("11", .tasks = 8, .partitions = 2, .hosts = c->hosts);
+        for (unsigned done = 0; done < 4; done++) {
+            send_report(oldest(0), (trm_report){.ended_ms = 100, .output[0] = {c->bytes, 1, 0}});
+            run_ms(1);
+        }
+        assert_int_equal(in_hand(0) == 0, c->wait_ms != 0);
+        if (c->wait_ms)
+            assert_between(c->wait_ms - SOON_MS, c->wait_ms, in_hand(0) > 0);
+        for (unsigned done = 0; done < 2; done++)
+            succeed(oldest(0), 100);
+        assert_int_equal(maps_ordered(), 8);
     }
 }
 
@@ -526,6 +548,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_rank_gets_enough_for_a_while_and_no_more_than_its_share),
+        cmocka_unit_test(a_rank_that_has_had_its_share_of_maps_waits_once),
         cmocka_unit_test(short_tasks_are_ordered_in_bounded_batches),
         cmocka_unit_test(an_order_frame_is_bounded),
         cmocka_unit_test(a_rank_retries_its_own_failures_rather_than_idle),
