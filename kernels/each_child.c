@@ -9,6 +9,7 @@
 
 #define PIECE_BYTES (64u << 10)
 #define KILL_NS 5000000000ll /* after SIGTERM */
+#define STOP_SPREADS_NS 500000000l
 #define SHELL_WORDS 4u
 
 typedef struct child {
@@ -108,12 +109,22 @@ static double wall_seconds(void)
     return (double)time.tv_sec + (double)time.tv_nsec * 1e-9;
 }
 
+/* A batch system signals the processes of a job one after the other, so this one may be next. A command that
+ * was stopped with its job has not failed. A shell reports its child's signal as a status. */
+static bool was_stopped(int status)
+{
+    int signal = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - 128;
+    return signal == SIGTERM || signal == SIGUSR2;
+}
+
 static each_ending finish(child *self, each_ending ending, trm_farm_result *result)
 {
     int error = errno;
     if (ending != EACH_ENDED)
         program_signal(&self->running, SIGKILL);
     int status = program_end(&self->running);
+    if (ending == EACH_ENDED && !self->sent && was_stopped(status))
+        nanosleep(&(struct timespec){.tv_nsec = STOP_SPREADS_NS}, NULL);
     result->status = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
     result->signal = WIFSIGNALED(status) ? WTERMSIG(status) : self->sent; /* it may exit 0 after a timeout */
     bool left = program_kill_rest(&self->running, self->sent == SIGTERM ? self->signal_ns : 0);

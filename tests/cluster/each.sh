@@ -267,4 +267,19 @@ begin 'the launcher is told to stop' && {
     again
 }
 
+# The signals must follow each other within half a second, which a crowded machine may not manage.
+if [ -n "${TRM_TEST_FULL:-}" ]; then
+    clear
+    (
+        until [ -s "$ran" ]; do sleep 0.1; done
+        read -r command executor <"$ran"
+        kill -TERM "$command"
+        while kill -0 "$command" 2>/dev/null; do :; done
+        sleep 0.1
+        kill -TERM "$executor"
+    ) &
+    each 'a command that is signalled just before its executor has not failed' 0 \
+        "[ -s '$ran' ] || { echo \$\$ \$PPID >'$ran'; exec sleep 60; }; echo {}" ::: 1 && is "$(parts "$out")" 1
+fi
+
 finish
