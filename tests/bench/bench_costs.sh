@@ -41,9 +41,10 @@ section_slices() {
 }
 
 section_cpu() {
+    warm=7G
     probe_begin
     on_hosts --compress none --speculate off --tasks 64 -p count=7800 "$blobs"
-    ours=$(mpi_ns) bytes=$(status network_bytes)
+    ours=$(mpi_ns) bytes=$(status network_bytes) warm=1G
     probe_begin
     on_first mpirun -n 2 --host "$list" --bind-to none "$builddir/tests/bench/plain_mpi" $((bytes / 2 / 262144)) \
         </dev/null || exit 1

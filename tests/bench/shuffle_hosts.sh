@@ -41,8 +41,11 @@ AGENT
     chmod +x "$work/in-place-of-ssh"
 }
 
+# Touches $warm bytes of memory first, for the reason that bench.sh gives.
+warm=1G
 run() {
     rm -rf "$out"
+    dd if=/dev/zero of=/dev/null bs="$warm" count=1 iflag=fullblock 2>/dev/null
     "$@" --scratch "$work" -o "$out" </dev/null 2>"$work/err" || { tail -5 "$work/err"; exit 1; }
 }
 

@@ -32,7 +32,7 @@ typedef struct trm_shuffle trm_shuffle;
 #define TRM_SHUFFLE_LOST_MS 15000u  /* delay before repeating a LOST that had no effect */
 
 #define TRM_PACK_WORKS_MAX 4u
-#define TRM_PACK_BYTES_MAX (32ul << 20) /* of a pack made here, and so of each work item's memory */
+#define TRM_PACK_BYTES_MAX (64ul << 20) /* of a pack made here, and so of each work item's memory */
 /* Opening a file costs a reduce as much as copying some 25 KB. An input is packed if it has at most … */
 #define TRM_PACK_SEGMENT_BYTES 8192u /* … this much per partition, … */
 #define TRM_PACK_WAVE_BYTES 65536u   /* … and this much per reduce that one executor will run */
