@@ -676,6 +676,7 @@ void trm_block_encode_head(const trm_block *self, trm_writer *out)
     trm_put_varint(out, self->total_bytes);
     trm_put_varint(out, self->more);
     trm_put_varint(out, self->names_crc);
+    trm_put_u32(out, self->sent_us);
     trm_put_varint(out, self->bytes_len);
 }
 
@@ -695,6 +696,7 @@ void trm_block_decode(trm_block *self, trm_reader *in)
     self->total_bytes = trm_get_varint(in);
     self->more = (uint32_t)trm_get_varint_max(in, TRM_FETCH_MORE_MAX);
     self->names_crc = get_u32_varint(in);
+    self->sent_us = trm_get_u32(in);
     size_t len = 0;
     self->bytes = trm_get_blob(in, TRM_FETCH_BLOCK_BYTES, &len);
     self->bytes_len = (uint32_t)len;

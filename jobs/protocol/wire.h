@@ -50,7 +50,7 @@
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 20u
+#define TRM_WIRE_VERSION 21u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -314,6 +314,7 @@ typedef struct trm_block {
     uint32_t bytes_len;
     uint32_t more;      /* further runs in it */
     uint32_t names_crc; /* of their names: the reply may be to an earlier FETCH, which named others */
+    uint32_t sent_us;   /* by the sender's clock, modulo 2^32 */
 } trm_block;
 
 /* trm_wire_begin resets `out` and writes a frame header. Append the body, then call trm_wire_seal to fill in

@@ -400,6 +400,7 @@ static void adapt(trm_fetcher *self, peer *from, const credit *answered, const t
     uint64_t took_ns = now_ns - answered->asked_ns, held_ns = block->held_us * 1000ull;
     trm_fetch_reply reply = {.now_ns = now_ns,
                              .delay_ns = took_ns > held_ns ? took_ns - held_ns : 0,
+                             .sent_us = block->sent_us,
                              .bytes = block->bytes_len,
                              .credits = from->credits,
                              .credits_are_short =

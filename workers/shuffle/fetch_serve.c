@@ -351,6 +351,7 @@ static void tell(trm_fetch_server *self, const open_run *run, answer *read, uint
                        .first = fetch->first,
                        .last = fetch->last,
                        .offset = fetch->offset,
+                       .sent_us = (uint32_t)(now_ns / 1000),
                        .held_us = held_us < UINT32_MAX ? (uint32_t)held_us : UINT32_MAX};
     if (read->status == TRM_OK) {
         block.total_bytes = read->more ? read->bytes_len : run->slice.total_bytes;

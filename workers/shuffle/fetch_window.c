@@ -9,7 +9,7 @@
 
 void trm_fetch_window_init(trm_fetch_window *self)
 {
-    self->bytes = WINDOW_FIRST;
+    *self = (trm_fetch_window){.bytes = WINDOW_FIRST};
 }
 
 uint32_t trm_fetch_window_credits(const trm_fetch_window *self)
@@ -56,6 +56,18 @@ static uint64_t growth(const trm_fetch_window *self, const trm_fetch_reply *repl
                                         : 0;
 }
 
+/* The part of `queued_ns` that the reply spent in queues. Clocks drift, and even the first reply may have
+ * waited, so it counts as at least half and at most all. */
+static uint64_t on_way_back(trm_fetch_window *self, const trm_fetch_reply *reply, uint64_t queued_ns)
+{
+    uint32_t way_us = (uint32_t)(reply->now_ns / 1000) - reply->sent_us;
+    if (!self->has_way || way_us - self->way_us > INT32_MAX)
+        self->way_us = way_us;
+    self->has_way = true;
+    uint64_t ns = (way_us - self->way_us) * 1000ull;
+    return ns > queued_ns ? queued_ns : ns < queued_ns / 2 ? queued_ns / 2 : ns;
+}
+
 void trm_fetch_window_replied(trm_fetch_window *self, trm_link *link, const trm_fetch_reply *reply)
 {
     uint64_t delay_ns = reply->delay_ns ? reply->delay_ns : 1, bytes = self->bytes;
@@ -63,6 +75,7 @@ void trm_fetch_window_replied(trm_fetch_window *self, trm_link *link, const trm_
         link->base_ns = delay_ns;
     uint64_t queued_ns = delay_ns - link->base_ns;
     measure(link, reply, queued_ns);
+    queued_ns = on_way_back(self, reply, queued_ns);
     if (queued_ns > QUEUE_NS) {
         uint64_t excess = reply->bytes - reply->bytes * QUEUE_NS / queued_ns;
         bytes = bytes > TRM_FETCH_BYTES_MIN + excess ? bytes - excess : TRM_FETCH_BYTES_MIN;

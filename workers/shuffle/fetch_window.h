@@ -4,7 +4,10 @@
  * a socket's buffer. So the fetcher keeps that queue short. It times each reply, less the time for which the
  * peer held the request. What exceeds the shortest such delay was spent in queues. Below
  * TRM_WINDOW_QUEUE_MS the window grows, at most doubling per round trip; above it, the window shrinks in
- * proportion. It settles at what the peer's share of the link carries in that time. */
+ * proportion. It settles at what the peer's share of the link carries in that time.
+ *
+ * A request also waits behind the blocks that go the other way. A window that shrank for those would leave
+ * its own direction idle, so only the queues on the reply's way count. */
 #ifndef TRM_WORKERS_FETCH_WINDOW_H
 #define TRM_WORKERS_FETCH_WINDOW_H
 
@@ -27,11 +30,14 @@ typedef struct trm_link {
 
 typedef struct trm_fetch_window {
     uint32_t bytes;
+    bool has_way;
+    uint32_t way_us; /* the shortest way of a reply, plus the difference of the two clocks, modulo 2^32 */
 } trm_fetch_window;
 
 typedef struct trm_fetch_reply {
     uint64_t now_ns;
     uint64_t delay_ns; /* from the request to its reply, less the time at the peer */
+    uint32_t sent_us;  /* as in trm_block */
     uint32_t bytes;
     uint32_t credits;       /* in use at the peer, this one included */
     bool credits_are_short; /* the limit for all peers together holds requests back */

@@ -83,7 +83,7 @@ static void a_hello_arrives(void **state)
 
 static void a_block_arrives(void **state)
 {
-    SEND(block, true, TASK, U32(0), 2, 5, TRM_OK, U32(1), U64(3), U64(0), BYTES("abc"), 3, 0, U32(2));
+    SEND(block, true, TASK, U32(0), 2, 5, TRM_OK, U32(1), U64(3), U64(0), BYTES("abc"), 3, 0, U32(2), U32(3));
     BORROWED(bytes);
     assert_memory_equal(&got, &sent, sizeof got);
 }
@@ -238,7 +238,8 @@ static void the_checksum_of_a_block_covers_its_longest_head(void **state)
                        bytes,
                        sizeof bytes,
                        TRM_FETCH_MORE_MAX,
-                       U32(0)};
+                       U32(0),
+                       0};
     trm_wire_begin(&out, &header);
     trm_block_encode(&block, &out);
     trm_wire_seal(&out);

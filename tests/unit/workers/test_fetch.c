@@ -331,7 +331,8 @@ static void a_slow_link_is_filled_and_heartbeats_still_pass(void **state)
             assert_int_equal(ended(&self, to, &id), TRM_OK);
             expect_slice(&self, to, id.task, &id);
         }
-        assert_in_range(link->bytes_s, rate / RANKS, rate * 2); /* at the end, a share of one sender */
+        assert_in_range(link->bytes_s, rate / RANKS,
+                        rate * RANKS); /* from a share of one sender to all of them */
         assert_in_range(link->full_ns, self.now_ns / 2, self.now_ns);
     }
     trm_transport_net_counts_get(self.net, &counts);
@@ -728,11 +729,32 @@ static void a_slice_comes_from_the_last_peer_that_was_named(void **state)
     world_close(&self);
 }
 
+/* Round trips take 150 ms longer than at first. The peer's clock is about to wrap. */
+static void only_queues_on_the_way_back_shrink_a_window(void **state)
+{
+    for (unsigned back = 0; back < 2; back++) {
+        trm_link link = {0};
+        trm_fetch_window window;
+        trm_fetch_window_init(&window);
+        uint32_t first = window.bytes;
+        for (uint32_t i = 0; i < 20; i++) {
+            trm_fetch_reply reply = {.now_ns = (i + 1) * TRM_NS_PER_S,
+                                     .delay_ns = i ? 151 * TRM_NS_PER_MS : TRM_NS_PER_MS,
+                                     .sent_us = (i - 5) * 1000000 - (i && back ? 150000 : 0),
+                                     .bytes = trm_fetch_window_request_bytes(&window),
+                                     .credits = TRM_FETCH_CREDITS};
+            trm_fetch_window_replied(&window, &link, &reply);
+        }
+        assert_true(back ? window.bytes < first : window.bytes > 3 * first / 2);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slices_arrive_whole),
         cmocka_unit_test(slices_arrive_through_loss),
+        cmocka_unit_test(only_queues_on_the_way_back_shrink_a_window),
         cmocka_unit_test(a_slow_link_is_filled_and_heartbeats_still_pass),
         cmocka_unit_test(requests_grow_when_many_peers_share_the_credits),
         cmocka_unit_test(many_slow_peers_still_let_heartbeats_pass),
