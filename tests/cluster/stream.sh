@@ -221,8 +221,9 @@ begin() {
 }
 
 name='a program that changes'
-waits_then 0 cat
+waits_then 1 cat
 begin -n 1 --executors 1 --split-size 200K --map "$work/mine"
+await 'the first task is committed' test -e "$work/out/part-00000" || fail "$name" "$why"
 echo '# better' >>"$work/mine"
 : >"$work/gate"
 wait $job
