@@ -179,11 +179,11 @@ static bool step(world *self, uint64_t *wake_ns)
     return any;
 }
 
-/* Until nothing happens any more, in virtual time; at most an hour of it. */
-static void run(world *self)
+/* Until the rank has that many bytes or nothing happens any more, in virtual time; at most an hour of it. */
+static void run_until_fetched(world *self, uint32_t rank, uint64_t bytes)
 {
     uint64_t end_ns = self->now_ns + HOUR_NS;
-    for (;;) {
+    while (!self->nodes[rank].fetcher || trm_fetcher_bytes(self->nodes[rank].fetcher) < bytes) {
         uint64_t wake_ns = UINT64_MAX;
         bool any = step(self, &wake_ns);
         uint64_t next_ns = trm_transport_net_next_ns(self->net);
@@ -194,6 +194,11 @@ static void run(world *self)
         assert_true(self->now_ns < end_ns);
         trm_transport_net_set_now(self->net, self->now_ns);
     }
+}
+
+static void run(world *self)
+{
+    run_until_fetched(self, 0, UINT64_MAX);
 }
 
 static trm_status ended(world *self, uint32_t number, trm_slice_id *id)
@@ -729,6 +734,28 @@ static void a_slice_comes_from_the_last_peer_that_was_named(void **state)
     world_close(&self);
 }
 
+/* The second transfer begins when the first has filled the link that its requests take. Times are virtual. */
+static void a_transfer_is_not_slowed_by_one_the_other_way(void **state)
+{
+    const uint64_t rate = 2000000, needed = 5000000;
+    trm_transport_net_options options = clean;
+    world self;
+    options.link_bytes_s = rate;
+    world_init(&self, &options);
+    make_run(&self, 0, 0, 0, 24000000);
+    make_run(&self, 1, 1, 0, 6000000); /* one partition of six is empty */
+    make_run(&self, 1, 2, 0, 60);
+    want(&self, 0, 1, (trm_slice_id){2, 0, 0, PARTITIONS}); /* measures the idle link */
+    run(&self);
+    want(&self, 1, 0, (trm_slice_id){0, 0, 0, PARTITIONS});
+    run_until_fetched(&self, 1, needed / 2);
+    uint64_t began_ns = self.now_ns;
+    want(&self, 0, 1, (trm_slice_id){1, 0, 0, PARTITIONS});
+    run_until_fetched(&self, 0, needed);
+    assert_in_range(self.now_ns - began_ns, 1, needed * TRM_NS_PER_S / rate * 3 / 2);
+    world_close(&self);
+}
+
 /* Round trips take 150 ms longer than at first. The peer's clock is about to wrap. */
 static void only_queues_on_the_way_back_shrink_a_window(void **state)
 {
@@ -754,6 +781,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slices_arrive_whole),
         cmocka_unit_test(slices_arrive_through_loss),
+        cmocka_unit_test(a_transfer_is_not_slowed_by_one_the_other_way),
         cmocka_unit_test(only_queues_on_the_way_back_shrink_a_window),
         cmocka_unit_test(a_slow_link_is_filled_and_heartbeats_still_pass),
         cmocka_unit_test(requests_grow_when_many_peers_share_the_credits),
