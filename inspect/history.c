@@ -287,6 +287,15 @@ static void take_launch(const reading *r)
 
 /* ---- One event ------------------------------------------------------------------------------------- */
 
+static void take_warning(trm_history *self, const char *warning)
+{
+    for (uint32_t i = 0; i < self->warnings; i++)
+        if (strcmp(self->warning[i], warning) == 0)
+            return;
+    if (self->warnings < TRM_WARNING_KINDS_MAX)
+        self->warning[self->warnings++] = keep(self, warning);
+}
+
 static void take_other(const reading *r, const char *what)
 {
     trm_history *self = r->to;
@@ -302,6 +311,8 @@ static void take_other(const reading *r, const char *what)
         self->skipped++;
         mark(r, UINT32_MAX, true, "Record %" PRIu64 " of map task %" PRIu64 " is skipped",
              number(r, "record"), number(r, "task"));
+    } else if (strcmp(what, "warning") == 0) {
+        take_warning(self, text(r, "text"));
     } else if (strcmp(what, "lost") == 0) {
         self->outputs_lost += count;
         mark(r, UINT32_MAX, true, "%" PRIu64 " map output%s gone and made again", count,

@@ -4,6 +4,7 @@
 
 #include "jobs/plan/plan.h"
 #include "jobs/model/stage.h"
+#include "jobs/model/warnings.h"
 #include "runtime/base/json_reader.h"
 #include "scheduler/state/state_look.h"
 
@@ -91,6 +92,8 @@ typedef struct trm_history {
     size_t second_count;
     char compress[8]; /* the last launch's --compress: "auto", "none", "zlib" */
     uint64_t speculated, skipped, outputs_lost, ranks_lost;
+    const char *warning[TRM_WARNING_KINDS_MAX]; /* of tasks; all differ */
+    uint32_t warnings;
     const char *scratch;                     /* of the last launch; NULL: not known */
     const char *transport;                   /* of the last launch; NULL: none, or not known */
     const char *last_loss;                   /* mark text for the last lost rank, or NULL */

@@ -19,6 +19,7 @@ libtrm_la_SOURCES += jobs/model/stage.c jobs/model/stage.h
 libtrm_la_SOURCES += jobs/model/stage_set.h
 libtrm_la_SOURCES += jobs/model/total.c jobs/model/total.h
 libtrm_la_SOURCES += jobs/model/update.c jobs/model/update.h
+libtrm_la_SOURCES += jobs/model/warnings.c jobs/model/warnings.h
 
 libtrm_la_SOURCES += jobs/plan/blocks.c jobs/plan/blocks.h
 libtrm_la_SOURCES += jobs/plan/input_file.c jobs/plan/input_file.h

@@ -300,6 +300,10 @@ TRM_API void trm_add(trm_task *task, unsigned total, double amount);
  * To allow a retry, call trm_fail() and then `return 1;`. */
 TRM_API int trm_fail(trm_task *task, const char *format, ...) TRM_PRINTF(2, 3);
 
+/* Warns the user if this attempt succeeds. Of all tasks' warnings with the same `format` only the first is
+ * shown, and only those of 16 formats. `trireme explain` repeats them. */
+TRM_API void trm_warning(trm_task *task, const char *format, ...) TRM_PRINTF(2, 3);
+
 /* ---- Fields and numbers ------------------------------------------------------------------------------
  *
  *     static int map(trm_task *task, const trm_record *line)

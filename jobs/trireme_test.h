@@ -23,6 +23,7 @@ static struct {
     size_t count;
     double totals[TRM_TOTALS_MAX];
     char failure[1024]; /* of trm_fail */
+    char warning[1024]; /* the first of trm_warning */
 } trm_test;
 
 /* How trm_fields reads a record here: there is no file, so fields have numbers only, and numbers are plain. A
@@ -197,6 +198,16 @@ int trm_fail(trm_task *task, const char *format, ...)
     vsnprintf(trm_test.failure, sizeof trm_test.failure, format, args);
     va_end(args);
     return -1;
+}
+
+void trm_warning(trm_task *task, const char *format, ...)
+{
+    va_list args;
+    (void)task;
+    va_start(args, format);
+    if (!trm_test.warning[0])
+        vsnprintf(trm_test.warning, sizeof trm_test.warning, format, args);
+    va_end(args);
 }
 
 static inline void trm_test_reject(const char *what, const char *text, size_t len)

@@ -9,7 +9,7 @@ nth_call_ldflags = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,
 
 # What loads kernels that call the library: they shall find the one that is linked in here, and what they call of it
 # shall be there, though nothing else calls it.
-kernel_host_ldflags = $(AM_LDFLAGS) -export-dynamic -Wl,-u,trm_emit,-u,trm_field_f64,-u,trm_emit_record,-u,trm_task_partitions
+kernel_host_ldflags = $(AM_LDFLAGS) -export-dynamic -Wl,-u,trm_emit,-u,trm_field_f64,-u,trm_emit_record,-u,trm_task_partitions,-u,trm_warning
 
 include tests/support/Makefile.inc
 include tests/kernels/Makefile.inc
@@ -25,6 +25,7 @@ include tests/unit/workers/Makefile.inc
 include tests/simulation/Makefile.inc
 include tests/fuzz/Makefile.inc
 include tests/cluster/Makefile.inc
+include tests/cases/Makefile.inc
 include tests/house/Makefile.inc
 include tests/bench/Makefile.inc
 include tests/interface/Makefile.inc

@@ -87,6 +87,7 @@ libtrm_la_SOURCES += workers/task/task_context.c workers/task/task_context.h
 libtrm_la_SOURCES += workers/task/task_inputs.c
 libtrm_la_SOURCES += workers/task/task_parts.c
 libtrm_la_SOURCES += workers/task/task_run.c
+libtrm_la_SOURCES += workers/task/task_warnings.c
 
 libtrm_la_SOURCES += workers/worker/unacked.c workers/worker/unacked.h
 libtrm_la_SOURCES += workers/worker/worker.c workers/worker/worker.h

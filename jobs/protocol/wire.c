@@ -204,7 +204,7 @@ void trm_setup_close(trm_setup *self)
 }
 
 /* Flags for the optional fields of orders and reports. */
-enum { WITH_PROBE = 1, WITH_SKIPS = 2, WITH_RECORD = 2, WITH_ASKED = 4, WITH_EFFORT = 8 };
+enum { WITH_PROBE = 1, WITH_SKIPS = 2, WITH_RECORD = 2, WITH_ASKED = 4, WITH_EFFORT = 8, WITH_WARNINGS = 16 };
 
 static unsigned get_flags(trm_reader *in, unsigned known)
 {
@@ -382,6 +382,8 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
     assert(self->text_len <= TRM_TEXT_BYTES_MAX && self->unreadable_len <= TRM_UNREADABLE_BYTES_MAX);
     unsigned with = (self->probe ? WITH_PROBE : 0) | (self->record ? WITH_RECORD : 0) |
                     (self->asked_len ? WITH_ASKED : 0) | (is_any(&self->effort) ? WITH_EFFORT : 0);
+    if (self->warnings_len)
+        with |= WITH_WARNINGS;
     trm_put_u8(out, (uint8_t)with);
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
@@ -400,12 +402,14 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
     trm_put_blob(out, self->unreadable, self->unreadable_len);
     if (self->asked_len)
         trm_put_blob(out, self->asked, self->asked_len);
+    if (self->warnings_len)
+        trm_put_blob(out, self->warnings, self->warnings_len);
 }
 
 void trm_report_decode(trm_report *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
-    unsigned with = get_flags(in, WITH_PROBE | WITH_RECORD | WITH_ASKED | WITH_EFFORT);
+    unsigned with = get_flags(in, WITH_PROBE | WITH_RECORD | WITH_ASKED | WITH_EFFORT | WITH_WARNINGS);
     self->task = get_task(in);
     self->attempt = get_u32_varint(in);
     self->status = get_status(in);
@@ -429,6 +433,12 @@ void trm_report_decode(trm_report *self, trm_reader *in)
     if (with & WITH_ASKED) {
         self->asked = trm_get_blob(in, TRM_ASKED_BYTES_MAX, &len);
         self->asked_len = (uint32_t)len;
+        if (!len)
+            trm_reader_fail(in);
+    }
+    if (with & WITH_WARNINGS) {
+        self->warnings = trm_get_blob(in, TRM_WARNINGS_BYTES_MAX, &len);
+        self->warnings_len = (uint32_t)len;
         if (!len)
             trm_reader_fail(in);
     }

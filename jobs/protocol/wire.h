@@ -40,6 +40,7 @@
 
 #include "jobs/model/calls.h"
 #include "jobs/model/counters.h"
+#include "jobs/model/warnings.h"
 #include "jobs/model/metadata.h"
 #include "jobs/model/stage.h"
 #include "jobs/model/stage_set.h"
@@ -50,7 +51,7 @@
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 21u
+#define TRM_WIRE_VERSION 22u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -215,6 +216,8 @@ typedef struct trm_report {
     uint32_t unreadable_len;
     const uint8_t *asked; /* a driver's request, for trm_asked_decode; not copied */
     uint32_t asked_len;
+    const uint8_t *warnings; /* of a successful attempt, as in warnings.h; not copied */
+    uint32_t warnings_len;
 } trm_report;
 
 typedef struct trm_output_at { /* a committed run */

@@ -280,6 +280,12 @@ void trm_events_printed(trm_events *self, uint32_t rank, uint32_t task, uint32_t
     end(self);
 }
 
+void trm_events_warning(trm_events *self, const char *text)
+{
+    trm_json_string(begin(self, "warning"), "text", text);
+    end(self);
+}
+
 static void put_words(trm_json *json, const char *words, size_t len)
 {
     trm_json_text(json, "why", len ? words : "", len < WORDS_BYTES ? len : WORDS_BYTES);

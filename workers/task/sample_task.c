@@ -42,5 +42,6 @@ trm_status trm_sample_task_run(trm_executor_env *env, const trm_order *order, tr
     status = trm_attempt_end(self, status, report, err);
     memset(&report->counters, 0, sizeof report->counters);
     report->totals_len = 0;
+    report->warnings_len = 0;
     return status;
 }

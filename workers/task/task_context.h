@@ -149,6 +149,8 @@ struct trm_attempt {
     double recent[TRM_TOTALS_MAX];     /* exact partial sums not yet in `totals` */
     uint64_t added;                    /* bit mask of the totals that were added to */
     trm_writer totals_out;
+    trm_warning_kinds warned;
+    trm_writer warnings; /* has room for the longest list */
     trm_key_sample sample;
     trm_split_points split_points; /* borrows those of `env`, and adds the running map's place */
     trm_writer lost;

@@ -1,0 +1,6 @@
+# tests/cases/: small, independent cases that use the command as people do. cases.sh says how to write one.
+EXTRA_DIST += tests/cases/cases.sh
+include tests/cases/farm/Makefile.inc
+include tests/cases/hosts/Makefile.inc
+include tests/cases/tables/Makefile.inc
+cluster_scripts += tests/cases/kernel_rules.sh

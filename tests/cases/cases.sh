@@ -1,0 +1,95 @@
+# shellcheck shell=sh disable=SC2154
+# Small, independent cases that use the command as people do. Sourced; the script ends with run_cases.
+#
+# A case is a function named case_WHAT_MUST_HOLD. It runs with `set -e` in an empty directory, with the build's
+# `trireme` on its PATH, and must leave no process behind. `set -e` overlooks `! COMMAND` and all but the last
+# command of `A && B`, so assert with the functions below. To run some cases, in the build directory:
+#
+#   TRM_TEST_CASE='*header*' srcdir=.. ../tests/cases/NAME.sh
+# shellcheck source=tests/cluster/lib.sh
+. "${srcdir:-.}/tests/cluster/lib.sh"
+plain_file_system
+mkdir "$work/bin"
+ln -s "$trireme" "$work/bin/trireme"
+PATH=$work/bin:$PATH
+
+wrong() {
+    printf '%s\n' "$*" >"$work/wrong"
+    exit 1
+}
+
+skip_case() {
+    printf '%s\n' "$*" >"$work/skipped"
+    exit 0
+}
+
+# exits STATUS COMMAND…: its output is then in $work/stdout, and its messages in $work/err.
+exits() {
+    wanted_status=$1 status=0
+    shift
+    "$@" >"$work/stdout" 2>"$work/err" || status=$?
+    [ $status = "$wanted_status" ] || wrong "status $status, not $wanted_status: $*"
+}
+
+# holds FILE TEXT: TEXT has the escapes of printf's %b.
+holds() { printf '%b' "$2" | cmp -s - "$1" || wrong "${1##*/} is not '$2', but '$(head -c 600 "$1")'"; }
+
+# prints TEXT COMMAND…: the command succeeds with exactly this output.
+prints() {
+    wanted_text=$1
+    shift
+    exits 0 "$@"
+    holds "$work/stdout" "$wanted_text"
+}
+
+# prints_sorted TEXT COMMAND…: the same, if its lines are sorted.
+prints_sorted() {
+    wanted_text=$1
+    shift
+    exits 0 "$@"
+    LC_ALL=C sort "$work/stdout" >"$work/sorted"
+    holds "$work/sorted" "$wanted_text"
+}
+
+# These match an extended regular expression against the last command's messages.
+says() { grep -aEq -e "$1" "$work/err" || wrong "does not say: $1"; }
+never_says() { ! grep -aEq -e "$1" "$work/err" || wrong "says: $1"; }
+
+# compile_kernel NAME: makes NAME.so of standard input, which need not include the usual headers.
+compile_kernel() {
+    ${CC:-cc} -fPIC -shared -I"$srcdir/jobs" -include stdio.h -include stdlib.h -include string.h -include trireme.h \
+        -x c - -o "$1.so"
+}
+
+run_case() {
+    title=$(echo "$1" | tr _ ' ')
+    rm -f "$work/wrong" "$work/skipped" "$work/err"
+    mkdir "$work/$1"
+    (
+        set -e
+        cd "$work/$1"
+        "case_$1"
+    ) </dev/null
+    status=$?
+    if [ -e "$work/wrong" ]; then # also from a pipeline, whose `exit` ends only itself
+        fail "$title" "$(cat "$work/wrong")"
+    elif [ $status != 0 ]; then
+        fail "$title" "a command ended with status $status"
+    elif [ -e "$work/skipped" ]; then
+        skip "$title" "$(cat "$work/skipped")"
+    elif no_process_left; then
+        pass "$title"
+    else
+        fail "$title" "$why"
+    fi
+}
+
+run_cases() {
+    cases=$(sed -n 's/^case_\([A-Za-z0-9_]*\)() .*/\1/p' "$0")
+    for one in $cases; do
+        # shellcheck disable=SC2254
+        case $one in ${TRM_TEST_CASE:-*}) run_case "$one" ;; esac
+    done
+    [ $((passed + failed + skipped)) -gt 0 ] || fail 'cases' 'none has run'
+    finish
+}

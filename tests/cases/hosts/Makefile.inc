@@ -1,0 +1,1 @@
+# Cases of launchers, devices and the environment.
