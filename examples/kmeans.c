@@ -18,10 +18,13 @@
 #define COLUMNS_MAX 30 /* a folded value has at most 32 numbers */
 
 TRM_PARAM(uint64_t, k, 8, "number of centres");
-TRM_PARAM(uint64_t, columns, 2, "coordinates per point");
+TRM_PARAM(uint64_t, columns, 0, "coordinates per point, before any other fields; 0: two, and no others");
 TRM_PARAM(double, precision, 1e-6, "stop when the centres move less than this in total");
 TRM_PARAM(uint64_t, rounds, 100, "maximum number of rounds");
 TRM_PARAM(const char *, fields, "", "the fields with the coordinates, by number or name; default: all");
+TRM_PARAM(bool, by_offset, false, "draw the first centres by the points' offsets, not their coordinates");
+
+static bool takes_all; /* no parameter chooses fields, so a further one may be a forgotten coordinate */
 
 /* ---- Points --------------------------------------------------------------------------------- */
 
@@ -33,7 +36,7 @@ static int read_point(trm_task *task, const trm_record *line)
     uint64_t hash = 1, bits;
     if (row->count != columns)
         return trm_fail(task, "-p fields cannot name a column with a comma: give its number");
-    for (size_t i = columns; !*fields && i < row->width; i++)
+    for (size_t i = columns; takes_all && i < row->width; i++)
         if (row->all[i].len)
             return trm_fail(task,
                             "expected %llu numbers: \"%.80s\" (set -p columns, or choose with -p fields)",
@@ -46,7 +49,8 @@ static int read_point(trm_task *task, const trm_record *line)
         hash = (hash ^ bits ^ bits >> 32) * 0x9e3779b97f4a7c15u;
         hash = (hash ^ hash >> 32) * 0xbf58476d1ce4e5b9u;
     }
-    trm_emit(task, &hash, sizeof hash, point, columns * sizeof *point);
+    uint64_t key = by_offset ? line->offset : hash;
+    trm_emit(task, &key, sizeof key, point, columns * sizeof *point);
     return 0;
 }
 
@@ -57,6 +61,8 @@ static int draw_lot(trm_task *task, const trm_record *point)
         uint64_t lot;
         double point[COLUMNS_MAX];
     } drawn = {.lot = *(uint64_t *)point->key};
+    if (by_offset)
+        drawn.lot *= 0x9e3779b97f4a7c15u;
     memcpy(drawn.point, point->value, point->len);
     trm_emit(task, "", 0, &drawn, sizeof drawn.lot + point->len);
     return 0;
@@ -66,7 +72,7 @@ static int keep_first(trm_task *task, const void *key, size_t key_len, trm_recor
 {
     const trm_record *next;
     for (uint64_t i = 0, before = 0; i < k && (next = trm_next(drawn)); before = *(uint64_t *)next->value)
-        if (!i || *(uint64_t *)next->value != before) {
+        if (!i || by_offset || *(uint64_t *)next->value != before) {
             trm_emit(task, key, key_len, next->value, next->len);
             i++;
         }
@@ -79,7 +85,7 @@ static int make_centres(trm_task *task, const void *key, size_t key_len, trm_rec
     (void)key;
     (void)key_len;
     for (uint64_t i = 0, before = 0; i < k && (next = trm_next(drawn)); before = *(uint64_t *)next->value)
-        if (!i || *(uint64_t *)next->value != before) {
+        if (!i || by_offset || *(uint64_t *)next->value != before) {
             trm_emit(task, &i, sizeof i, (double *)next->value + 1, next->len - sizeof(double));
             i++;
         }
@@ -161,7 +167,11 @@ static const char *set_rows(trm_job *job)
         for (const char *at = fields; (at = strchr(at, ',')); at++)
             columns++;
     }
-    if (columns < 1 || columns > COLUMNS_MAX || k < 1)
+    if (!columns) {
+        columns = 2;
+        takes_all = true;
+    }
+    if (columns > COLUMNS_MAX || k < 1)
         return "-p columns must be 1 to 30, and -p k at least 1";
     snprintf(point_row, sizeof point_row, "%uf", (unsigned)columns);
     snprintf(drawn_row, sizeof drawn_row, "<u%uf", (unsigned)columns);

@@ -3,6 +3,7 @@
 #include "cli/args/options.h"
 
 #include "jobs/model/names.h"
+#include "jobs/model/old_defaults.h"
 #include "jobs/model/params.h"
 #include "jobs/model/shape.h"
 #include "runtime/base/clock.h"
@@ -690,6 +691,8 @@ static trm_status fill_in(trm_options *self, trm_err *err)
 {
     trm_spec *spec = &self->spec;
     trm_status status = take_job(spec, err);
+    if (status == TRM_OK)
+        status = trm_old_defaults_check(err);
     if (status != TRM_OK)
         return status;
     if (!spec->output_dir)

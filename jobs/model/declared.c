@@ -40,13 +40,22 @@ trm_declared trm_declared_get(void)
     return declared;
 }
 
+/* The job that stands for a program without a driver: the first that has a description. */
+static const trm_job *main_job(const trm_declared *self)
+{
+    for (uint32_t i = 0; i < self->jobs && i < TRM_JOBS_MAX; i++)
+        if (self->all[i]->help)
+            return self->all[i];
+    return self->job;
+}
+
 const char *trm_declared_name(const trm_declared *self)
 {
-    return self->driver ? self->driver_name : self->job->name;
+    return self->driver ? self->driver_name : main_job(self)->name;
 }
 
 const char *trm_declared_help(const trm_declared *self)
 {
-    const char *help = self->driver ? self->driver_help : self->job->help;
+    const char *help = self->driver ? self->driver_help : main_job(self)->help;
     return help ? help : "";
 }

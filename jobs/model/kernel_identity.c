@@ -1,5 +1,7 @@
 #include "jobs/model/kernel_identity.h"
 
+#include "jobs/model/old_defaults.h"
+
 #include <string.h>
 
 #define REVISION_TAG 0xb0d1ed00u /* the low byte is the revision */
@@ -196,6 +198,7 @@ void trm_kernel_identify(trm_metadata *metadata, const trm_params *defaults, boo
         metadata->kernel_crc = REVISION_TAG | revision_for(kernel, spec);
         uint64_t listed = hash_listed(metadata, defaults->declared, kernel.hashed);
         more += hash_others(defaults, listed | take_maps(metadata, defaults->declared, more));
+        metadata->old_defaults_hash = hash_others(defaults, ~trm_old_defaults_params(defaults->declared));
     } else {
         identify_users(metadata, defaults->declared);
     }

@@ -47,6 +47,8 @@ static trm_job_age translate(trm_identity *then, const trm_saved_identity *saved
         then->kernel_crc = now->kernel_crc;
     if (saved->version == 1)
         then->params_hash += now->params_hash - submission->metadata.params_hash_version1;
+    if (saved->version < 3 && age != TRM_JOB_CURRENT) /* 0.1 had its defaults without any parameter */
+        then->params_hash += submission->metadata.old_defaults_hash;
     if (age != TRM_JOB_CURRENT) { /* the job's description may have changed with its code */
         then->metadata_crc = now->metadata_crc;
         then->outputs = now->outputs;

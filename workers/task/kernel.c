@@ -2,6 +2,7 @@
 
 #include "compat/interface1.h"
 #include "jobs/model/kernel_identity.h"
+#include "jobs/model/old_defaults.h"
 #include "jobs/model/params.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
@@ -174,6 +175,11 @@ static trm_status check_required(const trm_declared *declared, const trm_spec *s
     return TRM_OK;
 }
 
+static bool is_bundled(const trm_kernel *self)
+{
+    return self->handle && dlsym(self->handle, TRM_BUNDLED_SYMBOL);
+}
+
 /* Applies the command line to the jobs. */
 static trm_status configure(trm_kernel *self, const trm_job **jobs, const trm_spec *spec, trm_err *err)
 {
@@ -181,6 +187,8 @@ static trm_status configure(trm_kernel *self, const trm_job **jobs, const trm_sp
                        spec->records.end || spec->records.file || spec->records.csv;
     unsigned set = 0, formats = 0;
     uint64_t hash;
+    if (is_bundled(self))
+        trm_old_defaults_apply(&self->declared);
     trm_status status = trm_params_set(&self->declared, spec->params, spec->params_count, &hash, err);
     if (status == TRM_OK)
         status = check_required(&self->declared, spec, err);
@@ -312,8 +320,7 @@ static trm_status open_kernel(trm_kernel *self, const trm_spec *spec, bool to_ru
         return status;
     }
     if (to_run)
-        trm_kernel_identify(&kernel.metadata, &kernel.params,
-                            kernel.handle && dlsym(kernel.handle, TRM_BUNDLED_SYMBOL), spec);
+        trm_kernel_identify(&kernel.metadata, &kernel.params, is_bundled(&kernel), spec);
     *self = kernel;
     trm_params_keep(&self->params, &self->declared);
     return TRM_OK;

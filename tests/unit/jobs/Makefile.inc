@@ -27,3 +27,4 @@ unit_tests += $(jobs_tests)
 check-jobs:
 	@$(MAKE) check-one T='$(jobs_tests)'
 .PHONY: check-jobs
+unit_tests += tests/unit/jobs/test_old_defaults
