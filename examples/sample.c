@@ -36,8 +36,7 @@ static int count_record(trm_task *task, const trm_record *record)
 
 static int emit_count(trm_task *task)
 {
-    if (!task->reducing)
-        trm_emit(task, "", 0, (uint64_t[]){task->index, number}, 2 * sizeof number);
+    trm_emit(task, "", 0, (uint64_t[]){task->index, number}, 2 * sizeof number);
     return 0;
 }
 
@@ -161,8 +160,9 @@ static const char *configure(trm_job *job)
 }
 
 #define RECORDS .fields = "", .reading = TRM_READ_UTF16 | TRM_READ_MARKS
-TRM_JOB(count, .key = "", .setup = begin_count, .cleanup = emit_count,
-        .in = {{.map = count_record, .value = "uu", RECORDS}}, .out = {{.to = "counts"}});
+TRM_JOB(count, .key = "",
+        .in = {{.map = count_record, .value = "uu", RECORDS, .setup = begin_count, .cleanup = emit_count}},
+        .out = {{.to = "counts"}});
 TRM_JOB(sample, .help = "draws lines at random", .key = "", .setup = setup, .reduce = reduce,
         .configure = configure, .in = {{.map = map, .value = "<us", .combine = combine, RECORDS}},
         .side = {"counts"}, .out = {{.format = TRM_RECORDS, .value = "s", .header = header}});

@@ -42,7 +42,7 @@ static int setup(trm_task *task)
 
 static int emit_piece(trm_task *task)
 {
-    if (piece.records && !task->reducing)
+    if (piece.records)
         trm_emit(task, "", 0, &piece, offsetof(summary, path) + strlen(piece.path) + 1);
     piece.records = 0;
     return 0;
@@ -117,6 +117,6 @@ static int reduce(trm_task *task, const void *key, size_t key_len, trm_records *
 }
 
 TRM_JOB(teravalidate, .help = "checks that 100-byte records are sorted, and computes their checksum",
-        .key = "", .in = {{.bytes = RECORD_BYTES, .map = map}}, .setup = setup, .cleanup = emit_piece,
+        .key = "", .in = {{.bytes = RECORD_BYTES, .map = map, .setup = setup, .cleanup = emit_piece}},
         .reduce = reduce, .out = {{.key = "s"}},
         .totals = {"records", "checksum", "errors", "duplicate_keys"});

@@ -164,7 +164,11 @@ typedef struct trm_source {
     /* trm_reading. Default: TRM_READ_TABLE with `fields`, else the bytes as they are. A source with `fields`
      * always has TRM_READ_TABLE for CSV and with --header. */
     uint64_t reading;
-    const void *reserved[4];
+    /* Run in each map task of this source, before its first record and after its last, between the job's own
+     * `setup` and `cleanup`. They may emit as map does. */
+    int (*setup)(trm_task *task);
+    int (*cleanup)(trm_task *task);
+    const void *reserved[2];
 } trm_source;
 
 typedef enum trm_format {
@@ -197,7 +201,8 @@ typedef struct trm_output {
     const char *key, *value;
     trm_format format;
     /* Called at the start of each output file. Returns the header line without its newline, or NULL. If the
-     * parts are concatenated into one file, the header appears only once. */
+     * parts are concatenated into one file, the header appears only once. It runs inside the file's first
+     * emit, which has copied its data by then. */
     const char *(*header)(trm_task *task);
     const void *reserved[10];
 } trm_output;
@@ -212,8 +217,10 @@ typedef struct trm_job {
     /* Row of the keys. Default: "s", or the key row of a data set that is read without a map. "" puts all
      * values in one group. */
     const char *key;
-    int (*setup)(trm_task *task);   /* runs in each task before the first map or reduce; may emit */
-    int (*cleanup)(trm_task *task); /* runs after the last one; may emit */
+    /* Run at the start and the end of each task. That includes the reduce tasks, which a job with a fold has
+     * even without `reduce`; what they emit there goes straight to the output. For maps alone, use the source's. */
+    int (*setup)(trm_task *task);
+    int (*cleanup)(trm_task *task);
     /* Called once per key, in key order, with the values that remain after fold and combine (one value from a
      * source with a fold). It need not read them all. If NULL, those values are the output, and all sources
      * must have the same row and the same fold or combine. If there is no fold or combine either and `sorted`
@@ -249,6 +256,7 @@ TRM_API void trm_max(void *into, const void *value);
  * functions runs. */
 #define TRM_PARAM(type, id, initial, help)                                                                   \
     static type id = initial;                                                                                \
+    TRM_CHECK_KIND(&id)                                                                                      \
     TRM_DECLARE(id, TRM_KIND_OF(&id), #id, help, &id)
 
 /* ---- Inside a task ---------------------------------------------------------------------------------
@@ -451,7 +459,9 @@ typedef struct trm_note {
     static const trm_job id = {.abi = TRM_ABI, .bytes = sizeof(trm_job), .name = #id, __VA_ARGS__};
 #define TRM_KIND_OF(address)                                                                                 \
     _Generic(address, uint64_t *: TRM_DECLARE_U64, int64_t *: TRM_DECLARE_I64, double *: TRM_DECLARE_F64,    \
-             bool *: TRM_DECLARE_BOOL, const char **: TRM_DECLARE_STRING)
+             bool *: TRM_DECLARE_BOOL, const char **: TRM_DECLARE_STRING, default: 0)
+#define TRM_CHECK_KIND(address)                                                                              \
+    _Static_assert(TRM_KIND_OF(address), "TRM_PARAM takes uint64_t, int64_t, double, bool or const char *");
 #define TRM_GUARDED(driver) driver
 #define TRM_DECLARE(id, what, name, help, address)                                                           \
     TRM_DEFINE_NOTE(id)                                                                                      \
@@ -589,6 +599,8 @@ template <class Job> void guard_all(Job *job, bool on)
     for (auto &in : job->in) {
         in.map = guard(in.map, on);
         in.combine = guard(in.combine, on);
+        in.setup = guard(in.setup, on);
+        in.cleanup = guard(in.cleanup, on);
     }
     job->setup = guard(job->setup, on);
     job->cleanup = guard(job->cleanup, on);
@@ -699,6 +711,7 @@ template <class Fields> trm_job job_of(const char *name, const Fields &given) no
     _Pragma("GCC diagnostic pop")
 /* clang-format on */
 #define TRM_KIND_OF(address) trm_cxx::kind_of(address)
+#define TRM_CHECK_KIND(address)
 #define TRM_GUARDED(driver) trm_cxx::guard(driver, true)
 /* A variable instead of a constructor function, so that it runs after the job has been initialised. */
 #define TRM_DECLARE(id, what, name, help, address)                                                           \

@@ -71,6 +71,7 @@ libtrm_la_SOURCES += workers/task/part_writer.c workers/task/part_writer.h
 libtrm_la_SOURCES += workers/task/reader.c workers/task/reader.h
 libtrm_la_SOURCES += workers/task/reader_buffer.c workers/task/reader_forms.c workers/task/reader_self.h
 libtrm_la_SOURCES += workers/task/reduce_task.c
+libtrm_la_SOURCES += workers/task/row_mistakes.c workers/task/row_mistakes.h
 libtrm_la_SOURCES += workers/task/sample_task.c
 libtrm_la_SOURCES += workers/task/scan.c workers/task/scan.h
 libtrm_la_SOURCES += workers/task/scan_task.c

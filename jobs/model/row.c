@@ -1,5 +1,6 @@
 #include "jobs/model/row.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define SIGN (1ull << 63)
@@ -61,6 +62,22 @@ trm_status trm_row_parse(trm_row *self, const char *text, trm_err *err)
     }
     *self = row;
     return TRM_OK;
+}
+
+trm_status trm_row_refuse(const trm_row *self, const char *what, size_t len, trm_err *err)
+{
+    char text[TRM_ROW_PIECES_MAX * sizeof "4294967295u"] = "", *at = text;
+    for (const trm_row_piece *piece = self->piece; piece < self->piece + self->pieces; piece++) {
+        if (piece->count > 1)
+            at += sprintf(at, "%u", piece->count);
+        *at++ = piece->type;
+    }
+    if (self->text)
+        *at = 's';
+    return trm_err_set(
+        err, TRM_EREFUSED,
+        "a %s of %zu bytes was emitted, which does not fit its row \"%s\" of %s%u bytes (each number has 8)",
+        what, len, text, self->text ? "at least " : "", self->numbers * 8);
 }
 
 bool trm_row_same(const trm_row *a, const trm_row *b)

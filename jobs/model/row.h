@@ -37,6 +37,9 @@ static inline bool trm_row_fits(const trm_row *self, size_t len)
     return self->text ? len >= numbers : len == numbers;
 }
 
+/* Returns TRM_EREFUSED with a message for an emitted "key" or "value" whose length does not fit. */
+trm_status trm_row_refuse(const trm_row *self, const char *what, size_t len, trm_err *err);
+
 /* The type of number `at`, which must be below `numbers`. */
 char trm_row_type(const trm_row *self, uint32_t at);
 

@@ -86,6 +86,11 @@ static trm_status count_sources(trm_shape *self, const trm_job *job, trm_data_se
                                job->name, i, job->in[i].from);
         else if (!job->in[i].map)
             return trm_err_set(err, TRM_EJOB, "job '%s': source %u has no map", job->name, i);
+        if (!job->in[i].map && (job->in[i].setup || job->in[i].cleanup))
+            return trm_err_set(err, TRM_EJOB,
+                               "job '%s': source %u has no map, so its setup and cleanup would never run: "
+                               "give it one, or leave them out",
+                               job->name, i);
         self->reads_pairs |= !job->in[i].map;
     }
     for (uint32_t i = 0; i < TRM_SIDES_MAX; i++) {

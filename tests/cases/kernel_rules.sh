@@ -23,4 +23,132 @@ END
     trireme explain out | grep -q 'Warning: the last one'
 }
 
+case_a_header_leaves_the_result_of_trm_join_alone() {
+    compile_kernel k <<'END'
+static int map(trm_task *task, const trm_record *line)
+{
+    trm_field row = trm_join(task, trm_fields(task, line)->field, 2);
+    trm_emit_record(task, row.data, row.len);
+    trm_emit_record(task, row.data, row.len);
+    return 0;
+}
+static const char *header(trm_task *task) { return trm_join(task, trm_columns(task, 0)->field, 2).data; }
+TRM_JOB(k, .in = {{.map = map, .input = TRM_CSV, .fields = "1,2"}}, .out = {{.format = TRM_RECORDS, .header = header}});
+END
+    printf 'town,price,n\nOslo,12345,1\n' >in
+    prints 'town,price\nOslo,12345\nOslo,12345\n' trireme run ./k.so --header in -o -
+}
+
+case_a_header_may_use_the_buffer_of_the_first_pair() {
+    compile_kernel k <<'END'
+static char text[64];
+static int map(trm_task *task, const trm_record *none) { trm_emit(task, strcpy(text, "abcd"), 2, text + 2, 2); return 0; }
+static const char *header(trm_task *task) { return strcpy(text, "names"); }
+TRM_JOB(k, .in = {{.map = map, .input = TRM_NONE}}, .out = {{.header = header}});
+END
+    prints 'names\nab\tcd\n' trireme run ./k.so -o -
+}
+
+case_the_padding_follows_a_large_value_of_a_data_set() {
+    compile_kernel k <<'END'
+static char value[200000];
+static int make(trm_task *task, const trm_record *none) { trm_emit(task, "k", 1, value, sizeof value); return 0; }
+static int look(trm_task *task, const trm_record *pair)
+{
+    (void)((volatile char *)pair->data)[pair->len + TRM_PAD_BYTES - 1];
+    trm_emitf(task, "k", 1, "%zu", pair->len);
+    return 0;
+}
+TRM_JOB(first, .in = {{.map = make, .input = TRM_NONE}}, .out = {{.to = "values"}});
+TRM_JOB(second, .in = {{.from = "values", .map = look}});
+END
+    prints 'k\t200000\n' trireme run ./k.so -o -
+}
+
+# histogram DECLARATIONS: compiles k.so, and writes its input.
+histogram() {
+    seq 100 >in
+    compile_kernel k <<END
+static uint64_t bins[2];
+static int clear(trm_task *task) { memset(bins, 0, sizeof bins); return 0; }
+static int map(trm_task *task, const trm_record *line) { bins[atoi(line->data) % 2]++; return 0; }
+static int emit(trm_task *task) { for (uint64_t b = 0; b < 2; b++) trm_emit_u64(task, &b, 8, bins[b]); return 0; }
+static int copy(trm_task *task, const trm_record *line) { trm_emitf(task, line->data, line->len, "%s", line->data); return 0; }
+#define SUMS .map = map, .value = "u", .fold = trm_sum
+#define HOOKS .setup = clear, .cleanup = emit
+$1
+END
+}
+
+case_the_setup_and_cleanup_of_a_source_run_only_in_its_maps() {
+    histogram 'TRM_JOB(k, .key = "u", .in = {{SUMS, HOOKS}});'
+    for command in 'run -o -' 'run --skip-bad-records -o -' test; do
+        prints_sorted '0\t50\n1\t50\n' trireme $command --split-size 40 ./k.so in
+        never_says warning
+    done
+    histogram 'TRM_JOB(a, .in = {{.map = copy}}, .out = {{.to = "d"}}); TRM_JOB(k, .key = "u", .in = {{.from = "d", SUMS, HOOKS}});'
+    prints_sorted '0\t50\n1\t50\n' trireme run --partitions 5 ./k.so in -o -
+}
+
+case_a_source_without_a_map_has_no_cleanup() {
+    histogram 'TRM_JOB(a, .in = {{.map = copy}}, .out = {{.to = "d"}}); TRM_JOB(k, .in = {{.from = "d", HOOKS}});'
+    exits 3 trireme test ./k.so in
+    says 'would never run'
+}
+
+case_a_cleanup_that_emits_without_a_reduce_gets_a_warning() {
+    histogram 'TRM_JOB(k, .key = "u", HOOKS, .in = {{SUMS}});'
+    for command in 'run -o -' test; do
+        exits 0 trireme $command ./k.so in
+        says "warning: job 'k' has no reduce, but its cleanup"
+    done
+    histogram 'TRM_JOB(k, .key = "u", HOOKS, .in = {{SUMS}}, .out = {{.to = "d"}}); TRM_JOB(b, .in = {{.from = "d"}});'
+    exits 0 trireme test ./k.so in
+    says "warning: job 'k' has no reduce, but its cleanup"
+}
+
+# emits STATUS DEFINITION ROW [FORMAT]: runs a job that emits the variable x as its value.
+emits() {
+    compile_kernel k <<END
+static $2;
+static int map(trm_task *task, const trm_record *none) { trm_emit(task, "k", 1, &x, sizeof x); return 0; }
+TRM_JOB(k, .in = {{.map = map, .input = TRM_NONE, .value = "$3"}}, .out = {{.format = ${4:-0}}});
+END
+    exits "$1" trireme test ./k.so
+}
+
+case_binary_bytes_in_text_get_a_warning() {
+    for definition in 'int x = 7' 'double x = 0.1' 'double x = 1.0 / 3' 'double x[] = {2.5, -1}'; do
+        emits 0 "$definition" s
+        says 'warning: .*binary bytes as text, in a value'
+    done
+    exits 0 trireme run ./k.so -o -
+    says 'warning: .*binary bytes as text'
+}
+
+case_text_and_binary_outputs_get_no_warning() {
+    emits 0 'int x = 7' s TRM_RAW
+    never_says warning
+    for text in 'na\303\257ve A' 'stra\337e a' '\033[1m\tabc'; do
+        emits 0 "char x[8] = \"$text\"" s
+        never_says warning
+    done
+}
+
+case_an_integer_in_the_place_of_a_double_gets_a_warning() {
+    emits 0 'struct { uint64_t n; double sum; } x = {100, 2.5}' fu
+    says 'warning: .*number 1 of a value: if that is the integer 100,'
+}
+
+case_a_wrong_length_names_the_row() {
+    emits 1 'float x[3]' 2fs
+    says 'value of 12 bytes .* row "2fs" of at least 16 bytes'
+}
+
+case_a_parameter_of_another_type_names_the_types() {
+    echo 'TRM_PARAM(int, n, 0, "");' >source
+    exits 1 compile_kernel k <source
+    says 'TRM_PARAM takes uint64_t'
+}
+
 run_cases

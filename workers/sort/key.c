@@ -42,9 +42,10 @@ uint64_t trm_key_hash_long(const void *key, size_t len, uint64_t seed)
     size_t left = len;
     uint64_t h = seed;
     for (; left > 16; at += 16, left -= 16)
-        h = trm_key_mix(trm_load_u64(at) ^ h, trm_load_u64(at + 8) ^ TRM_KEY_HASH_A);
+        h = trm_key_mix(trm_load_u64(at) ^ h, trm_load_u64(at + 8) ^ trm_key_salt(seed) ^ TRM_KEY_HASH_A);
     /* The last 16 bytes, which may overlap the previous step; the key is longer than 16. */
     at = (const uint8_t *)key + len - 16;
-    h = trm_key_mix(trm_load_u64(at) ^ h, trm_load_u64(at + 8) ^ TRM_KEY_HASH_B ^ (uint64_t)len);
+    h = trm_key_mix(trm_load_u64(at) ^ h,
+                    trm_load_u64(at + 8) ^ trm_key_salt(seed) ^ TRM_KEY_HASH_B ^ (uint64_t)len);
     return trm_key_mix(h ^ seed, TRM_KEY_HASH_B);
 }

@@ -75,10 +75,17 @@ static inline uint64_t trm_key_mix(uint64_t a, uint64_t b)
 #define TRM_KEY_HASH_B 0xd1342543de82ef95ull
 #define TRM_KEY_HASH_SEED 0x2545f4914f6cdd1dull
 
+/* Enters the second factor of each product, which a key could otherwise make 0 under every seed. It is 0 for
+ * the seed of partitions. */
+static inline uint64_t trm_key_salt(uint64_t seed)
+{
+    return seed ^ TRM_KEY_HASH_SEED;
+}
+
 /* Hashes a key of at most 16 bytes. */
 static inline uint64_t trm_key16_hash(trm_key16 k, size_t len, uint64_t seed)
 {
-    return trm_key_mix(k.low ^ seed, k.high ^ TRM_KEY_HASH_A ^ (uint64_t)len << 56);
+    return trm_key_mix(k.low ^ seed, k.high ^ trm_key_salt(seed) ^ TRM_KEY_HASH_A ^ (uint64_t)len << 56);
 }
 
 /* Hashes a key of more than 16 bytes. */

@@ -156,8 +156,8 @@ static trm_status reserve_value_room(trm_merge *self, trm_err *err)
                            "a record of %" PRIu64 " bytes is larger than half of the memory for merging"
                            " (%zu bytes): raise --memory",
                            largest, self->options.arena.bytes);
-    /* Aligned, with room for a trailing NUL, because the kernel gets this buffer directly. */
-    size_t at = (self->options.arena.bytes - (size_t)largest - 8) / 8 * 8;
+    /* Aligned, with room for a trailing NUL and the padding, because the kernel gets this buffer directly. */
+    size_t at = (self->options.arena.bytes - (size_t)largest - TRM_PAD_BYTES - 1) / 8 * 8;
     self->value_room = self->options.arena.base + at;
     self->value_room_bytes = self->options.arena.bytes - at;
     return TRM_OK;

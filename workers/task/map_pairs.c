@@ -26,7 +26,7 @@ static trm_status map_body(trm_attempt *self, void *context)
 {
     mapping *it = context;
     uint64_t *pairs = &self->counters.value[TRM_COUNTER_MAP_RECORDS_IN];
-    trm_status status = trm_attempt_call(self, self->job->setup, "setup");
+    trm_status status = trm_attempt_set_up_map(self);
     if (status == TRM_OK)
         status = trm_attempt_open_merge(self, &it->inputs);
     while (status == TRM_OK && (status = trm_merge_next_pair(self->merge, &it->pair, &self->err)) == TRM_OK) {
@@ -36,7 +36,7 @@ static trm_status map_body(trm_attempt *self, void *context)
     }
     if (status == TRM_EOF)
         it->pair.key = NULL;
-    return status == TRM_EOF ? trm_attempt_call(self, self->job->cleanup, "cleanup") : status;
+    return status == TRM_EOF ? trm_attempt_clean_up_map(self) : status;
 }
 
 trm_status trm_attempt_map_pairs(trm_attempt *self, trm_report *report)

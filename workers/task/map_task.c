@@ -8,7 +8,7 @@ static trm_status end_records(trm_attempt *self, trm_status status)
     if (status != TRM_EOF)
         return status;
     self->reader.record.path = "";
-    return trm_attempt_call(self, self->job->cleanup, "cleanup");
+    return trm_attempt_clean_up_map(self);
 }
 
 static trm_status map_split(trm_attempt *self, bool sample)
@@ -29,7 +29,7 @@ static trm_status map_split(trm_attempt *self, bool sample)
 static trm_status map_body(trm_attempt *self, void *context)
 {
     const bool *sample = context;
-    trm_status status = trm_attempt_call(self, self->job->setup, "setup");
+    trm_status status = trm_attempt_set_up_map(self);
     if (status == TRM_OK)
         status = map_split(self, *sample);
     while (status == TRM_EOF && *sample && trm_sample_visit(self))
@@ -72,7 +72,7 @@ static trm_status map_body_numbered(trm_attempt *self, void *context)
     uint64_t *at = &self->board->record, end = order->probe ? order->end : UINT64_MAX;
     reader->one_line = true;
     __atomic_store_n(at, 0, __ATOMIC_RELAXED);
-    trm_status status = trm_attempt_call(self, job->setup, "setup");
+    trm_status status = trm_attempt_set_up_map(self);
     unsigned skips = 0;
     for (uint64_t number = 0; status == TRM_OK; number++) {
         status = number < end ? trm_record_reader_next(reader, &self->err) : TRM_EOF;

@@ -596,13 +596,6 @@ void trm_part_writer_count(trm_part_writer *self, size_t len)
     self->totals.pair_bytes += len;
 }
 
-static trm_status refuse(const char *what, size_t len, trm_err *err)
-{
-    return trm_err_set(err, TRM_EREFUSED,
-                       "a %s of %zu bytes was emitted, which does not fit the row of the output's %s", what,
-                       len, what);
-}
-
 static trm_status put_lengths(trm_part_writer *self, size_t key_len, size_t value_len, trm_err *err)
 {
     uint8_t head[8];
@@ -622,9 +615,9 @@ trm_status trm_part_writer_put(trm_part_writer *self, const void *key, size_t ke
     self->totals.records++;
     self->totals.pair_bytes += key_len + value_len;
     if (!trm_row_fits(self->key, key_len))
-        return refuse("key", key_len, err);
+        return trm_row_refuse(self->key, "key", key_len, err);
     if (!trm_row_fits(self->value, value_len))
-        return refuse("value", value_len, err);
+        return trm_row_refuse(self->value, "value", value_len, err);
     if (self->format == TRM_TEXT)
         return lay_text(self, key, key_len, value, value_len)
                    ? TRM_OK

@@ -82,12 +82,29 @@ static trm_status reduce_groups(trm_attempt *self, reducing *it,
     return status == TRM_EOF ? TRM_OK : status;
 }
 
+/* Calls setup or cleanup. The author of a job without a reduce may not know that it has reduce tasks. */
+static trm_status call_hook(trm_attempt *self, int (*function)(trm_task *), const char *name)
+{
+    if (!function || self->job->reduce)
+        return trm_attempt_call(self, function, name);
+    uint64_t before = self->pairs_put;
+    self->route[0].buffer = NULL; /* pairs on a route are not counted */
+    trm_status status = trm_attempt_call(self, function, name);
+    if (self->pairs_put != before)
+        trm_warning(&self->task,
+                    "job '%s' has no reduce, but its %s also ran in the reduce tasks, and what it emitted "
+                    "there was added to the output: if it is meant for maps, make it the source's, as in .in "
+                    "= {{.map = …, .%s = …}}",
+                    self->job->name, name, name);
+    return status;
+}
+
 /* Opens the merge under the guard, because its passes also run user code (combine and fold). */
 static trm_status reduce_body(trm_attempt *self, void *context)
 {
     reducing *it = context;
     const trm_job *job = self->job;
-    trm_status status = trm_attempt_call(self, job->setup, "setup");
+    trm_status status = call_hook(self, job->setup, "setup");
     if (status == TRM_OK)
         status = trm_attempt_open_merge(self, &it->inputs);
     if (status != TRM_OK)
@@ -98,7 +115,7 @@ static trm_status reduce_body(trm_attempt *self, void *context)
         status = reduce_groups(self, it, write_folded);
     else
         status = job->in[0].combine ? reduce_groups(self, it, combine_group) : pass_pairs(self);
-    return status == TRM_OK ? trm_attempt_call(self, job->cleanup, "cleanup") : status;
+    return status == TRM_OK ? call_hook(self, job->cleanup, "cleanup") : status;
 }
 
 static void count_merge(trm_attempt *self)

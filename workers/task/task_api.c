@@ -27,22 +27,15 @@ static inline trm_attempt *attempt_of(trm_task *task)
 
 /* ---- Emitting ----------------------------------------------------------------------- */
 
-static trm_status refuse_row(trm_attempt *self, const char *what, size_t len)
-{
-    return trm_err_set(
-        &self->err, TRM_EREFUSED,
-        "a %s of %zu bytes was emitted, which does not fit the row that the job declares for it", what, len);
-}
-
 /* Checks a pair that goes to the shuffle, and encodes its key into `room` unless keys are plain. */
 static trm_status encode(trm_attempt *self, uint32_t source, const void **key, size_t *key_len,
                          const void *value, size_t value_len, uint8_t *room)
 {
     const trm_shape *shape = self->shape;
     if (!trm_row_fits(&shape->key, *key_len))
-        return refuse_row(self, "key", *key_len);
+        return trm_row_refuse(&shape->key, "key", *key_len, &self->err);
     if (!trm_row_fits(&shape->value[source], value_len))
-        return refuse_row(self, "value", value_len);
+        return trm_row_refuse(&shape->value[source], "value", value_len, &self->err);
     if (self->keys.plain)
         return TRM_OK;
     size_t len = trm_key_encode(&self->keys, source, *key, *key_len, value, room);

@@ -75,6 +75,7 @@ static void destroy(trm_attempt *self)
     trm_writer_close(&self->sample.keys);
     trm_writer_close(&self->totals_out);
     trm_writer_close(&self->warnings);
+    trm_writer_close(&self->first_pair);
     trm_writer_close(&self->lost);
     trm_writer_close(&self->text);
     trm_writer_close(&self->combined_text);
@@ -238,6 +239,7 @@ trm_status trm_attempt_begin(trm_attempt **out, trm_executor_env *env, const trm
     self->err.text[0] = 0;
     self->key_records = 0;
     self->warned.count = 0;
+    self->pairs_put = 0;
     trm_writer_reset(&self->warnings);
     memset(&self->counters, 0, sizeof self->counters);
     *out = self;
@@ -364,6 +366,23 @@ trm_status trm_attempt_call(trm_attempt *self, int (*function)(trm_task *), cons
 {
     int result = function ? function(&self->task) : 0;
     return trm_attempt_went_well(self, result) ? TRM_OK : trm_attempt_refuse(self, name, result);
+}
+
+trm_status trm_attempt_set_up_map(trm_attempt *self)
+{
+    trm_status status = trm_attempt_call(self, self->job->setup, "setup");
+    if (status != TRM_OK)
+        return status;
+    return trm_attempt_call(self, self->job->in[self->task.source].setup, "the source's setup");
+}
+
+trm_status trm_attempt_clean_up_map(trm_attempt *self)
+{
+    trm_status status =
+        trm_attempt_call(self, self->job->in[self->task.source].cleanup, "the source's cleanup");
+    if (status != TRM_OK)
+        return status;
+    return trm_attempt_call(self, self->job->cleanup, "cleanup");
 }
 
 /* ---- Groups --------------------------------------------------------------------------- */

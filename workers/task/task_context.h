@@ -110,7 +110,7 @@ typedef struct trm_rooms {
     uint64_t key[TRM_KEY_BYTES_MAX / 8 + 1];
     uint64_t value[TRM_COMBINE_VALUE_BYTES_MAX / 8 + 1];
     uint64_t map_key[TRM_KEY_BYTES_MAX / 8 + 1]; /* the same for map, which a combine interrupts */
-    uint64_t map_value[TRM_COMBINE_VALUE_BYTES_MAX / 8 + 1];
+    uint64_t map_value[(TRM_COMBINE_VALUE_BYTES_MAX + TRM_PAD_BYTES) / 8 + 1];
     uint8_t emitted[TRM_KEY_BYTES_MAX + 16];  /* encoded key emitted by map */
     uint8_t combined[TRM_KEY_BYTES_MAX + 16]; /* likewise by combine, which may run inside that emit */
 } trm_rooms;
@@ -150,6 +150,7 @@ struct trm_attempt {
     uint64_t added;                    /* bit mask of the totals that were added to */
     trm_writer totals_out;
     trm_warning_kinds warned;
+    uint64_t pairs_put;  /* by trm_attempt_put and trm_attempt_emit_record */
     trm_writer warnings; /* has room for the longest list */
     trm_key_sample sample;
     trm_split_points split_points; /* borrows those of `env`, and adds the running map's place */
@@ -159,6 +160,7 @@ struct trm_attempt {
     trm_records *cursors;      /* over side inputs */
     unsigned cursors_count;
     trm_part_writer *part[TRM_OUTPUTS_MAX]; /* NULL until the output's first pair */
+    uint32_t to_examine[TRM_OUTPUTS_MAX];   /* pairs of each part, for row_mistakes.h */
     trm_board *board, no_board;             /* the executor's board, or else `no_board` */
     trm_merge *merge;
     bool merging; /* this attempt has opened it */
@@ -168,6 +170,7 @@ struct trm_attempt {
     trm_compress_policy policy;
     trm_rooms *rooms;
     trm_writer text, combined_text; /* trm_emitf buffers; combine may run inside an emit */
+    trm_writer first_pair;          /* of the part that was opened last */
 };
 
 static inline bool trm_row_is_u64(const trm_row *row)
@@ -241,8 +244,8 @@ trm_status trm_attempt_put(trm_attempt *self, uint32_t output, const void *key, 
 /* Finishes all parts and records them in the report. If one fails, none remains. */
 trm_status trm_attempt_finish_parts(trm_attempt *self, trm_report *report);
 
-/* Returns the writer of an output's part, which it opens if necessary. */
-trm_status trm_attempt_need_part(trm_attempt *self, uint32_t output, trm_part_writer **out);
+/* Writes a record to output 0, whose format is TRM_RECORDS. Call it under a guard. */
+trm_status trm_attempt_emit_record(trm_attempt *self, const void *data, size_t len);
 
 /* table_sources.c: tells the reader how the sources of a new job are read; frees what was kept of their
  * tables. */
@@ -275,6 +278,9 @@ void trm_key_sample_add(trm_key_sample *self, const void *key, size_t key_len);
 
 /* Calls the job's setup or cleanup; `function` may be NULL. */
 trm_status trm_attempt_call(trm_attempt *self, int (*function)(trm_task *), const char *name);
+/* Call those of the job and of the source, in a map task. */
+trm_status trm_attempt_set_up_map(trm_attempt *self);
+trm_status trm_attempt_clean_up_map(trm_attempt *self);
 
 /* Returns a value of a group as user code sees it: aligned and NUL-terminated. `buffer` is one of trm_rooms;
  * a value too large for it already has its own, with room for the NUL. */

@@ -1,8 +1,9 @@
 /* Routes a task's output pairs: either to parts, one file per job output that it emits to, or to one run
  * with all data sets that the job writes. */
-#include "workers/task/task_context.h"
+#include "workers/task/input_table.h"
 
 #include "jobs/model/names.h"
+#include "workers/task/row_mistakes.h"
 
 #include <limits.h>
 
@@ -29,7 +30,7 @@ static bool begins_file(const trm_attempt *self, uint32_t output)
     return self->job->out[output].header && (is_first(self) || !self->env->spec->result);
 }
 
-static trm_status put_header(trm_attempt *self, void *context)
+static trm_status call_header(trm_attempt *self, void *context)
 {
     const uint32_t *output = context;
     bool failed_before = self->failed; /* then the function that emits decides about a retry */
@@ -41,12 +42,30 @@ static trm_status put_header(trm_attempt *self, void *context)
     return header ? trm_part_writer_put_header(self->part[*output], header, &self->err) : TRM_OK;
 }
 
+/* The header's function gets buffers of its own for trm_join and trm_field_number, because the function that
+ * emits may still use their results. */
+static trm_status put_header(trm_attempt *self, uint32_t output)
+{
+    trm_tables *tables = self->tables;
+    if (!tables)
+        return trm_attempt_guard(self, call_header, &output);
+    trm_writer joined = tables->joined, number = tables->number;
+    tables->joined = tables->number = (trm_writer){0};
+    trm_status status = trm_attempt_guard(self, call_header, &output);
+    trm_writer_close(&tables->joined);
+    trm_writer_close(&tables->number);
+    tables->joined = joined;
+    tables->number = number;
+    return status;
+}
+
 __attribute__((noinline)) static trm_status open_part(trm_attempt *self, uint32_t output)
 {
     const trm_executor_env *env = self->env;
     const trm_shape *shape = self->shape;
     trm_format format = self->job->out[output].format;
     trm_status status = TRM_OK;
+    self->to_examine[output] = trm_pairs_to_examine(self, output);
     if (format == TRM_RECORDS)
         format = env->spec->format ? env->spec->format : TRM_RAW;
     if (!self->part[output])
@@ -57,15 +76,44 @@ __attribute__((noinline)) static trm_status open_part(trm_attempt *self, uint32_
         status = part_path(self, output, path);
     if (status == TRM_OK)
         status = trm_part_writer_open(self->part[output], path, &self->err);
-    return status == TRM_OK && begins_file(self, output) ? trm_attempt_guard(self, put_header, &output)
-                                                         : status;
+    return status == TRM_OK && begins_file(self, output) ? put_header(self, output) : status;
 }
 
-trm_status trm_attempt_need_part(trm_attempt *self, uint32_t output, trm_part_writer **out)
+static bool is_open(const trm_attempt *self, uint32_t output)
 {
-    bool open = self->part[output] && trm_part_writer_is_open(self->part[output]);
-    trm_status status = open ? TRM_OK : open_part(self, output);
-    *out = self->part[output];
+    return self->part[output] && trm_part_writer_is_open(self->part[output]);
+}
+
+/* Copies a part's first pair, because the header's function may use the kernel's buffer that holds it, and
+ * opens the part. */
+static trm_status open_for_pair(trm_attempt *self, uint32_t output, const void **key, size_t key_len,
+                                const void **value, size_t value_len)
+{
+    if (!begins_file(self, output))
+        return open_part(self, output);
+    trm_writer *copy = &self->first_pair;
+    trm_writer_reset(copy);
+    trm_put_bytes(copy, *key, key_len);
+    trm_put_bytes(copy, *value, value_len);
+    trm_put_u8(copy, 0);
+    if (!trm_writer_ok(copy))
+        return trm_err_set(&self->err, TRM_ENOMEM, "no memory for a pair of %zu bytes", key_len + value_len);
+    *key = copy->data;
+    *value = copy->data + key_len;
+    return open_part(self, output);
+}
+
+trm_status trm_attempt_emit_record(trm_attempt *self, const void *data, size_t len)
+{
+    const void *no_key = "";
+    trm_status status = TRM_OK;
+    self->pairs_put++;
+    if (!is_open(self, 0))
+        status = open_for_pair(self, 0, &no_key, 0, &data, len);
+    if (status == TRM_OK)
+        status = trm_attempt_put_record(self, self->part[0], data, len);
+    if (status == TRM_OK)
+        trm_part_writer_count(self->part[0], len);
     return status;
 }
 
@@ -87,12 +135,10 @@ __attribute__((noinline)) static trm_status put_data(trm_attempt *self, uint32_t
                                                      size_t key_len, const void *value, size_t value_len)
 {
     const trm_kept_data *to = &self->data[output];
-    bool key_fits = trm_row_fits(&to->shape.key, key_len);
-    if (!key_fits || !trm_row_fits(&to->shape.value[0], value_len))
-        return trm_err_set(
-            &self->err, TRM_EREFUSED,
-            "a %s of %zu bytes was emitted, which does not fit the row that the job declares for it",
-            key_fits ? "value" : "key", key_fits ? value_len : key_len);
+    if (!trm_row_fits(&to->shape.key, key_len))
+        return trm_row_refuse(&to->shape.key, "key", key_len, &self->err);
+    if (!trm_row_fits(&to->shape.value[0], value_len))
+        return trm_row_refuse(&to->shape.value[0], "value", value_len, &self->err);
     trm_status status = self->begun ? TRM_OK : trm_attempt_begin_run(self);
     if (status != TRM_OK)
         return status;
@@ -113,14 +159,19 @@ __attribute__((noinline)) static trm_status put_data(trm_attempt *self, uint32_t
 trm_status trm_attempt_put(trm_attempt *self, uint32_t output, const void *key, size_t key_len,
                            const void *value, size_t value_len)
 {
+    self->pairs_put++;
     if (self->shape->writes_data)
         return put_data(self, output, key, key_len, value, value_len);
     trm_status status = check_pair(self, key_len, value_len);
-    if (status == TRM_OK && !(self->part[output] && trm_part_writer_is_open(self->part[output])))
-        status = open_part(self, output);
-    return status == TRM_OK
-               ? trm_part_writer_put(self->part[output], key, key_len, value, value_len, &self->err)
-               : status;
+    if (status == TRM_OK && !is_open(self, output))
+        status = open_for_pair(self, output, &key, key_len, &value, value_len);
+    if (status != TRM_OK)
+        return status;
+    if (self->to_examine[output]) {
+        self->to_examine[output]--;
+        trm_warn_of_row_mistakes(self, output, key, key_len, value, value_len);
+    }
+    return trm_part_writer_put(self->part[output], key, key_len, value, value_len, &self->err);
 }
 
 /* Removes a finished part. */
@@ -160,7 +211,7 @@ trm_status trm_attempt_finish_parts(trm_attempt *self, trm_report *report)
     if (self->shape->writes_data)
         return self->begun ? trm_attempt_finish_run(self, &stats, report) : TRM_OK;
     for (; i < self->shape->outputs && status == TRM_OK; i++) {
-        bool open = self->part[i] && trm_part_writer_is_open(self->part[i]);
+        bool open = is_open(self, i);
         /* An empty result still has its header, and one compressed file is never valid with 0 bytes. */
         bool needed = self->job->out[i].header || (self->env->spec->result && self->env->spec->pack);
         if (!open && needed && is_first(self)) {

@@ -132,6 +132,18 @@ static void sums_depend_on_no_seed_queue_or_earlier_task(void **state)
     }
 }
 
+/* These keys make a factor 0 under the seed of partitions, which stored jobs depend on. */
+static void no_keys_collide_under_every_seed(void **state)
+{
+    for (size_t len = 16; len <= 32; len += 16) {
+        uint64_t second = len == 16 ? TRM_KEY_HASH_A ^ 16ull << 56 : TRM_KEY_HASH_A;
+        const uint64_t a[4] = {1, second}, b[4] = {2, second};
+        assert_int_equal(trm_key_hash_seeded(a, len, TRM_KEY_HASH_SEED),
+                         trm_key_hash_seeded(b, len, TRM_KEY_HASH_SEED));
+        assert_int_not_equal(trm_key_hash_seeded(a, len, 7), trm_key_hash_seeded(b, len, 7));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -139,6 +151,7 @@ int main(void)
         cmocka_unit_test(a_spill_that_folds_much_spares_the_table_its_trial),
         cmocka_unit_test(more_memory_is_taken_only_if_it_pays),
         cmocka_unit_test(sums_depend_on_no_seed_queue_or_earlier_task),
+        cmocka_unit_test(no_keys_collide_under_every_seed),
     };
     if (trm_arena_open(&arena, ARENA_BYTES, NULL) != TRM_OK)
         return 1;

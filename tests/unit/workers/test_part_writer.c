@@ -294,10 +294,15 @@ static void lengths_that_do_not_fit_are_refused(void **state)
         size_t key_len, value_len;
         const char *sentence;
     } cases[] = {
-        {TRM_TEXT, 9, 7, "a value of 7 bytes was emitted, which does not fit the row of the output's value"},
-        {TRM_TEXT, 7, 8, "a key of 7 bytes was emitted, which does not fit the row of the output's key"},
-        {TRM_RAW, 8, 9, "a value of 9 bytes was emitted, which does not fit the row of the output's value"},
-        {TRM_PAIRS, 8, 0, "a value of 0 bytes was emitted, which does not fit the row of the output's value"},
+        {TRM_TEXT, 9, 7,
+         "a value of 7 bytes was emitted, which does not fit its row \"u\" of 8 bytes (each number has 8)"},
+        {TRM_TEXT, 7, 8,
+         "a key of 7 bytes was emitted, which does not fit its row \"us\" of at least 8 bytes (each number "
+         "has 8)"},
+        {TRM_RAW, 8, 9,
+         "a value of 9 bytes was emitted, which does not fit its row \"u\" of 8 bytes (each number has 8)"},
+        {TRM_PAIRS, 8, 0,
+         "a value of 0 bytes was emitted, which does not fit its row \"u\" of 8 bytes (each number has 8)"},
     };
     for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         trm_part_writer *writer = writer_of(cases[i].format, "us", "u", false);

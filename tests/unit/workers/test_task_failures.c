@@ -253,7 +253,8 @@ static void maps_that_fail(void **state)
 }
 
 /* What is said of a misuse, when map's values are numbers. */
-#define NO_ROW "a value of 4 bytes was emitted, which does not fit the row that the job declares for it"
+#define NO_ROW                                                                                               \
+    "a value of 4 bytes was emitted, which does not fit its row \"u\" of 8 bytes (each number has 8)"
 #define NO_TEXT "trm_emitf was called where the value's row is not \"s\""
 #define NO_TOTAL "trm_add was called for total 2, but the job lists 2"
 #define NO_NUMBER "an infinite or NaN amount was added to the total 'pairs'"
@@ -340,13 +341,16 @@ static void rows_are_held_to(void **state)
     row_of_value = "us";
     emitting_fails(emit_number, 1, 0, TRM_EREFUSED, no_u64);
     emitting_fails(emit_any, 0, 7, TRM_EREFUSED,
-                   "a value of 7 bytes was emitted, which does not fit the row that the job declares for it");
+                   "a value of 7 bytes was emitted, which does not fit its row \"us\" of at least 8 bytes "
+                   "(each number has 8)");
     row_of_key = "<2fs";
     emitting_fails(emit_any, 15, 8, TRM_EREFUSED,
-                   "a key of 15 bytes was emitted, which does not fit the row that the job declares for it");
+                   "a key of 15 bytes was emitted, which does not fit its row \"2fs\" of at least 16 bytes "
+                   "(each number has 8)");
     row_of_key = "";
-    emitting_fails(emit_any, 1, 8, TRM_EREFUSED,
-                   "a key of 1 bytes was emitted, which does not fit the row that the job declares for it");
+    emitting_fails(
+        emit_any, 1, 8, TRM_EREFUSED,
+        "a key of 1 bytes was emitted, which does not fit its row \"\" of 0 bytes (each number has 8)");
     row_of_key = NULL;
     row_of_value = ">i";
     emitting_fails(emit_any, TRM_KEY_BYTES_MAX - 8, 8, TRM_ERECORD,
@@ -385,9 +389,7 @@ static void reduces_that_fail(void **state)
 static void reduces_that_misuse_a_call(void **state)
 {
     trm_job job = naughty_job();
-    reduce_fails(
-        &job, "value row", TRM_EREFUSED,
-        "key 'bb': a value of 4 bytes was emitted, which does not fit the row of the output's value");
+    reduce_fails(&job, "value row", TRM_EREFUSED, "key 'bb': " NO_ROW);
     reduce_fails(&job, "text", TRM_EREFUSED, "key 'bb': " NO_TEXT);
     reduce_fails(&job, "total", TRM_EREFUSED, "key 'bb': " NO_TOTAL);
     reduce_fails(&job, "no number", TRM_EREFUSED, "key 'bb': " NO_NUMBER);
