@@ -400,8 +400,9 @@ TRM_API size_t trm_write_u64(char out[TRM_NUMBER_BYTES], uint64_t value);
  * the environment or globals that it has modified. Trireme compares the calls with those of the previous
  * replay, and fails the program and shows the difference if they do not match.
  *
- * The driver's standard output appears once. If a job fails, the program fails, so the driver has no errors
- * to handle. Return 0 for success; any other value fails the program, which then writes no output files. */
+ * The driver's standard output appears once among the messages. If it runs no job that writes files, that
+ * output is also the program's result. If a job fails, the program fails, so the driver has no errors to
+ * handle. Return 0 for success; any other value fails the program, which then writes no output files. */
 
 /* Declares the program's driver at file scope: TRM_DRIVER(pagerank, "ranks pages by their links"); */
 #define TRM_DRIVER(function, help)                                                                           \

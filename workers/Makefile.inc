@@ -68,6 +68,7 @@ libtrm_la_SOURCES += workers/task/key_sample.c
 libtrm_la_SOURCES += workers/task/map_pairs.c
 libtrm_la_SOURCES += workers/task/map_task.c
 libtrm_la_SOURCES += workers/task/part_writer.c workers/task/part_writer.h
+libtrm_la_SOURCES += workers/task/printed_result.c workers/task/printed_result.h
 libtrm_la_SOURCES += workers/task/reader.c workers/task/reader.h
 libtrm_la_SOURCES += workers/task/reader_buffer.c workers/task/reader_forms.c workers/task/reader_self.h
 libtrm_la_SOURCES += workers/task/reduce_task.c

@@ -414,8 +414,10 @@ static void decode_jobs(trm_metadata *self, trm_reader *in)
     const trm_metadata_job *last = &self->job[count ? count - 1 : 0];
     for (uint32_t i = 0; i < last->sources_count; i++)
         files += !last->data[i];
-    if (!count || last->files + files != self->sources_count ||
-        last->outputs + last->outputs_count != (int)self->outputs_count ||
+    int outputs = last->outputs + last->outputs_count;
+    if (!outputs && self->has_driver)
+        outputs = 1;
+    if (!count || last->files + files != self->sources_count || outputs != (int)self->outputs_count ||
         last->totals + last->totals_count != (int)self->totals_count ||
         count_stages(self) > TRM_STAGES_JOBS_MAX)
         trm_reader_fail(in);

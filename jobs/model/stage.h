@@ -19,7 +19,8 @@
  * after any loss: trm_table_wants. Stages that write parts have no readers and come last.
  *
  * A driver adds stages while the program runs. Each replay is a one-task stage. It adds the stages of the
- * jobs it requests, and another driver stage that waits for the results it needs (calls.h). */
+ * jobs it requests, and another driver stage that waits for the results it needs (calls.h). If it
+ * returns without a job that writes files, one more replay writes its standard output as the only part. */
 #ifndef TRM_JOBS_MODEL_STAGE_H
 #define TRM_JOBS_MODEL_STAGE_H
 
@@ -57,7 +58,7 @@ typedef struct trm_edge {
 typedef struct trm_stage {
     uint8_t kind;
     uint8_t job;
-    uint8_t source; /* MAP: the job's source; SIDE: the data set */
+    uint8_t source; /* MAP: the job's source; SIDE: the data set; DRIVER: 1 if it writes the part */
     uint8_t edges;  /* 0: it reads files */
     uint16_t call;  /* 1 + the driver call that added it, or TRM_CALL_NONE */
     trm_edge edge[TRM_SOURCES_MAX];
@@ -123,6 +124,8 @@ uint32_t trm_stages_add_side(trm_stages *self, const struct trm_plan *plan, uint
 /* Adds a driver stage that waits for stage `after`, or for none if `after` == count. Returns false if there
  * is no room. */
 bool trm_stages_add_driver(trm_stages *self, uint32_t after);
+/* The same for the replay that writes the part. */
+bool trm_stages_add_printing(trm_stages *self);
 
 static inline uint32_t trm_stages_tasks(const trm_stages *self)
 {
@@ -152,8 +155,14 @@ static inline bool trm_stages_reads_runs(const trm_stages *self, uint32_t stage)
     const trm_stage *at = &self->at[stage];
     return at->edges && at->kind != TRM_STAGE_DRIVER && self->at[at->edge[0].stage].partitions;
 }
+static inline bool trm_stage_prints(const trm_stage *self)
+{
+    return self->kind == TRM_STAGE_DRIVER && self->source;
+}
 static inline bool trm_stage_leaves_parts(const trm_stage *self)
 {
+    if (trm_stage_prints(self))
+        return true;
     return !self->partitions && (self->kind == TRM_STAGE_MAP || self->kind == TRM_STAGE_REDUCE);
 }
 /* Returns the first stage that writes parts; all later stages do too. */

@@ -267,6 +267,14 @@ bool trm_stages_add_driver(trm_stages *self, uint32_t after)
     return true;
 }
 
+bool trm_stages_add_printing(trm_stages *self)
+{
+    if (!trm_stages_add_driver(self, self->count))
+        return false;
+    self->at[self->count - 1].source = 1;
+    return true;
+}
+
 bool trm_stages_of_plan(trm_stages *self, const trm_plan *plan, const trm_metadata *metadata)
 {
     trm_stages_job next = {.job = 0}, last[TRM_JOBS_MAX];

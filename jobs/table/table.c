@@ -73,7 +73,8 @@ trm_table_stage trm_table_kind(const trm_table_job *job, trm_stage_kind kind)
 static bool is_driven(const trm_table_job *job)
 {
     uint32_t last = job->stages.count - 1;
-    return job->stages.at[last].kind == TRM_STAGE_DRIVER && !job->stage[last].committed;
+    return job->stages.at[last].kind == TRM_STAGE_DRIVER && !trm_stage_prints(&job->stages.at[last]) &&
+           !job->stage[last].committed;
 }
 
 /* Whether the call or side data set that a driver waits for is complete. */
@@ -463,7 +464,7 @@ static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_co
     trm_table_task *task = job_task(job, commit->task, &stage);
     if (!task || task->state != TRM_TASK_PENDING || commit->attempt < task->attempt)
         return TRM_EFENCED;
-    bool drives = job->stages.at[stage].kind == TRM_STAGE_DRIVER;
+    bool drives = job->stages.at[stage].kind == TRM_STAGE_DRIVER && !trm_stage_prints(&job->stages.at[stage]);
     uint32_t stages = job->stages.count, calls = job->calls.count, answers = job->calls.answers;
     if (drives && commit->asked_len &&
         trm_table_add_asked(&job->calls, &job->stages, &job->identity, commit->asked, commit->asked_len) !=

@@ -204,13 +204,13 @@ void trm_reports_committed(trm_reports *self, const trm_commit *commit, bool acc
     }
     if (job->stages.at[stage].kind == TRM_STAGE_SPLIT) {
         trm_ranks_set_up_all(self->on.ranks); /* ranks need a new SETUP before maps begin */
+    } else if (trm_stage_leaves_parts(&job->stages.at[stage])) {
+        trm_publish_add(self->publish, task);
     } else if (job->stages.at[stage].kind == TRM_STAGE_DRIVER) {
         grow(self);
     } else if (job->stages.at[stage].partitions) {
         trm_replicas_forget(self->replicas, task);
         trm_outputs_committed(self->outputs, task, commit->rank);
-    } else if (trm_stage_leaves_parts(&job->stages.at[stage])) {
-        trm_publish_add(self->publish, task);
     }
     if (job->stage[stage].committed == job->stage[stage].tasks)
         trm_ranks_all_want(self->on.ranks); /* for the next stage */

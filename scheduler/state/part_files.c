@@ -42,6 +42,10 @@ static trm_output_names names_of(const trm_metadata *metadata, const trm_stages 
 {
     trm_output_names names = {.count = metadata->outputs_count};
     uint32_t parts = trm_stages_parts(stages), begin = parts < stages->count ? stages->at[parts].begin : 0;
+    if (parts < stages->count && trm_stage_prints(&stages->at[parts])) {
+        names.tasks[0].count = 1; /* in the output directory itself */
+        return names;
+    }
     memcpy(names.name, metadata->output, sizeof names.name);
     for (uint32_t job = 0; job < metadata->jobs_count; job++) {
         const trm_metadata_job *of = &metadata->job[job];

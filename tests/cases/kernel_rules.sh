@@ -151,4 +151,50 @@ case_a_parameter_of_another_type_names_the_types() {
     says 'TRM_PARAM takes uint64_t'
 }
 
+# adder DECLARATIONS: a driver that prints the sum of its input twice, and then 5,000 lines.
+adder() {
+    seq 100 >in
+    { printf '5050\n5050\n' && seq 5000; } >expected
+    compile_kernel k <<END
+static int map(trm_task *task, const trm_record *line)
+{
+    trm_add(task, 0, atoi(line->data));
+    trm_emit_u64(task, "", 0, atoi(line->data));
+    return 0;
+}
+TRM_JOB(add, .in = {{.map = map, .value = "u", .fold = trm_sum}}, .out = {{.to = "sums"}}, .totals = {"sum"});
+$1
+static int drive(trm_driver *driver)
+{
+    trm_run(driver, &add);
+    printf("%g\n", trm_total(driver, &add, 0));
+    fprintf(stderr, "progress\n");
+    trm_run(driver, &add);
+    printf("%d\n", *(int *)trm_next(trm_read(driver, "sums"))->value);
+    for (int i = 1; i <= 5000; i++)
+        printf("%d\n", i);
+    return 0;
+}
+TRM_DRIVER(drive, "");
+END
+}
+
+case_what_a_driver_prints_is_its_result() {
+    adder ''
+    exits 0 trireme run -q -n 3 ./k.so in -o out
+    cmp out/part-00000 expected
+    exits 0 trireme run ./k.so in -o out
+    says 'done already'
+    trireme run -q --gzip ./k.so in -o - | gzip -d | cmp - expected
+    exits 0 trireme test ./k.so in
+    cmp "$work/stdout" expected
+}
+
+case_a_driver_need_not_run_its_job_that_writes_files() {
+    adder 'TRM_JOB(show, .in = {{.from = "sums"}}, .out = {{.file = "shown"}});'
+    exits 0 trireme run ./k.so in -o out
+    prints_sorted '_SUCCESS\npart-00000\n' ls out
+    cmp out/part-00000 expected
+}
+
 run_cases

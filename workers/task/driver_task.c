@@ -6,7 +6,7 @@
  * a program that fails earlier writes no files. */
 #include "config.h" /* pipe2, before any header of the system */
 
-#include "workers/task/task_context.h"
+#include "workers/task/printed_result.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -286,8 +286,7 @@ static trm_status ask_for_files(trm_driver *self, trm_err *err)
                            "the driver is not deterministic: it returned after %u calls, but made %u before",
                            self->made, self->env->calls->count);
     if (!self->files)
-        return trm_err_set(err, TRM_EREFUSED,
-                           "the driver has returned without running a job that writes files");
+        return trm_stages_add_printing(self->stages) ? TRM_OK : no_room(self, err);
     for (uint32_t i = 0; i < self->files; i++) {
         self->file[i].call = (uint16_t)(self->made + i + 1);
         if (trm_calls_add(&self->calls, &self->file_call[i]) != TRM_OK)
@@ -320,6 +319,22 @@ static trm_status body(trm_attempt *self, void *context)
     return result ? trm_err_set(&self->err, TRM_EREFUSED, "the driver returned %d", result) : TRM_OK;
 }
 
+/* The replay whose output is the result: it must make the calls of the one before, and so never waits. */
+static trm_status last_body(trm_attempt *self, void *context)
+{
+    const trm_driver *driver = context;
+    trm_status status = trm_attempt_guard(self, body, context);
+    bool same = !driver->files && driver->made == driver->env->calls->count;
+    if (status == TRM_AGAIN && driver->awaited < driver->known_stages)
+        return trm_err_set(&self->err, TRM_EIO,
+                           "a result that the driver has read is not available on this rank");
+    if (status == TRM_AGAIN || (status == TRM_OK && !same))
+        return trm_err_set(&self->err, TRM_EREFUSED,
+                           "the driver is not deterministic: it made other calls when it was replayed for "
+                           "its printed result");
+    return status;
+}
+
 /* Returns 1 + the stage that the previous attempt waited for, or 0 if there is none. */
 static uint32_t waited_for(const trm_attempt *self)
 {
@@ -329,6 +344,8 @@ static uint32_t waited_for(const trm_attempt *self)
 static trm_status drive(trm_driver *self, trm_report *report)
 {
     trm_err *err = &self->attempt->err;
+    if (trm_stage_prints(&self->attempt->stage))
+        return trm_printed_result_write(self->attempt, last_body, self, report);
     if (!self->shown_from)
         show_output(self);
     trm_status status = trm_attempt_guard(self->attempt, body, self);

@@ -221,6 +221,8 @@ static trm_status configure(trm_kernel *self, const trm_job **jobs, const trm_sp
 
 static trm_status check_results_used(const trm_kernel *self, trm_err *err)
 {
+    if (self->declared.driver) /* it may read a data set, or only the totals of its job */
+        return TRM_OK;
     for (uint32_t i = 0; i < self->data.count; i++)
         if (!self->data.at[i].readers)
             return trm_err_set(err, TRM_EJOB, "no job reads the data set '%.80s': .from = …",
@@ -286,6 +288,8 @@ static trm_status read_jobs(trm_kernel *self, const trm_job **jobs, trm_err *err
     }
     if (status == TRM_OK && self->declared.driver)
         snprintf(self->metadata.name, sizeof self->metadata.name, "%s", self->declared.driver_name);
+    if (self->declared.driver && !self->metadata.outputs_count)
+        self->metadata.outputs_count = 1; /* for what it prints */
     return status == TRM_OK ? check_results_used(self, err) : status;
 }
 
