@@ -174,7 +174,7 @@ static void add_few_tasks(trm_findings *self, const trm_history *history, const 
              "can: `bgzip` or `pzstd`.",
              piece.file->path);
     else
-        HELP(made, "Cut the input into smaller tasks: `--split-size 1M`.");
+        HELP(made, "Cut the input into more tasks: `--tasks %" PRIu32 "`.", self->executors * 4);
 }
 
 /* ---- Slow ranks and hosts -------------------------------------------------------------------------------

@@ -23,6 +23,7 @@ libtrm_la_SOURCES += jobs/model/update.c jobs/model/update.h
 libtrm_la_SOURCES += jobs/model/warnings.c jobs/model/warnings.h
 
 libtrm_la_SOURCES += jobs/plan/blocks.c jobs/plan/blocks.h
+libtrm_la_SOURCES += jobs/plan/command_names.c jobs/plan/command_names.h
 libtrm_la_SOURCES += jobs/plan/input_file.c jobs/plan/input_file.h
 libtrm_la_SOURCES += jobs/plan/input_names.c jobs/plan/input_names.h
 libtrm_la_SOURCES += jobs/plan/inputs.c jobs/plan/inputs.h

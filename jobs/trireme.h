@@ -72,6 +72,7 @@ typedef struct trm_task { /* the running attempt of a task; read only */
     uint64_t count;       /* the number of those tasks */
     uint32_t source;      /* the source that a map task reads */
     bool reducing;        /* true in a reduce task */
+    bool joined;          /* the parts will be concatenated: `-o -`, --single or `trireme test` */
 } trm_task;
 
 typedef struct trm_record {

@@ -5,6 +5,7 @@
  * key, up to the first tab, and the rest. The rest keeps its tab: reduce gets the very lines that map wrote.
  */
 #define _GNU_SOURCE
+#include "header_echo.h"
 #include "program.h"
 
 #include <trireme.h>
@@ -31,6 +32,8 @@ TRM_PARAM(bool, sort_values, false, "give --reduce the lines of each key sorted,
 TRM_PARAM(uint64_t, files, 0, "set automatically: a checksum of the files that the commands name");
 TRM_PARAM(const char *, shell, "/bin/sh", "the shell that runs the commands; bash is bash with pipefail");
 TRM_PARAM(uint64_t, maps, 0, "set automatically: a checksum of all that the maps' output depends on");
+TRM_PARAM(bool, tab_keys, false,
+          "with --records csv, a built-in reduce takes the line up to a tab as the key");
 
 static const struct ready_made {
     const char *name, *value; /* value: a row format */
@@ -49,6 +52,9 @@ static size_t delimiter_len;           /* 0 for fixed-size records */
 static bool begun;                     /* this task has started a program, which may have exited */
 static char file[PATH_MAX];            /* the current input file */
 static char *columns;                  /* its column names (--header), or NULL */
+static bool awaits_first;              /* the program was given those, and has written no line yet */
+static bool repeats_columns;           /* the job's first process was given them too */
+static char *first_columns;            /* of the first file, or NULL */
 static uint64_t files_stamp;           /* hash of sizes and mtimes of the files in `files` */
 
 /* Runs a map ($0) and its combiner ($1). It collects each exit status itself, because the shell reports only
@@ -187,8 +193,29 @@ static int map_row(trm_task *task, const trm_record *line)
     return 0;
 }
 
+/* Whether to leave out the first line of a program that was given the header. */
+static bool is_surplus_header(trm_task *task, const char *line)
+{
+    header_echo echo = echo_of(columns, line);
+    bool is_repeated = task->joined && (task->index || repeats_columns);
+    if (echo == ECHO_NONE || (!reduce[0] && !is_repeated))
+        return false;
+    if (!reduce[0] && echo == ECHO_CERTAIN && repeats_columns && !per_file)
+        return true;
+    trm_warning(task,
+                "each process of --map is given the header, and the line \"%.80s\" that seems to come from "
+                "it was kept as data: to leave it out, end the command with `| sed 1d`%s",
+                line, reduce[0] ? "" : ", or use one process with --tasks 1");
+    return false;
+}
+
 static void emit_line(trm_task *task, char *line, size_t len)
 {
+    if (awaits_first) {
+        awaits_first = false;
+        if (is_surplus_header(task, line))
+            return;
+    }
     if (task->reducing || !reduce[0]) {
         trm_emit(task, "", 0, line, len);
         return;
@@ -447,6 +474,7 @@ static uint64_t sum_maps(void)
                                                                : ""};
     commands[1] = "";
     uint64_t hash = mix(mix(sum_files(true), &pairs, sizeof pairs), &per_file, sizeof per_file);
+    hash += tab_keys;
     commands[1] = reducer;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         hash = mix(hash, texts[i], strlen(texts[i]) + 1);
@@ -525,7 +553,9 @@ static const char *configure(trm_job *job)
     }
     if (job->in[0].input == TRM_CSV || (ready && !map[0]))
         job->in[0].reading = TRM_READ_UTF16 | TRM_READ_MARKS;
-    if (ready && !map[0] && job->in[0].input == TRM_CSV) {
+    bool folds_rows = ready && !map[0] && job->in[0].input == TRM_CSV;
+    tab_keys &= folds_rows; /* without effect, it must not make this another job */
+    if (folds_rows && !tab_keys) {
         job->in[0].map = map_row;
         job->in[0].fields = ready == ready_made ? "1" : "1,2";
         job->in[0].reading = TRM_READ_TABLE | TRM_READ_NOTES;
@@ -564,10 +594,17 @@ static void set_variables(trm_task *task)
     setenv("mapred_task_id", id, 1);
 }
 
+static const char *current_header(trm_task *task)
+{
+    const char *header = trm_header(task, 0);
+    bool has_mark = header && strncmp(header, "\xef\xbb\xbf", 3) == 0; /* which is no part of a name */
+    return has_mark ? header + 3 : header;
+}
+
 static int begin(trm_task *task)
 {
     abandon();
-    begun = false;
+    begun = awaits_first = false;
     if (!commands[task->reducing][0])
         return 0;
     if (sum_files(false) != files_stamp && sum_files(true) != files) /* stat first: files may be large */
@@ -576,6 +613,8 @@ static int begin(trm_task *task)
                         "with --overwrite",
                         commands[task->reducing]);
     set_variables(task);
+    if (task->joined && !reduce[0] && !first_columns && current_header(task))
+        first_columns = strdup(current_header(task));
     return task->reducing ? start(task) : 0; /* a map needs the first record's path and header */
 }
 
@@ -584,9 +623,7 @@ static int start_for(trm_task *task, const char *path)
 {
     if (begun && !whole_files && strcmp(file, path) == 0)
         return 0;
-    const char *header = trm_header(task, 0);
-    if (header && strncmp(header, "\xef\xbb\xbf", 3) == 0) /* a byte order mark is no part of a name */
-        header += 3;
+    const char *header = current_header(task);
     bool same = header ? columns && strcmp(columns, header) == 0 : !columns;
     bool goes_on = begun && !whole_files && !per_file && same;
     int result = goes_on ? 0 : finish(task);
@@ -600,6 +637,9 @@ static int start_for(trm_task *task, const char *path)
     }
     free(columns);
     columns = header ? strdup(header) : NULL;
+    awaits_first = columns && !pairs;
+    repeats_columns =
+        (task->index || begun) && columns && first_columns && strcmp(columns, first_columns) == 0;
     result = start(task);
     return result || !columns ? result : put_line(task, columns, strlen(columns), "", 0);
 }
@@ -607,7 +647,12 @@ static int start_for(trm_task *task, const char *path)
 static int end(trm_task *task)
 {
     int result = task->reducing || begun || !map[0] || per_file || whole_files ? 0 : start_for(task, "");
-    return result ? result : finish(task);
+    if (!result)
+        result = finish(task);
+    if (awaits_first && first_columns && !per_file && task->index == 0 && task->count > 1)
+        trm_warning(task, "--map wrote nothing for the start of the input, so the output has no header: if "
+                          "it needs one, use --tasks 1");
+    return result;
 }
 
 static int map_block(trm_task *task, const trm_record *block)

@@ -8,6 +8,8 @@
 
 #include <inttypes.h>
 
+#define HINT_BYTES_MIN 4096u /* about a hundred names */
+
 uint64_t trm_cores_given(const trm_topology *topology)
 {
     trm_allocation allocation;
@@ -32,4 +34,15 @@ void trm_idle_cores_warn(const trm_spec *spec, uint64_t executors, uint64_t core
              " cores that it was given: start a rank on every host, without binding (srun --cpu-bind=none, "
              "mpirun --bind-to none); --report-bindings shows the cores and memory of each rank",
              used, cores_given);
+}
+
+void trm_idle_cores_hint(const trm_spec *spec, const trm_plan *plan, uint64_t executors)
+{
+    bool is_small = plan->bytes >= HINT_BYTES_MIN && plan->bytes <= TRM_SPLIT_BYTES_MIN;
+    if (!spec->maps_by_command || spec->tasks || spec->split_bytes || !is_small || plan->tasks > 1 ||
+        executors < 2)
+        return;
+    trm_info("one process gets this small input; if each line is slow and stands alone, --tasks %" PRIu64
+             " uses all cores",
+             executors);
 }

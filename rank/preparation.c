@@ -141,6 +141,8 @@ static trm_status prepare_all(trm_preparation *self, trm_err *err)
         status = TRM_EOUTPUT;
     if (status != TRM_OK || self->state_dir.found == TRM_STATE_DONE)
         return status;
+    if (self->state_dir.found == TRM_STATE_FRESH)
+        trm_idle_cores_hint(self->spec, &self->submission.plan, self->registry.executors);
     return begin_launch(self, err);
 }
 

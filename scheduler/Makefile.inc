@@ -33,3 +33,4 @@ libtrm_la_SOURCES += scheduler/state/state_dir.c scheduler/state/state_dir.h
 libtrm_la_SOURCES += scheduler/state/state_look.c scheduler/state/state_look.h
 libtrm_la_SOURCES += scheduler/state/state_replace.c scheduler/state/state_replace.h
 libtrm_la_SOURCES += scheduler/state/submission.c scheduler/state/submission.h
+libtrm_la_SOURCES += scheduler/state/named_files.c scheduler/state/named_files.h

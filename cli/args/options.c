@@ -243,6 +243,7 @@ static trm_status read_command(void *target, const trm_option *option, const cha
     if (!value[0])
         return trm_err_set(err, TRM_EUSAGE, "--%s takes a command, not an empty string", option->name);
     spec->maps_by_command |= strcmp(option->name, "map") == 0;
+    spec->has_commands = true;
     if (!spec->kernel_name)
         spec->kernel_name = strdup("stream");
     return spec->kernel_name ? add_param(spec, option->name, strlen(option->name), value, err)
@@ -491,7 +492,8 @@ static const trm_option options[] = {
     {0, "partitions", "N", trm_option_u32, SPEC(partitions), 1, TRM_PARTITIONS_MAX,
      "Number of output partitions [one per executor]."},
     {0, "tasks", "N", trm_option_u64, SPEC(tasks), 1, TRM_TASKS_MAX,
-     "Number of map tasks for a job without input [1]."},
+     "Number of map tasks [by the size of the input; 1 without input]. An input is cut into about N equal "
+     "pieces, however small it is."},
     {0, "split-size", "SIZE", read_size, SPEC(split_bytes), 1, 1ull << 40,
      "Input size per map task [depends on the total input size]."},
     {0, "line-max", "SIZE", read_size, SPEC(line_bytes_max), 1, 1ull << 31, "Maximum line length [16M]."},

@@ -16,6 +16,7 @@
  *       plan                  derived once, checksummed
  *       split-points-CRC      likewise
  *       task-starts           where the maps start, if the input had to be scanned
+ *       named-files           checksums of the scripts that commands name indirectly
  *       side-TASK             data sets that every task of a job can read in full
  *       events.jsonl          the event history (docs/events.md)
  *       stderr/               the end of stderr of failed attempts
@@ -48,6 +49,7 @@
 #define TRM_SKIPPED_NAME "skipped"
 #define TRM_STATUS_NAME "status.json"
 #define TRM_BINDINGS_NAME "bindings"
+#define TRM_NAMED_FILES_NAME "named-files"
 #define TRM_STARTS_NAME "task-starts"
 #define TRM_SIDE_NAME "side-" /* the number of the task follows */
 #define TRM_REPORT_NAME "report.html"

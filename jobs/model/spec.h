@@ -48,7 +48,8 @@ typedef struct trm_spec {
     char *kernel_name;      /* as given */
     char *kernel_path;      /* NULL with own_program */
     bool own_program;       /* the job is the one that this program declares */
-    bool maps_by_command;   /* --map: a record may take any time, so even a small input is split */
+    bool maps_by_command;   /* --map */
+    bool has_commands;      /* --map, --combine or --reduce: they are among `params` */
     bool farm;              /* `trireme each` started the job: its total "failed" counts commands */
     uint64_t farm_commands; /* in its list */
     trm_param_arg *params;
@@ -82,7 +83,7 @@ typedef struct trm_spec {
     trm_format format; /* of outputs that are text: TRM_TEXT_CSV, _JSON or _SHEET; 0: not given */
 
     uint32_t partitions;  /* 0: chosen from the total number of executors */
-    uint64_t tasks;       /* of a job without input: --tasks, at least 1 */
+    uint64_t tasks;       /* --tasks; 0: not given */
     uint64_t split_bytes; /* 0: chosen by trm_plan_build */
     uint64_t line_bytes_max;
     uint64_t record_bytes_max;

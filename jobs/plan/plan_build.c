@@ -14,7 +14,6 @@
 
 /* Files up to the split size divided by this can stay whole without unbalancing tasks. */
 #define WHOLE_FILES_A_SPLIT 8u
-#define COMMAND_INPUT_BYTES_MIN 4096u /* a smaller input of --map is one task */
 
 /* ---- Splitting ------------------------------------------------------------- */
 
@@ -263,17 +262,15 @@ static uint64_t choose_split(const trm_plan *self, const trm_metadata *metadata,
     return (even + unit - 1) / unit * unit;
 }
 
-/* A small input of --map, such as a list of file names, may be hours of work. Returns a size that gives each
- * executor one task, and so one start of the program; 0 if the usual choice is good enough. */
-static uint64_t split_for_commands(const trm_plan *self, const trm_spec *spec, uint32_t executors)
+/* Returns the size that --split-size or --tasks asks for; 0 without them. */
+static uint64_t asked_split(const trm_plan *self, const trm_spec *spec)
 {
-    uint64_t weight = self->bytes + (uint64_t)self->files_count * TRM_PLAN_FILE_COST_BYTES;
-    if (!spec->maps_by_command || self->bytes < COMMAND_INPUT_BYTES_MIN ||
-        weight >= executors * TRM_SPLIT_BYTES_MIN)
-        return 0;
+    if (spec->split_bytes || !spec->tasks)
+        return spec->split_bytes;
     const trm_record_form *form = &self->source[0].form;
     uint64_t unit = form->form == TRM_FORM_BYTES ? form->size : 1;
-    return (self->bytes / executors + unit) / unit * unit;
+    uint64_t units = self->bytes ? (self->bytes - 1) / spec->tasks / unit + 1 : 1;
+    return units * unit;
 }
 
 static trm_status check_files(const trm_plan *self, trm_err *err)
@@ -390,12 +387,10 @@ static trm_status plan_input(trm_plan *self, const trm_spec *spec, const trm_met
                              uint32_t executors, uint64_t memory_bytes, trm_err *err)
 {
     uint64_t whole_tasks = UINT64_MAX;
-    if (spec->tasks > 1)
+    if (spec->tasks > 1 && spec->split_bytes)
         return trm_err_set(err, TRM_EUSAGE,
-                           "--tasks %llu is for jobs without input, but job '%s' reads input: use "
-                           "--split-size to set the size of its tasks",
-                           (unsigned long long)spec->tasks, metadata->name);
-    uint64_t exact_bytes = spec->split_bytes ? spec->split_bytes : split_for_commands(self, spec, executors);
+                           "--tasks and --split-size cannot be combined: each determines the other");
+    uint64_t exact_bytes = asked_split(self, spec);
     self->split_bytes = exact_bytes;
     if (!self->split_bytes)
         self->split_bytes = choose_split(self, metadata, executors, memory_bytes, &whole_tasks);

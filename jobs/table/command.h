@@ -28,6 +28,7 @@
 #include "jobs/model/metadata.h"
 #include "jobs/protocol/wire.h"
 
+#define TRM_ASKED_TASKS (1ull << 62)
 #define TRM_COMMAND_VERSION 7u
 #define TRM_COMMAND_ITEMS_MAX 65536u
 #define TRM_IDENTITY_PATH_BYTES 4096u
@@ -50,17 +51,17 @@ typedef enum trm_command_type {
 typedef struct trm_identity {
     char kernel[TRM_IDENTITY_PATH_BYTES]; /* the path, or "" for a standalone job */
     char name[TRM_JOB_NAME_BYTES];
-    uint32_t kernel_crc;       /* as in trm_metadata */
-    uint64_t params_hash;      /* names and converted values */
-    uint32_t plan_crc;         /* of state_dir/plan: input paths, sizes, times, splits, partitions */
-    uint32_t tasks;            /* maps, of all sources */
-    uint32_t partitions;       /* reduces; 0: map-only */
-    uint32_t asked_partitions; /* as given by the user; 0: automatic */
-    uint64_t asked_split_bytes;
-    uint32_t metadata_crc; /* of the kernel's declared inputs, records, outputs and totals */
-    uint32_t outputs;      /* maximum number of output files per task */
-    uint32_t totals;       /* number of user-defined totals */
-    bool without_input;    /* --tasks gives the number of tasks */
+    uint32_t kernel_crc;        /* as in trm_metadata */
+    uint64_t params_hash;       /* names and converted values */
+    uint32_t plan_crc;          /* of state_dir/plan: input paths, sizes, times, splits, partitions */
+    uint32_t tasks;             /* maps, of all sources */
+    uint32_t partitions;        /* reduces; 0: map-only */
+    uint32_t asked_partitions;  /* as given by the user; 0: automatic */
+    uint64_t asked_split_bytes; /* --split-size, or TRM_ASKED_TASKS + the --tasks of a job with input */
+    uint32_t metadata_crc;      /* of the kernel's declared inputs, records, outputs and totals */
+    uint32_t outputs;           /* maximum number of output files per task */
+    uint32_t totals;            /* number of user-defined totals */
+    bool without_input;         /* --tasks gives the number of tasks */
     bool sorted;
     trm_pack pack;
 } trm_identity;

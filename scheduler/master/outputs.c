@@ -1,6 +1,8 @@
 /* See outputs.h. */
 #include "scheduler/master/outputs.h"
 
+#include "runtime/base/diag.h"
+
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
 
@@ -58,6 +60,7 @@ struct trm_outputs {
     change *changes;
     uint32_t changes_count, changes_room;
     uint64_t replicas_used;
+    bool repeat_said;
 };
 
 static const trm_table_task *known(const trm_outputs *self, uint32_t task)
@@ -242,6 +245,18 @@ static void move(trm_outputs *self, uint32_t task, uint32_t rank)
     propose(self, task, rank, true);
 }
 
+/* A resumed launch has announced its finished tasks, so it must also say if they run again. */
+static void say_repeat(trm_outputs *self)
+{
+    if (self->turn->epoch == 1 || self->repeat_said)
+        return;
+    self->repeat_said = true;
+    bool has_rounds = self->turn->job->stages.at[0].kind == TRM_STAGE_DRIVER;
+    trm_warn("repeating finished %s: their output in scratch is gone, on a host that cannot be reached, or "
+             "of another release",
+             has_rounds ? "tasks, and the earlier rounds that lead to them" : "tasks");
+}
+
 /* Proposes one command for consecutive changes with the same new owner. Returns the index after them. */
 static uint32_t propose_some(trm_outputs *self, uint32_t at)
 {
@@ -261,6 +276,8 @@ static uint32_t propose_some(trm_outputs *self, uint32_t at)
             &(trm_output_ref){.epoch = task->epoch, .task = next->task, .attempt = task->attempt}, &previous,
             out);
     }
+    if (lost)
+        say_repeat(self);
     trm_events_count(self->events, lost ? "lost" : first->is_replica ? "copies_used" : "adopted", end - at);
     trm_proposals_end(self->proposals);
     return end;

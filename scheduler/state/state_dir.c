@@ -7,6 +7,7 @@
 #include "runtime/base/diag.h"
 #include "scheduler/state/epochs.h"
 #include "scheduler/state/lock_holder.h"
+#include "scheduler/state/named_files.h"
 #include "scheduler/state/saved_job.h"
 #include "scheduler/state/state_clear.h"
 #include "scheduler/state/state_look.h"
@@ -231,7 +232,12 @@ static trm_status compare(const trm_state_dir *self, const char *dir, const save
     if (self->elsewhere && !is_same_place(self, saved->file.output_dir, self->spec->output_dir))
         return trm_err_set(err, TRM_EOUTPUT, "the state directory '%.400s' belongs to the output '%.400s'",
                            self->spec->state_dir, saved->file.output_dir);
-    return trm_saved_job_compare(&saved->file, dir, self->fs, submission, done, age, err);
+    trm_status status = trm_saved_job_compare(&saved->file, dir, self->fs, submission, done, age, err);
+    bool is_replaced = done && self->spec->overwrite && !self->spec->result;
+    if (status != TRM_OK || !self->spec->has_commands || is_replaced)
+        return status;
+    bool with_reduce = done || !trm_state_has_no_reduce_done(dir, self->fs);
+    return trm_named_files_compare(self->spec, dir, self->fs, with_reduce, err);
 }
 
 static trm_status refuse_as_it_is(const trm_state_dir *self, const listing *found, trm_err *err)
@@ -584,6 +590,8 @@ trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_sub
         trm_state_tidy(self->fs, self->spec);
     if (status == TRM_OK && self->found == TRM_STATE_FRESH)
         status = make_fresh(self, submission, err);
+    if (status == TRM_OK && self->found != TRM_STATE_DONE)
+        status = trm_named_files_save(spec, fs, err);
     if (status == TRM_OK && self->found == TRM_STATE_DONE)
         status = confirm_done(self, err);
     if (status == TRM_OK && self->found == TRM_STATE_DONE)

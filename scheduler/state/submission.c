@@ -47,6 +47,8 @@ trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const
     identity->outputs = metadata->outputs_count;
     identity->totals = metadata->totals_count;
     identity->without_input = trm_plan_is_without_input(&made.plan);
+    if (spec->tasks && !spec->split_bytes && !identity->without_input)
+        identity->asked_split_bytes = TRM_ASKED_TASKS + spec->tasks;
     identity->sorted = metadata->sorted;
     identity->pack = spec->pack;
     identity->plan_crc = crc_of_plan(&made.plan);
@@ -92,6 +94,7 @@ trm_status trm_submission_resume(trm_submission *self, const trm_identity *saved
     self->identity.kernel_crc =
         saved->kernel_crc; /* as the log has it, which an earlier release may have begun */
     self->identity.params_hash = saved->params_hash;
+    self->identity.asked_split_bytes = saved->asked_split_bytes;
     take_plan(self);
     return TRM_OK;
 }
@@ -129,6 +132,24 @@ static bool differ_plain(trm_err *err, const char *sentence)
     return false;
 }
 
+static uint64_t asked_tasks(const trm_identity *self)
+{
+    return self->asked_split_bytes > TRM_ASKED_TASKS ? self->asked_split_bytes - TRM_ASKED_TASKS : 0;
+}
+
+static bool has_same_splits(const trm_identity *saved, const trm_identity *now, trm_err *err)
+{
+    if (saved->asked_split_bytes == now->asked_split_bytes)
+        return true;
+    /* Releases up to 0.2 accepted --tasks 1 and ignored it. Only a command's result can depend on that. */
+    bool may_be_ignored = asked_tasks(now) == 1 && !saved->asked_split_bytes;
+    if (may_be_ignored && (saved->tasks == 1 || strcmp(now->name, "stream") != 0))
+        return true;
+    if (asked_tasks(saved) || asked_tasks(now))
+        return differ_asked(err, "--tasks", asked_tasks(saved), asked_tasks(now));
+    return differ_asked(err, "--split-size", saved->asked_split_bytes, now->asked_split_bytes);
+}
+
 bool trm_identity_same_job(const trm_identity *saved, const trm_identity *now, trm_err *err)
 {
     if (strcmp(saved->name, now->name) != 0)
@@ -143,8 +164,8 @@ bool trm_identity_same_job(const trm_identity *saved, const trm_identity *now, t
             err, "a parameter (-p), --format, --header, a command or a file that it names has changed");
     if (saved->asked_partitions != now->asked_partitions)
         return differ_asked(err, "--partitions", saved->asked_partitions, now->asked_partitions);
-    if (saved->asked_split_bytes != now->asked_split_bytes)
-        return differ_asked(err, "--split-size", saved->asked_split_bytes, now->asked_split_bytes);
+    if (!has_same_splits(saved, now, err))
+        return false;
     if (saved->without_input && now->without_input && saved->tasks != now->tasks)
         return differ(err, "--tasks", saved->tasks, now->tasks);
     if (saved->pack != now->pack) {

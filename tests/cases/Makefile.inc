@@ -4,3 +4,4 @@ include tests/cases/farm/Makefile.inc
 include tests/cases/hosts/Makefile.inc
 include tests/cases/tables/Makefile.inc
 cluster_scripts += tests/cases/kernel_rules.sh
+cluster_scripts += tests/cases/map_commands.sh tests/cases/old_defaults.sh

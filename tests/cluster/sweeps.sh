@@ -138,7 +138,7 @@ is '--tag on a finished farm tags every line' "$(each --tag -o versions "$versio
 
 # --- --map -----------------------------------------------------------------------------------------------------
 seq 2000 >list
-is 'a short list uses every executor once' "$("$trireme" run -q --executors 4 --map 'wc -l' list -o - | awk '$1 > 400 { n++; all += $1 } END { print n, all }')" '4 2000'
+is '--tasks divides a short list evenly' "$("$trireme" run -q --tasks 4 --map 'wc -l' list -o - | awk '$1 > 400 { n++; all += $1 } END { print n, all }')" '4 2000'
 counted() { "$trireme" run --executors 2 --max-attempts 1 --map "echo >>\"\$PWD\"/maps; $1" --reduce 'sh reduce.sh' list -o counted 2>err; echo $?; }
 echo 'prnt' >reduce.sh
 is 'a reducer with a typo' "$(counted cat) $(wc -l <maps)" '1 2'

@@ -56,6 +56,7 @@ is_done() {
 is_resumed() {
     kept=$(tasks_of "$1" | wc -l)
     again "$1" "$2" || return 1
+    [ -z "${3:-}" ] || says 'warning: repeating finished tasks' || return 1
     why='a committed task or a finished command ran again'
     [ "$kept" -gt 0 ] && [ "$(tasks_of "$1" | wc -l)" -gt "$kept" ] && ! grep -q 'starting again' "$work/err" &&
         [ -z "$(tasks_of "$1" | sort | uniq -d | grep -v "${3:-^$}")" ] || return 1

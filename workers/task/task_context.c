@@ -142,6 +142,7 @@ static void find_task(trm_attempt *self)
     self->task = (trm_task){.index = task - of->begin,
                             .count = of->end - of->begin,
                             .source = of->source,
+                            .joined = self->env->spec->result != NULL,
                             .reducing = of->kind == TRM_STAGE_REDUCE || of->kind == TRM_STAGE_SPLIT};
 }
 

@@ -1,0 +1,153 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "scheduler/state/named_files.h"
+
+#include "jobs/plan/command_names.h"
+#include "runtime/base/bytes.h"
+#include "runtime/base/crc32c.h"
+#include "runtime/base/diag.h"
+#include "scheduler/state/state_clear.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define MAGIC 0x4e4d5254u /* "TRMN" */
+#define HEAD_BYTES 8u
+#define ENTRY_BYTES 8u
+#define END_BYTES 4u
+#define SAVED_BYTES_MAX (64u << 20)
+#define CONTENT_BYTES_MAX (64u << 20) /* a larger file is known by its size and time, as an input is */
+
+typedef struct survey {
+    trm_fs *fs;
+    const char *option;
+    trm_writer found;
+    const uint8_t *saved; /* entries to compare with */
+    size_t saved_len;
+    bool warned;
+    trm_status status;
+    trm_err *err;
+} survey;
+
+static uint32_t add_text(uint32_t crc, const char *text)
+{
+    return trm_crc32c(crc, text, strlen(text) + 1);
+}
+
+/* Adds an entry. Returns whether the word is saved, but never with this content: after a `cd`, one word may
+ * name another file. */
+static bool add_entry(survey *self, const char *kind, const char *word, uint32_t content)
+{
+    uint32_t key = add_text(add_text(add_text(0, self->option), kind), word);
+    bool is_saved = false;
+    trm_put_u32(&self->found, key);
+    trm_put_u32(&self->found, content);
+    for (size_t at = 0; at + ENTRY_BYTES <= self->saved_len; at += ENTRY_BYTES) {
+        if (trm_load_u32(self->saved + at) != key)
+            continue;
+        if (trm_load_u32(self->saved + at + 4) == content)
+            return false;
+        is_saved = true;
+    }
+    return is_saved;
+}
+
+static void take_file(void *context, const char *word, const char *path, const struct stat *about)
+{
+    survey *self = context;
+    char real[PATH_MAX];
+    const int64_t stamp[] = {about->st_size, about->st_mtim.tv_sec};
+    uint32_t content = trm_crc32c(0, stamp, sizeof stamp);
+    if (self->status != TRM_OK)
+        return;
+    if (about->st_size <= CONTENT_BYTES_MAX && access(path, R_OK) == 0 && realpath(path, real)) {
+        uint8_t *bytes;
+        size_t len;
+        self->status = trm_fs_read_whole(self->fs, real, 2ul * CONTENT_BYTES_MAX, &bytes, &len, self->err);
+        if (self->status != TRM_OK)
+            return;
+        content = trm_crc32c(0, bytes, len);
+        free(bytes);
+    }
+    if (add_entry(self, "file", word, content))
+        self->status = trm_err_set(self->err, TRM_EOUTPUT, "'%.400s', which --%s names, has changed", path,
+                                   self->option);
+}
+
+static void take_variable(void *context, const char *name, const char *value)
+{
+    survey *self = context;
+    if (!add_entry(self, "variable", name, add_text(0, value)) || self->warned)
+        return;
+    self->warned = true;
+    trm_warn("$%s, which --%s uses, had another value when the work in this output was done: if that changes "
+             "the result, remove the output and start again",
+             name, self->option);
+}
+
+static void take_commands(survey *self, const trm_spec *spec, bool with_reduce)
+{
+    const trm_name_visitor visitor = {.file = take_file, .variable = take_variable, .context = self};
+    for (unsigned i = 0; i < spec->params_count; i++) {
+        self->option = spec->params[i].name;
+        bool of_maps = strcmp(self->option, "map") == 0 || strcmp(self->option, "combine") == 0;
+        bool counts = of_maps || (with_reduce && strcmp(self->option, "reduce") == 0);
+        if (counts && spec->params[i].value)
+            trm_command_names_visit(spec->params[i].value, &visitor);
+    }
+}
+
+trm_status trm_named_files_save(const trm_spec *spec, trm_fs *fs, trm_err *err)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    if (!spec->has_commands || trm_spec_is_passed_on(spec))
+        return TRM_OK;
+    survey self = {.fs = fs, .err = err};
+    self.status = trm_state_path(path, spec->state_dir, TRM_NAMED_FILES_NAME, err);
+    trm_put_u32(&self.found, MAGIC);
+    trm_put_u32(&self.found, TRM_NAMED_FILES_VERSION);
+    take_commands(&self, spec, true);
+    trm_put_u32(&self.found, trm_crc32c(0, self.found.data, self.found.len));
+    if (!trm_writer_ok(&self.found))
+        self.status = trm_err_set(err, TRM_ENOMEM, "no memory for the files that the commands name");
+    if (self.status == TRM_OK && self.found.len > HEAD_BYTES + END_BYTES)
+        self.status = trm_fs_write_whole(fs, path, self.found.data, self.found.len, 0, err);
+    trm_writer_close(&self.found);
+    return self.status;
+}
+
+static trm_status check_saved(const char *path, const uint8_t *bytes, size_t len, trm_err *err)
+{
+    if (len < HEAD_BYTES + END_BYTES || trm_load_u32(bytes) != MAGIC ||
+        trm_load_u32(bytes + len - END_BYTES) != trm_crc32c(0, bytes, len - END_BYTES))
+        return trm_err_set(err, TRM_ECORRUPT, "'%s' is damaged", path);
+    if (trm_load_u32(bytes + 4) != TRM_NAMED_FILES_VERSION)
+        return trm_err_set(err, TRM_EVERSION, "a newer Trireme wrote '%s': use that one", path);
+    return TRM_OK;
+}
+
+trm_status trm_named_files_compare(const trm_spec *spec, const char *state_dir, trm_fs *fs, bool with_reduce,
+                                   trm_err *err)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    survey self = {.fs = fs, .err = err};
+    self.status = trm_state_path(path, state_dir, TRM_NAMED_FILES_NAME, err);
+    if (self.status == TRM_OK)
+        self.status = trm_fs_read_whole(fs, path, SAVED_BYTES_MAX, &bytes, &len, err);
+    if (self.status == TRM_ELOST)
+        return TRM_OK;
+    if (self.status == TRM_OK)
+        self.status = check_saved(path, bytes, len, err);
+    if (self.status == TRM_OK) {
+        self.saved = bytes + HEAD_BYTES;
+        self.saved_len = len - HEAD_BYTES - END_BYTES;
+        take_commands(&self, spec, with_reduce);
+    }
+    trm_writer_close(&self.found);
+    free(bytes);
+    return self.status;
+}

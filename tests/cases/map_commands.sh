@@ -1,0 +1,119 @@
+#!/bin/sh
+# --map and --reduce: how the input is cut, headers, and commands that have changed.
+# shellcheck source=tests/cases/cases.sh
+. "${srcdir:-.}/tests/cases/cases.sh"
+
+case_a_small_input_goes_to_one_process() {
+    seq 5000 >in
+    prints '4999\n' trireme run --executors 4 --map 'sed 1d | wc -l' in -o -
+    says 'one process .* --tasks 4'
+}
+
+case_tasks_cuts_a_small_input_and_joins_a_large_one() {
+    seq 10 21 >in
+    prints '4\n4\n4\n' trireme run --tasks 3 --map 'wc -l' in -o -
+    seq 900000 >in
+    prints '900000\n' trireme run --tasks 1 --map 'wc -l' in -o -
+}
+
+case_other_tasks_make_another_job() {
+    seq 10 21 >in
+    exits 0 trireme run --tasks 3 --map 'wc -l' in -o out
+    exits 3 trireme run --tasks 1 --map 'wc -l' in -o out
+    says '--tasks was 3 and is now 1'
+}
+
+case_a_changed_script_is_noticed_however_it_is_named() {
+    mkdir bin 'my bin'
+    echo x >in
+    export HOME="$PWD" PATH="$PWD/bin:$PATH" TOOLS="$PWD/my bin"
+    # shellcheck disable=SC2088
+    for command in 'sh $PWD/bin/m.sh' '~/bin/m.sh' 'cat | m.sh' 'cd bin && ./m.sh' 'sh "${TOOLS}"/m.sh' \
+        'sh "$(pwd)/my bin/m.sh"' 'sh bin/*.sh'; do
+        echo 'sed s/x/old/' | tee bin/m.sh >'my bin/m.sh'
+        chmod +x bin/m.sh
+        exits 0 trireme run --overwrite --map "$command" in -o out
+        touch bin/m.sh
+        exits 0 trireme run --map "$command" in -o out
+        echo 'sed s/x/new/' | tee bin/m.sh >'my bin/m.sh'
+        exits 3 trireme run --map "$command" in -o out
+        says "m.sh', which --map names, has changed"
+        holds out/part-00000 'old\n'
+    done
+}
+
+case_files_that_a_command_writes_may_change() {
+    echo x | tee in copy errors >run.log
+    for _ in 1 2; do
+        exits 0 trireme run --map 'tee -a $PWD/copy; echo y >>$PWD/errors; truncate -s +1 $PWD/run.log' in -o out
+    done
+    says 'done already'
+}
+
+case_a_reducer_may_be_corrected_until_it_has_succeeded() {
+    echo x >in
+    echo false >r
+    set -- trireme run --max-attempts 1 --partitions 1 --map 'cat; echo >>ran' --reduce 'sh $PWD/r' in -o out
+    exits 1 "$@"
+    echo cat >r
+    exits 0 "$@"
+    holds ran '\n'
+    exits 0 "$@"
+    echo tac >r
+    exits 3 "$@"
+}
+
+case_a_changed_variable_gets_a_warning() {
+    echo ab >in
+    set -- trireme run --map 'tr -d $LETTER' in -o out
+    exits 0 env LETTER=a "$@"
+    exits 0 env LETTER=a "$@"
+    never_says warning
+    exits 0 env LETTER=b "$@"
+    says 'warning: \$LETTER, which --map uses, had another value'
+}
+
+case_a_resume_without_its_scratch_says_that_it_repeats_maps() {
+    echo x >in
+    mkdir scratch
+    set -- trireme run --max-attempts 1 --scratch scratch --map cat in -o out
+    exits 1 "$@" --reduce false
+    rm -r scratch/*
+    exits 0 "$@" --reduce cat
+    says 'warning: repeating finished tasks'
+}
+
+table() { printf 'town,n,x\nBonn,1,a\nUlm,2,b\nKiel,3,c\nJena,4,d\n' >in; }
+
+case_one_file_has_one_header() {
+    table
+    prints 'town,n,x\nBonn,1,a\nKiel,3,c\nJena,4,d\n' trireme run --header --tasks 4 --map 'grep -v Ulm' in -o -
+    never_says warning
+    exits 0 trireme run --header --tasks 4 --map 'cut -d, -f2,3' in --single -o one
+    holds one 'n,x\n1,a\n2,b\n3,c\n4,d\n'
+}
+
+case_each_part_keeps_its_header() {
+    table
+    exits 0 trireme run --header --tasks 2 --map cat in -o out
+    prints 'town,n,x\ntown,n,x\n' head -qn 1 out/part-00000 out/part-00001
+}
+
+case_another_header_is_not_left_out() {
+    printf 'a,b\n1,2\n' >first
+    printf 'b,a\n3,4\n' >second
+    prints 'a,b\n1,2\nb,a\n3,4\n' trireme run --header --tasks 2 --map cat first second -o -
+    says 'warning: .*"b,a"'
+}
+
+case_a_header_that_stays_as_data_gets_a_warning() {
+    table
+    exits 0 trireme run --header --map 'cut -d, -f1' --reduce count in -o -
+    says 'warning: .*the line "town"'
+    exits 0 trireme run --header --tasks 2 --map 'sed "s/$/,new/"' in -o -
+    says 'warning: .*the line "town,n,x,new"'
+    exits 0 trireme run --header --map 'cut -d, -f1 | sed 1d' --reduce count in -o -
+    never_says warning
+}
+
+run_cases
