@@ -4,12 +4,13 @@
 plain_file_system
 here=$srcdir/tests/interface
 CC=$(sed -n 's/^CC = //p' "$builddir/Makefile")
-mkdir -p "$work/include/trireme-1" "$work/pkgconfig" "$work/1d356ee" "$work/8e393cf"
+mkdir -p "$work/include/trireme-1" "$work/pkgconfig" "$work/1d356ee" "$work/8e393cf" "$work/9ba0ea7"
 find "$srcdir/jobs" -name 'trireme*.h' -exec cp {} "$work/include" \;
 cp "$builddir/compat/include/trireme.h" "$work/include/trireme-1"
 cp "$here/releases/1d356ee.header" "$work/1d356ee/trireme.h"
 cp "$here/releases/8e393cf.header" "$work/8e393cf/trireme.h"
 cp "$here/releases/8e393cf.test-header" "$work/8e393cf/trireme_test.h"
+cp "$here/releases/9ba0ea7.header" "$work/9ba0ea7/trireme.h"
 for name in trireme trireme-1; do
     sed "s|^libdir=.*|libdir=$builddir/.libs|; s|^includedir=.*|includedir=$work/include|" "$builddir/$name.pc" \
         >"$work/pkgconfig/$name.pc"

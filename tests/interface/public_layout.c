@@ -156,5 +156,41 @@ int main(void)
     VALUE(TRM_TOTALS_MAX);
     VALUE(TRM_JOBS_MAX);
 #endif
+#ifdef RELEASE_9ba0ea7
+    FIELD(trm_source, fields);
+    FIELD(trm_source, separator);
+    FIELD(trm_source, reading);
+    FIELD(trm_job, divisible);
+    SIZE(trm_field);
+    FIELD(trm_field, data);
+    FIELD(trm_field, len);
+    FIELD(trm_field, column);
+    FIELD(trm_field, missing);
+    FIELD(trm_field, comma);
+    FIELD(trm_field, unsure);
+    FIELD(trm_parsed, field);
+    FIELD(trm_parsed, count);
+    FIELD(trm_parsed, all);
+    FIELD(trm_parsed, width);
+    FIELD(trm_parsed, line);
+    FIELD(trm_parsed, len);
+    FIELD(trm_parsed, separator);
+    FIELD(trm_parsed, quoted);
+    FIELD(trm_parsed, is_table);
+    FIELD(trm_parsed, mirrored);
+    VALUE(TRM_TEXT_SHEET);
+    VALUE(TRM_RECORDS);
+    VALUE(TRM_NUMBER_BYTES);
+    VALUE(TRM_READ_UTF16);
+    VALUE(TRM_READ_MARKS);
+    VALUE(TRM_READ_CRLF);
+    VALUE(TRM_READ_BLANKS);
+    VALUE(TRM_READ_TEXT);
+    VALUE(TRM_READ_TABLE);
+    VALUE(TRM_READ_NOTES);
+    VALUE(TRM_READ_COMMENTS);
+    VALUE(TRM_READ_ANY_COMMENTS);
+    VALUE(TRM_READ_RAGGED);
+#endif
     return 0;
 }

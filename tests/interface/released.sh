@@ -8,7 +8,7 @@
 library=$builddir/.libs/libtrireme.so
 if command -v python3 >/dev/null; then
     python3 "$here/surface.py" "$trireme" "$library" "$srcdir" >surface
-    for release in 1d356ee 8e393cf; do
+    for release in 1d356ee 8e393cf 9ba0ea7; do
         # shellcheck disable=SC2016
         prints "$release: symbols, flags and JSON keys" '' \
             awk 'NR == FNR { offered[$0] = 1; next } !($0 in offered)' surface "$here/releases/$release.surface"
@@ -20,13 +20,17 @@ says 'the soname is unchanged' 0 'SONAME +libtrireme\.so\.0$' objdump -p "$libra
 # shellcheck disable=SC2016
 prints 'released symbols keep their version' '' sh -c '
     nm -D --defined-only --with-symbol-versions "$1" >versions
-    awk "/^symbol/ { print \$2 }" "$2"/releases/*.surface | while read -r symbol; do
+    awk "/^symbol/ { print \$2 }" "$2"/releases/1d356ee.surface "$2"/releases/8e393cf.surface | while read -r symbol; do
         grep -q " $symbol@@TRIREME_0\.1\$" versions || echo "$symbol"
+    done
+    awk "/^symbol/ { print \$2 }" "$2"/releases/9ba0ea7.surface | while read -r symbol; do
+        grep -q " $symbol@@TRIREME_0\.[12]\$" versions || echo "$symbol"
     done' - "$library" "$here"
 
 # ---- Structs, constants and prototypes ----
 same_layout() {
-    compile -I"$1" "$here/public_layout.c" -o released && compile -I"$2" "$here/public_layout.c" -o current &&
+    compile -I"$1" -DRELEASE_"$1" "$here/public_layout.c" -o released &&
+        compile -I"$2" -DRELEASE_"$1" "$here/public_layout.c" -o current &&
         ./released >released.txt && ./current >current.txt && diff released.txt current.txt
 }
 # C refuses a second declaration with another type.
@@ -38,11 +42,13 @@ ok '1d356ee: structs and constants' same_layout 1d356ee include/trireme-1
 ok '8e393cf: structs and constants' same_layout 8e393cf include
 ok '1d356ee: prototypes' same_prototypes 1d356ee include/trireme-1
 ok '8e393cf: prototypes' same_prototypes 8e393cf include
+ok '9ba0ea7: structs and constants' same_layout 9ba0ea7 include
+ok '9ba0ea7: prototypes' same_prototypes 9ba0ea7 include
 
 # ---- Kernels of interface 2 ----
 printf 'a 1\nb 2\na 3\n' >numbers
 echo a >words
-for header in 8e393cf include; do
+for header in 8e393cf 9ba0ea7 include; do
     compile -I$header -fPIC -shared "$here/interface2_job.c" -o "$header.so"
     prints "$header: a kernel" 'a\tsum 8\n' "$trireme" test "./$header.so" -p factor=2 numbers wanted=words
 done

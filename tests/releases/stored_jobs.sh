@@ -68,10 +68,21 @@ is_recomputed() { is_resumed "$1" "$2" '"map"\|"reduce"\|"sample"'; }
 
 # A farm's tasks start again, and find their commands' results.
 is_continued() {
-    cat "$1.each/run"/*.log | awk '{ print $1 + 1 }' >"$work/finished"
+    if [ -e "$1.each" ]; then
+        cat "$1.each/run"/*.log | awk '{ print $1 + 1 }' >"$work/finished"
+    else
+        sed '$d' ran >"$work/finished" # the last one may have been stopped
+    fi
     again "$1" "$2" || return 1
     why='a finished command ran again'
     [ -s "$work/finished" ] && [ ! -e "$1.each" ] && ! sort ran | uniq -d | grep -qxf "$work/finished" && is_undisturbed "$@"
+}
+
+is_retried() {
+    echo well >mended
+    again "$1" "$2" || return 1
+    why='other commands than the failed one ran'
+    [ "$(sort tried | xargs) $(parts "$1")" = '1 2 2 3 well' ]
 }
 
 is_redone() { again "$1" "$2" && says 'an earlier release began this job.*starting again' && is_undisturbed "$@"; }
@@ -82,7 +93,7 @@ check() {
     if "$@"; then pass "$name"; else fail "$name" "$why"; fi
 }
 
-for release in 1d356ee 8e393cf; do
+for release in 1d356ee 8e393cf 9ba0ea7; do
     unpack $release
     grep "^$release " "$here/jobs.txt" >"$work/jobs"
     while read -r _ job expected arguments; do
@@ -104,6 +115,15 @@ if [ "$sanitized" = 0 ]; then
     check '1d356ee: a bundled kernel is not that program' again program 'run grep -p pattern=E text' 3
 fi
 
+# --- With the defaults of 0.1, its jobs are the same jobs, and give its results -----------------------------
+is_repeated() { is_done "$@" && is_undisturbed "$@"; }
+unpack 8e393cf
+export TRIREME_DEFAULTS=0.1
+for job in wordcount invertedindex sample kmeans distinct stream; do
+    check "8e393cf $job with its defaults" is_repeated $job "$(arguments_of 8e393cf $job)"
+done
+unset TRIREME_DEFAULTS
+
 # --- Another command is still another job ---------------------------------------------------------------
 is_refused() {
     before=$(fingerprint "$1")
@@ -112,7 +132,7 @@ is_refused() {
     [ "$before" = "$(fingerprint "$1")" ]
 }
 
-for release in 1d356ee 8e393cf; do
+for release in 1d356ee 8e393cf 9ba0ea7; do
     unpack $release
     check "$release: another parameter" is_refused wordcount 'run wordcount text' 'a parameter'
     check "$release: another format" is_refused wordcount 'run wordcount -p lower --format csv text' 'a parameter'
