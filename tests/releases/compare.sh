@@ -1,0 +1,111 @@
+#!/bin/sh
+# Builds a release from the history, and holds this build against it. Run it in the build directory:
+#
+#   srcdir=.. ../tests/releases/compare.sh RELEASE [PAGE.md | TEST.sh]…
+#
+# - Both run the commands of the release's manual, in the same place. Statuses, output and files must be equal.
+# - This build runs the release's tests of results, with the kernels and programs that the release has compiled.
+#
+# differences.txt must list each difference with its reason, and none that is gone.
+# shellcheck source=tests/cluster/lib.sh
+. "${srcdir:-.}/tests/cluster/lib.sh"
+# shellcheck source=tests/support/steps.sh
+. "$srcdir/tests/support/steps.sh"
+plain_file_system
+unset TRIREME_KERNEL_DIR MAKEFLAGS MFLAGS MAKELEVEL
+release=$1
+shift
+here=$srcdir/tests/releases
+old=$builddir/releases/$release
+history=${TRM_HISTORY:-$srcdir}
+TESTS_OF_RESULTS='data_sets.sh driver.sh each.sh environment.sh examples.sh files.sh inputs.sh jobs.sh like_parallel.sh local.sh
+    outputs.sh pipes.sh poison.sh program.sh recipes.sh stream.sh sweeps.sh'
+
+# Leaves the release installed in $old/prefix, and its build directory with this build's product in place of its own.
+build_release() (
+    set -e
+    rm -rf "$old"
+    mkdir -p "$old/source" "$old/build"
+    git -C "$history" archive "$release" | tar -x -C "$old/source"
+    cd "$old/source"
+    ./autogen.sh
+    cd ../build
+    ../source/configure -q --disable-dependency-tracking --prefix="$old/prefix" CFLAGS=-O0
+    make -s -j"$(nproc)" install
+    echo 'used: $(filter tests/kernels/% tests/support/% tests/bench/%.la,$(check_LTLIBRARIES) $(check_PROGRAMS))' |
+        make -s -j"$(nproc)" -f Makefile -f - used
+    rm -rf trireme .libs examples/.libs kernels/.libs
+    mkdir -p kernels
+    ln -s "$builddir/trireme" "$builddir/.libs" .
+    ln -s "$builddir/kernels/.libs" examples
+    ln -s "$builddir/kernels/.libs" kernels
+    : >"$old/ready"
+)
+
+# run_page PAGE PREFIX: prints "WHAT TAB DIGEST" for each step and each result.
+run_page() (
+    # shellcheck source=tests/support/page_inputs.sh
+    . "$srcdir/tests/support/page_inputs.sh"
+    export PATH="$2/bin:$PATH" PKG_CONFIG_PATH="$2/lib/pkgconfig" LD_LIBRARY_PATH="$2/lib"
+    name=$(basename "$1" .md)
+    mkdir "$work/page" && cd "$work/page" || exit 99
+    case $name in
+    recipes) python3 "$old/source/tests/support/recipes.py" make ;;
+    teravalidate) trireme run -q -n 1 teragen -p records=99 -o made && trireme run -q -n 1 terasort made -o sorted ;;
+    README | tutorial | kernels | programs | debugging | fields | languages | porting) mkdir data && cp "$old/source/LICENSE" data ;;
+    *) inputs ;;
+    esac
+    steps . "$1"
+    for step in step-*; do
+        timeout -k 60 $((4 * JOB_SECONDS)) sh -e "$step" >"$step.out" 2>>"$work/err" </dev/null
+        printf '%s\tstatus %s\n' "$step" $?
+    done
+    python3 "$here/page_results.py"
+    rm -rf "$work/page" "${work:?}/bin"
+)
+
+# These write a line to $work/found for each difference.
+compare_page() {
+    run_page "$old/source/$1" "$old/prefix" >"$work/before"
+    run_page "$old/source/$1" "$today" >"$work/now"
+    grep -vxFf "$work/now" "$work/before" | cut -f 1 >"$work/found"
+    sed -n 's/\tstatus [1-9].*/ fails in the release itself/p' "$work/before" >>"$work/found"
+    grep -q status "$work/before" || echo 'no step has run' >>"$work/found"
+}
+
+run_test() {
+    (cd "$old/build" && srcdir=$old/source builddir=$old/build "$old/source/tests/cluster/$1") >"$work/err" 2>&1 </dev/null
+    status=$?
+    sed -n 's/^FAILED: //p' "$work/err" >"$work/found"
+    [ $status = 0 ] || [ -s "$work/found" ] || echo "it ends with status $status" >"$work/found"
+}
+
+# judge SUBJECT: a listed text stands for the differences that begin with it.
+judge() {
+    cp "$work/err" "$old/${1##*/}.log"
+    : >"$work/err"
+    wrong=$(awk -F ' [|] ' -v subject="$release $1" '
+        NR == FNR { if ($1 == subject && $3 != "") listed[$2] = 0; next }
+        { for (text in listed) if (index($0, text) == 1) { listed[text]++; next } print "\n  not listed: " $0 }
+        END { for (text in listed) if (!listed[text]) print "\n  listed, but gone: " text }' ORS= "$here/differences.txt" "$work/found")
+    if [ -z "$wrong" ]; then pass "$release $1"; else fail "$release $1" "see $old/${1##*/}.log$wrong"; fi
+}
+
+git -C "$history" cat-file -e "$release" || { echo 'skipped: it needs the git history' && exit 77; }
+[ -e "$old/ready" ] || build_release >"$work/err" 2>&1
+[ -e "$old/ready" ] || { fail "$release" 'it does not build' && finish; }
+make -s -C "$builddir" install DESTDIR="$work/today" >"$work/err" 2>&1 || { fail 'make install' 'it fails' && finish; }
+today=$work/today$(sed -n 's/^prefix = //p' "$builddir/Makefile")
+: >"$work/err"
+case $release in 1d356ee | 8e393cf) export TRIREME_DEFAULTS=0.1 ;; esac
+[ "$release" != 1d356ee ] || cp "$today/lib/pkgconfig/trireme-1.pc" "$today/lib/pkgconfig/trireme.pc" # docs/porting.md
+
+pages=$(cd "$old/source" && grep -rl '^<!-- run' README.md docs | sort)
+for subject in ${*:-$pages $TESTS_OF_RESULTS}; do
+    case $subject in
+    *.md) compare_page "$subject" ;;
+    *) if [ -e "$old/source/tests/cluster/$subject" ]; then run_test "$subject"; else continue; fi ;;
+    esac
+    judge "$subject"
+done
+finish

@@ -1,0 +1,38 @@
+"""For compare.sh: prints "NAME TAB DIGEST" for each result that a page's steps have left in the working directory.
+
+A digest leaves out what no release promises: the division among parts, and the last digits of doubles. It is of sorted
+lines, because the order of hashed keys follows from that division; the release's tests check the promised orders.
+"""
+import collections
+import gzip
+import hashlib
+import re
+from pathlib import Path
+
+# These print times, hosts or addresses.
+VARYING_STEP = re.compile(rb"trireme (status|explain|report|logs?|sbatch|version|new)\b|\b(gdb|valgrind|make)\b|--metrics")
+VARYING_SUFFIXES = {".html", ".prom", ".so", ".o", ".a", ".mod"}
+
+
+def is_result(path):
+    if any(name.startswith((".", "_")) or name.endswith(".each") for name in path.parts):
+        return False
+    if path.name.startswith("step-"):
+        return path.suffix == ".out" and not VARYING_STEP.search(path.with_suffix("").read_bytes())
+    if path.name == "log" and (path.parent / "_SUCCESS").exists() or path.parent.name == "log":
+        return False  # of a farm, with times
+    return path.is_file() and path.suffix not in VARYING_SUFFIXES and not path.read_bytes().startswith(b"\x7fELF")
+
+
+def lines_of(path):
+    data = path.read_bytes()
+    if data.startswith(b"\x1f\x8b"):
+        data = gzip.decompress(data)
+    return re.sub(rb"\d+\.\d{8,}", lambda number: b"%.7g" % float(number[0]), data).splitlines()
+
+
+results = collections.defaultdict(list)
+for file in filter(is_result, Path().rglob("*")):
+    results[file.parent if file.name.startswith("part-") else file] += lines_of(file)
+for name, lines in sorted(results.items()):
+    print(name, hashlib.sha256(b"\n".join(sorted(lines))).hexdigest(), sep="\t")
