@@ -1,0 +1,4 @@
+# tests/differential/: seeded jobs against independent references.
+cluster_scripts += tests/differential/random_jobs.sh
+EXTRA_DIST += tests/differential/random_jobs.py tests/differential/random_model.h
+EXTRA_DIST += tests/differential/random_job.c tests/differential/random_loop.c
