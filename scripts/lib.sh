@@ -131,7 +131,7 @@ choose_place() {
 # The files of the tree, without what git, autogen.sh and a build in place leave there.
 tree_files() {
     (cd "$top" && find . \
-        \( -name .git -o -name 'build*' -o -name '_*' -o -name autom4te.cache -o -name .libs -o -name .deps \) -prune -o \
+        \( -name .git -o -type d -path './build*' -o -name '_*' -o -name autom4te.cache -o -name .libs -o -name .deps \) -prune -o \
         \( -path './m4/*' -o -path './config*' -o -path ./Makefile -o -path ./Makefile.in -o -path ./aclocal.m4 \
         -o -path ./libtool -o -path ./stamp-h1 -o -path ./trireme.pc -o -name '*.o' -o -name '*.lo' -o -name '*.la' \
         -o -name '*.log' -o -name '*.trs' \) ! -path ./configure.ac -o \

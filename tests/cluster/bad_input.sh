@@ -78,7 +78,10 @@ refused 'a kernel that one rank does not see' 3 "rank 1 on .*no job 'wordcount' 
 
 # Options and parameters.
 name='wrong options in an mpirun of one'\''s own, the rank that says so is the last'
-timeout -k 60 "$JOB_SECONDS" "$mpirun" --oversubscribe -n 3 sh -c '[ "$OMPI_COMM_WORLD_RANK" != 0 ] || sleep 1; exec "$@"' sh \
+timeout -k 60 "$JOB_SECONDS" "$mpirun" --oversubscribe -n 3 sh -c '
+    [ "$OMPI_COMM_WORLD_RANK" = 0 ] || { echo $$ >>"$0" && exec "$@"; }
+    until [ "$(ps -o state=,comm= -p "$(xargs <"$0")" | grep -c "^S trireme")" = 2 ]; do sleep 0.05; done 2>/dev/null
+    exec "$@"' "$work/others" \
     "$trireme" run --frob wordcount "$in/good" -o "$work/out" >"$work/stdout" 2>"$work/err"
 got=$?
 [ $got -eq 2 ] && [ "$(grep -c 'error: unknown option --frob' "$work/err")" = 1 ] && nothing_left "$name" && pass "$name" ||

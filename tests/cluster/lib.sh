@@ -45,14 +45,23 @@ plain_file_system() { unset LD_PRELOAD TRM_HOSTILE_UNDER TRM_HOSTILE_MS TRM_HOST
 [ -e "$hostile_fs" ] || { echo "$hostile_fs is missing: make tests/support/hostile_fs.la"; rm -rf "$work"; exit 99; }
 slow_file_system
 
-# The processes of this script that are still there, itself and its children's shells left out.
+# The processes of this script that are still there. Shells and small tools are left out only while they descend from
+# the script: a job's commands are such programs too, and one that outlives its job has lost its parent.
 own_processes() {
-    grep -lsazx "TRIREME_TEST_ID=$TRIREME_TEST_ID" /proc/[0-9]*/environ | while IFS=/ read -r _ _ pid _; do
-        [ "$pid" != $$ ] || continue
-        name=$(cat "/proc/$pid/comm" 2>/dev/null) || continue
-        case $name in sh | bash | dash | grep | cat | timeout | sleep | *.sh) continue ;; esac
-        echo "$pid $name"
-    done
+    grep -lsazx "TRIREME_TEST_ID=$TRIREME_TEST_ID" /proc/[0-9]*/environ | awk -F/ -v script=$$ '
+    function parent_of(pid,    file, line, word) {
+        file = "/proc/" pid "/stat"
+        if ((getline line <file) <= 0) return -1
+        close(file)
+        match(line, /[(].*[)]/)
+        name[pid] = substr(line, RSTART + 1, RLENGTH - 2)
+        split(substr(line, RSTART + RLENGTH), word, " ")
+        return word[2] + 0
+    }
+    $3 != script && (at = parent_of($3)) >= 0 {
+        while (at > 1 && at != script) at = parent_of(at)
+        if (at != script || name[$3] !~ /^(sh|bash|dash|grep|awk|cat|timeout|sleep|.*[.]sh)$/) print $3, name[$3]
+    }' 2>/dev/null
 }
 
 # Processes need a moment to go, on a busy machine a long one; those that do not are named, and ended.

@@ -86,7 +86,8 @@ exec 9<>"$work/pager"
 timeout -k 5 "$JOB_SECONDS" "$trireme" run -n 1 --mpirun "$work/fake" wordcount "$work/input" -o "$work/out" >"$work/stdout" 2>&9 &
 job=$!
 until_true test -e "$work/first"
-sleep 1 # what is said fills the pipe, or does so when the signal has come
+is_full() { ! dd if=/dev/zero of="$work/pager" bs=4096 count=1 oflag=nonblock 2>/dev/null; }
+until_true is_full || fail "$title" 'the pipe does not fill'
 kill "$job"
 ended 4 && no_process_left && pass "$title"
 exec 9>&-

@@ -41,4 +41,10 @@ expect F401 tests/planted '#!/usr/bin/env python3\nimport os\n'
 expect '' tests/planted.py 'def same(a):\n    return a\n'
 expect no-untyped-def scripts/planted.py 'def same(a):\n    return a\n'
 ! grep 'SC[0-9]' said || { echo 'FAIL: shellcheck was run on Python' && failed=1; }
+rm -r moved tests scripts/planted.py
+printf 'int  a;\n' >compat/builder.c
+scripts/lint -b "$build" 2>&1 | grep -q builder.c || { echo 'FAIL: builder.c was taken for a build directory' && failed=1; }
+unset GIT_DIR
+git init -q . && ! scripts/lint -b "$build" scripts/lint 2>said && grep -q unshallow said ||
+    { echo 'FAIL: a clone without the history passes' && failed=1; }
 exit $failed
