@@ -64,10 +64,11 @@ compile_kernel() {
 run_case() {
     title=$(echo "$1" | tr _ ' ')
     rm -f "$work/wrong" "$work/skipped" "$work/err"
-    mkdir "$work/$1"
+    case_dir=$work/case$((passed + failed + skipped)) # messages name it, so it must not have the title's words
+    mkdir "$case_dir"
     (
         set -e
-        cd "$work/$1"
+        cd "$case_dir"
         "case_$1"
     ) </dev/null
     status=$?

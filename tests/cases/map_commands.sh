@@ -24,18 +24,18 @@ case_other_tasks_make_another_job() {
 }
 
 case_a_changed_script_is_noticed_however_it_is_named() {
-    mkdir bin 'my bin'
+    mkdir bin 'my tools'
     echo x >in
-    export HOME="$PWD" PATH="$PWD/bin:$PATH" TOOLS="$PWD/my bin"
+    export HOME="$PWD" PATH="$PWD/bin:$PATH" TOOLS="$PWD/my tools"
     # shellcheck disable=SC2088
     for command in 'sh $PWD/bin/m.sh' '~/bin/m.sh' 'cat | m.sh' 'cd bin && ./m.sh' 'sh "${TOOLS}"/m.sh' \
-        'sh "$(pwd)/my bin/m.sh"' 'sh bin/*.sh'; do
-        echo 'sed s/x/old/' | tee bin/m.sh >'my bin/m.sh'
+        'sh "$(pwd)/my tools/m.sh"' 'sh bin/*.sh'; do
+        echo 'sed s/x/old/' | tee bin/m.sh >'my tools/m.sh'
         chmod +x bin/m.sh
         exits 0 trireme run --overwrite --map "$command" in -o out
         touch bin/m.sh
         exits 0 trireme run --map "$command" in -o out
-        echo 'sed s/x/new/' | tee bin/m.sh >'my bin/m.sh'
+        echo 'sed s/x/new/' | tee bin/m.sh >'my tools/m.sh'
         exits 3 trireme run --map "$command" in -o out
         says "m.sh', which --map names, has changed"
         holds out/part-00000 'old\n'

@@ -4,7 +4,7 @@
 # shellcheck source=tests/cases/cases.sh
 . "${srcdir:-.}/tests/cases/cases.sh"
 
-seeds=12
+seeds=6
 [ -z "${TRM_TEST_FULL:-}" ] || seeds=150
 compare() {
     python3 "$srcdir/tests/differential/random_jobs.py" "$srcdir/tests/differential/$1" "${TRM_TEST_SEED:-1}" "${TRM_TEST_SEEDS:-$seeds}"

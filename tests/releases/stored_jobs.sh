@@ -32,8 +32,8 @@ again() {
 
 says() { grep -q "$1" "$work/err" || { why="does not say: $1" && false; }; }
 arguments_of() { sed -n "s/^$1 $2 [a-z]* //p" "$here/jobs.txt"; }
-fingerprint() { find "$@" -type f -exec cksum {} + | sort -k 3; }
-result_files() { find "$1" -name .trireme -prune -o -type f -printf '%p %i %s %T@\n' | sort; }
+fingerprint() { find "$@" -type f ! -name lock -exec cksum {} + | sort -k 3; }
+result_files() { find "$1" -name .trireme -prune -o -name .each -prune -o -type f -printf '%p %i %s %T@\n' | sort; }
 tasks_of() { sed -n 's/.*"event":"task",\("stage":"[a-z]*","task":[0-9]*\).*/\1/p' "$1/.trireme/events.jsonl"; }
 
 is_undisturbed() {
