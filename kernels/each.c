@@ -24,12 +24,13 @@ TRM_PARAM(const char *, place, NULL, "set by `trireme each`: the directory with 
 TRM_PARAM(uint64_t, rounds, 0, "set by `trireme each`: the number of this pass");
 TRM_PARAM(uint64_t, retries, 0, "how many times to retry a failed command");
 TRM_PARAM(double, timeout, 0, "seconds that a command may take; 0: no limit");
-TRM_PARAM(uint64_t, guard, 0, "set by `trireme each`: fail if no command succeeds, or the farm halts");
+TRM_PARAM(uint64_t, guard, 0, "set by `trireme each`: when to fail rather than replace the old result");
 TRM_PARAM(uint64_t, list, 0, "set by `trireme each`: a checksum of the commands");
 TRM_PARAM(uint64_t, halt, 0, "set by --halt: start no command after this many that count; 0: never halt");
 TRM_PARAM(const char *, halt_on, "fail", "set by --halt: which commands count: fail, success or done");
-TRM_PARAM(bool, halt_now, false, "set by --halt: also kill the running commands");
+TRM_PARAM(bool, halt_now, false, "set by --halt: also stop the running commands");
 TRM_PARAM(bool, shown, false, "set by `trireme each`: it shows the commands' output itself");
+TRM_PARAM(bool, bash, false, "set by `trireme each`: bash runs the commands in place of /bin/sh");
 
 enum { OUTPUT, LOG, FAILED, ERRORS }; /* the job's outputs; also the first byte of map's values */
 enum { COMMANDS_TOTAL, FAILED_TOTAL, SKIPPED_TOTAL };
@@ -37,9 +38,8 @@ enum { COMMANDS_TOTAL, FAILED_TOTAL, SKIPPED_TOTAL };
 /* The parameters that may change while a pass is resumed. */
 static struct {
     uint64_t retries, guard, halt;
-    double timeout;
     char halt_on;
-    bool halt_now;
+    each_runner runner;
 } given;
 
 static trm_farm_task loaded; /* static, because an emit may not return */
@@ -120,7 +120,7 @@ static each_ending run_one(trm_farm_command *command, uint64_t number, each_save
     trm_farm_result *result = &command->result;
     uint64_t tries = 0;
     do {
-        each_ending ending = each_child_run(command, saved, given.timeout, given.halt_now ? is_halted : NULL);
+        each_ending ending = each_child_run(command, saved, &given.runner);
         if (ending != EACH_ENDED)
             return ending;
     } while (!trm_farm_succeeded(result) && tries++ < given.retries);
@@ -172,6 +172,9 @@ static int run_all(trm_task *task)
         memcpy(logged, saved.len, sizeof logged);
         if (!loaded.command[i].done)
             ending = run_one(&loaded.command[i], loaded.first + i, &saved, log);
+        if (given.runner.killed_helpers && ending == EACH_ENDED)
+            trm_warning(task, "'%.100s': " PROGRAM_HELPERS_KILLED, loaded.command[i].text);
+        given.runner.killed_helpers = false;
     }
     if (ending == EACH_UNSAVED)
         trm_fail(task, "cannot save finished results in %.300s: %s", place, strerror(errno));
@@ -219,13 +222,15 @@ static int hand_on(trm_task *task, const trm_farm_command *command, uint64_t num
         trm_fail(task, "cannot write the results in '%.300s': %s", command->results, strerror(errno));
         return 1;
     }
+    trm_add(task, COMMANDS_TOTAL, 1);
+    trm_add(task, FAILED_TOTAL, !good);
+    if (shown)
+        return 0;
     trm_emitf(task, &number, sizeof number, "%c%" PRIu64 "\t%s\t%.3f\t%.3f\t0\t%" PRIu64 "\t%d\t%d\t%s", LOG,
               number + 1, result->host, result->began, result->seconds, result->len[0], result->status,
               result->signal, command->text);
     if (!good)
         trm_emitf(task, &number, sizeof number, "%c%s", FAILED, command->values);
-    trm_add(task, COMMANDS_TOTAL, 1);
-    trm_add(task, FAILED_TOTAL, !good);
     return 0;
 }
 
@@ -248,10 +253,29 @@ static int map(trm_task *task, const trm_record *nothing)
     return failed;
 }
 
+/* False if unknown. */
+static bool have_all_run(void)
+{
+    bool all = true;
+    for (unsigned i = 0; all && (i == 0 || i < loaded.head.tasks); i++) {
+        trm_farm_task_close(&loaded);
+        all = trm_farm_task_load(&loaded, place, (unsigned)rounds, i);
+        for (uint64_t k = 0; k < loaded.count && all; k++)
+            all = loaded.command[k].done;
+    }
+    return all;
+}
+
 /* Fails the job, so that it does not replace an older result, unless the new one is worth that. */
 static int check_guard(trm_task *task)
 {
     char words[640] = "";
+    if ((given.guard & TRM_FARM_GUARD_PARTIAL) && is_halted() && !have_all_run())
+        return trm_fail(
+            task, "the farm has halted, so the old result stays: `trireme each --finished -o DIR` prints the "
+                  "new output, and the same command without --halt and --overwrite runs the rest");
+    if (!(given.guard & TRM_FARM_GUARD_FAILED))
+        return 0;
     if (is_halted() && given.halt_on == 'f')
         return trm_fail(task, "the farm has halted, so the old result stays");
     if (mark_bytes("ok") >= 0)
@@ -288,13 +312,12 @@ static const char *configure(trm_job *job)
     given.retries = retries;
     given.guard = guard;
     given.halt = halt;
-    given.timeout = timeout;
     given.halt_on = halt_on[0];
-    given.halt_now = halt_now;
+    given.runner = (each_runner){.limit_s = timeout, .must_stop = halt_now ? is_halted : NULL, .bash = bash};
     retries = guard = halt = 0; /* so that they are no part of the job's identity */
     timeout = 0;
     halt_on = "fail";
-    halt_now = false;
+    halt_now = bash = false;
     return NULL;
 }
 

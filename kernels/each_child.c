@@ -8,13 +8,14 @@
 #include <string.h>
 
 #define PIECE_BYTES (64u << 10)
-#define KILL_NS 5000000000ll /* after SIGTERM */
 #define STOP_SPREADS_NS 500000000l
 #define SHELL_WORDS 4u
 
 typedef struct child {
     program running;
     const char *tag;
+    const char *shell, *script; /* the program, and its argument after -c; NULL: it has none */
+    each_runner *runner;
     each_saved *saved;
     bool mid_line[2];
     int64_t signal_ns; /* when the next signal is due; 0: never */
@@ -28,9 +29,15 @@ static int start(child *self, const trm_farm_command *command)
     const char **words = calloc(SHELL_WORDS + command->words_count + 1, sizeof *words), *at = command->words;
     if (!words)
         return ENOMEM;
-    memcpy(words, (const char *[]){"/bin/sh", "-c", "\"$@\"", "sh"}, SHELL_WORDS * sizeof *words);
+    memcpy(words, (const char *[]){TRM_FARM_SHELL, "-c", "\"$@\"", "sh"}, SHELL_WORDS * sizeof *words);
     for (size_t i = 0; i < command->words_count; i++, at += strlen(at) + 1)
         words[SHELL_WORDS + i] = at;
+    if (self->runner->bash && strcmp(command->words, TRM_FARM_SHELL) == 0)
+        words[SHELL_WORDS] = TRM_FARM_BASH;
+    self->shell = words[SHELL_WORDS];
+    for (size_t i = 1; i < command->words_count && !self->script; i++)
+        if (strcmp(words[SHELL_WORDS + i], "-c") == 0)
+            self->script = words[SHELL_WORDS + i + 1];
     int error =
         command->words_count ? program_begin(&self->running, (char **)(words + SHELL_WORDS), false) : ENOENT;
     if (error)
@@ -78,7 +85,7 @@ static void keep_time(child *self)
     if (!self->signal_ns || program_now_ns() < self->signal_ns || (self->running.ended && !self->sent))
         return;
     self->sent = self->sent ? SIGKILL : SIGTERM;
-    self->signal_ns = self->sent == SIGTERM ? program_now_ns() + KILL_NS : 0;
+    self->signal_ns = self->sent == SIGTERM ? program_now_ns() + PROGRAM_GRACE_NS : 0;
     program_signal(&self->running, self->sent);
 }
 
@@ -121,7 +128,7 @@ static each_ending finish(child *self, each_ending ending, trm_farm_result *resu
 {
     int error = errno;
     if (ending != EACH_ENDED)
-        program_signal(&self->running, SIGKILL);
+        program_stop(&self->running, self->sent);
     int status = program_end(&self->running);
     if (ending == EACH_ENDED && !self->sent && was_stopped(status))
         nanosleep(&(struct timespec){.tv_nsec = STOP_SPREADS_NS}, NULL);
@@ -131,20 +138,29 @@ static each_ending finish(child *self, each_ending ending, trm_farm_result *resu
     errno = error;
     if (ending != EACH_ENDED)
         return ending;
-    if (left && (self->sent || trm_farm_succeeded(result)))
+    bool cut_short =
+        left && (self->sent || (self->script && program_works_in_background(self->shell, self->script)));
+    if (cut_short && (self->sent || trm_farm_succeeded(result)))
         result->signal = SIGKILL;
+    const char *note = "";
     if (self->sent)
-        return say(self, "trireme: the command ran out of time\n") ? ending : EACH_UNSAVED;
-    return !left || say(self, "trireme: " PROGRAM_REST_KILLED "\n") ? ending : EACH_UNSAVED;
+        note = "trireme: the command ran out of time";
+    else if (cut_short)
+        note = "trireme: " PROGRAM_REST_KILLED;
+    else if (!trm_farm_succeeded(result))
+        note = program_memory_note("trireme: ");
+    else
+        self->runner->killed_helpers |= left;
+    return !note[0] || (say(self, note) && say(self, "\n")) ? ending : EACH_UNSAVED;
 }
 
-each_ending each_child_run(trm_farm_command *command, each_saved *saved, double limit_s,
-                           bool (*must_stop)(void))
+each_ending each_child_run(trm_farm_command *command, each_saved *saved, each_runner *runner)
 {
     int64_t began_ns = program_now_ns();
     child self = {.tag = command->tag,
+                  .runner = runner,
                   .saved = saved,
-                  .signal_ns = limit_s > 0 ? began_ns + (int64_t)(limit_s * 1e9) : 0};
+                  .signal_ns = runner->limit_s > 0 ? began_ns + (int64_t)(runner->limit_s * 1e9) : 0};
     trm_farm_result *result = &command->result;
     *result = (trm_farm_result){
         .by = saved->by, .at = {saved->len[0], saved->len[1]}, .status = 127, .began = wall_seconds()};
@@ -152,7 +168,7 @@ each_ending each_child_run(trm_farm_command *command, each_saved *saved, double 
     int error = start(&self, command);
     each_ending ending = EACH_ENDED;
     if (!error)
-        ending = finish(&self, attend(&self, must_stop), result);
+        ending = finish(&self, attend(&self, runner->must_stop), result);
     else if (!say(&self, "trireme: cannot start the command: ") || !say(&self, strerror(error)) ||
              !say(&self, "\n"))
         ending = EACH_UNSAVED;

@@ -14,13 +14,19 @@ typedef struct each_saved {
 
 typedef enum each_ending {
     EACH_ENDED,   /* command->result is set, apart from its number and key */
-    EACH_STOPPED, /* killed because `must_stop` said so; it has no result */
+    EACH_STOPPED, /* stopped because `must_stop` said so; it has no result */
     EACH_UNSAVED  /* its output could not be saved: see errno */
 } each_ending;
 
-/* `limit_s`: 0 for none. `must_stop` is asked several times per second, and may be NULL. Any process that the
- * command leaves behind in this process's group is killed, and the command then counts as failed. */
-each_ending each_child_run(trm_farm_command *command, each_saved *saved, double limit_s,
-                           bool (*must_stop)(void));
+typedef struct each_runner {
+    double limit_s;          /* 0: none */
+    bool (*must_stop)(void); /* asked several times per second; may be NULL */
+    bool bash;               /* runs in place of TRM_FARM_SHELL */
+    bool killed_helpers;     /* set when a command succeeds although processes that it left were killed */
+} each_runner;
+
+/* Kills any process that the command leaves behind in this process's group. The command then counts as failed
+ * if that was its work (program.h). */
+each_ending each_child_run(trm_farm_command *command, each_saved *saved, each_runner *runner);
 
 #endif

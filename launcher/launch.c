@@ -58,6 +58,8 @@ typedef struct launch {
     struct stat success_then; /* _SUCCESS before the first launch; st_ino 0: absent */
     bool success_known;       /* false: the file system did not say whether it was there */
     bool interrupted, progress_shown;
+    bool unread;     /* this process has signalled itself, because it cannot show the output */
+    int stop_signal; /* the latest that has arrived; 0: none */
     trm_outlet out_shown, err_shown;
 
     /* State of the current mpirun. */
@@ -106,7 +108,8 @@ static void show_err(void *context, const char *text, size_t len)
 {
     launch *self = context;
     progress_clear(self);
-    trm_outlet_put(&self->err_shown, text, len);
+    if (!self->unread)
+        trm_outlet_put(&self->err_shown, text, len);
 }
 
 /* Drops the line if output is backed up: it would be stale when shown. */
@@ -213,7 +216,10 @@ static void told(void *context, const char *kind, const char *text)
         progress_clear(self);
         self->result = (int)number;
         self->look_ns = 0; /* the record no longer matters, and its file system may be what has failed */
-        signal_later(self, self->command.launcher->end_signal, RESULT_WAIT_MS);
+        /* Other ranks may still wait for their stopped commands. */
+        bool stops_commands = number != TRM_EXIT_DONE && trm_spec_runs_commands(&self->options->spec);
+        signal_later(self, self->command.launcher->end_signal,
+                     stops_commands ? STOP_WAIT_MS : RESULT_WAIT_MS);
     } else if (strcmp(kind, "successor") == 0 && trm_parse_int(text, &number) && number > 0 &&
                number < TRM_RANKS_MAX) {
         self->successor = (uint32_t)number;
@@ -253,8 +259,11 @@ static trm_status catch_signals(launch *self, trm_err *err)
 static void on_person(launch *self, const struct signalfd_siginfo *info)
 {
     bool key = info->ssi_signo == SIGINT && info->ssi_code == SI_KERNEL;
+    self->stop_signal = (int)info->ssi_signo;
     if (self->interrupted && !key)
         return;
+    self->unread |=
+        info->ssi_signo == SIGTERM && info->ssi_code == SI_QUEUE && info->ssi_pid == (uint32_t)getpid();
     if (!self->interrupted)
         trm_info("stopping; finished tasks are kept. Press Ctrl-C again to stop immediately");
     send_signal(self,
@@ -451,7 +460,9 @@ static void wait_for_reader(launch *self)
             return;
         struct signalfd_siginfo info;
         while (fds[0].revents && read(self->signal_fd, &info, sizeof info) == (ssize_t)sizeof info)
-            self->interrupted |= info.ssi_signo != SIGCHLD;
+            if (info.ssi_signo != SIGCHLD)
+                self->stop_signal = (int)info.ssi_signo;
+        self->interrupted |= self->stop_signal != 0;
         trm_outlet_write(&self->out_shown);
         trm_outlet_write(&self->err_shown);
     }
@@ -803,6 +814,8 @@ int trm_launch(const trm_options *options, int argc, char **argv)
     trm_outlet_close(&self->out_shown);
     trm_outlet_close(&self->err_shown);
     close_fd(&self->signal_fd);
+    if (options->spec.farm && self->stop_signal) /* the job may have finished all the same */
+        raise(self->stop_signal);
     trm_launch_hosts_close(&self->hosts);
     free(self);
     pipes.hurries = code == TRM_EXIT_LAUNCH;

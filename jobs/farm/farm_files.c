@@ -330,9 +330,14 @@ void trm_farm_say_failure(const char *dir, const trm_farm_command *command, char
     end.at[1] += skipped;
     end.len[1] -= skipped;
     trm_farm_output_read(dir, &end, 1, keep_said, said);
-    snprintf(out, out_bytes, "'%.200s' %s %d%s%s", command->text,
+    snprintf(out, out_bytes, "'%.*s' %s %d%s", (int)(out_bytes / 3), command->text,
              end.signal ? "was killed by signal" : "ended with status", end.signal ? end.signal : end.status,
-             said[0] ? ": " : "", said);
+             said[0] ? ": " : "");
+    size_t len = strlen(out), room = out_bytes - len - 1;
+    const char *last = said; /* the cause is at the end, as in a traceback */
+    if (strlen(said) > room)
+        last += strlen(said) - room;
+    memcpy(out + len, last, strlen(last) + 1);
     for (char *at = out; *at; at++) /* a command's words must not steer the terminal */
         if ((unsigned char)*at < ' ' || *at == 0x7f)
             *at = *at == '\n' || *at == '\t' ? ' ' : '?';

@@ -21,9 +21,17 @@
 
 #define TRM_FARM_NAME ".each" /* in the output directory */
 #define TRM_FARM_MAGIC "TRMFARM1"
+#define TRM_FARM_SHELL "/bin/sh" /* the default shell's name in a command's words */
+#define TRM_FARM_BASH "/bin/bash"
 #define TRM_FARM_TASKS_MAX 2000u /* their files share one directory */
 #define TRM_FARM_ATTEMPTS_MAX 1000u
 #define TRM_FARM_LINE_BYTES 384u
+
+/* When a pass must not replace the result before it: the bits of the kernel's parameter `guard`. */
+enum {
+    TRM_FARM_GUARD_FAILED = 1, /* no command has succeeded, or failures have halted it */
+    TRM_FARM_GUARD_PARTIAL = 2 /* a halt has left out a command */
+};
 
 typedef struct trm_farm_key {
     uint64_t half[2];

@@ -120,6 +120,17 @@ static inline uint64_t trm_spec_io_timeout_ms(const trm_spec *spec)
     return spec->io_timeout_ms ? spec->io_timeout_ms : TRM_IO_TIMEOUT_MS_DEFAULT;
 }
 
+static inline bool trm_spec_runs_commands(const trm_spec *spec)
+{
+    return spec->farm || spec->has_commands;
+}
+
+/* Whether executors get `ulimit -d`. Commands inherit it, and many reserve far more than they use. */
+static inline bool trm_spec_limits_memory(const trm_spec *spec)
+{
+    return !trm_spec_runs_commands(spec) || spec->memory_bytes || spec->command_bytes;
+}
+
 /* Writes the path of the copy of pipe `number`, from 0 to more_pipes. Returns false if it is too long. */
 static inline bool trm_spec_pipe_path(const trm_spec *spec, unsigned number, char *out, size_t room)
 {

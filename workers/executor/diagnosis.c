@@ -49,7 +49,7 @@ static void describe_place(const trm_channel *channel, char *out)
 static bool was_its_memory(const trm_diagnosis *self, const trm_channel *channel, bool killed)
 {
     uint64_t limit = trm_executor_data_limit_bytes(self->memory_bytes);
-    if (!limit)
+    if (!limit || !self->memory_bytes)
         return false;
     if (channel->fault.refused || channel->fault.data_bytes + LEFT_BYTES > limit ||
         channel->fault.used_bytes > limit / 8 * 7)

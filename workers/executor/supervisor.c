@@ -139,7 +139,8 @@ static void reap_child(supervisor *self, unsigned index)
         return;
     read_output(self, index);
     diagnosis.peak_bytes = (uint64_t)usage.ru_maxrss * 1024;
-    diagnosis.memory_bytes = self->args->executor_memory_bytes;
+    if (trm_spec_limits_memory(self->args->spec))
+        diagnosis.memory_bytes = self->args->executor_memory_bytes;
     diagnosis.timeout_ms = at->timed_out ? self->args->spec->task_timeout_ms : 0;
     diagnosis.condemned = at->condemned ? at->why : NULL;
     trm_err err;
@@ -294,6 +295,26 @@ static bool wait_for_all(supervisor *self, uint64_t wait_ms)
     }
 }
 
+static bool has_executors(const supervisor *self)
+{
+    for (unsigned i = 0; i < self->args->executors; i++)
+        if (self->children[i].life == LIFE_ALIVE)
+            return true;
+    return false;
+}
+
+/* An executor passes SIGTERM on to its command, and ends when that has. A second Ctrl-C kills the rank, which
+ * ends the wait. */
+static void stop_commands(supervisor *self, uint64_t grace_ms)
+{
+    uint64_t end_ns = trm_clock_now_ns() + grace_ms * TRM_NS_PER_MS;
+    for (unsigned i = 0; i < self->args->executors; i++)
+        if (self->children[i].life == LIFE_ALIVE)
+            kill(self->children[i].pid, SIGTERM);
+    while (has_executors(self) && getppid() == self->rank_pid && trm_clock_now_ns() < end_ns)
+        wait_for_all(self, 20);
+}
+
 /* Closes the rank's socket and releases the standard streams, so that neither the rank nor a launcher that
  * reads until EOF waits for the cleanup. */
 static void let_go(const supervisor *self)
@@ -324,7 +345,9 @@ static void watch_rank(const supervisor *self)
 
 static _Noreturn void leave(supervisor *self, uint64_t grace_ms)
 {
-    if (grace_ms > 0) {
+    if (grace_ms > 0 && trm_spec_runs_commands(self->args->spec)) {
+        stop_commands(self, grace_ms);
+    } else if (grace_ms > 0) {
         signal_all(self, SIGTERM);
         wait_for_all(self, grace_ms);
     }

@@ -42,7 +42,7 @@ typedef struct trm_diagnosis {
     int pid;
     int wait_status;
     uint64_t peak_bytes;   /* resident */
-    uint64_t memory_bytes; /* the executor's memory share */
+    uint64_t memory_bytes; /* the executor's memory share; 0: it has no limit */
     uint64_t timeout_ms;   /* not 0: killed for exceeding this task timeout */
     const char *condemned; /* not NULL: why the rank had it killed */
 } trm_diagnosis;

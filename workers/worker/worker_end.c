@@ -15,14 +15,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SETTLE_WAIT_MS 2000u /* for reads and writes in flight */
-#define STOP_WAIT_MS 10000u  /* for executors and scratch; the supervisor does the rest */
-#define BYE_WAIT_MS 2000u    /* for queue space to send BYE */
+#define SETTLE_WAIT_MS 2000u    /* for reads and writes in flight */
+#define STOP_WAIT_MS 10000u     /* for executors and scratch; the supervisor does the rest */
+#define BYE_WAIT_MS 2000u       /* for queue space to send BYE */
+#define COMMANDS_GRACE_MS 5200u /* for executors that give their commands five seconds */
 
 struct worker_closing {
     trm_work work;
     trm_fs *fs;
     trm_pool *pool;
+    uint64_t grace_ms;
     bool keep, is_marked;
     trm_writer stores; /* other ranks' stores to release; NUL-terminated paths */
     trm_writer rest;   /* partial outputs of stopped executors; likewise */
@@ -50,7 +52,7 @@ static void close_files(trm_work *work)
         return;
     if (self->is_marked && !self->keep)
         trm_pool_keep_scratch(self->pool, false);
-    trm_pool_stop(self->pool, STOP_GRACE_MS);
+    trm_pool_stop(self->pool, self->grace_ms);
     self->pool = NULL;
     at = (const char *)self->rest.data;
     for (const char *end = at + self->rest.len; at < end; at += strlen(at) + 1)
@@ -99,6 +101,7 @@ static void begin_to_end(trm_worker *self, uint64_t now_ns)
     /* If the result is passed on, only a relaunch by the same running command can resume the job. */
     closing->keep =
         self->end.keep_runs && !(trm_spec_is_passed_on(self->spec) && self->end.exit_code != TRM_EXIT_LAUNCH);
+    closing->grace_ms = trm_spec_runs_commands(self->spec) ? COMMANDS_GRACE_MS : STOP_GRACE_MS;
     closing->is_marked = self->mark != NULL;
     snprintf(closing->run_store, sizeof closing->run_store, "%s", self->run_store);
     if (!closing->keep) {
