@@ -41,8 +41,13 @@ libtrm_la_SOURCES += cli/run/shuffles.c cli/run/shuffles.h
 
 libtrm_la_SOURCES += cli/farm/each_command.c cli/farm/each_command.h
 libtrm_la_SOURCES += cli/farm/farm_list.c cli/farm/farm_list.h
+libtrm_la_SOURCES += cli/farm/farm_log.c cli/farm/farm_log.h
+libtrm_la_SOURCES += cli/farm/farm_pieces.c cli/farm/farm_pieces.h
+libtrm_la_SOURCES += cli/farm/farm_separators.c cli/farm/farm_separators.h
+libtrm_la_SOURCES += cli/farm/farm_shell.c cli/farm/farm_shell.h
 libtrm_la_SOURCES += cli/farm/farm_store.c cli/farm/farm_store.h
 libtrm_la_SOURCES += cli/farm/farm_template.c cli/farm/farm_template.h
+libtrm_la_SOURCES += cli/farm/farm_temporary.c cli/farm/farm_temporary.h
 libtrm_la_SOURCES += cli/farm/farm_upgrade.c cli/farm/farm_upgrade.h
 libtrm_la_SOURCES += cli/farm/farm_values.c cli/farm/farm_values.h
 libtrm_la_SOURCES += cli/farm/farm_watch.c cli/farm/farm_watch.h

@@ -2,6 +2,7 @@
 
 #include "cli/args/arguments.h"
 #include "cli/args/options.h"
+#include "jobs/model/old_defaults.h"
 #include "jobs/model/params.h"
 
 #include <stdlib.h>
@@ -39,7 +40,7 @@ static const trm_option table[] = {
     {'0', "null", NULL, trm_option_flag, AT(null), 0, 0,
      "Values end with a zero byte, as from find -print0."},
     {'d', "delimiter", "TEXT", trm_option_string, AT(delimiter), 0, 0,
-     "Values end with TEXT [a newline]. It may have \\t, \\n, \\r and \\0."},
+     "Values end with TEXT [a newline]. It may have \\t, \\n, \\r, \\0 and octal \\137."},
     {'E', "eof", "VALUE", trm_option_string, AT(last_value), 0, 0, "A list ends before this value."},
     {'r', "no-run-if-empty", NULL, trm_option_flag, AT(skip_empty), 0, 0,
      "Skip values that are empty or blank."},
@@ -58,7 +59,7 @@ static const trm_option table[] = {
      "Stop early, as in now,fail=1 or soon,fail=10%. 'soon' lets running commands finish; success= and done= "
      "count other commands."},
     {0, "shell", "PROGRAM", trm_option_string, AT(shell), 0, 0,
-     "The shell that runs the commands [/bin/sh]. 'bash' is bash with pipefail."},
+     "The shell that runs the commands [/bin/sh, or bash if they need it]. 'bash' is bash with pipefail."},
     {0, "tag", NULL, trm_option_flag, AT(tag), 0, 0, "Put the values and a TAB before each line of output."},
     {0, "results", "DIR", trm_option_string, AT(results), 0, 0,
      "Also write each command's output to DIR/1/VALUE/stdout and stderr as it ends."},
@@ -97,6 +98,16 @@ static bool looks_like_option(const char *word)
     return word[0] == '-' && word[1] && strcmp(word, "--") != 0;
 }
 
+/* Whether the next argument is the value of the last letter, as in -rkj 4. */
+static bool letters_take_next(const trm_syntax *in, const char *letters)
+{
+    for (; *letters; letters++)
+        for (const trm_option *option = in->options; option < in->options + in->count; option++)
+            if (option->letter == *letters && option->argument)
+                return option->argument[0] != '[' && !letters[1];
+    return false;
+}
+
 /* Returns the option that `word` begins, or NULL, and how many arguments it takes up. */
 static const trm_option *find(const trm_syntax *in, const char *word, int *words)
 {
@@ -107,17 +118,31 @@ static const trm_option *find(const trm_syntax *in, const char *word, int *words
         if (is_long ? strncmp(word + 2, option->name, len) != 0 || (word[2 + len] && word[2 + len] != '=')
                     : word[1] != option->letter)
             continue;
-        if (!is_long && !option->argument && word[2]) { /* -qn 4 */
-            char rest[3] = {'-', word[2], 0};
-            int more = 1;
-            find(in, rest, &more);
-            *words = word[3] ? 1 : more;
-        } else {
-            *words = 1 + (option->argument && option->argument[0] != '[' && !word[is_long ? 2 + len : 2]);
-        }
+        if (is_long)
+            *words = 1 + (option->argument && option->argument[0] != '[' && !word[2 + len]);
+        else
+            *words = 1 + letters_take_next(in, word + 1);
         return option;
     }
     return NULL;
+}
+
+bool trm_farm_option_is_known(const char *word)
+{
+    int words;
+    return find(&syntax, word, &words) || find(trm_options_syntax(), word, &words);
+}
+
+static trm_status refuse_option(trm_farm_options *self, const char *word, trm_err *err)
+{
+    static const char *const replaced[] = {"--joblog", "--resume", "--retry-failed"};
+    const char *remedy = "";
+    for (size_t i = 0; i < sizeof replaced / sizeof replaced[0]; i++)
+        if (strncmp(word, replaced[i], strlen(replaced[i])) == 0)
+            remedy =
+                ": with -o DIR, the log is in DIR/log, and the same command runs only what has not succeeded";
+    self->unknown = word;
+    return trm_err_set(err, TRM_EUSAGE, "the option %.60s is not supported%s", word, remedy);
 }
 
 /* 1: a list follows; 2: files follow; 0: neither. */
@@ -148,14 +173,17 @@ static trm_status take_options(trm_farm_options *self, int argc, char **argv, in
         bool own = find(&syntax, argv[*at], &words);
         const trm_option *of_run = own ? NULL : find(trm_options_syntax(), argv[*at], &words);
         if (!own && !of_run)
-            return trm_err_set(err, TRM_EUSAGE, "the option %.60s is not supported", argv[*at]);
+            return refuse_option(self, argv[*at], err);
         if (*at + words > argc)
             return trm_err_set(err, TRM_EUSAGE, "%s needs a value", argv[*at]);
         if (own) {
             status = trm_syntax_parse(&syntax, self, words + 1, argv + *at - 1, err);
             continue;
         }
-        self->has_output |= of_run->letter == 'o';
+        char letter = argv[*at][1 + strspn(argv[*at] + 1, "qv")]; /* after the switches in -qn 4 */
+        self->has_q |= argv[*at][1] == 'q';
+        self->has_n |= letter == 'n';
+        self->has_output |= of_run->letter == 'o' || letter == 'o';
         self->help |= of_run->letter == 'h';
         for (int i = 0; i < words; i++)
             self->run[self->run_count++] = argv[*at + i];
@@ -192,6 +220,8 @@ static trm_status join_command(trm_farm_options *self, char **words, int count, 
             self->command[len++] = ' ';
         memcpy(self->command + len, words[i], strlen(words[i]));
         len += strlen(words[i]);
+        self->loses_quotes |=
+            count > 1 && (!words[i][0] || words[i][0] == '#' || strpbrk(words[i], " \t\n\"'\\$`|&;<>()*?["));
     }
     return count && !len ? trm_err_set(err, TRM_EUSAGE, "the command is empty") : TRM_OK;
 }
@@ -218,6 +248,7 @@ trm_status trm_farm_options_read(trm_farm_options *self, int argc, char **argv, 
     *self = (trm_farm_options){.mark = {"{}", "{.}", "{/}", "{//}", "{/.}", "{#}", "{%}"},
                                .list_mark = ":::",
                                .file_mark = "::::",
+                               .old_braces = trm_old_default_is_on(TRM_OLD_BRACES),
                                .per_command = UINT32_MAX};
     self->run = calloc((size_t)argc, sizeof *self->run);
     if (!self->run)
@@ -301,5 +332,37 @@ trm_status trm_farm_jobs_read(unsigned *out, const char *text, unsigned processo
         return trm_err_set(err, TRM_EUSAGE, "-j %.40s: a host runs at most %u commands at a time", text,
                            TRM_EXECUTORS_MAX);
     *out = number ? (unsigned)number : TRM_EXECUTORS_MAX; /* 0: as many as possible */
+    return TRM_OK;
+}
+
+/* Adds the first term of a time like 1d12h, and returns its length, or 0 if it is none. */
+static size_t add_time(uint64_t *sum_ms, const char *text)
+{
+    char term[40] = "";
+    uint64_t ms, factor = 1;
+    size_t len = strspn(text, "0123456789.");
+    len += strspn(text + len, "dhms");
+    if (!len || len >= sizeof term)
+        return 0;
+    memcpy(term, text, len);
+    if (term[len - 1] == 'd') {
+        term[len - 1] = 'h';
+        factor = 24;
+    }
+    if (!trm_parse_duration_ms(term, &ms) || __builtin_add_overflow(*sum_ms, ms * factor, sum_ms))
+        return 0;
+    return len;
+}
+
+trm_status trm_farm_timeout_read(uint64_t *out_ms, const char *text, trm_err *err)
+{
+    uint64_t ms = 0;
+    const char *at = text;
+    for (size_t len; (len = add_time(&ms, at));)
+        at += len;
+    if (*at || at == text)
+        return trm_err_set(err, TRM_EUSAGE, "--timeout '%.40s': write a time such as 90, 1m30s, 2h or 1d%s",
+                           text, *at == '%' ? "; a percentage of the median is not supported" : "");
+    *out_ms = ms;
     return TRM_OK;
 }

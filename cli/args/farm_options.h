@@ -49,6 +49,10 @@ typedef struct trm_farm_options {
     uint32_t tries;       /* --retries; 0: not given */
     bool null, header, link, skip_empty, tag, dry_run, finished, keep_order;
     bool has_output, help;
+    bool old_braces;     /* TRM_OLD_BRACES */
+    bool has_q, has_n;   /* these letters, which mean something else to GNU parallel */
+    bool loses_quotes;   /* the command has several words, and the shell will read one of them anew */
+    const char *unknown; /* after a failure: the option that is not supported, or NULL */
 } trm_farm_options;
 
 /* Whether the command line asks for more than one plain value per command. */
@@ -56,6 +60,15 @@ static inline bool trm_farm_options_have_columns(const trm_farm_options *self)
 {
     return self->sources > 1 || self->colsep || self->header || self->per_command != UINT32_MAX;
 }
+
+/* Whether braces other than {} and its forms are text, as in 0.1. */
+static inline bool trm_farm_options_keep_braces(const trm_farm_options *self)
+{
+    return self->old_braces && !trm_farm_options_have_columns(self);
+}
+
+/* Whether `word` is an option of `trireme each` or of `trireme run`. */
+bool trm_farm_option_is_known(const char *word);
 
 /* argv[0] is the command's name. Errors: TRM_EUSAGE, TRM_ENOMEM. Close `self` even after a failure. */
 trm_status trm_farm_options_read(trm_farm_options *self, int argc, char **argv, trm_err *err);
@@ -68,8 +81,10 @@ typedef struct trm_farm_halt {
     bool now;
 } trm_farm_halt;
 
-/* These convert the text of --halt, for a farm of `commands`, and that of -j. Errors: TRM_EUSAGE. */
+/* These convert the text of --halt, for a farm of `commands`, and those of -j and --timeout. Errors:
+ * TRM_EUSAGE. */
 trm_status trm_farm_halt_read(trm_farm_halt *out, const char *text, uint64_t commands, trm_err *err);
 trm_status trm_farm_jobs_read(unsigned *out, const char *text, unsigned processors, trm_err *err);
+trm_status trm_farm_timeout_read(uint64_t *out_ms, const char *text, trm_err *err);
 
 #endif

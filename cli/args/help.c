@@ -84,7 +84,7 @@ static const struct {
              "Options:\n"
              "--cores N\tCores per command [1].\n"
              "--gpus N\tGPUs per command [0]. No two running commands share one.\n"
-             "--memory SIZE\tMemory per command [an equal share]. As many run at a time as fit.\n"
+             "--memory SIZE\tMemory limit per command [none]. As many run at a time as fit.\n"
              "@\n"
              "Placeholders in COMMAND:\n"
              "{}\tThe value. If there is no placeholder, the value is the last argument.\n"

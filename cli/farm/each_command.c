@@ -5,13 +5,14 @@
 #include "cli/args/help.h"
 #include "cli/args/options.h"
 #include "cli/args/usage.h"
+#include "cli/farm/farm_log.h"
+#include "cli/farm/farm_temporary.h"
 #include "cli/farm/farm_upgrade.h"
 #include "cli/farm/farm_watch.h"
 #include "cli/run/run_command.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/model/manifest.h"
 #include "jobs/model/names.h"
-#include "jobs/model/params.h"
 #include "jobs/protocol/launched.h"
 #include "launcher/mpirun.h"
 #include "runtime/base/diag.h"
@@ -47,7 +48,9 @@ typedef struct each {
     char temporary[TRM_FS_PATH_BYTES_MAX]; /* holds the output without -o; "": there is none */
     trm_child remover;
     uint64_t tasks_max;
-    bool anew, quiet; /* --overwrite, --quiet */
+    unsigned ranks;    /* -n */
+    bool anew;         /* --overwrite */
+    bool warns, quiet; /* whether it shows warnings, and hides other messages */
 } each;
 
 /* ---- The command line of the job ------------------------------------------------------------------------
@@ -75,9 +78,8 @@ static trm_status put_own_options(each *self, trm_err *err)
     const trm_farm_options *options = &self->options;
     uint64_t timeout_ms = 0;
     unsigned jobs = 0;
-    if (options->timeout && !trm_parse_duration_ms(options->timeout, &timeout_ms))
-        return trm_err_set(err, TRM_EUSAGE, "--timeout '%.40s': write a time such as 90, 1.5m or 2h",
-                           options->timeout);
+    if (options->timeout && trm_farm_timeout_read(&timeout_ms, options->timeout, err) != TRM_OK)
+        return TRM_EUSAGE;
     const char *end = options->results ? strrchr(options->results, '.') : NULL;
     if (options->results && (!options->results[0] || strchr(options->results, '{') ||
                              (end && strstr(".csv .tsv .json", end) && strlen(end) > 3)))
@@ -144,7 +146,12 @@ static trm_status compose(each *self, trm_err *err)
         self->tasks_max = count_tasks_max(&read);
         self->anew = read.spec.overwrite;
         self->quiet = read.spec.quiet || (!self->options.has_output && !read.spec.verbose);
-        snprintf(self->output, sizeof self->output, "%s", read.spec.output_dir);
+        self->warns = !read.spec.quiet;
+        self->ranks = read.ranks;
+        const char *output = read.spec.output_dir;
+        if (!self->options.has_output)
+            output = trm_farm_temporary_place(&read, output);
+        snprintf(self->output, sizeof self->output, "%s", output);
         snprintf(self->state, sizeof self->state, "%s", read.spec.state_dir);
     }
     trm_options_close(&read);
@@ -160,7 +167,7 @@ static int remove_when_ended(int fd, const void *dir)
     return trm_fs_remove_tree(trm_fs_posix(), dir, NULL) != TRM_OK;
 }
 
-/* Other hosts must see the directory, so it is in the working directory unless that is read-only. */
+/* self->output is the place chosen for it, but the working directory may be read-only. */
 static trm_status make_temporary(each *self, trm_err *err)
 {
     const char *places[] = {self->output, getenv("TMPDIR"), "/tmp"};
@@ -215,7 +222,7 @@ static int print_finished(each *self, trm_err *err)
                           .said_failure = true};
     trm_farm_task_close(&first);
     if (status == TRM_OK)
-        trm_farm_watch_end(&all);
+        trm_farm_watch_end(&all, false);
     if (all.error)
         status = trm_err_errno(err, TRM_EIO, all.error, "cannot show the results in '%s'", self->store.dir);
     return status == TRM_OK ? TRM_EXIT_DONE : -(int)status;
@@ -275,13 +282,30 @@ static int say_failures(const each *self, const trm_each_counts *counts)
     return TRM_EXIT_FAILED;
 }
 
+/* Whether 0.1 finished this farm, and read its braces as text. */
+static bool matches_with_old_braces(each *self)
+{
+    bool same = false, before = self->options.old_braces;
+    trm_farm_template old;
+    self->options.old_braces = true;
+    if (trm_farm_template_init(&old, &self->values, NULL) == TRM_OK)
+        trm_farm_log_matches(&same, self->output, &old, NULL);
+    trm_farm_template_close(&old);
+    self->options.old_braces = before;
+    if (same)
+        trm_warn(
+            "the farm in '%s' was run with {1} and {%%} as text: use --overwrite to run it with placeholders",
+            self->output);
+    return same;
+}
+
 /* A finished farm that has no saved results can only be recognised. */
 static int recognise(each *self, trm_err *err)
 {
     bool same = false;
     trm_each_counts counts;
     trm_status status = trm_farm_log_matches(&same, self->output, &self->commands, err);
-    if (status == TRM_OK && !same)
+    if (status == TRM_OK && !same && !matches_with_old_braces(self))
         status = trm_err_set(err, TRM_EOUTPUT,
                              "the farm in '%.600s' has a different command or different values, and no saved "
                              "results to build on: name another output, or use --overwrite to start again",
@@ -306,6 +330,16 @@ static bool has_mark(const each *self, const char *kind)
     return there;
 }
 
+static bool has_halted(const each *self)
+{
+    int fd = trm_farm_open(self->store.dir, self->store.latest.number, "halt", O_RDONLY);
+    if (fd < 0)
+        return false;
+    bool halted = self->halt.count && lseek(fd, 0, SEEK_END) >= (off_t)self->halt.count;
+    close(fd);
+    return halted;
+}
+
 /* Whether all commands of the pass have run, and failed. */
 static bool all_failed(const each *self)
 {
@@ -321,13 +355,13 @@ static bool all_failed(const each *self)
 }
 
 /* After the kernel's guard has failed the job. Resuming the pass would only repeat that. */
-static void keep_old_result(each *self)
+static void keep_old_result(each *self, unsigned guard)
 {
     trm_fs *fs = trm_fs_posix();
     trm_file *lock;
     trm_err err = {""};
     trm_status status = TRM_OK;
-    if (all_failed(self)) {
+    if ((guard & TRM_FARM_GUARD_FAILED) && all_failed(self)) {
         if ((status = trm_state_dir_hold(&lock, &(trm_spec){.output_dir = self->output}, fs, &err)) ==
             TRM_OK) {
             status = trm_replace_give_up(fs, self->output, self->state, &err);
@@ -337,7 +371,7 @@ static void keep_old_result(each *self)
             status = trm_farm_store_discard(&self->store, &err);
         trm_error("no command has succeeded, so this run is discarded: '%s' still holds the old result",
                   self->output);
-    } else if (has_mark(self, "halt")) {
+    } else if (has_halted(self)) {
         self->store.latest.ended = true;
         status = trm_farm_store_save(&self->store, &err);
     }
@@ -357,7 +391,26 @@ static int conclude(each *self, trm_err *err)
     return TRM_EXIT_LAUNCH;
 }
 
-static void put_pass(each *self, bool guarded)
+/* A halted pass may replace another halted one, or a result whose successes it has taken over. */
+static unsigned choose_guard(const each *self, bool is_farm)
+{
+    const trm_farm_store *store = &self->store;
+    trm_each_counts old;
+    unsigned guard = 0;
+    if (!has_result(self))
+        return 0;
+    bool starts_again = store->latest.since > store->published.number;
+    if (starts_again)
+        guard |= TRM_FARM_GUARD_FAILED;
+    if (!self->halt.count)
+        return guard;
+    bool is_known = is_farm && trm_each_read_counts(&old, self->output, NULL) == TRM_OK;
+    if (!is_known || (!old.skipped && (starts_again || store->done < old.commands - old.failed)))
+        guard |= TRM_FARM_GUARD_PARTIAL;
+    return guard;
+}
+
+static void put_pass(each *self, unsigned guard)
 {
     const trm_farm_store *store = &self->store;
     put(self, "--farm=%" PRIu64, self->values.commands);
@@ -365,8 +418,10 @@ static void put_pass(each *self, bool guarded)
     put(self, "--param=place=%s", store->dir);
     put(self, "--param=rounds=%u", store->latest.number);
     put(self, "--param=list=%" PRIu64, store->latest.list);
-    if (guarded)
-        put(self, "--param=guard=1");
+    if (guard)
+        put(self, "--param=guard=%u", guard);
+    if (self->commands.shell.bash_stands_in)
+        put(self, "--param=bash=true");
     if (!self->halt.count)
         return;
     put(self, "--param=halt=%" PRIu64, self->halt.count);
@@ -381,7 +436,7 @@ static int run_pass(each *self, bool is_farm, trm_err *err)
     trm_status status = trm_farm_store_begin(store, &self->commands, self->anew, self->tasks_max, err);
     if (status != TRM_OK)
         return -(int)status;
-    bool guarded = store->latest.since > store->published.number && has_result(self);
+    unsigned guard = choose_guard(self, is_farm);
     if (self->anew && store->resumed)
         trm_warn("this repeats an interrupted run, so --overwrite keeps the results that it had. If you have "
                  "changed the program, remove '%s' or name another output",
@@ -391,7 +446,7 @@ static int run_pass(each *self, bool is_farm, trm_err *err)
     if (is_farm &&
         !store->latest.complete) /* its results are all kept, so the farm may replace its own output */
         put(self, "--overwrite");
-    put_pass(self, guarded);
+    put_pass(self, guard);
     if (self->out_of_memory)
         return -(int)trm_err_set(err, TRM_ENOMEM, "no memory for the arguments");
     trm_farm_watch watch = {.dir = store->dir,
@@ -400,13 +455,15 @@ static int run_pass(each *self, bool is_farm, trm_err *err)
                             .shows_output = self->temporary[0]};
     trm_farm_watch_begin(&watch);
     int code = trm_run_command(self->argc, self->argv, "trireme each", false);
-    trm_farm_watch_end(&watch);
+    trm_farm_watch_end(&watch, code == TRM_EXIT_INTERRUPTED);
+    if (watch.error == EINTR)
+        return TRM_EXIT_INTERRUPTED;
     if (watch.error)
         return watch.error == EPIPE
                    ? 128 + SIGPIPE
                    : -(int)trm_err_errno(err, TRM_EIO, watch.error, "cannot show the commands' output");
-    if (code == TRM_EXIT_FAILED && guarded)
-        keep_old_result(self);
+    if (code == TRM_EXIT_FAILED && guard)
+        keep_old_result(self, guard);
     if ((code == TRM_EXIT_USAGE || code == TRM_EXIT_REFUSED) && before.number != store->latest.number &&
         !has_mark(self, "0.0.log")) {
         store->latest = before; /* a refused command changes nothing */
@@ -442,8 +499,30 @@ static int run_farm(each *self, trm_err *err)
     return run_pass(self, farm == TRM_OK, err);
 }
 
+static void show_warnings(const each *self)
+{
+    const trm_farm_options *options = &self->options;
+    const char *warnings[] = {self->values.warning, self->commands.pieces.warning,
+                              self->commands.shell.warning};
+    if (options->has_q && options->loses_quotes) /* this user may not have asked for silence */
+        trm_warn("-q means --quiet and does not quote as in GNU parallel, so the shell reads `%.200s`: quote "
+                 "the whole command as one argument",
+                 options->command);
+    if (!self->warns)
+        return;
+    if (options->has_n && self->ranks > 1 && !options->has_output && options->per_command == UINT32_MAX)
+        trm_warn("-n %u means --ranks: for %u values per command, as with xargs, write -N %u", self->ranks,
+                 self->ranks, self->ranks);
+    for (size_t i = 0; i < sizeof warnings / sizeof warnings[0]; i++)
+        if (warnings[i] && warnings[i][0])
+            trm_warn("%s", warnings[i]);
+}
+
 static int carry_out(each *self, trm_err *err)
 {
+    bool prints = !self->options.has_output || self->options.finished;
+    if (prints && fcntl(STDOUT_FILENO, F_GETFD) < 0) /* the next file opened would take its place */
+        return -(int)trm_err_set(err, TRM_EOUTPUT, "standard output is closed");
     trm_status status = compose(self, err);
     if (status == TRM_OK && self->options.finished)
         return print_finished(self, err);
@@ -455,6 +534,7 @@ static int carry_out(each *self, trm_err *err)
         status = trm_farm_halt_read(&self->halt, self->options.halt, self->values.commands, err);
     if (status != TRM_OK)
         return -(int)status;
+    show_warnings(self);
     return self->options.dry_run ? print_commands(self, err) : run_farm(self, err);
 }
 

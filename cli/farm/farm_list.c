@@ -15,6 +15,7 @@
 
 typedef struct success {
     trm_farm_key key;
+    uint32_t pass, number;
     uint64_t line_at; /* in `lines` */
     uint64_t taken;   /* in the first with this key: how many of them commands have taken */
 } success;
@@ -32,7 +33,12 @@ static void note_success(const trm_farm_result *result, void *context)
     char line[TRM_FARM_LINE_BYTES];
     if (!trm_farm_succeeded(result))
         return;
-    trm_put_bytes(&self->all, &(success){.key = result->key, .line_at = self->lines.len}, sizeof(success));
+    trm_put_bytes(&self->all,
+                  &(success){.key = result->key,
+                             .pass = result->by.pass,
+                             .number = (uint32_t)result->number,
+                             .line_at = self->lines.len},
+                  sizeof(success));
     trm_put_bytes(&self->lines, line, trm_farm_result_write(result, line) + 1);
 }
 
@@ -59,13 +65,25 @@ static int by_key(const void *a, const void *b)
     return memcmp(a, b, sizeof(trm_farm_key));
 }
 
+/* Identical commands take their results in the order in which they had them. */
+static int by_key_and_age(const void *a, const void *b)
+{
+    const success *left = a, *right = b;
+    int order = by_key(a, b);
+    if (!order)
+        order = (left->pass > right->pass) - (left->pass < right->pass);
+    if (!order)
+        order = (left->number > right->number) - (left->number < right->number);
+    return order;
+}
+
 static trm_status find_earlier(earlier *self)
 {
     trm_status status = trm_fs_posix()->ops->list(trm_fs_posix(), self->dir, read_log, self, self->err);
     if (status == TRM_OK && (!trm_writer_ok(&self->all) || !trm_writer_ok(&self->lines)))
         return trm_err_set(self->err, TRM_ENOMEM, "no memory for the farm's earlier results");
     if (status == TRM_OK && self->all.len)
-        qsort(self->all.data, self->all.len / sizeof(success), sizeof(success), by_key);
+        qsort(self->all.data, self->all.len / sizeof(success), sizeof(success), by_key_and_age);
     return status;
 }
 

@@ -2,190 +2,33 @@
 
 #include "cli/farm/farm_template.h"
 
-#include "cli/farm/shell.h"
-
-#include <ctype.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
-#define SPECIAL "\"'\\$`|&;<>()*?[]#~=!\n\t" /* a command without them needs no shell */
-#define NAME "_0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-#define HARMLESS "-+.,:/@%" NAME
+#define HARMLESS "-+.,:/@%" SHELL_NAME
 #define SLOT "TRIREME_SLOT"
 
-/* Text of the command, or a placeholder. */
-typedef struct trm_farm_piece {
-    trm_span text;
-    bool is_mark;
-    trm_mark_kind kind;
-    long column; /* from 1, or from -1 at the end; 0: all */
-    shell_quotes quotes;
-} piece;
+typedef trm_farm_piece piece;
 
-/* ---- Finding the placeholders ---------------------------------------------------------------------------
- */
-
-/* Reads what may follow a column: "}", ".}", "/}", "//}" or "/.}". Returns its length, or 0. */
-static size_t read_kind(const char *at, piece *out)
+/* GNU parallel puts the empty value's files beside the other values' directories. */
+static bool is_named_like_a_result(trm_span value)
 {
-    static const char *const endings[] = {"}", ".}", "/}", "//}", "/.}"};
-    for (unsigned kind = 0; kind < sizeof endings / sizeof endings[0]; kind++)
-        if (strncmp(at, endings[kind], strlen(endings[kind])) == 0) {
-            out->kind = (trm_mark_kind)kind;
-            return strlen(endings[kind]);
-        }
-    return 0;
-}
-
-/* Returns the length of the placeholder at `at`, or 0. */
-static size_t read_mark(const trm_farm_values *values, const char *at, piece *out)
-{
-    size_t longest = 0;
-    out->column = 0;
-    for (unsigned kind = 0; kind < TRM_MARK_KINDS; kind++) {
-        size_t len = strlen(values->options->mark[kind]);
-        if (len > longest && strncmp(at, values->options->mark[kind], len) == 0) {
-            longest = len;
-            out->kind = (trm_mark_kind)kind;
-        }
-    }
-    if (longest || *at != '{')
-        return longest;
-    for (size_t i = 0; i < values->names.count; i++) {
-        trm_span name = values->names.at[i];
-        size_t rest =
-            name.len && strncmp(at + 1, name.at, name.len) == 0 ? read_kind(at + 1 + name.len, out) : 0;
-        out->column = (long)i + 1;
-        if (rest)
-            return 1 + name.len + rest;
-    }
-    const char *digits = at + 1 + (at[1] == '-');
-    size_t len = strspn(digits, "0123456789"),
-           rest = len && len < 7 && *digits != '0' ? read_kind(digits + len, out) : 0;
-    out->column = strtol(at + 1, NULL, 10);
-    return rest ? (size_t)(digits + len - at) + rest : 0;
-}
-
-/* Whether the command takes its value by {} or one of its forms, and never by number. */
-static bool takes_whole(const trm_farm_template *self)
-{
-    bool whole = false;
-    for (const piece *at = self->piece; at < self->piece + self->pieces; at++) {
-        if (at->is_mark && at->column)
-            return false;
-        whole |= at->is_mark && at->kind != TRM_MARK_SLOT && at->kind != TRM_MARK_NUMBER;
-    }
-    return whole;
-}
-
-/* Whether the braces at `at` may be a program's own syntax, as in a{3} or "{1}".format(). With one value per
- * command {} serves, so {1} in quotes is text beside it, or after a bracket. */
-static bool is_text(const trm_farm_template *self, const char *at, const piece *found, bool has_whole)
-{
-    const trm_farm_options *options = self->values->options;
-    if (!trm_farm_values_have_column(self->values, (uint64_t)labs(found->column)))
-        return true;
-    return found->quotes != SHELL_BARE && !trm_farm_options_have_columns(options) &&
-           (has_whole || strchr("])", at[-1]));
-}
-
-/* Returns the length of what looks like {name}, or 0. */
-static size_t name_length(const char *at)
-{
-    size_t len = *at == '{' && isalpha((unsigned char)at[1]) ? 1 + strspn(at + 1, NAME) : 0;
-    size_t rest = len ? read_kind(at + len, &(piece){.column = 0}) : 0;
-    return rest ? len + rest : 0;
-}
-
-static trm_status check_braces(const trm_farm_template *self, const char *at, const piece *found,
-                               trm_err *err)
-{
-    const trm_farm_row *names = &self->values->names;
-    if (*at == '{' && at[1 + strspn(at + 1, "-0123456789")] == '=' && strstr(at, "=}"))
-        return trm_err_set(err, TRM_EUSAGE,
-                           "{= =} is not supported: compute the text in the command, with $(…)");
-    if (found->is_mark && found->quotes == SHELL_VERBATIM)
-        return trm_err_set(err, TRM_EUSAGE, "a placeholder cannot be replaced within <<'WORD': write <<WORD");
-    if (!found->is_mark && found->quotes == SHELL_BARE && names->count && name_length(at))
-        return trm_err_set(
-            err, TRM_EUSAGE,
-            "the header has no column for %.*s: it has %zu, and the first is '%.*s'. Check the "
-            "name and --colsep",
-            (int)name_length(at), at, names->count, (int)(names->at[0].len < 80 ? names->at[0].len : 80),
-            names->at[0].at);
-    return TRM_OK;
-}
-
-/* A number beyond the columns is a mistake where columns are in use, unless it may be a repeat count in a
- * quoted regular expression. */
-static trm_status find_pieces(trm_farm_template *self, const char *command, bool has_whole, trm_err *err)
-{
-    shell_reader shell = {.text = command, .extended = self->shell};
-    trm_span beyond = {NULL, 0};
-    bool numbered = trm_farm_options_have_columns(self->values->options);
-    self->plain = !self->shell;
-    self->pieces = 0;
-    for (const char *at = command, *next; *at; at = next) {
-        piece found = {.quotes = shell.open[shell.depth]};
-        size_t len = read_mark(self->values, at, &found);
-        found.is_mark = len && !(found.column && is_text(self, at, &found, has_whole));
-        if (len && !found.is_mark &&
-            (found.quotes == SHELL_BARE || !(isalnum((unsigned char)at[-1]) || strchr("]).", at[-1]))))
-            beyond = (trm_span){at, len};
-        numbered |= found.is_mark && found.column;
-        trm_status status = check_braces(self, at, &found, err);
-        if (status != TRM_OK)
-            return status;
-        next = found.is_mark ? at + len : shell_step(&shell, at);
-        found.text = (trm_span){at, (size_t)(next - at)};
-        self->plain &= found.is_mark ? found.kind != TRM_MARK_SLOT : !strchr(SPECIAL, *at);
-        if (!found.is_mark && self->pieces && !self->piece[self->pieces - 1].is_mark)
-            self->piece[self->pieces - 1].text.len += found.text.len;
-        else
-            self->piece[self->pieces++] = found;
-    }
-    if (beyond.at && numbered)
-        return trm_err_set(err, TRM_EUSAGE, "there is no column for %.*s: %s", (int)beyond.len, beyond.at,
-                           self->values->options->colsep ? "check that --colsep is the list's separator"
-                                                         : "add a list, or split the values with --colsep");
-    return TRM_OK;
-}
-
-/* Only bash can run a function that bash has exported. */
-static bool uses_function(const char *command)
-{
-    for (char **at = environ; at && *at; at++) {
-        const char *name = strncmp(*at, "BASH_FUNC_", 10) == 0 ? *at + 10 : "";
-        size_t len = strcspn(name, "%(=");
-        if (len && strncmp(command, name, len) == 0 && strchr(SHELL_BETWEEN, command[len]))
-            return true;
-    }
-    return false;
+    return (value.len == 3 && !memcmp(value.at, "seq", 3)) ||
+           (value.len == 6 && (!memcmp(value.at, "stdout", 6) || !memcmp(value.at, "stderr", 6)));
 }
 
 trm_status trm_farm_template_init(trm_farm_template *self, const trm_farm_values *values, trm_err *err)
 {
-    const trm_farm_options *options = values->options;
-    *self = (trm_farm_template){.values = values, .shell = options->shell};
-    if (!self->shell && uses_function(options->command))
-        self->shell = "/bin/bash";
-    self->piece = calloc(strlen(options->command) + 2, sizeof *self->piece);
-    if (!self->piece)
-        return trm_err_set(err, TRM_ENOMEM, "no memory for the command");
-    trm_status status = find_pieces(self, options->command, true, err);
-    bool marked = false;
-    if (!takes_whole(self))
-        status = find_pieces(self, options->command, false, err);
-    for (size_t i = 0; i < self->pieces; i++)
-        marked |= self->piece[i].is_mark;
-    if (!marked && self->pieces && options->per_command) {
-        self->piece[self->pieces++] = (piece){.text = {" ", 1}};
-        self->piece[self->pieces++] = (piece){.is_mark = true};
-    }
-    return status;
+    *self = (trm_farm_template){.values = values};
+    for (uint64_t i = 0; values->options->results && i < values->commands && !self->names_empty; i++)
+        if (trm_farm_values_row(values, i, &self->row))
+            for (size_t k = 0; k < self->row.count; k++)
+                self->names_empty |= is_named_like_a_result(self->row.at[k]);
+    bool extended = trm_farm_shell_init(&self->shell, values->options);
+    trm_status status = trm_farm_pieces_find(&self->pieces, values, extended, err);
+    return status == TRM_OK ? trm_farm_shell_choose(&self->shell, &self->pieces, values, err) : status;
 }
 
 void trm_farm_template_close(trm_farm_template *self)
@@ -193,7 +36,7 @@ void trm_farm_template_close(trm_farm_template *self)
     trm_writer *writers[] = {&self->text, &self->words, &self->script, &self->arguments, &self->rest};
     for (size_t i = 0; i < sizeof writers / sizeof writers[0]; i++)
         trm_writer_close(writers[i]);
-    free(self->piece);
+    free(self->pieces.at);
     free(self->row.at);
 }
 
@@ -252,7 +95,8 @@ typedef struct expansion {
     size_t arguments; /* of the script */
     size_t words;     /* of a plain command, so far ended */
     bool in_word;
-    trm_span runnable; /* a value that the shell might run */
+    bool unquotable; /* a value cannot be written safely at its place */
+    trm_farm_risk risk;
 } expansion;
 
 static void end_word(expansion *self)
@@ -266,9 +110,9 @@ static void end_word(expansion *self)
 static void add_text(expansion *self, trm_span text)
 {
     trm_put_bytes(&self->of->text, text.at, text.len);
-    if (!self->of->plain)
+    if (self->of->shell.needed)
         trm_put_bytes(&self->of->script, text.at, text.len);
-    for (size_t i = 0; i < text.len && self->of->plain; i++) {
+    for (size_t i = 0; i < text.len && !self->of->shell.needed; i++) {
         if (text.at[i] == ' ') {
             end_word(self);
             continue;
@@ -289,32 +133,32 @@ static void add_variable(expansion *self, const char *name, shell_quotes quotes)
     put(&self->of->script, around[quotes][1]);
 }
 
-/* Wherever bash expects a number, as in [[ "$x" -eq 1 ]] or ${s:x}, it expands a subscript in the variable's
- * value, and so runs a[$(…)]. Quotes do not prevent that. */
-static bool has_active_subscript(trm_span value)
+static bool is_quotable(trm_span value, const piece *mark)
 {
-    bool open = false, expands = false;
-    for (size_t i = 1; i < value.len; i++) {
-        if (expands && value.at[i] == ']')
-            return true;
-        expands |= open && (value.at[i] == '$' || value.at[i] == '`');
-        open |= value.at[i] == '[' && strchr(NAME, value.at[i - 1]);
-    }
-    return false;
+    if (mark->quotes == SHELL_SUM)
+        return is_harmless(value);
+    if (!mark->read_twice || !value.len)
+        return true;
+    for (size_t i = 0; i < value.len; i++)
+        if (strchr("$`\\\"\t\n", value.at[i]))
+            return false;
+    return !mark->here_word ||
+           !memmem(mark->here_word, strcspn(mark->here_word, SHELL_BETWEEN), value.at, value.len);
 }
 
-static void add_value(expansion *self, trm_span value, shell_quotes quotes)
+static void add_value(expansion *self, trm_span value, const piece *mark)
 {
     trm_farm_template *of = self->of;
+    shell_quotes quotes = mark->quotes;
     char name[32];
     put_quoted(&of->text, value, self->quoted ? quotes : SHELL_HERE);
-    if (of->plain) {
+    self->unquotable |= self->quoted && !is_quotable(value, mark);
+    trm_farm_risk_add(&self->risk, value);
+    if (!of->shell.needed) {
         trm_put_bytes(&of->words, value.at, value.len);
         self->in_word = true;
         return;
     }
-    if (of->shell && has_active_subscript(value))
-        self->runnable = value;
     snprintf(name, sizeof name, "_trm%zu", ++self->arguments);
     add_variable(self, name, quotes);
     if (quotes != SHELL_SUM || is_harmless(value)) /* in $((…)) bash would run a[$(…)] */
@@ -322,7 +166,8 @@ static void add_value(expansion *self, trm_span value, shell_quotes quotes)
     trm_put_u8(&of->arguments, 0);
 }
 
-static void add_mark(expansion *self, const piece *mark, uint64_t number)
+/* {} stands for the values in `whole`. */
+static void add_mark(expansion *self, const piece *mark, uint64_t number, const trm_farm_row *whole)
 {
     const trm_farm_row *row = &self->of->row;
     char digits[24];
@@ -330,25 +175,69 @@ static void add_mark(expansion *self, const piece *mark, uint64_t number)
         put(&self->of->text, mark->quotes == SHELL_SINGLE && self->quoted ? "'${" SLOT "}'" : "${" SLOT "}");
         add_variable(self, SLOT, mark->quotes);
     } else if (mark->kind == TRM_MARK_NUMBER) {
-        add_value(self, (trm_span){digits, (size_t)sprintf(digits, "%" PRIu64, number + 1)}, mark->quotes);
+        add_value(self, (trm_span){digits, (size_t)sprintf(digits, "%" PRIu64, number + 1)}, mark);
     } else if (mark->column) { /* a column that this row lacks is nothing */
         size_t at = (size_t)(mark->column > 0 ? mark->column - 1 : (long)row->count + mark->column);
         if (at < row->count)
-            add_value(self, part_of(row->at[at], mark->kind), mark->quotes);
+            add_value(self, part_of(row->at[at], mark->kind), mark);
     } else {
-        for (size_t i = 0; i < row->count; i++) {
+        for (size_t i = 0; i < whole->count; i++) {
             add_text(self, (trm_span){" ", i > 0});
-            add_value(self, part_of(row->at[i], mark->kind), mark->quotes);
+            add_value(self, part_of(whole->at[i], mark->kind), mark);
         }
     }
+}
+
+static void add_pieces(expansion *self, const piece *first, size_t count, uint64_t number,
+                       const trm_farm_row *whole)
+{
+    for (const piece *at = first; at < first + count; at++) {
+        if (at->is_mark)
+            add_mark(self, at, number, whole);
+        else
+            add_text(self, at->text);
+    }
+}
+
+static void add_command(expansion *self, uint64_t number)
+{
+    const trm_farm_pieces *pieces = &self->of->pieces;
+    const trm_farm_row *row = &self->of->row;
+    for (const piece *at = pieces->at; at < pieces->at + pieces->count;) {
+        if (!at->repeated || !row->count) {
+            add_pieces(self, at++, 1, number, row);
+            continue;
+        }
+        for (size_t i = 0; i < row->count; i++) {
+            add_text(self, (trm_span){" ", i > 0});
+            add_pieces(self, at, at->repeated, number, &(trm_farm_row){.at = &row->at[i], .count = 1});
+        }
+        at += at->repeated;
+    }
+}
+
+/* Replaces the text by the script, after assignments of its variables. */
+static void show_script(trm_farm_template *self, size_t arguments)
+{
+    char name[32];
+    const char *value = (const char *)self->arguments.data;
+    trm_writer_reset(&self->text);
+    for (size_t i = 1; i <= arguments && trm_writer_ok(&self->arguments); i++, value += strlen(value) + 1) {
+        snprintf(name, sizeof name, "_trm%zu=", i);
+        put(&self->text, name);
+        put_quoted(&self->text, (trm_span){value, strlen(value)}, SHELL_BARE);
+        put(&self->text, "; ");
+    }
+    trm_put_bytes(&self->text, self->script.data, self->script.len);
 }
 
 /* The script's prologue moves the arguments to variables: functions and sourced scripts must not see them. */
 static size_t put_shell_words(trm_farm_template *self, size_t arguments)
 {
     char text[64];
-    bool pipefail = self->shell && strcmp(self->shell, "bash") == 0;
-    put_word(&self->words, self->shell ? self->shell : "/bin/sh");
+    const char *shell = self->shell.named ? self->shell.named : TRM_FARM_SHELL;
+    bool pipefail = strcmp(shell, "bash") == 0;
+    put_word(&self->words, shell);
     if (pipefail)
         trm_put_bytes(&self->words, "-o\0pipefail", sizeof "-o\0pipefail");
     put_word(&self->words, "-c");
@@ -404,7 +293,10 @@ static void put_results(trm_farm_template *self)
         put_component(&self->rest, column < names->count
                                        ? names->at[column]
                                        : (trm_span){digits, (size_t)sprintf(digits, "%zu", column + 1)});
-        put_component(&self->rest, column < row->count ? row->at[column] : (trm_span){"", 0});
+        trm_span value = column < row->count ? row->at[column] : (trm_span){"", 0};
+        put_component(&self->rest, value);
+        if (!value.len && self->names_empty)
+            put(&self->rest, "\\empty");
     }
 }
 
@@ -433,13 +325,15 @@ static bool put_rest(trm_farm_template *self, trm_farm_command *out)
 static trm_status check_command(const expansion *made, const trm_farm_command *command, uint64_t number,
                                 trm_err *err)
 {
-    if (made->runnable.at)
-        return trm_err_set(err, TRM_EUSAGE,
-                           "%.100s could run the value '%.*s' of command %" PRIu64
-                           " as code: remove the value, or "
-                           "use the default shell",
-                           made->of->shell, (int)(made->runnable.len < 80 ? made->runnable.len : 80),
-                           made->runnable.at, number + 1);
+    const trm_farm_shell *shell = &made->of->shell;
+    trm_span runnable = trm_farm_shell_might_run(shell, &made->risk);
+    if (runnable.at)
+        return trm_err_set(
+            err, TRM_EUSAGE,
+            "%.100s could run the value '%.*s' of command %" PRIu64
+            " as code: remove the value, or pass it to a program without shell syntax and without --shell",
+            shell->named ? shell->named : "bash", (int)(runnable.len < 80 ? runnable.len : 80), runnable.at,
+            number + 1);
     for (const char *at = command->results; at && *at; at = strchr(at + 1, '/'))
         if (strcspn(at + 1, "/") > NAME_MAX)
             return trm_err_set(err, TRM_EUSAGE,
@@ -458,17 +352,17 @@ trm_status trm_farm_template_expand(trm_farm_template *self, uint64_t number, bo
     for (size_t i = 0; i < sizeof writers / sizeof writers[0]; i++)
         trm_writer_reset(writers[i]);
     bool good = trm_farm_values_row(self->values, number, &self->row);
-    if (!self->pieces) { /* without a command, the values are commands */
+    if (!self->pieces.count) { /* without a command, the values are commands */
         put_row(&self->script, &self->row, ' ');
         put_row(&self->text, &self->row, ' ');
     }
-    for (size_t i = 0; i < self->pieces; i++)
-        self->piece[i].is_mark ? add_mark(&made, &self->piece[i], number)
-                               : add_text(&made, self->piece[i].text);
+    add_command(&made, number);
+    if (made.unquotable)
+        show_script(self, made.arguments);
     end_word(&made);
     trm_put_u8(&self->text, 0);
     *out = (trm_farm_command){.earlier = ""};
-    out->words_count = self->plain && self->pieces ? made.words : put_shell_words(self, made.arguments);
+    out->words_count = self->shell.needed ? put_shell_words(self, made.arguments) : made.words;
     good = good && put_rest(self, out);
     for (size_t i = 0; i < sizeof writers / sizeof writers[0]; i++)
         good &= trm_writer_ok(writers[i]);

@@ -5,21 +5,22 @@
 #ifndef TRM_CLI_FARM_FARM_TEMPLATE_H
 #define TRM_CLI_FARM_FARM_TEMPLATE_H
 
-#include "cli/farm/farm_values.h"
+#include "cli/farm/farm_shell.h"
 #include "jobs/farm/farm_files.h"
 
 typedef struct trm_farm_template {
-    /* Private. */
     const trm_farm_values *values;
-    struct trm_farm_piece *piece;
-    size_t pieces;
-    bool plain; /* it needs no shell */
-    const char *shell;
+    trm_farm_pieces pieces;
+    trm_farm_shell shell;
+
+    /* Private. */
+    bool names_empty; /* under --results, the empty value needs a directory of its own */
     trm_farm_row row;
     trm_writer text, words, script, arguments, rest;
 } trm_farm_template;
 
-/* Borrows `values`. TRM_EUSAGE: a placeholder cannot be used; TRM_ENOMEM. Close `self` even after a failure.
+/* Borrows `values`. TRM_EUSAGE: a placeholder or a value cannot be used; TRM_ENOMEM. Close `self` even after
+ * a failure.
  */
 trm_status trm_farm_template_init(trm_farm_template *self, const trm_farm_values *values, trm_err *err);
 void trm_farm_template_close(trm_farm_template *self);

@@ -2,9 +2,6 @@
 
 #include "cli/farm/farm_upgrade.h"
 
-#include "jobs/model/names.h"
-
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +9,6 @@
 #define PATH_BYTES (TRM_FS_PATH_BYTES_MAX + 320u)
 #define FILE_BYTES_MAX (1ul << 30)
 #define PASS 1u
-#define LOG_COLUMNS_BEFORE_COMMAND 8u
 
 typedef struct upgrade {
     const trm_farm_store *store;
@@ -91,6 +87,7 @@ static trm_status take_run(upgrade *self, const trm_farm_options *options)
     trm_farm_options then = {.command = options->command,
                              .source = {{.file = lines}},
                              .sources = 1,
+                             .old_braces = options->old_braces,
                              .delimiter = "\\n",
                              .per_command = UINT32_MAX};
     memcpy(then.mark, options->mark, sizeof then.mark);
@@ -175,61 +172,4 @@ trm_status trm_farm_upgrade(trm_farm_store *store, const char *output, const trm
     if (status == TRM_OK)
         trm_fs_remove_tree(fs, path, NULL);
     return status == TRM_AGAIN ? TRM_OK : status;
-}
-
-/* ---- A finished farm without saved results ------------------------------------------------------------- */
-
-typedef struct comparison {
-    trm_farm_template *commands;
-    char dir[TRM_FS_PATH_BYTES_MAX + 8];
-    uint64_t matched;
-    trm_err *err;
-} comparison;
-
-/* TRM_AGAIN: the line is another command's. */
-static trm_status compare_line(comparison *self, char *line)
-{
-    trm_farm_command command;
-    uint64_t number = strtoull(line, NULL, 10);
-    if (!number) /* the header */
-        return TRM_OK;
-    for (unsigned i = 0; i < LOG_COLUMNS_BEFORE_COMMAND && line; i++)
-        line = strchr(line + 1, '\t');
-    if (!line || number > self->commands->values->commands)
-        return TRM_AGAIN;
-    trm_status status = trm_farm_template_expand(self->commands, number - 1, false, &command, self->err);
-    if (status != TRM_OK)
-        return status;
-    self->matched++;
-    size_t len = strlen(command.text);
-    return strncmp(line + 1, command.text, len) == 0 && line[1 + len] == '\n' ? TRM_OK : TRM_AGAIN;
-}
-
-static trm_status compare_part(const char *name, void *context)
-{
-    comparison *self = context;
-    char path[PATH_BYTES], *line = NULL;
-    size_t room = 0;
-    if (!trm_is_part_name(name, NULL))
-        return TRM_OK;
-    snprintf(path, sizeof path, "%s/%s", self->dir, name);
-    FILE *file = fopen(path, "re");
-    trm_status status = TRM_OK;
-    while (file && status == TRM_OK && getline(&line, &room, file) > 0)
-        status = compare_line(self, line);
-    if (!file || ferror(file))
-        status = trm_err_errno(self->err, TRM_EIO, errno, "cannot read '%s'", path);
-    if (file)
-        fclose(file);
-    free(line);
-    return status;
-}
-
-trm_status trm_farm_log_matches(bool *out, const char *output, trm_farm_template *commands, trm_err *err)
-{
-    comparison self = {.commands = commands, .err = err};
-    snprintf(self.dir, sizeof self.dir, "%s/log", output);
-    trm_status status = trm_fs_posix()->ops->list(trm_fs_posix(), self.dir, compare_part, &self, err);
-    *out = status == TRM_OK && self.matched == commands->values->commands;
-    return status == TRM_AGAIN || status == TRM_ELOST ? TRM_OK : status;
 }

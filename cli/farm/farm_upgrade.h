@@ -15,8 +15,4 @@
 trm_status trm_farm_upgrade(trm_farm_store *store, const char *output, const trm_farm_options *options,
                             bool anew, trm_err *err);
 
-/* Sets *out to whether the log of the finished farm in `output` lists exactly these commands. For a farm that
- * has no saved results. */
-trm_status trm_farm_log_matches(bool *out, const char *output, trm_farm_template *commands, trm_err *err);
-
 #endif

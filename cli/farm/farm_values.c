@@ -2,6 +2,8 @@
 
 #include "cli/farm/farm_values.h"
 
+#include "cli/farm/farm_separators.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -10,29 +12,17 @@
 #include <unistd.h>
 
 #define VALUE_BYTES_MAX (128u << 10) /* Linux's limit for one argument */
-#define SPELLING_BYTES 256u
-
-/* Replaces \t, \n, \r and \0, keeps other backslashes, and returns the length. */
-static size_t unescape(const char *text, char out[SPELLING_BYTES])
-{
-    static const char letters[] = "tnr0", bytes[] = "\t\n\r";
-    size_t len = 0;
-    for (; *text && len + 2 < SPELLING_BYTES; text++) {
-        const char *letter = *text == '\\' && text[1] ? strchr(letters, text[1]) : NULL;
-        if (*text == '\\' && text[1] && !letter)
-            out[len++] = *text++;
-        out[len++] = letter ? bytes[letter - letters] : *text;
-        text += letter != NULL;
-    }
-    out[len] = 0;
-    return len;
-}
 
 /* ---- Reading the lists ----------------------------------------------------------------------------- */
 
 static uint64_t values_count(const trm_farm_values *self)
 {
     return self->starts.len / sizeof(uint32_t);
+}
+
+static const char *value_at(const trm_farm_values *self, uint64_t value)
+{
+    return (const char *)self->text.data + trm_load_u32(self->starts.data + value * sizeof(uint32_t));
 }
 
 static trm_status too_long(trm_err *err)
@@ -96,12 +86,19 @@ static trm_status read_file(trm_writer *out, const char *file, trm_err *err)
     return got ? too_long(err) : TRM_OK;
 }
 
+static size_t read_delimiter(const trm_farm_options *options, char out[TRM_FARM_SEPARATOR_BYTES])
+{
+    if (options->null)
+        return trm_farm_delimiter_read(out, "\\0");
+    return trm_farm_delimiter_read(out, options->delimiter ? options->delimiter : "\\n");
+}
+
 /* Lines may have a byte order mark, and end with LF, CRLF or CR. Other delimiters are taken as they are. */
 static trm_status split_values(trm_farm_values *self, const char *at, const char *end, trm_err *err)
 {
     const trm_farm_options *options = self->options;
-    char delimiter[SPELLING_BYTES];
-    size_t len = unescape(options->null ? "\\0" : options->delimiter ? options->delimiter : "\\n", delimiter);
+    char delimiter[TRM_FARM_SEPARATOR_BYTES];
+    size_t len = read_delimiter(options, delimiter);
     bool lines = !options->null && !options->delimiter;
     if (!len)
         return trm_err_set(err, TRM_EUSAGE, "the delimiter is empty");
@@ -124,6 +121,23 @@ static trm_status split_values(trm_farm_values *self, const char *at, const char
     return status;
 }
 
+/* An argument is one value, unless -d is given and there is no file that it could be meant for. */
+static trm_status add_argument(trm_farm_values *self, const char *word, uint64_t number, trm_err *err)
+{
+    char delimiter[TRM_FARM_SEPARATOR_BYTES];
+    size_t len = strlen(word), delimiter_len = read_delimiter(self->options, delimiter);
+    if (delimiter_len && memmem(word, len, delimiter, delimiter_len)) {
+        bool splits = self->options->delimiter;
+        for (unsigned i = 0; i < self->options->sources; i++)
+            splits &= !self->options->source[i].file;
+        if (splits)
+            return split_values(self, word, word + len, err);
+        self->warning = "an argument after ::: contains a newline or the delimiter, but is one value: to "
+                        "split it, give it on standard input";
+    }
+    return add_value(self, (trm_span){word, len}, number, err);
+}
+
 static trm_status read_list(trm_farm_values *self, const trm_farm_source *source, trm_err *err)
 {
     trm_writer file = {0};
@@ -131,7 +145,7 @@ static trm_status read_list(trm_farm_values *self, const trm_farm_source *source
     if (status == TRM_OK && file.len)
         status = split_values(self, (const char *)file.data, (const char *)file.data + file.len, err);
     for (unsigned i = 0; i < source->words_count && status == TRM_OK; i++)
-        status = add_value(self, (trm_span){source->words[i], strlen(source->words[i])}, i + 1, err);
+        status = add_argument(self, source->words[i], i + 1, err);
     trm_writer_close(&file);
     return status == TRM_EOF ? TRM_OK : status;
 }
@@ -151,20 +165,19 @@ static bool add_column(trm_farm_row *row, const char *at, size_t len)
     return true;
 }
 
-/* Columns lose the blanks around them, as in GNU parallel. */
+/* With --colsep, columns lose the blanks around them, as in GNU parallel. */
 static bool add_columns(const trm_farm_values *self, uint64_t value, trm_farm_row *row)
 {
-    const char *at =
-        (const char *)self->text.data + trm_load_u32(self->starts.data + value * sizeof(uint32_t));
+    const char *at = value_at(self, value);
     if (!self->splits)
         return add_column(row, at, strlen(at));
     for (bool more = true; more;) {
         regmatch_t found = {0};
         more = regexec(&self->colsep, at, 1, &found, 0) == 0 && found.rm_eo > found.rm_so;
         const char *begin = at, *end = more ? at + found.rm_so : at + strlen(at);
-        while (begin < end && strchr(" \t", *begin))
+        while (self->options->colsep && begin < end && strchr(" \t", *begin))
             begin++;
-        while (begin < end && strchr(" \t", end[-1]))
+        while (self->options->colsep && begin < end && strchr(" \t", end[-1]))
             end--;
         if (!add_column(row, begin, (size_t)(end - begin)))
             return false;
@@ -198,32 +211,58 @@ static trm_status count_combinations(trm_farm_values *self, trm_err *err)
     return self->commands > TRM_FARM_COMMANDS_MAX ? too_long(err) : TRM_OK;
 }
 
-static trm_status take_colsep(trm_farm_values *self, trm_err *err)
+static trm_status take_colsep(trm_farm_values *self, const char *text, trm_err *err)
 {
-    char pattern[SPELLING_BYTES];
-    if (!self->options->colsep)
-        return TRM_OK;
-    unescape(self->options->colsep, pattern);
-    if (strcmp(pattern, "|") == 0)
-        memcpy(pattern, "[|]", sizeof "[|]");
-    self->splits = regcomp(&self->colsep, pattern, REG_EXTENDED) == 0;
-    if (!self->splits || regexec(&self->colsep, "", 0, NULL, 0) == 0)
-        return trm_err_set(
-            err, TRM_EUSAGE,
-            "--colsep '%.80s' must be an extended regular expression that matches at least one character",
-            self->options->colsep);
+    trm_status status = trm_farm_colsep_compile(&self->colsep, text, err);
+    self->splits = status == TRM_OK;
+    return status;
+}
+
+/* Whether the command has a placeholder with a number, or with one of the names between the header's TABs. */
+static bool asks_for_column(const char *command, const char *header)
+{
+    for (const char *at = command; (at = strchr(at, '{'));) {
+        size_t len = strspn(++at, "-0123456789");
+        if (len && strspn(at + len, "}./"))
+            return true;
+        for (const char *name = header; *name; name += len + (name[len] != 0)) {
+            len = strcspn(name, "\t");
+            if (len && strncmp(at, name, len) == 0 && strspn(at + len, "}./"))
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Without --colsep, a header with TABs makes them the separator. A command that takes only {} gets whole
+ * lines. */
+static trm_status split_at_tabs(trm_farm_values *self, trm_err *err)
+{
+    bool has_tabs = false;
+    for (unsigned i = 0; i < self->options->sources; i++) {
+        if (!self->list[i].count || !strchr(value_at(self, self->list[i].first), '\t'))
+            continue;
+        if (asks_for_column(self->options->command, value_at(self, self->list[i].first)))
+            return take_colsep(self, "\t", err);
+        has_tabs = true;
+    }
+    if (has_tabs)
+        self->warning =
+            "the command names no column of the header, so each line is one value: --colsep '\\t' splits it";
     return TRM_OK;
 }
 
 trm_status trm_farm_values_read(trm_farm_values *self, const trm_farm_options *options, trm_err *err)
 {
     *self = (trm_farm_values){.options = options};
-    trm_status status = take_colsep(self, err);
+    trm_status status = options->colsep ? take_colsep(self, options->colsep, err) : TRM_OK;
     for (unsigned i = 0; i < options->sources && status == TRM_OK; i++) {
         self->list[i].first = values_count(self);
         status = read_list(self, &options->source[i], err);
         self->list[i].count = values_count(self) - self->list[i].first;
     }
+    if (status == TRM_OK && options->header && !options->colsep)
+        status = split_at_tabs(self, err);
     for (unsigned i = 0; i < options->sources && status == TRM_OK && options->header; i++) {
         if (!self->list[i].count)
             continue;
@@ -231,7 +270,11 @@ trm_status trm_farm_values_read(trm_farm_values *self, const trm_farm_options *o
         if (!add_columns(self, self->list[i].first++, &self->names))
             status = trm_err_set(err, TRM_ENOMEM, "no memory for the values");
     }
-    return status == TRM_OK ? count_combinations(self, err) : status;
+    if (status == TRM_OK)
+        status = count_combinations(self, err);
+    if (!self->commands && options->sources > 1 && values_count(self))
+        self->warning = "one of the lists is empty, so no command runs: write ::: '' for one empty value";
+    return status;
 }
 
 void trm_farm_values_close(trm_farm_values *self)
@@ -259,6 +302,16 @@ bool trm_farm_values_have_column(const trm_farm_values *self, uint64_t column)
     }
     free(row.at);
     return columns * rows >= column || !self->commands;
+}
+
+const char *trm_farm_values_find(const trm_farm_values *self, bool (*holds)(const char *value, void *context),
+                                 void *context)
+{
+    for (unsigned i = 0; i < self->options->sources; i++)
+        for (uint64_t k = 0; k < self->list[i].count; k++)
+            if (holds(value_at(self, self->list[i].first + k), context))
+                return value_at(self, self->list[i].first + k);
+    return NULL;
 }
 
 bool trm_farm_values_row(const trm_farm_values *self, uint64_t command, trm_farm_row *row)

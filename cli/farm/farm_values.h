@@ -25,7 +25,8 @@ typedef struct trm_farm_row {
 typedef struct trm_farm_values {
     const trm_farm_options *options;
     uint64_t commands;
-    trm_farm_row names; /* of the columns, with --header */
+    trm_farm_row names;  /* of the columns, with --header */
+    const char *warning; /* how GNU parallel would read the lists otherwise; NULL: alike */
 
     /* Private. */
     trm_writer text;   /* every value, with a zero byte */
@@ -46,6 +47,11 @@ void trm_farm_values_close(trm_farm_values *self);
 
 /* Whether any command may have this many values. True if there are no commands. */
 bool trm_farm_values_have_column(const trm_farm_values *self, uint64_t column);
+
+/* Returns the first value, before it is split into columns, for which `holds` is true; NULL if there is none.
+ */
+const char *trm_farm_values_find(const trm_farm_values *self, bool (*holds)(const char *value, void *context),
+                                 void *context);
 
 /* Sets `row`, which began as zeros, to the values of a command; they point into `self`. The caller frees
  * row->at. Returns false if out of memory. */

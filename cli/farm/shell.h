@@ -7,7 +7,9 @@
 #include <string.h>
 
 #define SHELL_NESTING_MAX 32u
-#define SHELL_BETWEEN " \t\n;&|<>()" /* word separators */
+#define SHELL_BETWEEN " \t\n;&|<>()"               /* word separators */
+#define SHELL_SPECIAL "\"'\\$`|&;<>()*?[]#~=!\n\t" /* a command without them needs no shell */
+#define SHELL_NAME "_0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
 typedef enum shell_quotes {
     SHELL_BARE, /* also in $(…), (…) and `…`, whatever surrounds them */

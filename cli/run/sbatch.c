@@ -20,6 +20,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#define PARTITION_HINT "-p sets a parameter of the job: for Slurm's partition, write --partition %.60s"
+
 /* ---- The command line ------------------------------------------------------------------------------- */
 
 typedef struct batch {
@@ -61,6 +63,43 @@ static trm_status check_farm(const trm_farm_options *farm, trm_err *err)
     return status == TRM_OK ? trm_farm_halt_read(&halt, farm->halt, 1, err) : status;
 }
 
+static bool is_own_option(const char *word)
+{
+    for (const trm_option *at = trm_sbatch_options; at < trm_sbatch_options + TRM_SBATCH_OPTIONS_COUNT; at++)
+        if (word[1] == at->letter || (word[1] == '-' && strcspn(word + 2, "=") == strlen(at->name) &&
+                                      strncmp(word + 2, at->name, strlen(at->name)) == 0))
+            return true;
+    return false;
+}
+
+/* Returns NAME of the first `-p NAME` without a value, which is how sbatch takes a partition; or NULL. */
+static const char *find_partition(int argc, const char *const *argv)
+{
+    for (int i = 0; i < argc; i++) {
+        if (strncmp(argv[i], "-p", 2) != 0)
+            continue;
+        const char *name = argv[i] + 2;
+        if (!name[0] && i + 1 < argc)
+            name = argv[i + 1];
+        if (!strchr(name, '='))
+            return name;
+    }
+    return NULL;
+}
+
+/* Slurm's letters mean something else after 'each'. */
+static trm_status check_letters(const batch *self, const trm_farm_options *farm, trm_err *err)
+{
+    const char *partition = find_partition(farm->run_count, farm->run);
+    if (partition)
+        return trm_err_set(err, TRM_EUSAGE, PARTITION_HINT " before 'each'", partition);
+    if (farm->per_command != UINT32_MAX && farm->per_command > 1 && !self->given.values[TRM_SBATCH_NODES])
+        trm_warn("after 'each', -N %u gives each command %u values, and the job gets one node: for the "
+                 "number of nodes, put -N or --nodes before 'each'",
+                 farm->per_command, farm->per_command);
+    return TRM_OK;
+}
+
 /* Reads the options that the farm gives to its job. */
 static trm_status read_farm(batch *self, trm_err *err)
 {
@@ -69,6 +108,11 @@ static trm_status read_farm(batch *self, trm_err *err)
     trm_farm_options farm;
     trm_status status = trm_farm_options_read(&farm, self->given.argc, self->given.argv, err);
     self->run.help = farm.help;
+    if (farm.unknown && is_own_option(farm.unknown))
+        trm_err_set(err, status, "%.60s is an option of `trireme sbatch`: put it before 'each'",
+                    farm.unknown);
+    if (status == TRM_OK && !farm.help)
+        status = check_letters(self, &farm, err);
     if (status == TRM_OK && !farm.help)
         status = check_farm(&farm, err);
     if (status == TRM_OK && !farm.help) {
@@ -92,6 +136,20 @@ static bool has_late_each(const trm_sbatch_arguments *given)
     return false;
 }
 
+static trm_status refuse_before_each(const trm_sbatch_arguments *given, trm_err *err)
+{
+    const char *word = given->argv[1], *partition = find_partition(2, (const char *const *)given->argv + 1);
+    if (partition)
+        return trm_err_set(err, TRM_EUSAGE, PARTITION_HINT, partition);
+    if (!trm_farm_option_is_known(word))
+        return trm_err_set(err, TRM_EUSAGE,
+                           "unknown option %.60s: give Slurm's other options to sbatch, as in `trireme "
+                           "sbatch … | sbatch --qos=long`",
+                           word);
+    return trm_err_set(err, TRM_EUSAGE,
+                       "only options of `trireme sbatch` may come before 'each': put '%s' after it", word);
+}
+
 static trm_status read_command(batch *self, int argc, char **argv, trm_err *err)
 {
     trm_status status = trm_sbatch_read(&self->given, argc, argv, err);
@@ -100,9 +158,7 @@ static trm_status read_command(batch *self, int argc, char **argv, trm_err *err)
     status = read_run(self, self->given.argc, self->given.argv, err);
     if (status == TRM_OK ? !self->run.help && strcmp(self->run.spec.kernel_name, "each") == 0
                          : has_late_each(&self->given))
-        return trm_err_set(err, TRM_EUSAGE,
-                           "only options of `trireme sbatch` may come before 'each': put '%s' after it",
-                           self->given.argv[1]);
+        return refuse_before_each(&self->given, err);
     return status;
 }
 
@@ -251,6 +307,9 @@ int trm_sbatch_command(int argc, char **argv)
         status = trm_kernel_find(&self.run.spec, &err);
         if (status == TRM_OK && !self.given.is_farm)
             code = trm_kernel_check(&self.run.spec);
+        const char *partition = find_partition(self.given.argc, (const char *const *)self.given.argv);
+        if (code == TRM_EXIT_USAGE && partition)
+            trm_info(PARTITION_HINT, partition);
         if (status == TRM_OK && code == TRM_EXIT_DONE)
             status = write_script(&self, &err);
     }

@@ -1,0 +1,360 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/farm/farm_shell.h"
+
+#include "jobs/farm/farm_files.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* ---- Views of a command ------------------------------------------------------------------------------- */
+
+/* Patterns are matched against copies of the command in which a placeholder is MARK, and text that is no
+ * syntax is HIDDEN. Comments are left out. */
+#define MARK "\1"
+#define HIDDEN "\2"
+
+typedef enum view {
+    VIEW_ALL,
+    VIEW_EXPANDED,    /* hides what the shell does not expand */
+    VIEW_BARE,        /* hides all within quotes */
+    VIEW_ONE_COMMAND, /* hides only the ; & | and newlines within quotes or brackets */
+} view;
+
+typedef enum feature {
+    BASH_SYNTAX,
+    BASH_VARIABLE,
+    BASH_BRACES,
+    BRACE_LIST,
+    ECHO,
+    ECHO_OF_ESCAPE,
+    ECHO_OF_VALUE,
+    EVALUATION,
+    SUBSCRIPT,
+    FEATURES
+} feature;
+
+#define IN_WORD "[^ \t\n;&|<>()]*"
+#define COMMAND                                                                                              \
+    "(^|[;&|(){`!\n]|\\<(if|then|elif|else|while|until|do|time|command|builtin)[ \t])[ \t]*(\\w+=" IN_WORD   \
+    " +)*"
+#define LIST "\\{[^ \t\n{}:" HIDDEN "]*,[^ \t\n{}:" HIDDEN "]*\\}"
+#define ESCAPED "abcefnrtv01234567\\" /* by dash's echo */
+#define REREAD ">& *\"?" MARK "|\\<(declare|typeset|local|readonly|export) +-\\w*[aA]|\\<compgen "
+
+static const struct {
+    view in;
+    const char *pattern;
+    const char *needs; /* one of these bytes; saves time */
+} features[FEATURES] = {
+    [BASH_SYNTAX] = {VIEW_BARE,
+                     COMMAND
+                     "((\\[\\[|source|let|declare|typeset|shopt|pushd|mapfile|readarray|function|echo "
+                     "+-n?[eE]n?|(\\[|test) [^];&|]* ==)[ \t]|\\(\\(|\\w+\\+=)|&>|\\|&|<<<|[<>=]\\(|\\$'",
+                     " \t(&<'+"},
+    [BASH_VARIABLE] = {VIEW_EXPANDED,
+                       "\\$\\{?(S?RANDOM|SECONDS|EPOCHSECONDS|EPOCHREALTIME|BASHPID|PIPESTATUS|HOSTNAME|E?"
+                       "UID|OSTYPE)\\>|\\$\\[",
+                       "$"},
+    [BASH_BRACES] = {VIEW_BARE,
+                     "\\{(-?[0-9]+\\.\\.-?[0-9]+|[a-zA-Z]\\.\\.[a-zA-Z])(\\.\\.[0-9]+)?\\}|" MARK IN_WORD LIST
+                     "|" LIST IN_WORD MARK,
+                     "{"},
+    [BRACE_LIST] = {VIEW_BARE, "\\{[^ \t\n{}]*(,|\\.\\.)[^ \t\n{}]*\\}", "{"},
+    [ECHO] = {VIEW_BARE, "(^|[^/])\\<echo\\>", "h"},
+    [ECHO_OF_ESCAPE] = {VIEW_ONE_COMMAND, "\\<echo\\>[^;&|\n]*\\\\[" ESCAPED "]", "\\"},
+    [ECHO_OF_VALUE] = {VIEW_ONE_COMMAND, "\\<echo\\>[^;&|\n]*" MARK, MARK},
+    [EVALUATION] =
+        {VIEW_EXPANDED,
+         COMMAND "(let|declare|typeset|local|read|unset|wait +-\\w+|source|\\.|eval|trap)[ \t]"
+                 "|\\(\\(|(\\w|\\$)\\[|=\\(|\\$\\{(!|(\\w+|[@*]):[^-=?+])|\\[\\[.*\\s-(eq|ne|lt|le|gt|ge)\\s"
+                 "|(printf|test|\\[|!|&&|\\|\\||-a|-o)\\s+-v|(RANDOM|OPTIND|SECONDS|HISTCMD)\\+?=|" REREAD,
+         MARK},
+    [SUBSCRIPT] = {VIEW_ALL, "(\\w|[}" MARK "])[\"'\\]*\\[|=\\(.*\\[|" REREAD, MARK},
+};
+
+typedef struct matcher {
+    const char *command;
+    regex_t pattern[FEATURES];
+    bool compiled[FEATURES];
+    bool out_of_memory;
+    trm_writer viewed;
+    char found[48]; /* the latest match, for messages */
+} matcher;
+
+static bool is_hidden(view in, const shell_reader *shell, char byte)
+{
+    shell_quotes quotes = shell->open[shell->depth];
+    if (in == VIEW_ALL || byte == *MARK)
+        return false;
+    if (in == VIEW_ONE_COMMAND)
+        return shell->depth && strchr(";&|\n", byte);
+    if (byte == '\\')
+        return true;
+    if (in == VIEW_BARE)
+        return quotes != SHELL_BARE;
+    return quotes == SHELL_SINGLE || quotes == SHELL_ESCAPED || quotes == SHELL_VERBATIM;
+}
+
+static void put_view(trm_writer *out, const char *command, view in)
+{
+    shell_reader shell = {.text = command, .extended = true};
+    trm_writer_reset(out);
+    for (const char *at = command, *next; *at; at = next) {
+        bool hidden = is_hidden(in, &shell, *at);
+        next = shell_step(&shell, at);
+        if (*at == '\n' && !shell.depth) /* it may have ended a here-document */
+            hidden = false;
+        if (hidden)
+            trm_put_u8(out, *HIDDEN);
+        else if (*at != '#' || next == at + 1)
+            trm_put_bytes(out, at, (size_t)(next - at));
+    }
+    trm_put_u8(out, 0);
+}
+
+static void note_match(matcher *self, const char *at, const char *end)
+{
+    size_t len = 0;
+    for (at += strspn(at, " \t\n;"); at < end && len + 3 < sizeof self->found; at++) {
+        if (*at == *MARK) {
+            self->found[len++] = '{';
+            self->found[len++] = '}';
+        } else if (*at != *HIDDEN && (*at != ' ' || at + 1 < end)) {
+            self->found[len++] = *at;
+        }
+    }
+    self->found[len] = 0;
+}
+
+static bool has(matcher *self, feature which)
+{
+    regmatch_t match;
+    if (!strpbrk(self->command, features[which].needs))
+        return false;
+    if (!self->compiled[which])
+        self->compiled[which] = regcomp(&self->pattern[which], features[which].pattern, REG_EXTENDED) == 0;
+    put_view(&self->viewed, self->command, features[which].in);
+    self->out_of_memory |= !self->compiled[which] || !trm_writer_ok(&self->viewed);
+    const char *text = (const char *)self->viewed.data;
+    if (self->out_of_memory || regexec(&self->pattern[which], text, 1, &match, 0) != 0)
+        return false;
+    note_match(self, text + match.rm_so, text + match.rm_eo);
+    return true;
+}
+
+/* ---- Choosing the shell ---------------------------------------------------------------------------------
+ */
+
+/* Returns the first word of `command`, quoted or not, that names a function that bash has exported; or NULL.
+ */
+static const char *find_function(const char *command)
+{
+    static const char prefix[] = "BASH_FUNC_", around[] = SHELL_BETWEEN "`'\"";
+    const char *first = NULL, *end = command + strlen(command);
+    for (char **variable = environ; variable && *variable; variable++) {
+        if (**variable != *prefix || strncmp(*variable, prefix, sizeof prefix - 1) != 0)
+            continue;
+        const char *name = *variable + sizeof prefix - 1;
+        size_t len = strcspn(name, "%(=");
+        for (const char *at = command; len && (at = memmem(at, (size_t)(end - at), name, len)); at++)
+            if ((at == command || strchr(around, at[-1])) && strchr(around, at[len]) &&
+                (!first || at < first))
+                first = at;
+    }
+    return first;
+}
+
+/* /bin/sh may be a link to bash, a copy or a mount. */
+static bool is_bash(const char *shell)
+{
+    char path[PATH_MAX];
+    struct stat own, bash;
+    if (strcmp(shell, "sh") == 0)
+        shell = TRM_FARM_SHELL;
+    if (!strchr(shell, '/') || !realpath(shell, path))
+        return strstr(shell, "bash");
+    return strstr(strrchr(path, '/'), "bash") ||
+           (!stat(path, &own) && !stat(TRM_FARM_BASH, &bash) && own.st_size == bash.st_size);
+}
+
+bool trm_farm_shell_init(trm_farm_shell *self, const trm_farm_options *options)
+{
+    const char *command = options->command;
+    *self = (trm_farm_shell){.named = options->shell};
+    if (!self->named && find_function(command) == command + strspn(command, " "))
+        self->named = TRM_FARM_BASH;
+    self->is_bash = is_bash(self->named ? self->named : TRM_FARM_SHELL);
+    shell_reader shell = {.text = command, .extended = true};
+    for (const char *at = command; *at && shell.open[shell.depth] != SHELL_ESCAPED;)
+        at = shell_step(&shell, at);
+    return self->named || shell.open[shell.depth] == SHELL_ESCAPED;
+}
+
+typedef struct choice {
+    trm_farm_shell *shell;
+    matcher in;
+    bool keeps_braces;
+} choice;
+
+/* A variable that the user or the command sets is not bash's own. */
+static bool has_bash_variable(matcher *in)
+{
+    if (!has(in, BASH_VARIABLE))
+        return false;
+    const char *name = in->found + strspn(in->found, "${");
+    for (const char *at = in->command; (at = strstr(at, name)); at++)
+        if (at == in->command || (strchr(SHELL_BETWEEN, at[-1]) && !strspn(at + strlen(name), SHELL_NAME)))
+            return false;
+    return !getenv(name);
+}
+
+/* A list in braces may be meant for the program, as for jq or grep. */
+static void warn_of_braces(choice *self)
+{
+    if (!self->keeps_braces && !self->shell->warning[0] && has(&self->in, BRACE_LIST))
+        snprintf(self->shell->warning, sizeof self->shell->warning,
+                 "%s is not expanded: give --shell bash for that, or put it in quotes", self->in.found);
+}
+
+static bool needs_bash(const char *command, void *context)
+{
+    choice *self = context;
+    matcher *in = &self->in;
+    in->command = command;
+    const char *function = find_function(command);
+    if (function) {
+        note_match(in, function, function + strcspn(function, SHELL_BETWEEN "`'\""));
+        return true;
+    }
+    warn_of_braces(self);
+    return has(in, BASH_SYNTAX) || has_bash_variable(in) || (!self->keeps_braces && has(in, BASH_BRACES));
+}
+
+static void call_for_bash(choice *self)
+{
+    trm_farm_shell *shell = self->shell;
+    shell->is_bash = shell->bash_stands_in = access(TRM_FARM_BASH, X_OK) == 0;
+    snprintf(shell->warning, sizeof shell->warning,
+             TRM_FARM_SHELL " does not know `%s`, %s: give --shell bash or --shell sh to choose",
+             self->in.found, shell->is_bash ? "so bash runs the commands" : "and there is no " TRM_FARM_BASH);
+}
+
+static bool has_escape(const char *value, void *context)
+{
+    for (const char *at = value; (at = strchr(at, '\\')); at++)
+        if (at[1] && strchr(ESCAPED, at[1]))
+            return true;
+    return false;
+}
+
+/* dash's echo replaces \t and the like, also in a value. bash's does not, but the command may rely on it. */
+static trm_status mind_echo(choice *self, const trm_farm_values *values, trm_err *err)
+{
+    trm_farm_shell *shell = self->shell;
+    const char *value = has(&self->in, ECHO) ? trm_farm_values_find(values, has_escape, NULL) : NULL;
+    if (!value)
+        return TRM_OK;
+    if (!shell->named && !has(&self->in, ECHO_OF_ESCAPE) && access(TRM_FARM_BASH, X_OK) == 0) {
+        shell->is_bash = shell->bash_stands_in = true;
+        snprintf(shell->warning, sizeof shell->warning,
+                 "echo in " TRM_FARM_SHELL " would change the backslashes of '%.80s', so bash runs the "
+                 "commands: give --shell bash or --shell sh to choose",
+                 value);
+        return TRM_OK;
+    }
+    snprintf(shell->warning, sizeof shell->warning,
+             "this shell's echo may change the backslashes of '%.80s': print values with printf %%s, or give "
+             "--shell bash",
+             value);
+    if (!shell->named && has(&self->in, ECHO_OF_VALUE))
+        return trm_err_set(err, TRM_EUSAGE, "%s", shell->warning);
+    return TRM_OK;
+}
+
+static trm_status choose_for_command(choice *self, const trm_farm_values *values, trm_err *err)
+{
+    trm_farm_shell *shell = self->shell;
+    trm_status status = TRM_OK;
+    shell->needed |= !self->keeps_braces && has(&self->in, BASH_BRACES);
+    if (!shell->needed)
+        warn_of_braces(self);
+    else if (!shell->named && !shell->is_bash && needs_bash(self->in.command, self))
+        call_for_bash(self);
+    if (shell->needed && !shell->is_bash)
+        status = mind_echo(self, values, err);
+    if (shell->named || shell->is_bash) {
+        shell->evaluates = has(&self->in, EVALUATION) || (shell->needed && find_function(self->in.command));
+        shell->has_subscript = has(&self->in, SUBSCRIPT);
+    }
+    return status;
+}
+
+trm_status trm_farm_shell_choose(trm_farm_shell *self, const trm_farm_pieces *pieces,
+                                 const trm_farm_values *values, trm_err *err)
+{
+    trm_writer command = {0};
+    for (const trm_farm_piece *at = pieces->at; at < pieces->at + pieces->count; at++) {
+        if (at->is_mark)
+            trm_put_u8(&command, *MARK);
+        else
+            trm_put_bytes(&command, at->text.at, at->text.len);
+    }
+    trm_put_u8(&command, 0);
+    choice made = {.shell = self,
+                   .in.command = (const char *)command.data,
+                   .keeps_braces = trm_farm_options_keep_braces(values->options)};
+    trm_status status = TRM_OK;
+    self->needed = self->named || !pieces->plain || !pieces->count;
+    if (!trm_writer_ok(&command))
+        made.in.out_of_memory = true;
+    else if (pieces->count)
+        status = choose_for_command(&made, values, err);
+    else if (!self->named && !self->is_bash && trm_farm_values_find(values, needs_bash, &made))
+        call_for_bash(&made);
+    for (unsigned i = 0; i < FEATURES; i++)
+        if (made.in.compiled[i])
+            regfree(&made.in.pattern[i]);
+    trm_writer_close(&made.in.viewed);
+    trm_writer_close(&command);
+    return made.in.out_of_memory ? trm_err_set(err, TRM_ENOMEM, "no memory for the command") : status;
+}
+
+/* ---- Values that could run ---------------------------------------------------------------------------- */
+
+/* Wherever bash expects a number or a variable's name, as in [[ "$x" -eq 1 ]] or ${s:x}, it expands a
+ * subscript in the text, and so runs a[$(…)]. Quotes do not prevent that. The command can join that text from
+ * several values and its own words, also through variables, so the parts count wherever they are. */
+void trm_farm_risk_add(trm_farm_risk *self, trm_span value)
+{
+    bool open = false, expands = false;
+    self->names_variable |= value.len >= 2 && memcmp(value.at, "-v", 2) == 0; /* to test or printf */
+    for (size_t i = 0; i < value.len; i++) {
+        char byte = value.at[i];
+        if (expands && byte == ']')
+            self->subscript = value;
+        if (byte == '`' || (byte == '$' && i + 1 < value.len && strchr("({\\", value.at[i + 1])))
+            self->substitution = value;
+        expands |= open && (byte == '$' || byte == '`');
+        open |= byte == '[' && i > 0 && strchr(SHELL_NAME, value.at[i - 1]);
+        self->bracket |= byte == '[';
+    }
+    self->ends_with_dollar |= value.len && value.at[value.len - 1] == '$';
+    if (value.len && strchr("({", value.at[0]))
+        self->completion = value;
+}
+
+trm_span trm_farm_shell_might_run(const trm_farm_shell *self, const trm_farm_risk *risk)
+{
+    bool evaluates = self->evaluates || (self->is_bash && self->needed && risk->names_variable);
+    if (risk->subscript.at && (evaluates || self->named))
+        return risk->subscript;
+    if (!evaluates || !(risk->bracket || self->has_subscript))
+        return (trm_span){NULL, 0};
+    if (!risk->substitution.at && risk->ends_with_dollar)
+        return risk->completion;
+    return risk->substitution;
+}

@@ -1,0 +1,130 @@
+#!/bin/sh
+# How `trireme each` reads braces, lists and the options of GNU parallel and Slurm.
+# shellcheck source=tests/cases/cases.sh
+. "${srcdir:-.}/tests/cases/cases.sh"
+
+# becomes COMMANDS ARGUMENT…
+becomes() {
+    commands=$1
+    shift
+    prints "$commands\n" trireme each --dry-run "$@"
+}
+
+case_braces_of_a_program_stay_text() {
+    becomes 'echo HEAD@{1} a' 'echo HEAD@{1} {}' ::: a
+    says 'warning: \{1\} is passed on as text'
+    becomes "grep -cE '^a{1}b' f" "grep -cE '^a{1}b'" ::: f
+    becomes "py '\"{0}-{1}\".format(1, 2)' a" "py '\"{0}-{1}\".format(1, 2)'" ::: a
+    becomes "echo a | sed 's/{=/</; s/=}/>/'" "echo {} | sed 's/{=/</; s/=}/>/'" ::: a
+    says 'warning: \{= =\} is passed on as text'
+}
+
+case_a_number_in_braces_is_otherwise_the_value() {
+    becomes 'cp a out_a' 'cp {} out_{1}' ::: a
+    says 'warning: \{1\} is replaced'
+    becomes "grep -E '^chr7' f" "grep -E '^chr{1}' f" ::: 7
+    says 'warning: \{1\} is replaced'
+    becomes 'ssh me@a f a' 'ssh me@{1} f {}' ::: a
+    becomes 'py "{0}" "xa"' 'py "{0}" "x{1}"' ::: a
+    becomes 'pgrep "xa"' 'pgrep "x{1}"' ::: a
+    becomes 'a "a"' '{1} "{1}"' ::: a
+    never_says .
+}
+
+case_the_old_defaults_keep_all_other_braces() {
+    export TRIREME_DEFAULTS=0.1
+    prints '{1} {%} {=x=} a{1,2}\n' trireme each 'echo {1} {%} {=x=} {}{1,2}' ::: a
+    never_says .
+    becomes 'echo b a' 'echo {2} {1}' ::: a ::: b
+}
+
+case_N_repeats_the_word() {
+    prints 'a.bam b c.bam\nd.bam\n' trireme each -N2 echo '{}.bam' ::: a 'b c' d
+    becomes 'rm $(pwd -P)/"x y"a.1 $(pwd -P)/"x y"b.1;echo "<a b>" `ls a~ b~`' \
+        -N2 'rm $(pwd -P)/"x y"{}.{#};echo "<{}>" `ls {}~`' ::: a b
+    becomes 'echo xy' -N0 'echo x{}y' ::: a
+}
+
+case_colsep_has_the_classes_of_Perl() {
+    becomes 'f mouse/12' -C '[,\s]+' 'f {1}/{2}' ::: 'mouse, 12'
+    becomes 'f ad b' -C '\d+\W' f ::: ad12-b
+    becomes 'f a b c d' -C '[[:blank:]\-\]]' f ::: 'a-b]c d'
+    becomes 'f a b c' -C '[/\]' f ::: 'a/b\c'
+    exits 2 trireme each -C '\h' f ::: a
+    says 'does not support \\h'
+}
+
+case_a_header_splits_at_tabs() {
+    printf 'id\tname\n1\tx\n' >list
+    becomes 'f "1"' --header : 'f "{id}"' :::: list
+    becomes 'f x' --header : 'f {2}' :::: list
+    becomes "f '1\tx'" --header : f :::: list
+    says 'each line is one value'
+    becomes 'f "{id}" 1,x' --header : 'f "{id}"' ::: id,name 1,x
+    says 'no column for \{id\}'
+}
+
+case_delimiters() {
+    printf a_b | becomes 'f a\nf b' -d '\137' f
+    becomes 'f a\nf b' -d , f ::: a,b
+    becomes "f 'a\nb'" f ::: "$(printf 'a\nb')"
+    says 'is one value'
+}
+
+case_an_empty_list_among_several_is_named() {
+    prints '' trireme each --dry-run f ::: a :::
+    says 'one of the lists is empty'
+}
+
+case_spellings_of_parallel() {
+    becomes 'f a' -rkj 4 --timeout 1d1m30s f ::: a
+    exits 1 trireme each --timeout 0d0.05s sleep ::: 100
+    says 'out of time'
+    exits 2 trireme each --timeout 200% f ::: a
+    says percentage
+    exits 2 trireme each --joblog log f ::: a
+    says 'with -o DIR'
+}
+
+case_letters_with_another_meaning_get_a_warning() {
+    exits 0 trireme each --dry-run -q printf '%s\n' ::: a
+    says 'warning: -q means --quiet'
+    becomes 'f a' -n 2 f ::: a
+    says 'write -N 2'
+    becomes 'f --x=a' -q f '--x={}' ::: a
+    never_says .
+}
+
+case_options_of_Slurm_in_the_wrong_place() {
+    exits 0 trireme sbatch each -N 2 -o out f ::: 1 2
+    says "warning: .*--nodes before 'each'"
+    exits 0 trireme sbatch -N 1 each -N 2 -o out f ::: 1 2
+    never_says .
+    exits 2 trireme sbatch each -t 10 -o out f ::: 1
+    says "put it before 'each'"
+    exits 2 trireme sbatch --array=1-3 each -o out f ::: 1
+    says '\| sbatch'
+    for words in '-p debug wordcount in -o out' '-p debug each -o out f ::: 1' 'each -p debug -o out f ::: 1'; do
+        # shellcheck disable=SC2086
+        exits 2 trireme sbatch $words
+        says '--partition debug'
+    done
+}
+
+case_an_empty_value_beside_one_named_stdout() {
+    exits 0 trireme each --results kept echo ::: '' stdout
+    prints '\nstdout\n' cat 'kept/1/\empty/stdout' kept/1/stdout/stdout
+}
+
+case_a_finished_farm_is_known_by_its_log() {
+    command=$(printf 'set -e\n: "a,\\b\001\377"\t{}')
+    for format in -k --format=json --format=csv; do
+        printf 'a\r\nb\r\n' | exits 0 trireme each -d '\n' "$format" -o "out$format" "$command"
+        rm -r "out$format/.each"
+        exits 0 trireme each "$format" -o "out$format" "$command" ::: a b
+        says 'done already'
+        exits 3 trireme each "$format" -o "out$format" "$command" ::: a c
+    done
+}
+
+run_cases
