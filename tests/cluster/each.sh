@@ -8,11 +8,11 @@ export LC_ALL
 out=$work/out ran=$work/ran in=$work/in
 : >"$in"
 
-# each NAME CODE COMMAND OPTION…: for the lines of $in
+# each NAME CODE COMMAND OPTION…: for the lines of $in. Only the cases that give -n pay for an mpirun.
 each() {
     name=$1 code=$2 command=$3
     shift 3
-    timeout -k 60 "$JOB_SECONDS" "$trireme" each "$command" -q -n 2 --executors 2 -o "$out" "$@" <"$in" >"$work/stdout" 2>"$work/err"
+    timeout -k 60 "$JOB_SECONDS" "$trireme" each "$command" -q --executors 4 -o "$out" "$@" <"$in" >"$work/stdout" 2>"$work/err"
     got=$?
     [ $got -eq "$code" ] || { fail "$name" "exit status $got, not $code"; return 1; }
     nothing_left "$name"
@@ -23,10 +23,11 @@ is() { # WHAT EXPECTED, of the last one
 clear() { rm -rf "$out" "$ran"; }
 
 # ---- Values ----
-seq 100 >"$in" && each 'by number' 0 'expr {} "*" 2' && is "$(parts "$out" | md5sum)" "$(seq 2 2 200 | md5sum)"
+seq 100 >"$in" && each 'by number' 0 'expr {} "*" 2' -n 2 --executors 2 && is "$(parts "$out" | md5sum)" "$(seq 2 2 200 | md5sum)"
 is "$(parts "$out/log" | awk -F '\t' 'NR == 1 { print $1, $7 } NR == 43 { print $1, $6, $7, $8, $9 }' | xargs)" 'Seq Exitval 42 3 0 0 expr 42 * 2'
-run_job 'its result as an input' 0 -n 1 --map cat "$out" -o - && is "$(grep -o 'also reading [^,]*' "$work/err")" "also reading '$out/log'"
+run_job 'its result as an input' 0 --map cat "$out" -o - && is "$(grep -o 'also reading [^,]*' "$work/err")" "also reading '$out/log'"
 clear
+plain_file_system # quoting does not depend on it
 printf '%s\n' "it's" 'a  b' '$(touch x)' '-n' '*' '' 'ä\n' >"$in" && each 'odd ones, without a shell' 0 'printf %s,' && is "$(parts "$out")" "it's,a  b,\$(touch x),-n,*,,ä\\n,"
 clear
 printf '%s\n' "it's" 'a  b' '$(touch x)' '-n' '*' '' 'ä\n' >"$in" && each 'odd ones, with a shell' 0 'printf "%s|" {}; :' && is "$(parts "$out")" "it's|a  b|\$(touch x)|-n|*||ä\\n|"
@@ -65,22 +66,25 @@ each 'parts of a value' 0 'echo {#} {} {.} {/} {//} {/.}' ::: a/b.c d .e /f && i
 clear
 : >"$in" && each 'none' 0 'echo'  && is "$(parts "$out")" ''
 clear
-seq 2500 >"$in" && each 'more than tasks, which open their output anew' 0 'echo {} >/dev/stdout' && is "$(parts "$out" | md5sum)" "$(seq 2500 | md5sum)"
+many=$(($(getconf _NPROCESSORS_ONLN) * 128 + 50)) # one host has 128 tasks per processor, up to 2000
+[ $many -lt 2500 ] || many=2500
+seq $many >"$in" && each 'more than tasks, which open their output anew' 0 'echo {} >/dev/stdout' --executors 1 && is "$(parts "$out" | md5sum)" "$(seq $many | md5sum)"
 clear
 
 # ---- Commands that fail ----
+slow_file_system
 touch "$work/broken"
 try="echo {} >>'$ran'; echo said {} >&2; [ {} != 7 ] && [ {} != 9 ] || [ ! -e '$work/broken' ] && echo {}"
-seq 12 >"$in" && each 'two fail' 1 "$try" && is "$(parts "$out/failed" | xargs) $(parts "$out" | wc -l)" '7 9 10'
+seq 12 >"$in" && each 'two fail' 1 "$try" -n 2 && is "$(parts "$out/failed" | xargs) $(parts "$out" | wc -l)" '7 9 10'
 grep -q '2 of 12 commands have failed' "$work/err" || fail "$name" 'it is not said how many'
 is "$(parts "$out/stderr" | sort | md5sum)" "$(seq 12 | sed 's/^/said /' | sort | md5sum)"
 told=$("$trireme" status "$out")
 is "$? $(echo "$told" | grep -c '^each: 2 commands have failed, exit status 1; ')" '1 1'
-seq 12 | "$trireme" each "$try" -n 1 -o "$out" >"$work/said" 2>&1
+seq 12 | "$trireme" each "$try" -o "$out" >"$work/said" 2>&1
 grep -q '10 of 12 commands are done already' "$work/said" && pass 'they fail once more' || fail 'they fail once more' 'it is not said what is done'
 seq 12 >"$in" && each 'they fail again' 1 "$try" && is "$(sort -n "$ran" | uniq -c | awk '$1 > 1 { print $2 }' | xargs)" '7 9'
 rm "$work/broken"
-seq 12 >"$in" && each 'and then do not' 0 "$try" && is "$(parts "$out" | xargs) $(wc -l <"$ran")" '1 2 3 4 5 6 7 8 9 10 11 12 18'
+seq 12 >"$in" && each 'and then do not' 0 "$try" -n 2 && is "$(parts "$out" | xargs) $(wc -l <"$ran")" '1 2 3 4 5 6 7 8 9 10 11 12 18'
 [ ! -s "$out/failed/part-00000" ] || fail "$name" 'something is left of the failures'
 seq 12 >"$in" && each 'all are done' 0 "$try" && is "$(wc -l <"$ran")" 18
 seq 13 >"$in" && each 'one more value' 0 "$try" && is "$(parts "$out" | xargs) $(wc -l <"$ran")" "$(seq 13 | xargs) 19"
@@ -101,7 +105,7 @@ each 'takes too long' 1 'eval {}' -p timeout=0.5 ::: 'trap "" TERM; sleep 1000' 
     '(trap "" TERM; sleep 1000) & trap "exit 0" TERM; wait' 'exec timeout 1000 sleep 1000' &&
     is "$(parts "$out/log" | awk -F '\t' 'NR > 1 { print $7, $8 }' | xargs)" '0 9 0 15 0 9 0 15'
 clear
-seq 2 >"$in" && each 'leaves something in the background' 1 '[ {} = 1 ] && sleep 0.1 || sleep 1000 >&- 2>&- & echo {}' &&
+seq 2 >"$in" && each 'leaves its work in the background' 1 'echo {}; [ {} = 1 ] && sleep 0.1 || sleep 1000 >&- 2>&- &' &&
     is "$(parts "$out" | xargs) $(parts "$out/failed") $(parts "$out/stderr" | grep -c 'were killed')" '1 2 2 1'
 clear
 seq 3 >"$in" && each 'writes without end' 1 'echo {}; [ {} != 2 ] || while :; do echo y; done' -p timeout=0.2 &&
@@ -120,7 +124,7 @@ alone 'all memory for a command' true --memory 64T
 is "$(grep -c ' 1 executor with 67108864 MiB' "$work/err") $(grep -c 'warning: --memory' "$work/err")" '1 1'
 clear
 
-each 'a job of MPI' 0 "$mpirun -n 1 echo" ::: 1 2 && is "$(parts "$out" | xargs)" '1 2'
+each 'a job of MPI' 0 "$mpirun -n 1 echo" -n 2 ::: 1 2 && is "$(parts "$out" | xargs)" '1 2'
 clear
 
 # ---- Over an earlier result ----
@@ -131,7 +135,7 @@ rm -r "$out" && mv "$work/moved" "$out" && echo mine >"$out/log/notes"
 each 'a retry keeps other files' 0 "$try" && is "$(cat "$out"/*.txt "$out/log/notes" | xargs)" '1 2 mine'
 
 waits="[ {} = 3 ] || { : >'$ran'; sleep 1000; }"
-"$trireme" each "$waits" -q -n 1 --executors 1 -o "$out" --overwrite ::: 3 4 2>"$work/err" &
+"$trireme" each "$waits" -q --executors 1 -o "$out" --overwrite ::: 3 4 2>"$work/err" &
 job=$!
 await 'it runs' test -e "$ran" || fail 'interrupted' "$why"
 kill -TERM $job
@@ -150,16 +154,16 @@ clear
 try="echo {} >>'$ran'; [ {} = 1 ] && echo {}"
 each 'a result with a failure' 1 "$try" && each 'a refused replacement' 2 "$try" --overwrite -p retrys=1 &&
     each 'an empty list' 3 "$try" --overwrite :::
-timeout -k 60 "$JOB_SECONDS" "$trireme" each false -q -n 1 -o "$out" --overwrite ::: 5 2>"$work/err"
+timeout -k 60 "$JOB_SECONDS" "$trireme" each false -q -o "$out" --overwrite ::: 5 2>"$work/err"
 rm -rf "$work/scratch"/trireme-*
 each 'its retry survives these' 1 "$try" && is "$(sort "$ran" | xargs) $(parts "$out")" '1 2 2 1'
-run_job 'another job' 0 -n 1 wordcount "$ran" -o "$out" --overwrite && before=$(cat "$out/_SUCCESS") &&
+run_job 'another job' 0 wordcount "$ran" -o "$out" --overwrite && before=$(cat "$out/_SUCCESS") &&
     each "a retry leaves another job's result" 3 "$try" && is "$(cat "$out/_SUCCESS")" "$before"
 clear
 
 # ---- What is not ours, or not whole ----
 name='a link appears in place of an output' && mkdir "$work/linked" && try="ln -s ../linked '$out/log'; echo"
-timeout -k 60 "$JOB_SECONDS" "$trireme" each "$try" -q -n 1 -o "$out" ::: 1 2>"$work/err"
+timeout -k 60 "$JOB_SECONDS" "$trireme" each "$try" -q -o "$out" ::: 1 2>"$work/err"
 is "$? $(ls "$work/linked")" '3 '
 rm "$out/log" && each 'and is removed' 0 "$try" ::: 1 && chmod 710 "$out/log" &&
     each "an output's directory keeps its mode" 0 echo --overwrite ::: 2 && is "$(stat -c %a "$out/log")" 710
@@ -197,16 +201,18 @@ fi
 rm -f "$ran"
 
 # ---- Deaths: what had ended is not run again ----
-work_hard="echo begin {} >>'$ran'; [ {} != 20 ] || while [ ! -e '$work/gate' ]; do sleep 0.1; done; echo end {} >>'$ran'; echo {}"
-begin() {
+work_hard="echo begin {} >>'$ran'; [ {} != 20 ] || { echo \$\$ >'$work/waiting'; while [ ! -e '$work/gate' ]; do sleep 0.1; done; }; echo end {} >>'$ran'; echo {}"
+begin() { # NAME [OPTION…]: on three ranks, unless there are options
     name=$1
+    shift
+    [ $# -gt 0 ] || set -- -n 3 --executors 1
     clear
-    rm -f "$work/gate"
-    seq 40 | timeout -k 60 "$JOB_SECONDS" "$trireme" each "$work_hard" -q -n 3 --executors 1 -p timeout=1000 -o "$out" >"$work/stdout" 2>"$work/err" &
+    rm -f "$work/gate" "$work/waiting"
+    seq 40 | timeout -k 60 "$JOB_SECONDS" "$trireme" each "$work_hard" -q "$@" -p timeout=1000 -o "$out" >"$work/stdout" 2>"$work/err" &
     job=$!
     await 'only one is left' all_but_one || fail "$name" "$why"
 }
-all_but_one() { [ "$(cat "$ran" 2>/dev/null | grep -c end)" -ge 39 ]; }
+all_but_one() { [ -s "$work/waiting" ] && [ "$(cat "$ran" 2>/dev/null | grep -c end)" -ge 39 ]; }
 end() {
     : >"$work/gate"
     wait $job
@@ -225,13 +231,9 @@ again() {
 }
 # The process of the one command that waits, and its executor, supervisor and rank above it.
 parent() { awk '{ print $4 }' "/proc/$1/stat" || echo none; }
-waiting() {
-    for process in /proc/[0-9]*; do
-        cat "$process/cmdline" 2>/dev/null | tr '\0' ' ' | grep -q '^/bin/sh -c .*; echo begin .* sh 20 ' && echo "${process#/proc/}"
-    done | head -1
-}
+waiting() { cat "$work/waiting"; }
 
-begin 'the command dies' && {
+begin 'the command dies' -j3 && {
     kill -9 "$(waiting)"
     wait $job
     is "$? $(parts "$out/failed")" '1 20'
@@ -243,7 +245,7 @@ grow() {
     is "$(parts "$out" | xargs) $(grep end "$ran" | grep -vx 'end 20' | sort | uniq -d)" "$(seq 45 | xargs) "
 }
 all_but_one_logged() { [ "$("$trireme" each --finished -o "$out" | wc -l)" = 39 ]; }
-begin 'it is killed, and grows' && {
+begin 'it is killed, and grows' -j3 && {
     await 'the finished results can be read' all_but_one_logged || fail "$name" "$why"
     kill -9 "$(pgrep -P $job)"
     wait $job
@@ -251,10 +253,10 @@ begin 'it is killed, and grows' && {
     grow
 }
 begin 'the launcher dies' && { kill -9 "$(pgrep -P $job)"; wait $job; no_process_left; again; }
-begin 'its executor dies' && { kill -9 "$(parent "$(waiting)")"; end; }
+begin 'its executor dies' -j3 && { kill -9 "$(parent "$(waiting)")"; end; }
 begin 'its rank dies' && { kill -9 "$(parent "$(parent "$(parent "$(waiting)")")")"; end; }
-begin 'another launch comes' && {
-    timeout -k 60 "$JOB_SECONDS" "$trireme" each echo -q -n 1 -o "$out" --overwrite ::: 1 2>"$work/err"
+begin 'another launch comes' -j3 && {
+    timeout -k 60 "$JOB_SECONDS" "$trireme" each echo -q -o "$out" --overwrite ::: 1 2>"$work/err"
     got=$?
     [ $got -eq 5 ] && grep -q 'another .* is writing to' "$work/err" || fail "$name" "it ends with $got"
     end

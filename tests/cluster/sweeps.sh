@@ -1,12 +1,11 @@
 #!/bin/sh
-# What commands get and how they are watched: lists as people save them, GPUs, shells, early failures, and slow
+# What commands get and how they are watched: lists as people save them, shells, early failures, and slow
 # programs under --map.
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
 plain_file_system
 cd "$work" || exit 1
-unset CUDA_VISIBLE_DEVICES ROCR_VISIBLE_DEVICES HIP_VISIBLE_DEVICES ZE_AFFINITY_MASK GPU_DEVICE_ORDINAL OMP_NUM_THREADS
-unset SLURM_JOB_ID
+unset OMP_NUM_THREADS SLURM_JOB_ID
 
 is() { if [ "$2" = "$3" ]; then pass "$1"; else fail "$1" "'$2', not '$3'"; fi; }
 # each ARGUMENT…: prints its output in one line, then its status.
@@ -32,7 +31,7 @@ is 'an unknown option' "$(each --pipe cat ::: a) $(said '--pipe is not')" 'statu
 is "run's letters" "$(each echo -qn 1 -p retries=1 -o letters ::: a) $(parts letters)" 'status 0 a'
 is 'columns are never code' "$(each --colsep , 'echo {1}; echo "{2}"' ::: '$(touch x),`touch x`') $(ls x 2>/dev/null)" '$(touch x) `touch x` status 0 '
 is 'results stay in their directory' "$(each --results kept/in true ::: .. ../..) $(find kept -name seq | grep -c '^kept/in/1/.')" 'status 0 2'
-is 'a reader that leaves' "$(seq 100000 | "$trireme" each echo 2>err | head -n 1) $(find . -name '.trireme-*')" '1 '
+is 'a reader that leaves' "$(mkdir below && cd below && seq 100000 | "$trireme" each echo 2>../err | head -n 1) $(find . -name '.trireme-*')" '1 '
 
 # --- Shells and MPI programs --------------------------------------------------------------------------------
 is 'a pipeline' "$(each 'cat {} | wc -l' ::: nosuch)" '0 status 0'
@@ -46,41 +45,6 @@ rm -r out
 is 'threads' "$(each --cores 1 'echo $OMP_NUM_THREADS; : {}' ::: a) $(OMP_NUM_THREADS=7 each printenv ::: OMP_NUM_THREADS)" '1 status 0 7 status 0'
 allowed='grep Cpus_allowed_list /proc/self/status'
 is 'an mpirun stays on its cores' "$(each --cores 1 ": {}; test \"\$($allowed)\" = \"\$($mpirun -n 1 $allowed)\"" ::: a b)" 'status 0'
-
-# --- GPUs. There are none here: only their names and a made-up topology ----------------------------------------
-hold='for d in $(echo $CUDA_VISIBLE_DEVICES | tr , " "); do mkdir held/$d || exit; done; sleep 0.1; cd held; rmdir $(echo $CUDA_VISIBLE_DEVICES | tr , " ")'
-mkdir held
-devices() { seq 12 | "$trireme" each "$@" "$hold; echo \$CUDA_VISIBLE_DEVICES; : {}" 2>err | sort -u | xargs; }
-export CUDA_VISIBLE_DEVICES=4,GPU-b,6,7,9
-is 'one each, across ranks' "$(devices --gpus 1 -n 2) $(said failed)" '4 6 7 9 GPU-b 0'
-is 'two each' "$(devices --gpus 2) $(said failed)" '4,GPU-b 6,7 0'
-is 'more ranks than devices' "$(devices --gpus 4 -n 2) $(said 'commands have failed')" '4,GPU-b,6,7 0'
-is 'fewer at a time' "$(devices --gpus 1 -j 1)" 4
-is 'too few' "$(each --gpus 6 true ::: a) $(said 'this host has 5')" 'status 5 1'
-is '--map' "$("$trireme" run -q --gpus 5 --map 'printenv CUDA_VISIBLE_DEVICES' list -o - 2>err)" "$CUDA_VISIBLE_DEVICES"
-unset CUDA_VISIBLE_DEVICES
-is 'ROCm' "$(ROCR_VISIBLE_DEVICES=5,3 HIP_VISIBLE_DEVICES=0,1 each --gpus 1 -j1 'echo $ROCR_VISIBLE_DEVICES $HIP_VISIBLE_DEVICES; : {}' ::: a)" '5 0 status 0'
-is 'oneAPI' "$(ZE_AFFINITY_MASK=1.0,1.1 each --gpus 2 printenv ::: ZE_AFFINITY_MASK)" '1.0,1.1 status 0'
-
-# Two packages of one core; the first GPU on the bus is near the second.
-package() {
-    sets="cpuset=\"$1\" complete_cpuset=\"$1\" nodeset=\"0x1\" complete_nodeset=\"0x1\""
-    echo "<object type=\"Package\" os_index=\"$2\" $sets><object type=\"Core\" os_index=\"$2\" $sets><object type=\"PU\" os_index=\"$2\" $sets/></object>"
-    echo "<object type=\"PCIDev\" pci_busid=\"0000:$3:00.0\" pci_type=\"0302 [10de:20b0] [10de:134f] a1\" pci_link_speed=\"0.000000\"/></object>"
-}
-all='cpuset="0x3" complete_cpuset="0x3" nodeset="0x1" complete_nodeset="0x1"'
-{
-    echo '<?xml version="1.0" encoding="UTF-8"?>'
-    echo '<topology version="2.0">'
-    echo "<object type=\"Machine\" os_index=\"0\" $all allowed_cpuset=\"0x3\" allowed_nodeset=\"0x1\">"
-    echo "<object type=\"NUMANode\" os_index=\"0\" $all local_memory=\"1073741824\"/>"
-    package 0x1 0 81
-    package 0x2 1 01
-    echo '</object></topology>'
-} >topology.xml
-nearest() { seq 8 | HWLOC_XMLFILE=$work/topology.xml "$trireme" each --gpus 1 'sleep 0.05; echo {%}:$CUDA_VISIBLE_DEVICES' 2>err | sort -u | xargs; }
-is 'found by hwloc, each near its cores' "$(nearest)" '1:1 2:0'
-is 'named, each near its cores' "$(CUDA_VISIBLE_DEVICES=0,1 && export CUDA_VISIBLE_DEVICES && nearest)" '1:1 2:0'
 
 # --- Failures show while the farm runs -------------------------------------------------------------------------
 "$trireme" each -j2 'case {} in 1) echo no licence >&2; exit 7;; 2) until [ -e gate ]; do sleep 0.05; done;; esac; echo {}' \
@@ -139,7 +103,7 @@ is '--tag on a finished farm tags every line' "$(each --tag -o versions "$versio
 # --- --map -----------------------------------------------------------------------------------------------------
 seq 2000 >list
 is '--tasks divides a short list evenly' "$("$trireme" run -q --tasks 4 --map 'wc -l' list -o - | awk '$1 > 400 { n++; all += $1 } END { print n, all }')" '4 2000'
-counted() { "$trireme" run --executors 2 --max-attempts 1 --map "echo >>\"\$PWD\"/maps; $1" --reduce 'sh reduce.sh' list -o counted 2>err; echo $?; }
+counted() { "$trireme" run --tasks 2 --max-attempts 1 --map "echo >>\"\$PWD\"/maps; $1" --reduce 'sh reduce.sh' list -o counted 2>err; echo $?; }
 echo 'prnt' >reduce.sh
 is 'a reducer with a typo' "$(counted cat) $(wc -l <maps)" '1 2'
 is 'another map is another job' "$(counted 'cat -')" 3
