@@ -18,7 +18,7 @@ shift
 here=$srcdir/tests/releases
 old=$builddir/releases/$release
 history=${TRM_HISTORY:-$srcdir}
-TESTS_OF_RESULTS='data_sets.sh driver.sh each.sh environment.sh examples.sh files.sh inputs.sh jobs.sh like_parallel.sh local.sh
+TESTS_OF_RESULTS='data_sets.sh driver.sh each.sh environment.sh examples.sh files.sh inputs.sh like_parallel.sh local.sh
     outputs.sh pipes.sh poison.sh program.sh recipes.sh stream.sh sweeps.sh'
 
 # Leaves the release installed in $old/prefix, and its build directory with this build's product in place of its own.
@@ -53,9 +53,11 @@ run_page() (
     recipes) python3 "$old/source/tests/support/recipes.py" make ;;
     teravalidate) trireme run -q -n 1 teragen -p records=99 -o made && trireme run -q -n 1 terasort made -o sorted ;;
     README | tutorial | kernels | programs | debugging | fields | languages | porting) mkdir data && cp "$old/source/LICENSE" data ;;
+    operations | troubleshooting) inputs && trireme run -q -n 2 wordcount data -o out ;;
     *) inputs ;;
     esac
     steps . "$1"
+    sed -i 's/numpy.random.rand(/numpy.random.RandomState(1).rand(/' step-*
     for step in step-*; do
         timeout -k 60 $((4 * JOB_SECONDS)) sh -e "$step" >"$step.out" 2>>"$work/err" </dev/null
         printf '%s\tstatus %s\n' "$step" $?

@@ -17,6 +17,8 @@ VARYING_SUFFIXES = {".html", ".prom", ".so", ".o", ".a", ".mod"}
 def is_result(path):
     if any(name.startswith((".", "_")) or name.endswith(".each") for name in path.parts):
         return False
+    if path.name == "job.json":
+        return False  # a trace
     if path.name.startswith("step-"):
         return path.suffix == ".out" and not VARYING_STEP.search(path.with_suffix("").read_bytes())
     if path.name == "log" and (path.parent / "_SUCCESS").exists() or path.parent.name == "log":
@@ -24,15 +26,14 @@ def is_result(path):
     return path.is_file() and path.suffix not in VARYING_SUFFIXES and not path.read_bytes().startswith(b"\x7fELF")
 
 
-def lines_of(path):
+def content_of(path):
     data = path.read_bytes()
-    if data.startswith(b"\x1f\x8b"):
-        data = gzip.decompress(data)
-    return re.sub(rb"\d+\.\d{8,}", lambda number: b"%.7g" % float(number[0]), data).splitlines()
+    return gzip.decompress(data) if data.startswith(b"\x1f\x8b") else data
 
 
-results = collections.defaultdict(list)
-for file in filter(is_result, Path().rglob("*")):
-    results[file.parent if file.name.startswith("part-") else file] += lines_of(file)
-for name, lines in sorted(results.items()):
+results = collections.defaultdict(bytes)
+for file in sorted(filter(is_result, Path().rglob("*"))):
+    results[file.parent if file.name.startswith("part-") else file] += content_of(file)
+for name, content in results.items():
+    lines = re.sub(rb"\d+\.\d{8,}", lambda number: b"%.7g" % float(number[0]), content).splitlines()
     print(name, hashlib.sha256(b"\n".join(sorted(lines))).hexdigest(), sep="\t")
