@@ -92,15 +92,21 @@ typedef struct world {
     bool (*is_voter)(void *context, uint32_t rank);
     uint32_t leader;
     bool may_be_followed;
+    unsigned latest[ORDERS_MAX], earlier[ORDERS_MAX]; /* chain `given` by task: 1 + an index, or 0 */
 } world;
 
 /* ---- Messages ---------------------------------------------------------------------------------- */
 
 static inline void take_order(world *self, uint32_t to, uint8_t type, const trm_order *order)
 {
+    if (!self->count) /* a test has cleared the list */
+        memset(self->latest, 0, sizeof self->latest);
+    unsigned *latest = &self->latest[order->task % ORDERS_MAX];
     if (type == TRM_WIRE_ORDER) {
         assert_true(self->count < ORDERS_MAX);
         const trm_stages *stages = &self->replica.table.jobs[0]->stages;
+        self->earlier[self->count] = *latest;
+        *latest = self->count + 1;
         self->given[self->count++] =
             (given){.to = to,
                     .order = *order,
@@ -108,8 +114,8 @@ static inline void take_order(world *self, uint32_t to, uint8_t type, const trm_
                     .number = trm_stages_number(stages, order->task)};
         return;
     }
-    for (unsigned i = 0; i < self->count; i++) {
-        given *at = &self->given[i];
+    for (unsigned i = *latest; i; i = self->earlier[i - 1]) {
+        given *at = &self->given[i - 1];
         if (at->to != to || at->order.task != order->task || at->order.attempt != order->attempt)
             continue;
         if (type == TRM_WIRE_ACK) {

@@ -19,7 +19,9 @@
 static size_t pack_gzip(const void *bytes, size_t len, void *out, size_t room)
 {
     z_stream stream = {0};
-    int result = deflateInit2(&stream, 6, Z_DEFLATED, 15 + 16, 8, Z_DEFAULT_STRATEGY);
+    bool is_small = len < 128; /* then clearing the usual 256 KB would be nearly all the work */
+    int result =
+        deflateInit2(&stream, 6, Z_DEFLATED, (is_small ? 9 : 15) + 16, is_small ? 2 : 8, Z_DEFAULT_STRATEGY);
     assert(result == Z_OK);
     stream.next_in = (Bytef *)(uintptr_t)bytes;
     stream.avail_in = (uInt)len;

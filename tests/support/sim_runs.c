@@ -8,8 +8,8 @@
 sim_run *sim_runs_find(const sim_runs *self, const char *store, uint64_t epoch, uint32_t task,
                        uint32_t attempt)
 {
-    for (size_t i = self->count; i-- > 0;) {
-        sim_run *run = &self->run[i];
+    for (size_t i = self->latest[task % SIM_RUNS_BUCKETS]; i; i = self->run[i - 1].earlier) {
+        sim_run *run = &self->run[i - 1];
         if (!run->gone && run->epoch == epoch && run->task == task && run->attempt == attempt &&
             strcmp(run->store, store) == 0)
             return run;
@@ -30,7 +30,9 @@ void sim_runs_add(sim_runs *self, const char *store, const sim_run *what)
     }
     sim_run run = *what;
     snprintf(run.store, sizeof run.store, "%s", store);
+    run.earlier = self->latest[run.task % SIM_RUNS_BUCKETS];
     self->run[self->count++] = run;
+    self->latest[run.task % SIM_RUNS_BUCKETS] = self->count;
 }
 
 void sim_runs_close(sim_runs *self)
