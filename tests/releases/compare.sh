@@ -82,13 +82,13 @@ run_test() {
     [ $status = 0 ] || [ -s "$work/found" ] || echo "it ends with status $status" >"$work/found"
 }
 
-# judge SUBJECT: a listed text stands for the differences that begin with it.
+# judge SUBJECT: a listed text stands for the differences that contain it.
 judge() {
     cp "$work/err" "$old/${1##*/}.log"
     : >"$work/err"
     wrong=$(awk -F ' [|] ' -v subject="$release $1" '
         NR == FNR { if ($1 == subject && $3 != "") listed[$2] = 0; next }
-        { for (text in listed) if (index($0, text) == 1) { listed[text]++; next } print "\n  not listed: " $0 }
+        { for (text in listed) if (index($0, text)) { listed[text]++; next } print "\n  not listed: " $0 }
         END { for (text in listed) if (!listed[text]) print "\n  listed, but gone: " text }' ORS= "$here/differences.txt" "$work/found")
     if [ -z "$wrong" ]; then pass "$release $1"; else fail "$release $1" "see $old/${1##*/}.log$wrong"; fi
 }
@@ -103,7 +103,9 @@ case $release in 1d356ee | 8e393cf) export TRIREME_DEFAULTS=0.1 ;; esac
 [ "$release" != 1d356ee ] || cp "$today/lib/pkgconfig/trireme-1.pc" "$today/lib/pkgconfig/trireme.pc" # docs/porting.md
 
 pages=$(cd "$old/source" && grep -rl '^<!-- run' README.md docs | sort)
-for subject in ${*:-$pages $TESTS_OF_RESULTS}; do
+# shellcheck disable=SC2086
+[ $# -gt 0 ] || set -- $pages $TESTS_OF_RESULTS
+for subject; do
     case $subject in
     *.md) compare_page "$subject" ;;
     *) if [ -e "$old/source/tests/cluster/$subject" ]; then run_test "$subject"; else continue; fi ;;

@@ -10,7 +10,8 @@ import re
 from pathlib import Path
 
 # These print times, hosts or addresses.
-VARYING_STEP = re.compile(rb"trireme (status|explain|report|logs?|sbatch|version|new)\b|\b(gdb|valgrind|make)\b|--metrics")
+VARYING_STEP = re.compile(
+    rb"trireme (status|explain|report|logs?|sbatch|version|new)\b|\b(gdb|valgrind|make)\b|--metrics")
 VARYING_SUFFIXES = {".html", ".prom", ".so", ".o", ".a", ".mod"}
 
 
