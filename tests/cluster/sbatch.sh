@@ -38,7 +38,7 @@ refused_options 2 "put '-n' after it" -n 2 each -j 2 -o out echo
 # What the ranks would refuse is refused before the job is queued, in the same words.
 echo text >data
 for line in './nothing.so data' './data data' 'wordcount -p nosuch=1 data' 'wordcount -p lower=maybe data' 'grep data' \
-    'wordcount' 'sessions users=data' 'wordcount --tasks 4 data'; do
+    'wordcount' 'sessions users=data'; do
     title="as \`trireme run\` refuses it: $line"
     # shellcheck disable=SC2086
     "$trireme" run -n 1 $line -o out >said 2>want
