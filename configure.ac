@@ -42,9 +42,11 @@ AS_IF([test $have_libdeflate = yes], [AC_DEFINE([HAVE_LIBDEFLATE], [1], [libdefl
 # Optional: a faster reader of gzip inputs.
 AC_ARG_WITH([libisal], [AS_HELP_STRING([--without-libisal], [read gzip inputs with zlib])], [], [with_libisal=check])
 have_libisal=0
+# Before 2.32 its code for aarch64 can call a good file corrupt (intel/isa-l issue 316).
+AS_CASE([$host_cpu], [aarch64*|arm64*], [libisal_least=2.32], [libisal_least=2.30])
 AS_IF([test "x$with_libisal" != xno], [
-  PKG_CHECK_MODULES([LIBISAL], [libisal >= 2.30], [have_libisal=1],
-    [AS_IF([test "x$with_libisal" = xyes], [AC_MSG_ERROR([libisal was requested but not found])])])])
+  PKG_CHECK_MODULES([LIBISAL], [libisal >= $libisal_least], [have_libisal=1],
+    [AS_IF([test "x$with_libisal" = xyes], [AC_MSG_ERROR([libisal was requested, but version $libisal_least or later was not found])])])])
 AC_DEFINE_UNQUOTED([HAVE_LIBISAL], [$have_libisal], [ISA-L is there: 1, or 0])
 
 # Optional: formats in which inputs are read; without its library a file is refused.

@@ -31,6 +31,7 @@ class Trireme(AutotoolsPackage):
     depends_on("hwloc@2:")
     depends_on("zlib-api")
     depends_on("isa-l@2.30:", when="+libisal")
+    depends_on("isa-l@2.32:", when="+libisal target=aarch64:")
     depends_on("libdeflate", when="+libdeflate")
     depends_on("zstd", when="+libzstd")
     depends_on("xz", when="+liblzma")
