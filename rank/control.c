@@ -375,9 +375,12 @@ static bool is_lost(const trm_control *self, const trm_node_state *node)
 static void leaderless_step(trm_control *self, const trm_node_state *node, uint64_t now_ns, uint64_t *wake_ns)
 {
     bool lost = self->deaths && is_lost(self, node), leads = !(node->leaderless || lost);
-    if (!trm_leaderless_step(&self->leaderless, leads || self->left_alone, lost, now_ns, wake_ns))
-        return;
-    leave_launch(self, lost ? too_few : "the job has had no leader for too long");
+    if (trm_leaderless_step(&self->leaderless, leads || self->left_alone, lost, now_ns, wake_ns))
+        leave_launch(self, lost ? too_few : "the job has had no leader for too long");
+    else if (trm_leaderless_is_news(&self->leaderless) && node->begun &&
+             trm_node_is_voter(self->node, self->transport->rank))
+        trm_warn("no leader for %u s: a majority of the voters may be out of reach; waiting %u s more",
+                 TRM_LEADERLESS_SAY_MS / 1000, (TRM_LEADERLESS_MS - TRM_LEADERLESS_SAY_MS) / 1000);
 }
 
 static bool lead_step(trm_control *self, uint64_t now_ns, uint64_t wall_ms, uint64_t *wake_ns)

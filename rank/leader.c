@@ -26,8 +26,7 @@ struct trm_leader {
     trm_load_job *loading; /* pending load of the job, or NULL */
     uint64_t load_until_ns;
     trm_submission submission;
-    trm_file *lock;          /* output lock, taken over from a dead rank; NULL: not held */
-    trm_take_lock *locking;  /* pending attempt to take the lock, or NULL */
+    trm_take_lock *locking;  /* tries to take over a dead rank's output lock, and then holds it; or NULL */
     uint64_t lock_ns;        /* time of the next attempt to take the lock */
     uint64_t greet_until_ns; /* registration deadline; 0: no HELLO yet */
     uint64_t none_ns;        /* deadline for the first usable rank; 0: not set yet */
@@ -260,8 +259,6 @@ void trm_leader_destroy(trm_leader *self)
         trm_work_detach(&self->loading->work);
     if (self->locking)
         trm_work_detach(&self->locking->work);
-    if (self->lock)
-        self->platform->fs->ops->close(self->lock);
     if (self->submitted)
         trm_submission_close(&self->submission);
     free(self->dead);
@@ -308,13 +305,11 @@ static void say_end(trm_leader *self)
  * holds it as long as it lives. */
 static void hold_lock(trm_leader *self, uint64_t now_ns)
 {
-    if (self->locking && trm_work_is_done(&self->locking->work)) {
-        self->lock = self->locking->lock;
-        self->locking->lock = NULL;
+    if (self->locking && trm_work_is_done(&self->locking->work) && !self->locking->lock) {
         trm_work_detach(&self->locking->work);
         self->locking = NULL;
     }
-    if (self->lock || self->locking || self->platform->transport->rank == self->platform->coordinator ||
+    if (self->locking || self->platform->transport->rank == self->platform->coordinator ||
         now_ns < self->lock_ns)
         return;
     self->lock_ns = now_ns + LOCK_AGAIN_MS * TRM_NS_PER_MS;

@@ -21,7 +21,7 @@ typedef struct trm_load_job {
 trm_load_job *trm_load_job_begin(const trm_spec *spec, const trm_platform *platform,
                                  const trm_metadata *metadata);
 
-/* Tries to lock the output directory. To take ownership of `lock`, set the field to NULL. */
+/* Tries to lock the output directory. The item keeps the lock; detaching it unlocks in the background. */
 typedef struct trm_take_lock {
     trm_work work;
     const trm_spec *spec;

@@ -27,3 +27,10 @@ bool trm_leaderless_step(trm_leaderless *self, bool leads, bool lost, uint64_t n
     *wake_ns = due_ns < *wake_ns ? due_ns : *wake_ns;
     return false;
 }
+
+bool trm_leaderless_is_news(trm_leaderless *self)
+{
+    bool was_said = self->is_said;
+    self->is_said = self->since_ns && self->turn_ns >= self->since_ns + TRM_LEADERLESS_SAY_MS * TRM_NS_PER_MS;
+    return self->is_said && !was_said;
+}

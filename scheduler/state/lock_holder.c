@@ -5,6 +5,7 @@
 #include "jobs/model/names.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/crc32c.h"
+#include "runtime/base/diag.h"
 #include "runtime/base/json_reader.h"
 #include "runtime/os/machine.h"
 #include "scheduler/state/state_look.h"
@@ -117,6 +118,9 @@ static bool keeps_writing(trm_fs *fs, const char *output_dir, const holder *last
     for (uint64_t waited_ms = LOOK_MS; waited_ms <= until_ms; waited_ms += LOOK_MS) {
         if (seen.has_ended && seen.crc != last->record_crc)
             return false;
+        if (waited_ms == LOOK_MS)
+            trm_info("waiting about %" PRIu64 " s to see whether the last launch, on host %s, still runs",
+                     (until_ms + 999) / 1000, last->host);
         poll(NULL, 0, LOOK_MS);
         record now = read_record_of_output(fs, output_dir);
         if (!now.crc || now.crc == seen.crc)

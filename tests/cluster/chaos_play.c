@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -265,6 +266,18 @@ static bool is_at(const chaos_play *self, const chaos_step *step)
     }
 }
 
+/* The result does not show a crash: a failover or a relaunch finishes the job. */
+static void check_for_crashes(chaos_play *self)
+{
+    char pattern[sizeof self->state + 32];
+    glob_t reports;
+    snprintf(pattern, sizeof pattern, "%s/trireme.crash-*", self->state);
+    if (glob(pattern, 0, NULL, &reports) != 0)
+        return;
+    chaos_fail(self, "a process of Trireme has crashed: %s", reports.gl_pathv[0]);
+    globfree(&reports);
+}
+
 bool chaos_play_steps(chaos_play *self)
 {
     if (!launch(self, self->schedule->ranks))
@@ -279,6 +292,7 @@ bool chaos_play_steps(chaos_play *self)
     }
     while (chaos_tick(self))
         continue;
+    check_for_crashes(self);
     return self->done && !self->failed;
 }
 

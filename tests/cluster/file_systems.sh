@@ -44,6 +44,7 @@ if start_elsewhere; then
     got=$?
     grep -q 'error: another launch is writing .* local to each host' "$work/second" ||
         fail "$name" "exit status $got: $(cat "$work/second")"
+    [ "$(grep -c 'waiting about .* on host ' "$work/second")" = 1 ] || fail "$name" 'it does not say once why it waits'
     done_after 0
 fi
 

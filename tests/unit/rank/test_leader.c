@@ -411,6 +411,20 @@ static void the_lock_follows_the_leader(void **state)
     assert_int_equal(times_said("no longer keeps"), 0); /* a deposed leader keeps its log */
 }
 
+static void a_deposed_leader_unlocks_in_the_background(void **state)
+{
+    start();
+    die(0);
+    AWAIT(working() == 6 && trm_state_in_use("/out", world.fs), 0, 3000);
+    wait_ms(2000);
+    rank *second = &ranks[leader()];
+    second->frozen = true;
+    AWAIT(working() == 5, 900, 2000 + SOON_MS);
+    second->files_ms = 300;
+    second->frozen = false;
+    AWAIT(!trm_state_in_use("/out", world.fs), 250, 300 + SOON_MS);
+}
+
 static void launch_with_coordinator(uint32_t number)
 {
     end_launch();
@@ -745,6 +759,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(dead_leaders_are_replaced_at_once, setup, teardown),
         cmocka_unit_test_setup_teardown(a_death_is_passed_on_to_the_leader, setup, teardown),
         cmocka_unit_test_setup_teardown(the_lock_follows_the_leader, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_deposed_leader_unlocks_in_the_background, setup, teardown),
         cmocka_unit_test_setup_teardown(another_coordinator_leads_at_once_and_passes_the_lock_on, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(ranks_leave_if_another_coordinator_dies_before_the_launch, setup,

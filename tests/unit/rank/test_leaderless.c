@@ -83,12 +83,25 @@ static void a_sleep_may_have_missed_who_is_left(void **state)
     assert_in_range(turns_until_it_leaves(TURN_MS, true), TRM_LOST_MS / TURN_MS, TRM_LOST_MS / TURN_MS + 2);
 }
 
+static void each_long_wait_is_news_once(void **state)
+{
+    uint64_t wake_ns = UINT64_MAX;
+    for (unsigned wait = 0; wait < 2; wait++) {
+        for (unsigned ms = 0; ms < TRM_LEADERLESS_MS; ms += TURN_MS) {
+            trm_leaderless_step(&it, false, false, now_ns += TURN_MS * MS, &wake_ns);
+            assert_int_equal(trm_leaderless_is_news(&it), ms == TRM_LEADERLESS_SAY_MS);
+        }
+        trm_leaderless_heard(&it);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(it_waits_for_a_while, begin),
         cmocka_unit_test_setup(it_does_not_wait_for_a_majority_that_is_gone, begin),
         cmocka_unit_test_setup(who_leads_keeps_it, begin),
+        cmocka_unit_test_setup(each_long_wait_is_news_once, begin),
         cmocka_unit_test_setup(turns_that_block_do_not_keep_it, begin),
         cmocka_unit_test_setup(a_sleep_counts_for_a_second, begin),
         cmocka_unit_test_setup(a_sleep_may_have_missed_who_is_left, begin),
