@@ -531,6 +531,7 @@ void trm_pulse_encode(const trm_pulse *self, trm_writer *out)
     trm_put_varint(out, self->records_in);
     trm_put_varint(out, self->fetched_bytes);
     trm_put_varint(out, self->link_full_ms);
+    trm_put_varint(out, self->link_bytes_s);
     trm_put_varint(out, self->dropped);
     trm_put_varint(out, self->blocked);
 }
@@ -544,6 +545,7 @@ void trm_pulse_decode(trm_pulse *self, trm_reader *in)
     self->records_in = trm_get_varint(in);
     self->fetched_bytes = trm_get_varint(in);
     self->link_full_ms = trm_get_varint(in);
+    self->link_bytes_s = trm_get_varint(in);
     self->dropped = trm_get_varint(in);
     self->blocked = get_bool(in);
 }

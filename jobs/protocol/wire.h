@@ -51,7 +51,7 @@
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 22u
+#define TRM_WIRE_VERSION 23u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -267,6 +267,7 @@ typedef struct trm_pulse {
     uint64_t records_in;
     uint64_t fetched_bytes; /* by this rank, since it began */
     uint64_t link_full_ms;  /* for how long its blocks have queued in the network */
+    uint64_t link_bytes_s;  /* the rate at which they arrive; 0: not measured yet */
     uint64_t dropped;       /* messages discarded */
     bool blocked;           /* a trm_blocked follows */
 } trm_pulse;

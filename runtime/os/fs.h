@@ -87,6 +87,9 @@ typedef struct trm_fs_ops {
      * there, and only once, so call this before closing a file that another handle will sync. NULL: no such
      * errors. */
     trm_status (*flush)(trm_file *file, trm_err *err);
+    /* Whether the file's first page is known to have left the cache. If its inode has left too, an error of
+     * its write-back is forgotten, and `sync` succeeds. NULL if there is no cache. */
+    bool (*is_evicted)(trm_file *file);
 } trm_fs_ops;
 
 struct trm_fs {

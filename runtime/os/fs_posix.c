@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -271,6 +272,32 @@ static trm_status posix_flush(trm_file *file, trm_err *err)
     if (copy < 0 || close(copy) != 0)
         return failed(err, "write", path_of(file));
     return TRM_OK;
+}
+
+/* Network and parallel file systems may keep a file out of the page cache for reasons of their own. */
+static bool is_on_local_disk(int fd)
+{
+    static const uint32_t ext = 0xef53, xfs = 0x58465342, btrfs = 0x9123683e;
+    struct statfs about;
+    if (fstatfs(fd, &about) != 0)
+        return false;
+    uint32_t type = (uint32_t)about.f_type;
+    return type == ext || type == xfs || type == btrfs;
+}
+
+/* Does not read: a hole, which is what a failed write leaves, would be back in the cache at once. */
+static bool posix_is_evicted(trm_file *file)
+{
+    TRM_FILE_CALL("look at", path_of(file));
+    unsigned char resident = 1;
+    if (!is_on_local_disk(fd_of(file)))
+        return false;
+    void *page = mmap(NULL, 1, PROT_READ, MAP_SHARED, fd_of(file), 0);
+    if (page == MAP_FAILED)
+        return false;
+    bool is_known = mincore(page, 1, &resident) == 0;
+    munmap(page, 1);
+    return is_known && !(resident & 1);
 }
 
 static void posix_write_back(trm_file *file, uint64_t offset, uint64_t len)
@@ -561,6 +588,7 @@ static const trm_fs_ops posix_ops = {
     .write_back = posix_write_back,
     .drop = posix_drop,
     .flush = posix_flush,
+    .is_evicted = posix_is_evicted,
 };
 
 trm_fs *trm_fs_posix(void)

@@ -48,7 +48,10 @@ static uint32_t within_share(trm_dispatch *self, uint32_t number, uint32_t stage
         executors;
     if (own->stage != stage)
         *own = (trm_dispatch_share){.stage = stage};
-    uint64_t ms = trm_tasks_stage(self->tasks, stage)->out_bytes / TRM_SHARE_LINK_BYTES_MS;
+    uint64_t bytes_ms = trm_ranks_at(self->ranks, number)->pulse.link_bytes_s / 1000;
+    if (bytes_ms < TRM_SHARE_LINK_BYTES_MS)
+        bytes_ms = TRM_SHARE_LINK_BYTES_MS;
+    uint64_t ms = trm_tasks_stage(self->tasks, stage)->out_bytes / bytes_ms;
     if (!ms || (self->share_stage == stage + 1 && self->turn->now_ns >= self->share_ns))
         return room;
     if (own->given < share)

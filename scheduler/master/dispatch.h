@@ -3,7 +3,7 @@
  * rank runs there, unless that rank is busy and another is idle. O(1) per task.
  *
  * A map's output leaves through its host's link, and the shuffle lasts as long as the busiest link. So a rank
- * that has had its share of a stage's maps first leaves the rest to others, for about as long as a slow link
+ * that has had its share of a stage's maps first leaves the rest to others, for about as long as its link
  * needs for one more output. This happens once per stage, so a fast rank is not held back for long. */
 #ifndef TRM_SCHEDULER_MASTER_DISPATCH_H
 #define TRM_SCHEDULER_MASTER_DISPATCH_H
@@ -15,7 +15,7 @@
 
 #define TRM_ORDERS_FRAME_MAX 2048u     /* orders in one frame */
 #define TRM_AHEAD_TASKS_MAX 512u       /* tasks assigned at once, per executor */
-#define TRM_SHARE_LINK_BYTES_MS 25000u /* the slow link */
+#define TRM_SHARE_LINK_BYTES_MS 25000u /* assumed until a rank has measured more */
 #define TRM_SHARE_WAIT_MS_MAX 500u
 
 typedef struct trm_dispatch_share {

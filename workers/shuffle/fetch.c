@@ -406,7 +406,7 @@ static void adapt(trm_fetcher *self, peer *from, const credit *answered, const t
                              .credits_are_short =
                                  self->credits_out > TRM_FETCH_CREDITS_ALL - TRM_FETCH_CREDITS};
     if (answered->tries) /* nobody knows which of the requests this answers */
-        trm_fetch_window_init(&from->window);
+        trm_fetch_window_restart(&from->window);
     else
         trm_fetch_window_replied(&from->window, &self->link, &reply);
 }

@@ -12,6 +12,11 @@ void trm_fetch_window_init(trm_fetch_window *self)
     *self = (trm_fetch_window){.bytes = WINDOW_FIRST};
 }
 
+void trm_fetch_window_restart(trm_fetch_window *self)
+{
+    *self = (trm_fetch_window){.bytes = self->bytes < WINDOW_FIRST ? self->bytes : WINDOW_FIRST};
+}
+
 uint32_t trm_fetch_window_credits(const trm_fetch_window *self)
 {
     return self->bytes < WINDOW_FIRST ? self->bytes / TRM_FETCH_BYTES_MIN : TRM_FETCH_CREDITS;

@@ -44,6 +44,8 @@ typedef struct trm_fetch_reply {
 } trm_fetch_reply;
 
 void trm_fetch_window_init(trm_fetch_window *self);
+/* After a timeout: returns to the first size, unless the window is already smaller. */
+void trm_fetch_window_restart(trm_fetch_window *self);
 uint32_t trm_fetch_window_credits(const trm_fetch_window *self);       /* 1 to TRM_FETCH_CREDITS */
 uint32_t trm_fetch_window_request_bytes(const trm_fetch_window *self); /* up to TRM_FETCH_BLOCK_BYTES */
 /* Adapts the window and the link to the reply to a request that was sent only once. */

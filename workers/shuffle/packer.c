@@ -2,6 +2,7 @@
 #include "workers/shuffle/packer.h"
 
 #include "runtime/base/diag.h"
+#include "runtime/os/file_calls.h"
 
 #include <assert.h>
 #include <libgen.h>
@@ -44,6 +45,7 @@ static bool has_room(const trm_packer *self, const trm_run_pack *pack)
         members += self->sources[i].status == TRM_OK ? self->sources[i].members : 0;
     uint64_t each = bytes / (members ? members : 1) + PAGE_BYTES;
     snprintf(dir, sizeof dir, "%s", self->path);
+    TRM_FILE_CALL("look at", self->path);
     if (statvfs(dirname(dir), &about) != 0 || !about.f_blocks)
         return true;
     uint64_t room = (uint64_t)about.f_bavail * about.f_frsize;

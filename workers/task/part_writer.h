@@ -1,5 +1,5 @@
 /* Writes a part as text, binary pairs or raw bytes, optionally compressed. gzip and zstd use independently
- * readable blocks (jobs/plan/blocks.h). The part is durable when finish returns.
+ * readable blocks (jobs/plan/blocks.h). The rank makes the finished part durable.
  *
  *     pair ─▶ formatted into one buffer ─▶ [compressed] ─▶ CRC-32C ─▶ file ─▶ write-back ─▶ drop
  *

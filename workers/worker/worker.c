@@ -441,6 +441,7 @@ static void say_pulse(trm_worker *self, uint64_t now_ns)
         pulse.fetched_bytes = self->pulsed_bytes = fetched_bytes(self);
         const trm_link *link = trm_shuffle_link(self->shuffle);
         pulse.link_full_ms = link->full_ns / MS;
+        pulse.link_bytes_s = link->bytes_s;
         if (self->pool && link->bytes_s)
             trm_pool_set_link(self->pool, link->bytes_s);
     }

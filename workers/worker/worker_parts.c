@@ -5,18 +5,21 @@
 #include "workers/worker/worker_self.h"
 
 #include "jobs/model/names.h"
+#include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #define BATCH_MAX 64u /* attempts */
+#define READ_BYTES 32768u
 
 struct worker_parts {
     worker_parts *next;
     trm_order order;
     uint32_t part;
     uint32_t outputs; /* those with a file, as bits */
+    uint32_t crc[TRM_OUTPUTS_MAX];
     trm_status status;
     trm_err err;
     size_t len;
@@ -33,13 +36,33 @@ struct worker_sync {
 
 /* ---- In the background --------------------------------------------------------------------------- */
 
-static trm_status sync_file(trm_fs *fs, const char *path, trm_err *err)
+static trm_status read_back(trm_fs *fs, trm_file *file, const char *path, uint32_t crc, trm_err *err)
+{
+    uint8_t bytes[READ_BYTES];
+    uint32_t found = 0;
+    size_t got = sizeof bytes;
+    for (uint64_t offset = 0; got == sizeof bytes; offset += got) {
+        trm_status status = fs->ops->read_at(file, offset, bytes, sizeof bytes, &got, err);
+        if (status != TRM_OK)
+            return status;
+        found = trm_crc32c(found, bytes, got);
+    }
+    if (found != crc)
+        return trm_err_set(err, TRM_EIO, "'%s' differs from what was written to it: check its disk", path);
+    return TRM_OK;
+}
+
+/* No process has had the file open since its executor closed it, so under memory pressure Linux may have
+ * forgotten that its write-back failed. Only reading it can then tell. */
+static trm_status sync_file(trm_fs *fs, const char *path, uint32_t crc, trm_err *err)
 {
     trm_file *file;
-    trm_status status = fs->ops->open(fs, path, TRM_FS_WRITE, &file, err);
+    trm_status status = fs->ops->open(fs, path, TRM_FS_READ | TRM_FS_WRITE, &file, err);
     if (status != TRM_OK)
         return status == TRM_ELOST ? TRM_EIO : status; /* in a report, TRM_ELOST is about an input */
     status = fs->ops->sync(file, err);
+    if (status == TRM_OK && fs->ops->is_evicted && fs->ops->is_evicted(file))
+        status = read_back(fs, file, path, crc, err);
     fs->ops->close(file);
     return status;
 }
@@ -54,7 +77,7 @@ static trm_status sync_files(const worker_sync *self, worker_parts *of, char pat
         if (trm_part_attempt_name(self->output_dir, i, of->part, self->epoch, of->order.attempt, path,
                                   TRM_FS_PATH_BYTES_MAX) != TRM_OK)
             return trm_err_set(&of->err, TRM_EOUTPUT, "the path of the output directory is too long");
-        status = sync_file(self->fs, path, &of->err);
+        status = sync_file(self->fs, path, of->crc[i], &of->err);
     }
     return status;
 }
@@ -116,6 +139,8 @@ bool worker_parts_hold(trm_worker *self, const trm_report *report)
                            .part = trm_stages_part(stages, order.task),
                            .outputs = outputs,
                            .len = self->report.len};
+    for (uint32_t i = 0; i < TRM_OUTPUTS_MAX; i++)
+        made->crc[i] = report->output[i].crc;
     memcpy(made->report, self->report.data, made->len);
     *(self->unsynced ? &self->unsynced_last->next : &self->unsynced) = made;
     self->unsynced_last = made;

@@ -61,7 +61,7 @@ static void plain_messages_arrive(void **state)
     ARRIVES(recovered, {U64(0), "/store"}, true);
     ARRIVES(copy, TASK, U32(0), RANK, U64(0));
     ARRIVES(copied, TASK, U32(0), U64(0), TRM_ENOSPACE, U64(1));
-    ARRIVES(pulse, U32(0), U32(1), U64(0), U64(1), U64(2), U64(3), U64(4), true);
+    ARRIVES(pulse, U32(0), U32(1), U64(0), U64(1), U64(2), U64(3), U64(4), U64(5), true);
     ARRIVES(blocked, U32(0), "read /in");
     ARRIVES(begun, TASK, U32(0), U32(1), TRM_EXECUTORS_MAX - 1, U64(0));
     ARRIVES(leads, 3, {0, 1, RANK});
@@ -92,10 +92,12 @@ static void a_report_arrives(void **state)
 {
     SEND(report, true, TASK, U32(0), TRM_EKERNEL, false, U32(1), TRM_EXECUTORS_MAX - 1, U64(0), U64(1),
          {1, 2, 3, 4, 5, 6, 7, U64(2), "key"}, {{U64(3), U64(4), U32(2)}, [TRM_OUTPUTS_MAX - 1] = {1, 2, 3}},
-         {{8, [TRM_COUNTER_COUNT - 1] = U64(5)}}, NULL, 0, "why", 3, BYTES("lost"), 4, BYTES("calls"), 5);
+         {{8, [TRM_COUNTER_COUNT - 1] = U64(5)}}, NULL, 0, "why", 3, BYTES("lost"), 4, BYTES("calls"), 5,
+         BYTES("mind"), 4);
     got.totals = NULL;
     BORROWED(text);
     BORROWED(unreadable);
+    BORROWED(warnings);
     BORROWED(asked);
     assert_memory_equal(&got, &sent, sizeof got);
 }

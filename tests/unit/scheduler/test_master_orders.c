@@ -24,10 +24,18 @@ static void a_rank_gets_enough_for_a_while_and_no_more_than_its_share(void **sta
 static void a_rank_that_has_had_its_share_of_maps_waits_once(void **state)
 {
     static const struct {
-        uint32_t hosts, bytes, wait_ms;
-    } cases[] = {{2, 5000000, 200}, {2, 500000000, TRM_SHARE_WAIT_MS_MAX}, {2, 1, 0}, {1, 5000000, 0}};
+        uint32_t hosts, bytes, wait_ms, link_bytes_s;
+    } cases[] = {{2, 5000000, 200, 0},
+                 {2, 500000000, TRM_SHARE_WAIT_MS_MAX, 0},
+                 {2, 1, 0, 0},
+                 {1, 5000000, 0, 0},
+                 {2, 5000000, 200, 1000000},
+                 {2, 5000000, 50, 100000000},
+                 {2, 2000000, 0, 3000000000}};
     for (EACH(c, cases)) {
         START("11", .tasks = 8, .partitions = 2, .hosts = c->hosts);
+        peer[0].pulse.link_bytes_s = c->link_bytes_s;
+        say_pulse_of(w, 0, &peer[0].pulse);
         for (unsigned done = 0; done < 4; done++) {
             send_report(oldest(0), (trm_report){.ended_ms = 100, .output[0] = {c->bytes, 1, 0}});
             run_ms(1);

@@ -393,6 +393,16 @@ static void a_trickle_does_not_open_the_window(void **state)
     assert_int_equal(trm_fetch_window_request_bytes(&window), TRM_FETCH_BYTES_MIN);
 }
 
+static void a_timeout_never_widens_a_window(void **state)
+{
+    trm_fetch_window first, narrow = {.bytes = TRM_FETCH_BYTES_MIN}, wide = {.bytes = 1u << 20};
+    trm_fetch_window_init(&first);
+    trm_fetch_window_restart(&narrow);
+    trm_fetch_window_restart(&wide);
+    assert_int_equal(narrow.bytes, TRM_FETCH_BYTES_MIN);
+    assert_int_equal(wide.bytes, first.bytes);
+}
+
 /* Eight first requests take 33 s, which is more than all tries of one. */
 static void a_peer_that_delivers_is_not_asked_twice(void **state)
 {
@@ -787,6 +797,7 @@ int main(void)
         cmocka_unit_test(requests_grow_when_many_peers_share_the_credits),
         cmocka_unit_test(many_slow_peers_still_let_heartbeats_pass),
         cmocka_unit_test(a_trickle_does_not_open_the_window),
+        cmocka_unit_test(a_timeout_never_widens_a_window),
         cmocka_unit_test(a_peer_that_delivers_is_not_asked_twice),
         cmocka_unit_test(a_slow_disk_at_the_peer_is_not_taken_for_a_slow_link),
         cmocka_unit_test(what_is_not_there_is_lost),

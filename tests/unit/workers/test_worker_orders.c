@@ -1,6 +1,7 @@
 /* workers/worker, played by hand: joining a master, the way of each order to its report, and shutdown. */
 #include "config.h" /* system extensions, before any header of the system */
 
+#include "runtime/base/crc32c.h"
 #include "tests/support/hand_worker.h"
 
 #include "jobs/model/exit_code.h"
@@ -247,7 +248,7 @@ static void a_pulse_counts_orders_wherever_they_wait(void **state)
     expect(TRM_WIRE_PULSE, "");
     pass_ms(1);
     expect(TRM_WIRE_PULSE, "7.0 7.3");
-    static const trm_pulse wanted = {2, 9 + LISTS_MAX + 3, 900, 30, 7, 0, 0, false};
+    static const trm_pulse wanted = {2, 9 + LISTS_MAX + 3, 900, 30, 7, 0, 0, 0, false};
     assert_memory_equal(&w.pulse, &wanted, sizeof wanted);
     w.disk_hangs = false;
     while (w.pool.queued[0] || w.pool.queued[1])
@@ -410,7 +411,7 @@ static void finish_with_part(void)
     temp_tree_dir(&w.tree, ".trireme");
     temp_tree_dir(&w.tree, ".trireme/attempts");
     temp_tree_text(&w.tree, ".trireme/attempts/part-00009.o0.e5.a3", "x");
-    finish(0, TRM_OK, .output = {{.bytes = 1}});
+    finish(0, TRM_OK, .output = {{.bytes = 1, .crc = trm_crc32c(0, "x", 1)}});
 }
 
 static unsigned syncs_left;
@@ -440,6 +441,31 @@ static void a_part_is_reported_only_if_file_and_directory_are_synced(void **stat
         settle();
         expect(TRM_WIRE_REPORT, good < 2 ? "109.3:ENOSPACE" : "109.3:OK");
         assert_string_equal(files_in(".trireme/attempts"), good < 2 ? "" : "part-00009.o0.e5.a3");
+        destroyed(state);
+    }
+}
+
+static const char *on_disk;
+
+static bool evict(trm_file *file)
+{
+    return w.ops.write_at(file, 0, on_disk, 1, NULL) == TRM_OK;
+}
+
+static void a_part_that_has_left_the_cache_is_read_back(void **state)
+{
+    static const char *const cases[][2] = {{"x", "109.3:OK"}, {"", "109.3:EIO"}};
+    for (unsigned i = 0; i < 2; i++) {
+        joined(state);
+        w.ops.is_evicted = evict;
+        on_disk = cases[i][0];
+        say_outputs(FAR);
+        answer_all();
+        tell(TRM_WIRE_ORDER, "109.3");
+        answer_all();
+        finish_with_part();
+        settle();
+        expect(TRM_WIRE_REPORT, cases[i][1]);
         destroyed(state);
     }
 }
@@ -693,6 +719,7 @@ int main(void)
         cmocka_unit_test(the_parts_of_a_killed_reduce_are_removed),
         cmocka_unit_test(a_reduce_is_reported_once_and_leaves_no_file),
         cmocka_unit_test(a_part_is_reported_only_if_file_and_directory_are_synced),
+        cmocka_unit_test(a_part_that_has_left_the_cache_is_read_back),
         cmocka_unit_test(a_rank_without_a_supervisor_returns_all_orders),
         TEST(joined, orders_beyond_the_bounds_are_returned),
         TEST(joined, a_run_is_reported_only_after_scratch_is_marked),
