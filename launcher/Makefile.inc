@@ -12,4 +12,5 @@ libtrm_la_SOURCES += launcher/outlet.c launcher/outlet.h
 libtrm_la_SOURCES += launcher/pipes.c launcher/pipes.h
 libtrm_la_SOURCES += launcher/ranks_per_host.c launcher/ranks_per_host.h
 libtrm_la_SOURCES += launcher/relay.c launcher/relay.h
+libtrm_la_SOURCES += launcher/slurm_gpus.c launcher/slurm_gpus.h
 libtrm_la_SOURCES += launcher/slurm_hosts.c launcher/slurm_hosts.h

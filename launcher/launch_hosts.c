@@ -2,9 +2,11 @@
 
 #include "launcher/launch_hosts.h"
 
+#include "jobs/model/old_defaults.h"
 #include "runtime/base/diag.h"
 #include "launcher/hosts.h"
 #include "launcher/ranks_per_host.h"
+#include "launcher/slurm_gpus.h"
 #include "launcher/slurm_hosts.h"
 #include "runtime/os/machine.h"
 #include "runtime/os/topology.h"
@@ -56,6 +58,8 @@ static void place(trm_launch_hosts *self, trm_host_sizes sizes, uint32_t slots, 
     if (trm_launcher_has_option(options, PLACING_OPTIONS) ||
         (self->command->is_script && !launcher->needs_ranks))
         sizes.hosts = 0;
+    if (launcher->kind == TRM_LAUNCHER_OPEN && trm_old_default_is_on(TRM_OLD_RANKS))
+        sizes.cores_least = 0; /* leaves the number to mpirun */
     sizes.has_slots = slots > sizes.hosts;
     sizes.has_quota = trm_machine_quota() < sysconf(_SC_NPROCESSORS_ONLN);
     where->hosts_count = sizes.hosts;
@@ -218,7 +222,6 @@ static trm_status name_rest(trm_launch_hosts *self, const trm_allocation *left, 
     if (fclose(out) != 0)
         return no_memory(err);
     self->where.hosts = self->list;
-    unsetenv("SLURM_GPUS"); /* it counts those of all hosts; without it a step gets those of its own */
     return TRM_OK;
 }
 
@@ -284,7 +287,7 @@ static trm_status take(trm_launch_hosts *self, bool probes, int signal_fd, trm_e
         return take_named(self, probes, signal_fd, err);
     if (self->allocation.system == TRM_BATCH_SLURM && self->allocation.count > 1)
         return take_slurm(self, probes, signal_fd, err);
-    if (trm_mpirun_wants_one_host(self->options)) { /* it has too many processors for one rank */
+    if (trm_mpirun_wants_one_host(self->options)) { /* but not one rank */
         uint32_t cores = count_cores_here(false);
         place(self, (trm_host_sizes){.hosts = 1, .cores_least = cores, .cores_most = cores}, 0, 0);
         return TRM_OK;
@@ -306,6 +309,8 @@ trm_status trm_launch_hosts_check(trm_launch_hosts *self, int signal_fd, trm_err
         trm_allocation_read(&self->allocation);
     bool probes = named && kind == TRM_LAUNCHER_HYDRA && trm_allocation_system() != TRM_BATCH_SLURM;
     trm_status status = take(self, probes, signal_fd, err);
+    if (status == TRM_OK)
+        trm_slurm_gpus_request(options, kind, &self->where);
     return status == TRM_AGAIN ? TRM_ELAUNCH : status;
 }
 

@@ -6,6 +6,7 @@
 #include "runtime/mpi/mpi_version.h"
 #include "runtime/mpi/transport.h"
 #include "runtime/os/allocation.h"
+#include "runtime/os/environment.h"
 #include "runtime/os/topology.h"
 #include "runtime/os/variables.h"
 
@@ -83,6 +84,8 @@ bool trm_launcher_has_option(const trm_options *options, const char *names)
  * then, as the constructors of OpenMP and BLAS libraries do. */
 static bool is_forwarded(const trm_options *options, const char *variable)
 {
+    if (trm_variable_is(variable, TRM_INHERITED_VARIABLE))
+        return false;
     return trm_variable_is_internal(variable) || trm_variable_is(variable, TRM_KERNEL_DIR_VARIABLE) ||
            trm_variable_is(variable, "LD_LIBRARY_PATH") || trm_variable_is(variable, "LD_PRELOAD") ||
            (options->spec.own_program && trm_variable_suits_ranks(variable));
@@ -137,11 +140,14 @@ static void compose_hydra(trm_arguments *args, const trm_options *options, const
     put_count(args, "-np", where->per_host ? 0 : where->ranks);
 }
 
-/* In an allocation Intel MPI ignores -ppn by default. */
+/* In an allocation Intel MPI ignores -ppn by default. Hydra would copy this host's name over the one that
+ * Slurm sets on each. */
 static void prepare_hydra(const trm_options *options, const trm_mpirun_where *where)
 {
     if (where->per_host)
         setenv("I_MPI_JOB_RESPECT_PROCESS_PLACEMENT", "0", 0);
+    unsetenv("SLURMD_NODENAME");
+    unsetenv("SLURM_TOPOLOGY_ADDR");
 }
 
 /* Hydra combines all statuses, and dies of SIGPIPE when it reports exits to a host whose own ranks have

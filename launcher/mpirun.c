@@ -2,10 +2,13 @@
 
 #include "launcher/mpirun.h"
 
+#include "jobs/model/old_defaults.h"
+#include "runtime/base/diag.h"
 #include "runtime/os/child.h"
 #include "runtime/base/clock.h"
 #include "runtime/os/environment.h"
 #include "runtime/os/fs.h"
+#include "runtime/os/instances.h"
 #include "runtime/os/machine.h"
 #include "runtime/os/topology.h"
 #include "launcher/find_mpirun.h"
@@ -170,6 +173,19 @@ void trm_mpirun_end_guard(trm_mpirun_process *process)
     process->guard = 0;
 }
 
+static void wake(const trm_instance *process, void *token)
+{
+    if (strcmp(trm_instance_value(process, TRM_LAUNCH_VARIABLE), token) == 0)
+        kill(process->pid, SIGCONT);
+}
+
+void trm_mpirun_wake_ranks(void)
+{
+    const char *token = trm_launch_token();
+    if (token)
+        trm_instances_visit(wake, (void *)(uintptr_t)token);
+}
+
 /* Prefers the path by which this program was invoked: it may be valid on other hosts even if its symlink
  * target is not. */
 static trm_status find_program(char out[PATH_MAX], trm_err *err)
@@ -186,28 +202,37 @@ static trm_status find_program(char out[PATH_MAX], trm_err *err)
     return TRM_OK;
 }
 
+static bool is_in_allocation(void)
+{
+    return getenv("SLURM_JOB_ID") || getenv("PBS_JOBID") || getenv("LSB_JOBID") || getenv("PE_HOSTFILE") ||
+           getenv("FLUX_URI");
+}
+
+static bool asks_for_ranks(const trm_options *options)
+{
+    bool has_hostfile = getenv("OMPI_MCA_orte_default_hostfile") ||
+                        getenv("PRTE_MCA_prte_default_hostfile") || getenv("HYDRA_HOST_FILE") ||
+                        getenv("I_MPI_HYDRA_HOST_FILE");
+    return has_hostfile || options->ranks || options->hosts || options->hostfile || options->mpirun ||
+           options->mpirun_options_count || options->spec.voters > 1 || options->spec.replicas > 1;
+}
+
 bool trm_mpirun_wants_one_host(const trm_options *options)
 {
-    /* An allocation of a batch system, or a setting from which an mpirun takes hosts. */
-    static const char *const variables[] = {"SLURM_JOB_ID",
-                                            "PBS_JOBID",
-                                            "LSB_JOBID",
-                                            "PE_HOSTFILE",
-                                            "FLUX_URI",
-                                            "OMPI_MCA_orte_default_hostfile",
-                                            "PRTE_MCA_prte_default_hostfile",
-                                            "HYDRA_HOST_FILE",
-                                            "I_MPI_HYDRA_HOST_FILE"};
-    for (size_t i = 0; i < sizeof variables / sizeof variables[0]; i++)
-        if (getenv(variables[i]))
-            return false;
-    return !options->ranks && !options->hosts && !options->hostfile && !options->mpirun &&
-           !options->mpirun_options_count && options->spec.voters <= 1 && options->spec.replicas <= 1;
+    return !is_in_allocation() && !asks_for_ranks(options);
+}
+
+static bool wants_rank_per_core(void)
+{
+    trm_mpi_version mpi;
+    trm_mpi_version_of_library(&mpi);
+    return mpi.family == TRM_MPI_OPEN && trm_old_default_is_on(TRM_OLD_RANKS);
 }
 
 bool trm_mpirun_is_local(const trm_options *options)
 {
-    return trm_mpirun_wants_one_host(options) && sysconf(_SC_NPROCESSORS_ONLN) <= TRM_EXECUTORS_MAX;
+    return trm_mpirun_wants_one_host(options) && sysconf(_SC_NPROCESSORS_ONLN) <= TRM_EXECUTORS_MAX &&
+           !wants_rank_per_core();
 }
 
 static trm_status init_local(trm_mpirun *self, trm_err *err)
@@ -223,11 +248,15 @@ static trm_status init_mpirun(trm_mpirun *self, trm_err *err)
     const trm_options *options = self->options;
     trm_launcher_kind kind;
     unsetenv(TRM_LOCAL_VARIABLE);
+    trm_status status = trm_find_mpirun(options->mpirun, self->path, &kind, err);
+    if (status != TRM_OK && !asks_for_ranks(options)) {
+        trm_warn("the job runs as one rank, on this host only: %s", err->text);
+        return init_local(self, err);
+    }
     for (int i = 1; i < self->argc; i++)
         if (strcmp(self->argv[i], ":") == 0)
             return trm_err_set(err, TRM_EUSAGE,
                                "mpirun treats ':' as the end of a command: write --OPTION=: or ./:");
-    trm_status status = trm_find_mpirun(options->mpirun, self->path, &kind, err);
     if (status != TRM_OK)
         return status;
     self->launcher = &trm_launchers[kind];
@@ -251,6 +280,7 @@ trm_status trm_mpirun_init(trm_mpirun *self, const trm_options *options, int arg
     self->is_script = false;
     unsetenv(TRM_UNBOUND_VARIABLE);
     trm_status status = trm_mpirun_is_local(options) ? init_local(self, err) : init_mpirun(self, err);
+    trm_environment_mark_wrapper(self->is_script);
     if (status == TRM_OK)
         status = trm_environment_pack(err);
     return status == TRM_OK ? find_program(self->program, err) : status;

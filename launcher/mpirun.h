@@ -40,8 +40,9 @@ typedef struct trm_mpirun_process {
     int lifeline_fd;    /* the guard acts when this is closed; also takes TRM_STOP_BY_INPUT */
 } trm_mpirun_process;
 
-/* Finds the paths of mpirun and of this program, and packs the environment for the executors. Borrows
- * `options` and `argv`. Errors: TRM_ELAUNCH or TRM_ENOMEM, with a message. */
+/* Finds the paths of mpirun and of this program, and packs the environment for the executors. If there is no
+ * mpirun and the command asks for no ranks, warns and makes the job local. Borrows `options` and `argv`.
+ * Errors: TRM_ELAUNCH or TRM_ENOMEM, with a message. */
 trm_status trm_mpirun_init(trm_mpirun *self, const trm_options *options, int argc, char **argv, trm_err *err);
 
 /* The caller must reap `pid`, close `out_fd` and `err_fd`, and call trm_mpirun_end_guard. Errors:
@@ -50,6 +51,10 @@ trm_status trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *wher
                             trm_err *err);
 /* Kills and reaps the guard, if there is one. Does not signal mpirun. */
 void trm_mpirun_end_guard(trm_mpirun_process *process);
+
+/* Continues the processes of the last launch on this host. A suspended rank would not notice that mpirun is
+ * gone, and would keep its locks. */
+void trm_mpirun_wake_ranks(void);
 
 /* Removes the temporary directory left by a killed mpirun with this `pid`. */
 void trm_mpirun_remove_files(const trm_mpirun *self, pid_t pid);

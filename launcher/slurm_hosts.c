@@ -16,7 +16,7 @@
  */
 #define PROBE                                                                                                \
     "env", "-uSLURM_GPUS", "-uSLURM_LABELIO", "SLURM_OVERLAP=1", "srun", "--mpi=none", "--cpu-bind=none",    \
-        "--ntasks-per-node=1"
+        "--ntasks-per-node=1", "--gres=none"
 
 static bool is_listed(const trm_allocation *listed, const char *name)
 {
@@ -27,26 +27,29 @@ static bool is_listed(const trm_allocation *listed, const char *name)
 }
 
 /* The ID of a job array's last element stands for the whole array, so the line of this job is picked. */
-static bool read_squeue(trm_allocation *listed, char *answer)
+char *trm_slurm_job_field(const char *field)
 {
+    char format[16], *found = NULL, *answer = malloc(SQUEUE_BYTES);
     const char *job = getenv("SLURM_JOB_ID");
-    const char *const args[] = {"squeue", "-h", "-j", job, "-o", "%A %N", NULL};
-    if (!job || !trm_ask((char *const *)(uintptr_t)args, SQUEUE_WAIT_MS, answer, SQUEUE_BYTES))
-        return false;
-    size_t len = strlen(job);
-    for (char *line = answer, *end; (end = strchr(line, '\n')); line = end + 1) {
-        *end = 0;
-        if (strncmp(line, job, len) == 0 && line[len] == ' ')
-            return trm_allocation_add_slurm(listed, line + len + 1);
+    const char *const args[] = {"squeue", "-h", "-j", job, "-o", format, NULL};
+    snprintf(format, sizeof format, "%%A %s", field);
+    if (job && answer && trm_ask((char *const *)(uintptr_t)args, SQUEUE_WAIT_MS, answer, SQUEUE_BYTES)) {
+        size_t len = strlen(job);
+        for (char *line = answer, *end; !found && (end = strchr(line, '\n')); line = end + 1) {
+            *end = 0;
+            if (strncmp(line, job, len) == 0 && line[len] == ' ')
+                found = strdup(line + len + 1);
+        }
     }
-    return false;
+    free(answer);
+    return found;
 }
 
 void trm_slurm_hosts_ask(trm_hosts *hosts)
 {
     trm_allocation listed = {0};
-    char *answer = malloc(SQUEUE_BYTES);
-    bool known = answer && read_squeue(&listed, answer), any = false;
+    char *answer = trm_slurm_job_field("%N");
+    bool known = answer && trm_allocation_add_slurm(&listed, answer), any = false;
     for (size_t i = 0; known && i < hosts->count && !any; i++)
         any = is_listed(&listed, hosts->hosts[i].name);
     for (size_t i = 0; any && i < hosts->count; i++)

@@ -8,6 +8,10 @@
 
 #include "launcher/hosts.h"
 
+/* Returns what squeue prints for this job in a `field` such as "%N"; NULL if it does not answer. The caller
+ * frees it. */
+char *trm_slurm_job_field(const char *field);
+
 /* Marks the hosts that squeue no longer lists for the job. If it does not answer, all stay. */
 void trm_slurm_hosts_ask(trm_hosts *hosts);
 /* Marks the hosts on which srun cannot start a command. If that is all of them, Slurm itself has failed, and

@@ -3,9 +3,9 @@
 #include "runtime/mpi/network_choice.h"
 
 #include "runtime/mpi/transport.h"
+#include "runtime/os/rdma.h"
 
 #include <dlfcn.h>
-#include <glob.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,8 +25,10 @@ static void name_setting(trm_network_choice *self, const char *name, const char 
  * Three frameworks decide: pml is ucx, cm (which uses an mtl) or ob1 (which uses btls). The value of each is
  * a list of the components to use, or after "^" a list of those to leave out. */
 
-enum { PML, BTL, MTL, FRAMEWORKS };
-static const char *const variables[FRAMEWORKS] = {"OMPI_MCA_pml", "OMPI_MCA_btl", "OMPI_MCA_mtl"};
+enum { PML, BTL, MTL, FRAMEWORKS, UCT_DEVICES = FRAMEWORKS, PARAMETERS };
+static const char *const variables[PARAMETERS] = {"OMPI_MCA_pml", "OMPI_MCA_btl", "OMPI_MCA_mtl",
+                                                  "OMPI_MCA_btl_uct_memory_domains"};
+#define UCT_DEVICES_DEFAULT "mlx5_0,mlx4_0"
 #define PREFIX_BYTES (sizeof "OMPI_MCA_" - 1)
 
 static bool lists(const char *value, const char *component)
@@ -62,8 +64,8 @@ static bool is_only_tcp(const char *btls)
 /* The settings of the user and the site. The environment, which includes mpirun's options, wins over the
  * parameter files. */
 typedef struct given {
-    char value[FRAMEWORKS][VALUE_BYTES]; /* "": nothing */
-    const char *file[FRAMEWORKS];        /* where it is from, in `files`; NULL: from no file */
+    char value[PARAMETERS][VALUE_BYTES]; /* "": nothing */
+    const char *file[PARAMETERS];        /* where it is from, in `files`; NULL: from no file */
     char files[2 * PATH_MAX];
 } given;
 
@@ -73,7 +75,7 @@ static void read_line(given *self, const char *file, char *line)
     char *rest;
     const char *name = strchr(line, '=') ? strtok_r(line, BLANKS "=", &rest) : NULL;
     const char *value = name ? strtok_r(NULL, BLANKS "=\"", &rest) : NULL;
-    for (unsigned i = 0; name && i < FRAMEWORKS; i++) {
+    for (unsigned i = 0; name && i < PARAMETERS; i++) {
         if (strcmp(name, variables[i] + PREFIX_BYTES) != 0 || getenv(variables[i]) ||
             (self->file[i] && self->file[i] != file))
             continue;
@@ -178,6 +180,30 @@ static bool allow_ucx(const given *self, const trm_mpi_version *mpi)
     return true;
 }
 
+/* Whether the value of UCT_DEVICES has one of `devices`. */
+static bool lists_any(const char *value, const char *devices)
+{
+    char copy[VALUE_BYTES], *rest;
+    snprintf(copy, sizeof copy, "%s", devices);
+    for (const char *name = strtok_r(copy, ",", &rest); name; name = strtok_r(NULL, ",", &rest))
+        if (lists(value, name) || lists(value, "all"))
+            return true;
+    return false;
+}
+
+/* The btl uct skips every device that it is not told of. Beside InfiniBand, Ethernet is for management. */
+static void name_uct_devices(const given *self)
+{
+    char devices[VALUE_BYTES];
+    trm_rdma_list_active(devices, sizeof devices, "InfiniBand");
+    if (!devices[0])
+        trm_rdma_list_active(devices, sizeof devices, "");
+    if (self->file[UCT_DEVICES]) /* for trm_network_name */
+        setenv(variables[UCT_DEVICES], self->value[UCT_DEVICES], 0);
+    else if (devices[0] && !lists_any(UCT_DEVICES_DEFAULT, devices))
+        setenv(variables[UCT_DEVICES], devices, 0);
+}
+
 /* Whether the settings can only mean TCP. Left alone, Open MPI would prefer UCX to btls that are named. */
 static bool asks_for_tcp(const given *self)
 {
@@ -204,6 +230,8 @@ static void choose_for_open_mpi(trm_network_choice *out, trm_network_mode mode, 
         out->may_fall_back = out->is_trial = true;
     else
         use_tcp(&settings);
+    if (out->may_fall_back && mpi->by_prrte && !tuning_variable())
+        name_uct_devices(&settings);
 }
 
 /* ---- MPICH and its derivatives ---------------------------------------------------------------------------
@@ -247,13 +275,12 @@ static void append(char out[TRM_NETWORK_NAME_BYTES], const char *text)
     snprintf(out + len, TRM_NETWORK_NAME_BYTES - len, "%s", text);
 }
 
-static bool has_rdma_device(void)
+static bool uct_has_device(void)
 {
-    glob_t found;
-    if (glob("/sys/class/infiniband/*", GLOB_NOSORT, NULL, &found) != 0)
-        return false;
-    globfree(&found);
-    return true;
+    char devices[VALUE_BYTES];
+    const char *value = getenv(variables[UCT_DEVICES]);
+    trm_rdma_list_active(devices, sizeof devices, "");
+    return lists_any(value ? value : UCT_DEVICES_DEFAULT, devices);
 }
 
 /* Appends those of `components`, which ends with NULL, that are in use. Open MPI 4 calls sm "vader", and
@@ -265,7 +292,7 @@ static void append_open(char out[TRM_NETWORK_NAME_BYTES], group_find *find, cons
     for (; *components; components++) {
         bool is_open = find(project, framework, *components) >= 0 ||
                        (strcmp(*components, "sm") == 0 && find(project, framework, "vader") >= 0);
-        if (!is_open || (strcmp(*components, "uct") == 0 && !has_rdma_device()))
+        if (!is_open || (strcmp(*components, "uct") == 0 && !uct_has_device()))
             continue;
         append(out, found++ ? ", " : " (");
         append(out, *components);

@@ -17,9 +17,13 @@
 
 static const char digits[] = "0123456789ABCDEF";
 
+static const char *const search_paths[] = {"PATH", "LD_LIBRARY_PATH"};
+#define SEARCH_PATHS (sizeof search_paths / sizeof search_paths[0])
+
 static struct {
-    char **variables; /* ends with NULL; points into `text`, `host` and this process's environment */
+    char **variables; /* ends with NULL; points into the other fields and this process's environment */
     char *text;
+    char *paths[SEARCH_PATHS]; /* with a wrapper's directories */
     char host[sizeof "HOSTNAME=" + 256];
 } unpacked;
 
@@ -105,6 +109,16 @@ trm_status trm_environment_pack(trm_err *err)
     return status;
 }
 
+void trm_environment_mark_wrapper(bool is_script)
+{
+    unsetenv(TRM_WRAPPED_VARIABLE);
+    unsetenv(TRM_INHERITED_VARIABLE);
+    if (!is_script)
+        return;
+    setenv(TRM_WRAPPED_VARIABLE, "1", 1);
+    setenv(TRM_INHERITED_VARIABLE, "1", 1);
+}
+
 /* ---- Unpacking ---------------------------------------------------------------------------------- */
 
 /* Returns -1 if `c` is no digit. */
@@ -184,6 +198,45 @@ static char *adapt(char *variable)
     return unpacked.host;
 }
 
+/* Returns the entry for a variable that a wrapper may have changed; NULL without memory. Open MPI may put
+ * /usr first in a search path, which would hide the user's programs, so the user's directories stay in front.
+ */
+static char *prefer_wrapper(char *users, char *own)
+{
+    for (size_t i = 0; i < SEARCH_PATHS; i++) {
+        if (!trm_variable_is(own, search_paths[i]) || !strchr(users, '=')[1])
+            continue;
+        const char *more = strchr(own, '=') + 1;
+        if (!more[0] || strcmp(users, own) == 0 || unpacked.paths[i])
+            return users;
+        if (asprintf(&unpacked.paths[i], "%s:%s", users, more) < 0)
+            unpacked.paths[i] = NULL;
+        return unpacked.paths[i];
+    }
+    return own;
+}
+
+/* `variables` has room for all of this process's. On a host that ssh has reached, a different value is the
+ * login's and not the wrapper's. Returns false without memory. */
+static bool add_wrappers(char **variables)
+{
+    bool is_inherited = getenv(TRM_INHERITED_VARIABLE) != NULL;
+    for (char **own = environ; *own; own++) {
+        if (!trm_variable_may_be_of_wrapper(*own))
+            continue;
+        char **at = variables;
+        while (*at && !trm_variable_is(*at, *own))
+            at++;
+        if (!*at)
+            *at = *own;
+        else if (is_inherited)
+            *at = prefer_wrapper(*at, *own);
+        if (!*at)
+            return false;
+    }
+    return true;
+}
+
 /* `text` holds `count` decoded variables. Returns NULL without memory. */
 static char **merge(char *text, size_t count, const char *const *kept, size_t kept_count)
 {
@@ -201,6 +254,10 @@ static char **merge(char *text, size_t count, const char *const *kept, size_t ke
         if (variable)
             variables[used++] = variable;
     }
+    if (getenv(TRM_WRAPPED_VARIABLE) && !add_wrappers(variables)) {
+        free(variables);
+        return NULL;
+    }
     return variables;
 }
 
@@ -209,6 +266,8 @@ trm_status trm_environment_unpack(const char *const *kept, size_t kept_count, tr
     const char *length = getenv(TRM_PACKED_VARIABLE);
     free(unpacked.variables);
     free(unpacked.text);
+    for (size_t i = 0; i < SEARCH_PATHS; i++)
+        free(unpacked.paths[i]);
     memset(&unpacked, 0, sizeof unpacked);
     if (!length)
         return TRM_OK;
@@ -231,6 +290,12 @@ const char *trm_environment_get(const char *name)
 {
     const char *variable = find(unpacked.variables, name);
     return variable ? strchr(variable, '=') + 1 : NULL;
+}
+
+const char *trm_environment_value(const char *name)
+{
+    const char *value = trm_environment_get(name);
+    return value ? value : getenv(name);
 }
 
 void trm_environment_enter(void)

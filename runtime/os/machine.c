@@ -79,7 +79,7 @@ static unsigned long ranks_of_step(unsigned long local_rank)
     return trm_slurm_count_at(getenv("SLURM_STEP_TASKS_PER_NODE"), (uint32_t)host);
 }
 
-void trm_machine_local_rank(uint32_t *local_rank, uint32_t *local_ranks)
+const char *trm_machine_local_rank(uint32_t *local_rank, uint32_t *local_ranks)
 {
     static const struct {
         const char *rank, *ranks;
@@ -108,8 +108,9 @@ void trm_machine_local_rank(uint32_t *local_rank, uint32_t *local_ranks)
             continue;
         *local_rank = (uint32_t)rank;
         *local_ranks = (uint32_t)ranks;
-        return;
+        return sources[i].rank;
     }
+    return "";
 }
 
 /* The first words of a small file as numbers; false when one of them is "max", below 0 or not there. */

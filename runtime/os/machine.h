@@ -9,8 +9,9 @@
 #include <stdint.h>
 
 /* Gets this rank's index on its host, and the number of ranks there, from the environment of Open MPI, MPICH,
- * PALS, Flux or Slurm. Defaults to (0, 1). The first call may run `flux`. Main thread. */
-void trm_machine_local_rank(uint32_t *local_rank, uint32_t *local_ranks);
+ * PALS, Flux or Slurm. Defaults to (0, 1). The first call may run `flux`. Main thread.
+ * Returns the name of the variable that holds the local rank, or "". */
+const char *trm_machine_local_rank(uint32_t *local_rank, uint32_t *local_ranks);
 
 /* Returns the available memory in bytes: the minimum of the host's available memory and the limits of Slurm
  * and of this process's cgroups (version 1 or 2). 1 GiB if none can be read. */

@@ -186,19 +186,25 @@ static bool read_process(pid_t pid, char *name, size_t name_bytes, pid_t *parent
     return true;
 }
 
-/* The nearest ancestor that is a launcher; without one, the parent. */
-static pid_t find_launcher(void)
+pid_t trm_topology_launcher_of(pid_t process)
 {
-    pid_t at = getppid(), parent = 0;
+    pid_t at = process, parent = 0;
     char name[64];
-    for (unsigned i = 0; i < ANCESTORS_MAX && at > 1; i++) {
+    for (unsigned i = 0; i <= ANCESTORS_MAX && at > 1; i++) {
         if (!read_process(at, name, sizeof name, &parent))
             break;
-        if (is_launcher(name))
+        if (i && is_launcher(name))
             return at;
         at = parent;
     }
-    return getppid();
+    return 0;
+}
+
+/* Without a launcher, returns the parent. */
+static pid_t find_launcher(void)
+{
+    pid_t launcher = trm_topology_launcher_of(getpid());
+    return launcher ? launcher : getppid();
 }
 
 /* The caller frees the result; NULL if it cannot be read. */
@@ -361,7 +367,10 @@ unsigned trm_topology_gpus(trm_gpu out[TRM_GPUS_MAX])
                 out[slot] = out[slot - 1];
                 addresses[slot] = addresses[slot - 1];
             }
-            out[slot] = (trm_gpu){vendors[i], core ? core->logical_index : 0};
+            out[slot] = (trm_gpu){
+                .vendor = vendors[i], .model = pci->device_id, .first_core = core ? core->logical_index : 0};
+            snprintf(out[slot].address, sizeof out[slot].address, "%04x:%02x:%02x.%x", pci->domain, pci->bus,
+                     pci->dev, pci->func);
             addresses[slot] = address;
         }
     hwloc_topology_destroy(hwloc);

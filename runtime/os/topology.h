@@ -19,6 +19,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 typedef struct trm_topology trm_topology;
 
@@ -51,6 +52,8 @@ void trm_topology_divide(trm_topology *self, unsigned processes);
  * TRM_UNBOUND_VARIABLE when it tells srun not to bind. */
 bool trm_topology_set_is_shared(const trm_topology *self);
 #define TRM_UNBOUND_VARIABLE "TRIREME_UNBOUND"
+/* Returns the nearest ancestor of `process` that is a known launcher or its daemon; 0 if there is none. */
+pid_t trm_topology_launcher_of(pid_t process);
 /* How many cores that launcher may use; at least as many as this process was given. */
 unsigned trm_topology_launcher_cores(const trm_topology *self);
 
@@ -73,6 +76,8 @@ typedef enum trm_gpu_vendor {
 } trm_gpu_vendor;
 typedef struct trm_gpu {
     trm_gpu_vendor vendor;
+    unsigned model;      /* its PCI device ID */
+    char address[24];    /* on the bus, as Linux writes it: "0000:81:00.0" */
     unsigned first_core; /* the lowest of the cores that are nearest to it */
 } trm_gpu;
 

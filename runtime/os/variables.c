@@ -28,7 +28,8 @@ bool trm_variable_is_internal(const char *variable)
 {
     return matches(variable, "TRIREME_LAUNCH TRIREME_TERMINAL TRIREME_KEEP TRIREME_OUTPUT TRIREME_RELAUNCH "
                              "TRIREME_COORDINATOR TRIREME_DEADLINE TRIREME_CHILD TRIREME_LOCAL "
-                             "TRIREME_NETWORK TRIREME_UNBOUND TRIREME_PACKED*");
+                             "TRIREME_NETWORK TRIREME_UNBOUND TRIREME_WRAPPED TRIREME_INHERITED "
+                             "TRIREME_PACKED*");
 }
 
 bool trm_variable_is_of_rank(const char *variable)
@@ -66,4 +67,13 @@ bool trm_variable_suits_ranks(const char *variable)
     size_t len = strspn(variable, NAME_CHARACTERS);
     return len && variable[len] == '=' && !trm_variable_is_of_host(variable) &&
            !matches(variable, "OMPI_* PRTE_* PMI* SLURM* PBS_* LSB_* FLUX_* PALS_* PWD _");
+}
+
+bool trm_variable_may_be_of_wrapper(const char *variable)
+{
+    return trm_variable_suits_ranks(variable) && !trm_variable_is_internal(variable) &&
+           !trm_variable_is_of_rank(variable) &&
+           !matches(variable, "OPAL_* ORTE_* HYDRA_* I_MPI_* MV2_* SRUN_* SSH_* HFI_NO_BACKTRACE "
+                              "IPATH_NO_BACKTRACE GFORTRAN_UNBUFFERED_PRECONNECTED ZES_ENABLE_SYSMAN "
+                              "SHLVL OLDPWD");
 }

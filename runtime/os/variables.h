@@ -25,4 +25,8 @@ bool trm_variable_is_local_dir(const char *variable);
  * batch system has a value of its own for it. */
 bool trm_variable_suits_ranks(const char *variable);
 
+/* Whether a script around mpirun may have set it for the job: its name is not one that Trireme, MPI, a batch
+ * system, ssh or the shell sets. */
+bool trm_variable_may_be_of_wrapper(const char *variable);
+
 #endif

@@ -147,7 +147,7 @@ $whole_hosts "$trireme" run --map cat "$input" -o out 2>err && has_launches 2 &&
 
 # Slurm is not told: it would notice only after minutes. The first host dies, which srun would pick.
 host_dies() { # MPI LAUNCHER PREFIX
-    name="$1: a relaunch by $2 leaves out a host that has died" on="$whole_hosts $3"
+    name="$1: a relaunch by $2 leaves out a host that has died" on="$whole_hosts --gpus=8 $3"
     midway || return
     # shellcheck disable=SC2046
     kill -9 $(ip netns pids n1) "$(mpirun_of "$(launcher_of)")"

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # A Slurm of two hosts, n1 and n2, for tests: Debian's packages are only unpacked, hosts are network namespaces.
-# Sourced by a script that is root.
+# Each has four stand-in GPUs. Sourced by a script that is root.
 #
 #   slurm_isolate SCRIPT DIR   runs SCRIPT again in namespaces of its own, and ends what it has left behind. DIR keeps
 #                              the packages. Exits with 77 and says why where that cannot be had.
@@ -41,11 +41,13 @@ slurm_unpack() {
 slurm_isolate() {
     [ -z "${SLURM_ROOT:-}" ] || return 0
     [ "$(id -u)" = 0 ] || slurm_skip 'the hosts of Slurm are made of network namespaces, which needs root'
-    for tool in ip unshare nsenter script; do
+    for tool in ip unshare nsenter flock script; do
         command -v $tool >/dev/null 2>&1 || slurm_skip "there is no $tool command (Debian: iproute2, util-linux, bsdutils)"
     done
     unshare --mount --net --uts --pid --fork --mount-proc true 2>/dev/null || slurm_skip 'this machine makes no namespaces'
-    slurm_unpack "$2" >"$2.log" 2>&1 || slurm_skip "Debian's packages of Slurm cannot be had: $(tail -n 1 "$2.log")"
+    # Several tests may start at once.
+    (flock 1 && slurm_unpack "$2") >>"$2.log" 2>&1 ||
+        slurm_skip "Debian's packages of Slurm cannot be had: $(tail -n 1 "$2.log")"
     SLURM_ROOT=$2/root
     export SLURM_ROOT
     exec unshare --mount --net --uts --pid --fork --kill-child --mount-proc sh "$1"
@@ -83,12 +85,16 @@ TaskPlugin=task/none
 SelectType=select/cons_tres
 SelectTypeParameters=CR_Core
 MpiDefault=pmix
+SchedulerParameters=batch_sched_delay=0
 SlurmdParameters=config_overrides
 LaunchParameters=use_interactive_step
-NodeName=n1 NodeAddr=10.79.0.1 CPUs=32 RealMemory=2000
-NodeName=n2 NodeAddr=10.79.0.2 CPUs=32 RealMemory=2000
+GresTypes=gpu
+NodeName=n1 NodeAddr=10.79.0.1 CPUs=32 RealMemory=2000 Gres=gpu:a100:4
+NodeName=n2 NodeAddr=10.79.0.2 CPUs=32 RealMemory=2000 Gres=gpu:a100:4
 PartitionName=all Nodes=ALL Default=YES State=UP
 CONF
+    for gpu in 0 1 2 3; do ln -s /dev/null "$1/gpu$gpu"; done
+    echo "Name=gpu Type=a100 File=$1/gpu[0-3]" >"$1/gres.conf"
     # Newer ones want systemd for their cgroups.
     case $(sinfo --version) in *' 2'[0-3].*) ;; *) echo CgroupPlugin=disabled >"$1/cgroup.conf" ;; esac
 }

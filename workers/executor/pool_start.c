@@ -3,6 +3,7 @@
 
 #include "workers/executor/pool_self.h"
 
+#include "jobs/protocol/launched.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/fs.h"
 #include "runtime/os/machine.h"
@@ -71,7 +72,8 @@ static trm_status take_cores(trm_pool *self, const trm_spec *spec, uint32_t loca
     if (self->executors > TRM_EXECUTORS_MAX)
         return trm_err_set(err, TRM_EUSAGE, "%u executors exceed the limit of %u", self->executors,
                            TRM_EXECUTORS_MAX);
-    status = trm_slots_init(&self->slots, local_rank, local_ranks, spec->gpus, err);
+    status = trm_slots_init(&self->slots, local_rank, local_ranks, spec->gpus,
+                            trm_topology_machine_cores(self->topology), err);
     bool limited =
         spec->executors || spec->executor_cores; /* else the GPUs decide, even if they outnumber the cores */
     if (status == TRM_OK && spec->gpus && (!limited || self->slots.groups < self->executors))
@@ -226,8 +228,9 @@ trm_status trm_pool_start_with(trm_pool **out, const trm_spec *spec, int rank_hi
     self->wake_fd = self->supervisor_fd = self->scratch.lock_fd = -1;
     self->output_dir = spec->output_dir ? spec->output_dir : "";
     int rank_fd = -1;
-    uint32_t local_rank, local_ranks;
-    trm_machine_local_rank(&local_rank, &local_ranks);
+    uint32_t local_rank = 0, local_ranks = 1;
+    if (!trm_launch_is_local()) /* a batch script has the variables of a task too */
+        trm_machine_local_rank(&local_rank, &local_ranks);
     trm_writer_init(&self->out);
 
     trm_status status = take_cores(self, spec, local_rank, local_ranks, err);

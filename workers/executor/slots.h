@@ -1,13 +1,11 @@
 /* What each executor has for itself on its host, and tells user code through the environment: a number, its
- * cores and, with --gpus, its GPUs. The ranks of a host divide the GPUs as they divide the cores, so no two
+ * cores and, with --gpus, its GPUs. Ranks that were given the same GPUs divide them, so no two
  * executors share one, whatever they run or retry. */
 #ifndef TRM_WORKERS_EXECUTOR_SLOTS_H
 #define TRM_WORKERS_EXECUTOR_SLOTS_H
 
 #include "jobs/model/spec.h"
-#include "runtime/os/topology.h"
-
-#define TRM_GPU_VARIABLES 5u
+#include "runtime/os/gpus.h"
 
 typedef struct trm_slots {
     uint32_t local_rank, local_ranks;
@@ -15,16 +13,14 @@ typedef struct trm_slots {
     bool starts_mpi; /* commands may be MPI programs */
 
     /* With --gpus. */
-    unsigned gpus, groups;               /* per executor; how many executors this rank can give them to */
-    unsigned first;                      /* this rank's first in `order` */
-    uint8_t order[TRM_GPUS_MAX];         /* positions in the host's list, by their nearest cores */
-    const char *list[TRM_GPU_VARIABLES]; /* the value of each variable that names the GPUs; NULL: unset */
-    int vendor;                          /* if none does: the variable to set, to numbers from 0 */
+    unsigned gpus, groups; /* per executor; how many executors this rank can give them to */
+    unsigned first;        /* this rank's first in `given` */
+    trm_gpus given;
 } trm_slots;
 
 /* Finds this rank's GPUs if `gpus` is not 0. TRM_ELAUNCH: there are not enough for one executor. */
 trm_status trm_slots_init(trm_slots *self, uint32_t local_rank, uint32_t local_ranks, unsigned gpus,
-                          trm_err *err);
+                          unsigned host_cores, trm_err *err);
 
 /* Sets the variables in an executor's process, after trm_environment_enter. */
 void trm_slots_enter(const trm_slots *self, unsigned executor);

@@ -1,1 +1,3 @@
 # Cases of launchers, devices and the environment.
+cluster_scripts += tests/cases/hosts/gpus.sh tests/cases/hosts/starting.sh
+EXTRA_DIST += tests/cases/hosts/hold_gpus.sh

@@ -41,15 +41,17 @@ static const char *described(void)
     return text;
 }
 
-/* squeue prints $LISTED, and srun fails on the hosts in $DEAD. */
+/* squeue prints $LISTED or $GRES, and srun fails on the hosts in $DEAD. */
 static const char *first(trm_launcher_kind kind, const char *line)
 {
     char whole[512];
     start_afresh();
-    install("bin/squeue", "#!/bin/sh\necho '8 n9'; echo \"7 $LISTED\"\n");
+    install("bin/squeue", "#!/bin/sh\ncase $5 in *%b) LISTED=$GRES; esac\n"
+                          "echo '8 n9'; echo \"7 $LISTED\"\n");
     install("bin/srun", "#!/bin/sh\nfor word; do host=$last; last=$word; done; echo $host >>probes\n"
                         "[ $last != echo ] || { [ -z \"$DEAD\" ] && echo && echo && echo; exit; }\n"
                         "case $DEAD in *$host*) exit 1; esac\n");
+    install("bin/scontrol", "#!/bin/sh\necho ' Nodes=n1 GRES=gpu:4(IDX:0-3)'; echo ' Nodes=n[2-3] GRES='\n");
     put_file("nodes", "a\nb\n");
     put_file("slots", "a\na\nb\nb\n");
     put_file("file", "a slots=2\n# c\nb slots=3\n");
@@ -98,6 +100,9 @@ static void each_allocation_is_placed(void **state)
         {TRM_LAUNCHER_OPEN, ONE_TASK "j", "0/4/3"},
         {TRM_LAUNCHER_OPEN, ONE_TASK "SLURM_CPUS_ON_NODE=96 j", "0/2/3"}, /* two threads per core */
         {TRM_LAUNCHER_OPEN, TASKS "j", "0/0/3"},
+        {TRM_LAUNCHER_OPEN, SLURM "TRIREME_DEFAULTS=0.1 j", "0/0/3"},
+        {TRM_LAUNCHER_OPEN, SLURM "TRIREME_DEFAULTS=0.1 j --cores 2", "0/1/3"},
+        {TRM_LAUNCHER_HYDRA, SLURM "TRIREME_DEFAULTS=0.1 j", "0/4/3"},
         {TRM_LAUNCHER_OPEN, TASKS "QUOTA=1 j", "0/1/3"},
         {TRM_LAUNCHER_OPEN, ONE_TASK "j -n 5", "5/0/3"},
         {TRM_LAUNCHER_OPEN, ONE_TASK "SCRIPT=1 j", "0/0/0"},
@@ -125,6 +130,34 @@ static void each_allocation_is_placed(void **state)
             fail_msg("%s: %s, not %s", cases[i].line, where, cases[i].where);
         end();
     }
+}
+
+static void steps_ask_for_all_gpus_and_keep_other_resources(void **state)
+{
+    static const char *const names[] = {"GPUS", "GPUS_PER_TASK", "TRES_PER_TASK", "GPUS_PER_SOCKET", "GRES"};
+    static const char *const cases[][2] = {
+        {SLURM "SLURM_GPUS=a100:10 GRES=N/A j", "GPUS_PER_SOCKET=1 "},
+        {SLURM "SLURM_TRES_PER_TASK=cpu=2,gres/gpu=1 j", "GPUS_PER_SOCKET=1 "},
+        {SLURM "SLURM_GPUS_PER_TASK=1 GRES=gres/nic:1 j", "GPUS_PER_SOCKET=1 GRES=nic:1 "},
+        {SLURM "GRES=gres:gpu,gres:gpumem:8,ssd j --gpus 1", "GPUS_PER_SOCKET=1 GRES=gpumem:8,ssd "},
+        {SLURM "SLURM_GPUS_ON_NODE=1 GRES=gres/shard:2 j", ""},
+        {SLURM "SLURM_GPUS=0 GRES=gres/gpu:0 j --gpus 1", "GPUS=0 "},
+        {SLURM "SLURM_GPUS=6 j --mpirun-option=--gpus=3", "GPUS=6 "},
+    };
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        char text[256] = "", name[64];
+        first(TRM_LAUNCHER_SRUN, cases[i][0]);
+        for (size_t j = 0; j < COUNT(names); j++) {
+            snprintf(name, sizeof name, "SLURM_%s", names[j]);
+            if (getenv(name))
+                APPEND(text, "%s=%s ", names[j], getenv(name));
+        }
+        assert_string_equal(text, cases[i][1]);
+        end();
+    }
+    first(TRM_LAUNCHER_SRUN, SLURM "SLURM_JOB_GPUS=0,1 CUDA_VISIBLE_DEVICES=1 j --gpus 1");
+    assert_has(here.said, "CUDA_VISIBLE_DEVICES lists only some");
+    end();
 }
 
 static void a_host_that_slurm_has_taken_is_left_out_at_once(void **state)
@@ -157,6 +190,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         command_test(each_allocation_is_placed),
+        command_test(steps_ask_for_all_gpus_and_keep_other_resources),
         command_test(a_host_that_slurm_has_taken_is_left_out_at_once),
         command_test(a_relaunch_probes_the_hosts),
     };

@@ -21,7 +21,7 @@
 #define MPICH "MPICH 4.0"
 #define CRAY "MPI VERSION    : CRAY MPICH version 8.1.27.26 (ANL base 3.4a2)"
 #define PALS "mpiexec version 1.8.0 revision 1"
-#define PACKED "-x TRIREME_PACKED -x TRIREME_PACKED_0"
+#define PACKED "-x TRIREME_WRAPPED -x TRIREME_PACKED -x TRIREME_PACKED_0"
 #define HANG_S 120u
 
 static const char *library;

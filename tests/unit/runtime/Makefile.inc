@@ -39,7 +39,7 @@ tests_unit_runtime_test_json_reader_LDFLAGS = $(nth_call_ldflags)
 runtime_tests += tests/unit/runtime/test_call_watchdog
 runtime_tests += tests/unit/runtime/test_network_choice
 tests_unit_runtime_test_network_choice_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_transport_mpi_parameter_files
-tests_unit_runtime_test_network_choice_LDFLAGS += -Wl,--wrap=trm_transport_mpi_version,--wrap=dlsym
+tests_unit_runtime_test_network_choice_LDFLAGS += -Wl,--wrap=trm_transport_mpi_version,--wrap=dlsym,--wrap=glob
 runtime_tests += tests/unit/runtime/test_pmix_deaths
 tests_unit_runtime_test_pmix_deaths_CPPFLAGS = $(AM_CPPFLAGS) $(PMIX_CFLAGS)
 tests_unit_runtime_test_pmix_deaths_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=dlsym

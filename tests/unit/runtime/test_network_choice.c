@@ -6,6 +6,7 @@
 #include "tests/support/command_case.h"
 
 #include <dlfcn.h>
+#include <glob.h>
 
 #define OPEN4 "Open MPI v4.1.4"
 #define OPEN5 "Open MPI v5.0.7"
@@ -170,6 +171,51 @@ static void the_name_is_that_of_what_is_open(void **state)
     assert_string_equal(name_of("Intel(R) MPI Library 2021.17", ""), "chosen by Intel MPI 2021.17");
 }
 
+/* The test's directory stands in for /sys/class. */
+__typeof__(glob) __wrap_glob, __real_glob;
+int __wrap_glob(const char *pattern, int flags, int (*on_error)(const char *, int), glob_t *out)
+{
+    static const char prefix[] = "/sys/class/";
+    if (strncmp(pattern, prefix, strlen(prefix)) == 0)
+        pattern += strlen(prefix);
+    return __real_glob(pattern, flags, on_error, out);
+}
+
+static void put_port(const char *device, const char *port_state, const char *link_layer)
+{
+    char path[128];
+    snprintf(path, sizeof path, "infiniband/%s/ports/1/state", device);
+    put_file(path, port_state);
+    snprintf(path, sizeof path, "infiniband/%s/ports/1/link_layer", device);
+    put_file(path, link_layer);
+}
+
+static const char *uct_with(const char *variables)
+{
+    static char text[512];
+    choose(OPEN5, TRM_NETWORK_AUTO, false, variables);
+    const char *devices = getenv("OMPI_MCA_btl_uct_memory_domains");
+    snprintf(text, sizeof text, "%s: %s", devices ? devices : "",
+             name_of(OPEN5, "ompi_pml_ob1 opal_btl_tcp opal_btl_uct "));
+    return text;
+}
+
+static void uct_gets_the_active_devices_and_is_named_only_with_one(void **state)
+{
+    put_port("mlx5_0", "1: DOWN\n", "InfiniBand\n");
+    assert_string_equal(uct_with(""), ": ob1 (tcp)");
+    put_port("mlx5_bond_0", "4: ACTIVE\n", "Ethernet\n");
+    assert_string_equal(uct_with(""), "mlx5_bond_0: ob1 (tcp, uct)");
+    put_port("ibp59s0", "4: ACTIVE\n", "InfiniBand\n");
+    put_port("mlx5_2", "4: ACTIVE\n", "InfiniBand\n");
+    assert_string_equal(uct_with(""), "ibp59s0,mlx5_2: ob1 (tcp, uct)");
+    assert_string_equal(uct_with("OMPI_MCA_btl_uct_memory_domains=mlx5_0"), "mlx5_0: ob1 (tcp)");
+    put_port("mlx5_0", "4: ACTIVE\n", "InfiniBand\n");
+    assert_string_equal(uct_with(""), ": ob1 (tcp, uct)");
+    put_file("site", "btl_uct_memory_domains = none\n");
+    assert_string_equal(uct_with(""), "none: ob1 (tcp)");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -180,6 +226,7 @@ int main(void)
         command_test(tcp_overrides_all),
         command_test(mpich_keeps_its_default),
         command_test(the_name_is_that_of_what_is_open),
+        command_test(uct_gets_the_active_devices_and_is_named_only_with_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

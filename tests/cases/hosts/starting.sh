@@ -1,0 +1,41 @@
+#!/bin/sh
+# How ranks start, and what their commands inherit.
+# shellcheck disable=SC2016
+# shellcheck source=tests/cases/cases.sh
+. "${srcdir:-.}/tests/cases/cases.sh"
+unset SLURM_JOB_ID PBS_JOBID LSB_JOBID PE_HOSTFILE FLUX_URI OMP_NUM_THREADS
+
+ranks_of() { sed -n 's/.*"event":"launch".*"ranks":\([0-9]*\).*/\1/p' "$1/.trireme/events.jsonl"; }
+
+case_an_allocation_without_mpirun_runs_on_this_host() {
+    # shellcheck disable=SC2046
+    ln -s $(for tool in sed ls dirname; do command -v $tool; done) . # for libtool's script
+    ! PATH=$PWD "$trireme" each -n 1 echo ::: a >/dev/null 2>"$work/err" || skip_case "MPI's own mpirun cannot be hidden"
+    grep -q 'error: no mpirun' "$work/err" || skip_case "MPI's own mpirun cannot be hidden"
+    exits 0 env PATH="$PWD" FLUX_URI=x "$trireme" each -o out echo ::: a
+    says 'warning: .*on this host only: no mpirun'
+    prints 'a\n' parts out
+}
+
+case_variables_of_a_wrapper_reach_commands() {
+    mkdir tools
+    printf '#!/bin/sh\necho "$NEW $CHANGED $KEPT [$OMPI_COMM_WORLD_RANK$PMI_RANK$TRIREME_WRAPPED$I_MPI_PIN]"\n' >tools/show
+    printf '#!/bin/sh\nexport NEW=a CHANGED=b PATH=$PWD/tools:$PATH\nexec %s "$@"\n' "$mpirun" >wrapper
+    chmod +x wrapper tools/show
+    echo a >in
+    prints 'a b c []\n' env CHANGED=old KEPT=c trireme run -n 1 --mpirun ./wrapper --map show in -o -
+}
+
+case_the_old_defaults_leave_ranks_to_open_mpi_and_threads_alone() {
+    trireme version | grep -q 'Open MPI' || skip_case 'this build has another MPI'
+    ! grep -qs '^[0-9]' /sys/fs/cgroup/cpu.max /sys/fs/cgroup/cpu/cpu.cfs_quota_us || skip_case 'there is a CPU quota'
+    export HWLOC_SYNTHETIC='core:2 pu:1'
+    exits 0 trireme each --executors 1 -o new 'echo {}$OMP_NUM_THREADS' ::: a
+    prints '1\n' ranks_of new
+    prints 'a2\n' parts new
+    exits 0 env TRIREME_DEFAULTS=0.1 trireme each --executors 1 -o old 'echo {}$OMP_NUM_THREADS' ::: a
+    prints '2\n' ranks_of old
+    prints 'a\n' parts old
+}
+
+run_cases
