@@ -42,6 +42,10 @@ static int read_point(trm_task *task, const trm_record *line)
                             "expected %llu numbers: \"%.80s\" (set -p columns, or choose with -p fields)",
                             (unsigned long long)columns, line->data);
     for (uint64_t i = 0; i < columns; i++) {
+        if (trm_field_is_null(&row->field[i])) {
+            trm_warning(task, "points with a missing value were left out: \"%.80s\"", line->data);
+            return 0;
+        }
         point[i] = trm_field_f64(task, &row->field[i]);
         if (!isfinite(point[i]))
             return trm_fail(task, "expected finite numbers: \"%.80s\"", line->data);

@@ -18,7 +18,13 @@ static int map(trm_task *task, const trm_record *line)
     const trm_parsed *row = trm_fields(task, line);
     if (row->count != 2)
         return trm_fail(task, "-p fields takes two fields: the name and the number");
-    sum one = {trm_field_f64(task, &row->field[1]), 1};
+    sum one = {.count = 1};
+    if (!trm_field_try_f64(task, &row->field[1], &one.sum)) {
+        if (!trm_field_is_null(&row->field[1]))
+            trm_field_f64(task, &row->field[1]); /* fails, and says why */
+        trm_warning(task, "rows with a missing value were left out: \"%.80s\"", line->data);
+        return 0;
+    }
     trm_emit(task, row->field[0].data, row->field[0].len, &one, sizeof one);
     return 0;
 }
@@ -44,4 +50,7 @@ static const char *configure(trm_job *job)
 
 TRM_JOB(mean, .help = "computes the mean of the numbers for each name", .reduce = reduce,
         .configure = configure,
-        .in = {{.map = map, .value = "fu", .fold = trm_sum, .reading = TRM_READ_TABLE | TRM_READ_COMMENTS}});
+        .in = {{.map = map,
+                .value = "fu",
+                .fold = trm_sum,
+                .reading = TRM_READ_TABLE | TRM_READ_COMMENTS | TRM_READ_MARKED_ROWS}});

@@ -26,6 +26,10 @@ static int map(trm_task *task, const trm_record *line)
         return trm_fail(task, "-p user-fields and -p event-fields take two fields each");
     const trm_field *id = &row->field[0], *what = &row->field[1];
     if (line->source == EVENTS) {
+        if (trm_field_is_null(what)) {
+            trm_warning(task, "events with a missing value were left out: \"%.80s\"", line->data);
+            return 0;
+        }
         int64_t at = trm_field_i64(task, what);
         trm_emit(task, id->data, id->len, &at, sizeof at);
         return 0;
@@ -42,7 +46,7 @@ static const char *configure(trm_job *job)
     for (unsigned i = USERS; i <= EVENTS; i++) {
         job->in[i].fields = i == USERS ? user_fields : event_fields;
         job->in[i].separator = job->in[i].input == TRM_CSV ? NULL : "\t;,";
-        job->in[i].reading = TRM_READ_TABLE | TRM_READ_COMMENTS;
+        job->in[i].reading = TRM_READ_TABLE | TRM_READ_COMMENTS | TRM_READ_MARKED_ROWS;
     }
     return NULL;
 }

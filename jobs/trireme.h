@@ -129,7 +129,10 @@ typedef enum trm_reading {
     TRM_READ_NOTES = 16, /* skips rows of separators only, and lines with '#' or '%' first and no separator */
     TRM_READ_COMMENTS = 32, /* also lines that begin with "# " or "% ", and Matrix Market's line of sizes */
     TRM_READ_ANY_COMMENTS = 64, /* also all other lines that begin with '#' or '%' */
-    TRM_READ_RAGGED = 128       /* a row may lack some of `fields` even without --header */
+    TRM_READ_RAGGED = 128,      /* a row may lack some of `fields` even without --header */
+    TRM_READ_TABLE_NOTES = 256, /* NOTES, but only in a file whose first row has several fields */
+    TRM_READ_MARKED_ROWS = 512, /* with COMMENTS: keeps a line that has the fields and numbers of a row */
+    TRM_READ_NAMES = 1024       /* a number in `fields` means the column of that name, if there is one */
 } trm_reading;
 
 typedef struct trm_source {
@@ -157,7 +160,9 @@ typedef struct trm_source {
     const char *begin;
     const char *end; /* Or everything up to this delimiter, which is left out; "" is a zero byte */
     /* Makes the source a table for trm_fields(). Lists the fields that map wants, by number from 1 or, with
-     * --header, by name: "1,amount". "" chooses none. Quote a name that contains a comma. */
+     * --header, by name: "1,amount". "" chooses none. Quote a name that contains a comma. If this is a
+     * parameter's value from the command line, TRM_READ_NAMES applies. With --header, map gets no line that
+     * repeats a header of several names. */
     const char *fields;
     /* The separator of a table, or several of which each file's first lines choose one. " " is any run of
      * blanks. Default: TAB; for TRM_CSV a comma, semicolon, TAB or '|'. --separator overrides it. */
@@ -219,7 +224,8 @@ typedef struct trm_job {
      * values in one group. */
     const char *key;
     /* Run at the start and the end of each task. That includes the reduce tasks, which a job with a fold has
-     * even without `reduce`; what they emit there goes straight to the output. For maps alone, use the source's. */
+     * even without `reduce`; what they emit there goes straight to the output. For maps alone, use the
+     * source's. */
     int (*setup)(trm_task *task);
     int (*cleanup)(trm_task *task);
     /* Called once per key, in key order, with the values that remain after fold and combine (one value from a
@@ -333,7 +339,7 @@ typedef struct trm_field {
     uint32_t column; /* from 0 */
     bool missing;    /* the row ends before this field, which is then empty */
     bool comma;      /* the first numbers of its column in this file have decimal commas */
-    bool unsure;     /* its file was found to have semicolons, and they show no decimal point either */
+    bool unsure;     /* its file suggests decimal commas, and its column shows no decimal point */
 } trm_field;
 
 /* A row with the separator and the order of columns of its source's first file, whichever file it is from. */
@@ -366,8 +372,29 @@ TRM_API double trm_field_f64(trm_task *task, const trm_field *field);
 TRM_API int64_t trm_field_i64(trm_task *task, const trm_field *field);
 TRM_API uint64_t trm_field_u64(trm_task *task, const trm_field *field);
 /* The same, but returns the number with all its digits, as text that trm_read_f64() accepts. The text is
- * valid as long as the field, and until the next call of these four functions. */
+ * valid as long as the field, and until the next call that reads a field's number. */
 TRM_API trm_field trm_field_number(trm_task *task, const trm_field *field);
+
+/* Whether the field is a missing value, if its column has numbers: empty, NA, NULL, NaN or \N, in any case
+ * and with any blanks around it. */
+TRM_API bool trm_field_is_null(const trm_field *field);
+/* Like trm_field_f64(), but returns false, and leaves *out unchanged, for a missing value and for text. */
+TRM_API bool trm_field_try_f64(trm_task *task, const trm_field *field, double *out);
+
+typedef enum trm_content {
+    TRM_CONTENT_OTHER = 0, /* dates, times, or only missing values */
+    TRM_CONTENT_NUMBERS,   /* at least one number */
+    TRM_CONTENT_TEXT
+} trm_content;
+
+/* Returns what a column, from 0, holds in the first 200 rows or 32 KiB of a source that has `fields`. All
+ * tasks get the same answer. It may read the file, so call it in `setup`. */
+TRM_API trm_content trm_column_content(trm_task *task, unsigned source, uint32_t column);
+
+/* Rewrites a number in place, so that a job reads it back from a TRM_RECORDS output: it gets the mark of
+ * --decimal, and a fourth decimal where 1.125 could mean 1125. `text` needs room for one more byte. Returns
+ * the new length, and writes no zero byte. */
+TRM_API size_t trm_spell_number(trm_task *task, char *text, size_t len);
 
 /* Returns the fields as one row of a TRM_RECORDS output, without a line end. A zero byte follows. It is valid
  * until the next trm_join() or trm_emit_row(). Fails if a field needs quotes and the source is not CSV. */

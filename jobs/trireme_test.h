@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 /* What the last trm_test_map or trm_test_reduce has left; it lasts until the next one. */
 static struct {
@@ -321,6 +322,38 @@ trm_field trm_field_number(trm_task *task, const trm_field *field)
 {
     trm_field_f64(task, field);
     return *field;
+}
+
+bool trm_field_is_null(const trm_field *field)
+{
+    static const char *const words[] = {"", "NA", "NULL", "NAN", "-NAN", "\\N"};
+    const char *at = field->data, *end = at + field->len;
+    while (at < end && (*at == ' ' || *at == '\t'))
+        at++;
+    while (at < end && (end[-1] == ' ' || end[-1] == '\t'))
+        end--;
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
+        if (strlen(words[i]) == (size_t)(end - at) && strncasecmp(at, words[i], (size_t)(end - at)) == 0)
+            return true;
+    return false;
+}
+
+bool trm_field_try_f64(trm_task *task, const trm_field *field, double *out)
+{
+    (void)task;
+    return !trm_field_is_null(field) && trm_read_f64(field->data, field->len, out);
+}
+
+trm_content trm_column_content(trm_task *task, unsigned source, uint32_t column)
+{
+    (void)task, (void)source, (void)column;
+    return TRM_CONTENT_OTHER;
+}
+
+size_t trm_spell_number(trm_task *task, char *text, size_t len)
+{
+    (void)task, (void)text;
+    return len;
 }
 
 size_t trm_write_f64(char out[TRM_NUMBER_BYTES], double value)

@@ -12,8 +12,11 @@
 
 enum { DISTINCT, ALL };
 
-TRM_PARAM(const char *, field, "0", "the fields to compare, by number or name; 0: the whole line");
+static const char whole_line[] = "0"; /* as the default, it is never a column's name */
+
+TRM_PARAM(const char *, field, whole_line, "the fields to compare, by number or name; 0: the whole line");
 TRM_PARAM(bool, lines, false, "write each distinct line or field once");
+TRM_PARAM(bool, one_column, false, "--format takes a whole line as one column, unless it is CSV");
 
 /* Keys that this task has emitted. A key replaces another with the same slot. */
 static struct {
@@ -23,7 +26,9 @@ static struct {
 } recent;
 
 static uint64_t records;
-static bool splits;
+static bool splits, is_csv;
+static const trm_field *named; /* the column that is called 0, if `field` means it */
+static buffer names;           /* the header, if the output is several chosen columns of CSV */
 
 static void forget(void)
 {
@@ -70,6 +75,16 @@ static int setup(trm_task *task)
 {
     const trm_parsed *columns = trm_columns(task, 0);
     splits = columns->count || columns->is_table;
+    named = NULL;
+    if (!columns->count && field != whole_line)
+        named = find_named(columns, (trm_field){.data = field, .len = strlen(field)});
+    if (named)
+        trm_warning(task, "-p field=0 means the column of that name: leave it out to compare whole rows");
+    names.len = 0;
+    if (is_csv && columns->line && columns->count > 1) {
+        trm_field row = trm_join(task, columns->field, columns->count);
+        append(&names, row.data, row.len);
+    }
     records = recent.keys = recent.repeats = recent.paused = 0;
     forget();
     return 0;
@@ -79,7 +94,9 @@ static int setup(trm_task *task)
 static int map(trm_task *task, const trm_record *line)
 {
     trm_field key = {.data = line->data, .len = line->len};
-    if (splits) {
+    if (named) {
+        key = trm_join(task, &trm_fields(task, line)->all[named->column], 1);
+    } else if (splits) {
         const trm_parsed *row = trm_fields(task, line);
         bool whole = !row->quoted && !row->all[row->width - 1].missing;
         key = row->count ? trm_join(task, row->field, row->count)
@@ -98,11 +115,33 @@ static int cleanup(trm_task *task)
     return 0;
 }
 
+/* Some columns of a row may equal the header, or all be empty. The next job would leave such a line out,
+ * unless its first field is in quotes. */
+static void write_columns(trm_task *task, const char *row, size_t len)
+{
+    static buffer quoted;
+    const trm_parsed *columns = trm_columns(task, 0);
+    bool is_header = len == names.len && memcmp(row, names.data, len) == 0 && *row != '"';
+    if (!is_header && len >= columns->count) {
+        trm_emit_record(task, row, len);
+        return;
+    }
+    size_t first = is_header ? columns->field->len : 0;
+    quoted.len = 0;
+    append(&quoted, "\"", 1);
+    append(&quoted, row, first);
+    append(&quoted, "\"", 1);
+    append(&quoted, row + first, len - first);
+    trm_emit_record(task, quoted.data, quoted.len);
+}
+
 static void count(trm_task *task, const char *key, size_t key_len, const char *value, size_t len)
 {
     (void)value, (void)len;
     trm_add(task, DISTINCT, 1);
-    if (lines)
+    if (lines && names.len)
+        write_columns(task, key, key_len);
+    else if (lines)
         trm_emit_record(task, key, key_len);
 }
 
@@ -120,6 +159,8 @@ static const char *header(trm_task *task)
     const trm_parsed *columns = trm_columns(task, 0);
     if (!lines || !columns->line)
         return NULL;
+    if (named)
+        return trm_join(task, named, 1).data;
     return columns->count ? trm_join(task, columns->field, columns->count).data : columns->line;
 }
 
@@ -129,7 +170,13 @@ static const char *configure(trm_job *job)
         job->in[0].fields = field;
     else
         job->in[0].reading = TRM_READ_TEXT; /* a blank line is a line */
-    return set_separator(job);
+    const char *wrong = set_separator(job);
+    trm_source *in = &job->in[0];
+    is_csv = in->input == TRM_CSV;
+    one_column &= lines && !*in->fields && !is_csv; /* without effect, it must not make this another job */
+    if (one_column) /* a byte that no line has, or else one that no UTF-8 has */
+        in->separator = in->lines || in->begin || in->end ? "\xff" : "\n";
+    return wrong;
 }
 
 TRM_JOB(distinct, .help = "counts distinct lines", .in = {{.map = map, .combine = keep_first, .fields = ""}},

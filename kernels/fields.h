@@ -6,6 +6,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 TRM_PARAM(const char *, separator, "",
           "field separator; a space matches any run of blanks; default: tab, or detected with --records csv");
@@ -31,6 +32,36 @@ static inline int expect_one_field(trm_task *task, unsigned source, const char *
     return trm_columns(task, source)->count == 1
                ? 0
                : trm_fail(task, "-p %s takes one field: a number, or with --header a name", parameter);
+}
+
+static inline bool is_same_text(const trm_field *one, const trm_field *other)
+{
+    return one->len == other->len && memcmp(one->data, other->data, one->len) == 0;
+}
+
+/* Returns the header's field of that name, if need be in another case or between spaces; or NULL. */
+static inline const trm_field *find_named(const trm_parsed *header, trm_field name)
+{
+    const trm_field *found = NULL;
+    for (size_t i = 0; name.len && i < header->width; i++) {
+        trm_field own = header->all[i];
+        if (is_same_text(&own, &name))
+            return &header->all[i];
+        for (; own.len && *own.data == ' '; own.len--)
+            own.data++;
+        while (own.len && own.data[own.len - 1] == ' ')
+            own.len--;
+        if (!found && own.len == name.len && strncasecmp(own.data, name.data, name.len) == 0)
+            found = &header->all[i];
+    }
+    return found;
+}
+
+/* For a field without a number: ends the task with the library's message, unless it is a missing value. */
+static inline void expect_null(trm_task *task, const trm_field *field)
+{
+    if (!trm_field_is_null(field))
+        trm_field_f64(task, field);
 }
 
 typedef struct buffer {
@@ -73,18 +104,26 @@ typedef struct exact {
     int64_t rest; /* the integer minus `nearest`, which is 0 below 2^53 */
 } exact;
 
-static inline exact read_exact(trm_task *task, const trm_field *field)
+/* Returns false for a missing value and for text. */
+static inline bool read_exact(trm_task *task, const trm_field *field, exact *number)
 {
-    exact number = {.nearest = trm_field_f64(task, field)};
-    double size = number.nearest < 0 ? -number.nearest : number.nearest;
+    if (!trm_field_try_f64(task, field, &number->nearest))
+        return false;
+    number->rest = 0;
+    double size = number->nearest < 0 ? -number->nearest : number->nearest;
     if (!(size >= 0x1p53 && size <= 0x1p64))
-        return number;
+        return true;
     trm_field text = trm_field_number(task, field);
     bool negative = *text.data == '-';
+    size_t len = text.len;
+    while (text.data[len - 1] == '0')
+        len--;
+    if (text.data[len - 1] == '.') /* data frames write whole numbers as 12.0 */
+        text.len = len - 1;
     uint64_t whole;
     if (trm_read_u64(text.data + negative, text.len - negative, &whole))
-        number.rest = (int64_t)(whole - (size < 0x1p64 ? (uint64_t)size : 0)) * (negative ? -1 : 1);
-    return number;
+        number->rest = (int64_t)(whole - (size < 0x1p64 ? (uint64_t)size : 0)) * (negative ? -1 : 1);
+    return true;
 }
 
 #endif

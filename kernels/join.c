@@ -2,14 +2,14 @@
  *
  *     trireme run join left=orders.tsv right=customers.tsv -p left-field=3 -o out
  *
- * The key is the join field, and the value is the other fields, each after a separator. A key's values arrive
- * source by source. The reduce keeps those of the first source, in a file if there are many, and streams
- * those of the second.
+ * The key is the join field, or several as a row, and the value is the other fields, each after a separator.
+ * A key's values arrive source by source. The reduce keeps those of the first source, in a file if there are
+ * many, and streams those of the second.
  *
  * With `spread`, every key ends with a zero byte and the number of a share, which is 0 for ordinary keys. The
  * left lines of a frequent key are dealt out to all shares, and each share gets a copy of its right lines. */
 #define _GNU_SOURCE
-#include "fields.h"
+#include "join_keys.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -21,10 +21,13 @@
 #define SUFFIX_BYTES 3u
 #define KEPT_BYTES_MAX (2u << 20) /* in memory */
 
-enum { RIGHT, LEFT }; /* the output has the separator of the last source */
+enum { MATCHED, ONLY_LEFT, ONLY_RIGHT, TOTALS };
 
-TRM_PARAM(const char *, left_field, "1", "the join field of left, by number or name");
-TRM_PARAM(const char *, right_field, "1", "the join field of right, by number or name");
+static const char not_given[] = "1";
+
+TRM_PARAM(const char *, left_field, not_given, "the join fields of left, by number or name");
+TRM_PARAM(const char *, right_field, not_given, "the join fields of right, by number or name");
+TRM_PARAM(const char *, suffix, "", "added to the name of a column of right if left has that name too");
 TRM_PARAM(bool, left_outer, false, "also write unmatched lines of left");
 TRM_PARAM(bool, right_outer, false, "also write unmatched lines of right");
 TRM_PARAM(bool, unpaired, false, "write only unmatched lines of left");
@@ -37,6 +40,8 @@ static struct frequent {
 } frequent[SPREAD_KEYS_MAX];
 static unsigned frequent_count;
 
+static key_columns keys[2];
+static uint64_t counts[TOTALS]; /* of keys, in this task */
 static char between;
 static buffer missing[2]; /* the value of an unmatched side: empty columns with --header */
 
@@ -47,22 +52,37 @@ static bool has_right_columns(void)
 
 static int setup(trm_task *task)
 {
+    const char *const given[] = {[LEFT] = left_field == not_given ? NULL : left_field,
+                                 [RIGHT] = right_field == not_given ? NULL : right_field};
+    if (choose_keys(task, keys, given))
+        return -1;
+    if (frequent_count && keys[LEFT].count > 1)
+        return trm_fail(task, "-p spread needs a key of one field: leave it out");
+    memset(counts, 0, sizeof counts);
     between = trm_columns(task, LEFT)->separator;
     for (unsigned i = 0; i < frequent_count; i++)
         frequent[i].lines = 0;
     for (unsigned side = RIGHT; side <= LEFT; side++) {
-        size_t width = trm_columns(task, side)->width, others = width && has_right_columns() ? width - 1 : 0;
+        size_t width = trm_columns(task, side)->width, others = 0;
+        for (size_t i = 0; i < width && has_right_columns(); i++)
+            others += !is_key_column(&keys[side], i);
         missing[side].len = 0;
         memset(extend(&missing[side], others), between, others);
     }
-    return expect_one_field(task, LEFT, "left-field") ? -1 : expect_one_field(task, RIGHT, "right-field");
+    return 0;
 }
 
-/* Appends the fields other than the join field to a list of them. */
-static void list_others(buffer *list, const trm_parsed *row)
+/* These append the join fields, or the others, to a list of fields. */
+static void list_keys(buffer *list, const trm_parsed *row, unsigned side)
+{
+    for (size_t i = 0; i < keys[side].count; i++)
+        append(list, &row->all[keys[side].at[i]], sizeof(trm_field));
+}
+
+static void list_others(buffer *list, const trm_parsed *row, unsigned side)
 {
     for (size_t i = 0; i < row->width; i++)
-        if (i != row->field->column)
+        if (!is_key_column(&keys[side], i))
             append(list, &row->all[i], sizeof(trm_field));
 }
 
@@ -71,18 +91,25 @@ static trm_field join_list(trm_task *task, const buffer *list)
     return trm_join(task, (const trm_field *)(const void *)list->data, list->len / sizeof(trm_field));
 }
 
-static trm_field others_of(trm_task *task, const trm_parsed *row)
+static trm_field join_others(trm_task *task, const trm_parsed *row)
+{
+    static buffer list;
+    const trm_field nothing = {.data = ""};
+    list.len = 0;
+    append(&list, &nothing, sizeof nothing);
+    list_others(&list, row, task->source);
+    return list.len > sizeof nothing ? join_list(task, &list) : nothing;
+}
+
+/* The same for a key of one field, but mostly without copying. */
+static trm_field others_of(trm_task *task, const trm_parsed *row, const trm_field *key)
 {
     static buffer made;
-    const trm_field *key = row->field, nothing = {.data = ""};
     bool as_written = !row->quoted && row->separator == between && between != ' ' &&
                       row->all[0].data == row->line && !row->all[row->width - 1].missing;
     made.len = 0;
-    if (!as_written) {
-        append(&made, &nothing, sizeof nothing);
-        list_others(&made, row);
-        return row->width > 1 ? join_list(task, &made) : nothing;
-    }
+    if (!as_written)
+        return join_others(task, row);
     size_t before = (size_t)(key->data - row->line);
     trm_field behind = {.data = key->data + key->len, .len = row->len - before - key->len};
     if (!key->column)
@@ -120,15 +147,56 @@ static void emit_spread(trm_task *task, const trm_field *key, const trm_field *o
     }
 }
 
+static int map_by_several(trm_task *task, const trm_parsed *row)
+{
+    static buffer made;
+    const key_columns *own = &keys[task->source];
+    for (size_t i = 0; i < own->count; i++)
+        if (own->at[i] >= row->width)
+            return trm_fail(task, "no field %u in \"%.80s\"", own->at[i] + 1, row->line);
+    made.len = 0;
+    list_keys(&made, row, task->source);
+    trm_field key = join_list(task, &made);
+    made.len = 0;
+    append(&made, key.data, key.len);
+    trm_field others = join_others(task, row);
+    trm_emit(task, made.data, made.len, others.data, others.len);
+    return 0;
+}
+
 static int map(trm_task *task, const trm_record *line)
 {
     const trm_parsed *row = trm_fields(task, line);
-    trm_field others = others_of(task, row);
+    if (keys[LEFT].count > 1)
+        return map_by_several(task, row);
+    const trm_field *key = &row->all[keys[task->source].at[0]];
+    trm_field others = others_of(task, row, key);
     if (frequent_count)
-        emit_spread(task, row->field, &others);
+        emit_spread(task, key, &others);
     else
-        trm_emit(task, row->field->data, row->field->len, others.data, others.len);
+        trm_emit(task, key->data, key->len, others.data, others.len);
     return 0;
+}
+
+/* Adds the suffix to those of right's `names` that left has too. */
+static void tell_apart(trm_task *task, trm_field *names, size_t count)
+{
+    static buffer text;
+    text.len = 0;
+    char *at = extend(&text, trm_columns(task, RIGHT)->len + count * strlen(suffix));
+    for (trm_field *name = names; name < names + count; name++) {
+        const trm_field *same = find_named(trm_columns(task, LEFT), *name);
+        if (!same || !is_same_text(same, name))
+            continue;
+        if (!*suffix)
+            trm_warning(task,
+                        "the output has two columns '%.*s': to choose them by name in another job, rename "
+                        "that of right with -p suffix=_right",
+                        (int)name->len, name->data);
+        char *end = mempcpy(mempcpy(at, name->data, name->len), suffix, strlen(suffix));
+        *name = (trm_field){.data = at, .len = (size_t)(end - at)};
+        at = end;
+    }
 }
 
 static const char *header(trm_task *task)
@@ -138,10 +206,15 @@ static const char *header(trm_task *task)
     if (!left->line && !right->line)
         return NULL;
     names.len = 0;
-    append(&names, left->line ? left->field : right->field, sizeof(trm_field));
-    list_others(&names, left);
+    if (left->line)
+        list_keys(&names, left, LEFT);
+    else
+        list_keys(&names, right, RIGHT);
+    list_others(&names, left, LEFT);
+    size_t begin = names.len;
     if (has_right_columns())
-        list_others(&names, right);
+        list_others(&names, right, RIGHT);
+    tell_apart(task, (trm_field *)(void *)(names.data + begin), (names.len - begin) / sizeof(trm_field));
     return join_list(task, &names).data;
 }
 
@@ -175,13 +248,19 @@ static FILE *create_file(void)
     return file;
 }
 
-static int forget(trm_task *task)
+static void forget(void)
 {
-    (void)task;
     if (kept.file)
         fclose(kept.file);
     kept.file = NULL;
     kept.in_file = kept.count = kept.rest.len = 0;
+}
+
+static int cleanup(trm_task *task)
+{
+    forget();
+    for (unsigned i = 0; i < TOTALS; i++)
+        trm_add(task, i, (double)counts[i]);
     return 0;
 }
 
@@ -238,12 +317,16 @@ static int reduce(trm_task *task, const void *key, size_t len, trm_records *valu
     const trm_record none = {.data = missing[LEFT].data, .len = missing[LEFT].len};
     len -= frequent_count ? SUFFIX_BYTES : 0;
     bool is_copy = frequent_count && memcmp((const char *)key + len, "\0\0", SUFFIX_BYTES) != 0;
-    forget(task);
+    forget();
     row.len = 0;
     for (const trm_record *right; (right = trm_next_from(values, RIGHT));)
         if (!keep(right->data, right->len))
             return refuse_file(task, key);
     const trm_record *left = trm_next_from(values, LEFT);
+    if (left && kept.count)
+        counts[MATCHED] += !is_copy;
+    else
+        counts[left ? ONLY_LEFT : ONLY_RIGHT] += !is_copy;
     if (unpaired && left && kept.count)
         return 0;
     if (!left && right_outer && !is_copy)
@@ -252,10 +335,14 @@ static int reduce(trm_task *task, const void *key, size_t len, trm_records *valu
         keep(missing[RIGHT].data, missing[RIGHT].len);
     if (!left || !kept.count)
         return 0;
-    trm_field field = trm_join(task, (trm_field[]){{.data = key, .len = len}, {.data = ""}}, 2);
-    append(&row, field.data, field.len - 1); /* without the separator */
+    trm_field field = {.data = key, .len = len};
+    if (keys[LEFT].count == 1) {
+        field = trm_join(task, (trm_field[]){field, {.data = ""}}, 2);
+        field.len--; /* without the separator */
+    }
+    append(&row, field.data, field.len);
     for (; left; left = trm_next_from(values, LEFT)) {
-        row.len = field.len - 1;
+        row.len = field.len;
         append(&row, left->data, left->len);
         if (!write_rows(task, &row))
             return refuse_file(task, key);
@@ -279,6 +366,8 @@ static const char *configure(trm_job *job)
 }
 
 TRM_JOB(join, .help = "joins lines of two inputs by a field", .setup = setup, .reduce = reduce,
-        .cleanup = forget, .out = {{.format = TRM_RECORDS, .header = header}},
+        .cleanup = cleanup, .out = {{.format = TRM_RECORDS, .header = header}},
         .in = {[RIGHT] = {.from = "right", .map = map}, [LEFT] = {.from = "left", .map = map}},
-        .configure = configure);
+        .configure = configure,
+        .totals = {
+            [MATCHED] = "keys_matched", [ONLY_LEFT] = "keys_only_left", [ONLY_RIGHT] = "keys_only_right"});

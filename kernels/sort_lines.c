@@ -18,32 +18,72 @@ TRM_PARAM(bool, unique, false, "keep only the first line for each key");
 typedef struct part {
     trm_field name; /* its number or name; empty: the whole line */
     bool numeric, general, reverse;
+    trm_field text, stem;   /* as it was given, and the same without its letters */
+    const trm_field *named; /* the header's field, if it overrules `name` */
 } part;
 
 static part parts[FIELDS_MAX];
 static unsigned parts_count;
 static bool is_table; /* CSV or --header; other input is sorted exactly as by sort(1) */
 
+/* A column may be called n, 2r or 0. */
+static void prefer_name(trm_task *task, part *by, const trm_parsed *header)
+{
+    const trm_field *whole = find_named(header, by->text);
+    by->named = NULL;
+    if (!by->name.len)
+        by->named = find_named(header, by->stem);
+    if (!whole || by->stem.len == by->text.len)
+        return;
+    by->named = whole;
+    if (whole->column == 0 && by->text.len == 1 && *by->text.data == 'n')
+        return; /* as a letter it means the same column */
+    by->numeric = by->general = by->reverse = false;
+    trm_warning(task, "the key %.*s means the column of that name, sorted as text: write %.*s:n for numbers",
+                (int)by->text.len, by->text.data, (int)by->text.len, by->text.data);
+}
+
 static int setup(trm_task *task)
 {
-    is_table = trm_columns(task, 0)->is_table;
+    const trm_parsed *header = trm_columns(task, 0);
+    is_table = header->is_table;
+    for (unsigned i = 0; i < parts_count; i++)
+        prefer_name(task, &parts[i], header);
     return 0;
 }
 
-/* In a table a field must be a number or empty. Elsewhere its start counts, as in sort(1). */
-static void put_numeric(trm_task *task, buffer *made, const part *by, trm_field field)
+/* The start of the field counts, as in sort(1). */
+static void put_start(trm_task *task, buffer *made, const part *by, trm_field field)
 {
-    bool strict = is_table && by->name.len && field.len;
-    if (strict)
-        field = trm_field_number(task, &field);
     const char *end = field.data + field.len;
-    decimal number = read_decimal(field.data, end, by->general || strict);
-    if (number.end < end && by->name.len)
+    decimal number = read_decimal(field.data, end, by->general);
+    if (number.end < end && (by->name.len || by->named))
         trm_add(task, NOT_NUMBERS, 1);
-    if (number.end == field.data && (by->general || strict))
+    if (number.end == field.data && by->general)
         put_word(made, 0); /* before all numbers */
     else
         put_number(made, &number);
+}
+
+/* A table's numbers may have exponents, decimal commas and thousands separators. */
+static void put_cell(trm_task *task, buffer *made, const part *by, trm_field field)
+{
+    double ignored;
+    const char *end = field.data + field.len;
+    decimal number = read_decimal(field.data, end, true);
+    if ((field.len && number.end == end) || trm_field_try_f64(task, &field, &ignored)) {
+        trm_field plain = trm_field_number(task, &field);
+        if (plain.data != field.data)
+            number = read_decimal(plain.data, plain.data + plain.len, true);
+        if (number.end < plain.data + plain.len)
+            trm_add(task, NOT_NUMBERS, 1);
+        put_number(made, &number);
+    } else if (field.len == 3 && strncasecmp(field.data, "nan", 3) == 0) { /* first, as in sort -g */
+        trm_add(task, NOT_NUMBERS, 1);
+        put_word(made, 0);
+    } else {
+        put_start(task, made, by, field);
+    }
 }
 
 static void map_fields(trm_task *task, const trm_parsed *row)
@@ -53,15 +93,19 @@ static void map_fields(trm_task *task, const trm_parsed *row)
     made.len = 0;
     for (const part *by = parts; by < parts + parts_count; by++) {
         trm_field field = by->name.len ? *next++ : (trm_field){.data = row->line, .len = row->len};
-        if (!by->name.len && row->quoted)
+        if (by->named)
+            field = row->all[by->named->column];
+        else if (!by->name.len && row->quoted)
             field = trm_join(task, row->all, row->width);
         size_t begin = made.len;
         if (field.missing)
             trm_add(task, WITHOUT_FIELD, 1);
         field.len -=
             field.len && field.data + field.len == row->line + row->len && field.data[field.len - 1] == '\r';
-        if (by->numeric)
-            put_numeric(task, &made, by, field);
+        if (by->numeric && is_table && (by->name.len || by->named))
+            put_cell(task, &made, by, field);
+        else if (by->numeric)
+            put_start(task, &made, by, field);
         else
             put_text(&made, field.data, field.len, by + 1 == parts + parts_count && !by->reverse);
         if (by->reverse)
@@ -116,6 +160,8 @@ static part read_part(const char *at, size_t len)
                  .general = memchr(flags, 'g', (size_t)(end - flags)),
                  .reverse = memchr(flags, 'r', (size_t)(end - flags))};
     read.numeric = read.general || memchr(flags, 'n', (size_t)(end - flags));
+    read.text = (trm_field){.data = at, .len = len};
+    read.stem = read.name;
     read.name.len = strspn(at, "0") < read.name.len ? read.name.len : 0;
     return read;
 }
@@ -123,8 +169,7 @@ static part read_part(const char *at, size_t len)
 /* sort(1) spells field 2 as "2,2". */
 static bool repeats(const part *before, const part *next)
 {
-    return !before->numeric && !before->reverse && before->name.len == next->name.len &&
-           memcmp(before->name.data, next->name.data, next->name.len) == 0;
+    return !before->numeric && !before->reverse && is_same_text(&before->name, &next->name);
 }
 
 static const char *configure(trm_job *job)
@@ -147,7 +192,7 @@ static const char *configure(trm_job *job)
     }
     append(&list, "", 1);
     job->in[0].fields = list.data;
-    job->in[0].reading |= parts_count ? TRM_READ_MARKS : 0;
+    job->in[0].reading |= parts_count ? TRM_READ_MARKS | TRM_READ_NAMES : 0;
     job->in[0].combine = unique ? keep_first : NULL;
     job->divisible = !unique; /* long keys, which reduce sorts further, are never split points */
     return set_separator(job);

@@ -55,7 +55,9 @@ static char *columns;                  /* its column names (--header), or NULL *
 static bool awaits_first;              /* the program was given those, and has written no line yet */
 static bool repeats_columns;           /* the job's first process was given them too */
 static char *first_columns;            /* of the first file, or NULL */
-static uint64_t files_stamp;           /* hash of sizes and mtimes of the files in `files` */
+static trm_field input_header;         /* without --map: the header that a line may repeat */
+static bool warned_of_null;
+static uint64_t files_stamp; /* hash of sizes and mtimes of the files in `files` */
 
 /* Runs a map ($0) and its combiner ($1). It collects each exit status itself, because the shell reports only
  * that of a pipeline's last command. */
@@ -145,8 +147,19 @@ static void take_pairs(trm_task *task, text *self, bool all)
         trm_fail(task, "the output of '%.300s' ends in the middle of a pair", commands[task->reducing]);
 }
 
-static void emit_number(trm_task *task, const trm_field *key, double number)
+static void emit_number(trm_task *task, const trm_field *key, const trm_field *value)
 {
+    double number;
+    if (!trm_field_try_f64(task, value, &number)) {
+        if (!trm_field_is_null(value))
+            trm_field_f64(task, value); /* fails, and says why */
+        if (!warned_of_null)
+            trm_warning(task,
+                        "--reduce %s left out lines with a missing value, such as one with the key \"%.*s\"",
+                        reduce, (int)(key->len < 80 ? key->len : 80), key->data);
+        warned_of_null = true;
+        return;
+    }
     struct {
         double sum;
         uint64_t count;
@@ -178,8 +191,7 @@ static void fold_line(trm_task *task, const char *line, size_t len)
         return;
     }
     trm_field key = {.data = line, .len = (size_t)(tab - line)};
-    emit_number(task, &key,
-                trm_field_f64(task, &(trm_field){.data = tab + 1, .len = len - key.len - 1, .column = 1}));
+    emit_number(task, &key, &(trm_field){.data = tab + 1, .len = len - key.len - 1, .column = 1});
 }
 
 /* A built-in reduce without a map takes the first two fields of CSV. */
@@ -189,7 +201,7 @@ static int map_row(trm_task *task, const trm_record *line)
     if (row->count == 1)
         trm_emit_u64(task, row->field->data, row->field->len, 1);
     else
-        emit_number(task, row->field, trm_field_f64(task, &row->field[1]));
+        emit_number(task, row->field, &row->field[1]);
     return 0;
 }
 
@@ -604,7 +616,7 @@ static const char *current_header(trm_task *task)
 static int begin(trm_task *task)
 {
     abandon();
-    begun = awaits_first = false;
+    begun = awaits_first = warned_of_null = false;
     if (!commands[task->reducing][0])
         return 0;
     if (sum_files(false) != files_stamp && sum_files(true) != files) /* stat first: files may be large */
@@ -655,12 +667,34 @@ static int end(trm_task *task)
     return result;
 }
 
+static void emit_unless_header(trm_task *task, char *line, size_t len)
+{
+    size_t mark = len >= 3 && memcmp(line, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+    size_t bare = len - mark - (len > mark && line[len - 1] == '\r');
+    if (bare == input_header.len && memcmp(line + mark, input_header.data, bare) == 0)
+        trm_warning(task, "the input repeats its header \"%.80s\"; such lines were left out", line + mark);
+    else
+        emit_line(task, line, len);
+}
+
+/* As in tables, a single name or a line of numbers may also be data. */
+static bool has_several_names(const char *header)
+{
+    return header && strpbrk(header, "\t,;") && header[strspn(header, "0123456789.-\t,;\r")];
+}
+
 static int map_block(trm_task *task, const trm_record *block)
 {
     bool complete = whole_files || (blocks && block->data[block->len - 1] == '\n');
     if (!map[0]) {
         text lines = {.data = block->data, .end = block->len};
-        take_lines(task, &lines, true, emit_line);
+        const char *header = current_header(task);
+        if (has_several_names(header)) {
+            input_header = (trm_field){.data = header, .len = strcspn(header, "\r")};
+            take_lines(task, &lines, true, emit_unless_header);
+        } else {
+            take_lines(task, &lines, true, emit_line);
+        }
         return 0;
     }
     int result = start_for(task, block->path);

@@ -4,13 +4,14 @@
  * first N, so that little is left for the end. */
 #include "fields.h"
 
-#include <math.h>
-
 TRM_PARAM(uint64_t, n, 10, "how many");
 TRM_PARAM(const char *, field, "2", "the field with the number, by number or name");
 
+static bool warned;
+
 static int setup(trm_task *task)
 {
+    warned = false;
     return expect_one_field(task, 0, "field");
 }
 
@@ -18,9 +19,14 @@ static int map(trm_task *task, const trm_record *line)
 {
     static buffer item;
     const trm_parsed *row = trm_fields(task, line);
-    exact number = read_exact(task, row->field);
-    if (isnan(number.nearest))
-        return trm_fail(task, "no number in field %u: \"%.80s\"", row->field->column + 1, row->line);
+    exact number;
+    if (!read_exact(task, row->field, &number)) {
+        expect_null(task, row->field);
+        if (!warned)
+            trm_warning(task, "rows with a missing value were left out, such as \"%.80s\"", row->line);
+        warned = true;
+        return 0;
+    }
     item.len = 0;
     append(&item, &number, sizeof number);
     append(&item, row->line, row->len);

@@ -224,6 +224,30 @@ static void show_counters(const trm_progress *progress, const trm_counters *coun
     show_counter(TRM_DIAG_INFO, "copies_used", progress->copies_used);
 }
 
+/* Returns 0 if the job has no such total. */
+static double total_named(const trm_exact_total *totals, const trm_metadata *metadata, const char *name)
+{
+    for (uint32_t i = 0; i < metadata->totals_count; i++)
+        if (strcmp(metadata->totals[i], name) == 0)
+            return trm_total_round(&totals[i]);
+    return 0;
+}
+
+/* The warnings of sort and join that no single task can give. */
+static void warn_of_totals(const trm_exact_total *totals, const trm_metadata *metadata)
+{
+    double not_numbers = total_named(totals, metadata, "not_numbers");
+    double left = total_named(totals, metadata, "keys_only_left");
+    double right = total_named(totals, metadata, "keys_only_right");
+    if (not_numbers > 0)
+        trm_warn("%.0f numeric fields were not wholly numbers, and only their start counted (with g in "
+                 "place of n, sort reads exponents, and puts missing values first instead of at 0)",
+                 not_numbers);
+    if (left > 0 && right > 0 && total_named(totals, metadata, "keys_matched") == 0)
+        trm_warn("no key of left matches a key of right: check -p left-field and -p right-field; keys are "
+                 "compared as text, so 1 differs from 1.0 and 01 (-p left-outer -p right-outer shows them)");
+}
+
 void trm_progress_summary(const trm_progress *progress, const trm_counters *counters,
                           const trm_exact_total *totals, const trm_metadata *metadata, const trm_spec *spec)
 {
@@ -249,11 +273,8 @@ void trm_progress_summary(const trm_progress *progress, const trm_counters *coun
         trm_warn("%" PRIu64 " pair%s a newline or a tab in a column; the output has \\n and \\t there "
                  "(--format csv keeps them)",
                  escaped, escaped == 1 ? " had" : "s had");
-    for (uint32_t i = 0; totals && i < metadata->totals_count; i++)
-        if (strcmp(metadata->totals[i], "not_numbers") == 0 && !trm_total_is_zero(&totals[i]))
-            trm_warn("%.0f numeric fields were not wholly numbers, and only their start counted (sort reads "
-                     "exponents with g in place of n)",
-                     trm_total_round(&totals[i]));
+    if (totals)
+        warn_of_totals(totals, metadata);
     if (skipped)
         trm_warn("%" PRIu64 " bad record%s skipped: see %s/" TRM_SKIPPED_NAME, skipped,
                  skipped == 1 ? " was" : "s were", spec->state_dir);

@@ -20,11 +20,12 @@ static const struct bundled {
     {"distinct", 2, "separator:s field:u lines:b"},
     {"each", 2, "command:s place:s retries:u timeout:f rounds:u guard:u probe:b list:u"},
     {"grep", 1, "pattern:s ignore_case:b invert:b path:b offset:b count:b"},
+    {"group", 2, ""},
     {"invertedindex", 2, "names:b separator:s"},
-    {"join", 2, "separator:s left_field:u right_field:u left_outer:b right_outer:b unpaired:b"},
+    {"join", 3, "separator:s left_field:u right_field:u left_outer:b right_outer:b unpaired:b"},
     {"kmeans", 2, "k:u columns:u precision:f rounds:u"},
     {"matmul", 1, "rows:u inner:u columns:u band:u"},
-    {"mean", 2, ""},
+    {"mean", 3, ""},
     {"pagerank", 2, "damping:f precision:f rounds:u spare:f"},
     {"pagerank_blocked", 2, "damping:f precision:f rounds:u spare:f"},
     {"sample", 2, "n:u fraction:f seed:u"},
@@ -147,6 +148,22 @@ static uint64_t hash_others(const trm_params *defaults, uint64_t listed)
     return sum;
 }
 
+/* With --header, -p field=2 may mean the column called 2, but the default "2" never does. Returns a hash of
+ * the parameters that were given with such a default as their value. */
+static uint64_t hash_typed_fields(const trm_params *defaults)
+{
+    uint64_t sum = 0;
+    for (uint32_t i = 0; i < defaults->declared->params_count; i++) {
+        hashed_param now, initial;
+        take_param(&now, &defaults->declared->param[i]);
+        take_value(&initial, &defaults->declared->param[i], &defaults->given[i]);
+        if (now.type == TRM_DECLARE_STRING && strstr(now.name, "field") && now.len > 1 &&
+            now.bytes != initial.bytes && strcmp(now.bytes, initial.bytes) == 0)
+            sum += mix_param(HASH_START, &now, now.type);
+    }
+    return sum;
+}
+
 /* Sets maps_hash from the parameter `maps`, if there is one, and returns that parameter's bit. */
 static uint64_t take_maps(trm_metadata *metadata, const trm_declared *declared, uint64_t options)
 {
@@ -175,13 +192,34 @@ static bool has_word_edge(const trm_spec *spec)
     return false;
 }
 
+static bool is_given(const trm_spec *spec, const char *name)
+{
+    for (unsigned i = 0; i < spec->params_count; i++)
+        if (strcmp(spec->params[i].name, name) == 0)
+            return true;
+    return false;
+}
+
+/* With --header these have one more revision: earlier ones took a repeated header for a row, and some names
+ * for positions. */
+static bool reads_columns(const char *name, const trm_spec *spec)
+{
+    static const char *const names[] = {"components", "distinct",         "grep",   "kmeans",
+                                        "pagerank",   "pagerank_blocked", "sample", "sessions",
+                                        "sort",       "suggest",          "top"};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        if (strcmp(names[i], name) == 0)
+            return true;
+    return strcmp(name, "stream") == 0 && !is_given(spec, "map");
+}
+
 /* grep writes other parts than at revision 1 only for --records, --header, \< and \>, and stream has other
  * pairs only for CSV. Their other jobs keep their work. */
 static uint8_t revision_for(struct bundled kernel, const trm_spec *spec)
 {
     bool records = spec->records.csv || spec->records.lines || spec->records.bytes || spec->records.begin ||
                    spec->records.end || spec->records.file;
-    return kernel.revision +
+    return kernel.revision + (spec->header && reads_columns(kernel.name, spec)) +
            ((strcmp(kernel.name, "grep") == 0 && (records || spec->header || has_word_edge(spec))) ||
             (strcmp(kernel.name, "stream") == 0 && spec->records.csv));
 }
@@ -198,6 +236,8 @@ void trm_kernel_identify(trm_metadata *metadata, const trm_params *defaults, boo
         metadata->kernel_crc = REVISION_TAG | revision_for(kernel, spec);
         uint64_t listed = hash_listed(metadata, defaults->declared, kernel.hashed);
         more += hash_others(defaults, listed | take_maps(metadata, defaults->declared, more));
+        metadata->typed_fields_hash = spec->header ? hash_typed_fields(defaults) : 0;
+        more += metadata->typed_fields_hash;
         metadata->old_defaults_hash = hash_others(defaults, ~trm_old_defaults_params(defaults->declared));
     } else {
         identify_users(metadata, defaults->declared);

@@ -458,6 +458,7 @@ void trm_metadata_encode(const trm_metadata *self, trm_writer *out)
     trm_put_u64(out, self->params_hash_version1);
     trm_put_u64(out, self->maps_hash);
     trm_put_u64(out, self->old_defaults_hash);
+    trm_put_u64(out, self->typed_fields_hash);
 }
 
 uint32_t trm_metadata_checksum(const trm_metadata *self)
@@ -540,6 +541,7 @@ void trm_metadata_decode(trm_metadata *self, trm_reader *in)
     self->params_hash_version1 = trm_get_u64(in);
     self->maps_hash = trm_get_u64(in);
     self->old_defaults_hash = trm_get_u64(in);
+    self->typed_fields_hash = trm_get_u64(in);
     if (!is_printable_name(self->name, TRM_JOB_NAME_BYTES) || flags & ~FLAGS || !self->sources_count ||
         !self->outputs_count || contradicts_itself(self))
         trm_reader_fail(in);

@@ -78,6 +78,7 @@ typedef struct trm_metadata {
     uint64_t maps_hash;            /* see kernel_identity.h; 0: none */
     uint64_t params_hash_version1; /* the same as a state of version 1 has it */
     uint64_t old_defaults_hash;    /* the term of both for parameters that select defaults of 0.1 */
+    uint64_t typed_fields_hash;    /* likewise, of fields that were given at their defaults */
     /* CRC-32C of the shared object or program, or a bundled kernel's revision (kernel_identity.h); 0: unknown
      */
     uint32_t kernel_crc;

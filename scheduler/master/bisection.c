@@ -213,6 +213,11 @@ static uint32_t skips_so_far(const trm_bisection *self)
     return count;
 }
 
+static const char *harm_of(const search *at)
+{
+    return at->failure.status == TRM_EREFUSED ? "is rejected by the job" : "kills the kernel";
+}
+
 static result found(trm_bisection *self, search *at)
 {
     uint32_t task = at->failure.task, record = at->found, others[TRM_ORDER_SKIPS_MAX],
@@ -220,8 +225,8 @@ static result found(trm_bisection *self, search *at)
     bool all_of_job = skips_so_far(self) >= max;
     if (all_of_job || trm_table_skips(self->turn->job, task, others) == TRM_ORDER_SKIPS_MAX) {
         trm_turn_end(self->turn, TRM_ENDING_FAIL, (trm_status)at->failure.status,
-                     "record %u of map task %u kills the kernel, and %u records %s are skipped already: %.*s",
-                     record, trm_stages_number(&self->turn->job->stages, task),
+                     "record %u of map task %u %s, and %u records %s are skipped already: %.*s", record,
+                     trm_stages_number(&self->turn->job->stages, task), harm_of(at),
                      all_of_job ? max : TRM_ORDER_SKIPS_MAX,
                      all_of_job ? "(--skip-bad-records)" : "of this task (the limit per task)",
                      (int)at->failure.text_len, at->text);
@@ -335,8 +340,9 @@ static void say_skip(const trm_bisection *self, const trm_skip *skip, const sear
     char where[64] = "";
     if (skip->record != at->last)
         snprintf(where, sizeof where, " later, at record %u", at->last);
-    trm_warn("record %u of map task %u is skipped, because it kills the kernel%s: %.*s", skip->record,
-             trm_stages_number(&self->turn->job->stages, skip->task), where, sentence_bytes(at), at->text);
+    trm_warn("record %u of map task %u is skipped, because it %s%s: %.*s", skip->record,
+             trm_stages_number(&self->turn->job->stages, skip->task), harm_of(at), where, sentence_bytes(at),
+             at->text);
 }
 
 void trm_bisection_skipped(trm_bisection *self, const trm_skip *skip, bool accepted)

@@ -49,7 +49,10 @@ static trm_job_age translate(trm_identity *then, const trm_saved_identity *saved
         then->params_hash += now->params_hash - submission->metadata.params_hash_version1;
     if (saved->version < 3 && age != TRM_JOB_CURRENT) /* 0.1 had its defaults without any parameter */
         then->params_hash += submission->metadata.old_defaults_hash;
-    if (age != TRM_JOB_CURRENT) { /* the job's description may have changed with its code */
+    if (age == TRM_JOB_OLD_KERNEL &&
+        then->params_hash + submission->metadata.typed_fields_hash == now->params_hash)
+        then->params_hash = now->params_hash; /* a number was a position then, given or not */
+    if (age != TRM_JOB_CURRENT) {             /* the job's description may have changed with its code */
         then->metadata_crc = now->metadata_crc;
         then->outputs = now->outputs;
         then->totals = now->totals;

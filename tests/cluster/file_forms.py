@@ -11,24 +11,25 @@ SALES = [["town", "price"], ["Oslo", "12.5"], ["Köln", "3"], ["Oslo", "-0.25"],
 EDGES = [["from", "to"], ["1", "2"], ["2", "3"], ["3", "1"], ["3", "4"], ["7", "8"]]
 POINTS = [["x", "y"], ["1.5", "2"], ["1", "2.25"], ["30", "40"], ["31.5", "41"]]
 
-# Arguments, table, traits. n: field 2 must be a number; #: skips comments; b: keeps the bytes of plain lines.
+# Arguments, table, traits. n: field 2 must be a number; t: it is read as one; #: skips comments;
+# b: keeps the bytes of plain lines.
 JOBS = [
-    ("sort -p key=2n,1 {}", SALES, "nb"),
+    ("sort -p key=2n,1 {}", SALES, "tb"),
     ("sort -p unique {}", SALES, "b"),
-    ("top -p n=3 {}", SALES, "n#"),
+    ("top -p n=3 {}", SALES, "nt#"),
     ("distinct -p field=1 -p lines {}", SALES, ""),
     ("join left={} right={}", SALES, ""),
-    ("group -p by=1 -p sum=2 -p max=2 {}", SALES, "n#"),
+    ("group -p by=1 -p sum=2 -p max=2 {}", SALES, "nt#"),
     ("sample -p n=3 {}", SALES, "b"),
     ("grep -p pattern=K {}", SALES, "b"),
-    ("mean {}", SALES, "n#"),
-    ("--reduce sum {}", SALES, "n#"),
-    ("sessions users={} events={}", EDGES, "n#"),
-    ("components {}", EDGES, "n#"),
+    ("mean {}", SALES, "nt#"),
+    ("--reduce sum {}", SALES, "nt#"),
+    ("sessions users={} events={}", EDGES, "nt#"),
+    ("components {}", EDGES, "nt#"),
     ("pagerank -p rounds=1 {}", EDGES, "#"),
-    ("pagerank_blocked -p rounds=1 {}", EDGES, "n#"),
+    ("pagerank_blocked -p rounds=1 {}", EDGES, "nt#"),
     ("suggest {}", EDGES, "#"),
-    ("kmeans -p k=2 -p rounds=1 {}", POINTS, "n#"),
+    ("kmeans -p k=2 -p rounds=1 {}", POINTS, "nt#"),
 ]
 
 
@@ -64,14 +65,15 @@ FORMS = [
     ("sep=", "", True, lambda r: "sep=;\n" + text(r, ";") + "\n", "", None),
     ("decimal commas", "", True, lambda r: text(cells(r, lambda c: c.replace(".", ",")), ";"), "", None),
     ("other columns", "", True, lambda r: [csv(r[:3]), "", text([x[::-1] for x in r[:1] + r[3:]], ";")], "", None),
+    ("a repeated header", "", True, lambda r: csv(r[:3] + r[:1] + r[3:]), "", None),
     ("a skipped title", "", True, lambda r: "Report, 2024\n\n" + csv(r), "--skip-lines 1", None),
     ("a title", "", True, lambda r: "Report\n" + csv(r), "", "--skip-lines"),
     ("a padded title", "", True, lambda r: "Report,\n" + csv(r), "", "title.*--skip-lines"),
-    ("other names", "", True, lambda r: [csv(r), "p,q\n1,2\n"], "", "different columns: '.*0' has .* '.*1' has"),
+    ("other names", "", True, lambda r: [csv(r), "p,q,r\n1,2,3\n"], "", "different columns: '.*0' has .* '.*1' has"),
     ("a wide row", "", True, lambda r: spoilt(r, "1,2"), "", "line 3: the row has 3 fields"),
     ("a stray quote", "", True, lambda r: spoilt(r, '"1"2'), "", "line 3: .*after its closing quote"),
     ("an unclosed quote", "", True, lambda r: spoilt(r, '"1'), "", "line 3: .*never closed"),
-    ("thousands", "n", True, lambda r: spoilt(r, '"1,250"'), "", "line 3: .*thousands.*--decimal"),
+    ("thousands", "t", True, lambda r: spoilt(r, '"1,250"'), "", "line 3: .*thousands.*--decimal"),
     ("no number", "n", True, lambda r: spoilt(r, "n/a"), "", "line 3: no number in field 2"),
 ]
 

@@ -109,8 +109,6 @@ run_job "$name" 0 -n 1 --records csv --header join left="$work/others.csv" right
 joined() { "$trireme" test -q --records csv --header join left="$work/others.csv" right="$work/notes.csv" -p left-field=2 -p right-field=2 "$@" 2>"$work/err" | grep '^id\|^7\|^2000' | sort -u | xargs; }
 name='fields without a partner stay under their names'
 [ "$(joined -p left-outer -p right-outer) $(joined -p unpaired)" = '2000,x, 7,,n id,other,note 2000,x id,other' ] && pass "$name" || fail "$name" 'they do not'
-printf 'a\t1\nb\tNaN\n' >"$work/nan"
-refused 'NaN is not the largest number' 1 'no number in field 2' -n 1 top "$work/nan"
 rm -rf "$work/out"
 name='records that begin with a mark'
 run_job "$name" 0 -n 2 --executors 1 --records 'begin:>' --split-size 1K --map cat "$work/sequences" -o "$work/out" &&

@@ -43,7 +43,9 @@ static void split(trm_dialect dialect, const char *text, size_t len)
 
 static void examine(const char *text, size_t len, uint8_t how)
 {
-    const trm_text_rules rules = {.reading = TRM_READ_TABLE | (how & 0x70),
+    const trm_text_rules rules = {.reading = TRM_READ_TABLE | (how & 0x70) |
+                                             (how & 0x80 ? TRM_READ_MARKED_ROWS : TRM_READ_TABLE_NOTES),
+                                  .surveys = how & 0x80,
                                   .separators = ",;\t ",
                                   .csv = how & 1,
                                   .header = how & 2,
@@ -68,6 +70,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     examine(text, size, size ? data[size - 1] : 0);
     trm_read_f64(text, size, &number);
+    trm_cell_of((trm_field){.data = text, .len = size});
+    trm_line_advice(text, size, "");
     trm_text_has_cr_lines((uint8_t *)text, size);
     check(trm_text_clean(&text, &size) && !text[size]);
     free(text);

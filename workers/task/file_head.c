@@ -58,27 +58,6 @@ bool trm_line_is_skipped(uint64_t reading, char separator, const char *line, siz
     return reading & (cells ? TRM_READ_NOTES : TRM_READ_BLANKS);
 }
 
-trm_marked trm_number_marked(trm_field number, char mark)
-{
-    const char *at = number.data, *end = at + number.len;
-    at += at < end && (*at == '-' || *at == '+');
-    const char *first = at;
-    while (at < end && isdigit((unsigned char)*at))
-        at++;
-    if (at == end || *at != mark)
-        return TRM_MARKED_NOT;
-    const char *fraction = ++at;
-    while (at < end && isdigit((unsigned char)*at))
-        at++;
-    int64_t exponent;
-    if (at == fraction ||
-        (at < end && !((*at | 0x20) == 'e' && trm_read_i64(at + 1, end - at - 1, &exponent))))
-        return TRM_MARKED_NOT;
-    bool thousands =
-        at == end && at - fraction == 3 && fraction - first <= 4 && *first >= '1' && *first <= '9';
-    return thousands ? TRM_MARKED_EITHER : TRM_MARKED_FRACTION;
-}
-
 /* ---- Rows of the sample -------------------------------------------------------------------------------- */
 
 /* Splits the next row that is neither blank nor, perhaps, a comment. Returns TRM_SPLIT_UNCLOSED at the end.
@@ -145,25 +124,104 @@ static void find_separator(trm_file_head *self, const trm_text_rules *rules, lin
             best = score;
             chosen = found;
             self->separator = *candidate;
+            self->fits = found.everywhere;
         }
+    }
+}
+
+/* The columns that have a number of each spelling. */
+typedef struct spellings {
+    uint64_t comma, point; /* 12,5 and 12.5 */
+    uint64_t either;       /* 1.125 */
+    uint64_t padded;       /* 1.250 */
+    uint64_t whole;        /* 900 */
+} spellings;
+
+static void add_spelling(spellings *self, trm_field number, uint64_t bit)
+{
+    int64_t whole;
+    trm_marked point = trm_number_marked(number, '.');
+    if (point == TRM_MARKED_FRACTION) {
+        self->point |= bit;
+    } else if (point == TRM_MARKED_EITHER) {
+        self->either |= bit;
+        if (number.data[number.len - 1] == '0')
+            self->padded |= bit;
+    } else if (trm_read_i64(number.data, number.len, &whole)) {
+        self->whole |= bit;
+    } else if (trm_cell_has_decimal_comma(number)) {
+        self->comma |= bit;
     }
 }
 
 static void find_commas(trm_file_head *self, const trm_text_rules *rules, lines sample, trm_splitter *fields)
 {
-    uint64_t points = 0;
+    spellings seen = {0};
     trm_dialect dialect = {self->separator, rules->csv || self->quotes};
     for (unsigned row = 0; row < NUMBER_ROWS && next_row(&sample, dialect, false, fields) == TRM_SPLIT_DONE;
          row++)
-        for (size_t i = 0; i < fields->count; i++) {
-            trm_field number = trm_field_trim(fields->field[i]);
-            self->commas |= (uint64_t)(trm_number_marked(number, ',') == TRM_MARKED_FRACTION)
-                            << (i < 63 ? i : 63);
-            points |= (uint64_t)(trm_number_marked(number, '.') == TRM_MARKED_FRACTION) << (i < 63 ? i : 63);
-        }
-    self->commas &= ~points;
+        for (size_t i = 0; i < fields->count; i++)
+            add_spelling(&seen, trm_field_trim(fields->field[i]), trm_column_bit(i));
+    if (self->separator != ',')
+        self->commas = seen.comma & ~seen.point;
     /* Spreadsheets write semicolons where the decimal mark is a comma, and there 1.250 is a whole number. */
-    self->unsure = rules->csv && rules->separators[1] && self->separator == ';' ? ~points : 0;
+    bool semicolons = self->separator == ';';
+    if ((semicolons && rules->csv && rules->separators[1]) || (seen.comma && !seen.point))
+        self->unsure = ~seen.point;
+    self->either = seen.either & ~seen.point;
+    self->doubtful = self->either & ~self->unsure;
+    if (!semicolons && !seen.comma)
+        self->doubtful &= seen.padded & seen.whole; /* a program that writes 1.250 would write 900.000 */
+}
+
+static bool are_equal(const trm_splitter *one, const trm_splitter *other)
+{
+    if (one->count != other->count)
+        return false;
+    for (size_t i = 1; i < one->count; i++) /* the first may have a byte order mark */
+        if (one->field[i].len != other->field[i].len ||
+            memcmp(one->field[i].data, other->field[i].data, one->field[i].len) != 0)
+            return false;
+    return one->count > 1;
+}
+
+static void survey(trm_file_head *self, const trm_text_rules *rules, lines sample, trm_splitter *fields)
+{
+    trm_dialect dialect = {self->separator, rules->csv || self->quotes};
+    trm_splitter names = {0};
+    if (rules->header)
+        next_row(&sample, dialect, false, &names);
+    self->width = names.count;
+    for (unsigned row = 0; row < NUMBER_ROWS && next_row(&sample, dialect, true, fields) == TRM_SPLIT_DONE;
+         row++) {
+        if (are_equal(fields, &names))
+            continue;
+        if (!self->width)
+            self->width = fields->count;
+        for (size_t i = rules->surveyed_from; i < fields->count; i++)
+            self->cells[trm_cell_of(fields->field[i])] |= trm_column_bit(i - rules->surveyed_from);
+    }
+    trm_splitter_close(&names);
+}
+
+static uint64_t numeric_columns(const trm_file_head *self)
+{
+    return self->cells[TRM_CELL_NUMBER] & ~self->cells[TRM_CELL_TEXT] & ~self->cells[TRM_CELL_DATE];
+}
+
+bool trm_file_head_has_row(const trm_file_head *self, trm_field line, trm_splitter *fields)
+{
+    trm_dialect dialect = {self->separator, self->quotes};
+    if (self->separator == ' ' || !is_marked(line.data, line.len))
+        return false;
+    if (trm_splitter_split(fields, dialect, line.data, line.len) != TRM_SPLIT_DONE || fields->count < 2)
+        return false;
+    if (!self->width) /* there is no other row to compare it with */
+        return trm_cell_of(fields->field[fields->count - 1]) == TRM_CELL_NUMBER;
+    for (size_t i = 0; i < fields->count; i++)
+        if (numeric_columns(self) & trm_column_bit(i) && trm_cell_of(fields->field[i]) != TRM_CELL_NUMBER)
+            return false;
+    return fields->count == self->width;
 }
 
 /* ---- The preamble -------------------------------------------------------------------------------------- */
@@ -225,8 +283,23 @@ static bool find_first_record(lines *self, const trm_text_rules *rules, char sep
     return self->all;
 }
 
-trm_status trm_file_head_examine(trm_file_head *self, const trm_text_rules *rules, const char *text,
-                                 size_t len, bool all)
+/* Returns the first line of `comments` that is a row, or their end. Up here only a number proves that,
+ * because such a line often names the columns. */
+static const char *find_marked_row(trm_file_head *self, lines comments, trm_splitter *fields)
+{
+    trm_field line;
+    while (next_line(&comments, &line)) {
+        if (!trm_file_head_has_row(self, line, fields))
+            continue;
+        if (numeric_columns(self) || !self->width)
+            return line.data;
+        self->hides_row = true;
+    }
+    return comments.end;
+}
+
+static trm_status examine(trm_file_head *self, const trm_text_rules *rules, const char *text, size_t len,
+                          bool all)
 {
     const char *begin = text + trm_text_mark_bytes(text, len);
     lines rest = {.at = begin, .end = text + len, .all = all};
@@ -245,16 +318,47 @@ trm_status trm_file_head_examine(trm_file_head *self, const trm_text_rules *rule
     if (declared)
         head = (trm_file_head){.separator = declared};
     head.mirrored = is_mirrored(rest);
+    lines comments = rest;
     bool complete = (all || skipped == rules->skip_lines) && find_first_record(&rest, rules, head.separator);
     /* Where the job finds the separator itself, it also finds quotes. Between tabs they are mostly text. */
     head.quotes = rules->separators && rules->separators[1] &&
                   (head.separator == ',' || head.separator == ';' || (rest.at < rest.end && *rest.at == '"'));
-    if (head.separator && head.separator != ',')
+    comments.end = rest.at;
+    if (rules->surveys)
+        survey(&head, rules, rest, &fields);
+    if (rules->reading & TRM_READ_MARKED_ROWS && !rules->header && !is_matrix_market(comments))
+        rest.at = find_marked_row(&head, comments, &fields);
+    if (rules->separators && (head.separator != ',' || memchr(text, '"', len)))
         find_commas(&head, rules, rest, &fields);
+    lines first = rest;
+    head.has_notes =
+        rules->reading & TRM_READ_TABLE_NOTES &&
+        next_row(&first, (trm_dialect){head.separator, rules->csv}, false, &fields) == TRM_SPLIT_DONE &&
+        fields.count > 1;
     trm_splitter_close(&fields);
     head.preamble = rest.at == begin ? 0 : (uint64_t)(rest.at - text);
     *self = head;
     return complete ? TRM_OK : TRM_AGAIN;
+}
+
+trm_status trm_file_head_examine(trm_file_head *self, const trm_text_rules *rules, const char *text,
+                                 size_t len, bool all)
+{
+    trm_text_rules tried = *rules;
+    if (rules->reading & TRM_READ_TABLE_NOTES) {
+        tried.reading |= TRM_READ_NOTES;
+        trm_status status = examine(self, &tried, text, len, all);
+        if (status == TRM_ENOMEM || self->has_notes)
+            return status;
+        tried.reading = rules->reading & ~(uint64_t)TRM_READ_TABLE_NOTES;
+    }
+    return examine(self, &tried, text, len, all);
+}
+
+/* After the magic comes a page's header or the footer, whose first field Thrift encodes as 0x15. */
+static bool is_parquet(const trm_writer *bytes)
+{
+    return bytes->len >= 5 && memcmp(bytes->data, "PAR1\x15", 5) == 0;
 }
 
 /* Reads until `bytes` has `want`, or the input ends. */
@@ -283,6 +387,9 @@ trm_status trm_file_head_read(trm_file_head *self, const trm_text_rules *rules, 
         status = trm_text_stream_begin(&text, &input, &piece, rules->reading, err);
     for (size_t want = HEAD_BYTES; status == TRM_OK; want *= 2) {
         status = read_until(&text, &input, &bytes, want, err);
+        if (status == TRM_OK && is_parquet(&bytes))
+            status =
+                trm_err_set(err, TRM_ETEXT, "input '%s' is a Parquet file: export it as CSV", file->path);
         if (status == TRM_OK)
             status = trm_file_head_examine(self, rules, (char *)bytes.data, bytes.len,
                                            bytes.len < want || want == HEAD_BYTES_MAX);

@@ -3,7 +3,7 @@
 #ifndef TRM_WORKERS_FILE_HEAD_H
 #define TRM_WORKERS_FILE_HEAD_H
 
-#include "workers/task/dialect.h"
+#include "workers/task/table_cells.h"
 #include "workers/task/text_stream.h"
 
 /* How one source is read: its trm_source, completed by the command line. All zero: as bytes. */
@@ -11,6 +11,8 @@ typedef struct trm_text_rules {
     uint64_t reading;       /* trm_reading */
     const char *separators; /* the candidates, the most likely first; NULL: the source has no fields */
     bool csv, header;
+    bool surveys;           /* set trm_file_head.cells and .width */
+    uint32_t surveyed_from; /* the column that bit 0 of .cells stands for */
     uint32_t skip_lines;
 } trm_text_rules;
 
@@ -22,7 +24,19 @@ typedef struct trm_file_head {
     char separator;    /* 0 if the source has no fields */
     bool quotes;       /* fields may be quoted, although the source is not CSV */
     char rival;        /* a separator that fits as well as the comma, or 0 */
+    bool fits;         /* the separator was detected, and every row has it */
+    bool has_notes;    /* TRM_READ_TABLE_NOTES applies */
+    bool hides_row;    /* TRM_READ_MARKED_ROWS: a comment of the preamble may also be a row */
+    uint64_t either;   /* columns whose points are all like that of 1.250 … */
+    uint64_t doubtful; /* … and those of them where something, but too little, speaks for thousands */
+    uint64_t cells[TRM_CELL_KINDS]; /* the columns that have such a cell */
+    size_t width;                   /* of the first row */
 } trm_file_head;
+
+static inline uint64_t trm_column_bit(size_t column)
+{
+    return 1ull << (column < 63 ? column : 63);
+}
 
 /* Examines the first `len` bytes of a file; `all`: it has no more. Returns TRM_AGAIN if they end before the
  * first record, or TRM_ENOMEM. */
@@ -40,12 +54,8 @@ uint64_t trm_file_line_at(const trm_plan_file *file, uint64_t reading, uint64_t 
 /* Whether `reading` leaves out this line, which has no line end, as blank or as a comment. */
 bool trm_line_is_skipped(uint64_t reading, char separator, const char *line, size_t len);
 
-/* How a number with one `mark` between its digits reads. */
-typedef enum trm_marked {
-    TRM_MARKED_NOT = 0,  /* it is no such number */
-    TRM_MARKED_FRACTION, /* 12,5 */
-    TRM_MARKED_EITHER    /* 1,250: the mark may also separate thousands */
-} trm_marked;
-trm_marked trm_number_marked(trm_field number, char mark);
+/* For TRM_READ_MARKED_ROWS: whether a line that begins like a comment has as many fields as the file's rows,
+ * and numbers where they have. Overwrites `fields`. */
+bool trm_file_head_has_row(const trm_file_head *self, trm_field line, trm_splitter *fields);
 
 #endif

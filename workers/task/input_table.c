@@ -29,6 +29,15 @@ trm_tables *trm_attempt_tables(trm_attempt *self)
     return self->tables;
 }
 
+/* A number that the user typed may be a name. One in the kernel, or a parameter's default, is a position. */
+static bool prefers_names(const trm_source *in, const trm_spec *spec)
+{
+    for (unsigned i = 0; i < spec->params_count; i++)
+        if (spec->params[i].value == in->fields)
+            return true;
+    return in->reading & TRM_READ_NAMES;
+}
+
 trm_input_table *trm_attempt_table(trm_attempt *self, unsigned source)
 {
     if (source >= self->shape->sources || self->about->data[source] || !self->job->in[source].fields)
@@ -39,6 +48,7 @@ trm_input_table *trm_attempt_table(trm_attempt *self, unsigned source)
         return table;
     table->source = trm_attempt_source_in_plan(self, source);
     table->rules = &self->reader.rules[table->source];
+    table->prefers_names = prefers_names(&self->job->in[source], self->env->spec);
     trm_status status = trm_input_table_prepare(table, self, self->job->in[source].fields);
     if (status != TRM_OK)
         trm_attempt_escape(self, status);
@@ -50,6 +60,30 @@ const trm_parsed *trm_columns(trm_task *task, unsigned source)
     return &trm_attempt_table(trm_attempt_of(task), source)->columns;
 }
 
+trm_content trm_column_content(trm_task *task, unsigned source, uint32_t column)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    trm_input_table *table = trm_attempt_table(self, source);
+    trm_file_head *head = &table->first.head;
+    uint32_t from = column - column % 63; /* the last bit stands for several columns */
+    if (table->first.file && table->surveyed != from + 1) {
+        trm_text_rules rules = *table->rules;
+        rules.surveys = true;
+        rules.surveyed_from = from;
+        trm_status status =
+            trm_file_head_read(head, &rules, table->first.file, self->reader.stream.memory_bytes, &self->err);
+        if (status != TRM_OK)
+            trm_attempt_escape(self, status);
+        table->surveyed = from + 1;
+    }
+    uint64_t bit = trm_column_bit(column - from);
+    if (head->cells[TRM_CELL_NUMBER] & bit)
+        return TRM_CONTENT_NUMBERS;
+    if (head->cells[TRM_CELL_TEXT] & ~head->cells[TRM_CELL_DATE] & bit)
+        return TRM_CONTENT_TEXT;
+    return TRM_CONTENT_OTHER;
+}
+
 /* ---- A record ------------------------------------------------------------------------------------------ */
 
 __attribute__((noinline)) static trm_input_table *turn_to_record(trm_attempt *self, const trm_record *record)
@@ -57,9 +91,13 @@ __attribute__((noinline)) static trm_input_table *turn_to_record(trm_attempt *se
     if (record != &self->reader.record || !self->reader.file)
         trm_attempt_reject(self, "trm_fields works only on the record of a file that map was given");
     trm_input_table *table = trm_attempt_table(self, record->source);
-    trm_status status = trm_input_table_turn_to(table, self, self->reader.file);
+    trm_status status = TRM_OK;
+    if (table->own.file != self->reader.file)
+        status = trm_input_table_turn_to(table, self, self->reader.file);
     if (status != TRM_OK)
         trm_attempt_escape(self, status);
+    trm_input_table_warn(table, self, record);
+    self->reader.examined = true;
     return table;
 }
 
@@ -68,13 +106,13 @@ _Noreturn static void reject_quotes(trm_attempt *self, const trm_input_table *ta
 {
     if (result == TRM_SPLIT_NO_MEMORY)
         trm_attempt_lack_memory(self);
-    trm_attempt_reject(
-        self,
-        "field %zu has %s: \"%.80s\"; close the quote or double it, or read quotes as text with "
-        "--separator in place of --records csv",
-        table->split.count + 1,
-        result == TRM_SPLIT_UNCLOSED ? "a quote that is never closed" : "text after its closing quote",
-        record->data);
+    trm_attempt_reject(self, "field %zu has %s: \"%.80s\"; %s", table->split.count + 1,
+                       result == TRM_SPLIT_UNCLOSED ? "a quote that is never closed"
+                                                    : "text after its closing quote",
+                       record->data,
+                       trm_line_advice(record->data, record->len,
+                                       "close the quote or double it, or read quotes as text with "
+                                       "--separator in place of --records csv"));
 }
 
 _Noreturn static void reject_short(trm_attempt *self, const trm_input_table *table, const trm_record *record)
@@ -85,6 +123,8 @@ _Noreturn static void reject_short(trm_attempt *self, const trm_input_table *tab
                          : record->offset == table->own.head.preamble
                              ? " (use --skip-lines N to skip a title, or set --separator)"
                              : "";
+    if (trm_line_is_json(record->data, record->len))
+        advice = " (" TRM_JSON_ADVICE ")";
     trm_attempt_reject(self, "no field %zu in \"%.80s\"%s", table->needed, record->data, advice);
 }
 
@@ -95,11 +135,12 @@ static void fit_header(trm_attempt *self, trm_input_table *table, const trm_reco
     size_t width = table->own.names.count;
     for (size_t i = width; i < split->count; i++)
         if (split->field[i].len)
-            trm_attempt_reject(
-                self,
-                "the row has %zu fields, but the header \"%.80s\" has %zu: \"%.80s\"; use "
-                "--skip-lines N if a title is above the header, set --separator, or quote the field",
-                split->count, table->own.header, width, record->data);
+            trm_attempt_reject(self,
+                               "the row has %zu fields, but the header \"%.80s\" has %zu: \"%.80s\"; %s",
+                               split->count, table->own.header, width, record->data,
+                               trm_line_advice(record->data, record->len,
+                                               "use --skip-lines N if a title is above the header, set "
+                                               "--separator, or quote the field"));
     if (split->count > width && !trm_dialect_join(table->own.dialect, split->field, width, &table->line))
         trm_attempt_lack_memory(self);
     if (split->count > width) {
@@ -144,7 +185,7 @@ const trm_parsed *trm_fields(trm_task *task, const trm_record *record)
     trm_attempt *self = trm_attempt_of(task);
     trm_input_table *table =
         self->tables && record == &self->reader.record ? &self->tables->of[record->source] : NULL;
-    if (!table || !table->ready || table->own.file != self->reader.file || !table->own.file)
+    if (!table || !table->ready || table->own.file != self->reader.file || !self->reader.examined)
         table = turn_to_record(self, record);
     trm_splitter *split = &table->split;
     trm_parsed *row = &table->row;

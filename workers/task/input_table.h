@@ -27,8 +27,13 @@ typedef struct trm_input_table {
     trm_field *asked;    /* the same of the header */
     size_t needed;       /* fields that a row must have */
     trm_parsed columns, row;
-    bool rearranges; /* `own` differs from `first` */
-    uint32_t *order; /* then, with a header: for each column of `first`, its index in `own` */
+    bool prefers_names; /* TRM_READ_NAMES; set before trm_input_table_prepare */
+    bool has_names;     /* a column was chosen by its name */
+    uint32_t overruled; /* a number that was taken as the name of another column, or 0 */
+    bool renames;       /* `own` has other names than `first`, and is read by position */
+    uint32_t surveyed;  /* 1 + the column at which first.head.cells begin; 0: not set */
+    bool rearranges;    /* `own` differs from `first` */
+    uint32_t *order;    /* then, with a header: for each column of `first`, its index in `own` */
     trm_splitter split, arranged;
     trm_writer line;
 } trm_input_table;
@@ -76,5 +81,9 @@ void trm_layout_close(trm_layout *self);
 trm_status trm_input_table_turn_to(trm_input_table *self, trm_attempt *attempt, const trm_plan_file *file);
 /* Reads the first file's layout, finds the columns that `fields` names, and compares the next files. */
 trm_status trm_input_table_prepare(trm_input_table *self, trm_attempt *attempt, const char *fields);
+
+/* table_warnings.c. Shows what was guessed about the file that the table has turned to. `record` is the first
+ * that the task has of it. */
+void trm_input_table_warn(const trm_input_table *self, trm_attempt *attempt, const trm_record *record);
 
 #endif

@@ -23,6 +23,8 @@ void trm_record_reader_close(trm_record_reader *self)
 {
     trm_input_stream_destroy(&self->stream);
     trm_text_stream_close(&self->text);
+    trm_repeated_header_close(&self->repeated);
+    trm_splitter_close(&self->comment);
     free(self->buffer);
     for (unsigned i = 0; i < TRM_SOURCES_MAX; i++)
         free(self->headers[i].text);
@@ -60,6 +62,7 @@ static void begin(trm_record_reader *self, const trm_plan *plan, uint32_t source
     self->records_in = self->bytes_before = self->base = self->from = 0;
     self->piece = self->pieces = self->pieces_before = 0;
     self->stride = 0;
+    self->guesses = 0;
     self->opened = self->given = self->pinpointed = self->one_line = self->header = false;
     self->board->place[0] = 0;
     __atomic_store_n(&self->board->place_offset, 0, __ATOMIC_RELAXED);
@@ -87,6 +90,7 @@ void trm_record_reader_end(trm_record_reader *self)
     self->lines = false;
     self->plan = NULL;
     self->file = NULL;
+    self->examined = self->repeated.known = false;
     self->at = self->end = self->limit = self->buffer;
     self->board = &self->no_board;
 }
@@ -177,6 +181,8 @@ static trm_status open_piece(trm_record_reader *self, trm_err *err)
         return status;
     if (self->room > room_max(self))
         drop_buffer(self);
+    if (self->file != piece->file)
+        self->examined = self->repeated.known = false;
     self->file = piece->file;
     self->record.path = piece->file->path;
     self->base = self->from = from;
@@ -335,6 +341,56 @@ bool trm_record_reader_pinpoint(trm_record_reader *self, const char *at)
     return self->pinpointed;
 }
 
+static bool is_left_out(trm_record_reader *self)
+{
+    const trm_record *record = &self->record;
+    trm_field line = {.data = record->data, .len = record->len};
+    uint64_t reading = reading_of(self);
+    if (self->head.has_notes)
+        reading |= TRM_READ_NOTES;
+    if (!trm_line_is_skipped(reading, self->head.separator, line.data, line.len))
+        return false;
+    if (reading & TRM_READ_MARKED_ROWS && trm_file_head_has_row(&self->head, line, &self->comment)) {
+        if (trm_record_reader_warns(self, TRM_GUESS_ROW))
+            trm_warning(self->user,
+                        "the line \"%.80s\" of input '%s' has the fields of a row, and was read as one: "
+                        "remove it if it is a comment",
+                        line.data, record->path);
+        return false;
+    }
+    if (reading & TRM_READ_TABLE_NOTES && line.len && trm_record_reader_warns(self, TRM_GUESS_NOTE))
+        trm_warning(self->user, "comments and empty rows, such as \"%.80s\" in input '%s', were left out",
+                    line.data, record->path);
+    return true;
+}
+
+/* Reads the header of a table's open file, unless that is done. */
+static trm_status learn_header(trm_record_reader *self, trm_err *err)
+{
+    const char *header;
+    if (self->repeated.known || !self->header || !self->lines || !self->rules[self->source].separators)
+        return TRM_OK;
+    trm_status status = trm_record_reader_header(self, self->plan, self->source, &header, err);
+    if (status == TRM_OK && header && !trm_repeated_header_set(&self->repeated, header, self->head.separator))
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the header of input '%s'", self->record.path);
+    return status;
+}
+
+static bool repeats_header(trm_record_reader *self)
+{
+    const trm_record *record = &self->record;
+    if (!trm_repeated_header_matches(&self->repeated, record->data, record->len))
+        return false;
+    bool is_row = self->repeated.may_be_row;
+    if (trm_record_reader_warns(self, TRM_GUESS_HEADER))
+        trm_warning(
+            self->user, "input '%s' repeats its header \"%.80s\" at byte %llu; %s", record->path,
+            record->data, (unsigned long long)record->offset,
+            is_row ? "such lines may be data, and were kept: if cat joined several files, name those instead"
+                   : "such lines were left out");
+    return !is_row;
+}
+
 /* Applies the source's trm_reading to the record. Returns false if it is to be left out. */
 static bool clean(trm_record_reader *self)
 {
@@ -349,8 +405,7 @@ static bool clean(trm_record_reader *self)
         record->data[--record->len] = 0;
     if (mark && !record->len && (self->ended || self->form->form == TRM_FORM_BLOCK))
         return false;
-    return (self->rules[self->source].header && record->offset == self->head.preamble) ||
-           !trm_line_is_skipped(reading, self->head.separator, record->data, record->len);
+    return (self->rules[self->source].header && record->offset == self->head.preamble) || !is_left_out(self);
 }
 
 trm_status trm_record_reader_advance(trm_record_reader *self, trm_err *err)
@@ -381,6 +436,13 @@ trm_status trm_record_reader_advance(trm_record_reader *self, trm_err *err)
             take_lent(self);
             if (status == TRM_OK)
                 continue;
+        }
+        if (status == TRM_OK)
+            status = learn_header(self, err);
+        if (status == TRM_OK && repeats_header(self)) {
+            self->records_in--;
+            take_lent(self);
+            continue;
         }
         if (status == TRM_EOF)
             status = trm_input_stream_check(&self->stream, err);

@@ -16,6 +16,7 @@
 
 #include "workers/task/attempt.h"
 #include "workers/task/file_head.h"
+#include "workers/task/repeated_header.h"
 
 #define TRM_READER_BUFFER_BYTES (256u * 1024u)
 #define TRM_READER_PIECES 16u
@@ -24,6 +25,9 @@
 
 /* Gets the true starts of `task` and of the next one, for a plan that needs a scan. */
 typedef trm_status trm_starts_finder(void *context, uint32_t task, trm_task_start starts[2], trm_err *err);
+
+/* What may be guessed of any number of records. */
+typedef enum trm_guess { TRM_GUESS_HEADER, TRM_GUESS_ROW, TRM_GUESS_NOTE, TRM_GUESS_COMMA } trm_guess;
 
 typedef struct trm_record_reader {
     /* Hot fields, used for every record. */
@@ -34,14 +38,17 @@ typedef struct trm_record_reader {
     uint64_t line_bytes_max;
     uint64_t records_in;
     trm_board *board;
-    bool lines;         /* a record is a line, as a rule */
-    bool picky;         /* some lines need more than cutting: see trm_record_reader_is_plain */
-    bool quotes;        /* CSV */
-    bool drops_cr;      /* TRM_READ_CRLF */
+    bool lines;    /* a record is a line, as a rule */
+    bool picky;    /* some lines need more than cutting: see trm_record_reader_is_plain */
+    bool quotes;   /* CSV */
+    bool drops_cr; /* TRM_READ_CRLF */
+    bool examined; /* the caller may set it; another task or file clears it */
+    trm_repeated_header repeated;
     trm_file_head head; /* of `file`; all zero unless its source has fields or skips lines */
     trm_text_rules rules[TRM_SOURCES_MAX + TRM_SIDES_MAX]; /* by source; the caller sets them before begin */
     trm_starts_finder *find_starts;                        /* likewise, if the plan needs a scan */
     void *starts_context;
+    trm_task *user; /* likewise; gets the warnings, unless it is NULL */
 
     /* Private. */
     char *buffer;
@@ -73,6 +80,8 @@ typedef struct trm_record_reader {
         const trm_plan_file *file;
         char *text; /* its first record */
     } headers[TRM_SOURCES_MAX];
+    unsigned guesses;     /* a bit for each trm_guess of this task */
+    trm_splitter comment; /* the fields of a line that may be one */
     trm_input_stream stream;
     trm_text_stream text;
     trm_board no_board;
@@ -110,6 +119,13 @@ void trm_record_reader_say_record(const trm_record_reader *self, trm_err *err);
 /* Before a failure: if `at` is within the last block, makes that the place to report. Returns false if the
  * record is a block and `at` is elsewhere. */
 bool trm_record_reader_pinpoint(trm_record_reader *self, const char *at);
+/* Whether to give this warning now: true once per task, if there is a `user`. */
+static inline bool trm_record_reader_warns(trm_record_reader *self, trm_guess guess)
+{
+    bool first = !(self->guesses >> guess & 1);
+    self->guesses |= 1u << guess;
+    return first && self->user;
+}
 /* Closes what is open; safe in every state. */
 void trm_record_reader_end(trm_record_reader *self);
 /* Uncompressed bytes of the records given out so far, newlines included. */
@@ -138,6 +154,7 @@ static inline bool trm_record_reader_is_plain(const trm_record_reader *self, con
     size_t len = (size_t)(newline - line);
     return ((unsigned char)*line > '%' || *line == '"') && *line != '\xef' && *line != self->head.separator &&
            (newline[-1] != '\r' || newline[-2] != '\r') &&
+           !trm_repeated_header_may_match(&self->repeated, line) &&
            (!self->quotes || (newline < self->limit && len <= self->record_bytes_max &&
                               (!memchr(line, '"', len) || trm_record_reader_row_ends(self, newline))));
 }

@@ -304,7 +304,9 @@ bool trm_record_reader_row_ends(const trm_record_reader *self, const char *newli
 
 static trm_status refuse_quote(trm_record_reader *self, const char *what, const char *advice, trm_err *err)
 {
-    trm_err_set(err, TRM_ETEXT, "%s: close it or double it%s", what, advice);
+    size_t len = (size_t)(trm_search_first(self->at, self->end, '\n') - self->at);
+    trm_err_set(err, TRM_ETEXT, "%s: %s%s", what, trm_line_advice(self->at, len, "close it or double it"),
+                advice);
     self->record.offset = position(self, self->at);
     trm_record_reader_say_record(self, err);
     return TRM_ETEXT;

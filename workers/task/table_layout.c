@@ -39,10 +39,9 @@ static trm_status split_header(trm_layout *self, trm_err *err)
         return no_memory(err);
     if (result != TRM_SPLIT_DONE)
         return trm_err_set(
-            err, TRM_ETEXT,
-            "the header of input '%s' has a stray quote in column %zu: \"%.80s\"; correct it, or "
-            "set --separator",
-            self->file->path, self->names.count + 1, self->header);
+            err, TRM_ETEXT, "the header of input '%s' has a stray quote in column %zu: \"%.80s\"; %s",
+            self->file->path, self->names.count + 1, self->header,
+            trm_line_advice(self->header, strlen(self->header), "correct it, or set --separator"));
     if (is_title(&self->names))
         return trm_err_set(
             err, TRM_ETEXT,
@@ -88,12 +87,18 @@ static uint32_t find_name(const trm_splitter *names, trm_field name)
     return found;
 }
 
-static trm_status find_column(const trm_input_table *self, trm_field name, uint32_t *column, trm_err *err)
+static trm_status find_column(trm_input_table *self, trm_field name, uint32_t *column, trm_err *err)
 {
     const trm_layout *first = &self->first;
     uint64_t number = 0;
     bool numbered = trm_read_u64(name.data, name.len, &number);
     bool ragged = self->rules->reading & TRM_READ_RAGGED && !first->header;
+    uint32_t named = find_name(&first->names, name);
+    if (numbered && self->prefers_names && named < TWO_COLUMNS && named + 1 != number) {
+        numbered = false;
+        if (number && number <= first->names.count)
+            self->overruled = (uint32_t)number;
+    }
     if (numbered && number && (ragged || number <= (first->header ? first->names.count : COLUMNS_MAX))) {
         *column = (uint32_t)(number < COLUMNS_MAX ? number : COLUMNS_MAX) - 1;
         return TRM_OK;
@@ -102,10 +107,14 @@ static trm_status find_column(const trm_input_table *self, trm_field name, uint3
         return trm_err_set(err, TRM_ETEXT,
                            "there is no field '%.*s': number fields from 1, or use --header to name them",
                            trm_shown_len(name.len), name.data);
-    *column = first->header ? find_name(&first->names, name) : 0; /* an input without records has any name */
+    self->has_names = true;
+    *column = first->header ? named : 0; /* an input without records has any name */
     if (*column == TWO_COLUMNS)
         return trm_err_set(err, TRM_ETEXT, "input '%s' has two columns '%.*s': choose one by its number",
                            first->file->path, trm_shown_len(name.len), name.data);
+    if (*column == NO_COLUMN && trm_line_is_json(first->header, strlen(first->header)))
+        return trm_err_set(err, TRM_ETEXT, "'%s' has no column '%.*s'; " TRM_JSON_ADVICE, first->file->path,
+                           trm_shown_len(name.len), name.data);
     if (*column == NO_COLUMN)
         return trm_err_set(err, TRM_ETEXT, "input '%s' has no column '%.*s': its header is \"%.300s\"%s",
                            first->file->path, trm_shown_len(name.len), name.data, first->header,
@@ -161,6 +170,19 @@ static bool match_columns(const trm_splitter *first, const trm_splitter *own, ui
     return first->count == own->count;
 }
 
+/* Other names, such as jan and feb, may stand for the same column, as long as no name has moved. */
+static bool match_positions(const trm_splitter *first, const trm_splitter *own, uint32_t *order)
+{
+    if (first->count != own->count)
+        return false;
+    for (uint32_t i = 0; i < first->count; i++) {
+        order[i] = i;
+        if (!is_same(first->field[i], own->field[i], true) && find_name(own, first->field[i]) != NO_COLUMN)
+            return false;
+    }
+    return true;
+}
+
 static trm_status match_headers(trm_input_table *self, trm_err *err)
 {
     const trm_layout *first = &self->first, *own = &self->own;
@@ -172,10 +194,12 @@ static trm_status match_headers(trm_input_table *self, trm_err *err)
     free(taken);
     if (!enough)
         return no_memory(err);
-    if (!same)
+    self->renames = !same && !self->has_names && match_positions(&first->names, &own->names, self->order);
+    if (!same && !self->renames)
         return trm_err_set(err, TRM_ETEXT,
                            "the inputs have different columns: '%s' has \"%.200s\", but '%s' has \"%.200s\"; "
-                           "give them the same names, or run the job on each",
+                           "give them the same names, run the job on each, or go by position with "
+                           "--skip-lines 1 in place of --header",
                            first->file->path, first->header, own->file->path, own->header);
     for (uint32_t i = 0; i < first->names.count; i++)
         self->rearranges |= self->order[i] != i;

@@ -4,17 +4,34 @@
 #include "workers/task/input_table.h"
 
 #include <ctype.h>
+#include <math.h>
+#include <stdio.h>
+
+/* Returns the header's field above one of the current record, or NULL. */
+static const trm_field *name_of(const trm_attempt *self, const trm_field *field)
+{
+    if (!self->tables || !self->reader.examined)
+        return NULL;
+    const trm_splitter *names = &self->tables->of[self->reader.record.source].first.names;
+    return field->column < names->count ? &names->field[field->column] : NULL;
+}
 
 _Noreturn static void reject(trm_attempt *self, const trm_field *field, const char *what, const char *advice)
 {
     trm_record_reader *reader = &self->reader;
+    const trm_field *name = name_of(self, field);
+    char column[128] = "";
     bool placed = reader->file && !self->failed && trm_record_reader_pinpoint(reader, field->data);
-    bool first = placed && !reader->header && reader->record.offset == reader->head.preamble;
-    trm_attempt_reject(self, "%s in field %u: \"%.*s\"%s", what, field->column + 1, trm_shown_len(field->len),
-                       field->data,
-                       advice  ? advice
-                       : first ? " (use --header to skip a header line)"
-                               : " (correct it, or use --skip-bad-records; --header skips a line of names)");
+    if (name)
+        snprintf(column, sizeof column, " in column '%.*s'", trm_shown_len(name->len), name->data);
+    if (placed && trm_line_is_json(reader->record.data, reader->record.len))
+        advice = " (" TRM_JSON_ADVICE ")";
+    if (!advice && placed && !reader->header && reader->record.offset == reader->head.preamble)
+        advice = " (use --header to skip a header line)";
+    if (!advice)
+        advice = " (correct it, or leave out its row with --skip-bad-records)";
+    trm_attempt_reject(self, "%s in field %u: \"%.*s\"%s%s", what, field->column + 1,
+                       trm_shown_len(field->len), field->data, column, advice);
 }
 
 static bool begins_with(const char *at, const char *end, const char *text)
@@ -76,8 +93,14 @@ static bool guess(trm_attempt *self, trm_writer *out, const trm_field *field, tr
 {
     static const char advice[] = "; say which mark is the decimal one with --decimal . or --decimal ,";
     bool grouped, other_grouped;
-    if (trm_number_marked(number, ',') == TRM_MARKED_FRACTION && !is_comma_separated(self))
+    if (trm_number_marked(number, ',') == TRM_MARKED_FRACTION && !is_comma_separated(self)) {
+        if (!field->comma && !field->unsure && trm_record_reader_warns(&self->reader, TRM_GUESS_COMMA))
+            trm_warning(&self->task,
+                        "\"%.*s\" in field %u was read with a decimal comma, but 1.250 there would be read "
+                        "with a decimal point: if points separate thousands, use --records csv --decimal ,",
+                        trm_shown_len(number.len), number.data, field->column + 1);
         return rewrite(out, number, ',', &grouped);
+    }
     if (field->comma && rewrite(out, number, ',', &other_grouped) && !other_grouped)
         return true;
     if ((field->comma || field->unsure) && trm_number_marked(number, '.') == TRM_MARKED_EITHER)
@@ -106,19 +129,25 @@ static bool replace_comma(trm_writer *out, const trm_field *field)
     return to && commas <= 1 && field->len > sign + commas;
 }
 
-static trm_field plain_number(trm_attempt *self, const trm_field *field)
+/* Writes the field's number to `out`. Returns false if it has none. */
+static bool make_plain(trm_attempt *self, trm_writer *out, const trm_field *field)
 {
-    trm_writer *out = &trm_attempt_tables(self)->number;
     char decimal = self->env->spec->decimal[0];
     if ((decimal ? decimal == ',' : field->comma) && replace_comma(out, field))
-        return (trm_field){.data = (char *)out->data, .len = out->len, .column = field->column};
-    trm_field number = trm_field_trim(*field);
-    if (number.len > 2 && number.data[0] == '"' && number.data[number.len - 1] == '"') /* outside CSV */
-        number = (trm_field){.data = number.data + 1, .len = number.len - 2};
+        return true;
+    trm_field number = trm_cell_bare(*field);
     bool grouped, good = decimal ? rewrite(out, number, decimal, &grouped) : guess(self, out, field, number);
     if (!trm_writer_ok(out))
         trm_attempt_lack_memory(self);
-    if (!good)
+    if (!good && decimal && rewrite(out, number, decimal == ',' ? '.' : ',', &grouped))
+        reject(self, field, "no number", " (it has another decimal mark than --decimal says)");
+    return good;
+}
+
+static trm_field plain_number(trm_attempt *self, const trm_field *field)
+{
+    trm_writer *out = &trm_attempt_tables(self)->number;
+    if (!make_plain(self, out, field))
         reject(self, field, "no number", NULL);
     return (trm_field){.data = (char *)out->data, .len = out->len, .column = field->column};
 }
@@ -149,6 +178,30 @@ double trm_field_f64(trm_task *task, const trm_field *field)
     trm_field number = plain_number(self, field);
     trm_read_f64(number.data, number.len, &value);
     return value;
+}
+
+/* Returns NaN if the field has no number. */
+__attribute__((noinline)) static double try_slowly(trm_attempt *self, const trm_field *field)
+{
+    trm_writer *out = &trm_attempt_tables(self)->number;
+    double value = NAN;
+    if (!trm_field_is_null(field) && make_plain(self, out, field))
+        trm_read_f64((char *)out->data, out->len, &value);
+    return value;
+}
+
+bool trm_field_try_f64(trm_task *task, const trm_field *field, double *out)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    double value;
+    if (!field->len)
+        return false;
+    if (!has_plain_points(self, field) || !trm_read_f64(field->data, field->len, &value))
+        value = try_slowly(self, field);
+    if (isnan(value))
+        return false;
+    *out = value;
+    return true;
 }
 
 /* Spreadsheets and data frames write whole numbers as 12.0. */

@@ -32,6 +32,24 @@ trm_field trm_join(trm_task *task, const trm_field *fields, size_t count)
     return (trm_field){.data = (char *)out->data, .len = out->len};
 }
 
+size_t trm_spell_number(trm_task *task, char *text, size_t len)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    const trm_spec *spec = self->env->spec;
+    trm_dialect dialect = dialect_of(self);
+    const trm_input_table *table = self->tables->written;
+    if (spec->format || spec->decimal[0] == '.' || !table)
+        return len;
+    if (!spec->decimal[0] && !table->first.head.unsure && !table->first.head.commas)
+        return len;
+    if (trm_number_marked((trm_field){.data = text, .len = len}, '.') == TRM_MARKED_EITHER)
+        text[len++] = '0';
+    char *point = memchr(text, '.', len);
+    if (point && spec->decimal[0] == ',' && (dialect.quotes || dialect.separator != ','))
+        *point = ',';
+    return len;
+}
+
 static trm_status put_converted(trm_attempt *self, trm_part_writer *part, const char *data, size_t len)
 {
     trm_dialect dialect = dialect_of(self);

@@ -13,12 +13,12 @@ uint32_t trm_attempt_source_in_plan(const trm_attempt *self, unsigned source)
 
 static trm_text_rules rules_of(const trm_source *in, const trm_spec *spec)
 {
-    trm_text_rules rules = {.reading = in->reading,
+    trm_text_rules rules = {.reading = in->reading & ~(uint64_t)TRM_READ_NAMES,
                             .csv = in->input == TRM_CSV,
                             .header = spec->header,
                             .skip_lines = spec->skip_lines};
     if (in->fields) {
-        rules.reading |= !in->reading || rules.csv || rules.header ? TRM_READ_TABLE : 0;
+        rules.reading |= !rules.reading || rules.csv || rules.header ? TRM_READ_TABLE : 0;
         rules.reading |= rules.reading & (TRM_READ_COMMENTS | TRM_READ_ANY_COMMENTS) ? TRM_READ_NOTES : 0;
         rules.separators = spec->separator[0]                ? spec->separator
                            : in->separator && *in->separator ? in->separator
@@ -30,6 +30,7 @@ static trm_text_rules rules_of(const trm_source *in, const trm_spec *spec)
         rules.reading &= TRM_READ_RAGGED;
     else if (in->lines || in->begin || in->input == TRM_BLOCK)
         rules.reading &= TRM_READ_RAGGED | TRM_READ_UTF16 | TRM_READ_MARKS;
+    rules.surveys = rules.reading & TRM_READ_MARKED_ROWS;
     return rules;
 }
 
@@ -58,6 +59,7 @@ void trm_attempt_close_tables(trm_attempt *self)
 void trm_attempt_take_sources(trm_attempt *self)
 {
     trm_attempt_close_tables(self);
+    self->reader.user = &self->task;
     for (unsigned i = 0; i < self->shape->sources; i++)
         if (!self->about->data[i])
             self->reader.rules[trm_attempt_source_in_plan(self, i)] =

@@ -1,0 +1,154 @@
+/* The state of a minimum or maximum in group's fold: two or more words, whose first byte says what they hold.
+ *
+ *     a number    the upper half of word 0 is exact.rest · word 1 is exact.nearest
+ *     a text      its bytes from byte 1, padded with zeros
+ *
+ * A text that does not fit keeps its start, which is enough to lose against others. Words are little-endian,
+ * like all supported hosts. */
+#ifndef TRM_KERNELS_EXTREMES_H
+#define TRM_KERNELS_EXTREMES_H
+
+#include "fields.h"
+
+#include <ctype.h>
+
+#define EXTREME_WORDS_MIN 2u
+
+typedef enum holding {
+    HOLDS_NOTHING = 0,
+    HOLDS_NUMBER,
+    HOLDS_TEXT,
+    HOLDS_START, /* of a longer text */
+    HOLDS_BOTH   /* a text that has met a number */
+} holding;
+
+static inline holding holding_of(const uint64_t *state)
+{
+    return (holding)(state[0] & 0xff);
+}
+
+static inline size_t text_room(size_t words)
+{
+    return words * sizeof(uint64_t) - 1;
+}
+
+/* Leaves any further words as they are. */
+static inline void store_number(uint64_t *state, exact number)
+{
+    state[0] = (uint64_t)number.rest << 32 | HOLDS_NUMBER;
+    memcpy(&state[1], &number.nearest, sizeof number.nearest);
+}
+
+static inline exact load_number(const uint64_t *state)
+{
+    exact number = {.rest = (int32_t)(state[0] >> 32)};
+    memcpy(&number.nearest, &state[1], sizeof number.nearest);
+    return number;
+}
+
+static inline void store_text(uint64_t *state, size_t words, const trm_field *text)
+{
+    size_t len = text->len;
+    memset(state, 0, words * sizeof *state);
+    state[0] = HOLDS_TEXT;
+    if (len > text_room(words)) {
+        len = text_room(words);
+        state[0] = HOLDS_START;
+    }
+    memcpy((char *)state + 1, text->data, len);
+}
+
+static inline trm_field load_text(const uint64_t *state, size_t words)
+{
+    trm_field text = {.data = (const char *)state + 1, .len = text_room(words)};
+    while (text.len && !text.data[text.len - 1])
+        text.len--;
+    return text;
+}
+
+static inline bool is_less(exact one, exact other)
+{
+    return one.nearest < other.nearest || (one.nearest == other.nearest && one.rest < other.rest);
+}
+
+__attribute__((noinline)) static void fold_other(uint64_t *best, const uint64_t *one, size_t words,
+                                                 bool least)
+{
+    holding held = holding_of(best), given = holding_of(one);
+    if (given == HOLDS_NOTHING || held == HOLDS_BOTH)
+        return;
+    bool wins = given != HOLDS_NUMBER || held == HOLDS_NOTHING;
+    if (held >= HOLDS_TEXT && (given == HOLDS_TEXT || given == HOLDS_START)) {
+        int order = memcmp((const char *)one + 1, (char *)best + 1, text_room(words));
+        if (!order)
+            order = (int)given - (int)held;
+        wins = least ? order < 0 : order > 0;
+    }
+    if (wins)
+        memcpy(best, one, words * sizeof *best);
+    if (held != HOLDS_NOTHING && (held == HOLDS_NUMBER || given == HOLDS_NUMBER))
+        *(unsigned char *)best = HOLDS_BOTH;
+}
+
+static inline void fold_extreme(uint64_t *best, const uint64_t *one, size_t words, bool least)
+{
+    if (holding_of(best) != HOLDS_NUMBER || holding_of(one) != HOLDS_NUMBER) {
+        fold_other(best, one, words, least);
+        return;
+    }
+    exact held = load_number(best), given = load_number(one);
+    if (least ? is_less(given, held) : is_less(held, given)) {
+        best[0] = one[0];
+        best[1] = one[1];
+    }
+}
+
+/* ---- Texts whose order is not that of their bytes ------------------------------------------------------ */
+
+/* In `form`, 9 stands for a digit, A for a letter, and - for any of "-/.". */
+static inline bool begins_like(const trm_field *text, const char *form)
+{
+    for (size_t i = 0; form[i]; i++) {
+        if (i == text->len)
+            return false;
+        unsigned char byte = (unsigned char)text->data[i];
+        if (isdigit(byte))
+            byte = '9';
+        else if (isalpha(byte))
+            byte = 'A';
+        else if (byte == '/' || byte == '.')
+            byte = '-';
+        if (byte != (unsigned char)form[i])
+            return false;
+    }
+    return true;
+}
+
+static inline bool is_iso_time(const trm_field *text)
+{
+    if (begins_like(text, "99:99") || begins_like(text, "9999-99-99")) /* but not 9:30 or 09:30 PM */
+        return (text->data[text->len - 1] | 0x20) != 'm' && !begins_like(text, "9999-99-99 9:");
+    return text->len == strlen("9999-99") && begins_like(text, "9999-99");
+}
+
+/* For a text that is not is_iso_time. */
+static inline bool is_other_time(const trm_field *text)
+{
+    static const char *const forms[] = {"9-9-99",    "9-99-99",   "99-9-99",   "99-99-99",  "9999-9-9",
+                                        "9999-99-9", "9:99",      "99:99",     "9-AAA-99",  "99-AAA-99",
+                                        "9 AAA 99",  "99 AAA 99", "AAA 9, 99", "AAA 99, 99"};
+    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++)
+        if (begins_like(text, forms[i]))
+            return true;
+    return false;
+}
+
+static inline bool has_digit(const trm_field *text)
+{
+    for (size_t i = 0; i < text->len; i++)
+        if (isdigit((unsigned char)text->data[i]))
+            return true;
+    return false;
+}
+
+#endif

@@ -1,0 +1,88 @@
+/* Which columns of its two inputs join compares. */
+#ifndef TRM_KERNELS_JOIN_KEYS_H
+#define TRM_KERNELS_JOIN_KEYS_H
+
+#include "fields.h"
+
+#define KEY_COLUMNS_MAX 64u
+
+enum { RIGHT, LEFT }; /* the output has the separator of the last source */
+
+static const char *const side_names[] = {[RIGHT] = "right", [LEFT] = "left"};
+
+typedef struct key_columns {
+    uint32_t at[KEY_COLUMNS_MAX];
+    size_t count;
+} key_columns;
+
+static inline bool is_key_column(const key_columns *self, size_t column)
+{
+    for (size_t i = 0; i < self->count; i++)
+        if (self->at[i] == column)
+            return true;
+    return false;
+}
+
+/* For a side without a parameter, if the other names one column: takes the column of that name. Two tables
+ * that begin with the same column are an exception: there `manager` of one refers to `id` of the other. */
+static inline void follow_name(trm_task *task, key_columns *self, unsigned side)
+{
+    const trm_parsed *own = trm_columns(task, side), *other = trm_columns(task, !side);
+    const trm_field *named = find_named(own, *other->field);
+    if (!named || named->column == 0)
+        return;
+    const trm_field *taken = named, *passed = own->all;
+    if (is_same_text(own->all, other->all)) {
+        taken = own->all;
+        passed = named;
+    }
+    self->at[0] = taken->column;
+    trm_warning(task, "%s was joined by its column '%.*s', not by '%.*s': choose with -p %s-field",
+                side_names[side], (int)taken->len, taken->data, (int)passed->len, passed->data,
+                side_names[side]);
+}
+
+/* The same, if the other has several: takes the same names, or without a header the same positions. */
+static inline int follow_list(trm_task *task, key_columns *self, unsigned side)
+{
+    const trm_parsed *own = trm_columns(task, side), *other = trm_columns(task, !side);
+    self->count = other->count;
+    for (size_t i = 0; i < other->count; i++) {
+        trm_field name = other->field[i];
+        const trm_field *same = own->line ? find_named(own, name) : &name;
+        if (!same)
+            return trm_fail(task, "%s has no column '%.*s': name its key with -p %s-field", side_names[side],
+                            (int)name.len, name.data, side_names[side]);
+        self->at[i] = same->column;
+    }
+    return 0;
+}
+
+/* `given`: each side's parameter, or NULL. Returns as trm_fail does if the keys do not fit together. */
+static inline int choose_keys(trm_task *task, key_columns keys[2], const char *const given[2])
+{
+    for (unsigned side = RIGHT; side <= LEFT; side++) {
+        const trm_parsed *columns = trm_columns(task, side);
+        if (columns->count < 1 || columns->count > KEY_COLUMNS_MAX)
+            return trm_fail(task, "-p %s-field takes 1 to %u fields", side_names[side], KEY_COLUMNS_MAX);
+        keys[side].count = columns->count;
+        for (size_t i = 0; i < columns->count; i++)
+            keys[side].at[i] = columns->field[i].column;
+    }
+    for (unsigned side = RIGHT; side <= LEFT; side++) {
+        const char *other = given[!side];
+        if (given[side] || !other)
+            continue;
+        if (keys[!side].count > 1)
+            return follow_list(task, &keys[side], side);
+        if (other[strspn(other, "0123456789")])
+            follow_name(task, &keys[side], side);
+    }
+    if (keys[LEFT].count != keys[RIGHT].count)
+        return trm_fail(task,
+                        "-p left-field and -p right-field must have equally many fields, not %zu and %zu",
+                        keys[LEFT].count, keys[RIGHT].count);
+    return 0;
+}
+
+#endif

@@ -1,0 +1,51 @@
+#!/bin/sh
+# What a job writes, the next one reads back unchanged.
+# shellcheck source=tests/cases/tables/table_jobs.sh
+. "${srcdir:-.}/tests/cases/tables/table_jobs.sh"
+
+case_numbers_keep_their_value() {
+    printf 'k;v\na;1,25\na;1\nb;20\n' >in
+    for options in '' '--decimal=,'; do
+        table group -p by=k -p mean=v $options in >means 2>/dev/null
+        prints 'count,sum_mean_v\n2,21.125\n' table group -p sum=mean_v --format csv $options means
+    done
+    prints 'k;count;mean_v\nb;1;20\n' table top -p field=mean_v -p n=1 means
+}
+
+case_text_output_is_not_read_as_thousands_in_silence() {
+    printf 'a;1,125\n' >in
+    plain mean --decimal , in >means 2>/dev/null
+    exits 0 plain top --decimal , means
+    says 'shows no decimal comma'
+}
+
+case_parts_can_be_concatenated() {
+    { echo k,v && seq -f '%g,1' 50; } >in
+    exits 0 trireme run group --records csv --header -p by=k --partitions 4 in -o out
+    cat out/part-* >all
+    prints 'count,sum_count\n50,50\n' table group -p sum=count all
+}
+
+case_rows_that_look_like_no_rows_survive() {
+    printf 'a,b,c\na,b,1\n,,2\n# x,y,3\n' >in
+    table distinct -p field=a,b -p lines in >some 2>/dev/null
+    prints 'a,count\n,1\n# x,1\na,1\n' table group -p by=a some
+}
+
+case_columns_of_the_same_name_can_be_told_apart() {
+    printf 'k,v\na,1\n' >l
+    printf 'k,v\na,2\n' >r
+    prints 'k,v,v\na,1,2\n' table join left=l right=r
+    says "two columns 'v'"
+    table join -p suffix=2 left=l right=r >both 2>/dev/null
+    prints 'count,sum_v,sum_v2\n1,1,2\n' table group -p sum=v,v2 both
+}
+
+case_seeded_tables_agree_with_python() {
+    command -v python3 >/dev/null || skip_case 'there is no python3'
+    seeds=42
+    [ -z "${TRM_TEST_FULL:-}" ] || seeds=1200
+    exits 0 python3 -B "$srcdir/tests/cases/tables/seeded_tables.py" 0 $seeds
+}
+
+run_cases

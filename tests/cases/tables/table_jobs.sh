@@ -1,0 +1,8 @@
+# shellcheck shell=sh
+# What the cases of tables share. Sourced.
+# shellcheck source=tests/cases/cases.sh
+. "${srcdir:-.}/tests/cases/cases.sh"
+
+# These run a job without ranks, on plain text or on CSV with a header.
+plain() { trireme test --partitions 1 "$@"; }
+table() { plain --records csv --header "$@"; }

@@ -1,0 +1,108 @@
+/* See table_cells.h. Also trm_field_is_null of trireme.h. */
+#include "config.h"
+
+#include "workers/task/table_cells.h"
+
+#include <ctype.h>
+#include <strings.h>
+
+trm_marked trm_number_marked(trm_field number, char mark)
+{
+    const char *at = number.data, *end = at + number.len;
+    at += at < end && (*at == '-' || *at == '+');
+    const char *first = at;
+    while (at < end && isdigit((unsigned char)*at))
+        at++;
+    if (at == end || *at != mark)
+        return TRM_MARKED_NOT;
+    const char *fraction = ++at;
+    while (at < end && isdigit((unsigned char)*at))
+        at++;
+    int64_t exponent;
+    if (at == fraction ||
+        (at < end && !((*at | 0x20) == 'e' && trm_read_i64(at + 1, end - at - 1, &exponent))))
+        return TRM_MARKED_NOT;
+    bool thousands =
+        at == end && at - fraction == 3 && fraction - first <= 4 && *first >= '1' && *first <= '9';
+    return thousands ? TRM_MARKED_EITHER : TRM_MARKED_FRACTION;
+}
+
+trm_field trm_cell_bare(trm_field field)
+{
+    field = trm_field_trim(field);
+    if (field.len >= 2 && field.data[0] == '"' && field.data[field.len - 1] == '"') {
+        field.data++;
+        field.len -= 2;
+    }
+    return field;
+}
+
+bool trm_field_is_null(const trm_field *field)
+{
+    static const char *const words[] = {"NA", "NULL", "NaN", "-NaN", "\\N"}; /* printf writes -nan */
+    if (field->len && (unsigned)(*field->data - '0') <= 9)
+        return false;
+    trm_field bare = trm_cell_bare(*field);
+    if (!bare.len)
+        return true;
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
+        if (bare.len == strlen(words[i]) && strncasecmp(bare.data, words[i], bare.len) == 0)
+            return true;
+    return false;
+}
+
+static size_t leading_digits(trm_field field)
+{
+    size_t count = 0;
+    while (count < field.len && isdigit((unsigned char)field.data[count]))
+        count++;
+    return count;
+}
+
+bool trm_cell_has_decimal_comma(trm_field field)
+{
+    const char *comma = memchr(field.data, ',', field.len);
+    if (!comma)
+        return false;
+    if (comma - field.data > 4 && comma[-4] == '.') {
+        field.len -= (size_t)(comma - 3 - field.data);
+        field.data = comma - 3;
+    }
+    return trm_number_marked(field, ',') == TRM_MARKED_FRACTION;
+}
+
+trm_cell trm_cell_of(trm_field field)
+{
+    double number;
+    if (trm_field_is_null(&field))
+        return TRM_CELL_NULL;
+    field = trm_cell_bare(field);
+    if (trm_read_f64(field.data, field.len, &number) || trm_number_marked(field, ',') ||
+        trm_cell_has_decimal_comma(field))
+        return TRM_CELL_NUMBER;
+    size_t digits = leading_digits(field);
+    if (digits && digits < field.len && strchr("-/:.T", field.data[digits]))
+        return TRM_CELL_DATE;
+    return TRM_CELL_TEXT;
+}
+
+bool trm_line_is_json(const char *line, size_t len)
+{
+    if (len < 4 || memchr(line, '\t', len))
+        return false;
+    trm_field inner = trm_field_trim((trm_field){.data = line + 1, .len = len - 1});
+    if (!inner.len || *inner.data != '"')
+        return false;
+    char last = inner.data[inner.len - 1];
+    return (*line == '{' && last == '}') || (*line == '[' && last == ']');
+}
+
+const char *trm_line_advice(const char *line, size_t len, const char *otherwise)
+{
+    if (trm_line_is_json(line, len))
+        return TRM_JSON_ADVICE;
+    if (memmem(line, len, "\\\"", 2))
+        return "it has \\\" where CSV doubles a quote: write the file with \"\" (in Spark, set the option "
+               "escape to \"), or read it with --map";
+    return otherwise;
+}
