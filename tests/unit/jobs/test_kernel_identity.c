@@ -22,7 +22,7 @@ static trm_metadata identify(top kernel)
     uint64_t n = 10, field = 2, hash;
     bool quiet = false;
     trm_job job = {.name = "top"};
-    trm_declared declared = {.job = &job, .jobs = 1};
+    trm_declared declared = {.job = &job, .all = {&job}, .jobs = 1};
     trm_declared_param *param = declared.param;
     if (kernel.has_new_params)
         *param++ = (trm_declared_param){"unit", "", TRM_DECLARE_STRING, &unit, false};
