@@ -398,15 +398,19 @@ static int finish(trm_task *task)
     const char *command = commands[task->reducing];
     int status = program_end(&running);
     bool left = program_kill_rest(&running, 0);
+    if (!status && left && program_works_in_background(shell, command))
+        return trm_fail(task, "'%.300s': " PROGRAM_REST_KILLED, command);
+    if (!status && left)
+        trm_warning(task, "'%.100s': " PROGRAM_HELPERS_KILLED, command);
     if (!status)
-        return left ? trm_fail(task, "'%.300s': " PROGRAM_REST_KILLED, command) : 0;
+        return 0;
     const char *of = (per_file || whole_files) && !task->reducing ? file : "";
     if (WIFSIGNALED(status))
-        trm_fail(task, "%.400s%s'%.300s' was killed by signal %d (%s)", of, *of ? ": " : "", command,
-                 WTERMSIG(status), strsignal(WTERMSIG(status)));
+        trm_fail(task, "%.400s%s'%.300s' was killed by signal %d (%s)%s", of, *of ? ": " : "", command,
+                 WTERMSIG(status), strsignal(WTERMSIG(status)), program_memory_note("; "));
     else
-        trm_fail(task, "%.400s%s'%.300s' ended with status %d%s", of, *of ? ": " : "", command,
-                 WEXITSTATUS(status), explain(WEXITSTATUS(status)));
+        trm_fail(task, "%.400s%s'%.300s' ended with status %d%s%s", of, *of ? ": " : "", command,
+                 WEXITSTATUS(status), explain(WEXITSTATUS(status)), program_memory_note("; "));
     return 1; /* a retry may succeed */
 }
 

@@ -485,7 +485,7 @@ static void set_environment(launch *self, bool is_last)
     if (!is_last)
         setenv(TRM_RELAUNCH_VARIABLE, "1", 1);
     unsetenv(TRM_TERMINAL_VARIABLE);
-    if (trm_terminal_look(STDERR_FILENO, NULL) && !self->options->spec.quiet)
+    if (trm_terminal_look(STDERR_FILENO, NULL) && trm_spec_diag_level(&self->options->spec) >= TRM_DIAG_INFO)
         setenv(TRM_TERMINAL_VARIABLE, "1", 1);
 }
 
@@ -736,7 +736,7 @@ static void remove_rest(const launch *self)
 
 static const char *goes_on(const launch *self)
 {
-    return trm_spec_is_passed_on(&self->options->spec) ? "" : "; run the same command to resume the job";
+    return trm_spec_can_resume(&self->options->spec) ? "; run the same command to resume the job" : "";
 }
 
 static int exit_code(launch *self)
@@ -792,10 +792,7 @@ int trm_launch(const trm_options *options, int argc, char **argv)
     trm_outlet_init(&self->out_shown, trm_spec_is_passed_on(&options->spec) ? STDERR_FILENO : STDOUT_FILENO);
     trm_outlet_init(&self->err_shown, STDERR_FILENO);
     trm_diag_redirect(show_err, self);
-    trm_diag_configure(options->spec.quiet     ? TRM_DIAG_ERROR
-                       : options->spec.verbose ? TRM_DIAG_DEBUG
-                                               : TRM_DIAG_INFO,
-                       -1);
+    trm_diag_configure(trm_spec_diag_level(&options->spec), -1);
     trm_deadline_tell(options->time_left_ms, trm_clock_wall_ms());
     trm_status status = trm_mpirun_init(&self->command, options, argc, argv, &err);
     if (status == TRM_OK)

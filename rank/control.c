@@ -46,8 +46,8 @@ static void worker_leave(trm_control *self, const trm_end *end)
 
 static const char *interrupted(const trm_control *self)
 {
-    return trm_spec_is_passed_on(self->spec) ? "interrupted"
-                                             : "interrupted; run the same command to resume the job";
+    return !trm_spec_can_resume(self->spec) ? "interrupted"
+                                            : "interrupted; run the same command to resume the job";
 }
 
 void trm_control_interrupt(trm_control *self, uint64_t now_ns)

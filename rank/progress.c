@@ -285,7 +285,7 @@ void trm_progress_kept(const trm_progress *progress, const trm_spec *spec, uint3
     const trm_stage_progress *maps = &progress->of[TRM_STAGE_MAP], *reduces = &progress->of[TRM_STAGE_REDUCE];
     bool beside_old = spec->overwrite && !spec->result;
     char of_reduces[64] = "", place[TRM_FS_PATH_BYTES_MAX + 32] = "";
-    if ((!maps->done && !reduces->done) || trm_spec_is_passed_on(spec))
+    if ((!maps->done && !reduces->done) || !trm_spec_can_resume(spec))
         return;
     if (reduces->done)
         snprintf(of_reduces, sizeof of_reduces, " and %u of %u reduce tasks", reduces->done, reduces->total);

@@ -259,7 +259,7 @@ static trm_status check_ranks(const trm_options *options, const trm_transport *t
 /* Rank 0 reports for the whole job, so its lines need no rank prefix. */
 static void name_rank(const trm_spec *spec, uint32_t number)
 {
-    trm_diag_level level = spec->quiet ? TRM_DIAG_ERROR : spec->verbose ? TRM_DIAG_DEBUG : TRM_DIAG_INFO;
+    trm_diag_level level = trm_spec_diag_level(spec);
     trm_diag_configure(level, number == 0 && !spec->verbose ? -1 : (int)number);
 }
 

@@ -566,7 +566,8 @@ static const trm_option options[] = {
      "where the command runs. The textfile collector of node_exporter reads files whose names end in .prom."},
     {0, "report-bindings", NULL, trm_option_flag, SPEC(report_bindings), 0, 0,
      "Print which executor runs on which core."},
-    {0, "farm", "[=COMMANDS]", read_farm, 0, 0, 0, NULL}, /* these two go from `trireme each` to its job */
+    {0, "farm", "[=COMMANDS]", read_farm, 0, 0, 0, NULL}, /* `trireme each` gives these three */
+    {0, "transient", NULL, trm_option_flag, SPEC(transient), 0, 0, NULL},
     {0, "whole-hosts", NULL, trm_option_flag, IN(whole_hosts), 0, 0, NULL},
     {'q', "quiet", NULL, trm_option_flag, SPEC(quiet), 0, 0, "Print errors only."},
     {'v', "verbose", NULL, trm_option_flag, SPEC(verbose), 0, 0, "Print more."},

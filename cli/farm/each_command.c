@@ -188,8 +188,7 @@ static trm_status make_temporary(each *self, trm_err *err)
     memcpy(self->output, self->temporary, sizeof self->output);
     put(self, "--output=%s", self->output);
     put(self, "--param=shown=true");
-    if (self->quiet)
-        put(self, "--quiet");
+    put(self, "--transient");
     return TRM_OK;
 }
 

@@ -5,6 +5,7 @@
 
 #include "jobs/model/names.h"
 #include "jobs/trireme.h"
+#include "runtime/base/diag.h"
 #include "runtime/base/status.h"
 
 #include <stdio.h>
@@ -52,6 +53,7 @@ typedef struct trm_spec {
     bool has_commands;      /* --map, --combine or --reduce: they are among `params` */
     bool farm;              /* `trireme each` started the job: its total "failed" counts commands */
     uint64_t farm_commands; /* in its list */
+    bool transient;         /* a farm without -o: it shows only warnings and errors, and keeps nothing */
     trm_param_arg *params;
     unsigned params_count;
 
@@ -143,6 +145,20 @@ static inline bool trm_spec_pipe_path(const trm_spec *spec, unsigned number, cha
 static inline bool trm_spec_is_passed_on(const trm_spec *spec)
 {
     return spec->result && spec->result[0] == '-';
+}
+
+static inline bool trm_spec_can_resume(const trm_spec *spec)
+{
+    return !trm_spec_is_passed_on(spec) && !spec->transient;
+}
+
+static inline trm_diag_level trm_spec_diag_level(const trm_spec *spec)
+{
+    if (spec->quiet)
+        return TRM_DIAG_ERROR;
+    if (spec->verbose)
+        return TRM_DIAG_DEBUG;
+    return spec->transient ? TRM_DIAG_WARN : TRM_DIAG_INFO;
 }
 
 /* The location of the result, for messages. */

@@ -46,7 +46,7 @@ static bool is_in_vain(const trm_turn *turn, const trm_tasks *tasks)
 
 static const char *goes_on(const trm_turn *turn)
 {
-    return trm_spec_is_passed_on(turn->config->spec) ? "" : "; run the same command to resume the job";
+    return !trm_spec_can_resume(turn->config->spec) ? "" : "; run the same command to resume the job";
 }
 
 static void stop_late(const trm_turn *turn, const trm_tasks *tasks, const trm_attempts *attempts)

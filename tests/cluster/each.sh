@@ -210,7 +210,7 @@ begin() { # NAME [OPTION…]: on three ranks, unless there are options
     rm -f "$work/gate" "$work/waiting"
     seq 40 | timeout -k 60 "$JOB_SECONDS" "$trireme" each "$work_hard" -q "$@" -p timeout=1000 -o "$out" >"$work/stdout" 2>"$work/err" &
     job=$!
-    await 'only one is left' all_but_one || fail "$name" "$why"
+    await 'only one is left' all_but_one || { fail "$name" "$why"; return 1; }
 }
 all_but_one() { [ -s "$work/waiting" ] && [ "$(cat "$ran" 2>/dev/null | grep -c end)" -ge 39 ]; }
 end() {

@@ -100,7 +100,7 @@ static void begin_to_end(trm_worker *self, uint64_t now_ns)
     worker_closing *closing = self->closing;
     /* If the result is passed on, only a relaunch by the same running command can resume the job. */
     closing->keep =
-        self->end.keep_runs && !(trm_spec_is_passed_on(self->spec) && self->end.exit_code != TRM_EXIT_LAUNCH);
+        self->end.keep_runs && (trm_spec_can_resume(self->spec) || self->end.exit_code == TRM_EXIT_LAUNCH);
     closing->grace_ms = trm_spec_runs_commands(self->spec) ? COMMANDS_GRACE_MS : STOP_GRACE_MS;
     closing->is_marked = self->mark != NULL;
     snprintf(closing->run_store, sizeof closing->run_store, "%s", self->run_store);

@@ -63,14 +63,15 @@ case_halt_now_lets_commands_clean_up() {
 
 case_a_command_that_ignores_the_stop_is_killed() {
     stopped trireme each 'trap "" TERM; : >began; sleep {}' ::: 1000
+    never_says resume
 }
 
 case_a_signal_ends_the_wait_for_a_reader() {
     mkfifo pipe
     sh -c 'read -r line; : >began; exec sleep 1000' <pipe &
     reader=$!
+    trap 'kill $reader' EXIT
     stopped trireme each seq ::: 100000 >pipe
-    kill $reader
 }
 
 case_a_reader_that_leaves_gets_no_message() {
@@ -100,6 +101,8 @@ case_a_failure_names_the_memory_limit() {
     exits 1 trireme each -q --memory 100M -o out 'seq 200 >&2; echo Memory{} >&2; false' ::: Error
     says 'MemoryError.*132 MiB \(--memory'
     trireme explain out | tr -s ' \n' ' ' | grep -q '200 MemoryError.*--memory'
+    echo a | exits 1 trireme run --memory 400M --executors 1 --max-attempts 1 --map false - -o -
+    says 'memory limit was'
 }
 
 case_only_work_in_the_background_fails_a_command() {
@@ -107,6 +110,15 @@ case_only_work_in_the_background_fails_a_command() {
         'sleep 1000 &' 'for i in 1; do sleep 1000 & done' '(sleep 1000 &) # a' 'sleep 1000 & >log'
     [ "$(grep -c 'warning: .*were killed' "$work/err")" = 1 ]
     prints 'Signal\n0\n0\n9\n9\n9\n9\n' cut -f 8 out/log/part-00000
+}
+
+case_a_helper_in_the_background_gets_a_warning() {
+    prints 'a\n' trireme each 'sleep 1000 & echo {}' ::: a
+    says 'warning: .*were killed'
+    [ "$(wc -l <"$work/err")" = 1 ]
+    echo a | prints 'a\n' trireme run --map 'sleep 1000 & cat' - -o -
+    says 'warning: .*were killed'
+    exits 1 trireme run --max-attempts 1 --map 'sleep 1000 &' "$srcdir/LICENSE" -o -
 }
 
 run_cases
