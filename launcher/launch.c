@@ -621,6 +621,7 @@ static bool wait_for_ranks(launch *self, uint64_t wait_ms)
 {
     uint64_t written_ms = 0;
     for (uint64_t waited_ms = 0; waited_ms < wait_ms; waited_ms += LOCK_LOOK_MS) {
+        trm_mpirun_wake_ranks();
         if (!trm_state_in_use(self->options->spec.output_dir, trm_fs_posix()))
             return true;
         if (waited_ms == LEAVE_WAIT_MS) {

@@ -38,4 +38,22 @@ case_the_old_defaults_leave_ranks_to_open_mpi_and_threads_alone() {
     prints 'a\n' parts old
 }
 
+case_a_suspended_rank_of_a_lost_launch_does_not_stop_the_next() {
+    echo a >in
+    timeout "$JOB_SECONDS" trireme run -n 1 --map ': >began; until [ -e gate ]; do sleep 0.1; done; cat' in -o "$work/out" 2>"$work/err" &
+    job=$! old=''
+    await 'the task runs' test -e began
+    await 'the leader is known' has_other_leader
+    rank=$pid launched_by=$(mpirun_of "$(pgrep -P "$job")")
+    # Linux itself continues a group that is already suspended when it loses its parent.
+    kill -9 "$launched_by"
+    while kill -0 "$launched_by" 2>/dev/null; do sleep 0.01; done
+    kill -STOP "$rank" 2>/dev/null || :
+    await 'a relaunch' grep -q relaunching "$work/err"
+    : >gate
+    wait "$job"
+    never_says 'still locked'
+    prints 'a\n' parts "$work/out"
+}
+
 run_cases
