@@ -29,11 +29,11 @@ TRM_PARAM(bool, pairs, false, "use binary pairs instead of lines: two 32-bit len
 TRM_PARAM(bool, per_file, false, "a process for each file, with its path in $TRIREME_FILE");
 TRM_PARAM(const char *, totals, "", "A,B: lines \"reporter:counter:GROUP,A,N\" on standard error add N to A");
 TRM_PARAM(bool, sort_values, false, "give --reduce the lines of each key sorted, not in input order");
+TRM_PARAM(bool, tab_keys, false,
+          "with --records csv, a built-in reduce takes the line up to a tab as the key");
 TRM_PARAM(uint64_t, files, 0, "set automatically: a checksum of the files that the commands name");
 TRM_PARAM(const char *, shell, "/bin/sh", "the shell that runs the commands; bash is bash with pipefail");
 TRM_PARAM(uint64_t, maps, 0, "set automatically: a checksum of all that the maps' output depends on");
-TRM_PARAM(bool, tab_keys, false,
-          "with --records csv, a built-in reduce takes the line up to a tab as the key");
 
 static const struct ready_made {
     const char *name, *value; /* value: a row format */

@@ -3,6 +3,7 @@
 #include "cli/args/options.h"
 
 #include "jobs/model/names.h"
+#include "cli/args/temporary_place.h"
 #include "jobs/model/old_defaults.h"
 #include "jobs/model/params.h"
 #include "jobs/model/shape.h"
@@ -632,7 +633,10 @@ static trm_status place_output(trm_options *self, trm_err *err)
                    : no_memory(err);
     }
     spec->output_dir = told ? strdup(told) : NULL;
-    char *here = told ? NULL : absolute(access(".", W_OK) ? spec->scratch_dir : ".");
+    const char *place = told || access(".", W_OK) ? spec->scratch_dir : ".";
+    if (!told && spec->has_commands && place != spec->scratch_dir)
+        place = trm_temporary_place(self, place);
+    char *here = told ? NULL : absolute(place);
     if (here && asprintf(&spec->output_dir, "%s/.trireme-%016" PRIx64 "/out", here, trm_clock_entropy()) < 0)
         spec->output_dir = NULL;
     free(here);

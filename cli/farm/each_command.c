@@ -6,7 +6,7 @@
 #include "cli/args/options.h"
 #include "cli/args/usage.h"
 #include "cli/farm/farm_log.h"
-#include "cli/farm/farm_temporary.h"
+#include "cli/args/temporary_place.h"
 #include "cli/farm/farm_upgrade.h"
 #include "cli/farm/farm_watch.h"
 #include "cli/run/run_command.h"
@@ -150,7 +150,7 @@ static trm_status compose(each *self, trm_err *err)
         self->ranks = read.ranks;
         const char *output = read.spec.output_dir;
         if (!self->options.has_output)
-            output = trm_farm_temporary_place(&read, output);
+            output = trm_temporary_place(&read, output);
         snprintf(self->output, sizeof self->output, "%s", output);
         snprintf(self->state, sizeof self->state, "%s", read.spec.state_dir);
     }

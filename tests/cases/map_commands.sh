@@ -83,6 +83,11 @@ case_a_resume_without_its_scratch_says_that_it_repeats_maps() {
     says 'warning: repeating finished tasks'
 }
 
+case_a_command_finds_no_files_of_the_job() {
+    echo x >in
+    prints 'in\n' trireme run --map 'ls -A' - -o - <in
+}
+
 table() { printf 'town,n,x\nBonn,1,a\nUlm,2,b\nKiel,3,c\nJena,4,d\n' >in; }
 
 case_one_file_has_one_header() {

@@ -28,6 +28,7 @@ static trm_declared declared(void)
     job.rate = 0.5;
     job.loud = false;
     return (trm_declared){.job = &described,
+                          .all = {&described},
                           .jobs = 1,
                           .params_count = 5,
                           .param = {{"word", "what is said", TRM_DECLARE_STRING, &job.word},

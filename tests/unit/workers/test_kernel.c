@@ -290,13 +290,14 @@ static void declarations_are_counted(void **state)
     expect_open(spec, TRM_EJOB, "compile it again");
 }
 
-static void a_program_must_write_files(void **state)
+static void a_driver_without_files_has_one_output(void **state)
 {
     int (*driver)(trm_driver *) = drive;
     declare(&JOB(.in = {{.from = "d"}}, .out = {{.to = "d"}}),
             &JOB(.in = {{.map = map}}, .out = {{.to = "d"}}));
     trm_declare(TRM_ABI, TRM_DECLARE_DRIVER, "drive", NULL, &driver);
-    expect_open((trm_spec){0}, TRM_EJOB, "no job writes files");
+    expect_open((trm_spec){0}, TRM_OK, "");
+    assert_int_equal(own.metadata.outputs_count, 1);
 }
 
 /* The disk is full, or the directory is gone. */
@@ -380,7 +381,7 @@ int main(void)
         cmocka_unit_test(a_format_applies_to_all_files_of_pairs),
         cmocka_unit_test(format_and_header_identify_the_job),
         cmocka_unit_test(declarations_are_counted),
-        cmocka_unit_test(a_program_must_write_files),
+        cmocka_unit_test(a_driver_without_files_has_one_output),
         cmocka_unit_test(a_kernel_loads_without_a_copy),
         cmocka_unit_test(a_standalone_program_is_identified_by_its_file),
         cmocka_unit_test(a_kernel_that_is_rebuilt_while_it_loads),

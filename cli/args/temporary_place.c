@@ -1,6 +1,6 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "cli/farm/farm_temporary.h"
+#include "cli/args/temporary_place.h"
 
 #include "launcher/mpirun.h"
 #include "runtime/os/fs.h"
@@ -41,7 +41,7 @@ static bool is_suitable(const char *dir, const char *here)
     return room >= AMPLE_BYTES || room >= free_bytes(here) / 2;
 }
 
-const char *trm_farm_temporary_place(const trm_options *options, const char *here)
+const char *trm_temporary_place(const trm_options *options, const char *here)
 {
     const char *places[] = {options->spec.scratch_dir, "/var/tmp", "/tmp"};
     trm_options without_ranks = *options; /* -n alone starts them all on this host */
