@@ -3,7 +3,6 @@
 #include "runtime/os/environment.h"
 
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 const trm_old_default_row trm_old_defaults[TRM_OLD_DEFAULTS] = {
@@ -20,9 +19,7 @@ const trm_old_default_row trm_old_defaults[TRM_OLD_DEFAULTS] = {
 
 static const char *selected_release(void)
 {
-    const char *release = trm_environment_get(TRM_DEFAULTS_VARIABLE);
-    if (!release)
-        release = getenv(TRM_DEFAULTS_VARIABLE);
+    const char *release = trm_environment_value(TRM_DEFAULTS_VARIABLE);
     return release ? release : "";
 }
 

@@ -43,12 +43,6 @@ static void append(path_text *self, const char *text, size_t len)
     self->is[self->len] = 0;
 }
 
-static const char *user_variable(const char *name)
-{
-    const char *value = trm_environment_get(name);
-    return value ? value : getenv(name);
-}
-
 /* `at` follows a '$'. Returns the end of the reference. */
 static const char *expand_variable(const walk *self, path_text *out, const char *at)
 {
@@ -58,7 +52,7 @@ static const char *expand_variable(const walk *self, path_text *out, const char 
     size_t len = strspn(at, NAME_CHARACTERS);
     snprintf(name, sizeof name, "%.*s", (int)len, at);
     snprintf(entry, sizeof entry, "%s=", name);
-    const char *value = strcmp(name, "PWD") == 0 ? self->dir : user_variable(name);
+    const char *value = strcmp(name, "PWD") == 0 ? self->dir : trm_environment_value(name);
     if (value && trm_variable_suits_ranks(entry))
         self->visitor->variable(self->visitor->context, name, value);
     if (value)
@@ -71,7 +65,7 @@ static const char *expand_variable(const walk *self, path_text *out, const char 
 
 static void expand(const walk *self, path_text *out, const char *word)
 {
-    const char *home = user_variable("HOME");
+    const char *home = trm_environment_value("HOME");
     if (home && word[0] == '~' && (word[1] == '/' || !word[1])) {
         append(out, home, strlen(home));
         word++;
@@ -124,7 +118,7 @@ static bool visit_file(const walk *self, const char *word, const char *path)
 
 static void search_path(const walk *self, const char *word, const char *name)
 {
-    for (const char *at = user_variable("PATH"); at && *at;) {
+    for (const char *at = trm_environment_value("PATH"); at && *at;) {
         size_t len = strcspn(at, ":");
         if (visit_file(self, word, place_in(at, len, name).is))
             return;
