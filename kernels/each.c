@@ -31,6 +31,7 @@ TRM_PARAM(const char *, halt_on, "fail", "set by --halt: which commands count: f
 TRM_PARAM(bool, halt_now, false, "set by --halt: also stop the running commands");
 TRM_PARAM(bool, shown, false, "set by `trireme each`: it shows the commands' output itself");
 TRM_PARAM(bool, bash, false, "set by `trireme each`: bash runs the commands in place of /bin/sh");
+TRM_PARAM(bool, xpg_echo, false, "set by `trireme each`: that bash's echo replaces escapes");
 
 enum { OUTPUT, LOG, FAILED, ERRORS }; /* the job's outputs; also the first byte of map's values */
 enum { COMMANDS_TOTAL, FAILED_TOTAL, SKIPPED_TOTAL };
@@ -172,7 +173,7 @@ static int run_all(trm_task *task)
         memcpy(logged, saved.len, sizeof logged);
         if (!loaded.command[i].done)
             ending = run_one(&loaded.command[i], loaded.first + i, &saved, log);
-        if (given.runner.killed_helpers && ending == EACH_ENDED)
+        if (given.runner.killed_helpers && ending == EACH_ENDED && !shown) /* its stderr says so too */
             trm_warning(task, "'%.100s': " PROGRAM_HELPERS_KILLED, loaded.command[i].text);
         given.runner.killed_helpers = false;
     }
@@ -313,11 +314,12 @@ static const char *configure(trm_job *job)
     given.guard = guard;
     given.halt = halt;
     given.halt_on = halt_on[0];
-    given.runner = (each_runner){.limit_s = timeout, .must_stop = halt_now ? is_halted : NULL, .bash = bash};
+    given.runner = (each_runner){
+        .limit_s = timeout, .must_stop = halt_now ? is_halted : NULL, .bash = bash, .xpg_echo = xpg_echo};
     retries = guard = halt = 0; /* so that they are no part of the job's identity */
     timeout = 0;
     halt_on = "fail";
-    halt_now = bash = false;
+    halt_now = bash = xpg_echo = false;
     return NULL;
 }
 

@@ -10,6 +10,7 @@
 #define PIECE_BYTES (64u << 10)
 #define STOP_SPREADS_NS 500000000l
 #define SHELL_WORDS 4u
+#define OPTION_WORDS 2u
 
 typedef struct child {
     program running;
@@ -26,16 +27,22 @@ typedef struct child {
  * programs. */
 static int start(child *self, const trm_farm_command *command)
 {
-    const char **words = calloc(SHELL_WORDS + command->words_count + 1, sizeof *words), *at = command->words;
+    const char **words = calloc(SHELL_WORDS + OPTION_WORDS + command->words_count + 1, sizeof *words),
+               *at = command->words;
     if (!words)
         return ENOMEM;
     memcpy(words, (const char *[]){TRM_FARM_SHELL, "-c", "\"$@\"", "sh"}, SHELL_WORDS * sizeof *words);
-    for (size_t i = 0; i < command->words_count; i++, at += strlen(at) + 1)
-        words[SHELL_WORDS + i] = at;
-    if (self->runner->bash && strcmp(command->words, TRM_FARM_SHELL) == 0)
-        words[SHELL_WORDS] = TRM_FARM_BASH;
+    size_t count = SHELL_WORDS;
+    for (size_t i = 0; i < command->words_count; i++, at += strlen(at) + 1) {
+        bool stands_in = i == 0 && self->runner->bash && strcmp(at, TRM_FARM_SHELL) == 0;
+        words[count++] = stands_in ? TRM_FARM_BASH : at;
+        if (stands_in && self->runner->xpg_echo) {
+            words[count++] = "-O";
+            words[count++] = "xpg_echo";
+        }
+    }
     self->shell = words[SHELL_WORDS];
-    for (size_t i = 1; i < command->words_count && !self->script; i++)
+    for (size_t i = 1; SHELL_WORDS + i < count && !self->script; i++)
         if (strcmp(words[SHELL_WORDS + i], "-c") == 0)
             self->script = words[SHELL_WORDS + i + 1];
     int error =
@@ -138,8 +145,7 @@ static each_ending finish(child *self, each_ending ending, trm_farm_result *resu
     errno = error;
     if (ending != EACH_ENDED)
         return ending;
-    bool cut_short =
-        left && (self->sent || (self->script && program_works_in_background(self->shell, self->script)));
+    bool cut_short = left && (self->sent || program_lost_work(&self->running, self->shell, self->script));
     if (cut_short && (self->sent || trm_farm_succeeded(result)))
         result->signal = SIGKILL;
     const char *note = "";
@@ -149,8 +155,9 @@ static each_ending finish(child *self, each_ending ending, trm_farm_result *resu
         note = "trireme: " PROGRAM_REST_KILLED;
     else if (!trm_farm_succeeded(result))
         note = program_memory_note("trireme: ");
-    else
-        self->runner->killed_helpers |= left;
+    else if (left)
+        note = "trireme: warning: " PROGRAM_HELPERS_KILLED;
+    self->runner->killed_helpers |= left && trm_farm_succeeded(result);
     return !note[0] || (say(self, note) && say(self, "\n")) ? ending : EACH_UNSAVED;
 }
 

@@ -22,6 +22,7 @@ typedef struct each_runner {
     double limit_s;          /* 0: none */
     bool (*must_stop)(void); /* asked several times per second; may be NULL */
     bool bash;               /* runs in place of TRM_FARM_SHELL */
+    bool xpg_echo;           /* with this option */
     bool killed_helpers;     /* set when a command succeeds although processes that it left were killed */
 } each_runner;
 

@@ -35,6 +35,7 @@ typedef struct program {
     pid_t pid;        /* 0: not running */
     int fd[3];        /* our ends of its pipes; -1: closed */
     bool ended, last; /* `status` is valid; draining the pipes a last time */
+    bool wrote, held; /* its standard output: had any bytes; was still open at `given_up` */
     int left[3];      /* with `last`: bytes still to read from each pipe */
     int status;       /* from waitpid */
     int64_t given_up; /* deadline for output of background processes, in ns */
@@ -213,6 +214,7 @@ static inline void program_wait(program *self, bool gives, bool ready[3])
                            {.fd = self->fd[2], .events = POLLIN}};
     if (!self->last && self->ended && program_now_ns() >= self->given_up) {
         self->last = true;
+        self->held = self->fd[1] >= 0;
         for (int i = 1; i < 3; i++)
             ioctl(self->fd[i], FIONREAD, &self->left[i]);
     }
@@ -232,6 +234,7 @@ static inline void program_wait(program *self, bool gives, bool ready[3])
 static inline size_t program_take(program *self, int output, char *into, size_t room)
 {
     ssize_t got = read(self->fd[output], into, room);
+    self->wrote |= output == 1 && got > 0;
     if (self->last && got > 0)
         self->left[output] -= (int)got;
     if (got == 0 || (got < 0 && errno != EINTR))
@@ -290,8 +293,7 @@ static inline bool program_nothing_follows(const char *rest)
 }
 
 /* Whether the last process that `script` starts in the background is its work, as in `a &`, `a > >(b)` and
- * sh's `a &>log`, rather than a helper, as in `server & a`. Killing the work is a failure
- * (PROGRAM_REST_KILLED); killing a helper deserves a warning (PROGRAM_HELPERS_KILLED). */
+ * sh's `a &>log`, rather than a helper, as in `server & a`. */
 static inline bool program_works_in_background(const char *shell, const char *script)
 {
     bool works = false, joins = program_shell_joins_outputs(shell);
@@ -317,12 +319,20 @@ static inline bool program_works_in_background(const char *shell, const char *sc
     return works;
 }
 
+/* Whether the processes that program_kill_rest has killed were the program's work: its output was still to
+ * come, or its `script`, which may be NULL, says so. That is a failure (PROGRAM_REST_KILLED); killing a
+ * helper deserves a warning (PROGRAM_HELPERS_KILLED). */
+static inline bool program_lost_work(const program *self, const char *shell, const char *script)
+{
+    return (self->held && !self->wrote) || (script && program_works_in_background(shell, script));
+}
+
 #define PROGRAM_HELPERS_KILLED                                                                               \
     "the command ended, but left processes running, which were killed: if their work matters, end it with "  \
     "`wait`"
 #define PROGRAM_REST_KILLED                                                                                  \
-    "the command ended, but left processes running, which were killed: end it with `wait` (/bin/sh reads "   \
-    "&> as & and >)"
+    "the command ended, but left processes running, which were killed: end it with `wait`, or `kill` "       \
+    "those that only help (/bin/sh reads &> as & and >)"
 
 /* After program_end: gives the processes that the program has left a second, or until `until_ns` if that is
  * not 0, and kills them. Returns whether there were any to kill. */

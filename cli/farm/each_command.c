@@ -5,8 +5,9 @@
 #include "cli/args/help.h"
 #include "cli/args/options.h"
 #include "cli/args/usage.h"
-#include "cli/farm/farm_log.h"
 #include "cli/args/temporary_place.h"
+#include "cli/farm/farm_list.h"
+#include "cli/farm/farm_log.h"
 #include "cli/farm/farm_upgrade.h"
 #include "cli/farm/farm_watch.h"
 #include "cli/run/run_command.h"
@@ -315,6 +316,9 @@ static int recognise(each *self, trm_err *err)
         status = trm_each_read_counts(&counts, self->output, err);
     if (status != TRM_OK)
         return -(int)status;
+    if (self->commands.shell.bash_stands_in && self->warns)
+        trm_warn(TRM_FARM_SHELL
+                 ", not bash, may have made this result: use --overwrite to run all commands again");
     if (!self->quiet)
         trm_info("done already: %s", self->output);
     return say_failures(self, &counts);
@@ -390,21 +394,28 @@ static int conclude(each *self, trm_err *err)
     return TRM_EXIT_LAUNCH;
 }
 
-/* A halted pass may replace another halted one, or a result whose successes it has taken over. */
-static unsigned choose_guard(const each *self, bool is_farm)
+/* A halted pass may replace a result all of whose successes it has taken over, or another halted one. But one
+ * that has itself taken over successes may hold a whole result. */
+static bool may_replace_when_halted(const each *self, bool starts_again)
 {
     const trm_farm_store *store = &self->store;
     trm_each_counts old;
+    trm_farm_overlap overlap;
+    if (trm_each_read_counts(&old, self->output, NULL) != TRM_OK ||
+        !trm_farm_list_compare(&overlap, store->dir, store->published.number, store->latest.number))
+        return false;
+    return (overlap.covered && !starts_again) || (old.skipped && !overlap.inherited);
+}
+
+static unsigned choose_guard(const each *self, bool is_farm)
+{
     unsigned guard = 0;
     if (!has_result(self))
         return 0;
-    bool starts_again = store->latest.since > store->published.number;
+    bool starts_again = self->store.latest.since > self->store.published.number;
     if (starts_again)
         guard |= TRM_FARM_GUARD_FAILED;
-    if (!self->halt.count)
-        return guard;
-    bool is_known = is_farm && trm_each_read_counts(&old, self->output, NULL) == TRM_OK;
-    if (!is_known || (!old.skipped && (starts_again || store->done < old.commands - old.failed)))
+    if (self->halt.count && !(is_farm && may_replace_when_halted(self, starts_again)))
         guard |= TRM_FARM_GUARD_PARTIAL;
     return guard;
 }
@@ -421,6 +432,8 @@ static void put_pass(each *self, unsigned guard)
         put(self, "--param=guard=%u", guard);
     if (self->commands.shell.bash_stands_in)
         put(self, "--param=bash=true");
+    if (self->commands.shell.xpg_echo)
+        put(self, "--param=xpg-echo=true");
     if (!self->halt.count)
         return;
     put(self, "--param=halt=%" PRIu64, self->halt.count);
@@ -440,6 +453,11 @@ static int run_pass(each *self, bool is_farm, trm_err *err)
         trm_warn("this repeats an interrupted run, so --overwrite keeps the results that it had. If you have "
                  "changed the program, remove '%s' or name another output",
                  self->output);
+    if (store->stale && self->warns)
+        trm_warn(TRM_FARM_SHELL
+                 ", not bash, made %" PRIu64
+                 " of the saved results, so they may be wrong: use --overwrite to run all commands again",
+                 store->stale);
     if (store->done && !store->latest.complete && !self->quiet)
         trm_info("%" PRIu64 " of %" PRIu64 " commands are done already", store->done, self->values.commands);
     if (is_farm &&
@@ -502,7 +520,7 @@ static void show_warnings(const each *self)
 {
     const trm_farm_options *options = &self->options;
     const char *warnings[] = {self->values.warning, self->commands.pieces.warning,
-                              self->commands.shell.warning};
+                              self->commands.shell.warning, self->commands.shell.echo_warning};
     if (options->has_q && options->loses_quotes) /* this user may not have asked for silence */
         trm_warn("-q means --quiet and does not quote as in GNU parallel, so the shell reads `%.200s`: quote "
                  "the whole command as one argument",

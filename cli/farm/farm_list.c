@@ -5,9 +5,11 @@
 #include "runtime/os/fs.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define TASK_BYTES_MAX (16ul << 20) /* an executor holds its task's commands in memory */
 
@@ -17,12 +19,15 @@ typedef struct success {
     trm_farm_key key;
     uint32_t pass, number;
     uint64_t line_at; /* in `lines` */
-    uint64_t taken;   /* in the first with this key: how many of them commands have taken */
+    bool by_sh;       /* although bash stands in now */
+    uint32_t taken;   /* in the first with this key: how many of them commands have taken */
 } success;
 
 typedef struct earlier {
     const char *dir;
     uint32_t since;
+    bool wants_bash;
+    bool by_sh; /* of the log being read */
     trm_writer all, lines;
     trm_err *err;
 } earlier;
@@ -37,9 +42,18 @@ static void note_success(const trm_farm_result *result, void *context)
                   &(success){.key = result->key,
                              .pass = result->by.pass,
                              .number = (uint32_t)result->number,
-                             .line_at = self->lines.len},
+                             .line_at = self->lines.len,
+                             .by_sh = self->by_sh},
                   sizeof(success));
     trm_put_bytes(&self->lines, line, trm_farm_result_write(result, line) + 1);
+}
+
+static bool had_bash(const char *dir, unsigned pass)
+{
+    int fd = trm_farm_open(dir, pass, TRM_FARM_BASH_MARK, O_RDONLY);
+    if (fd >= 0)
+        close(fd);
+    return fd >= 0;
 }
 
 static trm_status read_log(const char *name, void *context)
@@ -54,8 +68,10 @@ static trm_status read_log(const char *name, void *context)
             return TRM_OK;
     }
     trm_farm_attempt of = {(unsigned)number[0], (unsigned)number[1], (unsigned)number[2]};
-    if (strcmp(at, "log") != 0 || of.pass < self->since ||
-        trm_farm_log_read(self->dir, of, note_success, self))
+    if (strcmp(at, "log") != 0 || of.pass < self->since)
+        return TRM_OK;
+    self->by_sh = self->wants_bash && !had_bash(self->dir, of.pass);
+    if (trm_farm_log_read(self->dir, of, note_success, self))
         return TRM_OK;
     return trm_err_errno(self->err, TRM_EIO, errno, "cannot read '%.600s/%s'", self->dir, name);
 }
@@ -77,18 +93,25 @@ static int by_key_and_age(const void *a, const void *b)
     return order;
 }
 
+/* Returns false if memory ran out while they were noted. */
+static bool sort_earlier(earlier *self)
+{
+    bool whole = trm_writer_ok(&self->all) && trm_writer_ok(&self->lines);
+    if (whole && self->all.len)
+        qsort(self->all.data, self->all.len / sizeof(success), sizeof(success), by_key_and_age);
+    return whole;
+}
+
 static trm_status find_earlier(earlier *self)
 {
     trm_status status = trm_fs_posix()->ops->list(trm_fs_posix(), self->dir, read_log, self, self->err);
-    if (status == TRM_OK && (!trm_writer_ok(&self->all) || !trm_writer_ok(&self->lines)))
+    if (status == TRM_OK && !sort_earlier(self))
         return trm_err_set(self->err, TRM_ENOMEM, "no memory for the farm's earlier results");
-    if (status == TRM_OK && self->all.len)
-        qsort(self->all.data, self->all.len / sizeof(success), sizeof(success), by_key_and_age);
     return status;
 }
 
-/* Returns the log line of a success that no command has yet, or "": a command listed twice runs twice. */
-static const char *take_earlier(earlier *self, trm_farm_key key)
+/* Returns a success that no command has yet, or NULL: a command listed twice runs twice. */
+static const success *take_earlier(earlier *self, trm_farm_key key)
 {
     success *all = (success *)(void *)self->all.data;
     size_t count = self->all.len / sizeof *all, low = 0, high = count;
@@ -99,9 +122,46 @@ static const char *take_earlier(earlier *self, trm_farm_key key)
     }
     size_t at = low < count ? low + all[low].taken : count;
     if (at >= count || by_key(&all[at], &key) != 0)
-        return "";
+        return NULL;
     all[low].taken++;
-    return (const char *)self->lines.data + all[at].line_at;
+    return &all[at];
+}
+
+/* Notes the successes of the commands in a pass's list. Returns false if they cannot be read. */
+static bool find_listed(earlier *self, uint32_t pass)
+{
+    bool good = true;
+    for (unsigned i = 0, tasks = 1; i < tasks && good; i++) {
+        trm_farm_task task;
+        good = trm_farm_task_load(&task, self->dir, pass, i);
+        tasks = (unsigned)task.head.tasks;
+        for (uint64_t k = 0; k < task.count; k++)
+            if (task.command[k].done)
+                note_success(&task.command[k].result, self);
+        trm_farm_task_close(&task);
+    }
+    return good && sort_earlier(self);
+}
+
+static void close_earlier(earlier *self)
+{
+    trm_writer_close(&self->all);
+    trm_writer_close(&self->lines);
+}
+
+bool trm_farm_list_compare(trm_farm_overlap *out, const char *dir, uint32_t old_pass, uint32_t new_pass)
+{
+    earlier old = {.dir = dir}, now = {.dir = dir};
+    bool known = find_listed(&old, old_pass) && find_listed(&now, new_pass);
+    const success *all = (const success *)(void *)old.all.data;
+    *out = (trm_farm_overlap){.covered = known};
+    for (size_t i = 0; known && i < old.all.len / sizeof *all; i++) {
+        out->inherited |= all[i].pass != old_pass;
+        out->covered &= take_earlier(&now, all[i].key) != NULL;
+    }
+    close_earlier(&old);
+    close_earlier(&now);
+    return known;
 }
 
 /* ---- The list -------------------------------------------------------------------------------------------
@@ -113,7 +173,7 @@ typedef struct listing {
     trm_farm_head head;
     trm_farm_key hash;
     trm_writer task;
-    uint64_t done;
+    uint64_t done, stale;
 } listing;
 
 static trm_status put_command(listing *self, uint64_t number, trm_err *err)
@@ -123,8 +183,14 @@ static trm_status put_command(listing *self, uint64_t number, trm_err *err)
     trm_status status = trm_farm_template_expand(self->commands, number, false, &one, err);
     if (status != TRM_OK)
         return status;
-    const char *line = self->before.all.len ? take_earlier(&self->before, trm_farm_command_key(&one)) : "";
-    self->done += line[0] != 0;
+    const success *had =
+        self->before.all.len ? take_earlier(&self->before, trm_farm_command_key(&one)) : NULL;
+    const char *line = "";
+    if (had) {
+        line = (const char *)self->before.lines.data + had->line_at;
+        self->done++;
+        self->stale += had->by_sh && (self->commands->shell.for_syntax || strchr(one.values, '\\'));
+    }
     trm_put_bytes(&self->task, line, strlen(line) + 1);
     size_t from = self->task.len;
     snprintf(count, sizeof count, "%zu", one.words_count);
@@ -179,9 +245,10 @@ trm_status trm_farm_list_write(trm_farm_listed *out, const char *dir, uint32_t p
     trm_fs *fs = trm_fs_posix();
     trm_file *file = NULL;
     uint64_t count = commands->values->commands;
-    listing self = {.commands = commands,
-                    .before = {.dir = dir, .since = since, .err = err},
-                    .head = {.commands = count, .tasks = count < tasks_max ? count + !count : tasks_max}};
+    listing self = {
+        .commands = commands,
+        .before = {.dir = dir, .since = since, .wants_bash = commands->shell.bash_stands_in, .err = err},
+        .head = {.commands = count, .tasks = count < tasks_max ? count + !count : tasks_max}};
     memcpy(self.head.magic, TRM_FARM_MAGIC, sizeof self.head.magic);
     snprintf(path, sizeof path, "%s/%u.list", dir, pass);
     trm_status status = find_earlier(&self.before);
@@ -192,11 +259,11 @@ trm_status trm_farm_list_write(trm_farm_listed *out, const char *dir, uint32_t p
         fs->ops->close(file);
     }
     if (status == TRM_OK)
-        *out = (trm_farm_listed){.tasks = self.head.tasks, .done = self.done, .hash = self.hash.half[0]};
+        *out = (trm_farm_listed){
+            .tasks = self.head.tasks, .done = self.done, .stale = self.stale, .hash = self.hash.half[0]};
     else if (file)
         fs->ops->remove(fs, path, NULL);
     trm_writer_close(&self.task);
-    trm_writer_close(&self.before.all);
-    trm_writer_close(&self.before.lines);
+    close_earlier(&self.before);
     return status;
 }

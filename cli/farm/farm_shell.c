@@ -4,6 +4,7 @@
 
 #include "jobs/farm/farm_files.h"
 
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,16 +13,15 @@
 
 /* ---- Views of a command ------------------------------------------------------------------------------- */
 
-/* Patterns are matched against copies of the command in which a placeholder is MARK, and text that is no
+/* Patterns are matched against copies of the command in which a value is MARK, and text that is no
  * syntax is HIDDEN. Comments are left out. */
 #define MARK "\1"
 #define HIDDEN "\2"
 
 typedef enum view {
     VIEW_ALL,
-    VIEW_EXPANDED,    /* hides what the shell does not expand */
-    VIEW_BARE,        /* hides all within quotes */
-    VIEW_ONE_COMMAND, /* hides only the ; & | and newlines within quotes or brackets */
+    VIEW_EXPANDED, /* hides what the shell does not expand */
+    VIEW_BARE,     /* hides all within quotes */
 } view;
 
 typedef enum feature {
@@ -30,8 +30,9 @@ typedef enum feature {
     BASH_BRACES,
     BRACE_LIST,
     ECHO,
-    ECHO_OF_ESCAPE,
-    ECHO_OF_VALUE,
+    ESCAPE,
+    VALUE_IN_VARIABLE,
+    PROMPT,
     EVALUATION,
     SUBSCRIPT,
     FEATURES
@@ -43,7 +44,8 @@ typedef enum feature {
     " +)*"
 #define LIST "\\{[^ \t\n{}:" HIDDEN "]*,[^ \t\n{}:" HIDDEN "]*\\}"
 #define ESCAPED "abcefnrtv01234567\\" /* by dash's echo */
-#define REREAD ">& *\"?" MARK "|\\<(declare|typeset|local|readonly|export) +-\\w*[aA]|\\<compgen "
+#define OF_BASH "(S?RANDOM|SECONDS|EPOCHSECONDS|EPOCHREALTIME|BASHPID|PIPESTATUS|HOSTNAME|E?UID|OSTYPE)"
+#define REREAD "\\<(declare|typeset|local|readonly|export) +-\\w*[aA]|\\<compgen "
 
 static const struct {
     view in;
@@ -55,24 +57,27 @@ static const struct {
                      "((\\[\\[|source|let|declare|typeset|shopt|pushd|mapfile|readarray|function|echo "
                      "+-n?[eE]n?|(\\[|test) [^];&|]* ==)[ \t]|\\(\\(|\\w+\\+=)|&>|\\|&|<<<|[<>=]\\(|\\$'",
                      " \t(&<'+"},
-    [BASH_VARIABLE] = {VIEW_EXPANDED,
-                       "\\$\\{?(S?RANDOM|SECONDS|EPOCHSECONDS|EPOCHREALTIME|BASHPID|PIPESTATUS|HOSTNAME|E?"
-                       "UID|OSTYPE)\\>|\\$\\[",
-                       "$"},
+    [BASH_VARIABLE] = {VIEW_EXPANDED, /* ${NAME:-…} provides for other shells */
+                       "\\$" OF_BASH "\\>|\\$\\{" OF_BASH "([[}%#/^,]|:[^-=?+])|\\$\\[", "$"},
     [BASH_BRACES] = {VIEW_BARE,
                      "\\{(-?[0-9]+\\.\\.-?[0-9]+|[a-zA-Z]\\.\\.[a-zA-Z])(\\.\\.[0-9]+)?\\}|" MARK IN_WORD LIST
                      "|" LIST IN_WORD MARK,
                      "{"},
     [BRACE_LIST] = {VIEW_BARE, "\\{[^ \t\n{}]*(,|\\.\\.)[^ \t\n{}]*\\}", "{"},
     [ECHO] = {VIEW_BARE, "(^|[^/])\\<echo\\>", "h"},
-    [ECHO_OF_ESCAPE] = {VIEW_ONE_COMMAND, "\\<echo\\>[^;&|\n]*\\\\[" ESCAPED "]", "\\"},
-    [ECHO_OF_VALUE] = {VIEW_ONE_COMMAND, "\\<echo\\>[^;&|\n]*" MARK, MARK},
-    [EVALUATION] =
-        {VIEW_EXPANDED,
-         COMMAND "(let|declare|typeset|local|read|unset|wait +-\\w+|source|\\.|eval|trap)[ \t]"
-                 "|\\(\\(|(\\w|\\$)\\[|=\\(|\\$\\{(!|(\\w+|[@*]):[^-=?+])|\\[\\[.*\\s-(eq|ne|lt|le|gt|ge)\\s"
-                 "|(printf|test|\\[|!|&&|\\|\\||-a|-o)\\s+-v|(RANDOM|OPTIND|SECONDS|HISTCMD)\\+?=|" REREAD,
-         MARK},
+    [ESCAPE] = {VIEW_ALL, "\\\\[" ESCAPED "]", "\\"},
+    [VALUE_IN_VARIABLE] = {VIEW_BARE,
+                           COMMAND "(((export|readonly) +)?\\w+=" IN_WORD MARK "|(for|set) [^;&|\n]*" MARK
+                                   "|read |\\w+ *\\(\\))",
+                           MARK},
+    [PROMPT] = {VIEW_EXPANDED, "@P\\}|\\<(PS4|BASH_ENV)\\+?=[^;&|\n]*[$`" MARK "]", MARK},
+    [EVALUATION] = {VIEW_EXPANDED,
+                    COMMAND
+                    "((let|declare|typeset|local|wait +-\\w+|source|\\.|eval|trap)[ \t]|\\w+\\[.*\\]\\+?=)"
+                    "|\\(\\(|(\\{#?\\w+|\\$)\\[|=\\(|\\$\\{(!|(\\w+|[@*]):[^-=?+])"
+                    "|\\[\\[.*\\s-(eq|ne|lt|le|gt|ge)\\s|(printf|test|\\[|!|&&|\\|\\||-a|-o)\\s+\"?-v"
+                    "|(RANDOM|OPTIND|SECONDS|HISTCMD)\\+?=|" REREAD,
+                    MARK},
     [SUBSCRIPT] = {VIEW_ALL, "(\\w|[}" MARK "])[\"'\\]*\\[|=\\(.*\\[|" REREAD, MARK},
 };
 
@@ -90,8 +95,6 @@ static bool is_hidden(view in, const shell_reader *shell, char byte)
     shell_quotes quotes = shell->open[shell->depth];
     if (in == VIEW_ALL || byte == *MARK)
         return false;
-    if (in == VIEW_ONE_COMMAND)
-        return shell->depth && strchr(";&|\n", byte);
     if (byte == '\\')
         return true;
     if (in == VIEW_BARE)
@@ -144,6 +147,49 @@ static bool has(matcher *self, feature which)
         return false;
     note_match(self, text + match.rm_so, text + match.rm_eo);
     return true;
+}
+
+/* Whether one of `bytes` is in the words from `at` to one of `ends`. Redirections and the commands within
+ * substitutions do not count. */
+static bool words_have(shell_reader shell, const char *at, const char *ends, const char *bytes)
+{
+    unsigned depth = shell.depth;
+    bool redirects = false;
+    for (const char *next; *at; at = next) {
+        bool outermost = shell.depth == depth;
+        bool in_own_quotes = shell.depth == depth + 1 && shell.open[shell.depth] != SHELL_BARE;
+        if (outermost && (strchr(ends, *at) || *at == shell.closer[depth]))
+            return false;
+        if ((outermost || in_own_quotes) && !redirects && strchr(bytes, *at))
+            return true;
+        next = shell_step(&shell, at);
+        if (outermost && strchr("<> \t", *at))
+            redirects = *at == '<' || *at == '>';
+        if (outermost && strchr("<>", *at))
+            next += strspn(next, "&| \t");
+    }
+    return false;
+}
+
+/* Whether `command` gives one of `bytes` to `taker`, which is a built-in's name or a redirection. */
+static bool gives(const char *command, const char *taker, const char *bytes)
+{
+    shell_reader shell = {.text = command, .extended = true};
+    size_t len = strlen(taker);
+    for (const char *at = command; *at; at = shell_step(&shell, at)) {
+        const char *word = at + (*at == '\\');
+        if (shell.open[shell.depth] != SHELL_BARE || strncmp(word, taker, len) != 0)
+            continue;
+        const char *rest = word + len;
+        bool found = false;
+        if (*taker == '>')
+            found = words_have(shell, rest + strspn(rest, " \t\\\n"), SHELL_BETWEEN, bytes);
+        else if ((at == command || strchr(SHELL_BETWEEN "`", at[-1])) && strchr(SHELL_BETWEEN, *rest))
+            found = words_have(shell, rest, ";&|\n", bytes);
+        if (found)
+            return true;
+    }
+    return false;
 }
 
 /* ---- Choosing the shell ---------------------------------------------------------------------------------
@@ -205,7 +251,9 @@ static bool has_bash_variable(matcher *in)
 {
     if (!has(in, BASH_VARIABLE))
         return false;
-    const char *name = in->found + strspn(in->found, "${");
+    char name[sizeof in->found];
+    const char *begin = in->found + strspn(in->found, "${");
+    snprintf(name, sizeof name, "%.*s", (int)strspn(begin + 1, SHELL_NAME) + 1, begin);
     for (const char *at = in->command; (at = strstr(at, name)); at++)
         if (at == in->command || (strchr(SHELL_BETWEEN, at[-1]) && !strspn(at + strlen(name), SHELL_NAME)))
             return false;
@@ -237,10 +285,19 @@ static bool needs_bash(const char *command, void *context)
 static void call_for_bash(choice *self)
 {
     trm_farm_shell *shell = self->shell;
-    shell->is_bash = shell->bash_stands_in = access(TRM_FARM_BASH, X_OK) == 0;
+    shell->is_bash = shell->bash_stands_in = shell->for_syntax = access(TRM_FARM_BASH, X_OK) == 0;
     snprintf(shell->warning, sizeof shell->warning,
-             TRM_FARM_SHELL " does not know `%s`, %s: give --shell bash or --shell sh to choose",
+             TRM_FARM_SHELL " does not know `%s`, %s: give --shell bash or --shell sh to choose, or put it "
+                            "in quotes to keep it as text",
              self->in.found, shell->is_bash ? "so bash runs the commands" : "and there is no " TRM_FARM_BASH);
+}
+
+/* Whether the command may rely on an echo that replaces \t and the like, as dash's does. */
+static bool echoes_own_escape(const char *command, void *context)
+{
+    choice *self = context;
+    self->in.command = command;
+    return has(&self->in, ESCAPE) && gives(command, "echo", "\\$`");
 }
 
 static bool has_escape(const char *value, void *context)
@@ -251,14 +308,16 @@ static bool has_escape(const char *value, void *context)
     return false;
 }
 
-/* dash's echo replaces \t and the like, also in a value. bash's does not, but the command may rely on it. */
+/* An echo that replaces escapes does so in a value too. Bash's can do either, but not both. */
 static trm_status mind_echo(choice *self, const trm_farm_values *values, trm_err *err)
 {
     trm_farm_shell *shell = self->shell;
     const char *value = has(&self->in, ECHO) ? trm_farm_values_find(values, has_escape, NULL) : NULL;
-    if (!value)
+    bool relies = echoes_own_escape(self->in.command, self);
+    shell->xpg_echo = shell->bash_stands_in && relies;
+    if (!value || (shell->is_bash && !shell->xpg_echo))
         return TRM_OK;
-    if (!shell->named && !has(&self->in, ECHO_OF_ESCAPE) && access(TRM_FARM_BASH, X_OK) == 0) {
+    if (!shell->named && !relies && access(TRM_FARM_BASH, X_OK) == 0) {
         shell->is_bash = shell->bash_stands_in = true;
         snprintf(shell->warning, sizeof shell->warning,
                  "echo in " TRM_FARM_SHELL " would change the backslashes of '%.80s', so bash runs the "
@@ -266,30 +325,40 @@ static trm_status mind_echo(choice *self, const trm_farm_values *values, trm_err
                  value);
         return TRM_OK;
     }
-    snprintf(shell->warning, sizeof shell->warning,
+    snprintf(shell->echo_warning, sizeof shell->echo_warning,
              "this shell's echo may change the backslashes of '%.80s': print values with printf %%s, or give "
              "--shell bash",
              value);
-    if (!shell->named && has(&self->in, ECHO_OF_VALUE))
-        return trm_err_set(err, TRM_EUSAGE, "%s", shell->warning);
+    const char *carriers = has(&self->in, VALUE_IN_VARIABLE) ? "$" MARK : MARK;
+    if (!shell->named && gives(self->in.command, "echo", carriers))
+        return trm_err_set(err, TRM_EUSAGE, "%s", shell->echo_warning);
     return TRM_OK;
 }
 
 static trm_status choose_for_command(choice *self, const trm_farm_values *values, trm_err *err)
 {
     trm_farm_shell *shell = self->shell;
-    trm_status status = TRM_OK;
-    shell->needed |= !self->keeps_braces && has(&self->in, BASH_BRACES);
-    if (!shell->needed)
+    const char *command = self->in.command;
+    if (!shell->needed && (self->keeps_braces || !has(&self->in, BASH_BRACES))) {
         warn_of_braces(self);
-    else if (!shell->named && !shell->is_bash && needs_bash(self->in.command, self))
+        return TRM_OK;
+    }
+    if (!shell->needed)
+        snprintf(shell->warning, sizeof shell->warning,
+                 "bash expands the braces of `%s`: put it in quotes to keep it as text", self->in.found);
+    shell->needed = true;
+    if (!shell->named && !shell->is_bash && needs_bash(command, self))
         call_for_bash(self);
-    if (shell->needed && !shell->is_bash)
-        status = mind_echo(self, values, err);
+    trm_status status = mind_echo(self, values, err);
     if (shell->named || shell->is_bash) {
-        shell->evaluates = has(&self->in, EVALUATION) || (shell->needed && find_function(self->in.command));
+        shell->evaluates = has(&self->in, EVALUATION) || find_function(command) ||
+                           gives(command, "read", "$`[" MARK) || gives(command, "unset", "$`[" MARK);
         shell->has_subscript = has(&self->in, SUBSCRIPT);
     }
+    if (has(&self->in, PROMPT))
+        shell->expands_again = "in PS4, BASH_ENV or ${NAME@P}: keep values out of these";
+    if (shell->is_bash && gives(command, ">&", "$`*?" MARK))
+        shell->expands_again = "after >&: write &> instead";
     return status;
 }
 
@@ -298,7 +367,9 @@ trm_status trm_farm_shell_choose(trm_farm_shell *self, const trm_farm_pieces *pi
 {
     trm_writer command = {0};
     for (const trm_farm_piece *at = pieces->at; at < pieces->at + pieces->count; at++) {
-        if (at->is_mark)
+        if (at->is_mark && (at->kind == TRM_MARK_NUMBER || at->kind == TRM_MARK_SLOT))
+            trm_put_u8(&command, '_'); /* digits are harmless */
+        else if (at->is_mark)
             trm_put_u8(&command, *MARK);
         else
             trm_put_bytes(&command, at->text.at, at->text.len);
@@ -315,6 +386,8 @@ trm_status trm_farm_shell_choose(trm_farm_shell *self, const trm_farm_pieces *pi
         status = choose_for_command(&made, values, err);
     else if (!self->named && !self->is_bash && trm_farm_values_find(values, needs_bash, &made))
         call_for_bash(&made);
+    if (!pieces->count && self->bash_stands_in)
+        self->xpg_echo = trm_farm_values_find(values, echoes_own_escape, &made);
     for (unsigned i = 0; i < FEATURES; i++)
         if (made.in.compiled[i])
             regfree(&made.in.pattern[i]);
@@ -334,6 +407,8 @@ void trm_farm_risk_add(trm_farm_risk *self, trm_span value)
     self->names_variable |= value.len >= 2 && memcmp(value.at, "-v", 2) == 0; /* to test or printf */
     for (size_t i = 0; i < value.len; i++) {
         char byte = value.at[i];
+        if (strchr("$`\\'\"<>{*?[", byte) || (byte == '~' && i == 0))
+            self->expandable = value;
         if (expands && byte == ']')
             self->subscript = value;
         if (byte == '`' || (byte == '$' && i + 1 < value.len && strchr("({\\", value.at[i + 1])))
@@ -347,14 +422,39 @@ void trm_farm_risk_add(trm_farm_risk *self, trm_span value)
         self->completion = value;
 }
 
-trm_span trm_farm_shell_might_run(const trm_farm_shell *self, const trm_farm_risk *risk)
+/* Returns a value that the shell might run; its `at` is NULL if there is none. `evaluates` cannot know every
+ * spelling, so a value that is code by itself does not depend on it. */
+static trm_span find_runnable(const trm_farm_shell *self, const trm_farm_risk *risk)
 {
-    bool evaluates = self->evaluates || (self->is_bash && self->needed && risk->names_variable);
-    if (risk->subscript.at && (evaluates || self->named))
+    bool in_bash = self->is_bash && self->needed;
+    bool evaluates = self->evaluates || (in_bash && risk->names_variable);
+    if (risk->subscript.at && (evaluates || self->named || (in_bash && risk->substitution.at)))
         return risk->subscript;
     if (!evaluates || !(risk->bracket || self->has_subscript))
         return (trm_span){NULL, 0};
     if (!risk->substitution.at && risk->ends_with_dollar)
         return risk->completion;
     return risk->substitution;
+}
+
+static int shown_len(trm_span value)
+{
+    return (int)(value.len < 80 ? value.len : 80);
+}
+
+trm_status trm_farm_shell_check(const trm_farm_shell *self, const trm_farm_risk *risk, uint64_t number,
+                                trm_err *err)
+{
+    if (self->expands_again && risk->expandable.at)
+        return trm_err_set(err, TRM_EUSAGE,
+                           "the shell could change or run the value '%.*s' of command %" PRIu64 " %s",
+                           shown_len(risk->expandable), risk->expandable.at, number + 1, self->expands_again);
+    trm_span runnable = find_runnable(self, risk);
+    if (!runnable.at)
+        return TRM_OK;
+    return trm_err_set(
+        err, TRM_EUSAGE,
+        "%.100s could run the value '%.*s' of command %" PRIu64
+        " as code: remove the value, or pass it to a program without shell syntax and without --shell",
+        self->named ? self->named : "bash", shown_len(runnable), runnable.at, number + 1);
 }

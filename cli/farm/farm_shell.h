@@ -11,12 +11,15 @@ typedef struct trm_farm_shell {
     const char *named; /* the shell in the commands' words; NULL: the default */
     bool needed;       /* false: the commands are executed directly */
     bool bash_stands_in;
-    char warning[320]; /* "": none */
+    bool for_syntax; /* it does so for the commands' own text, not only for backslashes in values */
+    bool xpg_echo;   /* it does so with an echo that replaces escapes */
+    char warning[320], echo_warning[256]; /* "": none */
 
     /* Private. */
     bool is_bash;
-    bool evaluates;     /* the command may take a value for a number or for a variable's name */
-    bool has_subscript; /* in its own text */
+    bool evaluates;            /* the command may take a value for a number or for a variable's name */
+    bool has_subscript;        /* in its own text */
+    const char *expands_again; /* where it may expand a value, and the remedy; NULL: nowhere */
 } trm_farm_shell;
 
 /* Sets `named`, and returns whether to read the command as an `extended` shell does (shell_reader). */
@@ -31,11 +34,13 @@ typedef struct trm_farm_risk {
     trm_span subscript;    /* a value like a[$x] */
     trm_span substitution; /* one like $(x) */
     trm_span completion;   /* one like (x), which may follow another's $ */
+    trm_span expandable;   /* one that an expansion may change */
     bool bracket, ends_with_dollar, names_variable;
 } trm_farm_risk;
 
 void trm_farm_risk_add(trm_farm_risk *self, trm_span value);
-/* Returns a value that the shell might run; its `at` is NULL if there is none. */
-trm_span trm_farm_shell_might_run(const trm_farm_shell *self, const trm_farm_risk *risk);
+/* TRM_EUSAGE: the shell might run or change a value of the command `number`, from 0. */
+trm_status trm_farm_shell_check(const trm_farm_shell *self, const trm_farm_risk *risk, uint64_t number,
+                                trm_err *err);
 
 #endif

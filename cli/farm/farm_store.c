@@ -193,9 +193,10 @@ trm_status trm_farm_store_begin(trm_farm_store *self, trm_farm_template *command
         return status;
     self->tasks = listed.tasks;
     self->done = listed.done;
+    self->stale = listed.stale;
     next.list = listed.hash;
+    char name[32], path[PATH_BYTES];
     if (is_latest && self->latest.list == next.list && (unfinished || (self->latest.complete && !anew))) {
-        char name[32], path[PATH_BYTES];
         trm_farm_task first; /* the pass keeps the tasks with which it began */
         if (trm_farm_task_load(&first, self->dir, self->latest.number, 0))
             self->tasks = first.head.tasks;
@@ -205,7 +206,11 @@ trm_status trm_farm_store_begin(trm_farm_store *self, trm_farm_template *command
     }
     self->latest = next;
     self->highest = next.number;
-    return trm_farm_store_save(self, err);
+    status = trm_farm_store_save(self, err);
+    if (status != TRM_OK || !commands->shell.bash_stands_in)
+        return status;
+    snprintf(name, sizeof name, "%u." TRM_FARM_BASH_MARK, next.number);
+    return trm_fs_write_whole(trm_fs_posix(), path_of(self, name, path), "", 0, 0, err);
 }
 
 typedef struct removal {

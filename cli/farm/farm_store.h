@@ -25,6 +25,7 @@ typedef struct trm_farm_store {
     trm_farm_pass latest, published;
     uint32_t highest;
     uint64_t tasks, done; /* of the latest pass; `done` commands have succeeded in earlier ones */
+    uint64_t stale;       /* of `done`: they need bash, but had /bin/sh */
     trm_file *lock;
     bool made_output;
     bool resumed; /* the latest pass keeps the results of an interrupted one */

@@ -325,15 +325,6 @@ static bool put_rest(trm_farm_template *self, trm_farm_command *out)
 static trm_status check_command(const expansion *made, const trm_farm_command *command, uint64_t number,
                                 trm_err *err)
 {
-    const trm_farm_shell *shell = &made->of->shell;
-    trm_span runnable = trm_farm_shell_might_run(shell, &made->risk);
-    if (runnable.at)
-        return trm_err_set(
-            err, TRM_EUSAGE,
-            "%.100s could run the value '%.*s' of command %" PRIu64
-            " as code: remove the value, or pass it to a program without shell syntax and without --shell",
-            shell->named ? shell->named : "bash", (int)(runnable.len < 80 ? runnable.len : 80), runnable.at,
-            number + 1);
     for (const char *at = command->results; at && *at; at = strchr(at + 1, '/'))
         if (strcspn(at + 1, "/") > NAME_MAX)
             return trm_err_set(err, TRM_EUSAGE,
@@ -341,7 +332,7 @@ static trm_status check_command(const expansion *made, const trm_farm_command *c
                                " is too long to name a directory under --results: "
                                "use -o, or let the command write to a file named by {#}",
                                number + 1);
-    return TRM_OK;
+    return trm_farm_shell_check(&made->of->shell, &made->risk, number, err);
 }
 
 trm_status trm_farm_template_expand(trm_farm_template *self, uint64_t number, bool quoted,

@@ -130,8 +130,11 @@ static trm_status add_argument(trm_farm_values *self, const char *word, uint64_t
         bool splits = self->options->delimiter;
         for (unsigned i = 0; i < self->options->sources; i++)
             splits &= !self->options->source[i].file;
-        if (splits)
+        if (splits) {
+            self->warning =
+                "-d splits an argument after ::: into several values: leave out -d to keep it whole";
             return split_values(self, word, word + len, err);
+        }
         self->warning = "an argument after ::: contains a newline or the delimiter, but is one value: to "
                         "split it, give it on standard input";
     }
@@ -218,12 +221,17 @@ static trm_status take_colsep(trm_farm_values *self, const char *text, trm_err *
     return status;
 }
 
-/* Whether the command has a placeholder with a number, or with one of the names between the header's TABs. */
-static bool asks_for_column(const char *command, const char *header)
+/* Whether the command has a placeholder with one of the names between the header's TABs, or with a number
+ * that does not just choose among several whole lines. */
+static bool asks_for_column(const trm_farm_options *options, const char *header)
 {
-    for (const char *at = command; (at = strchr(at, '{'));) {
+    long long lines = options->sources;
+    if (options->per_command != UINT32_MAX)
+        lines *= options->per_command;
+    for (const char *at = options->command; (at = strchr(at, '{'));) {
         size_t len = strspn(++at, "-0123456789");
-        if (len && strspn(at + len, "}./"))
+        long long number = strtoll(at, NULL, 10);
+        if (len && strspn(at + len, "}./") && (lines == 1 || number > lines || number < -lines))
             return true;
         for (const char *name = header; *name; name += len + (name[len] != 0)) {
             len = strcspn(name, "\t");
@@ -242,7 +250,7 @@ static trm_status split_at_tabs(trm_farm_values *self, trm_err *err)
     for (unsigned i = 0; i < self->options->sources; i++) {
         if (!self->list[i].count || !strchr(value_at(self, self->list[i].first), '\t'))
             continue;
-        if (asks_for_column(self->options->command, value_at(self, self->list[i].first)))
+        if (asks_for_column(self->options, value_at(self, self->list[i].first)))
             return take_colsep(self, "\t", err);
         has_tabs = true;
     }

@@ -4,6 +4,7 @@
  *     P.list         pass P's commands, cut into tasks
  *     P.T.A.log      a line for each command that attempt A of task T has finished
  *     P.T.A.out/err  those commands' standard output and error, one after the other
+ *     P.0.bash       exists if bash stood in for /bin/sh; named like a result, so that it is kept as long
  *     P.error        a message about the first command that failed
  *     P.halt         a byte for each command that counts towards --halt
  *     P.ok           exists once a command has succeeded
@@ -23,6 +24,7 @@
 #define TRM_FARM_MAGIC "TRMFARM1"
 #define TRM_FARM_SHELL "/bin/sh" /* the default shell's name in a command's words */
 #define TRM_FARM_BASH "/bin/bash"
+#define TRM_FARM_BASH_MARK "0.bash"
 #define TRM_FARM_TASKS_MAX 2000u /* their files share one directory */
 #define TRM_FARM_ATTEMPTS_MAX 1000u
 #define TRM_FARM_LINE_BYTES 384u

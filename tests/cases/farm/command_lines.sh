@@ -60,6 +60,9 @@ case_a_header_splits_at_tabs() {
     becomes 'f x' --header : 'f {2}' :::: list
     becomes "f '1\tx'" --header : f :::: list
     says 'each line is one value'
+    becomes "f '1\tx' v" --header : 'f {1} {2}' :::: list ::: k v
+    says 'each line is one value'
+    becomes 'f x v' --header : 'f {2} {3}' :::: list ::: k v
     becomes 'f "{id}" 1,x' --header : 'f "{id}"' ::: id,name 1,x
     says 'no column for \{id\}'
 }
@@ -67,6 +70,7 @@ case_a_header_splits_at_tabs() {
 case_delimiters() {
     printf a_b | becomes 'f a\nf b' -d '\137' f
     becomes 'f a\nf b' -d , f ::: a,b
+    says 'warning: -d splits'
     becomes "f 'a\nb'" f ::: "$(printf 'a\nb')"
     says 'is one value'
 }

@@ -31,6 +31,16 @@ case_a_halted_farm_keeps_a_whole_result() {
     prints 'old 1\nold 2\nold 3\nold 4\n' sort ran
 }
 
+case_repeated_halts_keep_a_whole_result() {
+    exits 0 trireme each -o out echo ::: 1
+    exits 1 trireme each -j1 --halt soon,done=1 -o out echo ::: 5 6 7
+    exits 1 trireme each -j1 --halt soon,done=1 -o out echo ::: 5 6 7
+    holds out/part-00000 '1\n'
+    exits 0 trireme each -j1 --halt soon,done=1 -o out echo ::: 7 8 1
+    exits 1 trireme each -j1 --overwrite --halt soon,done=1 -o out echo new ::: 7 8 1
+    holds out/part-00000 '7\n1\n'
+}
+
 case_a_halt_that_loses_nothing_replaces_the_result() {
     exits 0 trireme each -j1 --halt now,success=1 -o out echo ::: 1 2
     exits 0 trireme each -j1 --overwrite --halt now,success=1 -o out echo ::: 3 4
@@ -110,6 +120,15 @@ case_only_work_in_the_background_fails_a_command() {
         'sleep 1000 &' 'for i in 1; do sleep 1000 & done' '(sleep 1000 &) # a' 'sleep 1000 & >log'
     [ "$(grep -c 'warning: .*were killed' "$work/err")" = 1 ]
     prints 'Signal\n0\n0\n9\n9\n9\n9\n' cut -f 8 out/log/part-00000
+}
+
+case_killed_work_is_a_failure_or_stays_on_record() {
+    echo '(sleep 1000; echo a) & pid=$!' >silent
+    echo 'sleep 1000 & echo started' >talks
+    echo 'sleep 1000 >/dev/null & :' >helped
+    exits 1 trireme each -q -j3 -o out sh ::: silent talks helped
+    holds out/failed/part-00000 'silent\n'
+    prints '2\n' grep -c 'warning: .*were killed' out/stderr/part-00000
 }
 
 case_a_helper_in_the_background_gets_a_warning() {

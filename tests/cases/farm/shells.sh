@@ -9,7 +9,7 @@ where_sh_is_bash() { unshare -rm bash -c 'mount --bind /bin/bash "$(realpath /bi
 
 case_echo_keeps_the_backslashes_of_a_value() {
     prints 'C:\\temp\\new\n' trireme each 'echo {} | cat' ::: 'C:\temp\new'
-    prints 'a\\cb\na[$(touch x)]\n' trireme each 'v={}; echo "$v"' ::: 'a\cb' 'a[$(touch x)]'
+    prints 'a\\cb\na[$x]\n' trireme each 'v={}; echo "$v"' ::: 'a\cb' 'a[$x]'
 }
 
 case_a_command_may_rely_on_the_escapes_of_echo() {
@@ -18,11 +18,69 @@ case_a_command_may_rely_on_the_escapes_of_echo() {
     prints 'a\\n\tb\n' trireme each 'printf %s {}; echo "\tb"' ::: 'a\n'
     exits 2 trireme each 'echo "{}\tb"' ::: 'a\n'
     says 'printf %s'
+    exits 2 trireme each 'v={}; echo "$v\tx"' ::: 'C:\temp'
+    exits 2 trireme each '[[ a ]] && echo >&2 "$(: | :)\t{}"' ::: 'C:\temp'
+    prints '1\tok\n' trireme each 'sep="\t"; echo "{#}${sep}ok"; test -n {}' ::: 'C:\temp'
+    prints '1\t4\n' trireme each 'echo "{#}\t$(printf %s {} | wc -c)"' ::: 'a\tb'
+    prints 'a\\tb,' trireme each 'echo {} | tr "\n" ,' ::: 'a\tb'
+}
+
+case_bash_stands_in_with_those_escapes() {
+    needs_dash
+    prints 'a\tb\n' trireme each ::: 'echo "a\tb"' 'echo $RANDOM >/dev/null'
+    prints 'a\tb\nc\td\n' trireme each 'echo "{}\tb"; echo -e "c\td"' ::: a
+    unset HOSTNAME
+    prints 'a\tb\n' trireme each 'echo "{}\t${HOSTNAME:-b}"' ::: a
+    never_says .
+    exits 0 trireme each --dry-run 'echo ${HOSTNAME:-b} ${RANDOM}' ::: a
+    says 'so bash runs'
+}
+
+case_saved_results_of_the_other_shell_are_named() {
+    needs_dash
+    command='[[ {} = a* ]] && echo yes || echo no'
+    exits 0 trireme each --shell /bin/sh -o out "$command" ::: a1
+    exits 0 trireme each -o out "$command" ::: a1
+    says 'made 1 of the saved.*--overwrite'
+    exits 0 trireme each -o out "$command" ::: a2
+    never_says overwrite
+    exits 0 trireme each -o out "$command" ::: a1 a2
+    says 'made 1 of the saved'
+    exits 0 trireme each -o out "$command" ::: a2
+    never_says overwrite
+}
+
+case_no_value_is_expanded_twice() {
+    for command in 'echo >& log_{}.txt' '(cat >&"a b"{})' 'f={}; echo >& "$f"' 'echo 1>&$(basename {})'; do
+        for value in '$(touch x)' '<(touch x)' "it's"; do
+            exits 2 trireme each "source /dev/null; $command" ::: "$value"
+            says 'write &>'
+        done
+    done
+    exits 2 trireme each --shell bash 'x={}; : ${x@P}' ::: '\044(touch x)'
+    exits 2 trireme each 'PS4={}; set -x; :' ::: '$(touch x)'
+    exits 0 trireme each --shell bash 'echo `echo {} 2>&1` ">&{}" >& log.{#}' ::: "it's"
+    holds log.1 "it's >&it's\n"
+    exits 0 trireme each --shell bash 'echo >& {}' ::: 'a (1);&|#!~'
+    [ -e 'a (1);&|#!~' ]
+}
+
+case_the_spelling_of_a_command_lets_no_value_run() {
+    for command in 'IFS=";" read a{}' '</dev/null read a{}' '\read <f -d ";" a{}' '[ "-v" a{} ]' 'b[{}]=1' ': "${b[{}]}"'; do
+        exits 2 trireme each "[[ a ]]; $command" ::: '[$(touch x)]'
+    done
+    exits 2 trireme each "[[ a ]]; 'read' {}" ::: 'a[$(touch x)]'
+}
+
+case_values_that_are_only_data_are_taken() {
+    prints 'costs ${x}\n' trireme each --shell bash 'printf "%s\n" {} | grep "t[a-z]"' ::: 'costs ${x}'
+    prints 'see [1] `x`\n' trireme each --shell bash 'read -r x <<< "see {}"; echo "$x"' ::: '[1] `x`'
 }
 
 case_bash_runs_its_own_syntax() {
     prints 'yes\n' trireme each 'if [[ {} == a ]]; then echo yes; else echo no; fi' ::: a
     prints 's_1.fq s_2.fq\n' trireme each 'echo {}_{1,2}.fq' ::: s
+    says 'in quotes to keep it'
     prints 'a\n' trireme each 'test -n "$RANDOM" && echo {}' ::: a
     prints 'a b\tc' trireme each "printf %s \$'{}\\tc'" ::: 'a b'
     prints '1 2 3\n' trireme each ::: 'echo {1..3}'
@@ -69,7 +127,8 @@ case_no_subscript_is_joined_from_parts() {
 case_no_value_runs_where_sh_is_bash() {
     where_sh_is_bash true 2>/dev/null || skip_case 'no private mounts'
     exits 2 where_sh_is_bash trireme each 'n={}; echo $((n + 1))' ::: 'a[$(touch x)]'
-    prints 'a[$(touch x)]\n' where_sh_is_bash trireme each 'echo {} | cat' ::: 'a[$(touch x)]'
+    exits 2 where_sh_is_bash trireme each "'read' {}" ::: 'a[$(touch x)]'
+    prints '$(touch x)\n' where_sh_is_bash trireme each 'echo {} | cat' ::: '$(touch x)'
     [ ! -e x ]
 }
 
