@@ -22,6 +22,7 @@ tests_cluster_transport_stalled_LDADD = $(LDADD) $(MPI_LIBS)
 # Those that wait longest start first.
 cluster_scripts = tests/cluster/slurm.sh tests/cluster/hostile.sh tests/cluster/waits.sh tests/cluster/replicas.sh
 cluster_scripts += tests/cluster/hung.sh tests/cluster/mounts.sh tests/cluster/transport.sh
+cluster_scripts += tests/cluster/crash.sh tests/cluster/jobs.sh tests/cluster/relaunch.sh tests/cluster/mpis.sh
 
 # Faults by seeded schedules, on real mpirun: a dozen in the test suite, all by `make soak-chaos`.
 check_PROGRAMS += tests/cluster/chaos
@@ -43,16 +44,16 @@ cluster_scripts += tests/cluster/examples.sh
 cluster_scripts += tests/cluster/files.sh
 EXTRA_DIST += tests/cluster/file_forms.py tests/cluster/file_cases.py tests/cluster/file_tables.py tests/cluster/file_jobs.py
 cluster_scripts += tests/cluster/stream.sh tests/cluster/each.sh tests/cluster/pipes.sh
-cluster_scripts += tests/cluster/bad_input.sh tests/cluster/failover.sh tests/cluster/hosts.sh tests/cluster/jobs.sh
+cluster_scripts += tests/cluster/bad_input.sh tests/cluster/failover.sh tests/cluster/hosts.sh
 cluster_scripts += tests/cluster/data_sets.sh tests/cluster/driver.sh tests/cluster/long_loop.sh tests/cluster/outputs.sh tests/cluster/poison.sh tests/cluster/stragglers.sh
 cluster_scripts += tests/cluster/inputs.sh tests/cluster/file_systems.sh tests/cluster/slow_link.sh
 cluster_scripts += tests/cluster/deaths.sh tests/cluster/edges.sh tests/cluster/failed.sh tests/cluster/gone.sh
 cluster_scripts += tests/cluster/develop.sh tests/cluster/program.sh
 cluster_scripts += tests/cluster/explain.sh tests/cluster/report.sh tests/cluster/watch.sh tests/cluster/metrics.sh
-cluster_scripts += tests/cluster/crash.sh tests/cluster/given.sh tests/cluster/log_command.sh tests/cluster/relaunch.sh
+cluster_scripts += tests/cluster/given.sh tests/cluster/log_command.sh
 cluster_scripts += tests/cluster/like_parallel.sh tests/cluster/sweeps.sh
 cluster_scripts += tests/cluster/local.sh
-cluster_scripts += tests/cluster/mpis.sh tests/cluster/networks.sh tests/cluster/environment.sh
+cluster_scripts += tests/cluster/networks.sh tests/cluster/environment.sh
 cluster_scripts += tests/cluster/sbatch.sh tests/cluster/launchers.sh
 cluster_scripts += tests/cluster/slurm_gpus.sh
 EXTRA_DIST += tests/cluster/slurm_launchers.sh tests/support/pals_mpiexec.sh

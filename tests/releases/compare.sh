@@ -87,7 +87,8 @@ judge() {
     cp "$work/err" "$old/${1##*/}.log"
     : >"$work/err"
     wrong=$(awk -F ' [|] ' -v subject="$release $1" '
-        NR == FNR { if ($1 == subject && $3 != "") listed[$2] = 0; next }
+        NR == FNR && !/^#/ && NF != 3 { print "\n  malformed: " $0 }
+        NR == FNR { if ($1 == subject) listed[$2] = 0; next }
         { for (text in listed) if (index($0, text)) { listed[text]++; next } print "\n  not listed: " $0 }
         END { for (text in listed) if (!listed[text]) print "\n  listed, but gone: " text }' ORS= "$here/differences.txt" "$work/found")
     if [ -z "$wrong" ]; then pass "$release $1"; else fail "$release $1" "see $old/${1##*/}.log$wrong"; fi
