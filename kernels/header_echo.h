@@ -7,12 +7,11 @@
 #include <string.h>
 
 #define ECHO_BETWEEN_WORDS ",;\t| \"\r"
-#define ECHO_WORDS_MAX 64u /* of a line are compared */
 
 typedef enum header_echo {
     ECHO_NONE,
     ECHO_LIKELY, /* the line begins with a column's name */
-    ECHO_CERTAIN /* it is the header, or several of its names and nothing else */
+    ECHO_CERTAIN /* it is the whole header, which has several names */
 } header_echo;
 
 /* Moves *at to the next word, and returns its length; 0 at the end. */
@@ -35,15 +34,14 @@ static inline bool echo_is_name(const char *header, const char *word, size_t wor
 
 static inline header_echo echo_of(const char *header, const char *line)
 {
-    unsigned names = 0;
-    if (strcmp(header, line) == 0)
-        return ECHO_CERTAIN;
-    for (size_t len; names < ECHO_WORDS_MAX && (len = echo_next_word(&line)); line += len, names++)
-        if (!echo_is_name(header, line, len))
-            return names ? ECHO_LIKELY : ECHO_NONE;
-    if (names < 2)
-        return names ? ECHO_LIKELY : ECHO_NONE;
-    return ECHO_CERTAIN;
+    const char *word = line;
+    size_t len = echo_next_word(&word);
+    if (!echo_is_name(header, word, len))
+        return strcmp(header, line) == 0 ? ECHO_LIKELY : ECHO_NONE;
+    size_t line_len = strcspn(line, "\r");
+    bool is_same = line_len == strcspn(header, "\r") && memcmp(header, line, line_len) == 0;
+    word += len;
+    return is_same && echo_next_word(&word) ? ECHO_CERTAIN : ECHO_LIKELY;
 }
 
 #endif

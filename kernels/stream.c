@@ -212,8 +212,11 @@ static bool is_surplus_header(trm_task *task, const char *line)
     bool is_repeated = task->joined && (task->index || repeats_columns);
     if (echo == ECHO_NONE || (!reduce[0] && !is_repeated))
         return false;
-    if (!reduce[0] && echo == ECHO_CERTAIN && repeats_columns && !per_file)
+    if (!reduce[0] && echo == ECHO_CERTAIN && repeats_columns && !per_file) {
+        trm_warning(task, "several processes of --map were given the header, and the copies that those after "
+                          "the first wrote were left out");
         return true;
+    }
     trm_warning(task,
                 "each process of --map is given the header, and the line \"%.80s\" that seems to come from "
                 "it was kept as data: to leave it out, end the command with `| sed 1d`%s",
@@ -663,12 +666,7 @@ static int start_for(trm_task *task, const char *path)
 static int end(trm_task *task)
 {
     int result = task->reducing || begun || !map[0] || per_file || whole_files ? 0 : start_for(task, "");
-    if (!result)
-        result = finish(task);
-    if (awaits_first && first_columns && !per_file && task->index == 0 && task->count > 1)
-        trm_warning(task, "--map wrote nothing for the start of the input, so the output has no header: if "
-                          "it needs one, use --tasks 1");
-    return result;
+    return result ? result : finish(task);
 }
 
 static void emit_unless_header(trm_task *task, char *line, size_t len)

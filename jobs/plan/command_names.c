@@ -17,13 +17,17 @@
 #define BETWEEN_COMMANDS "\n`;|&()"
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 #define NAME_BYTES 128u
+#define ASSIGNMENTS_MAX 16u
 #define MATCHES_MAX 64u /* a pattern with more is taken for the text of a program */
 
 typedef struct walk {
     const trm_name_visitor *visitor;
-    char dir[PATH_MAX]; /* where the command is at this word */
-    bool has_moved;     /* by a `cd` */
-    bool in_cd, in_tee; /* the word is an argument of that command */
+    char *assigned[ASSIGNMENTS_MAX]; /* "NAME=VALUE", by the command itself */
+    unsigned assignments;
+    char outer_dir[PATH_MAX]; /* before the latest "(" */
+    char dir[PATH_MAX];       /* where the command is at this word */
+    bool has_moved;           /* by a `cd` */
+    bool in_cd, in_tee;       /* the word is an argument of that command */
 } walk;
 
 /* Text of a bounded length. */
@@ -43,20 +47,34 @@ static void append(path_text *self, const char *text, size_t len)
     self->is[self->len] = 0;
 }
 
+static const char *value_of(const walk *self, const char *name)
+{
+    char entry[NAME_BYTES + 1];
+    for (unsigned i = self->assignments; i-- > 0;)
+        if (trm_variable_is(self->assigned[i], name))
+            return strchr(self->assigned[i], '=') + 1;
+    if (strcmp(name, "PWD") == 0)
+        return self->dir;
+    const char *value = trm_environment_value(name);
+    snprintf(entry, sizeof entry, "%s=", name);
+    if (value && trm_variable_suits_ranks(entry))
+        self->visitor->variable(self->visitor->context, name, value);
+    return value;
+}
+
 /* `at` follows a '$'. Returns the end of the reference. */
 static const char *expand_variable(const walk *self, path_text *out, const char *at)
 {
-    char name[NAME_BYTES], entry[NAME_BYTES + 1];
+    char name[NAME_BYTES];
     bool braced = *at == '{';
     at += braced;
     size_t len = strspn(at, NAME_CHARACTERS);
     snprintf(name, sizeof name, "%.*s", (int)len, at);
-    snprintf(entry, sizeof entry, "%s=", name);
-    const char *value = strcmp(name, "PWD") == 0 ? self->dir : trm_environment_value(name);
-    if (value && trm_variable_suits_ranks(entry))
-        self->visitor->variable(self->visitor->context, name, value);
+    const char *value = value_of(self, name);
     if (value)
         append(out, value, strlen(value));
+    else if (braced && strncmp(at + len, ":-", 2) == 0)
+        append(out, at + len + 2, strcspn(at + len + 2, "}"));
     else
         append(out, "$", 1); /* so that the rest is not taken for a path */
     const char *close = braced ? strchr(at, '}') : NULL;
@@ -151,7 +169,8 @@ static void visit_word(walk *self, const char *word)
     bool is_direct = !self->has_moved && strcmp(word, name.is) == 0;
     if (!is_direct && visit_file(self, word, path.is))
         return;
-    if (strstr(name.is, "*.") && !strstr(name.is, ".*")) /* unlike a product or a regular expression */
+    if ((strstr(name.is, "*.") || strstr(name.is, "/*")) &&
+        !strstr(name.is, ".*")) /* unlike a product or a regular expression */
         visit_matches(self, path.is);
     else if (!strchr(name.is, '/'))
         search_path(self, word, name.is);
@@ -179,23 +198,59 @@ static const char *read_word(path_text *word, const char *at)
     return at;
 }
 
+/* Whether the word follows a '>' anywhere in the command. */
+static bool is_written(const char *command, const char *word)
+{
+    for (const char *at = command; (at = strchr(at, '>'));) {
+        path_text target = {.len = 0};
+        at = read_word(&target, at + strspn(at, ">|& \t"));
+        if (strcmp(target.is, word) == 0)
+            return true;
+    }
+    return false;
+}
+
+static void assign(walk *self, const char *name, const char *at)
+{
+    path_text word = {.len = 0}, value = {.len = 0};
+    if (self->assignments == ASSIGNMENTS_MAX || !name[0] || name[strspn(name, NAME_CHARACTERS)])
+        return;
+    read_word(&word, at);
+    expand(self, &value, word.is);
+    if (asprintf(&self->assigned[self->assignments], "%s=%s", name, value.is) >= 0)
+        self->assignments++;
+}
+
+static const char *pass_separators(walk *self, const char *at)
+{
+    for (; *at && strchr(BETWEEN_WORDS, *at); at++) {
+        if (strchr(BETWEEN_COMMANDS, *at))
+            self->in_cd = self->in_tee = false;
+        if (*at == '(')
+            memcpy(self->outer_dir, self->dir, sizeof self->dir);
+        if (*at == ')' && self->outer_dir[0])
+            memcpy(self->dir, self->outer_dir, sizeof self->dir);
+    }
+    return at;
+}
+
 void trm_command_names_visit(const char *command, const trm_name_visitor *visitor)
 {
     walk self = {.visitor = visitor};
     if (!getcwd(self.dir, sizeof self.dir))
         strcpy(self.dir, ".");
     for (const char *at = command; *at;) {
-        bool is_written = false;
-        for (; *at && strchr(BETWEEN_WORDS, *at); at++) {
-            is_written |= *at == '>';
-            if (strchr(BETWEEN_COMMANDS, *at))
-                self.in_cd = self.in_tee = false;
-        }
         path_text word = {.len = 0};
-        at = read_word(&word, at);
-        if (!word.too_long && !is_written && !self.in_tee)
+        at = read_word(&word, pass_separators(&self, at));
+        if (word.too_long || (self.in_cd && word.is[0] == '-'))
+            continue;
+        if (!self.in_tee && !is_written(command, word.is))
             visit_word(&self, word.is);
+        if (*at == '=')
+            assign(&self, word.is, at + 1);
         self.in_cd = strcmp(word.is, "cd") == 0;
         self.in_tee |= strcmp(word.is, "tee") == 0;
     }
+    for (unsigned i = 0; i < self.assignments; i++)
+        free(self.assigned[i]);
 }

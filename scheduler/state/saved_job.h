@@ -22,4 +22,8 @@ trm_status trm_saved_job_compare(const trm_saved_identity *saved, const char *st
 /* Tells the user what becomes of a job that is not current. */
 void trm_saved_job_say_age(const trm_saved_identity *saved, trm_job_age age, bool done);
 
+/* Warns if the saved job gives --map its input in pieces, and a new one would not. */
+void trm_saved_job_say_cut(const trm_saved_identity *saved, const trm_spec *spec,
+                           const trm_submission *submission);
+
 #endif

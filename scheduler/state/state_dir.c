@@ -458,6 +458,7 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
             status == TRM_OK &&
             !(success && overwrite && !self->spec->result); /* spec->result: it has yet to be delivered */
         if (keeps && age == TRM_JOB_CURRENT) {
+            trm_saved_job_say_cut(&saved->file, self->spec, submission);
             self->found = success ? TRM_STATE_DONE : TRM_STATE_RESUME;
             return trm_submission_resume(submission, &saved->file.identity, self->fs, self->spec->state_dir,
                                          err);

@@ -141,9 +141,7 @@ static bool has_same_splits(const trm_identity *saved, const trm_identity *now, 
 {
     if (saved->asked_split_bytes == now->asked_split_bytes)
         return true;
-    /* Releases up to 0.2 accepted --tasks 1 and ignored it. Only a command's result can depend on that. */
-    bool may_be_ignored = asked_tasks(now) == 1 && !saved->asked_split_bytes;
-    if (may_be_ignored && (saved->tasks == 1 || strcmp(now->name, "stream") != 0))
+    if (asked_tasks(now) == 1 && !saved->asked_split_bytes) /* releases up to 0.2 ignored --tasks 1 */
         return true;
     if (asked_tasks(saved) || asked_tasks(now))
         return differ_asked(err, "--tasks", asked_tasks(saved), asked_tasks(now));

@@ -190,6 +190,12 @@ case_what_a_driver_prints_is_its_result() {
     cmp "$work/stdout" expected
 }
 
+case_a_driver_without_any_result_fails() {
+    adder '#define printf(...)'
+    exits 1 trireme run ./k.so in -o out
+    says 'has printed no result'
+}
+
 case_a_driver_need_not_run_its_job_that_writes_files() {
     adder 'TRM_JOB(show, .in = {{.from = "sums"}}, .out = {{.file = "shown"}});'
     exits 0 trireme run ./k.so in -o out

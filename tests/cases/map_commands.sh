@@ -21,6 +21,10 @@ case_other_tasks_make_another_job() {
     exits 0 trireme run --tasks 3 --map 'wc -l' in -o out
     exits 3 trireme run --tasks 1 --map 'wc -l' in -o out
     says '--tasks was 3 and is now 1'
+    seq 300000 >in
+    exits 0 trireme run --map 'wc -l' in -o large
+    exits 0 trireme run --tasks 1 --map 'wc -l' in -o large
+    says 'warning: .*cut into 2 pieces'
 }
 
 case_a_changed_script_is_noticed_however_it_is_named() {
@@ -29,7 +33,8 @@ case_a_changed_script_is_noticed_however_it_is_named() {
     export HOME="$PWD" PATH="$PWD/bin:$PATH" TOOLS="$PWD/my tools"
     # shellcheck disable=SC2088
     for command in 'sh $PWD/bin/m.sh' '~/bin/m.sh' 'cat | m.sh' 'cd bin && ./m.sh' 'sh "${TOOLS}"/m.sh' \
-        'sh "$(pwd)/my tools/m.sh"' 'sh bin/*.sh'; do
+        'sh "$(pwd)/my tools/m.sh"' '(cd /); sh bin/*.sh' 'sh bin/*' 'd=bin; sh $d/m.sh' 'sh ${UNSET:-bin}/m.sh' \
+        'cd -- bin; sh ./m.sh'; do
         echo 'sed s/x/old/' | tee bin/m.sh >'my tools/m.sh'
         chmod +x bin/m.sh
         exits 0 trireme run --overwrite --map "$command" in -o out
@@ -45,7 +50,7 @@ case_a_changed_script_is_noticed_however_it_is_named() {
 case_files_that_a_command_writes_may_change() {
     echo x | tee in copy errors >run.log
     for _ in 1 2; do
-        exits 0 trireme run --map 'tee -a $PWD/copy; echo y >>$PWD/errors; truncate -s +1 $PWD/run.log' in -o out
+        exits 0 trireme run --map 'tee -a $PWD/copy; echo y >>"$PWD/errors"; wc $PWD/errors; truncate -s +1 $PWD/run.log' in -o out
     done
     says 'done already'
 }
@@ -93,9 +98,17 @@ table() { printf 'town,n,x\nBonn,1,a\nUlm,2,b\nKiel,3,c\nJena,4,d\n' >in; }
 case_one_file_has_one_header() {
     table
     prints 'town,n,x\nBonn,1,a\nKiel,3,c\nJena,4,d\n' trireme run --header --tasks 4 --map 'grep -v Ulm' in -o -
-    never_says warning
-    exits 0 trireme run --header --tasks 4 --map 'cut -d, -f2,3' in --single -o one
-    holds one 'n,x\n1,a\n2,b\n3,c\n4,d\n'
+    says 'warning: .*were left out'
+}
+
+case_a_row_of_column_names_is_not_left_out() {
+    printf 'home,away,winner,loser\n' >in
+    yes a,b,home,away | head -n 40 >>in
+    exits 0 trireme run --header --tasks 4 --map 'sed 1d | cut -d, -f3,4' in --single -o one
+    prints '40\n' grep -c . one
+    yes word | head -n 41 >in
+    exits 0 trireme run --header --tasks 4 --map 'sed 1d' in --single -o other
+    prints '40\n' grep -c . other
 }
 
 case_each_part_keeps_its_header() {

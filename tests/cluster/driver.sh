@@ -152,7 +152,6 @@ wrong exits 1 'exited with status 0 (a kernel must return, not exit) in driver t
 wrong early 1 'trm_total(show, …): it writes files'
 wrong unknown 1 "no job has written the data set 'nodes' yet"
 wrong side 1 "data set 'texts'"
-wrong silent 1 'a job that writes files'
 : >"$gate"
 wrong shorter 1 'returned after 2 calls' -p gate="$gate"
 wrong text 1 "the parameter 'how', which is text"

@@ -45,6 +45,8 @@ fuzz_targets += tests/fuzz/fuzz_wire
 tests_fuzz_fuzz_wire_LDFLAGS = $(fuzz_ldflags)
 fuzz_targets += tests/fuzz/fuzz_kernel_note
 tests_fuzz_fuzz_kernel_note_LDFLAGS = $(fuzz_ldflags)
+fuzz_targets += tests/fuzz/fuzz_command_names
+tests_fuzz_fuzz_command_names_LDFLAGS = $(fuzz_ldflags)
 EXTRA_DIST += tests/fuzz/fuzz_main.c tests/fuzz/corpus
 if FUZZ
 fuzz_ldflags = $(AM_LDFLAGS) -fsanitize=fuzzer

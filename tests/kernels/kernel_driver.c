@@ -15,7 +15,7 @@ TRM_PARAM(uint64_t, after, 0, "the round that waits");
 TRM_PARAM(uint64_t, rounds, 8, "at least");
 TRM_PARAM(const char *, how, "right",
           "or: late, time, hangs, fails, crashes, aborts, exits, early, unknown, text, "
-          "global, silent, half, without_first, side, shorter");
+          "global, half, without_first, side, shorter");
 TRM_PARAM(uint64_t, number, 0, "of the round: the driver sets it");
 TRM_PARAM(int64_t, shift, 1, "whom a node tells: the driver sets it");
 
@@ -140,7 +140,7 @@ static int drive(trm_driver *driver)
     if (is("side"))
         trm_run(driver, &peek);
     trm_run(driver, &aside); /* beside the rounds */
-    if (!is("without_first") && !is("silent"))
+    if (!is("without_first"))
         trm_run(driver, &first_texts);
     fprintf(stderr, "round 0: on standard error\n");
     if (is("shorter") && unlink(gate) != 0) /* only the first attempt finds the file */
@@ -178,7 +178,7 @@ static int drive(trm_driver *driver)
     }
     if (is("early"))
         sum += trm_total(driver, &show, 0);
-    if (!is("silent") && !is("late"))
+    if (!is("late"))
         trm_run(driver, &show);
     return 0;
 }
