@@ -401,7 +401,7 @@ static int finish(trm_task *task)
     const char *command = commands[task->reducing];
     int status = program_end(&running);
     bool left = program_kill_rest(&running, 0);
-    if (!status && left && program_works_in_background(shell, command))
+    if (!status && left && program_lost_work(&running, shell, command))
         return trm_fail(task, "'%.300s': " PROGRAM_REST_KILLED, command);
     if (!status && left)
         trm_warning(task, "'%.100s': " PROGRAM_HELPERS_KILLED, command);

@@ -138,6 +138,7 @@ case_a_helper_in_the_background_gets_a_warning() {
     echo a | prints 'a\n' trireme run --map 'sleep 1000 & cat' - -o -
     says 'warning: .*were killed'
     exits 1 trireme run --max-attempts 1 --map 'sleep 1000 &' "$srcdir/LICENSE" -o -
+    exits 1 trireme run -q --map 'sleep 1000 & pid=$!' "$srcdir/LICENSE" -o -
 }
 
 run_cases
