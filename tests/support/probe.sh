@@ -64,8 +64,13 @@ tried() { # CASE
     echo "tried: $mpi | $started_by | $1 | held"
 }
 held() { tried "${name#*: }"; }
-# Nothing but what the launcher itself says.
-quiet() { ! grep -v '^trireme\(\[[0-9]*\]\)*: ' "$work/err" | grep -q . || fail "$name: it is quiet" 'there is noise'; }
+# Nothing but what the launcher itself says. After a death on a busy host, a rank of Open MPI 4 may also complain that its
+# file of shared memory is gone already.
+quiet() {
+    ! sed '/^A system call failed during shared memory/,/^---/{/System call: /!d;/unlink/d;}' "$work/err" |
+        grep -v -e '^trireme\(\[[0-9]*\]\)*: ' -e '^-*$' -e 'help-opal-shmem-mmap' -e 'help_aggregate' | grep -q . ||
+        fail "$name: it is quiet" 'there is noise'
+}
 
 # probe MPI: $trireme is built with it.
 probe() {
