@@ -71,40 +71,6 @@ static inline bool is_less(exact one, exact other)
     return one.nearest < other.nearest || (one.nearest == other.nearest && one.rest < other.rest);
 }
 
-__attribute__((noinline)) static void fold_other(uint64_t *best, const uint64_t *one, size_t words,
-                                                 bool least)
-{
-    holding held = holding_of(best), given = holding_of(one);
-    if (given == HOLDS_NOTHING || held == HOLDS_BOTH)
-        return;
-    bool wins = given != HOLDS_NUMBER || held == HOLDS_NOTHING;
-    if (held >= HOLDS_TEXT && (given == HOLDS_TEXT || given == HOLDS_START)) {
-        int order = memcmp((const char *)one + 1, (char *)best + 1, text_room(words));
-        if (!order)
-            order = (int)given - (int)held;
-        wins = least ? order < 0 : order > 0;
-    }
-    if (wins)
-        memcpy(best, one, words * sizeof *best);
-    if (held != HOLDS_NOTHING && (held == HOLDS_NUMBER || given == HOLDS_NUMBER))
-        *(unsigned char *)best = HOLDS_BOTH;
-}
-
-static inline void fold_extreme(uint64_t *best, const uint64_t *one, size_t words, bool least)
-{
-    if (holding_of(best) != HOLDS_NUMBER || holding_of(one) != HOLDS_NUMBER) {
-        fold_other(best, one, words, least);
-        return;
-    }
-    exact held = load_number(best), given = load_number(one);
-    if (least ? is_less(given, held) : is_less(held, given)) {
-        best[0] = one[0];
-        best[1] = one[1];
-    }
-}
-
-/* ---- Texts whose order is not that of their bytes ------------------------------------------------------ */
-
 /* In `form`, 9 stands for a digit, A for a letter, and - for any of "-/.". */
 static inline bool begins_like(const trm_field *text, const char *form)
 {
@@ -124,19 +90,94 @@ static inline bool begins_like(const trm_field *text, const char *form)
     return true;
 }
 
+/* Copies a text, and spells a date like 2025/03/01T09:30 as 2025-03-01 09:30. */
+static inline void spell_alike(char *out, const uint64_t *state, size_t words)
+{
+    trm_field text = {.data = out, .len = text_room(words)};
+    memcpy(out, (const char *)state + 1, text.len);
+    if (!isdigit((unsigned char)*out) || !begins_like(&text, "9999-99"))
+        return;
+    out[4] = '-';
+    if (out[7] == '/' || out[7] == '.')
+        out[7] = '-';
+    if (out[10] == 'T')
+        out[10] = ' ';
+}
+
+/* Bytes break a tie, so that the order of folding does not matter. */
+static inline int compare_texts(const uint64_t *one, const uint64_t *other, size_t words, bool as_bytes)
+{
+    char alike[2][TRM_FOLD_BYTES_MAX];
+    int order = 0;
+    if (!as_bytes) {
+        spell_alike(alike[0], one, words);
+        spell_alike(alike[1], other, words);
+        order = memcmp(alike[0], alike[1], text_room(words));
+    }
+    return order ? order : memcmp((const char *)one + 1, (const char *)other + 1, text_room(words));
+}
+
+__attribute__((noinline)) static void fold_other(uint64_t *best, const uint64_t *one, size_t words,
+                                                 bool least, bool as_bytes)
+{
+    holding held = holding_of(best), given = holding_of(one);
+    if (given == HOLDS_NOTHING || held == HOLDS_BOTH)
+        return;
+    bool wins = given != HOLDS_NUMBER || held == HOLDS_NOTHING;
+    if (held >= HOLDS_TEXT && (given == HOLDS_TEXT || given == HOLDS_START)) {
+        int order = compare_texts(one, best, words, as_bytes);
+        if (!order)
+            order = (int)given - (int)held;
+        wins = least ? order < 0 : order > 0;
+    }
+    if (wins)
+        memcpy(best, one, words * sizeof *best);
+    if (held != HOLDS_NOTHING && (held == HOLDS_NUMBER || given == HOLDS_NUMBER))
+        *(unsigned char *)best = HOLDS_BOTH;
+}
+
+static inline void fold_extreme(uint64_t *best, const uint64_t *one, size_t words, bool least, bool as_bytes)
+{
+    if (holding_of(best) != HOLDS_NUMBER || holding_of(one) != HOLDS_NUMBER) {
+        fold_other(best, one, words, least, as_bytes);
+        return;
+    }
+    exact held = load_number(best), given = load_number(one);
+    if (least ? is_less(given, held) : is_less(held, given)) {
+        best[0] = one[0];
+        best[1] = one[1];
+    }
+}
+
+/* ---- Texts whose order is not that of their bytes ------------------------------------------------------ */
+
+/* AM or PM, but not the start of a zone such as America/Lima. */
+static inline bool has_half_day(const trm_field *text)
+{
+    for (size_t i = strlen("9:30"); i + 1 < text->len; i++) {
+        const unsigned char *at = (const unsigned char *)text->data + i;
+        if ((*at | 0x20) != 'a' && (*at | 0x20) != 'p')
+            continue;
+        bool is_word = !isalpha(at[-1]) && (i + 2 == text->len || !isalpha(at[2]));
+        if ((at[1] | 0x20) == 'm' && is_word)
+            return true;
+    }
+    return false;
+}
+
 static inline bool is_iso_time(const trm_field *text)
 {
     if (begins_like(text, "99:99") || begins_like(text, "9999-99-99")) /* but not 9:30 or 09:30 PM */
-        return (text->data[text->len - 1] | 0x20) != 'm' && !begins_like(text, "9999-99-99 9:");
+        return !has_half_day(text) && !begins_like(text, "9999-99-99 9:");
     return text->len == strlen("9999-99") && begins_like(text, "9999-99");
 }
 
 /* For a text that is not is_iso_time. */
 static inline bool is_other_time(const trm_field *text)
 {
-    static const char *const forms[] = {"9-9-99",    "9-99-99",   "99-9-99",   "99-99-99",  "9999-9-9",
-                                        "9999-99-9", "9:99",      "99:99",     "9-AAA-99",  "99-AAA-99",
-                                        "9 AAA 99",  "99 AAA 99", "AAA 9, 99", "AAA 99, 99"};
+    static const char *const forms[] = {"9-9-99",    "9-99-99",   "99-9-99",   "99-99-99",   "9999-9-9",
+                                        "9999-99-9", "9:99",      "99:99",     "9-AAA-99",   "99-AAA-99",
+                                        "9 AAA 99",  "99 AAA 99", "AAA 9, 99", "AAA 99, 99", "99AAA9999"};
     for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++)
         if (begins_like(text, forms[i]))
             return true;

@@ -163,7 +163,7 @@ static void fold(void *into, const void *value)
             if (what == MEAN)
                 to[3] += from[3];
         } else {
-            fold_extreme(to, from, kind_words[what], what == MIN);
+            fold_extreme(to, from, kind_words[what], what == MIN, as_text);
         }
         to += kind_words[what];
         from += kind_words[what];

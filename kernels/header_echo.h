@@ -32,16 +32,25 @@ static inline bool echo_is_name(const char *header, const char *word, size_t wor
     return false;
 }
 
+/* A CSV writer chooses its own quotes and line ends. */
+static inline bool echo_is_same(const char *header, const char *line)
+{
+    for (;; header++, line++) {
+        header += strspn(header, "\"\r");
+        line += strspn(line, "\"\r");
+        if (*header != *line || !*line)
+            return *header == *line;
+    }
+}
+
 static inline header_echo echo_of(const char *header, const char *line)
 {
     const char *word = line;
     size_t len = echo_next_word(&word);
     if (!echo_is_name(header, word, len))
         return strcmp(header, line) == 0 ? ECHO_LIKELY : ECHO_NONE;
-    size_t line_len = strcspn(line, "\r");
-    bool is_same = line_len == strcspn(header, "\r") && memcmp(header, line, line_len) == 0;
     word += len;
-    return is_same && echo_next_word(&word) ? ECHO_CERTAIN : ECHO_LIKELY;
+    return echo_is_same(header, line) && echo_next_word(&word) ? ECHO_CERTAIN : ECHO_LIKELY;
 }
 
 #endif

@@ -23,8 +23,14 @@ static inline bool is_key_column(const key_columns *self, size_t column)
     return false;
 }
 
-/* For a side without a parameter, if the other names one column: takes the column of that name. Two tables
- * that begin with the same column are an exception: there `manager` of one refers to `id` of the other. */
+static inline bool has_numbers(trm_task *task, unsigned side, uint32_t column)
+{
+    return trm_column_content(task, side, column) == TRM_CONTENT_NUMBERS;
+}
+
+/* For a side without a parameter, if the other names one column. The first column stays the key, since
+ * `parent` of one table often refers to `id` of the other, unless it cannot match, and the column of that
+ * name can. */
 static inline void follow_name(trm_task *task, key_columns *self, unsigned side)
 {
     const trm_parsed *own = trm_columns(task, side), *other = trm_columns(task, !side);
@@ -32,7 +38,8 @@ static inline void follow_name(trm_task *task, key_columns *self, unsigned side)
     if (!named || named->column == 0)
         return;
     const trm_field *taken = named, *passed = own->all;
-    if (is_same_text(own->all, other->all)) {
+    bool numbers = has_numbers(task, !side, other->field->column);
+    if (has_numbers(task, side, 0) == numbers || has_numbers(task, side, named->column) != numbers) {
         taken = own->all;
         passed = named;
     }
@@ -43,13 +50,20 @@ static inline void follow_name(trm_task *task, key_columns *self, unsigned side)
 }
 
 /* The same, if the other has several: takes the same names, or without a header the same positions. */
-static inline int follow_list(trm_task *task, key_columns *self, unsigned side)
+static inline int follow_list(trm_task *task, key_columns *self, unsigned side, const char *list)
 {
     const trm_parsed *own = trm_columns(task, side), *other = trm_columns(task, !side);
     self->count = other->count;
     for (size_t i = 0; i < other->count; i++) {
         trm_field name = other->field[i];
+        if (!other->line) { /* an empty input has no header that could repeat the names */
+            name.data = list;
+            name.len = strcspn(list, ",");
+            list += name.len + (list[name.len] != 0);
+        }
         const trm_field *same = own->line ? find_named(own, name) : &name;
+        if (!same && !other->line && strspn(name.data, "0123456789") == name.len && name.column < own->width)
+            same = &name;
         if (!same)
             return trm_fail(task, "%s has no column '%.*s': name its key with -p %s-field", side_names[side],
                             (int)name.len, name.data, side_names[side]);
@@ -74,7 +88,7 @@ static inline int choose_keys(trm_task *task, key_columns keys[2], const char *c
         if (given[side] || !other)
             continue;
         if (keys[!side].count > 1)
-            return follow_list(task, &keys[side], side);
+            return follow_list(task, &keys[side], side, other);
         if (other[strspn(other, "0123456789")])
             follow_name(task, &keys[side], side);
     }

@@ -33,7 +33,7 @@ static void prefer_name(trm_task *task, part *by, const trm_parsed *header)
     by->named = NULL;
     if (!by->name.len)
         by->named = find_named(header, by->stem);
-    if (!whole || by->stem.len == by->text.len)
+    if (!whole || !is_same_text(whole, &by->text) || by->stem.len == by->text.len)
         return;
     by->named = whole;
     if (whole->column == 0 && by->text.len == 1 && *by->text.data == 'n')

@@ -241,7 +241,8 @@ static void warn_of_totals(const trm_exact_total *totals, const trm_metadata *me
     double right = total_named(totals, metadata, "keys_only_right");
     if (not_numbers > 0)
         trm_warn("%.0f numeric fields were not wholly numbers, and only their start counted (with g in "
-                 "place of n, sort reads exponents, and puts missing values first instead of at 0)",
+                 "place of n, sort reads exponents, and puts missing values first instead of at 0; dates "
+                 "like 2025-03-01 need neither)",
                  not_numbers);
     if (left > 0 && right > 0 && total_named(totals, metadata, "keys_matched") == 0)
         trm_warn("no key of left matches a key of right: check -p left-field and -p right-field; keys are "
@@ -275,7 +276,10 @@ void trm_progress_summary(const trm_progress *progress, const trm_counters *coun
                  escaped, escaped == 1 ? " had" : "s had");
     if (totals)
         warn_of_totals(totals, metadata);
-    if (skipped)
+    if (skipped && !trm_spec_can_resume(spec))
+        trm_warn("%" PRIu64 " bad record%s skipped: a job with -o DIR keeps a copy", skipped,
+                 skipped == 1 ? " was" : "s were");
+    else if (skipped)
         trm_warn("%" PRIu64 " bad record%s skipped: see %s/" TRM_SKIPPED_NAME, skipped,
                  skipped == 1 ? " was" : "s were", spec->state_dir);
 }

@@ -60,6 +60,7 @@ libtrm_la_SOURCES += workers/task/dialect.c workers/task/dialect.h workers/task/
 libtrm_la_SOURCES += workers/task/table_layout.c workers/task/table_numbers.c workers/task/table_output.c
 libtrm_la_SOURCES += workers/task/table_sources.c workers/task/table_emit.c workers/task/byte_search.h
 libtrm_la_SOURCES += workers/task/table_cells.c workers/task/table_cells.h workers/task/table_warnings.c
+libtrm_la_SOURCES += workers/task/other_header.c
 libtrm_la_SOURCES += workers/task/repeated_header.c workers/task/repeated_header.h
 libtrm_la_SOURCES += workers/task/decoder.c workers/task/decoder.h
 libtrm_la_SOURCES += workers/task/driver_task.c

@@ -28,6 +28,7 @@ typedef struct walk {
     char dir[PATH_MAX];       /* where the command is at this word */
     bool has_moved;           /* by a `cd` */
     bool in_cd, in_tee;       /* the word is an argument of that command */
+    bool is_module;           /* the word follows -m */
 } walk;
 
 /* Text of a bounded length. */
@@ -176,6 +177,19 @@ static void visit_word(walk *self, const char *word)
         search_path(self, word, name.is);
 }
 
+/* As in `python3 -m tools.count`. */
+static void visit_module(const walk *self, const char *module)
+{
+    static const char *const ends[] = {".py", "/__main__.py"};
+    for (size_t i = 0; i < sizeof ends / sizeof ends[0]; i++) {
+        path_text name = {.len = 0};
+        for (const char *at = module; *at; at++)
+            append(&name, *at == '.' ? "/" : at, 1);
+        append(&name, ends[i], strlen(ends[i]));
+        visit_file(self, name.is, place_in(self->dir, strlen(self->dir), name.is).is);
+    }
+}
+
 /* Copies a word without its quotes, and returns its end. Blanks in quotes belong to it only after a variable
  * or a slash, as in "$HOME/my scripts/x": other quoted text may be a command. */
 static const char *read_word(path_text *word, const char *at)
@@ -248,6 +262,9 @@ void trm_command_names_visit(const char *command, const trm_name_visitor *visito
             visit_word(&self, word.is);
         if (*at == '=')
             assign(&self, word.is, at + 1);
+        if (self.is_module)
+            visit_module(&self, word.is);
+        self.is_module = strcmp(word.is, "-m") == 0;
         self.in_cd = strcmp(word.is, "cd") == 0;
         self.in_tee |= strcmp(word.is, "tee") == 0;
     }

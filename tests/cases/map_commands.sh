@@ -47,6 +47,20 @@ case_a_changed_script_is_noticed_however_it_is_named() {
     done
 }
 
+case_a_changed_module_is_noticed() {
+    mkdir tools
+    echo x | tee in >tools/count.py
+    exits 0 trireme run --map ': -m tools.count; cat' in -o out
+    echo y >tools/count.py
+    exits 3 trireme run --map ': -m tools.count; cat' in -o out
+    says "count.py', which --map names, has changed"
+}
+
+case_a_header_without_its_quotes_is_written_once() {
+    printf '"k","v"\na,1\nb,2\nc,3\n' >in
+    prints 'k,v\na,1\nb,2\nc,3\n' trireme run --header --tasks 3 --map 'tr -d \"' in -o -
+}
+
 case_files_that_a_command_writes_may_change() {
     echo x | tee in copy errors >run.log
     for _ in 1 2; do

@@ -239,7 +239,9 @@ double trm_total(trm_driver *self, const trm_job *job, unsigned total)
     const trm_metadata_job *of = &self->env->metadata->job[number];
     const trm_calls *calls = self->env->calls;
     if (!of->data_sets)
-        refuse(self, "trm_total(%s, …): it writes files, so it runs only after the driver has returned",
+        refuse(self,
+               "trm_total(%s, …): it writes files, so it runs only after the driver has returned; with .to, "
+               "it writes a data set instead",
                of->name);
     if (total >= of->totals_count)
         refuse(self, "trm_total(%s, %u): there is no such total; it has %u, numbered from 0", of->name, total,

@@ -166,8 +166,11 @@ static void find_commas(trm_file_head *self, const trm_text_rules *rules, lines 
         self->commas = seen.comma & ~seen.point;
     /* Spreadsheets write semicolons where the decimal mark is a comma, and there 1.250 is a whole number. */
     bool semicolons = self->separator == ';';
-    if ((semicolons && rules->csv && rules->separators[1]) || (seen.comma && !seen.point))
+    bool only_commas = seen.comma && !seen.point;
+    if (semicolons && ((rules->csv && rules->separators[1]) || only_commas))
         self->unsure = ~seen.point;
+    else if (only_commas) /* 1,2 may also be a list, so the column itself must look like whole numbers */
+        self->unsure = seen.comma | (seen.whole & (seen.padded | ~seen.either));
     self->either = seen.either & ~seen.point;
     self->doubtful = self->either & ~self->unsure;
     if (!semicolons && !seen.comma)
@@ -332,9 +335,11 @@ static trm_status examine(trm_file_head *self, const trm_text_rules *rules, cons
         find_commas(&head, rules, rest, &fields);
     lines first = rest;
     head.has_notes =
-        rules->reading & TRM_READ_TABLE_NOTES &&
+        rules->reading & TRM_READ_TABLE_NOTES && head.separator != ' ' &&
         next_row(&first, (trm_dialect){head.separator, rules->csv}, false, &fields) == TRM_SPLIT_DONE &&
         fields.count > 1;
+    while (head.has_notes && !rules->header && !head.begins_with_note && next_line(&comments, &line))
+        head.begins_with_note = is_marked(line.data, line.len);
     trm_splitter_close(&fields);
     head.preamble = rest.at == begin ? 0 : (uint64_t)(rest.at - text);
     *self = head;

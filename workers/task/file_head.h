@@ -26,9 +26,10 @@ typedef struct trm_file_head {
     char rival;        /* a separator that fits as well as the comma, or 0 */
     bool fits;         /* the separator was detected, and every row has it */
     bool has_notes;    /* TRM_READ_TABLE_NOTES applies */
-    bool hides_row;    /* TRM_READ_MARKED_ROWS: a comment of the preamble may also be a row */
-    uint64_t either;   /* columns whose points are all like that of 1.250 … */
-    uint64_t doubtful; /* … and those of them where something, but too little, speaks for thousands */
+    bool begins_with_note; /* and has put a comment into the preamble of a file without a header */
+    bool hides_row;        /* TRM_READ_MARKED_ROWS: a comment of the preamble may also be a row */
+    uint64_t either;       /* columns whose points are all like that of 1.250 … */
+    uint64_t doubtful;     /* … and those of them where something, but too little, speaks for thousands */
     uint64_t cells[TRM_CELL_KINDS]; /* the columns that have such a cell */
     size_t width;                   /* of the first row */
 } trm_file_head;

@@ -133,14 +133,17 @@ static void fit_header(trm_attempt *self, trm_input_table *table, const trm_reco
 {
     trm_splitter *split = &table->split;
     size_t width = table->own.names.count;
+    const char *advice =
+        "use --skip-lines N if a title is above the header, set --separator, or quote the field";
+    if (split->count == 1)
+        trm_layout_warn_of_header(&table->own, self, record);
+    if (split->count > width && trm_layout_is_other_header(&table->own, record->data))
+        advice = TRM_OTHER_HEADER_ADVICE;
     for (size_t i = width; i < split->count; i++)
         if (split->field[i].len)
-            trm_attempt_reject(self,
-                               "the row has %zu fields, but the header \"%.80s\" has %zu: \"%.80s\"; %s",
-                               split->count, table->own.header, width, record->data,
-                               trm_line_advice(record->data, record->len,
-                                               "use --skip-lines N if a title is above the header, set "
-                                               "--separator, or quote the field"));
+            trm_attempt_reject(
+                self, "the row has %zu fields, but the header \"%.80s\" has %zu: \"%.80s\"; %s", split->count,
+                table->own.header, width, record->data, trm_line_advice(record->data, record->len, advice));
     if (split->count > width && !trm_dialect_join(table->own.dialect, split->field, width, &table->line))
         trm_attempt_lack_memory(self);
     if (split->count > width) {
@@ -201,6 +204,9 @@ const trm_parsed *trm_fields(trm_task *task, const trm_record *record)
     row->mirrored = table->own.head.mirrored;
     if (table->own.header && split->count != table->own.names.count)
         fit_header(self, table, record);
+    if (table->own.header && split->count > 1 && trm_layout_may_name(&table->own, &split->field[0]) &&
+        trm_layout_may_name(&table->own, &split->field[1]))
+        trm_layout_warn_of_header(&table->own, self, record);
     if (split->count < table->needed && !(table->rules->reading & TRM_READ_RAGGED))
         reject_short(self, table, record);
     if (table->own.head.commas | table->own.head.unsure)

@@ -9,13 +9,16 @@
 
 #include "workers/task/task_context.h"
 
+#define TRM_NAME_MARKS 1024u
+
 /* The separator and header of one file. */
 typedef struct trm_layout {
     const trm_plan_file *file; /* NULL: none */
     trm_file_head head;
     trm_dialect dialect;
-    char *header;       /* NULL without --header */
-    trm_splitter names; /* its fields */
+    char *header;                    /* NULL without --header */
+    trm_splitter names;              /* its fields */
+    bool name_marks[TRM_NAME_MARKS]; /* the trm_name_mark of each */
 } trm_layout;
 
 typedef struct trm_input_table {
@@ -81,6 +84,29 @@ void trm_layout_close(trm_layout *self);
 trm_status trm_input_table_turn_to(trm_input_table *self, trm_attempt *attempt, const trm_plan_file *file);
 /* Reads the first file's layout, finds the columns that `fields` names, and compares the next files. */
 trm_status trm_input_table_prepare(trm_input_table *self, trm_attempt *attempt, const char *fields);
+
+/* A hash that ignores case. The field is not empty. */
+static inline size_t trm_name_mark(const trm_field *name)
+{
+    size_t first = (unsigned char)name->data[0] | 0x20u,
+           last = (unsigned char)name->data[name->len - 1] | 0x20u;
+    return (first * 33 + last + name->len * 257) % TRM_NAME_MARKS;
+}
+
+/* Returns false for nearly every cell that is no name of the header. */
+static inline bool trm_layout_may_name(const trm_layout *self, const trm_field *cell)
+{
+    return cell->len && self->name_marks[trm_name_mark(cell)];
+}
+
+/* other_header.c. Sets ->name_marks. */
+void trm_layout_index_names(trm_layout *self);
+/* Whether the line, which ends with a NUL, begins with two of the header's names. */
+bool trm_layout_is_other_header(const trm_layout *self, const char *line);
+/* Warns if the record is such a line. */
+void trm_layout_warn_of_header(const trm_layout *self, trm_attempt *attempt, const trm_record *record);
+#define TRM_OTHER_HEADER_ADVICE                                                                              \
+    "it looks like the header of another table: if cat joined several files, name those instead"
 
 /* table_warnings.c. Shows what was guessed about the file that the table has turned to. `record` is the first
  * that the task has of it. */

@@ -27,7 +27,14 @@
 typedef trm_status trm_starts_finder(void *context, uint32_t task, trm_task_start starts[2], trm_err *err);
 
 /* What may be guessed of any number of records. */
-typedef enum trm_guess { TRM_GUESS_HEADER, TRM_GUESS_ROW, TRM_GUESS_NOTE, TRM_GUESS_COMMA } trm_guess;
+typedef enum trm_guess {
+    TRM_GUESS_HEADER,
+    TRM_GUESS_ROW,
+    TRM_GUESS_NOTE,
+    TRM_GUESS_COMMA,
+    TRM_GUESS_POINT,
+    TRM_GUESS_OTHER_HEADER
+} trm_guess;
 
 typedef struct trm_record_reader {
     /* Hot fields, used for every record. */

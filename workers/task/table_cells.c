@@ -71,6 +71,25 @@ bool trm_cell_has_decimal_comma(trm_field field)
     return trm_number_marked(field, ',') == TRM_MARKED_FRACTION;
 }
 
+/* Like 1,250.50 or 1 250. Bytes outside ASCII may be a typographic space or minus. */
+static bool is_grouped(trm_field field)
+{
+    size_t digits = 0, groups = 0, points = 0;
+    for (size_t i = 0; i < field.len; i++) {
+        unsigned char byte = (unsigned char)field.data[i];
+        if (isdigit(byte))
+            digits++;
+        else if (byte == '.')
+            points++;
+        else if (byte == ',' || byte == ' ' || byte == '\'' || byte >= 0x80)
+            groups += digits &&
+                      leading_digits((trm_field){.data = field.data + i + 1, .len = field.len - i - 1}) == 3;
+        else if (i || byte != '-')
+            return false;
+    }
+    return groups && points <= 1 && isdigit((unsigned char)field.data[field.len - 1]);
+}
+
 trm_cell trm_cell_of(trm_field field)
 {
     double number;
@@ -78,7 +97,7 @@ trm_cell trm_cell_of(trm_field field)
         return TRM_CELL_NULL;
     field = trm_cell_bare(field);
     if (trm_read_f64(field.data, field.len, &number) || trm_number_marked(field, ',') ||
-        trm_cell_has_decimal_comma(field))
+        trm_cell_has_decimal_comma(field) || is_grouped(field))
         return TRM_CELL_NUMBER;
     size_t digits = leading_digits(field);
     if (digits && digits < field.len && strchr("-/:.T", field.data[digits]))

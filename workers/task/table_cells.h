@@ -14,7 +14,7 @@ trm_marked trm_number_marked(trm_field number, char mark);
 
 typedef enum trm_cell {
     TRM_CELL_NULL,
-    TRM_CELL_NUMBER, /* with either decimal mark */
+    TRM_CELL_NUMBER, /* with either decimal mark, or thousands separators */
     TRM_CELL_DATE,   /* it begins like 2025-03 or 12:30 */
     TRM_CELL_TEXT,
     TRM_CELL_KINDS

@@ -48,6 +48,7 @@ static trm_status split_header(trm_layout *self, trm_err *err)
             "the header of input '%s' looks like a title: \"%.80s\"; use --skip-lines N to skip "
             "the lines above the column names",
             self->file->path, self->header);
+    trm_layout_index_names(self);
     return TRM_OK;
 }
 
@@ -170,13 +171,16 @@ static bool match_columns(const trm_splitter *first, const trm_splitter *own, ui
     return first->count == own->count;
 }
 
-/* Other names, such as jan and feb, may stand for the same column, as long as no name has moved. */
+/* Other names, such as jan and feb, may stand for the same column, as long as no name has moved. A number in
+ * place of a word shows a file without a header. */
 static bool match_positions(const trm_splitter *first, const trm_splitter *own, uint32_t *order)
 {
     if (first->count != own->count)
         return false;
     for (uint32_t i = 0; i < first->count; i++) {
         order[i] = i;
+        if (trm_cell_of(own->field[i]) == TRM_CELL_NUMBER && trm_cell_of(first->field[i]) == TRM_CELL_TEXT)
+            return false;
         if (!is_same(first->field[i], own->field[i], true) && find_name(own, first->field[i]) != NO_COLUMN)
             return false;
     }

@@ -26,6 +26,11 @@ _Noreturn static void reject(trm_attempt *self, const trm_field *field, const ch
         snprintf(column, sizeof column, " in column '%.*s'", trm_shown_len(name->len), name->data);
     if (placed && trm_line_is_json(reader->record.data, reader->record.len))
         advice = " (" TRM_JSON_ADVICE ")";
+    if (!advice && name && placed &&
+        trm_layout_is_other_header(&self->tables->of[reader->record.source].own, reader->record.data))
+        advice = " (" TRM_OTHER_HEADER_ADVICE ")";
+    if (!advice && field->len >= sizeof "2025-03" && trm_cell_of(*field) == TRM_CELL_DATE)
+        advice = " (correct it; if it is a date, the jobs sort and group order it as text)";
     if (!advice && placed && !reader->header && reader->record.offset == reader->head.preamble)
         advice = " (use --header to skip a header line)";
     if (!advice)
@@ -108,6 +113,8 @@ static bool guess(trm_attempt *self, trm_writer *out, const trm_field *field, tr
     bool with_point = rewrite(out, number, '.', &grouped);
     if (with_point && !grouped)
         return true;
+    if (trm_number_marked(number, ',') == TRM_MARKED_FRACTION)
+        reject(self, field, "a decimal comma, or a list,", advice);
     if (with_point || rewrite(out, number, ',', &other_grouped))
         reject(self, field, "a number that may have thousands separators", advice);
     return false;
@@ -139,6 +146,13 @@ static bool make_plain(trm_attempt *self, trm_writer *out, const trm_field *fiel
     bool grouped, good = decimal ? rewrite(out, number, decimal, &grouped) : guess(self, out, field, number);
     if (!trm_writer_ok(out))
         trm_attempt_lack_memory(self);
+    if (decimal == ',' && is_comma_separated(self) && trm_number_marked(number, '.') == TRM_MARKED_EITHER &&
+        trm_record_reader_warns(&self->reader, TRM_GUESS_POINT))
+        trm_warning(
+            &self->task,
+            "the point of \"%.*s\" in field %u counts as a thousands separator: leave out --decimal if "
+            "the input was written with --format csv, which has decimal points",
+            trm_shown_len(number.len), number.data, field->column + 1);
     if (!good && decimal && rewrite(out, number, decimal == ',' ? '.' : ',', &grouped))
         reject(self, field, "no number", " (it has another decimal mark than --decimal says)");
     return good;

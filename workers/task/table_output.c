@@ -40,7 +40,7 @@ size_t trm_spell_number(trm_task *task, char *text, size_t len)
     const trm_input_table *table = self->tables->written;
     if (spec->format || spec->decimal[0] == '.' || !table)
         return len;
-    if (!spec->decimal[0] && !table->first.head.unsure && !table->first.head.commas)
+    if (!spec->decimal[0] && (dialect.separator != ';' || !table->first.head.unsure))
         return len;
     if (trm_number_marked((trm_field){.data = text, .len = len}, '.') == TRM_MARKED_EITHER)
         text[len++] = '0';

@@ -41,12 +41,31 @@ static void warn_of_points(const trm_input_table *self, trm_attempt *attempt, ui
                     "field %u of input '%s' has numbers like 1.250, whose point counts as a decimal point: "
                     "confirm that with --decimal . or read them as thousands with --decimal ,",
                     column + 1, own->file->path);
-    bool like_text_output = own->dialect.separator == '\t' && !own->header && !own->head.commas;
+    bool like_text_output = own->dialect.separator == '\t' && !own->head.commas;
     if (decimal == ',' && like_text_output && own->head.either & trm_column_bit(column))
         trm_warning(&attempt->task,
                     "input '%s' shows no decimal comma, and numbers like 1.250 in field %u count as "
                     "thousands: leave out --decimal if it is a job's text output, which has decimal points",
                     own->file->path, column + 1);
+}
+
+static bool has_points(const trm_file_head *head)
+{
+    return !head->commas && (head->separator == ',' || head->either);
+}
+
+/* Cells are copied as they are, but between the separators of one input. */
+static void warn_of_marks(trm_attempt *attempt, const trm_layout *own, const trm_layout *other)
+{
+    if (!other->file)
+        return;
+    const trm_layout *commas = own->head.commas ? own : other, *points = own->head.commas ? other : own;
+    if (commas->head.commas && has_points(&points->head))
+        trm_warning(
+            &attempt->task,
+            "input '%s' has decimal commas, unlike '%s', and copied cells keep their marks: if the output "
+            "mixes them, a job with --decimal , takes its 1.250 for 1250, so convert one input first",
+            commas->file->path, points->file->path);
 }
 
 void trm_input_table_warn(const trm_input_table *self, trm_attempt *attempt, const trm_record *record)
@@ -70,6 +89,11 @@ void trm_input_table_warn(const trm_input_table *self, trm_attempt *attempt, con
                     "input '%s' begins with a comment that has the fields of a row: if it is one, move it "
                     "below another row",
                     own->file->path);
+    if (own->head.begins_with_note && !(self->rules->reading & TRM_READ_NOTES))
+        trm_warning(&attempt->task, "the comments at the start of input '%s' were left out", own->file->path);
+    bool copies_cells = attempt->job->out[0].format == TRM_RECORDS && !attempt->job->in[record->source].fold;
+    for (unsigned source = 0; copies_cells && source < attempt->shape->sources; source++)
+        warn_of_marks(attempt, own, &attempt->tables->of[source].first);
     if (self->chosen.count && attempt->reader.lines && !is_separator_named(attempt, record))
         warn_of_one_column(self, attempt, record);
     for (size_t i = 0; i < self->chosen.count; i++) {

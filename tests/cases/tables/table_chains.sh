@@ -17,6 +17,34 @@ case_text_output_is_not_read_as_thousands_in_silence() {
     plain mean --decimal , in >means 2>/dev/null
     exits 0 plain top --decimal , means
     says 'shows no decimal comma'
+    plain group --separator ';' -p mean=2 --decimal , --format csv in >means 2>/dev/null
+    exits 0 plain top --records csv --decimal , means
+    says 'counts as a thousands separator'
+}
+
+case_mixed_decimal_marks_get_a_warning() {
+    printf 'k;v\na;1,25\n' >de
+    printf 'k,v\na,1.125\n' >en
+    exits 0 table join left=de right=en
+    says 'has decimal commas, unlike'
+    exits 0 table sort -p key=v:n en de
+    says 'has decimal commas, unlike'
+    exits 0 table group -p sum=v en de
+    never_says warning
+}
+
+case_the_header_of_another_table_is_noticed() {
+    for header in 'k;lo;hi' 'k,hi,lo' '"K","LO"'; do
+        printf 'k,lo,hi\na,1,100\n%s\n' "$header" >in
+        exits 0 table sort -p key=k in
+        says 'header of another table'
+    done
+    for header in 'k,hi,lo' 'k,lo,hi,more'; do
+        printf 'k,lo,hi\na,1,100\n%s\n' "$header" >in
+        exits 1 table group -p sum=lo in
+        says 'header of another table'
+        never_says '--skip'
+    done
 }
 
 case_parts_can_be_concatenated() {

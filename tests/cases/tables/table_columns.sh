@@ -108,6 +108,26 @@ case_no_rows_count_as_0() {
     prints '0\n' trireme run group empty -o -
 }
 
+case_a_count_drops_no_line_in_silence() {
+    printf '#tag\n#tag\nfoo bar\n' >words
+    prints_sorted '#tag 2\nfoo 1\n' plain group --separator ' ' -p by=1 words
+    printf '#a\nx\ty\n' >in
+    prints '1\n' plain group in
+    says 'comments at the start'
+}
+
+case_only_an_exact_name_beats_sort_letters() {
+    printf 'Nr,x\n9,a\n10,b\n2,c\n' >in
+    prints 'Nr,x\n10,b\n9,a\n2,c\n' table sort -p key=nr in
+}
+
+case_a_file_without_the_header_is_refused() {
+    printf 'k,v\na,1\n' >one
+    printf 'b,2\nc,3\n' >two
+    exits 3 trireme run --records csv --header group -p sum=2 one two -o -
+    says 'different columns'
+}
+
 case_join_follows_a_name() {
     printf 'id,x\n1,a\n' >l
     printf 'name,id\np,1\n' >r
@@ -116,6 +136,9 @@ case_join_follows_a_name() {
     prints 'id,x,id\n' table join -p left-field=id -p right-field=1 left=l right=r
     printf 'id,boss\n1,\n2,1\n' >staff
     prints 'boss,id,boss\n1,2,\n' table join -p left-field=boss left=staff right=staff
+    printf 'order,boss\n7,1\n' >orders
+    prints 'boss,order,boss\n1,7,\n' table join -p left-field=boss left=orders right=staff
+    says "by its column 'id', not by 'boss'"
 }
 
 case_join_warns_if_nothing_matches() {
@@ -134,6 +157,8 @@ case_join_takes_several_columns() {
     prints 'a,b,x,y\n1,23,p,\n12,3,q,r\n' table join -p left-field=a,b -p left-outer left=l right=r
     exits 1 table join -p left-field=a,b -p right-field=a left=l right=r
     says 'equally many'
+    : >empty
+    prints 'a,b,y\n12,3,r\n' table join -p left-field=a,b -p right-outer left=empty right=r
 }
 
 case_distinct_can_take_a_line_as_one_column() {

@@ -31,8 +31,8 @@ case_sort_takes_the_start_of_a_cell() {
 
 case_a_decimal_comma_puts_the_points_of_other_columns_in_doubt() {
     printf 'qty;price\n1.250;2,50\n900;3,10\n' >semicolons
-    printf 'qty\tprice\n1.250\t1.002,50\n' >tsv
-    printf 'qty,price\n1.250,"2,50"\n' >commas
+    printf 'qty\tprice\n1.250\t1.002,50\n900\t1\n' >tsv
+    printf 'qty,price\n1.250,"2,50"\n900,1\n' >commas
     for input in '--separator ; semicolons' tsv commas; do
         # shellcheck disable=SC2086
         exits 1 table group -p sum=qty $input
@@ -48,6 +48,34 @@ case_a_weaker_doubt_is_a_warning() {
     printf 'a\t1.250\na\t2,5\n' >mixed
     exits 0 plain --reduce sum mixed
     says 'read with a decimal comma'
+}
+
+case_a_list_in_another_column_is_no_proof_of_decimal_commas() {
+    printf 'a\t1,2\t1.125\nb\t3\t2.370\n' >in
+    prints '2\t3.495\n' plain group -p sum=3 in
+    says 'numbers like 1.250'
+}
+
+case_numbers_with_thousands_separators_have_missing_values() {
+    for number in '"1,250.5"' '1 250.5'; do
+        printf 'k,v\na,%s\na,NA\nb,NULL\n' "$number" >in
+        prints 'k,count,max_v\na,2,1250.5\nb,1,\n' table group -p by=k -p max=v --decimal . in
+    done
+}
+
+case_dates_may_be_spelled_in_several_ways() {
+    printf '2025-03-01T08:00\t2025/01/01\n2025-03-01 09:00\t2025-12-01\n' >in
+    prints '2\t2025-03-01 09:00\t2025-12-01\n' plain group -p max=1,2 in
+    prints '2\t2025-03-01T08:00\n' plain group -p max=1 -p as-text in
+    exits 1 table top in
+    says 'if it is a date'
+    for date in '2025-03-01 01:00 PM UTC' 31DEC2023; do
+        echo "$date" >in
+        exits 1 plain group -p max=1 in
+        says 'cannot order'
+    done
+    echo '2025-03-01 01:00 Europe/Amsterdam' >in
+    exits 0 plain group -p max=1 in
 }
 
 case_a_large_integer_may_end_in_point_zero() {
@@ -101,6 +129,7 @@ case_a_bad_cell_is_named_with_advice_that_applies() {
     never_says '--header'
     prints 'count,max_v\n1,1\n' trireme run group --records csv --header -p max=v --skip-bad-records in -o -
     says 'is rejected by the job'
+    never_says 'skipped: see'
 }
 
 run_cases
