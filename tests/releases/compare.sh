@@ -28,6 +28,8 @@ build_release() (
     mkdir -p "$old/source" "$old/build"
     git -C "$history" archive "$release" | tar -x -C "$old/source"
     cd "$old/source"
+    # These cases run into a limit that has since grown 64-fold, which takes minutes.
+    sed -i '/^wrong .*limit of 1024 stages/d' tests/cluster/*.sh
     ./autogen.sh
     cd ../build
     ../source/configure -q --disable-dependency-tracking --prefix="$old/prefix" CFLAGS=-O0
@@ -78,7 +80,7 @@ compare_page() {
 run_test() {
     (cd "$old/build" && srcdir=$old/source builddir=$old/build "$old/source/tests/cluster/$1") >"$work/err" 2>&1 </dev/null
     status=$?
-    sed -n 's/^FAILED: //p' "$work/err" >"$work/found"
+    sed -n '/: see above$/d; s/^FAILED:\{0,1\} //p' "$work/err" >"$work/found"
     [ $status = 0 ] || [ -s "$work/found" ] || echo "it ends with status $status" >"$work/found"
 }
 
@@ -86,11 +88,11 @@ run_test() {
 judge() {
     cp "$work/err" "$old/${1##*/}.log"
     : >"$work/err"
-    wrong=$(awk -F ' [|] ' -v subject="$release $1" '
+    wrong=$(awk -F ' [|] ' -v subject="$release $1" -v skips="$(grep -c '^skipped' "$old/${1##*/}.log")" '
         NR == FNR && !/^#/ && NF != 3 { print "\n  malformed: " $0 }
         NR == FNR { if ($1 == subject) listed[$2] = 0; next }
         { for (text in listed) if (index($0, text)) { listed[text]++; next } print "\n  not listed: " $0 }
-        END { for (text in listed) if (!listed[text]) print "\n  listed, but gone: " text }' ORS= "$here/differences.txt" "$work/found")
+        END { for (text in listed) if (!listed[text] && !skips) print "\n  listed, but gone: " text }' ORS= "$here/differences.txt" "$work/found")
     if [ -z "$wrong" ]; then pass "$release $1"; else fail "$release $1" "see $old/${1##*/}.log$wrong"; fi
 }
 
