@@ -81,7 +81,7 @@ cp "$work/own" "$work/own0" && cp "$work/own" "$work/own1" && echo >>"$work/own1
 # Not `mpirun A : B`, at which that of Open MPI 5.0.7 crashes.
 LD_LIBRARY_PATH=$builddir/.libs timeout "$JOB_SECONDS" "$mpirun" --oversubscribe -n 2 sh -c 'exec "$0$OMPI_COMM_WORLD_RANK" "$@"' \
     "$work/own" "$in/lines" -o "$work/out" 2>"$work/err"
-grep -q 'error: rank 0 .* and rank 1 .* have loaded different kernels' "$work/err" && [ ! -e "$work/out" ] && pass "$name" ||
+grep -Eq 'error: rank (0 .* and rank 1|1 .* and rank 0) .* have loaded different kernels' "$work/err" && [ ! -e "$work/out" ] && pass "$name" ||
     fail "$name" 'it is not refused'
 
 # A log that grows between two launches of a job: it goes on with what it has planned.
