@@ -13,6 +13,8 @@ libtrm_la_SOURCES += workers/executor/pool_wire.c workers/executor/pool_wire.h
 libtrm_la_SOURCES += workers/executor/slots.c workers/executor/slots.h
 libtrm_la_SOURCES += workers/executor/supervisor.c workers/executor/supervisor.h
 
+include workers/input/Makefile.inc
+
 libtrm_la_SOURCES += workers/runs/compress_policy.c workers/runs/compress_policy.h
 libtrm_la_SOURCES += workers/runs/reduce_inputs.c workers/runs/reduce_inputs.h
 libtrm_la_SOURCES += workers/runs/record.h workers/runs/run.h
@@ -55,16 +57,12 @@ libtrm_la_SOURCES += workers/sort/slab.c workers/sort/slab.h
 libtrm_la_SOURCES += workers/sort/sort.c workers/sort/sort.h
 
 libtrm_la_SOURCES += workers/task/attempt.h
-libtrm_la_SOURCES += workers/task/text_stream.c workers/task/text_stream.h workers/task/file_head.c workers/task/file_head.h
-libtrm_la_SOURCES += workers/task/dialect.c workers/task/dialect.h workers/task/input_table.c workers/task/input_table.h
+libtrm_la_SOURCES += workers/task/input_table.c workers/task/input_table.h
 libtrm_la_SOURCES += workers/task/table_layout.c workers/task/table_numbers.c workers/task/table_output.c
-libtrm_la_SOURCES += workers/task/table_sources.c workers/task/table_emit.c workers/task/byte_search.h
-libtrm_la_SOURCES += workers/task/table_cells.c workers/task/table_cells.h workers/task/table_warnings.c
+libtrm_la_SOURCES += workers/task/table_sources.c workers/task/table_emit.c
+libtrm_la_SOURCES += workers/task/table_warnings.c
 libtrm_la_SOURCES += workers/task/other_header.c
-libtrm_la_SOURCES += workers/task/repeated_header.c workers/task/repeated_header.h
-libtrm_la_SOURCES += workers/task/decoder.c workers/task/decoder.h
 libtrm_la_SOURCES += workers/task/driver_task.c
-libtrm_la_SOURCES += workers/task/input_stream.c workers/task/input_stream.h
 libtrm_la_SOURCES += workers/task/kernel.c workers/task/kernel.h
 libtrm_la_SOURCES += workers/task/kernel_note.c workers/task/kernel_note.h
 libtrm_la_SOURCES += workers/task/key_sample.c
@@ -72,12 +70,9 @@ libtrm_la_SOURCES += workers/task/map_pairs.c
 libtrm_la_SOURCES += workers/task/map_task.c
 libtrm_la_SOURCES += workers/task/part_writer.c workers/task/part_writer.h
 libtrm_la_SOURCES += workers/task/printed_result.c workers/task/printed_result.h
-libtrm_la_SOURCES += workers/task/reader.c workers/task/reader.h
-libtrm_la_SOURCES += workers/task/reader_buffer.c workers/task/reader_forms.c workers/task/reader_self.h
 libtrm_la_SOURCES += workers/task/reduce_task.c
 libtrm_la_SOURCES += workers/task/row_mistakes.c workers/task/row_mistakes.h
 libtrm_la_SOURCES += workers/task/sample_task.c
-libtrm_la_SOURCES += workers/task/scan.c workers/task/scan.h
 libtrm_la_SOURCES += workers/task/scan_task.c
 libtrm_la_SOURCES += workers/task/small_runs.c workers/task/small_runs.h
 libtrm_la_SOURCES += workers/task/side_cache.c workers/task/side_cache.h

@@ -4,7 +4,7 @@
  *
  * Following the chain of headers from the start of the file never mistakes data for a block. The planner does
  * that for zstd, whose frames are large. The headers of BGZF are so close that it would read the whole file,
- * so scan tasks follow them, each from a guess that is confirmed later (workers/task/scan.h). */
+ * so scan tasks follow them, each from a guess that is confirmed later (workers/input/scan.h). */
 #ifndef TRM_JOBS_PLAN_BLOCKS_H
 #define TRM_JOBS_PLAN_BLOCKS_H
 

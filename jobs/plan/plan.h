@@ -12,7 +12,7 @@
  *
  * The planner does not read whole files. If a task's start depends on all that precedes it in its file, as in
  * BGZF or with records of several lines, the plan only says roughly where it is, and a scan stage finds it
- * (workers/task/scan.h).
+ * (workers/input/scan.h).
  *
  *      source 0                                     source 1
  *      file 0 ────────────────┤ file 1 ─┤ file 2 ──┤ file 3 ─────────────────┤

@@ -1,6 +1,6 @@
 /* Text that anybody may have saved. Both ways of splitting a row agree, and joining its fields gives a row
  * with the same fields. The head of a file and UTF-16 are read within their bounds. */
-#include "workers/task/file_head.h"
+#include "workers/input/file_head.h"
 
 #include <stdlib.h>
 

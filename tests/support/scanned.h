@@ -2,8 +2,8 @@
 #ifndef TRM_TESTS_SUPPORT_SCANNED_H
 #define TRM_TESTS_SUPPORT_SCANNED_H
 
-#include "workers/task/reader.h"
-#include "workers/task/scan.h"
+#include "workers/input/reader.h"
+#include "workers/input/scan.h"
 
 #include <assert.h>
 

@@ -14,28 +14,9 @@
 #include "jobs/model/spec.h"
 #include "jobs/protocol/wire.h"
 #include "runtime/os/fs.h"
+#include "workers/input/progress_record.h"
 #include "workers/runs/run_store.h"
 #include "workers/task/side_cache.h"
-
-/* An executor's progress record, in shared memory. The executor writes it with relaxed atomics; the rank and
- * the supervisor read it without a system call. */
-typedef struct trm_board {
-    uint64_t generation;
-    uint64_t task;         /* running task, numbered across stages; UINT64_MAX: idle */
-    uint32_t kind, number; /* for display: trm_stage_kind, number within that kind */
-    uint64_t attempt;
-    uint64_t began_ns;             /* trm_clock_now_ns when the attempt started; 0: idle */
-    uint64_t orders_done;          /* since this generation began */
-    uint64_t bytes_in, records_in; /* of the running attempt */
-    uint64_t run_bytes;            /* stored bytes of the runs that it reads; 0 until it has opened them */
-    uint64_t link_bytes_s; /* its share of the link to other hosts, set by the rank; 0: not measured */
-    uint64_t record;       /* 1 + the number of the record that map was given last; 0: none (yet), or
-                              records are not counted (--skip-bad-records) */
-    uint64_t place_offset; /* where the record being mapped begins, uncompressed */
-    /* the record's file, updated when the file changes; "": none. Messages use it for "FILE at byte
-     * place_offset", best effort */
-    char place[512];
-} trm_board;
 
 /* The context of all attempts. Created once per executor, before the first order. */
 typedef struct trm_executor_env {

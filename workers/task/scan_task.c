@@ -2,7 +2,7 @@
  * the planned task, a u32, and the value its trm_scanned, four u64. The one task of the second stage adds
  * them up and saves the starts. */
 #include "jobs/plan/starts.h"
-#include "workers/task/scan.h"
+#include "workers/input/scan.h"
 #include "workers/task/small_runs.h"
 
 #include <stdlib.h>

@@ -23,7 +23,7 @@
 #include "jobs/model/split_points.h"
 #include "workers/task/attempt.h"
 #include "workers/task/part_writer.h"
-#include "workers/task/reader.h"
+#include "workers/input/reader.h"
 
 #include <setjmp.h>
 

@@ -1,5 +1,5 @@
 /* workers/task/decoder: gzip members whose headers, data and trailers arrive in pieces of any size. */
-#include "workers/task/decoder.h"
+#include "workers/input/decoder.h"
 
 #include "runtime/base/random.h"
 

@@ -7,7 +7,7 @@
 #include "runtime/base/crc32c.h"
 #include "tests/support/draw.h"
 #include "tests/support/pack.h"
-#include "workers/task/decoder.h"
+#include "workers/input/decoder.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

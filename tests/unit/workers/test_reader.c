@@ -1,7 +1,7 @@
 /* workers/reader: no record lost, doubled or torn, wherever splits and buffers end. */
 #include "config.h"
 
-#include "workers/task/reader.h"
+#include "workers/input/reader.h"
 
 #include "jobs/plan/input_file.h"
 #include "jobs/plan/record_begins.h"

@@ -4,7 +4,7 @@
 #include "tests/support/pack.h"
 #include "tests/support/scanned.h"
 #include "tests/support/temp_tree.h"
-#include "workers/task/reader.h"
+#include "workers/input/reader.h"
 
 #include <setjmp.h>
 

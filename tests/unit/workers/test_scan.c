@@ -1,4 +1,4 @@
-/* The scan stage: where tasks begin in BGZF and among records of several lines (workers/task/scan.h). */
+/* The scan stage: where tasks begin in BGZF and among records of several lines (workers/input/scan.h). */
 #include "config.h"
 
 #include "jobs/model/names.h"

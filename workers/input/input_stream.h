@@ -7,7 +7,7 @@
 #ifndef TRM_WORKERS_INPUT_STREAM_H
 #define TRM_WORKERS_INPUT_STREAM_H
 
-#include "workers/task/decoder.h"
+#include "workers/input/decoder.h"
 
 typedef struct trm_input_stream {
     const trm_plan_file *file; /* NULL: closed */

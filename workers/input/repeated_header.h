@@ -3,7 +3,7 @@
 #ifndef TRM_WORKERS_REPEATED_HEADER_H
 #define TRM_WORKERS_REPEATED_HEADER_H
 
-#include "workers/task/dialect.h"
+#include "workers/input/dialect.h"
 
 /* Zero-initialise. */
 typedef struct trm_repeated_header {

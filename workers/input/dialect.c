@@ -1,9 +1,9 @@
 /* See dialect.h. */
 #include "config.h"
 
-#include "workers/task/dialect.h"
+#include "workers/input/dialect.h"
 
-#include "workers/task/byte_search.h"
+#include "workers/input/byte_search.h"
 
 #include <stdlib.h>
 

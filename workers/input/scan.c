@@ -1,5 +1,5 @@
 /* See scan.h. */
-#include "workers/task/scan.h"
+#include "workers/input/scan.h"
 
 #include "jobs/plan/blocks.h"
 #include "jobs/plan/record_begins.h"

@@ -1,5 +1,5 @@
 /* See repeated_header.h. */
-#include "workers/task/repeated_header.h"
+#include "workers/input/repeated_header.h"
 
 #include <ctype.h>
 

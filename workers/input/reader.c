@@ -1,6 +1,6 @@
 #include "config.h"
 
-#include "workers/task/reader_self.h"
+#include "workers/input/reader_self.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* See decoder.h. */
 #include "config.h"
 
-#include "workers/task/decoder.h"
+#include "workers/input/decoder.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "workers/task/input_stream.h"
+#include "workers/input/input_stream.h"
 
 #include "runtime/base/clock.h"
 #include "runtime/os/file_calls.h"

@@ -6,7 +6,7 @@
 #define TRM_WORKERS_TEXT_STREAM_H
 
 #include "jobs/plan/text_encoding.h"
-#include "workers/task/input_stream.h"
+#include "workers/input/input_stream.h"
 
 typedef struct trm_text_stream {
     trm_encoding encoding;

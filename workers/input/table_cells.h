@@ -2,7 +2,7 @@
 #ifndef TRM_WORKERS_TABLE_CELLS_H
 #define TRM_WORKERS_TABLE_CELLS_H
 
-#include "workers/task/dialect.h"
+#include "workers/input/dialect.h"
 
 /* How a number with one `mark` between its digits reads. */
 typedef enum trm_marked {

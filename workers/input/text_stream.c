@@ -1,5 +1,5 @@
 /* See text_stream.h. */
-#include "workers/task/text_stream.h"
+#include "workers/input/text_stream.h"
 
 #include <stdlib.h>
 

@@ -1,10 +1,10 @@
 /* Finds where the records of each form begin and end in the open piece. */
 #include "config.h"
 
-#include "workers/task/reader_self.h"
+#include "workers/input/reader_self.h"
 
 #include "jobs/plan/record_begins.h"
-#include "workers/task/byte_search.h"
+#include "workers/input/byte_search.h"
 
 #include <assert.h>
 #include <string.h>

@@ -14,9 +14,9 @@
 #ifndef TRM_WORKERS_READER_H
 #define TRM_WORKERS_READER_H
 
-#include "workers/task/attempt.h"
-#include "workers/task/file_head.h"
-#include "workers/task/repeated_header.h"
+#include "workers/input/file_head.h"
+#include "workers/input/progress_record.h"
+#include "workers/input/repeated_header.h"
 
 #define TRM_READER_BUFFER_BYTES (256u * 1024u)
 #define TRM_READER_PIECES 16u

@@ -3,8 +3,8 @@
 #ifndef TRM_WORKERS_FILE_HEAD_H
 #define TRM_WORKERS_FILE_HEAD_H
 
-#include "workers/task/table_cells.h"
-#include "workers/task/text_stream.h"
+#include "workers/input/table_cells.h"
+#include "workers/input/text_stream.h"
 
 /* How one source is read: its trm_source, completed by the command line. All zero: as bytes. */
 typedef struct trm_text_rules {

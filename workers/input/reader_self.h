@@ -3,7 +3,7 @@
 #ifndef TRM_WORKERS_TASK_READER_SELF_H
 #define TRM_WORKERS_TASK_READER_SELF_H
 
-#include "workers/task/reader.h"
+#include "workers/input/reader.h"
 
 /* Initial read-ahead past the end of a piece, to find the end of its last line. */
 #define LOOKAHEAD_BYTES 4096u

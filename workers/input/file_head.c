@@ -1,5 +1,5 @@
 /* See file_head.h. */
-#include "workers/task/file_head.h"
+#include "workers/input/file_head.h"
 
 #include "jobs/plan/record_begins.h"
 

@@ -13,7 +13,7 @@
 #ifndef TRM_WORKERS_TASK_SCAN_H
 #define TRM_WORKERS_TASK_SCAN_H
 
-#include "workers/task/input_stream.h"
+#include "workers/input/input_stream.h"
 
 typedef struct trm_scanned {
     uint64_t from, to; /* offsets in the file; both 0 if the range has not been scanned */

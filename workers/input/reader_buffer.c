@@ -1,5 +1,5 @@
 /* The record reader's buffer, and positions in it. */
-#include "workers/task/reader_self.h"
+#include "workers/input/reader_self.h"
 
 #include <stdlib.h>
 #include <string.h>

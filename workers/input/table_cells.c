@@ -1,7 +1,7 @@
 /* See table_cells.h. Also trm_field_is_null of trireme.h. */
 #include "config.h"
 
-#include "workers/task/table_cells.h"
+#include "workers/input/table_cells.h"
 
 #include <ctype.h>
 #include <strings.h>
