@@ -56,6 +56,8 @@ include launcher/Makefile.inc
 include rank/Makefile.inc
 include cli/Makefile.inc
 include kernels/Makefile.inc
+include kernels/collapse/Makefile.inc
+include formats/Makefile.inc
 include examples/Makefile.inc
 include packaging/Makefile.inc
 include docs/Makefile.inc
@@ -63,6 +65,14 @@ include tests/Makefile.inc
 
 EXTRA_DIST += libtrireme.map trireme.pc.in autogen.sh .clang-format .clang-tidy .editorconfig .ci/run
 EXTRA_DIST += scripts/demo scripts/test scripts/lint scripts/lib.sh scripts/check-includes scripts/in-debian13
+
+# Nobody links to kernels and formats: only the shared objects stay.
+install-data-hook:
+	for la in $(kernel_LTLIBRARIES); do rm -f "$(DESTDIR)$(kerneldir)/$${la##*/}"; done
+	for la in $(format_LTLIBRARIES); do rm -f "$(DESTDIR)$(formatdir)/$${la##*/}"; done
+uninstall-hook:
+	for la in $(kernel_LTLIBRARIES); do so=$${la##*/}; rm -f "$(DESTDIR)$(kerneldir)/$${so%.la}.so"; done
+	for la in $(format_LTLIBRARIES); do so=$${la##*/}; rm -f "$(DESTDIR)$(formatdir)/$${so%.la}.so"; done
 
 # A test that hangs is a test that fails.
 TEST_LIMIT = 1800

@@ -67,6 +67,14 @@ TRM_FORMAT([libbz2], [LIBBZ2], [bzip2], [AC_CHECK_HEADER([bzlib.h], [
   AC_CHECK_LIB([bz2], [BZ2_bzDecompress], [have_libbz2=1 LIBBZ2_LIBS=-lbz2])])])
 AC_SUBST([LIBBZ2_LIBS])
 
+# Optional: modules that read arrays. Only they are linked with these libraries.
+TRM_FORMAT([hdf5], [HDF5], [HDF5 and NetCDF-4], [
+  PKG_CHECK_MODULES([HDF5], [hdf5-serial >= 1.10.3], [have_hdf5=1], [
+    PKG_CHECK_MODULES([HDF5], [hdf5 >= 1.10.3], [have_hdf5=1], [:])])])
+AM_CONDITIONAL([HAVE_HDF5], [test $have_hdf5 = 1])
+TRM_FORMAT([netcdf], [NETCDF], [classic NetCDF], [PKG_CHECK_MODULES([NETCDF], [netcdf >= 4.6], [have_netcdf=1], [:])])
+AM_CONDITIONAL([HAVE_NETCDF], [test $have_netcdf = 1])
+
 # Optional: headers alone, for what the launcher of Open MPI 5 tells its ranks of each other's deaths.
 PKG_CHECK_MODULES([PMIX], [pmix >= 4], [AC_DEFINE([HAVE_PMIX], [1], [headers of PMIx are there])], [PMIX_CFLAGS=])
 

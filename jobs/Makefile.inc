@@ -1,5 +1,5 @@
 # jobs/: what is to be done.
-include_HEADERS = jobs/trireme.h jobs/trireme_cxx.h jobs/trireme_macros.h jobs/trireme_test.h
+include_HEADERS = jobs/trireme.h jobs/trireme_cxx.h jobs/trireme_format.h jobs/trireme_macros.h jobs/trireme_test.h
 
 libtrm_la_SOURCES += jobs/model/calls.c jobs/model/calls.h
 libtrm_la_SOURCES += jobs/model/counters.c jobs/model/counters.h

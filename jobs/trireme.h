@@ -66,6 +66,7 @@ TRM_API const char *trm_version(void);
 
 typedef struct trm_records trm_records; /* a cursor over records */
 typedef struct trm_driver trm_driver;   /* a program's driver */
+typedef struct trm_batch trm_batch;     /* rows of a table or cells of an array, by column */
 
 typedef struct trm_task { /* the running attempt of a task; read only */
     uint64_t index;       /* 0-based, among the map tasks of this source or the reduce tasks */
@@ -113,7 +114,8 @@ typedef enum trm_input {
     TRM_BLOCK, /* many whole lines with their newlines, for kernels that scan the text themselves */
     TRM_FILE,  /* a whole file, up to --record-max */
     TRM_NONE,  /* no input files: --tasks N tasks, with one empty record each */
-    TRM_CSV    /* a CSV row; it spans several lines if a quoted field does */
+    TRM_CSV,   /* a CSV row; it spans several lines if a quoted field does */
+    TRM_PATH   /* the absolute path of a file, which map opens itself. The file must not change */
 } trm_input;
 
 /* How a source of files tolerates the ways in which text is saved; combine them with '|'. Any of them also
@@ -132,7 +134,10 @@ typedef enum trm_reading {
     TRM_READ_RAGGED = 128,      /* a row may lack some of `fields` even without --header */
     TRM_READ_TABLE_NOTES = 256, /* NOTES, but only in a file whose first row has several fields */
     TRM_READ_MARKED_ROWS = 512, /* with COMMENTS: keeps a line that has the fields and numbers of a row */
-    TRM_READ_NAMES = 1024       /* a number in `fields` means the column of that name, if there is one */
+    TRM_READ_NAMES = 1024,      /* a number in `fields` means the column of that name, if there is one */
+    /* These two leave the default of `reading` as it is. */
+    TRM_READ_CHOSEN = 2048,    /* map uses only trm_parsed.field, so a file format may skip other columns */
+    TRM_READ_WHOLE_ROWS = 4096 /* map_batch calls trm_batch_row(), so it may not */
 } trm_reading;
 
 typedef struct trm_source {
@@ -174,7 +179,9 @@ typedef struct trm_source {
      * `setup` and `cleanup`. They may emit as map does. */
     int (*setup)(trm_task *task);
     int (*cleanup)(trm_task *task);
-    const void *reserved[2];
+    /* In place of `map`, for a table or an array: called with the `fields` of many rows at once. */
+    int (*map_batch)(trm_task *task, const trm_batch *batch);
+    const void *reserved[1];
 } trm_source;
 
 typedef enum trm_format {
@@ -315,6 +322,10 @@ TRM_API void trm_add(trm_task *task, unsigned total, double amount);
  * To allow a retry, call trm_fail() and then `return 1;`. */
 TRM_API int trm_fail(trm_task *task, const char *format, ...) TRM_PRINTF(2, 3);
 
+/* Ends the job with status 3, because an input as a whole does not suit it. Name the file in the message. */
+TRM_API __attribute__((noreturn)) void trm_refuse_input(trm_task *task, const char *format, ...)
+    TRM_PRINTF(2, 3);
+
 /* Warns the user if this attempt succeeds. Of all tasks' warnings with the same `format` only the first is
  * shown, and only those of 16 formats. `trireme explain` repeats them. */
 TRM_API void trm_warning(trm_task *task, const char *format, ...) TRM_PRINTF(2, 3);
@@ -418,6 +429,113 @@ TRM_API bool trm_read_u64(const char *text, size_t len, uint64_t *out);
 TRM_API size_t trm_write_f64(char out[TRM_NUMBER_BYTES], double value);
 TRM_API size_t trm_write_i64(char out[TRM_NUMBER_BYTES], int64_t value);
 TRM_API size_t trm_write_u64(char out[TRM_NUMBER_BYTES], uint64_t value);
+
+/* ---- Batches -----------------------------------------------------------------------------------------
+ *
+ *     static int add(trm_task *task, const trm_batch *batch)
+ *     {
+ *         const trm_string *city = trm_column_text(task, &batch->column[0]);
+ *         const double *amount = trm_column_f64(task, &batch->column[1]);
+ *         for (size_t i = 0; i < batch->rows; i++)
+ *             if (amount[i] > 100)
+ *                 trm_emit_f64(task, city[i].data, city[i].len, amount[i]);
+ *         return 0;
+ *     }
+ *     TRM_JOB(large, .in = {{.map_batch = add, .fields = "city,amount", .value = "f", .fold = trm_sum}});
+ *
+ * This reads text, Parquet, NetCDF, HDF5 and .npy alike. A batch has 1 to TRM_BATCH_ROWS_MAX rows of one file,
+ * the same in every attempt. It is read only. It and what these functions return are valid until map_batch
+ * returns. */
+
+#define TRM_BATCH_ROWS_MAX 4096u
+#define TRM_AXES_MAX 32u
+#define TRM_COORDINATES_MAX (1u << 20) /* of a whole axis */
+
+typedef enum trm_column_type {
+    TRM_COLUMN_TEXT = 0, /* also every column of a text file */
+    TRM_COLUMN_U64,
+    TRM_COLUMN_F64,
+    TRM_COLUMN_I64,       /* the next six use `i64` too */
+    TRM_COLUMN_DECIMAL,   /* in units of 10^-scale */
+    TRM_COLUMN_BOOL,      /* 0 or 1 */
+    TRM_COLUMN_DATE,      /* days since 1970 */
+    TRM_COLUMN_TIME,      /* since midnight, in units of 10^-scale seconds */
+    TRM_COLUMN_TIMESTAMP, /* since 1970 in the same units, without a time zone */
+    TRM_COLUMN_UTC        /* the same in UTC */
+} trm_column_type;
+
+typedef struct trm_string {
+    const char *data; /* never NULL; no zero byte follows */
+    size_t len;
+} trm_string;
+
+typedef struct trm_column {
+    const char *name;     /* "" in text without --header */
+    uint32_t type, scale; /* trm_column_type, which may differ between files; up to 18 */
+    union {               /* one value per row. A missing one is "", 0 or NaN */
+        const trm_string *text;
+        const uint64_t *u64;
+        const int64_t *i64;
+        const double *f64;
+    };
+    const bool *missing; /* one per row, or NULL. In an array every NaN is missing too */
+    const char *units;   /* or NULL */
+    /* The attributes that are text: a name, its value, the next name and so on up to a NULL; or NULL. */
+    const char *const *attributes;
+    /* NULL, or for each row a number below `codes`. Rows with the same number have the same value, in all
+     * batches of a task in which this column has the same `dictionary`. That is never 0. */
+    const uint32_t *code;
+    uint64_t codes, dictionary;
+    const void *reserved[3];
+} trm_column;
+
+typedef struct trm_axis {
+    const char *name; /* dim_0, dim_1 … if the file has none */
+    uint64_t size;    /* in this file */
+    uint64_t first, count; /* the batch has the indexes from `first` to first + count - 1 */
+    /* Their `count` coordinates, or else the indexes. Times are in the units of the source's first file. A whole
+     * axis has NULL if it has no coordinates, or more than TRM_COORDINATES_MAX. */
+    const double *at;
+    bool has_coordinates;
+    const char *units;             /* as in trm_column */
+    const char *const *attributes; /* likewise */
+    const void *reserved[2];
+} trm_axis;
+
+struct trm_batch {
+    size_t rows;
+    const trm_column *column; /* those that `fields` lists, in that order */
+    size_t count;
+    /* A batch of an array is a box of cells, in which the last axis runs fastest. Boxes follow the file's
+     * chunks, so they have any shape and order. A table has no axes. */
+    const trm_axis *axis;
+    size_t axes;
+    const trm_axis *whole; /* the same axes over the whole file */
+    /* The number of the first row in its file, from 0; in an array row-major. In text, its byte offset. */
+    uint64_t first;
+    const char *path;
+    const void *reserved[4];
+};
+
+/* Return a column of the batch in the type that the kernel wants. A missing value becomes NaN or "", and
+ * trm_column_i64() fails for it. They read text, and fail, as trm_field_f64() and trm_field_i64() do. */
+TRM_API const double *trm_column_f64(trm_task *task, const trm_column *column);
+TRM_API const int64_t *trm_column_i64(trm_task *task, const trm_column *column);
+TRM_API const trm_string *trm_column_text(trm_task *task, const trm_column *column);
+
+/* Returns the column as U64, F64, I64 or DECIMAL, whichever is cheapest and keeps every 64-bit integer exact.
+ * Returns NULL if some value is neither a plain number nor missing: go by trm_batch_field() then. */
+TRM_API const trm_column *trm_column_numbers(trm_task *task, const trm_column *column);
+
+/* Return one value, or with TRM_READ_WHOLE_ROWS one row, as trm_fields() would. From then on a failure names
+ * that row. The result of trm_batch_row() is valid until its next call. */
+TRM_API trm_field trm_batch_field(trm_task *task, const trm_column *column, size_t row);
+TRM_API const trm_parsed *trm_batch_row(trm_task *task, size_t row);
+
+/* Returns the `fields` and the whole axes of a source's first file, without rows and valid until the task
+ * ends; or NULL if the source is text. Other files have the same axes and units, except that the first axis
+ * and an axis of time may have other coordinates and sizes. */
+TRM_API const trm_batch *trm_schema(trm_task *task, unsigned source);
 
 /* ---- A driver ----------------------------------------------------------------------------------------
  *

@@ -124,6 +124,7 @@ template <class Job> void guard_all(Job *job, bool on)
 {
     for (auto &in : job->in) {
         in.map = guard(in.map, on);
+        in.map_batch = guard(in.map_batch, on);
         in.combine = guard(in.combine, on);
         in.setup = guard(in.setup, on);
         in.cleanup = guard(in.cleanup, on);

@@ -28,9 +28,3 @@ kernels_stream_la_LDFLAGS = $(kernel_ldflags)
 kernel_LTLIBRARIES += kernels/top.la
 kernels_top_la_SOURCES = kernels/top.c kernels/fields.h
 kernels_top_la_LDFLAGS = $(kernel_ldflags)
-
-# Nobody links to them: only the shared objects stay.
-install-data-hook:
-	for la in $(kernel_LTLIBRARIES); do rm -f "$(DESTDIR)$(kerneldir)/$${la##*/}"; done
-uninstall-hook:
-	for la in $(kernel_LTLIBRARIES); do so=$${la##*/}; rm -f "$(DESTDIR)$(kerneldir)/$${so%.la}.so"; done

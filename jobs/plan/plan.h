@@ -54,10 +54,18 @@ typedef struct trm_plan_file {
     uint64_t begin;      /* offset in the concatenation of all files */
 } trm_plan_file;
 
+/* Which files of a source a format module reads. */
+typedef enum trm_typed {
+    TRM_TYPED_NONE = 0,
+    TRM_TYPED_SOME, /* the others are text with a header */
+    TRM_TYPED_ALL   /* the source reads as CSV with a header, whatever the options are */
+} trm_typed;
+
 /* One of the job's sources, or of its side inputs, which have files and no tasks. */
 typedef struct trm_plan_source {
     trm_record_form form;
     uint32_t files_end, tasks_end; /* each range starts at the previous source's end */
+    trm_typed typed;
 } trm_plan_source;
 
 #define TRM_UNPACKED_UNKNOWN UINT64_MAX
@@ -117,6 +125,13 @@ void trm_plan_close(trm_plan *self);
 static inline bool trm_plan_is_without_input(const trm_plan *self)
 {
     return self->source[0].form.form == TRM_FORM_NONE;
+}
+static inline bool trm_plan_has_formats(const trm_plan *self)
+{
+    for (uint32_t i = 0; i < self->sources_count + self->sides_count; i++)
+        if (self->source[i].typed)
+            return true;
+    return false;
 }
 /* Whether a reader must know how many lines precede it to find a record. */
 static inline bool trm_plan_counts_lines(const trm_plan *self, uint32_t source)

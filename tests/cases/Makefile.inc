@@ -2,6 +2,10 @@
 EXTRA_DIST += tests/cases/cases.sh
 include tests/cases/farm/Makefile.inc
 include tests/cases/hosts/Makefile.inc
+include tests/cases/arrays/Makefile.inc
+include tests/cases/inputs/Makefile.inc
+include tests/cases/parquet/Makefile.inc
+include tests/cases/values/Makefile.inc
 include tests/cases/tables/Makefile.inc
 cluster_scripts += tests/cases/kernel_rules.sh
 cluster_scripts += tests/cases/map_commands.sh tests/cases/old_defaults.sh

@@ -55,7 +55,7 @@ cflags=$(pkg-config --cflags trireme) || exit 1
 libs=$(pkg-config --libs trireme) || exit 1
 version=$(variable PACKAGE_VERSION)
 
-ok "the headers are installed" [ "$(find "$includedir" -type f -printf '%P\n' | LC_ALL=C sort | xargs)" = "trireme-1/trireme.h trireme.h trireme_cxx.h trireme_macros.h trireme_test.h" ]
+ok "the headers are installed" [ "$(find "$includedir" -type f -printf '%P\n' | LC_ALL=C sort | xargs)" = "trireme-1/trireme.h trireme.h trireme_cxx.h trireme_format.h trireme_macros.h trireme_test.h" ]
 ok "pkg-config knows the version" [ "$(pkg-config --modversion trireme)" = "$version" ]
 ok "pkg-config knows where kernels go" [ -n "$(pkg-config --variable=kerneldir trireme)" ]
 library=$(readlink -f "$libdir/libtrireme.so")

@@ -23,6 +23,7 @@ typedef struct trm_file_head {
     bool mirrored;     /* a Matrix Market file that lists one triangle of its matrix */
     char separator;    /* 0 if the source has no fields */
     bool quotes;       /* fields may be quoted, although the source is not CSV */
+    bool typed;        /* a format module reads the file */
     char rival;        /* a separator that fits as well as the comma, or 0 */
     bool fits;         /* the separator was detected, and every row has it */
     bool has_notes;    /* TRM_READ_TABLE_NOTES applies */

@@ -55,7 +55,8 @@ typedef struct trm_record_reader {
     trm_text_rules rules[TRM_SOURCES_MAX + TRM_SIDES_MAX]; /* by source; the caller sets them before begin */
     trm_starts_finder *find_starts;                        /* likewise, if the plan needs a scan */
     void *starts_context;
-    trm_task *user; /* likewise; gets the warnings, unless it is NULL */
+    trm_task *user;       /* likewise; gets the warnings, unless it is NULL */
+    const trm_spec *spec; /* likewise, if the plan has formats */
 
     /* Private. */
     char *buffer;

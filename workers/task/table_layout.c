@@ -42,7 +42,7 @@ static trm_status split_header(trm_layout *self, trm_err *err)
             err, TRM_ETEXT, "the header of input '%s' has a stray quote in column %zu: \"%.80s\"; %s",
             self->file->path, self->names.count + 1, self->header,
             trm_line_advice(self->header, strlen(self->header), "correct it, or set --separator"));
-    if (is_title(&self->names))
+    if (!self->head.typed && is_title(&self->names))
         return trm_err_set(
             err, TRM_ETEXT,
             "the header of input '%s' looks like a title: \"%.80s\"; use --skip-lines N to skip "
@@ -113,6 +113,9 @@ static trm_status find_column(trm_input_table *self, trm_field name, uint32_t *c
     if (*column == TWO_COLUMNS)
         return trm_err_set(err, TRM_ETEXT, "input '%s' has two columns '%.*s': choose one by its number",
                            first->file->path, trm_shown_len(name.len), name.data);
+    if (*column == NO_COLUMN && first->head.typed)
+        return trm_err_set(err, TRM_ETEXT, "input '%s' has no column '%.*s': choose among %.400s",
+                           first->file->path, trm_shown_len(name.len), name.data, first->header);
     if (*column == NO_COLUMN && trm_line_is_json(first->header, strlen(first->header)))
         return trm_err_set(err, TRM_ETEXT, "'%s' has no column '%.*s'; " TRM_JSON_ADVICE, first->file->path,
                            trm_shown_len(name.len), name.data);
@@ -240,6 +243,8 @@ trm_status trm_input_table_prepare(trm_input_table *self, trm_attempt *attempt, 
         first->dialect = (trm_dialect){self->rules->separators[0], self->rules->csv};
     if (status == TRM_OK)
         status = choose_columns(self, fields, &attempt->err);
+    if (plan->source[self->source].typed) /* such files cost more to open, and their reader compares them */
+        end = file;
     for (uint32_t i = file; first->header && i < end && i - file < COMPARED_FILES && status == TRM_OK; i++)
         status = trm_input_table_turn_to(self, attempt, &plan->files[i]);
     self->row = self->columns = (trm_parsed){.field = self->asked,

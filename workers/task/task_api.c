@@ -406,6 +406,8 @@ trm_records *trm_side(trm_task *task, const char *name)
     }
     trm_record_reader_init(reader, self->reader.line_bytes_max, self->reader.record_bytes_max,
                            self->reader.room_max);
+    reader->spec = self->env->spec;
+    reader->user = task;
     trm_record_reader_begin_side(reader, self->env->plan, source);
     records->reader = reader;
     return records;
@@ -423,7 +425,7 @@ const char *trm_header(trm_task *task, unsigned source)
     }
     for (unsigned i = 0; i < source; i++)
         of_plan += !self->about->data[i];
-    if (!self->env->spec->header || self->about->data[source]) /* a data set has none */
+    if (self->about->data[source] || !self->reader.rules[of_plan].header) /* a data set has none */
         return NULL;
     trm_status status =
         trm_record_reader_header(&self->reader, self->env->plan, of_plan, &header, &self->err);

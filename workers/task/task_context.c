@@ -39,7 +39,8 @@ static trm_status need_arena(trm_attempt *self)
     if (self->arena.base)
         return TRM_OK;
     const trm_executor_env *env = self->env;
-    uint64_t fixed = TRM_TASK_PROCESS_BYTES + TRM_TASK_STAGE_BYTES + record_share(env);
+    uint64_t fixed =
+        TRM_TASK_PROCESS_BYTES + TRM_TASK_STAGE_BYTES + record_share(env) + trm_format_share(env);
     uint64_t bytes = env->memory_bytes > fixed ? env->memory_bytes - fixed : 0;
     if (bytes < env->memory_bytes / 4)
         bytes = env->memory_bytes / 4;
@@ -682,6 +683,6 @@ void trm_attempt_begin_reading(trm_attempt *self, uint32_t split)
     const trm_executor_env *env = self->env;
     trm_record_reader *reader = &self->reader;
     trm_record_reader_begin(reader, env->plan, split, env->board);
-    reader->header = env->spec->header;
+    reader->header = reader->rules[reader->source].header;
     reader->record.source = self->task.source; /* the plan numbers the sources of files of all jobs */
 }

@@ -12,7 +12,8 @@
  *     no task  ENDED
  *
  * Memory of an executor (`memory_bytes`): the process itself, the buffers of the stages, an eighth for a
- * large record, and the rest is one arena that collector and merge share. */
+ * large record, a quarter if inputs have a file format, and the rest is one arena that collector and merge
+ * share. */
 #ifndef TRM_WORKERS_TASK_CONTEXT_H
 #define TRM_WORKERS_TASK_CONTEXT_H
 
@@ -172,6 +173,12 @@ struct trm_attempt {
     trm_writer text, combined_text; /* trm_emitf buffers; combine may run inside an emit */
     trm_writer first_pair;          /* of the part that was opened last */
 };
+
+/* The memory that is left to format modules. */
+static inline uint64_t trm_format_share(const trm_executor_env *env)
+{
+    return trm_plan_has_formats(env->plan) ? env->memory_bytes / 4 : 0;
+}
 
 static inline bool trm_row_is_u64(const trm_row *row)
 {

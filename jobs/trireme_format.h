@@ -1,0 +1,82 @@
+/* trireme_format.h: a module that reads a file format as a table or as arrays.
+ *
+ *     TRM_FILE_FORMAT(.open = open_file, .choose = choose, .read = read_batch, .close = close_file);
+ *
+ *     cc -O2 -fPIC -shared $(pkg-config --cflags trireme) bam.c -lhts -o bam.so
+ *     trireme run --file-format .bam=./bam.so group -p by=chrom reads/ -o out
+ *
+ * Only executors load a module, when they meet its first file. For each file they call `open`, then `choose`
+ * at most once, then `read` any number of times, then `close`. Several files may be open at once.
+ *
+ * Rules for your functions
+ *  - Return NULL, or the cause and the remedy as a message that is valid until the next call. Trireme puts
+ *    "input 'PATH' cannot be read as FORMAT: " before it, and the job ends with status 3 after its retries.
+ *    Nothing follows a failed `open`, and only `close` any other failure.
+ *  - Call nothing of Trireme's, use one thread, and let no exception escape. A module whose libraries clash
+ * with the executor's is loaded with a C library of its own.
+ *  - Results start zeroed. What they point to belongs to the module, and stays valid until `close`; a batch
+ *    only until the next `read` of its file. */
+#ifndef TRIREME_FORMAT_H
+#define TRIREME_FORMAT_H
+
+#include "trireme.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* A column of a table, or an array. An array whose only axis has its name holds that axis's coordinates. */
+typedef struct trm_variable {
+    const char *name;
+    const char *unreadable; /* NULL, or what it is, such as "a list"; it is then never chosen */
+    const trm_axis *axis;   /* their names and sizes alone */
+    size_t axes;
+    bool auxiliary; /* it describes other arrays, as bounds do, and is read only if a job names it */
+    const void *reserved[3];
+} trm_variable;
+
+typedef struct trm_contents {
+    const trm_variable *variable;
+    size_t count;
+    bool arrays; /* else the file is one table */
+    const void *reserved[5];
+} trm_contents;
+
+typedef struct trm_choice {
+    /* Different indexes into trm_contents.variable. Of arrays there is at least one, and all have the same
+     * axes. Of a table there may be none: its batches then only count rows. Valid only during the call. */
+    const uint32_t *variable;
+    size_t count;
+    uint64_t memory_bytes; /* set aside for reading; it must not change the pieces or batches */
+    const void *reserved[5];
+} trm_choice;
+
+typedef struct trm_file_format {
+    uint32_t abi, bytes; /* TRM_FILE_FORMAT sets these two */
+    /* Sets *file to a state of your own, and lists what the file holds. */
+    const char *(*open)(void **file, const char *path, trm_contents *contents);
+    /* Sets the schema's `column` and `count`, without values, and for arrays `axis` and `axes`, with whole
+     * axes. Sets the number of pieces: parts of similar size that different tasks can read, and that together
+     * hold every row once. They must depend only on the file and the chosen variables. */
+    const char *(*choose)(void *file, const trm_choice *choice, trm_batch *schema, uint64_t *pieces);
+    /* Gives the next batch of a piece, or its first if `begin` is true, which may happen at any time. Sets
+     * `rows`, 0 at the piece's end; `column` and `count`; `first`, if it is known; and for arrays `axis` and
+     * `axes`. An axis without coordinates needs no `at`. A column's `dictionary` need only be unique within
+     * the file. */
+    const char *(*read)(void *file, uint64_t piece, bool begin, trm_batch *batch);
+    void (*close)(void *file);
+    const void *reserved[7];
+} trm_file_format;
+
+extern TRM_API const trm_file_format trm_module_format;
+
+/* Declares the module's format at file scope. */
+#define TRM_FILE_FORMAT(...)                                                                                 \
+    const trm_file_format trm_module_format = {                                                              \
+        .abi = TRM_ABI, .bytes = sizeof(trm_file_format), __VA_ARGS__, .reserved = {NULL}}
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

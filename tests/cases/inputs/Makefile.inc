@@ -1,0 +1,1 @@
+# Cases of paths as records, batches and file formats in general.

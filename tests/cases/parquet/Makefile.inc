@@ -1,0 +1,1 @@
+# Cases of Parquet and of formats that users add.
