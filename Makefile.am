@@ -80,7 +80,7 @@ LOG_COMPILER = timeout
 AM_LOG_FLAGS = -k 20 $(TEST_LIMIT)
 
 # Builds and runs only the unit tests T, after what any of them may load: make check-one T=tests/unit/jobs/test_row
-check-one: $(kernel_LTLIBRARIES) $(check_LTLIBRARIES)
+check-one: $(kernel_LTLIBRARIES) $(format_LTLIBRARIES) $(check_LTLIBRARIES)
 	@test -n '$(T)' || { echo 'name a test: make check-one T=tests/unit/LAYER/test_NAME'; exit 2; }
 	@$(MAKE) $(T)
 	@$(MAKE) check-TESTS TESTS='$(T)' check_PROGRAMS= check_LTLIBRARIES=
@@ -88,5 +88,5 @@ check-one: $(kernel_LTLIBRARIES) $(check_LTLIBRARIES)
 # The tests that are one process each and take seconds: what the sanitizers see.
 check-unit:
 	@$(MAKE) check-one T='$(quick_tests)'
-unit-programs: $(kernel_LTLIBRARIES) $(check_LTLIBRARIES) $(quick_tests)
+unit-programs: $(kernel_LTLIBRARIES) $(format_LTLIBRARIES) $(check_LTLIBRARIES) $(quick_tests)
 .PHONY: check-one check-unit unit-programs

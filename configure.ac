@@ -9,6 +9,8 @@ AM_SILENT_RULES([yes])
 AM_MAINTAINER_MODE([enable])
 AC_USE_SYSTEM_EXTENSIONS
 AC_PROG_CC
+AC_PROG_CXX dnl optional: only the module for Parquet needs it
+
 AM_PROG_AR
 LT_INIT([disable-static dlopen])
 PKG_PROG_PKG_CONFIG([0.29])
@@ -75,6 +77,44 @@ AM_CONDITIONAL([HAVE_HDF5], [test $have_hdf5 = 1])
 TRM_FORMAT([netcdf], [NETCDF], [classic NetCDF], [PKG_CHECK_MODULES([NETCDF], [netcdf >= 4.6], [have_netcdf=1], [:])])
 AM_CONDITIONAL([HAVE_NETCDF], [test $have_netcdf = 1])
 
+# Optional: the module that reads Parquet. A prefix is used for it alone, because conda's also has a zlib and more.
+AC_ARG_WITH([parquet], [AS_HELP_STRING([--with-parquet@<:@=PREFIX@:>@],
+  [read Parquet with libparquet 16 or later @<:@default: if pkg-config finds it@:>@])], [], [with_parquet=check])
+have_parquet=0
+AS_CASE([$with_parquet],
+  [no], [],
+  [yes|check], [PKG_CHECK_MODULES([PARQUET], [parquet >= 16], [have_parquet=1], [:])],
+  [parquet_prefix=$(cd "$with_parquet" && pwd) || AC_MSG_ERROR([--with-parquet: $with_parquet is not a directory])
+   for parquet_libdir in lib lib64 "lib/$($CC -print-multiarch 2>/dev/null)"; do
+     AS_IF([test -e "$parquet_prefix/$parquet_libdir/libparquet.so"], [have_parquet=1; break])
+   done
+   PARQUET_CFLAGS="-I$parquet_prefix/include" PARQUET_LIBS="-L$parquet_prefix/$parquet_libdir -lparquet -larrow"])
+AS_IF([test $have_parquet = 1], [
+  dnl Warnings in its headers are not ours, and executors must find it without LD_LIBRARY_PATH.
+  parquet_flags=$(echo " $PARQUET_CFLAGS " | sed 's| -I/usr/include | |g; s| -I| -isystem |g')
+  PARQUET_LIBS=$(echo " $PARQUET_LIBS" | sed ['s| -L\([^ ]*\)|& -Wl,-rpath,\1|g'])
+  AC_LANG_PUSH([C++])
+  AC_MSG_CHECKING([whether $CXX can use libparquet 16 or later])
+  have_parquet=0 parquet_standard=no plain_cxxflags=$CXXFLAGS
+  for standard in c++20 c++17; do
+    PARQUET_CFLAGS="$parquet_flags -std=$standard"
+    CXXFLAGS="$plain_cxxflags $PARQUET_CFLAGS"
+    AC_COMPILE_IFELSE([AC_LANG_SOURCE([[#include <parquet/parquet_version.h>
+      #include <parquet/types.h>
+      static_assert(PARQUET_VERSION_MAJOR >= 16, "earlier versions misread some files");]])],
+      [have_parquet=1 parquet_standard="with $standard" formats="$formats, Parquet"])
+    test $have_parquet = 0 || break
+  done
+  CXXFLAGS=$plain_cxxflags
+  AC_MSG_RESULT([$parquet_standard])
+  AC_LANG_POP([C++])])
+AS_IF([test $have_parquet = 0], [
+  PARQUET_CFLAGS= PARQUET_LIBS=
+  AS_CASE([$with_parquet], [no|check], [], [
+    AC_MSG_ERROR([Parquet was requested, but libparquet 16 or later, or a C++ compiler for it, was not found: see config.log])])])
+AC_DEFINE_UNQUOTED([HAVE_PARQUET], [$have_parquet], [libparquet is there: 1, or 0])
+AM_CONDITIONAL([HAVE_PARQUET], [test $have_parquet = 1])
+
 # Optional: headers alone, for what the launcher of Open MPI 5 tells its ranks of each other's deaths.
 PKG_CHECK_MODULES([PMIX], [pmix >= 4], [AC_DEFINE([HAVE_PMIX], [1], [headers of PMIx are there])], [PMIX_CFLAGS=])
 
@@ -89,9 +129,10 @@ AM_CONDITIONAL([HAVE_MPICH], [test $have_mpich = yes && test "x$MPI_LIBS" != "x$
 dnl No vectors of two numbers: gcc makes one of each key's two halves, and moving them between the
 dnl units costs more than it saves in the loops that a pair passes.
 TRM_CFLAGS="-std=gnu11 -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wundef -Wvla -Wno-unused-parameter -fvisibility=hidden -fno-strict-aliasing -fno-tree-slp-vectorize"
+TRM_CXXFLAGS="-Wall -Wextra -Wno-unused-parameter -fvisibility=hidden -fvisibility-inlines-hidden"
 TRM_LDFLAGS=""
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors (CI)])])
-AS_IF([test "x$enable_werror" = xyes], [TRM_CFLAGS="$TRM_CFLAGS -Werror"])
+AS_IF([test "x$enable_werror" = xyes], [TRM_CFLAGS="$TRM_CFLAGS -Werror" TRM_CXXFLAGS="$TRM_CXXFLAGS -Werror"])
 sanitizers=none
 m4_define([TRM_SANITIZER], [
   AC_ARG_ENABLE([$1], [AS_HELP_STRING([--enable-$1], [build with -fsanitize=$2])])
@@ -111,6 +152,7 @@ AC_ARG_ENABLE([fuzz], [AS_HELP_STRING([--enable-fuzz], [build the fuzz targets (
 AM_CONDITIONAL([FUZZ], [test "x$enable_fuzz" = xyes])
 AS_IF([test "x$enable_fuzz" = xyes], [TRM_CFLAGS="$TRM_CFLAGS -fsanitize=fuzzer-no-link"])
 AC_SUBST([TRM_CFLAGS])
+AC_SUBST([TRM_CXXFLAGS])
 AC_SUBST([TRM_LDFLAGS])
 AC_OUTPUT
 

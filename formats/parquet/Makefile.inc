@@ -1,1 +1,11 @@
-# Parquet.
+# formats/parquet/: Parquet, through Arrow's libparquet.
+if HAVE_PARQUET
+format_LTLIBRARIES += formats/parquet.la
+endif
+formats_parquet_la_SOURCES = formats/parquet/parquet.cpp formats/parquet/parquet_cursor.hpp formats/parquet/parquet_pages.hpp
+formats_parquet_la_SOURCES += formats/parquet/parquet_pieces.hpp formats/parquet/parquet_refusal.hpp
+formats_parquet_la_SOURCES += formats/parquet/parquet_types.hpp
+formats_parquet_la_CXXFLAGS = $(TRM_CXXFLAGS) $(PARQUET_CFLAGS) -ftree-vectorize
+# Without sanitizers: the module may be loaded with a C library of its own, where they cannot follow.
+formats_parquet_la_LDFLAGS = -module -avoid-version
+formats_parquet_la_LIBADD = $(PARQUET_LIBS)

@@ -1,0 +1,131 @@
+/* Parquet, through libparquet's column readers: no Arrow arrays, no threads and no copies of text. The module
+ * is one translation unit, because libparquet's headers take most of the time to compile it. */
+#include "parquet_cursor.hpp"
+#include "parquet_pieces.hpp"
+
+#include <arrow/io/file.h>
+#include <parquet/file_reader.h>
+#include <trireme_format.h>
+
+namespace trm_parquet
+{
+
+/* A wide table gets shorter batches, which stay in the cache. */
+constexpr int64_t BATCH_VALUES = 32 << 10, BATCH_ROWS_MIN = 64, BATCH_ROWS_MAX = 2048;
+static_assert(BATCH_ROWS_MAX <= TRM_BATCH_ROWS_MAX);
+
+static void open_source(source &from, const char *path)
+{
+    static const char encrypted[] = "it is encrypted: write a decrypted copy";
+    auto opened = arrow::io::ReadableFile::Open(path, from.properties.memory_pool());
+    if (!opened.ok())
+        throw refusal(opened.status().ToString());
+    from.file = *opened;
+    PARQUET_ASSIGN_OR_THROW(from.bytes, from.file->GetSize());
+    char magic[5] = "";
+    if (from.bytes >= 8)
+        from.read(magic, from.bytes - 4, 4);
+    if (std::strcmp(magic, "PARE") == 0)
+        throw refusal(encrypted);
+    if (std::strcmp(magic, "PAR1") != 0)
+        throw refusal("it has no footer, so it is truncated or still being written: copy or write it again");
+    from.properties.set_page_checksum_verification(true);
+    from.footer = parquet::ParquetFileReader::Open(from.file, from.properties)->metadata();
+    if (from.footer->is_encryption_algorithm_set())
+        throw refusal(encrypted);
+}
+
+class table
+{
+  public:
+    table(const char *path, trm_contents &contents)
+    {
+        open_source(from, path);
+        fields = fields_of(*from.footer->schema());
+        variables.resize(fields.size());
+        for (size_t i = 0; i < fields.size(); i++) {
+            variables[i].name = fields[i].name.c_str();
+            variables[i].unreadable = fields[i].unreadable;
+        }
+        contents.variable = variables.data();
+        contents.count = variables.size();
+    }
+
+    /* Returns the number of pieces. */
+    uint64_t choose(const trm_choice &choice, trm_batch &schema)
+    {
+        batch_rows = std::clamp<int64_t>(BATCH_VALUES / (choice.count + 1), BATCH_ROWS_MIN, BATCH_ROWS_MAX);
+        std::vector<int> leaves;
+        described.resize(choice.count);
+        for (size_t i = 0; i < choice.count; i++) {
+            const field &chosen = fields[choice.variable[i]];
+            assert(!chosen.unreadable);
+            leaves.push_back(chosen.leaf);
+            cursors.push_back(std::make_unique<cursor>(from, chosen.leaf, batch_rows));
+            described[i].name = chosen.name.c_str();
+            described[i].type = cursors[i]->type().type;
+            described[i].scale = cursors[i]->type().scale;
+        }
+        columns = described;
+        schema.column = described.data();
+        schema.count = described.size();
+        pieces = pieces_of(*from.footer, leaves);
+        return pieces.size();
+    }
+
+    /* A batch ends at each multiple of batch_rows and with any column's page, whatever was read before. */
+    void read(uint64_t index, bool begin, trm_batch &batch)
+    {
+        assert(index < pieces.size());
+        const piece &part = pieces[index];
+        if (begin) {
+            row = part.first;
+            for (auto &column : cursors)
+                column->seek(part.group, row);
+        }
+        const int64_t limit = std::min(part.end, (row / batch_rows + 1) * batch_rows);
+        int64_t end = limit;
+        for (size_t i = 0; i < cursors.size() && row < limit; i++)
+            end = std::min(end, cursors[i]->show(columns[i], row, limit));
+        batch.rows = end - row;
+        batch.first = part.rows_before + row;
+        batch.column = columns.data();
+        batch.count = columns.size();
+        row = end;
+    }
+
+  private:
+    source from;
+    std::vector<field> fields;
+    std::vector<trm_variable> variables;
+    std::vector<trm_column> described, columns; /* the chosen ones, without and with values */
+    std::vector<std::unique_ptr<cursor>> cursors;
+    std::vector<piece> pieces;
+    int64_t batch_rows = 0;
+    int64_t row = 0; /* the next one, in its row group */
+};
+
+static const char *open_file(void **file, const char *path, trm_contents *contents)
+{
+    return attempt([&] { *file = new table(path, *contents); });
+}
+
+static const char *choose(void *file, const trm_choice *choice, trm_batch *schema, uint64_t *pieces)
+{
+    return attempt([&] { *pieces = static_cast<table *>(file)->choose(*choice, *schema); });
+}
+
+static const char *read_batch(void *file, uint64_t piece, bool begin, trm_batch *batch)
+{
+    return attempt([&] { static_cast<table *>(file)->read(piece, begin, *batch); });
+}
+
+static void close_file(void *file)
+{
+    delete static_cast<table *>(file);
+}
+
+} // namespace trm_parquet
+
+TRM_FILE_FORMAT(.open = trm_parquet::open_file, .choose = trm_parquet::choose,
+                .read = trm_parquet::read_batch, .close = trm_parquet::close_file);

@@ -1,0 +1,214 @@
+/* The pages of one column chunk. libparquet parses, checks and decompresses them. This adds what its column
+ * readers lack: skipping pages without reading them, and telling which page uses the dictionary. */
+#ifndef TRM_PARQUET_PAGES_HPP
+#define TRM_PARQUET_PAGES_HPP
+
+#include "parquet_refusal.hpp"
+
+#include <arrow/io/interfaces.h>
+#include <arrow/memory_pool.h>
+#include <parquet/column_page.h>
+#include <parquet/column_reader.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace trm_parquet
+{
+
+struct source {
+    std::shared_ptr<arrow::io::RandomAccessFile> file;
+    int64_t bytes = 0;
+    /* The default pool reserves 1 GiB, which an executor's limit counts. */
+    parquet::ReaderProperties properties{arrow::system_memory_pool()};
+    std::shared_ptr<parquet::FileMetaData> footer;
+
+    void read(void *into, int64_t offset, int64_t count) const
+    {
+        arrow::Result<int64_t> got = file->ReadAt(offset, count, into);
+        if (!got.ok())
+            throw refusal(got.status().ToString());
+        expect(*got == count, "it ends early");
+    }
+};
+
+/* A range of the file, through one buffer: what it returns is valid until its next call. */
+class chunk_stream final : public arrow::io::InputStream
+{
+  public:
+    explicit chunk_stream(const source &from) : from(from) {}
+
+    void start(int64_t first, int64_t bytes)
+    {
+        at = held_from = held_to = first;
+        end = first + bytes;
+    }
+
+    /* libparquet passes over a page by reading it and dropping the result. */
+    void skip_next_read() { skipping = true; }
+
+    arrow::Result<std::string_view> Peek(int64_t count) override { return hold(count); }
+
+    arrow::Result<std::shared_ptr<arrow::Buffer>> Read(int64_t count) override
+    {
+        std::string_view bytes;
+        if (!std::exchange(skipping, false))
+            bytes = hold(count);
+        at += std::min(count, end - at);
+        return std::make_shared<arrow::Buffer>(bytes);
+    }
+
+    arrow::Result<int64_t> Read(int64_t count, void *into) override
+    {
+        count = std::min(count, end - at);
+        from.read(into, at, count);
+        at += count;
+        skipping = false;
+        return count;
+    }
+
+    arrow::Result<int64_t> Tell() const override { return at; }
+    arrow::Status Close() override { return arrow::Status::OK(); }
+    bool closed() const override { return false; }
+
+  private:
+    static constexpr int64_t AHEAD_BYTES = parquet::kDefaultPageHeaderSize; /* saves a read per page */
+    static constexpr int64_t PAD_BYTES = 64;                                /* as in Arrow's own buffers */
+
+    std::string_view hold(int64_t count)
+    {
+        expect(count >= 0, "a page has a negative size");
+        count = std::min(count, end - at);
+        if (count == 0)
+            return "";
+        if (at + count > held_to) {
+            int64_t bytes = std::min(count + AHEAD_BYTES, end - at);
+            if (bytes > capacity) {
+                capacity = bytes + bytes / 8;
+                buffer.reset();
+                buffer.reset(new char[capacity + PAD_BYTES]);
+            }
+            from.read(buffer.get(), at, bytes);
+            held_from = at;
+            held_to = at + bytes;
+        }
+        return {buffer.get() + (at - held_from), static_cast<size_t>(count)};
+    }
+
+    const source &from;
+    std::unique_ptr<char[]> buffer;
+    int64_t capacity = 0;
+    int64_t at = 0, end = 0, held_from = 0, held_to = 0; /* offsets in the file */
+    bool skipping = false;
+};
+
+struct byte_range {
+    int64_t first, bytes;
+};
+
+/* Where a chunk's pages are, by libparquet's rules for old writers. */
+inline byte_range range_of(const source &from, const parquet::ColumnChunkMetaData &chunk)
+{
+    constexpr int64_t UNCOUNTED_HEADER_BYTES = 100;
+    byte_range range = {chunk.data_page_offset(), chunk.total_compressed_size()};
+    if (chunk.has_dictionary_page() && chunk.dictionary_page_offset() > 0)
+        range.first = std::min(range.first, chunk.dictionary_page_offset());
+    int64_t data_end = from.bytes - from.footer->size();
+    bool inside = range.first >= 0 && range.bytes >= 0 && range.bytes <= data_end - range.first;
+    if (!inside && !chunk.file_path().empty())
+        throw refusal("it only describes other files, such as '" + chunk.file_path() +
+                      "': name those instead");
+    expect(inside, "a column lies outside the file");
+    if (from.footer->writer_version().VersionLt(parquet::ApplicationVersion::PARQUET_816_FIXED_VERSION()))
+        range.bytes = std::min(range.bytes + UNCOUNTED_HEADER_BYTES, from.bytes - range.first);
+    return range;
+}
+
+/* For a column that is not repeated, so that a value is a row. Rows count from the start of the row group. */
+class chunk_pages final : public parquet::PageReader
+{
+  public:
+    chunk_pages(const source &from, const std::shared_ptr<chunk_stream> &stream, int group, int leaf)
+        : stream(*stream)
+    {
+        auto row_group = from.footer->RowGroup(group);
+        auto chunk = row_group->ColumnChunk(leaf);
+        const parquet::ColumnDescriptor &column = *from.footer->schema()->Column(leaf);
+        rows = row_group->num_rows();
+        expect(chunk->num_values() == rows, "a column and its row group differ in length");
+        expect(chunk->type() == column.physical_type(), "a column and the schema differ in type");
+        parquet::Compression::type codec = chunk->compression();
+        if (!parquet::IsCodecSupported(codec) || !arrow::util::Codec::IsAvailable(codec))
+            throw refusal(
+                "it is compressed with " + arrow::util::Codec::GetCodecAsString(codec) +
+                ", which this libparquet lacks: write it with another codec, or install a libparquet "
+                "that has this one");
+        byte_range range = range_of(from, *chunk);
+        stream->start(range.first, range.bytes);
+        bool always_compressed = from.footer->writer_version().VersionLt(
+            parquet::ApplicationVersion::PARQUET_CPP_10353_FIXED_VERSION());
+#if PARQUET_VERSION_MAJOR >= 25
+        pages = Open(stream, rows, codec, from.properties, column, always_compressed);
+#else
+        pages = Open(stream, rows, codec, from.properties, always_compressed);
+#endif
+        pages->set_data_page_filter([this](const parquet::DataPageStats &page) { return skips(page); });
+    }
+
+    /* The next data page is the one with this row. */
+    void want(int64_t row)
+    {
+        wanted = row;
+    }
+
+    /* Of the current data page. */
+    int64_t first_row() const
+    {
+        return first;
+    }
+    int64_t end_row() const
+    {
+        return end;
+    }
+    bool uses_dictionary() const
+    {
+        return coded;
+    }
+
+    std::shared_ptr<parquet::Page> NextPage() override
+    {
+        std::shared_ptr<parquet::Page> page = pages->NextPage();
+        if (page && page->type() != parquet::PageType::DICTIONARY_PAGE) {
+            parquet::Encoding::type encoding = static_cast<const parquet::DataPage &>(*page).encoding();
+            coded = encoding == parquet::Encoding::RLE_DICTIONARY ||
+                    encoding == parquet::Encoding::PLAIN_DICTIONARY;
+        }
+        return page;
+    }
+
+    void set_max_page_header_size(uint32_t bytes) override
+    {
+        pages->set_max_page_header_size(bytes);
+    }
+
+  private:
+    bool skips(const parquet::DataPageStats &page)
+    {
+        first = end;
+        end += page.num_values;
+        expect(first <= end && end <= rows, "a column has more values than its row group has rows");
+        if (end > wanted)
+            return false;
+        stream.skip_next_read();
+        return true;
+    }
+
+    chunk_stream &stream;
+    std::unique_ptr<parquet::PageReader> pages;
+    int64_t rows = 0, wanted = 0, first = 0, end = 0;
+    bool coded = false;
+};
+
+} // namespace trm_parquet
+
+#endif
