@@ -54,7 +54,7 @@ extern "C" {
 TRM_API const char *trm_version(void);
 
 #define TRM_KEY_BYTES_MAX (64u << 10) /* limit for a key plus the marked numbers of its value */
-#define TRM_FOLD_BYTES_MAX 256u       /* limit for a folded value */
+#define TRM_FOLD_BYTES_MAX 256u       /* folds up to this size are quickest; no limit */
 #define TRM_PAD_BYTES 64u             /* readable bytes after a map's record; contents unspecified */
 #define TRM_SOURCES_MAX 8
 #define TRM_OUTPUTS_MAX 8
@@ -97,6 +97,9 @@ typedef struct trm_record {
  * is empty. Numbers are in native format. A length that does not match the row is an error. Numbers sort by
  * value (-0 equals 0; all NaNs are equal and larger than any number). Bytes sort as in memcmp, and a prefix
  * sorts before a longer string.
+ *
+ * A value's row may end with "*u", "*i" or "*f": any count of such numbers. With a fold, all values of one
+ * key must have the same length.
  *
  * You can mark leading numbers with '<' (ascending) or '>' (descending). In a key, marks set the order of the
  * output. In a value, they set the order in which a key's values arrive (secondary sort): for example, "<is"
@@ -149,8 +152,8 @@ typedef struct trm_source {
     int (*map)(trm_task *task, const trm_record *record);
     const char *value; /* row of map's values. Default: "s", or the data set's row if map is NULL */
     /* Aggregates a key's values from this source in place, by adding `value` to `into`. The row must contain
-     * only numbers, and the result must not depend on order or grouping. Built in: trm_sum, trm_min,
-     * trm_max. */
+     * only numbers, as many as fit in memory, and the result must not depend on order or grouping. Built in:
+     * trm_sum, trm_min, trm_max. */
     void (*fold)(void *into, const void *value);
     /* An alternative to `fold`: receives some of a key's values and emits fewer, with the same key and row
      * and in the same order. Trireme calls it from inside map's emit calls when memory is full, and again
@@ -280,8 +283,21 @@ TRM_API void trm_max(void *into, const void *value);
  * job, go to output 0. */
 TRM_API void trm_emit(trm_task *task, const void *key, size_t key_len, const void *value, size_t value_len);
 
-/* Like trm_emit(), for an integer value. The value's row must be "u". */
+/* Like trm_emit(), for one number. The value's row must be "u", or "f". */
 TRM_API void trm_emit_u64(trm_task *task, const void *key, size_t key_len, uint64_t value);
+TRM_API void trm_emit_f64(trm_task *task, const void *key, size_t key_len, double value);
+
+/* Return the key's value of `count` numbers, which a map of a source with a fold updates in place:
+ *
+ *     trm_vector_u64(task, name, len, 1000)[bin]++;        with .value = "1000u" or "*u", .fold = trm_sum
+ *
+ * The pointer is valid until the next of these calls or the next emit. Trireme emits the value when memory is
+ * full or the task ends. So any call may return a new value: zeros, or for trm_min and trm_max the largest
+ * and the smallest number of each type, which for doubles are infinite. trm_vector() takes mixed rows too. */
+TRM_API double *trm_vector_f64(trm_task *task, const void *key, size_t key_len, size_t count);
+TRM_API int64_t *trm_vector_i64(trm_task *task, const void *key, size_t key_len, size_t count);
+TRM_API uint64_t *trm_vector_u64(trm_task *task, const void *key, size_t key_len, size_t count);
+TRM_API void *trm_vector(trm_task *task, const void *key, size_t key_len, size_t count);
 
 /* Like trm_emit(), for a text value formatted as by printf. */
 TRM_API void trm_emitf(trm_task *task, const void *key, size_t key_len, const char *format, ...)
@@ -443,9 +459,9 @@ TRM_API size_t trm_write_u64(char out[TRM_NUMBER_BYTES], uint64_t value);
  *     }
  *     TRM_JOB(large, .in = {{.map_batch = add, .fields = "city,amount", .value = "f", .fold = trm_sum}});
  *
- * This reads text, Parquet, NetCDF, HDF5 and .npy alike. A batch has 1 to TRM_BATCH_ROWS_MAX rows of one file,
- * the same in every attempt. It is read only. It and what these functions return are valid until map_batch
- * returns. */
+ * This reads text, Parquet, NetCDF, HDF5 and .npy alike. A batch has 1 to TRM_BATCH_ROWS_MAX rows of one
+ * file, the same in every attempt. It is read only. It and what these functions return are valid until
+ * map_batch returns. */
 
 #define TRM_BATCH_ROWS_MAX 4096u
 #define TRM_AXES_MAX 32u
@@ -490,11 +506,11 @@ typedef struct trm_column {
 } trm_column;
 
 typedef struct trm_axis {
-    const char *name; /* dim_0, dim_1 … if the file has none */
-    uint64_t size;    /* in this file */
+    const char *name;      /* dim_0, dim_1 … if the file has none */
+    uint64_t size;         /* in this file */
     uint64_t first, count; /* the batch has the indexes from `first` to first + count - 1 */
-    /* Their `count` coordinates, or else the indexes. Times are in the units of the source's first file. A whole
-     * axis has NULL if it has no coordinates, or more than TRM_COORDINATES_MAX. */
+    /* Their `count` coordinates, or else the indexes. Times are in the units of the source's first file. A
+     * whole axis has NULL if it has no coordinates, or more than TRM_COORDINATES_MAX. */
     const double *at;
     bool has_coordinates;
     const char *units;             /* as in trm_column */

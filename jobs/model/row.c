@@ -28,6 +28,18 @@ static bool add_numbers(trm_row *self, trm_row_piece more)
     return true;
 }
 
+/* Parses what follows a '*'. */
+static trm_status add_open_piece(trm_row *self, const char *text, const char *rest, trm_err *err)
+{
+    if (strlen(rest) != 1 || !strchr("uif", *rest))
+        return refuse(text, "may have '*' only at its end, as *u, *i or *f", err);
+    if (self->pieces == TRM_ROW_PIECES_MAX)
+        return refuse(text, "is too long", err);
+    self->piece[self->pieces++] = (trm_row_piece){.type = *rest};
+    self->open = true;
+    return TRM_OK;
+}
+
 trm_status trm_row_parse(trm_row *self, const char *text, trm_err *err)
 {
     trm_row row = {.pieces = 0};
@@ -39,6 +51,12 @@ trm_status trm_row_parse(trm_row *self, const char *text, trm_err *err)
             count = count > TRM_ROW_NUMBERS_MAX ? count : count * 10 + (uint64_t)(*at - '0');
         if (row.text)
             return refuse(text, "has a field after 's', which must be last", err);
+        if (*at == '*' && !mark && !counted) {
+            trm_status status = add_open_piece(&row, text, at + 1, err);
+            if (status != TRM_OK)
+                return status;
+            break;
+        }
         if (*at == 's' && !mark && !counted) {
             row.text = true;
             continue;
@@ -70,6 +88,8 @@ trm_status trm_row_refuse(const trm_row *self, const char *what, size_t len, trm
     for (const trm_row_piece *piece = self->piece; piece < self->piece + self->pieces; piece++) {
         if (piece->count > 1)
             at += sprintf(at, "%u", piece->count);
+        if (!piece->count)
+            *at++ = '*';
         *at++ = piece->type;
     }
     if (self->text)
@@ -77,7 +97,18 @@ trm_status trm_row_refuse(const trm_row *self, const char *what, size_t len, trm
     return trm_err_set(
         err, TRM_EREFUSED,
         "a %s of %zu bytes was emitted, which does not fit its row \"%s\" of %s%u bytes (each number has 8)",
-        what, len, text, self->text ? "at least " : "", self->numbers * 8);
+        what, len, text, self->text || self->open ? "at least " : "", self->numbers * 8);
+}
+
+trm_row trm_row_of_length(const trm_row *self, size_t len)
+{
+    trm_row row = *self;
+    if (row.open) {
+        row.numbers = (uint32_t)(len / 8);
+        row.piece[row.pieces - 1].count = row.numbers - self->numbers;
+        row.open = false;
+    }
+    return row;
 }
 
 bool trm_row_same(const trm_row *a, const trm_row *b)

@@ -7,6 +7,7 @@
 
 #define TRM_ROW_PIECES_MAX 16u
 #define TRM_ROW_NUMBERS_MAX (1u << 24)
+#define TRM_ROW_OPEN_NUMBERS_MAX (1u << 28) /* of a value whose row is open */
 #define TRM_ROW_MARKS_MAX 31u
 
 typedef struct trm_row_piece { /* consecutive numbers of one type */
@@ -22,6 +23,7 @@ typedef struct trm_row {
     uint32_t numbers; /* in all pieces */
     uint32_t marks;   /* leading numbers that are marked */
     bool text;        /* variable-length bytes follow the numbers */
+    bool open;        /* any count of numbers follows: the last piece, whose count is 0, has their type */
 } trm_row;
 
 /* Parses a description such as "<2us". Returns TRM_EJOB with a message that quotes it. */
@@ -34,8 +36,13 @@ bool trm_row_same_marks(const trm_row *a, const trm_row *b);
 static inline bool trm_row_fits(const trm_row *self, size_t len)
 {
     size_t numbers = (size_t)self->numbers * 8;
+    if (self->open)
+        return len >= numbers && len % 8 == 0;
     return self->text ? len >= numbers : len == numbers;
 }
+
+/* Returns the row, no longer open, of a value of `len` bytes that fits it and has under 2^32 numbers. */
+trm_row trm_row_of_length(const trm_row *self, size_t len);
 
 /* Returns TRM_EREFUSED with a message for an emitted "key" or "value" whose length does not fit. */
 trm_status trm_row_refuse(const trm_row *self, const char *what, size_t len, trm_err *err);

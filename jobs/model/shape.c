@@ -24,6 +24,13 @@ static trm_status parse(trm_row *row, const trm_job *job, const char *text, cons
     return status;
 }
 
+static trm_status refuse_open_key(const trm_job *job, trm_err *err)
+{
+    return trm_err_set(err, TRM_EJOB,
+                       "job '%s': only a value's row may have '*': give the key's numbers a count",
+                       job->name);
+}
+
 /* A job without .key takes the key of the first data set that it reads without a map. */
 static trm_status read_key(const trm_shape *self, trm_row *row, const trm_job *job, const trm_data_sets *data,
                            trm_err *err)
@@ -38,6 +45,8 @@ static trm_status read_key(const trm_shape *self, trm_row *row, const trm_job *j
     trm_status status = trm_row_parse(row, job->key ? job->key : "s", err);
     if (status != TRM_OK)
         trm_err_wrap(err, "job '%s': its key", job->name);
+    else if (row->open)
+        return refuse_open_key(job, err);
     else if (row->numbers > TRM_KEY_BYTES_MAX / 8)
         return trm_err_set(err, TRM_EJOB, "job '%s': a key of %u numbers exceeds the limit of %u bytes",
                            job->name, row->numbers, TRM_KEY_BYTES_MAX);
@@ -110,13 +119,12 @@ static trm_status check_fold(const trm_shape *self, const trm_job *job, uint32_t
     if (in->fold && in->combine)
         return trm_err_set(err, TRM_EJOB, "job '%s': source %u has a fold and a combine: choose one",
                            job->name, source);
-    if (!in->fold || (row->numbers && !row->text && !row->marks && row->numbers * 8 <= TRM_FOLD_BYTES_MAX))
+    if (!in->fold || (row->pieces && !row->text && !row->marks))
         return TRM_OK;
-    return trm_err_set(
-        err, TRM_EJOB,
-        "job '%s': source %u has a fold, so its .value must be a row of 1 to %u numbers without "
-        "marks, such as \"u\"",
-        job->name, source, TRM_FOLD_BYTES_MAX / 8);
+    return trm_err_set(err, TRM_EJOB,
+                       "job '%s': source %u has a fold, so its .value must be a row of numbers without "
+                       "marks, such as \"u\", \"100f\" or \"*f\"",
+                       job->name, source);
 }
 
 static trm_status read_value(trm_shape *self, const trm_job *job, uint32_t source, const trm_data_sets *data,
@@ -239,6 +247,8 @@ static trm_status read_output(trm_shape *self, const trm_job *job, uint32_t outp
     *key = self->key;
     if (status == TRM_OK && out->key)
         status = parse(key, job, out->key, "the key of output", output, err);
+    if (status == TRM_OK && key->open)
+        return refuse_open_key(job, err);
     *value = job->reduce || output ? (trm_row){.text = true} : self->value[0];
     if (status == TRM_OK && out->value)
         status = parse(value, job, out->value, "the value of output", output, err);

@@ -16,16 +16,27 @@ static void release(trm_collector *self)
     free(self);
 }
 
-static void share_arena(trm_collector *self)
+static trm_arena arena_of(const trm_collector *self, uint32_t data_set)
 {
     const trm_collector_options *o = &self->options;
     size_t share = o->arena.bytes / o->data_sets / TRM_ARENA_PAGE_BYTES * TRM_ARENA_PAGE_BYTES;
-    self->pair_bytes_max = share / TRM_COLLECTOR_PAIR_SHARE;
+    return (trm_arena){o->arena.base + data_set * share, share};
+}
+
+static bool is_wide(const trm_collector *self, uint32_t data_set)
+{
+    return self->options.fold[data_set] && self->options.fold[data_set]->wide;
+}
+
+static void share_arena(trm_collector *self)
+{
+    const trm_collector_options *o = &self->options;
+    self->pair_bytes_max = arena_of(self, 0).bytes / TRM_COLLECTOR_PAIR_SHARE;
     if (self->pair_bytes_max > TRM_SORT_BYTES_MAX / 2)
         self->pair_bytes_max = TRM_SORT_BYTES_MAX / 2;
     for (uint32_t i = 0; i < o->data_sets; i++) {
-        trm_pair_buffer_options options = {.arena = {o->arena.base + i * share, share},
-                                           .fold = o->fold[i],
+        trm_pair_buffer_options options = {.arena = arena_of(self, i),
+                                           .fold = is_wide(self, i) ? NULL : o->fold[i],
                                            .seed = o->seed,
                                            .partitions = o->partitions,
                                            .at_once = o->folds_at_once && o->fold[i] &&
@@ -81,6 +92,7 @@ void trm_collector_turn_to(trm_collector *self, uint32_t data_set)
     self->first_partition = data_set * self->options.partitions;
     self->order = self->options.order[data_set];
     self->buffer = &self->buffers[data_set];
+    self->vectors = self->tables[data_set].buckets ? &self->tables[data_set] : NULL;
 }
 
 uint32_t trm_collector_source(const trm_collector *self)
@@ -124,6 +136,9 @@ trm_status trm_collector_begin(trm_collector *self, const char *path, uint32_t t
             traces[i] = self->traces[i]; /* unless the attempt finishes */
         if (self->options.pairs_first && !self->options.fold[i])
             self->buffers[i].count_max = self->options.pairs_first;
+        self->tables[i] = (trm_vector_table){0};
+        if (is_wide(self, i))
+            trm_vector_table_init(&self->tables[i], arena_of(self, i), self->options.seed);
     }
     trm_collector_turn_to(self, 0);
     self->begun = true;
@@ -147,8 +162,24 @@ static trm_status settle(trm_collector *self, trm_err *err)
 
 static trm_status spill_all(trm_collector *self, trm_err *err)
 {
+    if (self->vectors)
+        return trm_collector_spill_vectors(self, err);
     trm_status status = settle(self, err);
     return status == TRM_OK ? trm_collector_spill(self, err) : status;
+}
+
+trm_status trm_collector_use_vectors(trm_collector *self, trm_vector_table **out, trm_err *err)
+{
+    assert(self->begun && self->options.data_sets == 1 && self->options.fold[0] && !self->options.traces);
+    if (!self->vectors) {
+        trm_status status = spill_all(self, err);
+        if (status != TRM_OK)
+            return status;
+        trm_vector_table_init(&self->tables[0], arena_of(self, 0), self->options.seed);
+        trm_collector_turn_to(self, 0);
+    }
+    *out = self->vectors;
+    return TRM_OK;
 }
 
 trm_status trm_collector_finish(trm_collector *self, trm_collector_stats *stats, trm_err *err)
@@ -236,6 +267,8 @@ trm_status trm_collector_add(trm_collector *self, const void *key, size_t key_le
 {
     trm_pair_buffer *buffer = self->buffer;
     assert(self->begun);
+    if (self->vectors && key_len <= TRM_KEY_BYTES_MAX)
+        return trm_collector_add_vector(self, key, key_len, value, value_len, err);
     if (__builtin_expect(!within_limits(self, key_len, value_len), 0))
         return over_limit(self, key_len, value_len, err);
     if (buffer->fold && value_len != buffer->fold->bytes)

@@ -1,7 +1,8 @@
 /* Takes the pairs that a task emits and leaves a run: sorted by (partition, key), combined or
  * folded, spilled whenever its memory is full.
  *
- * Each data set has an equal share of the arena for its pairs (pair_buffer.h), and spills on its own.
+ * Each data set has an equal share of the arena for its pairs (pair_buffer.h or vector_table.h), and spills
+ * on its own.
  *
  * No malloc, lock or system call per record; a spill costs a sort and large writes. A pair larger than a
  * quarter of that share becomes a separate spill, written directly from the caller's memory. The collector
@@ -24,6 +25,7 @@ typedef struct trm_collector trm_collector;
 struct trm_split_points;
 struct trm_pair_buffer;
 struct trm_pair_trace;
+struct trm_vector_table;
 
 typedef struct trm_collector_options {
     trm_fs *fs;
@@ -89,11 +91,20 @@ trm_status trm_collector_begin(trm_collector *self, const char *path, uint32_t t
                                trm_err *err);
 /* Adds a pair, copying the encoded key (key_order.h) and the value. Returns TRM_ERECORD if a limit is
  * exceeded, TRM_EREFUSED if the value has the wrong size for the fold, or the error of a spill. After a
- * failure only abort, begin and destroy may be called. Must not be called from combine. */
+ * failure only abort, begin and destroy may be called. Must not be called from combine. With a vector table,
+ * the caller checks that the value fits its row and a merge (trm_merge_bytes_to_fold). */
 trm_status trm_collector_add(trm_collector *self, const void *key, size_t key_len, const void *value,
                              size_t value_len, trm_err *err);
 /* The buffer of the current data set, for trm_pair_buffer_add_short until the attempt ends. */
 struct trm_pair_buffer *trm_collector_buffer(trm_collector *self);
+/* Makes the only data set, which has a fold, use a vector table in place of its buffer until the attempt
+ * ends. The caller may find keys in *out and change their values. Returns the error of a spill. */
+trm_status trm_collector_use_vectors(trm_collector *self, struct trm_vector_table **out, trm_err *err);
+/* After that: gets the value of an encoded key, valid until the next pair or vector. A new one is the fold's
+ * identity. `len` fits the row and a merge. Returns TRM_EREFUSED if the key's value has another length, or
+ * the error of a spill. */
+trm_status trm_collector_vector(trm_collector *self, void **out, const void *key, size_t key_len, size_t len,
+                                trm_err *err);
 /* Spills the remaining pairs and closes the run. Leaves no file on failure or if nothing was added. */
 trm_status trm_collector_finish(trm_collector *self, trm_collector_stats *stats, trm_err *err);
 void trm_collector_abort(trm_collector *self);

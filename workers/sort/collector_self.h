@@ -5,21 +5,24 @@
 #include "jobs/model/split_points.h"
 #include "workers/sort/collector.h"
 #include "workers/sort/pair_buffer.h"
+#include "workers/sort/vector_table.h"
 
 /* A pair larger than its data set's share of the arena divided by this is spilled on its own. */
 #define TRM_COLLECTOR_PAIR_SHARE 4u
 
 struct trm_collector {
-    trm_pair_buffer *buffer; /* of the current data set */
+    trm_pair_buffer *buffer;   /* of the current data set */
+    trm_vector_table *vectors; /* takes its place; or NULL */
     bool begun;
     uint32_t first_partition;   /* of the current data set */
     const trm_key_order *order; /* key encoding of the current data set */
     size_t pair_bytes_max;
     uint64_t value_bytes_max;
 
-    trm_collector_options options; /* data_sets is at least 1 */
-    trm_pair_buffer *buffers;      /* by data set */
-    uint32_t *ends;                /* in a spill, by partition: the end of its entries */
+    trm_collector_options options;            /* data_sets is at least 1 */
+    trm_pair_buffer *buffers;                 /* by data set */
+    uint32_t *ends;                           /* in a spill, by partition: the end of its entries */
+    trm_vector_table tables[TRM_OUTPUTS_MAX]; /* by data set, in the arena of its buffer; zero if unused */
     trm_collector_paths paths;
     trm_pair_trace traces[TRM_OUTPUTS_MAX]; /* of the last spills */
     trm_run_writer *writer;
@@ -40,8 +43,17 @@ static inline uint32_t trm_collector_partitions(const trm_collector *self)
 
 /* collector_spill.c: writes the pairs of the current data set, if any, as one spill and forgets them. */
 trm_status trm_collector_spill(trm_collector *self, trm_err *err);
+/* Makes sure that a run is open and takes one more spill. */
+trm_status trm_collector_begin_spill(trm_collector *self, trm_err *err);
+/* The partition, among those of all data sets, of an encoded key of the current one. */
+uint32_t trm_collector_partition_of(const trm_collector *self, const void *key, size_t key_len);
 /* Opens the partition's segment of the present spill. */
 trm_status trm_collector_open_segment(trm_collector *self, uint32_t partition, trm_err *err);
+
+/* collector_vectors.c: trm_collector_add and trm_collector_spill for a data set with a vector table. */
+trm_status trm_collector_add_vector(trm_collector *self, const void *key, size_t key_len, const void *value,
+                                    size_t len, trm_err *err);
+trm_status trm_collector_spill_vectors(trm_collector *self, trm_err *err);
 
 /* collector_merge.c. A run that reaches spills_max spills, or this many segments, becomes a chunk in
  * scratch_dir before the next spill. */

@@ -26,7 +26,7 @@ typedef struct spilling {
     size_t written;    /* records, unless combined */
 } spilling;
 
-static trm_status need_file(trm_collector *self, trm_err *err)
+trm_status trm_collector_begin_spill(trm_collector *self, trm_err *err)
 {
     bool is_open = trm_run_writer_is_open(self->writer);
     bool full = self->chunk_spills >= self->options.spills_max ||
@@ -378,7 +378,7 @@ static void order_entries(spilling *s, size_t bytes)
 trm_status trm_collector_spill(trm_collector *self, trm_err *err)
 {
     trm_pair_buffer *buffer = self->buffer;
-    trm_status status = buffer->count ? need_file(self, err) : TRM_OK;
+    trm_status status = buffer->count ? trm_collector_begin_spill(self, err) : TRM_OK;
     if (status != TRM_OK || buffer->count == 0)
         return status;
     size_t bytes = (size_t)(buffer->at - buffer->records), average = bytes / buffer->count;
@@ -406,16 +406,21 @@ trm_status trm_collector_spill(trm_collector *self, trm_err *err)
     return status;
 }
 
+uint32_t trm_collector_partition_of(const trm_collector *self, const void *key, size_t key_len)
+{
+    const trm_collector_options *o = &self->options;
+    if (o->split_points)
+        return self->first_partition + trm_split_points_find(o->split_points, key, key_len);
+    return self->first_partition +
+           trm_key_partition(key, trm_key_group_len(self->order, key, key_len), o->partitions);
+}
+
 trm_status trm_collector_spill_pair(trm_collector *self, const void *key, size_t key_len, const void *value,
                                     size_t value_len, trm_err *err)
 {
-    const trm_collector_options *o = &self->options;
-    uint32_t partition =
-        o->split_points ? trm_split_points_find(o->split_points, key, key_len)
-                        : trm_key_partition(key, trm_key_group_len(self->order, key, key_len), o->partitions);
-    trm_status status = need_file(self, err);
+    trm_status status = trm_collector_begin_spill(self, err);
     if (status == TRM_OK)
-        status = trm_collector_open_segment(self, self->first_partition + partition, err);
+        status = trm_collector_open_segment(self, trm_collector_partition_of(self, key, key_len), err);
     if (status == TRM_OK)
         status = trm_run_writer_put(self->writer, key, key_len, value, value_len, err);
     self->buffer->pairs_spilled++;

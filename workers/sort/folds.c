@@ -2,14 +2,16 @@
 
 #include "workers/runs/record.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 /* The fold in progress, or NULL. trm_sum, trm_min and trm_max get the row's types from it, because their
  * arguments are untyped. */
 static const trm_fold *current;
+static size_t current_bytes;
 
-enum { SUM, MIN, MAX };
+enum { SUM, MIN, MAX, OWN };
 
 static trm_fold_op op_of(int what, char type)
 {
@@ -21,16 +23,36 @@ static trm_fold_op op_of(int what, char type)
     return ops[what][type == 'u' ? 0 : type == 'i' ? 1 : 2];
 }
 
+static int kind_of(const trm_fold *self)
+{
+    if (self->call == trm_sum)
+        return SUM;
+    if (self->call == trm_min)
+        return MIN;
+    return self->call == trm_max ? MAX : OWN;
+}
+
 void trm_fold_init(trm_fold *self, void (*call)(void *into, const void *value), const trm_row *row)
 {
-    int what = call == trm_sum ? SUM : call == trm_min ? MIN : call == trm_max ? MAX : -1;
-    *self = (trm_fold){.bytes = (size_t)row->numbers * 8, .op = TRM_FOLD_OP_CALL, .call = call};
-    for (uint32_t i = 0; i < row->numbers; i++) {
-        self->type[i] = trm_row_type(row, i); /* a user fold may call a built-in one */
-        self->number[i] = (uint8_t)(what < 0 ? TRM_FOLD_OP_CALL : op_of(what, self->type[i]));
-    }
-    if (what >= 0)
-        self->op = row->numbers == 1 ? (trm_fold_op)self->number[0] : TRM_FOLD_OP_ROW;
+    *self = (trm_fold){.bytes = (size_t)row->numbers * 8,
+                       .op = TRM_FOLD_OP_CALL,
+                       .wide = row->open || row->numbers > TRM_FOLD_NUMBERS_MAX,
+                       .only_type = row->piece[0].type,
+                       .call = call,
+                       .row = *row};
+    for (uint32_t i = 1; i < row->pieces; i++)
+        if (row->piece[i].type != self->only_type)
+            self->only_type = 0;
+    int what = kind_of(self);
+    if (what == OWN)
+        return;
+    self->op = TRM_FOLD_OP_ROW;
+    if (self->wide)
+        return;
+    for (uint32_t i = 0; i < row->numbers; i++)
+        self->number[i] = (uint8_t)op_of(what, trm_row_type(row, i));
+    if (row->numbers == 1)
+        self->op = (trm_fold_op)self->number[0];
 }
 
 void trm_fold_call(const trm_fold *self, void *into, const void *value)
@@ -42,21 +64,87 @@ void trm_fold_call(const trm_fold *self, void *into, const void *value)
         value = aligned[1];
     }
     current = self;
+    current_bytes = self->bytes;
     self->call(aligned[0], value);
     current = NULL;
     trm_copy_words(into, aligned[0], self->bytes);
 }
 
-static void fold_each(int what, void *into, const void *value)
+void trm_fold_vector(const trm_fold *self, void *into, const void *value, size_t len, void *spare)
 {
-    uint64_t *to = into;
-    const uint64_t *more = value;
+    if (!len)
+        return;
+    if (self->op == TRM_FOLD_OP_CALL && (uintptr_t)value % 8)
+        value = memcpy(spare, value, len);
+    current = self;
+    current_bytes = len;
+    self->call(into, value);
+    current = NULL;
+}
+
+/* The numbers of a piece of the row, in a value of `len` bytes. */
+static size_t count_of(const trm_fold *self, const trm_row_piece *piece, size_t len)
+{
+    return piece->count ? piece->count : (len - self->bytes) / 8;
+}
+
+static uint64_t extreme_identity(int what, char type)
+{
+    if (type == 'f')
+        return trm_fold_bits(what == MIN ? HUGE_VAL : -HUGE_VAL);
+    uint64_t largest = type == 'u' ? UINT64_MAX : INT64_MAX;
+    return what == MIN ? largest : ~largest;
+}
+
+void trm_fold_identity(const trm_fold *self, void *out, size_t len)
+{
+    int what = kind_of(self);
+    uint64_t *to = out;
+    if (what == SUM || what == OWN) {
+        memset(out, 0, len);
+        return;
+    }
+    for (const trm_row_piece *piece = self->row.piece; piece < self->row.piece + self->row.pieces; piece++) {
+        uint64_t identity = extreme_identity(what, piece->type);
+        for (size_t left = count_of(self, piece, len); left; left--)
+            *to++ = identity;
+    }
+}
+
+trm_status trm_fold_refuse_lengths(size_t len, size_t other_len, trm_err *err)
+{
+    return trm_err_set(err, TRM_EREFUSED,
+                       "one key has values of %zu and of %zu numbers, which cannot be folded: give all "
+                       "values of a key the same length",
+                       len / 8, other_len / 8);
+}
+
+__attribute__((always_inline)) static inline void fold_range(trm_fold_op op, uint8_t *into,
+                                                             const uint8_t *value, size_t from, size_t end)
+{
+    for (size_t at = from; at < end; at += 8)
+        trm_fold_number(op, into + at, value + at);
+}
+
+/* Inlined, so that each kind and type has a loop of its own. */
+__attribute__((always_inline)) static inline void fold_each(int what, void *into, const void *value)
+{
     if (!current) {
         fprintf(stderr, "trireme: the kernel called trm_sum, trm_min or trm_max outside of a fold\n");
         abort();
     }
-    for (size_t i = 0; i < current->bytes / 8; i++)
-        to[i] = trm_fold_u64(op_of(what, current->type[i]), to[i], more[i]);
+    const trm_row *row = &current->row;
+    size_t from = 0;
+    for (const trm_row_piece *piece = row->piece; piece < row->piece + row->pieces; piece++) {
+        size_t end = from + 8 * count_of(current, piece, current_bytes);
+        if (piece->type == 'f')
+            fold_range(op_of(what, 'f'), into, value, from, end);
+        else if (piece->type == 'i')
+            fold_range(op_of(what, 'i'), into, value, from, end);
+        else
+            fold_range(op_of(what, 'u'), into, value, from, end);
+        from = end;
+    }
 }
 
 void trm_sum(void *into, const void *value)

@@ -6,7 +6,7 @@
 #include "jobs/model/row.h"
 #include "runtime/base/bytes.h"
 
-#define TRM_FOLD_NUMBERS_MAX (TRM_FOLD_BYTES_MAX / 8)
+#define TRM_FOLD_NUMBERS_MAX (TRM_FOLD_BYTES_MAX / 8) /* of a fold that is not wide */
 
 typedef enum trm_fold_op {
     TRM_FOLD_OP_CALL = 0, /* user-defined function */
@@ -23,16 +23,25 @@ typedef enum trm_fold_op {
 
 /* A fold over a row of numbers. */
 typedef struct trm_fold {
-    size_t bytes; /* of a value */
+    size_t bytes; /* of a value; the least, if the row is open */
     trm_fold_op op;
-    uint8_t number[TRM_FOLD_NUMBERS_MAX]; /* trm_fold_op of each number, if built-in */
-    char type[TRM_FOLD_NUMBERS_MAX];      /* type of each number */
+    bool wide;                            /* the row is open or long, so only trm_fold_vector folds it */
+    char only_type;                       /* of all numbers; 0: they have several */
+    uint8_t number[TRM_FOLD_NUMBERS_MAX]; /* trm_fold_op of each number, if built-in and not wide */
     void (*call)(void *into, const void *value);
+    trm_row row;
 } trm_fold;
 
-/* `call` may be built-in or user-defined. The row must have 1 to TRM_FOLD_NUMBERS_MAX numbers and nothing
- * else. */
+/* `call` may be built-in or user-defined. The row must have numbers and nothing else. */
 void trm_fold_init(trm_fold *self, void (*call)(void *into, const void *value), const trm_row *row);
+
+/* Folds values of `len` bytes, which fit the row, whether it is wide or not. `into` is aligned. A user's
+ * function needs `len` aligned bytes at `spare`, in case `value` is not. */
+void trm_fold_vector(const trm_fold *self, void *into, const void *value, size_t len, void *spare);
+/* Writes the aligned value with which a key begins: a built-in fold's identity, or else zeros. */
+void trm_fold_identity(const trm_fold *self, void *out, size_t len);
+/* Returns TRM_EREFUSED, for two values of one key with these lengths in bytes. */
+trm_status trm_fold_refuse_lengths(size_t len, size_t other_len, trm_err *err);
 
 static inline double trm_fold_f64(uint64_t bits)
 {

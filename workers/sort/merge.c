@@ -29,7 +29,7 @@ trm_status trm_merge_create(trm_merge **out, const trm_merge_options *options, t
     if (!options->merge_bytes || options->merge_bytes > options->arena.bytes)
         self->options.merge_bytes = options->arena.bytes;
     self->options.scratch_dir = strdup(options->scratch_dir);
-    self->folds = options->fold[0] && !options->order->ordered;
+    self->folds = options->fold[0] && !options->fold[0]->wide && !options->order->ordered;
     self->key = malloc(TRM_KEY_BYTES_MAX + KEY_SLACK);
     self->last_key = malloc(TRM_KEY_BYTES_MAX + KEY_SLACK);
     self->lost = TRM_MERGE_NOT_AN_INPUT;
@@ -351,6 +351,32 @@ __attribute__((always_inline)) static inline trm_status fold_key(trm_merge *self
     return status == TRM_EOF ? TRM_OK : status;
 }
 
+/* The same for a wide fold, into self->vector. With `whole_group`, the tails may differ. */
+__attribute__((noinline)) static trm_status fold_vectors(trm_merge *self, size_t *out_len,
+                                                         const trm_fold *fold, bool whole_group, trm_err *err)
+{
+    for (bool first = true;; first = false) {
+        const void *value;
+        size_t len = trm_record_load(record_of(self, self->slabs.at->key)).value_len;
+        if (!trm_row_fits(&fold->row, len) || len >= self->vector_bytes)
+            return wrong_state(self, fold, len, err);
+        if (!first && len != *out_len)
+            return trm_fold_refuse_lengths(*out_len, len, err);
+        trm_status status = take_value(self, &value, out_len, err);
+        if (status != TRM_OK)
+            return status;
+        if (first)
+            memcpy(self->vector, value, len);
+        else
+            trm_fold_vector(fold, self->vector, value, len, self->value_room);
+        status = peek(self, err);
+        if (status != TRM_OK)
+            return status == TRM_EOF ? TRM_OK : status;
+        if (!trm_sort_key_repeats(self->slabs.at->key) && !(whole_group && continues_group(self)))
+            return TRM_OK;
+    }
+}
+
 /* ---- Groups and their values ---------------------------------------------------------- */
 
 /* Returns TRM_OK if the next entry belongs to the group, otherwise TRM_EOF or an error. */
@@ -374,6 +400,10 @@ static trm_status next_value(trm_group *group, const void **value, size_t *value
     const trm_fold *fold = self->options.fold[group->source];
     if (!fold)
         return take_values(self, value, value_len, err);
+    if (fold->wide) {
+        *value = self->vector;
+        return fold_vectors(self, value_len, fold, self->options.folds_sources, err);
+    }
     *value = self->state;
     *value_len = fold->bytes;
     return fold_key(self, fold, err);
@@ -482,6 +512,12 @@ static trm_status write_folded(trm_merge *self, const trm_fold *fold, trm_run_wr
 {
     size_t key_len = trm_sort_key_len(self->slabs.at->key);
     take_key(self);
+    if (fold->wide) {
+        size_t len = 0;
+        trm_status status = fold_vectors(self, &len, fold, false, err);
+        return status == TRM_OK ? trm_run_writer_put(writer, self->key, key_len, self->vector, len, err)
+                                : status;
+    }
     trm_status status = fold_key(self, fold, err);
     return status == TRM_OK ? trm_run_writer_put(writer, self->key, key_len, self->state, fold->bytes, err)
                             : status;

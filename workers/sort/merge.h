@@ -5,8 +5,8 @@
  *                  combined on the way), into scratch runs that are removed once read
  *
  * Memory: the arena holds the slab (slab.h) and one block buffer per segment. If a value is larger
- * than a block, up to half of the arena is used to assemble it. The merge needs TRM_MERGE_BYTES in
- * addition.
+ * than a block, up to half of the arena is used to assemble it. A wide fold needs room for two values. The
+ * merge needs TRM_MERGE_BYTES in addition.
  *
  * Values are streamed, so a key's values need not fit in memory. Equal keys are grouped across all
  * segments. Pairs with equal keys and tails (key_order.h) come in segment order, or as one value if their
@@ -27,6 +27,14 @@
 #define TRM_MERGE_ARENA_BYTES_MIN (1024u * 1024u)
 #define TRM_MERGE_BYTES (TRM_BLOCK_READER_BYTES + TRM_RUN_WRITER_BYTES + 256u * 1024u)
 
+#define TRM_MERGE_CURSORS_BYTES_MIN (TRM_MERGE_ARENA_BYTES_MIN / 2) /* enough for a pass */
+
+/* The arena in which a wide fold can merge values of `len` bytes, with any key. */
+static inline uint64_t trm_merge_bytes_to_fold(uint64_t len)
+{
+    return 2 * (len + TRM_KEY_BYTES_MAX + TRM_RUN_RECORD_HEAD_BYTES_MAX) + TRM_MERGE_CURSORS_BYTES_MIN;
+}
+
 typedef struct trm_merge trm_merge;
 
 typedef struct trm_merge_options {
@@ -39,6 +47,7 @@ typedef struct trm_merge_options {
     const trm_fold *fold[TRM_SOURCES_MAX];   /* by source; NULL: none */
     trm_combine_cb combine[TRM_SOURCES_MAX]; /* by source, or NULL; intermediate passes only */
     void *combine_context;
+    bool folds_sources; /* all sources have the same fold; if it is wide, a group has one value for all */
     trm_compress_policy *policy; /* for scratch runs; gets decode timings; may be NULL */
     uint64_t (*now_ns)(void);    /* may be NULL */
 } trm_merge_options;

@@ -30,6 +30,8 @@ struct trm_merge {
     uint64_t state[TRM_FOLD_BYTES_MAX / 8];
     uint8_t *value_room; /* for values larger than a block; at the arena's end */
     size_t value_room_bytes;
+    uint8_t *vector; /* `state` of a wide fold; before value_room */
+    size_t vector_bytes;
 
     char *name;
     trm_merge_source *sources; /* segments still to be merged */
@@ -45,7 +47,7 @@ struct trm_merge {
 /* Memory for cursors and their buffers. */
 static inline size_t trm_merge_cursors_room(const trm_merge *self)
 {
-    size_t room = self->options.arena.bytes - self->value_room_bytes;
+    size_t room = self->options.arena.bytes - self->value_room_bytes - self->vector_bytes;
     return room < TRM_SORT_BYTES_MAX ? room : TRM_SORT_BYTES_MAX;
 }
 static inline uint32_t trm_merge_window_min(const trm_merge_source *source)

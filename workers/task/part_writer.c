@@ -40,6 +40,8 @@ struct trm_part_writer {
     size_t used;
     trm_format format;
     const trm_row *key, *value;
+    const trm_row *declared; /* of values. If it is open, `value` points to … */
+    trm_row present;         /* … the row of the present value */
     trm_part_totals totals;
     uint64_t written_back; /* write-back has started up to this offset */
     uint64_t dropped;      /* evicted from TRM_PART_CACHED_BYTES up to here */
@@ -61,7 +63,7 @@ trm_status trm_part_writer_create(trm_part_writer **out, trm_fs *fs, trm_format 
     self->fs = fs;
     self->format = format;
     self->key = key;
-    self->value = value;
+    self->value = self->declared = value;
     self->pack = pack;
     *out = self;
     return TRM_OK;
@@ -616,8 +618,12 @@ trm_status trm_part_writer_put(trm_part_writer *self, const void *key, size_t ke
     self->totals.pair_bytes += key_len + value_len;
     if (!trm_row_fits(self->key, key_len))
         return trm_row_refuse(self->key, "key", key_len, err);
-    if (!trm_row_fits(self->value, value_len))
-        return trm_row_refuse(self->value, "value", value_len, err);
+    if (!trm_row_fits(self->declared, value_len))
+        return trm_row_refuse(self->declared, "value", value_len, err);
+    if (self->declared->open) {
+        self->present = trm_row_of_length(self->declared, value_len);
+        self->value = &self->present;
+    }
     if (self->format == TRM_TEXT)
         return lay_text(self, key, key_len, value, value_len)
                    ? TRM_OK

@@ -27,14 +27,15 @@ static trm_status combine_group(trm_attempt *self, trm_group *group)
     return status;
 }
 
-/* The group has one value, or one per data set if several are read directly. All use the same fold. */
+/* The group has one value, or one per data set if several are read directly. All use the same fold, which the
+ * merge has applied if it is wide. */
 static trm_status write_folded(trm_attempt *self, trm_group *group)
 {
     uint64_t all[TRM_FOLD_BYTES_MAX / 8];
     const void *value;
     size_t len, key_len = trm_attempt_show_key(self->rooms->key, &self->keys, group->key, group->key_len);
     trm_status status = trm_group_next(group, &value, &len, &self->err);
-    if (status == TRM_OK && self->keys.ordered) {
+    if (status == TRM_OK && self->keys.ordered && !self->fold[0].wide) {
         memcpy(all, value, len);
         while ((status = trm_group_next(group, &value, &len, &self->err)) == TRM_OK)
             trm_fold_into(&self->fold[0], all, value);

@@ -56,19 +56,21 @@ static bool is_like_doubles(const uint8_t *text, size_t len)
     return true;
 }
 
-static void examine(trm_attempt *self, const char *what, const trm_row *row, const uint8_t *bytes, size_t len)
+static void examine(trm_attempt *self, const char *what, const trm_row *declared, const uint8_t *bytes,
+                    size_t len)
 {
-    if (!len || !trm_row_fits(row, len))
+    if (!len || !trm_row_fits(declared, len))
         return;
-    for (uint32_t i = 0; i < row->numbers && i < NUMBERS_EXAMINED; i++) {
+    const trm_row row = trm_row_of_length(declared, len);
+    for (uint32_t i = 0; i < row.numbers && i < NUMBERS_EXAMINED; i++) {
         uint64_t bits = trm_load_u64(bytes + i * sizeof bits);
-        if (trm_row_type(row, i) == 'f' && bits && bits < USUAL_INTEGER_MAX)
+        if (trm_row_type(&row, i) == 'f' && bits && bits < USUAL_INTEGER_MAX)
             trm_warning(&self->task,
                         "job '%s' wrote a double below 1e-311 as number %u of a %s: if that is the integer "
                         "%llu, give it 'u' or 'i' in the row, in the order of your struct",
                         self->job->name, i + 1, what, (unsigned long long)bits);
     }
-    size_t skipped = row->numbers * sizeof(uint64_t), text_len = len - skipped;
+    size_t skipped = row.numbers * sizeof(uint64_t), text_len = len - skipped;
     if (text_len > BYTES_EXAMINED)
         text_len = BYTES_EXAMINED;
     if (has_control_byte(bytes + skipped, text_len) || is_like_doubles(bytes + skipped, text_len))

@@ -10,26 +10,17 @@
 #include <string.h>
 #include <unistd.h>
 
-static inline void check_thread(const trm_attempt *self)
-{
-    if (__builtin_expect(self->thread != trm_thread_mark(), 0))
-        trm_called_outside(self->thread == TRM_THREAD_FORKED
-                               ? "called a Trireme function in a forked process"
-                               : "called a Trireme function from a thread other than its task's");
-}
-
 static inline trm_attempt *attempt_of(trm_task *task)
 {
     trm_attempt *self = (trm_attempt *)task;
-    check_thread(self);
+    trm_attempt_check_thread(self);
     return self;
 }
 
 /* ---- Emitting ----------------------------------------------------------------------- */
 
-/* Checks a pair that goes to the shuffle, and encodes its key into `room` unless keys are plain. */
-static trm_status encode(trm_attempt *self, uint32_t source, const void **key, size_t *key_len,
-                         const void *value, size_t value_len, uint8_t *room)
+trm_status trm_attempt_encode(trm_attempt *self, uint32_t source, const void **key, size_t *key_len,
+                              const void *value, size_t value_len, uint8_t *room)
 {
     const trm_shape *shape = self->shape;
     if (!trm_row_fits(&shape->key, *key_len))
@@ -55,6 +46,10 @@ static trm_status begin_run(trm_attempt *self)
     trm_status status = trm_attempt_begin_run(self);
     if (status != TRM_OK)
         return status;
+    if (self->fold[self->task.source].wide) {
+        self->mode = TRM_EMIT_COLLECT_CODED;
+        return TRM_OK;
+    }
     /* then the collector checks the value's length */
     bool folds = self->job->in[self->task.source].fold != NULL;
     bool as_they_come =
@@ -70,7 +65,8 @@ static trm_status check_last(trm_attempt *self, const void *key, size_t key_len,
                              size_t value_len)
 {
     const trm_group *group = self->last;
-    trm_status status = encode(self, group->source, &key, &key_len, value, value_len, self->rooms->combined);
+    trm_status status =
+        trm_attempt_encode(self, group->source, &key, &key_len, value, value_len, self->rooms->combined);
     if (status != TRM_OK)
         return status;
     size_t len = trm_key_group_len(&self->keys, key, key_len);
@@ -93,7 +89,10 @@ __attribute__((noinline)) static trm_status emit_otherwise(trm_attempt *self, co
     case TRM_EMIT_COLLECT:
         return trm_collector_add(self->collector, key, key_len, value, value_len, &self->err);
     case TRM_EMIT_COLLECT_CODED:
-        status = encode(self, self->task.source, &key, &key_len, value, value_len, rooms->emitted);
+        status =
+            trm_attempt_encode(self, self->task.source, &key, &key_len, value, value_len, rooms->emitted);
+        if (status == TRM_OK && self->fold[self->task.source].wide)
+            status = trm_attempt_check_width(self, value_len / 8);
         return status == TRM_OK
                    ? trm_collector_add(self->collector, key, key_len, value, value_len, &self->err)
                    : status;
@@ -101,12 +100,14 @@ __attribute__((noinline)) static trm_status emit_otherwise(trm_attempt *self, co
         status = check_last(self, key, key_len, value, value_len);
         return status == TRM_OK ? trm_attempt_put(self, 0, key, key_len, value, value_len) : status;
     case TRM_EMIT_COMBINE:
-        status = encode(self, self->group_out->source, &key, &key_len, value, value_len, rooms->combined);
+        status = trm_attempt_encode(self, self->group_out->source, &key, &key_len, value, value_len,
+                                    rooms->combined);
         return status == TRM_OK
                    ? trm_group_out_put(self->group_out, key, key_len, value, value_len, &self->err)
                    : status;
     case TRM_EMIT_SAMPLE:
-        status = encode(self, self->task.source, &key, &key_len, value, value_len, rooms->emitted);
+        status =
+            trm_attempt_encode(self, self->task.source, &key, &key_len, value, value_len, rooms->emitted);
         if (status == TRM_OK)
             trm_key_sample_add(&self->sample, key, trm_key_group_len(&self->keys, key, key_len));
         return status;
@@ -173,7 +174,7 @@ static const trm_row *value_row(const trm_attempt *self)
 __attribute__((noinline)) static void emit_u64_otherwise(trm_attempt *self, const void *key, size_t key_len,
                                                          uint64_t value)
 {
-    if (self->mode != TRM_EMIT_ENDED && !trm_row_is_u64(value_row(self))) {
+    if (self->mode != TRM_EMIT_ENDED && !trm_row_is_one(value_row(self), 'u')) {
         trm_err_set(&self->err, TRM_EREFUSED, "trm_emit_u64 was called where the value's row is not \"u\"");
         trm_attempt_misuse(self);
     }
@@ -185,6 +186,23 @@ void trm_emit_u64(trm_task *task, const void *key, size_t key_len, uint64_t valu
     trm_attempt *self = attempt_of(task);
     if (!self->route[0].takes_u64 || !emit_short(self, &self->route[0], key, key_len, &value, sizeof value))
         emit_u64_otherwise(self, key, key_len, value);
+}
+
+__attribute__((noinline)) static void emit_f64_otherwise(trm_attempt *self, const void *key, size_t key_len,
+                                                         double value)
+{
+    if (self->mode != TRM_EMIT_ENDED && !trm_row_is_one(value_row(self), 'f')) {
+        trm_err_set(&self->err, TRM_EREFUSED, "trm_emit_f64 was called where the value's row is not \"f\"");
+        trm_attempt_misuse(self);
+    }
+    emit_any(self, key, key_len, &value, sizeof value);
+}
+
+void trm_emit_f64(trm_task *task, const void *key, size_t key_len, double value)
+{
+    trm_attempt *self = attempt_of(task);
+    if (!self->route[0].takes_f64 || !emit_short(self, &self->route[0], key, key_len, &value, sizeof value))
+        emit_f64_otherwise(self, key, key_len, value);
 }
 
 void trm_emitf(trm_task *task, const void *key, size_t key_len, const char *format, ...)
@@ -285,7 +303,7 @@ __attribute__((noinline)) static trm_status fetch_side(trm_records *self)
 /* Advances, unless the current record is held back. Returns false at the end. */
 __attribute__((always_inline)) static inline bool fetch(trm_records *self)
 {
-    check_thread(self->attempt);
+    trm_attempt_check_thread(self->attempt);
     if (self->held || self->ended)
         return !self->ended;
     trm_status status = self->group ? fetch_value(self) : fetch_side(self);
@@ -329,7 +347,7 @@ const trm_record *trm_next(trm_records *self)
 static void check_source(const trm_records *self, unsigned source)
 {
     trm_attempt *attempt = self->attempt;
-    check_thread(attempt);
+    trm_attempt_check_thread(attempt);
     if (!self->group || attempt->mode != TRM_EMIT_PART || !attempt->job->reduce)
         trm_err_set(&attempt->err, TRM_EREFUSED, "trm_next_from works only on the values of a reduce");
     else if (source >= attempt->shape->sources)

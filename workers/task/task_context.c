@@ -13,6 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#define RANK_SHARE 8u         /* a rank keeps at most this fraction of --memory from its executors */
 #define KEY_RECORDS_MIN 1000u /* report a hot key only with this many records */
 #define KEY_SHARE 8u          /* and with 1/KEY_SHARE of its reduce's input */
 
@@ -156,6 +157,7 @@ static void take_job(trm_attempt *self)
     self->about = &self->env->metadata->job[self->stage.job];
     trm_attempt_take_sources(self);
     trm_key_order_init(&self->keys, self->shape, job->reduce || job->in[0].combine);
+    memset(self->fold, 0, sizeof self->fold);
     for (uint32_t i = 0; i < self->shape->sources; i++)
         if (job->in[i].fold)
             trm_fold_init(&self->fold[i], job->in[i].fold, &self->shape->value[i]);
@@ -301,6 +303,7 @@ trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *rep
     self->mode = TRM_EMIT_ENDED;
     for (uint32_t i = 0; i < TRM_OUTPUTS_MAX; i++)
         self->route[i].buffer = NULL;
+    self->vectors = NULL;
     close_cursors(self);
     report_totals(self, report);
     if (status == TRM_ECORRUPT && !report->unreadable_len && trm_err_is_transient(self->err.text))
@@ -499,6 +502,33 @@ static size_t merged_in(const trm_attempt *self)
                : self->arena.bytes;
 }
 
+/* The inverse of need_arena and merged_in: an executor's memory, in MiB, for a merge of `bytes`. */
+static uint64_t mib_to_merge_in(const trm_executor_env *env, uint64_t bytes)
+{
+    double left = 1 - (double)(record_share(env) + trm_format_share(env)) / (double)env->memory_bytes;
+    if (env->metadata->jobs_count > 1)
+        bytes = 2 * (bytes + TRM_ARENA_PAGE_BYTES);
+    return ((uint64_t)((double)(bytes + TRM_TASK_PROCESS_BYTES + TRM_TASK_STAGE_BYTES) / left) >> 20) + 1;
+}
+
+trm_status trm_attempt_check_width(trm_attempt *self, size_t numbers)
+{
+    if (numbers > TRM_ROW_OPEN_NUMBERS_MAX)
+        return trm_err_set(&self->err, TRM_EREFUSED,
+                           "a value has %zu numbers, but the limit is %u: divide it among several keys",
+                           numbers, TRM_ROW_OPEN_NUMBERS_MAX);
+    uint64_t bytes = trm_merge_bytes_to_fold(numbers * 8);
+    trm_status status = need_arena(self);
+    if (status != TRM_OK || bytes <= merged_in(self))
+        return status;
+    unsigned long long mib = mib_to_merge_in(self->env, bytes);
+    mib += mib / (RANK_SHARE - 1) + 1;
+    return trm_err_set(&self->err, TRM_EREFUSED,
+                       "folding values of %zu numbers needs %lluM of --memory per executor: raise --memory, "
+                       "lower --executors, or divide the values among several keys",
+                       numbers, mib);
+}
+
 static void collect_for_reduce(trm_attempt *self, trm_collector_options *options)
 {
     const trm_executor_env *env = self->env;
@@ -569,6 +599,7 @@ trm_status trm_attempt_need_merge(trm_attempt *self)
         .value_bytes_max = record_bytes_max(env),
         .order = maps ? &self->data[0].order : &self->keys,
         .fold = {maps && self->data[0].folds ? &self->data[0].fold : NULL},
+        .folds_sources = !self->job->reduce,
         .combine_context = self,
         .policy = &self->policy,
         .now_ns = trm_clock_now_ns,
@@ -608,14 +639,15 @@ void trm_attempt_open_route(trm_attempt *self, uint32_t output, const trm_key_or
     const trm_row *value = &keys->shape->value[source];
     size_t least = (size_t)value->numbers * 8, most = value->text ? TRM_RECORD_SHORT_MAX : least;
     most = most < record_bytes_max(self->env) ? most : record_bytes_max(self->env);
-    if (least > most || most > TRM_RECORD_SHORT_MAX)
+    if (value->open || least > most || most > TRM_RECORD_SHORT_MAX)
         return;
     self->route[output] = (trm_emit_route){.buffer = trm_collector_buffer(self->collector),
                                            .mode = self->mode,
                                            .source = source,
                                            .value_min = least,
                                            .value_span = most - least,
-                                           .takes_u64 = trm_row_is_u64(value),
+                                           .takes_u64 = trm_row_is_one(value, 'u'),
+                                           .takes_f64 = trm_row_is_one(value, 'f'),
                                            .keys = *keys};
 }
 

@@ -21,6 +21,7 @@
 #include "workers/sort/group_out.h"
 #include "workers/sort/merge.h"
 #include "workers/sort/pair_buffer.h"
+#include "workers/sort/vector_table.h"
 #include "jobs/model/split_points.h"
 #include "workers/task/attempt.h"
 #include "workers/task/part_writer.h"
@@ -70,7 +71,7 @@ typedef struct trm_emit_route {
     trm_emit_mode mode;      /* in which it applies */
     uint32_t source;
     size_t value_min, value_span; /* a value has from value_min to value_min + value_span bytes */
-    bool takes_u64;
+    bool takes_u64, takes_f64;
     trm_key_order keys;
 } trm_emit_route;
 
@@ -126,6 +127,7 @@ struct trm_attempt {
     uintptr_t thread; /* the only one that may emit */
     trm_collector *collector;
     trm_emit_route route[TRM_OUTPUTS_MAX]; /* of a map: the first; of a reduce: by data set */
+    trm_vector_table *vectors;             /* NULL before the first trm_vector */
 
     trm_executor_env *env;
     trm_order order; /* remains valid after the attempt ends */
@@ -137,7 +139,7 @@ struct trm_attempt {
     const trm_metadata_job *about;
     trm_key_order keys;
     trm_kept_data *data;            /* data set read, or those written (by output); or NULL */
-    trm_fold fold[TRM_SOURCES_MAX]; /* of those sources that have one */
+    trm_fold fold[TRM_SOURCES_MAX]; /* of those sources that have one; else zero */
     jmp_buf *escape;                /* NULL: no user code runs */
     trm_status escaped;             /* status passed to trm_attempt_escape */
     trm_err err;
@@ -154,6 +156,7 @@ struct trm_attempt {
     uint64_t pairs_put;  /* by trm_attempt_put and trm_attempt_emit_record */
     trm_writer warnings; /* has room for the longest list */
     trm_key_sample sample;
+    trm_vector_table sampled_vectors;
     trm_split_points split_points; /* borrows those of `env`, and adds the running map's place */
     trm_writer lost;
     trm_record_reader reader;
@@ -180,9 +183,9 @@ static inline uint64_t trm_format_share(const trm_executor_env *env)
     return trm_plan_has_formats(env->plan) ? env->memory_bytes / 4 : 0;
 }
 
-static inline bool trm_row_is_u64(const trm_row *row)
+static inline bool trm_row_is_one(const trm_row *row, char type)
 {
-    return row->numbers == 1 && !row->text && row->piece[0].type == 'u';
+    return row->numbers == 1 && !row->text && !row->open && row->piece[0].type == type;
 }
 
 #define TRM_THREAD_FORKED 0u /* trm_attempt.thread in a forked child; matches no thread */
@@ -221,6 +224,13 @@ trm_status trm_attempt_guard(trm_attempt *self, trm_status (*body)(trm_attempt *
 /* Exits because the kernel used the API outside its task or thread, so the process can no longer be trusted.
  * `what` describes what the kernel did. */
 _Noreturn void trm_called_outside(const char *what);
+static inline void trm_attempt_check_thread(const trm_attempt *self)
+{
+    if (__builtin_expect(self->thread != trm_thread_mark(), 0))
+        trm_called_outside(self->thread == TRM_THREAD_FORKED
+                               ? "called a Trireme function in a forked process"
+                               : "called a Trireme function from a thread other than its task's");
+}
 /* Fails the attempt for misuse of the API. The caller has set self->err. */
 _Noreturn void trm_attempt_misuse(trm_attempt *self);
 /* Jumps out of user code to the innermost guard. The caller has set self->err. */
@@ -237,6 +247,13 @@ trm_status trm_attempt_refuse(trm_attempt *self, const char *function, int resul
  * merges and collects at the same time (reads runs and writes a run). */
 trm_status trm_attempt_need_collector(trm_attempt *self);
 trm_status trm_attempt_need_merge(trm_attempt *self);
+
+/* Returns TRM_EREFUSED, and says how much memory is needed, unless values of so many numbers can be folded.
+ * Opens the arena, which can fail with TRM_ENOMEM. */
+trm_status trm_attempt_check_width(trm_attempt *self, size_t numbers);
+/* Checks a pair that goes to the shuffle, and encodes its key into `room` unless keys are plain. */
+trm_status trm_attempt_encode(trm_attempt *self, uint32_t source, const void **key, size_t *key_len,
+                              const void *value, size_t value_len, uint8_t *room);
 
 /* Begins the attempt's output run, creating the collector if needed. */
 trm_status trm_attempt_begin_run(trm_attempt *self);

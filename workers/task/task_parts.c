@@ -117,10 +117,12 @@ trm_status trm_attempt_emit_record(trm_attempt *self, const void *data, size_t l
     return status;
 }
 
-static trm_status check_pair(trm_attempt *self, size_t key_len, size_t value_len)
+static trm_status check_pair(trm_attempt *self, uint32_t output, size_t key_len, size_t value_len)
 {
     const trm_spec *spec = self->env->spec;
     uint64_t most = spec->record_bytes_max ? spec->record_bytes_max : TRM_RECORD_BYTES_DEFAULT;
+    if (!self->shape->out_value[output].text) /* --record-max does not limit a fold, so neither its result */
+        most = TRM_ROW_OPEN_NUMBERS_MAX * 8ull;
     if (key_len > TRM_KEY_BYTES_MAX)
         return trm_err_set(&self->err, TRM_ERECORD, "a key of %zu bytes was emitted, the limit is %u",
                            key_len, TRM_KEY_BYTES_MAX);
@@ -140,6 +142,8 @@ __attribute__((noinline)) static trm_status put_data(trm_attempt *self, uint32_t
     if (!trm_row_fits(&to->shape.value[0], value_len))
         return trm_row_refuse(&to->shape.value[0], "value", value_len, &self->err);
     trm_status status = self->begun ? TRM_OK : trm_attempt_begin_run(self);
+    if (status == TRM_OK && to->fold.wide)
+        status = trm_attempt_check_width(self, value_len / 8);
     if (status != TRM_OK)
         return status;
     uint8_t *kept = self->rooms->emitted;
@@ -162,7 +166,7 @@ trm_status trm_attempt_put(trm_attempt *self, uint32_t output, const void *key, 
     self->pairs_put++;
     if (self->shape->writes_data)
         return put_data(self, output, key, key_len, value, value_len);
-    trm_status status = check_pair(self, key_len, value_len);
+    trm_status status = check_pair(self, output, key_len, value_len);
     if (status == TRM_OK && !is_open(self, output))
         status = open_for_pair(self, output, &key, key_len, &value, value_len);
     if (status != TRM_OK)

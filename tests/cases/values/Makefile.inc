@@ -1,1 +1,3 @@
 # Cases of arrays as values.
+cluster_scripts += tests/cases/values/vectors.sh
+EXTRA_DIST += tests/cases/values/vector_model.c

@@ -229,13 +229,17 @@ static void rows_and_folds_that_cannot_be(void **state)
         {JOB(.in = {{.map = map, .value = "u", .fold = fold, .combine = reduce}}),
          "job 't': source 0 has a fold and a combine: choose one"},
 #define FOLD                                                                                                 \
-    "job 't': source 0 has a fold, so its .value must be a row of 1 to 32 numbers without marks, such as "   \
-    "\"u\""
+    "job 't': source 0 has a fold, so its .value must be a row of numbers without marks, such as "           \
+    "\"u\", \"100f\" or \"*f\""
         {JOB(.in = {{.map = map, .fold = fold}}), FOLD},
         {JOB(.in = {{.map = map, .fold = fold, .value = ""}}), FOLD},
         {JOB(.in = {{.map = map, .fold = fold, .value = "us"}}), FOLD},
         {JOB(.in = {{.map = map, .fold = fold, .value = "<u"}}), FOLD},
-        {JOB(.in = {{.map = map, .fold = fold, .value = "33u"}}), FOLD},
+        {JOB(.in = {{.map = map, .fold = fold, .value = "<u*f"}}), FOLD},
+        {JOB(.key = "*u", .in = {{.map = map}}),
+         "job 't': only a value's row may have '*': give the key's numbers a count"},
+        {JOB(.in = {{.map = map, .value = "*fu"}}),
+         "job 't': the value of source 0: the row \"*fu\" may have '*' only at its end, as *u, *i or *f"},
 #define ALIKE                                                                                                \
     "job 't' has no reduce, so all its sources must have the same .value, .fold and .combine; source 1 "     \
     "differs"
