@@ -81,7 +81,7 @@ static int setup(trm_task *task)
     if (named)
         trm_warning(task, "-p field=0 means the column of that name: leave it out to compare whole rows");
     names.len = 0;
-    if (is_csv && columns->line && columns->count > 1) {
+    if ((is_csv || trm_schema(task, 0)) && columns->line && columns->count > 1) {
         trm_field row = trm_join(task, columns->field, columns->count);
         append(&names, row.data, row.len);
     }
@@ -166,10 +166,12 @@ static const char *header(trm_task *task)
 
 static const char *configure(trm_job *job)
 {
-    if (field[strspn(field, "0")])
+    if (field[strspn(field, "0")]) {
         job->in[0].fields = field;
-    else
+        job->in[0].reading = TRM_READ_CHOSEN;
+    } else {
         job->in[0].reading = TRM_READ_TEXT; /* a blank line is a line */
+    }
     const char *wrong = set_separator(job);
     trm_source *in = &job->in[0];
     is_csv = in->input == TRM_CSV;

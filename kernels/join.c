@@ -43,6 +43,7 @@ static unsigned frequent_count;
 static key_columns keys[2];
 static uint64_t counts[TOTALS]; /* of keys, in this task */
 static char between;
+static bool lacks_header; /* this task's source, although the other has one */
 static buffer missing[2]; /* the value of an unmatched side: empty columns with --header */
 
 static bool has_right_columns(void)
@@ -58,6 +59,7 @@ static int setup(trm_task *task)
         return -1;
     if (frequent_count && keys[LEFT].count > 1)
         return trm_fail(task, "-p spread needs a key of one field: leave it out");
+    lacks_header = !trm_columns(task, task->source)->line && trm_columns(task, !task->source)->line;
     memset(counts, 0, sizeof counts);
     between = trm_columns(task, LEFT)->separator;
     for (unsigned i = 0; i < frequent_count; i++)
@@ -167,6 +169,11 @@ static int map_by_several(trm_task *task, const trm_parsed *row)
 static int map(trm_task *task, const trm_record *line)
 {
     const trm_parsed *row = trm_fields(task, line);
+    if (lacks_header)
+        trm_refuse_input(task,
+                         "input '%s' needs names for its columns, like the other input: use --header, and "
+                         "for CSV --records csv",
+                         line->path);
     if (keys[LEFT].count > 1)
         return map_by_several(task, row);
     const trm_field *key = &row->all[keys[task->source].at[0]];

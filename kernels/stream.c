@@ -5,6 +5,7 @@
  * key, up to the first tab, and the rest. The rest keeps its tab: reduce gets the very lines that map wrote.
  */
 #define _GNU_SOURCE
+#include "csv_cells.h"
 #include "header_echo.h"
 #include "program.h"
 
@@ -27,6 +28,7 @@ TRM_PARAM(const char *, reduce, "",
 TRM_PARAM(const char *, combine, "", "a command that reads one map's lines grouped by key and writes fewer");
 TRM_PARAM(bool, pairs, false, "use binary pairs instead of lines: two 32-bit lengths, key, value");
 TRM_PARAM(bool, per_file, false, "a process for each file, with its path in $TRIREME_FILE");
+TRM_PARAM(bool, per_task, false, "with --records path, one process reads all paths of a task, one per line");
 TRM_PARAM(const char *, totals, "", "A,B: lines \"reporter:counter:GROUP,A,N\" on standard error add N to A");
 TRM_PARAM(bool, sort_values, false, "give --reduce the lines of each key sorted, not in input order");
 TRM_PARAM(bool, tab_keys, false,
@@ -57,6 +59,7 @@ static bool repeats_columns;           /* the job's first process was given them
 static char *first_columns;            /* of the first file, or NULL */
 static trm_field input_header;         /* without --map: the header that a line may repeat */
 static bool warned_of_null;
+static bool paths;           /* --records path */
 static uint64_t files_stamp; /* hash of sizes and mtimes of the files in `files` */
 
 /* Runs a map ($0) and its combiner ($1). It collects each exit status itself, because the shell reports only
@@ -407,7 +410,7 @@ static int finish(trm_task *task)
         trm_warning(task, "'%.100s': " PROGRAM_HELPERS_KILLED, command);
     if (!status)
         return 0;
-    const char *of = (per_file || whole_files) && !task->reducing ? file : "";
+    const char *of = (per_file || whole_files) && !paths && !task->reducing ? file : "";
     if (WIFSIGNALED(status))
         trm_fail(task, "%.400s%s'%.300s' was killed by signal %d (%s)%s", of, *of ? ": " : "", command,
                  WTERMSIG(status), strsignal(WTERMSIG(status)), program_memory_note("; "));
@@ -537,6 +540,10 @@ static const char *configure(trm_job *job)
     commands[2] = combine;
     whole_files = job->in[0].input == TRM_FILE;
     blocks = job->in[0].input == TRM_BLOCK;
+    paths = job->in[0].input == TRM_PATH;
+    if (per_task && (!paths || per_file))
+        return "-p per-task needs --records path, and cannot be combined with -p per-file";
+    per_file |= paths && !per_task;
     delimiter = job->in[0].end ? job->in[0].end : "\n";
     delimiter_len = job->in[0].bytes ? 0 : strlen(delimiter) + !delimiter[0];
     for (unsigned i = 0; i < sizeof ready_made / sizeof ready_made[0]; i++)
@@ -577,7 +584,7 @@ static const char *configure(trm_job *job)
     if (folds_rows && !tab_keys) {
         job->in[0].map = map_row;
         job->in[0].fields = ready == ready_made ? "1" : "1,2";
-        job->in[0].reading = TRM_READ_TABLE | TRM_READ_NOTES;
+        job->in[0].reading = TRM_READ_TABLE | TRM_READ_NOTES | TRM_READ_CHOSEN;
     }
     if (pairs && !ready)
         job->out[0].format = TRM_PAIRS;
@@ -640,7 +647,7 @@ static int begin(trm_task *task)
 /* Keeps the current program, or starts a new one if each file gets its own or the columns differ. */
 static int start_for(trm_task *task, const char *path)
 {
-    if (begun && !whole_files && strcmp(file, path) == 0)
+    if (begun && !whole_files && !paths && strcmp(file, path) == 0)
         return 0;
     const char *header = current_header(task);
     bool same = header ? columns && strcmp(columns, header) == 0 : !columns;
@@ -685,13 +692,51 @@ static bool has_several_names(const char *header)
     return header && strpbrk(header, "\t,;") && header[strspn(header, "0123456789.-\t,;\r")];
 }
 
+/* Like map_row, for the rows of a file with a format. */
+static int fold_rows(trm_task *task, const trm_record *block, size_t width)
+{
+    if (ready != ready_made && width < 2)
+        trm_refuse_input(task, "--reduce %s needs a key and a number, but input '%s' has one column", reduce,
+                         block->path);
+    for (char *at = block->data; at < block->data + block->len;) {
+        trm_field key = next_cell(&at, 0);
+        if (ready == ready_made)
+            trm_emit_u64(task, key.data, key.len, 1);
+        for (uint32_t column = 1; column < width; column++) {
+            trm_field cell = next_cell(&at, column);
+            if (column == 1 && ready != ready_made)
+                emit_number(task, &key, &cell);
+        }
+    }
+    return 0;
+}
+
+/* A file's process ends within its record, so that a failure is blamed on the right file. */
+static int map_path(trm_task *task, const trm_record *path)
+{
+    if (per_task && memchr(path->data, '\n', path->len))
+        trm_refuse_input(task, "the name of input '%s' has a newline: rename it, or leave out -p per-task",
+                         path->path);
+    int result = start_for(task, path->path);
+    if (!result && running.pid)
+        result = put_line(task, path->data, path->len, "", 0);
+    if (result)
+        return result;
+    return per_task ? go_on(task) : finish(task);
+}
+
 static int map_block(trm_task *task, const trm_record *block)
 {
     bool complete = whole_files || (blocks && block->data[block->len - 1] == '\n');
+    const trm_batch *schema = map[0] || !blocks ? NULL : trm_schema(task, 0);
+    if (schema && ready)
+        return fold_rows(task, block, schema->count);
+    if (map[0] && paths)
+        return map_path(task, block);
     if (!map[0]) {
         text lines = {.data = block->data, .end = block->len};
         const char *header = current_header(task);
-        if (has_several_names(header)) {
+        if (!schema && has_several_names(header)) {
             input_header = (trm_field){.data = header, .len = strcspn(header, "\r")};
             take_lines(task, &lines, true, emit_unless_header);
         } else {

@@ -5,6 +5,7 @@
 #include "jobs/model/exit_code.h"
 #include "jobs/plan/plan.h"
 #include "runtime/os/child.h"
+#include "runtime/os/own_files.h"
 #include "runtime/base/diag.h"
 #include "cli/args/arguments.h"
 #include "jobs/protocol/launched.h"
@@ -12,7 +13,6 @@
 #include "workers/task/kernel.h"
 
 #include <dirent.h>
-#include <dlfcn.h>
 #include <errno.h>
 #include <limits.h>
 #include <signal.h>
@@ -23,37 +23,17 @@
 #include <unistd.h>
 
 #define LOAD_MS_MAX 10000u /* per kernel */
-#define DIR_BYTES (PATH_MAX + 32u)
-
-/* Finds the kernels relative to the library, so the installation is relocatable. `out` holds DIR_BYTES. */
-static void kernel_dir(char *out)
-{
-    static const char installed[] = "trireme/kernels", built[] = "../kernels/.libs";
-    const char *named = getenv(TRM_KERNEL_DIR_VARIABLE);
-    char library[PATH_MAX];
-    Dl_info about;
-    if (named && named[0]) {
-        snprintf(out, DIR_BYTES, "%s", named);
-        return;
-    }
-    if (!dladdr(installed, &about) || !realpath(about.dli_fname, library))
-        strcpy(library, "/"); /* the library was deleted while in use */
-    *strrchr(library, '/') = 0;
-    snprintf(out, DIR_BYTES, "%s/%s", library, built);
-    if (access(out, X_OK) != 0)
-        snprintf(out, DIR_BYTES, "%s/%s", library, installed);
-}
 
 trm_status trm_kernel_find(trm_spec *spec, trm_err *err)
 {
     if (spec->own_program)
         return TRM_OK;
-    char dir[DIR_BYTES], path[2 * PATH_MAX];
+    char dir[TRM_OWN_DIR_BYTES], path[2 * PATH_MAX];
     if (strchr(spec->kernel_name, '/')) {
         if (!realpath(spec->kernel_name, path))
             snprintf(path, sizeof path, "%s", spec->kernel_name); /* the loader reports the error */
     } else {
-        kernel_dir(dir);
+        trm_own_dir(dir, "kernels", TRM_KERNEL_DIR_VARIABLE);
         snprintf(path, sizeof path, "%s/%s.so", dir, spec->kernel_name);
         if (access(path, F_OK) != 0)
             return trm_err_set(err, TRM_EJOB,
@@ -157,8 +137,8 @@ static int is_kernel(const struct dirent *entry)
 
 static int list_all(void)
 {
-    char dir[DIR_BYTES], path[2 * PATH_MAX];
-    kernel_dir(dir);
+    char dir[TRM_OWN_DIR_BYTES], path[2 * PATH_MAX];
+    trm_own_dir(dir, "kernels", TRM_KERNEL_DIR_VARIABLE);
     struct dirent **entries = NULL;
     int count = scandir(dir, &entries, is_kernel, alphasort), worst = TRM_EXIT_DONE;
     if (count < 0) {

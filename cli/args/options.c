@@ -264,7 +264,7 @@ static trm_status read_escaped(char **out, const char *text, trm_err *err)
     return to ? TRM_OK : no_memory(err);
 }
 
-/* lines:N, bytes:N, begin:TEXT, end:TEXT, csv, file */
+/* lines:N, bytes:N, begin:TEXT, end:TEXT, csv, file, path */
 static trm_status read_records(void *target, const trm_option *option, const char *value, trm_err *err)
 {
     trm_options *self = target;
@@ -278,6 +278,8 @@ static trm_status read_records(void *target, const trm_option *option, const cha
     memset(&spec->records, 0, sizeof spec->records);
     if (strcmp(value, "file") == 0) {
         spec->records.file = true;
+    } else if (strcmp(value, "path") == 0) {
+        spec->records.path = true;
     } else if (strcmp(value, "csv") == 0) {
         spec->records.csv = true;
     } else if (what && len == 5 && strncmp(value, "begin", len) == 0 && *what) {
@@ -291,23 +293,44 @@ static trm_status read_records(void *target, const trm_option *option, const cha
                bytes) {
         spec->records.bytes = bytes;
     } else {
-        return trm_err_set(err, TRM_EUSAGE,
-                           "--records takes lines:N, bytes:N, begin:TEXT, end:TEXT, csv or file, not '%s'",
-                           value);
+        return trm_err_set(
+            err, TRM_EUSAGE,
+            "--records takes lines:N, bytes:N, begin:TEXT, end:TEXT, csv, file or path, not '%s'", value);
     }
     return TRM_OK;
+}
+
+static trm_status read_file_format(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_spec *spec = &((trm_options *)target)->spec;
+    size_t len = strcspn(value, "=");
+    if (!len || !value[len] || !value[len + 1])
+        return trm_err_set(err, TRM_EUSAGE,
+                           "--file-format takes SUFFIX=MODULE, such as .bam=./bam.so, not '%s'", value);
+    if (spec->own_formats_count == TRM_OWN_FORMATS_MAX)
+        return trm_err_set(err, TRM_EUSAGE, "--file-format is given more than %u times", TRM_OWN_FORMATS_MAX);
+    trm_own_format *own = &spec->own_formats[spec->own_formats_count++];
+    own->suffix = strndup(value, len);
+    own->module = absolute(value + len + 1);
+    return own->suffix && own->module ? TRM_OK : no_memory(err);
 }
 
 static trm_status read_format(void *target, const trm_option *option, const char *value, trm_err *err)
 {
     trm_options *self = target;
+    self->spec.array_format = NULL;
+    if (strcmp(value, "netcdf") == 0)
+        self->spec.array_format = "netcdf";
+    else if (strcmp(value, "npy") == 0)
+        self->spec.array_format = "npy";
     self->spec.format = strcmp(value, "csv") == 0           ? TRM_TEXT_CSV
                         : strcmp(value, "json") == 0        ? TRM_TEXT_JSON
                         : strcmp(value, "spreadsheet") == 0 ? TRM_TEXT_SHEET
                                                             : TRM_TEXT;
-    return self->spec.format
+    return self->spec.format || self->spec.array_format
                ? TRM_OK
-               : trm_err_set(err, TRM_EUSAGE, "--format takes csv, json or spreadsheet, not '%s'", value);
+               : trm_err_set(err, TRM_EUSAGE,
+                             "--format takes csv, json, spreadsheet, netcdf or npy, not '%s'", value);
 }
 
 static trm_status read_separator(void *target, const trm_option *option, const char *value, trm_err *err)
@@ -459,16 +482,23 @@ static const trm_option options[] = {
      "The shell that runs these commands [/bin/sh]. 'bash' is bash with pipefail, so that every program of a "
      "pipeline must succeed."},
     {0, "records", "FORM", read_records, 0, 0, 0,
-     "Record type: lines:N, bytes:N, begin:TEXT, end:TEXT, csv or file [lines:1]. Use lines:4 for FASTQ. "
+     "Record type: lines:N, bytes:N, begin:TEXT, end:TEXT, csv, file or path [lines:1]. Use lines:4 for "
+     "FASTQ. "
      "With begin:TEXT, each line that starts with TEXT begins a record, as in FASTA or mbox. With end:TEXT, "
      "TEXT is the delimiter. TEXT may contain \\n, \\r, \\t, \\f and \\\\: 'begin:\\n' is a blank line. "
      "'end:\\0' is a zero byte. csv is a row, which may contain quoted newlines. file is a whole file, up to "
-     "--record-max."},
+     "--record-max. path is the name of each file, which the job opens itself."},
     {0, "header", NULL, trm_option_flag, SPEC(header), 0, 0,
      "Treat the first record of each file as column names. Each --map command receives it first; jobs that "
      "copy input rows to the output write it at the top of each part."},
     {0, "skip-lines", "N", trm_option_u32, SPEC(skip_lines), 0, UINT32_MAX,
      "Skip the first N lines of each file, such as a title above the header."},
+    {0, "skip-bytes", "SIZE", read_size, SPEC(skip_bytes), 0, 1ull << 50,
+     "Skip a header of this size in each file, before records of a fixed size."},
+    {0, "columns", "LIST", read_text, SPEC(columns), 0, 0,
+     "Read only these columns or variables of Parquet, NetCDF, HDF5 and .npy files [all]."},
+    {0, "file-format", "SUFFIX=MODULE", read_file_format, 0, 0, 0,
+     "Read the files whose names end with SUFFIX through a module of your own; may be repeated."},
     {0, "separator", "C", read_separator, 0, 0, 0,
      "The character between fields [tab; detected for CSV]. A space matches any run of blanks."},
     {0, "decimal", "C", read_decimal, 0, 0, 0,
@@ -477,7 +507,8 @@ static const trm_option options[] = {
     {0, "format", "FORMAT", read_format, 0, 0, 0,
      "Write each pair or row as csv, json (an array per line) or spreadsheet [key, tab, value]. spreadsheet "
      "is "
-     "CSV in which text that begins with =, +, - or @ stays text."},
+     "CSV in which text that begins with =, +, - or @ stays text. With netcdf or npy, the job collapse "
+     "writes one array file, named by -o."},
     {0, "single", NULL, trm_option_flag, IN(single), 0, 0,
      "Write the result to one file, named by -o. It appears when it is complete."},
     {0, "overwrite", NULL, trm_option_flag, SPEC(overwrite), 0, 0,
@@ -694,12 +725,28 @@ static trm_status place_stdin(trm_spec *spec, trm_err *err)
     return TRM_OK;
 }
 
+/* An array file cannot have parts. Only our launcher delivers a single file, and not with --state; otherwise
+ * it is the one part of a directory. */
+static trm_status take_array_format(trm_options *self, trm_err *err)
+{
+    trm_spec *spec = &self->spec;
+    if (spec->partitions > 1)
+        return trm_err_set(err, TRM_EUSAGE, "--format %s writes one file: leave out --partitions",
+                           spec->array_format);
+    bool has_launcher = trm_launch_token() || trm_launched_as(self->ranks) == TRM_LAUNCHED_ALONE;
+    spec->partitions = 1;
+    self->single |= has_launcher && !spec->state_dir;
+    return add_param(spec, "format", strlen("format"), spec->array_format, err);
+}
+
 static trm_status fill_in(trm_options *self, trm_err *err)
 {
     trm_spec *spec = &self->spec;
     trm_status status = take_job(spec, err);
     if (status == TRM_OK)
         status = trm_old_defaults_check(err);
+    if (status == TRM_OK && spec->array_format)
+        status = take_array_format(self, err);
     if (status != TRM_OK)
         return status;
     if (!spec->output_dir)
@@ -756,6 +803,11 @@ void trm_options_close(trm_options *self)
         free(spec->inputs[i]);
     for (unsigned i = 0; i < self->mpirun_options_count; i++)
         free(self->mpirun_options[i]);
+    for (unsigned i = 0; i < spec->own_formats_count; i++) {
+        free(spec->own_formats[i].suffix);
+        free(spec->own_formats[i].module);
+    }
+    free(spec->columns);
     free(spec->params);
     free(spec->inputs);
     free(spec->records.begin);

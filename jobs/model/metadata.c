@@ -53,10 +53,10 @@ static unsigned count_forms(const trm_source *in)
 
 static trm_status read_form(trm_record_form *self, const trm_job *job, uint32_t source, trm_err *err)
 {
-    static const trm_form plain[] = {TRM_FORM_LINE, TRM_FORM_BLOCK, TRM_FORM_FILE, TRM_FORM_NONE,
-                                     TRM_FORM_CSV};
+    static const trm_form plain[] = {TRM_FORM_LINE, TRM_FORM_BLOCK, TRM_FORM_FILE,
+                                     TRM_FORM_NONE, TRM_FORM_CSV,   TRM_FORM_PATH};
     const trm_source *in = &job->in[source];
-    if (count_forms(in) > 1 || (unsigned)in->input > TRM_CSV)
+    if (count_forms(in) > 1 || (unsigned)in->input > TRM_PATH)
         return trm_err_set(err, TRM_EJOB,
                            "job '%s': source %u must have one of .input, .lines, .bytes, .begin and .end",
                            job->name, source);
@@ -459,6 +459,8 @@ void trm_metadata_encode(const trm_metadata *self, trm_writer *out)
     trm_put_u64(out, self->maps_hash);
     trm_put_u64(out, self->old_defaults_hash);
     trm_put_u64(out, self->typed_fields_hash);
+    for (uint32_t i = 0; i < self->sources_count; i++)
+        trm_put_string(out, self->source[i].named_fields);
 }
 
 uint32_t trm_metadata_checksum(const trm_metadata *self)
@@ -542,6 +544,8 @@ void trm_metadata_decode(trm_metadata *self, trm_reader *in)
     self->maps_hash = trm_get_u64(in);
     self->old_defaults_hash = trm_get_u64(in);
     self->typed_fields_hash = trm_get_u64(in);
+    for (uint32_t i = 0; i < self->sources_count; i++)
+        trm_get_string(in, self->source[i].named_fields, TRM_NAMED_FIELDS_BYTES);
     if (!is_printable_name(self->name, TRM_JOB_NAME_BYTES) || flags & ~FLAGS || !self->sources_count ||
         !self->outputs_count || contradicts_itself(self))
         trm_reader_fail(in);

@@ -24,10 +24,24 @@ typedef enum trm_form {
     TRM_FORM_BYTES, /* `size` bytes */
     TRM_FORM_BEGIN, /* lines that begin with `begin` */
     TRM_FORM_CSV,
-    TRM_FORM_END /* up to the delimiter in `begin` */
+    TRM_FORM_END, /* up to the delimiter in `begin` */
+    TRM_FORM_PATH
 } trm_form;
-#define TRM_FORM_LAST TRM_FORM_END
+#define TRM_FORM_LAST TRM_FORM_PATH
 #define TRM_BEGIN_BYTES 64u
+#define TRM_NAMED_FIELDS_BYTES 64u
+
+/* Whether records are made of lines. */
+static inline bool trm_form_is_text(uint32_t form)
+{
+    return form <= TRM_FORM_BLOCK || form == TRM_FORM_LINES || form == TRM_FORM_BEGIN || form == TRM_FORM_CSV;
+}
+
+/* Whether each file, even an empty one, is one record. */
+static inline bool trm_form_is_per_file(uint32_t form)
+{
+    return form == TRM_FORM_FILE || form == TRM_FORM_PATH;
+}
 
 typedef struct trm_record_form {
     uint32_t form;               /* trm_form */
@@ -62,6 +76,9 @@ typedef struct trm_metadata {
     struct {
         char from[TRM_INPUT_NAME_BYTES]; /* "": the inputs without a name */
         trm_record_form form;
+        /* The start of .fields, if it has names and there is no --header: its files must then have a format.
+         */
+        char named_fields[TRM_NAMED_FIELDS_BYTES];
     } source[TRM_SOURCES_MAX];
     uint32_t sides_count;
     char side[TRM_SIDES_MAX][TRM_INPUT_NAME_BYTES];

@@ -39,6 +39,13 @@ typedef struct trm_param_arg {
     char *value;
 } trm_param_arg;
 
+/* --file-format SUFFIX=MODULE */
+typedef struct trm_own_format {
+    char *suffix;
+    char *module; /* absolute */
+} trm_own_format;
+
+#define TRM_OWN_FORMATS_MAX 8u
 #define TRM_PIPES_MAX 64u /* inputs such as <(command) */
 #define TRM_REPLICAS_MAX 2u
 #define TRM_VOTERS_MAX 15u /* ranks that vote on the log */
@@ -63,12 +70,16 @@ typedef struct trm_spec {
         uint32_t lines;
         uint64_t bytes;
         char *begin, *end;
-        bool file, csv;
+        bool file, csv, path;
     } records;
     bool header;         /* the first record of each file is left out */
     uint32_t skip_lines; /* lines before the first record of each file */
     char separator[2];   /* of the fields of tables; "": the source's own */
     char decimal[2];     /* "." or ","; "": not given */
+    uint64_t skip_bytes; /* before the first record of each file, if records have a fixed size */
+    char *columns;       /* those that files with a format show; NULL: all */
+    trm_own_format own_formats[TRM_OWN_FORMATS_MAX];
+    unsigned own_formats_count;
 
     char **inputs; /* patterns, files, directories, as given */
     unsigned inputs_count;
@@ -81,8 +92,9 @@ typedef struct trm_spec {
     unsigned more_pipes; /* how many follow the first */
     char *result;        /* final destination: "-" (standard output) or a --single file; NULL: output_dir */
     bool overwrite;
-    trm_pack pack;     /* --gzip, --zstd, --xz, --bzip2 */
-    trm_format format; /* of outputs that are text: TRM_TEXT_CSV, _JSON or _SHEET; 0: not given */
+    trm_pack pack;            /* --gzip, --zstd, --xz, --bzip2 */
+    trm_format format;        /* of outputs that are text: TRM_TEXT_CSV, _JSON or _SHEET; 0: not given */
+    const char *array_format; /* --format netcdf or npy, which is also among `params`; static, or NULL */
 
     uint32_t partitions;  /* 0: chosen from the total number of executors */
     uint64_t tasks;       /* --tasks; 0: not given */

@@ -113,7 +113,7 @@ static bool is_zstd(const uint8_t *head, size_t len)
                         ((head[0] & 0xf0) == 0x50 && memcmp(head + 1, "\x2a\x4d\x18", 3) == 0));
 }
 
-static trm_compression compression_of(const uint8_t *head, size_t len)
+trm_compression trm_compression_of(const uint8_t *head, size_t len)
 {
     if (is_gzip(head, len))
         return trm_block_begins(head, len) ? TRM_BGZF : TRM_GZIP;
@@ -197,7 +197,7 @@ trm_status trm_input_file_look(const trm_plan_file *file, int fd, bool whole_fil
     ssize_t got = file->bytes ? trm_input_file_read(fd, head, sizeof head, 0) : 0;
     if (got < 0)
         return trm_err_errno(err, TRM_EINPUT, errno, "input '%s' cannot be read", file->path);
-    trm_compression found = compression_of(head, (size_t)got);
+    trm_compression found = trm_compression_of(head, (size_t)got);
     if (unread[found].library)
         return trm_err_set(err, TRM_EINPUT,
                            "input '%s' is compressed by %s, but trireme was built without %s: decompress the "
@@ -285,16 +285,15 @@ trm_status trm_input_file_check(const trm_plan_file *file, int fd, trm_err *err)
     if (!S_ISREG(about.st_mode))
         return trm_err_set(err, TRM_EINPUT, "input '%s' is not a regular file any more", file->path);
     trm_plan_file now = trm_input_file_of(&about);
-    if (now.bytes < file->bytes)
+    if (now.bytes < file->bytes || (file->fixed && now.bytes > file->bytes))
         return trm_err_set(err, TRM_EINPUT,
                            "input '%s' has changed: it had %llu bytes when the job was planned, now %llu",
                            file->path, (unsigned long long)file->bytes, (unsigned long long)now.bytes);
     bool same = now.bytes == file->bytes ? is_untouched(file, fd, &now) : has_grown(file, fd, &now);
     if (same)
         return TRM_OK;
-    return trm_err_set(err, TRM_EINPUT,
-                       "input '%s' has changed since the job was planned: only appending is allowed",
-                       file->path);
+    return trm_err_set(err, TRM_EINPUT, "input '%s' has changed since the job was planned: %s", file->path,
+                       file->fixed ? "start again with --overwrite" : "only appending is allowed");
 }
 
 trm_status trm_input_file_check_path(const trm_plan_file *file, trm_err *err)

@@ -1,8 +1,9 @@
 /* Detects an input file's compression from its first bytes, and checks that the file has not changed since
  * planning.
  *
- * Many tasks, attempts and launches read the same input, and all must see the same data. A file may grow:
- * bytes beyond the planned size are ignored. Any other change ends the job. Detection depends on the size:
+ * Many tasks, attempts and launches read the same input, and all must see the same data. A file may grow
+ * unless it is `fixed`: bytes beyond the planned size are ignored. Any other change ends the job. Detection
+ * depends on the size:
  *
  *     smaller      always a change
  *     the same     compare the modification time
@@ -34,6 +35,9 @@ typedef enum trm_compression {
     TRM_XZ,
     TRM_BZIP2
 } trm_compression;
+
+/* Returns the compression of a file that begins with these bytes. */
+trm_compression trm_compression_of(const uint8_t *head, size_t len);
 
 /* Detects the compression of `file`, open as `fd`. Returns TRM_EINPUT if this build cannot read the format,
  * or if BGZF lacks its end.

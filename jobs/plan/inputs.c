@@ -61,7 +61,7 @@ typedef struct expansion {
     trm_err *err;
 } expansion;
 
-static trm_status refuse_system(const char *path, int number, trm_err *err)
+trm_status trm_inputs_refuse(const char *path, int number, trm_err *err)
 {
     if (number == ENOENT || number == ENOTDIR)
         return trm_err_set(err, TRM_EINPUT, "input '%s' does not exist", path);
@@ -128,13 +128,13 @@ static trm_status find_container(expansion *self, const named *at, const place *
         return TRM_OK;
     strcpy(dir, at->path);
     if (at->linked && !realpath(at->path, dir))
-        return refuse_system(at->path, errno, self->err);
+        return trm_inputs_refuse(at->path, errno, self->err);
     if (!S_ISDIR(at->mode))
         go_up(dir);
     if (strcmp(dir, self->asked) != 0) {
         self->asked[0] = 0;
         if (!realpath(dir, found))
-            return refuse_system(dir, errno, self->err);
+            return trm_inputs_refuse(dir, errno, self->err);
         trm_status status = search_upward(self, found, &self->container);
         if (status != TRM_OK)
             return status;
@@ -156,7 +156,7 @@ static trm_status find_manifest(const named *at, bool *out, trm_err *err)
         return TRM_OK;
     int fd = trm_input_file_open(at->path, 0);
     ssize_t got = fd < 0 ? -1 : trm_input_file_read(fd, head, sizeof head - 1, 0);
-    trm_status status = got < 0 ? refuse_system(at->path, errno, err) : TRM_OK;
+    trm_status status = got < 0 ? trm_inputs_refuse(at->path, errno, err) : TRM_OK;
     if (fd >= 0)
         close(fd);
     *out = got == 0 || trm_is_manifest(head);
@@ -231,7 +231,7 @@ static trm_status list_directory(expansion *self, DIR *stream, bool in_scratch, 
         errno = 0;
         struct dirent *found = readdir(stream);
         if (!found && errno)
-            return refuse_system(self->path, errno, self->err);
+            return trm_inputs_refuse(self->path, errno, self->err);
         if (!found)
             break;
         unsigned char type = found->d_type;
@@ -243,7 +243,7 @@ static trm_status list_directory(expansion *self, DIR *stream, bool in_scratch, 
         if (type == DT_LNK)
             self->links_left_out++;
         else if ((type == DT_REG || type == DT_DIR || type == DT_UNKNOWN) && !keep_entry(out, found))
-            return refuse_system(self->path, ENOMEM, self->err);
+            return trm_inputs_refuse(self->path, ENOMEM, self->err);
     }
     if (out->count)
         qsort(out->entries, out->count, sizeof *out->entries, by_name);
@@ -268,7 +268,7 @@ static trm_status find_type(expansion *self, const entry *at, unsigned char *out
         return TRM_OK;
     int number = trm_input_file_stat(self->path, false, &about);
     if (number != 0)
-        return refuse_system(self->path, number, self->err);
+        return trm_inputs_refuse(self->path, number, self->err);
     place found = place_of(&about);
     self->links_left_out += S_ISLNK(about.st_mode);
     *out = S_ISDIR(about.st_mode)                               ? DT_DIR
@@ -282,7 +282,7 @@ static trm_status walk(expansion *self, int fd, unsigned depth);
 static trm_status walk_below(expansion *self, unsigned depth)
 {
     int fd = trm_input_file_open(self->path, O_DIRECTORY | O_NOFOLLOW);
-    return fd < 0 ? refuse_system(self->path, errno, self->err) : walk(self, fd, depth + 1);
+    return fd < 0 ? trm_inputs_refuse(self->path, errno, self->err) : walk(self, fd, depth + 1);
 }
 
 static trm_status add_entry(expansion *self, const entry *at, unsigned depth)
@@ -343,7 +343,7 @@ static trm_status walk(expansion *self, int fd, unsigned depth)
     if (!stream) {
         int number = errno;
         close(fd);
-        return refuse_system(self->path, number, self->err);
+        return trm_inputs_refuse(self->path, number, self->err);
     }
     entry_list list = {0};
     status = list_directory(self, stream, is_same_place(&here, &self->scratch), &list);
@@ -409,13 +409,13 @@ static trm_status keep_name(expansion *self, const char *name, named from)
         uint32_t room = self->named_room ? self->named_room * 2 : 16;
         named *grown = realloc(self->named, room * sizeof *grown);
         if (!grown)
-            return refuse_system(self->path, ENOMEM, self->err);
+            return trm_inputs_refuse(self->path, ENOMEM, self->err);
         self->named = grown;
         self->named_room = room;
     }
     from.path = strdup(self->path);
     if (!from.path)
-        return refuse_system(self->path, ENOMEM, self->err);
+        return trm_inputs_refuse(self->path, ENOMEM, self->err);
     self->named[self->named_count++] = from;
     return TRM_OK;
 }
@@ -590,7 +590,7 @@ static trm_status keep_input(expansion *self, const char *input)
         return keep_list(self, input + 1);
     int number = strpbrk(input, "*?[") ? trm_input_file_stat(input, false, &about) : 0;
     if (says_nothing_of_path(number) && number != EINVAL) /* SMB allows no '*' in a name */
-        return refuse_system(input, number, self->err);
+        return trm_inputs_refuse(input, number, self->err);
     return number ? keep_matches(self, input) : keep_name(self, input, (named){.list = NULL});
 }
 
@@ -607,7 +607,7 @@ static trm_status look_at_named(void *context, uint32_t index, trm_err *err)
     if (at->linked)
         number = trm_input_file_stat(at->path, true, &about);
     if (number != 0)
-        status = refuse_system(at->path, number, err);
+        status = trm_inputs_refuse(at->path, number, err);
     else if (!S_ISREG(about.st_mode) && !S_ISDIR(about.st_mode))
         status = trm_err_set(err, TRM_EINPUT, "input '%s' is neither a file nor a directory", at->path);
     if (status != TRM_OK) {
@@ -627,7 +627,7 @@ static trm_status add_directory(expansion *self, const named *at)
     uint64_t links = self->links_left_out, results = self->results, names = self->names_left_out;
     int fd = trm_input_file_open(at->path, O_DIRECTORY);
     if (fd < 0)
-        return refuse_system(at->path, errno, self->err);
+        return trm_inputs_refuse(at->path, errno, self->err);
     strcpy(self->path, at->path);
     self->len = strlen(at->path);
     trm_status status = walk(self, fd, 1);
@@ -700,7 +700,7 @@ static trm_status look_at_file(void *context, uint32_t index, trm_err *err)
         return TRM_OK;
     int number = trm_input_file_stat(file->path, false, &about);
     if (number != 0)
-        return refuse_system(file->path, number, err);
+        return trm_inputs_refuse(file->path, number, err);
     if (!S_ISREG(about.st_mode))
         return trm_err_set(err, TRM_EINPUT, "input '%s' is not a regular file any more", file->path);
     trm_plan_file found = trm_input_file_of(&about);
@@ -777,68 +777,4 @@ trm_status trm_inputs_expand(const trm_spec *spec, char *const *inputs, unsigned
     free(self->named);
     free(self);
     return status;
-}
-
-/* ---- Examining file contents ------------------------------------------------------------------------- */
-
-#define WHOLE_FILES_AN_EXECUTOR 4u
-
-typedef struct looking {
-    trm_plan *plan;
-    uint32_t stride;
-    uint64_t whole_bytes_max;
-    uint32_t executors;
-} looking;
-
-/* With the delimiter "||", a reader that starts within "|||||" cannot tell where records end. */
-static bool overlaps_itself(const char *delimiter)
-{
-    for (size_t len = strlen(delimiter), shift = 1; shift < len; shift++)
-        if (memcmp(delimiter, delimiter + shift, len - shift) == 0)
-            return true;
-    return false;
-}
-
-/* To count its lines, the scan decompresses a file once more. That does not pay for a file that is so small a
- * part of the input that all executors are busy without splitting it. */
-static bool is_cut_at_blocks(const looking *self, uint32_t index)
-{
-    const trm_plan *plan = self->plan;
-    uint32_t source = trm_plan_source_of_file(plan, index), form = plan->source[source].form.form;
-    uint64_t files = (uint64_t)self->executors * WHOLE_FILES_AN_EXECUTOR;
-    if (form == TRM_FORM_LINES)
-        return !trm_plan_counts_lines(plan, source) || plan->files[index].bytes >= plan->bytes / files;
-    return form == TRM_FORM_LINE || form == TRM_FORM_BLOCK || form == TRM_FORM_BEGIN || form == TRM_FORM_END;
-}
-
-static trm_status look_into_file(void *context, uint32_t index, trm_err *err)
-{
-    const looking *self = context;
-    trm_plan_file *file = &self->plan->files[index];
-    const trm_record_form *form = &self->plan->source[trm_plan_source_of_file(self->plan, index)].form;
-    if (index % self->stride != 0 && file->bytes <= self->whole_bytes_max) {
-        file->whole = true;
-        return TRM_OK;
-    }
-    int fd = trm_input_file_open(file->path, 0);
-    if (fd < 0)
-        return refuse_system(file->path, errno, err);
-    trm_compression compression = TRM_PLAIN;
-    trm_status status = trm_input_file_look(file, fd, form->form == TRM_FORM_FILE, &compression, err);
-    bool ambiguous = form->form == TRM_FORM_END && overlaps_itself(form->begin);
-    bool text = form->form != TRM_FORM_FILE && form->form != TRM_FORM_BYTES && form->form != TRM_FORM_END;
-    file->whole =
-        compression != TRM_PLAIN || ambiguous || (text && trm_input_file_needs_converting(file, fd));
-    file->blocks =
-        (compression == TRM_BGZF || compression == TRM_ZSTD) && !ambiguous && is_cut_at_blocks(self, index);
-    file->sample_crc = trm_input_file_sample(file, fd);
-    close(fd);
-    return status;
-}
-
-trm_status trm_inputs_look(trm_plan *plan, uint64_t whole_bytes_max, uint32_t executors, trm_err *err)
-{
-    looking self = {plan, (plan->files_count + TRM_INPUTS_LOOKS_MAX - 1) / TRM_INPUTS_LOOKS_MAX,
-                    whole_bytes_max, executors};
-    return trm_parallel(plan->files_count, look_into_file, &self, err);
 }

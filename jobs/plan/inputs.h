@@ -36,9 +36,13 @@
 trm_status trm_inputs_expand(const trm_spec *spec, char *const *inputs, unsigned count, trm_plan *plan,
                              trm_err *err);
 
-/* Detects the compression of all files larger than `whole_bytes_max`, which may be split, and of a sample of
- * the others. The rest stay whole, and the reader examines them. Returns TRM_EINPUT for an unreadable file or
- * an unsupported compression. */
-trm_status trm_inputs_look(trm_plan *plan, uint64_t whole_bytes_max, uint32_t executors, trm_err *err);
+/* Detects the compression or format of all files larger than `whole_bytes_max`, which may be split, and of a
+ * sample of the others. The rest stay whole, and the reader examines them. Returns TRM_EINPUT for an
+ * unreadable file, or an unsupported compression or format. */
+trm_status trm_inputs_look(trm_plan *plan, const trm_spec *spec, uint64_t whole_bytes_max, uint32_t executors,
+                           trm_err *err);
+
+/* Returns the status, and sets the message, for a call on an input that failed with this errno. */
+trm_status trm_inputs_refuse(const char *path, int number, trm_err *err);
 
 #endif

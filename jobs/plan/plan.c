@@ -63,7 +63,9 @@ trm_status trm_plan_lay_files(trm_plan *self, trm_err *err)
         if (file->bytes > INT64_MAX - end)
             return trm_err_set(err, TRM_EINPUT, "the size of input '%s' is invalid", file->path);
         file->begin = end;
-        end += file->bytes;
+        bool is_path = self->source[trm_plan_source_of_file(self, i)].form.form == TRM_FORM_PATH;
+        file->fixed = file->typed || is_path;
+        end += file->bytes + (is_path && !file->bytes && end < INT64_MAX);
     }
     self->bytes = mapped < self->files_count ? self->files[mapped].begin : end;
     return TRM_OK;

@@ -10,6 +10,9 @@
  * (but see blocks.h), whole-file records, and small files that the planner has not inspected because there
  * are many thousands.
  *
+ * A file that a format module reads is cut at any byte, and a task reads the module's pieces in proportion to
+ * its bytes (workers/input/typed_table.h). In a source of paths an empty file takes one byte of the space.
+ *
  * The planner does not read whole files. If a task's start depends on all that precedes it in its file, as in
  * BGZF or with records of several lines, the plan only says roughly where it is, and a scan stage finds it
  * (workers/input/scan.h).
@@ -30,6 +33,7 @@
 #define TRM_PLAN_FILES_MAX (1u << 24)
 #define TRM_PLAN_SPLITS_MAX (1u << 24) /* tasks with an input */
 #define TRM_PLAN_NAME "plan"
+#define TRM_SHORT_OF_SKIPPED "input '%s' ends within its header: write it again, or correct --skip-bytes"
 /* With an automatic split size, each file counts this many extra bytes, so that a task with many small files
  * takes no longer than one with part of a large file. */
 #define TRM_PLAN_FILE_COST_BYTES (16u << 10)
@@ -51,6 +55,8 @@ typedef struct trm_plan_file {
     uint32_t sample_crc; /* see trm_input_file_sample; 0: not known */
     bool whole;          /* not split: compressed, or not examined */
     bool blocks;         /* whole, but splittable at block starts: blocks.h */
+    bool typed;          /* a format module reads it */
+    bool fixed;          /* growth is a change too: it is typed, or a kernel opens it */
     uint64_t begin;      /* offset in the concatenation of all files */
 } trm_plan_file;
 
@@ -82,7 +88,9 @@ typedef struct trm_plan {
     trm_plan_source source[TRM_SOURCES_MAX + TRM_SIDES_MAX]; /* the sources, then the side inputs */
     uint64_t split_bytes;                                    /* of the first task */
     uint64_t bytes;                                          /* of all files that are mapped */
-    uint32_t named_crc; /* of the input arguments; 0 with an @LIST, which may change */
+    uint32_t named_crc;   /* of the input arguments; 0 with an @LIST, which may change */
+    uint32_t formats_crc; /* trm_modules_checksum; 0: no file is typed */
+    uint64_t skip_bytes;  /* at the start of each file with records of a fixed size */
     trm_plan_file *files;
     uint32_t files_count;
     uint32_t tasks;
@@ -148,6 +156,13 @@ static inline uint32_t trm_plan_first_task(const trm_plan *self, uint32_t source
 static inline uint32_t trm_plan_first_file(const trm_plan *self, uint32_t source)
 {
     return source ? self->source[source - 1].files_end : 0;
+}
+
+/* Returns the offset, in the concatenation of all files, at which a source of tasks ends. */
+static inline uint64_t trm_plan_source_end(const trm_plan *self, uint32_t source)
+{
+    uint32_t next = self->source[source].files_end;
+    return next < self->files_count ? self->files[next].begin : self->bytes;
 }
 
 /* Appends a copy of `file`, including its path, to a plan under construction. Errors: TRM_ENOMEM, or

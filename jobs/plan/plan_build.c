@@ -3,7 +3,9 @@
 
 #include "jobs/plan/blocks.h"
 #include "jobs/plan/inputs.h"
+#include "jobs/plan/path_tasks.h"
 #include "jobs/plan/record_begins.h"
+#include "jobs/plan/typed_sources.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/os/parallel.h"
 
@@ -19,6 +21,8 @@
 
 typedef struct cutter {
     trm_plan *plan;
+    const trm_spec *spec;
+    uint32_t executors;
     uint64_t split_bytes;
     uint64_t whole_tasks; /* number of full-size tasks; later ones are half size */
     uint64_t file_cost;
@@ -56,7 +60,8 @@ static trm_status cut_at(cutter *self, uint64_t at)
     return at == self->plan->begin[self->plan->tasks] ? TRM_OK : end_task(self, at);
 }
 
-static trm_status cut_file(cutter *self, const trm_plan_file *file, uint64_t unit)
+/* The first record begins at byte `at`. */
+static trm_status cut_file(cutter *self, const trm_plan_file *file, uint64_t at, uint64_t unit)
 {
     trm_status status = TRM_OK;
     uint64_t whole = file->bytes + self->file_cost;
@@ -69,7 +74,6 @@ static trm_status cut_file(cutter *self, const trm_plan_file *file, uint64_t uni
     if (self->weight && self->weight + self->file_cost >= self->split_bytes)
         status = cut_at(self, file->begin);
     self->weight += self->file_cost;
-    uint64_t at = 0;
     while (status == TRM_OK && self->weight + (file->bytes - at) > self->split_bytes) {
         uint64_t room = self->split_bytes > self->weight ? self->split_bytes - self->weight : 0;
         uint64_t step = room - room % unit;
@@ -88,24 +92,43 @@ static trm_status cut_file(cutter *self, const trm_plan_file *file, uint64_t uni
 /* Returns the granularity, in bytes, at which the file may be split; 0 if it must stay whole. */
 static uint64_t unit_of(const trm_record_form *form, const trm_plan_file *file)
 {
-    if ((file->whole && !file->blocks) || form->form == TRM_FORM_FILE)
+    if ((file->whole && !file->blocks) || trm_form_is_per_file(form->form))
         return 0;
     return form->form == TRM_FORM_BYTES ? form->size : 1;
 }
 
+static trm_status cut_paths(cutter *self, uint32_t source)
+{
+    trm_path_cutter paths;
+    trm_status status = TRM_OK;
+    trm_path_cutter_init(&paths, self->plan, source, self->spec->tasks, self->executors);
+    for (const trm_plan_file *next; status == TRM_OK && (next = trm_path_cutter_next(&paths));)
+        status = cut_at(self, next->begin);
+    return status;
+}
+
+static trm_status cut_files(cutter *self, uint32_t source)
+{
+    const trm_plan *plan = self->plan;
+    const trm_record_form *form = &plan->source[source].form;
+    uint64_t skipped = form->form == TRM_FORM_BYTES ? plan->skip_bytes : 0;
+    trm_status status = TRM_OK;
+    for (uint32_t i = trm_plan_first_file(plan, source);
+         i < plan->source[source].files_end && status == TRM_OK; i++)
+        status = cut_file(self, &plan->files[i], skipped, unit_of(form, &plan->files[i]));
+    return status;
+}
+
 /* A source's last task ends with its last file. Even an empty source gets one task, because its setup may
  * emit. */
-static trm_status cut_source(cutter *self, trm_plan_source *source, uint32_t file)
+static trm_status cut_source(cutter *self, uint32_t number)
 {
     trm_plan *plan = self->plan;
-    trm_status status = TRM_OK;
+    trm_plan_source *source = &plan->source[number];
     uint32_t first = plan->tasks;
-    uint64_t end = plan->begin[first];
-    for (; file < source->files_end && status == TRM_OK; file++) {
-        const trm_plan_file *at = &plan->files[file];
-        status = cut_file(self, at, unit_of(&source->form, at));
-        end = at->begin + at->bytes;
-    }
+    uint64_t end = trm_plan_source_end(plan, number);
+    bool by_paths = source->form.form == TRM_FORM_PATH && !self->spec->split_bytes;
+    trm_status status = by_paths ? cut_paths(self, number) : cut_files(self, number);
     if (status == TRM_OK)
         status = cut_at(self, end);
     if (status == TRM_OK && plan->tasks == first)
@@ -208,9 +231,12 @@ static trm_status move_begins(trm_plan *self, trm_err *err)
     return TRM_OK;
 }
 
-static trm_status cut(trm_plan *self, uint64_t whole_tasks, uint64_t file_cost, trm_err *err)
+static trm_status cut(trm_plan *self, const trm_spec *spec, uint32_t executors, uint64_t whole_tasks,
+                      uint64_t file_cost, trm_err *err)
 {
     cutter state = {.plan = self,
+                    .spec = spec,
+                    .executors = executors,
                     .split_bytes = self->split_bytes,
                     .whole_tasks = whole_tasks,
                     .file_cost = file_cost,
@@ -223,7 +249,7 @@ static trm_status cut(trm_plan *self, uint64_t whole_tasks, uint64_t file_cost, 
     self->tasks = 0;
     trm_status status = TRM_OK;
     for (uint32_t i = 0; i < self->sources_count && status == TRM_OK; i++)
-        status = cut_source(&state, &self->source[i], trm_plan_first_file(self, i));
+        status = cut_source(&state, i);
     if (status == TRM_OK)
         status = move_begins(self, err);
     if (status == TRM_OK)
@@ -278,10 +304,18 @@ static trm_status check_files(const trm_plan *self, trm_err *err)
     for (uint32_t i = 0; i < self->files_count; i++) {
         const trm_plan_file *file = &self->files[i];
         const trm_record_form *form = &self->source[trm_plan_source_of_file(self, i)].form;
-        if (form->form == TRM_FORM_BYTES && !file->whole && file->bytes % form->size != 0)
-            return trm_err_set(err, TRM_EINPUT,
-                               "input '%s' has %llu bytes, which is not a multiple of the record size %u",
-                               file->path, (unsigned long long)file->bytes, form->size);
+        if (form->form != TRM_FORM_BYTES || file->whole)
+            continue;
+        if (file->bytes < self->skip_bytes)
+            return trm_err_set(err, TRM_EINPUT, TRM_SHORT_OF_SKIPPED, file->path);
+        uint64_t bytes = file->bytes - self->skip_bytes;
+        if (bytes % form->size != 0)
+            return trm_err_set(
+                err, TRM_EINPUT,
+                "input '%s' has %llu bytes%s, which is not a multiple of the record size %u: it is "
+                "truncated, or has a header, such as of --skip-bytes %llu",
+                file->path, (unsigned long long)bytes, self->skip_bytes ? " after --skip-bytes" : "",
+                form->size, (unsigned long long)(file->bytes % form->size));
     }
     return TRM_OK;
 }
@@ -296,7 +330,7 @@ static trm_status plan_without_input(trm_plan *self, const trm_spec *spec, const
     self->tasks = (uint32_t)tasks;
     for (uint32_t i = 0; i < self->sources_count + self->sides_count; i++)
         self->source[i].tasks_end = self->tasks;
-    return trm_inputs_look(self, UINT64_MAX, 1, err); /* there may be side inputs */
+    return trm_inputs_look(self, spec, UINT64_MAX, 1, err); /* there may be side inputs */
 }
 
 /* ---- Named inputs ------------------------------------------------------------ */
@@ -394,11 +428,14 @@ static trm_status plan_input(trm_plan *self, const trm_spec *spec, const trm_met
     self->split_bytes = exact_bytes;
     if (!self->split_bytes)
         self->split_bytes = choose_split(self, metadata, executors, memory_bytes, &whole_tasks);
-    trm_status status = trm_inputs_look(self, self->split_bytes / WHOLE_FILES_A_SPLIT, executors, err);
+    trm_status status = trm_inputs_look(self, spec, self->split_bytes / WHOLE_FILES_A_SPLIT, executors, err);
+    if (status == TRM_OK)
+        status = trm_typed_sources_check(self, spec, metadata, err);
     if (status == TRM_OK)
         status = check_files(self, err);
-    return status == TRM_OK ? cut(self, whole_tasks, exact_bytes ? 0 : TRM_PLAN_FILE_COST_BYTES, err)
-                            : status;
+    return status == TRM_OK
+               ? cut(self, spec, executors, whole_tasks, exact_bytes ? 0 : TRM_PLAN_FILE_COST_BYTES, err)
+               : status;
 }
 
 /* A run holds the partitions of all data sets that its task writes. */
@@ -430,6 +467,7 @@ trm_status trm_plan_build(trm_plan *self, const trm_spec *spec, const trm_metada
     trm_plan plan = {.sources_count = metadata->sources_count,
                      .sides_count = metadata->sides_count,
                      .partitions = choose_partitions(spec, metadata, executors),
+                     .skip_bytes = spec->skip_bytes,
                      .named_crc = crc_of_names(spec, metadata)};
     for (uint32_t i = 0; i < metadata->sources_count; i++)
         plan.source[i].form = metadata->source[i].form;

@@ -3,15 +3,16 @@
  *   u32 magic "TRMP" · u16 version · u8 sources · u8 side inputs ·
  *   per source and side input { form (trm_record_form_encode) · varint files · varint tasks } ·
  *   varint split bytes · u32 checksum of the input names · varint partitions ·
- *   per file { varint length of the prefix shared with the previous path · blob rest of the path ·
- *              varint bytes · varint mtime in ns · varint inode · u32 checksum of its end ·
- *              u8 0, 1: whole, 2: in blocks } ·
- *   per task, unless there is no input { varint length in the concatenated files } ·
- *   per task that begins within a file in blocks { varint uncompressed offset; 2^64 - 1: unknown } ·
- *   u32 CRC-32C of everything before
+ *   in version 6 { varint skipped bytes · u32 checksum of the formats · per source and side input u8 typed }
+ * · per file { varint length of the prefix shared with the previous path · blob rest of the path · varint
+ * bytes · varint mtime in ns · varint inode · u32 checksum of its end · u8 0, 1: whole, 2: in blocks, 3:
+ * typed } · per task, unless there is no input { varint length in the concatenated files } · per task that
+ * begins within a file in blocks { varint uncompressed offset; 2^64 - 1: unknown } · u32 CRC-32C of
+ * everything before
  *
- * A plan has version 5 if some task needs a scan. Otherwise it has version 4, in which every task begins at a
- * known offset, and in the last line of a record or directly after it.
+ * A plan has version 6 if it has paths, typed files or skipped bytes, or else version 5 if some task needs a
+ * scan. Otherwise it has version 4, in which every task begins at a known offset, and in the last line of a
+ * record or directly after it.
  *
  * Of version 1 only the inputs are read:
  *
@@ -30,6 +31,8 @@
 #define PLAN_MAGIC 0x504d5254u /* "TRMP" */
 #define PLAN_VERSION 4u
 #define PLAN_VERSION_SCANNED 5u
+#define PLAN_VERSION_BINARY 6u
+#define FILE_TYPED 3u
 #define PATH_BYTES_MAX PATH_MAX
 #define PLAN_FILE_BYTES_MAX ((size_t)8 << 30)
 
@@ -47,11 +50,39 @@ static bool begins_in_blocks(const trm_plan *self, uint32_t task)
     return trm_plan_pieces(self, task, 0, &piece, 1) && piece.offset && piece.file->blocks;
 }
 
+static unsigned version_of(const trm_plan *self)
+{
+    bool is_binary = self->skip_bytes || trm_plan_has_formats(self);
+    for (uint32_t i = 0; i < self->sources_count + self->sides_count; i++)
+        is_binary |= self->source[i].form.form == TRM_FORM_PATH;
+    if (is_binary)
+        return PLAN_VERSION_BINARY;
+    return self->scan_end ? PLAN_VERSION_SCANNED : PLAN_VERSION;
+}
+
+static void encode_binary(const trm_plan *self, trm_writer *out)
+{
+    trm_put_varint(out, self->skip_bytes);
+    trm_put_u32(out, self->formats_crc);
+    for (uint32_t i = 0; i < self->sources_count + self->sides_count; i++)
+        trm_put_u8(out, (uint8_t)self->source[i].typed);
+}
+
+static void decode_binary(trm_plan *self, trm_reader *in)
+{
+    self->skip_bytes = trm_get_varint_max(in, INT64_MAX);
+    self->formats_crc = trm_get_u32(in);
+    for (uint32_t i = 0; i < self->sources_count + self->sides_count && trm_reader_ok(in); i++) {
+        bool is_text = trm_form_is_text(self->source[i].form.form);
+        self->source[i].typed = (trm_typed)trm_get_varint_max(in, is_text ? TRM_TYPED_ALL : TRM_TYPED_NONE);
+    }
+}
+
 void trm_plan_encode(const trm_plan *self, trm_writer *out)
 {
     size_t at = out->len;
     trm_put_u32(out, PLAN_MAGIC);
-    trm_put_u16(out, self->scan_end ? PLAN_VERSION_SCANNED : PLAN_VERSION);
+    trm_put_u16(out, (uint16_t)version_of(self));
     trm_put_u8(out, (uint8_t)self->sources_count);
     trm_put_u8(out, (uint8_t)self->sides_count);
     for (uint32_t i = 0; i < self->sources_count + self->sides_count; i++) {
@@ -62,6 +93,8 @@ void trm_plan_encode(const trm_plan *self, trm_writer *out)
     trm_put_varint(out, self->split_bytes);
     trm_put_u32(out, self->named_crc);
     trm_put_varint(out, self->partitions);
+    if (version_of(self) == PLAN_VERSION_BINARY)
+        encode_binary(self, out);
     const char *before = "";
     for (uint32_t i = 0; i < self->files_count; i++) {
         const trm_plan_file *file = &self->files[i];
@@ -72,7 +105,7 @@ void trm_plan_encode(const trm_plan *self, trm_writer *out)
         trm_put_varint(out, file->mtime_ns);
         trm_put_varint(out, file->inode);
         trm_put_u32(out, file->sample_crc);
-        trm_put_u8(out, (uint8_t)(file->whole + file->blocks));
+        trm_put_u8(out, file->typed ? FILE_TYPED : (uint8_t)(file->whole + file->blocks));
         before = file->path;
     }
     for (uint32_t k = 0; self->begin && k < self->tasks; k++)
@@ -105,9 +138,10 @@ static trm_status decode_files(trm_plan *self, uint32_t count, unsigned version,
             file.sample_crc = trm_get_u32(in);
         }
         uint8_t whole = trm_get_u8(in);
-        file.whole = whole > 0;
+        file.typed = whole == FILE_TYPED && self->source[trm_plan_source_of_file(self, i)].typed;
+        file.whole = whole > 0 && !file.typed;
         file.blocks = whole == 2;
-        if (whole > 2 || path[0] != '/')
+        if ((whole > 2 && !file.typed) || path[0] != '/')
             trm_reader_fail(in);
         if (!trm_reader_ok(in))
             break;
@@ -129,14 +163,15 @@ static bool begins_soundly(const trm_plan *self, uint32_t task)
     if (trm_plan_pieces(self, task, 0, &piece, 1) == 0 || piece.offset == 0)
         return true;
     const trm_record_form *form = &self->source[trm_plan_source_of_task(self, task)].form;
-    return (!piece.file->whole || piece.file->blocks) && form->form != TRM_FORM_FILE &&
-           (form->form != TRM_FORM_BYTES || piece.offset % form->size == 0);
+    return (!piece.file->whole || piece.file->blocks) && !trm_form_is_per_file(form->form) &&
+           (form->form != TRM_FORM_BYTES ||
+            (piece.offset >= self->skip_bytes && (piece.offset - self->skip_bytes) % form->size == 0));
 }
 
 static uint64_t decode_unpacked(unsigned version, trm_reader *in)
 {
     uint64_t unpacked = trm_get_varint(in);
-    if (unpacked > INT64_MAX && (unpacked != TRM_UNPACKED_UNKNOWN || version != PLAN_VERSION_SCANNED))
+    if (unpacked > INT64_MAX && (unpacked != TRM_UNPACKED_UNKNOWN || version < PLAN_VERSION_SCANNED))
         trm_reader_fail(in);
     return unpacked;
 }
@@ -161,19 +196,16 @@ static trm_status decode_tasks(trm_plan *self, unsigned version, trm_reader *in,
             trm_reader_fail(in);
         self->begin[k + 1] = self->begin[k] + bytes;
     }
-    for (uint32_t i = 0; i < self->sources_count; i++) {
-        uint32_t last = self->source[i].files_end;
-        uint64_t end = last < self->files_count ? self->files[last].begin : self->bytes;
-        if (self->begin[self->source[i].tasks_end] != end)
+    for (uint32_t i = 0; i < self->sources_count; i++)
+        if (self->begin[self->source[i].tasks_end] != trm_plan_source_end(self, i))
             trm_reader_fail(in);
-    }
     for (uint32_t k = 1; k < self->tasks && trm_reader_ok(in); k++) {
         if (!begins_soundly(self, k))
             trm_reader_fail(in);
         else if (begins_in_blocks(self, k))
             self->unpacked[k] = decode_unpacked(version, in);
     }
-    if (version == PLAN_VERSION_SCANNED && trm_reader_ok(in))
+    if (version >= PLAN_VERSION_SCANNED && trm_reader_ok(in))
         trm_plan_find_scans(self);
     return TRM_OK;
 }
@@ -205,12 +237,14 @@ static trm_status decode_body(trm_plan *self, unsigned version, trm_reader *in, 
     self->split_bytes = trm_get_varint(in);
     self->named_crc = trm_get_u32(in);
     self->partitions = (uint32_t)trm_get_varint_max(in, TRM_PARTITIONS_MAX);
+    if (version == PLAN_VERSION_BINARY)
+        decode_binary(self, in);
     if (!trm_reader_ok(in))
         return TRM_OK;
     trm_status status = decode_files(self, files, version, in, err);
     if (status == TRM_OK && trm_reader_ok(in))
         status = decode_tasks(self, version, in, err);
-    if (version == PLAN_VERSION_SCANNED && !self->scan_end)
+    if (version != version_of(self))
         trm_reader_fail(in);
     return status;
 }
@@ -239,7 +273,8 @@ static trm_status decode(trm_plan *self, const void *bytes, size_t len, unsigned
     if (trm_get_u32(&in) != PLAN_MAGIC)
         return trm_err_set(err, TRM_ECORRUPT, "not a valid plan");
     unsigned version = trm_get_u16(&in);
-    if (version != expected && (version != PLAN_VERSION_SCANNED || expected != PLAN_VERSION))
+    if (version != expected &&
+        (version < PLAN_VERSION || version > PLAN_VERSION_BINARY || expected != PLAN_VERSION))
         return trm_err_set(err, TRM_EVERSION, "the plan has version %u; this program reads version %u",
                            version, expected);
     trm_plan plan = {.crc = trm_load_u32((const uint8_t *)bytes + len - 4)};

@@ -130,7 +130,7 @@ static trm_status find_begin(void *context, uint32_t task, trm_err *err)
     const trm_plan *plan = self->plan;
     trm_piece piece;
     if (plan->source[trm_plan_source_of_task(plan, task)].form.form != TRM_FORM_CSV ||
-        !trm_plan_pieces(plan, task, 0, &piece, 1) || !piece.offset || piece.file->whole)
+        !trm_plan_pieces(plan, task, 0, &piece, 1) || !piece.offset || piece.file->whole || piece.file->typed)
         return TRM_OK;
     window *on = open_window(piece.file, piece.offset - 1, piece.file->bytes);
     if (!on)

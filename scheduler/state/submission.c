@@ -27,6 +27,16 @@ static bool take_plan(trm_submission *self)
     return trm_stages_of_plan(&self->stages, &self->plan, &self->metadata);
 }
 
+/* Only the plan knows whether format modules take part. A job without them or --skip-bytes adds 0. */
+static void add_reading(trm_metadata *metadata, const trm_plan *plan)
+{
+    uint64_t hash = plan->skip_bytes * 0x9e3779b97f4a7c15u + ((uint64_t)plan->formats_crc << 32);
+    metadata->params_hash += hash;
+    metadata->params_hash_version1 += hash;
+    if (metadata->maps_hash)
+        metadata->maps_hash += hash;
+}
+
 trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const trm_metadata *metadata,
                                uint32_t executors, uint64_t memory_bytes, trm_err *err)
 {
@@ -39,7 +49,8 @@ trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const
     if (status != TRM_OK)
         return status;
     memcpy(identity->name, metadata->name, sizeof identity->name);
-    identity->params_hash = metadata->params_hash;
+    add_reading(&made.metadata, &made.plan);
+    identity->params_hash = made.metadata.params_hash;
     identity->kernel_crc = metadata->kernel_crc;
     identity->asked_partitions = spec->partitions;
     identity->asked_split_bytes = spec->split_bytes;
@@ -158,8 +169,8 @@ bool trm_identity_same_job(const trm_identity *saved, const trm_identity *now, t
     if (strcmp(saved->kernel, now->kernel) != 0 && !saved->kernel_crc)
         return differ_text(err, "the kernel", saved->kernel, now->kernel);
     if (saved->params_hash != now->params_hash)
-        return differ_plain(
-            err, "a parameter (-p), --format, --header, a command or a file that it names has changed");
+        return differ_plain(err, "a parameter (-p), --format, --header, another option for reading, a "
+                                 "command or a file that it names has changed");
     if (saved->asked_partitions != now->asked_partitions)
         return differ_asked(err, "--partitions", saved->asked_partitions, now->asked_partitions);
     if (!has_same_splits(saved, now, err))

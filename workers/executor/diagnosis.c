@@ -17,6 +17,15 @@
 #define MIB (1024.0 * 1024.0)
 #define LEFT_BYTES (256u * 1024u) /* less headroom than allocators request at once */
 
+static void copy_path(char out[TRM_PLACE_BYTES], const char *place)
+{
+    memcpy(out, place, TRM_PLACE_BYTES);
+    out[TRM_PLACE_BYTES - 1] = 0;
+    for (char *at = out; *at; at++)
+        if ((unsigned char)*at < 0x20 || *at == 0x7f)
+            *at = '?';
+}
+
 /* Writes " in map task 3, attempt 0, at byte 17 of FILE". The executor may have corrupted the board, so
  * strings may be unterminated and numbers out of range. */
 static void describe_place(const trm_channel *channel, char *out)
@@ -32,15 +41,18 @@ static void describe_place(const trm_channel *channel, char *out)
     int len =
         snprintf(out, WHERE_BYTES, " in %s task %" PRIu32 ", attempt %" PRIu64,
                  trm_stage_kind_name(channel->board.kind), channel->board.number, channel->board.attempt);
-    char path[sizeof channel->board.place];
-    memcpy(path, channel->board.place, sizeof path);
-    path[sizeof path - 1] = 0;
-    for (char *at = path; *at; at++)
-        if ((unsigned char)*at < 0x20 || *at == 0x7f)
-            *at = '?';
-    if (path[0])
-        snprintf(out + len, WHERE_BYTES - (size_t)len, ", at byte %" PRIu64 " of %s",
-                 channel->board.place_offset, path);
+    char path[TRM_PLACE_BYTES];
+    size_t room = WHERE_BYTES - (size_t)len;
+    copy_path(path, channel->board.place);
+    if (!path[0])
+        return;
+    if (channel->board.place_unit == TRM_PLACE_FILE)
+        snprintf(out + len, room, ", at %s", path);
+    else if (channel->board.place_unit == TRM_PLACE_ROW)
+        snprintf(out + len, room, ", at or soon after row %" PRIu64 " of %s", channel->board.place_offset + 1,
+                 path);
+    else
+        snprintf(out + len, room, ", at byte %" PRIu64 " of %s", channel->board.place_offset, path);
 }
 
 /* Whether the executor ran out of memory: errno was ENOMEM, nothing was left to map, or nearly all its memory
@@ -94,6 +106,15 @@ static trm_status describe_signal(const trm_diagnosis *self, const trm_channel *
     return TRM_EKERNEL;
 }
 
+/* Libraries crash on some damaged files. A signal from outside says nothing about the file. */
+static bool crashed_in_module(const trm_diagnosis *self, const trm_channel *channel)
+{
+    if (!channel->board.began_ns || !channel->board.in_module[0] || !WIFSIGNALED(self->wait_status))
+        return false;
+    int number = WTERMSIG(self->wait_status);
+    return number == SIGSEGV || number == SIGBUS || number == SIGABRT || number == SIGFPE || number == SIGILL;
+}
+
 trm_status trm_diagnosis_write(const trm_diagnosis *self, const trm_channel *channel, trm_err *err)
 {
     char where[WHERE_BYTES], how[HOW_BYTES];
@@ -109,6 +130,14 @@ trm_status trm_diagnosis_write(const trm_diagnosis *self, const trm_channel *cha
     } else {
         assert(WIFSIGNALED(self->wait_status));
         status = describe_signal(self, channel, how);
+    }
+    if (crashed_in_module(self, channel)) {
+        copy_path(where, channel->board.in_module);
+        return trm_err_set(
+            err, TRM_EINPUT,
+            "input '%s' cannot be read, because its format's module %s: if the file is damaged, copy or "
+            "write it again%s",
+            where, how, status == TRM_ELIMIT ? "; otherwise raise --memory" : "");
     }
     return trm_err_set(err, status, "executor %u (process %d) %s%s", self->executor, self->pid, how, where);
 }

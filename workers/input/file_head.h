@@ -10,6 +10,8 @@
 typedef struct trm_text_rules {
     uint64_t reading;       /* trm_reading */
     const char *separators; /* the candidates, the most likely first; NULL: the source has no fields */
+    const char *fields;     /* as in trm_source */
+    bool batches;           /* the source has map_batch */
     bool csv, header;
     bool surveys;           /* set trm_file_head.cells and .width */
     uint32_t surveyed_from; /* the column that bit 0 of .cells stands for */

@@ -2,6 +2,11 @@
 #define TRM_WORKERS_INPUT_PROGRESS_RECORD_H
 
 #include <stdint.h>
+#include <string.h>
+
+#define TRM_PLACE_BYTES 512u
+
+typedef enum trm_place_unit { TRM_PLACE_BYTE = 0, TRM_PLACE_ROW, TRM_PLACE_FILE } trm_place_unit;
 
 /* An executor's progress record, in shared memory. The executor writes it with relaxed atomics; the rank and
  * the supervisor read it without a system call. */
@@ -20,7 +25,19 @@ typedef struct trm_board {
     uint64_t place_offset; /* where the record being mapped begins, uncompressed */
     /* the record's file, updated when the file changes; "": none. Messages use it for "FILE at byte
      * place_offset", best effort */
-    char place[512];
+    char place[TRM_PLACE_BYTES];
+    uint32_t place_unit;             /* trm_place_unit of place_offset */
+    char in_module[TRM_PLACE_BYTES]; /* the file for which a format module is running; "": none is */
 } trm_board;
+
+static inline void trm_board_set_place(char place[TRM_PLACE_BYTES], const char *path)
+{
+    size_t len = strlen(path);
+    if (len >= TRM_PLACE_BYTES) { /* keep the end, which is more informative */
+        path += len - (TRM_PLACE_BYTES - 1);
+        len = TRM_PLACE_BYTES - 1;
+    }
+    memcpy(place, path, len + 1);
+}
 
 #endif

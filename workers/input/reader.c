@@ -25,6 +25,8 @@ void trm_record_reader_close(trm_record_reader *self)
     trm_text_stream_close(&self->text);
     trm_repeated_header_close(&self->repeated);
     trm_splitter_close(&self->comment);
+    trm_record_reader_close_tables(self);
+    trm_writer_close(&self->made);
     free(self->buffer);
     for (unsigned i = 0; i < TRM_SOURCES_MAX; i++)
         free(self->headers[i].text);
@@ -42,7 +44,8 @@ static void begin(trm_record_reader *self, const trm_plan *plan, uint32_t source
                   trm_board *board)
 {
     trm_record_reader_end(self);
-    if (self->room > 4 * self->buffer_bytes)
+    /* Batches end with the buffer, and must not depend on earlier tasks. */
+    if (self->room > (self->rules[source].batches ? 1 : 4) * self->buffer_bytes)
         drop_buffer(self);
     self->plan = plan;
     self->source = source;
@@ -88,6 +91,8 @@ void trm_record_reader_end(trm_record_reader *self)
     }
     self->opened = false;
     self->lines = false;
+    self->held = false;
+    self->typed = NULL;
     self->plan = NULL;
     self->file = NULL;
     self->examined = self->repeated.known = false;
@@ -97,12 +102,11 @@ void trm_record_reader_end(trm_record_reader *self)
 
 /* ---- Pieces ------------------------------------------------------------------------ */
 
-static void say_place(trm_record_reader *self, const char *path, uint64_t offset)
+static void say_place(trm_record_reader *self, const char *path, uint64_t offset, trm_place_unit unit)
 {
-    size_t len = strlen(path), room = sizeof self->board->place - 1;
-    if (len > room) /* keep the end, which is more informative */
-        path += len - room, len = room;
-    memcpy(self->board->place, path, len + 1);
+    trm_board_set_place(self->board->place, path);
+    self->board->place_unit = unit;
+    self->batch_rows = 1;
     __atomic_store_n(&self->board->place_offset, offset, __ATOMIC_RELAXED);
 }
 
@@ -112,6 +116,7 @@ static void close_piece(trm_record_reader *self)
     self->bytes_before = trm_record_reader_bytes_in(self);
     trm_input_stream_close(&self->stream);
     self->opened = false;
+    self->typed = NULL;
     self->lent = NULL;
     self->at = self->end = self->limit = self->buffer;
     if (is_read_in_places(self) && piece->bytes > self->stride) {
@@ -127,7 +132,7 @@ void trm_record_reader_spread(trm_record_reader *self, uint32_t places)
     const trm_plan *plan = self->plan;
     uint32_t form = self->form->form;
     uint64_t unit = form == TRM_FORM_BYTES ? self->form->size : 1;
-    if (form == TRM_FORM_NONE || form == TRM_FORM_FILE || form == TRM_FORM_LINES || form == TRM_FORM_CSV)
+    if (form == TRM_FORM_NONE || trm_form_is_per_file(form) || form == TRM_FORM_LINES)
         return;
     uint64_t stride = (plan->begin[self->task + 1] - plan->begin[self->task]) / places;
     self->stride = (stride / unit + 1) * unit;
@@ -135,13 +140,19 @@ void trm_record_reader_spread(trm_record_reader *self, uint32_t places)
 
 void trm_record_reader_leave_place(trm_record_reader *self)
 {
-    if (self->opened && is_read_in_places(self))
+    if (self->typed && self->stride)
+        trm_record_reader_leave_typed_place(self);
+    else if (self->opened && is_read_in_places(self))
         close_piece(self);
 }
 
 static trm_status read_head(trm_record_reader *self, const trm_plan_file *file, trm_err *err)
 {
     const trm_text_rules *rules = &self->rules[self->source];
+    if (self->head.typed)
+        self->head = (trm_file_head){0};
+    if (self->form->form == TRM_FORM_BYTES)
+        self->head.preamble = self->plan->skip_bytes;
     if (file == self->file || (!rules->separators && !rules->skip_lines))
         return TRM_OK;
     bool examines =
@@ -161,7 +172,44 @@ static trm_status skip_preamble(trm_record_reader *self, trm_err *err)
     }
     if (position(self, self->at) < self->head.preamble && position(self, self->end) >= self->head.preamble)
         self->at = self->buffer + (self->head.preamble - self->base);
+    if (status == TRM_OK && self->form->form == TRM_FORM_BYTES &&
+        position(self, self->at) < self->head.preamble)
+        return trm_err_set(err, TRM_EINPUT, TRM_SHORT_OF_SKIPPED, self->record.path);
     return status;
+}
+
+static void enter_piece(trm_record_reader *self, uint64_t from)
+{
+    const trm_plan_file *file = piece_of(self)->file;
+    if (self->file != file)
+        self->examined = self->repeated.known = false;
+    self->file = file;
+    self->record.path = file->path;
+    self->base = self->from = from;
+    self->at = self->end = self->limit = self->buffer;
+    self->opened = true;
+    self->ended = self->given = false;
+}
+
+/* For a file whose bytes a module or the kernel reads. */
+static trm_status open_without_stream(trm_record_reader *self, trm_err *err)
+{
+    const trm_plan_file *file = piece_of(self)->file;
+    say_place(self, file->path, 0, file->typed ? TRM_PLACE_ROW : TRM_PLACE_FILE);
+    enter_piece(self, 0);
+    return file->typed ? trm_record_reader_open_typed(self, err) : TRM_OK;
+}
+
+/* A plain file's header need not be read, and a sample's places must count from its end. */
+static void leave_out_skipped_bytes(trm_record_reader *self)
+{
+    trm_piece *piece = &self->ahead[self->piece];
+    uint64_t skipped = self->plan->skip_bytes;
+    if (self->form->form != TRM_FORM_BYTES || piece->file->whole || piece->offset || piece->bytes < skipped)
+        return;
+    piece->offset = skipped;
+    piece->bytes -= skipped;
+    self->bytes_before += self->stride ? 0 : skipped;
 }
 
 static trm_status open_piece(trm_record_reader *self, trm_err *err)
@@ -171,7 +219,7 @@ static trm_status open_piece(trm_record_reader *self, trm_err *err)
     bool lines = has_lines(self) || self->form->form == TRM_FORM_LINES;
     bool blocks = piece->file->blocks, skip = (lines || begins) && piece->offset > 0;
     uint64_t at = piece->offset - (skip && !blocks), from = blocks ? piece->unpacked : at;
-    say_place(self, piece->file->path, from + skip);
+    say_place(self, piece->file->path, from + skip, TRM_PLACE_BYTE);
     trm_status status = read_head(self, piece->file, err);
     if (status == TRM_OK)
         status = trm_input_stream_open(&self->stream, piece, at, self->form->form == TRM_FORM_FILE, err);
@@ -181,16 +229,11 @@ static trm_status open_piece(trm_record_reader *self, trm_err *err)
         return status;
     if (self->room > room_max(self))
         drop_buffer(self);
-    if (self->file != piece->file)
-        self->examined = self->repeated.known = false;
-    self->file = piece->file;
-    self->record.path = piece->file->path;
-    self->base = self->from = from;
-    self->at = self->end = self->limit = self->buffer;
-    self->opened = true;
-    self->ended = self->given = false;
+    enter_piece(self, from);
     if (!self->buffer)
         status = trm_record_reader_grow(self, self->buffer_bytes, err);
+    if (status == TRM_OK && piece->file->whole && !piece->offset && trm_form_is_text(self->form->form))
+        status = trm_record_reader_check_text(self, err);
     if (status == TRM_OK && skip) {
         status = trm_record_reader_skip_to_record(self, err);
         self->from = position(self, self->at);
@@ -240,8 +283,9 @@ static trm_status next_piece(trm_record_reader *self, trm_err *err)
             if (self->pieces == 0)
                 return TRM_EOF;
         }
-        if (piece_of(self)->bytes || self->form->form == TRM_FORM_FILE)
-            return open_piece(self, err);
+        leave_out_skipped_bytes(self);
+        if (piece_of(self)->bytes || trm_form_is_per_file(self->form->form))
+            return piece_of(self)->file->fixed ? open_without_stream(self, err) : open_piece(self, err);
         self->piece++;
     }
 }
@@ -278,6 +322,7 @@ static trm_status read_first(trm_record_reader *other, const trm_record_reader *
 {
     trm_record_reader_init(other, self->line_bytes_max, self->record_bytes_max, self->room_max);
     other->rules[source] = self->rules[source];
+    other->formats = self->formats;
     other->buffer_bytes = LOOKAHEAD_BYTES;
     begin(other, plan, source, TRM_READER_ALL, NULL);
     other->pieces_before = (unsigned)(file - &plan->files[trm_plan_first_file(plan, source)]);
@@ -294,6 +339,13 @@ trm_status trm_record_reader_header(trm_record_reader *self, const trm_plan *pla
     *out = NULL;
     if (first == end)
         return TRM_OK;
+    if (file->typed) {
+        trm_typed_table *table;
+        status = trm_record_reader_table(self, source, &table, err);
+        if (status == TRM_OK)
+            *out = (const char *)table->header.data;
+        return status;
+    }
     if (self->headers[source].file != file) {
         trm_record_reader other;
         status = read_first(&other, self, plan, source, file, err);
@@ -310,7 +362,14 @@ trm_status trm_record_reader_look(trm_record_reader *self, const trm_plan *plan,
                                   const trm_plan_file *file, trm_file_head *head, char **first, trm_err *err)
 {
     trm_status status = TRM_OK;
-    if (file == self->file && (!first || self->headers[source].file == file)) {
+    if (file->typed) {
+        trm_typed_table *table;
+        status = trm_record_reader_table(self, source, &table, err);
+        if (status == TRM_OK)
+            *head = head_of_typed(table);
+        if (status == TRM_OK && first)
+            *first = strdup((const char *)table->header.data);
+    } else if (file == self->file && (!first || self->headers[source].file == file)) {
         *head = self->head;
         if (first)
             *first = strdup(self->headers[source].text);
@@ -333,6 +392,8 @@ trm_status trm_record_reader_look(trm_record_reader *self, const trm_plan *plan,
 
 bool trm_record_reader_pinpoint(trm_record_reader *self, const char *at)
 {
+    if (self->typed)
+        return false;
     if (self->form->form != TRM_FORM_BLOCK)
         return true;
     self->pinpointed = (uintptr_t)at - (uintptr_t)self->record.data <= self->record.len;
@@ -423,6 +484,14 @@ trm_status trm_record_reader_advance(trm_record_reader *self, trm_err *err)
         trm_status status = self->opened ? TRM_OK : next_piece(self, err);
         if (status != TRM_OK)
             return status;
+        if (self->file->fixed) {
+            status = self->typed ? trm_record_reader_advance_typed(self, err)
+                                 : trm_record_reader_advance_path(self, err);
+            if (status != TRM_EOF)
+                return status;
+            close_piece(self);
+            continue;
+        }
         bool header = is_header(self);
         status = trm_record_reader_advance_in_piece(self, err);
         if (status == TRM_OK && reading_of(self) && !clean(self)) {
@@ -444,6 +513,8 @@ trm_status trm_record_reader_advance(trm_record_reader *self, trm_err *err)
             take_lent(self);
             continue;
         }
+        if (status == TRM_EOF && self->held)
+            return TRM_AGAIN;
         if (status == TRM_EOF)
             status = trm_input_stream_check(&self->stream, err);
         else
@@ -451,5 +522,20 @@ trm_status trm_record_reader_advance(trm_record_reader *self, trm_err *err)
         if (status != TRM_OK)
             return status;
         close_piece(self);
+    }
+}
+
+trm_status trm_record_reader_next_batch(trm_record_reader *self, trm_err *err)
+{
+    for (;; close_piece(self)) {
+        trm_status status = self->opened ? TRM_OK : next_piece(self, err);
+        if (status != TRM_OK)
+            return status;
+        assert(self->typed);
+        status = trm_record_reader_read_batch(self, err);
+        if (status == TRM_OK)
+            self->records_in += self->typed->own->batch.rows;
+        if (status != TRM_EOF)
+            return status;
     }
 }

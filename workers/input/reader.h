@@ -8,6 +8,9 @@
  * buffer, zero-terminated, and the kernel may modify them. Only a record cut off by the end of the buffer
  * is moved, once per refill.
  *
+ * A file with a format gives batches, or the lines of the CSV file that it would be exported to. Its offsets
+ * count rows.
+ *
  * Memory: TRM_READER_BUFFER_BYTES; a larger record grows the buffer until the next task. If a zstd or xz
  * window needs more than TRM_DECODER_BYTES_MIN, it gets half of the memory allowed for a record.
  */
@@ -17,6 +20,7 @@
 #include "workers/input/file_head.h"
 #include "workers/input/progress_record.h"
 #include "workers/input/repeated_header.h"
+#include "workers/input/typed_table.h"
 
 #define TRM_READER_BUFFER_BYTES (256u * 1024u)
 #define TRM_READER_PIECES 16u
@@ -50,13 +54,18 @@ typedef struct trm_record_reader {
     bool quotes;   /* CSV */
     bool drops_cr; /* TRM_READ_CRLF */
     bool examined; /* the caller may set it; another task or file clears it */
+    /* The caller may set it, to keep earlier records valid: where that ends, next returns TRM_AGAIN. */
+    bool held;
+    trm_typed_table *typed; /* of the open piece, if its file has a format; else NULL */
+    size_t row;             /* then the next row of its batch */
+    size_t batch_rows;      /* from record.offset on, that a failure is about */
     trm_repeated_header repeated;
     trm_file_head head; /* of `file`; all zero unless its source has fields or skips lines */
     trm_text_rules rules[TRM_SOURCES_MAX + TRM_SIDES_MAX]; /* by source; the caller sets them before begin */
     trm_starts_finder *find_starts;                        /* likewise, if the plan needs a scan */
     void *starts_context;
-    trm_task *user;       /* likewise; gets the warnings, unless it is NULL */
-    const trm_spec *spec; /* likewise, if the plan has formats */
+    trm_task *user;             /* likewise; gets the warnings, unless it is NULL */
+    trm_format_context formats; /* likewise, if the plan has formats */
 
     /* Private. */
     char *buffer;
@@ -90,6 +99,11 @@ typedef struct trm_record_reader {
     } headers[TRM_SOURCES_MAX];
     unsigned guesses;     /* a bit for each trm_guess of this task */
     trm_splitter comment; /* the fields of a line that may be one */
+    trm_typed_table *typed_tables[TRM_SOURCES_MAX + TRM_SIDES_MAX]; /* NULL until needed */
+    bool columns_checked; /* each name of --columns is in one of them */
+    bool owes_header;     /* the next record is the names of `typed` */
+    uint64_t places_seen; /* of a sample, in the open piece of `typed` */
+    trm_writer made;      /* a record that is not in the buffer */
     trm_input_stream stream;
     trm_text_stream text;
     trm_board no_board;
@@ -134,6 +148,23 @@ static inline bool trm_record_reader_warns(trm_record_reader *self, trm_guess gu
     self->guesses |= 1u << guess;
     return first && self->user;
 }
+/* Gets the table of a source with typed files, valid until it fails or the tables are closed. */
+trm_status trm_record_reader_table(trm_record_reader *self, uint32_t source, trm_typed_table **out,
+                                   trm_err *err);
+void trm_record_reader_close_tables(trm_record_reader *self); /* between tasks */
+/* In place of trm_record_reader_next, for TRM_TYPED_ALL: sets self->typed->own->batch. */
+trm_status trm_record_reader_next_batch(trm_record_reader *self, trm_err *err);
+/* Makes a row of that batch the record. */
+trm_status trm_record_reader_show_row(trm_record_reader *self, size_t row, trm_err *err);
+/* Sets the place that a failure or a crash is reported at. */
+static inline void trm_record_reader_point(trm_record_reader *self, uint64_t offset, size_t rows)
+{
+    self->record.offset = offset;
+    self->batch_rows = rows;
+    __atomic_store_n(&self->board->place_offset, offset, __ATOMIC_RELAXED);
+}
+/* Before end: returns TRM_EINPUT if a file whose path was a record has changed. */
+trm_status trm_record_reader_check_paths(const trm_record_reader *self, trm_err *err);
 /* Closes what is open; safe in every state. */
 void trm_record_reader_end(trm_record_reader *self);
 /* Uncompressed bytes of the records given out so far, newlines included. */

@@ -15,12 +15,36 @@ uint64_t trm_record_reader_bytes_in(const trm_record_reader *self)
 void trm_record_reader_say_record(const trm_record_reader *self, trm_err *err)
 {
     unsigned long long offset = self->record.offset, line = 0;
+    char more[64] = "";
+    if (self->batch_rows > 1)
+        snprintf(more, sizeof more, " or one of the next %zu", self->batch_rows - 1);
+    if (self->form->form == TRM_FORM_PATH) {
+        trm_err_wrap(err, "'%s'", self->record.path);
+        return;
+    }
+    if (self->head.typed) {
+        trm_err_wrap(err, "'%s' at row %llu%s", self->record.path, offset + 1, more);
+        return;
+    }
     if (self->file && reading_of(self) && (self->form->form != TRM_FORM_BLOCK || self->pinpointed))
         line = trm_file_line_at(self->file, reading_of(self), offset, self->stream.memory_bytes);
     if (line)
-        trm_err_wrap(err, "'%s' at byte %llu, line %llu", self->record.path, offset, line);
+        trm_err_wrap(err, "'%s' at byte %llu, line %llu%s", self->record.path, offset, line, more);
     else
-        trm_err_wrap(err, "'%s' at byte %llu", self->record.path, offset);
+        trm_err_wrap(err, "'%s' at byte %llu%s", self->record.path, offset, *more ? " or soon after" : "");
+}
+
+bool trm_record_reader_give_made(trm_record_reader *self)
+{
+    size_t len = self->made.len;
+    uint8_t *padding = trm_writer_extend(&self->made, TRM_PAD_BYTES + 1);
+    if (!padding)
+        return false;
+    *padding = 0;
+    self->record.data = (char *)self->made.data;
+    self->record.len = len;
+    self->records_in++;
+    return true;
 }
 
 trm_status trm_record_reader_too_large(const trm_record_reader *self, uint64_t max, const char *option,
@@ -71,6 +95,8 @@ void trm_record_reader_set_limit(trm_record_reader *self)
 trm_status trm_record_reader_refill(trm_record_reader *self, trm_err *err)
 {
     size_t have = (size_t)(self->end - self->at);
+    if (self->held)
+        return TRM_AGAIN;
     if (self->at > self->buffer) {
         self->base += (uint64_t)(self->at - self->buffer);
         memmove(self->buffer, self->at, have);

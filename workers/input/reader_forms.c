@@ -384,6 +384,7 @@ trm_status trm_record_reader_advance_in_piece(trm_record_reader *self, trm_err *
         return advance_row(self, err);
     case TRM_FORM_FILE:
         return advance_file(self, err);
+    case TRM_FORM_PATH:
     case TRM_FORM_NONE:
         break;
     }

@@ -25,7 +25,8 @@ static inline const trm_piece *piece_of(const trm_record_reader *self)
 
 static inline bool is_read_in_places(const trm_record_reader *self)
 {
-    return self->stride && !piece_of(self)->file->whole;
+    const trm_plan_file *file = piece_of(self)->file;
+    return self->stride && !file->whole && !file->typed && !self->quotes;
 }
 
 static inline size_t delimiter_len(const trm_record_reader *self)
@@ -64,6 +65,13 @@ static inline bool is_header(const trm_record_reader *self)
     return self->header && position(self, self->at) == self->head.preamble;
 }
 
+static inline trm_file_head head_of_typed(const trm_typed_table *table)
+{
+    return (trm_file_head){.separator = table->text.separator, .quotes = true, .typed = true, .fits = true};
+}
+
+/* Makes self->made the next record. Returns false if out of memory. */
+bool trm_record_reader_give_made(trm_record_reader *self);
 /* Grows the buffer to at least `want` bytes, to hold one record. */
 trm_status trm_record_reader_grow(trm_record_reader *self, uint64_t want, trm_err *err);
 /* Moves unread bytes to the front and reads more after them. Sets `self->ended` at the end of the input. */
@@ -78,5 +86,16 @@ trm_status trm_record_reader_too_large(const trm_record_reader *self, uint64_t m
 trm_status trm_record_reader_skip_to_record(trm_record_reader *self, trm_err *err);
 /* Reads the next record of the open piece, or returns TRM_EOF. */
 trm_status trm_record_reader_advance_in_piece(trm_record_reader *self, trm_err *err);
+
+/* reader_paths.c: the same for a path. */
+trm_status trm_record_reader_advance_path(trm_record_reader *self, trm_err *err);
+
+/* reader_typed.c: a piece of a file with a format. */
+trm_status trm_record_reader_open_typed(trm_record_reader *self, trm_err *err);
+trm_status trm_record_reader_advance_typed(trm_record_reader *self, trm_err *err);
+trm_status trm_record_reader_read_batch(trm_record_reader *self, trm_err *err);
+void trm_record_reader_leave_typed_place(trm_record_reader *self);
+/* For a text that was just opened at its start: refuses it, or warns, if it has a format after all. */
+trm_status trm_record_reader_check_text(trm_record_reader *self, trm_err *err);
 
 #endif

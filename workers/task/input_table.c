@@ -55,6 +55,51 @@ trm_input_table *trm_attempt_table(trm_attempt *self, unsigned source)
     return table;
 }
 
+static bool reads_only_fields(const trm_source *in)
+{
+    if (in->map_batch)
+        return !(in->reading & TRM_READ_WHOLE_ROWS);
+    return in->fields && in->reading & TRM_READ_CHOSEN;
+}
+
+/* `source` has a typed file. */
+static const trm_batch *schema_of(trm_attempt *self, unsigned source, bool narrows)
+{
+    trm_typed_table *typed;
+    const trm_batch *schema = NULL;
+    trm_status status =
+        trm_record_reader_table(&self->reader, trm_attempt_source_in_plan(self, source), &typed, &self->err);
+    if (status == TRM_OK && narrows) {
+        const trm_parsed *columns = &trm_attempt_table(self, source)->columns;
+        trm_typed_table_narrow(typed, columns->field, columns->count);
+    }
+    if (status == TRM_OK)
+        status = trm_typed_table_schema(typed, &schema, &self->err);
+    if (status != TRM_OK)
+        trm_attempt_escape(self, status);
+    return schema;
+}
+
+const trm_batch *trm_attempt_typed_schema(trm_attempt *self, unsigned source)
+{
+    if (self->about->data[source] ||
+        self->env->plan->source[trm_attempt_source_in_plan(self, source)].typed != TRM_TYPED_ALL)
+        return NULL;
+    return schema_of(self, source, reads_only_fields(&self->job->in[source]));
+}
+
+static trm_content content_by_type(trm_attempt *self, unsigned source, uint32_t column)
+{
+    const trm_batch *schema = trm_attempt_typed_schema(self, source);
+    if (!schema)
+        schema = schema_of(self, source, false);
+    if (column >= schema->count || !schema->column[column].name ||
+        schema->column[column].type > TRM_COLUMN_BOOL)
+        return TRM_CONTENT_OTHER;
+    uint32_t type = schema->column[column].type;
+    return type == TRM_COLUMN_TEXT || type == TRM_COLUMN_BOOL ? TRM_CONTENT_TEXT : TRM_CONTENT_NUMBERS;
+}
+
 const trm_parsed *trm_columns(trm_task *task, unsigned source)
 {
     return &trm_attempt_table(trm_attempt_of(task), source)->columns;
@@ -65,6 +110,8 @@ trm_content trm_column_content(trm_task *task, unsigned source, uint32_t column)
     trm_attempt *self = trm_attempt_of(task);
     trm_input_table *table = trm_attempt_table(self, source);
     trm_file_head *head = &table->first.head;
+    if (head->typed)
+        return content_by_type(self, source, column);
     uint32_t from = column - column % 63; /* the last bit stands for several columns */
     if (table->first.file && table->surveyed != from + 1) {
         trm_text_rules rules = *table->rules;
@@ -183,25 +230,16 @@ static void mark_commas(trm_input_table *table)
     }
 }
 
-const trm_parsed *trm_fields(trm_task *task, const trm_record *record)
+static inline const trm_splitter *split_text(trm_attempt *self, trm_input_table *table,
+                                             const trm_record *record)
 {
-    trm_attempt *self = trm_attempt_of(task);
-    trm_input_table *table =
-        self->tables && record == &self->reader.record ? &self->tables->of[record->source] : NULL;
-    if (!table || !table->ready || table->own.file != self->reader.file || !self->reader.examined)
-        table = turn_to_record(self, record);
     trm_splitter *split = &table->split;
-    trm_parsed *row = &table->row;
     trm_split_result result = trm_splitter_split_padded(split, table->own.dialect, record->data, record->len);
     if (result != TRM_SPLIT_DONE && !table->rules->csv) /* then stray quotes are text */
         result = trm_splitter_split(split, (trm_dialect){.separator = table->own.dialect.separator},
                                     record->data, record->len);
     if (result != TRM_SPLIT_DONE)
         reject_quotes(self, table, result, record);
-    row->line = record->data;
-    row->len = record->len;
-    row->quoted = split->quoted;
-    row->mirrored = table->own.head.mirrored;
     if (table->own.header && split->count != table->own.names.count)
         fit_header(self, table, record);
     if (table->own.header && split->count > 1 && trm_layout_may_name(&table->own, &split->field[0]) &&
@@ -211,6 +249,24 @@ const trm_parsed *trm_fields(trm_task *task, const trm_record *record)
         reject_short(self, table, record);
     if (table->own.head.commas | table->own.head.unsure)
         mark_commas(table);
+    return split;
+}
+
+const trm_parsed *trm_fields(trm_task *task, const trm_record *record)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    trm_input_table *table =
+        self->tables && record == &self->reader.record ? &self->tables->of[record->source] : NULL;
+    if (!table || !table->ready || table->own.file != self->reader.file || !self->reader.examined)
+        table = turn_to_record(self, record);
+    trm_parsed *row = &table->row;
+    row->line = record->data;
+    row->len = record->len;
+    const trm_typed_table *typed = self->reader.typed;
+    const trm_splitter *split =
+        typed && self->reader.lines ? &typed->text.fields : split_text(self, table, record);
+    row->quoted = split->quoted;
+    row->mirrored = table->own.head.mirrored;
     row->all = split->field;
     row->width = split->count;
     if (table->rearranges)

@@ -39,6 +39,7 @@ typedef struct trm_input_table {
     uint32_t *order;    /* then, with a header: for each column of `first`, its index in `own` */
     trm_splitter split, arranged;
     trm_writer line;
+    struct trm_batches *batches; /* batch_state.h; NULL until needed */
 } trm_input_table;
 
 /* An executor's state for the sources of its current job. */
@@ -56,6 +57,9 @@ uint32_t trm_attempt_source_in_plan(const trm_attempt *self, unsigned source);
 trm_tables *trm_attempt_tables(trm_attempt *self);
 /* `source` is a source of the job that has .fields. */
 trm_input_table *trm_attempt_table(trm_attempt *self, unsigned source);
+/* If all files of the source have a format: settles which columns are read, and returns the first file's
+ * schema (typed_file.h). Otherwise returns NULL. */
+const trm_batch *trm_attempt_typed_schema(trm_attempt *self, unsigned source);
 /* Ends the attempt because of the current record. Such a failure is not retried. */
 _Noreturn void trm_attempt_reject(trm_attempt *self, const char *format, ...) TRM_PRINTF(2, 3);
 _Noreturn void trm_attempt_lack_memory(trm_attempt *self);

@@ -6,6 +6,7 @@
 #include "jobs/model/params.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
+#include "workers/task/batch_state.h"
 #include "workers/task/kernel_note.h"
 
 #include <dlfcn.h>
@@ -120,10 +121,12 @@ static unsigned set_records(const trm_kernel *self, trm_job *job, const trm_spec
     unsigned set = 0;
     for (unsigned i = 0; i < TRM_SOURCES_MAX; i++) {
         trm_source *in = &job->in[i];
-        if (!in->map || in->lines || in->bytes || in->begin || in->end || in->input > TRM_BLOCK ||
-            reads_data(in, self->declared.all, self->declared.jobs))
+        if ((!in->map && !in->map_batch) || in->lines || in->bytes || in->begin || in->end ||
+            in->input > TRM_BLOCK || reads_data(in, self->declared.all, self->declared.jobs))
             continue;
         in->input = spec->records.file ? TRM_FILE : spec->records.csv ? TRM_CSV : TRM_LINE;
+        if (spec->records.path)
+            in->input = TRM_PATH;
         in->lines = spec->records.lines;
         in->bytes = spec->records.bytes;
         in->begin = spec->records.begin;
@@ -180,13 +183,25 @@ static bool is_bundled(const trm_kernel *self)
     return self->handle && dlsym(self->handle, TRM_BUNDLED_SYMBOL);
 }
 
+static bool declares(const trm_declared *declared, const char *name)
+{
+    for (uint32_t i = 0; i < declared->params_count; i++)
+        if (strcmp(declared->param[i].name, name) == 0)
+            return true;
+    return false;
+}
+
 /* Applies the command line to the jobs. */
 static trm_status configure(trm_kernel *self, const trm_job **jobs, const trm_spec *spec, trm_err *err)
 {
     bool has_records = spec->records.lines || spec->records.bytes || spec->records.begin ||
-                       spec->records.end || spec->records.file || spec->records.csv;
+                       spec->records.end || spec->records.file || spec->records.csv || spec->records.path;
     unsigned set = 0, formats = 0;
     uint64_t hash;
+    if (spec->array_format && !declares(&self->declared, "format"))
+        return trm_err_set(err, TRM_EUSAGE,
+                           "job '%s' writes no array, as collapse does: leave out --format %s",
+                           trm_declared_name(&self->declared), spec->array_format);
     if (is_bundled(self))
         trm_old_defaults_apply(&self->declared);
     trm_status status = trm_params_set(&self->declared, spec->params, spec->params_count, &hash, err);
@@ -194,9 +209,6 @@ static trm_status configure(trm_kernel *self, const trm_job **jobs, const trm_sp
         status = check_required(&self->declared, spec, err);
     if (status != TRM_OK)
         return status;
-    self->configured = malloc(self->declared.jobs * sizeof *self->configured);
-    if (!self->configured)
-        return trm_err_set(err, TRM_ENOMEM, "no memory for the descriptions of jobs");
     for (uint32_t i = 0; i < self->declared.jobs; i++) {
         trm_job *job = &self->configured[i];
         if (!jobs[i]->configure && !has_records && !spec->format)
@@ -219,6 +231,31 @@ static trm_status configure(trm_kernel *self, const trm_job **jobs, const trm_sp
     return TRM_OK;
 }
 
+/* Gives each source that has map_batch a `map`, so that nothing else need tell them apart. */
+static trm_status adapt_batches(trm_kernel *self, const trm_job **jobs, uint32_t number, trm_err *err)
+{
+    for (unsigned source = 0; source < TRM_SOURCES_MAX; source++) {
+        if (!jobs[number]->in[source].map_batch)
+            continue;
+        trm_job *job = &self->configured[number];
+        if (jobs[number] != job)
+            *job = *jobs[number];
+        jobs[number] = job;
+        trm_source *in = &job->in[source];
+        if (in->map || in->input == TRM_BLOCK || in->input == TRM_NONE ||
+            reads_data(in, jobs, self->declared.jobs))
+            return trm_err_set(
+                err, TRM_EJOB,
+                "job '%s': source %u has map_batch, which reads the rows of files: it cannot have "
+                ".map, TRM_BLOCK, TRM_NONE or a data set too",
+                job->name, source);
+        in->map = trm_map_as_batch;
+        if (!in->fields)
+            in->fields = "*";
+    }
+    return TRM_OK;
+}
+
 static trm_status check_results_used(const trm_kernel *self, trm_err *err)
 {
     if (self->declared.driver) /* it may read a data set, or only the totals of its job */
@@ -236,32 +273,47 @@ static trm_status check_results_used(const trm_kernel *self, trm_err *err)
 static trm_status check_header(const trm_metadata *metadata, trm_err *err)
 {
     for (uint32_t i = 0; i < metadata->sources_count; i++)
-        if (metadata->source[i].form.form == TRM_FORM_FILE || metadata->source[i].form.form == TRM_FORM_NONE)
+        if (trm_form_is_per_file(metadata->source[i].form.form) ||
+            metadata->source[i].form.form == TRM_FORM_NONE)
             return trm_err_set(err, TRM_EUSAGE,
                                "job '%s' does not read records of a file: leave out --header",
                                metadata->name);
     return TRM_OK;
 }
 
-/* Rejects the options for tables if they would have no effect, lack a header, or would shift records of
- * several lines. */
+/* Names need --header or files with a format, which only the plan can tell. */
+static void note_named_fields(trm_kernel *self)
+{
+    trm_metadata *metadata = &self->metadata;
+    for (uint32_t i = 0, number = 0; i < metadata->jobs_count; i++)
+        for (unsigned source = 0; source < metadata->job[i].sources_count; source++) {
+            const char *list = self->jobs[i].job->in[source].fields;
+            if (metadata->job[i].data[source])
+                continue;
+            if (list && list[strspn(list, "0123456789,-:*")])
+                snprintf(metadata->source[number].named_fields, TRM_NAMED_FIELDS_BYTES, "%s", list);
+            number++;
+        }
+}
+
+/* Rejects the options for reading if they would have no effect, or would shift records of several lines. */
 static trm_status check_table_options(const trm_kernel *self, const trm_spec *spec, trm_err *err)
 {
     const trm_metadata *metadata = &self->metadata;
-    bool fields = false, lines = true;
+    bool fields = false, lines = true, bytes = false;
     for (uint32_t i = 0; i < metadata->jobs_count; i++)
-        for (unsigned source = 0; source < TRM_SOURCES_MAX; source++) {
-            const char *list = self->jobs[i].job->in[source].fields;
-            fields |= list != NULL;
-            if (list && !spec->header && list[strspn(list, "0123456789,")])
-                return trm_err_set(
-                    err, TRM_EUSAGE,
-                    "job '%s' has no fields '%.200s': number them from 1, or use --header to name them",
-                    metadata->name, list);
-        }
-    for (uint32_t i = 0; i < metadata->sources_count; i++)
-        lines &=
-            metadata->source[i].form.form <= TRM_FORM_BLOCK || metadata->source[i].form.form == TRM_FORM_CSV;
+        for (unsigned source = 0; source < TRM_SOURCES_MAX; source++)
+            fields |= self->jobs[i].job->in[source].fields != NULL;
+    for (uint32_t i = 0; i < metadata->sources_count; i++) {
+        uint32_t form = metadata->source[i].form.form;
+        lines &= form <= TRM_FORM_BLOCK || form == TRM_FORM_CSV;
+        bytes |= form == TRM_FORM_BYTES;
+    }
+    if (!bytes && spec->skip_bytes)
+        return trm_err_set(
+            err, TRM_EUSAGE,
+            "job '%s' reads no records of a fixed size: add --records bytes:N, or leave out --skip-bytes",
+            metadata->name);
     if (!fields && (spec->separator[0] || spec->decimal[0]))
         return trm_err_set(err, TRM_EUSAGE, "job '%s' reads no fields: leave out --%s", metadata->name,
                            spec->separator[0] ? "separator" : "decimal");
@@ -306,12 +358,19 @@ static trm_status open_kernel(trm_kernel *self, const trm_spec *spec, bool to_ru
         memcpy(jobs, kernel.declared.all, sizeof jobs);
         status = check_declared(&kernel.declared, err);
         trm_params_keep(&kernel.params, &kernel.declared); /* for now, the defaults */
+        if (status == TRM_OK &&
+            !(kernel.configured = malloc(kernel.declared.jobs * sizeof *kernel.configured)))
+            status = trm_err_set(err, TRM_ENOMEM, "no memory for the descriptions of jobs");
         if (status == TRM_OK && to_run)
             status = configure(&kernel, jobs, spec, err);
+        for (uint32_t i = 0; i < kernel.declared.jobs && status == TRM_OK; i++)
+            status = adapt_batches(&kernel, jobs, i, err);
         if (status == TRM_OK)
             status = read_jobs(&kernel, jobs, err);
         if (status == TRM_OK && to_run && spec->header)
             status = check_header(&kernel.metadata, err);
+        if (status == TRM_OK && to_run && !spec->header)
+            note_named_fields(&kernel);
         if (status == TRM_OK && to_run)
             status = check_table_options(&kernel, spec, err);
         if (status == TRM_EJOB)

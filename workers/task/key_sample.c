@@ -91,7 +91,8 @@ void trm_sample_plan(trm_attempt *self)
     sample->scale = between(plan->partitions / (SCALE_PARTITIONS * tasks), 1, SCALES_MAX / tasks);
     uint32_t visits = between(plan->partitions * PARTITION_VISITS / tasks, 1,
                               SAMPLE_RECORDS_MAX * sample->scale / VISIT_RECORDS_MIN);
-    bool is_costly = form == TRM_FORM_NONE || form == TRM_FORM_FILE; /* a visit may be all of a map's work */
+    bool is_costly =
+        form == TRM_FORM_NONE || trm_form_is_per_file(form); /* a visit may be all of a map's work */
     visits = visits < sample->splits ? visits : sample->splits;
     sample->visits = is_costly || !visits ? 1 : visits;
     sample->places = between(TRM_SAMPLE_PLACES * sample->scale / sample->visits, 1, UINT32_MAX);
@@ -118,6 +119,8 @@ bool trm_sample_goes_on(trm_attempt *self)
     const trm_key_sample *sample = &self->sample;
     trm_record_reader *reader = &self->reader;
     uint32_t records = SAMPLE_RECORDS_MAX * sample->scale / sample->visits;
+    if (reader->form->form == TRM_FORM_PATH) /* one file may take minutes */
+        return false;
     if (reader->records_in % (records / sample->places) == 0)
         trm_record_reader_leave_place(reader);
     return reader->records_in < records &&

@@ -1,6 +1,12 @@
 /* split → reader → MAP → collect → sort | fold → run, or for a map-only job → part. */
+#include "workers/task/batch_state.h"
 #include "workers/task/skipped.h"
-#include "workers/task/task_context.h"
+
+static trm_status begin_records(trm_attempt *self)
+{
+    trm_attempt_typed_schema(self, self->task.source);
+    return trm_attempt_set_up_map(self);
+}
 
 /* Runs cleanup after the last record. Errors from here on have no input position. */
 static trm_status end_records(trm_attempt *self, trm_status status)
@@ -15,6 +21,8 @@ static trm_status map_split(trm_attempt *self, bool sample)
 {
     int (*const map)(trm_task *, const trm_record *) = self->job->in[self->task.source].map;
     trm_record_reader *reader = &self->reader;
+    if (self->job->in[self->task.source].map_batch && !sample)
+        return trm_attempt_map_batches(self);
     trm_status status = TRM_OK;
     while (status == TRM_OK && (status = trm_record_reader_next(reader, &self->err)) == TRM_OK) {
         int result = map(&self->task, &reader->record);
@@ -29,7 +37,7 @@ static trm_status map_split(trm_attempt *self, bool sample)
 static trm_status map_body(trm_attempt *self, void *context)
 {
     const bool *sample = context;
-    trm_status status = trm_attempt_set_up_map(self);
+    trm_status status = begin_records(self);
     if (status == TRM_OK)
         status = map_split(self, *sample);
     while (status == TRM_EOF && *sample && trm_sample_visit(self))
@@ -72,7 +80,7 @@ static trm_status map_body_numbered(trm_attempt *self, void *context)
     uint64_t *at = &self->board->record, end = order->probe ? order->end : UINT64_MAX;
     reader->one_line = true;
     __atomic_store_n(at, 0, __ATOMIC_RELAXED);
-    trm_status status = trm_attempt_set_up_map(self);
+    trm_status status = begin_records(self);
     unsigned skips = 0;
     for (uint64_t number = 0; status == TRM_OK; number++) {
         status = number < end ? trm_record_reader_next(reader, &self->err) : TRM_EOF;
@@ -115,6 +123,13 @@ trm_status trm_attempt_map_records(trm_attempt *self, bool sample)
     if ((status == TRM_EKERNEL || status == TRM_EREFUSED || status == TRM_ERECORD) && reader->records_in &&
         reader->record.path[0])
         trm_record_reader_say_record(reader, &self->err);
+    trm_err change; /* explains a kernel's failure better than the kernel can */
+    trm_status changed = trm_record_reader_check_paths(reader, &change);
+    if (changed != TRM_OK) {
+        status = changed;
+        self->err = change;
+        __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED);
+    }
     trm_record_reader_end(reader);
     self->counters.value[TRM_COUNTER_MAP_RECORDS_IN] =
         reader->records_in - self->counters.value[TRM_COUNTER_MAP_RECORDS_SKIPPED];

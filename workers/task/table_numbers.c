@@ -10,7 +10,7 @@
 /* Returns the header's field above one of the current record, or NULL. */
 static const trm_field *name_of(const trm_attempt *self, const trm_field *field)
 {
-    if (!self->tables || !self->reader.examined)
+    if (!self->tables || !(self->reader.examined || self->reader.typed))
         return NULL;
     const trm_splitter *names = &self->tables->of[self->reader.record.source].first.names;
     return field->column < names->count ? &names->field[field->column] : NULL;

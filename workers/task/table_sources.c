@@ -1,5 +1,5 @@
 /* How the sources of a job are read, and the lifetime of their tables. */
-#include "workers/task/input_table.h"
+#include "workers/task/batch_state.h"
 
 #include <stdlib.h>
 
@@ -11,11 +11,14 @@ uint32_t trm_attempt_source_in_plan(const trm_attempt *self, unsigned source)
     return of_plan;
 }
 
-static trm_text_rules rules_of(const trm_source *in, const trm_spec *spec)
+static trm_text_rules rules_of(const trm_source *in, const trm_spec *spec, bool is_typed)
 {
-    trm_text_rules rules = {.reading = in->reading & ~(uint64_t)TRM_READ_NAMES,
-                            .csv = in->input == TRM_CSV,
-                            .header = spec->header,
+    const uint64_t others = TRM_READ_NAMES | TRM_READ_CHOSEN | TRM_READ_WHOLE_ROWS;
+    trm_text_rules rules = {.reading = in->reading & ~others,
+                            .fields = in->fields,
+                            .batches = in->map_batch,
+                            .csv = in->input == TRM_CSV || is_typed,
+                            .header = spec->header || is_typed,
                             .skip_lines = spec->skip_lines};
     if (in->fields) {
         rules.reading |= !rules.reading || rules.csv || rules.header ? TRM_READ_TABLE : 0;
@@ -26,12 +29,29 @@ static trm_text_rules rules_of(const trm_source *in, const trm_spec *spec)
                            : rules.header                    ? ",;\t|"
                                                              : ",;\t";
     }
-    if (in->bytes || in->end || in->input == TRM_FILE || in->input == TRM_NONE)
+    if (in->bytes || in->end || in->input == TRM_FILE || in->input == TRM_PATH || in->input == TRM_NONE)
         rules.reading &= TRM_READ_RAGGED;
     else if (in->lines || in->begin || in->input == TRM_BLOCK)
         rules.reading &= TRM_READ_RAGGED | TRM_READ_UTF16 | TRM_READ_MARKS;
     rules.surveys = rules.reading & TRM_READ_MARKED_ROWS;
     return rules;
+}
+
+void trm_batches_destroy(trm_batches *self)
+{
+    if (!self)
+        return;
+    for (size_t i = 0; i < self->batch.count; i++) {
+        free(self->own[i].name);
+        for (size_t kind = 0; kind < TRM_VIEWS; kind++)
+            trm_writer_close(&self->own[i].view[kind].memory);
+    }
+    trm_writer_close(&self->unquoted);
+    free(self->column);
+    free(self->own);
+    free(self->line);
+    free(self->cells);
+    free(self);
 }
 
 void trm_attempt_close_tables(trm_attempt *self)
@@ -48,6 +68,7 @@ void trm_attempt_close_tables(trm_attempt *self)
         trm_writer_close(&table->line);
         free(table->asked);
         free(table->order);
+        trm_batches_destroy(table->batches);
     }
     trm_splitter_close(&tables->converted);
     trm_writer_close(&tables->joined);
@@ -58,10 +79,16 @@ void trm_attempt_close_tables(trm_attempt *self)
 
 void trm_attempt_take_sources(trm_attempt *self)
 {
+    const trm_executor_env *env = self->env;
     trm_attempt_close_tables(self);
+    trm_record_reader_close_tables(&self->reader);
     self->reader.user = &self->task;
-    for (unsigned i = 0; i < self->shape->sources; i++)
-        if (!self->about->data[i])
-            self->reader.rules[trm_attempt_source_in_plan(self, i)] =
-                rules_of(&self->job->in[i], self->env->spec);
+    self->reader.formats = (trm_format_context){env->spec, env->plan, self->board, trm_format_share(env)};
+    for (unsigned i = 0; i < self->shape->sources; i++) {
+        if (self->about->data[i])
+            continue;
+        uint32_t source = trm_attempt_source_in_plan(self, i);
+        bool is_typed = env->plan->source[source].typed == TRM_TYPED_ALL;
+        self->reader.rules[source] = rules_of(&self->job->in[i], env->spec, is_typed);
+    }
 }

@@ -94,7 +94,8 @@ void trm_input_table_warn(const trm_input_table *self, trm_attempt *attempt, con
     bool copies_cells = attempt->job->out[0].format == TRM_RECORDS && !attempt->job->in[record->source].fold;
     for (unsigned source = 0; copies_cells && source < attempt->shape->sources; source++)
         warn_of_marks(attempt, own, &attempt->tables->of[source].first);
-    if (self->chosen.count && attempt->reader.lines && !is_separator_named(attempt, record))
+    if (self->chosen.count && attempt->reader.lines && !own->head.typed &&
+        !is_separator_named(attempt, record))
         warn_of_one_column(self, attempt, record);
     for (size_t i = 0; i < self->chosen.count; i++) {
         uint32_t column = self->asked[i].column;

@@ -424,7 +424,7 @@ trm_records *trm_side(trm_task *task, const char *name)
     }
     trm_record_reader_init(reader, self->reader.line_bytes_max, self->reader.record_bytes_max,
                            self->reader.room_max);
-    reader->spec = self->env->spec;
+    reader->formats = self->reader.formats;
     reader->user = task;
     trm_record_reader_begin_side(reader, self->env->plan, source);
     records->reader = reader;

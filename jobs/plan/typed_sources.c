@@ -1,0 +1,163 @@
+/* See typed_sources.h. */
+#include "config.h"
+
+#include "jobs/plan/typed_sources.h"
+
+#include "jobs/plan/module_files.h"
+#include "jobs/plan/stores.h"
+#include "runtime/base/diag.h"
+
+typedef struct tally {
+    uint32_t files, first;
+    uint64_t bytes;
+} tally;
+
+typedef struct census {
+    uint32_t begin, end; /* the source's files */
+    tally typed, text;
+    bool complete;
+} census;
+
+static census take_census(const trm_plan *plan, uint32_t source, const trm_file_look *looks)
+{
+    census self = {
+        .begin = trm_plan_first_file(plan, source), .end = plan->source[source].files_end, .complete = true};
+    for (uint32_t i = self.begin; i < self.end; i++) {
+        bool is_typed = trm_is_recognised(&looks[i].format);
+        self.complete &= looks[i].examined;
+        if (!looks[i].examined || (!is_typed && !plan->files[i].bytes))
+            continue;
+        tally *kind = is_typed ? &self.typed : &self.text;
+        if (!kind->files++)
+            kind->first = i;
+        kind->bytes += plan->files[i].bytes;
+    }
+    return self;
+}
+
+static trm_status check_modules(const trm_plan *plan, const census *found, const trm_file_look *looks,
+                                trm_err *err)
+{
+    char module[TRM_MODULE_PATH_BYTES];
+    const trm_signature *built = NULL;
+    for (uint32_t i = found->begin; i < found->end; i++) {
+        const trm_recognised *format = &looks[i].format;
+        if (format->own && !plan->files[i].bytes)
+            return trm_err_set(err, TRM_EINPUT, "input '%s' is empty: write it again, or leave it out",
+                               plan->files[i].path);
+        if (!format->signature || (format->signature == built && !format->condition))
+            continue;
+        trm_status status = trm_module_find(module, format, plan->files[i].path, err);
+        if (status != TRM_OK)
+            return status;
+        built = format->signature;
+    }
+    return TRM_OK;
+}
+
+/* A file that was not examined is taken to be like the others, which its reader checks. */
+static void mark_files(trm_plan *plan, const census *found, const trm_file_look *looks, trm_typed typed)
+{
+    for (uint32_t i = found->begin; i < found->end; i++) {
+        trm_plan_file *file = &plan->files[i];
+        if (looks[i].examined && !trm_is_recognised(&looks[i].format))
+            continue;
+        file->typed = file->fixed = typed != TRM_TYPED_NONE;
+        file->whole = !file->typed;
+        file->blocks = false;
+    }
+}
+
+static trm_status decide_source(trm_plan *plan, uint32_t source, const trm_spec *spec,
+                                const trm_file_look *looks, trm_err *err)
+{
+    census found = take_census(plan, source, looks);
+    uint32_t form = plan->source[source].form.form;
+    if (!found.typed.files)
+        return TRM_OK;
+    const char *path = plan->files[found.typed.first].path;
+    const char *name = trm_recognised_name(&looks[found.typed.first].format);
+    if (form == TRM_FORM_BYTES && !spec->skip_bytes && !spec->header)
+        trm_warn("input '%s' is %s, but all its bytes count as records: --skip-bytes leaves out a header",
+                 path, name);
+    if (!trm_form_is_text(form))
+        return TRM_OK;
+    if (found.text.files && !found.complete)
+        return TRM_AGAIN;
+    if (!spec->header && found.text.files > found.typed.files && found.text.bytes > found.typed.bytes) {
+        mark_files(plan, &found, looks, TRM_TYPED_NONE);
+        return TRM_OK;
+    }
+    trm_status status = check_modules(plan, &found, looks, err);
+    if (status != TRM_OK)
+        return status;
+    if (form == TRM_FORM_LINES || form == TRM_FORM_BEGIN)
+        return trm_err_set(
+            err, TRM_EINPUT,
+            "input '%s' is %s, which has rows, not records of several lines: leave out --records, "
+            "or use a job that reads rows",
+            path, name);
+    if (found.text.files && !spec->header)
+        return trm_err_set(
+            err, TRM_EINPUT,
+            "input '%s' is %s, but '%s' is not: choose one kind with a pattern, or use --records csv "
+            "--header if both are tables",
+            path, name, plan->files[found.text.first].path);
+    plan->source[source].typed = found.text.files ? TRM_TYPED_SOME : TRM_TYPED_ALL;
+    mark_files(plan, &found, looks, plan->source[source].typed);
+    return TRM_OK;
+}
+
+trm_status trm_typed_sources_decide(trm_plan *plan, const trm_spec *spec, const trm_file_look *looks,
+                                    trm_err *err)
+{
+    trm_status status = trm_stores_refuse(plan, looks, err);
+    for (uint32_t i = 0; i < plan->sources_count + plan->sides_count && status == TRM_OK; i++)
+        status = decide_source(plan, i, spec, looks, err);
+    if (status == TRM_OK && trm_plan_has_formats(plan))
+        status = trm_modules_checksum(&plan->formats_crc, spec, err);
+    return status;
+}
+
+/* Beside a source that has a header without --header, it is easy to forget the option for the others. */
+static void warn_of_text(const trm_plan *plan)
+{
+    for (uint32_t i = 0; i < plan->sources_count; i++) {
+        uint32_t first = trm_plan_first_file(plan, i);
+        const trm_plan_source *source = &plan->source[i];
+        if (!source->typed && trm_form_is_text(source->form.form) && first < source->files_end)
+            trm_warn(
+                "the first line of input '%s' counts as a row: use --header if it has the names of columns",
+                plan->files[first].path);
+    }
+}
+
+trm_status trm_typed_sources_check(const trm_plan *plan, const trm_spec *spec, const trm_metadata *metadata,
+                                   trm_err *err)
+{
+    uint32_t typed = 0;
+    for (uint32_t i = 0; i < plan->sources_count; i++) {
+        const char *names = metadata->source[i].named_fields;
+        if (names[0] && !plan->source[i].typed)
+            return trm_err_set(
+                err, TRM_EUSAGE,
+                "job '%s' has no fields '%s': number them from 1, or use --header to name them",
+                metadata->name, names);
+        if (plan->source[i].typed && spec->decimal[0] == ',')
+            return trm_err_set(
+                err, TRM_EUSAGE,
+                "the numbers of binary files are read with decimal points: leave out --decimal");
+        typed += plan->source[i].typed == TRM_TYPED_ALL;
+    }
+    if (typed && typed < plan->sources_count && !spec->header)
+        warn_of_text(plan);
+    if (spec->columns && !typed)
+        return trm_err_set(
+            err, TRM_EUSAGE,
+            "--columns chooses from Parquet, NetCDF and other binary formats, but the job reads "
+            "text or bytes: leave it out");
+    if (spec->skip_lines && typed == plan->sources_count)
+        return trm_err_set(err, TRM_EUSAGE,
+                           "the inputs are binary files without lines: leave out --skip-lines");
+    return TRM_OK;
+}

@@ -1,0 +1,29 @@
+/* Decides which files of a plan are read by format modules.
+ *
+ *     a source's files                      they are read
+ *     all have a format                     by modules, as CSV with a header
+ *     some have, with --header              each in its own way
+ *     a small part has                      as text; their reader warns, or refuses them in a table
+ *     most have                             not at all
+ *
+ * Records of bytes, of a delimiter, whole files and paths are never read by a module. */
+#ifndef TRM_JOBS_PLAN_TYPED_SOURCES_H
+#define TRM_JOBS_PLAN_TYPED_SOURCES_H
+
+#include "jobs/plan/signatures.h"
+
+typedef struct trm_file_look {
+    bool examined;
+    trm_recognised format;
+} trm_file_look;
+
+/* Sets `typed` of the sources and their files, and formats_crc. `looks` has one entry per file. Returns
+ * TRM_AGAIN if it needs all files examined, TRM_EINPUT for files that cannot be read, or TRM_EJOB. */
+trm_status trm_typed_sources_decide(trm_plan *plan, const trm_spec *spec, const trm_file_look *looks,
+                                    trm_err *err);
+
+/* Afterwards: returns TRM_EUSAGE for options that do not suit the kinds of files. */
+trm_status trm_typed_sources_check(const trm_plan *plan, const trm_spec *spec, const trm_metadata *metadata,
+                                   trm_err *err);
+
+#endif

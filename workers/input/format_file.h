@@ -1,0 +1,42 @@
+/* An input that is open in its format's module (trireme_format.h). This is the only caller of modules: it
+ * loads them, checks what they return, and lets the supervisor see that one hangs or crashes.
+ *
+ * A module's failure is TRM_EINPUT, which is retried, because a library cannot tell damage from a failed
+ * read. After any failure only trm_format_file_close may follow. */
+#ifndef TRM_WORKERS_INPUT_FORMAT_FILE_H
+#define TRM_WORKERS_INPUT_FORMAT_FILE_H
+
+#include "jobs/plan/plan.h"
+#include "jobs/trireme_format.h"
+#include "workers/input/progress_record.h"
+
+/* What all files of an executor share. */
+typedef struct trm_format_context {
+    const trm_spec *spec;
+    const trm_plan *plan;
+    trm_board *board;
+    uint64_t memory_bytes;
+} trm_format_context;
+
+typedef struct trm_format_file {
+    const trm_plan_file *file; /* NULL: closed */
+    const trm_format_context *context;
+    const trm_file_format *module;
+    const char *format; /* its name */
+    void *state;
+    trm_contents contents;
+    bool chosen; /* the next two are set */
+    trm_batch schema;
+    uint64_t pieces;
+} trm_format_file;
+
+/* Checks that the file is as planned, and opens it. Borrows `context` and `file`. */
+trm_status trm_format_file_open(trm_format_file *self, const trm_format_context *context,
+                                const trm_plan_file *file, trm_err *err);
+trm_status trm_format_file_choose(trm_format_file *self, const uint32_t *variables, size_t count,
+                                  trm_err *err);
+trm_status trm_format_file_read(trm_format_file *self, trm_batch *batch, uint64_t piece, bool begin,
+                                trm_err *err);
+void trm_format_file_close(trm_format_file *self); /* safe on a zeroed one */
+
+#endif

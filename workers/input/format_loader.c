@@ -1,0 +1,89 @@
+/* See format_loader.h. */
+#include "config.h"
+
+#include "workers/input/format_loader.h"
+
+#include "jobs/plan/module_files.h"
+
+#include <dlfcn.h>
+#include <stdlib.h>
+
+#define MODULES_MAX (TRM_OWN_FORMATS_MAX + 8u)
+
+static struct {
+    char *name; /* of a bundled module, or the path of a user's */
+    const trm_file_format *format;
+} loaded[MODULES_MAX];
+static unsigned loaded_count;
+
+/* A kernel or a plugin of hwloc may have brought in a libstdc++ that is too old for the module's libraries.
+ * In a namespace of its own, the module gets those that it was linked with. */
+static void *open_module(const char *path, trm_err *err)
+{
+    void *handle = dlopen(path, RTLD_LAZY | RTLD_LOCAL);
+    if (handle)
+        return handle;
+    trm_err_set(err, TRM_EINPUT, "%s", dlerror());
+#ifdef LM_ID_NEWLM
+    handle = dlmopen(LM_ID_NEWLM, path, RTLD_LAZY);
+#endif
+    return handle;
+}
+
+static trm_status check_format(const trm_file_format *format, const char *path, trm_err *err)
+{
+    if (format && (format->abi != TRM_ABI || format->bytes != sizeof *format))
+        return trm_err_set(err, TRM_ETEXT,
+                           "the module '%s' was compiled for another release: compile it again", path);
+    if (!format || !format->open || !format->choose || !format->read || !format->close)
+        return trm_err_set(err, TRM_ETEXT,
+                           "'%s' is no format module: declare its four functions with TRM_FILE_FORMAT", path);
+    return TRM_OK;
+}
+
+static trm_status check_unchanged(const trm_format_context *context, trm_err *err)
+{
+    uint32_t crc = 0;
+    trm_status status = trm_modules_checksum(&crc, context->spec, err);
+    if (status == TRM_OK && crc != context->plan->formats_crc)
+        return trm_err_set(err, TRM_EINPUT,
+                           "a format module has changed since the job began: restore it, or start again with "
+                           "--overwrite");
+    return status;
+}
+
+trm_status trm_format_load(const trm_file_format **out, const trm_recognised *format,
+                           const trm_format_context *context, const char *path, trm_err *err)
+{
+    char module[TRM_MODULE_PATH_BYTES];
+    const char *name = format->own ? format->own->module : format->signature->module;
+    for (unsigned i = 0; name && !format->condition && i < loaded_count; i++) {
+        if (strcmp(loaded[i].name, name) == 0) {
+            *out = loaded[i].format;
+            return TRM_OK;
+        }
+    }
+    trm_status status = trm_module_find(module, format, path, err);
+    if (status != TRM_OK)
+        return status;
+    trm_err why = {""};
+    void *handle = open_module(module, &why);
+    if (!handle)
+        return trm_err_set(
+            err, TRM_EINPUT,
+            "input '%s' is %s, whose module does not load (%s): make its libraries available on "
+            "every host, or raise --memory if it is small",
+            path, trm_recognised_name(format), why.text);
+    const trm_file_format *found = dlsym(handle, "trm_module_format");
+    status = check_format(found, module, err);
+    if (status == TRM_OK)
+        status = check_unchanged(context, err);
+    if (status != TRM_OK) {
+        dlclose(handle);
+        return status;
+    }
+    if (name && loaded_count < MODULES_MAX && (loaded[loaded_count].name = strdup(name)))
+        loaded[loaded_count++].format = found;
+    *out = found;
+    return TRM_OK;
+}

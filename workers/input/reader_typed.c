@@ -1,0 +1,218 @@
+/* The record reader's pieces of files with a format: as batches, or as the lines of a CSV file. */
+#include "workers/input/reader_self.h"
+
+#include "jobs/plan/module_files.h"
+
+#include <assert.h>
+
+#define BLOCK_BYTES (64u << 10)
+
+/* ---- The tables of the sources ------------------------------------------------------------------------- */
+
+static bool takes_columns(const trm_plan *plan, uint32_t source)
+{
+    return source < plan->sources_count && plan->source[source].typed == TRM_TYPED_ALL;
+}
+
+static trm_status create_table(trm_record_reader *self, uint32_t source, trm_err *err)
+{
+    const trm_format_context *formats = &self->formats;
+    trm_naming naming = {.fields = self->rules[source].fields};
+    char separator = formats->spec->separator[0];
+    if (!separator || separator == ' ') /* runs of blanks cannot show an empty field */
+        separator = ',';
+    if (takes_columns(formats->plan, source))
+        naming.columns = formats->spec->columns;
+    for (uint32_t other = 0; other < formats->plan->sources_count; other++)
+        naming.shared |= other != source && takes_columns(formats->plan, other);
+    return trm_typed_table_create(&self->typed_tables[source], formats, source, &naming, separator, err);
+}
+
+static trm_status check_some_source_has(trm_record_reader *self, trm_field name, trm_err *err)
+{
+    const trm_plan *plan = self->formats.plan;
+    for (uint32_t i = 0; i < plan->sources_count; i++) {
+        if (!takes_columns(plan, i))
+            continue;
+        trm_status status = self->typed_tables[i] ? TRM_OK : create_table(self, i, err);
+        if (status != TRM_OK || trm_find_column(&self->typed_tables[i]->names, name) != TRM_NOT_FOUND)
+            return status;
+    }
+    return trm_err_set(err, TRM_ETEXT, "no input has a column '%.*s': correct --columns", (int)name.len,
+                       name.data);
+}
+
+static trm_status check_columns(trm_record_reader *self, trm_err *err)
+{
+    trm_splitter names = {0};
+    trm_status status = trm_names_split(&names, self->formats.spec->columns, err);
+    for (size_t i = 0; i < names.count && status == TRM_OK; i++)
+        status = check_some_source_has(self, names.field[i], err);
+    trm_splitter_close(&names);
+    self->columns_checked = status == TRM_OK;
+    return status;
+}
+
+trm_status trm_record_reader_table(trm_record_reader *self, uint32_t source, trm_typed_table **out,
+                                   trm_err *err)
+{
+    trm_status status = TRM_OK;
+    if (self->typed_tables[source] && self->typed_tables[source]->failed) {
+        assert(self->typed != self->typed_tables[source]);
+        trm_typed_table_destroy(self->typed_tables[source]);
+        self->typed_tables[source] = NULL;
+    }
+    if (!self->typed_tables[source])
+        status = create_table(self, source, err);
+    if (status == TRM_OK && !self->columns_checked && takes_columns(self->formats.plan, source))
+        status = check_columns(self, err);
+    *out = self->typed_tables[source];
+    return status;
+}
+
+void trm_record_reader_close_tables(trm_record_reader *self)
+{
+    for (size_t i = 0; i < TRM_SOURCES_MAX + TRM_SIDES_MAX; i++) {
+        trm_typed_table_destroy(self->typed_tables[i]);
+        self->typed_tables[i] = NULL;
+    }
+    self->typed = NULL;
+}
+
+/* ---- Pieces -------------------------------------------------------------------------------------------- */
+
+trm_status trm_record_reader_open_typed(trm_record_reader *self, trm_err *err)
+{
+    const trm_piece *piece = piece_of(self);
+    trm_typed_table *table;
+    trm_status status = trm_record_reader_table(self, self->source, &table, err);
+    if (status == TRM_OK)
+        status = trm_typed_table_begin(table, piece, self->user, err);
+    if (status != TRM_OK)
+        return status;
+    self->typed = table;
+    self->row = self->places_seen = 0;
+    self->head = head_of_typed(table);
+    self->owes_header = !self->header && !piece->offset;
+    return TRM_OK;
+}
+
+/* A module can begin only at its pieces, so the places of a sample are dealt out to those. */
+void trm_record_reader_leave_typed_place(trm_record_reader *self)
+{
+    trm_typed_table *table = self->typed;
+    uint64_t places = piece_of(self)->bytes / self->stride + 1, pieces = table->end - table->begin;
+    double seen = (double)++self->places_seen / (double)places;
+    uint64_t next = table->begin + (uint64_t)(seen * (double)pieces);
+    if (next > table->piece)
+        trm_typed_table_skip(table, next - table->piece);
+}
+
+trm_status trm_record_reader_read_batch(trm_record_reader *self, trm_err *err)
+{
+    const trm_typed_table *table = self->typed;
+    trm_status status = trm_typed_table_next(self->typed, err);
+    uint64_t done = piece_of(self)->bytes;
+    if (status == TRM_OK)
+        done = (uint64_t)((double)done * (double)(table->piece - table->begin) /
+                          (double)(table->end - table->begin));
+    if (!self->stride) /* a sample skips most of them */
+        self->base = self->from + done;
+    self->row = 0;
+    __atomic_store_n(&self->board->bytes_in, trm_record_reader_bytes_in(self), __ATOMIC_RELAXED);
+    __atomic_store_n(&self->board->records_in, self->records_in, __ATOMIC_RELAXED);
+    return status;
+}
+
+/* ---- Records ------------------------------------------------------------------------------------------- */
+
+static trm_status no_memory(const trm_record_reader *self, trm_err *err)
+{
+    return trm_err_set(err, TRM_ELIMIT,
+                       "a row of input '%s' does not fit the memory: raise --memory, or use --columns",
+                       self->record.path);
+}
+
+trm_status trm_record_reader_show_row(trm_record_reader *self, size_t row, trm_err *err)
+{
+    trm_typed_table *table = self->typed;
+    const trm_batch *batch = &table->own->batch;
+    if (!trm_row_text_write(&table->text, batch->column, table->wanted.column, table->wanted.count, row))
+        return no_memory(self, err);
+    self->record.data = table->text.line;
+    self->record.len = table->text.len;
+    trm_record_reader_point(self, batch->axes ? trm_batch_row_number(batch, row) : batch->first + row, 1);
+    return TRM_OK;
+}
+
+static trm_status give_made(trm_record_reader *self, trm_err *err)
+{
+    if (!trm_record_reader_give_made(self))
+        return no_memory(self, err);
+    return TRM_OK;
+}
+
+static trm_status give_block(trm_record_reader *self, trm_err *err)
+{
+    const trm_batch *batch = &self->typed->own->batch;
+    size_t first = self->row;
+    trm_writer_reset(&self->made);
+    do {
+        trm_status status = trm_record_reader_show_row(self, self->row++, err);
+        if (status != TRM_OK)
+            return status;
+        self->record.data[self->record.len] = '\n';
+        trm_put_bytes(&self->made, self->record.data, self->record.len + 1);
+    } while (!self->one_line && self->row < batch->rows && self->made.len < BLOCK_BYTES);
+    trm_record_reader_point(self, trm_batch_row_number(batch, first), self->row - first);
+    return give_made(self, err);
+}
+
+trm_status trm_record_reader_advance_typed(trm_record_reader *self, trm_err *err)
+{
+    if (self->owes_header) {
+        self->owes_header = false;
+        trm_writer_reset(&self->made);
+        trm_put_bytes(&self->made, self->typed->header.data, self->typed->header.len);
+        trm_record_reader_point(self, 0, 1);
+        return give_made(self, err);
+    }
+    if (self->row >= self->typed->own->batch.rows) {
+        trm_status status = trm_record_reader_read_batch(self, err);
+        if (status != TRM_OK)
+            return status;
+    }
+    if (self->form->form == TRM_FORM_BLOCK)
+        return give_block(self, err);
+    self->records_in++;
+    return trm_record_reader_show_row(self, self->row++, err);
+}
+
+/* ---- Files with a format among text -------------------------------------------------------------------- */
+
+trm_status trm_record_reader_check_text(trm_record_reader *self, trm_err *err)
+{
+    trm_status status = trm_record_reader_refill(self, err);
+    if (status != TRM_OK)
+        return status;
+    const trm_signature *found = trm_signature_find(self->at, (size_t)(self->end - self->at));
+    const char *path = self->record.path, *fields = self->rules[self->source].fields;
+    char module[TRM_MODULE_PATH_BYTES];
+    if (!found)
+        return TRM_OK;
+    if (self->stream.compression) {
+        trm_module_find(module, &(trm_recognised){.signature = found, .condition = TRM_CONDITION_COMPRESSED},
+                        path, err);
+        return TRM_ETEXT;
+    }
+    if (fields && *fields)
+        return trm_err_set(err, TRM_ETEXT,
+                           "input '%s' is %s, but most inputs are text: choose one kind with a pattern", path,
+                           found->name);
+    if (self->user)
+        trm_warning(self->user,
+                    "input '%s' is %s, but its bytes were read as text, like most inputs: choose one kind "
+                    "with a pattern",
+                    path, found->name);
+    return TRM_OK;
+}

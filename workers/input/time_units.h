@@ -1,0 +1,34 @@
+/* Units of time as in the CF conventions, section 4.4: "days since 1850-01-01 00:00:00". */
+#ifndef TRM_WORKERS_INPUT_TIME_UNITS_H
+#define TRM_WORKERS_INPUT_TIME_UNITS_H
+
+#include <stdbool.h>
+
+typedef enum trm_calendar {
+    TRM_CALENDAR_STANDARD = 0, /* Julian until 1582 */
+    TRM_CALENDAR_PROLEPTIC,
+    TRM_CALENDAR_JULIAN,
+    TRM_CALENDAR_365_DAYS,
+    TRM_CALENDAR_366_DAYS,
+    TRM_CALENDAR_360_DAYS,
+    TRM_CALENDAR_UNKNOWN
+} trm_calendar;
+
+typedef struct trm_time_units {
+    trm_calendar calendar;
+    double unit_ns;
+    long double origin_s; /* comparable in calendars that agree */
+} trm_time_units;
+
+/* NULL is the default calendar. */
+trm_calendar trm_calendar_named(const char *name);
+/* Whether both count the same days, even if they give some of them different dates. */
+bool trm_calendars_agree(trm_calendar one, trm_calendar other);
+
+/* Accepts any text. Returns false unless it has a unit of fixed length and a date of a known calendar. */
+bool trm_time_units_parse(trm_time_units *self, const char *units, trm_calendar calendar);
+
+/* Returns a time of `from` in the units of `to`. */
+double trm_time_convert(double time, const trm_time_units *from, const trm_time_units *to);
+
+#endif

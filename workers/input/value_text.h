@@ -1,0 +1,31 @@
+/* Typed values and rows as the text of a CSV file. Equal times have equal text whatever their scale, and
+ * from the year 0 to 9999 it sorts as they do. */
+#ifndef TRM_WORKERS_INPUT_VALUE_TEXT_H
+#define TRM_WORKERS_INPUT_VALUE_TEXT_H
+
+#include "workers/input/dialect.h"
+
+#define TRM_VALUE_TEXT_BYTES 64u
+
+extern const int64_t trm_powers_of_ten[19];
+
+/* Writes a value of any type but text, without a zero byte, and returns its length: 0 if it is missing. */
+size_t trm_value_text(char out[TRM_VALUE_TEXT_BYTES], const trm_column *column, size_t row, bool in_array);
+
+/* One row. Set the first two fields and zero the rest; the memory is reused. */
+typedef struct trm_row_text {
+    char separator;
+    bool in_array;
+    trm_splitter fields; /* one per column of the table */
+    char *line;          /* followed by a zero byte and TRM_PAD_BYTES */
+    size_t len;
+    trm_writer plain, quoted;
+} trm_row_text;
+
+/* Writes the columns that `shown` lists. self->fields must have all columns, and the others keep their
+ * content. Returns false if out of memory. */
+bool trm_row_text_write(trm_row_text *self, const trm_column *column, const uint32_t *shown, size_t count,
+                        size_t row);
+void trm_row_text_close(trm_row_text *self);
+
+#endif

@@ -1,0 +1,78 @@
+/* Creates the state of batch_state.h. Also trm_schema and trm_refuse_input of trireme.h. */
+#include "workers/task/batch_state.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+
+#define TEXT_ROWS_MAX 1024u /* so that a batch and its text stay in the second-level cache */
+#define TEXT_CELLS_MAX 16384u
+
+const char trm_absent_cell[1];
+
+static bool allocate(trm_batches *self, const trm_parsed *columns)
+{
+    size_t count = columns->count;
+    self->rows_max = TEXT_CELLS_MAX / (count + 1) + 1;
+    if (self->rows_max > TEXT_ROWS_MAX)
+        self->rows_max = TEXT_ROWS_MAX;
+    self->column = calloc(2 * count + 1, sizeof *self->column);
+    self->own = calloc(count + 1, sizeof *self->own);
+    self->line = calloc(self->rows_max, sizeof *self->line);
+    self->cells = calloc(self->rows_max * count + 1, sizeof *self->cells);
+    if (!self->column || !self->own || !self->line || !self->cells)
+        return false;
+    self->batch = (trm_batch){.column = self->column, .count = count};
+    for (size_t i = 0; i < count; i++) {
+        trm_batch_column *own = &self->own[i];
+        own->like.column = columns->field[i].column;
+        if (!(own->name = strndup(columns->field[i].data, columns->field[i].len)))
+            return false;
+        self->column[i] = (trm_column){.name = own->name, .text = self->cells + i * self->rows_max};
+    }
+    return true;
+}
+
+trm_batches *trm_attempt_batches(trm_attempt *self, unsigned source)
+{
+    trm_input_table *table = trm_attempt_table(self, source);
+    if (table->batches)
+        return table->batches;
+    trm_batches *made = calloc(1, sizeof *made);
+    if (!made || !allocate(made, &table->columns)) {
+        trm_batches_destroy(made);
+        trm_attempt_lack_memory(self);
+    }
+    made->is_typed = self->env->plan->source[table->source].typed == TRM_TYPED_ALL;
+    table->batches = made;
+    return made;
+}
+
+const trm_batch *trm_schema(trm_task *task, unsigned source)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    if (source >= self->shape->sources)
+        trm_attempt_reject(self, "the schema of source %u was requested, but the job has %u", source,
+                           self->shape->sources);
+    const trm_batch *all = trm_attempt_typed_schema(self, source);
+    if (!all || !self->job->in[source].fields)
+        return all;
+    trm_batches *batches = trm_attempt_batches(self, source);
+    trm_column *column = batches->column + batches->batch.count;
+    for (size_t i = 0; i < batches->batch.count; i++)
+        column[i] = all->column[batches->own[i].like.column];
+    batches->schema = *all;
+    batches->schema.column = column;
+    batches->schema.count = batches->batch.count;
+    return &batches->schema;
+}
+
+void trm_refuse_input(trm_task *task, const char *format, ...)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    va_list args;
+    va_start(args, format);
+    vsnprintf(self->err.text, sizeof self->err.text, format, args);
+    va_end(args);
+    __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED); /* no single record is to blame */
+    trm_attempt_escape(self, TRM_ETEXT);
+}
