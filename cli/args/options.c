@@ -756,6 +756,8 @@ static trm_status fill_in(trm_options *self, trm_err *err)
     if (spec->executors && spec->executor_cores)
         return trm_err_set(err, TRM_EUSAGE,
                            "--cores and --executors cannot be combined: each determines the other");
+    if (!spec->partitions && spec->kernel_name && strcmp(spec->kernel_name, "collapse") == 0)
+        spec->partitions = 1; /* its result is small, and to sort it among several would read chunks twice */
     if (spec->farm) {
         spec->command_bytes = spec->memory_bytes;
         spec->memory_bytes = 0;

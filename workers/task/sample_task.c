@@ -33,7 +33,8 @@ trm_status trm_sample_task_run(trm_executor_env *env, const trm_order *order, tr
         return status;
     trm_sample_plan(self);
     self->mode = TRM_EMIT_SAMPLE;
-    status = trm_attempt_map_records(self, true);
+    if (env->plan->partitions > 1) /* else there is no split point to choose */
+        status = trm_attempt_map_records(self, true);
     self->mode = TRM_EMIT_ENDED;
     if (status == TRM_OK && !trm_writer_ok(&self->sample.keys))
         status = trm_err_set(&self->err, TRM_ENOMEM, "no memory for a sample of keys");
