@@ -1,0 +1,268 @@
+#include "config.h"
+
+#include "cells.h"
+
+#include <assert.h>
+#include <math.h>
+#include <string.h>
+
+trm_column_type cell_column_type(const cell_type *type, const cell_rules *rules)
+{
+    if (cell_is_text(type))
+        return TRM_COLUMN_TEXT;
+    if (rules->packed || type->kind == CELL_FLOAT)
+        return TRM_COLUMN_F64;
+    if (type->kind == CELL_BOOL)
+        return TRM_COLUMN_BOOL;
+    if (type->kind == CELL_SECONDS)
+        return TRM_COLUMN_TIMESTAMP;
+    if (type->kind == CELL_DAYS || type->kind == CELL_MONTHS)
+        return TRM_COLUMN_DATE;
+    if (type->kind == CELL_UNSIGNED && type->bytes == 8)
+        return TRM_COLUMN_U64;
+    return TRM_COLUMN_I64;
+}
+
+/* ---- Numbers: loops without branches, which the compiler vectorises ---------------------------------- */
+
+LOOPS void swap_bytes(void *cells, size_t count, size_t bytes)
+{
+    uint16_t *two = cells;
+    uint32_t *four = cells;
+    uint64_t *eight = cells;
+    if (bytes == 2)
+        for (size_t i = 0; i < count; i++)
+            two[i] = __builtin_bswap16(two[i]);
+    if (bytes == 4)
+        for (size_t i = 0; i < count; i++)
+            four[i] = __builtin_bswap32(four[i]);
+    if (bytes == 8)
+        for (size_t i = 0; i < count; i++)
+            eight[i] = __builtin_bswap64(eight[i]);
+}
+
+#define DEFINE_WIDEN_FLOATS(name, type)                                                                      \
+    LOOPS void name(const cell_rules *rules, const type *restrict in, size_t count, double *restrict out)    \
+    {                                                                                                        \
+        type fill = rules->fills ? (type)rules->fill[0].f : NAN;                                             \
+        type low = (type)rules->low.f, high = (type)rules->high.f;                                           \
+        for (size_t i = 0; i < count; i++)                                                                   \
+            out[i] = in[i] == fill ? NAN : in[i];                                                            \
+        if (low > -INFINITY || high < INFINITY)                                                              \
+            keep_range(out, count, low, high);                                                               \
+        for (size_t f = 1; f < rules->fills; f++) {                                                          \
+            double other = rules->fill[f].f;                                                                 \
+            for (size_t i = 0; i < count; i++)                                                               \
+                out[i] = out[i] == other ? NAN : out[i];                                                     \
+        }                                                                                                    \
+    }
+
+#define DEFINE_WIDEN_INTEGERS(name, type)                                                                    \
+    LOOPS void name(const cell_rules *rules, const type *restrict in, size_t count, void *restrict out,      \
+                    uint8_t *restrict missing)                                                               \
+    {                                                                                                        \
+        type low = (type)rules->low.u, high = (type)rules->high.u;                                           \
+        for (size_t i = 0; i < count; i++)                                                                   \
+            missing[i] = (in[i] < low) | (in[i] > high);                                                     \
+        for (size_t f = 0; f < rules->fills; f++) {                                                          \
+            type fill = (type)rules->fill[f].u;                                                              \
+            for (size_t i = 0; i < count; i++)                                                               \
+                missing[i] |= in[i] == fill;                                                                 \
+        }                                                                                                    \
+        if (rules->packed)                                                                                   \
+            for (size_t i = 0; i < count; i++)                                                               \
+                ((double *)out)[i] = (double)in[i] + (missing[i] ? NAN : 0);                                 \
+        else                                                                                                 \
+            for (size_t i = 0; i < count; i++)                                                               \
+                ((int64_t *)out)[i] = (int64_t)(in[i] & (type)(missing[i] - 1));                             \
+    }
+
+LOOPS void keep_range(double *values, size_t count, double low, double high)
+{
+    for (size_t i = 0; i < count; i++)
+        values[i] = (values[i] < low) | (values[i] > high) ? NAN : values[i];
+}
+
+DEFINE_WIDEN_FLOATS(widen_f32, float)
+DEFINE_WIDEN_FLOATS(widen_f64, double)
+DEFINE_WIDEN_INTEGERS(widen_i8, int8_t)
+DEFINE_WIDEN_INTEGERS(widen_i16, int16_t)
+DEFINE_WIDEN_INTEGERS(widen_i32, int32_t)
+DEFINE_WIDEN_INTEGERS(widen_i64, int64_t)
+DEFINE_WIDEN_INTEGERS(widen_u8, uint8_t)
+DEFINE_WIDEN_INTEGERS(widen_u16, uint16_t)
+DEFINE_WIDEN_INTEGERS(widen_u32, uint32_t)
+DEFINE_WIDEN_INTEGERS(widen_u64, uint64_t)
+
+LOOPS void widen_f16(const cell_rules *rules, const uint16_t *in, size_t count, double *out)
+{
+    static float single[TRM_BATCH_ROWS_MAX];
+    for (size_t i = 0; i < count; i++) {
+        uint32_t bits = (uint32_t)(in[i] & 0x8000) << 16 | (uint32_t)(in[i] & 0x7fff) << 13;
+        if ((in[i] & 0x7c00) == 0x7c00)
+            bits |= 0x7f800000;
+        float value;
+        memcpy(&value, &bits, sizeof value);
+        single[i] = value * 0x1p112f; /* the difference between the exponents' biases */
+    }
+    widen_f32(rules, single, count, out);
+}
+
+LOOPS void unpack(const cell_rules *rules, double *values, size_t count)
+{
+    double scale = rules->scale, offset = rules->offset;
+    for (size_t i = 0; i < count; i++)
+        values[i] = values[i] * scale + offset;
+    if (rules->unpacked_low > -INFINITY || rules->unpacked_high < INFINITY)
+        keep_range(values, count, rules->unpacked_low, rules->unpacked_high);
+}
+
+LOOPS void widen(const cell_type *type, const cell_rules *rules, void *cells, size_t count,
+                 const cell_values *room)
+{
+    uint8_t *missing = (uint8_t *)room->missing;
+    bool is_float = type->kind == CELL_FLOAT, is_unsigned = type->kind == CELL_UNSIGNED;
+    if (type->swapped)
+        swap_bytes(cells, count, type->bytes);
+    if (is_float && type->bytes == 2)
+        widen_f16(rules, cells, count, room->value);
+    else if (is_float && type->bytes == 4)
+        widen_f32(rules, cells, count, room->value);
+    else if (is_float)
+        widen_f64(rules, cells, count, room->value);
+    else if (is_unsigned && type->bytes == 1)
+        widen_u8(rules, cells, count, room->value, missing);
+    else if (is_unsigned && type->bytes == 2)
+        widen_u16(rules, cells, count, room->value, missing);
+    else if (is_unsigned && type->bytes == 4)
+        widen_u32(rules, cells, count, room->value, missing);
+    else if (is_unsigned)
+        widen_u64(rules, cells, count, room->value, missing);
+    else if (type->bytes == 1)
+        widen_i8(rules, cells, count, room->value, missing);
+    else if (type->bytes == 2)
+        widen_i16(rules, cells, count, room->value, missing);
+    else if (type->bytes == 4)
+        widen_i32(rules, cells, count, room->value, missing);
+    else
+        widen_i64(rules, cells, count, room->value, missing);
+    if (rules->packed)
+        unpack(rules, room->value, count);
+}
+
+WIDE_VECTORS static void widen_wide(const cell_type *type, const cell_rules *rules, void *cells, size_t count,
+                                    const cell_values *room)
+{
+    widen(type, rules, cells, count, room);
+}
+
+/* ---- Times and text ---------------------------------------------------------------------------------- */
+
+/* Returns the first day of a month; both count from 1970. */
+static int64_t first_day(int32_t month)
+{
+    /* Years begin in March here, so that a leap day is last, and so many eras ago that none is negative. */
+    const int64_t eras = 1 << 20, era_years = 400, era_days = 146097, days_until_1970 = 719468;
+    int64_t months = (eras * era_years + 1970) * 12 + month - 2, year = months / 12;
+    int64_t days = year * 365 + year / 4 - year / 100 + year / 400 + (months % 12 * 153 + 2) / 5;
+    return days - eras * era_days - days_until_1970;
+}
+
+static const char *scale_times(const cell_type *type, int64_t *times, const bool *missing, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (__builtin_mul_overflow(times[i], type->factor, &times[i]))
+            return "a time that is out of range";
+        if (type->kind != CELL_SECONDS && times[i] != (int32_t)times[i])
+            return "a date that is out of range";
+        if (type->kind == CELL_MONTHS && !missing[i])
+            times[i] = first_day((int32_t)times[i]);
+    }
+    return NULL;
+}
+
+/* UTF-8 is never longer, so it takes the cell's place. */
+static bool recode(const cell_type *type, void *cell, size_t *len)
+{
+    static const uint8_t lead[] = {0, 0xc0, 0xe0, 0xf0};
+    const uint32_t *in = cell;
+    uint8_t *out = cell;
+    if (type->swapped)
+        swap_bytes(cell, type->bytes / 4, 4);
+    for (size_t i = 0; i < type->bytes / 4; i++) {
+        uint32_t code = in[i];
+        if (code > 0x10ffff)
+            return false;
+        unsigned more = (code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
+        *out++ = (uint8_t)(lead[more] | code >> 6 * more);
+        while (more--)
+            *out++ = 0x80 | (code >> 6 * more & 0x3f);
+    }
+    *len = (size_t)(out - (uint8_t *)cell);
+    return true;
+}
+
+static const char *convert_text(const cell_type *type, char *cell, size_t count, trm_string *out)
+{
+    for (size_t i = 0; i < count; i++, cell += type->bytes) {
+        const char *text = cell;
+        size_t len = type->bytes;
+        if (type->kind == CELL_POINTER) {
+            memcpy(&text, cell, sizeof text);
+            if (!text)
+                text = "";
+            len = strlen(text);
+        }
+        if (type->kind == CELL_TERMINATED)
+            len = strnlen(text, len);
+        if (type->kind == CELL_UTF32 && !recode(type, cell, &len))
+            return "text that is not Unicode";
+        while (len && (!text[len - 1] || (type->kind == CELL_SPACED && text[len - 1] == ' ')))
+            len--;
+        out[i] = (trm_string){text, len};
+    }
+    return NULL;
+}
+
+const char *cells_convert(const cell_type *type, const cell_rules *rules, void *cells, size_t count,
+                          const cell_values *room, trm_column *out)
+{
+    assert(count <= TRM_BATCH_ROWS_MAX);
+    out->i64 = room->value;
+    out->missing = NULL;
+    if (cell_is_text(type))
+        return convert_text(type, cells, count, room->value);
+    if (type->kind == CELL_BOOL) {
+        int64_t *truth = room->value;
+        for (size_t i = 0; i < count; i++)
+            truth[i] = ((const uint8_t *)cells)[i] != 0;
+        return NULL;
+    }
+    if (HAS_WIDE_VECTORS())
+        widen_wide(type, rules, cells, count, room);
+    else
+        widen(type, rules, cells, count, room);
+    if (cell_column_type(type, rules) != TRM_COLUMN_F64 && memchr(room->missing, true, count))
+        out->missing = room->missing;
+    if (!cell_is_number(type))
+        return scale_times(type, room->value, room->missing, count);
+    return NULL;
+}
+
+bool cell_make_missing(const cell_type *type, const cell_rules *rules, void *out)
+{
+    if (cell_is_text(type)) {
+        memset(out, 0, type->bytes);
+        return true;
+    }
+    if (type->kind == CELL_FLOAT) {
+        memset(out, 0xff, type->bytes); /* a NaN of any size and byte order */
+        return true;
+    }
+    if (!rules->fills)
+        return false;
+    bool big_endian = type->swapped != HOST_IS_BIG_ENDIAN;
+    for (size_t i = 0; i < type->bytes; i++)
+        ((uint8_t *)out)[big_endian ? type->bytes - 1 - i : i] = (uint8_t)(rules->fill[0].u >> 8 * i);
+    return true;
+}

@@ -1,0 +1,19 @@
+/* What attributes mean, by the NetCDF User's Guide and the CF conventions. */
+#ifndef TRM_FORMATS_CONVENTIONS_H
+#define TRM_FORMATS_CONVENTIONS_H
+
+#include "array_file.h"
+
+/* Sets the array's `rules`, `units` and `texts` from its attributes, and applies _Unsigned to its type. */
+const char *conventions_apply(array_file *file, array *self);
+
+/* Returns the number that NetCDF stores in unwritten cells, or NaN if that does not mean a missing value. */
+long double conventions_default_fill(const cell_type *type);
+
+/* The attributes that name arrays which describe their owner, up to a NULL. */
+extern const char *const conventions_references[];
+
+/* Marks the arrays in such an attribute as auxiliary, unless they can be columns beside their owner. */
+void conventions_mark_auxiliary(array_file *file, const array *owner, const char *names);
+
+#endif

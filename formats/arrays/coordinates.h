@@ -1,0 +1,26 @@
+/* The coordinates of an axis as doubles: all of them, or for a long axis a window that follows the batches.
+ */
+#ifndef TRM_FORMATS_COORDINATES_H
+#define TRM_FORMATS_COORDINATES_H
+
+#include "array_file.h"
+
+typedef struct coordinates {
+    array *from;    /* described; NULL if the axis has none */
+    bool may_round; /* the job gets their exact values as a column */
+    uint64_t first, count;
+    double *at;
+    void *cells;
+} coordinates;
+
+/* Returns the array with the axis's coordinates, or NULL. */
+array *coordinates_find(const array_file *file, const trm_axis *axis);
+
+/* Returns the memory that coordinates_read() will allocate. */
+uint64_t coordinates_bytes(const coordinates *self);
+
+/* Sets the axis's `at` for its `first` and `count`: those of a batch, or of a whole axis of at most
+ * TRM_COORDINATES_MAX. On such an axis it stays valid, and on a longer one until the next call. */
+const char *coordinates_read(coordinates *self, array_file *file, trm_axis *axis);
+
+#endif

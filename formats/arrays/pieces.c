@@ -1,0 +1,242 @@
+#include "config.h"
+
+#include "pieces.h"
+
+#include "conventions.h"
+#include "coordinates.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* These decide which task reads a cell, so a stopped job cannot be resumed with other values. */
+#define PIECE_CELLS (1u << 16) /* small chunks are joined up to this many cells, */
+#define PIECE_BYTES (1u << 20) /* and this size */
+#define MIXED_BYTES (8u << 20) /* a piece grows up to this to hold the chunks of all its arrays */
+#define STRING_BYTES 256u      /* assumed for a string of any length */
+
+typedef struct chosen {
+    array *from;
+    char *cells; /* of the piece */
+    cell_values room;
+} chosen;
+
+typedef struct pieces {
+    chosen *arrays;
+    trm_column *schema, *column;
+    size_t count;
+    uint64_t row_bytes, shape[TRM_AXES_MAX];
+    box whole, piece;
+    uint64_t cells, done; /* of the piece */
+    trm_axis whole_axis[TRM_AXES_MAX], axis[TRM_AXES_MAX];
+    coordinates along[TRM_AXES_MAX];
+} pieces;
+
+static const char *describe(array_file *file, array *one)
+{
+    assert(!one->unreadable);
+    if (one->rules)
+        return NULL;
+    const char *wrong = file->reader->describe(file, one);
+    return wrong ? wrong : conventions_apply(file, one);
+}
+
+static const char *choose_arrays(pieces *self, array_file *file, const trm_choice *choice)
+{
+    self->arrays = array_file_alloc(file, choice->count * sizeof *self->arrays);
+    self->schema = array_file_alloc(file, 2 * choice->count * sizeof *self->schema);
+    if (!self->arrays || !self->schema)
+        return NO_MEMORY;
+    self->column = self->schema + choice->count;
+    self->whole = array_box(file->arrays[choice->variable[0]]);
+    for (size_t i = 0; i < choice->count; i++) {
+        array *one = file->arrays[choice->variable[i]];
+        box whole = array_box(one);
+        assert(!memcmp(&whole, &self->whole, sizeof whole));
+        const char *wrong = describe(file, one);
+        if (wrong)
+            return wrong;
+        self->arrays[self->count++].from = one;
+        self->column[i] = self->schema[i] = (trm_column){.name = one->name,
+                                                         .type = cell_column_type(&one->type, one->rules),
+                                                         .scale = one->type.scale,
+                                                         .units = one->units,
+                                                         .attributes = one->texts};
+        self->row_bytes += one->type.kind == CELL_POINTER ? STRING_BYTES : one->type.bytes;
+    }
+    return NULL;
+}
+
+static const char *choose_axis(pieces *self, array_file *file, size_t a)
+{
+    trm_axis *axis = &self->whole_axis[a];
+    *axis = self->arrays->from->axis[a];
+    axis->count = axis->size;
+    array *from = self->along[a].from = coordinates_find(file, axis);
+    if (!from)
+        return NULL;
+    for (size_t i = 0; i < self->count; i++)
+        self->along[a].may_round |= self->arrays[i].from == from;
+    const char *wrong = describe(file, from);
+    axis->has_coordinates = true;
+    axis->units = from->units;
+    axis->attributes = from->texts;
+    return wrong;
+}
+
+static void clip(const pieces *self, uint64_t *shape)
+{
+    for (size_t a = 0; a < self->whole.axes; a++)
+        shape[a] = least(shape[a], most(1, self->whole.count[a]));
+}
+
+/* Pieces follow the largest chunks. Another array's chunk is read once for each piece that it meets. */
+static void choose_shape(pieces *self, const array_file *file)
+{
+    size_t axes = self->whole.axes;
+    uint64_t widest[TRM_AXES_MAX] = {0};
+    for (size_t i = 0; i < self->count; i++) {
+        const uint64_t *chunk = self->arrays[i].from->chunk;
+        if (shape_cells(chunk, axes) > shape_cells(self->shape, axes))
+            memcpy(self->shape, chunk, axes * sizeof *chunk);
+        for (size_t a = 0; a < axes; a++)
+            widest[a] = most(widest[a], chunk[a]);
+    }
+    clip(self, self->shape);
+    clip(self, widest);
+    shape_grow(self->shape, widest, axes, MIXED_BYTES / self->row_bytes, false);
+    shape_grow(self->shape, self->whole.count, axes, least(PIECE_CELLS, PIECE_BYTES / self->row_bytes),
+               file->column_major);
+    clip(self, self->shape);
+}
+
+static const char *check_memory(const pieces *self, uint64_t memory_bytes)
+{
+    uint64_t cells = shape_cells(self->shape, self->whole.axes), scratch = 0;
+    uint64_t bytes = capped_product(cells, self->row_bytes);
+    bytes += self->count * least(cells, TRM_BATCH_ROWS_MAX) * (sizeof(trm_string) + sizeof(bool));
+    for (size_t i = 0; i < self->count; i++)
+        scratch = most(scratch, self->arrays[i].from->scratch_bytes);
+    for (size_t a = 0; a < self->whole.axes; a++) {
+        if (!self->along[a].from)
+            continue;
+        bytes += coordinates_bytes(&self->along[a]);
+        scratch = most(scratch, self->along[a].from->scratch_bytes);
+    }
+    if (bytes + scratch <= memory_bytes)
+        return NULL;
+    return complain("the chunks and coordinates of '%s' need %" PRIu64 " MiB, but an executor has %" PRIu64
+                    " MiB for reading: raise --memory, read fewer variables, or write smaller chunks",
+                    self->arrays->from->name, ((bytes + scratch) >> 20) + 1, memory_bytes >> 20);
+}
+
+const char *pieces_choose(void *context, const trm_choice *choice, trm_batch *schema, uint64_t *count)
+{
+    array_file *file = context;
+    assert(choice->count && !file->pieces);
+    pieces *self = file->pieces = array_file_alloc(file, sizeof *self);
+    if (!self)
+        return NO_MEMORY;
+    const char *wrong = choose_arrays(self, file, choice);
+    for (size_t a = 0; a < self->whole.axes && !wrong; a++)
+        wrong = choose_axis(self, file, a);
+    if (wrong)
+        return wrong;
+    choose_shape(self, file);
+    wrong = check_memory(self, choice->memory_bytes);
+    for (size_t a = 0; a < self->whole.axes && !wrong; a++)
+        if (self->along[a].from && self->whole.count[a] <= TRM_COORDINATES_MAX)
+            wrong = coordinates_read(&self->along[a], file, &self->whole_axis[a]);
+    if (wrong)
+        return wrong;
+    memcpy(self->axis, self->whole_axis, sizeof self->axis);
+    schema->column = self->schema;
+    schema->count = self->count;
+    schema->axis = self->whole_axis;
+    schema->axes = self->whole.axes;
+    *count = box_tiles(&self->whole, self->shape);
+    return NULL;
+}
+
+static void free_strings(pieces *self)
+{
+    for (size_t i = 0; i < self->count; i++) {
+        char **strings = (char **)self->arrays[i].cells;
+        if (!strings || self->arrays[i].from->type.kind != CELL_POINTER)
+            continue;
+        for (uint64_t cell = 0; cell < self->cells; cell++) {
+            free(strings[cell]);
+            strings[cell] = NULL;
+        }
+    }
+}
+
+/* This waits for the first piece, because a file may be open for its schema alone. */
+static bool make_room(const pieces *self, array_file *file, chosen *one)
+{
+    uint64_t cells = shape_cells(self->shape, self->whole.axes), rows = least(cells, TRM_BATCH_ROWS_MAX);
+    one->cells = array_file_alloc(file, cells * one->from->type.bytes);
+    one->room.value = array_file_alloc(file, rows * sizeof(trm_string));
+    one->room.missing = array_file_alloc(file, rows * sizeof(bool));
+    return one->cells && one->room.value && one->room.missing;
+}
+
+static const char *load(pieces *self, array_file *file, uint64_t piece)
+{
+    free_strings(self);
+    box_tile(&self->whole, &self->piece, self->shape, piece);
+    self->cells = box_cells(&self->piece);
+    self->done = 0;
+    for (chosen *one = self->arrays; one < self->arrays + self->count; one++) {
+        if (!one->cells && !make_room(self, file, one))
+            return NO_MEMORY;
+        const char *wrong = file->reader->read(file, one->from, &self->piece, one->cells);
+        if (wrong)
+            return wrong;
+    }
+    return NULL;
+}
+
+const char *pieces_read(void *context, uint64_t piece, bool begin, trm_batch *batch)
+{
+    array_file *file = context;
+    pieces *self = file->pieces;
+    const char *wrong = begin ? load(self, file, piece) : NULL;
+    batch->rows = 0;
+    if (wrong || self->done == self->cells)
+        return wrong;
+    box part;
+    box_slice(&self->piece, &part, self->done, TRM_BATCH_ROWS_MAX);
+    size_t rows = box_cells(&part);
+    for (size_t i = 0; i < self->count; i++) {
+        const chosen *one = &self->arrays[i];
+        wrong =
+            cells_convert(&one->from->type, one->from->rules, one->cells + self->done * one->from->type.bytes,
+                          rows, &one->room, &self->column[i]);
+        if (wrong)
+            return complain("'%s' has %s: " COPY_AGAIN, one->from->name, wrong);
+    }
+    for (size_t a = 0; a < part.axes && !wrong; a++) {
+        self->axis[a].first = part.first[a];
+        self->axis[a].count = part.count[a];
+        if (self->along[a].from)
+            wrong = coordinates_read(&self->along[a], file, &self->axis[a]);
+    }
+    self->done += rows;
+    batch->rows = rows;
+    batch->column = self->column;
+    batch->count = self->count;
+    batch->axis = self->axis;
+    batch->axes = part.axes;
+    batch->first = box_position(&self->whole, &part, 0);
+    return wrong;
+}
+
+void pieces_close(void *context)
+{
+    array_file *file = context;
+    if (file->pieces)
+        free_strings(file->pieces);
+    array_file_destroy(file);
+}
