@@ -129,10 +129,10 @@ AM_CONDITIONAL([HAVE_MPICH], [test $have_mpich = yes && test "x$MPI_LIBS" != "x$
 dnl No vectors of two numbers: gcc makes one of each key's two halves, and moving them between the
 dnl units costs more than it saves in the loops that a pair passes.
 TRM_CFLAGS="-std=gnu11 -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wundef -Wvla -Wno-unused-parameter -fvisibility=hidden -fno-strict-aliasing -fno-tree-slp-vectorize"
-TRM_CXXFLAGS="-Wall -Wextra -Wno-unused-parameter -fvisibility=hidden -fvisibility-inlines-hidden"
+TRM_PLAIN_FLAGS="-Wall -Wextra -Wno-unused-parameter -fvisibility=hidden" # for C and C++, never instrumented
 TRM_LDFLAGS=""
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors (CI)])])
-AS_IF([test "x$enable_werror" = xyes], [TRM_CFLAGS="$TRM_CFLAGS -Werror" TRM_CXXFLAGS="$TRM_CXXFLAGS -Werror"])
+AS_IF([test "x$enable_werror" = xyes], [TRM_CFLAGS="$TRM_CFLAGS -Werror" TRM_PLAIN_FLAGS="$TRM_PLAIN_FLAGS -Werror"])
 sanitizers=none
 m4_define([TRM_SANITIZER], [
   AC_ARG_ENABLE([$1], [AS_HELP_STRING([--enable-$1], [build with -fsanitize=$2])])
@@ -152,7 +152,7 @@ AC_ARG_ENABLE([fuzz], [AS_HELP_STRING([--enable-fuzz], [build the fuzz targets (
 AM_CONDITIONAL([FUZZ], [test "x$enable_fuzz" = xyes])
 AS_IF([test "x$enable_fuzz" = xyes], [TRM_CFLAGS="$TRM_CFLAGS -fsanitize=fuzzer-no-link"])
 AC_SUBST([TRM_CFLAGS])
-AC_SUBST([TRM_CXXFLAGS])
+AC_SUBST([TRM_PLAIN_FLAGS])
 AC_SUBST([TRM_LDFLAGS])
 AC_OUTPUT
 

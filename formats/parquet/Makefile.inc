@@ -4,8 +4,10 @@ format_LTLIBRARIES += formats/parquet.la
 endif
 formats_parquet_la_SOURCES = formats/parquet/parquet.cpp formats/parquet/parquet_cursor.hpp formats/parquet/parquet_pages.hpp
 formats_parquet_la_SOURCES += formats/parquet/parquet_pieces.hpp formats/parquet/parquet_refusal.hpp
-formats_parquet_la_SOURCES += formats/parquet/parquet_types.hpp
-formats_parquet_la_CXXFLAGS = $(TRM_CXXFLAGS) $(PARQUET_CFLAGS) -ftree-vectorize
+formats_parquet_la_SOURCES += formats/parquet/parquet_snappy.hpp formats/parquet/parquet_types.hpp
+formats_parquet_la_SOURCES += formats/parquet/snappy_block.c formats/parquet/snappy_block.h
+formats_parquet_la_CXXFLAGS = $(TRM_PLAIN_FLAGS) $(PARQUET_CFLAGS) -fvisibility-inlines-hidden -ftree-vectorize
 # Without sanitizers: the module may be loaded with a C library of its own, where they cannot follow.
+formats_parquet_la_CFLAGS = -std=gnu11 $(TRM_PLAIN_FLAGS)
 formats_parquet_la_LDFLAGS = -module -avoid-version
 formats_parquet_la_LIBADD = $(PARQUET_LIBS)

@@ -29,7 +29,7 @@ class cursor
         if (to_group == group && row >= end)
             return;
         reader.reset();
-        auto opened = std::make_unique<chunk_pages>(from, stream, to_group, leaf);
+        auto opened = std::make_unique<chunk_pages>(from, stream, decompressed, to_group, leaf);
         pages = opened.get();
         reader = parquet::ColumnReader::Make(&types.column, std::move(opened), from.properties.memory_pool());
         group = to_group;
@@ -206,6 +206,7 @@ class cursor
     const int64_t capacity;
     const converter types;
     std::shared_ptr<chunk_stream> stream;
+    page_memory decompressed;
 
     int group = -1;
     std::shared_ptr<parquet::ColumnReader> reader;

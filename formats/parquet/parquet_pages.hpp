@@ -1,9 +1,9 @@
-/* The pages of one column chunk. libparquet parses, checks and decompresses them. This adds what its column
+/* The pages of one column chunk. libparquet parses and checks them. This adds what its column
  * readers lack: skipping pages without reading them, and telling which page uses the dictionary. */
 #ifndef TRM_PARQUET_PAGES_HPP
 #define TRM_PARQUET_PAGES_HPP
 
-#include "parquet_refusal.hpp"
+#include "parquet_snappy.hpp"
 
 #include <arrow/io/interfaces.h>
 #include <arrow/memory_pool.h>
@@ -73,7 +73,6 @@ class chunk_stream final : public arrow::io::InputStream
 
   private:
     static constexpr int64_t AHEAD_BYTES = parquet::kDefaultPageHeaderSize; /* saves a read per page */
-    static constexpr int64_t PAD_BYTES = 64;                                /* as in Arrow's own buffers */
 
     std::string_view hold(int64_t count)
     {
@@ -83,21 +82,16 @@ class chunk_stream final : public arrow::io::InputStream
             return "";
         if (at + count > held_to) {
             int64_t bytes = std::min(count + AHEAD_BYTES, end - at);
-            if (bytes > capacity) {
-                capacity = bytes + bytes / 8;
-                buffer.reset();
-                buffer.reset(new char[capacity + PAD_BYTES]);
-            }
-            from.read(buffer.get(), at, bytes);
+            buffer.reserve(bytes);
+            from.read(buffer.data(), at, bytes);
             held_from = at;
             held_to = at + bytes;
         }
-        return {buffer.get() + (at - held_from), static_cast<size_t>(count)};
+        return {reinterpret_cast<char *>(buffer.data()) + (at - held_from), static_cast<size_t>(count)};
     }
 
     const source &from;
-    std::unique_ptr<char[]> buffer;
-    int64_t capacity = 0;
+    page_memory buffer;
     int64_t at = 0, end = 0, held_from = 0, held_to = 0; /* offsets in the file */
     bool skipping = false;
 };
@@ -128,8 +122,9 @@ inline byte_range range_of(const source &from, const parquet::ColumnChunkMetaDat
 class chunk_pages final : public parquet::PageReader
 {
   public:
-    chunk_pages(const source &from, const std::shared_ptr<chunk_stream> &stream, int group, int leaf)
-        : stream(*stream)
+    chunk_pages(const source &from, const std::shared_ptr<chunk_stream> &stream, page_memory &decompressed,
+                int group, int leaf)
+        : stream(*stream), decompressed(decompressed)
     {
         auto row_group = from.footer->RowGroup(group);
         auto chunk = row_group->ColumnChunk(leaf);
@@ -138,6 +133,9 @@ class chunk_pages final : public parquet::PageReader
         expect(chunk->num_values() == rows, "a column and its row group differ in length");
         expect(chunk->type() == column.physical_type(), "a column and the schema differ in type");
         parquet::Compression::type codec = chunk->compression();
+        snappy = codec == parquet::Compression::SNAPPY;
+        if (snappy)
+            codec = parquet::Compression::UNCOMPRESSED;
         if (!parquet::IsCodecSupported(codec) || !arrow::util::Codec::IsAvailable(codec))
             throw refusal(
                 "it is compressed with " + arrow::util::Codec::GetCodecAsString(codec) +
@@ -183,6 +181,8 @@ class chunk_pages final : public parquet::PageReader
             coded = encoding == parquet::Encoding::RLE_DICTIONARY ||
                     encoding == parquet::Encoding::PLAIN_DICTIONARY;
         }
+        if (page && snappy)
+            return decompress(decompressed, page);
         return page;
     }
 
@@ -204,9 +204,10 @@ class chunk_pages final : public parquet::PageReader
     }
 
     chunk_stream &stream;
+    page_memory &decompressed;
     std::unique_ptr<parquet::PageReader> pages;
     int64_t rows = 0, wanted = 0, first = 0, end = 0;
-    bool coded = false;
+    bool snappy = false, coded = false;
 };
 
 } // namespace trm_parquet
