@@ -8,6 +8,7 @@ inspect/report_page.inc: inspect/report.html
 $(libtrm_la_OBJECTS): | inspect/report_page.inc
 
 libtrm_la_SOURCES += inspect/findings.c inspect/findings.h
+libtrm_la_SOURCES += inspect/findings_cuts.c
 libtrm_la_SOURCES += inspect/findings_failed.c
 libtrm_la_SOURCES += inspect/findings_farm.c
 libtrm_la_SOURCES += inspect/findings_self.h

@@ -37,6 +37,10 @@ static inline trm_text trm_text_bytes(uint64_t bytes)
     return out;
 }
 
+/* Writes the advice for a map task that had too much of the input. */
+void trm_findings_help_cut(trm_finding *out, const trm_history *history, const trm_past *task,
+                           uint32_t executors);
+
 void trm_findings_failed(trm_findings *self, const trm_history *history, uint64_t now_ms);
 void trm_findings_farm(trm_findings *self, const trm_history *history);
 void trm_findings_slow(trm_findings *self, const trm_history *history);

@@ -93,9 +93,8 @@ void trm_findings_why_slow(const trm_findings *self, const trm_history *history,
 
 /* ---- Executors that had nothing to do ----------------------------------------------------------------- */
 
-static void help_skew(trm_finding *out, const trm_history *history, const trm_past *task)
+static void help_skew(trm_finding *out, const trm_history *history, const trm_past *task, uint32_t executors)
 {
-    trm_piece piece;
     if (task->kind == TRM_STAGE_REDUCE && task->key_records)
         HELP(out, "Merge the values of a key before the shuffle: give the input a `.fold`, such as "
                   "`trm_sum`, or a `.combine`. If all values are needed, spread the key over several: append "
@@ -103,12 +102,8 @@ static void help_skew(trm_finding *out, const trm_history *history, const trm_pa
     else if (task->kind == TRM_STAGE_REDUCE)
         HELP(out, "Cut the output into more parts, so that none has so much: `--partitions %" PRIu32 "`.",
              history->has_plan ? history->plan.partitions * 4 : 64);
-    else if (trm_history_piece(history, task, &piece) && piece.file->whole && !piece.file->blocks)
-        HELP(out, "One executor must read a compressed file from start to end. Compress it so that several "
-                  "can: `bgzip`, `pzstd` or, for the output of a job, `--gzip`.");
-    else
-        HELP(out, "Cut the input into smaller tasks: `--split-size %s`.",
-             task->bytes_in > (8u << 20) ? "4M" : "1M");
+    else if (task->kind == TRM_STAGE_MAP)
+        trm_findings_help_cut(out, history, task, executors);
 }
 
 /* If the task's rank is already reported as slow, adds the tail's cost to that finding and returns true. */
@@ -142,14 +137,16 @@ static void add_tail(trm_findings *self, const trm_history *history, const trm_s
          "is %s)%s%.200s.",
          trm_text_ms(stage->tail_ms).is, kind_name(stage), name, task->host,
          trm_text_ms(trm_past_ms(task)).is, trm_text_ms(stage->median_ms).is, why[0] ? ": " : "", why);
-    if (is_skew || (trm_past_ms(task) > 0 && task->cpu_ms > trm_past_ms(task) / 2))
-        help_skew(made, history, task);
+    trm_piece piece;
+    bool is_fixed =
+        trm_history_piece(history, task, &piece) && piece.file->fixed; /* its reads are not timed */
+    if (is_skew || is_fixed || (trm_past_ms(task) > 0 && task->cpu_ms > trm_past_ms(task) / 2))
+        help_skew(made, history, task, self->executors);
 }
 
 static void add_few_tasks(trm_findings *self, const trm_history *history, const trm_stage_sum *stage)
 {
     uint64_t stage_ms = stage->to_ms - stage->from_ms;
-    trm_piece piece;
     if (!stage->tasks || stage->tasks * 4 > self->executors * 3ull || stage->longest == SIZE_MAX)
         return;
     uint64_t idle_ms = stage_ms * (self->executors - stage->tasks) / self->executors;
@@ -167,14 +164,19 @@ static void add_few_tasks(trm_findings *self, const trm_history *history, const 
              self->executors);
     else if (history->has_plan && trm_plan_is_without_input(&history->plan))
         HELP(made, "Give the job more tasks: `--tasks %" PRIu32 "`.", self->executors * 4);
-    else if (trm_history_piece(history, &history->tasks[stage->longest], &piece) && piece.file->whole &&
-             !piece.file->blocks)
-        HELP(made,
-             "'%.500s' is compressed in one piece, which one executor must read. Compress it so that several "
-             "can: `bgzip` or `pzstd`.",
-             piece.file->path);
     else
-        HELP(made, "Cut the input into more tasks: `--tasks %" PRIu32 "`.", self->executors * 4);
+        trm_findings_help_cut(made, history, &history->tasks[stage->longest], self->executors);
+}
+
+/* A sample is meant to be a small part of the input, but every record of it is mapped twice. */
+static void add_sampling(trm_findings *self, const trm_stage_sum *stage)
+{
+    if (stage->kind != TRM_STAGE_SAMPLE || stage->median_ms < SHORT_MS)
+        return;
+    trm_finding *made = trm_findings_add(self, "sampling", UINT32_MAX, stage->to_ms - stage->from_ms);
+    WHAT(made, "The job is sorted, so it first mapped a sample of its input, for %s.",
+         trm_text_ms(stage->to_ms - stage->from_ms).is);
+    HELP(made, "If the result is small, `--partitions 1` sorts it without a sample.");
 }
 
 /* ---- Slow ranks and hosts -------------------------------------------------------------------------------
@@ -521,6 +523,7 @@ void trm_findings_slow(trm_findings *self, const trm_history *history)
             continue;
         }
         add_slow_ranks(self, history, stage);
+        add_sampling(self, stage);
         if (is_complete(self, stage) && trm_stage_kind_has_job(stage->kind)) { /* the others may run alone */
             add_tail(self, history, stage);
             add_few_tasks(self, history, stage);

@@ -88,24 +88,42 @@ static inline void flip_from(buffer *key, size_t begin)
         *at = (char)~*at;
 }
 
+static const uint64_t powers[WORD_DIGITS + 1] = {1,
+                                                 10,
+                                                 100,
+                                                 1000,
+                                                 10000,
+                                                 100000,
+                                                 1000000,
+                                                 10000000,
+                                                 100000000,
+                                                 1000000000,
+                                                 10000000000,
+                                                 100000000000,
+                                                 1000000000000,
+                                                 10000000000000,
+                                                 100000000000000,
+                                                 1000000000000000};
+
+/* The short way for up to WORD_DIGITS digits without a leading zero. Returns false for any other text. */
+static inline bool put_whole(buffer *key, const char *text, size_t len)
+{
+    uint64_t digits = 0;
+    if (len - 1 >= WORD_DIGITS || *text == '0')
+        return false;
+    for (size_t i = 0; i < len; i++) {
+        unsigned digit = (unsigned)(text[i] - '0');
+        if (digit > 9)
+            return false;
+        digits = digits * 10 + digit;
+    }
+    put_word(key,
+             WORD_ZERO | (uint64_t)(len + EXPONENT_BIAS) << 52 | digits * powers[WORD_DIGITS - len] << 2);
+    return true;
+}
+
 static inline void put_size(buffer *key, const decimal *number)
 {
-    static const uint64_t powers[WORD_DIGITS + 1] = {1,
-                                                     10,
-                                                     100,
-                                                     1000,
-                                                     10000,
-                                                     100000,
-                                                     1000000,
-                                                     10000000,
-                                                     100000000,
-                                                     1000000000,
-                                                     10000000000,
-                                                     100000000000,
-                                                     1000000000000,
-                                                     10000000000000,
-                                                     100000000000000,
-                                                     1000000000000000};
     int64_t field = number->exponent + EXPONENT_BIAS;
     bool in_range = field > 1 && field < 2 * EXPONENT_BIAS;
     const char *at = number->first;

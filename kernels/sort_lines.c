@@ -102,12 +102,10 @@ static void map_fields(trm_task *task, const trm_parsed *row)
             trm_add(task, WITHOUT_FIELD, 1);
         field.len -=
             field.len && field.data + field.len == row->line + row->len && field.data[field.len - 1] == '\r';
-        if (by->numeric && is_table && (by->name.len || by->named))
-            put_cell(task, &made, by, field);
-        else if (by->numeric)
-            put_start(task, &made, by, field);
-        else
+        if (!by->numeric)
             put_text(&made, field.data, field.len, by + 1 == parts + parts_count && !by->reverse);
+        else if (!put_whole(&made, field.data, field.len))
+            (is_table && (by->name.len || by->named) ? put_cell : put_start)(task, &made, by, field);
         if (by->reverse)
             flip_from(&made, begin);
     }

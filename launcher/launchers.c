@@ -2,6 +2,7 @@
 
 #include "launcher/launchers.h"
 
+#include "jobs/plan/module_files.h"
 #include "jobs/protocol/launched.h"
 #include "runtime/mpi/mpi_version.h"
 #include "runtime/mpi/transport.h"
@@ -87,6 +88,7 @@ static bool is_forwarded(const trm_options *options, const char *variable)
     if (trm_variable_is(variable, TRM_INHERITED_VARIABLE))
         return false;
     return trm_variable_is_internal(variable) || trm_variable_is(variable, TRM_KERNEL_DIR_VARIABLE) ||
+           trm_variable_is(variable, TRM_FORMAT_DIR_VARIABLE) ||
            trm_variable_is(variable, "LD_LIBRARY_PATH") || trm_variable_is(variable, "LD_PRELOAD") ||
            (options->spec.own_program && trm_variable_suits_ranks(variable));
 }

@@ -143,7 +143,8 @@ static const struct {
              "and none. If the results differ, the exit status is 1.\n"
              "\n"
              "It takes those options of `trireme run` that define the job: -p, --map, --combine, --reduce, "
-             "--records, --header, --tasks, --split-size, --line-max, --record-max, --scratch and --quiet.\n"
+             "--records, --header, --skip-bytes, --columns, --file-format, --tasks, --split-size, "
+             "--line-max, --record-max, --scratch and --quiet.\n"
              "\n"
              "Examples:\n"
              "\thead data | trireme test ./words.so -\n"},

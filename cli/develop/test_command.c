@@ -228,9 +228,10 @@ static void say_place(const char *what, const char *more)
     char line[sizeof board.place + 200];
     int len = snprintf(line, sizeof line, "trireme: error: the kernel %s%s in %s task %u", what, more,
                        trm_stage_kind_name(board.kind), board.number);
+    bool by_rows = board.place_unit == TRM_PLACE_ROW;
     if (board.place[0])
-        len += snprintf(line + len, sizeof line - (size_t)len, ", at byte %llu of %s",
-                        (unsigned long long)board.place_offset, board.place);
+        len += snprintf(line + len, sizeof line - (size_t)len, ", at %s %llu of %s", by_rows ? "row" : "byte",
+                        (unsigned long long)board.place_offset + by_rows, board.place);
     line[len] = '\n';
     if (write(STDERR_FILENO, line, (size_t)len + 1) < 0)
         return;

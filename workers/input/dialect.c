@@ -4,6 +4,7 @@
 #include "workers/input/dialect.h"
 
 #include "workers/input/byte_search.h"
+#include "workers/input/field_copy.h"
 
 #include <stdlib.h>
 
@@ -165,8 +166,10 @@ trm_split_result trm_splitter_split_padded(trm_splitter *self, trm_dialect diale
 static bool copy_plain(char *to, trm_dialect dialect, const trm_field *field)
 {
     bool special = false, separates = false;
+    if (!trm_field_copy(to, (trm_string){field->data, field->len}, dialect.separator))
+        return false;
     for (size_t i = 0; i < field->len; i++) {
-        char byte = to[i] = field->data[i];
+        char byte = field->data[i];
         separates |= byte == dialect.separator;
         special |= byte == '"' || byte == '\n' || byte == '\r';
     }
@@ -199,7 +202,9 @@ bool trm_dialect_join(trm_dialect dialect, const trm_field *fields, size_t count
         if (i)
             *to++ = dialect.separator;
         bool special = copy_plain(to, dialect, &fields[i]);
-        bool blank_row = count == 1 && !trm_field_trim(fields[i]).len; /* readers skip those */
+        bool begins_blank = !fields[i].len || is_blank(*fields[i].data);
+        bool blank_row =
+            count == 1 && begins_blank && !trm_field_trim(fields[i]).len; /* readers skip those */
         to = dialect.quotes && (special || blank_row) ? copy_quoted(to, &fields[i]) : to + fields[i].len;
         fits &= dialect.quotes || !special;
     }

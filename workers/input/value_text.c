@@ -4,10 +4,12 @@
 #include "workers/input/value_text.h"
 
 #include "runtime/base/decimal.h"
+#include "workers/input/field_copy.h"
 
 #include <math.h>
 
 #define DAY_S 86400
+#define RECENT_DAYS 8192u
 
 const int64_t trm_powers_of_ten[19] = {1,
                                        10,
@@ -95,6 +97,28 @@ static char *put_date(char *to, int64_t days)
     return to + 10;
 }
 
+/* A table has few different days. */
+static inline char *put_recent_date(char *to, int64_t days)
+{
+    static struct written {
+        char text[11];
+        uint8_t len;
+        int32_t days;
+    } recent[RECENT_DAYS];
+    struct written *slot = &recent[(uint64_t)days % RECENT_DAYS];
+    if (slot->days == days && slot->len) {
+        memcpy(to, slot, sizeof *slot);
+        return to + slot->len;
+    }
+    char *end = put_date(to, days);
+    if (end <= to + sizeof slot->text) {
+        slot->len = (uint8_t)(end - to);
+        slot->days = (int32_t)days;
+        memcpy(slot->text, to, slot->len);
+    }
+    return end;
+}
+
 static char *put_clock(char *to, uint64_t seconds, uint64_t fraction, unsigned scale)
 {
     if (seconds / 3600 < 10)
@@ -121,7 +145,7 @@ static char *put_time(char *to, int64_t value, unsigned scale)
 static char *put_timestamp(char *to, int64_t value, unsigned scale)
 {
     int64_t seconds = take_whole(&value, trm_powers_of_ten[scale]);
-    to = put_date(to, take_whole(&seconds, DAY_S));
+    to = put_recent_date(to, take_whole(&seconds, DAY_S));
     *to++ = ' ';
     return put_clock(to, (uint64_t)seconds, (uint64_t)value, scale);
 }
@@ -131,8 +155,7 @@ static inline char *put_word(char *to, const char *word)
     return mempcpy(to, word, strlen(word));
 }
 
-__attribute__((always_inline)) static inline char *put_value(char *to, const trm_column *column, size_t row,
-                                                             bool in_array)
+static char *put_value(char *to, const trm_column *column, size_t row, bool in_array)
 {
     if (column->missing && column->missing[row])
         return to;
@@ -148,7 +171,7 @@ __attribute__((always_inline)) static inline char *put_value(char *to, const trm
     case TRM_COLUMN_BOOL:
         return put_word(to, column->i64[row] ? "true" : "false");
     case TRM_COLUMN_DATE:
-        return put_date(to, column->i64[row]);
+        return put_recent_date(to, column->i64[row]);
     case TRM_COLUMN_TIME:
         return put_time(to, column->i64[row], column->scale);
     case TRM_COLUMN_TIMESTAMP:
@@ -167,41 +190,6 @@ size_t trm_value_text(char out[TRM_VALUE_TEXT_BYTES], const trm_column *column, 
 
 /* ---- Rows ---------------------------------------------------------------------------------------------- */
 
-/* Returns a word that is not 0 if one of the 8 bytes is the separator, a quote, or at most CR. */
-static inline uint64_t suspects(uint64_t bytes, char separator)
-{
-    const uint64_t ones = 0x0101010101010101u;
-    uint64_t separators = bytes ^ ((uint8_t)separator * ones), quotes = bytes ^ ('"' * ones);
-    return (((separators - ones) & ~separators) | ((quotes - ones) & ~quotes) |
-            ((bytes - ('\r' + 1) * ones) & ~bytes)) &
-           0x80 * ones;
-}
-
-/* Copies by words, without reading beyond the text. Returns 0 if it certainly needs no quotes. */
-static inline uint64_t copy_text(char *to, trm_string text, char separator)
-{
-    uint64_t found = 0, word = UINT64_MAX;
-    if (text.len >= 8) {
-        for (size_t at = 0; at + 8 < text.len; at += 8) {
-            word = trm_load_u64(text.data + at);
-            trm_store_u64(to + at, word);
-            found |= suspects(word, separator);
-        }
-        word = trm_load_u64(text.data + text.len - 8);
-        trm_store_u64(to + text.len - 8, word);
-    } else if (text.len >= 4) {
-        word = trm_load_u32(text.data) | (uint64_t)trm_load_u32(text.data + text.len - 4) << 32;
-        trm_store_u32(to, (uint32_t)word);
-        trm_store_u32(to + text.len - 4, (uint32_t)(word >> 32));
-    } else {
-        for (size_t at = 0; at < text.len; at++) {
-            to[at] = text.data[at];
-            word = word << 8 | (uint8_t)to[at];
-        }
-    }
-    return found | suspects(word, separator);
-}
-
 static bool quote(trm_row_text *self)
 {
     trm_dialect_join((trm_dialect){self->separator, true}, self->fields.field, self->fields.count,
@@ -214,43 +202,54 @@ static bool quote(trm_row_text *self)
     return true;
 }
 
+/* Returns false, without a row, if the texts need more than `spare` bytes. Sets fields.quoted if the row may
+ * need quotes. */
+static inline bool write_plain(trm_row_text *self, const trm_column *columns, const uint32_t *shown,
+                               size_t count, size_t row, size_t spare)
+{
+    const char separator = self->separator;
+    char *const line = (char *)self->plain.data, *to = line;
+    trm_field *const fields = self->fields.field;
+    uint64_t doubt = separator != ','; /* another one may occur in a number */
+    for (const uint32_t *end = shown + count; shown < end; shown++) {
+        const trm_column *column = &columns[*shown];
+        trm_field *field = &fields[*shown];
+        size_t len;
+        if (column->type == TRM_COLUMN_I64 && !column->missing && column->i64[row] >= 0) {
+            len = trm_decimal_u64(column->u64[row], to);
+        } else if (column->type == TRM_COLUMN_TEXT) {
+            len = column->text[row].len;
+            if (__builtin_sub_overflow(spare, len, &spare))
+                return false;
+            doubt |= trm_field_copy(to, column->text[row], separator);
+        } else {
+            len = trm_value_text(to, column, row, self->in_array);
+        }
+        field->data = to;
+        field->len = len;
+        to[len] = separator;
+        to += len + 1;
+    }
+    to -= count > 0;
+    *to = 0;
+    self->line = line;
+    self->len = (size_t)(to - line);
+    self->fields.quoted = count == self->fields.count && (doubt || (uint8_t)*line <= ' ');
+    return true;
+}
+
 bool trm_row_text_write(trm_row_text *self, const trm_column *column, const uint32_t *shown, size_t count,
                         size_t row)
 {
-    const char separator = self->separator;
-    size_t most = (count + 1) * TRM_VALUE_TEXT_BYTES + TRM_PAD_BYTES;
-    for (size_t i = 0; i < count; i++)
-        if (column[shown[i]].type == TRM_COLUMN_TEXT)
-            most += column[shown[i]].text[row].len;
-    if (most > self->plain.capacity) {
-        trm_writer_reset(&self->plain);
-        if (!trm_writer_extend(&self->plain, most))
+    const size_t least = (count + 1) * TRM_VALUE_TEXT_BYTES + TRM_PAD_BYTES;
+    trm_writer *plain = &self->plain;
+    while (plain->capacity < least ||
+           !write_plain(self, column, shown, count, row, plain->capacity - least)) {
+        trm_writer_reset(plain);
+        if (!trm_writer_extend(plain, plain->capacity + least))
             return false;
     }
-    char *const line = (char *)self->plain.data, *to = line;
-    trm_field *const field = self->fields.field;
-    uint64_t doubt = separator != ',' && separator != '\t' && separator != ';'; /* it may occur in a number */
-    for (size_t i = 0; i < count; i++) {
-        const uint32_t number = shown[i];
-        char *begin = to;
-        if (column[number].type == TRM_COLUMN_TEXT) {
-            trm_string text = column[number].text[row];
-            doubt |= copy_text(to, text, separator);
-            to += text.len;
-        } else {
-            to = put_value(to, &column[number], row, self->in_array);
-        }
-        field[number].data = begin;
-        field[number].len = (size_t)(to - begin);
-        *to++ = separator;
-    }
-    self->line = line;
-    self->len = (size_t)(to - line) - (count > 0);
-    self->fields.quoted = false;
-    line[self->len] = 0;
-    if (count == self->fields.count && (doubt || (uint8_t)*line <= ' '))
-        return quote(self);
-    return true;
+    return !self->fields.quoted || quote(self);
 }
 
 void trm_row_text_close(trm_row_text *self)

@@ -1,5 +1,5 @@
 /* Typed values and rows as the text of a CSV file. Equal times have equal text whatever their scale, and
- * from the year 0 to 9999 it sorts as they do. */
+ * from the year 0 to 9999 it sorts as they do. For one thread. */
 #ifndef TRM_WORKERS_INPUT_VALUE_TEXT_H
 #define TRM_WORKERS_INPUT_VALUE_TEXT_H
 

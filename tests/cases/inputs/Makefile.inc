@@ -1,1 +1,3 @@
 # Cases of paths as records, batches and file formats in general.
+cluster_scripts += tests/cases/inputs/batches.sh tests/cases/inputs/modules.sh tests/cases/inputs/paths.sh
+EXTRA_DIST += tests/cases/inputs/toy_format.c

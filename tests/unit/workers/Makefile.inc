@@ -61,6 +61,7 @@ tests_unit_workers_test_merge_LDFLAGS = $(nth_call_ldflags)
 workers_tests += tests/unit/workers/test_run_format
 tests_unit_workers_test_run_format_LDFLAGS = $(nth_call_ldflags)
 tests_unit_workers_test_reduce_inputs_LDFLAGS = $(nth_call_ldflags)
+workers_tests += tests/unit/workers/test_typed_values
 workers_tests += tests/unit/workers/test_gzip_pieces
 tests_unit_workers_test_gzip_pieces_LDADD = $(LDADD) $(ZLIB_LIBS)
 
