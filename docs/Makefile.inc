@@ -11,6 +11,7 @@ nobase_dist_doc_DATA += docs/environment.md
 nobase_dist_doc_DATA += docs/events.md
 nobase_dist_doc_DATA += docs/failures.md
 nobase_dist_doc_DATA += docs/inputs.md
+nobase_dist_doc_DATA += docs/file-formats.md docs/batches.md
 nobase_dist_doc_DATA += docs/install.md
 nobase_dist_doc_DATA += docs/kernels.md
 nobase_dist_doc_DATA += docs/fields.md
