@@ -50,7 +50,7 @@ static const char *convert(const coordinates *self, void *cells, size_t count, d
         if (column.type == TRM_COLUMN_U64)
             exact = column.u64[i];
         out[i] = (double)exact;
-        if (out[i] != exact && !self->may_round)
+        if (out[i] != exact)
             return complain("the axis '%s' has the coordinate %.0Lf, which a double cannot hold: store it in "
                             "coarser units, or under another name than its axis",
                             from->name, exact);

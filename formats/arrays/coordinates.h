@@ -6,8 +6,7 @@
 #include "array_file.h"
 
 typedef struct coordinates {
-    array *from;    /* described; NULL if the axis has none */
-    bool may_round; /* the job gets their exact values as a column */
+    array *from; /* described; NULL if the axis has none */
     uint64_t first, count;
     double *at;
     void *cells;

@@ -76,8 +76,6 @@ static const char *choose_axis(pieces *self, array_file *file, size_t a)
     array *from = self->along[a].from = coordinates_find(file, axis);
     if (!from)
         return NULL;
-    for (size_t i = 0; i < self->count; i++)
-        self->along[a].may_round |= self->arrays[i].from == from;
     const char *wrong = describe(file, from);
     axis->has_coordinates = true;
     axis->units = from->units;
