@@ -1,0 +1,92 @@
+/* collapse: the mean, sum, minimum, maximum or count of arrays over some of their axes.
+ *
+ * Maps add batches to tiles of the result in place (scatter.c), a fold merges the tiles of different maps
+ * (tile.c), and reduce checks that the files fit together (coverage.c) and writes the tiles (result.h). */
+#include "config.h"
+
+#include "coverage.h"
+#include "result.h"
+#include "scatter.h"
+
+TRM_PARAM(const char *, over, "", "the axes to collapse, such as time or lat,lon; without it, all");
+TRM_PARAM(const char *, mean, "", "variables to average");
+TRM_PARAM(const char *, sum, "", "variables to add up");
+TRM_PARAM(const char *, min, "", "variables whose minimum is wanted");
+TRM_PARAM(const char *, max, "", "variables whose maximum is wanted");
+TRM_PARAM(const char *, count, "", "variables whose values are counted, without the missing ones");
+TRM_PARAM(const char *, format, "table", "table, netcdf or npy; --format sets it");
+
+static bool has_begun;
+static uint64_t results;
+
+static int setup(trm_task *task)
+{
+    if (wanted.format != AS_TABLE && trm_task_partitions(task) > 1)
+        return trm_fail(task, "one task writes an array file: use --partitions 1");
+    reduction_begin(task, over);
+    coverage_begin();
+    has_begun = false;
+    results = 0;
+    return 0;
+}
+
+static int reduce(trm_task *task, const void *key, size_t key_len, trm_records *values)
+{
+    static const struct {
+        void (*begin)(trm_task *task);
+        void (*write)(trm_task *task, const tile *from);
+    } writers[] = {[AS_TABLE] = {NULL, table_write},
+                   [AS_NETCDF] = {netcdf_write_header, netcdf_write},
+                   [AS_NPY] = {npy_write_header, npy_write}};
+    if (be64toh(*(const uint64_t *)key) < SECTION_AXES) {
+        coverage_check(task, key, key_len);
+        return 0;
+    }
+    const tile *from = trm_next(values)->value;
+    if (from->disagrees) /* along an axis too long for Trireme to compare */
+        trm_refuse_input(task, "an input has other coordinates than '%s': convert it, or run the job on each",
+                         wanted.schema->path);
+    if (!has_begun && writers[wanted.format].begin)
+        writers[wanted.format].begin(task);
+    has_begun = true;
+    writers[wanted.format].write(task, from);
+    results += from->shape.cells * from->shape.aggregates;
+    return 0;
+}
+
+/* A table may lack rows, but an array needs every cell. */
+static int cleanup(trm_task *task)
+{
+    if (!task->reducing || wanted.format == AS_TABLE)
+        return 0;
+    if (!results)
+        trm_refuse_input(task, "'%s' is empty in '%s' and in all other inputs, so there is no array to write",
+                         wanted.schema->column->name, wanted.schema->path);
+    uint64_t needed = wanted.aggregates;
+    for (size_t k = 0; k < wanted.kept; k++)
+        needed *= coverage_size(k);
+    if (results != needed)
+        trm_refuse_input(
+            task,
+            "'%s' and the other inputs leave gaps in the array: add the missing files, or write a table",
+            wanted.schema->path);
+    return 0;
+}
+
+static const char *configure(trm_job *job)
+{
+    const char *const variables[] = {[MEAN] = mean, [SUM] = sum, [MIN] = min, [MAX] = max, [COUNT] = count};
+    const char *wrong = reduction_configure(&job->in[0].fields, variables, format);
+    if (wanted.format != AS_TABLE)
+        job->out[0] = (trm_output){.key = "", .format = TRM_RAW};
+    return wrong;
+}
+
+TRM_JOB(collapse, .help = "averages, sums or counts arrays over axes, or finds their extremes",
+        .in = {{.map_batch = scatter_batch,
+                .setup = scatter_begin,
+                .fields = "",
+                .value = "*u",
+                .fold = tile_fold}},
+        .out = {{.format = TRM_RECORDS, .header = table_header}}, .sorted = true, .setup = setup,
+        .reduce = reduce, .cleanup = cleanup, .configure = configure);

@@ -1,0 +1,153 @@
+#include "config.h"
+
+#include "coverage.h"
+
+#include <assert.h>
+#include <limits.h>
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+/* A key. SECTION_EXTENTS compares all files along a kept axis. SECTION_OVERLAPS compares, along any axis that
+ * joins files, those that agree on the other axes. */
+typedef struct note {
+    uint64_t section, axis, others;
+    span span;
+    char path[PATH_MAX];
+} note;
+
+static const char *noted_path;
+static span spans[TRM_AXES_MAX];
+static note previous;
+static uint64_t sizes[TRM_AXES_MAX];
+
+void coverage_begin(void)
+{
+    noted_path = NULL;
+    *previous.path = 0;
+    memset(sizes, 0, sizeof sizes);
+}
+
+static uint64_t sortable(double number)
+{
+    uint64_t bits;
+    number = isnan(number) ? NAN : number + 0.0; /* one NaN, and no -0 */
+    memcpy(&bits, &number, sizeof bits);
+    return bits >> 63 ? ~bits : bits | 1ull << 63;
+}
+
+static uint64_t mix(uint64_t digest, uint64_t word)
+{
+    digest ^= word;
+    digest = (digest ^ digest >> 30) * 0xbf58476d1ce4e5b9u;
+    digest = (digest ^ digest >> 27) * 0x94d049bb133111ebu;
+    return digest ^ digest >> 31;
+}
+
+/* An axis whose coordinates are unknown overlaps every other. */
+static span span_of(const trm_axis *axis, const trm_axis *first)
+{
+    if (!axis->at)
+        return (span){.digest = htobe64(axis->size), .end = UINT64_MAX, .size = htobe64(axis->size)};
+    bool descends = first->at && first->size && first->at[0] > first->at[first->size - 1];
+    double begin = INFINITY, end = -INFINITY;
+    uint64_t digest = axis->size;
+    for (uint64_t i = 0; i < axis->size; i++) {
+        double at = descends ? -axis->at[i] : axis->at[i];
+        begin = fmin(begin, at);
+        end = fmax(end, at);
+        digest = mix(digest, sortable(at));
+    }
+    return (span){htobe64(sortable(begin)), htobe64(digest), htobe64(sortable(end)), htobe64(axis->size)};
+}
+
+static void emit_notes(trm_task *task, const char *path, size_t axis)
+{
+    note key = {.section = htobe64(SECTION_EXTENTS), .axis = htobe64(axis), .span = spans[axis]};
+    snprintf(key.path, sizeof key.path, "%s", path);
+    size_t len = offsetof(note, path) + strlen(key.path);
+    if (!wanted.is_collapsed[axis])
+        tile_find(task, &key, len, (tile_shape){0});
+    key.section = htobe64(SECTION_OVERLAPS);
+    for (size_t a = 0; a < wanted.schema->axes; a++) {
+        if (!wanted.joins[a])
+            continue;
+        /* Without coordinates, each file continues the others along a collapsed axis. */
+        if (wanted.is_collapsed[a] && !wanted.schema->axis[a].has_coordinates)
+            return;
+        if (a != axis)
+            key.others = mix(key.others, spans[a].digest);
+    }
+    tile_find(task, &key, len, (tile_shape){0});
+}
+
+/* The notes come with a file's last cell, which a sample seldom has, so they stay in the first partition. */
+const span *coverage_note(trm_task *task, const trm_batch *batch)
+{
+    bool is_last = true;
+    for (size_t a = 0; a < batch->axes; a++) {
+        if (wanted.joins[a] && batch->path != noted_path)
+            spans[a] = span_of(&batch->whole[a], &wanted.schema->axis[a]);
+        is_last &= batch->axis[a].first + batch->axis[a].count == batch->axis[a].size;
+    }
+    noted_path = batch->path;
+    for (size_t a = 0; a < batch->axes && is_last; a++)
+        if (wanted.joins[a])
+            emit_notes(task, batch->path, a);
+    return spans;
+}
+
+static void report_overlap(trm_task *task, const note *own, bool is_same)
+{
+    size_t a = be64toh(own->axis);
+    const trm_axis *axis = &wanted.schema->axis[a];
+    bool is_unknown = own->span.end == UINT64_MAX || previous.span.end == UINT64_MAX;
+    if (!wanted.is_collapsed[a] && is_unknown)
+        trm_refuse_input(task,
+                         "inputs '%s' and '%s' cannot be joined along '%s', which has %s: add it to -p over, "
+                         "or run the job on each",
+                         previous.path, own->path, axis->name,
+                         axis->has_coordinates ? "too many coordinates to compare" : "no coordinates");
+    if (!wanted.is_collapsed[a] && !is_same)
+        trm_refuse_input(task,
+                         "inputs '%s' and '%s' overlap along '%s', but their coordinates differ: cut or "
+                         "convert one of them, or run the job on each",
+                         previous.path, own->path, axis->name);
+    if (is_unknown)
+        trm_warning(
+            task, "inputs '%s' and '%s' have too many coordinates of '%s' to check that they do not overlap",
+            previous.path, own->path, axis->name);
+    else if (is_same)
+        trm_warning(task,
+                    "inputs '%s' and '%s' have the same coordinates, and the values of both were counted",
+                    previous.path, own->path);
+    else
+        trm_warning(task,
+                    "inputs '%s' and '%s' overlap along '%s', so a step that both have was counted twice",
+                    previous.path, own->path, axis->name);
+}
+
+void coverage_check(trm_task *task, const void *key, size_t key_len)
+{
+    note own = {0};
+    assert(key_len < sizeof own);
+    memcpy(&own, key, key_len);
+    if (task->index)
+        trm_warning(task, "not all inputs were checked for overlaps: use --partitions 1");
+    bool follows = *previous.path && !memcmp(&own, &previous, offsetof(note, span));
+    bool is_same = follows && !memcmp(&own.span, &previous.span, sizeof own.span);
+    if (be64toh(own.section) == SECTION_EXTENTS) {
+        if (is_same)
+            return;
+        sizes[be64toh(own.axis)] += be64toh(own.span.size);
+    }
+    if (is_same || (follows && be64toh(own.span.begin) <= be64toh(previous.span.end)))
+        report_overlap(task, &own, is_same);
+    previous = own;
+}
+
+uint64_t coverage_size(size_t k)
+{
+    size_t a = wanted.kept_axis[k];
+    return wanted.joins[a] ? sizes[a] : wanted.schema->axis[a].size;
+}

@@ -1,0 +1,124 @@
+#include "config.h"
+
+#include "reduction.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define FIELDS_BYTES (AGGREGATES_MAX * NAME_BYTES)
+
+reduction wanted;
+
+static size_t count_names(const char *list)
+{
+    size_t count = *list != 0;
+    for (bool quoted = false; *list; list++) {
+        quoted ^= *list == '"';
+        count += *list == ',' && !quoted;
+    }
+    return count;
+}
+
+const char *reduction_configure(const char **fields, const char *const variables[OPERATIONS],
+                                const char *format)
+{
+    static char list[FIELDS_BYTES];
+    size_t len = 0;
+    wanted.aggregates = 0;
+    for (operation op = 0; op < OPERATIONS; op++) {
+        size_t count = count_names(variables[op]);
+        if (count)
+            len += (size_t)snprintf(list + len, sizeof list - len, ",%s", variables[op]);
+        if (wanted.aggregates + count > AGGREGATES_MAX || len >= sizeof list)
+            return "collapse computes at most 200 aggregates: divide them among several jobs";
+        while (count--)
+            wanted.operation[wanted.aggregates++] = op;
+    }
+    if (!wanted.aggregates)
+        return "name a variable with -p mean=, sum=, min=, max= or count=";
+    *fields = list + 1;
+    if (!strcmp(format, "table"))
+        wanted.format = AS_TABLE;
+    else if (!strcmp(format, "netcdf"))
+        wanted.format = AS_NETCDF;
+    else if (!strcmp(format, "npy"))
+        wanted.format = AS_NPY;
+    else
+        return "-p format takes table, netcdf or npy";
+    return NULL;
+}
+
+static void name_aggregates(trm_task *task)
+{
+    const trm_batch *schema = wanted.schema;
+    if (schema->count != wanted.aggregates)
+        trm_refuse_input(task, "collapse takes no ranges: name each variable of input '%s'", schema->path);
+    for (size_t i = 0; i < schema->count; i++) {
+        const char *name = schema->column[i].name;
+        if (snprintf(wanted.name[i], NAME_BYTES, "%s_%s", operation_names[wanted.operation[i]], name) >=
+            (int)NAME_BYTES)
+            trm_refuse_input(task, "the name '%.80s…' in input '%s' is too long: rename it", name,
+                             schema->path);
+        for (size_t other = 0; other < i; other++)
+            if (!strcmp(wanted.name[other], wanted.name[i]))
+                trm_refuse_input(task, "%s of input '%s' is asked for twice: name it once", wanted.name[i],
+                                 schema->path);
+    }
+}
+
+/* An axis in a group also goes by its name without the group. */
+static bool is_called(const trm_axis *axis, const char *name, size_t len)
+{
+    size_t own = strlen(axis->name);
+    return own >= len && !memcmp(axis->name + own - len, name, len) &&
+           (own == len || axis->name[own - len - 1] == '/');
+}
+
+static void collapse_axis(trm_task *task, const char *name, size_t len)
+{
+    const trm_batch *schema = wanted.schema;
+    char list[400] = "";
+    bool found = false;
+    for (size_t a = 0; a < schema->axes; a++) {
+        size_t used = strlen(list);
+        snprintf(list + used, sizeof list - used, "%s%s", a ? "," : "", schema->axis[a].name);
+        if (is_called(&schema->axis[a], name, len))
+            found = wanted.is_collapsed[a] = true;
+    }
+    if (found)
+        return;
+    if (!schema->axes)
+        trm_refuse_input(
+            task, "'%s' of input '%s' has no axes: leave out -p over, or for a table use the job group",
+            schema->column->name, schema->path);
+    trm_refuse_input(task, "'%s' of input '%s' has no axis '%.*s': choose -p over among %s",
+                     schema->column->name, schema->path, (int)len, name, list);
+}
+
+/* As trm_schema() means it. */
+static bool is_time(const trm_axis *axis)
+{
+    return !strcasecmp(axis->name, "time") || (axis->units && strcasestr(axis->units, " since "));
+}
+
+void reduction_begin(trm_task *task, const char *over)
+{
+    const trm_batch *schema = wanted.schema = trm_schema(task, 0);
+    if (!schema)
+        trm_refuse_input(
+            task, "collapse reads NetCDF, HDF5 and .npy files, but its input is text: use the job group");
+    name_aggregates(task);
+    for (size_t a = 0; a < schema->axes; a++) {
+        wanted.is_collapsed[a] = !*over;
+        wanted.joins[a] = a == 0 || is_time(&schema->axis[a]);
+    }
+    while (*over) {
+        size_t len = strcspn(over, ",");
+        collapse_axis(task, over, len);
+        over += len + strspn(over + len, ", ");
+    }
+    wanted.kept = 0;
+    for (size_t a = 0; a < schema->axes; a++)
+        if (!wanted.is_collapsed[a])
+            wanted.kept_axis[wanted.kept++] = a;
+}

@@ -1,0 +1,70 @@
+/* A row for each cell: its coordinates, then its aggregates. A missing value is an empty field. */
+#include "config.h"
+
+#include "result.h"
+
+#include <assert.h>
+#include <math.h>
+#include <string.h>
+
+#define FIELDS_MAX (TRM_AXES_MAX + AGGREGATES_MAX)
+
+typedef struct spelling {
+    double number;
+    size_t len;
+    char text[TRM_NUMBER_BYTES + 1];
+} spelling;
+
+static trm_field field_of(const char *text)
+{
+    return (trm_field){.data = text, .len = strlen(text)};
+}
+
+const char *table_header(trm_task *task)
+{
+    trm_field field[FIELDS_MAX];
+    for (size_t k = 0; k < wanted.kept; k++)
+        field[k] = field_of(wanted.schema->axis[wanted.kept_axis[k]].name);
+    for (size_t i = 0; i < wanted.aggregates; i++)
+        field[wanted.kept + i] = field_of(wanted.name[i]);
+    return trm_join(task, field, wanted.kept + wanted.aggregates).data;
+}
+
+/* Coordinates repeat, so each keeps its last text. */
+static trm_field spell(trm_task *task, spelling *last, double number)
+{
+    if (isnan(number))
+        return field_of("");
+    if (!last->len || last->number != number) {
+        last->number = number;
+        last->len = trm_spell_number(task, last->text, trm_write_f64(last->text, number + 0.0));
+    }
+    return (trm_field){.data = last->text, .len = last->len};
+}
+
+void table_write(trm_task *task, const tile *from)
+{
+    static spelling columns[FIELDS_MAX], inner[TILE_CELLS + TRM_AXES_MAX];
+    trm_field field[FIELDS_MAX];
+    double result[AGGREGATES_MAX];
+    size_t cut = from->shape.leading;
+    for (size_t k = 0; k < cut; k++)
+        field[k] = spell(task, &columns[k], from->number[k]);
+    for (uint32_t cell = 0; cell < from->shape.cells; cell++) {
+        uint32_t rest = cell, before = 0;
+        for (size_t k = wanted.kept; k-- > cut + 1;) {
+            const trm_axis *axis = &wanted.schema->axis[wanted.kept_axis[k]];
+            uint32_t size = (uint32_t)axis->size, index = rest % size;
+            assert(before + index < sizeof inner / sizeof *inner);
+            field[k] = spell(task, &inner[before + index], axis->at ? axis->at[index] : index);
+            rest /= size;
+            before += size;
+        }
+        if (wanted.kept)
+            field[cut] = spell(task, &columns[cut], from->number[cut + rest]);
+        tile_results(from, result, cell);
+        for (size_t i = 0; i < wanted.aggregates; i++)
+            field[wanted.kept + i] = spell(task, &columns[wanted.kept + i], result[i]);
+        trm_emit_row(task, field, wanted.kept + wanted.aggregates);
+    }
+}
