@@ -168,9 +168,10 @@ typedef struct trm_source {
     const char *begin;
     const char *end; /* Or everything up to this delimiter, which is left out; "" is a zero byte */
     /* Makes the source a table for trm_fields(). Lists the fields that map wants, by number from 1 or, with
-     * --header, by name: "1,amount". "" chooses none. Quote a name that contains a comma. If this is a
-     * parameter's value from the command line, TRM_READ_NAMES applies. With --header, map gets no line that
-     * repeats a header of several names. */
+     * --header, by name: "1,amount". "" chooses none. "3-40", "jan:dec" and "jan-dec" are ranges, and "*" is
+     * all fields, unless a column has that name. Quote a name that contains a comma. If this is a parameter's
+     * value from the command line, TRM_READ_NAMES applies. With --header, map gets no line that repeats a
+     * header of several names. */
     const char *fields;
     /* The separator of a table, or several of which each file's first lines choose one. " " is any run of
      * blanks. Default: TAB; for TRM_CSV a comma, semicolon, TAB or '|'. --separator overrides it. */
@@ -367,6 +368,7 @@ typedef struct trm_field {
     bool missing;    /* the row ends before this field, which is then empty */
     bool comma;      /* the first numbers of its column in this file have decimal commas */
     bool unsure;     /* its file suggests decimal commas, and its column shows no decimal point */
+    bool continues;  /* in trm_columns(): `fields` chose it by the same range as the field before */
 } trm_field;
 
 /* A row with the separator and the order of columns of its source's first file, whichever file it is from. */

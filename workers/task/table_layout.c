@@ -129,8 +129,127 @@ static trm_status find_column(trm_input_table *self, trm_field name, uint32_t *c
     return TRM_OK;
 }
 
-static trm_status choose_columns(trm_input_table *self, const char *fields, trm_err *err)
+/* ---- Ranges -------------------------------------------------------------------------------------------- */
+
+typedef struct column_range {
+    uint32_t first, last;
+} column_range;
+
+static bool is_column(const trm_input_table *self, trm_field name)
 {
+    uint64_t number = 0;
+    size_t most = self->first.header ? self->first.names.count : COLUMNS_MAX;
+    if (trm_read_u64(name.data, name.len, &number) && number && number <= most)
+        return true;
+    return name.len && find_name(&self->first.names, name) != NO_COLUMN;
+}
+
+/* Returns in how many ways the item is two columns with `mark` between them, and sets `ends` to the last. */
+static unsigned split_range(const trm_input_table *self, trm_field ends[2], trm_field item, char mark)
+{
+    unsigned ways = 0;
+    for (size_t at = 0; at < item.len; at++) {
+        trm_field before = {.data = item.data, .len = at},
+                  after = {.data = item.data + at + 1, .len = item.len - at - 1};
+        if (item.data[at] != mark || !is_column(self, before) || !is_column(self, after))
+            continue;
+        ends[0] = before;
+        ends[1] = after;
+        ways++;
+    }
+    return ways;
+}
+
+/* A number is taken as a name only if the other end is one too: under "id,1,2,3", 2-4 are positions. */
+static trm_status find_ends(trm_input_table *self, column_range *out, const trm_field ends[2], trm_err *err)
+{
+    bool prefers_names = self->prefers_names;
+    for (int i = 0; i < 2; i++)
+        self->prefers_names &= find_name(&self->first.names, ends[i]) != NO_COLUMN;
+    trm_status status = find_column(self, ends[0], &out->first, err);
+    if (status == TRM_OK)
+        status = find_column(self, ends[1], &out->last, err);
+    self->prefers_names = prefers_names;
+    return status;
+}
+
+/* Without a header, the first row tells how many columns there are. */
+static trm_status find_all(const trm_input_table *self, trm_attempt *attempt, column_range *out)
+{
+    const trm_layout *first = &self->first;
+    trm_layout row = {0};
+    *out = (column_range){0, first->header ? (uint32_t)first->names.count - 1 : 0};
+    if (first->header || !first->file)
+        return TRM_OK;
+    trm_status status = trm_record_reader_look(&attempt->reader, attempt->env->plan, self->source,
+                                               first->file, &row.head, &row.header, &attempt->err);
+    if (status != TRM_OK)
+        return status;
+    trm_split_result result = trm_splitter_split(&row.names, first->dialect, row.header, strlen(row.header));
+    if (result != TRM_SPLIT_DONE) /* trm_fields takes a stray quote as text, or reports it */
+        result = trm_splitter_split(&row.names, (trm_dialect){.separator = first->dialect.separator},
+                                    row.header, strlen(row.header));
+    out->last = (uint32_t)row.names.count - 1;
+    trm_layout_close(&row);
+    return result == TRM_SPLIT_DONE ? TRM_OK : no_memory(&attempt->err);
+}
+
+/* Finds the columns of one item of a list. */
+static trm_status find_range(trm_input_table *self, trm_attempt *attempt, column_range *out, trm_field item)
+{
+    trm_err *err = &attempt->err;
+    trm_field ends[2] = {item, item};
+    bool has_any_name = self->rules->header && !self->first.header;
+    bool is_name = has_any_name || find_name(&self->first.names, item) != NO_COLUMN;
+    if (!is_name && item.len == 1 && *item.data == '*')
+        return find_all(self, attempt, out);
+    unsigned ways = 0;
+    for (const char *mark = ":-"; *mark && !ways && !is_name; mark++)
+        ways = split_range(self, ends, item, *mark);
+    if (!ways) {
+        trm_status status = find_column(self, item, &out->first, err);
+        out->last = out->first;
+        return status;
+    }
+    if (ways > 1)
+        return trm_err_set(err, TRM_ETEXT,
+                           "'%.*s' can mean several ranges of columns: write FIRST:LAST, or their numbers",
+                           trm_shown_len(item.len), item.data);
+    trm_status status = find_ends(self, out, ends, err);
+    if (status == TRM_OK && out->first > out->last)
+        return trm_err_set(err, TRM_ETEXT,
+                           "the range '%.*s' runs backwards, from field %u to field %u: swap its ends",
+                           trm_shown_len(item.len), item.data, out->first + 1, out->last + 1);
+    return status;
+}
+
+/* Appends the range to the `count` fields of self->asked. */
+static trm_status ask_for(trm_input_table *self, size_t *count, column_range range, trm_err *err)
+{
+    size_t end = *count + range.last - range.first + 1;
+    if (end > COLUMNS_MAX)
+        return trm_err_set(err, TRM_ETEXT, "the list of fields has more than %u columns: choose fewer",
+                           COLUMNS_MAX);
+    trm_field *asked = realloc(self->asked, (end + 1) * sizeof *asked);
+    if (!asked)
+        return no_memory(err);
+    self->asked = asked;
+    for (uint32_t column = range.first; column <= range.last; column++) {
+        trm_field *field = &asked[(*count)++];
+        *field = (trm_field){.data = "", .column = column, .missing = true};
+        if (self->first.header)
+            *field = self->first.names.field[column];
+        field->continues = column > range.first;
+    }
+    asked[end] = (trm_field){0};
+    if (range.last >= self->needed)
+        self->needed = range.last + 1;
+    return TRM_OK;
+}
+
+static trm_status choose_columns(trm_input_table *self, trm_attempt *attempt, const char *fields)
+{
+    trm_err *err = &attempt->err;
     trm_splitter *chosen = &self->chosen;
     trm_field list = {.data = fields, .len = strlen(fields)};
     bool one_name = strchr(fields, ',') && find_name(&self->first.names, list) != NO_COLUMN;
@@ -140,19 +259,19 @@ static trm_status choose_columns(trm_input_table *self, const char *fields, trm_
         return trm_err_set(err, TRM_ETEXT, "the list of fields has a stray quote: %.200s", fields);
     chosen->count = list.len ? chosen->count : 0;
     free(self->asked);
-    if (result != TRM_SPLIT_DONE || !(self->asked = calloc(chosen->count + 1, sizeof *self->asked)))
+    if (result != TRM_SPLIT_DONE || !(self->asked = calloc(1, sizeof *self->asked)))
         return no_memory(err);
     self->needed = 0;
+    size_t count = 0;
     for (size_t i = 0; i < chosen->count; i++) {
-        uint32_t column = 0;
-        trm_status status = find_column(self, chosen->field[i], &column, err);
+        column_range range = {0};
+        trm_status status = find_range(self, attempt, &range, chosen->field[i]);
+        if (status == TRM_OK)
+            status = ask_for(self, &count, range, err);
         if (status != TRM_OK)
             return status;
-        self->asked[i] = self->first.header ? self->first.names.field[column]
-                                            : (trm_field){.data = "", .column = column, .missing = true};
-        self->needed = column >= self->needed ? column + 1 : self->needed;
     }
-    return TRM_OK;
+    return trm_splitter_pad(chosen, count) ? TRM_OK : no_memory(err);
 }
 
 /* ---- Other files --------------------------------------------------------------------------------------- */
@@ -242,7 +361,7 @@ trm_status trm_input_table_prepare(trm_input_table *self, trm_attempt *attempt, 
     if (!first->file)
         first->dialect = (trm_dialect){self->rules->separators[0], self->rules->csv};
     if (status == TRM_OK)
-        status = choose_columns(self, fields, &attempt->err);
+        status = choose_columns(self, attempt, fields);
     if (plan->source[self->source].typed) /* such files cost more to open, and their reader compares them */
         end = file;
     for (uint32_t i = file; first->header && i < end && i - file < COMPARED_FILES && status == TRM_OK; i++)
