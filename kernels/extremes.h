@@ -8,11 +8,12 @@
 #ifndef TRM_KERNELS_EXTREMES_H
 #define TRM_KERNELS_EXTREMES_H
 
-#include "fields.h"
+#include "cells.h"
 
 #include <ctype.h>
 
 #define EXTREME_WORDS_MIN 2u
+#define DATE_BYTES (sizeof "2025/03/01T" - 1)
 
 typedef enum holding {
     HOLDS_NOTHING = 0,
@@ -66,11 +67,6 @@ static inline trm_field load_text(const uint64_t *state, size_t words)
     return text;
 }
 
-static inline bool is_less(exact one, exact other)
-{
-    return one.nearest < other.nearest || (one.nearest == other.nearest && one.rest < other.rest);
-}
-
 /* In `form`, 9 stands for a digit, A for a letter, and - for any of "-/.". */
 static inline bool begins_like(const trm_field *text, const char *form)
 {
@@ -90,10 +86,10 @@ static inline bool begins_like(const trm_field *text, const char *form)
     return true;
 }
 
-/* Copies a text, and spells a date like 2025/03/01T09:30 as 2025-03-01 09:30. */
-static inline void spell_alike(char *out, const uint64_t *state, size_t words)
+/* Copies a text's start, and spells a date like 2025/03/01T09:30 as 2025-03-01 09:30. */
+static inline void spell_alike(char *out, const uint64_t *state)
 {
-    trm_field text = {.data = out, .len = text_room(words)};
+    trm_field text = {.data = out, .len = DATE_BYTES};
     memcpy(out, (const char *)state + 1, text.len);
     if (!isdigit((unsigned char)*out) || !begins_like(&text, "9999-99"))
         return;
@@ -107,23 +103,26 @@ static inline void spell_alike(char *out, const uint64_t *state, size_t words)
 /* Bytes break a tie, so that the order of folding does not matter. */
 static inline int compare_texts(const uint64_t *one, const uint64_t *other, size_t words, bool as_bytes)
 {
-    char alike[2][TRM_FOLD_BYTES_MAX];
+    char alike[2][DATE_BYTES];
     int order = 0;
     if (!as_bytes) {
-        spell_alike(alike[0], one, words);
-        spell_alike(alike[1], other, words);
-        order = memcmp(alike[0], alike[1], text_room(words));
+        spell_alike(alike[0], one);
+        spell_alike(alike[1], other);
+        order = memcmp(alike[0], alike[1], DATE_BYTES);
+        if (!order)
+            order = memcmp((const char *)one + 1 + DATE_BYTES, (const char *)other + 1 + DATE_BYTES,
+                           text_room(words) - DATE_BYTES);
     }
     return order ? order : memcmp((const char *)one + 1, (const char *)other + 1, text_room(words));
 }
 
-__attribute__((noinline)) static void fold_other(uint64_t *best, const uint64_t *one, size_t words,
-                                                 bool least, bool as_bytes)
+__attribute__((noinline, unused)) static void fold_other(uint64_t *best, const uint64_t *one, size_t words,
+                                                         bool least, bool as_bytes)
 {
     holding held = holding_of(best), given = holding_of(one);
     if (given == HOLDS_NOTHING || held == HOLDS_BOTH)
         return;
-    bool wins = given != HOLDS_NUMBER || held == HOLDS_NOTHING;
+    bool wins = true;
     if (held >= HOLDS_TEXT && (given == HOLDS_TEXT || given == HOLDS_START)) {
         int order = compare_texts(one, best, words, as_bytes);
         if (!order)
@@ -132,21 +131,27 @@ __attribute__((noinline)) static void fold_other(uint64_t *best, const uint64_t 
     }
     if (wins)
         memcpy(best, one, words * sizeof *best);
-    if (held != HOLDS_NOTHING && (held == HOLDS_NUMBER || given == HOLDS_NUMBER))
+    if (held == HOLDS_NUMBER)
         *(unsigned char *)best = HOLDS_BOTH;
+}
+
+static inline void fold_extreme_number(uint64_t *best, exact given, bool least)
+{
+    if (holding_of(best) >= HOLDS_TEXT) {
+        *(unsigned char *)best = HOLDS_BOTH;
+        return;
+    }
+    exact held = load_number(best);
+    if (holding_of(best) == HOLDS_NOTHING || (least ? is_less(given, held) : is_less(held, given)))
+        store_number(best, given);
 }
 
 static inline void fold_extreme(uint64_t *best, const uint64_t *one, size_t words, bool least, bool as_bytes)
 {
-    if (holding_of(best) != HOLDS_NUMBER || holding_of(one) != HOLDS_NUMBER) {
+    if (holding_of(one) == HOLDS_NUMBER)
+        fold_extreme_number(best, load_number(one), least);
+    else
         fold_other(best, one, words, least, as_bytes);
-        return;
-    }
-    exact held = load_number(best), given = load_number(one);
-    if (least ? is_less(given, held) : is_less(held, given)) {
-        best[0] = one[0];
-        best[1] = one[1];
-    }
 }
 
 /* ---- Texts whose order is not that of their bytes ------------------------------------------------------ */

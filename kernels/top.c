@@ -1,36 +1,106 @@
 /* top: the N lines with the largest numbers in a field, the largest first.
  *
- * All pairs have one key, and values that are marked, ">f>is": they arrive by number. Each map passes on its
- * first N, so that little is left for the end. */
+ * All pairs have one key, and values that are marked, ">f>is": they arrive by number. A map keeps its N
+ * largest numbers so far, and emits only rows that are among them. Its combiner passes on the first N of
+ * those. */
+#include "exact_column.h"
 #include "fields.h"
+
+#define HEAP_MAX (64u << 10) /* with a larger N, maps emit every row */
 
 TRM_PARAM(uint64_t, n, 10, "how many");
 TRM_PARAM(const char *, field, "2", "the field with the number, by number or name");
 
 static bool warned;
+static exact heap[HEAP_MAX]; /* the largest numbers, with the least of them first */
+static uint64_t taken;       /* rows that have entered it */
 
 static int setup(trm_task *task)
 {
     warned = false;
+    taken = 0;
+    heap[0] = (exact){-INFINITY, 0};
+    for (uint64_t i = 1; n <= HEAP_MAX && i < n; i++)
+        heap[i] = heap[0];
     return expect_one_field(task, 0, "field");
 }
 
-static int map(trm_task *task, const trm_record *line)
+/* Returns whether the number is among the N largest so far. Of equal ones the earlier wins. */
+static bool enter(exact number)
+{
+    if (n > HEAP_MAX)
+        return true;
+    if (taken >= n && !is_less(heap[0], number))
+        return false;
+    size_t at = 0;
+    for (size_t child; (child = 2 * at + 1) < n; at = child) {
+        child += child + 1 < n && is_less(heap[child + 1], heap[child]);
+        if (!is_less(heap[child], number))
+            break;
+        heap[at] = heap[child];
+    }
+    heap[at] = number;
+    taken++;
+    return true;
+}
+
+static void leave_out(trm_task *task, size_t row)
+{
+    if (!warned)
+        trm_warning(task, "rows with a missing value were left out, such as \"%.80s\"",
+                    trm_batch_row(task, row)->line);
+    warned = true;
+}
+
+static void read_cells(trm_task *task, exact_column *out, const trm_batch *batch)
+{
+    out->nearest = out->converted;
+    out->has_rests = true;
+    for (size_t row = 0; row < batch->rows; row++) {
+        trm_field cell = trm_batch_field(task, batch->column, row);
+        exact number = {NAN, 0};
+        if (!read_exact(task, &cell, &number)) {
+            expect_null(task, &cell);
+            leave_out(task, row);
+        }
+        out->converted[row] = number.nearest;
+        out->rest[row] = number.rest;
+    }
+}
+
+static void emit_row(trm_task *task, size_t row, exact number)
 {
     static buffer item;
-    const trm_parsed *row = trm_fields(task, line);
-    exact number;
-    if (!read_exact(task, row->field, &number)) {
-        expect_null(task, row->field);
-        if (!warned)
-            trm_warning(task, "rows with a missing value were left out, such as \"%.80s\"", row->line);
-        warned = true;
-        return 0;
-    }
+    const trm_parsed *whole = trm_batch_row(task, row);
     item.len = 0;
     append(&item, &number, sizeof number);
-    append(&item, row->line, row->len);
+    append(&item, whole->line, whole->len);
     trm_emit(task, "", 0, item.data, item.len);
+}
+
+static int map(trm_task *task, const trm_batch *batch)
+{
+    static exact_column column;
+    static size_t entered[TRM_BATCH_ROWS_MAX];
+    size_t count = 0;
+    const trm_column *numbers = plain_numbers(task, batch->column);
+    if (numbers)
+        exact_column_take(&column, task, batch->column, numbers, 0, batch->rows);
+    else
+        read_cells(task, &column, batch);
+    for (size_t row = 0; row < batch->rows; row++) {
+        if (__builtin_expect(column.nearest[row] < heap[0].nearest, 1))
+            continue;
+        if (isnan(column.nearest[row]))
+            leave_out(task, row);
+        else if (enter(exact_at(&column, row)))
+            entered[count++] = row;
+    }
+    for (size_t i = 0; i < count; i++) { /* in ascending input all rows enter, but few stay */
+        exact number = exact_at(&column, entered[i]);
+        if (!is_less(number, heap[0]))
+            emit_row(task, entered[i], number);
+    }
     return 0;
 }
 
@@ -57,8 +127,10 @@ static const char *configure(trm_job *job)
     return set_separator(job);
 }
 
-TRM_JOB(
-    top, .help = "finds the lines with the largest numbers", .key = "", .setup = setup, .reduce = reduce,
-    .out = {{.format = TRM_RECORDS, .header = same_header}},
-    .in = {{.map = map, .value = ">f>is", .combine = combine, .reading = TRM_READ_TABLE | TRM_READ_NOTES}},
-    .configure = configure);
+TRM_JOB(top, .help = "finds the lines with the largest numbers", .key = "", .setup = setup, .reduce = reduce,
+        .out = {{.format = TRM_RECORDS, .header = same_header}},
+        .in = {{.map_batch = map,
+                .value = ">f>is",
+                .combine = combine,
+                .reading = TRM_READ_TABLE | TRM_READ_NOTES | TRM_READ_WHOLE_ROWS}},
+        .configure = configure);

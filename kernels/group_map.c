@@ -1,0 +1,257 @@
+/* Adds a batch to the values of its groups. Columns of plain numbers go one after the other, in tight loops.
+ * The others go cell by cell and row by row, so that a failure names the first bad row. Both ways give the
+ * same states. */
+#include "group_table.h"
+
+typedef struct step {
+    aggregate of;
+    trm_content content;
+    const trm_column *numbers; /* in this batch; NULL: cell by cell */
+} step;
+
+/* A column of the slice, converted once for all its aggregates. */
+typedef struct converted {
+    exact_column exact;
+    bool all_millionths; /* no number is missing, and `millionths` has them all */
+    size_t missing;
+    int64_t millionths[SLICE_ROWS_MAX];
+} converted;
+
+static step *steps; /* the aggregates, by field */
+static uint64_t *text_state;
+static uint64_t missing_values;
+static bool warned;
+
+static inline void add_number(uint64_t *state, kind what, exact number)
+{
+    if (is_extreme(what)) {
+        fold_extreme_number(state, number, what == MIN);
+    } else if (what == SD) {
+        fold_spread((spread *)state, spread_of(number));
+    } else {
+        total one = total_of(number);
+        fold_total((total *)state, &one);
+        if (what == MEAN)
+            state[TOTAL_WORDS]++;
+    }
+}
+
+/* ---- Cell by cell -------------------------------------------------------------------------------------- */
+
+static int check_order(trm_task *task, const trm_field *text, trm_content content)
+{
+    if (plan.as_text || is_iso_time(text) || (content == TRM_CONTENT_TEXT && !has_digit(text)))
+        return 0;
+    int len = (int)(text->len < 80 ? text->len : 80);
+    if (is_other_time(text))
+        return trm_fail(task,
+                        "min and max cannot order \"%.*s\" in field %u: write dates and times like "
+                        "2025-03-01 09:30, or compare bytes with -p as-text",
+                        len, text->data, text->column + 1);
+    if (!warned)
+        trm_warning(task,
+                    "min and max compared cells such as \"%.*s\" in field %u as text, where 9 comes after "
+                    "10 and words after dates: confirm that with -p as-text",
+                    len, text->data, text->column + 1);
+    warned = true;
+    return 0;
+}
+
+static int add_cell(trm_task *task, uint64_t *state, const step *it, const trm_field *cell)
+{
+    exact number;
+    if (!(plan.as_text && is_extreme(it->of.what)) && read_exact(task, cell, &number)) {
+        add_number(state, it->of.what, number);
+        return 0;
+    }
+    bool is_text = cell->len && (it->content == TRM_CONTENT_TEXT || !trm_field_is_null(cell));
+    if (is_text && it->content != TRM_CONTENT_NUMBERS) {
+        store_text(text_state, plan.extreme_words, cell);
+        fold_extreme(state, text_state, plan.extreme_words, it->of.what == MIN, plan.as_text);
+        return check_order(task, cell, it->content);
+    }
+    expect_null(task, cell);
+    missing_values++;
+    return 0;
+}
+
+static int add_cells(trm_task *task, const slice *rows, const trm_batch *batch)
+{
+    for (size_t i = 0; i < rows->count; i++)
+        for (const step *it = steps; it < steps + plan.count; it++) {
+            if (it->numbers)
+                continue;
+            trm_field cell = trm_batch_field(task, &batch->column[it->of.field], rows->first + i);
+            if (add_cell(task, rows->values + rows->at[i] + it->of.at, it, &cell))
+                return -1;
+        }
+    return 0;
+}
+
+/* ---- Column by column ---------------------------------------------------------------------------------- */
+
+/* total_of for two numbers at a time. Returns false unless all are small and have at most six decimals. */
+static bool scale_all(int64_t *out, const double *in, size_t count)
+{
+    two_words good = {UINT64_MAX, UINT64_MAX};
+    if (count < 2)
+        return false;
+    for (size_t next = 0; next < count; next += 2) {
+        size_t i = next - (next + 1 == count);
+        two_doubles two = *(const two_doubles *)(in + i), rounded = two * SCALE + ROUNDER;
+        two_doubles size = (two_doubles)((two_words)two & INT64_MAX);
+        good &= (two_words)((rounded - ROUNDER) / SCALE == two) & (two_words)(size < SCALED_MAX);
+        *(two_words *)(out + i) = (two_words)rounded - ROUNDER_BITS;
+    }
+    return good[0] & good[1];
+}
+
+static void convert(converted *self, trm_task *task, const slice *rows, const trm_batch *batch,
+                    const step *it)
+{
+    exact_column_take(&self->exact, task, &batch->column[it->of.field], it->numbers, rows->first,
+                      rows->count);
+    self->all_millionths = scale_all(self->millionths, self->exact.nearest, rows->count);
+    size_t missing = 0;
+    for (size_t i = 0; !self->all_millionths && i < rows->count; i++)
+        missing += isnan(self->exact.nearest[i]) != 0;
+    self->missing = missing;
+}
+
+__attribute__((always_inline)) static inline void add_millionths(uint64_t *states, const slice *rows,
+                                                                 const int64_t *millionths, kind what)
+{
+    for (size_t i = 0, count = rows->count; i < count; i++) {
+        uint64_t *state = states + rows->at[i];
+        ((total *)state)->millionths += millionths[i];
+        if (what == MEAN)
+            state[TOTAL_WORDS]++;
+        else
+            ((total *)state)->others += 0.0;
+    }
+}
+
+/* For numbers without rests. Nearly all lose against such a number at once. */
+__attribute__((always_inline)) static inline void add_extremes(uint64_t *states, const slice *rows,
+                                                               const double *nearest, kind what)
+{
+    for (size_t i = 0, count = rows->count; i < count; i++) {
+        uint64_t *state = states + rows->at[i];
+        double held = load_number(state).nearest;
+        bool wins = what == MIN ? nearest[i] < held : nearest[i] > held;
+        if (__builtin_expect(wins || state[0] != HOLDS_NUMBER, 0) && !isnan(nearest[i]))
+            fold_extreme_number(state, (exact){nearest[i], 0}, what == MIN);
+    }
+}
+
+__attribute__((always_inline)) static inline void add_column(uint64_t *states, const slice *rows,
+                                                             const converted *column, kind what)
+{
+    if (is_extreme(what) && !column->exact.has_rests)
+        add_extremes(states, rows, column->exact.nearest, what);
+    else if ((what == SUM || what == MEAN) && column->all_millionths)
+        add_millionths(states, rows, column->millionths, what);
+    else
+        for (size_t i = 0; i < rows->count; i++)
+            if (!isnan(column->exact.nearest[i]))
+                add_number(states + rows->at[i], what, exact_at(&column->exact, i));
+}
+
+static void add_columns(trm_task *task, const slice *rows, const trm_batch *batch)
+{
+    static converted column;
+    size_t field = SIZE_MAX;
+    for (const step *it = steps; it < steps + plan.count; it++) {
+        uint64_t *states = rows->values + it->of.at;
+        if (!it->numbers)
+            continue;
+        if (it->of.field != field)
+            convert(&column, task, rows, batch, it);
+        field = it->of.field;
+        missing_values += column.missing;
+        if (it->of.what == SUM) /* a constant gives each kind loops of its own */
+            add_column(states, rows, &column, SUM);
+        else if (it->of.what == MEAN)
+            add_column(states, rows, &column, MEAN);
+        else if (it->of.what == MIN)
+            add_column(states, rows, &column, MIN);
+        else if (it->of.what == MAX)
+            add_column(states, rows, &column, MAX);
+        else
+            add_column(states, rows, &column, SD);
+    }
+}
+
+/* ---- A task -------------------------------------------------------------------------------------------- */
+
+/* Returns whether all aggregates have plain numbers. In a column of text, "NA" is no missing value. */
+static bool find_numbers(trm_task *task, const trm_batch *batch)
+{
+    bool all = true;
+    for (step *it = steps; it < steps + plan.count; it++) {
+        if (it->content == TRM_CONTENT_TEXT)
+            it->numbers = NULL;
+        else if (it > steps && it[-1].of.field == it->of.field)
+            it->numbers = it[-1].numbers;
+        else
+            it->numbers = plain_numbers(task, &batch->column[it->of.field]);
+        all &= it->numbers != NULL;
+    }
+    return all;
+}
+
+int group_map(trm_task *task, const trm_batch *batch)
+{
+    static slice rows;
+    bool all_numbers = find_numbers(task, batch);
+    for (rows.first = 0; rows.first < batch->rows; rows.first += rows.count) {
+        group_table_take(task, &rows, batch);
+        if (!all_numbers && add_cells(task, &rows, batch))
+            return -1;
+        add_columns(task, &rows, batch);
+        group_table_release(task, &rows, batch);
+    }
+    return 0;
+}
+
+static int compare_steps(const void *one, const void *other)
+{
+    const aggregate *a = one, *b = other;
+    if (a->field != b->field)
+        return a->field < b->field ? -1 : 1;
+    return (a->at > b->at) - (a->at < b->at);
+}
+
+static trm_content content_of(trm_task *task, const aggregate *of)
+{
+    if (!is_extreme(of->what))
+        return TRM_CONTENT_NUMBERS;
+    if (plan.as_text)
+        return TRM_CONTENT_TEXT;
+    return trm_column_content(task, 0, trm_columns(task, 0)->field[of->field].column);
+}
+
+int group_begin_map(trm_task *task)
+{
+    static buffer step_room, state_room;
+    missing_values = 0;
+    warned = false;
+    text_state = array_in(&state_room, plan.extreme_words, sizeof *text_state);
+    steps = array_in(&step_room, plan.count, sizeof *steps);
+    for (size_t i = 0; i < plan.count; i++)
+        steps[i].of = plan.aggregates[i];
+    qsort(steps, plan.count, sizeof *steps, compare_steps);
+    for (size_t i = 0; i < plan.count; i++)
+        steps[i].content = content_of(task, &steps[i].of);
+    group_table_begin();
+    if (!plan.keys && task->index == 0) /* there is a result even without rows */
+        trm_emit(task, "", 0, plan.no_rows, plan.words * sizeof *plan.no_rows);
+    return 0;
+}
+
+int group_end_map(trm_task *task)
+{
+    group_table_end(task);
+    trm_add(task, MISSING_VALUES, (double)missing_values);
+    return 0;
+}

@@ -1,0 +1,172 @@
+/* Writes group's values as rows. */
+#include "group_plan.h"
+
+#include <stdio.h>
+
+#define SUM_BYTES 64u /* of a sum as text */
+
+static const char *const kind_names[KINDS] = {"sum", "min", "max", "mean", "sd"};
+
+static char separator;
+static bool numbers_are_plain; /* they need neither quotes nor another spelling */
+static bool is_special[256];   /* a key with this byte may need quotes */
+
+void group_begin_output(trm_task *task)
+{
+    char doubtful[] = "1.125";
+    size_t len = strlen(doubtful);
+    separator = trm_columns(task, 0)->separator;
+    numbers_are_plain = trm_spell_number(task, doubtful, len) == len && !isalnum((unsigned char)separator) &&
+                        !strchr(".+-", separator);
+    memset(is_special, 0, sizeof is_special);
+    is_special[(unsigned char)separator] = is_special['"'] = is_special['\n'] = is_special['\r'] = true;
+}
+
+static size_t write_millionths(char out[SUM_BYTES], wide millionths)
+{
+    if (millionths == (int64_t)millionths && (int64_t)millionths % SCALE == 0)
+        return trm_write_i64(out, (int64_t)millionths / SCALE);
+    char digits[SUM_BYTES];
+    size_t count = 0, len = millionths < 0, zeros = 0;
+    wide left = millionths < 0 ? -millionths : millionths;
+    for (; left > UINT64_MAX; left /= 10)
+        digits[count++] = (char)('0' + (int)(left % 10));
+    for (uint64_t low = (uint64_t)left; low || count <= 6; low /= 10)
+        digits[count++] = (char)('0' + low % 10);
+    while (zeros < 6 && digits[zeros] == '0')
+        zeros++;
+    for (*out = '-'; count > zeros; out[len++] = digits[--count])
+        if (count == 6)
+            out[len++] = '.';
+    return len;
+}
+
+static size_t write_aggregate(char out[SUM_BYTES], kind what, const uint64_t *state)
+{
+    if (is_extreme(what)) {
+        if (holding_of(state) == HOLDS_NOTHING)
+            return 0;
+        exact number = load_number(state);
+        double size = fabs(number.nearest);
+        if (size <= 0x1p64 && floor(size) == size)
+            return write_millionths(out, whole_of(number) * SCALE);
+        return trm_write_f64(out, number.nearest);
+    }
+    if (what == SD) {
+        const spread *all = (const spread *)state;
+        return all->count > 1 ? trm_write_f64(out, deviation_of(all)) : 0;
+    }
+    const total *all = (const total *)state;
+    if (what == SUM && all->others == 0)
+        return signbit(all->others) ? 0 : write_millionths(out, all->millionths);
+    double count = what == MEAN ? (double)state[TOTAL_WORDS] : 1;
+    return count > 0 ? trm_write_f64(out, (double)all->millionths / (SCALE * count) + all->others / count)
+                     : 0;
+}
+
+static bool holds_text(const aggregate *of, const uint64_t *value)
+{
+    return is_extreme(of->what) && holding_of(value + of->at) >= HOLDS_TEXT;
+}
+
+static int take_text(trm_task *task, trm_field *text, const aggregate *of, const uint64_t *state)
+{
+    const char *name = kind_names[of->what];
+    unsigned number = trm_columns(task, 0)->field[of->field].column + 1;
+    *text = load_text(state, plan.extreme_words);
+    if (holding_of(state) == HOLDS_BOTH)
+        return trm_fail(task,
+                        "field %u has both numbers and text, such as \"%.*s\", so it has no %s: correct it, "
+                        "or compare all as text with -p as-text",
+                        number, (int)text->len, text->data, name);
+    if (holding_of(state) == HOLDS_START)
+        return trm_fail(task, "the %s of field %u, \"%.*s…\", is longer than %zu bytes: raise -p text-bytes",
+                        name, number, (int)text->len, text->data, text_room(plan.extreme_words));
+    return 0;
+}
+
+/* The short way, for a row that needs no quotes. Returns its length, or 0 for any other row. */
+static size_t write_plain_row(char *out, const char *key, size_t len, const uint64_t *value)
+{
+    bool special = false;
+    for (size_t i = 0; i < len; i++) {
+        out[i] = key[i];
+        special |= is_special[(unsigned char)key[i]];
+    }
+    if (!numbers_are_plain || (special && plan.keys == 1))
+        return 0;
+    if (plan.keys)
+        out[len++] = separator;
+    len += trm_write_u64(out + len, *value);
+    for (const aggregate *it = plan.aggregates; it < plan.aggregates + plan.count; it++) {
+        if (holds_text(it, value))
+            return 0;
+        out[len++] = separator;
+        len += write_aggregate(out + len, it->what, value + it->at);
+    }
+    return len;
+}
+
+/* `text` has SUM_BYTES for each number. */
+__attribute__((noinline)) static int emit_any_row(trm_task *task, char *text, const char *key, size_t len,
+                                                  const uint64_t *value)
+{
+    static buffer row, room;
+    trm_field *fields = array_in(&room, plan.count + 2, sizeof *fields);
+    fields[0] = (trm_field){.data = key, .len = len};
+    fields[1] = (trm_field){.data = text, .len = trm_write_u64(text, *value)};
+    for (size_t i = 0; i < plan.count; i++) {
+        const aggregate *it = &plan.aggregates[i];
+        if (holds_text(it, value)) {
+            if (take_text(task, &fields[2 + i], it, value + it->at))
+                return -1;
+            continue;
+        }
+        text += SUM_BYTES;
+        size_t digits = write_aggregate(text, it->what, value + it->at);
+        fields[2 + i] = (trm_field){.data = text, .len = trm_spell_number(task, text, digits)};
+    }
+    row.len = 0;
+    if (plan.keys > 1) { /* the key is already a row */
+        append(&row, key, len);
+        fields[0].len = 0;
+    }
+    trm_field rest = trm_join(task, fields + !plan.keys, plan.count + 2 - !plan.keys);
+    append(&row, rest.data, rest.len);
+    trm_emit_record(task, row.data, row.len);
+    return 0;
+}
+
+int group_reduce(trm_task *task, const void *key, size_t len, trm_records *values)
+{
+    static buffer room;
+    const uint64_t *value = trm_next(values)->value;
+    char *text = array_in(&room, len + (plan.count + 1) * (SUM_BYTES + 1), 1);
+    size_t written = write_plain_row(text, key, len, value);
+    if (!written)
+        return emit_any_row(task, text, key, len, value);
+    trm_emit_record(task, text, written);
+    return 0;
+}
+
+const char *group_header(trm_task *task)
+{
+    static buffer room, text;
+    const trm_parsed *columns = trm_columns(task, 0);
+    if (!columns->line)
+        return NULL;
+    size_t bytes = 0, count = plan.keys;
+    for (size_t i = 0; i < plan.count; i++)
+        bytes += sizeof "mean_" + columns->field[plan.aggregates[i].field].len;
+    char *at = array_in(&text, bytes, 1);
+    trm_field *names = array_in(&room, plan.keys + 1 + plan.count, sizeof *names);
+    memcpy(names, columns->field, plan.keys * sizeof *names);
+    names[count++] = (trm_field){.data = "count", .len = strlen("count")};
+    for (const aggregate *it = plan.aggregates; it < plan.aggregates + plan.count; it++) {
+        const trm_field *of = &columns->field[it->field];
+        int len = sprintf(at, "%s_%.*s", kind_names[it->what], (int)of->len, of->data);
+        names[count++] = (trm_field){.data = at, .len = (size_t)len};
+        at += len;
+    }
+    return trm_join(task, names, count).data;
+}
