@@ -15,16 +15,39 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define COLUMNS_MAX 30 /* a folded value has at most 32 numbers */
+#define COLUMNS_MAX 1000000u /* of a table */
 
 TRM_PARAM(uint64_t, k, 8, "number of centres");
 TRM_PARAM(uint64_t, columns, 0, "coordinates per point, before any other fields; 0: two, and no others");
 TRM_PARAM(double, precision, 1e-6, "stop when the centres move less than this in total");
 TRM_PARAM(uint64_t, rounds, 100, "maximum number of rounds");
-TRM_PARAM(const char *, fields, "", "the fields with the coordinates, by number or name; default: all");
+TRM_PARAM(const char *, fields, "", "the fields with the coordinates, such as x,y or 3-40; default: all");
 TRM_PARAM(bool, by_offset, false, "draw the first centres by the points' offsets, not their coordinates");
 
 static bool takes_all; /* no parameter chooses fields, so a further one may be a forgotten coordinate */
+
+static size_t width; /* coordinates per point. Only the input tells it, so the rows have '*' */
+
+/* Resizes an array of 8-byte numbers. Without memory the process ends, and the task is retried. */
+static void *resize(void *numbers, size_t rows, size_t count)
+{
+    numbers = rows < SIZE_MAX / 8 / count ? realloc(numbers, rows * count * 8) : NULL;
+    if (!numbers)
+        abort();
+    return numbers;
+}
+
+/* Returns room for a point and one more number. */
+static double *room_for(size_t coordinates)
+{
+    static double *room;
+    static size_t most;
+    if (coordinates >= most) {
+        most = coordinates + 1;
+        room = resize(room, 1, most);
+    }
+    return room;
+}
 
 /* ---- Points --------------------------------------------------------------------------------- */
 
@@ -32,16 +55,14 @@ static bool takes_all; /* no parameter chooses fields, so a further one may be a
 static int read_point(trm_task *task, const trm_record *line)
 {
     const trm_parsed *row = trm_fields(task, line);
-    double point[COLUMNS_MAX];
+    double *point = room_for(row->count);
     uint64_t hash = 1, bits;
-    if (row->count != columns)
-        return trm_fail(task, "-p fields cannot name a column with a comma: give its number");
     for (size_t i = columns; takes_all && i < row->width; i++)
         if (row->all[i].len)
             return trm_fail(task,
                             "expected %llu numbers: \"%.80s\" (set -p columns, or choose with -p fields)",
                             (unsigned long long)columns, line->data);
-    for (uint64_t i = 0; i < columns; i++) {
+    for (uint64_t i = 0; i < row->count; i++) {
         if (trm_field_is_null(&row->field[i])) {
             trm_warning(task, "points with a missing value were left out: \"%.80s\"", line->data);
             return 0;
@@ -54,21 +75,20 @@ static int read_point(trm_task *task, const trm_record *line)
         hash = (hash ^ hash >> 32) * 0xbf58476d1ce4e5b9u;
     }
     uint64_t key = by_offset ? line->offset : hash;
-    trm_emit(task, &key, sizeof key, point, columns * sizeof *point);
+    trm_emit(task, &key, sizeof key, point, row->count * sizeof *point);
     return 0;
 }
 
 /* The k different points with the lowest keys become the initial centres. */
 static int draw_lot(trm_task *task, const trm_record *point)
 {
-    struct {
-        uint64_t lot;
-        double point[COLUMNS_MAX];
-    } drawn = {.lot = *(uint64_t *)point->key};
+    double *drawn = room_for(point->len / sizeof *drawn);
+    uint64_t lot = *(uint64_t *)point->key;
     if (by_offset)
-        drawn.lot *= 0x9e3779b97f4a7c15u;
-    memcpy(drawn.point, point->value, point->len);
-    trm_emit(task, "", 0, &drawn, sizeof drawn.lot + point->len);
+        lot *= 0x9e3779b97f4a7c15u;
+    memcpy(drawn, &lot, sizeof lot);
+    memcpy(drawn + 1, point->value, point->len);
+    trm_emit(task, "", 0, drawn, sizeof lot + point->len);
     return 0;
 }
 
@@ -98,25 +118,21 @@ static int make_centres(trm_task *task, const void *key, size_t key_len, trm_rec
 
 /* ---- A round ---------------------------------------------------------------------------------- */
 
-typedef struct centre {
-    uint64_t number;
-    double at[COLUMNS_MAX];
-} centre;
-
-static centre *centres;
-static uint64_t count;
+static double *centres; /* one after the other */
+static uint64_t *numbers, count;
 
 static int read_centres(trm_task *task)
 {
     trm_records *all = trm_side(task, "centres");
-    centre *grown = k < SIZE_MAX / sizeof *centres ? realloc(centres, k * sizeof *centres) : NULL;
-    if (!grown)
-        return trm_fail(task, "no memory for %llu centres", (unsigned long long)k);
-    centres = grown;
     count = 0;
-    for (const trm_record *next; count < k && (next = trm_next(all)); count++) {
-        centres[count].number = *(uint64_t *)next->key;
-        memcpy(centres[count].at, next->value, next->len);
+    for (const trm_record *next; (next = trm_next(all)); count++) {
+        width = next->len / sizeof *centres;
+        if ((count & (count + 1)) == 0) { /* at 0, 1, 3, 7 … */
+            centres = resize(centres, 2 * count + 1, width);
+            numbers = resize(numbers, 2 * count + 1, 1);
+        }
+        numbers[count] = *(uint64_t *)next->key;
+        memcpy(centres + count * width, next->value, next->len);
     }
     return 0;
 }
@@ -124,25 +140,28 @@ static int read_centres(trm_task *task)
 static double distance(const double *a, const double *b)
 {
     double sum = 0;
-    for (uint64_t i = 0; i < columns; i++)
+    for (uint64_t i = 0; i < width; i++)
         sum += (a[i] - b[i]) * (a[i] - b[i]);
     return sum;
 }
 
 static int find_nearest(trm_task *task, const trm_record *point)
 {
-    double sum[COLUMNS_MAX + 1] = {1}, least = DBL_MAX;
+    const double *at = point->value;
+    double least = DBL_MAX;
     uint64_t nearest = 0;
     for (uint64_t i = 0; i < count; i++) {
-        double far = distance(point->value, centres[i].at);
+        double far = distance(at, centres + i * width);
         /* Centres arrive in arbitrary order, so break ties by number. */
-        if (far < least || (far == least && centres[i].number < centres[nearest].number)) {
+        if (far < least || (far == least && numbers[i] < numbers[nearest])) {
             least = far;
             nearest = i;
         }
     }
-    memcpy(sum + 1, point->value, point->len);
-    trm_emit(task, &centres[nearest].number, sizeof(uint64_t), sum, sizeof *sum + point->len);
+    double *sum = trm_vector_f64(task, &numbers[nearest], sizeof *numbers, 1 + width);
+    sum[0]++;
+    for (size_t i = 0; i < width; i++)
+        sum[1 + i] += at[i];
     return 0;
 }
 
@@ -150,22 +169,20 @@ static int move_centre(trm_task *task, const void *number, size_t number_len, tr
 {
     double *sum = trm_next(values)->value, *mean = sum + 1;
     uint64_t i = 0;
-    for (uint64_t column = 0; column < columns; column++)
+    for (uint64_t column = 0; column < width; column++)
         mean[column] /= sum[0];
-    while (centres[i].number != *(const uint64_t *)number)
+    while (numbers[i] != *(const uint64_t *)number)
         i++;
-    trm_add(task, 0, sqrt(distance(mean, centres[i].at)));
-    trm_emit(task, number, number_len, mean, columns * sizeof *mean);
+    trm_add(task, 0, sqrt(distance(mean, centres + i * width)));
+    trm_emit(task, number, number_len, mean, width * sizeof *mean);
     return 0;
 }
 
 /* ---- Jobs -------------------------------------------------------------------------------------- */
 
-/* The number of columns is a parameter, so set_rows rewrites these. */
-static char point_row[8] = "2f", drawn_row[16] = "<u2f", sum_row[8] = "3f";
-
-static const char *set_rows(trm_job *job)
+static const char *choose_fields(trm_job *job)
 {
+    static char *first;
     if (*fields) {
         columns = 1;
         for (const char *at = fields; (at = strchr(at, ',')); at++)
@@ -176,35 +193,23 @@ static const char *set_rows(trm_job *job)
         takes_all = true;
     }
     if (columns > COLUMNS_MAX || k < 1)
-        return "-p columns must be 1 to 30, and -p k at least 1";
-    snprintf(point_row, sizeof point_row, "%uf", (unsigned)columns);
-    snprintf(drawn_row, sizeof drawn_row, "<u%uf", (unsigned)columns);
-    snprintf(sum_row, sizeof sum_row, "%uf", (unsigned)columns + 1);
-    (void)job;
-    return NULL;
-}
-
-static const char *choose_fields(trm_job *job)
-{
-    static char first[COLUMNS_MAX * sizeof "30,"];
-    const char *wrong = set_rows(job);
-    for (unsigned i = 0, len = 0; !wrong && i < columns; i++)
+        return "-p columns must be 1 to 1000000, and -p k at least 1";
+    first = resize(first, columns, 1); /* a number and its comma have at most 8 bytes */
+    for (unsigned i = 0, len = 0; i < columns; i++)
         len += (unsigned)sprintf(first + len, "%s%u", i ? "," : "", i + 1);
     job->in[0].fields = *fields ? fields : first;
     job->in[0].separator = job->in[0].input == TRM_CSV ? NULL : "\t;, ";
     job->in[0].reading = TRM_READ_TABLE | TRM_READ_COMMENTS | TRM_READ_ANY_COMMENTS;
-    return wrong;
+    return NULL;
 }
 
-#define ROWS .key = "u", .configure = set_rows
-TRM_JOB(load, .key = "u", .configure = choose_fields, .in = {{.map = read_point, .value = point_row}},
+TRM_JOB(load, .key = "u", .configure = choose_fields, .in = {{.map = read_point, .value = "*f"}},
         .out = {{.to = "points"}});
-TRM_JOB(seed, .configure = set_rows, .key = "",
-        .in = {{.from = "points", .map = draw_lot, .value = drawn_row, .combine = keep_first}},
-        .reduce = make_centres, .out = {{.to = "centres", .key = "u", .value = point_row}});
-TRM_JOB(step, ROWS, .setup = read_centres,
-        .in = {{.from = "points", .map = find_nearest, .value = sum_row, .fold = trm_sum}},
-        .reduce = move_centre, .out = {{.to = "centres", .value = point_row}}, .side = {"centres"},
+TRM_JOB(seed, .key = "", .in = {{.from = "points", .map = draw_lot, .value = "<u*f", .combine = keep_first}},
+        .reduce = make_centres, .out = {{.to = "centres", .key = "u", .value = "*f"}});
+TRM_JOB(step, .key = "u", .setup = read_centres,
+        .in = {{.from = "points", .map = find_nearest, .value = "*f", .fold = trm_sum}},
+        .reduce = move_centre, .out = {{.to = "centres", .value = "*f"}}, .side = {"centres"},
         .totals = {"moved"});
 TRM_JOB(show, .in = {{.from = "centres"}});
 

@@ -2,8 +2,8 @@
  *
  * Include the kernel's source and then this header in one file, and do not link the library. The test
  * passes input to the functions and inspects the pairs they emit; nothing is sorted, folded or checked
- * against rows. Parameters are variables: assign to them. Use `trireme test` for side inputs, several
- * sources, drivers and whole jobs.
+ * against rows. A vector is one pair per key. Parameters are variables: assign to them. Use `trireme test`
+ * for side inputs, several sources, drivers and whole jobs.
  */
 #ifndef TRIREME_TEST_H
 #define TRIREME_TEST_H
@@ -33,6 +33,8 @@ static struct {
     const char *fields;
     char separator;
     bool csv;
+    void (*fold)(void *into,
+                 const void *value); /* with trm_min or trm_max, typed vectors do not begin as zeros */
 } trm_test_source;
 
 struct trm_records {
@@ -149,6 +151,11 @@ void trm_emit_u64(trm_task *task, const void *key, size_t key_len, uint64_t valu
     trm_emit(task, key, key_len, &value, sizeof value);
 }
 
+void trm_emit_f64(trm_task *task, const void *key, size_t key_len, double value)
+{
+    trm_emit(task, key, key_len, &value, sizeof value);
+}
+
 void trm_emitf(trm_task *task, const void *key, size_t key_len, const char *format, ...)
 {
     va_list args;
@@ -211,13 +218,70 @@ void trm_warning(trm_task *task, const char *format, ...)
     va_end(args);
 }
 
-static inline void trm_test_reject(const char *what, const char *text, size_t len)
+__attribute__((noreturn)) static inline void trm_test_leave(void)
 {
-    trm_fail(NULL, "%s: \"%.*s\"", what, (int)len, text);
     if (trm_test_escape)
         longjmp(*trm_test_escape, 1);
     fprintf(stderr, "%s\n", trm_test.failure);
     abort();
+}
+
+static inline void trm_test_reject(const char *what, const char *text, size_t len)
+{
+    trm_fail(NULL, "%s: \"%.*s\"", what, (int)len, text);
+    trm_test_leave();
+}
+
+/* `largest` and `smallest` are the bits of those numbers of the type. */
+static inline void *trm_test_vector(trm_task *task, const void *key, size_t key_len, size_t count,
+                                    uint64_t largest, uint64_t smallest)
+{
+    for (size_t i = 0; i < trm_test.count; i++) {
+        const trm_record *pair = &trm_test.pairs[i];
+        if (pair->key_len != key_len || (key_len && memcmp(pair->key, key, key_len) != 0))
+            continue;
+        if (pair->len != count * 8)
+            trm_test_reject("a key has values of two lengths", (const char *)pair->key, key_len);
+        return pair->value;
+    }
+    trm_emit(task, key, key_len, NULL, count * 8);
+    char *vector = trm_test.pairs[trm_test.count - 1].data;
+    for (size_t i = 0; i < count; i++)
+        if (trm_test_source.fold == trm_min)
+            memcpy(vector + 8 * i, &largest, 8);
+        else if (trm_test_source.fold == trm_max)
+            memcpy(vector + 8 * i, &smallest, 8);
+    return vector;
+}
+
+void *trm_vector(trm_task *task, const void *key, size_t key_len, size_t count)
+{
+    return trm_test_vector(task, key, key_len, count, 0, 0);
+}
+
+double *trm_vector_f64(trm_task *task, const void *key, size_t key_len, size_t count)
+{
+    return (double *)trm_test_vector(task, key, key_len, count, 0x7ffull << 52, 0xfffull << 52);
+}
+
+int64_t *trm_vector_i64(trm_task *task, const void *key, size_t key_len, size_t count)
+{
+    return (int64_t *)trm_test_vector(task, key, key_len, count, INT64_MAX, 1ull << 63);
+}
+
+uint64_t *trm_vector_u64(trm_task *task, const void *key, size_t key_len, size_t count)
+{
+    return (uint64_t *)trm_test_vector(task, key, key_len, count, UINT64_MAX, 0);
+}
+
+void trm_refuse_input(trm_task *task, const char *format, ...)
+{
+    va_list args;
+    (void)task;
+    va_start(args, format);
+    vsnprintf(trm_test.failure, sizeof trm_test.failure, format, args);
+    va_end(args);
+    trm_test_leave();
 }
 
 static inline char trm_test_separator(void)
@@ -252,7 +316,9 @@ const trm_parsed *trm_fields(trm_task *task, const trm_record *record)
     static trm_parsed row;
     static char *memory;
     const char *list = trm_test_source.fields, *end = record->data + record->len;
-    size_t most = record->len + 1 + (list ? strlen(list) : 0);
+    size_t most = record->len + 1;
+    for (const char *at = list; at && *at; at++) /* a range may be all fields */
+        most += strchr("-:*", *at) ? record->len + 1 : 1;
     free(memory);
     memory = trm_test_copy(NULL, most * sizeof(trm_field) + record->len);
     trm_field *all = (trm_field *)(void *)memory;
@@ -268,10 +334,18 @@ const trm_parsed *trm_fields(trm_task *task, const trm_record *record)
     row.field = list ? all + row.width : all;
     row.count = list ? 0 : row.width;
     for (char *next; list && *list; list = next + (*next == ',')) {
-        size_t number = strtoul(list, &next, 10);
-        if (number < 1 || number > row.width)
+        size_t number = strtoul(list, &next, 10), last = number;
+        if (*list == '*') {
+            number = 1;
+            last = row.width;
+            next++;
+        } else if (*next == '-' || *next == ':') {
+            last = strtoul(next + 1, &next, 10);
+        }
+        if (number < 1 || number > last || last > row.width)
             trm_test_reject("a field is missing", record->data, record->len);
-        all[row.width + row.count++] = all[number - 1];
+        for (; number <= last; number++)
+            all[row.width + row.count++] = all[number - 1];
     }
     return &row;
 }
@@ -428,7 +502,108 @@ void trm_sum(void *into, const void *value)
     fputs("trm_sum, trm_min and trm_max need a job: use `trireme test`\n", stderr);
     abort();
 }
-void trm_min(void *into, const void *value) __attribute__((alias("trm_sum")));
-void trm_max(void *into, const void *value) __attribute__((alias("trm_sum")));
+
+void trm_min(void *into, const void *value)
+{
+    trm_sum(into, value);
+}
+
+void trm_max(void *into, const void *value)
+{
+    trm_sum(into, value);
+}
+
+/* ---- Batches: one row of text ------------------------------------------------------------------------ */
+
+typedef struct trm_test_cell {
+    trm_string text;
+    double f64;
+    int64_t i64;
+} trm_test_cell;
+
+static struct {
+    int (*function)(trm_task *, const trm_batch *);
+    const trm_parsed *row;
+    trm_column *column;
+    trm_test_cell *cell;
+} trm_test_batch;
+
+static inline int trm_test_make_batch(trm_task *task, const trm_record *record)
+{
+    const trm_parsed *row = trm_test_batch.row = trm_fields(task, record);
+    trm_batch batch;
+    memset(&batch, 0, sizeof batch);
+    trm_test_batch.column = (trm_column *)(void *)trm_test_copy(NULL, row->count * sizeof(trm_column));
+    trm_test_batch.cell = (trm_test_cell *)(void *)trm_test_copy(NULL, row->count * sizeof(trm_test_cell));
+    for (size_t i = 0; i < row->count; i++) {
+        trm_test_batch.cell[i].text.data = row->field[i].data;
+        trm_test_batch.cell[i].text.len = row->field[i].len;
+        trm_test_batch.column[i].name = "";
+        trm_test_batch.column[i].text = &trm_test_batch.cell[i].text;
+    }
+    batch.rows = 1;
+    batch.column = trm_test_batch.column;
+    batch.count = row->count;
+    batch.path = "";
+    return trm_test_batch.function(task, &batch);
+}
+
+/* Like trm_test_map, for a map_batch. */
+static inline int trm_test_map_batch(int (*function)(trm_task *, const trm_batch *), const void *data,
+                                     size_t len)
+{
+    trm_test_batch.function = function;
+    int result = trm_test_map(trm_test_make_batch, data, len);
+    free(trm_test_batch.column);
+    free(trm_test_batch.cell);
+    memset(&trm_test_batch, 0, sizeof trm_test_batch);
+    return result;
+}
+
+trm_field trm_batch_field(trm_task *task, const trm_column *column, size_t row)
+{
+    return trm_batch_row(task, row)->field[column - trm_test_batch.column];
+}
+
+const trm_parsed *trm_batch_row(trm_task *task, size_t row)
+{
+    (void)task, (void)row;
+    return trm_test_batch.row;
+}
+
+const trm_string *trm_column_text(trm_task *task, const trm_column *column)
+{
+    (void)task;
+    return column->text;
+}
+
+const double *trm_column_f64(trm_task *task, const trm_column *column)
+{
+    trm_field field = trm_batch_field(task, column, 0);
+    double *number = &trm_test_batch.cell[column - trm_test_batch.column].f64;
+    *number = trm_field_is_null(&field) ? __builtin_nan("") : trm_field_f64(task, &field);
+    return number;
+}
+
+const int64_t *trm_column_i64(trm_task *task, const trm_column *column)
+{
+    trm_field field = trm_batch_field(task, column, 0);
+    int64_t *number = &trm_test_batch.cell[column - trm_test_batch.column].i64;
+    *number = trm_field_i64(task, &field);
+    return number;
+}
+
+/* The kernel then goes by trm_batch_field. */
+const trm_column *trm_column_numbers(trm_task *task, const trm_column *column)
+{
+    (void)task, (void)column;
+    return NULL;
+}
+
+const trm_batch *trm_schema(trm_task *task, unsigned source)
+{
+    (void)task, (void)source;
+    return NULL;
+}
 
 #endif

@@ -97,4 +97,28 @@ case_a_map_merges_its_many_spills() {
     prints_sorted "$(seq -f '%g\t69999 14' 0 9)\n" bins -p how=used --memory 16M --executors 2
 }
 
+case_unit_tests_get_vectors_ranges_and_batches() {
+    cat >unit.c <<'END'
+#include <trireme_test.h>
+static int map(trm_task *task, const trm_batch *batch)
+{
+    const trm_string *key = trm_column_text(task, batch->column);
+    for (size_t i = 1; i < batch->count; i++)
+        trm_vector_f64(task, key->data, key->len, 3)[i] = *trm_column_f64(task, &batch->column[i]);
+    trm_emit_f64(task, "", 0, 0.5);
+    trm_refuse_input(task, "no %d", (int)*trm_column_i64(task, &batch->column[1]));
+}
+int main(void)
+{
+    trm_test_source.fields = "3,1-2";
+    trm_test_source.fold = trm_max;
+    int result = trm_test_map_batch(map, "7\tNA\tk", 6);
+    const double *all = trm_test.pairs[0].value, *one = trm_test.pairs[1].value;
+    printf("%d %s: %s %g %g %g %g", result, trm_test.failure, (char *)trm_test.pairs[0].key, all[0], all[1], all[2], *one);
+}
+END
+    ${CC:-cc} -Wall -Wextra -Werror -I"$srcdir/jobs" unit.c -o unit
+    prints '-1 no 7: k -inf 7 nan 0.5' ./unit
+}
+
 run_cases
