@@ -47,8 +47,13 @@ static int setup(trm_task *task)
 {
     const trm_parsed *header = trm_columns(task, 0);
     is_table = header->is_table;
-    for (unsigned i = 0; i < parts_count; i++)
+    size_t named = 0;
+    for (unsigned i = 0; i < parts_count; i++) {
         prefer_name(task, &parts[i], header);
+        named += parts[i].name.len > 0;
+    }
+    if (header->count > named)
+        return trm_fail(task, "-p key takes no range: list its fields, such as 2n,3n,4r");
     return 0;
 }
 

@@ -80,7 +80,7 @@ static bool ends_with(const char *path, size_t len, const char *suffix, size_t s
     return len >= suffix_len && strncasecmp(path + len - suffix_len, suffix, suffix_len) == 0;
 }
 
-static const trm_signature *find_by_suffix(const char *path, size_t len)
+const trm_signature *trm_signature_of_name(const char *path, size_t len)
 {
     for (const trm_signature *at = signatures; at < signatures_end; at++)
         for (const char *suffix = at->suffixes; *suffix; suffix += strcspn(suffix, " ") + 1)
@@ -102,11 +102,11 @@ static bool has_user_block(const trm_plan_file *file, int fd)
 /* For a file that begins with no signature. */
 static trm_recognised recognise_otherwise(const trm_plan_file *file, int fd, const uint8_t *head, size_t len)
 {
-    const trm_signature *named = find_by_suffix(file->path, strlen(file->path));
+    const trm_signature *named = trm_signature_of_name(file->path, strlen(file->path));
     const char *dot = strrchr(file->path, '.');
     if (trm_compression_of(head, len)) {
         if (!named && dot)
-            named = find_by_suffix(file->path, (size_t)(dot - file->path));
+            named = trm_signature_of_name(file->path, (size_t)(dot - file->path));
         return (trm_recognised){.signature = named, .condition = TRM_CONDITION_COMPRESSED};
     }
     bool is_binary = has_control_bytes(head, len);

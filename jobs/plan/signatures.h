@@ -27,6 +27,8 @@ typedef struct trm_recognised {
 
 /* Returns the format that begins with these bytes, or NULL. No text begins like any. */
 const trm_signature *trm_signature_find(const void *head, size_t len);
+/* Returns the format whose suffix ends the first `len` bytes of a path, or NULL. */
+const trm_signature *trm_signature_of_name(const char *path, size_t len);
 
 /* Recognises `file`, open as `fd`. Returns TRM_EINPUT if it cannot be read. Any thread. */
 trm_status trm_signature_recognise(trm_recognised *out, const trm_spec *spec, const trm_plan_file *file,

@@ -119,6 +119,24 @@ trm_status trm_typed_sources_decide(trm_plan *plan, const trm_spec *spec, const 
     return status;
 }
 
+/* For a source of text whose fields have names, without --header. */
+static trm_status refuse_names(const trm_plan *plan, uint32_t source, const trm_metadata *metadata,
+                               trm_err *err)
+{
+    uint32_t first = trm_plan_first_file(plan, source);
+    const char *path = first < plan->source[source].files_end ? plan->files[first].path : "";
+    const trm_signature *named = trm_signature_of_name(path, strlen(path));
+    if (named && trm_form_is_text(plan->source[source].form.form))
+        return trm_err_set(
+            err, TRM_EINPUT,
+            "input '%s' is named like %s, but counts as text: see whether its download has failed, "
+            "and leave out inputs of other kinds",
+            path, named->name);
+    return trm_err_set(err, TRM_EUSAGE,
+                       "job '%s' has no fields '%s': number them from 1, or use --header to name them",
+                       metadata->name, metadata->source[source].named_fields);
+}
+
 /* Beside a source that has a header without --header, it is easy to forget the option for the others. */
 static void warn_of_text(const trm_plan *plan)
 {
@@ -137,12 +155,8 @@ trm_status trm_typed_sources_check(const trm_plan *plan, const trm_spec *spec, c
 {
     uint32_t typed = 0;
     for (uint32_t i = 0; i < plan->sources_count; i++) {
-        const char *names = metadata->source[i].named_fields;
-        if (names[0] && !plan->source[i].typed)
-            return trm_err_set(
-                err, TRM_EUSAGE,
-                "job '%s' has no fields '%s': number them from 1, or use --header to name them",
-                metadata->name, names);
+        if (metadata->source[i].named_fields[0] && !plan->source[i].typed)
+            return refuse_names(plan, i, metadata, err);
         if (plan->source[i].typed && spec->decimal[0] == ',')
             return trm_err_set(
                 err, TRM_EUSAGE,

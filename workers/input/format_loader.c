@@ -7,6 +7,7 @@
 
 #include <dlfcn.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #define MODULES_MAX (TRM_OWN_FORMATS_MAX + 8u)
 
@@ -16,6 +17,30 @@ static struct {
 } loaded[MODULES_MAX];
 static unsigned loaded_count;
 
+#ifdef LM_ID_NEWLM
+/* The namespace's C library keeps the array of variables that it starts with, which our setenv may free. So
+ * it gets a copy for good. */
+static void *open_apart(const char *path)
+{
+    static char **copy;
+    char **own = environ;
+    size_t count = 0;
+    while (own && own[count])
+        count++;
+    if (!copy && (copy = calloc(count + 1, sizeof *copy)) && count)
+        memcpy(copy, own, count * sizeof *copy);
+    environ = copy;
+    void *handle = dlmopen(LM_ID_NEWLM, path, RTLD_LAZY);
+    environ = own;
+    return handle;
+}
+#else
+static void *open_apart(const char *path)
+{
+    return NULL;
+}
+#endif
+
 /* A kernel or a plugin of hwloc may have brought in a libstdc++ that is too old for the module's libraries.
  * In a namespace of its own, the module gets those that it was linked with. */
 static void *open_module(const char *path, trm_err *err)
@@ -24,10 +49,7 @@ static void *open_module(const char *path, trm_err *err)
     if (handle)
         return handle;
     trm_err_set(err, TRM_EINPUT, "%s", dlerror());
-#ifdef LM_ID_NEWLM
-    handle = dlmopen(LM_ID_NEWLM, path, RTLD_LAZY);
-#endif
-    return handle;
+    return open_apart(path);
 }
 
 static trm_status check_format(const trm_file_format *format, const char *path, trm_err *err)

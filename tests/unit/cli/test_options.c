@@ -268,7 +268,7 @@ static void test_mistakes(void **state)
         {"wordcount in -o o --task-timeout soon", "--task-timeout takes a time"},
         {"wordcount in -o o --task-timeout 1ms", "--task-timeout 1ms is out of range: 10ms to 8760h"},
         {"wordcount in -o o --replicas 3", "--replicas 3 is out of range: 1 to 2"},
-        {"wordcount in -o o --format xml", "--format takes csv, json or spreadsheet, not 'xml'"},
+        {"wordcount in -o o --format xml", "--format takes csv, json, spreadsheet, netcdf or npy, not 'xml'"},
         {"wordcount in -o o --compress lz4", "--compress takes auto"},
         {"wordcount in -o o --compress zlib:12", "--compress takes auto"},
         {"wordcount in -o o --bind socket", "--bind takes core"},
