@@ -79,11 +79,12 @@ template <class Result, class... Args> Result call(Result (*function)(Args...), 
 
 template <class Job> void guard_all(Job *job, bool on);
 
-/* `configure` sees the kernel's own functions, and may replace them. */
-[[maybe_unused]] inline const char *call(const char *(*configure)(trm_job *), trm_job *job)
+/* `configure` sees the kernel's own functions, and may replace them. This is a template so that a file
+ * format, which has no job, refers to nothing in the library. */
+template <class Job> const char *call(const char *(*configure)(Job *), Job *job)
 {
     guard_all(job, false);
-    const char *wrong = call<const char *, trm_job *>(configure, job);
+    const char *wrong = call<const char *, Job *>(configure, job);
     guard_all(job, true);
     return wrong;
 }

@@ -5,4 +5,4 @@ dist_check_SCRIPTS += $(interface_scripts)
 all_tests += $(interface_scripts)
 EXTRA_DIST += tests/interface/compile.sh tests/interface/surface.py tests/interface/releases
 EXTRA_DIST += tests/interface/public_layout.c tests/interface/interface1_jobs.c tests/interface/interface2_job.c
-EXTRA_DIST += tests/interface/program.cpp tests/interface/unit_test.cpp
+EXTRA_DIST += tests/interface/program.cpp tests/interface/unit_test.cpp tests/interface/own_format.cpp

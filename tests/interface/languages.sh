@@ -6,6 +6,8 @@
 [ "$sanitized" = 0 ] || { echo 'skipped: a sanitizer cannot intercept the exceptions of a library loaded later'; exit 77; }
 printf 'a 1\nb 2\na 3\n' >numbers
 try() { "$trireme" test ./program.so numbers "$@"; }
+echo anything >a.own
+try_batches() { "$trireme" test --file-format .own=./format.so ./batches.so a.own "$@"; }
 
 builds='g++:c++17 clang++:c++20'
 [ -z "${TRM_TEST_FULL:-}" ] || builds="$builds g++:c++20 clang++:c++17"
@@ -23,6 +25,10 @@ for build in $builds; do
     says "$build: a function from configure throws" 1 'uncaught exception: shout' try -p loud -p throw_in=shout
     says "$build: configure throws" 2 'uncaught exception: configure' try -p throw_in=configure
     says "$build: an int is thrown" 1 'not a std::exception' try -p throw_in=int
+    ok "$build: a format compiles, and needs nothing of Trireme" "$@" -Wl,-z,defs -fPIC -shared -DAS_FORMAT "$here/own_format.cpp" -o format.so
+    ok "$build: a kernel on batches compiles" "$@" -fPIC -shared "$here/own_format.cpp" -o batches.so
+    prints "$build: it reads the format" 'sum\t6\n' try_batches
+    says "$build: map_batch throws" 1 'uncaught exception: map_batch' try_batches -p throws
     ok "$build: a unit test compiles" "$@" "$here/unit_test.cpp" -o unit_test
     ok "$build: it passes" ./unit_test
 done
