@@ -59,6 +59,7 @@ include kernels/Makefile.inc
 include kernels/collapse/Makefile.inc
 include formats/Makefile.inc
 include examples/Makefile.inc
+include examples/formats/Makefile.inc
 include packaging/Makefile.inc
 include docs/Makefile.inc
 include tests/Makefile.inc

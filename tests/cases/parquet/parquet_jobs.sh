@@ -1,0 +1,77 @@
+#!/bin/sh
+# Jobs give the same result for Parquet as for the same table in CSV.
+# shellcheck source=tests/cases/parquet/with_parquet.sh
+. "${srcdir:-.}/tests/cases/parquet/with_parquet.sh"
+
+# Each row group has its own dictionaries, in another order. Those of id and price overflow.
+mkdir "$work/csv" "$work/parquet"
+seq 6000 | awk '{ print $1 "|" ($1 % 11 ? "town " $1 * 7 % 23 : "") "|" ($1 % 13 ? $1 % 17 - 3 : "") "|" $1 * 37 % 6007 / 4 }
+    $1 % 2500 == 0 { print "--" }' >"$work/sales"
+write_parquet "$work/parquet/sales" page_bytes=3000 dictionary_bytes=2000 id:i64 town:text items:i32 price:f64 <"$work/sales"
+{ echo id,town,items,price && sed '/^--/d; y/|/,/' "$work/sales"; } >"$work/csv/sales"
+seq 20 | sed 's/.*/town &|land &/' | write_parquet "$work/parquet/towns" town:text land:text
+{ echo town,land && seq 20 | sed 's/.*/town &,land &/'; } >"$work/csv/towns"
+
+# same FILTER ARGUMENT…
+same() {
+    filter=$1
+    shift
+    (cd "$work/csv" && exits 0 trireme run --records csv --header "$@" -o -)
+    $filter <"$work/stdout" >expected
+    [ -s expected ]
+    (cd "$work/parquet" && exits 0 trireme run "$@" -o -)
+    $filter <"$work/stdout" | diff expected - >difference || wrong "$*: $(head -n 8 difference)"
+}
+
+case_group() {
+    same sort group -p by=town -p sum=items -p min=price -p max=id -p mean=price sales
+    same sort group -p by=items,town -p max=town sales --split-size 20K
+    same sort group -p by=id -p sum=price sales
+}
+
+case_sort() {
+    same cat sort -p key=4n sales --partitions 3
+    same cat sort -p key=town sales
+}
+
+case_join() { same sort join left=sales right=towns -p left-field=town -p right-field=town -p left-outer; }
+
+case_distinct() {
+    same sort distinct -p field=town -p lines sales
+    same sort distinct -p field=items,town -p lines sales
+    same sort distinct -p lines towns towns
+}
+
+case_top() { same cat top -p field=price -p n=7 sales; }
+
+case_grep_and_wordcount() {
+    same cat grep -p 'pattern=town 2,-' sales
+    same sort wordcount towns
+}
+
+case_a_command_under_mpirun() { same sort -n 2 --map "awk -F, 'NR > 1 { print \$2 \"\\t\" \$1 }'" --reduce sum sales; }
+
+case_a_kernel_with_fields() {
+    compile_kernel sums <<'END'
+static int map(trm_task *task, const trm_record *line)
+{
+    const trm_field *field = trm_fields(task, line)->field;
+    trm_emit_u64(task, field[0].data, field[0].len, trm_field_u64(task, &field[1]));
+    return 0;
+}
+TRM_JOB(sums, .in = {{.map = map, .fields = "town,id", .value = "u", .fold = trm_sum}});
+END
+    same sort "$PWD/sums.so" sales
+}
+
+case_a_row_group_may_be_larger_than_memory_but_not_a_page() {
+    long=$(printf '%020000d' 1 | tr 0 x)
+    yes "$long" | head -n 5000 | write_parquet a.parquet codec=uncompressed dictionary_bytes=0 t:text
+    prints "t,count\n$long,5000\n" trireme run --memory 64M --executors 1 group -p by=t a.parquet -o -
+    [ "$sanitized" = 0 ] && [ -n "${TRM_TEST_FULL:-}" ] || return 0
+    yes "$long" | head -n 20000 | write_parquet a.parquet page_bytes=999000000 dictionary_bytes=0 t:text
+    exits 3 trireme run --memory 64M --executors 1 group -p by=t a.parquet -o -
+    says 'a.parquet.*raise --memory'
+}
+
+run_cases
