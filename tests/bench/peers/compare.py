@@ -25,6 +25,7 @@ RUNS = int(setting("BENCH_RUNS", 5))
 SLOW, LIMIT = 20, 600  # seconds: a slower contender runs only once; is stopped
 DATA = Path(os.environ["BENCH_DATA"]).resolve() / str(SIZE)
 WORK = DATA / "work"  # a contender's working directory: it reads ../NAME, writes `out`, and may use `tmp`
+MODULES = ("polars", "pyspark", "netCDF4")  # needs that are Python's; the others are programs
 TOLERANCE = 1e-4  # of digest's weighted sum over all numbers of a result
 
 
@@ -37,13 +38,13 @@ def say(text):
 def find(need):
     if need == "pyspark" and not shutil.which("java", path=SEARCH):
         return None
-    if need in ("polars", "pyspark"):
+    if need in MODULES:
         return python_with(need)
     return shutil.which(need, path=SEARCH)
 
 
 def version(need):
-    if need in ("polars", "pyspark"):
+    if need in MODULES:
         text = output_of(find(need), "-c", f"import importlib.metadata as m; print(m.version('{need}'))")
     else:
         text = output_of(find(need), *{"kmc": [], "kmc_tools": []}.get(need, ["--version"]))
@@ -98,6 +99,10 @@ def run_once(workload, contender):
         say((WORK / "log").read_text(errors="replace")[-2000:])
         raise Failed(f"exit status {process.returncode}")
     files = sorted(out.glob("part-*")) if out.is_dir() else [out]
+    if workload.as_lines:
+        files = [WORK / "lines"]
+        if subprocess.run(["bash", "-o", "pipefail", "-c", f"{workload.as_lines} >lines"], cwd=WORK).returncode:
+            raise Failed("its result cannot be read")
     wall, cpu, kib = map(float, (WORK / "report").read_text().split())
     lines, digest, number = subprocess.check_output([BUILT / "digest", workload.check, *files], text=True).split()
     return Run(wall, cpu, kib / 1024, int(lines), digest, float(number))
@@ -107,10 +112,10 @@ def is_peer(name):
     return not name.startswith("trireme")
 
 
-def measure(workload, contenders, problems):
+def measure(workload, contenders, problems, turns):
     """Returns the runs of each contender whose results are all right."""
     runs = {contender.name: [] for contender in contenders}
-    for turn in range(RUNS):
+    for turn in range(turns):
         first = turn % len(contenders)
         for contender in contenders[first:] + contenders[:first]:
             own = runs.get(contender.name)
@@ -146,7 +151,8 @@ def table(head, rows):
 
 
 def report(results):
-    rows, headline = [], []
+    """Returns the ratios."""
+    rows, headline, ratios = [], [], []
     for workload, runs in results:
         middle = {name: Run(*(median(run[i] for run in own) for i in range(3)), *own[0][3:])
                   for name, own in runs.items()}
@@ -159,11 +165,13 @@ def report(results):
             best = middle[peers[0]]
             row += [peers[0], seconds(best.wall), f"{best.mib:.0f}", f"**{own.wall / best.wall:.2f}**",
                     ", ".join(f"{peer} {seconds(middle[peer].wall)}" for peer in peers[1:])]
+            ratios.append(own.wall / best.wall)
             headline += [own.wall / best.wall] * (workload.name in HEADLINE)
         rows.append(row if peers else row + ["", "", "", "unchecked", ""])
     table(["workload", "Trireme s", "with `-n 2`", "MiB", "fastest peer", "s", "MiB", "ratio", "other peers, s"], rows)
     if len(headline) == len(HEADLINE):
         print(f"- geometric mean of the first {len(headline)} ratios: {geometric_mean(headline):.2f}")
+    return ratios
 
 
 def chosen(variable):
@@ -174,8 +182,8 @@ def is_wanted(contender):
     return contender.name.startswith(tuple(chosen("BENCH_WITH"))) if chosen("BENCH_WITH") else contender.name != "spark"
 
 
-def main():
-    selected = workloads()
+def compare(selected, show=report, turns=RUNS):
+    """Measures the workloads, shows the results and returns the problems."""
     names = [workload.name for workload in selected]
     if set(chosen("BENCH_WORKLOADS")) - set(names):
         sys.exit("BENCH_WORKLOADS takes some of: " + ",".join(names))
@@ -195,16 +203,16 @@ def main():
             present = [c for c in wanted if absent.isdisjoint(c.needs)]
             used |= {need for c in present for need in c.needs}
             if present:
-                results.append((workload, measure(workload, present, problems)))
+                results.append((workload, measure(workload, present, problems, turns)))
     except KeyboardInterrupt:
         problems.append("interrupted")
     shutil.rmtree(WORK, ignore_errors=True)
-    report(results)
+    show(results)
     print("- " + ", ".join(map(version, sorted(used))))
     for note in [f"skipped, not found: {need}" for need in sorted(absent)] + problems:
         print("- " + note)
-    return 1 if problems else 0
+    return problems
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(1 if compare(workloads()) else 0)

@@ -57,7 +57,8 @@ INPUTS = {
 # ---- Contenders: a name, the programs that it needs, and a command for bash -----------------------------
 
 Contender = namedtuple("Contender", "name needs command")
-Workload = namedtuple("Workload", "name inputs check contenders")
+# as_lines: a command that prints the result for digest.c, if the contenders' files differ in form
+Workload = namedtuple("Workload", "name inputs check contenders as_lines", defaults=[None])
 
 
 def trireme(arguments, total_memory_mib=0):

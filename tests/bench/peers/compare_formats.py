@@ -1,0 +1,54 @@
+"""The section `formats` of bench.sh. It measures as compare.py does, and has its settings.
+
+BENCH_PARTS       some of arrays,parquet,baseline,memory [all]
+BENCH_BASELINE    another build's trireme, for the text jobs of the part `baseline`
+BENCH_MEMORY_MIB  --memory in the part `memory` [128]
+"""
+import sys
+from statistics import geometric_mean
+
+import compare
+import format_workloads as jobs
+from workloads import BUILD, python_with, setting
+
+
+def report_times(results):
+    ratios = compare.report(results)
+    if len(ratios) == len(results) > 1:
+        print(f"- geometric mean of all {len(ratios)} ratios: {geometric_mean(ratios):.2f}")
+
+
+def report_memory(results):
+    compare.table(["workload", "input MB", "s", "peak MiB of all processes", f"of `--memory {jobs.MEMORY_MIB}M`"], [
+        [job.name, compare.input_bytes(job) // 10**6, compare.seconds(run.wall), f"{run.mib:.0f}",
+         f"{run.mib / jobs.MEMORY_MIB:.0%}"] for job, runs in results for run in runs.get("trireme", [])])
+
+
+def main():
+    config = (BUILD / "config.h").read_text()
+    arrays = {"netCDF4": python_with("netCDF4"),
+              "a build with HDF5 and NetCDF": "HAVE_HDF5 1" in config and "HAVE_NETCDF 1" in config}
+    parquet = {"pyarrow": python_with("pyarrow"), "a build with Parquet": "HAVE_PARQUET 1" in config}
+    parts = {"arrays": ("Mean over time", arrays, report_times, compare.RUNS),
+             "parquet": ("Parquet", parquet, report_times, compare.RUNS),
+             "baseline": ("Text, beside another build", {"BENCH_BASELINE": setting("BENCH_BASELINE", "")},
+                          report_times, compare.RUNS),
+             "memory": ("Memory, at one and ten times the size", {**arrays, **parquet}, report_memory, 1)}
+    if set(compare.chosen("BENCH_PARTS")) - set(parts):
+        sys.exit("BENCH_PARTS takes some of: " + ",".join(parts))
+    problems = []
+    for part in compare.chosen("BENCH_PARTS") or parts:
+        title, needs, report, turns = parts[part]
+        print(f"### {title}\n")
+        absent = [need for need, found in needs.items() if not found]
+        if absent:
+            print("- skipped, it needs " + " and ".join(absent))
+        else:
+            problems += compare.compare(getattr(jobs, part)(), report, turns)
+        print(flush=True)
+        if "interrupted" in problems:
+            break
+    return 1 if problems else 0
+
+
+sys.exit(main())
