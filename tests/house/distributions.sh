@@ -41,6 +41,8 @@ from_package() {
     make -C "$build" deb
     mv "$build/trireme_${version}_"*.deb trireme.deb
     dpkg-deb --field trireme.deb Depends | grep 'libc6.*libhwloc.*\(openmpi-bin\|mpich\)$'
+    [ "$(dpkg-deb --field trireme.deb Depends | grep -c 'hdf5\|netcdf\|parquet')" = 0 ]
+    if grep -q 'HAVE_HDF5 1' "$build/config.h"; then dpkg-deb --field trireme.deb Recommends | grep libhdf5; fi
     dpkg-deb --extract trireme.deb root
     mv root/usr "$prefix"
 }

@@ -13,7 +13,7 @@ copy_tree() {
     rm -rf "$work/tree"
     mkdir "$work/tree" || exit 1
     (cd "$top" && cp -r Makefile.am runtime jobs compat scheduler workers inspect launcher rank cli kernels examples \
-        tests "$work/tree") && chmod -R u+w "$work/tree" || exit 1
+        formats tests "$work/tree") && chmod -R u+w "$work/tree" || exit 1
 }
 
 # breach WHAT FILE LINE: appends the line to the file in the copy.
@@ -50,6 +50,11 @@ breach 'may use hwloc' workers/sort/key.c '#  include <hwloc.h> /* one look */'
 breach 'may use fsync and rename' workers/sort/key.c 'int f(int d) { return fsync (d); }'
 breach 'may use fsync and rename' jobs/plan/plan.c 'int f(void) { return rename("/* a", "b"); }'
 breach 'may use the clock' scheduler/master/master.h 'static long f(void) { return time(0); }'
+breach 'may not include' formats/parquet/parquet.cpp '#include "runtime/os/fs.h"'
+breach 'may not include' workers/input/reader.c '#include "formats/parquet/snappy_block.h"'
+breach 'may use libhdf5' workers/input/reader.c '#include <hdf5.h>'
+breach 'may use libnetcdf' kernels/top.c '#include <netcdf.h>'
+breach 'may use libparquet' formats/arrays/breach.hpp '#include <arrow/api.h>'
 breach 'unfinished work' workers/sort/key.c '/* TO''DO: later */'
 breach 'no Makefile.inc names it' workers/sort/unnamed.h ''
 "$top/scripts/check-includes" "$work/tree" >"$work/out" 2>&1 && failed=1

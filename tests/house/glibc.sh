@@ -1,5 +1,5 @@
 #!/bin/sh
-# The program, the library and the kernels call nothing that glibc 2.28 lacks (RHEL 8 has that one).
+# The program, the library, the kernels and the formats call nothing that glibc 2.28 lacks (RHEL 8 has that one).
 #
 # A symbol's version does not show this: glibc gives new versions to old functions. But it keeps their old versions
 # too, so a function is too new if its oldest version is.
@@ -18,11 +18,12 @@ symbols() {
 }
 
 # too_new FILE…: prints the functions that these files call and that the oldest glibc lacks. The stat family were
-# inline functions before 2.33, and newer headers rename strtol and scanf to __isoc23_….
+# inline functions before 2.33, and newer headers rename strtol and scanf to __isoc23_…. libstdc++'s headers use
+# __libc_single_threaded only where it exists.
 too_new() {
     symbols "$@" | awk -v oldest=$oldest '
         NR == FNR { if ($1 == "defined" && $2 <= oldest) old[$3]; next }
-        $1 == "undefined" && $2 > oldest && !($3 in old) && $3 !~ /^([fl]?stat(at)?(64)?|mknod(at)?|__isoc23_.*)$/ { print $3 }
+        $1 == "undefined" && $2 > oldest && !($3 in old) && $3 !~ /^([fl]?stat(at)?(64)?|mknod(at)?|__isoc23_.*|__libc_single_threaded)$/ { print $3 }
     ' "$work/glibc" - | sort -u
 }
 
@@ -38,5 +39,5 @@ if grep -q '^defined 30 sem_clockwait$' "$work/glibc"; then
     [ "$(too_new "$work/new.so")" = sem_clockwait ] || { echo 'the check misses sem_clockwait'; exit 1; }
 fi
 
-found=$(too_new trireme .libs/libtrireme.so kernels/.libs/*.so | xargs)
+found=$(too_new trireme .libs/libtrireme.so kernels/.libs/*.so formats/.libs/*.so | xargs)
 [ -z "$found" ] || { echo "not in glibc 2.$oldest: $found"; exit 1; }

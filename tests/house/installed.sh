@@ -5,13 +5,14 @@
 # configured to be, no variable of the environment says where, and in the end it is moved once more.
 set -u
 [ "$(id -u)" != 0 ] || export OMPI_ALLOW_RUN_AS_ROOT=1 OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1
-unset TRIREME_KERNEL_DIR LD_LIBRARY_PATH
+unset TRIREME_KERNEL_DIR TRIREME_FORMAT_DIR LD_LIBRARY_PATH
 unset MAKEFLAGS MFLAGS MAKELEVEL # of the make that runs this: what it prints is not asked for
 top=$(cd "${srcdir:-.}" && pwd)
 if grep -q '^#define TRM_SANITIZED' config.h; then
     echo "a build with a sanitizer is not for installing"
     exit 77
 fi
+build=$PWD
 work=$(mktemp -d) || exit 1
 trap 'rm -rf "$work"' EXIT
 passed=0 failed=0
@@ -71,6 +72,7 @@ links() (
     done >"$work/nowhere"
     [ ! -s "$work/nowhere" ] || { cat "$work/nowhere"; return 1; }
 )
+ok "the example of a format is installed" [ -s "$root$(show docdir)/examples/formats/bam.c" ]
 ok "links in what is installed lead somewhere" links
 
 # --- The names that it shows -----------------------------------------------------------
@@ -97,7 +99,7 @@ ok "the container installs what a build needs" sh -c "
         grep -q -- \"\$package\" '$top/packaging/trireme.def' || { echo \"\$package is missing\"; exit 1; }
     done"
 packed() (
-    make -s portable >"$work/portable" 2>&1 || { cat "$work/portable"; return 1; }
+    XZ_OPT=-0 make -s portable >"$work/portable" 2>&1 || { cat "$work/portable"; return 1; }
     tail -n 1 "$work/portable" | grep -q 'tar.xz needs GLIBC_' && mkdir "$work/home" &&
         tar -C "$work/home" --strip-components 1 -xJf "trireme-$version-"*.tar.xz &&
         ldd "$work/home/bin/trireme" | grep "libhwloc.* => $work/home/" && "$work/home/bin/trireme" jobs
@@ -182,6 +184,21 @@ END
     env -u PKG_CONFIG_PATH -u CC cmake -DCMAKE_PREFIX_PATH="$new" . && make && ./own -n 1 "$words/data/LICENSE" -o out
 )
 
+# sums_to_6 FILE: its column n does.
+sums_to_6() { "$bin/trireme" run group -p sum=n "$1" -o - | grep -x 3,6; }
+
+with_formats() {
+    if [ -x "$build/tests/cases/parquet/write_parquet" ]; then
+        seq 3 | "$build/tests/cases/parquet/write_parquet" n.parquet n:i64
+        ok "moved: it reads Parquet" sums_to_6 n.parquet
+    fi
+    for module in NETCDF:classic HDF5:nc4; do
+        grep -q "HAVE_${module%:*} 1" "$build/config.h" && command -v ncgen >/dev/null || continue
+        echo 'netcdf n { dimensions: x = 3; variables: int n(x); data: n = 1, 2, 3; }' | ncgen -k "${module#*:}" -o n.nc
+        ok "moved: it reads ${module%:*}" sums_to_6 n.nc
+    done
+}
+
 moved() {
     PATH=$plain_path
     cd "$work" || exit 1
@@ -205,6 +222,7 @@ moved() {
     if command -v cmake >/dev/null 2>&1; then
         ok "moved: CMake builds a kernel and a program, and both run" with_cmake
     fi
+    with_formats
     ok "moved: nothing was written into the tree" [ -z "$(find "$new" -newer "$work/then")" ]
 
     if command -v modulecmd >/dev/null 2>&1; then

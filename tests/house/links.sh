@@ -62,7 +62,7 @@ check_run() {
     for page in $pages; do
         case $page in docs/examples/*) continue ;; esac
         grep -q '^<!-- run' "$page" || continue
-        grep -q "^[^#]*[ /]${page##*/}" tests/*/*.sh || echo "$page: no test runs its commands"
+        grep -q "^[^#]*[ /]${page##*/}" tests/*/*.sh tests/cases/*/*.sh || echo "$page: no test runs its commands"
     done
 }
 

@@ -35,6 +35,7 @@ expect clang-format-violations tests/planted.cpp 'int  a;\n'
 expect bugprone-macro-parentheses tests/planted.c "$macro"
 expect bugprone-macro-parentheses moved/planted.h "$macro"
 expect clang-analyzer-core.NullDereference moved/planted.c "$null"
+expect clang-analyzer-core.NullDereference moved/planted.cpp "$null"
 expect '' moved/clock.c "$macro$null"
 expect SC2164 moved/planted '#!/usr/bin/env bash\ncd "$1"\n'
 expect F401 tests/planted '#!/usr/bin/env python3\nimport os\n'

@@ -19,8 +19,12 @@ class Trireme(AutotoolsPackage):
     variant("libzstd", default=True, description="Read inputs in zstd")
     variant("liblzma", default=True, description="Read inputs in xz")
     variant("libbz2", default=True, description="Read inputs in bzip2")
+    variant("hdf5", default=True, description="Read HDF5 and NetCDF-4")
+    variant("netcdf", default=True, description="Read classic NetCDF")
+    variant("parquet", default=False, description="Read Parquet")
 
     depends_on("c", type="build")
+    depends_on("cxx", type="build", when="+parquet")
     depends_on("autoconf", type="build")
     depends_on("automake", type="build")
     depends_on("libtool", type="build")
@@ -36,6 +40,9 @@ class Trireme(AutotoolsPackage):
     depends_on("zstd", when="+libzstd")
     depends_on("xz", when="+liblzma")
     depends_on("bzip2", when="+libbz2")
+    depends_on("hdf5@1.10.3:", when="+hdf5")
+    depends_on("netcdf-c@4.6:", when="+netcdf")
+    depends_on("arrow@16: +parquet +snappy +zstd +zlib +lz4", when="+parquet")
     depends_on("cmocka", type="test")
 
     def autoreconf(self, spec, prefix):
@@ -49,4 +56,7 @@ class Trireme(AutotoolsPackage):
             *self.with_or_without("libzstd"),
             *self.with_or_without("liblzma"),
             *self.with_or_without("libbz2"),
+            *self.with_or_without("hdf5"),
+            *self.with_or_without("netcdf"),
+            *self.with_or_without("parquet"),
         ]
