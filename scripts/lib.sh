@@ -7,6 +7,7 @@
 #                    that will not do, $XDG_CACHE_HOME/trireme (~/.cache/trireme)
 #   TRM_LOG_LINES    how much of the log of what failed is shown (60)
 #   TRM_NO_INSTALL   not empty: installs nothing, says what is missing
+#   TRM_PARQUET      the prefix of a libparquet, or "no"; without: pkg-config's, else one from conda-forge
 
 say() { printf '%s\n' "$@"; }
 die() {
@@ -21,6 +22,7 @@ die() {
 have_command() { command -v "$1" >/dev/null 2>&1; }
 have_module() { have_command pkg-config && pkg-config --exists "$1"; }
 have_mpi() { have_module ompi-c || have_module mpich; }
+have_hdf5() { have_module hdf5-serial || have_module hdf5; }
 have_file() { [ -e "$1" ]; }
 have_header() { echo "#include <$1>" | "${CC:-gcc}" -E - >/dev/null 2>&1; }
 
@@ -49,6 +51,9 @@ needs_of_the_build() {
     need libzstd-dev have_module libzstd
     need liblzma-dev have_module liblzma
     need libbz2-dev have_header bzlib.h
+    need libhdf5-dev have_hdf5
+    need libnetcdf-dev have_module netcdf
+    case $(parquet_source) in no | nowhere) ;; *) need g++ have_command "${CXX:-g++}" ;; esac
 }
 
 # Other versions of clang-format lay the same code out differently.
@@ -149,6 +154,64 @@ copy_tree() {
     fi
     tar -C "$top" -c -T "$builds/files.new" | tar -C "$source" -x --no-same-owner
     mv "$builds/files.new" "$builds/files"
+}
+
+# --- libparquet, which Debian 12 lacks ---------------------------------------------------------
+# Prints a prefix, pkg-config, the program that can download it, "no" or "nowhere".
+parquet_source() {
+    if [ -n "${TRM_PARQUET:-}" ]; then
+        say "$TRM_PARQUET"
+    elif have_module 'parquet >= 16'; then
+        say pkg-config
+    elif [ -e "$builds/build-parquet/ready" ]; then
+        say "$builds/build-parquet"
+    elif [ -n "${TRM_NO_INSTALL:-}" ]; then
+        say nowhere
+    elif have_command micromamba; then
+        say micromamba
+    elif have_command conda; then
+        say conda
+    else
+        say nowhere
+    fi
+}
+
+# Starts the download, if one is needed. await_parquet must follow.
+download_seconds=600
+downloader=
+fetch_parquet() {
+    installer=$(parquet_source)
+    case $installer in micromamba | conda) ;; *) return 0 ;; esac
+    say "Downloading libparquet from conda-forge into $builds/build-parquet (300 MB; TRM_PARQUET=no skips it) …"
+    rm -rf "$builds/build-parquet"
+    download_log=$(mktemp)
+    timeout $download_seconds "$installer" create -q -y -p "$builds/build-parquet" --override-channels -c conda-forge \
+        'libparquet>=16' 'libarrow=*=*cpu' </dev/null >"$download_log" 2>&1 &
+    downloader=$!
+    trap '[ -z "$downloader" ] || kill "$downloader" 2>/dev/null; rm -f "$download_log"' EXIT
+    trap 'exit 1' HUP INT TERM
+}
+
+# Sets $with_parquet to the option for configure, and says why if Parquet is skipped.
+# shellcheck disable=SC2034
+await_parquet() {
+    if [ -n "$downloader" ]; then
+        if wait "$downloader"; then : >"$builds/build-parquet/ready"; else tail -n 5 "$download_log"; fi
+        downloader=
+    fi
+    with_parquet=--without-parquet
+    case $(parquet_source) in
+    no) say "Parquet is skipped: TRM_PARQUET is \"no\"." ;;
+    nowhere) say "Parquet is skipped: pkg-config finds no libparquet 16 or later. docs/install.md says where to get it." ;;
+    micromamba | conda) say "Parquet is skipped: the download of libparquet failed." ;;
+    pkg-config) with_parquet=--with-parquet ;;
+    *) with_parquet=--with-parquet=$(realpath -m "$(parquet_source)") ;;
+    esac
+    case $with_parquet in *' '*)
+        say "Parquet is skipped: libtool cannot use a library whose path has a space. Set TRM_BUILD_ROOT."
+        with_parquet=--without-parquet
+        ;;
+    esac
 }
 
 # --- Building ----------------------------------------------------------------------------

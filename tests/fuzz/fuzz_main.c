@@ -1,6 +1,8 @@
 /* Runs a fuzz target without a fuzzer, for compilers that have none and for the test
  * suite: over the files given, or over those that fuzzing has kept, tests/fuzz/corpus/NAME, and
  * inputs drawn from a seed (TRM_TEST_SEED). */
+#include "tests/support/rounds.h"
+
 #include <dirent.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -75,7 +77,7 @@ int main(int argc, char **argv)
     uint64_t seed = text ? strtoull(text, NULL, 10) : 1, random = seed;
     printf("seed %llu (TRM_TEST_SEED)\n", (unsigned long long)seed);
     fflush(stdout);
-    for (unsigned i = 0; i < INPUTS; i++) {
+    for (unsigned i = 0; i < INPUTS / trm_test_divisor(); i++) {
         static uint8_t bytes[INPUT_BYTES_MAX];
         size_t len = draw(&random) % (sizeof bytes + 1);
         /* Small numbers are more often meaningful than large ones. */

@@ -23,6 +23,7 @@
 #include "tests/support/one_job.h"
 #include "tests/simulation/master_world.h"
 #include "tests/support/sim_driver.h"
+#include "tests/support/rounds.h"
 
 void fail(const history *self, const char *what, uint64_t number)
 {
@@ -172,7 +173,7 @@ static void run_history(history *self, uint64_t seed)
 int main(int argc, char **argv)
 {
     uint64_t first = argc > 1 ? strtoull(argv[1], NULL, 10) : 1;
-    uint64_t count = argc > 2 ? strtoull(argv[2], NULL, 10) : HISTORIES;
+    uint64_t count = argc > 2 ? strtoull(argv[2], NULL, 10) : HISTORIES / trm_test_divisor();
     uint64_t steps = 0, orders = 0, commits = 0, losses = 0, kills = 0, crashes = 0, launches = 0;
     uint64_t failovers = 0, again = 0, skips = 0, seconds[WIRE_TYPES_MAX][SECONDS] = {{0}};
     trm_diag_configure(argc > 3 ? TRM_DIAG_DEBUG : TRM_DIAG_ERROR, -1);

@@ -21,6 +21,7 @@
  */
 #include "runtime/consensus/paxos.h"
 #include "tests/support/paxos_codec.h"
+#include "tests/support/rounds.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -361,6 +362,8 @@ static void visit(state *self)
 
 int main(int argc, char **argv)
 {
+    if (trm_test_divisor() > 1)
+        begun_max--;
     if (argc > 1)
         begun_max = (uint32_t)strtoul(argv[1], NULL, 10);
     if (argc > 2)

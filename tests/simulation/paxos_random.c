@@ -13,6 +13,7 @@
 #include "runtime/base/diag.h"
 #include "tests/support/fs_mem.h"
 #include "tests/support/paxos_codec.h"
+#include "tests/support/rounds.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -302,7 +303,7 @@ int main(int argc, char **argv)
 {
     const char *seed_text = argc > 1 ? argv[1] : getenv("TRM_TEST_SEED");
     uint64_t seed = seed_text ? strtoull(seed_text, NULL, 10) : 1;
-    uint64_t histories = argc > 2 ? strtoull(argv[2], NULL, 10) : HISTORIES;
+    uint64_t histories = argc > 2 ? strtoull(argv[2], NULL, 10) : HISTORIES / trm_test_divisor();
     trm_diag_configure(TRM_DIAG_ERROR, -1);
     for (uint64_t i = 0; i < histories; i++) {
         w.seed = seed + i;

@@ -10,6 +10,7 @@
 #include "runtime/base/diag.h"
 #include "runtime/wal/wal.h"
 #include "tests/support/fs_mem.h"
+#include "tests/support/rounds.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -382,7 +383,7 @@ int main(int argc, char **argv)
 {
     const char *seed_text = argc > 1 ? argv[1] : getenv("TRM_TEST_SEED");
     uint64_t seed = seed_text ? strtoull(seed_text, NULL, 10) : 1;
-    uint64_t histories = argc > 2 ? strtoull(argv[2], NULL, 10) : HISTORIES;
+    uint64_t histories = argc > 2 ? strtoull(argv[2], NULL, 10) : HISTORIES / trm_test_divisor();
     trm_diag_configure(TRM_DIAG_WARN, -1);
     history self = {0};
     self.may_be = malloc(CANDIDATES_MAX * sizeof *self.may_be);

@@ -2,6 +2,7 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "tests/support/histories.h"
+#include "tests/support/rounds.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -116,8 +117,8 @@ int trm_histories_main(const trm_histories *self, int argc, char **argv)
         status = 2;
     } else {
         uint64_t first = number_from(argc > 1 ? argv[1] : NULL, "TRM_TEST_SEED", 1);
-        status =
-            run_all(self, first, number_from(argc > 2 ? argv[2] : NULL, self->variable, self->count), sum);
+        uint64_t count = self->count / trm_test_divisor();
+        status = run_all(self, first, number_from(argc > 2 ? argv[2] : NULL, self->variable, count), sum);
     }
     free(sum);
     return status;

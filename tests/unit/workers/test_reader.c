@@ -7,6 +7,7 @@
 #include "jobs/plan/record_begins.h"
 #include "tests/support/draw.h"
 #include "tests/support/pack.h"
+#include "tests/support/rounds.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -448,7 +449,7 @@ static void records_of_every_small_file(void **state)
         unsigned count = 1;
         for (unsigned i = 0; i < len; i++)
             count *= 3;
-        for (unsigned number = 0; number < count; number++) {
+        for (unsigned number = 0; number < count; number += trm_test_divisor()) {
             for (unsigned i = 0, rest = number; i < len; i++, rest /= 3)
                 text[i] = "\n>a"[rest % 3];
             text[len] = 0;
@@ -476,7 +477,7 @@ static void rows_of_csv(void **state)
     static char text[4096];
     const char *const texts[] = {text};
     size_t cut = 0;
-    for (unsigned round = 0; round < 3000; round++) {
+    for (unsigned round = 0; round < 3000 / trm_test_divisor(); round++) {
         unsigned kinds = round % 2 ? 10 : 14;
         size_t len = 0, most = trm_draw_below(&random, 600);
         while (len < most)
@@ -566,7 +567,7 @@ static void records_of_several_files(void **state)
     const char *const read[] = {texts[0], texts[1], texts[2]};
     for (unsigned i = 0; i < 3; i++)
         paths[i] = strdup(temp_tree_name(&tree, "%u", i));
-    for (unsigned round = 0; round < 4000; round++) {
+    for (unsigned round = 0; round < 4000 / trm_test_divisor(); round++) {
         trm_record_form form = {TRM_FORM_LINES, 1 + (uint32_t)trm_draw_below(&random, 4), ""};
         if (round % 4)
             form = (trm_record_form){TRM_FORM_BEGIN, 0, ""};
@@ -1227,7 +1228,7 @@ static void blocks_at_every_split(void **state)
     unsigned most[4] = {0};
     uint8_t frame[64];
     bool has_zstd = trm_test_pack(TRM_ZSTD, "x", 1, frame, sizeof frame) > 0;
-    for (unsigned round = 0; round < 120; round++) {
+    for (unsigned round = 0; round < 120 / trm_test_divisor(); round++) {
         bool zstd = has_zstd && round % 2;
         char text[64];
         uint8_t bytes[4096];
@@ -1282,7 +1283,7 @@ static void damaged_blocks_lose_nothing(void **state)
     size_t len = trm_test_pack(TRM_BGZF, text, strlen(text), bytes, sizeof bytes);
     size_t end = trm_test_pack(TRM_BGZF, "", 0, bytes + len, sizeof bytes - len);
     unsigned refused = 0;
-    for (size_t bit = 8 * 16; bit < 8 * len; bit++) {
+    for (size_t bit = 8 * 16; bit < 8 * len; bit += trm_test_divisor()) {
         bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
         char *path = temp_tree_file(&tree, "f", bytes, len + end);
         bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
@@ -1307,7 +1308,7 @@ static void damaged_blocks_lose_nothing(void **state)
         }
         trm_writer_close(&whole);
     }
-    assert_true(refused > 8 * len);
+    assert_true(refused > 8 * len / trm_test_divisor());
 }
 
 #define IN_TREE(test) cmocka_unit_test_setup_teardown(test, make_tree, remove_tree)
