@@ -97,7 +97,10 @@ static size_t write_plain_row(char *out, const char *key, size_t len, const uint
         return 0;
     if (plan.keys)
         out[len++] = separator;
-    len += trm_write_u64(out + len, *value);
+    if (*value < 10) /* as nearly all are, if there are many groups */
+        out[len++] = (char)('0' + *value);
+    else
+        len += trm_write_u64(out + len, *value);
     for (const aggregate *it = plan.aggregates; it < plan.aggregates + plan.count; it++) {
         if (holds_text(it, value))
             return 0;

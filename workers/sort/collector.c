@@ -28,22 +28,26 @@ static bool is_wide(const trm_collector *self, uint32_t data_set)
     return self->options.fold[data_set] && self->options.fold[data_set]->wide;
 }
 
+static void init_buffer(trm_collector *self, uint32_t data_set, const trm_fold *fold)
+{
+    const trm_collector_options *o = &self->options;
+    trm_pair_buffer_options options = {.arena = arena_of(self, data_set),
+                                       .fold = fold,
+                                       .seed = o->seed,
+                                       .partitions = o->partitions,
+                                       .at_once = o->folds_at_once && fold && fold->op == TRM_FOLD_OP_CALL,
+                                       .loops = o->traces != NULL};
+    trm_pair_buffer_init(&self->buffers[data_set], &options);
+}
+
 static void share_arena(trm_collector *self)
 {
     const trm_collector_options *o = &self->options;
     self->pair_bytes_max = arena_of(self, 0).bytes / TRM_COLLECTOR_PAIR_SHARE;
     if (self->pair_bytes_max > TRM_SORT_BYTES_MAX / 2)
         self->pair_bytes_max = TRM_SORT_BYTES_MAX / 2;
-    for (uint32_t i = 0; i < o->data_sets; i++) {
-        trm_pair_buffer_options options = {.arena = arena_of(self, i),
-                                           .fold = is_wide(self, i) ? NULL : o->fold[i],
-                                           .seed = o->seed,
-                                           .partitions = o->partitions,
-                                           .at_once = o->folds_at_once && o->fold[i] &&
-                                                      o->fold[i]->op == TRM_FOLD_OP_CALL,
-                                           .loops = o->traces != NULL};
-        trm_pair_buffer_init(&self->buffers[i], &options);
-    }
+    for (uint32_t i = 0; i < o->data_sets; i++)
+        init_buffer(self, i, is_wide(self, i) ? NULL : o->fold[i]);
 }
 
 trm_status trm_collector_create(trm_collector **out, const trm_collector_options *options, trm_err *err)
@@ -127,6 +131,7 @@ trm_status trm_collector_begin(trm_collector *self, const char *path, uint32_t t
     self->attempt = attempt;
     self->spills = 0;
     self->sort_ns = 0;
+    self->on_trial = false;
     self->paths = (trm_collector_paths){0};
     for (uint32_t i = 0; i < self->options.data_sets; i++) {
         trm_pair_trace *traces = self->options.traces;
@@ -178,6 +183,7 @@ trm_status trm_collector_use_vectors(trm_collector *self, trm_vector_table **out
         trm_vector_table_init(&self->tables[0], arena_of(self, 0), self->options.seed);
         trm_collector_turn_to(self, 0);
     }
+    self->on_trial = false;
     *out = self->vectors;
     return TRM_OK;
 }
@@ -262,12 +268,36 @@ __attribute__((noinline)) static trm_status keep_after_spill(trm_collector *self
     return TRM_OK;
 }
 
+/* Most open rows have one length throughout. If the first value is short, the buffer therefore takes the
+ * pairs until another length comes: with many keys it is several times as fast as the vector table. */
+static bool begin_trial(trm_collector *self, size_t value_len)
+{
+    const trm_collector_options *o = &self->options;
+    if (self->buffer->pairs_spilled || o->data_sets > 1 || o->traces || !o->fold[0]->row.open)
+        return false;
+    if (!value_len || value_len > TRM_FOLD_BYTES_MAX || value_len > self->value_bytes_max)
+        return false;
+    trm_row row = trm_row_of_length(&o->fold[0]->row, value_len);
+    trm_fold_init(&self->trial_fold, o->fold[0]->call, &row);
+    init_buffer(self, 0, &self->trial_fold);
+    trm_pair_buffer_begin(self->buffer, (trm_pair_trace){0});
+    self->tables[0] = (trm_vector_table){0};
+    self->vectors = NULL;
+    self->on_trial = true;
+    return true;
+}
+
 trm_status trm_collector_add(trm_collector *self, const void *key, size_t key_len, const void *value,
                              size_t value_len, trm_err *err)
 {
     trm_pair_buffer *buffer = self->buffer;
     assert(self->begun);
-    if (self->vectors && key_len <= TRM_KEY_BYTES_MAX)
+    if (self->on_trial && value_len != buffer->fold->bytes) {
+        trm_status status = trm_collector_use_vectors(self, &self->vectors, err);
+        if (status != TRM_OK)
+            return status;
+    }
+    if (self->vectors && key_len <= TRM_KEY_BYTES_MAX && !begin_trial(self, value_len))
         return trm_collector_add_vector(self, key, key_len, value, value_len, err);
     if (__builtin_expect(!within_limits(self, key_len, value_len), 0))
         return over_limit(self, key_len, value_len, err);

@@ -23,6 +23,8 @@ struct trm_collector {
     trm_pair_buffer *buffers;                 /* by data set */
     uint32_t *ends;                           /* in a spill, by partition: the end of its entries */
     trm_vector_table tables[TRM_OUTPUTS_MAX]; /* by data set, in the arena of its buffer; zero if unused */
+    trm_fold trial_fold; /* an open row at the length of its first value, while that is in the buffer */
+    bool on_trial;
     trm_collector_paths paths;
     trm_pair_trace traces[TRM_OUTPUTS_MAX]; /* of the last spills */
     trm_run_writer *writer;

@@ -91,7 +91,7 @@ __attribute__((noinline)) static trm_status emit_otherwise(trm_attempt *self, co
     case TRM_EMIT_COLLECT_CODED:
         status =
             trm_attempt_encode(self, self->task.source, &key, &key_len, value, value_len, rooms->emitted);
-        if (status == TRM_OK && self->fold[self->task.source].wide)
+        if (status == TRM_OK && value_len > TRM_FOLD_BYTES_MAX && self->fold[self->task.source].wide)
             status = trm_attempt_check_width(self, value_len / 8);
         return status == TRM_OK
                    ? trm_collector_add(self->collector, key, key_len, value, value_len, &self->err)
