@@ -99,13 +99,11 @@ class cursor
 
     template <class Reader> void decode_as()
     {
-        if (pages->uses_dictionary()) {
+        if (pages->uses_dictionary())
             read_codes(static_cast<Reader &>(*reader));
-            look_up();
-        } else {
+        else
             read_values(static_cast<Reader &>(*reader));
-            spread_values();
-        }
+        spread_values();
     }
 
     template <class Reader> void read_values(Reader &typed)
@@ -132,20 +130,28 @@ class cursor
         auto *into = reinterpret_cast<int32_t *>(code.data());
         mark_missing(
             typed.ReadBatchWithDictionary(end - first, levels, nullptr, into, &present, &raw, &entries));
-        if (codes == 0) {
-            size_dictionary(entries);
-            types.convert(dictionary, raw, entries);
+        bool fresh = codes == 0;
+        codes = entries + 1u; /* the last one stands for a missing value */
+        check_codes();
+        if constexpr (std::is_same_v<typename Reader::T, int64_t>) {
+            look_up(window.i64.data(), raw);
+        } else if constexpr (std::is_same_v<typename Reader::T, double>) {
+            look_up(window.f64.data(), raw);
+        } else {
+            if (fresh) {
+                size_dictionary(entries);
+                types.convert(dictionary, raw, entries);
+            }
+            look_up_converted();
         }
+        spread(code.data(), codes - 1);
     }
 
-    /* One more entry stands for a missing value. */
-    void size_dictionary(uint32_t entries)
+    void size_dictionary(size_t entries)
     {
-        codes = entries + 1;
-        types.with_array([&](auto array, auto none) {
-            (dictionary.*array).reserve(codes);
-            (dictionary.*array).resize(codes);
-            (dictionary.*array).back() = none;
+        types.with_array([&](auto array, auto) {
+            (dictionary.*array).reserve(entries);
+            (dictionary.*array).resize(entries);
         });
     }
 
@@ -181,22 +187,28 @@ class cursor
         types.with_array([&](auto array, auto none) { spread((window.*array).data(), none); });
     }
 
-    void look_up()
+    void check_codes() const
     {
         const uint32_t *index = code.data();
         uint32_t outside = 0; /* libparquet does not check them */
         for (int64_t i = 0; i < present; i++)
             outside |= index[i] >= codes - 1;
         expect(!outside, "a value is not in its dictionary");
-        spread(code.data(), codes - 1);
-        types.with_array([&](auto array, auto) {
-            const auto *entry = (dictionary.*array).data();
-            auto *out = (window.*array).data();
-            const int64_t rows = end - first;
+    }
+
+    template <class Value> void look_up(Value *out, const Value *entry) const
+    {
+        const uint32_t *index = code.data();
+        const int64_t count = present;
 #pragma GCC unroll 4
-            for (int64_t i = 0; i < rows; i++)
-                out[i] = entry[index[i]];
-        });
+        for (int64_t i = 0; i < count; i++)
+            out[i] = entry[index[i]];
+    }
+
+    void look_up_converted()
+    {
+        types.with_array(
+            [&](auto array, auto) { look_up((window.*array).data(), (dictionary.*array).data()); });
     }
 
     static inline int16_t levels[TRM_BATCH_ROWS_MAX];
@@ -212,7 +224,7 @@ class cursor
     std::shared_ptr<parquet::ColumnReader> reader;
     chunk_pages *pages = nullptr; /* the reader owns them */
     values dictionary;
-    uint32_t codes = 0; /* 0 until the dictionary is converted */
+    uint32_t codes = 0; /* 0 until the dictionary is read */
 
     int64_t first = 0, end = 0, present = 0; /* the window's rows, and how many of them have a value */
     values window;

@@ -15,11 +15,12 @@ namespace trm_parquet
 class page_memory
 {
   public:
-    /* The contents are lost. */
+    /* The contents are lost. It also shrinks, because a dictionary's page is often by far the largest. */
     void reserve(int64_t bytes)
     {
         constexpr int64_t PAD_BYTES = 64; /* as in Arrow's own buffers */
-        if (bytes <= capacity)
+        constexpr int64_t SPARE_BYTES = 64 << 10;
+        if (bytes <= capacity && capacity <= 4 * bytes + SPARE_BYTES)
             return;
         capacity = bytes + bytes / 16;
         memory.reset();
