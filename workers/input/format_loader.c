@@ -6,6 +6,7 @@
 #include "jobs/plan/module_files.h"
 
 #include <dlfcn.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -18,6 +19,25 @@ static struct {
 static unsigned loaded_count;
 
 #ifdef LM_ID_NEWLM
+#define NAMESPACE_KEYS                                                                                       \
+    128u /* of thread-specific data, for each C library; all have PTHREAD_KEYS_MAX together */
+
+/* Each C library hands out keys of thread-specific data from 0, but all keep the values in the same array,
+ * where OpenSSL would find HDF5's. So a new one first uses up the keys of those before it. */
+static bool create_namespace(Lmid_t *id)
+{
+    void *threads = dlmopen(LM_ID_NEWLM, "libpthread.so.0", RTLD_LAZY);
+    if (!threads)
+        return false;
+    int (*create_key)(pthread_key_t *, void (*)(void *)) = dlsym(threads, "pthread_key_create");
+    bool made = create_key && dlinfo(threads, RTLD_DI_LMID, id) == 0;
+    for (pthread_key_t key = 0; made && key < (pthread_key_t)*id * NAMESPACE_KEYS;)
+        made = create_key(&key, NULL) == 0;
+    if (!made)
+        dlclose(threads);
+    return made;
+}
+
 /* The namespace's C library keeps the array of variables that it starts with, which our setenv may free. So
  * it gets a copy for good. */
 static void *open_apart(const char *path)
@@ -30,7 +50,8 @@ static void *open_apart(const char *path)
     if (!copy && (copy = calloc(count + 1, sizeof *copy)) && count)
         memcpy(copy, own, count * sizeof *copy);
     environ = copy;
-    void *handle = dlmopen(LM_ID_NEWLM, path, RTLD_LAZY);
+    Lmid_t id;
+    void *handle = create_namespace(&id) ? dlmopen(id, path, RTLD_LAZY) : NULL;
     environ = own;
     return handle;
 }
@@ -41,7 +62,7 @@ static void *open_apart(const char *path)
 }
 #endif
 
-/* A kernel or a plugin of hwloc may have brought in a libstdc++ that is too old for the module's libraries.
+/* A kernel or another library may have brought in a libstdc++ that is too old for the module's libraries.
  * In a namespace of its own, the module gets those that it was linked with. */
 static void *open_module(const char *path, trm_err *err)
 {

@@ -49,7 +49,22 @@ case_grep_and_wordcount() {
     same sort wordcount towns
 }
 
-case_a_command_under_mpirun() { same sort -n 2 --map "awk -F, 'NR > 1 { print \$2 \"\\t\" \$1 }'" --reduce sum sales; }
+# As with a kernel in C++. The system's libstdc++ may be too old for libparquet.
+case_a_command_under_mpirun_beside_another_libstdcxx() {
+    [ "$sanitized" = 1 ] || export LD_PRELOAD=libstdc++.so.6
+    same sort -n 2 --map "awk -F, 'NR > 1 { print \$2 \"\\t\" \$1 }'" --reduce sum sales
+}
+
+case_one_executor_reads_parquet_and_hdf5() {
+    grep -q 'HAVE_HDF5 1' "$builddir/config.h" && command -v ncgen >/dev/null || skip_case 'it needs HDF5 and ncgen'
+    echo 'netcdf a { dimensions: x = 3; variables: int n(x); data: n = 5, 6, 7; }' | ncgen -k nc4 -o a.nc
+    echo 2 | write_parquet a.parquet x:i64
+    prints 'x,n\n2,7\n' trireme run --executors 1 join left=a.parquet right=a.nc -o -
+    prints 'x,n\n2,7\n' trireme run --executors 1 join left=a.nc right=a.parquet -o -
+    [ "$sanitized" = 1 ] || export LD_PRELOAD=libstdc++.so.6
+    prints 'x,n\n2,7\n' trireme run --executors 1 join left=a.parquet right=a.nc -o -
+    never_says 'run again'
+}
 
 case_a_kernel_with_fields() {
     compile_kernel sums <<'END'

@@ -3,7 +3,6 @@
 # shellcheck source=tests/cases/cases.sh
 . "${srcdir:-.}/tests/cases/cases.sh"
 grep -q 'HAVE_PARQUET 1' "$builddir/config.h" || { echo 'skipped: built without libparquet' && exit 77; }
-unset HWLOC_PLUGINS_BLACKLIST # a plugin loads the system's libstdc++, which is too old for conda's libparquet
 
 write_parquet() { "$builddir/tests/cases/parquet/write_parquet" "$@"; }
 
