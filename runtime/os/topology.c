@@ -80,10 +80,22 @@ static bool find_places(trm_topology *self)
     return true;
 }
 
+/* hwloc can read XML by itself. Its plugin for libxml2 takes milliseconds to load, and leaves the executors
+ * with the system's libstdc++, which may be too old for a kernel or a file format. A user's settings stay. */
+static int init_without_libxml(hwloc_topology_t *hwloc)
+{
+    static const char blacklist[] = "HWLOC_PLUGINS_BLACKLIST";
+    if (getenv(blacklist) || getenv("HWLOC_XMLFILE") || setenv(blacklist, "hwloc_xml_libxml", 1))
+        return hwloc_topology_init(hwloc);
+    int status = hwloc_topology_init(hwloc);
+    unsetenv(blacklist);
+    return status;
+}
+
 /* Skips hwloc's device discovery, which is slow and not needed. */
 static int load_quietly(trm_topology *self)
 {
-    if (hwloc_topology_init(&self->hwloc))
+    if (init_without_libxml(&self->hwloc))
         return -1;
     hwloc_topology_set_io_types_filter(self->hwloc, HWLOC_TYPE_FILTER_KEEP_NONE);
     hwloc_topology_set_icache_types_filter(self->hwloc, HWLOC_TYPE_FILTER_KEEP_NONE);

@@ -69,8 +69,9 @@ static int show(trm_task *task, const trm_batch *batch)
 TRM_JOB(maps, .in = {{.map_batch = show, .fields = "1"}});
 END
     echo a >table
-    trireme run -q ./maps.so table -o - >loaded
+    env -u HWLOC_PLUGINS_BLACKLIST trireme run -q ./maps.so table -o - >loaded
     grep -q libtrireme loaded
+    exits 1 grep hwloc_xml_libxml loaded
     exits 1 grep -E '/(lib(hdf5|netcdf|parquet|arrow)[^/]*|(hdf5|netcdf|npy|parquet)\.so)$' loaded
 }
 
