@@ -133,6 +133,7 @@ if mkdir "$quota" 2>/dev/null && echo 100000 2>/dev/null >"$quota/cpu.cfs_quota_
 echo \$\$ >"$quota/cgroup.procs" && exec "\$@"
 WITHIN
     chmod +x "$work/within"
+    unset HWLOC_COMPONENTS
     HWLOC_SYNTHETIC='core:8 pu:1' HWLOC_THISSYSTEM=0 timeout -k 5 "$JOB_SECONDS" "$work/within" "$trireme" run -q -n 1 \
         --report-bindings wordcount "$work/input" -o "$work/bound" >"$work/stdout" 2>"$work/err"
     got=$?

@@ -8,9 +8,11 @@
 # shellcheck source=tests/support/page_inputs.sh
 . "$srcdir/tests/support/page_inputs.sh"
 PATH=$builddir:$PATH
+sed "s|^includedir=.*|includedir=$srcdir/jobs|" "$builddir/trireme.pc" >"$work/trireme.pc"
+export PKG_CONFIG_PATH="$work${PKG_CONFIG_PATH:+:$PKG_CONFIG_PATH}"
 
 cd "$srcdir/docs" || exit 1
-for page in launching.md inputs.md outputs.md batch-systems.md failures.md monitoring.md each.md python.md streaming.md examples/*.md; do
+for page in launching.md inputs.md batches.md outputs.md batch-systems.md failures.md monitoring.md each.md python.md streaming.md examples/*.md; do
     page=$srcdir/docs/$page
     name=$(basename "$page" .md)
     mkdir "$work/$name" && cd "$work/$name" && inputs && steps . "$page" || exit 1

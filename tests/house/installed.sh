@@ -243,6 +243,7 @@ if command -v "${MPIRUN:-mpirun}" >/dev/null 2>&1; then
     page "$top/docs/debugging.md"
     ok "a new kernel finds a header that lies beside the program" env -u PKG_CONFIG_PATH make -B -C "$work/debugging/tally" check
     page "$top/docs/fields.md"
+    page "$top/docs/vectors.md"
     page "$top/docs/tutorial.md"
     page "$top/README.md"
     moved

@@ -49,6 +49,7 @@ $(package 0x1 0 "$1" 81)
 $(package 0x2 1 "$1" 01 02)
 </object></topology>
 XML
+    unset HWLOC_COMPONENTS HWLOC_PLUGINS_BLACKLIST
     export HWLOC_XMLFILE="$PWD/topology.xml"
 }
 

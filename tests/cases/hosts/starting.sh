@@ -29,6 +29,7 @@ case_variables_of_a_wrapper_reach_commands() {
 case_the_old_defaults_leave_ranks_to_open_mpi_and_threads_alone() {
     trireme version | grep -q 'Open MPI' || skip_case 'this build has another MPI'
     ! grep -qs '^[0-9]' /sys/fs/cgroup/cpu.max /sys/fs/cgroup/cpu/cpu.cfs_quota_us || skip_case 'there is a CPU quota'
+    unset HWLOC_COMPONENTS
     export HWLOC_SYNTHETIC='core:2 pu:1'
     exits 0 trireme each --executors 1 -o new 'echo {}$OMP_NUM_THREADS' ::: a
     prints '1\n' ranks_of new
