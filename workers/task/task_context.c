@@ -502,12 +502,10 @@ static size_t merged_in(const trm_attempt *self)
                : self->arena.bytes;
 }
 
-/* The inverse of need_arena and merged_in: an executor's memory, in MiB, for a merge of `bytes`. */
-static uint64_t mib_to_merge_in(const trm_executor_env *env, uint64_t bytes)
+/* The inverse of need_arena: an executor's memory, in MiB, for an arena of `bytes`. */
+static uint64_t mib_for_arena(const trm_executor_env *env, uint64_t bytes)
 {
     double left = 1 - (double)(record_share(env) + trm_format_share(env)) / (double)env->memory_bytes;
-    if (env->metadata->jobs_count > 1)
-        bytes = 2 * (bytes + TRM_ARENA_PAGE_BYTES);
     return ((uint64_t)((double)(bytes + TRM_TASK_PROCESS_BYTES + TRM_TASK_STAGE_BYTES) / left) >> 20) + 1;
 }
 
@@ -518,10 +516,12 @@ trm_status trm_attempt_check_width(trm_attempt *self, size_t numbers)
                            "a value has %zu numbers, but the limit is %u: divide it among several keys",
                            numbers, TRM_ROW_OPEN_NUMBERS_MAX);
     uint64_t bytes = trm_merge_bytes_to_fold(numbers * 8);
+    if (self->env->metadata->jobs_count > 1 || self->shape->writes_data) /* see share_of */
+        bytes = 2 * (bytes + TRM_ARENA_PAGE_BYTES);
     trm_status status = need_arena(self);
-    if (status != TRM_OK || bytes <= merged_in(self))
+    if (status != TRM_OK || bytes <= self->arena.bytes)
         return status;
-    unsigned long long mib = mib_to_merge_in(self->env, bytes);
+    unsigned long long mib = mib_for_arena(self->env, bytes);
     mib += mib / (RANK_SHARE - 1) + 1;
     return trm_err_set(&self->err, TRM_EREFUSED,
                        "folding values of %zu numbers needs %lluM of --memory per executor: raise --memory, "

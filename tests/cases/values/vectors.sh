@@ -42,6 +42,7 @@ TRM_JOB(bins, .key = "f", .in = {{.map = map}}, .configure = configure);
 END
 }
 
+memory_asked_for() { sed -n 's/.*numbers needs \([0-9]*M\) of --memory.*/\1/p' "$work/err" | head -n 1; }
 bins() { trireme run ../bins.so in -o - "$@"; }
 
 case_random_vectors_equal_a_model_in_the_least_memory() {
@@ -87,8 +88,22 @@ case_the_memory_that_a_message_asks_for_is_enough() {
     [ -z "${TRM_TEST_FULL:-}" ] || count=9000000 # more than --record-max
     printf "%s $count %s\n" 1 5 2 0 3 0 1 5 1 $((count - 1)) >in
     exits 1 bins -p how=used -p row=${count}f --memory 16M --executors 1
-    needed=$(sed -n 's/.*numbers needs \([0-9]*M\) of --memory.*/\1/p' "$work/err" | head -n 1)
-    prints "1\t5 2\n1\t$((count - 1)) 1\n2\t0 1\n3\t0 1\n" bins -p how=used -p row=${count}f --memory "$needed" --executors 1 --partitions 1
+    prints "1\t5 2\n1\t$((count - 1)) 1\n2\t0 1\n3\t0 1\n" bins -p how=used -p row=${count}f --memory "$(memory_asked_for)" --executors 1 --partitions 1
+}
+
+case_a_driver_reads_a_vector_in_the_memory_that_was_asked_for() {
+    compile_kernel last <<'END'
+static int map(trm_task *task, const trm_record *none) { return !--trm_vector_i64(task, NULL, 0, 1000000)[999999]; }
+TRM_JOB(fill, .key = "", .in = {{.input = TRM_NONE, .map = map, .value = "*i", .fold = trm_sum}}, .out = {{.to = "all"}});
+static int last(trm_driver *driver)
+{
+    trm_run(driver, &fill);
+    return printf("%d\n", (int)((int64_t *)trm_next(trm_read(driver, "all"))->value)[999999]) < 0;
+}
+TRM_DRIVER(last, "");
+END
+    exits 1 trireme run ./last.so --memory 16M --executors 1 -o -
+    prints '-2\n' trireme run ./last.so --tasks 2 --memory "$(memory_asked_for)" --executors 1 -o -
 }
 
 case_a_map_merges_its_many_spills() {
