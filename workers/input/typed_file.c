@@ -182,7 +182,8 @@ static bool describe_axis(trm_typed_file *self, size_t number, const trm_axis *f
     axis->first = 0;
     axis->count = axis->size;
     axis->units = first->units;
-    axis->attributes = first->attributes;
+    if (axis->has_coordinates) /* else they tell its labels */
+        axis->attributes = first->attributes;
     if (self->shift[number].converts && axis->at) {
         if (!(self->whole_at[number] = calloc(axis->size + 1, sizeof(double))))
             return false;
