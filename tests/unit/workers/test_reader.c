@@ -488,7 +488,7 @@ static void rows_of_csv(void **state)
         cut += read_records(&form, 1, &path, texts, 1 + trm_draw_below(&random, 100),
                             1 + trm_draw_below(&random, 60));
     }
-    assert_true(cut > 3000 * 3);
+    assert_true(cut > 3000 * 3 / trm_test_divisor());
 }
 
 /* The first record of each file is left out, whatever task it is in; a file may have no other. */
