@@ -3,7 +3,7 @@
 #ifndef TRM_KERNELS_EXACT_COLUMN_H
 #define TRM_KERNELS_EXACT_COLUMN_H
 
-#include "cells.h"
+#include "field_values.h"
 
 #include <math.h>
 

@@ -8,7 +8,7 @@
 #ifndef TRM_KERNELS_EXTREMES_H
 #define TRM_KERNELS_EXTREMES_H
 
-#include "cells.h"
+#include "field_values.h"
 
 #include <ctype.h>
 

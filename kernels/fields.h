@@ -1,8 +1,8 @@
-/* What the jobs on tables share; copy it and cells.h with them. */
+/* What the jobs on tables share; copy it and field_values.h with them. */
 #ifndef TRM_KERNELS_FIELDS_H
 #define TRM_KERNELS_FIELDS_H
 
-#include "cells.h"
+#include "field_values.h"
 
 #include <strings.h>
 

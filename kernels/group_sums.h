@@ -13,7 +13,8 @@ typedef struct __attribute__((may_alias)) total {
     double others; /* -0 until a sum has a number: only -0 + -0 is -0 */
 } total;
 
-#define TOTAL_WORDS (sizeof(total) / sizeof(uint64_t)) /* in a mean, a count follows */
+#define TOTAL_WORDS 3u /* in a mean, a count follows */
+_Static_assert(sizeof(total) == TOTAL_WORDS * sizeof(uint64_t), "stored runs have this layout");
 
 static inline wide whole_of(exact number)
 {

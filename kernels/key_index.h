@@ -2,7 +2,7 @@
 #ifndef TRM_KERNELS_KEY_INDEX_H
 #define TRM_KERNELS_KEY_INDEX_H
 
-#include "cells.h"
+#include "field_values.h"
 
 #define INDEX_KEYS_MAX (32u << 10)
 #define INDEX_BYTES_MAX (1u << 20) /* of all keys */

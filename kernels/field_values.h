@@ -1,6 +1,6 @@
 /* Buffers, and the numbers in a table's cells. Unlike fields.h, several files of a kernel may include it. */
-#ifndef TRM_KERNELS_CELLS_H
-#define TRM_KERNELS_CELLS_H
+#ifndef TRM_KERNELS_FIELD_VALUES_H
+#define TRM_KERNELS_FIELD_VALUES_H
 
 #include <trireme.h>
 
