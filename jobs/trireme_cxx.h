@@ -10,7 +10,7 @@ extern "C++" {
 
 namespace trm_cxx
 {
-namespace /* each kernel has its own */
+namespace /* NOLINT(cert-dcl59-cpp): each kernel has its own */
 {
 
 [[maybe_unused]] constexpr int kind_of(uint64_t *) noexcept
@@ -139,7 +139,7 @@ template <class Job> void guard_all(Job *job, bool on)
 /* g++ accepts designators only in the order of a struct's members. So there is a struct for each usual order,
  * and TRM_JOB picks one by the text of its arguments. A new field of trm_job belongs in each of them. */
 template <int order> struct fields;
-#define TRM_FIELD(name) decltype(trm_job::name) name{};
+#define TRM_FIELD(name) decltype(trm_job::name) name{}; /* NOLINT(bugprone-macro-parentheses) */
 #define TRM_ORDER(order, a, b, c, d, e, f, g, h, i, j, k, l)                                                 \
     template <> struct fields<order> {                                                                       \
         [[maybe_unused]] static constexpr const char *names[] = {#a, #b, #c, #d, #e, #f,     #g,             \
