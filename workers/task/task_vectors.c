@@ -93,6 +93,20 @@ __attribute__((noinline)) static void *vector_checked(trm_attempt *self, char ty
     return vector;
 }
 
+/* Coordinates are usual keys of vectors, and trm_key_encode_short takes no doubles. */
+static inline bool encode_coordinates(const trm_key_order *order, trm_key16 *out, const uint8_t *key,
+                                      size_t len)
+{
+    const trm_row *row = &order->shape->key;
+    if (order->ordered || (len != 8 && len != 16) || len / 8 != row->numbers)
+        return false;
+    const trm_row_piece *first = row->piece, *last = &row->piece[row->pieces - 1];
+    *out = (trm_key16){trm_number_encode(first->type, first->descending, trm_load_u64(key)), 0};
+    if (len == 16)
+        out->high = trm_number_encode(last->type, last->descending, trm_load_u64(key + 8));
+    return true;
+}
+
 /* Returns NULL for a new key and for an invalid one. */
 static inline const trm_vector_entry *find(const trm_attempt *self, const void *key, size_t key_len)
 {
@@ -100,6 +114,8 @@ static inline const trm_vector_entry *find(const trm_attempt *self, const void *
     size_t len;
     if (trm_key_encode_short(&self->keys, self->task.source, key, key_len, &words, &len))
         return trm_vector_table_find_short(self->vectors, words, len);
+    if (encode_coordinates(&self->keys, &words, key, key_len))
+        return trm_vector_table_find_short(self->vectors, words, key_len);
     if (self->keys.plain)
         return trm_vector_table_find(self->vectors, key, key_len);
     if (!trm_row_fits(&self->shape->key, key_len))

@@ -60,6 +60,7 @@ case_vectors_of_any_length_are_sorted_and_written() {
     printf '2 3 0\n-0 1 0\n2 3 2\n0 1 0\n2 3 2\n' >in
     prints '0\t2\n2\t1\t0\t2\n' bins --split-size 6 --partitions 3
     never_says warning
+    prints '0\t2\n2\t1\t0\t2\n' bins
     prints '0,7\n2,7,inf,7\n' bins -p how=min --format csv
     prints '0\t2\n2\t1\t0\t2\n' trireme test ../bins.so in
     prints '0\t0\n2\t2\n' bins -p how=emit -p row=f
