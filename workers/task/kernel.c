@@ -281,6 +281,22 @@ static trm_status check_header(const trm_metadata *metadata, trm_err *err)
     return TRM_OK;
 }
 
+/* Whether a list of fields has more than numbers, ranges of numbers and '*'. */
+static bool has_names(const char *list)
+{
+    static const char digits[] = "0123456789";
+    for (;; list++) {
+        size_t len = strspn(list, digits);
+        if (*list == '*')
+            len = 1;
+        else if (len && (list[len] == '-' || list[len] == ':') && strspn(list + len + 1, digits))
+            len += 1 + strspn(list + len + 1, digits);
+        list += len;
+        if (*list != ',')
+            return *list != 0;
+    }
+}
+
 /* Names need --header or files with a format, which only the plan can tell. */
 static void note_named_fields(trm_kernel *self)
 {
@@ -290,7 +306,7 @@ static void note_named_fields(trm_kernel *self)
             const char *list = self->jobs[i].job->in[source].fields;
             if (metadata->job[i].data[source])
                 continue;
-            if (list && list[strspn(list, "0123456789,-:*")])
+            if (list && has_names(list))
                 snprintf(metadata->source[number].named_fields, TRM_NAMED_FIELDS_BYTES, "%s", list);
             number++;
         }

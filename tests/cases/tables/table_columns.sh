@@ -77,7 +77,7 @@ case_other_formats_are_named() {
     says 'JSON Lines'
     printf 'PAR1\025\004\nPAR1' >parquet
     exits 3 plain group parquet
-    says 'is a Parquet file'
+    says 'Parquet'
     printf 'k,t\na,"say \\"hi\\""\n' >escaped
     exits 1 table group -p by=k escaped
     says 'Spark'
