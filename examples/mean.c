@@ -53,4 +53,4 @@ TRM_JOB(mean, .help = "computes the mean of the numbers for each name", .reduce 
         .in = {{.map = map,
                 .value = "fu",
                 .fold = trm_sum,
-                .reading = TRM_READ_TABLE | TRM_READ_COMMENTS | TRM_READ_MARKED_ROWS}});
+                .reading = TRM_READ_TABLE | TRM_READ_CHOSEN | TRM_READ_COMMENTS | TRM_READ_MARKED_ROWS}});

@@ -32,7 +32,7 @@ static const char *choose_fields(trm_job *job)
 {
     job->in[0].fields = fields;
     job->in[0].separator = job->in[0].input == TRM_CSV ? NULL : "\t,; ";
-    job->in[0].reading = TRM_READ_TABLE | TRM_READ_COMMENTS | TRM_READ_MARKED_ROWS;
+    job->in[0].reading = TRM_READ_TABLE | TRM_READ_CHOSEN | TRM_READ_COMMENTS | TRM_READ_MARKED_ROWS;
     return NULL;
 }
 

@@ -46,7 +46,7 @@ static const char *configure(trm_job *job)
     for (unsigned i = USERS; i <= EVENTS; i++) {
         job->in[i].fields = i == USERS ? user_fields : event_fields;
         job->in[i].separator = job->in[i].input == TRM_CSV ? NULL : "\t;,";
-        job->in[i].reading = TRM_READ_TABLE | TRM_READ_COMMENTS | TRM_READ_MARKED_ROWS;
+        job->in[i].reading = TRM_READ_TABLE | TRM_READ_CHOSEN | TRM_READ_COMMENTS | TRM_READ_MARKED_ROWS;
     }
     return NULL;
 }

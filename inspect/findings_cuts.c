@@ -3,8 +3,7 @@
 
 #define FINER 4u /* times as many tasks */
 
-/* A module's pieces are not in the plan, but a task without rows shows that they are larger than the tasks.
- */
+/* The plan lacks a module's pieces, but a task without rows shows that they are larger than the tasks. */
 static bool has_task_without_rows(const trm_history *history, const trm_plan_file *file)
 {
     trm_piece piece;

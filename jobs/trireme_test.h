@@ -33,8 +33,7 @@ static struct {
     const char *fields;
     char separator;
     bool csv;
-    void (*fold)(void *into,
-                 const void *value); /* with trm_min or trm_max, typed vectors do not begin as zeros */
+    void (*fold)(void *into, const void *value); /* trm_min and trm_max change how typed vectors begin */
 } trm_test_source;
 
 struct trm_records {

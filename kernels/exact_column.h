@@ -1,5 +1,4 @@
-/* Some rows of a column as the numbers that read_exact would give for their text, whatever the column's type.
- */
+/* Some rows of a column as the numbers that read_exact would give for their text, whatever its type. */
 #ifndef TRM_KERNELS_EXACT_COLUMN_H
 #define TRM_KERNELS_EXACT_COLUMN_H
 

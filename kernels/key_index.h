@@ -21,16 +21,15 @@ typedef struct index_entry {
 
 typedef struct key_index {
     uint32_t count, used, bits;
-    uint16_t
-        slots[(1u << INDEX_BITS_MAX) + INDEX_KEYS_MAX]; /* 1 + an entry, or 0; probes never wrap around */
+    /* 1 + an entry, or 0. Probes never wrap around. */
+    uint16_t slots[(1u << INDEX_BITS_MAX) + INDEX_KEYS_MAX];
     index_entry entries[INDEX_KEYS_MAX];
     char bytes[INDEX_BYTES_MAX];
 } key_index;
 
 typedef uint64_t loose_word __attribute__((aligned(1), may_alias));
 
-/* Reads past a short key, though never into another page, because a branch on its length is hard to predict.
- */
+/* Reads past a short key, though never into another page: a branch on its length is hard to predict. */
 __attribute__((no_sanitize_address)) static inline void index_load(uint64_t out[2], const char *key,
                                                                    size_t len)
 {

@@ -23,8 +23,8 @@ typedef struct bam_file {
     sam_hdr_t *header;
     bam1_t *read;
     uint64_t pieces;
-    int64_t cut[PIECES_MAX],
-        end;                    /* BGZF's virtual offsets: a block's position << 16, plus a position in it */
+    /* BGZF's virtual offsets: a block's position << 16, plus a position in it. */
+    int64_t cut[PIECES_MAX], end;
     trm_column column[COLUMNS]; /* the chosen ones */
     size_t count;
     trm_string chrom[ROWS];

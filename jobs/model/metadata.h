@@ -76,8 +76,7 @@ typedef struct trm_metadata {
     struct {
         char from[TRM_INPUT_NAME_BYTES]; /* "": the inputs without a name */
         trm_record_form form;
-        /* The start of .fields, if it has names and there is no --header: its files must then have a format.
-         */
+        /* The start of .fields, if it has names and there is no --header: its files then need a format. */
         char named_fields[TRM_NAMED_FIELDS_BYTES];
     } source[TRM_SOURCES_MAX];
     uint32_t sides_count;

@@ -1,5 +1,4 @@
-/* scripts/test runs the long repetitions in full in one build, and a part of them again under the sanitizers.
- */
+/* scripts/test runs long repetitions in full in one build, and a part again under the sanitizers. */
 #ifndef TRM_TESTS_ROUNDS_H
 #define TRM_TESTS_ROUNDS_H
 

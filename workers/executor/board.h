@@ -1,6 +1,6 @@
 /* The memory that a rank, its supervisor and its executors share: one channel per executor.
  *
- *     channel ┬ board   the progress record (attempt.h); written by the executor
+ *     channel ┬ board   the progress record (progress_record.h); written by the executor
  *             ├ fault   details from its last signal handler; written by the executor
  *             ├ calls   the file calls that it is in; written by the executor
  *             ├ words   the last bytes that its kernels printed; written by the supervisor,

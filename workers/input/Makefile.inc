@@ -26,5 +26,3 @@ libtrm_la_SOURCES += workers/input/typed_names.c workers/input/typed_names.h
 libtrm_la_SOURCES += workers/input/typed_table.c workers/input/typed_table.h
 libtrm_la_SOURCES += workers/input/value_text.c workers/input/value_text.h
 libtrm_la_SOURCES += workers/input/reader_paths.c workers/input/reader_typed.c
-libtrm_la_SOURCES += workers/task/batch_columns.c workers/task/batch_map.c workers/task/batch_state.c workers/task/batch_state.h
-EXTRA_DIST += kernels/csv_cells.h

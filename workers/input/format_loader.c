@@ -19,8 +19,8 @@ static struct {
 static unsigned loaded_count;
 
 #ifdef LM_ID_NEWLM
-#define NAMESPACE_KEYS                                                                                       \
-    128u /* of thread-specific data, for each C library; all have PTHREAD_KEYS_MAX together */
+/* Keys of thread-specific data for each C library. All have PTHREAD_KEYS_MAX together. */
+#define NAMESPACE_KEYS 128u
 
 /* Each C library hands out keys of thread-specific data from 0, but all keep the values in the same array,
  * where OpenSSL would find HDF5's. So a new one first uses up the keys of those before it. */

@@ -1,7 +1,6 @@
 /* The files of a source that have a format, as one table.
  *
- *     create: opens the first file, which gives the names ─▶ [narrow] ─▶ begin a task's bytes of a file ─▶
- * batches
+ *     create: the first file gives the names ─▶ [narrow] ─▶ begin a task's bytes of a file ─▶ batches
  *
  * The planner knows no pieces, since no library runs in a rank. Piece k of n belongs to the task that has
  * byte (2k + 1) * size / 2n of the file. So every piece is read once, and a task may get none.

@@ -1,8 +1,7 @@
 /* What lies behind the trm_batch that map_batch gets.
  *
- *     text            rows that stay in the reader's buffer ─▶ only the chosen fields, by column ─┐
- *     file formats    the module's batch ─▶ the chosen columns, not copied ────────────────────────┴▶
- * map_batch
+ *     text            rows that stay in the reader's buffer ─▶ only the chosen fields, by column
+ *     file formats    the module's batch ─▶ the chosen columns, not copied
  *
  * Text becomes numbers only when the kernel asks, a column at a time and straight to the type. Where Trireme
  * must count single records, as in a sample or with --skip-bad-records, a batch has one row. */
