@@ -111,6 +111,8 @@ static bool crashed_in_module(const trm_diagnosis *self, const trm_channel *chan
 {
     if (!channel->board.began_ns || !channel->board.in_module[0] || !WIFSIGNALED(self->wait_status))
         return false;
+    if (channel->board.in_module[TRM_PLACE_BYTES - 1]) /* a kernel has overwritten the board */
+        return false;
     int number = WTERMSIG(self->wait_status);
     return number == SIGSEGV || number == SIGBUS || number == SIGABRT || number == SIGFPE || number == SIGILL;
 }

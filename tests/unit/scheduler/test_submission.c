@@ -161,9 +161,9 @@ static void another_description_is_another_job(void **state)
     assert_int_equal(trm_submission_init(&saved, &spec, one_job(&first), 4, 1u << 30, &err), TRM_OK);
     for (unsigned i = 0; i <= 7; i++) {
         static const char *const description = "the job's own description has changed";
-        static const char *const says[] = {
-            NULL, "the job was 't' and is now 'u'",
-            "a parameter (-p), --format, --header, a command or a file that it names has changed"};
+        static const char *const says[] = {NULL, "the job was 't' and is now 'u'",
+                                           "a parameter (-p), --format, --header, another option for "
+                                           "reading, a command or a file that it names has changed"};
         trm_metadata metadata = lines;
         if (i == 1)
             strcpy(metadata.name, "u");
