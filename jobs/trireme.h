@@ -517,6 +517,7 @@ typedef struct trm_axis {
     bool has_coordinates;
     const char *units;             /* as in trm_column */
     const char *const *attributes; /* likewise */
+    const trm_string *label;       /* NULL, or `count` texts that it has in place of coordinates */
     const void *reserved[2];
 } trm_axis;
 
@@ -552,7 +553,7 @@ TRM_API const trm_parsed *trm_batch_row(trm_task *task, size_t row);
 
 /* Returns the `fields` and the whole axes of a source's first file, without rows and valid until the task
  * ends; or NULL if the source is text. Other files have the same axes and units, except that the first axis
- * and an axis of time may have other coordinates and sizes. */
+ * and an axis of time may have other coordinates, labels and sizes. */
 TRM_API const trm_batch *trm_schema(trm_task *task, unsigned source);
 
 /* ---- A driver ----------------------------------------------------------------------------------------

@@ -12,8 +12,8 @@
  *  - Return NULL, or the cause and the remedy as a message that is valid until the next call. Trireme puts
  *    "input 'PATH' cannot be read as FORMAT: " before it, and the job ends with status 3 after its retries.
  *    Nothing follows a failed `open`, and only `close` any other failure.
- *  - Call nothing of Trireme's, use one thread, and let no exception escape. A module whose libraries clash
- * with the executor's is loaded with a C library of its own.
+ *  - Call nothing of Trireme's, use one thread, and let no exception escape. A module whose libraries
+ *    clash with the executor's is loaded with a C library of its own.
  *  - Results start zeroed. What they point to belongs to the module, and stays valid until `close`; a batch
  *    only until the next `read` of its file. */
 #ifndef TRIREME_FORMAT_H
@@ -61,8 +61,8 @@ typedef struct trm_file_format {
     const char *(*choose)(void *file, const trm_choice *choice, trm_batch *schema, uint64_t *pieces);
     /* Gives the next batch of a piece, or its first if `begin` is true, which may happen at any time. Sets
      * `rows`, 0 at the piece's end; `column` and `count`; `first`, if it is known; and for arrays `axis` and
-     * `axes`. An axis without coordinates needs no `at`. A column's `dictionary` need only be unique within
-     * the file. */
+     * `axes`. An axis without coordinates needs no `at`, and only the schema needs `label`. A column's
+     * `dictionary` need only be unique within the file. */
     const char *(*read)(void *file, uint64_t piece, bool begin, trm_batch *batch);
     void (*close)(void *file);
     const void *reserved[7];

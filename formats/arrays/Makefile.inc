@@ -7,6 +7,7 @@ formats_libarrays_la_SOURCES += formats/arrays/boxes.c formats/arrays/boxes.h
 formats_libarrays_la_SOURCES += formats/arrays/cells.c formats/arrays/cells.h
 formats_libarrays_la_SOURCES += formats/arrays/conventions.c formats/arrays/conventions.h
 formats_libarrays_la_SOURCES += formats/arrays/coordinates.c formats/arrays/coordinates.h
+formats_libarrays_la_SOURCES += formats/arrays/labels.c formats/arrays/labels.h
 formats_libarrays_la_SOURCES += formats/arrays/flat_file.c formats/arrays/flat_file.h
 formats_libarrays_la_SOURCES += formats/arrays/pieces.c formats/arrays/pieces.h
 formats_libarrays_la_CFLAGS = $(vector_cflags)

@@ -41,13 +41,29 @@ LOOPS void swap_bytes(void *cells, size_t count, size_t bytes)
             eight[i] = __builtin_bswap64(eight[i]);
 }
 
-#define DEFINE_WIDEN_FLOATS(name, type)                                                                      \
+/* With a conditional, gcc would widen first and then choose among twice as many vectors. */
+LOOPS float hide_f32(float value, bool is_missing)
+{
+    union {
+        float number;
+        uint32_t bits;
+    } cell = {value}, nan = {NAN};
+    cell.bits ^= (cell.bits ^ nan.bits) & -(uint32_t)is_missing;
+    return cell.number;
+}
+
+LOOPS double hide_f64(double value, bool is_missing)
+{
+    return is_missing ? NAN : value;
+}
+
+#define DEFINE_WIDEN_FLOATS(name, type, hide)                                                                \
     LOOPS void name(const cell_rules *rules, const type *restrict in, size_t count, double *restrict out)    \
     {                                                                                                        \
         type fill = rules->fills ? (type)rules->fill[0].f : NAN;                                             \
         type low = (type)rules->low.f, high = (type)rules->high.f;                                           \
         for (size_t i = 0; i < count; i++)                                                                   \
-            out[i] = in[i] == fill ? NAN : in[i];                                                            \
+            out[i] = hide(in[i], in[i] == fill);                                                             \
         if (low > -INFINITY || high < INFINITY)                                                              \
             keep_range(out, count, low, high);                                                               \
         for (size_t f = 1; f < rules->fills; f++) {                                                          \
@@ -80,11 +96,11 @@ LOOPS void swap_bytes(void *cells, size_t count, size_t bytes)
 LOOPS void keep_range(double *values, size_t count, double low, double high)
 {
     for (size_t i = 0; i < count; i++)
-        values[i] = (values[i] < low) | (values[i] > high) ? NAN : values[i];
+        values[i] = ((values[i] < low) | (values[i] > high)) ? NAN : values[i];
 }
 
-DEFINE_WIDEN_FLOATS(widen_f32, float)
-DEFINE_WIDEN_FLOATS(widen_f64, double)
+DEFINE_WIDEN_FLOATS(widen_f32, float, hide_f32)
+DEFINE_WIDEN_FLOATS(widen_f64, double, hide_f64)
 DEFINE_WIDEN_INTEGERS(widen_i8, int8_t)
 DEFINE_WIDEN_INTEGERS(widen_i16, int16_t)
 DEFINE_WIDEN_INTEGERS(widen_i32, int32_t)

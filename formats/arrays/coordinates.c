@@ -11,7 +11,7 @@
 array *coordinates_find(const array_file *file, const trm_axis *axis)
 {
     array *found = array_file_find(file, axis->name);
-    if (!found || found->unreadable || !cell_is_number(&found->type) || found->axes != 1)
+    if (!found || found->unreadable || found->axes != 1)
         return NULL;
     if (strcmp(found->axis->name, axis->name) != 0 || found->axis->size != axis->size)
         return NULL;

@@ -1,5 +1,4 @@
-/* The coordinates of an axis as doubles: all of them, or for a long axis a window that follows the batches.
- */
+/* The coordinates of an axis as doubles: all, or for a long axis a window that follows the batches. */
 #ifndef TRM_FORMATS_COORDINATES_H
 #define TRM_FORMATS_COORDINATES_H
 
@@ -12,7 +11,7 @@ typedef struct coordinates {
     void *cells;
 } coordinates;
 
-/* Returns the array with the axis's coordinates, or NULL. */
+/* Returns the array with the axis's coordinates or labels, or NULL. */
 array *coordinates_find(const array_file *file, const trm_axis *axis);
 
 /* Returns the memory that coordinates_read() will allocate. */

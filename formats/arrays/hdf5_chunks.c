@@ -101,8 +101,7 @@ static const char *describe_storage(hdf5_file *self, array *one, hid_t propertie
     H5D_layout_t layout = H5Pget_layout(properties);
     if (layout < 0)
         return hdf5_failure(one->name);
-    /* The library reads a source that is missing or short as zeros, and a job would not notice its changes.
-     */
+    /* The library reads a missing or short source as zeros, and a job would not notice its changes. */
     if (layout == H5D_VIRTUAL)
         return complain("'%s' is a virtual data set: give its source files as the inputs", one->name);
     if (H5Pget_external_count(properties))

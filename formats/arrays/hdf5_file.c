@@ -51,6 +51,10 @@ const char *hdf5_failure(const char *name)
         return NO_MEMORY;
     if (strstr(cause, "already open for write"))
         return "a program is writing it, or did not close it: wait for that program, or run h5clear -s";
+    if (strstr(cause, "bad version number"))
+        return complain("it is damaged, or needs a newer libhdf5 than %d.%d (%s): build trireme with one, or "
+                        "write the file with an older libver",
+                        H5_VERS_MAJOR, H5_VERS_MINOR, cause);
     if (name)
         return complain("'%s' is damaged or unreadable (%s): " COPY_AGAIN, name, cause);
     return complain("it is truncated, damaged or unreadable (%s): " COPY_AGAIN, cause);

@@ -132,7 +132,7 @@ static void set_time(npy_member *out, const char *code, bool is_duration)
                  {"[ps]", "picoseconds", CELL_SECONDS, 1, 12},
                  {"[fs]", "femtoseconds", CELL_SECONDS, 1, 15},
                  {"[as]", "attoseconds", CELL_SECONDS, 1, 18},
-                 {NULL}};
+                 {0}};
     const struct unit *unit = units;
     while (unit->code && strcmp(unit->code, code) != 0)
         unit++;

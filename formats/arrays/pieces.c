@@ -4,6 +4,7 @@
 
 #include "conventions.h"
 #include "coordinates.h"
+#include "labels.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -68,19 +69,24 @@ static const char *choose_arrays(pieces *self, array_file *file, const trm_choic
     return NULL;
 }
 
-static const char *choose_axis(pieces *self, array_file *file, size_t a)
+static const char *choose_axis(pieces *self, array_file *file, size_t a, uint64_t *spare_bytes)
 {
     trm_axis *axis = &self->whole_axis[a];
     *axis = self->arrays->from->axis[a];
     axis->count = axis->size;
-    array *from = self->along[a].from = coordinates_find(file, axis);
+    array *from = coordinates_find(file, axis);
     if (!from)
         return NULL;
     const char *wrong = describe(file, from);
-    axis->has_coordinates = true;
+    if (wrong)
+        return wrong;
     axis->units = from->units;
     axis->attributes = from->texts;
-    return wrong;
+    if (cell_is_text(&from->type))
+        return labels_read(file, from, axis, spare_bytes);
+    self->along[a].from = from;
+    axis->has_coordinates = true;
+    return NULL;
 }
 
 static void clip(const pieces *self, uint64_t *shape)
@@ -136,13 +142,14 @@ const char *pieces_choose(void *context, const trm_choice *choice, trm_batch *sc
     pieces *self = file->pieces = array_file_alloc(file, sizeof *self);
     if (!self)
         return NO_MEMORY;
+    uint64_t spare_bytes = choice->memory_bytes;
     const char *wrong = choose_arrays(self, file, choice);
     for (size_t a = 0; a < self->whole.axes && !wrong; a++)
-        wrong = choose_axis(self, file, a);
+        wrong = choose_axis(self, file, a, &spare_bytes);
     if (wrong)
         return wrong;
     choose_shape(self, file);
-    wrong = check_memory(self, choice->memory_bytes);
+    wrong = check_memory(self, spare_bytes);
     for (size_t a = 0; a < self->whole.axes && !wrong; a++)
         if (self->along[a].from && self->whole.count[a] <= TRM_COORDINATES_MAX)
             wrong = coordinates_read(&self->along[a], file, &self->whole_axis[a]);

@@ -49,9 +49,9 @@ LOOPS void add_value(operation op, double *first, double *second, double value)
 {
     double present = isnan(value) ? 0 : 1;
     if (op == MIN) {
-        *first = (value < *first) | (*first != *first) ? value : *first;
+        *first = ((value < *first) | (*first != *first)) ? value : *first;
     } else if (op == MAX) {
-        *first = (value > *first) | (*first != *first) ? value : *first;
+        *first = ((value > *first) | (*first != *first)) ? value : *first;
     } else if (op == COUNT) {
         *first += present;
     } else {

@@ -44,9 +44,23 @@ static uint64_t mix(uint64_t digest, uint64_t word)
     return digest ^ digest >> 31;
 }
 
+/* Labels have no order, so they are one point, which only the same labels meet. */
+static span span_of_labels(const trm_axis *axis)
+{
+    uint64_t digest = axis->size;
+    for (const trm_string *label = axis->label; label < axis->label + axis->size; label++) {
+        digest = mix(digest, label->len);
+        for (size_t i = 0; i < label->len; i++)
+            digest = mix(digest, (uint8_t)label->data[i]);
+    }
+    return (span){digest, digest, digest, htobe64(axis->size)};
+}
+
 /* An axis whose coordinates are unknown overlaps every other. */
 static span span_of(const trm_axis *axis, const trm_axis *first)
 {
+    if (axis->label)
+        return span_of_labels(axis);
     if (!axis->at)
         return (span){.digest = htobe64(axis->size), .end = UINT64_MAX, .size = htobe64(axis->size)};
     bool descends = first->at && first->size && first->at[0] > first->at[first->size - 1];
@@ -73,7 +87,8 @@ static void emit_notes(trm_task *task, const char *path, size_t axis)
         if (!wanted.joins[a])
             continue;
         /* Without coordinates, each file continues the others along a collapsed axis. */
-        if (wanted.is_collapsed[a] && !wanted.schema->axis[a].has_coordinates)
+        if (wanted.is_collapsed[a] && !wanted.schema->axis[a].has_coordinates &&
+            !wanted.schema->axis[a].label)
             return;
         if (a != axis)
             key.others = mix(key.others, spans[a].digest);
@@ -81,16 +96,38 @@ static void emit_notes(trm_task *task, const char *path, size_t axis)
     tile_find(task, &key, len, (tile_shape){0});
 }
 
+static bool has_same_labels(const trm_axis *own, const trm_axis *first)
+{
+    bool same = own->size == first->size;
+    for (uint64_t i = 0; same && i < own->size; i++)
+        same = own->label[i].len == first->label[i].len &&
+               !memcmp(own->label[i].data, first->label[i].data, own->label[i].len);
+    return same;
+}
+
+/* Tiles hold no labels: the result has those of the first file. */
+static void begin_file(trm_task *task, const trm_batch *batch)
+{
+    for (size_t a = 0; a < batch->axes; a++) {
+        const trm_axis *own = &batch->whole[a], *first = &wanted.schema->axis[a];
+        if (!wanted.is_collapsed[a] && own->label && !has_same_labels(own, first))
+            trm_refuse_input(
+                task, "input '%s' has other labels along '%s' than '%s': use the job group, with -p by=%s",
+                batch->path, own->name, wanted.schema->path, own->name);
+        if (wanted.joins[a])
+            spans[a] = span_of(own, first);
+    }
+    noted_path = batch->path;
+}
+
 /* The notes come with a file's last cell, which a sample seldom has, so they stay in the first partition. */
 const span *coverage_note(trm_task *task, const trm_batch *batch)
 {
+    if (batch->path != noted_path)
+        begin_file(task, batch);
     bool is_last = true;
-    for (size_t a = 0; a < batch->axes; a++) {
-        if (wanted.joins[a] && batch->path != noted_path)
-            spans[a] = span_of(&batch->whole[a], &wanted.schema->axis[a]);
+    for (size_t a = 0; a < batch->axes; a++)
         is_last &= batch->axis[a].first + batch->axis[a].count == batch->axis[a].size;
-    }
-    noted_path = batch->path;
     for (size_t a = 0; a < batch->axes && is_last; a++)
         if (wanted.joins[a])
             emit_notes(task, batch->path, a);

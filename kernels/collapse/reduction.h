@@ -23,8 +23,7 @@ typedef struct reduction {
 
 extern reduction wanted;
 
-/* Takes a list of variables for each operation, and sets *fields for the source. Returns NULL or a message.
- */
+/* Takes a list of variables per operation, and sets *fields for the source. Returns NULL or a message. */
 const char *reduction_configure(const char **fields, const char *const variables[OPERATIONS],
                                 const char *format);
 

@@ -1,5 +1,5 @@
-/* A classic NetCDF file of doubles: the header, each axis's coordinates, then each aggregate. It is CDF-2, or
- * CDF-5 if a variable has 4 GiB or more. libnetcdf cannot write to a stream. */
+/* A classic NetCDF file: the header, the labels of axes, each axis's coordinates, then each aggregate. It is
+ * CDF-2, or CDF-5 if a variable has 4 GiB or more. libnetcdf cannot write to a stream. */
 #include "config.h"
 
 #include "coverage.h"
@@ -19,7 +19,8 @@ typedef struct header {
     trm_task *task; /* NULL: it is only measured */
     unsigned count_bytes;
     uint64_t bytes, cells, next_offset;
-    char name[TRM_AXES_MAX + AGGREGATES_MAX][NAME_BYTES]; /* the axes, then the aggregates */
+    uint64_t label_bytes; /* the size of a further dimension, for the characters of all labels; 0: none */
+    char name[TRM_AXES_MAX + AGGREGATES_MAX + 1][NAME_BYTES]; /* the axes, the aggregates, that dimension */
 } header;
 
 static uint64_t bits_of(double number)
@@ -120,12 +121,41 @@ static void put_methods(header *self, operation op, const char *const *attribute
     put_attribute(self, "cell_methods", text);
 }
 
-static void put_storage(header *self, uint64_t cells)
+static void put_storage(header *self, unsigned type, uint64_t bytes)
 {
-    put_number(self, TYPE_DOUBLE, 4);
-    put_count(self, cells * sizeof(double));
+    put_number(self, type, 4);
+    put_count(self, bytes);
     put_number(self, self->next_offset, 8);
-    self->next_offset += cells * sizeof(double);
+    self->next_offset += bytes;
+}
+
+/* With _Encoding, xarray and netCDF4 read characters as strings. */
+static void put_labelled_axis(header *self, size_t k)
+{
+    put_text(self, self->name[k]);
+    put_count(self, 2);
+    put_count(self, k);
+    put_count(self, wanted.kept);
+    copy_attributes(self, axis_of(k)->attributes, 1);
+    put_attribute(self, "_Encoding", "utf-8");
+    put_storage(self, TYPE_CHAR, axis_of(k)->size * self->label_bytes);
+}
+
+static void put_labels(header *self, const trm_axis *axis)
+{
+    for (uint64_t i = 0; axis->label && i < axis->size; i++) {
+        put(self, axis->label[i].data, axis->label[i].len);
+        for (uint64_t at = axis->label[i].len; at < self->label_bytes; at++)
+            put(self, "", 1);
+    }
+}
+
+/* In multiples of four bytes, a variable needs no padding. */
+static void measure_labels(header *self, const trm_axis *axis)
+{
+    for (uint64_t i = 0; axis->label && i < axis->size; i++)
+        if (axis->label[i].len >= self->label_bytes)
+            self->label_bytes = axis->label[i].len / 4 * 4 + 4;
 }
 
 static void put_axis(header *self, size_t k)
@@ -134,7 +164,7 @@ static void put_axis(header *self, size_t k)
     put_count(self, 1);
     put_count(self, k);
     copy_attributes(self, axis_of(k)->attributes, 0);
-    put_storage(self, coverage_size(k));
+    put_storage(self, TYPE_DOUBLE, coverage_size(k) * sizeof(double));
 }
 
 static void put_aggregate(header *self, size_t i)
@@ -152,7 +182,7 @@ static void put_aggregate(header *self, size_t i)
     put_number(self, TYPE_DOUBLE, 4);
     put_count(self, 1);
     put_number(self, bits_of(FILL), 8);
-    put_storage(self, self->cells);
+    put_storage(self, TYPE_DOUBLE, self->cells * sizeof(double));
 }
 
 static void put_header(header *self)
@@ -160,14 +190,21 @@ static void put_header(header *self)
     size_t variables = wanted.aggregates;
     put(self, self->count_bytes == 4 ? "CDF\2" : "CDF\5", 4);
     put_count(self, 0); /* records */
-    put_list(self, TAG_DIMENSIONS, wanted.kept);
+    put_list(self, TAG_DIMENSIONS, wanted.kept + (self->label_bytes > 0));
     for (size_t k = 0; k < wanted.kept; k++) {
         put_text(self, self->name[k]);
         put_count(self, coverage_size(k));
-        variables += axis_of(k)->has_coordinates;
+        variables += axis_of(k)->has_coordinates || axis_of(k)->label;
+    }
+    if (self->label_bytes) {
+        put_text(self, self->name[wanted.kept + wanted.aggregates]);
+        put_count(self, self->label_bytes);
     }
     put_list(self, TAG_ATTRIBUTES, 0);
     put_list(self, TAG_VARIABLES, variables);
+    for (size_t k = 0; k < wanted.kept; k++)
+        if (axis_of(k)->label)
+            put_labelled_axis(self, k);
     for (size_t k = 0; k < wanted.kept; k++)
         if (axis_of(k)->has_coordinates)
             put_axis(self, k);
@@ -195,14 +232,22 @@ void netcdf_write_header(trm_task *task)
     for (size_t k = 0; k < wanted.kept; k++) {
         set_name(&self, task, k, base_name(axis_of(k)->name));
         self.cells *= coverage_size(k);
+        measure_labels(&self, axis_of(k));
     }
     for (size_t i = 0; i < wanted.aggregates; i++)
         set_name(&self, task, wanted.kept + i, wanted.name[i]);
+    if (self.label_bytes)
+        set_name(&self, task, wanted.kept + wanted.aggregates, "label_length");
     self.count_bytes = self.cells <= UINT32_MAX / sizeof(double) ? 4 : 8;
+    for (size_t k = 0; k < wanted.kept; k++)
+        if (axis_of(k)->label && axis_of(k)->size * self.label_bytes > UINT32_MAX)
+            self.count_bytes = 8;
     put_header(&self);
     self.next_offset = self.bytes;
     self.task = task;
     put_header(&self);
+    for (size_t k = 0; k < wanted.kept; k++)
+        put_labels(&self, axis_of(k));
 }
 
 void netcdf_write(trm_task *task, const tile *from)

@@ -42,6 +42,15 @@ static trm_field spell(trm_task *task, spelling *last, double number)
     return (trm_field){.data = last->text, .len = last->len};
 }
 
+/* `at` is a coordinate or an index of the result's axis `k`. */
+static trm_field spell_place(trm_task *task, spelling *last, size_t k, double at)
+{
+    const trm_string *label = wanted.schema->axis[wanted.kept_axis[k]].label;
+    if (label)
+        return (trm_field){.data = label[(size_t)at].data, .len = label[(size_t)at].len};
+    return spell(task, last, at);
+}
+
 void table_write(trm_task *task, const tile *from)
 {
     static spelling columns[FIELDS_MAX], inner[TILE_CELLS + TRM_AXES_MAX];
@@ -49,19 +58,19 @@ void table_write(trm_task *task, const tile *from)
     double result[AGGREGATES_MAX];
     size_t cut = from->shape.leading;
     for (size_t k = 0; k < cut; k++)
-        field[k] = spell(task, &columns[k], from->number[k]);
+        field[k] = spell_place(task, &columns[k], k, from->number[k]);
     for (uint32_t cell = 0; cell < from->shape.cells; cell++) {
         uint32_t rest = cell, before = 0;
         for (size_t k = wanted.kept; k-- > cut + 1;) {
             const trm_axis *axis = &wanted.schema->axis[wanted.kept_axis[k]];
             uint32_t size = (uint32_t)axis->size, index = rest % size;
             assert(before + index < sizeof inner / sizeof *inner);
-            field[k] = spell(task, &inner[before + index], axis->at ? axis->at[index] : index);
+            field[k] = spell_place(task, &inner[before + index], k, axis->at ? axis->at[index] : index);
             rest /= size;
             before += size;
         }
         if (wanted.kept)
-            field[cut] = spell(task, &columns[cut], from->number[cut + rest]);
+            field[cut] = spell_place(task, &columns[cut], cut, from->number[cut + rest]);
         tile_results(from, result, cell);
         for (size_t i = 0; i < wanted.aggregates; i++)
             field[wanted.kept + i] = spell(task, &columns[wanted.kept + i], result[i]);

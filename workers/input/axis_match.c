@@ -5,6 +5,7 @@
 
 #include <assert.h>
 #include <math.h>
+#include <stdio.h>
 #include <strings.h>
 
 typedef struct pairing {
@@ -65,6 +66,20 @@ static trm_status match_units(const pairing *self, trm_axis_shift *shift, const 
     return TRM_OK;
 }
 
+static trm_status match_labels(const pairing *self, const trm_axis *first, const trm_axis *own)
+{
+    for (uint64_t i = 0; first->label && own->label && i < first->size; i++) {
+        trm_string one = first->label[i], other = own->label[i];
+        if (one.len == other.len && memcmp(one.data, other.data, one.len) == 0)
+            continue;
+        char text[2][100];
+        snprintf(text[0], sizeof *text, "'%.*s'", (int)one.len, one.data);
+        snprintf(text[1], sizeof *text, "'%.*s'", (int)other.len, other.data);
+        return differ(self, "a label of axis", first->name, text[0], text[1]);
+    }
+    return TRM_OK;
+}
+
 static trm_status match_coordinates(const pairing *self, const trm_axis *first, const trm_axis *own)
 {
     if (first->size != own->size)
@@ -73,17 +88,23 @@ static trm_status match_coordinates(const pairing *self, const trm_axis *first, 
     for (uint64_t i = 0; first->at && own->at && i < first->size; i++)
         if (first->at[i] != own->at[i] && !(isnan(first->at[i]) && isnan(own->at[i])))
             return differ_in_number(self, "a coordinate of axis", first->name, first->at[i], own->at[i]);
-    return TRM_OK;
+    return match_labels(self, first, own);
+}
+
+static const char *kind_of(const trm_axis *axis)
+{
+    if (axis->label)
+        return "a label";
+    return axis->has_coordinates ? "a coordinate" : "an index";
 }
 
 static trm_status match_axis(const pairing *self, trm_axis_shift *shift, const trm_axis *first,
                              const trm_axis *own, bool leads)
 {
-    static const char *const kinds[] = {"an index", "a coordinate"};
     if (strcmp(first->name, own->name) != 0)
         return differ(self, "the axis in the place of", first->name, first->name, own->name);
-    if (first->has_coordinates != own->has_coordinates)
-        return differ(self, "axis", first->name, kinds[first->has_coordinates], kinds[own->has_coordinates]);
+    if (strcmp(kind_of(first), kind_of(own)) != 0)
+        return differ(self, "axis", first->name, kind_of(first), kind_of(own));
     trm_status status = match_units(self, shift, first, own);
     if (status != TRM_OK || leads || is_time(first))
         return status;

@@ -182,8 +182,7 @@ static bool describe_axis(trm_typed_file *self, size_t number, const trm_axis *f
     axis->first = 0;
     axis->count = axis->size;
     axis->units = first->units;
-    if (axis->has_coordinates) /* else they tell its labels */
-        axis->attributes = first->attributes;
+    axis->attributes = first->attributes;
     if (self->shift[number].converts && axis->at) {
         if (!(self->whole_at[number] = calloc(axis->size + 1, sizeof(double))))
             return false;
@@ -216,9 +215,11 @@ static bool describe_column(trm_typed_file *self, trm_column *column, origin *fr
         return true;
     }
     const trm_axis *axis = &self->whole[from->index];
-    from->values = malloc(TRM_BATCH_ROWS_MAX * sizeof(double));
+    from->values = malloc(TRM_BATCH_ROWS_MAX * sizeof(trm_string));
     *column = (trm_column){
         .type = TRM_COLUMN_F64, .f64 = from->values, .units = axis->units, .attributes = axis->attributes};
+    if (axis->label)
+        column->type = TRM_COLUMN_TEXT;
     return from->values;
 }
 
@@ -284,6 +285,8 @@ static void take_axis(trm_typed_file *self, size_t number, const trm_axis *given
     bool is_same = axis->at == own && axis->first == given->first && axis->count == given->count;
     axis->first = given->first;
     axis->count = given->count;
+    if (axis->label)
+        axis->label = self->whole[number].label + axis->first;
     if (is_same)
         return;
     axis->at = given->at;
@@ -296,17 +299,20 @@ static void take_axis(trm_typed_file *self, size_t number, const trm_axis *given
     }
 }
 
-/* Writes an axis's coordinate of each cell of the box. */
-static void spread_axis(double *out, const trm_batch *box, size_t number)
+/* Writes an axis's coordinate or label of each cell of the box. */
+static void spread_axis(void *out, const trm_batch *box, size_t number)
 {
     const trm_axis *axis = &box->axis[number];
     uint64_t repeats = 1;
     for (size_t i = number + 1; i < box->axes; i++)
         repeats *= box->axis[i].count;
-    for (const double *end = out + box->rows; out < end;)
+    for (size_t row = 0; row < box->rows;)
         for (uint64_t i = 0; i < axis->count; i++)
-            for (uint64_t k = 0; k < repeats; k++)
-                *out++ = axis->at[i];
+            for (uint64_t k = 0; k < repeats; k++, row++)
+                if (axis->label)
+                    ((trm_string *)out)[row] = axis->label[i];
+                else
+                    ((double *)out)[row] = axis->at[i];
 }
 
 static void take_values(trm_column *column, origin *from, const trm_column *given)

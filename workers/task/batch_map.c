@@ -49,6 +49,8 @@ static void take_typed_row(trm_batches *self, const trm_batch *all, size_t row)
         *axis = all->axis[i];
         axis->first += row % axis->count;
         axis->at += row % axis->count;
+        if (axis->label)
+            axis->label += row % axis->count;
         axis->count = 1;
     }
 }
