@@ -15,6 +15,7 @@ kernel_host_ldflags += -Wl,-u,trm_column_numbers,-u,trm_vector
 include tests/support/Makefile.inc
 include tests/kernels/Makefile.inc
 include tests/unit/cli/Makefile.inc
+include tests/unit/formats/Makefile.inc
 include tests/unit/inspect/Makefile.inc
 include tests/unit/jobs/Makefile.inc
 include tests/unit/kernels/Makefile.inc

@@ -34,7 +34,7 @@ tests_cluster_chaos_SOURCES += tests/cluster/chaos_play.h tests/cluster/chaos_sc
 dist_check_SCRIPTS = tests/cluster/chaos_hosts.sh
 CHAOS_SOAK_FIRST = 1
 CHAOS_SOAK_COUNT = 200
-soak-chaos: $(bin_PROGRAMS) $(kernel_LTLIBRARIES) $(chaos_kernels) tests/cluster/chaos$(EXEEXT) tests/support/hostile_fs.la
+soak-chaos: $(bin_PROGRAMS) $(kernel_LTLIBRARIES) formats/npy.la $(chaos_kernels) tests/cluster/chaos$(EXEEXT) tests/support/hostile_fs.la
 	srcdir='$(srcdir)' ./tests/cluster/chaos -s 0 $(CHAOS_SOAK_FIRST) $(CHAOS_SOAK_COUNT)
 	srcdir='$(srcdir)' ./tests/cluster/chaos -s 50 $(CHAOS_SOAK_FIRST) $(CHAOS_SOAK_COUNT)
 	srcdir='$(srcdir)' ./tests/cluster/chaos -s 10 -e 3 $(CHAOS_SOAK_FIRST) $(CHAOS_SOAK_COUNT)

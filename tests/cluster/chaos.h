@@ -43,6 +43,7 @@ typedef enum chaos_job {
     CHAOS_WORDS,
     CHAOS_SORT,
     CHAOS_JOIN,
+    CHAOS_ARRAYS, /* collapse, whose sums depend on their order */
     CHAOS_CHAIN,  /* a program of several jobs */
     CHAOS_ROUNDS, /* … and one with a driver */
     CHAOS_JOBS

@@ -13,6 +13,7 @@ const chaos_job_shape chaos_shapes[CHAOS_JOBS] = {
     [CHAOS_WORDS] = {"kernel_words", "8K", {"words.txt"}, {NULL}},
     [CHAOS_SORT] = {"kernel_sort", "10000", {"records"}, {NULL}},
     [CHAOS_JOIN] = {"kernel_join", "8K", {"left.txt", "right.txt"}, {"left", "right"}},
+    [CHAOS_ARRAYS] = {"kernel_arrays", "256K", {"cube.npy"}, {NULL}},
     [CHAOS_CHAIN] = {"kernel_chain", "16K", {"chain.txt"}, {NULL}},
     [CHAOS_ROUNDS] = {"kernel_rounds", "8K", {"edges.txt"}, {NULL}},
 };
@@ -44,6 +45,20 @@ static bool make_join_input(const chaos_world *world, const char *name, unsigned
         lines, name, step, name);
 }
 
+static bool make_array(const chaos_world *world)
+{
+    char path[CHAOS_PATH_BYTES + 16];
+    snprintf(path, sizeof path, "%s/cube.npy", world->dir);
+    FILE *out = fopen(path, "w");
+    if (!out)
+        return false;
+    fprintf(out, "\x93NUMPY\1%c%c%c%-117s\n", 0, 118, 0,
+            "{'descr': '=f8', 'fortran_order': False, 'shape': (5, 8000, 64)}");
+    for (unsigned i = 0; i < 5 * 8000 * 64; i++)
+        fwrite(&(double){i % 1009 / 7.0}, sizeof(double), 1, out);
+    return fclose(out) == 0;
+}
+
 static bool make_inputs(const chaos_world *world, chaos_job job)
 {
     switch (job) {
@@ -53,6 +68,8 @@ static bool make_inputs(const chaos_world *world, chaos_job job)
     case CHAOS_SORT:
         return chaos_shell(world, "'%s/trireme' gen records --records 19000 --seed 4 -o records",
                            world->build);
+    case CHAOS_ARRAYS:
+        return make_array(world);
     case CHAOS_CHAIN:
         return chaos_shell(world, "'%s/trireme' gen text --bytes 600K --words 3000 --seed 5 -o chain.txt",
                            world->build);
@@ -77,6 +94,12 @@ static bool check_answer(const chaos_world *world, chaos_job job)
                            "TRIREME_KERNEL_DIR='%s/kernels/.libs' '%s/trireme' run -n 2 teravalidate"
                            " -p strict -p records=19000 'ref-sort/out/part-*' -o valid",
                            world->build, world->build);
+    case CHAOS_ARRAYS:
+        return chaos_shell(world, "cat ref-arrays/out/part-* | awk -F, '/^dim_1/ { next } { sum = 0;"
+                                  " for (t = 0; t < 5; t++) for (x = 0; x < 64; x++)"
+                                  " sum += ((t * 8000 + $1) * 64 + x) %% 1009;"
+                                  " bad += $1 != rows++ || ($3 - sum / 7) ^ 2 > 1e-12 || $6 != 320 }"
+                                  " END { exit bad || rows != 8000 }'");
     case CHAOS_CHAIN:
         return chaos_shell(
             world, "tr -s ' ' '\\n' <chain.txt | grep . | LC_ALL=C sort | uniq -c | awk '{ n[$2] = $1;"

@@ -40,7 +40,7 @@ static const unsigned ranks_of[] = {3, 5, 8};
 
 const char *chaos_job_name(chaos_job job)
 {
-    static const char *const names[CHAOS_JOBS] = {"words", "sort", "join", "chain", "rounds"};
+    static const char *const names[CHAOS_JOBS] = {"words", "sort", "join", "arrays", "chain", "rounds"};
     return names[job];
 }
 
@@ -80,7 +80,8 @@ void chaos_schedule_draw(chaos_schedule *out, uint64_t seed)
     static const char *const compress[] = {"auto", "none", "zlib"};
     trm_draw draw = trm_draw_from(seed);
     *out = (chaos_schedule){.seed = seed, .hosts = seed % HOSTS_EVERY == 0};
-    out->job = (chaos_job)trm_draw_below(&draw, CHAOS_JOBS);
+    /* The jobs take turns, so that a dozen seeds have them all, and shift, so that each meets hosts. */
+    out->job = (chaos_job)((seed + seed / HOSTS_EVERY / CHAOS_JOBS) % CHAOS_JOBS);
     out->ranks = out->hosts ? 5 : ranks_of[trm_draw_below(&draw, 3)];
     out->mbit = out->hosts && seed / HOSTS_EVERY % 3 == 1 ? SLOW_MBIT : 0;
     out->executors = trm_draw_often(&draw, 300) ? 2 : 1;

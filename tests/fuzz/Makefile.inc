@@ -49,6 +49,20 @@ fuzz_targets += tests/fuzz/fuzz_kernel_note
 tests_fuzz_fuzz_kernel_note_LDFLAGS = $(fuzz_ldflags)
 fuzz_targets += tests/fuzz/fuzz_command_names
 tests_fuzz_fuzz_command_names_LDFLAGS = $(fuzz_ldflags)
+fuzz_targets += tests/fuzz/fuzz_npy
+tests_fuzz_fuzz_npy_SOURCES = tests/fuzz/fuzz_npy.c $(formats_npy_la_SOURCES)
+tests_fuzz_fuzz_npy_CFLAGS = $(AM_CFLAGS)
+tests_fuzz_fuzz_npy_LDADD = formats/libarrays.la $(LDADD)
+tests_fuzz_fuzz_npy_LDFLAGS = $(fuzz_ldflags)
+fuzz_targets += tests/fuzz/fuzz_netcdf_layout
+tests_fuzz_fuzz_netcdf_layout_SOURCES = tests/fuzz/fuzz_netcdf_layout.c formats/arrays/netcdf_layout.c
+tests_fuzz_fuzz_netcdf_layout_CFLAGS = $(AM_CFLAGS)
+tests_fuzz_fuzz_netcdf_layout_LDADD = formats/libarrays.la $(LDADD)
+tests_fuzz_fuzz_netcdf_layout_LDFLAGS = $(fuzz_ldflags)
+fuzz_targets += tests/fuzz/fuzz_snappy
+tests_fuzz_fuzz_snappy_SOURCES = tests/fuzz/fuzz_snappy.c formats/parquet/snappy_block.c
+tests_fuzz_fuzz_snappy_CFLAGS = $(AM_CFLAGS)
+tests_fuzz_fuzz_snappy_LDFLAGS = $(fuzz_ldflags)
 EXTRA_DIST += tests/fuzz/fuzz_main.c tests/fuzz/corpus
 if FUZZ
 fuzz_ldflags = $(AM_LDFLAGS) -fsanitize=fuzzer

@@ -9,7 +9,3 @@ tests_cases_parquet_write_parquet_CXXFLAGS = $(TRM_PLAIN_FLAGS) $(PARQUET_CFLAGS
 # conda's libparquet needs a newer libstdc++ than the linker sees, and finds it when it is loaded.
 tests_cases_parquet_write_parquet_LDFLAGS = -Wl,--allow-shlib-undefined
 tests_cases_parquet_write_parquet_LDADD = $(PARQUET_LIBS)
-fuzz_targets += tests/fuzz/fuzz_snappy
-tests_fuzz_fuzz_snappy_SOURCES = tests/fuzz/fuzz_snappy.c formats/parquet/snappy_block.c
-tests_fuzz_fuzz_snappy_CFLAGS = $(AM_CFLAGS)
-tests_fuzz_fuzz_snappy_LDFLAGS = $(fuzz_ldflags)
