@@ -82,6 +82,7 @@ const char *coordinates_read(coordinates *self, array_file *file, trm_axis *axis
     }
     if (axis->first < self->first || end > self->first + self->count) {
         uint64_t step = step_of(self->from);
+        assert(step);
         self->first = axis->first / step * step;
         self->count = 0;
         uint64_t wanted = least(most(step, end - self->first), axis->size - self->first);

@@ -13,6 +13,7 @@ export PKG_CONFIG_PATH="$work${PKG_CONFIG_PATH:+:$PKG_CONFIG_PATH}"
 
 cd "$srcdir/docs" || exit 1
 for page in launching.md inputs.md batches.md outputs.md batch-systems.md failures.md monitoring.md each.md python.md streaming.md examples/*.md; do
+    ! grep -q 'run if ncgen' "$srcdir/docs/$page" || continue # tests/cases/arrays runs it, if the modules are built
     page=$srcdir/docs/$page
     name=$(basename "$page" .md)
     mkdir "$work/$name" && cd "$work/$name" && inputs && steps . "$page" || exit 1

@@ -66,6 +66,7 @@ trm_status trm_record_reader_table(trm_record_reader *self, uint32_t source, trm
         status = create_table(self, source, err);
     if (status == TRM_OK && !self->columns_checked && takes_columns(self->formats.plan, source))
         status = check_columns(self, err);
+    assert(status != TRM_OK || self->typed_tables[source]);
     *out = self->typed_tables[source];
     return status;
 }
