@@ -207,8 +207,8 @@ trm_status trm_input_file_look(const trm_plan_file *file, int fd, bool whole_fil
     if (other)
         return trm_err_set(
             err, TRM_EINPUT,
-            "input '%s' is compressed by %s, which is not supported: decompress it, or use gzip", file->path,
-            other);
+            "input '%s' is compressed by %s, which is not supported: decompress it, or use gzip for text",
+            file->path, other);
     if (found == TRM_BGZF && lacks_bgzf_end(file, fd))
         return trm_err_set(err, TRM_EINPUT,
                            "BGZF input '%s' is truncated: it lacks the end-of-file block; if it is complete "

@@ -11,7 +11,8 @@
 #include <strings.h>
 
 #define HEAD_BYTES 4096u
-#define MAGIC_BYTES_MIN 4u
+#define WORD_BYTES 4u
+#define FITS_BLOCK_BYTES 2880u
 #define USER_BLOCK_BYTES_MIN 512u /* HDF5 may begin here, or at any larger power of two */
 
 #define MAGIC(text) text, sizeof(text) - 1
@@ -58,10 +59,13 @@ static bool has_control_bytes(const uint8_t *head, size_t len)
     return false;
 }
 
-/* A word such as PAR1 or ORC may also begin a text. */
-static bool is_word(const trm_signature *self)
+/* A word such as PAR1 may also begin a text. So may the header of FITS, but only with line breaks. */
+static bool is_text(const trm_signature *self, const uint8_t *head, size_t len)
 {
-    return strspn(self->magic, "ABCDEFGHIJKLMNOPQRSTUVWXYZ1") == self->magic_len;
+    if (*head & 0x80 || has_control_bytes(head, len < HEAD_BYTES ? len : HEAD_BYTES))
+        return false;
+    return self->magic_len <= WORD_BYTES ||
+           memchr(head, '\n', len < FITS_BLOCK_BYTES ? len : FITS_BLOCK_BYTES);
 }
 
 const trm_signature *trm_signature_find(const void *head, size_t len)
@@ -69,7 +73,7 @@ const trm_signature *trm_signature_find(const void *head, size_t len)
     for (const trm_signature *at = signatures; at < signatures_end; at++) {
         if (len < at->magic_len || memcmp(head, at->magic, at->magic_len) != 0)
             continue;
-        if (!is_word(at) || has_control_bytes(head, len < HEAD_BYTES ? len : HEAD_BYTES))
+        if (!is_text(at, head, len))
             return at;
     }
     return NULL;
@@ -89,6 +93,11 @@ const trm_signature *trm_signature_of_name(const char *path, size_t len)
     return NULL;
 }
 
+bool trm_own_format_applies(const trm_own_format *own, const char *path)
+{
+    return ends_with(path, strlen(path), own->suffix, strlen(own->suffix));
+}
+
 static bool has_user_block(const trm_plan_file *file, int fd)
 {
     char magic[sizeof HDF5_MAGIC - 1];
@@ -99,22 +108,23 @@ static bool has_user_block(const trm_plan_file *file, int fd)
     return false;
 }
 
+/* Whether the file ends within or just after the signature, whose last byte may be a version. */
+static bool is_stump(const trm_signature *self, const uint8_t *head, size_t len)
+{
+    return len <= sizeof HDF5_MAGIC &&
+           !memcmp(head, self->magic, len < self->magic_len ? len : self->magic_len - 1);
+}
+
 /* For a file that begins with no signature. */
 static trm_recognised recognise_otherwise(const trm_plan_file *file, int fd, const uint8_t *head, size_t len)
 {
     const trm_signature *named = trm_signature_of_name(file->path, strlen(file->path));
-    const char *dot = strrchr(file->path, '.');
-    if (trm_compression_of(head, len)) {
-        if (!named && dot)
-            named = trm_signature_of_name(file->path, (size_t)(dot - file->path));
+    if (trm_compression_of(head, len)) /* under another name, its reader looks inside */
         return (trm_recognised){.signature = named, .condition = TRM_CONDITION_COMPRESSED};
-    }
     bool is_binary = has_control_bytes(head, len);
     if ((named || is_binary) && !trm_text_is_tar(head, len) && has_user_block(file, fd))
         return (trm_recognised){.signature = hdf5};
-    bool is_cut =
-        named && len <= sizeof HDF5_MAGIC && !memcmp(head, named->magic, strnlen(named->magic, len));
-    if (is_binary || is_cut || len <= MAGIC_BYTES_MIN)
+    if (named && (is_binary || is_stump(named, head, len) || is_stump(hdf5, head, len)))
         return (trm_recognised){.signature = named, .condition = TRM_CONDITION_DAMAGED};
     return (trm_recognised){0};
 }
@@ -124,7 +134,7 @@ trm_status trm_signature_recognise(trm_recognised *out, const trm_spec *spec, co
 {
     for (unsigned i = 0; i < spec->own_formats_count; i++) {
         const trm_own_format *own = &spec->own_formats[i];
-        if (ends_with(file->path, strlen(file->path), own->suffix, strlen(own->suffix))) {
+        if (trm_own_format_applies(own, file->path)) {
             *out = (trm_recognised){.own = own};
             return TRM_OK;
         }

@@ -29,6 +29,8 @@ typedef struct trm_recognised {
 const trm_signature *trm_signature_find(const void *head, size_t len);
 /* Returns the format whose suffix ends the first `len` bytes of a path, or NULL. */
 const trm_signature *trm_signature_of_name(const char *path, size_t len);
+/* Returns whether the path has the suffix of this --file-format. */
+bool trm_own_format_applies(const trm_own_format *own, const char *path);
 
 /* Recognises `file`, open as `fd`. Returns TRM_EINPUT if it cannot be read. Any thread. */
 trm_status trm_signature_recognise(trm_recognised *out, const trm_spec *spec, const trm_plan_file *file,

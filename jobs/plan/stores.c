@@ -4,9 +4,11 @@
 #include "jobs/plan/stores.h"
 
 #include "jobs/plan/input_file.h"
+#include "runtime/os/file_calls.h"
 
 #include <glob.h>
 #include <limits.h>
+#include <stdlib.h>
 
 #define DIRECTORIES_MAX 64u /* that are examined per source */
 
@@ -29,10 +31,11 @@ static bool is_made_of(directory self, const char *characters)
     return self.len && strspn(self.path + begin, characters) >= self.len - begin;
 }
 
-static bool is_partition(directory self)
+static directory above_partitions(directory self)
 {
-    size_t begin = parent_of(self).len;
-    return memchr(self.path + begin, '=', self.len - begin);
+    for (directory up; up = parent_of(self), memchr(self.path + up.len, '=', self.len - up.len);)
+        self = up;
+    return self;
 }
 
 static bool holds(directory self, const char *name)
@@ -45,9 +48,12 @@ static bool holds(directory self, const char *name)
 
 static bool is_iceberg(directory self)
 {
-    char pattern[PATH_MAX + 32];
+    char pattern[2 * PATH_MAX + 32], *end = pattern;
     glob_t found;
-    snprintf(pattern, sizeof pattern, "%.*s/metadata/*.metadata.json", (int)self.len, self.path);
+    for (size_t i = 0; i < self.len; *end++ = self.path[i++])
+        if (strchr("\\*?[", self.path[i]))
+            *end++ = '\\';
+    strcpy(end, "/metadata/*.metadata.json");
     if (glob(pattern, GLOB_NOSORT, NULL, &found) != 0)
         return false;
     globfree(&found);
@@ -63,15 +69,21 @@ static trm_status refuse_table(directory self, const char *kind, trm_err *err)
         (int)self.len, self.path, kind);
 }
 
-static trm_status check_table(directory self, trm_err *err)
+static trm_status check_table(directory given, trm_err *err)
 {
-    for (int level = 0; level < 2;
-         level++, self = parent_of(self)) { /* files may be in a directory of theirs */
-        if (holds(self, "_delta_log"))
+    char name[PATH_MAX], real[PATH_MAX];
+    snprintf(name, sizeof name, "%.*s/", (int)given.len, given.path);
+    TRM_FILE_CALL("stat", name);
+    if (!realpath(name, real)) /* its reader will say why */
+        return TRM_OK;
+    directory self = above_partitions((directory){real, strlen(real)});
+    for (int level = 0; self.len; level++, self = parent_of(self)) {
+        bool is_near = level < 2; /* files may be in a directory of theirs */
+        if (is_near && holds(self, "_delta_log"))
             return refuse_table(self, "a Delta", err);
-        if (holds(self, ".hoodie"))
+        if (is_near && holds(self, ".hoodie"))
             return refuse_table(self, "a Hudi", err);
-        if (level && is_iceberg(self))
+        if ((level == 1 || strncmp(real + self.len, "/data/", strlen("/data/")) == 0) && is_iceberg(self))
             return refuse_table(self, "an Iceberg", err);
     }
     return TRM_OK;
@@ -105,9 +117,8 @@ static trm_status check_source(const trm_plan *plan, uint32_t source, const trm_
     for (uint32_t i = trm_plan_first_file(plan, source); i < plan->source[source].files_end; i++) {
         if (!looks[i].examined)
             continue;
-        directory file = {plan->files[i].path, strlen(plan->files[i].path)}, top = parent_of(file);
-        while (is_partition(top))
-            top = parent_of(top);
+        directory file = {plan->files[i].path, strlen(plan->files[i].path)},
+                  top = above_partitions(parent_of(file));
         bool is_typed = looks[i].format.signature;
         if ((!is_typed && !may_be_chunk(file)) ||
             (top.len == last.len && !memcmp(top.path, last.path, top.len)))

@@ -84,7 +84,7 @@ static trm_status decide_source(trm_plan *plan, uint32_t source, const trm_spec 
         return TRM_OK;
     if (found.text.files && !found.complete)
         return TRM_AGAIN;
-    if (!spec->header && found.text.files > found.typed.files && found.text.bytes > found.typed.bytes) {
+    if (!spec->header && (found.text.files > found.typed.files || found.text.bytes > found.typed.bytes)) {
         mark_files(plan, &found, looks, TRM_TYPED_NONE);
         return TRM_OK;
     }
@@ -108,12 +108,27 @@ static trm_status decide_source(trm_plan *plan, uint32_t source, const trm_spec 
     return TRM_OK;
 }
 
+static void warn_of_unused_modules(const trm_plan *plan, const trm_spec *spec)
+{
+    for (const trm_own_format *own = spec->own_formats; own < spec->own_formats + spec->own_formats_count;
+         own++) {
+        uint32_t i = 0;
+        while (i < plan->files_count && !trm_own_format_applies(own, plan->files[i].path))
+            i++;
+        if (i == plan->files_count)
+            trm_warn("no input ends with '%s', so --file-format has no effect: check the suffix",
+                     own->suffix);
+    }
+}
+
 trm_status trm_typed_sources_decide(trm_plan *plan, const trm_spec *spec, const trm_file_look *looks,
                                     trm_err *err)
 {
     trm_status status = trm_stores_refuse(plan, looks, err);
     for (uint32_t i = 0; i < plan->sources_count + plan->sides_count && status == TRM_OK; i++)
         status = decide_source(plan, i, spec, looks, err);
+    if (status == TRM_OK)
+        warn_of_unused_modules(plan, spec);
     if (status == TRM_OK && trm_plan_has_formats(plan))
         status = trm_modules_checksum(&plan->formats_crc, spec, err);
     return status;
@@ -126,12 +141,15 @@ static trm_status refuse_names(const trm_plan *plan, uint32_t source, const trm_
     uint32_t first = trm_plan_first_file(plan, source);
     const char *path = first < plan->source[source].files_end ? plan->files[first].path : "";
     const trm_signature *named = trm_signature_of_name(path, strlen(path));
+    const char *dot = strrchr(path, '.');
+    if (!named && dot && plan->files[first].whole)
+        named = trm_signature_of_name(path, (size_t)(dot - path));
     if (named && trm_form_is_text(plan->source[source].form.form))
-        return trm_err_set(
-            err, TRM_EINPUT,
-            "input '%s' is named like %s, but counts as text: see whether its download has failed, "
-            "and leave out inputs of other kinds",
-            path, named->name);
+        return trm_err_set(err, TRM_EINPUT,
+                           "input '%s' is named like %s, but counts as text: decompress it, see whether its "
+                           "download has failed, "
+                           "or leave out inputs of other kinds",
+                           path, named->name);
     return trm_err_set(err, TRM_EUSAGE,
                        "job '%s' has no fields '%s': number them from 1, or use --header to name them",
                        metadata->name, metadata->source[source].named_fields);
@@ -150,6 +168,15 @@ static void warn_of_text(const trm_plan *plan)
     }
 }
 
+static bool has_pipe(const trm_plan *plan, const trm_spec *spec, uint32_t source)
+{
+    for (uint32_t i = trm_plan_first_file(plan, source);
+         spec->stdin_path && i < plan->source[source].files_end; i++)
+        if (strcmp(plan->files[i].path, spec->stdin_path) == 0)
+            return true;
+    return false;
+}
+
 trm_status trm_typed_sources_check(const trm_plan *plan, const trm_spec *spec, const trm_metadata *metadata,
                                    trm_err *err)
 {
@@ -157,6 +184,9 @@ trm_status trm_typed_sources_check(const trm_plan *plan, const trm_spec *spec, c
     for (uint32_t i = 0; i < plan->sources_count; i++) {
         if (metadata->source[i].named_fields[0] && !plan->source[i].typed)
             return refuse_names(plan, i, metadata, err);
+        if (plan->source[i].form.form == TRM_FORM_PATH && has_pipe(plan, spec, i))
+            return trm_err_set(err, TRM_EUSAGE,
+                               "the job takes paths, but an input is a pipe: write @- if it lists files");
         if (plan->source[i].typed && spec->decimal[0] == ',')
             return trm_err_set(
                 err, TRM_EUSAGE,

@@ -3,7 +3,7 @@
  *     a source's files                      they are read
  *     all have a format                     by modules, as CSV with a header
  *     some have, with --header              each in its own way
- *     a small part has                      as text; their reader warns, or refuses them in a table
+ *     fewer files or bytes have than not    as text; their reader warns, or refuses them in a table
  *     most have                             not at all
  *
  * Records of bytes, of a delimiter, whole files and paths are never read by a module. */

@@ -105,6 +105,11 @@ trm_status trm_format_file_choose(trm_format_file *self, const uint32_t *variabl
     self->schema.rows = 0;
     if (!wrong)
         wrong = check_columns(&self->schema, count, count ? self->contents.variable[variables[0]].axes : 0);
+    for (size_t i = 0; i < count && !wrong; i++) {
+        const char *name = self->schema.column[i].name;
+        if (name && strcmp(name, self->contents.variable[variables[i]].name) != 0)
+            wrong = "the module gave another column than was chosen: follow choice->variable";
+    }
     self->chosen = !wrong;
     return leave(self, wrong, err);
 }

@@ -196,8 +196,9 @@ static trm_status open_without_stream(trm_record_reader *self, trm_err *err)
 {
     const trm_plan_file *file = piece_of(self)->file;
     say_place(self, file->path, 0, file->typed ? TRM_PLACE_ROW : TRM_PLACE_FILE);
+    trm_status status = file->typed ? TRM_OK : read_head(self, file, err);
     enter_piece(self, 0);
-    return file->typed ? trm_record_reader_open_typed(self, err) : TRM_OK;
+    return file->typed ? trm_record_reader_open_typed(self, err) : status;
 }
 
 /* A plain file's header need not be read, and a sample's places must count from its end. */

@@ -101,7 +101,7 @@ END
 }
 
 case_a_failing_module_or_a_growing_file_is_named() {
-    for fault in 'fail a page is damaged' 'crash SIGABRT' 'grow has changed'; do
+    for fault in 'fail a page is damaged' 'crash SIGABRT' 'swap another column' 'grow has changed'; do
         echo 9 2 "${fault%% *}" >a.toy
         exits 3 rows a.toy
         says "a.toy'.*${fault#* }"
@@ -153,8 +153,8 @@ case_a_format_that_is_not_built_or_supported_is_refused_by_name() {
     printf 'PAR1\025\0' >p && refused p 'is Parquet, but .* built without it.*--with-parquet'
     { head -c 1024 /dev/zero && printf '\211HDF\r\n\032\n'; } >h && refused h 'is HDF5'
     printf 'GRIB\0\0\0\2' >g && refused g 'is GRIB.*cdo'
-    printf 'BAM\1' | gzip >b && refused b 'is BAM.*--file-format'
-    printf 'CDF\1' | gzip >a.nc.gz && refused a.nc.gz 'is NetCDF, compressed'
+    printf 'BAM\1\0\0' | gzip >b && refused b 'is BAM.*--file-format'
+    printf 'CDF\1\0\0' | gzip >a.nc.gz && refused a.nc.gz 'is NetCDF, compressed'
     : >e.parquet && refused e.parquet 'empty, truncated or damaged'
     head -c 600 /dev/zero >z.nc && refused z.nc 'empty, truncated or damaged'
     mkdir -p zarr/tas delta/_delta_log delta/y=1 ice/data ice/metadata
@@ -163,6 +163,8 @@ case_a_format_that_is_not_built_or_supported_is_refused_by_name() {
     refused zarr 'Zarr'
     refused 'delta/*/p' 'Delta'
     refused ice/data 'Iceberg'
+    refused delta/y=1/. 'Delta'
+    mkdir -p ice/data/01/10 && mv ice/data/p ice/data/01/10 && mv ice 'ice[1]' && cd 'ice[1]' && refused data 'Iceberg'
 }
 
 case_text_stays_text() {
@@ -170,7 +172,13 @@ case_text_stays_text() {
     printf 'G01 X1\n' >b.nc
     printf 'ORCID\n' >c
     prints 'PAR1\t7\nG01 X1\nORCID\n' rows a b.nc c
-    printf 'CDF\1' >d
+    printf 'CDF\001x\n' >e
+    printf 'SIMPLE  =                    T\n' >f
+    echo G1 | tee g.nc | gzip >h.nc.gz
+    prints 'CDF\001x\nSIMPLE  =                    T\nG1\nG1\n' rows e f g.nc h.nc.gz
+    says "no input ends with '.toy'"
+    printf 'CDF\1\0\0' >d
+    seq 99 >>d
     prints 'ORCID\n' toy grep -p pattern=ID a b.nc c d
     says "d' is NetCDF, but its bytes were read as text"
     exits 3 toy group -p by=1 a b.nc c d

@@ -96,4 +96,11 @@ case_records_may_follow_a_header() {
     exits 3 trireme run sort a "$@" -o out --skip-bytes 17
 }
 
+case_a_pipe_must_be_a_list_and_paths_have_fields() {
+    echo x >a
+    echo a | exits 2 trireme run --records path --map cat - -o -
+    says '@-'
+    echo a | prints "$PWD/a\t1\n" trireme run group -p by=1 --records path @- -o -
+}
+
 run_cases

@@ -3,7 +3,7 @@
  *
  *     word    texts that need quotes, and a missing one        list     cannot be read
  *     day     the row's number, as a date                      crash, fail, grow    do that at row 5
- *     any other: the row's number */
+ *     any other: the row's number                              swap     gives another column */
 #include <trireme_format.h>
 
 #include <stdio.h>
@@ -49,6 +49,8 @@ static const char *choose(void *file, const trm_choice *choice, trm_batch *schem
         self->column[i] = (trm_column){.name = name, .type = TRM_COLUMN_I64, .i64 = self->numbers};
         if (strcmp(name, "word") == 0)
             self->column[i] = (trm_column){.name = name, .text = self->words, .missing = self->missing};
+        if (strcmp(name, "swap") == 0)
+            self->column[i].name = "other";
         if (strcmp(name, "day") == 0)
             self->column[i].type = TRM_COLUMN_DATE;
     }
