@@ -178,7 +178,8 @@ int group_plan_make(trm_task *task)
     array_in(&all, 0, sizeof(aggregate));
     for (const list_item *it = items; it < items + items_count; it++) {
         size_t first = begin[it->listed], end = begin[it->listed + 1];
-        bool spares_keys = it->text.len == 1 && *it->text.data == '*' && end - first > 1;
+        bool spares_keys =
+            it->text.len == 1 && *it->text.data == '*' && !is_same_text(&it->text, &columns->field[first]);
         for (size_t field = first; field < end; field++)
             if (it->what == KEY)
                 plan.keys = field + 1;

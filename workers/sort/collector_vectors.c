@@ -11,6 +11,10 @@ trm_status trm_collector_spill_vectors(trm_collector *self, trm_err *err)
     trm_sort_entry *sorted = trm_vector_table_sort(table);
     for (size_t i = 0; i < table->count; i++) {
         const trm_vector_entry *entry = trm_vector_table_at(table, sorted[i].key);
+        if (trm_load_u64((const uint8_t *)entry->value + entry->len) != TRM_VECTOR_GUARD)
+            return trm_err_set(err, TRM_EREFUSED,
+                               "the kernel wrote outside a vector of %zu numbers: check its indexes",
+                               (size_t)entry->len / 8);
         sorted[i].prefix = trm_collector_partition_of(self, entry->key, entry->key_len);
     }
     trm_sort_prefixes(sorted, sorted + table->count, table->count); /* stable, so keys stay in order */

@@ -86,7 +86,7 @@ trm_vector_entry *trm_vector_table_insert(trm_vector_table *self, const void *ke
 {
     size_t bytes = entry_bytes(key_len), buckets = (size_t)1 << (64 - self->shift);
     assert(len % 8 == 0 && key_len < ENTRIES_BYTES_MAX);
-    if (!trm_vector_table_spare(self, len + bytes + (self->count + 1) * SORT_BYTES) ||
+    if (!trm_vector_table_spare(self, len + sizeof(uint64_t) + bytes + (self->count + 1) * SORT_BYTES) ||
         link_to(self, self->entries) > ENTRIES_BYTES_MAX)
         return NULL;
     if (self->count * BUCKETS_PER_KEY >= buckets && buckets < self->buckets_max)
@@ -98,7 +98,8 @@ trm_vector_entry *trm_vector_table_insert(trm_vector_table *self, const void *ke
     entry->key_len = (uint32_t)key_len;
     memcpy(entry->key, key, key_len);
     link_entry(self, entry);
-    self->values_end += len;
+    trm_store_u64(self->values_end + len, TRM_VECTOR_GUARD);
+    self->values_end += len + sizeof(uint64_t);
     self->count++;
     return entry;
 }

@@ -12,6 +12,10 @@
 #include "workers/sort/arena.h"
 #include "workers/sort/sort.h"
 
+/* Follows each value, to show a histogram's bin one past the end. As a double it is tiny, so any sum changes
+ * it. */
+#define TRM_VECTOR_GUARD 0x0123456789abcdefu
+
 typedef struct trm_vector_entry {
     uint8_t *value;
     size_t len;

@@ -96,6 +96,9 @@ static trm_content content_by_type(trm_attempt *self, unsigned source, uint32_t 
     if (column >= schema->count || !schema->column[column].name ||
         schema->column[column].type > TRM_COLUMN_BOOL)
         return TRM_CONTENT_OTHER;
+    for (const char *const *at = schema->column[column].attributes; !schema->axes && at && *at; at += 2)
+        if (strcmp(*at, "content") == 0)
+            return strcmp(at[1], "numbers") == 0 ? TRM_CONTENT_NUMBERS : TRM_CONTENT_OTHER;
     uint32_t type = schema->column[column].type;
     return type == TRM_COLUMN_TEXT || type == TRM_COLUMN_BOOL ? TRM_CONTENT_TEXT : TRM_CONTENT_NUMBERS;
 }
@@ -175,6 +178,17 @@ _Noreturn static void reject_short(trm_attempt *self, const trm_input_table *tab
     trm_attempt_reject(self, "no field %zu in \"%.80s\"%s", table->needed, record->data, advice);
 }
 
+__attribute__((noinline)) static void check_surplus(trm_attempt *self, const trm_input_table *table,
+                                                    const trm_record *record)
+{
+    for (size_t i = table->allowed; i < table->split.count; i++)
+        if (table->split.field[i].len)
+            trm_attempt_reject(self,
+                               "the row has %zu fields, but * stands for the %zu of the first row: "
+                               "\"%.80s\"; give a range such as 1-%zu",
+                               table->split.count, table->allowed, record->data, table->allowed);
+}
+
 /* Gives the row the header's width. Spreadsheets omit empty cells at the end of a row, or add some. */
 static void fit_header(trm_attempt *self, trm_input_table *table, const trm_record *record)
 {
@@ -247,6 +261,8 @@ static inline const trm_splitter *split_text(trm_attempt *self, trm_input_table 
         trm_layout_warn_of_header(&table->own, self, record);
     if (split->count < table->needed && !(table->rules->reading & TRM_READ_RAGGED))
         reject_short(self, table, record);
+    if (split->count > table->allowed)
+        check_surplus(self, table, record);
     if (table->own.head.commas | table->own.head.unsure)
         mark_commas(table);
     return split;

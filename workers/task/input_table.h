@@ -29,6 +29,7 @@ typedef struct trm_input_table {
     trm_splitter chosen; /* the fields that the source asks for */
     trm_field *asked;    /* the same of the header */
     size_t needed;       /* fields that a row must have */
+    size_t allowed;      /* and may have, if "*" stands for those of the first row */
     trm_parsed columns, row;
     bool prefers_names; /* TRM_READ_NAMES; set before trm_input_table_prepare */
     bool has_names;     /* a column was chosen by its name */

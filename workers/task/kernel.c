@@ -200,7 +200,7 @@ static trm_status configure(trm_kernel *self, const trm_job **jobs, const trm_sp
     uint64_t hash;
     if (spec->array_format && !declares(&self->declared, "format"))
         return trm_err_set(err, TRM_EUSAGE,
-                           "job '%s' writes no array, as collapse does: leave out --format %s",
+                           "job '%s' cannot write --format %s: leave it out, or use the job collapse",
                            trm_declared_name(&self->declared), spec->array_format);
     if (is_bundled(self))
         trm_old_defaults_apply(&self->declared);

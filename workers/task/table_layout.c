@@ -144,6 +144,16 @@ static bool is_column(const trm_input_table *self, trm_field name)
     return name.len && find_name(&self->first.names, name) != NO_COLUMN;
 }
 
+/* IL-2 is rather a name that is missing than a range. */
+static bool are_alike(const trm_input_table *self, trm_field one, trm_field other)
+{
+    uint64_t number;
+    if (trm_read_u64(one.data, one.len, &number) && trm_read_u64(other.data, other.len, &number))
+        return true;
+    return find_name(&self->first.names, one) != NO_COLUMN &&
+           find_name(&self->first.names, other) != NO_COLUMN;
+}
+
 /* Returns in how many ways the item is two columns with `mark` between them, and sets `ends` to the last. */
 static unsigned split_range(const trm_input_table *self, trm_field ends[2], trm_field item, char mark)
 {
@@ -152,6 +162,8 @@ static unsigned split_range(const trm_input_table *self, trm_field ends[2], trm_
         trm_field before = {.data = item.data, .len = at},
                   after = {.data = item.data + at + 1, .len = item.len - at - 1};
         if (item.data[at] != mark || !is_column(self, before) || !is_column(self, after))
+            continue;
+        if (mark == '-' && !are_alike(self, before, after))
             continue;
         ends[0] = before;
         ends[1] = after;
@@ -174,7 +186,7 @@ static trm_status find_ends(trm_input_table *self, column_range *out, const trm_
 }
 
 /* Without a header, the first row tells how many columns there are. */
-static trm_status find_all(const trm_input_table *self, trm_attempt *attempt, column_range *out)
+static trm_status find_all(trm_input_table *self, trm_attempt *attempt, column_range *out)
 {
     const trm_layout *first = &self->first;
     trm_layout row = {0};
@@ -190,6 +202,7 @@ static trm_status find_all(const trm_input_table *self, trm_attempt *attempt, co
         result = trm_splitter_split(&row.names, (trm_dialect){.separator = first->dialect.separator},
                                     row.header, strlen(row.header));
     out->last = (uint32_t)row.names.count - 1;
+    self->allowed = row.names.count;
     trm_layout_close(&row);
     return result == TRM_SPLIT_DONE ? TRM_OK : no_memory(&attempt->err);
 }
@@ -262,6 +275,7 @@ static trm_status choose_columns(trm_input_table *self, trm_attempt *attempt, co
     if (result != TRM_SPLIT_DONE || !(self->asked = calloc(1, sizeof *self->asked)))
         return no_memory(err);
     self->needed = 0;
+    self->allowed = SIZE_MAX;
     size_t count = 0;
     for (size_t i = 0; i < chosen->count; i++) {
         column_range range = {0};

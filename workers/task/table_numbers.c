@@ -96,7 +96,9 @@ static bool is_comma_separated(const trm_attempt *self)
  * numbers of its column show that. */
 static bool guess(trm_attempt *self, trm_writer *out, const trm_field *field, trm_field number)
 {
-    static const char advice[] = "; say which mark is the decimal one with --decimal . or --decimal ,";
+    const char *advice = "; say which mark is the decimal one with --decimal . or --decimal ,";
+    if (self->reader.head.typed)
+        advice = "; store it as a number, or use --decimal . if commas separate thousands";
     bool grouped, other_grouped;
     if (trm_number_marked(number, ',') == TRM_MARKED_FRACTION && !is_comma_separated(self)) {
         if (!field->comma && !field->unsure && trm_record_reader_warns(&self->reader, TRM_GUESS_COMMA))

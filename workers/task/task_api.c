@@ -192,7 +192,9 @@ __attribute__((noinline)) static void emit_f64_otherwise(trm_attempt *self, cons
                                                          double value)
 {
     if (self->mode != TRM_EMIT_ENDED && !trm_row_is_one(value_row(self), 'f')) {
-        trm_err_set(&self->err, TRM_EREFUSED, "trm_emit_f64 was called where the value's row is not \"f\"");
+        trm_err_set(&self->err, TRM_EREFUSED,
+                    "trm_emit_f64 was called where the value's row is not \"f\": set .value of the source, "
+                    "or of the output");
         trm_attempt_misuse(self);
     }
     emit_any(self, key, key_len, &value, sizeof value);

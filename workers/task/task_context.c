@@ -521,6 +521,7 @@ trm_status trm_attempt_check_width(trm_attempt *self, size_t numbers)
     trm_status status = need_arena(self);
     if (status != TRM_OK || bytes <= self->arena.bytes)
         return status;
+    __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED); /* the record is good, so never skip it */
     unsigned long long mib = mib_for_arena(self->env, bytes);
     mib += mib / (RANK_SHARE - 1) + 1;
     return trm_err_set(&self->err, TRM_EREFUSED,

@@ -86,4 +86,14 @@ case_a_failure_names_the_first_bad_row() {
     says 'line 2.*"first"'
 }
 
+case_a_range_guesses_nothing() {
+    printf 'a\t1\na\t1\t5\n' >ragged
+    exits 1 trireme run group -p by=1 -p sum='*' ragged -o -
+    says 'has 3 fields'
+    printf 'IL\tx\n1\t2\n' >named
+    exits 3 trireme run group --header -p sum=IL-2 named -o -
+    prints 'count\tsum_IL\tsum_x\n1\t1\t2\n' trireme run group --header -p sum=IL:2 named -o -
+    echo 7 | prints '7\t1\n' trireme run group -p by=1 -p sum='*' - -o -
+}
+
 run_cases

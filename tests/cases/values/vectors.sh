@@ -137,4 +137,22 @@ END
     prints '-1 no 7: k -inf 7 nan 0.5' ./unit
 }
 
+case_no_count_is_lost_silently() {
+    compile_kernel bins <<'END'
+TRM_PARAM(uint64_t, width, 2, "bins");
+static int map(trm_task *task, const trm_record *line)
+{
+    trm_vector_f64(task, "", 0, width)[line->len]++;
+    return 0;
+}
+TRM_JOB(bins, .key = "", .in = {{.map = map, .value = "*f", .fold = trm_sum}}, .out = {{.format = TRM_RAW}});
+END
+    printf 'a\na\n' >in
+    prints '\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0@' trireme run ./bins.so in -o -
+    exits 1 trireme run ./bins.so -p width=1 in -o -
+    says 'outside a vector'
+    exits 1 trireme run ./bins.so -p width=3M --memory 64M --skip-bad-records in -o -
+    says 'raise --memory'
+}
+
 run_cases
