@@ -56,3 +56,10 @@ kernels_trajectory_la_LIBADD = -lm
 kernel_LTLIBRARIES += kernels/wordcount.la
 kernels_wordcount_la_SOURCES = examples/wordcount.c examples/letters.h
 kernels_wordcount_la_LDFLAGS = $(kernel_ldflags)
+
+# Users start from these, so they are installed where the manual links to them.
+nobase_dist_doc_DATA += examples/components.c examples/invertedindex.c examples/kmeans.c examples/letters.h
+nobase_dist_doc_DATA += examples/matmul.c examples/mean.c examples/montecarlo.c examples/pagerank.c
+nobase_dist_doc_DATA += examples/pagerank_blocked.c examples/sample.c examples/sessions.c examples/suggest.c
+nobase_dist_doc_DATA += examples/teragen.c examples/terasort.c examples/teravalidate.c examples/trajectory.c
+nobase_dist_doc_DATA += examples/wordcount.c

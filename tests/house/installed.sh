@@ -67,12 +67,11 @@ ok "the soname is libtrireme.so.0" sh -c "objdump -p '$library' | grep -q 'SONAM
 links() (
     cd "$root$(show docdir)" || return 1
     grep -oHE '\]\([^)#:]+' ./*.md docs/*.md docs/*/*.md | sed 's/:](/ /' | while read -r page link; do
-        case $link in *.[ch] | https) continue ;; esac
+        case $link in */examples/*) ;; *.[ch] | https) continue ;; esac
         [ -e "$(dirname "$page")/$link" ] || echo "$page: $link"
     done >"$work/nowhere"
     [ ! -s "$work/nowhere" ] || { cat "$work/nowhere"; return 1; }
 )
-ok "the example of a format is installed" [ -s "$root$(show docdir)/examples/formats/bam.c" ]
 ok "links in what is installed lead somewhere" links
 
 # --- The names that it shows -----------------------------------------------------------
