@@ -21,6 +21,7 @@ static step *steps; /* the aggregates, by field */
 static uint64_t *text_state;
 static uint64_t missing_values;
 static bool warned;
+static bool warns_of_numbers; /* the files have types, so numbers in a column of text are a guess */
 
 static inline void add_number(uint64_t *state, kind what, exact number)
 {
@@ -61,6 +62,13 @@ static int add_cell(trm_task *task, uint64_t *state, const step *it, const trm_f
 {
     exact number;
     if (!(plan.as_text && is_extreme(it->of.what)) && read_exact(task, cell, &number)) {
+        if (warns_of_numbers && it->content == TRM_CONTENT_TEXT) {
+            trm_warning(task,
+                        "field %u holds text, but min and max read cells such as \"%.*s\" as numbers: -p "
+                        "as-text compares bytes",
+                        cell->column + 1, (int)cell->len, cell->data);
+            warns_of_numbers = false;
+        }
         add_number(state, it->of.what, number);
         return 0;
     }
@@ -191,6 +199,8 @@ static bool find_numbers(trm_task *task, const trm_batch *batch)
     for (step *it = steps; it < steps + plan.count; it++) {
         if (it->content == TRM_CONTENT_TEXT)
             it->numbers = NULL;
+        else if (batch->column[it->of.field].type == TRM_COLUMN_BOOL && !is_extreme(it->of.what))
+            it->numbers = &batch->column[it->of.field];
         else if (it > steps && it[-1].of.field == it->of.field)
             it->numbers = it[-1].numbers;
         else
@@ -236,6 +246,7 @@ int group_begin_map(trm_task *task)
     static buffer step_room, state_room;
     missing_values = 0;
     warned = false;
+    warns_of_numbers = trm_schema(task, 0) != NULL;
     text_state = array_in(&state_room, plan.extreme_words, sizeof *text_state);
     steps = array_in(&step_room, plan.count, sizeof *steps);
     for (size_t i = 0; i < plan.count; i++)

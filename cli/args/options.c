@@ -739,12 +739,30 @@ static trm_status take_array_format(trm_options *self, trm_err *err)
     return add_param(spec, "format", strlen("format"), spec->array_format, err);
 }
 
+static void choose_for_collapse(trm_spec *spec)
+{
+    if (!spec->partitions)
+        spec->partitions = 1; /* its result is small, and to sort it among several would read chunks twice */
+    const char *suffix = spec->output_dir ? strrchr(spec->output_dir, '.') : NULL;
+    if (!suffix || spec->format || spec->array_format)
+        return;
+    for (unsigned i = 0; i < spec->params_count; i++)
+        if (strcmp(spec->params[i].name, "format") == 0)
+            return;
+    if (strcmp(suffix, ".nc") == 0)
+        spec->array_format = "netcdf";
+    if (strcmp(suffix, ".npy") == 0)
+        spec->array_format = "npy";
+}
+
 static trm_status fill_in(trm_options *self, trm_err *err)
 {
     trm_spec *spec = &self->spec;
     trm_status status = take_job(spec, err);
     if (status == TRM_OK)
         status = trm_old_defaults_check(err);
+    if (spec->kernel_name && strcmp(spec->kernel_name, "collapse") == 0)
+        choose_for_collapse(spec);
     if (status == TRM_OK && spec->array_format)
         status = take_array_format(self, err);
     if (status != TRM_OK)
@@ -756,8 +774,6 @@ static trm_status fill_in(trm_options *self, trm_err *err)
     if (spec->executors && spec->executor_cores)
         return trm_err_set(err, TRM_EUSAGE,
                            "--cores and --executors cannot be combined: each determines the other");
-    if (!spec->partitions && spec->kernel_name && strcmp(spec->kernel_name, "collapse") == 0)
-        spec->partitions = 1; /* its result is small, and to sort it among several would read chunks twice */
     if (spec->farm) {
         spec->command_bytes = spec->memory_bytes;
         spec->memory_bytes = 0;

@@ -1,6 +1,7 @@
 /* Parquet, through libparquet's column readers: no Arrow arrays, no threads and no copies of text. The module
  * is one translation unit, because libparquet's headers take most of the time to compile it. */
 #include "parquet_cursor.hpp"
+#include "parquet_durations.hpp"
 #include "parquet_pieces.hpp"
 
 #include <arrow/io/file.h>
@@ -56,6 +57,7 @@ class table
     {
         batch_rows = std::clamp<int64_t>(BATCH_VALUES / (choice.count + 1), BATCH_ROWS_MIN, BATCH_ROWS_MAX);
         std::vector<int> leaves;
+        units_by_name units = durations_of(*from.footer);
         described.resize(choice.count);
         for (size_t i = 0; i < choice.count; i++) {
             const field &chosen = fields[choice.variable[i]];
@@ -65,6 +67,8 @@ class table
             described[i].name = chosen.name.c_str();
             described[i].type = cursors[i]->type().type;
             described[i].scale = cursors[i]->type().scale;
+            described[i].units = units[chosen.name];
+            described[i].attributes = content_of(*from.footer->schema()->Column(chosen.leaf));
         }
         columns = described;
         schema.column = described.data();
@@ -107,6 +111,9 @@ class table
 
 static const char *open_file(void **file, const char *path, trm_contents *contents)
 {
+    /* The first exception allocates its thread's state, and ends the process if there is no memory by then.
+     */
+    [[maybe_unused]] static const char *const rehearsed = attempt([] { throw std::bad_alloc(); });
     return attempt([&] { *file = new table(path, *contents); });
 }
 

@@ -106,6 +106,16 @@ inline column_type type_of(const parquet::ColumnDescriptor &column)
     }
 }
 
+/* The attribute that corrects what a column's type suggests, or NULL. */
+inline const char *const *content_of(const parquet::ColumnDescriptor &column)
+{
+    static const char *const nothing[] = {"content", "nothing", nullptr};
+    static const char *const numbers[] = {"content", "numbers", nullptr};
+    if (column.logical_type()->is_null())
+        return nothing;
+    return column.logical_type()->is_decimal() ? numbers : nullptr;
+}
+
 /* Spark lets both parts wrap around for far dates, which libparquet's own conversion does not undo. */
 inline int64_t microseconds_of(const parquet::Int96 &stamp)
 {

@@ -89,4 +89,31 @@ case_a_row_group_may_be_larger_than_memory_but_not_a_page() {
     says 'a.parquet.*raise --memory'
 }
 
+case_durations_must_have_the_same_unit() {
+    echo 1000 | write_parquet a.parquet d:i64 duration=1
+    echo 1 | write_parquet b.parquet d:i64 duration=0
+    prints 'count,sum_d\n2,2000\n' trireme run group -p sum=d a.parquet a.parquet -o -
+    exits 3 trireme run group -p sum=d a.parquet b.parquet -o -
+    says 'b.parquet.* seconds, not milliseconds'
+}
+
+case_types_decide_the_order() {
+    printf '9|9|0x015f90\ninf|007|0x0186a0\n|10|0xff\n-1|8|0x00\n1e30|7|0x01\n' | write_parquet a.parquet x:f64 t:text w:wide
+    sorted_by() { trireme run sort -p key="$1" a.parquet -o - | cut -d, -f2 | xargs; }
+    prints 't 10 8 9 7 007\n' sorted_by x
+    prints 't 007 9 7 8 10\n' sorted_by w:r
+    prints 't 007 10 7 8 9\n' sorted_by t
+    prints 'count,max_w\n5,10\n' trireme run group -p max=w a.parquet -o -
+    never_says warning
+    exits 0 trireme run group -p min=t a.parquet -o -
+    says 'holds text.*as-text'
+}
+
+case_booleans_add_up_and_a_null_column_has_no_type() {
+    echo '1|' | write_parquet a.parquet b:bool t:null
+    printf '0|x\n|y\n' | write_parquet b.parquet b:bool t:text
+    prints 'count,sum_b,min_t,max_b,mean_b\n3,1,x,true,0.5\n' \
+        trireme run group -p sum=b -p mean=b -p max=b -p min=t a.parquet b.parquet -o -
+}
+
 run_cases

@@ -5,6 +5,10 @@
  * '|' separates the values, which are given as they are stored: numbers, text, or bytes after "0x". An empty
  * one is null. A line "--" ends a row group. A column "a.b" is a member of a struct. */
 #include <arrow/io/file.h>
+#include <arrow/ipc/writer.h>
+#include <arrow/type.h>
+#include <arrow/util/base64.h>
+#include <arrow/util/key_value_metadata.h>
 #include <parquet/column_writer.h>
 #include <parquet/file_writer.h>
 
@@ -135,23 +139,35 @@ static void write_rows(ParquetFileWriter &file)
     file.Close();
 }
 
+/* Arrow's schema for a file whose only column is a duration, in seconds * 1000^-unit. */
+static std::shared_ptr<const KeyValueMetadata> as_duration(const std::string &name, int unit)
+{
+    ::arrow::Schema fields({::arrow::field(name, ::arrow::duration(::arrow::TimeUnit::values().at(unit)))});
+    std::string bytes = (*::arrow::ipc::SerializeSchema(fields))->ToString();
+    return ::arrow::key_value_metadata({"ARROW:schema"},
+                                       {*::arrow::Result<std::string>(::arrow::util::base64_encode(bytes))});
+}
+
 int main(int argc, char **argv)
 try {
     WriterProperties::Builder options;
     options.compression(Compression::SNAPPY)->disable_statistics();
     schema::NodeVector nodes;
+    std::shared_ptr<const KeyValueMetadata> more;
     for (int i = 2; i < argc; i++) {
         std::string word = argv[i];
         size_t mark = word.find_first_of(":=");
         if (word.at(mark) == ':')
             nodes.push_back(node_of(word.substr(0, mark), word.substr(mark + 1)));
+        else if (word.substr(0, mark) == "duration")
+            more = as_duration(nodes.at(0)->name(), std::stoi(word.substr(mark + 1)));
         else
             set_option(options, word.substr(0, mark), word.substr(mark + 1));
     }
     auto root = std::static_pointer_cast<schema::GroupNode>(
         schema::GroupNode::Make("schema", Repetition::REQUIRED, nodes));
     write_rows(
-        *ParquetFileWriter::Open(*::arrow::io::FileOutputStream::Open(argv[1]), root, options.build()));
+        *ParquetFileWriter::Open(*::arrow::io::FileOutputStream::Open(argv[1]), root, options.build(), more));
     return 0;
 } catch (const std::exception &error) {
     std::cerr << "write_parquet: " << error.what() << '\n';
