@@ -23,13 +23,12 @@ static bool help_whole(trm_finding *out, const trm_history *history, const trm_p
     if (is_one_file && trm_form_is_per_file(form))
         HELP(out,
              "'%.500s' is one record, so no option spreads it. Divide the file, or give a threaded kernel "
-             "more "
-             "cores: `--cores N`.",
+             "more cores: `--cores N`.",
              file->path);
     else if (is_one_file && file->whole && !file->blocks)
         HELP(out,
-             "'%.500s' is compressed in one piece, which one executor must read. Compress it so that several "
-             "can: `bgzip`, `pzstd` or, for the output of a job, `--gzip`.",
+             "'%.500s' cannot be cut, so one executor must read it. Divide it, or if it is compressed, use "
+             "`bgzip`, `pzstd` or, for the output of a job, `--gzip`.",
              file->path);
     else if (file->typed && has_task_without_rows(history, file))
         HELP(out,

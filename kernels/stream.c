@@ -53,6 +53,7 @@ static const char *delimiter;          /* appended to each record sent to the ma
 static size_t delimiter_len;           /* 0 for fixed-size records */
 static bool begun;                     /* this task has started a program, which may have exited */
 static char file[PATH_MAX];            /* the current input file */
+static size_t record_bytes;            /* 0: records have no fixed size */
 static char *columns;                  /* its column names (--header), or NULL */
 static bool awaits_first;              /* the program was given those, and has written no line yet */
 static bool repeats_columns;           /* the job's first process was given them too */
@@ -538,6 +539,7 @@ static const char *configure(trm_job *job)
     commands[0] = map;
     commands[1] = reduce;
     commands[2] = combine;
+    record_bytes = job->in[0].bytes;
     whole_files = job->in[0].input == TRM_FILE;
     blocks = job->in[0].input == TRM_BLOCK;
     paths = job->in[0].input == TRM_PATH;
@@ -650,6 +652,10 @@ static int start_for(trm_task *task, const char *path)
     if (begun && !whole_files && !paths && strcmp(file, path) == 0)
         return 0;
     const char *header = current_header(task);
+    if (header && record_bytes && strlen(header) != record_bytes) /* it would shift the records after it */
+        trm_refuse_input(task,
+                         "the header of input '%s' is binary: use --skip-bytes %zu in place of --header",
+                         path, record_bytes);
     bool same = header ? columns && strcmp(columns, header) == 0 : !columns;
     bool goes_on = begun && !whole_files && !per_file && same;
     int result = goes_on ? 0 : finish(task);

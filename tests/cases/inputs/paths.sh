@@ -86,6 +86,8 @@ case_records_may_follow_a_header() {
     prints "$(seq 100 999)\n" trireme run sort --partitions 3 --tasks 3 a "$@"
     exits 3 trireme run sort --records bytes:4 a -o -
     says 'not a multiple.*--skip-bytes'
+    printf 'a\0bcdefg' | exits 3 trireme run --map cat --records bytes:4 --header - -o -
+    says 'binary: use --skip-bytes 4'
     printf HEAD | tee c | gzip >c.gz
     for file in c c.gz; do
         exits 3 trireme run sort --max-attempts 1 a $file "$@"
