@@ -487,6 +487,12 @@ typedef struct trm_string {
     size_t len;
 } trm_string;
 
+typedef struct trm_numeric_attribute {
+    const char *name;
+    const double *number;
+    size_t count;
+} trm_numeric_attribute;
+
 typedef struct trm_column {
     const char *name;     /* "" in text without --header */
     uint32_t type, scale; /* trm_column_type, which may differ between files; up to 18 */
@@ -504,8 +510,13 @@ typedef struct trm_column {
      * batches of a task in which this column has the same `dictionary`. That is never 0. */
     const uint32_t *code;
     uint64_t codes, dictionary;
+    const trm_numeric_attribute *numeric; /* the other attributes, up to one without a name; or NULL */
+    bool is_float32;                      /* an array that is stored so */
+    bool is_broadcast; /* an array that lacks some axes and repeats along them, or has another order */
     const void *reserved[3];
 } trm_column;
+
+typedef enum trm_places { TRM_PLACES_SAME = 0, TRM_PLACES_DIFFER, TRM_PLACES_UNKNOWN } trm_places;
 
 typedef struct trm_axis {
     const char *name;      /* dim_0, dim_1 … if the file has none */
@@ -514,7 +525,10 @@ typedef struct trm_axis {
     /* Their `count` coordinates, or else the indexes. Times are in the units of the source's first file. A
      * whole axis has NULL if it has no coordinates, or more than TRM_COORDINATES_MAX. */
     const double *at;
-    bool has_coordinates;
+    bool has_coordinates, is_float32;
+    /* trm_places. Of a first axis without coordinates that is as long as in the first file: whether the
+     * auxiliary coordinates along it, such as the names of stations, are those of that file. */
+    uint32_t places;
     const char *units;             /* as in trm_column */
     const char *const *attributes; /* likewise */
     const trm_string *label;       /* NULL, or `count` texts that it has in place of coordinates */
@@ -533,6 +547,7 @@ struct trm_batch {
     /* The number of the first row in its file, from 0; in an array row-major. In text, its byte offset. */
     uint64_t first;
     const char *path;
+    bool is_sample; /* its pairs only choose the partitions of a sorted job */
     const void *reserved[4];
 };
 
@@ -555,6 +570,29 @@ TRM_API const trm_parsed *trm_batch_row(trm_task *task, size_t row);
  * ends; or NULL if the source is text. Other files have the same axes and units, except that the first axis
  * and an axis of time may have other coordinates, labels and sizes. */
 TRM_API const trm_batch *trm_schema(trm_task *task, unsigned source);
+
+/* Returns a whole array of that file, such as one that an attribute names, as one column of doubles or text
+ * with any number of rows; its axes have only names and sizes. It is valid until the task ends. Returns NULL
+ * if there is no such array. It has no rows if these arrays would exceed half the memory for reading. */
+TRM_API const trm_batch *trm_whole_array(trm_task *task, unsigned source, const char *name);
+
+/* Returns the text of that name among the `attributes` of a column or an axis, or NULL. */
+static inline const char *trm_attribute(const char *const *attributes, const char *name)
+{
+    for (; attributes && *attributes; attributes += 2)
+        if (__builtin_strcmp(*attributes, name) == 0)
+            return attributes[1];
+    return NULL;
+}
+
+typedef struct trm_date {
+    int64_t year, month, day; /* the last two from 1 */
+    double second;            /* since midnight in UTC, rounded to milliseconds */
+} trm_date;
+
+/* Returns the date of a time, by the CF units ("days since 1850-01-01") and calendar among the `attributes`
+ * of its axis or column. Refuses the input if they give it none, and for NaN. */
+TRM_API trm_date trm_date_of(trm_task *task, const char *const *attributes, double time);
 
 /* ---- A driver ----------------------------------------------------------------------------------------
  *

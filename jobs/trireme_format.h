@@ -43,8 +43,9 @@ typedef struct trm_contents {
 } trm_contents;
 
 typedef struct trm_choice {
-    /* Different indexes into trm_contents.variable. Of arrays there is at least one, and all have the same
-     * axes. Of a table there may be none: its batches then only count rows. Valid only during the call. */
+    /* Different indexes into trm_contents.variable. Of arrays there is at least one, and the first gives the
+     * axes. Another may have only some of these, in any order: repeat its values, or fail. Of a table there
+     * may be none: its batches then only count rows. Valid only during the call. */
     const uint32_t *variable;
     size_t count;
     uint64_t memory_bytes; /* set aside for reading; it must not change the pieces or batches */

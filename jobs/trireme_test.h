@@ -599,6 +599,18 @@ const trm_column *trm_column_numbers(trm_task *task, const trm_column *column)
     return NULL;
 }
 
+const trm_batch *trm_whole_array(trm_task *task, unsigned source, const char *name)
+{
+    (void)task, (void)source, (void)name;
+    return NULL;
+}
+
+trm_date trm_date_of(trm_task *task, const char *const *attributes, double time)
+{
+    (void)attributes;
+    trm_refuse_input(task, "the time %g has no date, because text has no units", time);
+}
+
 const trm_batch *trm_schema(trm_task *task, unsigned source)
 {
     (void)task, (void)source;

@@ -4,6 +4,7 @@ vector_cflags = $(AM_CFLAGS) -ftree-vectorize -fno-trapping-math -ffp-contract=o
 noinst_LTLIBRARIES += formats/libarrays.la
 formats_libarrays_la_SOURCES = formats/arrays/array_file.c formats/arrays/array_file.h
 formats_libarrays_la_SOURCES += formats/arrays/boxes.c formats/arrays/boxes.h
+formats_libarrays_la_SOURCES += formats/arrays/broadcast.c formats/arrays/broadcast.h
 formats_libarrays_la_SOURCES += formats/arrays/cells.c formats/arrays/cells.h
 formats_libarrays_la_SOURCES += formats/arrays/conventions.c formats/arrays/conventions.h
 formats_libarrays_la_SOURCES += formats/arrays/coordinates.c formats/arrays/coordinates.h

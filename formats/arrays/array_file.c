@@ -63,7 +63,7 @@ static const char *unnamed_axis(size_t a)
 const char *array_file_add(array_file *file, array **out, const char *name, const uint64_t *shape,
                            size_t axes)
 {
-    assert(axes <= TRM_AXES_MAX);
+    assert(axes <= TRM_AXES_MAX && !file->by_name);
     if (file->count == ARRAYS_MAX)
         return complain("it has more than %u arrays: divide it into several files", ARRAYS_MAX);
     if (!(file->count & (file->count - 1))) {
@@ -88,12 +88,29 @@ const char *array_file_add(array_file *file, array **out, const char *name, cons
     return NULL;
 }
 
+static int compare_names(const void *one, const void *other)
+{
+    return strcmp((*(array *const *)one)->name, (*(array *const *)other)->name);
+}
+
+const char *array_file_index(array_file *file)
+{
+    if (file->by_name)
+        return NULL;
+    file->by_name = array_file_alloc(file, file->count * sizeof *file->by_name);
+    if (!file->by_name)
+        return NO_MEMORY;
+    for (size_t i = 0; i < file->count; i++)
+        file->by_name[i] = file->arrays[i];
+    qsort(file->by_name, file->count, sizeof *file->by_name, compare_names);
+    return NULL;
+}
+
 array *array_file_find(const array_file *file, const char *name)
 {
-    for (size_t i = 0; i < file->count; i++)
-        if (!strcmp(file->arrays[i]->name, name))
-            return file->arrays[i];
-    return NULL;
+    const array *key = &(array){.name = name};
+    array **found = bsearch(&key, file->by_name, file->count, sizeof *found, compare_names);
+    return found ? *found : NULL;
 }
 
 attribute *array_add_attribute(array_file *file, array *self, const char *name)
@@ -115,6 +132,16 @@ box array_box(const array *self)
     for (size_t a = 0; a < self->axes; a++)
         whole.count[a] = self->axis[a].size;
     return whole;
+}
+
+bool array_has_same_axes(const array *self, const array *other)
+{
+    if (self->axes != other->axes)
+        return false;
+    for (size_t i = 0; i < self->axes; i++)
+        if (strcmp(self->axis[i].name, other->axis[i].name) != 0)
+            return false;
+    return true;
 }
 
 static const char *list_contents(array_file *file, trm_contents *out)
@@ -146,6 +173,8 @@ const char *array_file_open(void **out, const array_reader *reader, const char *
         return NO_MEMORY;
     file->reader = reader;
     const char *wrong = reader->list(file, path);
+    if (!wrong)
+        wrong = array_file_index(file);
     if (!wrong)
         wrong = list_contents(file, contents);
     if (wrong)

@@ -37,6 +37,7 @@ typedef struct array {
     /* conventions.h sets these. */
     cell_rules *rules;
     const char *units, **texts;
+    trm_numeric_attribute *numeric;
 } array;
 
 typedef struct array_file array_file;
@@ -52,7 +53,7 @@ typedef struct array_reader {
 
 struct array_file {
     const array_reader *reader;
-    array **arrays;
+    array **arrays, **by_name; /* the second once array_file_index() has sorted them */
     size_t count;
     bool column_major;
     struct allocation *allocations;
@@ -74,12 +75,16 @@ char *array_file_print(array_file *file, const char *format, ...) TRM_PRINTF(2, 
 const char *array_file_add(array_file *file, array **out, const char *name, const uint64_t *shape,
                            size_t axes);
 
-/* Returns the array of that name, or NULL. */
+/* Ends the adding of arrays. */
+const char *array_file_index(array_file *file);
+
+/* After that: returns the array of that name, or NULL. */
 array *array_file_find(const array_file *file, const char *name);
 
 /* Appends an empty attribute and copies its name. Returns NULL if there is no memory. */
 attribute *array_add_attribute(array_file *file, array *self, const char *name);
 
 box array_box(const array *self);
+bool array_has_same_axes(const array *self, const array *other);
 
 #endif

@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <math.h>
+#include <stdlib.h>
 #include <string.h>
 
 trm_column_type cell_column_type(const cell_type *type, const cell_rules *rules)
@@ -218,7 +219,26 @@ static bool recode(const cell_type *type, void *cell, size_t *len)
     return true;
 }
 
-static const char *convert_text(const cell_type *type, char *cell, size_t count, trm_string *out)
+void cells_release(const cell_type *type, void *cells, uint64_t count)
+{
+    char **strings = cells;
+    for (uint64_t i = 0; strings && type->kind == CELL_POINTER && i < count; i++) {
+        free(strings[i]);
+        strings[i] = NULL;
+    }
+}
+
+/* The fill value of NetCDF's characters is one of them. */
+static bool is_fill(const cell_type *type, const char *fill, const char *text, size_t len)
+{
+    size_t fill_len = strlen(fill);
+    if (fill_len == 1 && type->kind == CELL_TERMINATED && len == type->bytes)
+        return *text == *fill && !memcmp(text, text + 1, len - 1);
+    return len == fill_len && !memcmp(text, fill, len);
+}
+
+static const char *convert_text(const cell_type *type, const char *fill, char *cell, size_t count,
+                                trm_string *out)
 {
     for (size_t i = 0; i < count; i++, cell += type->bytes) {
         const char *text = cell;
@@ -235,6 +255,8 @@ static const char *convert_text(const cell_type *type, char *cell, size_t count,
             return "text that is not Unicode";
         while (len && (!text[len - 1] || (type->kind == CELL_SPACED && text[len - 1] == ' ')))
             len--;
+        if (fill && is_fill(type, fill, text, len))
+            len = 0;
         out[i] = (trm_string){text, len};
     }
     return NULL;
@@ -247,7 +269,7 @@ const char *cells_convert(const cell_type *type, const cell_rules *rules, void *
     out->i64 = room->value;
     out->missing = NULL;
     if (cell_is_text(type))
-        return convert_text(type, cells, count, room->value);
+        return convert_text(type, rules->text_fill, cells, count, room->value);
     if (type->kind == CELL_BOOL) {
         int64_t *truth = room->value;
         for (size_t i = 0; i < count; i++)

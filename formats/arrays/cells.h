@@ -6,6 +6,7 @@
 
 #define CELL_FILLS_MAX 16u
 #define CELL_BYTES_MAX (1u << 20)
+#define CELL_STRING_BYTES 256u /* assumed for a string of any length */
 #define HOST_IS_BIG_ENDIAN (__BYTE_ORDER__ == __ORDER_BIG_ENDIAN__)
 
 /* A function with WIDE_VECTORS runs only if HAS_WIDE_VECTORS(). It and its portable twin share LOOPS. */
@@ -50,6 +51,7 @@ typedef union cell_number {
 typedef struct cell_rules {
     cell_number fill[CELL_FILLS_MAX], low, high; /* each is a value of the cell's type */
     size_t fills;
+    const char *text_fill; /* or NULL */
     bool packed;
     double scale, offset, unpacked_low, unpacked_high;
 } cell_rules;
@@ -68,6 +70,19 @@ static inline bool cell_is_text(const cell_type *type)
 {
     return type->kind >= CELL_BYTES;
 }
+
+static inline bool cell_is_float32(const cell_type *type)
+{
+    return type->kind == CELL_FLOAT && type->bytes == 4;
+}
+
+static inline uint64_t cell_memory_bytes(const cell_type *type)
+{
+    return type->kind == CELL_POINTER ? CELL_STRING_BYTES : type->bytes;
+}
+
+/* Frees and clears the strings that cells point to, if any. `cells` may be NULL. */
+void cells_release(const cell_type *type, void *cells, uint64_t count);
 
 trm_column_type cell_column_type(const cell_type *type, const cell_rules *rules);
 

@@ -3,40 +3,52 @@
 #include "conventions.h"
 
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#define PATH_BYTES 4096u /* of an array that another one names */
+
 const char *const conventions_references[] = {"bounds",        "climatology",   "coordinates", "grid_mapping",
                                               "cell_measures", "formula_terms", NULL};
 
-static bool same_axes(const array *a, const array *b)
-{
-    if (a->axes != b->axes)
-        return false;
-    for (size_t i = 0; i < a->axes; i++)
-        if (strcmp(a->axis[i].name, b->axis[i].name) != 0)
-            return false;
-    return true;
-}
-
 /* A name refers to an array in its owner's group or in one above it. */
-static bool refers_to(const array *owner, const char *name, size_t len, const array *other)
+static array *find_beside(const array_file *file, const array *owner, const char *name, size_t len)
 {
-    const char *slash = strrchr(other->name, '/'), *base = slash ? slash + 1 : other->name;
-    return !strncmp(base, name, len) && !base[len] &&
-           !strncmp(owner->name, other->name, (size_t)(base - other->name));
+    array *found = NULL;
+    for (size_t group = strlen(owner->name); !found && group-- > 0;) {
+        char path[PATH_BYTES];
+        if (group && owner->name[group - 1] != '/')
+            continue;
+        if (snprintf(path, sizeof path, "%.*s%.*s", (int)group, owner->name, (int)len, name) <
+            (int)sizeof path)
+            found = array_file_find(file, path);
+    }
+    return found;
 }
 
 void conventions_mark_auxiliary(array_file *file, const array *owner, const char *names)
 {
     while (*names) {
         size_t len = strcspn(names, " ");
-        for (size_t i = 0; i < file->count; i++)
-            if (refers_to(owner, names, len, file->arrays[i]) && !same_axes(owner, file->arrays[i]))
-                file->arrays[i]->auxiliary = true;
+        array *named = find_beside(file, owner, names, len);
+        if (named && !array_has_same_axes(owner, named))
+            named->auxiliary = true;
         names += len + strspn(names + len, " ");
     }
+}
+
+bool conventions_is_time(const array *self)
+{
+    static const char *const durations[] = {"days",         "hours",        "minutes",    "seconds",
+                                            "milliseconds", "microseconds", "nanoseconds"};
+    if (!self->units)
+        return false;
+    for (size_t i = 0; i < sizeof durations / sizeof *durations; i++)
+        if (!strcmp(self->units, durations[i]))
+            return true;
+    return strcasestr(self->units, " since ");
 }
 
 static long double lowest(const cell_type *type)
@@ -101,8 +113,19 @@ static long double number_of(const array *self, const attribute *one, size_t ind
     return number;
 }
 
+/* It has 11 bits, and none below 2^-24. */
+static double nearest_float16(double number)
+{
+    if (!isfinite(number))
+        return number;
+    double step = exp2(fmax(logb(number) - 10, -24));
+    return rint(number / step) * step;
+}
+
 static cell_number in_type(const cell_type *type, long double number)
 {
+    if (type->kind == CELL_FLOAT && type->bytes == 2)
+        return (cell_number){.f = nearest_float16((double)number)};
     if (type->kind == CELL_FLOAT && type->bytes == 8)
         return (cell_number){.f = (double)number};
     if (type->kind == CELL_FLOAT) /* the double 1e20 stands for the float 1e20f */
@@ -170,12 +193,29 @@ static void read_limit(array *self, const char *name, size_t index, long double 
         *stored = number_of(self, one, index);
 }
 
+static bool unpacks_into_range(const array *self)
+{
+    const cell_rules *rules = self->rules;
+    long double one = lowest(&self->type) * rules->scale + rules->offset;
+    long double other = highest(&self->type) * rules->scale + rules->offset;
+    return !(fmaxl(one, other) < rules->unpacked_low || fminl(one, other) > rules->unpacked_high);
+}
+
 static const char *read_range(array *self)
 {
     cell_rules *rules = self->rules;
     long double low = -INFINITY, high = INFINITY;
     read_limit(self, "valid_min", 0, &low, &rules->unpacked_low);
     read_limit(self, "valid_max", 1, &high, &rules->unpacked_high);
+    if (!unpacks_into_range(self)) { /* then the limits can only be meant for the stored values */
+        low = fmaxl(low, rules->unpacked_low);
+        high = fminl(high, rules->unpacked_high);
+        rules->unpacked_low = -INFINITY;
+        rules->unpacked_high = INFINITY;
+    }
+    if (conventions_is_time(self) &&
+        self->type.kind == CELL_SIGNED) /* xarray stores NaT without a _FillValue */
+        low = fmaxl(low, INT64_MIN + 1);
     /* Packing has rounded a value at the limit by up to half a step. */
     rules->unpacked_low -= fabs(rules->scale) / 2;
     rules->unpacked_high += fabs(rules->scale) / 2;
@@ -193,7 +233,23 @@ static const char *read_range(array *self)
     return NULL;
 }
 
-static const char *list_texts(array_file *file, array *self)
+static const char *list_numbers(array_file *file, array *self, size_t count)
+{
+    trm_numeric_attribute *next = self->numeric = array_file_alloc(file, (count + 1) * sizeof *next);
+    double *number = array_file_alloc(file, count * CELL_FILLS_MAX * sizeof *number);
+    if (!next || !number)
+        return NO_MEMORY;
+    for (const attribute *one = self->attributes; one; one = one->next) {
+        if (one->text || !one->count || one->count > CELL_FILLS_MAX)
+            continue;
+        *next++ = (trm_numeric_attribute){one->name, number, one->count};
+        for (size_t i = 0; i < one->count; i++)
+            *number++ = (double)one->number[i];
+    }
+    return NULL;
+}
+
+static const char *list_attributes(array_file *file, array *self)
 {
     size_t count = 0;
     for (const attribute *one = self->attributes; one; one = one->next)
@@ -209,7 +265,8 @@ static const char *list_texts(array_file *file, array *self)
         if (!strcmp(one->name, "units"))
             self->units = one->text;
     }
-    return NULL;
+    self->rules->text_fill = trm_attribute(self->texts, "_FillValue");
+    return list_numbers(file, self, count);
 }
 
 const char *conventions_apply(array_file *file, array *self)
@@ -218,7 +275,7 @@ const char *conventions_apply(array_file *file, array *self)
     if (!rules)
         return NO_MEMORY;
     *rules = (cell_rules){.scale = 1, .unpacked_low = -INFINITY, .unpacked_high = INFINITY};
-    const char *wrong = list_texts(file, self);
+    const char *wrong = list_attributes(file, self);
     if (wrong || cell_is_text(&self->type) || self->type.kind == CELL_BOOL)
         return wrong;
     if (self->type.kind == CELL_SIGNED && is_declared_unsigned(self)) {

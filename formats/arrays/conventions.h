@@ -4,11 +4,15 @@
 
 #include "array_file.h"
 
-/* Sets the array's `rules`, `units` and `texts` from its attributes, and applies _Unsigned to its type. */
+/* Sets the array's `rules`, `units`, `texts` and `numeric` from its attributes, and applies _Unsigned to its
+ * type. */
 const char *conventions_apply(array_file *file, array *self);
 
 /* Returns the number that NetCDF stores in unwritten cells, or NaN if that does not mean a missing value. */
 long double conventions_default_fill(const cell_type *type);
+
+/* Whether its units are those of a time or a duration. */
+bool conventions_is_time(const array *self);
 
 /* The attributes that name arrays which describe their owner, up to a NULL. */
 extern const char *const conventions_references[];

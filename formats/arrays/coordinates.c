@@ -2,6 +2,8 @@
 
 #include "coordinates.h"
 
+#include "conventions.h"
+
 #include <assert.h>
 #include <math.h>
 #include <string.h>
@@ -37,10 +39,11 @@ uint64_t coordinates_bytes(const coordinates *self)
     return window_of(self->from) * sizeof(double) + step_of(self->from) * self->from->type.bytes;
 }
 
-static const char *convert(const coordinates *self, void *cells, size_t count, double *out)
+/* A time may be rounded, as long as it stays apart from its neighbour. An identifier may not. */
+static const char *convert(coordinates *self, void *cells, size_t count, double *out)
 {
     const array *from = self->from;
-    bool missing[TRM_BATCH_ROWS_MAX];
+    bool missing[TRM_BATCH_ROWS_MAX], may_round = conventions_is_time(from);
     trm_column column = {.type = cell_column_type(&from->type, from->rules)};
     const char *wrong =
         cells_convert(&from->type, from->rules, cells, count, &(cell_values){out, missing}, &column);
@@ -49,8 +52,10 @@ static const char *convert(const coordinates *self, void *cells, size_t count, d
         long double exact = column.i64[i];
         if (column.type == TRM_COLUMN_U64)
             exact = column.u64[i];
+        bool merges = out + i > self->at && column.i64[i] != self->last && (double)exact == *(out + i - 1);
+        self->last = column.i64[i];
         out[i] = (double)exact;
-        if (out[i] != exact)
+        if (merges || (out[i] != exact && !may_round))
             return complain("the axis '%s' has the coordinate %.0Lf, which a double cannot hold: store it in "
                             "coarser units, or under another name than its axis",
                             from->name, exact);

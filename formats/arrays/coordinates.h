@@ -9,6 +9,7 @@ typedef struct coordinates {
     uint64_t first, count;
     double *at;
     void *cells;
+    int64_t last; /* the integer that was converted last */
 } coordinates;
 
 /* Returns the array with the axis's coordinates or labels, or NULL. */

@@ -63,12 +63,11 @@ static const char *gather(const flat_file *self, char *out, const flat_layout *l
     return wrong;
 }
 
-const char *flat_file_read_box(const flat_file *self, void *out, const flat_layout *layout, const box *whole,
-                               const box *part, size_t cell_bytes)
+static const char *read_range(const flat_file *self, void *out, const flat_layout *layout, uint64_t from,
+                              uint64_t len)
 {
-    uint64_t from = box_position(whole, part, 0) * cell_bytes, len = box_cells(part) * cell_bytes;
     uint64_t run = layout->run_bytes, stride = layout->stride_bytes;
-    assert(box_run(whole, part) == box_cells(part) && run && run <= stride);
+    assert(run && run <= stride);
     if (run == stride)
         return flat_file_read(self, out, layout->begin + from, len);
     const char *wrong = NULL;
@@ -84,5 +83,16 @@ const char *flat_file_read_box(const flat_file *self, void *out, const flat_layo
             done += now;
         }
     }
+    return wrong;
+}
+
+const char *flat_file_read_box(const flat_file *self, void *out, const flat_layout *layout, const box *whole,
+                               const box *part, size_t cell_bytes)
+{
+    uint64_t cells = box_cells(part), run = box_run(whole, part);
+    const char *wrong = NULL;
+    for (uint64_t done = 0; done < cells && !wrong; done += run)
+        wrong = read_range(self, (char *)out + done * cell_bytes, layout,
+                           box_position(whole, part, done) * cell_bytes, run * cell_bytes);
     return wrong;
 }

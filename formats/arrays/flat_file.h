@@ -24,7 +24,7 @@ const char *flat_file_expect(const flat_file *self, uint64_t bytes);
 /* Reads exactly `len` bytes. */
 const char *flat_file_read(const flat_file *self, void *out, uint64_t offset, uint64_t len);
 
-/* Reads a part of the array `whole`, which must be consecutive in it. */
+/* Reads a part of the array `whole`. */
 const char *flat_file_read_box(const flat_file *self, void *out, const flat_layout *layout, const box *whole,
                                const box *part, size_t cell_bytes);
 

@@ -250,6 +250,27 @@ static const char *read_raw(const reading *self, const box *part, const box *chu
     return NULL;
 }
 
+/* A damaged key hides a chunk from a search, even from that of H5Dread(), but not from a count. */
+static const char *check_sparse(const array *one)
+{
+#if H5_VERSION_GE(1, 10, 5)
+    hdf5_source *source = one->source;
+    if (source->is_sparse)
+        return NULL;
+    box stored = {.axes = source->set->rank};
+    for (size_t a = 0; a < stored.axes; a++)
+        stored.count[a] = source->set->axis[a].stored;
+    hsize_t chunks = 0;
+    hid_t space = H5Dget_space(source->id);
+    source->is_sparse =
+        H5Dget_num_chunks(source->id, space, &chunks) >= 0 && chunks != box_tiles(&stored, source->chunk);
+    H5Sclose(space);
+    if (!source->is_sparse)
+        return complain("the index of the chunks of '%s' is damaged: " COPY_AGAIN, one->name);
+#endif
+    return NULL;
+}
+
 static const char *read_from_chunk(const reading *self, const box *part)
 {
     const hdf5_source *source = self->source;
@@ -259,8 +280,10 @@ static const char *read_from_chunk(const reading *self, const box *part)
         chunk.count[a] = source->chunk[a];
         origin[a] = chunk.first[a] = part->first[a] - part->first[a] % source->chunk[a];
     }
-    if (H5Dget_chunk_storage_size(source->id, origin, &stored_bytes) < 0 || !stored_bytes)
-        return read_unwritten(self, part);
+    if (H5Dget_chunk_storage_size(source->id, origin, &stored_bytes) < 0 || !stored_bytes) {
+        const char *wrong = check_sparse(self->from);
+        return wrong ? wrong : read_unwritten(self, part);
+    }
     if (source->is_raw)
         return read_raw(self, part, &chunk, origin, stored_bytes);
     return read_by_library(self, part);

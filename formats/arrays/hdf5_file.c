@@ -4,6 +4,7 @@
 
 #include "pieces.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,6 +25,7 @@ static void disable_locks(hid_t access)
 #endif
 
 static char cause[300];
+static bool lacks_memory; /* the library has many words for that */
 
 static herr_t keep_innermost(unsigned depth, const H5E_error2_t *error, void *context)
 {
@@ -37,17 +39,20 @@ static herr_t keep_innermost(unsigned depth, const H5E_error2_t *error, void *co
 /* The library's next call clears its errors, so they are copied as they happen. */
 static herr_t note_error(hid_t stack, void *context)
 {
+    lacks_memory |= errno == ENOMEM;
     return H5Ewalk2(stack, H5E_WALK_UPWARD, keep_innermost, NULL);
 }
 
 void hdf5_forget_errors(void)
 {
     *cause = 0;
+    lacks_memory = false;
+    errno = 0;
 }
 
 const char *hdf5_failure(const char *name)
 {
-    if (!*cause || strstr(cause, "memory allocation failed"))
+    if (!*cause || lacks_memory || strstr(cause, "memory allocation failed"))
         return NO_MEMORY;
     if (strstr(cause, "already open for write"))
         return "a program is writing it, or did not close it: wait for that program, or run h5clear -s";

@@ -54,6 +54,7 @@ typedef struct hdf5_source {
     bool is_raw;     /* its chunks bypass the library's filters */
     bool is_deflated, is_shuffled;
     bool is_filled; /* the library gives a value for cells that were never written */
+    bool is_sparse; /* its index was found to lack chunks */
 } hdf5_source;
 
 typedef struct hdf5_file {

@@ -203,6 +203,8 @@ const char *hdf5_list(hdf5_file *self)
     for (const hdf5_set *set = self->sets; set && !all.wrong; set = set->next)
         if (!set->has_no_values)
             all.wrong = hdf5_add_arrays(self, set);
+    if (!all.wrong)
+        all.wrong = array_file_index(&self->base);
     for (size_t i = 0; i < self->base.count && !all.wrong; i++) {
         const hdf5_source *source = self->base.arrays[i]->source;
         conventions_mark_auxiliary(&self->base, self->base.arrays[i], source->set->references);

@@ -2,6 +2,9 @@
 
 #include "hdf5_file.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define DEPTH_MAX 16u
@@ -111,9 +114,47 @@ static hid_t select_member(hid_t type, const member *at)
     return inner;
 }
 
-static const char *set_type(const hdf5_file *self, array *made, hid_t stored, const member *at)
+static bool print_members(FILE *to, hid_t type)
+{
+    hid_t base = H5Tget_super(type);
+    bool well = true;
+    for (int i = 0; i < H5Tget_nmembers(type) && well; i++) {
+        int64_t number = 0;
+        char *name = H5Tget_member_name(type, (unsigned)i);
+        well = name && H5Tget_size(base) <= sizeof number &&
+               H5Tget_member_value(type, (unsigned)i, &number) >= 0 &&
+               H5Tconvert(base, H5T_NATIVE_INT64, 1, &number, NULL, H5P_DEFAULT) >= 0;
+        for (char *at = name; well && *at; at++)
+            if (*at == ' ')
+                *at = '_';
+        well = well && fprintf(to, "%" PRId64 "=%s ", number, name) > 0;
+        H5free_memory(name);
+    }
+    H5Tclose(base);
+    return well;
+}
+
+/* An enumeration is read as its numbers. This attribute shows whether they mean the same in two files. */
+static bool note_members(hdf5_file *self, array *made, hid_t type)
+{
+    char *text = NULL;
+    size_t len;
+    attribute *note = array_add_attribute(&self->base, made, "_Enumeration");
+    FILE *to = note ? open_memstream(&text, &len) : NULL;
+    if (!to)
+        return false;
+    bool well = print_members(to, type);
+    if (!fclose(to) && well)
+        note->text = array_file_print(&self->base, "%s", text);
+    free(text);
+    return note->text;
+}
+
+static const char *set_type(hdf5_file *self, array *made, hid_t stored, const member *at)
 {
     hdf5_source *source = made->source;
+    if (H5Tget_class(stored) == H5T_ENUM && !note_members(self, made, stored))
+        return hdf5_failure(made->name);
     made->type.kind = kind_of(stored);
     hid_t type = type_to_read(stored, made->type.kind);
     uint64_t bytes = H5Tget_size(type);

@@ -39,8 +39,7 @@ static const char *read_part(array_file *file, const array *from, const box *par
                               &(trm_column){0});
     if (!wrong)
         wrong = keep(file, label, count, spare_bytes);
-    for (size_t i = 0; from->type.kind == CELL_POINTER && i < count; i++)
-        free(((char **)cells)[i]);
+    cells_release(&from->type, cells, count);
     free(cells);
     return wrong;
 }

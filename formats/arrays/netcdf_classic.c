@@ -137,6 +137,8 @@ static const char *list(array_file *file, const char *path)
     self->is_open = !wrong;
     for (int id = 0; id < (int)count && !wrong; id++)
         wrong = add_variable(self, id);
+    if (!wrong)
+        wrong = array_file_index(file);
     for (int id = 0; id < (int)count && !wrong; id++)
         wrong = mark_auxiliary(self, id);
     return wrong;

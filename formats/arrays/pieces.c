@@ -2,24 +2,24 @@
 
 #include "pieces.h"
 
+#include "broadcast.h"
 #include "conventions.h"
 #include "coordinates.h"
 #include "labels.h"
 
 #include <assert.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* These decide which task reads a cell, so a stopped job cannot be resumed with other values. */
 #define PIECE_CELLS (1u << 16) /* small chunks are joined up to this many cells, */
 #define PIECE_BYTES (1u << 20) /* and this size */
 #define MIXED_BYTES (8u << 20) /* a piece grows up to this to hold the chunks of all its arrays */
-#define STRING_BYTES 256u      /* assumed for a string of any length */
 
 typedef struct chosen {
     array *from;
-    char *cells; /* of the piece */
+    char *cells;       /* of the piece */
+    broadcast *spread; /* in their place, if it has other axes than the first array */
     cell_values room;
 } chosen;
 
@@ -53,18 +53,20 @@ static const char *choose_arrays(pieces *self, array_file *file, const trm_choic
     self->whole = array_box(file->arrays[choice->variable[0]]);
     for (size_t i = 0; i < choice->count; i++) {
         array *one = file->arrays[choice->variable[i]];
-        box whole = array_box(one);
-        assert(!memcmp(&whole, &self->whole, sizeof whole));
         const char *wrong = describe(file, one);
         if (wrong)
             return wrong;
         self->arrays[self->count++].from = one;
-        self->column[i] = self->schema[i] = (trm_column){.name = one->name,
-                                                         .type = cell_column_type(&one->type, one->rules),
-                                                         .scale = one->type.scale,
-                                                         .units = one->units,
-                                                         .attributes = one->texts};
-        self->row_bytes += one->type.kind == CELL_POINTER ? STRING_BYTES : one->type.bytes;
+        self->column[i] = self->schema[i] =
+            (trm_column){.name = one->name,
+                         .type = cell_column_type(&one->type, one->rules),
+                         .scale = one->type.scale,
+                         .units = one->units,
+                         .attributes = one->texts,
+                         .numeric = one->numeric,
+                         .is_float32 = cell_is_float32(&one->type),
+                         .is_broadcast = !array_has_same_axes(one, self->arrays->from)};
+        self->row_bytes += cell_memory_bytes(&one->type);
     }
     return NULL;
 }
@@ -86,6 +88,7 @@ static const char *choose_axis(pieces *self, array_file *file, size_t a, uint64_
         return labels_read(file, from, axis, spare_bytes);
     self->along[a].from = from;
     axis->has_coordinates = true;
+    axis->is_float32 = cell_is_float32(&from->type);
     return NULL;
 }
 
@@ -101,6 +104,8 @@ static void choose_shape(pieces *self, const array_file *file)
     size_t axes = self->whole.axes;
     uint64_t widest[TRM_AXES_MAX] = {0};
     for (size_t i = 0; i < self->count; i++) {
+        if (self->schema[i].is_broadcast)
+            continue;
         const uint64_t *chunk = self->arrays[i].from->chunk;
         if (shape_cells(chunk, axes) > shape_cells(self->shape, axes))
             memcpy(self->shape, chunk, axes * sizeof *chunk);
@@ -115,13 +120,30 @@ static void choose_shape(pieces *self, const array_file *file)
     clip(self, self->shape);
 }
 
+static const char *choose_broadcasts(pieces *self, array_file *file)
+{
+    for (size_t i = 0; i < self->count; i++) {
+        chosen *one = &self->arrays[i];
+        if (!self->schema[i].is_broadcast)
+            continue;
+        one->spread = array_file_alloc(file, sizeof *one->spread);
+        if (!one->spread)
+            return NO_MEMORY;
+        broadcast_init(one->spread, one->from, self->arrays->from, self->shape);
+    }
+    return NULL;
+}
+
 static const char *check_memory(const pieces *self, uint64_t memory_bytes)
 {
     uint64_t cells = shape_cells(self->shape, self->whole.axes), scratch = 0;
     uint64_t bytes = capped_product(cells, self->row_bytes);
     bytes += self->count * least(cells, TRM_BATCH_ROWS_MAX) * (sizeof(trm_string) + sizeof(bool));
-    for (size_t i = 0; i < self->count; i++)
+    for (size_t i = 0; i < self->count; i++) {
         scratch = most(scratch, self->arrays[i].from->scratch_bytes);
+        if (self->arrays[i].spread)
+            bytes += broadcast_bytes(self->arrays[i].spread);
+    }
     for (size_t a = 0; a < self->whole.axes; a++) {
         if (!self->along[a].from)
             continue;
@@ -149,7 +171,9 @@ const char *pieces_choose(void *context, const trm_choice *choice, trm_batch *sc
     if (wrong)
         return wrong;
     choose_shape(self, file);
-    wrong = check_memory(self, spare_bytes);
+    wrong = choose_broadcasts(self, file);
+    if (!wrong)
+        wrong = check_memory(self, spare_bytes);
     for (size_t a = 0; a < self->whole.axes && !wrong; a++)
         if (self->along[a].from && self->whole.count[a] <= TRM_COORDINATES_MAX)
             wrong = coordinates_read(&self->along[a], file, &self->whole_axis[a]);
@@ -166,25 +190,19 @@ const char *pieces_choose(void *context, const trm_choice *choice, trm_batch *sc
 
 static void free_strings(pieces *self)
 {
-    for (size_t i = 0; i < self->count; i++) {
-        char **strings = (char **)self->arrays[i].cells;
-        if (!strings || self->arrays[i].from->type.kind != CELL_POINTER)
-            continue;
-        for (uint64_t cell = 0; cell < self->cells; cell++) {
-            free(strings[cell]);
-            strings[cell] = NULL;
-        }
-    }
+    for (size_t i = 0; i < self->count; i++)
+        cells_release(&self->arrays[i].from->type, self->arrays[i].cells, self->cells);
 }
 
 /* This waits for the first piece, because a file may be open for its schema alone. */
 static bool make_room(const pieces *self, array_file *file, chosen *one)
 {
     uint64_t cells = shape_cells(self->shape, self->whole.axes), rows = least(cells, TRM_BATCH_ROWS_MAX);
-    one->cells = array_file_alloc(file, cells * one->from->type.bytes);
+    if (!one->spread)
+        one->cells = array_file_alloc(file, cells * one->from->type.bytes);
     one->room.value = array_file_alloc(file, rows * sizeof(trm_string));
     one->room.missing = array_file_alloc(file, rows * sizeof(bool));
-    return one->cells && one->room.value && one->room.missing;
+    return (one->cells || one->spread) && one->room.value && one->room.missing;
 }
 
 static const char *load(pieces *self, array_file *file, uint64_t piece)
@@ -194,9 +212,10 @@ static const char *load(pieces *self, array_file *file, uint64_t piece)
     self->cells = box_cells(&self->piece);
     self->done = 0;
     for (chosen *one = self->arrays; one < self->arrays + self->count; one++) {
-        if (!one->cells && !make_room(self, file, one))
+        if (!one->room.value && !make_room(self, file, one))
             return NO_MEMORY;
-        const char *wrong = file->reader->read(file, one->from, &self->piece, one->cells);
+        const char *wrong = one->spread ? broadcast_load(one->spread, file, &self->piece)
+                                        : file->reader->read(file, one->from, &self->piece, one->cells);
         if (wrong)
             return wrong;
     }
@@ -216,9 +235,12 @@ const char *pieces_read(void *context, uint64_t piece, bool begin, trm_batch *ba
     size_t rows = box_cells(&part);
     for (size_t i = 0; i < self->count; i++) {
         const chosen *one = &self->arrays[i];
-        wrong =
-            cells_convert(&one->from->type, one->from->rules, one->cells + self->done * one->from->type.bytes,
-                          rows, &one->room, &self->column[i]);
+        if (one->spread)
+            broadcast_spread(one->spread, &part, &one->room, &self->column[i]);
+        else
+            wrong = cells_convert(&one->from->type, one->from->rules,
+                                  one->cells + self->done * one->from->type.bytes, rows, &one->room,
+                                  &self->column[i]);
         if (wrong)
             return complain("'%s' has %s: " COPY_AGAIN, one->from->name, wrong);
     }
@@ -243,5 +265,8 @@ void pieces_close(void *context)
     array_file *file = context;
     if (file->pieces)
         free_strings(file->pieces);
+    for (size_t i = 0; file->pieces && i < file->pieces->count; i++)
+        if (file->pieces->arrays[i].spread)
+            broadcast_close(file->pieces->arrays[i].spread);
     array_file_destroy(file);
 }

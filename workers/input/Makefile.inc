@@ -16,6 +16,8 @@ libtrm_la_SOURCES += workers/input/text_stream.c workers/input/text_stream.h
 
 # Files with a format, and paths.
 libtrm_la_SOURCES += workers/input/axis_match.c workers/input/axis_match.h
+libtrm_la_SOURCES += workers/input/grid_match.c workers/input/grid_match.h
+libtrm_la_SOURCES += workers/input/whole_array.c workers/input/whole_array.h
 libtrm_la_SOURCES += workers/input/format_file.c workers/input/format_file.h
 libtrm_la_SOURCES += workers/input/format_loader.c workers/input/format_loader.h
 libtrm_la_SOURCES += workers/input/hive_path.c workers/input/hive_path.h

@@ -37,33 +37,73 @@ static bool is_same_text(const char *one, const char *other)
     return strcmp(one ? one : "", other ? other : "") == 0;
 }
 
-static const char *calendar_of(const trm_axis *axis)
+bool trm_is_time(const char *name, const char *units)
 {
-    for (const char *const *at = axis->attributes; at && *at; at += 2)
-        if (strcmp(*at, "calendar") == 0)
-            return at[1];
-    return NULL;
+    return strcasecmp(name, "time") == 0 || (units && strcasestr(units, " since "));
 }
 
-static bool is_time(const trm_axis *axis)
+bool trm_is_same_coordinate(double one, double other, bool as_float32)
 {
-    return strcasecmp(axis->name, "time") == 0 || (axis->units && strcasestr(axis->units, " since "));
+    return one == other || (isnan(one) && isnan(other)) || (as_float32 && (float)one == (float)other);
 }
 
 static trm_status match_units(const pairing *self, trm_axis_shift *shift, const trm_axis *first,
                               const trm_axis *own)
 {
-    trm_calendar to = trm_calendar_named(calendar_of(first)), from = trm_calendar_named(calendar_of(own));
+    const char *calendar[] = {trm_attribute(first->attributes, "calendar"),
+                              trm_attribute(own->attributes, "calendar")};
+    trm_calendar to = trm_calendar_named(calendar[0]), from = trm_calendar_named(calendar[1]);
     if (!trm_calendars_agree(from, to))
-        return differ(self, "the calendar of axis", first->name, calendar_of(first), calendar_of(own));
+        return differ(self, "the calendar of", first->name, calendar[0], calendar[1]);
     bool parsed = first->units && own->units && trm_time_units_parse(&shift->from, own->units, from) &&
                   trm_time_units_parse(&shift->to, first->units, to);
     shift->converts =
-        parsed && own->has_coordinates &&
-        (shift->from.unit_ns != shift->to.unit_ns || shift->from.origin_s != shift->to.origin_s);
-    if (!parsed && !is_same_text(first->units, own->units))
-        return differ(self, "the unit of axis", first->name, first->units, own->units);
+        parsed && (shift->from.unit_ns != shift->to.unit_ns || shift->from.origin_s != shift->to.origin_s);
+    bool is_stuck = shift->converts && !own->has_coordinates;
+    if ((!parsed || is_stuck) && !is_same_text(first->units, own->units))
+        return differ(self, "the unit of", first->name, first->units, own->units);
+    if (is_stuck) /* an origin before 1582 */
+        return differ(self, "the calendar of", first->name, calendar[0], calendar[1]);
     return TRM_OK;
+}
+
+/* As a column of Parquet's null type says of itself. */
+static bool holds_nothing(const trm_column *column)
+{
+    return !column->units && is_same_text(trm_attribute(column->attributes, "content"), "nothing");
+}
+
+/* Each has words NUMBER=NAME, followed by a blank. One may have members that the other lacks. */
+static bool do_members_agree(const char *one, const char *others)
+{
+    if (strcmp(one, others) == 0)
+        return true;
+    for (const char *end; (end = strchr(one, ' ')); one = end + 1) {
+        const char *name = one + strcspn(one, "= ");
+        for (const char *other = others; strchr(other, ' '); other = strchr(other, ' ') + 1) {
+            bool same_number = strncmp(one, other, (size_t)(name - one) + 1) == 0;
+            bool same_name = strncmp(name, other + strcspn(other, "= "), (size_t)(end - name) + 1) == 0;
+            if (same_number != same_name)
+                return false;
+        }
+    }
+    return true;
+}
+
+/* A column is like an axis without coordinates: nothing is converted. */
+trm_status trm_units_match(const trm_format_file *first, const trm_column *one, const trm_format_file *own,
+                           const trm_column *other, trm_err *err)
+{
+    const pairing self = {first->file->path, own->file->path, err};
+    const trm_axis to = {.name = one->name, .units = one->units, .attributes = one->attributes};
+    const trm_axis from = {.units = other->units, .attributes = other->attributes};
+    if (holds_nothing(one) || holds_nothing(other))
+        return TRM_OK;
+    const char *members[] = {trm_attribute(one->attributes, "_Enumeration"),
+                             trm_attribute(other->attributes, "_Enumeration")};
+    if (members[0] && members[1] && !do_members_agree(members[0], members[1]))
+        return differ(&self, "the numbering of the enumeration", one->name, members[0], members[1]);
+    return match_units(&self, &(trm_axis_shift){0}, &to, &from);
 }
 
 static trm_status match_labels(const pairing *self, const trm_axis *first, const trm_axis *own)
@@ -86,7 +126,7 @@ static trm_status match_coordinates(const pairing *self, const trm_axis *first, 
         return differ_in_number(self, "the size of axis", first->name, (double)first->size,
                                 (double)own->size);
     for (uint64_t i = 0; first->at && own->at && i < first->size; i++)
-        if (first->at[i] != own->at[i] && !(isnan(first->at[i]) && isnan(own->at[i])))
+        if (!trm_is_same_coordinate(first->at[i], own->at[i], first->is_float32 != own->is_float32))
             return differ_in_number(self, "a coordinate of axis", first->name, first->at[i], own->at[i]);
     return match_labels(self, first, own);
 }
@@ -106,9 +146,19 @@ static trm_status match_axis(const pairing *self, trm_axis_shift *shift, const t
     if (strcmp(kind_of(first), kind_of(own)) != 0)
         return differ(self, "axis", first->name, kind_of(first), kind_of(own));
     trm_status status = match_units(self, shift, first, own);
-    if (status != TRM_OK || leads || is_time(first))
+    if (status != TRM_OK)
         return status;
-    return match_coordinates(self, first, own);
+    bool is_time = trm_is_time(first->name, first->units);
+    if (leads || is_time) {
+        trm_err ignored;
+        const pairing quiet = {self->first, self->own, &ignored};
+        bool is_unknown = !own->at && !own->label && (is_time || own->has_coordinates);
+        shift->differs = shift->converts || is_unknown || match_coordinates(&quiet, first, own) != TRM_OK;
+    } else {
+        status = match_coordinates(self, first, own);
+    }
+    shift->adopts = !shift->differs && !is_time && first->at && first->is_float32 != own->is_float32;
+    return status;
 }
 
 trm_status trm_axes_match(trm_axis_shift *shift, const trm_format_file *first, const trm_format_file *own,
@@ -120,10 +170,6 @@ trm_status trm_axes_match(trm_axis_shift *shift, const trm_format_file *first, c
     if (one->axes != other->axes)
         return differ_in_number(&self, "the number of axes of", one->column->name, (double)one->axes,
                                 (double)other->axes);
-    for (size_t i = 0; i < one->count; i++)
-        if (!is_same_text(one->column[i].units, other->column[i].units))
-            return differ(&self, "the unit of", one->column[i].name, one->column[i].units,
-                          other->column[i].units);
     trm_status status = TRM_OK;
     for (size_t i = 0; i < one->axes && status == TRM_OK; i++)
         status = match_axis(&self, &shift[i], &one->axis[i], &other->axis[i], i == 0);

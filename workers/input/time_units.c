@@ -2,11 +2,14 @@
 #include "workers/input/time_units.h"
 
 #include <assert.h>
+#include <math.h>
 #include <stdint.h>
 #include <string.h>
 #include <strings.h>
 
 #define DIGITS_MAX 9
+#define YEARS_MAX (1 << 30)
+#define MS_PER_DAY 86400000
 #define NS_PER_S 1e9L
 
 trm_calendar trm_calendar_named(const char *name)
@@ -144,4 +147,24 @@ double trm_time_convert(double time, const trm_time_units *from, const trm_time_
     assert(trm_calendars_agree(from->calendar, to->calendar));
     return (double)(((long double)time * from->unit_ns + (from->origin_s - to->origin_s) * NS_PER_S) /
                     to->unit_ns);
+}
+
+/* Searches with day_number(), so that the calendars are defined once. */
+bool trm_time_date(trm_date *out, double time, const trm_time_units *units)
+{
+    trm_calendar calendar = units->calendar;
+    long double ms = roundl(((long double)time * units->unit_ns / NS_PER_S + units->origin_s) * 1000);
+    long double days = floorl(ms / MS_PER_DAY);
+    if (!(days >= day_number(calendar, 0, 1, 1) && days < day_number(calendar, YEARS_MAX, 1, 1)))
+        return false;
+    int64_t number = (int64_t)days;
+    *out = (trm_date){.month = 12, .day = 31, .second = (double)(ms - days * MS_PER_DAY) / 1000};
+    for (int64_t step = YEARS_MAX / 2; step; step /= 2)
+        if (day_number(calendar, out->year + step, 1, 1) <= number)
+            out->year += step;
+    while (day_number(calendar, out->year, out->month, 1) > number)
+        out->month--;
+    while (day_number(calendar, out->year, out->month, out->day) > number)
+        out->day--;
+    return true;
 }

@@ -2,7 +2,7 @@
 #ifndef TRM_WORKERS_INPUT_TIME_UNITS_H
 #define TRM_WORKERS_INPUT_TIME_UNITS_H
 
-#include <stdbool.h>
+#include "jobs/trireme.h"
 
 typedef enum trm_calendar {
     TRM_CALENDAR_STANDARD = 0, /* Julian until 1582 */
@@ -30,5 +30,8 @@ bool trm_time_units_parse(trm_time_units *self, const char *units, trm_calendar 
 
 /* Returns a time of `from` in the units of `to`. */
 double trm_time_convert(double time, const trm_time_units *from, const trm_time_units *to);
+
+/* Returns false for NaN, and for a time before the year 0 or after a billion years. */
+bool trm_time_date(trm_date *out, double time, const trm_time_units *units);
 
 #endif

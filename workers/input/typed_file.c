@@ -48,6 +48,7 @@ trm_status trm_typed_file_open(trm_typed_file *self, const trm_format_context *c
 
 void trm_typed_file_close(trm_typed_file *self)
 {
+    trm_whole_arrays_close(&self->arrays);
     trm_format_file_close(&self->raw);
     for (size_t i = 0; self->origin && i < self->wanted->count; i++)
         free(self->origin[i].values);
@@ -78,7 +79,9 @@ static trm_status choose_variable(binding *self, uint32_t index)
     const trm_variable *variable = &raw->contents.variable[index];
     if (variable->unreadable)
         return trm_refuse_unreadable(raw, variable, self->err);
-    if (self->lead && !trm_have_same_axes(self->lead, variable))
+    if (self->lead && !trm_fits_lead(self->lead, variable))
+        return trm_refuse_shapes(raw, self->lead, variable, self->err);
+    if (self->lead && !self->count && !trm_have_same_axes(self->lead, variable))
         return trm_refuse_shapes(raw, self->lead, variable, self->err);
     if (!self->place[index]) {
         self->chosen[self->count++] = index;
@@ -88,22 +91,56 @@ static trm_status choose_variable(binding *self, uint32_t index)
 }
 
 /* An array may have the same axis twice, so a column in the place of an axis is that one. */
-static uint32_t find_own_axis(const trm_variable *lead, trm_field name, uint32_t column)
+static uint32_t find_own_axis(const trm_typed_names *names, uint32_t column)
 {
-    if (!lead || (lead->axes == 1 && strcmp(lead->name, name.data) == 0))
+    const char *name = names->all.field[column].data;
+    if (!names->lead || trm_is_coordinate(names->lead))
         return TRM_NOT_FOUND;
-    if (column < lead->axes && lead->axis[column].name == name.data)
+    if (column < names->lead->axes && names->axis_name[column] == name)
         return column;
-    return trm_find_axis(lead, name);
+    for (uint32_t i = 0; i < names->lead->axes; i++)
+        if (names->axis_name[i] == name)
+            return i;
+    return TRM_NOT_FOUND;
+}
+
+/* A name in another case stands for the column only if it would in the first file too. */
+static uint32_t find_own_variable(const binding *self, uint32_t column)
+{
+    const trm_contents *own = &self->file->raw.contents, *first = &self->first->raw.contents;
+    trm_field name = self->names->all.field[column];
+    uint32_t found = trm_find_variable(own, name, column);
+    if (found == TRM_NOT_FOUND || strcmp(own->variable[found].name, name.data) == 0)
+        return found;
+    trm_field spelled = {.data = own->variable[found].name, .len = strlen(own->variable[found].name)};
+    if (trm_find_variable(first, spelled, column) != trm_find_variable(first, name, column))
+        return TRM_NOT_FOUND;
+    return found;
+}
+
+/* The first chosen array gives the module the axes. This is decided by the first file, so that all files
+ * choose the same names. */
+static bool needs_lead(const binding *self)
+{
+    const trm_contents *first = &self->first->raw.contents;
+    for (size_t i = 0; i < self->file->wanted->count; i++) {
+        uint32_t column = self->file->wanted->column[i];
+        if (find_own_axis(self->names, column) != TRM_NOT_FOUND)
+            continue;
+        uint32_t variable = trm_find_variable(first, self->names->all.field[column], column);
+        assert(variable != TRM_NOT_FOUND);
+        return !trm_have_same_axes(self->names->lead, &first->variable[variable]);
+    }
+    return true;
 }
 
 static trm_status find_origin(binding *self, origin *out, uint32_t column)
 {
     trm_field name = self->names->all.field[column];
-    *out = (origin){.kind = FROM_AXIS, .index = find_own_axis(self->names->lead, name, column)};
+    *out = (origin){.kind = FROM_AXIS, .index = find_own_axis(self->names, column)};
     if (out->index != TRM_NOT_FOUND)
         return TRM_OK;
-    uint32_t variable = trm_find_variable(&self->file->raw.contents, name, column);
+    uint32_t variable = find_own_variable(self, column);
     if (variable != TRM_NOT_FOUND) {
         trm_status status = choose_variable(self, variable);
         *out = (origin){.kind = FROM_VARIABLE, .index = self->place[variable] - 1};
@@ -120,10 +157,8 @@ static trm_status check_surplus(const binding *self)
     const trm_hive_path *hive = &self->file->hive;
     for (size_t i = 0; i < contents->count; i++) {
         const trm_variable *own = &contents->variable[i];
-        trm_field name = {.data = own->name, .len = strlen(own->name)};
-        bool is_column =
-            !self->lead || (!own->auxiliary && !own->unreadable && trm_have_same_axes(self->lead, own) &&
-                            trm_find_axis(self->lead, name) == TRM_NOT_FOUND);
+        bool is_column = !self->lead || (!own->auxiliary && !own->unreadable &&
+                                         trm_have_same_axes(self->lead, own) && !trm_is_coordinate(own));
         if (is_column && !self->place[i])
             return refuse_columns(self, own->name, true);
     }
@@ -154,10 +189,10 @@ static trm_status choose_variables(binding *self)
         self->lead = &file->raw.contents.variable[own_lead];
     }
     trm_status status = TRM_OK;
+    if (lead && needs_lead(self))
+        status = choose_variable(self, own_lead);
     for (size_t i = 0; i < file->wanted->count && status == TRM_OK; i++)
         status = find_origin(self, &file->origin[i], file->wanted->column[i]);
-    if (status == TRM_OK && lead && !self->count)
-        status = choose_variable(self, own_lead);
     if (status == TRM_OK && !file->wanted->narrowed)
         status = check_surplus(self);
     if (status != TRM_OK)
@@ -183,6 +218,9 @@ static bool describe_axis(trm_typed_file *self, size_t number, const trm_axis *f
     axis->count = axis->size;
     axis->units = first->units;
     axis->attributes = first->attributes;
+    axis->places = number ? TRM_PLACES_SAME : self->doubts.places;
+    if (self->shift[number].adopts)
+        axis->at = first->at;
     if (self->shift[number].converts && axis->at) {
         if (!(self->whole_at[number] = calloc(axis->size + 1, sizeof(double))))
             return false;
@@ -248,8 +286,23 @@ static bool describe(trm_typed_file *self, const trm_typed_file *first, const tr
     return true;
 }
 
-trm_status trm_typed_file_bind(trm_typed_file *self, const trm_typed_file *first,
-                               const trm_typed_names *names, const trm_wanted *wanted, trm_err *err)
+static trm_status match(trm_typed_file *self, trm_typed_file *first, trm_err *err)
+{
+    trm_status status = TRM_OK;
+    for (size_t i = 0; i < self->wanted->count && status == TRM_OK; i++)
+        if (self->origin[i].kind == FROM_VARIABLE)
+            status = trm_units_match(&first->raw, &first->column[self->wanted->column[i]], &self->raw,
+                                     &self->raw.schema.column[self->origin[i].index], err);
+    if (status != TRM_OK || !self->raw.contents.arrays)
+        return status;
+    status = trm_axes_match(self->shift, &first->raw, &self->raw, err);
+    if (status != TRM_OK)
+        return status;
+    return trm_grids_match(&self->doubts, &first->raw, &first->arrays, &self->raw, self->shift, err);
+}
+
+trm_status trm_typed_file_bind(trm_typed_file *self, trm_typed_file *first, const trm_typed_names *names,
+                               const trm_wanted *wanted, trm_err *err)
 {
     assert(!self->wanted);
     size_t variables = self->raw.contents.count + 1;
@@ -269,8 +322,8 @@ trm_status trm_typed_file_bind(trm_typed_file *self, const trm_typed_file *first
                      .err = err};
     trm_status status = choose_variables(&state);
     free(indexes);
-    if (status == TRM_OK && names->lead && self != first)
-        status = trm_axes_match(self->shift, &first->raw, &self->raw, err);
+    if (status == TRM_OK && self->raw.file != first->raw.file)
+        status = match(self, first, err);
     if (status == TRM_OK && !describe(self, first, &names->all))
         return no_memory(self, err);
     return status;
@@ -294,6 +347,8 @@ static void take_axis(trm_typed_file *self, size_t number, const trm_axis *given
         for (uint64_t i = 0; i < axis->count; i++)
             own[i] = (double)(int64_t)(axis->first + i);
         axis->at = own;
+    } else if (self->shift[number].adopts) {
+        axis->at = self->whole[number].at + axis->first;
     } else if (self->shift[number].converts) {
         axis->at = convert_times(own, axis, &self->shift[number]);
     }

@@ -2,7 +2,7 @@
 #ifndef TRM_WORKERS_INPUT_TYPED_FILE_H
 #define TRM_WORKERS_INPUT_TYPED_FILE_H
 
-#include "workers/input/axis_match.h"
+#include "workers/input/grid_match.h"
 #include "workers/input/typed_names.h"
 
 /* The columns that are read. */
@@ -17,6 +17,8 @@ typedef struct trm_typed_file {
     trm_hive_path hive;
     /* These have all the source's columns, of which only the wanted ones are set. */
     trm_batch schema, batch;
+    trm_grid_doubts doubts;
+    trm_whole_arrays arrays;
 
     /* Private. */
     const trm_wanted *wanted;
@@ -32,8 +34,8 @@ trm_status trm_typed_file_open(trm_typed_file *self, const trm_format_context *c
                                const trm_plan_file *file, trm_err *err);
 /* Finds the wanted columns, and sets self->schema. `first` is the source's first file: `self`, or one that is
  * bound. Returns TRM_ETEXT if the two do not fit. Borrows its arguments until close. */
-trm_status trm_typed_file_bind(trm_typed_file *self, const trm_typed_file *first,
-                               const trm_typed_names *names, const trm_wanted *wanted, trm_err *err);
+trm_status trm_typed_file_bind(trm_typed_file *self, trm_typed_file *first, const trm_typed_names *names,
+                               const trm_wanted *wanted, trm_err *err);
 /* Sets self->batch; it has no rows at the piece's end. */
 trm_status trm_typed_file_read(trm_typed_file *self, uint64_t piece, bool begin, trm_err *err);
 void trm_typed_file_close(trm_typed_file *self); /* safe on a zeroed one */

@@ -1,7 +1,8 @@
 /* The columns of a source with a format. Its first file decides them:
  *
  *     a table    its columns, then those of Hive directories
- *     arrays     the axes of one array, the lead, then all arrays with the same axes
+ *     arrays     the axes of one array, the lead, then all arrays with the same axes, then those
+ *                with some of these axes that the job names
  *
  * The lead is the largest array that the job names, or else the largest of the file. --columns chooses and
  * orders the columns; the axes come first unless it names one. */
@@ -18,6 +19,9 @@ typedef struct trm_typed_names {
     trm_splitter all;         /* each ends with a zero byte, and is borrowed from the file or its Hive path */
     const trm_variable *lead; /* NULL: a table */
     const char *left_out;     /* an array of other axes, if the job named none; or NULL */
+    /* The column of an axis has this very pointer as its name: dim_N if an array has taken the axis's own. */
+    const char *axis_name[TRM_AXES_MAX];
+    char unnamed[TRM_AXES_MAX][sizeof "dim_255"];
 } trm_typed_names;
 
 typedef struct trm_naming {
@@ -40,7 +44,13 @@ uint32_t trm_find_axis(const trm_variable *array, trm_field name);
 uint32_t trm_find_directory(const trm_hive_path *hive, trm_field name);
 uint32_t trm_find_column(const trm_typed_names *self, trm_field name);
 
+/* For a name in an attribute of the array `owner`: looks in its group, then in those above. */
+uint32_t trm_find_beside(const trm_contents *contents, const char *owner, trm_field name);
+
+bool trm_is_coordinate(const trm_variable *array);
 bool trm_have_same_axes(const trm_variable *one, const trm_variable *other);
+/* Whether the array has the lead's axes, or can be repeated along those that it lacks. */
+bool trm_fits_lead(const trm_variable *lead, const trm_variable *array);
 
 /* These return TRM_ETEXT with their message. */
 trm_status trm_refuse_absent(const trm_format_file *file, trm_field name, trm_err *err);

@@ -9,6 +9,7 @@ static int call(trm_attempt *self, trm_batches *batches, size_t rows)
     batches->serial++;
     batch->rows = rows;
     batch->path = self->reader.record.path;
+    batch->is_sample = self->mode == TRM_EMIT_SAMPLE;
     trm_record_reader_point(&self->reader, batch->first, rows);
     int result = self->job->in[self->task.source].map_batch(&self->task, batch);
     batch->rows = 0;

@@ -1,4 +1,4 @@
-/* Creates the state of batch_state.h. Also trm_schema and trm_refuse_input of trireme.h. */
+/* Creates the state of batch_state.h. Also the functions of trireme.h that need no batch. */
 #include "workers/task/batch_state.h"
 
 #include <stdarg.h>
@@ -64,6 +64,39 @@ const trm_batch *trm_schema(trm_task *task, unsigned source)
     batches->schema.column = column;
     batches->schema.count = batches->batch.count;
     return &batches->schema;
+}
+
+const trm_batch *trm_whole_array(trm_task *task, unsigned source, const char *name)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    if (!trm_schema(task, source))
+        return NULL;
+    trm_typed_table *table = self->reader.typed_tables[trm_attempt_source_in_plan(self, source)];
+    if (!table->names.lead)
+        return NULL;
+    const trm_batch *array;
+    uint32_t variable = trm_find_beside(&table->first.raw.contents, table->names.lead->name,
+                                        (trm_field){.data = name, .len = strlen(name)});
+    trm_status status =
+        trm_whole_arrays_get(&table->first.arrays, &array, &table->first.raw, variable, &self->err);
+    if (status != TRM_OK)
+        trm_attempt_escape(self, status);
+    return array;
+}
+
+trm_date trm_date_of(trm_task *task, const char *const *attributes, double time)
+{
+    const char *units = trm_attribute(attributes, "units"), *calendar = trm_attribute(attributes, "calendar");
+    trm_time_units parsed;
+    trm_date date;
+    if (!units || !trm_time_units_parse(&parsed, units, trm_calendar_named(calendar)))
+        trm_refuse_input(task,
+                         "times with the units '%.100s' and the calendar '%.40s' have no dates: convert the "
+                         "input to units such as 'days since 2000-01-01'",
+                         units ? units : "", calendar ? calendar : "standard");
+    if (!trm_time_date(&date, time, &parsed))
+        trm_refuse_input(task, "the time %g %.100s has no date: correct the input", time, units);
+    return date;
 }
 
 void trm_refuse_input(trm_task *task, const char *format, ...)

@@ -37,7 +37,7 @@ static hid_t add(const char *name, hid_t type, hid_t properties, const void *val
     return set;
 }
 
-static void damage(const char *text)
+static void damage_after(const char *text, off_t distance)
 {
     static char bytes[1 << 16];
     int fd = open(PATH, O_RDWR);
@@ -46,8 +46,13 @@ static void damage(const char *text)
     for (ssize_t at = 0; at < len; at++)
         if (!strncmp(bytes + at, text, strlen(text)))
             found = bytes + at;
-    assert_true(found && pwrite(fd, "?", 1, found - bytes) == 1);
+    assert_true(found && pwrite(fd, "?", 1, found - bytes + distance) == 1);
     OK(close(fd));
+}
+
+static void damage(const char *text)
+{
+    damage_after(text, 0);
 }
 
 static void links_and_locks_do_not_stop_reading(void **state)
@@ -102,6 +107,33 @@ static void damage_is_noticed(void **state)
             OK(truncate(PATH, file_bytes() - 1));
         expect_refusal("v", "damaged");
     }
+}
+
+static void a_chunk_that_its_index_hides_is_not_read_as_zeros(void **state)
+{
+    const off_t header = 24, entry = 32, origin = 8; /* in a B-tree of version 1 */
+    if (!H5_VERSION_GE(1, 10, 5))
+        skip();
+    create();
+    add("v", H5T_NATIVE_INT, chunks_of(1), numbers);
+    OK(H5Fclose(file));
+    damage_after("TREE", header + 3 * entry + origin);
+    expect_refusal("v", "damaged");
+}
+
+static void a_fill_value_is_rounded_like_the_cells(void **state)
+{
+    create();
+    hid_t half = H5Tcopy(H5T_IEEE_F32LE);
+    OK(H5Tset_fields(half, 15, 10, 5, 0, 10));
+    OK(H5Tset_size(half, 2));
+    OK(H5Tset_ebias(half, 15));
+    hid_t set = add("v", half, H5P_DEFAULT, "\xe2\xf0\xe1\xf0\0\x3c\0\0");
+    hid_t fill =
+        H5Acreate2(set, "_FillValue", H5T_NATIVE_DOUBLE, H5Screate(H5S_SCALAR), H5P_DEFAULT, H5P_DEFAULT);
+    OK(H5Awrite(fill, H5T_NATIVE_DOUBLE, &(double){-9999}));
+    OK(H5Fclose(file));
+    expect_values("v", "_ -9992 1 0 ");
 }
 
 static void chunks_may_be_absent_or_skip_a_filter(void **state)
@@ -166,6 +198,8 @@ int main(void)
         ARRAY_TEST(links_and_locks_do_not_stop_reading),
         ARRAY_TEST(data_elsewhere_and_missing_filters_are_refused),
         ARRAY_TEST(damage_is_noticed),
+        ARRAY_TEST(a_chunk_that_its_index_hides_is_not_read_as_zeros),
+        ARRAY_TEST(a_fill_value_is_rounded_like_the_cells),
         ARRAY_TEST(chunks_may_be_absent_or_skip_a_filter),
         ARRAY_TEST(only_a_filtered_chunk_must_fit_in_memory),
         ARRAY_TEST(members_strings_and_odd_numbers_are_read),
