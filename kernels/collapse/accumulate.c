@@ -54,6 +54,8 @@ LOOPS void add_value(operation op, double *first, double *second, double value)
         *first = ((value > *first) | (*first != *first)) ? value : *first;
     } else if (op == COUNT) {
         *first += present;
+    } else if (op == BARE_SUM) {
+        *first += value;
     } else {
         *first += isnan(value) ? 0 : value;
         *second += present;
@@ -114,6 +116,8 @@ LOOPS void add_plane(operation op, double *state, size_t cells, const double *va
         add_lines(MAX, state, cells, values, line, lines);
     else if (op == COUNT)
         add_lines(COUNT, state, cells, values, line, lines);
+    else if (op == BARE_SUM)
+        add_lines(BARE_SUM, state, cells, values, line, lines);
     else
         add_lines(SUM, state, cells, values, line, lines);
 }

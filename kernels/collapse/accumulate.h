@@ -5,7 +5,15 @@
 
 #include <trireme.h>
 
-typedef enum operation { MEAN, SUM, MIN, MAX, COUNT, OPERATIONS } operation;
+typedef enum operation {
+    MEAN,
+    SUM,
+    MIN,
+    MAX,
+    COUNT,
+    OPERATIONS,
+    BARE_SUM /* one plane of a weighted mean */
+} operation;
 
 extern const char *const operation_names[OPERATIONS];
 

@@ -7,13 +7,17 @@
 #include "coverage.h"
 #include "result.h"
 #include "scatter.h"
+#include "weights.h"
 
-TRM_PARAM(const char *, over, "", "the axes to collapse, such as time or lat,lon; without it, all");
+TRM_PARAM(const char *, over, "all",
+          "the axes to collapse, such as time or lat,lon; none combines files cell by cell");
 TRM_PARAM(const char *, mean, "", "variables to average");
 TRM_PARAM(const char *, sum, "", "variables to add up");
 TRM_PARAM(const char *, min, "", "variables whose minimum is wanted");
 TRM_PARAM(const char *, max, "", "variables whose maximum is wanted");
 TRM_PARAM(const char *, count, "", "variables whose values are counted, without the missing ones");
+TRM_PARAM(const char *, weight, "",
+          "the weights of means: a variable, such as the areas of cells, or cos(lat)");
 TRM_PARAM(const char *, format, "table", "table, netcdf or npy; --format sets it");
 
 static bool has_begun;
@@ -35,7 +39,7 @@ static int reduce(trm_task *task, const void *key, size_t key_len, trm_records *
     static const struct {
         void (*begin)(trm_task *task);
         void (*write)(trm_task *task, const tile *from);
-    } writers[] = {[AS_TABLE] = {NULL, table_write},
+    } writers[] = {[AS_TABLE] = {table_begin, table_write},
                    [AS_NETCDF] = {netcdf_write_header, netcdf_write},
                    [AS_NPY] = {npy_write_header, npy_write}};
     if (be64toh(*(const uint64_t *)key) < SECTION_AXES) {
@@ -46,8 +50,10 @@ static int reduce(trm_task *task, const void *key, size_t key_len, trm_records *
     if (from->disagrees) /* along an axis too long for Trireme to compare */
         trm_refuse_input(task, "an input has other coordinates than '%s': convert it, or run the job on each",
                          wanted.schema->path);
-    if (!has_begun && writers[wanted.format].begin)
+    if (!has_begun) {
         writers[wanted.format].begin(task);
+        weights_advise(task);
+    }
     has_begun = true;
     writers[wanted.format].write(task, from);
     results += from->shape.cells * from->shape.aggregates;
@@ -76,7 +82,7 @@ static int cleanup(trm_task *task)
 static const char *configure(trm_job *job)
 {
     const char *const variables[] = {[MEAN] = mean, [SUM] = sum, [MIN] = min, [MAX] = max, [COUNT] = count};
-    const char *wrong = reduction_configure(&job->in[0].fields, variables, format);
+    const char *wrong = reduction_configure(&job->in[0].fields, variables, weight, format);
     if (wanted.format != AS_TABLE)
         job->out[0] = (trm_output){.key = "", .format = TRM_RAW};
     return wrong;
@@ -86,6 +92,7 @@ TRM_JOB(collapse, .help = "averages, sums or counts arrays over axes, or finds t
         .in = {{.map_batch = scatter_batch,
                 .setup = scatter_begin,
                 .fields = "",
+                .reading = TRM_READ_TABLE | TRM_READ_NAMES,
                 .value = "*u",
                 .fold = tile_fold}},
         .out = {{.format = TRM_RECORDS, .header = table_header}}, .sorted = true, .setup = setup,

@@ -19,11 +19,13 @@ typedef struct note {
 static const char *noted_path;
 static span spans[TRM_AXES_MAX];
 static note previous;
+static bool has_several_files;
 static uint64_t sizes[TRM_AXES_MAX];
 
 void coverage_begin(void)
 {
     noted_path = NULL;
+    has_several_files = false;
     *previous.path = 0;
     memset(sizes, 0, sizeof sizes);
 }
@@ -56,6 +58,11 @@ static span span_of_labels(const trm_axis *axis)
     return (span){digest, digest, digest, htobe64(axis->size)};
 }
 
+static bool descends(const trm_axis *axis)
+{
+    return axis->at && axis->size && axis->at[0] > axis->at[axis->size - 1];
+}
+
 /* An axis whose coordinates are unknown overlaps every other. */
 static span span_of(const trm_axis *axis, const trm_axis *first)
 {
@@ -63,11 +70,10 @@ static span span_of(const trm_axis *axis, const trm_axis *first)
         return span_of_labels(axis);
     if (!axis->at)
         return (span){.digest = htobe64(axis->size), .end = UINT64_MAX, .size = htobe64(axis->size)};
-    bool descends = first->at && first->size && first->at[0] > first->at[first->size - 1];
     double begin = INFINITY, end = -INFINITY;
     uint64_t digest = axis->size;
     for (uint64_t i = 0; i < axis->size; i++) {
-        double at = descends ? -axis->at[i] : axis->at[i];
+        double at = descends(first) ? -axis->at[i] : axis->at[i];
         begin = fmin(begin, at);
         end = fmax(end, at);
         digest = mix(digest, sortable(at));
@@ -105,27 +111,56 @@ static bool has_same_labels(const trm_axis *own, const trm_axis *first)
     return same;
 }
 
-/* Tiles hold no labels: the result has those of the first file. */
+/* Tiles hold no labels or auxiliary coordinates: the result has those of the first file. */
+static void check_kept_axis(trm_task *task, const char *path, const trm_axis *own, const trm_axis *first)
+{
+    const char *first_path = wanted.schema->path;
+    if (own->label && !has_same_labels(own, first))
+        trm_refuse_input(task,
+                         "input '%s' has other labels along '%s' than '%s': use the job group, with -p by=%s",
+                         path, own->name, first_path, own->name);
+    if (own->places == TRM_PLACES_DIFFER)
+        trm_refuse_input(task,
+                         "input '%s' has other auxiliary coordinates along '%s' than '%s': use the job "
+                         "group, and name them in -p by",
+                         path, own->name, first_path);
+    if (own->places == TRM_PLACES_UNKNOWN)
+        trm_warning(task,
+                    "the auxiliary coordinates of inputs '%s' and '%s' were not compared: raise --memory",
+                    first_path, path);
+    if (own->size > 1 && descends(own) != descends(first))
+        trm_warning(task,
+                    "the result is not in the order of '%s', which descends in only one of the inputs '%s' "
+                    "and '%s': the first input gives the direction",
+                    own->name, first_path, path);
+}
+
 static void begin_file(trm_task *task, const trm_batch *batch)
 {
+    for (size_t i = 0; i < wanted.aggregates; i++)
+        if (batch->column[i].is_broadcast)
+            trm_refuse_input(task,
+                             "'%s' of input '%s' has other axes than the job's largest variable: collapse it "
+                             "in a job of its own",
+                             batch->column[i].name, batch->path);
+    if (wanted.format == AS_NETCDF && strcmp(batch->path, wanted.schema->path) != 0)
+        tile_find(task, &(uint64_t){htobe64(SECTION_SEVERAL)}, sizeof(uint64_t), (tile_shape){0});
     for (size_t a = 0; a < batch->axes; a++) {
         const trm_axis *own = &batch->whole[a], *first = &wanted.schema->axis[a];
-        if (!wanted.is_collapsed[a] && own->label && !has_same_labels(own, first))
-            trm_refuse_input(
-                task, "input '%s' has other labels along '%s' than '%s': use the job group, with -p by=%s",
-                batch->path, own->name, wanted.schema->path, own->name);
+        if (!wanted.is_collapsed[a])
+            check_kept_axis(task, batch->path, own, first);
         if (wanted.joins[a])
             spans[a] = span_of(own, first);
     }
     noted_path = batch->path;
 }
 
-/* The notes come with a file's last cell, which a sample seldom has, so they stay in the first partition. */
+/* The notes come with a file's last cell. A sample has none, so they stay in the first partition. */
 const span *coverage_note(trm_task *task, const trm_batch *batch)
 {
     if (batch->path != noted_path)
         begin_file(task, batch);
-    bool is_last = true;
+    bool is_last = !batch->is_sample;
     for (size_t a = 0; a < batch->axes; a++)
         is_last &= batch->axis[a].first + batch->axis[a].count == batch->axis[a].size;
     for (size_t a = 0; a < batch->axes && is_last; a++)
@@ -138,6 +173,8 @@ static void report_overlap(trm_task *task, const note *own, bool is_same)
 {
     size_t a = be64toh(own->axis);
     const trm_axis *axis = &wanted.schema->axis[a];
+    if (is_same && wanted.kept == wanted.schema->axes) /* to combine such files is all that the job does */
+        return;
     bool is_unknown = own->span.end == UINT64_MAX || previous.span.end == UINT64_MAX;
     if (!wanted.is_collapsed[a] && is_unknown)
         trm_refuse_input(task,
@@ -160,7 +197,8 @@ static void report_overlap(trm_task *task, const note *own, bool is_same)
                     previous.path, own->path);
     else
         trm_warning(task,
-                    "inputs '%s' and '%s' overlap along '%s', so a step that both have was counted twice",
+                    "the ranges of inputs '%s' and '%s' overlap along '%s': if they share a step, it was "
+                    "counted twice",
                     previous.path, own->path, axis->name);
 }
 
@@ -169,6 +207,10 @@ void coverage_check(trm_task *task, const void *key, size_t key_len)
     note own = {0};
     assert(key_len < sizeof own);
     memcpy(&own, key, key_len);
+    if (be64toh(own.section) == SECTION_SEVERAL) {
+        has_several_files = true;
+        return;
+    }
     if (task->index)
         trm_warning(task, "not all inputs were checked for overlaps: use --partitions 1");
     bool follows = *previous.path && !memcmp(&own, &previous, offsetof(note, span));
@@ -187,4 +229,9 @@ uint64_t coverage_size(size_t k)
 {
     size_t a = wanted.kept_axis[k];
     return wanted.joins[a] ? sizes[a] : wanted.schema->axis[a].size;
+}
+
+bool coverage_has_several_files(void)
+{
+    return has_several_files;
 }

@@ -20,5 +20,6 @@ void coverage_check(trm_task *task, const void *key, size_t key_len);
 
 /* After those keys, in the only partition: returns the size of the result's axis `k` over all files. */
 uint64_t coverage_size(size_t k);
+bool coverage_has_several_files(void);
 
 #endif

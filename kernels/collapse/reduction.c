@@ -19,8 +19,27 @@ static size_t count_names(const char *list)
     return count;
 }
 
+static const char *append_weight(char *end, size_t room, const char *weight)
+{
+    size_t len = strlen(weight);
+    wanted.weighting = UNWEIGHTED;
+    if (!len)
+        return NULL;
+    if (wanted.operation[0] != MEAN)
+        return "-p weight applies to means: name a variable with -p mean=";
+    wanted.weighting = BY_VALUE;
+    if (!strncmp(weight, "cos(", 4) && weight[len - 1] == ')') {
+        wanted.weighting = BY_COSINE;
+        weight += strlen("cos(");
+        len -= strlen("cos()");
+    }
+    if (!len || count_names(weight) != 1 || (size_t)snprintf(end, room, ",%.*s", (int)len, weight) >= room)
+        return "-p weight takes one variable, or the cosine of a latitude, as in 'cos(lat)'";
+    return NULL;
+}
+
 const char *reduction_configure(const char **fields, const char *const variables[OPERATIONS],
-                                const char *format)
+                                const char *weight, const char *format)
 {
     static char list[FIELDS_BYTES];
     size_t len = 0;
@@ -45,16 +64,17 @@ const char *reduction_configure(const char **fields, const char *const variables
         wanted.format = AS_NPY;
     else
         return "-p format takes table, netcdf or npy";
-    return NULL;
+    return append_weight(list + len, sizeof list - len, weight);
 }
 
 static void name_aggregates(trm_task *task)
 {
     const trm_batch *schema = wanted.schema;
-    if (schema->count != wanted.aggregates)
+    if (schema->count != wanted.aggregates + (wanted.weighting != UNWEIGHTED))
         trm_refuse_input(task, "collapse takes no ranges: name each variable of input '%s'", schema->path);
-    for (size_t i = 0; i < schema->count; i++) {
+    for (size_t i = 0; i < wanted.aggregates; i++) {
         const char *name = schema->column[i].name;
+        name += *name == '/';
         if (snprintf(wanted.name[i], NAME_BYTES, "%s_%s", operation_names[wanted.operation[i]], name) >=
             (int)NAME_BYTES)
             trm_refuse_input(task, "the name '%.80s…' in input '%s' is too long: rename it", name,
@@ -85,20 +105,25 @@ static void collapse_axis(trm_task *task, const char *name, size_t len)
         if (is_called(&schema->axis[a], name, len))
             found = wanted.is_collapsed[a] = true;
     }
-    if (found)
+    if (found || !strcmp(name, "none"))
         return;
+    if (!strcmp(name, "all")) {
+        memset(wanted.is_collapsed, true, sizeof wanted.is_collapsed);
+        return;
+    }
     if (!schema->axes)
         trm_refuse_input(
             task, "'%s' of input '%s' has no axes: leave out -p over, or for a table use the job group",
             schema->column->name, schema->path);
-    trm_refuse_input(task, "'%s' of input '%s' has no axis '%.*s': choose -p over among %s",
+    trm_refuse_input(task,
+                     "'%s' of input '%s' has no axis '%.*s': choose -p over among %s, or -p over=none to "
+                     "combine files cell by cell",
                      schema->column->name, schema->path, (int)len, name, list);
 }
 
-/* As trm_schema() means it. */
-static bool is_time(const trm_axis *axis)
+bool is_time(const char *name, const char *units)
 {
-    return !strcasecmp(axis->name, "time") || (axis->units && strcasestr(axis->units, " since "));
+    return !strcasecmp(name, "time") || (units && strcasestr(units, " since "));
 }
 
 void reduction_begin(trm_task *task, const char *over)
@@ -109,10 +134,11 @@ void reduction_begin(trm_task *task, const char *over)
             task, "collapse reads NetCDF, HDF5 and .npy files, but its input is text: use the job group");
     name_aggregates(task);
     for (size_t a = 0; a < schema->axes; a++) {
-        wanted.is_collapsed[a] = !*over;
-        wanted.joins[a] = a == 0 || is_time(&schema->axis[a]);
+        wanted.is_collapsed[a] = false;
+        wanted.joins[a] = a == 0 || is_time(schema->axis[a].name, schema->axis[a].units);
     }
     while (*over) {
+        over += *over == '/';
         size_t len = strcspn(over, ",");
         collapse_axis(task, over, len);
         over += len + strspn(over + len, ", ");

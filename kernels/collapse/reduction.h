@@ -9,10 +9,13 @@
 
 typedef enum result_format { AS_TABLE, AS_NETCDF, AS_NPY } result_format;
 
+typedef enum weighting { UNWEIGHTED = 0, BY_VALUE, BY_COSINE } weighting;
+
 typedef struct reduction {
     result_format format;
     size_t aggregates; /* each reads the column of its own number */
     operation operation[AGGREGATES_MAX];
+    weighting weighting; /* of means, by the column after those */
     /* The rest is valid for one task. */
     const trm_batch *schema;
     char name[AGGREGATES_MAX][NAME_BYTES]; /* such as mean_tas */
@@ -25,9 +28,12 @@ extern reduction wanted;
 
 /* Takes a list of variables per operation, and sets *fields for the source. Returns NULL or a message. */
 const char *reduction_configure(const char **fields, const char *const variables[OPERATIONS],
-                                const char *format);
+                                const char *weight, const char *format);
 
-/* Begins a task, or refuses the input. `over` lists axes; "" means all. */
+/* Begins a task, or refuses the input. `over` lists axes, or is "all" or "none". */
 void reduction_begin(trm_task *task, const char *over);
+
+/* As trm_schema() means it. `units` may be NULL. */
+bool is_time(const char *name, const char *units);
 
 #endif

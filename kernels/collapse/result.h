@@ -5,6 +5,7 @@
 #include "tile.h"
 
 const char *table_header(trm_task *task);
+void table_begin(trm_task *task);
 void table_write(trm_task *task, const tile *from);
 
 void netcdf_write_header(trm_task *task);

@@ -30,6 +30,20 @@ const char *table_header(trm_task *task)
     return trm_join(task, field, wanted.kept + wanted.aggregates).data;
 }
 
+/* A table has no place for units, and a time means nothing without them. */
+void table_begin(trm_task *task)
+{
+    for (size_t k = 0; k < wanted.kept; k++) {
+        const trm_axis *axis = &wanted.schema->axis[wanted.kept_axis[k]];
+        const char *calendar = trm_attribute(axis->attributes, "calendar");
+        if (axis->units && is_time(axis->name, axis->units))
+            trm_warning(
+                task,
+                "the column '%s' counts %s, in the %s calendar; --format netcdf keeps that with the result",
+                axis->name, axis->units, calendar ? calendar : "standard");
+    }
+}
+
 /* Coordinates repeat, so each keeps its last text. */
 static trm_field spell(trm_task *task, spelling *last, double number)
 {

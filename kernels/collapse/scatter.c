@@ -3,6 +3,7 @@
 #include "scatter.h"
 
 #include "coverage.h"
+#include "weights.h"
 
 #define EXACT_MAX (1ull << 53) /* a double holds every integer up to this */
 
@@ -21,7 +22,7 @@ typedef struct visit {
     trm_task *task;
     const trm_batch *batch;
     const span *spans;
-    const double *values[AGGREGATES_MAX];
+    const double *values[AGGREGATES_MAX], *weights; /* the second may be NULL */
     uint64_t first[TRM_AXES_MAX], count[TRM_AXES_MAX];
     uint64_t key[1 + 3 * TRM_AXES_MAX];
 } visit;
@@ -73,6 +74,17 @@ static void set_coordinates(const visit *self, tile *into)
     }
 }
 
+/* `value` is the part's first in the batch. */
+static void add_values(const visit *self, size_t aggregate, size_t value, double *state, size_t cells,
+                       const loop_nest *loops)
+{
+    const double *values = self->values[aggregate] + value;
+    if (self->weights && wanted.operation[aggregate] == MEAN)
+        weights_add(state, cells, values, self->weights + value, loops);
+    else
+        state_add(wanted.operation[aggregate], state, cells, values, loops);
+}
+
 /* The tile has `range` indexes of the cut axis, from `origin`. */
 static void add_part(visit *self, size_t words, uint64_t origin, uint64_t range)
 {
@@ -96,7 +108,7 @@ static void add_part(visit *self, size_t words, uint64_t origin, uint64_t range)
         set_coordinates(self, into);
         size_t at = tile_states(&shape) + cell;
         for (size_t i = shape.first_aggregate; i < shape.first_aggregate + shape.aggregates; i++) {
-            state_add(wanted.operation[i], into->number + at, shape.cells, self->values[i] + value, &loops);
+            add_values(self, i, value, into->number + at, shape.cells, &loops);
             at += state_planes(wanted.operation[i]) * shape.cells;
         }
     }
@@ -153,7 +165,8 @@ static const double *numbers_of(trm_task *task, const trm_batch *batch, size_t a
         trm_refuse_input(task, "'%s' of input '%s' holds text or dates, not numbers: use the job group",
                          column->name, batch->path);
     const double *values = trm_column_f64(task, column);
-    if (column->type == TRM_COLUMN_F64 || wanted.operation[aggregate] == COUNT || warned_of_rounding)
+    if (column->type == TRM_COLUMN_F64 || aggregate == wanted.aggregates ||
+        wanted.operation[aggregate] == COUNT || warned_of_rounding)
         return values;
     warned_of_rounding = has_long_integers(column, batch->rows);
     if (warned_of_rounding)
@@ -170,6 +183,9 @@ int scatter_batch(trm_task *task, const trm_batch *batch)
     self.batch = batch;
     for (size_t i = 0; i < wanted.aggregates; i++)
         self.values[i] = numbers_of(task, batch, i);
+    self.weights = NULL;
+    if (wanted.weighting)
+        self.weights = weights_of(task, batch, numbers_of(task, batch, wanted.aggregates));
     self.spans = coverage_note(task, batch);
     for (size_t a = 0; a < batch->axes; a++) {
         self.first[a] = batch->axis[a].first;

@@ -1,6 +1,7 @@
 /* The job's pairs. A tile is a run of the result's cells, and keys sort in the order in which the result is
  * written, so that reduce holds one tile at a time. A key is a row of big-endian words:
  *
+ *     SECTION_SEVERAL                     there is more than one file, with an empty tile
  *     SECTION_EXTENTS, SECTION_OVERLAPS   which coordinates a file covers (coverage.h), with an empty tile
  *     SECTION_AXES + k, place             for NetCDF, coordinates of the result's axis k, without cells
  *     SECTION_CELLS + aggregate, places   cells. In NetCDF each aggregate has its own tiles
@@ -16,7 +17,13 @@
 
 #define TILE_CELLS 4096u
 
-enum { SECTION_EXTENTS, SECTION_OVERLAPS, SECTION_AXES, SECTION_CELLS = SECTION_AXES + TRM_AXES_MAX };
+enum {
+    SECTION_SEVERAL,
+    SECTION_EXTENTS,
+    SECTION_OVERLAPS,
+    SECTION_AXES,
+    SECTION_CELLS = SECTION_AXES + TRM_AXES_MAX
+};
 
 typedef struct tile_shape {
     uint32_t leading, range; /* it has that many coordinates: of the leading axes, and along the cut one */

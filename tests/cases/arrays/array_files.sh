@@ -9,7 +9,7 @@ netcdf() {
     command -v ncgen >/dev/null || skip_case 'ncgen is not installed'
     [ -e "$modules/hdf5.so" ] || skip_case 'built without HDF5'
     [ -e "$modules/netcdf.so" ] || skip_case 'built without NetCDF'
-    echo "netcdf x { $3 }" | ncgen -k "$2" -o "$1"
+    printf 'netcdf x { %s }\n' "$3" | ncgen -k "$2" -o "$1"
 }
 
 # npy_header TYPE SHAPE [True]: the last chooses Fortran's order.

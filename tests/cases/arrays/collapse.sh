@@ -31,11 +31,15 @@ case_aggregates_leave_out_missing_values() {
 case_files_are_joined_in_the_order_of_time() {
     series
     prints 'time,max_tas\n-2,1\n-1,3\n0,8\n' collapse -p over=lat -p max=tas ./*.nc
-    never_says warning
+    says "'time' counts days since 2000-01-03"
+    never_says inputs
     prints 'time,max_tas\n-2,1\n-1,3\n0,8\n' collapse -p over=lat -p max=tas --skip-bad-records ./*.nc
     climate c.nc nc3 01 '5, 5, 4' '1, 1, 1, 2, 2, 2, 3, 3, 3'
     climate d.nc nc3 01 9 '4, 4, 4'
     prints 'time,max_tas\n9,4\n5,1\n5,2\n4,3\n' collapse -p over=lat -p max=tas c.nc d.nc
+    mv d.nc 0.nc
+    exits 0 collapse -p over=lat -p max=tas 0.nc c.nc
+    says "not in the order of 'time'"
 }
 
 case_netcdf_has_coordinates_and_attributes() {
@@ -131,6 +135,8 @@ case_files_without_coordinates_continue_only_a_collapsed_axis() {
     { npy_header '|u1' '1, 2' && printf '\1\2'; } | tee a.npy >b.npy
     prints 'dim_1,sum_value\n0,2\n1,4\n' collapse -p over=dim_0 -p sum=value ./*.npy
     never_says warning
+    prints 'dim_0,dim_1,sum_value\n0,0,2\n0,1,4\n' collapse -p over=none -p sum=value --partitions 3 ./*.npy
+    never_says warning
     exits 3 collapse -p over=dim_1 -p sum=value ./*.npy
     says "a\.npy.*b\.npy.*no coordinates"
 }
@@ -140,7 +146,7 @@ case_mistakes_name_their_remedy() {
     exits 0 collapse -p max=value a.npy
     says 'rounded'
     exits 3 collapse -p over=time -p max=value a.npy
-    says "no axis 'time'.*dim_0"
+    says "no axis 'time'.*dim_0.*over=none"
     printf 'a,b\n1,2\n' >a.csv
     exits 3 collapse -p max=a --header a.csv
     says 'job group'

@@ -65,7 +65,109 @@ case_the_largest_variable_leads_unless_one_is_named() {
     says 'different axes'
 }
 
-case_a_coordinate_is_never_rounded() {
+case_a_named_variable_with_fewer_axes_is_repeated() {
+    netcdf a.nc nc4 'dimensions: x = 2; y = 2; variables: int v(x, y), mask(y), one; string s(x);
+        data: v = 1, 2, 3, 4; mask = _, 7; one = 9; s = "a", "b";'
+    prints 'x,y,s,mask,one,v\n0,0,a,,9,1\n0,1,a,7,9,2\n1,0,b,,9,3\n1,1,b,7,9,4\n' rows --columns s,mask,one,v a.nc
+    exits 3 trireme run sort -p key=v --columns s a.nc -o -
+    says "'v'.*add it to --columns"
+}
+
+case_a_name_means_its_variable() {
+    netcdf a.nc nc4 'dimensions: z = 1; x = 1; variables: int z(z, x), \1(z, x); data: z = 5; \1 = 6;
+        group: g { variables: int v(z, x); data: v = 7; }'
+    prints 'dim_0,x,z,1,g/v\n0,0,5,6,7\n' rows a.nc
+    prints 'max_z,max_1,max_g/v\n5,6,7\n' trireme run collapse -p max=z,1,/g/v a.nc -o -
+}
+
+case_unusual_marks_of_missing_values() {
+    netcdf a.nc nc4 'dimensions: n = 2; variables: int64 lag(n); lag:units = "days"; string s(n); s:_FillValue = "NA";
+        short q(n); q:scale_factor = .125; q:valid_range = 7500.f, 32000.f;
+        data: lag = -9223372036854775808LL, 2; s = _, "N"; q = 7000, 8000;'
+    prints 'n,lag,s,q\n0,,,\n1,2,N,1000\n' rows a.nc
+}
+
+case_numbers_must_mean_the_same_in_all_files() {
+    cdl='types: byte enum kind {sea = 0, ice = 1}; dimensions: n = 1;
+        variables: kind k(n); int t(n); t:units = "days since 2000-1-1"; t:calendar = "noleap"; data: k = sea;'
+    netcdf a.nc nc4 "$cdl"
+    while IFS='|' read -r change status; do
+        netcdf b.nc nc4 "$(echo "$cdl" | sed "$change")"
+        exits "$status" rows a.nc b.nc
+    done <<'END'
+s/noleap/360_day/|3
+s/0, ice = 1/1, ice = 0/|3
+s/noleap/365_day/; s/ice = 1/&, land = 10/|0
+END
+}
+
+# The module reads a file's words as the names and units of a table without rows.
+case_columns_of_tables_must_match_too() {
+    cat >words.c <<'END'
+#include <stdio.h>
+#include <stdlib.h>
+#include <trireme_format.h>
+typedef struct { char name[2][8], units[2][8]; trm_variable variable[2]; trm_column column[2]; } table;
+static const char *open_file(void **file, const char *path, trm_contents *contents)
+{
+    table *self = *file = calloc(1, sizeof *self);
+    FILE *in = fopen(path, "r");
+    for (int i = 0; i < 2 && fscanf(in, "%7s %7s", self->name[i], self->units[i]) == 2; i++)
+        self->variable[contents->count++].name = self->name[i];
+    contents->variable = self->variable;
+    fclose(in);
+    return NULL;
+}
+static const char *choose(void *file, const trm_choice *choice, trm_batch *schema, uint64_t *pieces)
+{
+    table *self = file;
+    for (size_t i = 0; i < choice->count; i++)
+        self->column[i] = (trm_column){.name = self->name[choice->variable[i]], .units = self->units[choice->variable[i]]};
+    *schema = (trm_batch){.column = self->column, .count = choice->count};
+    *pieces = 1;
+    return NULL;
+}
+static const char *read_batch(void *file, uint64_t piece, bool begin, trm_batch *batch) { return NULL; }
+TRM_FILE_FORMAT(.open = open_file, .choose = choose, .read = read_batch, .close = free);
+END
+    cc -fPIC -shared -I"$srcdir/jobs" words.c -o words.so
+    echo 't s T s' >a.w
+    echo 't s' >b.w
+    echo 'T ms' >c.w
+    exits 3 rows --file-format .w=./words.so a.w b.w
+    says "different columns.*'T'"
+    exits 3 rows --file-format .w=./words.so b.w c.w
+    says "unit of 't' is ms, not s"
+}
+
+case_dates_follow_the_calendar() {
+    cat >dates.c <<'END'
+#include <trireme.h>
+static int show(trm_task *task, const trm_batch *batch)
+{
+    for (const trm_column *column = batch->column + 1; column < batch->column + batch->count; column++) {
+        for (size_t i = 0; i < batch->rows; i++) {
+            trm_date date = trm_date_of(task, column->attributes, column->f64[i]);
+            trm_emit_f64(task, &date, 3 * sizeof(int64_t), date.second);
+        }
+    }
+    return 0;
+}
+TRM_JOB(dates, .key = "iii", .in = {{.map_batch = show, .value = "f"}}, .out = {{.format = TRM_TEXT_CSV}});
+END
+    cc -fPIC -shared -I"$srcdir/jobs" dates.c -o dates.so
+    netcdf a.nc nc3 'dimensions: n = 2; variables: double a(n), b(n), c(n); a:units = "days since 1582-10-04";
+        b:units = "hours since 2000-03-01"; b:calendar = "360_day"; c:units = "days since 2000-01-01"; c:calendar = "noleap";
+        data: a = 0, 1; b = -1, 7200; c = 59, 364.9999999999;'
+    prints '1582,10,4,0\n1582,10,15,0\n2000,2,30,82800\n2001,1,1,0\n2000,3,1,0\n2001,1,1,0\n' trireme run ./dates.so a.nc -o -
+}
+
+case_only_times_that_stay_apart_are_rounded() {
+    start='dimensions: t = 2; variables: int64 t(t); t:units = "nanoseconds since 2000-01-01"; int v(t); data: t ='
+    netcdf a.nc nc4 "$start 0, 9007199254740993LL;"
+    exits 0 rows a.nc
+    netcdf a.nc nc4 "$start 9007199254740992LL, 9007199254740993LL;"
+    exits 3 rows a.nc
     netcdf a.nc nc4 'dimensions: id = 1; variables: int64 id(id); int v(id); data: id = 9007199254740993LL;'
     exits 3 rows a.nc
     says "a\.nc.*9007199254740993"
