@@ -76,7 +76,7 @@ case_a_named_variable_with_fewer_axes_is_repeated() {
 case_a_name_means_its_variable() {
     netcdf a.nc nc4 'dimensions: z = 1; x = 1; variables: int z(z, x), \1(z, x); data: z = 5; \1 = 6;
         group: g { variables: int v(z, x); data: v = 7; }'
-    prints 'dim_0,x,z,1,g/v\n0,0,5,6,7\n' rows a.nc
+    prints 'dim_0,x,g/v,z,1\n0,0,7,5,6\n' rows a.nc
     prints 'max_z,max_1,max_g/v\n5,6,7\n' trireme run collapse -p max=z,1,/g/v a.nc -o -
 }
 
