@@ -526,7 +526,7 @@ typedef struct trm_axis {
      * whole axis has NULL if it has no coordinates, or more than TRM_COORDINATES_MAX. */
     const double *at;
     bool has_coordinates, is_float32;
-    /* trm_places. Of a first axis without coordinates that is as long as in the first file: whether the
+    /* trm_places. Of an axis that is otherwise as in the first file, and was not refused: whether the
      * auxiliary coordinates along it, such as the names of stations, are those of that file. */
     uint32_t places;
     const char *units;             /* as in trm_column */

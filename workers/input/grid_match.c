@@ -26,6 +26,13 @@ static trm_status get(const matching *self, const trm_batch **out, int side, uin
 
 /* ---- Auxiliary coordinates ----------------------------------------------------------------------------- */
 
+static trm_field next_name(const char **at)
+{
+    trm_field name = {.data = *at, .len = strcspn(*at, " ,")};
+    *at += name.len + strspn(*at + name.len, " ,");
+    return name;
+}
+
 static bool has_axis(const matching *self, const trm_variable *array, size_t axis)
 {
     const char *name = self->file[0]->schema.axis[axis].name;
@@ -74,38 +81,60 @@ static trm_places compare_values(const trm_batch *first, const trm_batch *own)
     return same ? TRM_PLACES_SAME : TRM_PLACES_DIFFER;
 }
 
-static trm_status judge(const matching *self, const trm_variable *array, trm_places places)
+/* A job that reads a coordinate with these axes, such as the names of stations, can tell the places apart. */
+static bool reads_places(const matching *self, const trm_column *owner, const trm_variable *array)
+{
+    const trm_format_file *first = self->file[0];
+    for (const char *at = trm_attribute(owner->attributes, "coordinates"); at && *at;) {
+        uint32_t index = trm_find_beside(&first->contents, owner->name, next_name(&at));
+        if (index == TRM_NOT_FOUND || !trm_have_same_axes(&first->contents.variable[index], array))
+            continue;
+        for (size_t i = 0; i < first->schema.count; i++)
+            if (strcmp(first->schema.column[i].name, first->contents.variable[index].name) == 0)
+                return true;
+    }
+    return false;
+}
+
+static trm_status judge(const matching *self, const trm_column *owner, const trm_variable *array,
+                        trm_places places)
 {
     if (places == TRM_PLACES_SAME)
         return TRM_OK;
-    if (is_left_to_job(self, array))
-        self->doubts->places = places;
-    else if (places == TRM_PLACES_UNKNOWN)
+    if (is_left_to_job(self, array)) {
+        self->doubts->places[0] = places;
+        return TRM_OK;
+    }
+    if (places == TRM_PLACES_UNKNOWN) {
         self->doubts->too_large = array->name;
-    else if (!array->axes) /* such as the member of an ensemble */
-        self->doubts->scalar = array->name;
-    else
+        return TRM_OK;
+    }
+    if (array->axes && !reads_places(self, owner, array)) /* a scalar may be the member of an ensemble */
         return refuse(self, "the coordinate", array->name);
+    self->doubts->differing = array->name;
+    for (size_t a = 0; a < self->file[0]->schema.axes; a++)
+        if (has_axis(self, array, a))
+            self->doubts->places[a] = places;
     return TRM_OK;
 }
 
 /* The owner names it in the file `side`. */
-static trm_status match_coordinate(const matching *self, int side, const char *owner, trm_field name)
+static trm_status match_coordinate(const matching *self, int side, const trm_column *owner, trm_field name)
 {
-    uint32_t index = trm_find_beside(&self->file[side]->contents, owner, name);
+    uint32_t index = trm_find_beside(&self->file[side]->contents, owner->name, name);
     if (index == TRM_NOT_FOUND)
         return TRM_OK;
     const trm_variable *array = &self->file[side]->contents.variable[index];
     if (!must_agree(self, array) ||
-        (is_left_to_job(self, array) && self->doubts->places == TRM_PLACES_DIFFER))
+        (is_left_to_job(self, array) && self->doubts->places[0] == TRM_PLACES_DIFFER))
         return TRM_OK;
     const trm_batch *one, *other;
     trm_status status = get(self, &one, side, index);
     if (status != TRM_OK || !one || trm_is_time(array->name, one->column->units))
         return status;
-    status = get(self, &other, !side, trm_find_beside(&self->file[!side]->contents, owner, name));
+    status = get(self, &other, !side, trm_find_beside(&self->file[!side]->contents, owner->name, name));
     if (other)
-        return judge(self, array, compare_values(one, other));
+        return judge(self, owner, array, compare_values(one, other));
     self->doubts->lacking = array->name;
     return status;
 }
@@ -118,11 +147,8 @@ static trm_status match_coordinates(const matching *self, const trm_column *cons
     if (names[0] && names[1] && strcmp(names[0], names[1]) == 0)
         names[1] = NULL;
     for (int side = 0; side < 2; side++) {
-        for (const char *at = names[side]; at && *at && status == TRM_OK; at += strspn(at, " ,")) {
-            trm_field name = {.data = at, .len = strcspn(at, " ,")};
-            status = match_coordinate(self, side, owner[side]->name, name);
-            at += name.len;
-        }
+        for (const char *at = names[side]; at && *at && status == TRM_OK;)
+            status = match_coordinate(self, side, owner[side], next_name(&at));
     }
     return status;
 }
@@ -199,10 +225,10 @@ trm_status trm_grids_match(trm_grid_doubts *doubts, const trm_format_file *first
 void trm_grid_doubts_warn(const trm_grid_doubts *self, trm_task *user, const char *first_path,
                           const char *own_path)
 {
-    if (self->scalar)
+    if (self->differing)
         trm_warning(user,
-                    "the coordinate '%.80s' has another value in input '%s' than in '%s', and both were read",
-                    self->scalar, own_path, first_path);
+                    "the coordinate '%.80s' has other values in input '%s' than in '%s', and both were read",
+                    self->differing, own_path, first_path);
     if (self->lacking)
         trm_warning(user, "only one of the inputs '%s' and '%s' has %.80s, so their grids may differ",
                     first_path, own_path, self->lacking);

@@ -8,10 +8,10 @@
 
 /* What does not justify a refusal. The names are NULL, or valid while both files are open. */
 typedef struct trm_grid_doubts {
-    const char *scalar;    /* has another value */
+    const char *differing; /* a scalar, or one whose places the job reads */
     const char *lacking;   /* only one file has it */
     const char *too_large; /* to be compared */
-    trm_places places;     /* of the first axis */
+    trm_places places[TRM_AXES_MAX];
 } trm_grid_doubts;
 
 /* Follows trm_axes_match(), and fails likewise or as format_file.h says. `known` belongs to `first`. */

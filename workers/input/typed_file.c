@@ -218,7 +218,7 @@ static bool describe_axis(trm_typed_file *self, size_t number, const trm_axis *f
     axis->count = axis->size;
     axis->units = first->units;
     axis->attributes = first->attributes;
-    axis->places = number ? TRM_PLACES_SAME : self->doubts.places;
+    axis->places = self->doubts.places[number];
     if (self->shift[number].adopts)
         axis->at = first->at;
     if (self->shift[number].converts && axis->at) {

@@ -30,6 +30,13 @@ s/conic/polar/|mapping 'crs'
 END
 }
 
+case_a_job_that_reads_the_places_may_have_them_in_any_order() {
+    stations a.nc 0
+    stations b.nc 1 's/"A", "B"/"B", "A"/; s/0.1, 50/50, 0.1/; s/1, 100/100, 1/'
+    prints 'name,count,sum_v\nA,2,2\nB,2,200\n' trireme run group -p by=name -p sum=v --partitions 1 ./*.nc -o -
+    exits 3 collapse -p over=time -p mean=v -p weight=lat a.nc b.nc
+}
+
 case_places_along_the_first_axis_matter_only_if_it_is_kept() {
     stations a.nc 0 's/time, site/site, time/'
     stations b.nc 1 's/time, site/site, time/; s/"A", "B"/"B", "C"/'
