@@ -139,6 +139,7 @@ static bool are_written_alike(const trm_column *one, const trm_column *other)
 static void warn(const trm_typed_table *self, trm_task *user)
 {
     const trm_batch *first = &self->first.schema, *own = &self->own->schema;
+    trm_grid_doubts_warn(&self->own->doubts, user, first->path, own->path);
     if (self->names.left_out)
         trm_warning(
             user,

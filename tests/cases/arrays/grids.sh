@@ -30,6 +30,14 @@ s/conic/polar/|mapping 'crs'
 END
 }
 
+case_a_scalar_that_differs_or_a_lacking_coordinate_is_a_warning() {
+    stations a.nc 0
+    stations b.nc 1 's/850/500/; s/lat/y/g'
+    exits 0 collapse -p over=time -p mean=v a.nc b.nc
+    says "'level' has other values"
+    says 'only one of the inputs'
+}
+
 case_a_job_that_reads_the_places_may_have_them_in_any_order() {
     stations a.nc 0
     stations b.nc 1 's/"A", "B"/"B", "A"/; s/0.1, 50/50, 0.1/; s/1, 100/100, 1/'
