@@ -27,11 +27,6 @@ static trm_status take_peers(trm_shuffle *self, const trm_setup *setup)
     return TRM_OK;
 }
 
-static bool reads(const range *of, uint32_t task)
-{
-    return task >= of->begin && task < of->end;
-}
-
 static range *range_make(trm_shuffle *self, uint32_t stage, uint32_t first, uint32_t last)
 {
     range *made = calloc(1, sizeof *made);
@@ -297,13 +292,14 @@ static void failed_here(trm_shuffle *self, range *of, uint32_t task, trm_status 
 }
 
 /* Any member's run may be the cause, or only the copy. */
-static void unpack(trm_shuffle *self, range *of, uint32_t slot)
+static void unpack(trm_shuffle *self, const range *reader, uint32_t slot)
 {
     trm_writer tasks = self->packs[slot - 1].tasks;
     self->packs[slot - 1].tasks = (trm_writer){0};
     for (size_t at = 0; at < tasks.len; at += 4) {
         uint32_t task = trm_load_u32(tasks.data + at);
-        if (input_of(of, task)->pack != slot)
+        range *of = range_of(self, task, reader->first, reader->last);
+        if (!of || input_of(of, task)->pack != slot)
             continue;
         self->known[task].alone = true;
         clear(self, of, task, self->known[task].attempt);

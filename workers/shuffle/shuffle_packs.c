@@ -174,7 +174,7 @@ static int by_number(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* Adds the file that holds the task's input, with all inputs that it holds. */
+/* Adds the file that holds the task's input, with all of the range's inputs that it holds. */
 static void add_source(trm_shuffle *self, trm_packer *packer, const range *of, uint32_t task)
 {
     char path[TRM_FETCH_PATH_BYTES];
@@ -189,7 +189,7 @@ static void add_source(trm_shuffle *self, trm_packer *packer, const range *of, u
     qsort(tasks->data, tasks->len / 4, 4, by_number);
     for (size_t at = 0; at < tasks->len; at += 4) {
         uint32_t member = trm_load_u32(tasks->data + at);
-        if (input_of(of, member)->pack == slot)
+        if (reads(of, member) && input_of(of, member)->pack == slot)
             trm_packer_member_add(packer, (trm_pack_member){member, self->known[member].attempt});
     }
 }

@@ -60,7 +60,7 @@ typedef struct pack {
     uint32_t number; /* with made_here, its name (trm_pack_name) */
     bool made_here;
     uint32_t live;      /* inputs that it holds; 0: the slot is free */
-    trm_writer tasks;   /* u32: all that it has held */
+    trm_writer tasks;   /* u32: all that it has held; in a fetched one they may be of several stages */
     uint64_t listed_in; /* the batch of a list that names it, as file … */
     uint32_t listed_as; /* … this; in a free slot, 1 + the next free one */
 } pack;
@@ -101,6 +101,11 @@ struct trm_shuffle {
     size_t pack_bytes;
     uint64_t batches; /* of lists */
 };
+
+static inline bool reads(const range *of, uint32_t task)
+{
+    return task >= of->begin && task < of->end;
+}
 
 static inline input *input_of(const range *of, uint32_t task)
 {

@@ -31,6 +31,7 @@ static struct {
     trm_background *background;
     trm_sender senders[RANKS];
     trm_shuffle *shuffle;
+    const trm_stage *reducing;
     trm_fetch_server *server;
     trm_draw draw;
     trm_output_at outputs[MAPS];
@@ -46,14 +47,13 @@ static uint64_t disk_ns(void *context)
     return trm_draw_below(&w.draw, 5 * TRM_NS_PER_MS);
 }
 
-static void begin(uint64_t seed, unsigned loss_permille, uint32_t executors)
+/* The last stage reduces. */
+static void begin_stages(trm_stages stages, uint64_t seed, unsigned loss_permille, uint32_t executors)
 {
-    static trm_stage at[2] = {
-        {.kind = TRM_STAGE_MAP, .end = MAPS, .partitions = PARTITIONS},
-        {.kind = TRM_STAGE_REDUCE, .edges = 1, .begin = MAPS, .end = MAPS + PARTITIONS}};
     trm_peer peers[RANKS] = {{.run_store = "/own"}, {.run_store = "/far", .host = 1}};
-    trm_setup setup = {.stages = {.count = 2, .at = at}, .peers_count = RANKS, .peers = peers};
+    trm_setup setup = {.stages = stages, .peers_count = RANKS, .peers = peers};
     memset(&w, 0, sizeof w);
+    w.reducing = &stages.at[stages.count - 1];
     w.draw = trm_draw_from(seed);
     w.fs = trm_fs_mem_create(seed);
     w.net = trm_transport_net_create(&(trm_transport_net_options){
@@ -66,6 +66,14 @@ static void begin(uint64_t seed, unsigned loss_permille, uint32_t executors)
     OK(trm_shuffle_create(&w.shuffle, w.fs, w.background, &w.senders[OWN], stores[OWN], &setup, &w.err));
     OK(trm_fetch_server_create(&w.server, w.fs, w.background, &w.senders[FAR], stores[FAR], &w.err));
     trm_shuffle_allow_packing(w.shuffle, executors, 1 << 20);
+}
+
+static void begin(uint64_t seed, unsigned loss_permille, uint32_t executors)
+{
+    static trm_stage at[2] = {
+        {.kind = TRM_STAGE_MAP, .end = MAPS, .partitions = PARTITIONS},
+        {.kind = TRM_STAGE_REDUCE, .edges = 1, .begin = MAPS, .end = MAPS + PARTITIONS}};
+    begin_stages((trm_stages){.count = 2, .at = at}, seed, loss_permille, executors);
 }
 
 /* Some pairs of map and partition are empty, and one map in 50 is too large for any pack. */
@@ -194,8 +202,7 @@ static trm_status try_reduce(uint32_t partition)
     OK(trm_reduce_list_write(&list, w.fs, "/list", &w.err));
     OK(trm_reduce_inputs_load(&inputs, w.fs, "/list", task, 0, &w.err));
     w.files = inputs.files_count;
-    trm_status status =
-        trm_reduce_inputs_find(&inputs, w.fs, &(trm_stage){.edges = 1}, partition, &lost, &w.err);
+    trm_status status = trm_reduce_inputs_find(&inputs, w.fs, w.reducing, partition, &lost, &w.err);
     if (status == TRM_OK)
         status = compare(&inputs, partition, &lost);
     trm_reader in;
@@ -364,6 +371,28 @@ static void a_bad_pack_costs_no_map(void **state)
     }
 }
 
+/* As in a join. Such a pack is read, packed again, or given up. */
+static void a_pack_may_hold_the_maps_of_two_stages(void **state)
+{
+    static trm_stage at[3] = {
+        {.kind = TRM_STAGE_MAP, .end = MAPS / 2, .partitions = PARTITIONS},
+        {.kind = TRM_STAGE_MAP, .begin = MAPS / 2, .end = MAPS, .partitions = PARTITIONS},
+        {.kind = TRM_STAGE_REDUCE, .edges = 2, .edge[1].stage = 1, .begin = MAPS, .end = MAPS + PARTITIONS}};
+    for (unsigned seed = 0; seed < 8; seed++) {
+        bool removes = seed >= 2;
+        begin_stages((trm_stages){.count = 3, .at = at}, seed, 0, seed % 2);
+        for (uint32_t i = 0; i < MAPS; i++)
+            commit(i / 2 + i % 2 * MAPS / 2, 0, FAR);
+        look_at_store();
+        if (removes)
+            OK(w.fs->ops->remove(w.fs, w.pack, &w.err));
+        assert_int_equal(reduce_home(), removes);
+        assert_int_equal(w.lost, 0);
+        trm_shuffle_forget(w.shuffle, 1, leave_file, NULL);
+        end();
+    }
+}
+
 static void a_bad_run_in_a_pack_costs_that_map(void **state)
 {
     for (uint32_t rank = OWN; rank < RANKS; rank++) {
@@ -436,6 +465,7 @@ int main(void)
         cmocka_unit_test(without_space_for_packs_the_runs_are_read),
         cmocka_unit_test(a_pack_leaves_space_for_the_runs_to_come),
         cmocka_unit_test(a_bad_pack_costs_no_map),
+        cmocka_unit_test(a_pack_may_hold_the_maps_of_two_stages),
         cmocka_unit_test(a_bad_run_in_a_pack_costs_that_map),
         cmocka_unit_test(a_missing_run_among_the_named_costs_that_map),
         cmocka_unit_test(a_pack_of_other_runs_than_were_named_is_dropped),
