@@ -285,9 +285,17 @@ static void return_task(trm_reports *self, uint32_t from, const trm_report *repo
     acknowledge(self, from, report);
 }
 
+/* A bad record is the likely cause, which its map will report or skip. */
+static bool is_bad_sample(const trm_reports *self, uint32_t task, trm_status status)
+{
+    return trm_status_blames_kernel(status) &&
+           trm_stages_has(&self->on.turn->job->stages, task, TRM_STAGE_SAMPLE);
+}
+
 static void propose_fail(trm_reports *self, uint32_t from, const trm_report *report)
 {
-    blame_rank(self, from, report->task);
+    if (!is_bad_sample(self, report->task, report->status))
+        blame_rank(self, from, report->task);
     if (!trm_turn_runs(self->on.turn))
         return;
     failure *made = malloc(sizeof *made + report->text_len + 1);
@@ -371,7 +379,7 @@ static void fail_job(const trm_reports *self)
 static void say_first_failure(trm_reports *self, const failure *first)
 {
     char name[TRM_TASK_NAME_BYTES];
-    if (self->failure_said)
+    if (self->failure_said || is_bad_sample(self, first->fail.task, (trm_status)first->fail.status))
         return;
     self->failure_said = true;
     trm_task_name(self->on.turn, first->fail.task, name);
@@ -487,8 +495,8 @@ static bool take_trial(trm_reports *self, uint32_t from, const trm_report *repor
     return true;
 }
 
-/* Treats a failed sample task as a success without keys: the real map will fail too, and that failure counts.
- * File system errors are retried first, because a successful retry leaves the split points unaffected. */
+/* Treats a sample task's last failure as a success without keys: the real map will fail too, and that failure
+ * counts. It is retried first, because a successful retry leaves the split points unaffected. */
 static void leave_out_sample(const trm_reports *self, trm_report *report)
 {
     const trm_turn *turn = self->on.turn;
@@ -496,7 +504,7 @@ static void leave_out_sample(const trm_reports *self, trm_report *report)
         !trm_stages_has(&turn->job->stages, report->task, TRM_STAGE_SAMPLE))
         return;
     bool is_last = turn->job->task[report->task].failures + 1u >= turn->config->spec->attempts_max;
-    if (!trm_status_blames_kernel(report->status) && !is_last)
+    if (!is_last && report->status != TRM_EREFUSED)
         return;
     trm_debug("ignoring the keys of sample task %u: %.*s", report->task, (int)report->text_len, report->text);
     report->status = TRM_OK;

@@ -25,7 +25,7 @@ static void split(world *self)
  * of its keys. */
 static void a_sample_that_was_not_taken_is_taken_again(void **state)
 {
-    static const trm_status reasons[] = {TRM_AGAIN, TRM_EFENCED, TRM_EPEER};
+    static const trm_status reasons[] = {TRM_AGAIN, TRM_EFENCED, TRM_EPEER, TRM_EKERNEL, TRM_ETIMEOUT};
     for (unsigned i = 0; i < sizeof reasons / sizeof reasons[0]; i++) {
         world *self = begin_with_ranks(4, 4, true, (uint32_t[]){2, 2});
         assert_int_equal(orders_of(self, TRM_STAGE_SAMPLE), 4);
@@ -45,10 +45,15 @@ static void a_sample_that_was_not_taken_is_taken_again(void **state)
 static void a_sample_that_fails_is_left_out(void **state)
 {
     world *self = begin_with_ranks(4, 4, true, (uint32_t[]){2, 2});
+    static const trm_status first[] = {TRM_EKERNEL, TRM_EREFUSED, TRM_OK, TRM_OK};
     for (uint32_t task = 0; task < 4; task++)
-        say_report(self, order_of(self, TRM_STAGE_SAMPLE, task), task ? TRM_OK : TRM_EKERNEL, 1);
+        say_report(self, order_of(self, TRM_STAGE_SAMPLE, task), first[task], 1);
+    for (uint32_t failures = 1; failures < self->spec.attempts_max; failures++) {
+        wait_ms(self, PAUSE_MS);
+        say_report(self, order_of(self, TRM_STAGE_SAMPLE, 0), TRM_EKERNEL, 1);
+    }
     split(self);
-    assert_int_equal(orders_of(self, TRM_STAGE_SAMPLE), 4);
+    assert_int_equal(orders_of(self, TRM_STAGE_SAMPLE), 3 + self->spec.attempts_max);
     assert_int_equal(orders_of(self, TRM_STAGE_MAP), 4);
     end(self);
 }
