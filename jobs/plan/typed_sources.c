@@ -9,13 +9,12 @@
 
 typedef struct tally {
     uint32_t files, first;
-    uint64_t bytes;
 } tally;
 
 typedef struct census {
     uint32_t begin, end; /* the source's files */
     tally typed, text;
-    bool complete;
+    bool complete, has_own;
 } census;
 
 static census take_census(const trm_plan *plan, uint32_t source, const trm_file_look *looks)
@@ -30,7 +29,7 @@ static census take_census(const trm_plan *plan, uint32_t source, const trm_file_
         tally *kind = is_typed ? &self.typed : &self.text;
         if (!kind->files++)
             kind->first = i;
-        kind->bytes += plan->files[i].bytes;
+        self.has_own |= looks[i].format.own != NULL;
     }
     return self;
 }
@@ -84,7 +83,7 @@ static trm_status decide_source(trm_plan *plan, uint32_t source, const trm_spec 
         return TRM_OK;
     if (found.text.files && !found.complete)
         return TRM_AGAIN;
-    if (!spec->header && (found.text.files > found.typed.files || found.text.bytes > found.typed.bytes)) {
+    if (found.text.files && !spec->header && !found.has_own) {
         mark_files(plan, &found, looks, TRM_TYPED_NONE);
         return TRM_OK;
     }
@@ -134,22 +133,27 @@ trm_status trm_typed_sources_decide(trm_plan *plan, const trm_spec *spec, const 
     return status;
 }
 
+static const trm_signature *named_like(const trm_plan_file *file)
+{
+    const trm_signature *named = trm_signature_of_name(file->path, strlen(file->path));
+    const char *dot = strrchr(file->path, '.');
+    if (!named && dot && file->whole)
+        return trm_signature_of_name(file->path, (size_t)(dot - file->path));
+    return named;
+}
+
 /* For a source of text whose fields have names, without --header. */
 static trm_status refuse_names(const trm_plan *plan, uint32_t source, const trm_metadata *metadata,
                                trm_err *err)
 {
-    uint32_t first = trm_plan_first_file(plan, source);
-    const char *path = first < plan->source[source].files_end ? plan->files[first].path : "";
-    const trm_signature *named = trm_signature_of_name(path, strlen(path));
-    const char *dot = strrchr(path, '.');
-    if (!named && dot && plan->files[first].whole)
-        named = trm_signature_of_name(path, (size_t)(dot - path));
-    if (named && trm_form_is_text(plan->source[source].form.form))
-        return trm_err_set(err, TRM_EINPUT,
-                           "input '%s' is named like %s, but counts as text: decompress it, see whether its "
-                           "download has failed, "
-                           "or leave out inputs of other kinds",
-                           path, named->name);
+    for (uint32_t i = trm_plan_first_file(plan, source); i < plan->source[source].files_end; i++) {
+        const trm_signature *named = named_like(&plan->files[i]);
+        if (named && trm_form_is_text(plan->source[source].form.form))
+            return trm_err_set(err, TRM_EINPUT,
+                               "input '%s' is named like %s, but counts as text: leave out inputs of other "
+                               "kinds, decompress it, or see whether its download has failed",
+                               plan->files[i].path, named->name);
+    }
     return trm_err_set(err, TRM_EUSAGE,
                        "job '%s' has no fields '%s': number them from 1, or use --header to name them",
                        metadata->name, metadata->source[source].named_fields);

@@ -3,8 +3,8 @@
  *     a source's files                      they are read
  *     all have a format                     by modules, as CSV with a header
  *     some have, with --header              each in its own way
- *     fewer files or bytes have than not    as text; their reader warns, or refuses them in a table
- *     most have                             not at all
+ *     some have, without                    as text; their reader warns, or refuses them in a table
+ *     the same with --file-format           not at all
  *
  * Records of bytes, of a delimiter, whole files and paths are never read by a module. */
 #ifndef TRM_JOBS_PLAN_TYPED_SOURCES_H

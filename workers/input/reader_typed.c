@@ -208,11 +208,11 @@ trm_status trm_record_reader_check_text(trm_record_reader *self, trm_err *err)
     }
     if (fields && *fields)
         return trm_err_set(err, TRM_ETEXT,
-                           "input '%s' is %s, but most inputs are text: choose one kind with a pattern", path,
-                           found->name);
+                           "input '%s' is %s, but other inputs are text: choose one kind with a pattern",
+                           path, found->name);
     if (self->user)
         trm_warning(self->user,
-                    "input '%s' is %s, but its bytes were read as text, like most inputs: choose one kind "
+                    "input '%s' is %s, but its bytes were read as text, like other inputs: choose one kind "
                     "with a pattern",
                     path, found->name);
     return TRM_OK;

@@ -51,8 +51,8 @@ case_netcdf_has_coordinates_and_attributes() {
         says "$line"
     done
     never_says bounds
-    exits 0 trireme run collapse -p over=lat -p max=tas --format netcdf ./*.nc -o joined
-    ncdump joined >"$work/err"
+    exits 0 trireme run collapse -p over=lat -p max=tas ./*.nc -o joined.nc
+    ncdump joined.nc >"$work/err"
     says 'time = -2, -1, 0 ;'
     says 'max_tas = 1, 3, 8 ;'
 }

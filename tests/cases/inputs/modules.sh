@@ -179,9 +179,12 @@ case_text_stays_text() {
     says "no input ends with '.toy'"
     printf 'CDF\1\0\0' >d
     seq 99 >>d
-    prints 'ORCID\n' toy grep -p pattern=ID a b.nc c d
+    prints 'ORCID\n' toy grep -p pattern=ID c d
     says "d' is NetCDF, but its bytes were read as text"
     exits 3 toy group -p by=1 a b.nc c d
+    mv d d.nc
+    exits 3 toy group -p by=name c d.nc
+    says 'leave out inputs of other kinds'
 }
 
 run_cases
