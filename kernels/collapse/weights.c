@@ -16,7 +16,13 @@ const double *weights_of(trm_task *task, const trm_batch *batch, const double *n
     const trm_column *column = &batch->column[wanted.aggregates];
     if (wanted.weighting != BY_COSINE)
         return numbers;
-    double radians = column->units && !strncmp(column->units, "rad", 3) ? 1 : M_PI / 180;
+    for (const trm_axis *axis = batch->axis; axis < batch->axis + batch->axes; axis++)
+        if (!axis->has_coordinates && strcmp(axis->name, column->name) == 0)
+            trm_refuse_input(task,
+                             "axis '%s' of input '%s' has no coordinates: name the variable with the "
+                             "latitudes in -p weight",
+                             axis->name, batch->path);
+    double radians = column->units && !strncasecmp(column->units, "rad", 3) ? 1 : M_PI / 180;
     for (size_t i = 0; i < batch->rows;) {
         double latitude = numbers[i], weight = fabs(cos(latitude * radians));
         if (fabs(latitude * radians) > M_PI_2 * POLE_SLACK)

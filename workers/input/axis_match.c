@@ -4,6 +4,7 @@
 #include "workers/input/axis_match.h"
 
 #include <assert.h>
+#include <float.h>
 #include <math.h>
 #include <stdio.h>
 #include <strings.h>
@@ -53,7 +54,8 @@ static trm_status match_units(const pairing *self, trm_axis_shift *shift, const 
     const char *calendar[] = {trm_attribute(first->attributes, "calendar"),
                               trm_attribute(own->attributes, "calendar")};
     trm_calendar to = trm_calendar_named(calendar[0]), from = trm_calendar_named(calendar[1]);
-    if (!trm_calendars_agree(from, to))
+    if (!trm_calendars_agree(from, to) ||
+        (to == TRM_CALENDAR_UNKNOWN && !is_same_text(calendar[0], calendar[1])))
         return differ(self, "the calendar of", first->name, calendar[0], calendar[1]);
     bool parsed = first->units && own->units && trm_time_units_parse(&shift->from, own->units, from) &&
                   trm_time_units_parse(&shift->to, first->units, to);
@@ -131,6 +133,28 @@ static trm_status match_coordinates(const pairing *self, const trm_axis *first, 
     return match_labels(self, first, own);
 }
 
+/* Within the rounding of both files' doubles. */
+static bool has_same_times(const trm_axis_shift *shift, const trm_axis *first, const trm_axis *own)
+{
+    bool same = first->size == own->size && first->at && own->at;
+    for (uint64_t i = 0; same && i < first->size; i++) {
+        double size = fabs(first->at[i]) + fabs(own->at[i]) * shift->from.unit_ns / shift->to.unit_ns;
+        same =
+            fabs(trm_time_convert(own->at[i], &shift->from, &shift->to) - first->at[i]) <= size * DBL_EPSILON;
+    }
+    return same;
+}
+
+/* Bounds have the units of their axis, but a column is not converted. */
+static bool reads_bounds(const trm_batch *schema, const trm_axis *axis)
+{
+    for (size_t i = 0; i < schema->count; i++)
+        if (is_same_text(schema->column[i].name, trm_attribute(axis->attributes, "bounds")) ||
+            is_same_text(schema->column[i].name, trm_attribute(axis->attributes, "climatology")))
+            return true;
+    return false;
+}
+
 static const char *kind_of(const trm_axis *axis)
 {
     if (axis->label)
@@ -148,12 +172,21 @@ static trm_status match_axis(const pairing *self, trm_axis_shift *shift, const t
     trm_status status = match_units(self, shift, first, own);
     if (status != TRM_OK)
         return status;
+    const char *way[] = {trm_attribute(first->attributes, "positive"),
+                         trm_attribute(own->attributes, "positive")};
+    if (way[0] && way[1] && strcasecmp(way[0], way[1]) != 0)
+        return differ(self, "the direction of", first->name, way[0], way[1]);
+    if (shift->converts) {
+        shift->adopts = has_same_times(shift, first, own);
+        shift->differs = !shift->adopts;
+        return TRM_OK;
+    }
     bool is_time = trm_is_time(first->name, first->units);
     if (leads || is_time) {
         trm_err ignored;
         const pairing quiet = {self->first, self->own, &ignored};
-        bool is_unknown = !own->at && !own->label && (is_time || own->has_coordinates);
-        shift->differs = shift->converts || is_unknown || match_coordinates(&quiet, first, own) != TRM_OK;
+        bool is_unknown = !own->at && !own->label && (!leads || own->has_coordinates);
+        shift->differs = is_unknown || match_coordinates(&quiet, first, own) != TRM_OK;
     } else {
         status = match_coordinates(self, first, own);
     }
@@ -171,7 +204,11 @@ trm_status trm_axes_match(trm_axis_shift *shift, const trm_format_file *first, c
         return differ_in_number(&self, "the number of axes of", one->column->name, (double)one->axes,
                                 (double)other->axes);
     trm_status status = TRM_OK;
-    for (size_t i = 0; i < one->axes && status == TRM_OK; i++)
+    for (size_t i = 0; i < one->axes && status == TRM_OK; i++) {
         status = match_axis(&self, &shift[i], &one->axis[i], &other->axis[i], i == 0);
+        if (status == TRM_OK && shift[i].converts && reads_bounds(other, &other->axis[i]))
+            status = differ(&self, "the unit of the bounds of", one->axis[i].name, one->axis[i].units,
+                            other->axis[i].units);
+    }
     return status;
 }

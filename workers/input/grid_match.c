@@ -14,7 +14,7 @@ typedef struct matching {
 static trm_status refuse(const matching *self, const char *what, const char *name)
 {
     return trm_err_set(self->err, TRM_ETEXT,
-                       "input '%s' does not fit '%s': %s '%.80s' differs, so its cells lie elsewhere; "
+                       "input '%s' does not fit '%s': %s '%.80s' differs, so its cells may lie elsewhere; "
                        "convert one of them, or run the job on each",
                        self->file[1]->file->path, self->file[0]->file->path, what, name);
 }
@@ -72,6 +72,9 @@ static trm_places compare_values(const trm_batch *first, const trm_batch *own)
         return TRM_PLACES_UNKNOWN;
     const trm_column *one = first->column, *other = own->column;
     bool same = first->rows == own->rows && one->type == other->type;
+    same &= first->axes == own->axes;
+    for (size_t a = 0; same && a < first->axes; a++)
+        same = strcmp(first->axis[a].name, own->axis[a].name) == 0;
     for (size_t i = 0; same && i < first->rows; i++) {
         if (one->type == TRM_COLUMN_TEXT)
             same = is_same_label(one->text[i], other->text[i]);
@@ -133,6 +136,9 @@ static trm_status match_coordinate(const matching *self, int side, const trm_col
     if (status != TRM_OK || !one || trm_is_time(array->name, one->column->units))
         return status;
     status = get(self, &other, !side, trm_find_beside(&self->file[!side]->contents, owner->name, name));
+    if (other && one->column->units && other->column->units &&
+        strcmp(one->column->units, other->column->units) != 0)
+        self->doubts->differing = array->name; /* a warning, because a unit has many spellings */
     if (other)
         return judge(self, owner, array, compare_values(one, other));
     self->doubts->lacking = array->name;
@@ -226,9 +232,10 @@ void trm_grid_doubts_warn(const trm_grid_doubts *self, trm_task *user, const cha
                           const char *own_path)
 {
     if (self->differing)
-        trm_warning(user,
-                    "the coordinate '%.80s' has other values in input '%s' than in '%s', and both were read",
-                    self->differing, own_path, first_path);
+        trm_warning(
+            user,
+            "the coordinate '%.80s' has other values or units in input '%s' than in '%s', and both were read",
+            self->differing, own_path, first_path);
     if (self->lacking)
         trm_warning(user, "only one of the inputs '%s' and '%s' has %.80s, so their grids may differ",
                     first_path, own_path, self->lacking);

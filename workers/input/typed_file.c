@@ -221,7 +221,7 @@ static bool describe_axis(trm_typed_file *self, size_t number, const trm_axis *f
     axis->places = self->doubts.places[number];
     if (self->shift[number].adopts)
         axis->at = first->at;
-    if (self->shift[number].converts && axis->at) {
+    else if (self->shift[number].converts && axis->at) {
         if (!(self->whole_at[number] = calloc(axis->size + 1, sizeof(double))))
             return false;
         axis->at = convert_times(self->whole_at[number], axis, &self->shift[number]);

@@ -53,6 +53,45 @@ case_places_along_the_first_axis_matter_only_if_it_is_kept() {
     prints 'name,count,sum_v\nA,1,1\nB,2,101\nC,1,100\n' trireme run group -p by=name -p sum=v --partitions 1 ./*.nc -o -
 }
 
+# square FILE [SED]
+square() {
+    netcdf "$1" nc3 "$(echo 'dimensions: time = 1; y = 2; x = 2;
+        variables: double time(time); time:units = "days since 2001-01-01"; time:bounds = "ends"; int ends(time, x);
+        int x(x); x:positive = "up"; int z(time, y, x); z:units = "m"; int v(time, y, x); v:coordinates = "z";
+        data: time = 0.1; x = 0, 1; z = 1, 2, 3, 4; v = 1, 3, 1, 3;' | sed "${2:-}")"
+}
+
+case_equal_numbers_may_mean_other_places() {
+    while IFS='|' read -r both second wanted message; do
+        square a.nc "$both"
+        square b.nc "$both; $second"
+        exits "$wanted" collapse -p over=none -p mean=v a.nc b.nc
+        says "$message"
+    done <<'END'
+|s/z(time, y, x)/z(time, x, y)/|3|'z' differs
+|s/"m"/"km"/|0|'z' has other values or units
+|s/"up"/"down"/|3|direction of 'x'
+|s/2001/2000/; s/0.1;/366.1;/; s/3, 4/3, 5/|3|'z' differs
+s/double time.*//; s/time = 0.1;//|s/3, 4/3, 5/|3|other auxiliary coordinates
+s/bounds = "ends"/calendar = "mars"/|s/mars/moon/|3|calendar
+END
+}
+
+case_converted_times_agree_but_their_bounds_do_not() {
+    square a.nc
+    square b.nc 's/2001/2000/; s/0.1;/366.1;/'
+    prints 'time,sum_v\n0.1,16\n' collapse -p over=x,y -p sum=v a.nc b.nc
+    exits 3 collapse -p over=x -p sum=ends a.nc b.nc
+    says 'unit of the bounds'
+}
+
+case_a_cosine_needs_latitudes() {
+    square a.nc 's/positive = "up"/units = "Radians"/'
+    collapse -p mean=v -p 'weight=cos(x)' a.nc | grep -q '^1\.7015'
+    exits 3 collapse -p mean=v -p 'weight=cos(y)' a.nc
+    says "'y'.*has no coordinates"
+}
+
 case_netcdf_keeps_the_grid() {
     stations a.nc 0
     stations b.nc 1 's/float/double/'
