@@ -51,6 +51,16 @@ AS_IF([test "x$with_libisal" != xno], [
     [AS_IF([test "x$with_libisal" = xyes], [AC_MSG_ERROR([libisal was requested, but version $libisal_least or later was not found])])])])
 AC_DEFINE_UNQUOTED([HAVE_LIBISAL], [$have_libisal], [ISA-L is there: 1, or 0])
 
+# Optional: Hyperscan, or its fork Vectorscan. grep loads it when an input is large enough, so nothing links it.
+AC_ARG_WITH([libhs], [AS_HELP_STRING([--without-libhs], [grep does not use Hyperscan or Vectorscan])], [], [with_libhs=check])
+have_libhs=no
+AS_IF([test "x$with_libhs" != xno], [
+  PKG_CHECK_MODULES([LIBHS], [libhs >= 5.4 libhs < 6], [have_libhs=yes],
+    [AS_IF([test "x$with_libhs" = xyes], [AC_MSG_ERROR([libhs was requested, but version 5.4 or later was not found])])])])
+AS_IF([test $have_libhs = yes], [
+  PKG_CHECK_VAR([LIBHS_DIR], [libhs], [libdir])
+  LIBHS_CFLAGS="$LIBHS_CFLAGS -DLIBHS_DIR=\\\"$LIBHS_DIR\\\""], [LIBHS_CFLAGS=])
+
 # Optional: formats in which inputs are read; without its library a file is refused.
 dnl TRM_FORMAT(LIBRARY, the same in capitals, FORMAT, what looks for it and sets have_LIBRARY=1)
 formats=gzip
@@ -163,6 +173,7 @@ cat <<SUMMARY
     MPI             ${MPI_LIBS:-the compiler's own}
     codecs          zlib$(test $have_libdeflate = yes && echo ", written and read by libdeflate")
     inputs          plain, $formats
+    grep            Hyperscan: $have_libhs
     tests           cmocka: $have_cmocka, fuzz: ${enable_fuzz:-no}
     sanitizers      $sanitizers
     coverage        ${enable_coverage:-no}

@@ -48,6 +48,10 @@ needs_of_the_build() {
     need zlib1g-dev have_module zlib
     need libdeflate-dev have_module libdeflate
     need libisal-dev have_module libisal
+    case $(uname -m) in
+    x86_64) need libhyperscan-dev have_module libhs ;;
+    aarch64) need libvectorscan-dev have_module libhs ;;
+    esac
     need libzstd-dev have_module libzstd
     need liblzma-dev have_module liblzma
     need libbz2-dev have_header bzlib.h
