@@ -9,18 +9,24 @@ tests_bench_bench_kernel_LDFLAGS = $(kernel_host_ldflags)
 
 # What `make bench` needs.
 EXTRA_PROGRAMS += tests/bench/peak_memory tests/bench/peers/digest tests/bench/peers/make_input tests/bench/peers/measure
+EXTRA_PROGRAMS += tests/bench/peers/make_table
 tests_bench_peak_memory_LDADD =
 tests_bench_peers_digest_LDADD =
 tests_bench_peers_make_input_LDADD =
+tests_bench_peers_make_table_LDADD =
 tests_bench_peers_measure_LDADD =
 bench_kernels = tests/bench/kernel_empty.la tests/bench/kernel_paced.la tests/bench/kernel_steps.la
 bench_kernels += tests/bench/peers/groupsum.la tests/bench/peers/kmers.la tests/bench/peers/stations.la
+bench_kernels += tests/bench/peers/largest_two.la tests/bench/peers/median_sd.la tests/bench/peers/regression.la
 check_LTLIBRARIES += $(bench_kernels)
 tests_bench_kernel_empty_la_LDFLAGS = $(test_kernel_flags)
 tests_bench_kernel_paced_la_LDFLAGS = $(test_kernel_flags)
 tests_bench_kernel_steps_la_LDFLAGS = $(test_kernel_flags)
 tests_bench_peers_groupsum_la_LDFLAGS = $(test_kernel_flags)
 tests_bench_peers_kmers_la_LDFLAGS = $(test_kernel_flags)
+tests_bench_peers_largest_two_la_LDFLAGS = $(test_kernel_flags)
+tests_bench_peers_median_sd_la_LDFLAGS = $(test_kernel_flags)
+tests_bench_peers_regression_la_LDFLAGS = $(test_kernel_flags)
 tests_bench_peers_stations_la_LDFLAGS = $(test_kernel_flags)
 
 # What docs/performance.md shows; tests/bench/bench.sh says how to measure less.
@@ -29,9 +35,10 @@ EXTRA_DIST += tests/bench/peers/compare.py tests/bench/peers/workloads.py
 EXTRA_DIST += tests/bench/peers/with_polars.py tests/bench/peers/with_spark.py
 EXTRA_DIST += tests/bench/peers/format_workloads.py tests/bench/peers/make_formats.py tests/bench/peers/with_numpy.py
 EXTRA_DIST += tests/bench/peers/compare_formats.py
+EXTRA_DIST += tests/bench/peers/compare_tables.py tests/bench/peers/table_workloads.py tests/bench/peers/with_polars_tables.py
 bench_needs = $(bin_PROGRAMS) $(kernel_LTLIBRARIES) $(format_LTLIBRARIES) $(bench_kernels) tests/bench/peak_memory$(EXEEXT)
 bench_needs += tests/bench/peers/digest$(EXEEXT) tests/bench/peers/make_input$(EXEEXT) tests/bench/peers/measure$(EXEEXT)
-bench_needs += tests/bench/bench_raft$(EXEEXT) tests/bench/bench_log$(EXEEXT)
+bench_needs += tests/bench/peers/make_table$(EXEEXT) tests/bench/bench_raft$(EXEEXT) tests/bench/bench_log$(EXEEXT)
 bench_needs += tests/bench/kernel_blobs.la tests/bench/shuffle_probe.la tests/bench/plain_mpi$(EXEEXT)
 bench: $(bench_needs)
 	@srcdir='$(srcdir)' builddir=. CC='$(CC)' $(srcdir)/tests/bench/bench.sh

@@ -7,9 +7,9 @@
 # in the page cache; nothing is dropped. Every result is checked.
 #
 #   BENCH_BYTES    size of the inputs; 250000000, or with K, M or G
-#   BENCH_ONLY     sections, with commas: peers,formats,memory,programs,bgzf,tasks,chain,sweep,idle,failover,shuffle;
-#                  and, not by default, core. peers/compare.py and peers/compare_formats.py have more settings
-#   BENCH_DATA     keeps the inputs of `peers` and `formats` for the next time; default: a temporary directory
+#   BENCH_ONLY     sections, with commas: peers,questions,shapes,growth,plans,formats,memory,programs,bgzf,tasks,chain,
+#                  sweep,idle,failover,shuffle; and, not by default, core. peers/compare*.py have more settings
+#   BENCH_DATA     keeps the inputs of the first six sections for the next time; default: a temporary directory
 #   BENCH_RUNS     runs of each; 5
 #   BENCH_WARM     bytes of memory that are touched before each run; three times BENCH_BYTES
 #   BENCH_DIR      where a temporary directory is made; $TMPDIR, or /tmp
@@ -25,7 +25,7 @@ bytes=${BENCH_BYTES:-250000000}
 runs=${BENCH_RUNS:-5}
 tasks=${BENCH_TASKS:-1000000}
 limit=${BENCH_LIMIT:-128M}
-sections=${BENCH_ONLY:-peers,formats,memory,programs,bgzf,tasks,chain,sweep,idle,failover,shuffle}
+sections=${BENCH_ONLY:-peers,questions,shapes,growth,plans,formats,memory,programs,bgzf,tasks,chain,sweep,idle,failover,shuffle}
 trireme=$here/trireme
 TRIREME_KERNEL_DIR=$here/kernels/.libs
 OMPI_ALLOW_RUN_AS_ROOT=1 OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1
@@ -169,15 +169,19 @@ row() {
     echo "| $3 | $(median "$1") ($(spread "$1")) | $(rate "$1" "$2") |${4:+ $(ratio "$1" "$4") |}"
 }
 
-# compared TITLE SCRIPT
+# compared TITLE SCRIPT [ARGUMENT]
 compared() {
     echo "## $1"
     echo
     BENCH_BUILD=$here BENCH_DATA=${BENCH_DATA:-$dir} BENCH_SIZE=$(in_bytes "$bytes") \
-        python3 -B "$source/tests/bench/peers/$2" || die "a contender failed, or results differ"
+        python3 -B "$source/tests/bench/peers/$2" ${3:+"$3"} || die "a contender failed, or results differ"
     echo
 }
 section_peers() { compared 'Beside DuckDB, Polars and others' compare.py; }
+section_questions() { compared "db-benchmark's questions" compare_tables.py questions; }
+section_shapes() { compared 'Other shapes of input' compare_tables.py shapes; }
+section_growth() { compared 'Ten times the data' compare_tables.py growth; }
+section_plans() { compared 'Plans for many executors' compare_tables.py plans; }
 section_formats() { compared 'File formats' compare_formats.py; }
 
 # peak FIELD RANK NAME FILE: the largest of a field over the processes of a report.

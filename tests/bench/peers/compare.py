@@ -2,7 +2,7 @@
 """Trireme beside the tools that a user would pick instead: the section `peers` of bench.sh, which sets
 BENCH_BUILD and BENCH_DATA. Prints a Markdown table.
 
-BENCH_WORKLOADS   some of those in workloads.py, with commas [all]
+BENCH_WORKLOADS   some of the section's workloads, with commas [all]
 BENCH_WITH        contenders, by the beginning of their names [all but spark]
 BENCH_PEERS       a prefix whose bin is searched for peers before PATH. An absent peer is skipped with a note
 
@@ -24,9 +24,11 @@ from workloads import BUILT, HEADLINE, INPUTS, SEARCH, SIZE, output_of, python_w
 RUNS = int(setting("BENCH_RUNS", 5))
 SLOW, LIMIT = 20, 600  # seconds: a slower contender runs only once; is stopped
 DATA = Path(os.environ["BENCH_DATA"]).resolve() / str(SIZE)
-WORK = DATA / "work"  # a contender's working directory: it reads ../NAME, writes `out`, and may use `tmp`
+# A contender's working directory: it reads ../NAME, writes `out`, and may use `tmp`.
+WORK = DATA / f"work-{os.getpid()}"
 MODULES = ("polars", "pyspark", "netCDF4")  # needs that are Python's; the others are programs
-TOLERANCE = 1e-4  # of digest's weighted sum over all numbers of a result
+# Of digest's weighted sum over all numbers of a result. Tables have all digits, the others nine decimals.
+TOLERANCE, TABLE_TOLERANCE = 1e-4, 5e-7
 
 
 # ---- Finding and preparing ------------------------------------------------------------------------------
@@ -55,6 +57,7 @@ def version(need):
 def generate(name):
     if not (DATA / name).exists():
         say(f"generating {name}")
+        DATA.mkdir(parents=True, exist_ok=True)
         subprocess.run(["bash", "-o", "pipefail", "-c", f"{INPUTS[name]} >{name}.new && mv {name}.new {name}"],
                        cwd=DATA, check=True)
 
@@ -119,7 +122,7 @@ def measure(workload, contenders, problems, turns):
         first = turn % len(contenders)
         for contender in contenders[first:] + contenders[:first]:
             own = runs.get(contender.name)
-            if own is None or (own and own[0].wall > SLOW):
+            if own is None or (own and (contender.once or own[0].wall > SLOW)):
                 continue
             try:
                 own.append(run_once(workload, contender))
@@ -129,10 +132,11 @@ def measure(workload, contenders, problems, turns):
                 say(problems[-1])
                 del runs[contender.name]
     judge = next(filter(is_peer, runs), None)
+    tolerance = TABLE_TOLERANCE if workload.check.startswith("table") else TOLERANCE
     right = judge and runs[judge][0]
     for name, own in list(runs.items()) if judge else []:
         if not all(run.lines and (run.lines, run.hash) == (right.lines, right.hash) and
-                   abs(run.number - right.number) <= TOLERANCE for run in own):
+                   abs(run.number - right.number) <= tolerance for run in own):
             problems.append(f"{workload.name}: the result of {name} is empty or differs from that of {judge}")
             del runs[name]
     return runs
@@ -168,10 +172,21 @@ def report(results):
             ratios.append(own.wall / best.wall)
             headline += [own.wall / best.wall] * (workload.name in HEADLINE)
         rows.append(row if peers else row + ["", "", "", "unchecked", ""])
-    table(["workload", "Trireme s", "with `-n 2`", "MiB", "fastest peer", "s", "MiB", "ratio", "other peers, s"], rows)
+    head = ["workload", "Trireme s", "with `-n 2`", "MiB", "fastest peer", "s", "MiB", "ratio", "other peers, s"]
+    if not any(row[2] for row in rows):
+        head, *rows = [row[:2] + row[3:] for row in [head, *rows]]
+    table(head, rows)
     if len(headline) == len(HEADLINE):
-        print(f"- geometric mean of the first {len(headline)} ratios: {geometric_mean(headline):.2f}")
+        print(f"- geometric mean of the first {len(headline)} ratios: {geometric_mean(headline):.2f}; "
+              f"the worst: {max(headline):.2f}")
     return ratios
+
+
+def report_with_mean(results):
+    ratios = report(results)
+    if len(ratios) == len(results) > 1:
+        print(f"- geometric mean of all {len(ratios)} ratios: {geometric_mean(ratios):.2f}; "
+              f"the worst: {max(ratios):.2f}")
 
 
 def chosen(variable):
@@ -188,7 +203,6 @@ def compare(selected, show=report, turns=RUNS):
     if set(chosen("BENCH_WORKLOADS")) - set(names):
         sys.exit("BENCH_WORKLOADS takes some of: " + ",".join(names))
     selected = [workload for workload in selected if workload.name in (chosen("BENCH_WORKLOADS") or names)]
-    DATA.mkdir(parents=True, exist_ok=True)
     for workload in selected:
         for name in workload.inputs:
             generate(name)

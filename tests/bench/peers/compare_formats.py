@@ -5,17 +5,10 @@ BENCH_BASELINE    another build's trireme, for the text jobs of the part `baseli
 BENCH_MEMORY_MIB  --memory in the part `memory` [128]
 """
 import sys
-from statistics import geometric_mean
 
 import compare
 import format_workloads as jobs
 from workloads import BUILD, python_with, setting
-
-
-def report_times(results):
-    ratios = compare.report(results)
-    if len(ratios) == len(results) > 1:
-        print(f"- geometric mean of all {len(ratios)} ratios: {geometric_mean(ratios):.2f}")
 
 
 def report_memory(results):
@@ -29,10 +22,10 @@ def main():
     arrays = {"netCDF4": python_with("netCDF4"),
               "a build with HDF5 and NetCDF": "HAVE_HDF5 1" in config and "HAVE_NETCDF 1" in config}
     parquet = {"pyarrow": python_with("pyarrow"), "a build with Parquet": "HAVE_PARQUET 1" in config}
-    parts = {"arrays": ("Mean over time", arrays, report_times, compare.RUNS),
-             "parquet": ("Parquet", parquet, report_times, compare.RUNS),
+    parts = {"arrays": ("Mean over time", arrays, compare.report_with_mean, compare.RUNS),
+             "parquet": ("Parquet", parquet, compare.report_with_mean, compare.RUNS),
              "baseline": ("Text, beside another build", {"BENCH_BASELINE": setting("BENCH_BASELINE", "")},
-                          report_times, compare.RUNS),
+                          compare.report_with_mean, compare.RUNS),
              "memory": ("Memory, at one and ten times the size", {**arrays, **parquet}, report_memory, 1)}
     if set(compare.chosen("BENCH_PARTS")) - set(parts):
         sys.exit("BENCH_PARTS takes some of: " + ",".join(parts))

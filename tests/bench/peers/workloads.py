@@ -20,6 +20,7 @@ PEERS = [str(Path(os.environ["BENCH_PEERS"]).resolve() / "bin")] if setting("BEN
 SEARCH = os.pathsep.join([str(BUILD), *PEERS, *os.get_exec_path()])
 HEADLINE = ("wordcount groupby groupby-256M 1brc terasort sort-lines sort-csv join distinct kmers pagerank "
             "wordcount-gz").split()
+TEN_ROUNDS = "-p rounds=10 -p precision=0"
 
 
 def output_of(*command):
@@ -56,7 +57,8 @@ INPUTS = {
 
 # ---- Contenders: a name, the programs that it needs, and a command for bash -----------------------------
 
-Contender = namedtuple("Contender", "name needs command")
+# once: it runs only to check the others' results
+Contender = namedtuple("Contender", "name needs command once", defaults=[False])
 # as_lines: a command that prints the result for digest.c, if the contenders' files differ in form
 Workload = namedtuple("Workload", "name inputs check contenders as_lines", defaults=[None])
 
@@ -77,10 +79,10 @@ def shell(name, needs, command):
     return Contender(name, needs.split(), command)
 
 
-def duckdb(query, before="", separator="\t", name="duckdb", feed=None):
+def duckdb(query, before="", separator="\t", name="duckdb", feed=None, header=False):
     sql = f"""SET autoinstall_known_extensions = false; SET autoload_known_extensions = false;
               SET threads = 2; SET preserve_insertion_order = false; SET temp_directory = 'tmp'; {before}
-              COPY ({query}) TO 'out' (FORMAT csv, HEADER false, DELIMITER '{separator}', QUOTE '', ESCAPE '')"""
+              COPY ({query}) TO 'out' (FORMAT csv, HEADER {header}, DELIMITER '{separator}', QUOTE '', ESCAPE '')"""
     command = f"duckdb -init {os.devnull} -bail -c {shlex.quote(sql)}"
     if feed:
         return Contender(name, ["duckdb", feed.split()[0]], f"{feed} | {command}")
@@ -105,23 +107,12 @@ def spark(job, path):
     return script("pyspark", "spark", job, [path], "SPARK_LOCAL_IP=127.0.0.1 SPARK_LOCAL_DIRS=tmp")
 
 
-def workloads():
-    def words(path):
-        return f"SELECT word, count(*) FROM (SELECT unnest(string_split(line, ' ')) word FROM {csv(path)}) GROUP BY 1"
+def links(path):
+    return csv(path, "src: 'INTEGER', dst: 'INTEGER'")
 
-    def grep(name, pattern):
-        return Workload(name, ["text"], "ordered", [
-            *trireme(f"run grep -p pattern='{pattern}' ../text"),
-            shell("ripgrep", "rg", f"rg --no-config -N '{pattern}' ../text >out")])
 
-    sums = "SELECT id, sum(amount)::BIGINT FROM " + csv("../pairs", "id: 'BIGINT', amount: 'INTEGER'") + " GROUP BY 1"
-    degrees = csv("../stations", "name: 'VARCHAR', t: 'DOUBLE'", ";")
-    sales = csv("../sales.csv", "id: 'BIGINT', name: 'VARCHAR', cents: 'BIGINT', day: 'DATE', town: 'VARCHAR'",
-                ",", '"')
-    orders = csv("../orders", "id: 'BIGINT', number: 'BIGINT', cents: 'BIGINT'")
-    customers = csv("../customers", "id: 'BIGINT', name: 'VARCHAR', town: 'VARCHAR'")
-    links = csv("../links", "src: 'INTEGER', dst: 'INTEGER'")
-    ranks = f"""CREATE TABLE links AS FROM {links};
+def pagerank_in_duckdb(path):
+    ranks = f"""CREATE TABLE links AS FROM {links(path)};
         CREATE TABLE pages AS SELECT id, sum(d)::INTEGER degree, 1::DOUBLE AS rank
         FROM (SELECT src id, 1 d FROM links UNION ALL SELECT dst, 0 FROM links) GROUP BY id;""" + 10 * """
         CREATE OR REPLACE TABLE pages AS SELECT id, degree, 0.15 + 0.85 * (coalesce(share, 0) +
@@ -129,7 +120,19 @@ def workloads():
         FROM pages LEFT JOIN (SELECT dst id, sum(share) AS share FROM links
             JOIN (SELECT id src, rank / degree AS share FROM pages WHERE degree > 0) USING (src)
             GROUP BY dst) USING (id);"""
-    rounds = "-p rounds=10 -p precision=0 ../links"
+    return duckdb("SELECT id, rank FROM pages", ranks)
+
+
+def workloads():
+    def words(path):
+        return f"SELECT word, count(*) FROM (SELECT unnest(string_split(line, ' ')) word FROM {csv(path)}) GROUP BY 1"
+
+    sums = "SELECT id, sum(amount)::BIGINT FROM " + csv("../pairs", "id: 'BIGINT', amount: 'INTEGER'") + " GROUP BY 1"
+    degrees = csv("../stations", "name: 'VARCHAR', t: 'DOUBLE'", ";")
+    sales = csv("../sales.csv", "id: 'BIGINT', name: 'VARCHAR', cents: 'BIGINT', day: 'DATE', town: 'VARCHAR'",
+                ",", '"')
+    orders = csv("../orders", "id: 'BIGINT', number: 'BIGINT', cents: 'BIGINT'")
+    customers = csv("../customers", "id: 'BIGINT', name: 'VARCHAR', town: 'VARCHAR'")
 
     return [
         Workload("wordcount", ["text"], "set", [
@@ -163,15 +166,13 @@ def workloads():
             shell("kmc", "kmc kmc_tools", "kmc -k31 -t2 -m4 -ci2 -cs65535 -hp ../reads.fq tmp/db tmp && "
                   "kmc_tools -t2 -hp transform tmp/db dump out")]),
         Workload("pagerank", ["links"], "numbers", [
-            *trireme(f"run pagerank {rounds}"), duckdb("SELECT id, rank FROM pages", ranks),
+            *trireme(f"run pagerank {TEN_ROUNDS} ../links"), pagerank_in_duckdb("../links"),
             spark("pagerank", "../links")]),
         Workload("wordcount-gz", ["text.gz"], "set", [
             *trireme("run wordcount ../text.gz"),
             duckdb(words("/dev/stdin"), name="igzip+duckdb", feed="igzip -dc ../text.gz")]),
         Workload("pagerank_blocked", ["links"], "numbers", [
-            *trireme(f"run pagerank_blocked {rounds}"), duckdb("SELECT id, rank FROM pages", ranks)]),
-        grep("grep-word", "aieusf"),
-        grep("grep-regex", "(foo|bar|qu[aeiou])[a-z]+ [a-z]*z"),
+            *trireme(f"run pagerank_blocked {TEN_ROUNDS} ../links"), pagerank_in_duckdb("../links")]),
         Workload("tiny", ["tiny"], "set", [*trireme("run wordcount ../tiny"), duckdb(words("../tiny"))]),
         Workload("commands", ["values"], "set", [
             *trireme("each 'expr {} + 1' <../values"),
