@@ -49,6 +49,7 @@ libtrm_la_SOURCES += jobs/table/table.c jobs/table/table.h
 libtrm_la_SOURCES += jobs/table/table_calls.c
 libtrm_la_SOURCES += jobs/table/table_image.c
 libtrm_la_SOURCES += jobs/table/table_self.h
+libtrm_la_SOURCES += jobs/model/decimal_digits.c jobs/model/decimal_digits.h
 libtrm_la_SOURCES += jobs/model/number_text.c jobs/plan/text_encoding.c jobs/plan/text_encoding.h
 
 libtrm_la_SOURCES += jobs/farm/farm_files.c jobs/farm/farm_files.h

@@ -327,6 +327,9 @@ TRM_API const char *trm_header(trm_task *task, unsigned source);
 /* Returns the number of partitions into which the keys are divided (--partitions). */
 TRM_API uint32_t trm_task_partitions(const trm_task *task);
 
+/* Returns how much memory a kernel may take for a table or cache of its own. It grows with --memory. */
+TRM_API uint64_t trm_task_spare_bytes(const trm_task *task);
+
 /* Adds a finite amount to one of the job's totals. Each task counts once. The total is the exact sum, rounded
  * once to a double, so it does not depend on order, partitioning or failures. */
 TRM_API void trm_add(trm_task *task, unsigned total, double amount);
@@ -565,6 +568,14 @@ TRM_API const trm_column *trm_column_numbers(trm_task *task, const trm_column *c
  * that row. The result of trm_batch_row() is valid until its next call. */
 TRM_API trm_field trm_batch_field(trm_task *task, const trm_column *column, size_t row);
 TRM_API const trm_parsed *trm_batch_row(trm_task *task, size_t row);
+
+/* Returns for each row what trm_join() makes of `count` columns from `column` on: a key of several fields.
+ * The result is valid until the next call, which also counts as one of trm_join(). */
+TRM_API const trm_string *trm_batch_join(trm_task *task, const trm_column *column, size_t count);
+
+/* Returns the `line` of each row, with its cells inside it and TRM_PAD_BYTES readable after it. Returns NULL
+ * unless all are complete rows of text without quotes, and may for others: go by trm_batch_row() then. */
+TRM_API const trm_string *trm_batch_lines(trm_task *task);
 
 /* Returns the `fields` and the whole axes of a source's first file, without rows and valid until the task
  * ends; or NULL if the source is text. Other files have the same axes and units, except that the first axis

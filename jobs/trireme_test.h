@@ -191,6 +191,12 @@ uint32_t trm_task_partitions(const trm_task *task)
     return 1;
 }
 
+uint64_t trm_task_spare_bytes(const trm_task *task)
+{
+    (void)task;
+    return 16u << 20;
+}
+
 void trm_add(trm_task *task, unsigned total, double amount)
 {
     (void)task;
@@ -568,6 +574,22 @@ const trm_parsed *trm_batch_row(trm_task *task, size_t row)
 {
     (void)task, (void)row;
     return trm_test_batch.row;
+}
+
+const trm_string *trm_batch_join(trm_task *task, const trm_column *column, size_t count)
+{
+    static trm_string text;
+    trm_field row = trm_join(task, trm_test_batch.row->field + (column - trm_test_batch.column), count);
+    text.data = row.data;
+    text.len = row.len;
+    return &text;
+}
+
+/* The kernel then goes by trm_batch_row. */
+const trm_string *trm_batch_lines(trm_task *task)
+{
+    (void)task;
+    return NULL;
 }
 
 const trm_string *trm_column_text(trm_task *task, const trm_column *column)

@@ -59,6 +59,7 @@ libtrm_la_SOURCES += workers/sort/sort.c workers/sort/sort.h
 libtrm_la_SOURCES += workers/sort/vector_table.c workers/sort/vector_table.h
 
 libtrm_la_SOURCES += workers/task/attempt.h
+libtrm_la_SOURCES += workers/task/batch_blocks.c workers/task/batch_rows.c
 libtrm_la_SOURCES += workers/task/batch_columns.c workers/task/batch_map.c workers/task/batch_state.c workers/task/batch_state.h
 libtrm_la_SOURCES += workers/task/input_table.c workers/task/input_table.h
 libtrm_la_SOURCES += workers/task/table_layout.c workers/task/table_numbers.c workers/task/table_output.c

@@ -1,6 +1,7 @@
 /* Numbers from and to text: trm_read_… and trm_write_… of trireme.h. They ignore the locale. */
 #include "config.h"
 
+#include "jobs/model/decimal_digits.h"
 #include "jobs/trireme.h"
 #include "runtime/base/decimal.h"
 
@@ -9,27 +10,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SAFE_DIGITS 19 /* always fit in 64 bits */
-#define EXACT_POWER 22 /* the largest power of ten that a double holds exactly */
+#define FEW_DIGITS 100000000000000u /* far below 2^53, so that a column of full doubles takes one branch */
+#define EXPONENT_BYTES_MAX 5u       /* e-308 */
+#define EXACT_POWER 22              /* the largest power of ten that a double holds exactly */
 #define SHORT_BYTES 64u
 
 /* ---- Reading ------------------------------------------------------------------------------------------ */
 
-static inline unsigned digit_at(const char *at)
+static inline bool read_digits(const char *at, const char *end, uint64_t *out)
 {
-    return (unsigned)(unsigned char)*at - '0';
-}
-
-static bool read_digits(const char *at, const char *end, uint64_t *out)
-{
-    uint64_t value = 0;
-    if (at == end)
+    trm_digits digits;
+    if (!trm_digits_read(&digits, at, (size_t)(end - at)) || digits.has_point)
         return false;
-    for (; at < end; at++)
-        if (digit_at(at) > 9 || __builtin_mul_overflow(value, 10, &value) ||
-            __builtin_add_overflow(value, digit_at(at), &value))
-            return false;
-    *out = value;
+    *out = digits.value;
     return true;
 }
 
@@ -70,30 +63,45 @@ __attribute__((noinline)) static bool read_with_strtod(const char *text, size_t 
 
 /* If the digits and the power of ten are both exact doubles, one operation rounds correctly (Clinger, "How to
  * Read Floating Point Numbers Accurately", 1990). */
-bool trm_read_f64(const char *text, size_t len, double *out)
+__attribute__((always_inline)) static inline bool read_mantissa(const char *text, size_t len, int64_t power,
+                                                                double *out)
 {
     static const double powers[EXACT_POWER + 1] = {1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,
                                                    1e8,  1e9,  1e10, 1e11, 1e12, 1e13, 1e14, 1e15,
                                                    1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22};
-    const char *end = text + len, *at = text + (len && *text == '-'), *first = at;
-    uint64_t digits = 0;
-    int64_t power = 0, exponent = 0;
-    for (; at < end && digit_at(at) <= 9; at++)
-        digits = digits * 10 + digit_at(at);
-    int64_t count = at - first;
-    if (at < end && *at == '.')
-        for (at++; at < end && digit_at(at) <= 9; at++, power--)
-            digits = digits * 10 + digit_at(at);
-    count -= power;
-    if (at < end && (*at | 0x20) == 'e' && end - at <= 5 && trm_read_i64(at + 1, end - at - 1, &exponent))
-        at = end;
-    power += exponent;
-    if (at < end || !count || count > SAFE_DIGITS || digits >> DBL_MANT_DIG || power < -EXACT_POWER ||
-        power > EXACT_POWER || FLT_EVAL_METHOD == 2)
-        return read_with_strtod(text, len, out);
-    double value = power > 0 ? (double)digits * powers[power] : (double)digits / powers[-power];
-    *out = first > text ? -value : value;
+    uint64_t sign = *text == '-', bits;
+    trm_digits digits;
+    double size = 0;
+    if (!trm_digits_read(&digits, text + sign, len - sign))
+        return false;
+    power -= (int64_t)digits.scale;
+    if (digits.value < FEW_DIGITS && power >= -EXACT_POWER && power <= EXACT_POWER && FLT_EVAL_METHOD != 2) {
+        size = (double)(int64_t)digits.value;
+        size = power >= 0 ? size * powers[power] : size / powers[-power];
+    } else if (digits.value) {
+        size = trm_digits_round(digits.value, power);
+        if (size == 0)
+            return false;
+    }
+    memcpy(&bits, &size, sizeof bits);
+    bits |= sign << 63; /* a branch on the sign is hard to predict */
+    memcpy(out, &bits, sizeof bits);
     return true;
+}
+
+__attribute__((noinline)) static bool read_with_exponent(const char *text, size_t len, double *out)
+{
+    int64_t power;
+    for (size_t tail = 2; tail <= EXPONENT_BYTES_MAX && tail < len; tail++)
+        if ((text[len - tail] | 0x20) == 'e' && trm_read_i64(text + len - tail + 1, tail - 1, &power) &&
+            read_mantissa(text, len - tail, power, out))
+            return true;
+    return read_with_strtod(text, len, out);
+}
+
+bool trm_read_f64(const char *text, size_t len, double *out)
+{
+    return len && (read_mantissa(text, len, 0, out) || read_with_exponent(text, len, out));
 }
 
 /* ---- Writing ------------------------------------------------------------------------------------------ */
@@ -131,15 +139,13 @@ __extension__ typedef unsigned __int128 wide;
 
 static wide power_of_five(int power)
 {
-    wide result = 1;
-    for (uint64_t square = 5; power; power >>= 1, square *= square)
-        result *= power & 1 ? square : 1;
-    return result;
+    int half = power / 2, rest = power - half;
+    return (wide)(uint64_t)(trm_powers_of_ten[half] >> half) * (uint64_t)(trm_powers_of_ten[rest] >> rest);
 }
 
 /* Rounds a value in [1e-15, 1e15) to 15, 16 or 17 digits, the first that read back as the value. Returns them
  * padded to 17 digits, and sets the decimal exponent of the first. In this range mantissa * 5^k fits in 128
- * bits, so all steps are exact and need no table. */
+ * bits, so all steps are exact. */
 static uint64_t round_to_digits(double value, int *exponent)
 {
     const uint64_t hidden = 1ull << 52, beyond = 100000000000000000u;

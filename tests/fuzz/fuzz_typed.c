@@ -18,7 +18,7 @@ static void check_numbers(const trm_string *cell, size_t count)
     int64_t values[CELLS_MAX], whole;
     bool missing[CELLS_MAX];
     trm_column column = {0};
-    if (!trm_plain_numbers_read(&column, values, missing, cell, count))
+    if (!trm_plain_numbers_read(&column, values, missing, cell, count, false))
         return;
     for (size_t i = 0; i < count; i++) {
         double expected = NAN, got = column.f64[i];

@@ -1,36 +1,23 @@
 /* See plain_numbers.h. */
 #include "workers/input/plain_numbers.h"
 
-#include "workers/input/value_text.h"
+#include "jobs/model/decimal_digits.h"
+#include "workers/input/short_numbers.h"
 
 #include <math.h>
+#include <stdlib.h>
 
 #define DIGITS_MAX 18u
 #define EXACT_MAX ((uint64_t)1 << 53)
 
-typedef struct scaled {
-    uint64_t digits;
-    unsigned scale;
-    bool negative;
-} scaled;
-
-static inline bool read_scaled(scaled *out, trm_string text)
+/* Sets *sign to 1 for a negative number, else to 0. */
+static inline bool read_scaled(trm_digits *out, uint64_t *sign, trm_string text)
 {
     if (text.len - 1 >= DIGITS_MAX)
         return false;
-    const char *end = text.data + text.len, *first = text.data + (*text.data == '-'), *at = first;
-    uint64_t digits = 0;
-    for (unsigned digit; at < end && (digit = (unsigned)(*at - '0')) <= 9; at++)
-        digits = digits * 10 + digit;
-    if (at == first)
-        return false;
-    at += at < end && *at == '.';
-    out->scale = (unsigned)(end - at);
-    for (unsigned digit; at < end && (digit = (unsigned)(*at - '0')) <= 9; at++)
-        digits = digits * 10 + digit;
-    out->digits = digits;
-    out->negative = first > text.data;
-    return at == end && (digits || !out->negative); /* only a double has -0 */
+    *sign = *text.data == '-';
+    return trm_digits_read(out, text.data + *sign, text.len - *sign) && text.data[*sign] != '.' &&
+           out->value >= *sign; /* only a double has -0 */
 }
 
 static bool note_missing(trm_column *out, bool *missing, const trm_string *text, size_t row, size_t rows)
@@ -48,34 +35,54 @@ static inline bool scale_up(uint64_t *size, unsigned by)
     return !__builtin_mul_overflow(*size, (uint64_t)trm_powers_of_ten[by], size) && *size < EXACT_MAX;
 }
 
-static bool read_decimals(trm_column *out, int64_t *values, bool *missing, const trm_string *text,
-                          size_t rows)
+static bool scale_all_up(int64_t *values, size_t count, unsigned by)
 {
-    unsigned scale = 0;
-    uint64_t largest = 0;
-    for (size_t i = 0; i < rows; i++) {
-        scaled number;
-        if (!read_scaled(&number, text[i])) {
-            values[i] = 0;
-            if (note_missing(out, missing, text, i, rows))
-                continue;
+    for (size_t i = 0; i < count; i++) {
+        uint64_t size = (uint64_t)llabs(values[i]);
+        if (!scale_up(&size, by))
             return false;
-        }
-        if (number.scale > scale) {
-            if (!scale_up(&largest, number.scale - scale))
-                return false;
-            for (size_t before = 0; before < i; before++)
-                values[before] *= trm_powers_of_ten[number.scale - scale];
-            scale = number.scale;
-        }
-        if (scale && !scale_up(&number.digits, scale - number.scale))
-            return false;
-        if (number.digits > largest)
-            largest = number.digits;
-        values[i] = number.negative ? -(int64_t)number.digits : (int64_t)number.digits;
+        values[i] *= trm_powers_of_ten[by];
     }
-    out->type = scale ? TRM_COLUMN_DECIMAL : TRM_COLUMN_I64;
-    out->scale = scale;
+    return true;
+}
+
+/* Raises out->scale, and the values before the row, if it has more decimals. */
+static inline bool read_decimal(trm_column *out, int64_t *values, bool *missing, const trm_string *text,
+                                size_t row, size_t rows)
+{
+    trm_digits number;
+    uint64_t sign;
+    if (!read_scaled(&number, &sign, text[row])) {
+        values[row] = 0;
+        return note_missing(out, missing, text, row, rows);
+    }
+    unsigned scale = (unsigned)number.scale;
+    if (scale > out->scale) {
+        if (!scale_all_up(values, row, scale - out->scale))
+            return false;
+        out->scale = scale;
+    }
+    if (out->scale && !scale_up(&number.value, out->scale - scale))
+        return false;
+    values[row] = (int64_t)((number.value ^ (0 - sign)) + sign);
+    return true;
+}
+
+static bool read_decimals(trm_column *out, int64_t *values, bool *missing, const trm_string *text,
+                          size_t rows, bool uses_vectors)
+{
+    out->scale = 0;
+    for (size_t row = 0, singly = TRM_SHORT_NUMBERS_STEP / 2; row < rows;) {
+        size_t read = 0;
+        if (uses_vectors)
+            read = trm_short_numbers_read(values + row, text + row, rows - row, out->scale);
+        row += read;
+        singly = read ? TRM_SHORT_NUMBERS_STEP : 2 * singly; /* a column of long numbers is seldom tried */
+        for (size_t end = row + singly; row < end && row < rows; row++)
+            if (!read_decimal(out, values, missing, text, row, rows))
+                return false;
+    }
+    out->type = out->scale ? TRM_COLUMN_DECIMAL : TRM_COLUMN_I64;
     return true;
 }
 
@@ -94,9 +101,11 @@ static bool read_doubles(trm_column *out, double *values, bool *missing, const t
     return true;
 }
 
-bool trm_plain_numbers_read(trm_column *out, void *values, bool *missing, const trm_string *text, size_t rows)
+bool trm_plain_numbers_read(trm_column *out, void *values, bool *missing, const trm_string *text, size_t rows,
+                            bool uses_vectors)
 {
     out->i64 = values;
     out->missing = NULL;
-    return read_decimals(out, values, missing, text, rows) || read_doubles(out, values, missing, text, rows);
+    return read_decimals(out, values, missing, text, rows, uses_vectors) ||
+           read_doubles(out, values, missing, text, rows);
 }

@@ -170,12 +170,18 @@ void trm_record_reader_end(trm_record_reader *self);
 /* Uncompressed bytes of the records given out so far, newlines included. */
 uint64_t trm_record_reader_bytes_in(const trm_record_reader *self);
 
+/* Returns the offset in the file of a byte in the buffer. */
+static inline uint64_t trm_record_reader_offset(const trm_record_reader *self, const char *at)
+{
+    return self->base + (uint64_t)(at - self->buffer);
+}
+
 static inline trm_status trm_record_reader_give(trm_record_reader *self, char *at, size_t len)
 {
     at[len] = 0;
     self->record.data = at;
     self->record.len = len;
-    self->record.offset = self->base + (uint64_t)(at - self->buffer);
+    self->record.offset = trm_record_reader_offset(self, at);
     self->records_in++;
     __atomic_store_n(&self->board->place_offset, self->record.offset, __ATOMIC_RELAXED);
     return TRM_OK;
@@ -184,15 +190,19 @@ static inline trm_status trm_record_reader_give(trm_record_reader *self, char *a
 /* Whether the CSV row at self->at ends at its first newline. */
 bool trm_record_reader_row_ends(const trm_record_reader *self, const char *newline);
 
-/* Whether the line at self->at is a record as it stands, apart from one CR. Blank lines, comments and empty
- * rows begin with a separator or with a byte up to '%' other than a quote; 0xef may begin a byte order mark.
- */
+/* Blank lines, comments and empty rows begin with a separator or with a byte up to '%' other than a quote;
+ * 0xef may begin a byte order mark. */
+static inline bool trm_record_reader_begins_plainly(const trm_record_reader *self, char first)
+{
+    return ((unsigned char)first > '%' || first == '"') && first != '\xef' && first != self->head.separator;
+}
+
+/* Whether the line at self->at is a record as it stands, apart from one CR. */
 static inline bool trm_record_reader_is_plain(const trm_record_reader *self, const char *newline)
 {
     const char *line = self->at;
     size_t len = (size_t)(newline - line);
-    return ((unsigned char)*line > '%' || *line == '"') && *line != '\xef' && *line != self->head.separator &&
-           (newline[-1] != '\r' || newline[-2] != '\r') &&
+    return trm_record_reader_begins_plainly(self, *line) && (newline[-1] != '\r' || newline[-2] != '\r') &&
            !trm_repeated_header_may_match(&self->repeated, line) &&
            (!self->quotes || (newline < self->limit && len <= self->record_bytes_max &&
                               (!memchr(line, '"', len) || trm_record_reader_row_ends(self, newline))));

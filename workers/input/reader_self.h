@@ -10,7 +10,7 @@
 
 static inline uint64_t position(const trm_record_reader *self, const char *at)
 {
-    return self->base + (uint64_t)(at - self->buffer);
+    return trm_record_reader_offset(self, at);
 }
 
 static inline bool has_lines(const trm_record_reader *self)

@@ -11,26 +11,6 @@
 #define DAY_S 86400
 #define RECENT_DAYS 8192u
 
-const int64_t trm_powers_of_ten[19] = {1,
-                                       10,
-                                       100,
-                                       1000,
-                                       10000,
-                                       100000,
-                                       1000000,
-                                       10000000,
-                                       100000000,
-                                       1000000000,
-                                       10000000000,
-                                       100000000000,
-                                       1000000000000,
-                                       10000000000000,
-                                       100000000000000,
-                                       1000000000000000,
-                                       10000000000000000,
-                                       100000000000000000,
-                                       1000000000000000000};
-
 /* ---- Values. Each function returns the end of what it wrote. ------------------------------------------- */
 
 static inline char *put_digits(char *to, uint64_t value, unsigned count)

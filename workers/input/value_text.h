@@ -3,11 +3,10 @@
 #ifndef TRM_WORKERS_INPUT_VALUE_TEXT_H
 #define TRM_WORKERS_INPUT_VALUE_TEXT_H
 
+#include "jobs/model/decimal_digits.h"
 #include "workers/input/dialect.h"
 
 #define TRM_VALUE_TEXT_BYTES 64u
-
-extern const int64_t trm_powers_of_ten[19];
 
 /* Writes a value of any type but text, without a zero byte, and returns its length: 0 if it is missing. */
 size_t trm_value_text(char out[TRM_VALUE_TEXT_BYTES], const trm_column *column, size_t row, bool in_array);

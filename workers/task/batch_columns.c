@@ -15,7 +15,7 @@ typedef struct access {
     size_t rows;
 } access;
 
-static trm_batches *current_batches(trm_attempt *self, size_t row)
+trm_batches *trm_attempt_current_batches(trm_attempt *self, size_t row)
 {
     trm_batches *batches = self->tables ? self->tables->of[self->task.source].batches : NULL;
     if (!batches || !self->reader.opened || !batches->batch.rows)
@@ -28,7 +28,7 @@ static trm_batches *current_batches(trm_attempt *self, size_t row)
 static inline access access_to(trm_task *task, const trm_column *column, size_t row)
 {
     trm_attempt *self = trm_attempt_of(task);
-    trm_batches *batches = current_batches(self, row);
+    trm_batches *batches = trm_attempt_current_batches(self, row);
     size_t number = ((uintptr_t)column - (uintptr_t)batches->column) / sizeof *column;
     if (number >= batches->batch.count)
         trm_attempt_reject(self, "a column was requested that the batch lacks: it has the %zu of .fields",
@@ -63,9 +63,15 @@ static void point_at_row(trm_attempt *self, const trm_batches *batches, size_t r
         trm_record_reader_point(reader, trm_batch_row_number(&batches->batch, row), 1);
         return;
     }
-    reader->record.data = batches->line[row].data;
-    reader->record.len = batches->line[row].len;
-    trm_record_reader_point(reader, batches->line[row].offset, 1);
+    trm_string line = batches->line[row];
+    uint64_t offset = batches->batch.first; /* the first row need not be in the buffer */
+    reader->record.data = (char *)line.data;
+    reader->record.len = line.len;
+    if (row) {
+        reader->record.data[line.len] = 0;
+        offset = trm_record_reader_offset(reader, line.data) - batches->mark_bytes[row];
+    }
+    trm_record_reader_point(reader, offset, 1);
 }
 
 static void point_at_batch(const access *self)
@@ -102,7 +108,7 @@ trm_field trm_batch_field(trm_task *task, const trm_column *column, size_t row)
 const trm_parsed *trm_batch_row(trm_task *task, size_t row)
 {
     trm_attempt *self = trm_attempt_of(task);
-    const trm_batches *batches = current_batches(self, row);
+    const trm_batches *batches = trm_attempt_current_batches(self, row);
     if (!(self->job->in[task->source].reading & TRM_READ_WHOLE_ROWS))
         trm_attempt_reject(self, "trm_batch_row needs a source with .reading = TRM_READ_WHOLE_ROWS");
     point_at_row(self, batches, row);
@@ -138,9 +144,11 @@ static const trm_column *numbers_of(const access *self)
         int64_t *values = view_of(self, TRM_VIEW_NUMBERS, sizeof *values + sizeof(bool));
         bool has_points =
             !own->like.comma && !own->like.unsure && self->attempt->env->spec->decimal[0] != ',';
+        bool is_padded = !self->attempt->reader.typed;
         own->numbers = *column;
-        bool are_plain = trm_plain_numbers_read(&own->numbers, values, (bool *)(values + self->rows),
-                                                column->text, self->rows);
+        bool are_plain =
+            trm_plain_numbers_read(&own->numbers, values, (bool *)(values + self->rows), column->text,
+                                   self->rows, self->batches->uses_vectors && is_padded);
         if (!are_plain || (!has_points && own->numbers.type != TRM_COLUMN_I64))
             own->numbers.i64 = NULL;
     }

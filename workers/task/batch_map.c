@@ -68,30 +68,31 @@ static trm_status read_typed(trm_attempt *self, trm_batches *batches, size_t *ro
 
 /* ---- Text ---------------------------------------------------------------------------------------------- */
 
-/* The splitter reuses the memory of a field that had doubled quotes. Earlier copies must not move, so the
- * first one of a batch makes room for all. */
+/* The splitter reuses the memory of a field that had doubled quotes. */
 __attribute__((noinline)) static void keep_unquoted(trm_attempt *self, trm_batches *batches, size_t row)
 {
     const trm_record *record = &self->reader.record;
     const trm_writer *reused = &self->tables->of[self->task.source].split.unquoted;
-    trm_writer *kept = &batches->unquoted;
     const char *copy = NULL;
     for (size_t i = 0; i < batches->batch.count; i++) {
         trm_string *cell = &batches->cells[i * batches->rows_max + row];
         size_t at = (uintptr_t)cell->data - (uintptr_t)reused->data;
         if (at >= reused->len)
             continue;
-        if (!kept->len) {
-            if (!trm_writer_extend(kept, self->reader.room))
-                trm_attempt_lack_memory(self);
-            kept->len = 0;
-        }
-        if (!copy) {
-            assert(reused->len <= record->len && kept->len + reused->len <= kept->capacity);
-            copy = memcpy(trm_writer_extend(kept, reused->len), reused->data, reused->len);
-        }
+        assert(reused->len <= record->len);
+        if (!copy)
+            copy = memcpy(trm_batches_keep(batches, self, reused->len), reused->data, reused->len);
         cell->data = copy + at;
     }
+}
+
+static bool is_verbatim(const trm_input_table *table, const trm_record *record)
+{
+    const trm_parsed *row = &table->row;
+    if (row->line != record->data || row->width < table->needed || row->all[row->width - 1].missing)
+        return false;
+    return !memchr(row->line, '\r', row->len) &&
+           !(table->own.dialect.quotes && memchr(row->line, '"', row->len));
 }
 
 static inline void take_line(trm_attempt *self, trm_batches *batches, size_t row)
@@ -99,7 +100,12 @@ static inline void take_line(trm_attempt *self, trm_batches *batches, size_t row
     const trm_record *record = &self->reader.record;
     const trm_parsed *parsed = trm_fields(&self->task, record);
     trm_string *cell = &batches->cells[row];
-    batches->line[row] = (trm_batch_line){record->data, record->len, record->offset};
+    batches->line[row] = (trm_string){record->data, record->len};
+    if (row)
+        batches->mark_bytes[row] =
+            (uint8_t)(trm_record_reader_offset(&self->reader, record->data) - record->offset);
+    if (batches->is_verbatim)
+        batches->is_verbatim = is_verbatim(&self->tables->of[self->task.source], record);
     for (const trm_field *field = parsed->field, *end = field + parsed->count; field < end; field++) {
         *cell = (trm_string){field->missing ? trm_absent_cell : field->data, field->len};
         cell += batches->rows_max;
@@ -112,11 +118,15 @@ static void take_first_line(trm_attempt *self, trm_batches *batches)
 {
     const trm_input_table *table = &self->tables->of[self->task.source];
     trm_writer_reset(&batches->unquoted);
+    batches->is_verbatim = self->reader.lines && !self->reader.typed;
     take_line(self, batches, 0);
-    batches->batch.first = batches->line[0].offset;
+    batches->is_verbatim &= trm_row_block_reads(table->own.dialect);
+    batches->batch.first = self->reader.record.offset;
     for (size_t i = 0; i < batches->batch.count; i++) {
         trm_field *like = &batches->own[i].like;
-        uint64_t bit = trm_column_bit(table->own.header ? table->order[like->column] : like->column);
+        uint32_t in_file = table->own.header ? table->order[like->column] : like->column;
+        uint64_t bit = trm_column_bit(in_file);
+        batches->own[i].in_file = in_file;
         like->comma = table->own.head.commas & bit;
         like->unsure = table->own.head.unsure & bit;
     }
@@ -132,7 +142,9 @@ static trm_status read_text(trm_attempt *self, trm_batches *batches, size_t *row
     take_first_line(self, batches);
     size_t row = 1, most = reader->lines && !reader->typed ? batches->rows_max : 1;
     reader->held = true;
-    while (row < most && (status = trm_record_reader_next(reader, &self->err)) == TRM_OK)
+    memset(batches->mark_bytes, 0, most);
+    while (row < most && (row = trm_batches_take_blocks(batches, self, row)) < most &&
+           (status = trm_record_reader_next(reader, &self->err)) == TRM_OK)
         take_line(self, batches, row++);
     reader->held = false;
     *rows = row;
@@ -156,6 +168,7 @@ int trm_map_as_batch(trm_task *task, const trm_record *record)
 trm_status trm_attempt_map_batches(trm_attempt *self)
 {
     trm_batches *batches = trm_attempt_batches(self, self->task.source);
+    trm_batch_blocks_begin(&batches->blocks);
     for (;;) {
         size_t rows = 0;
         trm_status status =

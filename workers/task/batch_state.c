@@ -1,13 +1,30 @@
 /* Creates the state of batch_state.h. Also the functions of trireme.h that need no batch. */
 #include "workers/task/batch_state.h"
 
+#include "workers/input/text_vectors.h"
+
+#include <assert.h>
 #include <stdarg.h>
 #include <stdlib.h>
 
 #define TEXT_ROWS_MAX 1024u /* so that a batch and its text stay in the second-level cache */
 #define TEXT_CELLS_MAX 16384u
 
-const char trm_absent_cell[1];
+const char trm_absent_cell[TRM_PAD_BYTES];
+
+/* Sets `same` in all columns. A row has `width` fields or more. */
+static bool find_repeated(trm_batches *self, size_t width)
+{
+    size_t *first = calloc(width + 1, sizeof *first);
+    if (!first)
+        return false;
+    for (size_t i = self->batch.count; i-- > 0;)
+        first[self->own[i].like.column] = i;
+    for (size_t i = 0; i < self->batch.count; i++)
+        self->own[i].same = first[self->own[i].like.column];
+    free(first);
+    return true;
+}
 
 static bool allocate(trm_batches *self, const trm_parsed *columns)
 {
@@ -18,8 +35,9 @@ static bool allocate(trm_batches *self, const trm_parsed *columns)
     self->column = calloc(2 * count + 1, sizeof *self->column);
     self->own = calloc(count + 1, sizeof *self->own);
     self->line = calloc(self->rows_max, sizeof *self->line);
+    self->mark_bytes = calloc(self->rows_max, sizeof *self->mark_bytes);
     self->cells = calloc(self->rows_max * count + 1, sizeof *self->cells);
-    if (!self->column || !self->own || !self->line || !self->cells)
+    if (!self->column || !self->own || !self->line || !self->mark_bytes || !self->cells)
         return false;
     self->batch = (trm_batch){.column = self->column, .count = count};
     for (size_t i = 0; i < count; i++) {
@@ -38,13 +56,26 @@ trm_batches *trm_attempt_batches(trm_attempt *self, unsigned source)
     if (table->batches)
         return table->batches;
     trm_batches *made = calloc(1, sizeof *made);
-    if (!made || !allocate(made, &table->columns)) {
+    if (!made || !allocate(made, &table->columns) || !find_repeated(made, table->needed)) {
         trm_batches_destroy(made);
         trm_attempt_lack_memory(self);
     }
     made->is_typed = self->env->plan->source[table->source].typed == TRM_TYPED_ALL;
+    made->uses_vectors = trm_has_text_vectors();
     table->batches = made;
     return made;
+}
+
+char *trm_batches_keep(trm_batches *self, trm_attempt *attempt, size_t len)
+{
+    trm_writer *kept = &self->unquoted;
+    if (!kept->len) { /* earlier copies must not move, so the first one makes room for all */
+        if (!trm_writer_extend(kept, attempt->reader.room + TRM_PAD_BYTES))
+            trm_attempt_lack_memory(attempt);
+        kept->len = 0;
+    }
+    assert(kept->len + len + TRM_PAD_BYTES <= kept->capacity);
+    return (char *)trm_writer_extend(kept, len);
 }
 
 const trm_batch *trm_schema(trm_task *task, unsigned source)

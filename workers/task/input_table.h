@@ -61,6 +61,8 @@ trm_input_table *trm_attempt_table(trm_attempt *self, unsigned source);
 /* If all files of the source have a format: settles which columns are read, and returns the first file's
  * schema (typed_file.h). Otherwise returns NULL. */
 const trm_batch *trm_attempt_typed_schema(trm_attempt *self, unsigned source);
+/* Returns the dialect of trm_join. */
+trm_dialect trm_attempt_written_dialect(trm_attempt *self);
 /* Ends the attempt because of the current record. Such a failure is not retried. */
 _Noreturn void trm_attempt_reject(trm_attempt *self, const char *format, ...) TRM_PRINTF(2, 3);
 _Noreturn void trm_attempt_lack_memory(trm_attempt *self);

@@ -18,6 +18,11 @@ static trm_dialect dialect_of(trm_attempt *self)
     return tables->written ? tables->written->first.dialect : (trm_dialect){.separator = '\t'};
 }
 
+trm_dialect trm_attempt_written_dialect(trm_attempt *self)
+{
+    return dialect_of(self);
+}
+
 trm_field trm_join(trm_task *task, const trm_field *fields, size_t count)
 {
     trm_attempt *self = trm_attempt_of(task);

@@ -47,6 +47,10 @@ void trm_batches_destroy(trm_batches *self)
             trm_writer_close(&self->own[i].view[kind].memory);
     }
     trm_writer_close(&self->unquoted);
+    trm_writer_close(&self->blocks.ends);
+    for (size_t i = 0; i < TRM_JOINED_BUFFERS; i++)
+        trm_writer_close(&self->joined[i]);
+    free(self->mark_bytes);
     free(self->column);
     free(self->own);
     free(self->line);

@@ -1,6 +1,7 @@
 /* jobs/model/number_text: numbers are read as by strtod and written as by printf, only faster. */
 #include "jobs/trireme.h"
 #include "tests/support/draw.h"
+#include "tests/support/rounds.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -63,6 +64,37 @@ static void doubles_have_the_digits_of_printf(void **state)
     check_double(INFINITY);
 }
 
+static void check_text(const char *text)
+{
+    char *end;
+    double expected = strtod(text, &end), got;
+    bool is_number = *text && !*end && isfinite(expected);
+    if (trm_read_f64(text, strlen(text), &got) != is_number)
+        fail_msg("%s was judged wrongly", text);
+    if (is_number && (got != expected || !signbit(got) != !signbit(expected)))
+        fail_msg("%s was read as %a, not as %a", text, got, expected);
+}
+
+static void long_numbers_are_rounded_as_by_strtod(void **state)
+{
+    trm_draw random = trm_draw_from(41);
+    char text[64];
+    for (unsigned i = 0; i < 100000 / trm_test_divisor(); i++) {
+        size_t len = 1 + trm_draw_below(&random, 24), zeros = trm_draw_below(&random, 6);
+        for (size_t at = 0; at < len; at++)
+            text[at] = (char)('0' + (at < zeros ? 0 : trm_draw_below(&random, 10)));
+        for (unsigned marks = 0; marks < i % 3; marks++)
+            text[trm_draw_below(&random, len)] = "......-/:\xae"[trm_draw_below(&random, 10)];
+        text[len] = 0;
+        check_text(text);
+        snprintf(text + len, sizeof text - len, "e%d", (int)trm_draw_below(&random, 680) - 350);
+        check_text(text);
+        uint64_t middle = 1ull << 53 | trm_draw_below(&random, 1ull << 53) | 1; /* between two doubles */
+        snprintf(text, sizeof text, "%llue-3", (unsigned long long)middle * 1000 + i % 5 - 2);
+        check_text(text);
+    }
+}
+
 static void only_whole_texts_are_numbers(void **state)
 {
     static const char *const wrong[] = {"",   "-",  "+",   ".",    "1e",  "1e+",
@@ -98,6 +130,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(doubles_have_the_digits_of_printf),
+        cmocka_unit_test(long_numbers_are_rounded_as_by_strtod),
         cmocka_unit_test(only_whole_texts_are_numbers),
         cmocka_unit_test(integers_have_64_bits),
     };
