@@ -12,5 +12,7 @@ libtrm_la_SOURCES += launcher/outlet.c launcher/outlet.h
 libtrm_la_SOURCES += launcher/pipes.c launcher/pipes.h
 libtrm_la_SOURCES += launcher/ranks_per_host.c launcher/ranks_per_host.h
 libtrm_la_SOURCES += launcher/relay.c launcher/relay.h
+libtrm_la_SOURCES += launcher/result_parts.c launcher/result_parts.h
+libtrm_la_SOURCES += launcher/single_file.c launcher/single_file.h
 libtrm_la_SOURCES += launcher/slurm_gpus.c launcher/slurm_gpus.h
 libtrm_la_SOURCES += launcher/slurm_hosts.c launcher/slurm_hosts.h

@@ -25,8 +25,6 @@
 
 typedef struct trm_pipes {
     const trm_spec *spec;
-    trm_file *file; /* destination; NULL: standard output */
-    uint64_t file_bytes;
     int input_fd;   /* locks the copy of standard input; -1: not an input */
     int remover_fd; /* closing it starts the remover; -1: nothing to remove */
     pid_t remover;

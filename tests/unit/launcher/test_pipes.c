@@ -65,8 +65,10 @@ static void finish_job(const char *first, const char *second)
 {
     char manifest[256];
     snprintf(manifest, sizeof manifest,
-             "{\"files\":[{\"name\":\"a\",\"crc32c\":\"%08x\"},{\"name\":\"b\",\"crc32c\":\"%08x\"}]}",
-             trm_crc32c(0, first, strlen(first)), trm_crc32c(0, second, strlen(second)));
+             "{\"files\":[{\"name\":\"a\",\"bytes\":%zu,\"crc32c\":\"%08x\"},"
+             "{\"name\":\"b\",\"bytes\":%zu,\"crc32c\":\"%08x\"}]}",
+             strlen(first), trm_crc32c(0, first, strlen(first)), strlen(second),
+             trm_crc32c(0, second, strlen(second)));
     put_output("a", first);
     put_output("b", second);
     put_output("_SUCCESS", manifest);
@@ -85,24 +87,25 @@ static void assert_big(const char *path, const char *tail)
 
 static void a_file_is_durable_before_its_parts_are_removed(void **state)
 {
-    struct stat about;
+    struct stat about, first;
     sigset_t blocked;
     sigfillset(&blocked);
     sigprocmask(SIG_BLOCK, &blocked, NULL);
     umask(022);
     assert_int_equal(open_pipes("j -o file --single", NULL), TRM_OK);
     finish_job(big, "end");
-    unlink(".file.trireme/.trireme/whole");
+    assert_true(chmod(".file.trireme/a", 0644) == 0 && stat(".file.trireme/a", &first) == 0);
     assert_int_equal(trm_pipes_deliver(&pipes, &err), TRM_OK);
     sigprocmask(SIG_BLOCK, NULL, &blocked);
     assert_false(sigismember(&blocked, SIGINT)); /* Ctrl-C ends a long copy */
-    assert_string_equal(here.syncs, "sync rename sync_dir remove_tree ");
+    assert_string_equal(here.syncs, "rename sync rename sync_dir remove_tree ");
     assert_string_equal(names_in("."), "file");
     assert_big("file", "end");
     assert_true(stat("file", &about) == 0 && (about.st_mode & 0777) == 0644);
+    assert_int_equal(about.st_ino, first.st_ino); /* the first part was not copied */
 }
 
-static void any_failure_of_a_delivery_keeps_the_parts(void **state)
+static void a_delivery_can_be_repeated_after_any_failure(void **state)
 {
     for (unsigned call = 1; !here.fail_in; call++) {
         start_afresh();
@@ -114,6 +117,34 @@ static void any_failure_of_a_delivery_keeps_the_parts(void **state)
         assert_int_equal(status, here.fail_in ? TRM_OK : TRM_EIO);
         assert_string_equal(text_of("file"), strstr(here.syncs, "sync rename") ? "new result" : "old");
         assert_string_equal(text_of(".file.trireme/b"), status == TRM_OK ? "(missing)" : "result");
+        if (status == TRM_OK)
+            continue;
+        assert_string_equal(text_of(".file.trireme/a"), strstr(here.syncs, "rename") ? "(missing)" : "new ");
+        assert_int_equal(trm_pipes_deliver(&pipes, &err), TRM_OK);
+        assert_string_equal(text_of("file"), "new result");
+        assert_string_equal(names_in("."), "file");
+    }
+}
+
+static void what_a_crash_has_left_is_verified(void **state)
+{
+    static const struct {
+        const char *whole, *file;
+        trm_status status;
+    } cases[] = {{"one", "old", TRM_OK},          {"onet?? and more", "old", TRM_OK},
+                 {"on", "old", TRM_EIO},          {"ONEtwo", "old", TRM_EIO},
+                 {NULL, "onetwo", TRM_OK},        {NULL, "oneTWO", TRM_ELOST},
+                 {NULL, "onetwo more", TRM_ELOST}};
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        start_afresh();
+        put_file("file", cases[i].file);
+        assert_int_equal(open_pipes("j -o file --single --overwrite", NULL), TRM_OK);
+        finish_job("one", "two");
+        assert_true(unlink(".file.trireme/a") == 0 && unlink(".file.trireme/.trireme/whole") == 0);
+        if (cases[i].whole)
+            put_output(".trireme/whole", cases[i].whole);
+        assert_int_equal(trm_pipes_deliver(&pipes, &err), cases[i].status);
+        assert_string_equal(text_of("file"), cases[i].status == TRM_OK ? "onetwo" : cases[i].file);
     }
 }
 
@@ -258,7 +289,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         command_test(a_file_is_durable_before_its_parts_are_removed),
-        command_test(any_failure_of_a_delivery_keeps_the_parts),
+        command_test(a_delivery_can_be_repeated_after_any_failure),
+        command_test(what_a_crash_has_left_is_verified),
         command_test(damage_is_not_delivered),
         command_test(only_a_file_is_replaced_and_only_on_request),
         command_test(standard_output_that_takes_nothing),

@@ -1,0 +1,117 @@
+#include "launcher/result_parts.h"
+
+#include "jobs/model/names.h"
+#include "runtime/base/crc32c.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define PIECE_BYTES (256u << 10) /* it stays in the processor's cache from read to write */
+#define MANIFEST_BYTES_MAX (64u << 20)
+
+static trm_status list_parts(trm_result_parts *self, trm_err *err)
+{
+    const trm_json_doc *doc = &self->manifest;
+    const trm_json_value *first = trm_json_first(doc, trm_json_find(doc, trm_json_root(doc), "files"));
+    for (const trm_json_value *file = first; file; file = trm_json_next(doc, file))
+        self->count++;
+    trm_result_part *part = self->at = calloc(self->count + 1, sizeof *part);
+    if (!part)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the result");
+    for (const trm_json_value *file = first; file; file = trm_json_next(doc, file), part++) {
+        part->name = trm_json_get_string(doc, file, "name", "");
+        part->offset = self->bytes;
+        part->bytes = trm_json_get_u64(doc, file, "bytes", 0);
+        part->crc = (uint32_t)strtoul(trm_json_get_string(doc, file, "crc32c", ""), NULL, 16);
+        self->bytes += part->bytes;
+    }
+    return TRM_OK;
+}
+
+trm_status trm_result_parts_open(trm_result_parts *self, const char *dir, trm_err *err)
+{
+    char path[TRM_FS_PATH_BYTES_MAX + sizeof TRM_SUCCESS_NAME];
+    uint8_t *text;
+    size_t len;
+    *self = (trm_result_parts){.dir = dir};
+    snprintf(path, sizeof path, "%s/%s", dir, TRM_SUCCESS_NAME);
+    trm_status status = trm_fs_read_whole(trm_fs_posix(), path, MANIFEST_BYTES_MAX, &text, &len, err);
+    if (status != TRM_OK)
+        return status;
+    status = trm_json_parse(&self->manifest, text, len, err);
+    free(text);
+    if (status != TRM_OK)
+        return status;
+    status = list_parts(self, err);
+    if (status != TRM_OK)
+        trm_result_parts_close(self);
+    return status;
+}
+
+void trm_result_parts_close(trm_result_parts *self)
+{
+    free(self->at);
+    trm_json_doc_close(&self->manifest);
+}
+
+trm_status trm_result_parts_path(const trm_result_parts *self, uint32_t index,
+                                 char out[TRM_FS_PATH_BYTES_MAX], trm_err *err)
+{
+    assert(index < self->count);
+    if ((size_t)snprintf(out, TRM_FS_PATH_BYTES_MAX, "%s/%s", self->dir, self->at[index].name) >=
+        TRM_FS_PATH_BYTES_MAX)
+        return trm_err_set(err, TRM_EOUTPUT, "the output's path is too long");
+    return TRM_OK;
+}
+
+/* The part begins at `from` in `file`. `sink` may be NULL. */
+static trm_status read_checked(const trm_result_parts *self, const trm_result_part *part, trm_file *file,
+                               uint64_t from, trm_result_sink *sink, void *context, trm_err *err)
+{
+    char *piece = malloc(PIECE_BYTES);
+    if (!piece)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the result");
+    trm_status status = TRM_OK;
+    uint32_t crc = 0;
+    uint64_t done = 0;
+    for (size_t len = PIECE_BYTES; status == TRM_OK && len && done < part->bytes; done += len) {
+        if (len > part->bytes - done)
+            len = (size_t)(part->bytes - done);
+        status = file->fs->ops->read_at(file, from + done, piece, len, &len, err);
+        if (status == TRM_OK)
+            crc = trm_crc32c(crc, piece, len);
+        if (status == TRM_OK && sink)
+            status = sink(context, part->offset + done, piece, len, err);
+    }
+    free(piece);
+    if (status == TRM_OK && (done != part->bytes || crc != part->crc))
+        return trm_err_set(
+            err, TRM_EIO,
+            "'%s/%s' was damaged after it had been written: remove its directory, and run the job again",
+            self->dir, part->name);
+    return status;
+}
+
+trm_status trm_result_parts_read(const trm_result_parts *self, uint32_t index, trm_result_sink *sink,
+                                 void *context, trm_err *err)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    trm_fs *fs = trm_fs_posix();
+    trm_file *file = NULL;
+    trm_status status = trm_result_parts_path(self, index, path, err);
+    if (status == TRM_OK)
+        status = fs->ops->open(fs, path, TRM_FS_READ, &file, err);
+    if (status != TRM_OK)
+        return status;
+    status = read_checked(self, &self->at[index], file, 0, sink, context, err);
+    fs->ops->close(file);
+    return status;
+}
+
+trm_status trm_result_parts_verify(const trm_result_parts *self, uint32_t index, trm_file *whole,
+                                   trm_err *err)
+{
+    assert(index < self->count);
+    return read_checked(self, &self->at[index], whole, self->at[index].offset, NULL, NULL, err);
+}
