@@ -320,6 +320,23 @@ TRM_API const trm_record *trm_next_from(trm_records *values, unsigned source);
  * partition, then by key. The cursor is valid until the task ends. */
 TRM_API trm_records *trm_side(trm_task *task, const char *name);
 
+/* Calls `function` for each record of one of the job's sources of files, as if it were that source's map, so
+ * it may use trm_fields(). Call it in the setup of a map task that reads files, unless the job is `sorted`. A
+ * bad record fails the task, even with --skip-bad-records. */
+TRM_API void trm_visit(trm_task *task, unsigned source,
+                       int (*function)(trm_task *task, const trm_record *record));
+
+/* The same for a sample: the first records of up to 64 of the source's map tasks. All tasks of the job get
+ * the same sample. It passes over malformed rows and those that trm_fail() refuses, so map must report them.
+ */
+TRM_API void trm_visit_sample(trm_task *task, unsigned source, uint64_t records_max,
+                              int (*function)(trm_task *task, const trm_record *record));
+
+/* Lets a map of lines take the lines after its record as one block of up to `bytes_max`, each with its
+ * newline; no zero byte follows. Map is not called for them. Returns their number, on which the result must
+ * not depend. It is 0, and *block is not set, where lines must come singly: in a table, for example. */
+TRM_API size_t trm_take_lines(trm_task *task, trm_record *block, size_t bytes_max);
+
 /* Returns the header record of the file of `source` that map is reading, or otherwise of the source's first
  * file. The string is valid while map reads that file. Returns NULL without --header. */
 TRM_API const char *trm_header(trm_task *task, unsigned source);
