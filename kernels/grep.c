@@ -3,13 +3,12 @@
  *
  * Pattern and lines are UTF-8, whatever the locale is: all hosts of a job must find the same lines.
  */
-#include "grep_filter.h"
+#include "grep_search.h"
 
 #include <trireme.h>
 
 #include <inttypes.h>
 #include <locale.h>
-#include <regex.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,8 +22,7 @@ TRM_PARAM(bool, path, false, "write the file's path before each line");
 TRM_PARAM(bool, offset, false, "write each line's byte offset");
 TRM_PARAM(bool, count, false, "write no lines, only count them");
 
-static regex_t compiled;
-static grep_filter filter;
+static grep_search search;
 static uint64_t counts[2]; /* this task's totals: trm_add costs more than ruling a line out */
 
 static char *text; /* a line with its prefix; grows */
@@ -65,22 +63,11 @@ static const char *configure(trm_job *job)
     bool multibyte = wants_characters(pattern) && take_utf8();
     if (!multibyte && !is_ascii(pattern))
         return "this host has no locale for the pattern: install C.UTF-8 or en_US.UTF-8";
-    int error = regcomp(&compiled, pattern, REG_EXTENDED | REG_NOSUB | (ignore_case ? REG_ICASE : 0));
+    int error = grep_search_init(&search, pattern, ignore_case, multibyte);
     size_t len = (size_t)snprintf(why, sizeof why, "the pattern is wrong: ");
     if (error)
-        regerror(error, &compiled, why + len, sizeof why - len);
-    else
-        grep_filter_init(&filter, pattern, ignore_case, multibyte);
+        regerror(error, &search.compiled, why + len, sizeof why - len);
     return error ? why : NULL;
-}
-
-/* Uses REG_STARTEND because the line may contain zero bytes. */
-static bool matches(const trm_record *line)
-{
-    regmatch_t range = {.rm_so = 0, .rm_eo = (regoff_t)line->len};
-    bool found = grep_filter_passes(&filter, line->data, line->len) &&
-                 (filter.exact || regexec(&compiled, line->data, 1, &range, REG_STARTEND) == 0);
-    return found != invert;
 }
 
 static bool make_room(size_t need)
@@ -112,27 +99,77 @@ static int write_with_place(trm_task *task, const trm_record *line)
     return 0;
 }
 
-static bool is_table; /* CSV or --header: rows get the columns of the first file */
-
-static int map(trm_task *task, const trm_record *line)
+static int write_line(trm_task *task, const trm_record *line)
 {
-    trm_record arranged;
-    if (is_table) {
-        const trm_parsed *row = trm_fields(task, line);
-        arranged = (trm_record){
-            .data = (char *)row->line, .len = row->len, .path = line->path, .offset = line->offset};
-        line = &arranged;
-    }
-    counts[LINES]++;
-    if (!matches(line))
-        return 0;
-    counts[MATCHES]++;
-    if (count)
-        return 0;
     if (path || offset)
         return write_with_place(task, line);
     trm_emit_record(task, line->data, line->len);
     return 0;
+}
+
+static int write_from_block(trm_task *task, const trm_record *block, trm_string line)
+{
+    size_t at = (size_t)(line.data - block->data);
+    return write_line(task, &(trm_record){.data = block->data + at,
+                                          .len = line.len,
+                                          .path = block->path,
+                                          .offset = block->offset + at});
+}
+
+static int write_between(trm_task *task, const trm_record *block, const char *at, const char *end)
+{
+    for (const char *newline; at < end; at = newline + 1) {
+        newline = memchr(at, '\n', (size_t)(end - at));
+        if (write_from_block(task, block, (trm_string){at, (size_t)(newline - at)}))
+            return -1;
+    }
+    return 0;
+}
+
+static int search_block(trm_task *task, const trm_record *block, size_t lines)
+{
+    const char *rest = block->data; /* after the last match */
+    size_t found = 0;
+    grep_search_begin(&search, block->data, block->len);
+    for (trm_string line; grep_search_next(&search, &line); found++) {
+        if (count)
+            continue;
+        if (invert ? write_between(task, block, rest, line.data) : write_from_block(task, block, line))
+            return -1;
+        rest = line.data + line.len + 1;
+    }
+    counts[LINES] += lines;
+    counts[MATCHES] += invert ? lines - found : found;
+    if (invert && !count)
+        return write_between(task, block, rest, block->data + block->len);
+    return 0;
+}
+
+static int search_record(trm_task *task, const trm_record *line)
+{
+    counts[LINES]++;
+    if (grep_search_record(&search, line->data, line->len) == invert)
+        return 0;
+    counts[MATCHES]++;
+    return count ? 0 : write_line(task, line);
+}
+
+static bool is_table; /* CSV or --header: rows get the columns of the first file */
+
+static int map(trm_task *task, const trm_record *line)
+{
+    if (is_table) {
+        const trm_parsed *row = trm_fields(task, line);
+        return search_record(task, &(trm_record){.data = (char *)row->line,
+                                                 .len = row->len,
+                                                 .path = line->path,
+                                                 .offset = line->offset});
+    }
+    if (search_record(task, line))
+        return -1;
+    trm_record block;
+    size_t lines = trm_take_lines(task, &block, GREP_BLOCK_BYTES_MAX);
+    return lines ? search_block(task, &block, lines) : 0;
 }
 
 static int setup(trm_task *task)

@@ -255,6 +255,7 @@ static void add_needle(grep_filter *self, const needle *one, uint8_t bit)
             if (at < one->len && !has_byte(&one->at[at], byte))
                 continue;
             self->allows[at][byte] |= bit;
+            self->spans_lines |= at < one->len && byte == '\n';
             if (at < GREP_PROBES) {
                 self->low[at][byte % 16] |= bit;
                 self->high[at][byte / 16] |= bit;
@@ -292,13 +293,13 @@ static inline bool begins_needle(const grep_filter *self, const uint8_t *text, s
     return false;
 }
 
-static bool search_bytes(const grep_filter *self, const uint8_t *text, size_t len)
+static size_t search_bytes(const grep_filter *self, const uint8_t *text, size_t len)
 {
     for (size_t at = 0; at < len; at++)
         if (self->allows[0][text[at]] & self->allows[1][text[at + 1]] &&
             begins_needle(self, text + at, len - at))
-            return true;
-    return false;
+            return at;
+    return len;
 }
 
 #if defined(__x86_64__)
@@ -313,8 +314,8 @@ __attribute__((target("avx2"))) static inline __m256i allowed(const grep_filter 
                             _mm256_shuffle_epi8(high, _mm256_and_si256(_mm256_srli_epi16(bytes, 4), half)));
 }
 
-__attribute__((target("avx2"))) static bool search_vectors(const grep_filter *self, const uint8_t *text,
-                                                           size_t len)
+__attribute__((target("avx2"))) static size_t search_vectors(const grep_filter *self, const uint8_t *text,
+                                                             size_t len)
 {
     for (size_t from = 0; from < len; from += 32) {
         const uint8_t *here = text + from;
@@ -324,18 +325,18 @@ __attribute__((target("avx2"))) static bool search_vectors(const grep_filter *se
         for (; places; places &= places - 1) {
             size_t at = from + (size_t)__builtin_ctz(places);
             if (at < len && begins_needle(self, text + at, len - at))
-                return true;
+                return at;
         }
     }
-    return false;
+    return len;
 }
 #endif
 
-bool grep_filter_passes(const grep_filter *self, const char *line, size_t len)
+size_t grep_filter_find(const grep_filter *self, const char *text, size_t len)
 {
 #if defined(__x86_64__)
     if (self->vectors)
-        return search_vectors(self, (const uint8_t *)line, len);
+        return search_vectors(self, (const uint8_t *)text, len);
 #endif
-    return !self->needles || search_bytes(self, (const uint8_t *)line, len);
+    return self->needles ? search_bytes(self, (const uint8_t *)text, len) : 0;
 }

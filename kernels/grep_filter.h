@@ -17,6 +17,7 @@
 typedef struct grep_filter {
     uint8_t needles;                            /* a bit for each; 0: every line passes */
     bool exact;                                 /* a line that passes matches */
+    bool spans_lines;                           /* a needle may hold a newline */
     bool vectors;                               /* use AVX2 */
     uint8_t allows[GREP_NEEDLE_BYTES_MAX][256]; /* the needles that take this byte at this position */
     uint8_t ends[GREP_NEEDLE_BYTES_MAX];        /* the needles whose last byte is at this position */
@@ -26,7 +27,14 @@ typedef struct grep_filter {
 /* `pattern` is one that regcomp has accepted; with `multibyte`, in a UTF-8 locale. */
 void grep_filter_init(grep_filter *self, const char *pattern, bool ignore_case, bool multibyte);
 
-/* Returns false only if the line cannot match. Reads up to 64 bytes past its end (TRM_PAD_BYTES). */
-bool grep_filter_passes(const grep_filter *self, const char *line, size_t len);
+/* Returns where the first needle begins, or `len`; without needles, 0. Reads up to 64 bytes past the end
+ * (TRM_PAD_BYTES). */
+size_t grep_filter_find(const grep_filter *self, const char *text, size_t len);
+
+/* Returns false only if the line cannot match. */
+static inline bool grep_filter_passes(const grep_filter *self, const char *line, size_t len)
+{
+    return !self->needles || grep_filter_find(self, line, len) < len;
+}
 
 #endif

@@ -1,3 +1,4 @@
 # Cases of paths as records, batches and file formats in general.
 cluster_scripts += tests/cases/inputs/batches.sh tests/cases/inputs/modules.sh tests/cases/inputs/paths.sh
 EXTRA_DIST += tests/cases/inputs/toy_format.c
+cluster_scripts += tests/cases/inputs/grep_blocks.sh

@@ -6,6 +6,9 @@ tests_unit_kernels_test_examples_LDADD = $(LDADD) $(ZLIB_LIBS)
 kernels_tests += tests/unit/kernels/test_grep_filter
 tests_unit_kernels_test_grep_filter_SOURCES = tests/unit/kernels/test_grep_filter.c kernels/grep_filter.c
 tests_unit_kernels_test_grep_filter_CFLAGS = $(AM_CFLAGS)
+kernels_tests += tests/unit/kernels/test_grep_search
+tests_unit_kernels_test_grep_search_SOURCES = tests/unit/kernels/test_grep_search.c $(grep_search_sources)
+tests_unit_kernels_test_grep_search_CFLAGS = $(AM_CFLAGS) $(LIBHS_CFLAGS)
 
 unit_tests += $(kernels_tests)
 check-kernels:
