@@ -5,6 +5,7 @@
 
 typedef struct step {
     aggregate of;
+    size_t number; /* in the plan */
     trm_content content;
     const trm_column *numbers; /* in this batch; NULL: cell by cell */
 } step;
@@ -17,7 +18,8 @@ typedef struct converted {
     int64_t millionths[SLICE_ROWS_MAX];
 } converted;
 
-static step *steps; /* the aggregates, by field */
+static step *steps;                        /* the aggregates, by field */
+static const trm_column **planned_numbers; /* their numbers, in the order of the plan */
 static uint64_t *text_state;
 static uint64_t missing_values;
 static bool warned;
@@ -205,6 +207,7 @@ static bool find_numbers(trm_task *task, const trm_batch *batch)
             it->numbers = it[-1].numbers;
         else
             it->numbers = plain_numbers(task, &batch->column[it->of.field]);
+        planned_numbers[it->number] = it->numbers;
         all &= it->numbers != NULL;
     }
     return all;
@@ -214,8 +217,10 @@ int group_map(trm_task *task, const trm_batch *batch)
 {
     static slice rows;
     bool all_numbers = find_numbers(task, batch);
+    bool is_compact = all_numbers && group_compact_takes(planned_numbers, batch->rows);
     for (rows.first = 0; rows.first < batch->rows; rows.first += rows.count) {
-        group_table_take(task, &rows, batch);
+        if (!group_table_take(task, &rows, batch, is_compact))
+            continue;
         if (!all_numbers && add_cells(task, &rows, batch))
             return -1;
         add_columns(task, &rows, batch);
@@ -243,18 +248,19 @@ static trm_content content_of(trm_task *task, const aggregate *of)
 
 int group_begin_map(trm_task *task)
 {
-    static buffer step_room, state_room;
+    static buffer step_room, state_room, number_room;
     missing_values = 0;
     warned = false;
     warns_of_numbers = trm_schema(task, 0) != NULL;
     text_state = array_in(&state_room, plan.extreme_words, sizeof *text_state);
+    planned_numbers = array_in(&number_room, plan.count, sizeof(const trm_column *));
     steps = array_in(&step_room, plan.count, sizeof *steps);
     for (size_t i = 0; i < plan.count; i++)
-        steps[i].of = plan.aggregates[i];
+        steps[i] = (step){.of = plan.aggregates[i], .number = i};
     qsort(steps, plan.count, sizeof *steps, compare_steps);
     for (size_t i = 0; i < plan.count; i++)
         steps[i].content = content_of(task, &steps[i].of);
-    group_table_begin();
+    group_table_begin(task);
     if (!plan.keys && task->index == 0) /* there is a result even without rows */
         trm_emit(task, "", 0, plan.no_rows, plan.words * sizeof *plan.no_rows);
     return 0;

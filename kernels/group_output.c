@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#define SUM_BYTES 64u /* of a sum as text */
+#define SUM_BYTES (40u + TRM_NUMBER_BYTES) /* for writing a sum: its whole part, then its decimals */
 
 static const char *const kind_names[KINDS] = {"sum", "min", "max", "mean", "sd"};
 
@@ -22,22 +22,33 @@ void group_begin_output(trm_task *task)
     is_special[(unsigned char)separator] = is_special['"'] = is_special['\n'] = is_special['\r'] = true;
 }
 
+static size_t write_whole(char *out, wide size)
+{
+    const uint64_t unit = 1000000000000000000u;
+    char low[TRM_NUMBER_BYTES];
+    if (size <= UINT64_MAX)
+        return trm_write_u64(out, (uint64_t)size);
+    size_t len = trm_write_u64(out, (uint64_t)(size / unit));
+    size_t more = trm_write_u64(low, unit + (uint64_t)(size % unit)) - 1;
+    memcpy(out + len, low + 1, more);
+    return len + more;
+}
+
 static size_t write_millionths(char out[SUM_BYTES], wide millionths)
 {
-    if (millionths == (int64_t)millionths && (int64_t)millionths % SCALE == 0)
-        return trm_write_i64(out, (int64_t)millionths / SCALE);
-    char digits[SUM_BYTES];
-    size_t count = 0, len = millionths < 0, zeros = 0;
-    wide left = millionths < 0 ? -millionths : millionths;
-    for (; left > UINT64_MAX; left /= 10)
-        digits[count++] = (char)('0' + (int)(left % 10));
-    for (uint64_t low = (uint64_t)left; low || count <= 6; low /= 10)
-        digits[count++] = (char)('0' + low % 10);
-    while (zeros < 6 && digits[zeros] == '0')
-        zeros++;
-    for (*out = '-'; count > zeros; out[len++] = digits[--count])
-        if (count == 6)
-            out[len++] = '.';
+    size_t len = millionths < 0;
+    wide size = len ? -millionths : millionths;
+    wide whole = size <= UINT64_MAX ? (wide)((uint64_t)size / SCALE) : size / SCALE;
+    uint64_t fraction = (uint64_t)(size - whole * SCALE);
+    *out = '-';
+    len += write_whole(out + len, whole);
+    if (!fraction)
+        return len;
+    char *point = out + len;
+    len += trm_write_u64(point, SCALE + fraction); /* the 1 keeps the zeros after it */
+    *point = '.';
+    while (out[len - 1] == '0')
+        len--;
     return len;
 }
 
@@ -89,12 +100,11 @@ static int take_text(trm_task *task, trm_field *text, const aggregate *of, const
 static size_t write_plain_row(char *out, const char *key, size_t len, const uint64_t *value)
 {
     bool special = false;
-    for (size_t i = 0; i < len; i++) {
-        out[i] = key[i];
+    for (size_t i = 0; plan.keys == 1 && i < len; i++) /* several are already a row */
         special |= is_special[(unsigned char)key[i]];
-    }
-    if (!numbers_are_plain || (special && plan.keys == 1))
+    if (!numbers_are_plain || special)
         return 0;
+    memcpy(out, key, len);
     if (plan.keys)
         out[len++] = separator;
     if (*value < 10) /* as nearly all are, if there are many groups */

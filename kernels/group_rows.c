@@ -7,6 +7,7 @@
  *     group_plan.c    parameters and header → the layout of a value, and the fold
  *     group_table.c   rows → their groups' values → pairs
  *     group_map.c     adds the columns of a batch to those values
+ *     group_compact.c the short way for small exact numbers
  *     group_output.c  a value → a row of the result */
 #include "fields.h"
 #include "group_plan.h"
