@@ -17,11 +17,13 @@ static void fold(void *into, const void *value)
     all->count += more->count;
 }
 
-static int map(trm_task *task, const trm_record *line)
+static int map(trm_task *task, const trm_batch *batch)
 {
-    const trm_field *field = trm_fields(task, line)->field;
-    double degrees = trm_field_f64(task, &field[1]);
-    trm_emit(task, field[0].data, field[0].len, &(seen){degrees, degrees, degrees, 1}, sizeof(seen));
+    const trm_string *name = trm_column_text(task, &batch->column[0]);
+    const double *degrees = trm_column_f64(task, &batch->column[1]);
+    for (size_t i = 0; i < batch->rows; i++)
+        trm_emit(task, name[i].data, name[i].len, &(seen){degrees[i], degrees[i], degrees[i], 1},
+                 sizeof(seen));
     return 0;
 }
 
@@ -32,5 +34,6 @@ static int reduce(trm_task *task, const void *name, size_t len, trm_records *val
     return 0;
 }
 
-TRM_JOB(stations, .in = {{.map = map, .fields = "1,2", .separator = ";", .value = "fffu", .fold = fold}},
+TRM_JOB(stations,
+        .in = {{.map_batch = map, .fields = "1,2", .separator = ";", .value = "fffu", .fold = fold}},
         .reduce = reduce);
