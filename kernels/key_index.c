@@ -41,8 +41,9 @@ typedef struct probe {
 
 static inline uint64_t mix(uint64_t one, uint64_t other, uint64_t hash)
 {
-    __uint128_t product = (__uint128_t)(one ^ 0x2545f4914f6cdd1du) * (other ^ hash ^ 0xd1342543de82ef95u);
-    return (uint64_t)product ^ (uint64_t)(product >> 64);
+    one ^= 0x2545f4914f6cdd1du;
+    other ^= hash ^ 0xd1342543de82ef95u;
+    return one * other ^ (uint64_t)((__uint128_t)one * other >> 64); /* gcc keeps a whole product in memory */
 }
 
 static inline uint32_t hash_of(const uint64_t head[2])

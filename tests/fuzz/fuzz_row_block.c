@@ -135,14 +135,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     size_t len = table.len;
     for (size_t i = 0; i < TRM_PAD_BYTES; i++)
         trm_put_u8(&table, (uint8_t) "\n,\"\r"[(size + i) % 4]);
-    check_rows(block, (char *)table.data, len);
-    block.uses_vectors = trm_has_text_vectors();
-    check_rows(block, (char *)table.data, len);
+    for (; block.vectors <= trm_text_vectors_best(); block.vectors++)
+        check_rows(block, (char *)table.data, len);
     trm_writer_close(&table);
     for (size_t at = 1; at + 4 + COLUMN_ROWS <= size; at += COLUMN_ROWS) {
         for (size_t i = 0; i < COLUMN_ROWS; i++)
             cell[i] = make_number(numbers[i], data + at + i, data[at - 1]);
-        check_numbers(cell, block.uses_vectors);
+        check_numbers(cell, trm_text_vectors_best() != TRM_VECTORS_NONE);
     }
     return 0;
 }

@@ -3,19 +3,20 @@
 #include "workers/input/row_block.h"
 
 #include "workers/input/byte_search.h"
-#include "workers/input/text_vectors.h"
 
 #include <assert.h>
 
 #define STEP_BYTES 64u
+#define AHEAD_BYTES 512u
 #define INLINE __attribute__((always_inline)) static inline
 
 _Static_assert(STEP_BYTES <= TRM_PAD_BYTES, "the last step reads into the padding");
 
 /* Returns the mask of the bytes that equal either. */
 typedef uint64_t finder(const char *at, char one, char other);
-/* Returns the number of the lowest bit that is set; anything for 0. */
-typedef int32_t bit_finder(uint64_t bits);
+/* Stores `at` plus the number of each bit, of which there are `most` or fewer. May write STEP_BYTES numbers.
+ */
+typedef void lister(int32_t *to, uint64_t bits, int32_t at, size_t most);
 
 typedef struct listing {
     size_t ends, newlines;
@@ -53,20 +54,21 @@ INLINE uint64_t pair_quotes(trm_row_block *self, masks *step, uint64_t *open, ch
 
 /* Lists at least `wanted` ends, unless the text ends or a byte is irregular. */
 INLINE listing list_ends(trm_row_block *self, const char *text, size_t len, size_t wanted, finder *find,
-                         bit_finder *lowest)
+                         lister *list)
 {
     const char separator = self->dialect.separator, quote = self->dialect.quotes ? '"' : '\r';
     int32_t *to = self->ends + 1, *const enough = to + wanted;
     size_t newlines = 0, densest = 0;
     uint64_t open = 0;
     for (size_t at = 0; at < len && to < enough; at += STEP_BYTES) {
+        __builtin_prefetch(text + at + AHEAD_BYTES);
         masks step = {.newlines = find(text + at, '\n', '\n'), .ends = find(text + at, '\n', separator)};
         uint64_t special = find(text + at, '\r', quote), stops = 0;
         if (__builtin_expect(len - at < STEP_BYTES, 0)) {
             stops = UINT64_MAX << (len - at);
             special &= ~stops;
         }
-        if (special | open) {
+        if (__builtin_expect((special | open) != 0, 0)) {
             char after = (char)(len - at > STEP_BYTES ? text[at + STEP_BYTES] : 0);
             step.crs = find(text + at, '\r', '\r') & special;
             step.quotes = special & ~step.crs;
@@ -83,15 +85,14 @@ INLINE listing list_ends(trm_row_block *self, const char *text, size_t len, size
         size_t count = (size_t)__builtin_popcountll(step.ends);
         if (count > densest) /* a loop whose length varies would cost a mispredicted branch */
             densest = count;
-        for (int32_t *four = to; four < to + densest; four += 4)
-#pragma GCC unroll 4
-            for (unsigned i = 0; i < 4; i++, step.ends &= step.ends - 1)
-                four[i] = (int32_t)at + lowest(step.ends);
+        list(to, step.ends, (int32_t)at, densest);
         to += count;
         newlines += (size_t)__builtin_popcountll(step.newlines);
     }
     return (listing){(size_t)(to - self->ends) - 1, newlines};
 }
+
+/* ---- The same for each kind of processor --------------------------------------------------------------- */
 
 static inline uint64_t find_portably(const char *at, char one, char other)
 {
@@ -102,44 +103,80 @@ static inline uint64_t find_portably(const char *at, char one, char other)
     return bits;
 }
 
-static inline int32_t lowest_portably(uint64_t bits)
+static inline void list_portably(int32_t *to, uint64_t bits, int32_t at, size_t most)
 {
-    return __builtin_ctzll(bits | 1ull << 63);
+    for (int32_t *end = to + most; to < end; to += 4)
+#pragma GCC unroll 4
+        for (unsigned i = 0; i < 4; i++, bits &= bits - 1)
+            to[i] = at + __builtin_ctzll(bits | 1ull << 63);
 }
 
-static listing list_portably(trm_row_block *self, const char *text, size_t len, size_t wanted)
-{
-    return list_ends(self, text, len, wanted, find_portably, lowest_portably);
-}
-
-#ifdef TRM_TEXT_VECTORS
+#ifdef TRM_USES_AVX2
 #include <immintrin.h>
 
-TRM_TEXT_VECTORS static inline uint64_t find_in_half(const char *at, char one, char other)
+TRM_USES_AVX2 static inline uint64_t find_in_half(const char *at, char one, char other)
 {
     __m256i bytes = _mm256_loadu_si256((const __m256i *)at);
     return (uint32_t)_mm256_movemask_epi8(_mm256_cmpeq_epi8(bytes, _mm256_set1_epi8(one)) |
                                           _mm256_cmpeq_epi8(bytes, _mm256_set1_epi8(other)));
 }
 
-TRM_TEXT_VECTORS static inline uint64_t find_by_vectors(const char *at, char one, char other)
+TRM_USES_AVX2 static inline uint64_t find_by_avx2(const char *at, char one, char other)
 {
     return find_in_half(at, one, other) | find_in_half(at + 32, one, other) << 32;
 }
 
-TRM_TEXT_VECTORS static inline int32_t lowest_by_instruction(uint64_t bits)
+TRM_USES_AVX2 static inline void list_by_avx2(int32_t *to, uint64_t bits, int32_t at, size_t most)
 {
-    return (int32_t)_tzcnt_u64(bits);
+    for (int32_t *end = to + most; to < end; to += 4)
+#pragma GCC unroll 4
+        for (unsigned i = 0; i < 4; i++, bits &= bits - 1)
+            to[i] = at + (int32_t)_tzcnt_u64(bits);
 }
 
-TRM_TEXT_VECTORS static listing list_by_vectors(trm_row_block *self, const char *text, size_t len,
-                                                size_t wanted)
+TRM_USES_AVX2 static listing scan_by_avx2(trm_row_block *self, const char *text, size_t len, size_t wanted)
 {
-    return list_ends(self, text, len, wanted, find_by_vectors, lowest_by_instruction);
+    return list_ends(self, text, len, wanted, find_by_avx2, list_by_avx2);
 }
-#else
-#define list_by_vectors list_portably
+
+TRM_USES_AVX512 static inline uint64_t find_by_avx512(const char *at, char one, char other)
+{
+    __m512i bytes = _mm512_loadu_si512(at);
+    return _mm512_cmpeq_epi8_mask(bytes, _mm512_set1_epi8(one)) |
+           _mm512_cmpeq_epi8_mask(bytes, _mm512_set1_epi8(other));
+}
+
+TRM_USES_AVX512 static inline void list_by_avx512(int32_t *to, uint64_t bits, int32_t at, size_t most)
+{
+    __m512i places = _mm512_setr_epi32(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15);
+    places = _mm512_add_epi32(places, _mm512_set1_epi32(at));
+#pragma GCC unroll 4
+    for (unsigned i = 0; i < STEP_BYTES; i += 16) {
+        _mm512_storeu_si512(to + __builtin_popcountll(_bzhi_u64(bits, i)),
+                            _mm512_maskz_compress_epi32((uint16_t)(bits >> i), places));
+        places = _mm512_add_epi32(places, _mm512_set1_epi32(16));
+    }
+}
+
+TRM_USES_AVX512 static listing scan_by_avx512(trm_row_block *self, const char *text, size_t len,
+                                              size_t wanted)
+{
+    return list_ends(self, text, len, wanted, find_by_avx512, list_by_avx512);
+}
 #endif
+
+static listing scan(trm_row_block *self, const char *text, size_t len, size_t wanted)
+{
+#ifdef TRM_USES_AVX2
+    if (self->vectors == TRM_VECTORS_AVX512)
+        return scan_by_avx512(self, text, len, wanted);
+    if (self->vectors == TRM_VECTORS_AVX2)
+        return scan_by_avx2(self, text, len, wanted);
+#endif
+    return list_ends(self, text, len, wanted, find_portably, list_portably);
+}
+
+/* ---- Rows ---------------------------------------------------------------------------------------------- */
 
 /* If every `width`th end is a newline and there are no other newlines, all rows have that width. */
 static size_t count_rows(const trm_row_block *self, const char *text, listing listed)
@@ -163,8 +200,6 @@ size_t trm_row_block_find(trm_row_block *self, const char *text, size_t len, siz
     assert(self->width && len <= TRM_BLOCK_BYTES_MAX);
     self->has_quotes = self->has_doubled_quotes = self->has_crs = false;
     self->ends[0] = -1;
-    listing listed =
-        (self->uses_vectors ? list_by_vectors : list_portably)(self, text, len, rows * self->width);
-    size_t found = count_rows(self, text, listed);
+    size_t found = count_rows(self, text, scan(self, text, len, rows * self->width));
     return found < rows ? found : rows;
 }

@@ -7,6 +7,7 @@
 #define TRM_WORKERS_INPUT_ROW_BLOCK_H
 
 #include "workers/input/dialect.h"
+#include "workers/input/text_vectors.h"
 
 #define TRM_BLOCK_SPARE_ENDS 132u /* the last step may list, and write, more than was asked for */
 #define TRM_BLOCK_BYTES_MAX (1u << 30)
@@ -15,7 +16,7 @@ typedef struct trm_row_block {
     /* The caller sets these. */
     trm_dialect dialect; /* trm_row_block_reads it */
     size_t width;
-    bool uses_vectors; /* text_vectors.h */
+    trm_text_vectors vectors;
     /* Has room for rows * width + TRM_BLOCK_SPARE_ENDS. Field i, counted over all rows, is the text after
      * offset ends[i] and before ends[i + 1], with any quotes and CR. */
     int32_t *ends;

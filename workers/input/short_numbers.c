@@ -5,11 +5,11 @@
 #include "jobs/model/decimal_digits.h"
 #include "workers/input/text_vectors.h"
 
-#ifdef TRM_TEXT_VECTORS
+#ifdef TRM_USES_AVX2
 #include <immintrin.h>
 
 #define SCALE_MAX 7u
-#define INLINE TRM_TEXT_VECTORS __attribute__((always_inline)) static inline
+#define INLINE TRM_USES_AVX2 __attribute__((always_inline)) static inline
 
 INLINE __m256i load_both(const void *low, const void *high)
 {
@@ -67,8 +67,8 @@ INLINE size_t read_all(int64_t *values, const trm_string *text, size_t rows, uns
     return row;
 }
 
-TRM_TEXT_VECTORS size_t trm_short_numbers_read(int64_t *values, const trm_string *text, size_t rows,
-                                               unsigned scale)
+TRM_USES_AVX2 size_t trm_short_numbers_read(int64_t *values, const trm_string *text, size_t rows,
+                                            unsigned scale)
 {
     if (scale > SCALE_MAX)
         return 0;

@@ -10,7 +10,7 @@
  * the end, or before a text that is -0 or not like -123.45, with at most 8 bytes up to and including the
  * point and at most `scale` after it. It reads none if `scale` exceeds 7, so values are below 2^53.
  *
- * Needs trm_has_text_vectors(), and TRM_PAD_BYTES of readable memory after each text. */
+ * Needs TRM_VECTORS_AVX2, and TRM_PAD_BYTES of readable memory after each text. */
 size_t trm_short_numbers_read(int64_t *values, const trm_string *text, size_t rows, unsigned scale);
 
 #endif

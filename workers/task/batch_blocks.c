@@ -189,7 +189,7 @@ static bool prepare(trm_attempt *self, trm_batches *batches)
     trm_row_block *block = &blocks->block;
     block->width = table->split.count;
     block->dialect = table->own.dialect;
-    block->uses_vectors = batches->uses_vectors;
+    block->vectors = batches->vectors;
     if (block->width < table->needed || block->width > table->allowed || !trm_row_block_reads(block->dialect))
         return false;
     if (blocks->file != self->reader.file || blocks->knows_header != self->reader.repeated.known)

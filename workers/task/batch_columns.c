@@ -148,7 +148,7 @@ static const trm_column *numbers_of(const access *self)
         own->numbers = *column;
         bool are_plain =
             trm_plain_numbers_read(&own->numbers, values, (bool *)(values + self->rows), column->text,
-                                   self->rows, self->batches->uses_vectors && is_padded);
+                                   self->rows, self->batches->vectors && is_padded);
         if (!are_plain || (!has_points && own->numbers.type != TRM_COLUMN_I64))
             own->numbers.i64 = NULL;
     }

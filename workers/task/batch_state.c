@@ -1,8 +1,6 @@
 /* Creates the state of batch_state.h. Also the functions of trireme.h that need no batch. */
 #include "workers/task/batch_state.h"
 
-#include "workers/input/text_vectors.h"
-
 #include <assert.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -61,7 +59,7 @@ trm_batches *trm_attempt_batches(trm_attempt *self, unsigned source)
         trm_attempt_lack_memory(self);
     }
     made->is_typed = self->env->plan->source[table->source].typed == TRM_TYPED_ALL;
-    made->uses_vectors = trm_has_text_vectors();
+    made->vectors = trm_text_vectors_best();
     table->batches = made;
     return made;
 }

@@ -68,7 +68,7 @@ typedef struct trm_batches {
     trm_string *line;    /* each row as the reader would give it, but perhaps without its zero byte */
     uint8_t *mark_bytes; /* of a byte order mark before it */
     bool is_verbatim;    /* each line is just its cells and single separators, in the order of the table */
-    bool uses_vectors;   /* text_vectors.h */
+    trm_text_vectors vectors;
     trm_batch_blocks blocks;
     trm_writer joined[TRM_JOINED_BUFFERS];
 } trm_batches;
