@@ -55,6 +55,13 @@ libtrm_la_SOURCES += workers/sort/merge.c workers/sort/merge.h
 libtrm_la_SOURCES += workers/sort/merge_plan.c
 libtrm_la_SOURCES += workers/sort/merge_self.h
 libtrm_la_SOURCES += workers/sort/slab.c workers/sort/slab.h
+libtrm_la_SOURCES += workers/task/task_values.c
+libtrm_la_SOURCES += workers/sort/slab_sums.c workers/sort/slab_sums.h workers/sort/digit.h
+libtrm_la_SOURCES += workers/sort/slab_groups.c workers/sort/slab_groups.h
+libtrm_la_SOURCES += workers/sort/merge_cursor.c workers/sort/merge_cursor.h
+libtrm_la_SOURCES += workers/sort/key_ranges.c workers/sort/key_ranges.h
+libtrm_la_SOURCES += workers/sort/pair_bins.c workers/sort/pair_bins.h
+libtrm_la_SOURCES += workers/sort/collector_bins.c
 libtrm_la_SOURCES += workers/sort/sort.c workers/sort/sort.h
 libtrm_la_SOURCES += workers/sort/vector_table.c workers/sort/vector_table.h
 

@@ -90,6 +90,9 @@ typedef struct trm_fs_ops {
     /* Whether the file's first page is known to have left the cache. If its inode has left too, an error of
      * its write-back is forgotten, and `sync` succeeds. NULL if there is no cache. */
     bool (*is_evicted)(trm_file *file);
+    /* Starts reading [offset, offset + len) into the cache without waiting. Only a hint; NULL if unsupported.
+     */
+    void (*read_ahead)(trm_file *file, uint64_t offset, uint64_t len);
 } trm_fs_ops;
 
 struct trm_fs {

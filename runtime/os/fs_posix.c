@@ -300,6 +300,12 @@ static bool posix_is_evicted(trm_file *file)
     return is_known && !(resident & 1);
 }
 
+static void posix_read_ahead(trm_file *file, uint64_t offset, uint64_t len)
+{
+    TRM_FILE_CALL("read", path_of(file));
+    (void)posix_fadvise(fd_of(file), (off_t)offset, (off_t)len, POSIX_FADV_WILLNEED);
+}
+
 static void posix_write_back(trm_file *file, uint64_t offset, uint64_t len)
 {
     TRM_FILE_CALL("write", path_of(file));
@@ -589,6 +595,7 @@ static const trm_fs_ops posix_ops = {
     .drop = posix_drop,
     .flush = posix_flush,
     .is_evicted = posix_is_evicted,
+    .read_ahead = posix_read_ahead,
 };
 
 trm_fs *trm_fs_posix(void)

@@ -65,6 +65,33 @@ static void put_block(trm_writer *file, trm_reader *in, trm_segment *segment)
         segment->block_bytes_max = header.raw_bytes;
 }
 
+/* A block of up to 15 good records, whose keys and list of bins are whatever the input says. */
+static void put_bins(trm_writer *file, trm_reader *in, trm_segment *segment)
+{
+    uint8_t shape = trm_get_u8(in), block[BLOCK_BYTES_MAX] = {0}, *at = block + TRM_RUN_BLOCK_HEADER_BYTES;
+    size_t key_len = shape & 0x40 ? 8 : 11, len = 2 + key_len + 8;
+    trm_block_header header = {.records = shape % 16u, .bins = shape >> 4 & 3};
+    for (uint32_t i = 0; i < header.records; i++, at += len) {
+        at[0] = (uint8_t)key_len;
+        at[1] = 8;
+        at[2 + (shape & 0x80 ? key_len - 1 : 0)] = trm_get_u8(in);
+    }
+    for (uint16_t i = 0; i < header.bins; i++, at += TRM_RUN_BIN_ENTRY_BYTES) {
+        uint8_t bin = trm_get_u8(in);
+        trm_store_u32(at, (uint32_t)(bin % 8u * len) + (bin >= 0xf0));
+        at[4] = bin >> 3 & 7;
+    }
+    header.raw_bytes = header.stored_bytes = (uint32_t)(at - block) - TRM_RUN_BLOCK_HEADER_BYTES;
+    trm_block_header_store(block, &header);
+    trm_put_bytes(file, block, (size_t)(at - block));
+    segment->stored_bytes += (size_t)(at - block);
+    segment->raw_bytes += header.raw_bytes;
+    segment->records = header.records + (segment->blocks++ ? segment->records : 0);
+    segment->bin_records_max = 6;
+    if (header.raw_bytes > segment->block_bytes_max)
+        segment->block_bytes_max = header.raw_bytes;
+}
+
 /* A run of a few segments with a good index. */
 static void make_run(trm_writer *file, const uint8_t *bytes, size_t len)
 {
@@ -79,7 +106,7 @@ static void make_run(trm_writer *file, const uint8_t *bytes, size_t len)
         s->records = 1 + shape % 4;
         s->record_bytes_max = 2 + (shape >> 4);
         for (unsigned i = 0; i <= (shape >> 2) % 4u && trm_reader_left(&in) > 2; i++)
-            put_block(file, &in, s);
+            (len % 4 == 3 ? put_bins : put_block)(file, &in, s);
         if (shape == 0xff)
             s->raw_bytes = trm_get_varint(&in);
     }

@@ -29,6 +29,23 @@ static inline trm_stored_pair trm_record_load(const uint8_t *at)
     return pair;
 }
 
+/* Like memcpy for 16 to 128 bytes, without a call. */
+__attribute__((always_inline)) static inline void trm_copy_short(void *to, const void *from, size_t len)
+{
+    uint8_t *out = to;
+    const uint8_t *in = from;
+    if (len <= 32) {
+        memcpy(out, in, 16);
+        memcpy(out + len - 16, in + len - 16, 16);
+    } else if (len <= 64) {
+        memcpy(out, in, 32);
+        memcpy(out + len - 32, in + len - 32, 32);
+    } else {
+        memcpy(out, in, 64);
+        memcpy(out + len - 64, in + len - 64, 64);
+    }
+}
+
 #define TRM_COPY_SLACK 32u
 /* Like memcpy, but may read and write up to TRM_COPY_SLACK bytes more. */
 static inline void trm_copy_padded(void *to, const void *from, size_t len)

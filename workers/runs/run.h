@@ -18,14 +18,16 @@
  *              in a pack: map task · its attempt XOR that of the segment before ·
  *              spill · offset, less the end of the segment before (zigzag) · blocks · raw bytes ·
  *              bytes saved by compression · records · largest record · what the largest block lacks of a full
- *              one or of the raw bytes; then u32 CRC-32C, begun with the magic plus the page's number
+ *              one or of the raw bytes · records of the largest bin;
+ *              then u32 CRC-32C, begun with the magic plus the page's number
  *   directory  per page u32 where it ends, from the first page's start
  *   layout     u32 first partition · u32 last, exclusive · u32 partitions per page · u32 bytes of all pages
  *   footer     u32 segments · u32 map task, or TRM_RUN_PACK · u32 attempt · u32 partitions · u32 CRC-32C of
  *              the layout · u16 version · u16 0 · u32 CRC-32C of the 24 bytes before · u32 magic "TRMR"
  *   block      u32 raw bytes · u32 stored bytes · u32 records · u32 partition · u8 codec ·
- *              u8 kind · u16 0 · u32 CRC-32C of the 20 bytes before and the stored bytes ·
- *              stored bytes
+ *              u8 kind · u16 bins · u32 CRC-32C of the 20 bytes before and the stored bytes ·
+ *              stored bytes: the records in the codec's form, then the bins, which count as raw bytes too
+ *   bin        u32 offset of its first record · u16 records
  *   record     varint key length · varint value length · key · value
  *
  * Block kinds: 0 whole records · 1 the head of a record that is larger than a block (both
@@ -33,8 +35,11 @@
  * block is larger than TRM_RUN_BLOCK_BYTES raw, whatever the record. `stored bytes` of a
  * segment count block headers, `raw bytes` do not.
  *
- * Keys within a segment are sorted, except in a sample. One writer; any number of concurrent readers. Only
- * pread and pwrite: a file that shrinks under a reader is an error, not a signal.
+ * Keys within a segment are sorted, except in a sample and within a *bin*: consecutive records that hold a
+ * range of keys in the order in which they were emitted. The merge sorts them.
+ *
+ * One writer; any number of concurrent readers. Only pread and pwrite: a file that shrinks under a reader is
+ * an error, not a signal.
  */
 #ifndef TRM_WORKERS_RUN_H
 #define TRM_WORKERS_RUN_H
@@ -43,11 +48,11 @@
 #include "runtime/os/fs.h"
 
 #define TRM_RUN_MAGIC 0x524d5254u /* "TRMR" */
-#define TRM_RUN_VERSION 3u
+#define TRM_RUN_VERSION 4u
 #define TRM_RUN_PACK UINT32_MAX
 #define TRM_RUN_FOOTER_BYTES 32u
 #define TRM_RUN_LAYOUT_BYTES 16u
-#define TRM_RUN_INDEX_ENTRY_BYTES 64u /* of a segment in memory; in a file of under 4 GiB it takes less */
+#define TRM_RUN_INDEX_ENTRY_BYTES 72u /* of a segment in memory; in a file of under 4 GiB it takes less */
 #define TRM_RUN_PAGE_SEGMENTS 16u
 #define TRM_RUN_BLOCK_HEADER_BYTES 24u
 #define TRM_RUN_BLOCK_RECORDS 0u
@@ -57,6 +62,9 @@
 
 #define TRM_RUN_BLOCK_BYTES (128u * 1024u) /* raw, at most */
 #define TRM_RUN_RECORD_HEAD_BYTES_MAX 9    /* two varints: of a key, and of a value below 4 TiB */
+#define TRM_RUN_BIN_ENTRY_BYTES 6u
+#define TRM_RUN_BIN_RECORDS_MAX 2048u
+#define TRM_RUN_BIN_BYTES_MAX (96u * 1024u)
 #define TRM_RUN_SEGMENTS_MAX (1u << 24)
 
 typedef struct trm_segment {
@@ -69,7 +77,8 @@ typedef struct trm_segment {
     uint64_t record_bytes_max; /* of its largest record */
     uint32_t block_bytes_max;  /* raw bytes of its largest block */
     uint32_t blocks;
-    uint32_t task, attempt; /* of its map; set when an index is read */
+    uint32_t task, attempt;   /* of its map; set when an index is read */
+    uint64_t bin_records_max; /* of its largest bin; 0: it is sorted */
 } trm_segment;
 
 /* The location of one sorted segment, as input for a merge. */

@@ -14,7 +14,8 @@ void trm_block_header_store(uint8_t *at, const trm_block_header *header)
     trm_store_u32(at + 12, header->partition);
     at[16] = header->codec;
     at[17] = header->kind;
-    at[18] = at[19] = 0;
+    at[18] = (uint8_t)header->bins;
+    at[19] = (uint8_t)(header->bins >> 8);
     uint32_t crc = trm_crc32c(0, at, BLOCK_CRC_AT);
     trm_store_u32(at + BLOCK_CRC_AT, trm_crc32c(crc, at + TRM_RUN_BLOCK_HEADER_BYTES, header->stored_bytes));
 }
@@ -28,6 +29,7 @@ bool trm_block_header_load(trm_block_header *header, const uint8_t *at)
         .partition = trm_load_u32(at + 12),
         .codec = at[16],
         .kind = at[17],
+        .bins = (uint16_t)(at[18] | at[19] << 8),
     };
     if (header->raw_bytes == 0 || header->raw_bytes > TRM_RUN_BLOCK_BYTES || header->stored_bytes == 0)
         return false;
@@ -36,7 +38,9 @@ bool trm_block_header_load(trm_block_header *header, const uint8_t *at)
     if (packed ? header->stored_bytes >= header->raw_bytes
                : header->codec != TRM_CODEC_NONE || header->stored_bytes != header->raw_bytes)
         return false;
-    return header->kind <= TRM_RUN_BLOCK_VALUE && at[18] == 0 && at[19] == 0;
+    if (header->kind != TRM_RUN_BLOCK_RECORDS)
+        return header->kind <= TRM_RUN_BLOCK_VALUE && !header->bins;
+    return header->bins * TRM_RUN_BIN_ENTRY_BYTES < header->stored_bytes;
 }
 
 bool trm_block_check(const uint8_t *header_at, const uint8_t *stored, size_t stored_bytes)
@@ -59,7 +63,7 @@ static uint64_t uncompressed_bytes(const trm_segment *s)
 
 static void put_segment(trm_writer *out, const trm_segment *s, const trm_segment *before, bool pack)
 {
-    uint8_t entry[11 * TRM_VARINT_BYTES_MAX], *at = trm_varint_store(entry, s->partition - before->partition);
+    uint8_t entry[12 * TRM_VARINT_BYTES_MAX], *at = trm_varint_store(entry, s->partition - before->partition);
     uint64_t gap = s->offset - before->offset - before->stored_bytes;
     if (pack)
         at = trm_varint_store(trm_varint_store(at, s->task), s->attempt ^ before->attempt);
@@ -71,6 +75,7 @@ static void put_segment(trm_writer *out, const trm_segment *s, const trm_segment
     at = trm_varint_store(at, s->records);
     at = trm_varint_store(at, s->record_bytes_max);
     at = trm_varint_store(at, block_bound(s->raw_bytes) - s->block_bytes_max);
+    at = trm_varint_store(at, s->bin_records_max);
     trm_put_bytes(out, entry, (size_t)(at - entry));
 }
 
@@ -207,6 +212,7 @@ trm_status trm_run_page_next(trm_run_page *self)
     s.record_bytes_max = trm_get_varint(in);
     s.block_bytes_max =
         (uint32_t)(block_bound(s.raw_bytes) - trm_get_varint_max(in, block_bound(s.raw_bytes)));
+    s.bin_records_max = trm_get_varint_max(in, TRM_RUN_BIN_RECORDS_MAX);
     if (!trm_reader_ok(in) || !segment_possible(&s) || !follows(&s, before) || s.offset > self->data_bytes ||
         s.stored_bytes > self->data_bytes - s.offset)
         return TRM_ECORRUPT;

@@ -8,6 +8,7 @@
 typedef struct trm_block_header {
     uint32_t raw_bytes, stored_bytes, records, partition;
     uint8_t codec, kind;
+    uint16_t bins;
 } trm_block_header;
 
 /* Stores the header in front of the stored bytes, which must follow it in memory, and the

@@ -11,6 +11,7 @@
 
 #define TAIL_BYTES 512u /* read at once from the end of a run: an index of 30 segments fits */
 #define SLACK_BYTES 16u /* readable padding after a buffer's records */
+#define READ_AHEAD_BYTES (512u << 10)
 
 static trm_status damaged(trm_err *err, const char *path, uint64_t offset, const char *what)
 {
@@ -359,6 +360,7 @@ void trm_segment_reader_init(trm_segment_reader *self, const trm_segment_at *sou
     *self = (trm_segment_reader){
         .records_left = source->segment.records,
         .offset = source->segment.offset,
+        .announced = source->segment.offset,
         .offset_end = source->segment.offset + source->segment.stored_bytes,
         .stored_guess = source->segment.block_bytes_max,
         .buffer = buffer,
@@ -378,21 +380,22 @@ static trm_status bad_block(const trm_segment_reader *self, const char *what, tr
     return status;
 }
 
-/* Decompresses into the reader's own buffer. */
+/* Decompresses the records into the reader's own buffer. */
 static trm_status unpack(trm_segment_reader *self, const trm_block_header *header, const uint8_t *stored,
                          trm_err *err)
 {
     trm_block_reader *shared = self->shared;
+    size_t listed = header->bins * TRM_RUN_BIN_ENTRY_BYTES;
+    size_t stored_bytes = header->stored_bytes - listed, raw_bytes = header->raw_bytes - listed;
     if (header->codec == TRM_RUN_CODEC_COLUMNS) {
         self->at = self->buffer;
-        return trm_columns_unpack(stored, header->stored_bytes, header->records, self->buffer,
-                                  header->raw_bytes)
+        return trm_columns_unpack(stored, stored_bytes, header->records, self->buffer, raw_bytes)
                    ? TRM_OK
                    : bad_block(self, "a block does not decompress", err);
     }
     uint64_t began = shared->now_ns ? shared->now_ns() : 0;
     trm_status status = (header->codec == TRM_CODEC_ZSTD ? trm_codec_decompress_zstd : trm_codec_decompress)(
-        shared->codec, stored, header->stored_bytes, self->buffer, header->raw_bytes, err);
+        shared->codec, stored, stored_bytes, self->buffer, raw_bytes, err);
     if (status != TRM_OK)
         return status == TRM_ECORRUPT ? bad_block(self, "a block does not decompress", err) : status;
     uint64_t took_ns = shared->now_ns ? shared->now_ns() - began : 0;
@@ -442,23 +445,45 @@ static trm_status fetch_block(trm_segment_reader *self, trm_block_header *header
     return status;
 }
 
-/* Loads the next block: its raw bytes are [self->at, self->end). */
+/* A merge reads single blocks from hundreds of places, often several in one file. The kernel's own read-ahead
+ * cannot follow that, so the merge would wait for each block that is not cached. */
+static void read_ahead(trm_segment_reader *self)
+{
+    const trm_fs_ops *ops = self->file->fs->ops;
+    if (!ops->read_ahead || self->source->segment.blocks < 2 || self->announced == self->offset_end)
+        return;
+    if (self->announced >= self->offset + 2 * TRM_RUN_BLOCK_BYTES)
+        return;
+    uint64_t len = self->offset_end - self->announced;
+    if (len > READ_AHEAD_BYTES)
+        len = READ_AHEAD_BYTES;
+    ops->read_ahead(self->file, self->announced, len);
+    self->announced += len;
+}
+
+/* Loads the next block: its records are [self->at, self->end). */
 static trm_status next_block(trm_segment_reader *self, uint8_t *kind, trm_err *err)
 {
     trm_block_header header;
     uint8_t *at = NULL;
+    read_ahead(self);
     trm_status status = fetch_block(self, &header, &at, err);
     if (status != TRM_OK) /* a bad sector fails every retry, so the run must be recomputed */
         return status == TRM_EIO ? TRM_ECORRUPT : status;
     if (!trm_block_check(at, at + TRM_RUN_BLOCK_HEADER_BYTES, header.stored_bytes))
         return bad_block(self, "a block has a wrong checksum", err);
     self->at = at + TRM_RUN_BLOCK_HEADER_BYTES;
+    size_t listed = header.bins * TRM_RUN_BIN_ENTRY_BYTES;
     if (header.codec != TRM_CODEC_NONE) {
+        const uint8_t *list = self->at + header.stored_bytes - listed;
         status = unpack(self, &header, self->at, err);
         if (status != TRM_OK)
             return status;
+        memcpy(self->buffer + header.raw_bytes - listed, list, listed);
     }
-    self->end = self->at + header.raw_bytes;
+    self->begin = self->at;
+    self->bins_end = self->at + header.raw_bytes;
+    self->end = self->bins = self->bins_end - listed;
     self->offset += TRM_RUN_BLOCK_HEADER_BYTES + header.stored_bytes;
     *kind = header.kind;
     return TRM_OK;
@@ -510,24 +535,35 @@ static trm_status parse_record(trm_segment_reader *self, bool head, trm_err *err
     return TRM_OK;
 }
 
-trm_status trm_segment_next_slow(trm_segment_reader *self, trm_err *err)
+trm_status trm_segment_next_block(trm_segment_reader *self, uint8_t *buffer, trm_err *err)
 {
     const uint8_t *piece;
     size_t len;
+    assert(self->at == self->end);
+    self->buffer = buffer;
     while (self->value_left) {
         trm_status status = trm_segment_value(self, &piece, &len, err);
         if (status != TRM_OK)
             return status;
     }
     uint8_t kind = TRM_RUN_BLOCK_RECORDS;
+    if (self->offset == self->offset_end)
+        return self->records_left ? bad_block(self, "records are missing", err) : TRM_EOF;
+    trm_status status = next_block(self, &kind, err);
+    if (status != TRM_OK)
+        return status;
+    if (kind == TRM_RUN_BLOCK_VALUE)
+        return bad_block(self, "a large value has no head", err);
+    self->spread = false;
+    return kind == TRM_RUN_BLOCK_HEAD ? parse_record(self, true, err) : TRM_OK;
+}
+
+trm_status trm_segment_next_slow(trm_segment_reader *self, trm_err *err)
+{
     if (self->at == self->end) {
-        if (self->offset == self->offset_end)
-            return self->records_left ? bad_block(self, "records are missing", err) : TRM_EOF;
-        trm_status status = next_block(self, &kind, err);
-        if (status != TRM_OK)
+        trm_status status = trm_segment_next_block(self, self->buffer, err);
+        if (status != TRM_OK || self->spread)
             return status;
-        if (kind == TRM_RUN_BLOCK_VALUE)
-            return bad_block(self, "a large value has no head", err);
     }
-    return parse_record(self, kind == TRM_RUN_BLOCK_HEAD, err);
+    return parse_record(self, false, err);
 }

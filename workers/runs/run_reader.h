@@ -95,8 +95,11 @@ typedef struct trm_segment_reader {
     uint64_t value_left;     /* of a spread value */
     uint64_t records_left;   /* of the segment, for the check at its end */
     uint64_t offset, offset_end;
-    size_t stored_guess; /* expected stored size, from the previous block */
-    bool packed;         /* the previous block was compressed */
+    uint64_t announced;             /* the file system has been asked to read up to here */
+    const uint8_t *begin;           /* of the block */
+    const uint8_t *bins, *bins_end; /* its list, from the next bin on */
+    size_t stored_guess;            /* expected stored size, from the previous block */
+    bool packed;                    /* the previous block was compressed */
     uint8_t *buffer;
     size_t buffer_bytes;
     trm_file *file;
@@ -147,6 +150,22 @@ static inline void trm_segment_skip_to(trm_segment_reader *self, trm_segment_res
     self->at = rest.at;
     self->records_left = rest.records;
 }
+/* For such a caller: where the block's next bin begins, or else the block's end. Not checked against `at`. */
+static inline const uint8_t *trm_segment_next_bin(const trm_segment_reader *self)
+{
+    if (self->bins == self->bins_end || trm_load_u32(self->bins) >= (size_t)(self->end - self->begin))
+        return self->end;
+    return self->begin + trm_load_u32(self->bins);
+}
+/* Takes that bin from the list, and returns its number of records, which is not checked. */
+static inline uint32_t trm_segment_enter_bin(trm_segment_reader *self)
+{
+    self->bins += TRM_RUN_BIN_ENTRY_BYTES;
+    return (uint32_t)(self->bins[-2] | self->bins[-1] << 8);
+}
+/* At the end of a block: reads the next into `buffer`, which takes the place of the reader's. If `spread` is
+ * then set, it has also advanced to that record. Returns TRM_EOF after the last block. */
+trm_status trm_segment_next_block(trm_segment_reader *self, uint8_t *buffer, trm_err *err);
 /* Gets the next piece of a spread value, which is never empty and is valid until the next call. Returns
  * TRM_EOF after the last. The first call invalidates the key, so copy that first. */
 trm_status trm_segment_value(trm_segment_reader *self, const uint8_t **piece, size_t *len, trm_err *err);

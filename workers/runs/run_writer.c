@@ -12,6 +12,8 @@
 #define OUT_BYTES (TRM_RUN_WRITE_BYTES + TRM_RUN_BLOCK_HEADER_BYTES + TRM_RUN_BLOCK_BYTES)
 #define COMPRESS_BYTES_MIN 256u /* smaller blocks are not compressed */
 #define SEGMENTS_FIRST 64u
+#define BLOCK_BINS_MAX 256u
+#define BIN_RECORDS_JOINED 96u /* neighbouring bins become one while that has no more records */
 
 struct trm_run_writer {
     trm_fs *fs;
@@ -24,6 +26,10 @@ struct trm_run_writer {
     size_t block; /* where the open block's records begin in `out` */
     size_t used;  /* bytes of `out` that are in use, the open block's records included */
     uint32_t block_records;
+    struct written_bin {
+        uint32_t begin, end, records;
+    } bins[BLOCK_BINS_MAX]; /* of the open block */
+    uint16_t bins_count;
     uint64_t offset; /* of out[0] in the file */
 
     trm_file *file; /* NULL: none is open */
@@ -123,6 +129,7 @@ trm_status trm_run_writer_open(trm_run_writer *self, const char *path, uint32_t 
     self->attempt = attempt;
     self->partitions = partitions;
     self->used = self->block = 0;
+    self->bins_count = 0;
     self->block_records = 0;
     self->offset = 0;
     self->value_left = 0;
@@ -202,17 +209,39 @@ static bool block_is_open(const trm_run_writer *self)
     return self->block_records || self->used > self->block;
 }
 
+/* The bytes of records that the open block can have beside its list of bins. */
+static size_t block_capacity(const trm_run_writer *self)
+{
+    return TRM_RUN_BLOCK_BYTES - self->bins_count * TRM_RUN_BIN_ENTRY_BYTES;
+}
+
+/* Returns the length of the list. */
+static size_t list_bins(const trm_run_writer *self, uint8_t *to)
+{
+    for (uint16_t i = 0; i < self->bins_count; i++, to += TRM_RUN_BIN_ENTRY_BYTES) {
+        trm_store_u32(to, self->bins[i].begin);
+        to[4] = (uint8_t)self->bins[i].records;
+        to[5] = (uint8_t)(self->bins[i].records >> 8);
+    }
+    return self->bins_count * TRM_RUN_BIN_ENTRY_BYTES;
+}
+
 static void close_block(trm_run_writer *self, uint8_t kind)
 {
     size_t raw = self->used - self->block, stored;
-    assert(raw > 0 && raw <= TRM_RUN_BLOCK_BYTES);
+    assert(raw > 0 && raw <= block_capacity(self));
     trm_block_header header = {
-        .raw_bytes = (uint32_t)raw,
+        .bins = self->bins_count,
         .records = self->block_records,
         .partition = self->segment.partition,
         .kind = kind,
     };
     header.codec = pack(self, raw, &stored);
+    size_t listed = list_bins(self, self->out + self->block + stored);
+    self->bins_count = 0;
+    raw += listed;
+    stored += listed;
+    header.raw_bytes = (uint32_t)raw;
     header.stored_bytes = (uint32_t)stored;
     trm_block_header_store(self->out + self->block - TRM_RUN_BLOCK_HEADER_BYTES, &header);
     self->used = self->block + stored;
@@ -273,11 +302,11 @@ trm_status trm_run_writer_segment(trm_run_writer *self, uint32_t spill, uint32_t
 trm_status trm_run_writer_reserve(trm_run_writer *self, size_t len, trm_run_space *out, trm_err *err)
 {
     assert(self->file && self->value_left == 0 && len <= TRM_RUN_BLOCK_BYTES);
-    if (block_is_open(self) && self->used - self->block + len > TRM_RUN_BLOCK_BYTES)
+    if (block_is_open(self) && self->used - self->block + len > block_capacity(self))
         close_block(self, TRM_RUN_BLOCK_RECORDS);
     trm_status status = block_is_open(self) ? TRM_OK : open_block(self, err);
     if (status == TRM_OK)
-        *out = (trm_run_space){self->out + self->used, self->out + self->block + TRM_RUN_BLOCK_BYTES, 0, 0};
+        *out = (trm_run_space){self->out + self->used, self->out + self->block + block_capacity(self), 0, 0};
     return status;
 }
 
@@ -288,6 +317,30 @@ void trm_run_writer_commit(trm_run_writer *self, const trm_run_space *space)
     self->block_records += space->records;
     if (space->record_bytes_max > self->segment.record_bytes_max)
         self->segment.record_bytes_max = space->record_bytes_max;
+}
+
+trm_status trm_run_writer_reserve_bin(trm_run_writer *self, size_t len, trm_run_space *out, trm_err *err)
+{
+    assert(len <= TRM_RUN_BIN_BYTES_MAX);
+    if (self->bins_count == BLOCK_BINS_MAX)
+        close_block(self, TRM_RUN_BLOCK_RECORDS);
+    return trm_run_writer_reserve(self, len + TRM_RUN_BIN_ENTRY_BYTES, out, err);
+}
+
+void trm_run_writer_commit_bin(trm_run_writer *self, const trm_run_space *space)
+{
+    assert(space->records <= TRM_RUN_BIN_RECORDS_MAX);
+    uint32_t begin = (uint32_t)(self->used - self->block);
+    struct written_bin *bin = self->bins + self->bins_count;
+    if (self->bins_count && bin[-1].end == begin && bin[-1].records + space->records <= BIN_RECORDS_JOINED)
+        bin--;
+    else
+        self->bins[self->bins_count++] = (struct written_bin){.begin = begin};
+    trm_run_writer_commit(self, space);
+    bin->end = (uint32_t)(self->used - self->block);
+    bin->records += space->records;
+    if (bin->records > self->segment.bin_records_max)
+        self->segment.bin_records_max = bin->records;
 }
 
 /* Takes space for a whole record of `len` bytes. On failure returns NULL and sets *status and err. */
@@ -371,7 +424,7 @@ trm_status trm_run_writer_put(trm_run_writer *self, const void *key, size_t key_
 {
     size_t len = 2 + key_len + value_len;
     bool is_short = (key_len | value_len) <= TRM_RECORD_SHORT_MAX && len <= self->segment.record_bytes_max;
-    if (is_short && self->block_records && self->used - self->block + len <= TRM_RUN_BLOCK_BYTES) {
+    if (is_short && self->block_records && self->used - self->block + len <= block_capacity(self)) {
         uint8_t *at = self->out + self->used;
         self->used += len;
         self->block_records++;

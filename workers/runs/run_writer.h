@@ -56,6 +56,10 @@ typedef struct trm_run_space {
  * record and any others that fit, and commits before any other call. */
 trm_status trm_run_writer_reserve(trm_run_writer *self, size_t len, trm_run_space *out, trm_err *err);
 void trm_run_writer_commit(trm_run_writer *self, const trm_run_space *space);
+/* The same for a bin (run.h) of `len` bytes, within the limits of bins. `record_bytes_max` may be too high.
+ */
+trm_status trm_run_writer_reserve_bin(trm_run_writer *self, size_t len, trm_run_space *out, trm_err *err);
+void trm_run_writer_commit_bin(trm_run_writer *self, const trm_run_space *space);
 
 /* Starts a record whose value comes in pieces. Before anything else, the caller must pass `value_len` bytes
  * to trm_run_writer_put_value, in any number of calls. */

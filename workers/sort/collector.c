@@ -35,6 +35,8 @@ static void init_buffer(trm_collector *self, uint32_t data_set, const trm_fold *
                                        .fold = fold,
                                        .seed = o->seed,
                                        .partitions = o->partitions,
+                                       .hashes = !o->split_points,
+                                       .tail = o->order[data_set]->tail[o->source],
                                        .at_once = o->folds_at_once && fold && fold->op == TRM_FOLD_OP_CALL,
                                        .loops = o->traces != NULL};
     trm_pair_buffer_init(&self->buffers[data_set], &options);

@@ -56,17 +56,19 @@ typedef struct trm_collector_options {
     /* Without a fold: the number of pairs in the first spill. The limit n becomes 2n + 1 after each spill, so
      * that small inputs exercise `combine` as large ones do. 0: spill when memory is full. */
     uint32_t pairs_first;
+    bool leaves_bins;   /* the run is read once, so its merge may as well do the sorting (run.h) */
     bool folds_at_once; /* a user's fold gets each value within its emit, if the table has the key */
     /* For a task of a loop, by data set: what the previous attempt has left in the arena, which a collector
      * with the same options reads and updates (pair_buffer.h). NULL: none. */
     struct trm_pair_trace *traces;
 } trm_collector_options;
 
-/* How many spills took the ways that the data chooses. */
+/* How many spills and bins took the ways that the data chooses. */
 typedef struct trm_collector_paths {
     uint32_t spills_in_entries; /* sorted the pairs themselves */
     uint32_t spills_bypassing;  /* had given up the hash table */
     uint32_t spills_replayed;   /* had the pairs and the order of the previous attempt */
+    uint32_t bins_sorted, bins_unsorted;
 } trm_collector_paths;
 
 typedef struct trm_collector_stats {

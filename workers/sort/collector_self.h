@@ -52,6 +52,17 @@ uint32_t trm_collector_partition_of(const trm_collector *self, const void *key, 
 /* Opens the partition's segment of the present spill. */
 trm_status trm_collector_open_segment(trm_collector *self, uint32_t partition, trm_err *err);
 
+/* Bytes that end every key, and that the sort leaves out. */
+size_t trm_collector_suffix(const trm_collector *self);
+/* Writes sorted entries of the buffer's records to the open segment, folded or combined. `pair_bytes` is the
+ * size of an average record. */
+trm_status trm_collector_write_sorted(trm_collector *self, trm_sort_entry *entries, size_t count,
+                                      size_t pair_bytes, trm_err *err);
+
+/* collector_bins.c: writes the segments of a spill whose pairs are in bins. *kept is the number of records
+ * that a fold has left. */
+trm_status trm_collector_write_bins(trm_collector *self, size_t *kept, trm_err *err);
+
 /* collector_vectors.c: trm_collector_add and trm_collector_spill for a data set with a vector table. */
 trm_status trm_collector_add_vector(trm_collector *self, const void *key, size_t key_len, const void *value,
                                     size_t len, trm_err *err);

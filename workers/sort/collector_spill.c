@@ -55,7 +55,7 @@ trm_status trm_collector_open_segment(trm_collector *self, uint32_t partition, t
 
 /* An ordered key without marked numbers ends with its source, and with a terminator if it has bytes. Leaving
  * them out keeps the order, because a prefix sorts first. */
-static size_t suffix_of(const trm_collector *self)
+size_t trm_collector_suffix(const trm_collector *self)
 {
     const trm_key_order *order = self->order;
     return order->tail[self->options.source] != 2 ? 0 : order->shape->key.text ? SUFFIX_BYTES_MAX : 2;
@@ -93,7 +93,7 @@ __attribute__((always_inline)) static inline void make_entries(const spilling *s
     memset(ends, 0, partitions * sizeof *ends);
     for (size_t i = 0; partitions > 1 && i < count; i++) {
         trm_stored_pair p = pair_at(at, first, alike);
-        partition[i] = trm_key_partition(p.key, p.key_len - tail, partitions);
+        partition[i] = trm_key_partition_padded(p.key, p.key_len - tail, partitions);
         at = p.value + p.value_len;
     }
     for (size_t i = 0; partitions > 1 && i < count; i++) /* on its own, or each count waits for a hash */
@@ -375,33 +375,61 @@ static void order_entries(spilling *s, size_t bytes)
     self->traces[buffer - self->buffers] = (trm_pair_trace){buffer->traces ? buffer->traced : 0, stays};
 }
 
+static spilling spilling_of(trm_collector *self, trm_sort_entry *entries, size_t count, size_t average)
+{
+    return (spilling){.collector = self,
+                      .records = self->buffer->records,
+                      .entries = entries,
+                      .count = count,
+                      .suffix = trm_collector_suffix(self),
+                      .pair_bytes = (average < PREFETCH_BYTES_MAX ? average : PREFETCH_BYTES_MAX) |
+                                    (TRM_COPY_SLACK - 1)};
+}
+
+static trm_status write_entries(spilling *s, size_t from, size_t end, trm_err *err)
+{
+    return s->collector->options.combine ? write_combined(s, from, end, err) : write_pairs(s, from, end, err);
+}
+
+trm_status trm_collector_write_sorted(trm_collector *self, trm_sort_entry *entries, size_t count,
+                                      size_t pair_bytes, trm_err *err)
+{
+    spilling s = spilling_of(self, entries, count, pair_bytes);
+    return write_entries(&s, 0, count, err);
+}
+
+/* Writes the segments of a spill whose pairs are not in bins. */
+static trm_status sort_and_write(trm_collector *self, size_t *kept, trm_err *err)
+{
+    const trm_pair_buffer *buffer = self->buffer;
+    trm_status status = TRM_OK;
+    size_t bytes = (size_t)(buffer->at - buffer->records);
+    spilling s = spilling_of(self, trm_pair_buffer_entries(buffer), buffer->count, bytes / buffer->count);
+    s.first = trm_record_load(buffer->records);
+    order_entries(&s, bytes);
+    self->paths.spills_in_entries += s.in_entries;
+    for (uint32_t i = 0, from = 0; i < self->options.partitions && status == TRM_OK; from = self->ends[i++]) {
+        if (from == self->ends[i])
+            continue;
+        status = trm_collector_open_segment(self, self->first_partition + i, err);
+        if (status == TRM_OK)
+            status = write_entries(&s, from, self->ends[i], err);
+    }
+    *kept = s.written;
+    return status;
+}
+
 trm_status trm_collector_spill(trm_collector *self, trm_err *err)
 {
     trm_pair_buffer *buffer = self->buffer;
     trm_status status = buffer->count ? trm_collector_begin_spill(self, err) : TRM_OK;
     if (status != TRM_OK || buffer->count == 0)
         return status;
-    size_t bytes = (size_t)(buffer->at - buffer->records), average = bytes / buffer->count;
-    spilling s = {.collector = self,
-                  .records = buffer->records,
-                  .entries = trm_pair_buffer_entries(buffer),
-                  .count = buffer->count,
-                  .suffix = suffix_of(self),
-                  .first = trm_record_load(buffer->records),
-                  .pair_bytes =
-                      (average < PREFETCH_BYTES_MAX ? average : PREFETCH_BYTES_MAX) | (TRM_COPY_SLACK - 1)};
-    order_entries(&s, bytes);
-    self->paths.spills_in_entries += s.in_entries;
+    size_t kept = 0;
+    status =
+        buffer->bins.count ? trm_collector_write_bins(self, &kept, err) : sort_and_write(self, &kept, err);
     self->paths.spills_bypassing += buffer->fold && !buffer->looks_up;
-    for (uint32_t i = 0, from = 0; i < self->options.partitions && status == TRM_OK; from = self->ends[i++]) {
-        if (from == self->ends[i])
-            continue;
-        status = trm_collector_open_segment(self, self->first_partition + i, err);
-        if (status == TRM_OK)
-            status = self->options.combine ? write_combined(&s, from, self->ends[i], err)
-                                           : write_pairs(&s, from, self->ends[i], err);
-    }
-    trm_pair_buffer_spilled(buffer, buffer->fold ? s.written : s.count);
+    trm_pair_buffer_spilled(buffer, buffer->fold ? kept : buffer->count);
     self->spills++;
     return status;
 }

@@ -8,6 +8,7 @@
 
 #include "workers/runs/record.h"
 #include "workers/sort/key_order.h"
+#include "workers/sort/sort.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -19,16 +20,33 @@ struct trm_group {
     uint32_t source; /* of the value returned last */
     uint32_t ready;  /* so many more values of that source lie in consecutive records … */
     const uint8_t *record; /* … from here on */
+    /* NULL if the group is *whole*: its other values lie in the records of the entries … */
     trm_status (*next)(trm_group *self, const void **value, size_t *value_len, trm_err *err);
+    const trm_sort_entry *entry, *end; /* … from here to there */
+    const uint8_t *base;
 };
+
+/* Makes the values of a whole group's next entry ready. */
+static inline void trm_group_take_entry(trm_group *self)
+{
+    trm_sort_entry entry = *self->entry++;
+    self->source = entry.listed.source;
+    self->ready = trm_sort_key_records(entry.key);
+    self->record = self->base + entry.key.place - trm_sort_key_head(entry.key);
+}
 
 /* Gets the next value, valid until the next call. Returns TRM_OK, TRM_EOF at the end (also on later calls),
  * or a read error. The group's producer skips unread values. 16 bytes are readable at the key and at each
  * value. */
 static inline trm_status trm_group_next(trm_group *self, const void **value, size_t *value_len, trm_err *err)
 {
-    if (!self->ready)
-        return self->next(self, value, value_len, err);
+    if (!self->ready) {
+        if (self->next)
+            return self->next(self, value, value_len, err);
+        if (self->entry == self->end)
+            return TRM_EOF;
+        trm_group_take_entry(self);
+    }
     trm_stored_pair pair = trm_record_load(self->record);
     self->ready--;
     self->record = pair.value + pair.value_len;

@@ -103,11 +103,26 @@ static inline uint32_t trm_hash_partition(uint64_t hash, uint32_t partitions)
     return (uint32_t)(((hash >> 32) * partitions) >> 32);
 }
 
+static inline uint32_t trm_key_hash_partition(uint64_t hash, uint32_t partitions)
+{
+    return trm_hash_partition(trm_key_mix(hash ^ TRM_KEY_HASH_SEED, TRM_KEY_HASH_B), partitions);
+}
+
 /* The partition that hashing gives a key: the same in every process and version of a job. */
 static inline uint32_t trm_key_partition(const void *key, size_t key_len, uint32_t partitions)
 {
-    uint64_t hash = trm_key_hash_seeded(key, key_len, TRM_KEY_HASH_SEED);
-    return trm_hash_partition(trm_key_mix(hash ^ TRM_KEY_HASH_SEED, TRM_KEY_HASH_B), partitions);
+    return trm_key_hash_partition(trm_key_hash_seeded(key, key_len, TRM_KEY_HASH_SEED), partitions);
+}
+
+/* The same, if 16 bytes are readable at the key. */
+__attribute__((always_inline)) static inline uint32_t trm_key_partition_padded(const uint8_t *key, size_t len,
+                                                                               uint32_t partitions)
+{
+    if (len > 16)
+        return trm_key_hash_partition(trm_key_hash_long(key, len, TRM_KEY_HASH_SEED), partitions);
+    trm_key16 words = {trm_load_u64(key) & trm_key_masks[len][0],
+                       trm_load_u64(key + 8) & trm_key_masks[len][1]};
+    return trm_key_hash_partition(trm_key16_hash(words, len, TRM_KEY_HASH_SEED), partitions);
 }
 
 #endif

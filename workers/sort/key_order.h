@@ -57,21 +57,18 @@ static inline size_t trm_key_group_len(const trm_key_order *self, const void *ke
  * does not fit. `key` and `value` must match their rows. Not for plain keys. */
 size_t trm_key_encode(const trm_key_order *self, uint32_t source, const void *key, size_t key_len,
                       const void *value, uint8_t *out);
-/* The same in two words, for the most common keys. Returns false for all others, and for a key that does not
- * match its row. */
-__attribute__((always_inline)) static inline bool trm_key_encode_short(const trm_key_order *self,
-                                                                       uint32_t source, const void *key,
-                                                                       size_t key_len, trm_key16 *out,
-                                                                       size_t *out_len)
+/* trm_key_encode_short, for a caller that may know the order's form and the source's tail at compile time. */
+__attribute__((always_inline)) static inline bool
+trm_key_encode_as(const trm_key_order *self, trm_key_form form, size_t tail, uint32_t source, const void *key,
+                  size_t key_len, trm_key16 *out, size_t *out_len)
 {
-    size_t tail = self->tail[source];
-    if (self->form == TRM_KEY_TEXT && key_len - 1 < 16) {
+    if (form == TRM_KEY_TEXT && key_len - 1 < 16) {
         *out = trm_key16_load(key, key_len);
         *out_len = key_len;
-    } else if (self->form == TRM_KEY_INTEGER && key_len == 8 && tail <= 2) {
+    } else if (form == TRM_KEY_INTEGER && key_len == 8 && tail <= 2) {
         *out = (trm_key16){__builtin_bswap64(trm_load_u64(key)) ^ self->flip[0], tail ? source << 8 : 0};
         *out_len = 8 + tail;
-    } else if (self->form == TRM_KEY_TEXT_ORDERED && key_len - 1 < 12 && tail == 2) {
+    } else if (form == TRM_KEY_TEXT_ORDERED && key_len - 1 < 12 && tail == 2) {
         *out = trm_key16_load(key, key_len);
         *out_len = key_len + 4;
         if (trm_key16_has_zero(*out, key_len))
@@ -80,7 +77,7 @@ __attribute__((always_inline)) static inline bool trm_key_encode_short(const trm
             out->low |= (uint64_t)source << (key_len + 3) * 8;
         else if (source)
             out->high |= (uint64_t)source << (key_len + 3 - 8) * 8;
-    } else if (self->form == TRM_KEY_INTEGERS && key_len == 16 && !tail) {
+    } else if (form == TRM_KEY_INTEGERS && key_len == 16 && !tail) {
         *out = (trm_key16){__builtin_bswap64(trm_load_u64(key)) ^ self->flip[0],
                            __builtin_bswap64(trm_load_u64((const uint8_t *)key + 8)) ^ self->flip[1]};
         *out_len = 16;
@@ -88,6 +85,16 @@ __attribute__((always_inline)) static inline bool trm_key_encode_short(const trm
         return false;
     }
     return true;
+}
+
+/* trm_key_encode in two words, for the most common keys. Returns false for all others, and for a key that
+ * does not match its row. */
+__attribute__((always_inline)) static inline bool trm_key_encode_short(const trm_key_order *self,
+                                                                       uint32_t source, const void *key,
+                                                                       size_t key_len, trm_key16 *out,
+                                                                       size_t *out_len)
+{
+    return trm_key_encode_as(self, self->form, self->tail[source], source, key, key_len, out, out_len);
 }
 
 /* Decodes a group into its native key and returns the length. `out` holds TRM_KEY_BYTES_MAX. */

@@ -1,6 +1,7 @@
 #include "workers/sort/merge_self.h"
 
 #include "workers/sort/group_out.h"
+#include "workers/sort/slab_groups.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -29,7 +30,11 @@ trm_status trm_merge_create(trm_merge **out, const trm_merge_options *options, t
     if (!options->merge_bytes || options->merge_bytes > options->arena.bytes)
         self->options.merge_bytes = options->arena.bytes;
     self->options.scratch_dir = strdup(options->scratch_dir);
-    self->folds = options->fold[0] && !options->fold[0]->wide && !options->order->ordered;
+    for (uint32_t i = 0; i < TRM_SOURCES_MAX; i++) {
+        self->folds |= options->fold[i] != NULL;
+        self->folds_wide |= options->fold[i] && options->fold[i]->wide;
+    }
+    self->group.base = options->arena.base;
     self->key = malloc(TRM_KEY_BYTES_MAX + KEY_SLACK);
     self->last_key = malloc(TRM_KEY_BYTES_MAX + KEY_SLACK);
     self->lost = TRM_MERGE_NOT_AN_INPUT;
@@ -65,6 +70,7 @@ void trm_merge_close_cursors(trm_merge *self)
         trm_merge_cursor_release(&self->slabs.cursors[i]);
     self->slabs = (trm_slabs){.last_key = self->last_key};
     self->group.ready = 0;
+    self->group.end = self->listed_end = NULL;
     self->group_ended = true;
 }
 
@@ -110,19 +116,36 @@ static trm_status bound_failed(trm_merge *self, trm_status status)
                : failed_at(self, &self->sources[self->slabs.cursors[self->slabs.bound].source], status);
 }
 
-/* How many records of the sources get one key of a window beyond the least, so that the windows end at about
- * the same key and fit in the arena. */
-static uint64_t records_per_key(const trm_merge *self, const trm_merge_source *sources, uint32_t count)
+/* How the cursors use the memory beyond the least that they need. */
+typedef struct cursor_extras {
+    uint64_t records_per_key; /* of a window, so that all windows end at about the same key */
+    bool has_spares;
+} cursor_extras;
+
+static size_t spare_bytes(const trm_segment *segment)
 {
-    size_t spare = trm_merge_cursors_room(self);
+    if (segment->blocks < 2 || segment->record_bytes_max > TRM_RUN_BLOCK_BYTES)
+        return 0;
+    return trm_segment_buffer_bytes(segment);
+}
+
+static cursor_extras choose_extras(const trm_merge *self, const trm_merge_source *sources, uint32_t count)
+{
+    size_t left = trm_merge_cursors_room(self), spares = 0, keys = 0;
     uint64_t records = 0;
     for (uint32_t i = 0; i < count; i++) {
-        assert(spare >= trm_merge_cursor_bytes(&sources[i]));
-        spare -= trm_merge_cursor_bytes(&sources[i]);
+        assert(left >= trm_merge_cursor_bytes(&sources[i]));
+        left -= trm_merge_cursor_bytes(&sources[i]);
         records += sources[i].at.segment.records;
+        spares += spare_bytes(&sources[i].at.segment);
+        keys += sources[i].at.segment.bin_records_max / 2; /* a little more than an average bin */
     }
-    size_t keys = spare / TRM_SLAB_KEY_BYTES < TRM_SLAB_KEYS ? spare / TRM_SLAB_KEY_BYTES : TRM_SLAB_KEYS;
-    return keys ? records / keys + 1 : UINT64_MAX;
+    if (keys < TRM_SLAB_KEYS)
+        keys = TRM_SLAB_KEYS;
+    if (keys > left / TRM_SLAB_KEY_BYTES)
+        keys = left / TRM_SLAB_KEY_BYTES;
+    return (cursor_extras){keys ? records / keys + 1 : UINT64_MAX,
+                           spares <= left - keys * TRM_SLAB_KEY_BYTES};
 }
 
 static void drop_file(trm_merge *self, trm_merge_file *file)
@@ -169,17 +192,19 @@ static trm_status share_file(trm_merge *self, recent_files *recent, const trm_me
     return TRM_OK;
 }
 
-/* arena: [ cursors │ files │ their order │ buffer, window │ buffer, window │ … │ entries ] */
+/* arena: [ cursors │ files │ heap │ active │ buffers, window │ buffers, window │ … │ entries ] */
 trm_status trm_merge_open_cursors(trm_merge *self, size_t first, uint32_t count, trm_err *err)
 {
     trm_slabs *slabs = &self->slabs;
-    uint64_t per_key = records_per_key(self, self->sources + first, count);
+    cursor_extras extras = choose_extras(self, self->sources + first, count);
     recent_files recent = {.room = 1 + self->fan_in * (TRM_MERGE_RECENT_FILES - 1) / TRM_MERGE_FAN_IN_MAX};
     slabs->base = self->options.arena.base;
+    slabs->sums.applies = trm_slab_sums_apply(self->options.order, self->options.fold[0]);
     slabs->cursors = (trm_merge_cursor *)slabs->base;
     trm_merge_file *files = (trm_merge_file *)(slabs->cursors + count), *file = files;
-    slabs->order = (uint32_t *)(files + count);
-    uint8_t *at = (uint8_t *)(slabs->order + count + count % 2);
+    slabs->heap = (uint32_t *)(files + count);
+    slabs->active = slabs->heap + count;
+    uint8_t *at = (uint8_t *)(slabs->active + count);
     trm_status status = TRM_OK;
     for (uint32_t i = 0; i < count && status == TRM_OK; i++) {
         const trm_merge_source *source = &self->sources[first + i];
@@ -188,16 +213,19 @@ trm_status trm_merge_open_cursors(trm_merge *self, size_t first, uint32_t count,
         if (status != TRM_OK)
             break;
         size_t bytes = trm_segment_buffer_bytes(&source->at.segment);
+        size_t spare = extras.has_spares ? spare_bytes(&source->at.segment) : 0;
         file->users++;
-        *cursor = (trm_merge_cursor){.file = file,
-                                     .source = (uint32_t)(first + i),
-                                     .data = source->at.data,
-                                     .window = (trm_sort_key *)(at + bytes),
-                                     .room = trm_merge_window_min(source) +
-                                             (uint32_t)(source->at.segment.records / per_key)};
+        *cursor =
+            (trm_merge_cursor){.file = file,
+                               .source = (uint32_t)(first + i),
+                               .data = source->at.data,
+                               .spare = spare ? at + bytes : NULL,
+                               .window = (trm_sort_key *)(at + bytes + spare),
+                               .wanted = trm_merge_window_min(source) +
+                                         (uint32_t)(source->at.segment.records / extras.records_per_key)};
         slabs->count++;
         trm_segment_reader_init(&cursor->reader, &source->at, file->file, &self->blocks, at, bytes);
-        at = (uint8_t *)(cursor->window + cursor->room);
+        at = (uint8_t *)(cursor->window + cursor->wanted + source->at.segment.bin_records_max);
         status = failed_at(self, source, trm_merge_cursor_fill(cursor, slabs->base, err));
     }
     while (recent.count)
@@ -317,9 +345,9 @@ __attribute__((noinline, cold)) static trm_status wrong_state(trm_merge *self, c
                                                               size_t len, trm_err *err)
 {
     const uint8_t *key = key_of(self, self->slabs.at->key);
-    const trm_merge_cursor *cursor = &self->slabs.cursors[self->slabs.count - 1];
-    while (cursor->reader.buffer > key)
-        cursor--;
+    const trm_merge_cursor *cursor = self->slabs.cursors;
+    while ((const uint8_t *)cursor->window < key)
+        cursor++;
     trm_err_set(err, TRM_ECORRUPT, "'%s' has a folded value of %zu bytes; expected %zu",
                 cursor->reader.source->path, len, fold->bytes);
     return failed_at(self, &self->sources[cursor->source], TRM_ECORRUPT);
@@ -409,15 +437,22 @@ static trm_status next_value(trm_group *group, const void **value, size_t *value
     return fold_key(self, fold, err);
 }
 
-static trm_status next_group(trm_merge *self, trm_err *err)
+/* Lists the whole groups of the slab, or else begins a group that may go on in the next. */
+__attribute__((noinline)) static trm_status find_groups(trm_merge *self, trm_err *err)
 {
     trm_status status;
-    self->group.ready = 0;
     while ((status = peek_in_group(self, err)) == TRM_OK) /* skips unread values */
         self->slabs.at++;
     status = status == TRM_EOF ? peek(self, err) : status;
     if (status != TRM_OK)
         return status;
+    self->group.next = NULL;
+    self->group.end = self->listed_end = self->slabs.at;
+    if (!self->folds_wide)
+        self->listed_end =
+            trm_slab_groups_list(&self->slabs, self->options.order, self->folds ? self->options.fold : NULL);
+    if (self->listed_end != self->group.end)
+        return TRM_OK;
     take_key(self);
     self->group.next = next_value;
     self->fresh = true;
@@ -425,31 +460,16 @@ static trm_status next_group(trm_merge *self, trm_err *err)
     return TRM_OK;
 }
 
-/* The one value of a key whose values are folded. */
-static trm_status next_folded(trm_group *group, const void **value, size_t *value_len, trm_err *err)
-{
-    trm_merge *self = (trm_merge *)group;
-    if (!self->fresh)
-        return TRM_EOF;
-    self->fresh = false;
-    *value = self->state;
-    *value_len = self->options.fold[0]->bytes;
-    return TRM_OK;
-}
-
 trm_status trm_merge_next(trm_merge *self, trm_group **group, trm_err *err)
 {
-    trm_status status;
-    if (!self->folds) {
-        status = next_group(self, err);
-    } else if ((status = peek(self, err)) == TRM_OK) {
-        take_key(self);
-        self->group.next = next_folded;
-        self->fresh = true;
-        status = fold_key(self, self->options.fold[0], err);
+    if (__builtin_expect(self->group.end == self->listed_end, 0)) {
+        self->group.ready = 0;
+        trm_status status = find_groups(self, err);
+        if (status != TRM_OK)
+            return status;
     }
-    if (__builtin_expect(status != TRM_OK, 0))
-        return status;
+    if (__builtin_expect(!self->group.next, 1))
+        trm_slab_groups_next(&self->group, self->options.order);
     self->stats.groups++;
     *group = &self->group;
     return TRM_OK;

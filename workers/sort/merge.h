@@ -4,7 +4,7 @@
  *               └─ too many: neighbours are merged in passes, the smallest first (folded and
  *                  combined on the way), into scratch runs that are removed once read
  *
- * Memory: the arena holds the slab (slab.h) and one block buffer per segment. If a value is larger
+ * Memory: the arena holds the slab (slab.h) and one or two block buffers per segment. If a value is larger
  * than a block, up to half of the arena is used to assemble it. A wide fold needs room for two values. The
  * merge needs TRM_MERGE_BYTES in addition.
  *

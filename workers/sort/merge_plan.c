@@ -142,14 +142,6 @@ static size_t choose_first(const trm_merge *self, size_t *width)
     return first;
 }
 
-static bool has_wide_fold(const trm_merge *self)
-{
-    for (uint32_t i = 0; i < TRM_SOURCES_MAX; i++)
-        if (self->options.fold[i] && self->options.fold[i]->wide)
-            return true;
-    return false;
-}
-
 /* `largest`: the bytes of the largest record. */
 static trm_status reserve_vector(trm_merge *self, uint64_t largest, trm_err *err)
 {
@@ -171,7 +163,7 @@ static trm_status reserve_value_room(trm_merge *self, trm_err *err)
         if (self->sources[i].at.segment.record_bytes_max > largest)
             largest = self->sources[i].at.segment.record_bytes_max;
     self->value_room_bytes = self->vector_bytes = 0;
-    if (largest <= TRM_RUN_BLOCK_BYTES && !has_wide_fold(self))
+    if (largest <= TRM_RUN_BLOCK_BYTES && !self->folds_wide)
         return TRM_OK;
     if (largest > self->options.arena.bytes / 2)
         return trm_err_set(err, TRM_ELIMIT,
@@ -182,7 +174,7 @@ static trm_status reserve_value_room(trm_merge *self, trm_err *err)
     size_t at = (self->options.arena.bytes - (size_t)largest - TRM_PAD_BYTES - 1) / 8 * 8;
     self->value_room = self->options.arena.base + at;
     self->value_room_bytes = self->options.arena.bytes - at;
-    return has_wide_fold(self) ? reserve_vector(self, largest, err) : TRM_OK;
+    return self->folds_wide ? reserve_vector(self, largest, err) : TRM_OK;
 }
 
 static trm_status take_inputs(trm_merge *self, const char *name, const trm_segment_at *segments, size_t count,

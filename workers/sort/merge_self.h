@@ -17,12 +17,13 @@ typedef struct trm_merge_source {
 struct trm_merge {
     trm_group group; /* must be first: it is cast back to the merge */
     trm_merge_options options;
-    bool folds; /* fast path: each key's values fold into one */
+    bool folds, folds_wide; /* some source does */
     trm_slabs slabs;
-    bool fresh;                /* the group has not returned a value yet */
-    bool group_ended;          /* also before the first group */
-    uint64_t group_bytes_left; /* value bytes still allowed; see write_combined */
-    const uint8_t *pair_key;   /* of the pairs that are ready for trm_merge_next_pair */
+    const trm_sort_entry *listed_end; /* of the whole groups (slab_groups.h) */
+    bool fresh;                       /* the group has not returned a value yet */
+    bool group_ended;                 /* also before the first group */
+    uint64_t group_bytes_left;        /* value bytes still allowed; see write_combined */
+    const uint8_t *pair_key;          /* of the pairs that are ready for trm_merge_next_pair */
     size_t pair_key_len;
     uint32_t fan_in;   /* segments that may be open at once */
     uint8_t *key;      /* stable copy of the group's key; TRM_KEY_BYTES_MAX */
@@ -58,7 +59,8 @@ static inline uint32_t trm_merge_window_min(const trm_merge_source *source)
 static inline size_t trm_merge_cursor_bytes(const trm_merge_source *source)
 {
     return sizeof(trm_merge_cursor) + sizeof(trm_merge_file) + sizeof(uint64_t) +
-           trm_merge_window_min(source) * TRM_SLAB_KEY_BYTES + trm_segment_buffer_bytes(&source->at.segment);
+           (trm_merge_window_min(source) + source->at.segment.bin_records_max) * TRM_SLAB_KEY_BYTES +
+           trm_segment_buffer_bytes(&source->at.segment);
 }
 
 /* merge.c. Opens sources [first, first + count), which must fit in the arena, and reads their first records;

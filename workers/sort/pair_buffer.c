@@ -8,9 +8,52 @@
 #define SLACK 256u /* for aligning the entries, and for copies of whole words */
 #define SLOTS_FIRST 1024u
 #define SLOTS_SPARSE (32u << 10) /* smaller tables are kept nearly empty, which avoids collisions */
-#define SLOTS_MAX (8u << 20)
-#define KEYS_ON_TRIAL (64u << 10) /* from here on a table must earn its growth … */
-#define KEYS_PER_HIT 7u           /* … with a hit for so many new keys */
+#define SLOTS_MAX (256u << 20)
+#define KEYS_ON_TRIAL (64u << 10)     /* from here on a table must earn its growth … */
+#define KEYS_PER_HIT 7u               /* … with a hit for so many new keys */
+#define KEYS_WORTH_FINDING (1u << 20) /* … or with hits which show that there are no more keys than this */
+#define SAMPLE_SHARE 32u              /* of the limit: the pairs that choose the bins */
+#define STAGED_BYTES (24u << 10)
+
+/* ---- Bins ------------------------------------------------------------------------ */
+
+/* From now on pairs are only appended. */
+static void await_sample(trm_pair_buffer *self)
+{
+    size_t after_sample = self->limit - self->limit / SAMPLE_SHARE;
+    if (!self->may_bin)
+        return;
+    self->withheld = self->room < after_sample ? self->room : after_sample;
+    self->room -= self->withheld;
+}
+
+static void open_bins(trm_pair_buffer *self)
+{
+    trm_pair_bins_options options = {.base = self->records,
+                                     .capacity = self->capacity,
+                                     .wanted_bytes = self->limit,
+                                     .partitions = self->hashed_partitions,
+                                     .tail = self->tail};
+    if (options.wanted_bytes > self->capacity / 2)
+        options.wanted_bytes = self->capacity / 2;
+    self->room += self->withheld;
+    self->withheld = 0;
+    if (self->count && self->count_max == SIZE_MAX)
+        trm_pair_bins_open(&self->bins, &options, self->at, self->count);
+}
+
+/* Moves the records to their bins. False: the bins are full, or cannot take a pair of this cost. */
+static bool scatter(trm_pair_buffer *self, size_t cost)
+{
+    trm_pair_bins_scatter(&self->bins, self->at);
+    self->at = self->records;
+    self->room = trm_pair_bins_room(&self->bins);
+    if (self->room > cost + STAGED_BYTES)
+        self->room = cost + STAGED_BYTES;
+    if (self->bins.bytes >= self->limit)
+        self->room = 0;
+    return self->room >= cost;
+}
 
 /* ---- The table ------------------------------------------------------------------- */
 
@@ -58,13 +101,18 @@ static void grow(trm_pair_buffer *self)
 static bool review_table(trm_pair_buffer *self)
 {
     bool largest = slots_of(self) == self->slots_max;
-    bool finds = (self->hits - self->hits_before) * KEYS_PER_HIT >= self->keys - self->keys_before;
-    if (!finds && (largest || (self->keys >= KEYS_ON_TRIAL && !self->trusts)))
+    uint64_t hits = self->hits - self->hits_before, fresh = self->keys - self->keys_before;
+    bool finds = hits * KEYS_PER_HIT >= fresh;
+    /* With k of all K keys in the table, a pair finds its key with a chance of k / K. */
+    bool will_find = !finds && hits * KEYS_WORTH_FINDING >= (hits + fresh) * (self->keys - fresh / 2);
+    if (!finds && (largest || (self->keys >= KEYS_ON_TRIAL && !self->trusts && !will_find))) {
         self->looks_up = self->traces = false;
-    else if (largest)
+        await_sample(self);
+    } else if (largest) {
         return false;
-    else
+    } else {
         grow(self);
+    }
     return true;
 }
 
@@ -85,6 +133,8 @@ void trm_pair_buffer_init(trm_pair_buffer *self, const trm_pair_buffer_options *
     self->fold = options->fold;
     self->seed = options->seed;
     self->at_once = options->at_once;
+    self->hashed_partitions = options->hashes ? options->partitions : 1;
+    self->tail = options->tail;
     self->slots_max = slots;
     self->records = arena.base;
     self->tables_end = (uint64_t *)(arena.base + arena.bytes);
@@ -110,8 +160,12 @@ static void clear(trm_pair_buffer *self)
     self->hits = 0;
     self->traced = 0;
     self->looks_up = self->fold != NULL;
+    self->withheld = 0;
+    self->bins.count = 0;
     if (self->fold)
         take_table(self, SLOTS_FIRST);
+    else
+        await_sample(self);
 }
 
 void trm_pair_buffer_begin(trm_pair_buffer *self, trm_pair_trace before)
@@ -124,6 +178,7 @@ void trm_pair_buffer_begin(trm_pair_buffer *self, trm_pair_trace before)
     self->trusts = self->traces = self->trace != NULL;
     self->replays = self->traces && before.pairs;
     self->before = before;
+    self->may_bin = !self->trace;
     clear(self);
 }
 
@@ -140,15 +195,29 @@ void trm_pair_buffer_spilled(trm_pair_buffer *self, size_t written)
 
 /* ---- Adding ---------------------------------------------------------------------- */
 
+/* False: spill first. */
+__attribute__((noinline)) static bool make_room(trm_pair_buffer *self, size_t cost)
+{
+    if (self->withheld)
+        open_bins(self);
+    if (self->bins.count)
+        return scatter(self, cost);
+    while (self->room < cost) {
+        bool has_earned =
+            self->looks_up && self->keys > KEYS_ON_TRIAL && self->hits * KEYS_PER_HIT >= self->keys;
+        bool pays = self->hits >= self->count || has_earned || cost > self->limit / 16;
+        if (!pays || !extend(self))
+            return false;
+    }
+    return true;
+}
+
 bool trm_pair_buffer_append(trm_pair_buffer *self, const void *key, size_t key_len, const void *value,
                             size_t value_len)
 {
     size_t cost = key_len + value_len + TRM_PAIR_OVERHEAD;
-    while (self->room < cost) {
-        bool pays = self->hits >= self->count || cost > self->limit / 16;
-        if (!pays || !extend(self))
-            return false;
-    }
+    if (self->room < cost && !make_room(self, cost))
+        return false;
     if (self->count == self->count_max)
         return false;
     uint8_t *at = trm_varint_store(trm_varint_store(self->at, key_len), value_len);

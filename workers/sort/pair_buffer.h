@@ -6,6 +6,9 @@
  * grows only while it finds keys. Otherwise pairs bypass it until the next spill, which folds equal keys
  * after sorting them. A look-up waits in a queue, so that the cache misses of many overlap.
  *
+ * Pairs that are not looked up move on to bins (pair_bins.h), once there are enough for a sample. The records
+ * at the start of the arena are then only the last few hundred.
+ *
  * The buffer uses only the start of a large arena, which stays in the processor's caches and needs no fresh
  * pages. It takes more if that saves output, if there are many partitions, or after several spills.
  *
@@ -22,7 +25,7 @@
 #include "workers/runs/record.h"
 #include "workers/sort/arena.h"
 #include "workers/sort/folds.h"
-#include "workers/sort/sort.h"
+#include "workers/sort/pair_bins.h"
 
 #define TRM_PAIR_KEY_SHORT 16u /* keys up to this length are handled as two words */
 #define TRM_PAIR_QUEUE 64u
@@ -48,7 +51,7 @@ typedef struct trm_pair_trace {
 
 typedef struct trm_pair_buffer {
     uint8_t *at; /* where the next record goes */
-    size_t room; /* left of `limit` */
+    size_t room; /* left of `limit`, or before records move to bins */
     size_t count, count_max;
     uint64_t bytes_in; /* of keys and values since begin */
     bool looks_up;     /* pairs go to the queue; if not, the queue is empty */
@@ -71,6 +74,11 @@ typedef struct trm_pair_buffer {
     bool trusts; /* the last spill showed that keys repeat */
     uint32_t spills;
     uint64_t pairs_spilled; /* since begin */
+    size_t withheld;        /* from `room`, so that it ends with the sample for bins */
+    bool may_bin;           /* in this attempt */
+    uint32_t hashed_partitions;
+    size_t tail;
+    trm_pair_bins bins;
     size_t trace_room;
     trm_pair_trace before; /* that is replayed */
     size_t key_bytes_queued;
@@ -85,6 +93,8 @@ typedef struct trm_pair_buffer_options {
     const trm_fold *fold; /* NULL: none */
     uint64_t seed;
     uint32_t partitions;
+    bool hashes;  /* to find a key's partition */
+    size_t tail;  /* of every key (key_order.h) */
     bool at_once; /* no pair waits in the queue */
     bool loops;   /* with a fold: keep a trace, and therefore spill as late as possible */
 } trm_pair_buffer_options;
@@ -147,6 +157,37 @@ __attribute__((always_inline)) static inline void trm_pair_buffer_push(trm_pair_
         trm_copy_words(self->values[i], value, value_len);
 }
 
+/* Returns the place for the key of a record with short lengths, or NULL if there is no room. */
+__attribute__((always_inline)) static inline uint8_t *
+trm_pair_buffer_begin_record(trm_pair_buffer *self, size_t key_len, size_t value_len)
+{
+    size_t len = key_len + value_len;
+    uint8_t *at = self->at;
+    if (self->room < len + TRM_PAIR_OVERHEAD || self->count == self->count_max)
+        return NULL;
+    self->at = at + 2 + len;
+    self->room -= len + TRM_PAIR_OVERHEAD;
+    self->count++;
+    self->bytes_in += len;
+    at[0] = (uint8_t)key_len;
+    at[1] = (uint8_t)value_len;
+    return at + 2;
+}
+
+/* Copies up to TRM_RECORD_SHORT_MAX bytes, and may write 16 more. */
+__attribute__((always_inline)) static inline void trm_pair_copy(uint8_t *to, const void *from, size_t len)
+{
+    if (len == 8) {
+        trm_store_u64(to, trm_load_u64(from));
+    } else if (len > 16) {
+        trm_copy_short(to, from, len);
+    } else if (len) {
+        trm_key16 words = trm_key16_load(from, len);
+        trm_store_u64(to, words.low);
+        trm_store_u64(to + 8, words.high);
+    }
+}
+
 /* The fast way to add a pair with a short key, whose value fits the fold and has at most TRM_RECORD_SHORT_MAX
  * bytes. False: nothing was added; take the general way. */
 __attribute__((always_inline)) static inline bool trm_pair_buffer_add_short(trm_pair_buffer *self,
@@ -164,28 +205,24 @@ __attribute__((always_inline)) static inline bool trm_pair_buffer_add_short(trm_
         trm_pair_buffer_push(self, key_len, value, value_len);
         return true;
     }
-    size_t len = key_len + value_len;
-    uint8_t *at = self->at;
-    if (self->room < len + TRM_PAIR_OVERHEAD || self->count == self->count_max)
+    uint8_t *at = trm_pair_buffer_begin_record(self, key_len, value_len);
+    if (!at)
         return false;
-    self->at = at + 2 + len;
-    self->room -= len + TRM_PAIR_OVERHEAD;
-    self->count++;
-    self->bytes_in += len;
-    at[0] = (uint8_t)key_len;
-    at[1] = (uint8_t)value_len;
-    trm_store_u64(at + 2, key.low);
-    trm_store_u64(at + 10, key.high);
-    at += 2 + key_len;
-    if (value_len == 8) {
-        trm_store_u64(at, trm_load_u64(value));
-    } else if (value_len > 16) {
-        memcpy(at, value, value_len);
-    } else if (value_len) {
-        trm_key16 words = trm_key16_load(value, value_len);
-        trm_store_u64(at, words.low);
-        trm_store_u64(at + 8, words.high);
-    }
+    trm_store_u64(at, key.low);
+    trm_store_u64(at + 8, key.high);
+    trm_pair_copy(at + key_len, value, value_len);
+    return true;
+}
+
+/* The same for an encoded key of up to TRM_RECORD_SHORT_MAX bytes. */
+static inline bool trm_pair_buffer_add_medium(trm_pair_buffer *self, const void *key, size_t key_len,
+                                              const void *value, size_t value_len)
+{
+    uint8_t *at = self->looks_up ? NULL : trm_pair_buffer_begin_record(self, key_len, value_len);
+    if (!at)
+        return false;
+    trm_pair_copy(at, key, key_len);
+    trm_pair_copy(at + key_len, value, value_len);
     return true;
 }
 

@@ -1,5 +1,7 @@
 #include "workers/sort/sort.h"
 
+#include "workers/sort/digit.h"
+
 #include <assert.h>
 
 #define INSERTION_MAX 16u  /* entries that are sorted by insertion */
@@ -26,41 +28,14 @@ void trm_sort_set_portable(bool portable)
 #endif
 }
 
+bool trm_sort_gathers(void)
+{
+    return gathers;
+}
+
 __attribute__((constructor)) static void choose_instructions(void)
 {
     trm_sort_set_portable(false);
-}
-
-typedef struct digit {
-    uint64_t mask; /* its bits in a prefix; adjacent unless `gathered` */
-    unsigned shift, bits;
-} digit;
-
-/* Up to `bits` of the highest bits of `differ`, which is not 0. */
-static inline digit digit_from(uint64_t differ, unsigned bits, bool gathered)
-{
-    digit d = {0, 0, 0};
-    if (!gathered) {
-        unsigned top = 64 - (unsigned)__builtin_clzll(differ), low = (unsigned)__builtin_ctzll(differ);
-        d.bits = top - low < bits ? top - low : bits;
-        d.shift = top - d.bits;
-        d.mask = ((1ull << d.bits) - 1) << d.shift;
-    }
-    for (; gathered && d.bits < bits && differ != d.mask; d.bits++)
-        d.mask |= 1ull << (63 - __builtin_clzll(differ ^ d.mask));
-    return d;
-}
-
-static inline uint32_t digit_of(digit d, uint64_t prefix, bool gathered)
-{
-#if defined(__x86_64__)
-    if (gathered) {
-        uint64_t packed;
-        __asm__ volatile("pextq %2, %1, %0" : "=r"(packed) : "r"(prefix), "r"(d.mask));
-        return (uint32_t)packed;
-    }
-#endif
-    return (uint32_t)((prefix & d.mask) >> d.shift);
 }
 
 /* ---- Prefixes ------------------------------------------------------------------- */
@@ -91,14 +66,14 @@ __attribute__((always_inline)) static inline void sort_from_top(entry *e, entry 
                                                                 uint64_t differ, unsigned bits, bool gathered)
 {
     uint32_t ends[1u << DIGIT_BITS_MAX];
-    digit d = digit_from(differ, bits, gathered);
+    trm_digit d = trm_digit_from(differ, bits, gathered);
     size_t buckets = (size_t)1 << d.bits;
     memset(ends, 0, buckets * sizeof *ends);
     for (size_t i = 0; i < n; i++)
-        ends[digit_of(d, e[i].prefix, gathered)]++;
+        ends[trm_digit_of(d, e[i].prefix, gathered)]++;
     counts_to_starts(ends, buckets);
     for (size_t i = 0; i < n; i++) {
-        entry *to = &scratch[ends[digit_of(d, e[i].prefix, gathered)]++];
+        entry *to = &scratch[ends[trm_digit_of(d, e[i].prefix, gathered)]++];
         *to = e[i];
         __builtin_prefetch(to + 8, 1);
     }
@@ -117,22 +92,22 @@ __attribute__((always_inline)) static inline void sort_in_cache(entry *e, entry 
                                                                 uint64_t differ, unsigned bits, bool gathered)
 {
     uint32_t low[1u << DIGIT_BITS_MAX], high[1u << DIGIT_BITS_MAX];
-    digit d = digit_from(differ, bits, gathered);
+    trm_digit d = trm_digit_from(differ, bits, gathered);
     unsigned half = d.bits / 2;
     uint32_t lows = 1u << half, highs = 1u << (d.bits - half);
     memset(low, 0, lows * sizeof *low);
     memset(high, 0, highs * sizeof *high);
     for (size_t i = 0; i < n; i++) {
-        uint32_t both = digit_of(d, e[i].prefix, gathered);
+        uint32_t both = trm_digit_of(d, e[i].prefix, gathered);
         low[both & (lows - 1)]++;
         high[both >> half]++;
     }
     counts_to_starts(low, lows);
     counts_to_starts(high, highs);
     for (size_t i = 0; i < n; i++)
-        scratch[low[digit_of(d, e[i].prefix, gathered) & (lows - 1)]++] = e[i];
+        scratch[low[trm_digit_of(d, e[i].prefix, gathered) & (lows - 1)]++] = e[i];
     for (size_t i = 0; i < n; i++)
-        e[high[digit_of(d, scratch[i].prefix, gathered) >> half]++] = scratch[i];
+        e[high[trm_digit_of(d, scratch[i].prefix, gathered) >> half]++] = scratch[i];
     for (size_t i = differ & ~d.mask ? 1 : n; i < n; i++) {
         if (__builtin_expect(e[i].prefix >= e[i - 1].prefix, 1))
             continue;

@@ -17,7 +17,12 @@ typedef struct trm_sort_key {
 } trm_sort_key;
 
 typedef struct trm_sort_entry {
-    uint64_t prefix; /* 8 bytes of the key, as by trm_sort_prefix */
+    union {
+        uint64_t prefix; /* 8 bytes of the key, as by trm_sort_prefix */
+        struct {
+            uint32_t source, entries; /* the first entry of a group has their number */
+        } listed;                     /* after the sort (slab_groups.h) */
+    };
     union {
         trm_sort_key key;
         uint64_t value; /* of a pair that fits in its entry */
@@ -65,6 +70,8 @@ void trm_sort_prefixes(trm_sort_entry *entries, trm_sort_entry *scratch, size_t 
 void trm_sort(trm_sort_entry *entries, trm_sort_entry *scratch, size_t count, const uint8_t *base,
               size_t depth);
 
+/* Whether the processor packs scattered bits in one fast instruction. */
+bool trm_sort_gathers(void);
 /* For tests: whether to do without the instructions that only some processors have. */
 void trm_sort_set_portable(bool portable);
 

@@ -7,6 +7,7 @@
 #include "runtime/base/crc32c.h"
 #include "runtime/base/decimal.h"
 #include "runtime/base/json.h"
+#include "workers/runs/record.h"
 #include "workers/sort/key.h"
 
 #include <assert.h>
@@ -35,16 +36,28 @@
 /* The empty BGZF end-of-file block, which shows readers that the file is complete. */
 static const char last_block[] = BLOCK_HEAD "\x1b\0\3\0\0\0\0\0\0\0\0\0";
 
+/* The rows that most outputs have. */
+typedef enum row_form { ROW_OTHER, ROW_TEXT, ROW_COUNT } row_form;
+
+static row_form form_of(const trm_row *row)
+{
+    if (row->text)
+        return row->numbers ? ROW_OTHER : ROW_TEXT;
+    return row->numbers == 1 && !row->open && row->piece[0].type == 'u' ? ROW_COUNT : ROW_OTHER;
+}
+
 struct trm_part_writer {
     uint8_t *buffer; /* formatted bytes not yet written */
     size_t used;
     trm_format format;
+    row_form key_form, value_form;
+    uint64_t cached_bytes;
     const trm_row *key, *value;
     const trm_row *declared; /* of values. If it is open, `value` points to … */
     trm_row present;         /* … the row of the present value */
     trm_part_totals totals;
     uint64_t written_back; /* write-back has started up to this offset */
-    uint64_t dropped;      /* evicted from TRM_PART_CACHED_BYTES up to here */
+    uint64_t dropped;      /* evicted from `cached_bytes` up to here */
     trm_fs *fs;
     trm_file *file;
     char *path;
@@ -65,6 +78,9 @@ trm_status trm_part_writer_create(trm_part_writer **out, trm_fs *fs, trm_format 
     self->key = key;
     self->value = self->declared = value;
     self->pack = pack;
+    self->key_form = form_of(key);
+    self->value_form = form_of(value);
+    self->cached_bytes = TRM_PART_CACHED_BYTES;
     *out = self;
     return TRM_OK;
 }
@@ -81,6 +97,11 @@ void trm_part_writer_destroy(trm_part_writer *self)
     free(self->packed);
     free(self->buffer);
     free(self);
+}
+
+void trm_part_writer_keep_cached(trm_part_writer *self)
+{
+    self->cached_bytes = TRM_PART_KEPT_BYTES;
 }
 
 bool trm_part_writer_is_open(const trm_part_writer *self)
@@ -163,7 +184,7 @@ trm_status trm_part_writer_open(trm_part_writer *self, const char *path, trm_err
     self->totals = (trm_part_totals){0};
     self->used = 0;
     self->written_back = 0;
-    self->dropped = TRM_PART_CACHED_BYTES;
+    self->dropped = self->cached_bytes;
     return TRM_OK;
 }
 
@@ -372,7 +393,8 @@ typedef uint8_t bytes16 __attribute__((vector_size(16)));
 typedef uint64_t words16 __attribute__((vector_size(16)));
 
 /* Copies bytes, and up to 16 more. False: one of them is a newline or `other`. */
-static inline bool copy_plain(uint8_t *to, const uint8_t *from, size_t len, uint8_t other)
+__attribute__((always_inline)) static inline bool copy_plain(uint8_t *to, const uint8_t *from, size_t len,
+                                                             uint8_t other)
 {
     bytes16 some, found;
     if (len <= 16) {
@@ -610,12 +632,9 @@ static trm_status put_lengths(trm_part_writer *self, size_t key_len, size_t valu
     return append(self, head, sizeof head, err);
 }
 
-trm_status trm_part_writer_put(trm_part_writer *self, const void *key, size_t key_len, const void *value,
-                               size_t value_len, trm_err *err)
+__attribute__((noinline)) static trm_status put_any(trm_part_writer *self, const void *key, size_t key_len,
+                                                    const void *value, size_t value_len, trm_err *err)
 {
-    assert(self->file);
-    self->totals.records++;
-    self->totals.pair_bytes += key_len + value_len;
     if (!trm_row_fits(self->key, key_len))
         return trm_row_refuse(self->key, "key", key_len, err);
     if (!trm_row_fits(self->declared, value_len))
@@ -636,6 +655,49 @@ trm_status trm_part_writer_put(trm_part_writer *self, const void *key, size_t ke
     if (status == TRM_OK)
         status = append(self, key, key_len, err);
     return status == TRM_OK ? append(self, value, value_len, err) : status;
+}
+
+/* Lays out a row of one column. Returns its end, or NULL if it needs the general way. */
+__attribute__((always_inline)) static inline uint8_t *
+lay_simple(uint8_t *to, row_form form, const void *bytes, size_t len, uint8_t other_break)
+{
+    if (form == ROW_COUNT && len == 8)
+        return to + trm_decimal_u64(trm_load_u64(bytes), (char *)to);
+    if (form == ROW_TEXT && len && copy_plain(to, bytes, len, other_break))
+        return to + len;
+    return NULL;
+}
+
+trm_status trm_part_writer_put(trm_part_writer *self, const void *key, size_t key_len, const void *value,
+                               size_t value_len, trm_err *err)
+{
+    assert(self->file);
+    trm_part_writer_count(self, key_len + value_len);
+    bool fits = key_len + value_len + 2 * (TRM_NUMBER_BYTES_MAX + 1) < TRM_PART_BUFFER_BYTES - self->used;
+    uint8_t *to = NULL;
+    if (fits && self->format == TRM_TEXT && self->value_form != ROW_OTHER)
+        to = lay_simple(self->buffer + self->used, self->key_form, key, key_len, '\t');
+    if (to) {
+        *to = '\t';
+        to = lay_simple(to + 1, self->value_form, value, value_len, '\n');
+    }
+    if (!to)
+        return put_any(self, key, key_len, value, value_len, err);
+    *to = '\n';
+    self->used = (size_t)(to + 1 - self->buffer);
+    return TRM_OK;
+}
+
+trm_status trm_part_writer_put_line(trm_part_writer *self, const char *data, size_t len, trm_err *err)
+{
+    trm_part_writer_count(self, len);
+    if (len < 16 || len > 128 || len + 1 >= TRM_PART_BUFFER_BYTES - self->used)
+        return trm_part_writer_put_record(self, data, len, "\n", 1, err);
+    uint8_t *to = self->buffer + self->used;
+    self->used += len + 1;
+    trm_copy_short(to, data, len);
+    to[len] = '\n';
+    return TRM_OK;
 }
 
 /* ---- Finishing --------------------------------------------------------------------- */

@@ -19,6 +19,7 @@
 #define TRM_PART_WRITE_BACK_BYTES (4u << 20)
 /* The first so many bytes of a part stay in the page cache for its next reader; the rest are evicted. */
 #define TRM_PART_CACHED_BYTES (64u << 20)
+#define TRM_PART_KEPT_BYTES (1u << 30) /* the same after trm_part_writer_keep_cached */
 #define TRM_PART_GZIP_LEVEL 6
 #define TRM_PART_ZSTD_LEVEL 3
 
@@ -37,6 +38,8 @@ typedef struct trm_part_totals {
 trm_status trm_part_writer_create(trm_part_writer **out, trm_fs *fs, trm_format format, const trm_row *key,
                                   const trm_row *value, trm_pack pack, trm_err *err);
 void trm_part_writer_destroy(trm_part_writer *self); /* aborts; NULL is fine */
+/* Says that the parts that are opened from now on will be read again at once. */
+void trm_part_writer_keep_cached(trm_part_writer *self);
 
 /* Begins a part at `path` (copied), as a user-visible file (TRM_FS_SHARED). No other part may be open. */
 trm_status trm_part_writer_open(trm_part_writer *self, const char *path, trm_err *err);
@@ -50,6 +53,8 @@ trm_status trm_part_writer_put_record(trm_part_writer *self, const char *data, s
 trm_status trm_part_writer_put_columns(trm_part_writer *self, const trm_field *fields, size_t count,
                                        trm_err *err);
 void trm_part_writer_count(trm_part_writer *self, size_t len);
+/* Writes bytes and a newline, and counts them as a record. */
+trm_status trm_part_writer_put_line(trm_part_writer *self, const char *data, size_t len, trm_err *err);
 /* Returns TRM_EREFUSED if a length does not fit its row, TRM_ERECORD for pairs of 4 GiB or more, or a write
  * error. The caller must then abort. */
 trm_status trm_part_writer_put(trm_part_writer *self, const void *key, size_t key_len, const void *value,

@@ -13,9 +13,18 @@ typedef struct reducing {
 
 /* ---- One group ------------------------------------------------------------------------ */
 
-static trm_status reduce_group(trm_attempt *self, trm_group *group)
+/* One cursor serves all groups. */
+static inline trm_status reduce_group(trm_attempt *self, trm_group *group, trm_records *values)
 {
-    return trm_attempt_call_group(self, self->job->reduce, "reduce", group);
+    uint64_t *key = self->rooms->key;
+    size_t len = values->record.key_len = trm_attempt_show_key(key, &self->keys, group->key, group->key_len);
+    values->group = group;
+    values->values = 0;
+    values->ended = values->held = false;
+    int result = self->job->reduce(&self->task, key, len, values);
+    if (values->values > self->key_records)
+        trm_attempt_note_largest(self, group, values->values);
+    return trm_attempt_went_well(self, result) ? TRM_OK : trm_attempt_refuse(self, "reduce", result);
 }
 
 /* Runs the combiner over all of a key's values; the pairs that it emits are the output. */
@@ -68,15 +77,22 @@ static trm_status pass_pairs(trm_attempt *self)
     return status == TRM_EOF ? TRM_OK : status;
 }
 
-static trm_status reduce_groups(trm_attempt *self, reducing *it,
-                                trm_status (*end)(trm_attempt *self, trm_group *group))
+static trm_status reduce_groups(trm_attempt *self, reducing *it)
 {
+    const bool reduces = self->job->reduce, folds = self->job->in[0].fold;
+    trm_records values = {.attempt = self,
+                          .record = {.key = self->rooms->key, .path = ""},
+                          .sources = self->shape->by_source ? self->shape->sources : 0};
     trm_status status = TRM_OK;
     for (unsigned groups = 1; status == TRM_OK; groups++) {
         it->group = NULL;
         status = trm_merge_next(self->merge, &it->group, &self->err);
-        if (status == TRM_OK)
-            status = end(self, it->group);
+        if (status != TRM_OK)
+            break;
+        if (reduces)
+            status = reduce_group(self, it->group, &values);
+        else
+            status = folds ? write_folded(self, it->group) : combine_group(self, it->group);
         if (groups % GROUPS_BETWEEN_SHOWN == 0)
             trm_attempt_show_progress(self);
     }
@@ -110,12 +126,10 @@ static trm_status reduce_body(trm_attempt *self, void *context)
         status = trm_attempt_open_merge(self, &it->inputs);
     if (status != TRM_OK)
         return status;
-    if (job->reduce)
-        status = reduce_groups(self, it, reduce_group);
-    else if (job->in[0].fold)
-        status = reduce_groups(self, it, write_folded);
+    if (job->reduce || job->in[0].fold || job->in[0].combine)
+        status = reduce_groups(self, it);
     else
-        status = job->in[0].combine ? reduce_groups(self, it, combine_group) : pass_pairs(self);
+        status = pass_pairs(self);
     return status == TRM_OK ? call_hook(self, job->cleanup, "cleanup") : status;
 }
 

@@ -117,16 +117,13 @@ __attribute__((noinline)) static trm_status emit_otherwise(trm_attempt *self, co
     return TRM_OK;
 }
 
-/* Whether the pair could take the route. */
-__attribute__((always_inline)) static inline bool emit_short(const trm_attempt *self,
-                                                             const trm_emit_route *route, const void *key,
-                                                             size_t key_len, const void *value,
-                                                             size_t value_len)
+/* Whether the pair could take the route, which is open. */
+__attribute__((always_inline)) static inline bool
+emit_short(const trm_emit_route *route, const void *key, size_t key_len, const void *value, size_t value_len)
 {
     trm_key16 words;
     size_t len;
-    return route->buffer && route->mode == self->mode && value_len - route->value_min <= route->value_span &&
-           trm_key16_in_page(key) &&
+    return value_len - route->value_min <= route->value_span && trm_key16_in_page(key) &&
            trm_key_encode_short(&route->keys, route->source, key, key_len, &words, &len) &&
            trm_pair_buffer_add_short(route->buffer, words, len, value, value_len);
 }
@@ -134,6 +131,11 @@ __attribute__((always_inline)) static inline bool emit_short(const trm_attempt *
 __attribute__((noinline)) static void emit_any(trm_attempt *self, const void *key, size_t key_len,
                                                const void *value, size_t value_len)
 {
+    const trm_emit_route *route = &self->route[0];
+    if (self->mode == TRM_EMIT_COLLECT && route->buffer && key_len <= TRM_RECORD_SHORT_MAX &&
+        value_len - route->value_min <= route->value_span &&
+        trm_pair_buffer_add_medium(route->buffer, key, key_len, value, value_len))
+        return;
     if (__builtin_expect(!key_len, 0))
         key = ""; /* it may be NULL */
     trm_status status = self->mode == TRM_EMIT_COLLECT
@@ -148,18 +150,108 @@ __attribute__((noinline)) static void emit_any(trm_attempt *self, const void *ke
 __attribute__((noinline)) static void emit_routed(trm_attempt *self, const void *key, size_t key_len,
                                                   const void *value, size_t value_len)
 {
-    if (!emit_short(self, &self->route[0], key, key_len, value, value_len))
+    if (!emit_short(&self->route[0], key, key_len, value, value_len))
         emit_any(self, key, key_len, value, value_len);
 }
 
-/* A value of one number has a copy of the route's code to itself, which needs no call and few registers. */
+__attribute__((noinline)) static void emit_any_to(trm_attempt *self, unsigned output, const void *key,
+                                                  size_t key_len, const void *value, size_t value_len)
+{
+    if (self->mode == TRM_EMIT_ENDED)
+        trm_called_outside("emitted after its task ended");
+    if (self->mode == TRM_EMIT_SAMPLE) /* the real map task will emit it */
+        return;
+    if (self->mode != TRM_EMIT_PART || self->last || output >= self->shape->outputs) {
+        if (output >= self->shape->outputs)
+            trm_err_set(&self->err, TRM_EREFUSED, "a pair was emitted to output %u, but the job has %u",
+                        output, self->shape->outputs);
+        else
+            trm_err_set(&self->err, TRM_EREFUSED,
+                        "trm_emit_to was called in a combine, or in a map whose pairs are not the output");
+        trm_attempt_misuse(self);
+    }
+    trm_status status = trm_attempt_put(self, output, key, key_len, value, value_len);
+    if (status != TRM_OK)
+        trm_attempt_escape(self, status);
+}
+
+/* The rest of an emit that could not take its route. */
+__attribute__((noinline)) static void emit_word_slowly(trm_attempt *self, const trm_emit_route *route,
+                                                       const void *key, size_t key_len, uint64_t value)
+{
+    if (route == self->route)
+        emit_any(self, key, key_len, &value, sizeof value);
+    else
+        emit_any_to(self, (unsigned)(route - self->route), key, key_len, &value, sizeof value);
+}
+
+/* For an open route that takes a value of 8 bytes. The common forms of key have copies of the route's code to
+ * themselves, which need no call and few registers. */
+__attribute__((always_inline)) static inline void emit_word(trm_attempt *self, const trm_emit_route *route,
+                                                            const void *key, size_t key_len, uint64_t value,
+                                                            trm_key_form form, size_t tail, uint32_t source)
+{
+    trm_key16 words;
+    size_t len;
+    uint8_t bytes[sizeof value];
+    trm_store_u64(bytes, value);
+    if ((form < TRM_KEY_INTEGER && !trm_key16_in_page(key)) ||
+        !trm_key_encode_as(&route->keys, form, tail, source, key, key_len, &words, &len) ||
+        !trm_pair_buffer_add_short(route->buffer, words, len, bytes, sizeof bytes))
+        emit_word_slowly(self, route, key, key_len, value);
+}
+
+static void emit_word_of_text(trm_attempt *self, const void *key, size_t key_len, uint64_t value,
+                              const trm_emit_route *route)
+{
+    emit_word(self, route, key, key_len, value, TRM_KEY_TEXT, 0, 0);
+}
+
+static void emit_word_of_ordered_text(trm_attempt *self, const void *key, size_t key_len, uint64_t value,
+                                      const trm_emit_route *route)
+{
+    emit_word(self, route, key, key_len, value, TRM_KEY_TEXT_ORDERED, 2, 0);
+}
+
+static void emit_word_of_integer(trm_attempt *self, const void *key, size_t key_len, uint64_t value,
+                                 const trm_emit_route *route)
+{
+    emit_word(self, route, key, key_len, value, TRM_KEY_INTEGER, 0, 0);
+}
+
+static void emit_word_of_any(trm_attempt *self, const void *key, size_t key_len, uint64_t value,
+                             const trm_emit_route *route)
+{
+    emit_word(self, route, key, key_len, value, route->keys.form, route->keys.tail[route->source],
+              route->source);
+}
+
+trm_emit_word_function trm_emit_word_for(const trm_key_order *keys, uint32_t source)
+{
+    if (keys->form == TRM_KEY_TEXT)
+        return emit_word_of_text;
+    if (keys->form == TRM_KEY_TEXT_ORDERED && source == 0 && keys->tail[source] == 2)
+        return emit_word_of_ordered_text;
+    if (keys->form == TRM_KEY_INTEGER && !keys->ordered)
+        return emit_word_of_integer;
+    return emit_word_of_any;
+}
+
+static inline bool is_open(const trm_attempt *self, const trm_emit_route *route)
+{
+    return route->buffer && route->mode == self->mode;
+}
+
 void trm_emit(trm_task *task, const void *key, size_t key_len, const void *value, size_t value_len)
 {
     trm_attempt *self = attempt_of(task);
-    if (value_len != 8 && self->route[0].buffer)
-        emit_routed(self, key, key_len, value, value_len);
-    else if (value_len != 8 || !emit_short(self, &self->route[0], key, key_len, value, 8))
+    const trm_emit_route *route = &self->route[0];
+    if (!is_open(self, route) || key_len > TRM_PAIR_KEY_SHORT)
         emit_any(self, key, key_len, value, value_len);
+    else if (value_len == 8 && route->emit_word)
+        route->emit_word(self, key, key_len, trm_load_u64(value), route);
+    else
+        emit_routed(self, key, key_len, value, value_len);
 }
 
 /* The row that an emitted value must match in the current mode. */
@@ -184,7 +276,10 @@ __attribute__((noinline)) static void emit_u64_otherwise(trm_attempt *self, cons
 void trm_emit_u64(trm_task *task, const void *key, size_t key_len, uint64_t value)
 {
     trm_attempt *self = attempt_of(task);
-    if (!self->route[0].takes_u64 || !emit_short(self, &self->route[0], key, key_len, &value, sizeof value))
+    const trm_emit_route *route = &self->route[0];
+    if (route->takes_u64 && is_open(self, route))
+        route->emit_word(self, key, key_len, value, route);
+    else
         emit_u64_otherwise(self, key, key_len, value);
 }
 
@@ -203,7 +298,10 @@ __attribute__((noinline)) static void emit_f64_otherwise(trm_attempt *self, cons
 void trm_emit_f64(trm_task *task, const void *key, size_t key_len, double value)
 {
     trm_attempt *self = attempt_of(task);
-    if (!self->route[0].takes_f64 || !emit_short(self, &self->route[0], key, key_len, &value, sizeof value))
+    const trm_emit_route *route = &self->route[0];
+    if (route->takes_f64 && is_open(self, route))
+        route->emit_word(self, key, key_len, trm_fold_bits(value), route);
+    else
         emit_f64_otherwise(self, key, key_len, value);
 }
 
@@ -236,31 +334,10 @@ void trm_emitf(trm_task *task, const void *key, size_t key_len, const char *form
     trm_emit(task, key, key_len, text, (size_t)len);
 }
 
-__attribute__((noinline)) static void emit_any_to(trm_attempt *self, unsigned output, const void *key,
-                                                  size_t key_len, const void *value, size_t value_len)
-{
-    if (self->mode == TRM_EMIT_ENDED)
-        trm_called_outside("emitted after its task ended");
-    if (self->mode == TRM_EMIT_SAMPLE) /* the real map task will emit it */
-        return;
-    if (self->mode != TRM_EMIT_PART || self->last || output >= self->shape->outputs) {
-        if (output >= self->shape->outputs)
-            trm_err_set(&self->err, TRM_EREFUSED, "a pair was emitted to output %u, but the job has %u",
-                        output, self->shape->outputs);
-        else
-            trm_err_set(&self->err, TRM_EREFUSED,
-                        "trm_emit_to was called in a combine, or in a map whose pairs are not the output");
-        trm_attempt_misuse(self);
-    }
-    trm_status status = trm_attempt_put(self, output, key, key_len, value, value_len);
-    if (status != TRM_OK)
-        trm_attempt_escape(self, status);
-}
-
 __attribute__((noinline)) static void emit_routed_to(trm_attempt *self, unsigned output, const void *key,
                                                      size_t key_len, const void *value, size_t value_len)
 {
-    if (!emit_short(self, &self->route[output], key, key_len, value, value_len))
+    if (!emit_short(&self->route[output], key, key_len, value, value_len))
         emit_any_to(self, output, key, key_len, value, value_len);
 }
 
@@ -268,121 +345,15 @@ void trm_emit_to(trm_task *task, unsigned output, const void *key, size_t key_le
                  size_t value_len)
 {
     trm_attempt *self = attempt_of(task);
-    bool routed = self->mode == TRM_EMIT_PART && output < TRM_OUTPUTS_MAX;
-    if (routed && value_len != 8)
-        emit_routed_to(self, output, key, key_len, value, value_len);
-    else if (!routed || !emit_short(self, &self->route[output], key, key_len, value, 8))
+    if (self->mode != TRM_EMIT_PART || output >= TRM_OUTPUTS_MAX || !is_open(self, &self->route[output]))
         emit_any_to(self, output, key, key_len, value, value_len);
-}
-
-/* ---- Cursors ------------------------------------------------------------------------- */
-
-__attribute__((always_inline)) static inline trm_status fetch_value(trm_records *self)
-{
-    trm_attempt *attempt = self->attempt;
-    const void *value;
-    size_t len;
-    trm_status status = trm_group_next(self->group, &value, &len, &attempt->err);
-    if (status != TRM_OK)
-        return status;
-    self->record.data = trm_attempt_show_value(attempt->rooms->value, value, len);
-    self->record.len = len;
-    self->record.source = self->group->source;
-    self->values++;
-    return TRM_OK;
-}
-
-__attribute__((noinline)) static trm_status fetch_side(trm_records *self)
-{
-    if (self->side)
-        return trm_side_next(self->attempt, self->side, &self->record);
-    trm_status status = trm_record_reader_next(self->reader, &self->attempt->err);
-    if (status == TRM_OK)
-        self->record = self->reader->record;
-    return status;
-}
-
-/* Advances, unless the current record is held back. Returns false at the end. */
-__attribute__((always_inline)) static inline bool fetch(trm_records *self)
-{
-    trm_attempt_check_thread(self->attempt);
-    if (self->held || self->ended)
-        return !self->ended;
-    trm_status status = self->group ? fetch_value(self) : fetch_side(self);
-    if (status != TRM_OK && status != TRM_EOF)
-        trm_attempt_escape(self->attempt, status);
-    self->ended = status != TRM_OK;
-    return !self->ended;
-}
-
-/* Returns the next value if it is at hand and short, without a call. */
-__attribute__((always_inline)) static inline const trm_record *next_ready(trm_records *self)
-{
-    trm_group *group = self->group;
-    if (!group->ready || self->attempt->thread != trm_thread_mark())
-        return NULL;
-    const uint8_t *at = group->record;
-    size_t key_len = at[0], len = at[1];
-    if (key_len > TRM_RECORD_SHORT_MAX || len > 16)
-        return NULL;
-    group->ready--;
-    group->record = at + 2 + key_len + len;
-    self->record.data = trm_attempt_show_value(self->attempt->rooms->value, at + 2 + key_len, len);
-    self->record.len = len;
-    self->values++;
-    return &self->record;
-}
-
-__attribute__((noinline)) static const trm_record *next_any(trm_records *self)
-{
-    bool any = fetch(self);
-    self->held = false;
-    return any ? &self->record : NULL;
-}
-
-const trm_record *trm_next(trm_records *self)
-{
-    const trm_record *ready = self->group && !self->held ? next_ready(self) : NULL;
-    return ready ? ready : next_any(self);
-}
-
-static void check_source(const trm_records *self, unsigned source)
-{
-    trm_attempt *attempt = self->attempt;
-    trm_attempt_check_thread(attempt);
-    if (!self->group || attempt->mode != TRM_EMIT_PART || !attempt->job->reduce)
-        trm_err_set(&attempt->err, TRM_EREFUSED, "trm_next_from works only on the values of a reduce");
-    else if (source >= attempt->shape->sources)
-        trm_err_set(&attempt->err, TRM_EREFUSED, "a value from source %u was requested, but the job has %u",
-                    source, attempt->shape->sources);
-    else if (!attempt->shape->by_source)
-        trm_err_set(&attempt->err, TRM_EREFUSED,
-                    "trm_next_from was called, but a source other than the last has marked values, so they "
-                    "do not arrive by source");
+    else if (value_len == 8 && self->route[output].emit_word)
+        self->route[output].emit_word(self, key, key_len, trm_load_u64(value), &self->route[output]);
     else
-        return;
-    trm_attempt_misuse(attempt);
+        emit_routed_to(self, output, key, key_len, value, value_len);
 }
 
-__attribute__((noinline)) static const trm_record *next_any_from(trm_records *self, unsigned source)
-{
-    if (!self->by_source || source >= self->attempt->shape->sources)
-        check_source(self, source);
-    self->by_source = true;
-    while (fetch(self)) {
-        self->held = self->record.source > source;
-        if (self->record.source >= source)
-            return self->held ? NULL : &self->record;
-    }
-    return NULL;
-}
-
-const trm_record *trm_next_from(trm_records *self, unsigned source)
-{
-    const trm_record *ready =
-        self->by_source && self->record.source == source && !self->held ? next_ready(self) : NULL;
-    return ready ? ready : next_any_from(self, source);
-}
+/* ---- Side inputs and headers ----------------------------------------------------------- */
 
 static uint32_t find_side(trm_attempt *self, const char *name)
 {

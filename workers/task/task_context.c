@@ -304,6 +304,8 @@ trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *rep
     for (uint32_t i = 0; i < TRM_OUTPUTS_MAX; i++)
         self->route[i].buffer = NULL;
     self->vectors = NULL;
+    memset(self->unchecked_below, 0, sizeof self->unchecked_below);
+    self->takes_lines = false;
     close_cursors(self);
     report_totals(self, report);
     if (status == TRM_ECORRUPT && !report->unreadable_len && trm_err_is_transient(self->err.text))
@@ -419,6 +421,12 @@ void trm_attempt_say_key(trm_attempt *self, const trm_key_order *order, const vo
     trm_err_wrap(&self->err, "key %s", text);
 }
 
+void trm_attempt_note_largest(trm_attempt *self, const trm_group *group, uint64_t values)
+{
+    self->key_records = values;
+    describe_key(self, &self->keys, group->key, group->key_len, self->key_text);
+}
+
 trm_status trm_attempt_call_group(trm_attempt *self, trm_group_function function, const char *name,
                                   trm_group *group)
 {
@@ -428,12 +436,11 @@ trm_status trm_attempt_call_group(trm_attempt *self, trm_group_function function
     values.record = (trm_record){.key = self->rooms->key, .key_len = len, .path = ""};
     values.group = group;
     values.values = 0;
-    values.ended = values.held = values.by_source = false;
+    values.ended = values.held = false;
+    values.sources = 0;
     int result = function(&self->task, self->rooms->key, len, &values);
-    if (self->mode == TRM_EMIT_PART && values.values > self->key_records) {
-        self->key_records = values.values;
-        describe_key(self, &self->keys, group->key, group->key_len, self->key_text);
-    }
+    if (self->mode == TRM_EMIT_PART && values.values > self->key_records)
+        trm_attempt_note_largest(self, group, values.values);
     return trm_attempt_went_well(self, result) ? TRM_OK : trm_attempt_refuse(self, name, result);
 }
 
@@ -538,6 +545,7 @@ static void collect_for_reduce(trm_attempt *self, trm_collector_options *options
     options->partitions = self->stage.partitions;
     options->order[0] = &self->keys;
     options->source = source;
+    options->leaves_bins = true;
     options->fold[0] = self->job->in[source].fold ? &self->fold[source] : NULL;
     options->split_points = is_sorted && env->split_points ? &self->split_points : NULL;
     options->combine = self->job->in[source].combine ? combine_group : NULL;
@@ -650,6 +658,8 @@ void trm_attempt_open_route(trm_attempt *self, uint32_t output, const trm_key_or
                                            .takes_u64 = trm_row_is_one(value, 'u'),
                                            .takes_f64 = trm_row_is_one(value, 'f'),
                                            .keys = *keys};
+    if (least <= 8 && most >= 8)
+        self->route[output].emit_word = trm_emit_word_for(keys, source);
 }
 
 trm_status trm_attempt_finish_run(trm_attempt *self, trm_collector_stats *stats, trm_report *report)

@@ -64,6 +64,12 @@ typedef struct trm_key_sample {
     uint64_t records_in; /* of the visits before the current one */
 } trm_key_sample;
 
+typedef struct trm_attempt trm_attempt;
+struct trm_emit_route;
+/* Emits a pair whose value has 8 bytes. */
+typedef void (*trm_emit_word_function)(trm_attempt *self, const void *key, size_t key_len, uint64_t value,
+                                       const struct trm_emit_route *route);
+
 /* The short way of an emit to the collector: a short pair that fits its rows goes straight to its buffer. The
  * first pair of an attempt takes the general way, which opens the route. */
 typedef struct trm_emit_route {
@@ -72,10 +78,12 @@ typedef struct trm_emit_route {
     uint32_t source;
     size_t value_min, value_span; /* a value has from value_min to value_min + value_span bytes */
     bool takes_u64, takes_f64;
+    trm_emit_word_function emit_word; /* NULL: no value has 8 bytes */
     trm_key_order keys;
 } trm_emit_route;
 
-typedef struct trm_attempt trm_attempt;
+/* task_api.c */
+trm_emit_word_function trm_emit_word_for(const trm_key_order *keys, uint32_t source);
 
 /* How the pairs of a data set are stored in runs. */
 typedef struct trm_kept_data {
@@ -98,7 +106,7 @@ struct trm_records {
     trm_attempt *attempt;
     bool ended;                /* not beside `held`: one load of both would wait for the store to either */
     trm_record record;         /* the current record */
-    bool by_source;            /* trm_next_from has been found to be allowed */
+    uint32_t sources;          /* that trm_next_from may ask for; 0 where it is not allowed */
     trm_group *group;          /* NULL: a side input */
     uint64_t values;           /* values read from `group` */
     trm_record_reader *reader; /* for a side input of files */
@@ -163,9 +171,11 @@ struct trm_attempt {
     struct trm_tables *tables; /* input_table.h; NULL until the job asks for fields */
     trm_records *cursors;      /* over side inputs */
     unsigned cursors_count;
-    trm_part_writer *part[TRM_OUTPUTS_MAX]; /* NULL until the output's first pair */
-    uint32_t to_examine[TRM_OUTPUTS_MAX];   /* pairs of each part, for row_mistakes.h */
-    trm_board *board, no_board;             /* the executor's board, or else `no_board` */
+    trm_part_writer *part[TRM_OUTPUTS_MAX];  /* NULL until the output's first pair */
+    uint32_t to_examine[TRM_OUTPUTS_MAX];    /* pairs of each part, for row_mistakes.h */
+    size_t unchecked_below[TRM_OUTPUTS_MAX]; /* the part is open, and shorter values are within the limits */
+    bool takes_lines;                        /* part 0 is open, and its records need only a newline */
+    trm_board *board, no_board;              /* the executor's board, or else `no_board` */
     trm_merge *merge;
     bool merging; /* this attempt has opened it */
     trm_arena arena;
@@ -336,7 +346,9 @@ static inline size_t trm_attempt_show_key(uint64_t *buffer, const trm_key_order 
 }
 /* Adds the key to the message of an error caused by user code. `group` is encoded according to `order`. */
 void trm_attempt_say_key(trm_attempt *self, const trm_key_order *order, const void *group, size_t group_len);
-/* Calls reduce or combine with a group's decoded key and its values. */
+/* Notes a group of which more values were read than of any before. */
+void trm_attempt_note_largest(trm_attempt *self, const trm_group *group, uint64_t values);
+/* Calls combine with a group's decoded key and its values. */
 typedef int (*trm_group_function)(trm_task *task, const void *key, size_t key_len, trm_records *values);
 trm_status trm_attempt_call_group(trm_attempt *self, trm_group_function function, const char *name,
                                   trm_group *group);

@@ -71,6 +71,8 @@ __attribute__((noinline)) static trm_status open_part(trm_attempt *self, uint32_
     if (!self->part[output])
         status = trm_part_writer_create(&self->part[output], env->fs, format, &shape->out_key[output],
                                         &shape->out_value[output], env->spec->pack, &self->err);
+    if (status == TRM_OK && env->spec->result && !is_first(self)) /* the launcher appends it to the first */
+        trm_part_writer_keep_cached(self->part[output]);
     char path[PATH_MAX];
     if (status == TRM_OK)
         status = part_path(self, output, path);
@@ -103,18 +105,34 @@ static trm_status open_for_pair(trm_attempt *self, uint32_t output, const void *
     return open_part(self, output);
 }
 
-trm_status trm_attempt_emit_record(trm_attempt *self, const void *data, size_t len)
+static bool writes_plain_lines(const trm_attempt *self)
+{
+    for (uint32_t i = 0; i < self->shape->sources; i++)
+        if (self->job->in[i].end || self->job->in[i].bytes)
+            return false;
+    return !self->env->spec->format;
+}
+
+__attribute__((noinline)) static trm_status emit_any_record(trm_attempt *self, const void *data, size_t len)
 {
     const void *no_key = "";
     trm_status status = TRM_OK;
-    self->pairs_put++;
     if (!is_open(self, 0))
         status = open_for_pair(self, 0, &no_key, 0, &data, len);
     if (status == TRM_OK)
         status = trm_attempt_put_record(self, self->part[0], data, len);
     if (status == TRM_OK)
         trm_part_writer_count(self->part[0], len);
+    self->takes_lines = status == TRM_OK && writes_plain_lines(self);
     return status;
+}
+
+trm_status trm_attempt_emit_record(trm_attempt *self, const void *data, size_t len)
+{
+    self->pairs_put++;
+    if (self->takes_lines)
+        return trm_part_writer_put_line(self->part[0], data, len, &self->err);
+    return emit_any_record(self, data, len);
 }
 
 static trm_status check_pair(trm_attempt *self, uint32_t output, size_t key_len, size_t value_len)
@@ -160,10 +178,9 @@ __attribute__((noinline)) static trm_status put_data(trm_attempt *self, uint32_t
     return trm_collector_add(self->collector, kept, len, value, value_len, &self->err);
 }
 
-trm_status trm_attempt_put(trm_attempt *self, uint32_t output, const void *key, size_t key_len,
-                           const void *value, size_t value_len)
+__attribute__((noinline)) static trm_status put_checked(trm_attempt *self, uint32_t output, const void *key,
+                                                        size_t key_len, const void *value, size_t value_len)
 {
-    self->pairs_put++;
     if (self->shape->writes_data)
         return put_data(self, output, key, key_len, value, value_len);
     trm_status status = check_pair(self, output, key_len, value_len);
@@ -174,8 +191,19 @@ trm_status trm_attempt_put(trm_attempt *self, uint32_t output, const void *key, 
     if (self->to_examine[output]) {
         self->to_examine[output]--;
         trm_warn_of_row_mistakes(self, output, key, key_len, value, value_len);
+    } else {
+        self->unchecked_below[output] = value_len + 1;
     }
     return trm_part_writer_put(self->part[output], key, key_len, value, value_len, &self->err);
+}
+
+trm_status trm_attempt_put(trm_attempt *self, uint32_t output, const void *key, size_t key_len,
+                           const void *value, size_t value_len)
+{
+    self->pairs_put++;
+    if (value_len < self->unchecked_below[output] && key_len <= TRM_KEY_BYTES_MAX)
+        return trm_part_writer_put(self->part[output], key, key_len, value, value_len, &self->err);
+    return put_checked(self, output, key, key_len, value, value_len);
 }
 
 /* Removes a finished part. */

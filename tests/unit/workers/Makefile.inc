@@ -15,6 +15,7 @@ workers_tests += tests/unit/workers/test_pool
 workers_tests += tests/unit/workers/test_pool_life
 workers_tests += tests/unit/workers/test_pool_wire
 workers_tests += tests/unit/workers/test_replay
+workers_tests += tests/unit/workers/test_bins
 workers_tests += tests/unit/workers/test_run
 workers_tests += tests/unit/workers/test_run_columns
 workers_tests += tests/unit/workers/test_scratch

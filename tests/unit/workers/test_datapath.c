@@ -126,6 +126,7 @@ static trm_collector *make_collector(datapath_case *c, uint32_t source)
         .seed = c->seed,
         .scratch_dir = c->map_bytes >= TRM_MERGE_ARENA_BYTES_MIN ? "scratch" : NULL,
         .spills_max = c->seed % 3 + 1,
+        .leaves_bins = c->seed % 7 != 0,
         .folds_at_once = c->seed / 2 % 2,
     };
     CHECK_OK(c, trm_collector_create(&collector, &options, &err));
@@ -431,7 +432,7 @@ static void draw_case(datapath_case *c, uint64_t seed)
     if (many) {
         c->keys = seed % 60 == 17 ? KEYS_ONE_LENGTH : KEYS_BINARY;
         c->maps = 1;
-        c->map_bytes = 16u << 20;
+        c->map_bytes = 4u << 20;
         c->pairs = 120000;
     }
     if (large) {

@@ -35,11 +35,12 @@ static int tear_down(void **state)
 
 static void impossible_block_headers_are_refused(void **state)
 {
-    /* raw, stored, records, partition, codec, kind; the first two are possible */
-    static const trm_block_header headers[] = {
-        {BLOCK, BLOCK, 1, 0, 0, 2}, {9, 8, 1, 0, 1, 0}, {0, 0, 1, 0, 0, 0},  {BLOCK + 1, 8, 1, 0, 1, 0},
-        {9, 0, 1, 0, 1, 0},         {9, 8, 1, 0, 0, 0}, {9, 10, 1, 0, 0, 0}, {9, 9, 1, 0, 1, 0},
-        {9, 8, 1, 0, 3, 0},         {9, 9, 1, 0, 0, 3}};
+    /* raw, stored, records, partition, codec, kind, bins; the first two are possible */
+    static const trm_block_header headers[] = {{BLOCK, BLOCK, 1, 0, 0, 2, 0}, {9, 8, 1, 0, 1, 0, 0},
+                                               {0, 0, 1, 0, 0, 0, 0},         {BLOCK + 1, 8, 1, 0, 1, 0, 0},
+                                               {9, 0, 1, 0, 1, 0, 0},         {9, 8, 1, 0, 0, 0, 0},
+                                               {9, 10, 1, 0, 0, 0, 0},        {9, 9, 1, 0, 1, 0, 0},
+                                               {9, 8, 1, 0, 3, 0, 0},         {9, 9, 1, 0, 0, 3, 0}};
     trm_block_header header;
     for (size_t i = 0; i < sizeof headers / sizeof *headers; i++) {
         trm_block_header_store(filler, &headers[i]);
@@ -53,20 +54,28 @@ static void impossible_segments_are_refused(void **state)
 {
     /* partition, spill, offset, stored, raw, records, largest record, largest block, blocks; the first two
      * are possible */
-    static const trm_segment segments[] = {
-        {2, 1, 932, 68, 20, 10, 20, 10, 2, 0, 0}, {2, 1, 0, 49, 20, 1, 2, 20, 2, 0, 0},
-        {3, 1, 0, 68, 20, 1, 2, 10, 2, 0, 0},     {2, 0, 0, 68, 20, 1, 2, 10, 2, 0, 0},
-        {1, 9, 0, 68, 20, 1, 2, 10, 2, 0, 0},     {2, 1, 933, 68, 20, 1, 2, 10, 2, 0, 0},
-        {2, 1, 1001, 68, 20, 1, 2, 10, 2, 0, 0},  {2, 1, 0, 48, 20, 1, 2, 10, 2, 0, 0},
-        {2, 1, 0, 69, 20, 1, 2, 10, 2, 0, 0},     {2, 1, 0, 68, 21, 1, 2, 10, 2, 0, 0},
-        {2, 1, 0, 68, 20, 0, 2, 10, 2, 0, 0},     {2, 1, 0, 68, 20, 11, 2, 10, 2, 0, 0},
-        {2, 1, 0, 68, 20, 1, 1, 10, 2, 0, 0},     {2, 1, 0, 68, 20, 1, 21, 10, 2, 0, 0},
-        {2, 1, 0, 68, 20, 1, 2, 21, 2, 0, 0},     {2, 1, 0, 68, BLOCK + 1, 1, 2, BLOCK + 1, 2, 0, 0}};
+    static const trm_segment segments[] = {{2, 1, 932, 68, 20, 10, 20, 10, 2, 0, 0, 0},
+                                           {2, 1, 0, 49, 20, 1, 2, 20, 2, 0, 0, 0},
+                                           {3, 1, 0, 68, 20, 1, 2, 10, 2, 0, 0, 0},
+                                           {2, 0, 0, 68, 20, 1, 2, 10, 2, 0, 0, 0},
+                                           {1, 9, 0, 68, 20, 1, 2, 10, 2, 0, 0, 0},
+                                           {2, 1, 933, 68, 20, 1, 2, 10, 2, 0, 0, 0},
+                                           {2, 1, 1001, 68, 20, 1, 2, 10, 2, 0, 0, 0},
+                                           {2, 1, 0, 48, 20, 1, 2, 10, 2, 0, 0, 0},
+                                           {2, 1, 0, 69, 20, 1, 2, 10, 2, 0, 0, 0},
+                                           {2, 1, 0, 68, 21, 1, 2, 10, 2, 0, 0, 0},
+                                           {2, 1, 0, 68, 20, 0, 2, 10, 2, 0, 0, 0},
+                                           {2, 1, 0, 68, 20, 11, 2, 10, 2, 0, 0, 0},
+                                           {2, 1, 0, 68, 20, 1, 1, 10, 2, 0, 0, 0},
+                                           {2, 1, 0, 68, 20, 1, 21, 10, 2, 0, 0, 0},
+                                           {2, 1, 0, 68, 20, 1, 2, 21, 2, 0, 0, 0},
+                                           {2, 1, 0, 68, BLOCK + 1, 1, 2, BLOCK + 1, 2, 0, 0, 0},
+                                           {2, 1, 0, 49, 20, 1, 2, 20, 2, 0, 0, TRM_RUN_BIN_RECORDS_MAX + 1}};
     for (size_t i = 0; i < sizeof segments / sizeof *segments; i++) {
         trm_writer page = {0};
         trm_run_page reader;
         trm_run_footer footer;
-        trm_segment two[] = {{2, 0, 0, 49, 20, 1, 2, 20, 2, 0, 0}, segments[i]};
+        trm_segment two[] = {{2, 0, 0, 49, 20, 1, 2, 20, 2, 0, 0, 0}, segments[i]};
         trm_run_index_encode(&page, two, (trm_run_footer){.partitions = 3, .last = 3, .segments = 2});
         OK(trm_run_footer_load(page.data + page.len - TRM_RUN_END_BYTES, &footer));
         assert_true(trm_run_page_open(&reader, &footer, 0, page.data, footer.pages_bytes, 1000));
