@@ -20,42 +20,37 @@ void trm_merge_cursor_release(trm_merge_cursor *self)
     }
 }
 
-/* Neighbours in a sorted segment differ late, so this looks at the end first. Reads past short keys. */
-static inline bool same_bytes(const uint8_t *a, const uint8_t *b, size_t len)
+/* The length of the record at `at`, if it is short and ends by `until`; otherwise 0. */
+static inline size_t short_len(const uint8_t *at, const uint8_t *until)
 {
-    if (len <= 8)
-        return ((trm_load_u64(a) ^ trm_load_u64(b)) & trm_key_masks[len][0]) == 0;
-    uint64_t differ =
-        (trm_load_u64(a + len - 8) ^ trm_load_u64(b + len - 8)) | (trm_load_u64(a) ^ trm_load_u64(b));
-    return differ == 0 && (len <= 16 || memcmp(a, b, len) == 0);
+    size_t len = 2u + at[0] + at[1];
+    return (at[0] | at[1]) <= TRM_RECORD_SHORT_MAX && len <= (size_t)(until - at) ? len : 0;
 }
 
 /* Adds the sorted records before `until` to the window, as long as they are short. */
-static void take_short_records(trm_merge_cursor *self, const uint8_t *base, const uint8_t *until)
+__attribute__((noinline)) static void take_short_records(trm_merge_cursor *self, const uint8_t *base,
+                                                         const uint8_t *until)
 {
     trm_segment_rest rest = trm_segment_rest_of(&self->reader);
-    rest.end = until;
     trm_sort_key *to = self->window + self->count, *end = self->window + self->wanted;
-    const uint8_t *before = rest.at;
-    size_t before_len = SIZE_MAX;
-    uint32_t repeats = 0;
-    while (rest.records && rest.end - rest.at >= 2) {
-        size_t key_len = rest.at[0], value_len = rest.at[1];
+    for (size_t len; to < end && rest.records && (len = short_len(rest.at, until));) {
+        /* A key is compared by its first and its last word, because neighbours differ late. */
         const uint8_t *key = rest.at + 2;
-        if ((key_len | value_len) > TRM_RECORD_SHORT_MAX || key_len + value_len > (size_t)(rest.end - key))
-            break;
-        if (key_len == before_len && same_bytes(key, before, key_len) && ++repeats < TRM_SORT_RECORDS_MAX) {
-            to[-1].about += TRM_SORT_RECORD;
-        } else if (to < end) {
-            *to++ = trm_sort_key_make((size_t)(key - base), key_len, 2, 1);
-            before = key;
-            before_len = key_len;
-            repeats = 0;
-        } else {
-            break;
+        const size_t key_len = rest.at[0], late = key_len > 8 ? key_len - 8 : 0;
+        const uint64_t first = trm_load_u64(key), last = trm_load_u64(key + late);
+        const uint64_t mask = trm_key_masks[key_len - late][0];
+        const uint64_t most = rest.records < TRM_SORT_RECORDS_MAX ? rest.records : TRM_SORT_RECORDS_MAX;
+        uint32_t records = 1;
+        for (rest.at += len; records < most && (len = short_len(rest.at, until)) && rest.at[0] == key_len;
+             records++) {
+            if (((trm_load_u64(rest.at + 2) ^ first) | (trm_load_u64(rest.at + 2 + late) ^ last)) & mask)
+                break;
+            if (__builtin_expect(key_len > 16, 0) && memcmp(rest.at + 2, key, key_len) != 0)
+                break;
+            rest.at += len;
         }
-        rest.at = key + key_len + value_len;
-        rest.records--;
+        *to++ = trm_sort_key_make((size_t)(key - base), key_len, 2, records);
+        rest.records -= records;
     }
     trm_segment_skip_to(&self->reader, rest);
     self->count = (uint32_t)(to - self->window);
@@ -73,13 +68,8 @@ static uint32_t take_short_unsorted(trm_merge_cursor *self, const uint8_t *base,
         for (; to < end && (uint16_t)trm_load_u32(rest.at) == lengths; rest.at += len)
             *to++ = trm_sort_key_make((size_t)(rest.at + 2 - base), key_len, 2, 1);
     }
-    for (; to < end; rest.at += len) {
-        key_len = rest.at[0];
-        len = 2 + key_len + rest.at[1];
-        if ((key_len | rest.at[1]) > TRM_RECORD_SHORT_MAX || len > (size_t)(rest.end - rest.at))
-            break;
-        *to++ = trm_sort_key_make((size_t)(rest.at + 2 - base), key_len, 2, 1);
-    }
+    for (; to < end && (len = short_len(rest.at, rest.end)); rest.at += len)
+        *to++ = trm_sort_key_make((size_t)(rest.at + 2 - base), rest.at[0], 2, 1);
     uint32_t taken = (uint32_t)(to - first);
     rest.records -= taken;
     trm_segment_skip_to(&self->reader, rest);

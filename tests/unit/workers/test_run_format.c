@@ -169,7 +169,7 @@ static void blocks_that_do_not_fit_together_are_refused(void **state)
             memcpy(run + len + HEAD, block + 1, n);
             trm_block_header_store(
                 run + len, &(trm_block_header){n + (*block == 'z'), n, 1, *block == 'p', *block == 'z',
-                                               *block < 'a' ? (uint8_t)(*block - '0') : 0});
+                                               *block < 'a' ? (uint8_t)(*block - '0') : 0, 0});
             len += HEAD + n;
         }
         trm_segment_at at = {.path = temp_tree_file(&own_dir, "run", run, len),
