@@ -81,6 +81,9 @@ static trm_status read_checked(const trm_result_parts *self, const trm_result_pa
         status = file->fs->ops->read_at(file, from + done, piece, len, &len, err);
         if (status == TRM_OK)
             crc = trm_crc32c(crc, piece, len);
+        /* A part is read once, and the copy takes half the time if it gets the pages that this frees. */
+        if (status == TRM_OK && sink)
+            status = file->fs->ops->drop(file, from + done, len, err);
         if (status == TRM_OK && sink)
             status = sink(context, part->offset + done, piece, len, err);
     }
