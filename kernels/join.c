@@ -6,19 +6,16 @@
  * A key's values arrive source by source. The reduce keeps those of the first source, in a file if there are
  * many, and streams those of the second.
  *
- * With `spread`, every key ends with a zero byte and the number of a share, which is 0 for ordinary keys. The
- * left lines of a frequent key are dealt out to all shares, and each share gets a copy of its right lines. */
+ * `spread` and `balance` divide frequent keys (join_shares.h), and `unsorted` needs no shuffle
+ * (join_lookup.h). */
 #define _GNU_SOURCE
 #include "join_keys.h"
+#include "join_lookup.h"
+#include "join_scratch.h"
+#include "join_shares.h"
 
 #include <errno.h>
-#include <limits.h>
-#include <stdio.h>
-#include <unistd.h>
 
-#define SPREAD_KEYS_MAX 64
-#define SHARES_MAX 65536u
-#define SUFFIX_BYTES 3u
 #define KEPT_BYTES_MAX (2u << 20) /* in memory */
 
 enum { MATCHED, ONLY_LEFT, ONLY_RIGHT, TOTALS };
@@ -33,18 +30,13 @@ TRM_PARAM(bool, right_outer, false, "also write unmatched lines of right");
 TRM_PARAM(bool, unpaired, false, "write only unmatched lines of left");
 TRM_PARAM(const char *, spread, "", "very frequent keys of left, separated by commas, that many tasks share");
 TRM_PARAM(uint64_t, shares, 256, "into how many shares each key of spread is divided");
+TRM_PARAM(bool, balance, false, "find the frequent keys of left in a sample, and spread them");
+TRM_PARAM(bool, unsorted, false,
+          "keep the order of left and look its keys up in right; faster if right is small");
 
-static struct frequent {
-    trm_field key;
-    uint64_t lines; /* of left, in this task */
-} frequent[SPREAD_KEYS_MAX];
-static unsigned frequent_count;
-
-static key_columns keys[2];
+static join_layout layout;
 static uint64_t counts[TOTALS]; /* of keys, in this task */
-static char between;
-static bool lacks_header; /* this task's source, although the other has one */
-static buffer missing[2]; /* the value of an unmatched side: empty columns with --header */
+static bool has_shares;
 
 static bool has_right_columns(void)
 {
@@ -55,133 +47,61 @@ static int setup(trm_task *task)
 {
     const char *const given[] = {[LEFT] = left_field == not_given ? NULL : left_field,
                                  [RIGHT] = right_field == not_given ? NULL : right_field};
-    if (choose_keys(task, keys, given))
+    if (choose_keys(task, layout.keys, given))
         return -1;
-    if (frequent_count && keys[LEFT].count > 1)
-        return trm_fail(task, "-p spread needs a key of one field: leave it out");
-    lacks_header = !trm_columns(task, task->source)->line && trm_columns(task, !task->source)->line;
+    if (*spread && layout.keys[LEFT].count > 1)
+        return trm_fail(task, "-p spread needs a key of one field: use -p balance");
     memset(counts, 0, sizeof counts);
-    between = trm_columns(task, LEFT)->separator;
-    for (unsigned i = 0; i < frequent_count; i++)
-        frequent[i].lines = 0;
+    layout.between = trm_columns(task, LEFT)->separator;
     for (unsigned side = RIGHT; side <= LEFT; side++) {
         size_t width = trm_columns(task, side)->width, others = 0;
         for (size_t i = 0; i < width && has_right_columns(); i++)
-            others += !is_key_column(&keys[side], i);
-        missing[side].len = 0;
-        memset(extend(&missing[side], others), between, others);
+            others += !is_key_column(&layout.keys[side], i);
+        layout.missing[side].len = 0;
+        memset(extend(&layout.missing[side], others), layout.between, others);
+        layout.lacks_header[side] = !trm_columns(task, side)->line && trm_columns(task, !side)->line;
     }
+    if (has_shares && !task->reducing)
+        join_shares_begin(task, &layout, balance || unsorted);
     return 0;
 }
 
-/* These append the join fields, or the others, to a list of fields. */
-static void list_keys(buffer *list, const trm_parsed *row, unsigned side)
+static inline void emit(trm_task *task, const join_pair *pair)
 {
-    for (size_t i = 0; i < keys[side].count; i++)
-        append(list, &row->all[keys[side].at[i]], sizeof(trm_field));
-}
-
-static void list_others(buffer *list, const trm_parsed *row, unsigned side)
-{
-    for (size_t i = 0; i < row->width; i++)
-        if (!is_key_column(&keys[side], i))
-            append(list, &row->all[i], sizeof(trm_field));
-}
-
-static trm_field join_list(trm_task *task, const buffer *list)
-{
-    return trm_join(task, (const trm_field *)(const void *)list->data, list->len / sizeof(trm_field));
-}
-
-static trm_field join_others(trm_task *task, const trm_parsed *row)
-{
-    static buffer list;
-    const trm_field nothing = {.data = ""};
-    list.len = 0;
-    append(&list, &nothing, sizeof nothing);
-    list_others(&list, row, task->source);
-    return list.len > sizeof nothing ? join_list(task, &list) : nothing;
-}
-
-/* The same for a key of one field, but mostly without copying. */
-static trm_field others_of(trm_task *task, const trm_parsed *row, const trm_field *key)
-{
-    static buffer made;
-    bool as_written = !row->quoted && row->separator == between && between != ' ' &&
-                      row->all[0].data == row->line && !row->all[row->width - 1].missing;
-    made.len = 0;
-    if (!as_written)
-        return join_others(task, row);
-    size_t before = (size_t)(key->data - row->line);
-    trm_field behind = {.data = key->data + key->len, .len = row->len - before - key->len};
-    if (!key->column)
-        return behind;
-    append(&made, &between, 1);
-    append(&made, row->line, before - 1);
-    append(&made, behind.data, behind.len);
-    return (trm_field){.data = made.data, .len = made.len};
-}
-
-static void emit_to_share(trm_task *task, const trm_field *key, uint64_t share, const trm_field *others)
-{
-    static buffer made;
-    made.len = 0;
-    append(&made, key->data, key->len);
-    append(&made, (unsigned char[SUFFIX_BYTES]){0, (unsigned char)(share >> 8), (unsigned char)share},
-           SUFFIX_BYTES);
-    trm_emit(task, made.data, made.len, others->data, others->len);
-}
-
-/* A task's first line of a key goes to share 0, so that share knows whether left has the key at all. */
-static void emit_spread(trm_task *task, const trm_field *key, const trm_field *others)
-{
-    struct frequent *at = frequent, *end = frequent + frequent_count;
-    while (at < end && (at->key.len != key->len || memcmp(at->key.data, key->data, key->len) != 0))
-        at++;
-    if (at == end) {
-        emit_to_share(task, key, 0, others);
-    } else if (task->source == LEFT) {
-        emit_to_share(task, key, at->lines ? (task->index + at->lines) % shares : 0, others);
-        at->lines++;
-    } else {
-        for (uint64_t share = 0; share < shares; share++)
-            emit_to_share(task, key, share, others);
-    }
-}
-
-static int map_by_several(trm_task *task, const trm_parsed *row)
-{
-    static buffer made;
-    const key_columns *own = &keys[task->source];
-    for (size_t i = 0; i < own->count; i++)
-        if (own->at[i] >= row->width)
-            return trm_fail(task, "no field %u in \"%.80s\"", own->at[i] + 1, row->line);
-    made.len = 0;
-    list_keys(&made, row, task->source);
-    trm_field key = join_list(task, &made);
-    made.len = 0;
-    append(&made, key.data, key.len);
-    trm_field others = join_others(task, row);
-    trm_emit(task, made.data, made.len, others.data, others.len);
-    return 0;
-}
-
-static int map(trm_task *task, const trm_record *line)
-{
-    const trm_parsed *row = trm_fields(task, line);
-    if (lacks_header)
-        trm_refuse_input(task,
-                         "input '%s' needs names for its columns, like the other input: use --header, and "
-                         "for CSV --records csv",
-                         line->path);
-    if (keys[LEFT].count > 1)
-        return map_by_several(task, row);
-    const trm_field *key = &row->all[keys[task->source].at[0]];
-    trm_field others = others_of(task, row, key);
-    if (frequent_count)
-        emit_spread(task, key, &others);
+    if (has_shares)
+        join_shares_emit(task, pair);
     else
-        trm_emit(task, key->data, key->len, others.data, others.len);
+        trm_emit(task, pair->key.data, pair->key.len, pair->others.data, pair->others.len);
+}
+
+static void map_lines(trm_task *task, const trm_batch *batch, const trm_string *lines)
+{
+    static buffer made;
+    for (size_t i = 0; i < batch->rows; i++) {
+        trm_string key = batch->column->text[i];
+        join_pair pair = {key, {key.data + key.len, lines[i].len - key.len}};
+        if (key.data != lines[i].data) {
+            join_copy_others(join_room(&made, lines[i].len), lines[i], key);
+            pair.others.data = made.data;
+        }
+        emit(task, &pair);
+    }
+}
+
+static int map(trm_task *task, const trm_batch *batch)
+{
+    join_expect_header(&layout, task, task->source, batch->path);
+    const trm_string *lines = join_plain_lines(&layout, task);
+    if (lines) {
+        map_lines(task, batch, lines);
+        return 0;
+    }
+    for (size_t i = 0; i < batch->rows; i++) {
+        join_pair pair;
+        if (join_divide(&layout, task, &pair, task->source, trm_batch_row(task, i)))
+            return -1;
+        emit(task, &pair);
+    }
     return 0;
 }
 
@@ -214,13 +134,13 @@ static const char *header(trm_task *task)
         return NULL;
     names.len = 0;
     if (left->line)
-        list_keys(&names, left, LEFT);
+        join_list_keys(&layout.keys[LEFT], &names, left);
     else
-        list_keys(&names, right, RIGHT);
-    list_others(&names, left, LEFT);
+        join_list_keys(&layout.keys[RIGHT], &names, right);
+    join_list_others(&layout.keys[LEFT], &names, left);
     size_t begin = names.len;
     if (has_right_columns())
-        list_others(&names, right, RIGHT);
+        join_list_others(&layout.keys[RIGHT], &names, right);
     tell_apart(task, (trm_field *)(void *)(names.data + begin), (names.len - begin) / sizeof(trm_field));
     return join_list(task, &names).data;
 }
@@ -232,28 +152,6 @@ static struct {
     uint64_t count;   /* all values */
     buffer rest;
 } kept;
-
-static const char *temporary_directory(void)
-{
-    const char *dir = getenv("TRIREME_SCRATCH");
-    dir = dir ? dir : getenv("TMPDIR");
-    return dir && *dir ? dir : "/tmp";
-}
-
-/* The file has no name, so it ends with the process at the latest. */
-static FILE *create_file(void)
-{
-    char path[PATH_MAX];
-    snprintf(path, sizeof path, "%s/join-XXXXXX", temporary_directory());
-    int fd = mkstemp(path);
-    if (fd < 0)
-        return NULL;
-    unlink(path);
-    FILE *file = fdopen(fd, "w+");
-    if (!file)
-        close(fd);
-    return file;
-}
 
 static void forget(void)
 {
@@ -275,11 +173,9 @@ static int cleanup(trm_task *task)
 static bool keep(const char *value, size_t len)
 {
     if (kept.rest.len > KEPT_BYTES_MAX) {
-        kept.file = kept.file ? kept.file : create_file();
-        if (!kept.file || fwrite(kept.rest.data, kept.rest.len, 1, kept.file) != 1 || fflush(kept.file) != 0)
+        if (!join_spill(&kept.file, &kept.rest))
             return false;
         kept.in_file = kept.count;
-        kept.rest.len = 0;
     }
     append(&kept.rest, &len, sizeof len);
     append(&kept.rest, value, len);
@@ -314,16 +210,21 @@ static int refuse_file(trm_task *task, const char *key)
     trm_fail(
         task,
         "the lines of right with \"%.80s\" cannot be kept in %s: %s; give --scratch a directory with room",
-        key, temporary_directory(), strerror(errno));
+        key, join_scratch_directory(), strerror(errno));
     return 1;
 }
 
 static int reduce(trm_task *task, const void *key, size_t len, trm_records *values)
 {
     static buffer row;
-    const trm_record none = {.data = missing[LEFT].data, .len = missing[LEFT].len};
-    len -= frequent_count ? SUFFIX_BYTES : 0;
-    bool is_copy = frequent_count && memcmp((const char *)key + len, "\0\0", SUFFIX_BYTES) != 0;
+    const trm_record none = {.data = layout.missing[LEFT].data, .len = layout.missing[LEFT].len};
+    bool is_copy = false;
+    if (has_shares && !len)
+        return join_shares_compare(task, values);
+    if (has_shares) {
+        len -= JOIN_SHARE_BYTES;
+        is_copy = memcmp((const char *)key + len, "\0\0", JOIN_SHARE_BYTES) != 0;
+    }
     forget();
     row.len = 0;
     for (const trm_record *right; (right = trm_next_from(values, RIGHT));)
@@ -339,17 +240,12 @@ static int reduce(trm_task *task, const void *key, size_t len, trm_records *valu
     if (!left && right_outer && !is_copy)
         left = &none;
     if (!kept.count && (left_outer || unpaired))
-        keep(missing[RIGHT].data, missing[RIGHT].len);
+        keep(layout.missing[RIGHT].data, layout.missing[RIGHT].len);
     if (!left || !kept.count)
         return 0;
-    trm_field field = {.data = key, .len = len};
-    if (keys[LEFT].count == 1) {
-        field = trm_join(task, (trm_field[]){field, {.data = ""}}, 2);
-        field.len--; /* without the separator */
-    }
-    append(&row, field.data, field.len);
-    for (; left; left = trm_next_from(values, LEFT)) {
-        row.len = field.len;
+    join_append_key(&layout, task, &row, (trm_string){key, len});
+    for (size_t key_end = row.len; left; left = trm_next_from(values, LEFT)) {
+        row.len = key_end;
         append(&row, left->data, left->len);
         if (!write_rows(task, &row))
             return refuse_file(task, key);
@@ -359,14 +255,13 @@ static int reduce(trm_task *task, const void *key, size_t len, trm_records *valu
 
 static const char *configure(trm_job *job)
 {
-    frequent_count = 0;
-    for (const char *at = *spread ? spread : NULL; at; at = strchr(at, ',') ? strchr(at, ',') + 1 : NULL) {
-        if (frequent_count == SPREAD_KEYS_MAX)
-            return "spread takes up to 64 keys";
-        frequent[frequent_count++].key = (trm_field){.data = at, .len = strcspn(at, ",")};
-    }
-    if (shares < 1 || shares > SHARES_MAX)
-        return "shares must be from 1 to 65536";
+    const char *wrong = join_shares_configure(spread, shares);
+    if (wrong)
+        return wrong;
+    bool looks_up = unsorted && !right_outer; /* no map knows which lines of right the others match */
+    has_shares = !looks_up && (*spread || balance || unsorted);
+    if (looks_up)
+        join_lookup_configure(job, &layout, !unpaired, left_outer || unpaired);
     job->in[LEFT].fields = left_field;
     job->in[RIGHT].fields = right_field;
     return set_separator(job);
@@ -374,7 +269,8 @@ static const char *configure(trm_job *job)
 
 TRM_JOB(join, .help = "joins lines of two inputs by a field", .setup = setup, .reduce = reduce,
         .cleanup = cleanup, .out = {{.format = TRM_RECORDS, .header = header}},
-        .in = {[RIGHT] = {.from = "right", .map = map}, [LEFT] = {.from = "left", .map = map}},
+        .in = {[RIGHT] = {.from = "right", .map_batch = map, .reading = TRM_READ_WHOLE_ROWS},
+               [LEFT] = {.from = "left", .map_batch = map, .reading = TRM_READ_WHOLE_ROWS}},
         .configure = configure,
         .totals = {
             [MATCHED] = "keys_matched", [ONLY_LEFT] = "keys_only_left", [ONLY_RIGHT] = "keys_only_right"});

@@ -3,25 +3,9 @@
 #define TRM_KERNELS_JOIN_KEYS_H
 
 #include "fields.h"
-
-#define KEY_COLUMNS_MAX 64u
-
-enum { RIGHT, LEFT }; /* the output has the separator of the last source */
+#include "join_pairs.h"
 
 static const char *const side_names[] = {[RIGHT] = "right", [LEFT] = "left"};
-
-typedef struct key_columns {
-    uint32_t at[KEY_COLUMNS_MAX];
-    size_t count;
-} key_columns;
-
-static inline bool is_key_column(const key_columns *self, size_t column)
-{
-    for (size_t i = 0; i < self->count; i++)
-        if (self->at[i] == column)
-            return true;
-    return false;
-}
 
 static inline bool has_numbers(trm_task *task, unsigned side, uint32_t column)
 {

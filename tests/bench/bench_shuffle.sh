@@ -76,7 +76,9 @@ section_balance() {
     run "$trireme" run --partitions 16 --split-size 200K join "left=$work/hot" "right=$work/names"
     whole=$(largest_over_mean 16)
     run "$trireme" run --partitions 16 --split-size 200K join -p spread=050000 "left=$work/hot" "right=$work/names"
-    echo "join, the same: $whole; with -p spread $(largest_over_mean 16)"
+    named=$(largest_over_mean 16)
+    run "$trireme" run --partitions 16 --split-size 200K join -p balance "left=$work/hot" "right=$work/names"
+    echo "join, the same: $whole; with -p spread $named; with -p balance $(largest_over_mean 16)"
 }
 
 # rank_0_share NAME FILE [OPTION…]. The first map notes what its rank has read by then: the input, but also libraries,

@@ -49,8 +49,8 @@ def group_by_kernel(name: str, by: str, aggregates: str, source: str) -> Workloa
     return grouped(name, by, aggregates, alone(f"run {kernel(source)} --header ../groups.csv --single"))
 
 
-def join(name: str, right: str, key: str, outer: bool = False) -> Workload:
-    job = bundled("join", f"left-field={key} right-field={key} {'left-outer' * outer}")
+def join(name: str, right: str, key: str, outer: bool = False, more: str = "") -> Workload:
+    job = bundled("join", f"left-field={key} right-field={key} {'left-outer' * outer} {more}")
     return question(name, ["x.csv", right], 1, alone(f"{job} left=../x.csv right=../{right} --single"),
                     f"SELECT x.{key}, x.* EXCLUDE ({key}), y.* EXCLUDE ({key}) "
                     f"FROM '../x.csv' x {'LEFT' * outer} JOIN '../{right}' y ON x.{key} = y.{key}")
@@ -110,6 +110,11 @@ def shapes() -> list[Workload]:
         group("wide-few", "c1", "sum(c100), sum(c200)", "sum=c100,c200", "wide.csv"),
         group("wide-all", "c1", "sum(COLUMNS(* EXCLUDE (c1)))", "sum=*", "wide.csv"),
         group("long-keys", "path", "sum(v)", "sum=v", "long-keys.csv"),
+        join("j1", "small.csv", "id1", more="unsorted")._replace(name="j1-unsorted"),
+        join("j2", "medium.csv", "id2", more="unsorted")._replace(name="j2-unsorted"),
+        join("j3", "medium.csv", "id2", outer=True, more="unsorted")._replace(name="j3-unsorted"),
+        join("j4", "medium.csv", "id5", more="unsorted")._replace(name="j4-unsorted"),
+        join("j5", "big.csv", "id3", more="unsorted")._replace(name="j5-unsorted"),
         grep("grep-word", "aieusf"),
         grep("grep-nine", "mtyhz|zpypjg|oskwj|vczfwut|csaficf|dxklcnz|zaonsmai|bhkgrjzcl|xcovayz"),
         grep("grep-decimals", r"[0-9]+\.[0-9]{2}$", "groups.csv"),

@@ -60,6 +60,7 @@ case_files_are_matched_by_their_names_of_columns() {
     done
     prints 'count,sum_id\n3,1\n' toy group -p sum=id c.toy a.toy
     prints 'id,more\n0,0\n' toy join --columns id,more left=c.toy right=a.toy
+    for path in unsorted balance; do prints 'id,more\n0,0\n' toy join -p $path --columns id,more left=c.toy right=a.toy; done
     exits 3 toy join --columns id,mroe left=c.toy right=a.toy
     says "no input has a column 'mroe'"
 }

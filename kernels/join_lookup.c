@@ -1,0 +1,151 @@
+#include "join_lookup.h"
+
+#include "join_scratch.h"
+#include "join_table.h"
+
+#include <errno.h>
+
+#define SPARE_MEMORY_FACTOR 4u /* a map-only job needs no memory for sorting */
+
+enum { MATCHED, ONLY_LEFT, ALL_RIGHT }; /* totals, of lines */
+
+static struct {
+    const join_layout *layout;
+    bool writes_matched, writes_unmatched;
+} wanted;
+
+static join_table table;
+static buffer output; /* the row that is being made */
+
+/* Another attempt may have more luck, on another host. */
+static int refuse_table(trm_task *task)
+{
+    trm_fail(task, "right fits neither in memory nor in %s: %s; leave out -p unsorted, or raise --memory",
+             join_scratch_directory(), strerror(errno));
+    return 1;
+}
+
+static int add_right(trm_task *task, const trm_record *line)
+{
+    join_pair pair;
+    join_expect_header(wanted.layout, task, RIGHT, line->path);
+    if (join_divide(wanted.layout, task, &pair, RIGHT, trm_fields(task, line)))
+        return -1;
+    if (!wanted.writes_matched)
+        pair.others.len = 0;
+    return join_table_add(&table, &pair) ? 0 : refuse_table(task);
+}
+
+static int load_right(trm_task *task)
+{
+    if (!table.block) {
+        join_table_close(&table); /* an attempt may have failed halfway */
+        join_table_init(&table, trm_task_spare_bytes(task) * SPARE_MEMORY_FACTOR);
+        trm_visit(task, RIGHT, add_right);
+        if (!join_table_index(&table))
+            return refuse_table(task);
+    }
+    if (table.file)
+        trm_warning(task,
+                    "right does not fit in memory, so each executor kept a copy of %.0f MB in scratch: the "
+                    "job may be faster with -p balance in place of -p unsorted",
+                    (double)table.bytes / 1e6);
+    return 0;
+}
+
+static int count_right(trm_task *task, const trm_batch *batch)
+{
+    join_expect_header(wanted.layout, task, RIGHT, batch->path);
+    trm_add(task, ALL_RIGHT, (double)batch->rows);
+    return 0;
+}
+
+static bool is_written(const join_row *match)
+{
+    return match ? wanted.writes_matched : wanted.writes_unmatched;
+}
+
+/* The first `begin` bytes of `output` are the key and the others of left. */
+static inline void write_rows(trm_task *task, size_t begin, const join_row *match)
+{
+    if (!match) {
+        output.len = begin;
+        append(&output, wanted.layout->missing[RIGHT].data, wanted.layout->missing[RIGHT].len);
+        trm_emit_record(task, output.data, output.len);
+    }
+    for (; match; match = join_table_next(&table, match)) {
+        output.len = begin;
+        join_copy(extend(&output, (size_t)match->others_len + JOIN_COPY_BYTES), match->text + match->key_len,
+                  match->others_len);
+        trm_emit_record(task, output.data, begin + match->others_len);
+    }
+}
+
+static void join_lines(trm_task *task, const join_row **matches, const trm_batch *batch,
+                       const trm_string *lines)
+{
+    const trm_string *keys = batch->column->text;
+    for (size_t i = 0; i < batch->rows; i++) {
+        size_t rest = batch->rows - i;
+        if (i % JOIN_KEYS_AT_ONCE == 0)
+            join_table_find(&table, matches + i, keys + i,
+                            rest < JOIN_KEYS_AT_ONCE ? rest : JOIN_KEYS_AT_ONCE);
+        if (!is_written(matches[i]))
+            continue;
+        char *to = join_copy(join_room(&output, lines[i].len), keys[i].data, keys[i].len);
+        join_copy_others(to, lines[i], keys[i]);
+        write_rows(task, lines[i].len, matches[i]);
+    }
+}
+
+static int join_any_row(trm_task *task, const join_row **match, const trm_parsed *row)
+{
+    static buffer others; /* spelling the key may overwrite those of the pair */
+    join_pair pair;
+    if (join_divide(wanted.layout, task, &pair, LEFT, row))
+        return -1;
+    join_table_find(&table, match, &pair.key, 1);
+    if (!is_written(*match))
+        return 0;
+    others.len = output.len = 0;
+    append(&others, pair.others.data, pair.others.len);
+    join_append_key(wanted.layout, task, &output, pair.key);
+    append(&output, others.data, others.len);
+    write_rows(task, output.len, *match);
+    return 0;
+}
+
+static int join_left(trm_task *task, const trm_batch *batch)
+{
+    static const join_row *matches[TRM_BATCH_ROWS_MAX];
+    join_expect_header(wanted.layout, task, LEFT, batch->path);
+    const trm_string *lines = join_plain_lines(wanted.layout, task);
+    if (lines)
+        join_lines(task, matches, batch, lines);
+    for (size_t i = 0; i < batch->rows && !lines; i++)
+        if (join_any_row(task, &matches[i], trm_batch_row(task, i)))
+            return -1;
+    size_t matched = 0;
+    for (size_t i = 0; i < batch->rows; i++)
+        matched += matches[i] != NULL;
+    trm_add(task, MATCHED, (double)matched);
+    trm_add(task, ONLY_LEFT, (double)(batch->rows - matched));
+    return 0;
+}
+
+void join_lookup_configure(trm_job *job, const join_layout *layout, bool writes_matched,
+                           bool writes_unmatched)
+{
+    join_table_close(&table);
+    wanted.layout = layout;
+    wanted.writes_matched = writes_matched;
+    wanted.writes_unmatched = writes_unmatched;
+    job->in[RIGHT].map_batch = count_right;
+    job->in[LEFT].map_batch = join_left;
+    job->in[LEFT].setup = load_right;
+    job->reduce = NULL;
+    job->cleanup = NULL;
+    job->totals[MATCHED] = "lines_matched";
+    job->totals[ONLY_LEFT] = "lines_only_left";
+    job->totals[ALL_RIGHT] = "lines_of_right";
+}
