@@ -28,6 +28,22 @@ const int64_t trm_powers_of_ten[19] = {1,
                                        100000000000000000,
                                        1000000000000000000};
 
+trm_digits trm_digits_read_by_byte(const char *text, size_t len)
+{
+    uint64_t value = 0;
+    size_t point = len;
+    for (size_t at = 0; at < len; at++) {
+        unsigned digit = (unsigned char)text[at] - (unsigned)'0';
+        if (digit > 9 && text[at] == '.' && point == len && len - at < UINT32_MAX)
+            point = at;
+        else if (digit > 9 || __builtin_mul_overflow(value, 10, &value) ||
+                 __builtin_add_overflow(value, digit, &value))
+            return (trm_digits){0};
+    }
+    bool has_point = point < len;
+    return (trm_digits){value, (uint32_t)(len - point - has_point), has_point, len > has_point};
+}
+
 /* The power is at least bits * 2^exponent, and less than (bits + 1) * 2^exponent. The top bit is set. */
 typedef struct leading {
     uint64_t bits;

@@ -17,10 +17,10 @@
 
 /* ---- Reading ------------------------------------------------------------------------------------------ */
 
-static inline bool read_digits(const char *at, const char *end, uint64_t *out)
+__attribute__((always_inline)) static inline bool read_digits(const char *at, const char *end, uint64_t *out)
 {
-    trm_digits digits;
-    if (!trm_digits_read(&digits, at, (size_t)(end - at)) || digits.has_point)
+    trm_digits digits = trm_digits_read(at, (size_t)(end - at));
+    if (!digits.is_valid || digits.has_point)
         return false;
     *out = digits.value;
     return true;
@@ -70,9 +70,9 @@ __attribute__((always_inline)) static inline bool read_mantissa(const char *text
                                                    1e8,  1e9,  1e10, 1e11, 1e12, 1e13, 1e14, 1e15,
                                                    1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22};
     uint64_t sign = *text == '-', bits;
-    trm_digits digits;
+    trm_digits digits = trm_digits_read(text + sign, len - sign);
     double size = 0;
-    if (!trm_digits_read(&digits, text + sign, len - sign))
+    if (!digits.is_valid)
         return false;
     power -= (int64_t)digits.scale;
     if (digits.value < FEW_DIGITS && power >= -EXACT_POWER && power <= EXACT_POWER && FLT_EVAL_METHOD != 2) {
@@ -99,8 +99,11 @@ __attribute__((noinline)) static bool read_with_exponent(const char *text, size_
     return read_with_strtod(text, len, out);
 }
 
+/* A long number with an exponent like e-05 is recognised first, so that it is read only once. */
 bool trm_read_f64(const char *text, size_t len, double *out)
 {
+    if (len > 8 && text[len - 4] > '9')
+        return read_with_exponent(text, len, out);
     return len && (read_mantissa(text, len, 0, out) || read_with_exponent(text, len, out));
 }
 

@@ -1,6 +1,7 @@
-/* Text that anybody may have saved. Both ways of splitting a row agree, and joining its fields gives a row
+/* Text that anybody may have saved. All ways of splitting a row agree, and joining its fields gives a row
  * with the same fields. The head of a file and UTF-16 are read within their bounds. */
 #include "workers/input/file_head.h"
+#include "workers/input/plain_row.h"
 
 #include <stdlib.h>
 
@@ -31,6 +32,10 @@ static void split(trm_dialect dialect, const char *text, size_t len)
     check(trm_splitter_split_padded(&fast, dialect, text, len) == result);
     if (result == TRM_SPLIT_DONE)
         check_same(&fast, &slow);
+    if (trm_splitter_split_plain(&fast, dialect, text, len)) {
+        check(result == TRM_SPLIT_DONE);
+        check_same(&fast, &slow);
+    }
     if (result == TRM_SPLIT_DONE && dialect.separator != ' ') {
         check(trm_dialect_join(dialect, slow.field, slow.count, &joined));
         check(trm_splitter_split(&fast, dialect, (char *)joined.data, joined.len) == TRM_SPLIT_DONE);

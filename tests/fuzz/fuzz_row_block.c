@@ -83,7 +83,7 @@ static void check_rows(trm_row_block block, const char *text, size_t len)
 /* Makes a number of four bytes, with digits or points after its end. */
 static trm_string make_number(char *out, const uint8_t *data, uint8_t style)
 {
-    size_t whole = 1 + data[0] % (1 + style % 10), decimals = data[1] % (1 + style / 10 % 10);
+    size_t whole = 1 + data[0] % (1 + style % 18), decimals = style < 90 ? 0 : data[1] % (style / 18 - 3);
     size_t len = whole + (decimals || data[1] == 0) + decimals;
     for (size_t i = 0; i < CELL_BYTES; i++)
         out[i] = (char)('0' + data[i % 4] * (i + 1) / 7 % 10);

@@ -1,5 +1,5 @@
 # workers/input/: from the bytes of input files to records and batches.
-libtrm_la_SOURCES += workers/input/byte_search.h workers/input/field_copy.h
+libtrm_la_SOURCES += workers/input/byte_search.h workers/input/field_copy.h workers/input/plain_row.h
 libtrm_la_SOURCES += workers/input/decoder.c workers/input/decoder.h
 libtrm_la_SOURCES += workers/input/dialect.c workers/input/dialect.h
 libtrm_la_SOURCES += workers/input/file_head.c workers/input/file_head.h

@@ -5,6 +5,7 @@
 
 #include "workers/input/byte_search.h"
 #include "workers/input/field_copy.h"
+#include "workers/input/plain_row.h"
 
 #include <stdlib.h>
 
@@ -136,28 +137,9 @@ trm_split_result trm_splitter_split(trm_splitter *self, trm_dialect dialect, con
 trm_split_result trm_splitter_split_padded(trm_splitter *self, trm_dialect dialect, const char *row,
                                            size_t len)
 {
-    size_t count = 0, begin = 0;
-    if (dialect.separator == ' ' || !len)
-        return trm_splitter_split(self, dialect, row, len);
-    for (size_t at = 0; at < len; at += TRM_SEARCH_BYTES) {
-        uint32_t within = trm_search_within(len - at);
-        if (dialect.quotes && trm_search_all(row + at, '"') & within)
-            return split_by_field(self, dialect, row, len, true);
-        if (count + TRM_SEARCH_BYTES + 1 > self->room &&
-            !trm_splitter_reserve(self, count + TRM_SEARCH_BYTES + 1))
-            return TRM_SPLIT_NO_MEMORY;
-        trm_field *field = self->field;
-        for (uint32_t bits = trm_search_all(row + at, dialect.separator) & within; bits;
-             bits &= bits - 1, count++) {
-            size_t end = at + (unsigned)__builtin_ctz(bits);
-            field[count] = (trm_field){.data = row + begin, .len = end - begin, .column = (uint32_t)count};
-            begin = end + 1;
-        }
-    }
-    self->field[count] = (trm_field){.data = row + begin, .len = len - begin, .column = (uint32_t)count};
-    self->count = count + 1;
-    self->quoted = false;
-    return TRM_SPLIT_DONE;
+    trm_split_result result = split_by_field(self, dialect, row, len, true);
+    size_t room = self->count + TRM_PLAIN_STEP_BYTES + 1; /* so that the next row may take the short way */
+    return trm_splitter_reserve(self, room) ? result : TRM_SPLIT_NO_MEMORY;
 }
 
 /* ---- Joining ------------------------------------------------------------------------------------------ */

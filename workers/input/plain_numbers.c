@@ -16,8 +16,8 @@ static inline bool read_scaled(trm_digits *out, uint64_t *sign, trm_string text)
     if (text.len - 1 >= DIGITS_MAX)
         return false;
     *sign = *text.data == '-';
-    return trm_digits_read(out, text.data + *sign, text.len - *sign) && text.data[*sign] != '.' &&
-           out->value >= *sign; /* only a double has -0 */
+    *out = trm_digits_read(text.data + *sign, text.len - *sign);
+    return out->is_valid && text.data[*sign] != '.' && out->value >= *sign; /* only a double has -0 */
 }
 
 static bool note_missing(trm_column *out, bool *missing, const trm_string *text, size_t row, size_t rows)
@@ -56,7 +56,7 @@ static inline bool read_decimal(trm_column *out, int64_t *values, bool *missing,
         values[row] = 0;
         return note_missing(out, missing, text, row, rows);
     }
-    unsigned scale = (unsigned)number.scale;
+    unsigned scale = number.scale;
     if (scale > out->scale) {
         if (!scale_all_up(values, row, scale - out->scale))
             return false;

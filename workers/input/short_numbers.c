@@ -34,7 +34,8 @@ INLINE __m256i bits_before_point(__m256i first, __m256i bits)
     return _mm256_blendv_epi8(before, bits, _mm256_cmpeq_epi64(points, none));
 }
 
-INLINE bool read_four(int64_t *values, const trm_string *text, unsigned scale, __m256i one)
+/* `are_long`: they are integers of up to two words. */
+INLINE bool read_four(int64_t *values, const trm_string *text, unsigned scale, __m256i one, bool are_long)
 {
     const __m256i zeros = _mm256_set1_epi8('0');
     __m256i even = load_both(text[0].data, text[2].data), odd = load_both(text[1].data, text[3].data);
@@ -43,10 +44,18 @@ INLINE bool read_four(int64_t *values, const trm_string *text, unsigned scale, _
     __m256i negative = (first & 0xff) == ('-' ^ '0');
     first ^= negative & ('-' ^ '0');
     __m256i whole_bits = scale ? bits_before_point(first, bits) : bits;
-    __m256i wrong = (whole_bits > 64) | (whole_bits == (negative & 8));
-    __m256i size = value_of(_mm256_sllv_epi64(first, 64 - whole_bits), &wrong);
+    __m256i wrong = (whole_bits > (are_long ? 128 : 64)) | (whole_bits == (negative & 8));
+    __m256i second = _mm256_unpackhi_epi64(even, odd) ^ zeros,
+            low = _mm256_sllv_epi64(first, 64 - whole_bits);
+    __m256i size = _mm256_setzero_si256();
+    if (are_long) {
+        low |= _mm256_srlv_epi64(first, bits - 64) | _mm256_sllv_epi64(second, 128 - bits);
+        size = _mm256_mul_epu32(value_of(_mm256_sllv_epi64(first, 128 - bits), &wrong),
+                                _mm256_set1_epi64x(100000000));
+    }
+    size += value_of(low, &wrong);
     if (scale) {
-        __m256i second = _mm256_unpackhi_epi64(even, odd) ^ zeros, skipped = whole_bits + 8;
+        __m256i skipped = whole_bits + 8;
         __m256i fraction = _mm256_srlv_epi64(first, skipped) | _mm256_sllv_epi64(second, 64 - skipped);
         __m256i fraction_bits = bits - skipped, lacking_bits = 8 * (long long)scale - fraction_bits;
         fraction = _mm256_srlv_epi64(_mm256_sllv_epi64(fraction, 64 - fraction_bits), lacking_bits);
@@ -58,11 +67,11 @@ INLINE bool read_four(int64_t *values, const trm_string *text, unsigned scale, _
     return _mm256_testz_si256(wrong, wrong);
 }
 
-INLINE size_t read_all(int64_t *values, const trm_string *text, size_t rows, unsigned scale)
+INLINE size_t read_all(int64_t *values, const trm_string *text, size_t rows, unsigned scale, bool are_long)
 {
     const __m256i one = _mm256_set1_epi64x(trm_powers_of_ten[scale]);
     size_t row = 0;
-    while (row + TRM_SHORT_NUMBERS_STEP <= rows && read_four(values + row, text + row, scale, one))
+    while (row + TRM_SHORT_NUMBERS_STEP <= rows && read_four(values + row, text + row, scale, one, are_long))
         row += TRM_SHORT_NUMBERS_STEP;
     return row;
 }
@@ -72,9 +81,10 @@ TRM_USES_AVX2 size_t trm_short_numbers_read(int64_t *values, const trm_string *t
 {
     if (scale > SCALE_MAX)
         return 0;
-    if (!scale) /* integers get a loop of their own */
-        return read_all(values, text, rows, 0);
-    return read_all(values, text, rows, scale);
+    if (scale) /* constants give each case a loop of its own */
+        return read_all(values, text, rows, scale, false);
+    size_t row = read_all(values, text, rows, 0, false);
+    return row + read_all(values + row, text + row, rows - row, 0, true);
 }
 #else
 size_t trm_short_numbers_read(int64_t *values, const trm_string *text, size_t rows, unsigned scale)

@@ -1,6 +1,8 @@
 /* See input_table.h. */
 #include "workers/task/input_table.h"
 
+#include "workers/input/plain_row.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -190,7 +192,8 @@ __attribute__((noinline)) static void check_surplus(trm_attempt *self, const trm
 }
 
 /* Gives the row the header's width. Spreadsheets omit empty cells at the end of a row, or add some. */
-static void fit_header(trm_attempt *self, trm_input_table *table, const trm_record *record)
+__attribute__((noinline)) static void fit_header(trm_attempt *self, trm_input_table *table,
+                                                 const trm_record *record)
 {
     trm_splitter *split = &table->split;
     size_t width = table->own.names.count;
@@ -217,7 +220,7 @@ static void fit_header(trm_attempt *self, trm_input_table *table, const trm_reco
 }
 
 /* Rewrites the row as the source's first file would have it. */
-static void rearrange(trm_attempt *self, trm_input_table *table)
+__attribute__((noinline)) static void rearrange(trm_attempt *self, trm_input_table *table)
 {
     trm_parsed *row = &table->row;
     if (!trm_splitter_reserve(&table->arranged, row->width))
@@ -235,7 +238,7 @@ static void rearrange(trm_attempt *self, trm_input_table *table)
     row->quoted = table->first.dialect.quotes && memchr(row->line, '"', row->len);
 }
 
-static void mark_commas(trm_input_table *table)
+__attribute__((noinline)) static void mark_commas(trm_input_table *table)
 {
     uint64_t commas = table->own.head.commas, unsure = table->own.head.unsure;
     for (size_t i = 0; i < table->split.count; i++) {
@@ -244,8 +247,8 @@ static void mark_commas(trm_input_table *table)
     }
 }
 
-static inline const trm_splitter *split_text(trm_attempt *self, trm_input_table *table,
-                                             const trm_record *record)
+__attribute__((noinline)) static void split_any(trm_attempt *self, trm_input_table *table,
+                                                const trm_record *record)
 {
     trm_splitter *split = &table->split;
     trm_split_result result = trm_splitter_split_padded(split, table->own.dialect, record->data, record->len);
@@ -254,6 +257,14 @@ static inline const trm_splitter *split_text(trm_attempt *self, trm_input_table 
                                     record->data, record->len);
     if (result != TRM_SPLIT_DONE)
         reject_quotes(self, table, result, record);
+}
+
+static inline const trm_splitter *split_text(trm_attempt *self, trm_input_table *table,
+                                             const trm_record *record)
+{
+    trm_splitter *split = &table->split;
+    if (!trm_splitter_split_plain(split, table->own.dialect, record->data, record->len))
+        split_any(self, table, record);
     if (table->own.header && split->count != table->own.names.count)
         fit_header(self, table, record);
     if (table->own.header && split->count > 1 && trm_layout_may_name(&table->own, &split->field[0]) &&
@@ -266,6 +277,15 @@ static inline const trm_splitter *split_text(trm_attempt *self, trm_input_table 
     if (table->own.head.commas | table->own.head.unsure)
         mark_commas(table);
     return split;
+}
+
+/* By words, as it was just written: a wider load would wait until those stores have reached the cache. */
+static inline void copy_field(trm_field *to, const trm_field *from)
+{
+    to->data = from->data;
+    to->len = from->len;
+    trm_store_u64((char *)to + offsetof(trm_field, column),
+                  trm_load_u64((const char *)from + offsetof(trm_field, column)));
 }
 
 const trm_parsed *trm_fields(trm_task *task, const trm_record *record)
@@ -287,9 +307,9 @@ const trm_parsed *trm_fields(trm_task *task, const trm_record *record)
     row->width = split->count;
     if (table->rearranges)
         rearrange(self, table);
-    for (size_t i = 0; i < row->count; i++) {
-        uint32_t column = table->asked[i].column;
-        table->chosen.field[i] = column < row->width ? row->all[column] : table->asked[i];
-    }
+    const trm_field *all = row->all, *asked = table->asked;
+    const size_t width = row->width;
+    for (trm_field *to = table->chosen.field, *end = to + row->count; to < end; to++, asked++)
+        copy_field(to, asked->column < width ? &all[asked->column] : asked);
     return row;
 }
