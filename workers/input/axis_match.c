@@ -139,8 +139,8 @@ static bool has_same_times(const trm_axis_shift *shift, const trm_axis *first, c
     bool same = first->size == own->size && first->at && own->at;
     for (uint64_t i = 0; same && i < first->size; i++) {
         double size = fabs(first->at[i]) + fabs(own->at[i]) * shift->from.unit_ns / shift->to.unit_ns;
-        same =
-            fabs(trm_time_convert(own->at[i], &shift->from, &shift->to) - first->at[i]) <= size * DBL_EPSILON;
+        double converted = trm_time_convert(own->at[i], &shift->from, &shift->to);
+        same = isfinite(size) && fabs(converted - first->at[i]) <= size * DBL_EPSILON;
     }
     return same;
 }

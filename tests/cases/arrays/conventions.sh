@@ -55,6 +55,13 @@ case_times_get_the_units_of_the_first_file() {
     prints 't,v\n1,7\n365.5,8\n' rows a.nc b.nc
 }
 
+case_an_infinite_time_equals_no_other() {
+    start='dimensions: t = 1; variables: int v(t); double t(t); t:units ='
+    netcdf a.nc nc3 "$start"' "days since 2000-01-01"; data: t = Infinity; v = 7;'
+    netcdf b.nc nc3 "$start"' "hours since 2000-01-01"; data: t = 12; v = 8;'
+    prints 't,v\ninf,7\n0.5,8\n' rows a.nc b.nc
+}
+
 case_the_largest_variable_leads_unless_one_is_named() {
     netcdf a.nc nc3 'dimensions: x = 1; y = 2; variables: int small(x), large(y); data: small = 5; large = 6, 7;'
     prints 'y,large\n0,6\n1,7\n' rows a.nc
