@@ -27,7 +27,10 @@ static inline const char *same_header(trm_task *task)
 /* Fails unless a parameter names exactly one field of the source. */
 static inline int expect_one_field(trm_task *task, unsigned source, const char *parameter)
 {
-    return trm_columns(task, source)->count == 1
+    const trm_parsed *columns = trm_columns(task, source);
+    if (columns->count > 1 && columns->field[1].continues)
+        trm_refuse_input(task, "-p %s takes one field, not a range: give one number or name", parameter);
+    return columns->count == 1
                ? 0
                : trm_fail(task, "-p %s takes one field: a number, or with --header a name", parameter);
 }

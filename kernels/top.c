@@ -123,7 +123,16 @@ static int reduce(trm_task *task, const void *key, size_t key_len, trm_records *
 
 static const char *configure(trm_job *job)
 {
+    static buffer name;
     job->in[0].fields = field;
+    if (strpbrk(field, "-:*") && !field[strspn(field, "0123456789-:*")]) {
+        /* Only a name makes sense here. In quotes, it is refused at once for an input without names. */
+        name.len = 0;
+        append(&name, "\"", 1);
+        append(&name, field, strlen(field));
+        append(&name, "\"", 2);
+        job->in[0].fields = name.data;
+    }
     return set_separator(job);
 }
 

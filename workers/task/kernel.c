@@ -281,7 +281,13 @@ static trm_status check_header(const trm_metadata *metadata, trm_err *err)
     return TRM_OK;
 }
 
-/* Whether a list of fields has more than numbers, ranges of numbers and '*'. */
+static bool is_rising(const char *first, const char *last)
+{
+    unsigned long long from = strtoull(first, NULL, 10);
+    return from && from <= strtoull(last, NULL, 10);
+}
+
+/* Whether a list of fields has more than numbers, rising ranges of numbers and '*'. */
 static bool has_names(const char *list)
 {
     static const char digits[] = "0123456789";
@@ -289,7 +295,7 @@ static bool has_names(const char *list)
         size_t len = strspn(list, digits);
         if (*list == '*')
             len = 1;
-        else if (len && (list[len] == '-' || list[len] == ':') && strspn(list + len + 1, digits))
+        else if (len && (list[len] == '-' || list[len] == ':') && is_rising(list, list + len + 1))
             len += 1 + strspn(list + len + 1, digits);
         list += len;
         if (*list != ',')
