@@ -19,6 +19,17 @@ case_a_file_reads_as_csv_with_a_header() {
         toy --reduce sum --columns word,id,day --format csv --partitions 1 a.toy
 }
 
+case_groups_by_codes_and_bits_are_those_of_the_text() {
+    echo 9000 500 id word day >a.toy
+    echo 40000 500 id word day >b.toy # more keys than the cache of bits holds
+    rows -q a.toy b.toy >all.csv
+    for by in word id word,day; do
+        set -- group -p by=$by -p sum=id -p min=id --partitions 1 --split-size 1G -q
+        toy "$@" a.toy b.toy >typed
+        trireme run "$@" --records csv --header all.csv -o - | cmp - typed
+    done
+}
+
 case_every_piece_is_read_once_at_any_split() {
     echo 1000 33 id >a.toy
     echo 0 1 id >b.toy

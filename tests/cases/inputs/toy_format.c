@@ -22,6 +22,7 @@ typedef struct toy {
     size_t count;
     int64_t numbers[BATCH_ROWS];
     trm_string words[BATCH_ROWS];
+    uint32_t codes[BATCH_ROWS];
     bool missing[BATCH_ROWS];
 } toy;
 
@@ -48,7 +49,12 @@ static const char *choose(void *file, const trm_choice *choice, trm_batch *schem
         const char *name = self->variable[choice->variable[i]].name;
         self->column[i] = (trm_column){.name = name, .type = TRM_COLUMN_I64, .i64 = self->numbers};
         if (strcmp(name, "word") == 0)
-            self->column[i] = (trm_column){.name = name, .text = self->words, .missing = self->missing};
+            self->column[i] = (trm_column){.name = name,
+                                           .text = self->words,
+                                           .missing = self->missing,
+                                           .code = self->codes,
+                                           .codes = 6,
+                                           .dictionary = 1};
         if (strcmp(name, "swap") == 0)
             self->column[i].name = "other";
         if (strcmp(name, "day") == 0)
@@ -88,6 +94,7 @@ static const char *read_batch(void *file, uint64_t piece, bool begin, trm_batch 
          self->next++) {
         const char *word = words[self->next % 6];
         self->numbers[batch->rows] = (int64_t)self->next;
+        self->codes[batch->rows] = self->next % 6;
         self->missing[batch->rows] = !*word;
         self->words[batch->rows++] = (trm_string){word, strlen(word)};
         if (self->next == 5)

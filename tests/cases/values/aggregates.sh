@@ -22,6 +22,16 @@ case_ranges_go_by_number_or_name_and_a_name_wins() {
     prints 'count,sum_1,sum_2,sum_3,max_1,max_2\n1,5,6,7,5,6\n' csv group -p sum=2-4 -p max=1-2
 }
 
+case_a_wrong_range_is_refused() {
+    printf '1\t2\n' >in
+    exits 2 plain top -p field=1-2
+    exits 2 plain group -p sum=2-1
+    exits 2 plain group -p sum=0-1
+    printf 'k,0-4\nx,7\n' >in
+    exits 3 csv top -p field=1-2
+    prints 'k,0-4\nx,7\n' csv top -p field=0-4
+}
+
 case_thousands_of_aggregates() {
     # Each key has the values c - 1, c and c + 1 in column c. The keys do not fit in the map's table.
     awk 'BEGIN { for (r = 0; r < 60; r++) { printf "%d", r % 20; for (c = 2; c <= 1500; c++) printf "\t%d", c + r % 3 - 1; print "" } }' >in
@@ -56,6 +66,25 @@ write_mixed() {
             print (i < 15000 || i % 4 == 0 ? "a key of over 16 bytes " i % 50 : i) "\t" cell
         }
     }' >in
+}
+
+# With much memory the table grows twice; with little it fills up. The sum of "big" exceeds a compact state.
+case_compact_states_give_the_same_in_any_table() {
+    awk 'BEGIN {
+        srand(2)
+        for (i = 0; i < 170000; i++) {
+            key = int(90000 * rand()); form = int(i / 5000) % 4
+            cell = sprintf(form == 0 ? "%d" : form == 1 ? "%.6f" : "%.2f", 2e5 * rand() - 1e5)
+            if (form == 3 && i % 900 == 0) cell = "NA"
+            print (i >= 150000 ? "big\t500000000" : substr("a key of over 16 bytes", 1, key % 20) key "\t" cell)
+        }
+    }' >in
+    set -- group -p by=1 -p sum=2 -p min=2 -p max=2 -p mean=2 --split-size 10M --partitions 1 --executors 1 -q
+    plain "$@" --memory 1G >compact
+    grep -q '^big.20000.10000000000000.500000000' compact
+    plain "$@" --memory 32M | cmp - compact
+    sed -i 's/$/ /' in # no longer plain numbers
+    plain "$@" --memory 32M | cmp - compact
 }
 
 case_group_gives_the_same_by_column_by_cell_and_by_row() {
