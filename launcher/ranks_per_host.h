@@ -8,7 +8,7 @@
 #include "jobs/protocol/launch_options.h"
 
 #define TRM_CORES_PER_RANK 16u     /* of a job that shuffles between hosts */
-#define TRM_RANKS_CHOSEN_MAX 2048u /* in all, unless the hosts or their cores need more */
+#define TRM_RANKS_CHOSEN_MAX 4096u /* in all, unless the hosts or their cores need more */
 
 typedef struct trm_host_sizes {
     uint32_t hosts;

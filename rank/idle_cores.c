@@ -36,8 +36,23 @@ void trm_idle_cores_warn(const trm_spec *spec, uint64_t executors, uint64_t core
              used, cores_given);
 }
 
+static void explain_caps(const trm_plan *plan, uint64_t executors)
+{
+    if (plan->are_maps_capped && plan->tasks < executors)
+        trm_warn("the job has only %u map tasks for %" PRIu64
+                 " executors, because more would slow the shuffle; "
+                 "if its map is expensive, ask for more with --tasks or --split-size",
+                 plan->tasks, executors);
+    if (plan->are_partitions_capped)
+        trm_warn("the job has only %u partitions for %" PRIu64
+                 " executors, because more would slow the shuffle "
+                 "and the output; if its reduce is expensive, ask for more with --partitions",
+                 plan->partitions, executors);
+}
+
 void trm_idle_cores_hint(const trm_spec *spec, const trm_plan *plan, uint64_t executors)
 {
+    explain_caps(plan, executors);
     bool is_small = plan->bytes >= HINT_BYTES_MIN && plan->bytes <= TRM_SPLIT_BYTES_MIN;
     if (!spec->maps_by_command || spec->tasks || spec->split_bytes || !is_small || plan->tasks > 1 ||
         executors < 2 || plan->files[0].fixed)

@@ -14,7 +14,8 @@ uint64_t trm_cores_given(const trm_topology *topology);
 /* Warns if `executors` use less than half of `cores_given`, unless an option has limited them. */
 void trm_idle_cores_warn(const trm_spec *spec, uint64_t executors, uint64_t cores_given);
 
-/* Names --tasks if a command gets a small input in one piece: a list of file names may be hours of work. */
+/* Names the option to use if the plan leaves executors idle: its maps or partitions are capped, or a command
+ * gets a small input in one piece, although a list of file names may be hours of work. */
 void trm_idle_cores_hint(const trm_spec *spec, const trm_plan *plan, uint64_t executors);
 
 #endif

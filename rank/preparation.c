@@ -53,8 +53,10 @@ static trm_status submit(trm_preparation *self, trm_err *err)
         return trm_err_set(err, TRM_EUSAGE, "the job has %u outputs, which need a directory: -o DIR",
                            registry->metadata.outputs_count);
     uint32_t executors = registry->executors < UINT32_MAX ? (uint32_t)registry->executors : UINT32_MAX;
-    trm_status status = trm_submission_init(&self->submission, self->spec, &registry->metadata, executors,
-                                            registry->executor_memory_bytes, err);
+    trm_capacity capacity = {
+        .ranks = registry->ranks, .executors = executors, .memory_bytes = registry->executor_memory_bytes};
+    trm_status status =
+        trm_submission_init(&self->submission, self->spec, &registry->metadata, &capacity, err);
     self->submitted = status == TRM_OK;
     if (self->submitted)
         trm_idle_cores_warn(self->spec, registry->executors, self->platform->cores_given);

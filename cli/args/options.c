@@ -522,7 +522,7 @@ static const trm_option options[] = {
     {0, "xz", NULL, read_pack, 0, TRM_PACK_XZ, 0, "Compress the parts with xz."},
     {0, "bzip2", NULL, read_pack, 0, TRM_PACK_BZIP2, 0, "Compress the parts with bzip2."},
     {0, "partitions", "N", trm_option_u32, SPEC(partitions), 1, TRM_PARTITIONS_MAX,
-     "Number of output partitions [one per executor]."},
+     "Number of output partitions [one per executor; more for a large input]."},
     {0, "tasks", "N", trm_option_u64, SPEC(tasks), 1, TRM_TASKS_MAX,
      "Number of map tasks [by the size of the input; 1 without input]. An input is cut into about N equal "
      "pieces, however small it is."},

@@ -28,6 +28,7 @@
 
 #include "jobs/model/metadata.h"
 #include "jobs/model/spec.h"
+#include "jobs/plan/task_sizes.h"
 #include "runtime/os/fs.h"
 
 #define TRM_PLAN_FILES_MAX (1u << 24)
@@ -37,15 +38,6 @@
 /* With an automatic split size, each file counts this many extra bytes, so that a task with many small files
  * takes no longer than one with part of a large file. */
 #define TRM_PLAN_FILE_COST_BYTES (16u << 10)
-#define TRM_PLAN_TASKS_AN_EXECUTOR 8u
-/* Fewer, down to this, if a map would otherwise have less than a segment of this size for each partition:
- * small segments cost more per byte and compress worse. */
-#define TRM_PLAN_TASKS_AN_EXECUTOR_MIN 3u
-#define TRM_PLAN_SEGMENT_BYTES (64ull << 10)
-/* Tasks per executor for a job that folds. They are large because every map task sorts and writes its table,
- * and the merge reads it. The last quarter of the input gets half-size tasks, so that executors finish at
- * about the same time. */
-#define TRM_PLAN_FOLDS_AN_EXECUTOR 4u
 
 typedef struct trm_plan_file {
     char *path;        /* absolute */
@@ -101,8 +93,9 @@ typedef struct trm_plan {
     uint64_t *unpacked;
     uint32_t scan_first, scan_end; /* the tasks that need a scan lie in this range; both 0 if none does */
     uint32_t crc;                  /* of the encoding that it was decoded from; else 0 */
-    uint32_t files_room;           /* private */
-    struct trm_plan_text *texts;   /* private: storage for the paths */
+    bool are_maps_capped, are_partitions_capped; /* see trm_task_sizes; not saved */
+    uint32_t files_room;                         /* private */
+    struct trm_plan_text *texts;                 /* private: storage for the paths */
 } trm_plan;
 
 /* One contiguous piece of a task's input. */
@@ -118,14 +111,15 @@ typedef struct trm_piece {
 } trm_piece;
 
 /* Expands the inputs (inputs.h), checks that each exists and is readable, and computes the splits.
- * `executors` (over all ranks) and `memory_bytes` (per executor) guide the split size: several tasks per
- * executor, the last ones smaller if the job folds, and no larger than the collector holds if it sorts. With
- * spec->split_bytes, boundaries fall at its multiples in the concatenation of all plain files. The default is
- * one partition per executor. If all inputs are empty, there is one task without records.
+ * task_sizes.h chooses what the options leave open. With spec->split_bytes, boundaries fall at its multiples
+ * in the concatenation of all plain files. If all inputs are empty, there is one task without records.
  *
  * Returns TRM_EINPUT with the input's name, also for a file whose size is not a multiple of a fixed record
  * size, or TRM_EUSAGE for an unreasonable number of tasks or partitions. Reads no global state, so any thread
  * may call it. */
+trm_status trm_plan_build_for(trm_plan *self, const trm_spec *spec, const trm_metadata *metadata,
+                              const trm_capacity *capacity, trm_err *err);
+/* The same for a single rank. */
 trm_status trm_plan_build(trm_plan *self, const trm_spec *spec, const trm_metadata *metadata,
                           uint32_t executors, uint64_t memory_bytes, trm_err *err);
 void trm_plan_close(trm_plan *self);

@@ -259,33 +259,11 @@ static trm_status cut(trm_plan *self, const trm_spec *spec, uint32_t executors, 
     return status;
 }
 
-/* Chooses enough tasks per executor to balance the load. For a job that sorts, a split must fit in the
- * collector along with the index of its pairs, so that a map spills only once. */
-static uint64_t choose_split(const trm_plan *self, const trm_metadata *metadata, uint32_t executors,
-                             uint64_t memory_bytes, uint64_t *whole_tasks)
+static uint64_t in_whole_records(const trm_plan *self, uint64_t split_bytes)
 {
-    uint64_t weight = self->bytes + (uint64_t)self->files_count * TRM_PLAN_FILE_COST_BYTES;
-    uint64_t most = TRM_SPLIT_BYTES_MAX;
-    if (!metadata->folds && !metadata->map_only && memory_bytes / 2 < most)
-        most = memory_bytes / 2;
-    unsigned each = metadata->folds ? TRM_PLAN_FOLDS_AN_EXECUTOR : TRM_PLAN_TASKS_AN_EXECUTOR;
-    uint64_t wanted = weight / ((uint64_t)executors * each) + 1;
-    bool halves = metadata->folds && wanted <= most && wanted >= 2 * TRM_SPLIT_BYTES_MIN;
-    uint64_t for_segments = self->partitions * TRM_PLAN_SEGMENT_BYTES;
-    uint64_t in_fewest = weight / ((uint64_t)executors * TRM_PLAN_TASKS_AN_EXECUTOR_MIN) + 1;
-    if (!metadata->folds && wanted < for_segments)
-        wanted = for_segments < in_fewest ? for_segments : in_fewest;
-    if (wanted > most)
-        wanted = most;
-    if (wanted < TRM_SPLIT_BYTES_MIN)
-        wanted = TRM_SPLIT_BYTES_MIN;
-    /* Keep the number of tasks, but make them equal in size. */
-    uint64_t tasks = weight / wanted + (weight % wanted != 0);
-    *whole_tasks = halves ? tasks - tasks / 4 : UINT64_MAX;
-    uint64_t even = tasks ? weight / tasks + 1 : wanted;
     const trm_record_form *form = &self->source[0].form;
     uint64_t unit = form->form == TRM_FORM_BYTES && self->sources_count == 1 ? form->size : 1;
-    return (even + unit - 1) / unit * unit;
+    return (split_bytes + unit - 1) / unit * unit;
 }
 
 /* Returns the size that --split-size or --tasks asks for; 0 without them. */
@@ -297,6 +275,33 @@ static uint64_t asked_split(const trm_plan *self, const trm_spec *spec)
     uint64_t unit = form->form == TRM_FORM_BYTES ? form->size : 1;
     uint64_t units = self->bytes ? (self->bytes - 1) / spec->tasks / unit + 1 : 1;
     return units * unit;
+}
+
+/* Sets the split size and the partitions. Returns the number of full-size tasks. */
+static uint64_t choose_sizes(trm_plan *self, const trm_spec *spec, const trm_metadata *metadata,
+                             const trm_capacity *capacity, bool is_divisible)
+{
+    trm_input_size input = {.bytes = self->bytes + (uint64_t)self->files_count * TRM_PLAN_FILE_COST_BYTES,
+                            .is_divisible = is_divisible};
+    trm_task_sizes sizes = trm_task_sizes_choose(spec, metadata, capacity, input);
+    self->partitions = sizes.partitions;
+    self->are_maps_capped = sizes.are_maps_capped;
+    self->are_partitions_capped = sizes.are_partitions_capped;
+    self->split_bytes = asked_split(self, spec);
+    if (self->split_bytes)
+        return UINT64_MAX;
+    self->split_bytes = in_whole_records(self, sizes.split_bytes);
+    return sizes.whole_tasks;
+}
+
+/* A format's row groups or chunks may be as uneven as whole files. */
+static bool can_cut_all_files(const trm_plan *self)
+{
+    for (uint32_t i = 0; i < trm_plan_first_file(self, self->sources_count); i++)
+        if (self->files[i].typed ||
+            !unit_of(&self->source[trm_plan_source_of_file(self, i)].form, &self->files[i]))
+            return false;
+    return true;
 }
 
 static trm_status check_files(const trm_plan *self, trm_err *err)
@@ -321,13 +326,14 @@ static trm_status check_files(const trm_plan *self, trm_err *err)
 }
 
 static trm_status plan_without_input(trm_plan *self, const trm_spec *spec, const trm_metadata *metadata,
-                                     trm_err *err)
+                                     const trm_capacity *capacity, trm_err *err)
 {
     uint64_t tasks = spec->tasks ? spec->tasks : 1;
     if (tasks > TRM_TASKS_MAX)
         return trm_err_set(err, TRM_EUSAGE, "--tasks %llu is more than %u", (unsigned long long)tasks,
                            TRM_TASKS_MAX);
     self->tasks = (uint32_t)tasks;
+    self->partitions = trm_task_sizes_choose(spec, metadata, capacity, (trm_input_size){0}).partitions;
     for (uint32_t i = 0; i < self->sources_count + self->sides_count; i++)
         self->source[i].tasks_end = self->tasks;
     return trm_inputs_look(self, spec, UINT64_MAX, 1, err); /* there may be side inputs */
@@ -418,55 +424,35 @@ static trm_status list_files(trm_plan *self, const trm_spec *spec, const trm_met
 }
 
 static trm_status plan_input(trm_plan *self, const trm_spec *spec, const trm_metadata *metadata,
-                             uint32_t executors, uint64_t memory_bytes, trm_err *err)
+                             const trm_capacity *capacity, trm_err *err)
 {
-    uint64_t whole_tasks = UINT64_MAX;
+    uint32_t executors = capacity->executors;
     if (spec->tasks > 1 && spec->split_bytes)
         return trm_err_set(err, TRM_EUSAGE,
                            "--tasks and --split-size cannot be combined: each determines the other");
-    uint64_t exact_bytes = asked_split(self, spec);
-    self->split_bytes = exact_bytes;
-    if (!self->split_bytes)
-        self->split_bytes = choose_split(self, metadata, executors, memory_bytes, &whole_tasks);
+    /* The split size decides which files are examined, and those decide whether it may be larger. */
+    uint64_t whole_tasks = choose_sizes(self, spec, metadata, capacity, false);
     trm_status status = trm_inputs_look(self, spec, self->split_bytes / WHOLE_FILES_A_SPLIT, executors, err);
     if (status == TRM_OK)
         status = trm_typed_sources_check(self, spec, metadata, err);
     if (status == TRM_OK)
         status = check_files(self, err);
-    return status == TRM_OK
-               ? cut(self, spec, executors, whole_tasks, exact_bytes ? 0 : TRM_PLAN_FILE_COST_BYTES, err)
-               : status;
+    if (status != TRM_OK)
+        return status;
+    if (can_cut_all_files(self))
+        whole_tasks = choose_sizes(self, spec, metadata, capacity, true);
+    return cut(self, spec, executors, whole_tasks, asked_split(self, spec) ? 0 : TRM_PLAN_FILE_COST_BYTES,
+               err);
 }
 
-/* A run holds the partitions of all data sets that its task writes. */
-static uint32_t partitions_max(const trm_metadata *metadata)
+trm_status trm_plan_build_for(trm_plan *self, const trm_spec *spec, const trm_metadata *metadata,
+                              const trm_capacity *capacity, trm_err *err)
 {
-    uint32_t data_sets = 1;
-    for (uint32_t i = 0; i < metadata->jobs_count; i++)
-        data_sets = metadata->job[i].data_sets > data_sets ? metadata->job[i].data_sets : data_sets;
-    return TRM_PARTITIONS_MAX / data_sets;
-}
-
-static uint32_t choose_partitions(const trm_spec *spec, const trm_metadata *metadata, uint32_t executors)
-{
-    uint32_t partitions = spec->partitions ? spec->partitions : executors, most = partitions_max(metadata);
-    if (metadata->map_only)
-        return 0;
-    if (metadata->one_group)
-        return 1;
-    return partitions < most ? partitions : most;
-}
-
-trm_status trm_plan_build(trm_plan *self, const trm_spec *spec, const trm_metadata *metadata,
-                          uint32_t executors, uint64_t memory_bytes, trm_err *err)
-{
-    assert(executors > 0);
-    if (spec->partitions > partitions_max(metadata))
+    if (spec->partitions > trm_partitions_max(metadata))
         return trm_err_set(err, TRM_EUSAGE, "--partitions %u is more than the %u that job '%s' may have",
-                           spec->partitions, partitions_max(metadata), metadata->name);
+                           spec->partitions, trm_partitions_max(metadata), metadata->name);
     trm_plan plan = {.sources_count = metadata->sources_count,
                      .sides_count = metadata->sides_count,
-                     .partitions = choose_partitions(spec, metadata, executors),
                      .skip_bytes = spec->skip_bytes,
                      .named_crc = crc_of_names(spec, metadata)};
     for (uint32_t i = 0; i < metadata->sources_count; i++)
@@ -475,13 +461,19 @@ trm_status trm_plan_build(trm_plan *self, const trm_spec *spec, const trm_metada
     if (status == TRM_OK)
         status = trm_plan_lay_files(&plan, err);
     if (status == TRM_OK)
-        status = trm_plan_is_without_input(&plan)
-                     ? plan_without_input(&plan, spec, metadata, err)
-                     : plan_input(&plan, spec, metadata, executors, memory_bytes, err);
+        status = trm_plan_is_without_input(&plan) ? plan_without_input(&plan, spec, metadata, capacity, err)
+                                                  : plan_input(&plan, spec, metadata, capacity, err);
     if (status != TRM_OK) {
         trm_plan_close(&plan);
         return status;
     }
     *self = plan;
     return TRM_OK;
+}
+
+trm_status trm_plan_build(trm_plan *self, const trm_spec *spec, const trm_metadata *metadata,
+                          uint32_t executors, uint64_t memory_bytes, trm_err *err)
+{
+    trm_capacity capacity = {.ranks = 1, .executors = executors, .memory_bytes = memory_bytes};
+    return trm_plan_build_for(self, spec, metadata, &capacity, err);
 }

@@ -52,6 +52,9 @@ static uint32_t within_share(trm_dispatch *self, uint32_t number, uint32_t stage
     if (bytes_ms < TRM_SHARE_LINK_BYTES_MS)
         bytes_ms = TRM_SHARE_LINK_BYTES_MS;
     uint64_t ms = trm_tasks_stage(self->tasks, stage)->out_bytes / bytes_ms;
+    bool must_spread = at->end - at->begin >= TRM_SPREAD_MAPS_MIN && at->end - at->begin < executors;
+    if (must_spread && !trm_tasks_stage(self->tasks, stage)->task_us)
+        ms = TRM_SHARE_WAIT_MS_MAX;
     if (!ms || (self->share_stage == stage + 1 && self->turn->now_ns >= self->share_ns))
         return room;
     if (own->given < share)

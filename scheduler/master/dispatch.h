@@ -4,7 +4,9 @@
  *
  * A map's output leaves through its host's link, and the shuffle lasts as long as the busiest link. So a rank
  * that has had its share of a stage's maps first leaves the rest to others, for about as long as its link
- * needs for one more output. This happens once per stage, so a fast rank is not held back for long. */
+ * needs for one more output. This happens once per stage, so a fast rank is not held back for long. With
+ * fewer maps than executors, shares apply before any output is known, or the first ranks would take all maps.
+ */
 #ifndef TRM_SCHEDULER_MASTER_DISPATCH_H
 #define TRM_SCHEDULER_MASTER_DISPATCH_H
 
@@ -17,6 +19,7 @@
 #define TRM_AHEAD_TASKS_MAX 512u       /* tasks assigned at once, per executor */
 #define TRM_SHARE_LINK_BYTES_MS 25000u /* assumed until a rank has measured more */
 #define TRM_SHARE_WAIT_MS_MAX 500u
+#define TRM_SPREAD_MAPS_MIN 256u /* fewer have too little output to be worth a wait */
 
 typedef struct trm_dispatch_share {
     uint32_t stage, given; /* the last stage of maps that the rank got tasks of, and how many */

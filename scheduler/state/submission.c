@@ -38,14 +38,14 @@ static void add_reading(trm_metadata *metadata, const trm_plan *plan)
 }
 
 trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const trm_metadata *metadata,
-                               uint32_t executors, uint64_t memory_bytes, trm_err *err)
+                               const trm_capacity *capacity, trm_err *err)
 {
     trm_submission made = {.metadata = *metadata};
     trm_identity *identity = &made.identity;
     const char *kernel = spec->kernel_path ? spec->kernel_path : ""; /* a standalone job has none */
     if ((size_t)snprintf(identity->kernel, sizeof identity->kernel, "%s", kernel) >= sizeof identity->kernel)
         return trm_err_set(err, TRM_EJOB, "the path of the kernel is too long: %.80s…", kernel);
-    trm_status status = trm_plan_build(&made.plan, spec, metadata, executors, memory_bytes, err);
+    trm_status status = trm_plan_build_for(&made.plan, spec, metadata, capacity, err);
     if (status != TRM_OK)
         return status;
     memcpy(identity->name, metadata->name, sizeof identity->name);

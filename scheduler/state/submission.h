@@ -14,12 +14,11 @@ typedef struct trm_submission {
     bool replaces; /* an old result stays until all parts are committed */
 } trm_submission;
 
-/* Plans the job of `spec` and `metadata` for `executors` (the total over all ranks, at least 1), each with
- * `memory_bytes`. May run on any thread, and is slow on a slow file system. Returns the status of
- * trm_plan_build, or TRM_EJOB if the kernel's path is too long. Call trm_submission_close only after
- * TRM_OK. */
+/* Plans the job of `spec` and `metadata`. May run on any thread, and is slow on a slow file system. Returns
+ * the status of trm_plan_build, or TRM_EJOB if the kernel's path is too long. Call trm_submission_close only
+ * after TRM_OK. */
 trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const trm_metadata *metadata,
-                               uint32_t executors, uint64_t memory_bytes, trm_err *err);
+                               const trm_capacity *capacity, trm_err *err);
 void trm_submission_close(trm_submission *self);
 
 /* Replaces the new plan with the one saved in the state directory: the number of executors may have changed,

@@ -492,8 +492,8 @@ static void make(bench *self)
     trm_log_disk_forget(self->disk, true);
     self->workers = calloc(self->ranks, sizeof *self->workers);
     must(self->workers, "no memory");
-    must(trm_submission_init(&self->submission, &self->spec, &self->metadata, self->ranks * EXECUTORS,
-                             64u << 20, &err) == TRM_OK &&
+    must(trm_submission_init(&self->submission, &self->spec, &self->metadata,
+                             &(trm_capacity){1, self->ranks * EXECUTORS, 64u << 20}, &err) == TRM_OK &&
              trm_fs_make_dirs(self->fs, STATE "/" TRM_ATTEMPTS_NAME, 0, &err) == TRM_OK &&
              trm_plan_save(&self->submission.plan, self->fs, STATE, &crc, &err) == TRM_OK,
          err.text);

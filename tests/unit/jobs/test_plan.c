@@ -798,6 +798,34 @@ static void split_size_is_chosen(void **state)
     trm_plan_close(&plan);
 }
 
+static void a_fold_gets_one_split_per_executor_only_if_all_files_can_be_cut(void **state)
+{
+    static const trm_metadata files = {ONE_SOURCE(TRM_FORM_FILE), .folds = true};
+    trm_plan plan;
+    char *path = sparse_file("shares", 32u << 20);
+    trm_spec spec = {.inputs = &path, .inputs_count = 1, .record_bytes_max = 64u << 20};
+    assert_int_equal(trm_plan_build(&plan, &spec, &lines, 8, big_memory, NULL), TRM_OK);
+    assert_int_equal(plan.tasks, 8);
+    check_cover(&plan);
+    trm_plan_close(&plan);
+    assert_int_equal(trm_plan_build(&plan, &spec, &files, 8, big_memory, NULL), TRM_OK);
+    assert_int_equal(plan.split_bytes >> 20, 1);
+    trm_plan_close(&plan);
+}
+
+static void a_plan_records_its_caps(void **state)
+{
+    static const trm_metadata sorts = {ONE_SOURCE(TRM_FORM_LINE)};
+    trm_plan plan;
+    char *path = sparse_file("capped", 1ull << 40);
+    trm_spec spec = {.inputs = &path, .inputs_count = 1};
+    assert_int_equal(
+        trm_plan_build_for(&plan, &spec, &sorts, &(trm_capacity){4000, 128000, big_memory}, NULL), TRM_OK);
+    assert_true(plan.tasks == 32768 && plan.are_maps_capped);
+    assert_true(plan.partitions == 4000 && plan.are_partitions_capped);
+    trm_plan_close(&plan);
+}
+
 static void absurd_numbers_are_refused(void **state)
 {
     trm_plan plan;
@@ -988,6 +1016,8 @@ int main(void)
         IN_TREE(gzip_is_known_by_content),
         IN_TREE(every_layout_is_covered_once),
         IN_TREE(many_sources_in_one_plan),
+        IN_TREE(a_fold_gets_one_split_per_executor_only_if_all_files_can_be_cut),
+        IN_TREE(a_plan_records_its_caps),
         IN_TREE(split_size_is_chosen),
         IN_TREE(absurd_numbers_are_refused),
         IN_TREE(a_plan_is_saved_and_loaded),

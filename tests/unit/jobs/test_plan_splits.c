@@ -65,7 +65,7 @@ static void the_number_of_tasks(void **state)
         uint64_t bytes, files, memory_mib, split_bytes, tasks;
     } cases[] = {
         {'m', TRM_FORM_LINE, 8100 * MIB, 1, 16, 0, 32}, /* the largest split, whatever the memory */
-        {'f', TRM_FORM_LINE, 8100 * MIB, 1, 16, 0, 32}, /* … and no halves of it */
+        {'f', TRM_FORM_LINE, 8100 * MIB, 1, 16, 0, 10}, /* … which is larger with a fold */
         {'s', TRM_FORM_LINE, 8100 * MIB, 1, 4096, 0, 32},
         {'s', TRM_FORM_LINE, 319 * MIB, 1, 16, 0, 40}, /* half the memory */
         {'s', TRM_FORM_LINE, 30 * MIB, 1, 1, 0, 31},   /* the smallest split */
@@ -92,7 +92,10 @@ static void the_number_of_tasks(void **state)
         assert_int_equal(truncate(path, (off_t)cases[i].bytes), 0);
         if (tasks_of((unsigned)cases[i].files, cases[i].split_bytes) != cases[i].tasks)
             fail_msg("case %u has %u tasks", i, plan.tasks);
-        assert_int_equal(plan.partitions, metadata.map_only ? 0 : 2 - i % 2);
+        uint32_t partitions = cases[i].bytes > 8000 * MIB ? 8 : 2;
+        if (metadata.one_group)
+            partitions = 1;
+        assert_int_equal(plan.partitions, metadata.map_only ? 0 : partitions);
         for (uint32_t file = 0; file < plan.files_count; file++)
             assert_string_equal(plan.files[file].path, path);
     }

@@ -26,7 +26,7 @@ static void examples(void **state)
         {"j --voters 5", true, {HOSTS(2, 2, 2)}, 2},
         /* many hosts */
         {"j", true, {HOSTS(256, 128, 128)}, 8},
-        {"j", true, {HOSTS(1000, 128, 128)}, 2},
+        {"j", true, {HOSTS(1000, 128, 128)}, 4},
         {"j", true, {HOSTS(3000, 128, 128)}, 1},
         /* large hosts */
         {"j", false, {HOSTS(1, 256, 256)}, 1},

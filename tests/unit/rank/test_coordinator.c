@@ -11,6 +11,7 @@
 #include "tests/support/fs_mem.h"
 #include "tests/support/sim_tasks.h"
 #include "rank/coordinator.h"
+#include "rank/idle_cores.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -221,6 +222,16 @@ static void begin_reaches_every_rank_before_rank_0(void **state)
     assert_int_equal(world.sent[4][TRM_WIRE_BEGIN], 1);
     world.epoch[0] = 0;
     assert_int_equal(decide("", SOON_MS), SOON_MS); /* its own is not repeated */
+}
+
+static void a_cap_on_tasks_names_its_option(void **state)
+{
+    trm_idle_cores_hint(&world.spec, &(trm_plan){.tasks = 30, .partitions = 4}, 99);
+    assert_int_equal(world.lines, 0);
+    trm_idle_cores_hint(&world.spec, &(trm_plan){.tasks = 30, .are_maps_capped = true}, 99);
+    assert_true(strstr(world.said, "30 map tasks for 99 executors") && strstr(world.said, "--split-size"));
+    trm_idle_cores_hint(&world.spec, &(trm_plan){.partitions = 4, .are_partitions_capped = true}, 99);
+    assert_true(strstr(world.said, "4 partitions for 99 executors") && strstr(world.said, "--partitions"));
 }
 
 static void voters_are_spread_over_hosts(void **state)
@@ -483,6 +494,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(ranks_on_its_host_can_watch_rank_0_early, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_cap_on_tasks_names_its_option, setup, teardown),
         cmocka_unit_test_setup_teardown(begin_reaches_every_rank_before_rank_0, setup, teardown),
         cmocka_unit_test_setup_teardown(voters_are_spread_over_hosts, setup, teardown),
         cmocka_unit_test_setup_teardown(ranks_that_are_not_heard_are_not_waited_for, setup, teardown),

@@ -49,6 +49,19 @@ static void a_rank_that_has_had_its_share_of_maps_waits_once(void **state)
     }
 }
 
+static void fewer_maps_than_executors_are_spread_over_the_hosts(void **state)
+{
+    static const uint32_t executors[] = {256, 256, 128, 128};
+    START("0000", .tasks = 384, .partitions = 2);
+    for (uint32_t rank = 0; rank < 4; rank++) {
+        w->dead[rank] = false;
+        say_hello(w, rank, executors[rank]);
+    }
+    run_ms(SOON_MS);
+    for (uint32_t rank = 0; rank < 4; rank++)
+        assert_int_equal(in_hand(rank), executors[rank] / 2);
+}
+
 static void short_tasks_are_ordered_in_bounded_batches(void **state)
 {
     START("1", .tasks = 5000);
@@ -556,6 +569,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_rank_gets_enough_for_a_while_and_no_more_than_its_share),
+        cmocka_unit_test(fewer_maps_than_executors_are_spread_over_the_hosts),
         cmocka_unit_test(a_rank_that_has_had_its_share_of_maps_waits_once),
         cmocka_unit_test(short_tasks_are_ordered_in_bounded_batches),
         cmocka_unit_test(an_order_frame_is_bounded),

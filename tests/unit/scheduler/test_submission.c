@@ -158,7 +158,8 @@ static void another_description_is_another_job(void **state)
     trm_metadata first = lines;
     trm_err err;
     path_of(name, "d");
-    assert_int_equal(trm_submission_init(&saved, &spec, one_job(&first), 4, 1u << 30, &err), TRM_OK);
+    assert_int_equal(
+        trm_submission_init(&saved, &spec, one_job(&first), &(trm_capacity){1, 4, 1u << 30}, &err), TRM_OK);
     for (unsigned i = 0; i <= 7; i++) {
         static const char *const description = "the job's own description has changed";
         static const char *const says[] = {NULL, "the job was 't' and is now 'u'",
@@ -179,7 +180,9 @@ static void another_description_is_another_job(void **state)
             metadata.sorted = true;
         else if (i == 7)
             metadata.folds = false;
-        assert_int_equal(trm_submission_init(&now, &spec, one_job(&metadata), 4, 1u << 30, &err), TRM_OK);
+        assert_int_equal(
+            trm_submission_init(&now, &spec, one_job(&metadata), &(trm_capacity){1, 4, 1u << 30}, &err),
+            TRM_OK);
         assert_int_equal(trm_identity_same_job(&saved.identity, &now.identity, &err), i == 0);
         if (i)
             assert_string_equal(err.text, i < 3 ? says[i] : description);
@@ -210,9 +213,9 @@ static void the_kernel_and_the_options_identify_a_job(void **state)
         trm_err err = {""};
         for (unsigned k = 0; k < 2; k++) {
             metadata.kernel_crc = cases[i].crc[k];
-            assert_int_equal(
-                trm_submission_init(&of[k], &cases[i].spec[k], one_job(&metadata), 1 + k, 1u << 30, &err),
-                TRM_OK);
+            assert_int_equal(trm_submission_init(&of[k], &cases[i].spec[k], one_job(&metadata),
+                                                 &(trm_capacity){1, 1 + k, 1u << 30}, &err),
+                             TRM_OK);
             trm_submission_close(&of[k]);
         }
         assert_int_equal(trm_identity_same_job(&of[0].identity, &of[1].identity, &err), !cases[i].says[0]);
@@ -230,8 +233,11 @@ static void other_executors_resume_the_saved_tasks(void **state)
     uint32_t crc;
     path_of(name, "d/b");
     assert_int_equal(truncate(name, 100 << 20), 0);
-    assert_int_equal(trm_submission_init(&saved, &spec, one_job(&metadata), 2, 1u << 30, &err), TRM_OK);
-    assert_int_equal(trm_submission_init(&now, &spec, &metadata, 5, 1u << 30, &err), TRM_OK);
+    assert_int_equal(
+        trm_submission_init(&saved, &spec, one_job(&metadata), &(trm_capacity){1, 2, 1u << 30}, &err),
+        TRM_OK);
+    assert_int_equal(trm_submission_init(&now, &spec, &metadata, &(trm_capacity){1, 5, 1u << 30}, &err),
+                     TRM_OK);
     assert_true(saved.plan.tasks != now.plan.tasks &&
                 trm_identity_same_job(&saved.identity, &now.identity, &err));
     assert_int_equal(trm_submission_resume(&now, &saved.identity, trm_fs_posix(), tree.path, &err),

@@ -1,0 +1,179 @@
+/* See task_sizes.h. */
+#include "jobs/plan/task_sizes.h"
+
+#include <assert.h>
+#include <math.h>
+
+#define SEGMENT_BYTES (64ull << 10) /* of a map for one partition; smaller ones cost more per byte */
+#define TASKS_AN_EXECUTOR_MIN 3u    /* even if segments are smaller */
+#define SHUFFLED_MAPS_MAX 32768u    /* every rank hears of every map and fetches a slice of it */
+
+#define FOLD_SPLIT_BYTES (32ull << 20) /* in a smaller split, the table costs more than balance gains */
+#define FOLD_SPLIT_BYTES_MAX (1ull << 30)
+#define FOLD_TASKS_MIN 8u /* in all, so that an interrupted job keeps some of its work */
+
+#define PARTITION_BYTES (1ull << 30) /* of input: what a failed or interrupted reduce should repeat at most  \
+                                      */
+#define FOLD_PARTITIONS_MAX 512u /* by growth: a fold may leave little data, yet each reduce opens each run  \
+                                  */
+/* The leader renames one part after the other. At these numbers that takes as long as a reduce of a sort. */
+#define PARTITIONS_CAP_MIN 4096u
+#define PARTITIONS_CAP_AT_1_TB 1300.0 /* it grows with the square root of the input */
+
+typedef struct problem {
+    const trm_spec *spec;
+    const trm_metadata *metadata;
+    trm_capacity capacity;
+    trm_input_size input;
+} problem;
+
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static uint64_t larger(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+static uint64_t divide_up(uint64_t a, uint64_t b)
+{
+    return a / b + (a % b != 0);
+}
+
+/* Few, large tasks need equal sizes and a fast map. A command is slow enough to hide the cost of a table. */
+static bool suits_large_folds(const problem *job)
+{
+    return job->metadata->folds && job->input.is_divisible && !job->spec->maps_by_command;
+}
+
+static uint64_t split_bytes_max(const problem *job)
+{
+    if (suits_large_folds(job))
+        return FOLD_SPLIT_BYTES_MAX;
+    if (job->metadata->folds || job->metadata->map_only)
+        return TRM_SPLIT_BYTES_MAX;
+    /* The split and the index of its pairs should fit in the collector. */
+    return smaller(job->capacity.memory_bytes / 2, TRM_SPLIT_BYTES_MAX);
+}
+
+/* ---- Partitions ------------------------------------------------------------------------------------ */
+
+/* A run holds the partitions of all data sets that its task writes. */
+uint32_t trm_partitions_max(const trm_metadata *metadata)
+{
+    uint64_t data_sets = 1;
+    for (uint32_t i = 0; i < metadata->jobs_count; i++)
+        data_sets = larger(data_sets, metadata->job[i].data_sets);
+    return (uint32_t)(TRM_PARTITIONS_MAX / data_sets);
+}
+
+/* The shuffle lasts as long as its busiest rank, so the cap is a multiple of the ranks if it can be. */
+static uint64_t partitions_cap(const problem *job)
+{
+    uint64_t balanced = (uint64_t)(PARTITIONS_CAP_AT_1_TB * sqrt((double)job->input.bytes / 1e12));
+    uint64_t cap = larger(balanced, PARTITIONS_CAP_MIN), ranks = job->capacity.ranks;
+    if (ranks > cap)
+        return cap;
+    return (cap + ranks / 2) / ranks * ranks;
+}
+
+static uint64_t partitions_per_executor(const problem *job)
+{
+    uint64_t executors = job->capacity.executors;
+    /* A script that fixes the executors may count on the number of parts, or on a single part's order. */
+    if (job->spec->executors || executors == 1)
+        return 1;
+    uint64_t most = split_bytes_max(job) / SEGMENT_BYTES;
+    if (job->metadata->folds)
+        most = FOLD_PARTITIONS_MAX;
+    most = smaller(most, partitions_cap(job));
+    return larger(1, smaller(divide_up(job->input.bytes, executors * PARTITION_BYTES), most / executors));
+}
+
+static void choose_partitions(const problem *job, trm_task_sizes *out)
+{
+    const trm_metadata *metadata = job->metadata;
+    uint64_t partitions = smaller(job->capacity.executors, trm_partitions_max(metadata));
+    /* An executor replays the pairs of a driver's loop only if it has a single partition. */
+    bool follows_data = job->input.bytes && !metadata->has_driver;
+    if (metadata->map_only) {
+        partitions = 0;
+    } else if (metadata->one_group) {
+        partitions = 1;
+    } else if (job->spec->partitions) {
+        partitions = job->spec->partitions;
+    } else if (follows_data && partitions > partitions_cap(job)) {
+        partitions = partitions_cap(job);
+        out->are_partitions_capped = true;
+    } else if (follows_data) {
+        partitions *= partitions_per_executor(job);
+    }
+    assert(partitions <= trm_partitions_max(metadata));
+    out->partitions = (uint32_t)partitions;
+}
+
+/* ---- Splits ---------------------------------------------------------------------------------------- */
+
+static uint64_t split_for(const problem *job, uint64_t tasks_per_executor)
+{
+    return job->input.bytes / (job->capacity.executors * tasks_per_executor) + 1;
+}
+
+/* Bounds the `wanted` size, and makes the tasks equal. Returns their number. */
+static uint64_t set_split(const problem *job, uint64_t wanted, trm_task_sizes *out)
+{
+    out->split_bytes = larger(smaller(wanted, split_bytes_max(job)), TRM_SPLIT_BYTES_MIN);
+    uint64_t tasks = divide_up(job->input.bytes, out->split_bytes);
+    if (tasks)
+        out->split_bytes = job->input.bytes / tasks + 1;
+    return tasks;
+}
+
+static uint64_t folds_per_executor(const problem *job)
+{
+    if (!suits_large_folds(job))
+        return TRM_PLAN_FOLDS_AN_EXECUTOR;
+    uint64_t least = divide_up(FOLD_TASKS_MIN, job->capacity.executors);
+    return smaller(larger(split_for(job, 1) / FOLD_SPLIT_BYTES, least), TRM_PLAN_FOLDS_AN_EXECUTOR);
+}
+
+/* With several tasks each, the last quarter of the input is cut in halves, so that executors finish together.
+ */
+static void split_with_fold(const problem *job, trm_task_sizes *out)
+{
+    uint64_t each = folds_per_executor(job), wanted = split_for(job, each);
+    uint64_t tasks = set_split(job, wanted, out);
+    if (each > 1 && wanted >= 2 * TRM_SPLIT_BYTES_MIN)
+        out->whole_tasks = tasks - smaller(tasks / 4, job->capacity.executors);
+}
+
+static void split_without_fold(const problem *job, trm_task_sizes *out)
+{
+    uint64_t for_segments = smaller(out->partitions * SEGMENT_BYTES, split_for(job, TASKS_AN_EXECUTOR_MIN));
+    uint64_t tasks = set_split(job, larger(split_for(job, TRM_PLAN_TASKS_AN_EXECUTOR), for_segments), out);
+    if (job->metadata->map_only || tasks <= SHUFFLED_MAPS_MAX)
+        return;
+    /* A last, partial round of tasks would take as long as a whole one. */
+    uint64_t executors = job->capacity.executors, most = SHUFFLED_MAPS_MAX;
+    if (executors < most)
+        most -= most % executors;
+    tasks = set_split(job, job->input.bytes / most + 1, out);
+    out->are_maps_capped = tasks < executors && !job->spec->split_bytes && !job->spec->tasks;
+}
+
+trm_task_sizes trm_task_sizes_choose(const trm_spec *spec, const trm_metadata *metadata,
+                                     const trm_capacity *capacity, trm_input_size input)
+{
+    assert(capacity->ranks > 0 && capacity->executors > 0);
+    problem job = {.spec = spec, .metadata = metadata, .capacity = *capacity, .input = input};
+    trm_task_sizes sizes = {.whole_tasks = UINT64_MAX};
+    choose_partitions(&job, &sizes);
+    if (metadata->folds)
+        split_with_fold(&job, &sizes);
+    else
+        split_without_fold(&job, &sizes);
+    assert(sizes.split_bytes > 0);
+    return sizes;
+}
