@@ -13,6 +13,7 @@
 #include <stdlib.h>
 
 #define MAKE_WAY_MS 15000u /* handover timeout; allows for replacing a dead voter */
+#define GONE_REPORTS 5u    /* of one rank to one leader; after those, its timeout finds the rank */
 
 struct trm_control {
     trm_control_config config;
@@ -24,8 +25,8 @@ struct trm_control {
     trm_leader *leader;           /* NULL on ranks that do not lead */
     uint8_t *dead;                /* per rank: its process is gone */
     uint8_t *doubted;             /* per rank: suspected or known to be dead */
-    uint32_t doubts;              /* ranks marked in `doubted` */
-    uint64_t doubts_ns;           /* when to report them to the leader again */
+    uint8_t *reports_left;        /* per rank: how often GONE is still to be sent */
+    uint64_t doubts_ns;           /* when to send those; UINT64_MAX: none is left */
     uint32_t master;              /* the master's rank, as last told to the worker */
     uint64_t master_term;         /* that master's term */
     uint64_t dropped;             /* malformed messages */
@@ -321,16 +322,36 @@ static void tell_of_dead(trm_control *self, uint32_t rank)
     trm_writer_close(&frame);
 }
 
-/* Reports suspected ranks periodically, because the leader may have only just started. */
+/* MPI may tell every rank of a death. So that thousands do not report it, only the voters and the dead rank's
+ * neighbours do. */
+static bool is_reporter(const trm_control *self, uint32_t rank)
+{
+    if (rank == self->master || rank == self->transport->rank)
+        return false;
+    return self->dead[rank] || trm_node_is_voter(self->node, self->transport->rank);
+}
+
+static void begin_reports(trm_control *self, uint32_t rank)
+{
+    self->reports_left[rank] = GONE_REPORTS;
+    self->doubts_ns = 0;
+}
+
+/* Reports suspected ranks several times, because the leader may have only just started. */
 static void doubts_step(trm_control *self, uint64_t now_ns, uint64_t *wake_ns)
 {
-    if (!self->doubts || self->master == TRM_REPLOG_NOBODY)
+    if (self->master == TRM_REPLOG_NOBODY)
         return;
     if (now_ns >= self->doubts_ns) {
-        for (uint32_t i = 0; i < self->transport->ranks; i++)
-            if (self->doubted[i] && i != self->master && i != self->transport->rank)
+        self->doubts_ns = UINT64_MAX;
+        for (uint32_t i = 0; i < self->transport->ranks; i++) {
+            if (!self->reports_left[i])
+                continue;
+            if (is_reporter(self, i))
                 tell_of_dead(self, i);
-        self->doubts_ns = now_ns + TRM_MASTER_PULSE_MS * TRM_NS_PER_MS;
+            if (--self->reports_left[i])
+                self->doubts_ns = now_ns + TRM_MASTER_PULSE_MS * TRM_NS_PER_MS;
+        }
     }
     *wake_ns = self->doubts_ns < *wake_ns ? self->doubts_ns : *wake_ns;
 }
@@ -342,8 +363,7 @@ void trm_control_rank_doubted(trm_control *self, uint32_t rank, uint64_t now_ns)
     if (rank >= self->transport->ranks || self->doubted[rank])
         return;
     self->doubted[rank] = 1;
-    self->doubts++;
-    self->doubts_ns = 0;
+    begin_reports(self, rank);
     trm_node_rank_dead(self->node, rank, now_ns);
 }
 
@@ -351,6 +371,8 @@ void trm_control_rank_dead(trm_control *self, uint32_t rank, uint64_t now_ns)
 {
     if (rank >= self->transport->ranks)
         return;
+    if (!self->dead[rank]) /* an earlier doubt may have gone unreported */
+        begin_reports(self, rank);
     self->deaths += !self->dead[rank];
     self->dead[rank] = 1;
     if (self->transport->ops->forget)
@@ -402,7 +424,9 @@ static bool lead_step(trm_control *self, uint64_t now_ns, uint64_t wall_ms, uint
         self->master = node.leader;
         self->master_term = node.term;
         self->config.worker_ops->set_master(self->config.worker, node.leader, node.epoch, node.term);
-        self->doubts_ns = 0;
+        for (uint32_t i = 0; i < self->transport->ranks; i++)
+            if (self->doubted[i])
+                begin_reports(self, i);
         any = true;
     }
     return any;
@@ -472,7 +496,8 @@ trm_status trm_control_create(trm_control **out, const trm_control_config *confi
     self->master = TRM_REPLOG_NOBODY;
     self->dead = calloc(self->transport->ranks, 1);
     self->doubted = calloc(self->transport->ranks, 1);
-    trm_status status = self->dead && self->doubted
+    self->reports_left = calloc(self->transport->ranks, 1);
+    trm_status status = self->dead && self->doubted && self->reports_left
                             ? TRM_OK
                             : trm_err_set(err, TRM_ENOMEM, "no memory for the failure detector");
     if (status == TRM_OK)
@@ -501,5 +526,6 @@ void trm_control_destroy(trm_control *self)
     trm_coordinator_destroy(self->coordinator);
     free(self->dead);
     free(self->doubted);
+    free(self->reports_left);
     free(self);
 }

@@ -52,7 +52,7 @@ void trm_control_destroy(trm_control *self);
 bool trm_control_turn(trm_control *self, uint64_t now_ns, uint64_t wall_ms, uint64_t *wake_ns);
 /* Reports that a rank's process has definitely died. */
 void trm_control_rank_dead(trm_control *self, uint32_t rank, uint64_t now_ns);
-/* Reports that a rank is suspected dead. The leader declares it lost after one second of silence. */
+/* Reports that a rank is suspected dead. The leader declares it lost after five missed heartbeats. */
 void trm_control_rank_doubted(trm_control *self, uint32_t rank, uint64_t now_ns);
 /* Reports that this rank received a signal (drain.h). */
 void trm_control_interrupt(trm_control *self, uint64_t now_ns);

@@ -40,7 +40,7 @@ struct trm_coordinator {
     trm_end end;
     uint8_t *told;       /* per rank: BEGIN or END was sent */
     uint8_t *introduced; /* per rank: handled by introduce() */
-    uint32_t untold, byes, introductions;
+    uint32_t untold, byes;
     uint64_t refuse_until_ns;
     uint32_t successor;      /* a rank on another host that could coordinate the next launch; 0: none */
     const char *interrupted; /* the reason; NULL: not interrupted */
@@ -53,19 +53,20 @@ static uint64_t epoch_of(const trm_coordinator *self)
     return self->preparation ? self->preparation->epoch : 0;
 }
 
-static const trm_registration *registrations(const trm_coordinator *self)
+static const trm_registry *registry_of(const trm_coordinator *self)
 {
-    return self->preparation ? self->preparation->registry.registration : self->registry.registration;
+    return self->preparation ? &self->preparation->registry : &self->registry;
 }
 
 /* Lists the other ranks on the host of `rank`, so that it notices at once when one dies. */
 static void put_neighbours(const trm_coordinator *self, uint32_t rank, trm_begin *begin)
 {
-    const trm_registration *all = registrations(self), *own = &all[rank];
+    const trm_registration *all = registry_of(self)->registration, *own = &all[rank];
     begin->neighbours = 0;
-    for (uint32_t i = 0; own->body && i < self->platform->transport->ranks; i++) {
+    for (uint32_t i = trm_registry_first_on_host(registry_of(self), rank); i != TRM_REGISTRY_NONE;
+         i = all[i].next_on_host) {
         const trm_registration *other = &all[i];
-        if (i == rank || !other->body || !trm_registration_is_near(other, own) ||
+        if (i == rank || !trm_registration_is_near(other, own) ||
             begin->neighbours == TRM_BEGIN_NEIGHBOURS_MAX)
             continue;
         begin->neighbour[begin->neighbours].rank = i;
@@ -109,17 +110,12 @@ static bool tell_all(trm_coordinator *self)
 static void introduce(trm_coordinator *self)
 {
     trm_writer frame = {0};
-    const trm_registration *registration = self->registry.registration,
-                           *own = &registration[self->platform->transport->rank];
-    if (self->introductions == self->registry.greeted || !own->body)
-        return;
-    for (uint32_t i = 0; i < self->platform->transport->ranks; i++) {
-        bool watches = &registration[i] != own && trm_registration_is_near(&registration[i], own);
-        if (self->introduced[i] || !registration[i].body || (watches && !tell(self, i, &frame)))
-            continue;
-        self->introduced[i] = 1;
-        self->introductions++;
-    }
+    const trm_registration *all = self->registry.registration;
+    uint32_t own = self->platform->transport->rank;
+    for (uint32_t i = trm_registry_first_on_host(&self->registry, own); i != TRM_REGISTRY_NONE;
+         i = all[i].next_on_host)
+        if (i != own && !self->introduced[i] && trm_registration_is_near(&all[i], &all[own]))
+            self->introduced[i] = tell(self, i, &frame);
     trm_writer_close(&frame);
 }
 

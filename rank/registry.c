@@ -2,18 +2,27 @@
 
 #include "rank/registry.h"
 
+#include "runtime/base/crc32c.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define SILENT_NAMED_MAX 8u /* unregistered ranks listed in a message */
+#define SLOTS_PER_RANK 2u   /* in the table of hosts, which thus always has an empty one */
 
 trm_status trm_registry_init(trm_registry *self, uint32_t ranks, bool show_bindings, trm_err *err)
 {
     *self = (trm_registry){.ranks = ranks, .show_bindings = show_bindings};
     self->registration = calloc(ranks, sizeof *self->registration);
-    return self->registration ? TRM_OK
-                              : trm_err_set(err, TRM_ENOMEM, "no memory to register %u ranks", ranks);
+    self->host_table = calloc(ranks, SLOTS_PER_RANK * sizeof *self->host_table);
+    if (!self->registration || !self->host_table) {
+        trm_registry_close(self);
+        return trm_err_set(err, TRM_ENOMEM, "no memory to register %u ranks", ranks);
+    }
+    for (uint32_t i = 0; i < SLOTS_PER_RANK * ranks; i++)
+        self->host_table[i] = TRM_REGISTRY_NONE;
+    return TRM_OK;
 }
 
 void trm_registry_close(trm_registry *self)
@@ -23,6 +32,7 @@ void trm_registry_close(trm_registry *self)
         free(self->registration[i].host_name);
     }
     free(self->registration);
+    free(self->host_table);
     *self = (trm_registry){0};
 }
 
@@ -37,19 +47,38 @@ static void print_bindings(const trm_hello *hello)
     }
 }
 
-static uint32_t number_host(const trm_registry *self, uint32_t rank)
+/* Returns the slot of the rank's host, or the empty slot for it. */
+static uint32_t *find_host(const trm_registry *self, const trm_registration *of)
 {
-    uint32_t hosts = 0;
-    for (uint32_t i = 0; i < self->ranks; i++) {
-        const trm_registration *other = &self->registration[i];
-        if (i == rank || !other->host_name)
-            continue;
-        if (strcmp(other->host_name, self->registration[rank].host_name) == 0 &&
-            other->boot == self->registration[rank].boot)
-            return other->host;
-        hosts = other->host + 1 > hosts ? other->host + 1 : hosts;
+    for (uint64_t at = trm_crc32c((uint32_t)of->boot, of->host_name, strlen(of->host_name));; at++) {
+        uint32_t *slot = &self->host_table[at % ((uint64_t)SLOTS_PER_RANK * self->ranks)];
+        if (*slot == TRM_REGISTRY_NONE)
+            return slot;
+        const trm_registration *first = &self->registration[*slot];
+        if (first->boot == of->boot && strcmp(first->host_name, of->host_name) == 0)
+            return slot;
     }
-    return hosts;
+}
+
+static void join_host(trm_registry *self, uint32_t rank)
+{
+    trm_registration *own = &self->registration[rank];
+    uint32_t *link = find_host(self, own);
+    if (*link == TRM_REGISTRY_NONE)
+        own->host = self->hosts++;
+    else
+        own->host = self->registration[*link].host;
+    while (*link < rank)
+        link = &self->registration[*link].next_on_host;
+    own->next_on_host = *link;
+    *link = rank;
+}
+
+uint32_t trm_registry_first_on_host(const trm_registry *self, uint32_t rank)
+{
+    if (!self->registration[rank].body)
+        return TRM_REGISTRY_NONE;
+    return *find_host(self, &self->registration[rank]);
 }
 
 static void compare_kernels(trm_registry *self, uint32_t from, const trm_hello *hello)
@@ -114,7 +143,7 @@ void trm_registry_take(trm_registry *self, uint32_t from, const trm_wire_header 
                                .boot = hello->boot,
                                .processes = hello->processes,
                                .host_name = host_name};
-    slot->host = number_host(self, from);
+    join_host(self, from);
     self->greeted++;
     if (slot->able)
         take_able(self, from, hello);

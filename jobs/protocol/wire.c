@@ -125,12 +125,14 @@ void trm_setup_encode_head(const trm_setup *self, trm_writer *out)
 {
     trm_put_u32(out, self->plan_crc);
     trm_put_u32(out, self->split_points_crc);
+    trm_put_varint(out, self->ranks);
+    trm_put_varint(out, self->hosts);
     trm_put_varint(out, self->peers_count);
 }
 
-void trm_setup_encode_peer(uint32_t host, const char *run_store, trm_writer *out)
+void trm_setup_encode_peer(uint32_t rank, const char *run_store, trm_writer *out)
 {
-    trm_put_varint(out, host);
+    trm_put_varint(out, rank);
     trm_put_string(out, run_store);
 }
 
@@ -150,7 +152,7 @@ void trm_setup_encode(const trm_setup *self, trm_writer *out)
 {
     trm_setup_encode_head(self, out);
     for (uint32_t i = 0; i < self->peers_count; i++)
-        trm_setup_encode_peer(self->peers[i].host, self->peers[i].run_store, out);
+        trm_setup_encode_peer(self->peers[i].rank, self->peers[i].run_store, out);
     trm_setup_encode_tail(self, &(trm_update_mark){0}, out);
 }
 
@@ -162,6 +164,12 @@ static void decode_kept(trm_setup *self, trm_reader *in)
         trm_stage_set_add(&self->kept, from + step - 1);
 }
 
+static int by_rank(const void *a, const void *b)
+{
+    const trm_peer *x = a, *y = b;
+    return (x->rank > y->rank) - (x->rank < y->rank);
+}
+
 trm_status trm_setup_decode(trm_setup *self, trm_reader *in)
 {
     trm_setup found = {0};
@@ -169,7 +177,9 @@ trm_status trm_setup_decode(trm_setup *self, trm_reader *in)
     found.split_points_crc = trm_get_u32(in);
     if (trm_reader_ok(in) && self->stages.count && found.plan_crc != self->plan_crc)
         return TRM_EJOB;
-    found.peers_count = (uint32_t)trm_get_varint_max(in, TRM_RANKS_MAX);
+    found.ranks = (uint32_t)trm_get_varint_max(in, TRM_RANKS_MAX);
+    found.hosts = (uint32_t)trm_get_varint_max(in, found.ranks);
+    found.peers_count = (uint32_t)trm_get_varint_max(in, found.ranks);
     if (found.peers_count > trm_reader_left(in) / PEER_BYTES_MIN)
         trm_reader_fail(in);
     if (trm_reader_ok(in) && found.peers_count) {
@@ -178,9 +188,11 @@ trm_status trm_setup_decode(trm_setup *self, trm_reader *in)
             return TRM_ENOMEM;
     }
     for (uint32_t i = 0; i < found.peers_count && trm_reader_ok(in); i++) {
-        found.peers[i].host = get_u32_varint(in);
+        found.peers[i].rank = (uint32_t)trm_get_varint_max(in, found.ranks - 1);
         trm_get_string(in, found.peers[i].run_store, sizeof found.peers[i].run_store);
     }
+    if (found.peers)
+        qsort(found.peers, found.peers_count, sizeof *found.peers, by_rank);
     decode_kept(&found, in);
     trm_status status = trm_update_decode(&self->stages, &self->calls, &self->received, in);
     if (status != TRM_OK) {

@@ -51,7 +51,7 @@
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 24u
+#define TRM_WIRE_VERSION 25u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -67,6 +67,18 @@
 #define TRM_COPIED_FRAME_MAX 4096u             /* replicas in one COPIED */
 #define TRM_ASKED_BYTES_MAX (64u * 1024u)      /* calls and stages of one attempt of a driver */
 #define TRM_UNREADABLE_BYTES_MAX (64u * 1024u) /* the list of inputs that a task could not read */
+
+/* Beyond this many ranks, heartbeats slow down, so that the leader gets at most 20,000 per second. */
+#define TRM_PULSE_RANKS 4000u
+#define TRM_PULSE_MS_MAX (TRM_PULSE_MS * TRM_RANKS_MAX / TRM_PULSE_RANKS + 1)
+
+/* Stretches TRM_PULSE_MS, or a time that must keep its proportion to it, for a launch of `ranks`. */
+static inline uint32_t trm_stretched_ms(uint32_t ms, uint32_t ranks)
+{
+    if (ranks <= TRM_PULSE_RANKS)
+        return ms;
+    return (uint32_t)(((uint64_t)ms * ranks + TRM_PULSE_RANKS - 1) / TRM_PULSE_RANKS);
+}
 
 typedef enum trm_wire_type {
     TRM_WIRE_HELLO = 1,
@@ -115,9 +127,9 @@ typedef struct trm_hello {
     trm_metadata metadata;                /* TRM_OK only */
 } trm_hello;
 
-typedef struct trm_peer {                 /* in SETUP: what a worker must know of every rank */
-    uint32_t host;                        /* ranks with the same number share a host */
-    char run_store[TRM_STORE_PATH_BYTES]; /* "" unless on the receiver's host, to keep the frame small */
+typedef struct trm_peer { /* in SETUP: a rank of the receiver's host, which may be the receiver */
+    uint32_t rank;
+    char run_store[TRM_STORE_PATH_BYTES]; /* "": it has none */
 } trm_peer;
 
 /* A frame carries one update of the stages and calls (update.h). A rank answers only the last. */
@@ -125,9 +137,10 @@ typedef struct trm_setup {
     uint32_t plan_crc;
     uint32_t split_points_crc; /* of state_dir/split-points-CRC; 0: no split points (yet) */
     trm_stages stages;
-    trm_calls calls; /* of a driver; from malloc after decoding */
+    trm_calls calls;       /* of a driver; from malloc after decoding */
+    uint32_t ranks, hosts; /* of the launch */
     uint32_t peers_count;
-    trm_peer *peers; /* from malloc after decoding; trm_setup_close */
+    trm_peer *peers; /* after decoding: by rank, and from malloc; trm_setup_close */
     bool drops_runs; /* the runs of all stages that are not `kept` may be removed */
     trm_stage_set kept;
     trm_update_mark received; /* set by decoding */
@@ -339,7 +352,7 @@ void trm_begin_decode(trm_begin *self, trm_reader *in);
 void trm_setup_encode(const trm_setup *self, trm_writer *out);
 /* Encodes a SETUP without an array of peers: write the head, then peers_count peers. */
 void trm_setup_encode_head(const trm_setup *self, trm_writer *out);
-void trm_setup_encode_peer(uint32_t host, const char *run_store, trm_writer *out);
+void trm_setup_encode_peer(uint32_t rank, const char *run_store, trm_writer *out);
 /* Ends a frame after the head and the peers, and advances *sent. trm_setup_encode begins at the zero mark. */
 void trm_setup_encode_tail(const trm_setup *self, trm_update_mark *sent, trm_writer *out);
 /* Updates `self`, which is zeroed or holds the earlier frames, from the rest of `in`. Errors: those of

@@ -13,7 +13,8 @@
 #define RESYNC_GIVEN_UP_MS 20000u /* without RESYNC for this long, exclude the rank */
 #define TAKEOVER_MS 500u          /* wait for RESYNCs after a failover */
 #define LOOK_MS 250u              /* interval between checks for silent ranks */
-#define SETUP_STEP_PEERS 131072u  /* soft limit on peer entries in one step's SETUPs */
+#define STEP_SETUPS_MAX 256u      /* so that a step stays far shorter than an election */
+#define SILENT_PULSES_MIN 10u     /* missed before a rank is lost, however slow they are */
 #define PAUSE_MS 100u             /* pause in orders after a rank refuses one */
 #define REFUSALS_MAX 50u          /* consecutive pauses that make a rank unfit */
 
@@ -46,6 +47,7 @@ struct trm_ranks {
     uint32_t *host_first; /* by host number: head of the host's rank list */
     uint32_t *host_table; /* hashed by name: host number + 1, or 0 if empty */
     uint32_t host_room;   /* a power of 2, at least twice the ranks */
+    uint32_t named;       /* ranks whose host is known */
     bool is_resynced;     /* all ranks have resynced, or the wait timed out */
     bool any_setup_due;
     uint32_t setup_at; /* rank at which the next step resumes sending SETUP */
@@ -166,6 +168,7 @@ static void number_host(trm_ranks *self, uint32_t number)
     at->is.host = *place - 1;
     at->is.next_on_host = self->host_first[at->is.host];
     self->host_first[at->is.host] = number;
+    self->named++;
 }
 
 static bool name_rank(trm_ranks *self, uint32_t number, const char *host, const char *run_store)
@@ -445,7 +448,7 @@ void trm_ranks_resynced(trm_ranks *self, uint32_t number)
 
 bool trm_ranks_await_resync(trm_ranks *self, uint64_t *wake_ns)
 {
-    uint64_t end_ns = self->turn->run_ns + TAKEOVER_MS * TRM_NS_PER_MS;
+    uint64_t end_ns = self->turn->run_ns + trm_stretched_ms(TAKEOVER_MS, self->count) * TRM_NS_PER_MS;
     uint32_t missing = 0;
     if (!self->turn->follows || self->is_resynced)
         return false;
@@ -506,6 +509,17 @@ void trm_ranks_forgive(trm_ranks *self, uint32_t number)
 
 /* ---- Lost and returning ranks ----------------------------------------------------------------- */
 
+static uint32_t silent_ms(const trm_ranks *self)
+{
+    uint32_t pulses_ms = trm_stretched_ms(SILENT_PULSES_MIN * TRM_PULSE_MS, self->count);
+    return pulses_ms > TRM_RANK_SILENT_MS ? pulses_ms : TRM_RANK_SILENT_MS;
+}
+
+static uint32_t register_ms(const trm_ranks *self)
+{
+    return self->turn->follows ? silent_ms(self) : TRM_RANK_BEGIN_MS;
+}
+
 static void lose(trm_ranks *self, uint32_t number)
 {
     rank *at = &self->at[number];
@@ -520,10 +534,10 @@ static void lose(trm_ranks *self, uint32_t number)
         trm_warn("rank %u on %s is gone: its tasks are reassigned", number, trm_ranks_host(self, number));
     else if (came)
         trm_warn("rank %u on %s has been silent for %u s: its tasks are reassigned", number,
-                 trm_ranks_host(self, number), TRM_RANK_SILENT_MS / 1000);
+                 trm_ranks_host(self, number), silent_ms(self) / 1000);
     else
         trm_warn("rank %u has not registered within %u s: the job continues without it", number,
-                 (self->turn->follows ? TRM_RANK_SILENT_MS : TRM_RANK_BEGIN_MS) / 1000);
+                 register_ms(self) / 1000);
     tell(self, number, TRM_RANK_EXCLUDED | TRM_RANK_STOPPED | TRM_RANK_LEFT,
          at->dead ? "its rank is gone" : "its rank is silent");
     see_who_is_left(self);
@@ -659,8 +673,7 @@ bool trm_ranks_hello(trm_ranks *self, uint32_t from, const trm_hello *hello)
     return first;
 }
 
-/* Lists only the run stores on the rank's own host, to bound the frame size. Returns false if the send must
- * be retried, or if more frames must follow. */
+/* Returns false if the send must be retried, or if more frames must follow. */
 static bool send_setup(trm_ranks *self, uint32_t number)
 {
     const trm_table_job *job = self->turn->job;
@@ -668,17 +681,18 @@ static bool send_setup(trm_ranks *self, uint32_t number)
                        .split_points_crc = job->split_points_crc,
                        .stages = job->stages,
                        .calls = job->calls,
-                       .peers_count = self->count,
+                       .ranks = self->count,
+                       .hosts = self->sum.hosts + (self->named < self->count), /* the rest may be elsewhere */
                        .drops_runs = job->stages.at[0].kind == TRM_STAGE_DRIVER,
                        .kept = job->active};
     trm_update_mark sent = self->at[number].sent;
     trm_writer *frame = trm_ranks_frame(self, TRM_WIRE_SETUP);
+    uint32_t first = self->host_first[self->at[number].is.host];
+    for (uint32_t i = first; i != TRM_RANK_NONE; i = self->at[i].is.next_on_host)
+        setup.peers_count++;
     trm_setup_encode_head(&setup, frame);
-    for (uint32_t i = 0; i < self->count; i++) {
-        const rank *at = &self->at[i];
-        bool near = at->run_store && at->is.host == self->at[number].is.host;
-        trm_setup_encode_peer(at->is.host, near ? at->run_store : "", frame);
-    }
+    for (uint32_t i = first; i != TRM_RANK_NONE; i = self->at[i].is.next_on_host)
+        trm_setup_encode_peer(i, self->at[i].run_store, frame);
     trm_setup_encode_tail(&setup, &sent, frame);
     if (trm_ranks_send(self, number) != TRM_OK)
         return false;
@@ -688,22 +702,22 @@ static bool send_setup(trm_ranks *self, uint32_t number)
     return sent.is_whole;
 }
 
-/* Each SETUP lists all ranks, so when thousands join at once, only some SETUPs are sent per step. */
+/* When thousands of ranks join at once, only some SETUPs are sent per step. */
 static bool setup_step(trm_ranks *self, uint64_t *wake_ns)
 {
     bool any = false, left = false;
-    uint32_t peers = 0, begin = self->setup_at;
+    uint32_t setups = 0, begin = self->setup_at;
     for (uint32_t i = 0; i < self->count; i++) {
         uint32_t number = (begin + i) % self->count;
         trm_rank *at = &self->at[number].is;
         if (!at->setup_due || at->state != TRM_RANK_READY)
             continue;
-        if (peers >= SETUP_STEP_PEERS) {
+        if (setups == STEP_SETUPS_MAX) {
             self->setup_at = number; /* so that ranks with full queues do not starve others */
             left = true;
             break;
         }
-        peers += self->count;
+        setups++;
         trm_update_mark before = self->at[number].sent;
         at->setup_due = !send_setup(self, number);
         any |= !at->setup_due || self->at[number].sent.stages != before.stages ||
@@ -768,11 +782,11 @@ static bool must_be_asked_again(const trm_ranks *self, const rank *at)
 
 static bool is_silent(const trm_ranks *self, const rank *at)
 {
-    uint64_t begin_ms = self->turn->follows ? TRM_RANK_SILENT_MS : TRM_RANK_BEGIN_MS;
+    uint32_t suspected_ms = trm_stretched_ms(SUSPECTED_MS, self->count);
     if (trm_rank_serves(&at->is))
-        return is_over(self, at->heard_ns, at->suspected ? SUSPECTED_MS : TRM_RANK_SILENT_MS);
+        return is_over(self, at->heard_ns, at->suspected ? suspected_ms : silent_ms(self));
     return at->is.state == TRM_RANK_ABSENT &&
-           is_over(self, self->turn->begun_ns, at->suspected ? SUSPECTED_MS : begin_ms);
+           is_over(self, self->turn->begun_ns, at->suspected ? suspected_ms : register_ms(self));
 }
 
 static void look_step(trm_ranks *self, uint64_t *wake_ns)

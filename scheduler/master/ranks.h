@@ -13,7 +13,7 @@
 
 #include "scheduler/master/events.h"
 
-#define TRM_RANK_SILENT_MS 10000u  /* a rank that is silent this long is lost */
+#define TRM_RANK_SILENT_MS 10000u  /* a rank that is silent this long, and for ten pulses, is lost */
 #define TRM_RANK_BEGIN_MS 30000u   /* timeout for a rank's first HELLO */
 #define TRM_RANK_RACES_LOST_MAX 4u /* consecutive lost races that exclude a rank */
 #define TRM_RANK_FAILURES_MAX 8u   /* consecutive rank-specific failures that exclude it */

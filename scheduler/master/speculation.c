@@ -21,6 +21,8 @@
 #define STUCK_MS 500u           /* longest wait in a rank's queue while others are idle */
 #define RECALLS_MAX 50u         /* a task returned this often is no longer recalled */
 
+_Static_assert(TRM_PULSE_MS_MAX < FETCH_PAUSE_MS, "only a heartbeat shows that a rank is fetching");
+
 struct trm_speculation {
     const trm_turn *turn;
     trm_events *events;

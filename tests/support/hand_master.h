@@ -22,7 +22,10 @@
 
 #define MS TRM_NS_PER_MS
 #define RANKS 2u
+#define STORES_MAX 512u
+#ifndef RANKS_MAX /* a test may have more */
 #define RANKS_MAX 512u
+#endif
 #ifndef ORDERS_MAX /* a test may have more */
 #define ORDERS_MAX 256u
 #endif
@@ -76,7 +79,7 @@ typedef struct world {
     unsigned runs[RANKS_MAX]; /* how many of what it was ordered the rank says to run, the oldest ones */
     asked asked[ORDERS_MAX];  /* all that was to be copied, in order */
     unsigned asked_count;
-    adopting adopting[RANKS_MAX]; /* stores that were to be taken over, in order */
+    adopting adopting[STORES_MAX]; /* stores that were to be taken over, in order */
     unsigned adopting_count;
     trm_output_at outputs[ORDERS_MAX]; /* as told last, by task */
     bool dead[RANKS_MAX], set_up[RANKS_MAX];
@@ -163,7 +166,7 @@ static inline trm_status outbox_send(void *context, uint32_t to, const void *fra
         self->keeps_runs = self->end.keep_runs;
     }
     while (header.type == TRM_WIRE_RECOVER && trm_reader_left(&body)) {
-        assert_true(self->adopting_count < RANKS_MAX);
+        assert_true(self->adopting_count < STORES_MAX);
         adopting *added = &self->adopting[self->adopting_count++];
         added->to = to;
         trm_store_decode(&added->store, &body);

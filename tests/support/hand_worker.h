@@ -608,10 +608,12 @@ static inline void prepare(void)
     w.ops.rename = disk_rename;
     w.ops.link = disk_link;
     w.fs.ops = &w.ops;
-    w.peers[OWN].host = w.peers[NEAR].host = 1;
+    for (uint32_t i = 0; i < RANKS; i++)
+        w.peers[i].rank = i;
     strcpy(w.peers[OWN].run_store, w.store);
     strcpy(w.peers[NEAR].run_store, "/near");
-    w.setup = (trm_setup){.plan_crc = 1, .peers_count = RANKS, .peers = w.peers, .stages.count = 3};
+    w.setup = (trm_setup){
+        .plan_crc = 1, .ranks = RANKS, .hosts = 2, .peers_count = RANKS, .peers = w.peers, .stages.count = 3};
     static trm_stage stage[8];
     w.setup.stages.at = stage;
     stage[0] = (trm_stage){.kind = TRM_STAGE_MAP, .end = 3, .partitions = PARTITIONS};

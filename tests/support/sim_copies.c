@@ -55,7 +55,7 @@ void sim_copies_order(sim_worker *self, trm_reader *body)
     while (trm_reader_left(body)) {
         trm_copy what;
         trm_copy_decode(&what, body);
-        assert(trm_reader_ok(body) && what.rank < self->setup.peers_count);
+        assert(trm_reader_ok(body) && what.rank < self->setup.ranks);
         assert((what.rank == self->config.transport->rank) == (what.epoch != 0));
         if (what.epoch) {
             renew(self, &what);

@@ -486,7 +486,7 @@ static void on_outputs(sim_worker *self, trm_reader *body)
     while (trm_reader_left(body)) {
         trm_output_at at;
         trm_output_at_decode(&at, body);
-        assert(trm_reader_ok(body) && at.rank < self->setup.peers_count);
+        assert(trm_reader_ok(body) && at.rank < self->setup.ranks);
         if (at.task >= trm_stages_tasks(&self->setup.stages)) /* the SETUP that has it was lost */
             continue;
         if (memcmp(&self->known[at.task], &at, sizeof at) != 0)

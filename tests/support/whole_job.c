@@ -85,6 +85,8 @@ static trm_status set_up_pool(whole_job *self, uint32_t plan_crc, uint32_t split
     self->setup = (trm_setup){.plan_crc = plan_crc,
                               .split_points_crc = split_points_crc,
                               .stages = self->stages,
+                              .ranks = 1,
+                              .hosts = 1,
                               .peers_count = 1,
                               .peers = &self->peer};
     return trm_pool_setup(self->pool, &self->setup, WHOLE_JOB_EPOCH);

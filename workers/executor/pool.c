@@ -101,37 +101,18 @@ static trm_status send_setup(trm_pool *self, unsigned executor)
     return TRM_OK;
 }
 
-static int by_host(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-    return (x > y) - (x < y);
-}
-
-static uint32_t count_hosts(const trm_setup *setup)
-{
-    uint32_t *hosts = calloc(setup->peers_count + 1u, sizeof *hosts), distinct = 0;
-    if (!hosts)
-        return 1;
-    for (uint32_t i = 0; i < setup->peers_count; i++)
-        hosts[i] = setup->peers[i].host;
-    qsort(hosts, setup->peers_count, sizeof *hosts, by_host);
-    for (uint32_t i = 0; i < setup->peers_count; i++)
-        distinct += i == 0 || hosts[i] != hosts[i - 1];
-    free(hosts);
-    return distinct ? distinct : 1;
-}
-
-/* Finds the ranks of this host: SETUP lists run stores only for them. */
+/* Lists the ranks whose runs can be opened in place, as ranges. */
 static void find_near(trm_pool_setup_msg *out, const trm_setup *setup)
 {
     for (uint32_t i = 0; i < setup->peers_count; i++) {
         if (!setup->peers[i].run_store[0])
             continue;
+        uint32_t rank = setup->peers[i].rank;
         trm_pool_ranks *last = out->near_count ? &out->near[out->near_count - 1] : NULL;
-        if (last && last->end == i)
+        if (last && last->end == rank)
             last->end++;
         else if (out->near_count < TRM_POOL_NEAR_MAX)
-            out->near[out->near_count++] = (trm_pool_ranks){i, i + 1};
+            out->near[out->near_count++] = (trm_pool_ranks){rank, rank + 1};
     }
 }
 
@@ -140,8 +121,8 @@ trm_status trm_pool_setup(trm_pool *self, const trm_setup *setup, uint64_t epoch
     self->setup = (trm_pool_setup_msg){.plan_crc = setup->plan_crc,
                                        .split_points_crc = setup->split_points_crc,
                                        .epoch = epoch,
-                                       .hosts = count_hosts(setup),
-                                       .ranks = setup->peers_count};
+                                       .hosts = setup->hosts,
+                                       .ranks = setup->ranks};
     find_near(&self->setup, setup);
     self->program = setup;
     for (unsigned i = 0; i < self->executors; i++)

@@ -14,14 +14,13 @@
 
 static trm_status take_peers(trm_shuffle *self, const trm_setup *setup)
 {
-    for (uint32_t i = 0; i < setup->peers_count && i < self->ranks; i++) {
+    for (uint32_t i = 0; i < setup->peers_count; i++) {
         const trm_peer *peer = &setup->peers[i];
-        self->host[i] = peer->host;
-        if (self->store[i] && strcmp(self->store[i], peer->run_store) == 0)
+        /* A rank keeps its store for the whole launch. */
+        if (peer->rank >= self->ranks || self->store[peer->rank] || peer->run_store[0] != '/')
             continue;
-        free(self->store[i]);
-        self->store[i] = peer->run_store[0] == '/' ? strdup(peer->run_store) : NULL;
-        if (peer->run_store[0] == '/' && !self->store[i])
+        self->store[peer->rank] = strdup(peer->run_store);
+        if (!self->store[peer->rank])
             return TRM_ENOMEM;
     }
     return TRM_OK;
@@ -104,13 +103,10 @@ static bool make_known(trm_shuffle *self)
     return true;
 }
 
-static bool make_ranks(trm_shuffle *self)
+static bool make_stores(trm_shuffle *self)
 {
-    self->host = malloc(self->ranks * sizeof *self->host);
     self->store = calloc(self->ranks, sizeof *self->store);
-    for (uint32_t i = 0; self->host && i < self->ranks; i++)
-        self->host[i] = UNKNOWN_HOST;
-    return self->host && self->store;
+    return self->store != NULL;
 }
 
 trm_status trm_shuffle_create(trm_shuffle **out, trm_fs *fs, trm_background *background, trm_sender *sender,
@@ -126,7 +122,7 @@ trm_status trm_shuffle_create(trm_shuffle **out, trm_fs *fs, trm_background *bac
                           .run_store = run_store,
                           .rank = transport->rank,
                           .ranks = transport->ranks};
-    trm_status status = trm_stages_extend(&self->stages, &setup->stages) && make_ranks(self) &&
+    trm_status status = trm_stages_extend(&self->stages, &setup->stages) && make_stores(self) &&
                                 make_known(self) && make_preferred(self, 0)
                             ? take_peers(self, setup)
                             : TRM_ENOMEM;
@@ -162,7 +158,6 @@ void trm_shuffle_destroy(trm_shuffle *self)
     for (uint32_t i = 0; self->store && i < self->ranks; i++)
         free(self->store[i]);
     free(self->store);
-    free(self->host);
     free(self->known);
     trm_stages_close(&self->stages);
     free(self->later);

@@ -7,8 +7,7 @@
 
 #define NOWHERE UINT32_MAX     /* known.rank: no commit is known */
 #define EMPTY (UINT32_MAX - 1) /* known.rank: committed, but emitted nothing */
-#define UNKNOWN_HOST UINT32_MAX
-#define RANGES_MAX 4096u /* reduces of other ranks' partitions at once */
+#define RANGES_MAX 4096u       /* reduces of other ranks' partitions at once */
 
 typedef enum input_state {
     UNKNOWN = 0,
@@ -81,7 +80,6 @@ struct trm_shuffle {
     uint32_t preferred; /* first stage without its preferred ranges */
     uint32_t rank, ranks;
     uint32_t tasks; /* size of `known`: up to the last task whose run is read */
-    uint32_t *host; /* by rank */
     char **store;   /* by rank; NULL: cannot be opened here */
     known *known;   /* by task */
     range *ranges;  /* those that prefer this rank first */
@@ -119,10 +117,7 @@ static inline trm_slice_id slice_of(const trm_shuffle *self, const range *of, ui
 
 static inline bool is_near(const trm_shuffle *self, uint32_t rank)
 {
-    if (rank == self->rank)
-        return true;
-    return self->store[rank] && self->host[rank] != UNKNOWN_HOST &&
-           self->host[rank] == self->host[self->rank];
+    return rank == self->rank || self->store[rank];
 }
 
 static inline bool is_complete(const range *of)

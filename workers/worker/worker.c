@@ -21,6 +21,13 @@
 
 #define MS TRM_NS_PER_MS
 
+_Static_assert(TRM_PULSE_MS_MAX < TRM_FILE_CALL_PAUSE_MS, "only a heartbeat looks for hung file calls");
+
+static uint64_t stretched_ns(const trm_worker *self, uint32_t ms)
+{
+    return trm_stretched_ms(ms, self->sender.transport->ranks) * MS;
+}
+
 void trm_worker_host(char *out)
 {
     const char *named = getenv("TRIREME_HOST");
@@ -404,7 +411,7 @@ static bool say_hello(trm_worker *self, uint64_t now_ns)
         return false;
     self->hello_due = false;
     self->hello_sent = true;
-    self->hello_ns = now_ns + (self->set_up ? HELLO_FOLLOW_MS : HELLO_AGAIN_MS) * MS;
+    self->hello_ns = now_ns + (self->set_up ? stretched_ns(self, HELLO_FOLLOW_MS) : HELLO_AGAIN_MS * MS);
     return true;
 }
 
@@ -454,7 +461,7 @@ static void say_pulse(trm_worker *self, uint64_t now_ns)
         if (trm_pool_begun(self->pool, i, now_ns, &begun))
             trm_begun_encode(&begun, frame);
     trm_sender_send(&self->sender, self->master); /* losing one to a full queue is harmless */
-    self->pulse_ns = now_ns + TRM_PULSE_MS * MS;
+    self->pulse_ns = now_ns + stretched_ns(self, TRM_PULSE_MS);
 }
 
 static bool say_lost(trm_worker *self)

@@ -339,10 +339,12 @@ static void each_leader_is_told_of_deaths_at_once_and_again(void **state)
     assert_string_equal(heard_by(0, 1, TRM_MASTER_PULSE_MS + STEP_MS), "33");
     for (unsigned i = 0; i < 5; i++)
         trm_control_rank_doubted(world.control, doubted[i], world.now_ns);
-    assert_string_equal(heard_by(0, 1, STEP_MS), "23");
+    assert_string_equal(heard_by(0, 1, 9 * TRM_MASTER_PULSE_MS), "333"); /* doubts are left to the voters */
+    die(2);
+    assert_string_equal(heard_by(0, 1, STEP_MS), "2");
     for (uint64_t term = 2; term < 4; term++) { /* the same rank is elected twice */
         say_leads(1, term, 3, (uint32_t[]){0, 1, 2});
-        assert_string_equal(heard_by(1, term, 2 * STEP_MS), "023");
+        assert_string_equal(heard_by(1, term, 2 * STEP_MS), "23");
         assert_int_equal(world.masters, term);
     }
     wait_ms(2 * TRM_LOST_MS, 0, 0);

@@ -387,10 +387,14 @@ static void a_death_is_passed_on_to_the_leader(void **state)
     AWAIT(working() == 6, 0, STEP_MS);
     end_process(5);
     trm_control_rank_dead(ranks[6].control, 5, world.now_ns);
-    trm_control_rank_doubted(ranks[6].control, 3, world.now_ns); /* wrongly */
+    trm_control_rank_doubted(ranks[1].control, 3, world.now_ns); /* wrongly */
     AWAIT(working() == 5, 0, 1000 + SOON_MS);
     wait_ms(2000);
     assert_int_equal(working(), 5);
+    end_process(6);
+    assert_true(votes(1));
+    trm_control_rank_doubted(ranks[1].control, 6, world.now_ns);
+    AWAIT(working() == 4, 0, 1000 + SOON_MS);
 }
 
 static void the_lock_follows_the_leader(void **state)

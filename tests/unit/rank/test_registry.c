@@ -52,6 +52,27 @@ static void a_name_is_no_host(void **state)
     trm_registry_close(&self);
 }
 
+static void each_host_lists_its_ranks_in_order(void **state)
+{
+    enum { RANKS = 3000, HOSTS = 1000, STRIDE = 1777 };
+    trm_registry self;
+    assert_int_equal(trm_registry_init(&self, RANKS, false, NULL), TRM_OK);
+    for (uint32_t i = 0; i < RANKS; i++) {
+        uint32_t rank = i * STRIDE % RANKS;
+        char host[16];
+        snprintf(host, sizeof host, "n%u", rank % HOSTS / 2);
+        assert_int_equal(trm_registry_first_on_host(&self, rank), TRM_REGISTRY_NONE);
+        greet(&self, rank, host, (uint64_t)(rank % 2) << 32, 10); /* two machines with one name and hash */
+    }
+    assert_int_equal(self.hosts, HOSTS);
+    for (uint32_t rank = 0; rank < RANKS; rank++) {
+        assert_int_equal(trm_registry_first_on_host(&self, rank), rank % HOSTS);
+        assert_int_equal(self.registration[rank].next_on_host,
+                         rank + HOSTS < RANKS ? rank + HOSTS : TRM_REGISTRY_NONE);
+    }
+    trm_registry_close(&self);
+}
+
 static void who_is_missing(void **state)
 {
     trm_registry self;
@@ -104,6 +125,7 @@ static void each_able_rank_counts_once(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_host_lists_its_ranks_in_order),
         cmocka_unit_test(a_name_is_no_host),
         cmocka_unit_test(who_is_missing),
         cmocka_unit_test(each_able_rank_counts_once),

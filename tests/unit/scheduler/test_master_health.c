@@ -247,10 +247,9 @@ static void setup_names_the_stores_of_the_same_host(void **state)
         trm_reader_init(&in, peer[0].setup, peer[0].setup_len);
         assert_int_equal(trm_setup_decode(&setup, &in), TRM_OK);
         assert_int_equal(setup.plan_crc, w->submission.identity.plan_crc);
-        assert_string_equal(setup.peers[2].run_store, "/scratch/2");
-        assert_string_equal(setup.peers[3].run_store, "");
-        for (unsigned i = 0; i < 4; i++)
-            assert_int_equal(setup.peers[i].host, i % 2);
+        assert_true(setup.ranks == 4 && setup.hosts == 2 && setup.peers_count == 2);
+        assert_true(setup.peers[0].rank == 0 && setup.peers[1].rank == 2);
+        assert_string_equal(setup.peers[1].run_store, "/scratch/2");
         trm_setup_close(&setup);
         fail_over("1000"); /* the log knows the others */
     }

@@ -1,6 +1,8 @@
 /* scheduler/master: ranks that are heard and do not work, and the last ones that are left. */
 #include "config.h" /* system extensions, before any header of the system */
 
+#define RANKS_MAX 30000u
+
 #include "tests/support/hand_master.h"
 
 #define MINUTE_MS 60000u
@@ -247,6 +249,71 @@ static void a_rank_that_is_said_to_be_gone(void **state)
     }
 }
 
+static size_t setup_bytes;
+
+static bool measure_setup(uint32_t to, uint8_t type, trm_reader body)
+{
+    if (type == TRM_WIRE_SETUP && to == 0)
+        setup_bytes = trm_reader_left(&body);
+    return true;
+}
+
+/* Each rank has its own host. Only the first `registered` have come. */
+static world *begin_large(uint32_t ranks, uint32_t registered)
+{
+    world *self = begin(&(shape){.tasks = 4, .ranks = ranks, .hosts = ranks, .replicas = 1});
+    self->takes = measure_setup;
+    self->spec.never_twice = true;
+    for (uint32_t i = registered; i < ranks; i++)
+        self->dead[i] = true;
+    wait_ms(self, SET_UP_MS);
+    for (uint32_t i = 0; i < registered; i++)
+        say_hello(self, i, 1);
+    wait_ms(self, SET_UP_MS);
+    resync_all(self);
+    return self;
+}
+
+static void setup_does_not_grow_with_the_ranks(void **state)
+{
+    end(begin_large(200, 200));
+    size_t of_few = setup_bytes;
+    end(begin_large(2000, 2000));
+    assert_true(of_few && setup_bytes == of_few);
+}
+
+/* A heartbeat is due every 1.5 s. */
+static void timeouts_stretch_with_the_heartbeats(void **state)
+{
+    world *self = begin_large(RANKS_MAX, 3);
+    self->dead[1] = self->dead[2] = true;
+    say_gone(self, 0, 1);
+    for (uint32_t rank = 1; rank <= 2; rank++) { /* after five heartbeats, and after ten */
+        wait_ms(self, 6500);
+        assert_true(trm_master_rank_lives(self->master, rank));
+        wait_ms(self, 1400);
+        assert_false(trm_master_rank_lives(self->master, rank));
+    }
+    end(self);
+}
+
+static void a_new_leader_of_many_ranks_waits_longer_for_their_tasks(void **state)
+{
+    world *self = begin_large(RANKS_MAX, 3);
+    follow(self);
+    self->count = 0;
+    self->dead[1] = self->dead[2] = true;
+    wait_ms(self, SET_UP_MS);
+    say_hello(self, 0, 1);
+    wait_ms(self, SET_UP_MS);
+    say_resync(self, 0);
+    wait_ms(self, 3000);
+    assert_int_equal(self->count, 0);
+    wait_ms(self, 1000);
+    assert_int_not_equal(self->count, 0);
+    end(self);
+}
+
 /* It was leaving when another master began, and says nothing but that: what it has made is made again. */
 static void a_rank_that_comes_only_to_leave_has_left(void **state)
 {
@@ -282,6 +349,9 @@ int main(void)
         cmocka_unit_test(others_do_what_a_rank_loses_each_time),
         cmocka_unit_test(the_last_rank_works_though_it_was_set_aside),
         cmocka_unit_test(who_is_told_again_where_outputs_are_gets_none),
+        cmocka_unit_test(setup_does_not_grow_with_the_ranks),
+        cmocka_unit_test(timeouts_stretch_with_the_heartbeats),
+        cmocka_unit_test(a_new_leader_of_many_ranks_waits_longer_for_their_tasks),
         cmocka_unit_test(a_rank_that_is_said_to_be_gone),
         cmocka_unit_test(a_rank_that_comes_only_to_leave_has_left),
     };

@@ -346,17 +346,22 @@ static trm_status print_setup(uint32_t task, trm_report *report)
 static void every_executor_learns_which_ranks_are_near(void **state)
 {
     static trm_peer peers[600];
-    trm_setup setup = {11, 12, .stages = {.count = 1, .at = (trm_stage[]){{.kind = TRM_STAGE_MAP, .end = 9}}},
-                       .peers_count = COUNT(peers), .peers = peers};
+    trm_setup setup = {11,
+                       12,
+                       .stages = {.count = 1, .at = (trm_stage[]){{.kind = TRM_STAGE_MAP, .end = 9}}},
+                       .ranks = 900,
+                       .hosts = 3,
+                       .peers_count = COUNT(peers),
+                       .peers = peers};
     for (uint32_t i = 0; i < COUNT(peers); i++)
-        peers[i] = i % 2 || i == 2 ? (trm_peer){7, "/near"} : (trm_peer){i % 4, ""};
+        peers[i] = i % 2 || i == 2 ? (trm_peer){100 + i, "/near"} : (trm_peer){100 + i, ""};
     begin(print_setup, 2);
     for (unsigned i = 0; i < 4; i++) {
         if (i == 2)
             assert_int_equal(trm_pool_setup(it.pool, &setup, 13), TRM_OK);
         submit(&it, i % 2, 0);
-        assert_says(reported(TRM_OK),
-                    i < 2 ? "1 0 1, 1 hosts, 0 ranks" : "11 12 13, 3 hosts, 600 ranks, 256 near: 1-4 5-6");
+        assert_says(reported(TRM_OK), i < 2 ? "1 0 1, 0 hosts, 0 ranks"
+                                            : "11 12 13, 3 hosts, 900 ranks, 256 near: 101-104 105-106");
     }
     stop(&it);
 }

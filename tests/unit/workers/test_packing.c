@@ -50,8 +50,8 @@ static uint64_t disk_ns(void *context)
 /* The last stage reduces. */
 static void begin_stages(trm_stages stages, uint64_t seed, unsigned loss_permille, uint32_t executors)
 {
-    trm_peer peers[RANKS] = {{.run_store = "/own"}, {.run_store = "/far", .host = 1}};
-    trm_setup setup = {.stages = stages, .peers_count = RANKS, .peers = peers};
+    trm_peer peers[] = {{0, "/own"}};
+    trm_setup setup = {.stages = stages, .ranks = RANKS, .peers_count = 1, .peers = peers};
     memset(&w, 0, sizeof w);
     w.reducing = &stages.at[stages.count - 1];
     w.draw = trm_draw_from(seed);

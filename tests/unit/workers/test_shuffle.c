@@ -71,9 +71,8 @@ static void settle(world *self)
 
 static void begin(world *self, uint32_t where)
 {
-    trm_peer peers[RANKS] = {
-        {.run_store = STORE}, {.run_store = "/neighbour"}, {.run_store = "/far", .host = 1}};
-    trm_setup setup = {.stages = stages_of(MAPS), .peers_count = RANKS, .peers = peers};
+    trm_peer peers[] = {{0, STORE}, {1, "/neighbour"}};
+    trm_setup setup = {.stages = stages_of(MAPS), .ranks = RANKS, .peers_count = 2, .peers = peers};
     *self = (world){.now_ns = 1, .answers = true};
     self->fs = trm_fs_mem_create(1);
     assert_int_equal(self->fs->ops->make_dir(self->fs, STORE, 0, &self->err), TRM_OK);

@@ -159,7 +159,6 @@ static void send(world *self, uint32_t master, trm_writer *frame)
 static void say_setup(world *self, uint32_t master, uint64_t term)
 {
     trm_writer frame;
-    trm_peer peers[3] = {{0}};
     trm_setup setup = {
         .plan_crc = 1,
         .stages = {.count = 2,
@@ -167,8 +166,8 @@ static void say_setup(world *self, uint32_t master, uint64_t term)
                        (trm_stage[]){
                            {.kind = TRM_STAGE_MAP, .end = 100, .partitions = PARTITIONS},
                            {.kind = TRM_STAGE_REDUCE, .edges = 1, .begin = 100, .end = 100 + PARTITIONS}}},
-        .peers_count = 3,
-        .peers = peers};
+        .ranks = 3,
+        .hosts = 1};
     trm_setup_encode(&setup, begin(&frame, TRM_WIRE_SETUP, term));
     send(self, master, &frame);
 }

@@ -257,6 +257,19 @@ static void a_pulse_counts_orders_wherever_they_wait(void **state)
     expect_files("f0.e5.a7.p4-6.run");
 }
 
+static void thousands_of_ranks_send_fewer_pulses(void **state)
+{
+    tell(TRM_WIRE_ORDER, "7.0");
+    w.transport.ranks = 60000;
+    pass_ms(TRM_PULSE_MS);
+    assert_true(taken(TRM_WIRE_PULSE));
+    for (unsigned ms = 100; ms <= 6000; ms += 100) {
+        pass_ms(100);
+        assert_int_equal(taken(TRM_WIRE_PULSE) != 0, ms % 3000 == 0);
+    }
+    w.transport.ranks = RANKS;
+}
+
 static void a_pulse_names_a_hung_call_of_the_rank_or_an_executor(void **state)
 {
     static trm_file_calls calls = {.what = {"sync /log"}};
@@ -709,6 +722,7 @@ int main(void)
         TEST(joined, a_long_resync_continues_where_the_transport_was_full),
         TEST(created, the_first_master_has_time_to_prepare),
         cmocka_unit_test(silence_counts_from_a_heartbeat_an_election_or_a_suspension),
+        TEST(joined, thousands_of_ranks_send_fewer_pulses),
         TEST(joined, a_pulse_counts_orders_wherever_they_wait),
         TEST(joined, a_pulse_names_a_hung_call_of_the_rank_or_an_executor),
         TEST(joined, a_rank_whose_report_waits_for_the_mark_is_not_idle),
