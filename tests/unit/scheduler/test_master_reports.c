@@ -1,6 +1,7 @@
 /* scheduler/master/reports, attempts, bisection: what each outcome of an attempt leads to. */
 #include "config.h" /* system extensions, before any header of the system */
 
+#include "scheduler/master/ranks.h"
 #include "tests/support/timed_master.h"
 
 /* ---- Failures ----------------------------------------------------------------------------------- */
@@ -129,6 +130,26 @@ static void a_sample_is_retried_after_errors_of_the_machine(void **state)
     }
     assert_int_equal(oldest(0)->kind, TRM_STAGE_SPLIT);
     assert_false(events("'printed'"));
+}
+
+/* A sample's bad record is left to its map: it is not announced, and not held against the rank. */
+static void only_the_machine_is_blamed_for_failed_samples(void **state)
+{
+    static const struct {
+        bool samples;
+        trm_status status;
+        bool counts;
+    } cases[] = {{true, TRM_EKERNEL, false}, {true, TRM_EIO, true}, {false, TRM_EKERNEL, true}};
+    for (EACH(c, cases)) {
+        START("91", .tasks = 40, .partitions = 40, .sorted = c->samples);
+        succeed(oldest(1), 100);
+        for (unsigned i = 0; i < TRM_RANK_FAILURES_MAX; i++) {
+            assert_int_equal(oldest(0)->kind == TRM_STAGE_SAMPLE, c->samples);
+            fail_with(oldest(0), c->status);
+        }
+        assert_int_equal(said("will be run again"), c->counts);
+        assert_int_equal(said("tasks keep failing there"), c->counts);
+    }
 }
 
 /* ---- Late and repeated reports ------------------------------------------------------------------ */
@@ -569,6 +590,7 @@ int main(void)
         cmocka_unit_test(a_failing_job_waits_for_the_retries_of_other_tasks),
         cmocka_unit_test(no_retry_is_promised_after_an_interrupt),
         cmocka_unit_test(a_new_master_tries_a_failed_task_once_more),
+        cmocka_unit_test(only_the_machine_is_blamed_for_failed_samples),
         cmocka_unit_test(a_sample_is_retried_after_errors_of_the_machine),
         cmocka_unit_test(a_late_report_counts_while_its_task_waits),
         cmocka_unit_test(a_late_success_counts_after_a_later_failure),
