@@ -4,6 +4,7 @@ EXTRA_PROGRAMS += tests/bench/bench_log
 EXTRA_PROGRAMS += tests/bench/bench_master
 tests_bench_bench_master_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=free
 EXTRA_PROGRAMS += tests/bench/bench_raft
+EXTRA_PROGRAMS += tests/bench/sort_model
 EXTRA_PROGRAMS += tests/bench/bench_kernel
 tests_bench_bench_kernel_LDFLAGS = $(kernel_host_ldflags)
 
@@ -40,6 +41,7 @@ bench_needs = $(bin_PROGRAMS) $(kernel_LTLIBRARIES) $(format_LTLIBRARIES) $(benc
 bench_needs += tests/bench/peers/digest$(EXEEXT) tests/bench/peers/make_input$(EXEEXT) tests/bench/peers/measure$(EXEEXT)
 bench_needs += tests/bench/peers/make_table$(EXEEXT) tests/bench/bench_raft$(EXEEXT) tests/bench/bench_log$(EXEEXT)
 bench_needs += tests/bench/kernel_blobs.la tests/bench/shuffle_probe.la tests/bench/plain_mpi$(EXEEXT)
+bench_needs += tests/bench/bench_master$(EXEEXT) tests/bench/sort_model$(EXEEXT)
 bench: $(bench_needs)
 	@srcdir='$(srcdir)' builddir=. CC='$(CC)' $(srcdir)/tests/bench/bench.sh
 .PHONY: bench

@@ -9,6 +9,7 @@
  * replicated log itself takes is not in it: bench_raft and bench_log measure that.
  *
  *   bench_master [map|reduce|program [TASKS [WORKERS]]]     one markdown table; default: all of it
+ *   bench_master setup                                      what SETUP costs on few and on many ranks
  *
  * A program has ten jobs, each a map and a reduce over the data set of the one before.
  */
@@ -83,6 +84,7 @@ typedef struct bench {
     uint64_t master_ns, start_ns;           /* of the master; until all workers were set up */
     double share;                           /* of the processor that this process had: others may run, too */
     uint64_t bytes_out, start_out, reports; /* sent; until all workers were set up */
+    uint64_t setup_bytes;
     uint64_t epoch, term;
     trm_writer frame;
 } bench;
@@ -135,11 +137,12 @@ static void say_hello(bench *self, uint32_t number)
     static trm_hello hello;
     hello = (trm_hello){.pid = 1000 + number, .executors = EXECUTORS, .metadata = self->metadata};
     snprintf(hello.host, sizeof hello.host, "node%05u.cluster.example", number / HOST_RANKS);
-    snprintf(hello.run_store, sizeof hello.run_store, "/scratch/trireme.1000.%u/runs", number);
+    snprintf(hello.run_store, sizeof hello.run_store, "/scratch/trireme.1000.%05u/runs", number);
     trm_hello_encode(&hello, begin_frame(self, TRM_WIRE_HELLO));
     post(self, number);
     add_event(self, EVENT_PULSE, number,
-              self->events.now_ns + trm_draw_below(&self->draw, TRM_PULSE_MS * TRM_NS_PER_MS));
+              self->events.now_ns +
+                  trm_draw_below(&self->draw, trm_stretched_ms(TRM_PULSE_MS, self->ranks) * TRM_NS_PER_MS));
 }
 
 static void start_tasks(bench *self, uint32_t number)
@@ -195,7 +198,8 @@ static void say_pulse(bench *self, uint32_t number)
     trm_pulse pulse = {.running = it->runs, .queued = it->queue_len - it->queue_at};
     trm_pulse_encode(&pulse, begin_frame(self, TRM_WIRE_PULSE));
     post(self, number);
-    add_event(self, EVENT_PULSE, number, self->events.now_ns + TRM_PULSE_MS * TRM_NS_PER_MS);
+    add_event(self, EVENT_PULSE, number,
+              self->events.now_ns + trm_stretched_ms(TRM_PULSE_MS, self->ranks) * TRM_NS_PER_MS);
 }
 
 static void take_orders(bench *self, uint32_t number, trm_reader *body)
@@ -293,13 +297,15 @@ void __wrap_free(void *memory)
 
 /* ---- The master. ---- */
 
-/* Of SETUP it is enough that it has come: ten thousand of them are large. OUTPUTS and ACK change
+/* Of SETUP it is enough that it has come. OUTPUTS and ACK change
  * nothing here. */
 static trm_status send(void *context, uint32_t to, const void *bytes, size_t len)
 {
     bench *self = context;
     uint8_t type = ((const uint8_t *)bytes)[6];
     self->bytes_out += len;
+    if (type == TRM_WIRE_SETUP)
+        self->setup_bytes += len;
     if (type != TRM_WIRE_ORDER && type != TRM_WIRE_SETUP && type != TRM_WIRE_END)
         return TRM_OK;
     counts = false; /* what the transport holds is not the master's */
@@ -493,7 +499,8 @@ static void make(bench *self)
     self->workers = calloc(self->ranks, sizeof *self->workers);
     must(self->workers, "no memory");
     must(trm_submission_init(&self->submission, &self->spec, &self->metadata,
-                             &(trm_capacity){1, self->ranks * EXECUTORS, 64u << 20}, &err) == TRM_OK &&
+                             &(trm_capacity){self->ranks, self->ranks * EXECUTORS, 64u << 20},
+                             &err) == TRM_OK &&
              trm_fs_make_dirs(self->fs, STATE "/" TRM_ATTEMPTS_NAME, 0, &err) == TRM_OK &&
              trm_plan_save(&self->submission.plan, self->fs, STATE, &crc, &err) == TRM_OK,
          err.text);
@@ -586,11 +593,33 @@ static void print_row(const char *kind, uint32_t tasks, uint32_t ranks, bool fir
     fflush(stdout);
 }
 
+/* Returns the bytes per rank. */
+static double print_setup_row(uint32_t ranks)
+{
+    bench it = run_jobs(1, 1000, 0, ranks);
+    must(it.set_up == ranks, "not all ranks were set up");
+    double bytes = (double)it.setup_bytes / ranks;
+    printf("| %u | %.0f | %.2f |\n", ranks, bytes, it.share * (double)it.start_ns / 1e9);
+    return bytes;
+}
+
+static void print_setup(void)
+{
+    printf("| ranks | bytes of SETUP per rank | the master's CPU s until all are set up |\n| --- | --- | --- "
+           "|\n");
+    double few = print_setup_row(1000), many = print_setup_row(60000);
+    printf("\n- bytes per rank, the second over the first: %.2f\n", many / few);
+}
+
 int main(int argc, char **argv)
 {
     static const char *const kinds[] = {"map", "reduce", "program"};
     static const uint32_t tasks[] = {10000, 100000, 1000000}, workers[] = {10, 100, 1000, 10000};
     trm_diag_configure(TRM_DIAG_ERROR, -1);
+    if (argc > 1 && strcmp(argv[1], "setup") == 0) {
+        print_setup();
+        return 0;
+    }
     uint32_t only_tasks = argc > 2 ? (uint32_t)strtoul(argv[2], NULL, 10) : 0;
     uint32_t only_workers = argc > 3 ? (uint32_t)strtoul(argv[3], NULL, 10) : 0;
     printf(
