@@ -16,6 +16,7 @@
 
 #include <errno.h>
 
+#define ROWS_AT_ONCE 32u
 #define KEPT_BYTES_MAX (2u << 20) /* in memory */
 
 enum { MATCHED, ONLY_LEFT, ONLY_RIGHT, TOTALS };
@@ -74,26 +75,35 @@ static inline void emit(trm_task *task, const join_pair *pair)
         trm_emit(task, pair->key.data, pair->key.len, pair->others.data, pair->others.len);
 }
 
-static void map_lines(trm_task *task, const trm_batch *batch, const trm_string *lines)
+/* A load that spans several recent stores stalls the processor, so some rows are copied before any is
+ * emitted. */
+static void map_plain(trm_task *task, const join_plain *plain, size_t first, size_t end)
 {
     static buffer made;
-    for (size_t i = 0; i < batch->rows; i++) {
-        trm_string key = batch->column->text[i];
-        join_pair pair = {key, {key.data + key.len, lines[i].len - key.len}};
-        if (key.data != lines[i].data) {
-            join_copy_others(join_room(&made, lines[i].len), lines[i], key);
-            pair.others.data = made.data;
-        }
-        emit(task, &pair);
+    size_t bytes = 0;
+    for (size_t i = first; i < end; i++)
+        bytes += plain->lines[i].len;
+    char *at = join_room(&made, bytes);
+    for (size_t i = first; i < end; i++) {
+        join_copy_others(plain, at, i);
+        at += plain->lines[i].len;
+    }
+    at = made.data;
+    for (size_t i = first; i < end; i++) {
+        emit(task, &(join_pair){plain->keys[i], {at, plain->lines[i].len - plain->keys[i].len}});
+        at += plain->lines[i].len;
     }
 }
 
 static int map(trm_task *task, const trm_batch *batch)
 {
     join_expect_header(&layout, task, task->source, batch->path);
-    const trm_string *lines = join_plain_lines(&layout, task);
-    if (lines) {
-        map_lines(task, batch, lines);
+    join_plain plain;
+    if (join_take_plain(&layout, task, &plain, batch)) {
+        size_t first = 0;
+        for (; first + ROWS_AT_ONCE < batch->rows; first += ROWS_AT_ONCE)
+            map_plain(task, &plain, first, first + ROWS_AT_ONCE);
+        map_plain(task, &plain, first, batch->rows);
         return 0;
     }
     for (size_t i = 0; i < batch->rows; i++) {

@@ -81,19 +81,22 @@ static inline void write_rows(trm_task *task, size_t begin, const join_row *matc
     }
 }
 
-static void join_lines(trm_task *task, const join_row **matches, const trm_batch *batch,
-                       const trm_string *lines)
+static void join_lines(trm_task *task, const join_row **matches, const join_plain *plain, size_t rows)
 {
-    const trm_string *keys = batch->column->text;
-    for (size_t i = 0; i < batch->rows; i++) {
-        size_t rest = batch->rows - i;
+    const trm_string *keys = plain->keys, *lines = plain->lines;
+    for (size_t i = 0; i < rows; i++) {
+        size_t rest = rows - i;
         if (i % JOIN_KEYS_AT_ONCE == 0)
             join_table_find(&table, matches + i, keys + i,
                             rest < JOIN_KEYS_AT_ONCE ? rest : JOIN_KEYS_AT_ONCE);
         if (!is_written(matches[i]))
             continue;
-        char *to = join_copy(join_room(&output, lines[i].len), keys[i].data, keys[i].len);
-        join_copy_others(to, lines[i], keys[i]);
+        char *to = join_room(&output, lines[i].len);
+        if (plain->count == 1)
+            join_copy(to, keys[i].data, keys[i].len);
+        else /* the key may lie outside its line */
+            memcpy(to, keys[i].data, keys[i].len);
+        join_copy_others(plain, to + keys[i].len, i);
         write_rows(task, lines[i].len, matches[i]);
     }
 }
@@ -119,10 +122,11 @@ static int join_left(trm_task *task, const trm_batch *batch)
 {
     static const join_row *matches[TRM_BATCH_ROWS_MAX];
     join_expect_header(wanted.layout, task, LEFT, batch->path);
-    const trm_string *lines = join_plain_lines(wanted.layout, task);
-    if (lines)
-        join_lines(task, matches, batch, lines);
-    for (size_t i = 0; i < batch->rows && !lines; i++)
+    join_plain plain;
+    bool is_plain = join_take_plain(wanted.layout, task, &plain, batch);
+    if (is_plain)
+        join_lines(task, matches, &plain, batch->rows);
+    for (size_t i = 0; i < batch->rows && !is_plain; i++)
         if (join_any_row(task, &matches[i], trm_batch_row(task, i)))
             return -1;
     size_t matched = 0;

@@ -8,9 +8,11 @@ void join_list_keys(const key_columns *self, buffer *list, const trm_parsed *row
 
 void join_list_others(const key_columns *self, buffer *list, const trm_parsed *row)
 {
+    trm_field *to = (trm_field *)(void *)extend(list, row->width * sizeof *to);
     for (size_t i = 0; i < row->width; i++)
         if (!is_key_column(self, i))
-            append(list, &row->all[i], sizeof(trm_field));
+            *to++ = row->all[i];
+    list->len = (size_t)((char *)to - list->data);
 }
 
 trm_field join_list(trm_task *task, const buffer *list)
@@ -65,9 +67,22 @@ static trm_string cut_key_out(const trm_parsed *row, trm_string key)
     return (trm_string){made.data, made.len};
 }
 
-static bool keeps_separators(const join_layout *self, const trm_parsed *row)
+/* Whether a row that is separated by blanks has single spaces, and no field that may need quotes. */
+static bool has_single_spaces(const trm_parsed *row)
 {
-    return row->separator == self->between && self->between != ' ';
+    size_t len = row->width - 1;
+    for (size_t i = 0; i < row->width; i++)
+        len += row->all[i].len;
+    return len == row->len && strcspn(row->line, "\t\"\r\n") == len;
+}
+
+/* Whether the output spells the row's fields and separators as they are. */
+static bool is_plain(const join_layout *self, const trm_parsed *row)
+{
+    if (row->quoted || row->separator != self->between || row->all[0].data != row->line ||
+        row->all[row->width - 1].missing)
+        return false;
+    return self->between != ' ' || has_single_spaces(row);
 }
 
 int join_divide(const join_layout *self, trm_task *task, join_pair *pair, unsigned side,
@@ -81,9 +96,7 @@ int join_divide(const join_layout *self, trm_task *task, join_pair *pair, unsign
         pair->key = spell_key(keys, task, row);
     else
         pair->key = (trm_string){row->all[keys->at[0]].data, row->all[keys->at[0]].len};
-    bool as_written = keys->count == 1 && !row->quoted && keeps_separators(self, row) &&
-                      row->all[0].data == row->line && !row->all[row->width - 1].missing;
-    if (as_written)
+    if (keys->count == 1 && is_plain(self, row))
         pair->others = cut_key_out(row, pair->key);
     else
         pair->others = spell_others(keys, task, row);
@@ -105,11 +118,31 @@ void join_append_key(const join_layout *self, trm_task *task, buffer *row, trm_s
     append(row, spelled.data, spelled.len - 1); /* without the separator */
 }
 
-const trm_string *join_plain_lines(const join_layout *self, trm_task *task)
+bool join_take_plain(const join_layout *self, trm_task *task, join_plain *out, const trm_batch *batch)
 {
     const key_columns *keys = &self->keys[task->source];
     const trm_parsed *columns = trm_columns(task, task->source);
-    if (keys->count > 1 || keys->at[0] != columns->field->column || !keeps_separators(self, columns))
-        return NULL;
-    return trm_batch_lines(task);
+    out->lines = trm_batch_lines(task);
+    out->count = keys->count;
+    if (!out->lines || keys->count != batch->count || columns->separator != self->between ||
+        self->between == ' ')
+        return false;
+    for (size_t i = 0; i < keys->count; i++) {
+        size_t before = 0, same = 0;
+        for (size_t k = 0; k < keys->count; k++) {
+            before += keys->at[k] < keys->at[i];
+            same += keys->at[k] == keys->at[i];
+        }
+        if (same > 1 || keys->at[i] != columns->field[i].column)
+            return false;
+        out->cells[before] = batch->column[i].text;
+    }
+    out->keys = batch->column->text;
+    if (keys->count == 1)
+        return true;
+    for (size_t i = 0; i < batch->rows; i++) /* a quote may be text in this input, but not in the output */
+        if (memchr(out->lines[i].data, '"', out->lines[i].len))
+            return false;
+    out->keys = trm_batch_join(task, batch->column, keys->count);
+    return true;
 }

@@ -52,9 +52,15 @@ int join_divide(const join_layout *self, trm_task *task, join_pair *pair, unsign
 /* Appends a key as the output spells it. It may call trm_join(). */
 void join_append_key(const join_layout *self, trm_task *task, buffer *row, trm_string key);
 
-/* Returns the batch's lines if the keys are its first column, and the output spells all fields as they are.
- * Otherwise returns NULL. */
-const trm_string *join_plain_lines(const join_layout *self, trm_task *task);
+/* A batch whose fields the output spells as they are. */
+typedef struct join_plain {
+    const trm_string *lines, *keys;
+    const trm_string *cells[KEY_COLUMNS_MAX]; /* the join fields, in the order of the line */
+    size_t count;
+} join_plain;
+
+/* Returns false if the batch must go row by row. */
+bool join_take_plain(const join_layout *self, trm_task *task, join_plain *out, const trm_batch *batch);
 
 /* Like mempcpy, but faster for short texts. Reads and writes up to JOIN_COPY_BYTES more. */
 static inline char *join_copy(char *to, const char *from, size_t len)
@@ -65,16 +71,21 @@ static inline char *join_copy(char *to, const char *from, size_t len)
     return to + len;
 }
 
-/* Writes the others of a plain line by join_copy, and returns their end. They have line.len - key.len bytes.
- */
-static inline char *join_copy_others(char *to, trm_string line, trm_string key)
+/* Writes a row's others by join_copy. With its key they are as long as the line. */
+static inline void join_copy_others(const join_plain *self, char *to, size_t row)
 {
-    size_t before = (size_t)(key.data - line.data);
-    if (before) {
-        *to = key.data[-1];
-        to = join_copy(to + 1, line.data, before - 1);
+    trm_string line = self->lines[row], cell = self->cells[0][row];
+    if (cell.data != line.data) {
+        *to = cell.data[-1];
+        to = join_copy(to + 1, line.data, (size_t)(cell.data - 1 - line.data));
     }
-    return join_copy(to, key.data + key.len, line.len - before - key.len);
+    const char *from = cell.data + cell.len;
+    for (size_t i = 1; i < self->count; i++) {
+        cell = self->cells[i][row];
+        to = join_copy(to, from, (size_t)(cell.data - 1 - from));
+        from = cell.data + cell.len;
+    }
+    join_copy(to, from, (size_t)(line.data + line.len - from));
 }
 
 /* Empties the buffer, and returns room in which join_copy can write `len` bytes. */

@@ -53,4 +53,10 @@ case_one_file_has_one_header_even_with_an_empty_side() {
     done
 }
 
+case_runs_of_blanks_become_one_space() {
+    printf 'a 1 b\nc  1 d\ne\t1 f\n g 1 h\ni 1 j \n' >left
+    echo 1 x >right
+    prints '1 a b x\n1 c d x\n1 e f x\n1 g h x\n1 i j x\n' trireme test join -p separator=' ' -p left-field=2 left=left right=right
+}
+
 run_cases
