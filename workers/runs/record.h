@@ -55,20 +55,29 @@ static inline void trm_copy_padded(void *to, const void *from, size_t len)
         return;
     if (len <= 2 * TRM_COPY_SLACK)
         memcpy((uint8_t *)to + TRM_COPY_SLACK, (const uint8_t *)from + TRM_COPY_SLACK, TRM_COPY_SLACK);
+    else if (len <= 128)
+        trm_copy_short(to, from, len);
     else
         memcpy(to, from, len);
 }
 
+__attribute__((always_inline)) static inline void trm_copy_word(void *to, const void *from, size_t at)
+{
+    uint64_t word = trm_load_u64((const uint8_t *)from + at);
+    __asm__("" : "+r"(word)); /* or the compiler calls memcpy */
+    trm_store_u64((uint8_t *)to + at, word);
+}
+
 /* Copies a multiple of 8 bytes, at least 8. The source has usually just been stored word by word, and a wider
  * load would wait for those stores. */
-static inline void trm_copy_words(void *to, const void *from, size_t len)
+__attribute__((always_inline)) static inline void trm_copy_words(void *to, const void *from, size_t len)
 {
-    size_t at = 0;
-    do {
-        uint64_t word = trm_load_u64((const uint8_t *)from + at);
-        __asm__("" : "+r"(word)); /* or the compiler calls memcpy */
-        trm_store_u64((uint8_t *)to + at, word);
-    } while ((at += 8) < len);
+    trm_copy_word(to, from, 0);
+    trm_copy_word(to, from, len - 8);
+    for (size_t at = 8; at + 8 < len; at += 16) {
+        trm_copy_word(to, from, at);
+        trm_copy_word(to, from, at + 8);
+    }
 }
 
 #endif

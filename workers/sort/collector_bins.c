@@ -46,6 +46,13 @@ static uint32_t partition_of_first(const bin_spill *self, const trm_pair_bin *bi
     return partition_of_record(self, trm_pair_bins_chunk(self->bins, bin->first) + 1);
 }
 
+/* A chunk ends before the processor has noticed that it is read in order. */
+__attribute__((always_inline)) static inline void prefetch_chunk(const trm_pair_bins *bins, uint32_t chunk)
+{
+    for (size_t at = 0; at < TRM_PAIR_CHUNK_BYTES; at += 64)
+        __builtin_prefetch(bins->base + chunk + at, 0, 2);
+}
+
 /* ---- Sorted bins --------------------------------------------------------------------- */
 
 static void sort_bin(const bin_spill *self, const trm_pair_bin *bin)
@@ -59,10 +66,10 @@ static void sort_bin(const bin_spill *self, const trm_pair_bin *bin)
     for (uint32_t next = bin->first; next;) {
         const trm_pair_chunk *chunk = trm_pair_bins_chunk(self->bins, next);
         next = chunk->next;
+        prefetch_chunk(self->bins, next);
         for (const uint8_t *at = (const uint8_t *)(chunk + 1), *end = at + chunk->bytes; at < end; to++) {
             trm_stored_pair pair = trm_record_load(at);
             size_t len = pair.key_len - suffix;
-            __builtin_prefetch(base + next + (at - (const uint8_t *)chunk));
             to->prefix = trm_sort_prefix(pair.key, len);
             to->key = trm_sort_key_make((size_t)(pair.key - base), len, (size_t)(pair.key - at), 1);
             at = pair.value + pair.value_len;
@@ -122,7 +129,7 @@ static trm_status write_unsorted(bin_spill *self, const trm_pair_bin *bin, trm_e
     for (uint32_t next = bin->first; next;) {
         const trm_pair_chunk *chunk = trm_pair_bins_chunk(self->bins, next);
         next = chunk->next;
-        __builtin_prefetch(self->bins->base + next);
+        prefetch_chunk(self->bins, next);
         memcpy(space.at, chunk + 1, chunk->bytes);
         space.at += chunk->bytes;
     }

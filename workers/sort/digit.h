@@ -5,7 +5,18 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* `gathered` needs trm_sort_gathers (sort.h). */
+/* The bits of `word` under the mask, side by side. Only if trm_sort_gathers (sort.h). */
+static inline uint64_t trm_bits_gather(uint64_t word, uint64_t mask)
+{
+#if defined(__x86_64__)
+    uint64_t packed;
+    __asm__ volatile("pextq %2, %1, %0" : "=r"(packed) : "r"(word), "r"(mask));
+    return packed;
+#else
+    __builtin_trap();
+#endif
+}
+
 typedef struct trm_digit {
     uint64_t mask; /* its bits in a prefix; adjacent unless `gathered` */
     unsigned shift, bits;
@@ -28,13 +39,8 @@ static inline trm_digit trm_digit_from(uint64_t differ, unsigned bits, bool gath
 
 static inline uint32_t trm_digit_of(trm_digit d, uint64_t prefix, bool gathered)
 {
-#if defined(__x86_64__)
-    if (gathered) {
-        uint64_t packed;
-        __asm__ volatile("pextq %2, %1, %0" : "=r"(packed) : "r"(prefix), "r"(d.mask));
-        return (uint32_t)packed;
-    }
-#endif
+    if (gathered)
+        return (uint32_t)trm_bits_gather(prefix, d.mask);
     return (uint32_t)((prefix & d.mask) >> d.shift);
 }
 

@@ -51,6 +51,8 @@ void trm_fold_init(trm_fold *self, void (*call)(void *into, const void *value), 
         return;
     for (uint32_t i = 0; i < row->numbers; i++)
         self->number[i] = (uint8_t)op_of(what, trm_row_type(row, i));
+    if (self->only_type)
+        self->only_op = (trm_fold_op)self->number[0];
     if (row->numbers == 1)
         self->op = (trm_fold_op)self->number[0];
 }

@@ -25,8 +25,9 @@ typedef enum trm_fold_op {
 typedef struct trm_fold {
     size_t bytes; /* of a value; the least, if the row is open */
     trm_fold_op op;
-    bool wide;                            /* the row is open or long, so only trm_fold_vector folds it */
-    char only_type;                       /* of all numbers; 0: they have several */
+    bool wide;           /* the row is open or long, so only trm_fold_vector folds it */
+    char only_type;      /* of all numbers; 0: they have several */
+    trm_fold_op only_op; /* of all numbers, if built-in and not wide; otherwise TRM_FOLD_OP_CALL */
     uint8_t number[TRM_FOLD_NUMBERS_MAX]; /* trm_fold_op of each number, if built-in and not wide */
     void (*call)(void *into, const void *value);
     trm_row row;
@@ -78,7 +79,7 @@ static inline uint64_t trm_fold_max_f64_bits(uint64_t a, uint64_t b)
 }
 
 /* Folds two numbers; `op` must not be CALL or ROW. */
-static inline uint64_t trm_fold_u64(trm_fold_op op, uint64_t a, uint64_t b)
+__attribute__((always_inline)) static inline uint64_t trm_fold_u64(trm_fold_op op, uint64_t a, uint64_t b)
 {
     switch (op) {
     case TRM_FOLD_OP_SUM_U64:
@@ -116,6 +117,13 @@ __attribute__((always_inline)) static inline void trm_fold_number(trm_fold_op op
                                                     : trm_fold_u64(op, a, b));
 }
 
+__attribute__((always_inline)) static inline void trm_fold_numbers(trm_fold_op op, uint8_t *into,
+                                                                   const uint8_t *value, size_t bytes)
+{
+    for (size_t at = 0; at < bytes; at += 8)
+        trm_fold_number(op, into + at, value + at);
+}
+
 /* Folds `value` into `into`. Both may be unaligned. */
 __attribute__((always_inline)) static inline void trm_fold_into(const trm_fold *self, void *into,
                                                                 const void *value)
@@ -124,8 +132,12 @@ __attribute__((always_inline)) static inline void trm_fold_into(const trm_fold *
         trm_fold_number(self->op, into, value);
     else if (self->op == TRM_FOLD_OP_CALL)
         trm_fold_call(self, into, value);
+    else if (self->only_op == TRM_FOLD_OP_SUM_F64)
+        trm_fold_numbers(TRM_FOLD_OP_SUM_F64, into, value, self->bytes);
+    else if (self->only_op == TRM_FOLD_OP_SUM_U64)
+        trm_fold_numbers(TRM_FOLD_OP_SUM_U64, into, value, self->bytes);
     else
-        for (size_t i = 0; i < self->bytes / 8; i++)
+        for (size_t i = 0, numbers = self->bytes / 8; i < numbers; i++)
             trm_fold_number((trm_fold_op)self->number[i], (uint8_t *)into + 8 * i,
                             (const uint8_t *)value + 8 * i);
 }

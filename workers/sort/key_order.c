@@ -49,6 +49,30 @@ static inline uint8_t *encode_numbers(const trm_row *row, uint32_t count, const 
     return to;
 }
 
+static bool begins_with_integers(const trm_row *row, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++)
+        if (trm_row_type(row, i) == 'f')
+            return false;
+    return true;
+}
+
+trm_integer_code trm_integer_code_of(const trm_key_order *order, uint32_t source)
+{
+    static const uint8_t zeros[8 * TRM_KEY_INTEGERS_MAX];
+    const trm_row *key = &order->shape->key, *value = &order->shape->value[source];
+    trm_integer_code code = {
+        .key_len = key->numbers * 8ul, .marks_len = value->marks * 8ul, .source = (uint8_t)source};
+    if (key->text || !key->numbers || key->numbers + value->marks > TRM_KEY_INTEGERS_MAX)
+        return code;
+    if (!begins_with_integers(key, key->numbers) || !begins_with_integers(value, value->marks))
+        return code;
+    encode_numbers(value, value->marks, zeros,
+                   encode_numbers(key, key->numbers, zeros, (uint8_t *)code.flip));
+    code.encoded_len = code.key_len + order->tail[source];
+    return code;
+}
+
 /* Escapes the bytes and appends the terminator. Returns NULL if they do not fit. */
 static uint8_t *encode_bytes(const uint8_t *from, size_t len, uint8_t *to, const uint8_t *end)
 {

@@ -97,6 +97,30 @@ __attribute__((always_inline)) static inline bool trm_key_encode_short(const trm
     return trm_key_encode_as(self, self->form, self->tail[source], source, key, key_len, out, out_len);
 }
 
+#define TRM_KEY_INTEGERS_MAX 6u
+
+/* The encoding of a source whose key and marked numbers are a few integers. */
+typedef struct trm_integer_code {
+    size_t key_len, marks_len, encoded_len; /* encoded_len 0: they are something else */
+    uint64_t flip[TRM_KEY_INTEGERS_MAX];    /* the encoding of 0 */
+    uint8_t source;
+} trm_integer_code;
+
+trm_integer_code trm_integer_code_of(const trm_key_order *order, uint32_t source);
+
+/* Does what trm_key_encode does, and may write two more bytes. */
+__attribute__((always_inline)) static inline void
+trm_integers_encode(const trm_integer_code *code, const uint8_t *key, const uint8_t *value, uint8_t *out)
+{
+    const uint64_t *flip = code->flip;
+    for (const uint8_t *end = key + code->key_len; key < end; key += 8, out += 8)
+        trm_store_u64(out, __builtin_bswap64(trm_load_u64(key)) ^ *flip++);
+    *out++ = code->marks_len > 0;
+    for (size_t at = 0, end = code->marks_len; at < end; at += 8, out += 8)
+        trm_store_u64(out, __builtin_bswap64(trm_load_u64(value + at)) ^ *flip++);
+    *out = code->source;
+}
+
 /* Decodes a group into its native key and returns the length. `out` holds TRM_KEY_BYTES_MAX. */
 size_t trm_key_decode(const trm_key_order *self, const void *group, size_t group_len, uint8_t *out);
 

@@ -120,6 +120,7 @@ static trm_status bound_failed(trm_merge *self, trm_status status)
 typedef struct cursor_extras {
     uint64_t records_per_key; /* of a window, so that all windows end at about the same key */
     bool has_spares;
+    size_t record_bytes; /* on average */
 } cursor_extras;
 
 static size_t spare_bytes(const trm_segment *segment)
@@ -132,11 +133,12 @@ static size_t spare_bytes(const trm_segment *segment)
 static cursor_extras choose_extras(const trm_merge *self, const trm_merge_source *sources, uint32_t count)
 {
     size_t left = trm_merge_cursors_room(self), spares = 0, keys = 0;
-    uint64_t records = 0;
+    uint64_t records = 0, bytes = 0;
     for (uint32_t i = 0; i < count; i++) {
         assert(left >= trm_merge_cursor_bytes(&sources[i]));
         left -= trm_merge_cursor_bytes(&sources[i]);
         records += sources[i].at.segment.records;
+        bytes += sources[i].at.segment.raw_bytes;
         spares += spare_bytes(&sources[i].at.segment);
         keys += sources[i].at.segment.bin_records_max / 2; /* a little more than an average bin */
     }
@@ -144,8 +146,8 @@ static cursor_extras choose_extras(const trm_merge *self, const trm_merge_source
         keys = TRM_SLAB_KEYS;
     if (keys > left / TRM_SLAB_KEY_BYTES)
         keys = left / TRM_SLAB_KEY_BYTES;
-    return (cursor_extras){keys ? records / keys + 1 : UINT64_MAX,
-                           spares <= left - keys * TRM_SLAB_KEY_BYTES};
+    return (cursor_extras){keys ? records / keys + 1 : UINT64_MAX, spares <= left - keys * TRM_SLAB_KEY_BYTES,
+                           bytes / (records + 1)};
 }
 
 static void drop_file(trm_merge *self, trm_merge_file *file)
@@ -200,6 +202,8 @@ trm_status trm_merge_open_cursors(trm_merge *self, size_t first, uint32_t count,
     recent_files recent = {.room = 1 + self->fan_in * (TRM_MERGE_RECENT_FILES - 1) / TRM_MERGE_FAN_IN_MAX};
     slabs->base = self->options.arena.base;
     slabs->sums.applies = trm_slab_sums_apply(self->options.order, self->options.fold[0]);
+    slabs->prefetched =
+        extras.record_bytes < TRM_SLAB_PREFETCHED_MAX ? extras.record_bytes : TRM_SLAB_PREFETCHED_MAX;
     slabs->cursors = (trm_merge_cursor *)slabs->base;
     trm_merge_file *files = (trm_merge_file *)(slabs->cursors + count), *file = files;
     slabs->heap = (uint32_t *)(files + count);
@@ -473,28 +477,6 @@ trm_status trm_merge_next(trm_merge *self, trm_group **group, trm_err *err)
     self->stats.groups++;
     *group = &self->group;
     return TRM_OK;
-}
-
-trm_status trm_merge_next_pair(trm_merge *self, trm_merge_pair *out, trm_err *err)
-{
-    assert(!self->options.fold[0]);
-    if (self->group.ready) {
-        out->key = self->pair_key;
-        out->key_len = self->pair_key_len;
-        return trm_group_next(&self->group, &out->value, &out->value_len, err);
-    }
-    trm_status status = peek(self, err);
-    if (__builtin_expect(status != TRM_OK, 0))
-        return status;
-    trm_sort_key entry = self->slabs.at->key;
-    bool begins = self->group_ended || !continues_group(self);
-    if (begins && self->options.order->ordered)
-        take_key(self);
-    self->stats.groups += begins;
-    self->group_ended = false;
-    out->key = self->pair_key = trm_sort_key_records(entry) ? key_of(self, entry) : self->last_key;
-    out->key_len = self->pair_key_len = trm_sort_key_len(entry);
-    return take_values(self, &out->value, &out->value_len, err);
 }
 
 /* ---- Writing ------------------------------------------------------------------------- */

@@ -73,15 +73,7 @@ trm_status trm_merge_open(trm_merge *self, const char *name, const trm_segment_a
 /* Gets the next group in key order, valid until the next call. Skips unread values of the previous group.
  * Returns TRM_EOF after the last group, or TRM_ELIMIT if a value exceeds the buffer. */
 trm_status trm_merge_next(trm_merge *self, trm_group **group, trm_err *err);
-/* Alternative to trm_merge_next: gets the next pair in key order, across groups. Key and value are valid
- * until the next call. Still counts groups. Not for use with a fold. Every call after the last pair returns
- * TRM_EOF. */
-typedef struct trm_merge_pair {
-    const void *key, *value;
-    size_t key_len, value_len;
-} trm_merge_pair;
-trm_status trm_merge_next_pair(trm_merge *self, trm_merge_pair *out, trm_err *err);
-/* Alternative to reading groups or pairs: writes all pairs, folded or combined, to the open segment of
+/* Alternative to reading groups: writes all pairs, folded or combined, to the open segment of
  * `writer`. */
 trm_status trm_merge_write(trm_merge *self, trm_run_writer *writer, trm_err *err);
 /* Closes files and removes scratch. Safe in every state. */

@@ -23,11 +23,9 @@ struct trm_merge {
     bool fresh;                       /* the group has not returned a value yet */
     bool group_ended;                 /* also before the first group */
     uint64_t group_bytes_left;        /* value bytes still allowed; see write_combined */
-    const uint8_t *pair_key;          /* of the pairs that are ready for trm_merge_next_pair */
-    size_t pair_key_len;
-    uint32_t fan_in;   /* segments that may be open at once */
-    uint8_t *key;      /* stable copy of the group's key; TRM_KEY_BYTES_MAX */
-    uint8_t *last_key; /* for the slabs */
+    uint32_t fan_in;                  /* segments that may be open at once */
+    uint8_t *key;                     /* stable copy of the group's key; TRM_KEY_BYTES_MAX */
+    uint8_t *last_key;                /* for the slabs */
     uint64_t state[TRM_FOLD_BYTES_MAX / 8];
     uint8_t *value_room; /* for values larger than a block; at the arena's end */
     size_t value_room_bytes;

@@ -11,7 +11,6 @@
 #define SAMPLES_MIN 3u /* per range */
 #define SAMPLES_MAX 16u
 #define LINE_BYTES 64u
-#define CHUNK_BYTES (17u * LINE_BYTES) /* odd, so that the ends of bins use all sets of the cache */
 #define CHUNK_OVERHEAD (sizeof(trm_pair_chunk) + TRM_COPY_SLACK)
 #define STAGING_SHARE 16u /* of the wanted bytes; only a large pair uses that much */
 #define ORDERED_SHARE                                                                                        \
@@ -98,7 +97,7 @@ bool trm_pair_bins_open(trm_pair_bins *self, const trm_pair_bins_options *option
 size_t trm_pair_bins_room(const trm_pair_bins *self)
 {
     size_t taken =
-        self->used + (size_t)self->count * CHUNK_BYTES + 2 * self->records * sizeof(trm_sort_entry);
+        self->used + (size_t)self->count * TRM_PAIR_CHUNK_BYTES + 2 * self->records * sizeof(trm_sort_entry);
     if (taken >= self->capacity)
         return 0;
     size_t room = (self->capacity - taken) / CHUNKED_FACTOR;
@@ -121,16 +120,16 @@ static void close_chunk(const trm_pair_bins *self, trm_pair_bin *bin, uint32_t n
 __attribute__((noinline)) static void add_chunk(trm_pair_bins *self, trm_pair_bin *bin, size_t len)
 {
     size_t bytes = whole_lines(len + CHUNK_OVERHEAD);
-    if (bytes < CHUNK_BYTES)
-        bytes = CHUNK_BYTES;
+    if (bytes < TRM_PAIR_CHUNK_BYTES)
+        bytes = TRM_PAIR_CHUNK_BYTES;
     assert(self->used + bytes <= self->capacity);
     close_chunk(self, bin, (uint32_t)self->used);
     bin->last = (uint32_t)self->used;
     bin->at = bin->last + (uint32_t)sizeof(trm_pair_chunk);
     self->used += bytes;
     bin->end = (uint32_t)(self->used - TRM_COPY_SLACK);
-    __builtin_prefetch(self->base + self->used, 1);
-    __builtin_prefetch(self->base + self->used + LINE_BYTES, 1);
+    for (size_t line = 0; line < 3; line++)
+        __builtin_prefetch(self->base + self->used + line * LINE_BYTES, 1);
 }
 
 /* Some staged records. Each step takes all of them, so that none waits for the one before. */
@@ -195,7 +194,9 @@ __attribute__((noinline)) static void copy_records(trm_pair_bins *self, const ba
         bin->at += (uint32_t)len;
         bin->records++;
         longest = len > longest ? len : longest;
-        __builtin_prefetch(to + len + LINE_BYTES, 1);
+        __builtin_prefetch(to + len + LINE_BYTES, 1, 2);
+        if (len > LINE_BYTES)
+            __builtin_prefetch(to + len + 2ul * LINE_BYTES, 1, 2);
         trm_copy_padded(to, record, len);
     }
     self->record_bytes_max = longest;

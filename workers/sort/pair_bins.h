@@ -9,6 +9,9 @@
 
 #include "workers/sort/key_ranges.h"
 
+/* Unless a record needs more. With an odd number of lines, the ends of bins use all sets of the cache. */
+#define TRM_PAIR_CHUNK_BYTES (17ul * 64)
+
 /* All offsets count from the first staged record. */
 typedef struct trm_pair_bin {
     uint32_t at, end; /* the free part of its last chunk */

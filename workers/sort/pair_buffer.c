@@ -178,6 +178,9 @@ void trm_pair_buffer_begin(trm_pair_buffer *self, trm_pair_trace before)
     self->trusts = self->traces = self->trace != NULL;
     self->replays = self->traces && before.pairs;
     self->before = before;
+    self->replay_now_end = 0;
+    if (self->replays && self->fold->op > TRM_FOLD_OP_ROW && before.pairs > TRM_PAIR_REPLAY_AHEAD)
+        self->replay_now_end = before.pairs - TRM_PAIR_REPLAY_AHEAD;
     self->may_bin = !self->trace;
     clear(self);
 }
@@ -327,7 +330,9 @@ bool trm_pair_buffer_fold_now(trm_pair_buffer *self, trm_key16 key, size_t key_l
     if (key_len > TRM_PAIR_KEY_SHORT || self->traces)
         return false;
     pair.tag = trm_pair_tag(self, &pair, key_len);
-    uint64_t slot = find(self, &pair, 2);
+    uint64_t slot = self->slots[pair.tag >> self->shift];
+    if (__builtin_expect(!slot || !has_key(self->records + (uint32_t)slot, &pair, 2), 0))
+        slot = find(self, &pair, 2);
     if (!slot)
         return false;
     self->hits++;

@@ -29,6 +29,7 @@
 
 #define TRM_PAIR_KEY_SHORT 16u /* keys up to this length are handled as two words */
 #define TRM_PAIR_QUEUE 64u
+#define TRM_PAIR_REPLAY_AHEAD 16u /* pairs whose records are prefetched */
 #define TRM_PAIR_QUEUE_KEY_BYTES 8192u
 /* What a record costs beyond its key and value: its lengths and its sort entries. */
 #define TRM_PAIR_OVERHEAD (8u + 2 * sizeof(trm_sort_entry))
@@ -63,6 +64,7 @@ typedef struct trm_pair_buffer {
     uint32_t *trace;      /* NULL: none is kept */
     size_t traced;        /* pairs so far, while `traces` */
     bool traces, replays;
+    size_t replay_now_end; /* pairs for which trm_pair_buffer_replay_now applies, while `replays` */
 
     uint8_t *records;
     uint64_t *tables_end;
@@ -157,6 +159,34 @@ __attribute__((always_inline)) static inline void trm_pair_buffer_push(trm_pair_
         trm_copy_words(self->values[i], value, value_len);
 }
 
+/* Replays a pair with a short key whose fold is a built-in one of one number. The trace says which records
+ * come next, so the pair need not wait in the queue. False: nothing was added. */
+__attribute__((always_inline)) static inline bool
+trm_pair_buffer_replay_now(trm_pair_buffer *self, trm_key16 key, size_t key_len, uint64_t value)
+{
+    if (self->queued || self->traced >= self->replay_now_end)
+        return false;
+    const uint32_t *trace = self->trace + self->traced;
+    const uint64_t *mask = trm_key_masks[key_len];
+    uint8_t *record = self->records + trace[0], *into = record + 2 + key_len;
+    __builtin_prefetch(trace + 8 * TRM_PAIR_REPLAY_AHEAD);
+    trm_pair_prefetch(self->records + trace[TRM_PAIR_REPLAY_AHEAD], key_len + sizeof value);
+    if (((trm_load_u64(record + 2) & mask[0]) ^ key.low) |
+        ((trm_load_u64(record + 10) & mask[1]) ^ key.high) | (record[0] ^ key_len))
+        return false;
+    self->traced++;
+    self->bytes_in += key_len + sizeof value;
+    if (into < self->at) {
+        self->hits++;
+        trm_fold_number(self->fold->op, into, &value);
+    } else {
+        self->count++;
+        self->at = into + sizeof value;
+        trm_store_u64(into, value);
+    }
+    return true;
+}
+
 /* Returns the place for the key of a record with short lengths, or NULL if there is no room. */
 __attribute__((always_inline)) static inline uint8_t *
 trm_pair_buffer_begin_record(trm_pair_buffer *self, size_t key_len, size_t value_len)
@@ -196,6 +226,9 @@ __attribute__((always_inline)) static inline bool trm_pair_buffer_add_short(trm_
                                                                             size_t value_len)
 {
     if (self->looks_up) {
+        if (value_len == 8 && self->replays &&
+            trm_pair_buffer_replay_now(self, key, key_len, trm_load_u64(value)))
+            return true;
         if (self->queued + 1 >= self->queued_max)
             return value_len > 8 && self->queued_max == 1 &&
                    trm_pair_buffer_fold_now(self, key, key_len, value);

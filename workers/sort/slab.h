@@ -17,6 +17,7 @@
 
 #define TRM_SLAB_KEYS 4096u     /* divided among the windows, if there is memory; bins need more */
 #define TRM_SLAB_WINDOW_MIN 32u /* unless the segment has fewer records */
+#define TRM_SLAB_PREFETCHED_MAX 124u
 /* The memory for one key of a window. */
 #define TRM_SLAB_KEY_BYTES (sizeof(trm_sort_key) + 2 * sizeof(trm_sort_entry))
 
@@ -34,6 +35,7 @@ typedef struct trm_slabs {
     trm_sort_entry *entries; /* twice the room of all windows */
     uint8_t *last_key;       /* of the previous slab; TRM_KEY_BYTES_MAX */
     size_t last_key_len;     /* SIZE_MAX: none */
+    size_t prefetched;       /* bytes of a record: those of an average one, up to TRM_SLAB_PREFETCHED_MAX */
     trm_slab_sums sums;
 } trm_slabs;
 

@@ -1,7 +1,7 @@
 #include "workers/sort/slab_groups.h"
 
-#define LISTED_MAX                                                                                           \
-    128u /* entries, and the rest of their group; their records stay in the first-level cache */
+/* Entries, and the rest of their group. Their records stay in the first-level cache. */
+#define LISTED_MAX 64u
 #define PREFETCH_AHEAD 12u /* entries */
 
 static inline bool same_bytes(const uint8_t *a, const uint8_t *b, size_t len)
@@ -37,8 +37,12 @@ count_entries(const trm_slabs *slabs, const trm_key_order *order, const trm_fold
         const uint8_t *bytes = base + key.place;
         bool continues = trm_sort_key_repeats(key);
         uint32_t source = 0;
-        if (i + PREFETCH_AHEAD < count)
-            __builtin_prefetch(base + entries[i + PREFETCH_AHEAD].key.place);
+        if (i + PREFETCH_AHEAD < count) {
+            const uint8_t *ahead = base + entries[i + PREFETCH_AHEAD].key.place;
+            __builtin_prefetch(ahead - 2);
+            __builtin_prefetch(ahead + slabs->prefetched / 2);
+            __builtin_prefetch(ahead + slabs->prefetched);
+        }
         if (ordered) {
             size_t len = trm_sort_key_len(key);
             source = bytes[(ptrdiff_t)len - 1] % TRM_SOURCES_MAX;

@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #define INSERTION_MAX 16u  /* entries that are sorted by insertion */
+#define FEW_MAX 4u         /* tied entries whose keys are compared */
 #define CACHED_MAX 16384u  /* entries that fit in the second-level cache, with their scratch */
 #define DIGIT_BITS_MAX 11u /* of one pass */
 #define KEY_STEP 8u        /* bytes of the key in a prefix */
@@ -248,6 +249,34 @@ static inline size_t mark_until_tie(entry *e, size_t i, size_t n, size_t end)
     return i;
 }
 
+/* Compares two tied keys word by word. */
+static inline int compare_rest(trm_sort_key a, trm_sort_key b, const uint8_t *base, size_t at)
+{
+    size_t a_len = trm_sort_key_len(a), b_len = trm_sort_key_len(b), len = a_len < b_len ? a_len : b_len;
+    for (; at < len; at += KEY_STEP) {
+        uint64_t x = trm_sort_prefix(base + a.place + at, len - at),
+                 y = trm_sort_prefix(base + b.place + at, len - at);
+        if (x != y)
+            return x < y ? -1 : 1;
+    }
+    return (a_len > b_len) - (a_len < b_len);
+}
+
+/* By insertion. An entry goes behind all that equal it, so the marks of the others stay right. */
+static inline void sort_few(tied t, const uint8_t *base)
+{
+    mark(&t.e[0], false);
+    for (size_t i = 1; i < t.n; i++) {
+        trm_sort_key moving = t.e[i].key;
+        size_t j = i;
+        int order = -1;
+        for (; j > 0 && (order = compare_rest(moving, t.e[j - 1].key, base, t.depth)) < 0; j--)
+            t.e[j].key = t.e[j - 1].key;
+        t.e[j].key = moving;
+        mark(&t.e[j], order == 0);
+    }
+}
+
 /* Calls itself only for ties of at most half the entries, so it is never deeper than log2(count). */
 static void sort_keys(tied given, entry *scratch, const uint8_t *base)
 {
@@ -269,61 +298,94 @@ static void sort_keys(tied given, entry *scratch, const uint8_t *base)
             /* Where there is one tie there are more, and the keys of a spill are all over the memory. */
             for (fetched = fetched > to ? fetched : to; fetched < to + PREFETCH_AHEAD && fetched < all.n;)
                 __builtin_prefetch(base + e[fetched++].key.place + end);
+            done = to;
+            if (to - from <= FEW_MAX) {
+                sort_few((tied){e + from, to - from, end}, base);
+                continue;
+            }
             tied rest = descend((tied){e + from, to - from, end}, scratch, base);
             if (rest.n > all.n / 2)
                 large = rest;
             else if (rest.n)
                 sort_keys(rest, scratch, base);
-            done = to;
         }
     }
 }
 
-/* ---- Keys of one length -------------------------------------------------------------- */
+/* ---- Keys with bits that never vary ---------------------------------------------------- */
 
-/* Whether the keys have one length and, by a sample, a prefix wastes two bytes or more. */
-static bool prefixes_are_sparse(tied t)
+/* The bytes from the depth on that all keys have, if by a sample a prefix tells too few keys apart; else 0.
+ */
+static size_t bytes_to_squeeze(tied t)
 {
     if (t.n < 2 * SQUEEZE_SAMPLE || trm_sort_key_len(t.e[0].key) <= t.depth + KEY_STEP)
-        return false;
+        return 0;
     uint64_t differ = 0;
     unsigned constant = 0;
     for (size_t i = 0; i < SQUEEZE_SAMPLE; i++)
         differ |= t.e[i * (t.n / SQUEEZE_SAMPLE)].prefix ^ t.e[0].prefix;
     for (unsigned i = 0; i < KEY_STEP; i++)
         constant += !(uint8_t)(differ >> 8 * i);
-    size_t alike = 1;
-    while (constant >= 2 && alike < t.n && trm_sort_key_len(t.e[alike].key) == trm_sort_key_len(t.e[0].key))
-        alike++;
-    return alike == t.n;
+    if (constant < 2)
+        return 0;
+    size_t shortest = t.depth + SQUEEZED_MAX;
+    for (size_t i = 0; i < t.n; i++)
+        if (trm_sort_key_len(t.e[i].key) < shortest)
+            shortest = trm_sort_key_len(t.e[i].key);
+    return shortest > t.depth + KEY_STEP ? shortest - t.depth : 0;
 }
 
-/* Rows of numbers are mostly zeros, so their prefixes tie. This makes prefixes of the first 8 bytes that
- * vary, and returns the depth that they appear to have: 8 less than where equal ones show the keys to agree.
- */
-static size_t squeeze(tied t, const uint8_t *base)
+/* Sets the bits in which the first `len` bytes at `base` plus their places differ, and perhaps later ones. */
+static void find_varying(uint64_t out[SQUEEZED_MAX / 8], tied t, const uint8_t *base, size_t len)
 {
-    size_t len = trm_sort_key_len(t.e[0].key) - t.depth, picks = 0, end = 0;
-    uint64_t differ[SQUEEZED_MAX / 8] = {0};
-    uint8_t pick[KEY_STEP] = {0};
-    len = len < SQUEEZED_MAX ? len : SQUEEZED_MAX;
-    base += t.depth;
-    const uint8_t *first = base + t.e[0].key.place;
+    typedef uint64_t words __attribute__((vector_size(16)));
+    const size_t second = len > 16 ? len - 16 : 0;
+    words first[2], next[2], differ[2] = {{0}, {0}};
+    memcpy(&first[0], base + t.e[0].key.place, 16);
+    memcpy(&first[1], base + t.e[0].key.place + second, 16);
     for (size_t i = 1; i < t.n; i++) {
+        if (i + PREFETCH_AHEAD < t.n)
+            __builtin_prefetch(base + t.e[i + PREFETCH_AHEAD].key.place);
+        memcpy(&next[0], base + t.e[i].key.place, 16);
+        memcpy(&next[1], base + t.e[i].key.place + second, 16);
+        differ[0] |= next[0] ^ first[0];
+        differ[1] |= next[1] ^ first[1];
+    }
+    memcpy(out, &differ[0], 16);
+    memcpy((uint8_t *)out + second, &differ[1], 16);
+}
+
+/* These make prefixes of the first 64 bits or 8 bytes that vary, and return how many bytes that covers. */
+static size_t squeeze_bits(tied t, const uint8_t *base, size_t len, const uint8_t *differ)
+{
+    uint64_t mask[SQUEEZED_MAX / 8] = {0};
+    unsigned bits[SQUEEZED_MAX / 8] = {0}, all = 0;
+    size_t end = 0, words = 1;
+    for (; end < len && (all += (unsigned)__builtin_popcount(differ[end])) <= 64; end++) {
+        mask[end / 8] |= (uint64_t)differ[end] << (56 - end % 8 * 8);
+        bits[end / 8] += (unsigned)__builtin_popcount(differ[end]);
+        words = differ[end] ? end / 8 + 1 : words;
+    }
+    for (size_t i = 0; i < t.n; i++) {
         const uint8_t *key = base + t.e[i].key.place;
-        __builtin_prefetch(base + t.e[i + PREFETCH_AHEAD < t.n ? i + PREFETCH_AHEAD : i].key.place);
-        differ[0] |= trm_load_u64(key) ^ trm_load_u64(first);
-        differ[1] |= trm_load_u64(key + 8) ^ trm_load_u64(first + 8);
-        differ[2] |= len > 16 ? trm_load_u64(key + 16) ^ trm_load_u64(first + 16) : 0;
-        differ[3] |= len > 24 ? trm_load_u64(key + 24) ^ trm_load_u64(first + 24) : 0;
+        uint64_t prefix = trm_bits_gather(t.e[i].prefix, mask[0]);
+        if (i + PREFETCH_AHEAD < t.n)
+            __builtin_prefetch(base + t.e[i + PREFETCH_AHEAD].key.place + 8);
+        for (size_t w = 1; w < words; w++)
+            prefix = prefix << bits[w] % 64 |
+                     trm_bits_gather(__builtin_bswap64(trm_load_u64(key + 8 * w)), mask[w]);
+        t.e[i].prefix = prefix;
     }
-    for (; end < len; end++) {
-        bool varies = (uint8_t)(differ[end / 8] >> end % 8 * 8) != 0;
-        if (varies && picks == KEY_STEP)
-            break;
-        if (varies)
+    return end;
+}
+
+static size_t squeeze_bytes(tied t, const uint8_t *base, size_t len, const uint8_t *differ)
+{
+    uint8_t pick[KEY_STEP] = {0};
+    size_t picks = 0, end = 0;
+    for (; end < len && (picks < KEY_STEP || !differ[end]); end++)
+        if (differ[end])
             pick[picks++] = (uint8_t)end;
-    }
     for (size_t i = 0; i < t.n; i++) {
         const uint8_t *key = base + t.e[i].key.place;
         __builtin_prefetch(base + t.e[i + PREFETCH_AHEAD < t.n ? i + PREFETCH_AHEAD : i].key.place);
@@ -334,14 +396,26 @@ static size_t squeeze(tied t, const uint8_t *base)
                      (uint32_t)key[pick[6]] << 8 | key[pick[7]];
         t.e[i].prefix = prefix >> 8 * (-picks % 4);
     }
-    return t.depth + end - KEY_STEP;
+    return end;
+}
+
+/* Rows of numbers are mostly zeros, and identifiers mostly the same letters, so their prefixes tie. This
+ * makes prefixes of what varies, and returns the depth that they appear to have: 8 less than where equal ones
+ * show the keys to agree. */
+static size_t squeeze(tied t, const uint8_t *base, size_t len)
+{
+    uint64_t differ[SQUEEZED_MAX / 8] = {0};
+    find_varying(differ, t, base + t.depth, len);
+    return t.depth + (gathers ? squeeze_bits : squeeze_bytes)(t, base + t.depth, len, (uint8_t *)differ) -
+           KEY_STEP;
 }
 
 void trm_sort(trm_sort_entry *entries, trm_sort_entry *scratch, size_t count, const uint8_t *base,
               size_t depth)
 {
     tied all = {entries, count, depth};
-    if (prefixes_are_sparse(all))
-        all.depth = squeeze(all, base);
+    size_t len = bytes_to_squeeze(all);
+    if (len)
+        all.depth = squeeze(all, base, len);
     sort_keys(all, scratch, base);
 }

@@ -3,8 +3,8 @@
  * A digit consists of the highest bits in which the prefixes differ. One pass from the top cuts a large array
  * into pieces that fit in the cache; two passes from the bottom sort such a piece by a few more bits than its
  * size needs, which leaves few ties. Entries with equal prefixes skip the bytes that their keys share and
- * load the next 8, and so on: the time is bounded by the bytes of the keys, whatever they are. Keys of one
- * length, such as rows of numbers, leave the bytes that never vary out of their prefixes. */
+ * load the next 8, and so on: the time is bounded by the bytes of the keys, whatever they are. Rows of
+ * numbers and the like leave the bits that never vary out of their prefixes. */
 #ifndef TRM_WORKERS_SORT_H
 #define TRM_WORKERS_SORT_H
 

@@ -57,22 +57,26 @@ static trm_status write_folded(trm_attempt *self, trm_group *group)
 
 /* ---- All groups -------------------------------------------------------------------------- */
 
-/* If the job has no reduce, fold or combine, pairs go to the output in merge order, without grouping. */
+/* If the job has no reduce, fold or combine, pairs go to the output in merge order. */
 static trm_status pass_pairs(trm_attempt *self)
 {
-    trm_merge_pair it;
-    trm_status status = TRM_OK;
-    for (unsigned pairs = 1; status == TRM_OK; pairs++) {
-        status = trm_merge_next_pair(self->merge, &it, &self->err);
-        if (status == TRM_OK && !self->keys.plain) {
-            size_t group_len = trm_key_group_len(&self->keys, it.key, it.key_len);
-            it.key_len = trm_attempt_show_key(self->rooms->key, &self->keys, it.key, group_len);
-            it.key = self->rooms->key;
+    trm_group *group;
+    trm_status status;
+    unsigned pairs = 0;
+    while ((status = trm_merge_next(self->merge, &group, &self->err)) == TRM_OK) {
+        const void *key = group->key, *value;
+        size_t key_len = group->key_len, len;
+        if (!self->keys.plain) {
+            key_len = trm_attempt_show_key(self->rooms->key, &self->keys, key, key_len);
+            key = self->rooms->key;
         }
-        if (status == TRM_OK)
-            status = trm_attempt_put(self, 0, it.key, it.key_len, it.value, it.value_len);
-        if (pairs % GROUPS_BETWEEN_SHOWN == 0)
-            trm_attempt_show_progress(self);
+        while (status == TRM_OK && (status = trm_group_next(group, &value, &len, &self->err)) == TRM_OK) {
+            status = trm_attempt_put(self, 0, key, key_len, value, len);
+            if (++pairs % GROUPS_BETWEEN_SHOWN == 0)
+                trm_attempt_show_progress(self);
+        }
+        if (status != TRM_EOF)
+            return status;
     }
     return status == TRM_EOF ? TRM_OK : status;
 }

@@ -117,17 +117,6 @@ __attribute__((noinline)) static trm_status emit_otherwise(trm_attempt *self, co
     return TRM_OK;
 }
 
-/* Whether the pair could take the route, which is open. */
-__attribute__((always_inline)) static inline bool
-emit_short(const trm_emit_route *route, const void *key, size_t key_len, const void *value, size_t value_len)
-{
-    trm_key16 words;
-    size_t len;
-    return value_len - route->value_min <= route->value_span && trm_key16_in_page(key) &&
-           trm_key_encode_short(&route->keys, route->source, key, key_len, &words, &len) &&
-           trm_pair_buffer_add_short(route->buffer, words, len, value, value_len);
-}
-
 __attribute__((noinline)) static void emit_any(trm_attempt *self, const void *key, size_t key_len,
                                                const void *value, size_t value_len)
 {
@@ -150,7 +139,7 @@ __attribute__((noinline)) static void emit_any(trm_attempt *self, const void *ke
 __attribute__((noinline)) static void emit_routed(trm_attempt *self, const void *key, size_t key_len,
                                                   const void *value, size_t value_len)
 {
-    if (!emit_short(&self->route[0], key, key_len, value, value_len))
+    if (!trm_emit_route_take(&self->route[0], key, key_len, value, value_len))
         emit_any(self, key, key_len, value, value_len);
 }
 
@@ -194,6 +183,8 @@ __attribute__((always_inline)) static inline void emit_word(trm_attempt *self, c
     trm_key16 words;
     size_t len;
     uint8_t bytes[sizeof value];
+    if (!tail && route->buffer->replays) /* only data sets have traces, and their keys have tails */
+        __builtin_unreachable();
     trm_store_u64(bytes, value);
     if ((form < TRM_KEY_INTEGER && !trm_key16_in_page(key)) ||
         !trm_key_encode_as(&route->keys, form, tail, source, key, key_len, &words, &len) ||
@@ -226,11 +217,21 @@ static void emit_word_of_any(trm_attempt *self, const void *key, size_t key_len,
               route->source);
 }
 
-trm_emit_word_function trm_emit_word_for(const trm_key_order *keys, uint32_t source)
+static void emit_word_of_integers(trm_attempt *self, const void *key, size_t key_len, uint64_t value,
+                                  const trm_emit_route *route)
 {
+    if (!trm_emit_integers(route, key, key_len, &value, sizeof value))
+        emit_word_slowly(self, route, key, key_len, value);
+}
+
+trm_emit_word_function trm_emit_word_for(const trm_emit_route *route)
+{
+    const trm_key_order *keys = &route->keys;
+    if (route->integers.encoded_len > TRM_PAIR_KEY_SHORT)
+        return emit_word_of_integers;
     if (keys->form == TRM_KEY_TEXT)
         return emit_word_of_text;
-    if (keys->form == TRM_KEY_TEXT_ORDERED && source == 0 && keys->tail[source] == 2)
+    if (keys->form == TRM_KEY_TEXT_ORDERED && route->source == 0 && keys->tail[0] == 2)
         return emit_word_of_ordered_text;
     if (keys->form == TRM_KEY_INTEGER && !keys->ordered)
         return emit_word_of_integer;
@@ -246,7 +247,7 @@ void trm_emit(trm_task *task, const void *key, size_t key_len, const void *value
 {
     trm_attempt *self = attempt_of(task);
     const trm_emit_route *route = &self->route[0];
-    if (!is_open(self, route) || key_len > TRM_PAIR_KEY_SHORT)
+    if (!is_open(self, route) || (key_len > TRM_PAIR_KEY_SHORT && route->keys.plain))
         emit_any(self, key, key_len, value, value_len);
     else if (value_len == 8 && route->emit_word)
         route->emit_word(self, key, key_len, trm_load_u64(value), route);
@@ -337,7 +338,7 @@ void trm_emitf(trm_task *task, const void *key, size_t key_len, const char *form
 __attribute__((noinline)) static void emit_routed_to(trm_attempt *self, unsigned output, const void *key,
                                                      size_t key_len, const void *value, size_t value_len)
 {
-    if (!emit_short(&self->route[output], key, key_len, value, value_len))
+    if (!trm_emit_route_take(&self->route[output], key, key_len, value, value_len))
         emit_any_to(self, output, key, key_len, value, value_len);
 }
 

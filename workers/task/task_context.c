@@ -657,9 +657,10 @@ void trm_attempt_open_route(trm_attempt *self, uint32_t output, const trm_key_or
                                            .value_span = most - least,
                                            .takes_u64 = trm_row_is_one(value, 'u'),
                                            .takes_f64 = trm_row_is_one(value, 'f'),
-                                           .keys = *keys};
+                                           .keys = *keys,
+                                           .integers = trm_integer_code_of(keys, source)};
     if (least <= 8 && most >= 8)
-        self->route[output].emit_word = trm_emit_word_for(keys, source);
+        self->route[output].emit_word = trm_emit_word_for(&self->route[output]);
 }
 
 trm_status trm_attempt_finish_run(trm_attempt *self, trm_collector_stats *stats, trm_report *report)

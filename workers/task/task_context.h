@@ -80,10 +80,43 @@ typedef struct trm_emit_route {
     bool takes_u64, takes_f64;
     trm_emit_word_function emit_word; /* NULL: no value has 8 bytes */
     trm_key_order keys;
+    trm_integer_code integers;
 } trm_emit_route;
 
+/* For an open route whose keys are integers that take more than two words, and a value that fits it. */
+__attribute__((always_inline)) static inline bool trm_emit_integers(const trm_emit_route *route,
+                                                                    const void *key, size_t key_len,
+                                                                    const void *value, size_t value_len)
+{
+    const trm_integer_code *code = &route->integers;
+    if (key_len != code->key_len || route->buffer->looks_up)
+        return false;
+    uint8_t *at = trm_pair_buffer_begin_record(route->buffer, code->encoded_len, value_len);
+    if (!at)
+        return false;
+    trm_integers_encode(code, key, value, at);
+    trm_pair_copy(at + code->encoded_len, value, value_len);
+    return true;
+}
+
+/* Whether the pair could take the route, which is open. */
+__attribute__((always_inline)) static inline bool trm_emit_route_take(const trm_emit_route *route,
+                                                                      const void *key, size_t key_len,
+                                                                      const void *value, size_t value_len)
+{
+    trm_key16 words;
+    size_t len;
+    if (value_len - route->value_min > route->value_span)
+        return false;
+    if (route->integers.encoded_len > TRM_PAIR_KEY_SHORT)
+        return trm_emit_integers(route, key, key_len, value, value_len);
+    return trm_key16_in_page(key) &&
+           trm_key_encode_short(&route->keys, route->source, key, key_len, &words, &len) &&
+           trm_pair_buffer_add_short(route->buffer, words, len, value, value_len);
+}
+
 /* task_api.c */
-trm_emit_word_function trm_emit_word_for(const trm_key_order *keys, uint32_t source);
+trm_emit_word_function trm_emit_word_for(const trm_emit_route *route);
 
 /* How the pairs of a data set are stored in runs. */
 typedef struct trm_kept_data {

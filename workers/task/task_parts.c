@@ -178,11 +178,18 @@ __attribute__((noinline)) static trm_status put_data(trm_attempt *self, uint32_t
     return trm_collector_add(self->collector, kept, len, value, value_len, &self->err);
 }
 
+__attribute__((noinline)) static trm_status put_routed(trm_attempt *self, uint32_t output, const void *key,
+                                                       size_t key_len, const void *value, size_t value_len)
+{
+    const trm_emit_route *route = &self->route[output];
+    if (route->buffer && trm_emit_route_take(route, key, key_len, value, value_len))
+        return TRM_OK;
+    return put_data(self, output, key, key_len, value, value_len);
+}
+
 __attribute__((noinline)) static trm_status put_checked(trm_attempt *self, uint32_t output, const void *key,
                                                         size_t key_len, const void *value, size_t value_len)
 {
-    if (self->shape->writes_data)
-        return put_data(self, output, key, key_len, value, value_len);
     trm_status status = check_pair(self, output, key_len, value_len);
     if (status == TRM_OK && !is_open(self, output))
         status = open_for_pair(self, output, &key, key_len, &value, value_len);
@@ -203,6 +210,8 @@ trm_status trm_attempt_put(trm_attempt *self, uint32_t output, const void *key, 
     self->pairs_put++;
     if (value_len < self->unchecked_below[output] && key_len <= TRM_KEY_BYTES_MAX)
         return trm_part_writer_put(self->part[output], key, key_len, value, value_len, &self->err);
+    if (self->shape->writes_data)
+        return put_routed(self, output, key, key_len, value, value_len);
     return put_checked(self, output, key, key_len, value, value_len);
 }
 

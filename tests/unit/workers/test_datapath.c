@@ -266,34 +266,6 @@ static expected *find(datapath_case *c, const void *key, size_t key_len)
     return bsearch(&wanted, c->table, c->table_count, sizeof *c->table, by_key);
 }
 
-/* The same pair by pair, as a job without a reduce is given them. */
-static void check_pairs(datapath_case *c, trm_merge *merge, const trm_segment_at *segments, size_t count)
-{
-    trm_err err;
-    trm_merge_pair it;
-    trm_merge_stats stats;
-    trm_status status;
-    expected *before = NULL;
-    tally got[SOURCES] = {{0}};
-    uint64_t groups = 0;
-    CHECK_OK(c, trm_merge_open(merge, "p", segments, count, &err));
-    while ((status = trm_merge_next_pair(merge, &it, &err)) == TRM_OK) {
-        expected *e = find(c, it.key, trm_key_group_len(&c->order, it.key, it.key_len));
-        CHECK(c, e && before <= e);
-        for (uint32_t i = 0; i < c->sources && e != before; i++) {
-            if (before)
-                check_tally(c, i, &got[i], &before->of[i]);
-            got[i] = (tally){0};
-        }
-        groups += e != before;
-        before = e;
-        tally_add(&got[trm_key_source(&c->order, it.key, it.key_len)], it.value, it.value_len);
-    }
-    CHECK(c, status == TRM_EOF && trm_merge_next_pair(merge, &it, &err) == TRM_EOF);
-    trm_merge_stats_get(merge, &stats);
-    CHECK(c, stats.groups == groups);
-}
-
 static void reduce(datapath_case *c, trm_merge *merge, uint32_t partition, const bool *has_run)
 {
     static char paths[MAPS_MAX][64];
@@ -337,11 +309,6 @@ static void reduce(datapath_case *c, trm_merge *merge, uint32_t partition, const
     trm_merge_stats stats;
     trm_merge_stats_get(merge, &stats);
     c->passes += stats.passes;
-    bool any_folds = false;
-    for (uint32_t i = 0; i < c->sources; i++)
-        any_folds |= folds(c, i);
-    if (!any_folds)
-        check_pairs(c, merge, segments, count);
     trm_merge_close(merge);
     free(segments);
 }

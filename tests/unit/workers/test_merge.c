@@ -14,7 +14,7 @@
 #include "tests/support/sort_case.h"
 
 enum { RUNS_MAX = 40, BLOCK = TRM_RUN_BLOCK_BYTES, HALF = BLOCK / 2 };
-typedef enum reading { VALUES, KEYS, PAIRS } reading;
+typedef enum reading { VALUES, KEYS } reading;
 
 static trm_merge *merge;
 static trm_merge_options options;
@@ -82,7 +82,12 @@ static trm_status create(rlim_t descriptors)
     return status;
 }
 
-static void see(const trm_merge_pair *pair)
+typedef struct seen_pair {
+    const void *key, *value;
+    size_t key_len, value_len;
+} seen_pair;
+
+static void see(const seen_pair *pair)
 {
     assert_true(!memcmp(pair->key, filler, pair->key_len) &&
                 (options.fold[0] || !memcmp(pair->value, filler, pair->value_len)));
@@ -93,15 +98,13 @@ static void see(const trm_merge_pair *pair)
 static trm_status read_all(reading how)
 {
     trm_group *group;
-    trm_merge_pair pair;
+    seen_pair pair;
     bytes_seen = values_seen = 0;
     nth.files_max = 0;
     trm_status status = trm_merge_open(merge, "r", runs, count, &err);
     assert_true(status == TRM_OK ? names_in("scratch") <= 16 : names_in("scratch") == 0 && nth.files == 0);
-    while (status == TRM_OK && how == PAIRS && (status = trm_merge_next_pair(merge, &pair, &err)) == TRM_OK)
-        see(&pair);
     while (status == TRM_OK && (status = trm_merge_next(merge, &group, &err)) == TRM_OK) {
-        pair = (trm_merge_pair){.key = group->key, .key_len = group->key_len};
+        pair = (seen_pair){.key = group->key, .key_len = group->key_len};
         while (how == VALUES &&
                (status = trm_group_next(group, &pair.value, &pair.value_len, &err)) == TRM_OK)
             see(&pair);
@@ -115,19 +118,19 @@ static trm_status read_all(reading how)
 }
 
 /* Each way to read, then a combiner that reads all, one that does not, and a fold; with one pass. */
-enum { KINDS = 6 };
+enum { KINDS = 5 };
 static reading prepare(int kind)
 {
     count = 0;
-    options.combine[0] = kind == 3 || kind == 4 ? join : NULL;
-    joining.drops = kind == 4;
-    options.fold[0] = kind == 5 ? &adding : NULL;
+    options.combine[0] = kind == 2 || kind == 3 ? join : NULL;
+    joining.drops = kind == 3;
+    options.fold[0] = kind == 4 ? &adding : NULL;
     for (unsigned i = 0; i < 5; i++)
-        if (kind == 5)
+        if (kind == 4)
             add_runs(1, 2, HALF - i, 8);
         else
             add_runs(1, i % 2 ? 1 : 2, 9 + i, i % 2 ? BLOCK + 1 : HALF);
-    return kind < 3 ? (reading)kind : VALUES;
+    return kind < 2 ? (reading)kind : VALUES;
 }
 
 static void any_call_may_fail(void **state)
@@ -186,16 +189,16 @@ static void the_damaged_input_is_named_wherever_it_is_read(void **state)
 
 static void no_input_is_blamed_for_a_damaged_pass(void **state)
 {
-    trm_merge_pair pair;
+    trm_group *group;
     trm_status status;
     add_runs(5, 2, 1, HALF);
     OK(create(8));
     OK(trm_merge_open(merge, "r", runs, count, &err));
     OK(truncate("scratch/r.p0.merge", BLOCK));
-    while ((status = trm_merge_next_pair(merge, &pair, &err)) == TRM_OK)
+    while ((status = trm_merge_next(merge, &group, &err)) == TRM_OK)
         continue;
     assert_true(status == TRM_ECORRUPT && !trm_merge_lost(merge));
-    OK(read_all(PAIRS)); /* without a close in between */
+    OK(read_all(VALUES)); /* without a close in between */
     assert_int_equal(values_seen, 10);
 }
 
@@ -243,14 +246,14 @@ static void a_record_of_any_accepted_size_is_merged(void **state)
     OK(create(100));
     for (size_t len = BLOCK - 7; len <= BLOCK + 1; len++, count = 0) {
         add_runs(1, 2, 1, len);
-        OK(read_all(PAIRS));
+        OK(read_all(VALUES));
         assert_int_equal(bytes_seen, 2 * len);
     }
     size_t most = trm_value_bytes_max(UINT64_MAX, arena.bytes);
     add_runs(12, 1, 1, 10); /* many fit at the start, and few after them */
     add_runs(7, 1, 2, BLOCK - 6);
     add_runs(2, 1, TRM_KEY_BYTES_MAX, most);
-    OK(read_all(PAIRS));
+    OK(read_all(VALUES));
     assert_true(bytes_seen == 120 + 7 * (BLOCK - 6) + 2 * most && stats.groups == 3);
     count -= 2; /* the room for large values is free again */
     OK(read_all(VALUES));
