@@ -65,7 +65,7 @@ static void check_sorted_by(key_list *self, bool portable)
     uint8_t *seen = calloc(self->count + 1, 1);
     for (size_t i = 0; i < self->count; i++)
         self->entries[i] =
-            (trm_sort_entry){trm_sort_prefix(self->list[i].bytes, self->list[i].len),
+            (trm_sort_entry){{trm_sort_prefix(self->list[i].bytes, self->list[i].len)},
                              {trm_sort_key_make(i * self->stride, self->list[i].len, 2 + i % 8, i % 5)}};
     trm_sort_set_portable(portable);
     trm_sort(self->entries, self->entries + self->count, self->count, self->bytes, 0);
@@ -126,9 +126,10 @@ static void keys_of_one_length_are_sorted(void **state)
         uint64_t varying = draw() & draw() & (round % 3 ? draw() : UINT64_MAX);
         make(&list, 60 + draw() % 400, len + 1);
         for (size_t i = 0; i < list.count; i++) {
-            list.list[i].len = len + (round % 10 == 0 && i == list.count - 1);
+            list.list[i].len = len + 1 - (round % 5 ? 1 : draw() % 4);
             for (size_t j = 0; j <= len; j++)
-                bytes_of(&list, i)[j] = varying >> j & 1 ? (uint8_t)(draw() % 2 * 200) : (uint8_t)j;
+                bytes_of(&list, i)[j] =
+                    varying >> j & 1 ? (uint8_t)(draw() % 2 * (round % 4 ? 255 : 200)) : (uint8_t)j;
         }
         bytes_of(&list, draw() % list.count)[draw() % len] ^= (uint8_t)(round % 2);
         check_sorted(&list);
