@@ -12,8 +12,8 @@
 #define TRM_RANGES_SHARED_MAX 256u
 #define TRM_RANGES_LANES 4u
 #define TRM_RANGES_EXTRA_BITS 6u /* of the table's digit beyond the levels, at most */
-#define TRM_RANGES_BYTES (2 * sizeof(uint64_t) + (sizeof(uint16_t) << TRM_RANGES_EXTRA_BITS)) /* per range   \
-                                                                                               */
+/* The memory per range. */
+#define TRM_RANGES_BYTES (2 * sizeof(uint64_t) + (sizeof(uint16_t) << TRM_RANGES_EXTRA_BITS))
 
 /* What is compared of a key, as numbers in its order. */
 typedef struct trm_range_words {

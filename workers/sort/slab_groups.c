@@ -91,8 +91,8 @@ static const trm_sort_entry *list_sums(trm_slabs *slabs)
     uint8_t *base = slabs->base;
     trm_sort_entry *entries = slabs->at;
     size_t count = (size_t)(slabs->end - entries), listed = 0, read = 0;
-    uint64_t sums[LISTED_MAX], sum = 0;
-    uint32_t ends[LISTED_MAX];
+    uint64_t sums[LISTED_MAX] = {0}, sum = 0;
+    uint32_t ends[LISTED_MAX] = {0};
     for (size_t i = 0; i + 1 < count && listed < LISTED_MAX; i++) {
         trm_sort_key key = entries[i].key;
         const uint8_t *bytes = base + key.place;

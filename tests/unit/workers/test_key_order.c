@@ -341,6 +341,33 @@ static void keys_have_a_limit(void **state)
     check_limit("<f>is", "<31us", 3, 2 + 2 + 31 * 8);
 }
 
+static void integers_are_encoded_like_any_other_key(void **state)
+{
+    static const struct {
+        const char *key, *value;
+        bool is_direct;
+    } rows[] = {{"u", "<u", true},   {">iu", ">u<if", true}, {"3i", "s", true},   {"i", ">is", true},
+                {"uf", "<u", false}, {"u", "<f", false},     {"us", "<u", false}, {"6u", "<u", false}};
+    static const uint64_t numbers[] = {1, UINT64_MAX - 7, 1ull << 40, 3, 1ull << 63, 9};
+    static uint8_t wanted[TRM_KEY_BYTES_MAX], got[64];
+    for (size_t i = 0; i < 2 * sizeof rows / sizeof *rows; i++) {
+        uint32_t source = i % 2;
+        trm_shape shape = {.sources = source + 1};
+        trm_key_order order;
+        assert_int_equal(trm_row_parse(&shape.key, rows[i / 2].key, NULL), TRM_OK);
+        assert_int_equal(trm_row_parse(&shape.value[source], rows[i / 2].value, NULL), TRM_OK);
+        trm_key_order_init(&order, &shape, true);
+        trm_integer_code code = trm_integer_code_of(&order, source);
+        assert_int_equal(code.encoded_len > 0, rows[i / 2].is_direct);
+        if (!code.encoded_len)
+            continue;
+        trm_integers_encode(&code, (const uint8_t *)numbers, (const uint8_t *)(numbers + 3), got);
+        assert_int_equal(trm_key_encode(&order, source, numbers, code.key_len, numbers + 3, wanted),
+                         code.encoded_len);
+        assert_memory_equal(got, wanted, code.encoded_len);
+    }
+}
+
 int main(int argc, char **argv)
 {
     const char *given = argc > 1 ? argv[1] : getenv("TRM_TEST_SEED");
@@ -351,6 +378,7 @@ int main(int argc, char **argv)
     print_message("cases %llu to %llu; one alone: TRM_TEST_SEED=N tests/unit/workers/test_key_order\n",
                   (unsigned long long)first_case, (unsigned long long)(first_case + cases - 1));
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(integers_are_encoded_like_any_other_key),
         cmocka_unit_test(bytes_sort_as_keys_do),
         cmocka_unit_test(short_texts_fill_their_bytes_and_stay_in_their_room),
         cmocka_unit_test(the_form_is_the_simplest_that_will_do),

@@ -23,8 +23,10 @@ static void begin(const char *row_text, size_t bytes, uint64_t seed, bool at_onc
     trm_row row;
     assert_int_equal(trm_row_parse(&row, row_text, NULL), TRM_OK);
     trm_fold_init(&fold, trm_sum, &row);
-    trm_pair_buffer_init(&buffer,
-                         &(trm_pair_buffer_options){{arena.base, bytes}, &fold, seed, 1, at_once, false});
+    trm_pair_buffer_init(
+        &buffer,
+        &(trm_pair_buffer_options){
+            .arena = {arena.base, bytes}, .fold = &fold, .seed = seed, .partitions = 1, .at_once = at_once});
     trm_pair_buffer_begin(&buffer, (trm_pair_trace){0});
 }
 
