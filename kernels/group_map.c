@@ -10,10 +10,13 @@ typedef struct step {
     const trm_column *numbers; /* in this batch; NULL: cell by cell */
 } step;
 
+/* Where the numbers go in a `total`. A missing one makes them mixed. */
+typedef enum parts { PARTS_MIXED, ALL_MILLIONTHS, ALL_OTHERS } parts;
+
 /* A column of the slice, converted once for all its aggregates. */
 typedef struct converted {
     exact_column exact;
-    bool all_millionths; /* no number is missing, and `millionths` has them all */
+    parts parts;
     size_t missing;
     int64_t millionths[SLICE_ROWS_MAX];
 } converted;
@@ -100,20 +103,27 @@ static int add_cells(trm_task *task, const slice *rows, const trm_batch *batch)
 
 /* ---- Column by column ---------------------------------------------------------------------------------- */
 
-/* total_of for two numbers at a time. Returns false unless all are small and have at most six decimals. */
-static bool scale_all(int64_t *out, const double *in, size_t count)
+/* total_of for two numbers at a time. */
+static parts scale_all(int64_t *out, const double *in, size_t count)
 {
-    two_words good = {UINT64_MAX, UINT64_MAX};
+    two_words small = {UINT64_MAX, UINT64_MAX}, all_scale = small, some_scale = {0, 0};
     if (count < 2)
-        return false;
+        return PARTS_MIXED;
     for (size_t next = 0; next < count; next += 2) {
         size_t i = next - (next + 1 == count);
         two_doubles two = *(const two_doubles *)(in + i), rounded = two * SCALE + ROUNDER;
         two_doubles size = (two_doubles)((two_words)two & INT64_MAX);
-        good &= (two_words)((rounded - ROUNDER) / SCALE == two) & (two_words)(size < SCALED_MAX);
+        two_words scales = (two_words)((rounded - ROUNDER) / SCALE == two);
+        small &= (two_words)(size < SCALED_MAX);
+        all_scale &= scales;
+        some_scale |= scales;
         *(two_words *)(out + i) = (two_words)rounded - ROUNDER_BITS;
     }
-    return good[0] & good[1];
+    if (!(small[0] & small[1]))
+        return PARTS_MIXED;
+    if (all_scale[0] & all_scale[1])
+        return ALL_MILLIONTHS;
+    return some_scale[0] | some_scale[1] ? PARTS_MIXED : ALL_OTHERS;
 }
 
 static void convert(converted *self, trm_task *task, const slice *rows, const trm_batch *batch,
@@ -121,9 +131,9 @@ static void convert(converted *self, trm_task *task, const slice *rows, const tr
 {
     exact_column_take(&self->exact, task, &batch->column[it->of.field], it->numbers, rows->first,
                       rows->count);
-    self->all_millionths = scale_all(self->millionths, self->exact.nearest, rows->count);
+    self->parts = scale_all(self->millionths, self->exact.nearest, rows->count);
     size_t missing = 0;
-    for (size_t i = 0; !self->all_millionths && i < rows->count; i++)
+    for (size_t i = 0; self->parts == PARTS_MIXED && i < rows->count; i++)
         missing += isnan(self->exact.nearest[i]) != 0;
     self->missing = missing;
 }
@@ -138,6 +148,17 @@ __attribute__((always_inline)) static inline void add_millionths(uint64_t *state
             state[TOTAL_WORDS]++;
         else
             ((total *)state)->others += 0.0;
+    }
+}
+
+__attribute__((always_inline)) static inline void add_others(uint64_t *states, const slice *rows,
+                                                             const double *others, kind what)
+{
+    for (size_t i = 0, count = rows->count; i < count; i++) {
+        uint64_t *state = states + rows->at[i];
+        ((total *)state)->others += others[i];
+        if (what == MEAN)
+            state[TOTAL_WORDS]++;
     }
 }
 
@@ -159,8 +180,10 @@ __attribute__((always_inline)) static inline void add_column(uint64_t *states, c
 {
     if (is_extreme(what) && !column->exact.has_rests)
         add_extremes(states, rows, column->exact.nearest, what);
-    else if ((what == SUM || what == MEAN) && column->all_millionths)
+    else if ((what == SUM || what == MEAN) && column->parts == ALL_MILLIONTHS)
         add_millionths(states, rows, column->millionths, what);
+    else if ((what == SUM || what == MEAN) && column->parts == ALL_OTHERS)
+        add_others(states, rows, column->exact.nearest, what);
     else
         for (size_t i = 0; i < rows->count; i++)
             if (!isnan(column->exact.nearest[i]))

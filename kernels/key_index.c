@@ -1,6 +1,6 @@
 /* See key_index.h.
  *
- *     a slot         (1 + the key's number) << TAG_BITS | the low bits of its hash; 0: free
+ *     a slot         the key's number << TAG_BITS | the low bits of its hash; 0: free
  *     a short key    head: its bytes, padded with zeros · size: its length
  *     a long key     head: its hash and its length · size: SIZE_LONG + where it begins in `text`
  *
@@ -36,7 +36,7 @@ typedef uint64_t loose_word __attribute__((aligned(1), may_alias));
 
 typedef struct probe {
     uint64_t head[2];
-    uint32_t hash, slot;
+    uint32_t hash;
 } probe;
 
 static inline uint64_t mix(uint64_t one, uint64_t other, uint64_t hash)
@@ -48,7 +48,7 @@ static inline uint64_t mix(uint64_t one, uint64_t other, uint64_t hash)
 
 static inline uint32_t hash_of(const uint64_t head[2])
 {
-    return (uint32_t)(mix(head[0], head[1], 0) * 0x9e3779b97f4a7c15u >> 32);
+    return (uint32_t)(mix(head[0], head[1], 0) * 0x9e3779b97f4a7c15u >> 32) | 1; /* so no slot in use is 0 */
 }
 
 static inline uint64_t hash_long(trm_string key)
@@ -60,17 +60,21 @@ static inline uint64_t hash_long(trm_string key)
     return mix(last[0], last[1], hash);
 }
 
-__attribute__((noinline, cold)) static const char *copy_short(trm_string key)
+/* The loop is volatile, so that it does not become a call. */
+static inline const char *copy_short(trm_string key)
 {
     static char copy[HEAD_BYTES];
-    return memcpy(copy, key.data, key.len);
+    for (size_t i = 0; i < key.len; i++)
+        ((volatile char *)copy)[i] = key.data[i];
+    return copy;
 }
 
 /* Reads past a short key, though never into another page: a branch on its length is hard to predict. */
 __attribute__((no_sanitize_address)) static inline void load_short(uint64_t head[2], trm_string key)
 {
     static const uint64_t masks[4] = {UINT64_MAX, UINT64_MAX, 0, 0};
-    if (((uintptr_t)key.data - 1) % PAGE_BYTES >= PAGE_BYTES - HEAD_BYTES) /* also an empty key at its end */
+    size_t before = ((uintptr_t)key.data - 1) % PAGE_BYTES; /* an empty key may point just past a page */
+    if (__builtin_expect(before >= PAGE_BYTES - HEAD_BYTES, 0))
         key.data = copy_short(key);
     const loose_word *mask = (const loose_word *)((const char *)masks + HEAD_BYTES - key.len);
     head[0] = ((const loose_word *)key.data)[0] & mask[0];
@@ -114,7 +118,7 @@ static inline uint32_t *first_slot(const key_index *self, uint32_t hash)
 
 static inline uint32_t number_in(uint32_t slot)
 {
-    return (slot >> TAG_BITS) - 1;
+    return slot >> TAG_BITS;
 }
 
 static inline bool has_tag(uint32_t slot, uint32_t hash)
@@ -124,7 +128,7 @@ static inline bool has_tag(uint32_t slot, uint32_t hash)
 
 static inline uint32_t slot_for(size_t number, uint32_t hash)
 {
-    return (uint32_t)(number + 1) << TAG_BITS | (uint8_t)hash;
+    return (uint32_t)number << TAG_BITS | (uint8_t)hash;
 }
 
 /* No key gets further from its first slot than in the smaller table, because they come in the same order. */
@@ -150,6 +154,7 @@ static inline uint32_t add(key_index *self, uint32_t *slot, const probe *wanted,
     if (self->count >= self->limit || key.len > TRM_KEY_BYTES_MAX ||
         (is_long && key.len > self->text_bytes_max - self->text_bytes))
         return NO_ROOM;
+    __builtin_prefetch(index_at(self, self->count + 4), 1);
     index_entry *it = memset(index_at(self, self->count), 0, self->entry_bytes);
     *it = (index_entry){.head = {wanted->head[0], wanted->head[1]}, .size = (uint32_t)key.len};
     if (is_long) {
@@ -178,26 +183,37 @@ __attribute__((noinline)) static uint32_t find_or_add(key_index *self, trm_strin
 
 /* ---- Many keys ----------------------------------------------------------------------------------------- */
 
-/* Tries the key that wanted->slot names first. Returns false if there is no room. */
-INLINE bool settle(key_index *self, uint32_t *number, const probe *wanted, trm_string key)
+/* The loops below only try the likeliest entry of each key, and list the rows for which it is wrong. So they
+ * make no call, and a copy of the index stays in registers. */
+INLINE bool is_found(const key_index *self, uint32_t number, const probe *wanted, trm_string key,
+                     bool has_long)
 {
-    *number = number_in(wanted->slot);
-    if (__builtin_expect(wanted->slot && has_key(self, index_at(self, *number), wanted, key), 1))
-        return true;
-    *number = find_or_add(self, key);
-    return *number != NO_ROOM;
+    const index_entry *it = index_at(self, number);
+    if (has_long)
+        return has_key(self, it, wanted, key);
+    return !((it->head[0] ^ wanted->head[0]) | (it->head[1] ^ wanted->head[1]) | (it->size ^ key.len));
 }
 
-static size_t look_up_in_turn(key_index *self, uint32_t *numbers, const trm_string *keys, size_t count)
+/* Without long keys in the index, none can be found, and so needs no hash. */
+INLINE void describe_for(probe *out, trm_string key, bool has_long)
+{
+    if (!has_long && key.len > HEAD_BYTES)
+        key.len = HEAD_BYTES;
+    describe(out, key);
+}
+
+INLINE uint16_t *try_in_turn(const key_index self, uint32_t *numbers, uint16_t *missed,
+                             const trm_string *keys, size_t count, bool has_long)
 {
     for (size_t i = 0; i < count; i++) {
         probe wanted;
-        describe(&wanted, keys[i]);
-        wanted.slot = *first_slot(self, wanted.hash);
-        if (!settle(self, &numbers[i], &wanted, keys[i]))
-            return i;
+        trm_string key = keys[i];
+        describe_for(&wanted, key, has_long);
+        numbers[i] = number_in(*first_slot(&self, wanted.hash));
+        if (__builtin_expect(!is_found(&self, numbers[i], &wanted, key, has_long), 0))
+            *missed++ = (uint16_t)i;
     }
-    return count;
+    return missed;
 }
 
 /* Without a branch, as the second slot is right too often. */
@@ -206,39 +222,60 @@ static inline uint32_t likely_slot(const key_index *self, uint32_t hash)
     const uint32_t *slot = first_slot(self, hash);
     slot += !has_tag(*slot, hash);
     slot += !has_tag(*slot, hash);
-    return *slot & (0u - has_tag(*slot, hash));
+    return *slot;
 }
 
 /* Each pass prefetches what the next one reads. */
-static size_t look_up_in_passes(key_index *self, uint32_t *numbers, const trm_string *keys, size_t count)
+INLINE uint16_t *try_in_passes(const key_index self, uint32_t *numbers, uint16_t *missed,
+                               const trm_string *keys, size_t count, bool has_long)
 {
     static probe probes[INDEX_LOOKUPS_MAX];
-    const key_index now = *self; /* no store can change a copy, so it stays in registers */
     for (size_t i = 0; i < count; i++) {
-        describe(&probes[i], keys[i]);
-        __builtin_prefetch(first_slot(&now, probes[i].hash));
+        describe_for(&probes[i], keys[i], has_long);
+        __builtin_prefetch(first_slot(&self, probes[i].hash));
     }
-    for (probe *it = probes; it < probes + count; it++) {
-        it->slot = likely_slot(&now, it->hash);
-        __builtin_prefetch(index_at(&now, number_in(it->slot) + !it->slot));
+    for (size_t i = 0; i < count; i++) {
+        numbers[i] = number_in(likely_slot(&self, probes[i].hash));
+        __builtin_prefetch(index_at(&self, numbers[i]));
     }
-    for (probe *it = probes; now.text_bytes && it < probes + count; it++) {
-        trm_string key = index_key(&now, number_in(it->slot) + !it->slot);
+    for (size_t i = 0; has_long && i < count; i++) {
+        trm_string key = index_key(&self, numbers[i]);
         __builtin_prefetch(key.data);
+        __builtin_prefetch(key.data + key.len / 2);
         __builtin_prefetch(key.data + key.len);
     }
-    for (size_t i = 0; i < count; i++)
-        if (!settle(self, &numbers[i], &probes[i], keys[i]))
-            return i;
-    return count;
+    for (size_t i = 0; i < count; i++) {
+        *missed = (uint16_t)i;
+        missed += !is_found(&self, numbers[i], &probes[i], keys[i], has_long);
+    }
+    return missed;
+}
+
+/* Returns the end of the list. Constants give each case loops of its own. */
+__attribute__((noinline)) static uint16_t *try_all(const key_index *self, uint32_t *numbers, uint16_t *missed,
+                                                   const trm_string *keys, size_t count)
+{
+    if (self->bits <= BITS_SPARSE && self->text_bytes)
+        return try_in_turn(*self, numbers, missed, keys, count, true);
+    if (self->bits <= BITS_SPARSE)
+        return try_in_turn(*self, numbers, missed, keys, count, false);
+    if (self->text_bytes)
+        return try_in_passes(*self, numbers, missed, keys, count, true);
+    return try_in_passes(*self, numbers, missed, keys, count, false);
 }
 
 size_t index_look_up(key_index *self, uint32_t *numbers, const trm_string *keys, size_t count)
 {
-    assert(count <= INDEX_LOOKUPS_MAX && self->limit <= self->keys_max);
-    if (self->bits <= BITS_SPARSE)
-        return look_up_in_turn(self, numbers, keys, count);
-    return look_up_in_passes(self, numbers, keys, count);
+    static uint16_t missed[INDEX_LOOKUPS_MAX];
+    assert(count && count <= INDEX_LOOKUPS_MAX && self->limit <= self->keys_max);
+    if (!self->count && find_or_add(self, *keys) == NO_ROOM) /* a free slot leads to entry 0 */
+        return 0;
+    for (const uint16_t *row = missed, *end = try_all(self, numbers, missed, keys, count); row < end; row++) {
+        numbers[*row] = find_or_add(self, keys[*row]);
+        if (numbers[*row] == NO_ROOM)
+            return *row;
+    }
+    return count;
 }
 
 /* ---- Memory -------------------------------------------------------------------------------------------- */

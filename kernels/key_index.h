@@ -36,7 +36,7 @@ typedef struct key_index {
 void index_open(key_index *self, size_t memory_bytes, size_t words, size_t extra_bytes);
 void index_clear(key_index *self);
 
-/* Sets the numbers of up to INDEX_LOOKUPS_MAX keys, and adds those that are new. Returns how many keys
+/* Sets the numbers of 1 to INDEX_LOOKUPS_MAX keys, and adds those that are new. Returns how many keys
  * precede the first that finds no room or is longer than TRM_KEY_BYTES_MAX. That depends on the keys alone.
  */
 size_t index_look_up(key_index *self, uint32_t *numbers, const trm_string *keys, size_t count);
