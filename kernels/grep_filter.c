@@ -246,7 +246,7 @@ static void parse_branches(parser *self, part *out, unsigned depth)
     }
 }
 
-static void add_needle(grep_filter *self, const needle *one, uint8_t bit)
+static void add_needle(grep_filter *self, const needle *one, uint16_t bit)
 {
     self->needles |= bit;
     self->ends[one->len - 1] |= bit;
@@ -257,10 +257,30 @@ static void add_needle(grep_filter *self, const needle *one, uint8_t bit)
             self->allows[at][byte] |= bit;
             self->spans_lines |= at < one->len && byte == '\n';
             if (at < GREP_PROBES) {
-                self->low[at][byte % 16] |= bit;
-                self->high[at][byte / 16] |= bit;
+                self->low[at][byte % 16] |= (uint8_t)(bit | bit >> 8);
+                self->high[at][byte / 16] |= (uint8_t)(bit | bit >> 8);
             }
         }
+}
+
+/* Returns whether `ignored` and `wanted` describe just the bytes that one needle allows. */
+static bool take_word(grep_filter *self)
+{
+    for (unsigned at = 0; at < GREP_PROBES; at++) {
+        unsigned count = 0, in_all = 0xff, in_any = 0;
+        for (unsigned byte = 0; byte < 256; byte++) {
+            if (!self->allows[at][byte])
+                continue;
+            count++;
+            in_all &= byte;
+            in_any |= byte;
+        }
+        self->ignored[at] = (uint8_t)(in_any ^ in_all);
+        self->wanted[at] = (uint8_t)in_any;
+        if (count != 1u << __builtin_popcount(self->ignored[at]))
+            return false;
+    }
+    return self->needles == 1;
 }
 
 void grep_filter_init(grep_filter *self, const char *pattern, bool ignore_case, bool multibyte)
@@ -273,7 +293,8 @@ void grep_filter_init(grep_filter *self, const char *pattern, bool ignore_case, 
     if (reading.lost || *reading.at || chance(&whole.in) >= 1) /* also if a needle is empty */
         return;
     for (unsigned i = 0; i < whole.in.count; i++)
-        add_needle(self, &whole.in.one[i], (uint8_t)(1u << i));
+        add_needle(self, &whole.in.one[i], (uint16_t)(1u << i));
+    self->is_word = take_word(self);
     self->exact = whole.exact;
 #if defined(__x86_64__)
     self->vectors = __builtin_cpu_supports("avx2");
@@ -284,7 +305,7 @@ void grep_filter_init(grep_filter *self, const char *pattern, bool ignore_case, 
 
 static inline bool begins_needle(const grep_filter *self, const uint8_t *text, size_t len)
 {
-    uint8_t alive = self->needles;
+    uint16_t alive = self->needles;
     for (size_t at = 0; at < len && at < GREP_NEEDLE_BYTES_MAX && alive; at++) {
         alive &= self->allows[at][text[at]];
         if (alive & self->ends[at])
@@ -314,14 +335,32 @@ __attribute__((target("avx2"))) static inline __m256i allowed(const grep_filter 
                             _mm256_shuffle_epi8(high, _mm256_and_si256(_mm256_srli_epi16(bytes, 4), half)));
 }
 
-__attribute__((target("avx2"))) static size_t search_vectors(const grep_filter *self, const uint8_t *text,
-                                                             size_t len)
+__attribute__((target("avx2"))) static inline __m256i equal(const grep_filter *self, const uint8_t *text,
+                                                            unsigned probe)
+{
+    __m256i bytes = _mm256_loadu_si256((const __m256i *)(text + probe));
+    return _mm256_cmpeq_epi8(bytes | _mm256_set1_epi8((char)self->ignored[probe]),
+                             _mm256_set1_epi8((char)self->wanted[probe]));
+}
+
+/* A bit for each of 32 places at which a needle may begin. */
+__attribute__((target("avx2"), always_inline)) static inline uint32_t
+candidates(const grep_filter *self, const uint8_t *text, bool is_word)
+{
+    if (is_word)
+        return (uint32_t)_mm256_movemask_epi8(equal(self, text, 0) & equal(self, text, 1) &
+                                              equal(self, text, 2));
+    __m256i alive = allowed(self, text, 0) & allowed(self, text, 1) & allowed(self, text, 2);
+    return ~(uint32_t)_mm256_movemask_epi8(_mm256_cmpeq_epi8(alive, _mm256_setzero_si256()));
+}
+
+__attribute__((target("avx2"), always_inline)) static inline size_t
+search_candidates(const grep_filter *self, const uint8_t *text, size_t len, bool is_word)
 {
     for (size_t from = 0; from < len; from += 32) {
-        const uint8_t *here = text + from;
-        __m256i alive = _mm256_and_si256(_mm256_and_si256(allowed(self, here, 0), allowed(self, here, 1)),
-                                         allowed(self, here, 2));
-        uint32_t places = ~(uint32_t)_mm256_movemask_epi8(_mm256_cmpeq_epi8(alive, _mm256_setzero_si256()));
+        uint32_t places = candidates(self, text + from, is_word);
+        if (__builtin_expect(!places, 1))
+            continue;
         for (; places; places &= places - 1) {
             size_t at = from + (size_t)__builtin_ctz(places);
             if (at < len && begins_needle(self, text + at, len - at))
@@ -329,6 +368,15 @@ __attribute__((target("avx2"))) static size_t search_vectors(const grep_filter *
         }
     }
     return len;
+}
+
+/* Each case gets a loop of its own. */
+__attribute__((target("avx2"))) static size_t search_vectors(const grep_filter *self, const uint8_t *text,
+                                                             size_t len)
+{
+    if (self->is_word)
+        return search_candidates(self, text, len, true);
+    return search_candidates(self, text, len, false);
 }
 #endif
 

@@ -10,18 +10,21 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define GREP_NEEDLES_MAX 8u /* a bit each */
+#define GREP_NEEDLES_MAX 16u /* a bit each */
 #define GREP_NEEDLE_BYTES_MAX 16u
 #define GREP_PROBES 3u /* leading bytes of the needles that vector code compares */
 
 typedef struct grep_filter {
-    uint8_t needles;                            /* a bit for each; 0: every line passes */
-    bool exact;                                 /* a line that passes matches */
-    bool spans_lines;                           /* a needle may hold a newline */
-    bool vectors;                               /* use AVX2 */
-    uint8_t allows[GREP_NEEDLE_BYTES_MAX][256]; /* the needles that take this byte at this position */
-    uint8_t ends[GREP_NEEDLE_BYTES_MAX];        /* the needles whose last byte is at this position */
-    uint8_t low[GREP_PROBES][16], high[GREP_PROBES][16]; /* `allows` by each half of a byte */
+    uint16_t needles;                            /* a bit for each; 0: every line passes */
+    bool exact;                                  /* a line that passes matches */
+    bool spans_lines;                            /* a needle may hold a newline */
+    bool vectors;                                /* use AVX2 */
+    uint16_t allows[GREP_NEEDLE_BYTES_MAX][256]; /* the needles that take this byte at this position */
+    uint16_t ends[GREP_NEEDLE_BYTES_MAX];        /* the needles whose last byte is at this position */
+    /* `allows` by each half of a byte; needles i and i + 8 share a bit */
+    uint8_t low[GREP_PROBES][16], high[GREP_PROBES][16];
+    bool is_word; /* a cheaper test does as well: byte | ignored == wanted */
+    uint8_t ignored[GREP_PROBES], wanted[GREP_PROBES];
 } grep_filter;
 
 /* `pattern` is one that regcomp has accepted; with `multibyte`, in a UTF-8 locale. */

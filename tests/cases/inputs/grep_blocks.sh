@@ -20,7 +20,7 @@ like_grep() {
 case_blocks_give_the_lines_and_offsets_of_grep() {
     make_text
     gzip -k text
-    for each in 77 '[0-9]+\.[0-9]{2} é$' '^$' '^.{9}$' '\<7+\>' '(.)\1\1\1' '11|22|33|44|55|66|77|88|99'; do
+    for each in 77 '[0-9]+\.[0-9]{2} é$' '^$' '^.{9}$' '\<7+\>' '(.)\1\1\1' "$(seq -s \| 11 11 99)" "$(seq -s \| 300 7 600)"; do
         like_grep -b "$each" -p offset text
     done
     like_grep -vb '[1-5]{2}.*é$' -p invert -p offset text.gz

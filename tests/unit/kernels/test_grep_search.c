@@ -202,7 +202,7 @@ static void hyperscan_is_used_only_where_it_pays(void **state)
 {
     assert_non_null(setlocale(LC_CTYPE, "C"));
     assert_false(compiles_for_a_megabyte(1));
-    assert_int_equal(compiles_for_a_megabyte(9), has_library);
+    assert_int_equal(compiles_for_a_megabyte(20), has_library);
     assert_false(compiles_for_a_megabyte(1200));
 }
 
