@@ -346,19 +346,18 @@ static void integers_are_encoded_like_any_other_key(void **state)
     static const struct {
         const char *key, *value;
         bool is_direct;
-    } rows[] = {{"u", "<u", true},   {">iu", ">u<if", true}, {"3i", "s", true},   {"i", ">is", true},
-                {"uf", "<u", false}, {"u", "<f", false},     {"us", "<u", false}, {"6u", "<u", false}};
+    } kinds[] = {{"u", "<u", true},   {">iu", ">u<if", true}, {"3i", "s", true},   {"i", ">is", true},
+                 {"uf", "<u", false}, {"u", "<f", false},     {"us", "<u", false}, {"6u", "<u", false}};
     static const uint64_t numbers[] = {1, UINT64_MAX - 7, 1ull << 40, 3, 1ull << 63, 9};
     static uint8_t wanted[TRM_KEY_BYTES_MAX], got[64];
-    for (size_t i = 0; i < 2 * sizeof rows / sizeof *rows; i++) {
+    for (size_t i = 0; i < 2 * sizeof kinds / sizeof *kinds; i++) {
         uint32_t source = i % 2;
-        trm_shape shape = {.sources = source + 1};
-        trm_key_order order;
-        assert_int_equal(trm_row_parse(&shape.key, rows[i / 2].key, NULL), TRM_OK);
-        assert_int_equal(trm_row_parse(&shape.value[source], rows[i / 2].value, NULL), TRM_OK);
+        shape = (trm_shape){.sources = source + 1};
+        assert_int_equal(trm_row_parse(&shape.key, kinds[i / 2].key, NULL), TRM_OK);
+        assert_int_equal(trm_row_parse(&shape.value[source], kinds[i / 2].value, NULL), TRM_OK);
         trm_key_order_init(&order, &shape, true);
         trm_integer_code code = trm_integer_code_of(&order, source);
-        assert_int_equal(code.encoded_len > 0, rows[i / 2].is_direct);
+        assert_int_equal(code.encoded_len > 0, kinds[i / 2].is_direct);
         if (!code.encoded_len)
             continue;
         trm_integers_encode(&code, (const uint8_t *)numbers, (const uint8_t *)(numbers + 3), got);
