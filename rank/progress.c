@@ -237,14 +237,19 @@ static double total_named(const trm_exact_total *totals, const trm_metadata *met
 static void warn_of_totals(const trm_exact_total *totals, const trm_metadata *metadata)
 {
     double not_numbers = total_named(totals, metadata, "not_numbers");
-    double left = total_named(totals, metadata, "keys_only_left");
-    double right = total_named(totals, metadata, "keys_only_right");
+    /* A join counts either keys or, with -p unsorted, lines. */
+    double left =
+        total_named(totals, metadata, "keys_only_left") + total_named(totals, metadata, "lines_only_left");
+    double right =
+        total_named(totals, metadata, "keys_only_right") + total_named(totals, metadata, "lines_of_right");
+    double matched =
+        total_named(totals, metadata, "keys_matched") + total_named(totals, metadata, "lines_matched");
     if (not_numbers > 0)
         trm_warn("%.0f numeric fields were not wholly numbers, and only their start counted (with g in "
                  "place of n, sort reads exponents, and puts missing values first instead of at 0; dates "
                  "like 2025-03-01 need neither)",
                  not_numbers);
-    if (left > 0 && right > 0 && total_named(totals, metadata, "keys_matched") == 0)
+    if (left > 0 && right > 0 && matched == 0)
         trm_warn("no key of left matches a key of right: check -p left-field and -p right-field; keys are "
                  "compared as text, so 1 differs from 1.0 and 01 (-p left-outer -p right-outer shows them)");
 }
