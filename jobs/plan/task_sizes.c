@@ -12,10 +12,8 @@
 #define FOLD_SPLIT_BYTES_MAX (1ull << 30)
 #define FOLD_TASKS_MIN 8u /* in all, so that an interrupted job keeps some of its work */
 
-#define PARTITION_BYTES (1ull << 30) /* of input: what a failed or interrupted reduce should repeat at most  \
-                                      */
-#define FOLD_PARTITIONS_MAX 512u /* by growth: a fold may leave little data, yet each reduce opens each run  \
-                                  */
+#define PARTITION_BYTES (1ull << 30) /* of input: the most that a failed reduce should repeat */
+#define FOLD_PARTITIONS_MAX 512u     /* by growth: each reduce opens each run, however little is in it */
 /* The leader renames one part after the other. At these numbers that takes as long as a reduce of a sort. */
 #define PARTITIONS_CAP_MIN 4096u
 #define PARTITIONS_CAP_AT_1_TB 1300.0 /* it grows with the square root of the input */
