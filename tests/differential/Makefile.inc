@@ -4,3 +4,4 @@ EXTRA_DIST += tests/differential/random_jobs.py tests/differential/random_model.
 EXTRA_DIST += tests/differential/random_job.c tests/differential/random_loop.c
 cluster_scripts += tests/differential/random_joins.sh
 EXTRA_DIST += tests/differential/random_joins.py
+cluster_scripts += tests/differential/lost_host.sh

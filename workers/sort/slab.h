@@ -1,6 +1,6 @@
 /* Merge internals: puts the records of segments in order, a few thousand at a time.
  *
- *     segment 0   ▒▒▒▒▒▒▒▒░░░│        ░ the segment's window (merge_cursor.h)
+ *     segment 0   ▒▒▒▒▒▒▒▒░░░│        ░ the segment's window (slab_cursor.h)
  *     segment 1   ▒▒▒▒▒▒▒▒│           ▒ the *slab*: all keys up to the *bound*, the smallest key that
  *     segment 2     ▒▒▒▒░▒░▒░░░░│       ends a window
  *
@@ -12,7 +12,7 @@
 #ifndef TRM_WORKERS_SLAB_H
 #define TRM_WORKERS_SLAB_H
 
-#include "workers/sort/merge_cursor.h"
+#include "workers/sort/slab_cursor.h"
 #include "workers/sort/slab_sums.h"
 
 #define TRM_SLAB_KEYS 4096u     /* divided among the windows, if there is memory; bins need more */

@@ -224,19 +224,12 @@ static void emit_word_of_integers(trm_attempt *self, const void *key, size_t key
         emit_word_slowly(self, route, key, key_len, value);
 }
 
-trm_emit_word_function trm_emit_word_for(const trm_emit_route *route)
-{
-    const trm_key_order *keys = &route->keys;
-    if (route->integers.encoded_len > TRM_PAIR_KEY_SHORT)
-        return emit_word_of_integers;
-    if (keys->form == TRM_KEY_TEXT)
-        return emit_word_of_text;
-    if (keys->form == TRM_KEY_TEXT_ORDERED && route->source == 0 && keys->tail[0] == 2)
-        return emit_word_of_ordered_text;
-    if (keys->form == TRM_KEY_INTEGER && !keys->ordered)
-        return emit_word_of_integer;
-    return emit_word_of_any;
-}
+static void (*const word_ways[])(trm_attempt *self, const void *key, size_t key_len, uint64_t value,
+                                 const trm_emit_route *route) = {
+    [TRM_WORD_OF_TEXT] = emit_word_of_text,       [TRM_WORD_OF_ORDERED_TEXT] = emit_word_of_ordered_text,
+    [TRM_WORD_OF_INTEGER] = emit_word_of_integer, [TRM_WORD_OF_INTEGERS] = emit_word_of_integers,
+    [TRM_WORD_OF_ANY] = emit_word_of_any,
+};
 
 static inline bool is_open(const trm_attempt *self, const trm_emit_route *route)
 {
@@ -249,8 +242,8 @@ void trm_emit(trm_task *task, const void *key, size_t key_len, const void *value
     const trm_emit_route *route = &self->route[0];
     if (!is_open(self, route) || (key_len > TRM_PAIR_KEY_SHORT && route->keys.plain))
         emit_any(self, key, key_len, value, value_len);
-    else if (value_len == 8 && route->emit_word)
-        route->emit_word(self, key, key_len, trm_load_u64(value), route);
+    else if (value_len == 8 && route->word_way)
+        word_ways[route->word_way](self, key, key_len, trm_load_u64(value), route);
     else
         emit_routed(self, key, key_len, value, value_len);
 }
@@ -279,7 +272,7 @@ void trm_emit_u64(trm_task *task, const void *key, size_t key_len, uint64_t valu
     trm_attempt *self = attempt_of(task);
     const trm_emit_route *route = &self->route[0];
     if (route->takes_u64 && is_open(self, route))
-        route->emit_word(self, key, key_len, value, route);
+        word_ways[route->word_way](self, key, key_len, value, route);
     else
         emit_u64_otherwise(self, key, key_len, value);
 }
@@ -301,7 +294,7 @@ void trm_emit_f64(trm_task *task, const void *key, size_t key_len, double value)
     trm_attempt *self = attempt_of(task);
     const trm_emit_route *route = &self->route[0];
     if (route->takes_f64 && is_open(self, route))
-        route->emit_word(self, key, key_len, trm_fold_bits(value), route);
+        word_ways[route->word_way](self, key, key_len, trm_fold_bits(value), route);
     else
         emit_f64_otherwise(self, key, key_len, value);
 }
@@ -348,8 +341,9 @@ void trm_emit_to(trm_task *task, unsigned output, const void *key, size_t key_le
     trm_attempt *self = attempt_of(task);
     if (self->mode != TRM_EMIT_PART || output >= TRM_OUTPUTS_MAX || !is_open(self, &self->route[output]))
         emit_any_to(self, output, key, key_len, value, value_len);
-    else if (value_len == 8 && self->route[output].emit_word)
-        self->route[output].emit_word(self, key, key_len, trm_load_u64(value), &self->route[output]);
+    else if (value_len == 8 && self->route[output].word_way)
+        word_ways[self->route[output].word_way](self, key, key_len, trm_load_u64(value),
+                                                &self->route[output]);
     else
         emit_routed_to(self, output, key, key_len, value, value_len);
 }

@@ -643,6 +643,20 @@ trm_status trm_attempt_begin_run(trm_attempt *self)
     return status;
 }
 
+static trm_word_way word_way_of(const trm_emit_route *route)
+{
+    const trm_key_order *keys = &route->keys;
+    if (route->integers.encoded_len > TRM_PAIR_KEY_SHORT)
+        return TRM_WORD_OF_INTEGERS;
+    if (keys->form == TRM_KEY_TEXT)
+        return TRM_WORD_OF_TEXT;
+    if (keys->form == TRM_KEY_TEXT_ORDERED && route->source == 0 && keys->tail[0] == 2)
+        return TRM_WORD_OF_ORDERED_TEXT;
+    if (keys->form == TRM_KEY_INTEGER && !keys->ordered)
+        return TRM_WORD_OF_INTEGER;
+    return TRM_WORD_OF_ANY;
+}
+
 void trm_attempt_open_route(trm_attempt *self, uint32_t output, const trm_key_order *keys, uint32_t source)
 {
     const trm_row *value = &keys->shape->value[source];
@@ -660,7 +674,7 @@ void trm_attempt_open_route(trm_attempt *self, uint32_t output, const trm_key_or
                                            .keys = *keys,
                                            .integers = trm_integer_code_of(keys, source)};
     if (least <= 8 && most >= 8)
-        self->route[output].emit_word = trm_emit_word_for(&self->route[output]);
+        self->route[output].word_way = word_way_of(&self->route[output]);
 }
 
 trm_status trm_attempt_finish_run(trm_attempt *self, trm_collector_stats *stats, trm_report *report)

@@ -65,10 +65,16 @@ typedef struct trm_key_sample {
 } trm_key_sample;
 
 typedef struct trm_attempt trm_attempt;
-struct trm_emit_route;
-/* Emits a pair whose value has 8 bytes. */
-typedef void (*trm_emit_word_function)(trm_attempt *self, const void *key, size_t key_len, uint64_t value,
-                                       const struct trm_emit_route *route);
+
+/* The code that emits a value of 8 bytes, by the form of its key. */
+typedef enum trm_word_way {
+    TRM_NO_WORDS = 0,
+    TRM_WORD_OF_TEXT,
+    TRM_WORD_OF_ORDERED_TEXT,
+    TRM_WORD_OF_INTEGER,
+    TRM_WORD_OF_INTEGERS,
+    TRM_WORD_OF_ANY
+} trm_word_way;
 
 /* The short way of an emit to the collector: a short pair that fits its rows goes straight to its buffer. The
  * first pair of an attempt takes the general way, which opens the route. */
@@ -78,7 +84,7 @@ typedef struct trm_emit_route {
     uint32_t source;
     size_t value_min, value_span; /* a value has from value_min to value_min + value_span bytes */
     bool takes_u64, takes_f64;
-    trm_emit_word_function emit_word; /* NULL: no value has 8 bytes */
+    trm_word_way word_way;
     trm_key_order keys;
     trm_integer_code integers;
 } trm_emit_route;
@@ -114,9 +120,6 @@ __attribute__((always_inline)) static inline bool trm_emit_route_take(const trm_
            trm_key_encode_short(&route->keys, route->source, key, key_len, &words, &len) &&
            trm_pair_buffer_add_short(route->buffer, words, len, value, value_len);
 }
-
-/* task_api.c */
-trm_emit_word_function trm_emit_word_for(const trm_emit_route *route);
 
 /* How the pairs of a data set are stored in runs. */
 typedef struct trm_kept_data {

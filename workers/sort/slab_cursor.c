@@ -1,4 +1,4 @@
-#include "workers/sort/merge_cursor.h"
+#include "workers/sort/slab_cursor.h"
 
 #include "workers/runs/record.h"
 

@@ -4,8 +4,8 @@
  * an unread one. Outside bins, consecutive records with the same key have one entry. An entry with 0 records
  * is a record larger than a block; the cursor's reader has its value. It is alone in its window, so a segment
  * with such records must have no spare buffer. */
-#ifndef TRM_WORKERS_MERGE_CURSOR_H
-#define TRM_WORKERS_MERGE_CURSOR_H
+#ifndef TRM_WORKERS_SLAB_CURSOR_H
+#define TRM_WORKERS_SLAB_CURSOR_H
 
 #include "workers/runs/run_reader.h"
 #include "workers/sort/sort.h"
