@@ -142,6 +142,15 @@ TRM_CFLAGS="-std=gnu11 -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prot
 TRM_PLAIN_FLAGS="-Wall -Wextra -Wno-unused-parameter -fvisibility=hidden" # for C and C++, never instrumented
 TRM_LDFLAGS=""
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors (CI)])])
+dnl Skylake and Cascade Lake decode a loop again and again if a jump touches a 32-byte boundary (Intel's JCC erratum).
+plain_cflags=$CFLAGS
+for flag in -mbranches-within-32B-boundaries -Wa,-mbranches-within-32B-boundaries; do
+  CFLAGS="$plain_cflags -Werror $flag"
+  AC_COMPILE_IFELSE([AC_LANG_SOURCE([int nothing;])], [JUMP_CFLAGS=$flag])
+done
+CFLAGS=$plain_cflags
+AS_IF([test "x$enable_asan" = xyes], [JUMP_CFLAGS=]) # it only slows that build
+AC_SUBST([JUMP_CFLAGS])
 AS_IF([test "x$enable_werror" = xyes], [TRM_CFLAGS="$TRM_CFLAGS -Werror" TRM_PLAIN_FLAGS="$TRM_PLAIN_FLAGS -Werror"])
 sanitizers=none
 m4_define([TRM_SANITIZER], [
