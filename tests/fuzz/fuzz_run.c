@@ -111,7 +111,7 @@ static void make_run(trm_writer *file, const uint8_t *bytes, size_t len)
             s->raw_bytes = trm_get_varint(&in);
     }
     trm_run_index_encode(file, segments,
-                         (trm_run_footer){len % 2 ? 1 : TRM_RUN_PACK, 0, 2, 0, 2, count, 0, 0});
+                         (trm_run_footer){len % 2 ? 1 : TRM_RUN_PACK, 0, 2, 0, 2, count, 0, 0, false});
 }
 
 typedef enum key_kind { PLAIN, FOLDED, ORDERED, KINDS } key_kind;
@@ -183,7 +183,7 @@ static void use(trm_fs *fs, trm_arena arena, const uint8_t *bytes, size_t len)
 /* A page of any bytes, with the right checksum. */
 static void read_page(const uint8_t *bytes, size_t len)
 {
-    trm_run_footer footer = {len % 2 ? 1 : TRM_RUN_PACK, 0, 9, 2, 7, 0, 3, 0};
+    trm_run_footer footer = {len % 2 ? 1 : TRM_RUN_PACK, 0, 9, 2, 7, 0, 3, 0, len % 3 == 0};
     trm_writer page = {0};
     trm_run_page reader;
     trm_put_bytes(&page, bytes, len);

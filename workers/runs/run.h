@@ -49,6 +49,7 @@
 
 #define TRM_RUN_MAGIC 0x524d5254u /* "TRMR" */
 #define TRM_RUN_VERSION 4u
+#define TRM_RUN_VERSION_SORTED 3u /* is only read: it has no bins, and its index does not mention them */
 #define TRM_RUN_PACK UINT32_MAX
 #define TRM_RUN_FOOTER_BYTES 32u
 #define TRM_RUN_LAYOUT_BYTES 16u

@@ -135,7 +135,8 @@ trm_status trm_run_footer_load(const uint8_t *layout, trm_run_footer *footer)
     if (trm_load_u32(at + FOOTER_CRC_AT + 4) != TRM_RUN_MAGIC ||
         trm_load_u32(at + FOOTER_CRC_AT) != trm_crc32c(0, at, FOOTER_CRC_AT))
         return TRM_ECORRUPT;
-    if (trm_load_u32(at + 20) != TRM_RUN_VERSION)
+    uint32_t version = trm_load_u32(at + 20);
+    if (version != TRM_RUN_VERSION && version != TRM_RUN_VERSION_SORTED)
         return TRM_EVERSION;
     *footer = (trm_run_footer){.first = trm_load_u32(layout),
                                .last = trm_load_u32(layout + 4),
@@ -144,7 +145,8 @@ trm_status trm_run_footer_load(const uint8_t *layout, trm_run_footer *footer)
                                .segments = trm_load_u32(at),
                                .task = trm_load_u32(at + 4),
                                .attempt = trm_load_u32(at + 8),
-                               .partitions = trm_load_u32(at + 12)};
+                               .partitions = trm_load_u32(at + 12),
+                               .is_sorted = version == TRM_RUN_VERSION_SORTED};
     return trm_load_u32(at + 16) == trm_crc32c(0, layout, TRM_RUN_LAYOUT_BYTES) &&
                    footer->segments <= TRM_RUN_SEGMENTS_MAX && footer->first < footer->last &&
                    footer->last <= footer->partitions && footer->page_partitions
@@ -212,7 +214,8 @@ trm_status trm_run_page_next(trm_run_page *self)
     s.record_bytes_max = trm_get_varint(in);
     s.block_bytes_max =
         (uint32_t)(block_bound(s.raw_bytes) - trm_get_varint_max(in, block_bound(s.raw_bytes)));
-    s.bin_records_max = trm_get_varint_max(in, TRM_RUN_BIN_RECORDS_MAX);
+    if (!self->footer->is_sorted)
+        s.bin_records_max = trm_get_varint_max(in, TRM_RUN_BIN_RECORDS_MAX);
     if (!trm_reader_ok(in) || !segment_possible(&s) || !follows(&s, before) || s.offset > self->data_bytes ||
         s.stored_bytes > self->data_bytes - s.offset)
         return TRM_ECORRUPT;

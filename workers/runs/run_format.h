@@ -24,6 +24,7 @@ typedef struct trm_run_footer {
     uint32_t task, attempt, partitions;
     uint32_t first, last; /* the partitions that the file holds */
     uint32_t segments, page_partitions, pages_bytes;
+    bool is_sorted; /* it has TRM_RUN_VERSION_SORTED */
 } trm_run_footer;
 #define TRM_RUN_END_BYTES (TRM_RUN_LAYOUT_BYTES + TRM_RUN_FOOTER_BYTES)
 

@@ -91,7 +91,7 @@ static void impossible_footers_are_refused(void **state)
 {
     static const uint32_t changes[][3] = {{4, 9, TRM_OK},
                                           {20, TRM_RUN_VERSION + 1, TRM_EVERSION},
-                                          {20, TRM_RUN_VERSION - 1, TRM_EVERSION},
+                                          {20, TRM_RUN_VERSION_SORTED - 1, TRM_EVERSION},
                                           {12, 0, TRM_ECORRUPT},
                                           {16, 0, TRM_ECORRUPT},
                                           {0, UINT32_MAX, TRM_ECORRUPT}};
