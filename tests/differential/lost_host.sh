@@ -3,7 +3,7 @@
 # shellcheck source=tests/cases/cases.sh
 . "${srcdir:-.}/tests/cases/cases.sh"
 
-# Rank 0 dies when it syncs its first part. Little memory makes maps use bins early.
+# Rank 0 dies among the first parts. Little memory makes maps use bins early.
 run_and_lose_a_host() {
     [ "$sanitized" = 0 ] || skip_case "a preloaded library does not suit the sanitizers"
     cat >host <<'END'
@@ -14,8 +14,8 @@ END
     head -c 65536 /dev/zero >note
     awk 'BEGIN { srand(1); for (i = 0; i < 400000; i++) printf "k%d\t%d\n", rand() * 2000000, i }' >table
     exits 0 env LD_PRELOAD="$builddir/tests/support/.libs/crash_at.so" TRM_CRASH_NOTE="$PWD/note" \
-        TRM_CRASH_UNDER="$PWD/out/.trireme/attempts" TRM_CRASH_ROLE=rank0 TRM_CRASH_AT=1 \
-        trireme run "$@" table -o out -n 3 --voters 3 --executors 1 --memory 24M --tasks 6 --election-timeout 300ms --mpirun-option "$PWD/host"
+        TRM_CRASH_UNDER="$PWD/out/.trireme/attempts" TRM_CRASH_ROLE=rank0 TRM_CRASH_AT=3 \
+        trireme run "$@" table -o out -n 3 --executors 1 --memory 24M --tasks 6 --election-timeout 300ms --mpirun-option "$PWD/host"
     grep -q rank_lost out/.trireme/events* || wrong "no rank has died"
     grep -q host2 out/.trireme/events* || wrong "all ranks were on one host"
 }
