@@ -263,6 +263,7 @@ static uint64_t in_whole_records(const trm_plan *self, uint64_t split_bytes)
 {
     const trm_record_form *form = &self->source[0].form;
     uint64_t unit = form->form == TRM_FORM_BYTES && self->sources_count == 1 ? form->size : 1;
+    assert(unit > 0);
     return (split_bytes + unit - 1) / unit * unit;
 }
 

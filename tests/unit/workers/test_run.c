@@ -308,7 +308,8 @@ static void an_index_that_lies_is_noticed(void **state)
             index.segments[1].record_bytes_max = last->record_bytes_max = TRM_RUN_BLOCK_BYTES + 1;
         trm_writer footer;
         trm_writer_init(&footer);
-        trm_run_index_encode(&footer, index.segments, (trm_run_footer){7, 2, 3, 0, 3, index.count, 0, 0});
+        trm_run_index_encode(&footer, index.segments,
+                             (trm_run_footer){7, 2, 3, 0, 3, index.count, 0, 0, false});
         trm_put_bytes(&file, footer.data, footer.len);
         store(fs, "run", file.data, file.len);
         assert_int_equal(read_values(fs, "run", &records), lie ? TRM_ECORRUPT : TRM_OK);
