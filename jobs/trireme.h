@@ -344,7 +344,8 @@ TRM_API const char *trm_header(trm_task *task, unsigned source);
 /* Returns the number of partitions into which the keys are divided (--partitions). */
 TRM_API uint32_t trm_task_partitions(const trm_task *task);
 
-/* Returns how much memory a kernel may take for a table or cache of its own. It grows with --memory. */
+/* Returns how much memory a kernel may take for a table or cache of its own. It grows with --memory. In a
+ * job with a fold, all attempts get the same, unless the job is resumed with less than half the memory. */
 TRM_API uint64_t trm_task_spare_bytes(const trm_task *task);
 
 /* Adds a finite amount to one of the job's totals. Each task counts once. The total is the exact sum, rounded

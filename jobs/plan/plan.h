@@ -83,6 +83,7 @@ typedef struct trm_plan {
     uint32_t named_crc;   /* of the input arguments; 0 with an @LIST, which may change */
     uint32_t formats_crc; /* trm_modules_checksum; 0: no file is typed */
     uint64_t skip_bytes;  /* at the start of each file with records of a fixed size */
+    uint64_t spare_bytes; /* for trm_task_spare_bytes in a job that folds; 0: each executor chooses */
     trm_plan_file *files;
     uint32_t files_count;
     uint32_t tasks;

@@ -454,6 +454,7 @@ trm_status trm_plan_build_for(trm_plan *self, const trm_spec *spec, const trm_me
                            spec->partitions, trm_partitions_max(metadata), metadata->name);
     trm_plan plan = {.sources_count = metadata->sources_count,
                      .sides_count = metadata->sides_count,
+                     .spare_bytes = metadata->folds ? trm_spare_bytes(spec, capacity->memory_bytes) : 0,
                      .skip_bytes = spec->skip_bytes,
                      .named_crc = crc_of_names(spec, metadata)};
     for (uint32_t i = 0; i < metadata->sources_count; i++)

@@ -3,16 +3,16 @@
  *   u32 magic "TRMP" · u16 version · u8 sources · u8 side inputs ·
  *   per source and side input { form (trm_record_form_encode) · varint files · varint tasks } ·
  *   varint split bytes · u32 checksum of the input names · varint partitions ·
- *   in version 6 { varint skipped bytes · u32 checksum of the formats · per source and side input u8 typed }
- * · per file { varint length of the prefix shared with the previous path · blob rest of the path · varint
- * bytes · varint mtime in ns · varint inode · u32 checksum of its end · u8 0, 1: whole, 2: in blocks, 3:
- * typed } · per task, unless there is no input { varint length in the concatenated files } · per task that
- * begins within a file in blocks { varint uncompressed offset; 2^64 - 1: unknown } · u32 CRC-32C of
- * everything before
+ *   from version 6 { varint skipped bytes · u32 checksum of the formats · per source and side input u8 typed
+ * } · in version 7 { varint spare bytes, less 1 } · per file { varint length of the prefix shared with the
+ * previous path · blob rest of the path · varint bytes · varint mtime in ns · varint inode · u32 checksum of
+ * its end · u8 0, 1: whole, 2: in blocks, 3: typed } · per task, unless there is no input { varint length in
+ * the concatenated files } · per task that begins within a file in blocks { varint uncompressed offset; 2^64
+ * - 1: unknown } · u32 CRC-32C of everything before
  *
- * A plan has version 6 if it has paths, typed files or skipped bytes, or else version 5 if some task needs a
- * scan. Otherwise it has version 4, in which every task begins at a known offset, and in the last line of a
- * record or directly after it.
+ * A plan has version 7 if it has spare bytes, or else version 6 if it has paths, typed files or skipped
+ * bytes, or else version 5 if some task needs a scan. Otherwise it has version 4, in which every task begins
+ * at a known offset, and in the last line of a record or directly after it.
  *
  * Of version 1 only the inputs are read:
  *
@@ -32,6 +32,7 @@
 #define PLAN_VERSION 4u
 #define PLAN_VERSION_SCANNED 5u
 #define PLAN_VERSION_BINARY 6u
+#define PLAN_VERSION_SPARE 7u
 #define FILE_TYPED 3u
 #define PATH_BYTES_MAX PATH_MAX
 #define PLAN_FILE_BYTES_MAX ((size_t)8 << 30)
@@ -52,6 +53,8 @@ static bool begins_in_blocks(const trm_plan *self, uint32_t task)
 
 static unsigned version_of(const trm_plan *self)
 {
+    if (self->spare_bytes)
+        return PLAN_VERSION_SPARE;
     bool is_binary = self->skip_bytes || trm_plan_has_formats(self);
     for (uint32_t i = 0; i < self->sources_count + self->sides_count; i++)
         is_binary |= self->source[i].form.form == TRM_FORM_PATH;
@@ -93,8 +96,10 @@ void trm_plan_encode(const trm_plan *self, trm_writer *out)
     trm_put_varint(out, self->split_bytes);
     trm_put_u32(out, self->named_crc);
     trm_put_varint(out, self->partitions);
-    if (version_of(self) == PLAN_VERSION_BINARY)
+    if (version_of(self) >= PLAN_VERSION_BINARY)
         encode_binary(self, out);
+    if (version_of(self) >= PLAN_VERSION_SPARE)
+        trm_put_varint(out, self->spare_bytes - 1);
     const char *before = "";
     for (uint32_t i = 0; i < self->files_count; i++) {
         const trm_plan_file *file = &self->files[i];
@@ -237,8 +242,10 @@ static trm_status decode_body(trm_plan *self, unsigned version, trm_reader *in, 
     self->split_bytes = trm_get_varint(in);
     self->named_crc = trm_get_u32(in);
     self->partitions = (uint32_t)trm_get_varint_max(in, TRM_PARTITIONS_MAX);
-    if (version == PLAN_VERSION_BINARY)
+    if (version >= PLAN_VERSION_BINARY)
         decode_binary(self, in);
+    if (version >= PLAN_VERSION_SPARE)
+        self->spare_bytes = trm_get_varint_max(in, INT64_MAX) + 1;
     if (!trm_reader_ok(in))
         return TRM_OK;
     trm_status status = decode_files(self, files, version, in, err);
@@ -274,7 +281,7 @@ static trm_status decode(trm_plan *self, const void *bytes, size_t len, unsigned
         return trm_err_set(err, TRM_ECORRUPT, "not a valid plan");
     unsigned version = trm_get_u16(&in);
     if (version != expected &&
-        (version < PLAN_VERSION || version > PLAN_VERSION_BINARY || expected != PLAN_VERSION))
+        (version < PLAN_VERSION || version > PLAN_VERSION_SPARE || expected != PLAN_VERSION))
         return trm_err_set(err, TRM_EVERSION, "the plan has version %u; this program reads version %u",
                            version, expected);
     trm_plan plan = {.crc = trm_load_u32((const uint8_t *)bytes + len - 4)};

@@ -18,6 +18,9 @@
 #define PARTITIONS_CAP_MIN 4096u
 #define PARTITIONS_CAP_AT_1_TB 1300.0 /* it grows with the square root of the input */
 
+#define SPARE_SHARE 16u                        /* half of what an executor keeps free for a large record */
+#define SPARE_BYTES_DEFAULT_MAX (128ull << 20) /* without --memory */
+
 typedef struct problem {
     const trm_spec *spec;
     const trm_metadata *metadata;
@@ -54,6 +57,12 @@ static uint64_t split_bytes_max(const problem *job)
         return TRM_SPLIT_BYTES_MAX;
     /* The split and the index of its pairs should fit in the collector. */
     return smaller(job->capacity.memory_bytes / 2, TRM_SPLIT_BYTES_MAX);
+}
+
+uint64_t trm_spare_bytes(const trm_spec *spec, uint64_t memory_bytes)
+{
+    uint64_t bytes = 1ull << (63 - __builtin_clzll(memory_bytes / SPARE_SHARE | 1));
+    return spec->memory_bytes ? bytes : smaller(bytes, SPARE_BYTES_DEFAULT_MAX);
 }
 
 /* ---- Partitions ------------------------------------------------------------------------------------ */

@@ -37,4 +37,8 @@ uint32_t trm_partitions_max(const trm_metadata *metadata);
 trm_task_sizes trm_task_sizes_choose(const trm_spec *spec, const trm_metadata *metadata,
                                      const trm_capacity *capacity, trm_input_size input);
 
+/* The part of an executor's memory for a kernel's own table. It is coarse, because the memory that happens to
+ * be free differs from run to run, and the size of a table can decide how doubles are rounded. */
+uint64_t trm_spare_bytes(const trm_spec *spec, uint64_t memory_bytes);
+
 #endif

@@ -3,7 +3,7 @@
 
 #include "workers/task/task_context.h"
 
-#define SPARE_SHARE 16u /* half of what an executor keeps free for a large record */
+#include "jobs/plan/task_sizes.h"
 
 const char *trm_version(void)
 {
@@ -17,5 +17,9 @@ uint32_t trm_task_partitions(const trm_task *task)
 
 uint64_t trm_task_spare_bytes(const trm_task *task)
 {
-    return ((const trm_attempt *)task)->env->memory_bytes / SPARE_SHARE;
+    const trm_executor_env *env = ((const trm_attempt *)task)->env;
+    uint64_t planned = env->plan->spare_bytes;
+    if (planned && planned <= trm_record_share(env))
+        return planned;
+    return trm_spare_bytes(env->spec, env->memory_bytes);
 }

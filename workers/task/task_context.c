@@ -21,11 +21,6 @@ static trm_attempt *running; /* this process's running attempt, or NULL */
 
 /* ---- Memory ------------------------------------------------------------------------- */
 
-static uint64_t record_share(const trm_executor_env *env)
-{
-    return env->memory_bytes / 8;
-}
-
 static uint64_t record_bytes_max(const trm_executor_env *env)
 {
     return env->spec->record_bytes_max ? env->spec->record_bytes_max : TRM_RECORD_BYTES_DEFAULT;
@@ -41,7 +36,7 @@ static trm_status need_arena(trm_attempt *self)
         return TRM_OK;
     const trm_executor_env *env = self->env;
     uint64_t fixed =
-        TRM_TASK_PROCESS_BYTES + TRM_TASK_STAGE_BYTES + record_share(env) + trm_format_share(env);
+        TRM_TASK_PROCESS_BYTES + TRM_TASK_STAGE_BYTES + trm_record_share(env) + trm_format_share(env);
     uint64_t bytes = env->memory_bytes > fixed ? env->memory_bytes - fixed : 0;
     if (bytes < env->memory_bytes / 4)
         bytes = env->memory_bytes / 4;
@@ -107,7 +102,7 @@ static trm_status create(trm_executor_env *env, trm_err *err)
     self->totals = calloc(env->metadata->totals_count + 1, sizeof *self->totals);
     trm_record_reader_init(&self->reader,
                            spec->line_bytes_max ? spec->line_bytes_max : TRM_LINE_BYTES_DEFAULT,
-                           record_bytes_max(env), record_share(env));
+                           record_bytes_max(env), trm_record_share(env));
     self->reader.find_starts = find_starts;
     self->reader.starts_context = env;
     /* Totals are encoded when the output is finished, and nothing may fail then. */
@@ -512,7 +507,7 @@ static size_t merged_in(const trm_attempt *self)
 /* The inverse of need_arena: an executor's memory, in MiB, for an arena of `bytes`. */
 static uint64_t mib_for_arena(const trm_executor_env *env, uint64_t bytes)
 {
-    double left = 1 - (double)(record_share(env) + trm_format_share(env)) / (double)env->memory_bytes;
+    double left = 1 - (double)(trm_record_share(env) + trm_format_share(env)) / (double)env->memory_bytes;
     return ((uint64_t)((double)(bytes + TRM_TASK_PROCESS_BYTES + TRM_TASK_STAGE_BYTES) / left) >> 20) + 1;
 }
 

@@ -223,6 +223,12 @@ struct trm_attempt {
     trm_writer first_pair;          /* of the part that was opened last */
 };
 
+/* The memory that is left for a large record. */
+static inline uint64_t trm_record_share(const trm_executor_env *env)
+{
+    return env->memory_bytes / 8;
+}
+
 /* The memory that is left to format modules. */
 static inline uint64_t trm_format_share(const trm_executor_env *env)
 {

@@ -125,4 +125,23 @@ case_a_range_guesses_nothing() {
     echo 7 | prints '7\t1\n' trireme run group -p by=1 -p sum='*' - -o -
 }
 
+# The size of group's table decides the order in which doubles are added.
+case_a_resumed_fold_keeps_the_size_of_its_tables() {
+    compile_kernel spare <<'END'
+static int map(trm_task *task, const trm_record *line)
+{
+    trm_emit_u64(task, "MiB", 3, trm_task_spare_bytes(task) >> 20);
+    return getenv("FAIL") ? trm_fail(task, "as asked") : 0;
+}
+TRM_JOB(spare, .in = {{.map = map, .value = "u", .fold = trm_sum}});
+END
+    echo one >text
+    set -- trireme run ./spare.so text --executors 1
+    for memory in 2G:32 400M:32 100M:4; do
+        exits 1 env FAIL=1 "$@" -o "out${memory%:*}" --memory 800M
+        exits 0 "$@" -o "out${memory%:*}" --memory "${memory%:*}"
+        prints "MiB\t${memory#*:}\n" cat "out${memory%:*}/part-00000"
+    done
+}
+
 run_cases

@@ -283,7 +283,7 @@ static void a_plan_that_no_reader_can_follow_is_refused(void **state)
         if (i == 11)
             trm_put_u8(&out, 0);
         out.data[0] ^= i == 12;
-        out.data[4] ^= (uint8_t)(3 * (i == 13));
+        out.data[4] ^= (uint8_t)(8 * (i == 13));
         seal(&out);
         if (trm_plan_decode(&back, out.data, out.len, &err) != (i == 13 ? TRM_EVERSION
                                                                 : i     ? TRM_ECORRUPT
