@@ -265,7 +265,7 @@ static int reduce(trm_task *task, const void *key, size_t len, trm_records *valu
 
 static const char *configure(trm_job *job)
 {
-    const char *wrong = join_shares_configure(spread, shares);
+    const char *wrong = join_shares_configure(spread, shares, !unpaired);
     if (wrong)
         return wrong;
     bool looks_up = unsorted && !right_outer; /* no map knows which lines of right the others match */

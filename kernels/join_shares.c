@@ -16,11 +16,12 @@ _Static_assert(LISTED_KEYS_MAX + SAMPLE_ROWS / FREQUENT_ROWS_MIN <= SLOTS / 2, "
 typedef struct frequent_key {
     uint64_t hash;
     uint64_t shares; /* 0: the slot is free */
-    uint64_t lines;  /* of left, in this task */
+    uint64_t lines;  /* in this task */
 } frequent_key;
 
 static frequent_key frequent[SLOTS];
 static uint64_t shares_max;
+static bool writes_right;
 
 static struct {
     const join_layout *layout;
@@ -44,11 +45,12 @@ static void add_key(uint64_t hash, uint64_t shares)
         *slot = (frequent_key){.hash = hash, .shares = shares < shares_max ? shares : shares_max};
 }
 
-const char *join_shares_configure(const char *list, uint64_t shares)
+const char *join_shares_configure(const char *list, uint64_t shares, bool writes_matches)
 {
     if (shares < 1 || shares > SHARES_MAX)
         return "shares must be from 1 to 65536";
     shares_max = shares;
+    writes_right = writes_matches;
     sample.is_done = false;
     memset(frequent, 0, sizeof frequent);
     if (!*list)
@@ -135,6 +137,8 @@ void join_shares_emit(trm_task *task, const join_pair *pair)
     } else if (task->source == LEFT) {
         emit_to_share(task, pair, key->lines ? (task->index + key->lines) % key->shares : 0);
         key->lines++;
+    } else if (key->lines++ && !writes_right) { /* the other shares need only know that right has the key */
+        emit_to_share(task, pair, 0);
     } else {
         for (uint64_t share = 0; share < key->shares; share++)
             emit_to_share(task, pair, share);

@@ -13,7 +13,7 @@
 #define JOIN_SHARE_BYTES 3u /* at the end of each key */
 
 /* `list` has frequent keys between commas; each gets `shares`. Returns NULL, or what is wrong. */
-const char *join_shares_configure(const char *list, uint64_t shares);
+const char *join_shares_configure(const char *list, uint64_t shares, bool writes_matches);
 
 /* Call it in the setup of each map. With `samples`, it also finds frequent keys in a sample of left. */
 void join_shares_begin(trm_task *task, const join_layout *layout, bool samples);

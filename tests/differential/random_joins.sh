@@ -36,7 +36,14 @@ case_no_bad_line_is_dropped_silently() {
         says skipped
     done
     exits 1 trireme run join -p unsorted left=good right=bad -p right-field=2 --skip-bad-records=1 -o -
-    says "bad' at byte 4, line 2: no field 2"
+    says "bad' at byte 4, line 2: no field 2.*--skip-bad-records does not cover"
+}
+
+case_unpaired_copies_one_line_of_a_frequent_key() {
+    seq 1000 | sed 's/^/hot\t/' >both
+    exits 0 trireme run join -p unpaired -p balance left=both right=both -o out
+    pairs=$(tr -d '" ' <out/_SUCCESS | sed -n 's/.*map_records_out:\([0-9]*\).*/\1/p')
+    [ "$pairs" -lt 2500 ] || wrong "the maps emitted $pairs pairs"
 }
 
 case_one_file_has_one_header_even_with_an_empty_side() {

@@ -2,6 +2,8 @@
  * so that trm_fields and the messages about records work as in map. */
 #include "workers/task/input_table.h"
 
+#include <stdio.h>
+
 /* Tasks of one job must agree on the sample, whichever release runs them: this never changes. */
 #define SAMPLE_SPLITS_MAX 64u
 
@@ -19,8 +21,8 @@ static uint32_t borrow_reader(trm_attempt *self, visit *it)
     if (self->stage.kind != TRM_STAGE_MAP || self->job->sorted || !reader->plan || reader->records_in ||
         reader->pieces_before)
         trm_attempt_reject(
-            self,
-            "trm_visit works only in the setup of a map task that reads files, in a job that is not .sorted");
+            self, "trm_visit works only in the setup of a source of files, as in .in = {{.setup = …}}, "
+                  "in a job that is not .sorted");
     if (it->source >= self->shape->sources || self->about->data[it->source] ||
         trm_plan_is_without_input(reader->plan))
         trm_attempt_reject(self, "trm_visit was called for source %u, which reads no files", it->source);
@@ -69,8 +71,14 @@ static void visit_records(trm_attempt *self, visit *it, uint64_t most)
         if (status == TRM_OK)
             status = it->is_sample ? sample_record(self, it) : visit_record(self, it);
     }
-    if (status != TRM_OK && status != TRM_EOF)
-        trm_attempt_escape(self, status);
+    if (status == TRM_OK || status == TRM_EOF)
+        return;
+    size_t len = strlen(self->err.text);
+    if (status == TRM_EREFUSED && self->env->spec->skips_max)
+        snprintf(
+            self->err.text + len, sizeof self->err.text - len,
+            "; --skip-bad-records does not cover an input that each task reads whole: correct the record");
+    trm_attempt_escape(self, status);
 }
 
 void trm_visit(trm_task *task, unsigned source, int (*function)(trm_task *task, const trm_record *record))
