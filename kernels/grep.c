@@ -23,6 +23,7 @@ TRM_PARAM(bool, offset, false, "write each line's byte offset");
 TRM_PARAM(bool, count, false, "write no lines, only count them");
 
 static grep_search search;
+static bool reads_lines;
 static uint64_t counts[2]; /* this task's totals: trm_add costs more than ruling a line out */
 
 static char *text; /* a line with its prefix; grows */
@@ -59,7 +60,8 @@ static bool is_ascii(const char *at)
 static const char *configure(trm_job *job)
 {
     static char why[256];
-    (void)job;
+    const trm_source *in = &job->in[0];
+    reads_lines = in->input == TRM_LINE && !in->lines && !in->bytes && !in->begin && !in->end;
     bool multibyte = wants_characters(pattern) && take_utf8();
     if (!multibyte && !is_ascii(pattern))
         return "this host has no locale for the pattern: install C.UTF-8 or en_US.UTF-8";
@@ -172,9 +174,29 @@ static int map(trm_task *task, const trm_record *line)
     return lines ? search_block(task, &block, lines) : 0;
 }
 
+/* These are valid, but mean something else in other tools. */
+static void warn_of_pattern(trm_task *task)
+{
+    const char *bracket = strchr(pattern, '[');
+    if (strchr(pattern, '\n') && reads_lines)
+        trm_warning(task, "the pattern has a newline, which no line contains: put | between alternatives");
+    for (const char *at = pattern; *at; at++) {
+        if (*at == '\\' && at[1] && strchr("dDtnr", *++at))
+            trm_warning(
+                task,
+                "\\%c means nothing special in a POSIX pattern: use a class such as [0-9] or [[:space:]]",
+                *at);
+        else if (at == bracket && at[1] == ':' && at[2] != ']' && at[strcspn(at, "]") - 1] == ':')
+            trm_warning(
+                task, "the pattern has a list of letters that looks like a class: write one as [[:digit:]]");
+    }
+}
+
 static int setup(trm_task *task)
 {
     counts[LINES] = counts[MATCHES] = 0;
+    if (task->index == 0)
+        warn_of_pattern(task);
     const trm_parsed *columns = trm_columns(task, 0);
     is_table =
         columns->is_table && (columns->width > 1 || columns->separator != '\t'); /* else it is a text */

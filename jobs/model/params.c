@@ -219,9 +219,10 @@ static trm_status set_given(const trm_declared *declared, const trm_param_arg *a
                                trm_declared_name(declared), args[a].name, have);
         }
         if (given[i])
-            return trm_err_set(err, TRM_EUSAGE,
-                               "parameter '%s' is given twice: give it once, and a list as a,b",
-                               args[a].name);
+            return trm_err_set(
+                err, TRM_EUSAGE,
+                "parameter '%s' is given twice: give it once, a list as a,b and patterns as a|b",
+                args[a].name);
         given[i] = true;
         status = set_one(&declared->param[i], args[a].value, err);
     }

@@ -78,7 +78,8 @@ static void both_spellings_of_a_name(void **state)
     assert_int_equal(give(&hash, "max_room", "2", NULL, NULL, &err), TRM_OK);
     assert_int_equal(job.max_room, 2);
     assert_int_equal(give(&hash, "max_room", "1", "max-room", "1", &err), TRM_EUSAGE);
-    assert_string_equal(err.text, "parameter 'max-room' is given twice: give it once, and a list as a,b");
+    assert_string_equal(
+        err.text, "parameter 'max-room' is given twice: give it once, a list as a,b and patterns as a|b");
     static const char *const others[] = {"max", "max-", "max-rooms", "max.room", "Max-room", ""};
     for (unsigned i = 0; i < sizeof others / sizeof others[0]; i++)
         assert_int_equal(give(&hash, others[i], "1", NULL, NULL, &err), TRM_EUSAGE);
@@ -121,7 +122,8 @@ static void twice_missing_and_none(void **state)
     uint64_t hash;
     trm_err err;
     assert_int_equal(give(&hash, "n", "1", "n", "1", &err), TRM_EUSAGE);
-    assert_string_equal(err.text, "parameter 'n' is given twice: give it once, and a list as a,b");
+    assert_string_equal(err.text,
+                        "parameter 'n' is given twice: give it once, a list as a,b and patterns as a|b");
     trm_declared needs = declared();
     job.word = NULL;
     assert_int_equal(trm_params_set(&needs, NULL, 0, &hash, &err), TRM_EUSAGE);
