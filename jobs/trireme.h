@@ -592,7 +592,8 @@ TRM_API const trm_parsed *trm_batch_row(trm_task *task, size_t row);
 TRM_API const trm_string *trm_batch_join(trm_task *task, const trm_column *column, size_t count);
 
 /* Returns the `line` of each row, with its cells inside it and TRM_PAD_BYTES readable after it. Returns NULL
- * unless all are complete rows of text without quotes, and may for others: go by trm_batch_row() then. */
+ * unless all are complete rows of text without quotes, and may for others: go by trm_batch_row() then.
+ * Like that, it needs TRM_READ_WHOLE_ROWS. */
 TRM_API const trm_string *trm_batch_lines(trm_task *task);
 
 /* Returns the `fields` and the whole axes of a source's first file, without rows and valid until the task

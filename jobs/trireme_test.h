@@ -3,7 +3,7 @@
  * Include the kernel's source and then this header in one file, and do not link the library. The test
  * passes input to the functions and inspects the pairs they emit; nothing is sorted, folded or checked
  * against rows. A vector is one pair per key. Parameters are variables: assign to them. Use `trireme test`
- * for side inputs, several sources, drivers and whole jobs.
+ * for side inputs, trm_visit, several sources, drivers and whole jobs.
  */
 #ifndef TRIREME_TEST_H
 #define TRIREME_TEST_H
@@ -189,6 +189,12 @@ uint32_t trm_task_partitions(const trm_task *task)
 {
     (void)task;
     return 1;
+}
+
+size_t trm_take_lines(trm_task *task, trm_record *block, size_t bytes_max)
+{
+    (void)task, (void)block, (void)bytes_max;
+    return 0;
 }
 
 uint64_t trm_task_spare_bytes(const trm_task *task)

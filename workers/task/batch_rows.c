@@ -8,6 +8,9 @@
 const trm_string *trm_batch_lines(trm_task *task)
 {
     const trm_batches *batches = trm_attempt_current_batches(trm_attempt_of(task), 0);
+    if (!(trm_attempt_of(task)->job->in[task->source].reading & TRM_READ_WHOLE_ROWS))
+        trm_attempt_reject(trm_attempt_of(task),
+                           "trm_batch_lines needs TRM_READ_WHOLE_ROWS in the source's .reading");
     return batches->is_verbatim ? batches->line : NULL;
 }
 

@@ -57,4 +57,15 @@ case_another_header_is_noticed_within_a_block() {
     done
 }
 
+# Otherwise the kernel would work until its first file with quotes.
+case_lines_of_a_batch_need_whole_rows() {
+    compile_kernel lines <<'END'
+static int map(trm_task *task, const trm_batch *batch) { return !trm_batch_lines(task); }
+TRM_JOB(lines, .in = {{.map_batch = map, .fields = "1"}});
+END
+    seq 3 >text
+    exits 1 trireme test ./lines.so text
+    says 'needs TRM_READ_WHOLE_ROWS'
+}
+
 run_cases
