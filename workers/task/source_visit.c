@@ -71,8 +71,18 @@ static void visit_records(trm_attempt *self, visit *it, uint64_t most)
         if (status == TRM_OK)
             status = it->is_sample ? sample_record(self, it) : visit_record(self, it);
     }
-    if (status == TRM_OK || status == TRM_EOF)
-        return;
+    if (status != TRM_OK && status != TRM_EOF)
+        trm_attempt_escape(self, status);
+}
+
+static trm_status visit_all(trm_attempt *self, void *context)
+{
+    visit_records(self, context, UINT64_MAX);
+    return TRM_OK;
+}
+
+_Noreturn static void fail_visit(trm_attempt *self, trm_status status)
+{
     size_t len = strlen(self->err.text);
     if (status == TRM_EREFUSED && self->env->spec->skips_max)
         snprintf(
@@ -86,7 +96,9 @@ void trm_visit(trm_task *task, unsigned source, int (*function)(trm_task *task, 
     trm_attempt *self = trm_attempt_of(task);
     visit it = {.source = source, .function = function};
     trm_record_reader_begin_side(&self->reader, self->env->plan, borrow_reader(self, &it));
-    visit_records(self, &it, UINT64_MAX);
+    trm_status status = trm_attempt_guard(self, visit_all, &it);
+    if (status != TRM_OK)
+        fail_visit(self, status);
     return_reader(self, &it);
 }
 

@@ -346,7 +346,8 @@ trm_status trm_attempt_guard(trm_attempt *self, trm_status (*body)(trm_attempt *
     if (self->thread == TRM_THREAD_FORKED)
         trm_called_outside("returned in a forked process, which must call _exit or exec");
     self->escape = before;
-    self->mode = mode;
+    if (mode != TRM_EMIT_COLLECT_FIRST) /* beginning the run again would lose its pairs */
+        self->mode = mode;
     return status;
 }
 

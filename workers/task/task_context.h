@@ -270,7 +270,8 @@ trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *rep
 /* Ends a successful attempt and discards its output, counters and totals. */
 trm_status trm_attempt_discard(trm_attempt *self, trm_report *report, trm_err *err);
 
-/* Runs `body`, catching trm_attempt_escape, and restores the emit mode afterwards. Guards can nest. */
+/* Runs `body`, catching trm_attempt_escape, and restores the emit mode afterwards, unless `body` has begun
+ * the run. Guards can nest. */
 trm_status trm_attempt_guard(trm_attempt *self, trm_status (*body)(trm_attempt *self, void *context),
                              void *context);
 /* Exits because the kernel used the API outside its task or thread, so the process can no longer be trusted.

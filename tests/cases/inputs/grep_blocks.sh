@@ -41,6 +41,16 @@ case_a_block_hides_no_line_that_is_too_long() {
     says 'longer than 1024 bytes'
 }
 
+case_pairs_that_a_visit_emits_are_kept() {
+    compile_kernel thrice <<'END'
+static int map(trm_task *task, const trm_record *line) { trm_emit_u64(task, "lines", 5, 1); return 0; }
+static int setup(trm_task *task) { trm_visit_sample(task, 0, 100, map); trm_visit(task, 0, map); return 0; }
+TRM_JOB(thrice, .in = {{.map = map, .setup = setup, .value = "u", .fold = trm_sum}});
+END
+    seq 3 >text
+    prints 'lines\t9\n' trireme run ./thrice.so text -o -
+}
+
 case_a_visit_after_the_first_record_is_refused() {
     compile_kernel late <<'END'
 static int map(trm_task *task, const trm_record *line) { trm_visit(task, 0, map); return 0; }
