@@ -3,6 +3,7 @@
 Most rows are regular, so that blocks are long. A table has at most one fault, as a batch may find a later one first.
 """
 import random
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -38,7 +39,10 @@ def make_lines(draw: random.Random, names: list[str], is_csv: bool, has_header: 
 def run(command: list[str]) -> tuple[int, list[bytes], bytes]:
     done = subprocess.run(command, capture_output=True)
     kind = b"error:" if done.returncode else b"warning:"
-    return done.returncode, sorted(line for line in done.stderr.split(b"\n") if kind in line), done.stdout
+    said = done.stderr
+    if not done.returncode:  # of each kind of warning, a job shows the one whose task is committed first
+        said = re.sub(rb"'[^'\n]*\.txt'|\".*\"|(byte|line) \d+", b"", said)
+    return done.returncode, sorted(line for line in said.split(b"\n") if kind in line), done.stdout
 
 
 def check(kernel: str, seed: int) -> None:
