@@ -51,6 +51,15 @@ static trm_codec_figures *figures(trm_compress_policy *self, trm_codec_id codec)
     return codec == TRM_CODEC_ZSTD ? &self->zstd : &self->zlib;
 }
 
+/* A process that loses its core during a block measures almost no speed. As the first measurement, that would
+ * rule the codec out for good, so the first counts as at least half of the guess. */
+static void average_speed(double *self, double sample, double guess)
+{
+    if (*self == 0 && sample < guess / 2)
+        sample = guess / 2;
+    average(self, sample);
+}
+
 static trm_codec_figures expected(trm_compress_policy *self, trm_codec_id codec)
 {
     const trm_codec_figures *known = figures(self, codec);
@@ -112,14 +121,14 @@ void trm_compress_policy_compressed(trm_compress_policy *self, trm_codec_id code
     if (raw_bytes == 0 || ns == 0)
         return;
     average(&figures(self, codec)->ratio, stored_bytes ? (double)raw_bytes / (double)stored_bytes : 1.0);
-    average(&figures(self, codec)->compress_bytes_s, bytes_s(raw_bytes, ns));
+    average_speed(&figures(self, codec)->compress_bytes_s, bytes_s(raw_bytes, ns), COMPRESS_BYTES_S_GUESS);
 }
 
 void trm_compress_policy_decompressed(trm_compress_policy *self, trm_codec_id codec, size_t raw_bytes,
                                       uint64_t ns)
 {
     if (raw_bytes && ns)
-        average(&figures(self, codec)->decompress_bytes_s, bytes_s(raw_bytes, ns));
+        average_speed(&figures(self, codec)->decompress_bytes_s, bytes_s(raw_bytes, ns), DECOMPRESS_BYTES_S_GUESS);
 }
 
 void trm_compress_policy_wrote(trm_compress_policy *self, size_t bytes, uint64_t ns)

@@ -110,6 +110,14 @@ static void one_odd_measurement_changes_little(void **state)
     assert_int_equal(run(&policy, false, 3, 50, 300, 1), 3);
 }
 
+static void an_interrupted_first_block_does_not_end_compression(void **state)
+{
+    trm_compress_policy policy;
+    trm_compress_policy_init(&policy, TRM_COMPRESS_AUTO, 1, 10e6);
+    assert_int_equal(run(&policy, true, 1, 3000, 1, 3), 1);
+    assert_int_equal(run(&policy, true, 30, 3000, 300, 3), 30);
+}
+
 static void probes_are_frequent_again_after_compression_has_paid(void **state)
 {
     trm_compress_policy policy;
@@ -155,6 +163,7 @@ int main(void)
         cmocka_unit_test(the_codec_that_saves_more_time_is_chosen),
         cmocka_unit_test(the_formula_decides),
         cmocka_unit_test(one_odd_measurement_changes_little),
+        cmocka_unit_test(an_interrupted_first_block_does_not_end_compression),
         cmocka_unit_test(probes_are_frequent_again_after_compression_has_paid),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
