@@ -92,6 +92,9 @@ static uint64_t partitions_per_executor(const problem *job)
     /* A script that fixes the executors may count on the number of parts, or on a single part's order. */
     if (job->spec->executors || executors == 1)
         return 1;
+    /* A result in one file keeps the order of its rows as the input grows. */
+    if (job->spec->result && !job->metadata->sorted)
+        return 1;
     uint64_t most = split_bytes_max(job) / SEGMENT_BYTES;
     if (job->metadata->folds)
         most = FOLD_PARTITIONS_MAX;
