@@ -93,6 +93,9 @@ typedef struct trm_fs_ops {
     /* Starts reading [offset, offset + len) into the cache without waiting. Only a hint; NULL if unsupported.
      */
     void (*read_ahead)(trm_file *file, uint64_t offset, uint64_t len);
+    /* Makes a network file system check the names that it has cached of the directory `path`, including those
+     * that were missing. NULL if there is no such cache. */
+    trm_status (*refresh)(trm_fs *fs, const char *path, trm_err *err);
 } trm_fs_ops;
 
 struct trm_fs {

@@ -362,6 +362,18 @@ static trm_status posix_same(trm_fs *fs, const char *a, const char *b, bool *out
     return TRM_OK;
 }
 
+/* With close-to-open consistency, opening fetches the directory's attributes, against which NFS checks its
+ * cached names. */
+static trm_status posix_refresh(trm_fs *fs, const char *path, trm_err *err)
+{
+    TRM_FILE_CALL("open", path);
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0)
+        return failed(err, "open", path);
+    close(fd);
+    return TRM_OK;
+}
+
 static trm_status posix_link(trm_fs *fs, const char *from, const char *to, trm_err *err)
 {
     TRM_FILE_CALL("link", from);
@@ -596,6 +608,7 @@ static const trm_fs_ops posix_ops = {
     .flush = posix_flush,
     .is_evicted = posix_is_evicted,
     .read_ahead = posix_read_ahead,
+    .refresh = posix_refresh,
 };
 
 trm_fs *trm_fs_posix(void)

@@ -174,17 +174,25 @@ static void fix_numbering(const trm_gpu_search *search)
 void trm_gpus_select(const trm_gpus *self, unsigned first, unsigned count)
 {
     assert(count && first + count <= self->count);
+    trm_gpus_select_set(self, UINT64_MAX >> (64 - count) << first);
+}
+
+void trm_gpus_select_set(const trm_gpus *self, uint64_t set)
+{
     for (trm_gpu_variable variable = 0; variable < TRM_GPU_VARIABLES; variable++) {
         char text[TRM_GPU_LIST_BYTES] = "";
         if (!self->value[variable])
             continue;
-        for (unsigned i = 0; i < count; i++) {
+        for (unsigned i = 0, chosen = 0; i < self->count; i++) {
+            if (!(set >> i & 1))
+                continue;
             if (follows_rocr(self, variable))
-                trm_gpu_list_put_number(text, i);
+                trm_gpu_list_put_number(text, chosen++);
             else
-                trm_gpu_list_put(text, self->device[first + i].name[variable]);
+                trm_gpu_list_put(text, self->device[i].name[variable]);
         }
-        setenv(trm_gpu_variables[variable], text, 1);
+        setenv(trm_gpu_variables[variable], set ? text : "-1",
+               1); /* some take an empty list for none given */
     }
     if (self->is_searched)
         fix_numbering(&self->search);

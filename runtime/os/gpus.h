@@ -26,5 +26,7 @@ void trm_gpus_init(trm_gpus *self, unsigned host_cores);
 
 /* Sets the variables so that this process and its children have only `count` devices, from `first` on. */
 void trm_gpus_select(const trm_gpus *self, unsigned first, unsigned count);
+/* The same for the devices whose bits are in `set`, which may be empty. */
+void trm_gpus_select_set(const trm_gpus *self, uint64_t set);
 
 #endif

@@ -328,6 +328,22 @@ trm_status trm_topology_bind(const trm_topology *self, trm_grain grain, unsigned
     return status;
 }
 
+bool trm_topology_bind_set(const trm_topology *self, trm_grain grain, const uint64_t *set, unsigned count)
+{
+    hwloc_bitmap_t all = hwloc_bitmap_alloc(), cpus = hwloc_bitmap_alloc();
+    const place *home;
+    bool good = all && cpus;
+    for (unsigned i = 0; i < count && good; i++)
+        if (set[i / 64] >> i % 64 & 1)
+            good = choose(self, grain, i, cpus, &home) && hwloc_bitmap_or(all, all, cpus) == 0;
+    good = good && hwloc_set_cpubind(self->hwloc, all, HWLOC_CPUBIND_THREAD) == 0;
+    if (good)
+        hwloc_set_membind(self->hwloc, all, HWLOC_MEMBIND_DEFAULT, HWLOC_MEMBIND_THREAD);
+    hwloc_bitmap_free(all);
+    hwloc_bitmap_free(cpus);
+    return good;
+}
+
 void trm_topology_describe(const trm_topology *self, trm_grain grain, unsigned index, char *out,
                            size_t out_bytes)
 {

@@ -65,6 +65,9 @@ unsigned trm_topology_machine_cores(const trm_topology *self);
 /* Binds the calling process to core (or node) `index`, modulo their number. Ignores a failure to set the
  * memory policy. TRM_ELAUNCH: the system refused the CPU binding. */
 trm_status trm_topology_bind(const trm_topology *self, trm_grain grain, unsigned index, trm_err *err);
+/* Binds the calling process to the places of all the indexes, below `count`, whose bits are in `set`. Memory
+ * comes from the node that first touches it. Returns false if that fails. */
+bool trm_topology_bind_set(const trm_topology *self, trm_grain grain, const uint64_t *set, unsigned count);
 /* Describes the binding that trm_topology_bind chooses: "core 3 (cpus 3,35), NUMA node 1". */
 void trm_topology_describe(const trm_topology *self, trm_grain grain, unsigned index, char *out,
                            size_t out_bytes);

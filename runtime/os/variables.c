@@ -48,6 +48,11 @@ bool trm_variable_is_of_rank(const char *variable)
                               "OMPI_CC OMPI_CXX OMPI_FC");
 }
 
+bool trm_variable_is_of_batch_job(const char *variable)
+{
+    return matches(variable, "SLURM_* SLURMD_* PBS_* LSB_* FLUX_* PALS_* SGE_* PE_HOSTFILE NSLOTS NHOSTS");
+}
+
 bool trm_variable_is_local_dir(const char *variable)
 {
     return matches(variable, "TMPDIR SLURM_TMPDIR XDG_RUNTIME_DIR");

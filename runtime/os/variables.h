@@ -18,6 +18,9 @@ bool trm_variable_is_of_rank(const char *variable);
 /* Whether it describes one host or one login, so that each host's own value is the right one. */
 bool trm_variable_is_of_host(const char *variable);
 
+/* Whether a batch system sets it to describe a job. */
+bool trm_variable_is_of_batch_job(const char *variable);
+
 /* Whether it names a directory that may exist on one host only. */
 bool trm_variable_is_local_dir(const char *variable);
 
