@@ -51,6 +51,26 @@ libtrm_la_SOURCES += jobs/table/table_calls.c
 libtrm_la_SOURCES += jobs/table/table_image.c
 libtrm_la_SOURCES += jobs/table/table_self.h
 libtrm_la_SOURCES += jobs/model/decimal_digits.c jobs/model/decimal_digits.h
+libtrm_la_SOURCES += jobs/model/needs.h
 libtrm_la_SOURCES += jobs/model/number_text.c jobs/plan/text_encoding.c jobs/plan/text_encoding.h
 
 libtrm_la_SOURCES += jobs/farm/farm_files.c jobs/farm/farm_files.h
+
+libtrm_la_SOURCES += jobs/queue/queue.c jobs/queue/queue.h
+libtrm_la_SOURCES += jobs/queue/queue_dir.c jobs/queue/queue_dir.h
+libtrm_la_SOURCES += jobs/queue/queue_entry.c jobs/queue/queue_entry.h
+libtrm_la_SOURCES += jobs/queue/queue_environment.c jobs/queue/queue_environment.h
+libtrm_la_SOURCES += jobs/queue/queue_list.c jobs/queue/queue_list.h
+libtrm_la_SOURCES += jobs/queue/queue_log.c jobs/queue/queue_log.h
+libtrm_la_SOURCES += jobs/queue/queue_output.c jobs/queue/queue_output.h
+libtrm_la_SOURCES += jobs/queue/queue_recorder.c jobs/queue/queue_recorder.h
+libtrm_la_SOURCES += jobs/queue/queue_result.c jobs/queue/queue_result.h
+libtrm_la_SOURCES += jobs/queue/queue_salvage.c jobs/queue/queue_salvage.h
+libtrm_la_SOURCES += jobs/queue/queue_scan.c jobs/queue/queue_scan.h
+libtrm_la_SOURCES += jobs/queue/queue_submit.c jobs/queue/queue_submit.h
+libtrm_la_SOURCES += jobs/queue/queue_summary.c jobs/queue/queue_summary.h
+libtrm_la_SOURCES += jobs/queue/queue_table.c jobs/queue/queue_table.h
+libtrm_la_SOURCES += jobs/queue/queue_table_offers.c
+libtrm_la_SOURCES += jobs/queue/queue_table_self.h
+libtrm_la_SOURCES += jobs/queue/queue_table_snapshot.c
+

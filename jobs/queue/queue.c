@@ -1,0 +1,288 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "jobs/queue/queue.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+/* ---- ended/ID ---- */
+
+/* All writers write the same bytes, and a reader ignores a file that is not whole. */
+static void note_ended(const trm_queue_dir *dir, const trm_queue_summary *summary)
+{
+    trm_queue_path path;
+    trm_writer out = {0};
+    trm_file *file;
+    trm_queue_frame_begin(&out, TRM_QUEUE_ENDED);
+    trm_queue_summary_encode(summary, &out);
+    trm_queue_name(dir, path, "ended/%" PRIu64, summary->id);
+    if (trm_queue_frame_end(&out, NULL) == TRM_OK &&
+        dir->fs->ops->open(dir->fs, path, TRM_FS_WRITE | TRM_FS_CREATE, &file, NULL) == TRM_OK) {
+        dir->fs->ops->write_at(file, 0, out.data, out.len, NULL);
+        dir->fs->ops->close(file);
+    }
+    trm_writer_close(&out);
+}
+
+bool trm_queue_has_ended(const trm_queue_dir *dir, uint64_t id, trm_queue_summary *out)
+{
+    trm_queue_path path;
+    trm_writer bytes = {0};
+    trm_reader in;
+    trm_queue_name(dir, path, "ended/%" PRIu64, id);
+    bool is_whole = trm_queue_file_load(dir, path, TRM_QUEUE_ENDED, &bytes, &in, NULL) == TRM_OK;
+    if (is_whole)
+        trm_queue_summary_decode(out, &in);
+    trm_writer_close(&bytes);
+    return is_whole && trm_reader_done(&in) && out->id == id && out->has_ended;
+}
+
+/* ---- Following ---- */
+
+typedef struct following {
+    trm_queue *queue;
+    const trm_queue_watch *watch;
+} following;
+
+/* Its writer has checked each entry at its place, so one that does not fit shows that another was lost. */
+static trm_status apply(void *context, uint64_t number, const trm_queue_entry *entry, trm_err *err)
+{
+    const following *with = context;
+    trm_queue *self = with->queue;
+    trm_status status = trm_queue_table_check(&self->table, entry);
+    if (status != TRM_OK && status != TRM_ENOMEM)
+        return trm_err_set(err, TRM_EINPUT,
+                           "entry %" PRIu64
+                           " of '%.700s/log' does not fit those before it: restore the log from a "
+                           "backup, or begin again in another directory",
+                           number, self->dir.path);
+    if (status == TRM_OK && trm_queue_table_apply(&self->table, entry, with->watch))
+        return TRM_OK;
+    return trm_queue_no_memory(err);
+}
+
+static trm_status follow(trm_queue *self, const trm_queue_watch *watch, trm_err *err)
+{
+    if (self->table.is_broken)
+        return trm_queue_no_memory(err);
+    return trm_queue_entries_read(&self->dir, self->table.applied + 1, UINT64_MAX, apply,
+                                  &(following){self, watch}, err);
+}
+
+trm_status trm_queue_follow(trm_queue *self, trm_err *err)
+{
+    return follow(self, NULL, err);
+}
+
+static trm_status catch_up(trm_queue *self, const trm_queue_watch *watch, trm_err *err)
+{
+    trm_queue_path path;
+    uint64_t end = 0;
+    trm_status status = trm_queue_log_find_end(&self->dir, &end, err);
+    if (status == TRM_OK && end <= self->table.applied)
+        return trm_queue_damaged(trm_queue_name(&self->dir, path, "log/%" PRIu64, end), err);
+    if (status == TRM_OK)
+        status = follow(self, watch, err);
+    uint64_t next = self->table.applied + 1;
+    if (status == TRM_OK && next < end)
+        return trm_queue_damaged(trm_queue_name(&self->dir, path, "log/%" PRIu64, next), err);
+    return status == TRM_OK ? trm_queue_log_check_end(&self->dir, next, err) : status;
+}
+
+trm_status trm_queue_replay(trm_queue *self, const trm_queue_dir *dir, const trm_queue_watch *watch,
+                            trm_err *err)
+{
+    *self = (trm_queue){.dir = *dir};
+    return catch_up(self, watch, err);
+}
+
+trm_status trm_queue_open(trm_queue *self, const trm_queue_dir *dir, trm_err *err)
+{
+    trm_queue_path path;
+    trm_writer bytes = {0};
+    trm_reader in;
+    *self = (trm_queue){.dir = *dir};
+    if (trm_queue_file_load(dir, trm_queue_name(dir, path, "snapshot"), TRM_QUEUE_SNAPSHOT, &bytes, &in,
+                            NULL) == TRM_OK)
+        trm_queue_table_decode(&self->table, in);
+    trm_writer_close(&bytes);
+    return catch_up(self, NULL, err);
+}
+
+void trm_queue_close(trm_queue *self)
+{
+    trm_queue_checkpoint(self);
+    trm_queue_table_close(&self->table);
+}
+
+/* ---- Writing ---- */
+
+typedef struct appending {
+    trm_queue *queue;
+    trm_queue_entry entry;
+    trm_queue_append_options options;
+} appending;
+
+static trm_status check(const appending *self, trm_err *err)
+{
+    trm_status status = trm_queue_table_check(&self->queue->table, &self->entry);
+    if (status == TRM_EFENCED)
+        return trm_err_set(err, status, "this launch no longer holds its work in '%.700s'",
+                           self->queue->dir.path);
+    if (status == TRM_ELIMIT)
+        return trm_err_set(err, TRM_EOUTPUT,
+                           "%u allocations work on '%.700s' already: use fewer and larger ones",
+                           TRM_QUEUE_ALLOCATIONS_MAX, self->queue->dir.path);
+    return status == TRM_OK ? TRM_OK : trm_queue_no_memory(err);
+}
+
+static trm_status check_again(void *context, uint64_t *next, trm_err *err)
+{
+    const appending *self = context;
+    trm_status status = trm_queue_follow(self->queue, err);
+    if (status != TRM_OK)
+        return status;
+    *next = self->queue->table.applied + 1;
+    if (self->options.is_wanted && !self->options.is_wanted(self->options.context, &self->queue->table))
+        return TRM_AGAIN;
+    return check(self, err);
+}
+
+static void on_claimed(void *context, const trm_queue_submission *of, trm_needs needs, uint32_t position)
+{
+    const appending *self = context;
+    if (self->options.claimed)
+        self->options.claimed(self->options.context, of, needs, position);
+}
+
+static void on_ended(void *context, const trm_queue_summary *summary)
+{
+    note_ended(&((const appending *)context)->queue->dir, summary);
+}
+
+/* Checks and applies what the bytes decode to, as every reader will. */
+trm_status trm_queue_append(trm_queue *self, const trm_queue_entry *entry,
+                            const trm_queue_append_options *options, trm_err *err)
+{
+    appending made = {.queue = self};
+    trm_writer bytes = {0};
+    uint64_t number = self->table.applied + 1;
+    if (options)
+        made.options = *options;
+    trm_queue_entry_encode(entry, &bytes);
+    bool is_whole = trm_writer_ok(&bytes) && trm_queue_entry_decode(&made.entry, trm_queue_bytes(&bytes));
+    trm_status status = is_whole ? check(&made, err) : trm_queue_no_memory(err);
+    if (status == TRM_OK)
+        status = trm_queue_log_append(&self->dir, &bytes, &number, check_again, &made, err);
+    if (status == TRM_OK &&
+        !trm_queue_table_apply(&self->table, &made.entry, &(trm_queue_watch){on_claimed, on_ended, &made}))
+        status = trm_queue_no_memory(err);
+    self->is_checkpoint_due |= status == TRM_OK && number % self->dir.span == 0;
+    trm_writer_close(&bytes);
+    return status;
+}
+
+/* A cache must not outlast the entries that it comes from, and others' may not be synced yet. */
+static bool sync_log(const trm_queue_dir *dir)
+{
+    trm_queue_path path;
+    return dir->fs->ops->sync_dir(dir->fs, trm_queue_name(dir, path, "log"), NULL) == TRM_OK;
+}
+
+void trm_queue_checkpoint(trm_queue *self)
+{
+    trm_queue_path path;
+    trm_writer out = {0};
+    if (!self->is_checkpoint_due || !sync_log(&self->dir))
+        return;
+    self->is_checkpoint_due = false;
+    trm_queue_frame_begin(&out, TRM_QUEUE_SNAPSHOT);
+    trm_queue_table_encode(&self->table, &out);
+    if (trm_queue_frame_end(&out, NULL) == TRM_OK)
+        trm_fs_write_whole(self->dir.fs, trm_queue_name(&self->dir, path, "snapshot"), out.data, out.len,
+                           TRM_FS_CONCURRENT, NULL);
+    trm_writer_close(&out);
+    trm_queue_log_pack(&self->dir, self->table.applied, NULL);
+}
+
+uint32_t trm_queue_estimate_unfinished(const trm_queue_dir *dir)
+{
+    trm_queue_path path;
+    trm_file *file;
+    uint32_t start[3] = {0}; /* magic, version, count */
+    size_t got;
+    if (dir->fs->ops->open(dir->fs, trm_queue_name(dir, path, "snapshot"), TRM_FS_READ, &file, NULL) !=
+        TRM_OK)
+        return 0;
+    dir->fs->ops->read_at(file, 0, start, sizeof start, &got, NULL);
+    dir->fs->ops->close(file);
+    return start[2];
+}
+
+/* ---- Submissions of any age ---- */
+
+static trm_status no_such(const trm_queue_dir *dir, uint64_t id, trm_err *err)
+{
+    return trm_err_set(err, TRM_EUSAGE,
+                       "'%.700s' has no submission %" PRIu64 ": `trireme queue` lists their IDs", dir->path,
+                       id);
+}
+
+static trm_status copy_entry(void *bytes, uint64_t number, const trm_queue_entry *entry, trm_err *err)
+{
+    trm_queue_entry_encode(&(trm_queue_entry){.request = entry->request}, bytes);
+    return trm_writer_ok(bytes) ? TRM_OK : trm_queue_no_memory(err);
+}
+
+trm_status trm_queue_request_read(const trm_queue_dir *dir, uint64_t id, trm_writer *bytes,
+                                  trm_queue_request *out, trm_err *err)
+{
+    trm_queue_entry entry;
+    uint64_t end;
+    if (!id || id > TRM_QUEUE_NUMBER_MAX)
+        return no_such(dir, id, err);
+    trm_writer_reset(bytes);
+    trm_status status = trm_queue_entries_read(dir, id, id, copy_entry, bytes, err);
+    if (status == TRM_EINPUT && trm_queue_log_find_end(dir, &end, NULL) == TRM_OK && id >= end)
+        return no_such(dir, id, err);
+    if (status == TRM_OK && !bytes->len)
+        status = trm_queue_log_check_end(dir, id, err);
+    if (status != TRM_OK)
+        return status;
+    if (!bytes->len || !trm_queue_entry_decode(&entry, trm_queue_bytes(bytes)) || !entry.request.terms.list)
+        return no_such(dir, id, err);
+    *out = entry.request;
+    return TRM_OK;
+}
+
+static void keep_if_wanted(void *context, const trm_queue_summary *summary)
+{
+    trm_queue_summary *wanted = context;
+    if (summary->id == wanted->id)
+        *wanted = *summary;
+}
+
+trm_status trm_queue_summarise(const trm_queue *self, uint64_t id, trm_queue_summary *out, trm_err *err)
+{
+    const trm_queue_summary *known = trm_queue_table_summary(&self->table, id);
+    if (known)
+        *out = *known;
+    if (known || trm_queue_has_ended(&self->dir, id, out))
+        return TRM_OK;
+    trm_queue whole;
+    trm_queue_request request;
+    trm_writer bytes = {0};
+    trm_status status = trm_queue_request_read(&self->dir, id, &bytes, &request, err);
+    trm_writer_close(&bytes);
+    if (status != TRM_OK)
+        return status;
+    *out = (trm_queue_summary){.id = id};
+    status = trm_queue_replay(&whole, &self->dir, &(trm_queue_watch){.ended = keep_if_wanted, .context = out},
+                              err);
+    trm_queue_close(&whole);
+    if (status == TRM_OK && !out->has_ended)
+        return no_such(&self->dir, id, err);
+    if (status == TRM_OK && sync_log(&self->dir))
+        note_ended(&self->dir, out);
+    return status;
+}

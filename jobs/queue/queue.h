@@ -1,0 +1,48 @@
+/* A queue whose log a process follows into a table. One thread at a time. */
+#ifndef TRM_JOBS_QUEUE_QUEUE_H
+#define TRM_JOBS_QUEUE_QUEUE_H
+
+#include "jobs/queue/queue_table.h"
+
+typedef struct trm_queue {
+    trm_queue_dir dir;
+    trm_queue_table table;
+    bool is_checkpoint_due; /* this process has written the last entry of a span */
+} trm_queue;
+
+/* Loads the snapshot, if there is a sound one, and follows the log. Close `self` in any case. */
+trm_status trm_queue_open(trm_queue *self, const trm_queue_dir *dir, trm_err *err);
+/* The same from the first entry, so that `watch` sees all that has happened. */
+trm_status trm_queue_replay(trm_queue *self, const trm_queue_dir *dir, const trm_queue_watch *watch,
+                            trm_err *err);
+/* Makes a checkpoint if one is due. A zeroed queue is fine. */
+void trm_queue_close(trm_queue *self);
+
+/* Applies the new entries. */
+trm_status trm_queue_follow(trm_queue *self, trm_err *err);
+
+typedef struct trm_queue_append_options {
+    /* Asked whenever others have written first; false ends the append with TRM_AGAIN. NULL: go on. */
+    bool (*is_wanted)(void *context, const trm_queue_table *table);
+    void (*claimed)(void *context, const trm_queue_submission *of, trm_needs needs, uint32_t position);
+    void *context;
+} trm_queue_append_options;
+
+/* Durably appends `entry` and applies it, so that its number is table.applied. `options` may be NULL.
+ * TRM_EFENCED: it does not fit, and was not written. After an error of the file system it may have been. */
+trm_status trm_queue_append(trm_queue *self, const trm_queue_entry *entry,
+                            const trm_queue_append_options *options, trm_err *err);
+/* Writes a snapshot and packs the log, if that is due. The next one makes up for a failure. */
+void trm_queue_checkpoint(trm_queue *self);
+/* Returns about how many submissions were unfinished at the last checkpoint. Cheap. */
+uint32_t trm_queue_estimate_unfinished(const trm_queue_dir *dir);
+
+/* Reads ended/ID. False proves nothing, because that file is only a cache. */
+bool trm_queue_has_ended(const trm_queue_dir *dir, uint64_t id, trm_queue_summary *out);
+/* Finds the summary of any submission up to table.applied. TRM_EUSAGE: there is none. */
+trm_status trm_queue_summarise(const trm_queue *self, uint64_t id, trm_queue_summary *out, trm_err *err);
+/* Reads a submission's entry into `bytes`, which *out then borrows. TRM_EUSAGE: there is none. */
+trm_status trm_queue_request_read(const trm_queue_dir *dir, uint64_t id, trm_writer *bytes,
+                                  trm_queue_request *out, trm_err *err);
+
+#endif

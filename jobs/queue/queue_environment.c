@@ -1,0 +1,101 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "jobs/queue/queue_environment.h"
+
+#include "runtime/os/variables.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+static const char *name_of(const trm_queue_dir *dir, trm_queue_key key, trm_queue_path out)
+{
+    return trm_queue_name(dir, out, "environments/%016" PRIx64 "%016" PRIx64, key.half[0], key.half[1]);
+}
+
+static bool is_of_allocation(const char *variable)
+{
+    return trm_variable_is_of_host(variable) || trm_variable_is_of_batch_job(variable) ||
+           trm_variable_is(variable, "TRIREME_SCRATCH");
+}
+
+/* A command that submits must not pass on the number of threads that it was given. */
+static bool is_stored(const char *variable)
+{
+    static const char *const of_command[] = {"TRIREME_ID", "TRIREME_SLOT", "TRIREME_CORES", "_"};
+    const char *cores = getenv("TRIREME_CORES");
+    for (size_t i = 0; i < sizeof of_command / sizeof of_command[0]; i++)
+        if (trm_variable_is(variable, of_command[i]))
+            return false;
+    if (cores && trm_variable_is(variable, "OMP_NUM_THREADS"))
+        return strcmp(strchr(variable, '=') + 1, cores) != 0;
+    return !is_of_allocation(variable) && !trm_variable_is_of_rank(variable) &&
+           !trm_variable_is_internal(variable);
+}
+
+trm_status trm_queue_environment_store(const trm_queue_dir *dir, trm_queue_key *key, trm_err *err)
+{
+    trm_queue_path path;
+    trm_writer out = {0}, stored = {0};
+    trm_reader body;
+    trm_queue_frame_begin(&out, TRM_QUEUE_VARIABLES);
+    for (char **variable = environ; *variable; variable++)
+        if (is_stored(*variable))
+            trm_put_bytes(&out, *variable, strlen(*variable) + 1);
+    trm_status status = trm_queue_frame_end(&out, err);
+    *key = (trm_queue_key){{0}};
+    if (status == TRM_OK) {
+        trm_queue_key_add(key, out.data, out.len);
+        if (trm_queue_file_load(dir, name_of(dir, *key, path), TRM_QUEUE_VARIABLES, &stored, &body, NULL) ==
+            TRM_OK)
+            status = trm_fs_sync_name(dir->fs, path, err); /* its writer may have died before that */
+        else
+            status = trm_fs_write_whole(dir->fs, path, out.data, out.len, TRM_FS_CONCURRENT, err);
+    }
+    trm_writer_close(&out);
+    trm_writer_close(&stored);
+    return status;
+}
+
+static void add(trm_queue_environment *self, const char *variable)
+{
+    trm_put_bytes(&self->variables, &variable, sizeof variable);
+}
+
+static trm_status add_stored(trm_queue_environment *self, const trm_queue_dir *dir, trm_queue_key key,
+                             trm_err *err)
+{
+    trm_queue_path path;
+    trm_reader in;
+    trm_status status;
+    name_of(dir, key, path);
+    if (memcmp(&key, &self->key, sizeof key) == 0)
+        status = trm_queue_frame_open(self->bytes.data, self->bytes.len, TRM_QUEUE_VARIABLES, path, &in, err);
+    else
+        status = trm_queue_file_load(dir, path, TRM_QUEUE_VARIABLES, &self->bytes, &in, err);
+    self->key = status == TRM_OK ? key : (trm_queue_key){{0}};
+    if (status == TRM_ELOST || (status == TRM_OK && trm_reader_left(&in) && in.end[-1]))
+        return trm_queue_damaged(path, err);
+    while (status == TRM_OK && trm_reader_left(&in))
+        add(self, (const char *)trm_get_bytes(&in, strlen((const char *)in.at) + 1));
+    return status;
+}
+
+trm_status trm_queue_environment_load(trm_queue_environment *self, const trm_queue_dir *dir,
+                                      trm_queue_key key, char *const *own, trm_err *err)
+{
+    bool has_stored = key.half[0] || key.half[1];
+    trm_writer_reset(&self->variables);
+    trm_status status = has_stored ? add_stored(self, dir, key, err) : TRM_OK;
+    for (; *own; own++)
+        if (!has_stored || is_of_allocation(*own))
+            add(self, *own);
+    add(self, NULL);
+    return trm_writer_ok(&self->variables) ? status : trm_queue_no_memory(err);
+}
+
+void trm_queue_environment_close(trm_queue_environment *self)
+{
+    trm_writer_close(&self->bytes);
+    trm_writer_close(&self->variables);
+}

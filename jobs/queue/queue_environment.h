@@ -1,0 +1,25 @@
+/* The variables that a submission's commands get: environments/HASH, a frame of "NAME=VALUE" with zero bytes.
+ * Those that describe a host, a rank, a batch job or a running command are not the submitter's to give. */
+#ifndef TRM_JOBS_QUEUE_QUEUE_ENVIRONMENT_H
+#define TRM_JOBS_QUEUE_QUEUE_ENVIRONMENT_H
+
+#include "jobs/queue/queue_dir.h"
+#include "jobs/queue/queue_result.h"
+
+/* Durably stores this process's variables, unless the queue has the same already. */
+trm_status trm_queue_environment_store(const trm_queue_dir *dir, trm_queue_key *key, trm_err *err);
+
+/* Zero it to begin. */
+typedef struct trm_queue_environment {
+    trm_queue_key key;
+    trm_writer bytes;
+    trm_writer variables; /* char *, with a NULL at the end: for `environ` */
+} trm_queue_environment;
+
+/* Sets `variables` to the stored ones and the rest from `own`, or to all of `own` if `key` is zeros. They
+ * borrow from `self` and `own`, and the caller may change the array. */
+trm_status trm_queue_environment_load(trm_queue_environment *self, const trm_queue_dir *dir,
+                                      trm_queue_key key, char *const *own, trm_err *err);
+void trm_queue_environment_close(trm_queue_environment *self);
+
+#endif

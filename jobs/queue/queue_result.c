@@ -1,0 +1,77 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "jobs/queue/queue_result.h"
+
+_Static_assert(TRM_QUEUE_COMMANDS_MAX < 1u << TRM_QUEUE_POSITION_BITS, "a position fits into a reference");
+
+static uint64_t mix(uint64_t x)
+{
+    x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9u;
+    x = (x ^ x >> 27) * 0x94d049bb133111ebu;
+    return x ^ x >> 31;
+}
+
+void trm_queue_key_add(trm_queue_key *self, const void *bytes, size_t len)
+{
+    self->half[1] += len;
+    for (size_t at = 0; at <= len; at += sizeof(uint64_t)) {
+        uint64_t word = 0;
+        memcpy(&word, (const char *)bytes + at, len - at < sizeof word ? len - at : sizeof word);
+        self->half[1] = mix(self->half[1] + self->half[0] + word + 0x9e3779b97f4a7c15u);
+        self->half[0] = mix(self->half[0] ^ self->half[1]) + word;
+    }
+}
+
+void trm_queue_result_encode(const trm_queue_result *self, trm_writer *out)
+{
+    trm_put_varint(out, self->ref);
+    trm_put_varint(out, self->number);
+    trm_put_u8(out, self->status);
+    trm_put_u8(out, self->signal);
+    trm_put_varint(out, self->flags);
+    trm_put_u64(out, self->key.half[0]);
+    trm_put_u64(out, self->key.half[1]);
+    trm_put_varint(out, self->output.bytes);
+    if (self->output.bytes) {
+        trm_put_u64(out, self->output.allocation);
+        trm_put_u64(out, self->output.file);
+        trm_put_varint(out, self->output.offset);
+        trm_put_varint(out, self->len[0]);
+        trm_put_varint(out, self->len[1]);
+    }
+    trm_put_varint(out, self->began_ms);
+    trm_put_varint(out, self->took_us);
+    trm_put_string(out, self->host);
+    trm_put_blob(out, self->stamps, self->stamps_len);
+}
+
+bool trm_queue_result_next(trm_queue_result *self, trm_reader *in)
+{
+    size_t len = 0;
+    if (!trm_reader_left(in))
+        return false;
+    *self = (trm_queue_result){.ref = trm_get_varint(in)};
+    self->number = (uint32_t)trm_get_varint_max(in, TRM_QUEUE_COMMANDS_MAX - 1);
+    self->status = trm_get_u8(in);
+    self->signal = trm_get_u8(in);
+    self->flags = (uint8_t)trm_get_varint_max(in, TRM_RESULT_FLAGS);
+    self->key.half[0] = trm_get_u64(in);
+    self->key.half[1] = trm_get_u64(in);
+    self->output.bytes = trm_get_varint_max(in, INT64_MAX / 4);
+    if (self->output.bytes) {
+        self->output.allocation = trm_get_u64(in);
+        self->output.file = trm_get_u64(in);
+        self->output.offset = trm_get_varint_max(in, INT64_MAX / 4);
+        self->len[0] = trm_get_varint(in);
+        self->len[1] = trm_get_varint(in);
+    }
+    self->began_ms = trm_get_varint(in);
+    self->took_us = trm_get_varint(in);
+    trm_get_string(in, self->host, sizeof self->host);
+    const uint8_t *stamps = trm_get_blob(in, sizeof self->stamps, &len);
+    if (stamps && len) {
+        memcpy(self->stamps, stamps, len);
+        self->stamps_len = (uint8_t)len;
+    }
+    return trm_reader_ok(in);
+}

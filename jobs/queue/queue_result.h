@@ -1,0 +1,73 @@
+/* How a command has ended, and where its output is. */
+#ifndef TRM_JOBS_QUEUE_QUEUE_RESULT_H
+#define TRM_JOBS_QUEUE_QUEUE_RESULT_H
+
+#include "runtime/base/bytes.h"
+
+#define TRM_QUEUE_COMMANDS_MAX 10000000u /* of a submission */
+#define TRM_QUEUE_POSITION_BITS 24
+#define TRM_QUEUE_STAMPS_BYTES 96u
+#define TRM_QUEUE_RESULT_BYTES_MAX 300u /* encoded */
+
+/* Names a command by its submission and its position in that one's list, and sorts by both. */
+typedef uint64_t trm_queue_ref;
+
+static inline trm_queue_ref trm_queue_ref_of(uint64_t submission, uint32_t position)
+{
+    return submission << TRM_QUEUE_POSITION_BITS | position;
+}
+
+static inline uint64_t trm_queue_ref_id(trm_queue_ref ref)
+{
+    return ref >> TRM_QUEUE_POSITION_BITS;
+}
+
+static inline uint32_t trm_queue_ref_position(trm_queue_ref ref)
+{
+    return ref & ((1u << TRM_QUEUE_POSITION_BITS) - 1);
+}
+
+/* A hash of 128 bits. It is stored, so it never changes. */
+typedef struct trm_queue_key {
+    uint64_t half[2];
+} trm_queue_key;
+
+/* Adds bytes to a hash that began as zeros. */
+void trm_queue_key_add(trm_queue_key *self, const void *bytes, size_t len);
+
+/* A range of an executor's output file (queue_output.h). */
+typedef struct trm_queue_place {
+    uint64_t allocation, file;
+    uint64_t offset, bytes;
+} trm_queue_place;
+
+enum {
+    TRM_RESULT_BY_BASH = 1, /* bash stood in for /bin/sh */
+    TRM_RESULT_LOST = 2,    /* it took its executor or rank with it too often, and has no output */
+    TRM_RESULT_TAGGED = 4,  /* its saved output has the tag already */
+    TRM_RESULT_FORGETS = 8, /* only in a remark: earlier results with this key no longer count */
+    TRM_RESULT_FLAGS = 15
+};
+
+typedef struct trm_queue_result {
+    trm_queue_ref ref;
+    uint32_t number; /* in the order of the values, from 0 */
+    uint8_t status, signal, flags;
+    trm_queue_key key; /* of its words */
+    trm_queue_place output;
+    uint64_t len[2];            /* of its standard output and error */
+    uint64_t began_ms, took_us; /* since 1970; of its last try */
+    char host[64];
+    uint8_t stamps_len, stamps[TRM_QUEUE_STAMPS_BYTES]; /* of the files that it names */
+} trm_queue_result;
+
+static inline bool trm_queue_succeeded(const trm_queue_result *self)
+{
+    return !self->status && !self->signal;
+}
+
+void trm_queue_result_encode(const trm_queue_result *self, trm_writer *out);
+/* Takes the next of a list. Returns false at its end, or if `in` has failed. */
+bool trm_queue_result_next(trm_queue_result *self, trm_reader *in);
+
+#endif

@@ -1,0 +1,18 @@
+/* Submits without loading the table, so that the cost depends on neither the queue's history nor its length.
+ */
+#ifndef TRM_JOBS_QUEUE_QUEUE_SUBMIT_H
+#define TRM_JOBS_QUEUE_QUEUE_SUBMIT_H
+
+#include "jobs/queue/queue_entry.h"
+
+#define TRM_QUEUE_UNFINISHED_MAX 100000u /* submissions; submitters that cross may add a few more */
+
+/* Call before writing a list. TRM_EOUTPUT: the queue is full. TRM_EUSAGE: a dependency is no submission. */
+trm_status trm_queue_submit_check(const trm_queue_dir *dir, trm_reader after, trm_err *err);
+
+/* Durably appends a request whose list is written, and sets *id. TRM_AGAIN: an earlier one, *id, has the same
+ * `once`. After an error of the file system, it may have been submitted all the same. */
+trm_status trm_queue_submit(const trm_queue_dir *dir, const trm_queue_request *request, uint64_t wall_ms,
+                            uint64_t *id, trm_err *err);
+
+#endif

@@ -1,0 +1,110 @@
+/* A queue's unfinished work: a deterministic function of its log, and so a part of the stored format.
+ * docs/internals/queue-design.md has the states. Others may read the structs, but only these functions change
+ * them. They make no file call. */
+#ifndef TRM_JOBS_QUEUE_QUEUE_TABLE_H
+#define TRM_JOBS_QUEUE_QUEUE_TABLE_H
+
+#include "jobs/queue/queue_entry.h"
+#include "jobs/queue/queue_summary.h"
+#include "runtime/base/int_heap.h"
+#include "runtime/base/int_map.h"
+
+#define TRM_QUEUE_ALLOCATIONS_MAX 1024u
+#define TRM_QUEUE_HELD_MAX (1u << 19) /* by one allocation, so that their results fit into an entry */
+#define TRM_QUEUE_RECENT_MAX 100u
+
+/* The free commands of a group are those from `next` to `end`, and those returned. */
+typedef struct trm_queue_range {
+    uint32_t first, next, end;
+    trm_needs needs;
+    trm_int_heap returned;
+} trm_queue_range;
+
+static inline uint32_t trm_queue_range_free(const trm_queue_range *self)
+{
+    return self->end - self->next + self->returned.count;
+}
+
+typedef struct trm_queue_submission {
+    trm_queue_summary is;
+    trm_queue_terms terms;
+    uint32_t held;        /* commands that allocations have claimed */
+    uint32_t awaited;     /* dependencies that have not ended */
+    uint32_t seconds;     /* expected of a command: --takes, or else about the mean so far */
+    bool is_offered;      /* its free commands are in the table's classes */
+    trm_int_heap waiters; /* twice the ID of each that depends on it, plus 1 if it need not succeed */
+    uint32_t ranges;
+    trm_queue_range range[];
+} trm_queue_submission;
+
+typedef struct trm_queue_allocation {
+    trm_queue_writer by; /* its latest leader */
+    trm_queue_profile profile;
+    uint64_t last_entry, last_ms;
+    uint32_t held;
+} trm_queue_allocation;
+
+/* Zero it to begin. */
+typedef struct trm_queue_table {
+    uint64_t applied;        /* the number of the last entry */
+    trm_int_map submissions; /* unfinished: ID → trm_queue_submission * */
+    trm_int_map active;      /* those of them that have claims */
+    trm_int_map holders;     /* trm_queue_ref → allocation */
+    trm_int_map failures;    /* the IDs that have ended without success */
+    trm_writer allocations;  /* trm_queue_allocation, in the order in which they joined */
+    trm_writer classes;      /* private: the free commands, by priority, size and duration */
+    trm_int_heap ending;     /* private */
+    uint64_t ended;          /* submissions; number N, from 0, is recent[N % TRM_QUEUE_RECENT_MAX] */
+    trm_queue_summary recent[TRM_QUEUE_RECENT_MAX];
+    uint64_t succeeded, failed; /* commands, ever */
+    uint32_t note_len;
+    uint8_t note[TRM_QUEUE_NOTE_BYTES];
+    bool is_broken; /* memory has run out: it can only be closed */
+} trm_queue_table;
+
+/* Either function may be NULL. */
+typedef struct trm_queue_watch {
+    void (*claimed)(void *context, const trm_queue_submission *of, trm_needs needs, uint32_t position);
+    void (*ended)(void *context, const trm_queue_summary *summary);
+    void *context;
+} trm_queue_watch;
+
+/* Leaves an empty table. */
+void trm_queue_table_close(trm_queue_table *self);
+
+/* Whether `entry` may be the next. TRM_EFENCED: its writer is not the allocation's latest leader, does not
+ * hold a command that it names, or evicts one that has written since. TRM_ELIMIT: too many allocations.
+ * TRM_ENOMEM. */
+trm_status trm_queue_table_check(const trm_queue_table *self, const trm_queue_entry *entry);
+/* Applies an entry that has passed the check. `watch` may be NULL. Returns false if out of memory. */
+bool trm_queue_table_apply(trm_queue_table *self, const trm_queue_entry *entry, const trm_queue_watch *watch);
+
+/* These return NULL if there is none. The result is valid until the next entry. */
+static inline trm_queue_submission *trm_queue_table_find(const trm_queue_table *self, uint64_t id)
+{
+    return (trm_queue_submission *)(uintptr_t)trm_int_map_get(&self->submissions, id);
+}
+trm_queue_allocation *trm_queue_table_allocation(const trm_queue_table *self, uint64_t id);
+/* Of an unfinished submission, or one that has ended recently. */
+const trm_queue_summary *trm_queue_table_summary(const trm_queue_table *self, uint64_t id);
+/* How many more results that count would halt it; UINT32_MAX: none would. */
+uint32_t trm_queue_halt_margin(const trm_queue_submission *self);
+
+/* The free commands of one size and priority. */
+typedef struct trm_queue_offer {
+    trm_needs needs;
+    int32_t priority;
+    uint64_t count;
+    trm_queue_ref oldest; /* if there are any */
+    uint64_t late;        /* further ones, which would take too long */
+} trm_queue_offer;
+
+/* Iterates by falling priority, from *at = 0. `seconds`: as in a claim. */
+bool trm_queue_table_next_offer(trm_queue_table *self, size_t *at, uint32_t seconds, trm_queue_offer *out);
+
+/* A snapshot begins with the number of unfinished submissions, as a u32. */
+void trm_queue_table_encode(const trm_queue_table *self, trm_writer *out);
+/* Fills an empty table. Returns false, and leaves it empty, if the bytes are malformed or memory runs out. */
+bool trm_queue_table_decode(trm_queue_table *self, trm_reader in);
+
+#endif
