@@ -8,6 +8,7 @@
 #include "runtime/base/diag.h"
 #include "runtime/os/machine.h"
 #include "cli/farm/each_command.h"
+#include "cli/queue/queue_commands.h"
 #include "cli/query/explain.h"
 #include "cli/develop/gen.h"
 #include "cli/args/help.h"
@@ -48,6 +49,11 @@ static const struct {
 } commands[] = {
     {"run", run, "run a job"},
     {"each", trm_each_command, "run a command for each of many values"},
+    {"submit", trm_submit_command, "add commands to a queue"},
+    {"serve", trm_serve_command, "run a queue's commands on this host or allocation"},
+    {"queue", trm_queue_list_command, "show a queue's submissions and allocations"},
+    {"wait", trm_wait_command, "wait for submissions, and print their output"},
+    {"cancel", trm_cancel_command, "cancel submissions"},
     {"sbatch", trm_sbatch_command, "generate a Slurm batch script for a job"},
     {"new", trm_new_command, "create a kernel, with a Makefile and a test"},
     {"test", trm_test_command, "run a job in one process, without MPI"},
@@ -87,6 +93,8 @@ static int help(int argc, char **argv)
 /* Prints the help if -h or --help appears anywhere before "--" or ":::", which are followed by operands. */
 static bool has_helped(int argc, char **argv)
 {
+    if (strcmp(argv[1], "submit") == 0) /* its command may have these options itself */
+        return false;
     for (int i = 2; i < argc && strcmp(argv[i], "--") != 0 && strcmp(argv[i], ":::") != 0; i++) {
         bool brief = strcmp(argv[i], "-h") == 0;
         if (!brief && strcmp(argv[i], "--help") != 0)

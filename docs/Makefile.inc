@@ -7,6 +7,7 @@ nobase_dist_doc_DATA += docs/compatibility.md
 nobase_dist_doc_DATA += docs/concepts.md
 nobase_dist_doc_DATA += docs/debugging.md
 nobase_dist_doc_DATA += docs/each.md
+nobase_dist_doc_DATA += docs/queue.md
 nobase_dist_doc_DATA += docs/environment.md
 nobase_dist_doc_DATA += docs/events.md
 nobase_dist_doc_DATA += docs/failures.md
@@ -55,12 +56,14 @@ nobase_dist_doc_DATA += docs/internals/architecture.md
 nobase_dist_doc_DATA += docs/internals/consensus.md
 nobase_dist_doc_DATA += docs/internals/control-plane.md
 nobase_dist_doc_DATA += docs/internals/formats.md
+nobase_dist_doc_DATA += docs/internals/queue-design.md
 nobase_dist_doc_DATA += docs/internals/testing.md
 
 # The manual: made from what the program prints for --help, and from the header.
 command_pages = docs/trireme.1 docs/trireme-each.1 docs/trireme-explain.1 docs/trireme-gen.1 docs/trireme-help.1
 command_pages += docs/trireme-jobs.1 docs/trireme-log.1 docs/trireme-logs.1 docs/trireme-new.1 docs/trireme-report.1
 command_pages += docs/trireme-run.1 docs/trireme-sbatch.1 docs/trireme-status.1 docs/trireme-test.1 docs/trireme-version.1
+command_pages += docs/trireme-cancel.1 docs/trireme-queue.1 docs/trireme-serve.1 docs/trireme-submit.1 docs/trireme-wait.1
 man_MANS = $(command_pages) docs/trireme.h.3
 CLEANFILES += $(man_MANS)
 EXTRA_DIST += docs/man1.awk docs/man3.awk

@@ -16,5 +16,6 @@ libtrm_la_SOURCES += inspect/findings_slow.c
 libtrm_la_SOURCES += inspect/history.c inspect/history.h
 libtrm_la_SOURCES += inspect/job_status.c inspect/job_status.h
 libtrm_la_SOURCES += inspect/metrics.c inspect/metrics.h
+libtrm_la_SOURCES += inspect/queue_view.c inspect/queue_view.h
 libtrm_la_SOURCES += inspect/report.c inspect/report.h
 libtrm_la_SOURCES += inspect/trace.c inspect/trace.h

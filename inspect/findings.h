@@ -4,7 +4,7 @@
 #define TRM_INSPECT_FINDINGS_H
 
 #include "inspect/history.h"
-#include "jobs/farm/farm_files.h"
+#include "jobs/farm/farm_runs.h"
 
 #define TRM_FINDINGS_STAGES_APART 1024u /* later stages of a long loop are summed by job and kind */
 #define TRM_FINDINGS_STAGES_MAX (TRM_FINDINGS_STAGES_APART + TRM_STAGE_KINDS * TRM_JOBS_MAX)
@@ -53,10 +53,9 @@ static inline bool trm_stage_sum_has(const trm_stage_sum *self, const trm_past *
            (self->call == task->call || (self->has_later && task->call > self->call));
 }
 
-/* The commands of a farm's latest pass. All zero for other jobs, and if the farm's results are gone. */
+/* The commands of a farm's latest run. All zero for other jobs, and if the farm's results are gone. */
 typedef struct trm_farm_sum {
     uint64_t commands, tasks, failed;
-    bool has_failure[TRM_FARM_TASKS_MAX];         /* by map task */
     char failure[TRM_FINDINGS_COMMANDS_MAX][200]; /* the first ones */
     struct {
         double began, seconds;

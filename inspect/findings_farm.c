@@ -2,7 +2,8 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "inspect/findings_self.h"
-#include "jobs/farm/farm_files.h"
+#include "jobs/queue/queue_output.h"
+#include "jobs/queue/queue_scan.h"
 
 #include <stdlib.h>
 
@@ -10,59 +11,53 @@
 #define SLOW_SECONDS 1.0 /* a slow command takes this much more than twice the mean of the others */
 
 typedef struct tally {
-    char dir[TRM_FS_PATH_BYTES_MAX + sizeof TRM_FARM_NAME];
-    unsigned pass;
+    trm_queue_output output;
     uint64_t done;
     double seconds;
     trm_farm_sum *sum;
 } tally;
 
-static trm_status note_list(const char *name, void *context)
+static trm_status count(void *context, const trm_queue_command *command, const trm_queue_result *result,
+                        trm_err *err)
 {
     tally *self = context;
-    char *rest;
-    unsigned long pass = strtoul(name, &rest, 10);
-    if (strcmp(rest, ".list") == 0 && pass > self->pass)
-        self->pass = (unsigned)pass;
+    double seconds = (double)result->took_us / 1e6;
+    if (!trm_queue_succeeded(result) && self->sum->failed++ < TRM_FINDINGS_COMMANDS_MAX)
+        trm_queue_output_describe(&self->output, command->text, result,
+                                  self->sum->failure[self->sum->failed - 1], sizeof self->sum->failure[0]);
+    if (trm_reader_left(&command->earlier)) /* it took no time in this run */
+        return TRM_OK;
+    self->done++;
+    self->seconds += seconds;
+    unsigned at = TRM_FINDINGS_COMMANDS_MAX - 1;
+    if (seconds <= self->sum->longest[at].seconds)
+        return TRM_OK;
+    for (; at && self->sum->longest[at - 1].seconds < seconds; at--)
+        self->sum->longest[at] = self->sum->longest[at - 1];
+    self->sum->longest[at].began = (double)result->began_ms / 1e3;
+    self->sum->longest[at].seconds = seconds;
+    snprintf(self->sum->longest[at].text, sizeof self->sum->longest[at].text, "%s", command->text);
+    memcpy(self->sum->longest[at].host, result->host, sizeof result->host);
     return TRM_OK;
 }
 
-static void count(tally *self, const trm_farm_command *command)
+static void count_all(tally *self, const char *output)
 {
-    const trm_farm_result *result = &command->result;
-    if (!trm_farm_succeeded(result) && self->sum->failed++ < TRM_FINDINGS_COMMANDS_MAX)
-        trm_farm_say_failure(self->dir, command, self->sum->failure[self->sum->failed - 1],
-                             sizeof self->sum->failure[0]);
-    if (command->earlier[0]) /* it took no time in this pass */
-        return;
-    self->done++;
-    self->seconds += result->seconds;
-    unsigned at = TRM_FINDINGS_COMMANDS_MAX - 1;
-    if (result->seconds <= self->sum->longest[at].seconds)
-        return;
-    for (; at && self->sum->longest[at - 1].seconds < result->seconds; at--)
-        self->sum->longest[at] = self->sum->longest[at - 1];
-    self->sum->longest[at].began = result->began;
-    self->sum->longest[at].seconds = result->seconds;
-    snprintf(self->sum->longest[at].text, sizeof self->sum->longest[at].text, "%s", command->text);
-    memcpy(self->sum->longest[at].host, result->host, sizeof result->host);
-}
-
-static void count_all(tally *self)
-{
-    for (unsigned i = 0; i == 0 || (i < self->sum->tasks && i < TRM_FARM_TASKS_MAX); i++) {
-        trm_farm_task task;
-        uint64_t failed = self->sum->failed;
-        if (trm_farm_task_load(&task, self->dir, self->pass, i)) {
-            self->sum->commands = task.head.commands;
-            self->sum->tasks = task.head.tasks;
-        }
-        for (uint64_t k = 0; k < task.count; k++)
-            if (task.command[k].done)
-                count(self, &task.command[k]);
-        self->sum->has_failure[i] = self->sum->failed > failed;
-        trm_farm_task_close(&task);
+    trm_queue queue;
+    trm_farm_runs runs;
+    trm_queue_summary latest;
+    trm_queue_scan scan = {0};
+    self->output.dir = &queue.dir;
+    if (trm_farm_queue_open(&queue, output, NULL) == TRM_OK &&
+        trm_farm_runs_read(&runs, &latest, &queue, NULL) == TRM_OK &&
+        trm_queue_scan_open(&scan, &queue.dir, &latest, NULL) == TRM_OK) {
+        self->sum->commands = self->sum->tasks = scan.list.settings.commands;
+        trm_queue_scan_read(&scan, latest.last_entry, count, self, NULL);
     }
+    trm_queue_output_close(&self->output);
+    self->output.dir = NULL;
+    trm_queue_scan_close(&scan);
+    trm_queue_close(&queue);
 }
 
 static void add_failed(trm_findings *self, const trm_history *history, const tally *all)
@@ -122,9 +117,7 @@ static void add_slow(trm_findings *self, const tally *all)
 void trm_findings_farm(trm_findings *self, const trm_history *history)
 {
     tally all = {.sum = &self->farm};
-    snprintf(all.dir, sizeof all.dir, "%s/" TRM_FARM_NAME, history->look.output_dir);
-    trm_fs_posix()->ops->list(trm_fs_posix(), all.dir, note_list, &all, NULL);
-    count_all(&all);
+    count_all(&all, history->look.output_dir);
     add_failed(self, history, &all);
     add_slow(self, &all);
 }

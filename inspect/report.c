@@ -121,9 +121,7 @@ static int by_lane(const void *a, const void *b)
 
 static uint32_t code_of(const composing *c, const trm_past *task)
 {
-    bool failed = task->kind == TRM_STAGE_MAP && task->end == TRM_ATTEMPT_DONE &&
-                  task->task < TRM_FARM_TASKS_MAX && c->findings->farm.has_failure[task->task];
-    return task->kind + 8u * (failed ? TRM_ATTEMPT_FAILED : task->end) + 32u * task->speculative;
+    return task->kind + 8u * task->end + 32u * task->speculative;
 }
 
 /* Merges tasks with the same lane and code that are shorter than `least_ms` and less than `least_ms` apart.

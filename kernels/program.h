@@ -1,5 +1,5 @@
-/* program: runs a child program with pipes to its standard input, output and error. For each.c and
- * stream.c.
+/* program: runs a child program with pipes to its standard input, output and error. For stream.c
+ * and the commands of a queue.
  *
  * Usage: begin the program; wait, then read or write the ready pipes, until both outputs are closed; end
  * it. Its background processes may write for one more second, as tee in `exec > >(tee log)` does. All its

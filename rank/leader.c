@@ -279,7 +279,7 @@ static void say_resumed(const trm_leader *self)
 {
     trm_progress at;
     trm_master_progress(self->master, &at);
-    if (self->epoch > 1 && trm_node_replica(self->node)->table.epoch_masters == 1)
+    if (self->epoch > 1 && !self->spec->queue.dir && trm_node_replica(self->node)->table.epoch_masters == 1)
         trm_info("launch %" PRIu64 " resumes the job: %u of %u map tasks and %u of %u reduce tasks are done",
                  self->epoch, at.of[TRM_STAGE_MAP].done, at.of[TRM_STAGE_MAP].total,
                  at.of[TRM_STAGE_REDUCE].done, at.of[TRM_STAGE_REDUCE].total);

@@ -42,6 +42,8 @@ static void add(text *self, const char *format, ...)
 static const trm_stage_progress *current(const trm_progress *progress)
 {
     const trm_working *now = &progress->working[0];
+    if (strcmp(progress->phase, "starting") == 0)
+        return NULL;
     return progress->working_count && now->kind != TRM_STAGE_DRIVER ? &now->is : NULL;
 }
 
@@ -52,6 +54,8 @@ static bool reads_input(const trm_progress *progress)
 
 static double fraction_done(const trm_progress *progress, const trm_stage_progress *stage)
 {
+    if (progress->commands)
+        return (double)progress->commands_done / (double)progress->commands;
     if (!reads_input(progress))
         return (double)stage->done / stage->total;
     double bytes = (double)progress->bytes_in / (double)progress->bytes_total;
@@ -259,6 +263,8 @@ void trm_progress_summary(const trm_progress *progress, const trm_counters *coun
 {
     char read[TRM_HUMAN_BYTES], wrote[TRM_HUMAN_BYTES], took[32];
     double seconds = (double)progress->launch_ms / 1e3;
+    if (spec->queue.dir && !spec->queue.collects)
+        return;
     trm_human_bytes((double)counters->value[TRM_COUNTER_MAP_BYTES_IN], read);
     trm_human_bytes((double)counters->value[TRM_COUNTER_OUTPUT_BYTES], wrote);
     if (seconds < 10)

@@ -13,6 +13,7 @@ libtrm_la_SOURCES += scheduler/master/publish.c scheduler/master/publish.h
 libtrm_la_SOURCES += scheduler/master/ranks.c scheduler/master/ranks.h
 libtrm_la_SOURCES += scheduler/master/replicas.c scheduler/master/replicas.h
 libtrm_la_SOURCES += scheduler/master/reports.c scheduler/master/reports.h
+libtrm_la_SOURCES += scheduler/master/serving.c scheduler/master/serving.h
 libtrm_la_SOURCES += scheduler/master/speculation.c scheduler/master/speculation.h
 libtrm_la_SOURCES += scheduler/master/stalls.c scheduler/master/stalls.h
 libtrm_la_SOURCES += scheduler/master/status_file.c scheduler/master/status_file.h
@@ -34,3 +35,9 @@ libtrm_la_SOURCES += scheduler/state/state_look.c scheduler/state/state_look.h
 libtrm_la_SOURCES += scheduler/state/state_replace.c scheduler/state/state_replace.h
 libtrm_la_SOURCES += scheduler/state/submission.c scheduler/state/submission.h
 libtrm_la_SOURCES += scheduler/state/named_files.c scheduler/state/named_files.h
+
+libtrm_la_SOURCES += scheduler/queue/broker.c scheduler/queue/broker.h
+libtrm_la_SOURCES += scheduler/queue/dealer.c scheduler/queue/dealer.h
+libtrm_la_SOURCES += scheduler/queue/dealer_orders.c
+libtrm_la_SOURCES += scheduler/queue/dealer_plan.c
+libtrm_la_SOURCES += scheduler/queue/dealer_self.h

@@ -1,8 +1,10 @@
 # workers/: who does it: crew, data path, shuffle.
 
 libtrm_la_SOURCES += workers/executor/board.c workers/executor/board.h
+libtrm_la_SOURCES += workers/executor/command_child.c workers/executor/command_child.h
 libtrm_la_SOURCES += workers/executor/diagnosis.c
 libtrm_la_SOURCES += workers/executor/executor.c workers/executor/executor.h
+libtrm_la_SOURCES += workers/executor/executor_commands.c workers/executor/executor_commands.h
 libtrm_la_SOURCES += workers/executor/executor_job.c
 libtrm_la_SOURCES += workers/executor/shared_plan.c workers/executor/shared_plan.h
 libtrm_la_SOURCES += workers/executor/executor_start.c
@@ -74,6 +76,7 @@ libtrm_la_SOURCES += workers/task/table_sources.c workers/task/table_emit.c
 libtrm_la_SOURCES += workers/task/table_warnings.c
 libtrm_la_SOURCES += workers/task/other_header.c
 libtrm_la_SOURCES += workers/task/driver_task.c
+libtrm_la_SOURCES += workers/task/farm_tasks.c workers/task/farm_tasks.h
 libtrm_la_SOURCES += workers/task/kernel.c workers/task/kernel.h
 libtrm_la_SOURCES += workers/task/kernel_note.c workers/task/kernel_note.h
 libtrm_la_SOURCES += workers/task/key_sample.c
@@ -105,6 +108,7 @@ libtrm_la_SOURCES += workers/task/task_warnings.c
 
 libtrm_la_SOURCES += workers/worker/unacked.c workers/worker/unacked.h
 libtrm_la_SOURCES += workers/worker/worker.c workers/worker/worker.h
+libtrm_la_SOURCES += workers/worker/worker_commands.c workers/worker/worker_commands.h
 libtrm_la_SOURCES += workers/worker/worker_end.c
 libtrm_la_SOURCES += workers/worker/worker_files.c
 libtrm_la_SOURCES += workers/worker/worker_parts.c

@@ -1,3 +1,5 @@
+#include "config.h" /* system extensions, before any header of the system */
+
 #include "cli/args/farm_options.h"
 
 #include "cli/args/arguments.h"
@@ -5,8 +7,10 @@
 #include "jobs/model/old_defaults.h"
 #include "jobs/model/params.h"
 
+#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define AT(field) offsetof(trm_farm_options, field)
 #define PER_COMMAND_MAX 65536u
@@ -32,6 +36,16 @@ static trm_status take_header(void *target, const trm_option *option, const char
                ? TRM_OK
                : trm_err_set(err, TRM_EUSAGE,
                              "--header takes only ':', not '%.40s': write --header :", value);
+}
+
+static trm_status take_redo(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_farm_options *self = target;
+    if (self->redos == TRM_FARM_REDOS_MAX)
+        return trm_err_set(err, TRM_EUSAGE, "--redo can be given %u times: leave the rest to another run",
+                           TRM_FARM_REDOS_MAX);
+    self->redo[self->redos++] = value;
+    return TRM_OK;
 }
 
 static const trm_option table[] = {
@@ -63,6 +77,9 @@ static const trm_option table[] = {
     {0, "tag", NULL, trm_option_flag, AT(tag), 0, 0, "Put the values and a TAB before each line of output."},
     {0, "results", "DIR", trm_option_string, AT(results), 0, 0,
      "Also write each command's output to DIR/1/VALUE/stdout and stderr as it ends."},
+    {0, "redo", "VALUE", take_redo, 0, 0, 0, "Run the commands that have this value again. May be repeated."},
+    {0, "redo-changed", NULL, trm_option_flag, AT(redoes_changed), 0, 0,
+     "Run the commands again whose script or input files have changed."},
     {0, "dry-run", NULL, trm_option_flag, AT(dry_run), 0, 0, "Print the commands instead of running them."},
     {0, "finished", NULL, trm_option_flag, AT(finished), 0, 0,
      "Print the output so far of the farm in -o DIR, which may be running."},
@@ -171,7 +188,7 @@ static trm_status take_options(trm_farm_options *self, int argc, char **argv, in
     trm_status status = TRM_OK;
     for (int words = 1; status == TRM_OK && *at < argc && looks_like_option(argv[*at]); *at += words) {
         bool own = find(&syntax, argv[*at], &words);
-        const trm_option *of_run = own ? NULL : find(trm_options_syntax(), argv[*at], &words);
+        const trm_option *of_run = own ? NULL : find(self->others, argv[*at], &words);
         if (!own && !of_run)
             return refuse_option(self, argv[*at], err);
         if (*at + words > argc)
@@ -191,7 +208,7 @@ static trm_status take_options(trm_farm_options *self, int argc, char **argv, in
     return status;
 }
 
-static bool options_follow(const char *command, int end, char **argv, int at)
+static bool options_follow(const trm_syntax *others, const char *command, int end, char **argv, int at)
 {
     bool has_output = false;
     if (at == end || !looks_like_option(argv[at]))
@@ -200,7 +217,7 @@ static bool options_follow(const char *command, int end, char **argv, int at)
         return true;
     for (int words = 1; at < end; at += words) {
         const trm_option *option = find(&syntax, argv[at], &words);
-        if (!option && !(option = find(trm_options_syntax(), argv[at], &words)))
+        if (!option && !(option = find(others, argv[at], &words)))
             return false;
         has_output |= option->letter == 'o';
     }
@@ -239,13 +256,21 @@ static trm_status take_sources(trm_farm_options *self, int argc, char **argv, in
         for (; files && at < end && status == TRM_OK; at++)
             status = add_source(self, (trm_farm_source){.file = argv[at], .linked = linked}, err);
     }
+    self->names_list = self->sources;
     return status == TRM_OK && !self->sources ? add_source(self, (trm_farm_source){.file = "-"}, err)
                                               : status;
 }
 
 trm_status trm_farm_options_read(trm_farm_options *self, int argc, char **argv, trm_err *err)
 {
-    *self = (trm_farm_options){.mark = {"{}", "{.}", "{/}", "{//}", "{/.}", "{#}", "{%}"},
+    return trm_farm_options_read_with(self, trm_options_syntax(), argc, argv, err);
+}
+
+trm_status trm_farm_options_read_with(trm_farm_options *self, const trm_syntax *others, int argc, char **argv,
+                                      trm_err *err)
+{
+    *self = (trm_farm_options){.others = others,
+                               .mark = {"{}", "{.}", "{/}", "{//}", "{/.}", "{#}", "{%}"},
                                .list_mark = ":::",
                                .file_mark = "::::",
                                .old_braces = trm_old_default_is_on(TRM_OLD_BRACES),
@@ -259,7 +284,7 @@ trm_status trm_farm_options_read(trm_farm_options *self, int argc, char **argv, 
         return status;
     at += at < argc && strcmp(argv[at], "--") == 0;
     int first = at, end = next_source(self, argc, argv, at), words = end - first;
-    if (words && options_follow(argv[first], end, argv, first + 1)) {
+    if (words && options_follow(others, argv[first], end, argv, first + 1)) {
         words = 1;
         at = first + 1;
         status = take_options(self, argc, argv, &at, err);
@@ -270,6 +295,8 @@ trm_status trm_farm_options_read(trm_farm_options *self, int argc, char **argv, 
                 "unexpected argument '%.80s': quote the whole command, or put all options before it",
                 argv[at]);
     }
+    self->first_word = first;
+    self->words = words;
     if (status == TRM_OK)
         status = join_command(self, argv + first, words, err);
     return status == TRM_OK ? take_sources(self, argc, argv, end, err) : status;
@@ -298,10 +325,12 @@ static bool read_share(const char *text, uint64_t all, uint64_t *out)
     return true;
 }
 
-trm_status trm_farm_halt_read(trm_farm_halt *out, const char *text, uint64_t commands, trm_err *err)
+trm_status trm_farm_halt_read(trm_queue_halt *out, const char *text, uint64_t commands, trm_err *err)
 {
     static const char *const kinds[] = {"fail", "success", "done"};
-    *out = (trm_farm_halt){.on = kinds[0]};
+    static const uint8_t counted[] = {TRM_HALT_ON_FAILURE, TRM_HALT_ON_SUCCESS,
+                                      TRM_HALT_ON_FAILURE | TRM_HALT_ON_SUCCESS};
+    *out = (trm_queue_halt){0};
     if (!text || strcmp(text, "never") == 0 || strcmp(text, "0") == 0)
         return TRM_OK;
     const char *spelt = strcmp(text, "1") == 0 ? "soon,fail=1" : strcmp(text, "2") == 0 ? "now,fail=1" : text;
@@ -309,15 +338,25 @@ trm_status trm_farm_halt_read(trm_farm_halt *out, const char *text, uint64_t com
     const char *rest = out->now ? spelt + 4 : strncmp(spelt, "soon,", 5) == 0 ? spelt + 5 : "";
     for (unsigned i = 0; i < 3; i++) {
         size_t len = strlen(kinds[i]);
-        out->on = kinds[i];
-        if (strncmp(rest, kinds[i], len) == 0 && rest[len] == '=' &&
-            read_share(rest + len + 1, commands, &out->count))
-            return TRM_OK;
+        uint64_t count;
+        if (strncmp(rest, kinds[i], len) != 0 || rest[len] != '=' ||
+            !read_share(rest + len + 1, commands, &count))
+            continue;
+        out->on = counted[i];
+        out->count = count < UINT32_MAX ? (uint32_t)count : UINT32_MAX;
+        return TRM_OK;
     }
     return trm_err_set(err, TRM_EUSAGE,
                        "--halt '%.40s': write now or soon, a comma, and fail, success or done with a "
                        "number or a percentage, as in now,fail=1",
                        text);
+}
+
+unsigned trm_farm_processors(void)
+{
+    cpu_set_t set;
+    return sched_getaffinity(0, sizeof set, &set) ? (unsigned)sysconf(_SC_NPROCESSORS_ONLN)
+                                                  : (unsigned)CPU_COUNT(&set);
 }
 
 trm_status trm_farm_jobs_read(unsigned *out, const char *text, unsigned processors, trm_err *err)

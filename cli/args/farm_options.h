@@ -9,12 +9,14 @@
 #ifndef TRM_CLI_ARGS_FARM_OPTIONS_H
 #define TRM_CLI_ARGS_FARM_OPTIONS_H
 
-#include "runtime/base/status.h"
+#include "cli/args/arguments.h"
+#include "jobs/queue/queue_entry.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #define TRM_FARM_SOURCES_MAX 64u
+#define TRM_FARM_REDOS_MAX 64u
 
 typedef enum trm_mark_kind {
     TRM_MARK_VALUE,     /* {} */
@@ -41,6 +43,9 @@ typedef struct trm_farm_options {
     unsigned sources;
     const char **run; /* the arguments for `trireme run` */
     int run_count;
+    const trm_syntax *others; /* their options */
+    int first_word, words;    /* of the command, in argv */
+    bool names_list;          /* else the values are on standard input */
 
     const char *mark[TRM_MARK_KINDS];  /* spellings of the placeholders */
     const char *list_mark, *file_mark; /* ":::" and "::::" */
@@ -48,6 +53,9 @@ typedef struct trm_farm_options {
     uint32_t per_command; /* -N; UINT32_MAX: not given */
     uint32_t tries;       /* --retries; 0: not given */
     bool null, header, link, skip_empty, tag, dry_run, finished, keep_order;
+    const char *redo[TRM_FARM_REDOS_MAX];
+    unsigned redos;
+    bool redoes_changed;
     bool has_output, help;
     bool old_braces;     /* TRM_OLD_BRACES */
     bool has_q, has_n;   /* these letters, which mean something else to GNU parallel */
@@ -72,18 +80,18 @@ bool trm_farm_option_is_known(const char *word);
 
 /* argv[0] is the command's name. Errors: TRM_EUSAGE, TRM_ENOMEM. Close `self` even after a failure. */
 trm_status trm_farm_options_read(trm_farm_options *self, int argc, char **argv, trm_err *err);
+/* The same, with `others` in place of the options of `trireme run`. */
+trm_status trm_farm_options_read_with(trm_farm_options *self, const trm_syntax *others, int argc, char **argv,
+                                      trm_err *err);
 void trm_farm_options_close(trm_farm_options *self);
 void trm_farm_options_print(bool brief);
 
-typedef struct trm_farm_halt {
-    uint64_t count; /* 0: never */
-    const char *on; /* "fail", "success" or "done" */
-    bool now;
-} trm_farm_halt;
+/* The processors that this process may use, for -j. */
+unsigned trm_farm_processors(void);
 
 /* These convert the text of --halt, for a farm of `commands`, and those of -j and --timeout. Errors:
  * TRM_EUSAGE. */
-trm_status trm_farm_halt_read(trm_farm_halt *out, const char *text, uint64_t commands, trm_err *err);
+trm_status trm_farm_halt_read(trm_queue_halt *out, const char *text, uint64_t commands, trm_err *err);
 trm_status trm_farm_jobs_read(unsigned *out, const char *text, unsigned processors, trm_err *err);
 trm_status trm_farm_timeout_read(uint64_t *out_ms, const char *text, trm_err *err);
 

@@ -598,7 +598,12 @@ static const trm_option options[] = {
      "where the command runs. The textfile collector of node_exporter reads files whose names end in .prom."},
     {0, "report-bindings", NULL, trm_option_flag, SPEC(report_bindings), 0, 0,
      "Print which executor runs on which core."},
-    {0, "farm", "[=COMMANDS]", read_farm, 0, 0, 0, NULL}, /* `trireme each` gives these three */
+    {0, "farm", "[=COMMANDS]", read_farm, 0, 0, 0, NULL}, /* `each` and `serve` give these */
+    {0, "work-on", "QUEUE", read_path, SPEC(queue.dir), 0, 0, NULL},
+    {0, "work-as", "N", trm_option_u64, SPEC(queue.allocation), 1, INT64_MAX, NULL},
+    {0, "work-farm", "ID", trm_option_u64, SPEC(queue.farm), 1, INT64_MAX, NULL},
+    {0, "work-idle", "MS", trm_option_u64, SPEC(queue.idle_ms), 0, INT64_MAX, NULL},
+    {0, "work-collects", NULL, trm_option_flag, SPEC(queue.collects), 0, 0, NULL},
     {0, "transient", NULL, trm_option_flag, SPEC(transient), 0, 0, NULL},
     {0, "whole-hosts", NULL, trm_option_flag, IN(whole_hosts), 0, 0, NULL},
     {'q', "quiet", NULL, trm_option_flag, SPEC(quiet), 0, 0, "Print errors only."},
@@ -774,7 +779,7 @@ static trm_status fill_in(trm_options *self, trm_err *err)
     if (spec->executors && spec->executor_cores)
         return trm_err_set(err, TRM_EUSAGE,
                            "--cores and --executors cannot be combined: each determines the other");
-    if (spec->farm) {
+    if (spec->farm && !trm_spec_serves(spec)) {
         spec->command_bytes = spec->memory_bytes;
         spec->memory_bytes = 0;
     }
@@ -827,6 +832,7 @@ void trm_options_close(trm_options *self)
     }
     free(spec->columns);
     free(spec->params);
+    free(spec->queue.dir);
     free(spec->inputs);
     free(spec->records.begin);
     free(spec->records.end);

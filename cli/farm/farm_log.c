@@ -76,7 +76,7 @@ static bool read_record(FILE *file, trm_writer *out)
 /* TRM_AGAIN: the record is another command's. */
 static trm_status compare_record(comparison *self)
 {
-    trm_farm_command command;
+    trm_queue_command command;
     if (!trm_writer_ok(&self->logged))
         return trm_err_set(self->err, TRM_ENOMEM, "no memory for the farm's log");
     const char *line = (const char *)self->logged.data;

@@ -2,7 +2,7 @@
 
 #include "cli/farm/farm_shell.h"
 
-#include "jobs/farm/farm_files.h"
+#include "jobs/queue/queue_list.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -220,11 +220,11 @@ static bool is_bash(const char *shell)
     char path[PATH_MAX];
     struct stat own, bash;
     if (strcmp(shell, "sh") == 0)
-        shell = TRM_FARM_SHELL;
+        shell = TRM_QUEUE_SHELL;
     if (!strchr(shell, '/') || !realpath(shell, path))
         return strstr(shell, "bash");
     return strstr(strrchr(path, '/'), "bash") ||
-           (!stat(path, &own) && !stat(TRM_FARM_BASH, &bash) && own.st_size == bash.st_size);
+           (!stat(path, &own) && !stat(TRM_QUEUE_BASH, &bash) && own.st_size == bash.st_size);
 }
 
 bool trm_farm_shell_init(trm_farm_shell *self, const trm_farm_options *options)
@@ -232,8 +232,8 @@ bool trm_farm_shell_init(trm_farm_shell *self, const trm_farm_options *options)
     const char *command = options->command;
     *self = (trm_farm_shell){.named = options->shell};
     if (!self->named && find_function(command) == command + strspn(command, " "))
-        self->named = TRM_FARM_BASH;
-    self->is_bash = is_bash(self->named ? self->named : TRM_FARM_SHELL);
+        self->named = TRM_QUEUE_BASH;
+    self->is_bash = is_bash(self->named ? self->named : TRM_QUEUE_SHELL);
     shell_reader shell = {.text = command, .extended = true};
     for (const char *at = command; *at && shell.open[shell.depth] != SHELL_ESCAPED;)
         at = shell_step(&shell, at);
@@ -285,11 +285,12 @@ static bool needs_bash(const char *command, void *context)
 static void call_for_bash(choice *self)
 {
     trm_farm_shell *shell = self->shell;
-    shell->is_bash = shell->bash_stands_in = shell->for_syntax = access(TRM_FARM_BASH, X_OK) == 0;
+    shell->is_bash = shell->bash_stands_in = shell->for_syntax = access(TRM_QUEUE_BASH, X_OK) == 0;
     snprintf(shell->warning, sizeof shell->warning,
-             TRM_FARM_SHELL " does not know `%s`, %s: give --shell bash or --shell sh to choose, or put it "
-                            "in quotes to keep it as text",
-             self->in.found, shell->is_bash ? "so bash runs the commands" : "and there is no " TRM_FARM_BASH);
+             TRM_QUEUE_SHELL " does not know `%s`, %s: give --shell bash or --shell sh to choose, or put it "
+                             "in quotes to keep it as text",
+             self->in.found,
+             shell->is_bash ? "so bash runs the commands" : "and there is no " TRM_QUEUE_BASH);
 }
 
 /* Whether the command may rely on an echo that replaces \t and the like, as dash's does. */
@@ -317,10 +318,10 @@ static trm_status mind_echo(choice *self, const trm_farm_values *values, trm_err
     shell->xpg_echo = shell->bash_stands_in && relies;
     if (!value || (shell->is_bash && !shell->xpg_echo))
         return TRM_OK;
-    if (!shell->named && !relies && access(TRM_FARM_BASH, X_OK) == 0) {
+    if (!shell->named && !relies && access(TRM_QUEUE_BASH, X_OK) == 0) {
         shell->is_bash = shell->bash_stands_in = true;
         snprintf(shell->warning, sizeof shell->warning,
-                 "echo in " TRM_FARM_SHELL " would change the backslashes of '%.80s', so bash runs the "
+                 "echo in " TRM_QUEUE_SHELL " would change the backslashes of '%.80s', so bash runs the "
                  "commands: give --shell bash or --shell sh to choose",
                  value);
         return TRM_OK;

@@ -2,6 +2,9 @@
 
 #include "cli/farm/farm_template.h"
 
+#include "runtime/base/diag.h"
+
+#include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -235,7 +238,7 @@ static void show_script(trm_farm_template *self, size_t arguments)
 static size_t put_shell_words(trm_farm_template *self, size_t arguments)
 {
     char text[64];
-    const char *shell = self->shell.named ? self->shell.named : TRM_FARM_SHELL;
+    const char *shell = self->shell.named ? self->shell.named : TRM_QUEUE_SHELL;
     bool pipefail = strcmp(shell, "bash") == 0;
     put_word(&self->words, shell);
     if (pipefail)
@@ -301,7 +304,7 @@ static void put_results(trm_farm_template *self)
 }
 
 /* Writes the values, the tag and the directory of results. */
-static bool put_rest(trm_farm_template *self, trm_farm_command *out)
+static bool put_rest(trm_farm_template *self, trm_queue_command *out)
 {
     const trm_farm_options *options = self->values->options;
     put_row(&self->rest, &self->row, '\t');
@@ -322,7 +325,7 @@ static bool put_rest(trm_farm_template *self, trm_farm_command *out)
     return true;
 }
 
-static trm_status check_command(const expansion *made, const trm_farm_command *command, uint64_t number,
+static trm_status check_command(const expansion *made, const trm_queue_command *command, uint64_t number,
                                 trm_err *err)
 {
     for (const char *at = command->results; at && *at; at = strchr(at + 1, '/'))
@@ -336,7 +339,7 @@ static trm_status check_command(const expansion *made, const trm_farm_command *c
 }
 
 trm_status trm_farm_template_expand(trm_farm_template *self, uint64_t number, bool quoted,
-                                    trm_farm_command *out, trm_err *err)
+                                    trm_queue_command *out, trm_err *err)
 {
     trm_writer *writers[] = {&self->text, &self->words, &self->script, &self->arguments, &self->rest};
     expansion made = {.of = self, .quoted = quoted};
@@ -352,7 +355,7 @@ trm_status trm_farm_template_expand(trm_farm_template *self, uint64_t number, bo
         show_script(self, made.arguments);
     end_word(&made);
     trm_put_u8(&self->text, 0);
-    *out = (trm_farm_command){.earlier = ""};
+    *out = (trm_queue_command){.number = (uint32_t)number};
     out->words_count = self->shell.needed ? put_shell_words(self, made.arguments) : made.words;
     good = good && put_rest(self, out);
     for (size_t i = 0; i < sizeof writers / sizeof writers[0]; i++)
@@ -362,4 +365,27 @@ trm_status trm_farm_template_expand(trm_farm_template *self, uint64_t number, bo
     out->words_bytes = self->words.len;
     return good ? check_command(&made, out, number, err)
                 : trm_err_set(err, TRM_ENOMEM, "no memory for command %" PRIu64, number + 1);
+}
+
+void trm_farm_template_warn(const trm_farm_template *self)
+{
+    const char *warnings[] = {self->values->warning, self->pieces.warning, self->shell.warning,
+                              self->shell.echo_warning};
+    for (size_t i = 0; i < sizeof warnings / sizeof warnings[0]; i++)
+        if (warnings[i] && warnings[i][0])
+            trm_warn("%s", warnings[i]);
+}
+
+trm_status trm_farm_template_print(trm_farm_template *self, trm_err *err)
+{
+    trm_status status = TRM_OK;
+    for (uint64_t i = 0; i < self->values->commands && status == TRM_OK && !ferror(stdout); i++) {
+        trm_queue_command command;
+        status = trm_farm_template_expand(self, i, true, &command, err);
+        if (status == TRM_OK)
+            printf("%s%s\n", command.tag, command.text);
+    }
+    if (status == TRM_OK && (fflush(stdout) || ferror(stdout)))
+        status = trm_err_errno(err, TRM_EIO, errno, "cannot write to standard output");
+    return status;
 }

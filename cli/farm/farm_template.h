@@ -6,7 +6,7 @@
 #define TRM_CLI_FARM_FARM_TEMPLATE_H
 
 #include "cli/farm/farm_shell.h"
-#include "jobs/farm/farm_files.h"
+#include "jobs/queue/queue_list.h"
 
 typedef struct trm_farm_template {
     const trm_farm_values *values;
@@ -29,6 +29,11 @@ void trm_farm_template_close(trm_farm_template *self);
  * `quoted`, out->text can be given to a shell. Errors: TRM_EUSAGE for a value that cannot be used;
  * TRM_ENOMEM. */
 trm_status trm_farm_template_expand(trm_farm_template *self, uint64_t number, bool quoted,
-                                    trm_farm_command *out, trm_err *err);
+                                    trm_queue_command *out, trm_err *err);
+
+/* Shows what the lists, the placeholders and the shell give cause to warn of. */
+void trm_farm_template_warn(const trm_farm_template *self);
+/* Prints all commands, for --dry-run. */
+trm_status trm_farm_template_print(trm_farm_template *self, trm_err *err);
 
 #endif

@@ -30,7 +30,7 @@ static trm_status too_long(trm_err *err)
     return trm_err_set(err, TRM_EUSAGE,
                        "a farm takes up to %u commands and %lu MiB of values: split the list, or give "
                        "several values to each command with -N",
-                       TRM_FARM_COMMANDS_MAX, TRM_FARM_LISTS_BYTES_MAX >> 20);
+                       TRM_QUEUE_COMMANDS_MAX, TRM_FARM_LISTS_BYTES_MAX >> 20);
 }
 
 /* TRM_EOF: this value ends its list. `number` counts from 1. */
@@ -211,7 +211,7 @@ static trm_status count_combinations(trm_farm_values *self, trm_err *err)
             return too_long(err);
     }
     self->commands = self->combinations / per_command + (self->combinations % per_command != 0);
-    return self->commands > TRM_FARM_COMMANDS_MAX ? too_long(err) : TRM_OK;
+    return self->commands > TRM_QUEUE_COMMANDS_MAX ? too_long(err) : TRM_OK;
 }
 
 static trm_status take_colsep(trm_farm_values *self, const char *text, trm_err *err)

@@ -4,11 +4,10 @@
 #define TRM_CLI_FARM_FARM_VALUES_H
 
 #include "cli/args/farm_options.h"
-#include "runtime/base/bytes.h"
+#include "jobs/queue/queue_result.h"
 
 #include <regex.h>
 
-#define TRM_FARM_COMMANDS_MAX 10000000u
 #define TRM_FARM_LISTS_BYTES_MAX (256ul << 20)
 
 typedef struct trm_span {

@@ -2,11 +2,10 @@
 
 #include "cli/farm/farm_watch.h"
 
-#include "jobs/farm/farm_files.h"
-#include "runtime/base/clock.h"
+#include "cli/run/queue_member.h"
+#include "jobs/model/exit_code.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -15,99 +14,113 @@
 #include <unistd.h>
 
 #define LOOK_MS_MIN 50
-#define WAIT_PER_LOOK 20u  /* waits so many times as long as a look took */
+#define FAILURE_LOOK_MS 500
+#define FAILURE_BYTES 640u
 #define READER_LOOKS 20u   /* of LOOK_MS_MIN, for the reader after an interruption */
 #define WAKE_SIGNAL SIGURG /* interrupts the thread's write */
 
-typedef struct stream {
-    const trm_farm_watch *of;
-    int fd;
-} stream;
-
-static bool show_piece(const char *bytes, size_t len, void *context)
+static trm_status show_piece(void *context, unsigned stream, const char *bytes, size_t len, trm_err *err)
 {
-    const stream *to = context;
-    while (len) {
-        ssize_t wrote = write(to->fd, bytes, len);
+    trm_farm_watch *self = context;
+    int fd = stream ? STDERR_FILENO : STDOUT_FILENO;
+    while (len && !self->error) {
+        ssize_t wrote = write(fd, bytes, len);
         if (wrote < 0 && errno == EAGAIN)
-            poll(&(struct pollfd){.fd = to->fd, .events = POLLOUT}, 1, -1);
+            poll(&(struct pollfd){.fd = fd, .events = POLLOUT}, 1, -1);
         else if (wrote < 0 && errno != EINTR)
-            return false;
+            self->error = errno;
         bytes += wrote > 0 ? wrote : 0;
         len -= wrote > 0 ? (size_t)wrote : 0;
-        if (len && __atomic_load_n(&to->of->gives_up, __ATOMIC_RELAXED)) {
-            errno = EINTR;
-            return false;
-        }
+        if (len && __atomic_load_n(&self->gives_up, __ATOMIC_RELAXED))
+            self->error = EINTR;
     }
-    return true;
+    return self->error ? trm_err_errno(err, TRM_EIO, self->error, "cannot show the commands' output")
+                       : TRM_OK;
 }
 
-static void show_failure(trm_farm_watch *self)
+static trm_status show_output(void *context, unsigned stream, const char *bytes, size_t len, trm_err *err)
 {
-    char words[640], line[sizeof words + 64];
-    int fd = self->said_failure ? -1 : trm_farm_open(self->dir, self->pass, "error", O_RDONLY),
-        to = STDERR_FILENO;
-    ssize_t len = fd < 0 ? 0 : read(fd, words, sizeof words);
-    if (fd >= 0)
-        close(fd);
-    if (len <= 0)
-        return;
-    self->said_failure = true;
-    const char *erase = isatty(to) ? "\r\033[K" : ""; /* the progress line */
-    show_piece(line,
-               (size_t)snprintf(line, sizeof line, "%strireme: a command has failed: %.*s\n", erase, (int)len,
-                                words),
-               &(stream){self, to});
+    trm_farm_watch *self = context;
+    self->has_errors |= stream == 1;
+    return stream == 0 ? show_piece(self, stream, bytes, len, err) : TRM_OK;
 }
 
-/* Stops at the first command without a result, unless this is the `last` look. */
-static void show_output(trm_farm_watch *self, bool last)
+static trm_status show_errors(void *context, unsigned stream, const char *bytes, size_t len, trm_err *err)
 {
-    for (bool whole = true; whole && self->task < self->tasks && !self->error; self->task += whole) {
-        trm_farm_task task;
-        if (!trm_farm_task_load(&task, self->dir, self->pass, self->task)) {
-            whole = false;
-            self->error = last ? errno : 0;
-        }
-        while (whole && self->command < task.first + task.count && !self->error) {
-            const trm_farm_command *one = &task.command[self->command - task.first];
-            whole = one->done || last;
-            for (int fd = STDOUT_FILENO; fd <= STDERR_FILENO && one->done && !self->error; fd++)
-                if (!trm_farm_output_read(self->dir, &one->result, fd == STDERR_FILENO, show_piece,
-                                          &(stream){self, fd}))
-                    self->error = errno;
-            self->command += whole;
-        }
-        trm_farm_task_close(&task);
+    return stream == 1 ? show_piece(context, stream, bytes, len, err) : TRM_OK;
+}
+
+/* One stream after the other, so that their lines do not mix in a file that gets both. */
+static trm_status show_command(void *context, const trm_queue_command *command,
+                               const trm_queue_result *result, trm_err *err)
+{
+    trm_farm_watch *self = context;
+    self->has_errors = false;
+    trm_status status = trm_queue_output_read(&self->output, result, command->tag, show_output, self, err);
+    if (status == TRM_OK && self->has_errors)
+        status = trm_queue_output_read(&self->output, result, command->tag, show_errors, self, err);
+    return status;
+}
+
+static void show_failure(trm_farm_watch *self, const char *words)
+{
+    char line[FAILURE_BYTES + 64];
+    const char *erase = isatty(STDERR_FILENO) ? "\r\033[K" : ""; /* the progress line */
+    int len = snprintf(line, sizeof line, "%strireme: a command has failed: %s\n", erase, words);
+    show_piece(self, 1, line, (size_t)len, NULL);
+    self->error = 0; /* only the commands' own output must arrive */
+}
+
+static trm_status take_result(void *context, const trm_queue_command *command, const trm_queue_result *result,
+                              trm_err *err)
+{
+    trm_farm_watch *self = context;
+    char words[FAILURE_BYTES];
+    bool is_first_failure = !self->hides_failure && !trm_queue_succeeded(result);
+    self->hides_failure |= is_first_failure;
+    if (is_first_failure)
+        trm_queue_output_describe(&self->output, command->text, result, words, sizeof words);
+    trm_status status =
+        self->shows_output ? trm_queue_sequence_add(&self->sequence, command, result, err) : TRM_OK;
+    if (is_first_failure && status == TRM_OK)
+        show_failure(self, words);
+    return status;
+}
+
+bool trm_farm_watch_look(trm_farm_watch *self)
+{
+    if (!self->output.dir) {
+        self->output.dir = &self->dir;
+        self->sequence = (trm_queue_sequence){.scan = &self->scan, .visit = show_command, .context = self};
+        self->status = trm_queue_scan_open(&self->scan, &self->dir, &self->run, &self->err);
     }
+    uint64_t last = self->run.has_ended ? self->run.last_entry : UINT64_MAX;
+    if (self->status == TRM_OK && (self->shows_output || !self->hides_failure))
+        self->status = trm_queue_scan_read(&self->scan, last, take_result, self, &self->err);
+    return self->status == TRM_OK || !self->shows_output;
 }
 
 static void show_rest(trm_farm_watch *self)
 {
-    if (self->shows_output)
-        show_output(self, true);
-    show_failure(self);
+    if (trm_farm_watch_look(self))
+        self->status = trm_queue_sequence_flush(&self->sequence, &self->err);
+    trm_queue_sequence_close(&self->sequence);
+    trm_queue_scan_close(&self->scan);
+    trm_queue_output_close(&self->output);
 }
 
 static void *watch(void *context)
 {
     trm_farm_watch *self = context;
-    int wait_ms = LOOK_MS_MIN;
+    int wait_ms = self->shows_output ? LOOK_MS_MIN : FAILURE_LOOK_MS;
     while (poll(&(struct pollfd){.fd = self->wake[0], .events = POLLIN}, 1, wait_ms) <= 0) {
-        uint64_t began_ns = trm_clock_cpu_ns();
-        if (self->shows_output)
-            show_output(self, false);
-        show_failure(self);
-        if (self->error) {
+        if (!trm_farm_watch_look(self)) {
             sigqueue(getpid(), SIGTERM, (union sigval){0});
             break;
         }
-        uint64_t ms = (trm_clock_cpu_ns() - began_ns) * WAIT_PER_LOOK / TRM_NS_PER_MS;
-        wait_ms = ms < LOOK_MS_MIN ? LOOK_MS_MIN : ms < 1000 ? (int)ms : 1000;
     }
     show_rest(self);
-    trm_farm_write(self->wake[0], "", 1);
+    shutdown(self->wake[0], SHUT_WR);
     return NULL;
 }
 
@@ -127,26 +140,14 @@ void trm_farm_watch_begin(trm_farm_watch *self)
     }
 }
 
-static bool is_stop_pending(void)
-{
-    sigset_t pending;
-    sigpending(&pending);
-    return sigismember(&pending, SIGINT) || sigismember(&pending, SIGTERM) || sigismember(&pending, SIGHUP) ||
-           sigismember(&pending, SIGUSR1) || sigismember(&pending, SIGUSR2);
-}
-
 static void on_wake(int number) {}
 
-void trm_farm_watch_end(trm_farm_watch *self, bool interrupted)
+static void join_thread(trm_farm_watch *self, bool interrupted)
 {
-    if (!self->started) {
-        show_rest(self);
-        return;
-    }
     unsigned looks = 0;
-    trm_farm_write(self->wake[1], "", 1);
+    shutdown(self->wake[1], SHUT_WR);
     while (poll(&(struct pollfd){.fd = self->wake[1], .events = POLLIN}, 1, LOOK_MS_MIN) <= 0) {
-        looks += interrupted || is_stop_pending();
+        looks += interrupted || trm_stop_is_pending();
         if (looks < READER_LOOKS)
             continue;
         __atomic_store_n(&self->gives_up, true, __ATOMIC_RELAXED);
@@ -156,4 +157,18 @@ void trm_farm_watch_end(trm_farm_watch *self, bool interrupted)
     pthread_join(self->thread, NULL);
     close(self->wake[0]);
     close(self->wake[1]);
+}
+
+int trm_farm_watch_end(trm_farm_watch *self, bool interrupted, trm_err *err)
+{
+    if (self->started)
+        join_thread(self, interrupted);
+    else
+        show_rest(self);
+    if (self->error == EINTR)
+        return TRM_EXIT_INTERRUPTED;
+    if (self->error == EPIPE)
+        return 128 + SIGPIPE;
+    *err = self->err;
+    return -(int)self->status;
 }

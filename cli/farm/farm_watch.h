@@ -1,34 +1,39 @@
-/* Shows what a farm's commands do while it runs: its first failure, and without -o their output, in order. A
- * thread of the launcher reads both from the farm's files. */
+/* Shows what a submission's commands do: its first failure, and if asked their output, in order. */
 #ifndef TRM_CLI_FARM_FARM_WATCH_H
 #define TRM_CLI_FARM_FARM_WATCH_H
 
-#include "runtime/base/status.h"
+#include "jobs/queue/queue_output.h"
+#include "jobs/queue/queue_scan.h"
 
 #include <pthread.h>
-#include <stdbool.h>
-#include <stdint.h>
 
+/* Set the first four fields, and zero the rest. */
 typedef struct trm_farm_watch {
-    const char *dir;
-    unsigned pass, tasks;
+    trm_queue_dir dir;
+    trm_queue_summary run;
     bool shows_output;
-    int error; /* the errno of a failure to show output, EINTR for a stop signal; read it after the end */
+    bool hides_failure;
 
-    /* Private. */
-    unsigned task; /* the next command to show */
-    uint64_t command;
-    bool said_failure, started;
+    trm_queue_scan scan;
+    trm_queue_sequence sequence;
+    trm_queue_output output;
+    trm_status status;
+    trm_err err;
+    int error; /* the errno of a failure to write; EINTR for a stop signal */
+    bool started, has_errors;
     bool gives_up; /* atomic: the thread no longer waits for a reader */
     int wake[2];
     pthread_t thread;
 } trm_farm_watch;
 
-/* The caller sets the first four fields. If no thread can start, everything is shown at the end. If the
- * reader of the output goes away, the thread stops the job with SIGTERM. */
+/* Shows what is new, without a thread. Returns false if the output cannot be shown. */
+bool trm_farm_watch_look(trm_farm_watch *self);
+/* Does so in a thread. If none can start, everything is shown at the end. If the output cannot be shown, the
+ * thread stops the launch with SIGTERM. */
 void trm_farm_watch_begin(trm_farm_watch *self);
-/* Stops the thread, if any, and shows the rest, past commands that have not finished. If the job was
- * `interrupted`, or a blocked stop signal arrives, the reader gets only a second more. */
-void trm_farm_watch_end(trm_farm_watch *self, bool interrupted);
+/* Stops the thread, if any, and shows the rest, past commands that have not finished. If the launch was
+ * `interrupted`, or a blocked stop signal arrives, the reader gets only a second more. Returns 0, an exit
+ * status, or a trm_status negated with `err` set. */
+int trm_farm_watch_end(trm_farm_watch *self, bool interrupted, trm_err *err);
 
 #endif

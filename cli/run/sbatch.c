@@ -46,7 +46,7 @@ static trm_status read_run(batch *self, int argc, char **argv, trm_err *err)
 
 static trm_status check_farm(const trm_farm_options *farm, trm_err *err)
 {
-    trm_farm_halt halt;
+    trm_queue_halt halt;
     unsigned jobs;
     if (!farm->has_output)
         return trm_err_set(err, TRM_EUSAGE, "a batch job cannot resume without an output: give -o DIR");

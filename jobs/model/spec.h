@@ -64,6 +64,15 @@ typedef struct trm_spec {
     trm_param_arg *params;
     unsigned params_count;
 
+    /* The queue whose commands the launch runs before any task. */
+    struct {
+        char *dir; /* absolute; NULL: none */
+        uint64_t allocation;
+        uint64_t farm;    /* the submission with whose end the dealing ends; 0: it serves all */
+        uint64_t idle_ms; /* without a farm: it ends after so long without work */
+        bool collects;    /* the job's tasks run afterwards */
+    } queue;
+
     /* --records: the record format for sources that read lines; fields as in trm_source. All zero: not
      * given. */
     struct {
@@ -139,9 +148,17 @@ static inline bool trm_spec_runs_commands(const trm_spec *spec)
     return spec->farm || spec->has_commands;
 }
 
+/* Whether each command brings its own size. Those of a farm all have the size of an executor. */
+static inline bool trm_spec_serves(const trm_spec *spec)
+{
+    return spec->queue.dir && !spec->queue.farm;
+}
+
 /* Whether executors get `ulimit -d`. Commands inherit it, and many reserve far more than they use. */
 static inline bool trm_spec_limits_memory(const trm_spec *spec)
 {
+    if (trm_spec_serves(spec))
+        return false;
     return !trm_spec_runs_commands(spec) || spec->memory_bytes || spec->command_bytes;
 }
 

@@ -96,6 +96,7 @@ void trm_hello_encode(const trm_hello *self, trm_writer *out)
     trm_put_varint(out, self->processes);
     trm_put_varint(out, self->executors);
     trm_put_varint(out, self->executor_memory_bytes);
+    trm_needs_encode(self->capacity, out);
     trm_put_blob(out, self->bindings, self->bindings_len);
     trm_put_string(out, self->run_store);
     if (self->status == TRM_OK)
@@ -113,6 +114,7 @@ void trm_hello_decode(trm_hello *self, trm_reader *in)
     self->processes = trm_get_varint(in);
     self->executors = (uint32_t)trm_get_varint_max(in, TRM_EXECUTORS_MAX);
     self->executor_memory_bytes = trm_get_varint(in);
+    self->capacity = trm_needs_decode(in);
     size_t len = 0;
     self->bindings = (char *)(uintptr_t)trm_get_blob(in, TRM_BINDINGS_BYTES_MAX, &len);
     self->bindings_len = (uint32_t)len;
@@ -217,6 +219,33 @@ void trm_setup_close(trm_setup *self)
 
 /* Flags for the optional fields of orders and reports. */
 enum { WITH_PROBE = 1, WITH_SKIPS = 2, WITH_RECORD = 2, WITH_ASKED = 4, WITH_EFFORT = 8, WITH_WARNINGS = 16 };
+enum { WITH_COMMAND = 32, WITH_RESULT = 32 };
+
+static void put_command(const trm_command_order *self, trm_writer *out)
+{
+    trm_put_varint(out, self->ref);
+    trm_put_u64(out, self->list);
+    trm_needs_encode(self->needs, out);
+    trm_put_u16(out, self->rank);
+    trm_put_u8(out, self->halts_on);
+    for (size_t i = 0; i < sizeof self->places / sizeof self->places[0]; i++)
+        trm_put_varint(out, self->places[i]);
+    trm_put_varint(out, self->gpus);
+}
+
+static void get_command(trm_command_order *self, trm_reader *in)
+{
+    self->ref = trm_get_varint(in);
+    self->list = trm_get_u64(in);
+    self->needs = trm_needs_decode(in);
+    self->rank = trm_get_u16(in);
+    self->halts_on = trm_get_u8(in);
+    for (size_t i = 0; i < sizeof self->places / sizeof self->places[0]; i++)
+        self->places[i] = trm_get_varint(in);
+    self->gpus = trm_get_varint(in);
+    if (!self->ref || !self->needs.cores)
+        trm_reader_fail(in);
+}
 
 static unsigned get_flags(trm_reader *in, unsigned known)
 {
@@ -235,6 +264,7 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
 {
     assert(self->skips_count <= TRM_ORDER_SKIPS_MAX);
     unsigned with = (self->probe ? WITH_PROBE : 0) | (self->skips_count ? WITH_SKIPS : 0);
+    with |= self->has_command ? WITH_COMMAND : 0;
     trm_put_u8(out, (uint8_t)with);
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
@@ -246,12 +276,14 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
         trm_put_varint(out, self->skips_count);
     for (unsigned i = 0; i < self->skips_count; i++)
         trm_put_varint(out, self->skip[i]);
+    if (self->has_command)
+        put_command(&self->command, out);
 }
 
 void trm_order_decode(trm_order *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
-    unsigned with = get_flags(in, WITH_PROBE | WITH_SKIPS);
+    unsigned with = get_flags(in, WITH_PROBE | WITH_SKIPS | WITH_COMMAND);
     self->task = get_task(in);
     self->attempt = get_u32_varint(in);
     self->probe = (with & WITH_PROBE) != 0;
@@ -270,6 +302,11 @@ void trm_order_decode(trm_order *self, trm_reader *in)
     }
     if (with & WITH_SKIPS && !self->skips_count)
         trm_reader_fail(in);
+    self->has_command = with & WITH_COMMAND;
+    if (self->has_command && (with != WITH_COMMAND || self->task < TRM_COMMAND_TASKS_FIRST))
+        trm_reader_fail(in);
+    if (self->has_command)
+        get_command(&self->command, in);
 }
 
 void trm_resync_encode(const trm_resync *self, trm_writer *out)
@@ -396,6 +433,8 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
                     (self->asked_len ? WITH_ASKED : 0) | (is_any(&self->effort) ? WITH_EFFORT : 0);
     if (self->warnings_len)
         with |= WITH_WARNINGS;
+    if (self->result_len)
+        with |= WITH_RESULT;
     trm_put_u8(out, (uint8_t)with);
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
@@ -416,12 +455,15 @@ void trm_report_encode(const trm_report *self, trm_writer *out)
         trm_put_blob(out, self->asked, self->asked_len);
     if (self->warnings_len)
         trm_put_blob(out, self->warnings, self->warnings_len);
+    if (self->result_len)
+        trm_put_blob(out, self->result, self->result_len);
 }
 
 void trm_report_decode(trm_report *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
-    unsigned with = get_flags(in, WITH_PROBE | WITH_RECORD | WITH_ASKED | WITH_EFFORT | WITH_WARNINGS);
+    unsigned with =
+        get_flags(in, WITH_PROBE | WITH_RECORD | WITH_ASKED | WITH_EFFORT | WITH_WARNINGS | WITH_RESULT);
     self->task = get_task(in);
     self->attempt = get_u32_varint(in);
     self->status = get_status(in);
@@ -451,6 +493,12 @@ void trm_report_decode(trm_report *self, trm_reader *in)
     if (with & WITH_WARNINGS) {
         self->warnings = trm_get_blob(in, TRM_WARNINGS_BYTES_MAX, &len);
         self->warnings_len = (uint32_t)len;
+        if (!len)
+            trm_reader_fail(in);
+    }
+    if (with & WITH_RESULT) {
+        self->result = trm_get_blob(in, TRM_RESULT_BYTES_MAX, &len);
+        self->result_len = (uint32_t)len;
         if (!len)
             trm_reader_fail(in);
     }

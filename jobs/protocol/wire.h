@@ -42,6 +42,7 @@
 #include "jobs/model/counters.h"
 #include "jobs/model/warnings.h"
 #include "jobs/model/metadata.h"
+#include "jobs/model/needs.h"
 #include "jobs/model/stage.h"
 #include "jobs/model/stage_set.h"
 #include "jobs/model/total.h"
@@ -51,7 +52,7 @@
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 25u
+#define TRM_WIRE_VERSION 26u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -121,7 +122,8 @@ typedef struct trm_hello {
     uint64_t pid, boot, processes; /* `pid` is valid only where the other two match (machine.h) */
     uint32_t executors;
     uint64_t executor_memory_bytes;
-    char *bindings; /* borrowed from the frame or the caller; not terminated */
+    trm_needs capacity; /* for the commands of a queue */
+    char *bindings;     /* borrowed from the frame or the caller; not terminated */
     uint32_t bindings_len;
     char run_store[TRM_STORE_PATH_BYTES]; /* the directory of this rank's runs, for ranks of its host */
     trm_metadata metadata;                /* TRM_OK only */
@@ -168,6 +170,19 @@ typedef struct trm_leads {
     uint32_t voter[TRM_LEADS_VOTERS_MAX]; /* ranks, ascending */
 } trm_leads;
 
+/* In a launch with a queue, the task numbers from here on are orders to run a command. The attempt is the
+ * term of the master that gave the order. */
+#define TRM_COMMAND_TASKS_FIRST (1u << 29)
+#define TRM_RESULT_BYTES_MAX 512u
+
+typedef struct trm_command_order {
+    uint64_t ref, list; /* as in jobs/queue */
+    trm_needs needs;
+    uint16_t rank;
+    uint8_t halts_on; /* such a result may halt its submission, so the rank then starts nothing that waits */
+    uint64_t places[TRM_NEEDS_CORES_MAX / 64], gpus; /* sets of executors and of GPUs, which the rank picks */
+} trm_command_order;
+
 /* Records are numbered from 0 within the map task. A trial run (`probe`) maps some of them to see whether the
  * kernel survives. It writes no output and is never committed. */
 #define TRM_ORDER_SKIPS_MAX 16u  /* records of one task that are skipped */
@@ -175,10 +190,14 @@ typedef struct trm_leads {
 typedef struct trm_order {
     bool probe;          /* of a map: records [first, end) only */
     uint8_t skips_count; /* of a map */
-    uint32_t task;       /* as numbered through all stages */
-    uint32_t attempt;    /* from 0; unique per task across all launches */
+    bool has_command;
+    uint32_t task;    /* as numbered through all stages */
+    uint32_t attempt; /* from 0; unique per task across all launches */
     uint32_t first, end;
-    uint32_t skip[TRM_ORDER_SKIPS_MAX]; /* ascending: records that are left out */
+    union {
+        uint32_t skip[TRM_ORDER_SKIPS_MAX]; /* ascending: records that are left out */
+        trm_command_order command;
+    };
 } trm_order;
 
 /* The header of a RESYNC, followed by attempts encoded as in ORDER. The list may span several frames; the
@@ -231,6 +250,8 @@ typedef struct trm_report {
     uint32_t asked_len;
     const uint8_t *warnings; /* of a successful attempt, as in warnings.h; not copied */
     uint32_t warnings_len;
+    const uint8_t *result; /* of a command, as in jobs/queue/queue_result.h; not copied */
+    uint32_t result_len;
 } trm_report;
 
 typedef struct trm_output_at { /* a committed run */

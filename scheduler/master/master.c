@@ -11,6 +11,7 @@
 #include "scheduler/master/bye.h"
 #include "scheduler/master/overview.h"
 #include "scheduler/master/reports.h"
+#include "scheduler/master/serving.h"
 #include "scheduler/master/stalls.h"
 #include "scheduler/master/status_file.h"
 #include "scheduler/master/time_limit.h"
@@ -32,6 +33,7 @@ struct trm_master {
     trm_proposals *proposals;
     trm_ranks *ranks;
     trm_outputs *outputs;
+    trm_serving serving;
     /* The job's modules. NULL if the job has not begun, or ended before this master started. If `stalls`
      * exists, all of them do. */
     trm_tasks *tasks;
@@ -162,6 +164,8 @@ static trm_status make_base(trm_master *self, trm_err *err)
     if (status == TRM_OK)
         status =
             trm_outputs_create(&self->outputs, &self->turn, self->events, self->proposals, self->ranks, err);
+    if (status == TRM_OK)
+        status = trm_serving_init(&self->serving, &self->turn, self->ranks, self->events, err);
     return status;
 }
 
@@ -206,6 +210,7 @@ void trm_master_destroy(trm_master *self)
     }
     trm_bye_close(&self->bye);
     trm_status_file_close(&self->status);
+    trm_serving_close(&self->serving);
     trm_stalls_destroy(self->stalls);
     trm_reports_destroy(self->reports);
     trm_publish_destroy(self->publish);
@@ -364,6 +369,8 @@ static void settle(trm_master *self)
             trm_tasks_leave_rank(self->tasks, rank);
         if (news & TRM_RANK_STOPPED)
             trm_dispatch_take_back(self->dispatch, rank, why);
+        if (news & TRM_RANK_STOPPED && self->serving.dealer)
+            trm_dealer_rank_lost(self->serving.dealer, rank, news & TRM_RANK_LEFT);
         if (news & TRM_RANK_LEFT) {
             trm_outputs_rank_left(self->outputs, rank);
             trm_replicas_rank_left(self->replicas, rank);
@@ -495,6 +502,8 @@ static trm_status compare_jobs(const trm_metadata *a, const trm_metadata *b)
 static void welcome(trm_master *self, uint32_t from, const trm_hello *hello)
 {
     trm_status_file_bindings(&self->status, hello);
+    if (self->serving.dealer)
+        trm_dealer_hello(self->serving.dealer, from, hello->capacity);
     if (trm_table_member(self->turn.table, self->turn.epoch, from))
         return;
     trm_member member = {.epoch = self->turn.epoch, .rank = from, .pid = hello->pid};
@@ -553,6 +562,8 @@ static bool on_pulse(trm_master *self, uint32_t from, trm_reader *body)
     }
     if (runs && pulse.fetched_bytes != trm_ranks_at(self->ranks, from)->pulse.fetched_bytes)
         trm_attempts_fetching(self->attempts, from);
+    if (runs && trm_serving_goes_on(&self->serving))
+        trm_serving_pulse(&self->serving, from, &pulse, &blocked);
     if (runs)
         trm_stalls_pulse(self->stalls, from, &pulse, &blocked);
     trm_ranks_pulse(self->ranks, from, &pulse);
@@ -574,8 +585,13 @@ static bool on_resync(trm_master *self, uint32_t from, trm_reader *body)
         return false;
     while (trm_reader_left(body)) {
         trm_order_decode(&order, body);
-        trm_reports_recovered(self->reports, from, &order);
+        if (trm_serving_owns(&self->serving, order.task))
+            trm_dealer_resync(self->serving.dealer, from, &order);
+        else
+            trm_reports_recovered(self->reports, from, &order);
     }
+    if (resync.last && self->serving.dealer)
+        trm_dealer_resync(self->serving.dealer, from, NULL);
     if (resync.last)
         trm_ranks_resynced(self->ranks, from);
     return true;
@@ -591,7 +607,10 @@ static bool on_reports(trm_master *self, uint32_t from, trm_reader *body)
         trm_report_decode(&report, body);
         if (!trm_reader_ok(body))
             return false;
-        of_use &= trm_reports_take(self->reports, from, &report);
+        if (trm_serving_owns(&self->serving, report.task))
+            trm_serving_report(&self->serving, from, &report);
+        else
+            of_use &= trm_reports_take(self->reports, from, &report);
     }
     return of_use;
 }
@@ -744,6 +763,17 @@ static bool run_step(trm_master *self, uint64_t *wake_ns)
     return any;
 }
 
+/* A launch that only serves has nothing to record at its end. */
+static bool serve_step(trm_master *self, uint64_t *wake_ns)
+{
+    bool any = trm_serving_step(&self->serving, wake_ns);
+    if (trm_serving_goes_on(&self->serving) || self->config.spec->queue.collects)
+        return any;
+    set_end(self, TRM_EXIT_DONE, false, "");
+    self->turn.life = TRM_LIFE_END;
+    return true;
+}
+
 static void publish_step(trm_master *self, bool *any, uint64_t *wake_ns)
 {
     *any |= trm_publish_step(self->publish, wake_ns);
@@ -834,7 +864,9 @@ bool trm_master_step(trm_master *self, uint64_t now_ns, uint64_t wall_ms, uint64
         return any;
     any |= trm_ranks_step(self->ranks, wake_ns);
     settle(self);
-    if (trm_turn_runs(&self->turn))
+    if (trm_turn_runs(&self->turn) && self->serving.dealer)
+        any |= serve_step(self, wake_ns);
+    if (trm_turn_runs(&self->turn) && !trm_serving_goes_on(&self->serving))
         any |= run_step(self, wake_ns);
     settle(self);
     if (self->publish && self->turn.life < TRM_LIFE_END)
@@ -891,7 +923,7 @@ const trm_exact_total *trm_master_totals(const trm_master *self)
 
 const char *trm_master_phase(const trm_master *self)
 {
-    return trm_overview_phase(&self->turn);
+    return trm_serving_is_starting(&self->serving) ? "starting" : trm_overview_phase(&self->turn);
 }
 
 void trm_master_progress(const trm_master *self, trm_progress *out)
@@ -910,6 +942,8 @@ void trm_master_progress(const trm_master *self, trm_progress *out)
                           .bytes_total = self->config.submission->plan.bytes};
     if (turn->job)
         trm_overview_add_job(turn, self->ranks, self->tasks, self->stalls ? self->attempts : NULL, out);
+    if (self->serving.dealer)
+        trm_serving_progress(&self->serving, out);
     if (!self->stalls)
         return;
     out->outputs_copied = trm_replicas_sums(self->replicas)->made;

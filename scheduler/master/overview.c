@@ -132,11 +132,6 @@ void trm_overview_add_job(const trm_turn *turn, const trm_ranks *ranks, const tr
     uint32_t first = turn->life < TRM_LIFE_END ? first_asked(job) : 0;
     if (first)
         put_call(turn, first, out);
-    if (turn->config->spec->farm_commands && job->identity.totals >= 2) { /* kernels/each.c has these first */
-        out->commands = turn->config->spec->farm_commands;
-        out->commands_done = (uint64_t)trm_total_round(&job->totals[0]);
-        out->commands_failed = (uint64_t)trm_total_round(&job->totals[1]);
-    }
     for (uint32_t i = 0; i < job->stages.count; i++) {
         trm_stage_progress *of = &out->of[job->stages.at[i].kind];
         of->total += i < first ? 0 : job->stage[i].tasks;

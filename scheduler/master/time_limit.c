@@ -7,6 +7,12 @@
 
 _Static_assert(END_MS >= TRM_FLUSH_MS + TRM_BYE_MS, "a launch can end in time");
 
+uint64_t trm_time_limit_ns(const trm_spec *spec)
+{
+    uint64_t end_ns = END_MS * TRM_NS_PER_MS;
+    return spec->deadline_ns > end_ns ? spec->deadline_ns - end_ns : spec->deadline_ns != 0;
+}
+
 /* The time left for running tasks. */
 static uint64_t left_ns(const trm_turn *turn)
 {
@@ -41,6 +47,8 @@ static uint32_t find_running(const trm_turn *turn, const trm_attempts *attempts)
  * because it does not know what finished earlier. */
 static bool is_in_vain(const trm_turn *turn, const trm_tasks *tasks)
 {
+    if (turn->config->spec->queue.dir) /* its commands had the time */
+        return false;
     return turn->config->spec->has_full_time && !turn->follows && !trm_tasks_learnt_ns(tasks);
 }
 

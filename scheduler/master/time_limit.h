@@ -27,4 +27,7 @@ uint64_t trm_time_limit_tasks(const trm_turn *turn, const trm_tasks *tasks, uint
 void trm_time_limit_step(const trm_turn *turn, trm_ranks *ranks, const trm_tasks *tasks,
                          const trm_attempts *attempts, bool late[TRM_STAGES_MAX], uint64_t *wake_ns);
 
+/* When work must stop so that the launch ends in time; 0: never. */
+uint64_t trm_time_limit_ns(const trm_spec *spec);
+
 #endif

@@ -1,6 +1,7 @@
 # tests/cases/: small, independent cases that use the command as people do. cases.sh says how to write one.
 EXTRA_DIST += tests/cases/cases.sh
 include tests/cases/farm/Makefile.inc
+include tests/cases/queue/Makefile.inc
 include tests/cases/hosts/Makefile.inc
 include tests/cases/arrays/Makefile.inc
 include tests/cases/inputs/Makefile.inc

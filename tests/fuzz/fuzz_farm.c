@@ -1,4 +1,4 @@
-/* The input's lines are the arguments of `trireme each`, and a line of a farm's log. Whatever they are, they
+/* The input's lines are the arguments of `trireme each`. Whatever they are, they
  * are refused or give commands whose words fill exactly the bytes that they claim. */
 #include "cli/farm/farm_template.h"
 
@@ -10,23 +10,12 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
-static void check_log_line(const char *line)
-{
-    char again[TRM_FARM_LINE_BYTES];
-    trm_farm_result result, read_back;
-    if (!trm_farm_result_read(&result, line))
-        return;
-    trm_farm_result_write(&result, again);
-    if (!trm_farm_result_read(&read_back, again) || read_back.number != result.number)
-        abort();
-}
-
 static void check_commands(const trm_farm_values *values)
 {
     trm_farm_template commands;
     trm_status status = trm_farm_template_init(&commands, values, NULL);
     for (uint64_t i = 0; i < values->commands && i < COMMANDS_CHECKED && status == TRM_OK; i++) {
-        trm_farm_command command;
+        trm_queue_command command;
         status = trm_farm_template_expand(&commands, i, i % 2, &command, NULL);
         size_t words = 0;
         for (size_t at = 0; status == TRM_OK && at < command.words_bytes; at++)
@@ -60,7 +49,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
         return 0;
     if (len)
         memcpy(text, bytes, len);
-    check_log_line(text);
     for (char *at = text; at && argc < WORDS_MAX;) {
         argv[argc++] = at;
         if ((at = strchr(at, '\n')))

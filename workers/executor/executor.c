@@ -10,6 +10,7 @@
 #include "workers/executor/executor.h"
 
 #include "runtime/base/clock.h"
+#include "workers/executor/executor_commands.h"
 #include "workers/runs/timed_fs.h"
 
 #include <errno.h>
@@ -275,6 +276,20 @@ static void run_order(executor *self, const trm_order *order, uint64_t now_ns)
     end_order(self, self->args->generation);
 }
 
+/* A command's output and times are in its result. */
+static void run_command(executor *self, const trm_order *order, uint64_t now_ns)
+{
+    trm_err err = {""};
+    self->report =
+        (trm_report){.task = order->task, .attempt = order->attempt, .executor = self->args->place.executor};
+    begin_order(self, order, now_ns);
+    self->report.status =
+        (uint32_t)trm_executor_run_command(self->args, &self->setup, &order->command, &self->report, &err);
+    if (self->report.status != TRM_OK)
+        describe_failure(self, &err);
+    end_order(self, self->args->generation);
+}
+
 /* ---- From the rank ------------------------------------------------------------------- */
 
 /* Handles one datagram. Ignores malformed ones, and orders for another generation. */
@@ -352,7 +367,8 @@ _Noreturn void trm_executor_main(const trm_executor_args *given)
             uint64_t now_ns = trm_clock_now_ns();
             if (wake_is_due(&self, now_ns))
                 wake_rank(&self, now_ns);
-            run_order(&self, &self.orders[self.next], now_ns);
+            const trm_order *order = &self.orders[self.next];
+            (order->has_command ? run_command : run_order)(&self, order, now_ns);
             self.next++;
         }
         receive(&self);

@@ -139,7 +139,7 @@ void trm_executor_prepare(trm_executor_args *args)
         trm_warn("%s; it runs unbound", err.text);
     set_limits(args);
     trm_environment_enter();
-    if (args->slots)
+    if (args->slots && !trm_spec_serves(args->place.spec)) /* else each command gets its own */
         trm_slots_enter(args->slots, args->place.executor);
     if (args->place.run_store)
         setenv("TRIREME_SCRATCH", args->place.run_store, 1);

@@ -136,6 +136,11 @@ trm_status trm_pool_submit(trm_pool *self, uint32_t executor, const trm_order *o
     trm_pool_member *member = &self->member[executor];
     if (!self->program || !member->ready || member->condemned || member->queued + count > TRM_POOL_QUEUE_MAX)
         return TRM_AGAIN;
+    /* A command has its executor to itself, and none that is about to be killed. */
+    if (count && orders->has_command && (member->queued || member->cancelled))
+        return TRM_AGAIN;
+    if (member->queued && member->queue[member->first].has_command)
+        return TRM_AGAIN;
     if (!member->set_up) {
         trm_status status = send_setup(self, executor);
         if (status)
@@ -256,6 +261,7 @@ static bool take_ready(trm_pool *self, unsigned executor, trm_reader *in, trm_po
     if (member->ready) {
         self->metadata = ready.metadata;
         out->metadata = &self->metadata;
+        out->capacity = self->capacity;
     }
     return true;
 }

@@ -47,6 +47,7 @@ typedef struct trm_pool_event {
     trm_status status;
     trm_err err;                  /* one-line reason (READY, DIED, a failed REPORT) */
     const trm_metadata *metadata; /* READY, TRM_OK */
+    trm_needs capacity;           /* likewise: what the pool has for the commands of a queue */
     trm_report report;            /* REPORT; its texts are valid until the next call */
     /* DIED: `lost` holds the outstanding orders. If `running`, lost[0] was running; the others had not
      * started and cost no attempt. */

@@ -39,6 +39,7 @@ struct trm_pool {
     const char *output_dir; /* borrowed, of the job */
     trm_channels channels;
     trm_slots slots;
+    trm_needs capacity;
     trm_topology *topology;
     trm_pool_member *member;
     int *order_fds; /* the executors' ends; only until the supervisor is forked */

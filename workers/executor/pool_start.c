@@ -120,6 +120,13 @@ static trm_status take_memory(trm_pool *self, const trm_spec *spec, uint32_t loc
     unsigned cores = trm_topology_cores(self->topology) / self->executors;
     self->slots.cores = cores + !cores;
     self->slots.starts_mpi = spec->farm;
+    self->capacity = (trm_needs){.cores = (int32_t)self->executors};
+    if (trm_spec_serves(spec)) {
+        trm_slots_share_gpus(&self->slots, trm_topology_machine_cores(self->topology));
+        self->capacity.memory_mib =
+            bytes >> 20 < TRM_NEEDS_MIB_MAX ? (int32_t)(bytes >> 20) : TRM_NEEDS_MIB_MAX;
+        self->capacity.gpus = (int32_t)self->slots.groups;
+    }
     self->executor_memory_bytes = spec->command_bytes ? spec->command_bytes : own / self->executors;
     if (!spec->command_bytes && self->executor_memory_bytes > address_space_bytes())
         self->executor_memory_bytes = address_space_bytes();

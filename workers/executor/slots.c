@@ -41,6 +41,16 @@ trm_status trm_slots_init(trm_slots *self, uint32_t local_rank, uint32_t local_r
     return TRM_OK;
 }
 
+void trm_slots_share_gpus(trm_slots *self, unsigned host_cores)
+{
+    trm_gpus_init(&self->given, host_cores);
+    if (!self->given.count)
+        return;
+    trm_gpu_sharers sharers = trm_gpu_sharers_find(self->local_rank, self->local_ranks);
+    self->first = self->given.count * sharers.index / sharers.count;
+    self->groups = self->given.count * (sharers.index + 1) / sharers.count - self->first;
+}
+
 /* A command's own mpirun must stay on this host and on the executor's cores. */
 static void confine_mpirun(void)
 {
@@ -56,16 +66,31 @@ static void confine_mpirun(void)
         setenv(settings[i][0], settings[i][1], 0);
 }
 
-void trm_slots_enter(const trm_slots *self, unsigned executor)
+static void enter(const trm_slots *self, unsigned executor, unsigned cores)
 {
     char number[16];
     snprintf(number, sizeof number, "%u", executor * self->local_ranks + self->local_rank + 1);
     setenv("TRIREME_SLOT", number, 1);
-    snprintf(number, sizeof number, "%u", self->cores);
+    snprintf(number, sizeof number, "%u", cores);
     if (!trm_old_default_is_on(TRM_OLD_THREADS))
         setenv("OMP_NUM_THREADS", number, 0);
     if (self->starts_mpi)
         confine_mpirun();
+}
+
+void trm_slots_enter(const trm_slots *self, unsigned executor)
+{
+    enter(self, executor, self->cores);
     if (self->gpus)
         trm_gpus_select(&self->given, self->first + executor * self->gpus, self->gpus);
+}
+
+void trm_slots_enter_command(const trm_slots *self, unsigned executor, unsigned places, uint64_t gpus)
+{
+    char number[16];
+    snprintf(number, sizeof number, "%u", places * self->cores);
+    setenv("TRIREME_CORES", number, 1);
+    enter(self, executor, places * self->cores);
+    if (self->given.count)
+        trm_gpus_select_set(&self->given, gpus ? gpus << self->first : 0);
 }

@@ -22,7 +22,12 @@ typedef struct trm_slots {
 trm_status trm_slots_init(trm_slots *self, uint32_t local_rank, uint32_t local_ranks, unsigned gpus,
                           unsigned host_cores, trm_err *err);
 
+/* For a rank that serves a queue: takes its share of the GPUs, if there are any. `groups` counts them. */
+void trm_slots_share_gpus(trm_slots *self, unsigned host_cores);
+
 /* Sets the variables in an executor's process, after trm_environment_enter. */
 void trm_slots_enter(const trm_slots *self, unsigned executor);
+/* The same for a command of a queue, which has the cores of `places` executors, and the set `gpus`. */
+void trm_slots_enter_command(const trm_slots *self, unsigned executor, unsigned places, uint64_t gpus);
 
 #endif

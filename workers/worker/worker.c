@@ -77,6 +77,8 @@ trm_status trm_worker_create(trm_worker **out, const trm_spec *spec, trm_fs *fs,
         trm_fetch_server_create(&self->server, fs, background, &self->sender, self->run_store, err);
     if (status == TRM_OK && !worker_end_create(self))
         status = trm_err_set(err, TRM_ENOMEM, "no memory for the worker");
+    if (status == TRM_OK && spec->queue.dir && !(self->commands = worker_commands_create(self)))
+        status = trm_err_set(err, TRM_ENOMEM, "no memory for the worker");
     if (status == TRM_OK)
         status = trm_copies_create(&self->copies, fs, background, &self->sender, self->run_store, err);
     if (status == TRM_OK)
@@ -235,6 +237,8 @@ static void on_ack(trm_worker *self, trm_reader *in, bool obey)
 {
     trm_order order;
     trm_order_decode(&order, in);
+    if (obey && self->commands)
+        worker_commands_acknowledged(self->commands, &order);
     if (obey && !trm_unacked_remove(&self->unacked, &order))
         self->dropped++;
 }
@@ -336,6 +340,8 @@ void trm_worker_receive(trm_worker *self, uint32_t from, const trm_wire_header *
 {
     if (from == self->master)
         self->heard_ns = now_ns;
+    if (from == self->master && self->commands)
+        worker_commands_heard(self->commands, now_ns);
     if (header->type == TRM_WIRE_LEADS)
         return; /* only a heartbeat here; the loop tracks the leader */
     if (self->ending || !is_obeyed(self, from, header)) {
@@ -393,6 +399,7 @@ static bool say_hello(trm_worker *self, uint64_t now_ns)
     *hello = (trm_hello){.status = (uint32_t)self->pool_status,
                          .pid = (uint64_t)getpid(),
                          .executors = self->executors,
+                         .capacity = self->capacity,
                          .metadata = self->metadata};
     trm_machine_identity(&hello->boot, &hello->processes);
     memcpy(hello->text, self->pool_text, sizeof hello->text);
@@ -442,6 +449,8 @@ static void say_pulse(trm_worker *self, uint64_t now_ns)
             given += trm_pool_queued(self->pool, i);
         pulse.queued += given > pulse.running ? given - pulse.running : 0;
     }
+    if (self->commands)
+        pulse.queued += worker_commands_pending(self->commands);
     if (self->mark && !trm_work_is_done(self->mark))
         pulse.queued++; /* a report waits for it; the master must not take the rank for idle */
     if (self->shuffle) {
@@ -561,6 +570,7 @@ bool trm_worker_step(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns)
     if (self->set_up)
         any |= data_step(self, now_ns, wake_ns);
     any |= worker_feed(self);
+    any |= self->commands && worker_commands_step(self->commands, now_ns, wake_ns);
     any |= worker_parts_step(self);
     any |= talk_step(self, now_ns, wake_ns);
     return any;

@@ -83,6 +83,8 @@ bool worker_end_create(trm_worker *self)
 /* Shuts down the data path, detaching work items in flight. */
 static void close_data(trm_worker *self)
 {
+    worker_commands_destroy(self->commands);
+    self->commands = NULL;
     worker_parts_close(self);
     worker_files_close(self);
     trm_shuffle_destroy(self->shuffle);

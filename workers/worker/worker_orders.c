@@ -155,7 +155,7 @@ static bool has_room(trm_worker *self)
 
 /* If memory runs out, the report is lost; the master notices and logs this once the rank has been idle for
  * long. */
-static void add_report(trm_worker *self, const trm_report *report)
+void worker_report(trm_worker *self, const trm_report *report)
 {
     trm_order order = {.task = report->task, .attempt = report->attempt};
     trm_writer_reset(&self->report);
@@ -183,7 +183,7 @@ void worker_died(trm_worker *self, const trm_order *order, trm_status status, ui
                              trm_stages_has(&self->setup.stages, order->task, TRM_STAGE_MAP) ? record : 0,
                          .text = text,
                          .text_len = (uint32_t)(len < TRM_TEXT_BYTES_MAX ? len : TRM_TEXT_BYTES_MAX)};
-    add_report(self, &report);
+    worker_report(self, &report);
 }
 
 /* ---- Orders in ------------------------------------------------------------------------------ */
@@ -191,7 +191,7 @@ void worker_died(trm_worker *self, const trm_order *order, trm_status status, ui
 void worker_order(trm_worker *self, const trm_order *order)
 {
     bool reduce = reads_runs(self, order->task);
-    if (order->task >= trm_stages_tasks(&self->setup.stages)) {
+    if (order->has_command ? !self->commands : order->task >= trm_stages_tasks(&self->setup.stages)) {
         self->dropped++;
         return;
     }
@@ -204,6 +204,10 @@ void worker_order(trm_worker *self, const trm_order *order)
         return;
     }
     trm_status status = self->unacked.count > ORDERS_MAX ? TRM_AGAIN : TRM_OK;
+    if (status == TRM_OK && order->has_command) {
+        worker_commands_order(self->commands, order);
+        return;
+    }
     if (status == TRM_OK && reduce)
         status = trm_shuffle_want(self->shuffle, order->task);
     if (status == TRM_OK && !order_queue_put(reduce ? &self->reduces : &self->ready, order)) {
@@ -239,6 +243,8 @@ static void end_unbegun(trm_worker *self, const trm_order *order, trm_status sta
 
 static bool unqueue(trm_worker *self, const trm_order *order)
 {
+    if (self->commands && worker_commands_unqueue(self->commands, order))
+        return true;
     return order_queue_remove(&self->ready, order) || order_queue_remove(&self->reduces, order);
 }
 
@@ -274,6 +280,8 @@ void worker_remove_rest(trm_worker *self, const trm_order *order)
 {
     char path[TRM_FS_PATH_BYTES_MAX];
     uint32_t stage = trm_stages_find(&self->setup.stages, order->task);
+    if (stage == self->setup.stages.count) /* a command */
+        return;
     if (trm_stage_leaves_parts(&self->setup.stages.at[stage])) {
         for (uint32_t i = 0; i < self->metadata.outputs_count; i++)
             remove_part(self, order, i);
@@ -361,7 +369,7 @@ static void on_report(trm_worker *self, trm_report *report)
             learn_time(self, report);
     }
     if (!worker_parts_hold(self, report))
-        add_report(self, report);
+        worker_report(self, report);
 }
 
 static void no_executor_left(trm_worker *self, trm_status status, const char *why)
@@ -390,6 +398,7 @@ static void on_ready(trm_worker *self, const trm_pool_event *event)
             return;
         self->pool_status = TRM_OK;
         self->metadata = *event->metadata;
+        self->capacity = event->capacity;
         self->hello_due = true;
         return;
     }
@@ -439,6 +448,8 @@ bool worker_pool_step(trm_worker *self)
             lose_supervisor(self, "the supervisor of this rank's executors is gone");
         if (status != TRM_OK)
             break;
+        if (self->commands && worker_commands_event(self->commands, &event))
+            continue; /* nothing follows that the loop would have to poll for */
         any = true;
         switch (event.kind) {
         case TRM_POOL_READY:

@@ -9,6 +9,7 @@
 #include "workers/shuffle/shuffle.h"
 #include "workers/worker/unacked.h"
 #include "workers/worker/worker.h"
+#include "workers/worker/worker_commands.h"
 
 #define HELLO_AGAIN_MS 1000u    /* HELLO retry interval until SETUP arrives */
 #define HELLO_FOLLOW_MS 200u    /* the same after a leader change */
@@ -86,6 +87,8 @@ struct trm_worker {
     trm_order held[TRM_POOL_QUEUE_MAX]; /* buffer for one batch */
     trm_unacked unacked;                /* all orders received and not yet acknowledged */
     trm_writer report;                  /* buffer for encoding a report */
+    worker_commands *commands;          /* NULL without a queue, and at the end */
+    trm_needs capacity;
 
     /* Files. */
     trm_file_observer observer; /* of this process and the executors */
@@ -118,6 +121,8 @@ bool order_queue_remove(order_queue *self, const trm_order *order); /* false: no
 bool order_queue_take(order_queue *self, trm_order *out);
 void order_queue_close(order_queue *self);
 
+/* Queues a report for the master. */
+void worker_report(trm_worker *self, const trm_report *report);
 /* These handle the master's ORDER, CANCEL and RECALL. */
 void worker_order(trm_worker *self, const trm_order *order);
 void worker_cancel(trm_worker *self, const trm_order *order);

@@ -1,0 +1,30 @@
+/* One `trireme each`: what its modules share. */
+#ifndef TRM_CLI_FARM_FARM_H
+#define TRM_CLI_FARM_FARM_H
+
+#include "cli/farm/farm_template.h"
+#include "cli/run/queue_member.h"
+#include "jobs/farm/farm_runs.h"
+#include "jobs/protocol/launch_options.h"
+
+typedef struct trm_farm {
+    trm_farm_options options;
+    trm_options run; /* those for its launches */
+    trm_run_line line;
+    trm_farm_values values;
+    trm_farm_template commands;
+    trm_queue_settings settings;
+    trm_queue_halt halt;
+    char output[TRM_FS_PATH_BYTES_MAX];
+    bool is_temporary; /* there is no -o */
+    bool warns, quiet; /* whether it shows warnings, and hides other messages */
+
+    trm_queue queue;
+    trm_farm_runs runs;
+    trm_queue_summary latest;
+    uint64_t list_hash; /* of all its commands; 0: not computed yet */
+    bool made_output, has_looked;
+    bool is_farm, has_result; /* the output's job; the output */
+} trm_farm;
+
+#endif

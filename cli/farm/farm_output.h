@@ -1,0 +1,22 @@
+/* A farm's output directory: its queue, what it holds, and what a launch has made of it. Functions that
+ * return an int return an exit status, or a trm_status negated with `err` set. */
+#ifndef TRM_CLI_FARM_FARM_OUTPUT_H
+#define TRM_CLI_FARM_FARM_OUTPUT_H
+
+#include "cli/farm/farm.h"
+
+/* Creates the directory and its queue if they are missing, and opens that. */
+trm_status trm_farm_output_open(trm_farm *self, trm_err *err);
+/* Removes them again if no command has ever run. Call it in any case. */
+void trm_farm_output_close(trm_farm *self);
+/* Follows the queue, and sets `runs`, `latest`, `is_farm` and `has_result`. */
+trm_status trm_farm_output_look(trm_farm *self, trm_err *err);
+
+/* For a finished farm that has no saved results, which can only be recognised. */
+int trm_farm_output_recognise(trm_farm *self, trm_err *err);
+/* Notes in the queue how the launch that collects the latest run has ended with the status `code`. */
+trm_status trm_farm_output_conclude(trm_farm *self, int code, trm_err *err);
+/* Tells whether commands in the finished output have failed. */
+int trm_farm_output_report(const trm_farm *self);
+
+#endif

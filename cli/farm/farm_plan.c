@@ -1,0 +1,346 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/farm/farm_plan.h"
+
+#include "cli/farm/farm_successes.h"
+#include "jobs/model/manifest.h"
+#include "jobs/queue/queue_output.h"
+#include "jobs/queue/queue_scan.h"
+
+#include <inttypes.h>
+
+typedef struct kept_success {
+    uint32_t number;
+    trm_reader result;
+} kept_success;
+
+typedef struct plan {
+    trm_farm *farm;
+    trm_farm_run run;
+    bool resumes; /* an interrupted run, in spite of --overwrite */
+    bool has_other_shell;
+    trm_farm_successes successes;
+    trm_queue_output output;
+    bool checks_output;
+    bool is_sorted;
+    trm_writer to_run; /* uint32_t: numbers, if they are sorted */
+    trm_writer kept;   /* kept_success */
+    trm_writer forgotten;
+    uint64_t stale, damaged; /* successes that need bash but had /bin/sh; whose output is gone */
+    uint64_t redone;         /* the set of the values of --redo that some command has */
+    trm_queue_key hash;
+    trm_writer hashed;
+} plan;
+
+static uint32_t count_kept(const plan *self)
+{
+    return (uint32_t)TRM_ITEMS_COUNT(&self->kept, kept_success);
+}
+
+static uint32_t count_to_run(const plan *self)
+{
+    return (uint32_t)self->farm->values.commands - count_kept(self);
+}
+
+/* The first walk over the commands, which must be in order, also computes the list's hash. That is stored. */
+static trm_status expand(plan *self, uint32_t number, trm_queue_command *out, trm_err *err)
+{
+    char count[24];
+    trm_status status = trm_farm_template_expand(&self->farm->commands, number, false, out, err);
+    if (status != TRM_OK || self->farm->list_hash)
+        return status;
+    snprintf(count, sizeof count, "%zu", out->words_count);
+    const char *strings[] = {out->text, out->values, out->tag, out->results, count};
+    trm_writer_reset(&self->hashed);
+    for (size_t i = 0; i < sizeof strings / sizeof strings[0]; i++)
+        trm_put_bytes(&self->hashed, strings[i], strlen(strings[i]) + 1);
+    trm_put_bytes(&self->hashed, out->words, out->words_bytes);
+    if (!trm_writer_ok(&self->hashed))
+        return trm_queue_no_memory(err);
+    trm_queue_key_add(&self->hash, self->hashed.data, self->hashed.len);
+    if (number + 1 == self->farm->values.commands)
+        self->farm->list_hash = self->hash.half[0];
+    return TRM_OK;
+}
+
+trm_status trm_farm_hash_list(trm_farm *farm, trm_err *err)
+{
+    plan self = {.farm = farm};
+    trm_queue_command command;
+    trm_status status = TRM_OK;
+    for (uint32_t i = 0; i < farm->values.commands && !farm->list_hash && status == TRM_OK; i++)
+        status = expand(&self, i, &command, err);
+    trm_writer_close(&self.hashed);
+    return status;
+}
+
+/* ---- Which successes count ---- */
+
+static trm_status choose_base(plan *self, trm_err *err)
+{
+    trm_farm *farm = self->farm;
+    const trm_farm_run *latest = &farm->runs.latest, *base = &farm->runs.published;
+    if (latest->command == self->run.command)
+        base = latest;
+    bool has_base = base->id && base->command == self->run.command;
+    if (!has_base && latest->id && !farm->run.spec.overwrite)
+        return trm_err_set(err, TRM_EOUTPUT,
+                           "the farm in '%.600s' has a different command: name another output, or use "
+                           "--overwrite to start again",
+                           farm->output);
+    bool may_resume = farm->run.spec.overwrite && has_base && base == latest && !latest->has_ended;
+    trm_status status = may_resume ? trm_farm_hash_list(farm, err) : TRM_OK;
+    self->resumes = may_resume && (!latest->list || latest->list == farm->list_hash);
+    if (has_base && (self->resumes || !farm->run.spec.overwrite)) {
+        self->run.since = base->since;
+        self->has_other_shell = base->shell && base->shell != self->run.shell;
+    }
+    return status;
+}
+
+/* Whether `value` is all of `values`, or adjacent ones among them. */
+static bool has_value(const char *values, const char *value)
+{
+    size_t len = strlen(value);
+    for (const char *at = values;; at++) {
+        if (strncmp(at, value, len) == 0 && (!at[len] || at[len] == '\t'))
+            return true;
+        at = strchr(at, '\t');
+        if (!at)
+            return false;
+    }
+}
+
+static bool is_to_be_redone(plan *self, const trm_queue_command *command)
+{
+    uint64_t found = 0;
+    for (unsigned i = 0; i < self->farm->options.redos; i++)
+        found |= (uint64_t)has_value(command->values, self->farm->options.redo[i]) << i;
+    self->redone |= found;
+    return found;
+}
+
+static void forget(plan *self, const trm_queue_command *command)
+{
+    trm_queue_result result = {.flags = TRM_RESULT_FORGETS, .key = trm_queue_command_key(command, "")};
+    trm_queue_result_encode(&result, &self->forgotten);
+    result.key = trm_queue_command_key(command, command->tag);
+    if (command->tag[0])
+        trm_queue_result_encode(&result, &self->forgotten);
+}
+
+static trm_status sort_command(plan *self, const trm_queue_command *command, trm_err *err)
+{
+    const trm_farm_shell *shell = &self->farm->commands.shell;
+    kept_success one = {command->number, trm_farm_successes_take(&self->successes, command)};
+    trm_reader in = one.result;
+    trm_queue_result result;
+    trm_status status = TRM_OK;
+    bool is_redone = is_to_be_redone(self, command), has_success = trm_queue_result_next(&result, &in);
+    if (has_success && self->checks_output)
+        status = trm_queue_output_read(&self->output, &result, "", NULL, NULL, err);
+    self->damaged += status == TRM_EINPUT;
+    if (has_success && !is_redone && status == TRM_OK) {
+        bool needs_bash = shell->bash_stands_in && (shell->for_syntax || strchr(command->values, '\\'));
+        self->stale += needs_bash && !(result.flags & TRM_RESULT_BY_BASH);
+        trm_put_bytes(&self->kept, &one, sizeof one);
+        return TRM_OK;
+    }
+    if (has_success)
+        forget(self, command);
+    trm_put_u32(&self->to_run, command->number);
+    return status == TRM_EINPUT ? TRM_OK : status;
+}
+
+/* Reading all saved output takes long, so it is checked here only after a failure to collect it. */
+static trm_status sort_commands(plan *self, trm_err *err)
+{
+    trm_farm *farm = self->farm;
+    trm_status status = trm_farm_successes_load(&self->successes, &farm->queue.dir, self->run.since,
+                                                farm->queue.table.applied, err);
+    self->checks_output = farm->latest.has_ended && farm->runs.latest.id != farm->runs.published.id;
+    self->is_sorted = self->successes.index.len || farm->options.redos;
+    for (uint32_t i = 0; i < farm->values.commands && self->is_sorted && status == TRM_OK; i++) {
+        trm_queue_command command;
+        status = expand(self, i, &command, err);
+        if (status == TRM_OK)
+            status = sort_command(self, &command, err);
+    }
+    for (unsigned i = 0; i < farm->options.redos && status == TRM_OK; i++)
+        if (!(self->redone >> i & 1))
+            return trm_err_set(err, TRM_EUSAGE, "--redo '%.200s': no command has this value",
+                               farm->options.redo[i]);
+    bool has_memory =
+        trm_writer_ok(&self->kept) && trm_writer_ok(&self->to_run) && trm_writer_ok(&self->forgotten);
+    return has_memory ? status : trm_queue_no_memory(err);
+}
+
+/* TRM_EOF: the published output is what this run would write. */
+static trm_status compare_with_output(const plan *self, trm_err *err)
+{
+    const trm_farm *farm = self->farm;
+    const trm_farm_run *published = &farm->runs.published;
+    if (count_to_run(self) || !farm->is_farm || !farm->has_result || !published->id ||
+        published->id != farm->runs.latest.id)
+        return TRM_OK;
+    if (published->since != self->run.since || published->list != farm->list_hash)
+        return TRM_OK;
+    if (published->layout && published->layout != self->run.layout)
+        return TRM_OK;
+    trm_each_counts counts;
+    if (trm_each_read_counts(&counts, farm->output, NULL) != TRM_OK || counts.failed ||
+        counts.commands != farm->values.commands)
+        return TRM_OK;
+    trm_status status = trm_manifest_check(trm_fs_posix(), farm->output, err);
+    if (status == TRM_ELOST)
+        return TRM_OK;
+    return status == TRM_OK ? TRM_EOF : status;
+}
+
+/* ---- The guard of the old result ---- */
+
+static trm_status stop_unless_kept(void *context, const trm_queue_command *command,
+                                   const trm_queue_result *result, trm_err *err)
+{
+    return !trm_queue_succeeded(result) || trm_farm_successes_put_back(context, result->key) ? TRM_OK
+                                                                                             : TRM_AGAIN;
+}
+
+/* A halted run may replace a result all of whose successes it has taken over, or another halted one. But one
+ * that has itself taken over successes may hold a whole result. */
+static bool may_replace_when_halted(plan *self, bool starts_again)
+{
+    const trm_farm *farm = self->farm;
+    trm_queue_summary old;
+    trm_queue_scan scan;
+    if (!farm->is_farm || trm_queue_summarise(&farm->queue, farm->runs.published.id, &old, NULL) != TRM_OK)
+        return false;
+    bool is_known = trm_queue_scan_open(&scan, &farm->queue.dir, &old, NULL) == TRM_OK;
+    bool was_halted =
+        old.succeeded + old.failed < old.commands && old.commands == scan.list.settings.commands;
+    bool is_covered =
+        is_known && !starts_again && !self->forgotten.len &&
+        trm_queue_scan_read(&scan, old.last_entry, stop_unless_kept, &self->successes, NULL) == TRM_OK;
+    trm_queue_scan_close(&scan);
+    return is_known && (was_halted || is_covered);
+}
+
+static void choose_guard(plan *self)
+{
+    bool starts_again = self->run.since > self->farm->runs.published.id;
+    if (!self->farm->has_result)
+        return;
+    if (starts_again)
+        self->run.guard |= TRM_FARM_GUARD_FAILED;
+    if (self->farm->halt.count && !may_replace_when_halted(self, starts_again))
+        self->run.guard |= TRM_FARM_GUARD_PARTIAL;
+}
+
+/* ---- Submitting ---- */
+
+static trm_status command_at(void *context, uint32_t position, trm_queue_command *out, trm_err *err)
+{
+    plan *self = context;
+    if (position < count_to_run(self))
+        return expand(self, self->is_sorted ? TRM_ITEMS(&self->to_run, uint32_t)[position] : position, out,
+                      err);
+    const kept_success *kept = TRM_ITEMS(&self->kept, kept_success) + (position - count_to_run(self));
+    trm_status status = expand(self, kept->number, out, err);
+    out->earlier = kept->result;
+    return status;
+}
+
+static bool never(void *context, const trm_queue_table *table)
+{
+    return false;
+}
+
+static trm_status append(plan *self, uint64_t list, uint64_t *allocation, trm_err *err)
+{
+    trm_farm *farm = self->farm;
+    trm_writer cancels = {0}, groups = {0}, note = {0};
+    trm_int_pair unfinished;
+    for (size_t at = 0; trm_int_map_next(&farm->queue.table.submissions, &at, &unfinished);)
+        trm_put_varint(&cancels, unfinished.key);
+    if (count_to_run(self))
+        trm_queue_group_encode(&(trm_queue_group){count_to_run(self), {.cores = 1}}, &groups);
+    self->run.list = farm->list_hash;
+    trm_farm_runs_encode(&(trm_farm_runs){self->run, farm->runs.latest, farm->runs.published}, &note);
+    trm_queue_entry entry = {
+        .cancels = trm_queue_bytes(&cancels),
+        .request = {.terms = {.list = list, .halt = farm->halt}, .groups = trm_queue_bytes(&groups)},
+        .note = trm_queue_bytes(&note),
+        .remarks = trm_queue_bytes(&self->forgotten)};
+    snprintf(entry.request.text, sizeof entry.request.text, "%s", farm->options.command);
+    *allocation = trm_queue_member_join(&entry, true);
+    trm_status status =
+        trm_writer_ok(&cancels) && trm_writer_ok(&groups) && trm_writer_ok(&note)
+            ? trm_queue_append(&farm->queue, &entry, &(trm_queue_append_options){.is_wanted = never}, err)
+            : trm_queue_no_memory(err);
+    trm_writer_close(&cancels);
+    trm_writer_close(&groups);
+    trm_writer_close(&note);
+    if (status == TRM_AGAIN)
+        trm_queue_list_remove(&farm->queue.dir, list);
+    return status;
+}
+
+static void say_what_is_kept(const plan *self, bool submits)
+{
+    const trm_farm *farm = self->farm;
+    if (self->resumes)
+        trm_warn("this repeats an interrupted run, so --overwrite keeps the results that it had. If you have "
+                 "changed the program, remove '%s' or name another output",
+                 farm->output);
+    if (!farm->warns)
+        return;
+    if (self->stale)
+        trm_warn(TRM_QUEUE_SHELL
+                 ", not bash, made %" PRIu64
+                 " of the saved results, so they may be wrong: use --overwrite to run all commands again",
+                 self->stale);
+    if (self->damaged)
+        trm_warn("the saved output of %" PRIu64 " commands is damaged, so they run again", self->damaged);
+    if (self->has_other_shell && count_to_run(self))
+        trm_warn("--shell differs from that of the last run, whose results therefore do not count");
+    if (count_kept(self) && submits && !farm->quiet)
+        trm_info("%u of %" PRIu64 " commands are done already", count_kept(self), farm->values.commands);
+}
+
+static trm_farm_run describe_run(const trm_farm *farm)
+{
+    const trm_spec *spec = &farm->run.spec;
+    uint64_t id = farm->queue.table.applied + 1;
+    return (trm_farm_run){
+        .id = id,
+        .since = id,
+        .command = trm_farm_text_hash(farm->options.command),
+        .shell = (uint32_t)trm_farm_text_hash(farm->options.shell ? farm->options.shell : "") | 1,
+        .layout = spec->partitions << 8 | (uint32_t)spec->format};
+}
+
+trm_status trm_farm_submit(trm_farm *farm, uint64_t *allocation, trm_err *err)
+{
+    plan self = {.farm = farm, .run = describe_run(farm), .output.dir = &farm->queue.dir};
+    uint64_t list = 0;
+    trm_status status = choose_base(&self, err);
+    if (status == TRM_OK)
+        status = sort_commands(&self, err);
+    if (status == TRM_OK)
+        status = compare_with_output(&self, err);
+    if (status == TRM_OK) {
+        choose_guard(&self);
+        status = trm_queue_list_write(&farm->queue.dir, &farm->settings, command_at, &self, &list, err);
+    }
+    if (status == TRM_OK)
+        status = append(&self, list, allocation, err);
+    if (status == TRM_OK || status == TRM_EOF)
+        say_what_is_kept(&self, status == TRM_OK);
+    trm_farm_successes_close(&self.successes);
+    trm_queue_output_close(&self.output);
+    trm_writer_close(&self.to_run);
+    trm_writer_close(&self.kept);
+    trm_writer_close(&self.forgotten);
+    trm_writer_close(&self.hashed);
+    return status;
+}

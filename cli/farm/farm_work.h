@@ -1,0 +1,12 @@
+/* Takes part in a farm until its output is written. The first `trireme each` submits a run, and its launch
+ * has the output and collects it. The same command elsewhere only serves that run, and collects if nobody
+ * else is left to. */
+#ifndef TRM_CLI_FARM_FARM_WORK_H
+#define TRM_CLI_FARM_FARM_WORK_H
+
+#include "cli/farm/farm.h"
+
+/* The queue is open. Returns an exit status, or a trm_status negated with `err` set. */
+int trm_farm_work(trm_farm *self, trm_err *err);
+
+#endif

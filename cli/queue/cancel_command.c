@@ -1,0 +1,70 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/queue/queue_commands.h"
+
+#include "cli/queue/queue_arguments.h"
+#include "cli/run/queue_member.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/diag.h"
+
+#include <inttypes.h>
+
+typedef struct cancellation {
+    trm_queue_arguments given;
+    bool all;
+    trm_queue queue;
+    trm_writer unfinished;
+} cancellation;
+
+static trm_status choose(cancellation *self, trm_err *err)
+{
+    trm_int_pair pair;
+    for (size_t at = 0; self->all && trm_int_map_next(&self->queue.table.submissions, &at, &pair);)
+        trm_put_varint(&self->unfinished, pair.key);
+    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->given.ids, uint64_t); i++) {
+        trm_queue_summary summary;
+        trm_status status =
+            trm_queue_summarise(&self->queue, TRM_ITEMS(&self->given.ids, uint64_t)[i], &summary, err);
+        if (status != TRM_OK)
+            return status;
+        if (summary.has_ended)
+            trm_info("%" PRIu64 " has ended already", summary.id);
+        else
+            trm_put_varint(&self->unfinished, summary.id);
+    }
+    return trm_writer_ok(&self->unfinished) ? TRM_OK : trm_queue_no_memory(err);
+}
+
+/* A submission ends only when nobody holds its commands, so the dead are evicted first. */
+static trm_status cancel(cancellation *self, trm_err *err)
+{
+    trm_queue_dir dir;
+    if (self->all == (self->given.ids.len > 0))
+        return trm_err_set(err, TRM_EUSAGE, "give either the IDs to cancel, or --all");
+    trm_status status = trm_queue_arguments_open(&self->given, false, &dir, err);
+    if (status == TRM_OK)
+        status = trm_queue_open(&self->queue, &dir, err);
+    if (status == TRM_OK)
+        status = trm_queue_evict_dead(&self->queue, err);
+    if (status == TRM_OK)
+        status = choose(self, err);
+    trm_queue_entry entry = {.wall_ms = trm_clock_wall_ms(), .cancels = trm_queue_bytes(&self->unfinished)};
+    return status == TRM_OK && self->unfinished.len ? trm_queue_append(&self->queue, &entry, NULL, err)
+                                                    : status;
+}
+
+int trm_cancel_command(int argc, char **argv)
+{
+    static const trm_option options[] = {
+        TRM_QUEUE_OPTION, {0, "all", NULL, trm_option_flag, offsetof(cancellation, all), 0, 0, NULL}};
+    static const trm_syntax syntax = {
+        .options = options, .count = sizeof options / sizeof options[0], .take_operand = trm_queue_take_ids};
+    cancellation self = {0};
+    trm_err err = {""};
+    trm_status status = trm_syntax_parse(&syntax, &self, argc, argv, &err);
+    if (status == TRM_OK)
+        status = cancel(&self, &err);
+    trm_queue_close(&self.queue);
+    trm_writer_close(&self.unfinished);
+    return trm_queue_arguments_end(&self.given, -(int)status, &err);
+}

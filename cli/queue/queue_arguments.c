@@ -1,0 +1,93 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/queue/queue_arguments.h"
+
+#include "jobs/farm/farm_runs.h"
+#include "jobs/model/exit_code.h"
+#include "runtime/base/diag.h"
+#include "runtime/os/fs_retrying.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define BETWEEN_IDS ", \t\r\n"
+
+trm_status trm_queue_ids_read(trm_writer *out, const char *text, trm_err *err)
+{
+    const char *at = text + strspn(text, BETWEEN_IDS);
+    do {
+        size_t len = strcspn(at, BETWEEN_IDS);
+        uint64_t id = strspn(at, "0123456789") == len ? strtoull(at, NULL, 10) : 0;
+        if (!id || id > TRM_QUEUE_NUMBER_MAX)
+            return trm_err_set(err, TRM_EUSAGE,
+                               "'%.60s' is no ID: give a number that `trireme submit` has printed", text);
+        trm_put_u64(out, id);
+        at += len + strspn(at + len, BETWEEN_IDS);
+    } while (*at);
+    return trm_writer_ok(out) ? TRM_OK : trm_queue_no_memory(err);
+}
+
+trm_status trm_queue_take_ids(void *arguments, const char *operand, trm_err *err)
+{
+    return trm_queue_ids_read(&((trm_queue_arguments *)arguments)->ids, operand, err);
+}
+
+static trm_status make_directory(trm_fs *fs, const char *given, trm_err *err)
+{
+    char parent[PATH_MAX];
+    snprintf(parent, sizeof parent, "%s", given);
+    trm_status status = trm_fs_make_dirs(fs, dirname(parent), TRM_FS_SHARED, err);
+    if (status == TRM_OK)
+        status = fs->ops->make_dir(fs, given, 0, err);
+    if (status == TRM_OK || status == TRM_AGAIN)
+        return TRM_OK;
+    return status == TRM_ENOSPACE || trm_err_is_transient(err->text) ? status : TRM_EOUTPUT;
+}
+
+static trm_status no_queue(const char *given, trm_err *err)
+{
+    return trm_err_set(err, TRM_EINPUT, "there is no queue in '%.700s': `trireme submit` creates one", given);
+}
+
+trm_status trm_queue_arguments_open(const trm_queue_arguments *self, bool works, trm_queue_dir *out,
+                                    trm_err *err)
+{
+    const char *given = self->queue ? self->queue : getenv("TRIREME_QUEUE");
+    trm_fs *fs = trm_fs_retrying();
+    char path[PATH_MAX];
+    if (!given || !given[0])
+        return trm_err_set(err, TRM_EUSAGE,
+                           "name the queue's directory with --queue DIR, or export TRIREME_QUEUE");
+    bool is_missing = !realpath(given, path) && errno == ENOENT;
+    if (is_missing && !works)
+        return no_queue(given, err);
+    trm_status status = is_missing ? make_directory(fs, given, err) : TRM_OK;
+    if (status != TRM_OK)
+        return status;
+    if (!realpath(given, path))
+        return trm_err_errno(err, TRM_EINPUT, errno, "cannot find the queue '%.700s'", given);
+    if (works && strcmp(strrchr(path, '/') + 1, TRM_FARM_NAME) == 0)
+        return trm_err_set(err, TRM_EOUTPUT,
+                           "'%.700s' belongs to a farm: run its `trireme each` to work on it", given);
+    status = trm_queue_dir_open(out, fs, path, err);
+    if (status != TRM_ELOST)
+        return status;
+    if (!works)
+        return no_queue(given, err);
+    if (trm_queue_dir_is_foreign(fs, path))
+        return trm_err_set(err, TRM_EOUTPUT, "'%.700s' is no queue, and not empty: name a new directory",
+                           given);
+    return trm_queue_dir_create(out, fs, path, TRM_QUEUE_SPAN, err);
+}
+
+int trm_queue_arguments_end(trm_queue_arguments *self, int code, const trm_err *err)
+{
+    trm_writer_close(&self->ids);
+    if (code >= 0)
+        return code;
+    trm_error("%s", err->text);
+    return code == -(int)TRM_ELOST ? TRM_EXIT_REFUSED : (int)trm_exit_code_of((trm_status)-code);
+}

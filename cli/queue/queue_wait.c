@@ -1,0 +1,150 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/queue/queue_wait.h"
+
+#include "cli/farm/farm_watch.h"
+#include "inspect/queue_view.h"
+#include "jobs/model/exit_code.h"
+#include "runtime/base/clock.h"
+#include "runtime/base/diag.h"
+
+#include <inttypes.h>
+#include <poll.h>
+#include <stdlib.h>
+
+#define POLL_MS_MIN 5u
+#define POLL_MS_MAX 1000u
+#define WAITED_PER_POLL 100u
+#define TABLE_MS_MIN 5000u /* ended/ID is only a cache, so the table is read too, ever more seldom */
+#define TABLE_MS_MAX 120000u
+
+/* Sleeps for a small share of the time that has passed, and returns that time. */
+static uint64_t pause_since(uint64_t began_ns)
+{
+    uint64_t waited_ms = (trm_clock_now_ns() - began_ns) / TRM_NS_PER_MS,
+             ms = POLL_MS_MIN + waited_ms / WAITED_PER_POLL;
+    poll(NULL, 0, (int)(ms < POLL_MS_MAX ? ms : POLL_MS_MAX));
+    return waited_ms;
+}
+
+/* The submission that this process belongs to, if it is a command of this queue; otherwise 0. */
+static uint64_t own_id(const trm_queue_dir *dir)
+{
+    const char *queue = getenv("TRIREME_QUEUE"), *id = getenv("TRIREME_ID");
+    return queue && id && strcmp(queue, dir->path) == 0 ? strtoull(id, NULL, 10) : 0;
+}
+
+static trm_status refuse_own(trm_err *err)
+{
+    return trm_err_set(err, TRM_EUSAGE,
+                       "a command cannot wait for itself: submit the rest of its work with --after");
+}
+
+static trm_status ask_table(const trm_queue_dir *dir, trm_queue_summary *summary, bool says_why, trm_err *err)
+{
+    trm_queue_view view = {0};
+    trm_status status = trm_queue_open(&view.queue, dir, err);
+    if (status == TRM_OK)
+        status = trm_queue_view_begin(&view, trm_clock_wall_ms(), err);
+    if (status == TRM_OK)
+        status = trm_queue_summarise(&view.queue, summary->id, summary, err);
+    summary->has_ended |= summary->stop >= TRM_STOP_CANCEL && !trm_int_map_get(&view.running, summary->id);
+    if (status == TRM_OK && says_why && !summary->has_ended &&
+        trm_queue_view_add(&view, summary, NULL) == TRM_OK) {
+        const char *why =
+            view.live.len ? TRM_ITEMS(&view.rows, trm_queue_row)->why : "nothing serves the queue";
+        if (why[0])
+            trm_info("%" PRIu64 " waits: %s", summary->id, why);
+    }
+    trm_queue_view_close(&view);
+    return status;
+}
+
+static bool has_ended(const trm_queue_dir *dir, trm_queue_summary *summary)
+{
+    trm_queue_summary ended;
+    if (!summary->has_ended && trm_queue_has_ended(dir, summary->id, &ended))
+        *summary = ended;
+    return summary->has_ended;
+}
+
+static trm_status await_end(trm_farm_watch *watch, trm_err *err)
+{
+    uint64_t began_ns = trm_clock_now_ns(), table_ms = TABLE_MS_MIN;
+    trm_status status = TRM_OK;
+    if (!watch->run.has_ended && own_id(&watch->dir))
+        trm_warn("a command that waits keeps its cores, so %" PRIu64
+                 " may never get any: use `submit --after`",
+                 watch->run.id);
+    while (status == TRM_OK && !has_ended(&watch->dir, &watch->run)) {
+        if (watch->shows_output && !trm_farm_watch_look(watch))
+            break;
+        uint64_t waited_ms = pause_since(began_ns);
+        if (waited_ms < table_ms)
+            continue;
+        status = ask_table(&watch->dir, &watch->run, table_ms == TABLE_MS_MIN, err);
+        table_ms = waited_ms + (waited_ms < TABLE_MS_MAX ? waited_ms : TABLE_MS_MAX);
+    }
+    return status;
+}
+
+static int say_outcome(const trm_queue_summary *of, bool passes_status)
+{
+    if (trm_queue_summary_is_success(of))
+        return TRM_EXIT_DONE;
+    if (of->stop == TRM_STOP_DEPENDENCY)
+        trm_error("%" PRIu64 " was cancelled, because %" PRIu64 " did not succeed", of->id, of->cause);
+    else if (of->stop == TRM_STOP_CANCEL)
+        trm_error("%" PRIu64 " was cancelled after %u of %u commands", of->id, of->succeeded + of->failed,
+                  of->commands);
+    else if (of->commands > 1)
+        trm_error("%u of %u commands have failed%s: `trireme queue --failed %" PRIu64 "` lists their values",
+                  of->failed, of->commands,
+                  of->succeeded + of->failed < of->commands ? ", and --halt has left out others" : "",
+                  of->id);
+    else if (passes_status)
+        return of->status;
+    else
+        trm_error("%" PRIu64 " has failed with status %u", of->id, of->status);
+    return TRM_EXIT_FAILED;
+}
+
+int trm_queue_wait(const trm_queue_dir *dir, uint64_t id, bool prints, bool passes_status, trm_err *err)
+{
+    trm_farm_watch watch = {.dir = *dir, .run.id = id, .shows_output = prints, .hides_failure = prints};
+    trm_err why = {""};
+    if (id == own_id(dir))
+        return -(int)refuse_own(err);
+    trm_status status = has_ended(dir, &watch.run) ? TRM_OK : ask_table(dir, &watch.run, false, err);
+    if (status != TRM_OK)
+        return -(int)status;
+    status = await_end(&watch, &why);
+    int code = prints || watch.run.failed ? trm_farm_watch_end(&watch, false, err) : TRM_EXIT_DONE;
+    if (status != TRM_OK)
+        return -(int)trm_err_set(err, status, "%s", why.text);
+    return code == TRM_EXIT_DONE ? say_outcome(&watch.run, passes_status) : code;
+}
+
+int trm_queue_wait_for_all(const trm_queue_dir *dir, trm_err *err)
+{
+    trm_queue queue;
+    uint64_t began_ns = trm_clock_now_ns();
+    bool has_said = false;
+    if (own_id(dir))
+        return -(int)refuse_own(err);
+    trm_status status = trm_queue_open(&queue, dir, err);
+    while (status == TRM_OK && queue.table.submissions.count) {
+        if (pause_since(began_ns) >= TABLE_MS_MIN && !queue.table.holders.count && !has_said) {
+            trm_info("no command is running: `trireme queue` says why");
+            has_said = true;
+        }
+        status = trm_queue_follow(&queue, err);
+    }
+    if (status == TRM_OK && queue.table.failures.count)
+        status =
+            trm_err_set(err, TRM_EFAILED,
+                        "%zu of %" PRIu64 " submissions did not succeed: `trireme queue --all` lists them",
+                        queue.table.failures.count, queue.table.ended);
+    trm_queue_close(&queue);
+    return -(int)status;
+}

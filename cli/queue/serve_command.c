@@ -1,0 +1,88 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/queue/queue_commands.h"
+
+#include "cli/queue/queue_arguments.h"
+#include "cli/run/serve_options.h"
+#include "inspect/queue_view.h"
+#include "jobs/model/exit_code.h"
+#include "jobs/protocol/launched.h"
+#include "runtime/base/clock.h"
+#include "runtime/os/watchdog.h"
+
+#include <inttypes.h>
+
+/* While this allocation is still in the table, the view can tell what it lacked. */
+static void say_what_remains(trm_queue_view *view)
+{
+    if (trm_queue_view_begin(view, trm_clock_wall_ms(), NULL) != TRM_OK ||
+        trm_queue_view_add_current(view, 1, 0, NULL) != TRM_OK)
+        return;
+    for (size_t i = 0; i < TRM_ITEMS_COUNT(&view->rows, trm_queue_row); i++) {
+        const trm_queue_row *row = TRM_ITEMS(&view->rows, trm_queue_row) + i;
+        if (strcmp(row->state, "queued") == 0)
+            trm_warn("%" PRIu64 " stays in the queue: %s", row->is.id, row->why);
+    }
+}
+
+static trm_status join(const trm_queue_dir *dir, uint64_t *allocation, trm_err *err)
+{
+    trm_queue queue;
+    trm_queue_entry entry = {0};
+    *allocation = trm_queue_member_join(&entry, false);
+    trm_status status = trm_queue_open(&queue, dir, err);
+    if (status == TRM_OK)
+        status = trm_queue_evict_dead(&queue, err);
+    if (status == TRM_OK)
+        status = trm_queue_append(&queue, &entry, NULL, err);
+    trm_queue_close(&queue);
+    return status;
+}
+
+static void leave(const trm_queue_dir *dir, uint64_t allocation, int code)
+{
+    trm_queue_view view = {0};
+    trm_err err = {""};
+    trm_status status = trm_queue_open(&view.queue, dir, &err);
+    if (status == TRM_OK && code == TRM_EXIT_DONE)
+        say_what_remains(&view);
+    if (status == TRM_OK)
+        status = trm_queue_member_leave(&view.queue, allocation, &err);
+    if (status != TRM_OK && (code == TRM_EXIT_DONE || code == TRM_EXIT_INTERRUPTED))
+        trm_warn("%s; other allocations will take over this one's commands", err.text);
+    trm_queue_view_close(&view);
+}
+
+static int serve(trm_serve_options *options, const trm_queue_arguments *given, trm_err *err)
+{
+    uint64_t allocation = 0, io_timeout_ms = trm_spec_io_timeout_ms(&options->run.spec);
+    trm_queue_dir dir;
+    if (trm_launched_as(0) != TRM_LAUNCHED_ALONE)
+        return -(int)trm_err_set(err, TRM_ELAUNCH,
+                                 "`trireme serve` starts mpirun itself: leave out mpirun or srun");
+    trm_queue_guard_calls(io_timeout_ms);
+    trm_status status = trm_queue_arguments_open(given, true, &dir, err);
+    if (status == TRM_OK)
+        status = join(&dir, &allocation, err);
+    if (status != TRM_OK)
+        return -(int)status;
+    if (!options->run.spec.quiet)
+        trm_info("serving %s%s", dir.path,
+                 options->idle ? "" : " until it is stopped (--idle ends it sooner)");
+    int code =
+        trm_queue_member_launch(&dir, allocation, false, &options->line, "trireme serve", io_timeout_ms);
+    leave(&dir, allocation, code);
+    return code;
+}
+
+int trm_serve_command(int argc, char **argv)
+{
+    trm_serve_options options;
+    trm_err err = {""};
+    trm_status status = trm_serve_options_read(&options, argc, argv, &err);
+    trm_queue_arguments given = {.queue = options.queue};
+    int code = status == TRM_OK ? serve(&options, &given, &err) : -(int)status;
+    trm_watchdog_stop();
+    trm_serve_options_close(&options);
+    return trm_queue_arguments_end(&given, code, &err);
+}

@@ -1,0 +1,197 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/queue/queue_commands.h"
+
+#include "cli/args/help.h"
+#include "cli/queue/queue_arguments.h"
+#include "cli/queue/queue_wait.h"
+#include "cli/queue/submit_list.h"
+#include "cli/queue/submit_sizes.h"
+#include "jobs/model/exit_code.h"
+#include "jobs/model/params.h"
+#include "jobs/queue/queue_environment.h"
+#include "jobs/queue/queue_submit.h"
+#include "runtime/base/clock.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define PRIORITY_MAX 1000000
+
+typedef struct submission {
+    trm_queue_arguments given;
+    const char *priority, *takes, *once, *environment;
+    bool waits, is_literal, help;
+    trm_writer after;
+    trm_submit_sizes sizes;
+    trm_submit_list list;
+    trm_queue_settings settings;
+    trm_queue_request request;
+} submission;
+
+/* ---- Options ---- */
+
+/* option->min is 1 for --after-any. */
+static trm_status take_after(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    submission *self = target;
+    trm_writer *ids = &self->given.ids;
+    trm_writer_reset(ids);
+    trm_status status = trm_queue_ids_read(ids, value, err);
+    for (size_t i = 0; i < TRM_ITEMS_COUNT(ids, uint64_t); i++)
+        trm_put_varint(&self->after, 2 * TRM_ITEMS(ids, uint64_t)[i] + option->min);
+    return trm_writer_ok(&self->after) ? status : trm_queue_no_memory(err);
+}
+
+#define AT(field) offsetof(submission, field)
+static const trm_option table[] = {
+    TRM_QUEUE_OPTION,
+    {0, "after", "ID", take_after, 0, 0, 0, NULL},
+    {0, "after-any", "ID", take_after, 0, 1, 0, NULL},
+    {0, "priority", "N", trm_option_string, AT(priority), 0, 0, NULL},
+    {0, "cores", "N", trm_option_string, AT(sizes.text[TRM_SIZE_CORES]), 0, 0, NULL},
+    {0, "memory", "SIZE", trm_option_string, AT(sizes.text[TRM_SIZE_MEMORY]), 0, 0, NULL},
+    {0, "gpus", "N", trm_option_string, AT(sizes.text[TRM_SIZE_GPUS]), 0, 0, NULL},
+    {0, "takes", "TIME", trm_option_string, AT(takes), 0, 0, NULL},
+    {0, "once", "KEY", trm_option_string, AT(once), 0, 0, NULL},
+    {0, "env", "WHOSE", trm_option_string, AT(environment), 0, 0, NULL},
+    {0, "literal", NULL, trm_option_flag, AT(is_literal), 0, 0, NULL},
+    {0, "wait", NULL, trm_option_flag, AT(waits), 0, 0, NULL},
+    {'h', "help", NULL, trm_option_flag, AT(help), 0, 0, NULL},
+};
+static const trm_syntax syntax = {.options = table, .count = sizeof table / sizeof table[0]};
+
+static trm_status read_options(submission *self, int argc, char **argv, trm_err *err)
+{
+    trm_farm_options *options = &self->list.options;
+    trm_status status = trm_farm_options_read_with(options, &syntax, argc, argv, err);
+    if (status != TRM_OK)
+        return status;
+    if (options->jobs || options->results || options->finished || options->redos || options->redoes_changed)
+        return trm_err_set(err, TRM_EUSAGE,
+                           "-j, --results, --finished and --redo are options of `trireme each` alone");
+    memmove(options->run + 1, options->run,
+            (size_t)options->run_count * sizeof *options->run); /* argv[0] is skipped */
+    return trm_syntax_parse(&syntax, self, options->run_count + 1, (char **)(uintptr_t)options->run, err);
+}
+
+static trm_status read_terms(submission *self, trm_err *err)
+{
+    const trm_farm_options *options = &self->list.options;
+    int64_t priority = 0;
+    uint64_t takes_ms = 0;
+    if (self->priority &&
+        (!trm_parse_int(self->priority, &priority) || priority > PRIORITY_MAX || priority < -PRIORITY_MAX))
+        return trm_err_set(err, TRM_EUSAGE, "--priority '%.40s': write a number from -%d to %d",
+                           self->priority, PRIORITY_MAX, PRIORITY_MAX);
+    if (self->takes &&
+        (trm_farm_timeout_read(&takes_ms, self->takes, NULL) != TRM_OK || takes_ms / 1000 > INT32_MAX))
+        return trm_err_set(err, TRM_EUSAGE, "--takes '%.40s': write a time such as 90s, 20m or 1d12h",
+                           self->takes);
+    if (strcmp(self->environment, "submit") != 0 && strcmp(self->environment, "serve") != 0)
+        return trm_err_set(err, TRM_EUSAGE,
+                           "--env '%.40s': write submit or serve, and export your own variables",
+                           self->environment);
+    if (self->once && !self->once[0])
+        return trm_err_set(err, TRM_EUSAGE, "--once needs a key that is not empty");
+    if (self->once)
+        trm_queue_key_add(&self->request.once, self->once, strlen(self->once));
+    self->request.terms.priority = (int32_t)priority;
+    self->request.terms.takes_s = (uint32_t)((takes_ms + 999) / 1000);
+    self->request.after = trm_queue_bytes(&self->after);
+    self->settings.retries = options->tries ? options->tries - 1 : 0;
+    return options->timeout ? trm_farm_timeout_read(&self->settings.timeout_ms, options->timeout, err)
+                            : TRM_OK;
+}
+
+static trm_status read_commands(submission *self, int argc, char **argv, trm_err *err)
+{
+    trm_submit_list *list = &self->list;
+    trm_status status = trm_submit_list_read(list, argc, argv, self->is_literal,
+                                             trm_submit_sizes_have_column(&self->sizes), err);
+    if (status == TRM_OK)
+        status = trm_submit_sizes_read(&self->sizes, &list->values, err);
+    if (status != TRM_OK)
+        return status;
+    if (!getcwd(self->settings.directory, sizeof self->settings.directory))
+        return trm_err_errno(err, TRM_EINPUT, errno, "cannot find the working directory");
+    self->settings.umask = umask(0);
+    umask(self->settings.umask);
+    self->settings.commands = (uint32_t)list->values.commands;
+    self->settings.bash = list->template.shell.bash_stands_in;
+    self->settings.xpg_echo = list->template.shell.xpg_echo;
+    self->request.groups = trm_queue_bytes(&self->sizes.groups);
+    snprintf(self->request.text, sizeof self->request.text, "%s", (const char *)list->text.data);
+    return trm_farm_halt_read(&self->request.terms.halt, list->options.halt, list->values.commands, err);
+}
+
+/* ---- Submitting ---- */
+
+static trm_status command_at(void *context, uint32_t position, trm_queue_command *out, trm_err *err)
+{
+    submission *self = context;
+    return trm_submit_list_get(&self->list, trm_submit_sizes_number(&self->sizes, position), out, err);
+}
+
+static trm_status submit(submission *self, const trm_queue_dir *dir, uint64_t *id, trm_err *err)
+{
+    trm_status status = trm_queue_submit_check(dir, self->request.after, err);
+    if (status == TRM_OK && strcmp(self->environment, "submit") == 0)
+        status = trm_queue_environment_store(dir, &self->settings.environment, err);
+    if (status == TRM_OK)
+        status = trm_queue_list_write(dir, &self->settings, command_at, self, &self->request.terms.list, err);
+    if (status == TRM_EIO || status == TRM_ENOSPACE)
+        trm_err_wrap(err, "nothing is submitted");
+    if (status != TRM_OK)
+        return status;
+    status = trm_queue_submit(dir, &self->request, trm_clock_wall_ms(), id, err);
+    if (status == TRM_EIO || status == TRM_ENOSPACE)
+        trm_err_wrap(err, "see with `trireme queue` whether this was submitted");
+    if (status != TRM_AGAIN)
+        return status;
+    trm_queue_list_remove(dir, self->request.terms.list);
+    trm_info("--once: %" PRIu64 " has this key already, so nothing is submitted", *id);
+    return TRM_OK;
+}
+
+static int carry_out(submission *self, int argc, char **argv, trm_err *err)
+{
+    trm_queue_dir dir;
+    uint64_t id = 0;
+    if (fcntl(STDOUT_FILENO, F_GETFD) < 0) /* the next file opened would take its place */
+        return -(int)trm_err_set(err, TRM_EOUTPUT, "standard output is closed");
+    trm_status status = read_options(self, argc, argv, err);
+    if (status == TRM_OK && self->help)
+        return !trm_help_print("submit", strcmp(argv[1], "-h") == 0);
+    if (status == TRM_OK)
+        status = read_terms(self, err);
+    if (status == TRM_OK)
+        status = read_commands(self, argc, argv, err);
+    if (status == TRM_OK && self->list.options.dry_run)
+        return -(int)trm_submit_list_print(&self->list, err);
+    if (status == TRM_OK)
+        status = trm_queue_arguments_open(&self->given, true, &dir, err);
+    if (status == TRM_OK)
+        status = submit(self, &dir, &id, err);
+    if (status != TRM_OK)
+        return -(int)status;
+    if (self->waits)
+        return trm_queue_wait(&dir, id, true, true, err);
+    printf("%" PRIu64 "\n", id);
+    return TRM_EXIT_DONE;
+}
+
+int trm_submit_command(int argc, char **argv)
+{
+    submission self = {.environment = "submit"};
+    trm_err err = {""};
+    int code = carry_out(&self, argc, argv, &err);
+    trm_submit_list_close(&self.list);
+    trm_submit_sizes_close(&self.sizes);
+    trm_writer_close(&self.after);
+    return trm_queue_arguments_end(&self.given, code, &err);
+}

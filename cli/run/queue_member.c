@@ -1,0 +1,156 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/run/queue_member.h"
+
+#include "cli/run/run_command.h"
+#include "jobs/model/exit_code.h"
+#include "jobs/model/spec.h"
+#include "jobs/queue/queue_recorder.h"
+#include "jobs/queue/queue_salvage.h"
+#include "runtime/base/clock.h"
+#include "runtime/os/file_calls.h"
+#include "runtime/os/machine.h"
+#include "runtime/os/watchdog.h"
+
+#include <signal.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define LEAVE_TRIES_MAX 8u /* a rank may still write while its launch ends */
+#define LAUNCH_NAME "launches/%016" PRIx64
+
+void trm_run_line_put(trm_run_line *self, const char *format, ...)
+{
+    char *word = NULL;
+    va_list values;
+    va_start(values, format);
+    if (vasprintf(&word, format, values) < 0)
+        word = NULL;
+    va_end(values);
+    self->words.failed |= !word;
+    trm_put_bytes(&self->words, &word, sizeof word);
+    if (!trm_writer_ok(&self->words))
+        free(word);
+}
+
+char **trm_run_line_argv(trm_run_line *self, int *argc)
+{
+    *argc = (int)TRM_ITEMS_COUNT(&self->words, char *);
+    trm_put_bytes(&self->words, &(char *){NULL}, sizeof(char *));
+    self->words.len = (size_t)*argc * sizeof(char *);
+    return trm_writer_ok(&self->words) ? TRM_ITEMS(&self->words, char *) : NULL;
+}
+
+void trm_run_line_cut(trm_run_line *self, int argc)
+{
+    for (; self->words.len > (size_t)argc * sizeof(char *); self->words.len -= sizeof(char *))
+        free(TRM_ITEMS(&self->words, char *)[TRM_ITEMS_COUNT(&self->words, char *) - 1]);
+    if (!argc)
+        trm_writer_close(&self->words);
+}
+
+void trm_queue_guard_calls(uint64_t timeout_ms)
+{
+    static trm_file_calls calls;
+    if (!trm_file_calls_recorded())
+        trm_file_calls_record(&calls);
+    trm_watchdog_start(timeout_ms, TRM_EXIT_LAUNCH, TRM_EXIT_INTERRUPTED, STDERR_FILENO, TRM_IO_TIMEOUT_HINT);
+}
+
+static void write_label(char *out, size_t bytes)
+{
+    static const char *const systems[][2] = {
+        {"SLURM_JOB_ID", "Slurm"}, {"PBS_JOBID", "PBS"}, {"LSB_JOBID", "LSF"}};
+    char host[64] = "";
+    gethostname(host, sizeof host - 1);
+    snprintf(out, bytes, "process %d on %s", (int)getpid(), host);
+    for (size_t i = sizeof systems / sizeof systems[0]; i--;) {
+        const char *job = getenv(systems[i][0]);
+        if (job && job[0])
+            snprintf(out, bytes, "%s job %s", systems[i][1], job);
+    }
+}
+
+uint64_t trm_queue_member_join(trm_queue_entry *entry, bool collects)
+{
+    entry->wall_ms = trm_clock_wall_ms();
+    entry->by = (trm_queue_writer){.allocation = trm_clock_entropy() >> 1 | 1};
+    entry->joins = true;
+    entry->profile = (trm_queue_profile){.pid = (uint64_t)getpid(), .collects = collects};
+    trm_machine_identity(&entry->profile.boot, &entry->profile.processes);
+    write_label(entry->profile.label, sizeof entry->profile.label);
+    return entry->by.allocation;
+}
+
+int trm_queue_member_launch(const trm_queue_dir *dir, uint64_t allocation, bool collects, trm_run_line *line,
+                            const char *command, uint64_t io_timeout_ms)
+{
+    int argc;
+    trm_run_line_put(line, "--work-on=%s", dir->path);
+    trm_run_line_put(line, "--work-as=%" PRIu64, allocation);
+    trm_run_line_put(line, "--param=place=%s", dir->path);
+    if (collects) {
+        trm_run_line_put(line, "--work-collects");
+    } else {
+        trm_run_line_put(line, "--tasks=1");
+        trm_run_line_put(line, "--output=%s/" LAUNCH_NAME, dir->path, allocation);
+        trm_run_line_put(line, "--state=%s/" LAUNCH_NAME "/" TRM_STATE_DIR_NAME, dir->path, allocation);
+    }
+    char **argv = trm_run_line_argv(line, &argc);
+    if (!argv) {
+        trm_error("no memory for the arguments");
+        return TRM_EXIT_LAUNCH;
+    }
+    trm_watchdog_stop(); /* the launcher has its own */
+    int code = trm_run_command(argc, argv, command, false);
+    trm_queue_guard_calls(io_timeout_ms);
+    return code;
+}
+
+trm_status trm_queue_member_leave(trm_queue *queue, uint64_t allocation, trm_err *err)
+{
+    trm_queue_path path;
+    trm_status status = TRM_EFENCED;
+    trm_fs_remove_tree(queue->dir.fs, trm_queue_name(&queue->dir, path, LAUNCH_NAME, allocation), NULL);
+    for (unsigned tries = 0; tries < LEAVE_TRIES_MAX && (status == TRM_EFENCED || status == TRM_EIO);
+         tries++) {
+        status = trm_queue_follow(queue, err);
+        if (status == TRM_OK)
+            status = trm_queue_evict(queue, allocation, trm_clock_wall_ms(), err);
+    }
+    if (status == TRM_OK)
+        trm_fs_remove_tree(queue->dir.fs,
+                           trm_queue_name(&queue->dir, path, TRM_QUEUE_JOURNALS_NAME, allocation), NULL);
+    return status;
+}
+
+trm_status trm_queue_evict_dead(trm_queue *queue, trm_err *err)
+{
+    trm_writer all = {0};
+    trm_status status = TRM_OK;
+    trm_put_bytes(&all, queue->table.allocations.data,
+                  queue->table.allocations.len); /* an eviction changes the list */
+    for (size_t i = 0; i < TRM_ITEMS_COUNT(&all, trm_queue_allocation) && status == TRM_OK; i++) {
+        uint64_t id = TRM_ITEMS(&all, trm_queue_allocation)[i].by.allocation;
+        const trm_queue_allocation *one = trm_queue_table_allocation(&queue->table, id);
+        if (!one || !trm_queue_seems_dead(one, trm_clock_wall_ms()))
+            continue;
+        if (trm_queue_life_of(&one->profile) == TRM_QUEUE_DEAD)
+            status = trm_queue_member_leave(queue, id, err);
+        else
+            status = trm_queue_evict(queue, id, trm_clock_wall_ms(), err);
+        if (status == TRM_EFENCED)
+            status = TRM_OK;
+    }
+    trm_writer_close(&all);
+    return status;
+}
+
+bool trm_stop_is_pending(void)
+{
+    sigset_t pending;
+    sigpending(&pending);
+    return sigismember(&pending, SIGINT) || sigismember(&pending, SIGTERM) || sigismember(&pending, SIGHUP) ||
+           sigismember(&pending, SIGUSR1) || sigismember(&pending, SIGUSR2);
+}

@@ -1,0 +1,35 @@
+/* This process as the launcher of an allocation that works on a queue: for `serve` and `each`. */
+#ifndef TRM_CLI_RUN_QUEUE_MEMBER_H
+#define TRM_CLI_RUN_QUEUE_MEMBER_H
+
+#include "jobs/queue/queue.h"
+
+/* The arguments of `trireme run`. Zero it to begin. */
+typedef struct trm_run_line {
+    trm_writer words; /* char *, from malloc */
+} trm_run_line;
+
+void trm_run_line_put(trm_run_line *self, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Returns the arguments with a NULL at their end, or NULL if memory has run out. */
+char **trm_run_line_argv(trm_run_line *self, int *argc);
+/* Keeps only the first `argc`; with 0 it frees all. */
+void trm_run_line_cut(trm_run_line *self, int argc);
+
+/* Ends this process if one of its file calls hangs, from now on. */
+void trm_queue_guard_calls(uint64_t timeout_ms);
+
+/* Makes `entry` join a new allocation, and returns that one's ID. */
+uint64_t trm_queue_member_join(trm_queue_entry *entry, bool collects);
+/* Runs a launch that deals for the allocation, and returns its exit status. One that does not collect gets an
+ * output of its own in the queue. Stop signals stay blocked (launcher/launch.h). */
+int trm_queue_member_launch(const trm_queue_dir *dir, uint64_t allocation, bool collects, trm_run_line *line,
+                            const char *command, uint64_t io_timeout_ms);
+/* Evicts an allocation whose launch is over, and removes the files that only a live one needs. */
+trm_status trm_queue_member_leave(trm_queue *queue, uint64_t allocation, trm_err *err);
+/* Evicts the allocations that have surely died, or have long been silent by the clocks. */
+trm_status trm_queue_evict_dead(trm_queue *queue, trm_err *err);
+
+/* Whether a blocked signal asks this process to stop. */
+bool trm_stop_is_pending(void);
+
+#endif

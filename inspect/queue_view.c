@@ -1,0 +1,311 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "inspect/queue_view.h"
+
+#include "jobs/queue/queue_salvage.h"
+#include "runtime/base/diag.h"
+#include "runtime/base/human.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define JSON_VERSION 1u
+#define NAMED_MAX 4u     /* dependencies */
+#define SILENT_MS 60000u /* of an allocation, to be worth a word */
+
+static size_t count_live(const trm_queue_view *self)
+{
+    return TRM_ITEMS_COUNT(&self->live, trm_queue_allocation);
+}
+
+static const trm_queue_allocation *live_at(const trm_queue_view *self, size_t at)
+{
+    return TRM_ITEMS(&self->live, trm_queue_allocation) + at;
+}
+
+trm_status trm_queue_view_begin(trm_queue_view *self, uint64_t wall_ms, trm_err *err)
+{
+    const trm_queue_table *table = &self->queue.table;
+    trm_int_map dead = {0};
+    trm_int_pair held;
+    bool has_memory = true;
+    self->wall_ms = wall_ms;
+    for (size_t i = 0; i < TRM_ITEMS_COUNT(&table->allocations, trm_queue_allocation); i++) {
+        const trm_queue_allocation *one = TRM_ITEMS(&table->allocations, trm_queue_allocation) + i;
+        if (trm_queue_seems_dead(one, wall_ms))
+            has_memory &= trm_int_map_put(&dead, one->by.allocation, 1);
+        else
+            trm_put_bytes(&self->live, one, sizeof *one);
+    }
+    for (size_t at = 0; trm_int_map_next(&table->holders, &at, &held);) {
+        uint64_t id = trm_queue_ref_id(held.key);
+        if (!trm_int_map_get(&dead, held.value))
+            has_memory &= trm_int_map_put(&self->running, id, trm_int_map_get(&self->running, id) + 1);
+    }
+    trm_int_map_close(&dead);
+    return has_memory && trm_writer_ok(&self->live) ? TRM_OK : trm_queue_no_memory(err);
+}
+
+void trm_queue_view_close(trm_queue_view *self)
+{
+    trm_queue_close(&self->queue);
+    trm_writer_close(&self->rows);
+    trm_writer_close(&self->live);
+    trm_int_map_close(&self->running);
+}
+
+/* ---- Why a submission waits ---- */
+
+static void name_dependencies(const trm_queue_view *self, trm_reader after, char *why)
+{
+    unsigned named = 0;
+    int len = 0;
+    for (uint64_t item; trm_queue_number_next(&item, &after);)
+        if (trm_queue_table_find(&self->queue.table, item / 2) && named++ < NAMED_MAX)
+            len += snprintf(why + len, TRM_QUEUE_WHY_BYTES - (size_t)len, "%s %" PRIu64, len ? "," : "after",
+                            item / 2);
+    if (named > NAMED_MAX)
+        snprintf(why + len, TRM_QUEUE_WHY_BYTES - (size_t)len, " and %u more", named - NAMED_MAX);
+}
+
+static void name_needs(const char *lead, trm_needs needs, char *why)
+{
+    int len =
+        snprintf(why, TRM_QUEUE_WHY_BYTES, "%s %d core%s", lead, needs.cores, needs.cores == 1 ? "" : "s");
+    if (needs.memory_mib)
+        len += snprintf(why + len, TRM_QUEUE_WHY_BYTES - (size_t)len, "%s %d MiB", needs.gpus ? "," : " and",
+                        needs.memory_mib);
+    if (needs.gpus)
+        snprintf(why + len, TRM_QUEUE_WHY_BYTES - (size_t)len, " and %d GPU%s", needs.gpus,
+                 needs.gpus == 1 ? "" : "s");
+}
+
+/* Returns false if some allocation could run such a command. */
+static bool name_obstacle(const trm_queue_view *self, trm_needs needs, uint32_t seconds, char *why)
+{
+    char takes[32];
+    bool fits = false, is_starting = false;
+    for (size_t i = 0; i < count_live(self); i++) {
+        const trm_queue_profile *profile = &live_at(self, i)->profile;
+        is_starting |= !profile->shapes;
+        if (!trm_queue_profile_holds(profile, needs))
+            continue;
+        fits = true;
+        if (!profile->deadline_ms || self->wall_ms + seconds * 1000ull <= profile->deadline_ms)
+            return false;
+    }
+    trm_human_seconds(seconds, takes);
+    if (!count_live(self))
+        snprintf(why, TRM_QUEUE_WHY_BYTES, "nothing serves the queue");
+    else if (is_starting)
+        snprintf(why, TRM_QUEUE_WHY_BYTES, "an allocation is starting");
+    else if (fits)
+        snprintf(why, TRM_QUEUE_WHY_BYTES, "a command takes %s, and no allocation has that long", takes);
+    else
+        name_needs("no host has", needs, why);
+    return true;
+}
+
+static void explain_ready(const trm_queue_view *self, const trm_queue_submission *of, trm_queue_row *row)
+{
+    row->state = row->running ? "running" : "queued";
+    for (const trm_queue_range *range = of->range; range < of->range + of->ranges; range++) {
+        if (!trm_queue_range_free(range) && of->held == row->running)
+            continue;
+        if (name_obstacle(self, range->needs, of->seconds, row->why))
+            return;
+        if (!row->running && !row->why[0])
+            name_needs("other work comes first; it needs", range->needs, row->why);
+    }
+}
+
+static void explain_end(trm_queue_row *row)
+{
+    if (row->running)
+        row->state = "stopping";
+    else if (row->is.stop >= TRM_STOP_CANCEL)
+        row->state = "cancelled";
+    else
+        row->state = trm_queue_summary_is_success(&row->is) ? "done" : "failed";
+    if (row->is.stop == TRM_STOP_DEPENDENCY)
+        snprintf(row->why, sizeof row->why, "%" PRIu64 " did not succeed", row->is.cause);
+    else if (row->is.stop && row->is.stop != TRM_STOP_CANCEL)
+        snprintf(row->why, sizeof row->why, "halted");
+}
+
+/* ---- Rows ---- */
+
+trm_status trm_queue_view_add(trm_queue_view *self, const trm_queue_summary *summary, trm_err *err)
+{
+    const trm_queue_submission *of = trm_queue_table_find(&self->queue.table, summary->id);
+    trm_queue_row row = {.is = *summary,
+                         .running = (uint32_t)trm_int_map_get(&self->running, summary->id),
+                         .state = "waiting"};
+    trm_queue_request request;
+    trm_writer bytes = {0};
+    trm_status status = trm_queue_request_read(&self->queue.dir, summary->id, &bytes, &request, err);
+    if (status == TRM_OK) {
+        row.priority = request.terms.priority;
+        memcpy(row.text, request.text, sizeof row.text);
+        if (!of || summary->stop)
+            explain_end(&row);
+        else if (of->awaited)
+            name_dependencies(self, request.after, row.why);
+        else
+            explain_ready(self, of, &row);
+        trm_put_bytes(&self->rows, &row, sizeof row);
+    }
+    trm_writer_close(&bytes);
+    return trm_writer_ok(&self->rows) ? status : trm_queue_no_memory(err);
+}
+
+static int by_id(const void *a, const void *b)
+{
+    const trm_queue_row *left = a, *right = b;
+    return (left->is.id > right->is.id) - (left->is.id < right->is.id);
+}
+
+trm_status trm_queue_view_add_current(trm_queue_view *self, uint32_t unfinished, uint32_t ended, trm_err *err)
+{
+    const trm_queue_table *table = &self->queue.table;
+    trm_int_pair *all = trm_int_map_sorted(&table->submissions);
+    trm_status status = all ? TRM_OK : trm_queue_no_memory(err);
+    uint64_t seen[2] = {0, 0};
+    for (size_t i = 0; i < table->submissions.count && status == TRM_OK; i++) {
+        const trm_queue_submission *of = trm_queue_table_find(table, all[i].key);
+        if (seen[of->held > 0]++ < unfinished)
+            status = trm_queue_view_add(self, &of->is, err);
+    }
+    free(all);
+    for (uint64_t i = 1; i <= ended && i <= table->ended && i <= TRM_QUEUE_RECENT_MAX && status == TRM_OK;
+         i++)
+        status = trm_queue_view_add(self, &table->recent[(table->ended - i) % TRM_QUEUE_RECENT_MAX], err);
+    size_t rows = TRM_ITEMS_COUNT(&self->rows, trm_queue_row);
+    if (rows)
+        qsort(self->rows.data, rows, sizeof(trm_queue_row), by_id);
+    self->left_out = table->ended + table->submissions.count - rows;
+    return status;
+}
+
+static void note_ended(void *all, const trm_queue_summary *summary)
+{
+    trm_put_bytes(all, summary, sizeof *summary);
+}
+
+trm_status trm_queue_view_add_all(trm_queue_view *self, trm_err *err)
+{
+    trm_queue whole;
+    trm_writer ended = {0};
+    trm_status status = trm_queue_replay(&whole, &self->queue.dir,
+                                         &(trm_queue_watch){.ended = note_ended, .context = &ended}, err);
+    trm_queue_close(&whole);
+    if (!trm_writer_ok(&ended))
+        status = trm_queue_no_memory(err);
+    for (size_t i = 0;
+         i < TRM_ITEMS_COUNT(&ended, trm_queue_summary) && i < self->queue.table.ended && status == TRM_OK;
+         i++)
+        status = trm_queue_view_add(self, TRM_ITEMS(&ended, trm_queue_summary) + i, err);
+    trm_writer_close(&ended);
+    return status == TRM_OK ? trm_queue_view_add_current(self, UINT32_MAX, 0, err) : status;
+}
+
+/* ---- Text and JSON ---- */
+
+static void print_on_one_line(const char *text)
+{
+    char line[TRM_QUEUE_TEXT_BYTES];
+    snprintf(line, sizeof line, "%s", text);
+    for (char *at = line; (at = strpbrk(at, "\n\t"));)
+        *at = ' ';
+    trm_diag_mask_controls(line, strlen(line));
+    fputs(line, stdout);
+}
+
+static void print_allocation(const trm_queue_view *self, const trm_queue_allocation *one)
+{
+    const trm_queue_profile *profile = &one->profile;
+    char time[32];
+    print_on_one_line(profile->label);
+    if (profile->shapes)
+        printf(": %u host%s, %u core%s", profile->hosts, profile->hosts == 1 ? "" : "s", profile->cores,
+               profile->cores == 1 ? "" : "s");
+    else
+        printf(": starting");
+    if (profile->deadline_ms > self->wall_ms) {
+        trm_human_seconds((double)(profile->deadline_ms - self->wall_ms) / 1e3, time);
+        printf(", %s left", time);
+    }
+    if (self->wall_ms > one->last_ms + SILENT_MS) {
+        trm_human_seconds((double)(self->wall_ms - one->last_ms) / 1e3, time);
+        printf(", silent for %s", time);
+    }
+    putchar('\n');
+}
+
+void trm_queue_view_print(const trm_queue_view *self)
+{
+    printf("%-7s %-9s %15s %7s %7s  %s\n", "ID", "STATE", "DONE", "RUNNING", "FAILED", "COMMAND");
+    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->rows, trm_queue_row); i++) {
+        const trm_queue_row *row = TRM_ITEMS(&self->rows, trm_queue_row) + i;
+        char done[24];
+        snprintf(done, sizeof done, "%u/%u", row->is.succeeded + row->is.failed, row->is.commands);
+        printf("%-7" PRIu64 " %-9s %15s %7u %7u  ", row->is.id, row->state, done, row->running,
+               row->is.failed);
+        print_on_one_line(row->text);
+        if (row->why[0])
+            printf("   (%s)", row->why);
+        putchar('\n');
+    }
+    if (self->left_out)
+        printf("and %" PRIu64 " more: `trireme queue --all` lists them\n", self->left_out);
+    if (!count_live(self))
+        printf("no allocation: `trireme serve` starts one\n");
+    for (size_t i = 0; i < count_live(self); i++) {
+        printf("served by ");
+        print_allocation(self, live_at(self, i));
+    }
+}
+
+static void put_row(const trm_queue_row *row, trm_json *json)
+{
+    char priority[16];
+    snprintf(priority, sizeof priority, "%d", row->priority);
+    trm_json_object(json, NULL);
+    trm_json_u64(json, "id", row->is.id);
+    trm_json_string(json, "state", row->state);
+    trm_json_string(json, "why", row->why);
+    trm_json_string(json, "command", row->text);
+    trm_json_number(json, "priority", priority);
+    trm_json_u64(json, "total", row->is.commands);
+    trm_json_u64(json, "done", row->is.succeeded + row->is.failed);
+    trm_json_u64(json, "running", row->running);
+    trm_json_u64(json, "failed", row->is.failed);
+    trm_json_u64(json, "submitted_ms", row->is.submitted_ms);
+    trm_json_u64(json, "ended_ms", row->is.ended_ms);
+    trm_json_close(json);
+}
+
+void trm_queue_view_json(const trm_queue_view *self, trm_json *json)
+{
+    trm_json_u64(json, "version", JSON_VERSION);
+    trm_json_string(json, "queue", self->queue.dir.path);
+    trm_json_list(json, "submissions");
+    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->rows, trm_queue_row); i++)
+        put_row(TRM_ITEMS(&self->rows, trm_queue_row) + i, json);
+    trm_json_close(json);
+    trm_json_u64(json, "left_out", self->left_out);
+    trm_json_list(json, "allocations");
+    for (size_t i = 0; i < count_live(self); i++) {
+        const trm_queue_allocation *one = live_at(self, i);
+        trm_json_object(json, NULL);
+        trm_json_string(json, "name", one->profile.label);
+        trm_json_u64(json, "hosts", one->profile.hosts);
+        trm_json_u64(json, "cores", one->profile.cores);
+        trm_json_u64(json, "running", one->held);
+        trm_json_u64(json, "heard_ms", one->last_ms);
+        trm_json_u64(json, "deadline_ms", one->profile.deadline_ms);
+        trm_json_close(json);
+    }
+    trm_json_close(json);
+}

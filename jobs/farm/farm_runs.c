@@ -1,0 +1,82 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "jobs/farm/farm_runs.h"
+
+#include "runtime/os/fs_retrying.h"
+
+#include <stdio.h>
+
+static void put_run(const trm_farm_run *run, trm_writer *out)
+{
+    trm_put_varint(out, run->id);
+    trm_put_varint(out, run->since);
+    trm_put_u64(out, run->command);
+    trm_put_u64(out, run->list);
+    trm_put_u32(out, run->shell);
+    trm_put_u32(out, run->layout);
+    trm_put_u8(out, run->guard);
+    trm_put_u8(out, run->has_ended);
+}
+
+static void get_run(trm_farm_run *run, trm_reader *in)
+{
+    run->id = trm_get_varint_max(in, TRM_QUEUE_NUMBER_MAX);
+    run->since = trm_get_varint_max(in, run->id);
+    run->command = trm_get_u64(in);
+    run->list = trm_get_u64(in);
+    run->shell = trm_get_u32(in);
+    run->layout = trm_get_u32(in);
+    run->guard = trm_get_u8(in);
+    run->has_ended = trm_get_u8(in);
+    if (run->id && !run->since)
+        trm_reader_fail(in);
+}
+
+void trm_farm_runs_encode(const trm_farm_runs *self, trm_writer *out)
+{
+    put_run(&self->latest, out);
+    put_run(&self->previous, out);
+    put_run(&self->published, out);
+}
+
+static trm_status summarise(const trm_queue *queue, const trm_farm_run *run, trm_queue_summary *out,
+                            trm_err *err)
+{
+    *out = (trm_queue_summary){0};
+    return run->id ? trm_queue_summarise(queue, run->id, out, err) : TRM_OK;
+}
+
+trm_status trm_farm_runs_read(trm_farm_runs *self, trm_queue_summary *latest, const trm_queue *queue,
+                              trm_err *err)
+{
+    trm_reader in;
+    trm_reader_init(&in, queue->table.note, queue->table.note_len);
+    get_run(&self->latest, &in);
+    get_run(&self->previous, &in);
+    get_run(&self->published, &in);
+    if (queue->table.note_len && !trm_reader_done(&in))
+        return trm_queue_damaged(queue->dir.path, err);
+    trm_status status = summarise(queue, &self->latest, latest, err);
+    bool was_given_up = !latest->has_begun && !latest->has_ended && !queue->table.allocations.len;
+    if (status != TRM_OK || !self->latest.id || !was_given_up)
+        return status;
+    self->latest = self->previous;
+    return summarise(queue, &self->latest, latest, err);
+}
+
+trm_status trm_farm_queue_open(trm_queue *queue, const char *output, trm_err *err)
+{
+    char path[TRM_FS_PATH_BYTES_MAX + sizeof TRM_FARM_NAME];
+    trm_queue_dir dir;
+    memset(queue, 0, sizeof *queue);
+    snprintf(path, sizeof path, "%s/" TRM_FARM_NAME, output);
+    trm_status status = trm_queue_dir_open(&dir, trm_fs_retrying(), path, err);
+    return status == TRM_OK ? trm_queue_open(queue, &dir, err) : status;
+}
+
+uint64_t trm_farm_text_hash(const char *text)
+{
+    trm_queue_key key = {{0}};
+    trm_queue_key_add(&key, text, strlen(text));
+    return key.half[0];
+}

@@ -1,0 +1,169 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "scheduler/master/serving.h"
+
+#include "jobs/model/exit_code.h"
+#include "runtime/base/diag.h"
+#include "runtime/os/fs_retrying.h"
+#include "scheduler/master/time_limit.h"
+
+#include <stdlib.h>
+
+#define IDLE_PULSES_MAX 25u /* a rank that is idle for so long has lost its orders */
+
+static trm_dealer_rank_state state_of(void *context, uint32_t number)
+{
+    const trm_serving *self = context;
+    const trm_rank *rank = trm_ranks_at(self->ranks, number);
+    if (!trm_rank_works(rank))
+        return TRM_DEALER_RANK_OUT;
+    return trm_rank_takes_orders(rank, self->turn->now_ns) ? TRM_DEALER_RANK_READY : TRM_DEALER_RANK_WORKS;
+}
+
+static const char *host_of(void *context, uint32_t rank)
+{
+    return trm_ranks_host(((const trm_serving *)context)->ranks, rank);
+}
+
+/* A rank that comes back says again what it holds. */
+static bool send(void *context, uint32_t rank, trm_wire_type type, const trm_writer *body)
+{
+    const trm_serving *self = context;
+    if (!trm_rank_serves(trm_ranks_at(self->ranks, rank)))
+        return true;
+    trm_put_bytes(trm_ranks_frame(self->ranks, type), body->data, body->len);
+    return trm_ranks_send(self->ranks, rank) == TRM_OK;
+}
+
+static bool exclude(void *context, uint32_t rank, const char *why)
+{
+    const trm_serving *self = context;
+    bool was_in_use = !trm_ranks_at(self->ranks, rank)->excluded;
+    trm_ranks_exclude(self->ranks, rank, "it cannot use the queue's files");
+    bool is_excluded = trm_ranks_at(self->ranks, rank)->excluded;
+    if (was_in_use && is_excluded)
+        trm_warn("rank %u: %s", rank, why);
+    return is_excluded;
+}
+
+trm_status trm_serving_init(trm_serving *self, const trm_turn *turn, trm_ranks *ranks, trm_events *events,
+                            trm_err *err)
+{
+    static const trm_dealer_ops ops = {state_of, host_of, send, exclude};
+    const trm_master_config *config = turn->config;
+    const trm_spec *spec = config->spec;
+    *self = (trm_serving){.turn = turn, .ranks = ranks, .events = events};
+    if (!spec->queue.dir)
+        return TRM_OK;
+    self->idle_pulses = calloc(config->ranks, sizeof *self->idle_pulses);
+    self->dealer = trm_dealer_create(
+        &(trm_dealer_config){.ops = &ops,
+                             .context = self,
+                             .fs = config->fs == trm_fs_posix() ? trm_fs_retrying() : config->fs,
+                             .path = spec->queue.dir,
+                             .background = config->background,
+                             .by = {spec->queue.allocation, turn->epoch, turn->term},
+                             .ranks = config->ranks,
+                             .farm = spec->queue.farm,
+                             .idle_ms = spec->queue.idle_ms,
+                             .deadline_ns = trm_time_limit_ns(spec),
+                             .io_timeout_ms = trm_spec_io_timeout_ms(spec),
+                             .attempts_max = spec->attempts_max});
+    return self->dealer && self->idle_pulses ? TRM_OK : trm_queue_no_memory(err);
+}
+
+void trm_serving_close(trm_serving *self)
+{
+    trm_dealer_destroy(self->dealer);
+    free(self->idle_pulses);
+}
+
+/* The text of a success is a warning, which the command's standard error has too. */
+void trm_serving_report(trm_serving *self, uint32_t from, const trm_report *report)
+{
+    char warning[512];
+    self->idle_pulses[from] = 0;
+    trm_dealer_report(self->dealer, from, report, self->turn->now_ns);
+    if (report->status != TRM_OK || !report->text_len || self->has_warned ||
+        self->turn->config->spec->transient)
+        return;
+    self->has_warned = true;
+    snprintf(warning, sizeof warning, "%.*s", (int)report->text_len, report->text);
+    trm_warn("%s", warning);
+    trm_events_warning(self->events, warning);
+}
+
+void trm_serving_pulse(trm_serving *self, uint32_t from, const trm_pulse *pulse, const trm_blocked *blocked)
+{
+    const trm_turn *turn = self->turn;
+    uint64_t exchange_ns = trm_dealer_status_of(self->dealer)->exchange_ns;
+    bool is_overdue = exchange_ns &&
+                      turn->now_ns > exchange_ns + trm_spec_io_timeout_ms(turn->config->spec) * TRM_NS_PER_MS;
+    if (pulse->blocked) /* killing the hung one would hide its call */
+        trm_dealer_cancel_all_but(self->dealer, from, blocked->task);
+    if (pulse->blocked && from == turn->own_rank && is_overdue)
+        trm_turn_end(turn, TRM_ENDING_UNABLE, TRM_EIO, "%s" TRM_IO_TIMEOUT_HINT, blocked->text);
+    bool lacks_orders = !pulse->running && !pulse->queued && trm_dealer_has_dealt(self->dealer, from);
+    self->idle_pulses[from] = lacks_orders ? self->idle_pulses[from] + 1 : 0;
+    if (self->idle_pulses[from] < IDLE_PULSES_MAX)
+        return;
+    trm_dealer_rank_lost(self->dealer, from, false);
+    trm_ranks_set_up(self->ranks, from);
+}
+
+/* A batch script would requeue a launch for ever if the next could get no further. */
+static void stop_for_time(const trm_turn *turn, const trm_dealer_status *status)
+{
+    const trm_spec *spec = turn->config->spec;
+    bool had_chance = status->dealt || (!spec->queue.farm && turn->now_ns < trm_time_limit_ns(spec));
+    if (spec->has_full_time && !turn->follows && !status->results && had_chance)
+        trm_turn_end(turn, TRM_ENDING_FAIL, TRM_EFAILED,
+                     "no command can finish before the time limit: give the job more time");
+    else
+        trm_turn_end(turn, TRM_ENDING_INTERRUPT, TRM_OK,
+                     "stopped before the time limit, which the remaining commands would exceed%s",
+                     spec->transient && spec->queue.collects ? "" : "; run the same command to go on");
+}
+
+bool trm_serving_step(trm_serving *self, uint64_t *wake_ns)
+{
+    const trm_turn *turn = self->turn;
+    const trm_dealer_status *status = trm_dealer_status_of(self->dealer);
+    if (trm_ranks_await_resync(self->ranks, wake_ns))
+        return false;
+    bool any = trm_dealer_step(self->dealer, turn->now_ns, turn->wall_ms, trm_ranks_sums(self->ranks)->hosts,
+                               wake_ns);
+    bool is_refused = trm_exit_code_of(status->why) == TRM_EXIT_REFUSED;
+    switch (status->state) {
+    case TRM_DEALING_GOES_ON:
+    case TRM_DEALING_DONE:
+        break;
+    case TRM_DEALING_LATE:
+        stop_for_time(turn, status);
+        break;
+    case TRM_DEALING_FAULT:
+        trm_turn_end(turn, TRM_ENDING_FAIL,
+                     turn->config->spec->queue.farm && !is_refused ? TRM_EFAILED : status->why, "%s",
+                     status->err.text);
+        break;
+    case TRM_DEALING_UNABLE:
+        trm_turn_end(turn, is_refused ? TRM_ENDING_FAIL : TRM_ENDING_UNABLE, status->why, "%s",
+                     status->err.text);
+        break;
+    case TRM_DEALING_DEPOSED:
+        trm_turn_end(turn, TRM_ENDING_DEPOSED, status->why, "%s", status->err.text);
+        break;
+    }
+    return any;
+}
+
+/* The commands that a farm has not submitted have succeeded before. */
+void trm_serving_progress(const trm_serving *self, trm_progress *out)
+{
+    const trm_queue_summary *farm = &trm_dealer_status_of(self->dealer)->farm;
+    out->commands = self->turn->config->spec->farm_commands;
+    if (!farm->id || out->commands < farm->commands)
+        return;
+    out->commands_done = out->commands - farm->commands + farm->succeeded + farm->failed;
+    out->commands_failed = farm->failed;
+}

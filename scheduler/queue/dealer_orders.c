@@ -1,0 +1,362 @@
+/* The orders that ranks hold, from ORDER to ACK. */
+#include "scheduler/queue/dealer_self.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define FRAME_ORDERS_MAX 1024u
+#define GIVEN_BACK_PAUSE_MS 10u
+#define FAULT_PAUSE_MS 100u
+#define RANK_FAULTS_MAX 2u
+#define LOSSES_MAX (1u << 20) /* commands whose losses are remembered */
+
+typedef struct trm_dealer_message {
+    trm_wire_type type;
+    trm_order order;
+} message;
+
+static uint64_t key_of(uint32_t task, uint32_t attempt)
+{
+    return (uint64_t)task << 32 | attempt;
+}
+
+static deal *find(const trm_dealer *self, uint32_t task, uint32_t attempt)
+{
+    return (deal *)(uintptr_t)trm_int_map_get(&self->deals, key_of(task, attempt));
+}
+
+/* ---- Messages ---- */
+
+static void post(trm_dealer *self, uint32_t rank, trm_wire_type type, trm_order order)
+{
+    trm_writer *outbox = &self->rank[rank].outbox;
+    if (!outbox->len)
+        trm_put_u32(&self->senders, rank);
+    trm_put_bytes(outbox, &(message){type, order}, sizeof(message));
+    self->is_out_of_memory |= !trm_writer_ok(outbox) || !trm_writer_ok(&self->senders);
+}
+
+static void tell(trm_dealer *self, const deal *of, trm_wire_type type)
+{
+    post(self, of->rank, type, (trm_order){.task = of->task, .attempt = of->attempt});
+}
+
+static bool send_to(trm_dealer *self, uint32_t rank)
+{
+    trm_writer *outbox = &self->rank[rank].outbox;
+    message *all = TRM_ITEMS(outbox, message);
+    size_t count = TRM_ITEMS_COUNT(outbox, message), sent = 0;
+    for (size_t end = 0; sent < count; sent = end) {
+        trm_writer_reset(&self->frame);
+        for (; end < count && all[end].type == all[sent].type && end - sent < FRAME_ORDERS_MAX; end++)
+            trm_order_encode(&all[end].order, &self->frame);
+        if (!trm_writer_ok(&self->frame) ||
+            !self->config.ops->send(self->config.context, rank, all[sent].type, &self->frame))
+            break;
+    }
+    outbox->len -= sent * sizeof *all;
+    if (sent)
+        memmove(all, all + sent, outbox->len);
+    return sent;
+}
+
+bool dealer_send(trm_dealer *self)
+{
+    uint32_t *ranks = TRM_ITEMS(&self->senders, uint32_t);
+    size_t kept = 0;
+    bool any = false;
+    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->senders, uint32_t); i++) {
+        any |= send_to(self, ranks[i]);
+        if (self->rank[ranks[i]].outbox.len)
+            ranks[kept++] = ranks[i];
+    }
+    self->senders.len = kept * sizeof *ranks;
+    return any;
+}
+
+/* ---- Deals ---- */
+
+static deal *add(trm_dealer *self, uint32_t rank, const trm_order *order, const trm_lot *lot)
+{
+    dealer_rank *on = &self->rank[rank];
+    deal *made = malloc(sizeof *made);
+    if (!made || !trm_int_map_put(&self->deals, key_of(order->task, order->attempt), (uintptr_t)made)) {
+        free(made);
+        self->is_out_of_memory = true;
+        return NULL;
+    }
+    *made = (deal){.lot = *lot,
+                   .task = order->task,
+                   .attempt = order->attempt,
+                   .rank = rank,
+                   .halts_on = order->command.halts_on,
+                   .previous = on->last};
+    made->lot.count = 1;
+    *(on->last ? &on->last->next : &on->first) = made;
+    on->last = made;
+    amount_add(&on->used, lot->needs, 1);
+    on->dealt++;
+    self->status.dealt++;
+    return made;
+}
+
+static void take_off_rank(trm_dealer *self, deal *done)
+{
+    dealer_rank *on = &self->rank[done->rank];
+    *(done->previous ? &done->previous->next : &on->first) = done->next;
+    *(done->next ? &done->next->previous : &on->last) = done->previous;
+    amount_add(&on->used, done->lot.needs, -1);
+    on->dealt--;
+    self->status.dealt--;
+    self->displaced -= done->is_displaced;
+    self->is_plan_due = true;
+}
+
+static void forget(trm_dealer *self, deal *done)
+{
+    trm_int_map_remove(&self->deals, key_of(done->task, done->attempt));
+    free(done);
+}
+
+static void stop(trm_dealer *self, deal *running, uint64_t how)
+{
+    if (how <= running->stopped)
+        return;
+    running->stopped = (uint8_t)how;
+    tell(self, running, how == TRM_STOPPED_NOW ? TRM_WIRE_CANCEL : TRM_WIRE_RECALL);
+}
+
+static void displace(trm_dealer *self, deal *running)
+{
+    self->displaced += !running->is_displaced;
+    running->is_displaced = true;
+    stop(self, running, TRM_STOPPED_NOW);
+}
+
+void dealer_deal(trm_dealer *self, uint32_t rank, const trm_lot *lot)
+{
+    trm_order order = {
+        .has_command = true,
+        .attempt = (uint32_t)self->config.by.term,
+        .command = {.ref = lot->first, .list = lot->list, .needs = lot->needs, .rank = (uint16_t)rank}};
+    do
+        order.task = TRM_COMMAND_TASKS_FIRST + self->next_task++ % (TRM_COMMAND_TASKS_FIRST / 2);
+    while (find(self, order.task, order.attempt));
+    if (self->status.dealt + self->counted + 1 >= self->halt_margin)
+        order.command.halts_on = lot->halts_on;
+    if (add(self, rank, &order, lot))
+        post(self, rank, TRM_WIRE_ORDER, order);
+}
+
+void dealer_stock(trm_dealer *self, const trm_lot *lot)
+{
+    trm_put_bytes(&self->stock, lot, sizeof *lot);
+    self->is_out_of_memory |= !trm_writer_ok(&self->stock);
+    self->is_stock_sorted = false;
+}
+
+void dealer_return(trm_dealer *self, trm_queue_ref first, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++)
+        trm_put_varint(&self->returns, first + i);
+    self->is_out_of_memory |= !trm_writer_ok(&self->returns);
+}
+
+void dealer_settle(trm_dealer *self, const trm_exchange_answer *answer)
+{
+    bool stops_any = answer->was_evicted || answer->unheld.count || answer->stopped.count;
+    for (uint32_t i = 0; stops_any && i < self->config.ranks; i++)
+        for (deal *running = self->rank[i].last; running; running = running->previous) {
+            if (answer->was_evicted || trm_int_map_get(&answer->unheld, running->lot.first))
+                displace(self, running);
+            stop(self, running, trm_int_map_get(&answer->stopped, trm_queue_ref_id(running->lot.first)));
+        }
+    while (self->recording) {
+        deal *done = self->recording;
+        self->recording = done->next;
+        self->counted -= done->counts;
+        self->rank[done->rank].pauses -= done->halts_on != 0;
+        tell(self, done, TRM_WIRE_ACK);
+        forget(self, done);
+    }
+}
+
+/* ---- Reports ---- */
+
+static void record(trm_dealer *self, deal *done, const trm_queue_result *result)
+{
+    trm_queue_result_encode(result, &self->results);
+    self->is_out_of_memory |= !trm_writer_ok(&self->results);
+    trm_int_map_remove(&self->losses, result->ref);
+    done->is_reported = true;
+    done->counts = trm_queue_halt_counts(done->lot.halts_on, result);
+    done->halts_on = done->counts ? done->halts_on : 0;
+    done->next = self->reported;
+    self->reported = done;
+    self->counted += done->counts;
+    self->rank[done->rank].pauses += done->halts_on != 0;
+    self->status.results++;
+}
+
+static void take_result(trm_dealer *self, deal *done, const trm_queue_result *result)
+{
+    dealer_rank *on = &self->rank[done->rank];
+    uint64_t us = result->took_us < UINT32_MAX ? result->took_us + 1 : UINT32_MAX;
+    on->mean_us = on->mean_us ? (7 * on->mean_us + us) / 8 : us;
+    on->has_finished = true;
+    on->faults = 0;
+    dealer_count_ended(self, done->lot.needs);
+    record(self, done, result);
+}
+
+/* Returns whether this was the command's last attempt. */
+static bool count_loss(trm_dealer *self, const deal *lost)
+{
+    uint64_t losses = trm_int_map_get(&self->losses, lost->lot.first) + 1;
+    if (self->losses.count == LOSSES_MAX)
+        trm_int_map_close(&self->losses);
+    self->is_out_of_memory |= !trm_int_map_put(&self->losses, lost->lot.first, losses);
+    return losses >= self->config.attempts_max;
+}
+
+static void record_as_lost(trm_dealer *self, deal *lost)
+{
+    trm_queue_result result = {
+        .ref = lost->lot.first, .signal = SIGKILL, .flags = TRM_RESULT_LOST, .began_ms = self->wall_ms};
+    snprintf(result.host, sizeof result.host, "%s",
+             self->config.ops->host_of(self->config.context, lost->rank));
+    record(self, lost, &result);
+}
+
+static void pause_rank(trm_dealer *self, dealer_rank *rank, uint64_t ms)
+{
+    rank->mean_us = 0;
+    if (rank->pause_ns < self->now_ns + ms * TRM_NS_PER_MS)
+        rank->pause_ns = self->now_ns + ms * TRM_NS_PER_MS;
+}
+
+/* A file has failed the rank. If that has never run a command, its host is the likelier cause. */
+static void take_fault(trm_dealer *self, const deal *failed, const trm_report *report)
+{
+    dealer_rank *on = &self->rank[failed->rank];
+    trm_err why;
+    snprintf(why.text, sizeof why.text, "%.*s", (int)report->text_len, report->text_len ? report->text : "");
+    on->faults += self->now_ns >= on->pause_ns;
+    pause_rank(self, on, FAULT_PAUSE_MS);
+    bool is_last = on->faults >= RANK_FAULTS_MAX &&
+                   !self->config.ops->exclude(self->config.context, failed->rank, why.text);
+    if ((!on->has_finished && !is_last) || !count_loss(self, failed) || self->status.state)
+        return;
+    self->status.state = TRM_DEALING_FAULT;
+    self->status.why = (trm_status)report->status;
+    self->status.err = why;
+}
+
+/* Returns whether the command is to run again. */
+static bool take_outcome(trm_dealer *self, deal *done, const trm_report *report)
+{
+    trm_queue_result result;
+    trm_reader in = {0};
+    if (report->result_len)
+        trm_reader_init(&in, report->result, report->result_len);
+    switch (report->status) {
+    case TRM_OK:
+        if (!trm_queue_result_next(&result, &in) || result.ref != done->lot.first)
+            return true;
+        take_result(self, done, &result);
+        return false;
+    case TRM_EFENCED:
+        return true;
+    case TRM_AGAIN:
+    case TRM_EPEER:
+        pause_rank(self, &self->rank[done->rank], GIVEN_BACK_PAUSE_MS);
+        return true;
+    case TRM_EKERNEL: /* its executor has died */
+    case TRM_ELIMIT:
+    case TRM_ETIMEOUT:
+        if (!count_loss(self, done))
+            return true;
+        record_as_lost(self, done);
+        return false;
+    default:
+        take_fault(self, done, report);
+        return true;
+    }
+}
+
+void trm_dealer_report(trm_dealer *self, uint32_t rank, const trm_report *report, uint64_t now_ns)
+{
+    deal *done = find(self, report->task, report->attempt);
+    self->now_ns = now_ns;
+    if (!done)
+        post(self, rank, TRM_WIRE_ACK, (trm_order){.task = report->task, .attempt = report->attempt});
+    if (!done || done->is_reported || done->rank != rank)
+        return;
+    take_off_rank(self, done);
+    if (!done->is_displaced && !take_outcome(self, done, report))
+        return;
+    /* An adopted command may be on another rank too, and one may turn out not to be held. */
+    if (!done->is_displaced && (done->is_adopted || self->is_reconciling))
+        self->must_reconcile = true;
+    else if (!done->is_displaced)
+        dealer_stock(self, &done->lot);
+    tell(self, done, TRM_WIRE_ACK);
+    forget(self, done);
+}
+
+/* ---- Ranks ---- */
+
+void trm_dealer_hello(trm_dealer *self, uint32_t rank, trm_needs capacity)
+{
+    self->rank[rank].capacity = capacity;
+}
+
+void trm_dealer_resync(trm_dealer *self, uint32_t rank, const trm_order *order)
+{
+    self->is_plan_due = true;
+    if (!order) /* a rank that was lost may have finished commands that were taken from it */
+        self->rank[rank].is_accounted |= !self->has_begun || !(self->must_reconcile || self->is_reconciling);
+    if (!order || !order->has_command || find(self, order->task, order->attempt))
+        return;
+    const trm_command_order *command = &order->command;
+    trm_lot lot = {
+        .first = command->ref, .list = command->list, .needs = command->needs, .halts_on = command->halts_on};
+    deal *adopted = add(self, rank, order, &lot);
+    if (!adopted)
+        return;
+    adopted->is_adopted = true;
+    if (self->has_begun)
+        displace(self, adopted);
+}
+
+bool trm_dealer_has_dealt(const trm_dealer *self, uint32_t rank)
+{
+    return self->rank[rank].dealt;
+}
+
+void trm_dealer_cancel_all_but(trm_dealer *self, uint32_t rank, uint32_t spared)
+{
+    for (deal *running = self->rank[rank].last; running; running = running->previous)
+        if (running->task != spared)
+            stop(self, running, TRM_STOPPED_NOW);
+    send_to(self, rank);
+}
+
+/* One death proves nothing against a command, whatever --max-attempts says. */
+void trm_dealer_rank_lost(trm_dealer *self, uint32_t rank, bool has_died)
+{
+    dealer_rank *on = &self->rank[rank];
+    self->must_reconcile |= on->dealt > 0;
+    on->is_accounted = false;
+    on->outbox.len = 0;
+    for (deal *lost = on->first, *next; lost; lost = next) {
+        next = lost->next;
+        take_off_rank(self, lost);
+        bool was_lost_before = trm_int_map_get(&self->losses, lost->lot.first);
+        if (has_died && !lost->is_displaced && count_loss(self, lost) && was_lost_before)
+            record_as_lost(self, lost);
+        else
+            forget(self, lost);
+    }
+}

@@ -1,0 +1,38 @@
+# shellcheck shell=sh disable=SC2154
+# For cases with a queue, which is `q` in their directory.
+# shellcheck source=tests/cases/cases.sh
+. "${srcdir:-.}/tests/cases/cases.sh"
+export TRIREME_QUEUE=q
+unset OMP_NUM_THREADS SLURM_JOB_ID
+
+# `gate NAME` notes its process in NAME.began, and waits until the file NAME exists.
+cat >"$work/bin/gate" <<'END'
+#!/bin/sh
+echo $$ >>"$1.began"
+until [ -e "$1" ] || [ ! -e "$1.began" ]; do sleep 0.05; done
+END
+chmod +x "$work/bin/gate"
+
+submit() { trireme submit "$@" >/dev/null; }
+serve() { exits 0 timeout "$JOB_SECONDS" trireme serve --idle 0 "$@"; }
+eventually() { await "$*" "$@" || wrong "$why"; }
+has_lines() { [ -e "$1" ] && [ "$(wc -l <"$1")" -ge "$2" ]; }
+shows() { trireme queue | grep -Eq -e "$1"; }
+parent_of() { awk '{ print $4 }' "/proc/$1/stat"; }
+rank_of() { parent_of "$(parent_of "$(parent_of "$(tail -n 1 "$1.began")")")"; }
+
+# start COMMAND…: in the background, as $job; a case that fails stops it.
+start() {
+    "$@" 2>>"$work/err" &
+    job=$!
+    started="${started:-} $job"
+    # shellcheck disable=SC2086
+    trap '[ $? = 0 ] || kill $started 2>/dev/null' EXIT
+}
+
+# ends STATUS PROCESS
+ends() {
+    status=0
+    wait "$2" || status=$?
+    [ $status = "$1" ] || wrong "status $status in the background, not $1"
+}

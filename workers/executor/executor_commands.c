@@ -1,0 +1,156 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "workers/executor/executor_commands.h"
+
+#include "jobs/queue/queue_environment.h"
+#include "jobs/queue/queue_output.h"
+#include "runtime/os/fs_retrying.h"
+#include "workers/executor/command_child.h"
+#include "workers/executor/slots.h"
+
+#include <stdlib.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+_Static_assert(TRM_QUEUE_RESULT_BYTES_MAX <= TRM_RESULT_BYTES_MAX, "a result fits into a report");
+
+static struct {
+    bool is_open;
+    trm_queue_dir dir;
+    trm_queue_list list;
+    trm_queue_recorder recorder;
+    trm_queue_output output;
+    trm_writer result;
+    char host[64], warning[512];
+
+    trm_queue_environment own, given; /* the launch's variables; the command's */
+    struct rlimit data;               /* the launch's limit */
+    trm_command_order entered;        /* what the process is set up for */
+} self;
+
+static trm_status open_queue(const trm_spec *spec, uint32_t owner, trm_err *err)
+{
+    if (self.is_open)
+        return TRM_OK;
+    trm_status status = trm_queue_dir_open(&self.dir, trm_fs_retrying(), spec->queue.dir, err);
+    if (status == TRM_ELOST)
+        return trm_err_set(err, TRM_EIO, "'%.700s' is not mounted on this host, or was removed",
+                           spec->queue.dir);
+    if (status == TRM_OK)
+        status = trm_queue_environment_load(&self.own, &self.dir, (trm_queue_key){{0}}, environ, err);
+    self.is_open = status == TRM_OK;
+    self.recorder =
+        (trm_queue_recorder){.dir = &self.dir, .allocation = spec->queue.allocation, .owner = owner};
+    self.output.dir = &self.dir;
+    gethostname(self.host, sizeof self.host - 1);
+    getrlimit(RLIMIT_DATA, &self.data);
+    return status;
+}
+
+static void limit_memory(int32_t mib)
+{
+    struct rlimit data = self.data;
+    uint64_t bytes = mib ? trm_executor_data_limit_bytes((uint64_t)mib << 20) : 0;
+    if (bytes && bytes <= data.rlim_max)
+        data.rlim_cur = bytes;
+    setrlimit(RLIMIT_DATA, &data);
+}
+
+static bool has_entered(const trm_command_order *order)
+{
+    return order->list == self.entered.list && order->gpus == self.entered.gpus &&
+           order->needs.memory_mib == self.entered.needs.memory_mib &&
+           memcmp(order->places, self.entered.places, sizeof order->places) == 0;
+}
+
+/* Gives this process the cores, limit and variables that the command is to inherit. */
+static trm_status enter(const trm_executor_args *args, const trm_command_order *order, trm_err *err)
+{
+    const trm_queue_settings *settings = &self.list.settings;
+    char id[24];
+    if (has_entered(order))
+        return TRM_OK;
+    self.entered.list = 0;
+    environ = TRM_ITEMS(&self.own.variables, char *);
+    trm_status status =
+        trm_queue_environment_load(&self.given, &self.dir, settings->environment, environ, err);
+    if (status != TRM_OK)
+        return status;
+    environ = TRM_ITEMS(&self.given.variables, char *);
+    snprintf(id, sizeof id, "%" PRIu64, trm_queue_ref_id(order->ref));
+    if (setenv("TRIREME_ID", id, 1) || setenv("TRIREME_QUEUE", self.dir.path, 1))
+        return trm_queue_no_memory(err);
+    if (!settings->environment.half[0] && settings->directory[0])
+        setenv("PWD", settings->directory, 1);
+    trm_slots_enter_command(args->slots, args->place.executor, (unsigned)order->needs.cores, order->gpus);
+    trm_topology_bind_set(args->topology, args->grain, order->places,
+                          TRM_EXECUTORS_MAX); /* the start has warned */
+    limit_memory(order->needs.memory_mib);
+    if (settings->directory[0])
+        umask((mode_t)settings->umask & 077);
+    self.entered = *order;
+    return TRM_OK;
+}
+
+/* Only the output of the last try counts. */
+static trm_status run(const trm_queue_command *command, trm_queue_result *result, const char **warning,
+                      trm_err *err)
+{
+    const trm_queue_settings *settings = &self.list.settings;
+    trm_status status;
+    uint64_t tries = 0;
+    do {
+        trm_queue_recorder_discard(&self.recorder);
+        status = trm_command_child_run(command, settings, &self.recorder, result, warning, err);
+    } while (status == TRM_OK && !trm_queue_succeeded(result) && tries++ < settings->retries);
+    if (status == TRM_OK)
+        status = trm_queue_recorder_finish(&self.recorder, result, err);
+    if (status == TRM_OK)
+        status = trm_queue_recorder_note(&self.recorder, result, err);
+    if (status == TRM_OK)
+        return TRM_OK;
+    trm_queue_recorder_close(&self.recorder);
+    trm_err_wrap(err, "cannot save finished results");
+    return status;
+}
+
+trm_status trm_executor_run_command(const trm_executor_args *args, const trm_pool_setup_msg *setup,
+                                    const trm_command_order *order, trm_report *report, trm_err *err)
+{
+    trm_queue_command command;
+    const char *warning = NULL;
+    trm_status status = open_queue(args->place.spec, trm_queue_file_owner(setup->epoch, order->rank), err);
+    if (status == TRM_OK)
+        status = trm_queue_list_open(&self.list, &self.dir, order->list, err);
+    if (status == TRM_OK)
+        status = trm_queue_list_get(&self.list, trm_queue_ref_position(order->ref), &command, err);
+    if (status == TRM_OK && trm_spec_serves(args->place.spec))
+        status = enter(args, order, err);
+    if (status == TRM_EINPUT && trm_spec_serves(args->place.spec))
+        trm_err_wrap(err, "submission %" PRIu64 " blocks the queue until you cancel it",
+                     trm_queue_ref_id(order->ref));
+    if (status != TRM_OK)
+        return status;
+    trm_queue_result result = {.ref = order->ref,
+                               .number = command.number,
+                               .key = trm_queue_command_key(&command, ""),
+                               .flags = self.list.settings.bash ? TRM_RESULT_BY_BASH : 0};
+    memcpy(result.host, self.host, sizeof result.host);
+    status = run(&command, &result, &warning, err);
+    if (status != TRM_OK)
+        return status;
+    trm_queue_output_copy(&self.output, &command, &result, NULL); /* the farm's tasks report a failure */
+    if (warning) {
+        snprintf(self.warning, sizeof self.warning, "'%.100s': %s", command.text, warning);
+        report->text = self.warning;
+        report->text_len = (uint32_t)strlen(self.warning);
+    }
+    trm_writer_reset(&self.result);
+    trm_queue_result_encode(&result, &self.result);
+    if (!trm_writer_ok(&self.result))
+        return trm_queue_no_memory(err);
+    report->result = self.result.data;
+    report->result_len = (uint32_t)self.result.len;
+    return TRM_OK;
+}
