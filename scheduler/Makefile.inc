@@ -24,6 +24,7 @@ libtrm_la_SOURCES += scheduler/master/turn.c scheduler/master/turn.h
 
 libtrm_la_SOURCES += scheduler/state/epochs.c scheduler/state/epochs.h
 libtrm_la_SOURCES += scheduler/state/journal.c scheduler/state/journal.h
+libtrm_la_SOURCES += scheduler/state/launch_claims.c scheduler/state/launch_claims.h
 libtrm_la_SOURCES += scheduler/state/lock_holder.c scheduler/state/lock_holder.h
 libtrm_la_SOURCES += scheduler/state/part_files.c scheduler/state/part_files.h
 libtrm_la_SOURCES += scheduler/state/replica.c scheduler/state/replica.h

@@ -8,6 +8,7 @@
 #include "runtime/base/diag.h"
 #include "runtime/base/json_reader.h"
 #include "runtime/os/machine.h"
+#include "scheduler/state/launch_claims.h"
 #include "scheduler/state/state_look.h"
 
 #include <inttypes.h>
@@ -17,10 +18,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#define LINE_BYTES 256u /* the line is padded to this, so that it replaces the last one in one write */
+#define LINE_BYTES                                                                                           \
+    TRM_LAUNCH_CLAIM_BYTES /* the line is padded to this, so that it replaces the last one in one write */
 #define CRC_AT (LINE_BYTES - 9u) /* eight digits and a newline */
 #define RECORD_BYTES_MAX (64u << 20)
 #define LOOK_MS 250u
+#define CLAIMS_MAX 8u /* that a launch loses before it gives up */
+#define DIR_BYTES (TRM_FS_PATH_BYTES_MAX + sizeof TRM_STATE_DIR_NAME)
 
 typedef struct holder {
     char boot[64], host[128];
@@ -34,13 +38,18 @@ typedef struct record {
     bool has_ended;
 } record;
 
-static bool read_holder(trm_file *lock, holder *out)
+static void read_line(trm_file *lock, char line[LINE_BYTES + 1])
 {
-    char line[LINE_BYTES + 1] = "", *at;
     size_t got;
+    memset(line, 0, LINE_BYTES + 1);
+    lock->fs->ops->read_at(lock, 0, line, LINE_BYTES, &got, NULL);
+}
+
+static bool read_holder(const char *line, holder *out)
+{
+    char *at;
     int used = 0;
-    if (lock->fs->ops->read_at(lock, 0, line, LINE_BYTES, &got, NULL) != TRM_OK ||
-        strtoul(line + CRC_AT, NULL, 16) != trm_crc32c(0, line, CRC_AT) ||
+    if (strtoul(line + CRC_AT, NULL, 16) != trm_crc32c(0, line, CRC_AT) ||
         sscanf(line, "%63s%n", out->boot, &used) != 1)
         return false;
     out->taken_ms = strtoull(line + used, &at, 10);
@@ -69,20 +78,29 @@ static record read_record(trm_fs *fs, const char *state_dir)
     return out;
 }
 
-void trm_lock_holder_write(trm_file *lock, const trm_spec *spec)
+static void compose_line(trm_fs *fs, const trm_spec *spec, char line[LINE_BYTES + 1])
 {
-    char line[LINE_BYTES + 1], boot[64], host[128] = "?";
-    const trm_fs_ops *ops = lock->fs->ops;
+    char boot[64], host[64] = "?";
     trm_machine_boot_id(boot, sizeof boot);
     gethostname(host, sizeof host - 1);
-    int len = snprintf(line, sizeof line, "%s %" PRIu64 " %08" PRIx32 " %s", boot[0] ? boot : host,
-                       trm_clock_wall_ms(), read_record(lock->fs, spec->state_dir).crc, host);
-    if (len < 0 || (size_t)len >= CRC_AT)
-        return;
+    int len = snprintf(line, CRC_AT, "%s %" PRIu64 " %08" PRIx32 " %s", boot[0] ? boot : host,
+                       trm_clock_wall_ms(), read_record(fs, spec->state_dir).crc, host);
     memset(line + len, ' ', CRC_AT - (size_t)len);
-    snprintf(line + CRC_AT, sizeof line - CRC_AT, "%08" PRIx32 "\n", trm_crc32c(0, line, CRC_AT));
+    snprintf(line + CRC_AT, LINE_BYTES + 1 - CRC_AT, "%08" PRIx32 "\n", trm_crc32c(0, line, CRC_AT));
+}
+
+static void write_line(trm_file *lock, const char *line)
+{
+    const trm_fs_ops *ops = lock->fs->ops;
     if (ops->write_at(lock, 0, line, LINE_BYTES, NULL) == TRM_OK && ops->flush)
         ops->flush(lock, NULL); /* a network file system sends it now */
+}
+
+void trm_lock_holder_write(trm_file *lock, const trm_spec *spec)
+{
+    char line[LINE_BYTES + 1];
+    compose_line(lock->fs, spec, line);
+    write_line(lock, line);
 }
 
 static bool is_here(const holder *last)
@@ -133,15 +151,25 @@ static bool keeps_writing(trm_fs *fs, const char *output_dir, const holder *last
     return false;
 }
 
-void trm_lock_holder_clear(trm_file *lock)
+static const char *claims_dir(const trm_spec *spec, char out[DIR_BYTES])
 {
-    lock->fs->ops->truncate(lock, 0, NULL);
+    snprintf(out, DIR_BYTES, "%s/" TRM_STATE_DIR_NAME, spec->output_dir);
+    return out;
 }
 
-trm_status trm_lock_holder_check(trm_file *lock, const trm_spec *spec, trm_err *err)
+void trm_lock_holder_clear(trm_file *lock, const trm_spec *spec, uint64_t claim)
+{
+    char dir[DIR_BYTES];
+    lock->fs->ops->truncate(lock, 0, NULL);
+    if (claim)
+        trm_launch_claim_make(&(trm_launch_claim){.number = claim + 1}, lock->fs, claims_dir(spec, dir),
+                              NULL);
+}
+
+static trm_status check_line(const char *line, trm_file *lock, const trm_spec *spec, trm_err *err)
 {
     holder last;
-    if (!read_holder(lock, &last) || is_here(&last) ||
+    if (!read_holder(line, &last) || is_here(&last) ||
         !keeps_writing(lock->fs, spec->output_dir, &last,
                        TRM_HOLDER_QUIET_MS + 2 * spec->election_timeout_ms))
         return TRM_OK;
@@ -150,4 +178,53 @@ trm_status trm_lock_holder_check(trm_file *lock, const trm_spec *spec, trm_err *
         "another launch is writing to the output directory '%s' from host %s, although it is not "
         "locked here: the locks of this file system are local to each host",
         spec->output_dir, last.host);
+}
+
+trm_status trm_lock_holder_check(trm_file *lock, const trm_spec *spec, trm_err *err)
+{
+    char line[LINE_BYTES + 1];
+    read_line(lock, line);
+    return check_line(line, lock, spec, err);
+}
+
+/* `ended` is a line that needs no second check. */
+static trm_status claim_turn(trm_launch_claim *own, const char *ended, trm_file *lock, const trm_spec *spec,
+                             trm_err *err)
+{
+    char dir[DIR_BYTES];
+    trm_status status = TRM_AGAIN;
+    for (unsigned i = 0; i < CLAIMS_MAX && status == TRM_AGAIN; i++) {
+        status = trm_launch_claim_read(own, lock->fs, claims_dir(spec, dir), NULL);
+        if (status == TRM_OK && strcmp(own->line, ended) != 0)
+            status = check_line(own->line, lock, spec, err);
+        own->number++;
+        compose_line(lock->fs, spec, own->line);
+        if (status == TRM_OK)
+            status = trm_launch_claim_make(own, lock->fs, dir, NULL);
+    }
+    if (status == TRM_AGAIN)
+        return trm_err_set(err, TRM_EFENCED, "other launches compete for the output directory '%s'",
+                           spec->output_dir);
+    if (status != TRM_OK)
+        own->number = 0;
+    return status == TRM_EFENCED ? status : TRM_OK;
+}
+
+trm_status trm_lock_holder_enter(trm_file *lock, const trm_spec *spec, uint64_t *claim, trm_err *err)
+{
+    char last[LINE_BYTES + 1];
+    trm_launch_claim own = {0};
+    read_line(lock, last);
+    trm_status status = check_line(last, lock, spec, err);
+    if (status != TRM_OK)
+        return status;
+    if (lock->fs == trm_fs_posix() && !trm_fs_posix_is_local(spec->output_dir))
+        status = claim_turn(&own, last, lock, spec, err);
+    else
+        compose_line(lock->fs, spec, own.line);
+    if (status != TRM_OK)
+        return status;
+    write_line(lock, own.line);
+    *claim = own.number;
+    return TRM_OK;
 }

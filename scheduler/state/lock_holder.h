@@ -8,8 +8,9 @@
  * That one has gone if status.json has since recorded an end, or stays unchanged for longer than an election
  * takes: a leader writes it every second.
  *
- * This narrows the gap and cannot close it: a suspended launch looks dead, and two launches may both read
- * the line before either writes it. So errors are ignored, and never keep a job from running. */
+ * Two launches may both read the line before either writes it, so a launch also claims its turn with its line
+ * (launch_claims.h), unless the file system is this host's own. A suspended launch still looks dead. Errors
+ * are ignored, and never keep a job from running. */
 #ifndef TRM_SCHEDULER_STATE_LOCK_HOLDER_H
 #define TRM_SCHEDULER_STATE_LOCK_HOLDER_H
 
@@ -23,9 +24,11 @@
 /* Call with the lock just taken. Blocks for the times above, or twice that, if the last holder is on another
  * host and has recorded no end. TRM_EFENCED: its launch is running; the message names the host. */
 trm_status trm_lock_holder_check(trm_file *lock, const trm_spec *spec, trm_err *err);
+/* For a launch: checks, claims its turn, and writes its line. Sets *claim, to 0 if it has made none. */
+trm_status trm_lock_holder_enter(trm_file *lock, const trm_spec *spec, uint64_t *claim, trm_err *err);
 /* Writes this process's line. */
 void trm_lock_holder_write(trm_file *lock, const trm_spec *spec);
 /* Removes it again, if the launch will not write a status. */
-void trm_lock_holder_clear(trm_file *lock);
+void trm_lock_holder_clear(trm_file *lock, const trm_spec *spec, uint64_t claim);
 
 #endif

@@ -6,6 +6,7 @@
 #include "jobs/model/names.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/epochs.h"
+#include "scheduler/state/launch_claims.h"
 #include "scheduler/state/lock_holder.h"
 #include "scheduler/state/named_files.h"
 #include "scheduler/state/saved_job.h"
@@ -186,15 +187,13 @@ static trm_status take_lock(trm_state_dir *self, trm_err *err)
         status = trm_err_set(err, TRM_EFENCED, "another launch is writing to the output directory '%s'",
                              self->spec->output_dir);
     if (status == TRM_OK)
-        status = trm_lock_holder_check(self->lock, self->spec, err);
+        status = trm_lock_holder_enter(self->lock, self->spec, &self->claim, err);
     if (status == TRM_EFENCED) {
         self->made_private = false; /* the other launch owns it now */
         self->first_made[0] = '\0';
         return status;
     }
     self->holds = status == TRM_OK;
-    if (self->holds)
-        trm_lock_holder_write(self->lock, self->spec);
     self->elsewhere = !is_same_place(self, dir, self->spec->state_dir);
     if (status == TRM_OK && self->elsewhere && lies_in_output(self))
         return trm_err_set(err, TRM_EOUTPUT,
@@ -602,7 +601,7 @@ trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_sub
     if (status != TRM_OK)
         trm_state_dir_undo(self);
     else if (self->found == TRM_STATE_DONE)
-        trm_lock_holder_clear(self->lock);
+        trm_lock_holder_clear(self->lock, self->spec, self->claim);
     return blame_output(status, err);
 }
 
@@ -723,7 +722,7 @@ void trm_state_dir_undo(trm_state_dir *self)
     bool fresh = self->found == TRM_STATE_FRESH && !self->replaces;
     trm_err err = {""};
     if (self->holds && self->lock)
-        trm_lock_holder_clear(self->lock);
+        trm_lock_holder_clear(self->lock, self->spec, self->claim);
     if (self->replaces &&
         trm_replace_give_up(self->fs, self->spec->output_dir, self->spec->state_dir, &err) != TRM_OK)
         trm_warn("could not restore the state of the old result; the next launch will do so: %s", err.text);
@@ -735,6 +734,8 @@ void trm_state_dir_undo(trm_state_dir *self)
         if (fresh)
             trm_state_clear(self->fs, private_dir, NULL);
         if (self->made_private || fresh) {
+            if (self->claim)
+                trm_launch_claims_remove(self->fs, private_dir, self->claim + 2); /* with its release */
             if (trm_state_path(path, private_dir, TRM_LOCK_NAME, NULL) == TRM_OK)
                 self->fs->ops->remove(self->fs, path, NULL);
             self->fs->ops->remove(self->fs, private_dir, NULL);

@@ -45,6 +45,7 @@ typedef struct trm_state_dir {
     trm_state_found found;
     trm_file *lock;
     bool holds;                             /* the lock file names this process */
+    uint64_t claim;                         /* as in lock_holder.h */
     bool elsewhere;                         /* the state directory is not the output's own */
     bool replaces;                          /* the old result remains; its state was moved aside */
     bool made_private, made_state;          /* created by this launch; undo removes them */
