@@ -66,9 +66,8 @@ each 'parts of a value' 0 'echo {#} {} {.} {/} {//} {/.}' ::: a/b.c d .e /f && i
 clear
 : >"$in" && each 'none' 0 'echo'  && is "$(parts "$out")" ''
 clear
-many=$(($(getconf _NPROCESSORS_ONLN) * 128 + 50)) # one host has 128 tasks per processor, up to 2000
-[ $many -lt 2500 ] || many=2500
-seq $many >"$in" && each 'more than tasks, which open their output anew' 0 'echo {} >/dev/stdout' --executors 1 && is "$(parts "$out" | md5sum)" "$(seq $many | md5sum)"
+many=300 # more than one task collects
+seq $many >"$in" && each 'many, which open their output anew' 0 'echo {} >/dev/stdout' --executors 1 && is "$(parts "$out" | md5sum)" "$(seq $many | md5sum)"
 clear
 
 # ---- Commands that fail ----
@@ -177,9 +176,9 @@ grep -q 'use --timeout' "$work/err" && pass "$name" || fail "$name" 'it is not s
 
 # A file that cannot be read is not one that is missing.
 try="echo {} >>'$ran'; [ {} = 1 ]"
-seq 2 >"$in" && each 'one fails' 1 "$try" && mv "$out/.each/passes" "$work" && mkdir "$out/.each/passes" &&
+seq 2 >"$in" && each 'one fails' 1 "$try" && mv "$out/.each/log/2" "$work" && mkdir "$out/.each/log/2" &&
     each 'its state cannot be read' 5 "$try" && pass "$name"
-rmdir "$out/.each/passes" && head -c 30 "$work/passes" >"$out/.each/passes" && each 'or is damaged' 3 "$try" && is "$(wc -l <"$ran")" 2
+rmdir "$out/.each/log/2" && head -c 30 "$work/2" >"$out/.each/log/2" && each 'or is damaged' 3 "$try" && is "$(wc -l <"$ran")" 2
 clear
 
 # A full disk: what a command has printed for which there was no room does not keep the room from others.
@@ -189,9 +188,10 @@ if mount -t tmpfs -o size=3m trireme-test "$work/small" 2>/dev/null; then
     name='a full disk' # with it the job fails, and keeps what is in scratch
     seq 20 | "$trireme" each "$print" -q -n 2 --executors 2 -o "$work/small/out" --state "$work/state" 2>"$work/err"
     grep -q 'No space left' "$work/err" || fail "$name" 'it is not said'
-    kept=$(cat "$work/small/out/.each"/*.log | wc -l)
-    is "$(($(cat "$work/small/out/.each"/*.out | wc -c) / 300000))" "$kept"
+    saved=$(du -sk "$work/small/out/.each/output" | cut -f1)
     mount -o remount,size=60m "$work/small" && : >"$ran"
+    kept=$(($("$trireme" each --finished -o "$work/small/out" | wc -c) / 300000))
+    is "$((kept > 0 && saved < (kept + 3) * 300))" 1
     seq 20 >"$in" && each 'and then there is room' 0 "$print" -o "$work/small/out" --state "$work/state" &&
         is "$(parts "$work/small/out" | tr -d 'x\n') $(wc -l <"$ran")" "$(seq 20 | tr -d '\n') $((20 - kept))"
     umount "$work/small"

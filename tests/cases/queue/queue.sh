@@ -19,7 +19,11 @@ eventually() { await "$*" "$@" || wrong "$why"; }
 has_lines() { [ -e "$1" ] && [ "$(wc -l <"$1")" -ge "$2" ]; }
 shows() { trireme queue | grep -Eq -e "$1"; }
 parent_of() { awk '{ print $4 }' "/proc/$1/stat"; }
-rank_of() { parent_of "$(parent_of "$(parent_of "$(tail -n 1 "$1.began")")")"; }
+rank_of() {
+    above=$(tail -n 1 "$1.began")
+    while grep -qvx trireme-pool "/proc/$above/comm"; do above=$(parent_of "$above"); done
+    parent_of "$above"
+}
 
 # start COMMAND…: in the background, as $job; a case that fails stops it.
 start() {

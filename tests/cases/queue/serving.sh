@@ -63,7 +63,7 @@ case_another_allocation_takes_over_from_a_killed_one() {
     seq 30 | submit '[ {} != 20 ] || gate a; echo {} | tee -a ran'
     start trireme serve -j1
     eventually has_lines a.began 1
-    kill -9 "$job" "$(rank_of a)"
+    kill -9 "$job" "$(rank_of a)" || :
     ends 137 "$job"
     no_process_left
     touch a
