@@ -6,12 +6,14 @@
 #include "runtime/os/claim.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <inttypes.h>
 
 #define FIRST_READ_BYTES 16384u /* most entries need no second read */
 #define APPEND_TRIES_MAX 100000u
 #define UNSEEN_TRIES_MAX 8u /* claims of one number, after which it still seems free */
 #define HOLE_PROBES 2u
+#define STALE_TRIES_MAX 8u
 
 static const char *claimed_name(const trm_queue_dir *dir, uint64_t number, trm_queue_path out)
 {
@@ -58,6 +60,7 @@ typedef struct reading {
     uint64_t next, last;
     frame_visitor *visit;
     void *context;
+    trm_status visited; /* what the visitor has returned last */
     trm_writer frames;
     uint32_t count, len[TRM_QUEUE_SPAN_MAX]; /* of the frames that are at hand */
 } reading;
@@ -88,7 +91,10 @@ static trm_status deliver(reading *self, const uint8_t *frame, size_t len, const
 {
     trm_reader body;
     trm_status status = trm_queue_frame_open(frame, len, TRM_QUEUE_ENTRY, path, &body, err);
-    return status == TRM_OK ? self->visit(self->context, self->next++, frame, len, err) : status;
+    if (status != TRM_OK)
+        return status;
+    self->visited = self->visit(self->context, self->next++, frame, len, err);
+    return self->visited;
 }
 
 static trm_status read_pack(reading *self, trm_file *pack, uint64_t head, trm_err *err)
@@ -183,14 +189,30 @@ static trm_status read_span(reading *self, bool *is_end, trm_err *err)
         return status;
     }
     *is_end = fetched == TRM_ELOST;
-    if (status == TRM_ELOST)
-        return *is_end && self->next + self->count == head
-                   ? TRM_OK
-                   : trm_queue_damaged(file_name(dir, head, path), err);
+    if (status == TRM_ELOST && self->next + self->count != head)
+        return trm_queue_damaged(file_name(dir, head, path), err);
+    if (status == TRM_ELOST) /* the span has not begun */
+        status = TRM_OK;
     if (status == TRM_OK)
         status = deliver_singles(self, err);
     if (status == TRM_OK && fetched != TRM_OK && !*is_end)
         return trm_err_set(err, fetched, "%s", why.text);
+    return status;
+}
+
+/* On NFS, an open file becomes unreadable when another host renames a pack over it. */
+static trm_status read_span_afresh(reading *self, bool *is_end, trm_err *err)
+{
+    trm_err why = {""};
+    trm_status status = TRM_OK;
+    for (unsigned i = 0; i < STALE_TRIES_MAX; i++) {
+        *is_end = false;
+        status = read_span(self, is_end, &why);
+        if (status != TRM_EIO || self->visited != TRM_OK || !strstr(why.text, strerror(ESTALE)))
+            break;
+    }
+    if (status != TRM_OK && err)
+        *err = why;
     return status;
 }
 
@@ -201,7 +223,7 @@ static trm_status read_frames(const trm_queue_dir *dir, uint64_t first, uint64_t
     reading self = {.dir = dir, .next = first, .last = last, .visit = visit, .context = context};
     trm_status status = refresh(dir, err);
     for (bool is_end = false; status == TRM_OK && !is_end && self.next <= last;)
-        status = read_span(&self, &is_end, err);
+        status = read_span_afresh(&self, &is_end, err);
     trm_writer_close(&self.frames);
     return status;
 }
