@@ -20,6 +20,8 @@ typedef struct broker {
     trm_queue_writer by;
     uint64_t farm;
     bool is_open, has_joined;
+    bool owes_entry;     /* an append has failed, so only another shows that the log works and is synced */
+    uint64_t last_entry; /* the allocation's, when the entry was put together */
     trm_queue queue;
     trm_queue_profile profile;
     uint64_t wrote_ns, patrol_ns;
@@ -76,6 +78,23 @@ static trm_status identify(broker *self, trm_queue_result *result, trm_err *err)
     return status;
 }
 
+/* A rank may have finished a command before it died. Such a result goes first, and so displaces the failure.
+ */
+static trm_status salvage_lost(broker *self, trm_err *err)
+{
+    trm_int_map lost = {0};
+    trm_queue_result result;
+    for (trm_reader in = trm_queue_bytes(&self->is.request.results); trm_queue_result_next(&result, &in);)
+        if (result.flags & TRM_RESULT_LOST && is_held(self, result.ref))
+            self->results.failed |= !trm_int_map_put(&lost, result.ref, 1);
+    trm_status status = trm_queue_salvage(&self->queue.dir, self->by.allocation, &self->is.request.accounted,
+                                          &lost, &self->results, err);
+    for (trm_reader in = trm_queue_bytes(&self->results); trm_queue_result_next(&result, &in);)
+        admit(self, result.ref);
+    trm_int_map_close(&lost);
+    return status;
+}
+
 static trm_status take_request(broker *self, trm_err *err)
 {
     trm_reader results = trm_queue_bytes(&self->is.request.results),
@@ -84,6 +103,8 @@ static trm_status take_request(broker *self, trm_err *err)
     trm_int_map_close(&self->named);
     trm_writer_reset(&self->results);
     trm_writer_reset(&self->returns);
+    if (self->is.request.reconciles)
+        status = salvage_lost(self, err);
     for (trm_queue_result result; status == TRM_OK && trm_queue_result_next(&result, &results);) {
         if (!admit(self, result.ref))
             continue;
@@ -157,6 +178,16 @@ static bool update_profile(broker *self, const trm_queue_allocation *known)
     return differs;
 }
 
+/* Until this leader has joined, an earlier one may change what the allocation holds. */
+static bool on_overtaken(void *context, const trm_queue_table *table)
+{
+    broker *self = context;
+    const trm_queue_allocation *own = trm_queue_table_allocation(table, self->by.allocation);
+    self->is.answer.was_evicted |= !own;
+    self->is.answer.holds_unknown |= own && own->last_entry != self->last_entry;
+    return true;
+}
+
 static trm_status write_entry(broker *self, trm_err *err)
 {
     const trm_exchange_request *request = &self->is.request;
@@ -164,8 +195,11 @@ static trm_status write_entry(broker *self, trm_err *err)
     trm_queue_entry entry = {.wall_ms = request->wall_ms, .by = self->by, .joins = true};
     if (trm_queue_table_check(&self->queue.table, &entry) == TRM_EFENCED)
         return trm_err_set(err, TRM_EFENCED, "a later leader deals for this allocation");
-    self->is.answer.was_evicted = !known;
-    entry.joins = update_profile(self, known) || !known || !self->has_joined;
+    /* After an eviction, an earlier leader may have woken and joined first. */
+    bool leads = known && memcmp(&known->by, &self->by, sizeof self->by) == 0;
+    self->is.answer.was_evicted = !known || (self->has_joined && !leads);
+    self->last_entry = known ? known->last_entry : 0;
+    entry.joins = update_profile(self, known) || !leads;
     entry.profile = self->profile;
     trm_status status = take_request(self, err);
     if (status == TRM_OK && request->reconciles)
@@ -178,12 +212,13 @@ static trm_status write_entry(broker *self, trm_err *err)
     /* Results that an unsynced entry has already are acknowledged only after a sync. */
     bool has_content =
         entry.joins || request->results.len || self->results.len || self->returns.len || request->claims.len;
-    self->is.answer.wrote =
-        has_content || request->now_ns - self->wrote_ns >= TRM_LEASE_RENEW_MS * TRM_NS_PER_MS;
+    self->is.answer.wrote = has_content || self->owes_entry ||
+                            request->now_ns - self->wrote_ns >= TRM_LEASE_RENEW_MS * TRM_NS_PER_MS;
     if (status != TRM_OK || !self->is.answer.wrote)
         return status;
     status = trm_queue_append(&self->queue, &entry,
-                              &(trm_queue_append_options){.claimed = on_claimed, .context = self}, err);
+                              &(trm_queue_append_options){on_overtaken, on_claimed, self}, err);
+    self->owes_entry = status != TRM_OK;
     if (status != TRM_OK)
         return status == TRM_EFENCED ? TRM_AGAIN : status; /* the next exchange sees why */
     self->has_joined = true;
@@ -273,7 +308,7 @@ static trm_status sum_up(broker *self, trm_err *err)
     const trm_queue_allocation *own = trm_queue_table_allocation(table, self->by.allocation);
     if (!own)
         return trm_err_set(err, TRM_AGAIN, "this allocation has been evicted");
-    answer->holds_unknown = own->held > self->is.request.known;
+    answer->holds_unknown |= own->held > self->is.request.known;
     answer->has_work = table->submissions.count;
     answer->allocations = (uint32_t)TRM_ITEMS_COUNT(&table->allocations, trm_queue_allocation);
     list_offers(self);
@@ -285,6 +320,7 @@ static trm_status sum_up(broker *self, trm_err *err)
 
 static void clear_answer(trm_exchange_answer *self)
 {
+    self->holds_unknown = false;
     trm_writer_close(&self->lots);
     trm_writer_close(&self->offers);
     trm_int_map_close(&self->unheld);

@@ -41,7 +41,7 @@ typedef struct trm_exchange_answer {
     trm_err err;
     bool wrote, has_news;
     bool was_evicted;     /* nothing that the dealer has is held any more */
-    bool holds_unknown;   /* the allocation holds more than the dealer knows of */
+    bool holds_unknown;   /* the allocation may hold other commands than the dealer knows of */
     trm_writer lots;      /* trm_lot: newly claimed */
     trm_writer offers;    /* trm_queue_offer: the first that fit a rank, by priority and age */
     bool has_late;        /* commands would fit, but not into the time */
