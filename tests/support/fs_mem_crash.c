@@ -34,7 +34,7 @@ static void crash_write(mem_fs *self, mem_node *node, const change *what, fate h
             mem_content_put(&node->durable, at, what->data ? what->data + done : NULL, len);
             for (int i = 0; i < 16; i++) {
                 uint64_t hit = sector + mem_below(self, SECTOR_BYTES);
-                if (hit < node->durable.len)
+                if (hit < node->durable.len && (hit >= at || !self->appends_safely))
                     node->durable.bytes[hit] = (uint8_t)mem_draw(self);
             }
             self->counts.sectors_torn++;
@@ -61,6 +61,11 @@ static void crash_node(mem_fs *self, mem_node *node)
         else if (kept(self, how, first))
             mem_content_apply(&node->durable, what);
     }
+}
+
+void trm_fs_mem_append_safely(trm_fs *fs)
+{
+    ((mem_fs *)fs)->appends_safely = true;
 }
 
 static void crash_names(mem_fs *self)

@@ -78,6 +78,7 @@ typedef struct mem_fs {
     unsigned often_mask;
     unsigned often_permille;
     trm_status often_status;
+    bool appends_safely;
     bool stop_set;
     uint64_t stop_after;
     trm_fs_mem_counts counts;
