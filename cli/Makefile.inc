@@ -43,6 +43,7 @@ libtrm_la_SOURCES += cli/run/shuffles.c cli/run/shuffles.h
 
 libtrm_la_SOURCES += cli/farm/each_command.c cli/farm/each_command.h
 libtrm_la_SOURCES += cli/farm/farm.h
+libtrm_la_SOURCES += cli/farm/farm_import.c cli/farm/farm_import.h
 libtrm_la_SOURCES += cli/farm/farm_log.c cli/farm/farm_log.h
 libtrm_la_SOURCES += cli/farm/farm_output.c cli/farm/farm_output.h
 libtrm_la_SOURCES += cli/farm/farm_pieces.c cli/farm/farm_pieces.h
@@ -55,6 +56,8 @@ libtrm_la_SOURCES += cli/args/temporary_place.c cli/args/temporary_place.h
 libtrm_la_SOURCES += cli/farm/farm_values.c cli/farm/farm_values.h
 libtrm_la_SOURCES += cli/farm/farm_watch.c cli/farm/farm_watch.h
 libtrm_la_SOURCES += cli/farm/farm_work.c cli/farm/farm_work.h
+libtrm_la_SOURCES += cli/farm/old_farm.c cli/farm/old_farm.h
+libtrm_la_SOURCES += cli/farm/old_formats.c cli/farm/old_formats.h
 libtrm_la_SOURCES += cli/farm/shell.h
 
 libtrm_la_SOURCES += cli/queue/cancel_command.c

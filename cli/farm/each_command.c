@@ -6,13 +6,16 @@
 #include "cli/args/options.h"
 #include "cli/args/temporary_place.h"
 #include "cli/args/usage.h"
+#include "cli/farm/farm_import.h"
 #include "cli/farm/farm_output.h"
 #include "cli/farm/farm_watch.h"
 #include "cli/farm/farm_work.h"
+#include "cli/farm/old_farm.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/model/params.h"
 #include "jobs/protocol/launched.h"
 #include "runtime/os/child.h"
+#include "runtime/os/fs_retrying.h"
 #include "runtime/os/watchdog.h"
 
 #include <errno.h>
@@ -141,6 +144,21 @@ static trm_status make_temporary(trm_farm *self, trm_child *remover, trm_err *er
 
 /* ---- The command. These return an exit status, or a trm_status negated with `err` set. ---- */
 
+/* It is not imported, because its release may still be at work. */
+static trm_status print_old_farm(const trm_farm *self, trm_err *err)
+{
+    trm_old_farm old = {.fs = trm_fs_retrying(), .output = self->output};
+    trm_status status = trm_old_farm_find(&old, err);
+    bool has_list = old.passes.release == TRM_OLD_0_1 || old.passes.latest.command;
+    if (status == TRM_OK && !has_list)
+        status =
+            trm_err_set(err, TRM_EINPUT, "there is no farm with saved results in '%.600s'", self->output);
+    if (status == TRM_OK)
+        status = trm_old_farm_print(&old, err);
+    trm_old_farm_close(&old);
+    return status;
+}
+
 static int print_finished(trm_farm *self, trm_err *err)
 {
     if (!self->options.has_output)
@@ -152,8 +170,7 @@ static int print_finished(trm_farm *self, trm_err *err)
     }
     trm_queue_close(&self->queue);
     if (status == TRM_ELOST || (status == TRM_OK && !self->latest.id))
-        status =
-            trm_err_set(err, TRM_EINPUT, "there is no farm with saved results in '%.600s'", self->output);
+        return -(int)print_old_farm(self, err);
     trm_farm_watch all = {
         .dir = self->queue.dir, .run = self->latest, .shows_output = true, .hides_failure = true};
     return status == TRM_OK ? trm_farm_watch_end(&all, false, err) : -(int)status;
@@ -173,6 +190,8 @@ static int run_farm(trm_farm *self, trm_err *err)
     trm_queue_guard_calls(trm_spec_io_timeout_ms(&self->run.spec));
     if (status == TRM_OK)
         status = trm_farm_output_open(self, err);
+    if (status == TRM_OK && !self->is_temporary)
+        status = trm_farm_import(self, err);
     int code = status == TRM_OK ? trm_farm_work(self, err) : -(int)status;
     trm_farm_output_close(self);
     trm_watchdog_stop();

@@ -2,6 +2,7 @@
 
 #include "cli/farm/farm_output.h"
 
+#include "cli/farm/farm_import.h"
 #include "cli/farm/farm_log.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/model/manifest.h"
@@ -197,6 +198,8 @@ static trm_status tidy(void *context, uint64_t number, const trm_queue_entry *en
     trm_queue_path path;
     if (entry->request.terms.list)
         trm_queue_list_remove(dir, entry->request.terms.list);
+    if (number < self->runs.published.since)
+        trm_farm_import_tidy(dir, entry);
     if (entry->joins && number < self->runs.published.since)
         trm_fs_remove_tree(dir->fs, trm_queue_name(dir, path, "output/%016" PRIx64, entry->by.allocation),
                            NULL);

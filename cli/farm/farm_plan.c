@@ -29,7 +29,7 @@ typedef struct plan {
     uint64_t stale, damaged; /* successes that need bash but had /bin/sh; whose output is gone */
     uint64_t redone;         /* the set of the values of --redo that some command has */
     trm_queue_key hash;
-    trm_writer hashed;
+    trm_writer hashed, tagged;
 } plan;
 
 static uint32_t count_kept(const plan *self)
@@ -238,6 +238,21 @@ static void choose_guard(plan *self)
 
 /* ---- Submitting ---- */
 
+/* 0.2.0 saved output with its tag, and only the key shows whether it had one. */
+static trm_status mark_if_tagged(plan *self, trm_queue_command *command, trm_err *err)
+{
+    trm_queue_key key = trm_queue_command_key(command, command->tag);
+    trm_reader in = command->earlier;
+    trm_queue_result result;
+    if (!trm_queue_result_next(&result, &in) || memcmp(&result.key, &key, sizeof key) != 0)
+        return TRM_OK;
+    result.flags |= TRM_RESULT_TAGGED;
+    trm_writer_reset(&self->tagged);
+    trm_queue_result_encode(&result, &self->tagged);
+    command->earlier = trm_queue_bytes(&self->tagged);
+    return trm_writer_ok(&self->tagged) ? TRM_OK : trm_queue_no_memory(err);
+}
+
 static trm_status command_at(void *context, uint32_t position, trm_queue_command *out, trm_err *err)
 {
     plan *self = context;
@@ -247,7 +262,7 @@ static trm_status command_at(void *context, uint32_t position, trm_queue_command
     const kept_success *kept = TRM_ITEMS(&self->kept, kept_success) + (position - count_to_run(self));
     trm_status status = expand(self, kept->number, out, err);
     out->earlier = kept->result;
-    return status;
+    return status == TRM_OK && out->tag[0] ? mark_if_tagged(self, out, err) : status;
 }
 
 static bool never(void *context, const trm_queue_table *table)
@@ -341,6 +356,7 @@ trm_status trm_farm_submit(trm_farm *farm, uint64_t *allocation, trm_err *err)
     trm_writer_close(&self.to_run);
     trm_writer_close(&self.kept);
     trm_writer_close(&self.forgotten);
+    trm_writer_close(&self.tagged);
     trm_writer_close(&self.hashed);
     return status;
 }

@@ -1,6 +1,9 @@
 /* The input's lines are the arguments of `trireme each`. Whatever they are, they
- * are refused or give commands whose words fill exactly the bytes that they claim. */
+ * are refused or give commands whose words fill exactly the bytes that they claim. The input is also
+ * read as each file of the farms of earlier releases. */
 #include "cli/farm/farm_template.h"
+#include "cli/farm/old_formats.h"
+#include "runtime/base/crc32c.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -41,6 +44,40 @@ static void check_arguments(int argc, char **argv)
     trm_farm_options_close(&options);
 }
 
+/* With a magic number and a checksum around it, the input reaches the fields. */
+static void check_old_passes(const char *text, size_t len)
+{
+    trm_writer file = {0};
+    trm_old_passes passes;
+    trm_old_passes_decode(&passes, (const uint8_t *)text, len);
+    trm_put_bytes(&file, "TRMF", 4);
+    trm_put_bytes(&file, text, len);
+    trm_put_u32(&file, trm_crc32c(0, file.data, file.len));
+    if (trm_old_passes_decode(&passes, file.data, file.len) == TRM_OK) {
+        trm_writer_reset(&file);
+        trm_old_passes_encode(&passes, &file);
+        if (trm_old_passes_decode(&passes, file.data, file.len) != TRM_OK || !passes.is_fenced)
+            abort();
+    }
+    trm_writer_close(&file);
+}
+
+static void check_old_files(const char *text, size_t len)
+{
+    const char *earlier, *command;
+    trm_old_result result;
+    trm_reader in;
+    check_old_passes(text, len);
+    for (trm_old_release release = TRM_OLD_0_1; release <= TRM_OLD_0_2; release++) {
+        trm_old_log_name_decode(&result.by, release, text);
+        if (trm_old_result_decode(&result, release, text) && result.number >= TRM_QUEUE_COMMANDS_MAX)
+            abort();
+    }
+    for (trm_reader_init(&in, text, len); trm_old_command_next(&earlier, &command, &in);)
+        if (command + strlen(command) >= text + len)
+            abort();
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
     char name[] = "each", *argv[WORDS_MAX + 1] = {name}, *text = calloc(1, len + 1);
@@ -49,6 +86,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
         return 0;
     if (len)
         memcpy(text, bytes, len);
+    check_old_files(text, len);
     for (char *at = text; at && argc < WORDS_MAX;) {
         argv[argc++] = at;
         if ((at = strchr(at, '\n')))

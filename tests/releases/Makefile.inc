@@ -4,3 +4,5 @@ EXTRA_DIST += tests/releases/jobs.txt tests/releases/make-stored-jobs tests/rele
 EXTRA_DIST += tests/releases/1d356ee.tar.xz tests/releases/8e393cf.tar.xz tests/releases/9ba0ea7.tar.xz
 EXTRA_DIST += tests/releases/compare.sh tests/releases/differences.txt tests/releases/page_results.py
 EXTRA_DIST += tests/support/page_inputs.sh
+cluster_scripts += tests/releases/stored_farms.sh
+EXTRA_DIST += tests/releases/make-stored-farms tests/releases/8e393cf-farms.tar.xz tests/releases/9ba0ea7-farms.tar.xz
