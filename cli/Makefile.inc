@@ -48,6 +48,7 @@ libtrm_la_SOURCES += cli/farm/farm_log.c cli/farm/farm_log.h
 libtrm_la_SOURCES += cli/farm/farm_output.c cli/farm/farm_output.h
 libtrm_la_SOURCES += cli/farm/farm_pieces.c cli/farm/farm_pieces.h
 libtrm_la_SOURCES += cli/farm/farm_plan.c cli/farm/farm_plan.h
+libtrm_la_SOURCES += cli/farm/farm_repair.c cli/farm/farm_repair.h
 libtrm_la_SOURCES += cli/farm/farm_separators.c cli/farm/farm_separators.h
 libtrm_la_SOURCES += cli/farm/farm_shell.c cli/farm/farm_shell.h
 libtrm_la_SOURCES += cli/farm/farm_successes.c cli/farm/farm_successes.h

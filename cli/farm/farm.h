@@ -25,6 +25,7 @@ typedef struct trm_farm {
     uint64_t list_hash; /* of all its commands; 0: not computed yet */
     bool made_output, has_looked;
     bool is_farm, has_result; /* the output's job; the output */
+    bool has_lost_state;      /* it is a farm, but its job's identity is missing or damaged */
 } trm_farm;
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "cli/farm/farm_import.h"
 #include "cli/farm/farm_log.h"
+#include "cli/farm/farm_repair.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/model/manifest.h"
 #include "runtime/base/clock.h"
@@ -49,8 +50,9 @@ void trm_farm_output_close(trm_farm *self)
 
 /* ---- What it holds ---- */
 
-/* TRM_OK: the output's job is a farm. TRM_ELOST: it has none, or another kind. A launch that was killed
- * before its job began may have moved the state aside, and the next one restores it (state_replace.h). */
+/* TRM_OK: the output's job is a farm. TRM_EOUTPUT: it is another kind. TRM_ELOST: it has none. A launch that
+ * was killed before its job began may have moved the state aside, and the next one restores it
+ * (state_replace.h). */
 static trm_status find_farm(const trm_farm *self, trm_err *err)
 {
     static trm_saved_identity saved;
@@ -62,7 +64,7 @@ static trm_status find_farm(const trm_farm *self, trm_err *err)
         status = trm_saved_identity_load(&saved, trm_fs_posix(), dir, err);
     }
     if (status == TRM_OK)
-        return strcmp(saved.identity.name, "each") == 0 ? TRM_OK : TRM_ELOST;
+        return strcmp(saved.identity.name, "each") == 0 ? TRM_OK : TRM_EOUTPUT;
     return status == TRM_EIO || status == TRM_EVERSION ? status : TRM_ELOST;
 }
 
@@ -85,8 +87,9 @@ trm_status trm_farm_output_look(trm_farm *self, trm_err *err)
     self->has_looked = true;
     self->has_result = has_result(self);
     status = find_farm(self, err);
-    self->is_farm = status == TRM_OK;
-    return status == TRM_ELOST ? TRM_OK : status;
+    self->has_lost_state = status == TRM_ELOST && trm_farm_repair_owns_output(self);
+    self->is_farm = self->has_lost_state || (status == TRM_OK && !trm_farm_repair_is_displaced(self));
+    return status == TRM_ELOST || status == TRM_EOUTPUT ? TRM_OK : status;
 }
 
 static int say_failures(const trm_farm *self, const trm_each_counts *counts)

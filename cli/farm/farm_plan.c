@@ -2,6 +2,7 @@
 
 #include "cli/farm/farm_plan.h"
 
+#include "cli/farm/farm_repair.h"
 #include "cli/farm/farm_successes.h"
 #include "jobs/model/manifest.h"
 #include "jobs/queue/queue_output.h"
@@ -137,6 +138,8 @@ static trm_status sort_command(plan *self, const trm_queue_command *command, trm
     trm_queue_result result;
     trm_status status = TRM_OK;
     bool is_redone = is_to_be_redone(self, command), has_success = trm_queue_result_next(&result, &in);
+    if (has_success && !is_redone && trm_farm_changes_check(&self->successes.changes, command, &result))
+        is_redone = self->farm->options.redoes_changed;
     if (has_success && self->checks_output)
         status = trm_queue_output_read(&self->output, &result, "", NULL, NULL, err);
     self->damaged += status == TRM_EINPUT;
@@ -170,8 +173,8 @@ static trm_status sort_commands(plan *self, trm_err *err)
         if (!(self->redone >> i & 1))
             return trm_err_set(err, TRM_EUSAGE, "--redo '%.200s': no command has this value",
                                farm->options.redo[i]);
-    bool has_memory =
-        trm_writer_ok(&self->kept) && trm_writer_ok(&self->to_run) && trm_writer_ok(&self->forgotten);
+    bool has_memory = trm_writer_ok(&self->kept) && trm_writer_ok(&self->to_run) &&
+                      trm_writer_ok(&self->forgotten) && !self->successes.changes.lacks_memory;
     return has_memory ? status : trm_queue_no_memory(err);
 }
 
@@ -187,14 +190,16 @@ static trm_status compare_with_output(const plan *self, trm_err *err)
         return TRM_OK;
     if (published->layout && published->layout != self->run.layout)
         return TRM_OK;
+    trm_status status = trm_farm_repair_check(farm, err);
+    if (status == TRM_ELOST && farm->warns)
+        trm_warn("%s, so the output is written again from the saved results", err->text);
+    if (status != TRM_OK)
+        return status == TRM_ELOST ? TRM_OK : status;
     trm_each_counts counts;
     if (trm_each_read_counts(&counts, farm->output, NULL) != TRM_OK || counts.failed ||
         counts.commands != farm->values.commands)
         return TRM_OK;
-    trm_status status = trm_manifest_check(trm_fs_posix(), farm->output, err);
-    if (status == TRM_ELOST)
-        return TRM_OK;
-    return status == TRM_OK ? TRM_EOF : status;
+    return TRM_EOF;
 }
 
 /* ---- The guard of the old result ---- */
@@ -300,6 +305,26 @@ static trm_status append(plan *self, uint64_t list, uint64_t *allocation, trm_er
     return status;
 }
 
+static void say_what_has_changed(const trm_farm *farm, const trm_farm_changes *changes)
+{
+    char files[sizeof changes->path + 64];
+    size_t len = 0;
+    if (!changes->files)
+        return;
+    for (unsigned i = 0; i < changes->files && i < TRM_FARM_CHANGES_NAMED; i++)
+        len += (size_t)snprintf(files + len, sizeof files - len, "%s'%s'", i ? ", " : "", changes->path[i]);
+    if (changes->files > TRM_FARM_CHANGES_NAMED)
+        snprintf(files + len, sizeof files - len, " and %" PRIu64 " more",
+                 changes->files - TRM_FARM_CHANGES_NAMED);
+    if (farm->options.redoes_changed)
+        trm_info("%s changed, so %" PRIu64 " of the finished commands will run again", files,
+                 changes->commands);
+    else
+        trm_warn("%s changed after %" PRIu64
+                 " of the finished commands began: their results are kept unless you use --redo-changed",
+                 files, changes->commands);
+}
+
 static void say_what_is_kept(const plan *self, bool submits)
 {
     const trm_farm *farm = self->farm;
@@ -309,6 +334,7 @@ static void say_what_is_kept(const plan *self, bool submits)
                  farm->output);
     if (!farm->warns)
         return;
+    say_what_has_changed(farm, &self->successes.changes);
     if (self->stale)
         trm_warn(TRM_QUEUE_SHELL
                  ", not bash, made %" PRIu64

@@ -21,6 +21,7 @@ typedef struct loading {
 static void note(trm_farm_successes *self, const trm_queue_result *result, uint64_t run)
 {
     success one = {.key = result->key, .age = trm_queue_ref_of(run, 0), .offset = self->results.len};
+    trm_farm_changes_note(&self->changes, result);
     if (!trm_queue_succeeded(result))
         return;
     if (!(result->flags & TRM_RESULT_FORGETS)) {
@@ -85,6 +86,7 @@ void trm_farm_successes_close(trm_farm_successes *self)
 {
     trm_writer_close(&self->index);
     trm_writer_close(&self->results);
+    trm_farm_changes_close(&self->changes);
 }
 
 static success *first_with(const trm_farm_successes *self, trm_queue_key key)

@@ -2,12 +2,14 @@
 #ifndef TRM_CLI_FARM_FARM_SUCCESSES_H
 #define TRM_CLI_FARM_FARM_SUCCESSES_H
 
+#include "jobs/farm/farm_stamps.h"
 #include "jobs/queue/queue_entry.h"
 #include "jobs/queue/queue_list.h"
 
 /* Zero it to begin. */
 typedef struct trm_farm_successes {
     trm_writer index, results;
+    trm_farm_changes changes; /* has noted all results that were loaded */
 } trm_farm_successes;
 
 /* Reads the entries from `since` to `last`. */

@@ -4,6 +4,7 @@
 
 #include "cli/farm/farm_output.h"
 #include "cli/farm/farm_plan.h"
+#include "cli/farm/farm_repair.h"
 #include "cli/farm/farm_watch.h"
 #include "inspect/metrics.h"
 #include "jobs/model/exit_code.h"
@@ -60,6 +61,8 @@ static int launch(trm_farm *self, uint64_t allocation, bool collects, trm_err *e
     trm_farm_watch watch = {.dir = self->queue.dir, .run = self->latest, .shows_output = self->is_temporary};
     trm_err why = {""};
     trm_queue_checkpoint(&self->queue);
+    if (collects)
+        trm_farm_repair_prepare(self);
     trm_farm_watch_begin(&watch);
     int code = run_job(self, allocation, collects);
     trm_status status = collects ? trm_farm_output_conclude(self, code, &why) : TRM_OK;

@@ -3,6 +3,7 @@
  * read as each file of the farms of earlier releases. */
 #include "cli/farm/farm_template.h"
 #include "cli/farm/old_formats.h"
+#include "jobs/farm/farm_names.h"
 #include "runtime/base/crc32c.h"
 
 #include <stdlib.h>
@@ -16,6 +17,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 static void check_commands(const trm_farm_values *values)
 {
     trm_farm_template commands;
+    trm_farm_names names = {0};
     trm_status status = trm_farm_template_init(&commands, values, NULL);
     for (uint64_t i = 0; i < values->commands && i < COMMANDS_CHECKED && status == TRM_OK; i++) {
         trm_queue_command command;
@@ -25,7 +27,10 @@ static void check_commands(const trm_farm_values *values)
             words += !command.words[at];
         if (status == TRM_OK && words != command.words_count)
             abort();
+        if (status == TRM_OK)
+            trm_farm_names_find(&names, &command);
     }
+    trm_farm_names_close(&names);
     trm_farm_template_close(&commands);
 }
 

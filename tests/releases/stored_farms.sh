@@ -70,6 +70,8 @@ case_all_passes_count_and_no_line_gets_two_tags() {
     exits 0 farm grown a ::: 5 1 1
     says 'done already: '
     prints 'a-5-later\na-1-old\na-1-later\n' trireme each --finished -o grown
+    exits 0 farm grown a --format csv ::: 5 1 1
+    grep -q '^Seq,' grown/log/part-00000
     exits 0 farm grown a --tag ::: 1 1 3 4
     holds grown/part-00000 '1\ta-1-old\n1\ta-1-later\n3\ta-3-old\n4\ta-4-old\n'
     holds ran ''
@@ -113,9 +115,9 @@ case_results_that_bash_made_get_no_warning() {
     unpack 9ba0ea7
     cp -a shell marked
     touch marked/.each/1.0.bash
-    exits 0 farm shell '{1..2}' ::: 1
+    exits 0 farm shell "\$RANDOM" ::: 1
     says 'not bash, made 1'
-    exits 0 farm marked '{1..2}' ::: 1
+    exits 0 farm marked "\$RANDOM" ::: 1
     never_says 'not bash, made'
 }
 

@@ -2,6 +2,7 @@
 
 #include "workers/executor/executor_commands.h"
 
+#include "jobs/farm/farm_stamps.h"
 #include "jobs/queue/queue_environment.h"
 #include "jobs/queue/queue_output.h"
 #include "runtime/os/fs_retrying.h"
@@ -21,6 +22,7 @@ static struct {
     trm_queue_list list;
     trm_queue_recorder recorder;
     trm_queue_output output;
+    trm_farm_names names;
     trm_writer result;
     char host[64], warning[512];
 
@@ -100,10 +102,14 @@ static trm_status run(const trm_queue_command *command, trm_queue_result *result
     const trm_queue_settings *settings = &self.list.settings;
     trm_status status;
     uint64_t tries = 0;
+    if (settings->stamps_files)
+        trm_farm_stamps_begin(&self.names, result, command);
     do {
         trm_queue_recorder_discard(&self.recorder);
         status = trm_command_child_run(command, settings, &self.recorder, result, warning, err);
     } while (status == TRM_OK && !trm_queue_succeeded(result) && tries++ < settings->retries);
+    if (settings->stamps_files)
+        trm_farm_stamps_end(&self.names, result);
     if (status == TRM_OK)
         status = trm_queue_recorder_finish(&self.recorder, result, err);
     if (status == TRM_OK)

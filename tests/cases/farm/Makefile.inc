@@ -1,4 +1,5 @@
 # Cases of `trireme each`.
+cluster_scripts += tests/cases/farm/changes.sh
 cluster_scripts += tests/cases/farm/command_lines.sh
 cluster_scripts += tests/cases/farm/endings.sh
 cluster_scripts += tests/cases/farm/saved.sh

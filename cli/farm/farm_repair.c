@@ -1,0 +1,228 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/farm/farm_repair.h"
+
+#include "jobs/model/manifest.h"
+#include "jobs/model/names.h"
+#include "jobs/plan/plan.h"
+#include "runtime/base/crc32c.h"
+#include "runtime/base/json_reader.h"
+#include "scheduler/state/saved_identity.h"
+#include "scheduler/state/state_look.h"
+#include "scheduler/state/state_replace.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define MANIFEST_BYTES_MAX (64u << 20)
+#define CHECKSUM_BYTES_MAX (256u << 20) /* of a larger output only the sizes are checked */
+#define PIECE_BYTES (1u << 20)
+
+static const char *const manifests[] = {TRM_SUCCESS_NAME, "log/" TRM_SUCCESS_NAME, "failed/" TRM_SUCCESS_NAME,
+                                        "stderr/" TRM_SUCCESS_NAME};
+#define MANIFESTS (sizeof manifests / sizeof manifests[0])
+
+typedef char output_path[TRM_FS_PATH_BYTES_MAX + 256];
+
+static const char *path_of(const trm_farm *farm, output_path out, const char *name)
+{
+    snprintf(out, sizeof(output_path), "%s/%s", farm->output, name);
+    return out;
+}
+
+/* ---- Manifests ---- */
+
+static const trm_json_value *first_part(const trm_json_doc *doc)
+{
+    return trm_json_first(doc, trm_json_find(doc, trm_json_root(doc), "files"));
+}
+
+static uint64_t total_of(const trm_json_doc *doc, const char *key)
+{
+    return trm_json_get_u64(doc, trm_json_find(doc, trm_json_root(doc), "totals"), key, UINT64_MAX);
+}
+
+static trm_status judge(const trm_json_doc *doc)
+{
+    uint64_t files = 0, bytes = 0;
+    if (strcmp(trm_json_get_string(doc, trm_json_root(doc), "job", ""), "each") != 0)
+        return TRM_EOUTPUT;
+    for (const trm_json_value *part = first_part(doc); part; part = trm_json_next(doc, part), files++)
+        bytes += trm_json_get_u64(doc, part, "bytes", 0);
+    return files == total_of(doc, "files") && bytes == total_of(doc, "bytes") ? TRM_OK : TRM_ECORRUPT;
+}
+
+/* TRM_OK: a farm wrote it, and the caller closes `doc`. TRM_EOUTPUT: another job did. TRM_ECORRUPT,
+ * TRM_ELOST. */
+static trm_status load_manifest(const trm_farm *farm, trm_json_doc *doc, const char *name, trm_err *err)
+{
+    output_path path;
+    uint8_t *text = NULL;
+    size_t len;
+    trm_status status = trm_fs_read_whole(farm->queue.dir.fs, path_of(farm, path, name), MANIFEST_BYTES_MAX,
+                                          &text, &len, err);
+    if (status == TRM_OK)
+        status = trm_is_manifest((char *)text) ? trm_json_parse(doc, text, len, err) : TRM_ECORRUPT;
+    free(text);
+    if (status != TRM_OK)
+        return status;
+    status = judge(doc);
+    if (status != TRM_OK)
+        trm_json_doc_close(doc);
+    return status;
+}
+
+static trm_status examine_manifest(const trm_farm *farm, const char *name)
+{
+    trm_json_doc doc;
+    trm_status status = load_manifest(farm, &doc, name, NULL);
+    if (status == TRM_OK)
+        trm_json_doc_close(&doc);
+    return status;
+}
+
+/* ---- Whose output it is ---- */
+
+/* Whether its job has a state in another directory than the one that this command names. */
+static bool has_other_state(const trm_farm *farm)
+{
+    static trm_saved_identity saved;
+    trm_fs *fs = farm->queue.dir.fs;
+    output_path path;
+    uint8_t *dir = NULL;
+    size_t len;
+    trm_status status = trm_fs_read_whole(fs, path_of(farm, path, TRM_STATE_DIR_NAME "/" TRM_ELSEWHERE_NAME),
+                                          TRM_FS_PATH_BYTES_MAX, &dir, &len, NULL);
+    bool is_named = status == TRM_OK && strcmp((char *)dir, farm->run.spec.state_dir) == 0;
+    free(dir);
+    if (status != TRM_ELOST)
+        return !is_named;
+    status = trm_saved_identity_load(&saved, fs, path_of(farm, path, TRM_STATE_DIR_NAME), &(trm_err){""});
+    return status != TRM_ELOST && status != TRM_ECORRUPT;
+}
+
+static trm_status stop_at_part(const char *name, void *context)
+{
+    return trm_is_part_name(name, NULL) ? TRM_EOF : TRM_OK;
+}
+
+/* A job that replaces a farm also removes the manifest of its log. */
+bool trm_farm_repair_owns_output(const trm_farm *farm)
+{
+    trm_fs *fs = farm->queue.dir.fs;
+    bool has_run = farm->runs.published.id || farm->latest.has_begun;
+    if (!has_run || has_other_state(farm))
+        return false;
+    trm_status status = examine_manifest(farm, TRM_SUCCESS_NAME);
+    if (status != TRM_ELOST && status != TRM_ECORRUPT)
+        return status == TRM_OK;
+    return examine_manifest(farm, "log/" TRM_SUCCESS_NAME) == TRM_OK ||
+           fs->ops->list(fs, farm->output, stop_at_part, NULL, NULL) == TRM_OK;
+}
+
+bool trm_farm_repair_is_displaced(const trm_farm *farm)
+{
+    return farm->runs.published.id && examine_manifest(farm, TRM_SUCCESS_NAME) == TRM_EOUTPUT &&
+           !trm_replace_pending(farm->queue.dir.fs, farm->output);
+}
+
+/* ---- Damage ---- */
+
+static trm_status say_damaged(const trm_farm *farm, const char *name, trm_err *err)
+{
+    return trm_err_set(err, TRM_ELOST, "'%.600s/%.100s' is not as the farm wrote it", farm->output, name);
+}
+
+static trm_status checksum_of(trm_file *file, uint32_t *crc, trm_err *err)
+{
+    uint8_t *piece = malloc(PIECE_BYTES);
+    trm_status status = piece ? TRM_OK : trm_queue_no_memory(err);
+    *crc = 0;
+    for (size_t at = 0, got = PIECE_BYTES; got == PIECE_BYTES && status == TRM_OK; at += got) {
+        status = file->fs->ops->read_at(file, at, piece, PIECE_BYTES, &got, err);
+        if (status == TRM_OK)
+            *crc = trm_crc32c(*crc, piece, got);
+    }
+    free(piece);
+    return status;
+}
+
+/* A part that cannot be opened may have been compressed or linked. trm_manifest_check finds missing ones. */
+static trm_status check_part(const trm_farm *farm, const trm_json_doc *doc, const trm_json_value *part,
+                             trm_err *err)
+{
+    trm_fs *fs = farm->queue.dir.fs;
+    output_path path;
+    trm_file *file;
+    const char *name = trm_json_get_string(doc, part, "name", "");
+    uint64_t bytes = trm_json_get_u64(doc, part, "bytes", 0), found_bytes = 0;
+    uint32_t crc = (uint32_t)strtoul(trm_json_get_string(doc, part, "crc32c", ""), NULL, 16), found_crc = crc;
+    if (fs->ops->open(fs, path_of(farm, path, name), TRM_FS_READ, &file, NULL) != TRM_OK)
+        return TRM_OK;
+    trm_status status = fs->ops->size(file, &found_bytes, err);
+    if (status == TRM_OK && found_bytes == bytes && total_of(doc, "bytes") <= CHECKSUM_BYTES_MAX)
+        status = checksum_of(file, &found_crc, err);
+    fs->ops->close(file);
+    if (status == TRM_OK && (found_bytes != bytes || found_crc != crc))
+        return say_damaged(farm, name, err);
+    return status;
+}
+
+/* Earlier releases did not note --partitions and --format. The log's header shows the format. */
+static bool has_other_layout(const trm_farm *farm, const trm_json_doc *doc)
+{
+    const trm_spec *spec = &farm->run.spec;
+    trm_fs *fs = farm->queue.dir.fs;
+    output_path path;
+    trm_file *log;
+    char head[5] = "";
+    size_t got;
+    if (trm_json_get_u64(doc, trm_json_root(doc), "partitions", 0) != spec->partitions)
+        return true;
+    if (fs->ops->open(fs, path_of(farm, path, "log/part-00000"), TRM_FS_READ, &log, NULL) != TRM_OK)
+        return false;
+    fs->ops->read_at(log, 0, head, sizeof head - 1, &got, NULL);
+    fs->ops->close(log);
+    bool wants_commas = spec->format == TRM_TEXT_CSV || spec->format == TRM_TEXT_SHEET;
+    return wants_commas != (strcmp(head, "Seq,") == 0) || (spec->format == TRM_TEXT_JSON) != (head[0] == '[');
+}
+
+trm_status trm_farm_repair_check(const trm_farm *farm, trm_err *err)
+{
+    trm_json_doc doc;
+    if (farm->has_lost_state)
+        return trm_err_set(err, TRM_ELOST, "'%.600s' is damaged or missing", farm->run.spec.state_dir);
+    for (size_t i = 0; i < MANIFESTS; i++)
+        if (examine_manifest(farm, manifests[i]) == TRM_ECORRUPT)
+            return say_damaged(farm, manifests[i], err);
+    trm_status status = load_manifest(farm, &doc, TRM_SUCCESS_NAME, err);
+    if (status == TRM_EIO || status == TRM_ENOMEM)
+        return status;
+    if (status != TRM_OK)
+        return say_damaged(farm, TRM_SUCCESS_NAME, err);
+    for (const trm_json_value *part = first_part(&doc); part && status == TRM_OK;
+         part = trm_json_next(&doc, part))
+        status = check_part(farm, &doc, part, err);
+    if (status == TRM_OK && !farm->runs.published.layout && has_other_layout(farm, &doc))
+        status = trm_err_set(err, TRM_ELOST, "--partitions or --format differs from the last run");
+    trm_json_doc_close(&doc);
+    return status == TRM_OK ? trm_manifest_check(farm->queue.dir.fs, farm->output, err) : status;
+}
+
+/* A launch takes a damaged manifest for a user's file. And it replaces nothing in a directory that shows no
+ * job, for which an empty plan is enough. */
+void trm_farm_repair_prepare(const trm_farm *farm)
+{
+    trm_fs *fs = farm->queue.dir.fs;
+    output_path path;
+    if (!farm->is_farm || trm_state_in_use(farm->output, fs))
+        return;
+    for (size_t i = 0; i < MANIFESTS && farm->runs.published.id; i++)
+        if (examine_manifest(farm, manifests[i]) == TRM_ECORRUPT)
+            fs->ops->remove(fs, path_of(farm, path, manifests[i]), NULL);
+    if (trm_state_shows_job(farm->output, fs))
+        return;
+    trm_status status = trm_fs_make_own_dir(fs, path_of(farm, path, TRM_STATE_DIR_NAME), NULL);
+    if (status == TRM_OK || status == TRM_AGAIN)
+        trm_fs_write_whole(fs, path_of(farm, path, TRM_STATE_DIR_NAME "/" TRM_PLAN_NAME), "", 0, 0, NULL);
+}

@@ -1,0 +1,104 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "jobs/farm/farm_stamps.h"
+
+#include "runtime/os/file_calls.h"
+
+#include <stdio.h>
+#include <sys/stat.h>
+
+#define STAMP_BYTES 8u
+#define STATE_OFFSET 4u
+#define WRITTEN 0u
+#define ABSENT 2u            /* the states of files are odd */
+#define COUNTED (1ull << 32) /* beside a state in `states` */
+
+static uint32_t state_of(const char *path)
+{
+    struct stat about;
+    trm_queue_key hash = {{0}};
+    TRM_FILE_CALL("examine", path);
+    if (stat(path, &about) || !S_ISREG(about.st_mode))
+        return ABSENT;
+    const int64_t facts[] = {about.st_size, about.st_mtim.tv_sec, about.st_mtim.tv_nsec};
+    trm_queue_key_add(&hash, facts, sizeof facts);
+    return (uint32_t)hash.half[0] | 1;
+}
+
+/* Keeps only the stamped names, in the order of their stamps. */
+void trm_farm_stamps_begin(trm_farm_names *names, trm_queue_result *result, const trm_queue_command *command)
+{
+    size_t kept = 0;
+    trm_farm_names_find(names, command);
+    for (unsigned i = 0; i < names->count && kept < sizeof result->stamps / STAMP_BYTES; i++) {
+        trm_farm_name name = names->name[i];
+        if (name.use == TRM_USE_WRITTEN)
+            continue;
+        uint32_t state = state_of(trm_farm_names_path(names, &name));
+        if (state == ABSENT)
+            continue;
+        trm_store_u32(result->stamps + kept * STAMP_BYTES, (uint32_t)name.hash);
+        trm_store_u32(result->stamps + kept * STAMP_BYTES + STATE_OFFSET, state);
+        names->name[kept++] = name;
+    }
+    names->count = (unsigned)kept;
+    result->stamps_len = (uint8_t)(kept * STAMP_BYTES);
+}
+
+void trm_farm_stamps_end(const trm_farm_names *names, trm_queue_result *result)
+{
+    for (size_t i = 0; i < names->count; i++) {
+        const trm_farm_name *name = &names->name[i];
+        uint8_t *state = result->stamps + i * STAMP_BYTES + STATE_OFFSET;
+        if (name->use != TRM_USE_READ && state_of(trm_farm_names_path(names, name)) != trm_load_u32(state))
+            trm_store_u32(state, WRITTEN);
+    }
+}
+
+void trm_farm_changes_note(trm_farm_changes *self, const trm_queue_result *result)
+{
+    for (size_t at = 0; at + STAMP_BYTES <= result->stamps_len; at += STAMP_BYTES)
+        if (trm_load_u32(result->stamps + at + STATE_OFFSET) == WRITTEN)
+            self->lacks_memory |= !trm_int_map_put(&self->written, trm_load_u32(result->stamps + at) | 1, 1);
+}
+
+static bool differs(trm_farm_changes *self, const trm_farm_name *name, uint32_t then)
+{
+    const char *path = trm_farm_names_path(&self->names, name);
+    if (name->use != TRM_USE_READ && trm_int_map_get(&self->written, (uint32_t)name->hash))
+        return false;
+    uint64_t now = trm_int_map_get(&self->states, name->hash);
+    if (!now)
+        now = state_of(path);
+    bool has_changed = now != ABSENT && (uint32_t)now != then;
+    if (has_changed && !(now & COUNTED)) {
+        if (self->files < TRM_FARM_CHANGES_NAMED)
+            snprintf(self->path[self->files], sizeof self->path[0], "%s", path);
+        self->files++;
+        now |= COUNTED;
+    }
+    self->lacks_memory |= !trm_int_map_put(&self->states, name->hash, now);
+    return has_changed;
+}
+
+bool trm_farm_changes_check(trm_farm_changes *self, const trm_queue_command *command,
+                            const trm_queue_result *result)
+{
+    bool has_changed = false;
+    if (!result->stamps_len)
+        return false;
+    trm_farm_names_find(&self->names, command);
+    for (const trm_farm_name *name = self->names.name; name < self->names.name + self->names.count; name++)
+        for (size_t at = 0; at + STAMP_BYTES <= result->stamps_len; at += STAMP_BYTES)
+            if (trm_load_u32(result->stamps + at) == (uint32_t)name->hash)
+                has_changed |= differs(self, name, trm_load_u32(result->stamps + at + STATE_OFFSET));
+    self->commands += has_changed;
+    return has_changed;
+}
+
+void trm_farm_changes_close(trm_farm_changes *self)
+{
+    trm_farm_names_close(&self->names);
+    trm_int_map_close(&self->written);
+    trm_int_map_close(&self->states);
+}

@@ -1,0 +1,37 @@
+/* Tells whether the files that a finished command names have changed. Its result holds a *stamp* for each:
+ *
+ *     u32 hash of the path · u32 hash of the size and modification time at the command's start, or 0
+ *
+ * 0 marks a file that the command is taken to have written, because it changed meanwhile and is no script.
+ * Such a file counts for no command of the farm: a shared log stays the same while some of them run. */
+#ifndef TRM_JOBS_FARM_FARM_STAMPS_H
+#define TRM_JOBS_FARM_FARM_STAMPS_H
+
+#include "jobs/farm/farm_names.h"
+
+#define TRM_FARM_CHANGES_NAMED 3u
+
+/* Call these before and after the command runs. `names` belongs to them in between. */
+void trm_farm_stamps_begin(trm_farm_names *names, trm_queue_result *result, const trm_queue_command *command);
+void trm_farm_stamps_end(const trm_farm_names *names, trm_queue_result *result);
+
+/* Zero it to begin. */
+typedef struct trm_farm_changes {
+    uint64_t commands, files;               /* that are concerned; that have changed */
+    char path[TRM_FARM_CHANGES_NAMED][256]; /* of the first files */
+    bool lacks_memory;
+
+    /* Private. */
+    trm_farm_names names;
+    trm_int_map written, states; /* by the hash of a path */
+} trm_farm_changes;
+
+/* Call it for all results that count, also failures, before the first check. */
+void trm_farm_changes_note(trm_farm_changes *self, const trm_queue_result *result);
+/* Returns whether one of the command's files has changed; one that is gone has not. Examines a file only
+ * once, however many commands name it. */
+bool trm_farm_changes_check(trm_farm_changes *self, const trm_queue_command *command,
+                            const trm_queue_result *result);
+void trm_farm_changes_close(trm_farm_changes *self);
+
+#endif
