@@ -30,6 +30,7 @@ libtrm_la_SOURCES += cli/develop/trial.c cli/develop/trial.h
 libtrm_la_SOURCES += cli/query/explain.c cli/query/explain.h
 libtrm_la_SOURCES += cli/query/log.c cli/query/log.h
 libtrm_la_SOURCES += cli/query/logs.c cli/query/logs.h
+libtrm_la_SOURCES += cli/query/queue_status.c cli/query/queue_status.h
 libtrm_la_SOURCES += cli/query/report_command.c cli/query/report_command.h
 libtrm_la_SOURCES += cli/query/status_command.c cli/query/status_command.h
 libtrm_la_SOURCES += cli/query/watch.c cli/query/watch.h

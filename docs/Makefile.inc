@@ -8,6 +8,7 @@ nobase_dist_doc_DATA += docs/concepts.md
 nobase_dist_doc_DATA += docs/debugging.md
 nobase_dist_doc_DATA += docs/each.md
 nobase_dist_doc_DATA += docs/queue.md
+nobase_dist_doc_DATA += docs/snakemake.md
 nobase_dist_doc_DATA += docs/environment.md
 nobase_dist_doc_DATA += docs/events.md
 nobase_dist_doc_DATA += docs/failures.md

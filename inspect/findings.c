@@ -96,6 +96,13 @@ static void add_task(trm_stage_sum *stage, const trm_past *task)
     uint64_t ms = trm_past_ms(task);
     uint64_t known_ms =
         (uint64_t)task->cpu_ms + task->queued_ms + task->read_ms + task->write_ms + task->sync_ms;
+    if (task->commands) { /* nothing measures how they spend their time */
+        stage->tasks += task->commands;
+        stage->failed += task->commands_failed;
+        stage->busy_ms += ms;
+        stage->wasted_ms += ms * task->commands_failed / task->commands;
+        return;
+    }
     stage->failed += task->end == TRM_ATTEMPT_FAILED;
     stage->tasks += task->end == TRM_ATTEMPT_DONE;
     stage->busy_ms += ms;
@@ -174,11 +181,11 @@ static void look_at_stage(const trm_findings *self, const trm_history *history, 
             stage->to_ms = 0;
         }
         stage->to_ms = at->to_ms > stage->to_ms ? at->to_ms : stage->to_ms;
-        if (at->end != TRM_ATTEMPT_DONE)
+        if (at->end != TRM_ATTEMPT_DONE && !at->commands)
             continue;
         if (stage->longest == SIZE_MAX || trm_past_ms(at) > trm_past_ms(&history->tasks[stage->longest]))
             stage->longest = i;
-        ms[count] = trm_past_ms(at);
+        ms[count] = trm_past_ms(at) / (at->commands ? at->commands : 1);
         bytes[count++] = at->bytes_in;
         ends[last++] = at->to_ms;
     }
@@ -256,7 +263,7 @@ static trm_status sum_stages(trm_findings *self, const trm_history *history, trm
         add_unlisted(&self->stage[i]);
         look_at_stage(self, history, &self->stage[i], room);
     }
-    for (uint32_t i = 0; i < self->stages; i++)
+    for (uint32_t i = 0; i < self->stages && !history->commands; i++)
         find_shuffle(self, history, &self->stage[i]);
     free(room);
     return TRM_OK;
@@ -330,6 +337,9 @@ static void summarise(trm_findings *self, const trm_history *history, uint64_t n
                                 " and %" PRIu64 " reduce task%s", reduces, reduces == 1 ? "" : "s");
     if (verb != 0)
         len += (size_t)snprintf(self->summary + len, sizeof self->summary - len, " done");
+    if (history->commands && history->commands->earlier)
+        len += (size_t)snprintf(self->summary + len, sizeof self->summary - len,
+                                ", %" PRIu64 " of them in earlier runs", history->commands->earlier);
     if (counter(history, "map_bytes_in"))
         len += (size_t)snprintf(self->summary + len, sizeof self->summary - len, ", %s read",
                                 trm_text_bytes(counter(history, "map_bytes_in")).is);
@@ -350,9 +360,14 @@ trm_status trm_findings_make(trm_findings *self, const trm_history *history, uin
     trm_status status = sum_stages(self, history, err);
     if (status != TRM_OK)
         return status;
-    summarise(self, history, now_ms);
-    trm_findings_failed(self, history, now_ms);
-    if (history->farm) /* commands differ, so their times say nothing about hosts or settings */
+    if (history->queue) {
+        trm_findings_queue(self, history);
+    } else {
+        summarise(self, history, now_ms);
+        trm_findings_failed(self, history, now_ms);
+    }
+    if (history->farm ||
+        history->queue) /* commands differ, so their times say nothing about hosts or settings */
         trm_findings_farm(self, history);
     else
         trm_findings_slow(self, history);

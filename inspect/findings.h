@@ -4,12 +4,10 @@
 #define TRM_INSPECT_FINDINGS_H
 
 #include "inspect/history.h"
-#include "jobs/farm/farm_runs.h"
 
 #define TRM_FINDINGS_STAGES_APART 1024u /* later stages of a long loop are summed by job and kind */
 #define TRM_FINDINGS_STAGES_MAX (TRM_FINDINGS_STAGES_APART + TRM_STAGE_KINDS * TRM_JOBS_MAX)
 #define TRM_FINDINGS_MAX 24u
-#define TRM_FINDINGS_COMMANDS_MAX 15u
 #define TRM_FINDING_BYTES 1024u
 #define TRM_FINDING_ENDS UINT64_MAX /* cost of a finding that ended or blocks the job */
 
@@ -53,23 +51,12 @@ static inline bool trm_stage_sum_has(const trm_stage_sum *self, const trm_past *
            (self->call == task->call || (self->has_later && task->call > self->call));
 }
 
-/* The commands of a farm's latest run. All zero for other jobs, and if the farm's results are gone. */
-typedef struct trm_farm_sum {
-    uint64_t commands, tasks, failed;
-    char failure[TRM_FINDINGS_COMMANDS_MAX][200]; /* the first ones */
-    struct {
-        double began, seconds;
-        char text[120], host[64];
-    } longest[TRM_FINDINGS_COMMANDS_MAX]; /* longest first; unused ones have no text */
-} trm_farm_sum;
-
 typedef struct trm_findings {
     char summary[TRM_FINDING_BYTES];  /* a sentence or two */
-    const char *state;                /* "done", "failed", "running", "interrupted" (resumable) */
+    const char *state;                /* "done", "failed", "running", "interrupted" (resumable), "waiting" */
     uint32_t executors, hosts, ranks; /* of the last launch */
     trm_stage_sum stage[TRM_FINDINGS_STAGES_MAX];
     uint32_t stages;
-    trm_farm_sum farm;
     trm_finding at[TRM_FINDINGS_MAX]; /* costliest first */
     uint32_t count;
     trm_finding unread; /* private: receives text that is discarded */

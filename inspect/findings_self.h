@@ -43,6 +43,8 @@ void trm_findings_help_cut(trm_finding *out, const trm_history *history, const t
 
 void trm_findings_failed(trm_findings *self, const trm_history *history, uint64_t now_ms);
 void trm_findings_farm(trm_findings *self, const trm_history *history);
+/* Sets the state and the summary too. */
+void trm_findings_queue(trm_findings *self, const trm_history *history);
 void trm_findings_slow(trm_findings *self, const trm_history *history);
 
 #endif

@@ -4,6 +4,8 @@
 
 #include "jobs/model/manifest.h"
 #include "jobs/model/names.h"
+#include "inspect/history_commands.h"
+#include "inspect/history_store.h"
 #include "inspect/job_status.h"
 
 #include <errno.h>
@@ -47,23 +49,6 @@ static char *copy(const char *from)
     return from[0] ? strdup(from) : NULL;
 }
 
-struct trm_kept_text {
-    struct trm_kept_text *next;
-    char is[];
-};
-
-/* A copy of the first line that lives as long as the history. */
-static const char *keep(trm_history *self, const char *from)
-{
-    size_t len = strcspn(from, "\n");
-    struct trm_kept_text *made = calloc(1, sizeof *made + len + 1);
-    if (!made)
-        return "?";
-    made->next = self->texts;
-    self->texts = made;
-    return memcpy(made->is, from, len);
-}
-
 /* ---- Attempts ------------------------------------------------------------------------------------- */
 
 static unsigned kind_of(const reading *r)
@@ -73,38 +58,6 @@ static unsigned kind_of(const reading *r)
     while (kind < TRM_STAGE_KINDS && strcmp(stage, trm_stage_kind_name(kind)) != 0)
         kind++;
     return kind;
-}
-
-static void close_task(trm_past *task)
-{
-    free(task->key);
-    free(task->status);
-    free(task->why);
-}
-
-/* The latest launches matter most for the job's current state. */
-static void forget_older_half(trm_history *self)
-{
-    size_t half = self->count / 2;
-    for (size_t i = 0; i < half; i++)
-        close_task(&self->tasks[i]);
-    self->count -= half;
-    memmove(self->tasks, self->tasks + half, self->count * sizeof *self->tasks);
-}
-
-static trm_past *new_task(trm_history *self)
-{
-    if (self->count == TRM_HISTORY_TASKS_MAX)
-        forget_older_half(self);
-    if (self->count == self->room) {
-        size_t room = self->room ? self->room * 2 : 1024;
-        trm_past *tasks = realloc(self->tasks, room * sizeof *tasks);
-        if (!tasks)
-            return NULL;
-        self->tasks = tasks;
-        self->room = room;
-    }
-    return &self->tasks[self->count++];
 }
 
 static void take_unlisted(const reading *r)
@@ -145,7 +98,7 @@ static void take_attempt(const reading *r, trm_attempt_end_kind end)
     /* The attempt never began, or its executor could not report the times. */
     if (!from_ms || to_ms < from_ms || to_ms > TIME_MS_MAX)
         from_ms = to_ms = r->at_ms;
-    trm_past *task = new_task(self);
+    trm_past *task = trm_history_new_task(self);
     if (!task)
         return;
     *task = (trm_past){
@@ -184,26 +137,13 @@ static void take_attempt(const reading *r, trm_attempt_end_kind end)
 static int by_begin(const void *a, const void *b)
 {
     const trm_past *x = a, *y = b;
+    if (x->from_ms == y->from_ms && x->to_ms != y->to_ms) /* an empty one precedes the next in its lane */
+        return x->to_ms < y->to_ms ? -1 : 1;
     return x->from_ms != y->from_ms ? (x->from_ms > y->from_ms) - (x->from_ms < y->from_ms)
                                     : (x->task > y->task) - (x->task < y->task);
 }
 
 /* ---- Ranks and marks ------------------------------------------------------------------------------ */
-
-static trm_past_rank *rank_of(trm_history *self, uint32_t rank)
-{
-    if (rank >= TRM_RANKS_MAX)
-        return NULL;
-    if (rank >= self->ranks_count) {
-        trm_past_rank *ranks = realloc(self->ranks, (rank + 1) * sizeof *ranks);
-        if (!ranks)
-            return NULL;
-        memset(ranks + self->ranks_count, 0, (rank + 1 - self->ranks_count) * sizeof *ranks);
-        self->ranks = ranks;
-        self->ranks_count = rank + 1;
-    }
-    return &self->ranks[rank];
-}
 
 static void mark(const reading *r, uint32_t rank, bool is_bad, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
@@ -224,13 +164,13 @@ static void mark(const reading *r, uint32_t rank, bool is_bad, const char *forma
 static void take_rank(const reading *r, const char *what)
 {
     uint32_t number = small(r, "rank");
-    trm_past_rank *rank = rank_of(r->to, number);
+    trm_past_rank *rank = trm_history_rank(r->to, number);
     uint32_t executors = small(r, "executors") % (TRM_EXECUTORS_MAX + 1);
     const char *host = text(r, "host"), *why = text(r, "why");
     if (!rank)
         return;
     if (host[0]) {
-        rank->host = keep(r->to, host);
+        rank->host = trm_history_keep(r->to, host);
         rank->pid = trm_json_get_u64(r->doc, r->event, "pid", 0);
         if (executors)
             rank->executors = executors;
@@ -239,7 +179,7 @@ static void take_rank(const reading *r, const char *what)
     rank->lanes = rank->executors > rank->lanes ? rank->executors : rank->lanes;
     rank->launch = r->to->launches;
     rank->lost = strcmp(what, "rank_lost") == 0;
-    rank->unused_why = why[0] && !rank->lost ? keep(r->to, why) : NULL;
+    rank->unused_why = why[0] && !rank->lost ? trm_history_keep(r->to, why) : NULL;
     if (strcmp(what, "rank_ready") == 0 || (was_lost && rank->lost))
         return;
     const char *how = rank->lost                           ? "was lost"
@@ -264,8 +204,8 @@ static void take_launch(const reading *r)
     self->job = strdup(text(r, "job"));
     self->farm = trm_record_is_farm(r->doc, trm_json_root(r->doc));
     snprintf(self->compress, sizeof self->compress, "%s", text(r, "compress"));
-    self->scratch = text(r, "scratch")[0] ? keep(self, text(r, "scratch")) : NULL;
-    self->transport = text(r, "transport")[0] ? keep(self, text(r, "transport")) : NULL;
+    self->scratch = text(r, "scratch")[0] ? trm_history_keep(self, text(r, "scratch")) : NULL;
+    self->transport = text(r, "transport")[0] ? trm_history_keep(self, text(r, "transport")) : NULL;
     if (follows) {
         mark(r, UINT32_MAX, true, "Rank %" PRIu64 " is the new leader, in term %" PRIu64, number(r, "leader"),
              number(r, "term"));
@@ -293,7 +233,7 @@ static void take_warning(trm_history *self, const char *warning)
         if (strcmp(self->warning[i], warning) == 0)
             return;
     if (self->warnings < TRM_WARNING_KINDS_MAX)
-        self->warning[self->warnings++] = keep(self, warning);
+        self->warning[self->warnings++] = trm_history_keep(self, warning);
 }
 
 static void take_other(const reading *r, const char *what)
@@ -428,8 +368,8 @@ static trm_status take_crash(const char *name, void *context)
         return TRM_OK;
     snprintf(path, sizeof path, "%s/%s", self->look.state_dir, name);
     trm_fs_read_whole(trm_fs_posix(), path, CRASH_BYTES_MAX, &bytes, &len, NULL);
-    self->crash_name = keep(self, name);
-    self->crash_headline = len ? keep(self, (const char *)bytes) : "Trireme crashed";
+    self->crash_name = trm_history_keep(self, name);
+    self->crash_headline = len ? trm_history_keep(self, (const char *)bytes) : "Trireme crashed";
     free(bytes);
     return TRM_OK;
 }
@@ -448,9 +388,8 @@ static void mark_speculative(trm_history *self)
         }
 }
 
-trm_status trm_history_read(trm_history *self, const char *dir, trm_err *err)
+static trm_status read_job(trm_history *self, const char *dir, trm_err *err)
 {
-    *self = (trm_history){.lines = 0};
     trm_fs *fs = trm_fs_posix();
     size_t len;
     trm_status status = trm_state_look_at(&self->look, dir, fs, err);
@@ -462,16 +401,14 @@ trm_status trm_history_read(trm_history *self, const char *dir, trm_err *err)
     status = read_events(self, err);
     self->has_status =
         trm_record_read(self->look.state_dir, fs, &self->status, &self->status_bytes, &len, NULL) == TRM_OK;
+    if (self->has_status)
+        trm_record_update(&self->status, &self->status_bytes, &len, &self->look);
     fs->ops->list(fs, self->look.state_dir, take_crash, self, NULL);
     if (status == TRM_OK && !self->has_status && !self->crashes && self->lines == self->damaged)
         status = trm_err_set(err, TRM_EINPUT, "Nothing is recorded yet of the job in '%s'", dir);
-    if (status != TRM_OK) {
-        trm_history_close(self);
+    if (status != TRM_OK)
         return status;
-    }
     read_plan(self);
-    if (self->count)
-        qsort(self->tasks, self->count, sizeof *self->tasks, by_begin);
     mark_speculative(self);
     if (!self->job && self->has_status)
         self->farm = trm_record_is_farm(&self->status, trm_json_root(&self->status));
@@ -481,17 +418,24 @@ trm_status trm_history_read(trm_history *self, const char *dir, trm_err *err)
                                : "");
     if (self->look.done && !self->look.is_old && self->farm)
         trm_each_count_failed(&self->commands_failed, self->look.output_dir, NULL);
+    if (self->farm)
+        trm_history_add_farm(self);
     return TRM_OK;
+}
+
+trm_status trm_history_read(trm_history *self, const char *dir, trm_err *err)
+{
+    *self = (trm_history){.queue = trm_is_queue(dir)};
+    trm_status status = self->queue ? trm_history_add_queue(self, dir, err) : read_job(self, dir, err);
+    if (status != TRM_OK)
+        trm_history_close(self);
+    else if (self->count)
+        qsort(self->tasks, self->count, sizeof *self->tasks, by_begin);
+    return status;
 }
 
 void trm_history_close(trm_history *self)
 {
-    for (size_t i = 0; i < self->count; i++)
-        close_task(&self->tasks[i]);
-    for (struct trm_kept_text *at = self->texts, *next; at; at = next) {
-        next = at->next;
-        free(at);
-    }
     for (size_t i = 0; i < self->marks_count; i++)
         free(self->marks[i].text);
     for (uint32_t i = 0; i < self->jobs_count; i++)
@@ -505,9 +449,9 @@ void trm_history_close(trm_history *self)
     if (self->has_plan)
         trm_plan_close(&self->plan);
     free(self->job);
-    free(self->tasks);
+    trm_history_free_store(self);
+    trm_history_drop_commands(self);
     free(self->unlisted);
-    free(self->ranks);
     free(self->marks);
     *self = (trm_history){.lines = 0};
 }

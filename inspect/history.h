@@ -2,6 +2,7 @@
 #ifndef TRM_INSPECT_HISTORY_H
 #define TRM_INSPECT_HISTORY_H
 
+#include "inspect/commands.h"
 #include "jobs/plan/plan.h"
 #include "jobs/model/stage.h"
 #include "jobs/model/warnings.h"
@@ -35,6 +36,9 @@ typedef struct trm_past {
     uint64_t from_ms, to_ms; /* since 1970 */
     uint64_t bytes, bytes_in, records_in, remote_bytes;
     uint32_t cpu_ms, queued_ms, read_ms, write_ms, sync_ms, sort_ms, compress_ms;
+    /* Not 0: it stands for so many commands, and `executor` is only a lane (command_bars.h). `task` is the
+     * first one's number in a farm, and its submission in a queue. They belong to no launch: UINT32_MAX. */
+    uint32_t commands, commands_failed;
     uint32_t spills, merge_passes;
     uint64_t key_records; /* records of a reduce's largest key; 0: none stands out */
     char *key;            /* that key; NULL if none stands out */
@@ -48,6 +52,7 @@ typedef struct trm_past_rank {
     uint32_t lanes;  /* the most executors that it had in any launch */
     uint32_t launch; /* the last one that it took part in */
     bool lost;
+    const char *allocation; /* not NULL: it stands for a host of this allocation, which has no events here */
     const char *unused_why; /* why it is excluded or unfit; otherwise NULL */
 } trm_past_rank;
 
@@ -103,6 +108,9 @@ typedef struct trm_history {
     const char *crash_name, *crash_headline; /* from one of the crash reports */
     struct trm_kept_text *texts;             /* private: owns the constant strings */
 
+    bool queue;             /* it is the history of a queue, which has only commands */
+    trm_commands *commands; /* of a queue or farm, which then are its map tasks; NULL: not known */
+
     trm_json_doc end;    /* the last `end` event of the last launch */
     bool has_end;        /* `end` is valid */
     trm_json_doc status; /* status.json */
@@ -118,8 +126,9 @@ typedef struct trm_history {
 trm_status trm_read_events(const char *state_dir, bool (*one)(void *context, trm_json_doc *event),
                            void *context, uint64_t *damaged, trm_err *err);
 
-/* Reads the history from the state directory of `dir` (trm_state_look_at). Counts and skips truncated or
- * damaged lines. TRM_EINPUT: there is no job, or it has recorded nothing; TRM_ENOMEM. */
+/* Reads the history from the state directory of `dir` (trm_state_look_at), or from the queue `dir`. Counts
+ * and skips truncated or damaged lines. TRM_EINPUT: there is no job, or it has recorded nothing; TRM_ENOMEM.
+ */
 trm_status trm_history_read(trm_history *self, const char *dir, trm_err *err);
 void trm_history_close(trm_history *self);
 

@@ -2,6 +2,7 @@
 
 #include "inspect/job_status.h"
 
+#include "inspect/farm_record.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/model/manifest.h"
 #include "jobs/model/names.h"
@@ -84,6 +85,27 @@ static standing stands(const trm_json_doc *doc, const trm_json_value *record, co
         return DONE_UNSAID;
     bool young = strcmp(state, "running") == 0 && age_ms(doc, record, now_ms) <= TRM_RECORD_OLD_MS;
     return young ? RUNS : RESUMABLE;
+}
+
+void trm_record_update(trm_json_doc *doc, uint8_t **bytes, size_t *len, const trm_state_look *look)
+{
+    const trm_json_value *record = trm_json_root(doc);
+    trm_writer out = {0};
+    trm_json_doc updated;
+    if (look->done || !trm_record_is_farm(doc, record))
+        return;
+    /* The margin keeps the record from ageing between this decision and the caller's. */
+    bool is_current = stands(doc, record, look, trm_clock_wall_ms() + TRM_RECORD_OLD_MS / 2) == RUNS;
+    if (!trm_farm_record_update(doc, look->output_dir, is_current, &out) ||
+        trm_json_parse(&updated, out.data, out.len, NULL) != TRM_OK) {
+        trm_writer_close(&out);
+        return;
+    }
+    trm_json_doc_close(doc);
+    free(*bytes);
+    *doc = updated;
+    *bytes = out.data;
+    *len = out.len;
 }
 
 static standing stands_now(const trm_standing *self)
@@ -368,9 +390,12 @@ static void print_progress(FILE *out, const trm_json_doc *doc, const trm_json_va
 {
     const trm_json_value *commands = trm_json_find(doc, record, "commands");
     if (commands) {
-        fprintf(out, "  commands  %" PRIu64 " of %" PRIu64 " done, %" PRIu64 " failed\n",
+        fprintf(out, "  commands  %" PRIu64 " of %" PRIu64 " done, %" PRIu64 " failed",
                 trm_json_get_u64(doc, commands, "done", 0), trm_json_get_u64(doc, commands, "total", 0),
                 trm_json_get_u64(doc, commands, "failed", 0));
+        if (now == RUNS && trm_json_find(doc, commands, "running"))
+            fprintf(out, ", %" PRIu64 " running", trm_json_get_u64(doc, commands, "running", 0));
+        putc('\n', out);
         print_longest(out, doc, record);
     } else {
         print_tasks(out, doc, record, now);
@@ -464,6 +489,22 @@ static void print_age(FILE *out, const trm_json_doc *doc, const trm_json_value *
             now == RUNS && running && age > TRM_RECORD_OLD_MS ? ": it may be dead" : "");
 }
 
+/* Returns whether only these allocations still work on the farm. */
+static bool print_joined(FILE *out, const trm_standing *self)
+{
+    const trm_json_doc *doc = &self->doc;
+    const trm_json_value *first = trm_json_first(doc, trm_json_find(doc, self->record, "joined"));
+    for (const trm_json_value *at = first; at; at = trm_json_next(doc, at)) {
+        char age[32];
+        uint64_t heard_ms = trm_json_get_u64(doc, at, "heard_ms", 0);
+        trm_human_seconds(self->now_ms > heard_ms ? (double)(self->now_ms - heard_ms) / 1e3 : 0, age);
+        fprintf(out, "  joined by ");
+        print_member(out, doc, at, "name");
+        fprintf(out, ", last heard %s ago\n", age);
+    }
+    return first && !trm_json_first(doc, trm_json_find(doc, self->record, "ranks"));
+}
+
 void trm_standing_print(const trm_standing *self, const char *how_far,
                         void (*more)(const trm_standing *, FILE *), FILE *out)
 {
@@ -484,6 +525,8 @@ void trm_standing_print(const trm_standing *self, const char *how_far,
     print_progress(out, doc, record, now);
     if (more)
         more(self, out);
+    if (print_joined(out, self))
+        return;
     print_leader(out, doc, record);
     print_transport(out, doc, record);
     print_ranks(out, doc, record);
@@ -508,6 +551,7 @@ trm_status trm_standing_read(trm_standing *self, const char *dir, trm_err *err)
     status = trm_record_read(self->look.state_dir, fs, &self->doc, &self->bytes, &self->len, err);
     if (status != TRM_OK)
         return status == TRM_ELOST ? TRM_OK : status;
+    trm_record_update(&self->doc, &self->bytes, &self->len, &self->look);
     self->record = trm_json_root(&self->doc);
     if (ran_commands(self))
         status = trm_each_count_failed(&self->failed, self->look.output_dir, err);

@@ -32,6 +32,10 @@ int trm_record_judge(const trm_json_doc *doc, const trm_json_value *record, cons
 /* Whether `trireme each` started the job. `record`: a status record or a `launch` event. */
 bool trm_record_is_farm(const trm_json_doc *doc, const trm_json_value *record);
 
+/* Replaces the record of an unfinished farm, as trm_record_read has returned it, by one that is up to date
+ * (farm_record.h). Changes nothing for other jobs, or after a failure. */
+void trm_record_update(trm_json_doc *doc, uint8_t **bytes, size_t *len, const trm_state_look *look);
+
 typedef struct trm_standing { /* a snapshot of a job's status */
     trm_state_look look;
     trm_json_doc doc;             /* the parsed status.json */

@@ -7,6 +7,7 @@
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/base/json.h"
+#include "inspect/queue_totals.h"
 #include "inspect/report.h"
 #include "runtime/os/terminal.h"
 #include "runtime/os/descriptors.h"
@@ -42,19 +43,26 @@ static void put_value(FILE *out, const char *text)
 typedef struct composing {
     FILE *out;
     const char *result; /* the label that tells this job from others */
+    const char *family; /* "job" or "queue" */
+    const char *queue;  /* a further label, or NULL */
 } composing;
 
 static void put_head(const composing *c, const char *name, const char *type, const char *help)
 {
-    fprintf(c->out, "# HELP trireme_job_%s %s\n# TYPE trireme_job_%s %s\n", name, help, name, type);
+    fprintf(c->out, "# HELP trireme_%s_%s %s\n# TYPE trireme_%s_%s %s\n", c->family, name, help, c->family,
+            name, type);
 }
 
 /* `label` is an additional label, or NULL. */
 static void put_sample(const composing *c, const char *name, const char *label, const char *value,
                        double number)
 {
-    fprintf(c->out, "trireme_job_%s{output=\"", name);
+    fprintf(c->out, "trireme_%s_%s{output=\"", c->family, name);
     put_value(c->out, c->result);
+    if (c->queue) {
+        fputs("\",queue=\"", c->out);
+        put_value(c->out, c->queue);
+    }
     if (label) {
         fprintf(c->out, "\",%s=\"", label);
         put_value(c->out, value);
@@ -110,20 +118,24 @@ static void put_tasks(const composing *c, const trm_progress *progress)
     }
 }
 
-static void put_record(const composing *c, const trm_standing *at)
+static void put_record(const composing *c, const trm_standing *at, bool serves)
 {
     const trm_json_doc *doc = &at->doc;
     const trm_json_value *record = at->record;
     trm_progress progress;
     trm_standing_progress(at, &progress);
     put_head(c, "info", "gauge", "The job that writes to this output.");
-    put_sample(c, "info", "name", trm_json_get_string(doc, record, "job", ""), 1);
+    put_sample(c, "info", "name", serves ? "serve" : trm_json_get_string(doc, record, "job", ""), 1);
     put_one(c, "updated_timestamp_seconds", "gauge", "When the job last wrote its status.",
             (double)trm_json_get_u64(doc, record, "written_ms", 0) / 1e3);
     put_one(c, "launches_total", "counter", "How often mpirun was started for the job.",
             (double)trm_json_get_u64(doc, record, "epoch", 0));
     put_one(c, "leader_changes_total", "counter", "Changes of the leader within a launch.",
             (double)trm_json_get_u64(doc, record, "failovers", 0));
+    if (serves) { /* it has no tasks */
+        put_ranks(c, at);
+        return;
+    }
     put_one(c, "stages", "gauge", "Stages of the program; a driver adds some.", progress.stages);
     put_one(c, "stages_done", "gauge", "Stages that are done.", progress.stages_done);
     put_tasks(c, &progress);
@@ -155,13 +167,41 @@ void trm_metrics_compose(const trm_standing *at, const trm_spec *spec, const cha
     /* The label must be unique per job: if two files have the same sample, node_exporter rejects
      * everything. */
     bool is_file = spec->result && !trm_spec_is_passed_on(spec);
-    const composing c = {.out = out, .result = is_file ? spec->result : spec->output_dir};
+    const composing c = {.out = out, .family = "job", .result = is_file ? spec->result : spec->output_dir};
     put_state(&c, state);
     put_one(&c, "started_timestamp_seconds", "gauge", "When the command started.", (double)begun_ms / 1e3);
     if (exit_status >= 0)
         put_one(&c, "exit_status", "gauge", "Exit status of the command, once it has ended.", exit_status);
     if (at->record)
-        put_record(&c, at);
+        put_record(&c, at, trm_spec_serves(spec));
+}
+
+static void put_totals(const composing *c, const trm_queue_totals *totals)
+{
+    put_head(c, "commands", "gauge", "Commands of the whole queue, by state.");
+    put_sample(c, "commands", "state", "waiting", (double)totals->waiting);
+    put_sample(c, "commands", "state", "running", (double)totals->running);
+    put_sample(c, "commands", "state", "succeeded", (double)totals->succeeded);
+    put_sample(c, "commands", "state", "failed", (double)totals->failed);
+    put_one(c, "submissions_unfinished", "gauge", "Submissions that have not ended.",
+            (double)totals->unfinished);
+    put_head(c, "submissions_waiting", "gauge", "Submissions that wait, by reason.");
+    for (unsigned reason = 0; reason < TRM_REASON_NONE; reason++)
+        put_sample(c, "submissions_waiting", "reason", trm_queue_reason_name(reason),
+                   (double)totals->waits[reason].submissions);
+    put_one(c, "allocations", "gauge", "Allocations that serve the queue.", (double)totals->allocations);
+    put_one(c, "cores", "gauge", "Cores of those allocations.", (double)totals->cores);
+}
+
+/* The last write precedes the allocation's leaving, and stays. */
+static void put_queue(const trm_spec *spec, bool has_ended, FILE *out)
+{
+    trm_queue_view view = {.leaving = has_ended ? spec->queue.allocation : 0};
+    if (trm_queue_view_open(&view, spec->queue.dir, NULL) == TRM_OK) {
+        trm_queue_totals totals = trm_queue_totals_of(&view);
+        put_totals(&(composing){out, spec->output_dir, "queue", spec->queue.dir}, &totals);
+    }
+    trm_queue_view_close(&view);
 }
 
 /* ---- The writer ------------------------------------------------------------------------------------- */
@@ -228,6 +268,8 @@ static void write_metrics(writing *self, const char *state, int exit_status)
                             : at.record ? "running"
                                         : "starting",
                             exit_status, self->begun_ms, out);
+        if (self->spec->queue.dir)
+            put_queue(self->spec, state != NULL, out);
         fclose(out);
         if (check_replaceable(self->path, &err) != TRM_OK ||
             trm_fs_write_whole(trm_fs_posix(), self->path, text, len, TRM_FS_SHARED, &err) != TRM_OK)

@@ -2,17 +2,19 @@
 
 #include "inspect/queue_view.h"
 
+#include "jobs/model/spec.h"
 #include "jobs/queue/queue_salvage.h"
+#include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/base/human.h"
+#include "runtime/os/fs_retrying.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #define JSON_VERSION 1u
-#define NAMED_MAX 4u     /* dependencies */
-#define SILENT_MS 60000u /* of an allocation, to be worth a word */
+#define NAMED_MAX 4u /* dependencies */
 
 static size_t count_live(const trm_queue_view *self)
 {
@@ -33,7 +35,7 @@ trm_status trm_queue_view_begin(trm_queue_view *self, uint64_t wall_ms, trm_err 
     self->wall_ms = wall_ms;
     for (size_t i = 0; i < TRM_ITEMS_COUNT(&table->allocations, trm_queue_allocation); i++) {
         const trm_queue_allocation *one = TRM_ITEMS(&table->allocations, trm_queue_allocation) + i;
-        if (trm_queue_seems_dead(one, wall_ms))
+        if (one->by.allocation == self->leaving || trm_queue_seems_dead(one, wall_ms))
             has_memory &= trm_int_map_put(&dead, one->by.allocation, 1);
         else
             trm_put_bytes(&self->live, one, sizeof *one);
@@ -47,6 +49,29 @@ trm_status trm_queue_view_begin(trm_queue_view *self, uint64_t wall_ms, trm_err 
     return has_memory && trm_writer_ok(&self->live) ? TRM_OK : trm_queue_no_memory(err);
 }
 
+static bool has_name(const char *dir, const char *name)
+{
+    trm_queue_path path;
+    snprintf(path, sizeof path, "%s/%s", dir, name);
+    return trm_fs_posix()->ops->check_owner(trm_fs_posix(), path, NULL) == TRM_OK;
+}
+
+bool trm_is_queue(const char *path)
+{
+    return has_name(path, "format") && has_name(path, "log") && !has_name(path, TRM_STATE_DIR_NAME);
+}
+
+trm_status trm_queue_view_open(trm_queue_view *self, const char *path, trm_err *err)
+{
+    trm_queue_dir dir;
+    char *absolute = realpath(path, NULL);
+    trm_status status = trm_queue_dir_open(&dir, trm_fs_retrying(), absolute ? absolute : path, err);
+    free(absolute);
+    if (status == TRM_OK)
+        status = trm_queue_open(&self->queue, &dir, err);
+    return status == TRM_OK ? trm_queue_view_begin(self, trm_clock_wall_ms(), err) : status;
+}
+
 void trm_queue_view_close(trm_queue_view *self)
 {
     trm_queue_close(&self->queue);
@@ -56,6 +81,13 @@ void trm_queue_view_close(trm_queue_view *self)
 }
 
 /* ---- Why a submission waits ---- */
+
+const char *trm_queue_reason_name(trm_queue_reason reason)
+{
+    static const char *const names[] = {"no-allocation", "size",       "time", "starting",
+                                        "busy",          "dependency", ""};
+    return names[reason];
+}
 
 static void name_dependencies(const trm_queue_view *self, trm_reader after, char *why)
 {
@@ -81,10 +113,9 @@ static void name_needs(const char *lead, trm_needs needs, char *why)
                  needs.gpus == 1 ? "" : "s");
 }
 
-/* Returns false if some allocation could run such a command. */
-static bool name_obstacle(const trm_queue_view *self, trm_needs needs, uint32_t seconds, char *why)
+/* There is none if some allocation could run such a command. */
+static trm_queue_reason find_obstacle(const trm_queue_view *self, trm_needs needs, uint32_t seconds)
 {
-    char takes[32];
     bool fits = false, is_starting = false;
     for (size_t i = 0; i < count_live(self); i++) {
         const trm_queue_profile *profile = &live_at(self, i)->profile;
@@ -93,18 +124,30 @@ static bool name_obstacle(const trm_queue_view *self, trm_needs needs, uint32_t 
             continue;
         fits = true;
         if (!profile->deadline_ms || self->wall_ms + seconds * 1000ull <= profile->deadline_ms)
-            return false;
+            return TRM_REASON_NONE;
     }
-    trm_human_seconds(seconds, takes);
     if (!count_live(self))
-        snprintf(why, TRM_QUEUE_WHY_BYTES, "nothing serves the queue");
-    else if (is_starting)
-        snprintf(why, TRM_QUEUE_WHY_BYTES, "an allocation is starting");
-    else if (fits)
-        snprintf(why, TRM_QUEUE_WHY_BYTES, "a command takes %s, and no allocation has that long", takes);
+        return TRM_REASON_NO_ALLOCATION;
+    if (is_starting)
+        return TRM_REASON_STARTING;
+    return fits ? TRM_REASON_TIME : TRM_REASON_SIZE;
+}
+
+static void set_reason(trm_queue_row *row, trm_queue_reason reason, trm_needs needs, uint32_t seconds)
+{
+    char takes[32];
+    trm_human_seconds(seconds, takes);
+    row->reason = reason;
+    if (reason == TRM_REASON_NO_ALLOCATION)
+        snprintf(row->why, sizeof row->why, "nothing serves the queue");
+    else if (reason == TRM_REASON_STARTING)
+        snprintf(row->why, sizeof row->why, "an allocation is starting");
+    else if (reason == TRM_REASON_TIME)
+        snprintf(row->why, sizeof row->why, "a command takes %s, and no allocation has that long", takes);
+    else if (reason == TRM_REASON_SIZE)
+        name_needs("no host has", needs, row->why);
     else
-        name_needs("no host has", needs, why);
-    return true;
+        name_needs("other work comes first; it needs", needs, row->why);
 }
 
 static void explain_ready(const trm_queue_view *self, const trm_queue_submission *of, trm_queue_row *row)
@@ -113,10 +156,13 @@ static void explain_ready(const trm_queue_view *self, const trm_queue_submission
     for (const trm_queue_range *range = of->range; range < of->range + of->ranges; range++) {
         if (!trm_queue_range_free(range) && of->held == row->running)
             continue;
-        if (name_obstacle(self, range->needs, of->seconds, row->why))
+        trm_queue_reason obstacle = find_obstacle(self, range->needs, of->seconds);
+        if (obstacle != TRM_REASON_NONE) {
+            set_reason(row, obstacle, range->needs, of->seconds);
             return;
+        }
         if (!row->running && !row->why[0])
-            name_needs("other work comes first; it needs", range->needs, row->why);
+            set_reason(row, TRM_REASON_BUSY, range->needs, of->seconds);
     }
 }
 
@@ -136,24 +182,37 @@ static void explain_end(trm_queue_row *row)
 
 /* ---- Rows ---- */
 
+trm_queue_row trm_queue_view_judge(const trm_queue_view *self, const trm_queue_submission *of)
+{
+    trm_queue_row row = {.is = of->is,
+                         .running = (uint32_t)trm_int_map_get(&self->running, of->is.id),
+                         .state = "waiting",
+                         .reason = TRM_REASON_NONE};
+    if (of->is.stop)
+        explain_end(&row);
+    else if (of->awaited)
+        row.reason = TRM_REASON_DEPENDENCY;
+    else
+        explain_ready(self, of, &row);
+    return row;
+}
+
 trm_status trm_queue_view_add(trm_queue_view *self, const trm_queue_summary *summary, trm_err *err)
 {
     const trm_queue_submission *of = trm_queue_table_find(&self->queue.table, summary->id);
-    trm_queue_row row = {.is = *summary,
-                         .running = (uint32_t)trm_int_map_get(&self->running, summary->id),
-                         .state = "waiting"};
+    trm_queue_row row = {.is = *summary, .reason = TRM_REASON_NONE};
+    if (of)
+        row = trm_queue_view_judge(self, of);
+    else
+        explain_end(&row);
     trm_queue_request request;
     trm_writer bytes = {0};
     trm_status status = trm_queue_request_read(&self->queue.dir, summary->id, &bytes, &request, err);
     if (status == TRM_OK) {
         row.priority = request.terms.priority;
         memcpy(row.text, request.text, sizeof row.text);
-        if (!of || summary->stop)
-            explain_end(&row);
-        else if (of->awaited)
+        if (row.reason == TRM_REASON_DEPENDENCY)
             name_dependencies(self, request.after, row.why);
-        else
-            explain_ready(self, of, &row);
         trm_put_bytes(&self->rows, &row, sizeof row);
     }
     trm_writer_close(&bytes);
@@ -212,59 +271,64 @@ trm_status trm_queue_view_add_all(trm_queue_view *self, trm_err *err)
 
 /* ---- Text and JSON ---- */
 
-static void print_on_one_line(const char *text)
+static void print_on_one_line(const char *text, FILE *out)
 {
     char line[TRM_QUEUE_TEXT_BYTES];
     snprintf(line, sizeof line, "%s", text);
     for (char *at = line; (at = strpbrk(at, "\n\t"));)
         *at = ' ';
     trm_diag_mask_controls(line, strlen(line));
-    fputs(line, stdout);
+    fputs(line, out);
 }
 
-static void print_allocation(const trm_queue_view *self, const trm_queue_allocation *one)
+static void print_allocation(const trm_queue_view *self, const trm_queue_allocation *one, FILE *out)
 {
     const trm_queue_profile *profile = &one->profile;
     char time[32];
-    print_on_one_line(profile->label);
+    print_on_one_line(profile->label, out);
     if (profile->shapes)
-        printf(": %u host%s, %u core%s", profile->hosts, profile->hosts == 1 ? "" : "s", profile->cores,
-               profile->cores == 1 ? "" : "s");
+        fprintf(out, ": %u host%s, %u core%s", profile->hosts, profile->hosts == 1 ? "" : "s", profile->cores,
+                profile->cores == 1 ? "" : "s");
     else
-        printf(": starting");
+        fprintf(out, ": starting");
     if (profile->deadline_ms > self->wall_ms) {
         trm_human_seconds((double)(profile->deadline_ms - self->wall_ms) / 1e3, time);
-        printf(", %s left", time);
+        fprintf(out, ", %s left", time);
     }
-    if (self->wall_ms > one->last_ms + SILENT_MS) {
+    if (self->wall_ms > one->last_ms + TRM_QUEUE_SILENT_MS) {
         trm_human_seconds((double)(self->wall_ms - one->last_ms) / 1e3, time);
-        printf(", silent for %s", time);
+        fprintf(out, ", silent for %s", time);
     }
-    putchar('\n');
+    putc('\n', out);
 }
 
-void trm_queue_view_print(const trm_queue_view *self)
+void trm_queue_view_write(const trm_queue_view *self, FILE *out)
 {
-    printf("%-7s %-9s %15s %7s %7s  %s\n", "ID", "STATE", "DONE", "RUNNING", "FAILED", "COMMAND");
+    fprintf(out, "%-7s %-9s %15s %7s %7s  %s\n", "ID", "STATE", "DONE", "RUNNING", "FAILED", "COMMAND");
     for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->rows, trm_queue_row); i++) {
         const trm_queue_row *row = TRM_ITEMS(&self->rows, trm_queue_row) + i;
         char done[24];
         snprintf(done, sizeof done, "%u/%u", row->is.succeeded + row->is.failed, row->is.commands);
-        printf("%-7" PRIu64 " %-9s %15s %7u %7u  ", row->is.id, row->state, done, row->running,
-               row->is.failed);
-        print_on_one_line(row->text);
+        fprintf(out, "%-7" PRIu64 " %-9s %15s %7u %7u  ", row->is.id, row->state, done, row->running,
+                row->is.failed);
+        print_on_one_line(row->text, out);
         if (row->why[0])
-            printf("   (%s)", row->why);
-        putchar('\n');
+            fprintf(out, "   (%s)", row->why);
+        putc('\n', out);
     }
     if (self->left_out)
-        printf("and %" PRIu64 " more: `trireme queue --all` lists them\n", self->left_out);
+        fprintf(out, "and %" PRIu64 " more: `trireme queue --all` lists them\n", self->left_out);
     if (!count_live(self))
-        printf("no allocation: `trireme serve` starts one\n");
+        fprintf(out, "no allocation: `trireme serve` starts one\n");
     for (size_t i = 0; i < count_live(self); i++) {
-        printf("served by ");
-        print_allocation(self, live_at(self, i));
+        fprintf(out, "served by ");
+        print_allocation(self, live_at(self, i), out);
     }
+}
+
+void trm_queue_view_print(const trm_queue_view *self)
+{
+    trm_queue_view_write(self, stdout);
 }
 
 static void put_row(const trm_queue_row *row, trm_json *json)
@@ -275,6 +339,7 @@ static void put_row(const trm_queue_row *row, trm_json *json)
     trm_json_u64(json, "id", row->is.id);
     trm_json_string(json, "state", row->state);
     trm_json_string(json, "why", row->why);
+    trm_json_string(json, "reason", trm_queue_reason_name(row->reason));
     trm_json_string(json, "command", row->text);
     trm_json_number(json, "priority", priority);
     trm_json_u64(json, "total", row->is.commands);

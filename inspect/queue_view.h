@@ -5,13 +5,31 @@
 #include "jobs/queue/queue.h"
 #include "runtime/base/json.h"
 
+#include <stdio.h>
+
 #define TRM_QUEUE_WHY_BYTES 200u
+#define TRM_QUEUE_SILENT_MS 60000u /* of an allocation, to be worth a word */
+
+/* Why a submission waits. The first three need the user. */
+typedef enum trm_queue_reason {
+    TRM_REASON_NO_ALLOCATION,
+    TRM_REASON_SIZE,
+    TRM_REASON_TIME,
+    TRM_REASON_STARTING,
+    TRM_REASON_BUSY,
+    TRM_REASON_DEPENDENCY,
+    TRM_REASON_NONE
+} trm_queue_reason;
+
+/* For programs: "no-allocation" and so on; "" for none. */
+const char *trm_queue_reason_name(trm_queue_reason reason);
 
 typedef struct trm_queue_row {
     trm_queue_summary is;
     uint32_t running;              /* claimed by a live allocation */
     const char *state;             /* waiting, queued, running, stopping, done, failed or cancelled */
     char why[TRM_QUEUE_WHY_BYTES]; /* it does not go on; "": nothing to say */
+    trm_queue_reason reason;
     int32_t priority;
     char text[TRM_QUEUE_TEXT_BYTES];
 } trm_queue_row;
@@ -20,12 +38,17 @@ typedef struct trm_queue_row {
 typedef struct trm_queue_view {
     trm_queue queue;
     uint64_t wall_ms;
+    uint64_t leaving;    /* an allocation that no longer counts; 0: none */
     trm_writer rows;     /* trm_queue_row */
     uint64_t left_out;   /* submissions */
     trm_writer live;     /* trm_queue_allocation */
     trm_int_map running; /* by submission */
 } trm_queue_view;
 
+/* Whether `path` looks like a queue, sound or not, rather than a job. */
+bool trm_is_queue(const char *path);
+/* Opens the queue in `path` without changing it, and begins the view. Close it in any case. */
+trm_status trm_queue_view_open(trm_queue_view *self, const char *path, trm_err *err);
 /* Finds the allocations that are alive. Call it first. */
 trm_status trm_queue_view_begin(trm_queue_view *self, uint64_t wall_ms, trm_err *err);
 void trm_queue_view_close(trm_queue_view *self);
@@ -37,6 +60,11 @@ trm_status trm_queue_view_add_current(trm_queue_view *self, uint32_t unfinished,
 /* Adds every submission, from a replay of the log. */
 trm_status trm_queue_view_add_all(trm_queue_view *self, trm_err *err);
 
+/* Returns the row of an unfinished submission, without its text or dependencies. Reads no file. */
+trm_queue_row trm_queue_view_judge(const trm_queue_view *self, const trm_queue_submission *of);
+
+/* Writes the table and the allocations, to `out` or to standard output. */
+void trm_queue_view_write(const trm_queue_view *self, FILE *out);
 void trm_queue_view_print(const trm_queue_view *self);
 /* Writes the keys of an object that is open. */
 void trm_queue_view_json(const trm_queue_view *self, trm_json *json);

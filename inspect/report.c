@@ -17,8 +17,11 @@
  *                  each number is the maximum of `each` adjacent partitions
  *     keys         [{key, records, of, task, job, call}], the heaviest first
  *     ranks        [{rank, host, pid, executors, lost, tasks, busy_ms, bytes_in, bytes, remote_bytes}]
- *     farm         {commands, tasks, failed, failures: [text]}, only of a farm. Its `slow` are commands, and
- * a block has failed if one of its commands has counters     as in the event `end` bindings     text
+ *     farm         {commands, tasks, failed, failures: [text]}, of a farm or queue.
+ *                  Its map tasks, `slow` and `running` are commands
+ *     queue        as from `trireme queue --json`; a block's task is then a submission
+ *     counters     as in the event `end`
+ *     bindings     text
  *
  * There are at most BLOCKS_MAX blocks for any number of tasks. Adjacent blocks that are too short to see
  * are merged, and with too many executors a lane shows a whole rank or host. */
@@ -119,7 +122,7 @@ static int by_lane(const void *a, const void *b)
     return x->task < y->task ? -1 : x->task > y->task; /* tasks are stored in start order */
 }
 
-static uint32_t code_of(const composing *c, const trm_past *task)
+static uint32_t code_of(const trm_past *task)
 {
     return task->kind + 8u * task->end + 32u * task->speculative;
 }
@@ -132,17 +135,17 @@ static size_t make_blocks(const placed *tasks, size_t count, uint64_t least_ms, 
     block *last_of[CODES] = {NULL};
     for (size_t i = 0; i < count; i++) {
         const trm_past *task = tasks[i].task;
-        uint32_t code = tasks[i].code;
+        uint32_t code = tasks[i].code, its = task->commands ? task->commands : 1;
         block *last = last_of[code];
         bool is_short = trm_past_ms(task) < least_ms;
         if (last && is_short && last->lane == tasks[i].lane && task->from_ms < last->to_ms + least_ms &&
             (last->tasks > 1 || last->to_ms - last->from_ms < least_ms)) {
             last->to_ms = task->to_ms > last->to_ms ? task->to_ms : last->to_ms;
-            last->tasks++;
+            last->tasks += its;
             continue;
         }
         last_of[code] = &out[made];
-        out[made++] = (block){task->from_ms, task->to_ms, tasks[i].lane, code, task->task, 1};
+        out[made++] = (block){task->from_ms, task->to_ms, tasks[i].lane, code, task->task, its};
     }
     return made;
 }
@@ -153,7 +156,7 @@ static void put_lane(const composing *c, const lane *at, lane_is is, const block
     uint64_t before_ms = 0;
     snprintf(name, sizeof name, is == LANE_EXECUTOR ? "%u.%u" : "%u", at->rank, at->executor);
     trm_json_object(c->json, NULL);
-    trm_json_string(c->json, "name", is == LANE_HOST ? "" : name);
+    trm_json_string(c->json, "name", is == LANE_HOST || c->history->ranks[at->rank].allocation ? "" : name);
     trm_json_string(c->json, "host", trm_history_host(c->history, at->rank));
     trm_json_list(c->json, "blocks");
     for (size_t i = 0; i < count; i++) {
@@ -187,7 +190,7 @@ static void put_lanes(const composing *c, placed *tasks, block *blocks)
         while (at < lanes_count && !is_same_lane(history, &lanes[at], task->rank, task->executor, is))
             at++;
         if (at < lanes_count)
-            tasks[count++] = (placed){at, code_of(c, task), task};
+            tasks[count++] = (placed){at, code_of(task), task};
     }
     if (count)
         qsort(tasks, count, sizeof *tasks, by_lane);
@@ -280,6 +283,13 @@ static void put_findings(const composing *c)
     trm_json_close(c->json);
 }
 
+static uint64_t longest_ms(const trm_history *history, const trm_stage_sum *stage)
+{
+    if (history->commands && stage->kind == TRM_STAGE_MAP) /* a task may stand for several */
+        return history->commands->longest[0].took_ms;
+    return stage->longest == SIZE_MAX ? 0 : trm_past_ms(&history->tasks[stage->longest]);
+}
+
 static void put_stages(const composing *c)
 {
     trm_json_list(c->json, "stages");
@@ -304,14 +314,25 @@ static void put_stages(const composing *c)
         trm_json_u64(c->json, "wasted_ms", at->wasted_ms);
         trm_json_u64(c->json, "shuffle_ms", at->shuffle_ms);
         trm_json_u64(c->json, "median_ms", at->median_ms);
-        trm_json_u64(c->json, "longest_ms",
-                     at->longest == SIZE_MAX ? 0 : trm_past_ms(&c->history->tasks[at->longest]));
+        trm_json_u64(c->json, "longest_ms", longest_ms(c->history, at));
         trm_json_u64(c->json, "bytes_in", at->bytes_in);
         trm_json_u64(c->json, "bytes", at->bytes);
         trm_json_u64(c->json, "remote_bytes", at->remote_bytes);
         trm_json_close(c->json);
     }
     trm_json_close(c->json);
+}
+
+static void put_commands(const composing *c, const trm_named_command *list, uint64_t least_ms)
+{
+    for (unsigned i = 0; i < TRM_COMMANDS_NAMED_MAX && list[i].ref && list[i].took_ms >= least_ms; i++) {
+        trm_json_object(c->json, NULL);
+        trm_json_string(c->json, "name", list[i].text);
+        trm_json_string(c->json, "where", list[i].where);
+        trm_json_u64(c->json, "ms", list[i].took_ms);
+        trm_json_u64(c->json, "at", since_begin(c, list[i].began_ms));
+        trm_json_close(c->json);
+    }
 }
 
 /* The running attempts, from the status record of a running job. */
@@ -322,6 +343,8 @@ static void put_running(const composing *c)
         c->history->has_status && strcmp(c->findings->state, "running") == 0 ? trm_json_root(doc) : NULL;
     char text[TRM_FINDING_BYTES];
     trm_json_list(c->json, "running");
+    if (c->history->commands && strcmp(c->findings->state, "running") == 0)
+        put_commands(c, c->history->commands->running, 0);
     for (const trm_json_value *at = trm_json_first(doc, trm_json_find(doc, record, "running")); at;
          at = trm_json_next(doc, at)) {
         uint32_t rank = (uint32_t)trm_json_get_u64(doc, at, "rank", UINT32_MAX);
@@ -375,27 +398,23 @@ static void put_slow(const composing *c)
 
 static void put_farm(const composing *c)
 {
-    const trm_farm_sum *farm = &c->findings->farm;
+    const trm_commands *all = c->history->commands;
     trm_json_object(c->json, "farm");
-    trm_json_u64(c->json, "commands", farm->commands);
-    trm_json_u64(c->json, "tasks", farm->tasks);
-    trm_json_u64(c->json, "failed", farm->failed);
+    trm_json_u64(c->json, "commands", all->total);
+    trm_json_u64(c->json, "tasks", all->total);
+    trm_json_u64(c->json, "failed", all->failed);
     trm_json_list(c->json, "failures");
-    for (unsigned i = 0; i < TRM_FINDINGS_COMMANDS_MAX && i < farm->failed; i++)
-        trm_json_string(c->json, NULL, farm->failure[i]);
+    for (unsigned i = 0; i < TRM_COMMANDS_NAMED_MAX && i < all->failed; i++)
+        trm_json_string(c->json, NULL, all->failure[i]);
     trm_json_close(c->json);
     trm_json_close(c->json);
     trm_json_list(c->json, "slow");
-    for (unsigned i = 0; i < TRM_FINDINGS_COMMANDS_MAX && farm->longest[i].text[0] &&
-                         farm->longest[i].seconds * SLOW_SHARE >= farm->longest[0].seconds;
-         i++) {
-        trm_json_object(c->json, NULL);
-        trm_json_string(c->json, "name", farm->longest[i].text);
-        trm_json_string(c->json, "where", farm->longest[i].host);
-        trm_json_u64(c->json, "ms", (uint64_t)(farm->longest[i].seconds * 1e3));
-        trm_json_u64(c->json, "at", since_begin(c, (uint64_t)(farm->longest[i].began * 1e3)));
-        trm_json_close(c->json);
-    }
+    put_commands(c, all->longest, all->longest[0].took_ms / SLOW_SHARE);
+    trm_json_close(c->json);
+    if (!c->history->queue)
+        return;
+    trm_json_object(c->json, "queue");
+    trm_queue_view_json(&all->view, c->json);
     trm_json_close(c->json);
 }
 
@@ -484,7 +503,7 @@ static void put_ranks(const composing *c)
         const trm_past *at = &history->tasks[i];
         if (at->rank >= history->ranks_count)
             continue;
-        sums[at->rank].tasks += at->end == TRM_ATTEMPT_DONE;
+        sums[at->rank].tasks += history->commands ? at->commands : at->end == TRM_ATTEMPT_DONE;
         sums[at->rank].busy_ms += trm_past_ms(at);
         sums[at->rank].bytes_in += at->bytes_in;
         sums[at->rank].bytes += at->bytes;
@@ -496,6 +515,8 @@ static void put_ranks(const composing *c)
         trm_json_object(c->json, NULL);
         trm_json_u64(c->json, "rank", i);
         trm_json_string(c->json, "host", trm_history_host(history, i));
+        if (rank->allocation)
+            trm_json_string(c->json, "allocation", rank->allocation);
         trm_json_u64(c->json, "pid", rank->pid);
         trm_json_u64(c->json, "executors", rank->executors);
         trm_json_bool(c->json, "lost", rank->lost);
@@ -577,7 +598,7 @@ static void put_data(const composing *c, uint64_t now_ms)
     put_load(c);
     put_marks(c);
     put_running(c);
-    if (c->findings->farm.tasks)
+    if (history->commands)
         put_farm(c);
     else
         put_slow(c);
@@ -585,7 +606,8 @@ static void put_data(const composing *c, uint64_t now_ms)
     put_keys(c);
     put_ranks(c);
     put_counters(c);
-    put_bindings(c);
+    if (!history->queue)
+        put_bindings(c);
     trm_json_close(c->json);
     free(tasks);
     free(blocks);

@@ -2,6 +2,7 @@
 
 #include "inspect/trace.h"
 
+#include "jobs/farm/farm_runs.h"
 #include "jobs/model/spec.h"
 #include "runtime/base/diag.h"
 #include "runtime/base/json.h"
@@ -241,16 +242,68 @@ static bool take(void *context, trm_json_doc *doc)
     return false;
 }
 
+/* ---- Commands ---- */
+
+static void put_commands(tracing *self, const trm_past *bar, bool of_queue)
+{
+    thread *at = thread_of(self, bar->rank, bar->executor);
+    if (!at || bar->to_ms < at->end_ms)
+        return;
+    uint64_t from_ms = bar->from_ms < at->end_ms ? at->end_ms : bar->from_ms;
+    trm_json *json = begin(self, "X", bar->commands_failed ? "command (failed)" : "command", bar->rank + 1,
+                           bar->executor + 1);
+    trm_json_string(json, "cat", bar->commands_failed ? "failed" : "task");
+    trm_json_u64(json, "ts", from_ms * US_PER_MS);
+    trm_json_u64(json, "dur", (bar->to_ms - from_ms) * US_PER_MS);
+    trm_json_object(json, "args");
+    trm_json_u64(json, of_queue ? "submission" : "task", bar->task);
+    trm_json_u64(json, "commands", bar->commands);
+    trm_json_u64(json, "failed", bar->commands_failed);
+    trm_json_close(json);
+    end(self);
+    at->end_ms = bar->to_ms;
+}
+
+static trm_status take_commands(tracing *self, const char *dir, trm_err *err)
+{
+    static trm_history history;
+    char name[300];
+    trm_status status = trm_history_read(&history, dir, err);
+    for (uint32_t i = 0; i < history.ranks_count; i++) {
+        if (!history.ranks[i].allocation)
+            continue;
+        snprintf(name, sizeof name, "%s (%s)", history.ranks[i].host, history.ranks[i].allocation);
+        put_name(self, "process_name", i + 1, 0, name);
+    }
+    for (size_t i = 0; i < history.count; i++)
+        if (history.tasks[i].commands)
+            put_commands(self, &history.tasks[i], history.queue);
+    trm_history_close(&history);
+    return status;
+}
+
+/* `look` is NULL for a queue. Other jobs than farms need no history, which may be large. */
+static trm_status take_all(tracing *self, const char *dir, const trm_state_look *look, uint64_t *damaged,
+                           trm_err *err)
+{
+    char farm[TRM_FS_PATH_BYTES_MAX + sizeof TRM_FARM_NAME];
+    if (!look)
+        return take_commands(self, dir, err);
+    snprintf(farm, sizeof farm, "%s/" TRM_FARM_NAME, look->output_dir);
+    trm_status status = trm_is_queue(farm) ? take_commands(self, dir, err) : TRM_OK;
+    return status == TRM_OK ? trm_read_events(look->state_dir, take, self, damaged, err) : status;
+}
+
 /* ---- The file --------------------------------------------------------------------------------------- */
 
-static trm_status write_all(tracing *self, const char *state_dir, trm_err *err)
+static trm_status write_all(tracing *self, const char *dir, const trm_state_look *look, trm_err *err)
 {
     uint64_t damaged = 0;
     self->threads = calloc(TRM_RANKS_MAX, sizeof *self->threads);
     if (!self->threads)
         return trm_err_set(err, TRM_ENOMEM, "No memory for a trace");
     fputs("{\"displayTimeUnit\":\"ms\",\"traceEvents\":[", self->out);
-    trm_status status = trm_read_events(state_dir, take, self, &damaged, err);
+    trm_status status = take_all(self, dir, look, &damaged, err);
     fputs("\n]}\n", self->out);
     if (damaged)
         trm_warn("%" PRIu64 " damaged line%s of the job's record left out", damaged,
@@ -271,7 +324,8 @@ trm_status trm_trace_write(const char *dir, const char *path, trm_err *err)
     static trm_state_look look;
     char aside[TRM_FS_PATH_BYTES_MAX];
     trm_fs *fs = trm_fs_posix();
-    trm_status status = trm_state_look_at(&look, dir, fs, err);
+    bool is_queue = trm_is_queue(dir);
+    trm_status status = is_queue ? TRM_OK : trm_state_look_at(&look, dir, fs, err);
     if (status != TRM_OK)
         return status;
     if ((size_t)snprintf(aside, sizeof aside, "%s.new", path) >= sizeof aside)
@@ -279,7 +333,7 @@ trm_status trm_trace_write(const char *dir, const char *path, trm_err *err)
     tracing self = {.out = fopen(aside, "we"), .between = "\n", .status = TRM_OK};
     if (!self.out)
         return trm_err_errno(err, TRM_EOUTPUT, errno, "'%s' cannot be written", aside);
-    status = write_all(&self, look.state_dir, err);
+    status = write_all(&self, dir, is_queue ? NULL : &look, err);
     bool failed = ferror(self.out);
     if ((fclose(self.out) || failed) && status == TRM_OK)
         status = trm_err_errno(err, TRM_EOUTPUT, errno, "'%s' cannot be written", aside);

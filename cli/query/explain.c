@@ -27,7 +27,7 @@ static void print(const trm_findings *findings, const trm_history *history)
         if (findings->at[i].help[0])
             trm_terminal_wrap(stdout, "    ", findings->at[i].help, columns);
     }
-    if (!findings->count)
+    if (!findings->count && !history->queue)
         printf("\nNothing stands out: no task, host or disk kept the others waiting for long.\n");
     if (history->damaged)
         printf("\n(%llu damaged lines of the job's record were left out.)\n",

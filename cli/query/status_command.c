@@ -7,6 +7,7 @@
 #include "cli/args/arguments.h"
 #include "inspect/job_status.h"
 #include "cli/args/usage.h"
+#include "cli/query/queue_status.h"
 #include "cli/query/watch.h"
 
 static int show(const char *dir, bool json)
@@ -47,5 +48,7 @@ int trm_status_command(int argc, char **argv)
         trm_error("--json and --watch cannot be combined");
         return trm_help_hint("status");
     }
+    if (trm_is_queue(dir))
+        return given.watch ? trm_watch_queue(dir) : trm_queue_status_show(dir, given.json);
     return given.watch ? trm_watch(dir) : show(dir, given.json);
 }

@@ -2,6 +2,7 @@
 
 #include "cli/query/watch.h"
 
+#include "cli/query/queue_status.h"
 #include "jobs/model/exit_code.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
@@ -172,12 +173,15 @@ static void tell(const trm_standing *at, trm_progress_view *view, char before[TR
 }
 
 /* Whether to poll again. A failed read is final if no job has been seen yet. */
-static bool goes_on(trm_status status, const trm_standing *at, unsigned *misses)
+static bool goes_on(trm_status status, const trm_standing *at, unsigned *misses, bool *was_joined)
 {
     if (status != TRM_OK)
         return ++*misses < MISSES_MAX;
     *misses = 0;
-    return trm_standing_runs(at);
+    /* An allocation leaves a farm for a moment before it takes over the collecting. */
+    bool may_return = *was_joined && !at->look.done;
+    *was_joined = at->record && trm_json_first(&at->doc, trm_json_find(&at->doc, at->record, "joined"));
+    return may_return || trm_standing_runs(at);
 }
 
 int trm_watch(const char *dir)
@@ -186,10 +190,10 @@ int trm_watch(const char *dir)
     trm_progress_view view = {0};
     trm_err err = {""};
     char line[TRM_PROGRESS_TEXT_BYTES] = "";
-    bool draws = trm_terminal_look(STDOUT_FILENO, NULL), drawn = false;
+    bool draws = trm_terminal_look(STDOUT_FILENO, NULL), drawn = false, was_joined = false;
     unsigned misses = MISSES_MAX;
     trm_status status = trm_standing_read(&at, dir, &err);
-    while (goes_on(status, &at, &misses)) {
+    while (goes_on(status, &at, &misses, &was_joined)) {
         if (draws && !drawn)
             begin_screen();
         drawn = draws;
@@ -210,4 +214,48 @@ int trm_watch(const char *dir)
     int code = trm_standing_exit_status(&at);
     trm_standing_close(&at);
     return code;
+}
+
+/* ---- A queue ---- */
+
+/* Without a terminal: prints the first line occasionally, if it has changed. */
+static void tell_queue(char *text, char before[TRM_QUEUE_TOTALS_TEXT_BYTES], uint64_t *due_ns)
+{
+    text[strcspn(text, "\n")] = 0;
+    if (trm_clock_now_ns() < *due_ns || strcmp(text, before) == 0)
+        return;
+    puts(text);
+    fflush(stdout);
+    snprintf(before, TRM_QUEUE_TOTALS_TEXT_BYTES, "%s", text);
+    *due_ns = trm_clock_now_ns() + TRM_PROGRESS_PLAIN_MS * TRM_NS_PER_MS;
+}
+
+int trm_watch_queue(const char *dir)
+{
+    trm_queue_totals totals;
+    trm_err err = {""};
+    trm_status status;
+    char *text, line[TRM_QUEUE_TOTALS_TEXT_BYTES] = "";
+    uint64_t due_ns = 0;
+    bool draws = trm_terminal_look(STDOUT_FILENO, NULL);
+    if (draws)
+        begin_screen();
+    while ((status = trm_queue_status_read(&text, &totals, dir, false, &err)) == TRM_OK &&
+           totals.unfinished) {
+        if (draws)
+            draw(text);
+        else
+            tell_queue(text, line, &due_ns);
+        free(text);
+        poll(NULL, 0, LOOK_MS);
+    }
+    if (draws)
+        put(SCREEN_END, sizeof SCREEN_END - 1);
+    if (status != TRM_OK) {
+        trm_error("%s", err.text);
+        return TRM_EXIT_REFUSED;
+    }
+    fputs(text, stdout);
+    free(text);
+    return totals.exit_status;
 }

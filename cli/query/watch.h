@@ -5,5 +5,7 @@
 
 /* Returns the exit status that `trireme status` gives at the end. */
 int trm_watch(const char *dir);
+/* The same for a queue, until all its submissions have ended. */
+int trm_watch_queue(const char *dir);
 
 #endif

@@ -1,5 +1,7 @@
 # Cases of a queue.
 cluster_scripts += tests/cases/queue/mounts.sh
+cluster_scripts += tests/cases/queue/inspecting.sh
+cluster_scripts += tests/cases/queue/snakemake.sh
 cluster_scripts += tests/cases/queue/serving.sh
 cluster_scripts += tests/cases/queue/submitting.sh
 EXTRA_DIST += tests/cases/queue/queue.sh

@@ -1,0 +1,171 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "inspect/history_commands.h"
+
+#include "inspect/command_bars.h"
+#include "inspect/history_store.h"
+
+#include <stdlib.h>
+
+#define NO_RANK UINT32_MAX
+
+typedef struct placing {
+    trm_history *history;
+    trm_command_bars bars;
+    uint32_t own_ranks; /* those of the events */
+    uint64_t collector; /* the launcher of their last launch */
+    trm_int_map others; /* launcher and host → rank, plus 1 */
+} placing;
+
+/* A launcher that takes over the collecting joins under a new ID, but has the same cores. */
+static uint64_t launcher_of(const trm_queue_profile *profile)
+{
+    const uint64_t parts[] = {profile->boot, profile->processes, profile->pid};
+    trm_queue_key key = {{0}};
+    trm_queue_key_add(&key, parts, sizeof parts);
+    return key.half[0];
+}
+
+static trm_status note_collector(void *context, uint64_t number, const trm_queue_entry *entry, trm_err *err)
+{
+    if (entry->joins && entry->profile.collects && entry->by.epoch)
+        ((placing *)context)->collector = launcher_of(&entry->profile);
+    return TRM_OK;
+}
+
+static bool is_on_host(const placing *self, uint32_t rank, const trm_queue_result *result)
+{
+    const char *host = self->history->ranks[rank].host;
+    return host && strncmp(host, result->host, sizeof result->host - 1) == 0;
+}
+
+/* The name of a result's file has its rank (queue_recorder.h). Without a file, any rank of its host that has
+ * an unused executor will do. */
+static uint32_t find_own_rank(const placing *self, const trm_queue_result *result)
+{
+    uint32_t named = (uint16_t)(result->output.file >> 32), found = NO_RANK;
+    if (result->output.file && named < self->own_ranks && is_on_host(self, named, result))
+        return named;
+    for (uint32_t rank = 0; rank < self->own_ranks; rank++) {
+        if (!is_on_host(self, rank, result))
+            continue;
+        found = rank;
+        if (!trm_command_bars_has_lane(&self->bars, rank, self->history->ranks[rank].executors - 1))
+            break;
+    }
+    return found;
+}
+
+static uint32_t find_other_rank(placing *self, const trm_queue_result *result, const trm_queue_profile *by)
+{
+    trm_history *history = self->history;
+    trm_queue_key key = {{launcher_of(by)}};
+    trm_queue_key_add(&key, result->host, strlen(result->host));
+    uint64_t known = trm_int_map_get(&self->others, key.half[0] | 1);
+    if (known)
+        return (uint32_t)known - 1;
+    trm_past_rank *rank = trm_history_rank(history, history->ranks_count);
+    if (!rank || !trm_int_map_put(&self->others, key.half[0] | 1, history->ranks_count))
+        return NO_RANK;
+    rank->host = trm_history_keep(history, result->host);
+    rank->allocation = trm_history_keep(history, by->label);
+    rank->launch = history->launches;
+    return history->ranks_count - 1;
+}
+
+/* Beyond TRM_RANKS_MAX, commands count only in the sums. */
+static bool place(void *context, const trm_queue_result *result, const trm_queue_profile *by)
+{
+    placing *self = context;
+    uint32_t rank = launcher_of(by) == self->collector ? find_own_rank(self, result) : NO_RANK;
+    if (rank == NO_RANK)
+        rank = find_other_rank(self, result, by);
+    return rank == NO_RANK || trm_command_bars_add(&self->bars, rank, result);
+}
+
+static void add_bar(trm_history *self, const trm_command_bar *bar)
+{
+    trm_past_rank *rank = &self->ranks[bar->rank];
+    trm_past *task = trm_history_new_task(self);
+    if (!task)
+        return;
+    *task = (trm_past){.kind = TRM_STAGE_MAP,
+                       .end = bar->failed ? TRM_ATTEMPT_FAILED : TRM_ATTEMPT_DONE,
+                       .task = self->queue ? (uint32_t)bar->id : bar->number,
+                       .rank = bar->rank,
+                       .executor = bar->lane,
+                       .launch = UINT32_MAX,
+                       .host = rank->host,
+                       .from_ms = bar->from_ms,
+                       .to_ms = bar->to_ms,
+                       .commands = bar->commands,
+                       .commands_failed = bar->failed};
+    if (bar->lane >= rank->lanes)
+        rank->lanes = bar->lane + 1;
+    if (rank->allocation) {
+        rank->executors = rank->lanes;
+        self->paused_ms = 0; /* the work did not depend on the launches that have events */
+    }
+    if (!self->begun_ms || bar->from_ms < self->begun_ms)
+        self->begun_ms = bar->from_ms;
+    if (bar->to_ms > self->ended_ms)
+        self->ended_ms = bar->to_ms;
+}
+
+static trm_status add_commands(trm_history *self, trm_err *err)
+{
+    trm_commands *commands = self->commands;
+    const trm_queue *queue = &commands->view.queue;
+    placing all = {
+        .history = self, .bars.total = commands->total - commands->earlier, .own_ranks = self->ranks_count};
+    trm_status status = TRM_OK;
+    if (commands->run)
+        status = trm_queue_entries_read(&queue->dir, commands->run, queue->table.applied, note_collector,
+                                        &all, err);
+    if (status == TRM_OK)
+        status = trm_commands_read(commands, place, &all, err);
+    for (size_t i = 0; status == TRM_OK && i < self->count; i++)
+        self->tasks[i].kind = TRM_STAGE_REDUCE;
+    for (size_t i = 0; status == TRM_OK && i < TRM_ITEMS_COUNT(&all.bars.bars, trm_command_bar); i++)
+        add_bar(self, TRM_ITEMS(&all.bars.bars, trm_command_bar) + i);
+    trm_command_bars_close(&all.bars);
+    trm_int_map_close(&all.others);
+    return status;
+}
+
+void trm_history_add_farm(trm_history *self)
+{
+    trm_err err = {""};
+    self->commands = calloc(1, sizeof *self->commands);
+    if (!self->commands)
+        return;
+    trm_status status = trm_commands_open_farm(self->commands, self->look.output_dir, &err);
+    if (status == TRM_OK)
+        status = add_commands(self, &err);
+    if (status == TRM_OK)
+        return;
+    trm_history_drop_commands(self);
+    if (status != TRM_ELOST && self->warnings < TRM_WARNING_KINDS_MAX)
+        self->warning[self->warnings++] = trm_history_keep(self, err.text);
+}
+
+trm_status trm_history_add_queue(trm_history *self, const char *path, trm_err *err)
+{
+    self->commands = calloc(1, sizeof *self->commands);
+    self->job = strdup("queue");
+    if (!self->commands || !self->job)
+        return trm_queue_no_memory(err);
+    trm_status status = trm_commands_open_queue(self->commands, path, err);
+    if (status == TRM_OK)
+        status = add_commands(self, err);
+    snprintf(self->look.output_dir, sizeof self->look.output_dir, "%s", self->commands->view.queue.dir.path);
+    return status;
+}
+
+void trm_history_drop_commands(trm_history *self)
+{
+    if (self->commands)
+        trm_queue_view_close(&self->commands->view);
+    free(self->commands);
+    self->commands = NULL;
+}

@@ -1,0 +1,49 @@
+#!/bin/sh
+# The recipe of docs/snakemake.md, with a real Snakemake.
+# shellcheck disable=SC2016
+[ -n "${TRM_TEST_FULL:-}" ] && command -v snakemake >/dev/null || { echo 'skipped: it needs TRM_TEST_FULL and snakemake'; exit 77; }
+snakemake --version | grep -q '^7\.' && [ "$(nproc)" -ge 2 ] || { echo 'skipped: it needs Snakemake 7 and two cores'; exit 77; }
+# shellcheck source=tests/cases/queue/queue.sh
+. "${srcdir:-.}/tests/cases/queue/queue.sh"
+# shellcheck source=tests/support/steps.sh
+. "$srcdir/tests/support/steps.sh"
+export CI=true XDG_CACHE_HOME="$work/cache" TRIREME_QUEUE=queue # with CI, Snakemake polls every second
+
+# begin COMMAND: starts the recipe, whose rule runs COMMAND first. Snakemake is then $job.
+begin() {
+    mkdir 'my study'
+    cd 'my study'
+    steps . "$srcdir/docs/snakemake.md"
+    sed -i "s#shell: \"#&$1; #" Snakefile
+    sed -i 's/^trireme serve/& -j 2/; s/^snakemake/echo $! >server; exec &/' step-01
+    printf '2\n1\n' | tee a.txt >b.txt
+    start env --default-signal=INT sh -e step-01
+    trap 'kill $job "$(cat server)" 2>/dev/null || :' EXIT
+}
+
+case_rules_get_their_threads_and_memory() {
+    begin 'echo $TRIREME_CORES $(($(ulimit -d) / 102400)) >>sizes'
+    ends 0 $job
+    prints '1\n2\n1\n2\n' cat a.sorted b.sorted
+    holds sizes '2 15\n2 15\n' # the limit has a small margin
+}
+
+case_a_failing_rule_fails_the_workflow() {
+    begin 'grep x {input} no-licence'
+    ends 1 $job
+    says 'Error in rule sort'
+    exits 1 trireme wait --print "$(sed -n "s/.*external jobid '\([0-9]*\)'.*/\1/p" "$work/err" | head -n 1)"
+    says 'grep: no-licence'
+}
+
+case_an_interrupt_cancels_the_jobs() {
+    begin 'gate never'
+    eventually test -e never.began
+    eventually shows queued
+    kill -INT $job
+    ends 1 $job
+    exits 1 timeout "$JOB_SECONDS" trireme wait
+    [ "$(trireme queue | grep -c cancelled)" = 2 ]
+}
+
+run_cases
