@@ -11,6 +11,7 @@
 #include "cli/args/options.h"
 #include "cli/args/sbatch_options.h"
 #include "cli/args/usage.h"
+#include "cli/run/sbatch_serve.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -28,6 +29,7 @@ typedef struct batch {
     trm_sbatch_arguments given;
     trm_options run;
     bool has_scratch;
+    trm_queue_path queue; /* that it serves; "": it runs a job or a farm */
     char program[PATH_MAX], directory[PATH_MAX];
 } batch;
 
@@ -127,27 +129,44 @@ static trm_status read_farm(batch *self, trm_err *err)
     return status;
 }
 
-/* Whether 'each' follows an option that sbatch has passed on. */
-static bool has_late_each(const trm_sbatch_arguments *given)
+/* Whether `command` follows an option that sbatch has passed on. */
+static bool is_late(const trm_sbatch_arguments *given, const char *command)
 {
     for (int i = 2; i < given->argc; i++)
-        if (strcmp(given->argv[i], "each") == 0)
+        if (strcmp(given->argv[i], command) == 0)
             return given->argv[1][0] == '-';
     return false;
 }
 
-static trm_status refuse_before_each(const trm_sbatch_arguments *given, trm_err *err)
+static trm_status refuse_before(const trm_sbatch_arguments *given, const char *command, trm_err *err)
 {
     const char *word = given->argv[1], *partition = find_partition(2, (const char *const *)given->argv + 1);
     if (partition)
         return trm_err_set(err, TRM_EUSAGE, PARTITION_HINT, partition);
-    if (!trm_farm_option_is_known(word))
+    bool is_of_serve = strncmp(word, "--queue", 7) == 0 || strncmp(word, "--idle", 6) == 0;
+    if (!is_of_serve && !trm_farm_option_is_known(word))
         return trm_err_set(err, TRM_EUSAGE,
                            "unknown option %.60s: give Slurm's other options to sbatch, as in `trireme "
                            "sbatch … | sbatch --qos=long`",
                            word);
     return trm_err_set(err, TRM_EUSAGE,
-                       "only options of `trireme sbatch` may come before 'each': put '%s' after it", word);
+                       "only options of `trireme sbatch` may come before '%s': put '%s' after it", command,
+                       word);
+}
+
+static trm_status read_serve(batch *self, trm_err *err)
+{
+    trm_serve_options serve;
+    const char *partition = find_partition(self->given.argc, (const char *const *)self->given.argv);
+    trm_status status = trm_sbatch_serve_read(&self->given, &serve, self->queue, err);
+    self->run.ranks = serve.run.ranks;
+    if (status == TRM_OK && !serve.idle && !serve.run.spec.quiet)
+        trm_info(
+            "without --idle TIME, the job keeps its hosts until its time limit even if the queue is empty");
+    trm_serve_options_close(&serve);
+    if (status == TRM_EUSAGE && partition)
+        return trm_err_set(err, TRM_EUSAGE, PARTITION_HINT, partition);
+    return status;
 }
 
 static trm_status read_command(batch *self, int argc, char **argv, trm_err *err)
@@ -156,9 +175,14 @@ static trm_status read_command(batch *self, int argc, char **argv, trm_err *err)
     if (status != TRM_OK || self->given.is_farm)
         return status == TRM_OK ? read_farm(self, err) : status;
     status = read_run(self, self->given.argc, self->given.argv, err);
+    /* A job needs -o, which `trireme serve` lacks, so a kernel may have that name. */
+    if (status != TRM_OK && self->given.argc > 1 && strcmp(self->given.argv[1], "serve") == 0)
+        return read_serve(self, err);
+    if (status != TRM_OK && is_late(&self->given, "serve"))
+        return refuse_before(&self->given, "serve", err);
     if (status == TRM_OK ? !self->run.help && strcmp(self->run.spec.kernel_name, "each") == 0
-                         : has_late_each(&self->given))
-        return refuse_before_each(&self->given, err);
+                         : is_late(&self->given, "each"))
+        return refuse_before(&self->given, "each", err);
     return status;
 }
 
@@ -187,8 +211,8 @@ static void put_word(FILE *out, const char *word)
 
 static void put_resources(const batch *self, FILE *out)
 {
-    const char *job = strrchr(self->run.spec.kernel_name, '/');
-    job = job ? job + 1 : self->run.spec.kernel_name;
+    const char *name = self->queue[0] ? "serve" : self->run.spec.kernel_name, *job = strrchr(name, '/');
+    job = job ? job + 1 : name;
     size_t len = strspn(job, TRM_SBATCH_PLAIN);
     fprintf(out, "#SBATCH --job-name=%.*s\n", len ? (int)len : 7, len ? job : "trireme");
     if (!self->given.values[TRM_SBATCH_NODES])
@@ -214,7 +238,12 @@ static void put_command(const batch *self, FILE *out)
     put_word(out, self->directory);
     fputs(" || exit\n", out);
     put_word(out, self->program);
-    fputs(self->given.is_farm ? " each" : " run", out);
+    if (self->queue[0]) {
+        fputs(" serve --queue ", out);
+        put_word(out, self->queue);
+    } else {
+        fputs(self->given.is_farm ? " each" : " run", out);
+    }
     if (!self->has_scratch)
         fputs(" --scratch \"${SLURM_TMPDIR:-${TMPDIR:-/tmp}}\"", out);
     for (int i = 1; i < self->given.argc; i++) {
@@ -303,6 +332,8 @@ int trm_sbatch_command(int argc, char **argv)
     int code = TRM_EXIT_DONE;
     if (read && self.run.help) {
         trm_help_print("sbatch", false);
+    } else if (read && self.queue[0]) {
+        status = write_script(&self, &err);
     } else if (read) {
         status = trm_kernel_find(&self.run.spec, &err);
         if (status == TRM_OK && !self.given.is_farm)

@@ -56,6 +56,7 @@ cluster_scripts += tests/cluster/local.sh
 cluster_scripts += tests/cluster/networks.sh tests/cluster/environment.sh
 cluster_scripts += tests/cluster/sbatch.sh tests/cluster/launchers.sh
 cluster_scripts += tests/cluster/slurm_gpus.sh
+cluster_scripts += tests/cluster/slurm_queue.sh
 EXTRA_DIST += tests/cluster/slurm_launchers.sh tests/support/pals_mpiexec.sh
 cluster_scripts += tests/cluster/recipes.sh tests/cluster/operations.sh tests/cluster/pages.sh
 

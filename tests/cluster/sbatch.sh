@@ -28,6 +28,11 @@ refused_options 2 '--submit takes no value' --submit=now wordcount data -o out
 refused_options 2 'cannot resume with -o -' wordcount data -o -
 refused_options 3 'nothing' nothing data -o out
 refused_options 2 'give -o DIR' each echo ::: a
+unset TRIREME_QUEUE
+refused_options 2 'export TRIREME_QUEUE' serve
+refused_options 2 "--idle 'soon'" serve --queue q --idle soon
+refused_options 2 "put '--queue' after it" --queue q serve
+refused_options 3 'is no queue' serve --queue .
 refused_options 2 'no standard input' each -o out echo
 refused_options 2 'no standard input' each -o out echo :::: -
 refused_options 2 '--halt' each -o out --halt sometimes echo ::: a
@@ -131,6 +136,16 @@ for shell in dash bash; do
     wait $job
     ends $shell 4 0
 done
+
+has_command() { # TEXT ARGUMENT…
+    text=$1
+    shift
+    TRIREME_QUEUE='my q' "$trireme" sbatch "$@" 2>err | grep -qF -e "$text" && pass "sbatch $*" || fail "sbatch $*" "no $text"
+}
+has_command " serve --queue '$(pwd -P)/my q' --scratch /s --idle 5m &" -N 2 serve --scratch /s -t 5 --idle 5m
+has_command " serve --queue $(pwd -P)/q --scratch /s &" serve --queue q --scratch /s
+cp "$kernels/kernel_slow.so" serve
+has_command ' run ./serve data' ./serve data -o out --scratch /s
 
 title='--submit gives the script to sbatch, outside of the job that it is typed in'
 cat >sbatch <<'SBATCH'

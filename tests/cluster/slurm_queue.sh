@@ -1,0 +1,83 @@
+#!/bin/sh
+# Allocations of a real Slurm share a farm, and serve a queue.
+# shellcheck disable=SC2016
+srcdir=${srcdir:-.}
+builddir=${builddir:-.}
+# shellcheck source=tests/support/slurm.sh
+. "$srcdir/tests/support/slurm.sh"
+slurm_isolate "$0" "$(cd "$builddir" && pwd)/slurm-packages"
+# shellcheck source=tests/cases/queue/queue.sh
+. "$srcdir/tests/cases/queue/queue.sh"
+unset CUDA_VISIBLE_DEVICES ROCR_VISIBLE_DEVICES HIP_VISIBLE_DEVICES ZE_AFFINITY_MASK GPU_DEVICE_ORDINAL
+slurm_start "$work/slurm" || { fail 'a Slurm of two hosts' "$why"; finish; }
+ln -s "$srcdir/tests/cases/hosts/hold_gpus.sh" "$work/bin/hold_gpus"
+job=$$
+
+batch() { # ARGUMENT…: sets $id
+    id=$(trireme sbatch "$@" | sed -n 's/^Submitted batch job //p')
+    ids="${ids:-} $id"
+    trap '[ $? = 0 ] || { cat ./*-*.out >>"$work/err"; scancel $ids; }' EXIT
+}
+has_state() { scontrol -o show job "$1" | grep -Eq "JobState=($2)"; }
+completes() {
+    eventually has_state "$1" 'COMPLETED|FAILED'
+    has_state "$1" COMPLETED || wrong 'the batch job has failed'
+}
+has_done() { trireme status farm | grep -q " $1 of 12 done"; }
+have_begun() { [ "$(find . -maxdepth 1 -name '*.began' | wc -l)" -ge "$1" ]; }
+open_gates() { for began in *.began; do : >"${began%.*}"; done; }
+count_finished() { trireme each --finished -o farm | sed 's/$/.began/' | xargs grep -c . >>finished; }
+has_voters() { [ "$(grep -os '"state":"ready","voter":true' farm/.each/launches/*/.trireme/status.json | wc -l)" = 3 ]; }
+
+case_a_farm_outlives_one_allocation_and_the_leader_of_the_other() {
+    # On a busy machine, scancel may reach a command long before its rank.
+    set -- --executors 1 --retries 2 -o farm 'gate {} && echo {}' ::: 1 2 3 4 5 6 7 8 9 10 11 12
+    batch --submit -c 1 each "$@"
+    first=$id
+    eventually have_begun 1
+    batch --submit -N 2 -c 1 each -n 3 "$@"
+    eventually have_begun 4
+    open_gates
+    eventually has_done 4
+    eventually have_begun 8
+    count_finished
+
+    scancel "$first"
+    eventually has_state "$first" CANCELLED
+    exits 0 trireme status farm
+    grep -q "joined by Slurm job $id" "$work/stdout"
+    open_gates
+    eventually has_done '[78]'
+    eventually has_voters
+    count_finished
+
+    kill -9 "$(sed 's/.*"leader_pid":\([0-9]*\).*/\1/' farm/.each/launches/*/.trireme/status.json)"
+    seq 12 | xargs touch
+    completes "$id"
+    prints "$(seq 12)\n" parts farm
+    cut -d: -f1 finished | xargs grep -c . | cmp - finished || wrong 'a finished command has run again'
+}
+
+case_a_batch_job_serves_a_queue_with_all_its_GPUs() {
+    trireme submit --gpus 2 ": {}; hold_gpus 4 CUDA_VISIBLE_DEVICES '\$SLURMD_NODENAME:\$CUDA_VISIBLE_DEVICES'" ::: a b c d >id
+    batch -N 2 --gpus-per-node 4 -t 1:00:00 serve -j 2 --idle 0 --submit
+    completes "$id"
+    exits 0 trireme status q
+    prints_sorted 'n1:0,1\nn1:2,3\nn2:0,1\nn2:2,3\n' trireme wait --print "$(cat id)"
+}
+
+case_a_batch_job_is_queued_again_if_work_remains() {
+    [ -n "${TRM_TEST_FULL:-}" ] || skip_case 'only with TRM_TEST_FULL'
+    submit true
+    submit gate open
+    batch -t 1 serve --idle 0 --submit
+    eventually test -e open.began
+    eventually has_state "$id" PENDING
+    exits 4 trireme status q
+    : >open
+    scontrol update JobId="$id" StartTime=now+2
+    completes "$id"
+    exits 0 trireme status q
+}
+
+run_cases
