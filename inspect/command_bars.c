@@ -2,8 +2,7 @@
 
 #include "inspect/command_bars.h"
 
-#include "jobs/model/spec.h"
-
+#define LANES_MAX 4096u /* of a host */
 /* There are at most EVEN_MAX + APART_MAX bars, and one more per lane. */
 #define EVEN_MAX 20000u
 #define APART_MAX 60000u /* up to here, pauses, failures and long commands begin a new bar */
@@ -12,7 +11,7 @@
 
 static uint64_t key_of(uint32_t rank, uint32_t lane)
 {
-    return (uint64_t)rank * TRM_EXECUTORS_MAX + lane + 1;
+    return (uint64_t)rank * LANES_MAX + lane + 1;
 }
 
 static trm_command_bar *last_of(const trm_command_bars *self, uint32_t rank, uint32_t lane)
@@ -21,24 +20,19 @@ static trm_command_bar *last_of(const trm_command_bars *self, uint32_t rank, uin
     return count ? TRM_ITEMS(&self->bars, trm_command_bar) + count - 1 : NULL;
 }
 
-bool trm_command_bars_has_lane(const trm_command_bars *self, uint32_t rank, uint32_t lane)
-{
-    return last_of(self, rank, lane) != NULL;
-}
-
 /* The lane that became free last leaves the others to commands that began earlier and end later. */
 static uint32_t choose_lane(const trm_command_bars *self, uint32_t rank, uint64_t from_ms)
 {
     const trm_command_bar *best = NULL;
     uint32_t lane = 0;
-    for (; lane < TRM_EXECUTORS_MAX; lane++) {
+    for (; lane < LANES_MAX; lane++) {
         const trm_command_bar *last = last_of(self, rank, lane);
         if (!last)
             break;
         if (last->to_ms <= from_ms && (!best || last->to_ms > best->to_ms))
             best = last;
     }
-    return best ? best->lane : lane % TRM_EXECUTORS_MAX;
+    return best ? best->lane : lane % LANES_MAX;
 }
 
 static bool continues(const trm_command_bars *self, const trm_command_bar *last, const trm_command_bar *next)

@@ -1,6 +1,6 @@
 /* Lays out the results of commands as the bars of a timeline.
  *
- * A result does not name its executor, so a command takes a lane of its rank that was free at its start. With
+ * A result names only its host, so a command takes a lane there that was free at its start. With
  * many commands, a bar stands for several that follow each other. */
 #ifndef TRM_INSPECT_COMMAND_BARS_H
 #define TRM_INSPECT_COMMAND_BARS_H
@@ -23,9 +23,9 @@ typedef struct trm_command_bars {
     trm_int_map last; /* private: each lane's last bar */
 } trm_command_bars;
 
-/* Adds a result, about in the order in which they have ended. Returns false if out of memory. */
+/* Adds a result, about in the order in which they have ended. `rank` stands for its host. Returns false if
+ * out of memory. */
 bool trm_command_bars_add(trm_command_bars *self, uint32_t rank, const trm_queue_result *result);
-bool trm_command_bars_has_lane(const trm_command_bars *self, uint32_t rank, uint32_t lane);
 void trm_command_bars_close(trm_command_bars *self);
 
 #endif

@@ -68,7 +68,7 @@ static void put_help(trm_finding *out, const trm_history *history, const trm_pas
              "under a debugger if you like. If the input is bad, the same command with `--skip-bad-records` "
              "skips the records on which the kernel fails.",
              task->task, dir.is, quoted(piece.file->path, "FILE").is);
-    else if (task->kind == TRM_STAGE_REDUCE)
+    else if (task->kind == TRM_STAGE_REDUCE && !history->farm)
         HELP(out,
              "`trireme logs --task %" PRIu32
              " %s` prints the kernel's messages. A reduce that fails for one key fails the job: change the "

@@ -36,8 +36,9 @@ typedef struct trm_past {
     uint64_t from_ms, to_ms; /* since 1970 */
     uint64_t bytes, bytes_in, records_in, remote_bytes;
     uint32_t cpu_ms, queued_ms, read_ms, write_ms, sync_ms, sort_ms, compress_ms;
-    /* Not 0: it stands for so many commands, and `executor` is only a lane (command_bars.h). `task` is the
-     * first one's number in a farm, and its submission in a queue. They belong to no launch: UINT32_MAX. */
+    /* Not 0: it stands for so many commands, and `rank` and `executor` are only a lane of their host
+     * (command_bars.h). `task` is the first one's number in a farm, and its submission in a queue. They
+     * belong to no launch: UINT32_MAX. */
     uint32_t commands, commands_failed;
     uint32_t spills, merge_passes;
     uint64_t key_records; /* records of a reduce's largest key; 0: none stands out */

@@ -14,7 +14,7 @@ typedef struct placing {
     trm_command_bars bars;
     uint32_t own_ranks; /* those of the events */
     uint64_t collector; /* the launcher of their last launch */
-    trm_int_map others; /* launcher and host → rank, plus 1 */
+    trm_int_map hosts;  /* launcher and host → its first rank, plus 1 */
 } placing;
 
 /* A launcher that takes over the collecting joins under a new ID, but has the same cores. */
@@ -33,41 +33,23 @@ static trm_status note_collector(void *context, uint64_t number, const trm_queue
     return TRM_OK;
 }
 
-static bool is_on_host(const placing *self, uint32_t rank, const trm_queue_result *result)
+/* Returns the next rank of the events on `host`, whose name may be cut short. */
+static uint32_t find_own_rank(const placing *self, const char *host, uint32_t first)
 {
-    const char *host = self->history->ranks[rank].host;
-    return host && strncmp(host, result->host, sizeof result->host - 1) == 0;
-}
-
-/* The name of a result's file has its rank (queue_recorder.h). Without a file, any rank of its host that has
- * an unused executor will do. */
-static uint32_t find_own_rank(const placing *self, const trm_queue_result *result)
-{
-    uint32_t named = (uint16_t)(result->output.file >> 32), found = NO_RANK;
-    if (result->output.file && named < self->own_ranks && is_on_host(self, named, result))
-        return named;
-    for (uint32_t rank = 0; rank < self->own_ranks; rank++) {
-        if (!is_on_host(self, rank, result))
-            continue;
-        found = rank;
-        if (!trm_command_bars_has_lane(&self->bars, rank, self->history->ranks[rank].executors - 1))
-            break;
+    for (uint32_t rank = first; rank < self->own_ranks; rank++) {
+        const char *its = self->history->ranks[rank].host;
+        if (its && strncmp(its, host, sizeof((trm_queue_result){0}.host) - 1) == 0)
+            return rank;
     }
-    return found;
+    return NO_RANK;
 }
 
-static uint32_t find_other_rank(placing *self, const trm_queue_result *result, const trm_queue_profile *by)
+static uint32_t add_rank(trm_history *history, const char *host, const trm_queue_profile *by)
 {
-    trm_history *history = self->history;
-    trm_queue_key key = {{launcher_of(by)}};
-    trm_queue_key_add(&key, result->host, strlen(result->host));
-    uint64_t known = trm_int_map_get(&self->others, key.half[0] | 1);
-    if (known)
-        return (uint32_t)known - 1;
     trm_past_rank *rank = trm_history_rank(history, history->ranks_count);
-    if (!rank || !trm_int_map_put(&self->others, key.half[0] | 1, history->ranks_count))
+    if (!rank)
         return NO_RANK;
-    rank->host = trm_history_keep(history, result->host);
+    rank->host = trm_history_keep(history, host);
     rank->allocation = trm_history_keep(history, by->label);
     rank->launch = history->launches;
     return history->ranks_count - 1;
@@ -77,10 +59,31 @@ static uint32_t find_other_rank(placing *self, const trm_queue_result *result, c
 static bool place(void *context, const trm_queue_result *result, const trm_queue_profile *by)
 {
     placing *self = context;
-    uint32_t rank = launcher_of(by) == self->collector ? find_own_rank(self, result) : NO_RANK;
+    uint64_t launcher = launcher_of(by);
+    trm_queue_key key = {{launcher}};
+    trm_queue_key_add(&key, result->host, strlen(result->host));
+    uint32_t rank = (uint32_t)trm_int_map_get(&self->hosts, key.half[0] | 1) - 1;
+    if (rank == NO_RANK && launcher == self->collector)
+        rank = find_own_rank(self, result->host, 0);
     if (rank == NO_RANK)
-        rank = find_other_rank(self, result, by);
-    return rank == NO_RANK || trm_command_bars_add(&self->bars, rank, result);
+        rank = add_rank(self->history, result->host, by);
+    if (rank == NO_RANK)
+        return true;
+    return trm_int_map_put(&self->hosts, key.half[0] | 1, rank + 1) &&
+           trm_command_bars_add(&self->bars, rank, result);
+}
+
+/* Divides a host's lanes among its ranks. */
+static void spread(const placing *self, trm_command_bar *bar)
+{
+    const trm_past_rank *ranks = self->history->ranks;
+    while (bar->lane >= ranks[bar->rank].executors) {
+        uint32_t next = find_own_rank(self, ranks[bar->rank].host, bar->rank + 1);
+        if (next == NO_RANK)
+            return;
+        bar->lane -= ranks[bar->rank].executors;
+        bar->rank = next;
+    }
 }
 
 static void add_bar(trm_history *self, const trm_command_bar *bar)
@@ -126,10 +129,13 @@ static trm_status add_commands(trm_history *self, trm_err *err)
         status = trm_commands_read(commands, place, &all, err);
     for (size_t i = 0; status == TRM_OK && i < self->count; i++)
         self->tasks[i].kind = TRM_STAGE_REDUCE;
-    for (size_t i = 0; status == TRM_OK && i < TRM_ITEMS_COUNT(&all.bars.bars, trm_command_bar); i++)
-        add_bar(self, TRM_ITEMS(&all.bars.bars, trm_command_bar) + i);
+    for (size_t i = 0; status == TRM_OK && i < TRM_ITEMS_COUNT(&all.bars.bars, trm_command_bar); i++) {
+        trm_command_bar *bar = TRM_ITEMS(&all.bars.bars, trm_command_bar) + i;
+        spread(&all, bar);
+        add_bar(self, bar);
+    }
     trm_command_bars_close(&all.bars);
-    trm_int_map_close(&all.others);
+    trm_int_map_close(&all.hosts);
     return status;
 }
 

@@ -156,7 +156,7 @@ static void put_lane(const composing *c, const lane *at, lane_is is, const block
     uint64_t before_ms = 0;
     snprintf(name, sizeof name, is == LANE_EXECUTOR ? "%u.%u" : "%u", at->rank, at->executor);
     trm_json_object(c->json, NULL);
-    trm_json_string(c->json, "name", is == LANE_HOST || c->history->ranks[at->rank].allocation ? "" : name);
+    trm_json_string(c->json, "name", is == LANE_HOST || c->history->commands ? "" : name);
     trm_json_string(c->json, "host", trm_history_host(c->history, at->rank));
     trm_json_list(c->json, "blocks");
     for (size_t i = 0; i < count; i++) {

@@ -127,8 +127,10 @@ job failed 1 -n 1 "$kernels/kernel_slow.so" "$work/<b>&amp;" && shows 'failed af
 
 name=farm
 rm -rf "$work/out"
-"$trireme" each -q -o "$work/out" 'sleep 0.0{}; [ {} != 2 ]' ::: 1 2 3 2>"$work/err"
-shows "Failed commands\s+1 of 3 commands\s+'sleep 0.02" 'The slowest commands' 'commands\s+(collecting\s+)?failed\s'
+"$trireme" each -q -n 2 --executors 1 -o "$work/out" 'sleep 0.0{}; [ {} != 2 ]' ::: 1 2 3 2>"$work/err"
+shows "Failed commands\s+1 of 3 commands\s+'sleep 0.02" 'The slowest commands' 'commands\s+(collecting\s+)?failed\s' \
+    'commands\s+3, 1 failed' '2 ranks\s+2\s+3\s'
+traced 'a trace of a farm' "$work/out" 5
 
 seq 0 99 >"$work/nodes"
 job forty-rounds 0 -n 1 --executors 2 --partitions 2 -p rounds=40 "$kernels/kernel_driver.so" "$work/nodes" && shows 'call 40: reduce'
