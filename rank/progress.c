@@ -108,6 +108,8 @@ static void add_time_left(const trm_progress_view *self, const trm_progress *pro
     const trm_stage_progress *stage = current(progress);
     double gone = fraction - self->began_fraction;
     bool last_ones = !reads_input(progress) && stage->done + stage->running >= stage->total && stage->running;
+    last_ones |=
+        progress->commands && progress->commands_done + progress->commands_running >= progress->commands;
     bool is_last = progress->commands || (progress->stages_done + 1 >= progress->stages && !progress->job);
     if (gone < FRACTION_MIN || fraction >= 1 || last_ones)
         return;

@@ -86,9 +86,9 @@ typedef struct trm_progress {
     uint32_t stages, stages_done;   /* a job's maps count as one; with a driver, stages so far */
     uint64_t bytes_in, bytes_total; /* read by maps, even running ones; input size (0: no input) */
     uint64_t records_in;
-    uint64_t commands, commands_done, commands_failed; /* of a farm */
-    uint64_t attempts_failed;                          /* failures that counted, over all launches */
-    uint64_t outputs_lost; /* map outputs that needed recomputing, over all launches */
+    uint64_t commands, commands_done, commands_failed, commands_running; /* of a farm */
+    uint64_t attempts_failed; /* failures that counted, over all launches */
+    uint64_t outputs_lost;    /* map outputs that needed recomputing, over all launches */
     uint64_t outputs_copied, outputs_copied_bytes; /* replicas made on a second host under this master */
     uint64_t copies_used;                          /* replicas used because the original was lost */
     uint64_t records_skipped;                      /* bad records found, over all launches */

@@ -115,14 +115,22 @@ void trm_serving_pulse(trm_serving *self, uint32_t from, const trm_pulse *pulse,
 static void stop_for_time(const trm_turn *turn, const trm_dealer_status *status)
 {
     const trm_spec *spec = turn->config->spec;
-    bool had_chance = status->dealt || (!spec->queue.farm && turn->now_ns < trm_time_limit_ns(spec));
-    if (spec->has_full_time && !turn->follows && !status->results && had_chance)
+    const char *goes_on =
+        spec->transient && spec->queue.collects ? "" : "; run the same command to resume the job";
+    bool is_in_vain = spec->has_full_time && !turn->follows && !status->results;
+    if (is_in_vain && status->dealt)
+        trm_turn_end(
+            turn, TRM_ENDING_FAIL, TRM_EFAILED,
+            "no task finished before the time limit, and a command is still running: give the job more time, "
+            "or start it again with smaller tasks (shorter commands)");
+    else if (turn->now_ns >= trm_time_limit_ns(spec))
+        trm_turn_end(turn, TRM_ENDING_INTERRUPT, TRM_OK, "stopped shortly before the time limit%s", goes_on);
+    else if (is_in_vain && !spec->queue.farm)
         trm_turn_end(turn, TRM_ENDING_FAIL, TRM_EFAILED,
-                     "no command can finish before the time limit: give the job more time");
+                     "the remaining commands take longer than the time limit: give the job more time");
     else
         trm_turn_end(turn, TRM_ENDING_INTERRUPT, TRM_OK,
-                     "stopped before the time limit, which the remaining commands would exceed%s",
-                     spec->transient && spec->queue.collects ? "" : "; run the same command to go on");
+                     "stopped before the time limit: another command would be cut off%s", goes_on);
 }
 
 bool trm_serving_step(trm_serving *self, uint64_t *wake_ns)
@@ -166,4 +174,5 @@ void trm_serving_progress(const trm_serving *self, trm_progress *out)
         return;
     out->commands_done = out->commands - farm->commands + farm->succeeded + farm->failed;
     out->commands_failed = farm->failed;
+    out->commands_running = trm_dealer_status_of(self->dealer)->dealt;
 }

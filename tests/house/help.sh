@@ -41,7 +41,7 @@ is_listed() {
     for command in $commands; do ./trireme "$command" --help; done >"$work/all"
     grep -l 'trm_option ' "$srcdir"/cli/*.c "$srcdir"/cli/*/*.c | while read -r file; do
         sed -En "s/.*\{(0,|'.',|\.name =) \"([a-z0-9-]+)\",.*/--\2/p" "$file"
-    done | grep -vx -e --farm -e --whole-hosts -e --transient -e --dryrun | # `trireme each` passes three to its ranks; a second spelling
+    done | grep -vx -e --farm -e --whole-hosts -e --transient -e '--work-.*' -e --dryrun | # for the ranks of `each` and `serve`; a second spelling
         sort -u | while read -r option; do grep -q -- "$option\b" "$work/all" || echo "no help has $option"; done
 }
 check 'each option that a command reads is in a help' is_listed
@@ -84,8 +84,8 @@ known() {
     sed "s/'[^']*'//g; s/\"[^\"]*\"//g" $pages | grep -o 'trireme [a-z][a-z]* [^`|;#]*' | while read -r _ command words; do
         for word in $words; do
             case $word in
-            -- | :::) break ;;
-            ./*) [ "$command" = each ] && break || continue ;;
+            -- | ::: | --literal) break ;;
+            ./*) case $command in each | submit) break ;; *) continue ;; esac ;;
             --[a-z]*) word=${word%%[=[]*} ;;
             -[a-zA-Z]*) word=$(printf %.2s "$word") ;;
             *) continue ;;

@@ -96,6 +96,18 @@ case_a_halt_does_not_outlast_an_interruption() {
     exits 0 "$@"
 }
 
+case_a_hung_call_on_saved_output_is_noticed() {
+    [ "$sanitized" != 1 ] || skip_case 'a sanitizer must be loaded first'
+    slow_file_system
+    echo "* $PWD/out/.each/output/" >hang
+    export TRM_HOSTILE_HANG="$PWD/hang"
+    exits 5 timeout "$JOB_SECONDS" trireme each -o out --io-timeout 8s echo ::: 1
+    says 'out/.each/output.*--io-timeout'
+    : >hang
+    exits 0 farm echo ::: 1
+    holds out/part-00000 '1\n'
+}
+
 case_a_rank_that_was_given_up_starts_nothing_more() {
     seq 600 >list
     start trireme each -o out -n 3 -j1 '[ {} != 300 ] || exec gate a; echo {} >>ran' :::: list
