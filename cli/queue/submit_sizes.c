@@ -44,6 +44,18 @@ static const trm_span *find_column(const char *text, const trm_farm_row *names, 
     return &row->at[column > 0 ? column - 1 : count + column];
 }
 
+/* Spreadsheets write 2.0 for 2. */
+static bool parse_number(const char *text, uint64_t *out)
+{
+    double real;
+    if (trm_parse_size(text, out))
+        return true;
+    if (!trm_parse_double(text, &real) || real < 0 || real > (double)(TRM_NEEDS_MIB_MAX * MIB))
+        return false;
+    *out = (uint64_t)real;
+    return (double)*out == real;
+}
+
 /* A unit may follow the placeholder, as in {mem}G. */
 static trm_status read_size(unsigned kind, const char *given, const trm_farm_row *names,
                             const trm_farm_row *row, int32_t *out, trm_err *err)
@@ -53,6 +65,9 @@ static trm_status read_size(unsigned kind, const char *given, const trm_farm_row
     if (!given)
         return TRM_OK;
     const trm_span *value = is_column(given) ? find_column(given, names, row) : NULL;
+    if (is_column(given) && row->count == 1 && !row->at[0].len)
+        return trm_err_set(err, TRM_EUSAGE, "its line is empty, so it has no %s: -r skips such lines",
+                           kinds[kind].option);
     if (is_column(given) && !value)
         return trm_err_set(
             err, TRM_EUSAGE,
@@ -62,7 +77,7 @@ static trm_status read_size(unsigned kind, const char *given, const trm_farm_row
         snprintf(text, sizeof text, "%.*s%s", (int)value->len, value->at, strchr(given, '}') + 1);
     else
         snprintf(text, sizeof text, "%s", given);
-    if (!trm_parse_size(text, &number) || number < kinds[kind].least || number > kinds[kind].most)
+    if (!parse_number(text, &number) || number < kinds[kind].least || number > kinds[kind].most)
         return trm_err_set(err, TRM_EUSAGE, "%s '%s': write %s", kinds[kind].option, text,
                            kinds[kind].remedy);
     *out = (int32_t)((number + kinds[kind].unit - 1) / kinds[kind].unit);
