@@ -8,7 +8,7 @@ inspect/report_page.inc: inspect/report.html
 $(libtrm_la_OBJECTS): | inspect/report_page.inc
 
 libtrm_la_SOURCES += inspect/command_bars.c inspect/command_bars.h
-libtrm_la_SOURCES += inspect/commands.c inspect/commands.h
+libtrm_la_SOURCES += inspect/command_sums.c inspect/command_sums.h
 libtrm_la_SOURCES += inspect/farm_record.c inspect/farm_record.h
 libtrm_la_SOURCES += inspect/findings.c inspect/findings.h
 libtrm_la_SOURCES += inspect/findings_cuts.c

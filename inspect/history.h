@@ -2,7 +2,7 @@
 #ifndef TRM_INSPECT_HISTORY_H
 #define TRM_INSPECT_HISTORY_H
 
-#include "inspect/commands.h"
+#include "inspect/command_sums.h"
 #include "jobs/plan/plan.h"
 #include "jobs/model/stage.h"
 #include "jobs/model/warnings.h"

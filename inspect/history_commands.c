@@ -139,6 +139,13 @@ static trm_status add_commands(trm_history *self, trm_err *err)
     return status;
 }
 
+/* After an import, the events are still those of a release whose map tasks ran the commands. */
+static bool has_older_events(const trm_history *self)
+{
+    const trm_queue_table *table = &self->commands->view.queue.table;
+    return self->count && self->ended_ms < self->commands->run_ms && !table->succeeded && !table->failed;
+}
+
 void trm_history_add_farm(trm_history *self)
 {
     trm_err err = {""};
@@ -146,6 +153,8 @@ void trm_history_add_farm(trm_history *self)
     if (!self->commands)
         return;
     trm_status status = trm_commands_open_farm(self->commands, self->look.output_dir, &err);
+    if (status == TRM_OK && has_older_events(self))
+        status = TRM_ELOST;
     if (status == TRM_OK)
         status = add_commands(self, &err);
     if (status == TRM_OK)

@@ -201,6 +201,8 @@ static const struct {
                "-n also sets the number of Slurm tasks; without it, Trireme chooses the ranks per host.\n"
                "\n"
                "Options:\n"
+               "--queue DIR\tAfter serve: the queue [$TRIREME_QUEUE].\n"
+               "--idle TIME\tAfter serve: end after this time without a command to run [never].\n"
                "@\n"
                "Examples:\n"
                "\ttrireme sbatch -N 4 -t 4:00:00 wordcount data -o out --submit\n"

@@ -1,6 +1,6 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "inspect/commands.h"
+#include "inspect/command_sums.h"
 
 #include "jobs/farm/farm_runs.h"
 #include "jobs/queue/queue_output.h"
@@ -24,6 +24,7 @@ trm_status trm_commands_open_farm(trm_commands *self, const char *output, trm_er
         return TRM_ELOST;
     status = trm_queue_scan_open(&scan, &queue->dir, &latest, err);
     self->run = latest.id;
+    self->run_ms = latest.submitted_ms;
     self->total = scan.list.settings.commands;
     self->earlier = self->total - latest.commands;
     trm_queue_scan_close(&scan);
