@@ -187,10 +187,26 @@ static bool has_other_layout(const trm_farm *farm, const trm_json_doc *doc)
     return wants_commas != (strcmp(head, "Seq,") == 0) || (spec->format == TRM_TEXT_JSON) != (head[0] == '[');
 }
 
+static bool has_damaged_status(const trm_farm *farm)
+{
+    output_path path;
+    trm_json_doc doc;
+    uint8_t *text = NULL;
+    size_t len;
+    snprintf(path, sizeof path, "%s/" TRM_STATUS_NAME, farm->run.spec.state_dir);
+    trm_status status = trm_fs_read_whole(farm->queue.dir.fs, path, MANIFEST_BYTES_MAX, &text, &len, NULL);
+    if (status == TRM_OK)
+        status = trm_json_parse(&doc, text, len, NULL);
+    if (status == TRM_OK)
+        trm_json_doc_close(&doc);
+    free(text);
+    return status == TRM_ECORRUPT;
+}
+
 trm_status trm_farm_repair_check(const trm_farm *farm, trm_err *err)
 {
     trm_json_doc doc;
-    if (farm->has_lost_state)
+    if (farm->has_lost_state || has_damaged_status(farm))
         return trm_err_set(err, TRM_ELOST, "'%.600s' is damaged or missing", farm->run.spec.state_dir);
     for (size_t i = 0; i < MANIFESTS; i++)
         if (examine_manifest(farm, manifests[i]) == TRM_ECORRUPT)
@@ -220,6 +236,8 @@ void trm_farm_repair_prepare(const trm_farm *farm)
     for (size_t i = 0; i < MANIFESTS && farm->runs.published.id; i++)
         if (examine_manifest(farm, manifests[i]) == TRM_ECORRUPT)
             fs->ops->remove(fs, path_of(farm, path, manifests[i]), NULL);
+    if (farm->has_lost_state) /* the launch expects the directory of --state */
+        trm_fs_make_own_dir(fs, farm->run.spec.state_dir, NULL);
     if (trm_state_shows_job(farm->output, fs))
         return;
     trm_status status = trm_fs_make_own_dir(fs, path_of(farm, path, TRM_STATE_DIR_NAME), NULL);

@@ -68,7 +68,7 @@ case_a_damaged_output_is_written_again() {
     cat out/part-* out/log/part-* >whole
     for damage in 'truncate -s 5 log/part-00000' 'sed -i s/1/7/ part-00000' 'truncate -s 50 _SUCCESS' \
         ': >failed/_SUCCESS' 'rm -r .trireme' 'rm -r .trireme; : >_SUCCESS' \
-        'find .trireme -type f -exec truncate -s 9 {} +'; do
+        ': >.trireme/status.json' 'find .trireme -type f -exec truncate -s 9 {} +'; do
         (cd out && sh -c "$damage")
         exits 0 farm "$noted" ::: 1 2
         says 'written again'
@@ -79,6 +79,13 @@ case_a_damaged_output_is_written_again() {
     exits 0 farm "$noted" ::: 1 2
     says 'done already: '
     prints '1\n2\nmine\nmine\n' sort ran out/notes out/log/notes
+}
+
+case_a_separate_state_may_be_removed() {
+    exits 0 farm --state state "$noted" ::: 1
+    rm -r state
+    exits 0 farm --state state "$noted" ::: 1
+    holds ran '1\n'
 }
 
 case_the_result_of_another_job_is_no_damage() {
