@@ -56,7 +56,7 @@ void trm_farm_output_close(trm_farm *self)
 static trm_status find_farm(const trm_farm *self, trm_err *err)
 {
     static trm_saved_identity saved;
-    static const char *const places[] = {"", "/" TRM_OLD_NAME ".new", "/" TRM_OLD_NAME};
+    static const char *const places[] = {"", ("/" TRM_OLD_NAME ".new"), ("/" TRM_OLD_NAME)};
     char dir[TRM_FS_PATH_BYTES_MAX + 16];
     trm_status status = TRM_ELOST;
     for (size_t i = 0; i < sizeof places / sizeof places[0] && status == TRM_ELOST; i++) {

@@ -9,6 +9,7 @@
 #include "runtime/os/fs_retrying.h"
 #include "workers/worker/worker_self.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #define MS TRM_NS_PER_MS
@@ -132,6 +133,7 @@ void worker_commands_acknowledged(worker_commands *self, const trm_order *order)
  * search begins at `from`. */
 static void pick(const uint64_t *used, unsigned all, unsigned count, unsigned from, uint64_t *out)
 {
+    assert(count <= all && from < all);
     unsigned start = from;
     for (unsigned i = 0, run = 0; i < all && run < count; i++) {
         unsigned at = (from + i) % all;
