@@ -205,18 +205,25 @@ void trm_queue_checkpoint(trm_queue *self)
     trm_queue_log_pack(&self->dir, self->table.applied, NULL);
 }
 
-uint32_t trm_queue_estimate_unfinished(const trm_queue_dir *dir)
+trm_queue_glimpse trm_queue_snapshot_glimpse(const trm_queue_dir *dir)
 {
+    trm_queue_glimpse seen = {0};
     trm_queue_path path;
     trm_file *file;
-    uint32_t start[3] = {0}; /* magic, version, count */
+    trm_reader in;
+    uint8_t start[32] = {0};
     size_t got;
     if (dir->fs->ops->open(dir->fs, trm_queue_name(dir, path, "snapshot"), TRM_FS_READ, &file, NULL) !=
         TRM_OK)
-        return 0;
+        return seen;
     dir->fs->ops->read_at(file, 0, start, sizeof start, &got, NULL);
+    dir->fs->ops->size(file, &seen.bytes, NULL);
     dir->fs->ops->close(file);
-    return start[2];
+    trm_reader_init(&in, start, sizeof start);
+    trm_get_u64(&in); /* magic and version */
+    seen.unfinished = trm_get_u32(&in);
+    seen.applied = trm_get_varint(&in);
+    return seen;
 }
 
 /* ---- Submissions of any age ---- */

@@ -34,8 +34,14 @@ trm_status trm_queue_append(trm_queue *self, const trm_queue_entry *entry,
                             const trm_queue_append_options *options, trm_err *err);
 /* Writes a snapshot and packs the log, if that is due. The next one makes up for a failure. */
 void trm_queue_checkpoint(trm_queue *self);
-/* Returns about how many submissions were unfinished at the last checkpoint. Cheap. */
-uint32_t trm_queue_estimate_unfinished(const trm_queue_dir *dir);
+
+/* The start of the snapshot, unchecked; zeros if there is none. */
+typedef struct trm_queue_glimpse {
+    uint64_t applied, bytes;
+    uint32_t unfinished; /* submissions */
+} trm_queue_glimpse;
+
+trm_queue_glimpse trm_queue_snapshot_glimpse(const trm_queue_dir *dir);
 
 /* Reads ended/ID. False proves nothing, because that file is only a cache. */
 bool trm_queue_has_ended(const trm_queue_dir *dir, uint64_t id, trm_queue_summary *out);

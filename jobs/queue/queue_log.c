@@ -277,10 +277,12 @@ static trm_status note_end(void *next, uint64_t number, const uint8_t *frame, si
 }
 
 /* Any name proves that all lower numbers are taken. Only the heads of earlier spans are sure to have one. */
-trm_status trm_queue_log_find_end(const trm_queue_dir *dir, uint64_t *next, trm_err *err)
+trm_status trm_queue_log_find_end_from(const trm_queue_dir *dir, uint64_t hint, uint64_t *next, trm_err *err)
 {
     uint64_t known = 1, step = dir->span;
     trm_status status = refresh(dir, err);
+    if (status == TRM_OK && hint > dir->span)
+        status = try_step(dir, &known, head_of(dir, hint) - known, err);
     for (uint64_t before = 0; status == TRM_OK && known != before && step < TRM_QUEUE_NUMBER_MAX; step *= 2) {
         before = known;
         status = try_step(dir, &known, step, err);
@@ -289,6 +291,11 @@ trm_status trm_queue_log_find_end(const trm_queue_dir *dir, uint64_t *next, trm_
         status = try_step(dir, &known, step, err);
     *next = known;
     return status == TRM_OK ? read_frames(dir, known, UINT64_MAX, note_end, next, err) : status;
+}
+
+trm_status trm_queue_log_find_end(const trm_queue_dir *dir, uint64_t *next, trm_err *err)
+{
+    return trm_queue_log_find_end_from(dir, 0, next, err);
 }
 
 trm_status trm_queue_log_check_end(const trm_queue_dir *dir, uint64_t next, trm_err *err)

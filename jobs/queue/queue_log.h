@@ -19,6 +19,8 @@ trm_status trm_queue_log_read(const trm_queue_dir *dir, uint64_t first, uint64_t
 
 /* Finds the first free number, in logarithmic time. */
 trm_status trm_queue_log_find_end(const trm_queue_dir *dir, uint64_t *next, trm_err *err);
+/* The same, in the logarithm of the distance from the entry `hint`. Any hint is safe. */
+trm_status trm_queue_log_find_end_from(const trm_queue_dir *dir, uint64_t hint, uint64_t *next, trm_err *err);
 /* Checks that `next`, where a reading has ended, is no hole that a lost file has left. */
 trm_status trm_queue_log_check_end(const trm_queue_dir *dir, uint64_t next, trm_err *err);
 

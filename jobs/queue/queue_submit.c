@@ -10,13 +10,22 @@
 #include <stdlib.h>
 
 #define ONCE_BYTES_MAX 4096u
+#define SNAPSHOT_BYTES_PER_ENTRY 2048u /* that submitters write, on average */
 
+/* Loads the table only if the queue would be full were every entry since the snapshot a submission. */
 static trm_status check_room(const trm_queue_dir *dir, trm_err *err)
 {
     trm_queue queue;
-    if (trm_queue_estimate_unfinished(dir) < TRM_QUEUE_UNFINISHED_MAX - dir->span)
+    trm_queue_glimpse snapshot = trm_queue_snapshot_glimpse(dir);
+    uint64_t next = 0;
+    if (snapshot.unfinished + snapshot.bytes / SNAPSHOT_BYTES_PER_ENTRY + dir->span <
+        TRM_QUEUE_UNFINISHED_MAX)
         return TRM_OK;
-    trm_status status = trm_queue_open(&queue, dir, err);
+    trm_status status = trm_queue_log_find_end_from(dir, snapshot.applied, &next, err);
+    if (status != TRM_OK || snapshot.unfinished + (next - 1 - snapshot.applied) < TRM_QUEUE_UNFINISHED_MAX)
+        return status;
+    status = trm_queue_open(&queue, dir, err);
+    queue.is_checkpoint_due = status == TRM_OK && queue.table.applied - snapshot.applied >= dir->span;
     if (status == TRM_OK && queue.table.submissions.count >= TRM_QUEUE_UNFINISHED_MAX)
         status = trm_err_set(
             err, TRM_EOUTPUT,
@@ -99,6 +108,19 @@ static trm_status find_first_try(const search *self, uint64_t *next, trm_err *er
     return status;
 }
 
+/* A larger snapshot is written less often, so that its cost per submission stays the same. */
+static void end_span(const trm_queue_dir *dir, uint64_t last)
+{
+    trm_queue queue;
+    trm_queue_glimpse snapshot = trm_queue_snapshot_glimpse(dir);
+    trm_queue_log_pack(dir, last, NULL);
+    if (last - snapshot.applied < snapshot.bytes / SNAPSHOT_BYTES_PER_ENTRY)
+        return;
+    bool is_open = trm_queue_open(&queue, dir, NULL) == TRM_OK;
+    queue.is_checkpoint_due = is_open;
+    trm_queue_close(&queue);
+}
+
 trm_status trm_queue_submit(const trm_queue_dir *dir, const trm_queue_request *request, uint64_t wall_ms,
                             uint64_t *id, trm_err *err)
 {
@@ -106,7 +128,7 @@ trm_status trm_queue_submit(const trm_queue_dir *dir, const trm_queue_request *r
     trm_queue_path log;
     trm_writer bytes = {0};
     trm_queue_entry_encode(&(trm_queue_entry){.wall_ms = wall_ms, .request = *request}, &bytes);
-    trm_status status = trm_queue_log_find_end(dir, id, err);
+    trm_status status = trm_queue_log_find_end_from(dir, trm_queue_snapshot_glimpse(dir).applied, id, err);
     if (status == TRM_OK && is_set(twin.once))
         status = find_first_try(&twin, id, err);
     if (status == TRM_OK && is_set(twin.once))
@@ -120,11 +142,7 @@ trm_status trm_queue_submit(const trm_queue_dir *dir, const trm_queue_request *r
         status = dir->fs->ops->sync_dir(dir->fs, trm_queue_name(dir, log, "log"), err);
         return status == TRM_OK ? TRM_AGAIN : status;
     }
-    if (status == TRM_OK && *id % dir->span == 0) {
-        trm_queue queue;
-        bool is_open = trm_queue_open(&queue, dir, NULL) == TRM_OK;
-        queue.is_checkpoint_due = is_open;
-        trm_queue_close(&queue);
-    }
+    if (status == TRM_OK && *id % dir->span == 0)
+        end_span(dir, *id);
     return status;
 }

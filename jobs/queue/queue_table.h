@@ -102,7 +102,7 @@ typedef struct trm_queue_offer {
 /* Iterates by falling priority, from *at = 0. `seconds`: as in a claim. */
 bool trm_queue_table_next_offer(trm_queue_table *self, size_t *at, uint32_t seconds, trm_queue_offer *out);
 
-/* A snapshot begins with the number of unfinished submissions, as a u32. */
+/* A snapshot begins with the number of unfinished submissions, as a u32, and `applied`, as a varint. */
 void trm_queue_table_encode(const trm_queue_table *self, trm_writer *out);
 /* Fills an empty table. Returns false, and leaves it empty, if the bytes are malformed or memory runs out. */
 bool trm_queue_table_decode(trm_queue_table *self, trm_reader in);
