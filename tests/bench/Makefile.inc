@@ -1,5 +1,6 @@
 # Benchmarks: built with `make tests/bench/bench_NAME`, not by the test suite.
 EXTRA_PROGRAMS += tests/bench/bench_datapath
+EXTRA_PROGRAMS += tests/bench/bench_dealer
 EXTRA_PROGRAMS += tests/bench/bench_log
 EXTRA_PROGRAMS += tests/bench/bench_master
 tests_bench_bench_master_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=free
@@ -41,6 +42,7 @@ bench_needs = $(bin_PROGRAMS) $(kernel_LTLIBRARIES) $(format_LTLIBRARIES) $(benc
 bench_needs += tests/bench/peers/digest$(EXEEXT) tests/bench/peers/make_input$(EXEEXT) tests/bench/peers/measure$(EXEEXT)
 bench_needs += tests/bench/peers/make_table$(EXEEXT) tests/bench/bench_raft$(EXEEXT) tests/bench/bench_log$(EXEEXT)
 bench_needs += tests/bench/kernel_blobs.la tests/bench/shuffle_probe.la tests/bench/plain_mpi$(EXEEXT)
+bench_needs += tests/bench/bench_dealer$(EXEEXT)
 bench_needs += tests/bench/bench_master$(EXEEXT) tests/bench/sort_model$(EXEEXT)
 bench: $(bench_needs)
 	@srcdir='$(srcdir)' builddir=. CC='$(CC)' $(srcdir)/tests/bench/bench.sh

@@ -18,6 +18,7 @@ libtrm_support_la_SOURCES += tests/support/fs_mem.c tests/support/fs_mem.h tests
 libtrm_support_la_SOURCES += tests/support/fs_mem_crash.c tests/support/fs_mem_store.c
 libtrm_support_la_SOURCES += tests/support/fs_view.c tests/support/fs_view.h
 libtrm_support_la_SOURCES += tests/support/fs_client.c tests/support/fs_client.h
+libtrm_support_la_SOURCES += tests/support/dealer_rig.c tests/support/dealer_rig.h
 libtrm_support_la_SOURCES += tests/support/fibers.c tests/support/fibers.h tests/support/file_fiber.h
 libtrm_support_la_SOURCES += tests/support/histories.c tests/support/histories.h tests/support/rounds.h
 libtrm_support_la_SOURCES += tests/support/replog_mem.c tests/support/replog_mem.h
