@@ -3,6 +3,7 @@ runtime_tests =
 runtime_tests += tests/unit/runtime/test_allocation
 runtime_tests += tests/unit/runtime/test_background
 runtime_tests += tests/unit/runtime/test_bytes
+runtime_tests += tests/unit/runtime/test_int_map
 runtime_tests += tests/unit/runtime/test_child
 runtime_tests += tests/unit/runtime/test_codec
 runtime_tests += tests/unit/runtime/test_decimal

@@ -1,5 +1,6 @@
 # The unit tests of scheduler/.
 scheduler_tests =
+scheduler_tests += tests/unit/scheduler/test_dealer
 scheduler_tests += tests/unit/scheduler/test_events
 scheduler_tests += tests/unit/scheduler/test_epochs
 scheduler_tests += tests/unit/scheduler/test_state_dir
