@@ -60,7 +60,13 @@ plane_tests = tests/unit/jobs/test_table tests/unit/scheduler/test_state_dir tes
 plane_tests += tests/unit/scheduler/test_master tests/unit/scheduler/test_master_copies tests/unit/scheduler/test_master_outputs
 plane_tests += tests/unit/scheduler/test_master_ranks tests/unit/scheduler/test_master_twice tests/unit/workers/test_recover tests/unit/jobs/test_driven
 plane_tests += tests/simulation/master_sim tests/simulation/worker_sim tests/simulation/plane_sim
-.PHONY: list-consensus-tests list-plane-tests
+
+# … and those of the queue for queue-….
+queue_tests = tests/unit/jobs/test_queue_files tests/unit/jobs/test_queue_table tests/unit/runtime/test_int_map
+queue_tests += tests/unit/scheduler/test_dealer tests/simulation/queue_sim
+.PHONY: list-consensus-tests list-plane-tests list-queue-tests
+list-queue-tests:
+	@echo $(queue_tests)
 list-consensus-tests:
 	@echo $(consensus_tests)
 list-plane-tests:

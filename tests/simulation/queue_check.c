@@ -243,6 +243,11 @@ uint64_t check_entries(void)
     return seen.table.applied;
 }
 
+bool check_has_joined(trm_queue_writer by)
+{
+    return memcmp(&seen.member[by.allocation].by, &by, sizeof by) == 0;
+}
+
 bool check_has_work(void)
 {
     return seen.table.submissions.count;

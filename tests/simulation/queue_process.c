@@ -72,7 +72,7 @@ void lose_power(void)
 bool process_goes_on(process *self)
 {
     while (!self->is_dead && NOW < self->resume_ns)
-        trm_fiber_sleep(self->resume_ns - NOW);
+        trm_fiber_sleep(self->resume_ns - NOW < SLACK_NS_MAX ? self->resume_ns - NOW : SLACK_NS_MAX);
     return !self->is_dead;
 }
 
@@ -91,6 +91,14 @@ static void stall(process *self)
     trace(self, "stalls");
     while (!self->is_dead && check_entries() < until && NOW < until_ns)
         trm_fiber_sleep(100 * MS + slack_ns());
+}
+
+/* Lets a suspended allocation write while another prepares its eviction. */
+static void cross_salvage(void)
+{
+    for (process *one = world.newest; one; one = one->older)
+        one->resume_ns = 0;
+    trm_fiber_sleep(2 * SLACK_NS_MAX);
 }
 
 static void strike(process *self)
@@ -124,7 +132,11 @@ static trm_status before_call(void *context, trm_fs_call call, const char *path)
         trm_fiber_sleep(below(5 * MS));
     if (often(world.stall_permille * (gives_name ? 10 : 1)))
         stall(self);
-    if (++world.calls == world.fault_call)
+    if (call == TRM_CALL_LOOK && strcmp(path, QUEUE_PATH "/journals") == 0 && world.tests_lease && often(400))
+        cross_salvage();
+    if (++world.calls == world.fault_call && world.spares_reads && call == TRM_CALL_LOOK)
+        world.fault_call++;
+    if (world.calls == world.fault_call)
         strike(self);
     if (!process_goes_on(self))
         return TRM_EIO;

@@ -42,6 +42,8 @@ static trm_status save(sim_rank *self, sim_order *order)
         return TRM_EIO;
     }
     check_journaled(self, order);
+    if (often(world.aimed_permille))
+        process_kill(&self->is);
     status = trm_queue_output_sync(&self->dir, result->output.allocation, result->output.file, &err);
     if (!process_succeeds(&self->is, status, &err) && !self->is.is_dead)
         check_unsaved(order);

@@ -15,6 +15,7 @@
 
 #define SWEEPS (2 * SWEEP_FAULTS)
 #define END_NS_MAX (3000 * SECOND) /* after the last fault */
+#define AIMED_NS (200 * SECOND)
 #define CALLS_MAX 2000000u
 
 struct queue_world world;
@@ -43,6 +44,14 @@ static bool keep_going(void)
     return has_requests || check_has_work();
 }
 
+static void replace_leader(sim_launcher *self, uint64_t ns)
+{
+    trace(&self->leader->is, "is suspended and replaced");
+    self->leader->is.resume_ns = NOW + ns;
+    self->wants_leader = true;
+    trm_fiber_wake(self->is.fiber);
+}
+
 static void suspend_all(sim_launcher *self, uint64_t ns)
 {
     for (process *one = world.newest; one; one = one->older)
@@ -50,6 +59,30 @@ static void suspend_all(sim_launcher *self, uint64_t ns)
             one->resume_ns = NOW + ns + below(50 * MS);
     for (unsigned i = 0; i < RANKS; i++)
         rank_suspend(self->rank[i], ns);
+}
+
+/* With two leaders, either may be the first to wake after the eviction. */
+static void outlast_lease(void)
+{
+    keep_going();
+    trm_fiber_sleep(SECOND + below(4 * SECOND));
+    sim_launcher *victim = world.launcher[0];
+    if (!victim->leader)
+        return;
+    if (often(500)) {
+        replace_leader(victim, SECOND);
+        trm_fiber_sleep(SECOND / 2);
+    }
+    suspend_all(victim, 170 * SECOND);
+    trm_fiber_sleep(180 * SECOND);
+}
+
+static bool have_all_joined(void)
+{
+    for (unsigned i = 0; i < world.allocations; i++)
+        if (!check_has_joined(world.launcher[i]->by))
+            return false;
+    return true;
 }
 
 static void inject(sim_launcher *victim)
@@ -88,9 +121,7 @@ static void inject(sim_launcher *victim)
         suspend_all(victim, ns);
         break;
     default:
-        trace(&victim->leader->is, "is suspended and replaced");
-        victim->leader->is.resume_ns = NOW + ns;
-        victim->wants_leader = true;
+        replace_leader(victim, ns);
     }
     trm_fiber_wake(victim->is.fiber);
 }
@@ -98,7 +129,10 @@ static void inject(sim_launcher *victim)
 static void direct(void *context)
 {
     world.active_ns = NOW;
-    for (uint64_t faults = world.is_short ? 0 : below(16); faults && keep_going(); faults--) {
+    if (world.tests_lease)
+        outlast_lease();
+    for (uint64_t faults = world.is_short || world.tests_lease ? 0 : below(16); faults && keep_going();
+         faults--) {
         trm_fiber_sleep(below(2 * SECOND + 4 * slack_ns()));
         /* Little can go wrong between the bursts of calls. */
         for (uint64_t calls = world.calls + below(30), tries = 0; world.calls < calls && tries < 200; tries++)
@@ -108,7 +142,10 @@ static void direct(void *context)
             inject(victim);
     }
     world.stall_permille = world.error_permille = 0;
-    for (uint64_t calm_ns = NOW; keep_going(); trm_fiber_sleep(SECOND + slack_ns()))
+    for (uint64_t until_ns = NOW + AIMED_NS; world.aimed_permille && NOW < until_ns && keep_going();)
+        trm_fiber_sleep(SECOND + slack_ns());
+    world.aimed_permille = 0;
+    for (uint64_t calm_ns = NOW; keep_going() || !have_all_joined(); trm_fiber_sleep(SECOND + slack_ns()))
         REQUIRE(NOW - calm_ns < END_NS_MAX && world.calls < CALLS_MAX, "the work does not end");
     process_kill_children(NULL);
 }
@@ -122,6 +159,8 @@ static void play(const struct queue_world *scenario)
     world.disk = trm_fs_mem_create(world.seed + world.fault_call);
     trm_fs_mem_append_safely(world.disk);
     trm_fibers_run(direct, NULL);
+    world.disk->ops->sync_dir(world.disk, QUEUE_PATH "/log", NULL);
+    trm_fs_mem_crash(world.disk); /* all that the log names must be durable */
     check_end();
     for (process *older; world.newest; world.newest = older) {
         older = world.newest->older;
@@ -140,10 +179,11 @@ static void sweep(struct queue_world *scenario)
     scenario->allocations = scenario->requests = scenario->commands_max = 2;
     scenario->fault = (sweep_fault)(scenario->seed % SWEEP_FAULTS);
     scenario->has_stale_handles = scenario->fault == SWEEP_STALL;
+    scenario->spares_reads = scenario->fault != SWEEP_STALL && scenario->seed <= SWEEPS;
     scenario->fault_call = only ? strtoull(only, NULL, 10) : 1;
     do {
         play(scenario);
-        scenario->fault_call += trm_test_divisor();
+        scenario->fault_call = world.fault_call + trm_test_divisor();
     } while (!only && scenario->fault_call <= world.calls);
 }
 
@@ -165,6 +205,8 @@ static void run(uint64_t seed, bool traces, void *totals)
     scenario.stall_permille = trm_draw_often(draw, 500) ? 3 : 0;
     scenario.error_permille = trm_draw_often(draw, 300) ? 8 : 0;
     scenario.lost_permille = trm_draw_often(draw, 400) ? 100 : 0;
+    scenario.tests_lease = scenario.allocations > 1 && trm_draw_often(draw, 300);
+    scenario.aimed_permille = !scenario.tests_lease && trm_draw_often(draw, 400) ? 150 : 0;
     play(&scenario);
 }
 
@@ -206,8 +248,11 @@ static void on_abort(int number)
 
 int main(int argc, char **argv)
 {
-    static const trm_histories histories = {
+    trm_histories histories = {
         "queue_sim", "QUEUE_HISTORIES", 300, 1000, COUNTS * sizeof(uint64_t), run, print, covers};
+    const char *full = getenv("TRM_TEST_FULL");
+    if (full && full[0])
+        histories.count *= 10;
     signal(SIGABRT, on_abort);
     return trm_histories_main(&histories, argc, argv);
 }

@@ -104,8 +104,11 @@ extern struct queue_world {
     /* The scenario. */
     unsigned span, allocations, requests, commands_max;
     bool by_rename, has_stale_handles, has_quick_commands, is_short;
+    bool tests_lease; /* one allocation is suspended beyond it, and nobody is killed */
     unsigned stall_permille, error_permille, lost_permille;
-    uint64_t fault_call; /* from 1; 0: none */
+    unsigned aimed_permille; /* of a journal's records, after which its rank dies */
+    uint64_t fault_call;     /* from 1; 0: none */
+    bool spares_reads;       /* the fault moves on to the next call that changes something */
     sweep_fault fault;
 } world;
 
@@ -155,6 +158,7 @@ void check_order(const sim_rank *rank, sim_order *order);
 void check_journaled(const sim_rank *rank, const sim_order *order);
 void check_unsaved(const sim_order *order);
 void check_acknowledged(const sim_rank *rank, const sim_order *order);
+bool check_has_joined(trm_queue_writer by);
 bool check_has_work(void);
 uint64_t check_entries(void);
 void check_end(void); /* also resets the checker */
