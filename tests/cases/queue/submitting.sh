@@ -59,13 +59,13 @@ case_a_repeated_command_submits_once() {
 }
 
 case_sizes_come_from_columns() {
-    printf 'name,cores,mb\na,2,100\nb,1,200\nc,2.0,100\n\n' >jobs
-    exits 2 trireme submit --colsep , --header : --cores '{cores}' echo :::: jobs
+    printf 'name,cores,mb\na,2,100\nb,1,200\nc,2.0,100\n\n' >jobs.csv
+    exits 2 trireme submit --colsep , --header : --cores '{cores}' echo :::: jobs.csv
     says 'command 4: its line is empty.*-r skips'
-    submit -r --colsep , --header : --cores '{cores}' --memory '{mb}M' 'echo {name} $TRIREME_CORES' :::: jobs
+    submit -r --colsep , --header : --cores '{cores}' --memory '{mb}M' 'echo {name} $TRIREME_CORES' :::: jobs.csv
     serve -j+1
     prints 'a 2\nb 1\nc 2\n' trireme wait --print 1
-    exits 2 trireme submit --colsep , --header : --memory '{mb}' echo :::: jobs
+    exits 2 trireme submit --colsep , --header : --memory '{mb}' echo :::: jobs.csv
     says "command 1: --memory '100': write a size with its unit"
 }
 
@@ -85,7 +85,7 @@ case_mistakes_submit_nothing() {
     exits 2 trireme submit --after 999 true
     says 'no submission 999'
     exits 2 trireme submit --after '' true
-    exits 2 trireme submit echo {}
+    exits 2 trireme submit echo '{}'
     says 'no values'
     exits 2 trireme submit --cores 0 true
     exits 2 trireme wait 1 2
