@@ -52,10 +52,12 @@ static trm_reader *first_bytes(size_t len)
 
 static void plain_messages_arrive(void **state)
 {
-    ARRIVES(order, true, 16, TASK, U32(0), U32(2), U32(1),
-            {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, U32(3)});
+    ARRIVES(order, true, 16, false, TASK, U32(0), U32(2), U32(1),
+            .skip = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, U32(3)});
     ARRIVES(order, .probe = true, .first = 4, .end = 4);
     ARRIVES(order, .skips_count = 1);
+    ARRIVES(order, .has_command = true, .task = TRM_COMMAND_TASKS_FIRST,
+            .command = {1ull << 40, U64(0), {2, 3, 4}, 5, 1, {6, 7, 8, U64(1)}, U64(2)});
     ARRIVES(resync, true);
     ARRIVES(output_at, TASK, U32(0), RANK, 1);
     ARRIVES(recovered, {U64(0), "/store"}, true);
@@ -75,8 +77,8 @@ static void plain_messages_arrive(void **state)
 static void a_hello_arrives(void **state)
 {
     static char cores[] = "cores";
-    SEND(hello, true, TRM_EJOB, "why", "host", U64(0), U64(1), U64(2), TRM_EXECUTORS_MAX, U64(3), cores, 5,
-         .run_store = "/store");
+    SEND(hello, true, TRM_EJOB, "why", "host", U64(0), U64(1), U64(2), TRM_EXECUTORS_MAX, U64(3),
+         {TRM_NEEDS_CORES_MAX, 2, 3}, cores, 5, .run_store = "/store");
     BORROWED(bindings);
     assert_memory_equal(&got, &sent, sizeof got);
 }
@@ -93,11 +95,12 @@ static void a_report_arrives(void **state)
     SEND(report, true, TASK, U32(0), TRM_EKERNEL, false, U32(1), TRM_EXECUTORS_MAX - 1, U64(0), U64(1),
          {1, 2, 3, 4, 5, 6, 7, U64(2), "key"}, {{U64(3), U64(4), U32(2)}, [TRM_OUTPUTS_MAX - 1] = {1, 2, 3}},
          {{8, [TRM_COUNTER_COUNT - 1] = U64(5)}}, NULL, 0, "why", 3, BYTES("lost"), 4, BYTES("calls"), 5,
-         BYTES("mind"), 4);
+         BYTES("mind"), 4, BYTES("result"), 6);
     got.totals = NULL;
     BORROWED(text);
     BORROWED(unreadable);
     BORROWED(warnings);
+    BORROWED(result);
     BORROWED(asked);
     assert_memory_equal(&got, &sent, sizeof got);
 }
@@ -128,6 +131,7 @@ static void impossible_values_are_refused(void **state)
 {
     IS_VALID(false, order, .task = TASK + 1);
     IS_VALID(false, order, .probe = true, .first = 5, .end = 4);
+    IS_VALID(false, order, .has_command = true, .task = 1, .command.needs.cores = 1);
     IS_VALID(false, order, .skips_count = 2, .skip = {4, 4});
     IS_VALID(false, hello, .status = TRM_EJOB, .executors = TRM_EXECUTORS_MAX + 1);
     IS_VALID(false, hello, .status = 3);
