@@ -269,5 +269,6 @@ void trm_findings_failed(trm_findings *self, const trm_history *history, uint64_
     if (strcmp(self->state, "running") != 0 || !history->has_status)
         return;
     add_silence(self, history, now_ms);
-    add_stuck(self, history, now_ms);
+    if (!history->commands)
+        add_stuck(self, history, now_ms);
 }

@@ -343,8 +343,10 @@ static void put_running(const composing *c)
         c->history->has_status && strcmp(c->findings->state, "running") == 0 ? trm_json_root(doc) : NULL;
     char text[TRM_FINDING_BYTES];
     trm_json_list(c->json, "running");
-    if (c->history->commands && strcmp(c->findings->state, "running") == 0)
+    if (c->history->commands && strcmp(c->findings->state, "running") == 0) {
         put_commands(c, c->history->commands->running, 0);
+        record = NULL; /* it lists the same commands, without their words */
+    }
     for (const trm_json_value *at = trm_json_first(doc, trm_json_find(doc, record, "running")); at;
          at = trm_json_next(doc, at)) {
         uint32_t rank = (uint32_t)trm_json_get_u64(doc, at, "rank", UINT32_MAX);

@@ -304,6 +304,12 @@ void trm_progress_kept(const trm_progress *progress, const trm_spec *spec, uint3
     char of_reduces[64] = "", place[TRM_FS_PATH_BYTES_MAX + 32] = "";
     if ((!maps->done && !reduces->done) || !trm_spec_can_resume(spec))
         return;
+    if (spec->queue.dir) {
+        if (exit_code != TRM_EXIT_FAILED && progress->commands_done)
+            trm_info("%" PRIu64 " of %" PRIu64 " commands are done and kept",
+                     progress->commands_done - progress->commands_failed, progress->commands);
+        return;
+    }
     if (reduces->done)
         snprintf(of_reduces, sizeof of_reduces, " and %u of %u reduce tasks", reduces->done, reduces->total);
     if (reduces->done < reduces->total)

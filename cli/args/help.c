@@ -124,6 +124,8 @@ static const struct {
      "--after ID\tStart when these submissions have succeeded. If one does not, this one is cancelled. "
      "Commas separate IDs.\n"
      "--after-any ID\tStart when these submissions have ended in any way.\n"
+     "--again ID\tIn place of COMMAND: those of this ended submission that have not succeeded. Other options "
+     "change its settings.\n"
      "--priority N\tHigher priorities go first [0].\n"
      "--cores N\tCores per command [1]. This and the next two may name a column, as in '{cores}'.\n"
      "--memory SIZE\tMemory per command, which is reserved and is its limit [none].\n"

@@ -165,7 +165,9 @@ static int print_finished(trm_farm *self, trm_err *err)
         return -(int)trm_err_set(err, TRM_EUSAGE, "--finished needs the farm's output: -o DIR");
     trm_status status = trm_farm_queue_open(&self->queue, self->output, err);
     if (status == TRM_OK) {
-        trm_queue_evict_dead(&self->queue, NULL); /* for the results that only their journals have */
+        const trm_queue_dir *dir = &self->queue.dir;
+        if (dir->fs->ops->check_own(dir->fs, dir->path, NULL) == TRM_OK)
+            trm_queue_evict_dead(&self->queue, NULL); /* for the results that only their journals have */
         status = trm_farm_runs_read(&self->runs, &self->latest, &self->queue, err);
     }
     trm_queue_close(&self->queue);

@@ -22,7 +22,7 @@
 /* The results that an unfinished --overwrite is going to replace are removed sooner than the others. */
 enum { REPLACED, CURRENT, GENERATIONS };
 
-typedef struct import {
+typedef struct importing {
     trm_farm *farm;
     const trm_queue_dir *dir;
     trm_old_farm old;
@@ -30,14 +30,14 @@ typedef struct import {
     const trm_writer *listed; /* the commands whose list is being written */
     trm_writer encoded;
     bool may_be_committed;
-} import;
+} importing;
 
-static unsigned generation_of(const import *self, const trm_old_result *result)
+static unsigned generation_of(const importing *self, const trm_old_result *result)
 {
     return result->by.pass < self->old.passes.latest.since ? REPLACED : CURRENT;
 }
 
-static trm_status write_passes(import *self, const trm_old_passes *passes, trm_err *err)
+static trm_status write_passes(importing *self, const trm_old_passes *passes, trm_err *err)
 {
     trm_writer_reset(&self->encoded);
     trm_old_passes_encode(passes, &self->encoded);
@@ -54,7 +54,7 @@ static trm_status copy_piece(void *recorder, unsigned stream, const char *bytes,
     return trm_queue_recorder_print(recorder, stream, bytes, len, err);
 }
 
-static trm_status copy_output(import *self, trm_err *err)
+static trm_status copy_output(importing *self, trm_err *err)
 {
     trm_status status = TRM_OK;
     for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->old.results, trm_old_result) && status == TRM_OK; i++) {
@@ -80,7 +80,7 @@ static void remove_copy(const trm_queue_dir *dir, uint64_t file)
 
 static trm_status remove_if_abandoned(const char *name, void *context)
 {
-    const import *self = context;
+    const importing *self = context;
     uint64_t file = strtoull(name, NULL, 16);
     if (file != self->copy[REPLACED].file && file != self->copy[CURRENT].file)
         remove_copy(self->dir, file);
@@ -120,7 +120,7 @@ static bool never(void *context, const trm_queue_table *table)
     return false;
 }
 
-static trm_status append(import *self, trm_queue_entry *entry, trm_err *err)
+static trm_status append(importing *self, trm_queue_entry *entry, trm_err *err)
 {
     if (!trm_writer_ok(&self->encoded))
         return trm_queue_no_memory(err);
@@ -130,7 +130,7 @@ static trm_status append(import *self, trm_queue_entry *entry, trm_err *err)
 }
 
 /* Their numbers keep identical commands' results in order. */
-static trm_status append_results(import *self, unsigned generation, trm_err *err)
+static trm_status append_results(importing *self, unsigned generation, trm_err *err)
 {
     const trm_old_result *all = TRM_ITEMS(&self->old.results, trm_old_result);
     size_t count = TRM_ITEMS_COUNT(&self->old.results, trm_old_result);
@@ -148,7 +148,7 @@ static trm_status append_results(import *self, unsigned generation, trm_err *err
 /* Such a list is only shown, and never run or collected. */
 static trm_status command_at(void *context, uint32_t position, trm_queue_command *out, trm_err *err)
 {
-    import *self = context;
+    importing *self = context;
     const trm_old_command *old = TRM_ITEMS(self->listed, trm_old_command) + position;
     trm_writer_reset(&self->encoded);
     encode(TRM_ITEMS(&self->old.results, trm_old_result) + old->result, position, &self->encoded);
@@ -163,7 +163,7 @@ static trm_status command_at(void *context, uint32_t position, trm_queue_command
 }
 
 /* Sets all of `run` but its `since`. */
-static trm_status append_run(import *self, trm_farm_run *run, const trm_old_pass *pass,
+static trm_status append_run(importing *self, trm_farm_run *run, const trm_old_pass *pass,
                              const trm_writer *commands, trm_err *err)
 {
     trm_queue_settings settings = {.commands = (uint32_t)TRM_ITEMS_COUNT(commands, trm_old_command)};
@@ -182,7 +182,7 @@ static trm_status append_run(import *self, trm_farm_run *run, const trm_old_pass
     return status;
 }
 
-static trm_status append_all(import *self, trm_err *err)
+static trm_status append_all(importing *self, trm_err *err)
 {
     const trm_old_pass *latest = &self->old.passes.latest, *published = &self->old.passes.published;
     const trm_queue_table *table = &self->farm->queue.table;
@@ -214,7 +214,7 @@ static trm_status append_all(import *self, trm_err *err)
 
 /* ---- The steps ---- */
 
-static trm_status say_busy(const import *self, trm_err *err)
+static trm_status say_busy(const importing *self, trm_err *err)
 {
     return trm_err_set(err, TRM_ELAUNCH,
                        "another `trireme each` is writing to '%.600s': it is of an earlier release, so stop "
@@ -222,7 +222,7 @@ static trm_status say_busy(const import *self, trm_err *err)
                        self->old.output);
 }
 
-static trm_status copy_and_commit(import *self, trm_err *err)
+static trm_status copy_and_commit(importing *self, trm_err *err)
 {
     trm_queue_path path;
     if (trm_state_in_use(self->old.output, self->dir->fs)) /* ranks may outlive their launcher */
@@ -250,7 +250,7 @@ static trm_status copy_and_commit(import *self, trm_err *err)
     return status;
 }
 
-static trm_status lock_and_commit(import *self, trm_err *err)
+static trm_status lock_and_commit(importing *self, trm_err *err)
 {
     trm_fs *fs = self->dir->fs;
     trm_file *lock;
@@ -278,7 +278,7 @@ static bool is_of_a_pass(const char *name)
 
 /* The note's writer may have died before it synced the log. The next `trireme each` makes up for a failure.
  */
-static void remove_old(import *self)
+static void remove_old(importing *self)
 {
     trm_fs *fs = self->dir->fs;
     trm_queue_path path;
@@ -292,7 +292,7 @@ static void remove_old(import *self)
 }
 
 /* 0.2.0 holds its lock for a while before it writes `passes`. */
-static trm_status fence_new_farm(import *self, trm_err *err)
+static trm_status fence_new_farm(importing *self, trm_err *err)
 {
     trm_fs *fs = self->dir->fs;
     trm_file *lock;
@@ -306,7 +306,7 @@ static trm_status fence_new_farm(import *self, trm_err *err)
 }
 
 /* The log is read first, because an importer fences `passes` before it writes the note. */
-static trm_status look(import *self, trm_err *err)
+static trm_status look(importing *self, trm_err *err)
 {
     trm_status status = trm_queue_follow(&self->farm->queue, err);
     if (status == TRM_OK)
@@ -324,7 +324,7 @@ static trm_status look(import *self, trm_err *err)
     return status == TRM_EOUTPUT ? TRM_OK : status; /* it was only a fence, and is written again */
 }
 
-static trm_status wait_for_turn(const import *self, trm_file **turn, trm_err *err)
+static trm_status wait_for_turn(const importing *self, trm_file **turn, trm_err *err)
 {
     trm_fs *fs = self->dir->fs;
     trm_queue_path path;
@@ -342,7 +342,7 @@ static trm_status wait_for_turn(const import *self, trm_file **turn, trm_err *er
 }
 
 /* TRM_AGAIN: look again. */
-static trm_status step(import *self, trm_file **turn, trm_err *err)
+static trm_status step(importing *self, trm_file **turn, trm_err *err)
 {
     trm_queue *queue = &self->farm->queue;
     trm_status status = look(self, err);
@@ -373,7 +373,11 @@ trm_status trm_farm_import(trm_farm *farm, trm_err *err)
     trm_file *turn = NULL;
     trm_status status = TRM_AGAIN;
     for (unsigned tries = 0; tries < TRIES_MAX && status == TRM_AGAIN; tries++) {
-import self = {.farm = farm, .dir = dir, .old = {.fs = dir->fs, .output = farm->output, .skips_refused = farm->run.spec.overwrite }, .copy = { {.dir = dir, .allocation = ALLOCATION, .owner = REPLACED }, {.dir = dir, .allocation = ALLOCATION, .owner = CURRENT } } };
+        importing self = {.farm = farm, .dir = dir};
+        self.old =
+            (trm_old_farm){.fs = dir->fs, .output = farm->output, .skips_refused = farm->run.spec.overwrite};
+        for (uint32_t i = 0; i < GENERATIONS; i++)
+            self.copy[i] = (trm_queue_recorder){.dir = dir, .allocation = ALLOCATION, .owner = i};
         status = step(&self, &turn, err);
         trm_writer_close(&self.encoded);
     }

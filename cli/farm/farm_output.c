@@ -176,14 +176,15 @@ static bool has_same_note(void *context, const trm_queue_table *table)
     return memcmp(context, table->note, sizeof table->note) == 0;
 }
 
-static trm_status save_runs(trm_farm *self, trm_err *err)
+static trm_status save_runs(trm_farm *self, trm_reader remarks, trm_err *err)
 {
     uint8_t before[TRM_QUEUE_NOTE_BYTES];
     trm_writer note = {0};
     memcpy(before, self->queue.table.note, sizeof before);
     self->runs.previous = self->runs.latest;
     trm_farm_runs_encode(&self->runs, &note);
-    trm_queue_entry entry = {.wall_ms = trm_clock_wall_ms(), .note = trm_queue_bytes(&note)};
+    trm_queue_entry entry = {
+        .wall_ms = trm_clock_wall_ms(), .note = trm_queue_bytes(&note), .remarks = remarks};
     trm_queue_append_options options = {.is_wanted = has_same_note, .context = before};
     trm_status status = trm_writer_ok(&note) ? trm_queue_append(&self->queue, &entry, &options, err)
                                              : trm_queue_no_memory(err);
@@ -214,7 +215,7 @@ static trm_status publish(trm_farm *self, trm_err *err)
     trm_farm_run old = self->runs.published;
     self->runs.latest.has_ended = true;
     self->runs.published = self->runs.latest;
-    trm_status status = save_runs(self, err);
+    trm_status status = save_runs(self, (trm_reader){0}, err);
     uint64_t untidy = old.since == self->runs.latest.since ? old.id : old.since;
     if (status == TRM_OK)
         trm_queue_entries_read(&self->queue.dir, untidy ? untidy : 1, self->runs.latest.id - 1, tidy, self,
@@ -233,8 +234,17 @@ static trm_status discard(trm_farm *self, trm_err *err)
         return status;
     status = trm_replace_give_up(fs, self->output, self->run.spec.state_dir, err);
     fs->ops->close(lock);
-    self->runs.latest = self->runs.published;
-    return status == TRM_OK ? save_runs(self, err) : status;
+    trm_writer remark = {0};
+    trm_queue_result_encode(
+        &(trm_queue_result){.ref = trm_queue_ref_of(self->runs.latest.id, 0), .flags = TRM_RESULT_FORGETS},
+        &remark);
+    self->runs.latest =
+        self->runs.previous; /* it may have replaced the output, and died before it noted that */
+    if (status == TRM_OK)
+        status = trm_writer_ok(&remark) ? save_runs(self, trm_queue_bytes(&remark), err)
+                                        : trm_queue_no_memory(err);
+    trm_writer_close(&remark);
+    return status;
 }
 
 trm_status trm_farm_output_conclude(trm_farm *self, int code, trm_err *err)
@@ -251,5 +261,5 @@ trm_status trm_farm_output_conclude(trm_farm *self, int code, trm_err *err)
     if ((run.guard & TRM_FARM_GUARD_FAILED) && self->latest.failed == self->values.commands)
         return discard(self, err);
     self->runs.latest.has_ended = self->latest.stop;
-    return self->latest.stop ? save_runs(self, err) : TRM_OK;
+    return self->latest.stop ? save_runs(self, (trm_reader){0}, err) : TRM_OK;
 }

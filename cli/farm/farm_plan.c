@@ -9,6 +9,11 @@
 #include "jobs/queue/queue_scan.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define CHECKED_BYTES_MAX (256u << 20)
+#define READ_COST_BYTES 4096u
 
 typedef struct kept_success {
     uint32_t number;
@@ -22,7 +27,6 @@ typedef struct plan {
     bool has_other_shell;
     trm_farm_successes successes;
     trm_queue_output output;
-    bool checks_output;
     bool is_sorted;
     trm_writer to_run; /* uint32_t: numbers, if they are sorted */
     trm_writer kept;   /* kept_success */
@@ -130,52 +134,84 @@ static void forget(plan *self, const trm_queue_command *command)
         trm_queue_result_encode(&result, &self->forgotten);
 }
 
-static trm_status sort_command(plan *self, const trm_queue_command *command, trm_err *err)
+static void sort_command(plan *self, const trm_queue_command *command)
 {
     const trm_farm_shell *shell = &self->farm->commands.shell;
     kept_success one = {command->number, trm_farm_successes_take(&self->successes, command)};
     trm_reader in = one.result;
     trm_queue_result result;
-    trm_status status = TRM_OK;
     bool is_redone = is_to_be_redone(self, command), has_success = trm_queue_result_next(&result, &in);
     if (has_success && !is_redone && trm_farm_changes_check(&self->successes.changes, command, &result))
         is_redone = self->farm->options.redoes_changed;
-    if (has_success && self->checks_output)
-        status = trm_queue_output_read(&self->output, &result, "", NULL, NULL, err);
-    self->damaged += status == TRM_EINPUT;
-    if (has_success && !is_redone && status == TRM_OK) {
+    if (has_success && !is_redone) {
         bool needs_bash = shell->bash_stands_in && (shell->for_syntax || strchr(command->values, '\\'));
         self->stale += needs_bash && !(result.flags & TRM_RESULT_BY_BASH);
         trm_put_bytes(&self->kept, &one, sizeof one);
-        return TRM_OK;
+        return;
     }
     if (has_success)
         forget(self, command);
     trm_put_u32(&self->to_run, command->number);
-    return status == TRM_EINPUT ? TRM_OK : status;
 }
 
-/* Reading all saved output takes long, so it is checked here only after a failure to collect it. */
+static bool has_memory(const plan *self)
+{
+    return trm_writer_ok(&self->kept) && trm_writer_ok(&self->to_run) && trm_writer_ok(&self->forgotten) &&
+           !self->successes.changes.lacks_memory;
+}
+
 static trm_status sort_commands(plan *self, trm_err *err)
 {
     trm_farm *farm = self->farm;
     trm_status status = trm_farm_successes_load(&self->successes, &farm->queue.dir, self->run.since,
                                                 farm->queue.table.applied, err);
-    self->checks_output = farm->latest.has_ended && farm->runs.latest.id != farm->runs.published.id;
     self->is_sorted = self->successes.index.len || farm->options.redos;
     for (uint32_t i = 0; i < farm->values.commands && self->is_sorted && status == TRM_OK; i++) {
         trm_queue_command command;
         status = expand(self, i, &command, err);
         if (status == TRM_OK)
-            status = sort_command(self, &command, err);
+            sort_command(self, &command);
     }
     for (unsigned i = 0; i < farm->options.redos && status == TRM_OK; i++)
         if (!(self->redone >> i & 1))
             return trm_err_set(err, TRM_EUSAGE, "--redo '%.200s': no command has this value",
                                farm->options.redo[i]);
-    bool has_memory = trm_writer_ok(&self->kept) && trm_writer_ok(&self->to_run) &&
-                      trm_writer_ok(&self->forgotten) && !self->successes.changes.lacks_memory;
-    return has_memory ? status : trm_queue_no_memory(err);
+    return has_memory(self) ? status : trm_queue_no_memory(err);
+}
+
+static trm_status run_again(plan *self, uint32_t number, trm_err *err)
+{
+    trm_queue_command command;
+    trm_status status = expand(self, number, &command, err);
+    if (status == TRM_OK)
+        forget(self, &command);
+    trm_put_u32(&self->to_run, number);
+    self->damaged++;
+    return status;
+}
+
+/* Reading much saved output takes long, so all is checked only after a failure to collect it. */
+static trm_status drop_damaged(plan *self, trm_err *err)
+{
+    const trm_farm *farm = self->farm;
+    bool checks_all = farm->latest.has_ended && farm->runs.latest.id != farm->runs.published.id;
+    kept_success *kept = TRM_ITEMS(&self->kept, kept_success);
+    trm_status status = TRM_OK;
+    uint64_t bytes = 0;
+    for (uint32_t i = 0; i < count_kept(self) && status == TRM_OK; i++) {
+        trm_reader in = kept[i].result;
+        trm_queue_result result;
+        trm_queue_result_next(&result, &in);
+        bytes += result.output.bytes + READ_COST_BYTES;
+        if (checks_all || bytes <= CHECKED_BYTES_MAX)
+            status = trm_queue_output_read(&self->output, &result, "", NULL, NULL, err);
+        if (status == TRM_EINPUT)
+            status = run_again(self, kept[i].number, err);
+        else
+            kept[i - self->damaged] = kept[i];
+    }
+    self->kept.len -= self->damaged * sizeof *kept;
+    return has_memory(self) ? status : trm_queue_no_memory(err);
 }
 
 /* TRM_EOF: the published output is what this run would write. */
@@ -232,10 +268,14 @@ static bool may_replace_when_halted(plan *self, bool starts_again)
 
 static void choose_guard(plan *self)
 {
-    bool starts_again = self->run.since > self->farm->runs.published.id;
+    const trm_farm_runs *runs = &self->farm->runs;
+    bool starts_again = self->run.since > runs->published.id;
+    bool follows_guarded =
+        runs->latest.id != runs->published.id && (runs->latest.guard & TRM_FARM_GUARD_FAILED);
+    bool redoes_all = !count_kept(self) && (self->forgotten.len || follows_guarded);
     if (!self->farm->has_result)
         return;
-    if (starts_again)
+    if (starts_again || redoes_all)
         self->run.guard |= TRM_FARM_GUARD_FAILED;
     if (self->farm->halt.count && !may_replace_when_halted(self, starts_again))
         self->run.guard |= TRM_FARM_GUARD_PARTIAL;
@@ -348,7 +388,32 @@ static void say_what_is_kept(const plan *self, bool submits)
         trm_info("%u of %" PRIu64 " commands are done already", count_kept(self), farm->values.commands);
 }
 
-static trm_farm_run describe_run(const trm_farm *farm)
+static uint32_t hash_directory(void)
+{
+    char *path = getcwd(NULL, 0);
+    uint64_t hash = trm_farm_text_hash(path ? path : "");
+    free(path);
+    return (uint32_t)hash;
+}
+
+static uint32_t hash_redo(const trm_farm_options *options)
+{
+    uint64_t hash = options->redoes_changed;
+    for (unsigned i = 0; i < options->redos; i++)
+        hash += trm_farm_text_hash(options->redo[i]);
+    return (uint32_t)hash;
+}
+
+static uint32_t hash_limits(const trm_farm *farm)
+{
+    const uint64_t limits[] = {farm->settings.retries, farm->settings.timeout_ms, farm->halt.count,
+                               farm->halt.on, farm->halt.now};
+    trm_queue_key hash = {{0}};
+    trm_queue_key_add(&hash, limits, sizeof limits);
+    return (uint32_t)hash.half[0];
+}
+
+trm_farm_run trm_farm_describe_run(const trm_farm *farm)
 {
     const trm_spec *spec = &farm->run.spec;
     uint64_t id = farm->queue.table.applied + 1;
@@ -357,18 +422,23 @@ static trm_farm_run describe_run(const trm_farm *farm)
         .since = id,
         .command = trm_farm_text_hash(farm->options.command),
         .shell = (uint32_t)trm_farm_text_hash(farm->options.shell ? farm->options.shell : "") | 1,
-        .layout = spec->partitions << 8 | (uint32_t)spec->format};
+        .layout = spec->partitions << 8 | (uint32_t)spec->format,
+        .directory = hash_directory(),
+        .redo = hash_redo(&farm->options),
+        .limits = hash_limits(farm)};
 }
 
 trm_status trm_farm_submit(trm_farm *farm, uint64_t *allocation, trm_err *err)
 {
-    plan self = {.farm = farm, .run = describe_run(farm), .output.dir = &farm->queue.dir};
+    plan self = {.farm = farm, .run = trm_farm_describe_run(farm), .output.dir = &farm->queue.dir};
     uint64_t list = 0;
     trm_status status = choose_base(&self, err);
     if (status == TRM_OK)
         status = sort_commands(&self, err);
     if (status == TRM_OK)
         status = compare_with_output(&self, err);
+    if (status == TRM_OK)
+        status = drop_damaged(&self, err);
     if (status == TRM_OK) {
         choose_guard(&self);
         status = trm_queue_list_write(&farm->queue.dir, &farm->settings, command_at, &self, &list, err);

@@ -11,5 +11,7 @@ trm_status trm_farm_hash_list(trm_farm *farm, trm_err *err);
  * TRM_EOF: the output is complete as it is. TRM_AGAIN: somebody else has written to the queue first.
  * TRM_EOUTPUT: the farm has another command, and there is no --overwrite. */
 trm_status trm_farm_submit(trm_farm *farm, uint64_t *allocation, trm_err *err);
+/* The run that this command line would begin, without its list and guard. */
+trm_farm_run trm_farm_describe_run(const trm_farm *farm);
 
 #endif

@@ -18,12 +18,25 @@ typedef struct loading {
     uint64_t since, next;
 } loading;
 
+/* A discarded run has no successes, so its remarks are the last items. */
+static void revoke_remarks(trm_farm_successes *self, uint64_t age)
+{
+    size_t count = TRM_ITEMS_COUNT(&self->index, success);
+    while (count && TRM_ITEMS(&self->index, success)[count - 1].age == age)
+        count--;
+    self->index.len = count * sizeof(success);
+}
+
 static void note(trm_farm_successes *self, const trm_queue_result *result, uint64_t run)
 {
     success one = {.key = result->key, .age = trm_queue_ref_of(run, 0), .offset = self->results.len};
     trm_farm_changes_note(&self->changes, result);
     if (!trm_queue_succeeded(result))
         return;
+    if ((result->flags & TRM_RESULT_FORGETS) && result->ref) {
+        revoke_remarks(self, result->ref);
+        return;
+    }
     if (!(result->flags & TRM_RESULT_FORGETS)) {
         trm_queue_result_encode(result, &self->results);
         one.len = (uint32_t)(self->results.len - one.offset);

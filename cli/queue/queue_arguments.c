@@ -23,7 +23,9 @@ trm_status trm_queue_ids_read(trm_writer *out, const char *text, trm_err *err)
         uint64_t id = strspn(at, "0123456789") == len ? strtoull(at, NULL, 10) : 0;
         if (!id || id > TRM_QUEUE_NUMBER_MAX)
             return trm_err_set(err, TRM_EUSAGE,
-                               "'%.60s' is no ID: give a number that `trireme submit` has printed", text);
+                               "'%.60s' is no ID: give a number that `trireme submit` has printed, and a "
+                               "directory with --queue",
+                               text);
         trm_put_u64(out, id);
         at += len + strspn(at + len, BETWEEN_IDS);
     } while (*at);
@@ -73,11 +75,9 @@ trm_status trm_queue_arguments_open(const trm_queue_arguments *self, bool works,
         return trm_err_set(err, TRM_EOUTPUT,
                            "'%.700s' belongs to a farm: run its `trireme each` to work on it", given);
     status = trm_queue_dir_open(out, fs, path, err);
-    if (status != TRM_ELOST)
-        return status;
     if (!works)
-        return no_queue(given, err);
-    if (trm_queue_dir_is_foreign(fs, path))
+        return status == TRM_ELOST ? no_queue(given, err) : status;
+    if (status == TRM_ELOST && trm_queue_dir_is_foreign(fs, path))
         return trm_err_set(err, TRM_EOUTPUT, "'%.700s' is no queue, and not empty: name a new directory",
                            given);
     return trm_queue_dir_create(out, fs, path, TRM_QUEUE_SPAN, err);

@@ -98,7 +98,8 @@ static int say_outcome(const trm_queue_summary *of, bool passes_status)
         trm_error("%" PRIu64 " was cancelled after %u of %u commands", of->id, of->succeeded + of->failed,
                   of->commands);
     else if (of->commands > 1)
-        trm_error("%u of %u commands have failed%s: `trireme queue --failed %" PRIu64 "` lists their values",
+        trm_error("%u of %u commands have failed%s: `trireme queue --failed %" PRIu64
+                  "` lists their values, and `submit --again` repeats them",
                   of->failed, of->commands,
                   of->succeeded + of->failed < of->commands ? ", and --halt has left out others" : "",
                   of->id);

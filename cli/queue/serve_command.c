@@ -25,21 +25,29 @@ static void say_what_remains(trm_queue_view *view)
     }
 }
 
-static trm_status join(const trm_queue_dir *dir, uint64_t *allocation, trm_err *err)
+typedef struct service {
+    uint64_t allocation;
+    uint64_t failed; /* the queue's commands, before it joined */
+    bool is_new;     /* the queue has had no submission */
+} service;
+
+static trm_status join(const trm_queue_dir *dir, service *self, trm_err *err)
 {
     trm_queue queue;
     trm_queue_entry entry = {0};
-    *allocation = trm_queue_member_join(&entry, false);
+    self->allocation = trm_queue_member_join(&entry, false);
     trm_status status = trm_queue_open(&queue, dir, err);
     if (status == TRM_OK)
         status = trm_queue_evict_dead(&queue, err);
     if (status == TRM_OK)
         status = trm_queue_append(&queue, &entry, NULL, err);
+    self->failed = queue.table.failed;
+    self->is_new = !queue.table.ended && !queue.table.submissions.count;
     trm_queue_close(&queue);
     return status;
 }
 
-static void leave(const trm_queue_dir *dir, uint64_t allocation, int code)
+static void leave(const trm_queue_dir *dir, const service *self, int code)
 {
     trm_queue_view view = {0};
     trm_err err = {""};
@@ -47,7 +55,10 @@ static void leave(const trm_queue_dir *dir, uint64_t allocation, int code)
     if (status == TRM_OK && code == TRM_EXIT_DONE)
         say_what_remains(&view);
     if (status == TRM_OK)
-        status = trm_queue_member_leave(&view.queue, allocation, &err);
+        status = trm_queue_member_leave(&view.queue, self->allocation, &err);
+    if (status == TRM_OK && view.queue.table.failed > self->failed)
+        trm_warn("%" PRIu64 " of the queue's commands failed meanwhile: see `trireme queue`",
+                 view.queue.table.failed - self->failed);
     if (status != TRM_OK && (code == TRM_EXIT_DONE || code == TRM_EXIT_INTERRUPTED))
         trm_warn("%s; other allocations will take over this one's commands", err.text);
     trm_queue_view_close(&view);
@@ -55,7 +66,8 @@ static void leave(const trm_queue_dir *dir, uint64_t allocation, int code)
 
 static int serve(trm_serve_options *options, const trm_queue_arguments *given, trm_err *err)
 {
-    uint64_t allocation = 0, io_timeout_ms = trm_spec_io_timeout_ms(&options->run.spec);
+    service self = {0};
+    uint64_t io_timeout_ms = trm_spec_io_timeout_ms(&options->run.spec);
     trm_queue_dir dir;
     if (trm_launched_as(0) != TRM_LAUNCHED_ALONE)
         return -(int)trm_err_set(err, TRM_ELAUNCH,
@@ -63,15 +75,15 @@ static int serve(trm_serve_options *options, const trm_queue_arguments *given, t
     trm_queue_guard_calls(io_timeout_ms);
     trm_status status = trm_queue_arguments_open(given, true, &dir, err);
     if (status == TRM_OK)
-        status = join(&dir, &allocation, err);
+        status = join(&dir, &self, err);
     if (status != TRM_OK)
         return -(int)status;
     if (!options->run.spec.quiet)
-        trm_info("serving %s%s", dir.path,
+        trm_info("serving %s%s%s", self.is_new ? "the empty queue " : "", dir.path,
                  options->idle ? "" : " until it is stopped (--idle ends it sooner)");
     int code =
-        trm_queue_member_launch(&dir, allocation, false, &options->line, "trireme serve", io_timeout_ms);
-    leave(&dir, allocation, code);
+        trm_queue_member_launch(&dir, self.allocation, false, &options->line, "trireme serve", io_timeout_ms);
+    leave(&dir, &self, code);
     return code;
 }
 

@@ -5,6 +5,8 @@
 #include "cli/args/help.h"
 #include "cli/queue/queue_arguments.h"
 #include "cli/queue/queue_wait.h"
+#include "cli/queue/submit_again.h"
+#include "cli/queue/submit_doubts.h"
 #include "cli/queue/submit_list.h"
 #include "cli/queue/submit_sizes.h"
 #include "jobs/model/exit_code.h"
@@ -16,6 +18,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -27,6 +30,8 @@ typedef struct submission {
     const char *priority, *takes, *once, *environment;
     bool waits, is_literal, help;
     trm_writer after;
+    uint64_t again_id;
+    trm_submit_again again;
     trm_submit_sizes sizes;
     trm_submit_list list;
     trm_queue_settings settings;
@@ -52,6 +57,7 @@ static const trm_option table[] = {
     TRM_QUEUE_OPTION,
     {0, "after", "ID", take_after, 0, 0, 0, NULL},
     {0, "after-any", "ID", take_after, 0, 1, 0, NULL},
+    {0, "again", "ID", trm_option_u64, AT(again_id), 1, TRM_QUEUE_NUMBER_MAX, NULL},
     {0, "priority", "N", trm_option_string, AT(priority), 0, 0, NULL},
     {0, "cores", "N", trm_option_string, AT(sizes.text[TRM_SIZE_CORES]), 0, 0, NULL},
     {0, "memory", "SIZE", trm_option_string, AT(sizes.text[TRM_SIZE_MEMORY]), 0, 0, NULL},
@@ -69,6 +75,10 @@ static trm_status read_options(submission *self, int argc, char **argv, trm_err 
 {
     trm_farm_options *options = &self->list.options;
     trm_status status = trm_farm_options_read_with(options, &syntax, argc, argv, err);
+    const char *counterpart = options->unknown ? trm_submit_counterpart(options->unknown) : NULL;
+    if (counterpart)
+        return trm_err_set(err, status, "the option %.60s is not supported: use %s", options->unknown,
+                           counterpart);
     if (status != TRM_OK)
         return status;
     if (options->jobs || options->results || options->finished || options->redos || options->redoes_changed)
@@ -82,8 +92,8 @@ static trm_status read_options(submission *self, int argc, char **argv, trm_err 
 static trm_status read_terms(submission *self, trm_err *err)
 {
     const trm_farm_options *options = &self->list.options;
-    int64_t priority = 0;
-    uint64_t takes_ms = 0;
+    int64_t priority = self->request.terms.priority;
+    uint64_t takes_ms = self->request.terms.takes_s * 1000ull;
     if (self->priority &&
         (!trm_parse_int(self->priority, &priority) || priority > PRIORITY_MAX || priority < -PRIORITY_MAX))
         return trm_err_set(err, TRM_EUSAGE, "--priority '%.40s': write a number from -%d to %d",
@@ -92,7 +102,8 @@ static trm_status read_terms(submission *self, trm_err *err)
         (trm_farm_timeout_read(&takes_ms, self->takes, NULL) != TRM_OK || takes_ms / 1000 > INT32_MAX))
         return trm_err_set(err, TRM_EUSAGE, "--takes '%.40s': write a time such as 90s, 20m or 1d12h",
                            self->takes);
-    if (strcmp(self->environment, "submit") != 0 && strcmp(self->environment, "serve") != 0)
+    if (self->environment && strcmp(self->environment, "submit") != 0 &&
+        strcmp(self->environment, "serve") != 0)
         return trm_err_set(err, TRM_EUSAGE,
                            "--env '%.40s': write submit or serve, and export your own variables",
                            self->environment);
@@ -103,7 +114,8 @@ static trm_status read_terms(submission *self, trm_err *err)
     self->request.terms.priority = (int32_t)priority;
     self->request.terms.takes_s = (uint32_t)((takes_ms + 999) / 1000);
     self->request.after = trm_queue_bytes(&self->after);
-    self->settings.retries = options->tries ? options->tries - 1 : 0;
+    if (options->tries)
+        self->settings.retries = options->tries - 1;
     return options->timeout ? trm_farm_timeout_read(&self->settings.timeout_ms, options->timeout, err)
                             : TRM_OK;
 }
@@ -117,6 +129,10 @@ static trm_status read_commands(submission *self, int argc, char **argv, trm_err
         status = trm_submit_sizes_read(&self->sizes, &list->values, err);
     if (status != TRM_OK)
         return status;
+    if (!self->is_literal)
+        trm_submit_warn_of_words(list, &syntax, argv);
+    if (self->waits)
+        trm_submit_warn_of_input(list);
     if (!getcwd(self->settings.directory, sizeof self->settings.directory))
         return trm_err_errno(err, TRM_EINPUT, errno, "cannot find the working directory");
     self->settings.umask = umask(0);
@@ -129,18 +145,49 @@ static trm_status read_commands(submission *self, int argc, char **argv, trm_err
     return trm_farm_halt_read(&self->request.terms.halt, list->options.halt, list->values.commands, err);
 }
 
+/* Takes the old submission's settings, which the options then change. */
+static trm_status read_again(submission *self, trm_queue_dir *dir, trm_err *err)
+{
+    const trm_farm_options *options = &self->list.options;
+    if (options->words || options->names_list || options->shell || options->tag || options->dry_run ||
+        trm_submit_sizes_have_column(&self->sizes))
+        return trm_err_set(err, TRM_EUSAGE,
+                           "--again repeats the commands as they were: it takes no command, values, column, "
+                           "--shell, --tag or --dry-run");
+    trm_status status = trm_queue_arguments_open(&self->given, false, dir, err);
+    if (status == TRM_OK)
+        status = trm_submit_again_read(&self->again, dir, self->again_id, &self->sizes, err);
+    if (status != TRM_OK)
+        return status;
+    self->settings = self->again.settings;
+    self->request = self->again.request;
+    self->request.once = (trm_queue_key){{0}};
+    if (!self->after.len)
+        trm_put_bytes(&self->after, self->request.after.at, trm_reader_left(&self->request.after));
+    if (!trm_writer_ok(&self->after))
+        return trm_queue_no_memory(err);
+    return options->halt
+               ? trm_farm_halt_read(&self->request.terms.halt, options->halt, self->settings.commands, err)
+               : TRM_OK;
+}
+
 /* ---- Submitting ---- */
 
 static trm_status command_at(void *context, uint32_t position, trm_queue_command *out, trm_err *err)
 {
     submission *self = context;
+    if (self->again_id)
+        return trm_submit_again_get(&self->again, position, out, err);
     return trm_submit_list_get(&self->list, trm_submit_sizes_number(&self->sizes, position), out, err);
 }
 
 static trm_status submit(submission *self, const trm_queue_dir *dir, uint64_t *id, trm_err *err)
 {
     trm_status status = trm_queue_submit_check(dir, self->request.after, err);
-    if (status == TRM_OK && strcmp(self->environment, "submit") == 0)
+    bool stores_variables = self->environment ? strcmp(self->environment, "submit") == 0 : !self->again_id;
+    if (self->environment)
+        self->settings.environment = (trm_queue_key){{0}};
+    if (status == TRM_OK && stores_variables)
         status = trm_queue_environment_store(dir, &self->settings.environment, err);
     if (status == TRM_OK)
         status = trm_queue_list_write(dir, &self->settings, command_at, self, &self->request.terms.list, err);
@@ -151,11 +198,34 @@ static trm_status submit(submission *self, const trm_queue_dir *dir, uint64_t *i
     status = trm_queue_submit(dir, &self->request, trm_clock_wall_ms(), id, err);
     if (status == TRM_EIO || status == TRM_ENOSPACE)
         trm_err_wrap(err, "see with `trireme queue` whether this was submitted");
+    if (status == TRM_OK && !self->waits)
+        trm_submit_warn_of_dependencies(dir, self->request.after);
     if (status != TRM_AGAIN)
         return status;
     trm_queue_list_remove(dir, self->request.terms.list);
     trm_info("--once: %" PRIu64 " has this key already, so nothing is submitted", *id);
     return TRM_OK;
+}
+
+static char farewell[128];
+
+static void on_interrupt(int number)
+{
+    while (write(STDERR_FILENO, farewell, strlen(farewell)) < 0 && errno == EINTR)
+        continue;
+    raise(number);
+}
+
+/* Whoever waits has not been given the ID. */
+static int await(const trm_queue_dir *dir, uint64_t id, trm_err *err)
+{
+    struct sigaction before;
+    snprintf(farewell, sizeof farewell,
+             "trireme: the submission stays in the queue: `trireme cancel %" PRIu64 "` stops it\n", id);
+    if (sigaction(SIGINT, NULL, &before) == 0 && before.sa_handler != SIG_IGN)
+        sigaction(SIGINT, &(struct sigaction){.sa_handler = on_interrupt, .sa_flags = (int)SA_RESETHAND},
+                  NULL);
+    return trm_queue_wait(dir, id, true, true, err);
 }
 
 static int carry_out(submission *self, int argc, char **argv, trm_err *err)
@@ -167,9 +237,11 @@ static int carry_out(submission *self, int argc, char **argv, trm_err *err)
     trm_status status = read_options(self, argc, argv, err);
     if (status == TRM_OK && self->help)
         return !trm_help_print("submit", strcmp(argv[1], "-h") == 0);
+    if (status == TRM_OK && self->again_id)
+        status = read_again(self, &dir, err);
     if (status == TRM_OK)
         status = read_terms(self, err);
-    if (status == TRM_OK)
+    if (status == TRM_OK && !self->again_id)
         status = read_commands(self, argc, argv, err);
     if (status == TRM_OK && self->list.options.dry_run)
         return -(int)trm_submit_list_print(&self->list, err);
@@ -180,17 +252,18 @@ static int carry_out(submission *self, int argc, char **argv, trm_err *err)
     if (status != TRM_OK)
         return -(int)status;
     if (self->waits)
-        return trm_queue_wait(&dir, id, true, true, err);
+        return await(&dir, id, err);
     printf("%" PRIu64 "\n", id);
     return TRM_EXIT_DONE;
 }
 
 int trm_submit_command(int argc, char **argv)
 {
-    submission self = {.environment = "submit"};
+    submission self = {0};
     trm_err err = {""};
     int code = carry_out(&self, argc, argv, &err);
     trm_submit_list_close(&self.list);
+    trm_submit_again_close(&self.again);
     trm_submit_sizes_close(&self.sizes);
     trm_writer_close(&self.after);
     return trm_queue_arguments_end(&self.given, code, &err);

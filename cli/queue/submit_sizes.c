@@ -44,16 +44,24 @@ static const trm_span *find_column(const char *text, const trm_farm_row *names, 
     return &row->at[column > 0 ? column - 1 : count + column];
 }
 
-/* Spreadsheets write 2.0 for 2. */
+/* Spreadsheets write 2.0 for 2. A size may have a fraction of its unit. */
 static bool parse_number(const char *text, uint64_t *out)
 {
+    char digits[64], unit[64];
     double real;
+    uint64_t factor;
+    size_t len = strspn(text, "0123456789.");
     if (trm_parse_size(text, out))
         return true;
-    if (!trm_parse_double(text, &real) || real < 0 || real > (double)(TRM_NEEDS_MIB_MAX * MIB))
+    snprintf(digits, sizeof digits, "%.*s", (int)len, text);
+    snprintf(unit, sizeof unit, "1%s", text + len);
+    if (!trm_parse_double(digits, &real) || !trm_parse_size(unit, &factor))
+        return false;
+    real *= (double)factor;
+    if (real > (double)(TRM_NEEDS_MIB_MAX * MIB))
         return false;
     *out = (uint64_t)real;
-    return (double)*out == real;
+    return factor >= MIB || (double)*out == real;
 }
 
 /* A unit may follow the placeholder, as in {mem}G. */
@@ -84,15 +92,20 @@ static trm_status read_size(unsigned kind, const char *given, const trm_farm_row
     return TRM_OK;
 }
 
-static trm_status read_needs(const trm_submit_sizes *self, const trm_farm_values *values,
-                             const trm_farm_row *row, trm_needs *out, trm_err *err)
+static trm_status read_needs(const trm_submit_sizes *self, const trm_farm_row *names, const trm_farm_row *row,
+                             trm_needs *out, trm_err *err)
 {
     int32_t *fields[TRM_SIZES] = {&out->cores, &out->memory_mib, &out->gpus};
     trm_status status = TRM_OK;
-    *out = (trm_needs){.cores = 1};
     for (unsigned i = 0; i < TRM_SIZES && status == TRM_OK; i++)
-        status = read_size(i, self->text[i], &values->names, row, fields[i], err);
+        status = read_size(i, self->text[i], names, row, fields[i], err);
     return status;
+}
+
+trm_status trm_submit_sizes_change(const trm_submit_sizes *self, trm_needs *needs, trm_err *err)
+{
+    const trm_farm_row none = {0};
+    return read_needs(self, &none, &none, needs, err);
 }
 
 typedef struct grouping {
@@ -129,8 +142,8 @@ static trm_status group_by_columns(trm_submit_sizes *self, const trm_farm_values
     self->order = calloc(values->commands, sizeof *self->order);
     trm_status status = self->order ? TRM_OK : trm_queue_no_memory(err);
     for (uint32_t i = 0; i < values->commands && status == TRM_OK; i++) {
-        trm_needs needs;
-        status = trm_farm_values_row(values, i, &row) ? read_needs(self, values, &row, &needs, err)
+        trm_needs needs = {.cores = 1};
+        status = trm_farm_values_row(values, i, &row) ? read_needs(self, &values->names, &row, &needs, err)
                                                       : trm_queue_no_memory(err);
         if (status == TRM_OK)
             status = add(&all, needs, i, &self->order[i], err);
@@ -148,12 +161,12 @@ static trm_status group_by_columns(trm_submit_sizes *self, const trm_farm_values
 
 trm_status trm_submit_sizes_read(trm_submit_sizes *self, const trm_farm_values *values, trm_err *err)
 {
-    trm_queue_group all = {.count = (uint32_t)values->commands};
+    trm_queue_group all = {.count = (uint32_t)values->commands, .needs.cores = 1};
     trm_status status;
     if (trm_submit_sizes_have_column(self)) {
         status = group_by_columns(self, values, err);
     } else {
-        status = read_needs(self, values, &(trm_farm_row){0}, &all.needs, err);
+        status = trm_submit_sizes_change(self, &all.needs, err);
         trm_queue_group_encode(&all, &self->groups);
     }
     return trm_writer_ok(&self->groups) ? status : trm_queue_no_memory(err);

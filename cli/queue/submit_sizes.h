@@ -18,6 +18,8 @@ bool trm_submit_sizes_have_column(const trm_submit_sizes *self);
 trm_status trm_submit_sizes_read(trm_submit_sizes *self, const trm_farm_values *values, trm_err *err);
 /* The number of the command at a position of the list. */
 uint32_t trm_submit_sizes_number(const trm_submit_sizes *self, uint32_t position);
+/* Sets the sizes that are given, which name no column, and leaves the others. */
+trm_status trm_submit_sizes_change(const trm_submit_sizes *self, trm_needs *needs, trm_err *err);
 void trm_submit_sizes_close(trm_submit_sizes *self);
 
 #endif

@@ -83,6 +83,26 @@ uint64_t trm_queue_member_join(trm_queue_entry *entry, bool collects)
     return entry->by.allocation;
 }
 
+/* The launcher changes its variables for the ranks. With those, a second launch would take itself for one. */
+static int run_keeping_variables(int argc, char **argv, const char *command)
+{
+    static trm_run_line kept;
+    int count;
+    bool is_first = !kept.words.len;
+    for (char **at = environ; is_first && at && *at; at++)
+        trm_run_line_put(&kept, "%s", *at);
+    char **variables = trm_run_line_argv(&kept, &count);
+    bool has_memory = argv && variables;
+    if (!is_first)
+        clearenv();
+    for (int i = 0; !is_first && i < count && has_memory; i++)
+        has_memory = putenv(variables[i]) == 0;
+    if (has_memory)
+        return trm_run_command(argc, argv, command, false);
+    trm_error("no memory for the arguments");
+    return TRM_EXIT_LAUNCH;
+}
+
 int trm_queue_member_launch(const trm_queue_dir *dir, uint64_t allocation, bool collects, trm_run_line *line,
                             const char *command, uint64_t io_timeout_ms)
 {
@@ -98,12 +118,8 @@ int trm_queue_member_launch(const trm_queue_dir *dir, uint64_t allocation, bool 
         trm_run_line_put(line, "--state=%s/" LAUNCH_NAME "/" TRM_STATE_DIR_NAME, dir->path, allocation);
     }
     char **argv = trm_run_line_argv(line, &argc);
-    if (!argv) {
-        trm_error("no memory for the arguments");
-        return TRM_EXIT_LAUNCH;
-    }
     trm_watchdog_stop(); /* the launcher has its own */
-    int code = trm_run_command(argc, argv, command, false);
+    int code = run_keeping_variables(argc, argv, command);
     trm_queue_guard_calls(io_timeout_ms);
     return code;
 }

@@ -14,6 +14,9 @@ static void put_run(const trm_farm_run *run, trm_writer *out)
     trm_put_u64(out, run->list);
     trm_put_u32(out, run->shell);
     trm_put_u32(out, run->layout);
+    trm_put_u32(out, run->directory);
+    trm_put_u32(out, run->redo);
+    trm_put_u32(out, run->limits);
     trm_put_u8(out, run->guard);
     trm_put_u8(out, run->has_ended);
 }
@@ -26,6 +29,9 @@ static void get_run(trm_farm_run *run, trm_reader *in)
     run->list = trm_get_u64(in);
     run->shell = trm_get_u32(in);
     run->layout = trm_get_u32(in);
+    run->directory = trm_get_u32(in);
+    run->redo = trm_get_u32(in);
+    run->limits = trm_get_u32(in);
     run->guard = trm_get_u8(in);
     run->has_ended = trm_get_u8(in);
     if (run->id && !run->since)
@@ -70,7 +76,7 @@ trm_status trm_farm_queue_open(trm_queue *queue, const char *output, trm_err *er
     trm_queue_dir dir;
     memset(queue, 0, sizeof *queue);
     snprintf(path, sizeof path, "%s/" TRM_FARM_NAME, output);
-    trm_status status = trm_queue_dir_open(&dir, trm_fs_retrying(), path, err);
+    trm_status status = trm_queue_dir_open_to_read(&dir, trm_fs_retrying(), path, err);
     return status == TRM_OK ? trm_queue_open(queue, &dir, err) : status;
 }
 

@@ -14,19 +14,22 @@ enum {
 };
 
 typedef struct trm_farm_run {
-    uint64_t id;      /* of its submission; 0: there is none */
-    uint64_t since;   /* successes count from this entry on */
-    uint64_t command; /* hash of the command with its placeholders */
-    uint64_t list;    /* hash of all its commands; 0: not known */
-    uint32_t shell;   /* hash of --shell; 0: not known */
-    uint32_t layout;  /* hash of the options that shape the output; 0: not known */
+    uint64_t id;                      /* of its submission; 0: there is none */
+    uint64_t since;                   /* successes count from this entry on */
+    uint64_t command;                 /* hash of the command with its placeholders */
+    uint64_t list;                    /* hash of all its commands; 0: not known */
+    uint32_t shell;                   /* hash of --shell; 0: not known */
+    uint32_t layout;                  /* hash of the options that shape the output; 0: not known */
+    uint32_t directory, redo, limits; /* hashes of the working directory; of --redo and --redo-changed; of
+                                         --retries, --timeout and --halt */
     uint8_t guard;
     bool has_ended; /* --overwrite no longer resumes it */
 } trm_farm_run;
 
 typedef struct trm_farm_runs {
     trm_farm_run latest;
-    trm_farm_run previous;  /* stands for `latest` if that was given up before its first command */
+    trm_farm_run
+        previous; /* stands for `latest` if that is discarded, or given up before its first command */
     trm_farm_run published; /* its output is in OUT */
 } trm_farm_runs;
 

@@ -65,7 +65,8 @@ void trm_farm_changes_note(trm_farm_changes *self, const trm_queue_result *resul
 static bool differs(trm_farm_changes *self, const trm_farm_name *name, uint32_t then)
 {
     const char *path = trm_farm_names_path(&self->names, name);
-    if (name->use != TRM_USE_READ && trm_int_map_get(&self->written, (uint32_t)name->hash))
+    if (name->use != TRM_USE_READ &&
+        (self->only_read || trm_int_map_get(&self->written, (uint32_t)name->hash)))
         return false;
     uint64_t now = trm_int_map_get(&self->states, name->hash);
     if (!now)

@@ -17,7 +17,8 @@ void trm_farm_stamps_end(const trm_farm_names *names, trm_queue_result *result);
 
 /* Zero it to begin. */
 typedef struct trm_farm_changes {
-    uint64_t commands, files;               /* that are concerned; that have changed */
+    bool only_read;           /* only files that are surely inputs count, for which nothing need be noted */
+    uint64_t commands, files; /* that are concerned; that have changed */
     char path[TRM_FARM_CHANGES_NAMED][256]; /* of the first files */
     bool lacks_memory;
 

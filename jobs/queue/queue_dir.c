@@ -126,13 +126,26 @@ static trm_status read_format(trm_queue_dir *self, trm_err *err)
     return status;
 }
 
-trm_status trm_queue_dir_open(trm_queue_dir *self, trm_fs *fs, const char *path, trm_err *err)
+static trm_status set_path(trm_queue_dir *self, trm_fs *fs, const char *path, trm_err *err)
 {
-    trm_err why = {""};
     self->fs = fs;
     if ((size_t)snprintf(self->path, sizeof self->path, "%s", path) >= sizeof self->path)
         return trm_err_set(err, TRM_EUSAGE, "the path '%.80s…' is too long", path);
-    trm_status status = fs->ops->check_own(fs, path, &why);
+    return TRM_OK;
+}
+
+trm_status trm_queue_dir_open_to_read(trm_queue_dir *self, trm_fs *fs, const char *path, trm_err *err)
+{
+    trm_status status = set_path(self, fs, path, err);
+    return status == TRM_OK ? read_format(self, err) : status;
+}
+
+trm_status trm_queue_dir_open(trm_queue_dir *self, trm_fs *fs, const char *path, trm_err *err)
+{
+    trm_err why = {""};
+    trm_status status = set_path(self, fs, path, &why);
+    if (status == TRM_OK)
+        status = fs->ops->check_own(fs, path, &why);
     if (status == TRM_EIO && !trm_err_is_transient(why.text))
         return trm_err_set(err, TRM_EOUTPUT, "%s: a queue needs a directory that only you may write to",
                            why.text);
@@ -183,12 +196,26 @@ static trm_status write_format(const trm_queue_dir *self, uint32_t span, trm_err
     return status;
 }
 
+/* Whoever needs a folder reports a failure. A new log would give out the old IDs again. */
+static trm_status restore_folders(const trm_queue_dir *self, trm_err *err)
+{
+    trm_queue_path path;
+    bool has_made = false;
+    for (size_t i = 0; i < FOLDERS; i++)
+        if (strcmp(folders[i], "log") != 0)
+            has_made |= self->fs->ops->make_dir(self->fs, trm_queue_name(self, path, "%s", folders[i]), 0,
+                                                NULL) == TRM_OK;
+    return has_made ? self->fs->ops->sync_dir(self->fs, self->path, err) : TRM_OK;
+}
+
 trm_status trm_queue_dir_create(trm_queue_dir *self, trm_fs *fs, const char *path, uint32_t span,
                                 trm_err *err)
 {
     trm_queue_path folder;
     assert(span && span <= TRM_QUEUE_SPAN_MAX);
     trm_status status = trm_queue_dir_open(self, fs, path, err);
+    if (status == TRM_OK)
+        return restore_folders(self, err);
     if (status != TRM_ELOST)
         return status;
     status = make_folder(fs, path, err);

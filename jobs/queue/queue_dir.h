@@ -41,9 +41,12 @@ typedef char trm_queue_path[TRM_FS_PATH_BYTES_MAX];
 
 /* TRM_ELOST: there is no queue. TRM_EOUTPUT: others may write to it. */
 trm_status trm_queue_dir_open(trm_queue_dir *self, trm_fs *fs, const char *path, trm_err *err);
-/* The same, but creates a missing queue, whose parent must exist. Several processes may do so at once. */
+/* The same, but creates a missing queue, whose parent must exist, or the empty folders that a purge has
+ * removed. Several processes may do so at once. */
 trm_status trm_queue_dir_create(trm_queue_dir *self, trm_fs *fs, const char *path, uint32_t span,
                                 trm_err *err);
+/* For those who neither write nor run anything: it does not matter who may write there. */
+trm_status trm_queue_dir_open_to_read(trm_queue_dir *self, trm_fs *fs, const char *path, trm_err *err);
 /* Whether the directory `path` holds anything that no queue has. */
 bool trm_queue_dir_is_foreign(trm_fs *fs, const char *path);
 

@@ -45,7 +45,8 @@ enum {
     TRM_RESULT_BY_BASH = 1, /* bash stood in for /bin/sh */
     TRM_RESULT_LOST = 2,    /* it took its executor or rank with it too often, and has no output */
     TRM_RESULT_TAGGED = 4,  /* its saved output has the tag already */
-    TRM_RESULT_FORGETS = 8, /* only in a remark: earlier results with this key no longer count */
+    TRM_RESULT_FORGETS = 8, /* only in a remark: earlier results with this key no longer count; with a `ref`,
+                               that submission's remarks do not */
     TRM_RESULT_FLAGS = 15
 };
 

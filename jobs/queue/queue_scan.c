@@ -79,9 +79,9 @@ trm_status trm_queue_scan_read(trm_queue_scan *self, uint64_t last, trm_queue_re
     self->visit = visit;
     self->context = context;
     uint32_t position = self->first > self->submitted ? self->first : self->submitted;
-    for (; !self->has_read_earlier && position < self->end && status == TRM_OK; position++)
+    for (; !self->skips_earlier && position < self->end && status == TRM_OK; position++)
         status = read_earlier(self, position, err);
-    self->has_read_earlier = true;
+    self->skips_earlier = true;
     if (status != TRM_OK || self->first >= self->submitted)
         return status;
     status = trm_queue_entries_read(self->dir, self->next_entry, last, read_entry, self, err);

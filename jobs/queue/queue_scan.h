@@ -11,12 +11,12 @@ typedef trm_status trm_queue_result_visitor(void *context, const trm_queue_comma
 typedef struct trm_queue_scan {
     const trm_queue_dir *dir;
     trm_queue_list list;
+    bool skips_earlier; /* the results that it has taken over; the first read sets this */
 
     /* Private. */
     uint64_t id, next_entry;
     uint32_t submitted; /* the positions from here on have earlier results */
     uint32_t first, end;
-    bool has_read_earlier;
     trm_queue_result_visitor *visit;
     void *context;
 } trm_queue_scan;

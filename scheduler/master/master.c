@@ -801,6 +801,7 @@ static trm_status_of status_of(trm_master *self, const trm_progress *progress)
                            .events = self->events,
                            .ranks = self->ranks,
                            .attempts = self->attempts,
+                           .dealer = self->serving.dealer,
                            .progress = progress,
                            .replicas_missing = self->replicas ? trm_replicas_missing(self->replicas) : 0,
                            .failed_tasks = self->reports ? trm_reports_failed_tasks(self->reports) : 0,

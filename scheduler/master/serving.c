@@ -67,6 +67,7 @@ trm_status trm_serving_init(trm_serving *self, const trm_turn *turn, trm_ranks *
                              .farm = spec->queue.farm,
                              .idle_ms = spec->queue.idle_ms,
                              .deadline_ns = trm_time_limit_ns(spec),
+                             .is_last_chance = spec->transient && spec->queue.collects,
                              .io_timeout_ms = trm_spec_io_timeout_ms(spec),
                              .attempts_max = spec->attempts_max});
     return self->dealer && self->idle_pulses ? TRM_OK : trm_queue_no_memory(err);
@@ -175,4 +176,10 @@ void trm_serving_progress(const trm_serving *self, trm_progress *out)
     out->commands_done = out->commands - farm->commands + farm->succeeded + farm->failed;
     out->commands_failed = farm->failed;
     out->commands_running = trm_dealer_status_of(self->dealer)->dealt;
+    /* Those who read a farm's status take its map tasks for its work. */
+    out->of[TRM_STAGE_MAP] = (trm_stage_progress){.total = (uint32_t)out->commands,
+                                                  .done = (uint32_t)out->commands_done,
+                                                  .running = (uint32_t)out->commands_running};
+    if (trm_serving_goes_on(self) && out->commands && out->working_count)
+        out->working[0].is = out->of[TRM_STAGE_MAP];
 }

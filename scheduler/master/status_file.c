@@ -2,6 +2,7 @@
 #include "scheduler/master/status_file.h"
 
 #include "jobs/model/names.h"
+#include "scheduler/queue/dealer.h"
 
 #include <string.h>
 
@@ -138,11 +139,28 @@ static void put_attempt(const trm_status_of *of, const trm_running *at, trm_json
     trm_json_close(json);
 }
 
+static void put_commands(const trm_status_of *of, trm_json *json)
+{
+    trm_dealt_command longest[RUNNING_MAX];
+    uint32_t count = trm_dealer_longest(of->dealer, longest, RUNNING_MAX);
+    for (const trm_dealt_command *at = longest; at < longest + count; at++) {
+        uint64_t since_ns = at->since_ns ? at->since_ns : of->turn->begun_ns;
+        trm_json_object(json, NULL);
+        trm_json_string(json, "stage", trm_stage_kind_name(TRM_STAGE_MAP));
+        trm_json_u64(json, "task", trm_queue_ref_position(at->ref));
+        trm_json_u64(json, "rank", at->rank);
+        trm_json_u64(json, "ms", (of->turn->now_ns - since_ns) / TRM_NS_PER_MS);
+        trm_json_close(json);
+    }
+}
+
 static void put_running(const trm_status_of *of, trm_json *json)
 {
     const trm_running *longest[RUNNING_MAX];
     uint32_t count = find_longest(of, longest);
     trm_json_list(json, "running");
+    if (of->dealer)
+        put_commands(of, json);
     for (uint32_t i = 0; i < count; i++)
         put_attempt(of, longest[i], json);
     trm_json_close(json);

@@ -18,7 +18,8 @@ typedef struct trm_status_of { /* the data to write */
     const trm_turn *turn;
     trm_events *events;
     const trm_ranks *ranks;
-    const trm_attempts *attempts; /* NULL: the job has not begun */
+    const trm_attempts *attempts;    /* NULL: the job has not begun */
+    const struct trm_dealer *dealer; /* NULL: the launch has no queue */
     const trm_progress *progress;
     uint64_t replicas_missing;
     uint32_t failed_tasks;

@@ -93,7 +93,7 @@ static void describe_ranks(const trm_dealer *self, uint32_t hosts, trm_queue_pro
 {
     *out = (trm_queue_profile){.hosts = hosts};
     if (self->config.deadline_ns)
-        out->deadline_ms = self->wall_ms + self->seconds * 1000ull;
+        out->deadline_ms = self->wall_ms + (self->config.deadline_ns - self->now_ns) / MS;
     for (uint32_t i = 0; i < self->config.ranks; i++) {
         if (self->config.ops->state_of(self->config.context, i) == TRM_DEALER_RANK_OUT)
             continue;
@@ -259,7 +259,8 @@ static void keep_time(trm_dealer *self, uint64_t *wake_ns)
         self->status.state = self->has_work ? TRM_DEALING_LATE : TRM_DEALING_DONE;
         return;
     }
-    self->seconds = (uint32_t)earlier((deadline_ns - self->now_ns) / TRM_NS_PER_S, UINT32_MAX);
+    if (!self->config.is_last_chance)
+        self->seconds = (uint32_t)earlier((deadline_ns - self->now_ns) / TRM_NS_PER_S, UINT32_MAX);
     *wake_ns = earlier(*wake_ns, deadline_ns);
 }
 

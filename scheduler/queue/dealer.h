@@ -39,6 +39,7 @@ typedef struct trm_dealer_config {
     uint32_t ranks;
     uint64_t farm, idle_ms; /* as in trm_spec */
     uint64_t deadline_ns;   /* for commands; 0: none */
+    bool is_last_chance;    /* nobody can resume, so it also starts commands that the deadline may cut off */
     uint64_t io_timeout_ms;
     uint32_t attempts_max;
 } trm_dealer_config;
@@ -65,6 +66,15 @@ typedef struct trm_dealer_status {
 trm_dealer *trm_dealer_create(const trm_dealer_config *config);
 void trm_dealer_destroy(trm_dealer *self); /* NULL is fine */
 const trm_dealer_status *trm_dealer_status_of(const trm_dealer *self);
+
+typedef struct trm_dealt_command {
+    trm_queue_ref ref;
+    uint32_t rank;
+    uint64_t since_ns; /* 0: from before this dealer's first step */
+} trm_dealt_command;
+
+/* Lists the commands that have run longest, oldest first, and returns their number. */
+uint32_t trm_dealer_longest(const trm_dealer *self, trm_dealt_command *out, uint32_t most);
 
 void trm_dealer_hello(trm_dealer *self, uint32_t rank, trm_needs capacity);
 /* Takes an order of a RESYNC, or with NULL its end. */

@@ -91,6 +91,7 @@ static deal *add(trm_dealer *self, uint32_t rank, const trm_order *order, const 
                    .attempt = order->attempt,
                    .rank = rank,
                    .halts_on = order->command.halts_on,
+                   .since_ns = self->now_ns,
                    .previous = on->last};
     made->lot.count = 1;
     *(on->last ? &on->last->next : &on->first) = made;
@@ -275,6 +276,8 @@ static bool take_outcome(trm_dealer *self, deal *done, const trm_report *report)
     case TRM_EKERNEL: /* its executor has died */
     case TRM_ELIMIT:
     case TRM_ETIMEOUT:
+        self->rank[done->rank].is_accounted = false; /* its journal may have the result */
+        self->must_reconcile = true;
         if (!count_loss(self, done))
             return true;
         record_as_lost(self, done);
@@ -333,6 +336,27 @@ void trm_dealer_resync(trm_dealer *self, uint32_t rank, const trm_order *order)
 bool trm_dealer_has_dealt(const trm_dealer *self, uint32_t rank)
 {
     return self->rank[rank].dealt;
+}
+
+/* Those that a rank has in advance do not run yet. */
+uint32_t trm_dealer_longest(const trm_dealer *self, trm_dealt_command *out, uint32_t most)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < self->config.ranks; i++) {
+        int32_t cores = self->rank[i].capacity.cores;
+        for (const deal *running = self->rank[i].first; running && cores > 0; running = running->next) {
+            uint32_t place = count;
+            while (place && running->since_ns < out[place - 1].since_ns)
+                place--;
+            if (place == most)
+                break;
+            count += count < most;
+            memmove(out + place + 1, out + place, (count - 1 - place) * sizeof *out);
+            out[place] = (trm_dealt_command){running->lot.first, i, running->since_ns};
+            cores -= running->lot.needs.cores;
+        }
+    }
+    return count;
 }
 
 void trm_dealer_cancel_all_but(trm_dealer *self, uint32_t rank, uint32_t spared)

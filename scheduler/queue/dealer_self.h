@@ -26,6 +26,7 @@ static inline void amount_add(amount *self, trm_needs needs, int64_t times)
 typedef struct deal {
     trm_lot lot; /* of one command */
     uint32_t task, attempt, rank;
+    uint64_t since_ns;
     uint8_t halts_on;  /* as in its order; after its report: it has made its rank pause */
     uint8_t stopped;   /* TRM_STOPPED_…: what its rank has been told */
     bool is_adopted;   /* an earlier leader gave it, so its priority is unknown */

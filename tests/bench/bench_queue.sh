@@ -50,4 +50,6 @@ section_queue() {
     echo "Three dependent steps of 0.2 s for each of $samples samples, submitted and then served: $(median steps) s," \
         "$(ratio make steps) of the time of \`make -j\`."
     echo
+    TMPDIR=/dev/shm "$builddir/tests/bench/bench_dealer" || die "bench_dealer failed"
+    echo
 }

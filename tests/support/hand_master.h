@@ -408,12 +408,13 @@ static inline world *begin(const shape *of)
     world *self = &whole;
     trm_err err = {""};
     uint32_t crc;
-    *self = (world){.now_ns = BEGIN_S * TRM_NS_PER_S,
-                    .ranks = of->ranks,
-                    .hosts = of->hosts,
-                    .one_path = of->one_path,
-                    .storeless = of->storeless,
-                    .end = {.exit_code = UINT32_MAX}};
+    memset(self, 0, sizeof *self); /* a compound literal would overflow the stack without optimisation */
+    self->now_ns = BEGIN_S * TRM_NS_PER_S;
+    self->ranks = of->ranks;
+    self->hosts = of->hosts;
+    self->one_path = of->one_path;
+    self->storeless = of->storeless;
+    self->end.exit_code = UINT32_MAX;
     self->spec = (trm_spec){.output_dir = out,
                             .state_dir = state,
                             .attempts_max = TRM_ATTEMPTS_DEFAULT,

@@ -384,10 +384,12 @@ static void obey(supervisor *self, const trm_pool_command *command)
         at->condemned = true;
         snprintf(at->why, sizeof at->why, "%s", command->text);
         uint64_t task = __atomic_load_n(&channel_of(self, command->executor)->board.task, __ATOMIC_RELAXED);
-        if (self->args->spec->queue.dir && task >= TRM_COMMAND_TASKS_FIRST && task != TRM_IDLE)
+        if (self->args->spec->queue.dir && task >= TRM_COMMAND_TASKS_FIRST && task != TRM_IDLE) {
             kill(at->pid, SIGTERM); /* it gives its command time to clean up */
-        else
+            kill(at->pid, SIGCONT);
+        } else {
             end_child(at, SIGKILL);
+        }
     }
 }
 

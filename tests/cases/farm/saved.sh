@@ -26,11 +26,11 @@ case_a_second_allocation_writes_the_output_if_the_first_ends() {
     eventually has_lines a.began 1
     start "$@"
     eventually has_allocations 2
-    exits 5 "$@" 4
     kill "$first"
     ends 4 "$first"
     touch a
     ends 0 "$job"
+    never_says ' began 0' # its second launch took itself for a rank
     prints '1\n2\n3\n' sort ran
     prints 'result-1\nresult-2\nresult-3\n' parts out
 }
@@ -52,13 +52,11 @@ case_an_output_is_written_again_without_running_anything() {
     prints '1\n2\n' sort ran
 }
 
-case_damaged_saved_output_never_replaces_a_result() {
+case_a_command_whose_saved_output_is_damaged_runs_again() {
     exits 0 farm "$noted" ::: 1 2
     sed -i s/result-1/RESULT-X/ out/.each/output/*/*
-    exits 1 farm "$noted" ::: 1 2 3
-    says 'damaged or missing: run the same'
-    holds out/part-00000 'result-1\nresult-2\n'
     exits 0 farm "$noted" ::: 1 2 3
+    says 'saved output of 1 commands is damaged'
     holds out/part-00000 'result-1\nresult-2\nresult-3\n'
     prints '1\n1\n2\n3\n' sort ran
 }
@@ -120,6 +118,118 @@ case_a_rank_that_was_given_up_starts_nothing_more() {
     touch a
     ends 0 "$job"
     prints "$(grep -vx 300 list)\n" sort -n ran
+}
+
+case_output_that_is_damaged_during_a_run_replaces_nothing() {
+    set -- 'echo result-{}; [ {} = 1 ] || sed -i s/result-1/RESULT-X/ out/.each/output/*/*'
+    exits 0 farm "$1" ::: 1
+    exits 1 farm "$1" ::: 1 2
+    says 'damaged or missing: run the same'
+    holds out/part-00000 'result-1\n'
+}
+
+case_only_the_same_farm_joins() {
+    start trireme each -o out -j1 --redo-changed gate ::: a b
+    eventually has_lines a.began 1
+    mkdir other
+    exits 5 farm gate ::: a c
+    exits 5 env -C other trireme each -o ../out gate ::: a b
+    says 'same working directory'
+    exits 5 farm --format json gate ::: a b
+    exits 5 farm --redo a gate ::: a b
+    start trireme each -o out -j1 --redo-changed --retries 2 gate ::: a b
+    eventually has_allocations 2
+    says 'keeps its own --retries'
+    touch a b
+    for job in $started; do ends 0 "$job"; done
+}
+
+case_those_who_join_do_not_get_past_a_refusal() {
+    mkdir -p out/log
+    echo precious >out/log/part-00000
+    printf '#!/bin/sh\ncase $* in *--work-collects*) gate launch ;; esac\nexec mpirun "$@"\n' >slow
+    chmod +x slow
+    start trireme each -o out --mpirun ./slow "$noted" ::: 1 2
+    eventually has_lines launch.began 1
+    start trireme each -o out "$noted" ::: 1 2
+    eventually grep -q 'waiting for .* to start' "$work/err"
+    touch launch
+    for job in $started; do ends 3 "$job"; done
+    holds out/log/part-00000 'precious\n'
+    [ ! -e ran ]
+}
+
+# Removes the last entries of the log, as if the launcher had been killed just after the output was written.
+forget_the_end() { find out/.each/log -name '[0-9]*' | sort -V | tail -n 2 | xargs rm; }
+
+case_an_output_that_was_never_noted_is_not_taken_for_the_one_before() {
+    exits 0 farm 'echo A{}' ::: 1
+    cp -a out/.each before
+    exits 0 farm --overwrite 'echo B{}' ::: 1
+    forget_the_end
+    cp -a before/lists before/output out/.each
+    exits 1 farm --overwrite false ::: 1
+    exits 0 farm 'echo A{}' ::: 1
+    holds out/part-00000 'A1\n'
+}
+
+case_a_collector_that_has_died_elsewhere_is_not_awaited() {
+    unshare -pf --mount-proc true 2>/dev/null || skip_case 'needs a PID namespace'
+    exits 0 unshare -pf --mount-proc timeout "$JOB_SECONDS" trireme each -o out "$noted" ::: 1
+    forget_the_end
+    exits 0 timeout "$JOB_SECONDS" trireme each -o out "$noted" ::: 1
+    holds ran '1\n'
+}
+
+case_a_broken_script_does_not_cost_the_result() {
+    echo 'echo $1' >script
+    exits 0 farm sh script ::: 1 2
+    mv script good
+    echo 'exit 1' >script
+    exits 1 farm --redo-changed sh script ::: 1 2
+    holds out/part-00000 '1\n2\n'
+    mv good script
+    exits 0 farm --redo-changed sh script ::: 1 2
+    says 'done already'
+}
+
+case_a_script_that_is_edited_meanwhile_is_named_at_the_end() {
+    echo : >script
+    echo 'echo : >>script' >edit
+    exits 0 farm -j1 sh ::: script edit
+    says "script' changed while the farm ran"
+}
+
+case_a_farm_survives_a_purge_and_is_read_whoever_may_write() {
+    exits 0 farm echo ::: 1
+    find out -type d -empty -delete
+    exits 0 farm echo ::: 1 2
+    chmod -R g+w out
+    prints '1\n2\n' farm --finished
+}
+
+case_a_result_outlives_the_executor_that_was_to_report_it() {
+    [ "$sanitized" != 1 ] || skip_case 'a sanitizer must be loaded first'
+    slow_file_system
+    echo "* $PWD/copies/1/a/stderr" >hang
+    export TRM_HOSTILE_HANG="$PWD/hang"
+    start trireme each -o out -j1 --results "$PWD/copies" 'echo $PPID >>ran; echo {}' ::: a
+    eventually test -e copies/1/a/stdout
+    kill -KILL "$(cat ran)"
+    : >hang
+    ends 0 "$job"
+    prints '1\n' grep -c . ran
+}
+
+status_has() { jq -e "$1" out/.trireme/status.json >/dev/null 2>&1; }
+
+case_commands_are_the_map_tasks_of_the_status() {
+    touch a
+    start trireme each -o out -j1 gate ::: a b
+    eventually status_has '.tasks.map == {total: 2, done: 1, running: 1} and .running[0].task == 1'
+    kill "$job"
+    ends 4 "$job"
+    exits 3 trireme run wordcount a.began -o out
 }
 
 run_cases

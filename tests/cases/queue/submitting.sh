@@ -112,4 +112,43 @@ case_damage_is_named_and_never_passed_on() {
     shows '^1 +done'
 }
 
+case_doubtful_lines_get_a_warning() {
+    printf '#!/bin/sh\n#SBATCH -c 4\n' >job
+    exits 0 trireme submit echo late --after 1
+    says '--after goes to the command'
+    exits 0 trireme submit 'echo {}' ::: a --cores=2
+    says '--cores=2 goes to the command'
+    exits 0 trireme submit grep 'a b' {} ::: x
+    says 'without your quotes'
+    exits 0 trireme submit ./job
+    says 'directives'
+    exits 0 trireme submit -- ./tool 'a b' --cores 2
+    never_says warning
+    exits 2 trireme submit --mem=1G true
+    says 'use --memory'
+    trireme cancel 1 2>/dev/null
+    exits 1 trireme submit --after 1 --wait wc <job
+    says 'standard input does not reach'
+    exits 0 trireme submit --after 1 true
+    says 'cancelled at once'
+}
+
+case_again_runs_what_has_not_succeeded() {
+    printf 'name,gb\na,0.5\nb c,0.25\nd,0.5\ne,0.25\n' >rows
+    touch a
+    MARK=kept trireme submit --colsep , --header : --memory '{gb}G' 'ls {name} && echo $MARK $TRIREME_CORES' :::: rows >/dev/null
+    submit --after 1 echo last
+    exits 2 trireme submit --again 1
+    serve
+    says "3 of the queue's commands failed"
+    touch 'b c' d e
+    first=$(trireme submit --again 1 --cores 2)
+    second=$(trireme submit --again 2 --after "$first")
+    serve -j2
+    prints 'b c\nkept 2\nd\nkept 2\ne\nkept 2\nlast\n' trireme wait --print "$first" "$second"
+    exits 2 trireme submit --again "$first"
+    exits 0 trireme submit --again 2
+    says '1 did not succeed'
+}
+
 run_cases

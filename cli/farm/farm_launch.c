@@ -1,0 +1,112 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/farm/farm_launch.h"
+
+#include "cli/farm/farm_output.h"
+#include "cli/farm/farm_repair.h"
+#include "cli/farm/farm_watch.h"
+#include "jobs/farm/farm_stamps.h"
+#include "jobs/model/exit_code.h"
+#include "runtime/base/clock.h"
+
+#include <inttypes.h>
+
+#define TASK_COMMANDS 256u
+#define TASKS_MAX 32u /* each reads the run's whole log */
+#define EXAMINED_MAX 64u
+
+typedef struct edits {
+    trm_farm_changes changes;
+    unsigned examined;
+} edits;
+
+static trm_status examine(void *context, const trm_queue_command *command, const trm_queue_result *result,
+                          trm_err *err)
+{
+    edits *self = context;
+    trm_farm_changes_check(&self->changes, command, result);
+    return ++self->examined < EXAMINED_MAX ? TRM_OK : TRM_EOF;
+}
+
+/* The first commands show whether a script that all share was edited. */
+static void warn_of_edits(const trm_farm *self)
+{
+    edits seen = {.changes.only_read = true};
+    trm_queue_scan scan;
+    if (trm_queue_scan_open(&scan, &self->queue.dir, &self->latest, NULL) == TRM_OK) {
+        scan.skips_earlier = true;
+        trm_queue_scan_read(&scan, self->latest.first_entry, examine, &seen, NULL);
+    }
+    if (seen.changes.files)
+        trm_warn("'%s' changed while the farm ran, so the results may be mixed: --redo-changed runs the "
+                 "earlier commands again",
+                 seen.changes.path[0]);
+    trm_queue_scan_close(&scan);
+    trm_farm_changes_close(&seen.changes);
+}
+
+/* --time-left counts from the first launch. Returns false if too little is left for another. */
+static bool put_time_left(trm_farm *self)
+{
+    uint64_t now_ns = trm_clock_now_ns(), given_ms = self->run.time_left_ms;
+    if (!self->launched_ns)
+        self->launched_ns = now_ns;
+    uint64_t gone_ms = (now_ns - self->launched_ns) / TRM_NS_PER_MS;
+    if (!given_ms)
+        return true;
+    if (gone_ms + TRM_TIME_LEFT_MS_MIN > given_ms)
+        return false;
+    trm_run_line_put(&self->line, "--time-left=%" PRIu64 "ms", given_ms - gone_ms);
+    return true;
+}
+
+static int run_job(trm_farm *self, uint64_t allocation, bool collects)
+{
+    const trm_farm_run *run = &self->runs.latest;
+    trm_run_line *line = &self->line;
+    uint64_t tasks = self->values.commands / TASK_COMMANDS + 1;
+    int argc;
+    trm_run_line_argv(line, &argc);
+    if (!put_time_left(self)) {
+        trm_error("stopped shortly before the time limit; run the same command to resume the job");
+        return TRM_EXIT_INTERRUPTED;
+    }
+    if (self->is_farm) /* its results are all kept, so the farm may replace its own output */
+        trm_run_line_put(line, "--overwrite");
+    trm_run_line_put(line, "--farm=%" PRIu64, self->values.commands);
+    trm_run_line_put(line, "--work-farm=%" PRIu64, run->id);
+    trm_run_line_put(line, "--tasks=%" PRIu64, tasks < TASKS_MAX ? tasks : TASKS_MAX);
+    trm_run_line_put(line, "--param=rounds=%" PRIu64, run->id);
+    /* With the time, a job that another queue has left in this output is never taken for this one. */
+    trm_run_line_put(line, "--param=list=%" PRIu64, run->list ^ self->latest.submitted_ms);
+    trm_run_line_put(line, "--param=guard=%u", run->guard);
+    int code = trm_queue_member_launch(&self->queue.dir, allocation, collects, line, "trireme each",
+                                       trm_spec_io_timeout_ms(&self->run.spec));
+    trm_run_line_cut(line, argc);
+    return code;
+}
+
+int trm_farm_launch(trm_farm *self, uint64_t allocation, bool collects, trm_err *err)
+{
+    trm_farm_watch watch = {.dir = self->queue.dir, .run = self->latest, .shows_output = self->is_temporary};
+    trm_err why = {""};
+    trm_queue_checkpoint(&self->queue);
+    if (collects)
+        trm_farm_repair_prepare(self);
+    trm_farm_watch_begin(&watch);
+    int code = run_job(self, allocation, collects);
+    trm_status status = collects ? trm_farm_output_conclude(self, code, &why) : TRM_OK;
+    trm_queue_member_leave(&self->queue, allocation, NULL); /* or the next `trireme each` evicts it */
+    int shown = trm_farm_watch_end(&watch, code == TRM_EXIT_INTERRUPTED, err);
+    if (shown != TRM_EXIT_DONE)
+        return shown;
+    if (status != TRM_OK)
+        trm_error("%s; run the same command again", why.text);
+    if (code != TRM_EXIT_DONE)
+        return code;
+    if (status != TRM_OK)
+        return TRM_EXIT_LAUNCH;
+    if (collects && self->warns && !self->is_temporary)
+        warn_of_edits(self);
+    return collects ? trm_farm_output_report(self) : TRM_FARM_GOES_ON;
+}

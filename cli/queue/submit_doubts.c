@@ -1,0 +1,98 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/queue/submit_doubts.h"
+
+#include "jobs/queue/queue.h"
+#include "runtime/base/diag.h"
+#include "runtime/os/file_calls.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#define SCRIPT_HEAD_BYTES 4096u
+#define DEPENDENCIES_EXAMINED_MAX 8u
+
+static bool is_option(const char *word, const char *name)
+{
+    size_t len = strcspn(word, "=");
+    return len == strlen(name) && memcmp(word, name, len) == 0;
+}
+
+static const char *find_late_option(const trm_syntax *own, char **words, char **end)
+{
+    for (; words < end; words++)
+        for (const trm_option *option = own->options; option < own->options + own->count; option++)
+            if (!option->letter && strncmp(*words, "--", 2) == 0 && is_option(*words + 2, option->name))
+                return *words;
+    return NULL;
+}
+
+static bool is_batch_script(const char *path)
+{
+    char head[SCRIPT_HEAD_BYTES + 1] = "";
+    TRM_FILE_CALL("read", path);
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    bool is_read = pread(fd, head, SCRIPT_HEAD_BYTES, 0) > 0;
+    close(fd);
+    return is_read && (strstr(head, "\n#SBATCH ") || strstr(head, "\n#PBS ") || strstr(head, "\n#BSUB "));
+}
+
+void trm_submit_warn_of_words(const trm_submit_list *list, const trm_syntax *own, char **argv)
+{
+    const trm_farm_options *options = &list->options;
+    char **words = argv + options->first_word;
+    const char *late = find_late_option(own, words, words + options->words);
+    for (const trm_farm_source *source = options->source;
+         source < options->source + options->sources && !late; source++)
+        if (source->words)
+            late = find_late_option(own, source->words, source->words + source->words_count);
+    if (late && strcmp(words[-1], "--") != 0)
+        trm_warn("%.60s goes to the command: put options of `submit` first, or -- before the command to hide "
+                 "this warning",
+                 late);
+    if (options->loses_quotes && !list->words.len)
+        trm_warn("with a list of values, the shell reads `%.200s` without your quotes: quote the whole "
+                 "command as one argument, or add --literal if there is no list",
+                 options->command);
+    if (options->words && is_batch_script(words[0]))
+        trm_warn("the batch system's directives in '%.200s' have no effect here: use --cores, --memory, "
+                 "--gpus and a list of values",
+                 words[0]);
+}
+
+void trm_submit_warn_of_input(const trm_submit_list *list)
+{
+    int bytes = 0;
+    if (!isatty(STDIN_FILENO) && ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes > 0)
+        trm_warn("standard input does not reach the command: write '%.100s <FILE'",
+                 (const char *)list->text.data);
+}
+
+void trm_submit_warn_of_dependencies(const trm_queue_dir *dir, trm_reader after)
+{
+    uint64_t item;
+    for (unsigned i = 0; i < DEPENDENCIES_EXAMINED_MAX && trm_queue_number_next(&item, &after); i++) {
+        trm_queue_summary ended;
+        if (item % 2 || !trm_queue_has_ended(dir, item / 2, &ended) || trm_queue_summary_is_success(&ended))
+            continue;
+        trm_warn("%" PRIu64 " did not succeed, so this is cancelled at once", ended.id);
+        return;
+    }
+}
+
+const char *trm_submit_counterpart(const char *option)
+{
+    static const char *const pairs[][2] = {
+        {"--mem", "--memory"},          {"-c", "--cores"},
+        {"--cpus-per-task", "--cores"}, {"--gres", "--gpus"},
+        {"-t", "--takes or --timeout"}, {"--time", "--takes or --timeout"},
+        {"--dependency", "--after"},    {"--array", "a list after the command, as in ::: $(seq 10)"}};
+    for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++)
+        if (is_option(option, pairs[i][0]))
+            return pairs[i][1];
+    return NULL;
+}
