@@ -169,7 +169,8 @@ static int step(joining *self, trm_err *err)
 {
     trm_farm *farm = self->farm;
     bool has_collector = collector_of(&farm->queue.table);
-    if (has_collector && farm->latest.has_ended)
+    if (farm->latest.has_ended &&
+        (has_collector || is_held(farm))) /* a suspended one may have been evicted */
         return await_collector(self, "write the output");
     bool is_member = self->allocation && trm_queue_table_allocation(&farm->queue.table, self->allocation);
     trm_status status = is_member && has_collector ? TRM_OK : enter(self, err);
