@@ -61,7 +61,7 @@ struct trm_dealer {
     trm_dealer_status status;
     uint64_t now_ns, wall_ms;
     uint32_t seconds; /* left for a command */
-    bool has_begun, is_out_of_memory;
+    bool has_begun, has_work, is_out_of_memory;
 
     dealer_rank *rank;
     trm_writer senders; /* uint32_t: the ranks with an outbox */
@@ -91,7 +91,6 @@ struct trm_dealer {
     uint32_t allocations;
     uint64_t exchanged_ns, wrote_ns, news_ns, busy_ns;
     uint64_t failing_ns; /* since when exchanges fail; 0: the last has worked */
-    bool has_work;
 };
 
 /* dealer_orders.c */

@@ -143,7 +143,7 @@ static void pick(const uint64_t *used, unsigned all, unsigned count, unsigned fr
         if (run == count)
             start = at + 1 - count;
     }
-    for (unsigned at = start; count; at = (at + 1) % all) {
+    for (unsigned at = start; count; at = at + 1 < all ? at + 1 : 0) {
         if (has(used, at))
             continue;
         out[at / 64] |= 1ull << at % 64;
