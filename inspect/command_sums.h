@@ -17,7 +17,7 @@ typedef struct trm_named_command {
 typedef struct trm_commands {
     trm_queue_view view;
     uint64_t run;                   /* the only submission that counts, as in a farm; 0: all do */
-    uint64_t run_ms; /* when that was submitted */
+    uint64_t run_ms;                /* when that was submitted */
     uint64_t earlier;               /* commands whose results the run has taken over */
     uint64_t total;                 /* of a run, with the earlier ones; else those that have ended */
     uint64_t done, failed, took_ms; /* without the earlier ones */

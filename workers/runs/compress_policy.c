@@ -128,7 +128,8 @@ void trm_compress_policy_decompressed(trm_compress_policy *self, trm_codec_id co
                                       uint64_t ns)
 {
     if (raw_bytes && ns)
-        average_speed(&figures(self, codec)->decompress_bytes_s, bytes_s(raw_bytes, ns), DECOMPRESS_BYTES_S_GUESS);
+        average_speed(&figures(self, codec)->decompress_bytes_s, bytes_s(raw_bytes, ns),
+                      DECOMPRESS_BYTES_S_GUESS);
 }
 
 void trm_compress_policy_wrote(trm_compress_policy *self, size_t bytes, uint64_t ns)
