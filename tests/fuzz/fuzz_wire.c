@@ -33,17 +33,32 @@ static void begin(trm_reader *in, trm_writer *out)
         trm_begin_encode(&message, out);
 }
 
-static void setup(trm_reader *in, trm_writer *out)
+static bool recode_setup(trm_reader *in, trm_writer *out)
 {
     trm_setup message = {0};
-    if (trm_setup_decode(&message, in) != TRM_OK) {
-        check(!message.peers);
-        trm_setup_close(&message);
-        trm_reader_fail(in);
-        return;
-    }
-    trm_setup_encode(&message, out);
+    bool decodes = trm_setup_decode(&message, in) == TRM_OK;
+    check(decodes || !message.peers);
+    if (decodes)
+        trm_setup_encode(&message, out);
     trm_setup_close(&message);
+    return decodes;
+}
+
+/* A SETUP has several encodings: its peers come in any order, and it may be one piece of an update. So only
+ * what has been encoded here must keep its bytes. */
+static void setup(trm_reader *in)
+{
+    trm_writer first, second;
+    trm_writer_init(&first);
+    trm_writer_init(&second);
+    if (recode_setup(in, &first)) {
+        trm_reader own;
+        trm_reader_init(&own, first.data, first.len);
+        check(recode_setup(&own, &second));
+        check(second.len == first.len && memcmp(second.data, first.data, first.len) == 0);
+    }
+    trm_writer_close(&second);
+    trm_writer_close(&first);
 }
 
 static void report(trm_reader *in, trm_writer *out)
@@ -164,7 +179,7 @@ static void body(uint8_t type, trm_reader *in, trm_writer *out)
         begin(in, out);
         break;
     case TRM_WIRE_SETUP:
-        setup(in, out);
+        setup(in);
         break;
     case TRM_WIRE_REPORT:
         report(in, out);
