@@ -17,6 +17,7 @@ release=$1
 shift
 here=$srcdir/tests/releases
 old=$builddir/releases/$release
+texts=$old/source/docs # fixed, because some differences depend on where a text is cut
 history=${TRM_HISTORY:-$srcdir}
 TESTS_OF_RESULTS='data_sets.sh driver.sh each.sh environment.sh examples.sh files.sh inputs.sh like_parallel.sh local.sh
     outputs.sh pipes.sh poison.sh program.sh recipes.sh stream.sh sweeps.sh'
