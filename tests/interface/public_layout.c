@@ -1,7 +1,11 @@
 /* Prints the layout of the public structs and the values of the constants, for whichever trireme.h it is
- * compiled with. It lists what the releases had; reserved words may be given to new fields. */
+ * compiled with. It lists what the release with the TRM_VERSION `RELEASE` had; reserved words may be given to
+ * new fields. */
 #include <stdio.h>
 #include <trireme.h>
+#if RELEASE >= 300
+#include <trireme_format.h>
+#endif
 
 #define SIZE(type) printf("%s: %zu bytes\n", #type, sizeof(type))
 #define FIELD(type, name)                                                                                    \
@@ -156,7 +160,7 @@ int main(void)
     VALUE(TRM_TOTALS_MAX);
     VALUE(TRM_JOBS_MAX);
 #endif
-#ifdef RELEASE_9ba0ea7
+#if RELEASE >= 200
     FIELD(trm_source, fields);
     FIELD(trm_source, separator);
     FIELD(trm_source, reading);
@@ -191,6 +195,110 @@ int main(void)
     VALUE(TRM_READ_COMMENTS);
     VALUE(TRM_READ_ANY_COMMENTS);
     VALUE(TRM_READ_RAGGED);
+#endif
+#if RELEASE >= 300
+    FIELD(trm_task, joined);
+    FIELD(trm_source, setup);
+    FIELD(trm_source, cleanup);
+    FIELD(trm_source, map_batch);
+    FIELD(trm_field, continues);
+    SIZE(trm_string);
+    FIELD(trm_string, data);
+    FIELD(trm_string, len);
+    SIZE(trm_numeric_attribute);
+    FIELD(trm_numeric_attribute, name);
+    FIELD(trm_numeric_attribute, number);
+    FIELD(trm_numeric_attribute, count);
+    SIZE(trm_column);
+    FIELD(trm_column, name);
+    FIELD(trm_column, type);
+    FIELD(trm_column, scale);
+    FIELD(trm_column, text);
+    FIELD(trm_column, u64);
+    FIELD(trm_column, i64);
+    FIELD(trm_column, f64);
+    FIELD(trm_column, missing);
+    FIELD(trm_column, units);
+    FIELD(trm_column, attributes);
+    FIELD(trm_column, code);
+    FIELD(trm_column, codes);
+    FIELD(trm_column, dictionary);
+    FIELD(trm_column, numeric);
+    FIELD(trm_column, is_float32);
+    FIELD(trm_column, is_broadcast);
+    SIZE(trm_axis);
+    FIELD(trm_axis, name);
+    FIELD(trm_axis, size);
+    FIELD(trm_axis, first);
+    FIELD(trm_axis, count);
+    FIELD(trm_axis, at);
+    FIELD(trm_axis, has_coordinates);
+    FIELD(trm_axis, is_float32);
+    FIELD(trm_axis, places);
+    FIELD(trm_axis, units);
+    FIELD(trm_axis, attributes);
+    FIELD(trm_axis, label);
+    SIZE(trm_batch);
+    FIELD(trm_batch, rows);
+    FIELD(trm_batch, column);
+    FIELD(trm_batch, count);
+    FIELD(trm_batch, axis);
+    FIELD(trm_batch, axes);
+    FIELD(trm_batch, whole);
+    FIELD(trm_batch, first);
+    FIELD(trm_batch, path);
+    FIELD(trm_batch, is_sample);
+    SIZE(trm_date);
+    FIELD(trm_date, year);
+    FIELD(trm_date, month);
+    FIELD(trm_date, day);
+    FIELD(trm_date, second);
+    SIZE(trm_variable);
+    FIELD(trm_variable, name);
+    FIELD(trm_variable, unreadable);
+    FIELD(trm_variable, axis);
+    FIELD(trm_variable, axes);
+    FIELD(trm_variable, auxiliary);
+    SIZE(trm_contents);
+    FIELD(trm_contents, variable);
+    FIELD(trm_contents, count);
+    FIELD(trm_contents, arrays);
+    SIZE(trm_choice);
+    FIELD(trm_choice, variable);
+    FIELD(trm_choice, count);
+    FIELD(trm_choice, memory_bytes);
+    SIZE(trm_file_format);
+    FIELD(trm_file_format, abi);
+    FIELD(trm_file_format, bytes);
+    FIELD(trm_file_format, open);
+    FIELD(trm_file_format, choose);
+    FIELD(trm_file_format, read);
+    FIELD(trm_file_format, close);
+    VALUE(TRM_PATH);
+    VALUE(TRM_READ_TABLE_NOTES);
+    VALUE(TRM_READ_MARKED_ROWS);
+    VALUE(TRM_READ_NAMES);
+    VALUE(TRM_READ_CHOSEN);
+    VALUE(TRM_READ_WHOLE_ROWS);
+    VALUE(TRM_BATCH_ROWS_MAX);
+    VALUE(TRM_AXES_MAX);
+    VALUE(TRM_COORDINATES_MAX);
+    VALUE(TRM_CONTENT_OTHER);
+    VALUE(TRM_CONTENT_NUMBERS);
+    VALUE(TRM_CONTENT_TEXT);
+    VALUE(TRM_COLUMN_TEXT);
+    VALUE(TRM_COLUMN_U64);
+    VALUE(TRM_COLUMN_F64);
+    VALUE(TRM_COLUMN_I64);
+    VALUE(TRM_COLUMN_DECIMAL);
+    VALUE(TRM_COLUMN_BOOL);
+    VALUE(TRM_COLUMN_DATE);
+    VALUE(TRM_COLUMN_TIME);
+    VALUE(TRM_COLUMN_TIMESTAMP);
+    VALUE(TRM_COLUMN_UTC);
+    VALUE(TRM_PLACES_SAME);
+    VALUE(TRM_PLACES_DIFFER);
+    VALUE(TRM_PLACES_UNKNOWN);
 #endif
     return 0;
 }

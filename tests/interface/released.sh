@@ -8,7 +8,7 @@
 library=$builddir/.libs/libtrireme.so
 if command -v python3 >/dev/null; then
     python3 "$here/surface.py" "$trireme" "$library" "$srcdir" >surface
-    for release in 1d356ee 8e393cf 9ba0ea7; do
+    for release in 1d356ee 8e393cf 9ba0ea7 0.3.0; do
         # shellcheck disable=SC2016
         prints "$release: symbols, flags and JSON keys" '' \
             awk 'NR == FNR { offered[$0] = 1; next } !($0 in offered)' surface "$here/releases/$release.surface"
@@ -17,20 +17,20 @@ else
     skip 'symbols, flags and JSON keys' 'no python3'
 fi
 says 'the soname is unchanged' 0 'SONAME +libtrireme\.so\.0$' objdump -p "$library"
-# shellcheck disable=SC2016
-prints 'released symbols keep their version' '' sh -c '
-    nm -D --defined-only --with-symbol-versions "$1" >versions
-    awk "/^symbol/ { print \$2 }" "$2"/releases/1d356ee.surface "$2"/releases/8e393cf.surface | while read -r symbol; do
-        grep -q " $symbol@@TRIREME_0\.1\$" versions || echo "$symbol"
+nm -D --defined-only --with-symbol-versions "$library" >versions
+moved_symbols() { # RELEASE LAST-MINOR
+    awk '/^symbol/ { print $2 }' "$here/releases/$1.surface" | while read -r symbol; do
+        grep -q " $symbol@@TRIREME_0\.[1-$2]\$" versions || echo "$symbol"
     done
-    awk "/^symbol/ { print \$2 }" "$2"/releases/9ba0ea7.surface | while read -r symbol; do
-        grep -q " $symbol@@TRIREME_0\.[12]\$" versions || echo "$symbol"
-    done' - "$library" "$here"
+}
+for release in 1d356ee:1 8e393cf:1 9ba0ea7:2 0.3.0:3; do
+    prints "${release%:*}: symbols keep their version" '' moved_symbols "${release%:*}" "${release#*:}"
+done
 
 # ---- Structs, constants and prototypes ----
-same_layout() {
-    compile -I"$1" -DRELEASE_"$1" "$here/public_layout.c" -o released &&
-        compile -I"$2" -DRELEASE_"$1" "$here/public_layout.c" -o current &&
+same_layout() { # RELEASED CURRENT VERSION
+    compile -I"$1" -DRELEASE="$3" "$here/public_layout.c" -o released &&
+        compile -I"$2" -DRELEASE="$3" "$here/public_layout.c" -o current &&
         ./released >released.txt && ./current >current.txt && diff released.txt current.txt
 }
 # C refuses a second declaration with another type.
@@ -38,17 +38,19 @@ same_prototypes() {
     { echo '#include <trireme.h>' && awk '/^(extern )?TRM_API/ { inside = 1 } inside; /;/ { inside = 0 }' "$1/trireme.h"; } >again.c
     grep -q trm_emit_u64 again.c && compile -I"$2" -fsyntax-only again.c
 }
-ok '1d356ee: structs and constants' same_layout 1d356ee include/trireme-1
-ok '8e393cf: structs and constants' same_layout 8e393cf include
+ok '1d356ee: structs and constants' same_layout 1d356ee include/trireme-1 100
+ok '8e393cf: structs and constants' same_layout 8e393cf include 100
 ok '1d356ee: prototypes' same_prototypes 1d356ee include/trireme-1
 ok '8e393cf: prototypes' same_prototypes 8e393cf include
-ok '9ba0ea7: structs and constants' same_layout 9ba0ea7 include
+ok '9ba0ea7: structs and constants' same_layout 9ba0ea7 include 200
 ok '9ba0ea7: prototypes' same_prototypes 9ba0ea7 include
+ok '0.3.0: structs and constants' same_layout 0.3.0 include 300
+ok '0.3.0: prototypes' same_prototypes 0.3.0 include
 
 # ---- Kernels of interface 2 ----
 printf 'a 1\nb 2\na 3\n' >numbers
 echo a >words
-for header in 8e393cf 9ba0ea7 include; do
+for header in 8e393cf 9ba0ea7 0.3.0 include; do
     compile -I$header -fPIC -shared "$here/interface2_job.c" -o "$header.so"
     prints "$header: a kernel" 'a\tsum 8\n' "$trireme" test "./$header.so" -p factor=2 numbers wanted=words
 done

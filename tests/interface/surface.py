@@ -23,6 +23,8 @@ def symbols(library):
     for line in output_of("nm", "-D", "-S", "--defined-only", library).splitlines():
         fields = line.split()
         name = fields[-1].split("@")[0]
+        if name.startswith("trm_private_"):
+            continue
         if fields[-2] == "T":
             yield f"symbol {name} function"
         elif fields[-2] != "A":
