@@ -121,6 +121,8 @@ static void prepare_open(const trm_options *options, const trm_mpirun_where *whe
 {
     if (where->per_host > 1)
         setenv("OMPI_MCA_mpi_yield_when_idle", "0", 0);
+    if (where->per_host)
+        trm_slurm_cover_all_hosts();
 }
 
 /* In recovery mode Open MPI's mpirun exits with 0 up to version 4, and with a rank's status from 5 on. srun

@@ -151,6 +151,16 @@ uint32_t trm_slurm_count_at(const char *list, uint32_t index)
     return 0;
 }
 
+void trm_slurm_cover_all_hosts(void)
+{
+    char tasks[32];
+    const char *of_job = getenv("SLURM_JOB_NUM_NODES"), *of_step = getenv("SLURM_STEP_NUM_NODES");
+    if (!of_job || !of_step || strcmp(of_job, of_step) == 0)
+        return;
+    snprintf(tasks, sizeof tasks, "1(x%.20s)", of_job);
+    setenv("SLURM_TASKS_PER_NODE", tasks, 1);
+}
+
 static bool read_slurm(trm_allocation *self)
 {
     const char *list = getenv("SLURM_JOB_NODELIST"), *cpus = getenv("SLURM_JOB_CPUS_PER_NODE");

@@ -49,6 +49,9 @@ bool trm_allocation_add_lsf(trm_allocation *self, const char *pairs);
 
 /* Returns item `index`, from 0, of a Slurm list of counts; 0 if there is none or `list` is NULL. */
 uint32_t trm_slurm_count_at(const char *list, uint32_t index);
+/* In a step on only some of the job's hosts, sets SLURM_TASKS_PER_NODE to one for each host of the job. Open
+ * MPI pairs that list with the job's hosts, and fails on one that is left without a task. */
+void trm_slurm_cover_all_hosts(void);
 
 /* Returns the cores that the job has on host `index`; 0 if that is unknown. `cores_here` is the number of
  * cores of the calling host. It stands for each host of OpenPBS and LSF, which start a job on one of them,

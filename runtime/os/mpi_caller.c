@@ -2,6 +2,7 @@
 
 #include "runtime/os/mpi_caller.h"
 
+#include "runtime/os/allocation.h"
 #include "runtime/os/machine.h"
 #include "runtime/os/variables.h"
 
@@ -109,18 +110,6 @@ static bool is_below_singleton(void)
     return start && strcmp(start, "singleton") == 0 && !getenv("OMPI_COMM_WORLD_RANK");
 }
 
-/* mpirun pairs the job's hosts with the step's numbers of tasks, and fails on a host that is left without
- * one. */
-static void cover_all_hosts(void)
-{
-    char tasks[32];
-    const char *of_job = getenv("SLURM_JOB_NUM_NODES"), *of_step = getenv("SLURM_STEP_NUM_NODES");
-    if (!of_job || !of_step || strcmp(of_job, of_step) == 0)
-        return;
-    snprintf(tasks, sizeof tasks, "1(x%.20s)", of_job);
-    setenv("SLURM_TASKS_PER_NODE", tasks, 1);
-}
-
 /* A command in the background has lost its parent, but is still in the rank's process group. */
 void trm_mpi_caller_forget(void)
 {
@@ -129,5 +118,5 @@ void trm_mpi_caller_forget(void)
     if (!is_below_singleton() && !finds_caller_from(getppid()) && !finds_caller_from(getpgrp()))
         return;
     trm_machine_forget(trm_variable_is_of_rank);
-    cover_all_hosts();
+    trm_slurm_cover_all_hosts();
 }

@@ -88,6 +88,13 @@ case_a_rank_of_another_program_starts_a_farm_on_all_hosts() {
     holds said 'a\nb\na\nb\n'
 }
 
+case_a_step_on_the_last_host_starts_a_farm_on_all_hosts() {
+    echo "trireme each -q -j1 'touch \$SLURMD_NODENAME; gate n1; gate n2; echo {}' ::: a b" >farm
+    id=$(sbatch --parsable -N 2 -o said -e "$work/err" --wrap 'srun -N 1 -n 1 -w n2 sh farm')
+    completes "$id"
+    holds said 'a\nb\n'
+}
+
 case_a_batch_job_is_queued_again_if_work_remains() {
     [ -n "${TRM_TEST_FULL:-}" ] || skip_case 'only with TRM_TEST_FULL'
     submit true
