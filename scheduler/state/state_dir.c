@@ -419,6 +419,7 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
         trm_err_wrap(err, "the state directory cannot be used");
         return status;
     }
+    bool exists = status == TRM_OK;
     read_identity(self, self->spec->state_dir, saved);
     if (saved->status == TRM_EIO || saved->status == TRM_ENOSPACE || saved->status == TRM_ENOMEM)
         return refuse(self, saved, saved->status, err); /* it may be readable later */
@@ -476,7 +477,7 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
         return refuse_as_it_is(self, found, err);
     }
     bool own = elsewhere[0] && here && (saved->status == TRM_ELOST || saved->status == TRM_ECORRUPT);
-    return begin_anew(self, saved, found, lies, own, err);
+    return begin_anew(self, saved, found, lies, own && exists, err);
 }
 
 /* ---- Creating the state ----------------------------------------------------------------------------- */
