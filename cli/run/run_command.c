@@ -7,6 +7,7 @@
 #include "runtime/base/diag.h"
 #include "runtime/os/file_calls.h"
 #include "cli/run/crash.h"
+#include "cli/run/output_name.h"
 #include "cli/run/shuffles.h"
 #include "runtime/os/allocation.h"
 #include "runtime/mpi/transport.h"
@@ -157,8 +158,10 @@ int trm_run_command(int argc, char **argv, const char *command, bool own_program
         if (status == TRM_OK)
             trm_crash_watch(&options.spec, launched == TRM_LAUNCHED_RANK ? (int)trm_launched_number() : -1,
                             argc, argv);
-        if (status == TRM_OK && !trm_launch_token() && trm_launched_number() == 0)
+        if (status == TRM_OK && !trm_launch_token() && trm_launched_number() == 0) {
+            trm_output_name_check(&options.spec);
             trm_metrics_begin(&metrics, options.metrics, &options.spec);
+        }
         if (status != TRM_OK)
             code = refuse(status, command, &err);
         else if (launched == TRM_LAUNCHED_RANK)

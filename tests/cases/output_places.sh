@@ -1,0 +1,32 @@
+#!/bin/sh
+# What -o and --state name.
+# shellcheck source=tests/cases/cases.sh
+. "${srcdir:-.}/tests/cases/cases.sh"
+
+case_a_name_that_promises_another_format_gets_one_warning() {
+    echo a >in
+    exits 0 trireme run wordcount in -o x.Parquet
+    [ "$(grep -c 'warning: .* ends in .parquet.*--format csv' "$work/err")" = 1 ]
+    exits 0 trireme run --map cat in --single -o x.tsv.gz
+    says 'give --gzip'
+    holds x.tsv.gz 'a\n'
+    exits 0 trireme run wordcount in --gzip --single -o y.gz
+    never_says warning
+    exits 0 trireme run wordcount in -o run.nc/out
+    never_says warning
+    exits 0 trireme run "$TRIREME_KERNEL_DIR/wordcount.so" in -o own.npy
+    never_says warning
+}
+
+case_overwrite_needs_no_old_state_directory() {
+    echo a >in
+    exits 0 trireme run --map cat in -o out --state state
+    rm -r state
+    exits 1 trireme run --map false --max-attempts 1 in -o out --state state --overwrite
+    prints 'a\n' parts out
+    rm -r state
+    exits 0 trireme run --map 'tr a b' in -o out --state state --overwrite
+    prints 'b\n' parts out
+}
+
+run_cases
