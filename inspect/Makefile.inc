@@ -26,3 +26,4 @@ libtrm_la_SOURCES += inspect/queue_totals.c inspect/queue_totals.h
 libtrm_la_SOURCES += inspect/queue_view.c inspect/queue_view.h
 libtrm_la_SOURCES += inspect/report.c inspect/report.h
 libtrm_la_SOURCES += inspect/trace.c inspect/trace.h
+libtrm_la_SOURCES += inspect/trace_lane.c inspect/trace_lane.h

@@ -7,6 +7,7 @@
 #include "runtime/base/diag.h"
 #include "runtime/base/json.h"
 #include "inspect/history.h"
+#include "inspect/trace_lane.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -19,7 +20,7 @@
 #define JOB_PROCESS 0u /* job-wide events; rank N is process N + 1 */
 
 typedef struct thread { /* an executor */
-    uint64_t end_ms;    /* of its last slice */
+    trm_trace_lane lane;
     bool named;
 } thread;
 
@@ -135,6 +136,24 @@ static thread *thread_of(tracing *self, uint64_t rank, uint64_t executor)
     return at;
 }
 
+static void free_threads(thread *of_rank)
+{
+    for (unsigned i = 0; of_rank && i < TRM_EXECUTORS_MAX; i++)
+        if (of_rank[i].named)
+            trm_trace_lane_close(&of_rank[i].lane);
+    free(of_rank);
+}
+
+/* Returns whether to write the slice. */
+static bool place_slice(tracing *self, uint64_t rank, uint64_t executor, trm_lane_slice *slice)
+{
+    thread *at = thread_of(self, rank, executor);
+    trm_status status = at ? trm_trace_lane_add(&at->lane, slice) : TRM_AGAIN;
+    if (status == TRM_ENOMEM)
+        self->status = status;
+    return status == TRM_OK;
+}
+
 /* "map", or "join map" in a program with several jobs. */
 static void name_stage(const tracing *self, const trm_json_doc *doc, char out[SLICE_NAME_BYTES])
 {
@@ -151,28 +170,24 @@ static void name_stage(const tracing *self, const trm_json_doc *doc, char out[SL
              text(doc, "stage"));
 }
 
-/* An attempt reported to two leaders becomes one slice. Clock adjustments must not make slices overlap. */
 static void take_attempt(tracing *self, const trm_json_doc *doc, const char *how)
 {
     char name[SLICE_NAME_BYTES];
     uint64_t rank = number(doc, "rank"), executor = number(doc, "executor");
-    uint64_t from_ms = number(doc, "from"), to_ms = number(doc, "to");
-    thread *at = from_ms ? thread_of(self, rank, executor) : NULL; /* from_ms 0: the attempt never started */
-    if (!at || (from_ms < at->end_ms && to_ms <= at->end_ms))
+    trm_lane_slice slice = {number(doc, "from"), number(doc, "to")};
+    if (!slice.from_ms || !place_slice(self, rank, executor, &slice)) /* 0: the attempt never started */
         return;
-    from_ms = from_ms < at->end_ms ? at->end_ms : from_ms;
     name_stage(self, doc, name);
     if (strcmp(how, "task") != 0) /* viewers colour slices by name */
         snprintf(name + strlen(name), sizeof name - strlen(name), " (%s)", how);
     trm_json *json = begin(self, "X", name, rank + 1, executor + 1);
     trm_json_string(json, "cat", how);
-    trm_json_u64(json, "ts", from_ms * US_PER_MS);
-    trm_json_u64(json, "dur", (to_ms > from_ms ? to_ms - from_ms : 0) * US_PER_MS);
+    trm_json_u64(json, "ts", slice.from_ms * US_PER_MS);
+    trm_json_u64(json, "dur", (slice.to_ms - slice.from_ms) * US_PER_MS);
     put_args(self, doc);
     end(self);
-    at->end_ms = to_ms > from_ms ? to_ms : from_ms;
     if (strcmp(how, "failed") == 0)
-        put_instant(self, doc, "failed", "t", rank + 1, executor + 1, at->end_ms);
+        put_instant(self, doc, "failed", "t", rank + 1, executor + 1, slice.to_ms);
 }
 
 /* Writes a running count of the attempts that have no event of their own. */
@@ -246,22 +261,20 @@ static bool take(void *context, trm_json_doc *doc)
 
 static void put_commands(tracing *self, const trm_past *bar, bool of_queue)
 {
-    thread *at = thread_of(self, bar->rank, bar->executor);
-    if (!at || bar->to_ms < at->end_ms)
+    trm_lane_slice slice = {bar->from_ms, bar->to_ms};
+    if (!place_slice(self, bar->rank, bar->executor, &slice))
         return;
-    uint64_t from_ms = bar->from_ms < at->end_ms ? at->end_ms : bar->from_ms;
     trm_json *json = begin(self, "X", bar->commands_failed ? "command (failed)" : "command", bar->rank + 1,
                            bar->executor + 1);
     trm_json_string(json, "cat", bar->commands_failed ? "failed" : "task");
-    trm_json_u64(json, "ts", from_ms * US_PER_MS);
-    trm_json_u64(json, "dur", (bar->to_ms - from_ms) * US_PER_MS);
+    trm_json_u64(json, "ts", slice.from_ms * US_PER_MS);
+    trm_json_u64(json, "dur", (slice.to_ms - slice.from_ms) * US_PER_MS);
     trm_json_object(json, "args");
     trm_json_u64(json, of_queue ? "submission" : "task", bar->task);
     trm_json_u64(json, "commands", bar->commands);
     trm_json_u64(json, "failed", bar->commands_failed);
     trm_json_close(json);
     end(self);
-    at->end_ms = bar->to_ms;
 }
 
 static trm_status take_commands(tracing *self, const char *dir, trm_err *err)
@@ -311,7 +324,7 @@ static trm_status write_all(tracing *self, const char *dir, const trm_state_look
     if (status == TRM_OK && self->status != TRM_OK)
         status = trm_err_set(err, self->status, "No memory for a trace");
     for (uint32_t i = 0; i < TRM_RANKS_MAX; i++)
-        free(self->threads[i]);
+        free_threads(self->threads[i]);
     free(self->threads);
     if (self->has_launch)
         trm_json_doc_close(&self->launch);

@@ -41,7 +41,7 @@ traced() {
 }
 if command -v python3 >/dev/null 2>&1; then
     traced 'a trace' "$work/out" 4 'launch 1'
-    # Attempt 1 of task 0 is told to two leaders, the clock of rank 1 is set back between two tasks, and a line is cut short.
+    # Attempt 1 of task 0 is told to two leaders, the clock of rank 1 is set back between two tasks, task 4 is reported late, and a line is cut short.
     cp -r "$work/out/.trireme" "$work/state"
     task='"v":1,"event":"task","stage":"map"'
     cat >"$work/state/events.jsonl" <<END
@@ -54,12 +54,13 @@ if command -v python3 >/dev/null 2>&1; then
 {"t":1750,$task,"task":0,"attempt":1,"rank":0,"executor":0,"from":1300,"to":1500}
 {"t":1800,$task,"task":1,"attempt":0,"rank":1,"executor":0,"from":1400,"to":1800}
 {"t":1900,$task,"task":2,"attempt":0,"rank":1,"executor":0,"from":1600,"to":1900}
+{"t":1900,$task,"task":4,"attempt":0,"rank":1,"executor":0,"from":1200,"to":1400}
 {"v":1,"t":1900,"event":"tasks","stage":"map","tasks":70,"ms":10}
 {"t":1950,$task,"task":3,"attempt":0,"ra
 END
-    traced 'what went wrong is in the trace' "$work/state" 4 failed rank_lost 'another rank leads, in term 2'
+    traced 'what went wrong is in the trace' "$work/state" 5 failed rank_lost 'another rank leads, in term 2'
     spans=$(sed -n 's/.*"ts":\([0-9]*\),"dur":\([0-9]*\).*/\1+\2/p' "$work/trace.json" | xargs)
-    [ "$spans" = '1100000+200000 1300000+200000 1400000+400000 1800000+100000' ] || fail 'slices in microseconds' "$spans"
+    [ "$spans" = '1100000+200000 1300000+200000 1400000+400000 1800000+100000 1200000+200000' ] || fail 'slices in microseconds' "$spans"
     awk -v task="$task" 'BEGIN { for (i = 1; i <= 300000; i++) print "{\"t\":" i + 1 "," task ",\"task\":" i ",\"rank\":0,\"executor\":0,\"from\":" i ",\"to\":" i + 1 "}" }' \
         >"$work/state/events.jsonl"
     traced 'a long trace' "$work/state" 300000

@@ -1,0 +1,43 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "inspect/trace_lane.h"
+
+static uint64_t later(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+static bool is_free(const trm_trace_lane *self, trm_lane_slice slice)
+{
+    const trm_lane_slice *recent = TRM_ITEMS(&self->recent, trm_lane_slice);
+    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->recent, trm_lane_slice); i++)
+        if (slice.from_ms < recent[i].to_ms && recent[i].from_ms < slice.to_ms)
+            return false;
+    return slice.from_ms >= self->forgotten_ms;
+}
+
+trm_status trm_trace_lane_add(trm_trace_lane *self, trm_lane_slice *slice)
+{
+    slice->to_ms = later(slice->to_ms, slice->from_ms);
+    if (slice->from_ms >= self->end_ms || slice->to_ms > self->end_ms)
+        slice->from_ms = later(slice->from_ms, self->end_ms);
+    else if (!is_free(self, *slice))
+        return TRM_AGAIN;
+    if (self->count < TRM_LANE_RECENT_MAX) {
+        trm_put_bytes(&self->recent, slice, sizeof *slice);
+    } else {
+        trm_lane_slice *oldest = TRM_ITEMS(&self->recent, trm_lane_slice) + self->count % TRM_LANE_RECENT_MAX;
+        self->forgotten_ms = later(self->forgotten_ms, oldest->to_ms);
+        *oldest = *slice;
+    }
+    if (!trm_writer_ok(&self->recent))
+        return TRM_ENOMEM;
+    self->count++;
+    self->end_ms = later(self->end_ms, slice->to_ms);
+    return TRM_OK;
+}
+
+void trm_trace_lane_close(trm_trace_lane *self)
+{
+    trm_writer_close(&self->recent);
+}
