@@ -61,6 +61,8 @@ static text path_of(const walk *self, const char *name)
 static bool is_of_system(const char *path)
 {
     static const char *const places[] = {"/usr/", "/bin/", "/sbin/", "/etc/", "/dev/", "/proc/", "/sys/"};
+    if (strncmp(path, "/dev/shm/", 9) == 0)
+        return false;
     for (size_t i = 0; i < COUNT(places) && path[0] == '/'; i++)
         if (strncmp(path, places[i], strlen(places[i])) == 0)
             return true;

@@ -22,6 +22,16 @@ case_only_the_commands_of_a_changed_input_are_redone() {
     never_says changed
 }
 
+case_a_file_in_shared_memory_is_not_taken_for_a_device() {
+    input=$(mktemp -p /dev/shm) || skip_case 'there is no /dev/shm'
+    trap 'rm "$input"' EXIT
+    exits 0 farm cat ::: "$input"
+    echo new >"$input"
+    touch -d 2001-01-01 "$input"
+    exits 0 farm cat ::: "$input"
+    says 'changed after 1 of'
+}
+
 case_files_are_found_however_a_command_names_them() {
     mkdir bin sub
     touch bin/tool 'x y.in' option input sub/inner sub/variable outer
