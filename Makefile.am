@@ -93,5 +93,9 @@ check-one: $(kernel_LTLIBRARIES) $(format_LTLIBRARIES) $(check_LTLIBRARIES)
 # The tests that are one process each and take seconds: what the sanitizers see.
 check-unit:
 	@$(MAKE) check-one T='$(quick_tests)'
-unit-programs: $(kernel_LTLIBRARIES) $(format_LTLIBRARIES) $(check_LTLIBRARIES) $(quick_tests)
-.PHONY: check-one check-unit unit-programs
+
+# The same for whole jobs T, which also need the product and the programs P.
+check-whole: all $(check_LTLIBRARIES)
+	@$(MAKE) $(P) $(T)
+	@$(MAKE) check-TESTS TESTS='$(T)' check_PROGRAMS= check_LTLIBRARIES=
+.PHONY: check-one check-unit check-whole

@@ -257,8 +257,6 @@ configure_in() {
     mkdir -p "$directory"
     [ -f "$directory/Makefile" ] && [ "$(cat "$directory/configured-with" 2>/dev/null)" = "$*" ] && return 0
     (cd "$directory" && quietly "configure $*" "$source/configure" -q "$@") || return 1
-    # While it is older than its stamp, make starts the tests that are programs last, and the longest is one of them.
-    touch "$directory/config.h"
     printf '%s\n' "$*" >"$directory/configured-with"
 }
 

@@ -74,10 +74,13 @@ list-plane-tests:
 	@echo $(plane_tests)
 EXTRA_DIST += scripts/coverage scripts/mutate tests/mutations
 
+# Some of their cases limit or count memory, which the sanitizers prevent.
+memory_tests = tests/unit/workers/test_pool tests/unit/workers/test_executor tests/unit/scheduler/test_master_failures
+
 # What has threads, for the thread sanitizer; what a build without the optional libraries changes.
 threaded_tests = tests/unit/runtime/test_background tests/unit/runtime/test_replog tests/unit/runtime/test_replog_raft tests/unit/runtime/test_crc32c
 codec_tests = tests/unit/workers/test_gzip_pieces tests/unit/runtime/test_codec tests/unit/workers/test_run tests/unit/workers/test_part_writer tests/unit/jobs/test_plan tests/unit/workers/test_reader
 dist_check_SCRIPTS += $(cluster_scripts)
 
 # `scripts/test --full` runs these with Open MPI 5, too (scripts/in-debian13).
-cluster_tests = tests/cluster/chaos $(cluster_scripts)
+cluster_tests = tests/cluster/chaos.sh $(cluster_scripts)

@@ -23,6 +23,7 @@ tests_cluster_transport_stalled_LDADD = $(LDADD) $(MPI_LIBS)
 cluster_scripts = tests/cluster/slurm.sh tests/cluster/hostile.sh tests/cluster/waits.sh tests/cluster/replicas.sh
 cluster_scripts += tests/cluster/hung.sh tests/cluster/mounts.sh tests/cluster/transport.sh
 cluster_scripts += tests/cluster/crash.sh tests/cluster/jobs.sh tests/cluster/relaunch.sh tests/cluster/mpis.sh
+cluster_scripts += tests/releases/stored_jobs.sh
 
 # Faults by seeded schedules, on real mpirun: a dozen in the test suite, all by `make soak-chaos`.
 check_PROGRAMS += tests/cluster/chaos
@@ -31,7 +32,7 @@ tests_cluster_chaos_SOURCES += tests/cluster/chaos_faults.c tests/cluster/chaos_
 tests_cluster_chaos_SOURCES += tests/cluster/chaos_jobs.c tests/cluster/chaos_log.c
 tests_cluster_chaos_SOURCES += tests/cluster/chaos_look.c tests/cluster/chaos_play.c
 tests_cluster_chaos_SOURCES += tests/cluster/chaos_play.h tests/cluster/chaos_schedule.c
-dist_check_SCRIPTS = tests/cluster/chaos_hosts.sh
+dist_check_SCRIPTS = tests/cluster/chaos.sh tests/cluster/chaos_hosts.sh
 CHAOS_SOAK_FIRST = 1
 CHAOS_SOAK_COUNT = 200
 soak-chaos: $(bin_PROGRAMS) $(kernel_LTLIBRARIES) formats/npy.la $(chaos_kernels) tests/cluster/chaos$(EXEEXT) tests/support/hostile_fs.la

@@ -1,5 +1,5 @@
 # tests/releases/: jobs that earlier releases finished or began, and the script that stores them.
-cluster_scripts += tests/releases/stored_jobs.sh
+# stored_jobs.sh must start early, so tests/cluster/Makefile.inc lists it.
 EXTRA_DIST += tests/releases/jobs.txt tests/releases/make-stored-jobs tests/releases/place.sh
 EXTRA_DIST += tests/releases/1d356ee.tar.xz tests/releases/8e393cf.tar.xz tests/releases/9ba0ea7.tar.xz
 EXTRA_DIST += tests/releases/compare.sh tests/releases/differences.txt tests/releases/page_results.py

@@ -102,7 +102,8 @@ judge() {
 git -C "$history" cat-file -e "$release" || { echo 'skipped: it needs the git history' && exit 77; }
 [ -e "$old/ready" ] || build_release >"$work/err" 2>&1
 [ -e "$old/ready" ] || { fail "$release" 'it does not build' && finish; }
-make -s -C "$builddir" install DESTDIR="$work/today" >"$work/err" 2>&1 || { fail 'make install' 'it fails' && finish; }
+flock "$builddir" make -s -C "$builddir" install DESTDIR="$work/today" >"$work/err" 2>&1 ||
+    { fail 'make install' 'it fails' && finish; }
 today=$work/today$(sed -n 's/^prefix = //p' "$builddir/Makefile")
 : >"$work/err"
 case $release in 1d356ee | 8e393cf) export TRIREME_DEFAULTS=0.1 ;; esac
