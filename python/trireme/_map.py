@@ -21,7 +21,7 @@ Result = TypeVar("Result")
 NAME = "trireme.map"
 
 
-def saved_results(queue: Path) -> Iterator[tuple[bytes, Any]]:
+def saved_results(queue: Path, warns: bool = False) -> Iterator[tuple[bytes, Any]]:
     if not (queue / "format").exists():
         return
     _command.run("cancel", "--queue", queue, "--all")  # it also saves what a killed launch has finished
@@ -29,7 +29,7 @@ def saved_results(queue: Path) -> Iterator[tuple[bytes, Any]]:
         for event in reader.events():
             report = read_report(event)
             said = event["stderr"].decode(errors="replace").splitlines(keepends=True)
-            sys.stderr.writelines(line for line in said if line.startswith("trireme: warning: "))
+            sys.stderr.writelines(line for line in said if warns and line.startswith("trireme: warning: "))
             if report and type(report[1]) is list:
                 yield from (pair for pair in zip(report[0], report[1]) if type(pair[1]) is not tuple)
 
@@ -61,7 +61,7 @@ class Map(Calls):
 
     def resume(self, queue: Path) -> None:
         missing = {key: index for index, key in enumerate(self.keys)}
-        for key, outcome in saved_results(queue):
+        for key, outcome in saved_results(queue, warns=True):
             if key in missing:
                 with contextlib.suppress(AttributeError, ImportError):  # its class is gone
                     self.results[missing[key]] = decode(outcome)

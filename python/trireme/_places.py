@@ -57,9 +57,7 @@ def saved(output: Any, kind: str, code: tuple[str, dict[str, str]], on_change: s
         places = sorted(path.parent.glob(kind + "-" + "[0-9a-f]" * len(code[0])), key=os.path.getmtime, reverse=True)
         for place in places:
             check_own(place)
-        earlier_places = places[:1]  # the user has rejected older ones
-        if path.exists():
-            earlier_places = places if on_change == "keep" and not has_results(path) else []
+        earlier_places = [] if path.exists() else places[:1]  # the user has rejected older ones
         other = next(filter(has_results, earlier_places), None)
         if other and on_change == "error":
             earlier = lock.read()
@@ -68,7 +66,6 @@ def saved(output: Any, kind: str, code: tuple[str, dict[str, str]], on_change: s
             raise Error(f"the code or its data has changed ({changed}) since the results in '{output}' were computed: "
                         f"name another output, or pass on_change='recompute'{keep}")
         if other and on_change == "keep":
-            shutil.rmtree(path, ignore_errors=True)
             other.rename(path)
         path.mkdir(0o700, exist_ok=True)
         check_own(path)

@@ -144,12 +144,22 @@ def test_recomputing_deletes_nothing_and_newer_results_are_refused(monkeypatch):
     trireme.map(abs, [-1], "out")
     with pytest.raises(trireme.Error, match="--cores"):
         trireme.map(str, [-1], "out", on_change="recompute", cores=0)
-    assert trireme.map(str, [-1], "out", on_change="keep") == [1]
+    assert trireme.map(str, [-1], "out", on_change="keep") == ["-1"]
+    assert trireme.map(abs, [-1], "out", cores=0) == [1]  # a launch would be refused
     monkeypatch.setattr("trireme._calls.FORMAT", 0)
     with pytest.raises(trireme.Error, match="newer release"):
         trireme.map(str, [-1], "out")
     with pytest.raises(trireme.Error, match="no directory"):
         trireme.map(str, [-1], "")
+
+
+def test_a_saved_warning_is_repeated_only_with_its_results(capfd):
+    def warn(x):
+        print("trireme: warning: doubtful", file=sys.stderr)
+
+    for function in warn, warn, abs:
+        trireme.map(function, [1], "out", on_change="recompute")
+        assert ("doubtful" in capfd.readouterr().err) == (function is warn)
 
 
 def test_a_function_that_never_worked_may_change():
