@@ -74,8 +74,9 @@ list-plane-tests:
 	@echo $(plane_tests)
 EXTRA_DIST += scripts/coverage scripts/mutate tests/mutations
 
-# Some of their cases limit or count memory, which the sanitizers prevent.
-memory_tests = tests/unit/workers/test_pool tests/unit/workers/test_executor tests/unit/scheduler/test_master_failures
+# What the sanitizers switch off: limits and counts of memory, and the fast load of a key (workers/sort/key.h).
+unsanitized_tests = tests/unit/workers/test_pool tests/unit/workers/test_executor tests/unit/scheduler/test_master_failures
+unsanitized_tests += tests/unit/workers/test_key_order tests/unit/workers/test_sort tests/unit/workers/test_collector
 
 # What has threads, for the thread sanitizer; what a build without the optional libraries changes.
 threaded_tests = tests/unit/runtime/test_background tests/unit/runtime/test_replog tests/unit/runtime/test_replog_raft tests/unit/runtime/test_crc32c
