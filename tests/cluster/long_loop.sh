@@ -4,7 +4,7 @@
 . "${srcdir:-.}/tests/cluster/lib.sh"
 
 rounds=150
-[ -z "${TRM_TEST_FULL:-}" ] || rounds=5000
+[ -z "${TRM_TEST_FULL:-}" ] || rounds=5000 JOB_SECONDS=$((5 * JOB_SECONDS))
 plain_file_system
 seq 0 9 >"$work/nodes"
 gate=$work/gate
