@@ -7,6 +7,7 @@
 
 #include <dlfcn.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -21,6 +22,32 @@ static unsigned loaded_count;
 #ifdef LM_ID_NEWLM
 /* Keys of thread-specific data for each C library. All have PTHREAD_KEYS_MAX together. */
 #define NAMESPACE_KEYS 128u
+#define IDLE_STACK_BYTES (256u << 10) /* the default would count against --memory */
+
+static void *do_nothing(void *nothing)
+{
+    return nothing;
+}
+
+/* Our malloc takes no locks until our own C library has started a thread. But the dynamic loader also calls
+ * it from the threads of another, such as that of Arrow's jemalloc. */
+static bool make_malloc_lock(void)
+{
+    pthread_attr_t small;
+    pthread_t thread;
+    sigset_t all, before;
+    if (pthread_attr_init(&small))
+        return false;
+    pthread_attr_setstacksize(&small, IDLE_STACK_BYTES);
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    int error = pthread_create(&thread, &small, do_nothing, NULL);
+    if (error) /* a program's thread-local variables may not fit */
+        error = pthread_create(&thread, NULL, do_nothing, NULL);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    pthread_attr_destroy(&small);
+    return !error && pthread_join(thread, NULL) == 0;
+}
 
 /* Each C library hands out keys of thread-specific data from 0, but all keep the values in the same array,
  * where OpenSSL would find HDF5's. So a new one first uses up the keys of those before it. */
@@ -45,6 +72,8 @@ static void *open_apart(const char *path)
     static char **copy;
     char **own = environ;
     size_t count = 0;
+    if (!make_malloc_lock())
+        return NULL;
     while (own && own[count])
         count++;
     if (!copy && (copy = calloc(count + 1, sizeof *copy)) && count)

@@ -66,6 +66,25 @@ case_one_executor_reads_parquet_and_hdf5() {
     never_says 'run again'
 }
 
+case_malloc_knows_of_the_threads_of_a_module_with_its_own_c_library() {
+    [ -e /usr/include/sys/single_threaded.h ] || [ -e "/usr/include/$(cc -dumpmachine)/sys/single_threaded.h" ] ||
+        skip_case 'it needs glibc 2.32'
+    compile_kernel locks <<'END'
+#include <glob.h>
+#include <sys/single_threaded.h>
+static int map(trm_task *task, const trm_record *line)
+{
+    static glob_t threads;
+    glob("/proc/self/task/*", 0, NULL, &threads);
+    return threads.gl_pathc > 1 && __libc_single_threaded ? trm_fail(task, "malloc takes no locks") : 0;
+}
+TRM_JOB(locks, .in = {{.map = map}});
+END
+    echo 2 | write_parquet a.parquet x:i64
+    [ "$sanitized" = 1 ] || export LD_PRELOAD=libstdc++.so.6
+    exits 0 trireme run ./locks.so a.parquet -o out
+}
+
 case_a_kernel_with_fields() {
     compile_kernel sums <<'END'
 static int map(trm_task *task, const trm_record *line)
