@@ -7,6 +7,8 @@
 # tests/support/mpi_leaks.supp.
 sanitizer_options="log_path=$work/sanitizer:fast_unwind_on_malloc=0"
 sanitizer_options="$sanitizer_options:handle_segv=0:handle_sigbus=0:handle_sigfpe=0:handle_sigill=0"
+# They guess the size of a plugin's thread-local block from its address, and the leak check crashes on a wrong guess.
+sanitizer_options="$sanitizer_options:intercept_tls_get_addr=0"
 export ASAN_OPTIONS="$sanitizer_options${ASAN_OPTIONS:+:$ASAN_OPTIONS}"
 export UBSAN_OPTIONS="$sanitizer_options:print_stacktrace=1${UBSAN_OPTIONS:+:$UBSAN_OPTIONS}"
 export LSAN_OPTIONS="suppressions=$srcdir/tests/support/mpi_leaks.supp:print_suppressions=0${LSAN_OPTIONS:+:$LSAN_OPTIONS}"
