@@ -174,7 +174,8 @@ static void take_attempt(tracing *self, const trm_json_doc *doc, const char *how
 {
     char name[SLICE_NAME_BYTES];
     uint64_t rank = number(doc, "rank"), executor = number(doc, "executor");
-    trm_lane_slice slice = {number(doc, "from"), number(doc, "to")};
+    uint64_t attempt = (number(doc, "task") << 32 | number(doc, "attempt")) + 1;
+    trm_lane_slice slice = {number(doc, "from"), number(doc, "to"), attempt};
     if (!slice.from_ms || !place_slice(self, rank, executor, &slice)) /* 0: the attempt never started */
         return;
     name_stage(self, doc, name);
@@ -261,7 +262,7 @@ static bool take(void *context, trm_json_doc *doc)
 
 static void put_commands(tracing *self, const trm_past *bar, bool of_queue)
 {
-    trm_lane_slice slice = {bar->from_ms, bar->to_ms};
+    trm_lane_slice slice = {.from_ms = bar->from_ms, .to_ms = bar->to_ms};
     if (!place_slice(self, bar->rank, bar->executor, &slice))
         return;
     trm_json *json = begin(self, "X", bar->commands_failed ? "command (failed)" : "command", bar->rank + 1,

@@ -16,10 +16,23 @@ static bool is_free(const trm_trace_lane *self, trm_lane_slice slice)
     return slice.from_ms >= self->forgotten_ms;
 }
 
+static bool is_repeated(const trm_trace_lane *self, trm_lane_slice slice)
+{
+    if (!slice.attempt || slice.to_ms > self->end_ms)
+        return false;
+    const trm_lane_slice *recent = TRM_ITEMS(&self->recent, trm_lane_slice);
+    for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->recent, trm_lane_slice); i++)
+        if (recent[i].attempt == slice.attempt && recent[i].to_ms == slice.to_ms)
+            return true;
+    return false;
+}
+
 trm_status trm_trace_lane_add(trm_trace_lane *self, trm_lane_slice *slice)
 {
     slice->to_ms = later(slice->to_ms, slice->from_ms);
-    if (slice->from_ms >= self->end_ms || slice->to_ms > self->end_ms)
+    if (is_repeated(self, *slice))
+        return TRM_AGAIN;
+    if (slice->to_ms >= self->end_ms)
         slice->from_ms = later(slice->from_ms, self->end_ms);
     else if (!is_free(self, *slice))
         return TRM_AGAIN;

@@ -10,6 +10,7 @@
 
 typedef struct trm_lane_slice {
     uint64_t from_ms, to_ms;
+    uint64_t attempt; /* the same in two reports of one attempt; 0: it is never reported twice */
 } trm_lane_slice;
 
 /* Zero it to begin. */
@@ -19,8 +20,8 @@ typedef struct trm_trace_lane {
     uint64_t forgotten_ms, end_ms; /* the latest end of those that have left the ring, and of all */
 } trm_trace_lane;
 
-/* Adds a slice, and shortens it if the clock was set back. TRM_AGAIN: its time is taken, as by the same
- * attempt's report to another leader. TRM_ENOMEM. */
+/* Adds a slice, and shortens it if the clock was set back. TRM_AGAIN: its time is taken, or another leader
+ * has reported the same attempt. TRM_ENOMEM. */
 trm_status trm_trace_lane_add(trm_trace_lane *self, trm_lane_slice *slice);
 void trm_trace_lane_close(trm_trace_lane *self);
 
