@@ -13,12 +13,18 @@
 static const struct promise {
     const char *suffix, *remedy;
     trm_pack pack;
+    const char *writer; /* the bundled job that goes by this suffix */
 } promises[] = {
-    {".parquet", NO_TABLES, TRM_PACK_NONE}, {".xlsx", NO_TABLES, TRM_PACK_NONE},
-    {".h5", NO_TABLES, TRM_PACK_NONE},      {".hdf5", NO_TABLES, TRM_PACK_NONE},
-    {".nc", ONLY_COLLAPSE, TRM_PACK_NONE},  {".npy", ONLY_COLLAPSE, TRM_PACK_NONE},
-    {".gz", "give --gzip", TRM_PACK_GZIP},  {".zst", "give --zstd", TRM_PACK_ZSTD},
-    {".xz", "give --xz", TRM_PACK_XZ},      {".bz2", "give --bzip2", TRM_PACK_BZIP2},
+    {".parquet", .remedy = NO_TABLES},
+    {".xlsx", .remedy = NO_TABLES},
+    {".h5", .remedy = NO_TABLES},
+    {".hdf5", .remedy = NO_TABLES},
+    {".nc", ONLY_COLLAPSE, .writer = "collapse"},
+    {".npy", ONLY_COLLAPSE, .writer = "collapse"},
+    {".gz", "give --gzip", .pack = TRM_PACK_GZIP},
+    {".zst", "give --zstd", .pack = TRM_PACK_ZSTD},
+    {".xz", "give --xz", .pack = TRM_PACK_XZ},
+    {".bz2", "give --bzip2", .pack = TRM_PACK_BZIP2},
 };
 
 static const struct promise *find_promise(const char *path)
@@ -40,8 +46,7 @@ static bool keeps(const trm_spec *spec, const struct promise *promise)
 {
     if (promise->pack != TRM_PACK_NONE)
         return spec->pack == promise->pack;
-    bool is_array = strcmp(promise->remedy, ONLY_COLLAPSE) == 0;
-    return is_array && strcmp(spec->kernel_name, "collapse") == 0;
+    return promise->writer && strcmp(spec->kernel_name, promise->writer) == 0;
 }
 
 void trm_output_name_check(const trm_spec *spec)
