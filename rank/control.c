@@ -459,7 +459,7 @@ bool trm_control_knows_end(const trm_control *self, const trm_end *end)
 {
     trm_end refused;
     bool knows = self->leader || (self->coordinator && trm_coordinator_ended(self->coordinator, &refused));
-    return !self->left_alone && (knows || end->exit_code != TRM_EXIT_LAUNCH);
+    return !self->left_alone && (knows || end->received || end->exit_code != TRM_EXIT_LAUNCH);
 }
 
 int trm_control_fd(const trm_control *self)

@@ -384,6 +384,10 @@ int trm_rank_run(const trm_options *options)
     if (!knows && end.exit_code == TRM_EXIT_LAUNCH)
         trm_launch_tell("leaderless", text);
     trm_launch_tell(knows ? "result" : "left", text);
-    close_all(&self, (int)end.exit_code, !knows && trm_launch_token());
+    bool others_stay = !knows && trm_launch_token();
+    /* Open MPI 5 ends the launch once half of the ranks have exited with an error. */
+    if (others_stay && mpi.by_prrte && end.exit_code == TRM_EXIT_INTERRUPTED)
+        end.exit_code = TRM_EXIT_DONE;
+    close_all(&self, (int)end.exit_code, others_stay);
     return (int)end.exit_code;
 }

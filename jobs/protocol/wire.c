@@ -699,6 +699,7 @@ void trm_end_decode(trm_end *self, trm_reader *in)
     memset(self, 0, sizeof *self);
     self->exit_code = (uint32_t)trm_get_varint_max(in, 255);
     self->keep_runs = get_bool(in);
+    self->received = true;
     trm_get_string(in, self->text, sizeof self->text);
 }
 

@@ -326,6 +326,7 @@ typedef struct trm_end {
     uint32_t exit_code;
     bool keep_runs; /* the job is not done: leave finished runs for the launch that resumes */
     char text[TRM_TEXT_BYTES_MAX];
+    bool received; /* set by decoding: another rank has announced it */
 } trm_end;
 
 /* A range of the run of (task, attempt): the stored bytes of partitions

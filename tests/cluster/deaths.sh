@@ -125,6 +125,14 @@ begin 'a rank that does not lead is killed' 3 && {
     kill -9 $(processes trireme 1) 2>/dev/null
     end && { grep -q 'rank 1 .*its tasks are reassigned' "$work/err" || fail "$name" 'it is not said'; }
 }
+# A relaunch would bring the rank back to the host that it is to free.
+is_gone() { ! kill -0 "$1" 2>/dev/null; }
+begin 'one of two ranks is asked to leave' 2 && {
+    leaving=$(processes trireme 1)
+    kill -TERM "$leaving"
+    await 'it has left' is_gone "$leaving" || fail "$name" "$why"
+    end && { ! grep -q relaunching "$work/err" || fail "$name" 'the launch has ended'; }
+}
 [ -n "${TRM_TEST_FULL:-}" ] || finish
 
 # Longer than anybody waits for a sign of life.

@@ -356,6 +356,8 @@ static void a_rank_that_leaves_does_not_speak_for_the_job(void **state)
 {
     begin();
     assert_false(trm_control_knows_end(world.control, &(trm_end){.exit_code = TRM_EXIT_LAUNCH}));
+    assert_true(
+        trm_control_knows_end(world.control, &(trm_end){.exit_code = TRM_EXIT_LAUNCH, .received = true}));
     assert_true(trm_control_knows_end(world.control, &(trm_end){.exit_code = TRM_EXIT_INTERRUPTED}));
     for (unsigned ms = 0; ms < TRM_SIGNAL_WAIT_MS; ms += TRM_DRAINING_AGAIN_MS) {
         trm_control_interrupt(world.control, world.now_ns);

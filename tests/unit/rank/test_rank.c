@@ -75,7 +75,8 @@ void trm_transport_mpi_exit_status(int status, unsigned wait_s)
 const char *trm_transport_mpi_segment(void) { return "segment"; }
 const trm_topology *trm_pool_topology(const trm_pool *self) { return NULL; }
 uint64_t trm_cores_given(const trm_topology *topology) { return 0; }
-void trm_transport_mpi_version(char *out, size_t bytes) { strcpy(out, given("MPICH") ? "MPICH" : "Open MPI"); }
+void trm_transport_mpi_version(char *out, size_t bytes)
+{ strcpy(out, given("MPICH") ? "MPICH" : given("PRRTE") ? "Open MPI v5.0.7" : "Open MPI"); }
 void trm_network_choose(trm_network_choice *out, trm_network_mode mode, const trm_mpi_version *mpi, bool one_host)
 { *out = (trm_network_choice){given("FAST"), given("FAST") > 1, ""};
   if (given("FAST")) { NOTE("network(%d,%d) ", mode, one_host); strcpy(out->settings, given("FAST") > 1 ? "" : "A=b"); } }
@@ -207,6 +208,8 @@ static void from_start_to_end(void **state)
          "began 0\nready 0\nresult 1\n"},
         {TOKEN "PMI_RANK=2 CODE=5", 5, "control ~worker ~control finalize(5)", "result 5\n"},
         {TOKEN "PMI_RANK=2 CODE=4 LEFT=1", 4, "exit(4)", "left 2\n"},
+        {TOKEN "PMI_RANK=2 CODE=4 LEFT=1 PRRTE=1", 0, "exit(0)", "left 2\n"},
+        {"PMI_RANK=2 CODE=4 LEFT=1 PRRTE=1", 4, "finalize(4)", ""},
         {TOKEN "PMI_RANK=2 CODE=5 LEFT=1", 5, "exit(5)", "leaderless 2\nleft 2\n"},
         {TOKEN "MPICH=1 MPI_LOCALRANKID=0 TRIREME_CHILD=1", 0, "briefly(0)", "began"},
         {"MPICH=1 LEFT=1 CODE=4 WANTED=3", 4, "finalize(4)", ""},

@@ -604,7 +604,7 @@ static void stores_are_kept_only_if_the_job_can_be_resumed(void **state)
                  {true, true, false, 1},
                  {true, true, true, TRM_EXIT_LAUNCH}};
     for (unsigned i = 0; i < COUNT(cases); i++) {
-        trm_end end = {cases[i].exit_code, cases[i].keep_runs, "why"};
+        trm_end end = {cases[i].exit_code, cases[i].keep_runs, "why", false};
         joined(state);
         w.spec.result = cases[i].passed_on ? to_stdout : NULL;
         say_recover("older", 3);
@@ -620,6 +620,7 @@ static void stores_are_kept_only_if_the_job_can_be_resumed(void **state)
         expect(ABANDONED, cases[i].kept ? "" : "near old older");
         expect(TRM_WIRE_BYE, "end");
         assert_true(trm_worker_ended(w.worker, &end) && end.exit_code == cases[i].exit_code);
+        assert_true(end.received);
         destroyed(state);
     }
 }
