@@ -148,7 +148,10 @@ wrong crashes 1 "error: .* task [0-9]* of job 'step' (run 4) failed .*\(SIGABRT\
     fail "$name" 'trireme logs does not name the job'
 wrong half 1 'one of two outputs fails'
 wrong aborts 1 'the fourth round is too much'
+# exit() starts the leak check, which does not see the stack of a forked process.
+ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0
 wrong exits 1 'exited with status 0 (a kernel must return, not exit) in driver task'
+ASAN_OPTIONS=${ASAN_OPTIONS%:*}
 wrong early 1 'trm_total(show, …): it writes files'
 wrong unknown 1 "no job has written the data set 'nodes' yet"
 wrong side 1 "data set 'texts'"

@@ -16,6 +16,8 @@ export LSAN_OPTIONS="suppressions=$srcdir/tests/support/mpi_leaks.supp:print_sup
 # For tests that have no meaning in such a build.
 sanitized=0
 ! grep -q '^#define TRM_SANITIZED' "${builddir:-.}/config.h" || sanitized=1
+# libpciaccess leaks its table of names, and is unloaded before a suppression could name it.
+[ $sanitized = 0 ] || export HWLOC_PLUGINS_BLACKLIST="hwloc_pci${HWLOC_PLUGINS_BLACKLIST:+,$HWLOC_PLUGINS_BLACKLIST}"
 
 # sanitizers_found: shows what they have found, if anything.
 sanitizers_found() {

@@ -31,11 +31,11 @@ static trm_declared declared(void)
                           .all = {&described},
                           .jobs = 1,
                           .params_count = 5,
-                          .param = {{"word", "what is said", TRM_DECLARE_STRING, &job.word},
-                                    {"n", NULL, TRM_DECLARE_I64, &job.n},
-                                    {"max_room", NULL, TRM_DECLARE_U64, &job.max_room},
-                                    {"rate", NULL, TRM_DECLARE_F64, &job.rate},
-                                    {"loud", NULL, TRM_DECLARE_BOOL, &job.loud}}};
+                          .param = {{"word", "what is said", TRM_DECLARE_STRING, &job.word, false},
+                                    {"n", NULL, TRM_DECLARE_I64, &job.n, false},
+                                    {"max_room", NULL, TRM_DECLARE_U64, &job.max_room, false},
+                                    {"rate", NULL, TRM_DECLARE_F64, &job.rate, false},
+                                    {"loud", NULL, TRM_DECLARE_BOOL, &job.loud, false}}};
 }
 
 /* Of a fresh job; up to two arguments, a NULL name ends them. */

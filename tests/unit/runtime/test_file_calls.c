@@ -81,7 +81,8 @@ static void progress_restarts_the_time(void **state)
     trm_file_call_progress();
     assert_hangs_at_the_timeout();
     for (bool once = true; once; once = false) {
-        __attribute__((cleanup(trm_file_call_end))) bool inner = trm_file_call_begin("open", "/inner");
+        __attribute__((cleanup(trm_file_call_end), unused)) bool inner =
+            trm_file_call_begin("open", "/inner");
         assert_hangs_at_the_timeout();
     }
     assert_hangs_at_the_timeout();

@@ -592,7 +592,8 @@ static void scratch_in_memory_is_bounded(void **state)
     sys.used = 100;
     sys.available = 1000;
     assert_true(trm_fs_posix_is_memory(".", &room) && room == 15000);
-    OK(mkdir("d", 0700) || fs->ops->open(fs, "d/f", TRM_FS_WRITE | TRM_FS_CREATE, &file, &err));
+    OK(mkdir("d", 0700));
+    OK(fs->ops->open(fs, "d/f", TRM_FS_WRITE | TRM_FS_CREATE, &file, &err));
     trm_fs_posix_bound("d", 1600);
     sys.used += 150;
     assert_false(trm_scratch_is_tight("d"));
