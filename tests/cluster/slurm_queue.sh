@@ -95,6 +95,13 @@ case_a_step_on_the_last_host_starts_a_farm_on_all_hosts() {
     holds said 'a\nb\n'
 }
 
+case_a_step_on_the_last_host_starts_the_ranks_that_it_asks_for() {
+    echo 'trireme each -q -n 2 -j1 echo ::: a b' >farm
+    id=$(sbatch --parsable -N 2 -o said -e "$work/err" --wrap 'srun -N 1 -n 1 -w n2 sh farm')
+    completes "$id"
+    holds said 'a\nb\n'
+}
+
 case_a_batch_job_is_queued_again_if_work_remains() {
     [ -n "${TRM_TEST_FULL:-}" ] || skip_case 'only with TRM_TEST_FULL'
     submit true
