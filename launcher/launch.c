@@ -546,8 +546,7 @@ static trm_status run_once(launch *self, uint32_t relaunch, trm_err *err)
  * library). It prints the error, which a relaunch would only repeat. There are two exceptions. With a host
  * list, a relaunch can omit unreachable hosts. And Open MPI 4 keeps all of a user's sessions in one
  * directory, which another mpirun may remove just as this one creates it (open-mpi/ompi#8510). A private
- * directory is no way out: orte_local_tmpdir_base is an error at sites that set orte_tmpdir_base, and
- * orte_top_session_dir would apply to the other hosts too. */
+ * directory is no way out: orte_local_tmpdir_base is an error at sites that set orte_tmpdir_base. */
 static bool is_unstarted(const launch *self)
 {
     if (!WIFEXITED(self->wait_status) || self->err.no_session)

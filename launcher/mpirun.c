@@ -11,7 +11,6 @@
 #include "runtime/os/instances.h"
 #include "runtime/os/machine.h"
 #include "runtime/os/topology.h"
-#include "runtime/os/variables.h"
 #include "launcher/find_mpirun.h"
 #include "jobs/protocol/launched.h"
 #include "runtime/os/descriptors.h"
@@ -315,10 +314,14 @@ static void escape(const char *text, char out[PATH_MAX])
  * megabytes. */
 void trm_mpirun_remove_files(const trm_mpirun *self, pid_t pid)
 {
-    const char *dir = trm_variable_mpi_tmpdir();
+    static const char *const variables[] = {"TMPDIR", "TEMP", "TMP"}; /* in mpirun's search order */
+    const char *dir = NULL;
     char escaped[PATH_MAX], pattern[PATH_MAX + 64];
     glob_t found = {.gl_pathc = 0};
+    for (size_t i = 0; !dir && i < sizeof variables / sizeof variables[0]; i++)
+        dir = getenv(variables[i]);
     unsigned user = (unsigned)geteuid();
+    dir = dir ? dir : "/tmp";
     if (self->launcher->kind != TRM_LAUNCHER_OPEN)
         return;
     escape(dir, escaped);

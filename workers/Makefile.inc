@@ -13,7 +13,6 @@ libtrm_la_SOURCES += workers/executor/pool_self.h
 libtrm_la_SOURCES += workers/executor/pool_start.c
 libtrm_la_SOURCES += workers/executor/pool_wire.c workers/executor/pool_wire.h
 libtrm_la_SOURCES += workers/executor/slots.c workers/executor/slots.h
-libtrm_la_SOURCES += workers/executor/nested_mpi.c workers/executor/nested_mpi.h
 libtrm_la_SOURCES += workers/executor/supervisor.c workers/executor/supervisor.h
 
 include workers/input/Makefile.inc

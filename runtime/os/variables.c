@@ -2,7 +2,6 @@
 
 #include "runtime/os/variables.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
@@ -82,13 +81,4 @@ bool trm_variable_may_be_of_wrapper(const char *variable)
            !matches(variable, "OPAL_* ORTE_* HYDRA_* I_MPI_* MV2_* SRUN_* SSH_* HFI_NO_BACKTRACE "
                               "IPATH_NO_BACKTRACE GFORTRAN_UNBUFFERED_PRECONNECTED ZES_ENABLE_SYSMAN "
                               "SHLVL OLDPWD");
-}
-
-const char *trm_variable_mpi_tmpdir(void)
-{
-    static const char *const names[] = {"TMPDIR", "TEMP", "TMP"};
-    const char *dir = NULL;
-    for (size_t i = 0; !dir && i < sizeof names / sizeof names[0]; i++)
-        dir = getenv(names[i]);
-    return dir ? dir : "/tmp";
 }

@@ -32,7 +32,4 @@ bool trm_variable_suits_ranks(const char *variable);
  * system, ssh or the shell sets. */
 bool trm_variable_may_be_of_wrapper(const char *variable);
 
-/* The directory for temporary files that Open MPI finds in this environment. */
-const char *trm_variable_mpi_tmpdir(void);
-
 #endif

@@ -44,11 +44,8 @@ refused 'pipefail for --map' 1 'ended with status' --max-attempts 1 --shell bash
 rm -r out
 is 'threads' "$(each --cores 1 'echo $OMP_NUM_THREADS; : {}' ::: a) $(OMP_NUM_THREADS=7 each printenv ::: OMP_NUM_THREADS)" '1 status 0 7 status 0'
 allowed='grep Cpus_allowed_list /proc/self/status'
-is 'an mpirun stays on its cores' "$(each --cores 1 ": {}; test \"\$($allowed)\" = \"\$($mpirun -n 1 $allowed)\"" ::: a b)" 'status 0'
-# Each command waits inside its mpirun for the other.
-echo 'touch "in.$1"; until [ -e in.a ] && [ -e in.b ]; do sleep 0.05; done; echo "${PMIX_SERVER_TMPDIR#"$TMPDIR"/}" | cut -d/ -f1 >"session.$1"' >meet
-is 'two mpiruns share no directory' "$(each -j2 "$mpirun -n 1 sh meet {}" ::: a b) $(sort -u session.? | wc -l)" 'status 0 2'
-is 'and leave none' "$(cd "$TMPDIR" && cat "$work"/session.? | xargs ls -d 2>/dev/null)" ''
+apart='TMPDIR=$(mktemp -d -p "$TRIREME_SCRATCH")' # docs/environment.md
+is 'an mpirun stays on its cores' "$(each --cores 1 ": {}; test \"\$($allowed)\" = \"\$($apart $mpirun -n 1 $allowed)\"" ::: a b)" 'status 0'
 
 # --- Failures show while the farm runs -------------------------------------------------------------------------
 "$trireme" each -j2 'case {} in 1) echo no licence >&2; exit 7;; 2) until [ -e gate ]; do sleep 0.05; done;; esac; echo {}' \

@@ -5,7 +5,6 @@
 #include "jobs/model/old_defaults.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/gpu_sharers.h"
-#include "workers/executor/nested_mpi.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -52,6 +51,21 @@ void trm_slots_share_gpus(trm_slots *self, unsigned host_cores)
     self->groups = self->given.count * (sharers.index + 1) / sharers.count - self->first;
 }
 
+/* A command's own mpirun must stay on this host and on the executor's cores. */
+static void confine_mpirun(void)
+{
+    static const char *const settings[][2] = {{"OMPI_MCA_hwloc_base_binding_policy", "none"},
+                                              {"PRTE_MCA_hwloc_default_binding_policy", "none"},
+                                              {"OMPI_MCA_ras", "^slurm,tm,lsf,gridengine"},
+                                              {"PRTE_MCA_ras", "^slurm,pbs,lsf,gridengine"},
+                                              {"OMPI_MCA_plm", "^slurm,tm,lsf"},
+                                              {"PRTE_MCA_plm", "^slurm,tm,lsf"},
+                                              {"HYDRA_RMK", "user"},
+                                              {"HYDRA_LAUNCHER", "fork"}};
+    for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++)
+        setenv(settings[i][0], settings[i][1], 0);
+}
+
 static void enter(const trm_slots *self, unsigned executor, unsigned cores)
 {
     char number[16];
@@ -61,7 +75,7 @@ static void enter(const trm_slots *self, unsigned executor, unsigned cores)
     if (!trm_old_default_is_on(TRM_OLD_THREADS))
         setenv("OMP_NUM_THREADS", number, 0);
     if (self->starts_mpi)
-        trm_nested_mpi_confine();
+        confine_mpirun();
 }
 
 void trm_slots_enter(const trm_slots *self, unsigned executor)
