@@ -69,7 +69,7 @@ static void plain_messages_arrive(void **state)
     ARRIVES(leads, 3, {0, 1, RANK});
     ARRIVES(begin, 5, 3, "abc", 2, {{RANK, U64(0)}, {1, 2}});
     ARRIVES(begin, .neighbours = TRM_BEGIN_NEIGHBOURS_MAX);
-    ARRIVES(end, 255, true, "why");
+    ARRIVES(end, 255, true, "why", true);
     ARRIVES(fetch, TASK, U32(0), TRM_PARTITIONS_MAX - 1, TRM_PARTITIONS_MAX, U64(0), TRM_FETCH_BLOCK_BYTES, 0,
             NULL);
 }
