@@ -132,14 +132,15 @@ typedef struct joining {
     trm_farm *farm;
     uint64_t allocation; /* it has joined as this, but not launched; or 0 */
     uint8_t note[TRM_QUEUE_NOTE_BYTES];
-    bool collects, has_said;
+    bool lacks_collector, collects, has_said;
     int wait_ms;
 } joining;
 
 static bool is_still_open(void *context, const trm_queue_table *table)
 {
     const joining *self = context;
-    return memcmp(self->note, table->note, sizeof self->note) == 0 && self->collects == !collector_of(table);
+    return memcmp(self->note, table->note, sizeof self->note) == 0 &&
+           self->lacks_collector == !collector_of(table);
 }
 
 static void leave(joining *self)
@@ -154,7 +155,10 @@ static trm_status enter(joining *self, trm_err *err)
 {
     trm_queue *queue = &self->farm->queue;
     trm_queue_entry entry = {0};
-    self->collects = !collector_of(&queue->table);
+    self->lacks_collector = !collector_of(&queue->table);
+    /* The ranks of an evicted collector may still have the output. Commands can run without it. */
+    bool is_taken = self->farm->latest.has_begun && is_held(self->farm);
+    self->collects = self->lacks_collector && !is_taken;
     uint64_t allocation = trm_queue_member_join(&entry, self->collects);
     memcpy(self->note, queue->table.note, sizeof self->note);
     trm_status status = trm_queue_append(

@@ -118,4 +118,24 @@ case_an_evicted_collector_that_holds_the_output_is_awaited() {
     prints 'result-1\nresult-2\n' parts out
 }
 
+case_a_newcomer_helps_while_an_evicted_collector_holds_the_output() {
+    needs_python
+    set -- trireme each -o out -j1 "gate all; $noted" ::: 1 2
+    start "$@"
+    first=$job
+    eventually has_lines all.began 1
+    start "$@"
+    second=$job
+    eventually has_lines all.began 2
+    kill "$first"
+    ends 4 "$first"
+    hold_the_output
+    start "$@"
+    eventually has_lines all.began 3
+    touch all release
+    ends 0 "$job"
+    ends 0 "$second"
+    prints 'result-1\nresult-2\n' parts out
+}
+
 run_cases
