@@ -7,7 +7,7 @@ EXTRA_DIST += tests/support/temp_tree.h tests/support/task_tree.h tests/support/
 EXTRA_DIST += tests/support/broken_listing.h
 EXTRA_DIST += tests/support/pool_under_test.h tests/support/datapath_case.h
 EXTRA_DIST += tests/support/plain_rows.h tests/support/task_case.h tests/support/task_model.h
-EXTRA_DIST += tests/support/nth_call.h tests/support/own_dir.h tests/support/sort_case.h
+EXTRA_DIST += tests/support/fake_dlsym.h tests/support/nth_call.h tests/support/own_dir.h tests/support/sort_case.h
 EXTRA_DIST += tests/support/wal_files.h
 
 # Tests see the inside: they link the whole of it, not the installed library.

@@ -9,6 +9,12 @@ tests_unit_kernels_test_grep_filter_CFLAGS = $(AM_CFLAGS)
 kernels_tests += tests/unit/kernels/test_grep_search
 tests_unit_kernels_test_grep_search_SOURCES = tests/unit/kernels/test_grep_search.c $(grep_search_sources)
 tests_unit_kernels_test_grep_search_CFLAGS = $(AM_CFLAGS) $(LIBHS_CFLAGS)
+if FUZZ
+# Hyperscan throws exceptions, and this build's sanitizer looks for the C++ library only at the start.
+tests_unit_kernels_test_grep_search_LDADD = $(LDADD) -lstdc++
+else
+tests_unit_kernels_test_grep_search_LDADD = $(LDADD)
+endif
 
 unit_tests += $(kernels_tests)
 check-kernels:

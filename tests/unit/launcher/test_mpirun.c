@@ -4,6 +4,7 @@
 
 #include "runtime/mpi/transport.h"
 #include "tests/support/command_case.h"
+#include "tests/support/fake_dlsym.h"
 #include "runtime/os/ask.h"
 #include "launcher/find_mpirun.h"
 #include "launcher/mpirun.h"
@@ -33,7 +34,6 @@ __typeof__(trm_transport_mpi_version) __wrap_trm_transport_mpi_version;
 __typeof__(trm_transport_mpi_has_ulfm) __wrap_trm_transport_mpi_has_ulfm;
 __typeof__(trm_ask) __wrap_trm_ask;
 __typeof__(dladdr) __wrap_dladdr;
-__typeof__(dlsym) __wrap_dlsym;
 
 void __wrap_trm_transport_mpi_version(char *out, size_t out_bytes)
 {
@@ -51,7 +51,7 @@ bool __wrap_trm_ask(char *const argv[], uint64_t wait_ms, char *out, size_t out_
     return snprintf(out, out_bytes, "%s", text_of(argv[0])) > 0;
 }
 
-void *__wrap_dlsym(void *handle, const char *name)
+static void *fake_dlsym(const char *name)
 {
     return &library;
 }

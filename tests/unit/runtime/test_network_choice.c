@@ -4,6 +4,7 @@
 #include "runtime/mpi/network_choice.h"
 #include "runtime/mpi/transport.h"
 #include "tests/support/command_case.h"
+#include "tests/support/fake_dlsym.h"
 
 #include <dlfcn.h>
 #include <glob.h>
@@ -140,8 +141,7 @@ static int find_group(const char *project, const char *framework, const char *co
     return strstr(groups, name) ? 1 : -1;
 }
 
-__typeof__(dlsym) __wrap_dlsym;
-void *__wrap_dlsym(void *handle, const char *name)
+static void *fake_dlsym(const char *name)
 {
     __typeof__(&find_group) find = find_group;
     void *address;

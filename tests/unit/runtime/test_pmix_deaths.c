@@ -10,6 +10,8 @@
 #include <string.h>
 
 #ifdef HAVE_PMIX
+#include "tests/support/fake_dlsym.h"
+
 #include <pmix.h>
 
 static pmix_notification_fn_t handler;
@@ -34,11 +36,8 @@ static void handled(pmix_status_t status, pmix_info_t *results, size_t count, pm
     *(unsigned *)context += status == PMIX_EVENT_ACTION_COMPLETE;
 }
 
-void *__real_dlsym(void *library, const char *name), *__wrap_dlsym(void *library, const char *name);
-void *__wrap_dlsym(void *library, const char *name)
+static void *fake_dlsym(const char *name)
 {
-    if (name[0] != 'P')
-        return __real_dlsym(library, name); /* for a sanitizer that is linked in */
     return (void *)(!stage                             ? 0
                     : strcmp(name, "PMIx_Initialized") ? (uintptr_t)subscribe
                                                        : (uintptr_t)initialized);

@@ -236,7 +236,7 @@ static void a_deposed_master_does_nothing_about_the_dead(void **state)
     end(self);
 }
 
-#if defined __GLIBC__ && !defined __SANITIZE_ADDRESS__ && !defined __SANITIZE_THREAD__
+#if defined __GLIBC__ && !defined TRM_SANITIZED
 void *__libc_calloc(size_t count, size_t bytes);
 void *calloc(size_t count, size_t bytes);
 
@@ -381,7 +381,7 @@ int main(void)
         cmocka_unit_test(a_trial_of_the_master_before_is_ended),
         cmocka_unit_test(reduces_that_wait_for_ever_are_not_waited_for),
         cmocka_unit_test(a_deposed_master_does_nothing_about_the_dead),
-#if defined __GLIBC__ && !defined __SANITIZE_ADDRESS__ && !defined __SANITIZE_THREAD__
+#if defined __GLIBC__ && !defined TRM_SANITIZED
         cmocka_unit_test(a_job_that_memory_is_too_small_for_ends),
 #endif
     };
