@@ -32,10 +32,11 @@ trm_status trm_trace_lane_add(trm_trace_lane *self, trm_lane_slice *slice)
     slice->to_ms = later(slice->to_ms, slice->from_ms);
     if (is_repeated(self, *slice))
         return TRM_AGAIN;
-    if (slice->to_ms >= self->end_ms)
-        slice->from_ms = later(slice->from_ms, self->end_ms);
-    else if (!is_free(self, *slice))
+    bool fills_gap = slice->to_ms <= self->end_ms && is_free(self, *slice);
+    if (!fills_gap && slice->to_ms < self->end_ms)
         return TRM_AGAIN;
+    if (!fills_gap)
+        slice->from_ms = later(slice->from_ms, self->end_ms);
     if (self->count < TRM_LANE_RECENT_MAX) {
         trm_put_bytes(&self->recent, slice, sizeof *slice);
     } else {

@@ -63,8 +63,9 @@ END
     [ "$spans" = '1100000+200000 1300000+200000 1400000+400000 1800000+100000 1200000+200000' ] || fail 'slices in microseconds' "$spans"
     printf "{$task,"'"t":9,"task":%s,"rank":0,"executor":0,"from":%s,"to":%s}\n' 0 5 5 1 5 5 0 5 5 >"$work/state/events.jsonl"
     traced 'an attempt of 0 ms that is told twice is one slice' "$work/state" 2
-    printf "{$task,"'"t":9,"task":%s,"rank":0,"executor":0,"from":%s,"to":%s}\n' 0 5 9 1 8 9 >"$work/state/events.jsonl"
-    traced 'two attempts that end together are two' "$work/state" 2
+    printf "{$task,"'"t":9,"task":%s,"rank":0,"executor":0,"from":%s,"to":%s}\n' 2 9 9 0 5 9 1 8 9 >"$work/state/events.jsonl"
+    traced 'three attempts that end together are three' "$work/state" 3
+    grep -q '"ts":5000,"dur":4000' "$work/trace.json" || fail 'an overtaken attempt' 'it has lost its length'
     awk -v task="$task" 'BEGIN { for (i = 1; i <= 300000; i++) print "{\"t\":" i + 1 "," task ",\"task\":" i ",\"rank\":0,\"executor\":0,\"from\":" i ",\"to\":" i + 1 "}" }' \
         >"$work/state/events.jsonl"
     traced 'a long trace' "$work/state" 300000
