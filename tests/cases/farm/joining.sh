@@ -97,19 +97,25 @@ case_the_ranks_of_a_dead_launcher_are_awaited() {
     prints 'result-1\nresult-2\n' parts out
 }
 
+join_gated_farm() { start trireme each -o out -j1 "gate all; $noted" ::: 1 2; }
+
+# Leaves the output held and one member, $second, at the gate.
 # An eviction takes two minutes. A collector that leaves writes the same entry.
-case_an_evicted_collector_that_holds_the_output_is_awaited() {
+evict_the_collector() {
     needs_python
-    set -- trireme each -o out -j1 "gate all; $noted" ::: 1 2
-    start "$@"
+    join_gated_farm
     first=$job
     eventually has_lines all.began 1
-    start "$@"
+    join_gated_farm
     second=$job
     eventually has_lines all.began 2
     kill "$first"
     ends 4 "$first"
     hold_the_output
+}
+
+case_an_evicted_collector_that_holds_the_output_is_awaited() {
+    evict_the_collector
     touch all
     job=$second
     eventually grep -q 'waiting for .* suspended to write the output' "$work/err"
@@ -119,18 +125,8 @@ case_an_evicted_collector_that_holds_the_output_is_awaited() {
 }
 
 case_a_newcomer_helps_while_an_evicted_collector_holds_the_output() {
-    needs_python
-    set -- trireme each -o out -j1 "gate all; $noted" ::: 1 2
-    start "$@"
-    first=$job
-    eventually has_lines all.began 1
-    start "$@"
-    second=$job
-    eventually has_lines all.began 2
-    kill "$first"
-    ends 4 "$first"
-    hold_the_output
-    start "$@"
+    evict_the_collector
+    join_gated_farm
     eventually has_lines all.began 3
     touch all release
     ends 0 "$job"
