@@ -135,13 +135,19 @@ static void kill_majority(chaos_play *self, const chaos_step *step)
     await_settled(self, &status);
 }
 
+static void note_if_executor(chaos_play *self, const chaos_process *process)
+{
+    if (self->asleep < CHAOS_ASLEEP_MAX && strncmp(process->name, "trireme-x", 9) == 0)
+        self->asleep_pid[self->asleep++] = process->pid;
+}
+
 static void note_stopped(chaos_play *self, unsigned rank)
 {
     chaos_process all[CHAOS_PROCESSES_MAX];
     unsigned count = chaos_processes(self->world, all);
-    for (unsigned i = 0; i < count && self->asleep < CHAOS_ASLEEP_MAX; i++)
-        if (all[i].rank == (int)rank && strncmp(all[i].name, "trireme-x", 9) == 0)
-            self->asleep_pid[self->asleep++] = all[i].pid;
+    for (unsigned i = 0; i < count; i++)
+        if (all[i].rank == (int)rank)
+            note_if_executor(self, &all[i]);
 }
 
 static bool has_slept(const chaos_status *then, const chaos_status *now, const chaos_step *step,
@@ -282,6 +288,17 @@ static void kill_host(chaos_play *self, const chaos_step *step)
     }
 }
 
+/* A reduce on this host waits for its input until the link is back, and cannot hear that another host has
+ * done it meanwhile. */
+static void note_cut_off(chaos_play *self, unsigned host)
+{
+    chaos_process all[CHAOS_PROCESSES_MAX];
+    unsigned count = chaos_processes(self->world, all);
+    for (unsigned i = 0; i < count; i++)
+        if (all[i].host == host)
+            note_if_executor(self, &all[i]);
+}
+
 static void cut_link(chaos_play *self, const chaos_step *step)
 {
     chaos_status then, now;
@@ -293,6 +310,7 @@ static void cut_link(chaos_play *self, const chaos_step *step)
     while (chaos_tick(self) && !is_over(self))
         if (chaos_status_read(self, &now) && now.written_ms >= then.written_ms + CUT_MS)
             break;
+    note_cut_off(self, host);
     chaos_hosts_link(self->world, host, true);
     chaos_say(self, "host %u is back", host);
     if (await_settled(self, &now) && now.epoch != then.epoch)

@@ -1,8 +1,8 @@
 /* Whether what was committed was run again. The log of the last launch says what was committed when it
  * began, which attempt of each task is the committed one, and which outputs were lost; the record of
  * events, when the launch began and when an attempt was prepared; the kernel's trace, when each attempt
- * began. None may begin later, unless on a rank that was stopped and went on with what it had been given
- * before. */
+ * began. None may begin later, unless on a rank that was stopped or cut off and went on with what it had
+ * been given before. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "tests/cluster/chaos_play.h"
