@@ -159,8 +159,11 @@ typedef struct chaos_play {
     bool host_died[CHAOS_HOSTS + 1]; /* what lies in its scratch nobody can remove */
     unsigned killed;                 /* ranks: some may be thought to live at the end */
     pid_t killed_pid[CHAOS_KILLED_MAX];
-    unsigned asleep; /* executors of stopped or cut-off ranks: they may begin what was given to others */
+    unsigned asleep; /* executors of ranks that were stopped: they may begin what was given to others */
     pid_t asleep_pid[CHAOS_ASLEEP_MAX];
+    unsigned cut_off; /* executors of hosts whose link was cut, and when it came back */
+    pid_t cut_off_pid[CHAOS_ASLEEP_MAX];
+    uint64_t healed_ms[CHAOS_ASLEEP_MAX];
     char why[512];
 } chaos_play;
 

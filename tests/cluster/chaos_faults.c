@@ -4,6 +4,8 @@
 
 #include "tests/cluster/chaos_play.h"
 
+#include "runtime/base/clock.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -135,19 +137,13 @@ static void kill_majority(chaos_play *self, const chaos_step *step)
     await_settled(self, &status);
 }
 
-static void note_if_executor(chaos_play *self, const chaos_process *process)
-{
-    if (self->asleep < CHAOS_ASLEEP_MAX && strncmp(process->name, "trireme-x", 9) == 0)
-        self->asleep_pid[self->asleep++] = process->pid;
-}
-
 static void note_stopped(chaos_play *self, unsigned rank)
 {
     chaos_process all[CHAOS_PROCESSES_MAX];
     unsigned count = chaos_processes(self->world, all);
-    for (unsigned i = 0; i < count; i++)
-        if (all[i].rank == (int)rank)
-            note_if_executor(self, &all[i]);
+    for (unsigned i = 0; i < count && self->asleep < CHAOS_ASLEEP_MAX; i++)
+        if (all[i].rank == (int)rank && strncmp(all[i].name, "trireme-x", 9) == 0)
+            self->asleep_pid[self->asleep++] = all[i].pid;
 }
 
 static bool has_slept(const chaos_status *then, const chaos_status *now, const chaos_step *step,
@@ -288,15 +284,16 @@ static void kill_host(chaos_play *self, const chaos_step *step)
     }
 }
 
-/* A reduce on this host waits for its input until the link is back, and cannot hear that another host has
- * done it meanwhile. */
 static void note_cut_off(chaos_play *self, unsigned host)
 {
     chaos_process all[CHAOS_PROCESSES_MAX];
     unsigned count = chaos_processes(self->world, all);
-    for (unsigned i = 0; i < count; i++)
-        if (all[i].host == host)
-            note_if_executor(self, &all[i]);
+    for (unsigned i = 0; i < count && self->cut_off < CHAOS_ASLEEP_MAX; i++) {
+        if (all[i].host != host || strncmp(all[i].name, "trireme-x", 9) != 0)
+            continue;
+        self->cut_off_pid[self->cut_off] = all[i].pid;
+        self->healed_ms[self->cut_off++] = trm_clock_wall_ms();
+    }
 }
 
 static void cut_link(chaos_play *self, const chaos_step *step)

@@ -19,6 +19,7 @@
 #include <string.h>
 
 #define SLACK_MS 1000u /* from prepared to committed, and until everybody has heard of it */
+#define RETRY_MS 5000u /* from a healed link until its connections carry data again */
 #define TASKS_MAX 4096u
 #define LINE_BYTES_MAX (64u * 1024u)
 
@@ -194,12 +195,24 @@ static bool was_asleep(const chaos_play *self, int pid)
     return false;
 }
 
+/* A reduce on a cut-off host waits for its input until the link is back, and cannot hear that another host
+ * has done it meanwhile. TCP retries after a pause that grows with the length of the cut. */
+static bool has_awaited_link(const chaos_play *self, int pid, uint64_t ms)
+{
+    for (unsigned i = 0; i < self->cut_off; i++)
+        if (self->cut_off_pid[i] == pid && ms >= self->healed_ms[i] && ms < self->healed_ms[i] + RETRY_MS)
+            return true;
+    return false;
+}
+
 /* An attempt that began at `ms`. */
-static void check_attempt(chaos_play *self, const history *past, bool reduce, unsigned task, uint64_t ms)
+static void check_attempt(chaos_play *self, const history *past, bool reduce, unsigned task, uint64_t ms,
+                          int pid)
 {
     const char *what = reduce ? "reduce" : "map";
     uint64_t told_ms = past->ms[reduce][task];
-    if (told_ms && ms > told_ms + SLACK_MS)
+    bool may_be_late = reduce && has_awaited_link(self, pid, ms);
+    if (told_ms && ms > told_ms + SLACK_MS && !may_be_late)
         chaos_fail(self,
                    "%s task %u was run again %" PRIu64 " ms after the attempt that is committed was prepared",
                    what, task, ms - told_ms);
@@ -222,7 +235,7 @@ static bool check_trace(chaos_play *self, const history *past, uint32_t maps)
             continue;
         attempts[what == 'r']++;
         if (!was_asleep(self, pid))
-            check_attempt(self, past, what == 'r', number, ms);
+            check_attempt(self, past, what == 'r', number, ms, pid);
     }
     if (file)
         fclose(file);
