@@ -51,6 +51,7 @@ libtrm_la_SOURCES += cli/farm/farm.h
 libtrm_la_SOURCES += cli/farm/farm_import.c cli/farm/farm_import.h
 libtrm_la_SOURCES += cli/farm/farm_join.c cli/farm/farm_join.h
 libtrm_la_SOURCES += cli/farm/farm_launch.c cli/farm/farm_launch.h
+libtrm_la_SOURCES += cli/farm/farm_time.c cli/farm/farm_time.h
 libtrm_la_SOURCES += cli/farm/farm_log.c cli/farm/farm_log.h
 libtrm_la_SOURCES += cli/farm/farm_output.c cli/farm/farm_output.h
 libtrm_la_SOURCES += cli/farm/farm_pieces.c cli/farm/farm_pieces.h

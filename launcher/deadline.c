@@ -109,14 +109,26 @@ static limit find(uint64_t time_left_ms, uint64_t wall_ms)
     return limit_of_environment(wall_ms);
 }
 
-void trm_deadline_tell(uint64_t time_left_ms, uint64_t wall_ms)
+static limit find_or_ask(uint64_t time_left_ms, uint64_t wall_ms)
 {
-    char text[64];
     limit found = find(time_left_ms, wall_ms);
     if (!found.end_ms)
         found = limit_of_squeue(wall_ms);
     if (!found.end_ms)
         found = limit_of_qstat();
+    return found;
+}
+
+uint64_t trm_deadline_of_batch_job(uint64_t wall_ms)
+{
+    limit found = find_or_ask(0, wall_ms);
+    return found.end_ms > wall_ms ? found.end_ms : UINT64_MAX;
+}
+
+void trm_deadline_tell(uint64_t time_left_ms, uint64_t wall_ms)
+{
+    char text[64];
+    limit found = find_or_ask(time_left_ms, wall_ms);
     unsetenv(TRM_DEADLINE_VARIABLE);
     if (found.end_ms <= wall_ms)
         return;

@@ -17,6 +17,8 @@
 /* For the launcher: sets the variable for its ranks, or removes it if there is no limit. May wait some
  * seconds for squeue or qstat. */
 void trm_deadline_tell(uint64_t time_left_ms, uint64_t wall_ms);
+/* When the batch job ends, by the wall clock; UINT64_MAX if no limit is known. May wait likewise. */
+uint64_t trm_deadline_of_batch_job(uint64_t wall_ms);
 /* For a rank: sets deadline_ns and has_full_time of the spec. Starts no process. */
 void trm_deadline_take(trm_options *options, uint64_t wall_ms, uint64_t now_ns);
 

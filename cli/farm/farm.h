@@ -23,7 +23,8 @@ typedef struct trm_farm {
     trm_farm_runs runs;
     trm_queue_summary latest;
     uint64_t list_hash;    /* of all its commands; 0: not computed yet */
-    uint64_t launched_ns;  /* when its first launch began; 0: none has */
+    uint64_t timed_ns;     /* when --time-left began to count; 0: not yet */
+    uint64_t batch_end_ms; /* of trm_deadline_of_batch_job(); 0: not asked yet */
     uint64_t unheld_ns;    /* since when the collector is seen without the output's lock; 0: it is not */
     bool doubts_collector; /* it is either about to leave, or dead; a later look will tell */
     bool made_output, has_looked;

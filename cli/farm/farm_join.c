@@ -5,6 +5,7 @@
 #include "cli/farm/farm_launch.h"
 #include "cli/farm/farm_output.h"
 #include "cli/farm/farm_plan.h"
+#include "cli/farm/farm_time.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/queue/queue_salvage.h"
 #include "runtime/base/clock.h"
@@ -171,10 +172,13 @@ static trm_status enter(joining *self, trm_err *err)
 static int await_collector(joining *self, const char *what)
 {
     const trm_queue_allocation *collector = collector_of(&self->farm->queue.table);
-    if (self->wait_ms >= SAYS_WAIT_MS && !self->has_said && !self->farm->quiet)
+    bool is_long = self->wait_ms >= SAYS_WAIT_MS; /* a short wait is not worth a call of squeue */
+    if (is_long && !self->has_said && !self->farm->quiet)
         trm_info("waiting for %s to %s",
                  collector ? collector->profile.label : "a launch that seems suspended", what);
-    self->has_said = self->wait_ms >= SAYS_WAIT_MS;
+    self->has_said = is_long;
+    if (is_long && !trm_farm_time_allows_wait(self->farm))
+        return TRM_EXIT_INTERRUPTED;
     poll(NULL, 0, self->wait_ms);
     self->wait_ms += self->wait_ms < WAIT_MS_MAX ? self->wait_ms / 4 : 0;
     return TRM_FARM_GOES_ON;

@@ -4,10 +4,10 @@
 
 #include "cli/farm/farm_output.h"
 #include "cli/farm/farm_repair.h"
+#include "cli/farm/farm_time.h"
 #include "cli/farm/farm_watch.h"
 #include "jobs/farm/farm_stamps.h"
 #include "jobs/model/exit_code.h"
-#include "runtime/base/clock.h"
 
 #include <inttypes.h>
 
@@ -45,21 +45,6 @@ static void warn_of_edits(const trm_farm *self)
     trm_farm_changes_close(&seen.changes);
 }
 
-/* --time-left counts from the first launch. Returns false if too little is left for another. */
-static bool put_time_left(trm_farm *self)
-{
-    uint64_t now_ns = trm_clock_now_ns(), given_ms = self->run.time_left_ms;
-    if (!self->launched_ns)
-        self->launched_ns = now_ns;
-    uint64_t gone_ms = (now_ns - self->launched_ns) / TRM_NS_PER_MS;
-    if (!given_ms)
-        return true;
-    if (gone_ms + TRM_TIME_LEFT_MS_MIN > given_ms)
-        return false;
-    trm_run_line_put(&self->line, "--time-left=%" PRIu64 "ms", given_ms - gone_ms);
-    return true;
-}
-
 static int run_job(trm_farm *self, uint64_t allocation, bool collects)
 {
     const trm_farm_run *run = &self->runs.latest;
@@ -67,10 +52,8 @@ static int run_job(trm_farm *self, uint64_t allocation, bool collects)
     uint64_t tasks = self->values.commands / TASK_COMMANDS + 1;
     int argc;
     trm_run_line_argv(line, &argc);
-    if (!put_time_left(self)) {
-        trm_error("stopped shortly before the time limit; run the same command to resume the job");
+    if (!trm_farm_time_pass_on(self))
         return TRM_EXIT_INTERRUPTED;
-    }
     if (self->is_farm) /* its results are all kept, so the farm may replace its own output */
         trm_run_line_put(line, "--overwrite");
     trm_run_line_put(line, "--farm=%" PRIu64, self->values.commands);

@@ -49,13 +49,32 @@ case_only_the_same_farm_joins() {
     for job in $started; do ends 0 "$job"; done
 }
 
-case_those_who_join_do_not_get_past_a_refusal() {
-    mkdir -p out/log
-    echo precious >out/log/part-00000
+# Its launch waits until the file `launch` exists.
+start_a_slow_collector() {
     printf '#!/bin/sh\ncase $* in *--work-collects*) gate launch ;; esac\nexec mpirun "$@"\n' >slow
     chmod +x slow
     start trireme each -o out --mpirun ./slow "$noted" ::: 1 2
     eventually has_lines launch.began 1
+}
+
+case_those_who_wait_stop_before_their_time_limit() {
+    start_a_slow_collector
+    first=$job
+    start trireme each -o out --time-left 1h "$noted" ::: 1 2
+    patient=$job
+    start trireme each -o out --time-left 30s "$noted" ::: 1 2
+    exits 4 env SLURM_JOB_END_TIME=$(($(date +%s) + 33)) timeout "$JOB_SECONDS" trireme each -o out "$noted" ::: 1 2
+    ends 4 "$job"
+    touch launch
+    ends 0 "$first"
+    ends 0 "$patient"
+    prints 'result-1\nresult-2\n' parts out
+}
+
+case_those_who_join_do_not_get_past_a_refusal() {
+    mkdir -p out/log
+    echo precious >out/log/part-00000
+    start_a_slow_collector
     start trireme each -o out "$noted" ::: 1 2
     eventually grep -q 'waiting for .* to start' "$work/err"
     touch launch
