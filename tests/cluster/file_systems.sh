@@ -8,16 +8,18 @@ export LC_ALL
 own_segments
 
 name='scratch in memory fails as a full disk, and the job resumes on a disk'
-if [ "$(stat -f -c %T "$segments")" != tmpfs ] || [ "$(stat -f -c %T "$work")" = tmpfs ] || [ "$sanitized" = 1 ]; then
-    skip "$name" 'it needs a tmpfs, a disk and no sanitizer'
+# The bound is on the growth of the whole tmpfs, so other tests must not free space in it.
+mkdir "$work/memory"
+if ! mount -t tmpfs -o size=256m trireme-test "$work/memory" 2>/dev/null ||
+    [ "$(stat -f -c %T "$work")" = tmpfs ] || [ "$sanitized" = 1 ]; then
+    skip "$name" 'it needs a tmpfs of its own, a disk and no sanitizer'
 else
     seq -f '%0200.0f' 200000 >"$work/long" # 40 MB, with 64 MiB of memory
     set -- --executors 1 --compress none --max-attempts 1 wordcount "$work/long" -o "$work/out"
-    SLURM_MEM_PER_NODE=64 run_job "$name" '[15]' --scratch "$segments" "$@" &&
+    SLURM_MEM_PER_NODE=64 run_job "$name" '[15]' --scratch "$work/memory" "$@" &&
         { grep -q 'scratch is in memory, and has used the 32 MiB' "$work/err" || { fail "$name" 'it does not say so' && false; }; } &&
         SLURM_MEM_PER_NODE=64 run_job "$name" 0 "$@" &&
         if [ "$(parts "$work/out" | wc -l)" = 200000 ]; then pass "$name"; else fail "$name" 'the result is wrong'; fi
-    rm -rf "${segments:?}"/*
 fi
 
 # The first launch runs under another boot id. A copy of its lock file has its contents but not its lock.
