@@ -49,4 +49,25 @@ static inline bool trm_stage_set_previous(const trm_stage_set *self, uint32_t *s
     return false;
 }
 
+static inline void trm_stage_set_unite(trm_stage_set *self, const trm_stage_set *other)
+{
+    for (size_t i = 0; i < sizeof self->word / sizeof self->word[0]; i++)
+        self->word[i] |= other->word[i];
+}
+
+/* Encodes the members below `end` as distances from the one before, about a byte each; 0 ends the list. */
+static inline void trm_stage_set_encode(const trm_stage_set *self, uint32_t end, trm_writer *out)
+{
+    for (uint32_t from = 0, stage; (stage = trm_stage_set_next(self, from, end)) < end; from = stage + 1)
+        trm_put_varint(out, stage + 1 - from);
+    trm_put_varint(out, 0);
+}
+
+/* Adds the decoded members. Marks `in` failed if one is not below `end`. */
+static inline void trm_stage_set_decode(trm_stage_set *self, uint32_t end, trm_reader *in)
+{
+    for (uint32_t from = 0, step; (step = (uint32_t)trm_get_varint_max(in, end - from)); from += step)
+        trm_stage_set_add(self, from + step - 1);
+}
+
 #endif

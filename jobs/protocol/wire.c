@@ -138,15 +138,11 @@ void trm_setup_encode_peer(uint32_t rank, const char *run_store, trm_writer *out
     trm_put_string(out, run_store);
 }
 
-/* Kept stages go as distances from the one before, which take about a byte each; 0 ends the list. */
 void trm_setup_encode_tail(const trm_setup *self, trm_update_mark *sent, trm_writer *out)
 {
     uint32_t count = self->drops_runs ? self->stages.count : 0;
     trm_put_u8(out, self->drops_runs);
-    for (uint32_t from = 0, stage; (stage = trm_stage_set_next(&self->kept, from, count)) < count;
-         from = stage + 1)
-        trm_put_varint(out, stage + 1 - from);
-    trm_put_varint(out, 0);
+    trm_stage_set_encode(&self->kept, count, out);
     trm_update_encode(&self->stages, &self->calls, sent, out);
 }
 
@@ -161,9 +157,7 @@ void trm_setup_encode(const trm_setup *self, trm_writer *out)
 static void decode_kept(trm_setup *self, trm_reader *in)
 {
     self->drops_runs = trm_get_varint_max(in, 1);
-    for (uint32_t from = 0, step; (step = (uint32_t)trm_get_varint_max(in, TRM_STAGES_MAX - from));
-         from += step)
-        trm_stage_set_add(&self->kept, from + step - 1);
+    trm_stage_set_decode(&self->kept, TRM_STAGES_MAX, in);
 }
 
 static int by_rank(const void *a, const void *b)

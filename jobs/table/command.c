@@ -18,11 +18,11 @@ trm_status trm_command_open(const void *bytes, size_t len, trm_command_type *typ
     trm_reader in;
     trm_reader_init(&in, bytes, len);
     uint8_t version = trm_get_u8(&in);
-    if (trm_reader_ok(&in) && version != TRM_COMMAND_VERSION)
+    if (trm_reader_ok(&in) && (version < TRM_COMMAND_VERSION_MIN || version > TRM_COMMAND_VERSION))
         return TRM_EVERSION;
     uint8_t kind = trm_get_u8(&in);
     uint32_t number = (uint32_t)trm_get_varint_max(&in, UINT32_MAX);
-    if (!trm_reader_ok(&in) || kind < TRM_COMMAND_SUBMIT || kind > TRM_COMMAND_SKIP)
+    if (!trm_reader_ok(&in) || kind < TRM_COMMAND_SUBMIT || kind > TRM_COMMAND_TYPE_MAX)
         return TRM_ECORRUPT;
     *type = (trm_command_type)kind;
     *job = number;

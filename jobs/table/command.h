@@ -12,6 +12,10 @@
  *   FAIL       an attempt failed, and the failure counts against its task
  *   LOST       these committed map outputs are gone: their tasks must run again
  *   MOVE       these map outputs, made elsewhere, are now in this rank's store
+ *   FOUND      undoes LOST: the rank that has these runs was only silent
+ *   HOLD       the runs of these stages, and of no others, stay in scratch even if no task needs them
+ *   SAVED      these runs have a durable copy in the state directory
+ *   CHECKPOINT the copies of all stages but these may be removed
  *   PUBLISHED  these parts are in place
  *   SKIP       from now on, a map task skips this record, which crashes the kernel
  *   FINISH     the job has ended
@@ -29,7 +33,8 @@
 #include "jobs/protocol/wire.h"
 
 #define TRM_ASKED_TASKS (1ull << 62)
-#define TRM_COMMAND_VERSION 7u
+#define TRM_COMMAND_VERSION 8u
+#define TRM_COMMAND_VERSION_MIN 7u /* is only read: it has the types up to SKIP */
 #define TRM_COMMAND_ITEMS_MAX 65536u
 #define TRM_IDENTITY_PATH_BYTES 4096u
 
@@ -44,8 +49,13 @@ typedef enum trm_command_type {
     TRM_COMMAND_PUBLISHED,
     TRM_COMMAND_FINISH,
     TRM_COMMAND_MASTER,
-    TRM_COMMAND_SKIP
+    TRM_COMMAND_SKIP,
+    TRM_COMMAND_FOUND,
+    TRM_COMMAND_HOLD,
+    TRM_COMMAND_SAVED,
+    TRM_COMMAND_CHECKPOINT
 } trm_command_type;
+#define TRM_COMMAND_TYPE_MAX TRM_COMMAND_CHECKPOINT
 
 /* Identifies a job across launches. */
 typedef struct trm_identity {
@@ -116,7 +126,7 @@ typedef struct trm_skip {
     uint32_t fence;
 } trm_skip;
 
-/* One output of a LOST or a MOVE: as committed in `epoch`. */
+/* One output of a LOST, MOVE, FOUND or SAVED: as committed in `epoch`. */
 typedef struct trm_output_ref {
     uint64_t epoch;
     uint32_t task;
@@ -159,7 +169,9 @@ void trm_skip_decode(trm_skip *self, trm_reader *in);
 void trm_finish_encode(const trm_finish *self, trm_writer *out); /* FINISH */
 void trm_finish_decode(trm_finish *self, trm_reader *in);
 
-/* Lists: a head (COMMIT, LOST, PUBLISHED: the epoch; MOVE: the epoch and the rank),
+/* HOLD and CHECKPOINT have the epoch and a set of stages (stage_set.h).
+ *
+ * Lists: a head (COMMIT, LOST, SAVED, PUBLISHED: the epoch; MOVE, FOUND: the epoch and the rank),
  * then items until the end of the command. `previous` is the task of the item
  * before, 0 for the first; both sides keep it. */
 void trm_commit_encode(const trm_commit *self, uint32_t *previous, trm_writer *out);

@@ -69,93 +69,13 @@ trm_table_stage trm_table_kind(const trm_table_job *job, trm_stage_kind kind)
     return sum;
 }
 
-/* Whether the driver has yet to return, and so may still request any data set. */
-static bool is_driven(const trm_table_job *job)
-{
-    uint32_t last = job->stages.count - 1;
-    return job->stages.at[last].kind == TRM_STAGE_DRIVER && !trm_stage_prints(&job->stages.at[last]) &&
-           !job->stage[last].committed;
-}
-
-/* Whether the call or side data set that a driver waits for is complete. */
-static bool is_answered(const trm_table_job *job, uint32_t stage)
-{
-    if (job->stages.at[stage].kind == TRM_STAGE_SIDE)
-        return job->stage[stage].committed == job->stage[stage].tasks;
-    return job->calls.at[job->stages.at[stage].call - 1].is_done;
-}
-
 trm_table_stage trm_table_output(const trm_table_job *job)
 {
     trm_table_stage sum = {0};
     for (uint32_t i = trm_stages_parts(&job->stages); i < job->stages.count; i++)
         add_stage(&sum, &job->stage[i]);
-    sum.tasks += is_driven(job);
+    sum.tasks += trm_table_is_driven(job);
     return sum;
-}
-
-bool trm_table_has_inputs(const trm_table_job *job, uint32_t stage)
-{
-    const trm_stage *at = &job->stages.at[stage];
-    if (at->kind == TRM_STAGE_DRIVER)
-        return !at->edges || is_answered(job, at->edge[0].stage);
-    for (uint32_t i = 0; i < at->edges; i++) {
-        const trm_table_stage *input = &job->stage[at->edge[i].stage];
-        if ((job->stages.at[at->edge[i].stage].partitions ? input->live : input->committed) < input->tasks)
-            return false;
-    }
-    for (uint32_t i = 0; i < at->sides; i++)
-        if (job->stage[at->side[i]].committed < job->stage[at->side[i]].tasks)
-            return false;
-    return true;
-}
-
-/* One backward pass is enough, because a stage's inputs have lower numbers. It visits only the active
- * stages, which include all that have changed: no other stage makes its inputs needed.
- *
- * A driver may request any data set that no later one has replaced. Its direct inputs are kept too, in case
- * it is lost, but not their inputs: otherwise a loop would keep all its rounds. If a reader needs a dropped
- * data set after all, it is recomputed starting from the input files. */
-static void update_use(trm_table_job *job)
-{
-    bool driven = is_driven(job);
-    uint32_t replaced = 0;
-    for (uint32_t i = job->stages.count; trm_stage_set_previous(&job->active, &i);)
-        job->use[i] = 0;
-    for (uint32_t i = job->stages.count; trm_stage_set_previous(&job->active, &i);) {
-        trm_stage *at = &job->stages.at[i];
-        bool is_whole = job->stage[i].committed == job->stage[i].tasks;
-        bool is_current = driven && at->names & ~replaced;
-        replaced |= at->names;
-        /* A job starts when the driver runs it. Once complete, it runs again only if a reader needs its
-         * output. */
-        if (is_current && job->stage[i].counted < job->stage[i].tasks)
-            job->use[i] |= TRM_USE_NOW;
-        if (!at->partitions)
-            job->use[i] |= TRM_USE_NOW;
-        else if (is_current)
-            job->use[i] |= TRM_USE_ONCE;
-        bool is_to_run = job->use[i] & TRM_USE_NOW && !is_whole;
-        uint8_t use = is_to_run ? TRM_USE_NOW | TRM_USE_ONCE : 0;
-        if (at->partitions && (is_current || at->call == TRM_CALL_NONE || !is_whole))
-            use |= job->use[i] & TRM_USE_ONCE;
-        if (at->kind == TRM_STAGE_DRIVER && at->edges && is_answered(job, at->edge[0].stage))
-            use = 0;
-        for (uint32_t edge = 0; edge < at->edges; edge++)
-            job->use[at->edge[edge].stage] |= use;
-        at->is_gone = at->call != TRM_CALL_NONE && at->partitions && is_whole && !job->use[i];
-        for (uint32_t edge = 0; use && edge < at->edges; edge++)
-            trm_stage_set_add(&job->active, at->edge[edge].stage);
-        if (at->partitions ? !job->use[i] : is_whole)
-            trm_stage_set_remove(&job->active, i);
-    }
-}
-
-void trm_table_find_use(trm_table_job *job)
-{
-    for (uint32_t i = 0; i < job->stages.count; i++)
-        trm_stage_set_add(&job->active, i);
-    update_use(job);
 }
 
 uint32_t trm_table_first_attempt(const trm_table *self)
@@ -174,11 +94,6 @@ static trm_status no_memory(trm_err *err)
     return trm_err_set(err, TRM_ENOMEM, "no memory for the job table");
 }
 
-static trm_status malformed(trm_err *err, const char *what)
-{
-    return trm_err_set(err, TRM_ECORRUPT, "job table: a malformed %s command", what);
-}
-
 /* ---- jobs, launches, members --------------------------------------------------------- */
 
 bool trm_table_job_make(trm_table_job *job)
@@ -192,7 +107,7 @@ bool trm_table_job_make(trm_table_job *job)
         !trm_array_grow((void **)&job->added, job->added_room, job->calls.count, sizeof *job->added) ||
         !trm_array_grow((void **)&job->stage, job->stages_made, job->stages.count, sizeof *job->stage) ||
         !trm_array_grow((void **)&job->use, job->stages_made, job->stages.count, sizeof *job->use) ||
-        (is_driven(job) && !trm_table_reserve_asked(job)))
+        (trm_table_is_driven(job) && !trm_table_reserve_asked(job)))
         return false;
     if (!job->totals)
         job->totals = calloc(job->identity.totals + 1, sizeof *job->totals);
@@ -204,7 +119,7 @@ bool trm_table_job_make(trm_table_job *job)
         trm_stage_set_add(&job->active, i);
     }
     job->stages_made = job->stages.count;
-    update_use(job);
+    trm_table_update_use(job);
     return job->totals != NULL;
 }
 
@@ -434,12 +349,6 @@ static trm_table_task *job_task(trm_table_job *job, uint32_t task, uint32_t *sta
     return *stage < job->stages.count ? &job->task[task] : NULL;
 }
 
-/* The job takes no more commands about its tasks, or the epoch is over. */
-static bool job_is_closed(const trm_table *self, const trm_table_job *job, uint64_t epoch)
-{
-    return epoch != self->epoch || job->state != TRM_JOB_RUNNING;
-}
-
 /* Adds an attempt's counters and totals. Called once per task, however often it is recomputed. */
 static trm_status count(trm_table_job *job, uint32_t stage, const trm_commit *commit)
 {
@@ -481,6 +390,7 @@ static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_co
     task->attempt = commit->attempt;
     task->rank = (uint16_t)commit->rank;
     task->epoch = (uint32_t)self->epoch;
+    task->dropped = 0;
     task->empty = 1;
     for (uint32_t i = 0; i < (parts ? job->identity.outputs : 1); i++)
         task->empty &= commit->output[i].bytes == 0;
@@ -491,6 +401,7 @@ static trm_status commit_apply(trm_table *self, trm_table_job *job, const trm_co
     job->stage[stage].committed++;
     job->stage[stage].live++;
     trm_stage_set_add(&job->active, stage);
+    trm_stage_set_add(&job->stored, stage);
     return task->counted ? TRM_OK : count(job, stage, commit);
 }
 
@@ -512,7 +423,7 @@ static trm_status apply_commit(trm_table *self, uint32_t number, trm_table_job *
             return no_memory(err);
         self->refused += !accepted;
         if (watch && accepted)
-            update_use(job); /* the callback may query `use` */
+            trm_table_update_use(job); /* the callback may query `use` */
         if (watch && watch->committed)
             watch->committed(watch->context, number, &commit, accepted);
     }
@@ -541,79 +452,6 @@ static trm_status apply_fail(trm_table *self, uint32_t number, trm_table_job *jo
     self->refused += !accepted;
     if (watch && watch->failed)
         watch->failed(watch->context, number, &fail, accepted);
-    return TRM_OK;
-}
-
-/* Returns the task whose committed run, of any epoch, matches `ref`, and sets *stage. NULL if there is
- * none. */
-static trm_table_task *task_of_run(trm_table_job *job, const trm_output_ref *ref, uint32_t *stage)
-{
-    trm_table_task *task = job_task(job, ref->task, stage);
-    bool current = task && job->stages.at[*stage].partitions && task->state == TRM_TASK_COMMITTED &&
-                   task->attempt == ref->attempt && task->epoch == ref->epoch;
-    return current ? task : NULL;
-}
-
-static trm_status refs_check(trm_reader check, trm_err *err, const char *name)
-{
-    trm_output_ref ref;
-    bool began = trm_reader_ok(&check);
-    for (uint32_t previous = 0; trm_reader_left(&check);)
-        trm_output_ref_decode(&ref, &previous, &check);
-    return began && trm_reader_done(&check) ? TRM_OK : malformed(err, name);
-}
-
-static trm_status apply_lost(trm_table *self, uint32_t number, trm_table_job *job, trm_reader *body,
-                             const trm_table_watch *watch, trm_err *err)
-{
-    uint64_t epoch = trm_get_varint(body);
-    trm_status status = refs_check(*body, err, "LOST");
-    if (status != TRM_OK)
-        return status;
-    for (uint32_t previous = 0; trm_reader_left(body);) {
-        trm_output_ref ref;
-        trm_output_ref_decode(&ref, &previous, body);
-        uint32_t stage;
-        trm_table_task *task = task_of_run(job, &ref, &stage);
-        bool accepted = task && !job_is_closed(self, job, epoch);
-        if (accepted) {
-            job->stage[stage].live -= task->epoch == self->epoch;
-            task->attempt++;
-            task->state = TRM_TASK_PENDING;
-            job->stage[stage].committed--;
-            job->stage[stage].lost++;
-            trm_stage_set_add(&job->active, stage);
-        }
-        self->refused += !accepted;
-        if (watch && watch->lost)
-            watch->lost(watch->context, number, &ref, accepted);
-    }
-    return TRM_OK;
-}
-
-static trm_status apply_adopt(trm_table *self, uint32_t number, trm_table_job *job, trm_reader *body,
-                              const trm_table_watch *watch, trm_err *err)
-{
-    uint64_t epoch = trm_get_varint(body);
-    uint32_t rank = (uint32_t)trm_get_varint_max(body, TRM_RANKS_MAX - 1);
-    trm_status status = refs_check(*body, err, "MOVE");
-    if (status != TRM_OK)
-        return status;
-    for (uint32_t previous = 0; trm_reader_left(body);) {
-        trm_output_ref ref;
-        trm_output_ref_decode(&ref, &previous, body);
-        uint32_t stage;
-        trm_table_task *task = task_of_run(job, &ref, &stage);
-        bool accepted = task && !job_is_closed(self, job, epoch);
-        if (accepted) {
-            job->stage[stage].live += task->epoch != self->epoch;
-            task->epoch = (uint32_t)self->epoch;
-            task->rank = (uint16_t)rank;
-        }
-        self->refused += !accepted;
-        if (watch && watch->adopted)
-            watch->adopted(watch->context, number, rank, &ref, accepted);
-    }
     return TRM_OK;
 }
 
@@ -742,16 +580,10 @@ static trm_status apply_to_job(trm_table *self, trm_command_type type, uint32_t 
     switch (type) {
     case TRM_COMMAND_COMMIT:
         status = apply_commit(self, number, job, body, watch, err);
-        update_use(job);
+        trm_table_drop_unused(job, self->epoch);
         return status;
     case TRM_COMMAND_FAIL:
         return apply_fail(self, number, job, body, watch, err);
-    case TRM_COMMAND_LOST:
-        status = apply_lost(self, number, job, body, watch, err);
-        update_use(job);
-        return status;
-    case TRM_COMMAND_MOVE:
-        return apply_adopt(self, number, job, body, watch, err);
     case TRM_COMMAND_PUBLISHED:
         return apply_published(self, job, body, err);
     case TRM_COMMAND_SKIP:
@@ -759,7 +591,9 @@ static trm_status apply_to_job(trm_table *self, trm_command_type type, uint32_t 
     case TRM_COMMAND_FINISH:
         return apply_finish(self, job, body, err);
     default:
-        return malformed(err, "unknown");
+        status = trm_table_apply_to_runs(self, type, number, body, watch, err);
+        trm_table_drop_unused(job, self->epoch);
+        return status;
     }
 }
 

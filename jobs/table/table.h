@@ -12,6 +12,10 @@
  * is readable: it is `live` if it was committed or taken over in the current epoch. Lost output is
  * recomputed only if a needed stage with unfinished tasks reads it.
  *
+ * Ranks delete the runs of a driver's stage once it is not active. The command that makes it so also marks
+ * those runs as `dropped`, and they are no longer live. A dropped run that is needed again is restored
+ * (MOVE) if it is `saved`, and otherwise LOST.
+ *
  * A driver's commit adds the stages it requested. Each call's totals accumulate separately until all its
  * tasks have finished once. That fixes the call's result, whatever is lost later.
  *
@@ -24,7 +28,8 @@
 #include "jobs/table/command.h"
 #include "jobs/model/spec.h"
 
-#define TRM_TABLE_VERSION 8u
+#define TRM_TABLE_VERSION 9u
+#define TRM_TABLE_VERSION_MIN 8u /* is only read: it has no dropped, held or saved runs */
 /* Attempt numbers per task that one master may use: see trm_table_first_attempt. */
 #define TRM_MASTER_ATTEMPTS 1024u
 #define TRM_TABLE_MASTERS_MAX (UINT32_MAX / TRM_MASTER_ATTEMPTS)
@@ -47,13 +52,21 @@ typedef struct trm_table_task {
     uint8_t state : 2;    /* trm_table_task_state */
     uint8_t empty : 1;    /* nothing was written */
     uint8_t counted : 1;  /* its counters were added; a recomputation adds none */
+    uint8_t dropped : 1;  /* ranks may have deleted its run and any replica */
+    uint8_t saved : 1;    /* the checkpoint has its run */
 } trm_table_task;
+
+/* Whether the task is committed and launch `epoch` can read its output where the table says. */
+static inline bool trm_table_is_live(const trm_table_task *task, uint64_t epoch)
+{
+    return task->state != TRM_TASK_PENDING && task->epoch == epoch && !task->dropped;
+}
 
 /* Progress of one stage, or the sum of several. */
 typedef struct trm_table_stage {
     uint32_t tasks;
     uint32_t committed; /* COMMITTED or PUBLISHED */
-    uint32_t live;      /* committed or adopted in the current epoch */
+    uint32_t live;      /* committed or adopted in the current epoch, and not dropped */
     uint32_t published;
     uint32_t counted;  /* tasks whose counters were added to the job's */
     uint64_t failures; /* all launches */
@@ -77,6 +90,10 @@ typedef struct trm_table_job {
     uint8_t *use;            /* TRM_USE_* flags of each stage's output */
     uint32_t stages_made;    /* entries of `stage` and `use` */
     trm_stage_set active;    /* see trm_table_next_active */
+    trm_stage_set stored;    /* includes all stages with runs that are not dropped */
+    trm_stage_set held;      /* of the last HOLD */
+    trm_stage_set saved;     /* includes all stages with saved runs */
+    uint64_t checkpoints;    /* CHECKPOINT commands so far */
     trm_calls calls;         /* the driver's calls */
     trm_exact_total **added; /* partial totals per call; NULL: none yet, or call done */
     uint32_t added_room;
@@ -143,7 +160,11 @@ trm_table_stage trm_table_kind(const trm_table_job *job, trm_stage_kind kind);
 trm_table_stage trm_table_output(const trm_table_job *job);
 /* Whether all inputs of a stage are available. */
 bool trm_table_has_inputs(const trm_table_job *job, uint32_t stage);
-enum { TRM_USE_NOW = 1, TRM_USE_ONCE = 2 };
+static inline bool trm_table_has_driver(const trm_table_job *job)
+{
+    return job->stages.at[0].kind == TRM_STAGE_DRIVER;
+}
+enum { TRM_USE_NOW = 1, TRM_USE_ONCE = 2, TRM_USE_CURRENT = 4 /* a driver may request its data sets */ };
 /* Whether the stage's output is needed now: it is still to be read, is the job's final output, or is a data
  * set that a waiting driver requested and that has never been complete. */
 static inline bool trm_table_wants(const trm_table_job *job, uint32_t stage)
@@ -151,7 +172,7 @@ static inline bool trm_table_wants(const trm_table_job *job, uint32_t stage)
     return job->use[stage] & TRM_USE_NOW;
 }
 /* Whether the stage's runs are needed now or may be later: runs computed from them may be lost while still
- * needed, and a driver may request any data set. */
+ * needed, a driver may request any data set, and the master may hold the stage. */
 static inline bool trm_table_may_want(const trm_table_job *job, uint32_t stage)
 {
     return job->use[stage] & TRM_USE_ONCE;
@@ -163,6 +184,9 @@ static inline uint32_t trm_table_next_active(const trm_table_job *job, uint32_t 
 {
     return trm_stage_set_next(&job->active, stage, job->stages.count);
 }
+/* Sets *out to the stages whose runs all remaining work starts from. With their committed runs, no finished
+ * task has to run again. */
+void trm_table_frontier(const trm_table_job *job, trm_stage_set *out);
 /* Validates a driver's request, which comes from a process that runs user code. Errors: TRM_ECORRUPT. */
 trm_status trm_table_check_asked(const trm_table_job *job, const uint8_t *asked, uint32_t len);
 /* The records of a map task that are skipped, ascending; returns how many. */

@@ -6,9 +6,11 @@
  *   members: varint count, then each as in a MEMBER command
  *   job:     identity · stages · calls · varint state, exit code, submitted epoch, finished ms ·
  *            u32 split points · u8 has text · [string] · counters · totals ·
- *            totals of each unfinished call · each stage · skips
+ *            totals of each unfinished call · each stage · skips · runs
  *   stage:   varint failures, lost · per task: u8 flags, then the fields that they select
  *   skips:   varint count, then each as varint task · varint record, in ascending order
+ *   runs:    varint checkpoints · the held stages · the saved stages · the marks of all tasks, as pairs of
+ *            u8 marks · varint tasks in a row that have them. Version 8 ends before this
  *
  * A task in its initial state takes one byte. */
 #include "jobs/table/table.h"
@@ -115,6 +117,44 @@ static void stage_decode(trm_table_job *job, uint32_t stage, uint64_t epoch, trm
     }
 }
 
+enum { MARK_DROPPED = 1, MARK_SAVED = 2 };
+
+static uint8_t marks_of(const trm_table_task *task)
+{
+    return (uint8_t)(task->dropped * MARK_DROPPED | task->saved * MARK_SAVED);
+}
+
+static void runs_encode(const trm_table_job *job, trm_writer *out)
+{
+    trm_put_varint(out, job->checkpoints);
+    trm_stage_set_encode(&job->held, job->stages.count, out);
+    trm_stage_set_encode(&job->saved, job->stages.count, out);
+    for (uint32_t begin = 0, end = 0; begin < job->tasks; begin = end) {
+        uint8_t marks = marks_of(&job->task[begin]);
+        while (end < job->tasks && marks_of(&job->task[end]) == marks)
+            end++;
+        trm_put_u8(out, marks);
+        trm_put_varint(out, end - begin);
+    }
+}
+
+static void runs_decode(trm_table_job *job, uint64_t epoch, trm_reader *in)
+{
+    job->checkpoints = trm_get_varint(in);
+    trm_stage_set_decode(&job->held, job->stages.count, in);
+    trm_stage_set_decode(&job->saved, job->stages.count, in);
+    for (uint32_t i = 0; i < job->tasks && trm_reader_ok(in);) {
+        uint64_t marks = trm_get_varint_max(in, MARK_DROPPED | MARK_SAVED);
+        for (uint64_t left = trm_get_varint_max(in, job->tasks - i); left; left--, i++) {
+            trm_table_task *task = &job->task[i];
+            if (marks & MARK_DROPPED && trm_table_is_live(task, epoch))
+                job->stage[trm_stages_find(&job->stages, i)].live--;
+            task->dropped = (marks & MARK_DROPPED) != 0;
+            task->saved = (marks & MARK_SAVED) != 0;
+        }
+    }
+}
+
 static void job_encode(const trm_table_job *job, trm_writer *out)
 {
     trm_identity_encode(&job->identity, out);
@@ -140,6 +180,7 @@ static void job_encode(const trm_table_job *job, trm_writer *out)
         trm_put_varint(out, job->skips[i].task);
         trm_put_varint(out, job->skips[i].record);
     }
+    runs_encode(job, out);
 }
 
 /* Enforces the same limits as apply_skip. */
@@ -195,7 +236,7 @@ static bool calls_are_sound(const trm_table_job *job)
     return sound;
 }
 
-static trm_status job_decode(trm_table_job *job, uint64_t epoch, trm_reader *in)
+static trm_status job_decode(trm_table_job *job, uint32_t version, uint64_t epoch, trm_reader *in)
 {
     trm_identity_decode(&job->identity, in);
     if (trm_stages_decode(&job->stages, in) == TRM_ENOMEM)
@@ -229,8 +270,11 @@ static trm_status job_decode(trm_table_job *job, uint64_t epoch, trm_reader *in)
         return TRM_ENOMEM;
     for (uint32_t i = 0; i < job->stages.count; i++)
         stage_decode(job, i, epoch, in);
+    trm_status status = trm_reader_ok(in) ? skips_decode(job, in) : TRM_ECORRUPT;
+    if (status == TRM_OK && version > TRM_TABLE_VERSION_MIN)
+        runs_decode(job, epoch, in);
     trm_table_find_use(job);
-    return trm_reader_ok(in) ? skips_decode(job, in) : TRM_ECORRUPT;
+    return status;
 }
 
 void trm_table_encode(const trm_table *self, trm_writer *out)
@@ -289,7 +333,7 @@ static trm_status members_decode(trm_table *self, trm_reader *in)
     return TRM_OK;
 }
 
-static trm_status jobs_decode(trm_table *self, trm_reader *in)
+static trm_status jobs_decode(trm_table *self, uint32_t version, trm_reader *in)
 {
     uint32_t count = (uint32_t)trm_get_varint_max(in, TRM_TABLE_JOBS_MAX);
     if (!trm_reader_ok(in) || count > trm_reader_left(in) / JOB_BYTES_MIN)
@@ -302,7 +346,7 @@ static trm_status jobs_decode(trm_table *self, trm_reader *in)
         if (!self->jobs[i])
             return TRM_ENOMEM;
         self->jobs_count = i + 1;
-        trm_status status = job_decode(self->jobs[i], self->epoch, in);
+        trm_status status = job_decode(self->jobs[i], version, self->epoch, in);
         if (status != TRM_OK)
             return status;
     }
@@ -318,7 +362,7 @@ trm_status trm_table_decode(trm_table *self, const void *bytes, size_t len, trm_
     if (trm_get_u32(&in) != IMAGE_MAGIC)
         return trm_err_set(err, TRM_ECORRUPT, "not a snapshot of the job table");
     uint32_t version = trm_get_u32(&in);
-    if (version != TRM_TABLE_VERSION)
+    if (version < TRM_TABLE_VERSION_MIN || version > TRM_TABLE_VERSION)
         return trm_err_set(err, TRM_EVERSION, "snapshot of the job table: version %u, this program reads %u",
                            version, TRM_TABLE_VERSION);
     if (trm_load_u32((const uint8_t *)bytes + len - 4) != trm_crc32c(0, bytes, len - 4))
@@ -336,7 +380,7 @@ trm_status trm_table_decode(trm_table *self, const void *bytes, size_t len, trm_
     found.refused = trm_get_varint(&in);
     trm_status status = trm_reader_ok(&in) ? members_decode(&found, &in) : TRM_ECORRUPT;
     if (status == TRM_OK)
-        status = jobs_decode(&found, &in);
+        status = jobs_decode(&found, version, &in);
     if (status == TRM_OK && !trm_reader_done(&in))
         status = TRM_ECORRUPT;
     if (status != TRM_OK) {

@@ -1,8 +1,30 @@
-/* Internals of the job table: the functions of table_calls.c that table.c uses to apply a commit. */
+/* Internals of the job table: what table.c, table_calls.c, table_runs.c and table_use.c share. */
 #ifndef TRM_JOBS_TABLE_TABLE_SELF_H
 #define TRM_JOBS_TABLE_TABLE_SELF_H
 
 #include "jobs/table/table.h"
+
+static inline trm_status malformed(trm_err *err, const char *what)
+{
+    return trm_err_set(err, TRM_ECORRUPT, "job table: a malformed %s command", what);
+}
+
+/* The job takes no more commands about its tasks, or the epoch is over. */
+static inline bool job_is_closed(const trm_table *self, const trm_table_job *job, uint64_t epoch)
+{
+    return epoch != self->epoch || job->state != TRM_JOB_RUNNING;
+}
+
+/* Whether the driver has yet to return, and so may still request any data set. */
+bool trm_table_is_driven(const trm_table_job *job);
+/* Brings job->use and job->active up to date. */
+void trm_table_update_use(trm_table_job *job);
+/* The same, and drops the runs of a driver's inactive stages. Call it only at the end of a command, so that
+ * all replicas drop the same runs. */
+void trm_table_drop_unused(trm_table_job *job, uint64_t epoch);
+/* Applies LOST, MOVE, FOUND, SAVED, HOLD or CHECKPOINT to job `number`. Errors: TRM_ECORRUPT. */
+trm_status trm_table_apply_to_runs(trm_table *self, trm_command_type type, uint32_t number, trm_reader *body,
+                                   const trm_table_watch *watch, trm_err *err);
 
 /* Makes room for the largest request of a driver, so that no replica refuses one for lack of memory. Returns
  * false if out of memory. */

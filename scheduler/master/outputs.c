@@ -82,9 +82,15 @@ static bool is_of_use(const trm_outputs *self, uint32_t task)
     return trm_table_may_want(job, trm_stages_find(&job->stages, task));
 }
 
+static bool is_wanted(const trm_outputs *self, uint32_t task)
+{
+    const trm_table_job *job = self->turn->job;
+    return trm_table_wants(job, trm_stages_find(&job->stages, task));
+}
+
 static bool is_live(const trm_outputs *self, uint32_t task)
 {
-    return known(self, task)->state == TRM_TASK_COMMITTED && known(self, task)->epoch == self->turn->epoch;
+    return trm_table_is_live(known(self, task), self->turn->epoch);
 }
 
 static bool is_idle(const trm_outputs *self, uint32_t task)
@@ -542,6 +548,11 @@ static bool look_at(trm_outputs *self, uint32_t task)
     if (!has_run(self, task) || at->state != TRM_TASK_COMMITTED || at->empty || !is_idle(self, task) ||
         !is_of_use(self, task))
         return true;
+    if (at->dropped) {
+        if (is_wanted(self, task))
+            propose(self, task, TRM_RANK_NONE, false);
+        return true;
+    }
     if (is_live(self, task))
         return at->rank >= self->turn->config->ranks ||
                !trm_rank_has_left(trm_ranks_at(self->ranks, at->rank)) || take_over(self, task, at->rank);

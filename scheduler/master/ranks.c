@@ -683,7 +683,7 @@ static bool send_setup(trm_ranks *self, uint32_t number)
                        .calls = job->calls,
                        .ranks = self->count,
                        .hosts = self->sum.hosts + (self->named < self->count), /* the rest may be elsewhere */
-                       .drops_runs = job->stages.at[0].kind == TRM_STAGE_DRIVER,
+                       .drops_runs = trm_table_has_driver(job),
                        .kept = job->active};
     trm_update_mark sent = self->at[number].sent;
     trm_writer *frame = trm_ranks_frame(self, TRM_WIRE_SETUP);

@@ -141,7 +141,7 @@ const trm_replicas_sum *trm_replicas_sums(const trm_replicas *self)
 
 static bool is_live(const trm_replicas *self, uint32_t task)
 {
-    return known(self, task)->state == TRM_TASK_COMMITTED && known(self, task)->epoch == self->turn->epoch;
+    return trm_table_is_live(known(self, task), self->turn->epoch);
 }
 
 /* Samples are not replicated: they are read once, and soon. */
@@ -150,7 +150,8 @@ static bool is_kept_twice(const trm_replicas *self, uint32_t task)
     const trm_stages *stages = &self->turn->job->stages;
     uint32_t stage = trm_stages_find(stages, task);
     return self->turn->config->spec->replicas > 1 && stages->at[stage].partitions &&
-           stages->at[stage].kind != TRM_STAGE_SAMPLE && trm_table_wants(self->turn->job, stage);
+           stages->at[stage].kind != TRM_STAGE_SAMPLE && trm_table_may_want(self->turn->job, stage) &&
+           !known(self, task)->dropped;
 }
 
 /* Whether rank `number` is on the same host as the run's current owner, so that both would be lost
@@ -170,7 +171,7 @@ static bool is_ready(const trm_replicas *self, uint32_t rank)
 uint32_t trm_replicas_holder(const trm_replicas *self, uint32_t task)
 {
     const copy *at = self->of ? &self->of[task] : NULL;
-    if (!at || at->state != COPY_HELD || !is_ready(self, at->rank))
+    if (!at || at->state != COPY_HELD || !is_ready(self, at->rank) || known(self, task)->dropped)
         return TRM_RANK_NONE;
     return is_live(self, task) && known(self, task)->rank == at->rank ? TRM_RANK_NONE : at->rank;
 }
@@ -299,7 +300,8 @@ void trm_replicas_rank_left(trm_replicas *self, uint32_t rank)
 static bool is_of_run(const trm_replicas *self, const trm_copied *it)
 {
     const trm_table_task *task = known(self, it->task);
-    bool same = task->state == TRM_TASK_COMMITTED && task->attempt == it->attempt && !task->empty;
+    bool same =
+        task->state == TRM_TASK_COMMITTED && task->attempt == it->attempt && !task->empty && !task->dropped;
     return same && (it->epoch == self->of[it->task].epoch ||
                     (it->epoch == self->turn->epoch && task->epoch == self->turn->epoch));
 }

@@ -273,7 +273,7 @@ static void check_task(process *p, const trm_table_job *job, uint32_t number, ui
         check_moved(p, number, &was, now);
     if (!moved && was.state == TRM_TASK_PENDING)
         check_commit(p, number, &was, parts);
-    if (!moved && now->state == TRM_TASK_PENDING)
+    if (!moved && now->state == TRM_TASK_PENDING && !now->dropped)
         check_lost(p, number, &was, parts, type != 0); /* an image says nothing of the launch that did it */
     if (now->state == TRM_TASK_PUBLISHED &&
         !parts_are_there(w, number - job->parts_begin, trm_table_output(job).tasks))

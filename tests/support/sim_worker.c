@@ -12,6 +12,7 @@
 #define LOST_AGAIN_NS (15000 * TRM_NS_PER_MS)
 #define HELLO_AGAIN_NS (5000 * TRM_NS_PER_MS)
 #define NOWHERE UINT32_MAX
+#define NO_OUTPUT ((trm_output_at){.attempt = UINT32_MAX, .rank = NOWHERE})
 #define HELLO_FOLLOW_NS (200 * TRM_NS_PER_MS)
 #define PULSE_NS (TRM_PULSE_MS * TRM_NS_PER_MS)
 #define MASTER_SILENT_NS (30000 * TRM_NS_PER_MS)
@@ -370,6 +371,22 @@ static void executors_step(sim_worker *self, uint64_t *wake_ns)
 
 /* ---- In --------------------------------------------------------------------------------------------- */
 
+/* As forget_gone of workers/worker/worker.c does. */
+static void drop_runs(sim_worker *self)
+{
+    const trm_setup *setup = &self->setup;
+    for (size_t i = 0; i < self->config.runs->count; i++) {
+        sim_run *run = &self->config.runs->run[i];
+        if (run->gone || run->task >= self->tasks || strcmp(run->store, self->store) != 0)
+            continue;
+        bool is_known = run->copy_of || self->known[run->task].attempt == run->attempt;
+        run->gone = is_known && !trm_stage_set_has(&setup->kept, trm_stages_find(&setup->stages, run->task));
+    }
+    for (uint32_t i = 0; i < self->tasks; i++)
+        if (!self->known[i].empty && !trm_stage_set_has(&setup->kept, trm_stages_find(&setup->stages, i)))
+            self->known[i] = NO_OUTPUT;
+}
+
 static void on_setup(sim_worker *self, const trm_wire_header *header, trm_reader *body)
 {
     uint32_t before = self->tasks;
@@ -385,9 +402,11 @@ static void on_setup(sim_worker *self, const trm_wire_header *header, trm_reader
     self->known = must(realloc(self->known, (tasks + 1) * sizeof *self->known));
     self->lost_ns = must(realloc(self->lost_ns, (tasks + 1) * sizeof *self->lost_ns));
     for (uint32_t i = before; i < tasks; i++) {
-        self->known[i] = (trm_output_at){.rank = NOWHERE};
+        self->known[i] = NO_OUTPUT;
         self->lost_ns[i] = 0;
     }
+    if (self->setup.drops_runs)
+        drop_runs(self);
     self->epoch = header->epoch;
     self->term = header->term;
     self->set_up = self->attached = self->resync_due = self->copies_due = true;

@@ -144,6 +144,12 @@ void trm_copies_forget(trm_copies *self, const trm_stage *stage,
     self->said_count = kept;
 }
 
+void trm_copies_stages(const trm_copies *self, const trm_stages *stages, trm_stage_set *out)
+{
+    for (size_t i = 0; i < self->said_count; i++)
+        trm_stage_set_add(out, trm_stages_find(stages, self->said[i].task));
+}
+
 void trm_copies_tell_again(trm_copies *self)
 {
     forget_failures(self);

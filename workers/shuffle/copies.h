@@ -41,6 +41,8 @@ void trm_copies_note(trm_copies *self, uint32_t task, uint32_t attempt, uint64_t
  */
 void trm_copies_forget(trm_copies *self, const trm_stage *stage,
                        void (*remove)(void *context, const char *path), void *context);
+/* Adds the stages of which this rank has replicas to *out. */
+void trm_copies_stages(const trm_copies *self, const trm_stages *stages, trm_stage_set *out);
 /* Handles a BLOCK. Returns false if it was not requested. */
 bool trm_copies_block(trm_copies *self, uint32_t from, const trm_block *block, uint64_t now_ns);
 bool trm_copies_step(trm_copies *self, uint64_t now_ns, uint64_t *wake_ns);

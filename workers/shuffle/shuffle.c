@@ -471,9 +471,15 @@ void trm_shuffle_forget(trm_shuffle *self, uint32_t stage, void (*remove)(void *
     }
     for (uint32_t task = at->begin; task < at->end; task++) {
         const known *it = &self->known[task];
+        if (it->rank == EMPTY)
+            continue;
         if (it->rank == self->rank &&
             trm_run_name(self->run_store, self->sender->epoch, task, it->attempt, run, sizeof run) == TRM_OK)
             remove(context, run);
+        for (range *of = self->ranges; of; of = of->next)
+            if (reads(of, task))
+                clear(self, of, task, it->attempt);
+        self->known[task] = (known){.rank = NOWHERE}; /* a reader must wait until it is made again */
     }
 }
 

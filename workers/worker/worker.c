@@ -144,6 +144,7 @@ static void forget_gone(trm_worker *self)
     const trm_stage_set *kept = &self->setup.kept;
     if (!self->setup.drops_runs)
         return;
+    trm_copies_stages(self->copies, stages, &self->kept); /* a copy may outlast its stage */
     for (uint32_t i = self->marked; trm_stage_set_previous(&self->kept, &i);) {
         if (trm_stage_set_has(kept, i) || !stages->at[i].partitions || !self->shuffle)
             continue;
@@ -263,8 +264,10 @@ static void on_output(trm_worker *self, trm_reader *in, bool obey)
 {
     trm_output_at at;
     trm_output_at_decode(&at, in);
-    if (obey)
-        trm_shuffle_output(self->shuffle, &at);
+    if (!obey)
+        return;
+    trm_shuffle_output(self->shuffle, &at);
+    trm_stage_set_add(&self->kept, trm_stages_find(&self->setup.stages, at.task));
 }
 
 static void on_store(trm_worker *self, trm_reader *in, bool obey)

@@ -72,7 +72,7 @@ struct trm_worker {
     trm_metadata metadata;
     trm_setup setup;
     bool pool_setup_due; /* the executors lack something of `setup` */
-    trm_stage_set kept;  /* setup.kept when runs were last removed */
+    trm_stage_set kept;  /* stages whose runs this rank may have */
     uint32_t marked;     /* stages whose is_gone agrees with `kept` */
     uint64_t hello_ns, pulse_ns, heard_ns, step_ns;
     uint64_t pulsed_bytes; /* fetched, as of the last PULSE */

@@ -325,7 +325,7 @@ static void impossible_values_are_malformed(void **state)
     for (uint8_t flag = 1; flag <= 8; flag *= 2) /* optional fields that are empty, or unknown */
         trm_put_bytes(add_list(TRM_COMMAND_COMMIT), (uint8_t[6]){0, flag}, flag < 8 ? 6 : 5);
     trm_command_begin(&history[steps++], (trm_command_type)0, 1);
-    trm_command_begin(&history[steps++], (trm_command_type)(TRM_COMMAND_SKIP + 1), 1);
+    trm_command_begin(&history[steps++], (trm_command_type)(TRM_COMMAND_TYPE_MAX + 1), 1);
     for (unsigned step = 0; step < steps; step++)
         if (apply(&table, step) != TRM_ECORRUPT)
             fail_msg("command %u is accepted", step);
