@@ -52,6 +52,7 @@ include jobs/Makefile.inc
 include compat/Makefile.inc
 include scheduler/Makefile.inc
 include workers/Makefile.inc
+include workers/checkpoint/Makefile.inc
 include inspect/Makefile.inc
 include launcher/Makefile.inc
 include rank/Makefile.inc

@@ -43,6 +43,7 @@ libtrm_la_SOURCES += jobs/plan/stage_layout.c
 
 libtrm_la_SOURCES += jobs/protocol/launch_options.h
 libtrm_la_SOURCES += jobs/protocol/launched.c jobs/protocol/launched.h
+libtrm_la_SOURCES += jobs/protocol/transfer.c jobs/protocol/transfer.h
 libtrm_la_SOURCES += jobs/protocol/wire.c jobs/protocol/wire.h
 
 libtrm_la_SOURCES += jobs/table/command.c jobs/table/command.h

@@ -91,6 +91,7 @@ static bool is_for_leader(const trm_wire_header *header)
     case TRM_WIRE_BYE:
     case TRM_WIRE_RECOVERED:
     case TRM_WIRE_COPIED:
+    case TRM_WIRE_TRANSFERRED:
     case TRM_WIRE_GONE:
         return true;
     default:
@@ -134,14 +135,18 @@ static void take_begin(trm_control *self, uint32_t from, const trm_wire_header *
     free(begin);
 }
 
-static void take_leads(trm_control *self, uint32_t from, const trm_wire_header *header, trm_reader body)
+static void take_leads(trm_control *self, uint32_t from, const trm_wire_header *header, trm_reader body,
+                       uint64_t now_ns)
 {
     trm_leads leads;
     trm_leads_decode(&leads, &body);
-    if (trm_reader_done(&body))
-        trm_node_hear_leader(self->node, from, header->epoch, header->term, &leads);
-    else
+    if (!trm_reader_done(&body)) {
         self->dropped++;
+        return;
+    }
+    trm_node_hear_leader(self->node, from, header->epoch, header->term, &leads);
+    if (leads.is_saving)
+        trm_drain_postpone(&self->drain, now_ns);
 }
 
 /* Resets the leaderless timer on a frame from the known leader. */
@@ -175,7 +180,7 @@ static void take_frame(trm_control *self, uint32_t from, const trm_wire_header *
         return;
     }
     if (header->type == TRM_WIRE_LEADS)
-        take_leads(self, from, header, *body);
+        take_leads(self, from, header, *body, now_ns);
     hear(self, from, header);
     self->config.worker_ops->receive(self->config.worker, from, header, body, now_ns);
 }

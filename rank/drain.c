@@ -26,6 +26,12 @@ void trm_drain_signal(trm_drain *self, uint64_t now_ns)
     trm_drain_goes(self, self->transport->rank);
 }
 
+void trm_drain_postpone(trm_drain *self, uint64_t now_ns)
+{
+    if (self->until_ns)
+        self->until_ns = now_ns + TRM_SIGNAL_WAIT_MS * TRM_NS_PER_MS;
+}
+
 bool trm_drain_is_due(const trm_drain *self)
 {
     return self->until_ns != 0;

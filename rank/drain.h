@@ -42,6 +42,8 @@ void trm_drain_close(trm_drain *self);
 
 /* Records that this rank received a signal. Only the first counts. */
 void trm_drain_signal(trm_drain *self, uint64_t now_ns);
+/* Restarts the wait for the leader, which is saving a checkpoint before it ends the job. */
+void trm_drain_postpone(trm_drain *self, uint64_t now_ns);
 bool trm_drain_is_due(const trm_drain *self); /* a signal was received */
 /* Records that a rank is dead or has sent DRAINING. */
 void trm_drain_goes(trm_drain *self, uint32_t rank);

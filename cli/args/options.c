@@ -128,13 +128,13 @@ static trm_status read_skips(void *target, const trm_option *option, const char 
     return TRM_OK;
 }
 
-static trm_status read_speculate(void *target, const trm_option *option, const char *value, trm_err *err)
+/* Sets a flag that is true for "off". */
+static trm_status read_off(void *target, const trm_option *option, const char *value, trm_err *err)
 {
-    trm_options *self = target;
     bool on = strcmp(value, "on") == 0;
     if (!on && strcmp(value, "off") != 0)
-        return trm_err_set(err, TRM_EUSAGE, "--speculate takes on or off, not '%s'", value);
-    self->spec.never_twice = !on;
+        return trm_err_set(err, TRM_EUSAGE, "--%s takes on or off, not '%s'", option->name, value);
+    *(bool *)((char *)target + option->at) = !on;
     return TRM_OK;
 }
 
@@ -468,7 +468,7 @@ static const trm_option options[] = {
     {0, "skip-bad-records", "[=N]", read_skips, SPEC(skips_max), 1, TRM_SKIPS_MAX,
      "Skip up to N records that make the kernel fail [none; 100 without N]. Trireme counts them and saves "
      "them in skipped/ in the state directory."},
-    {0, "speculate", "on|off", read_speculate, 0, 0, 0,
+    {0, "speculate", "on|off", read_off, SPEC(never_twice), 0, 0,
      "Start a second attempt of a slow task on an idle executor [on]. The first attempt to finish counts."},
     {0, "compress", "auto|none|zstd|zlib[:LEVEL]", read_compress, 0, 0, 0,
      "Compress spills and shuffled data [auto]. auto measures whether compression saves time, and with which "
@@ -476,6 +476,9 @@ static const trm_option options[] = {
     {0, "replicas", "N", trm_option_u32, SPEC(replicas), 1, TRM_REPLICAS_MAX,
      "Number of hosts that store each map output, 1 or 2 [1]. With 2, replicated maps do not run again when "
      "a host is lost."},
+    {0, "checkpoints", "on|off", read_off, SPEC(no_checkpoints), 0, 0,
+     "Save intermediate data in the state directory [on]. A program does so from time to time and when it "
+     "stops, and any job before a time limit. The next launch then needs no scratch from this one."},
     {0, "scratch", "DIR", read_path, SPEC(scratch_dir), 0, 0,
      "Directory for intermediate data, on each host [$TMPDIR or /tmp]."},
     {0, "state", "DIR", read_path, SPEC(state_dir), 0, 0,

@@ -18,6 +18,7 @@
  *       task-starts           where the maps start, if the input had to be scanned
  *       named-files           checksums of the scripts that commands name indirectly
  *       side-TASK             data sets that every task of a job can read in full
+ *       trireme.checkpoint/STAGE/TASK.aATTEMPT  copies of the runs that the remaining work starts from
  *       events.jsonl          the event history (docs/events.md)
  *       stderr/               the end of stderr of failed attempts
  *       skipped/              skipped records (--skip-bad-records)
@@ -51,7 +52,8 @@
 #define TRM_BINDINGS_NAME "bindings"
 #define TRM_NAMED_FILES_NAME "named-files"
 #define TRM_STARTS_NAME "task-starts"
-#define TRM_SIDE_NAME "side-" /* the number of the task follows */
+#define TRM_SIDE_NAME "side-"                    /* the number of the task follows */
+#define TRM_CHECKPOINT_NAME "trireme.checkpoint" /* a plainer name may be the user's, with --state */
 #define TRM_REPORT_NAME "report.html"
 #define TRM_CRASH_NAME "trireme.crash-" /* the host and the PID follow */
 #define TRM_SCRATCH_PREFIX "trireme-"   /* of a rank's directory in scratch; six characters follow */

@@ -622,6 +622,7 @@ void trm_leads_encode(const trm_leads *self, trm_writer *out)
     trm_put_varint(out, self->voters);
     for (uint32_t i = 0; i < self->voters; i++)
         trm_put_varint(out, self->voter[i]);
+    trm_put_varint(out, self->is_saving);
 }
 
 void trm_leads_decode(trm_leads *self, trm_reader *in)
@@ -633,6 +634,7 @@ void trm_leads_decode(trm_leads *self, trm_reader *in)
         if (i && self->voter[i] <= self->voter[i - 1])
             trm_reader_fail(in);
     }
+    self->is_saving = get_bool(in);
 }
 
 void trm_begun_encode(const trm_begun *self, trm_writer *out)

@@ -22,6 +22,8 @@
  *       │ ── RECOVERED ─────────────▶ │   the runs that the rank has taken over
  *       │ ◀────────────────── COPY ── │   copy these runs of other hosts to yours (--replicas 2)
  *       │ ── COPIED ────────────────▶ │   success, or the reason for failure
+ *       │ ◀────────────── TRANSFER ── │   copy these runs to or from the checkpoint (transfer.h)
+ *       │ ── TRANSFERRED ───────────▶ │   success, or the reason for failure
  *     worker ── FETCH ─▶ worker ── BLOCK ─▶ worker    a range of a run, with credit
  *
  * If a master dies, another rank takes over in the same launch with a higher term, and assigned tasks keep
@@ -52,7 +54,7 @@
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 26u
+#define TRM_WIRE_VERSION 27u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -104,9 +106,11 @@ typedef enum trm_wire_type {
     TRM_WIRE_RECALL,
     TRM_WIRE_COPY,
     TRM_WIRE_COPIED,
-    TRM_WIRE_GONE
+    TRM_WIRE_GONE,
+    TRM_WIRE_TRANSFER,
+    TRM_WIRE_TRANSFERRED
 } trm_wire_type;
-#define TRM_WIRE_TYPE_MAX TRM_WIRE_GONE
+#define TRM_WIRE_TYPE_MAX TRM_WIRE_TRANSFERRED
 
 typedef struct trm_wire_header {
     uint8_t type;
@@ -168,6 +172,7 @@ typedef struct trm_begin {
 typedef struct trm_leads {
     uint32_t voters;                      /* 0: not given */
     uint32_t voter[TRM_LEADS_VOTERS_MAX]; /* ranks, ascending */
+    bool is_saving;                       /* the job is stopping, and needs its ranks for a checkpoint */
 } trm_leads;
 
 /* In a launch with a queue, the task numbers from here on are orders to run a command. The attempt is the

@@ -109,10 +109,19 @@ void trm_table_drop_unused(trm_table_job *job, uint64_t epoch)
     }
 }
 
+static bool has_runs(const trm_table_job *job, uint32_t stage)
+{
+    const trm_stage *at = &job->stages.at[stage];
+    for (uint32_t i = at->begin; at->partitions && job->stage[stage].committed && i < at->end; i++)
+        if (job->task[i].state == TRM_TASK_COMMITTED && !job->task[i].empty)
+            return true;
+    return false;
+}
+
 void trm_table_frontier(const trm_table_job *job, trm_stage_set *out)
 {
     *out = (trm_stage_set){{0}};
     for (uint32_t i = job->stages.count; trm_stage_set_previous(&job->active, &i);)
-        if (job->stages.at[i].partitions && job->use[i] & (TRM_USE_NOW | TRM_USE_CURRENT))
+        if (job->use[i] & (TRM_USE_NOW | TRM_USE_CURRENT) && has_runs(job, i))
             trm_stage_set_add(out, i);
 }

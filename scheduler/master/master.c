@@ -9,6 +9,7 @@
 #include "jobs/model/exit_code.h"
 #include "runtime/base/diag.h"
 #include "scheduler/master/bye.h"
+#include "scheduler/master/checkpoints.h"
 #include "scheduler/master/overview.h"
 #include "scheduler/master/reports.h"
 #include "scheduler/master/serving.h"
@@ -21,7 +22,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAUSED_MS 1000u /* after a longer loop stall, silence proves nothing */
+#define PAUSED_MS 1000u      /* after a longer loop stall, silence proves nothing */
+#define SAVED_FLUSH_MS 2000u /* at least, for the log to take the last checkpoint */
 
 struct trm_master {
     trm_master_config config;
@@ -44,7 +46,9 @@ struct trm_master {
     trm_speculation *speculation;
     trm_publish *publish;
     trm_reports *reports;
+    trm_checkpoints *checkpoints;
     trm_stalls *stalls;
+    uint64_t progress; /* trm_time_limit_progress when this master began */
     bool submitted;
     bool late[TRM_STAGES_MAX]; /* stages whose tasks would not finish in the time left */
     uint64_t step_ns;
@@ -55,7 +59,8 @@ struct trm_master {
     trm_status unable;            /* TRM_OK: this rank can lead */
     char why[TRM_TEXT_BYTES_MAX]; /* why this master is deposed or unable */
     trm_end end;
-    uint64_t flush_ns; /* interrupted job: deadline for the log flush; 0: not started */
+    bool is_out_of_time; /* the time limit has interrupted the job, and no signal */
+    uint64_t flush_ns;   /* interrupted job: deadline for the log flush; 0: not started */
     bool bye_begun;
     trm_bye bye;
     trm_status_file status;
@@ -103,6 +108,8 @@ static void on_committed(void *context, uint32_t job, const trm_commit *commit, 
     trm_master *self = context;
     if (self->reports)
         trm_reports_committed(self->reports, commit, accepted);
+    if (self->stalls && accepted)
+        trm_checkpoints_committed(self->checkpoints, commit->task);
 }
 
 static void on_failed(void *context, uint32_t job, const trm_failure *fail, bool accepted)
@@ -110,6 +117,8 @@ static void on_failed(void *context, uint32_t job, const trm_failure *fail, bool
     trm_master *self = context;
     if (self->reports)
         trm_reports_failed(self->reports, fail, accepted);
+    if (self->stalls && accepted)
+        trm_checkpoints_task_failed(self->checkpoints, fail);
 }
 
 static void on_lost(void *context, uint32_t job, const trm_output_ref *ref, bool accepted)
@@ -212,6 +221,7 @@ void trm_master_destroy(trm_master *self)
     trm_status_file_close(&self->status);
     trm_serving_close(&self->serving);
     trm_stalls_destroy(self->stalls);
+    trm_checkpoints_destroy(self->checkpoints);
     trm_reports_destroy(self->reports);
     trm_publish_destroy(self->publish);
     trm_speculation_destroy(self->speculation);
@@ -265,6 +275,7 @@ static void finish(trm_master *self, trm_job_state state, uint32_t exit_code, co
 
 void trm_master_interrupt(trm_master *self, const char *why)
 {
+    self->is_out_of_time = false;
     if (self->turn.life >= TRM_LIFE_FLUSH)
         return;
     self->turn.interrupted = true;
@@ -307,6 +318,7 @@ static void obey_verdict(trm_master *self)
         break;
     case TRM_ENDING_INTERRUPT:
         trm_master_interrupt(self, why);
+        self->is_out_of_time = true;
         break;
     case TRM_ENDING_FAIL:
         finish(self, TRM_JOB_FAILED, (uint32_t)trm_exit_code_of(status), why);
@@ -416,6 +428,8 @@ static trm_status make_job(trm_master *self, trm_err *err)
         status = trm_reports_create(&self->reports, self->dispatch, self->speculation, self->replicas,
                                     self->outputs, self->publish, err);
     if (status == TRM_OK)
+        status = trm_checkpoints_create(&self->checkpoints, self->dispatch, self->replicas, err);
+    if (status == TRM_OK)
         status = trm_stalls_create(&self->stalls, self->dispatch, self->outputs, err);
     return status == TRM_OK ? trm_outputs_begin(self->outputs, self->tasks, self->replicas, err) : status;
 }
@@ -448,6 +462,7 @@ static void begin_to_run(trm_master *self)
     self->turn.life = TRM_LIFE_RUN;
     self->turn.run_ns = self->turn.now_ns;
     self->replica->watch = &self->watch;
+    self->progress = trm_time_limit_progress(&self->turn);
     trm_events_launch(self->events);
     trm_ranks_note_ready(self->ranks);
     trm_ranks_all_want(self->ranks);
@@ -656,6 +671,17 @@ static bool on_copied(trm_master *self, uint32_t from, trm_reader *body)
     return true;
 }
 
+static bool on_transferred(trm_master *self, uint32_t from, trm_reader *body)
+{
+    trm_transferred answer;
+    trm_transferred_decode(&answer, body);
+    if (!trm_reader_done(body) || !self->stalls)
+        return false;
+    if (!answer.of.restores)
+        return trm_checkpoints_answered(self->checkpoints, from, &answer);
+    return !trm_turn_runs(&self->turn) || trm_outputs_restored(self->outputs, from, &answer);
+}
+
 /* The sender reports another rank's death. The master has not seen it, so it only suspects that rank. */
 static bool on_gone(trm_master *self, uint32_t from, trm_reader *body)
 {
@@ -677,6 +703,8 @@ static bool obey(trm_master *self, uint32_t from, uint8_t type, trm_reader *body
         return on_pulse(self, from, body);
     case TRM_WIRE_GONE:
         return on_gone(self, from, body);
+    case TRM_WIRE_TRANSFERRED:
+        return on_transferred(self, from, body);
     case TRM_WIRE_BYE:
         trm_ranks_bye(self->ranks, from);
         return true;
@@ -757,7 +785,9 @@ static bool run_step(trm_master *self, uint64_t *wake_ns)
     bool any = trm_outputs_step(self->outputs, wake_ns);
     bool settled = trm_outputs_are_settled(self->outputs) && !trm_ranks_await_resync(self->ranks, wake_ns);
     any |= trm_replicas_step(self->replicas, settled, wake_ns);
-    any |= trm_dispatch_step(self->dispatch, wake_ns);
+    any |= trm_checkpoints_step(self->checkpoints, wake_ns);
+    if (!trm_checkpoints_are_making_room(self->checkpoints))
+        any |= trm_dispatch_step(self->dispatch, wake_ns);
     trm_speculation_step(self->speculation, wake_ns);
     any |= trm_attempts_step(self->attempts, wake_ns);
     return any;
@@ -783,13 +813,42 @@ static void publish_step(trm_master *self, bool *any, uint64_t *wake_ns)
         trm_reports_step(self->reports);
 }
 
+/* A batch script would requeue such a job for ever. Only a resumed launch shows that scratch does not last.
+ */
+static bool keeps_nothing(const trm_master *self)
+{
+    if (!self->is_out_of_time || !self->config.spec->has_full_time || self->turn.follows)
+        return false;
+    return trm_outputs_were_repeated(self->outputs) && !trm_checkpoints_keep_progress(self->checkpoints) &&
+           trm_time_limit_progress(&self->turn) == self->progress;
+}
+
+static void stop_step(trm_master *self, uint64_t *wake_ns)
+{
+    self->turn.is_saving = trm_checkpoints_stop(self->checkpoints, self->is_out_of_time, wake_ns);
+    if (!self->flush_ns)
+        self->flush_ns = trm_turn_in(&self->turn, TRM_FLUSH_MS);
+    if (self->turn.is_saving && self->flush_ns < trm_turn_in(&self->turn, SAVED_FLUSH_MS))
+        self->flush_ns = trm_turn_in(&self->turn, SAVED_FLUSH_MS);
+}
+
+static void end_flush(trm_master *self)
+{
+    self->turn.life = TRM_LIFE_END;
+    if (keeps_nothing(self))
+        set_end(self, TRM_EXIT_FAILED, true,
+                "this launch only repeated finished tasks until the time limit, and saved no checkpoint, so "
+                "the next would get no further: give the job more time, room for checkpoints in its state "
+                "directory, or a --scratch that outlasts the allocation");
+}
+
 /* Whether the log has everything that it needs before the job ends. */
 static bool is_flushed(trm_master *self, uint64_t *wake_ns)
 {
     if (!self->turn.interrupted)
         return self->turn.job->state != TRM_JOB_RUNNING && !trm_publish_writes_manifest(self->publish);
-    if (!self->flush_ns)
-        self->flush_ns = trm_turn_in(&self->turn, TRM_FLUSH_MS);
+    if (self->turn.is_saving || !self->flush_ns)
+        return false;
     trm_wake_at(wake_ns, self->flush_ns);
     return self->turn.now_ns >= self->flush_ns ||
            (trm_proposals_are_decided(self->proposals) && trm_publish_is_idle(self->publish));
@@ -814,7 +873,7 @@ static bool end_step(trm_master *self, uint64_t *wake_ns)
 {
     bool any = false, over = false;
     if (self->turn.life == TRM_LIFE_FLUSH && is_flushed(self, wake_ns))
-        self->turn.life = TRM_LIFE_END;
+        end_flush(self);
     if (self->turn.life != TRM_LIFE_END)
         return false;
     if (!self->bye_begun) {
@@ -870,6 +929,8 @@ bool trm_master_step(trm_master *self, uint64_t now_ns, uint64_t wall_ms, uint64
     if (trm_turn_runs(&self->turn) && !trm_serving_goes_on(&self->serving))
         any |= run_step(self, wake_ns);
     settle(self);
+    if (self->turn.life == TRM_LIFE_FLUSH && self->turn.interrupted && !has_stepped_down(self))
+        stop_step(self, wake_ns);
     if (self->publish && self->turn.life < TRM_LIFE_END)
         publish_step(self, &any, wake_ns);
     any |= trm_proposals_flush(self->proposals, wake_ns);

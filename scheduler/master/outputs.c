@@ -32,10 +32,13 @@ struct trm_left_store {
     char path[TRM_STORE_PATH_BYTES];
 };
 
+typedef enum cause { LOST, ADOPTED, REPLICA, RESTORED } cause;
+static const char *const event_of[] = {"lost", "adopted", "copies_used", NULL};
+
 typedef struct change { /* to be proposed */
     uint32_t task;
-    uint32_t rank;   /* the run's new owner; TRM_RANK_NONE: the run is lost */
-    bool is_replica; /* the new owner holds a replica */
+    uint32_t rank; /* the run's new owner; TRM_RANK_NONE: the run is lost */
+    cause cause;
 } change;
 
 struct trm_outputs {
@@ -60,7 +63,8 @@ struct trm_outputs {
     change *changes;
     uint32_t changes_count, changes_room;
     uint64_t replicas_used;
-    bool repeat_said;
+    trm_restores restores;
+    bool has_lost, repeat_said;
 };
 
 static const trm_table_task *known(const trm_outputs *self, uint32_t task)
@@ -208,7 +212,7 @@ bool trm_outputs_are_told(const trm_outputs *self, uint32_t rank)
 
 /* ---- Changes ---------------------------------------------------------------------------------------- */
 
-static void propose(trm_outputs *self, uint32_t task, uint32_t rank, bool is_replica)
+static void propose(trm_outputs *self, uint32_t task, uint32_t rank, cause why)
 {
     size_t room = self->changes_room;
     if (!room_for_one((void **)&self->changes, &room, self->changes_count, sizeof *self->changes)) {
@@ -216,7 +220,7 @@ static void propose(trm_outputs *self, uint32_t task, uint32_t rank, bool is_rep
         return;
     }
     self->changes_room = (uint32_t)room;
-    self->changes[self->changes_count++] = (change){task, rank, is_replica};
+    self->changes[self->changes_count++] = (change){task, rank, why};
     trm_tasks_decide(self->tasks, task, rank == TRM_RANK_NONE ? TRM_SOFT_FAILING : TRM_SOFT_PREPARED, rank,
                      known(self, task)->attempt);
 }
@@ -224,7 +228,7 @@ static void propose(trm_outputs *self, uint32_t task, uint32_t rank, bool is_rep
 static void lose(trm_outputs *self, uint32_t task)
 {
     if (trm_tasks_lost(self->tasks, task, 1))
-        propose(self, task, TRM_RANK_NONE, false);
+        propose(self, task, TRM_RANK_NONE, LOST);
     else
         trm_turn_end(self->turn, TRM_ENDING_FAIL, TRM_EIO, "the output of %s task %u was lost %u times",
                      trm_stages_kind_name(&self->turn->job->stages, task),
@@ -248,19 +252,50 @@ static void give_up_reading(const trm_outputs *self, uint32_t task, uint32_t rea
 static void move(trm_outputs *self, uint32_t task, uint32_t rank)
 {
     self->replicas_used++;
-    propose(self, task, rank, true);
+    propose(self, task, rank, REPLICA);
+}
+
+static void restore(trm_outputs *self, uint32_t task)
+{
+    trm_replicas_forget(self->replicas, task);
+    trm_tasks_decide(self->tasks, task, TRM_SOFT_RESTORING, TRM_RANK_NONE, known(self, task)->attempt);
+    trm_restores_add(&self->restores, task);
+}
+
+bool trm_outputs_restored(trm_outputs *self, uint32_t from, const trm_transferred *answer)
+{
+    if (!trm_restores_answered(&self->restores, from, answer))
+        return false;
+    if (answer->status == TRM_OK)
+        propose(self, answer->of.task, from, RESTORED);
+    else
+        propose(self, answer->of.task, TRM_RANK_NONE, LOST);
+    return true;
+}
+
+static bool repeats_tasks(const trm_table_job *job)
+{
+    for (uint32_t i = job->stages.count; trm_stage_set_previous(&job->active, &i);)
+        if (trm_table_wants(job, i) && job->stage[i].committed < job->stage[i].counted)
+            return true;
+    return false;
 }
 
 /* A resumed launch has announced its finished tasks, so it must also say if they run again. */
 static void say_repeat(trm_outputs *self)
 {
-    if (self->turn->epoch == 1 || self->repeat_said)
+    if (self->turn->epoch == 1 || !self->has_lost || self->repeat_said || !repeats_tasks(self->turn->job))
         return;
     self->repeat_said = true;
-    bool has_rounds = self->turn->job->stages.at[0].kind == TRM_STAGE_DRIVER;
+    bool has_rounds = trm_table_has_driver(self->turn->job);
     trm_warn("repeating finished %s: their output in scratch is gone, on a host that cannot be reached, or "
              "of another release",
              has_rounds ? "tasks, and the earlier rounds that lead to them" : "tasks");
+}
+
+bool trm_outputs_were_repeated(const trm_outputs *self)
+{
+    return self->repeat_said;
 }
 
 /* Proposes one command for consecutive changes with the same new owner. Returns the index after them. */
@@ -275,16 +310,16 @@ static uint32_t propose_some(trm_outputs *self, uint32_t at)
         trm_put_varint(out, first->rank);
     for (; end < self->changes_count && end - at < REFS_MAX; end++) {
         const change *next = &self->changes[end];
-        if (next->rank != first->rank || next->is_replica != first->is_replica)
+        if (next->rank != first->rank || next->cause != first->cause)
             break;
         const trm_table_task *task = known(self, next->task);
         trm_output_ref_encode(
             &(trm_output_ref){.epoch = task->epoch, .task = next->task, .attempt = task->attempt}, &previous,
             out);
     }
-    if (lost)
-        say_repeat(self);
-    trm_events_count(self->events, lost ? "lost" : first->is_replica ? "copies_used" : "adopted", end - at);
+    self->has_lost |= lost;
+    if (event_of[first->cause])
+        trm_events_count(self->events, event_of[first->cause], end - at);
     trm_proposals_end(self->proposals);
     return end;
 }
@@ -343,12 +378,16 @@ void trm_outputs_complaint(trm_outputs *self, uint32_t from, const trm_output_at
     uint32_t holder = trm_replicas_holder(self->replicas, task);
     if (holder == TRM_RANK_NONE && trm_replicas_may_come(self->replicas))
         return; /* the rank will complain again */
+    /* The checkpoint may have a copy of the damage, so it is tried only once. */
+    bool is_first = trm_tasks_at(self->tasks, task)->returns < TRM_TASK_RETURNS_MAX / UNREADABLE_MAX;
     if (!trm_tasks_lost(self->tasks, task, TRM_TASK_RETURNS_MAX / UNREADABLE_MAX))
         give_up_reading(self, task, from, at->rank);
     else if (holder != TRM_RANK_NONE)
         move(self, task, holder);
+    else if (is_first && known(self, task)->saved)
+        restore(self, task);
     else
-        propose(self, task, TRM_RANK_NONE, false);
+        propose(self, task, TRM_RANK_NONE, LOST);
 }
 
 /* ---- Stores that are to be taken over -------------------------------------------------------------- */
@@ -416,7 +455,7 @@ static bool is_back(const trm_outputs *self, const trm_left_store *store)
     return store->epoch == self->turn->epoch && trm_rank_serves(trm_ranks_at(self->ranks, store->rank));
 }
 
-/* Gives up on the store's remaining runs: uses replicas where they exist, and recomputes the rest. */
+/* Gives up on the store's remaining runs: uses replicas or the checkpoint, and recomputes the rest. */
 static void give_up(trm_outputs *self, trm_left_store *store)
 {
     while (store->tasks.count && is_back(self, store))
@@ -431,8 +470,10 @@ static void give_up(trm_outputs *self, trm_left_store *store)
             continue;
         if (holder != TRM_RANK_NONE)
             move(self, task, holder);
-        else
+        else if (!known(self, task)->saved)
             lose(self, task);
+        else if (is_wanted(self, task))
+            restore(self, task);
     }
 }
 
@@ -465,6 +506,7 @@ trm_status trm_outputs_create(trm_outputs **out, const trm_turn *turn, trm_event
     bool made = self != NULL;
     if (made) {
         *self = (trm_outputs){.turn = turn, .events = events, .proposals = proposals, .ranks = ranks};
+        trm_restores_init(&self->restores, turn, events, ranks);
         self->told = calloc(turn->config->ranks, sizeof *self->told);
         self->heard_ns = calloc(turn->config->ranks, sizeof *self->heard_ns);
         made = self->told && self->heard_ns;
@@ -491,6 +533,7 @@ void trm_outputs_destroy(trm_outputs *self)
         free(self->stores);
         self->stores = next;
     }
+    trm_restores_close(&self->restores);
     free(self->list);
     free(self->told);
     free(self->heard_ns);
@@ -548,9 +591,13 @@ static bool look_at(trm_outputs *self, uint32_t task)
     if (!has_run(self, task) || at->state != TRM_TASK_COMMITTED || at->empty || !is_idle(self, task) ||
         !is_of_use(self, task))
         return true;
+    if ((at->dropped || at->saved) && !is_wanted(self, task))
+        return true; /* nothing is lost by waiting for a reader */
     if (at->dropped) {
-        if (is_wanted(self, task))
-            propose(self, task, TRM_RANK_NONE, false);
+        if (at->saved)
+            restore(self, task);
+        else
+            propose(self, task, TRM_RANK_NONE, LOST);
         return true;
     }
     if (is_live(self, task))
@@ -723,7 +770,7 @@ void trm_outputs_found(trm_outputs *self, trm_left_store *store, uint32_t from, 
     if (trm_tasks_at(self->tasks, at->task)->state != TRM_SOFT_RECOVERED || task->epoch != store->epoch ||
         task->rank != store->rank || task->attempt != at->attempt)
         return;
-    propose(self, store_take(self, store, at->task), from, false);
+    propose(self, store_take(self, store, at->task), from, ADOPTED);
 }
 
 void trm_outputs_store_done(trm_outputs *self, trm_left_store *store)
@@ -748,11 +795,14 @@ bool trm_outputs_step(trm_outputs *self, uint64_t *wake_ns)
 {
     uint8_t unheard = UINT8_MAX;
     bool any = look_step(self, wake_ns);
+    if (any)
+        say_repeat(self);
     for (trm_left_store *at = self->stores, *next; at && trm_turn_runs(self->turn); at = next) {
         next = at->next;
         if (store_step(self, at, &unheard))
             store_free(self, at);
     }
+    trm_restores_step(&self->restores, wake_ns);
     any |= changes_step(self);
     return tell_step(self, wake_ns) || any;
 }

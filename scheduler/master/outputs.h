@@ -4,7 +4,9 @@
  *     LOST from a rank ─▶ LOST command ─▶ the task runs again
  *     runs of an earlier launch or a silent rank ─▶ RECOVER to a rank on the same host ─▶ RECOVERED
  *          ├─ found:   MOVE command ─▶ OUTPUTS
- *          └─ missing: MOVE command to the holder of a replica (replicas.h), or LOST command
+ *          └─ missing: MOVE command to the holder of a replica (replicas.h) or to a rank that has restored it
+ *                      (restores.h), or LOST command
+ *     a dropped run is needed again ─▶ restored, or LOST command
  *
  * The module ignores runs that are no longer needed (trm_table_of_use). */
 #ifndef TRM_SCHEDULER_MASTER_OUTPUTS_H
@@ -12,6 +14,7 @@
 
 #include "scheduler/master/proposals.h"
 #include "scheduler/master/replicas.h"
+#include "scheduler/master/restores.h"
 
 typedef struct trm_outputs trm_outputs;
 typedef struct trm_left_store trm_left_store; /* a store whose runs are being taken over */
@@ -33,6 +36,9 @@ trm_left_store *trm_outputs_store(trm_outputs *self, uint32_t from, const trm_st
 void trm_outputs_found(trm_outputs *self, trm_left_store *store, uint32_t from, const trm_output_at *at);
 void trm_outputs_store_done(trm_outputs *self, trm_left_store *store);
 
+/* Handles the answer to a request to restore. Returns false if there was no such request. */
+bool trm_outputs_restored(trm_outputs *self, uint32_t from, const trm_transferred *answer);
+
 /* Call when the table has recorded that the task's run is on `rank`. */
 void trm_outputs_committed(trm_outputs *self, uint32_t task, uint32_t rank);
 void trm_outputs_adopted(trm_outputs *self, uint32_t rank, const trm_output_ref *ref, bool accepted);
@@ -46,6 +52,8 @@ void trm_outputs_tell_again(trm_outputs *self, uint32_t rank);
 bool trm_outputs_are_told(const trm_outputs *self, uint32_t rank);
 /* Whether all run locations are known, with no scan or takeover pending. */
 bool trm_outputs_are_settled(const trm_outputs *self);
+/* Whether this is a resumed launch that has had to run finished tasks again. */
+bool trm_outputs_were_repeated(const trm_outputs *self);
 uint64_t trm_outputs_replicas_used(const trm_outputs *self);
 bool trm_outputs_step(trm_outputs *self, uint64_t *wake_ns);
 

@@ -110,6 +110,14 @@ void trm_proposals_end(trm_proposals *self)
     enqueue(self, &self->composed, false);
 }
 
+void trm_proposals_stages(trm_proposals *self, trm_command_type type, const trm_stage_set *stages)
+{
+    trm_writer *out = trm_proposals_begin(self, type);
+    trm_put_varint(out, self->turn->epoch);
+    trm_stage_set_encode(stages, self->turn->job->stages.count, out);
+    trm_proposals_end(self);
+}
+
 void trm_proposals_commit(trm_proposals *self, const trm_commit *commit, bool ends_stage)
 {
     if (!self->commit_items) {
@@ -205,6 +213,11 @@ bool trm_proposals_flush(trm_proposals *self, uint64_t *wake_ns)
 bool trm_proposals_are_many(const trm_proposals *self)
 {
     return self->waiting_bytes > WAITING_BYTES_MAX || self->full;
+}
+
+bool trm_proposals_lack_space(const trm_proposals *self)
+{
+    return self->full;
 }
 
 bool trm_proposals_are_decided(const trm_proposals *self)

@@ -22,6 +22,8 @@ void trm_proposals_destroy(trm_proposals *self); /* NULL is fine */
  * another. Running out of memory ends this master. */
 trm_writer *trm_proposals_begin(trm_proposals *self, trm_command_type type);
 void trm_proposals_end(trm_proposals *self);
+/* Proposes a whole HOLD or CHECKPOINT. */
+void trm_proposals_stages(trm_proposals *self, trm_command_type type, const trm_stage_set *stages);
 void trm_proposals_commit(trm_proposals *self, const trm_commit *commit, bool ends_stage);
 
 /* Steps the log and applies committed commands. Returns whether it made progress. */
@@ -30,6 +32,7 @@ bool trm_proposals_step(trm_proposals *self, uint64_t *wake_ns);
 bool trm_proposals_flush(trm_proposals *self, uint64_t *wake_ns);
 /* Whether the log must catch up before the master issues more work. */
 bool trm_proposals_are_many(const trm_proposals *self);
+bool trm_proposals_lack_space(const trm_proposals *self);  /* the log's disk is full */
 bool trm_proposals_are_decided(const trm_proposals *self); /* all proposals are committed */
 /* Whether the log has had entries to commit, and has committed none, for a little over --io-timeout. A full
  * disk does not count. */

@@ -736,7 +736,7 @@ static bool setup_step(trm_ranks *self, uint64_t *wake_ns)
 static void compose_leads(trm_ranks *self)
 {
     const trm_master_config *config = self->turn->config;
-    trm_leads leads = {0};
+    trm_leads leads = {.is_saving = self->turn->is_saving};
     for (uint32_t i = 0; i < self->count && leads.voters < TRM_LEADS_VOTERS_MAX; i++)
         if (config->is_voter && config->is_voter(config->is_voter_context, i))
             leads.voter[leads.voters++] = i;

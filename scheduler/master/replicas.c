@@ -176,6 +176,12 @@ uint32_t trm_replicas_holder(const trm_replicas *self, uint32_t task)
     return is_live(self, task) && known(self, task)->rank == at->rank ? TRM_RANK_NONE : at->rank;
 }
 
+bool trm_replicas_is_under_way(const trm_replicas *self, uint32_t task)
+{
+    const copy *at = self->of ? &self->of[task] : NULL;
+    return at && (at->state == COPY_ASKED || (at->state == COPY_WANTED && at->queued));
+}
+
 /* Ranks that have not resynced yet may hold replicas that an earlier master requested. */
 bool trm_replicas_may_come(const trm_replicas *self)
 {

@@ -38,6 +38,8 @@ void trm_replicas_want(trm_replicas *self, uint32_t task);
 /* Returns a reachable rank, other than the owner in the table, that holds a replica; TRM_RANK_NONE if none is
  * known. */
 uint32_t trm_replicas_holder(const trm_replicas *self, uint32_t task);
+/* Whether a replica of the run is wanted, and has neither been made nor failed. */
+bool trm_replicas_is_under_way(const trm_replicas *self, uint32_t task);
 /* Whether any replica can exist. */
 bool trm_replicas_exist(const trm_replicas *self);
 /* Whether ranks may still report unknown replicas. */

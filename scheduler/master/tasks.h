@@ -18,10 +18,11 @@
 typedef enum trm_soft_state {
     TRM_SOFT_IDLE = 0, /* nothing to do: committed, or not needed */
     TRM_SOFT_QUEUED,
-    TRM_SOFT_RUNNING,  /* there are attempts: attempts.h */
-    TRM_SOFT_PREPARED, /* its COMMIT, or MOVE, is proposed */
-    TRM_SOFT_FAILING,  /* its FAIL, LOST or SKIP is proposed */
-    TRM_SOFT_RECOVERED /* its run is being located: outputs.h */
+    TRM_SOFT_RUNNING,   /* there are attempts: attempts.h */
+    TRM_SOFT_PREPARED,  /* its COMMIT, or MOVE, is proposed */
+    TRM_SOFT_FAILING,   /* its FAIL, LOST or SKIP is proposed */
+    TRM_SOFT_RECOVERED, /* its run is being located: outputs.h */
+    TRM_SOFT_RESTORING  /* its run is being restored: restores.h */
 } trm_soft_state;
 
 typedef struct trm_soft_task {

@@ -3,9 +3,9 @@
 
 #include <stdio.h>
 
-#define END_MS 20000u /* to sync the log, tell all ranks and end MPI */
+#define END_MS 20000u /* to save a checkpoint, sync the log, tell all ranks and end MPI */
 
-_Static_assert(END_MS >= TRM_FLUSH_MS + TRM_BYE_MS, "a launch can end in time");
+_Static_assert(END_MS >= TRM_CHECKPOINT_STOP_MS + TRM_FLUSH_MS + TRM_BYE_MS, "a launch can end in time");
 
 uint64_t trm_time_limit_ns(const trm_spec *spec)
 {
@@ -50,6 +50,14 @@ static bool is_in_vain(const trm_turn *turn, const trm_tasks *tasks)
     if (turn->config->spec->queue.dir) /* its commands had the time */
         return false;
     return turn->config->spec->has_full_time && !turn->follows && !trm_tasks_learnt_ns(tasks);
+}
+
+uint64_t trm_time_limit_progress(const trm_turn *turn)
+{
+    uint64_t counted = 0;
+    for (uint32_t i = 0; i < turn->job->stages.count; i++)
+        counted += turn->job->stage[i].counted;
+    return counted;
 }
 
 static const char *goes_on(const trm_turn *turn)

@@ -17,8 +17,9 @@
 #include "scheduler/master/attempts.h"
 #include "scheduler/master/tasks.h"
 
-#define TRM_FLUSH_MS 5000u /* how long an interrupted job waits for its log */
-#define TRM_BYE_MS 10000u  /* how long an ended job waits for its ranks */
+#define TRM_CHECKPOINT_STOP_MS 5000u /* for saving after a signal, and at least before a time limit */
+#define TRM_FLUSH_MS 5000u           /* how long an interrupted job waits for its log */
+#define TRM_BYE_MS 10000u            /* how long an ended job waits for its ranks */
 
 /* How many tasks of the stage one executor can finish before the launch must end; UINT64_MAX if unknown. */
 uint64_t trm_time_limit_tasks(const trm_turn *turn, const trm_tasks *tasks, uint32_t stage);
@@ -26,6 +27,9 @@ uint64_t trm_time_limit_tasks(const trm_turn *turn, const trm_tasks *tasks, uint
  * `late` and keeps it between calls. */
 void trm_time_limit_step(const trm_turn *turn, trm_ranks *ranks, const trm_tasks *tasks,
                          const trm_attempts *attempts, bool late[TRM_STAGES_MAX], uint64_t *wake_ns);
+
+/* The number of tasks that have ever finished. A launch that does not raise it has only repeated work. */
+uint64_t trm_time_limit_progress(const trm_turn *turn);
 
 /* When work must stop so that the launch ends in time; 0: never. */
 uint64_t trm_time_limit_ns(const trm_spec *spec);

@@ -220,7 +220,7 @@ static bool is_for_master(uint8_t type)
 {
     return type == TRM_WIRE_HELLO || type == TRM_WIRE_RESYNC || type == TRM_WIRE_REPORT ||
            type == TRM_WIRE_LOST || type == TRM_WIRE_BYE || type == TRM_WIRE_RECOVERED ||
-           type == TRM_WIRE_COPIED || type == TRM_WIRE_PULSE;
+           type == TRM_WIRE_COPIED || type == TRM_WIRE_TRANSFERRED || type == TRM_WIRE_PULSE;
 }
 
 static void learn_leader(history *self, uint32_t rank, uint32_t from, const trm_wire_header *header)
@@ -242,11 +242,12 @@ static const struct {
     const char *what;
     unsigned permille;
 } recoveries[] = {
-    {TRM_WIRE_SETUP, "SETUP", 30},      {TRM_WIRE_RESYNC, "RESYNC", 30},        {TRM_WIRE_LOST, "LOST", 50},
-    {TRM_WIRE_RECOVER, "RECOVER", 150}, {TRM_WIRE_RECOVERED, "RECOVERED", 150}, {TRM_WIRE_COPY, "COPY", 30},
-    {TRM_WIRE_COPIED, "COPIED", 30},    {TRM_WIRE_CANCEL, "CANCEL", 700},       {TRM_WIRE_END, "END", 100},
+    {TRM_WIRE_SETUP, "SETUP", 30},        {TRM_WIRE_RESYNC, "RESYNC", 30},        {TRM_WIRE_LOST, "LOST", 50},
+    {TRM_WIRE_RECOVER, "RECOVER", 150},   {TRM_WIRE_RECOVERED, "RECOVERED", 150}, {TRM_WIRE_COPY, "COPY", 30},
+    {TRM_WIRE_COPIED, "COPIED", 30},      {TRM_WIRE_CANCEL, "CANCEL", 700},       {TRM_WIRE_END, "END", 100},
+    {TRM_WIRE_TRANSFER, "TRANSFER", 150},
 #ifdef REAL_WORKERS
-    {TRM_WIRE_FETCH, "FETCH", 10},      {TRM_WIRE_BLOCK, "BLOCK", 10}
+    {TRM_WIRE_FETCH, "FETCH", 10},        {TRM_WIRE_BLOCK, "BLOCK", 10}
 #endif
 };
 #define RECOVERIES (sizeof recoveries / sizeof recoveries[0])

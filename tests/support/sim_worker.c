@@ -632,6 +632,8 @@ static void obey(sim_worker *self, const trm_wire_header *header, trm_reader *bo
         on_recover(self, body);
     } else if (header->type == TRM_WIRE_COPY) {
         sim_copies_order(self, body);
+    } else if (header->type == TRM_WIRE_TRANSFER) {
+        sim_transfers_order(self, body);
     }
 }
 

@@ -55,4 +55,7 @@ bool sim_copies_tell(sim_worker *self);
 bool sim_copies_is_own(const sim_worker *self, const sim_run *run);
 void sim_copies_step(sim_worker *self, uint64_t *wake_ns);
 
+/* Obeys TRANSFER, and answers at once. */
+void sim_transfers_order(sim_worker *self, trm_reader *body);
+
 #endif

@@ -296,6 +296,21 @@ static void on_copy(trm_worker *self, trm_reader *in, bool obey)
         worker_keep_scratch(self);
 }
 
+static void on_transfer(trm_worker *self, trm_reader *in, bool obey)
+{
+    trm_transfer what;
+    trm_transfer_decode(&what, in);
+    if (!obey || !self->pool)
+        return;
+    trm_run_places places = {.fs = self->fs,
+                             .state_dir = self->spec->state_dir,
+                             .run_store = self->run_store,
+                             .epoch = self->sender.epoch,
+                             .rank = self->transport->rank};
+    trm_transfer_queue_add(&self->transfers, &places, &what);
+    worker_keep_scratch(self);
+}
+
 static void on_end(trm_worker *self, trm_reader *body)
 {
     trm_end end;
@@ -331,7 +346,9 @@ static bool is_obeyed(const trm_worker *self, uint32_t from, const trm_wire_head
     if (header->type == TRM_WIRE_FETCH || header->type == TRM_WIRE_BLOCK)
         return self->set_up && header->epoch == self->sender.epoch;
     bool begins = header->type == TRM_WIRE_SETUP || header->type == TRM_WIRE_END;
-    if (from != self->master || !(self->attached || begins))
+    /* A new master sends no SETUP to a rank without executors, but saves its runs. */
+    bool transfers = header->type == TRM_WIRE_TRANSFER && self->set_up;
+    if (from != self->master || !(self->attached || begins || transfers))
         return false;
     if (self->sender.epoch && header->epoch != self->sender.epoch)
         return false;
@@ -376,6 +393,9 @@ void trm_worker_receive(trm_worker *self, uint32_t from, const trm_wire_header *
         break;
     case TRM_WIRE_COPY:
         on_list(self, body, on_copy);
+        break;
+    case TRM_WIRE_TRANSFER:
+        on_list(self, body, on_transfer);
         break;
     case TRM_WIRE_END:
         on_end(self, body);
@@ -535,7 +555,10 @@ static bool data_step(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns)
     any |= trm_fetch_server_step(self->server, now_ns);
     any |= trm_adopter_step(self->adopter, self->master);
     any |= trm_copies_step(self->copies, now_ns, wake_ns);
-    if (trm_copies_replaced(self->copies))
+    bool replaced = trm_copies_replaced(self->copies);
+    any |=
+        trm_transfer_queue_step(&self->transfers, self->background, &self->sender, self->master, &replaced);
+    if (replaced)
         trm_fetch_server_reset(self->server);
     any |= (self->reduces.count || self->lists_count) && worker_reduces_step(self);
     return any;

@@ -87,6 +87,7 @@ static void close_data(trm_worker *self)
     self->commands = NULL;
     worker_parts_close(self);
     worker_files_close(self);
+    trm_transfer_queue_close(&self->transfers);
     trm_shuffle_destroy(self->shuffle);
     trm_fetch_server_destroy(self->server);
     trm_adopter_destroy(self->adopter);

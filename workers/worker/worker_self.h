@@ -3,6 +3,7 @@
 #ifndef TRM_WORKERS_WORKER_SELF_H
 #define TRM_WORKERS_WORKER_SELF_H
 
+#include "workers/checkpoint/transfer_queue.h"
 #include "workers/shuffle/copies.h"
 #include "workers/shuffle/fetch_serve.h"
 #include "workers/shuffle/recover.h"
@@ -106,6 +107,7 @@ struct trm_worker {
     trm_fetch_server *server;
     trm_copies *copies;
     trm_adopter *adopter;
+    trm_transfer_queue transfers;
 
     /* Shutdown. */
     bool ending;

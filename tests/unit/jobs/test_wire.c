@@ -66,7 +66,7 @@ static void plain_messages_arrive(void **state)
     ARRIVES(pulse, U32(0), U32(1), U64(0), U64(1), U64(2), U64(3), U64(4), U64(5), true);
     ARRIVES(blocked, U32(0), "read /in");
     ARRIVES(begun, TASK, U32(0), U32(1), TRM_EXECUTORS_MAX - 1, U64(0));
-    ARRIVES(leads, 3, {0, 1, RANK});
+    ARRIVES(leads, 3, {0, 1, RANK}, true);
     ARRIVES(begin, 5, 3, "abc", 2, {{RANK, U64(0)}, {1, 2}});
     ARRIVES(begin, .neighbours = TRM_BEGIN_NEIGHBOURS_MAX);
     ARRIVES(end, 255, true, "why", true);
@@ -144,7 +144,7 @@ static void impossible_values_are_refused(void **state)
     IS_VALID(false, output_at, .empty = 2);
     IS_VALID(false, copy, .rank = RANK + 1);
     IS_VALID(false, copied, .status = 3);
-    IS_VALID(false, leads, 2, {4, 4});
+    IS_VALID(false, leads, 2, {4, 4}, false);
     IS_VALID(false, begin, .neighbours = 1, .neighbour[0].rank = RANK + 1);
     IS_VALID(false, end, .exit_code = 256);
     IS_VALID(false, fetch, .first = 2, .last = 1);

@@ -382,7 +382,7 @@ static void two_live_learners_are_kept(void **state)
     assert_false(trm_node_can_be_followed(world.node[0]));
     trm_node_leave(world.node[2], "a test"); /* it remembers the last voters, until it is told others */
     assert_true(trm_node_is_lost(world.node[2], (uint8_t[RANKS]){1}));
-    trm_node_hear_leader(world.node[2], 4, 1, 9, &(trm_leads){1, {4}});
+    trm_node_hear_leader(world.node[2], 4, 1, 9, &(trm_leads){1, {4}, false});
     assert_false(trm_node_is_lost(world.node[2], (uint8_t[RANKS]){1}));
     end();
 }
@@ -450,8 +450,8 @@ static void only_the_newest_leader_of_this_launch_is_believed(void **state)
     assert_int_equal(trm_node_begin(world.node[6], 2, &(trm_begin){0}, world.now_ns, NULL), TRM_OK);
     for (uint32_t rank = 2; rank < RANKS; rank += 4) { /* with a log, and without */
         trm_node_hear_leader(world.node[rank], 1, 1, 5, &(trm_leads){0});
-        trm_node_hear_leader(world.node[rank], 3, 1, 4, &(trm_leads){1, {3}});
-        trm_node_hear_leader(world.node[rank], 4, 2, 9, &(trm_leads){1, {4}});
+        trm_node_hear_leader(world.node[rank], 3, 1, 4, &(trm_leads){1, {3}, false});
+        trm_node_hear_leader(world.node[rank], 4, 2, 9, &(trm_leads){1, {4}, false});
         for (unsigned left = 0; left < 2; left++) {
             trm_node_state_get(world.node[rank], &now);
             assert_true(now.epoch == 1 && now.leader == 1 && now.term == 5 && !now.leaderless);

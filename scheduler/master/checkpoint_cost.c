@@ -1,0 +1,47 @@
+/* See checkpoint_cost.h. */
+#include "scheduler/master/checkpoint_cost.h"
+
+#include "runtime/base/clock.h"
+
+#include <assert.h>
+
+#define HOST_NS_PER_BYTE 10.0 /* assumed until it is measured: 100 MB/s from each host, … */
+#define HOSTS_MAX 10u         /* … and 1 GB/s in all */
+#define SLOWER_MAX 4.0        /* per measurement: one pause of the file server must not end all checkpoints */
+#define DOUBLINGS_MAX 5u
+#define MARGIN 2u          /* on the estimate, before a time limit */
+#define WORKED_PER_LEFT 3u /* so only the last quarter of a launch is urgent */
+
+static double ns_per_byte(const trm_checkpoint_cost *self, uint32_t hosts)
+{
+    if (self->ns_per_byte > 0)
+        return self->ns_per_byte;
+    if (hosts > HOSTS_MAX)
+        return HOST_NS_PER_BYTE / HOSTS_MAX;
+    return HOST_NS_PER_BYTE / (hosts ? hosts : 1);
+}
+
+uint64_t trm_checkpoint_cost_ns(const trm_checkpoint_cost *self, uint64_t weight, uint32_t hosts)
+{
+    return (uint64_t)(ns_per_byte(self, hosts) * (double)weight);
+}
+
+void trm_checkpoint_cost_learn(trm_checkpoint_cost *self, uint64_t weight, uint32_t hosts, uint64_t took_ns)
+{
+    assert(weight > 0);
+    double measured = (double)took_ns / (double)weight, most = SLOWER_MAX * ns_per_byte(self, hosts);
+    self->ns_per_byte = measured < most ? measured : most;
+    self->failures = 0;
+}
+
+bool trm_checkpoint_pays(const trm_checkpoint_cost *self, uint64_t cost_ns, uint64_t unsaved_ns)
+{
+    unsaved_ns >>= self->failures < DOUBLINGS_MAX ? self->failures : DOUBLINGS_MAX;
+    return unsaved_ns >= TRM_CHECKPOINT_WORK_MS_MIN * TRM_NS_PER_MS &&
+           unsaved_ns / TRM_CHECKPOINT_WORK_FACTOR >= cost_ns;
+}
+
+bool trm_checkpoint_is_urgent(uint64_t cost_ns, uint64_t stop_ns, uint64_t worked_ns, uint64_t left_ns)
+{
+    return left_ns <= worked_ns / WORKED_PER_LEFT && (left_ns + stop_ns) / MARGIN <= cost_ns;
+}

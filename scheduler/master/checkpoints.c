@@ -1,0 +1,466 @@
+/* See checkpoints.h. */
+#include "scheduler/master/checkpoints.h"
+
+#include "runtime/base/diag.h"
+#include "scheduler/master/checkpoint_cost.h"
+#include "scheduler/master/holds.h"
+#include "scheduler/master/time_limit.h"
+#include "scheduler/state/checkpoint_sweep.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define REFS_MAX 4096u /* runs per SAVED command */
+#define LOOK_MS 1000u  /* interval between looks at the time limit */
+#define ROOM_MS 1000u  /* after a removal, for the log and running tasks to find the space */
+
+typedef enum phase { IDLE, COPYING, RECORDING, SWEEPING } phase;
+
+/* The runs of the frontier that are not saved. */
+typedef struct survey {
+    uint32_t at_hand, out_of_reach;
+    uint64_t weight; /* of those at hand */
+} survey;
+
+struct trm_checkpoints {
+    const trm_dispatch *on;
+    const trm_turn *turn;
+    trm_holds holds;
+    trm_transfers transfers;
+    trm_checkpoint_cost cost;
+    phase phase;
+    uint64_t idle_ns, look_ns; /* since when no checkpoint is in progress; the next look at the time limit */
+    bool has_new_data_set, keeps_progress, has_warned;
+
+    /* The checkpoint in progress. */
+    trm_stage_set stages;
+    survey unsaved;
+    trm_output_ref *copied; /* room for unsaved.at_hand */
+    uint32_t copied_count;
+    bool has_gaps, has_failed; /* a run was out of reach; a copy could not be written */
+    uint64_t begun_ns;
+    uint64_t recorded; /* job->checkpoints once the table has all proposed ones */
+    trm_work *sweep;
+
+    /* A full disk. */
+    bool lacks_space, makes_room;
+    uint64_t room_ns;
+
+    /* The stop. */
+    uint64_t stop_ns;
+    bool is_last, has_stopped;
+};
+
+static const trm_stage_set no_stages;
+
+trm_status trm_checkpoints_create(trm_checkpoints **out, const trm_dispatch *on, const trm_replicas *replicas,
+                                  trm_err *err)
+{
+    trm_checkpoints *self = calloc(1, sizeof *self);
+    if (!self)
+        return trm_err_set(err, TRM_ENOMEM, "no memory for checkpoints");
+    self->on = on;
+    self->turn = on->turn;
+    self->transfers = (trm_transfers){.turn = on->turn, .ranks = on->ranks};
+    self->idle_ns = on->turn->now_ns;
+    self->recorded = on->turn->job->checkpoints;
+    trm_holds_init(&self->holds, on->turn, on->proposals, on->ranks, replicas);
+    *out = self;
+    return TRM_OK;
+}
+
+void trm_checkpoints_destroy(trm_checkpoints *self)
+{
+    if (!self)
+        return;
+    trm_transfers_close(&self->transfers);
+    trm_work_detach(self->sweep);
+    free(self->copied);
+    free(self);
+}
+
+static uint32_t hosts(const trm_checkpoints *self)
+{
+    return trm_ranks_sums(self->on->ranks)->hosts;
+}
+
+static void warn(trm_checkpoints *self, const char *what, const char *why)
+{
+    trm_warn("%s: %s; finished tasks run again if their scratch is lost", what, why);
+    trm_events_why(self->on->events, "checkpoint_failed", why);
+}
+
+/* ---- Copying ------------------------------------------------------------------------------------------ */
+
+static bool is_unsaved(const trm_table_task *task)
+{
+    return task->state == TRM_TASK_COMMITTED && !task->empty && !task->saved;
+}
+
+static bool is_at_hand(const trm_checkpoints *self, const trm_table_task *task)
+{
+    return trm_table_is_live(task, self->turn->epoch) &&
+           trm_rank_serves(trm_ranks_at(self->on->ranks, task->rank));
+}
+
+/* Sets self->stages and self->unsaved. */
+static void survey_frontier(trm_checkpoints *self)
+{
+    const trm_table_job *job = self->turn->job;
+    assert(self->phase == IDLE);
+    trm_table_frontier(job, &self->stages);
+    self->unsaved = (survey){0};
+    for (uint32_t i = job->stages.count; trm_stage_set_previous(&self->stages, &i);) {
+        uint64_t weight = trm_tasks_stage(self->on->tasks, i)->out_bytes + TRM_CHECKPOINT_FILE_BYTES;
+        for (uint32_t task = job->stages.at[i].begin; task < job->stages.at[i].end; task++) {
+            if (!is_unsaved(&job->task[task]))
+                continue;
+            bool at_hand = is_at_hand(self, &job->task[task]);
+            self->unsaved.at_hand += at_hand;
+            self->unsaved.out_of_reach += !at_hand;
+            self->unsaved.weight += at_hand * weight;
+        }
+    }
+}
+
+static void fail(trm_checkpoints *self, const char *why)
+{
+    if (!self->has_warned)
+        warn(self, "cannot save a checkpoint", why);
+    if (!self->has_failed)
+        trm_transfers_withdraw(&self->transfers);
+    self->has_warned = self->has_failed = true;
+}
+
+static bool request_all(trm_checkpoints *self)
+{
+    const trm_table_job *job = self->turn->job;
+    for (uint32_t i = job->stages.count; trm_stage_set_previous(&self->stages, &i);) {
+        for (uint32_t task = job->stages.at[i].begin; task < job->stages.at[i].end; task++) {
+            const trm_table_task *at = &job->task[task];
+            if (is_unsaved(at) && is_at_hand(self, at) &&
+                !trm_transfers_add(&self->transfers, task, at->rank))
+                return false;
+        }
+    }
+    return true;
+}
+
+/* A lost data set that the driver has not asked for yet will be made again from the last checkpoint. */
+static bool lacks_data_set(const trm_table_job *job)
+{
+    for (uint32_t i = job->stages.count; trm_stage_set_previous(&job->active, &i);) {
+        bool awaits_reader = job->use[i] & TRM_USE_CURRENT && !trm_table_wants(job, i);
+        if (awaits_reader && job->stage[i].committed < job->stage[i].tasks)
+            return true;
+    }
+    return false;
+}
+
+/* Call after survey_frontier. */
+static void begin(trm_checkpoints *self)
+{
+    assert(self->phase == IDLE && self->unsaved.at_hand > 0 && !self->transfers.count);
+    self->phase = COPYING;
+    self->begun_ns = self->turn->now_ns;
+    self->has_gaps = self->unsaved.out_of_reach > 0 || (self->is_last && lacks_data_set(self->turn->job));
+    self->has_failed = false;
+    self->copied_count = 0;
+    free(self->copied);
+    self->copied = malloc(self->unsaved.at_hand * sizeof *self->copied);
+    trm_holds_save(&self->holds, &self->stages);
+    if (!self->copied || !request_all(self))
+        fail(self, "the leader is out of memory");
+}
+
+bool trm_checkpoints_answered(trm_checkpoints *self, uint32_t from, const trm_transferred *answer)
+{
+    if (!trm_transfers_answered(&self->transfers, from, &answer->of))
+        return false;
+    assert(self->phase == COPYING && self->copied_count < self->unsaved.at_hand);
+    if (answer->status == TRM_OK)
+        self->copied[self->copied_count++] = (trm_output_ref){
+            .epoch = self->turn->epoch, .task = answer->of.task, .attempt = answer->of.attempt};
+    else if (answer->status == TRM_ELOST) /* dropped before the HOLD, or its readers will miss it too */
+        self->has_gaps = true;
+    else
+        fail(self, answer->why.text);
+    return true;
+}
+
+/* A run that was lost after it was copied has a new attempt, so the table would refuse the copy. */
+static bool has_lost_copies(const trm_checkpoints *self)
+{
+    for (uint32_t i = 0; i < self->copied_count; i++) {
+        const trm_output_ref *ref = &self->copied[i];
+        if (self->turn->job->task[ref->task].attempt != ref->attempt)
+            return true;
+        if (trm_tasks_at(self->on->tasks, ref->task)->state == TRM_SOFT_FAILING)
+            return true;
+    }
+    return false;
+}
+
+/* ---- Recording and removing ---------------------------------------------------------------------------- */
+
+static void propose_saved(trm_checkpoints *self)
+{
+    for (uint32_t first = 0; first < self->copied_count; first += REFS_MAX) {
+        trm_writer *out = trm_proposals_begin(self->on->proposals, TRM_COMMAND_SAVED);
+        trm_put_varint(out, self->turn->epoch);
+        for (uint32_t i = first, previous = 0; i < self->copied_count && i - first < REFS_MAX; i++)
+            trm_output_ref_encode(&self->copied[i], &previous, out);
+        trm_proposals_end(self->on->proposals);
+    }
+}
+
+static void propose_checkpoint(trm_checkpoints *self, const trm_stage_set *stages)
+{
+    trm_proposals_stages(self->on->proposals, TRM_COMMAND_CHECKPOINT, stages);
+    self->recorded++;
+}
+
+static void sweep(trm_checkpoints *self, const trm_stage_set *kept)
+{
+    const trm_master_config *config = self->turn->config;
+    assert(!self->sweep);
+    self->phase = SWEEPING;
+    self->sweep =
+        trm_checkpoint_sweep_create(config->fs, config->spec->state_dir, kept, self->turn->job->stages.count);
+    if (self->sweep)
+        trm_background_submit(config->background, self->sweep);
+}
+
+/* Adds the copies to the last checkpoint. Each spares a task, but a loop needs a whole round. */
+static void record_part(trm_checkpoints *self)
+{
+    trm_stage_set_unite(&self->stages, &self->turn->job->saved);
+    propose_saved(self);
+    propose_checkpoint(self, &self->stages);
+    self->keeps_progress |= self->copied_count && !trm_table_has_driver(self->turn->job);
+}
+
+static void record_whole(trm_checkpoints *self)
+{
+    propose_saved(self);
+    propose_checkpoint(self, &self->stages);
+    trm_checkpoint_cost_learn(&self->cost, self->unsaved.weight, hosts(self),
+                              self->turn->now_ns - self->begun_ns);
+    trm_events_count(self->on->events, "checkpoint", self->copied_count);
+    self->keeps_progress = true;
+    self->has_warned = false;
+}
+
+static void end_copying(trm_checkpoints *self)
+{
+    self->phase = RECORDING;
+    self->cost.failures += self->has_failed;
+    self->has_gaps |= has_lost_copies(self);
+    if (self->has_failed || (self->has_gaps && !self->stop_ns))
+        sweep(self, &self->turn->job->saved);
+    else if (self->has_gaps)
+        record_part(self);
+    else
+        record_whole(self);
+    trm_holds_save(&self->holds, NULL);
+}
+
+static void end_sweep(trm_checkpoints *self)
+{
+    trm_work_detach(self->sweep);
+    self->sweep = NULL;
+    self->phase = IDLE;
+    self->idle_ns = self->turn->now_ns;
+    if (self->makes_room || self->has_failed)
+        self->room_ns = trm_turn_in(self->turn, ROOM_MS);
+}
+
+static void advance(trm_checkpoints *self, uint64_t *wake_ns)
+{
+    for (uint32_t task; trm_transfers_step(&self->transfers, &task, wake_ns);)
+        self->has_gaps = true;
+    if (self->phase == COPYING && !self->transfers.count)
+        end_copying(self);
+    if (self->phase == RECORDING && self->turn->job->checkpoints >= self->recorded)
+        sweep(self, &self->turn->job->saved);
+    if (self->phase == SWEEPING && (!self->sweep || trm_work_is_done(self->sweep)))
+        end_sweep(self);
+}
+
+/* ---- A full disk --------------------------------------------------------------------------------------- */
+
+void trm_checkpoints_task_failed(trm_checkpoints *self, const trm_failure *failure)
+{
+    const trm_stages *stages = &self->turn->job->stages;
+    bool writes_scratch = stages->at[trm_stages_find(stages, failure->task)].partitions;
+    /* On a single host, scratch is often on the disk of the output. */
+    self->lacks_space |= failure->status == TRM_ENOSPACE && (!writes_scratch || hosts(self) == 1);
+}
+
+static bool has_files(const trm_checkpoints *self)
+{
+    const trm_table_job *job = self->turn->job;
+    return job->checkpoints >= self->recorded &&
+           trm_stage_set_next(&job->saved, 0, job->stages.count) < job->stages.count;
+}
+
+static bool is_freeing(const trm_checkpoints *self)
+{
+    return self->phase != IDLE || self->turn->now_ns < self->room_ns;
+}
+
+/* The checkpoint in progress goes first. The removal cannot wait for the log, which may need the space. */
+static void make_room(trm_checkpoints *self)
+{
+    static const char why[] = "the job needs the disk space (free some, or choose another --state)";
+    if (self->phase == COPYING) {
+        fail(self, why);
+    } else if (self->phase == RECORDING || (!is_freeing(self) && has_files(self))) {
+        warn(self, "removing the checkpoint", why);
+        propose_checkpoint(self, &no_stages);
+        sweep(self, &no_stages);
+        self->keeps_progress = false;
+        self->cost.failures++;
+    }
+    self->makes_room = true;
+}
+
+bool trm_checkpoints_are_making_room(const trm_checkpoints *self)
+{
+    return self->makes_room;
+}
+
+/* ---- A running job ------------------------------------------------------------------------------------- */
+
+void trm_checkpoints_committed(trm_checkpoints *self, uint32_t task)
+{
+    const trm_table_job *job = self->turn->job;
+    uint32_t stage = trm_stages_find(&job->stages, task);
+    self->has_new_data_set |=
+        job->stages.at[stage].names && job->stage[stage].committed == job->stage[stage].tasks;
+}
+
+static bool is_urgent(const trm_checkpoints *self, uint64_t cost_ns)
+{
+    const trm_turn *turn = self->turn;
+    uint64_t limit_ns = trm_time_limit_ns(turn->config->spec);
+    if (limit_ns <= turn->now_ns || !trm_spec_can_resume(turn->config->spec))
+        return false;
+    if (self->cost.failures && !trm_checkpoint_pays(&self->cost, 0, turn->now_ns - self->idle_ns))
+        return false;
+    uint64_t worked_ms = turn->wall_ms > turn->table->epoch_ms ? turn->wall_ms - turn->table->epoch_ms : 0;
+    return trm_checkpoint_is_urgent(cost_ns, TRM_CHECKPOINT_STOP_MS * TRM_NS_PER_MS,
+                                    worked_ms * TRM_NS_PER_MS, limit_ns - turn->now_ns);
+}
+
+static bool pays(const trm_checkpoints *self, uint64_t cost_ns)
+{
+    return self->has_new_data_set &&
+           trm_checkpoint_pays(&self->cost, cost_ns, self->turn->now_ns - self->idle_ns);
+}
+
+/* A survey visits every run, so it is left out where no cost could change the answer. */
+static bool is_due(trm_checkpoints *self)
+{
+    bool looks = self->turn->now_ns >= self->look_ns && is_urgent(self, UINT64_MAX);
+    if (!looks && !pays(self, 0))
+        return false;
+    self->look_ns = trm_turn_in(self->turn, LOOK_MS);
+    survey_frontier(self);
+    if (!self->unsaved.at_hand || self->unsaved.out_of_reach)
+        return false;
+    uint64_t cost_ns = trm_checkpoint_cost_ns(&self->cost, self->unsaved.weight, hosts(self));
+    return pays(self, cost_ns) || is_urgent(self, cost_ns);
+}
+
+bool trm_checkpoints_step(trm_checkpoints *self, uint64_t *wake_ns)
+{
+    phase before = self->phase;
+    if (self->has_new_data_set)
+        trm_holds_advance(&self->holds);
+    if (self->lacks_space || trm_proposals_lack_space(self->on->proposals))
+        make_room(self);
+    else if (!is_freeing(self) && !self->turn->config->spec->no_checkpoints && is_due(self))
+        begin(self);
+    self->has_new_data_set = self->lacks_space = false;
+    advance(self, wake_ns);
+    self->makes_room &= is_freeing(self);
+    return self->phase != before;
+}
+
+/* ---- The stop ------------------------------------------------------------------------------------------ */
+
+static bool has_data_sets(const trm_table_job *job)
+{
+    for (uint32_t i = 0; i < job->stages.count; i++)
+        if (job->stages.at[i].names)
+            return true;
+    return false;
+}
+
+/* The map output of a single job may be as large as its input, so it is saved only where a time limit
+ * shows that scratch belongs to an allocation. */
+static bool saves_at_stop(const trm_checkpoints *self)
+{
+    const trm_spec *spec = self->turn->config->spec;
+    if (spec->no_checkpoints || !trm_spec_can_resume(spec) || spec->queue.dir)
+        return false;
+    return spec->deadline_ns || has_data_sets(self->turn->job);
+}
+
+/* A launch that stops well before its limit may use the rest. */
+static uint64_t saving_ends_ns(const trm_checkpoints *self, bool is_out_of_time)
+{
+    uint64_t from_ns = self->stop_ns, limit_ns = trm_time_limit_ns(self->turn->config->spec);
+    if (is_out_of_time && limit_ns > from_ns)
+        from_ns = limit_ns;
+    return from_ns + TRM_CHECKPOINT_STOP_MS * TRM_NS_PER_MS;
+}
+
+static void begin_last(trm_checkpoints *self)
+{
+    self->is_last = true;
+    self->has_warned = false;
+    survey_frontier(self);
+    if (self->unsaved.at_hand)
+        begin(self);
+}
+
+static void cut_short(trm_checkpoints *self)
+{
+    char why[128];
+    if (self->phase != COPYING || self->has_failed)
+        return;
+    snprintf(why, sizeof why, "there was time for %u of its %u files", self->copied_count,
+             self->unsaved.at_hand);
+    warn(self, "the last checkpoint is incomplete", why);
+    record_part(self);
+}
+
+bool trm_checkpoints_stop(trm_checkpoints *self, bool is_out_of_time, uint64_t *wake_ns)
+{
+    if (!self->stop_ns) {
+        self->stop_ns = self->turn->now_ns;
+        self->has_stopped = !saves_at_stop(self);
+    }
+    if (self->has_stopped)
+        return false;
+    advance(self, wake_ns);
+    if (self->phase == IDLE && !self->is_last && trm_proposals_are_decided(self->on->proposals)) {
+        begin_last(self);
+        advance(self, wake_ns);
+    }
+    uint64_t end_ns = saving_ends_ns(self, is_out_of_time);
+    self->has_stopped = self->turn->now_ns >= end_ns || (self->is_last && self->phase == IDLE);
+    if (self->has_stopped)
+        cut_short(self);
+    else
+        trm_wake_at(wake_ns, end_ns);
+    return !self->has_stopped;
+}
+
+bool trm_checkpoints_keep_progress(const trm_checkpoints *self)
+{
+    return self->keeps_progress;
+}

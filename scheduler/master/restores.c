@@ -1,0 +1,94 @@
+/* See restores.h. */
+#include "scheduler/master/restores.h"
+
+#include "jobs/model/placement.h"
+#include "runtime/base/diag.h"
+
+#include <assert.h>
+
+void trm_restores_init(trm_restores *self, const trm_turn *turn, trm_events *events, trm_ranks *ranks)
+{
+    *self = (trm_restores){.transfers = {.turn = turn, .ranks = ranks, .restores = true}, .events = events};
+}
+
+void trm_restores_close(trm_restores *self)
+{
+    trm_transfers_close(&self->transfers);
+    trm_writer_close(&self->waiting);
+}
+
+static void no_memory(const trm_restores *self)
+{
+    trm_turn_end(self->transfers.turn, TRM_ENDING_UNABLE, TRM_ENOMEM, "no memory to restore a checkpoint");
+}
+
+void trm_restores_add(trm_restores *self, uint32_t task)
+{
+    trm_put_u32(&self->waiting, task);
+    if (!trm_writer_ok(&self->waiting))
+        no_memory(self);
+}
+
+bool trm_restores_answered(trm_restores *self, uint32_t from, const trm_transferred *answer)
+{
+    if (!trm_transfers_answered(&self->transfers, from, &answer->of))
+        return false;
+    self->restored += answer->status == TRM_OK;
+    if (answer->status != TRM_OK && !self->has_warned) {
+        trm_warn("cannot restore from the checkpoint: %s; the data is computed again", answer->why.text);
+        trm_events_why(self->events, "checkpoint_failed", answer->why.text);
+        self->has_warned = true;
+    }
+    if (self->restored && !self->transfers.count) {
+        trm_events_count(self->events, "restored", self->restored);
+        self->restored = 0;
+    }
+    return true;
+}
+
+/* Prefers the rank whose task reads the run's own partition, and avoids one that has just lost the run. */
+static uint32_t choose_rank(trm_restores *self, uint32_t task)
+{
+    const trm_turn *turn = self->transfers.turn;
+    const trm_stage *stage = &turn->job->stages.at[trm_stages_find(&turn->job->stages, task)];
+    const trm_table_task *known = &turn->job->task[task];
+    uint32_t ranks = turn->config->ranks, fallback = TRM_RANK_NONE;
+    assert(ranks > 0);
+    uint32_t rank = trm_partition_home(task - stage->begin, stage->end - stage->begin, ranks);
+    for (uint32_t i = 0; i <= ranks; i++) {
+        if (trm_rank_works(trm_ranks_at(self->transfers.ranks, rank))) {
+            if (!trm_table_is_live(known, turn->epoch) || known->rank != rank)
+                return rank;
+            fallback = rank;
+        }
+        rank = self->next_rank = (self->next_rank + 1) % ranks;
+    }
+    return fallback;
+}
+
+static void assign(trm_restores *self)
+{
+    while (self->waiting.len) {
+        uint32_t task = trm_load_u32(self->waiting.data + self->waiting.len - sizeof task);
+        uint32_t rank = choose_rank(self, task);
+        if (rank == TRM_RANK_NONE || trm_ranks_at(self->transfers.ranks, rank)->setup_due)
+            return;
+        if (!trm_transfers_add(&self->transfers, task, rank)) {
+            no_memory(self);
+            return;
+        }
+        self->waiting.len -= sizeof task;
+    }
+}
+
+void trm_restores_step(trm_restores *self, uint64_t *wake_ns)
+{
+    if (self->waiting.len && !self->has_announced)
+        trm_info("restoring intermediate data from the checkpoint");
+    self->has_announced |= self->waiting.len > 0;
+    assign(self);
+    for (uint32_t task; trm_transfers_step(&self->transfers, &task, wake_ns);) {
+        trm_restores_add(self, task);
+        trm_wake_at(wake_ns, self->transfers.turn->now_ns);
+    }
+}

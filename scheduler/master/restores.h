@@ -1,0 +1,29 @@
+/* Brings saved runs back from the checkpoint into the ranks' stores, for outputs.h.
+ *
+ *     added ─▶ waits for a rank ─▶ transfer (transfers.h) ─▶ restored, or unreadable: a warning
+ *                     ▲                   │
+ *                     └─ the rank is lost ┘ */
+#ifndef TRM_SCHEDULER_MASTER_RESTORES_H
+#define TRM_SCHEDULER_MASTER_RESTORES_H
+
+#include "scheduler/master/transfers.h"
+
+typedef struct trm_restores {
+    trm_transfers transfers;
+    trm_events *events;
+    trm_writer waiting; /* u32 tasks */
+    uint32_t next_rank; /* for runs whose preferred rank cannot take them */
+    uint32_t restored;  /* since the last event */
+    bool has_warned, has_announced;
+} trm_restores;
+
+/* Borrows its arguments. */
+void trm_restores_init(trm_restores *self, const trm_turn *turn, trm_events *events, trm_ranks *ranks);
+void trm_restores_close(trm_restores *self);
+/* The task must stay committed until its answer. Running out of memory ends this master. */
+void trm_restores_add(trm_restores *self, uint32_t task);
+/* Returns whether the answer ends a restore. The caller then moves the run to `from`, or gives it up. */
+bool trm_restores_answered(trm_restores *self, uint32_t from, const trm_transferred *answer);
+void trm_restores_step(trm_restores *self, uint64_t *wake_ns);
+
+#endif
