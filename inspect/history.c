@@ -184,6 +184,7 @@ static void take_rank(const reading *r, const char *what)
         return;
     const char *how = rank->lost                           ? "was lost"
                       : strcmp(what, "rank_back") == 0     ? "is back"
+                      : strcmp(what, "rank_silent") == 0   ? "fell silent"
                       : strcmp(what, "rank_excluded") == 0 ? "gets no more tasks"
                                                            : "cannot run tasks";
     mark(r, number, strcmp(what, "rank_back") != 0, "Rank %u (%s) %s%s%.300s", number,

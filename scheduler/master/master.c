@@ -11,6 +11,7 @@
 #include "scheduler/master/bye.h"
 #include "scheduler/master/checkpoints.h"
 #include "scheduler/master/overview.h"
+#include "scheduler/master/reclaim.h"
 #include "scheduler/master/reports.h"
 #include "scheduler/master/serving.h"
 #include "scheduler/master/stalls.h"
@@ -50,6 +51,7 @@ struct trm_master {
     trm_stalls *stalls;
     uint64_t progress; /* trm_time_limit_progress when this master began */
     bool submitted;
+    bool may_reclaim;          /* a rank is back, or a run was lost */
     bool late[TRM_STAGES_MAX]; /* stages whose tasks would not finish in the time left */
     uint64_t step_ns;
     uint64_t dropped;
@@ -126,6 +128,7 @@ static void on_lost(void *context, uint32_t job, const trm_output_ref *ref, bool
     trm_master *self = context;
     if (self->stalls)
         trm_outputs_lost(self->outputs, ref);
+    self->may_reclaim = true;
 }
 
 static void on_adopted(void *context, uint32_t job, uint32_t rank, const trm_output_ref *ref, bool accepted)
@@ -375,6 +378,7 @@ static void settle(trm_master *self)
             trm_outputs_tell_again(self->outputs, rank);
         if (!self->stalls)
             continue;
+        self->may_reclaim |= (news & TRM_RANK_BACK) != 0;
         if (news & TRM_RANK_BACK)
             trm_stalls_over(self->stalls, rank);
         if (news & TRM_RANK_EXCLUDED)
@@ -464,6 +468,10 @@ static void begin_to_run(trm_master *self)
     self->replica->watch = &self->watch;
     self->progress = trm_time_limit_progress(&self->turn);
     trm_events_launch(self->events);
+    if (self->turn.follows)
+        trm_info("rank %u on %s was elected leader (Raft term %llu), and takes over the job",
+                 self->turn.own_rank, trm_ranks_host(self->ranks, self->turn.own_rank),
+                 (unsigned long long)self->turn.term);
     trm_ranks_note_ready(self->ranks);
     trm_ranks_all_want(self->ranks);
     if (job->state == TRM_JOB_RUNNING)
@@ -782,6 +790,9 @@ static bool run_step(trm_master *self, uint64_t *wake_ns)
     trm_time_limit_step(&self->turn, self->ranks, self->tasks, self->attempts, self->late, wake_ns);
     if (!trm_turn_runs(&self->turn))
         return true;
+    if (self->may_reclaim)
+        trm_reclaim_runs(self->dispatch);
+    self->may_reclaim = false;
     bool any = trm_outputs_step(self->outputs, wake_ns);
     bool settled = trm_outputs_are_settled(self->outputs) && !trm_ranks_await_resync(self->ranks, wake_ns);
     any |= trm_replicas_step(self->replicas, settled, wake_ns);
@@ -878,6 +889,7 @@ static bool end_step(trm_master *self, uint64_t *wake_ns)
         return false;
     if (!self->bye_begun) {
         trm_progress progress;
+        trm_ranks_lose_silent(self->ranks);
         trm_master_progress(self, &progress);
         trm_status_of of = status_of(self, &progress);
         trm_status_file_write_end(&self->status, &of);

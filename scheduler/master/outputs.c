@@ -227,12 +227,15 @@ static void propose(trm_outputs *self, uint32_t task, uint32_t rank, cause why)
 
 static void lose(trm_outputs *self, uint32_t task)
 {
-    if (trm_tasks_lost(self->tasks, task, 1))
-        propose(self, task, TRM_RANK_NONE, LOST);
-    else
+    if (!trm_tasks_lost(self->tasks, task, 1)) {
         trm_turn_end(self->turn, TRM_ENDING_FAIL, TRM_EIO, "the output of %s task %u was lost %u times",
                      trm_stages_kind_name(&self->turn->job->stages, task),
                      trm_stages_number(&self->turn->job->stages, task), TRM_TASK_RETURNS_MAX + 1);
+        return;
+    }
+    propose(self, task, TRM_RANK_NONE, LOST);
+    if (is_live(self, task) && trm_turn_runs(self->turn))
+        trm_tasks_out_of_reach(self->tasks, task);
 }
 
 static void give_up_reading(const trm_outputs *self, uint32_t task, uint32_t reader, uint32_t owner)
@@ -657,10 +660,11 @@ void trm_outputs_committed(trm_outputs *self, uint32_t task, uint32_t rank)
 void trm_outputs_adopted(trm_outputs *self, uint32_t rank, const trm_output_ref *ref, bool accepted)
 {
     if (ref->task >= self->turn->job->parts_begin ||
-        trm_tasks_at(self->tasks, ref->task)->state != TRM_SOFT_PREPARED ||
-        known(self, ref->task)->state != TRM_TASK_COMMITTED)
+        trm_tasks_at(self->tasks, ref->task)->state != TRM_SOFT_PREPARED)
         return;
     trm_tasks_rest(self->tasks, ref->task);
+    if (known(self, ref->task)->state == TRM_TASK_PENDING) /* the table has refused FOUND */
+        trm_tasks_queue(self->tasks, ref->task, true);
     if (accepted)
         trm_outputs_committed(self, ref->task, rank);
     const trm_table_stage *stage =

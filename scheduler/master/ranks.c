@@ -14,7 +14,6 @@
 #define TAKEOVER_MS 500u          /* wait for RESYNCs after a failover */
 #define LOOK_MS 250u              /* interval between checks for silent ranks */
 #define STEP_SETUPS_MAX 256u      /* so that a step stays far shorter than an election */
-#define SILENT_PULSES_MIN 10u     /* missed before a rank is lost, however slow they are */
 #define PAUSE_MS 100u             /* pause in orders after a rank refuses one */
 #define REFUSALS_MAX 50u          /* consecutive pauses that make a rank unfit */
 
@@ -29,10 +28,11 @@ typedef struct rank {
     uint8_t news;
     const char *news_why;
     uint64_t heard_ns, setup_ns;
-    trm_update_mark sent; /* in SETUP, since its last HELLO */
-    uint64_t full_ns;     /* since when sends to it fail; 0: they succeed */
-    uint32_t failed_task; /* the latest of its consecutive failed tasks */
-    uint32_t refusals;    /* pauses in a row */
+    trm_update_mark sent;  /* in SETUP, since its last HELLO */
+    uint64_t full_ns;      /* since when sends to it fail; 0: they succeed */
+    uint32_t failed_task;  /* the latest of its consecutive failed tasks */
+    uint32_t refusals;     /* pauses in a row */
+    uint32_t false_alarms; /* SILENT: of all ranks, when it became so */
     trm_status unfit;
     char *text; /* why it is unfit or blocked */
     char *host_name, *run_store;
@@ -44,11 +44,12 @@ struct trm_ranks {
     uint32_t count;
     rank *at;
     trm_ranks_sum sum;
-    uint32_t *host_first; /* by host number: head of the host's rank list */
-    uint32_t *host_table; /* hashed by name: host number + 1, or 0 if empty */
-    uint32_t host_room;   /* a power of 2, at least twice the ranks */
-    uint32_t named;       /* ranks whose host is known */
-    bool is_resynced;     /* all ranks have resynced, or the wait timed out */
+    uint32_t *host_first;  /* by host number: head of the host's rank list */
+    uint32_t *host_table;  /* hashed by name: host number + 1, or 0 if empty */
+    uint32_t host_room;    /* a power of 2, at least twice the ranks */
+    uint32_t named;        /* ranks whose host is known */
+    bool is_resynced;      /* all ranks have resynced, or the wait timed out */
+    uint32_t false_alarms; /* SILENT ranks that came back; those of one incident count once */
     bool any_setup_due;
     uint32_t setup_at; /* rank at which the next step resumes sending SETUP */
     uint64_t pulse_ns, look_ns;
@@ -297,6 +298,7 @@ static void count(trm_ranks *self, const rank *at, uint32_t by)
 {
     self->sum.ready += at->is.state == TRM_RANK_READY ? by : 0;
     self->sum.absent += at->is.state == TRM_RANK_ABSENT ? by : 0;
+    self->sum.silent += at->is.state == TRM_RANK_SILENT ? by : 0;
     self->sum.executors += trm_rank_works(&at->is) ? by * at->is.executors : 0;
 }
 
@@ -378,7 +380,7 @@ static void see_who_is_left(trm_ranks *self)
     for (uint32_t i = 0; i < self->count; i++) /* bad ranks are better than none */
         if (self->at[i].is.state == TRM_RANK_READY && self->at[i].is.excluded == TRM_RANK_BAD)
             trm_ranks_use_again(self, i, "no other rank is left");
-    if (!self->sum.executors)
+    if (!self->sum.executors && !self->sum.silent)
         nobody_left(self);
 }
 
@@ -509,21 +511,15 @@ void trm_ranks_forgive(trm_ranks *self, uint32_t number)
 
 /* ---- Lost and returning ranks ----------------------------------------------------------------- */
 
-static uint32_t silent_ms(const trm_ranks *self)
-{
-    uint32_t pulses_ms = trm_stretched_ms(SILENT_PULSES_MIN * TRM_PULSE_MS, self->count);
-    return pulses_ms > TRM_RANK_SILENT_MS ? pulses_ms : TRM_RANK_SILENT_MS;
-}
-
 static uint32_t register_ms(const trm_ranks *self)
 {
-    return self->turn->follows ? silent_ms(self) : TRM_RANK_BEGIN_MS;
+    return self->turn->follows ? trm_silence_lost_ms(self->turn->config) : TRM_RANK_BEGIN_MS;
 }
 
 static void lose(trm_ranks *self, uint32_t number)
 {
     rank *at = &self->at[number];
-    bool came = trm_rank_serves(&at->is), died = at->dead || at->suspected;
+    bool came = at->is.state != TRM_RANK_ABSENT, died = at->dead || at->suspected;
     change_state(self, number, TRM_RANK_LOST);
     at->is.pulse = (trm_pulse){0};
     note(self, number, "rank_lost",
@@ -534,13 +530,35 @@ static void lose(trm_ranks *self, uint32_t number)
         trm_warn("rank %u on %s is gone: its tasks are reassigned", number, trm_ranks_host(self, number));
     else if (came)
         trm_warn("rank %u on %s has been silent for %u s: its tasks are reassigned", number,
-                 trm_ranks_host(self, number), silent_ms(self) / 1000);
+                 trm_ranks_host(self, number), trm_silence_lost_ms(self->turn->config) / 1000);
     else
         trm_warn("rank %u has not registered within %u s: the job continues without it", number,
                  register_ms(self) / 1000);
     tell(self, number, TRM_RANK_EXCLUDED | TRM_RANK_STOPPED | TRM_RANK_LEFT,
          at->dead ? "its rank is gone" : "its rank is silent");
     see_who_is_left(self);
+}
+
+static void reassign_early(trm_ranks *self, uint32_t number)
+{
+    rank *at = &self->at[number];
+    change_state(self, number, TRM_RANK_SILENT);
+    at->is.pulse = (trm_pulse){0};
+    at->false_alarms = self->false_alarms;
+    note(self, number, "rank_silent", NULL);
+    trm_warn("rank %u on %s is silent: its tasks start elsewhere", number, trm_ranks_host(self, number));
+    tell(self, number, TRM_RANK_EXCLUDED | TRM_RANK_STOPPED | TRM_RANK_LEFT, "its rank is silent");
+    see_who_is_left(self);
+}
+
+void trm_ranks_lose_silent(trm_ranks *self)
+{
+    for (uint32_t i = 0; self->sum.silent && i < self->count; i++) {
+        if (self->at[i].is.state != TRM_RANK_SILENT)
+            continue;
+        change_state(self, i, TRM_RANK_LOST);
+        note(self, i, "rank_lost", "it is silent");
+    }
 }
 
 bool trm_ranks_is_dead(const trm_ranks *self, uint32_t number)
@@ -573,8 +591,10 @@ void trm_ranks_heard(trm_ranks *self, uint32_t number)
 {
     rank *at = &self->at[number];
     at->heard_ns = self->turn->now_ns;
-    if (at->is.state != TRM_RANK_LOST || !at->greeted || at->dead || at->unfit != TRM_OK)
+    bool is_away = at->is.state == TRM_RANK_LOST || at->is.state == TRM_RANK_SILENT;
+    if (!is_away || !at->greeted || at->dead || at->unfit != TRM_OK)
         return;
+    self->false_alarms += at->is.state == TRM_RANK_SILENT && at->false_alarms == self->false_alarms;
     trm_info("rank %u on %s is responding again", number, trm_ranks_host(self, number));
     change_state(self, number, TRM_RANK_READY);
     note(self, number, "rank_back", NULL);
@@ -783,24 +803,46 @@ static bool must_be_asked_again(const trm_ranks *self, const rank *at)
 static bool is_silent(const trm_ranks *self, const rank *at)
 {
     uint32_t suspected_ms = trm_stretched_ms(SUSPECTED_MS, self->count);
-    if (trm_rank_serves(&at->is))
-        return is_over(self, at->heard_ns, at->suspected ? suspected_ms : silent_ms(self));
+    if (trm_rank_serves(&at->is) || at->is.state == TRM_RANK_SILENT)
+        return is_over(self, at->heard_ns,
+                       at->suspected ? suspected_ms : trm_silence_lost_ms(self->turn->config));
     return at->is.state == TRM_RANK_ABSENT &&
            is_over(self, self->turn->begun_ns, at->suspected ? suspected_ms : register_ms(self));
+}
+
+/* A rank that has not greeted a new master has also been silent during the election. */
+static bool is_overdue(const trm_ranks *self, const rank *at)
+{
+    uint32_t ms = trm_silence_early_ms(self->turn->config, self->false_alarms);
+    if (ms >= trm_silence_lost_ms(self->turn->config))
+        return false;
+    if (at->is.state == TRM_RANK_READY)
+        return is_over(self, at->heard_ns, ms);
+    return at->is.state == TRM_RANK_ABSENT && self->turn->follows && is_over(self, at->heard_ns, ms / 2);
+}
+
+static void look_at(trm_ranks *self, uint32_t number)
+{
+    const rank *at = &self->at[number];
+    if (self->turn->life >= TRM_LIFE_END) {
+        if (at->greeted && is_overdue(self, at))
+            change_state(self, number, TRM_RANK_LOST); /* nothing waits for its BYE */
+    } else if (is_silent(self, at)) {
+        lose(self, number);
+    } else if (is_overdue(self, at) && self->sum.ready > (at->is.state == TRM_RANK_READY)) {
+        reassign_early(self, number);
+    } else if (is_mute(self, &at->is)) {
+        exclude_mute(self, number);
+    } else if (must_be_asked_again(self, at)) {
+        trm_ranks_set_up(self, number);
+    }
 }
 
 static void look_step(trm_ranks *self, uint64_t *wake_ns)
 {
     if (self->turn->now_ns >= self->look_ns) {
-        for (uint32_t i = 0; i < self->count; i++) {
-            const rank *at = &self->at[i];
-            if (is_silent(self, at))
-                lose(self, i);
-            else if (is_mute(self, &at->is))
-                exclude_mute(self, i);
-            else if (must_be_asked_again(self, at))
-                trm_ranks_set_up(self, i);
-        }
+        for (uint32_t i = 0; i < self->count; i++)
+            look_at(self, i);
         self->look_ns = trm_turn_in(self->turn, LOOK_MS);
     }
     trm_wake_at(wake_ns, self->look_ns);
@@ -809,8 +851,6 @@ static void look_step(trm_ranks *self, uint64_t *wake_ns)
 bool trm_ranks_step(trm_ranks *self, uint64_t *wake_ns)
 {
     bool any = pulse_step(self, wake_ns);
-    if (self->turn->life >= TRM_LIFE_END)
-        return any;
     look_step(self, wake_ns);
     if (trm_turn_runs(self->turn) && self->any_setup_due)
         any |= setup_step(self, wake_ns);

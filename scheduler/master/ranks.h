@@ -1,6 +1,6 @@
 /* The master's view of the ranks, and its messages to them.
  *
- *     ABSENT ── HELLO ──▶ READY ── silent ──▶ LOST ── heard again ──▶ READY
+ *     ABSENT ── HELLO ──▶ READY ──▶ SILENT ──▶ LOST; heard again in either ──▶ READY (silence.h)
  *        │        └─ its executors cannot work ─▶ UNFIT: it serves its runs ── silent ──▶ LOST
  *        └── no HELLO for TRM_RANK_BEGIN_MS ──▶ LOST
  *
@@ -12,8 +12,8 @@
 #define TRM_SCHEDULER_MASTER_RANKS_H
 
 #include "scheduler/master/events.h"
+#include "scheduler/master/silence.h"
 
-#define TRM_RANK_SILENT_MS 10000u  /* a rank that is silent this long, and for ten pulses, is lost */
 #define TRM_RANK_BEGIN_MS 30000u   /* timeout for a rank's first HELLO */
 #define TRM_RANK_RACES_LOST_MAX 4u /* consecutive lost races that exclude a rank */
 #define TRM_RANK_FAILURES_MAX 8u   /* consecutive rank-specific failures that exclude it */
@@ -23,7 +23,8 @@ typedef enum trm_rank_state {
     TRM_RANK_READY,
     TRM_RANK_UNFIT, /* its executors cannot work; it still serves its runs */
     TRM_RANK_LOST,  /* silent, or its process is gone */
-    TRM_RANK_GONE   /* has sent BYE */
+    TRM_RANK_GONE,  /* has sent BYE */
+    TRM_RANK_SILENT /* its work is reassigned, but it is not lost yet */
 } trm_rank_state;
 
 typedef enum trm_rank_exclusion {
@@ -91,7 +92,7 @@ const char *trm_ranks_host(const trm_ranks *self, uint32_t rank); /* "?": unknow
 uint32_t trm_ranks_on_host(const trm_ranks *self, const char *name);
 
 typedef struct trm_ranks_sum {
-    uint32_t ready, absent, hosts;
+    uint32_t ready, absent, silent, hosts;
     uint32_t executors;     /* on ranks that are eligible for orders */
     uint64_t fetched_bytes; /* by all ranks in this launch, as far as their pulses have told */
     uint64_t link_full_ms;  /* the longest that one rank's blocks have queued in the network */
@@ -142,6 +143,8 @@ void trm_ranks_set_up_all(trm_ranks *self);
 bool trm_ranks_step(trm_ranks *self, uint64_t *wake_ns);
 void trm_ranks_forgive_silence(trm_ranks *self); /* call after the control loop has stalled */
 
+/* Call when the job is over: the ranks that are silent then were lost. */
+void trm_ranks_lose_silent(trm_ranks *self);
 /* Schedules END for all ranks that are present or may still join. */
 void trm_ranks_end(trm_ranks *self);
 bool trm_ranks_say_end(trm_ranks *self, const trm_end *end, uint64_t *wake_ns);

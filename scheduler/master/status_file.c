@@ -32,7 +32,8 @@ static const char *state_of(const trm_status_of *of)
 
 static const char *state_of_rank(const trm_rank *rank)
 {
-    static const char *const names[] = {"absent", "ready", "unfit", "lost", "gone"};
+    static const char *const names[] = {"absent", "ready", "unfit",
+                                        "lost",   "gone",  [TRM_RANK_SILENT] = "excluded"};
     return rank->state == TRM_RANK_READY && rank->excluded ? "excluded" : names[rank->state];
 }
 

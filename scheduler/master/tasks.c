@@ -224,6 +224,13 @@ void trm_tasks_decide(trm_tasks *self, uint32_t task, trm_soft_state state, uint
     self->at[task].state = (uint8_t)state;
     self->at[task].rank = rank;
     self->at[task].attempt = attempt;
+    self->at[task].was_out_of_reach = 0;
+}
+
+void trm_tasks_out_of_reach(trm_tasks *self, uint32_t task)
+{
+    assert(self->at[task].state == TRM_SOFT_FAILING);
+    self->at[task].was_out_of_reach = 1;
 }
 
 void trm_tasks_rest(trm_tasks *self, uint32_t task)

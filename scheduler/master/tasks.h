@@ -26,15 +26,16 @@ typedef enum trm_soft_state {
 } trm_soft_state;
 
 typedef struct trm_soft_task {
-    uint32_t attempts;          /* the number of the next attempt */
-    uint32_t attempt;           /* PREPARED, FAILING: the attempt being decided */
-    uint32_t rank;              /* its rank; QUEUED: rank to avoid, or TRM_RANK_NONE */
-    uint8_t state : 3;          /* trm_soft_state */
-    uint8_t waits_for_rank : 1; /* QUEUED: in its preferred rank's list */
-    uint8_t recalled : 1;       /* QUEUED: recalled for idle ranks */
-    uint8_t hangs : 3;          /* attempts whose file call hung; saturates */
-    uint8_t returns;            /* requeues not counted as failures; saturates */
-    uint16_t failed_on;         /* the rank of the last attempt that failed, if any has */
+    uint32_t attempts;            /* the number of the next attempt */
+    uint32_t attempt;             /* PREPARED, FAILING: the attempt being decided */
+    uint32_t rank;                /* its rank; QUEUED: rank to avoid, or TRM_RANK_NONE */
+    uint8_t state : 3;            /* trm_soft_state */
+    uint8_t waits_for_rank : 1;   /* QUEUED: in its preferred rank's list */
+    uint8_t recalled : 1;         /* QUEUED: recalled for idle ranks */
+    uint8_t hangs : 3;            /* attempts whose file call hung; saturates */
+    uint8_t was_out_of_reach : 1; /* the run of `attempt` was given up with its rank */
+    uint8_t returns : 7;          /* requeues not counted as failures; saturates */
+    uint16_t failed_on;           /* the rank of the last attempt that failed, if any has */
 } trm_soft_task;
 
 typedef struct trm_soft_stage {
@@ -73,6 +74,8 @@ uint32_t trm_tasks_start(trm_tasks *self, uint32_t task); /* marks it RUNNING; r
 uint32_t trm_tasks_start_another(trm_tasks *self, uint32_t task); /* a second attempt of a running task */
 /* Marks the task RUNNING because a rank holds an attempt that an earlier master ordered. */
 void trm_tasks_found(trm_tasks *self, uint32_t task);
+/* Sets was_out_of_reach until the next decision. */
+void trm_tasks_out_of_reach(trm_tasks *self, uint32_t task);
 void trm_tasks_decide(trm_tasks *self, uint32_t task, trm_soft_state state, uint32_t rank, uint32_t attempt);
 void trm_tasks_rest(trm_tasks *self, uint32_t task);                     /* marks it IDLE */
 void trm_tasks_keep_from(trm_tasks *self, uint32_t task, uint32_t rank); /* avoid `rank` when next queued */

@@ -100,7 +100,7 @@ static void on_lost(void *context, uint32_t job, const trm_output_ref *ref, bool
 {
     history *self = context;
     self->losses += accepted;
-    if (accepted && !job_of(self)->task[ref->task].dropped && !self->was_silent &&
+    if (accepted && !job_of(self)->task[ref->task].dropped && !self->was_silent && !self->seldom &&
         !self->habits.refuse_permille && is_at_hand(self, ref))
         fail(self, "an output is given up that is there", ref->task);
 }

@@ -256,11 +256,12 @@ static void check_task(process *p, const trm_table_job *job, uint32_t number, ui
     if (was.state == now->state && (same || was.state == TRM_TASK_PENDING))
         return;
     bool moved = was.state == now->state;
+    bool is_found = type == TRM_COMMAND_FOUND && was.ever && now->attempt + 1 == was.attempt;
     bool ok;
     if (moved) /* an output that another rank has now, or a launch that has it still */
         ok = !parts && was.attempt == now->attempt && (type == TRM_COMMAND_MOVE || type == TRM_COMMAND_EPOCH);
     else if (was.state == TRM_TASK_PENDING)
-        ok = type == TRM_COMMAND_COMMIT && now->state == TRM_TASK_COMMITTED;
+        ok = (type == TRM_COMMAND_COMMIT || is_found) && now->state == TRM_TASK_COMMITTED;
     else if (now->state == TRM_TASK_PENDING)
         ok = type == TRM_COMMAND_LOST && was.state == TRM_TASK_COMMITTED;
     else
@@ -269,7 +270,7 @@ static void check_task(process *p, const trm_table_job *job, uint32_t number, ui
         world_fail(w, "task %u goes from %u to %u by command %u", number, was.state, now->state, type);
     if (!type && parts && (now->state < was.state || (was.state != TRM_TASK_PENDING && !same)))
         world_fail(w, "the launch begins without part %u, which was committed", number);
-    if (moved && type == TRM_COMMAND_MOVE)
+    if (is_found || (moved && type == TRM_COMMAND_MOVE))
         check_moved(p, number, &was, now);
     if (!moved && was.state == TRM_TASK_PENDING)
         check_commit(p, number, &was, parts);

@@ -585,6 +585,9 @@ bool trm_worker_step(trm_worker *self, uint64_t now_ns, uint64_t *wake_ns)
 {
     if (self->background)
         trm_background_woken(self->background);
+    /* The master waits for the BYE only of ranks that it hears from. */
+    if (self->ending && self->end_stage < WORKER_SAYS_BYE && self->hello_sent && now_ns >= self->pulse_ns)
+        say_pulse(self, now_ns);
     if (self->ending)
         return worker_end_step(self, now_ns, wake_ns);
     watch_master(self, now_ns, wake_ns);
