@@ -306,10 +306,11 @@ static bool registry_step(trm_coordinator *self, uint64_t now_ns, uint64_t *wake
     return true;
 }
 
-/* A rank with a successor waits half as long, so that both attempts together end in good time. */
+/* A rank with a successor waits half as long, so that both attempts together end within --io-timeout. By
+ * default it does not, because it cannot hand over while the server of its lock is away. */
 static uint64_t patience_ms(const trm_coordinator *self)
 {
-    return trm_spec_io_timeout_ms(self->spec) / (self->successor ? 2 : 1);
+    return trm_spec_io_timeout_ms(self->spec) / (self->successor && self->spec->io_timeout_ms ? 2 : 1);
 }
 
 /* Whether the running step is blocked on an unresponsive file system. If so, abandons the step and leaves its

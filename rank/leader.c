@@ -212,8 +212,8 @@ static bool registry_step(trm_leader *self, uint64_t now_ns, uint64_t wall_ms, u
         return fail(self, status, &err);
     }
     uint64_t load_ms =
-        trm_spec_io_timeout_ms(self->spec); /* here for all calls together, so never less than the default */
-    load_ms = load_ms > TRM_IO_TIMEOUT_MS_DEFAULT ? load_ms : TRM_IO_TIMEOUT_MS_DEFAULT;
+        trm_spec_io_timeout_ms(self->spec); /* here for all calls together, so never very short */
+    load_ms = load_ms > TRM_FILE_CALL_NOTICE_MS ? load_ms : TRM_FILE_CALL_NOTICE_MS;
     self->load_until_ns = now_ns + load_ms * TRM_NS_PER_MS;
     self->loading = trm_load_job_begin(self->spec, self->platform, &self->registry.metadata);
     if (self->loading)

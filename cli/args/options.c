@@ -463,8 +463,10 @@ static const trm_option options[] = {
     {0, "task-timeout", "TIME", read_duration, SPEC(task_timeout_ms), 10, 8760 * HOUR_MS,
      "Time limit for one attempt of a task [no limit]. An attempt that takes longer fails."},
     {0, "io-timeout", "TIME", read_duration, SPEC(io_timeout_ms), 1000, 8760 * HOUR_MS,
-     "Time limit for one of Trireme's file system calls [30s]. A rank gets no tasks while one of its calls "
-     "takes longer. If the job cannot continue without it, the job stops with status 5."},
+     "Time limit for one of Trireme's file system calls [330s]. If the job cannot continue without the call, "
+     "it "
+     "then stops with status 5. The rank gets no tasks while the call takes longer than TIME, or than 30s by "
+     "default."},
     {0, "skip-bad-records", "[=N]", read_skips, SPEC(skips_max), 1, TRM_SKIPS_MAX,
      "Skip up to N records that make the kernel fail [none; 100 without N]. Trireme counts them and saves "
      "them in skipped/ in the state directory."},

@@ -6,6 +6,7 @@
 #include "jobs/model/names.h"
 #include "jobs/trireme.h"
 #include "runtime/base/diag.h"
+#include "runtime/os/file_calls.h"
 #include "runtime/base/status.h"
 
 #include <stdio.h>
@@ -19,7 +20,7 @@ typedef enum trm_compress_mode {
 typedef enum trm_bind_mode { TRM_BIND_CORE = 0, TRM_BIND_NUMA, TRM_BIND_NONE } trm_bind_mode;
 
 #define TRM_ATTEMPTS_DEFAULT 4u
-#define TRM_IO_TIMEOUT_MS_DEFAULT 30000u                       /* half a minute is left for shutting down */
+#define TRM_IO_TIMEOUT_MS_DEFAULT 330000u /* a file server may need five minutes to recover */
 #define TRM_IO_TIMEOUT_HINT " (--io-timeout allows more time)" /* ends a message */
 #define TRM_SKIPS_DEFAULT 100u                                 /* --skip-bad-records without a number */
 #define TRM_SKIPS_MAX 65536u
@@ -138,7 +139,14 @@ typedef struct trm_spec {
     bool quiet, verbose, report_bindings;
 } trm_spec;
 
-/* How long one of Trireme's file calls may make no progress before it counts as hung. */
+/* How long one of Trireme's file calls may make no progress before the job warns, and turns to other ranks.
+ */
+static inline uint64_t trm_spec_io_notice_ms(const trm_spec *spec)
+{
+    return spec->io_timeout_ms ? spec->io_timeout_ms : TRM_FILE_CALL_NOTICE_MS;
+}
+
+/* How long it may do so before the job stops waiting for it. */
 static inline uint64_t trm_spec_io_timeout_ms(const trm_spec *spec)
 {
     return spec->io_timeout_ms ? spec->io_timeout_ms : TRM_IO_TIMEOUT_MS_DEFAULT;

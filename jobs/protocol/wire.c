@@ -607,6 +607,7 @@ void trm_pulse_decode(trm_pulse *self, trm_reader *in)
 void trm_blocked_encode(const trm_blocked *self, trm_writer *out)
 {
     trm_put_varint(out, self->task);
+    trm_put_varint(out, self->may_return);
     trm_put_string(out, self->text);
 }
 
@@ -614,6 +615,7 @@ void trm_blocked_decode(trm_blocked *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
     self->task = get_u32_varint(in);
+    self->may_return = get_bool(in);
     trm_get_string(in, self->text, sizeof self->text);
 }
 

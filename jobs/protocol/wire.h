@@ -311,10 +311,11 @@ typedef struct trm_pulse {
     bool blocked;           /* a trm_blocked follows */
 } trm_pulse;
 
-/* A file call of the rank or of an executor that has hung for --io-timeout. Every PULSE repeats it for as
- * long as the call hangs. */
+/* A file call of the rank or of an executor that has hung for trm_spec_io_notice_ms. Every PULSE repeats it
+ * for as long as the call hangs. */
 typedef struct trm_blocked {
-    uint32_t task; /* whose attempt made the call; UINT32_MAX: the rank itself */
+    uint32_t task;   /* whose attempt made the call; UINT32_MAX: the rank itself */
+    bool may_return; /* it has not yet hung for trm_spec_io_timeout_ms */
     char text[TRM_FILE_CALL_TEXT_BYTES];
 } trm_blocked;
 

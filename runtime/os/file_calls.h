@@ -12,7 +12,8 @@
 #define TRM_FILE_CALLS_MAX 32u   /* threads in a call at once; further ones go unrecorded */
 #define TRM_FILE_CALL_BYTES 248u /* of "verb path"; a long path loses its end */
 #define TRM_FILE_CALL_TEXT_BYTES 400u
-#define TRM_FILE_CALL_PAUSE_MS 5000u /* an observer that has not looked for this long was suspended */
+#define TRM_FILE_CALL_NOTICE_MS 30000u /* a user is told of a call that takes this long */
+#define TRM_FILE_CALL_PAUSE_MS 5000u   /* an observer that has not looked for this long was suspended */
 
 /* All zero: empty. May be in shared memory. */
 typedef struct trm_file_calls {
@@ -51,5 +52,7 @@ void trm_file_observer_tick(trm_file_observer *self, uint64_t now_ns);
  * hold any bytes. */
 bool trm_file_observer_find(const trm_file_observer *self, const trm_file_calls *table, uint64_t from_ns,
                             char text[TRM_FILE_CALL_TEXT_BYTES]);
+/* A format for the text of a call that is still waited for, and the timeout in seconds as a double. */
+#define TRM_FILE_CALL_WAITING "%s; waiting up to %g s in all"
 
 #endif

@@ -8,6 +8,8 @@
 
 #include <pthread.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #define LOOK_MS 250u
@@ -59,10 +61,36 @@ static bool is_stopped_after_a_look(void)
     return stops;
 }
 
+/* Standard error may be a file on the same server, and this thread must stay able to end the process. */
+static void *say_waiting(void *why)
+{
+    dprintf(self.error_fd, "trireme: warning: " TRM_FILE_CALL_WAITING "\n", (char *)why,
+            (double)self.timeout_ms / 1e3);
+    free(why);
+    return NULL;
+}
+
+/* Returns whether it has warned. */
+static bool warn_of_slow_call(trm_file_observer observer)
+{
+    char why[TRM_FILE_CALL_TEXT_BYTES];
+    pthread_t thread;
+    observer.timeout_ms = TRM_FILE_CALL_NOTICE_MS;
+    if (self.error_fd < 0 || !trm_file_observer_find(&observer, trm_file_calls_recorded(), 0, why))
+        return false;
+    char *copy = strdup(why);
+    if (copy && pthread_create(&thread, NULL, say_waiting, copy) == 0)
+        pthread_detach(thread);
+    else
+        free(copy);
+    return true;
+}
+
 static void *watch(void *unused)
 {
     trm_file_observer observer = {.timeout_ms = self.timeout_ms};
     char why[TRM_FILE_CALL_TEXT_BYTES];
+    bool has_warned = false;
     do {
         bool interrupted = is_interrupted();
         if (interrupted && observer.timeout_ms > TRM_WATCHDOG_INTERRUPTED_MS)
@@ -70,6 +98,8 @@ static void *watch(void *unused)
         trm_file_observer_tick(&observer, trm_clock_now_ns());
         if (trm_file_observer_find(&observer, trm_file_calls_recorded(), 0, why))
             end_process(interrupted, why);
+        if (!has_warned)
+            has_warned = warn_of_slow_call(observer);
     } while (!is_stopped_after_a_look());
     return NULL;
 }

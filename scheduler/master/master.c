@@ -590,8 +590,8 @@ static bool on_pulse(trm_master *self, uint32_t from, trm_reader *body)
     if (runs)
         trm_stalls_pulse(self->stalls, from, &pulse, &blocked);
     trm_ranks_pulse(self->ranks, from, &pulse);
-    if (pulse.blocked && trm_proposals_are_stuck(self->proposals))
-        trm_stalls_of_log(&self->turn, self->ranks, from, &blocked);
+    if (pulse.blocked)
+        trm_stalls_of_log(&self->turn, self->ranks, self->proposals, from, &blocked);
     return true;
 }
 

@@ -227,8 +227,8 @@ bool trm_proposals_are_decided(const trm_proposals *self)
     return !self->first && !self->commit_items && log.proposed <= log.committed;
 }
 
-bool trm_proposals_are_stuck(const trm_proposals *self)
+bool trm_proposals_are_stuck(const trm_proposals *self, uint64_t for_ms)
 {
-    uint64_t timeout_ns = (trm_spec_io_timeout_ms(self->turn->config->spec) + STUCK_SLACK_MS) * TRM_NS_PER_MS;
+    uint64_t timeout_ns = (for_ms + STUCK_SLACK_MS) * TRM_NS_PER_MS;
     return self->moved_ns && self->turn->now_ns >= self->moved_ns + timeout_ns;
 }

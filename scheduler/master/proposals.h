@@ -34,8 +34,8 @@ bool trm_proposals_flush(trm_proposals *self, uint64_t *wake_ns);
 bool trm_proposals_are_many(const trm_proposals *self);
 bool trm_proposals_lack_space(const trm_proposals *self);  /* the log's disk is full */
 bool trm_proposals_are_decided(const trm_proposals *self); /* all proposals are committed */
-/* Whether the log has had entries to commit, and has committed none, for a little over --io-timeout. A full
+/* Whether the log has had entries to commit, and has committed none, for a little over `for_ms`. A full
  * disk does not count. */
-bool trm_proposals_are_stuck(const trm_proposals *self);
+bool trm_proposals_are_stuck(const trm_proposals *self, uint64_t for_ms);
 
 #endif

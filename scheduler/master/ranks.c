@@ -299,6 +299,7 @@ static void count(trm_ranks *self, const rank *at, uint32_t by)
     self->sum.ready += at->is.state == TRM_RANK_READY ? by : 0;
     self->sum.absent += at->is.state == TRM_RANK_ABSENT ? by : 0;
     self->sum.silent += at->is.state == TRM_RANK_SILENT ? by : 0;
+    self->sum.waiting += at->is.state == TRM_RANK_READY && at->is.excluded == TRM_RANK_WAITING ? by : 0;
     self->sum.executors += trm_rank_works(&at->is) ? by * at->is.executors : 0;
 }
 
@@ -380,7 +381,7 @@ static void see_who_is_left(trm_ranks *self)
     for (uint32_t i = 0; i < self->count; i++) /* bad ranks are better than none */
         if (self->at[i].is.state == TRM_RANK_READY && self->at[i].is.excluded == TRM_RANK_BAD)
             trm_ranks_use_again(self, i, "no other rank is left");
-    if (!self->sum.executors && !self->sum.silent)
+    if (!self->sum.executors && !self->sum.silent && !self->sum.waiting)
         nobody_left(self);
 }
 
@@ -437,6 +438,17 @@ void trm_ranks_block(trm_ranks *self, uint32_t number, const char *why)
     at->text = strdup(why);
     exclude(self, number, TRM_RANK_BLOCKED, why);
     tell(self, number, TRM_RANK_EXCLUDED | TRM_RANK_STOPPED, "its rank waits for a file system");
+    see_who_is_left(self);
+}
+
+void trm_ranks_wait_for_file(trm_ranks *self, uint32_t number, const char *why)
+{
+    const trm_spec *spec = self->turn->config->spec;
+    char text[TRM_FILE_CALL_TEXT_BYTES + 64];
+    snprintf(text, sizeof text, TRM_FILE_CALL_WAITING, why, (double)trm_spec_io_timeout_ms(spec) / 1e3);
+    exclude(self, number, TRM_RANK_WAITING, text);
+    unsigned reassigns = trm_silence_allows_overlap(spec) ? TRM_RANK_STOPPED : 0;
+    tell(self, number, TRM_RANK_EXCLUDED | reassigns, "its rank waits for a file system");
     see_who_is_left(self);
 }
 

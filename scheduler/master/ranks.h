@@ -29,9 +29,10 @@ typedef enum trm_rank_state {
 
 typedef enum trm_rank_exclusion {
     TRM_RANK_IN_USE = 0,
-    TRM_RANK_BAD,    /* failing or slow; excluded while other ranks work */
-    TRM_RANK_MUTE,   /* alive, but excluded until it answers SETUP */
-    TRM_RANK_BLOCKED /* excluded until its hung file calls return */
+    TRM_RANK_BAD,     /* failing or slow; excluded while other ranks work */
+    TRM_RANK_MUTE,    /* alive, but excluded until it answers SETUP */
+    TRM_RANK_WAITING, /* excluded until its hung file calls return; the job waits for it if it must */
+    TRM_RANK_BLOCKED  /* the same after --io-timeout; the job no longer waits */
 } trm_rank_exclusion;
 
 typedef struct trm_rank {
@@ -92,7 +93,7 @@ const char *trm_ranks_host(const trm_ranks *self, uint32_t rank); /* "?": unknow
 uint32_t trm_ranks_on_host(const trm_ranks *self, const char *name);
 
 typedef struct trm_ranks_sum {
-    uint32_t ready, absent, silent, hosts;
+    uint32_t ready, absent, silent, waiting, hosts;
     uint32_t executors;     /* on ranks that are eligible for orders */
     uint64_t fetched_bytes; /* by all ranks in this launch, as far as their pulses have told */
     uint64_t link_full_ms;  /* the longest that one rank's blocks have queued in the network */
@@ -123,6 +124,9 @@ void trm_ranks_exclude(trm_ranks *self, uint32_t rank, const char *why);
 /* Excludes a rank that reports a hung file call, even the last one, and takes back its tasks. Copies `why`.
  */
 void trm_ranks_block(trm_ranks *self, uint32_t rank, const char *why);
+/* Excludes a rank whose file server may only be recovering. Its attempts go on, and may also start elsewhere.
+ */
+void trm_ranks_wait_for_file(trm_ranks *self, uint32_t rank, const char *why);
 void trm_ranks_use_again(trm_ranks *self, uint32_t rank, const char *why);
 void trm_ranks_refused(trm_ranks *self, uint32_t rank,
                        const char *why);                  /* pauses orders to a rank that refused one */

@@ -100,7 +100,7 @@ void trm_serving_pulse(trm_serving *self, uint32_t from, const trm_pulse *pulse,
     uint64_t exchange_ns = trm_dealer_status_of(self->dealer)->exchange_ns;
     bool is_overdue = exchange_ns &&
                       turn->now_ns > exchange_ns + trm_spec_io_timeout_ms(turn->config->spec) * TRM_NS_PER_MS;
-    if (pulse->blocked) /* killing the hung one would hide its call */
+    if (pulse->blocked && !blocked->may_return) /* killing the hung one would hide its call */
         trm_dealer_cancel_all_but(self->dealer, from, blocked->task);
     if (pulse->blocked && from == turn->own_rank && is_overdue)
         trm_turn_end(turn, TRM_ENDING_UNABLE, TRM_EIO, "%s" TRM_IO_TIMEOUT_HINT, blocked->text);

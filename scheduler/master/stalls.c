@@ -105,9 +105,14 @@ static void block(trm_stalls *self, uint32_t rank, const trm_blocked *blocked)
 static bool follow_file_calls(trm_stalls *self, uint32_t rank, const trm_blocked *blocked)
 {
     trm_ranks *ranks = self->dispatch->ranks;
-    if (blocked && trm_rank_answers(trm_ranks_at(ranks, rank))) {
-        block(self, rank, blocked);
-    } else if (!blocked && trm_ranks_at(ranks, rank)->excluded == TRM_RANK_BLOCKED) {
+    const trm_rank *at = trm_ranks_at(ranks, rank);
+    if (blocked && blocked->may_return) {
+        if (trm_rank_answers(at))
+            trm_ranks_wait_for_file(ranks, rank, blocked->text);
+    } else if (blocked) {
+        if (trm_rank_answers(at) || at->excluded == TRM_RANK_WAITING)
+            block(self, rank, blocked);
+    } else if (at->excluded == TRM_RANK_BLOCKED || at->excluded == TRM_RANK_WAITING) {
         trm_ranks_use_again(ranks, rank, "its file system answers");
         trm_ranks_set_up(ranks, rank); /* its RESYNC lists the attempts that it still holds */
     }
@@ -149,12 +154,16 @@ static bool can_others_lead(const trm_turn *turn, const trm_ranks *ranks)
     return able > voters / 2;
 }
 
-void trm_stalls_of_log(const trm_turn *turn, const trm_ranks *ranks, uint32_t from,
-                       const trm_blocked *blocked)
+void trm_stalls_of_log(const trm_turn *turn, const trm_ranks *ranks, const trm_proposals *proposals,
+                       uint32_t from, const trm_blocked *blocked)
 {
-    if (turn->life >= TRM_LIFE_END)
+    if (turn->life >= TRM_LIFE_END ||
+        !trm_proposals_are_stuck(proposals, trm_spec_io_notice_ms(turn->config->spec)))
         return;
-    trm_turn_end(turn, can_others_lead(turn, ranks) ? TRM_ENDING_DEPOSED : TRM_ENDING_GIVE_UP, TRM_EIO,
+    bool hands_over = can_others_lead(turn, ranks);
+    if (!hands_over && !trm_proposals_are_stuck(proposals, trm_spec_io_timeout_ms(turn->config->spec)))
+        return;
+    trm_turn_end(turn, hands_over ? TRM_ENDING_DEPOSED : TRM_ENDING_GIVE_UP, TRM_EIO,
                  "the job's log cannot be written: rank %u on %s: %s" TRM_IO_TIMEOUT_HINT, from,
                  trm_ranks_host(ranks, from), blocked->text);
 }

@@ -20,10 +20,11 @@ void trm_stalls_destroy(trm_stalls *self); /* NULL is fine */
 
 /* Checks a rank's PULSE for a stall. Call before trm_ranks_pulse. `blocked` is read if the pulse says so. */
 void trm_stalls_pulse(trm_stalls *self, uint32_t from, const trm_pulse *pulse, const trm_blocked *blocked);
-/* Ends this master because the log commits nothing while rank `from` reports a hung call. Other voters take
- * over if enough of them are not blocked. Otherwise no election could succeed, and the job stops. */
-void trm_stalls_of_log(const trm_turn *turn, const trm_ranks *ranks, uint32_t from,
-                       const trm_blocked *blocked);
+/* Call while rank `from` reports a hung call. If the log commits nothing, other voters take over, provided
+ * that enough of them are not blocked. Otherwise no election could succeed, and the job stops after
+ * --io-timeout. */
+void trm_stalls_of_log(const trm_turn *turn, const trm_ranks *ranks, const trm_proposals *proposals,
+                       uint32_t from, const trm_blocked *blocked);
 void trm_stalls_over(trm_stalls *self, uint32_t rank); /* the rank has sent a report, or is back */
 
 #endif

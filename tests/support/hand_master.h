@@ -71,6 +71,7 @@ typedef struct world {
     trm_log_disk *disk;
     trm_replog *log;
     uint32_t blocked_task; /* named by pulses that say `blocked` */
+    bool may_return;       /* … and what they say of their call */
     trm_replica replica;
     trm_master *master;
     uint64_t now_ns, term;
@@ -222,7 +223,7 @@ static inline void say_pulse_of(world *self, uint32_t from, const trm_pulse *pul
     trm_writer body = {0};
     trm_pulse_encode(pulse, &body);
     if (pulse->blocked)
-        trm_blocked_encode(&(trm_blocked){self->blocked_task, "a call hangs"}, &body);
+        trm_blocked_encode(&(trm_blocked){self->blocked_task, self->may_return, "a call hangs"}, &body);
     for (unsigned i = 0, runs = 0; i < self->count && runs < self->runs[from]; i++) {
         given *at = &self->given[i];
         if (at->to != from || at->done || at->cancelled)

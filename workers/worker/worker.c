@@ -445,12 +445,26 @@ static bool say_hello(trm_worker *self, uint64_t now_ns)
     return true;
 }
 
+static bool find_call(const trm_worker *self, const trm_file_observer *observer, trm_blocked *out)
+{
+    out->task = UINT32_MAX;
+    return (self->pool && trm_pool_blocked(self->pool, observer, out)) ||
+           trm_file_observer_find(observer, trm_file_calls_recorded(), 0, out->text);
+}
+
 static bool is_blocked(trm_worker *self, uint64_t now_ns, trm_blocked *out)
 {
     trm_file_observer_tick(&self->observer, now_ns);
-    out->task = UINT32_MAX;
-    return (self->pool && trm_pool_blocked(self->pool, &self->observer, out)) ||
-           trm_file_observer_find(&self->observer, trm_file_calls_recorded(), 0, out->text);
+    trm_file_observer early = self->observer;
+    early.timeout_ms = trm_spec_io_notice_ms(self->spec);
+    out->may_return = !find_call(self, &self->observer, out);
+    if (!out->may_return)
+        return true;
+    bool waits = find_call(self, &early, out);
+    if (waits && !self->waits_for_file && !self->attached) /* there is no master to say it */
+        trm_warn(TRM_FILE_CALL_WAITING, out->text, (double)self->observer.timeout_ms / 1e3);
+    self->waits_for_file = waits;
+    return waits;
 }
 
 static uint64_t fetched_bytes(const trm_worker *self)

@@ -93,6 +93,7 @@ struct trm_worker {
 
     /* Files. */
     trm_file_observer observer; /* of this process and the executors */
+    bool waits_for_file;        /* a call hung at the last look */
     worker_list *lists[LISTS_MAX];
     unsigned lists_count;
     worker_parts *unsynced, *unsynced_last; /* attempts that wait for a batch */

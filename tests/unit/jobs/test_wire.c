@@ -64,7 +64,7 @@ static void plain_messages_arrive(void **state)
     ARRIVES(copy, TASK, U32(0), RANK, U64(0));
     ARRIVES(copied, TASK, U32(0), U64(0), TRM_ENOSPACE, U64(1));
     ARRIVES(pulse, U32(0), U32(1), U64(0), U64(1), U64(2), U64(3), U64(4), U64(5), true);
-    ARRIVES(blocked, U32(0), "read /in");
+    ARRIVES(blocked, U32(0), true, "read /in");
     ARRIVES(begun, TASK, U32(0), U32(1), TRM_EXECUTORS_MAX - 1, U64(0));
     ARRIVES(leads, 3, {0, 1, RANK}, true);
     ARRIVES(begin, 5, 3, "abc", 2, {{RANK, U64(0)}, {1, 2}});

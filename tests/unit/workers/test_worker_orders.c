@@ -282,7 +282,7 @@ static void a_pulse_names_a_hung_call_of_the_rank_or_an_executor(void **state)
     trm_file_calls_record(NULL);
     pass_ms(TRM_PULSE_MS);
     assert_false(w.pulse.blocked);
-    w.pool.blocked = (trm_blocked){7, "read /in"};
+    w.pool.blocked = (trm_blocked){7, false, "read /in"};
     pass_ms(TRM_PULSE_MS);
     assert_true(w.pulse.blocked && w.blocked.task == 7 && strcmp(w.blocked.text, "read /in") == 0);
 }
