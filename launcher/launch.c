@@ -36,6 +36,7 @@
 
 #define STOP_WAIT_MS 10000u  /* for the job to stop cleanly at the user's request */
 #define RESULT_WAIT_MS 5000u /* for mpirun to exit after the job has ended */
+#define DISMISSED_MS 200u    /* the same once only missing ranks can keep it */
 #define KILL_WAIT_MS 15000u  /* after SIGKILL: mpirun may be blocked on a file server */
 #define DIED_WAIT_MS 2000u   /* after a death in MPI_Init, for MPI to report it or go on */
 #define READ_WAIT_MS 1000u   /* for the last lines to be read after an interrupt */
@@ -84,6 +85,7 @@ typedef struct launch {
     uint32_t successor;        /* the rank that rank 0 has named to coordinate the next launch; 0: none */
     char unmounted[16];        /* a rank whose host lacks the state directory; "": none */
     const char *stuck;         /* why mpirun was ended before MPI had started; NULL: it was not */
+    uint64_t dismissed_ns;     /* when to leave mpirun to its guard; 0: the ranks were not dismissed */
     uint64_t next_ns;          /* when the next signal goes to mpirun; 0: none is due */
     int next_signal;           /* 0: stop waiting for mpirun */
 } launch;
@@ -224,6 +226,8 @@ static void told(void *context, const char *kind, const char *text)
                number < TRM_RANKS_MAX) {
         self->successor = (uint32_t)number;
         setenv(TRM_COORDINATOR_VARIABLE, text, 1);
+    } else if (strcmp(kind, "dismissed") == 0 && self->result >= 0) {
+        self->dismissed_ns = trm_clock_now_ns() + DISMISSED_MS * TRM_NS_PER_MS;
     } else if (strcmp(kind, "unmounted") == 0) {
         snprintf(self->unmounted, sizeof self->unmounted, "%s", text);
     } else if (strcmp(kind, "leaderless") == 0) {
@@ -408,11 +412,29 @@ static bool may_read(const launch *self)
     return trm_outlet_has_room(&self->out_shown) && trm_outlet_has_room(&self->err_shown);
 }
 
+/* After the loss of a rank mpirun may never exit, and even a signal takes it seconds. Returns whether the
+ * launcher need not see that end. */
+static bool may_leave_early(launch *self)
+{
+    if (!self->mpirun.pid || !self->dismissed_ns || trm_clock_now_ns() < self->dismissed_ns)
+        return false;
+    self->dismissed_ns = 0;
+    if (!may_read(self)) /* the job's last lines may be unread */
+        return false;
+    if (self->result == TRM_EXIT_INTERRUPTED && !self->interrupted) /* is_lost needs mpirun's status */
+        return false;
+    if (self->result == TRM_EXIT_LAUNCH) /* the file system may be what has failed */
+        return false;
+    /* A frozen rank keeps its lock until mpirun kills it, and would refuse the user's next command. */
+    return !trm_state_in_use(self->options->spec.output_dir, trm_fs_posix());
+}
+
 static int wait_ms(const launch *self)
 {
     if (!self->mpirun.pid)
         return may_read(self) || self->interrupted ? (int)DRAIN_WAIT_MS : -1;
-    uint64_t next_ns = earlier(self->next_ns, earlier(self->look_ns, self->start_ns));
+    uint64_t next_ns =
+        earlier(earlier(self->next_ns, self->dismissed_ns), earlier(self->look_ns, self->start_ns));
     if (!next_ns)
         return -1;
     uint64_t now_ns = trm_clock_now_ns();
@@ -444,6 +466,10 @@ static void wait_for_end(launch *self)
             send_signal(self, self->next_signal);
         look_step(self);
         start_step(self);
+        if (ready == 0 && may_leave_early(self)) {
+            trm_mpirun_leave_to_guard(&self->mpirun);
+            break;
+        }
     }
     trm_relay_end(&self->out);
     trm_relay_end(&self->err);
@@ -515,7 +541,7 @@ static void advise(const launch *self)
 static trm_status run_once(launch *self, uint32_t relaunch, trm_err *err)
 {
     self->result = -1;
-    self->next_ns = self->look_ns = self->told_ms = 0;
+    self->next_ns = self->dismissed_ns = self->look_ns = self->told_ms = 0;
     self->pushed = self->given_up = self->leaderless = self->rank_runs = self->mpi_runs = false;
     self->rank_died = self->looked = false;
     self->successor = 0;

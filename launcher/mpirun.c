@@ -15,6 +15,7 @@
 #include "jobs/protocol/launched.h"
 #include "runtime/os/descriptors.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
@@ -171,6 +172,13 @@ void trm_mpirun_end_guard(trm_mpirun_process *process)
     end_child(process->guard);
     close(process->lifeline_fd);
     process->guard = 0;
+}
+
+void trm_mpirun_leave_to_guard(trm_mpirun_process *process)
+{
+    assert(process->pid && process->guard);
+    close(process->lifeline_fd);
+    process->pid = process->guard = 0;
 }
 
 static void wake(const trm_instance *process, void *token)

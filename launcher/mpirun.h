@@ -51,6 +51,9 @@ trm_status trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_where *wher
                             trm_err *err);
 /* Kills and reaps the guard, if there is one. Does not signal mpirun. */
 void trm_mpirun_end_guard(trm_mpirun_process *process);
+/* Stops waiting for a running mpirun: the guard ends it and removes its files, also after this process has
+ * exited. Nobody reaps the two until then. Sets `pid` to 0; the caller still closes `out_fd` and `err_fd`. */
+void trm_mpirun_leave_to_guard(trm_mpirun_process *process);
 
 /* Continues the processes of the last launch on this host. A suspended rank would not notice that mpirun is
  * gone, and would keep its locks. */

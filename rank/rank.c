@@ -15,6 +15,7 @@
 #include "rank/neighbours.h"
 #include "rank/rank_network.h"
 #include "rank/rank_exec.h"
+#include "rank/roll_call.h"
 #include "inspect/report.h"
 #include "runtime/os/watchdog.h"
 #include "workers/runs/scratch.h"
@@ -34,6 +35,8 @@
 #define IDLE_PER_SLEEP 16u
 #define REPORT_MS 60000u      /* interval between reports of a running job */
 #define FILES_LINGER_MS 2000u /* wait at exit for an unresponsive file system */
+#define ROLL_SLEEP_US 500u    /* between the steps of the roll call */
+#define NO_RANK UINT32_MAX
 
 typedef struct rank {
     const trm_spec *spec;
@@ -41,6 +44,8 @@ typedef struct rank {
     trm_worker *worker;
     trm_control *control;
     trm_neighbours neighbours;
+    trm_roll_call roll;
+    uint32_t ended_by; /* the rank whose master has ended the job, or NO_RANK */
     uint32_t sleep_us;
     uint64_t longest_turn_ns;
     bool under_hydra; /* MPICH or a derivative */
@@ -96,30 +101,40 @@ static uint64_t entropy(void *context)
     return trm_clock_entropy();
 }
 
-static void worker_receive(void *worker, uint32_t from, const trm_wire_header *header, trm_reader *body,
+static void worker_receive(void *context, uint32_t from, const trm_wire_header *header, trm_reader *body,
                            uint64_t now_ns)
 {
-    trm_worker_receive(worker, from, header, body, now_ns);
+    rank *self = context;
+    if (header->type == TRM_WIRE_END && header->term)
+        self->ended_by = from;
+    if (header->type == TRM_WIRE_ROLL)
+        trm_roll_call_receive(&self->roll, from, body, now_ns);
+    else
+        trm_worker_receive(self->worker, from, header, body, now_ns);
 }
 
-static bool worker_step(void *worker, uint64_t now_ns, uint64_t *wake_ns)
+static bool worker_step(void *context, uint64_t now_ns, uint64_t *wake_ns)
 {
-    return trm_worker_step(worker, now_ns, wake_ns);
+    const rank *self = context;
+    return trm_worker_step(self->worker, now_ns, wake_ns);
 }
 
-static void worker_set_master(void *worker, uint32_t master, uint64_t epoch, uint64_t term)
+static void worker_set_master(void *context, uint32_t master, uint64_t epoch, uint64_t term)
 {
-    trm_worker_set_master(worker, master, epoch, term);
+    const rank *self = context;
+    trm_worker_set_master(self->worker, master, epoch, term);
 }
 
-static void worker_leave(void *worker, const trm_end *end)
+static void worker_leave(void *context, const trm_end *end)
 {
-    trm_worker_leave(worker, end);
+    const rank *self = context;
+    trm_worker_leave(self->worker, end);
 }
 
-static bool worker_ended(void *worker, trm_end *end)
+static bool worker_ended(void *context, trm_end *end)
 {
-    return trm_worker_ended(worker, end);
+    const rank *self = context;
+    return trm_worker_ended(self->worker, end);
 }
 
 static const trm_control_worker worker_ops = {.receive = worker_receive,
@@ -311,6 +326,8 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
         status = check_ranks(options, self->platform.transport, started, err);
         self->all_refuse = status != TRM_OK;
     }
+    if (status == TRM_OK)
+        status = trm_roll_call_init(&self->roll, self->platform.transport, err);
     if (status != TRM_OK) {
         trm_pool_stop(pool, 0);
         trm_background_destroy(files, 0);
@@ -321,18 +338,14 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
     trm_control_config config = {.spec = self->spec,
                                  .platform = &self->platform,
                                  .worker_ops = &worker_ops,
-                                 .worker = self->worker,
+                                 .worker = self,
                                  .meet = meet,
                                  .context = self};
     return status == TRM_OK ? trm_control_create(&self->control, &config, err) : status;
 }
 
-/* `others_stay`: trireme started mpirun, which continues without this rank. MPICH's MPI_Finalize never
- * returns once a rank has died; exiting without it is harmless if trireme started mpirun. */
-static void close_all(rank *self, int code, bool others_stay)
+static void close_files(rank *self, int code)
 {
-    unsigned wait_s = others_stay ? 0 : self->under_hydra && trm_launch_token() ? 1 : TRM_FINALIZE_WAIT_S;
-    trm_transport *transport = self->platform.transport;
     uint64_t dropped = self->control ? trm_control_dropped(self->control) : 0;
     if (self->control)
         report(self);
@@ -345,17 +358,59 @@ static void close_all(rank *self, int code, bool others_stay)
     trm_watchdog_stop();
     trm_neighbours_close(&self->neighbours);
     trm_background_destroy(self->platform.background, FILES_LINGER_MS);
-    if (!transport)
-        return;
     if (dropped)
         trm_debug("%llu messages were malformed", (unsigned long long)dropped);
+}
+
+/* Returns whether this rank takes part in one. */
+static bool begin_roll_call(rank *self)
+{
+    if (!self->control || !trm_launch_token())
+        return false;
+    if (trm_control_master(self->control))
+        self->ended_by = self->platform.transport->rank;
+    if (self->ended_by == NO_RANK)
+        return false;
+    trm_roll_call_present(&self->roll, self->ended_by, trm_clock_now_ns());
+    return true;
+}
+
+/* Returns whether all ranks are there for MPI_Finalize. */
+static bool end_roll_call(rank *self)
+{
+    trm_roll_verdict verdict;
+    trm_roll_call_closed(&self->roll, trm_clock_now_ns());
+    while ((verdict = trm_roll_call_step(&self->roll, trm_clock_now_ns())) == TRM_ROLL_OPEN)
+        usleep(ROLL_SLEEP_US);
+    if (verdict == TRM_ROLL_DISMISS)
+        trm_launch_tell("dismissed", "");
+    return verdict == TRM_ROLL_FINALIZE;
+}
+
+/* `others_stay`: mpirun continues without this rank. MPICH's MPI_Finalize never returns once a rank has
+ * died; exiting without it is harmless if trireme started mpirun. */
+static void close_all(rank *self, int code, bool others_stay)
+{
+    unsigned wait_s = others_stay ? 0 : self->under_hydra && trm_launch_token() ? 1 : TRM_FINALIZE_WAIT_S;
+    uint64_t linger_ms = TRM_CLOSE_LINGER_MS;
+    trm_transport *transport = self->platform.transport;
+    bool has_roll_call = !others_stay && begin_roll_call(self);
+    close_files(self, code);
+    if (!transport)
+        return;
     trm_transport_mpi_exit_status(code, wait_s);
-    transport->ops->close(transport, TRM_CLOSE_LINGER_MS);
+    if (has_roll_call && !end_roll_call(self)) {
+        trm_transport_mpi_exit_status(code, 0);
+        if (self->ended_by != transport->rank) /* the leader needs nothing more from this rank */
+            linger_ms = 0;
+    }
+    trm_roll_call_close(&self->roll);
+    transport->ops->close(transport, linger_ms);
 }
 
 int trm_rank_run(const trm_options *options)
 {
-    rank self = {.spec = &options->spec, .sleep_us = TRM_LOOP_SLEEP_US_MIN};
+    rank self = {.spec = &options->spec, .ended_by = NO_RANK, .sleep_us = TRM_LOOP_SLEEP_US_MIN};
     trm_err err = {""};
     trm_end end = {0};
     trm_mpi_version mpi;

@@ -22,6 +22,7 @@
  *   0x1e TOKEN " unmounted " RANK \n    the state directory does not exist on this rank's host
  *   0x1e TOKEN " progress " TEXT \n     a line to be drawn over the one before
  *   0x1e TOKEN " result " NUMBER \n     the job is over: the launcher's exit status
+ *   0x1e TOKEN " dismissed " \n         some ranks are missing, and all others have closed their files
  *   0x1e TOKEN " left " RANK \n         this rank has exited on its own, without knowing the result
  *   0x1e TOKEN " leaderless " RANK \n   precedes "left" if the rank exits because it hears no leader
  *

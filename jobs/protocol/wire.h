@@ -18,6 +18,7 @@
  *       │ ── GONE ──────────────────▶ │   the sender believes that this rank (u32) has died
  *       │ ◀─────────────────── END ── │   the job has ended: clean up
  *       │ ── BYE ───────────────────▶ │   cleaned up
+ *       │ ◀───────── ROLL ──────────▶ │   afterwards: whether all ranks are there to finalize MPI (u8)
  *       │ ◀─────────────── RECOVER ── │   take over the runs of these stores on your host
  *       │ ── RECOVERED ─────────────▶ │   the runs that the rank has taken over
  *       │ ◀────────────────── COPY ── │   copy these runs of other hosts to yours (--replicas 2)
@@ -108,9 +109,10 @@ typedef enum trm_wire_type {
     TRM_WIRE_COPIED,
     TRM_WIRE_GONE,
     TRM_WIRE_TRANSFER,
-    TRM_WIRE_TRANSFERRED
+    TRM_WIRE_TRANSFERRED,
+    TRM_WIRE_ROLL
 } trm_wire_type;
-#define TRM_WIRE_TYPE_MAX TRM_WIRE_TRANSFERRED
+#define TRM_WIRE_TYPE_MAX TRM_WIRE_ROLL
 
 typedef struct trm_wire_header {
     uint8_t type;

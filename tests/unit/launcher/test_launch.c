@@ -271,10 +271,9 @@ trm_status __wrap_trm_mpirun_start(const trm_mpirun *self, const trm_mpirun_wher
 
 void __wrap_trm_mpirun_end_guard(trm_mpirun_process *process)
 {
-    if (process->guard) {
+    if (process->guard)
         close(process->lifeline_fd);
-        close(world.in);
-    }
+    close(world.in);
     world.in = -1;
     process->guard = 0;
 }
@@ -398,6 +397,15 @@ static void an_mpirun_that_stays_is_ended_step_by_step(void **state)
          "before the job confirmed it; run the same");
     PLAY("", RUNS "1 signal; 2 result 4; 8 exit 1", "0 start; 1 USR1; 7 TERM; 8 status 4", "stopping");
     PLAY("HYDRA=1", RUNS "1 signal; 12 crash", "0 start; 1 TERM; 11 KILL; 12 status 4", "");
+}
+
+static void dismissed_ranks_leave_mpirun_to_its_guard(void **state)
+{
+    PLAY("", RUNS "1 result 0; 2 dismissed", "0 start; 2.2 status 0", "!trireme");
+    PLAY("", RUNS "1 signal; 2 result 4; 2 dismissed", "0 start; 1 USR1; 2.2 status 4", "stopping");
+    PLAY("", RUNS "0 lock; 1 result 0; 1 dismissed; 7 exit 1", "0 start; 6 TERM; 7 status 0", "!trireme");
+    PLAY("", RUNS "1 result 4; 1 dismissed; 2 exit 1; 4 result 0; 4 exit 0", "0 start; 3 start; 4 status 0",
+         "relaunching");
 }
 
 static void signals_stop_the_job(void **state)
@@ -652,6 +660,7 @@ int main(void)
         command_test(a_record_that_cannot_be_read_does_not_prove_the_leader_gone),
         command_test(another_rank_coordinates_if_rank_0_cannot),
         command_test(an_mpirun_that_stays_is_ended_step_by_step),
+        command_test(dismissed_ranks_leave_mpirun_to_its_guard),
         command_test(signals_stop_the_job),
         command_test(a_lost_launch_is_repeated),
         command_test(a_frozen_launch_is_ended_and_repeated_over_tcp),

@@ -12,6 +12,7 @@
 #include "rank/rank.h"
 #include "inspect/report.h"
 #include "runtime/os/watchdog.h"
+#include "rank/roll_call.h"
 #include "workers/worker/worker.h"
 
 #include <poll.h>
@@ -121,6 +122,14 @@ bool trm_control_knows_end(const trm_control *self, const trm_end *end) { return
 uint64_t trm_control_dropped(const trm_control *self) { return 0; }
 const trm_master *trm_control_master(const trm_control *self) { return (void *)getenv("LEADS"); }
 
+trm_status trm_roll_call_init(trm_roll_call *self, trm_transport *transport, trm_err *err) { return TRM_OK; }
+void trm_roll_call_close(trm_roll_call *self) {}
+void trm_roll_call_receive(trm_roll_call *self, uint32_t from, trm_reader *body, uint64_t now_ns) {}
+void trm_roll_call_present(trm_roll_call *self, uint32_t leader, uint64_t now_ns) {}
+void trm_roll_call_closed(trm_roll_call *self, uint64_t now_ns) {}
+trm_roll_verdict trm_roll_call_step(trm_roll_call *self, uint64_t now_ns)
+{ return given("MISSING") ? TRM_ROLL_DISMISS : TRM_ROLL_FINALIZE; }
+
 trm_work *trm_report_begin(trm_background *background, const char *state_dir, trm_work *before)
 { NOTE("report(%u) ", world.turns); return NULL; }
 // clang-format on
@@ -206,6 +215,7 @@ static void from_start_to_end(void **state)
         {TOKEN "CODE=1 LEADS=1 WANTED=5", 1,
          "pool mpi segment worker control report(0) ~worker ~control finalize(1) close",
          "began 0\nready 0\nresult 1\n"},
+        {TOKEN "PMI_RANK=2 CODE=1 LEADS=1 MISSING=1", 1, "exit(1) close", "result 1\ndismissed"},
         {TOKEN "PMI_RANK=2 CODE=5", 5, "control ~worker ~control finalize(5)", "result 5\n"},
         {TOKEN "PMI_RANK=2 CODE=4 LEFT=1", 4, "exit(4)", "left 2\n"},
         {TOKEN "PMI_RANK=2 CODE=4 LEFT=1 PRRTE=1", 0, "exit(0)", "left 2\n"},
