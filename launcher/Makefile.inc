@@ -3,6 +3,7 @@
 libtrm_la_SOURCES += launcher/deadline.c launcher/deadline.h
 libtrm_la_SOURCES += launcher/find_mpirun.c launcher/find_mpirun.h
 libtrm_la_SOURCES += launcher/hosts.c launcher/hosts.h
+libtrm_la_SOURCES += launcher/job_watch.c launcher/job_watch.h
 libtrm_la_SOURCES += launcher/launch.c launcher/launch.h
 libtrm_la_SOURCES += launcher/launch_hosts.c launcher/launch_hosts.h
 libtrm_la_SOURCES += launcher/launchers.c launcher/launchers.h

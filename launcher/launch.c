@@ -12,7 +12,7 @@
 #include "scheduler/state/state_dir.h"
 #include "scheduler/state/state_look.h"
 #include "launcher/deadline.h"
-#include "inspect/job_status.h"
+#include "launcher/job_watch.h"
 #include "launcher/launch_hosts.h"
 #include "launcher/mpirun.h"
 #include "launcher/network.h"
@@ -40,14 +40,12 @@
 #define KILL_WAIT_MS 15000u  /* after SIGKILL: mpirun may be blocked on a file server */
 #define DIED_WAIT_MS 2000u   /* after a death in MPI_Init, for MPI to report it or go on */
 #define READ_WAIT_MS 1000u   /* for the last lines to be read after an interrupt */
-#define LEFT_WAIT_MS 15000u  /* for a sign of a leader after a rank has left */
 #define LEFT_FIRST_MS 5000u  /* before the first check: the result may follow, and a check may hang */
 #define LEFT_LOOK_MS 1000u   /* interval between checks for a leader */
 #define DRAIN_WAIT_MS 300u   /* to drain the pipes after mpirun has exited */
 #define PAUSE_MS 1000u       /* before the first relaunch; doubles each time */
 #define PAUSE_MS_MAX 30000u
 #define LEAVE_WAIT_MS 30000u    /* for the ranks of a lost launch to unlock the output */
-#define LOCK_WAIT_MS 300000u    /* for a file server to free a dead host's lock (NFS: 90 s) */
 #define HANDOVER_WAIT_MS 15000u /* for a rank 0 that has named a successor to unlock it */
 #define LOCK_LOOK_MS 100u       /* interval between checks of the lock */
 
@@ -69,25 +67,23 @@ typedef struct launch {
     int wait_status;
     trm_relay out, err;
     trm_network network;
-    int result;                /* -1: not known */
-    bool pushed;               /* a signal was sent to mpirun */
-    bool given_up;             /* mpirun was ended: no leader, or MPI froze or could not start */
-    uint64_t look_ns;          /* next check of the job record; 0: no rank has left */
-    uint64_t told_ms, told_ns; /* the record's timestamp; the last sign of life */
-    bool looked;               /* the record has been checked since a rank left */
-    bool leaderless;           /* a rank gave up on the leader since the record last changed */
-    uint64_t written_ns;       /* when the record was last seen to change */
-    uint64_t start_ns;         /* deadline for a rank's start-up message; 0: none */
-    uint64_t start_ms;         /* the record's timestamp when this mpirun started */
-    bool rank_runs;            /* a rank has reported that it runs */
-    bool mpi_runs;             /* MPI has started on all ranks */
-    bool rank_died;            /* a rank died before MPI had started */
-    uint32_t successor;        /* the rank that rank 0 has named to coordinate the next launch; 0: none */
-    char unmounted[16];        /* a rank whose host lacks the state directory; "": none */
-    const char *stuck;         /* why mpirun was ended before MPI had started; NULL: it was not */
-    uint64_t dismissed_ns;     /* when to leave mpirun to its guard; 0: the ranks were not dismissed */
-    uint64_t next_ns;          /* when the next signal goes to mpirun; 0: none is due */
-    int next_signal;           /* 0: stop waiting for mpirun */
+    int result;       /* -1: not known */
+    bool pushed;      /* a signal was sent to mpirun */
+    bool given_up;    /* mpirun was ended: no leader, or MPI froze or could not start */
+    uint64_t look_ns; /* next check of the job record; 0: no rank has left */
+    trm_job_watch watch;
+    bool start_extended;   /* the file system was away when `start_ns` had come */
+    uint64_t start_ns;     /* deadline for a rank's start-up message; 0: none */
+    uint64_t start_ms;     /* the record's timestamp when this mpirun started */
+    bool rank_runs;        /* a rank has reported that it runs */
+    bool mpi_runs;         /* MPI has started on all ranks */
+    bool rank_died;        /* a rank died before MPI had started */
+    uint32_t successor;    /* the rank that rank 0 has named to coordinate the next launch; 0: none */
+    char unmounted[16];    /* a rank whose host lacks the state directory; "": none */
+    const char *stuck;     /* why mpirun was ended before MPI had started; NULL: it was not */
+    uint64_t dismissed_ns; /* when to leave mpirun to its guard; 0: the ranks were not dismissed */
+    uint64_t next_ns;      /* when the next signal goes to mpirun; 0: none is due */
+    int next_signal;       /* 0: stop waiting for mpirun */
 } launch;
 
 /* ---- Output ----------------------------------------------------------------------------------- */
@@ -231,10 +227,10 @@ static void told(void *context, const char *kind, const char *text)
     } else if (strcmp(kind, "unmounted") == 0) {
         snprintf(self->unmounted, sizeof self->unmounted, "%s", text);
     } else if (strcmp(kind, "leaderless") == 0) {
-        self->leaderless = true;
+        self->watch.leaderless = true;
     } else if (strcmp(kind, "left") == 0 && !self->look_ns && self->result < 0) {
-        self->told_ns = self->written_ns = trm_clock_now_ns();
-        self->look_ns = self->told_ns + (self->leaderless ? 0 : LEFT_FIRST_MS * TRM_NS_PER_MS);
+        trm_job_watch_begin(&self->watch);
+        self->look_ns = trm_clock_now_ns() + (self->watch.leaderless ? 0 : LEFT_FIRST_MS * TRM_NS_PER_MS);
     }
 }
 
@@ -276,50 +272,9 @@ static void on_person(launch *self, const struct signalfd_siginfo *info)
     trm_watchdog_interrupt();
 }
 
-/* Reads the job record's timestamp; 0 if there is none. Returns TRM_EIO if the file system fails. */
-static trm_status read_written_ms(const launch *self, uint64_t *out)
-{
-    trm_json_doc doc;
-    uint8_t *bytes;
-    size_t len;
-    trm_err err;
-    *out = 0;
-    trm_status status =
-        trm_record_read(self->options->spec.state_dir, trm_fs_posix(), &doc, &bytes, &len, &err);
-    if (status != TRM_OK)
-        return status;
-    *out = trm_json_get_u64(&doc, trm_json_root(&doc), "written_ms", 0);
-    trm_json_doc_close(&doc);
-    free(bytes);
-    return TRM_OK;
-}
-
 static uint64_t record_written_ms(const launch *self)
 {
-    uint64_t written_ms;
-    read_written_ms(self, &written_ms);
-    return written_ms;
-}
-
-/* Whether the job has a leader. A leader updates the job record and holds the output lock. A full disk or an
- * unreachable server stops the updates, and a bad mount on this host hides them, so the lock or a read error
- * also counts for a while. But a frozen leader keeps its lock, so neither counts once a rank has given up on
- * the leader. */
-static bool is_led(launch *self, uint64_t now_ns)
-{
-    uint64_t written_ms;
-    bool is_hidden = read_written_ms(self, &written_ms) == TRM_EIO;
-    if (!self->looked) /* the first read does not prove a live writer */
-        self->told_ms = written_ms;
-    self->looked |= !is_hidden;
-    if (written_ms && written_ms != self->told_ms) {
-        self->leaderless = false;
-        self->told_ms = written_ms;
-        self->written_ns = now_ns;
-        return true;
-    }
-    return !self->leaderless && now_ns < self->written_ns + LOCK_WAIT_MS * TRM_NS_PER_MS &&
-           (is_hidden || trm_state_in_use(self->options->spec.output_dir, trm_fs_posix()));
+    return trm_job_record_read(&self->options->spec).written_ms;
 }
 
 /* Terminates mpirun if a rank has left and the job has no leader: after remote ranks die, mpirun may wait
@@ -330,10 +285,9 @@ static void look_step(launch *self)
     uint64_t now_ns = trm_clock_now_ns();
     if (!self->mpirun.pid || !self->look_ns || now_ns < self->look_ns)
         return;
-    if (is_led(self, now_ns))
-        self->told_ns = now_ns;
+    uint64_t unled_ms = trm_job_watch_look(&self->watch);
     self->look_ns = now_ns + LEFT_LOOK_MS * TRM_NS_PER_MS;
-    if (now_ns < self->told_ns + LEFT_WAIT_MS * TRM_NS_PER_MS || self->next_ns || self->pushed)
+    if (unled_ms < TRM_UNLED_MS || self->next_ns || self->pushed)
         return;
     trm_warn("ranks have left and the job has no leader: terminating %s", self->command.launcher->name);
     self->given_up = true;
@@ -347,8 +301,16 @@ static void start_step(launch *self)
     if (!self->mpirun.pid || !self->start_ns || trm_clock_now_ns() < self->start_ns)
         return;
     self->start_ns = 0;
-    if (self->next_ns || self->pushed || record_written_ms(self) != self->start_ms)
+    if (self->next_ns || self->pushed)
         return;
+    trm_job_record record = trm_job_record_read(&self->options->spec);
+    if (record.written_ms != self->start_ms)
+        return;
+    if (record.was_away && !self->start_extended) { /* the ranks may have waited for it too */
+        self->start_extended = true;
+        expect_sign(self);
+        return;
+    }
     if (self->rank_died) {
         self->given_up = true;
         send_signal(self, self->command.launcher->end_signal);
@@ -528,7 +490,7 @@ static trm_network_loss loss_of(const launch *self)
 {
     if (self->rank_runs && !self->mpi_runs)
         return TRM_NETWORK_UNSTARTED;
-    return self->leaderless ? TRM_NETWORK_LEADERLESS : TRM_NETWORK_OTHER;
+    return self->watch.leaderless ? TRM_NETWORK_LEADERLESS : TRM_NETWORK_OTHER;
 }
 
 static void advise(const launch *self)
@@ -541,9 +503,10 @@ static void advise(const launch *self)
 static trm_status run_once(launch *self, uint32_t relaunch, trm_err *err)
 {
     self->result = -1;
-    self->next_ns = self->dismissed_ns = self->look_ns = self->told_ms = 0;
-    self->pushed = self->given_up = self->leaderless = self->rank_runs = self->mpi_runs = false;
-    self->rank_died = self->looked = false;
+    self->next_ns = self->dismissed_ns = self->look_ns = 0;
+    self->pushed = self->given_up = self->rank_runs = self->mpi_runs = false;
+    self->rank_died = self->start_extended = false;
+    self->watch = (trm_job_watch){.spec = &self->options->spec};
     self->successor = 0;
     self->unmounted[0] = 0;
     self->stuck = NULL;
@@ -594,7 +557,7 @@ static bool is_lost(const launch *self)
 /* Whether the launch never had a leader because voters could not find the state directory. */
 static bool lacks_mounts(const launch *self)
 {
-    return self->unmounted[0] && self->leaderless && record_written_ms(self) == self->start_ms;
+    return self->unmounted[0] && self->watch.leaderless && record_written_ms(self) == self->start_ms;
 }
 
 /* Do not relaunch after a start-up hang or without mounts: it would recur and cost the full timeout each
@@ -704,7 +667,7 @@ static trm_status prepare_again(launch *self, uint32_t done, trm_err *err)
              trm_network_fall_back(&self->network, loss_of(self)), ms / 1000, done + 1,
              self->options->relaunches);
     if (!wait_ms_undisturbed(self, ms) ||
-        !wait_for_ranks(self, self->successor ? HANDOVER_WAIT_MS : LOCK_WAIT_MS))
+        !wait_for_ranks(self, self->successor ? HANDOVER_WAIT_MS : TRM_LOCK_WAIT_MS))
         return TRM_OK;
     if (self->successor && trm_state_in_use(self->options->spec.output_dir, trm_fs_posix()))
         return trm_err_set(

@@ -35,6 +35,7 @@
 #define IDLE_PER_SLEEP 16u
 #define REPORT_MS 60000u      /* interval between reports of a running job */
 #define FILES_LINGER_MS 2000u /* wait at exit for an unresponsive file system */
+#define CLOSING_MS 30000u     /* the same while the log closes, without --io-timeout */
 #define ROLL_SLEEP_US 500u    /* between the steps of the roll call */
 #define NO_RANK UINT32_MAX
 
@@ -351,9 +352,9 @@ static void close_files(rank *self, int code)
         report(self);
     trm_work_detach(self->report);
     trm_worker_destroy(self->worker);
-    /* closing waits for the log's thread */
-    trm_watchdog_start(trm_spec_io_timeout_ms(self->spec), code, TRM_EXIT_INTERRUPTED, -1,
-                       TRM_IO_TIMEOUT_HINT);
+    /* Closing waits for the log's thread. The job has ended, so an outage is no longer worth waiting out. */
+    trm_watchdog_start(self->spec->io_timeout_ms ? self->spec->io_timeout_ms : CLOSING_MS, code,
+                       TRM_EXIT_INTERRUPTED, -1, TRM_IO_TIMEOUT_HINT);
     trm_control_destroy(self->control);
     trm_watchdog_stop();
     trm_neighbours_close(&self->neighbours);

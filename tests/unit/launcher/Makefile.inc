@@ -5,7 +5,7 @@ launcher_tests += tests/unit/launcher/test_launch
 tests_unit_launcher_test_launch_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_mpirun_init,--wrap=trm_mpirun_start,--wrap=trm_mpirun_end_guard
 tests_unit_launcher_test_launch_LDFLAGS += -Wl,--wrap=trm_mpirun_remove_files,--wrap=trm_hosts_ask,--wrap=trm_terminal_look
 tests_unit_launcher_test_launch_LDFLAGS += -Wl,--wrap=trm_clock_now_ns,--wrap=poll,--wrap=__poll_chk
-tests_unit_launcher_test_launch_LDFLAGS += -Wl,--wrap=kill,--wrap=waitid,--wrap=waitpid
+tests_unit_launcher_test_launch_LDFLAGS += -Wl,--wrap=kill,--wrap=waitid,--wrap=waitpid,--wrap=trm_record_read
 launcher_tests += tests/unit/launcher/test_launch_hosts
 tests_unit_launcher_test_launch_hosts_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=trm_machine_quota
 launcher_tests += tests/unit/launcher/test_ranks_per_host

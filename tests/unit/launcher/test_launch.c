@@ -5,6 +5,7 @@
 #include "runtime/base/clock.h"
 #include "scheduler/state/state_dir.h"
 #include "tests/support/command_case.h"
+#include "inspect/job_status.h"
 #include "launcher/hosts.h"
 #include "launcher/launch.h"
 #include "jobs/protocol/launched.h"
@@ -32,7 +33,7 @@ static struct {
     trm_options options;
     const char *script;
     char trace[1024], down[64], token[TRM_LAUNCH_TOKEN_BYTES];
-    int64_t now_ms;
+    int64_t now_ms, away_until_ms;
     unsigned polls, flood; /* lines that mpirun has yet to print */
     size_t printed, received;
     int in, out, err, reader, status;
@@ -102,6 +103,8 @@ static void act(const char *verb, const char *text)
         require(!rename("out", "moved") && !symlink("out", "out"), verb);
     } else if (!strcmp(verb, "reachable")) {
         require(!unlink("out") && !rename("moved", "out"), verb);
+    } else if (!strcmp(verb, "away")) { /* the file server, for so many seconds */
+        world.away_until_ms = world.now_ms + 1000 * (int64_t)number;
     } else if (!strcmp(verb, "lock")) {
         trm_state_dir_hold(&world.lock, &world.options.spec, trm_fs_posix(), NULL);
     } else if (!strcmp(verb, "unlock")) {
@@ -186,6 +189,16 @@ int __wrap_poll(struct pollfd *fds, nfds_t count, int ms)
 int __wrap___poll_chk(struct pollfd *fds, nfds_t count, int ms, size_t bytes)
 {
     return __wrap_poll(fds, count, ms);
+}
+
+__typeof__(trm_record_read) __real_trm_record_read, __wrap_trm_record_read;
+
+trm_status __wrap_trm_record_read(const char *state_dir, trm_fs *fs, trm_json_doc *doc, uint8_t **bytes,
+                                  size_t *len, trm_err *err)
+{
+    if (world.now_ms < world.away_until_ms)
+        world.now_ms = world.away_until_ms;
+    return __real_trm_record_read(state_dir, fs, doc, bytes, len, err);
 }
 
 int __wrap_kill(pid_t pid, int number)
@@ -364,6 +377,15 @@ static void a_record_that_cannot_be_read_does_not_prove_the_leader_gone(void **s
     PLAY(ONCE, RUNS "1 unreachable; 1 left 1; 200 result 0; 200 exit 0", "0 start; 200 status 0", "!trireme");
     PLAY(ONCE, RUNS "1 unreachable; 1 leaderless 1; 1 left 1; 17 exit 1", "0 start; 16 TERM; 17 status 5",
          "no leader");
+}
+
+static void a_file_server_may_be_away(void **state)
+{
+    PLAY(ONCE, RUNS "1 leaderless 1; 1 left 1; 2 away 300; 305 record; 309 result 0; 309 exit 0",
+         "0 start; 309 status 0", "!trireme");
+    PLAY("--io-timeout 10m", RUNS "0 lock; 1 left 1; 590 result 0; 590 exit 0", "0 start; 590 status 0",
+         "!trireme");
+    PLAY(ONCE, "9 away 300; 310 ready 0; 311 result 0; 311 exit 0", "0 start; 311 status 0", "!trireme");
 }
 
 static void missing_mounts_are_not_tried_again(void **state)
@@ -656,6 +678,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         command_test(the_result_is_the_leaders),
+        command_test(a_file_server_may_be_away),
         command_test(missing_mounts_are_not_tried_again),
         command_test(a_record_that_cannot_be_read_does_not_prove_the_leader_gone),
         command_test(another_rank_coordinates_if_rank_0_cannot),
