@@ -19,6 +19,7 @@
 #include "launcher/outlet.h"
 #include "launcher/pipes.h"
 #include "launcher/relay.h"
+#include "launcher/stop_signals.h"
 #include "runtime/os/terminal.h"
 #include "runtime/os/watchdog.h"
 
@@ -235,24 +236,6 @@ static void told(void *context, const char *kind, const char *text)
 }
 
 /* ---- Waiting ------------------------------------------------------------------------------------- */
-
-/* Leaves ignored signals ignored: nohup ignores SIGHUP, and a shell ignores SIGINT for a script's background
- * jobs. Blocking such a signal would deliver it to the signalfd. */
-static trm_status catch_signals(launch *self, trm_err *err)
-{
-    static const int of_person[] = {SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGUSR2};
-    struct sigaction before;
-    sigset_t set;
-    sigemptyset(&set);
-    sigaddset(&set, SIGCHLD);
-    for (size_t i = 0; i < sizeof of_person / sizeof of_person[0]; i++)
-        if (sigaction(of_person[i], NULL, &before) || before.sa_handler != SIG_IGN)
-            sigaddset(&set, of_person[i]);
-    sigprocmask(SIG_BLOCK, &set, NULL);
-    signal(SIGPIPE, SIG_IGN);
-    self->signal_fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
-    return self->signal_fd >= 0 ? TRM_OK : trm_err_errno(err, TRM_ELAUNCH, errno, "cannot wait for signals");
-}
 
 /* Programs may send a signal several times: timeout signals its child and then its group, Slurm a script and
  * all its descendants. So only another Ctrl-C from the terminal means "stop immediately". */
@@ -684,7 +667,7 @@ static trm_status prepare_again(launch *self, uint32_t done, trm_err *err)
 
 static trm_status run(launch *self, trm_err *err)
 {
-    trm_status status = catch_signals(self, err);
+    trm_status status = trm_stop_signals_catch(&self->signal_fd, err);
     if (status == TRM_OK)
         status = heed_signal(self, trm_launch_hosts_check(&self->hosts, self->signal_fd, err));
     self->success_known = stat_success(self, &self->success_then);

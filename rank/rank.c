@@ -7,6 +7,7 @@
 #include "runtime/base/diag.h"
 #include "runtime/os/machine.h"
 #include "runtime/mpi/pmix_deaths.h"
+#include "runtime/mpi/process_manager.h"
 #include "runtime/mpi/transport.h"
 #include "rank/control.h"
 #include "rank/idle_cores.h"
@@ -49,8 +50,10 @@ typedef struct rank {
     uint32_t ended_by; /* the rank whose master has ended the job, or NO_RANK */
     uint32_t sleep_us;
     uint64_t longest_turn_ns;
-    bool under_hydra; /* MPICH or a derivative */
-    bool all_refuse;  /* start-up fails for the same reason on every rank */
+    bool under_hydra;       /* MPICH or a derivative */
+    bool may_skip_finalize; /* mpirun goes on if this rank exits without MPI_Finalize */
+    bool has_told_epoch;
+    bool all_refuse; /* start-up fails for the same reason on every rank */
     uint64_t report_ns;
     trm_work *report; /* the latest report's work item, or NULL */
 } rank;
@@ -122,8 +125,14 @@ static bool worker_step(void *context, uint64_t now_ns, uint64_t *wake_ns)
 
 static void worker_set_master(void *context, uint32_t master, uint64_t epoch, uint64_t term)
 {
-    const rank *self = context;
+    rank *self = context;
+    char text[24];
     trm_worker_set_master(self->worker, master, epoch, term);
+    if (!epoch || self->has_told_epoch)
+        return;
+    self->has_told_epoch = true;
+    snprintf(text, sizeof text, "%llu", (unsigned long long)epoch);
+    trm_launch_tell_keeper("epoch", text);
 }
 
 static void worker_leave(void *context, const trm_end *end)
@@ -266,7 +275,7 @@ static trm_status check_ranks(const trm_options *options, const trm_transport *t
             "the launcher has started %u processes that are not connected by MPI: it belongs to a different "
             "MPI than this program. `trireme run` without a launcher finds the right one",
             started);
-    if (trm_launch_token() || !options->ranks || options->ranks == transport->ranks)
+    if (trm_launch_token() || trm_launch_is_local() || !options->ranks || options->ranks == transport->ranks)
         return TRM_OK;
     return trm_err_set(err, TRM_EUSAGE, "-n %u: already running under mpirun, with %u ranks", options->ranks,
                        transport->ranks);
@@ -277,6 +286,17 @@ static void name_rank(const trm_spec *spec, uint32_t number)
 {
     trm_diag_level level = trm_spec_diag_level(spec);
     trm_diag_configure(level, number == 0 && !spec->verbose ? -1 : (int)number);
+}
+
+static void tell_ready(rank *self)
+{
+    char library[PATH_MAX];
+    if (trm_launch_has_keeper() && trm_manager_allows_sign_off(library)) {
+        self->may_skip_finalize = true;
+        trm_launch_tell_keeper("sign-off", library);
+    }
+    if (self->platform.transport->rank == 0 || trm_launch_has_keeper())
+        trm_launch_tell("ready", "0");
 }
 
 static trm_status begin(rank *self, const trm_options *options, trm_err *err)
@@ -322,8 +342,7 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
         if (!local)
             self->platform.transport_name =
                 trm_rank_network_watch(self->spec, self->platform.transport->rank);
-        if (self->platform.transport->rank == 0)
-            trm_launch_tell("ready", "0");
+        tell_ready(self);
         status = check_ranks(options, self->platform.transport, started, err);
         self->all_refuse = status != TRM_OK;
     }
@@ -366,7 +385,7 @@ static void close_files(rank *self, int code)
 /* Returns whether this rank takes part in one. */
 static bool begin_roll_call(rank *self)
 {
-    if (!self->control || !trm_launch_token())
+    if (!self->control || !self->may_skip_finalize)
         return false;
     if (trm_control_master(self->control))
         self->ended_by = self->platform.transport->rank;
@@ -407,6 +426,7 @@ static void close_all(rank *self, int code, bool others_stay)
     }
     trm_roll_call_close(&self->roll);
     transport->ops->close(transport, linger_ms);
+    trm_launch_tell_keeper("finalized", "");
 }
 
 int trm_rank_run(const trm_options *options)
@@ -418,6 +438,7 @@ int trm_rank_run(const trm_options *options)
     unsigned number = trm_launched_number(); /* the launcher's index: to MPI, every process may be rank 0 */
     trm_mpi_version_of_library(&mpi);
     self.under_hydra = mpi.family == TRM_MPI_MPICH && !trm_launch_is_local();
+    self.may_skip_finalize = trm_launch_token() != NULL;
     if (self.under_hydra)
         signal(SIGUSR1, SIG_IGN);
     trm_status status = trm_rank_take_environment(options, &err);
@@ -440,7 +461,7 @@ int trm_rank_run(const trm_options *options)
     if (!knows && end.exit_code == TRM_EXIT_LAUNCH)
         trm_launch_tell("leaderless", text);
     trm_launch_tell(knows ? "result" : "left", text);
-    bool others_stay = !knows && trm_launch_token();
+    bool others_stay = !knows && self.may_skip_finalize;
     /* Open MPI 5 ends the launch once half of the ranks have exited with an error. */
     if (others_stay && mpi.by_prrte && end.exit_code == TRM_EXIT_INTERRUPTED)
         end.exit_code = TRM_EXIT_DONE;

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +18,7 @@
 #include <unistd.h>
 
 #define CHILD_VARIABLE "TRIREME_CHILD"
+#define OWN_LINK "/proc/self/exe"
 #define LIBRARIES_VARIABLE "LD_LIBRARY_PATH"
 #define ARGUMENTS_BYTES_MAX (4u << 20) /* twice what Linux allows by default */
 
@@ -47,7 +49,26 @@ static char **read_arguments(void)
 static const char *own_program(void)
 {
     const char *called = (const char *)(uintptr_t)getauxval(AT_EXECFN);
-    return called && called[0] == '/' ? called : "/proc/self/exe";
+    return called && called[0] == '/' ? called : OWN_LINK;
+}
+
+void trm_rank_execute(char *const *arguments)
+{
+    char path[PATH_MAX];
+    size_t count = 0;
+    while (arguments[count])
+        count++;
+    char **argv = count ? calloc(count + 2, sizeof *argv) : read_arguments();
+    if (!argv)
+        return;
+    if (count) {
+        argv[0] = program_invocation_name;
+        memcpy(argv + 1, arguments, count * sizeof *argv);
+    }
+    if (strcmp(own_program(), OWN_LINK) == 0 && realpath(OWN_LINK, path)) /* or the rank is named "exe" */
+        execv(path, argv);
+    execv(own_program(), argv);
+    free(argv);
 }
 
 /* ---- The user's environment ---------------------------------------------------------------------- */

@@ -1,4 +1,4 @@
-/* The two cases in which a rank executes its program anew, before it starts MPI or any thread. */
+/* The cases in which a rank executes its program anew, before it starts MPI or any thread. */
 #ifndef TRM_RANK_RANK_EXEC_H
 #define TRM_RANK_RANK_EXEC_H
 
@@ -14,5 +14,9 @@ trm_status trm_rank_take_environment(const trm_options *options, trm_err *err);
  * signal. So the rank runs as a child, while this process waits for it and turns a fatal signal into an exit
  * status. Returns in the child, which has executed the program again, or if there can be no child. */
 void trm_rank_become_child(void);
+
+/* In a keeper's child: executes this program with `arguments`, which end with NULL and lack the program's
+ * name. If there are none, repeats those of this process. Returns only after a failure, with errno set. */
+void trm_rank_execute(char *const *arguments);
 
 #endif

@@ -20,15 +20,16 @@ static char transport_name[TRM_NETWORK_NAME_BYTES];
  * otherwise. */
 void trm_rank_network_choose(const trm_options *options, unsigned number, unsigned started)
 {
-    trm_network_choice choice;
+    trm_network_choice choice = {.may_fall_back = false};
     trm_mpi_version mpi;
     uint32_t local_rank, local_ranks;
-    if (!trm_launch_token() && options->network != TRM_NETWORK_TCP)
-        return;
     trm_mpi_version_of_library(&mpi);
     trm_machine_local_rank(&local_rank, &local_ranks);
-    trm_network_choose(&choice, getenv(TRM_NETWORK_VARIABLE) ? TRM_NETWORK_TCP : options->network, &mpi,
-                       local_ranks == started);
+    if (trm_launch_token() || options->network == TRM_NETWORK_TCP)
+        trm_network_choose(&choice, getenv(TRM_NETWORK_VARIABLE) ? TRM_NETWORK_TCP : options->network, &mpi,
+                           local_ranks == started);
+    if (trm_launch_has_keeper() && !trm_launched_by_srun())
+        trm_network_tolerate_deaths(&mpi, local_ranks == started);
     if (number == 0 && choice.may_fall_back)
         trm_launch_tell("network", choice.is_trial ? "trial" : "other");
     if (number == 0 && choice.settings[0])

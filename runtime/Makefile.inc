@@ -33,6 +33,7 @@ libtrm_la_SOURCES += runtime/mpi/call_watchdog.c runtime/mpi/call_watchdog.h
 libtrm_la_SOURCES += runtime/mpi/mpi_version.c runtime/mpi/mpi_version.h
 libtrm_la_SOURCES += runtime/mpi/network_choice.c runtime/mpi/network_choice.h
 libtrm_la_SOURCES += runtime/mpi/pmix_deaths.c runtime/mpi/pmix_deaths.h
+libtrm_la_SOURCES += runtime/mpi/process_manager.c runtime/mpi/process_manager.h
 libtrm_la_SOURCES += runtime/mpi/transport.h
 libtrm_la_SOURCES += runtime/mpi/transport_local.c
 libtrm_la_SOURCES += runtime/mpi/transport_mpi.c

@@ -50,7 +50,7 @@ static const struct {
      "4\tThe job was interrupted. The same command resumes it.\n"
      "5\tA disk, mpirun, MPI or a host failed. When it works again, the same command resumes the job.\n"
      "\n"
-     "If you start mpirun yourself, it determines the exit status: check for _SUCCESS instead.\n"
+     "Your own mpirun exits with the same status, unless it has a recovery option.\n"
      "\n"
      "Environment:\n"
      "TMPDIR\tThe default for --scratch.\n"

@@ -7,6 +7,7 @@
 #include "jobs/model/names.h"
 #include "jobs/model/old_defaults.h"
 #include "jobs/protocol/launched.h"
+#include "launcher/rendezvous.h"
 #include "runtime/base/clock.h"
 
 #include <assert.h>
@@ -15,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* The job is the first argument, unless a command or the program itself is the job. */
@@ -37,7 +39,7 @@ static trm_status take_job(trm_spec *spec, trm_err *err)
 static trm_status place_output(trm_options *self, trm_err *err)
 {
     trm_spec *spec = &self->spec;
-    const char *told = trm_launch_token() ? getenv(TRM_OUTPUT_VARIABLE) : NULL;
+    const char *told = trm_launch_is_watched() ? getenv(TRM_OUTPUT_VARIABLE) : NULL;
     bool passed_on = strcmp(spec->output_dir, "-") == 0;
     if (!passed_on && !self->single)
         return TRM_OK;
@@ -114,17 +116,27 @@ static trm_status place_stdin(trm_spec *spec, trm_err *err)
     return TRM_OK;
 }
 
-/* An array file cannot have parts. Only our launcher delivers a single file, and not with --state; otherwise
- * it is the one part of a directory. */
+/* Under the user's own mpirun, release 0.3 wrote a directory. A job that has one keeps it. */
+static bool can_deliver_file(const trm_options *self)
+{
+    struct stat about;
+    if (trm_launch_token() || trm_launched_as(self->ranks) == TRM_LAUNCHED_ALONE)
+        return true;
+    if (self->spec.output_dir && stat(self->spec.output_dir, &about) == 0 && S_ISDIR(about.st_mode))
+        return false;
+    return trm_rendezvous_is_possible();
+}
+
+/* An array file cannot have parts. If it cannot be delivered as a single file, as with --state, it is the one
+ * part of a directory. */
 static trm_status take_array_format(trm_options *self, trm_err *err)
 {
     trm_spec *spec = &self->spec;
     if (spec->partitions > 1)
         return trm_err_set(err, TRM_EUSAGE, "--format %s writes one file: leave out --partitions",
                            spec->array_format);
-    bool has_launcher = trm_launch_token() || trm_launched_as(self->ranks) == TRM_LAUNCHED_ALONE;
     spec->partitions = 1;
-    self->single |= has_launcher && !spec->state_dir;
+    self->single |= !spec->state_dir && can_deliver_file(self);
     return trm_options_add_param(spec, "format", strlen("format"), spec->array_format, err);
 }
 

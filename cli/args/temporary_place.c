@@ -2,8 +2,10 @@
 
 #include "cli/args/temporary_place.h"
 
+#include "jobs/protocol/launched.h"
 #include "launcher/mpirun.h"
 #include "runtime/os/fs.h"
+#include "runtime/os/machine.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -41,12 +43,21 @@ static bool is_suitable(const char *dir, const char *here)
     return room >= AMPLE_BYTES || room >= free_bytes(here) / 2;
 }
 
+static bool has_ranks_elsewhere(const trm_options *options)
+{
+    uint32_t number, ranks_here;
+    if (trm_launched_as(options->ranks) == TRM_LAUNCHED_ALONE)
+        return false;
+    trm_machine_local_rank(&number, &ranks_here);
+    return ranks_here != trm_launched_count();
+}
+
 const char *trm_temporary_place(const trm_options *options, const char *here)
 {
     const char *places[] = {options->spec.scratch_dir, "/var/tmp", "/tmp"};
     trm_options without_ranks = *options; /* -n alone starts them all on this host */
     without_ranks.ranks = 0;
-    if (!trm_mpirun_wants_one_host(&without_ranks))
+    if (!trm_mpirun_wants_one_host(&without_ranks) || has_ranks_elsewhere(options))
         return here;
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++)
         if (is_suitable(places[i], here))

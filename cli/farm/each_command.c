@@ -11,9 +11,9 @@
 #include "cli/farm/farm_watch.h"
 #include "cli/farm/farm_work.h"
 #include "cli/farm/old_farm.h"
+#include "cli/run/under_mpirun.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/model/params.h"
-#include "jobs/protocol/launched.h"
 #include "runtime/os/child.h"
 #include "runtime/os/fs_retrying.h"
 #include "runtime/os/watchdog.h"
@@ -181,9 +181,6 @@ static int print_finished(trm_farm *self, trm_err *err)
 static int run_farm(trm_farm *self, trm_err *err)
 {
     trm_child remover = {0};
-    if (trm_launched_as(0) != TRM_LAUNCHED_ALONE)
-        return -(int)trm_err_set(err, TRM_ELAUNCH,
-                                 "`trireme each` starts mpirun itself: leave out mpirun or srun");
     self->settings.commands = (uint32_t)self->values.commands;
     self->settings.bash = self->commands.shell.bash_stands_in;
     self->settings.xpg_echo = self->commands.shell.xpg_echo;
@@ -228,6 +225,10 @@ static int carry_out(trm_farm *self, trm_err *err)
     trm_status status = compose(self, err);
     if (status == TRM_OK && self->options.finished)
         return print_finished(self, err);
+    const char *shared = self->options.has_output ? self->output : NULL;
+    int code;
+    if (status == TRM_OK && !self->options.dry_run && trm_under_mpirun_divide(&self->run, shared, &code))
+        return code;
     if (status == TRM_OK)
         status = trm_farm_values_read(&self->values, &self->options, err);
     if (status == TRM_OK)
@@ -252,6 +253,8 @@ int trm_each_command(int argc, char **argv)
     int code = status != TRM_OK ? -(int)status : self->options.help ? TRM_EXIT_DONE : carry_out(self, &err);
     if (status == TRM_OK && self->options.help)
         trm_help_print("each", false);
+    if (code == -(int)TRM_EUSAGE && !trm_under_mpirun_speaks())
+        code = TRM_EXIT_USAGE;
     if (code < 0)
         trm_error("%s", err.text);
     if (code == -(int)TRM_EUSAGE)
@@ -262,5 +265,5 @@ int trm_each_command(int argc, char **argv)
     trm_options_close(&self->run);
     trm_run_line_cut(&self->line, 0);
     free(self);
-    return code < 0 ? (int)trm_exit_code_of((trm_status)-code) : code;
+    return trm_under_mpirun_end(code < 0 ? (int)trm_exit_code_of((trm_status)-code) : code);
 }

@@ -54,10 +54,15 @@ static trm_status no_queue(const char *given, trm_err *err)
     return trm_err_set(err, TRM_EINPUT, "there is no queue in '%.700s': `trireme submit` creates one", given);
 }
 
+const char *trm_queue_arguments_path(const trm_queue_arguments *self)
+{
+    return self->queue ? self->queue : getenv("TRIREME_QUEUE");
+}
+
 trm_status trm_queue_arguments_open(const trm_queue_arguments *self, bool works, trm_queue_dir *out,
                                     trm_err *err)
 {
-    const char *given = self->queue ? self->queue : getenv("TRIREME_QUEUE");
+    const char *given = trm_queue_arguments_path(self);
     trm_fs *fs = trm_fs_retrying();
     char path[PATH_MAX];
     if (!given || !given[0])

@@ -11,6 +11,9 @@ typedef struct trm_queue_arguments {
     trm_writer ids;    /* uint64_t */
 } trm_queue_arguments;
 
+/* The queue's directory as the user has named it; NULL if not at all. */
+const char *trm_queue_arguments_path(const trm_queue_arguments *self);
+
 #define TRM_QUEUE_OPTION                                                                                     \
     {                                                                                                        \
         0, "queue", "DIR", trm_option_string, offsetof(trm_queue_arguments, queue), 0, 0, NULL               \

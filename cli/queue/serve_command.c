@@ -4,9 +4,9 @@
 
 #include "cli/queue/queue_arguments.h"
 #include "cli/run/serve_options.h"
+#include "cli/run/under_mpirun.h"
 #include "inspect/queue_view.h"
 #include "jobs/model/exit_code.h"
-#include "jobs/protocol/launched.h"
 #include "runtime/base/clock.h"
 #include "runtime/os/watchdog.h"
 
@@ -69,9 +69,9 @@ static int serve(trm_serve_options *options, const trm_queue_arguments *given, t
     service self = {0};
     uint64_t io_timeout_ms = trm_spec_io_timeout_ms(&options->run.spec);
     trm_queue_dir dir;
-    if (trm_launched_as(0) != TRM_LAUNCHED_ALONE)
-        return -(int)trm_err_set(err, TRM_ELAUNCH,
-                                 "`trireme serve` starts mpirun itself: leave out mpirun or srun");
+    int code;
+    if (trm_under_mpirun_divide(&options->run, trm_queue_arguments_path(given), &code))
+        return code;
     trm_queue_guard_calls(io_timeout_ms);
     trm_status status = trm_queue_arguments_open(given, true, &dir, err);
     if (status == TRM_OK)
@@ -81,7 +81,7 @@ static int serve(trm_serve_options *options, const trm_queue_arguments *given, t
     if (!options->run.spec.quiet)
         trm_info("serving %s%s%s", self.is_new ? "the empty queue " : "", dir.path,
                  options->idle ? "" : " until it is stopped (--idle ends it sooner)");
-    int code =
+    code =
         trm_queue_member_launch(&dir, self.allocation, false, &options->line, "trireme serve", io_timeout_ms);
     leave(&dir, &self, code);
     return code;
@@ -96,5 +96,7 @@ int trm_serve_command(int argc, char **argv)
     int code = status == TRM_OK ? serve(&options, &given, &err) : -(int)status;
     trm_watchdog_stop();
     trm_serve_options_close(&options);
-    return trm_queue_arguments_end(&given, code, &err);
+    if (code == -(int)TRM_EUSAGE && !trm_under_mpirun_speaks())
+        code = TRM_EXIT_USAGE;
+    return trm_under_mpirun_end(trm_queue_arguments_end(&given, code, &err));
 }

@@ -98,7 +98,7 @@ static int run_keeping_variables(int argc, char **argv, const char *command)
     for (int i = 0; !is_first && i < count && has_memory; i++)
         has_memory = putenv(variables[i]) == 0;
     if (has_memory)
-        return trm_run_command(argc, argv, command, false);
+        return trm_run_job(argc, argv, command, false);
     trm_error("no memory for the arguments");
     return TRM_EXIT_LAUNCH;
 }

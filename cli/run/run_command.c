@@ -9,27 +9,25 @@
 #include "cli/run/crash.h"
 #include "cli/run/output_name.h"
 #include "cli/run/shuffles.h"
+#include "cli/run/under_mpirun.h"
 #include "runtime/os/allocation.h"
-#include "runtime/mpi/transport.h"
+#include "runtime/mpi/process_manager.h"
 #include "launcher/deadline.h"
 #include "cli/args/help.h"
 #include "cli/args/kernels.h"
 #include "launcher/launch.h"
 #include "jobs/protocol/launched.h"
 #include "inspect/metrics.h"
-#include "runtime/mpi/mpi_version.h"
+#include "launcher/rendezvous.h"
 #include "cli/args/options.h"
 #include "rank/rank.h"
 #include "runtime/os/watchdog.h"
 
 #include <fcntl.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#define SILENT_MS 5000 /* lets rank 0 print the error: mpirun kills it when another rank fails */
 
 /* Whether this process prints the error. Usage and launch errors are the same everywhere, so only the first
  * process prints them. But a kernel may be missing on just one host. That must be the case if our launcher
@@ -37,10 +35,9 @@
 static bool speaks(trm_status status)
 {
     bool everywhere = status == TRM_EUSAGE || status == TRM_ELAUNCH;
-    if (trm_launched_number() == 0 || (trm_launch_token() && !everywhere))
+    if (trm_launch_is_watched() && !everywhere)
         return true;
-    poll(NULL, 0, SILENT_MS);
-    return !everywhere;
+    return trm_under_mpirun_speaks() || !everywhere;
 }
 
 static int refuse(trm_status status, const char *command, const trm_err *err)
@@ -62,35 +59,17 @@ static int refuse(trm_status status, const char *command, const trm_err *err)
     return code;
 }
 
-/* Refuses unconnected copies started by srun: each would start the job. Ranks are also unconnected if Open
- * MPI does not support srun's plugin. */
-static trm_status check_copies(trm_launched launched, trm_err *err)
-{
-    if (launched == TRM_LAUNCHED_ALONE || !trm_launched_by_srun())
-        return TRM_OK;
-    trm_mpi_version mpi;
-    trm_mpi_version_of_library(&mpi);
-    bool needs_pmi = mpi.family == TRM_MPI_OPEN && getenv("PMI_RANK") && !getenv("PMIX_RANK");
-    if (launched == TRM_LAUNCHED_RANK && !(needs_pmi && trm_transport_mpi_lacks_pmi()))
-        return TRM_OK;
-    if (trm_launch_token())
-        return trm_err_set(err, TRM_ELAUNCH,
-                           "srun has started %u processes that are not connected by MPI: %s needs "
-                           "--mpirun-option=--mpi=%s; check SLURM_MPI_TYPE and `srun --mpi=list`",
-                           trm_launched_count(), mpi.name, trm_mpi_srun_plugin(&mpi));
-    return trm_err_set(err, TRM_ELAUNCH,
-                       "srun has started %u copies of this command instead of one MPI job: add --mpi=%s (for "
-                       "%s), or run the command once, without srun",
-                       trm_launched_count(), trm_mpi_srun_plugin(&mpi), mpi.name);
-}
-
-/* Pipes need our launcher, because mpirun owns the ranks' standard input and output. */
+/* mpirun passes on no descriptor but the standard ones. */
 static trm_status check_pipes(const trm_options *options, trm_launched launched, trm_err *err)
 {
     const trm_spec *spec = &options->spec;
-    if ((!spec->result && !spec->stdin_path) || trm_launch_token())
+    if ((!spec->result && !spec->stdin_path) || trm_launch_is_watched())
         return TRM_OK;
-    if (launched != TRM_LAUNCHED_ALONE)
+    if (launched != TRM_LAUNCHED_ALONE && spec->stdin_path && (spec->pipes[0] || spec->more_pipes))
+        return trm_err_set(
+            err, TRM_EUSAGE,
+            "under mpirun or srun, only standard input can be a pipe: save the others to files");
+    if (launched != TRM_LAUNCHED_ALONE && !trm_rendezvous_is_possible())
         return trm_err_set(err, TRM_EUSAGE,
                            "%s works only if trireme starts mpirun itself: leave out mpirun or srun",
                            trm_spec_is_passed_on(spec) ? "-o -"
@@ -111,11 +90,23 @@ static int be_rank(trm_options *options)
 {
     options->spec.overwrite &= !trm_launch_keeps_output();
     trm_deadline_take(options, trm_clock_wall_ms(), trm_clock_now_ns());
-    if (trm_launched_by_srun() && trm_launched_count() > 1 && trm_launched_number() == 0 &&
-        !trm_launch_token() && !options->spec.quiet)
+    return trm_rank_run(options);
+}
+
+static int be_keeper(const trm_options *options, int argc, char **argv)
+{
+    const trm_spec *spec = &options->spec;
+    const char *shared = spec->output_dir;
+    int code;
+    if (trm_launched_by_srun() && !trm_manager_is_slurm_pmi2() && trm_launched_count() > 1 &&
+        trm_launched_number() == 0 && !spec->quiet)
         trm_info(
             "srun may end the job when a rank dies; use `trireme run` without srun in front to survive that");
-    return trm_rank_run(options);
+    if (trm_spec_is_passed_on(spec))
+        shared = NULL;
+    if ((spec->result || spec->stdin_path) && trm_under_mpirun_divide(options, shared, &code))
+        return code;
+    return trm_under_mpirun_launch(options, argc, argv);
 }
 
 static int be_launcher(trm_options *options, int argc, char **argv)
@@ -130,7 +121,7 @@ static int be_launcher(trm_options *options, int argc, char **argv)
     return code;
 }
 
-int trm_run_command(int argc, char **argv, const char *command, bool own_program)
+int trm_run_job(int argc, char **argv, const char *command, bool own_program)
 {
     static trm_file_calls calls; /* a hung thread may outlive this function */
     trm_options options;
@@ -150,22 +141,24 @@ int trm_run_command(int argc, char **argv, const char *command, bool own_program
     } else {
         trm_launched launched = trm_launched_as(options.ranks);
         if (status == TRM_OK)
-            status = check_copies(launched, &err);
+            status = trm_under_mpirun_check(launched, &err);
         if (status == TRM_OK)
             status = check_pipes(&options, launched, &err);
         if (status == TRM_OK)
             status = trm_kernel_find(&options.spec, &err);
         if (status == TRM_OK)
-            trm_crash_watch(&options.spec, launched == TRM_LAUNCHED_RANK ? (int)trm_launched_number() : -1,
-                            argc, argv);
-        if (status == TRM_OK && !trm_launch_token() && trm_launched_number() == 0) {
+            trm_crash_watch(&options.spec, trm_launch_is_watched() ? (int)trm_launched_number() : -1, argc,
+                            argv);
+        if (status == TRM_OK && !trm_launch_is_watched() && trm_launched_number() == 0) {
             trm_output_name_check(&options.spec);
             trm_metrics_begin(&metrics, options.metrics, &options.spec);
         }
         if (status != TRM_OK)
             code = refuse(status, command, &err);
-        else if (launched == TRM_LAUNCHED_RANK)
+        else if (trm_launch_is_watched())
             code = be_rank(&options);
+        else if (launched == TRM_LAUNCHED_RANK)
+            code = be_keeper(&options, argc, argv);
         else
             code = be_launcher(&options, argc, argv);
         trm_metrics_end(&metrics, code);
@@ -173,4 +166,9 @@ int trm_run_command(int argc, char **argv, const char *command, bool own_program
     }
     trm_options_close(&options);
     return code;
+}
+
+int trm_run_command(int argc, char **argv, const char *command, bool own_program)
+{
+    return trm_under_mpirun_end(trm_run_job(argc, argv, command, own_program));
 }

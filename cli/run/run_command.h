@@ -4,9 +4,11 @@
 
 #include <stdbool.h>
 
-/* argv[0] is the command's name. With `own_program` the kernel is this program. Runs as a rank if mpirun,
+/* argv[0] is the command's name. With `own_program` the kernel is this program. Keeps a rank if mpirun,
  * srun or a similar launcher started this process; otherwise starts mpirun. Prints any error and returns an
  * exit code. */
 int trm_run_command(int argc, char **argv, const char *command, bool own_program);
+/* The same, as a step of another command, which calls trm_under_mpirun_end itself. */
+int trm_run_job(int argc, char **argv, const char *command, bool own_program);
 
 #endif

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -25,9 +26,19 @@ const char *trm_launch_token(void)
     return token && strlen(token) == TRM_LAUNCH_TOKEN_BYTES - 1 ? token : NULL;
 }
 
+bool trm_launch_has_keeper(void)
+{
+    return getenv(TRM_KEEPER_VARIABLE) != NULL;
+}
+
+bool trm_launch_is_watched(void)
+{
+    return trm_launch_token() || trm_launch_has_keeper();
+}
+
 bool trm_launch_is_local(void)
 {
-    return trm_launch_token() && getenv(TRM_LOCAL_VARIABLE);
+    return trm_launch_is_watched() && getenv(TRM_LOCAL_VARIABLE);
 }
 
 /* ---- Launcher detection ------------------------------------------------------------------------------ */
@@ -147,6 +158,8 @@ static trm_launched launched_in_step(unsigned wanted)
  * one. Otherwise it would start that launcher recursively. */
 trm_launched trm_launched_as(unsigned wanted)
 {
+    if (trm_launch_has_keeper())
+        return TRM_LAUNCHED_RANK;
     if (!trm_launch_token())
         trm_mpi_caller_forget();
     const struct launcher *launcher = find_launcher();
@@ -209,9 +222,20 @@ unsigned trm_launch_coordinator(unsigned ranks)
     return rank < ranks ? rank : ranks - 1;
 }
 
+void trm_launch_tell_keeper(const char *kind, const char *text)
+{
+    char packet[LINE_BYTES_MAX];
+    int fd = (int)number_in(TRM_KEEPER_VARIABLE, INT32_MAX);
+    if (!fd)
+        return;
+    snprintf(packet, sizeof packet, "%s %s", kind, text);
+    send(fd, packet, strlen(packet), MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
 void trm_launch_tell(const char *kind, const char *text)
 {
     const char *token = trm_launch_token();
+    trm_launch_tell_keeper(kind, text);
     if (!token)
         return;
     char line[LINE_BYTES_MAX];

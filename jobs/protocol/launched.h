@@ -26,7 +26,14 @@
  *   0x1e TOKEN " left " RANK \n         this rank has exited on its own, without knowing the result
  *   0x1e TOKEN " leaderless " RANK \n   precedes "left" if the rank exits because it hears no leader
  *
- * mpirun's exit status is unreliable when ranks may die, so the leader reports the result itself. */
+ * mpirun's exit status is unreliable when ranks may die, so the leader reports the result itself.
+ *
+ * Under the user's own mpirun there is no token. Each rank has a keeper (launcher/keeper.h), and sends it the
+ * same messages as packets "KIND TEXT", on the descriptor in TRIREME_KEEPER. Every rank sends "ready", and:
+ *
+ *   "sign-off " LIBRARY    the keeper can sign off for this rank (runtime/mpi/process_manager.h)
+ *   "epoch " NUMBER        the launch has a leader
+ *   "finalized "           MPI_Finalize has returned */
 #ifndef TRM_JOBS_PROTOCOL_LAUNCHED_H
 #define TRM_JOBS_PROTOCOL_LAUNCHED_H
 
@@ -40,6 +47,7 @@
 #define TRM_RELAUNCH_VARIABLE "TRIREME_RELAUNCH"
 #define TRM_COORDINATOR_VARIABLE "TRIREME_COORDINATOR"
 #define TRM_LOCAL_VARIABLE "TRIREME_LOCAL"
+#define TRM_KEEPER_VARIABLE "TRIREME_KEEPER"
 #define TRM_NETWORK_VARIABLE "TRIREME_NETWORK"
 
 /* Environment variable that names the kernel directory. The default is the directory that was installed or
@@ -57,6 +65,10 @@ typedef enum trm_launched {
 
 /* The launcher's token, or NULL when this process has none. */
 const char *trm_launch_token(void);
+/* Whether this process is the child of a keeper. */
+bool trm_launch_has_keeper(void);
+/* Whether a launcher or a keeper has started it: it is a rank, and nothing else. */
+bool trm_launch_is_watched(void);
 /* How this process was started. `wanted` is the rank count from the command line, or 0 if none is given.
  * A command that another program's rank has started is alone, and loses that rank's variables here. */
 trm_launched trm_launched_as(unsigned wanted);
@@ -84,8 +96,10 @@ bool trm_launch_may_follow(void);
 /* The coordinator among `ranks` ranks: rank 0, unless the launcher names another. A relaunch may have fewer
  * ranks than the launch that chose it; the last rank then stands in. */
 unsigned trm_launch_coordinator(unsigned ranks);
-/* Sends a marked line to the launcher. Does nothing without a token. */
+/* Sends a marked line to the launcher, or a packet to the keeper. Does nothing without either. */
 void trm_launch_tell(const char *kind, const char *text);
+/* The same, only for a keeper. Never blocks. */
+void trm_launch_tell_keeper(const char *kind, const char *text);
 /* Forks a watcher that reports "died" if this process exits before trm_launch_watch_end. Call both on the
  * main thread, around MPI_Init. Returns the watcher's pid; 0 without a token, or if fork fails. */
 pid_t trm_launch_watch_begin(void);

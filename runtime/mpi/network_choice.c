@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define VALUE_BYTES 256u
 #define BLANKS " \t\r\n"
@@ -232,6 +233,32 @@ static void choose_for_open_mpi(trm_network_choice *out, trm_network_mode mode, 
         use_tcp(&settings);
     if (out->may_fall_back && mpi->by_prrte && !tuning_variable())
         name_uct_devices(&settings);
+}
+
+/* Slingshot's devices are not among those of RDMA. */
+static bool has_fast_device(void)
+{
+    char devices[VALUE_BYTES];
+    trm_rdma_list_active(devices, sizeof devices, "");
+    return devices[0] || access("/sys/class/cxi", F_OK) == 0;
+}
+
+void trm_network_tolerate_deaths(const trm_mpi_version *mpi, bool one_host)
+{
+    given settings;
+    if (!mpi->by_prrte || getenv("OMPI_MCA_mpi_ft_enable") || tuning_variable())
+        return;
+    read_environment(&settings);
+    if (one_host && !has_chosen(&settings)) /* shared memory does not break */
+        return;
+    read_files(&settings);
+    bool wants_ob1 = strcmp(settings.value[PML], "ob1") == 0;
+    if (!wants_ob1 && (is_choice(&settings, PML) || is_choice(&settings, MTL) || has_fast_device()))
+        return;
+    if (settings.value[BTL][0]) /* fault tolerance would replace a file's value */
+        setenv(variables[BTL], settings.value[BTL], 1);
+    setenv(variables[PML], "ob1", 1);
+    setenv("OMPI_MCA_mpi_ft_enable", "1", 1);
 }
 
 /* ---- MPICH and its derivatives ---------------------------------------------------------------------------

@@ -30,6 +30,11 @@ typedef struct trm_network_choice {
 void trm_network_choose(trm_network_choice *out, trm_network_mode mode, const trm_mpi_version *mpi,
                         bool one_host);
 
+/* For a rank whose mpirun may lack `--with-ft`: turns on Open MPI 5's fault tolerance, without which a broken
+ * TCP connection ends all ranks. It forces the pml ob1, so this does nothing where Open MPI might choose a
+ * faster one, or if the user has decided. May fork, like trm_network_choose. */
+void trm_network_tolerate_deaths(const trm_mpi_version *mpi, bool one_host);
+
 /* Names the transport that MPI has really opened: "ob1 (sm, tcp)", "ucx", "cm (ofi)", "ch4:ucx". Call it
  * after MPI_Init. */
 #define TRM_NETWORK_NAME_BYTES 128u

@@ -212,11 +212,17 @@ pid_t trm_topology_launcher_of(pid_t process)
     return 0;
 }
 
-/* Without a launcher, returns the parent. */
+/* Without a launcher, returns the parent. A keeper does not count: it is bound like its rank. */
 static pid_t find_launcher(void)
 {
     pid_t launcher = trm_topology_launcher_of(getpid());
-    return launcher ? launcher : getppid();
+    pid_t above;
+    char name[64];
+    if (launcher)
+        return launcher;
+    if (read_process(getppid(), name, sizeof name, &above) && strcmp(name, TRM_KEEPER_NAME) == 0)
+        return above;
+    return getppid();
 }
 
 /* The caller frees the result; NULL if it cannot be read. */

@@ -52,6 +52,9 @@ void trm_topology_divide(trm_topology *self, unsigned processes);
  * TRM_UNBOUND_VARIABLE when it tells srun not to bind. */
 bool trm_topology_set_is_shared(const trm_topology *self);
 #define TRM_UNBOUND_VARIABLE "TRIREME_UNBOUND"
+
+/* The name of the process between mpirun and a rank. It must not match `pkill trireme`. */
+#define TRM_KEEPER_NAME "trm-keeper"
 /* Returns the nearest ancestor of `process` that is a known launcher or its daemon; 0 if there is none. */
 pid_t trm_topology_launcher_of(pid_t process);
 /* How many cores that launcher may use; at least as many as this process was given. */

@@ -72,9 +72,6 @@ rm -r "$out"
 
 # ---- What is refused ----
 piped 'several outputs' 2 sessions users="$work/text" events=- -o - && is "$(wc -c <"$work/stdout")" 0
-name='within mpirun'
-"$mpirun" -n 1 "$trireme" run wordcount "$work/text" -o - >"$work/stdout" 2>"$work/err"
-is "$(grep -c 'leave out mpirun' "$work/err")" 1
 piped 'a job that fails' 1 --map 'exit 7' "$work/text" --max-attempts 1 -o - && is "$(wc -c <"$work/stdout") $(grep -c 'same command' "$work/err")" '0 0'
 
 # ---- One file ----

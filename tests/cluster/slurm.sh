@@ -147,6 +147,12 @@ srun_refused() { # PLUGIN RIGHT-PLUGIN
     else nothing_left "$title" && tried "$title"; fi
 }
 
+leader_dies_under_srun() {
+    name='srun --mpi=pmi2: the leader dies' on='srun --mpi=pmi2 -N 2 --ntasks-per-node 2'
+    start --voters 3 && lose_leader && done_after 0
+    on=
+}
+
 all_of() { # MPI PLUGIN WRONG-PLUGIN
     started_by="trireme run in $slurm"
     for plugin in "$2" ${TRM_TEST_FULL:+none "$3"}; do
@@ -164,7 +170,12 @@ TYPED
     title="srun --mpi=$2 starts the ranks"
     by_srun "$2"
     is_right "$title" $got 2
-    [ "$(grep -c 'srun may end the job when a rank dies' err)" = 1 ] || fail "$title" 'it does not say that no rank may die'
+    [ "$(grep -c 'srun may end the job when a rank dies' err)" = "$(echo "$2" | grep -c pmix)" ] ||
+        fail "$title" 'it is wrong about whether a rank may die'
+    title="srun --mpi=$2: pipes"
+    lines=$(seq 500000 | timeout -k 5 60 srun --mpi="$2" -N 2 -n 2 "$trireme" run --executors 1 --map cat - -o - 2>err | wc -l)
+    if [ "$lines" = 500000 ]; then tried "$title"; else fail "$title" "$lines lines"; fi
+    [ "$2" != pmi2 ] || leader_dies_under_srun
     srun_refused none "$2"
     srun_refused "$3" "$2"
 }

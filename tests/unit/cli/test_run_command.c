@@ -4,6 +4,7 @@
 
 #include "tests/support/command_case.h"
 #include "cli/args/kernels.h"
+#include "cli/run/under_mpirun.h"
 #include "launcher/launch.h"
 #include "inspect/metrics.h"
 #include "cli/args/options.h"
@@ -30,6 +31,14 @@ int __wrap_trm_launch(const trm_options *options, int argc, char **argv)
 {
     APPEND(did, "launch ");
     return 7;
+}
+
+__typeof__(trm_under_mpirun_launch) __wrap_trm_under_mpirun_launch;
+
+int __wrap_trm_under_mpirun_launch(const trm_options *options, int argc, char **argv)
+{
+    APPEND(did, "keep ");
+    return 9;
 }
 
 int __wrap_trm_rank_run(const trm_options *options)
@@ -78,14 +87,15 @@ static void run(const char *line, int closed_fd, const char *does, const char *s
 static void a_process_takes_its_role(void **state)
 {
     run("./j - -o -", -1, "metrics launch 7", NULL);
-    run("PMI_RANK=0 PMI_SIZE=2 TRIREME_KEEP=1 ./j -o o --overwrite", -1, "metrics rank overwrite 8", NULL);
-    run("PMIX_RANK=1 ./j -o o --time-left 1h", -1, "rank deadline 8", NULL);
+    run("TRIREME_KEEPER=999 TRIREME_KEEP=1 ./j -o o --overwrite", -1, "rank overwrite 8", NULL);
+    run("PMI_RANK=0 PMI_SIZE=2 ./j -o o", -1, "metrics keep 9", NULL);
+    run("TRIREME_KEEPER=999 PMIX_RANK=1 ./j -o o --time-left 1h", -1, "rank deadline 8", NULL);
     run(TOKEN "./j - -o - --overwrite", -1, "rank overwrite 8", NULL);
     run(TOKEN "TRIREME_KEEP=1 ./j -o o --overwrite", -1, "rank 8", NULL);
     run("TRIREME_LAUNCH=short ./j -o o", -1, "metrics launch 7", NULL);
-    run(SRUN "PMIX_RANK=0 ./j -o o", -1, "metrics rank 8", "srun may end the job");
-    run(SRUN "PMIX_RANK=0 ./j -o o -q", -1, "metrics rank 8", NULL);
-    run(SRUN "PMIX_RANK=1 SLURM_PROCID=1 ./j -o o", -1, "rank 8", NULL);
+    run(SRUN "PMIX_RANK=0 ./j -o o", -1, "metrics keep 9", "srun may end the job");
+    run(SRUN "PMIX_RANK=0 ./j -o o -q", -1, "metrics keep 9", NULL);
+    run(SRUN "PMIX_RANK=1 SLURM_PROCID=1 ./j -o o", -1, "keep 9", NULL);
     run("SLURM_STEP_NUM_TASKS=1 ./j -o o", -1, "metrics launch 7", NULL);
 }
 
@@ -100,6 +110,7 @@ static void a_refusal_is_reported_once(void **state)
     run("PMIX_RANK=0 ./j -o -", -1, "2", "-o - works only");
     run("PMIX_RANK=0 ./j -o o --single", -1, "2", "--single works only");
     run("PMIX_RANK=0 ./j - -o o", -1, "2", "'-', works only");
+    run("PMI_RANK=0 PMI_SIZE=1 ./j /dev/fd/63 -o o", -1, "2", "only standard input");
     run("./j -o -", STDIN_FILENO, "metrics launch 7", NULL);
     run("./j - -o o", STDOUT_FILENO, "metrics launch 7", NULL);
     run("./j - -o o", STDIN_FILENO, "3", "standard input is closed");

@@ -81,6 +81,7 @@ void trm_transport_mpi_version(char *out, size_t bytes)
 void trm_network_choose(trm_network_choice *out, trm_network_mode mode, const trm_mpi_version *mpi, bool one_host)
 { *out = (trm_network_choice){given("FAST"), given("FAST") > 1, ""};
   if (given("FAST")) { NOTE("network(%d,%d) ", mode, one_host); strcpy(out->settings, given("FAST") > 1 ? "" : "A=b"); } }
+void trm_network_tolerate_deaths(const trm_mpi_version *mpi, bool one_host) { NOTE("tolerate "); }
 void trm_network_name(char out[TRM_NETWORK_NAME_BYTES]) { strcpy(out, "ucx"); }
 void trm_call_watchdog_start(uint64_t timeout_ms, trm_call_stuck_cb *stuck) { world.stuck_ms = timeout_ms; world.stuck = stuck; }
 bool trm_transport_mpi_give_up(int status) { world.watchdog_code = given("ENDED") ? 0 : status; return !given("ENDED"); }
@@ -227,6 +228,9 @@ static void from_start_to_end(void **state)
         {TOKEN "FAST=2 PMI_RANK=0 PMI_SIZE=1", 0, "network(0,1)", "began 0\nnetwork trial\nready"},
         {TOKEN "FAST=1 PMI_RANK=1 TRIREME_NETWORK=tcp", 0, "network(2,0)", "result"},
         {"FAST=1 MODE=2", 0, "network(2,0)", ""},
+        {"TRIREME_KEEPER=999 LEFT=1 CODE=4", 4,
+         "pool tolerate mpi segment worker control ~worker ~control finalize(4)", ""},
+        {"TRIREME_KEEPER=999 MPI_LOCALRANKID=0 PMI_FD=998 LEFT=1 CODE=4", 4, "exit(4)", ""},
         {"FAST=1", 0, "pool mpi", ""},
         {"FAILS=pool", 0, "pool mpi no-pool worker control", ""},
         {TOKEN "FAILS=mpi PMI_RANK=2", 5, "pool mpi ~pool ", "trireme[2]: error: no-mpi \nresult 5\n"},

@@ -15,6 +15,7 @@
 #define DEBIAN "# pml = cm\nbtl_base_warn=0\nmtl = ^ofi\nbtl = ^uct,openib,ofi\npml = ^ucx\n"
 
 static unsigned probes;
+static bool only_tolerates; /* as under the user's own mpirun */
 
 __typeof__(trm_transport_mpi_parameter_files) __wrap_trm_transport_mpi_parameter_files;
 void __wrap_trm_transport_mpi_parameter_files(char *out, size_t out_bytes)
@@ -32,7 +33,7 @@ static const char *choose(const char *library, trm_network_mode mode, bool one_h
     static char text[2048];
     char words[256], *rest;
     trm_mpi_version mpi;
-    trm_network_choice choice;
+    trm_network_choice choice = {.may_fall_back = false};
     clearenv();
     snprintf(words, sizeof words, "%s", variables);
     for (char *word = strtok_r(words, " ", &rest); word; word = strtok_r(NULL, " ", &rest)) {
@@ -41,7 +42,10 @@ static const char *choose(const char *library, trm_network_mode mode, bool one_h
     }
     trm_mpi_version_read(library, &mpi);
     probes = 0;
-    trm_network_choose(&choice, mode, &mpi, one_host);
+    if (only_tolerates)
+        trm_network_tolerate_deaths(&mpi, one_host);
+    else
+        trm_network_choose(&choice, mode, &mpi, one_host);
     text[0] = 0;
     for (size_t i = 0; i < COUNT(names); i++)
         if (getenv(names[i]))
@@ -76,6 +80,18 @@ static void one_host_uses_shared_memory_without_asking(void **state)
     assert_int_equal(probes, 0);
     ALONE(OPEN4, AUTO, "OMPI_MCA_pml=cm", "pml=cm | OMPI_MCA_pml=cm");
     ALONE(OPEN4, FAST, "", "pml=ucx | pml=ucx in site");
+}
+
+static void fault_tolerance_overrides_no_choice(void **state)
+{
+    only_tolerates = true;
+    HOSTS(OPEN4, AUTO, "", "");
+    ALONE(OPEN5, AUTO, "", "");
+    HOSTS(OPEN5, AUTO, "OMPI_MCA_mpi_ft_enable=0", "mpi_ft_enable=0 ");
+    put_file("site", "pml = ucx\nbtl = ^ofi\n");
+    HOSTS(OPEN5, AUTO, "", "");
+    HOSTS(OPEN5, AUTO, "OMPI_MCA_pml=ob1", "pml=ob1 btl=^ofi mpi_ft_enable=1 ");
+    only_tolerates = false;
 }
 
 static void what_is_left_out_stays_out(void **state)
@@ -221,6 +237,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         command_test(ucx_is_allowed_and_libfabric_is_not),
         command_test(one_host_uses_shared_memory_without_asking),
+        command_test(fault_tolerance_overrides_no_choice),
         command_test(what_is_left_out_stays_out),
         command_test(a_choice_is_followed_and_named),
         command_test(tcp_overrides_all),
