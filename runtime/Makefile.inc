@@ -58,6 +58,7 @@ libtrm_la_SOURCES += runtime/os/machine.c runtime/os/machine.h
 libtrm_la_SOURCES += runtime/os/mpi_caller.c runtime/os/mpi_caller.h
 libtrm_la_SOURCES += runtime/os/own_files.c runtime/os/own_files.h
 libtrm_la_SOURCES += runtime/os/parallel.c runtime/os/parallel.h
+libtrm_la_SOURCES += runtime/os/process_memory.c runtime/os/process_memory.h
 libtrm_la_SOURCES += runtime/os/rdma.c runtime/os/rdma.h
 libtrm_la_SOURCES += runtime/os/terminal.c runtime/os/terminal.h
 libtrm_la_SOURCES += runtime/os/topology.c runtime/os/topology.h

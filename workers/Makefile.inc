@@ -8,6 +8,7 @@ libtrm_la_SOURCES += workers/executor/executor_commands.c workers/executor/execu
 libtrm_la_SOURCES += workers/executor/executor_job.c
 libtrm_la_SOURCES += workers/executor/shared_plan.c workers/executor/shared_plan.h
 libtrm_la_SOURCES += workers/executor/executor_start.c
+libtrm_la_SOURCES += workers/executor/memory_watch.c workers/executor/memory_watch.h
 libtrm_la_SOURCES += workers/executor/pool.c workers/executor/pool.h
 libtrm_la_SOURCES += workers/executor/pool_self.h
 libtrm_la_SOURCES += workers/executor/pool_start.c
@@ -42,6 +43,7 @@ libtrm_la_SOURCES += workers/shuffle/shuffle_packs.c workers/shuffle/shuffle_sel
 libtrm_la_SOURCES += workers/shuffle/packer.c workers/shuffle/packer.h
 
 libtrm_la_SOURCES += workers/sort/arena.c workers/sort/arena.h
+libtrm_la_SOURCES += workers/sort/elastic_arena.c workers/sort/elastic_arena.h
 libtrm_la_SOURCES += workers/sort/collector.c workers/sort/collector.h
 libtrm_la_SOURCES += workers/sort/collector_merge.c
 libtrm_la_SOURCES += workers/sort/collector_self.h
@@ -66,6 +68,7 @@ libtrm_la_SOURCES += workers/sort/pair_bins.c workers/sort/pair_bins.h
 libtrm_la_SOURCES += workers/sort/collector_bins.c
 libtrm_la_SOURCES += workers/sort/sort.c workers/sort/sort.h
 libtrm_la_SOURCES += workers/sort/vector_table.c workers/sort/vector_table.h
+libtrm_la_SOURCES += workers/sort/vector_growth.c workers/sort/vector_growth.h
 
 libtrm_la_SOURCES += workers/task/attempt.h
 libtrm_la_SOURCES += workers/task/batch_blocks.c workers/task/batch_rows.c
@@ -109,6 +112,7 @@ libtrm_la_SOURCES += workers/task/task_inputs.c
 libtrm_la_SOURCES += workers/task/task_parts.c
 libtrm_la_SOURCES += workers/task/task_run.c
 libtrm_la_SOURCES += workers/task/task_runs.c
+libtrm_la_SOURCES += workers/task/task_memory.c workers/task/task_memory.h
 libtrm_la_SOURCES += workers/task/task_warnings.c
 
 libtrm_la_SOURCES += workers/worker/unacked.c workers/worker/unacked.h

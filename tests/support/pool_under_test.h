@@ -107,20 +107,12 @@ static inline void leak(void)
     }
 }
 
-#define LEFT_BYTES (4u << 20)
-
-/* All that it may but LEFT_BYTES, of which it uses nothing. */
+/* Far more than its share, of which it uses nothing. */
 static inline void map_much(void)
 {
-    struct rlimit limit;
-    void *all = MAP_FAILED;
-    if (getrlimit(RLIMIT_DATA, &limit))
+    if (mmap(NULL, 1u << 30, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0) ==
+        MAP_FAILED)
         abort();
-    for (size_t bytes = limit.rlim_cur; bytes > LEFT_BYTES && all == MAP_FAILED; bytes -= 1 << 18) {
-        all = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-        if (all != MAP_FAILED && munmap((char *)all + bytes - LEFT_BYTES, LEFT_BYTES))
-            abort();
-    }
     errno = 0;
 }
 

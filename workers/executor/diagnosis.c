@@ -4,12 +4,14 @@
 #include "workers/executor/supervisor.h"
 
 #include "runtime/base/signals.h"
+#include "runtime/os/process_memory.h"
 
 #include <assert.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 
 #define WHERE_BYTES 700u
@@ -63,6 +65,9 @@ static bool was_its_memory(const trm_diagnosis *self, const trm_channel *channel
     uint64_t limit = trm_executor_data_limit_bytes(self->memory_bytes);
     if (!limit || !self->memory_bytes)
         return false;
+    if (self->is_watched) /* then only the user's own limit refuses memory */
+        return channel->fault.refused ||
+               channel->fault.data_bytes + LEFT_BYTES > trm_process_limit(RLIMIT_DATA);
     if (channel->fault.refused || channel->fault.data_bytes + LEFT_BYTES > limit ||
         channel->fault.used_bytes > limit / 8 * 7)
         return true;
@@ -90,6 +95,12 @@ static trm_status describe_signal(const trm_diagnosis *self, const trm_channel *
     int number = WTERMSIG(self->wait_status);
     char room[TRM_SIGNAL_NAME_BYTES];
     const char *name = trm_signal_name(number, room);
+    uint64_t file_bytes_max = trm_process_limit(RLIMIT_FSIZE);
+    if (number == SIGXFSZ && file_bytes_max != UINT64_MAX) {
+        snprintf(how, HOW_BYTES, "died of %s at the file size limit of %" PRIu64 " KiB (raise `ulimit -f`)",
+                 name, file_bytes_max >> 10);
+        return TRM_EKERNEL;
+    }
     if (was_its_memory(self, channel, number == SIGKILL)) {
         snprintf(how, HOW_BYTES, "died of %s at its memory limit of %.0f MiB", name,
                  (double)self->memory_bytes / MIB);
@@ -113,6 +124,8 @@ static bool crashed_in_module(const trm_diagnosis *self, const trm_channel *chan
         return false;
     if (channel->board.in_module[TRM_PLACE_BYTES - 1]) /* a kernel has overwritten the board */
         return false;
+    if (self->over_memory) /* a user's kernel may have taken the memory just before */
+        return channel->board.is_bundled;
     int number = WTERMSIG(self->wait_status);
     return number == SIGSEGV || number == SIGBUS || number == SIGABRT || number == SIGFPE || number == SIGILL;
 }
@@ -127,6 +140,11 @@ trm_status trm_diagnosis_write(const trm_diagnosis *self, const trm_channel *cha
         status = TRM_ETIMEOUT;
     } else if (self->condemned) {
         snprintf(how, HOW_BYTES, "was killed: %.180s", self->condemned);
+    } else if (self->over_memory) {
+        snprintf(how, HOW_BYTES,
+                 "was killed at its memory limit of %.0f MiB (raise --memory, or lower --executors)",
+                 (double)self->memory_bytes / MIB);
+        status = TRM_ELIMIT;
     } else if (WIFEXITED(self->wait_status)) {
         status = describe_exit(self, channel, how);
     } else {
@@ -139,7 +157,7 @@ trm_status trm_diagnosis_write(const trm_diagnosis *self, const trm_channel *cha
             err, TRM_EINPUT,
             "input '%s' cannot be read, because its format's module %s: if the file is damaged, copy or "
             "write it again%s",
-            where, how, status == TRM_ELIMIT ? "; otherwise raise --memory" : "");
+            where, how, status == TRM_ELIMIT && !self->over_memory ? "; otherwise raise --memory" : "");
     }
     return trm_err_set(err, status, "executor %u (process %d) %s%s", self->executor, self->pid, how, where);
 }

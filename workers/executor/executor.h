@@ -51,13 +51,14 @@ typedef struct trm_executor_args {
     const trm_topology *topology;
     trm_grain grain;
     const struct trm_slots *slots; /* NULL: sets no variables */
+    bool is_watched;               /* the supervisor limits its memory (memory_watch.h) */
     trm_channels channels;
     uint64_t generation;
     int order_fd, wake_fd, output_fd; /* output_fd: the kernels' stdout and stderr */
     int parent;                       /* the supervisor's process id */
 } trm_executor_args;
 
-/* The RLIMIT_DATA of an executor with `memory_bytes`; 0 means no limit (sanitizer builds). */
+/* The memory limit of an executor with `memory_bytes`; 0 means no limit (sanitizer builds). */
 uint64_t trm_executor_data_limit_bytes(uint64_t memory_bytes);
 
 /* The executor's main function; call it in the newly forked child. */

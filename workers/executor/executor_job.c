@@ -5,7 +5,7 @@
 #include "workers/executor/shared_plan.h"
 #include "workers/runs/run_store.h"
 #include "workers/runs/timed_fs.h"
-#include "workers/task/kernel.h"
+#include "workers/task/kernel_jobs.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -50,6 +50,7 @@ static trm_status job_open(const trm_executor_place *place, void **out, trm_meta
         .params = &self->kernel.params,
         .run_store = place->run_store,
         .memory_bytes = place->memory_bytes,
+        .is_bundled = trm_kernel_is_bundled(&self->kernel),
         .executor = place->executor,
         .host_count = 1,
         .board = place->board,
@@ -116,6 +117,8 @@ static trm_status job_setup(void *job, trm_pool_setup_msg *setup, trm_err *err)
         status = take_split_points(self, setup->split_points_crc, err);
     if (status != TRM_OK)
         return status;
+    __atomic_store_n(&self->env.board->is_bundled, self->env.is_bundled, __ATOMIC_RELAXED);
+    __atomic_store_n(&self->env.board->reads_formats, trm_plan_has_formats(self->env.plan), __ATOMIC_RELAXED);
     self->setup = setup;
     self->plan_crc = setup->plan_crc;
     self->split_points_crc = setup->split_points_crc;

@@ -104,8 +104,8 @@ static void set_limits(const trm_executor_args *args)
     setrlimit(RLIMIT_CORE, &none);
     trm_machine_raise_files(); /* a merge has many runs open */
     uint64_t bytes = trm_executor_data_limit_bytes(args->place.memory_bytes);
-    if (bytes && trm_spec_limits_memory(args->place.spec) && !getrlimit(RLIMIT_DATA, &data) &&
-        data.rlim_max >= bytes) {
+    if (bytes && !args->is_watched && trm_spec_limits_memory(args->place.spec) &&
+        !getrlimit(RLIMIT_DATA, &data) && data.rlim_max >= bytes) {
         data.rlim_cur = bytes;
         setrlimit(RLIMIT_DATA, &data);
     }

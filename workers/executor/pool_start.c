@@ -8,6 +8,7 @@
 #include "runtime/os/fs.h"
 #include "runtime/os/machine.h"
 #include "runtime/os/descriptors.h"
+#include "runtime/os/process_memory.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -82,12 +83,15 @@ static trm_status take_cores(trm_pool *self, const trm_spec *spec, uint32_t loca
     return status;
 }
 
-/* How much an executor may map under `ulimit -v`. The other half is for libraries, stacks and the kernel. */
-static uint64_t address_space_bytes(void)
+/* The largest share that `ulimit -d` and `-v` allow. Half of the latter is for libraries and stacks. */
+static uint64_t share_bytes_max(void)
 {
-    struct rlimit limit;
-    return getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY ? limit.rlim_cur / 2
-                                                                                : UINT64_MAX;
+    uint64_t data = trm_process_limit(RLIMIT_DATA), address = trm_process_limit(RLIMIT_AS) / 2;
+    if (data > 2 * TRM_EXECUTOR_SLACK_BYTES)
+        data -= TRM_EXECUTOR_SLACK_BYTES;
+    else
+        data /= 2;
+    return data < address ? data : address;
 }
 
 /* Returns this rank's memory. Scratch in memory gets up to half of the host's first, or more if --memory
@@ -129,8 +133,8 @@ static trm_status take_memory(trm_pool *self, const trm_spec *spec, uint32_t loc
         self->capacity.gpus = (int32_t)self->slots.groups;
     }
     self->executor_memory_bytes = spec->command_bytes ? spec->command_bytes : own / self->executors;
-    if (!spec->command_bytes && self->executor_memory_bytes > address_space_bytes())
-        self->executor_memory_bytes = address_space_bytes();
+    if (!spec->command_bytes && self->executor_memory_bytes > share_bytes_max())
+        self->executor_memory_bytes = share_bytes_max();
     if (spec->command_bytes > bytes / self->executors && local_rank == 0)
         trm_warn("--memory: this host has only %llu MiB for each command that it runs",
                  (unsigned long long)(bytes / self->executors >> 20));

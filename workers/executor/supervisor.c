@@ -7,6 +7,8 @@
 #include "runtime/base/clock.h"
 #include "runtime/os/machine.h"
 #include "runtime/os/descriptors.h"
+#include "workers/executor/memory_watch.h"
+#include "workers/executor/slots.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -42,7 +44,8 @@ typedef struct child {
     uint64_t file_bytes;
     unsigned deaths;     /* consecutive deaths without a finished order */
     uint64_t respawn_ns; /* LIFE_WAITING */
-    bool timed_out, condemned;
+    trm_memory_watch memory;
+    bool timed_out, over_memory, condemned;
     char why[256];      /* the reason, if condemned */
     trm_pool_died died; /* LIFE_DEAD: to be sent */
 } child;
@@ -51,6 +54,7 @@ typedef struct supervisor {
     const trm_supervisor_args *args;
     child *children;
     int signal_fd;
+    bool watches_memory;
     pid_t own_pid, rank_pid;
     uint64_t hold_ns; /* no death is reported before this time */
     trm_writer out;
@@ -141,6 +145,8 @@ static void reap_child(supervisor *self, unsigned index)
     diagnosis.peak_bytes = (uint64_t)usage.ru_maxrss * 1024;
     if (trm_spec_limits_memory(self->args->spec))
         diagnosis.memory_bytes = self->args->executor_memory_bytes;
+    diagnosis.is_watched = self->watches_memory;
+    diagnosis.over_memory = at->over_memory;
     diagnosis.timeout_ms = at->timed_out ? self->args->spec->task_timeout_ms : 0;
     diagnosis.condemned = at->condemned ? at->why : NULL;
     trm_err err;
@@ -205,6 +211,7 @@ static _Noreturn void become_executor(supervisor *self, unsigned index, int outp
         .topology = args->topology,
         .slots = args->slots,
         .grain = (trm_grain)args->spec->bind,
+        .is_watched = self->watches_memory,
         .channels = args->channels,
         .generation = self->children[index].generation,
         .order_fd = args->order_fds[index],
@@ -218,7 +225,7 @@ static _Noreturn void become_executor(supervisor *self, unsigned index, int outp
 static void spawn(supervisor *self, unsigned index)
 {
     child *at = &self->children[index];
-    at->timed_out = at->condemned = false;
+    at->timed_out = at->over_memory = at->condemned = false;
     drain_orders(self->args->order_fds[index]);
     int ends[2] = {-1, -1};
     pid_t pid = -1;
@@ -239,6 +246,10 @@ static void spawn(supervisor *self, unsigned index)
     }
     setpgid(pid, pid); /* the child does this too, to avoid a race */
     at->life = LIFE_ALIVE;
+    at->memory = (trm_memory_watch){.pid = pid,
+                                    .board = &channel_of(self, index)->board,
+                                    .share_bytes = self->args->executor_memory_bytes,
+                                    .cores = self->args->slots->cores};
 }
 
 static uint64_t respawn_delay_ms(unsigned deaths)
@@ -441,6 +452,22 @@ static uint64_t run_timers(supervisor *self, uint64_t now_ns)
     return next_ns;
 }
 
+/* Kills executors that use too much memory. Returns the time of the next call, at most `next_ns`. */
+static uint64_t watch_memory(supervisor *self, uint64_t now_ns, uint64_t next_ns)
+{
+    for (unsigned i = 0; self->watches_memory && i < self->args->executors; i++) {
+        child *at = &self->children[i];
+        if (at->life != LIFE_ALIVE || at->over_memory)
+            continue;
+        at->over_memory = trm_memory_watch_finds_excess(&at->memory, now_ns);
+        if (at->over_memory)
+            end_child(at, SIGKILL);
+        if (at->memory.due_ns < next_ns)
+            next_ns = at->memory.due_ns;
+    }
+    return next_ns;
+}
+
 /* LSF stops a job by sending SIGUSR2 to every process. Executors die of it, which is no failure of their
  * tasks. One that handles it must not finish its task either: the signal may have killed a part of a
  * pipeline. */
@@ -466,6 +493,7 @@ static void turn(supervisor *self)
         polled[2 + i] = (struct pollfd){.fd = self->children[i].output_fd, .events = POLLIN};
     uint64_t now_ns = trm_clock_now_ns();
     uint64_t next_ns = run_timers(self, now_ns);
+    next_ns = watch_memory(self, now_ns, next_ns);
     send_deaths(self, now_ns);
     int wait_ms = next_ns == UINT64_MAX ? -1 : (int)((next_ns - now_ns) / TRM_NS_PER_MS + 1);
     /* An executor just started by run_timers is not in the poll set yet, so do not block. */
@@ -492,7 +520,7 @@ static void settle(supervisor *self)
     prctl(PR_SET_NAME, "trireme-pool");
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     static const int ignored[] = {SIGINT,  SIGTERM, SIGHUP,  SIGQUIT, SIGPIPE,
-                                  SIGALRM, SIGUSR1, SIGUSR2, SIGTSTP};
+                                  SIGALRM, SIGUSR1, SIGUSR2, SIGTSTP, SIGXFSZ};
     for (size_t i = 0; i < sizeof ignored / sizeof ignored[0]; i++)
         signal(ignored[i], SIG_IGN);
     signal(SIGCHLD, SIG_DFL);
@@ -528,6 +556,7 @@ _Noreturn void trm_supervisor_main(const trm_supervisor_args *args)
     self.args = args;
     self.own_pid = getpid();
     settle(&self);
+    self.watches_memory = trm_memory_watch_applies(args->spec);
     trm_writer_init(&self.out);
     self.children = calloc(args->executors, sizeof *self.children);
     if (self.signal_fd < 0 || !self.children)

@@ -4,10 +4,10 @@
  *     executor:  alive ── death ──▶ dead ── DIED is sent ──▶ told ── RESPAWN ──▶ waiting ── time ──▶ alive
  *
  * As the executors' parent, it alone reaps them, and they die with it. It reads their kernels' output,
- * kills attempts that take too long, and adopts processes that kernels leave running. It exits on STOP, or
- * when its socket closes because the rank is gone. It first kills all its descendants and removes the
- * scratch directory, unless that must be kept. On SIGUSR2 it kills the executors at once, and gives the rank
- * time to stop before it reports their deaths.
+ * kills attempts that take too long or too much memory, and adopts processes that kernels leave running. It
+ * exits on STOP, or when its socket closes because the rank is gone. It first kills all its descendants and
+ * removes the scratch directory, unless that must be kept. On SIGUSR2 it kills the executors at once, and
+ * gives the rank time to stop before it reports their deaths.
  */
 #ifndef TRM_WORKERS_SUPERVISOR_H
 #define TRM_WORKERS_SUPERVISOR_H
@@ -43,6 +43,8 @@ typedef struct trm_diagnosis {
     int wait_status;
     uint64_t peak_bytes;   /* resident */
     uint64_t memory_bytes; /* the executor's memory share; 0: it has no limit */
+    bool is_watched;       /* that limit is on memory in use, not on reservations */
+    bool over_memory;      /* killed for exceeding it */
     uint64_t timeout_ms;   /* not 0: killed for exceeding this task timeout */
     const char *condemned; /* not NULL: why the rank had it killed */
 } trm_diagnosis;

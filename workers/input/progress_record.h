@@ -26,8 +26,9 @@ typedef struct trm_board {
     /* the record's file, updated when the file changes; "": none. Messages use it for "FILE at byte
      * place_offset", best effort */
     char place[TRM_PLACE_BYTES];
-    uint32_t place_unit;             /* trm_place_unit of place_offset */
-    char in_module[TRM_PLACE_BYTES]; /* the file for which a format module is running; "": none is */
+    uint32_t place_unit;                /* trm_place_unit of place_offset */
+    char in_module[TRM_PLACE_BYTES];    /* the file for which a format module is running; "": none is */
+    uint32_t is_bundled, reads_formats; /* 1: the kernel comes with Trireme; inputs have a file format */
 } trm_board;
 
 static inline void trm_board_set_place(char place[TRM_PLACE_BYTES], const char *path)

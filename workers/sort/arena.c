@@ -34,7 +34,9 @@ trm_status trm_arena_open(trm_arena *self, uint64_t bytes, trm_err *err)
     bool huge = rounded >= HUGE_PAGE_BYTES;
     void *base = huge ? map_aligned(rounded) : map(rounded);
     if (base == MAP_FAILED)
-        return trm_err_errno(err, TRM_ENOMEM, errno, "cannot map %" PRIu64 " bytes of memory", bytes);
+        return trm_err_errno(
+            err, TRM_ENOMEM, errno,
+            "cannot map %" PRIu64 " bytes of memory (lower --memory, or raise `ulimit -d` and `-v`)", bytes);
     if (huge)
         madvise(base, (size_t)rounded, MADV_HUGEPAGE); /* only a hint: any page size works */
     self->base = base;

@@ -16,11 +16,28 @@ static void release(trm_collector *self)
     free(self);
 }
 
+static size_t per_data_set(const trm_collector *self, size_t bytes)
+{
+    return bytes / self->options.data_sets / TRM_ARENA_PAGE_BYTES * TRM_ARENA_PAGE_BYTES;
+}
+
 static trm_arena arena_of(const trm_collector *self, uint32_t data_set)
 {
-    const trm_collector_options *o = &self->options;
-    size_t share = o->arena.bytes / o->data_sets / TRM_ARENA_PAGE_BYTES * TRM_ARENA_PAGE_BYTES;
-    return (trm_arena){o->arena.base + data_set * share, share};
+    size_t share = per_data_set(self, self->options.arena.bytes);
+    return (trm_arena){self->options.arena.base + data_set * share, share};
+}
+
+static void open_table(trm_collector *self, uint32_t data_set)
+{
+    trm_arena arena = arena_of(self, data_set);
+    trm_vector_growth_init(&self->growth[data_set], arena, per_data_set(self, self->options.arena_bytes_max));
+    trm_vector_table_init(&self->tables[data_set], arena, self->options.seed);
+}
+
+static void shrink_tables(trm_collector *self)
+{
+    for (uint32_t i = 0; i < self->options.data_sets; i++)
+        trm_elastic_arena_shrink(&self->growth[i].arena);
 }
 
 static bool is_wide(const trm_collector *self, uint32_t data_set)
@@ -115,6 +132,7 @@ void trm_collector_abort(trm_collector *self)
 {
     trm_run_writer_abort(self->writer);
     trm_collector_drop_chunks(self);
+    shrink_tables(self);
     free(self->path);
     self->path = NULL;
     self->begun = false;
@@ -145,7 +163,7 @@ trm_status trm_collector_begin(trm_collector *self, const char *path, uint32_t t
             self->buffers[i].count_max = self->options.pairs_first;
         self->tables[i] = (trm_vector_table){0};
         if (is_wide(self, i))
-            trm_vector_table_init(&self->tables[i], arena_of(self, i), self->options.seed);
+            open_table(self, i);
     }
     trm_collector_turn_to(self, 0);
     self->begun = true;
@@ -154,6 +172,7 @@ trm_status trm_collector_begin(trm_collector *self, const char *path, uint32_t t
 
 static trm_status merge_spills(trm_collector *self, trm_err *err)
 {
+    shrink_tables(self);
     trm_status status = trm_collector_set_aside(self, err);
     return status == TRM_OK ? trm_collector_merge_chunks(self, err) : status;
 }
@@ -182,7 +201,7 @@ trm_status trm_collector_use_vectors(trm_collector *self, trm_vector_table **out
         trm_status status = spill_all(self, err);
         if (status != TRM_OK)
             return status;
-        trm_vector_table_init(&self->tables[0], arena_of(self, 0), self->options.seed);
+        open_table(self, 0);
         trm_collector_turn_to(self, 0);
     }
     self->on_trial = false;

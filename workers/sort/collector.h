@@ -32,7 +32,8 @@ typedef struct trm_collector_options {
     /* caller-owned memory for pairs and tables, at least TRM_COLLECTOR_BYTES_MIN; the collector allocates
      * only TRM_RUN_WRITER_BYTES more, a queue per data set and 4 bytes per partition */
     trm_arena arena;
-    uint32_t partitions; /* 1 … TRM_PARTITIONS_MAX */
+    size_t arena_bytes_max; /* to which large values may stretch it (elastic_arena.h); 0: they may not */
+    uint32_t partitions;    /* 1 … TRM_PARTITIONS_MAX */
     /* each has `partitions` consecutive partitions; 0: pairs for a reduce, treated as one */
     uint32_t data_sets;
     uint64_t record_bytes_max;                   /* limit for values; for keys, TRM_KEY_BYTES_MAX */
@@ -103,8 +104,8 @@ struct trm_pair_buffer *trm_collector_buffer(trm_collector *self);
  * ends. The caller may find keys in *out and change their values. Returns the error of a spill. */
 trm_status trm_collector_use_vectors(trm_collector *self, struct trm_vector_table **out, trm_err *err);
 /* After that: gets the value of an encoded key, valid until the next pair or vector. A new one is the fold's
- * identity. `len` fits the row and a merge. Returns TRM_EREFUSED if the key's value has another length, or
- * the error of a spill. */
+ * identity. `len` fits the row and a merge, and `key` is not in the table. Returns TRM_EREFUSED if the key's
+ * value has another length, or the error of a spill. */
 trm_status trm_collector_vector(trm_collector *self, void **out, const void *key, size_t key_len, size_t len,
                                 trm_err *err);
 /* Spills the remaining pairs and closes the run. Leaves no file on failure or if nothing was added. */

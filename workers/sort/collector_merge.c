@@ -110,6 +110,7 @@ static trm_status make_merge(merging *self, uint32_t data_set, trm_err *err)
     const trm_collector_options *o = &collector->options;
     trm_merge_options options = {.fs = o->fs,
                                  .arena = o->arena,
+                                 .arena_bytes_max = o->arena_bytes_max,
                                  .scratch_dir = collector->scratch_dir,
                                  .value_bytes_max = o->record_bytes_max,
                                  .merge_bytes = o->merge_bytes,

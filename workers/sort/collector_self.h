@@ -5,7 +5,7 @@
 #include "jobs/model/split_points.h"
 #include "workers/sort/collector.h"
 #include "workers/sort/pair_buffer.h"
-#include "workers/sort/vector_table.h"
+#include "workers/sort/vector_growth.h"
 
 /* A pair larger than its data set's share of the arena divided by this is spilled on its own. */
 #define TRM_COLLECTOR_PAIR_SHARE 4u
@@ -19,10 +19,11 @@ struct trm_collector {
     size_t pair_bytes_max;
     uint64_t value_bytes_max;
 
-    trm_collector_options options;            /* data_sets is at least 1 */
-    trm_pair_buffer *buffers;                 /* by data set */
-    uint32_t *ends;                           /* in a spill, by partition: the end of its entries */
-    trm_vector_table tables[TRM_OUTPUTS_MAX]; /* by data set, in the arena of its buffer; zero if unused */
+    trm_collector_options options;             /* data_sets is at least 1 */
+    trm_pair_buffer *buffers;                  /* by data set */
+    uint32_t *ends;                            /* in a spill, by partition: the end of its entries */
+    trm_vector_table tables[TRM_OUTPUTS_MAX];  /* by data set, in the arena of its buffer; zero if unused */
+    trm_vector_growth growth[TRM_OUTPUTS_MAX]; /* of those tables */
     trm_fold trial_fold; /* an open row at the length of its first value, while that is in the buffer */
     bool on_trial;
     trm_collector_paths paths;
@@ -63,7 +64,8 @@ trm_status trm_collector_write_sorted(trm_collector *self, trm_sort_entry *entri
  * that a fold has left. */
 trm_status trm_collector_write_bins(trm_collector *self, size_t *kept, trm_err *err);
 
-/* collector_vectors.c: trm_collector_add and trm_collector_spill for a data set with a vector table. */
+/* collector_vectors.c: trm_collector_add and trm_collector_spill for a data set with a vector table. The
+ * spill does not empty the table. */
 trm_status trm_collector_add_vector(trm_collector *self, const void *key, size_t key_len, const void *value,
                                     size_t len, trm_err *err);
 trm_status trm_collector_spill_vectors(trm_collector *self, trm_err *err);

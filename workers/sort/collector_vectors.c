@@ -27,9 +27,29 @@ trm_status trm_collector_spill_vectors(trm_collector *self, trm_err *err)
             status =
                 trm_run_writer_put(self->writer, entry->key, entry->key_len, entry->value, entry->len, err);
     }
-    trm_vector_table_clear(table);
     self->spills++;
     return status;
+}
+
+static trm_vector_growth *growth_of(trm_collector *self)
+{
+    return &self->growth[self->vectors - self->tables];
+}
+
+/* Sets *out to a new entry, or to NULL if not even an empty table of the largest size takes it. An empty
+ * table grows to that size, so this takes at most two turns. */
+static trm_status insert_after_spill(trm_collector *self, trm_vector_entry **out, const void *key,
+                                     size_t key_len, size_t len, trm_err *err)
+{
+    do {
+        trm_status status = trm_collector_spill_vectors(self, err);
+        if (status == TRM_OK)
+            status = trm_vector_growth_renew(growth_of(self), self->vectors, err);
+        if (status != TRM_OK)
+            return status;
+        *out = trm_vector_table_insert(self->vectors, key, key_len, len);
+    } while (!*out && !trm_vector_growth_has_ended(growth_of(self)));
+    return TRM_OK;
 }
 
 static const trm_fold *fold_of(const trm_collector *self)
@@ -66,6 +86,23 @@ static bool fold_into(trm_collector *self, const trm_vector_entry *entry, const 
     return true;
 }
 
+static bool is_in_table(trm_collector *self, const void *bytes)
+{
+    trm_arena arena = growth_of(self)->arena.current;
+    return (uintptr_t)bytes - (uintptr_t)arena.base < arena.bytes;
+}
+
+/* Like insert_after_spill, for a pair that the kernel emits from one of its vectors: growth would unmap it.
+ */
+static trm_status insert_in_place(trm_collector *self, trm_vector_entry **out, const void *key,
+                                  size_t key_len, size_t len, trm_err *err)
+{
+    trm_status status = trm_collector_spill_vectors(self, err);
+    trm_vector_table_clear(self->vectors);
+    *out = trm_vector_table_insert(self->vectors, key, key_len, len);
+    return status;
+}
+
 trm_status trm_collector_add_vector(trm_collector *self, const void *key, size_t key_len, const void *value,
                                     size_t len, trm_err *err)
 {
@@ -79,12 +116,12 @@ trm_status trm_collector_add_vector(trm_collector *self, const void *key, size_t
     }
     if (!found)
         fresh = trm_vector_table_insert(self->vectors, key, key_len, len);
-    if (!fresh) {
-        status = trm_collector_spill_vectors(self, err);
-        if (status != TRM_OK)
-            return status;
-        fresh = trm_vector_table_insert(self->vectors, key, key_len, len);
-    }
+    if (!fresh && (is_in_table(self, key) || is_in_table(self, value)))
+        status = insert_in_place(self, &fresh, key, key_len, len, err);
+    else if (!fresh)
+        status = insert_after_spill(self, &fresh, key, key_len, len, err);
+    if (status != TRM_OK)
+        return status;
     if (!fresh) /* many data sets share the arena */
         return trm_collector_spill_pair(self, key, key_len, value, len, err);
     if (len)
@@ -105,12 +142,12 @@ trm_status trm_collector_vector(trm_collector *self, void **out, const void *key
         *out = entry->value;
         return TRM_OK;
     }
-    while (!(entry = trm_vector_table_insert(self->vectors, key, key_len, len))) {
-        assert(self->vectors->count); /* an empty table takes half of its arena */
-        status = trm_collector_spill_vectors(self, err);
-        if (status != TRM_OK)
-            return status;
-    }
+    entry = trm_vector_table_insert(self->vectors, key, key_len, len);
+    if (!entry)
+        status = insert_after_spill(self, &entry, key, key_len, len, err);
+    if (status != TRM_OK)
+        return status;
+    assert(entry); /* an empty table takes half of its arena */
     trm_fold_identity(fold_of(self), entry->value, len);
     count_pair(self, key_len + len);
     *out = entry->value;

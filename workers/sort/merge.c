@@ -27,14 +27,14 @@ trm_status trm_merge_create(trm_merge **out, const trm_merge_options *options, t
     if (!self)
         return trm_err_set(err, TRM_ENOMEM, "no memory for a merge");
     self->options = *options;
-    if (!options->merge_bytes || options->merge_bytes > options->arena.bytes)
-        self->options.merge_bytes = options->arena.bytes;
+    trm_elastic_arena_init(&self->arena, options->arena, options->arena_bytes_max);
+    if (!options->merge_bytes || options->merge_bytes > self->arena.bytes_max)
+        self->options.merge_bytes = self->arena.bytes_max;
     self->options.scratch_dir = strdup(options->scratch_dir);
     for (uint32_t i = 0; i < TRM_SOURCES_MAX; i++) {
         self->folds |= options->fold[i] != NULL;
         self->folds_wide |= options->fold[i] && options->fold[i]->wide;
     }
-    self->group.base = options->arena.base;
     self->key = malloc(TRM_KEY_BYTES_MAX + KEY_SLACK);
     self->last_key = malloc(TRM_KEY_BYTES_MAX + KEY_SLACK);
     self->lost = TRM_MERGE_NOT_AN_INPUT;
@@ -86,6 +86,7 @@ void trm_merge_close(trm_merge *self)
     self->sources_count = 0;
     free(self->name);
     self->name = NULL;
+    trm_elastic_arena_shrink(&self->arena);
 }
 
 const trm_segment_at *trm_merge_lost(const trm_merge *self)
@@ -200,7 +201,7 @@ trm_status trm_merge_open_cursors(trm_merge *self, size_t first, uint32_t count,
     trm_slabs *slabs = &self->slabs;
     cursor_extras extras = choose_extras(self, self->sources + first, count);
     recent_files recent = {.room = 1 + self->fan_in * (TRM_MERGE_RECENT_FILES - 1) / TRM_MERGE_FAN_IN_MAX};
-    slabs->base = self->options.arena.base;
+    self->group.base = slabs->base = self->arena.current.base;
     slabs->sums.applies = trm_slab_sums_apply(self->options.order, self->options.fold[0]);
     slabs->prefetched =
         extras.record_bytes < TRM_SLAB_PREFETCHED_MAX ? extras.record_bytes : TRM_SLAB_PREFETCHED_MAX;

@@ -40,6 +40,7 @@ typedef struct trm_merge trm_merge;
 typedef struct trm_merge_options {
     trm_fs *fs;
     trm_arena arena;          /* caller-owned; at least TRM_MERGE_ARENA_BYTES_MIN */
+    size_t arena_bytes_max;   /* to which large values may stretch it (elastic_arena.h); 0: they may not */
     const char *scratch_dir;  /* private; where passes put their runs; copied */
     uint64_t value_bytes_max; /* of a value that `combine` emits */
     uint64_t merge_bytes;     /* size of the arena that will merge such a value; 0: of `arena` */

@@ -146,11 +146,11 @@ static size_t choose_first(const trm_merge *self, size_t *width)
 static trm_status reserve_vector(trm_merge *self, uint64_t largest, trm_err *err)
 {
     uint64_t needed = 2 * largest + TRM_MERGE_CURSORS_BYTES_MIN;
-    if (needed > self->options.arena.bytes)
+    if (needed > self->arena.current.bytes)
         return trm_err_set(err, TRM_ELIMIT,
                            "folding records of %" PRIu64 " bytes needs %" PRIu64
                            " bytes for merging, but there are %zu: raise --memory",
-                           largest, needed, self->options.arena.bytes);
+                           largest, needed, self->arena.current.bytes);
     self->vector_bytes = self->value_room_bytes / 8 * 8;
     self->vector = self->value_room - self->vector_bytes;
     return TRM_OK;
@@ -165,15 +165,21 @@ static trm_status reserve_value_room(trm_merge *self, trm_err *err)
     self->value_room_bytes = self->vector_bytes = 0;
     if (largest <= TRM_RUN_BLOCK_BYTES && !self->folds_wide)
         return TRM_OK;
-    if (largest > self->options.arena.bytes / 2)
+    if (2 * largest + TRM_MERGE_CURSORS_BYTES_MIN > self->arena.current.bytes) {
+        trm_status status =
+            trm_elastic_arena_grow(&self->arena, 2 * largest + self->arena.borrowed.bytes / 2, err);
+        if (status != TRM_OK)
+            return status;
+    }
+    if (largest > self->arena.current.bytes / 2)
         return trm_err_set(err, TRM_ELIMIT,
                            "a record of %" PRIu64 " bytes is larger than half of the memory for merging"
                            " (%zu bytes): raise --memory",
-                           largest, self->options.arena.bytes);
+                           largest, self->arena.current.bytes);
     /* Aligned, with room for a trailing NUL and the padding, because the kernel gets this buffer directly. */
-    size_t at = (self->options.arena.bytes - (size_t)largest - TRM_PAD_BYTES - 1) / 8 * 8;
-    self->value_room = self->options.arena.base + at;
-    self->value_room_bytes = self->options.arena.bytes - at;
+    size_t at = (self->arena.current.bytes - (size_t)largest - TRM_PAD_BYTES - 1) / 8 * 8;
+    self->value_room = self->arena.current.base + at;
+    self->value_room_bytes = self->arena.current.bytes - at;
     return self->folds_wide ? reserve_vector(self, largest, err) : TRM_OK;
 }
 

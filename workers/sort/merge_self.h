@@ -2,6 +2,7 @@
 #ifndef TRM_WORKERS_MERGE_SELF_H
 #define TRM_WORKERS_MERGE_SELF_H
 
+#include "workers/sort/elastic_arena.h"
 #include "workers/sort/folds.h"
 #include "workers/sort/merge.h"
 #include "workers/sort/slab.h"
@@ -17,6 +18,7 @@ typedef struct trm_merge_source {
 struct trm_merge {
     trm_group group; /* must be first: it is cast back to the merge */
     trm_merge_options options;
+    trm_elastic_arena arena;
     bool folds, folds_wide; /* some source does */
     trm_slabs slabs;
     const trm_sort_entry *listed_end; /* of the whole groups (slab_groups.h) */
@@ -46,7 +48,7 @@ struct trm_merge {
 /* Memory for cursors and their buffers. */
 static inline size_t trm_merge_cursors_room(const trm_merge *self)
 {
-    size_t room = self->options.arena.bytes - self->value_room_bytes - self->vector_bytes;
+    size_t room = self->arena.current.bytes - self->value_room_bytes - self->vector_bytes;
     return room < TRM_SORT_BYTES_MAX ? room : TRM_SORT_BYTES_MAX;
 }
 static inline uint32_t trm_merge_window_min(const trm_merge_source *source)

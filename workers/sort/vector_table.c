@@ -16,6 +16,11 @@ static size_t entry_bytes(size_t key_len)
     return sizeof(trm_vector_entry) + (key_len + 7) / 8 * 8;
 }
 
+const trm_vector_entry *trm_vector_entry_after(const trm_vector_entry *entry)
+{
+    return (const trm_vector_entry *)((const uint8_t *)entry + entry_bytes(entry->key_len));
+}
+
 static uint32_t link_to(const trm_vector_table *self, const void *entry)
 {
     return (uint32_t)((const uint8_t *)self->buckets - (const uint8_t *)entry);

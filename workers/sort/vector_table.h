@@ -44,6 +44,9 @@ trm_vector_entry *trm_vector_table_insert(trm_vector_table *self, const void *ke
 /* Returns `len` unused, aligned bytes, valid until the next insert or sort; or NULL. */
 void *trm_vector_table_spare(const trm_vector_table *self, size_t len);
 
+/* The table's `count` entries follow each other from `entries` on. Returns the end of this one. */
+const trm_vector_entry *trm_vector_entry_after(const trm_vector_entry *entry);
+
 /* Returns `count` sort entries in key order, followed by room for as many. */
 trm_sort_entry *trm_vector_table_sort(const trm_vector_table *self);
 static inline const trm_vector_entry *trm_vector_table_at(const trm_vector_table *self, trm_sort_key key)

@@ -11,9 +11,7 @@
  *     combine  COMBINE, nested in the others
  *     no task  ENDED
  *
- * Memory of an executor (`memory_bytes`): the process itself, the buffers of the stages, an eighth for a
- * large record, a quarter if inputs have a file format, and the rest is one arena that collector and merge
- * share. */
+ * task_memory.h divides the memory of an executor. */
 #ifndef TRM_WORKERS_TASK_CONTEXT_H
 #define TRM_WORKERS_TASK_CONTEXT_H
 
@@ -21,7 +19,7 @@
 #include "workers/sort/group_out.h"
 #include "workers/sort/merge.h"
 #include "workers/sort/pair_buffer.h"
-#include "workers/sort/vector_table.h"
+#include "workers/sort/vector_growth.h"
 #include "jobs/model/split_points.h"
 #include "workers/task/attempt.h"
 #include "workers/task/part_writer.h"
@@ -201,6 +199,7 @@ struct trm_attempt {
     trm_writer warnings; /* has room for the longest list */
     trm_key_sample sample;
     trm_vector_table sampled_vectors;
+    trm_vector_growth sampled_growth;
     trm_split_points split_points; /* borrows those of `env`, and adds the running map's place */
     trm_writer lost;
     trm_record_reader reader;
@@ -215,6 +214,7 @@ struct trm_attempt {
     trm_merge *merge;
     bool merging; /* this attempt has opened it */
     trm_arena arena;
+    size_t arena_bytes_max;    /* set with it */
     const trm_job *traced_job; /* whose reduces alone have used the arena since `traces` were zeroed */
     trm_pair_trace traces[TRM_OUTPUTS_MAX];
     trm_compress_policy policy;

@@ -4,6 +4,7 @@
 
 #include "runtime/base/clock.h"
 #include "workers/runs/run_store.h"
+#include "workers/task/task_memory.h"
 
 #include <limits.h>
 #include <string.h>
@@ -20,15 +21,8 @@ static trm_status need_arena(trm_attempt *self)
     self->traced_job = reduced;
     if (self->arena.base)
         return TRM_OK;
-    const trm_executor_env *env = self->env;
-    uint64_t fixed =
-        TRM_TASK_PROCESS_BYTES + TRM_TASK_STAGE_BYTES + trm_record_share(env) + trm_format_share(env);
-    uint64_t bytes = env->memory_bytes > fixed ? env->memory_bytes - fixed : 0;
-    if (bytes < env->memory_bytes / 4)
-        bytes = env->memory_bytes / 4;
-    if (bytes < TRM_TASK_ARENA_BYTES_MIN)
-        bytes = TRM_TASK_ARENA_BYTES_MIN;
-    return trm_arena_open(&self->arena, bytes, &self->err);
+    self->arena_bytes_max = trm_task_arena_bytes_max(self->env);
+    return trm_arena_open(&self->arena, trm_task_arena_bytes(self->env), &self->err);
 }
 
 /* ---- Stages ------------------------------------------------------------------------- */
@@ -55,30 +49,32 @@ static bool merges_and_collects(const trm_attempt *self)
     return self->stage.partitions && trm_stages_reads_runs(self->env->stages, self->stage_number);
 }
 
+static size_t first_half(size_t bytes)
+{
+    return bytes / 2 / TRM_ARENA_PAGE_BYTES * TRM_ARENA_PAGE_BYTES;
+}
+
 /* The part of the arena for the merge or the collector. If the task uses both, the collector gets the
  * first half, whose pages earlier maps have made resident. */
 static trm_arena share_of(const trm_attempt *self, bool merges)
 {
-    size_t half = self->arena.bytes / 2 / TRM_ARENA_PAGE_BYTES * TRM_ARENA_PAGE_BYTES;
+    size_t half = first_half(self->arena.bytes);
     if (!merges_and_collects(self))
         return self->arena;
     return !merges ? (trm_arena){self->arena.base, half}
                    : (trm_arena){self->arena.base + half, self->arena.bytes - half};
 }
 
-/* The smallest arena in which a later task may merge this task's pairs. */
-static size_t merged_in(const trm_attempt *self)
+/* The size to which large values may stretch that part. */
+static size_t share_bytes_max(const trm_attempt *self)
 {
-    return self->env->metadata->jobs_count > 1
-               ? self->arena.bytes / 2 / TRM_ARENA_PAGE_BYTES * TRM_ARENA_PAGE_BYTES
-               : self->arena.bytes;
+    return merges_and_collects(self) ? first_half(self->arena_bytes_max) : self->arena_bytes_max;
 }
 
-/* The inverse of need_arena: an executor's memory, in MiB, for an arena of `bytes`. */
-static uint64_t mib_for_arena(const trm_executor_env *env, uint64_t bytes)
+/* The smallest such size for a later task that merges this task's pairs. */
+static size_t merged_in(const trm_attempt *self)
 {
-    double left = 1 - (double)(trm_record_share(env) + trm_format_share(env)) / (double)env->memory_bytes;
-    return ((uint64_t)((double)(bytes + TRM_TASK_PROCESS_BYTES + TRM_TASK_STAGE_BYTES) / left) >> 20) + 1;
+    return self->env->metadata->jobs_count > 1 ? first_half(self->arena_bytes_max) : self->arena_bytes_max;
 }
 
 trm_status trm_attempt_check_width(trm_attempt *self, size_t numbers)
@@ -91,10 +87,10 @@ trm_status trm_attempt_check_width(trm_attempt *self, size_t numbers)
     if (self->env->metadata->jobs_count > 1 || self->shape->writes_data) /* see share_of */
         bytes = 2 * (bytes + TRM_ARENA_PAGE_BYTES);
     trm_status status = need_arena(self);
-    if (status != TRM_OK || bytes <= self->arena.bytes)
+    if (status != TRM_OK || bytes <= self->arena_bytes_max)
         return status;
     __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED); /* the record is good, so never skip it */
-    unsigned long long mib = mib_for_arena(self->env, bytes);
+    unsigned long long mib = trm_task_mib_for_arena(self->env, bytes);
     mib += mib / (RANK_SHARE - 1) + 1;
     return trm_err_set(&self->err, TRM_EREFUSED,
                        "folding values of %zu numbers needs %lluM of --memory per executor: raise --memory, "
@@ -129,6 +125,7 @@ trm_status trm_attempt_need_collector(trm_attempt *self)
     trm_collector_options options = {
         .fs = env->fs,
         .arena = share_of(self, false),
+        .arena_bytes_max = share_bytes_max(self),
         .record_bytes_max = trm_record_bytes_max(env),
         .merge_bytes = merged_in(self),
         .combine_context = self,
@@ -169,6 +166,7 @@ trm_status trm_attempt_need_merge(trm_attempt *self)
     trm_merge_options options = {
         .fs = env->fs,
         .arena = share_of(self, true),
+        .arena_bytes_max = share_bytes_max(self),
         .scratch_dir = scratch_dir,
         .value_bytes_max = trm_record_bytes_max(env),
         .order = maps ? &self->data[0].order : &self->keys,

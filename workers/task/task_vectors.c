@@ -33,6 +33,7 @@ static trm_status check_call(trm_attempt *self, char type, size_t count)
 static trm_status open_table(trm_attempt *self)
 {
     if (self->mode == TRM_EMIT_SAMPLE) {
+        trm_vector_growth_init(&self->sampled_growth, self->arena, self->arena_bytes_max);
         trm_vector_table_init(&self->sampled_vectors, self->arena, trm_clock_entropy());
         self->vectors = &self->sampled_vectors;
         return TRM_OK;
@@ -52,8 +53,10 @@ static trm_status sample_vector(trm_attempt *self, void **out, const void *key, 
         return trm_fold_refuse_lengths(entry->len, len, &self->err);
     if (!entry) {
         while (!(entry = trm_vector_table_insert(self->vectors, key, key_len, len))) {
-            assert(self->vectors->count);
-            trm_vector_table_clear(self->vectors);
+            assert(self->vectors->count || !trm_vector_growth_has_ended(&self->sampled_growth));
+            trm_status status = trm_vector_growth_renew(&self->sampled_growth, self->vectors, &self->err);
+            if (status != TRM_OK)
+                return status;
         }
         trm_fold_identity(&self->fold[self->task.source], entry->value, len);
         trm_key_sample_add(&self->sample, key, trm_key_group_len(&self->keys, key, key_len));
@@ -76,6 +79,7 @@ static trm_status find_or_add(trm_attempt *self, void **out, char type, const vo
     if (key_len > TRM_KEY_BYTES_MAX)
         return trm_err_set(&self->err, TRM_ERECORD, "a key of %zu bytes was emitted, the limit is %u",
                            key_len, TRM_KEY_BYTES_MAX);
+    key = memmove(self->rooms->emitted, key, key_len); /* it may lie in a vector, which growth unmaps */
     if (self->mode == TRM_EMIT_SAMPLE)
         return sample_vector(self, out, key, key_len, count * 8);
     return trm_collector_vector(self->collector, out, key, key_len, count * 8, &self->err);

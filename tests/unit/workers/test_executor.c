@@ -305,7 +305,7 @@ static trm_status look_around(uint32_t task, trm_report *report)
     CHECK(!getrlimit(RLIMIT_CORE, &limit) && !limit.rlim_max);
     CHECK(!getrlimit(RLIMIT_NOFILE, &limit) && limit.rlim_cur > 64);
 #ifndef TRM_SANITIZED
-    CHECK(!getrlimit(RLIMIT_DATA, &limit) && limit.rlim_cur == 56 * MIB + TRM_EXECUTOR_SLACK_BYTES);
+    CHECK(!getrlimit(RLIMIT_DATA, &limit) && limit.rlim_cur > 56 * MIB + TRM_EXECUTOR_SLACK_BYTES);
 #endif
     CHECK(read(open("/proc/self/oom_score_adj", O_RDWR), score, 7) < 0 || atoi(score) >= 500);
     unsigned shared = 0; /* bytes of the pool's channels that it could overwrite */

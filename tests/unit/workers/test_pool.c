@@ -185,6 +185,7 @@ static void a_leak_meets_its_limit(void **state)
 #ifndef TRM_SANITIZED
     fixture it;
     init(&it, 1);
+    it.spec.has_commands = true; /* their allocations fail; a kernel is killed */
     start(&it);
     trm_pool_event event = misbehave(&it, LEAK, TRM_ELIMIT);
     assert_says(event.err.text, "memory limit of 56 MiB");

@@ -4,6 +4,7 @@
 #include "runtime/base/crc32c.h"
 #include "tests/support/small_program.h"
 #include "workers/task/task_context.h"
+#include "workers/task/task_memory.h"
 
 #include <float.h>
 #include <sys/wait.h>
@@ -324,8 +325,15 @@ static void an_executor_divides_its_memory(void **state)
     succeeds();
     const trm_attempt *it = job.env.attempt;
     assert_int_equal(it->reader.room_max, 16u << 20);
-    assert_in_range(it->arena.bytes + it->reader.room_max + TRM_TASK_PROCESS_BYTES + TRM_TASK_STAGE_BYTES,
+    assert_in_range(it->arena_bytes_max + it->reader.room_max + TRM_TASK_PROCESS_BYTES + TRM_TASK_STAGE_BYTES,
                     127u << 20, (128u << 20) + TRM_ARENA_PAGE_BYTES);
+    assert_int_equal(it->arena.bytes, 40u << 20);
+
+    trm_plan plan = {.spare_bytes = 8u << 20};
+    trm_executor_env larger = {.spec = job.env.spec, .plan = &plan, .memory_bytes = 1u << 30};
+    assert_int_equal(trm_task_arena_bytes(&larger), 40u << 20); /* it spills as the smallest executor does */
+    larger.is_bundled = true;
+    assert_int_equal(trm_task_arena_bytes(&larger), trm_task_arena_bytes_max(&larger));
 }
 
 static int read_side(trm_task *task)

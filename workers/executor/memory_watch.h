@@ -1,0 +1,35 @@
+/* Holds a kernel to its share of memory by measuring what its executor uses.
+ *
+ * RLIMIT_DATA would also count what is only reserved: OpenBLAS takes 128 MiB per thread and touches little of
+ * it. So the supervisor measures each executor before it can have reached its limit, more often the nearer it
+ * is, and kills one that is above. Each process that a kernel starts has the same limit.
+ *
+ * The user's own `ulimit -d` or `-v` still counts reservations, and OpenBLAS retries a refused one for ever.
+ * That looks like a slow task, so the watch only warns of it, once per rank. */
+#ifndef TRM_WORKERS_MEMORY_WATCH_H
+#define TRM_WORKERS_MEMORY_WATCH_H
+
+#include "jobs/model/spec.h"
+#include "workers/executor/board.h"
+
+#include <sys/types.h>
+
+/* One per executor process. Set the first four fields, and zero the others. */
+typedef struct trm_memory_watch {
+    pid_t pid;
+    const trm_board *board;
+    uint64_t share_bytes;
+    unsigned cores;
+
+    uint64_t due_ns;                /* of the next measurement */
+    uint64_t progress, progress_ns; /* a digest of the board, and when it last changed */
+} trm_memory_watch;
+
+/* Whether the job's executors are watched. If not, they get RLIMIT_DATA where trm_spec_limits_memory says so:
+ * commands do, and kernels on a system whose /proc lacks the figures. */
+bool trm_memory_watch_applies(const trm_spec *spec);
+/* Measures the executor if that is due, and moves due_ns past `now_ns`. Returns true if it found the executor
+ * above its limit. */
+bool trm_memory_watch_finds_excess(trm_memory_watch *self, uint64_t now_ns);
+
+#endif
