@@ -6,6 +6,8 @@
 #include "jobs/model/exit_code.h"
 #include "jobs/trireme.h"
 #include "runtime/base/diag.h"
+#include "runtime/os/library_start.h"
+#include "workers/executor/executor_exec.h"
 #include "runtime/os/machine.h"
 #include "cli/run/run_command.h"
 
@@ -20,14 +22,19 @@ static int run_own_job(int argc, char **argv)
 
 TRM_API int main(int argc, char **argv)
 {
+    trm_executor_exec_resume(argv);
+    trm_library_start_unbind();
+    trm_library_start_drop_threads(argv);
     return run_own_job(argc, argv);
 }
 
-/* A program of interface 1 has its own main, which calls this (compat/trireme1.h). */
+/* A program of interface 1 has its own main, which calls this (compat/trireme1.h). Its executors stay forks,
+ * because that main may have prepared data for them. */
 TRM_API int trm_main(int argc, char **argv, const trm_job1 *job);
 
 int trm_main(int argc, char **argv, const trm_job1 *job)
 {
+    trm_library_start_unbind();
     const char *wrong = trm_interface1_declare(job);
     if (!wrong)
         return run_own_job(argc, argv);

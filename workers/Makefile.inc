@@ -5,6 +5,7 @@ libtrm_la_SOURCES += workers/executor/command_child.c workers/executor/command_c
 libtrm_la_SOURCES += workers/executor/diagnosis.c
 libtrm_la_SOURCES += workers/executor/executor.c workers/executor/executor.h
 libtrm_la_SOURCES += workers/executor/executor_commands.c workers/executor/executor_commands.h
+libtrm_la_SOURCES += workers/executor/executor_exec.c workers/executor/executor_exec.h
 libtrm_la_SOURCES += workers/executor/executor_job.c
 libtrm_la_SOURCES += workers/executor/shared_plan.c workers/executor/shared_plan.h
 libtrm_la_SOURCES += workers/executor/executor_start.c
@@ -14,6 +15,7 @@ libtrm_la_SOURCES += workers/executor/pool_self.h
 libtrm_la_SOURCES += workers/executor/pool_start.c
 libtrm_la_SOURCES += workers/executor/pool_wire.c workers/executor/pool_wire.h
 libtrm_la_SOURCES += workers/executor/slots.c workers/executor/slots.h
+libtrm_la_SOURCES += workers/executor/spec_copy.c workers/executor/spec_copy.h
 libtrm_la_SOURCES += workers/executor/supervisor.c workers/executor/supervisor.h
 
 include workers/input/Makefile.inc

@@ -118,6 +118,13 @@ bool trm_fs_posix_is_local(const char *path);
  * which the system would kill the job for. NULL removes the bound. Call it while no other thread uses files.
  */
 void trm_fs_posix_bound(const char *dir, uint64_t bytes);
+typedef struct trm_fs_bound {
+    char dir[TRM_FS_PATH_BYTES_MAX];
+    size_t dir_len; /* 0: there is no bound */
+    uint64_t bytes, used_max_bytes;
+} trm_fs_bound;
+/* This process's bound, for copying it whole across exec. */
+trm_fs_bound *trm_fs_posix_bound_state(void);
 /* Whether there is such a bound, and less than 1/16 of it is left. */
 bool trm_fs_posix_is_near_bound(void);
 

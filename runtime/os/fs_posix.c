@@ -88,11 +88,12 @@ bool trm_fs_posix_is_local(const char *path)
     return false;
 }
 
-static struct {
-    char dir[TRM_FS_PATH_BYTES_MAX];
-    size_t dir_len; /* 0: there is no bound */
-    uint64_t bytes, used_max_bytes;
-} bound;
+static trm_fs_bound bound;
+
+trm_fs_bound *trm_fs_posix_bound_state(void)
+{
+    return &bound;
+}
 
 static uint64_t used_bytes(void)
 {

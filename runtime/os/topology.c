@@ -334,6 +334,11 @@ trm_status trm_topology_bind(const trm_topology *self, trm_grain grain, unsigned
     return status;
 }
 
+bool trm_topology_binds_apart(const trm_topology *self, trm_grain grain)
+{
+    return !self->floating && (grain == TRM_GRAIN_CORE || self->each == self->count);
+}
+
 bool trm_topology_bind_set(const trm_topology *self, trm_grain grain, const uint64_t *set, unsigned count)
 {
     hwloc_bitmap_t all = hwloc_bitmap_alloc(), cpus = hwloc_bitmap_alloc();

@@ -68,6 +68,8 @@ unsigned trm_topology_machine_cores(const trm_topology *self);
 /* Binds the calling process to core (or node) `index`, modulo their number. Ignores a failure to set the
  * memory policy. TRM_ELAUNCH: the system refused the CPU binding. */
 trm_status trm_topology_bind(const trm_topology *self, trm_grain grain, unsigned index, trm_err *err);
+/* Whether that confines each process to its own share of the cores. */
+bool trm_topology_binds_apart(const trm_topology *self, trm_grain grain);
 /* Binds the calling process to the places of all the indexes, below `count`, whose bits are in `set`. Memory
  * comes from the node that first touches it. Returns false if that fails. */
 bool trm_topology_bind_set(const trm_topology *self, trm_grain grain, const uint64_t *set, unsigned count);

@@ -2,6 +2,7 @@
 #include "workers/executor/board.h"
 
 #include "runtime/base/crc32c.h"
+#include "runtime/os/shared_segment.h"
 
 #include <assert.h>
 #include <string.h>
@@ -15,18 +16,55 @@ _Static_assert(sizeof(trm_channel) % PAGE_BYTES == 0, "lanes are unmapped one by
 _Static_assert((TRM_RING_BYTES & (TRM_RING_BYTES - 1)) == 0, "positions wrap");
 _Static_assert(TRM_RING_RECORD_BYTES_MAX * 2 < TRM_RING_BYTES, "a record always fits at last");
 
-trm_status trm_channels_init(trm_channels *self, unsigned count, trm_err *err)
+static size_t bytes_for(unsigned count)
 {
-    size_t bytes = count * sizeof(trm_channel) + PAGE_BYTES;
-    void *memory = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    if (memory == MAP_FAILED)
-        return trm_err_set(err, TRM_ENOMEM, "no memory to share with %u executors", count);
-    *self = (trm_channels){.channel = memory, .count = count, .bytes = bytes};
+    return count * sizeof(trm_channel) + PAGE_BYTES;
+}
+
+static void lay_out(trm_channels *self, void *memory, unsigned count, int segment_id)
+{
+    *self = (trm_channels){
+        .channel = memory, .count = count, .bytes = bytes_for(count), .segment_id = segment_id};
     self->keep_scratch = (uint32_t *)(void *)(self->channel + count);
     self->left_behind = (char *)(self->keep_scratch + 1);
-    for (unsigned i = 0; i < count; i++)
+}
+
+static void reset_all(trm_channels *self)
+{
+    for (unsigned i = 0; i < self->count; i++)
         trm_channel_reset(&self->channel[i], 1);
+}
+
+trm_status trm_channels_init(trm_channels *self, unsigned count, trm_err *err)
+{
+    void *memory = mmap(NULL, bytes_for(count), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (memory == MAP_FAILED)
+        return trm_err_set(err, TRM_ENOMEM, "no memory to share with %u executors", count);
+    lay_out(self, memory, count, -1);
+    reset_all(self);
     return TRM_OK;
+}
+
+trm_status trm_channels_init_attachable(trm_channels *self, unsigned count, trm_err *err)
+{
+    int id;
+    void *memory = trm_shared_segment_create(&id, bytes_for(count));
+    if (!memory)
+        return trm_channels_init(self, count, err);
+    lay_out(self, memory, count, id);
+    reset_all(self);
+    return TRM_OK;
+}
+
+bool trm_channels_attach(trm_channels *self, unsigned count, int segment_id)
+{
+    size_t bytes;
+    void *memory = trm_shared_segment_attach(&bytes, segment_id);
+    if (!memory)
+        return false;
+    assert(bytes == bytes_for(count));
+    lay_out(self, memory, count, segment_id);
+    return true;
 }
 
 void trm_channels_close(trm_channels *self)

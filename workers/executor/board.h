@@ -7,7 +7,7 @@
  *             │         which reads their pipe
  *             └ ring    its messages (READY, REPORT); executor → rank
  *
- * Made with MAP_SHARED | MAP_ANONYMOUS before the forks. An executor unmaps all but its own channel. User
+ * Mapped before the forks. An executor unmaps all but its own channel. User
  * code may write anywhere in that, so readers check bounds, copy data before validating it, and verify the
  * ring's checksums.
  *
@@ -59,10 +59,15 @@ typedef struct trm_channels {
     uint32_t *keep_scratch; /* shared, after the channels; not mapped in executors */
     char *left_behind;      /* likewise; TRM_LEFT_BEHIND_BYTES, see trm_pool_leaves */
     size_t bytes;
+    int segment_id; /* for trm_channels_attach; -1: only forks can have them */
 } trm_channels;
 
 /* Errors: TRM_ENOMEM. Each process that exits normally calls trm_channels_close. */
 trm_status trm_channels_init(trm_channels *self, unsigned count, trm_err *err);
+/* The same, but with a segment_id if the system allows. */
+trm_status trm_channels_init_attachable(trm_channels *self, unsigned count, trm_err *err);
+/* Maps such channels again after exec. Returns false if that fails. */
+bool trm_channels_attach(trm_channels *self, unsigned count, int segment_id);
 void trm_channels_close(trm_channels *self);
 /* Unmaps everything but channel number `index`. */
 void trm_channels_keep_only(trm_channels *self, unsigned index);

@@ -349,10 +349,9 @@ static void open_job(executor *self)
     wake_rank(self, trm_clock_now_ns());
 }
 
-_Noreturn void trm_executor_main(const trm_executor_args *given)
+_Noreturn void trm_executor_serve(const trm_executor_args *given)
 {
     trm_executor_args args = *given;
-    trm_executor_prepare(&args);
     static executor self;
     self.args = &args;
     self.channel = &args.channels.channel[args.place.executor];

@@ -22,6 +22,8 @@
 #define TRM_EXECUTOR_PRINTED_TASK_BYTES 1024u
 /* Memory that an executor may use beyond its share, for code, libraries and the kernel's globals. */
 #define TRM_EXECUTOR_SLACK_BYTES (32ull << 20)
+#define TRM_EXECUTOR_ORDER_FD 3 /* after trm_executor_prepare */
+#define TRM_EXECUTOR_WAKE_FD 4
 
 /* An executor's identity and resources in the pool. */
 typedef struct trm_executor_place {
@@ -61,13 +63,16 @@ typedef struct trm_executor_args {
 /* The memory limit of an executor with `memory_bytes`; 0 means no limit (sanitizer builds). */
 uint64_t trm_executor_data_limit_bytes(uint64_t memory_bytes);
 
-/* The executor's main function; call it in the newly forked child. */
-_Noreturn void trm_executor_main(const trm_executor_args *args);
+/* The executor's loop; call it once the process is prepared. Only a queue's commands need topology and slots.
+ */
+_Noreturn void trm_executor_serve(const trm_executor_args *args);
 
 /* In executor_start.c. Sets up the new child as an executor: makes it die with its parent, creates its
  * process group, resets signals, closes all but its three descriptors, sets limits and binds it to a core.
  * Call it before any user code runs. */
 void trm_executor_prepare(trm_executor_args *args);
+/* The part of that which exec undoes. */
+void trm_executor_settle(trm_executor_args *args);
 /* Installs handlers that record a fatal signal or exit() in `fault`, and print the stack on a crash. They
  * replace a sanitizer's handlers, so a crash looks the same in every build. */
 void trm_executor_watch_faults(trm_fault *fault);

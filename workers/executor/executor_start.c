@@ -49,8 +49,8 @@ static void keep_own_descriptors(trm_executor_args *args)
     fcntl(3, F_SETFD, FD_CLOEXEC);
     fcntl(4, F_SETFD, FD_CLOEXEC);
     args->output_fd = STDERR_FILENO;
-    args->order_fd = 3;
-    args->wake_fd = 4;
+    args->order_fd = TRM_EXECUTOR_ORDER_FD;
+    args->wake_fd = TRM_EXECUTOR_WAKE_FD;
 }
 
 static void reset_signals(void)
@@ -117,24 +117,30 @@ static void set_limits(const trm_executor_args *args)
     }
 }
 
-void trm_executor_prepare(trm_executor_args *args)
+void trm_executor_settle(trm_executor_args *args)
 {
     /* The parent may have died between the fork and the prctl. */
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != args->parent)
         _exit(0);
-    setpgid(0, 0); /* so the kernel's children are killed with the executor */
-    reset_signals();
     char name[16];
     snprintf(name, sizeof name, "trireme-x%u", args->place.executor);
     prctl(PR_SET_NAME, name);
+    /* Keeps lines printed before a crash. A stream that has been used changes mode only with a new buffer. */
+    static char line[BUFSIZ];
+    setvbuf(stdout, line, _IOLBF, sizeof line);
+    trm_channels_keep_only(&args->channels, args->place.executor);
+}
+
+void trm_executor_prepare(trm_executor_args *args)
+{
+    trm_executor_settle(args);
+    setpgid(0, 0); /* so the kernel's children are killed with the executor */
+    reset_signals();
 
     trm_err err;
     trm_status bound = trm_topology_bind(args->topology, args->grain, args->place.executor, &err);
     keep_own_descriptors(args);
-    /* Keeps lines printed before a crash. A stream that has been used changes mode only with a new buffer. */
-    static char line[BUFSIZ];
-    setvbuf(stdout, line, _IOLBF, sizeof line);
     if (bound)
         trm_warn("%s; it runs unbound", err.text);
     set_limits(args);
@@ -143,7 +149,6 @@ void trm_executor_prepare(trm_executor_args *args)
         trm_slots_enter(args->slots, args->place.executor);
     if (args->place.run_store)
         setenv("TRIREME_SCRATCH", args->place.run_store, 1);
-    trm_channels_keep_only(&args->channels, args->place.executor);
 }
 
 /* ---- Kernel crashes and exits ------------------------------------------------------ */

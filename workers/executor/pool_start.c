@@ -124,6 +124,8 @@ static trm_status take_memory(trm_pool *self, const trm_spec *spec, uint32_t loc
     trm_topology_divide(self->topology, self->executors);
     unsigned cores = trm_topology_cores(self->topology) / self->executors;
     self->slots.cores = cores + !cores;
+    self->slots.threads_float =
+        !trm_spec_runs_commands(spec) && !trm_topology_binds_apart(self->topology, (trm_grain)spec->bind);
     self->slots.starts_mpi = spec->farm;
     self->capacity = (trm_needs){.cores = (int32_t)self->executors};
     if (trm_spec_serves(spec)) {
@@ -252,7 +254,9 @@ trm_status trm_pool_start_with(trm_pool **out, const trm_spec *spec, int rank_hi
         status = describe(self, spec, rank_hint, err);
     if (!status)
         status = make_sockets(self, &rank_fd, err);
-    if (!status)
+    if (!status && spec->own_program) /* see executor_exec.h */
+        status = trm_channels_init_attachable(&self->channels, self->executors, err);
+    else if (!status)
         status = trm_channels_init(&self->channels, self->executors, err);
     if (!status)
         status = trm_scratch_create(&self->scratch, spec->scratch_dir, err);

@@ -66,6 +66,16 @@ static void confine_mpirun(void)
         setenv(settings[i][0], settings[i][1], 0);
 }
 
+/* OpenMP binds from the first processor of its set on, which would put all executors on the same cores. */
+static void unbind_openmp(void)
+{
+    if (!getenv("OMP_PROC_BIND") && !getenv("OMP_PLACES") && !getenv("GOMP_CPU_AFFINITY"))
+        return;
+    setenv("OMP_PROC_BIND", "false", 1);
+    unsetenv("OMP_PLACES");
+    unsetenv("GOMP_CPU_AFFINITY");
+}
+
 static void enter(const trm_slots *self, unsigned executor, unsigned cores)
 {
     char number[16];
@@ -74,6 +84,8 @@ static void enter(const trm_slots *self, unsigned executor, unsigned cores)
     snprintf(number, sizeof number, "%u", cores);
     if (!trm_old_default_is_on(TRM_OLD_THREADS))
         setenv("OMP_NUM_THREADS", number, 0);
+    if (self->threads_float)
+        unbind_openmp();
     if (self->starts_mpi)
         confine_mpirun();
 }

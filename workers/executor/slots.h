@@ -9,8 +9,9 @@
 
 typedef struct trm_slots {
     uint32_t local_rank, local_ranks;
-    unsigned cores;  /* of each executor */
-    bool starts_mpi; /* commands may be MPI programs */
+    unsigned cores;     /* of each executor */
+    bool threads_float; /* executors share their processors, so a kernel's OpenMP must not bind */
+    bool starts_mpi;    /* commands may be MPI programs */
 
     /* With --gpus. */
     unsigned gpus, groups; /* per executor; how many executors this rank can give them to */

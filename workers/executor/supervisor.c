@@ -7,6 +7,7 @@
 #include "runtime/base/clock.h"
 #include "runtime/os/machine.h"
 #include "runtime/os/descriptors.h"
+#include "workers/executor/executor_exec.h"
 #include "workers/executor/memory_watch.h"
 #include "workers/executor/slots.h"
 
@@ -219,7 +220,9 @@ static _Noreturn void become_executor(supervisor *self, unsigned index, int outp
         .output_fd = output_fd,
         .parent = self->own_pid,
     };
-    trm_executor_main(&executor);
+    trm_executor_prepare(&executor);
+    trm_executor_exec(&executor);
+    trm_executor_serve(&executor);
 }
 
 static void spawn(supervisor *self, unsigned index)
@@ -227,6 +230,7 @@ static void spawn(supervisor *self, unsigned index)
     child *at = &self->children[index];
     at->timed_out = at->over_memory = at->condemned = false;
     drain_orders(self->args->order_fds[index]);
+    trm_executor_exec_check();
     int ends[2] = {-1, -1};
     pid_t pid = -1;
     if (!pipe2(ends, O_CLOEXEC) && !fcntl(ends[0], F_SETFL, O_NONBLOCK))
@@ -557,6 +561,7 @@ _Noreturn void trm_supervisor_main(const trm_supervisor_args *args)
     self.own_pid = getpid();
     settle(&self);
     self.watches_memory = trm_memory_watch_applies(args->spec);
+    trm_executor_exec_publish(args);
     trm_writer_init(&self.out);
     self.children = calloc(args->executors, sizeof *self.children);
     if (self.signal_fd < 0 || !self.children)

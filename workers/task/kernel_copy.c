@@ -103,7 +103,7 @@ static trm_status open_original(trm_kernel *self, const trm_spec *spec, uint32_t
 trm_status trm_kernel_open_kept(trm_kernel *self, const trm_spec *spec, const char *dir, trm_err *err)
 {
     char copy[PATH_MAX] = "";
-    /* executors are forked from the program, so replacing its file does not affect them */
+    /* executors run the file that the rank has mapped, so replacing it does not affect them */
     if (spec->own_program) {
         trm_status status = trm_kernel_open(self, spec, err);
         if (status == TRM_OK)

@@ -1,6 +1,7 @@
 # Cases of arrays as values, and of the memory and cores that a kernel gets.
 cluster_scripts += tests/cases/values/aggregates.sh
 cluster_scripts += tests/cases/values/kernel_memory.sh
+cluster_scripts += tests/cases/values/linked_libraries.sh
 cluster_scripts += tests/cases/values/science_examples.sh
 cluster_scripts += tests/cases/values/typed_groups.sh
 cluster_scripts += tests/cases/values/vectors.sh
