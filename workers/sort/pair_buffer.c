@@ -126,7 +126,7 @@ void trm_pair_buffer_init(trm_pair_buffer *self, const trm_pair_buffer_options *
     arena.bytes -= trace_bytes;
     self->trace = trace_bytes ? (uint32_t *)(arena.base + arena.bytes) : NULL;
     self->trace_room = trace_bytes / sizeof *self->trace;
-    while (slots && slots < SLOTS_MAX && 4 * slots * sizeof *self->slots <= arena.bytes / 3)
+    while (slots && slots < SLOTS_MAX && 4 * slots * sizeof *self->slots <= arena.bytes / 5 * 2)
         slots *= 2;
     size_t tables = 2 * slots * sizeof *self->slots, wanted = (size_t)options->partitions * PARTITION_BYTES;
     assert(tables + SLACK <= arena.bytes / 2);

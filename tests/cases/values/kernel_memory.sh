@@ -48,6 +48,11 @@ case_spills_ignore_what_the_kernel_holds_and_small_differences_of_shares() {
     [ "$(spills)" = "$first" ] || wrong "$(spills) spills, not $first"
 }
 
+case_a_fold_fills_its_buffer_before_it_spills() {
+    sums_to 400000 --memory 75M -p keys=200000 -p passes=2
+    [ "$(spills)" = 1 ] || wrong "$(spills) spills"
+}
+
 case_untouched_memory_does_not_count() {
     sums_to 1 --memory 16M -p reserve=1G
 }
@@ -56,7 +61,8 @@ case_large_values_may_exceed_the_sort_buffer() {
     for how in vector emit pairs; do # 24 MiB, where it has 20
         sums_to 2 --memory 128M -p how=$how -p width=3M -p passes=2
     done
-    sums_to 2 --memory 128M -p how=vector -p width=3M -p passes=2 -p sorted=true --partitions 2
+    sums_to 2 --memory 128M -p how=vector -p width=3M -p passes=2 -p sorted=true --partitions 2 --max-attempts 4
+    never_says attempts_failed # a job outlives the failure of its samples
 }
 
 case_long_vectors_that_return_stop_being_spilled() {
