@@ -25,6 +25,15 @@ cluster_scripts += tests/cluster/hung.sh tests/cluster/mounts.sh tests/cluster/t
 cluster_scripts += tests/cluster/crash.sh tests/cluster/jobs.sh tests/cluster/relaunch.sh tests/cluster/mpis.sh
 cluster_scripts += tests/releases/stored_jobs.sh
 
+# Every bundled job against every fault, on the cluster profile. The whole matrix outlasts the usual limit.
+cluster_scripts += tests/cluster/matrix.sh tests/cluster/profile.sh
+matrix_log = tests/cluster/matrix.sh.log
+$(matrix_log): TEST_LIMIT = 7200
+check_LTLIBRARIES += tests/cluster/task_gate.la
+tests_cluster_task_gate_la_LDFLAGS = $(test_kernel_flags)
+EXTRA_DIST += tests/cluster/matrix.py tests/cluster/matrix_faults.py tests/cluster/matrix_jobs.py tests/cluster/matrix_page.sh
+EXTRA_DIST += tests/support/on_cluster.sh tests/support/cluster_launch.py
+
 # Faults by seeded schedules, on real mpirun: a dozen in the test suite, all by `make soak-chaos`.
 check_PROGRAMS += tests/cluster/chaos
 tests_cluster_chaos_SOURCES = tests/cluster/chaos.c tests/cluster/chaos.h tests/cluster/chaos_check.c

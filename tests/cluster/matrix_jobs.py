@@ -1,0 +1,95 @@
+"""The rows of the fault matrix: the jobs that the tree installs or documents as examples, with the commands and
+inputs of their pages. A job without a command there is a failure."""
+import functools
+import os
+import re
+import subprocess
+from collections import namedtuple
+from pathlib import Path
+
+from cluster_launch import WAIT_SECONDS, Failure
+
+SOURCE = Path(os.environ["srcdir"])
+WORK = Path(os.environ["work"])
+SKIPPED = 77
+MAP_TASKS = 12
+SPLIT_BYTES_MIN = 16
+
+# A job's commands are those in docs/examples/JOB.md that have its name as an argument. These have another page, or
+# another pattern for that argument.
+EXCEPTIONS = {
+    "each": ("each.md", "echo"),
+    "slabs": ("examples/slabs.md", r".*\.so"),
+    "stream": ("streaming.md", "--map"),
+    "teravalidate": ("examples/terasort.md", "teravalidate"),
+}
+# On its page's input this loop converges in eight rounds, too few to strain the recovery of old ones.
+MORE_ARGUMENTS = {"pagerank": ("-p", "precision=-1", "-p", "rounds=40")}
+
+Command = namedtuple("Command", "arguments files")
+
+
+class Unavailable(Exception):
+    """This machine or build lacks something that the job needs."""
+
+
+def all_jobs():
+    jobs = {page.stem for page in SOURCE.glob("docs/examples/*.md")} - {"README"}
+    for makefile in [*SOURCE.glob("kernels/**/Makefile.inc"), *SOURCE.glob("examples/**/Makefile.inc")]:
+        for line in re.findall(r"^kernel_LTLIBRARIES.*", makefile.read_text(), re.MULTILINE):
+            jobs.update(re.findall(r"([\w-]+)\.la", line))
+    return sorted(jobs)
+
+
+@functools.lru_cache(maxsize=None)
+def loops():
+    """The jobs that have a driver."""
+    sources = [*SOURCE.glob("kernels/**/*.c"), *SOURCE.glob("examples/*.c")]
+    return sorted({source.stem for source in sources if b"TRM_DRIVER(" in source.read_bytes()} & set(all_jobs()))
+
+
+def page_of(job):
+    """Returns the page, and the pattern of an argument of the job's commands."""
+    name, pattern = EXCEPTIONS.get(job, (f"examples/{job}.md", job))
+    page = SOURCE / "docs" / name
+    if not page.exists():
+        raise Failure(f"{job} has no page docs/{name}")
+    blocks = re.findall(r"^<!-- run .*?```(.*?)```", page.read_text(), re.MULTILINE | re.DOTALL)
+    if not re.search(rf"trireme .* {pattern} ", "".join(blocks)):
+        raise Failure(f"docs/{name} has no command for {job} behind <!-- run -->")
+    return page, pattern
+
+
+def input_bytes(arguments, files):
+    names = [argument.rpartition("=")[2] for argument in arguments]
+    paths = [path for name in names if re.fullmatch(r"\w[\w.*/-]*", name) for path in files.glob(name)]
+    return sum(file.stat().st_size for path in paths for file in [path, *path.glob("*")] if file.is_file())
+
+
+def spread(arguments, files):
+    """The pages' inputs are so small that one host would do all the work."""
+    size = input_bytes(arguments, files)
+    if arguments[0] != "run" or size == 0:
+        return arguments
+    return ("run", "--split-size", str(max(size // MAP_TASKS, SPLIT_BYTES_MIN)), *arguments[1:])
+
+
+@functools.lru_cache(maxsize=None)
+def commands_of(job):
+    page, pattern = page_of(job)
+    place = WORK / f"page-{job}"
+    ran = subprocess.run([SOURCE / "tests/cluster/matrix_page.sh", page, place], stdin=subprocess.DEVNULL,
+                         capture_output=True, errors="replace", timeout=WAIT_SECONDS)
+    if ran.returncode == SKIPPED:
+        raise Unavailable(ran.stdout.strip())
+    if ran.returncode != 0:
+        raise Failure(f"the commands of {page.name} failed: {ran.stderr}")
+    commands = []
+    for call in sorted(place.glob("calls/*")):
+        arguments = tuple((call / "arguments").read_text().split("\0")[:-1])
+        if any(re.fullmatch(pattern, argument) for argument in arguments):
+            arguments += MORE_ARGUMENTS.get(job, ())
+            commands.append(Command(spread(arguments, call / "files"), call / "files"))
+    if not commands:
+        raise Failure(f"{page.name} ran no command for {job}")
+    return commands
