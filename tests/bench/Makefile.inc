@@ -20,9 +20,11 @@ tests_bench_peers_measure_LDADD =
 bench_kernels = tests/bench/kernel_empty.la tests/bench/kernel_paced.la tests/bench/kernel_steps.la
 bench_kernels += tests/bench/peers/groupsum.la tests/bench/peers/kmers.la tests/bench/peers/stations.la
 bench_kernels += tests/bench/peers/largest_two.la tests/bench/peers/median_sd.la tests/bench/peers/regression.la
+bench_kernels += tests/bench/kernel_rounds.la
 check_LTLIBRARIES += $(bench_kernels)
 tests_bench_kernel_empty_la_LDFLAGS = $(test_kernel_flags)
 tests_bench_kernel_paced_la_LDFLAGS = $(test_kernel_flags)
+tests_bench_kernel_rounds_la_LDFLAGS = $(test_kernel_flags)
 tests_bench_kernel_steps_la_LDFLAGS = $(test_kernel_flags)
 tests_bench_peers_groupsum_la_LDFLAGS = $(test_kernel_flags)
 tests_bench_peers_kmers_la_LDFLAGS = $(test_kernel_flags)
@@ -32,7 +34,7 @@ tests_bench_peers_regression_la_LDFLAGS = $(test_kernel_flags)
 tests_bench_peers_stations_la_LDFLAGS = $(test_kernel_flags)
 
 # What docs/performance.md shows; tests/bench/bench.sh says how to measure less.
-EXTRA_DIST += tests/bench/bench.sh tests/bench/bench_failover.sh
+EXTRA_DIST += tests/bench/bench.sh tests/bench/bench_failover.sh tests/bench/bench_cluster.py
 EXTRA_DIST += tests/bench/peers/compare.py tests/bench/peers/workloads.py
 EXTRA_DIST += tests/bench/peers/with_polars.py tests/bench/peers/with_spark.py
 EXTRA_DIST += tests/bench/peers/format_workloads.py tests/bench/peers/make_formats.py tests/bench/peers/with_numpy.py

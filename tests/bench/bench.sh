@@ -8,7 +8,8 @@
 #
 #   BENCH_BYTES    size of the inputs; 250000000, or with K, M or G
 #   BENCH_ONLY     sections, with commas: peers,questions,shapes,growth,plans,formats,memory,programs,bgzf,tasks,chain,
-#                  sweep,queue,python,idle,failover,shuffle,hosts; and, not by default, core. peers/compare*.py have more settings
+#                  sweep,queue,python,idle,failover,cluster,shuffle,hosts; and, not by default, core.
+#                  peers/compare*.py and bench_cluster.py have more settings
 #   BENCH_DATA     keeps the inputs of the first six sections for the next time; default: a temporary directory
 #   BENCH_RUNS     runs of each; 5
 #   BENCH_WARM     bytes of memory that are touched before each run; three times BENCH_BYTES
@@ -25,7 +26,7 @@ bytes=${BENCH_BYTES:-250000000}
 runs=${BENCH_RUNS:-5}
 tasks=${BENCH_TASKS:-1000000}
 limit=${BENCH_LIMIT:-128M}
-sections=${BENCH_ONLY:-peers,questions,shapes,growth,plans,formats,memory,programs,bgzf,tasks,chain,sweep,queue,python,idle,failover,shuffle,hosts}
+sections=${BENCH_ONLY:-peers,questions,shapes,growth,plans,formats,memory,programs,bgzf,tasks,chain,sweep,queue,python,idle,failover,cluster,shuffle,hosts}
 trireme=$here/trireme
 TRIREME_KERNEL_DIR=$here/kernels/.libs
 OMPI_ALLOW_RUN_AS_ROOT=1 OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1
@@ -380,6 +381,14 @@ section_shuffle() {
     echo
     builddir=$here "$source/tests/bench/bench_shuffle.sh" || die "the shuffle failed"
     builddir=$here "$source/tests/bench/bench_costs.sh" || die "the shuffle failed"
+    echo
+}
+
+section_cluster() {
+    echo "## Failures on four hosts"
+    echo
+    builddir=$here PYTHONPATH=$source/tests/support python3 -B "$source/tests/bench/bench_cluster.py" \
+        "$(in_bytes "$bytes")" "$runs" || die "a job on four hosts failed"
     echo
 }
 
