@@ -23,8 +23,13 @@ EXCEPTIONS = {
     "stream": ("streaming.md", "--map"),
     "teravalidate": ("examples/terasort.md", "teravalidate"),
 }
-# On its page's input this loop converges in eight rounds, too few to strain the recovery of old ones.
-MORE_ARGUMENTS = {"pagerank": ("-p", "precision=-1", "-p", "rounds=40")}
+# The pages' graphs converge in a few rounds, or fit on one host. With the long path that matrix_page.sh writes, all
+# hosts hold state, and a round too many or too few changes the result.
+MORE_ARGUMENTS = {
+    "components": ("long-path.tsv",),
+    "pagerank": ("long-path.tsv", "-p", "rounds=30"),
+    "pagerank_blocked": ("long-path.tsv", "-p", "rounds=30"),
+}
 
 Command = namedtuple("Command", "arguments files")
 
