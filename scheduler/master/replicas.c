@@ -144,13 +144,19 @@ static bool is_live(const trm_replicas *self, uint32_t task)
     return trm_table_is_live(known(self, task), self->turn->epoch);
 }
 
+/* Runs that are kept only in case their readers' output is lost need no replica. */
+static bool may_be_read(const trm_table_job *job, uint32_t stage)
+{
+    return job->use[stage] & (TRM_USE_NOW | TRM_USE_CURRENT) || trm_stage_set_has(&job->held, stage);
+}
+
 /* Samples are not replicated: they are read once, and soon. */
 static bool is_kept_twice(const trm_replicas *self, uint32_t task)
 {
     const trm_stages *stages = &self->turn->job->stages;
     uint32_t stage = trm_stages_find(stages, task);
     return self->turn->config->spec->replicas > 1 && stages->at[stage].partitions &&
-           stages->at[stage].kind != TRM_STAGE_SAMPLE && trm_table_may_want(self->turn->job, stage) &&
+           stages->at[stage].kind != TRM_STAGE_SAMPLE && may_be_read(self->turn->job, stage) &&
            !known(self, task)->dropped;
 }
 

@@ -24,7 +24,7 @@ static void check_stage(const trm_table *table, const trm_table_job *job, uint32
         const trm_table_task *task = &job->task[i];
         committed += task->state != TRM_TASK_PENDING;
         published += task->state == TRM_TASK_PUBLISHED;
-        live += task->state != TRM_TASK_PENDING && task->epoch == table->epoch;
+        live += task->state != TRM_TASK_PENDING && task->epoch == table->epoch && !task->dropped;
     }
     check(committed == stage->committed && published == stage->published && live == stage->live);
 }
@@ -180,7 +180,7 @@ static void put_likely(const trm_table_job *job, trm_writer *out, uint8_t kind, 
     uint64_t epoch = 1 + trm_get_u8(in) % 2;
     uint32_t tasks = trm_stages_tasks(&job->stages), task = trm_get_u8(in) % (tasks < 12 ? 12 : tasks);
     uint8_t shape = trm_get_u8(in), attempt = shape % 4;
-    trm_command_type type = (trm_command_type)(TRM_COMMAND_EPOCH + kind % 10);
+    trm_command_type type = (trm_command_type)(TRM_COMMAND_EPOCH + kind % (TRM_COMMAND_TYPE_MAX - 1));
     trm_command_begin(out, type, 0);
     if (type == TRM_COMMAND_EPOCH)
         trm_epoch_encode(&(trm_epoch){.epoch = epoch + 1, .ranks = 2}, out);
@@ -199,8 +199,10 @@ static void put_likely(const trm_table_job *job, trm_writer *out, uint8_t kind, 
         trm_put_varint(out, epoch);
     if (type == TRM_COMMAND_COMMIT)
         put_commit(job, out, task, attempt, shape);
-    else if (type == TRM_COMMAND_LOST || type == TRM_COMMAND_MOVE) {
-        if (type == TRM_COMMAND_MOVE)
+    else if (type == TRM_COMMAND_HOLD || type == TRM_COMMAND_CHECKPOINT)
+        trm_stage_set_encode(&(trm_stage_set){{shape}}, job->stages.count, out);
+    else if (type == TRM_COMMAND_LOST || type == TRM_COMMAND_MOVE || type >= TRM_COMMAND_FOUND) {
+        if (type == TRM_COMMAND_MOVE || type == TRM_COMMAND_FOUND)
             trm_put_varint(out, shape % 3);
         trm_output_ref ref = {.epoch = 1 + shape / 8 % 2, .task = task, .attempt = attempt};
         trm_output_ref_encode(&ref, &previous, out);
@@ -214,7 +216,7 @@ static void put_likely(const trm_table_job *job, trm_writer *out, uint8_t kind, 
 static void put_any(trm_writer *out, uint8_t kind, trm_reader *in)
 {
     size_t left = trm_reader_left(in), len = kind / 8u < left ? kind / 8u : left;
-    trm_command_begin(out, (trm_command_type)(TRM_COMMAND_SUBMIT + kind % 11), 0);
+    trm_command_begin(out, (trm_command_type)(TRM_COMMAND_SUBMIT + kind % TRM_COMMAND_TYPE_MAX), 0);
     trm_put_bytes(out, trm_get_bytes(in, len), len);
 }
 

@@ -1,5 +1,6 @@
 /* Messages of the control plane: raw bytes as a frame, and bytes behind a good header as the body
  * of a message of every kind. What decodes to its last byte must be what would be written. */
+#include "jobs/protocol/transfer.h"
 #include "jobs/protocol/wire.h"
 
 #include <stdlib.h>
@@ -128,6 +129,13 @@ static void small(uint8_t type, trm_reader *in, trm_writer *out)
         trm_copy_decode(&copy, in);
         trm_copy_encode(&copy, out);
         break;
+    case TRM_WIRE_TRANSFER:
+    case TRM_WIRE_TRANSFERRED: { /* begins with the request */
+        trm_transferred answer = {.status = TRM_OK};
+        trm_transferred_decode(&answer, in);
+        trm_transferred_encode(&answer, out);
+        break;
+    }
     case TRM_WIRE_COPIED:
         trm_copied_decode(&copied, in);
         trm_copied_encode(&copied, out);

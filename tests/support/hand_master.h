@@ -421,7 +421,8 @@ static inline world *begin(const shape *of)
                             .attempts_max = TRM_ATTEMPTS_DEFAULT,
                             .tasks = of->tasks,
                             .partitions = of->partitions,
-                            .replicas = of->replicas};
+                            .replicas = of->replicas,
+                            .no_checkpoints = true /* these ranks would not answer */};
     self->metadata = sim_metadata("hand", of->outputs ? of->outputs : 1);
     self->metadata.sorted = of->sorted;
     self->metadata.map_only = !of->partitions;

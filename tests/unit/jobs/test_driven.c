@@ -138,6 +138,10 @@ static bool has_run(const program *self, uint32_t task)
 static bool run_any(program *self)
 {
     uint32_t tasks = trm_stages_tasks(&self->job->stages), first = (uint32_t)trm_draw_below(&draw, tasks);
+    for (uint32_t task = tasks; task-- > 0;) /* as the master does */
+        if (has_run(self, task) && self->job->task[task].dropped &&
+            trm_table_wants(self->job, trm_stages_find(&self->job->stages, task)))
+            move(self, task, true);
     for (uint32_t i = 0; i < tasks; i++) {
         uint32_t task = (first + i) % tasks, stage = trm_stages_find(&self->job->stages, task);
         if (self->job->task[task].state != TRM_TASK_PENDING || !trm_table_wants(self->job, stage) ||

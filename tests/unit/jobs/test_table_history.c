@@ -247,7 +247,7 @@ static void every_field_reaches_the_table(void **state)
     assert_false(trm_table_member(&table, EPOCH, 0) || trm_table_member(&table, EPOCH - 1, RANK - 16));
     assert_true(job->submitted_epoch == EPOCH - 1 && job->finished_ms == 3ull << 40 && job->exit_code == 255);
     assert_true(job->task[1].rank == RANK && job->task[1].failed_high == 70001 && !job->split_points_crc);
-    assert_true(maps.tasks == 3 && maps.committed == 3 && maps.live == 3 && maps.counted == 3);
+    assert_true(maps.tasks == 3 && maps.committed == 3 && maps.live == 1 && maps.counted == 3);
     assert_true(maps.published == 1 && maps.failures == 1 && maps.lost == 1);
     assert_true(job->counters.value[1] == 10ull << 33 && job->calls.total[1] == 1.5 + 2.5);
     apply(&table, finished);
@@ -267,10 +267,10 @@ static void the_formats_change_only_with_their_versions(void **state)
         if (step < mapped - 1) /* the results of calls are in the machine's byte order */
             images = trm_crc32c(images, image.data, image.len - 4);
     }
-    assert_int_equal((uint64_t)commands << 32 | images, 0xa1b9e07ee6a80c6b);
+    assert_int_equal((uint64_t)commands << 32 | images, 0x9d134ad1adbec6d5);
     history[0].data[0]++;
     assert_int_equal(apply(&table, 0), TRM_EVERSION);
-    image.data[4]--;
+    image.data[4] = TRM_TABLE_VERSION_MIN - 1;
     assert_int_equal(restore(), TRM_EVERSION);
     image.data[0]--;
     assert_int_equal(restore(), TRM_ECORRUPT);
@@ -434,10 +434,20 @@ static void assert_stages(const char *expected)
     assert_string_equal(found, expected);
 }
 
+static void commands_of_version_7_mean_the_same(void **state)
+{
+    make_history();
+    replay(&table, steps);
+    for (unsigned step = 0; step < steps; step++)
+        history[step].data[0] = 7;
+    replay(&other, steps);
+    assert_same();
+}
+
 static void a_loop_keeps_its_last_two_rounds(void **state)
 {
     static const char *const expected[] = {"+N--",    "+N+-",    "+K++",      "+N++NN-",
-                                           "+G++NN-", "+G++KK+", "+G++GN++-", "+G++GG+++"};
+                                           "+G-+NN-", "+G-+KK+", "+G-+GN++-", "+G-+GG+-+"};
     make_history();
     for (unsigned i = 0; i < 8; i++) {
         replay(&table, mapped - 1 + i);
@@ -448,12 +458,12 @@ static void a_loop_keeps_its_last_two_rounds(void **state)
     add_ref(TRM_COMMAND_LOST, 6, 0);
     apply(&table, steps - 2);
     apply(&table, steps - 1);
-    assert_stages("+K++KK+"); /* nothing is recomputed until it has a reader */
+    assert_stages("+K-+KK+"); /* nothing is recomputed until it has a reader */
     apply(&table, mapped + 4);
-    assert_stages("+N++NN+--");
+    assert_stages("+N-+NN+--");
     replay(&table, mapped + 5);
     apply(&table, steps - 2);
-    assert_stages("+G++.N++-"); /* an incomplete stage may still be running */
+    assert_stages("+G-+.N++-"); /* an incomplete stage may still be running */
 }
 
 /* ---- Snapshots ---------------------------------------------------------------------------------- */
@@ -564,6 +574,7 @@ int main(void)
         cmocka_unit_test(failure_counts_saturate),
         cmocka_unit_test(the_skipped_records_of_a_job_are_bounded),
         cmocka_unit_test(empty_and_lost_runs_need_no_store),
+        cmocka_unit_test(commands_of_version_7_mean_the_same),
         cmocka_unit_test(a_loop_keeps_its_last_two_rounds),
         cmocka_unit_test(a_replica_continues_from_the_snapshot_of_any_step),
         cmocka_unit_test(an_unsound_snapshot_is_refused_despite_its_checksum),

@@ -547,9 +547,9 @@ static void a_launch_without_a_leader_is_ended(void **state)
     PLAY(ONCE, RUNS "1 left; 10 record; 20 record; 36 crash", "0 start; 35 TERM; 36 status 5", "");
     PLAY(ONCE, RUNS "0 record; 1 left; 9 move out; 17 crash", "0 start; 16 TERM; 17 status 5", "");
     PLAY(ONCE, RUNS "1 left; 14 result 4; 18 exit 0", "0 start; 18 status 4", "!has no leader");
-    /* The lock counts for five minutes after the last record, unless a rank has given up on its holder. */
+    /* The lock counts for --io-timeout after the last record, unless a rank has given up on its holder. */
     PLAY(ONCE, RUNS "0 lock; 1 left; 50 unlock; 65 crash", "0 start; 64 TERM; 65 status 5", "");
-    PLAY(ONCE, RUNS "0 lock; 1 left; 50 record; 365 crash", "0 start; 364 TERM; 395 status 5", "");
+    PLAY(ONCE, RUNS "0 lock; 1 left; 50 record; 395 crash", "0 start; 394 TERM; 425 status 5", "");
     PLAY(ONCE, RUNS "0 lock; 0 record; 1 leaderless; 1 left; 17 crash", "0 start; 16 TERM; 47 status 5", "");
     PLAY(ONCE, RUNS "0 lock; 0 record; 1 leaderless; 1 left; 5 record; 99 result 0; 99 exit 0",
          "0 start; 99 status 0", "");

@@ -396,12 +396,12 @@ static void launch_before_another(void)
 static void a_bad_mount_is_left_to_another_host(void **state)
 {
     launch_before_another();
+    world.spec.io_timeout_ms = 30000;
     world.hello[3].status = TRM_ELAUNCH;
     world.files_ms = 10 * LIMIT_MS;
     decide("01234", SOON_MS);
     world.files_ms = 0;
-    assert_in_range(decide("", LIMIT_MS), TRM_IO_TIMEOUT_MS_DEFAULT / 2 - SOON_MS,
-                    TRM_IO_TIMEOUT_MS_DEFAULT / 2);
+    assert_in_range(decide("", LIMIT_MS), 15000 - SOON_MS, 15000);
     assert_refused(TRM_EXIT_LAUNCH, "has not answered for 15 s");
     assert_true(world.successor == 4 && strstr(world.said, "warning: "));
     for (unsigned writes = 0; !world.epoch[0]; writes++) {

@@ -531,7 +531,7 @@ static void loading_the_job_is_bounded(void **state)
     await_sole_voter();
     world.spec.io_timeout_ms = 1000; /* for one call, but loading takes several */
     ranks[0].files_ms = TASK_MS;
-    AWAIT(!ranks[0].control, TRM_IO_TIMEOUT_MS_DEFAULT, TRM_IO_TIMEOUT_MS_DEFAULT + SOON_MS);
+    AWAIT(!ranks[0].control, TRM_FILE_CALL_NOTICE_MS, TRM_FILE_CALL_NOTICE_MS + SOON_MS);
     assert_end(0, TRM_EXIT_LAUNCH, true);
     assert_int_equal(times_said("state directory does not answer"), 1);
 }

@@ -90,8 +90,8 @@ static void running_tasks_are_not_disturbed_by_a_request(void **state)
 
 #define READS(number) .edges = 1, .edge[0].stage = number
 
-/* Three rounds replace a data set. Nobody looks for the first one until it may be read again. */
-static void runs_that_are_needed_again_are_looked_for(void **state)
+/* Three rounds replace a data set. The first one is dropped, and made again only when it has a reader. */
+static void dropped_runs_that_are_needed_are_made_again(void **state)
 {
     static trm_stage all[16] = {
         [1] = {.kind = TRM_STAGE_MAP, .call = 1, .begin = 1, .end = 2, .partitions = 1, .names = 1},
@@ -132,8 +132,8 @@ static void runs_that_are_needed_again_are_looked_for(void **state)
         stages.count = 6;
         how == LOST ? say_lost(w, 1, &w->outputs[2]) : request(oldest(1), 1, &stages, 0);
         run_ms(SOON_MS);
-        assert_int_equal(w->adopting_count, how != FORGOTTEN);
-        assert_int_equal(is_open(map(0), 1), how == FORGOTTEN);
+        assert_int_equal(w->adopting_count, 0);
+        assert_int_equal(is_open(map(0), 1), how != LOST);
     }
 }
 
@@ -299,7 +299,7 @@ int main(void)
         cmocka_unit_test(ranks_hear_of_new_stages_and_results_before_they_need_them),
         cmocka_unit_test(an_invalid_request_fails_its_attempt),
         cmocka_unit_test(running_tasks_are_not_disturbed_by_a_request),
-        cmocka_unit_test(runs_that_are_needed_again_are_looked_for),
+        cmocka_unit_test(dropped_runs_that_are_needed_are_made_again),
         cmocka_unit_test(takeovers_and_searches_grow_with_the_job),
         cmocka_unit_test(a_job_finishes_or_stops_resumably_whichever_allocation_fails),
         cmocka_unit_test(a_master_that_cannot_be_created_leaves_nothing),

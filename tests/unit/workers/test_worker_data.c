@@ -267,7 +267,7 @@ static void later_stages_are_prefetched_and_obsolete_ones_removed(void **state)
     tell(TRM_WIRE_ORDER, "128.0");
     w.setup.stages.at[0].is_gone = true;
     say_setup();
-    expect_files("f0.e5.a7.p4-6.run m3.e5.a1.run r128.e5.a0.in");
+    expect_files("m3.e5.a1.run r128.e5.a0.in");
     finish(0, TRM_OK);
     expect_files("m3.e5.a1.run");
 }

@@ -275,10 +275,14 @@ static void a_pulse_names_a_hung_call_of_the_rank_or_an_executor(void **state)
     static trm_file_calls calls = {.what = {"sync /log"}};
     calls.since_ns[0] = w.now_ns;
     trm_file_calls_record(&calls);
-    pass_ms(TRM_IO_TIMEOUT_MS_DEFAULT - TRM_PULSE_MS);
+    pass_ms(TRM_FILE_CALL_NOTICE_MS - TRM_PULSE_MS);
     assert_false(w.pulse.blocked);
     pass_ms(3 * TRM_PULSE_MS);
     assert_true(w.pulse.blocked && w.blocked.task == UINT32_MAX && strstr(w.blocked.text, "'sync /log'"));
+    pass_ms(TRM_IO_TIMEOUT_MS_DEFAULT - TRM_FILE_CALL_NOTICE_MS - 3 * TRM_PULSE_MS);
+    assert_true(w.blocked.may_return);
+    pass_ms(3 * TRM_PULSE_MS);
+    assert_false(w.blocked.may_return);
     trm_file_calls_record(NULL);
     pass_ms(TRM_PULSE_MS);
     assert_false(w.pulse.blocked);
