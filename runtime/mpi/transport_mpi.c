@@ -727,11 +727,13 @@ bool trm_transport_mpi_give_up(int status)
     return true;
 }
 
-/* MPI_Finalize may hang once a rank has died, so it runs under an alarm. */
+/* MPI_Finalize may hang once a rank has died, so it runs under an alarm. A failure counts as a hang: the
+ * caller must not believe that mpirun knows of the end. */
 static void finalize(void)
 {
     exit_after(finalize_wait_s);
-    MPI_Finalize();
+    if (MPI_Finalize() != MPI_SUCCESS && has_exit_status)
+        trm_transport_mpi_exit();
     alarm(0);
 }
 
