@@ -16,9 +16,10 @@ says() { grep -Eq "$1" "$work/err" || { fail "$name" "does not say: $1"; return 
 hang() { echo "$1 $2" >"$work/hang.new" && mv "$work/hang.new" "$work/hang"; } # RANK PATH
 
 launcher=
+patience='--io-timeout 8s'
 start() { # ARGUMENT…
     # shellcheck disable=SC2086
-    timeout -k 60 "$JOB_SECONDS" $launcher "$trireme" run --executors 1 --io-timeout 8s --split-size 120 --partitions 3 "$@" \
+    timeout -k 60 "$JOB_SECONDS" $launcher "$trireme" run --executors 1 $patience --split-size 120 --partitions 3 "$@" \
         -p gate="$gate" -p after=3 "$kernels/kernel_gate.so" "$work/input" -o "$work/out" >"$work/stdout" 2>"$work/err" &
     job=$!
 }
@@ -125,6 +126,15 @@ ends 4 && says "error: interrupted: .* for 3 s" && nothing_left "$name" && pass 
 
 [ -n "${TRM_TEST_FULL:-}" ] || finish
 rm -f "$work/hang"
+
+name='by default the job waits for a file server, and says so'
+patience=
+hangs_midway '*' "$work/out" -n 3
+patience='--io-timeout 8s'
+all_wait() { [ "$(grep -c 'gets no more tasks: .* waiting up to 330 s' "$work/err")" = 3 ]; }
+await 'all ranks wait' all_wait || fail "$name" "$why"
+rm "$work/hang"
+ends 0 && is_right
 
 # Nothing but the rank itself ends it here.
 name='the log hangs for one rank under a plain mpirun'
