@@ -248,6 +248,9 @@ static void record_whole(trm_checkpoints *self)
     trm_checkpoint_cost_learn(&self->cost, self->unsaved.weight, hosts(self),
                               self->turn->now_ns - self->begun_ns);
     trm_events_count(self->on->events, "checkpoint", self->copied_count);
+    if (self->is_last)
+        trm_info("saved a checkpoint in %s: the next launch does not need this one's scratch",
+                 self->turn->config->spec->state_dir);
     self->keeps_progress = true;
     self->has_warned = false;
 }
