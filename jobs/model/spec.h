@@ -163,7 +163,7 @@ static inline bool trm_spec_serves(const trm_spec *spec)
     return spec->queue.dir && !spec->queue.farm;
 }
 
-/* Whether executors get `ulimit -d`. Commands inherit it, and many reserve far more than they use. */
+/* Whether executors have a memory limit. For commands it is `ulimit -d`. */
 static inline bool trm_spec_limits_memory(const trm_spec *spec)
 {
     if (trm_spec_serves(spec))
