@@ -49,7 +49,7 @@ typedef struct keeper {
     /* What the rank has told. */
     bool mpi_runs, may_sign_off, has_finalized;
     char library[PATH_MAX];
-    uint64_t epoch; /* 0: it has not heard of a leader */
+    uint64_t epoch; /* 0: the launch has not begun */
     int result;
 } keeper;
 
@@ -308,6 +308,8 @@ static trm_kept see_through(keeper *self)
     bool has_seen_end = self->result != NO_RESULT && WIFEXITED(self->wait_status);
     if (self->result == NO_RESULT)
         self->result = await_result(self);
+    if (self->result == NO_RESULT && !self->epoch)
+        return give_up(self, "a rank has ended before the job had begun");
     if (self->result == NO_RESULT)
         return give_up(self, "too many ranks are gone, and the job has no leader");
     if (!has_seen_end && (self->number == 0 || self->result != TRM_EXIT_DONE))

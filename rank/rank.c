@@ -52,8 +52,8 @@ typedef struct rank {
     uint64_t longest_turn_ns;
     bool under_hydra;       /* MPICH or a derivative */
     bool may_skip_finalize; /* mpirun goes on if this rank exits without MPI_Finalize */
-    bool has_told_epoch;
-    bool all_refuse; /* start-up fails for the same reason on every rank */
+    bool owes_epoch;        /* to its keeper */
+    bool all_refuse;        /* start-up fails for the same reason on every rank */
     uint64_t report_ns;
     trm_work *report; /* the latest report's work item, or NULL */
 } rank;
@@ -125,14 +125,8 @@ static bool worker_step(void *context, uint64_t now_ns, uint64_t *wake_ns)
 
 static void worker_set_master(void *context, uint32_t master, uint64_t epoch, uint64_t term)
 {
-    rank *self = context;
-    char text[24];
+    const rank *self = context;
     trm_worker_set_master(self->worker, master, epoch, term);
-    if (!epoch || self->has_told_epoch)
-        return;
-    self->has_told_epoch = true;
-    snprintf(text, sizeof text, "%llu", (unsigned long long)epoch);
-    trm_launch_tell_keeper("epoch", text);
 }
 
 static void worker_leave(void *context, const trm_end *end)
@@ -217,6 +211,19 @@ static void dead_step(rank *self, uint64_t now_ns)
         trm_control_rank_doubted(self->control, dead, now_ns);
 }
 
+/* Once the launch has begun, the others can elect a leader without this rank. */
+static void tell_epoch(rank *self)
+{
+    trm_node_state node;
+    char text[24];
+    trm_node_state_get(trm_control_node(self->control), &node);
+    if (!node.begun)
+        return;
+    self->owes_epoch = false;
+    snprintf(text, sizeof text, "%llu", (unsigned long long)node.epoch);
+    trm_launch_tell_keeper("epoch", text);
+}
+
 /* Writes the HTML report if this rank leads. With `-o -` or --single, no directory remains to hold it. */
 static void report(rank *self)
 {
@@ -244,6 +251,8 @@ static void loop(rank *self, trm_end *end)
             report(self);
         }
         bool any = trm_control_turn(self->control, now_ns, trm_clock_wall_ms(), &wake_ns);
+        if (self->owes_epoch)
+            tell_epoch(self);
         uint64_t turn_ns = trm_clock_now_ns() - now_ns;
         self->longest_turn_ns = turn_ns > self->longest_turn_ns ? turn_ns : self->longest_turn_ns;
         if (any)
@@ -438,6 +447,7 @@ int trm_rank_run(const trm_options *options)
     unsigned number = trm_launched_number(); /* the launcher's index: to MPI, every process may be rank 0 */
     trm_mpi_version_of_library(&mpi);
     self.under_hydra = mpi.family == TRM_MPI_MPICH && !trm_launch_is_local();
+    self.owes_epoch = trm_launch_has_keeper();
     self.may_skip_finalize = trm_launch_token() != NULL;
     if (self.under_hydra)
         signal(SIGUSR1, SIG_IGN);

@@ -32,7 +32,7 @@
  * same messages as packets "KIND TEXT", on the descriptor in TRIREME_KEEPER. Every rank sends "ready", and:
  *
  *   "sign-off " LIBRARY    the keeper can sign off for this rank (runtime/mpi/process_manager.h)
- *   "epoch " NUMBER        the launch has a leader
+ *   "epoch " NUMBER        the launch has begun, and has voters
  *   "finalized "           MPI_Finalize has returned */
 #ifndef TRM_JOBS_PROTOCOL_LAUNCHED_H
 #define TRM_JOBS_PROTOCOL_LAUNCHED_H

@@ -19,6 +19,7 @@
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 
 #define TOKEN "TRIREME_LAUNCH=0123456789abcdef "
@@ -121,6 +122,9 @@ bool trm_control_is_over(const trm_control *self, trm_end *end)
 { end->exit_code = given("CODE"); return world.turns == given("TURNS"); }
 bool trm_control_knows_end(const trm_control *self, const trm_end *end) { return !given("LEFT"); }
 uint64_t trm_control_dropped(const trm_control *self) { return 0; }
+const trm_node *trm_control_node(const trm_control *self) { return NULL; }
+void trm_node_state_get(const trm_node *self, trm_node_state *out)
+{ *out = (trm_node_state){.begun = world.turns >= 2, .epoch = world.turns}; }
 const trm_master *trm_control_master(const trm_control *self) { return (void *)getenv("LEADS"); }
 
 trm_status trm_roll_call_init(trm_roll_call *self, trm_transport *transport, trm_err *err) { return TRM_OK; }
@@ -283,6 +287,19 @@ static void a_stuck_call_ends_the_rank(void **state)
     assert_string_equal(said_when_stuck(TOKEN "ENDED=1", 1), "");
 }
 
+static void the_keeper_learns_the_epoch_before_there_is_a_leader(void **state)
+{
+    int ends[2];
+    char environment[64], told[128] = "";
+    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
+    snprintf(environment, sizeof environment, "TRIREME_KEEPER=%d PMI_RANK=1 TURNS=4", ends[1]);
+    run(environment);
+    close(ends[1]);
+    assert_true(read(ends[0], told, sizeof told - 1) > 0);
+    close(ends[0]);
+    assert_string_equal(told, "ready 0epoch 2result 0finalized ");
+}
+
 static void an_idle_loop_backs_off(void **state)
 {
     run("TURNS=32 BUSY=30");
@@ -361,6 +378,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         command_test(from_start_to_end),
         command_test(a_stuck_call_ends_the_rank),
+        command_test(the_keeper_learns_the_epoch_before_there_is_a_leader),
         command_test(an_idle_loop_backs_off),
         command_test(signals_interrupt),
         command_test(a_file_call_aborts_only_within_the_loop),
