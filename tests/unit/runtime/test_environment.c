@@ -67,7 +67,7 @@ static void the_executor_gets_the_users_variables_and_those_of_its_host(void **s
         {"PATH=/venv A=", "PATH=/mpi:/venv B=1 OMPI_MCA_pml=ob1 SLURM_STEP_ID=0", "PATH=/venv A= "},
         {"OMPI_MCA_pml=ucx PMI_DEBUG=1", "OMPI_MCA_pml=ob1 PMI_RANK=0", "OMPI_MCA_pml=ucx PMI_DEBUG=1 "},
         {"PMIX_RANK=0 PMIX_MCA_gds=hash PMI_FD=3", "", "PMIX_MCA_gds=hash "},
-        {"TRIREME_DEADLINE=1 TRIREME_KEEPER=1", "TRIREME_LAUNCH=1", "TRIREME_KEEPER=1 "},
+        {"TRIREME_DEADLINE=1 TRIREME_KEEPS=1", "TRIREME_LAUNCH=1", "TRIREME_KEEPS=1 "},
         {"CUDA_VISIBLE_DEVICES=0", "", "CUDA_VISIBLE_DEVICES=0 "},
         {"CUDA_VISIBLE_DEVICES=0", "CUDA_VISIBLE_DEVICES=2,3", "CUDA_VISIBLE_DEVICES=2,3 "},
         {"A=1", "SLURMD_NODENAME=b", "SLURMD_NODENAME=b A=1 "},

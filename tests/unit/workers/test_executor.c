@@ -285,7 +285,7 @@ static const char *const of_the_rank[] = {"PMIX_RANK",
                                           "OMPI_MCA_initial_wdir",
                                           "OMPI_MCA_hwloc_base_binding_policy"};
 static const char *const of_the_user[] = {"PMIX_MCA_x",   "PRTE_MCA_x",   "OMPI_MCA_btl",
-                                          "OMPI_ALLOW_X", "PRTE_ALLOW_X", "TRIREME_KEEPER"};
+                                          "OMPI_ALLOW_X", "PRTE_ALLOW_X", "TRIREME_KEEPS"};
 
 static trm_status look_around(uint32_t task, trm_report *report)
 {
