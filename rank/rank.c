@@ -36,7 +36,6 @@
 #define IDLE_PER_SLEEP 16u
 #define REPORT_MS 60000u      /* interval between reports of a running job */
 #define FILES_LINGER_MS 2000u /* wait at exit for an unresponsive file system */
-#define CLOSING_MS 30000u     /* the same while the log closes, without --io-timeout */
 #define ROLL_SLEEP_US 500u    /* between the steps of the roll call */
 #define NO_RANK UINT32_MAX
 
@@ -323,7 +322,7 @@ static trm_status begin(rank *self, const trm_options *options, trm_err *err)
     trm_machine_raise_files(); /* for executors, MPI, neighbours and logs */
     /* Fork before MPI_Init: a process forked later may not even exit cleanly. */
     trm_status pool_status =
-        trm_scratch_prepare(self->spec->scratch_dir, trm_spec_io_timeout_ms(self->spec), &pool_err);
+        trm_scratch_prepare(self->spec->scratch_dir, trm_spec_io_notice_ms(self->spec), &pool_err);
     if (pool_status == TRM_OK)
         pool_status = trm_pool_start(&pool, self->spec, (int)number, &pool_err);
     if (!local)
@@ -381,8 +380,8 @@ static void close_files(rank *self, int code)
     trm_work_detach(self->report);
     trm_worker_destroy(self->worker);
     /* Closing waits for the log's thread. The job has ended, so an outage is no longer worth waiting out. */
-    trm_watchdog_start(self->spec->io_timeout_ms ? self->spec->io_timeout_ms : CLOSING_MS, code,
-                       TRM_EXIT_INTERRUPTED, -1, TRM_IO_TIMEOUT_HINT);
+    trm_watchdog_start(trm_spec_io_notice_ms(self->spec), code, TRM_EXIT_INTERRUPTED, -1,
+                       TRM_IO_TIMEOUT_HINT);
     trm_control_destroy(self->control);
     trm_watchdog_stop();
     trm_neighbours_close(&self->neighbours);
