@@ -216,9 +216,10 @@ void trm_reports_committed(trm_reports *self, const trm_commit *commit, bool acc
         trm_ranks_all_want(self->on->ranks); /* for the next stage */
     if (is_awaited(job, stage))
         trm_ranks_set_up_all(self->on->ranks); /* the rank that runs the driver needs the result */
-    if (job->stages.at[stage].call != TRM_CALL_NONE && job->stage[stage].lost &&
+    bool frees_runs = job->stages.at[stage].names || job->stage[stage].lost;
+    if (job->stages.at[stage].call != TRM_CALL_NONE && frees_runs &&
         job->stage[stage].committed == job->stage[stage].tasks)
-        trm_ranks_set_up_all(self->on->ranks); /* else a loop that is recomputed would keep all its rounds */
+        trm_ranks_set_up_all(self->on->ranks); /* else only the driver's next request would free scratch */
 }
 
 /* ---- Failed --------------------------------------------------------------------------------------- */
