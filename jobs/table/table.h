@@ -187,6 +187,9 @@ static inline uint32_t trm_table_next_active(const trm_table_job *job, uint32_t 
 /* Sets *out to the stages whose runs all remaining work starts from. With their committed runs, no finished
  * task has to run again. */
 void trm_table_frontier(const trm_table_job *job, trm_stage_set *out);
+/* A lost data set is computed again only when a job reads it, so the frontier lacks its sources. Adds the
+ * saved stages that it would be computed from to *out. Returns whether there is such a data set. */
+bool trm_table_add_origins(const trm_table_job *job, trm_stage_set *out);
 /* Validates a driver's request, which comes from a process that runs user code. Errors: TRM_ECORRUPT. */
 trm_status trm_table_check_asked(const trm_table_job *job, const uint8_t *asked, uint32_t len);
 /* The records of a map task that are skipped, ascending; returns how many. */

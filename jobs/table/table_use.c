@@ -125,3 +125,31 @@ void trm_table_frontier(const trm_table_job *job, trm_stage_set *out)
         if (job->use[i] & (TRM_USE_NOW | TRM_USE_CURRENT) && has_runs(job, i))
             trm_stage_set_add(out, i);
 }
+
+static bool is_saved(const trm_table_job *job, uint32_t stage)
+{
+    for (uint32_t i = job->stages.at[stage].begin; i < job->stages.at[stage].end; i++)
+        if (!job->task[i].saved && !job->task[i].empty)
+            return false;
+    return true;
+}
+
+bool trm_table_add_origins(const trm_table_job *job, trm_stage_set *out)
+{
+    trm_stage_set lineage = {{0}};
+    bool any = false;
+    for (uint32_t i = job->stages.count; trm_stage_set_previous(&job->active, &i);) {
+        bool awaits_reader = job->use[i] & TRM_USE_CURRENT && !trm_table_wants(job, i);
+        if (awaits_reader && job->stage[i].committed < job->stage[i].tasks)
+            trm_stage_set_add(&lineage, i);
+    }
+    for (uint32_t i = job->stages.count; trm_stage_set_previous(&lineage, &i); any = true) {
+        if (trm_stage_set_has(&job->saved, i))
+            trm_stage_set_add(out, i);
+        if (!job->stages.at[i].partitions || is_saved(job, i))
+            continue;
+        for (uint32_t edge = 0; edge < job->stages.at[i].edges; edge++)
+            trm_stage_set_add(&lineage, job->stages.at[i].edge[edge].stage);
+    }
+    return any;
+}

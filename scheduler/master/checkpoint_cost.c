@@ -9,8 +9,9 @@
 #define HOSTS_MAX 10u         /* … and 1 GB/s in all */
 #define SLOWER_MAX 4.0        /* per measurement: one pause of the file server must not end all checkpoints */
 #define DOUBLINGS_MAX 5u
-#define MARGIN 2u          /* on the estimate, before a time limit */
-#define WORKED_PER_LEFT 3u /* so only the last quarter of a launch is urgent */
+#define MARGIN 2.0         /* on the estimate, before a time limit */
+#define GUESS_MARGIN 16.0  /* the same if the speed is only assumed, and being late would lose all */
+#define WORKED_PER_LEFT 3u /* where a part is of use, only a launch's last quarter is urgent; else half */
 
 static double ns_per_byte(const trm_checkpoint_cost *self, uint32_t hosts)
 {
@@ -31,6 +32,7 @@ void trm_checkpoint_cost_learn(trm_checkpoint_cost *self, uint64_t weight, uint3
     assert(weight > 0);
     double measured = (double)took_ns / (double)weight, most = SLOWER_MAX * ns_per_byte(self, hosts);
     self->ns_per_byte = measured < most ? measured : most;
+    self->slower = measured < most ? 1 : measured / most;
     self->failures = 0;
 }
 
@@ -41,7 +43,14 @@ bool trm_checkpoint_pays(const trm_checkpoint_cost *self, uint64_t cost_ns, uint
            unsaved_ns / TRM_CHECKPOINT_WORK_FACTOR >= cost_ns;
 }
 
-bool trm_checkpoint_is_urgent(uint64_t cost_ns, uint64_t stop_ns, uint64_t worked_ns, uint64_t left_ns)
+bool trm_checkpoint_is_urgent(const trm_checkpoint_cost *self, uint64_t cost_ns,
+                              const trm_checkpoint_deadline *deadline)
 {
-    return left_ns <= worked_ns / WORKED_PER_LEFT && (left_ns + stop_ns) / MARGIN <= cost_ns;
+    double margin = deadline->needs_all ? GUESS_MARGIN : MARGIN;
+    if (self->ns_per_byte > 0)
+        margin = MARGIN * self->slower;
+    uint64_t earliest_ns = deadline->needs_all ? deadline->worked_ns : deadline->worked_ns / WORKED_PER_LEFT;
+    if (deadline->left_ns > earliest_ns)
+        return false;
+    return (double)(deadline->left_ns + deadline->stop_ns) <= margin * (double)cost_ns;
 }

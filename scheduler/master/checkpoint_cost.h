@@ -8,13 +8,13 @@
 
 #define TRM_CHECKPOINT_WORK_FACTOR 25u /* unsaved time over the time to save it, so at most 4% is lost */
 #define TRM_CHECKPOINT_WORK_MS_MIN 2000u
-#define TRM_CHECKPOINT_FILE_BYTES                                                                            \
-    (1u << 20) /* a run weighs its size, and this much for its file and syncs                                \
-                */
+/* A run weighs its size, and this much for its file and syncs. */
+#define TRM_CHECKPOINT_FILE_BYTES (1u << 20)
 
 /* All zero: nothing is measured yet. */
 typedef struct trm_checkpoint_cost {
     double ns_per_byte;
+    double slower;     /* the last measurement over ns_per_byte, which rises only step by step */
     uint32_t failures; /* in a row */
 } trm_checkpoint_cost;
 
@@ -23,8 +23,15 @@ uint64_t trm_checkpoint_cost_ns(const trm_checkpoint_cost *self, uint64_t weight
 void trm_checkpoint_cost_learn(trm_checkpoint_cost *self, uint64_t weight, uint32_t hosts, uint64_t took_ns);
 /* Whether `unsaved_ns` of work outweigh `cost_ns`. Each failure in a row doubles the work needed. */
 bool trm_checkpoint_pays(const trm_checkpoint_cost *self, uint64_t cost_ns, uint64_t unsaved_ns);
-/* Whether saving must begin while tasks still run, because `cost_ns` would not fit in the `stop_ns` that a
- * stop allows. The launch has worked for `worked_ns`, and stops in `left_ns`. */
-bool trm_checkpoint_is_urgent(uint64_t cost_ns, uint64_t stop_ns, uint64_t worked_ns, uint64_t left_ns);
+
+typedef struct trm_checkpoint_deadline {
+    uint64_t worked_ns, left_ns; /* of the launch, until it stops */
+    uint64_t stop_ns;            /* for saving after that */
+    bool needs_all;              /* a part of a checkpoint is of no use */
+} trm_checkpoint_deadline;
+
+/* Whether saving must begin while tasks still run, because `cost_ns` may not fit in the stop. */
+bool trm_checkpoint_is_urgent(const trm_checkpoint_cost *self, uint64_t cost_ns,
+                              const trm_checkpoint_deadline *deadline);
 
 #endif

@@ -2,6 +2,7 @@
 #include "scheduler/master/checkpoints.h"
 
 #include "runtime/base/diag.h"
+#include "runtime/os/same_disk.h"
 #include "scheduler/master/checkpoint_cost.h"
 #include "scheduler/master/holds.h"
 #include "scheduler/master/time_limit.h"
@@ -44,7 +45,8 @@ struct trm_checkpoints {
     trm_work *sweep;
 
     /* A full disk. */
-    bool lacks_space, makes_room;
+    trm_same_disk *full_disk; /* the open question whether it is the checkpoint's */
+    bool makes_room;
     uint64_t room_ns;
 
     /* The stop. */
@@ -76,6 +78,8 @@ void trm_checkpoints_destroy(trm_checkpoints *self)
         return;
     trm_transfers_close(&self->transfers);
     trm_work_detach(self->sweep);
+    if (self->full_disk)
+        trm_work_detach(&self->full_disk->work);
     free(self->copied);
     free(self);
 }
@@ -147,24 +151,13 @@ static bool request_all(trm_checkpoints *self)
     return true;
 }
 
-/* A lost data set that the driver has not asked for yet will be made again from the last checkpoint. */
-static bool lacks_data_set(const trm_table_job *job)
-{
-    for (uint32_t i = job->stages.count; trm_stage_set_previous(&job->active, &i);) {
-        bool awaits_reader = job->use[i] & TRM_USE_CURRENT && !trm_table_wants(job, i);
-        if (awaits_reader && job->stage[i].committed < job->stage[i].tasks)
-            return true;
-    }
-    return false;
-}
-
 /* Call after survey_frontier. */
 static void begin(trm_checkpoints *self)
 {
     assert(self->phase == IDLE && self->unsaved.at_hand > 0 && !self->transfers.count);
     self->phase = COPYING;
     self->begun_ns = self->turn->now_ns;
-    self->has_gaps = self->unsaved.out_of_reach > 0 || (self->is_last && lacks_data_set(self->turn->job));
+    self->has_gaps = self->unsaved.out_of_reach > 0;
     self->has_failed = false;
     self->copied_count = 0;
     free(self->copied);
@@ -243,14 +236,12 @@ static void record_part(trm_checkpoints *self)
 
 static void record_whole(trm_checkpoints *self)
 {
+    trm_table_add_origins(self->turn->job, &self->stages);
     propose_saved(self);
     propose_checkpoint(self, &self->stages);
     trm_checkpoint_cost_learn(&self->cost, self->unsaved.weight, hosts(self),
                               self->turn->now_ns - self->begun_ns);
     trm_events_count(self->on->events, "checkpoint", self->copied_count);
-    if (self->is_last)
-        trm_info("saved a checkpoint in %s: the next launch does not need this one's scratch",
-                 self->turn->config->spec->state_dir);
     self->keeps_progress = true;
     self->has_warned = false;
 }
@@ -293,14 +284,6 @@ static void advance(trm_checkpoints *self, uint64_t *wake_ns)
 
 /* ---- A full disk --------------------------------------------------------------------------------------- */
 
-void trm_checkpoints_task_failed(trm_checkpoints *self, const trm_failure *failure)
-{
-    const trm_stages *stages = &self->turn->job->stages;
-    bool writes_scratch = stages->at[trm_stages_find(stages, failure->task)].partitions;
-    /* On a single host, scratch is often on the disk of the output. */
-    self->lacks_space |= failure->status == TRM_ENOSPACE && (!writes_scratch || hosts(self) == 1);
-}
-
 static bool has_files(const trm_checkpoints *self)
 {
     const trm_table_job *job = self->turn->job;
@@ -311,6 +294,32 @@ static bool has_files(const trm_checkpoints *self)
 static bool is_freeing(const trm_checkpoints *self)
 {
     return self->phase != IDLE || self->turn->now_ns < self->room_ns;
+}
+
+void trm_checkpoints_task_failed(trm_checkpoints *self, const trm_failure *failure)
+{
+    const trm_master_config *config = self->turn->config;
+    const trm_stages *stages = &self->turn->job->stages;
+    if (failure->status != TRM_ENOSPACE || self->full_disk)
+        return;
+    if (!is_freeing(self) && !has_files(self))
+        return;
+    bool writes_scratch = stages->at[trm_stages_find(stages, failure->task)].partitions;
+    self->full_disk = trm_same_disk_create(
+        config->spec->state_dir, writes_scratch ? config->spec->scratch_dir : config->spec->output_dir);
+    if (self->full_disk)
+        trm_background_submit(config->background, &self->full_disk->work);
+}
+
+/* Whether a task has failed for lack of space on the checkpoint's own disk. */
+static bool take_full_disk(trm_checkpoints *self)
+{
+    if (!self->full_disk || !trm_work_is_done(&self->full_disk->work))
+        return false;
+    bool is_same = self->full_disk->is_same;
+    trm_work_detach(&self->full_disk->work);
+    self->full_disk = NULL;
+    return is_same;
 }
 
 /* The checkpoint in progress goes first. The removal cannot wait for the log, which may need the space. */
@@ -331,7 +340,7 @@ static void make_room(trm_checkpoints *self)
 
 bool trm_checkpoints_are_making_room(const trm_checkpoints *self)
 {
-    return self->makes_room;
+    return self->makes_room || self->full_disk;
 }
 
 /* ---- A running job ------------------------------------------------------------------------------------- */
@@ -353,8 +362,11 @@ static bool is_urgent(const trm_checkpoints *self, uint64_t cost_ns)
     if (self->cost.failures && !trm_checkpoint_pays(&self->cost, 0, turn->now_ns - self->idle_ns))
         return false;
     uint64_t worked_ms = turn->wall_ms > turn->table->epoch_ms ? turn->wall_ms - turn->table->epoch_ms : 0;
-    return trm_checkpoint_is_urgent(cost_ns, TRM_CHECKPOINT_STOP_MS * TRM_NS_PER_MS,
-                                    worked_ms * TRM_NS_PER_MS, limit_ns - turn->now_ns);
+    trm_checkpoint_deadline deadline = {.worked_ns = worked_ms * TRM_NS_PER_MS,
+                                        .left_ns = limit_ns - turn->now_ns,
+                                        .stop_ns = TRM_CHECKPOINT_STOP_MS * TRM_NS_PER_MS,
+                                        .needs_all = trm_table_has_driver(turn->job)};
+    return trm_checkpoint_is_urgent(&self->cost, cost_ns, &deadline);
 }
 
 static bool pays(const trm_checkpoints *self, uint64_t cost_ns)
@@ -382,11 +394,11 @@ bool trm_checkpoints_step(trm_checkpoints *self, uint64_t *wake_ns)
     phase before = self->phase;
     if (self->has_new_data_set)
         trm_holds_advance(&self->holds);
-    if (self->lacks_space || trm_proposals_lack_space(self->on->proposals))
+    if (take_full_disk(self) || trm_proposals_lack_space(self->on->proposals))
         make_room(self);
     else if (!is_freeing(self) && !self->turn->config->spec->no_checkpoints && is_due(self))
         begin(self);
-    self->has_new_data_set = self->lacks_space = false;
+    self->has_new_data_set = false;
     advance(self, wake_ns);
     self->makes_room &= is_freeing(self);
     return self->phase != before;
@@ -424,8 +436,9 @@ static uint64_t saving_ends_ns(const trm_checkpoints *self, bool is_out_of_time)
 static void begin_last(trm_checkpoints *self)
 {
     self->is_last = true;
-    self->has_warned = false;
+    self->has_warned = self->has_failed = false;
     survey_frontier(self);
+    self->has_gaps = self->unsaved.out_of_reach > 0;
     if (self->unsaved.at_hand)
         begin(self);
 }
@@ -433,12 +446,23 @@ static void begin_last(trm_checkpoints *self)
 static void cut_short(trm_checkpoints *self)
 {
     char why[128];
-    if (self->phase != COPYING || self->has_failed)
-        return;
     snprintf(why, sizeof why, "there was time for %u of its %u files", self->copied_count,
              self->unsaved.at_hand);
     warn(self, "the last checkpoint is incomplete", why);
     record_part(self);
+}
+
+static void end_stop(trm_checkpoints *self)
+{
+    if (self->has_failed)
+        return;
+    if (self->phase == COPYING)
+        cut_short(self);
+    else if (self->has_gaps || trm_table_add_origins(self->turn->job, &self->stages))
+        warn(self, "the last checkpoint is incomplete", "some of its data is lost or out of reach");
+    else if (self->is_last && has_files(self))
+        trm_info("saved a checkpoint in %s: the next launch does not need this one's scratch",
+                 self->turn->config->spec->state_dir);
 }
 
 bool trm_checkpoints_stop(trm_checkpoints *self, bool is_out_of_time, uint64_t *wake_ns)
@@ -457,7 +481,7 @@ bool trm_checkpoints_stop(trm_checkpoints *self, bool is_out_of_time, uint64_t *
     uint64_t end_ns = saving_ends_ns(self, is_out_of_time);
     self->has_stopped = self->turn->now_ns >= end_ns || (self->is_last && self->phase == IDLE);
     if (self->has_stopped)
-        cut_short(self);
+        end_stop(self);
     else
         trm_wake_at(wake_ns, end_ns);
     return !self->has_stopped;

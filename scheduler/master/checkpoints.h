@@ -8,7 +8,7 @@
  * and when a program stops. It copies only the runs that the last one lacks. The last one stays until the log
  * has the new one, so a leader's death costs only the checkpoint in progress.
  *
- * A failure is a warning. If the job itself runs out of disk space, the checkpoint is removed. */
+ * A failure is a warning. If the job itself runs out of space on that disk, the checkpoint is removed. */
 #ifndef TRM_SCHEDULER_MASTER_CHECKPOINTS_H
 #define TRM_SCHEDULER_MASTER_CHECKPOINTS_H
 

@@ -830,7 +830,7 @@ static bool keeps_nothing(const trm_master *self)
 {
     if (!self->is_out_of_time || !self->config.spec->has_full_time || self->turn.follows)
         return false;
-    return trm_outputs_were_repeated(self->outputs) && !trm_checkpoints_keep_progress(self->checkpoints) &&
+    return trm_outputs_were_missing(self->outputs) && !trm_checkpoints_keep_progress(self->checkpoints) &&
            trm_time_limit_progress(&self->turn) == self->progress;
 }
 
@@ -847,10 +847,11 @@ static void end_flush(trm_master *self)
 {
     self->turn.life = TRM_LIFE_END;
     if (keeps_nothing(self))
-        set_end(self, TRM_EXIT_FAILED, true,
-                "this launch only repeated finished tasks until the time limit, and saved no checkpoint, so "
-                "the next would get no further: give the job more time, room for checkpoints in its state "
-                "directory, or a --scratch that outlasts the allocation");
+        set_end(
+            self, TRM_EXIT_FAILED, true,
+            "this launch only restored or repeated finished work until the time limit, and saved nothing, so "
+            "the next would get no further: give the job more time, room for checkpoints in its state "
+            "directory, or a --scratch that outlasts the allocation");
 }
 
 /* Whether the log has everything that it needs before the job ends. */

@@ -267,13 +267,12 @@ static void restore(trm_outputs *self, uint32_t task)
 
 bool trm_outputs_restored(trm_outputs *self, uint32_t from, const trm_transferred *answer)
 {
-    if (!trm_restores_answered(&self->restores, from, answer))
-        return false;
-    if (answer->status == TRM_OK)
+    trm_restore_outcome outcome = trm_restores_answered(&self->restores, from, answer);
+    if (outcome == TRM_RESTORE_DONE)
         propose(self, answer->of.task, from, RESTORED);
-    else
+    if (outcome == TRM_RESTORE_UNREADABLE)
         propose(self, answer->of.task, TRM_RANK_NONE, LOST);
-    return true;
+    return outcome != TRM_RESTORE_UNKNOWN;
 }
 
 static bool repeats_tasks(const trm_table_job *job)
@@ -296,9 +295,9 @@ static void say_repeat(trm_outputs *self)
              has_rounds ? "tasks, and the earlier rounds that lead to them" : "tasks");
 }
 
-bool trm_outputs_were_repeated(const trm_outputs *self)
+bool trm_outputs_were_missing(const trm_outputs *self)
 {
-    return self->repeat_said;
+    return self->repeat_said || self->restores.has_announced;
 }
 
 /* Proposes one command for consecutive changes with the same new owner. Returns the index after them. */

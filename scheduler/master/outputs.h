@@ -52,8 +52,8 @@ void trm_outputs_tell_again(trm_outputs *self, uint32_t rank);
 bool trm_outputs_are_told(const trm_outputs *self, uint32_t rank);
 /* Whether all run locations are known, with no scan or takeover pending. */
 bool trm_outputs_are_settled(const trm_outputs *self);
-/* Whether this is a resumed launch that has had to run finished tasks again. */
-bool trm_outputs_were_repeated(const trm_outputs *self);
+/* Whether this launch has had to restore runs, or to repeat the tasks of an earlier one. */
+bool trm_outputs_were_missing(const trm_outputs *self);
 uint64_t trm_outputs_replicas_used(const trm_outputs *self);
 bool trm_outputs_step(trm_outputs *self, uint64_t *wake_ns);
 

@@ -29,21 +29,59 @@ void trm_restores_add(trm_restores *self, uint32_t task)
         no_memory(self);
 }
 
-bool trm_restores_answered(trm_restores *self, uint32_t from, const trm_transferred *answer)
+static bool is_sound(const trm_restores *self, uint32_t rank)
+{
+    bool has_failed = self->has_failed[rank / 8] >> rank % 8 & 1;
+    return !has_failed && trm_rank_works(trm_ranks_at(self->transfers.ranks, rank));
+}
+
+static bool has_sound_rank(const trm_restores *self)
+{
+    for (uint32_t rank = 0; rank < self->transfers.turn->config->ranks; rank++)
+        if (is_sound(self, rank))
+            return true;
+    return false;
+}
+
+static trm_restore_outcome give_up(trm_restores *self, const char *why)
+{
+    if (!self->has_warned) {
+        trm_warn("cannot restore from the checkpoint: %s; the data is computed again", why);
+        trm_events_why(self->events, "checkpoint_failed", why);
+    }
+    self->has_warned = true;
+    return TRM_RESTORE_UNREADABLE;
+}
+
+/* One host's full scratch or bad mount must not cost a loop all its rounds. */
+static trm_restore_outcome take_failure(trm_restores *self, uint32_t from, const trm_transferred *answer)
+{
+    if (answer->status == TRM_ELOST || answer->status == TRM_ECORRUPT || answer->status == TRM_EVERSION)
+        return give_up(self, answer->why.text);
+    self->has_failed[from / 8] |= (uint8_t)(1U << from % 8);
+    if (has_sound_rank(self))
+        trm_restores_add(self, answer->of.task);
+    else if (answer->status != TRM_ENOSPACE)
+        return give_up(self, answer->why.text);
+    else
+        trm_turn_end(
+            self->transfers.turn, TRM_ENDING_FAIL, TRM_ENOSPACE,
+            "no host has room to restore the checkpoint (%.300s): free some space, or choose another "
+            "--scratch",
+            answer->why.text);
+    return TRM_RESTORE_OPEN;
+}
+
+trm_restore_outcome trm_restores_answered(trm_restores *self, uint32_t from, const trm_transferred *answer)
 {
     if (!trm_transfers_answered(&self->transfers, from, &answer->of))
-        return false;
+        return TRM_RESTORE_UNKNOWN;
     self->restored += answer->status == TRM_OK;
-    if (answer->status != TRM_OK && !self->has_warned) {
-        trm_warn("cannot restore from the checkpoint: %s; the data is computed again", answer->why.text);
-        trm_events_why(self->events, "checkpoint_failed", answer->why.text);
-        self->has_warned = true;
-    }
     if (self->restored && !self->transfers.count) {
         trm_events_count(self->events, "restored", self->restored);
         self->restored = 0;
     }
-    return true;
+    return answer->status == TRM_OK ? TRM_RESTORE_DONE : take_failure(self, from, answer);
 }
 
 /* Prefers the rank whose task reads the run's own partition, and avoids one that has just lost the run. */
@@ -56,9 +94,11 @@ static uint32_t choose_rank(trm_restores *self, uint32_t task)
     assert(ranks > 0);
     uint32_t rank = trm_partition_home(task - stage->begin, stage->end - stage->begin, ranks);
     for (uint32_t i = 0; i <= ranks; i++) {
-        if (trm_rank_works(trm_ranks_at(self->transfers.ranks, rank))) {
+        if (is_sound(self, rank)) {
             if (!trm_table_is_live(known, turn->epoch) || known->rank != rank)
                 return rank;
+            fallback = rank;
+        } else if (fallback == TRM_RANK_NONE && trm_rank_works(trm_ranks_at(self->transfers.ranks, rank))) {
             fallback = rank;
         }
         rank = self->next_rank = (self->next_rank + 1) % ranks;

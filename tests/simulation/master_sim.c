@@ -49,6 +49,7 @@ static void draw_job(history *self)
     uint64_t many = self->seed % 2 ? 200 : TASKS_MAX; /* where ranks are waited for, each of them costs */
     self->spec = (trm_spec){.output_dir = out,
                             .state_dir = state,
+                            .scratch_dir = state,
                             .attempts_max = TRM_ATTEMPTS_DEFAULT,
                             .replicas = 1 + self->seed % 2,
                             .tasks = 1 + below(self, often(self, 100) ? many : 60),

@@ -77,6 +77,7 @@ static void draw_job(world *w)
     static const uint64_t timeouts[] = {0, 100, 150, 300, 500};
     w->spec = (trm_spec){.output_dir = out,
                          .state_dir = state,
+                         .scratch_dir = state,
                          .attempts_max = TRM_ATTEMPTS_DEFAULT,
                          .replicas = w->seed % 3 ? 1 : 2,
                          .tasks = 1 + below(w, often(w, 100) ? 250 : 50),

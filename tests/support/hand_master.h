@@ -418,6 +418,7 @@ static inline world *begin(const shape *of)
     self->end.exit_code = UINT32_MAX;
     self->spec = (trm_spec){.output_dir = out,
                             .state_dir = state,
+                            .scratch_dir = state,
                             .attempts_max = TRM_ATTEMPTS_DEFAULT,
                             .tasks = of->tasks,
                             .partitions = of->partitions,

@@ -141,8 +141,10 @@ static trm_status open_aside(copying *self)
 {
     const int flags = TRM_FS_WRITE | TRM_FS_CREATE | TRM_FS_TRUNCATE;
     trm_status status = self->ops->open(self->at->fs, self->aside, flags, &self->to, self->err);
-    if (status != TRM_ELOST || self->what->restores)
+    if (status != TRM_ELOST)
         return status;
+    if (self->what->restores) /* TRM_ELOST would blame the source */
+        return TRM_EIO;
     status = make_dirs(self);
     if (status == TRM_OK)
         status = self->ops->open(self->at->fs, self->aside, flags, &self->to, self->err);

@@ -403,6 +403,93 @@ static void large_runs_are_saved_ahead_of_the_time_limit(void **state)
     assert_false(is_over());
 }
 
+static void another_rank_restores_what_one_has_no_room_for(void **state)
+{
+    stop_and_resume();
+    assert_int_equal(requests[1].to, 1);
+    answer_last(TRM_ENOSPACE);
+    run_ms(200);
+    assert_true(requests_count == 2 && requests[1].to == 0);
+    answer_all(TRM_OK);
+    assert_int_equal(work(), PARTITIONS);
+}
+
+static void full_scratch_everywhere_fails_the_job_and_keeps_the_checkpoint(void **state)
+{
+    stop_and_resume();
+    answer_all(TRM_ENOSPACE);
+    assert_end(TRM_EXIT_LAUNCH, "no host has room to restore");
+    assert_true(has_files(2) && run_of(2)->saved);
+}
+
+static void a_run_that_no_rank_can_read_is_computed_again(void **state)
+{
+    stop_and_resume();
+    answer_all(TRM_EIO);
+    answer_all(TRM_EIO);
+    assert_int_equal(work(), 4 * PARTITIONS);
+}
+
+static void a_launch_that_only_restores_does_not_ask_for_another(void **state)
+{
+    stop_and_resume();
+    limit_time(100);
+    run_ms(200);
+    assert_end(TRM_EXIT_FAILED, "the next would get no further");
+}
+
+static void the_checkpoint_yields_only_to_tasks_on_its_own_disk(void **state)
+{
+    for (unsigned is_same = 0; is_same < 2; is_same++) {
+        start_loop(1);
+        uint32_t round = save_a_round();
+        ask_for_round();
+        trm_spec before = w->spec;
+        w->spec.state_dir = "/dev";
+        w->spec.scratch_dir = is_same ? "/dev/." : "/proc";
+        fail_with(&w->given[w->count - 1], TRM_ENOSPACE);
+        run_ms(10 * SOON_MS);
+        assert_int_equal(run_of(round)->saved, !is_same);
+        w->spec = before;
+    }
+}
+
+static void a_lost_data_set_keeps_the_checkpoint_that_it_comes_from(void **state)
+{
+    start_loop(1);
+    uint32_t old = save_a_round();
+    run_rounds(4);
+    die(1);
+    trm_master_interrupt(w->master, "stopped");
+    run_ms(SOON_MS);
+    assert_int_equal(answer_all(TRM_OK), 1);
+    assert_true(is_over() && has_files(old) && run_of(old)->saved);
+    assert_int_equal(said("warning: the last checkpoint is incomplete: some of its data is lost"), 1);
+}
+
+static void a_stop_says_that_all_is_saved_already(void **state)
+{
+    start_loop(1);
+    save_a_round();
+    trm_master_interrupt(w->master, "stopped");
+    run_ms(SOON_MS);
+    assert_end(TRM_EXIT_INTERRUPTED, "stopped");
+    assert_int_equal(said("saved a checkpoint"), 1);
+}
+
+static void a_loop_does_not_stake_its_launch_on_an_assumed_speed(void **state)
+{
+    trm_checkpoint_cost cost = {0};
+    const uint64_t weight = 100000000, second = TRM_NS_PER_S;
+    trm_checkpoint_deadline deadline = {.worked_ns = 200 * second, .left_ns = 15 * second, .needs_all = true};
+    assert_true(trm_checkpoint_is_urgent(&cost, second, &deadline));
+    trm_checkpoint_cost_learn(&cost, weight, 1, second);
+    assert_false(trm_checkpoint_is_urgent(&cost, second, &deadline));
+    trm_checkpoint_cost_learn(&cost, weight, 1, 100 * second);
+    deadline.left_ns = 150 * second;
+    assert_true(trm_checkpoint_is_urgent(&cost, trm_checkpoint_cost_ns(&cost, weight, 1), &deadline));
+}
+
 static void copy_all(void)
 {
     for (unsigned i = 0; i < w->asked_count; i++) {
@@ -453,6 +540,14 @@ int main(void)
         cmocka_unit_test(a_launch_that_can_keep_nothing_does_not_ask_for_another),
         cmocka_unit_test(a_single_job_saves_its_maps_only_under_a_time_limit),
         cmocka_unit_test(large_runs_are_saved_ahead_of_the_time_limit),
+        cmocka_unit_test(another_rank_restores_what_one_has_no_room_for),
+        cmocka_unit_test(full_scratch_everywhere_fails_the_job_and_keeps_the_checkpoint),
+        cmocka_unit_test(a_run_that_no_rank_can_read_is_computed_again),
+        cmocka_unit_test(a_launch_that_only_restores_does_not_ask_for_another),
+        cmocka_unit_test(the_checkpoint_yields_only_to_tasks_on_its_own_disk),
+        cmocka_unit_test(a_lost_data_set_keeps_the_checkpoint_that_it_comes_from),
+        cmocka_unit_test(a_stop_says_that_all_is_saved_already),
+        cmocka_unit_test(a_loop_does_not_stake_its_launch_on_an_assumed_speed),
         cmocka_unit_test(with_replicas_a_lost_host_costs_no_round),
         cmocka_unit_test(a_replicated_round_stays_until_a_later_one_is_replicated),
     };
