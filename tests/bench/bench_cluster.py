@@ -74,7 +74,7 @@ def result_in(place):
 
 
 class Loop:
-    """A job of kernel_rounds.c."""
+    """A job of kernel_timed_loop.c."""
 
     def __init__(self, place, rounds):
         self.place = place
@@ -82,7 +82,7 @@ class Loop:
 
     def launch(self, *options, ranks=HOSTS):
         (self.place / "starts").write_text("")
-        return Launch(self.place, ["run", BUILD / "tests/bench/.libs/kernel_rounds.so", "--tasks", "8", *options,
+        return Launch(self.place, ["run", BUILD / "tests/bench/.libs/kernel_timed_loop.so", "--tasks", "8", *options,
                                    "-p", f"keys={KEYS}", "-p", f"rounds={self.rounds}",
                                    "-p", f"starts={self.place}/starts", "-o", "out"], ranks)
 
@@ -260,7 +260,7 @@ def main():
     if not set(names) <= set(measurements):
         return __doc__
     print("Four hosts made of network namespaces, with two executors and private scratch each; mpirun runs on a fifth.",
-          "Unless a row names a job, it is tests/bench/kernel_rounds.c, whose tasks sleep. Medians, with the range.\n")
+          "Unless a row names a job, it is tests/bench/kernel_timed_loop.c, whose tasks sleep. Medians, with the range.\n")
     row("", "measured", "target")
     row("---", "---", "---")
     failed = False
