@@ -305,6 +305,9 @@ void trm_checkpoints_task_failed(trm_checkpoints *self, const trm_failure *failu
     if (!is_freeing(self) && !has_files(self))
         return;
     bool writes_scratch = stages->at[trm_stages_find(stages, failure->task)].partitions;
+    uint32_t own_host = trm_ranks_at(self->on->ranks, self->turn->own_rank)->host;
+    if (writes_scratch && trm_ranks_at(self->on->ranks, failure->rank)->host != own_host)
+        return; /* the same path may be another disk there */
     self->full_disk = trm_same_disk_create(
         config->spec->state_dir, writes_scratch ? config->spec->scratch_dir : config->spec->output_dir);
     if (self->full_disk)
@@ -460,7 +463,7 @@ static void end_stop(trm_checkpoints *self)
         cut_short(self);
     else if (self->has_gaps || trm_table_add_origins(self->turn->job, &self->stages))
         warn(self, "the last checkpoint is incomplete", "some of its data is lost or out of reach");
-    else if (self->is_last && has_files(self))
+    else if (self->is_last && self->keeps_progress)
         trm_info("saved a checkpoint in %s: the next launch does not need this one's scratch",
                  self->turn->config->spec->state_dir);
 }

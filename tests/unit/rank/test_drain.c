@@ -53,6 +53,18 @@ static void who_follows_leaves_when_its_time_is_over(void **state)
     end();
 }
 
+static void a_checkpoint_postpones_the_exit_but_never_causes_one(void **state)
+{
+    begin();
+    trm_drain_postpone(&drain, 500 * MS);
+    assert_false(trm_drain_is_due(&drain));
+    trm_drain_signal(&drain, 1000 * MS);
+    trm_drain_postpone(&drain, 2000 * MS);
+    assert_int_equal(step(false, 1999 + TRM_SIGNAL_WAIT_MS), TRM_STAY);
+    assert_int_equal(step(false, 2000 + TRM_SIGNAL_WAIT_MS), TRM_LEAVE);
+    end();
+}
+
 static void who_leads_ends_the_job_before_it_leaves(void **state)
 {
     begin();
@@ -91,6 +103,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_follows_leaves_when_its_time_is_over),
+        cmocka_unit_test(a_checkpoint_postpones_the_exit_but_never_causes_one),
         cmocka_unit_test(who_leads_ends_the_job_before_it_leaves),
         cmocka_unit_test(who_leads_late_ends_the_job_all_the_same),
         cmocka_unit_test(each_election_restarts_the_time_and_a_second_signal_does_not),

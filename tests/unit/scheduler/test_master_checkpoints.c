@@ -440,16 +440,18 @@ static void a_launch_that_only_restores_does_not_ask_for_another(void **state)
 
 static void the_checkpoint_yields_only_to_tasks_on_its_own_disk(void **state)
 {
-    for (unsigned is_same = 0; is_same < 2; is_same++) {
+    for (unsigned i = 0; i < 4; i++) {
+        bool is_same = i % 2;
         start_loop(1);
         uint32_t round = save_a_round();
         ask_for_round();
         trm_spec before = w->spec;
         w->spec.state_dir = "/dev";
         w->spec.scratch_dir = is_same ? "/dev/." : "/proc";
-        fail_with(&w->given[w->count - 1], TRM_ENOSPACE);
+        given *order = &w->given[w->count - 1 - i / 2];
+        fail_with(order, TRM_ENOSPACE);
         run_ms(10 * SOON_MS);
-        assert_int_equal(run_of(round)->saved, !is_same);
+        assert_int_equal(run_of(round)->saved, !is_same || order->to != 0);
         w->spec = before;
     }
 }
