@@ -124,8 +124,8 @@ static bool crashed_in_module(const trm_diagnosis *self, const trm_channel *chan
         return false;
     if (channel->board.in_module[TRM_PLACE_BYTES - 1]) /* a kernel has overwritten the board */
         return false;
-    if (self->over_memory) /* a user's kernel may have taken the memory just before */
-        return channel->board.is_bundled;
+    if (self->over_memory) /* it was within the limit when it called the module (memory_check.h) */
+        return true;
     int number = WTERMSIG(self->wait_status);
     return number == SIGSEGV || number == SIGBUS || number == SIGABRT || number == SIGFPE || number == SIGILL;
 }

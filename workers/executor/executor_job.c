@@ -2,7 +2,9 @@
 #include "jobs/model/placement.h"
 #include "jobs/model/split_points.h"
 #include "workers/executor/executor.h"
+#include "workers/executor/memory_watch.h"
 #include "workers/executor/shared_plan.h"
+#include "workers/input/memory_check.h"
 #include "workers/runs/run_store.h"
 #include "workers/runs/timed_fs.h"
 #include "workers/task/kernel_jobs.h"
@@ -109,6 +111,13 @@ static trm_status take_split_points(executor_job *self, uint32_t crc, trm_err *e
     return TRM_OK;
 }
 
+static void enable_memory_check(const trm_executor_env *env)
+{
+    bool is_needed = env->spec->skips_max || (env->board->reads_formats && !env->is_bundled);
+    if (is_needed && trm_memory_watch_applies(env->spec))
+        trm_memory_check_enable(env->board, trm_memory_watch_limit_bytes(env->board, env->memory_bytes));
+}
+
 static trm_status job_setup(void *job, trm_pool_setup_msg *setup, trm_err *err)
 {
     executor_job *self = job;
@@ -119,6 +128,7 @@ static trm_status job_setup(void *job, trm_pool_setup_msg *setup, trm_err *err)
         return status;
     __atomic_store_n(&self->env.board->is_bundled, self->env.is_bundled, __ATOMIC_RELAXED);
     __atomic_store_n(&self->env.board->reads_formats, trm_plan_has_formats(self->env.plan), __ATOMIC_RELAXED);
+    enable_memory_check(&self->env);
     self->setup = setup;
     self->plan_crc = setup->plan_crc;
     self->split_points_crc = setup->split_points_crc;

@@ -17,19 +17,22 @@
 /* One per executor process. Set the first four fields, and zero the others. */
 typedef struct trm_memory_watch {
     pid_t pid;
-    const trm_board *board;
+    trm_board *board;
     uint64_t share_bytes;
     unsigned cores;
 
     uint64_t due_ns;                /* of the next measurement */
     uint64_t progress, progress_ns; /* a digest of the board, and when it last changed */
+    unsigned excesses;              /* measurements in a row above the limit */
 } trm_memory_watch;
 
 /* Whether the job's executors are watched. If not, they get RLIMIT_DATA where trm_spec_limits_memory says so:
  * commands do, and kernels on a system whose /proc lacks the figures. */
 bool trm_memory_watch_applies(const trm_spec *spec);
-/* Measures the executor if that is due, and moves due_ns past `now_ns`. Returns true if it found the executor
- * above its limit. */
+/* The most that a watched executor may use. It depends on the board's reads_formats. */
+uint64_t trm_memory_watch_limit_bytes(const trm_board *board, uint64_t share_bytes);
+/* Measures the executor if that is due, and moves due_ns past `now_ns`. Returns true if the executor must be
+ * killed, and says why in the board's over_memory. */
 bool trm_memory_watch_finds_excess(trm_memory_watch *self, uint64_t now_ns);
 
 #endif

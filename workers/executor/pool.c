@@ -367,6 +367,19 @@ static void list_lost(trm_pool *self, unsigned executor, trm_pool_event *out)
     out->lost_count = member->queued;
 }
 
+/* Memory adds up, so a kill at the limit proves a record bad only if the executor has run nothing else.
+ * After a brief excess, bisection would blame whichever record a lucky trial lacks; naming none ends it. */
+static void judge_trial(const trm_board *board, trm_pool_event *death)
+{
+    const trm_order *order = &death->lost[0];
+    if (!death->record || !order->probe || board->over_memory == TRM_EXCESS_NONE)
+        return;
+    if (order->end - order->first > 1 && board->over_memory == TRM_EXCESS_SEEN)
+        death->record = 0;
+    else
+        death->is_inconclusive = board->orders_done > 0;
+}
+
 /* Reports the executor's death. Call it only after draining its ring. */
 static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
 {
@@ -379,6 +392,7 @@ static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
     memcpy(self->last_words, member->died.words, sizeof self->last_words);
     out->last_words = self->last_words;
     list_lost(self, executor, out);
+    judge_trial(&self->channels.channel[executor].board, out);
     out->cancelled = member->cancelled;
 
     bool unready = !member->ready && !member->failed;

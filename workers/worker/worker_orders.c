@@ -421,7 +421,7 @@ static void on_died(trm_worker *self, const trm_pool_event *event)
             end_unbegun(self, order, TRM_EFENCED, "it was cancelled");
             continue;
         }
-        if (!ran && order_queue_put_first(&self->ready, order))
+        if ((!ran || event->is_inconclusive) && order_queue_put_first(&self->ready, order))
             continue;
         snprintf(text, sizeof text, "%s%s%s", event->err.text,
                  event->last_words[0] ? "\nit had printed:\n" : "", event->last_words);

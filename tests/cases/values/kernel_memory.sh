@@ -93,6 +93,104 @@ END
     done
 }
 
+# with_spikes STATUS OPTION…: one record in 100 takes memory. The limit is 144 MiB.
+with_spikes() {
+    needs_limits
+    [ -f spike.so ] || compile_kernel spike <<'END'
+#include <sys/mman.h>
+TRM_PARAM(uint64_t, bytes, 145 << 20, "");
+TRM_PARAM(bool, keeps, false, "");
+TRM_PARAM(bool, maps_file, false, "");
+static int map(trm_task *task, const trm_record *line)
+{
+    if (atoi(line->data) % 100 == 50) {
+        int fd = maps_file ? fileno(fopen("large", "r")) : -1, sum = 0;
+        char *block = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | (fd < 0 ? MAP_ANONYMOUS : 0), fd, 0);
+        madvise(block, bytes, MADV_NOHUGEPAGE);
+        for (size_t i = 0; i < bytes; i += 4096)
+            sum += maps_file ? block[i] : (block[i] = 1);
+        if (!keeps)
+            munmap(block, bytes);
+    }
+    trm_emit(task, "", 0, line->data, line->len);
+    return 0;
+}
+TRM_JOB(spike, .in = {{.map = map}});
+END
+    seq "${records:-400}" >numbers
+    ending=$1
+    shift
+    exits "$ending" trireme run -n 1 --executors 1 --memory 128M --max-attempts 1 --skip-bad-records ./spike.so \
+        numbers -o out --overwrite "$@"
+}
+
+missing_numbers() { cat out/part-* numbers | tr -d '\t' | sort -n | uniq -u; }
+
+case_exactly_the_records_that_exceed_the_memory_are_skipped() {
+    for keeps in false true; do
+        with_spikes 0 -p keeps=$keeps
+        prints '50\n150\n250\n350\n' missing_numbers
+    done
+}
+
+case_records_that_exceed_the_memory_only_together_are_not_skipped() {
+    with_spikes 1 -p keeps=true -p bytes=45M
+    says 'at its memory limit'
+    never_says 'is skipped'
+}
+
+case_a_record_is_not_skipped_for_what_earlier_tasks_left_in_its_executor() {
+    records=1200
+    with_spikes 0 -p keeps=true -p bytes=40M --executors 2 --memory 64M --split-size 200 --max-attempts 30
+    prints '' missing_numbers
+}
+
+case_records_that_map_large_files_are_not_skipped() {
+    truncate -s 145M large
+    for keeps in false true; do
+        with_spikes 0 -p maps_file=true -p keeps=$keeps
+        prints '' missing_numbers
+    done
+}
+
+case_excess_memory_is_the_fault_of_the_input_only_if_its_module_took_it() {
+    needs_limits
+    compile_kernel format <<'END'
+#include <trireme_format.h>
+static const trm_variable variable = {.name = "n"};
+static const trm_column column = {.name = "n", .type = TRM_COLUMN_I64, .i64 = (const int64_t[]){1}};
+static char page[70 << 20];
+static const char *open_file(void **file, const char *path, trm_contents *contents)
+{
+    *file = strstr(path, "large.pages");
+    *contents = (trm_contents){.variable = &variable, .count = 1};
+    return NULL;
+}
+static const char *choose(void *file, const trm_choice *choice, trm_batch *schema, uint64_t *pieces)
+{
+    *schema = (trm_batch){.column = &column, .count = 1};
+    *pieces = 1;
+    return NULL;
+}
+static const char *read_rows(void *is_large, uint64_t piece, bool begin, trm_batch *batch)
+{
+    if (is_large)
+        memset(page, 1, sizeof page);
+    *batch = (trm_batch){.column = &column, .count = 1, .rows = begin};
+    return NULL;
+}
+static void close_file(void *file) {}
+TRM_FILE_FORMAT(.open = open_file, .choose = choose, .read = read_rows, .close = close_file);
+END
+    echo | tee large.pages >small.pages
+    set -- trireme run -n 1 --executors 1 --memory 32M --max-attempts 1 --file-format .pages=./format.so \
+        "$work/holder.so" -o -
+    exits 3 "$@" large.pages
+    says 'large.pages. cannot be read.*raise --memory'
+    exits 1 "$@" small.pages -p hold=64M
+    says 'at its memory limit.* in map task 0'
+}
+
 case_shares_fit_the_limit_on_data() {
     needs_limits
     ulimit -d 300000
