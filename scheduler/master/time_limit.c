@@ -28,6 +28,10 @@ uint64_t trm_time_limit_tasks(const trm_turn *turn, const trm_tasks *tasks, uint
 
 static const char *time_text(uint64_t ms, char out[32])
 {
+    if (ms < 1000) {
+        snprintf(out, 32, "%u ms", (unsigned)ms);
+        return out;
+    }
     bool minutes = ms >= 120000;
     snprintf(out, 32, "%llu %s", (unsigned long long)(ms / (minutes ? 60000 : 1000)), minutes ? "min" : "s");
     return out;

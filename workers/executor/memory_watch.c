@@ -44,8 +44,8 @@ static void warn_if_near(int resource, char option, uint64_t reserved_bytes)
         return;
     has_warned = true;
     trm_warn("a task has read nothing for %u s, and has reserved %" PRIu64 " of the %" PRIu64
-             " MiB that `ulimit -%c` allows; if it hangs, raise that limit: libraries such as OpenBLAS "
-             "retry a refused allocation for ever",
+             " MiB that `ulimit -%c` allows; if it hangs, raise that limit: OpenBLAS asks for "
+             "128 MiB per thread, and retries for ever",
              STALL_MS / 1000, reserved_bytes >> 20, limit >> 20, option);
 }
 

@@ -66,7 +66,9 @@ static trm_status take_cores(trm_pool *self, const trm_spec *spec, uint32_t loca
     if (!cores && local_rank == 0)
         trm_warn("--cores %u: a rank has only %u here; %s", spec->executor_cores,
                  trm_topology_cores(self->topology),
-                 local_ranks > 1 ? "start fewer ranks per host" : "ask for fewer, or use a larger host");
+                 local_ranks > 1
+                     ? "start fewer ranks per host"
+                     : "ask for fewer, use a larger host, or give your own mpirun --bind-to none");
     cores += !cores;
     self->executors = spec->executors             ? spec->executors
                       : cores < TRM_EXECUTORS_MAX ? cores
