@@ -257,6 +257,11 @@ static void take_other(const reading *r, const char *what)
         self->outputs_lost += count;
         mark(r, UINT32_MAX, true, "%" PRIu64 " map output%s gone and made again", count,
              count == 1 ? " is" : "s are");
+    } else if (strcmp(what, "restored") == 0) {
+        mark(r, UINT32_MAX, false, "%" PRIu64 " file%s restored from the checkpoint", count,
+             count == 1 ? " was" : "s were");
+    } else if (strcmp(what, "checkpoint_failed") == 0) {
+        mark(r, UINT32_MAX, true, "A checkpoint failed: %s", text(r, "why"));
     } else if (strcmp(what, "adopted") == 0) {
         mark(r, UINT32_MAX, false, "%" PRIu64 " map output%s taken over", count,
              count == 1 ? " was" : "s were");

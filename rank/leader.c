@@ -282,10 +282,9 @@ static void say_resumed(const trm_leader *self)
     const trm_table *table = &trm_node_replica(self->node)->table;
     if (self->epoch == 1 || self->spec->queue.dir || table->epoch_masters != 1)
         return;
-    uint32_t finished = table->jobs_count ? table->jobs[0]->calls.answers : 0;
-    if (finished) /* the tasks would be those of one round */
+    if (at.calls) /* the tasks would be those of one round */
         trm_info("launch %" PRIu64 " resumes the job: its driver has finished %u job%s", self->epoch,
-                 finished, finished == 1 ? "" : "s");
+                 at.calls, at.calls == 1 ? "" : "s");
     else
         trm_info("launch %" PRIu64 " resumes the job: %u of %u map tasks and %u of %u reduce tasks are done",
                  self->epoch, at.of[TRM_STAGE_MAP].done, at.of[TRM_STAGE_MAP].total,

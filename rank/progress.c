@@ -311,8 +311,9 @@ void trm_progress_kept(const trm_progress *progress, const trm_spec *spec, uint3
         return;
     }
     if (reduces->done)
-        snprintf(of_reduces, sizeof of_reduces, " and %u of %u reduce tasks", reduces->done, reduces->total);
-    if (reduces->done < reduces->total)
+        snprintf(of_reduces, sizeof of_reduces, " and %u of %u reduce tasks%s", reduces->done, reduces->total,
+                 progress->has_driver ? " so far" : "");
+    if (reduces->done < reduces->total && !progress->has_checkpoint)
         snprintf(place, sizeof place, " (map output in %s on each host)", spec->scratch_dir);
     if (exit_code == TRM_EXIT_FAILED ||
         exit_code == TRM_EXIT_REFUSED) { /* without a fix, the same command may fail again */

@@ -164,6 +164,10 @@ static inline bool trm_table_has_driver(const trm_table_job *job)
 {
     return job->stages.at[0].kind == TRM_STAGE_DRIVER;
 }
+static inline bool trm_table_has_checkpoint(const trm_table_job *job)
+{
+    return trm_stage_set_next(&job->saved, 0, job->stages.count) < job->stages.count;
+}
 enum { TRM_USE_NOW = 1, TRM_USE_ONCE = 2, TRM_USE_CURRENT = 4 /* a driver may request its data sets */ };
 /* Whether the stage's output is needed now: it is still to be read, is the job's final output, or is a data
  * set that a waiting driver requested and that has never been complete. */

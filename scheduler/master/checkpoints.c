@@ -287,8 +287,7 @@ static void advance(trm_checkpoints *self, uint64_t *wake_ns)
 static bool has_files(const trm_checkpoints *self)
 {
     const trm_table_job *job = self->turn->job;
-    return job->checkpoints >= self->recorded &&
-           trm_stage_set_next(&job->saved, 0, job->stages.count) < job->stages.count;
+    return job->checkpoints >= self->recorded && trm_table_has_checkpoint(job);
 }
 
 static bool is_freeing(const trm_checkpoints *self)

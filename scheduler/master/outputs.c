@@ -586,6 +586,14 @@ static bool take_over(trm_outputs *self, uint32_t task, uint32_t rank)
     return store_put(self, store, task);
 }
 
+/* An earlier launch kept the run in case a data set is lost, which the checkpoint now covers. */
+static bool is_spare(const trm_outputs *self, uint32_t task)
+{
+    const trm_table_job *job = self->turn->job;
+    bool is_current = job->use[trm_stages_find(&job->stages, task)] & TRM_USE_CURRENT;
+    return !is_live(self, task) && !is_current && trm_table_has_checkpoint(job);
+}
+
 /* Schedules the takeover of a run that is still needed but whose rank or launch is gone. False: no memory. */
 static bool look_at(trm_outputs *self, uint32_t task)
 {
@@ -593,7 +601,7 @@ static bool look_at(trm_outputs *self, uint32_t task)
     if (!has_run(self, task) || at->state != TRM_TASK_COMMITTED || at->empty || !is_idle(self, task) ||
         !is_of_use(self, task))
         return true;
-    if ((at->dropped || at->saved) && !is_wanted(self, task))
+    if ((at->dropped || at->saved || is_spare(self, task)) && !is_wanted(self, task))
         return true; /* nothing is lost by waiting for a reader */
     if (at->dropped) {
         if (at->saved)

@@ -140,6 +140,8 @@ void trm_overview_add_job(const trm_turn *turn, const trm_ranks *ranks, const tr
         out->attempts_failed += job->stage[i].failures;
         out->outputs_lost += job->stage[i].lost;
     }
+    out->has_driver = trm_table_has_driver(job);
+    out->has_checkpoint = trm_table_has_checkpoint(job);
     count_stages(job, out);
     put_working(turn, tasks, out);
     out->bytes_in = job->counters.value[TRM_COUNTER_MAP_BYTES_IN];

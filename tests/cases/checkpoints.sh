@@ -95,9 +95,14 @@ resumes_at() { # ROUND OPTION…
 
 case_other_ranks_go_on_with_the_interrupted_round() {
     stop_and_lose_scratch -n 3
+    says 'so far are done and kept;'
     [ "$(find $checkpoint -type f | wc -l)" = 4 ] || wrong 'the checkpoint is not one round'
     resumes_at 6 -n 2
     never_says 'repeating'
+    never_says 'outputs_lost'
+    says 'its driver has finished 6 jobs'
+    exits 0 trireme report out -o page.html
+    grep -q 'restored from the checkpoint' page.html || wrong 'the report omits the checkpoint'
 }
 
 case_a_damaged_checkpoint_costs_a_warning_and_the_rounds() {
