@@ -41,6 +41,7 @@ libtrm_la_SOURCES += cli/run/crash.c cli/run/crash.h
 libtrm_la_SOURCES += cli/run/output_name.c cli/run/output_name.h
 libtrm_la_SOURCES += cli/run/queue_member.c cli/run/queue_member.h
 libtrm_la_SOURCES += cli/run/run_command.c cli/run/run_command.h
+libtrm_la_SOURCES += cli/run/command_digest.c cli/run/command_digest.h
 libtrm_la_SOURCES += cli/run/under_mpirun.c cli/run/under_mpirun.h
 libtrm_la_SOURCES += cli/run/sbatch.c cli/run/sbatch.h
 libtrm_la_SOURCES += cli/run/sbatch_serve.c cli/run/sbatch_serve.h

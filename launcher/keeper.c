@@ -304,7 +304,8 @@ static trm_kept see_through(keeper *self)
     if (!self->mpi_runs && self->result > TRM_EXIT_DONE) /* the rank has said why */
         return (trm_kept){.code = self->result, .is_lost = true};
     if (!self->mpi_runs)
-        return give_up(self, "a rank has ended before MPI had started");
+        return give_up(self,
+                       "a rank has ended before MPI had started (each trireme command needs its own mpirun)");
     bool has_seen_end = self->result != NO_RESULT && WIFEXITED(self->wait_status);
     if (self->result == NO_RESULT)
         self->result = await_result(self);

@@ -3,6 +3,7 @@
 
 #include "cli/run/under_mpirun.h"
 
+#include "cli/run/command_digest.h"
 #include "jobs/model/exit_code.h"
 #include "launcher/keeper.h"
 #include "launcher/pipes.h"
@@ -26,11 +27,16 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #define SILENT_MS 5000
+#define RECEIPT_MS 1500                    /* for the first process to see a receipt and remove the message */
+#define PREPARING_MS (24ull * 3600 * 1000) /* for it to read a slow pipe; mpirun ends all if it dies */
+#define DIGEST_BYTES 4u
 
-/* The message is these words, each with its NUL. Without arguments, a rank has those of its keeper. */
+/* The message is the command's digest, and for a launch these words, each with its NUL. Without arguments, a
+ * rank has those of its keeper. */
 enum { WORD_OUTPUT, WORD_STATE, WORD_ARGUMENTS };
 
 static struct {
@@ -145,6 +151,25 @@ static int discard_input(int fd, const void *context)
     return EXIT_SUCCESS;
 }
 
+static trm_status check_command(const uint8_t *message, size_t len, trm_err *err)
+{
+    if (len >= DIGEST_BYTES && trm_load_u32(message) == trm_command_digest())
+        return TRM_OK;
+    poll(NULL, 0, RECEIPT_MS);
+    return trm_err_set(
+        err, TRM_ELAUNCH,
+        "process %u has other arguments than the first: they form one job, so give all the same command",
+        process.rendezvous.number);
+}
+
+static void warn_of_unread_input(void)
+{
+    int bytes = 0;
+    if (!trm_launched_by_srun() && ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes > 0)
+        trm_warn("the standard input of process %u is ignored: give all input to the first",
+                 process.rendezvous.number);
+}
+
 static int follow(const trm_options *options)
 {
     uint8_t *message = NULL;
@@ -154,14 +179,19 @@ static int follow(const trm_options *options)
     trm_child reader;
     bool discards = trm_launched_by_srun() && trm_child_start(&reader, discard_input, NULL);
     start_watchdog(&options->spec);
+    if (!trm_launched_by_srun())
+        process.rendezvous.timeout_ms += PREPARING_MS;
     trm_status status = trm_rendezvous_receive(&process.rendezvous, &message, &len, &err);
+    if (status == TRM_OK)
+        status = check_command(message, len, &err);
     if (discards)
         trm_child_end(&reader, 0);
     process.is_lost = status != TRM_OK;
     if (status != TRM_OK)
         code = fail(status, &err);
-    else if (len)
-        code = obey(options, (char *)message, len);
+    else if (len > DIGEST_BYTES)
+        code = obey(options, (char *)message + DIGEST_BYTES, len - DIGEST_BYTES);
+    warn_of_unread_input();
     trm_watchdog_stop();
     free(message);
     return code;
@@ -218,6 +248,7 @@ static trm_status send_launch(const trm_spec *spec, char *const *arguments, trm_
 {
     trm_writer message = {0};
     trm_status status;
+    trm_put_u32(&message, trm_command_digest());
     trm_put_bytes(&message, spec->output_dir, strlen(spec->output_dir) + 1);
     trm_put_bytes(&message, spec->state_dir, strlen(spec->state_dir) + 1);
     for (; *arguments; arguments++)
@@ -261,11 +292,19 @@ int trm_under_mpirun_launch(const trm_options *options, int argc, char **argv)
     return kept.code;
 }
 
-int trm_under_mpirun_end(int code)
+static void release_others(void)
 {
     trm_err err = {""};
-    if (process.others_wait && send_message("", 0, &err) != TRM_OK)
+    uint8_t digest[DIGEST_BYTES];
+    trm_store_u32(digest, trm_command_digest());
+    if (send_message(digest, sizeof digest, &err) != TRM_OK)
         trm_warn("%s", err.text);
+}
+
+int trm_under_mpirun_end(int code)
+{
+    if (process.others_wait)
+        release_others();
     if (process.is_lost && code != TRM_EXIT_DONE) {
         fflush(NULL);
         trm_manager_abort(code);

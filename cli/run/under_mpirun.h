@@ -9,7 +9,7 @@
  *     the others:  wait ─────▶ receive them ─────────────────▶ keep a rank ──▶ exit with 0
  *
  * An error status of the others would make mpirun kill the first. If the command needs no launch, the first
- * sends an empty message. MPI can start only once, so any further launch has one rank and no MPI.
+ * sends no arguments. MPI can start only once, so any further launch has one rank and no MPI.
  *
  * The state belongs to the process; main thread only. */
 #ifndef TRM_CLI_RUN_UNDER_MPIRUN_H

@@ -187,6 +187,28 @@ case_serve_survives_rank_0() {
 }
 has_died() { ! xargs kill -0 <open.began 2>/dev/null; }
 
+case_processes_may_differ_only_in_their_scratch() {
+    printf '#!/bin/sh\nexec "$@" "r${OMPI_COMM_WORLD_RANK:-$PMI_RANK}"\n' >add_rank
+    where='-n 2 sh add_rank'
+    exits 5 under each 'echo {} >>ran' :::
+    says 'process 1 has other arguments'
+    [ ! -e ran ] || wrong 'a command has run'
+    mkdir r0 r1
+    prints "$all" under run --map cat in -o - --scratch
+}
+
+case_the_input_of_other_processes_gets_a_warning() {
+    printf '#!/bin/sh\nexec "$@" <in\n' >feed
+    where='-n 2 sh feed'
+    prints "$all" under run --map cat - -o -
+    says_once 'standard input of process 1 is ignored'
+}
+
+case_a_pipe_may_outlast_the_start_timeout() {
+    full_only
+    { sleep 15 && seq 6; } | prints "$all" under run --start-timeout 10s --map cat - -o -
+}
+
 case_a_process_that_never_comes_is_reported() {
     printf '#!/bin/sh\n[ "${OMPI_COMM_WORLD_RANK:-$PMI_RANK}" != 0 ] || exec "$@"\n' >only_first
     where='-n 2 sh only_first'
