@@ -29,6 +29,7 @@ typedef struct history {
     uint32_t maps_begin;    /* the number of the first one */
     uint64_t begun_ms;      /* the last launch; 0: not told */
     uint64_t ms[2][TASKS_MAX]; /* the committed attempt was prepared in the last launch; 0: not told */
+    uint32_t lost[TASKS_MAX];  /* 1 + the attempt whose map output was lost last */
 } history;
 
 /* ---- The table, from the longest log of the last launch ------------------------------------------------ */
@@ -49,8 +50,10 @@ static void note_lost(void *context, uint32_t job, const trm_output_ref *ref, bo
 {
     history *self = context;
     (void)job;
-    if (accepted && ref->task - self->maps_begin < TASKS_MAX)
-        self->before[0][ref->task - self->maps_begin] = false;
+    if (!accepted || ref->task - self->maps_begin >= TASKS_MAX)
+        return;
+    self->before[0][ref->task - self->maps_begin] = false;
+    self->lost[ref->task - self->maps_begin] = ref->attempt + 1;
 }
 
 static trm_status apply_image(trm_wal *wal, trm_table *table, trm_err *err)
@@ -81,6 +84,8 @@ static trm_status apply_log(trm_wal *wal, trm_table *table, history *out, trm_er
         trm_wal_entry_at(wal, i, &entry);
         if (entry.type == TRM_RAFT_COMMAND)
             status = trm_table_apply(table, entry.payload, entry.len, &watch, err);
+        if (table->jobs_count == 1) /* a first launch has no image */
+            out->maps_begin = trm_stages_begin(&table->jobs[0]->stages, TRM_STAGE_MAP);
     }
     return status;
 }
@@ -148,6 +153,8 @@ static void take_task(const trm_json_doc *doc, const trm_table_job *job, uint64_
     const trm_table_task *known = &job->task[trm_stages_begin(&job->stages, kind) + task];
     if (!reduce && strcmp(stage, "map") != 0)
         return; /* samples have numbers of their own */
+    if (!reduce && task < TASKS_MAX && out->lost[task] == known->attempt + 1)
+        return; /* it was begun again while its rank was silent, and then found */
     if (task < trm_table_kind(job, kind).tasks && task < TASKS_MAX && !out->before[reduce][task] &&
         known->epoch == epoch && known->attempt == trm_json_get_u64(doc, event, "attempt", UINT64_MAX))
         out->ms[reduce][task] = trm_json_get_u64(doc, event, "t", 0);

@@ -55,7 +55,7 @@ else
 fi
 
 name='resumed without its data sets'
-if begin 2; then
+if begin 2 --checkpoints off; then
     kill -TERM $job
     ends "$name" 4
     rm -rf "$work/scratch"/trireme-*
@@ -63,6 +63,19 @@ if begin 2; then
     run_again
     ends "$name" 0 && nothing_left "$name" && [ "$(done_of map)" = $((2 * maps)) ] && pass "$name" ||
         fail "$name" "$(done_of map) maps were run, not $((2 * maps))"
+else
+    fail "$name" "$why"
+fi
+
+name='resumed from its checkpoint'
+if begin 2; then
+    kill -TERM $job
+    ends "$name" 4
+    rm -rf "$work/scratch"/trireme-*
+    : >"$gate"
+    run_again
+    ends "$name" 0 && nothing_left "$name" && [ "$(done_of map)" = "$maps" ] && pass "$name" ||
+        fail "$name" "$(done_of map) maps were run, not $maps"
 else
     fail "$name" "$why"
 fi

@@ -78,7 +78,7 @@ else
 fi
 
 name='resumed without its data sets'
-if begin 2; then
+if begin 2 --checkpoints off; then
     kill -TERM $job
     ends "$name" 4
     rm -rf "$work/scratch"/trireme-*
