@@ -260,7 +260,8 @@ def main():
     if not set(names) <= set(measurements):
         return __doc__
     print("Four hosts made of network namespaces, with two executors and private scratch each; mpirun runs on a fifth.",
-          "Unless a row names a job, it is tests/bench/kernel_timed_loop.c, whose tasks sleep. Medians, with the range.\n")
+          "Unless a row names a job, it is tests/bench/kernel_timed_loop.c, whose tasks sleep.",
+          "Medians, with the range.\n")
     row("", "measured", "target")
     row("---", "---", "---")
     failed = False

@@ -4,7 +4,6 @@
 #include "workers/executor/executor.h"
 #include "workers/executor/memory_watch.h"
 #include "workers/executor/shared_plan.h"
-#include "workers/input/memory_check.h"
 #include "workers/runs/run_store.h"
 #include "workers/runs/timed_fs.h"
 #include "workers/task/kernel_jobs.h"
@@ -111,11 +110,11 @@ static trm_status take_split_points(executor_job *self, uint32_t crc, trm_err *e
     return TRM_OK;
 }
 
-static void enable_memory_check(const trm_executor_env *env)
+static void enable_memory_check(trm_executor_env *env)
 {
     bool is_needed = env->spec->skips_max || (env->board->reads_formats && !env->is_bundled);
     if (is_needed && trm_memory_watch_applies(env->spec))
-        trm_memory_check_enable(env->board, trm_memory_watch_limit_bytes(env->board, env->memory_bytes));
+        env->checked_bytes = trm_memory_watch_limit_bytes(env->board, env->memory_bytes);
 }
 
 static trm_status job_setup(void *job, trm_pool_setup_msg *setup, trm_err *err)
