@@ -9,6 +9,7 @@ libtrm_la_SOURCES += workers/executor/executor_exec.c workers/executor/executor_
 libtrm_la_SOURCES += workers/executor/executor_job.c
 libtrm_la_SOURCES += workers/executor/shared_plan.c workers/executor/shared_plan.h
 libtrm_la_SOURCES += workers/executor/executor_start.c
+libtrm_la_SOURCES += workers/executor/memory_cap.c workers/executor/memory_cap.h
 libtrm_la_SOURCES += workers/executor/memory_watch.c workers/executor/memory_watch.h
 libtrm_la_SOURCES += workers/executor/pool.c workers/executor/pool.h
 libtrm_la_SOURCES += workers/executor/pool_self.h

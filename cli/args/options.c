@@ -458,6 +458,9 @@ static const trm_option options[] = {
     {0, "memory", "SIZE", read_size, SPEC(memory_bytes), TRM_MEMORY_BYTES_MIN, 1ull << 50,
      "Memory limit for a rank and its executors [an equal share of four fifths of the host]. At least 16M. "
      "Data that does not fit is sorted on disk."},
+    {0, "memory-overcommit", "on|off", read_off, SPEC(no_overcommit), 0, 0,
+     "Let a kernel reserve memory that it does not use [on]. With off, or with --skip-bad-records, malloc "
+     "fails at the limit."},
     {0, "max-attempts", "N", trm_option_u32, SPEC(attempts_max), 1, 100,
      "Maximum attempts per task [4]. If all of them fail, the job runs its other tasks and then fails."},
     {0, "task-timeout", "TIME", read_duration, SPEC(task_timeout_ms), 10, 8760 * HOUR_MS,

@@ -213,7 +213,7 @@ void trm_setup_close(trm_setup *self)
 
 /* Flags for the optional fields of orders and reports. */
 enum { WITH_PROBE = 1, WITH_SKIPS = 2, WITH_RECORD = 2, WITH_ASKED = 4, WITH_EFFORT = 8, WITH_WARNINGS = 16 };
-enum { WITH_COMMAND = 32, WITH_RESULT = 32 };
+enum { WITH_COMMAND = 32, WITH_RESULT = 32, WITH_CAP = 64 };
 
 static void put_command(const trm_command_order *self, trm_writer *out)
 {
@@ -259,6 +259,7 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
     assert(self->skips_count <= TRM_ORDER_SKIPS_MAX);
     unsigned with = (self->probe ? WITH_PROBE : 0) | (self->skips_count ? WITH_SKIPS : 0);
     with |= self->has_command ? WITH_COMMAND : 0;
+    with |= self->is_capped ? WITH_CAP : 0;
     trm_put_u8(out, (uint8_t)with);
     trm_put_varint(out, self->task);
     trm_put_varint(out, self->attempt);
@@ -277,7 +278,8 @@ void trm_order_encode(const trm_order *self, trm_writer *out)
 void trm_order_decode(trm_order *self, trm_reader *in)
 {
     memset(self, 0, sizeof *self);
-    unsigned with = get_flags(in, WITH_PROBE | WITH_SKIPS | WITH_COMMAND);
+    unsigned with = get_flags(in, WITH_PROBE | WITH_SKIPS | WITH_COMMAND | WITH_CAP);
+    self->is_capped = (with & WITH_CAP) != 0;
     self->task = get_task(in);
     self->attempt = get_u32_varint(in);
     self->probe = (with & WITH_PROBE) != 0;

@@ -198,6 +198,7 @@ typedef struct trm_order {
     bool probe;          /* of a map: records [first, end) only */
     uint8_t skips_count; /* of a map */
     bool has_command;
+    bool is_capped;   /* allocations fail at the memory limit; only a rank tells its executor so */
     uint32_t task;    /* as numbered through all stages */
     uint32_t attempt; /* from 0; unique per task across all launches */
     uint32_t first, end;

@@ -13,8 +13,6 @@
 
 /* Monotonic nanoseconds, comparable among the processes of one host. */
 uint64_t trm_clock_now_ns(void);
-/* The same as of the last timer tick, 1 to 10 ms ago at most. It is several times cheaper. */
-uint64_t trm_clock_coarse_ns(void);
 /* CPU time used by this process and its exited children. */
 uint64_t trm_clock_cpu_ns(void);
 /* Time that this process has waited for a CPU; 0 if the system does not report it. */

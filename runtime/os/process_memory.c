@@ -4,7 +4,6 @@
 #include "runtime/os/process_memory.h"
 
 #include <dirent.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +12,6 @@
 
 #define PATH_BYTES 80u
 #define LINE_BYTES 256u
-#define RESET_PEAK "5" /* see clear_refs in proc(5) */
 
 typedef struct tree {
     long pid[TRM_PROCESS_TREE_MAX];
@@ -42,8 +40,6 @@ static uint64_t read_status(trm_process_memory *out, long pid)
         out->address_bytes += figure(line, "VmSize:") << 10;
         out->used_bytes += (figure(line, "RssAnon:") + figure(line, "VmSwap:")) << 10;
         out->data_bytes += figure(line, "VmData:") << 10;
-        out->shared_bytes += (figure(line, "RssFile:") + figure(line, "RssShmem:")) << 10;
-        out->peak_bytes += figure(line, "VmHWM:") << 10;
         threads = figure(line, "Threads:"); /* the last of them */
     }
     fclose(file);
@@ -93,22 +89,8 @@ trm_process_memory trm_process_memory_of_tree(pid_t pid)
         raise_to(&most.used_bytes, one.used_bytes);
         raise_to(&most.data_bytes, one.data_bytes);
         raise_to(&most.address_bytes, one.address_bytes);
-        raise_to(&most.shared_bytes, one.shared_bytes);
-        raise_to(&most.peak_bytes, one.peak_bytes);
     }
     return most;
-}
-
-trm_process_memory trm_process_memory_take_own(void)
-{
-    trm_process_memory own;
-    read_status(&own, getpid());
-    int fd = open("/proc/self/clear_refs", O_WRONLY | O_CLOEXEC);
-    if (fd < 0 || write(fd, RESET_PEAK, strlen(RESET_PEAK)) < 0)
-        own.peak_bytes = 0;
-    if (fd >= 0)
-        close(fd);
-    return own;
 }
 
 bool trm_process_memory_is_visible(void)

@@ -12,8 +12,6 @@ typedef struct trm_process_memory {
     uint64_t used_bytes;    /* private pages that it has written, in memory or in swap */
     uint64_t data_bytes;    /* reserved, as `ulimit -d` counts it */
     uint64_t address_bytes; /* reserved, as `ulimit -v` counts it */
-    uint64_t shared_bytes;  /* resident pages of mapped files and shared memory */
-    uint64_t peak_bytes;    /* the high-water mark of all resident pages */
 } trm_process_memory;
 
 /* Whether /proc has these figures, lists children, and numbers processes as this process does. */
@@ -21,9 +19,6 @@ bool trm_process_memory_is_visible(void);
 /* Returns the largest of each figure among `pid` and its descendants, of which it visits the first
  * TRM_PROCESS_TREE_MAX. A process that has ended counts as 0. */
 trm_process_memory trm_process_memory_of_tree(pid_t pid);
-/* Returns this process's figures, or zeros, and resets its high-water mark. If that fails, peak_bytes is 0.
- */
-trm_process_memory trm_process_memory_take_own(void);
 
 /* Returns this process's soft limit on a resource such as RLIMIT_DATA; UINT64_MAX if it has none. */
 uint64_t trm_process_limit(int resource);

@@ -65,7 +65,7 @@ static bool was_its_memory(const trm_diagnosis *self, const trm_channel *channel
     uint64_t limit = trm_executor_data_limit_bytes(self->memory_bytes);
     if (!limit || !self->memory_bytes)
         return false;
-    if (self->is_watched) /* then only the user's own limit refuses memory */
+    if (self->is_watched && !channel->board.is_capped) /* then only the user's own limit refuses memory */
         return channel->fault.refused ||
                channel->fault.data_bytes + LEFT_BYTES > trm_process_limit(RLIMIT_DATA);
     if (channel->fault.refused || channel->fault.data_bytes + LEFT_BYTES > limit ||
@@ -124,8 +124,8 @@ static bool crashed_in_module(const trm_diagnosis *self, const trm_channel *chan
         return false;
     if (channel->board.in_module[TRM_PLACE_BYTES - 1]) /* a kernel has overwritten the board */
         return false;
-    if (self->over_memory) /* it was within the limit when it called the module (memory_check.h) */
-        return true;
+    if (self->over_memory) /* a user's kernel may have taken the memory just before */
+        return channel->board.is_bundled;
     int number = WTERMSIG(self->wait_status);
     return number == SIGSEGV || number == SIGBUS || number == SIGABRT || number == SIGFPE || number == SIGILL;
 }
@@ -141,8 +141,7 @@ trm_status trm_diagnosis_write(const trm_diagnosis *self, const trm_channel *cha
     } else if (self->condemned) {
         snprintf(how, HOW_BYTES, "was killed: %.180s", self->condemned);
     } else if (self->over_memory) {
-        snprintf(how, HOW_BYTES,
-                 "was killed at its memory limit of %.0f MiB (raise --memory, or lower --executors)",
+        snprintf(how, HOW_BYTES, "was killed at its memory limit of %.0f MiB" TRM_EXECUTOR_MEMORY_REMEDY,
                  (double)self->memory_bytes / MIB);
         status = TRM_ELIMIT;
     } else if (WIFEXITED(self->wait_status)) {

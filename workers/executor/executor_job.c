@@ -2,12 +2,14 @@
 #include "jobs/model/placement.h"
 #include "jobs/model/split_points.h"
 #include "workers/executor/executor.h"
+#include "workers/executor/memory_cap.h"
 #include "workers/executor/memory_watch.h"
 #include "workers/executor/shared_plan.h"
 #include "workers/runs/run_store.h"
 #include "workers/runs/timed_fs.h"
 #include "workers/task/kernel_jobs.h"
 
+#include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
 
@@ -18,6 +20,7 @@ typedef struct executor_job {
     uint32_t plan_crc, split_points_crc; /* of the last successful setup */
     trm_shared_plan shared;              /* plan.tasks == 0: not loaded */
     trm_split_points split_points;
+    bool is_always_capped;
 } executor_job;
 
 /* ---- Open --------------------------------------------------------------------------- */
@@ -56,6 +59,7 @@ static trm_status job_open(const trm_executor_place *place, void **out, trm_meta
         .host_count = 1,
         .board = place->board,
     };
+    self->is_always_capped = trm_spec_limits_memory(place->spec) && !trm_memory_watch_applies(place->spec);
     *metadata = self->kernel.metadata;
     *out = self;
     return TRM_OK;
@@ -110,11 +114,9 @@ static trm_status take_split_points(executor_job *self, uint32_t crc, trm_err *e
     return TRM_OK;
 }
 
-static void enable_memory_check(trm_executor_env *env)
+static void cap_memory(const trm_executor_env *env)
 {
-    bool is_needed = env->spec->skips_max || (env->board->reads_formats && !env->is_bundled);
-    if (is_needed && trm_memory_watch_applies(env->spec))
-        env->checked_bytes = trm_memory_watch_limit_bytes(env->board, env->memory_bytes);
+    trm_memory_cap_set(trm_memory_watch_limit_bytes(env->board, env->memory_bytes));
 }
 
 static trm_status job_setup(void *job, trm_pool_setup_msg *setup, trm_err *err)
@@ -127,7 +129,8 @@ static trm_status job_setup(void *job, trm_pool_setup_msg *setup, trm_err *err)
         return status;
     __atomic_store_n(&self->env.board->is_bundled, self->env.is_bundled, __ATOMIC_RELAXED);
     __atomic_store_n(&self->env.board->reads_formats, trm_plan_has_formats(self->env.plan), __ATOMIC_RELAXED);
-    enable_memory_check(&self->env);
+    if (self->is_always_capped && !self->setup) /* the libraries and formats are known now */
+        cap_memory(&self->env);
     self->setup = setup;
     self->plan_crc = setup->plan_crc;
     self->split_points_crc = setup->split_points_crc;
@@ -141,9 +144,27 @@ static trm_status job_setup(void *job, trm_pool_setup_msg *setup, trm_err *err)
 
 /* ---- Run ------------------------------------------------------------------------------ */
 
+/* The order has been killed at the limit before, which explains a failure better than the kernel may. */
+static trm_status run_capped(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
+{
+    __atomic_store_n(&env->board->is_capped, 1, __ATOMIC_RELAXED);
+    cap_memory(env);
+    trm_status status = trm_task_run(env, order, report, err);
+    trm_memory_cap_lift();
+    __atomic_store_n(&env->board->is_capped, 0, __ATOMIC_RELAXED);
+    if (status != TRM_EKERNEL && status != TRM_ENOMEM)
+        return status;
+    trm_err_wrap(err, "at its memory limit of %" PRIu64 " MiB" TRM_EXECUTOR_MEMORY_REMEDY,
+                 env->memory_bytes >> 20);
+    return TRM_EKERNEL;
+}
+
 static trm_status job_run(void *job, const trm_order *order, trm_report *report, trm_err *err)
 {
-    return trm_task_run(&((executor_job *)job)->env, order, report, err);
+    executor_job *self = job;
+    if (order->is_capped)
+        return run_capped(&self->env, order, report, err);
+    return trm_task_run(&self->env, order, report, err);
 }
 
 const trm_executor_ops *trm_executor_job_ops(void)

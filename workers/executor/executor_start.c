@@ -5,6 +5,7 @@
 
 #include "runtime/base/diag.h"
 #include "runtime/os/environment.h"
+#include "workers/executor/memory_cap.h"
 #include "workers/executor/slots.h"
 #include "runtime/os/machine.h"
 #include "runtime/os/descriptors.h"
@@ -100,15 +101,11 @@ uint64_t trm_executor_data_limit_bytes(uint64_t memory_bytes)
 
 static void set_limits(const trm_executor_args *args)
 {
-    struct rlimit none = {0, 0}, data;
+    struct rlimit none = {0, 0};
     setrlimit(RLIMIT_CORE, &none);
     trm_machine_raise_files(); /* a merge has many runs open */
-    uint64_t bytes = trm_executor_data_limit_bytes(args->place.memory_bytes);
-    if (bytes && !args->is_watched && trm_spec_limits_memory(args->place.spec) &&
-        !getrlimit(RLIMIT_DATA, &data) && data.rlim_max >= bytes) {
-        data.rlim_cur = bytes;
-        setrlimit(RLIMIT_DATA, &data);
-    }
+    if (!args->is_watched && trm_spec_limits_memory(args->place.spec))
+        trm_memory_cap_set(trm_executor_data_limit_bytes(args->place.memory_bytes));
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
     if (fd >= 0) {
         if (write(fd, OOM_SCORE, strlen(OOM_SCORE)) < 0)

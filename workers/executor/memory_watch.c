@@ -13,13 +13,14 @@
 #define TICK_MS 10u                      /* all measurements fall on ticks, so they share wake-ups */
 #define TICKS_MAX 25u
 #define FORMAT_EXTRA_SHARE 8u /* kernel, arena and reading may take 2/3 + 3/16 + 1/4 of the share */
-#define LASTING_TICKS 5u
 #define STALL_MS 3000u
 #define RESERVATION_BYTES (256ull << 20) /* libraries reserve up to so much at once */
 
 bool trm_memory_watch_applies(const trm_spec *spec)
 {
     if (!trm_spec_limits_memory(spec) || trm_spec_runs_commands(spec))
+        return false;
+    if (spec->no_overcommit || spec->skips_max)
         return false;
     return trm_executor_data_limit_bytes(0) && trm_process_memory_is_visible();
 }
@@ -52,21 +53,9 @@ static void warn_if_near(int resource, char option, uint64_t reserved_bytes)
 uint64_t trm_memory_watch_limit_bytes(const trm_board *board, uint64_t share_bytes)
 {
     uint64_t bytes = trm_executor_data_limit_bytes(share_bytes);
-    if (__atomic_load_n(&board->reads_formats, __ATOMIC_RELAXED))
+    if (bytes && __atomic_load_n(&board->reads_formats, __ATOMIC_RELAXED))
         bytes += share_bytes / FORMAT_EXTRA_SHARE;
     return bytes;
-}
-
-/* The search for bad records must know whether the kill would recur, so a numbered record runs a few more
- * ticks. If it returns meanwhile, the executor kills itself (memory_check.h). */
-static bool must_kill(trm_memory_watch *self, bool is_above)
-{
-    if (!is_above)
-        return self->excesses > 0;
-    bool lasts = ++self->excesses >= LASTING_TICKS;
-    __atomic_store_n(&self->board->over_memory, lasts ? TRM_EXCESS_LASTING : TRM_EXCESS_SEEN,
-                     __ATOMIC_RELEASE);
-    return lasts || !__atomic_load_n(&self->board->record, __ATOMIC_RELAXED);
 }
 
 bool trm_memory_watch_finds_excess(trm_memory_watch *self, uint64_t now_ns)
@@ -75,8 +64,6 @@ bool trm_memory_watch_finds_excess(trm_memory_watch *self, uint64_t now_ns)
     if (now_ns < self->due_ns)
         return false;
     trm_process_memory memory = trm_process_memory_of_tree(self->pid);
-    if (memory.shared_bytes > self->board->shared_bytes_max)
-        __atomic_store_n(&self->board->shared_bytes_max, memory.shared_bytes, __ATOMIC_RELAXED);
     uint64_t limit = trm_memory_watch_limit_bytes(self->board, self->share_bytes);
     uint64_t tick_ns = TICK_MS * TRM_NS_PER_MS, ticks = 1;
     if (memory.used_bytes < limit)
@@ -88,5 +75,5 @@ bool trm_memory_watch_finds_excess(trm_memory_watch *self, uint64_t now_ns)
         warn_if_near(RLIMIT_DATA, 'd', memory.data_bytes);
         warn_if_near(RLIMIT_AS, 'v', memory.address_bytes);
     }
-    return must_kill(self, memory.used_bytes > limit);
+    return memory.used_bytes > limit;
 }

@@ -4,6 +4,9 @@
  * it. So the supervisor measures each executor before it can have reached its limit, more often the nearer it
  * is, and kills one that is above. Each process that a kernel starts has the same limit.
  *
+ * A kernel may count on malloc to fail instead. So the rank repeats a killed order under a cap
+ * (memory_cap.h), and reports only that outcome.
+ *
  * The user's own `ulimit -d` or `-v` still counts reservations, and OpenBLAS retries a refused one for ever.
  * That looks like a slow task, so the watch only warns of it, once per rank. */
 #ifndef TRM_WORKERS_MEMORY_WATCH_H
@@ -17,22 +20,20 @@
 /* One per executor process. Set the first four fields, and zero the others. */
 typedef struct trm_memory_watch {
     pid_t pid;
-    trm_board *board;
+    const trm_board *board;
     uint64_t share_bytes;
     unsigned cores;
 
     uint64_t due_ns;                /* of the next measurement */
     uint64_t progress, progress_ns; /* a digest of the board, and when it last changed */
-    unsigned excesses;              /* measurements in a row above the limit */
 } trm_memory_watch;
 
-/* Whether the job's executors are watched. If not, they get RLIMIT_DATA where trm_spec_limits_memory says so:
- * commands do, and kernels on a system whose /proc lacks the figures. */
+/* Whether the job's executors are watched. If not, they are capped where trm_spec_limits_memory says so. */
 bool trm_memory_watch_applies(const trm_spec *spec);
-/* The most that a watched executor may use. It depends on the board's reads_formats. */
+/* The most that an executor may use; 0: no limit. It depends on the board's reads_formats. */
 uint64_t trm_memory_watch_limit_bytes(const trm_board *board, uint64_t share_bytes);
-/* Measures the executor if that is due, and moves due_ns past `now_ns`. Returns true if the executor must be
- * killed, and says why in the board's over_memory. */
+/* Measures the executor if that is due, and moves due_ns past `now_ns`. Returns true if it found the executor
+ * above its limit. */
 bool trm_memory_watch_finds_excess(trm_memory_watch *self, uint64_t now_ns);
 
 #endif

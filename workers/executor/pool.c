@@ -367,16 +367,14 @@ static void list_lost(trm_pool *self, unsigned executor, trm_pool_event *out)
     out->lost_count = member->queued;
 }
 
-/* Memory adds up, so a kill at the limit proves a record bad only if the executor has run nothing else.
- * After a brief excess, bisection would blame whichever record a lucky trial lacks; naming none ends it. */
-static void judge_trial(const trm_board *board, trm_pool_event *death)
+/* Only a capped order has had the chance to react to the limit. And memory adds up, so a kill, or the death
+ * of a trial, proves nothing if the executor has run other orders. Each repeat thus ends an executor that has
+ * made progress, or is the order's first. */
+static void judge_death_at_limit(const trm_board *board, trm_order *order, trm_pool_event *death)
 {
-    const trm_order *order = &death->lost[0];
-    if (!death->record || !order->probe || board->over_memory == TRM_EXCESS_NONE)
-        return;
-    if (order->end - order->first > 1 && board->over_memory == TRM_EXCESS_SEEN)
-        death->record = 0;
-    else
+    if (board->over_memory && !order->is_capped)
+        death->is_inconclusive = order->is_capped = true;
+    else if (board->over_memory || (order->probe && death->status == TRM_ELIMIT))
         death->is_inconclusive = board->orders_done > 0;
 }
 
@@ -392,7 +390,8 @@ static void tell_death(trm_pool *self, unsigned executor, trm_pool_event *out)
     memcpy(self->last_words, member->died.words, sizeof self->last_words);
     out->last_words = self->last_words;
     list_lost(self, executor, out);
-    judge_trial(&self->channels.channel[executor].board, out);
+    if (out->running)
+        judge_death_at_limit(&self->channels.channel[executor].board, &self->lost[0], out);
     out->cancelled = member->cancelled;
 
     bool unready = !member->ready && !member->failed;

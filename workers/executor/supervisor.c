@@ -147,12 +147,12 @@ static void reap_child(supervisor *self, unsigned index)
     if (trm_spec_limits_memory(self->args->spec))
         diagnosis.memory_bytes = self->args->executor_memory_bytes;
     diagnosis.is_watched = self->watches_memory;
-    trm_board *board = &channel_of(self, index)->board;
-    diagnosis.over_memory = at->over_memory || board->over_memory == TRM_EXCESS_SEEN;
+    diagnosis.over_memory = at->over_memory;
     diagnosis.timeout_ms = at->timed_out ? self->args->spec->task_timeout_ms : 0;
     diagnosis.condemned = at->condemned ? at->why : NULL;
     trm_err err;
     trm_status status = trm_diagnosis_write(&diagnosis, channel_of(self, index), &err);
+    channel_of(self, index)->board.over_memory = at->over_memory;
     channel_of(self, index)->pid = 0;
     bury(self, index, &err, status);
 }

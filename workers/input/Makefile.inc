@@ -23,7 +23,6 @@ libtrm_la_SOURCES += workers/input/whole_array.c workers/input/whole_array.h
 libtrm_la_SOURCES += workers/input/format_file.c workers/input/format_file.h
 libtrm_la_SOURCES += workers/input/format_loader.c workers/input/format_loader.h
 libtrm_la_SOURCES += workers/input/hive_path.c workers/input/hive_path.h
-libtrm_la_SOURCES += workers/input/memory_check.c workers/input/memory_check.h
 libtrm_la_SOURCES += workers/input/plain_numbers.c workers/input/plain_numbers.h
 libtrm_la_SOURCES += workers/input/time_units.c workers/input/time_units.h
 libtrm_la_SOURCES += workers/input/typed_file.c workers/input/typed_file.h

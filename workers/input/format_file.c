@@ -6,7 +6,6 @@
 #include "jobs/plan/input_file.h"
 #include "runtime/os/file_calls.h"
 #include "workers/input/format_loader.h"
-#include "workers/input/memory_check.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -16,14 +15,12 @@
 
 static void enter(const trm_format_file *self)
 {
-    trm_memory_check_use(); /* what the kernel took is no fault of the file */
     trm_board_set_place(self->context->board->in_module, self->file->path);
 }
 
 /* Takes a module's result. A changed file explains a failure better than the module can. */
 static trm_status leave(const trm_format_file *self, const char *wrong, trm_err *err)
 {
-    trm_memory_check_use();
     self->context->board->in_module[0] = 0;
     if (!wrong)
         return TRM_OK;

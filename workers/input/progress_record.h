@@ -29,15 +29,9 @@ typedef struct trm_board {
     uint32_t place_unit;                /* trm_place_unit of place_offset */
     char in_module[TRM_PLACE_BYTES];    /* the file for which a format module is running; "": none is */
     uint32_t is_bundled, reads_formats; /* 1: the kernel comes with Trireme; inputs have a file format */
-    uint32_t over_memory;               /* a trm_excess; the executor is killed for any */
-    uint64_t shared_bytes_max;          /* the most mapped and shared memory that the supervisor has seen */
+    uint32_t is_capped;                 /* 1: as the running order says */
+    uint32_t over_memory;               /* 1: the supervisor has killed it for that; set after its death */
 } trm_board;
-
-typedef enum trm_excess {
-    TRM_EXCESS_NONE,
-    TRM_EXCESS_SEEN,   /* above the memory limit, but another run might pass unseen */
-    TRM_EXCESS_LASTING /* for so long within one record that no run would */
-} trm_excess;
 
 static inline void trm_board_set_place(char place[TRM_PLACE_BYTES], const char *path)
 {

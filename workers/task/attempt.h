@@ -34,7 +34,6 @@ typedef struct trm_executor_env {
     uint64_t epoch;                              /* makes attempts' file names unique per launch */
     uint64_t memory_bytes;                       /* of this executor: the stages share it */
     bool is_bundled;                             /* the kernel needs no memory set aside for it */
-    uint64_t checked_bytes;                      /* the limit of memory_check.h; 0: no checks */
     uint32_t executor;
     uint32_t host_count; /* hosts of the job, for the compression policy */
     bool (*partition_is_remote)(const struct trm_executor_env *env, uint32_t partition); /* may be NULL */

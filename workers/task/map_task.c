@@ -1,5 +1,4 @@
 /* split → reader → MAP → collect → sort | fold → run, or for a map-only job → part. */
-#include "workers/input/memory_check.h"
 #include "workers/task/batch_state.h"
 #include "workers/task/skipped.h"
 
@@ -82,7 +81,6 @@ static trm_status map_body_numbered(trm_attempt *self, void *context)
     reader->one_line = true;
     __atomic_store_n(at, 0, __ATOMIC_RELAXED);
     trm_status status = begin_records(self);
-    trm_memory_check_use(); /* earlier peaks are no record's fault */
     unsigned skips = 0;
     for (uint64_t number = 0; status == TRM_OK; number++) {
         status = number < end ? trm_record_reader_next(reader, &self->err) : TRM_EOF;
@@ -93,11 +91,8 @@ static trm_status map_body_numbered(trm_attempt *self, void *context)
         if (is_skipped(order, number, &skips)) {
             status = write_skipped(self, (uint32_t)number);
         } else if (!order->probe || number >= order->first) {
-            if (order->probe && number == order->first)
-                trm_memory_check_use(); /* nor is what reading took */
             __atomic_store_n(at, number + 1, __ATOMIC_RELAXED);
             int result = job->in[self->task.source].map(&self->task, &reader->record);
-            trm_memory_check_peak();
             if (!trm_attempt_went_well(self, result))
                 status = trm_attempt_refuse(self, "map", result);
         }

@@ -1,5 +1,4 @@
 /* Runs an attempt by the kind of its stage. */
-#include "workers/input/memory_check.h"
 #include "workers/task/task_context.h"
 
 trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
@@ -8,8 +7,6 @@ trm_status trm_task_run(trm_executor_env *env, const trm_order *order, trm_repor
     if (stage == env->stages->count)
         return trm_err_set(err, TRM_EPEER, "task %u was assigned, but the job has %u", order->task,
                            trm_stages_tasks(env->stages));
-    if (env->checked_bytes)
-        trm_memory_check_enable(env->board, env->checked_bytes);
     env->board->kind = env->stages->at[stage].kind;
     env->board->number = trm_stages_number(env->stages, order->task);
     switch ((trm_stage_kind)env->stages->at[stage].kind) {

@@ -406,12 +406,24 @@ static void on_ready(trm_worker *self, const trm_pool_event *event)
         no_executor_left(self, event->status, event->err.text);
 }
 
+static void warn_of_repeat(trm_worker *self, const char *death)
+{
+    if (self->has_warned_of_repeat)
+        return;
+    self->has_warned_of_repeat = true;
+    trm_warn("%s; such a task runs again with a malloc that fails at the limit, as all tasks do with "
+             "--memory-overcommit off",
+             death);
+}
+
 /* The running order has failed; those queued behind it never started and return to the ready queue. If the
  * executor was killed to cancel one order but had already started the next, that does not count as a
  * failure. */
 static void on_died(trm_worker *self, const trm_pool_event *event)
 {
     char text[TRM_TEXT_BYTES_MAX];
+    if (event->is_inconclusive && event->lost[0].is_capped)
+        warn_of_repeat(self, event->err.text);
     for (unsigned i = event->lost_count; i-- > 0;) {
         const trm_order *order = &event->lost[i];
         bool ran = i == 0 && event->running;

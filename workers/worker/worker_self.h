@@ -111,6 +111,7 @@ struct trm_worker {
     trm_transfer_queue transfers;
 
     /* Shutdown. */
+    bool has_warned_of_repeat; /* of a task that was killed at the memory limit */
     bool ending;
     trm_end end;
     worker_end_stage end_stage;

@@ -93,6 +93,36 @@ END
     done
 }
 
+# Takes the largest table that it gets, and fills it until it is killed if that exceeds the limit.
+case_a_kernel_may_count_on_malloc_to_fail() {
+    needs_limits
+    compile_kernel modest <<'END'
+#include <unistd.h>
+TRM_PARAM(bool, gives_up, false, "");
+static char *volatile table;
+static int map(trm_task *task, const trm_record *line)
+{
+    size_t bytes = 320 << 20;
+    while (!(table = malloc(bytes)))
+        bytes /= 2;
+    memset(table, 1, bytes);
+    if (bytes > 144 << 20)
+        pause();
+    free(table);
+    trm_emitf(task, "k", 1, "%zu", bytes >> 20);
+    return gives_up;
+}
+TRM_JOB(modest, .in = {{.map = map}});
+END
+    set -- trireme run -n 1 --executors 1 --memory 128M --max-attempts 1 --task-timeout 60s ./modest.so "$input" -o -
+    prints 'k\t80\n' "$@"
+    says 'runs again .* --memory-overcommit off'
+    prints 'k\t80\n' "$@" --memory-overcommit off
+    never_says 'memory limit'
+    exits 1 "$@" -p gives-up
+    says 'error: .*at its memory limit of 112 MiB .raise --memory'
+}
+
 # with_spikes STATUS OPTION…: one record in 100 takes memory. The limit is 144 MiB.
 with_spikes() {
     needs_limits
@@ -100,15 +130,11 @@ with_spikes() {
 #include <sys/mman.h>
 TRM_PARAM(uint64_t, bytes, 145 << 20, "");
 TRM_PARAM(bool, keeps, false, "");
-TRM_PARAM(bool, maps_file, false, "");
 static int map(trm_task *task, const trm_record *line)
 {
     if (atoi(line->data) % 100 == 50) {
-        int fd = maps_file ? fileno(fopen("large", "r")) : -1, sum = 0;
-        char *block = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | (fd < 0 ? MAP_ANONYMOUS : 0), fd, 0);
-        madvise(block, bytes, MADV_NOHUGEPAGE);
-        for (size_t i = 0; i < bytes; i += 4096)
-            sum += maps_file ? block[i] : (block[i] = 1);
+        char *block = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+        memset(block, 1, bytes);
         if (!keeps)
             munmap(block, bytes);
     }
@@ -133,24 +159,10 @@ case_exactly_the_records_that_exceed_the_memory_are_skipped() {
     done
 }
 
-case_records_that_exceed_the_memory_only_together_are_not_skipped() {
-    with_spikes 1 -p keeps=true -p bytes=45M
-    says 'at its memory limit'
-    never_says 'is skipped'
-}
-
 case_a_record_is_not_skipped_for_what_earlier_tasks_left_in_its_executor() {
     records=1200
     with_spikes 0 -p keeps=true -p bytes=40M --executors 2 --memory 64M --split-size 200 --max-attempts 30
     prints '' missing_numbers
-}
-
-case_records_that_map_large_files_are_not_skipped() {
-    truncate -s 145M large
-    for keeps in false true; do
-        with_spikes 0 -p maps_file=true -p keeps=$keeps
-        prints '' missing_numbers
-    done
 }
 
 case_excess_memory_is_the_fault_of_the_input_only_if_its_module_took_it() {
@@ -159,7 +171,7 @@ case_excess_memory_is_the_fault_of_the_input_only_if_its_module_took_it() {
 #include <trireme_format.h>
 static const trm_variable variable = {.name = "n"};
 static const trm_column column = {.name = "n", .type = TRM_COLUMN_I64, .i64 = (const int64_t[]){1}};
-static char page[70 << 20];
+static char *volatile page;
 static const char *open_file(void **file, const char *path, trm_contents *contents)
 {
     *file = strstr(path, "large.pages");
@@ -174,8 +186,8 @@ static const char *choose(void *file, const trm_choice *choice, trm_batch *schem
 }
 static const char *read_rows(void *is_large, uint64_t piece, bool begin, trm_batch *batch)
 {
-    if (is_large)
-        memset(page, 1, sizeof page);
+    while (is_large)
+        memset(page = malloc(1 << 20), 1, 1 << 20);
     *batch = (trm_batch){.column = &column, .count = 1, .rows = begin};
     return NULL;
 }

@@ -24,13 +24,17 @@ needs_two_cores() {
 # The job prints a cell of a product, and its threads.
 build_with_blas() {
     needs -lopenblas
-    build -lopenblas <<'END'
+    build -lopenblas "$@" <<'END'
 int openblas_get_num_threads(void);
 void cblas_dgemm(int, int, int, int, int, int, double, double *, int, double *, int, double, double *, int);
 static int map(trm_task *task, const trm_record *nothing)
 {
     enum { N = 300, ROWS = 101, PLAIN = 111 };
     static double a[N * N] = {3}, c[N * N];
+#ifdef FILLS
+    while (malloc(16 << 20))
+        continue;
+#endif
     cblas_dgemm(ROWS, PLAIN, PLAIN, N, N, N, 1, a, N, a, N, 0, c, N);
     trm_emitf(task, "k", 1, "%g %d", c[0], openblas_get_num_threads());
     return 0;
@@ -66,6 +70,11 @@ both_print() {
 case_blas_works_in_less_memory_than_it_reserves() {
     build_with_blas
     OMP_NUM_THREADS=1 both_print '9 1' --memory 32M --executors 1
+}
+
+case_blas_works_although_the_kernel_has_filled_its_cap() {
+    build_with_blas -DFILLS
+    OMP_NUM_THREADS=1 both_print '9 1' --memory 32M --executors 1 --memory-overcommit off
 }
 
 case_blas_has_the_cores_of_its_executor() {
