@@ -48,20 +48,23 @@ slow_file_system
 # The processes of this script that are still there. Shells and small tools are left out only while they descend from
 # the script: a job's commands are such programs too, and one that outlives its job has lost its parent.
 own_processes() {
-    grep -lsazx "TRIREME_TEST_ID=$TRIREME_TEST_ID" /proc/[0-9]*/environ | awk -F/ -v script=$$ '
-    function parent_of(pid,    file, line, word) {
-        file = "/proc/" pid "/stat"
-        if ((getline line <file) <= 0) return -1
-        close(file)
-        match(line, /[(].*[)]/)
-        name[pid] = substr(line, RSTART + 1, RLENGTH - 2)
-        split(substr(line, RSTART + RLENGTH), word, " ")
-        return word[2] + 0
+    marked=$(grep -lsazx "TRIREME_TEST_ID=$TRIREME_TEST_ID" /proc/[0-9]*/environ | cut -d / -f 3 | tr '\n' ' ')
+    # mawk exits if a process ends while it reads that one's file.
+    cat /proc/[0-9]*/stat 2>/dev/null | awk -v script=$$ -v marked="$marked" '
+    match($0, /[(].*[)]/) {
+        name[$1] = substr($0, RSTART + 1, RLENGTH - 2)
+        split(substr($0, RSTART + RLENGTH), word, " ")
+        parent[$1] = word[2] + 0
     }
-    $3 != script && (at = parent_of($3)) >= 0 {
-        while (at > 1 && at != script) at = parent_of(at)
-        if (at != script || name[$3] !~ /^(sh|bash|dash|grep|awk|cat|timeout|sleep|.*[.]sh)$/) print $3, name[$3]
-    }' 2>/dev/null
+    END {
+        count = split(marked, pids, " ")
+        for (i = 1; i <= count; i++) {
+            pid = pids[i]
+            if (pid == script || !(pid in name)) continue
+            for (at = parent[pid]; at > 1 && at != script; at = parent[at]) continue
+            if (at != script || name[pid] !~ /^(sh|bash|dash|grep|awk|cat|timeout|sleep|.*[.]sh)$/) print pid, name[pid]
+        }
+    }'
 }
 
 # Processes need a moment to go, on a busy machine a long one; those that do not are named, and ended.

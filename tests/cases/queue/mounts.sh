@@ -75,7 +75,7 @@ case_a_farm_that_died_on_another_host_goes_on_at_once() {
     eventually test -s out/.trireme/status.json
     kill -9 "$job" "$(rank_of a)" || :
     ends 137 "$job"
-    no_process_left
+    no_process_left || wrong "$why"
     touch a
     exits 0 "$@" ::: 1 2 3
     holds ran '1\n2\n3\n'

@@ -31,7 +31,7 @@ start() {
     job=$!
     started="${started:-} $job"
     # shellcheck disable=SC2086
-    trap '[ $? = 0 ] || kill $started 2>/dev/null' EXIT
+    trap '[ $? = 0 ] || kill $started 2>/dev/null || :' EXIT
 }
 
 # ends STATUS PROCESS
