@@ -9,6 +9,9 @@ compile_kernel loop <<'END'
 #include <unistd.h>
 TRM_PARAM(uint64_t, turn, 0, "set by the driver");
 TRM_PARAM(uint64_t, bytes, 8, "of a value");
+TRM_PARAM(uint64_t, last, 8, "round");
+TRM_PARAM(uint64_t, gate, 6, "the round that waits");
+TRM_PARAM(bool, waits, true, "the driver, for each round");
 static uint64_t value[8192];
 static int fill(trm_task *task, const trm_record *none)
 {
@@ -23,7 +26,7 @@ static int note(trm_task *task)
     FILE *file = fopen("rounds", "a");
     fprintf(file, "%d\n", (int)turn);
     fclose(file);
-    while (turn == 6 && access("closed", F_OK) == 0)
+    while (turn == gate && access("closed", F_OK) == 0)
         usleep(10000);
     return 0;
 }
@@ -44,9 +47,10 @@ TRM_JOB(show, .in = {{.from = "values", .map = print}});
 static int loop(trm_driver *driver)
 {
     trm_run(driver, &load);
-    for (turn = 1; turn <= 8; turn++) {
+    for (turn = 1; turn <= last; turn++) {
         trm_run(driver, &step);
-        trm_total(driver, &step, 0);
+        if (waits)
+            trm_total(driver, &step, 0);
     }
     trm_run(driver, &show);
     return 0;
@@ -137,6 +141,18 @@ case_a_loop_outlives_the_runs_of_a_rank() {
     rm scratch/trireme-*/runs/m*.run closed
     ends_with 0
     result_is_right
+}
+
+scratch_is_small() { [ "$(du -sm scratch 2>/dev/null | cut -f 1)" -lt 20 ]; }
+
+# A round writes 1 MB.
+case_scratch_stays_small_under_a_driver_that_never_waits() {
+    reach_round_6 -n 1 --checkpoints off -p waits=false -p bytes=1000 -p gate=60 -p last=62
+    await 'round 60' grep -qx 60 rounds || wrong "$why"
+    await 'old rounds are deleted' scratch_is_small || problem=$why
+    rm closed
+    ends_with 0
+    [ -z "${problem:-}" ] || wrong "$problem"
 }
 
 run_cases
