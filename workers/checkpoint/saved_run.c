@@ -176,6 +176,10 @@ static trm_status copy(copying *self)
     if (!make_names(self))
         return trm_err_set(self->err, TRM_ELIMIT, "the path of the state directory is too long");
     trm_status status = self->ops->open(self->at->fs, self->source, TRM_FS_READ, &self->from, self->err);
+    /* After TRM_ELOST the master would give the run up, although other hosts can read it. */
+    if (status == TRM_ELOST && self->what->restores && trm_fs_is_void(self->at->fs, self->at->state_dir))
+        return trm_err_set(self->err, TRM_EIO, "'%.400s' is not mounted on this host, or was removed",
+                           self->at->state_dir);
     if (status != TRM_OK)
         return status;
     status = write_target(self);

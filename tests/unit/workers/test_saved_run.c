@@ -116,6 +116,15 @@ static void a_cancelled_or_broken_run_is_not_saved(void **state)
     trm_fs_mem_destroy(fs);
 }
 
+static void a_host_without_the_mount_does_not_blame_the_checkpoint(void **state)
+{
+    make_run(1);
+    assert_int_equal(transfer(true, 3), TRM_EIO); /* an empty mount point */
+    assert_int_equal(trm_fs_remove_tree(fs, "/state", NULL), TRM_OK);
+    assert_int_equal(transfer(true, 3), TRM_EIO);
+    trm_fs_mem_destroy(fs);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -123,6 +132,7 @@ int main(void)
         WITHOUT_LEAKS(every_damage_is_noticed),
         WITHOUT_LEAKS(a_failure_leaves_no_partial_file),
         WITHOUT_LEAKS(a_cancelled_or_broken_run_is_not_saved),
+        WITHOUT_LEAKS(a_host_without_the_mount_does_not_blame_the_checkpoint),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
