@@ -179,7 +179,7 @@ static int follow(const trm_options *options)
     trm_child reader;
     bool discards = trm_launched_by_srun() && trm_child_start(&reader, discard_input, NULL);
     start_watchdog(&options->spec);
-    if (!trm_launched_by_srun())
+    if (trm_manager_ends_all_on_error())
         process.rendezvous.timeout_ms += PREPARING_MS;
     trm_status status = trm_rendezvous_receive(&process.rendezvous, &message, &len, &err);
     if (status == TRM_OK)
