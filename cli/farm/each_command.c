@@ -227,7 +227,8 @@ static int carry_out(trm_farm *self, trm_err *err)
         return print_finished(self, err);
     const char *shared = self->options.has_output ? self->output : NULL;
     int code;
-    if (status == TRM_OK && !self->options.dry_run && trm_under_mpirun_divide(&self->run, shared, &code))
+    if (status == TRM_OK && !self->options.dry_run &&
+        trm_under_mpirun_divide(&self->run, shared, TRM_DIGEST_ALL, &code))
         return code;
     if (status == TRM_OK)
         status = trm_farm_values_read(&self->values, &self->options, err);

@@ -70,7 +70,7 @@ static int serve(trm_serve_options *options, const trm_queue_arguments *given, t
     uint64_t io_timeout_ms = trm_spec_io_timeout_ms(&options->run.spec);
     trm_queue_dir dir;
     int code;
-    if (trm_under_mpirun_divide(&options->run, trm_queue_arguments_path(given), &code))
+    if (trm_under_mpirun_divide(&options->run, trm_queue_arguments_path(given), TRM_DIGEST_ALL, &code))
         return code;
     trm_queue_guard_calls(io_timeout_ms);
     trm_status status = trm_queue_arguments_open(given, true, &dir, err);

@@ -10,9 +10,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SCRATCH "--scratch"
+static bool is_host_option(const char *word)
+{
+    static const char *const names[] = {"--scratch", "--memory", "--executors",
+                                        "--cores",   "--gpus",   "--bind"};
+    size_t len = strcspn(word, "=");
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        if (strlen(names[i]) == len && memcmp(word, names[i], len) == 0)
+            return true;
+    return false;
+}
 
-uint32_t trm_command_digest(void)
+uint32_t trm_command_digest(trm_digest_scope scope)
 {
     FILE *file = fopen("/proc/self/cmdline", "re");
     if (!file)
@@ -22,9 +31,10 @@ uint32_t trm_command_digest(void)
     uint32_t digest = 0;
     bool may_differ = true; /* the program's path */
     for (ssize_t len; (len = getdelim(&word, &room, 0, file)) > 0;) {
-        if (!may_differ && strncmp(word, SCRATCH, strlen(SCRATCH)) != 0)
+        bool is_skipped = scope == TRM_DIGEST_JOB && is_host_option(word);
+        if (!may_differ && !is_skipped)
             digest = trm_crc32c(digest, word, (size_t)len);
-        may_differ = strcmp(word, SCRATCH) == 0;
+        may_differ = is_skipped && !strchr(word, '=');
     }
     free(word);
     fclose(file);

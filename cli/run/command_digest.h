@@ -4,7 +4,12 @@
 
 #include <stdint.h>
 
-/* A checksum of this process's arguments, without --scratch, which may differ by host. 0 without /proc. */
-uint32_t trm_command_digest(void);
+typedef enum trm_digest_scope {
+    TRM_DIGEST_ALL, /* for a command that gives the first process's options to all ranks */
+    TRM_DIGEST_JOB  /* leaves out a host's resources, such as --scratch and --memory */
+} trm_digest_scope;
+
+/* A checksum of this process's arguments. 0 without /proc. */
+uint32_t trm_command_digest(trm_digest_scope scope);
 
 #endif

@@ -104,7 +104,7 @@ static int be_keeper(const trm_options *options, int argc, char **argv)
             "srun may end the job when a rank dies; use `trireme run` without srun in front to survive that");
     if (trm_spec_is_passed_on(spec))
         shared = NULL;
-    if ((spec->result || spec->stdin_path) && trm_under_mpirun_divide(options, shared, &code))
+    if ((spec->result || spec->stdin_path) && trm_under_mpirun_divide(options, shared, TRM_DIGEST_JOB, &code))
         return code;
     return trm_under_mpirun_launch(options, argc, argv);
 }

@@ -3,7 +3,6 @@
 
 #include "cli/run/under_mpirun.h"
 
-#include "cli/run/command_digest.h"
 #include "jobs/model/exit_code.h"
 #include "launcher/keeper.h"
 #include "launcher/pipes.h"
@@ -42,6 +41,7 @@ enum { WORD_OUTPUT, WORD_STATE, WORD_ARGUMENTS };
 static struct {
     trm_rendezvous rendezvous;
     char shared[PATH_MAX], scratch[PATH_MAX];
+    uint32_t digest;
     bool has_divided;
     bool others_wait; /* for the message */
     bool has_used_mpi;
@@ -153,7 +153,7 @@ static int discard_input(int fd, const void *context)
 
 static trm_status check_command(const uint8_t *message, size_t len, trm_err *err)
 {
-    if (len >= DIGEST_BYTES && trm_load_u32(message) == trm_command_digest())
+    if (len >= DIGEST_BYTES && trm_load_u32(message) == process.digest)
         return TRM_OK;
     poll(NULL, 0, RECEIPT_MS);
     return trm_err_set(
@@ -199,7 +199,7 @@ static int follow(const trm_options *options)
 
 /* ---- Dividing ---- */
 
-bool trm_under_mpirun_divide(const trm_options *options, const char *shared, int *code)
+bool trm_under_mpirun_divide(const trm_options *options, const char *shared, trm_digest_scope same, int *code)
 {
     trm_err err = {""};
     trm_launched launched = trm_launched_as(options->ranks);
@@ -225,6 +225,7 @@ bool trm_under_mpirun_divide(const trm_options *options, const char *shared, int
                                           .number = trm_launched_number(),
                                           .count = trm_launched_count(),
                                           .timeout_ms = options->start_timeout_ms};
+    process.digest = trm_command_digest(same);
     process.has_divided = true;
     process.others_wait = process.rendezvous.number == 0;
     if (process.others_wait)
@@ -248,7 +249,7 @@ static trm_status send_launch(const trm_spec *spec, char *const *arguments, trm_
 {
     trm_writer message = {0};
     trm_status status;
-    trm_put_u32(&message, trm_command_digest());
+    trm_put_u32(&message, process.digest);
     trm_put_bytes(&message, spec->output_dir, strlen(spec->output_dir) + 1);
     trm_put_bytes(&message, spec->state_dir, strlen(spec->state_dir) + 1);
     for (; *arguments; arguments++)
@@ -296,7 +297,7 @@ static void release_others(void)
 {
     trm_err err = {""};
     uint8_t digest[DIGEST_BYTES];
-    trm_store_u32(digest, trm_command_digest());
+    trm_store_u32(digest, process.digest);
     if (send_message(digest, sizeof digest, &err) != TRM_OK)
         trm_warn("%s", err.text);
 }

@@ -15,13 +15,16 @@
 #ifndef TRM_CLI_RUN_UNDER_MPIRUN_H
 #define TRM_CLI_RUN_UNDER_MPIRUN_H
 
+#include "cli/run/command_digest.h"
 #include "jobs/protocol/launch_options.h"
 #include "jobs/protocol/launched.h"
 
 /* Returns true in a process that has done its whole part, or has printed why it cannot, and must exit with
  * *code. Returns false in the first, which goes on with the command, and without mpirun. `shared` is a path
- * whose directory all hosts see, or NULL for the working directory. */
-bool trm_under_mpirun_divide(const trm_options *options, const char *shared, int *code);
+ * whose directory all hosts see, or NULL for the working directory. `same` selects the arguments in which all
+ * processes must agree. */
+bool trm_under_mpirun_divide(const trm_options *options, const char *shared, trm_digest_scope same,
+                             int *code);
 /* Takes the place of trm_launch, with the same contract. A job with pipes must have divided. */
 int trm_under_mpirun_launch(const trm_options *options, int argc, char **argv);
 /* Call it last, with the command's exit status, which it returns. Releases processes that still wait, or ends

@@ -187,7 +187,7 @@ case_serve_survives_rank_0() {
 }
 has_died() { ! xargs kill -0 <open.began 2>/dev/null; }
 
-case_processes_may_differ_only_in_their_scratch() {
+case_processes_may_differ_only_in_the_resources_of_a_job() {
     printf '#!/bin/sh\nexec "$@" "r${OMPI_COMM_WORLD_RANK:-$PMI_RANK}"\n' >add_rank
     where='-n 2 sh add_rank'
     exits 5 under each 'echo {} >>ran' :::
@@ -195,6 +195,17 @@ case_processes_may_differ_only_in_their_scratch() {
     [ ! -e ran ] || wrong 'a command has run'
     mkdir r0 r1
     prints "$all" under run --map cat in -o - --scratch
+    printf '#!/bin/sh\nn=$((${OMPI_COMM_WORLD_RANK:-$PMI_RANK} + 1))\nexec "$@" --executors $n --memory=${n}G\n' >add_size
+    where='-n 2 sh add_size'
+    prints "$all" under run --map cat in -o -
+}
+
+case_a_server_does_not_ignore_the_scratch_of_other_processes() {
+    printf '#!/bin/sh\nexec "$@" "r${OMPI_COMM_WORLD_RANK:-$PMI_RANK}"\n' >add_rank
+    where='-n 2 sh add_rank'
+    mkdir r0 r1
+    exits 5 under serve --idle 0 --scratch
+    says 'process 1 has other arguments'
 }
 
 case_the_input_of_other_processes_gets_a_warning() {
