@@ -11,10 +11,14 @@
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
 #define PAUSE_MS_MIN 2u
 #define PAUSE_MS_MAX 1000u
 #define WAITED_PER_PAUSE 4u
+#define BEATS_PER_TIMEOUT 8u
+#define BEAT_MS_MAX 10000u
 
 typedef struct names {
     char dir[TRM_FS_PATH_BYTES_MAX + 64];
@@ -26,6 +30,12 @@ bool trm_rendezvous_is_possible(void)
     if (trm_launched_count() <= 1)
         return trm_launched_count() == 1;
     return trm_manager_launch_id() != 0;
+}
+
+static void name_heartbeat(const trm_rendezvous *self, names *out, const char *place)
+{
+    snprintf(out->dir, sizeof out->dir, "%s/.trireme-launch-%016" PRIx64 ".alive", place, self->id);
+    snprintf(out->message, sizeof out->message, "%s/beat", out->dir);
 }
 
 static void name_all(const trm_rendezvous *self, names *out, const char *place)
@@ -73,6 +83,52 @@ static trm_status post(const names *at, const void *bytes, size_t len, trm_err *
     return status;
 }
 
+static bool post_beat(const trm_rendezvous *self, uint64_t beat, names *at)
+{
+    trm_err err;
+    for (unsigned i = 0; i < TRM_RENDEZVOUS_PLACES; i++) {
+        name_heartbeat(self, at, self->places[i]);
+        if (post(at, &beat, sizeof beat, &err) == TRM_OK)
+            return true;
+    }
+    return false;
+}
+
+/* Ends when the first process writes to `fd`, or dies. */
+static int beat_until_told(int fd, const void *context)
+{
+    const trm_rendezvous *self = context;
+    uint64_t ms = 1 + self->timeout_ms / BEATS_PER_TIMEOUT;
+    names at;
+    bool is_posted = false;
+    if (ms > BEAT_MS_MAX)
+        ms = BEAT_MS_MAX;
+    for (uint64_t beat = 1;; beat++) {
+        bool is_told = poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, (int)ms) > 0;
+        if (is_posted)
+            trm_fs_remove_tree(trm_fs_posix(), at.dir, NULL);
+        if (is_told)
+            return EXIT_SUCCESS;
+        is_posted = post_beat(self, beat, &at);
+    }
+}
+
+void trm_rendezvous_begin(trm_rendezvous *self)
+{
+    assert(self->number == 0);
+    if (self->count > 1)
+        trm_child_start_follower(&self->heartbeat, beat_until_told, self);
+}
+
+static void end_heartbeat(trm_rendezvous *self)
+{
+    if (!self->heartbeat.pid)
+        return;
+    bool is_told = !trm_child_wait(&self->heartbeat, 0) && write(self->heartbeat.fd, "", 1) == 1;
+    trm_child_end(&self->heartbeat, is_told ? PAUSE_MS_MAX : 0);
+    self->heartbeat.pid = 0;
+}
+
 static trm_status count_receipt(const char *name, void *count)
 {
     *(unsigned *)count += name[0] >= '0' && name[0] <= '9';
@@ -97,11 +153,12 @@ static trm_status await_receipts(const trm_rendezvous *self, const char *dir, tr
                        informed, self->count, dir);
 }
 
-trm_status trm_rendezvous_send(const trm_rendezvous *self, const void *bytes, size_t len, trm_err *err)
+trm_status trm_rendezvous_send(trm_rendezvous *self, const void *bytes, size_t len, trm_err *err)
 {
     names at;
     trm_status status = TRM_ELAUNCH;
     assert(self->number == 0);
+    end_heartbeat(self);
     if (self->count == 1)
         return TRM_OK;
     for (unsigned i = 0; i < TRM_RENDEZVOUS_PLACES && status != TRM_OK; i++) {
@@ -138,14 +195,38 @@ static bool take(const trm_rendezvous *self, const char *place, uint8_t **bytes,
     return true;
 }
 
+/* Returns whether the first process has posted another beat than *last, which it updates. */
+static bool hears_beat(const trm_rendezvous *self, uint64_t *last)
+{
+    trm_fs *fs = trm_fs_posix();
+    for (unsigned i = 0; i < TRM_RENDEZVOUS_PLACES; i++) {
+        names at;
+        uint8_t *bytes;
+        size_t len;
+        uint64_t before = *last;
+        name_heartbeat(self, &at, self->places[i]);
+        if (fs->ops->check_own(fs, at.dir, NULL) != TRM_OK)
+            continue;
+        if (trm_fs_read_whole(fs, at.message, sizeof *last, &bytes, &len, NULL) != TRM_OK)
+            continue;
+        memcpy(last, bytes, len);
+        free(bytes);
+        return *last != before;
+    }
+    return false;
+}
+
 trm_status trm_rendezvous_receive(const trm_rendezvous *self, uint8_t **bytes, size_t *len, trm_err *err)
 {
-    uint64_t waited_ms = 0;
+    uint64_t waited_ms = 0, beat = 0;
     assert(self->number != 0);
-    while (pause_again(self, &waited_ms))
+    while (pause_again(self, &waited_ms)) {
         for (unsigned i = 0; i < TRM_RENDEZVOUS_PLACES; i++)
             if (take(self, self->places[i], bytes, len))
                 return TRM_OK;
+        if (waited_ms > self->timeout_ms / 2 && hears_beat(self, &beat))
+            waited_ms = 0;
+    }
     return trm_err_set(err, TRM_ELAUNCH,
                        "process %u has not heard from the first one for %g s: all must run the same command, "
                        "and see '%.600s' (--start-timeout allows more time)",

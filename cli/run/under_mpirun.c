@@ -30,8 +30,7 @@
 #include <unistd.h>
 
 #define SILENT_MS 5000
-#define RECEIPT_MS 1500                    /* for the first process to see a receipt and remove the message */
-#define PREPARING_MS (24ull * 3600 * 1000) /* for it to read a slow pipe; mpirun ends all if it dies */
+#define RECEIPT_MS 1500 /* for the first process to see a receipt and remove the message */
 #define DIGEST_BYTES 4u
 
 /* The message is the command's digest, and for a launch these words, each with its NUL. Without arguments, a
@@ -179,8 +178,6 @@ static int follow(const trm_options *options)
     trm_child reader;
     bool discards = trm_launched_by_srun() && trm_child_start(&reader, discard_input, NULL);
     start_watchdog(&options->spec);
-    if (trm_manager_ends_all_on_error())
-        process.rendezvous.timeout_ms += PREPARING_MS;
     trm_status status = trm_rendezvous_receive(&process.rendezvous, &message, &len, &err);
     if (status == TRM_OK)
         status = check_command(message, len, &err);
@@ -228,8 +225,10 @@ bool trm_under_mpirun_divide(const trm_options *options, const char *shared, trm
     process.digest = trm_command_digest(same);
     process.has_divided = true;
     process.others_wait = process.rendezvous.number == 0;
-    if (process.others_wait)
+    if (process.others_wait) {
+        trm_rendezvous_begin(&process.rendezvous);
         return false;
+    }
     *code = follow(options);
     return true;
 }

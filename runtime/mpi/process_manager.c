@@ -30,11 +30,6 @@ static bool is_hydra(void)
     return !is_open_mpi() && getenv("MPI_LOCALRANKID") && getenv("PMI_FD");
 }
 
-bool trm_manager_ends_all_on_error(void)
-{
-    return is_open_mpi();
-}
-
 bool trm_manager_is_slurm_pmi2(void)
 {
     return getenv("SLURM_STEP_ID") && getenv("PMI_JOBID") && getenv("PMI_FD") && !getenv("PMIX_RANK");

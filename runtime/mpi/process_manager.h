@@ -20,8 +20,6 @@
 
 /* Whether the environment is that of `srun --mpi=pmi2`. At any time. */
 bool trm_manager_is_slurm_pmi2(void);
-/* Whether mpirun ends all processes if one exits with an error before it has started MPI. At any time. */
-bool trm_manager_ends_all_on_error(void);
 /* In the rank, after MPI has started: whether its parent will be able to sign off. If so, `library` gets the
  * argument for trm_manager_sign_off. */
 bool trm_manager_allows_sign_off(char library[PATH_MAX]);

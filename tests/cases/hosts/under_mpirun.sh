@@ -217,12 +217,11 @@ case_the_input_of_other_processes_gets_a_warning() {
 
 case_a_pipe_may_outlast_the_start_timeout() {
     full_only
-    [ "$mpirun" != mpiexec.hydra ] || skip_case 'hydra would not end the waiting processes'
     { sleep 15 && seq 6; } | prints "$all" under run --start-timeout 10s --map cat - -o -
 }
 
-case_nobody_waits_for_a_first_process_that_has_failed() {
-    printf '#!/bin/sh\n[ "${OMPI_COMM_WORLD_RANK:-$PMI_RANK}" != 0 ] || exit 5\nexec "$@"\n' >not_first
+case_nobody_waits_for_a_first_process_that_has_gone() {
+    printf '#!/bin/sh\n[ "${OMPI_COMM_WORLD_RANK:-$PMI_RANK}" != 0 ] || exit 0\nexec "$@"\n' >not_first
     where='-n 2 sh not_first'
     exits 5 under each --start-timeout 100ms echo ::: a
 }
