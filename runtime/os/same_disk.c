@@ -1,14 +1,22 @@
 /* See same_disk.h. */
 #include "runtime/os/same_disk.h"
 
+#include "runtime/os/file_calls.h"
+
 #include <stdlib.h>
 #include <sys/stat.h>
+
+static bool look_up(const char *path, struct stat *out)
+{
+    TRM_FILE_CALL("stat", path);
+    return stat(path, out) == 0;
+}
 
 static void run(trm_work *work)
 {
     trm_same_disk *self = (trm_same_disk *)work;
     struct stat one, other;
-    if (stat(self->one, &one) == 0 && stat(self->other, &other) == 0)
+    if (look_up(self->one, &one) && look_up(self->other, &other))
         self->is_same = one.st_dev == other.st_dev;
 }
 
