@@ -227,7 +227,8 @@ def lose_rank(options):
 
 def waves():
     for what, options in (("a round after losing one rank of eight, over one before", []),
-                          ("the same with `--partitions 32`, four per executor", ["--partitions", "32"])):
+                          ("the same with `--partitions 32`, four per executor", ["--partitions", "32"]),
+                          ("the same with `--partitions 7`, which leaves a spare rank", ["--partitions", "7"])):
         runs = [lose_rank(options) for _ in range(RUNS)]
         ratios = summary((after / before for before, after in runs), 2)
         row(what, f"{ratios}; before, {median(before for before, _ in runs):.2f} s", 1.3)
