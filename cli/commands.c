@@ -6,7 +6,7 @@
 #include "jobs/model/exit_code.h"
 #include "jobs/trireme.h"
 #include "runtime/base/diag.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 #include "cli/farm/each_command.h"
 #include "cli/parent.h"
 #include "cli/queue/queue_commands.h"

@@ -8,7 +8,7 @@
 #include "runtime/base/diag.h"
 #include "runtime/os/library_start.h"
 #include "workers/executor/executor_exec.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 #include "cli/run/run_command.h"
 
 #include <string.h>

@@ -5,7 +5,7 @@
 #include "jobs/model/params.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
-#include "runtime/os/ask.h"
+#include "runtime/host/ask.h"
 #include "jobs/protocol/launched.h"
 
 #include <inttypes.h>

@@ -3,8 +3,8 @@
 #include "launcher/find_mpirun.h"
 
 #include "runtime/mpi/mpi_version.h"
-#include "runtime/os/allocation.h"
-#include "runtime/os/ask.h"
+#include "runtime/host/allocation.h"
+#include "runtime/host/ask.h"
 
 #include <dlfcn.h>
 #include <fcntl.h>

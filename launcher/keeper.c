@@ -11,7 +11,7 @@
 #include "runtime/base/signals.h"
 #include "runtime/mpi/mpi_version.h"
 #include "runtime/mpi/process_manager.h"
-#include "runtime/os/topology.h"
+#include "runtime/host/topology.h"
 #include "runtime/os/watchdog.h"
 #include "scheduler/state/state_look.h"
 

@@ -8,8 +8,8 @@
 #include "launcher/ranks_per_host.h"
 #include "launcher/slurm_gpus.h"
 #include "launcher/slurm_hosts.h"
-#include "runtime/os/machine.h"
-#include "runtime/os/topology.h"
+#include "runtime/host/machine.h"
+#include "runtime/host/topology.h"
 
 #include <errno.h>
 #include <stdio.h>

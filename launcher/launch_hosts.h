@@ -4,7 +4,7 @@
 #define TRM_LAUNCHER_LAUNCH_HOSTS_H
 
 #include "launcher/mpirun.h"
-#include "runtime/os/allocation.h"
+#include "runtime/host/allocation.h"
 
 typedef struct trm_launch_hosts {
     const trm_options *options;

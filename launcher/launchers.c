@@ -6,10 +6,10 @@
 #include "jobs/protocol/launched.h"
 #include "runtime/mpi/mpi_version.h"
 #include "runtime/mpi/transport.h"
-#include "runtime/os/allocation.h"
-#include "runtime/os/environment.h"
-#include "runtime/os/topology.h"
-#include "runtime/os/variables.h"
+#include "runtime/host/allocation.h"
+#include "runtime/host/environment.h"
+#include "runtime/host/topology.h"
+#include "runtime/host/variables.h"
 
 #include <assert.h>
 #include <signal.h>

@@ -4,9 +4,9 @@
 
 #include "launcher/slurm_hosts.h"
 #include "runtime/base/diag.h"
-#include "runtime/os/allocation.h"
-#include "runtime/os/ask.h"
-#include "runtime/os/gpu_list.h"
+#include "runtime/host/allocation.h"
+#include "runtime/host/ask.h"
+#include "runtime/host/gpu_list.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,8 +2,8 @@
 
 #include "launcher/slurm_hosts.h"
 
-#include "runtime/os/allocation.h"
-#include "runtime/os/ask.h"
+#include "runtime/host/allocation.h"
+#include "runtime/host/ask.h"
 
 #include <stdio.h>
 #include <stdlib.h>

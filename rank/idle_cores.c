@@ -3,8 +3,8 @@
 #include "rank/idle_cores.h"
 
 #include "runtime/base/diag.h"
-#include "runtime/os/allocation.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/allocation.h"
+#include "runtime/host/machine.h"
 
 #include <inttypes.h>
 

@@ -5,7 +5,7 @@
 
 #include "jobs/model/spec.h"
 #include "jobs/plan/plan.h"
-#include "runtime/os/topology.h"
+#include "runtime/host/topology.h"
 
 /* Returns the cores of the allocation; without one, those that this host's launcher may use. Returns 0 under
  * a CPU quota. Reads files. */

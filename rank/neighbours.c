@@ -2,7 +2,7 @@
 
 #include "rank/neighbours.h"
 
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 
 #include "runtime/base/clock.h"
 

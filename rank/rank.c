@@ -5,7 +5,7 @@
 #include "jobs/model/exit_code.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 #include "runtime/mpi/pmix_deaths.h"
 #include "runtime/mpi/process_manager.h"
 #include "runtime/mpi/transport.h"

@@ -3,7 +3,7 @@
 #include "rank/rank_exec.h"
 
 #include "jobs/model/exit_code.h"
-#include "runtime/os/environment.h"
+#include "runtime/host/environment.h"
 
 #include <errno.h>
 #include <fcntl.h>

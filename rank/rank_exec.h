@@ -4,7 +4,7 @@
 
 #include "jobs/protocol/launch_options.h"
 
-/* Unpacks the user's environment for the executors (runtime/os/environment.h). The loader reads
+/* Unpacks the user's environment for the executors (runtime/host/environment.h). The loader reads
  * LD_LIBRARY_PATH only when a program starts, and mpirun may have put its own directories first. In that case
  * this executes the program again, with the user's directories first, and does not return. Errors: those of
  * trm_environment_unpack, and TRM_ELAUNCH if the program cannot be executed. */

@@ -7,7 +7,7 @@
 #include "runtime/base/diag.h"
 #include "runtime/mpi/call_watchdog.h"
 #include "runtime/mpi/transport.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -10,7 +10,7 @@
 #include "runtime/base/codec.h"
 #include "cli/args/arguments.h"
 #include "jobs/protocol/launched.h"
-#include "runtime/os/topology.h"
+#include "runtime/host/topology.h"
 
 #include <inttypes.h>
 #include <limits.h>

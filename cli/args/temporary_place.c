@@ -5,7 +5,7 @@
 #include "jobs/protocol/launched.h"
 #include "launcher/mpirun.h"
 #include "runtime/os/fs.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 
 #include <limits.h>
 #include <stdlib.h>

@@ -13,7 +13,7 @@
 #include "runtime/os/child.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
-#include "runtime/os/environment.h"
+#include "runtime/host/environment.h"
 #include "runtime/os/fs.h"
 #include "runtime/base/signals.h"
 #include "cli/args/help.h"

@@ -9,7 +9,7 @@
 #include "jobs/queue/queue_salvage.h"
 #include "runtime/base/clock.h"
 #include "runtime/os/file_calls.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 #include "runtime/os/watchdog.h"
 
 #include <signal.h>

@@ -10,7 +10,7 @@
 #include "cli/run/output_name.h"
 #include "cli/run/shuffles.h"
 #include "cli/run/under_mpirun.h"
-#include "runtime/os/allocation.h"
+#include "runtime/host/allocation.h"
 #include "runtime/mpi/process_manager.h"
 #include "launcher/deadline.h"
 #include "cli/args/help.h"

@@ -16,8 +16,8 @@
 #include "runtime/os/child.h"
 #include "runtime/os/descriptors.h"
 #include "runtime/os/file_calls.h"
-#include "runtime/os/machine.h"
-#include "runtime/os/variables.h"
+#include "runtime/host/machine.h"
+#include "runtime/host/variables.h"
 #include "runtime/os/watchdog.h"
 
 #include <assert.h>

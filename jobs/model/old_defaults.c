@@ -1,6 +1,6 @@
 #include "jobs/model/old_defaults.h"
 
-#include "runtime/os/environment.h"
+#include "runtime/host/environment.h"
 
 #include <assert.h>
 #include <string.h>

@@ -34,7 +34,7 @@ extern const trm_old_default_row trm_old_defaults[TRM_OLD_DEFAULTS];
 /* Returns TRM_EUSAGE if the variable names no release. */
 trm_status trm_old_defaults_check(trm_err *err);
 
-/* Reads the user's environment, so a rank must have unpacked it (runtime/os/environment.h). */
+/* Reads the user's environment, so a rank must have unpacked it (runtime/host/environment.h). */
 bool trm_old_default_is_on(trm_old_default which);
 
 /* Returns the parameters of a bundled job that select old defaults, as a bit set of their indexes. */

@@ -2,9 +2,9 @@
 
 #include "jobs/plan/command_names.h"
 
-#include "runtime/os/environment.h"
+#include "runtime/host/environment.h"
 #include "runtime/os/file_calls.h"
-#include "runtime/os/variables.h"
+#include "runtime/host/variables.h"
 
 #include <glob.h>
 #include <limits.h>

@@ -14,7 +14,7 @@ typedef struct trm_name_visitor {
     void *context;
 } trm_name_visitor;
 
-/* Uses the user's environment (runtime/os/environment.h) and the working directory. Makes file calls. */
+/* Uses the user's environment (runtime/host/environment.h) and the working directory. Makes file calls. */
 void trm_command_names_visit(const char *command, const trm_name_visitor *visitor);
 
 #endif

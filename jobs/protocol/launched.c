@@ -4,8 +4,8 @@
 
 #include "jobs/model/params.h"
 #include "runtime/os/child.h"
-#include "runtime/os/machine.h"
-#include "runtime/os/mpi_caller.h"
+#include "runtime/host/machine.h"
+#include "runtime/host/mpi_caller.h"
 
 #include <errno.h>
 #include <inttypes.h>

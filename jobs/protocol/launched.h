@@ -10,7 +10,7 @@
  *   TRIREME_COORDINATOR  the rank that coordinates this launch, if it is not rank 0
  *   TRIREME_LOCAL        set when the launcher has started the only rank itself, without mpirun
  *   TRIREME_NETWORK      set when the network has made a launch fail: the ranks use TCP
- *   TRIREME_PACKED…      the user's environment (runtime/os/environment.h)
+ *   TRIREME_PACKED…      the user's environment (runtime/host/environment.h)
  *
  *   0x1e TOKEN " began " RANK \n        rank 0 runs, and starts MPI now …
  *   0x1e TOKEN " ready " RANK \n        … MPI and all ranks have started

@@ -67,7 +67,7 @@ typedef struct trm_queue_writer {
 /* What an allocation says of itself. */
 typedef struct trm_queue_profile {
     char label[96];                /* "Slurm job 8812" */
-    uint64_t boot, processes, pid; /* of its launcher (runtime/os/machine.h) */
+    uint64_t boot, processes, pid; /* of its launcher (runtime/host/machine.h) */
     bool collects;                 /* it writes a farm's output */
     uint64_t deadline_ms;          /* since 1970; 0: none */
     uint32_t hosts, cores;

@@ -2,7 +2,7 @@
 
 #include "jobs/queue/queue_environment.h"
 
-#include "runtime/os/variables.h"
+#include "runtime/host/variables.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

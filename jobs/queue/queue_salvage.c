@@ -4,7 +4,7 @@
 
 #include "jobs/queue/queue_output.h"
 #include "jobs/queue/queue_recorder.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -3,7 +3,7 @@
 #include "runtime/mpi/network_choice.h"
 
 #include "runtime/mpi/transport.h"
-#include "runtime/os/rdma.h"
+#include "runtime/host/rdma.h"
 
 #include <dlfcn.h>
 #include <limits.h>

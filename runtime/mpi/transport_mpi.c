@@ -23,7 +23,7 @@
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 #include "runtime/mpi/call_watchdog.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 
 #include <mpi.h>
 #ifdef __has_include

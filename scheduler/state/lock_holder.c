@@ -7,7 +7,7 @@
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
 #include "runtime/base/json_reader.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 #include "scheduler/state/launch_claims.h"
 #include "scheduler/state/state_look.h"
 

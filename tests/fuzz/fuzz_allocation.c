@@ -1,7 +1,7 @@
 /* The host lists of batch systems: any text gives only names that are safe as an argument of srun. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/allocation.h"
+#include "runtime/host/allocation.h"
 
 #include <stdlib.h>
 #include <string.h>

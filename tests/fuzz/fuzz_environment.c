@@ -1,7 +1,7 @@
 /* The packed environment: any text is refused, or decodes into entries that lie within it. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/environment.h"
+#include "runtime/host/environment.h"
 
 #include <stdint.h>
 #include <stdlib.h>

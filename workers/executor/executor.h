@@ -9,7 +9,7 @@
 #ifndef TRM_WORKERS_EXECUTOR_H
 #define TRM_WORKERS_EXECUTOR_H
 
-#include "runtime/os/topology.h"
+#include "runtime/host/topology.h"
 #include "workers/executor/board.h"
 #include "workers/executor/pool_wire.h"
 

@@ -7,7 +7,7 @@
 #include "workers/executor/executor_exec.h"
 
 #include "runtime/base/clock.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 #include "runtime/os/shared_segment.h"
 #include "workers/executor/spec_copy.h"
 

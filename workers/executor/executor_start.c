@@ -4,10 +4,10 @@
 #include "workers/executor/executor.h"
 
 #include "runtime/base/diag.h"
-#include "runtime/os/environment.h"
+#include "runtime/host/environment.h"
 #include "workers/executor/memory_cap.h"
 #include "workers/executor/slots.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 #include "runtime/os/descriptors.h"
 
 #include <dlfcn.h>

@@ -6,7 +6,7 @@
 #include "jobs/protocol/launched.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/fs.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 #include "runtime/os/descriptors.h"
 #include "runtime/os/process_memory.h"
 

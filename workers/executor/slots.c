@@ -4,7 +4,7 @@
 
 #include "jobs/model/old_defaults.h"
 #include "runtime/base/diag.h"
-#include "runtime/os/gpu_sharers.h"
+#include "runtime/host/gpu_sharers.h"
 
 #include <stdio.h>
 #include <stdlib.h>

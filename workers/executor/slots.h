@@ -5,7 +5,7 @@
 #define TRM_WORKERS_EXECUTOR_SLOTS_H
 
 #include "jobs/model/spec.h"
-#include "runtime/os/gpus.h"
+#include "runtime/host/gpus.h"
 
 typedef struct trm_slots {
     uint32_t local_rank, local_ranks;

@@ -5,7 +5,7 @@
 
 #include "runtime/os/child.h"
 #include "runtime/base/clock.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 #include "runtime/os/descriptors.h"
 #include "workers/executor/executor_exec.h"
 #include "workers/executor/memory_watch.h"

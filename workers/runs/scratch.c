@@ -9,7 +9,7 @@
 #include "runtime/os/child.h"
 #include "runtime/os/file_calls.h"
 #include "runtime/os/fs.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -11,7 +11,7 @@
 
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "launcher/launch_hosts.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 #include "tests/support/command_case.h"
 
 #include <signal.h>

@@ -5,7 +5,7 @@
 #include "runtime/mpi/transport.h"
 #include "tests/support/command_case.h"
 #include "tests/support/fake_dlsym.h"
-#include "runtime/os/ask.h"
+#include "runtime/host/ask.h"
 #include "launcher/find_mpirun.h"
 #include "launcher/mpirun.h"
 #include "cli/args/options.h"

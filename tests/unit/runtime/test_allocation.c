@@ -1,8 +1,8 @@
-/* runtime/os/allocation: the host lists of Slurm, OpenPBS and LSF; and the ranks of a host under Flux. */
+/* runtime/host/allocation: the host lists of Slurm, OpenPBS and LSF; and the ranks of a host under Flux. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/allocation.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/allocation.h"
+#include "runtime/host/machine.h"
 #include "tests/support/command_case.h"
 
 typedef bool parser(trm_allocation *self, const char *text);

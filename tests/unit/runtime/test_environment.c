@@ -1,9 +1,9 @@
-/* runtime/os/environment, runtime/os/variables: what an executor gets from the launcher's and the rank's
+/* runtime/host/environment, runtime/host/variables: what an executor gets from the launcher's and the rank's
  * variables. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/environment.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/environment.h"
+#include "runtime/host/machine.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

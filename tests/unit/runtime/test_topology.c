@@ -1,8 +1,8 @@
-/* runtime/os/topology and runtime/os/machine: which cores, which memory, which of the host's ranks. */
+/* runtime/host/topology and runtime/host/machine: which cores, which memory, which of the host's ranks. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/machine.h"
-#include "runtime/os/topology.h"
+#include "runtime/host/machine.h"
+#include "runtime/host/topology.h"
 
 #include "tests/support/own_dir.h"
 

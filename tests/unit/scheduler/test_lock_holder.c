@@ -4,7 +4,7 @@
 #include "scheduler/state/lock_holder.h"
 
 #include "runtime/base/clock.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 #include "scheduler/state/state_dir.h"
 #include "tests/support/command_case.h"
 

@@ -5,7 +5,7 @@
 #include "tests/support/hand_worker.h"
 
 #include "jobs/model/exit_code.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 
 #include <poll.h>
 

@@ -1,9 +1,9 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/environment.h"
+#include "runtime/host/environment.h"
 
-#include "runtime/os/machine.h"
-#include "runtime/os/variables.h"
+#include "runtime/host/machine.h"
+#include "runtime/host/variables.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/mpi_caller.h"
+#include "runtime/host/mpi_caller.h"
 
-#include "runtime/os/allocation.h"
-#include "runtime/os/machine.h"
-#include "runtime/os/variables.h"
+#include "runtime/host/allocation.h"
+#include "runtime/host/machine.h"
+#include "runtime/host/variables.h"
 
 #include <stdio.h>
 #include <stdlib.h>

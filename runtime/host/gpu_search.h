@@ -5,7 +5,7 @@
 #ifndef TRM_RUNTIME_OS_GPU_SEARCH_H
 #define TRM_RUNTIME_OS_GPU_SEARCH_H
 
-#include "runtime/os/gpu_list.h"
+#include "runtime/host/gpu_list.h"
 
 typedef struct trm_gpu_search {
     trm_gpu_variable variable;     /* the one that selects among them */

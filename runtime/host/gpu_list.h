@@ -3,7 +3,7 @@
 #ifndef TRM_RUNTIME_OS_GPU_LIST_H
 #define TRM_RUNTIME_OS_GPU_LIST_H
 
-#include "runtime/os/topology.h"
+#include "runtime/host/topology.h"
 
 typedef enum trm_gpu_variable {
     TRM_GPU_ROCR, /* first, because ROCm applies it before the others */

@@ -1,8 +1,8 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/gpus.h"
+#include "runtime/host/gpus.h"
 
-#include "runtime/os/environment.h"
+#include "runtime/host/environment.h"
 
 #include <assert.h>
 #include <stdlib.h>

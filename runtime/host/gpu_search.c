@@ -1,9 +1,9 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/gpu_search.h"
+#include "runtime/host/gpu_search.h"
 
-#include "runtime/os/ask.h"
-#include "runtime/os/environment.h"
+#include "runtime/host/ask.h"
+#include "runtime/host/environment.h"
 
 #include <fcntl.h>
 #include <glob.h>

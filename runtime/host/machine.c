@@ -1,10 +1,10 @@
 /* See machine.h. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/machine.h"
+#include "runtime/host/machine.h"
 
-#include "runtime/os/allocation.h"
-#include "runtime/os/ask.h"
+#include "runtime/host/allocation.h"
+#include "runtime/host/ask.h"
 
 #include <ctype.h>
 #include <dlfcn.h>

@@ -1,7 +1,7 @@
 /* See topology.h. */
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/topology.h"
+#include "runtime/host/topology.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -1,6 +1,6 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/allocation.h"
+#include "runtime/host/allocation.h"
 
 #include "runtime/os/fs.h"
 

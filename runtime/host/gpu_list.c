@@ -1,6 +1,6 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/gpu_list.h"
+#include "runtime/host/gpu_list.h"
 
 #include <stdio.h>
 #include <stdlib.h>

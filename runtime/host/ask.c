@@ -1,6 +1,6 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/ask.h"
+#include "runtime/host/ask.h"
 
 #include "runtime/os/child.h"
 

@@ -5,7 +5,7 @@
 #ifndef TRM_RUNTIME_OS_GPUS_H
 #define TRM_RUNTIME_OS_GPUS_H
 
-#include "runtime/os/gpu_search.h"
+#include "runtime/host/gpu_search.h"
 
 typedef struct trm_gpus_device {
     trm_gpu_item name[TRM_GPU_VARIABLES]; /* in each variable that is set */

@@ -1,6 +1,6 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/rdma.h"
+#include "runtime/host/rdma.h"
 
 #include <glob.h>
 #include <limits.h>

@@ -1,12 +1,12 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/gpu_sharers.h"
+#include "runtime/host/gpu_sharers.h"
 
 #include "runtime/base/clock.h"
-#include "runtime/os/allocation.h"
-#include "runtime/os/gpu_list.h"
-#include "runtime/os/instances.h"
-#include "runtime/os/machine.h"
+#include "runtime/host/allocation.h"
+#include "runtime/host/gpu_list.h"
+#include "runtime/host/instances.h"
+#include "runtime/host/machine.h"
 
 #include <assert.h>
 #include <poll.h>

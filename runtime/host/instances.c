@@ -1,8 +1,8 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/instances.h"
+#include "runtime/host/instances.h"
 
-#include "runtime/os/variables.h"
+#include "runtime/host/variables.h"
 
 #include <dirent.h>
 #include <limits.h>

@@ -1,6 +1,6 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "runtime/os/variables.h"
+#include "runtime/host/variables.h"
 
 #include <string.h>
 
