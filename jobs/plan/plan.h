@@ -11,7 +11,8 @@
  * are many thousands.
  *
  * A file that a format module reads is cut at any byte, and a task reads the module's pieces in proportion to
- * its bytes (workers/input/typed_table.h). In a source of paths an empty file takes one byte of the space.
+ * its bytes (workers/input/typed/typed_table.h). In a source of paths an empty file takes one byte of the
+ * space.
  *
  * The planner does not read whole files. If a task's start depends on all that precedes it in its file, as in
  * BGZF or with records of several lines, the plan only says roughly where it is, and a scan stage finds it

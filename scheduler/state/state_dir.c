@@ -606,7 +606,7 @@ trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_sub
     return blame_output(status, err);
 }
 
-/* An attempt that is killed while it saves a skipped record leaves this (workers/task/skipped.c). */
+/* An attempt that is killed while it saves a skipped record leaves this (workers/task/stages/skipped.c). */
 static bool is_unfinished_record(const char *name)
 {
     const char *dot = strrchr(name, '.');

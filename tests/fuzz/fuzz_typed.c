@@ -3,7 +3,7 @@
  * into its values. */
 #include "jobs/plan/signatures.h"
 #include "workers/input/plain_numbers.h"
-#include "workers/input/typed_table.h"
+#include "workers/input/typed/typed_table.h"
 
 #include <assert.h>
 #include <math.h>

@@ -17,16 +17,16 @@ libtrm_la_SOURCES += workers/input/table_cells.c workers/input/table_cells.h
 libtrm_la_SOURCES += workers/input/text_stream.c workers/input/text_stream.h
 
 # Files with a format, and paths.
-libtrm_la_SOURCES += workers/input/axis_match.c workers/input/axis_match.h
-libtrm_la_SOURCES += workers/input/grid_match.c workers/input/grid_match.h
-libtrm_la_SOURCES += workers/input/whole_array.c workers/input/whole_array.h
-libtrm_la_SOURCES += workers/input/format_file.c workers/input/format_file.h
-libtrm_la_SOURCES += workers/input/format_loader.c workers/input/format_loader.h
-libtrm_la_SOURCES += workers/input/hive_path.c workers/input/hive_path.h
+libtrm_la_SOURCES += workers/input/typed/axis_match.c workers/input/typed/axis_match.h
+libtrm_la_SOURCES += workers/input/typed/grid_match.c workers/input/typed/grid_match.h
+libtrm_la_SOURCES += workers/input/typed/whole_array.c workers/input/typed/whole_array.h
+libtrm_la_SOURCES += workers/input/typed/format_file.c workers/input/typed/format_file.h
+libtrm_la_SOURCES += workers/input/typed/format_loader.c workers/input/typed/format_loader.h
+libtrm_la_SOURCES += workers/input/typed/hive_path.c workers/input/typed/hive_path.h
 libtrm_la_SOURCES += workers/input/plain_numbers.c workers/input/plain_numbers.h
-libtrm_la_SOURCES += workers/input/time_units.c workers/input/time_units.h
-libtrm_la_SOURCES += workers/input/typed_file.c workers/input/typed_file.h
-libtrm_la_SOURCES += workers/input/typed_names.c workers/input/typed_names.h
-libtrm_la_SOURCES += workers/input/typed_table.c workers/input/typed_table.h
-libtrm_la_SOURCES += workers/input/value_text.c workers/input/value_text.h
+libtrm_la_SOURCES += workers/input/typed/time_units.c workers/input/typed/time_units.h
+libtrm_la_SOURCES += workers/input/typed/typed_file.c workers/input/typed/typed_file.h
+libtrm_la_SOURCES += workers/input/typed/typed_names.c workers/input/typed/typed_names.h
+libtrm_la_SOURCES += workers/input/typed/typed_table.c workers/input/typed/typed_table.h
+libtrm_la_SOURCES += workers/input/typed/value_text.c workers/input/typed/value_text.h
 libtrm_la_SOURCES += workers/input/reader_paths.c workers/input/reader_typed.c

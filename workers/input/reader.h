@@ -20,7 +20,7 @@
 #include "workers/input/file_head.h"
 #include "workers/input/progress_record.h"
 #include "workers/input/repeated_header.h"
-#include "workers/input/typed_table.h"
+#include "workers/input/typed/typed_table.h"
 
 #define TRM_READER_BUFFER_BYTES (256u * 1024u)
 #define TRM_READER_PIECES 16u

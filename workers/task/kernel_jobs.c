@@ -3,7 +3,7 @@
 #include "jobs/model/kernel_identity.h"
 #include "jobs/model/old_defaults.h"
 #include "jobs/model/params.h"
-#include "workers/task/batch_state.h"
+#include "workers/task/tables/batch_state.h"
 
 #include <assert.h>
 #include <dlfcn.h>

@@ -1,9 +1,9 @@
 /* Routes a task's output pairs: either to parts, one file per job output that it emits to, or to one run
  * with all data sets that the job writes. */
-#include "workers/task/input_table.h"
+#include "workers/task/tables/input_table.h"
 
 #include "jobs/model/names.h"
-#include "workers/task/row_mistakes.h"
+#include "workers/task/tables/row_mistakes.h"
 
 #include <limits.h>
 

@@ -1,4 +1,4 @@
-/* workers/task/driver_task: real drivers and their jobs, without a master. */
+/* workers/task/stages/driver_task: real drivers and their jobs, without a master. */
 #include "config.h"
 
 #include "tests/support/open_descriptors.h"

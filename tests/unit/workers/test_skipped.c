@@ -7,7 +7,7 @@
 #include "tests/support/fs_mem.h"
 #include "tests/support/whole_job.h"
 #include "tests/support/temp_tree.h"
-#include "workers/task/skipped.h"
+#include "workers/task/stages/skipped.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

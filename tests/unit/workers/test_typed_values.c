@@ -2,7 +2,7 @@
 #include "config.h"
 
 #include "tests/support/draw.h"
-#include "workers/input/typed_table.h"
+#include "workers/input/typed/typed_table.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

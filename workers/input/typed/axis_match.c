@@ -1,0 +1,214 @@
+/* See axis_match.h. */
+#include "config.h"
+
+#include "workers/input/typed/axis_match.h"
+
+#include <assert.h>
+#include <float.h>
+#include <math.h>
+#include <stdio.h>
+#include <strings.h>
+
+typedef struct pairing {
+    const char *first, *own; /* paths */
+    trm_err *err;
+} pairing;
+
+static trm_status differ(const pairing *self, const char *what, const char *name, const char *first,
+                         const char *own)
+{
+    return trm_err_set(
+        self->err, TRM_ETEXT,
+        "input '%s' does not fit '%s': %s '%.80s' is %.100s, not %.100s; convert one of them, or run "
+        "the job on each",
+        self->own, self->first, what, name, own ? own : "none", first ? first : "none");
+}
+
+static trm_status differ_in_number(const pairing *self, const char *what, const char *name, double first,
+                                   double own)
+{
+    char text[2][TRM_NUMBER_BYTES];
+    trm_write_f64(text[0], first);
+    trm_write_f64(text[1], own);
+    return differ(self, what, name, text[0], text[1]);
+}
+
+static bool is_same_text(const char *one, const char *other)
+{
+    return strcmp(one ? one : "", other ? other : "") == 0;
+}
+
+bool trm_is_time(const char *name, const char *units)
+{
+    return strcasecmp(name, "time") == 0 || (units && strcasestr(units, " since "));
+}
+
+bool trm_is_same_coordinate(double one, double other, bool as_float32)
+{
+    return one == other || (isnan(one) && isnan(other)) || (as_float32 && (float)one == (float)other);
+}
+
+static trm_status match_units(const pairing *self, trm_axis_shift *shift, const trm_axis *first,
+                              const trm_axis *own)
+{
+    const char *calendar[] = {trm_attribute(first->attributes, "calendar"),
+                              trm_attribute(own->attributes, "calendar")};
+    trm_calendar to = trm_calendar_named(calendar[0]), from = trm_calendar_named(calendar[1]);
+    if (!trm_calendars_agree(from, to) ||
+        (to == TRM_CALENDAR_UNKNOWN && !is_same_text(calendar[0], calendar[1])))
+        return differ(self, "the calendar of", first->name, calendar[0], calendar[1]);
+    bool parsed = first->units && own->units && trm_time_units_parse(&shift->from, own->units, from) &&
+                  trm_time_units_parse(&shift->to, first->units, to);
+    shift->converts =
+        parsed && (shift->from.unit_ns != shift->to.unit_ns || shift->from.origin_s != shift->to.origin_s);
+    bool is_stuck = shift->converts && !own->has_coordinates;
+    if ((!parsed || is_stuck) && !is_same_text(first->units, own->units))
+        return differ(self, "the unit of", first->name, first->units, own->units);
+    if (is_stuck) /* an origin before 1582 */
+        return differ(self, "the calendar of", first->name, calendar[0], calendar[1]);
+    return TRM_OK;
+}
+
+/* As a column of Parquet's null type says of itself. */
+static bool holds_nothing(const trm_column *column)
+{
+    return !column->units && is_same_text(trm_attribute(column->attributes, "content"), "nothing");
+}
+
+/* Each has words NUMBER=NAME, followed by a blank. One may have members that the other lacks. */
+static bool do_members_agree(const char *one, const char *others)
+{
+    if (strcmp(one, others) == 0)
+        return true;
+    for (const char *end; (end = strchr(one, ' ')); one = end + 1) {
+        const char *name = one + strcspn(one, "= ");
+        for (const char *other = others; strchr(other, ' '); other = strchr(other, ' ') + 1) {
+            bool same_number = strncmp(one, other, (size_t)(name - one) + 1) == 0;
+            bool same_name = strncmp(name, other + strcspn(other, "= "), (size_t)(end - name) + 1) == 0;
+            if (same_number != same_name)
+                return false;
+        }
+    }
+    return true;
+}
+
+/* A column is like an axis without coordinates: nothing is converted. */
+trm_status trm_units_match(const trm_format_file *first, const trm_column *one, const trm_format_file *own,
+                           const trm_column *other, trm_err *err)
+{
+    const pairing self = {first->file->path, own->file->path, err};
+    const trm_axis to = {.name = one->name, .units = one->units, .attributes = one->attributes};
+    const trm_axis from = {.units = other->units, .attributes = other->attributes};
+    if (holds_nothing(one) || holds_nothing(other))
+        return TRM_OK;
+    const char *members[] = {trm_attribute(one->attributes, "_Enumeration"),
+                             trm_attribute(other->attributes, "_Enumeration")};
+    if (members[0] && members[1] && !do_members_agree(members[0], members[1]))
+        return differ(&self, "the numbering of the enumeration", one->name, members[0], members[1]);
+    return match_units(&self, &(trm_axis_shift){0}, &to, &from);
+}
+
+static trm_status match_labels(const pairing *self, const trm_axis *first, const trm_axis *own)
+{
+    for (uint64_t i = 0; first->label && own->label && i < first->size; i++) {
+        trm_string one = first->label[i], other = own->label[i];
+        if (one.len == other.len && memcmp(one.data, other.data, one.len) == 0)
+            continue;
+        char text[2][100];
+        snprintf(text[0], sizeof *text, "'%.*s'", (int)one.len, one.data);
+        snprintf(text[1], sizeof *text, "'%.*s'", (int)other.len, other.data);
+        return differ(self, "a label of axis", first->name, text[0], text[1]);
+    }
+    return TRM_OK;
+}
+
+static trm_status match_coordinates(const pairing *self, const trm_axis *first, const trm_axis *own)
+{
+    if (first->size != own->size)
+        return differ_in_number(self, "the size of axis", first->name, (double)first->size,
+                                (double)own->size);
+    for (uint64_t i = 0; first->at && own->at && i < first->size; i++)
+        if (!trm_is_same_coordinate(first->at[i], own->at[i], first->is_float32 != own->is_float32))
+            return differ_in_number(self, "a coordinate of axis", first->name, first->at[i], own->at[i]);
+    return match_labels(self, first, own);
+}
+
+/* Within the rounding of both files' doubles. */
+static bool has_same_times(const trm_axis_shift *shift, const trm_axis *first, const trm_axis *own)
+{
+    bool same = first->size == own->size && first->at && own->at;
+    for (uint64_t i = 0; same && i < first->size; i++) {
+        double size = fabs(first->at[i]) + fabs(own->at[i]) * shift->from.unit_ns / shift->to.unit_ns;
+        double converted = trm_time_convert(own->at[i], &shift->from, &shift->to);
+        same = isfinite(size) && fabs(converted - first->at[i]) <= size * DBL_EPSILON;
+    }
+    return same;
+}
+
+/* Bounds have the units of their axis, but a column is not converted. */
+static bool reads_bounds(const trm_batch *schema, const trm_axis *axis)
+{
+    for (size_t i = 0; i < schema->count; i++)
+        if (is_same_text(schema->column[i].name, trm_attribute(axis->attributes, "bounds")) ||
+            is_same_text(schema->column[i].name, trm_attribute(axis->attributes, "climatology")))
+            return true;
+    return false;
+}
+
+static const char *kind_of(const trm_axis *axis)
+{
+    if (axis->label)
+        return "a label";
+    return axis->has_coordinates ? "a coordinate" : "an index";
+}
+
+static trm_status match_axis(const pairing *self, trm_axis_shift *shift, const trm_axis *first,
+                             const trm_axis *own, bool leads)
+{
+    if (strcmp(first->name, own->name) != 0)
+        return differ(self, "the axis in the place of", first->name, first->name, own->name);
+    if (strcmp(kind_of(first), kind_of(own)) != 0)
+        return differ(self, "axis", first->name, kind_of(first), kind_of(own));
+    trm_status status = match_units(self, shift, first, own);
+    if (status != TRM_OK)
+        return status;
+    const char *way[] = {trm_attribute(first->attributes, "positive"),
+                         trm_attribute(own->attributes, "positive")};
+    if (way[0] && way[1] && strcasecmp(way[0], way[1]) != 0)
+        return differ(self, "the direction of", first->name, way[0], way[1]);
+    if (shift->converts) {
+        shift->adopts = has_same_times(shift, first, own);
+        shift->differs = !shift->adopts;
+        return TRM_OK;
+    }
+    bool is_time = trm_is_time(first->name, first->units);
+    if (leads || is_time) {
+        trm_err ignored;
+        const pairing quiet = {self->first, self->own, &ignored};
+        bool is_unknown = !own->at && !own->label && (!leads || own->has_coordinates);
+        shift->differs = is_unknown || match_coordinates(&quiet, first, own) != TRM_OK;
+    } else {
+        status = match_coordinates(self, first, own);
+    }
+    shift->adopts = !shift->differs && !is_time && first->at && first->is_float32 != own->is_float32;
+    return status;
+}
+
+trm_status trm_axes_match(trm_axis_shift *shift, const trm_format_file *first, const trm_format_file *own,
+                          trm_err *err)
+{
+    const pairing self = {first->file->path, own->file->path, err};
+    const trm_batch *one = &first->schema, *other = &own->schema;
+    assert(one->count && one->count == other->count);
+    if (one->axes != other->axes)
+        return differ_in_number(&self, "the number of axes of", one->column->name, (double)one->axes,
+                                (double)other->axes);
+    trm_status status = TRM_OK;
+    for (size_t i = 0; i < one->axes && status == TRM_OK; i++) {
+        status = match_axis(&self, &shift[i], &one->axis[i], &other->axis[i], i == 0);
+        if (status == TRM_OK && shift[i].converts && reads_bounds(other, &other->axis[i]))
+            status = differ(&self, "the unit of the bounds of", one->axis[i].name, one->axis[i].units,
+                            other->axis[i].units);
+    }
+    return status;
+}

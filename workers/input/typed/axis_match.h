@@ -1,0 +1,28 @@
+/* Whether the axes and units of a file continue the first one of its source. */
+#ifndef TRM_WORKERS_INPUT_AXIS_MATCH_H
+#define TRM_WORKERS_INPUT_AXIS_MATCH_H
+
+#include "workers/input/typed/format_file.h"
+#include "workers/input/typed/time_units.h"
+
+typedef struct trm_axis_shift {
+    bool converts; /* the coordinates are times in other units than the first file's */
+    trm_time_units from, to;
+    bool differs; /* it is one along which files may differ, and it has another size or other coordinates */
+    bool adopts;  /* the coordinates are the first file's but for rounding, and are replaced by those */
+} trm_axis_shift;
+
+/* Compares two files in which the same names were chosen in the same order, and sets one shift per axis.
+ * Returns TRM_ETEXT, with both files' names, if they differ in more than trm_schema() of trireme.h allows. */
+trm_status trm_axes_match(trm_axis_shift *shift, const trm_format_file *first, const trm_format_file *own,
+                          trm_err *err);
+
+/* Likewise for the units and calendar of a column that both have. */
+trm_status trm_units_match(const trm_format_file *first, const trm_column *one, const trm_format_file *own,
+                           const trm_column *other, trm_err *err);
+
+/* Of an axis or an array. `units` may be NULL. */
+bool trm_is_time(const char *name, const char *units);
+bool trm_is_same_coordinate(double one, double other, bool as_float32);
+
+#endif

@@ -1,0 +1,158 @@
+/* See format_file.h. */
+#include "config.h"
+
+#include "workers/input/typed/format_file.h"
+
+#include "jobs/plan/input_file.h"
+#include "runtime/os/file_calls.h"
+#include "workers/input/typed/format_loader.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <unistd.h>
+
+#define SCALE_MAX 18u
+
+static void enter(const trm_format_file *self)
+{
+    trm_board_set_place(self->context->board->in_module, self->file->path);
+}
+
+/* Takes a module's result. A changed file explains a failure better than the module can. */
+static trm_status leave(const trm_format_file *self, const char *wrong, trm_err *err)
+{
+    self->context->board->in_module[0] = 0;
+    if (!wrong)
+        return TRM_OK;
+    trm_status status = trm_input_file_check_path(self->file, err);
+    if (status != TRM_OK)
+        return status;
+    return trm_err_set(err, TRM_EINPUT, "input '%s' cannot be read as %s: %s", self->file->path, self->format,
+                       wrong);
+}
+
+static trm_status recognise(trm_recognised *out, const trm_spec *spec, const trm_plan_file *file,
+                            trm_err *err)
+{
+    int fd = trm_input_file_open(file->path, 0);
+    if (fd < 0)
+        return trm_err_errno(err, TRM_EINPUT, errno, "input '%s' cannot be opened", file->path);
+    trm_status status = trm_input_file_check(file, fd, err);
+    if (status == TRM_OK)
+        status = trm_signature_recognise(out, spec, file, fd, err);
+    close(fd);
+    return status;
+}
+
+static const char *check_contents(const trm_contents *contents)
+{
+    for (size_t i = 0; i < contents->count; i++) {
+        const trm_variable *variable = &contents->variable[i];
+        if (!variable->name || (variable->axes > TRM_AXES_MAX && !variable->unreadable))
+            return "the module lists a variable without a name, or with too many axes";
+    }
+    return NULL;
+}
+
+trm_status trm_format_file_open(trm_format_file *self, const trm_format_context *context,
+                                const trm_plan_file *file, trm_err *err)
+{
+    trm_recognised format = {0};
+    trm_format_file opened = {.file = file, .context = context};
+    assert(!self->file && file->typed);
+    TRM_FILE_CALL("open", file->path);
+    trm_status status = recognise(&format, context->spec, file, err);
+    if (status != TRM_OK)
+        return status;
+    if (!trm_is_recognised(&format))
+        return trm_err_set(
+            err, TRM_ETEXT,
+            "input '%s' has no binary format, unlike the other inputs: choose those with a pattern",
+            file->path);
+    status = trm_format_load(&opened.module, &format, context, file->path, err);
+    if (status != TRM_OK)
+        return status;
+    opened.format = trm_recognised_name(&format);
+    enter(&opened);
+    const char *wrong = opened.module->open(&opened.state, file->path, &opened.contents);
+    if (wrong)
+        return leave(&opened, wrong, err);
+    *self = opened;
+    return leave(self, check_contents(&self->contents), err);
+}
+
+static const char *check_columns(const trm_batch *batch, size_t count, size_t axes)
+{
+    if (batch->count != count || batch->axes != axes || (count && !batch->column) || (axes && !batch->axis))
+        return "the module gave other columns or axes than were chosen";
+    for (size_t i = 0; i < count; i++) {
+        const trm_column *column = &batch->column[i];
+        if (column->type > TRM_COLUMN_UTC || column->scale > SCALE_MAX || (batch->rows && !column->text))
+            return "the module gave a column without values, or of an unknown type or scale";
+    }
+    return NULL;
+}
+
+trm_status trm_format_file_choose(trm_format_file *self, const uint32_t *variables, size_t count,
+                                  trm_err *err)
+{
+    const trm_choice choice = {
+        .variable = variables, .count = count, .memory_bytes = self->context->memory_bytes};
+    assert(self->file && !self->chosen);
+    TRM_FILE_CALL("read", self->file->path);
+    enter(self);
+    const char *wrong = self->module->choose(self->state, &choice, &self->schema, &self->pieces);
+    self->schema.rows = 0;
+    if (!wrong)
+        wrong = check_columns(&self->schema, count, count ? self->contents.variable[variables[0]].axes : 0);
+    for (size_t i = 0; i < count && !wrong; i++) {
+        const char *name = self->schema.column[i].name;
+        if (name && strcmp(name, self->contents.variable[variables[i]].name) != 0)
+            wrong = "the module gave another column than was chosen: follow choice->variable";
+    }
+    self->chosen = !wrong;
+    return leave(self, wrong, err);
+}
+
+static const char *check_batch(const trm_batch *batch, const trm_batch *schema)
+{
+    const char *wrong = check_columns(batch, schema->count, schema->axes);
+    uint64_t cells = 1;
+    if (wrong)
+        return wrong;
+    if (batch->rows > TRM_BATCH_ROWS_MAX)
+        return "the module gave a batch of more than TRM_BATCH_ROWS_MAX rows";
+    for (size_t i = 0; i < batch->axes; i++) {
+        const trm_axis *axis = &batch->axis[i];
+        if (axis->count > batch->rows || axis->first + axis->count > schema->axis[i].size)
+            return "the module gave a box beyond its axes";
+        cells *= axis->count;
+    }
+    if (batch->axes && cells != batch->rows)
+        return "the module gave a box that does not have one cell per row";
+    return NULL;
+}
+
+trm_status trm_format_file_read(trm_format_file *self, trm_batch *batch, uint64_t piece, bool begin,
+                                trm_err *err)
+{
+    assert(self->chosen && piece < self->pieces);
+    TRM_FILE_CALL("read", self->file->path);
+    *batch = (trm_batch){0};
+    enter(self);
+    const char *wrong = self->module->read(self->state, piece, begin, batch);
+    if (!wrong && batch->rows)
+        wrong = check_batch(batch, &self->schema);
+    return leave(self, wrong, err);
+}
+
+void trm_format_file_close(trm_format_file *self)
+{
+    if (!self->file)
+        return;
+    TRM_FILE_CALL("close", self->file->path);
+    enter(self);
+    self->module->close(self->state);
+    leave(self, NULL, NULL);
+    *self = (trm_format_file){0};
+}

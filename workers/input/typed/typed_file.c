@@ -1,0 +1,407 @@
+/* See typed_file.h. */
+#include "workers/input/typed/typed_file.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+typedef enum origin_kind { FROM_VARIABLE, FROM_AXIS, FROM_DIRECTORY } origin_kind;
+
+/* Where the values of a column come from. */
+typedef struct trm_origin {
+    origin_kind kind;
+    uint32_t index;      /* among the chosen variables, the axes or the directories */
+    void *values;        /* of a batch, unless the module has them */
+    uint64_t dictionary; /* the module's, in the last batch */
+} origin;
+
+typedef struct repeated_text {
+    trm_string text[TRM_BATCH_ROWS_MAX];
+    uint32_t code[TRM_BATCH_ROWS_MAX];
+    bool missing[TRM_BATCH_ROWS_MAX];
+} repeated_text;
+
+typedef struct binding {
+    trm_typed_file *file;
+    const trm_typed_file *first;
+    const trm_typed_names *names;
+    const trm_variable *lead; /* in this file */
+    uint32_t *chosen, count;
+    uint32_t *place; /* by variable: 1 + its index in `chosen`, or 0 */
+    trm_err *err;
+} binding;
+
+static uint64_t dictionaries; /* numbers those of all files */
+
+static trm_status no_memory(const trm_typed_file *self, trm_err *err)
+{
+    return trm_err_set(err, TRM_ENOMEM, "no memory for the columns of input '%s'", self->raw.file->path);
+}
+
+trm_status trm_typed_file_open(trm_typed_file *self, const trm_format_context *context,
+                               const trm_plan_file *file, trm_err *err)
+{
+    trm_status status = trm_format_file_open(&self->raw, context, file, err);
+    if (status == TRM_OK && !self->raw.contents.arrays)
+        trm_hive_path_parse(&self->hive, file->path);
+    return status;
+}
+
+void trm_typed_file_close(trm_typed_file *self)
+{
+    trm_whole_arrays_close(&self->arrays);
+    trm_format_file_close(&self->raw);
+    for (size_t i = 0; self->origin && i < self->wanted->count; i++)
+        free(self->origin[i].values);
+    for (size_t i = 0; i < TRM_AXES_MAX; i++) {
+        free(self->whole_at[i]);
+        free(self->at[i]);
+    }
+    free(self->origin);
+    free(self->column);
+    memset(self, 0, sizeof *self);
+}
+
+/* ---- Finding the columns ------------------------------------------------------------------------------- */
+
+static trm_status refuse_columns(const binding *self, const char *name, bool has_it)
+{
+    const char *paths[] = {self->first->raw.file->path, self->file->raw.file->path};
+    return trm_err_set(
+        self->err, TRM_ETEXT,
+        "the inputs have different columns: '%s' has '%.100s', but '%s' has not; choose the common "
+        "ones with --columns, or run the job on each",
+        paths[has_it], name, paths[!has_it]);
+}
+
+static trm_status choose_variable(binding *self, uint32_t index)
+{
+    const trm_format_file *raw = &self->file->raw;
+    const trm_variable *variable = &raw->contents.variable[index];
+    if (variable->unreadable)
+        return trm_refuse_unreadable(raw, variable, self->err);
+    if (self->lead && !trm_fits_lead(self->lead, variable))
+        return trm_refuse_shapes(raw, self->lead, variable, self->err);
+    if (self->lead && !self->count && !trm_have_same_axes(self->lead, variable))
+        return trm_refuse_shapes(raw, self->lead, variable, self->err);
+    if (!self->place[index]) {
+        self->chosen[self->count++] = index;
+        self->place[index] = self->count;
+    }
+    return TRM_OK;
+}
+
+/* An array may have the same axis twice, so a column in the place of an axis is that one. */
+static uint32_t find_own_axis(const trm_typed_names *names, uint32_t column)
+{
+    const char *name = names->all.field[column].data;
+    if (!names->lead || trm_is_coordinate(names->lead))
+        return TRM_NOT_FOUND;
+    if (column < names->lead->axes && names->axis_name[column] == name)
+        return column;
+    for (uint32_t i = 0; i < names->lead->axes; i++)
+        if (names->axis_name[i] == name)
+            return i;
+    return TRM_NOT_FOUND;
+}
+
+/* A name in another case stands for the column only if it would in the first file too. */
+static uint32_t find_own_variable(const binding *self, uint32_t column)
+{
+    const trm_contents *own = &self->file->raw.contents, *first = &self->first->raw.contents;
+    trm_field name = self->names->all.field[column];
+    uint32_t found = trm_find_variable(own, name, column);
+    if (found == TRM_NOT_FOUND || strcmp(own->variable[found].name, name.data) == 0)
+        return found;
+    trm_field spelled = {.data = own->variable[found].name, .len = strlen(own->variable[found].name)};
+    if (trm_find_variable(first, spelled, column) != trm_find_variable(first, name, column))
+        return TRM_NOT_FOUND;
+    return found;
+}
+
+/* The first chosen array gives the module the axes. This is decided by the first file, so that all files
+ * choose the same names. */
+static bool needs_lead(const binding *self)
+{
+    const trm_contents *first = &self->first->raw.contents;
+    for (size_t i = 0; i < self->file->wanted->count; i++) {
+        uint32_t column = self->file->wanted->column[i];
+        if (find_own_axis(self->names, column) != TRM_NOT_FOUND)
+            continue;
+        uint32_t variable = trm_find_variable(first, self->names->all.field[column], column);
+        assert(variable != TRM_NOT_FOUND);
+        return !trm_have_same_axes(self->names->lead, &first->variable[variable]);
+    }
+    return true;
+}
+
+static trm_status find_origin(binding *self, origin *out, uint32_t column)
+{
+    trm_field name = self->names->all.field[column];
+    *out = (origin){.kind = FROM_AXIS, .index = find_own_axis(self->names, column)};
+    if (out->index != TRM_NOT_FOUND)
+        return TRM_OK;
+    uint32_t variable = find_own_variable(self, column);
+    if (variable != TRM_NOT_FOUND) {
+        trm_status status = choose_variable(self, variable);
+        *out = (origin){.kind = FROM_VARIABLE, .index = self->place[variable] - 1};
+        return status;
+    }
+    *out = (origin){.kind = FROM_DIRECTORY, .index = trm_find_directory(&self->file->hive, name)};
+    return out->index == TRM_NOT_FOUND ? refuse_columns(self, name.data, false) : TRM_OK;
+}
+
+/* A job on whole rows would silently lose a column that the first file lacks. */
+static trm_status check_surplus(const binding *self)
+{
+    const trm_contents *contents = &self->file->raw.contents;
+    const trm_hive_path *hive = &self->file->hive;
+    for (size_t i = 0; i < contents->count; i++) {
+        const trm_variable *own = &contents->variable[i];
+        bool is_column = !self->lead || (!own->auxiliary && !own->unreadable &&
+                                         trm_have_same_axes(self->lead, own) && !trm_is_coordinate(own));
+        if (is_column && !self->place[i])
+            return refuse_columns(self, own->name, true);
+    }
+    for (size_t i = 0; i < hive->count; i++)
+        if (trm_find_column(self->names, (trm_field){.data = hive->name[i], .len = strlen(hive->name[i])}) ==
+            TRM_NOT_FOUND)
+            return refuse_columns(self, hive->name[i], true);
+    return TRM_OK;
+}
+
+static trm_status choose_variables(binding *self)
+{
+    trm_typed_file *file = self->file;
+    const trm_variable *lead = self->names->lead;
+    uint32_t own_lead = TRM_NOT_FOUND;
+    if (file->raw.contents.arrays != (lead != NULL))
+        return trm_err_set(
+            self->err, TRM_ETEXT,
+            "of the inputs '%s' and '%s', one is a table and one holds arrays: run the job on each",
+            self->first->raw.file->path, file->raw.file->path);
+    if (lead) {
+        own_lead = trm_find_variable(&file->raw.contents,
+                                     (trm_field){.data = lead->name, .len = strlen(lead->name)}, 0);
+        if (own_lead == TRM_NOT_FOUND)
+            return trm_err_set(self->err, TRM_ETEXT,
+                               "input '%s' has no variable '%.100s', unlike '%s': leave it out",
+                               file->raw.file->path, lead->name, self->first->raw.file->path);
+        self->lead = &file->raw.contents.variable[own_lead];
+    }
+    trm_status status = TRM_OK;
+    if (lead && needs_lead(self))
+        status = choose_variable(self, own_lead);
+    for (size_t i = 0; i < file->wanted->count && status == TRM_OK; i++)
+        status = find_origin(self, &file->origin[i], file->wanted->column[i]);
+    if (status == TRM_OK && !file->wanted->narrowed)
+        status = check_surplus(self);
+    if (status != TRM_OK)
+        return status;
+    return trm_format_file_choose(&file->raw, self->chosen, self->count, self->err);
+}
+
+/* ---- The schema ---------------------------------------------------------------------------------------- */
+
+static const double *convert_times(double *out, const trm_axis *axis, const trm_axis_shift *shift)
+{
+    for (uint64_t i = 0; i < axis->count; i++)
+        out[i] = trm_time_convert(axis->at[i], &shift->from, &shift->to);
+    return out;
+}
+
+/* These return false if out of memory. */
+static bool describe_axis(trm_typed_file *self, size_t number, const trm_axis *first)
+{
+    trm_axis *axis = &self->whole[number];
+    *axis = self->raw.schema.axis[number];
+    axis->first = 0;
+    axis->count = axis->size;
+    axis->units = first->units;
+    axis->attributes = first->attributes;
+    axis->places = self->doubts.places[number];
+    if (self->shift[number].adopts)
+        axis->at = first->at;
+    else if (self->shift[number].converts && axis->at) {
+        if (!(self->whole_at[number] = calloc(axis->size + 1, sizeof(double))))
+            return false;
+        axis->at = convert_times(self->whole_at[number], axis, &self->shift[number]);
+    }
+    self->axis[number] = *axis;
+    self->at[number] = malloc(TRM_BATCH_ROWS_MAX * sizeof(double));
+    return self->at[number];
+}
+
+static bool describe_directory(trm_column *column, origin *from, trm_string value)
+{
+    repeated_text *all = from->values = calloc(1, sizeof *all);
+    if (!all)
+        return false;
+    for (size_t i = 0; i < TRM_BATCH_ROWS_MAX; i++)
+        all->text[i] = value;
+    *column = (trm_column){.text = all->text, .code = all->code, .codes = 1, .dictionary = ++dictionaries};
+    if (!value.len)
+        column->missing = memset(all->missing, true, sizeof all->missing);
+    return true;
+}
+
+static bool describe_column(trm_typed_file *self, trm_column *column, origin *from)
+{
+    if (from->kind == FROM_DIRECTORY)
+        return describe_directory(column, from, self->hive.value[from->index]);
+    if (from->kind == FROM_VARIABLE) {
+        *column = self->raw.schema.column[from->index];
+        return true;
+    }
+    const trm_axis *axis = &self->whole[from->index];
+    from->values = malloc(TRM_BATCH_ROWS_MAX * sizeof(trm_string));
+    *column = (trm_column){
+        .type = TRM_COLUMN_F64, .f64 = from->values, .units = axis->units, .attributes = axis->attributes};
+    if (axis->label)
+        column->type = TRM_COLUMN_TEXT;
+    return from->values;
+}
+
+static bool describe(trm_typed_file *self, const trm_typed_file *first, const trm_splitter *names)
+{
+    size_t axes = self->raw.schema.axes;
+    for (size_t i = 0; i < axes; i++)
+        if (!describe_axis(self, i, &first->raw.schema.axis[i]))
+            return false;
+    for (size_t i = 0; i < self->wanted->count; i++) {
+        uint32_t number = self->wanted->column[i];
+        if (!describe_column(self, &self->column[number], &self->origin[i]))
+            return false;
+        self->column[number].name = names->field[number].data;
+        self->column[names->count + number] = self->column[number];
+    }
+    self->schema = (trm_batch){.column = self->column,
+                               .count = names->count,
+                               .axis = self->whole,
+                               .axes = axes,
+                               .whole = self->whole,
+                               .path = self->raw.file->path};
+    self->batch = self->schema;
+    self->batch.column += names->count;
+    self->batch.axis = self->axis;
+    return true;
+}
+
+static trm_status match(trm_typed_file *self, trm_typed_file *first, trm_err *err)
+{
+    trm_status status = TRM_OK;
+    for (size_t i = 0; i < self->wanted->count && status == TRM_OK; i++)
+        if (self->origin[i].kind == FROM_VARIABLE)
+            status = trm_units_match(&first->raw, &first->column[self->wanted->column[i]], &self->raw,
+                                     &self->raw.schema.column[self->origin[i].index], err);
+    if (status != TRM_OK || !self->raw.contents.arrays)
+        return status;
+    status = trm_axes_match(self->shift, &first->raw, &self->raw, err);
+    if (status != TRM_OK)
+        return status;
+    return trm_grids_match(&self->doubts, &first->raw, &first->arrays, &self->raw, self->shift, err);
+}
+
+trm_status trm_typed_file_bind(trm_typed_file *self, trm_typed_file *first, const trm_typed_names *names,
+                               const trm_wanted *wanted, trm_err *err)
+{
+    assert(!self->wanted);
+    size_t variables = self->raw.contents.count + 1;
+    self->wanted = wanted;
+    self->origin = calloc(wanted->count + 1, sizeof *self->origin);
+    self->column = calloc(2 * names->all.count, sizeof *self->column);
+    if (!self->origin || !self->column)
+        return no_memory(self, err);
+    uint32_t *indexes = calloc(2 * variables, sizeof *indexes);
+    if (!indexes)
+        return no_memory(self, err);
+    binding state = {.file = self,
+                     .first = first,
+                     .names = names,
+                     .chosen = indexes,
+                     .place = indexes + variables,
+                     .err = err};
+    trm_status status = choose_variables(&state);
+    free(indexes);
+    if (status == TRM_OK && self->raw.file != first->raw.file)
+        status = match(self, first, err);
+    if (status == TRM_OK && !describe(self, first, &names->all))
+        return no_memory(self, err);
+    return status;
+}
+
+/* ---- Batches ------------------------------------------------------------------------------------------- */
+
+static void take_axis(trm_typed_file *self, size_t number, const trm_axis *given)
+{
+    trm_axis *axis = &self->axis[number];
+    double *own = self->at[number];
+    bool is_same = axis->at == own && axis->first == given->first && axis->count == given->count;
+    axis->first = given->first;
+    axis->count = given->count;
+    if (axis->label)
+        axis->label = self->whole[number].label + axis->first;
+    if (is_same)
+        return;
+    axis->at = given->at;
+    if (!given->at) {
+        for (uint64_t i = 0; i < axis->count; i++)
+            own[i] = (double)(int64_t)(axis->first + i);
+        axis->at = own;
+    } else if (self->shift[number].adopts) {
+        axis->at = self->whole[number].at + axis->first;
+    } else if (self->shift[number].converts) {
+        axis->at = convert_times(own, axis, &self->shift[number]);
+    }
+}
+
+/* Writes an axis's coordinate or label of each cell of the box. */
+static void spread_axis(void *out, const trm_batch *box, size_t number)
+{
+    const trm_axis *axis = &box->axis[number];
+    uint64_t repeats = 1;
+    for (size_t i = number + 1; i < box->axes; i++)
+        repeats *= box->axis[i].count;
+    for (size_t row = 0; row < box->rows;)
+        for (uint64_t i = 0; i < axis->count; i++)
+            for (uint64_t k = 0; k < repeats; k++, row++)
+                if (axis->label)
+                    ((trm_string *)out)[row] = axis->label[i];
+                else
+                    ((double *)out)[row] = axis->at[i];
+}
+
+static void take_values(trm_column *column, origin *from, const trm_column *given)
+{
+    column->type = given->type;
+    column->scale = given->scale;
+    column->text = given->text;
+    column->missing = given->missing;
+    column->code = given->dictionary ? given->code : NULL;
+    column->codes = given->codes;
+    if (given->dictionary != from->dictionary)
+        column->dictionary = ++dictionaries;
+    from->dictionary = given->dictionary;
+}
+
+trm_status trm_typed_file_read(trm_typed_file *self, uint64_t piece, bool begin, trm_err *err)
+{
+    trm_batch given;
+    trm_status status = trm_format_file_read(&self->raw, &given, piece, begin, err);
+    if (status != TRM_OK)
+        return status;
+    self->batch.rows = given.rows;
+    self->batch.first = given.first;
+    if (!given.rows)
+        return TRM_OK;
+    for (size_t i = 0; i < given.axes; i++)
+        take_axis(self, i, &given.axis[i]);
+    for (size_t i = 0; i < self->wanted->count; i++) {
+        origin *from = &self->origin[i];
+        if (from->kind == FROM_AXIS)
+            spread_axis(from->values, &self->batch, from->index);
+        else if (from->kind == FROM_VARIABLE)
+            take_values(&self->column[self->batch.count + self->wanted->column[i]], from,
+                        &given.column[from->index]);
+    }
+    return TRM_OK;
+}

@@ -1,0 +1,43 @@
+/* One file of a source with a format, whose batches are arranged in the source's columns (typed_names.h). */
+#ifndef TRM_WORKERS_INPUT_TYPED_FILE_H
+#define TRM_WORKERS_INPUT_TYPED_FILE_H
+
+#include "workers/input/typed/grid_match.h"
+#include "workers/input/typed/typed_names.h"
+
+/* The columns that are read. */
+typedef struct trm_wanted {
+    uint32_t *column; /* ascending indexes into trm_typed_names.all */
+    size_t count;
+    bool narrowed; /* the job or --columns has chosen them, so a file may have further ones */
+} trm_wanted;
+
+typedef struct trm_typed_file {
+    trm_format_file raw;
+    trm_hive_path hive;
+    /* These have all the source's columns, of which only the wanted ones are set. */
+    trm_batch schema, batch;
+    trm_grid_doubts doubts;
+    trm_whole_arrays arrays;
+
+    /* Private. */
+    const trm_wanted *wanted;
+    struct trm_origin *origin; /* by wanted column */
+    trm_column *column;        /* of the schema, then of the batch */
+    trm_axis whole[TRM_AXES_MAX], axis[TRM_AXES_MAX];
+    trm_axis_shift shift[TRM_AXES_MAX];
+    double *whole_at[TRM_AXES_MAX], *at[TRM_AXES_MAX]; /* converted times, or indexes; NULL if not needed */
+} trm_typed_file;
+
+/* All these fail as format_file.h says. */
+trm_status trm_typed_file_open(trm_typed_file *self, const trm_format_context *context,
+                               const trm_plan_file *file, trm_err *err);
+/* Finds the wanted columns, and sets self->schema. `first` is the source's first file: `self`, or one that is
+ * bound. Returns TRM_ETEXT if the two do not fit. Borrows its arguments until close. */
+trm_status trm_typed_file_bind(trm_typed_file *self, trm_typed_file *first, const trm_typed_names *names,
+                               const trm_wanted *wanted, trm_err *err);
+/* Sets self->batch; it has no rows at the piece's end. */
+trm_status trm_typed_file_read(trm_typed_file *self, uint64_t piece, bool begin, trm_err *err);
+void trm_typed_file_close(trm_typed_file *self); /* safe on a zeroed one */
+
+#endif

@@ -1,0 +1,454 @@
+/* See typed_names.h. */
+#include "workers/input/typed/typed_names.h"
+
+#include <strings.h>
+
+#define LIST_BYTES 400u
+
+/* ---- Finding names ------------------------------------------------------------------------------------- */
+
+_Static_assert(offsetof(trm_variable, name) == 0 && offsetof(trm_field, data) == 0, "find takes either");
+
+static const char *name_at(const void *items, size_t item_bytes, size_t index)
+{
+    return *(const char *const *)((const char *)items + index * item_bytes);
+}
+
+static bool is_called(const char *own, trm_field name)
+{
+    return strncmp(own, name.data, name.len) == 0 && !own[name.len];
+}
+
+static uint32_t find(const void *items, size_t item_bytes, size_t count, trm_field name)
+{
+    uint32_t found = TRM_NOT_FOUND, matches = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const char *own = name_at(items, item_bytes, i);
+        if (strncasecmp(own, name.data, name.len) != 0 || own[name.len])
+            continue;
+        if (is_called(own, name))
+            return i;
+        found = i;
+        matches++;
+    }
+    return matches == 1 ? found : TRM_NOT_FOUND;
+}
+
+/* HDF5's tools show names with a leading slash. */
+static trm_field without_root(trm_field name)
+{
+    if (name.len && *name.data == '/')
+        return (trm_field){.data = name.data + 1, .len = name.len - 1};
+    return name;
+}
+
+static trm_field field_of(const char *name)
+{
+    return (trm_field){.data = name, .len = strlen(name)};
+}
+
+static bool is_array_called(const char *own, trm_field name)
+{
+    return is_called(own + (*own == '/'), without_root(name));
+}
+
+uint32_t trm_find_variable(const trm_contents *contents, trm_field name, size_t hint)
+{
+    if (hint < contents->count && is_called(contents->variable[hint].name, name))
+        return (uint32_t)hint;
+    if (!contents->arrays)
+        return find(contents->variable, sizeof *contents->variable, contents->count, name);
+    for (uint32_t i = 0; i < contents->count; i++) /* case counts: T is a temperature, and t a time */
+        if (is_array_called(contents->variable[i].name, name))
+            return i;
+    return TRM_NOT_FOUND;
+}
+
+uint32_t trm_find_beside(const trm_contents *contents, const char *owner, trm_field name)
+{
+    for (size_t group = strlen(owner); group > 0; group--) {
+        for (uint32_t i = 0; owner[group - 1] == '/' && i < contents->count; i++) {
+            const char *own = contents->variable[i].name;
+            if (strncmp(own, owner, group) == 0 && is_called(own + group, name))
+                return i;
+        }
+    }
+    return trm_find_variable(contents, name, 0);
+}
+
+uint32_t trm_find_axis(const trm_variable *array, trm_field name)
+{
+    for (uint32_t i = 0; i < array->axes; i++)
+        if (is_called(array->axis[i].name, name))
+            return i;
+    return TRM_NOT_FOUND;
+}
+
+uint32_t trm_find_directory(const trm_hive_path *hive, trm_field name)
+{
+    return find(hive->name, sizeof *hive->name, hive->count, name);
+}
+
+uint32_t trm_find_column(const trm_typed_names *self, trm_field name)
+{
+    return find(self->all.field, sizeof *self->all.field, self->all.count, name);
+}
+
+bool trm_have_same_axes(const trm_variable *one, const trm_variable *other)
+{
+    if (one->axes != other->axes)
+        return false;
+    for (size_t i = 0; i < one->axes; i++)
+        if (one->axis[i].size != other->axis[i].size || strcmp(one->axis[i].name, other->axis[i].name) != 0)
+            return false;
+    return true;
+}
+
+bool trm_is_coordinate(const trm_variable *array)
+{
+    return array->axes == 1 && strcmp(array->name, array->axis[0].name) == 0;
+}
+
+static size_t count_axes(const trm_variable *array, const char *name)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < array->axes; i++)
+        count += strcmp(array->axis[i].name, name) == 0;
+    return count;
+}
+
+/* To pair axes without names, or one that occurs twice, would be a guess. */
+bool trm_fits_lead(const trm_variable *lead, const trm_variable *array)
+{
+    if (trm_have_same_axes(lead, array))
+        return true;
+    for (size_t i = 0; i < array->axes; i++) {
+        const char *name = array->axis[i].name;
+        bool is_unnamed = strncmp(name, "dim_", 4) == 0 && !name[4 + strspn(name + 4, "0123456789")];
+        if (is_unnamed || count_axes(lead, name) != 1 || count_axes(array, name) != 1)
+            return false;
+        if (lead->axis[trm_find_axis(lead, field_of(name))].size != array->axis[i].size)
+            return false;
+    }
+    return true;
+}
+
+static trm_status no_memory(trm_err *err)
+{
+    return trm_err_set(err, TRM_ENOMEM, "no memory for the columns of an input");
+}
+
+trm_status trm_names_split(trm_splitter *out, const char *list, trm_err *err)
+{
+    out->count = 0;
+    if (!list || !*list)
+        return TRM_OK;
+    trm_split_result result = trm_splitter_split(out, (trm_dialect){',', true}, list, strlen(list));
+    if (result == TRM_SPLIT_NO_MEMORY)
+        return no_memory(err);
+    if (result != TRM_SPLIT_DONE)
+        return trm_err_set(err, TRM_ETEXT, "the list of columns has a stray quote: %.200s", list);
+    for (size_t i = 0; i < out->count && !out->quoted; i++)
+        out->field[i] = trm_field_trim(out->field[i]);
+    return TRM_OK;
+}
+
+/* ---- Messages ------------------------------------------------------------------------------------------ */
+
+trm_status trm_refuse_absent(const trm_format_file *file, trm_field name, trm_err *err)
+{
+    char list[LIST_BYTES] = "";
+    size_t len = 0;
+    for (size_t i = 0; i < file->contents.count && len < sizeof list; i++)
+        len += (size_t)snprintf(list + len, sizeof list - len, "%s%s", i ? "," : "",
+                                file->contents.variable[i].name);
+    return trm_err_set(err, TRM_ETEXT, "input '%s' has no %s '%.*s': choose among %s%s", file->file->path,
+                       file->contents.arrays ? "variable" : "column", (int)name.len, name.data, list,
+                       len < sizeof list ? "" : "…");
+}
+
+trm_status trm_refuse_unreadable(const trm_format_file *file, const trm_variable *variable, trm_err *err)
+{
+    return trm_err_set(
+        err, TRM_ETEXT,
+        "'%.100s' of input '%s' is %s, which trireme does not read: choose others with --columns",
+        variable->name, file->file->path, variable->unreadable);
+}
+
+static const char *write_axes(char out[LIST_BYTES], const trm_variable *array)
+{
+    *out = 0;
+    for (size_t i = 0, len = 0; i < array->axes && len < LIST_BYTES; i++)
+        len += (size_t)snprintf(out + len, LIST_BYTES - len, "%s%s=%llu", i ? ", " : "", array->axis[i].name,
+                                (unsigned long long)array->axis[i].size);
+    return out;
+}
+
+trm_status trm_refuse_shapes(const trm_format_file *file, const trm_variable *one, const trm_variable *other,
+                             trm_err *err)
+{
+    char axes[2][LIST_BYTES];
+    return trm_err_set(
+        err, TRM_ETEXT,
+        "%.100s(%.150s) and %.100s(%.150s) of input '%s' have different axes: read them in separate jobs",
+        one->name, write_axes(axes[0], one), other->name, write_axes(axes[1], other), file->file->path);
+}
+
+/* ---- Choosing ------------------------------------------------------------------------------------------ */
+
+typedef struct chooser {
+    trm_typed_names *names;
+    const trm_format_file *file;
+    const trm_hive_path *hive;
+    const trm_naming *naming;
+    trm_splitter asked; /* --columns, or else for arrays the fields */
+    trm_err *err;
+} chooser;
+
+static void add(const chooser *self, const char *name)
+{
+    trm_splitter *all = &self->names->all;
+    all->field[all->count++] = field_of(name);
+}
+
+static bool is_data(const trm_variable *array)
+{
+    return !array->auxiliary && !trm_is_coordinate(array);
+}
+
+static const trm_field *find_asked(const chooser *self, const char *name)
+{
+    for (size_t i = 0; i < self->asked.count; i++)
+        if (is_array_called(name, self->asked.field[i]))
+            return &self->asked.field[i];
+    return NULL;
+}
+
+static bool is_asked(const chooser *self, const char *name)
+{
+    return find_asked(self, name);
+}
+
+/* The job finds its column only under its own spelling. */
+static const char *as_asked(const chooser *self, const char *name)
+{
+    const trm_field *asked = find_asked(self, name);
+    return asked && !is_called(name, *asked) ? asked->data : name;
+}
+
+/* Lets the asked names end with a zero byte and outlive the choice. Returns false if out of memory. */
+static bool keep_asked(const chooser *self)
+{
+    size_t bytes = 1;
+    for (size_t i = 0; i < self->asked.count; i++)
+        bytes += self->asked.field[i].len + 1;
+    char *to = (char *)trm_writer_extend(&self->names->all.unquoted, bytes);
+    for (size_t i = 0; to && i < self->asked.count; i++) {
+        trm_field *name = &self->asked.field[i];
+        name->data = memcpy(to, name->data, name->len);
+        to += name->len;
+        *to++ = 0;
+    }
+    return to;
+}
+
+/* An empty axis counts as 1, so that a file without time steps has the same lead as the others. */
+static double cells_of(const trm_variable *array)
+{
+    double cells = 1;
+    for (size_t i = 0; i < array->axes; i++)
+        cells *= (double)(array->axis[i].size + !array->axis[i].size);
+    return cells;
+}
+
+/* A coordinate that the job names is an axis of the lead, unless --columns has nothing else. */
+static int claim_of(const chooser *self, const trm_variable *array)
+{
+    bool stands_alone = self->naming->columns && self->asked.count == 1;
+    if (is_asked(self, array->name) && (!trm_is_coordinate(array) || stands_alone))
+        return 3;
+    if (array->unreadable)
+        return 0;
+    return is_data(array) && array->axes ? 2 : 1;
+}
+
+static const trm_variable *find_lead(const chooser *self)
+{
+    const trm_contents *contents = &self->file->contents;
+    const trm_variable *lead = contents->variable;
+    for (const trm_variable *array = lead + 1; array < contents->variable + contents->count; array++) {
+        int more = claim_of(self, array) - claim_of(self, lead);
+        if (more == 0 && is_asked(self, array->name))
+            more = (int)array->axes - (int)lead->axes;
+        if (more > 0 || (more == 0 && cells_of(array) > cells_of(lead)))
+            lead = array;
+    }
+    return lead;
+}
+
+/* A field may also be a number or a range, which the table resolves. */
+static bool may_be_absent(const chooser *self, trm_field name)
+{
+    uint64_t number;
+    if (self->naming->columns)
+        return self->naming->shared;
+    return trm_read_u64(name.data, name.len, &number) || memchr(name.data, '-', name.len) ||
+           memchr(name.data, ':', name.len) || memchr(name.data, '*', name.len);
+}
+
+static uint32_t find_axis_column(const trm_typed_names *names, trm_field name)
+{
+    for (uint32_t i = 0; names->lead && i < names->lead->axes; i++)
+        if (is_array_called(names->axis_name[i], name))
+            return i;
+    return TRM_NOT_FOUND;
+}
+
+/* Sets *found to the file's spelling of a name, or leaves it if the name may be absent. */
+static trm_status resolve(const chooser *self, trm_field name, const char **found)
+{
+    const trm_variable *lead = self->names->lead;
+    uint32_t axis = find_axis_column(self->names, name);
+    uint32_t variable = trm_find_variable(&self->file->contents, name, 0);
+    uint32_t directory = trm_find_directory(self->hive, name);
+    if (axis != TRM_NOT_FOUND) {
+        *found = self->names->axis_name[axis];
+    } else if (variable != TRM_NOT_FOUND) {
+        const trm_variable *own = &self->file->contents.variable[variable];
+        if (own->unreadable)
+            return trm_refuse_unreadable(self->file, own, self->err);
+        if (lead && !trm_fits_lead(lead, own))
+            return trm_refuse_shapes(self->file, lead, own, self->err);
+        *found = lead ? as_asked(self, own->name) : own->name;
+    } else if (directory != TRM_NOT_FOUND) {
+        *found = self->hive->name[directory];
+    } else if (!may_be_absent(self, name)) {
+        return trm_refuse_absent(self->file, name, self->err);
+    }
+    return TRM_OK;
+}
+
+/* Whether the axis's name belongs to the column of another array than its coordinates. */
+static bool is_taken(const chooser *self, const trm_variable *lead, const char *name)
+{
+    uint32_t index = trm_find_variable(&self->file->contents, field_of(name), 0);
+    if (index == TRM_NOT_FOUND)
+        return false;
+    const trm_variable *array = &self->file->contents.variable[index];
+    if (trm_is_coordinate(array) || array->unreadable)
+        return false;
+    return trm_have_same_axes(lead, array) || (is_asked(self, name) && trm_fits_lead(lead, array));
+}
+
+static void add_axes(const chooser *self, const trm_variable *lead)
+{
+    trm_typed_names *names = self->names;
+    bool are_chosen = false;
+    for (size_t i = 0; i < lead->axes; i++) {
+        names->axis_name[i] = as_asked(self, lead->axis[i].name);
+        if (is_taken(self, lead, lead->axis[i].name)) {
+            snprintf(names->unnamed[i], sizeof names->unnamed[i], "dim_%u", (uint8_t)i);
+            names->axis_name[i] = names->unnamed[i];
+        }
+        are_chosen |= self->naming->columns && is_asked(self, names->axis_name[i]);
+    }
+    for (size_t i = 0; i < lead->axes && !are_chosen; i++)
+        add(self, names->axis_name[i]);
+}
+
+static void add_arrays(const chooser *self, const trm_variable *lead)
+{
+    const trm_contents *contents = &self->file->contents;
+    for (const trm_variable *array = contents->variable; array < contents->variable + contents->count;
+         array++) {
+        if (trm_is_coordinate(array) || (array->auxiliary && array != lead && !is_asked(self, array->name)))
+            continue;
+        if (!array->unreadable && trm_have_same_axes(array, lead))
+            add(self, as_asked(self, array->name));
+        else if ((array->axes || array->unreadable) && !is_asked(self, lead->name))
+            self->names->left_out = array->name;
+    }
+    for (const trm_variable *array = contents->variable; array < contents->variable + contents->count;
+         array++)
+        if (is_asked(self, array->name) && !trm_have_same_axes(array, lead) &&
+            find_axis_column(self->names, field_of(array->name)) == TRM_NOT_FOUND)
+            add(self, as_asked(self, array->name));
+}
+
+static void add_columns(const chooser *self)
+{
+    const trm_contents *contents = &self->file->contents;
+    for (size_t i = 0; i < contents->count; i++)
+        add(self, contents->variable[i].name);
+    for (size_t i = 0; i < self->hive->count; i++)
+        if (trm_find_variable(contents, field_of(self->hive->name[i]), 0) == TRM_NOT_FOUND)
+            add(self, self->hive->name[i]);
+}
+
+static trm_status choose(const chooser *self)
+{
+    const trm_contents *contents = &self->file->contents;
+    const trm_variable *lead = NULL;
+    if (!keep_asked(self) || !trm_splitter_reserve(&self->names->all, contents->count + self->asked.count +
+                                                                          TRM_AXES_MAX + self->hive->count))
+        return no_memory(self->err);
+    if (contents->arrays) {
+        lead = self->names->lead = find_lead(self);
+        if (lead->unreadable)
+            return trm_refuse_unreadable(self->file, lead, self->err);
+        add_axes(self, lead);
+    }
+    for (size_t i = 0; i < self->asked.count; i++) {
+        const char *found = NULL;
+        trm_status status = resolve(self, self->asked.field[i], &found);
+        if (status != TRM_OK)
+            return status;
+        if (found && self->naming->columns)
+            add(self, found);
+    }
+    if (self->naming->columns && !self->names->all.count)
+        return trm_refuse_absent(self->file, field_of(self->naming->columns), self->err);
+    if (!self->naming->columns && lead)
+        add_arrays(self, lead);
+    else if (!self->naming->columns)
+        add_columns(self);
+    return TRM_OK;
+}
+
+static trm_status check_fields_are_chosen(chooser *self)
+{
+    if (trm_names_split(&self->asked, self->naming->fields, self->err) != TRM_OK)
+        return TRM_OK; /* the table reports it */
+    for (size_t i = 0; i < self->asked.count; i++) {
+        trm_field name = self->asked.field[i];
+        uint64_t position;
+        if (trm_read_u64(name.data, name.len, &position) ||
+            trm_find_column(self->names, name) != TRM_NOT_FOUND)
+            continue;
+        if (trm_find_variable(&self->file->contents, name, 0) != TRM_NOT_FOUND ||
+            trm_find_directory(self->hive, name) != TRM_NOT_FOUND)
+            return trm_err_set(self->err, TRM_ETEXT,
+                               "the job needs '%.*s' of input '%s': add it to --columns", (int)name.len,
+                               name.data, self->file->file->path);
+    }
+    return TRM_OK;
+}
+
+trm_status trm_typed_names_choose(trm_typed_names *self, const trm_format_file *file,
+                                  const trm_hive_path *hive, const trm_naming *naming, trm_err *err)
+{
+    chooser state = {.names = self, .file = file, .hive = hive, .naming = naming, .err = err};
+    const char *list = naming->columns;
+    if (!file->contents.count)
+        return trm_err_set(err, TRM_ETEXT, "input '%s' holds no column or variable: leave it out",
+                           file->file->path);
+    if (!list && file->contents.arrays)
+        list = naming->fields;
+    trm_status status = trm_names_split(&state.asked, list, err);
+    if (status == TRM_OK)
+        status = choose(&state);
+    if (status == TRM_OK && naming->columns)
+        status = check_fields_are_chosen(&state);
+    trm_splitter_close(&state.asked);
+    return status;
+}

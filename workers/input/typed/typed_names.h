@@ -1,0 +1,61 @@
+/* The columns of a source with a format. Its first file decides them:
+ *
+ *     a table    its columns, then those of Hive directories
+ *     arrays     the axes of one array, the lead, then all arrays with the same axes, then those
+ *                with some of these axes that the job names
+ *
+ * The lead is the largest array that the job names, or else the largest of the file. --columns chooses and
+ * orders the columns; the axes come first unless it names one. */
+#ifndef TRM_WORKERS_INPUT_TYPED_NAMES_H
+#define TRM_WORKERS_INPUT_TYPED_NAMES_H
+
+#include "workers/input/dialect.h"
+#include "workers/input/typed/format_file.h"
+#include "workers/input/typed/hive_path.h"
+
+#define TRM_NOT_FOUND UINT32_MAX
+
+typedef struct trm_typed_names {
+    trm_splitter all;         /* each ends with a zero byte, and is borrowed from the file or its Hive path */
+    const trm_variable *lead; /* NULL: a table */
+    const char *left_out;     /* an array of other axes, if the job named none; or NULL */
+    /* The column of an axis has this very pointer as its name: dim_N if an array has taken the axis's own. */
+    const char *axis_name[TRM_AXES_MAX];
+    char unnamed[TRM_AXES_MAX][sizeof "dim_255"];
+} trm_typed_names;
+
+typedef struct trm_naming {
+    const char *columns; /* --columns, or NULL */
+    const char *fields;  /* of the source, or NULL */
+    bool shared;         /* `columns` may also name those of other sources */
+} trm_naming;
+
+/* `self` is zeroed; close self->all in any case. Returns TRM_ETEXT for a name that does not fit the file. */
+trm_status trm_typed_names_choose(trm_typed_names *self, const trm_format_file *file,
+                                  const trm_hive_path *hive, const trm_naming *naming, trm_err *err);
+
+/* Splits a list of names as --columns has them. Returns TRM_ETEXT for a stray quote, or TRM_ENOMEM. */
+trm_status trm_names_split(trm_splitter *out, const char *list, trm_err *err);
+
+/* Return the index of a name, or in a table of the only one that differs by case, or TRM_NOT_FOUND. `hint` is
+ * tried first. */
+uint32_t trm_find_variable(const trm_contents *contents, trm_field name, size_t hint);
+uint32_t trm_find_axis(const trm_variable *array, trm_field name);
+uint32_t trm_find_directory(const trm_hive_path *hive, trm_field name);
+uint32_t trm_find_column(const trm_typed_names *self, trm_field name);
+
+/* For a name in an attribute of the array `owner`: looks in its group, then in those above. */
+uint32_t trm_find_beside(const trm_contents *contents, const char *owner, trm_field name);
+
+bool trm_is_coordinate(const trm_variable *array);
+bool trm_have_same_axes(const trm_variable *one, const trm_variable *other);
+/* Whether the array has the lead's axes, or can be repeated along those that it lacks. */
+bool trm_fits_lead(const trm_variable *lead, const trm_variable *array);
+
+/* These return TRM_ETEXT with their message. */
+trm_status trm_refuse_absent(const trm_format_file *file, trm_field name, trm_err *err);
+trm_status trm_refuse_unreadable(const trm_format_file *file, const trm_variable *variable, trm_err *err);
+trm_status trm_refuse_shapes(const trm_format_file *file, const trm_variable *one, const trm_variable *other,
+                             trm_err *err);
+
+#endif

@@ -1,0 +1,52 @@
+/* The files of a source that have a format, as one table.
+ *
+ *     create: the first file gives the names ─▶ [narrow] ─▶ begin a task's bytes of a file ─▶ batches
+ *
+ * The planner knows no pieces, since no library runs in a rank. Piece k of n belongs to the task that has
+ * byte (2k + 1) * size / 2n of the file. So every piece is read once, and a task may get none.
+ *
+ * The first file and the last one that was read stay open between tasks. Failures are those of format_file.h;
+ * after one, only trm_typed_table_destroy may follow. */
+#ifndef TRM_WORKERS_INPUT_TYPED_TABLE_H
+#define TRM_WORKERS_INPUT_TYPED_TABLE_H
+
+#include "workers/input/typed/typed_file.h"
+#include "workers/input/typed/value_text.h"
+
+typedef struct trm_typed_table {
+    trm_typed_names names;
+    trm_writer header; /* the names as a line, followed by a zero byte */
+    trm_wanted wanted;
+    trm_typed_file *own;        /* the file that is being read; NULL: none yet */
+    uint64_t begin, piece, end; /* the task's pieces of it, and the current one */
+    trm_row_text text;
+    bool failed;
+
+    /* Private. */
+    bool begun; /* `piece` */
+    bool has_others;
+    trm_typed_file first, other;
+} trm_typed_table;
+
+/* `source` has a typed file. Borrows `context`. */
+trm_status trm_typed_table_create(trm_typed_table **out, const trm_format_context *context, uint32_t source,
+                                  const trm_naming *naming, char separator, trm_err *err);
+void trm_typed_table_destroy(trm_typed_table *self); /* NULL is allowed */
+
+/* Reads only the columns of these fields. It has no effect after the next two functions. */
+void trm_typed_table_narrow(trm_typed_table *self, const trm_field *fields, size_t count);
+/* Gets the first file's schema, as in trm_typed_file. */
+trm_status trm_typed_table_schema(trm_typed_table *self, const trm_batch **out, trm_err *err);
+/* Begins the pieces that belong to these bytes. Warnings go to `user`, unless it is NULL. */
+trm_status trm_typed_table_begin(trm_typed_table *self, const trm_piece *bytes, trm_task *user, trm_err *err);
+/* Sets self->own->batch. After the last one it checks that the file is unchanged, and returns TRM_EOF. */
+trm_status trm_typed_table_next(trm_typed_table *self, trm_err *err);
+/* Leaves the current piece, and goes on `pieces` later. */
+void trm_typed_table_skip(trm_typed_table *self, uint64_t pieces);
+
+/* Returns the number of pieces that belong to the bytes before `offset`. */
+uint64_t trm_pieces_before(uint64_t offset, uint64_t file_bytes, uint64_t pieces);
+/* Returns the number in its file of a row of a batch. */
+uint64_t trm_batch_row_number(const trm_batch *batch, size_t row);
+
+#endif

@@ -1,0 +1,499 @@
+/* One attempt of a driver: runs the user's function from the start until it returns or needs a result that
+ * is not available yet.
+ *
+ * Each call is compared with the recorded one, and new calls become stages. The next attempt starts when
+ * the result is ready. Jobs that write files are deferred until the driver returns, so they come last and
+ * a program that fails earlier writes no files. */
+#include "config.h" /* pipe2, before any header of the system */
+
+#include "workers/task/stages/printed_result.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define EXIT_POLL_MS 100 /* a process that the driver has started may keep its output open */
+/* An attempt that has added this many stages waits for them, so that its request stays small. */
+#define NEW_STAGES_MAX 256u
+/* The last call may exceed that, and the jobs that write files follow; the scan has two stages. */
+#define NEW_STAGES_ROOM (NEW_STAGES_MAX + 2 + 2 * (TRM_STAGES_JOBS_MAX + TRM_JOBS_MAX * TRM_SIDES_MAX))
+
+struct trm_driver {
+    trm_attempt *attempt;
+    const trm_executor_env *env;
+    trm_calls calls;             /* calls that are new in this attempt */
+    trm_stages *stages;          /* including the stages of the new calls */
+    uint32_t known_stages;       /* before this attempt */
+    uint32_t replayed;           /* the stage after those of the last replayed call */
+    uint32_t made;               /* calls so far, old ones and new ones */
+    uint32_t last[TRM_JOBS_MAX]; /* 1 + the last call of each job; 0: none */
+    trm_edge data[TRM_DATA_SETS_MAX];
+    uint32_t written; /* data sets, as bits */
+    /* Jobs that write files. */
+    trm_stages_job file[TRM_JOBS_MAX];
+    trm_call file_call[TRM_JOBS_MAX];
+    uint32_t files;
+    uint32_t awaited;    /* the stage that the driver must wait for */
+    int new_output;      /* fd for output that no earlier replay printed */
+    uint32_t shown_from; /* 1 + stage that the last attempt awaited; 0: show all */
+};
+
+/* ---- The driver's output -------------------------------------------------------------------- */
+
+/* The replay has reached the point where the last one waited: what it prints from here on is new. */
+static void show_output(trm_driver *self)
+{
+    fflush(stdout);
+    dup2(self->new_output, STDOUT_FILENO);
+    dup2(self->new_output, STDERR_FILENO);
+    self->shown_from = 0;
+}
+
+static bool has_ended(pid_t child)
+{
+    siginfo_t info = {0};
+    return waitid(P_PID, (id_t)child, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid;
+}
+
+/* Keeps the beginning of the child's new output in `text`, and returns its length. All of it also goes to the
+ * executor's own output at once, whose end is shown if the attempt fails, crashes or times out. */
+static uint32_t relay_output(int from, pid_t child, char text[TRM_TEXT_BYTES_MAX])
+{
+    static const char cut[] = "…\n";
+    char bytes[BUFSIZ];
+    size_t kept = 0;
+    for (;;) {
+        bool ended = has_ended(child);
+        bool ready = poll(&(struct pollfd){.fd = from, .events = POLLIN}, 1, ended ? 0 : EXIT_POLL_MS) > 0;
+        if (!ready && !ended)
+            continue;
+        ssize_t len = ready ? read(from, bytes, sizeof bytes) : 0;
+        if (len <= 0)
+            break;
+        fwrite(bytes, 1, (size_t)len, stdout);
+        fflush(stdout);
+        size_t some = (size_t)len < TRM_TEXT_BYTES_MAX - kept ? (size_t)len : TRM_TEXT_BYTES_MAX - kept;
+        memcpy(text + kept, bytes, some);
+        kept += some;
+    }
+    if (kept == TRM_TEXT_BYTES_MAX)
+        memcpy(text + kept - strlen(cut), cut, strlen(cut));
+    return (uint32_t)kept;
+}
+
+/* ---- Calls ------------------------------------------------------------------------------------ */
+
+#define refuse(self, ...)                                                                                    \
+    do {                                                                                                     \
+        trm_err_set(&(self)->attempt->err, TRM_EREFUSED, __VA_ARGS__);                                       \
+        trm_attempt_escape((self)->attempt, TRM_EREFUSED);                                                   \
+    } while (0)
+
+/* Returns the job's index in the metadata. */
+static uint32_t find_job(trm_driver *self, const trm_job *job, const char *function)
+{
+    const trm_metadata *metadata = self->env->metadata;
+    uint32_t number = 0;
+    while (number < metadata->jobs_count && (!job || strcmp(metadata->job[number].name, job->name) != 0))
+        number++;
+    if (number == metadata->jobs_count)
+        refuse(self, "%s: the job is not declared: TRM_JOB(name, …)", function);
+    return number;
+}
+
+static void describe(const trm_driver *self, const trm_call *call, char *out, size_t out_bytes)
+{
+    const trm_declared *declared = self->env->params->declared;
+    int len = snprintf(out, out_bytes, "'%s'", self->env->metadata->job[call->job].name);
+    for (uint32_t i = 0; i < call->params_count && len > 0 && (size_t)len < out_bytes; i++) {
+        char value[64];
+        uint64_t bits = call->value[i];
+        trm_declared_param param = declared->param[call->param[i] % TRM_PARAMS_MAX];
+        param.variable = &bits;
+        trm_param_text(&param, value, sizeof value);
+        len +=
+            snprintf(out + len, out_bytes - (size_t)len, "%s%s=%s", i ? ", " : " with ", param.name, value);
+    }
+}
+
+/* Fails the attempt unless a replayed call matches the recorded one. */
+static void compare(trm_driver *self, const trm_call *call)
+{
+    char before[256], now[256];
+    const trm_call *known = &self->env->calls->at[self->made];
+    if (trm_call_same(known, call))
+        return;
+    describe(self, known, before, sizeof before);
+    describe(self, call, now, sizeof now);
+    refuse(self,
+           "the driver is not deterministic: its call number %u was %s before and is %s now; it may depend "
+           "only on parameters and on the results of trm_total",
+           self->made + 1, before, now);
+}
+
+static void check_data(trm_driver *self, const trm_metadata_job *of)
+{
+    uint32_t read = 0;
+    for (uint32_t i = 0; i < of->sources_count; i++)
+        read |= of->data[i] ? 1u << (of->data[i] - 1) : 0;
+    for (uint32_t i = 0; i < of->sides; i++)
+        read |= 1u << of->side[i];
+    read &= ~self->written;
+    if (read)
+        refuse(self, "trm_run(%s): no job has written the data set '%s' yet", of->name,
+               self->env->data->at[__builtin_ctz(read)].name);
+}
+
+/* Defers a job that writes files, recording the current versions of the data sets. */
+static void run_last(trm_driver *self, const trm_call *call)
+{
+    for (uint32_t i = 0; i < self->files; i++)
+        if (self->file[i].job == call->job)
+            refuse(self, "trm_run(%s): a job that writes files can be run only once",
+                   self->env->metadata->job[call->job].name);
+    trm_stages_job *of = &self->file[self->files];
+    *of = (trm_stages_job){.job = call->job};
+    memcpy(of->data, self->data, sizeof of->data);
+    self->file_call[self->files++] = *call;
+}
+
+static trm_status no_room(const trm_driver *self, trm_err *err)
+{
+    return trm_err_set(
+        err, TRM_EREFUSED,
+        "after %u calls of trm_run the program has reached its limit of %u stages: check that its loop ends; "
+        "for more rounds, read totals less often, or write the state to files and continue in a second "
+        "command",
+        self->made, TRM_STAGES_MAX);
+}
+
+static void too_many(trm_driver *self)
+{
+    trm_attempt_escape(self->attempt, no_room(self, &self->attempt->err));
+}
+
+static void add_call(trm_driver *self, const trm_call *call)
+{
+    trm_status status = trm_calls_add(&self->calls, call);
+    if (status == TRM_ENOMEM) {
+        trm_err_set(&self->attempt->err, TRM_ENOMEM, "no memory for a call of the driver");
+        trm_attempt_escape(self->attempt, TRM_ENOMEM);
+    }
+    if (status != TRM_OK || self->made >= TRM_CALLS_MAX)
+        too_many(self);
+}
+
+static _Noreturn void wait_for(trm_driver *self, uint32_t stage)
+{
+    self->awaited = stage;
+    trm_attempt_escape(self->attempt, TRM_AGAIN);
+}
+
+void trm_run(trm_driver *self, const trm_job *job)
+{
+    const trm_metadata *metadata = self->env->metadata;
+    uint32_t number = find_job(self, job, "trm_run");
+    const trm_metadata_job *of = &metadata->job[number];
+    trm_call call = {.job = (uint8_t)number, .totals = of->totals, .totals_count = of->totals_count};
+    trm_status status = trm_params_compare(self->env->params, &call, &self->attempt->err);
+    if (status != TRM_OK)
+        trm_attempt_escape(self->attempt, status);
+    check_data(self, of);
+    if (!of->data_sets) {
+        run_last(self, &call);
+        return;
+    }
+    trm_stages_job next = {.job = call.job, .call = (uint16_t)(self->made + 1)};
+    memcpy(next.data, self->data, sizeof next.data);
+    if (self->made < self->env->calls->count) {
+        compare(self, &call);
+        self->replayed = trm_stages_find_data(self->stages, self->replayed, self->env->plan, metadata, &next);
+    } else {
+        if (of->sorted && self->last[number])
+            refuse(self, "trm_run(%s): a .sorted job can be run only once", of->name);
+        if (self->stages->count - self->known_stages >= NEW_STAGES_MAX)
+            wait_for(self, trm_stages_of_call(self->stages, self->made));
+        if (self->shown_from) /* the last attempt stopped just above */
+            show_output(self);
+        add_call(self, &call);
+        if (!trm_stages_add(self->stages, self->env->plan, metadata, &next, 1))
+            too_many(self);
+    }
+    memcpy(self->data, next.data, sizeof next.data);
+    for (uint32_t i = 0; i < of->data_sets; i++)
+        self->written |= 1u << of->writes[i];
+    self->last[number] = ++self->made;
+}
+
+double trm_total(trm_driver *self, const trm_job *job, unsigned total)
+{
+    uint32_t number = find_job(self, job, "trm_total"), call = self->last[number] - 1;
+    const trm_metadata_job *of = &self->env->metadata->job[number];
+    const trm_calls *calls = self->env->calls;
+    if (!of->data_sets)
+        refuse(self,
+               "trm_total(%s, …): it writes files, so it runs only after the driver has returned; with .to, "
+               "it writes a data set instead",
+               of->name);
+    if (total >= of->totals_count)
+        refuse(self, "trm_total(%s, %u): there is no such total; it has %u, numbered from 0", of->name, total,
+               of->totals_count);
+    if (!self->last[number])
+        refuse(self, "trm_total(%s, …): it has not been run yet", of->name);
+    if (call >= calls->count || !calls->at[call].is_done)
+        wait_for(self, trm_stages_of_call(self->stages, call + 1));
+    if (self->shown_from && self->env->stages->at[self->shown_from - 1].call == call + 1)
+        show_output(self);
+    return calls->total[calls->at[call].answer + total];
+}
+
+trm_records *trm_read(trm_driver *self, const char *name)
+{
+    const trm_data_sets *all = self->env->data;
+    trm_records *records = NULL;
+    uint32_t data = 0;
+    while (data < all->count && strcmp(all->at[data].name, name) != 0)
+        data++;
+    if (data == all->count || !(self->written >> data & 1))
+        refuse(self, "trm_read: no job has written the data set '%.80s' yet", name);
+    uint32_t stage = trm_stages_add_side(self->stages, self->env->plan, data, &self->data[data]);
+    if (stage == TRM_STAGES_MAX)
+        too_many(self);
+    trm_status status = TRM_ELOST;
+    if (stage < self->known_stages)
+        status = trm_attempt_open_side(self->attempt, stage, &records);
+    if (status == TRM_ELOST)
+        wait_for(self, stage);
+    if (status != TRM_OK)
+        trm_attempt_escape(self->attempt, status);
+    if (self->shown_from == stage + 1)
+        show_output(self);
+    return records;
+}
+
+/* ---- Ending the attempt -------------------------------------------------------------------------- */
+
+static trm_status ask_for_files(trm_driver *self, trm_err *err)
+{
+    if (self->made < self->env->calls->count)
+        return trm_err_set(err, TRM_EREFUSED,
+                           "the driver is not deterministic: it returned after %u calls, but made %u before",
+                           self->made, self->env->calls->count);
+    if (!self->files)
+        return trm_stages_add_printing(self->stages) ? TRM_OK : no_room(self, err);
+    for (uint32_t i = 0; i < self->files; i++) {
+        self->file[i].call = (uint16_t)(self->made + i + 1);
+        if (trm_calls_add(&self->calls, &self->file_call[i]) != TRM_OK)
+            return trm_err_set(err, TRM_ENOMEM, "no memory for a call of the driver");
+    }
+    if (self->made + self->files > TRM_CALLS_MAX ||
+        !trm_stages_add(self->stages, self->env->plan, self->env->metadata, self->file, self->files))
+        return no_room(self, err);
+    return TRM_OK;
+}
+
+static trm_status report_asked(const trm_driver *self, trm_report *report, trm_err *err)
+{
+    trm_writer *out = &self->attempt->lost; /* free to reuse: a driver reports no lost inputs */
+    trm_writer_reset(out);
+    trm_asked_encode(&self->calls, self->stages, self->known_stages, out);
+    if (!trm_writer_ok(out))
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the driver's requests");
+    if (out->len > TRM_ASKED_BYTES_MAX)
+        return trm_err_set(err, TRM_EREFUSED, "the driver runs too many jobs without waiting for a total");
+    report->asked = out->data;
+    report->asked_len = (uint32_t)out->len;
+    return TRM_OK;
+}
+
+static trm_status body(trm_attempt *self, void *context)
+{
+    trm_driver *driver = context;
+    int result = driver->env->params->declared->driver(driver);
+    return result ? trm_err_set(&self->err, TRM_EREFUSED, "the driver returned %d", result) : TRM_OK;
+}
+
+/* The replay whose output is the result: it must make the calls of the one before, and so never waits. */
+static trm_status last_body(trm_attempt *self, void *context)
+{
+    const trm_driver *driver = context;
+    trm_status status = trm_attempt_guard(self, body, context);
+    bool same = !driver->files && driver->made == driver->env->calls->count;
+    if (status == TRM_AGAIN && driver->awaited < driver->known_stages)
+        return trm_err_set(&self->err, TRM_EIO,
+                           "a result that the driver has read is not available on this rank");
+    if (status == TRM_AGAIN || (status == TRM_OK && !same))
+        return trm_err_set(&self->err, TRM_EREFUSED,
+                           "the driver is not deterministic: it made other calls when it was replayed for "
+                           "its printed result");
+    return status;
+}
+
+/* Returns 1 + the stage that the previous attempt waited for, or 0 if there is none. */
+static uint32_t waited_for(const trm_attempt *self)
+{
+    return self->stage.edges ? self->stage.edge[0].stage + 1u : 0;
+}
+
+static trm_status drive(trm_driver *self, trm_report *report)
+{
+    trm_err *err = &self->attempt->err;
+    if (trm_stage_prints(&self->attempt->stage))
+        return trm_printed_result_write(self->attempt, last_body, self, report);
+    if (!self->shown_from)
+        show_output(self);
+    trm_status status = trm_attempt_guard(self->attempt, body, self);
+    bool waits = status == TRM_AGAIN;
+    if (waits)
+        status = trm_stages_add_driver(self->stages, self->awaited) ? TRM_OK : no_room(self, err);
+    else if (status == TRM_OK)
+        status = ask_for_files(self, err);
+    if (status == TRM_OK)
+        status = report_asked(self, report, err);
+    fflush(stdout);
+    return status;
+}
+
+static trm_status run_here(trm_executor_env *env, const trm_order *order, int printed, trm_report *report,
+                           trm_err *err)
+{
+    trm_attempt *self;
+    trm_status status = trm_attempt_begin(&self, env, order, err);
+    if (status != TRM_OK)
+        return status;
+    trm_driver *driver = calloc(1, sizeof *driver);
+    if (!driver) {
+        status = trm_err_set(&self->err, TRM_ENOMEM, "no memory for the driver");
+    } else {
+        driver->attempt = self;
+        driver->env = env;
+        driver->stages = env->stages;
+        driver->known_stages = env->stages->count;
+        driver->new_output = printed;
+        driver->shown_from = waited_for(self);
+        status = drive(driver, report);
+        trm_calls_close(&driver->calls);
+        trm_stages_truncate(env->stages, driver->known_stages);
+    }
+    free(driver);
+    return trm_attempt_end(self, status, report, err);
+}
+
+/* ---- Its process ---------------------------------------------------------------------------------
+ *
+ * What a driver leaves in globals would be seen by the attempts that this process runs next, and by no
+ * others. So each of its attempts has a process of its own, and leaves nothing but its report. */
+
+typedef struct result {
+    bool is_whole;
+    trm_status status;
+    trm_err err;
+    trm_report report;
+    uint8_t asked[TRM_ASKED_BYTES_MAX];
+    char text[TRM_TEXT_BYTES_MAX];
+} result;
+
+static _Noreturn void run_in_child(trm_executor_env *env, const trm_order *order, int printed, pid_t parent,
+                                   result *out)
+{
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (getppid() != parent) /* the parent died between fork and prctl */
+        _exit(0);
+    env->attempt = NULL; /* it points into the arena, which is not inherited */
+    out->status = run_here(env, order, printed, &out->report, &out->err);
+    if (out->report.asked_len)
+        memcpy(out->asked, out->report.asked, out->report.asked_len);
+    out->report.asked = out->asked;
+    out->is_whole = true;
+    _exit(0);
+}
+
+/* Forks without the sort arena, which would dominate the cost of the fork. */
+static pid_t fork_small(const trm_executor_env *env)
+{
+    trm_arena arena = env->attempt ? env->attempt->arena : (trm_arena){0};
+    if (arena.base)
+        madvise(arena.base, arena.bytes, MADV_DONTFORK);
+    pid_t child = fork();
+    if (child && arena.base)
+        madvise(arena.base, arena.bytes, MADV_DOFORK);
+    return child;
+}
+
+/* Exits the same way as the driver's process, so that the supervisor reports the cause. */
+static _Noreturn void end_like(int how)
+{
+    if (WIFSIGNALED(how)) {
+        signal(WTERMSIG(how), SIG_DFL);
+        raise(WTERMSIG(how));
+    }
+    _exit(WEXITSTATUS(how));
+}
+
+static trm_status run_apart(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
+{
+    static result *shared; /* mapped once, never unmapped */
+    int how = 0, output[2];
+    if (!shared)
+        shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (shared == MAP_FAILED) {
+        shared = NULL;
+        return trm_err_errno(err, TRM_ENOMEM, errno, "no memory for the driver's requests");
+    }
+    *shared = (result){.report = *report};
+    fflush(stdout);
+    if (pipe2(output, O_CLOEXEC) != 0)
+        return trm_err_errno(err, TRM_ENOMEM, errno, "cannot capture the driver's output");
+    pid_t parent = getpid(), child = fork_small(env);
+    int error = errno;
+    if (child == 0)
+        run_in_child(env, order, output[1], parent, shared);
+    close(output[1]);
+    uint32_t text_len = child > 0 ? relay_output(output[0], child, shared->text) : 0;
+    close(output[0]);
+    if (child < 0)
+        return trm_err_errno(err, TRM_ENOMEM, error, "cannot start a process for the driver");
+    while (waitpid(child, &how, 0) < 0 && errno == EINTR)
+        continue;
+    if (!shared->is_whole)
+        end_like(how);
+    *report = shared->report;
+    report->text = shared->text;
+    report->text_len = text_len;
+    if (shared->status != TRM_OK && err)
+        *err = shared->err;
+    return shared->status;
+}
+
+/* For `trireme test`, where a debugger sees one process, and standard output is standard error. */
+static trm_status run_in_test(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
+{
+    int nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC);
+    if (nowhere < 0)
+        return trm_err_errno(err, TRM_EIO, errno, "cannot open /dev/null");
+    fflush(stdout);
+    setvbuf(stdout, NULL, _IOLBF, BUFSIZ); /* so that output before a crash is not lost */
+    dup2(nowhere, STDOUT_FILENO);
+    close(nowhere);
+    trm_status status = run_here(env, order, STDERR_FILENO, report, err);
+    dup2(STDERR_FILENO, STDOUT_FILENO);
+    return status;
+}
+
+trm_status trm_driver_task_run(trm_executor_env *env, const trm_order *order, trm_report *report,
+                               trm_err *err)
+{
+    trm_side_cache_fill(&env->sides, env);
+    if (!trm_stages_reserve(env->stages,
+                            NEW_STAGES_ROOM)) /* before the fork, or every child would copy them */
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the driver");
+    return env->pairs_first ? run_in_test(env, order, report, err) : run_apart(env, order, report, err);
+}

@@ -1,0 +1,172 @@
+/* split → reader → MAP → collect → sort | fold → run, or for a map-only job → part. */
+#include "workers/task/tables/batch_state.h"
+#include "workers/task/stages/skipped.h"
+
+static trm_status begin_records(trm_attempt *self)
+{
+    trm_attempt_typed_schema(self, self->task.source);
+    return trm_attempt_set_up_map(self);
+}
+
+/* Runs cleanup after the last record. Errors from here on have no input position. */
+static trm_status end_records(trm_attempt *self, trm_status status)
+{
+    if (status != TRM_EOF)
+        return status;
+    self->reader.record.path = "";
+    return trm_attempt_clean_up_map(self);
+}
+
+static trm_status map_split(trm_attempt *self, bool sample)
+{
+    int (*const map)(trm_task *, const trm_record *) = self->job->in[self->task.source].map;
+    trm_record_reader *reader = &self->reader;
+    if (self->job->in[self->task.source].map_batch && !sample)
+        return trm_attempt_map_batches(self);
+    trm_status status = TRM_OK;
+    while (status == TRM_OK && (status = trm_record_reader_next(reader, &self->err)) == TRM_OK) {
+        int result = map(&self->task, &reader->record);
+        if (!trm_attempt_went_well(self, result))
+            status = trm_attempt_refuse(self, "map", result);
+        else if (sample && !trm_sample_goes_on(self))
+            status = TRM_EOF;
+    }
+    return status;
+}
+
+static trm_status map_body(trm_attempt *self, void *context)
+{
+    const bool *sample = context;
+    trm_status status = begin_records(self);
+    if (status == TRM_OK)
+        status = map_split(self, *sample);
+    while (status == TRM_EOF && *sample && trm_sample_visit(self))
+        status = map_split(self, true);
+    return end_records(self, status);
+}
+
+/* ---- With --skip-bad-records ---------------------------------------------------------- */
+
+static bool is_skipped(const trm_order *order, uint64_t record, unsigned *next)
+{
+    bool skipped = *next < order->skips_count && order->skip[*next] == record;
+    *next += skipped;
+    return skipped;
+}
+
+static trm_status write_skipped(trm_attempt *self, uint32_t number)
+{
+    self->counters.value[TRM_COUNTER_MAP_RECORDS_SKIPPED]++;
+    if (self->order.probe)
+        return TRM_OK;
+    const trm_executor_env *env = self->env;
+    trm_skipped what = {.state_dir = env->spec->state_dir,
+                        .epoch = env->epoch,
+                        .task = self->number,
+                        .attempt = self->order.attempt,
+                        .number = number,
+                        .record = &self->reader.record};
+    return trm_skipped_write(&what, env->fs, &self->err);
+}
+
+/* Like map_body, but puts each record's number on the board, where the supervisor finds it if this process
+ * dies. Limits blocks to one line: the boundaries of longer blocks depend on the reader, and skipping one
+ * would also drop good lines. */
+static trm_status map_body_numbered(trm_attempt *self, void *context)
+{
+    const trm_job *job = self->job;
+    const trm_order *order = &self->order;
+    trm_record_reader *reader = &self->reader;
+    uint64_t *at = &self->board->record, end = order->probe ? order->end : UINT64_MAX;
+    reader->one_line = true;
+    __atomic_store_n(at, 0, __ATOMIC_RELAXED);
+    trm_status status = begin_records(self);
+    unsigned skips = 0;
+    for (uint64_t number = 0; status == TRM_OK; number++) {
+        status = number < end ? trm_record_reader_next(reader, &self->err) : TRM_EOF;
+        if (status != TRM_OK && status != TRM_EOF)
+            __atomic_store_n(at, 0, __ATOMIC_RELAXED); /* do not blame the previous record */
+        if (status != TRM_OK)
+            break;
+        if (is_skipped(order, number, &skips)) {
+            status = write_skipped(self, (uint32_t)number);
+        } else if (!order->probe || number >= order->first) {
+            __atomic_store_n(at, number + 1, __ATOMIC_RELAXED);
+            int result = job->in[self->task.source].map(&self->task, &reader->record);
+            if (!trm_attempt_went_well(self, result))
+                status = trm_attempt_refuse(self, "map", result);
+        }
+    }
+    return end_records(self, status);
+}
+
+static void name_record(const trm_attempt *self, trm_report *report)
+{
+    uint64_t record = self->board->record;
+    report->record = record < UINT32_MAX ? (uint32_t)record : 0;
+}
+
+/* ---- A task ------------------------------------------------------------------------------- */
+
+trm_status trm_attempt_map_records(trm_attempt *self, bool sample)
+{
+    const trm_executor_env *env = self->env;
+    trm_record_reader *reader = &self->reader;
+    if (sample)
+        trm_sample_visit(self);
+    else
+        trm_attempt_begin_reading(self, self->number);
+    bool left_out = self->order.probe || self->order.skips_count; /* skips may come from an earlier launch */
+    bool numbered = self->stage.kind == TRM_STAGE_MAP && (env->spec->skips_max || left_out);
+    trm_status status = trm_attempt_guard(self, numbered ? map_body_numbered : map_body, &sample);
+    /* Add the input position to errors caused by user code. */
+    if ((status == TRM_EKERNEL || status == TRM_EREFUSED || status == TRM_ERECORD) && reader->records_in &&
+        reader->record.path[0])
+        trm_record_reader_say_record(reader, &self->err);
+    trm_err change; /* explains a kernel's failure better than the kernel can */
+    trm_status changed = trm_record_reader_check_paths(reader, &change);
+    if (changed != TRM_OK) {
+        status = changed;
+        self->err = change;
+        __atomic_store_n(&self->board->record, 0, __ATOMIC_RELAXED);
+    }
+    trm_record_reader_end(reader);
+    self->counters.value[TRM_COUNTER_MAP_RECORDS_IN] =
+        reader->records_in - self->counters.value[TRM_COUNTER_MAP_RECORDS_SKIPPED];
+    self->counters.value[TRM_COUNTER_MAP_BYTES_IN] = trm_record_reader_bytes_in(reader);
+    return status;
+}
+
+static trm_status finish_run(trm_attempt *self, trm_report *report)
+{
+    trm_collector_stats stats;
+    uint64_t *value = self->counters.value;
+    trm_status status = trm_attempt_finish_run(self, &stats, report);
+    if (status != TRM_OK)
+        return status;
+    value[TRM_COUNTER_MAP_RECORDS_OUT] = stats.records_in;
+    value[TRM_COUNTER_MAP_BYTES_OUT] = stats.bytes_in;
+    value[TRM_COUNTER_COMBINE_RECORDS_OUT] = stats.run.records;
+    return TRM_OK;
+}
+
+trm_status trm_map_task_run(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
+{
+    trm_attempt *self;
+    trm_status status = trm_attempt_begin(&self, env, order, err);
+    if (status != TRM_OK)
+        return status;
+    self->mode = self->about->map_only ? TRM_EMIT_PART : TRM_EMIT_COLLECT_FIRST;
+    status = trm_stages_reads_runs(env->stages, self->stage_number) ? trm_attempt_map_pairs(self, report)
+                                                                    : trm_attempt_map_records(self, false);
+    self->mode = TRM_EMIT_ENDED;
+    if (order->probe && status == TRM_OK)
+        return trm_attempt_discard(self, report, err);
+    if (status == TRM_OK && self->about->map_only)
+        status = trm_attempt_finish_parts(self, report);
+    else if (status == TRM_OK && self->begun)
+        status = finish_run(self, report);
+    if (status != TRM_OK && env->spec->skips_max)
+        name_record(self, report);
+    return trm_attempt_end(self, status, report, err);
+}

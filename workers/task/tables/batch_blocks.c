@@ -1,0 +1,238 @@
+/* Fills a batch with the rows of text that need no decision, a block at a time (row_block.h).
+ *
+ *     regular rows at the reader's position ─▶ up to a comment or a header ─▶ lines ─▶ chosen cells
+ *
+ * It never reads the file, fails for a row or warns: it stops before any other row, and leaves that to the
+ * reader and trm_fields. So it changes neither the rows of a batch nor any message. */
+#include "workers/task/tables/batch_state.h"
+
+#include "jobs/plan/record_begins.h"
+
+#include <assert.h>
+
+#define BLOCK_ENDS 2048u /* they and their text stay in the first-level cache */
+#define BLOCK_ROWS_MIN 4u
+#define PAUSE_ROWS_MAX 64u
+
+/* ---- Rows that may be no data -------------------------------------------------------------------------- */
+
+static void suspect(trm_batch_blocks *self, unsigned char first, size_t len)
+{
+    self->suspects[first] |= 1ull << len % 64;
+}
+
+/* Whether quotes are special or not, the line's first field ends at one of the places that this marks. */
+static void suspect_line(trm_batch_blocks *self, const trm_writer *line)
+{
+    bool is_open = false;
+    for (size_t at = 0; at < line->len; at++) {
+        is_open ^= line->data[at] == '"';
+        if ((char)line->data[at] != self->block.dialect.separator)
+            continue;
+        suspect(self, *line->data, at);
+        if (!is_open)
+            return;
+    }
+    for (size_t cr = 0; line->len && cr < 2; cr++)
+        suspect(self, *line->data, line->len + cr);
+}
+
+static void list_suspects(trm_batch_blocks *self, const trm_record_reader *reader, const trm_layout *layout)
+{
+    for (unsigned first = 0; first < 256; first++)
+        self->suspects[first] = trm_record_reader_begins_plainly(reader, (char)first) ? 0 : UINT64_MAX;
+    for (unsigned i = 0; reader->repeated.known && i < 2; i++)
+        suspect_line(self, &reader->repeated.spelling[i]);
+    for (size_t i = 0; i < layout->names.count; i++) {
+        const trm_field *name = &layout->names.field[i];
+        if (!trm_layout_may_name(layout, name))
+            continue;
+        suspect(self, (unsigned char)*name->data, name->len);
+        suspect(self, (unsigned char)*name->data ^ 0x20u, name->len); /* in the other case */
+        suspect(self, '"', name->len + 2);
+    }
+}
+
+static inline trm_string without_quotes(trm_string cell)
+{
+    size_t quote = *cell.data == '"';
+    return (trm_string){cell.data + quote, cell.len - 2 * quote};
+}
+
+static inline bool may_name(const trm_layout *layout, const char *begin, const char *end)
+{
+    trm_string cell = {begin, (size_t)(end - begin) - (end > begin && end[-1] == '\r')};
+    if (layout->dialect.quotes)
+        cell = without_quotes(cell);
+    return trm_layout_may_name(layout, &(trm_field){.data = cell.data, .len = cell.len});
+}
+
+__attribute__((noinline)) static bool is_data(const trm_attempt *self, trm_string line, const int32_t *ends)
+{
+    const trm_record_reader *reader = &self->reader;
+    const trm_layout *layout = &self->tables->of[self->task.source].own;
+    if (!trm_record_reader_begins_plainly(reader, *line.data) &&
+        (trm_text_mark_bytes(line.data, line.len) ||
+         trm_line_is_skipped(UINT64_MAX, reader->head.separator, line.data, line.len)))
+        return false;
+    if (trm_repeated_header_may_match(&reader->repeated, line.data))
+        return false;
+    return layout->names.count < 2 || !may_name(layout, line.data, reader->at + ends[1]) ||
+           !may_name(layout, reader->at + ends[1] + 1, reader->at + ends[2]);
+}
+
+/* ---- A block ------------------------------------------------------------------------------------------- */
+
+/* Returns how many of the block's rows it has taken. */
+__attribute__((always_inline)) static inline size_t take_lines(const trm_attempt *self, trm_batches *batches,
+                                                               size_t first, size_t rows, bool has_crs)
+{
+    const size_t width = batches->blocks.block.width;
+    const int32_t *ends = batches->blocks.block.ends;
+    const char *text = self->reader.at, *begin = text;
+    trm_string *const lines = batches->line + first, *line = lines;
+    for (; line < lines + rows; line++, ends += width) {
+        const char *newline = text + ends[width];
+        size_t len = (size_t)(newline - begin), first_len = (size_t)(text + ends[1] - begin);
+        len -= has_crs && len && newline[-1] == '\r';
+        *line = (trm_string){begin, len};
+        bool is_suspect = batches->blocks.suspects[(unsigned char)*begin] >> first_len % 64 & 1;
+        if (__builtin_expect(is_suspect, 0) && !is_data(self, *line, ends))
+            break;
+        begin = newline + 1;
+    }
+    return (size_t)(line - lines);
+}
+
+static void undouble_quotes(trm_attempt *self, trm_batches *batches, trm_string *cell)
+{
+    char *copy = trm_batches_keep(batches, self, cell->len), *to = copy;
+    for (const char *at = cell->data; at < cell->data + cell->len; at += 1 + (*at == '"'))
+        *to++ = *at;
+    *cell = (trm_string){copy, (size_t)(to - copy)};
+}
+
+static void take_cells(trm_attempt *self, trm_batches *batches, trm_string *cells, size_t rows, size_t column)
+{
+    const trm_row_block block = batches->blocks.block;
+    const char *text = self->reader.at;
+    const int32_t *ends = block.ends + column;
+#pragma GCC unroll 4
+    for (size_t i = 0; i < rows; i++, ends += block.width) {
+        ptrdiff_t begin = (ptrdiff_t)ends[0] + 1;
+        cells[i] = (trm_string){text + begin, (size_t)(ends[1] - begin)};
+    }
+    for (size_t i = 0; block.has_crs && column + 1 == block.width && i < rows; i++)
+        cells[i].len -= *(cells[i].data + cells[i].len - 1) == '\r';
+    for (size_t i = 0; block.has_quotes && i < rows; i++)
+        cells[i] = without_quotes(cells[i]);
+    for (size_t i = 0; block.has_doubled_quotes && i < rows; i++)
+        if (memchr(cells[i].data, '"', cells[i].len))
+            undouble_quotes(self, batches, &cells[i]);
+}
+
+static size_t at_most(uint64_t count, uint64_t most)
+{
+    return (size_t)(count < most ? count : most);
+}
+
+/* Whether the reader cuts the same rows. With an unusual separator, it opens quotes at other places. */
+static bool reader_agrees(const trm_record_reader *reader, const trm_row_block *block)
+{
+    if (block->has_crs && !reader->drops_cr)
+        return false;
+    return !block->has_quotes || !reader->quotes || trm_csv_is_separator(block->dialect.separator);
+}
+
+static size_t take_block(trm_attempt *self, trm_batches *batches, size_t first, size_t rows)
+{
+    trm_record_reader *reader = &self->reader;
+    trm_row_block *block = &batches->blocks.block;
+    if (reader->at >= reader->limit)
+        return 0;
+    size_t len = at_most((size_t)(reader->limit - reader->at), TRM_BLOCK_BYTES_MAX);
+    len = at_most(len, at_most(reader->line_bytes_max, reader->record_bytes_max)); /* so no row is too long */
+    rows = trm_row_block_find(block, reader->at, len, rows);
+    if (!reader_agrees(reader, block))
+        return 0;
+    if (block->has_crs) /* a constant gives each case a loop of its own */
+        rows = take_lines(self, batches, first, rows, true);
+    else
+        rows = take_lines(self, batches, first, rows, false);
+    for (size_t i = 0; i < batches->batch.count; i++) {
+        const trm_batch_column *own = &batches->own[i];
+        trm_string *cells = batches->cells + first;
+        if (own->same == i)
+            take_cells(self, batches, cells + i * batches->rows_max, rows, own->in_file);
+        else
+            memcpy(cells + i * batches->rows_max, cells + own->same * batches->rows_max,
+                   rows * sizeof *cells);
+    }
+    batches->is_verbatim &= !block->has_quotes;
+    reader->at += block->ends[rows * block->width] + 1;
+    reader->records_in += rows;
+    return rows;
+}
+
+/* ---- A batch ------------------------------------------------------------------------------------------- */
+
+static size_t block_rows_max(const trm_row_block *block)
+{
+    return BLOCK_ENDS / block->width + BLOCK_ROWS_MIN;
+}
+
+/* Expects rows like the one that trm_fields has just split. Returns false if blocks cannot read those. */
+static bool prepare(trm_attempt *self, trm_batches *batches)
+{
+    const trm_input_table *table = &self->tables->of[self->task.source];
+    trm_batch_blocks *blocks = &batches->blocks;
+    trm_row_block *block = &blocks->block;
+    block->width = table->split.count;
+    block->dialect = table->own.dialect;
+    block->vectors = batches->vectors;
+    if (block->width < table->needed || block->width > table->allowed || !trm_row_block_reads(block->dialect))
+        return false;
+    if (blocks->file != self->reader.file || blocks->knows_header != self->reader.repeated.known)
+        list_suspects(blocks, &self->reader, &table->own);
+    blocks->file = self->reader.file;
+    blocks->knows_header = self->reader.repeated.known;
+    size_t ends = BLOCK_ENDS + BLOCK_ROWS_MIN * block->width + TRM_BLOCK_SPARE_ENDS;
+    trm_writer_reset(&blocks->ends);
+    block->ends = (int32_t *)(void *)trm_writer_extend(&blocks->ends, ends * sizeof *block->ends);
+    if (!block->ends)
+        trm_attempt_lack_memory(self);
+    return true;
+}
+
+void trm_batch_blocks_begin(trm_batch_blocks *self)
+{
+    *self = (trm_batch_blocks){.ends = self->ends};
+}
+
+/* The text after an irregular row is searched again. So blocks are only as long as recent runs of regular
+ * rows, and pause for ever longer while there are none. */
+size_t trm_batches_take_blocks(trm_batches *self, trm_attempt *attempt, size_t first)
+{
+    trm_batch_blocks *blocks = &self->blocks;
+    assert(first && first <= self->rows_max && !attempt->reader.lent);
+    if (blocks->paused_rows) {
+        blocks->paused_rows--;
+        return first;
+    }
+    size_t row = first;
+    for (bool goes_on = prepare(attempt, self); goes_on && row < self->rows_max;) {
+        size_t wanted = at_most(blocks->run_rows + row - first + BLOCK_ROWS_MIN, self->rows_max - row);
+        wanted = at_most(wanted, block_rows_max(&blocks->block));
+        size_t taken = take_block(attempt, self, row, wanted);
+        row += taken;
+        goes_on = taken == wanted;
+    }
+    blocks->run_rows = (blocks->run_rows + row - first) / 2;
+    if (row - first >= BLOCK_ROWS_MIN || row == self->rows_max) {
+        blocks->next_pause_rows = 0;
+    } else {
+        blocks->paused_rows = blocks->next_pause_rows;
+        blocks->next_pause_rows = at_most(2 * blocks->next_pause_rows + 1, PAUSE_ROWS_MAX);
+    }
+    return row;
+}

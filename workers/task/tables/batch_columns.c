@@ -1,0 +1,239 @@
+/* trm_column_… and trm_batch_… of trireme.h. Each has a short way for the usual types. Any other value goes
+ * through its text, so that it means what it would in a CSV file. */
+#include "workers/task/tables/batch_state.h"
+
+#include "workers/input/plain_numbers.h"
+
+#include <math.h>
+
+/* A column of the current batch. */
+typedef struct access {
+    trm_attempt *attempt;
+    trm_batches *batches;
+    const trm_column *column;
+    trm_batch_column *own;
+    size_t rows;
+} access;
+
+trm_batches *trm_attempt_current_batches(trm_attempt *self, size_t row)
+{
+    trm_batches *batches = self->tables ? self->tables->of[self->task.source].batches : NULL;
+    if (!batches || !self->reader.opened || !batches->batch.rows)
+        trm_attempt_reject(self, "the functions for a batch work only inside map_batch");
+    if (row >= batches->batch.rows)
+        trm_attempt_reject(self, "row %zu was requested, but the batch has %zu", row, batches->batch.rows);
+    return batches;
+}
+
+static inline access access_to(trm_task *task, const trm_column *column, size_t row)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    trm_batches *batches = trm_attempt_current_batches(self, row);
+    size_t number = ((uintptr_t)column - (uintptr_t)batches->column) / sizeof *column;
+    if (number >= batches->batch.count)
+        trm_attempt_reject(self, "a column was requested that the batch lacks: it has the %zu of .fields",
+                           batches->batch.count);
+    return (access){self, batches, column, &batches->own[number], batches->batch.rows};
+}
+
+static bool has_view(const access *self, trm_view_kind kind)
+{
+    return self->own->view[kind].serial == self->batches->serial;
+}
+
+/* Returns the view's memory, which keeps its content during the batch. */
+static void *view_of(const access *self, trm_view_kind kind, size_t row_bytes)
+{
+    trm_view *view = &self->own->view[kind];
+    if (has_view(self, kind))
+        return view->memory.data;
+    trm_writer_reset(&view->memory);
+    if (!trm_writer_extend(&view->memory, self->rows * row_bytes))
+        trm_attempt_lack_memory(self->attempt);
+    view->serial = self->batches->serial;
+    return view->memory.data;
+}
+
+/* ---- Rows and fields ----------------------------------------------------------------------------------- */
+
+static void point_at_row(trm_attempt *self, const trm_batches *batches, size_t row)
+{
+    trm_record_reader *reader = &self->reader;
+    if (batches->is_typed) {
+        trm_record_reader_point(reader, trm_batch_row_number(&batches->batch, row), 1);
+        return;
+    }
+    trm_string line = batches->line[row];
+    uint64_t offset = batches->batch.first; /* the first row need not be in the buffer */
+    reader->record.data = (char *)line.data;
+    reader->record.len = line.len;
+    if (row) {
+        reader->record.data[line.len] = 0;
+        offset = trm_record_reader_offset(reader, line.data) - batches->mark_bytes[row];
+    }
+    trm_record_reader_point(reader, offset, 1);
+}
+
+static void point_at_batch(const access *self)
+{
+    trm_record_reader_point(&self->attempt->reader, self->batches->batch.first, self->rows);
+}
+
+static inline trm_string text_at(const access *self, size_t row)
+{
+    if (self->column->type == TRM_COLUMN_TEXT)
+        return self->column->text[row];
+    char *out = (char *)view_of(self, TRM_VIEW_DIGITS, TRM_VALUE_TEXT_BYTES) + row * TRM_VALUE_TEXT_BYTES;
+    return (trm_string){out,
+                        trm_value_text(out, self->column, row, self->attempt->reader.typed->text.in_array)};
+}
+
+static trm_field field_at(const access *self, size_t row)
+{
+    trm_string text = text_at(self, row);
+    trm_field field = self->own->like;
+    field.data = text.data;
+    field.len = text.len;
+    field.missing = text.data == trm_absent_cell;
+    point_at_row(self->attempt, self->batches, row);
+    return field;
+}
+
+trm_field trm_batch_field(trm_task *task, const trm_column *column, size_t row)
+{
+    access self = access_to(task, column, row);
+    return field_at(&self, row);
+}
+
+const trm_parsed *trm_batch_row(trm_task *task, size_t row)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    const trm_batches *batches = trm_attempt_current_batches(self, row);
+    if (!(self->job->in[task->source].reading & TRM_READ_WHOLE_ROWS))
+        trm_attempt_reject(self, "trm_batch_row needs a source with .reading = TRM_READ_WHOLE_ROWS");
+    point_at_row(self, batches, row);
+    if (batches->is_typed) {
+        trm_status status = trm_record_reader_show_row(&self->reader, batches->first_row + row, &self->err);
+        if (status != TRM_OK)
+            trm_attempt_escape(self, status);
+    }
+    return trm_fields(task, &self->reader.record);
+}
+
+/* ---- Columns ------------------------------------------------------------------------------------------- */
+
+const trm_string *trm_column_text(trm_task *task, const trm_column *column)
+{
+    access self = access_to(task, column, 0);
+    if (column->type == TRM_COLUMN_TEXT)
+        return column->text;
+    bool is_done = has_view(&self, TRM_VIEW_TEXT);
+    trm_string *out = view_of(&self, TRM_VIEW_TEXT, sizeof *out);
+    for (size_t i = 0; i < self.rows && !is_done; i++)
+        out[i] = text_at(&self, i);
+    return out;
+}
+
+static const trm_column *numbers_of(const access *self)
+{
+    const trm_column *column = self->column;
+    trm_batch_column *own = self->own;
+    if (column->type != TRM_COLUMN_TEXT)
+        return column->type <= TRM_COLUMN_DECIMAL ? column : NULL;
+    if (!has_view(self, TRM_VIEW_NUMBERS)) {
+        int64_t *values = view_of(self, TRM_VIEW_NUMBERS, sizeof *values + sizeof(bool));
+        bool has_points =
+            !own->like.comma && !own->like.unsure && self->attempt->env->spec->decimal[0] != ',';
+        bool is_padded = !self->attempt->reader.typed;
+        own->numbers = *column;
+        bool are_plain =
+            trm_plain_numbers_read(&own->numbers, values, (bool *)(values + self->rows), column->text,
+                                   self->rows, self->batches->vectors && is_padded);
+        if (!are_plain || (!has_points && own->numbers.type != TRM_COLUMN_I64))
+            own->numbers.i64 = NULL;
+    }
+    return own->numbers.i64 ? &own->numbers : NULL;
+}
+
+const trm_column *trm_column_numbers(trm_task *task, const trm_column *column)
+{
+    access self = access_to(task, column, 0);
+    return numbers_of(&self);
+}
+
+/* Returns false if a decimal has too many digits for one division to round it correctly. */
+static bool widen(double *restrict out, const trm_column *numbers, size_t rows)
+{
+    const int64_t *values = numbers->i64;
+    bool is_exact = true;
+    if (numbers->type == TRM_COLUMN_U64) {
+        for (size_t i = 0; i < rows; i++)
+            out[i] = (double)numbers->u64[i];
+    } else if (numbers->type == TRM_COLUMN_DECIMAL) {
+        const double one = (double)trm_powers_of_ten[numbers->scale];
+        for (size_t i = 0; i < rows; i++) {
+            is_exact &= fabs((double)values[i]) < 0x1p53;
+            out[i] = (double)values[i] / one;
+        }
+    } else {
+        for (size_t i = 0; i < rows; i++)
+            out[i] = (double)values[i];
+    }
+    for (size_t i = 0; numbers->missing && i < rows; i++)
+        if (numbers->missing[i])
+            out[i] = NAN;
+    return is_exact;
+}
+
+const double *trm_column_f64(trm_task *task, const trm_column *column)
+{
+    access self = access_to(task, column, 0);
+    const trm_column *numbers = column->type == TRM_COLUMN_BOOL ? column : numbers_of(&self);
+    if (numbers && numbers->type == TRM_COLUMN_F64)
+        return numbers->f64;
+    bool is_done = has_view(&self, TRM_VIEW_F64);
+    double *out = view_of(&self, TRM_VIEW_F64, sizeof *out);
+    if (is_done || (numbers && widen(out, numbers, self.rows)))
+        return out;
+    for (size_t i = 0; i < self.rows; i++) {
+        trm_field field = field_at(&self, i);
+        out[i] = trm_field_is_null(&field) ? NAN : trm_field_f64(task, &field);
+    }
+    point_at_batch(&self);
+    return out;
+}
+
+/* Returns false if the value needs its text. */
+static bool narrow(int64_t *out, const trm_column *numbers, size_t row)
+{
+    if (!numbers || (numbers->missing && numbers->missing[row]) || numbers->type == TRM_COLUMN_DECIMAL)
+        return false;
+    if (numbers->type != TRM_COLUMN_F64) {
+        *out = numbers->i64[row];
+        return numbers->type != TRM_COLUMN_U64 || *out >= 0;
+    }
+    if (!(fabs(numbers->f64[row]) < 0x1p63))
+        return false;
+    *out = (int64_t)numbers->f64[row];
+    return (double)*out == numbers->f64[row];
+}
+
+const int64_t *trm_column_i64(trm_task *task, const trm_column *column)
+{
+    access self = access_to(task, column, 0);
+    const trm_column *numbers = column->type == TRM_COLUMN_BOOL ? column : numbers_of(&self);
+    if (numbers && numbers->type == TRM_COLUMN_I64 && !numbers->missing)
+        return numbers->i64;
+    if (column->type == TRM_COLUMN_TEXT) /* a double may have rounded a fraction away */
+        numbers = NULL;
+    bool is_done = has_view(&self, TRM_VIEW_I64);
+    int64_t *out = view_of(&self, TRM_VIEW_I64, sizeof *out);
+    for (size_t i = 0; i < self.rows && !is_done; i++) {
+        if (narrow(&out[i], numbers, i))
+            continue;
+        trm_field field = field_at(&self, i);
+        out[i] = trm_field_i64(task, &field);
+        point_at_batch(&self);
+    }
+    return out;
+}

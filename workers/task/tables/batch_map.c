@@ -1,0 +1,182 @@
+/* Makes batches of a task's input, and calls map_batch: see batch_state.h. */
+#include "workers/task/tables/batch_state.h"
+
+#include <assert.h>
+
+static int call(trm_attempt *self, trm_batches *batches, size_t rows)
+{
+    trm_batch *batch = &batches->batch;
+    batches->serial++;
+    batch->rows = rows;
+    batch->path = self->reader.record.path;
+    batch->is_sample = self->mode == TRM_EMIT_SAMPLE;
+    trm_record_reader_point(&self->reader, batch->first, rows);
+    int result = self->job->in[self->task.source].map_batch(&self->task, batch);
+    batch->rows = 0;
+    return result;
+}
+
+/* ---- File formats -------------------------------------------------------------------------------------- */
+
+static void take_typed(trm_batches *self, const trm_batch *all)
+{
+    for (size_t i = 0; i < self->batch.count; i++)
+        self->column[i] = all->column[self->own[i].like.column];
+    self->batch.axis = all->axis;
+    self->batch.axes = all->axes;
+    self->batch.whole = all->whole;
+    self->batch.first = all->first;
+    self->first_row = 0;
+}
+
+static void take_typed_row(trm_batches *self, const trm_batch *all, size_t row)
+{
+    take_typed(self, all);
+    self->first_row = row;
+    self->batch.first = trm_batch_row_number(all, row);
+    self->batch.axis = self->cell;
+    for (trm_column *column = self->column; column < self->column + self->batch.count; column++) {
+        if (column->type == TRM_COLUMN_TEXT)
+            column->text += row;
+        else
+            column->i64 += row;
+        if (column->missing)
+            column->missing += row;
+        if (column->code)
+            column->code += row;
+    }
+    for (size_t i = all->axes; i-- > 0; row /= all->axis[i].count) {
+        trm_axis *axis = &self->cell[i];
+        *axis = all->axis[i];
+        axis->first += row % axis->count;
+        axis->at += row % axis->count;
+        if (axis->label)
+            axis->label += row % axis->count;
+        axis->count = 1;
+    }
+}
+
+static trm_status read_typed(trm_attempt *self, trm_batches *batches, size_t *rows)
+{
+    trm_status status = trm_record_reader_next_batch(&self->reader, &self->err);
+    if (status != TRM_OK)
+        return status;
+    take_typed(batches, &self->reader.typed->own->batch);
+    *rows = self->reader.typed->own->batch.rows;
+    return TRM_OK;
+}
+
+/* ---- Text ---------------------------------------------------------------------------------------------- */
+
+/* The splitter reuses the memory of a field that had doubled quotes. */
+__attribute__((noinline)) static void keep_unquoted(trm_attempt *self, trm_batches *batches, size_t row)
+{
+    const trm_record *record = &self->reader.record;
+    const trm_writer *reused = &self->tables->of[self->task.source].split.unquoted;
+    const char *copy = NULL;
+    for (size_t i = 0; i < batches->batch.count; i++) {
+        trm_string *cell = &batches->cells[i * batches->rows_max + row];
+        size_t at = (uintptr_t)cell->data - (uintptr_t)reused->data;
+        if (at >= reused->len)
+            continue;
+        assert(reused->len <= record->len);
+        if (!copy)
+            copy = memcpy(trm_batches_keep(batches, self, reused->len), reused->data, reused->len);
+        cell->data = copy + at;
+    }
+}
+
+static bool is_verbatim(const trm_input_table *table, const trm_record *record)
+{
+    const trm_parsed *row = &table->row;
+    if (row->line != record->data || row->width < table->needed || row->all[row->width - 1].missing)
+        return false;
+    return !memchr(row->line, '\r', row->len) &&
+           !(table->own.dialect.quotes && memchr(row->line, '"', row->len));
+}
+
+static inline void take_line(trm_attempt *self, trm_batches *batches, size_t row)
+{
+    const trm_record *record = &self->reader.record;
+    const trm_parsed *parsed = trm_fields(&self->task, record);
+    trm_string *cell = &batches->cells[row];
+    batches->line[row] = (trm_string){record->data, record->len};
+    if (row)
+        batches->mark_bytes[row] =
+            (uint8_t)(trm_record_reader_offset(&self->reader, record->data) - record->offset);
+    if (batches->is_verbatim)
+        batches->is_verbatim = is_verbatim(&self->tables->of[self->task.source], record);
+    for (const trm_field *field = parsed->field, *end = field + parsed->count; field < end; field++) {
+        *cell = (trm_string){field->missing ? trm_absent_cell : field->data, field->len};
+        cell += batches->rows_max;
+    }
+    if (self->tables->of[self->task.source].split.quoted)
+        keep_unquoted(self, batches, row);
+}
+
+static void take_first_line(trm_attempt *self, trm_batches *batches)
+{
+    const trm_input_table *table = &self->tables->of[self->task.source];
+    trm_writer_reset(&batches->unquoted);
+    batches->is_verbatim = self->reader.lines && !self->reader.typed;
+    take_line(self, batches, 0);
+    batches->is_verbatim &= trm_row_block_reads(table->own.dialect);
+    batches->batch.first = self->reader.record.offset;
+    for (size_t i = 0; i < batches->batch.count; i++) {
+        trm_field *like = &batches->own[i].like;
+        uint32_t in_file = table->own.header ? table->order[like->column] : like->column;
+        uint64_t bit = trm_column_bit(in_file);
+        batches->own[i].in_file = in_file;
+        like->comma = table->own.head.commas & bit;
+        like->unsure = table->own.head.unsure & bit;
+    }
+}
+
+static trm_status read_text(trm_attempt *self, trm_batches *batches, size_t *rows)
+{
+    trm_record_reader *reader = &self->reader;
+    reader->batch_rows = 1;
+    trm_status status = trm_record_reader_next(reader, &self->err);
+    if (status != TRM_OK)
+        return status;
+    take_first_line(self, batches);
+    size_t row = 1, most = reader->lines && !reader->typed ? batches->rows_max : 1;
+    reader->held = true;
+    memset(batches->mark_bytes, 0, most);
+    while (row < most && (row = trm_batches_take_blocks(batches, self, row)) < most &&
+           (status = trm_record_reader_next(reader, &self->err)) == TRM_OK)
+        take_line(self, batches, row++);
+    reader->held = false;
+    *rows = row;
+    return status == TRM_AGAIN ? TRM_OK : status;
+}
+
+/* ---- Either -------------------------------------------------------------------------------------------- */
+
+int trm_map_as_batch(trm_task *task, const trm_record *record)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    trm_batches *batches = trm_attempt_batches(self, task->source);
+    assert(record == &self->reader.record);
+    if (batches->is_typed)
+        take_typed_row(batches, &self->reader.typed->own->batch, self->reader.row - 1);
+    else
+        take_first_line(self, batches);
+    return call(self, batches, 1);
+}
+
+trm_status trm_attempt_map_batches(trm_attempt *self)
+{
+    trm_batches *batches = trm_attempt_batches(self, self->task.source);
+    trm_batch_blocks_begin(&batches->blocks);
+    for (;;) {
+        size_t rows = 0;
+        trm_status status =
+            batches->is_typed ? read_typed(self, batches, &rows) : read_text(self, batches, &rows);
+        if (status != TRM_OK)
+            return status;
+        int result = call(self, batches, rows);
+        if (!trm_attempt_went_well(self, result))
+            return trm_attempt_refuse(self, "map_batch", result);
+    }
+}

@@ -1,0 +1,254 @@
+/* Fields as numbers: trm_field_… of trireme.h. A plain number takes the short way; any other is first
+ * rewritten with a decimal point and without thousands separators, or rejected if it could mean two things.
+ */
+#include "workers/task/tables/input_table.h"
+
+#include <ctype.h>
+#include <math.h>
+#include <stdio.h>
+
+/* Returns the header's field above one of the current record, or NULL. */
+static const trm_field *name_of(const trm_attempt *self, const trm_field *field)
+{
+    if (!self->tables || !(self->reader.examined || self->reader.typed))
+        return NULL;
+    const trm_splitter *names = &self->tables->of[self->reader.record.source].first.names;
+    return field->column < names->count ? &names->field[field->column] : NULL;
+}
+
+_Noreturn static void reject(trm_attempt *self, const trm_field *field, const char *what, const char *advice)
+{
+    trm_record_reader *reader = &self->reader;
+    const trm_field *name = name_of(self, field);
+    char column[128] = "";
+    bool placed = reader->file && !self->failed && trm_record_reader_pinpoint(reader, field->data);
+    if (name)
+        snprintf(column, sizeof column, " in column '%.*s'", trm_shown_len(name->len), name->data);
+    if (placed && trm_line_is_json(reader->record.data, reader->record.len))
+        advice = " (" TRM_JSON_ADVICE ")";
+    if (!advice && name && placed &&
+        trm_layout_is_other_header(&self->tables->of[reader->record.source].own, reader->record.data))
+        advice = " (" TRM_OTHER_HEADER_ADVICE ")";
+    if (!advice && field->len >= sizeof "2025-03" && trm_cell_of(*field) == TRM_CELL_DATE)
+        advice = " (correct it; if it is a date, the jobs sort and group order it as text)";
+    if (!advice && placed && !reader->header && reader->record.offset == reader->head.preamble)
+        advice = " (use --header to skip a header line)";
+    if (!advice)
+        advice = " (correct it, or leave out its row with --skip-bad-records)";
+    trm_attempt_reject(self, "%s in field %u: \"%.*s\"%s%s", what, field->column + 1,
+                       trm_shown_len(field->len), field->data, column, advice);
+}
+
+static bool begins_with(const char *at, const char *end, const char *text)
+{
+    return (size_t)(end - at) >= strlen(text) && memcmp(at, text, strlen(text)) == 0;
+}
+
+/* Returns the length of a thousands separator at `at` that exactly three digits follow, or 0. */
+static size_t group_mark(const char *at, const char *end, char decimal)
+{
+    const char *const marks[] = {decimal == ',' ? "." : ",", " ", "'", "\u00a0", "\u202f", "\u2019"};
+    for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
+        if (!begins_with(at, end, marks[i]))
+            continue;
+        const char *digits = at + strlen(marks[i]), *after = digits;
+        while (after < end && isdigit((unsigned char)*after))
+            after++;
+        return after - digits == 3 ? strlen(marks[i]) : 0;
+    }
+    return 0;
+}
+
+/* Rewrites a number whose decimal mark is `decimal`. Sets *grouped if it had thousands separators. Returns
+ * whether the result is a number. */
+static bool rewrite(trm_writer *out, trm_field number, char decimal, bool *grouped)
+{
+    const char *at = number.data, *end = at + number.len;
+    bool whole = true;
+    double value;
+    trm_writer_reset(out);
+    *grouped = false;
+    if (begins_with(at, end, "\u2212")) { /* a typographic minus */
+        trm_put_u8(out, '-');
+        at += strlen("\u2212");
+    }
+    for (size_t digits = 0; at < end; at++) {
+        size_t mark = whole && digits && digits <= 3 && !(digits == 1 && at[-1] == '0')
+                          ? group_mark(at, end, decimal)
+                          : 0;
+        *grouped |= mark > 0;
+        at += mark;
+        if (*at == '.' && decimal == ',')
+            return false;
+        digits = isdigit((unsigned char)*at) ? (mark ? 0 : digits) + 1 : 0;
+        whole &= *at != decimal;
+        trm_put_u8(out, (uint8_t)(*at == decimal ? '.' : *at));
+    }
+    return trm_writer_ok(out) && out->len && trm_read_f64((char *)out->data, out->len, &value);
+}
+
+static bool is_comma_separated(const trm_attempt *self)
+{
+    return self->reader.head.separator == ',';
+}
+
+/* Without --decimal, a comma is a decimal mark only where it cannot separate thousands, or where other
+ * numbers of its column show that. */
+static bool guess(trm_attempt *self, trm_writer *out, const trm_field *field, trm_field number)
+{
+    const char *advice = "; say which mark is the decimal one with --decimal . or --decimal ,";
+    if (self->reader.head.typed)
+        advice = "; store it as a number, or use --decimal . if commas separate thousands";
+    bool grouped, other_grouped;
+    if (trm_number_marked(number, ',') == TRM_MARKED_FRACTION && !is_comma_separated(self)) {
+        if (!field->comma && !field->unsure && trm_record_reader_warns(&self->reader, TRM_GUESS_COMMA))
+            trm_warning(&self->task,
+                        "\"%.*s\" in field %u was read with a decimal comma, but 1.250 there would be read "
+                        "with a decimal point: if points separate thousands, use --records csv --decimal ,",
+                        trm_shown_len(number.len), number.data, field->column + 1);
+        return rewrite(out, number, ',', &grouped);
+    }
+    if (field->comma && rewrite(out, number, ',', &other_grouped) && !other_grouped)
+        return true;
+    if ((field->comma || field->unsure) && trm_number_marked(number, '.') == TRM_MARKED_EITHER)
+        reject(self, field, "a point that may separate thousands", advice);
+    bool with_point = rewrite(out, number, '.', &grouped);
+    if (with_point && !grouped)
+        return true;
+    if (trm_number_marked(number, ',') == TRM_MARKED_FRACTION)
+        reject(self, field, "a decimal comma, or a list,", advice);
+    if (with_point || rewrite(out, number, ',', &other_grouped))
+        reject(self, field, "a number that may have thousands separators", advice);
+    return false;
+}
+
+/* The short way for digits with a decimal comma. Returns false for any other text. */
+static bool replace_comma(trm_writer *out, const trm_field *field)
+{
+    size_t sign = field->len && *field->data == '-', commas = 0;
+    trm_writer_reset(out);
+    char *to = field->len > sign ? (char *)trm_writer_extend(out, field->len) : NULL;
+    for (size_t i = 0; to && i < field->len; i++) {
+        char byte = field->data[i];
+        if (byte != ',' && (unsigned)(byte - '0') > 9 && i >= sign)
+            return false;
+        commas += byte == ',';
+        to[i] = (char)(byte == ',' ? '.' : byte);
+    }
+    return to && commas <= 1 && field->len > sign + commas;
+}
+
+/* Writes the field's number to `out`. Returns false if it has none. */
+static bool make_plain(trm_attempt *self, trm_writer *out, const trm_field *field)
+{
+    char decimal = self->env->spec->decimal[0];
+    if ((decimal ? decimal == ',' : field->comma) && replace_comma(out, field))
+        return true;
+    trm_field number = trm_cell_bare(*field);
+    bool grouped, good = decimal ? rewrite(out, number, decimal, &grouped) : guess(self, out, field, number);
+    if (!trm_writer_ok(out))
+        trm_attempt_lack_memory(self);
+    if (decimal == ',' && is_comma_separated(self) && trm_number_marked(number, '.') == TRM_MARKED_EITHER &&
+        trm_record_reader_warns(&self->reader, TRM_GUESS_POINT))
+        trm_warning(
+            &self->task,
+            "the point of \"%.*s\" in field %u counts as a thousands separator: leave out --decimal if "
+            "the input was written with --format csv, which has decimal points",
+            trm_shown_len(number.len), number.data, field->column + 1);
+    if (!good && decimal && rewrite(out, number, decimal == ',' ? '.' : ',', &grouped))
+        reject(self, field, "no number", " (it has another decimal mark than --decimal says)");
+    return good;
+}
+
+static trm_field plain_number(trm_attempt *self, const trm_field *field)
+{
+    trm_writer *out = &trm_attempt_tables(self)->number;
+    if (!make_plain(self, out, field))
+        reject(self, field, "no number", NULL);
+    return (trm_field){.data = (char *)out->data, .len = out->len, .column = field->column};
+}
+
+/* Whether a point in the field is certainly a decimal point. */
+static bool has_plain_points(const trm_attempt *self, const trm_field *field)
+{
+    return !field->comma && self->env->spec->decimal[0] != ',' &&
+           !(field->unsure && field->len > 4 && field->data[field->len - 4] == '.');
+}
+
+trm_field trm_field_number(trm_task *task, const trm_field *field)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    size_t at = field->len && *field->data == '-', digits = 0, points = 0;
+    for (; at < field->len && ((unsigned)(field->data[at] - '0') <= 9 || field->data[at] == '.'); at++)
+        *(field->data[at] == '.' ? &points : &digits) += 1;
+    bool plain = at == field->len && digits && points <= has_plain_points(self, field);
+    return plain ? *field : plain_number(self, field);
+}
+
+double trm_field_f64(trm_task *task, const trm_field *field)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    double value = 0;
+    if (has_plain_points(self, field) && trm_read_f64(field->data, field->len, &value))
+        return value;
+    trm_field number = plain_number(self, field);
+    trm_read_f64(number.data, number.len, &value);
+    return value;
+}
+
+/* Returns NaN if the field has no number. */
+__attribute__((noinline)) static double try_slowly(trm_attempt *self, const trm_field *field)
+{
+    trm_writer *out = &trm_attempt_tables(self)->number;
+    double value = NAN;
+    if (!trm_field_is_null(field) && make_plain(self, out, field))
+        trm_read_f64((char *)out->data, out->len, &value);
+    return value;
+}
+
+bool trm_field_try_f64(trm_task *task, const trm_field *field, double *out)
+{
+    trm_attempt *self = trm_attempt_of(task);
+    double value;
+    if (!field->len)
+        return false;
+    if (!has_plain_points(self, field) || !trm_read_f64(field->data, field->len, &value))
+        value = try_slowly(self, field);
+    if (isnan(value))
+        return false;
+    *out = value;
+    return true;
+}
+
+/* Spreadsheets and data frames write whole numbers as 12.0. */
+static trm_field plain_integer(trm_attempt *self, const trm_field *field)
+{
+    trm_field number = plain_number(self, field);
+    size_t len = number.len;
+    while (len && number.data[len - 1] == '0')
+        len--;
+    number.len = len && number.data[len - 1] == '.' ? len - 1 : number.len;
+    return number;
+}
+
+int64_t trm_field_i64(trm_task *task, const trm_field *field)
+{
+    int64_t value;
+    if (trm_read_i64(field->data, field->len, &value))
+        return value;
+    trm_field number = plain_integer(trm_attempt_of(task), field);
+    if (!trm_read_i64(number.data, number.len, &value))
+        reject(trm_attempt_of(task), field, "no whole number from -2^63 to 2^63 - 1", NULL);
+    return value;
+}
+
+uint64_t trm_field_u64(trm_task *task, const trm_field *field)
+{
+    uint64_t value;
+    if (trm_read_u64(field->data, field->len, &value))
+        return value;
+    trm_field number = plain_integer(trm_attempt_of(task), field);
+    if (!trm_read_u64(number.data, number.len, &value))
+        reject(trm_attempt_of(task), field, "no whole number from 0 to 2^64 - 1", NULL);
+    return value;
+}

@@ -1,0 +1,98 @@
+/* How the sources of a job are read, and the lifetime of their tables. */
+#include "workers/task/tables/batch_state.h"
+
+#include <stdlib.h>
+
+uint32_t trm_attempt_source_in_plan(const trm_attempt *self, unsigned source)
+{
+    uint32_t of_plan = self->about->files;
+    for (unsigned i = 0; i < source; i++)
+        of_plan += !self->about->data[i];
+    return of_plan;
+}
+
+static trm_text_rules rules_of(const trm_source *in, const trm_spec *spec, bool is_typed)
+{
+    const uint64_t others = TRM_READ_NAMES | TRM_READ_CHOSEN | TRM_READ_WHOLE_ROWS;
+    trm_text_rules rules = {.reading = in->reading & ~others,
+                            .fields = in->fields,
+                            .batches = in->map_batch,
+                            .csv = in->input == TRM_CSV || is_typed,
+                            .header = spec->header || is_typed,
+                            .skip_lines = spec->skip_lines};
+    if (in->fields) {
+        rules.reading |= !rules.reading || rules.csv || rules.header ? TRM_READ_TABLE : 0;
+        rules.reading |= rules.reading & (TRM_READ_COMMENTS | TRM_READ_ANY_COMMENTS) ? TRM_READ_NOTES : 0;
+        rules.separators = spec->separator[0]                ? spec->separator
+                           : in->separator && *in->separator ? in->separator
+                           : !rules.csv                      ? "\t"
+                           : rules.header                    ? ",;\t|"
+                                                             : ",;\t";
+    }
+    if (in->bytes || in->end || in->input == TRM_FILE || in->input == TRM_PATH || in->input == TRM_NONE)
+        rules.reading &= TRM_READ_RAGGED;
+    else if (in->lines || in->begin || in->input == TRM_BLOCK)
+        rules.reading &= TRM_READ_RAGGED | TRM_READ_UTF16 | TRM_READ_MARKS;
+    rules.surveys = rules.reading & TRM_READ_MARKED_ROWS;
+    return rules;
+}
+
+void trm_batches_destroy(trm_batches *self)
+{
+    if (!self)
+        return;
+    for (size_t i = 0; i < self->batch.count; i++) {
+        free(self->own[i].name);
+        for (size_t kind = 0; kind < TRM_VIEWS; kind++)
+            trm_writer_close(&self->own[i].view[kind].memory);
+    }
+    trm_writer_close(&self->unquoted);
+    trm_writer_close(&self->blocks.ends);
+    for (size_t i = 0; i < TRM_JOINED_BUFFERS; i++)
+        trm_writer_close(&self->joined[i]);
+    free(self->mark_bytes);
+    free(self->column);
+    free(self->own);
+    free(self->line);
+    free(self->cells);
+    free(self);
+}
+
+void trm_attempt_close_tables(trm_attempt *self)
+{
+    trm_tables *tables = self->tables;
+    if (!tables)
+        return;
+    for (trm_input_table *table = tables->of; table < tables->of + TRM_SOURCES_MAX; table++) {
+        trm_layout_close(&table->first);
+        trm_layout_close(&table->own);
+        trm_splitter_close(&table->chosen);
+        trm_splitter_close(&table->split);
+        trm_splitter_close(&table->arranged);
+        trm_writer_close(&table->line);
+        free(table->asked);
+        free(table->order);
+        trm_batches_destroy(table->batches);
+    }
+    trm_splitter_close(&tables->converted);
+    trm_writer_close(&tables->joined);
+    trm_writer_close(&tables->number);
+    free(tables);
+    self->tables = NULL;
+}
+
+void trm_attempt_take_sources(trm_attempt *self)
+{
+    const trm_executor_env *env = self->env;
+    trm_attempt_close_tables(self);
+    trm_record_reader_close_tables(&self->reader);
+    self->reader.user = &self->task;
+    self->reader.formats = (trm_format_context){env->spec, env->plan, self->board, trm_format_share(env)};
+    for (unsigned i = 0; i < self->shape->sources; i++) {
+        if (self->about->data[i])
+            continue;
+        uint32_t source = trm_attempt_source_in_plan(self, i);
+        bool is_typed = env->plan->source[source].typed == TRM_TYPED_ALL;
+        self->reader.rules[source] = rules_of(&self->job->in[i], env->spec, is_typed);
+    }
+}

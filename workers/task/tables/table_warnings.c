@@ -1,0 +1,104 @@
+/* Warns of guesses about a table's file. Every task repeats them, because the attempt that first read the
+ * file may not count. */
+#include "workers/task/tables/input_table.h"
+
+static bool is_separator_named(const trm_attempt *attempt, const trm_record *record)
+{
+    const char *own = attempt->job->in[record->source].separator;
+    return attempt->env->spec->separator[0] || (own && strlen(own) == 1);
+}
+
+static void warn_of_one_column(const trm_input_table *self, trm_attempt *attempt, const trm_record *record)
+{
+    trm_text_rules as_csv = *self->rules;
+    trm_file_head head;
+    trm_err ignored; /* the reader meets the same fault */
+    as_csv.csv = true;
+    as_csv.separators = ",;\t|";
+    if (trm_line_is_json(record->data, record->len)) {
+        trm_warning(&attempt->task, "'%s' was read as a table, but " TRM_JSON_ADVICE, record->path);
+        return;
+    }
+    if (memchr(record->data, self->own.dialect.separator, record->len) ||
+        !strpbrk(record->data, as_csv.separators))
+        return;
+    if (trm_file_head_read(&head, &as_csv, self->own.file, attempt->reader.stream.memory_bytes, &ignored) !=
+        TRM_OK)
+        return;
+    if (head.fits && head.separator != attempt->env->spec->decimal[0])
+        trm_warning(&attempt->task,
+                    "input '%s' was read as one column, but its first lines all have '%c': use --records csv "
+                    "or --separator to split them, or --separator '\\t' if they are one column",
+                    record->path, head.separator);
+}
+
+static void warn_of_points(const trm_input_table *self, trm_attempt *attempt, uint32_t column)
+{
+    const trm_layout *own = &self->own;
+    char decimal = attempt->env->spec->decimal[0];
+    if (!decimal && own->head.doubtful & trm_column_bit(column))
+        trm_warning(&attempt->task,
+                    "field %u of input '%s' has numbers like 1.250, whose point counts as a decimal point: "
+                    "confirm that with --decimal . or read them as thousands with --decimal ,",
+                    column + 1, own->file->path);
+    bool like_text_output = own->dialect.separator == '\t' && !own->head.commas;
+    if (decimal == ',' && like_text_output && own->head.either & trm_column_bit(column))
+        trm_warning(&attempt->task,
+                    "input '%s' shows no decimal comma, and numbers like 1.250 in field %u count as "
+                    "thousands: leave out --decimal if it is a job's text output, which has decimal points",
+                    own->file->path, column + 1);
+}
+
+static bool has_points(const trm_file_head *head)
+{
+    return !head->commas && (head->separator == ',' || head->either);
+}
+
+/* Cells are copied as they are, but between the separators of one input. */
+static void warn_of_marks(trm_attempt *attempt, const trm_layout *own, const trm_layout *other)
+{
+    if (!other->file)
+        return;
+    const trm_layout *commas = own->head.commas ? own : other, *points = own->head.commas ? other : own;
+    if (commas->head.commas && has_points(&points->head))
+        trm_warning(
+            &attempt->task,
+            "input '%s' has decimal commas, unlike '%s', and copied cells keep their marks: if the output "
+            "mixes them, a job with --decimal , takes its 1.250 for 1250, so convert one input first",
+            commas->file->path, points->file->path);
+}
+
+void trm_input_table_warn(const trm_input_table *self, trm_attempt *attempt, const trm_record *record)
+{
+    const trm_layout *first = &self->first, *own = &self->own;
+    if (!first->file || !own->file)
+        return;
+    if (self->overruled)
+        trm_warning(
+            &attempt->task,
+            "%u means the column of that name in input '%s', not the one at that position, which is '%.*s'",
+            self->overruled, first->file->path, trm_shown_len(first->names.field[self->overruled - 1].len),
+            first->names.field[self->overruled - 1].data);
+    if (self->renames)
+        trm_warning(&attempt->task,
+                    "the inputs have different column names, and were matched by position: '%s' has "
+                    "\"%.200s\", but '%s' has \"%.200s\"",
+                    first->file->path, first->header, own->file->path, own->header);
+    if (own->head.hides_row)
+        trm_warning(&attempt->task,
+                    "input '%s' begins with a comment that has the fields of a row: if it is one, move it "
+                    "below another row",
+                    own->file->path);
+    if (own->head.begins_with_note && !(self->rules->reading & TRM_READ_NOTES))
+        trm_warning(&attempt->task, "the comments at the start of input '%s' were left out", own->file->path);
+    bool copies_cells = attempt->job->out[0].format == TRM_RECORDS && !attempt->job->in[record->source].fold;
+    for (unsigned source = 0; copies_cells && source < attempt->shape->sources; source++)
+        warn_of_marks(attempt, own, &attempt->tables->of[source].first);
+    if (self->chosen.count && attempt->reader.lines && !own->head.typed &&
+        !is_separator_named(attempt, record))
+        warn_of_one_column(self, attempt, record);
+    for (size_t i = 0; i < self->chosen.count; i++) {
+        uint32_t column = self->asked[i].column;
+        warn_of_points(self, attempt, own->header ? self->order[column] : column);
+    }
+}
