@@ -9,7 +9,7 @@
 #include "jobs/model/exit_code.h"
 #include "runtime/base/diag.h"
 #include "scheduler/master/bye.h"
-#include "scheduler/master/checkpoints.h"
+#include "scheduler/master/data/checkpoints.h"
 #include "scheduler/master/overview.h"
 #include "scheduler/master/reclaim.h"
 #include "scheduler/master/reports.h"

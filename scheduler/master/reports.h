@@ -15,7 +15,7 @@
 #ifndef TRM_SCHEDULER_MASTER_REPORTS_H
 #define TRM_SCHEDULER_MASTER_REPORTS_H
 
-#include "scheduler/master/outputs.h"
+#include "scheduler/master/data/outputs.h"
 #include "scheduler/master/publish.h"
 #include "scheduler/master/speculation.h"
 

@@ -10,7 +10,7 @@
 #define TRM_SCHEDULER_MASTER_STALLS_H
 
 #include "scheduler/master/dispatch.h"
-#include "scheduler/master/outputs.h"
+#include "scheduler/master/data/outputs.h"
 
 typedef struct trm_stalls trm_stalls;
 

@@ -1,4 +1,4 @@
-/* scheduler/master/outputs, replicas: the timing and limits of takeovers and replication, and a second
+/* scheduler/master/data/outputs, replicas: the timing and limits of takeovers and replication, and a second
  * failure during either. */
 #include "config.h" /* system extensions, before any header of the system */
 

@@ -8,7 +8,7 @@
 #ifndef TRM_SCHEDULER_MASTER_RESTORES_H
 #define TRM_SCHEDULER_MASTER_RESTORES_H
 
-#include "scheduler/master/transfers.h"
+#include "scheduler/master/data/transfers.h"
 
 typedef struct trm_restores {
     trm_transfers transfers;

@@ -13,8 +13,8 @@
 #define TRM_SCHEDULER_MASTER_CHECKPOINTS_H
 
 #include "scheduler/master/dispatch.h"
-#include "scheduler/master/replicas.h"
-#include "scheduler/master/transfers.h"
+#include "scheduler/master/data/replicas.h"
+#include "scheduler/master/data/transfers.h"
 
 typedef struct trm_checkpoints trm_checkpoints;
 

@@ -1,5 +1,5 @@
 /* See checkpoint_cost.h. */
-#include "scheduler/master/checkpoint_cost.h"
+#include "scheduler/master/data/checkpoint_cost.h"
 
 #include "runtime/base/clock.h"
 

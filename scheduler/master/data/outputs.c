@@ -1,5 +1,5 @@
 /* See outputs.h. */
-#include "scheduler/master/outputs.h"
+#include "scheduler/master/data/outputs.h"
 
 #include "runtime/base/diag.h"
 

@@ -1,5 +1,5 @@
 /* See restores.h. */
-#include "scheduler/master/restores.h"
+#include "scheduler/master/data/restores.h"
 
 #include "jobs/model/placement.h"
 #include "runtime/base/diag.h"

@@ -10,7 +10,7 @@
 #define TRM_SCHEDULER_MASTER_HOLDS_H
 
 #include "scheduler/master/proposals.h"
-#include "scheduler/master/replicas.h"
+#include "scheduler/master/data/replicas.h"
 
 typedef struct trm_holds {
     const trm_turn *turn;

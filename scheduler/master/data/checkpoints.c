@@ -1,10 +1,10 @@
 /* See checkpoints.h. */
-#include "scheduler/master/checkpoints.h"
+#include "scheduler/master/data/checkpoints.h"
 
 #include "runtime/base/diag.h"
 #include "runtime/os/same_disk.h"
-#include "scheduler/master/checkpoint_cost.h"
-#include "scheduler/master/holds.h"
+#include "scheduler/master/data/checkpoint_cost.h"
+#include "scheduler/master/data/holds.h"
 #include "scheduler/master/time_limit.h"
 #include "scheduler/state/checkpoint_sweep.h"
 

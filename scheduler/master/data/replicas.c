@@ -1,5 +1,5 @@
 /* See replicas.h. */
-#include "scheduler/master/replicas.h"
+#include "scheduler/master/data/replicas.h"
 
 #include "runtime/base/diag.h"
 

@@ -1,5 +1,5 @@
 /* See transfers.h. */
-#include "scheduler/master/transfers.h"
+#include "scheduler/master/data/transfers.h"
 
 #include <assert.h>
 #include <stdlib.h>

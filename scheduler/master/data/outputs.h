@@ -13,8 +13,8 @@
 #define TRM_SCHEDULER_MASTER_OUTPUTS_H
 
 #include "scheduler/master/proposals.h"
-#include "scheduler/master/replicas.h"
-#include "scheduler/master/restores.h"
+#include "scheduler/master/data/replicas.h"
+#include "scheduler/master/data/restores.h"
 
 typedef struct trm_outputs trm_outputs;
 typedef struct trm_left_store trm_left_store; /* a store whose runs are being taken over */

@@ -1,5 +1,5 @@
 /* See holds.h. */
-#include "scheduler/master/holds.h"
+#include "scheduler/master/data/holds.h"
 
 #include <string.h>
 
