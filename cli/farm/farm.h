@@ -2,7 +2,7 @@
 #ifndef TRM_CLI_FARM_FARM_H
 #define TRM_CLI_FARM_FARM_H
 
-#include "cli/farm/farm_template.h"
+#include "cli/lists/farm_template.h"
 #include "cli/run/queue_member.h"
 #include "jobs/farm/farm_runs.h"
 #include "jobs/protocol/launch_options.h"

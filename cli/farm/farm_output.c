@@ -2,8 +2,8 @@
 
 #include "cli/farm/farm_output.h"
 
-#include "cli/farm/farm_import.h"
-#include "cli/farm/farm_log.h"
+#include "cli/farm/upgrade/farm_import.h"
+#include "cli/farm/upgrade/farm_log.h"
 #include "cli/farm/farm_repair.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/model/manifest.h"

@@ -3,7 +3,7 @@
 #ifndef TRM_CLI_QUEUE_SUBMIT_LIST_H
 #define TRM_CLI_QUEUE_SUBMIT_LIST_H
 
-#include "cli/farm/farm_template.h"
+#include "cli/lists/farm_template.h"
 
 /* Zero it, and read `options`. */
 typedef struct trm_submit_list {

@@ -2,7 +2,7 @@
 #ifndef TRM_CLI_QUEUE_SUBMIT_SIZES_H
 #define TRM_CLI_QUEUE_SUBMIT_SIZES_H
 
-#include "cli/farm/farm_values.h"
+#include "cli/lists/farm_values.h"
 
 enum { TRM_SIZE_CORES, TRM_SIZE_MEMORY, TRM_SIZE_GPUS, TRM_SIZES };
 

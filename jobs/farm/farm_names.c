@@ -12,7 +12,8 @@
 
 #define BETWEEN_COMMANDS "\n;|&()`"
 #define BETWEEN_WORDS " \t<>" BETWEEN_COMMANDS
-#define VALUE_PREFIX "_trm" /* of the variables that hold a script's arguments (cli/farm/farm_template.c) */
+#define VALUE_PREFIX "_trm" /* of the variables that hold a script's arguments (cli/lists/farm_template.c)   \
+                             */
 #define PATH_BYTES 1024u
 #define VARIABLE_BYTES 128u
 #define PROGRAMS_MAX 4096u

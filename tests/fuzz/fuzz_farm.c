@@ -1,8 +1,8 @@
 /* The input's lines are the arguments of `trireme each`. Whatever they are, they
  * are refused or give commands whose words fill exactly the bytes that they claim. The input is also
  * read as each file of the farms of earlier releases. */
-#include "cli/farm/farm_template.h"
-#include "cli/farm/old_formats.h"
+#include "cli/lists/farm_template.h"
+#include "cli/farm/upgrade/old_formats.h"
 #include "jobs/farm/farm_names.h"
 #include "runtime/base/crc32c.h"
 

@@ -3,8 +3,8 @@
 #ifndef TRM_CLI_FARM_FARM_PIECES_H
 #define TRM_CLI_FARM_FARM_PIECES_H
 
-#include "cli/farm/farm_values.h"
-#include "cli/farm/shell.h"
+#include "cli/lists/farm_values.h"
+#include "cli/lists/shell.h"
 
 typedef struct trm_farm_piece {
     trm_span text;

@@ -5,7 +5,7 @@
 #ifndef TRM_CLI_FARM_FARM_TEMPLATE_H
 #define TRM_CLI_FARM_FARM_TEMPLATE_H
 
-#include "cli/farm/farm_shell.h"
+#include "cli/lists/farm_shell.h"
 #include "jobs/queue/queue_list.h"
 
 typedef struct trm_farm_template {

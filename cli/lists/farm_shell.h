@@ -5,7 +5,7 @@
 #ifndef TRM_CLI_FARM_FARM_SHELL_H
 #define TRM_CLI_FARM_FARM_SHELL_H
 
-#include "cli/farm/farm_pieces.h"
+#include "cli/lists/farm_pieces.h"
 
 typedef struct trm_farm_shell {
     const char *named; /* the shell in the commands' words; NULL: the default */

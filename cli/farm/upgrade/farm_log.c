@@ -1,6 +1,6 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "cli/farm/farm_log.h"
+#include "cli/farm/upgrade/farm_log.h"
 
 #include "jobs/model/names.h"
 #include "runtime/os/fs.h"

@@ -1,8 +1,8 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "cli/farm/old_farm.h"
+#include "cli/farm/upgrade/old_farm.h"
 
-#include "cli/farm/farm_template.h"
+#include "cli/lists/farm_template.h"
 #include "jobs/farm/farm_runs.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/state_look.h"

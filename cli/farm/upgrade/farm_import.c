@@ -1,8 +1,8 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "cli/farm/farm_import.h"
+#include "cli/farm/upgrade/farm_import.h"
 
-#include "cli/farm/old_farm.h"
+#include "cli/farm/upgrade/old_farm.h"
 #include "jobs/queue/queue_recorder.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"

@@ -1,8 +1,8 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "cli/farm/farm_values.h"
+#include "cli/lists/farm_values.h"
 
-#include "cli/farm/farm_separators.h"
+#include "cli/lists/farm_separators.h"
 
 #include <errno.h>
 #include <fcntl.h>

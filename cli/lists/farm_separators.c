@@ -1,6 +1,6 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "cli/farm/farm_separators.h"
+#include "cli/lists/farm_separators.h"
 
 #include <ctype.h>
 #include <stdbool.h>

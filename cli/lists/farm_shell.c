@@ -1,6 +1,6 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "cli/farm/farm_shell.h"
+#include "cli/lists/farm_shell.h"
 
 #include "jobs/queue/queue_list.h"
 

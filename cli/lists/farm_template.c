@@ -1,6 +1,6 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "cli/farm/farm_template.h"
+#include "cli/lists/farm_template.h"
 
 #include "runtime/base/decimal.h"
 #include "runtime/base/diag.h"

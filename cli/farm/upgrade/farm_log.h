@@ -2,7 +2,7 @@
 #ifndef TRM_CLI_FARM_FARM_LOG_H
 #define TRM_CLI_FARM_FARM_LOG_H
 
-#include "cli/farm/farm_template.h"
+#include "cli/lists/farm_template.h"
 
 /* Sets *out to whether the log of the finished farm in `output` lists exactly these commands. For a farm that
  * has no saved results. */

@@ -1,6 +1,6 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "cli/farm/old_formats.h"
+#include "cli/farm/upgrade/old_formats.h"
 
 #include "runtime/base/crc32c.h"
 

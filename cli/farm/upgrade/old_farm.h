@@ -3,7 +3,7 @@
 #ifndef TRM_CLI_FARM_OLD_FARM_H
 #define TRM_CLI_FARM_OLD_FARM_H
 
-#include "cli/farm/old_formats.h"
+#include "cli/farm/upgrade/old_formats.h"
 #include "jobs/queue/queue_output.h"
 
 #define TRM_OLD_PATH_BYTES (TRM_FS_PATH_BYTES_MAX + 320u)
