@@ -1,5 +1,5 @@
 /* Any bytes as grep's pattern, and as its line: the vector search and the portable one agree. */
-#include "kernels/grep_filter.h"
+#include "kernels/grep/grep_filter.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Any bytes as grep's pattern: a translation has as many expressions as it says, all printable and with
  * balanced brackets. */
-#include "kernels/grep_translate.h"
+#include "kernels/grep/grep_translate.h"
 
 #include <locale.h>
 

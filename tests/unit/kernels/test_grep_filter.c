@@ -1,5 +1,5 @@
-/* kernels/grep_filter against regexec, on random patterns and lines. */
-#include "kernels/grep_filter.h"
+/* kernels/grep/grep_filter against regexec, on random patterns and lines. */
+#include "kernels/grep/grep_filter.h"
 
 #include "runtime/base/random.h"
 

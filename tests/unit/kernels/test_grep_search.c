@@ -1,5 +1,5 @@
-/* kernels/grep_search, with and without Hyperscan, against regexec on random patterns and blocks. */
-#include "kernels/grep_search.h"
+/* kernels/grep/grep_search, with and without Hyperscan, against regexec on random patterns and blocks. */
+#include "kernels/grep/grep_search.h"
 
 #include "runtime/base/random.h"
 #include "tests/support/rounds.h"

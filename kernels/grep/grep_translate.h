@@ -6,7 +6,7 @@
 #ifndef TRM_KERNELS_GREP_TRANSLATE_H
 #define TRM_KERNELS_GREP_TRANSLATE_H
 
-#include "field_values.h"
+#include "../field_values.h"
 
 /* The lines for which a match of the translation is a match of the pattern. */
 typedef enum grep_certainty { GREP_ALL_LINES, GREP_ASCII_LINES, GREP_NO_LINES } grep_certainty;

@@ -2,7 +2,7 @@
 #ifndef TRM_KERNELS_JOIN_KEYS_H
 #define TRM_KERNELS_JOIN_KEYS_H
 
-#include "fields.h"
+#include "../fields.h"
 #include "join_pairs.h"
 
 static const char *const side_names[] = {[RIGHT] = "right", [LEFT] = "left"};

@@ -2,7 +2,7 @@
 #ifndef TRM_KERNELS_JOIN_SCRATCH_H
 #define TRM_KERNELS_JOIN_SCRATCH_H
 
-#include "field_values.h"
+#include "../field_values.h"
 
 #include <limits.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #ifndef TRM_KERNELS_GROUP_SUMS_H
 #define TRM_KERNELS_GROUP_SUMS_H
 
-#include "exact_column.h"
+#include "../exact_column.h"
 
 #define SCALE 1000000
 #define SCALED_MAX 1e9 /* below this, a double tells all millionths apart */

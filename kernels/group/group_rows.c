@@ -9,7 +9,7 @@
  *     group_map.c     adds the columns of a batch to those values
  *     group_compact.c the short way for small exact numbers
  *     group_output.c  a value → a row of the result */
-#include "fields.h"
+#include "../fields.h"
 #include "group_plan.h"
 
 #define TEXT_BYTES_MAX 65535u

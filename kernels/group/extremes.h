@@ -8,7 +8,7 @@
 #ifndef TRM_KERNELS_EXTREMES_H
 #define TRM_KERNELS_EXTREMES_H
 
-#include "field_values.h"
+#include "../field_values.h"
 
 #include <ctype.h>
 

@@ -3,7 +3,7 @@
 #ifndef TRM_KERNELS_JOIN_PAIRS_H
 #define TRM_KERNELS_JOIN_PAIRS_H
 
-#include "field_values.h"
+#include "../field_values.h"
 
 #define KEY_COLUMNS_MAX 64u
 #define JOIN_COPY_BYTES 32u
