@@ -228,7 +228,7 @@ static void attempts_see_the_latest_setup(void **state)
     setup = (trm_pool_setup_msg){
         .plan_crc = 10, .epoch = 6, .hosts = 2, .ranks = 5, .near_count = 2, .near = {{1, 2}, {3, 4}}};
     assert_int_equal(ops->setup(job, &setup, &err), TRM_OK);
-    ops->run(job, NULL, NULL, &err);
+    ops->run(job, &(trm_order){0}, NULL, &err);
     assert_true(env->epoch == 6 && env->host_count == 2 && env->executor == 3 && env->memory_bytes == 4711);
     for (uint32_t partition = 0; partition < 10; partition++)
         assert_int_equal(env->partition_is_remote(env, partition), partition / 2 % 2 == 0);
