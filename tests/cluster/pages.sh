@@ -24,7 +24,13 @@ for page in launching.md inputs.md batches.md outputs.md batch-systems.md failur
             skip "$name" 'there is no numpy'
             continue
         fi
-        timeout -k 60 $((4 * JOB_SECONDS)) sh -e "$step" >"$work/stdout" 2>"$work/err" && pass "$name" || fail "$name" "exit status $?"
+        timeout -k 60 $((4 * JOB_SECONDS)) sh -e "$step" >"$work/stdout" 2>"$work/err"
+        status=$?
+        case $status in
+        0) pass "$name" ;;
+        77) skip "$name" 'its tool is missing' ;;
+        *) fail "$name" "exit status $status" ;;
+        esac
     done
 done
 nothing_left 'after all'

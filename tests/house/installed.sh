@@ -15,13 +15,16 @@ fi
 build=$PWD
 work=$(mktemp -d) || exit 1
 trap 'rm -rf "$work"' EXIT
-passed=0 failed=0
+passed=0 failed=0 skipped=0
 
 ok() {
     what=$1
     shift
     if "$@" >"$work/out" 2>&1; then
         passed=$((passed + 1))
+    elif [ $? = 77 ]; then
+        skipped=$((skipped + 1))
+        echo "skipped: $what: its tool is missing"
     else
         failed=$((failed + 1))
         echo "not so: $what"
@@ -258,5 +261,5 @@ else
     echo "no mpirun: the commands of the documents are not run"
 fi
 
-echo "$passed passed, $failed failed"
+echo "$passed passed, $failed failed, $skipped skipped"
 [ $failed = 0 ]

@@ -76,7 +76,7 @@ compare_page() {
     run_page "$old/source/$1" "$old/prefix" >"$work/before"
     run_page "$old/source/$1" "$today" >"$work/now"
     grep -vxFf "$work/now" "$work/before" | cut -f 1 >"$work/found"
-    sed -n 's/\tstatus [1-9].*/ fails in the release itself/p' "$work/before" >>"$work/found"
+    sed -n '/\tstatus 77$/d; s/\tstatus [1-9].*/ fails in the release itself/p' "$work/before" >>"$work/found"
     grep -q status "$work/before" || echo 'no step has run' >>"$work/found"
 }
 
