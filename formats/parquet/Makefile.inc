@@ -6,8 +6,8 @@ formats_parquet_la_SOURCES = formats/parquet/parquet.cpp formats/parquet/parquet
 formats_parquet_la_SOURCES += formats/parquet/parquet_pieces.hpp formats/parquet/parquet_refusal.hpp formats/parquet/parquet_durations.hpp
 formats_parquet_la_SOURCES += formats/parquet/parquet_snappy.hpp formats/parquet/parquet_types.hpp
 formats_parquet_la_SOURCES += formats/parquet/snappy_block.c formats/parquet/snappy_block.h
-formats_parquet_la_CXXFLAGS = $(TRM_PLAIN_FLAGS) $(PARQUET_CFLAGS) -fvisibility-inlines-hidden -ftree-vectorize
-# Without sanitizers: the module may be loaded with a C library of its own, where they cannot follow.
-formats_parquet_la_CFLAGS = -std=gnu11 $(TRM_PLAIN_FLAGS)
+parquet_sanitizers = $(TRM_LDFLAGS)
+formats_parquet_la_CXXFLAGS = $(TRM_PLAIN_FLAGS) $(parquet_sanitizers) $(PARQUET_CFLAGS) -fvisibility-inlines-hidden -ftree-vectorize
+formats_parquet_la_CFLAGS = -std=gnu11 $(TRM_PLAIN_FLAGS) $(parquet_sanitizers)
 formats_parquet_la_LDFLAGS = -module -avoid-version
 formats_parquet_la_LIBADD = $(PARQUET_LIBS)

@@ -56,12 +56,13 @@ case_a_command_under_mpirun_beside_another_libstdcxx() {
 }
 
 case_one_executor_reads_parquet_and_hdf5() {
+    [ "$sanitized" = 0 ] || skip_case 'a sanitizer cannot follow a module that gets its own C library'
     grep -q 'HAVE_HDF5 1' "$builddir/config.h" && command -v ncgen >/dev/null || skip_case 'it needs HDF5 and ncgen'
     echo 'netcdf a { dimensions: x = 3; variables: int n(x); data: n = 5, 6, 7; }' | ncgen -k nc4 -o a.nc
     echo 2 | write_parquet a.parquet x:i64
     prints 'x,n\n2,7\n' trireme run --executors 1 join left=a.parquet right=a.nc -o -
     prints 'x,n\n2,7\n' trireme run --executors 1 join left=a.nc right=a.parquet -o -
-    [ "$sanitized" = 1 ] || export LD_PRELOAD=libstdc++.so.6
+    export LD_PRELOAD=libstdc++.so.6
     prints 'x,n\n2,7\n' trireme run --executors 1 join left=a.parquet right=a.nc -o -
     never_says 'run again'
 }
