@@ -68,7 +68,7 @@ include docs/Makefile.inc
 include tests/Makefile.inc
 
 EXTRA_DIST += libtrireme.map trireme.pc.in autogen.sh .clang-format .clang-tidy .editorconfig .ci/run
-EXTRA_DIST += scripts/demo scripts/test scripts/lint scripts/lib.sh scripts/check-includes scripts/in-debian13
+EXTRA_DIST += scripts/demo scripts/test scripts/lint scripts/lib.sh scripts/stages.sh scripts/check-includes scripts/in-debian13
 
 # Nobody links to kernels and formats: only the shared objects stay. Without bytecode, every task would compile the Python package.
 install-data-hook:

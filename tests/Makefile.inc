@@ -48,8 +48,7 @@ EXTRA_libtrm_support_la_SOURCES = tests/support/case_filter.c
 LDADD += tests/support/case_filter.lo
 endif
 
-# The tests of the consensus core and of the log: scripts/coverage measures them, and
-# scripts/mutate expects each planted bug to be caught by one of them.
+# The tests of the consensus core and of the log: scripts/mutate expects each planted bug to be caught by one of them.
 consensus_tests = tests/unit/runtime/test_wal tests/unit/runtime/test_wal_damage tests/unit/runtime/test_wal_states
 consensus_tests += tests/unit/runtime/test_paxos tests/unit/runtime/test_raft tests/unit/runtime/test_raft_log tests/unit/runtime/test_raft_message
 consensus_tests += tests/unit/runtime/test_replog tests/unit/runtime/test_replog_raft tests/simulation/wal_crash
@@ -73,14 +72,16 @@ list-consensus-tests:
 	@echo $(consensus_tests)
 list-plane-tests:
 	@echo $(plane_tests)
+.PHONY: coverage
+coverage:
+	$(srcdir)/scripts/coverage
 EXTRA_DIST += scripts/coverage scripts/mutate tests/mutations
-
-# What the sanitizers switch off: limits and counts of memory, and the fast load of a key (workers/sort/key.h).
-unsanitized_tests = tests/unit/workers/test_pool tests/unit/workers/test_executor tests/unit/scheduler/test_master_failures
-unsanitized_tests += tests/unit/workers/test_key_order tests/unit/workers/test_sort tests/unit/workers/test_collector
 
 # What has threads, for the thread sanitizer; what a build without the optional libraries changes.
 threaded_tests = tests/unit/runtime/test_background tests/unit/runtime/test_replog tests/unit/runtime/test_replog_raft tests/unit/runtime/test_crc32c
+threaded_tests += tests/unit/runtime/test_parallel tests/unit/runtime/test_threads
+# The dealer shares its exchanges with a file thread, which its unit test replaces.
+threaded_tests += tests/cases/queue/serving.sh
 codec_tests = tests/unit/workers/test_gzip_pieces tests/unit/runtime/test_codec tests/unit/workers/test_run tests/unit/workers/test_part_writer tests/unit/jobs/test_plan tests/unit/workers/test_reader
 dist_check_SCRIPTS += $(cluster_scripts)
 
