@@ -19,7 +19,7 @@ SPLIT_BYTES_MIN = 16
 # another pattern for that argument.
 EXCEPTIONS = {
     "each": ("each.md", "echo"),
-    "slabs": ("examples/slabs.md", r".*\.so"),
+    "boxes": ("examples/boxes.md", r".*\.so"),
     "stream": ("streaming.md", "--map"),
     "teravalidate": ("examples/terasort.md", "teravalidate"),
 }

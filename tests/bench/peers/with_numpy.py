@@ -8,7 +8,7 @@ import sys
 import netCDF4
 import numpy as np
 
-STEPS = 8  # of a slab that stays in the cache
+STEPS = 8  # of a hyperslab that stays in the cache
 
 
 def mean(output, path):
@@ -26,10 +26,10 @@ def mean(output, path):
         for y in range(0, tas.shape[1], rows):
             for x in range(0, tas.shape[2], columns):
                 box = np.s_[y:y + rows, x:x + columns]
-                slab = tas[(slice(t, t + steps), *box)]
-                valid = slab != fill
-                slab *= valid
-                sums[box] += slab.sum(0, "f8")
+                hyperslab = tas[(slice(t, t + steps), *box)]
+                valid = hyperslab != fill
+                hyperslab *= valid
+                sums[box] += hyperslab.sum(0, "f8")
                 counts[box] += valid.sum(0, "i2")
     with netCDF4.Dataset(output, "w", format="NETCDF3_64BIT_OFFSET") as out:
         for axis in "lat", "lon":

@@ -154,7 +154,7 @@ case_mistakes_name_their_remedy() {
 
 case_the_pages_show_what_their_commands_print() {
     netcdf probe.nc nc4 ''
-    for page in slabs collapse; do
+    for page in boxes collapse; do
         (. "$srcdir/tests/support/steps.sh" && steps . "$srcdir/docs/examples/$page.md")
         for step in step-*; do
             sed "s|\$(pkg-config --cflags trireme)|-I'$srcdir/jobs'|" "$step" >script
