@@ -198,7 +198,7 @@ static const char *scale_times(const cell_type *type, int64_t *times, const bool
     return NULL;
 }
 
-/* UTF-8 is never longer, so it takes the cell's place. */
+/* Converts a cell from UTF-32 to UTF-8 in place: no character grows. */
 static bool recode(const cell_type *type, void *cell, size_t *len)
 {
     static const uint8_t lead[] = {0, 0xc0, 0xe0, 0xf0};

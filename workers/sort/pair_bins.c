@@ -12,9 +12,10 @@
 #define SAMPLES_MAX 16u
 #define LINE_BYTES 64u
 #define CHUNK_OVERHEAD (sizeof(trm_pair_chunk) + TRM_COPY_SLACK)
-#define STAGING_SHARE 16u /* of the wanted bytes; only a large pair uses that much */
-#define ORDERED_SHARE                                                                                        \
-    16u /* records are in order if sorting parts less than this fraction of the neighbours */
+/* The staging area gets 1/STAGING_SHARE of the wanted bytes. Only a large pair fills the area. */
+#define STAGING_SHARE 16u
+/* Records count as ordered if sorting a sample reverses fewer than 1/ORDERED_SHARE of its neighbours. */
+#define ORDERED_SHARE 16u
 #define BATCH 64u
 /* A record in chunks: itself, the end of the last chunk where it did not fit, and the overhead. */
 #define CHUNKED_FACTOR 3u

@@ -127,7 +127,7 @@ static trm_status take_block(trm_merge_cursor *self, const uint8_t *base, trm_er
     trm_status status = trm_segment_next_block(reader, buffer, err);
     if (status != TRM_OK || !reader->spread)
         return status;
-    if (self->count) /* by its index the segment has no such record */
+    if (self->count) /* the index said that this segment has no spread record */
         return trm_merge_cursor_refuse(self, err);
     take_current_record(self, base);
     return TRM_OK;

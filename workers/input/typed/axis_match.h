@@ -8,8 +8,8 @@
 typedef struct trm_axis_shift {
     bool converts; /* the coordinates are times in other units than the first file's */
     trm_time_units from, to;
-    bool differs; /* it is one along which files may differ, and it has another size or other coordinates */
-    bool adopts;  /* the coordinates are the first file's but for rounding, and are replaced by those */
+    bool differs; /* files may differ along this axis, and its size or coordinates are not the first file's */
+    bool adopts;  /* the first file's coordinates replace this file's, which differ only by rounding */
 } trm_axis_shift;
 
 /* Compares two files in which the same names were chosen in the same order, and sets one shift per axis.
