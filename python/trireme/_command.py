@@ -4,6 +4,7 @@ from __future__ import annotations
 import collections
 import json
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -17,6 +18,8 @@ from ._context import IN_TASK
 PACKAGES = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 ALLOCATIONS = ("SLURM_JOB_ID", "PBS_JOBID", "LSB_JOBID", "PE_HOSTFILE", "FLUX_URI")
 MESSAGES_KEPT = 20
+OLDEST_COMMAND = (0, 3)
+VERSION_SECONDS_MAX = 60
 
 # A child of os.fork would keep the pipes open whose end another thread waits for.
 NO_FORK = threading.RLock()
@@ -54,8 +57,25 @@ def start(*words: Any, directory: str | None = None, **variables: str) -> Any:
                             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
 
+def outdated_version(command: str) -> str | None:
+    """The command's version, if that is known to be too old for this package."""
+    try:
+        with NO_FORK:
+            out = subprocess.run([command, "version"], stdin=subprocess.DEVNULL, capture_output=True,
+                                 timeout=VERSION_SECONDS_MAX).stdout
+    except (OSError, subprocess.TimeoutExpired):
+        return None
+    found = re.match(rb"trireme ((\d+)\.(\d+)[.\d]*)", out)
+    if found and (int(found[2]), int(found[3])) < OLDEST_COMMAND:
+        return found[1].decode()
+    return None
+
+
 def failure(process: Any, said: bytes) -> Error:
     status = process.returncode
+    if status > 0 and (version := outdated_version(process.args[0])):
+        return Error(f"{process.args[0]} is version {version}, but this package needs {OLDEST_COMMAND[0]}."
+                     f"{OLDEST_COMMAND[1]} or later: put a newer `trireme` first in PATH", status)
     text = said.decode(errors="replace").replace("trireme: error: ", "").strip()
     stopped = f"`trireme {process.args[1]}` was stopped before the work was done"
     return Error(text or stopped, status if status > 0 else 4)

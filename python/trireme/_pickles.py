@@ -10,14 +10,19 @@ import functools
 import io
 import pickle
 import reprlib
+import sys
 import traceback
 from importlib import import_module
 from types import CodeType, FunctionType
 from typing import Any, Iterator, NamedTuple
 
-import cloudpickle  # type: ignore
-
 from . import Error, RemoteError
+
+try:
+    import cloudpickle  # type: ignore
+except ModuleNotFoundError:
+    raise ModuleNotFoundError(f"trireme needs cloudpickle: install it with `{sys.executable} -m pip install "
+                              "cloudpickle`, or load a module that has it", name="cloudpickle") from None
 
 PROTOCOL = 5
 ATOMS = frozenset({int, float, bool, type(None)})  # small and immutable, so calls may share a pickle
