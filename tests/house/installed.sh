@@ -94,7 +94,7 @@ recipe=$top/packaging/spack/spack_repo/trireme/packages/trireme/package.py
 command -v python3 >/dev/null 2>&1 &&
     ok "the Spack recipe is Python" python3 -c "compile(open('$recipe').read(), 'package.py', 'exec')"
 ok "configure has the options of the Spack recipe" sh -c "
-    sed -n 's/.*with_or_without(\"\([^\"]*\)\").*/\1/p' '$recipe' | grep . >'$work/options' &&
+    sed -n 's/^    \"\([^\"]*\)\": .*/\1/p' '$recipe' | grep . >'$work/options' &&
     '$top/configure' --help >'$work/help' &&
     while read -r option; do grep -q -- \"--with[out]*-\$option\" '$work/help' || exit 1; done <'$work/options'"
 ok "the container installs what a build needs" sh -c "

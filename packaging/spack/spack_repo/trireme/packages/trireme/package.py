@@ -1,18 +1,44 @@
+import hashlib
+import pathlib
+
 from spack_repo.builtin.build_systems.autotools import AutotoolsPackage
 
 from spack.package import *
+
+# The clone or unpacked tarball in which this recipe lies. In your site's repository, name the one to build from.
+SOURCES = pathlib.Path(ancestor(__file__, 7))
+TARBALL = SOURCES.parent / f"{SOURCES.name}.tar.xz"
+
+# Each is a variant and an option of configure, with the package that provides it.
+LIBRARIES = {
+    "libdeflate": "libdeflate",
+    "libisal": "isa-l",
+    "libzstd": "zstd",
+    "liblzma": "xz",
+    "libbz2": "bzip2",
+    "libhs": "hyperscan",
+    "hdf5": "hdf5",
+    "netcdf": "netcdf-c",
+    "parquet": "arrow",
+}
 
 
 class Trireme(AutotoolsPackage):
     """Batch map and reduce in C over MPI ranks that may die: a master elected by Raft, a replicated job
     table, a compressed shuffle. A job is an MPI job; there are no daemons and no ports."""
 
-    # The clone in which this recipe lies. In a repository of your site's, name the one that it builds from.
-    git = "file://" + ancestor(__file__, 7)
-
     license("BSD-3-Clause")
 
-    version("main", branch="main")
+    if SOURCES.name.startswith("trireme-") and TARBALL.exists():
+        # A tarball cannot contain its own checksum.
+        url = TARBALL.as_uri()
+        version(SOURCES.name.partition("-")[2], sha256=hashlib.sha256(TARBALL.read_bytes()).hexdigest())
+    else:
+        git = f"file://{SOURCES}"
+        version("main", branch="main", preferred=True)
+        version("0.3.0", commit="d8e72e4d9079ed604667c361448b349354618f3e")
+        for tool in ("autoconf", "automake", "libtool", "m4"):
+            depends_on(tool, type="build")
 
     variant("libisal", default=True, description="Read gzip inputs two to three times as fast as with zlib")
     variant("libdeflate", default=True, description="Compress two to three times as fast as with zlib alone")
@@ -22,13 +48,11 @@ class Trireme(AutotoolsPackage):
     variant("hdf5", default=True, description="Read HDF5 and NetCDF-4")
     variant("netcdf", default=True, description="Read classic NetCDF")
     variant("parquet", default=False, description="Read Parquet")
+    variant("libhs", default=False, description="A faster grep, with a shared Hyperscan or Vectorscan")
+    variant("python", default=True, description="Python and cloudpickle for the Python package")
 
     depends_on("c", type="build")
     depends_on("cxx", type="build", when="+parquet")
-    depends_on("autoconf", type="build")
-    depends_on("automake", type="build")
-    depends_on("libtool", type="build")
-    depends_on("m4", type="build")
     depends_on("pkgconfig", type="build")
 
     depends_on("mpi")
@@ -43,20 +67,22 @@ class Trireme(AutotoolsPackage):
     depends_on("hdf5@1.10.3:", when="+hdf5")
     depends_on("netcdf-c@4.6:", when="+netcdf")
     depends_on("arrow@16: +parquet +snappy +zstd +zlib +lz4", when="+parquet")
+    depends_on("hyperscan@5.4:5", when="+libhs")
+    depends_on("python@3.9:", type=("build", "run"), when="+python")
+    depends_on("py-cloudpickle@2:", type=("build", "run"), when="+python")
     depends_on("cmocka", type="test")
 
     def autoreconf(self, spec, prefix):
-        Executable("./autogen.sh")()
+        if not pathlib.Path("configure").exists():
+            Executable("./autogen.sh")()
 
     def configure_args(self):
-        return [
-            f"CC={self.spec['mpi'].mpicc}",
-            *self.with_or_without("libdeflate"),
-            *self.with_or_without("libisal"),
-            *self.with_or_without("libzstd"),
-            *self.with_or_without("liblzma"),
-            *self.with_or_without("libbz2"),
-            *self.with_or_without("hdf5"),
-            *self.with_or_without("netcdf"),
-            *self.with_or_without("parquet"),
-        ]
+        args = [f"CC={self.spec['mpi'].mpicc}"]
+        for name, package in LIBRARIES.items():
+            args += self.with_or_without(name, activation_value=lambda _: self.spec[package].prefix)
+        if self.spec.satisfies("+python"):
+            args.append(f"PYTHON={self.spec['python'].command.path}")
+        return args
+
+    def setup_run_environment(self, env):
+        env.prepend_path("PYTHONPATH", self.prefix.lib.python3.join("site-packages"))
