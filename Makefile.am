@@ -1,8 +1,8 @@
 # One Makefile. Every folder names its own files in its Makefile.inc.
 ACLOCAL_AMFLAGS = -I m4
 AM_CPPFLAGS = -I$(srcdir) -I$(srcdir)/jobs -I$(builddir)
-AM_CFLAGS = $(TRM_CFLAGS) $(HWLOC_CFLAGS) $(ZLIB_CFLAGS) $(LIBDEFLATE_CFLAGS) $(LIBZSTD_CFLAGS) $(LIBLZMA_CFLAGS)
-AM_CFLAGS += $(LIBISAL_CFLAGS) $(CMOCKA_CFLAGS) $(JUMP_CFLAGS)
+AM_CFLAGS = $(TRM_CFLAGS) $(LIBDEFLATE_CFLAGS) $(LIBZSTD_CFLAGS) $(LIBLZMA_CFLAGS) $(LIBBZ2_CFLAGS) $(LIBISAL_CFLAGS)
+AM_CFLAGS += $(HWLOC_CFLAGS) $(ZLIB_CFLAGS) $(CMOCKA_CFLAGS) $(JUMP_CFLAGS)
 AM_LDFLAGS = $(TRM_LDFLAGS)
 AM_DEFAULT_SOURCE_EXT = .c
 
@@ -63,9 +63,12 @@ include formats/Makefile.inc
 include examples/Makefile.inc
 include examples/formats/Makefile.inc
 include python/Makefile.inc
+include m4/Makefile.inc
 include packaging/Makefile.inc
 include docs/Makefile.inc
 include tests/Makefile.inc
+# Test programs contain the library's code, so they too must find a site's codecs (m4/trm_library.sh).
+LDADD += $(uninstalled_run_path)
 
 EXTRA_DIST += libtrireme.map trireme.pc.in autogen.sh .clang-format .clang-tidy .editorconfig .ci/run
 EXTRA_DIST += scripts/demo scripts/test scripts/lint scripts/lib.sh scripts/stages.sh scripts/check-includes scripts/in-debian13

@@ -32,98 +32,63 @@ AC_SEARCH_LIBS([dlopen], [dl], [], [AC_MSG_ERROR([dlopen is missing])])
 AC_SEARCH_LIBS([pthread_create], [pthread], [], [AC_MSG_ERROR([POSIX threads are missing])])
 AC_SEARCH_LIBS([log], [m])
 
-# Optional: a faster writer and reader of zlib's format.
-AC_ARG_WITH([libdeflate], [AS_HELP_STRING([--without-libdeflate], [compress with zlib only])],
-  [], [with_libdeflate=check])
-have_libdeflate=no
-AS_IF([test "x$with_libdeflate" != xno], [
-  PKG_CHECK_MODULES([LIBDEFLATE], [libdeflate], [have_libdeflate=yes],
-    [AS_IF([test "x$with_libdeflate" = xyes], [AC_MSG_ERROR([libdeflate was requested but not found])])])])
-AS_IF([test $have_libdeflate = yes], [AC_DEFINE([HAVE_LIBDEFLATE], [1], [libdeflate is there])])
+# Optional: codecs. Without its library, a file in zstd, xz or bzip2 is refused.
+TRM_LIBRARY([libdeflate], [libdeflate], [compress faster],
+  [trm_libraries=deflate trm_header=libdeflate.h trm_packages=libdeflate trm_stems=LIBDEFLATE],
+  [@%:@include <libdeflate.h>], [return !libdeflate_alloc_decompressor();])
 
-# Optional: a faster reader of gzip inputs.
-AC_ARG_WITH([libisal], [AS_HELP_STRING([--without-libisal], [read gzip inputs with zlib])], [], [with_libisal=check])
-have_libisal=0
 # Before 2.32 its code for aarch64 can call a good file corrupt (intel/isa-l issue 316).
-AS_CASE([$host_cpu], [aarch64*|arm64*], [libisal_least=2.32], [libisal_least=2.30])
-AS_IF([test "x$with_libisal" != xno], [
-  PKG_CHECK_MODULES([LIBISAL], [libisal >= $libisal_least], [have_libisal=1],
-    [AS_IF([test "x$with_libisal" = xyes], [AC_MSG_ERROR([libisal was requested, but version $libisal_least or later was not found])])])])
-AC_DEFINE_UNQUOTED([HAVE_LIBISAL], [$have_libisal], [ISA-L is there: 1, or 0])
+AS_CASE([$host_cpu], [aarch64*|arm64*], [libisal_minor=32], [libisal_minor=30])
+TRM_LIBRARY([libisal], [ISA-L 2.$libisal_minor or later], [read gzip faster],
+  [trm_libraries=isal trm_header=isa-l.h trm_headers=isa-l trm_packages=libisal trm_stems='LIBISAL ISAL ISA_L ISAMINL'],
+  [@%:@include <isa-l.h>],
+  [_Static_assert(ISAL_VERSION >= ISAL_MAKE_VERSION(2, $libisal_minor, 0), "too old"); isal_inflate_init(0);])
+
+TRM_LIBRARY([libzstd], [zstd 1.4 or later], [read and write zstd],
+  [trm_libraries=zstd trm_header=zstd.h trm_headers='zstd_*.h' trm_packages=libzstd trm_stems='LIBZSTD ZSTD'],
+  [@%:@include <zstd.h>], [_Static_assert(ZSTD_VERSION_NUMBER >= 10400, "too old"); return !ZSTD_versionNumber();])
+
+TRM_LIBRARY([liblzma], [liblzma 5.2 or later], [read xz],
+  [trm_libraries=lzma trm_header=lzma.h trm_headers=lzma trm_packages=liblzma trm_stems='LIBLZMA XZ'],
+  [@%:@include <lzma.h>], [_Static_assert(LZMA_VERSION >= 50020000, "too old"); return !lzma_version_number();])
+
+TRM_LIBRARY([libbz2], [libbz2], [read bzip2],
+  [trm_libraries=bz2 trm_header=bzlib.h trm_packages=bzip2 trm_stems='LIBBZ2 BZIP2'],
+  [@%:@include <bzlib.h>], [return BZ2_bzDecompress(0);])
 
 # Optional: Hyperscan, or its fork Vectorscan. grep loads it when an input is large enough, so nothing links it.
-AC_ARG_WITH([libhs], [AS_HELP_STRING([--without-libhs], [grep does not use Hyperscan or Vectorscan])], [], [with_libhs=check])
-have_libhs=no
-AS_IF([test "x$with_libhs" != xno], [
-  PKG_CHECK_MODULES([LIBHS], [libhs >= 5.4 libhs < 6], [have_libhs=yes],
-    [AS_IF([test "x$with_libhs" = xyes], [AC_MSG_ERROR([libhs was requested, but version 5.4 or later was not found])])])])
-AS_IF([test $have_libhs = yes], [
-  PKG_CHECK_VAR([LIBHS_DIR], [libhs], [libdir])
-  LIBHS_CFLAGS="$LIBHS_CFLAGS -DLIBHS_DIR=\\\"$LIBHS_DIR\\\""], [LIBHS_CFLAGS=])
+TRM_LIBRARY([libhs], [Hyperscan or Vectorscan 5.4 or later], [grep with Hyperscan],
+  [trm_libraries=hs trm_header=hs.h trm_headers='hs_*.h' trm_packages=libhs trm_stems='HYPERSCAN VECTORSCAN' trm_user=module],
+  [@%:@include <hs.h>], [_Static_assert(HS_MAJOR == 5 && HS_MINOR >= 4, "another version"); return !hs_version();])
+AC_ARG_VAR([LIBHS_DIR], [the directory from which grep loads libhs, if not where it was found])
+AS_IF([test $have_libhs = 1], [LIBHS_CFLAGS="$LIBHS_CFLAGS -DLIBHS_DIR=\\\"${LIBHS_DIR:-$libdir_libhs}\\\""])
 
-# Optional: formats in which inputs are read; without its library a file is refused.
-dnl TRM_FORMAT(LIBRARY, the same in capitals, FORMAT, what looks for it and sets have_LIBRARY=1)
-formats=gzip
-AS_IF([test $have_libisal = 1], [formats="gzip by ISA-L"])
-m4_define([TRM_FORMAT], [
-  AC_ARG_WITH([$1], [AS_HELP_STRING([--without-$1], [build without $3 support])], [], [with_$1=check])
-  have_$1=0
-  AS_IF([test "x$with_$1" != xno], [
-    $4
-    AS_IF([test "x$with_$1$have_$1" = xyes0], [AC_MSG_ERROR([$1 was requested but not found])])])
-  AS_IF([test $have_$1 = 1], [formats="$formats, $3"])
-  AC_DEFINE_UNQUOTED([HAVE_$2], [$have_$1], [$1 is there: 1, or 0])])
-TRM_FORMAT([libzstd], [LIBZSTD], [zstd], [PKG_CHECK_MODULES([LIBZSTD], [libzstd >= 1.4.0], [have_libzstd=1], [:])])
-TRM_FORMAT([liblzma], [LIBLZMA], [xz], [PKG_CHECK_MODULES([LIBLZMA], [liblzma >= 5.2], [have_liblzma=1], [:])])
-TRM_FORMAT([libbz2], [LIBBZ2], [bzip2], [AC_CHECK_HEADER([bzlib.h], [
-  AC_CHECK_LIB([bz2], [BZ2_bzDecompress], [have_libbz2=1 LIBBZ2_LIBS=-lbz2])])])
-AC_SUBST([LIBBZ2_LIBS])
+# Optional: modules that read file formats. Only they are linked with these libraries.
+TRM_LIBRARY([hdf5], [HDF5 1.10.3 or later], [read HDF5 and NetCDF-4],
+  [trm_libraries=hdf5 trm_header=hdf5.h trm_headers='H5*.h' trm_packages='hdf5-serial hdf5' trm_stems=HDF5 trm_user=module
+   trm_tools='h5cc h5pcc' trm_tool_args=-show trm_test_cflags=$MPI_CFLAGS],
+  [@%:@include <hdf5.h>], [_Static_assert(H5_VERSION_GE(1, 10, 3), "too old"); return H5open();])
 
-# Optional: modules that read arrays. Only they are linked with these libraries.
-TRM_FORMAT([hdf5], [HDF5], [HDF5 and NetCDF-4], [
-  PKG_CHECK_MODULES([HDF5], [hdf5-serial >= 1.10.3], [have_hdf5=1], [
-    PKG_CHECK_MODULES([HDF5], [hdf5 >= 1.10.3], [have_hdf5=1], [:])])])
-AM_CONDITIONAL([HAVE_HDF5], [test $have_hdf5 = 1])
-TRM_FORMAT([netcdf], [NETCDF], [classic NetCDF], [PKG_CHECK_MODULES([NETCDF], [netcdf >= 4.6], [have_netcdf=1], [:])])
-AM_CONDITIONAL([HAVE_NETCDF], [test $have_netcdf = 1])
+TRM_LIBRARY([netcdf], [NetCDF 4.6 or later], [read classic NetCDF],
+  [trm_libraries=netcdf trm_header=netcdf.h trm_headers='netcdf_*.h' trm_packages=netcdf trm_stems='NETCDF NETCDF_C' trm_user=module
+   trm_tools=nc-config trm_tool_args='--cflags --libs'],
+  [@%:@include <netcdf.h>
+   @%:@include <netcdf_meta.h>],
+  [_Static_assert(NC_VERSION_MAJOR * 100 + NC_VERSION_MINOR >= 406, "too old"); return !nc_inq_libvers();])
 
-# Optional: the module that reads Parquet. A prefix is used for it alone, because conda's also has a zlib and more.
-AC_ARG_WITH([parquet], [AS_HELP_STRING([--with-parquet@<:@=PREFIX@:>@],
-  [read Parquet with libparquet 16 or later @<:@default: if pkg-config finds it@:>@])], [], [with_parquet=check])
-have_parquet=0
-AS_CASE([$with_parquet],
-  [no], [],
-  [yes|check], [PKG_CHECK_MODULES([PARQUET], [parquet >= 16], [have_parquet=1], [:])],
-  [parquet_prefix=$(cd "$with_parquet" && pwd) || AC_MSG_ERROR([--with-parquet: $with_parquet is not a directory])
-   for parquet_libdir in lib lib64 "lib/$($CC -print-multiarch 2>/dev/null)"; do
-     AS_IF([test -e "$parquet_prefix/$parquet_libdir/libparquet.so"], [have_parquet=1; break])
-   done
-   PARQUET_CFLAGS="-I$parquet_prefix/include" PARQUET_LIBS="-L$parquet_prefix/$parquet_libdir -lparquet -larrow"])
-AS_IF([test $have_parquet = 1], [
-  dnl Warnings in its headers are not ours, and executors must find it without LD_LIBRARY_PATH.
-  parquet_flags=$(echo " $PARQUET_CFLAGS " | sed 's| -I/usr/include | |g; s| -I| -isystem |g')
-  PARQUET_LIBS=$(echo " $PARQUET_LIBS" | sed ['s| -L\([^ ]*\)|& -Wl,-rpath,\1|g'])
-  AC_LANG_PUSH([C++])
-  AC_MSG_CHECKING([whether $CXX can use libparquet 16 or later])
-  have_parquet=0 parquet_standard=no plain_cxxflags=$CXXFLAGS
-  for standard in c++20 c++17; do
-    PARQUET_CFLAGS="$parquet_flags -std=$standard"
-    CXXFLAGS="$plain_cxxflags $PARQUET_CFLAGS"
-    AC_COMPILE_IFELSE([AC_LANG_SOURCE([[#include <parquet/parquet_version.h>
-      #include <parquet/types.h>
-      static_assert(PARQUET_VERSION_MAJOR >= 16, "earlier versions misread some files");]])],
-      [have_parquet=1 parquet_standard="with $standard" formats="$formats, Parquet"])
-    test $have_parquet = 0 || break
-  done
-  CXXFLAGS=$plain_cxxflags
-  AC_MSG_RESULT([$parquet_standard])
-  AC_LANG_POP([C++])])
-AS_IF([test $have_parquet = 0], [
-  PARQUET_CFLAGS= PARQUET_LIBS=
-  AS_CASE([$with_parquet], [no|check], [], [
-    AC_MSG_ERROR([Parquet was requested, but libparquet 16 or later, or a C++ compiler for it, was not found: see config.log])])])
-AC_DEFINE_UNQUOTED([HAVE_PARQUET], [$have_parquet], [libparquet is there: 1, or 0])
-AM_CONDITIONAL([HAVE_PARQUET], [test $have_parquet = 1])
+AC_LANG_PUSH([C++])
+plain_cxxflags=$CXXFLAGS CXXFLAGS="$CXXFLAGS -std=c++20"
+AC_COMPILE_IFELSE([AC_LANG_SOURCE([@%:@include <span>])], [cxx_standard=-std=c++20], [cxx_standard=-std=c++17])
+CXXFLAGS=$plain_cxxflags
+TRM_LIBRARY([parquet], [libparquet 16 or later with a C++ compiler], [read Parquet],
+  [trm_libraries='parquet arrow' trm_header=parquet/types.h trm_packages=parquet trm_stems='PARQUET ARROW' trm_user=c++-module
+   trm_test_cflags=$cxx_standard],
+  [@%:@include <parquet/parquet_version.h>
+   @%:@include <parquet/types.h>],
+  [static_assert(PARQUET_VERSION_MAJOR >= 16, "earlier versions misread some files");
+   return parquet::TypeToString(parquet::Type::INT32).empty();])
+AS_IF([test $have_parquet = 1], [PARQUET_CFLAGS="$PARQUET_CFLAGS $cxx_standard"])
+AC_LANG_POP([C++])
 
 # Optional: headers alone, for what the launcher of Open MPI 5 tells its ranks of each other's deaths.
 PKG_CHECK_MODULES([PMIX], [pmix >= 4], [AC_DEFINE([HAVE_PMIX], [1], [headers of PMIx are there])], [PMIX_CFLAGS=])
@@ -182,6 +147,12 @@ AS_IF([test "x$prefix" = xNONE], [python_prefix=$ac_default_prefix], [python_pre
 python_site=$($PYTHON -c 'import site; print(*site.getsitepackages(), site.getusersitepackages(), sep="\n")' |
   sed -n "s|^$python_prefix/lib/||p" | head -n 1)
 AC_SUBST([pythonsitedir], ["\${prefix}/lib/${python_site:-python3/site-packages}"])
+AS_IF([test "$PYTHON" = :], [python_state="none: the package needs Python 3.9 or later, and cloudpickle"],
+  [$PYTHON -c 'import cloudpickle' 2>&AS_MESSAGE_LOG_FD], [python_state="$PYTHON, with cloudpickle"],
+  [python_state="$PYTHON lacks cloudpickle, which the package needs: $PYTHON -m pip install cloudpickle"])
+
+# The module file names the environment modules of the build.
+AC_SUBST([build_modules], [$(echo "$LOADEDMODULES" | tr : '\n' | grep -Ev '^trireme(/|$)' | xargs)])
 AC_OUTPUT
 
 cat <<SUMMARY
@@ -189,13 +160,14 @@ cat <<SUMMARY
   trireme $PACKAGE_VERSION
     compiler        $CC $CFLAGS
     MPI             ${MPI_LIBS:-the compiler's own}
-    codecs          zlib$(test $have_libdeflate = yes && echo ", written and read by libdeflate")
-    inputs          plain, $formats
-    grep            Hyperscan: $have_libhs
+    modules         ${build_modules:-none}
     tests           cmocka: $have_cmocka, fuzz: ${enable_fuzz:-no}
     sanitizers      $sanitizers
     coverage        ${enable_coverage:-no}
     prefix          $prefix
-    Python package  $pythonsitedir
+    Python          $python_state
+    Python package  $prefix/${pythonsitedir#*/}
+
+  optional libraries$trm_summary
 
 SUMMARY

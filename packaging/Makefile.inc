@@ -8,7 +8,7 @@ modulefiledir = $(datadir)/modulefiles/trireme
 modulefile_DATA = packaging/$(VERSION)
 CLEANFILES += packaging/$(VERSION)
 packaging/$(VERSION): packaging/modulefile.in Makefile
-	$(AM_V_GEN)$(MKDIR_P) packaging && $(relocate) \
+	$(AM_V_GEN)$(MKDIR_P) packaging && $(relocate) -e 's|@modules@|$(build_modules)|' \
 	    -e "s|@to_prefix@|`$(relative)='$(modulefiledir)' '$(prefix)'`|" $(srcdir)/packaging/modulefile.in >$@
 
 # For find_package(Trireme).
@@ -25,11 +25,11 @@ $(cmake_DATA): $(cmake_templates) Makefile
 bashcompletiondir = $(datadir)/bash-completion/completions
 zshcompletiondir = $(datadir)/zsh/site-functions
 EXTRA_DIST += packaging/completion
-install-data-local: install-tool-sources
+install-data-local: install-tool-sources install-run-links
 	$(MKDIR_P) "$(DESTDIR)$(bashcompletiondir)" "$(DESTDIR)$(zshcompletiondir)"
 	$(INSTALL_DATA) $(srcdir)/packaging/completion "$(DESTDIR)$(bashcompletiondir)/trireme"
 	$(INSTALL_DATA) $(srcdir)/packaging/completion "$(DESTDIR)$(zshcompletiondir)/_trireme"
-uninstall-local: uninstall-tool-sources
+uninstall-local: uninstall-tool-sources uninstall-run-links
 	rm -f "$(DESTDIR)$(bashcompletiondir)/trireme" "$(DESTDIR)$(zshcompletiondir)/_trireme"
 
 # `make portable`: one directory, packed, to be copied into a home directory on a cluster. It brings the libraries
@@ -38,6 +38,7 @@ portable = trireme-$(VERSION)-$(host_cpu)
 portable: all
 	rm -rf portable.tmp $(portable)
 	$(MAKE) install DESTDIR="$(abs_builddir)/portable.tmp"
+	rm -rf "portable.tmp$(run_links)"
 	mv "portable.tmp$(prefix)" $(portable)
 	rm -rf portable.tmp
 	ldd .libs/libtrireme.so | awk '/libhwloc|libdeflate|libisal|libzstd|liblzma|libbz2/ { print $$3 }' | \

@@ -24,7 +24,7 @@
 #define WRITE_WAIT_S 10u /* bounds a hung write: others wait for this process to die */
 
 static const char libraries[] = "zlib"
-#ifdef HAVE_LIBDEFLATE
+#if HAVE_LIBDEFLATE
                                 ", libdeflate"
 #endif
 #ifdef HAVE_LIBZSTD

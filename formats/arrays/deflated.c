@@ -3,13 +3,13 @@
 #include "deflated.h"
 
 #include <zlib.h>
-#ifdef HAVE_LIBDEFLATE
+#if HAVE_LIBDEFLATE
 #include <libdeflate.h>
 #endif
 
 bool deflated_expand(void *out, size_t out_len, const void *in, size_t in_len)
 {
-#ifdef HAVE_LIBDEFLATE
+#if HAVE_LIBDEFLATE
     struct libdeflate_decompressor *state = libdeflate_alloc_decompressor();
     if (state) {
         enum libdeflate_result result = libdeflate_zlib_decompress(state, in, in_len, out, out_len, NULL);

@@ -5,7 +5,7 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <zlib.h>
-#ifdef HAVE_LIBDEFLATE
+#if HAVE_LIBDEFLATE
 #include <libdeflate.h>
 #endif
 #if HAVE_LIBZSTD
@@ -16,7 +16,7 @@
 #define ZLIB_MEM_LEVEL 8
 
 struct trm_codec {
-#ifdef HAVE_LIBDEFLATE
+#if HAVE_LIBDEFLATE
     struct libdeflate_compressor *compressor; /* NULL: zlib does the work */
     struct libdeflate_decompressor *decompressor;
 #endif
@@ -45,7 +45,7 @@ trm_status trm_codec_create(trm_codec **out, trm_codec_backend backend, int leve
     if (!self)
         return trm_err_set(err, TRM_ENOMEM, "no memory for a codec");
     trm_status status = TRM_OK;
-#ifdef HAVE_LIBDEFLATE
+#if HAVE_LIBDEFLATE
     if (backend == TRM_CODEC_BACKEND_BEST) {
         self->compressor = libdeflate_alloc_compressor(level);
         self->decompressor = libdeflate_alloc_decompressor();
@@ -66,7 +66,7 @@ void trm_codec_destroy(trm_codec *self)
 {
     if (!self)
         return;
-#ifdef HAVE_LIBDEFLATE
+#if HAVE_LIBDEFLATE
     if (self->compressor)
         libdeflate_free_compressor(self->compressor);
     if (self->decompressor)
@@ -85,7 +85,7 @@ void trm_codec_destroy(trm_codec *self)
 
 size_t trm_codec_compress(trm_codec *self, const void *raw, size_t raw_len, void *out, size_t out_bytes)
 {
-#ifdef HAVE_LIBDEFLATE
+#if HAVE_LIBDEFLATE
     if (self->compressor)
         return libdeflate_zlib_compress(self->compressor, raw, raw_len, out, out_bytes);
 #endif
@@ -124,7 +124,7 @@ static trm_status decompress_zlib(trm_codec *self, const void *stored, size_t st
 trm_status trm_codec_decompress(trm_codec *self, const void *stored, size_t stored_len, void *out,
                                 size_t raw_len, trm_err *err)
 {
-#ifdef HAVE_LIBDEFLATE
+#if HAVE_LIBDEFLATE
     if (self->decompressor) {
         size_t used = 0;
         if (libdeflate_zlib_decompress_ex(self->decompressor, stored, stored_len, out, raw_len, &used,

@@ -78,7 +78,7 @@ if HAVE_MPICH
 check_PROGRAMS += tests/cluster/trireme_mpich
 tests_cluster_trireme_mpich_SOURCES = cli/main.c runtime/mpi/transport_mpi.c
 tests_cluster_trireme_mpich_CPPFLAGS = $(AM_CPPFLAGS) $(MPICH_CFLAGS)
-tests_cluster_trireme_mpich_LDFLAGS = $(kernel_host_ldflags) -Wl,--as-needed -Wl,-u,trm_private_farm_map
+tests_cluster_trireme_mpich_LDFLAGS = $(kernel_host_ldflags) -Wl,--as-needed -Wl,-u,trm_private_farm_map $(uninstalled_run_path)
 tests_cluster_trireme_mpich_LDADD = $(MPICH_LIBS) libtrm.la
 endif
 check_PROGRAMS += tests/cluster/committed tests/cluster/hold_lock

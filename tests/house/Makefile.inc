@@ -13,3 +13,5 @@ dist_check_SCRIPTS += tests/house/glibc.sh tests/house/distributions.sh
 all_tests += tests/house/glibc.sh tests/house/distributions.sh
 dist_check_SCRIPTS += tests/house/lint.sh
 all_tests += tests/house/lint.sh
+dist_check_SCRIPTS += tests/house/libraries.sh
+all_tests += tests/house/libraries.sh
