@@ -143,7 +143,7 @@ choose_place() {
 tree_files() {
     (cd "$top" && find . \
         \( -name .git -o -type d -path './build*' -o -type d -name '_*' -o -name autom4te.cache -o -name .libs -o -name .deps \) -prune -o \
-        \( -path './m4/*' -o -path './config*' -o -path ./Makefile -o -path ./Makefile.in -o -path ./aclocal.m4 \
+        \( -path ./m4/libtool.m4 -o -path './m4/lt*.m4' -o -path './config*' -o -path ./Makefile -o -path ./Makefile.in -o -path ./aclocal.m4 \
         -o -path ./libtool -o -path ./stamp-h1 -o -path ./trireme.pc -o -name '*.o' -o -name '*.lo' -o -name '*.la' \
         -o -name '*.log' -o -name '*.trs' \) ! -path ./configure.ac -o \
         -type f \( ! -perm /100 -o -exec grep -qI '^#!' {} \; ! -exec grep -q 'enerated by libtool' {} \; \) -print) | sort
