@@ -73,7 +73,7 @@ nobase_dist_doc_DATA += docs/internals/testing.md
 # The sources that the pages link to, besides those of examples/. The tools' lists of sources overlap, and
 # install(1) refuses a file that is named twice, hence the patterns.
 nobase_dist_doc_DATA += jobs/trireme.h jobs/trireme_format.h
-tool_folders = kernels kernels/collapse kernels/grep kernels/group kernels/join
+tool_folders = kernels kernels/collapse kernels/grep kernels/group kernels/join kernels/stream
 install-tool-sources:
 	for folder in $(tool_folders); do $(MKDIR_P) "$(DESTDIR)$(docdir)/$$folder" && \
 	    $(INSTALL_DATA) $(srcdir)/$$folder/*.[ch] "$(DESTDIR)$(docdir)/$$folder" || exit 1; done

@@ -1,6 +1,6 @@
 /* STATE/named-files: checksums of the files and variables that --map, --combine and --reduce name indirectly
  * (jobs/plan/command_names.h). Files whose paths are written out are part of the job's identity instead
- * (kernels/stream_files.h), which all hosts must agree on and which cannot grow without making stored jobs
+ * (kernels/stream/stream_files.h), which all hosts must agree on and which cannot grow without making stored jobs
  * other jobs.
  *
  *   u32 magic "TRMN" · u32 version · entries: u32 CRC-32C of option and word · u32 of the content · u32

@@ -2,7 +2,7 @@
 #ifndef TRM_KERNELS_STREAM_FILES_H
 #define TRM_KERNELS_STREAM_FILES_H
 
-#include "program.h"
+#include "../program.h"
 
 #include <limits.h>
 #include <sys/stat.h>

@@ -5,10 +5,10 @@
  * key, up to the first tab, and the rest. The rest keeps its tab: reduce gets the very lines that map wrote.
  */
 #define _GNU_SOURCE
-#include "csv_cells.h"
-#include "header_echo.h"
-#include "program.h"
+#include "../program.h"
 #include "stream_files.h"
+#include "stream_headers.h"
+#include "stream_reducers.h"
 
 #include <trireme.h>
 
@@ -36,31 +36,16 @@ TRM_PARAM(uint64_t, files, 0, "set automatically: a checksum of the files that t
 TRM_PARAM(const char *, shell, "/bin/sh", "the shell that runs the commands; bash is bash with pipefail");
 TRM_PARAM(uint64_t, maps, 0, "set automatically: a checksum of all that the maps' output depends on");
 
-static const struct ready_made {
-    const char *name, *value; /* value: a row format */
-    void (*fold)(void *into, const void *value);
-} ready_made[] = {{"count", "u", trm_sum},
-                  {"sum", "f", trm_sum},
-                  {"min", "f", trm_min},
-                  {"max", "f", trm_max},
-                  {"mean", "fu", trm_sum}};
-
-static const struct ready_made *ready; /* the built-in reduce in use, or NULL */
-static const char *commands[3];        /* map, reduce, combine; "": there is none */
-static bool whole_files, blocks;       /* record type; if neither: --records, without final newline */
-static const char *delimiter;          /* appended to each record sent to the map */
-static size_t delimiter_len;           /* 0 for fixed-size records */
-static bool begun;                     /* this task has started a program, which may have exited */
-static char file[PATH_MAX];            /* the current input file */
-static size_t record_bytes;            /* 0: records have no fixed size */
-static char *columns;                  /* its column names (--header), or NULL */
-static bool awaits_first;              /* the program was given those, and has written no line yet */
-static bool repeats_columns;           /* the job's first process was given them too */
-static char *first_columns;            /* of the first file, or NULL */
-static trm_field input_header;         /* without --map: the header that a line may repeat */
-static bool warned_of_null;
-static bool paths;           /* --records path */
-static uint64_t files_stamp; /* hash of sizes and mtimes of the files in `files` */
+static const char *commands[3];  /* map, reduce, combine; "": there is none */
+static bool whole_files, blocks; /* record type; if neither: --records, without final newline */
+static const char *delimiter;    /* appended to each record sent to the map */
+static size_t delimiter_len;     /* 0 for fixed-size records */
+static bool begun;               /* this task has started a program, which may have exited */
+static char file[PATH_MAX];      /* the current input file */
+static size_t record_bytes;      /* 0: records have no fixed size */
+static trm_field input_header;   /* without --map: the header that a line may repeat */
+static bool paths;               /* --records path */
+static uint64_t files_stamp;     /* hash of sizes and mtimes of the files in `files` */
 
 /* Runs a map ($0) and its combiner ($1). It collects each exit status itself, because the shell reports only
  * that of a pipeline's last command. */
@@ -150,88 +135,11 @@ static void take_pairs(trm_task *task, text *self, bool all)
         trm_fail(task, "the output of '%.300s' ends in the middle of a pair", commands[task->reducing]);
 }
 
-static void emit_number(trm_task *task, const trm_field *key, const trm_field *value)
-{
-    double number;
-    if (!trm_field_try_f64(task, value, &number)) {
-        if (!trm_field_is_null(value))
-            trm_field_f64(task, value); /* fails, and says why */
-        if (!warned_of_null)
-            trm_warning(task,
-                        "--reduce %s left out lines with a missing value, such as one with the key \"%.*s\"",
-                        reduce, (int)(key->len < 80 ? key->len : 80), key->data);
-        warned_of_null = true;
-        return;
-    }
-    struct {
-        double sum;
-        uint64_t count;
-    } one = {number, 1};
-    trm_emit(task, key->data, key->len, &one, ready->value[1] ? sizeof one : sizeof number);
-}
-
-static int write_mean(trm_task *task, const void *key, size_t key_len, trm_records *values)
-{
-    const void *all = trm_next(values)->value;
-    double mean = *(const double *)all / (double)((const uint64_t *)all)[1];
-    trm_emit(task, key, key_len, &mean, sizeof mean);
-    return 0;
-}
-
-/* Takes a line for a built-in reduce of numbers. Skips blank lines, and comments without a tab. */
-static void fold_line(trm_task *task, const char *line, size_t len)
-{
-    size_t mark = len >= 3 && memcmp(line, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
-    line += mark;
-    len -= mark;
-    while (len && line[len - 1] == '\r')
-        len--;
-    const char *tab = memchr(line, '\t', len);
-    if (strspn(line, " \t\r") >= len || (!tab && (*line == '#' || *line == '%')))
-        return;
-    if (!tab) {
-        trm_fail(task, "no number after a tab, for --reduce %s: \"%.200s\"", reduce, line);
-        return;
-    }
-    trm_field key = {.data = line, .len = (size_t)(tab - line)};
-    emit_number(task, &key, &(trm_field){.data = tab + 1, .len = len - key.len - 1, .column = 1});
-}
-
-/* A built-in reduce without a map takes the first two fields of CSV. */
-static int map_row(trm_task *task, const trm_record *line)
-{
-    const trm_parsed *row = trm_fields(task, line);
-    if (row->count == 1)
-        trm_emit_u64(task, row->field->data, row->field->len, 1);
-    else
-        emit_number(task, row->field, &row->field[1]);
-    return 0;
-}
-
-/* Whether to leave out the first line of a program that was given the header. */
-static bool is_surplus_header(trm_task *task, const char *line)
-{
-    header_echo echo = echo_of(columns, line);
-    bool is_repeated = task->joined && (task->index || repeats_columns);
-    if (echo == ECHO_NONE || (!reduce[0] && !is_repeated))
-        return false;
-    if (!reduce[0] && echo == ECHO_CERTAIN && repeats_columns && !per_file) {
-        trm_warning(task, "several processes of --map were given the header, and the copies that those after "
-                          "the first wrote were left out");
-        return true;
-    }
-    trm_warning(task,
-                "each process of --map is given the header, and the line \"%.80s\" that seems to come from "
-                "it was kept as data: to leave it out, end the command with `| sed 1d`%s",
-                line, reduce[0] ? "" : ", or use one process with --tasks 1");
-    return false;
-}
-
 static void emit_line(trm_task *task, char *line, size_t len)
 {
     if (awaits_first) {
         awaits_first = false;
-        if (is_surplus_header(task, line))
+        if (is_surplus_header(task, line, reduce, per_file))
             return;
     }
     if (task->reducing || !reduce[0]) {
@@ -563,13 +471,6 @@ static void set_variables(trm_task *task)
     setenv("mapred_task_id", id, 1);
 }
 
-static const char *current_header(trm_task *task)
-{
-    const char *header = trm_header(task, 0);
-    bool has_mark = header && strncmp(header, "\xef\xbb\xbf", 3) == 0; /* which is no part of a name */
-    return has_mark ? header + 3 : header;
-}
-
 static int begin(trm_task *task)
 {
     abandon();
@@ -632,31 +533,6 @@ static void emit_unless_header(trm_task *task, char *line, size_t len)
         trm_warning(task, "the input repeats its header \"%.80s\"; such lines were left out", line + mark);
     else
         emit_line(task, line, len);
-}
-
-/* As in tables, a single name or a line of numbers may also be data. */
-static bool has_several_names(const char *header)
-{
-    return header && strpbrk(header, "\t,;") && header[strspn(header, "0123456789.-\t,;\r")];
-}
-
-/* Like map_row, for the rows of a file with a format. */
-static int fold_rows(trm_task *task, const trm_record *block, size_t width)
-{
-    if (ready != ready_made && width < 2)
-        trm_refuse_input(task, "--reduce %s needs a key and a number, but input '%s' has one column", reduce,
-                         block->path);
-    for (char *at = block->data; at < block->data + block->len;) {
-        trm_field key = next_cell(&at, 0);
-        if (ready == ready_made)
-            trm_emit_u64(task, key.data, key.len, 1);
-        for (uint32_t column = 1; column < width; column++) {
-            trm_field cell = next_cell(&at, column);
-            if (column == 1 && ready != ready_made)
-                emit_number(task, &key, &cell);
-        }
-    }
-    return 0;
 }
 
 /* A file's process ends within its record, so that a failure is blamed on the right file. */
