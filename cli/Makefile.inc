@@ -69,7 +69,6 @@ libtrm_la_SOURCES += cli/farm/farm_watch.c cli/farm/farm_watch.h
 libtrm_la_SOURCES += cli/farm/farm_work.c cli/farm/farm_work.h
 libtrm_la_SOURCES += cli/farm/upgrade/old_farm.c cli/farm/upgrade/old_farm.h
 libtrm_la_SOURCES += cli/farm/upgrade/old_formats.c cli/farm/upgrade/old_formats.h
-libtrm_la_SOURCES += cli/lists/shell.h
 libtrm_la_SOURCES += cli/parent.c cli/parent.h
 
 libtrm_la_SOURCES += cli/queue/cancel_command.c

@@ -57,6 +57,9 @@ libtrm_la_SOURCES += jobs/model/decimal_digits.c jobs/model/decimal_digits.h
 libtrm_la_SOURCES += jobs/model/needs.h
 libtrm_la_SOURCES += jobs/model/number_text.c jobs/plan/text_encoding.c jobs/plan/text_encoding.h
 
+libtrm_la_SOURCES += jobs/commands/shell.h
+libtrm_la_SOURCES += jobs/commands/shell_tokens.c jobs/commands/shell_tokens.h
+
 libtrm_la_SOURCES += jobs/farm/farm_names.c jobs/farm/farm_names.h
 libtrm_la_SOURCES += jobs/farm/farm_runs.c jobs/farm/farm_runs.h
 libtrm_la_SOURCES += jobs/farm/farm_stamps.c jobs/farm/farm_stamps.h

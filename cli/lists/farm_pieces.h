@@ -4,7 +4,7 @@
 #define TRM_CLI_FARM_FARM_PIECES_H
 
 #include "cli/lists/farm_values.h"
-#include "cli/lists/shell.h"
+#include "jobs/commands/shell.h"
 
 typedef struct trm_farm_piece {
     trm_span text;

@@ -12,6 +12,7 @@ jobs_tests += tests/unit/jobs/test_params
 jobs_tests += tests/unit/jobs/test_queue_files
 jobs_tests += tests/unit/jobs/test_queue_table
 jobs_tests += tests/unit/jobs/test_row
+jobs_tests += tests/unit/jobs/test_shell_tokens
 jobs_tests += tests/unit/jobs/test_input_faults
 tests_unit_jobs_test_input_faults_LDFLAGS = $(one_failure_ldflags) -Wl,--wrap=pread,--wrap=trm_input_file_open
 jobs_tests += tests/unit/jobs/test_plan_splits

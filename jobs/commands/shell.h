@@ -1,7 +1,7 @@
 /* shell: tracks the quoting in effect at each position of an sh command, so that farm_template.c can insert a
  * variable as a single word. A bug here can split a value into words, but cannot execute it. */
-#ifndef TRM_CLI_FARM_SHELL_H
-#define TRM_CLI_FARM_SHELL_H
+#ifndef TRM_JOBS_COMMANDS_SHELL_H
+#define TRM_JOBS_COMMANDS_SHELL_H
 
 #include <stdbool.h>
 #include <string.h>
