@@ -57,6 +57,8 @@ libtrm_la_SOURCES += jobs/model/decimal_digits.c jobs/model/decimal_digits.h
 libtrm_la_SOURCES += jobs/model/needs.h
 libtrm_la_SOURCES += jobs/model/number_text.c jobs/plan/text_encoding.c jobs/plan/text_encoding.h
 
+libtrm_la_SOURCES += jobs/commands/child_program.c jobs/commands/child_program.h
+libtrm_la_SOURCES += jobs/commands/farm_tasks.h
 libtrm_la_SOURCES += jobs/commands/shell.h
 libtrm_la_SOURCES += jobs/commands/shell_tokens.c jobs/commands/shell_tokens.h
 

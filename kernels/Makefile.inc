@@ -31,9 +31,11 @@ kernel_LTLIBRARIES += kernels/sort.la
 kernels_sort_la_SOURCES = kernels/sort_lines.c kernels/fields.h kernels/long_keys.h kernels/sort_key.h
 kernels_sort_la_LDFLAGS = $(kernel_ldflags)
 kernel_LTLIBRARIES += kernels/stream.la
-kernels_stream_la_SOURCES = kernels/stream/stream.c kernels/stream/stream_files.h kernels/program.h
+kernels_stream_la_SOURCES = kernels/stream/stream.c kernels/stream/stream_files.h
 kernels_stream_la_SOURCES += kernels/stream/stream_headers.c kernels/stream/stream_headers.h kernels/stream/header_echo.h
 kernels_stream_la_SOURCES += kernels/stream/stream_reducers.c kernels/stream/stream_reducers.h kernels/stream/csv_cells.h
+# The library does not export these.
+kernels_stream_la_SOURCES += jobs/commands/child_program.c jobs/commands/shell_tokens.c runtime/base/clock.c
 kernels_stream_la_LDFLAGS = $(kernel_ldflags)
 kernel_LTLIBRARIES += kernels/top.la
 kernels_top_la_SOURCES = kernels/top.c kernels/fields.h kernels/field_values.h kernels/exact_column.h

@@ -5,7 +5,7 @@
  * key, up to the first tab, and the rest. The rest keeps its tab: reduce gets the very lines that map wrote.
  */
 #define _GNU_SOURCE
-#include "../program.h"
+#include "jobs/commands/child_program.h"
 #include "stream_files.h"
 #include "stream_headers.h"
 #include "stream_reducers.h"
@@ -14,9 +14,11 @@
 
 #include <inttypes.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 
 #define PIPE_BYTES (256u << 10)
 
@@ -213,7 +215,7 @@ static int take(trm_task *task, int output, text *into, void (*use)(trm_task *ta
         fprintf(stderr, "no memory for a line of more than %zu bytes\n", into->end);
         return -1;
     }
-    into->end += program_take(&running, output, into->data + into->end, PIPE_BYTES);
+    into->end += trm_program_take(&running, output, into->data + into->end, PIPE_BYTES);
     use(task, false);
     return 0;
 }
@@ -223,7 +225,7 @@ static void give(const char **data, size_t *len)
 {
     ssize_t wrote = write(running.fd[0], *data, *len);
     if (wrote < 0 && errno != EAGAIN && errno != EINTR)
-        program_close(&running.fd[0]);
+        trm_program_close(&running.fd[0]);
     *data += wrote > 0 ? wrote : 0;
     *len -= wrote > 0 ? (size_t)wrote : 0;
 }
@@ -232,7 +234,7 @@ static void give(const char **data, size_t *len)
 static int exchange(trm_task *task, const char **data, size_t *len)
 {
     bool moves[3];
-    program_wait(&running, *len, moves);
+    trm_program_wait(&running, *len, moves);
     if (moves[0])
         give(data, len);
     if (moves[1] && take(task, 1, &from, take_output))
@@ -264,7 +266,7 @@ static int start(const trm_task *task)
     const char *strict[] = {shell, "-o", "pipefail", "-c", script, command, combiner, NULL};
     const char **arguments = strcmp(shell, "bash") == 0 ? strict : plain;
     signal(SIGPIPE, SIG_IGN); /* this process only: the program keeps SIGPIPE */
-    int error = program_begin(&running, (char **)(uintptr_t)arguments, true);
+    int error = trm_program_begin(&running, (char **)(uintptr_t)arguments, true);
     if (error) {
         fprintf(stderr, "cannot start a process for '%s': %s\n", command, strerror(error));
         return -1;
@@ -280,8 +282,8 @@ static int start(const trm_task *task)
 static void abandon(void)
 {
     if (running.pid) {
-        program_signal(&running, SIGKILL);
-        program_end(&running);
+        trm_program_signal(&running, SIGKILL);
+        trm_program_end(&running);
     }
     from.begin = from.end = words.begin = words.end = to.begin = to.end = 0;
     from.searched = words.searched = 0;
@@ -303,16 +305,16 @@ static int finish(trm_task *task)
         return 0;
     if (flush(task))
         return -1;
-    program_close(&running.fd[0]);
+    trm_program_close(&running.fd[0]);
     while (running.fd[1] >= 0 || running.fd[2] >= 0)
         if (exchange(task, &none, &nothing))
             return -1;
     take_output(task, true);
     take_words(task, true);
     const char *command = commands[task->reducing];
-    int status = program_end(&running);
-    bool left = program_kill_rest(&running, 0);
-    if (!status && left && program_lost_work(&running, shell, command))
+    int status = trm_program_end(&running);
+    bool left = trm_program_kill_rest(&running, 0);
+    if (!status && left && trm_program_lost_work(&running, shell, command))
         return trm_fail(task, "'%.300s': " PROGRAM_REST_KILLED, command);
     if (!status && left)
         trm_warning(task, "'%.100s': " PROGRAM_HELPERS_KILLED, command);
@@ -321,10 +323,10 @@ static int finish(trm_task *task)
     const char *of = (per_file || whole_files) && !paths && !task->reducing ? file : "";
     if (WIFSIGNALED(status))
         trm_fail(task, "%.400s%s'%.300s' was killed by signal %d (%s)%s", of, *of ? ": " : "", command,
-                 WTERMSIG(status), strsignal(WTERMSIG(status)), program_memory_note("; "));
+                 WTERMSIG(status), strsignal(WTERMSIG(status)), trm_program_memory_note("; "));
     else
         trm_fail(task, "%.400s%s'%.300s' ended with status %d%s%s", of, *of ? ": " : "", command,
-                 WEXITSTATUS(status), explain(WEXITSTATUS(status)), program_memory_note("; "));
+                 WEXITSTATUS(status), explain(WEXITSTATUS(status)), trm_program_memory_note("; "));
     return 1; /* a retry may succeed */
 }
 

@@ -2,12 +2,29 @@
 #ifndef TRM_KERNELS_STREAM_FILES_H
 #define TRM_KERNELS_STREAM_FILES_H
 
-#include "../program.h"
+#include "jobs/commands/child_program.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define BETWEEN_WORDS " \t\n'\"`;|&<>()="
+#define PROGRAM_TRIES 10
+
+/* Whether to retry a failed file operation, as busy file servers require. Sleeps before it returns true. */
+static inline bool program_try_again(unsigned *tries)
+{
+    bool passes = errno == EINTR || errno == EIO || errno == ESTALE || errno == ETIMEDOUT ||
+                  (errno == ENOSPC && *tries < 2); /* a full disk tends to stay full */
+    if (!passes || ++*tries == PROGRAM_TRIES)
+        return false;
+    usleep(1000u << *tries);
+    return true;
+}
 
 static inline uint64_t mix(uint64_t hash, const void *bytes, size_t len)
 {
@@ -40,7 +57,7 @@ static inline uint64_t mix_file(uint64_t hash, const char *name, size_t len, boo
         continue;
     for (ssize_t got; (got = read(fd, piece, sizeof piece)) > 0 || (got < 0 && program_try_again(&tries));)
         hash = mix(hash, piece, got > 0 ? (size_t)got : 0);
-    program_close(&fd);
+    trm_program_close(&fd);
     return hash;
 }
 

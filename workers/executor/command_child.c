@@ -2,12 +2,17 @@
 
 #include "workers/executor/command_child.h"
 
-#include "kernels/program.h"
+#include "jobs/commands/child_program.h"
 #include "runtime/base/clock.h"
 
+#include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
 
 #define STOP_SPREADS_NS 500000000l
 #define SHELL_WORDS 4u
@@ -47,10 +52,11 @@ static int start(child *self, const trm_queue_command *command)
     for (size_t i = 1; SHELL_WORDS + i < count && !self->script; i++)
         if (strcmp(words[SHELL_WORDS + i], "-c") == 0)
             self->script = words[SHELL_WORDS + i + 1];
-    int error =
-        command->words_count ? program_begin(&self->running, (char **)(words + SHELL_WORDS), false) : ENOENT;
+    int error = command->words_count
+                    ? trm_program_begin(&self->running, (char **)(words + SHELL_WORDS), false)
+                    : ENOENT;
     if (error)
-        error = program_begin(&self->running, (char **)words, false);
+        error = trm_program_begin(&self->running, (char **)words, false);
     free(words);
     return error;
 }
@@ -70,11 +76,11 @@ static void say(child *self, const char *words, const char *more)
 
 static void keep_time(child *self)
 {
-    if (!self->signal_ns || program_now_ns() < self->signal_ns || (self->running.ended && !self->sent))
+    if (!self->signal_ns || trm_program_now_ns() < self->signal_ns || (self->running.ended && !self->sent))
         return;
     self->sent = self->sent ? SIGKILL : SIGTERM;
-    self->signal_ns = self->sent == SIGTERM ? program_now_ns() + PROGRAM_GRACE_NS : 0;
-    program_signal(&self->running, self->sent);
+    self->signal_ns = self->sent == SIGTERM ? trm_program_now_ns() + PROGRAM_GRACE_NS : 0;
+    trm_program_signal(&self->running, self->sent);
 }
 
 /* Output goes through pipes: a command that opens /dev/stdout would truncate a file. */
@@ -84,10 +90,10 @@ static void attend(child *self)
     program *running = &self->running;
     while (self->saved == TRM_OK && (running->fd[1] >= 0 || running->fd[2] >= 0)) {
         bool ready[3];
-        program_wait(running, false, ready);
+        trm_program_wait(running, false, ready);
         for (int i = 1; i < 3; i++)
             if (ready[i])
-                save(self, (unsigned)i - 1, piece, program_take(running, i, piece, sizeof piece));
+                save(self, (unsigned)i - 1, piece, trm_program_take(running, i, piece, sizeof piece));
         keep_time(self);
     }
     /* One that has closed its output is most likely about to exit. */
@@ -110,15 +116,15 @@ static bool was_stopped(int status)
 static void finish(child *self, trm_queue_result *result)
 {
     if (self->saved != TRM_OK)
-        program_stop(&self->running, self->sent);
-    int status = program_end(&self->running);
+        trm_program_stop(&self->running, self->sent);
+    int status = trm_program_end(&self->running);
     if (self->saved == TRM_OK && !self->sent && was_stopped(status))
         nanosleep(&(struct timespec){.tv_nsec = STOP_SPREADS_NS}, NULL);
     result->status = WIFEXITED(status) ? (uint8_t)WEXITSTATUS(status) : 0;
     result->signal =
         (uint8_t)(WIFSIGNALED(status) ? WTERMSIG(status) : self->sent); /* it may exit 0 after a timeout */
-    bool left = program_kill_rest(&self->running, self->sent == SIGTERM ? self->signal_ns : 0);
-    bool cut_short = left && (self->sent || program_lost_work(&self->running, self->shell, self->script));
+    bool left = trm_program_kill_rest(&self->running, self->sent == SIGTERM ? self->signal_ns : 0);
+    bool cut_short = left && (self->sent || trm_program_lost_work(&self->running, self->shell, self->script));
     if (cut_short && (self->sent || trm_queue_succeeded(result)))
         result->signal = SIGKILL;
     const char *note = "";
@@ -127,7 +133,7 @@ static void finish(child *self, trm_queue_result *result)
     else if (cut_short)
         note = PROGRAM_REST_KILLED;
     else if (!trm_queue_succeeded(result))
-        note = program_memory_note("");
+        note = trm_program_memory_note("");
     else if (left)
         note = self->warning = PROGRAM_HELPERS_KILLED;
     if (note[0])
@@ -138,7 +144,7 @@ trm_status trm_command_child_run(const trm_queue_command *command, const trm_que
                                  trm_queue_recorder *recorder, trm_queue_result *result, const char **warning,
                                  trm_err *err)
 {
-    int64_t began_ns = program_now_ns();
+    int64_t began_ns = trm_program_now_ns();
     child self = {.settings = settings, .recorder = recorder, .err = err};
     if (settings->timeout_ms && settings->timeout_ms < INT64_MAX / 2 / TRM_NS_PER_MS)
         self.signal_ns = began_ns + (int64_t)(settings->timeout_ms * TRM_NS_PER_MS);
@@ -155,7 +161,7 @@ trm_status trm_command_child_run(const trm_queue_command *command, const trm_que
         attend(&self);
         finish(&self, result);
     }
-    result->took_us = (uint64_t)(program_now_ns() - began_ns) / 1000;
+    result->took_us = (uint64_t)(trm_program_now_ns() - began_ns) / 1000;
     *warning = self.warning;
     return self.saved;
 }

@@ -1,6 +1,6 @@
 #include "config.h" /* system extensions, before any header of the system */
 
-#include "workers/task/stages/farm_tasks.h"
+#include "jobs/commands/farm_tasks.h"
 
 #include "jobs/farm/farm_runs.h"
 #include "jobs/queue/queue_output.h"

@@ -1,7 +1,8 @@
-/* The tasks that write a farm's output from its queue. kernels/each.c declares the job. The library exports
- * these functions for that kernel alone; they are no part of the interface. */
-#ifndef TRM_WORKERS_TASK_FARM_TASKS_H
-#define TRM_WORKERS_TASK_FARM_TASKS_H
+/* The tasks that write a farm's output from its queue. kernels/each.c declares the job, and
+ * workers/task/stages/farm_tasks.c has the code. The library exports these functions for that kernel alone;
+ * they are no part of the interface. */
+#ifndef TRM_JOBS_COMMANDS_FARM_TASKS_H
+#define TRM_JOBS_COMMANDS_FARM_TASKS_H
 
 #include <trireme.h>
 
