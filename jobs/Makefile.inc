@@ -23,7 +23,6 @@ libtrm_la_SOURCES += jobs/model/update.c jobs/model/update.h
 libtrm_la_SOURCES += jobs/model/warnings.c jobs/model/warnings.h
 
 libtrm_la_SOURCES += jobs/plan/blocks.c jobs/plan/blocks.h
-libtrm_la_SOURCES += jobs/plan/command_names.c jobs/plan/command_names.h
 libtrm_la_SOURCES += jobs/plan/input_file.c jobs/plan/input_file.h
 libtrm_la_SOURCES += jobs/plan/input_names.c jobs/plan/input_names.h
 libtrm_la_SOURCES += jobs/plan/inputs.c jobs/plan/inputs.h
@@ -58,8 +57,12 @@ libtrm_la_SOURCES += jobs/model/needs.h
 libtrm_la_SOURCES += jobs/model/number_text.c jobs/plan/text_encoding.c jobs/plan/text_encoding.h
 
 libtrm_la_SOURCES += jobs/commands/child_program.c jobs/commands/child_program.h
+libtrm_la_SOURCES += jobs/commands/command_files.c jobs/commands/command_files.h
+libtrm_la_SOURCES += jobs/commands/command_names.c jobs/commands/command_names.h
 libtrm_la_SOURCES += jobs/commands/farm_tasks.h
+libtrm_la_SOURCES += jobs/commands/path_search.c jobs/commands/path_search.h
 libtrm_la_SOURCES += jobs/commands/shell.h
+libtrm_la_SOURCES += jobs/commands/shell_scope.c jobs/commands/shell_scope.h
 libtrm_la_SOURCES += jobs/commands/shell_tokens.c jobs/commands/shell_tokens.h
 
 libtrm_la_SOURCES += jobs/farm/farm_names.c jobs/farm/farm_names.h

@@ -2,6 +2,7 @@
 
 #include "launcher/find_mpirun.h"
 
+#include "jobs/commands/path_search.h"
 #include "runtime/mpi/mpi_version.h"
 #include "runtime/host/allocation.h"
 #include "runtime/host/ask.h"
@@ -18,10 +19,10 @@
 
 /* ---- Locating programs ------------------------------------------------------------------------- */
 
+/* An empty entry of PATH does not count. */
 static bool is_program(const char *path)
 {
-    struct stat found;
-    return stat(path, &found) == 0 && S_ISREG(found.st_mode) && access(path, X_OK) == 0;
+    return strchr(path, '/') && trm_path_is_program(path);
 }
 
 bool trm_on_path(const char *name, char out[PATH_MAX])
@@ -31,14 +32,7 @@ bool trm_on_path(const char *name, char out[PATH_MAX])
         snprintf(out, PATH_MAX, "%s", name);
         return is_program(out);
     }
-    for (const char *at = path ? path : "/usr/bin:/bin"; at;) {
-        size_t len = strcspn(at, ":");
-        int wrote = snprintf(out, PATH_MAX, "%.*s/%s", (int)len, at, name);
-        if (len && wrote < PATH_MAX && is_program(out))
-            return true;
-        at = at[len] ? at + len + 1 : NULL;
-    }
-    return false;
+    return trm_path_search(out, path ? path : "/usr/bin:/bin", name, is_program);
 }
 
 /* An MPI installed under its own prefix has mpirun in the bin/ next to the lib/ that its library was loaded

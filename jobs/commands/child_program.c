@@ -277,7 +277,7 @@ bool trm_program_kill_rest(const program *self, int64_t until_ns)
             continue;
         bool late = trm_program_now_ns() >= until_ns;
         if (child < 0 || !trm_program_signal(self, late ? SIGKILL : 0) ||
-            trm_program_now_ns() >= until_ns + 5ll * PROGRAM_REST_NS)
+            trm_program_now_ns() >= until_ns + 5LL * PROGRAM_REST_NS)
             return killed;
         killed = late;
     }

@@ -1,24 +1,16 @@
-/* Finds the words of a farm's command that may name its scripts and input files. Unlike command_names.h of
- * jobs/plan it runs for every command, so it makes no file call, except once per program to search PATH. */
+/* The distinct names (jobs/commands/command_names.h) in one command of a farm. */
 #ifndef TRM_JOBS_FARM_FARM_NAMES_H
 #define TRM_JOBS_FARM_FARM_NAMES_H
 
+#include "jobs/commands/command_names.h"
 #include "jobs/queue/queue_list.h"
-#include "runtime/base/int_map.h"
 
 #define TRM_FARM_NAMES_MAX 64u
-
-/* Of several mentions, the highest counts. */
-typedef enum trm_farm_use {
-    TRM_USE_READ,    /* a program, a script, or after < */
-    TRM_USE_UNKNOWN, /* any other word */
-    TRM_USE_WRITTEN  /* after > */
-} trm_farm_use;
 
 typedef struct trm_farm_name {
     uint64_t hash; /* of the path; never 0 */
     size_t offset; /* in `paths` */
-    trm_farm_use use;
+    trm_name_use use;
 } trm_farm_name;
 
 /* Zero it to begin. */
@@ -26,7 +18,7 @@ typedef struct trm_farm_names {
     unsigned count;
     trm_farm_name name[TRM_FARM_NAMES_MAX];
     trm_writer paths;
-    trm_int_map programs; /* by the hash of a name: 1 plus the offset of its directory in PATH */
+    trm_int_map programs; /* for the finder */
 } trm_farm_names;
 
 /* Replaces the names. Uses the environment, whose PATH must not change. Finds fewer without memory. */

@@ -2,13 +2,12 @@
 
 #include "scheduler/state/named_files.h"
 
-#include "jobs/plan/command_names.h"
+#include "jobs/commands/command_files.h"
 #include "runtime/base/bytes.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/state_clear.h"
 
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -26,7 +25,7 @@ typedef struct survey {
     trm_writer found;
     const uint8_t *saved; /* entries to compare with */
     size_t saved_len;
-    bool warned;
+    bool warned, warned_of_file;
     trm_status status;
     trm_err *err;
 } survey;
@@ -54,15 +53,25 @@ static bool add_entry(survey *self, const char *kind, const char *word, uint32_t
     return is_saved;
 }
 
-static void take_file(void *context, const char *word, const char *path, const struct stat *about)
+/* Whether a change makes this another job. These are the files for which 0.3.0 refused: a script that ran
+ * with it must not begin to fail, so all others get a warning. For most direct names the job's identity has
+ * refused already. */
+static bool is_binding(const trm_command_name *name, const char *real)
+{
+    const char *suffix = strrchr(name->path, '.');
+    bool is_log = suffix && strcmp(suffix, ".log") == 0;
+    bool is_in_memory = strncmp(name->path, "/dev/", 5) == 0 || strncmp(real, "/dev/", 5) == 0;
+    return !name->is_direct && !name->is_intricate && !is_log && !is_in_memory;
+}
+
+static void take_file(void *context, const trm_command_name *name, const char *real, const struct stat *about)
 {
     survey *self = context;
-    char real[PATH_MAX];
     const int64_t stamp[] = {about->st_size, about->st_mtim.tv_sec};
     uint32_t content = trm_crc32c(0, stamp, sizeof stamp);
     if (self->status != TRM_OK)
         return;
-    if (about->st_size <= CONTENT_BYTES_MAX && access(path, R_OK) == 0 && realpath(path, real)) {
+    if (about->st_size <= CONTENT_BYTES_MAX && access(real, R_OK) == 0) {
         uint8_t *bytes;
         size_t len;
         self->status = trm_fs_read_whole(self->fs, real, 2ul * CONTENT_BYTES_MAX, &bytes, &len, self->err);
@@ -71,9 +80,19 @@ static void take_file(void *context, const char *word, const char *path, const s
         content = trm_crc32c(0, bytes, len);
         free(bytes);
     }
-    if (add_entry(self, "file", word, content))
-        self->status = trm_err_set(self->err, TRM_EOUTPUT, "'%.400s', which --%s names, has changed", path,
-                                   self->option);
+    bool binds = is_binding(name, real);
+    if (!add_entry(self, binds ? "file" : "other file", name->word, content))
+        return;
+    if (binds) {
+        self->status = trm_err_set(self->err, TRM_EOUTPUT, "'%.400s', which --%s names, has changed",
+                                   name->path, self->option);
+    } else if (!self->warned_of_file) {
+        self->warned_of_file = true;
+        trm_warn(
+            "'%.400s', which --%s names, has changed since the work in this output was done: if that changes "
+            "the result, remove the output and start again",
+            name->path, self->option);
+    }
 }
 
 static void take_variable(void *context, const char *name, const char *value)
@@ -95,7 +114,7 @@ static void take_commands(survey *self, const trm_spec *spec, bool with_reduce)
         bool of_maps = strcmp(self->option, "map") == 0 || strcmp(self->option, "combine") == 0;
         bool counts = of_maps || (with_reduce && strcmp(self->option, "reduce") == 0);
         if (counts && spec->params[i].value)
-            trm_command_names_visit(spec->params[i].value, &visitor);
+            trm_command_files_visit(spec->params[i].value, &visitor);
     }
 }
 

@@ -1,7 +1,7 @@
-/* STATE/named-files: checksums of the files and variables that --map, --combine and --reduce name indirectly
- * (jobs/plan/command_names.h). Files whose paths are written out are part of the job's identity instead
- * (kernels/stream/stream_files.h), which all hosts must agree on and which cannot grow without making stored jobs
- * other jobs.
+/* STATE/named-files: checksums of the files and variables that --map, --combine and --reduce name
+ * (jobs/commands/command_files.h). Most files whose paths are written out are also part of the job's identity
+ * (kernels/stream/stream_files.h), which all hosts must agree on and which cannot grow without making stored
+ * jobs other jobs.
  *
  *   u32 magic "TRMN" · u32 version · entries: u32 CRC-32C of option and word · u32 of the content · u32
  * CRC-32C
@@ -19,9 +19,8 @@
 trm_status trm_named_files_save(const trm_spec *spec, trm_fs *fs, trm_err *err);
 
 /* Returns TRM_EOUTPUT, with the file's name, if a word names other content than is saved in `state_dir`;
- * those of
- * --reduce count only `with_reduce`. Warns of a variable with another value, which may well be harmless. Also
- * TRM_ECORRUPT, TRM_EVERSION and the errors of fs.h. */
+ * those of --reduce count only `with_reduce`. Only warns of a variable, and of a file that 0.3.0 did not
+ * compare. Also TRM_ECORRUPT, TRM_EVERSION and the errors of fs.h. */
 trm_status trm_named_files_compare(const trm_spec *spec, const char *state_dir, trm_fs *fs, bool with_reduce,
                                    trm_err *err);
 

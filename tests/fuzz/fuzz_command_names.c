@@ -1,5 +1,5 @@
 /* Any command: the search for the files that it names stays within its bounds. */
-#include "jobs/plan/command_names.h"
+#include "jobs/commands/command_files.h"
 
 #include <assert.h>
 #include <stdint.h>
@@ -8,9 +8,9 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
-static void take_file(void *context, const char *word, const char *path, const struct stat *about)
+static void take_file(void *context, const trm_command_name *name, const char *real, const struct stat *about)
 {
-    assert(word[0] && path[0] && S_ISREG(about->st_mode));
+    assert(name->path[0] && real[0] && S_ISREG(about->st_mode));
 }
 
 static void take_variable(void *context, const char *name, const char *value)
@@ -31,7 +31,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
             command[i] = '/';
     }
     setenv("PATH", ".", 1);
-    trm_command_names_visit(command, &(trm_name_visitor){.file = take_file, .variable = take_variable});
+    trm_command_files_visit(command, &(trm_name_visitor){.file = take_file, .variable = take_variable});
     free(command);
     return 0;
 }

@@ -1,5 +1,6 @@
 # Cases of `trireme each`.
 cluster_scripts += tests/cases/farm/changes.sh
+cluster_scripts += tests/cases/farm/named.sh
 cluster_scripts += tests/cases/farm/command_lines.sh
 cluster_scripts += tests/cases/farm/endings.sh
 cluster_scripts += tests/cases/farm/joining.sh

@@ -11,6 +11,7 @@ jobs_tests += tests/unit/jobs/test_named_inputs
 jobs_tests += tests/unit/jobs/test_params
 jobs_tests += tests/unit/jobs/test_queue_files
 jobs_tests += tests/unit/jobs/test_queue_table
+jobs_tests += tests/unit/jobs/test_command_names
 jobs_tests += tests/unit/jobs/test_row
 jobs_tests += tests/unit/jobs/test_shell_tokens
 jobs_tests += tests/unit/jobs/test_input_faults

@@ -1,0 +1,35 @@
+#include "jobs/commands/path_search.h"
+
+#include "runtime/os/file_calls.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+bool trm_path_is_file(const char *path)
+{
+    struct stat about;
+    TRM_FILE_CALL("examine", path);
+    return stat(path, &about) == 0 && S_ISREG(about.st_mode);
+}
+
+bool trm_path_is_program(const char *path)
+{
+    TRM_FILE_CALL("examine", path);
+    return access(path, X_OK) == 0 && trm_path_is_file(path);
+}
+
+const char *trm_path_search(char out[PATH_MAX], const char *dirs, const char *name,
+                            bool (*fits)(const char *path))
+{
+    for (;;) {
+        size_t len = strcspn(dirs, ":");
+        int wrote = snprintf(out, PATH_MAX, "%.*s%s%s", (int)len, dirs, len ? "/" : "", name);
+        if (wrote < PATH_MAX && (!fits || fits(out)))
+            return dirs;
+        if (!dirs[len])
+            return NULL;
+        dirs += len + 1;
+    }
+}

@@ -1,0 +1,17 @@
+/* The search of PATH. */
+#ifndef TRM_JOBS_COMMANDS_PATH_SEARCH_H
+#define TRM_JOBS_COMMANDS_PATH_SEARCH_H
+
+#include <limits.h>
+#include <stdbool.h>
+
+/* Whether there is a regular file at `path`; one that may be executed. */
+bool trm_path_is_file(const char *path);
+bool trm_path_is_program(const char *path);
+
+/* Finds `name` in the first of `dirs` where its path `fits`; without `fits`, in the very first. An empty
+ * entry gives the bare name. Returns that entry of `dirs`, with the path in `out`, or NULL. */
+const char *trm_path_search(char out[PATH_MAX], const char *dirs, const char *name,
+                            bool (*fits)(const char *path));
+
+#endif

@@ -1,0 +1,104 @@
+#!/bin/sh
+# One table of the ways to name a file, through --map, each and submit.
+# shellcheck disable=SC2016
+# shellcheck source=tests/cases/queue/queue.sh
+. "${srcdir:-.}/tests/cases/queue/queue.sh"
+
+# What --map does after an edit | the file | a command that prints what the file says
+table() {
+    cat <<'END'
+refuses|s.py|python3 s.py
+refuses|sim.py|python3 -B -m sim
+refuses|pkg/__main__.py|python3 -B -m pkg
+refuses|q.sh|sh $(pwd)/q.sh
+refuses|z.sh|sh -c 'sh z.sh'
+refuses|d/y.sh|sh -ec 'cd d; sh y.sh'
+refuses|d/r.sh|D=d; sh $D/r.sh
+refuses|d2/r.sh|sh ${NOPE:-d2}/r.sh
+refuses|d/in.sh|echo "$(cd d && sh in.sh)"
+refuses|bin/tool|tool
+warns|lg/a.log|cd lg; sh a.log
+warns|d/a b|cd d; sh 'a b'
+warns|c.sh|sh -c "$CODE"
+warns|n=1|sh n=1
+warns|back.sh|sh `pwd`/back.sh
+END
+    [ -z "$memory" ] || echo "warns|$memory/r.sh|sh $memory/r.sh"
+}
+
+# edit FILE WORD
+edit() {
+    mkdir -p "$(dirname "$1")"
+    case $1 in
+    *.py) echo "print('$2')" ;;
+    *) echo "echo $2" ;;
+    esac >"$1"
+    chmod +x "$1"
+}
+
+edit_all() { while IFS='|' read -r _ file _; do edit "$file" "$1"; done <rows; }
+
+prepare() {
+    memory=$(mktemp -d -p /dev/shm) || memory=
+    trap 'rm -rf "$memory"' EXIT
+    PATH=$PWD/bin:$PATH
+    export CODE='sh c.sh'
+    table >rows
+    cut -d '|' -f 3 rows >commands
+    edit_all old
+}
+
+case_map_notices_every_edit() {
+    prepare
+    echo x >in
+    while IFS='|' read -r verdict file command <&3; do
+        rm -rf out
+        exits 0 trireme run --map "$command" in -o out
+        edit "$file" newer
+        if [ "$verdict" = refuses ]; then
+            exits 3 trireme run --map "$command" in -o out
+        else
+            exits 0 trireme run --map "$command" in -o out
+            says "warning: '.*$file', which --map names, has changed.*start again"
+            edit "$file" old
+            exits 0 trireme run --map "$command" in -o out
+            never_says changed
+        fi
+        holds out/part-00000 'old\n'
+    done 3<rows
+}
+
+case_each_notices_every_edit() {
+    prepare
+    exits 0 trireme each -o out :::: commands
+    exits 0 trireme each -o out :::: commands
+    never_says changed
+    edit_all newer
+    exits 0 trireme each -o out :::: commands
+    says "changed after $(wc -l <rows) of"
+    prints 'old\n' sort -u out/part-*
+    exits 0 trireme each -o out --redo-changed :::: commands
+    prints 'newer\n' sort -u out/part-*
+}
+
+case_a_value_may_be_part_of_a_name() {
+    edit a/sim.py old
+    edit b/sim.py old
+    set -- trireme each -o out --redo-changed 'D={}; sh -c "cd $D; python3 -B -m sim"' ::: a b
+    exits 0 "$@"
+    edit b/sim.py newer
+    exits 0 "$@"
+    holds out/part-00000 'old\nnewer\n'
+}
+
+case_submit_never_reuses_a_result() {
+    prepare
+    for word in old newer; do
+        edit_all $word
+        id=$(trireme submit :::: commands)
+        serve
+        prints "$(sed "s/.*/$word/" rows)\n" trireme wait --print "$id"
+    done
+}
+
+run_cases
