@@ -47,6 +47,7 @@ typedef enum feature {
 #define OF_BASH "(S?RANDOM|SECONDS|EPOCHSECONDS|EPOCHREALTIME|BASHPID|PIPESTATUS|HOSTNAME|E?UID|OSTYPE)"
 #define REREAD "\\<(declare|typeset|local|readonly|export) +-\\w*[aA]|\\<compgen "
 
+/* tests/unit/cli/test_shell_features.c has examples for and against each pattern. */
 static const struct {
     view in;
     const char *pattern;
@@ -115,6 +116,8 @@ static void put_view(trm_writer *out, const char *command, view in)
             trm_put_u8(out, *HIDDEN);
         else if (*at != '#' || next == at + 1)
             trm_put_bytes(out, at, (size_t)(next - at));
+        if (in == VIEW_BARE && !hidden && *at == '(' && shell.open[shell.depth] == SHELL_SUM)
+            trm_put_u8(out, '('); /* the second of (( is hidden with the sum */
     }
     trm_put_u8(out, 0);
 }

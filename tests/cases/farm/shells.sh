@@ -79,6 +79,7 @@ case_values_that_are_only_data_are_taken() {
 
 case_bash_runs_its_own_syntax() {
     prints 'yes\n' trireme each 'if [[ {} == a ]]; then echo yes; else echo no; fi' ::: a
+    prints 'yes\n' trireme each 'if (({} == 1)); then echo yes; else echo no; fi' ::: 1
     prints 's_1.fq s_2.fq\n' trireme each 'echo {}_{1,2}.fq' ::: s
     says 'in quotes to keep it'
     prints 'a\n' trireme each 'test -n "$RANDOM" && echo {}' ::: a
