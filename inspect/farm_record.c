@@ -36,13 +36,13 @@ static void copy(updating *self, const char *key, const trm_json_value *value)
     trm_json_close(&self->json);
 }
 
-/* Whether the record's own launch is another. A new collector has no record until its leader starts. */
+/* Whether the record's own launch is another. A new output writer has no record until its leader starts. */
 static bool has_joined(const updating *self, const trm_queue_allocation *one)
 {
     uint64_t written_ms = trm_json_get_u64(self->doc, trm_json_root(self->doc), "written_ms", 0);
     if (self->runs.latest.has_ended)
         return false;
-    return !one->profile.collects || (!one->by.epoch && one->last_ms > written_ms);
+    return !one->profile.writes_output || (!one->by.epoch && one->last_ms > written_ms);
 }
 
 /* Returns how many there are. */

@@ -1,4 +1,4 @@
-/* Only the allocation that collects a farm's output writes its status record. Others may go on without it, so
+/* Only a farm's output writer writes its status record. Others may go on without it, so
  * readers bring the record up to date from the farm's queue. */
 #ifndef TRM_INSPECT_FARM_RECORD_H
 #define TRM_INSPECT_FARM_RECORD_H

@@ -13,11 +13,11 @@ typedef struct placing {
     trm_history *history;
     trm_command_bars bars;
     uint32_t own_ranks; /* those of the events */
-    uint64_t collector; /* the launcher of their last launch */
+    uint64_t writer;    /* the launcher of their last launch */
     trm_int_map hosts;  /* launcher and host → its first rank, plus 1 */
 } placing;
 
-/* A launcher that takes over the collecting joins under a new ID, but has the same cores. */
+/* A launcher that becomes the output writer joins under a new ID, but has the same cores. */
 static uint64_t launcher_of(const trm_queue_profile *profile)
 {
     const uint64_t parts[] = {profile->boot, profile->processes, profile->pid};
@@ -26,10 +26,10 @@ static uint64_t launcher_of(const trm_queue_profile *profile)
     return key.half[0];
 }
 
-static trm_status note_collector(void *context, uint64_t number, const trm_queue_entry *entry, trm_err *err)
+static trm_status note_writer(void *context, uint64_t number, const trm_queue_entry *entry, trm_err *err)
 {
-    if (entry->joins && entry->profile.collects && entry->by.epoch)
-        ((placing *)context)->collector = launcher_of(&entry->profile);
+    if (entry->joins && entry->profile.writes_output && entry->by.epoch)
+        ((placing *)context)->writer = launcher_of(&entry->profile);
     return TRM_OK;
 }
 
@@ -63,7 +63,7 @@ static bool place(void *context, const trm_queue_result *result, const trm_queue
     trm_queue_key key = {{launcher}};
     trm_queue_key_add(&key, result->host, strlen(result->host));
     uint32_t rank = (uint32_t)trm_int_map_get(&self->hosts, key.half[0] | 1) - 1;
-    if (rank == NO_RANK && launcher == self->collector)
+    if (rank == NO_RANK && launcher == self->writer)
         rank = find_own_rank(self, result->host, 0);
     if (rank == NO_RANK)
         rank = add_rank(self->history, result->host, by);
@@ -123,8 +123,8 @@ static trm_status add_commands(trm_history *self, trm_err *err)
         .history = self, .bars.total = commands->total - commands->earlier, .own_ranks = self->ranks_count};
     trm_status status = TRM_OK;
     if (commands->run)
-        status = trm_queue_entries_read(&queue->dir, commands->run, queue->table.applied, note_collector,
-                                        &all, err);
+        status =
+            trm_queue_entries_read(&queue->dir, commands->run, queue->table.applied, note_writer, &all, err);
     if (status == TRM_OK)
         status = trm_commands_read(commands, place, &all, err);
     for (size_t i = 0; status == TRM_OK && i < self->count; i++)

@@ -4,7 +4,7 @@
 
 #include "inspect/history.h"
 
-/* After the events. The job's own tasks, which collect the output, all become reduces. If the farm's queue is
+/* After the events. The job's own tasks, which write the output, all become reduces. If the farm's queue is
  * damaged, the history gets a warning instead. */
 void trm_history_add_farm(trm_history *self);
 /* To an empty history. Returns the errors of jobs/queue. */

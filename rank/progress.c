@@ -265,7 +265,7 @@ void trm_progress_summary(const trm_progress *progress, const trm_counters *coun
 {
     char read[TRM_HUMAN_BYTES], wrote[TRM_HUMAN_BYTES], took[32];
     double seconds = (double)progress->launch_ms / 1e3;
-    if (spec->queue.dir && !spec->queue.collects)
+    if (spec->queue.dir && !spec->queue.writes_output)
         return;
     trm_human_bytes((double)counters->value[TRM_COUNTER_MAP_BYTES_IN], read);
     trm_human_bytes((double)counters->value[TRM_COUNTER_OUTPUT_BYTES], wrote);

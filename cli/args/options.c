@@ -526,7 +526,7 @@ static const trm_option options[] = {
     {0, "work-as", "N", trm_option_u64, SPEC(queue.allocation), 1, INT64_MAX, NULL},
     {0, "work-farm", "ID", trm_option_u64, SPEC(queue.farm), 1, INT64_MAX, NULL},
     {0, "work-idle", "MS", trm_option_u64, SPEC(queue.idle_ms), 0, INT64_MAX, NULL},
-    {0, "work-collects", NULL, trm_option_flag, SPEC(queue.collects), 0, 0, NULL},
+    {0, "work-collects", NULL, trm_option_flag, SPEC(queue.writes_output), 0, 0, NULL},
     {0, "transient", NULL, trm_option_flag, SPEC(transient), 0, 0, NULL},
     {0, "whole-hosts", NULL, trm_option_flag, IN(whole_hosts), 0, 0, NULL},
     {'q', "quiet", NULL, trm_option_flag, SPEC(quiet), 0, 0, "Print errors only."},

@@ -25,8 +25,8 @@ typedef struct trm_farm {
     uint64_t list_hash;    /* of all its commands; 0: not computed yet */
     uint64_t timed_ns;     /* when --time-left began to count; 0: not yet */
     uint64_t batch_end_ms; /* of trm_deadline_of_batch_job(); 0: not asked yet */
-    uint64_t unheld_ns;    /* since when the collector is seen without the output's lock; 0: it is not */
-    bool doubts_collector; /* it is either about to leave, or dead; a later look will tell */
+    uint64_t unheld_ns;    /* since when the writer is seen without the output's lock; 0: it is not */
+    bool doubts_writer;    /* it is either about to leave, or dead; a later look will tell */
     bool made_output, has_looked;
     bool is_farm, has_result; /* the output's job; the output */
     bool has_lost_state;      /* it is a farm, but its job's identity is missing or damaged */

@@ -20,14 +20,14 @@
 #define SAYS_WAIT_MS 1000     /* the pause has grown to this after some seconds */
 #define DYING_LOOKS_MAX 1500u /* of WAIT_MS_MIN, for the ranks of a dead launcher */
 #define DYING_LOOKS_QUIET 50u
-#define STARTING_MS 60000u  /* a collector may be without the output's lock for so long before its launch */
+#define STARTING_MS 60000u  /* a writer may be without the output's lock for so long before its launch */
 #define CONCLUDING_MS 5000u /* and after it */
 
-static const trm_queue_allocation *collector_of(const trm_queue_table *table)
+static const trm_queue_allocation *writer_of(const trm_queue_table *table)
 {
     const trm_queue_allocation *all = TRM_ITEMS(&table->allocations, trm_queue_allocation);
     for (size_t i = 0; i < TRM_ITEMS_COUNT(&table->allocations, trm_queue_allocation); i++)
-        if (all[i].profile.collects)
+        if (all[i].profile.writes_output)
             return &all[i];
     return NULL;
 }
@@ -39,29 +39,29 @@ static bool is_held(const trm_farm *self)
     return trm_state_in_use(self->output, trm_fs_posix());
 }
 
-/* Of a collector on another host that does not hold the output. */
-static bool is_overdue(trm_farm *self, const trm_queue_allocation *collector)
+/* Of a writer on another host that does not hold the output. */
+static bool is_overdue(trm_farm *self, const trm_queue_allocation *writer)
 {
-    if (!collector->by.epoch)
-        return trm_clock_wall_ms() > collector->last_ms + STARTING_MS;
+    if (!writer->by.epoch)
+        return trm_clock_wall_ms() > writer->last_ms + STARTING_MS;
     if (self->queue.table.submissions.count)
         return true;
     if (!self->unheld_ns)
         self->unheld_ns = trm_clock_now_ns();
-    self->doubts_collector = trm_clock_now_ns() - self->unheld_ns <= CONCLUDING_MS * TRM_NS_PER_MS;
-    return !self->doubts_collector;
+    self->doubts_writer = trm_clock_now_ns() - self->unheld_ns <= CONCLUDING_MS * TRM_NS_PER_MS;
+    return !self->doubts_writer;
 }
 
 /* The output's lock tells sooner than silence that it has died, as before a requeue. */
-static trm_status evict_if_lost(trm_farm *self, const trm_queue_allocation *collector, trm_err *err)
+static trm_status evict_if_lost(trm_farm *self, const trm_queue_allocation *writer, trm_err *err)
 {
     trm_file *lock;
-    if (trm_queue_life_of(&collector->profile) != TRM_QUEUE_ELSEWHERE || !is_overdue(self, collector))
+    if (trm_queue_life_of(&writer->profile) != TRM_QUEUE_ELSEWHERE || !is_overdue(self, writer))
         return TRM_OK;
     if (trm_state_dir_hold(&lock, &self->run.spec, trm_fs_posix(), NULL) != TRM_OK)
         return TRM_OK;
     trm_fs_posix()->ops->close(lock);
-    trm_status status = trm_queue_evict(&self->queue, collector->by.allocation, trm_clock_wall_ms(), err);
+    trm_status status = trm_queue_evict(&self->queue, writer->by.allocation, trm_clock_wall_ms(), err);
     return status == TRM_EFENCED ? TRM_OK : status;
 }
 
@@ -74,18 +74,18 @@ static void await_ranks(const trm_farm *self, const trm_queue_allocation *dead)
     }
 }
 
-/* A suspended collector is silent, but still has the output. */
+/* A suspended writer is silent, but still has the output. */
 trm_status trm_farm_look(trm_farm *self, trm_err *err)
 {
-    const trm_queue_allocation *collector = collector_of(&self->queue.table);
-    self->doubts_collector = false;
-    if (collector && trm_queue_life_of(&collector->profile) == TRM_QUEUE_DEAD)
-        await_ranks(self, collector);
-    if (collector && is_held(self)) {
+    const trm_queue_allocation *writer = writer_of(&self->queue.table);
+    self->doubts_writer = false;
+    if (writer && trm_queue_life_of(&writer->profile) == TRM_QUEUE_DEAD)
+        await_ranks(self, writer);
+    if (writer && is_held(self)) {
         self->unheld_ns = 0;
         return trm_farm_output_look(self, err);
     }
-    trm_status status = collector ? evict_if_lost(self, collector, err) : TRM_OK;
+    trm_status status = writer ? evict_if_lost(self, writer, err) : TRM_OK;
     if (status == TRM_OK)
         status = trm_queue_evict_dead(&self->queue, err);
     return status == TRM_OK ? trm_farm_output_look(self, err) : status;
@@ -133,15 +133,14 @@ typedef struct joining {
     trm_farm *farm;
     uint64_t allocation; /* it has joined as this, but not launched; or 0 */
     uint8_t note[TRM_QUEUE_NOTE_BYTES];
-    bool lacks_collector, collects, has_said;
+    bool lacks_writer, writes_output, has_said;
     int wait_ms;
 } joining;
 
 static bool is_still_open(void *context, const trm_queue_table *table)
 {
     const joining *self = context;
-    return memcmp(self->note, table->note, sizeof self->note) == 0 &&
-           self->lacks_collector == !collector_of(table);
+    return memcmp(self->note, table->note, sizeof self->note) == 0 && self->lacks_writer == !writer_of(table);
 }
 
 static void leave(joining *self)
@@ -156,11 +155,11 @@ static trm_status enter(joining *self, trm_err *err)
 {
     trm_queue *queue = &self->farm->queue;
     trm_queue_entry entry = {0};
-    self->lacks_collector = !collector_of(&queue->table);
-    /* The ranks of an evicted collector may still have the output. Commands can run without it. */
+    self->lacks_writer = !writer_of(&queue->table);
+    /* The ranks of an evicted writer may still have the output. Commands can run without it. */
     bool is_taken = self->farm->latest.has_begun && is_held(self->farm);
-    self->collects = self->lacks_collector && !is_taken;
-    uint64_t allocation = trm_queue_member_join(&entry, self->collects);
+    self->writes_output = self->lacks_writer && !is_taken;
+    uint64_t allocation = trm_queue_member_join(&entry, self->writes_output);
     memcpy(self->note, queue->table.note, sizeof self->note);
     trm_status status = trm_queue_append(
         queue, &entry, &(trm_queue_append_options){.is_wanted = is_still_open, .context = self}, err);
@@ -169,13 +168,13 @@ static trm_status enter(joining *self, trm_err *err)
     return status;
 }
 
-static int await_collector(joining *self, const char *what)
+static int await_writer(joining *self, const char *what)
 {
-    const trm_queue_allocation *collector = collector_of(&self->farm->queue.table);
+    const trm_queue_allocation *writer = writer_of(&self->farm->queue.table);
     bool is_long = self->wait_ms >= SAYS_WAIT_MS; /* a short wait is not worth a call of squeue */
     if (is_long && !self->has_said && !self->farm->quiet)
-        trm_info("waiting for %s to %s",
-                 collector ? collector->profile.label : "a launch that seems suspended", what);
+        trm_info("waiting for %s to %s", writer ? writer->profile.label : "a launch that seems suspended",
+                 what);
     self->has_said = is_long;
     if (is_long && !trm_farm_time_allows_wait(self->farm))
         return TRM_EXIT_INTERRUPTED;
@@ -184,24 +183,23 @@ static int await_collector(joining *self, const char *what)
     return TRM_FARM_GOES_ON;
 }
 
-/* Only the collector's launch checks that the output may be used, so the first command is left to it. */
+/* Only the writer's launch checks that the output may be used, so the first command is left to it. */
 static int step(joining *self, trm_err *err)
 {
     trm_farm *farm = self->farm;
-    bool has_collector = collector_of(&farm->queue.table);
-    if (farm->latest.has_ended &&
-        (has_collector || is_held(farm))) /* a suspended one may have been evicted */
-        return await_collector(self, "write the output");
+    bool has_writer = writer_of(&farm->queue.table);
+    if (farm->latest.has_ended && (has_writer || is_held(farm))) /* a suspended one may have been evicted */
+        return await_writer(self, "write the output");
     bool is_member = self->allocation && trm_queue_table_allocation(&farm->queue.table, self->allocation);
-    trm_status status = is_member && has_collector ? TRM_OK : enter(self, err);
+    trm_status status = is_member && has_writer ? TRM_OK : enter(self, err);
     if (status != TRM_OK)
         return -(int)status;
-    if (!self->collects && !farm->latest.has_begun)
-        return await_collector(self, "start");
+    if (!self->writes_output && !farm->latest.has_begun)
+        return await_writer(self, "start");
     uint64_t allocation = self->allocation;
     self->allocation = 0;
     self->wait_ms = WAIT_MS_MIN;
-    return trm_farm_launch(farm, allocation, self->collects, err);
+    return trm_farm_launch(farm, allocation, self->writes_output, err);
 }
 
 static int see_through(joining *self, trm_err *err)
@@ -235,7 +233,7 @@ static int see_through(joining *self, trm_err *err)
 int trm_farm_join(trm_farm *self, trm_err *err)
 {
     joining state = {.farm = self, .wait_ms = WAIT_MS_MIN};
-    if (self->doubts_collector) { /* a dead one must not refuse other values, or hide a changed file */
+    if (self->doubts_writer) { /* a dead one must not refuse other values, or hide a changed file */
         poll(NULL, 0, DOUBT_MS);
         return TRM_FARM_GOES_ON;
     }

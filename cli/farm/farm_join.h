@@ -1,4 +1,4 @@
-/* Sharing a farm with other allocations. One of them, the *collector*, holds the output and writes it. */
+/* Sharing a farm with other allocations. One of them, the *output writer*, holds the output and writes it. */
 #ifndef TRM_CLI_FARM_FARM_JOIN_H
 #define TRM_CLI_FARM_FARM_JOIN_H
 
@@ -7,7 +7,7 @@
 /* As trm_farm_output_look, after evicting the allocations that have died. */
 trm_status trm_farm_look(trm_farm *self, trm_err *err);
 /* Works on the run that another has begun until it is published, or cannot be. Returns as trm_farm_launch,
- * but TRM_FARM_GOES_ON if the run was given up before its first command, or its collector may be dead. */
+ * but TRM_FARM_GOES_ON if the run was given up before its first command, or its writer may be dead. */
 int trm_farm_join(trm_farm *self, trm_err *err);
 
 #endif

@@ -45,7 +45,7 @@ static void warn_of_edits(const trm_farm *self)
     trm_farm_changes_close(&seen.changes);
 }
 
-static int run_job(trm_farm *self, uint64_t allocation, bool collects)
+static int run_job(trm_farm *self, uint64_t allocation, bool writes_output)
 {
     const trm_farm_run *run = &self->runs.latest;
     trm_run_line *line = &self->line;
@@ -63,22 +63,22 @@ static int run_job(trm_farm *self, uint64_t allocation, bool collects)
     /* With the time, a job that another queue has left in this output is never taken for this one. */
     trm_run_line_put(line, "--param=list=%" PRIu64, run->list ^ self->latest.submitted_ms);
     trm_run_line_put(line, "--param=guard=%u", run->guard);
-    int code = trm_queue_member_launch(&self->queue.dir, allocation, collects, line, "trireme each",
+    int code = trm_queue_member_launch(&self->queue.dir, allocation, writes_output, line, "trireme each",
                                        trm_spec_io_timeout_ms(&self->run.spec));
     trm_run_line_cut(line, argc);
     return code;
 }
 
-int trm_farm_launch(trm_farm *self, uint64_t allocation, bool collects, trm_err *err)
+int trm_farm_launch(trm_farm *self, uint64_t allocation, bool writes_output, trm_err *err)
 {
     trm_farm_watch watch = {.dir = self->queue.dir, .run = self->latest, .shows_output = self->is_temporary};
     trm_err why = {""};
     trm_queue_checkpoint(&self->queue);
-    if (collects)
+    if (writes_output)
         trm_farm_repair_prepare(self);
     trm_farm_watch_begin(&watch);
-    int code = run_job(self, allocation, collects);
-    trm_status status = collects ? trm_farm_output_conclude(self, code, &why) : TRM_OK;
+    int code = run_job(self, allocation, writes_output);
+    trm_status status = writes_output ? trm_farm_output_conclude(self, code, &why) : TRM_OK;
     trm_queue_member_leave(&self->queue, allocation, NULL); /* or the next `trireme each` evicts it */
     int shown = trm_farm_watch_end(&watch, code == TRM_EXIT_INTERRUPTED, err);
     if (shown != TRM_EXIT_DONE)
@@ -89,7 +89,7 @@ int trm_farm_launch(trm_farm *self, uint64_t allocation, bool collects, trm_err 
         return code;
     if (status != TRM_OK)
         return TRM_EXIT_LAUNCH;
-    if (collects && self->warns && !self->is_temporary)
+    if (writes_output && self->warns && !self->is_temporary)
         warn_of_edits(self);
-    return collects ? trm_farm_output_report(self) : TRM_FARM_GOES_ON;
+    return writes_output ? trm_farm_output_report(self) : TRM_FARM_GOES_ON;
 }

@@ -14,7 +14,7 @@ trm_status trm_farm_output_look(trm_farm *self, trm_err *err);
 
 /* For a finished farm that has no saved results, which can only be recognised. */
 int trm_farm_output_recognise(trm_farm *self, trm_err *err);
-/* Notes in the queue how the launch that collects the latest run has ended with the status `code`. */
+/* Notes in the queue how the output writer's launch has ended with the status `code`. */
 trm_status trm_farm_output_conclude(trm_farm *self, int code, trm_err *err);
 /* Tells whether commands in the finished output have failed. */
 int trm_farm_output_report(const trm_farm *self);

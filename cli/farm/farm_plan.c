@@ -191,7 +191,7 @@ static trm_status run_again(plan *self, uint32_t number, trm_err *err)
     return status;
 }
 
-/* Reading much saved output takes long, so all is checked only after a failure to collect it. */
+/* Reading much saved output takes long, so all is checked only after a failure to write the output. */
 static trm_status drop_damaged(plan *self, trm_err *err)
 {
     const trm_farm *farm = self->farm;

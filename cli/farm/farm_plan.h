@@ -7,7 +7,7 @@
 /* Sets farm->list_hash. */
 trm_status trm_farm_hash_list(trm_farm *farm, trm_err *err);
 
-/* Submits a new run, and joins as the *allocation that collects it. Nobody may be at work on the queue.
+/* Submits a new run, and joins as the *allocation that writes its output. Nobody may be at work on the queue.
  * TRM_EOF: the output is complete as it is. TRM_AGAIN: somebody else has written to the queue first.
  * TRM_EOUTPUT: the farm has another command, and there is no --overwrite. */
 trm_status trm_farm_submit(trm_farm *farm, uint64_t *allocation, trm_err *err);

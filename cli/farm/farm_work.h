@@ -1,6 +1,6 @@
 /* Takes part in a farm until its output is written. The first `trireme each` submits a run, and its launch
- * has the output and collects it. The same command elsewhere only serves that run, and collects if nobody
- * else is left to. */
+ * has the output and writes it. The same command elsewhere only serves that run, and writes the output if
+ * nobody else is left to. */
 #ifndef TRM_CLI_FARM_FARM_WORK_H
 #define TRM_CLI_FARM_FARM_WORK_H
 

@@ -178,7 +178,7 @@ static bool goes_on(trm_status status, const trm_standing *at, unsigned *misses,
     if (status != TRM_OK)
         return ++*misses < MISSES_MAX;
     *misses = 0;
-    /* An allocation leaves a farm for a moment before it takes over the collecting. */
+    /* An allocation leaves a farm for a moment before it becomes the output writer. */
     bool may_return = *was_joined && !at->look.done;
     *was_joined = at->record && trm_json_first(&at->doc, trm_json_find(&at->doc, at->record, "joined"));
     return may_return || trm_standing_runs(at);

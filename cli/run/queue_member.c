@@ -72,12 +72,12 @@ static void write_label(char *out, size_t bytes)
     }
 }
 
-uint64_t trm_queue_member_join(trm_queue_entry *entry, bool collects)
+uint64_t trm_queue_member_join(trm_queue_entry *entry, bool writes_output)
 {
     entry->wall_ms = trm_clock_wall_ms();
     entry->by = (trm_queue_writer){.allocation = trm_clock_entropy() >> 1 | 1};
     entry->joins = true;
-    entry->profile = (trm_queue_profile){.pid = (uint64_t)getpid(), .collects = collects};
+    entry->profile = (trm_queue_profile){.pid = (uint64_t)getpid(), .writes_output = writes_output};
     trm_machine_identity(&entry->profile.boot, &entry->profile.processes);
     write_label(entry->profile.label, sizeof entry->profile.label);
     return entry->by.allocation;
@@ -103,14 +103,14 @@ static int run_keeping_variables(int argc, char **argv, const char *command)
     return TRM_EXIT_LAUNCH;
 }
 
-int trm_queue_member_launch(const trm_queue_dir *dir, uint64_t allocation, bool collects, trm_run_line *line,
-                            const char *command, uint64_t io_timeout_ms)
+int trm_queue_member_launch(const trm_queue_dir *dir, uint64_t allocation, bool writes_output,
+                            trm_run_line *line, const char *command, uint64_t io_timeout_ms)
 {
     int argc;
     trm_run_line_put(line, "--work-on=%s", dir->path);
     trm_run_line_put(line, "--work-as=%" PRIu64, allocation);
     trm_run_line_put(line, "--param=place=%s", dir->path);
-    if (collects) {
+    if (writes_output) {
         trm_run_line_put(line, "--work-collects");
     } else {
         trm_run_line_put(line, "--tasks=1");

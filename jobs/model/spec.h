@@ -69,9 +69,9 @@ typedef struct trm_spec {
     struct {
         char *dir; /* absolute; NULL: none */
         uint64_t allocation;
-        uint64_t farm;    /* the submission with whose end the dealing ends; 0: it serves all */
-        uint64_t idle_ms; /* without a farm: it ends after so long without work */
-        bool collects;    /* the job's tasks run afterwards */
+        uint64_t farm;      /* the submission with whose end the dealing ends; 0: it serves all */
+        uint64_t idle_ms;   /* without a farm: it ends after so long without work */
+        bool writes_output; /* the job's tasks run afterwards */
     } queue;
 
     /* --records: the record format for sources that read lines; fields as in trm_source. All zero: not

@@ -100,7 +100,7 @@ void trm_queue_profile_encode(const trm_queue_profile *self, trm_writer *out)
     trm_put_u64(out, self->boot);
     trm_put_u64(out, self->processes);
     trm_put_varint(out, self->pid);
-    trm_put_varint(out, self->collects);
+    trm_put_varint(out, self->writes_output);
     trm_put_varint(out, self->deadline_ms);
     trm_put_varint(out, self->hosts);
     trm_put_varint(out, self->cores);
@@ -116,7 +116,7 @@ void trm_queue_profile_decode(trm_queue_profile *self, trm_reader *in)
     self->boot = trm_get_u64(in);
     self->processes = trm_get_u64(in);
     self->pid = trm_get_varint_max(in, INT32_MAX);
-    self->collects = trm_get_varint_max(in, 1);
+    self->writes_output = trm_get_varint_max(in, 1);
     self->deadline_ms = trm_get_varint(in);
     self->hosts = get_u32(in);
     self->cores = get_u32(in);

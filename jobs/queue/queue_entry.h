@@ -68,7 +68,7 @@ typedef struct trm_queue_writer {
 typedef struct trm_queue_profile {
     char label[96];                /* "Slurm job 8812" */
     uint64_t boot, processes, pid; /* of its launcher (runtime/host/machine.h) */
-    bool collects;                 /* it writes a farm's output */
+    bool writes_output;            /* it writes a farm's output */
     uint64_t deadline_ms;          /* since 1970; 0: none */
     uint32_t hosts, cores;
     uint32_t shapes;                       /* 0: its ranks have not started */

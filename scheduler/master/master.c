@@ -808,7 +808,7 @@ static bool run_step(trm_master *self, uint64_t *wake_ns)
 static bool serve_step(trm_master *self, uint64_t *wake_ns)
 {
     bool any = trm_serving_step(&self->serving, wake_ns);
-    if (trm_serving_goes_on(&self->serving) || self->config.spec->queue.collects)
+    if (trm_serving_goes_on(&self->serving) || self->config.spec->queue.writes_output)
         return any;
     set_end(self, TRM_EXIT_DONE, false, "");
     self->turn.life = TRM_LIFE_END;

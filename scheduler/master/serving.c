@@ -67,7 +67,7 @@ trm_status trm_serving_init(trm_serving *self, const trm_turn *turn, trm_ranks *
                              .farm = spec->queue.farm,
                              .idle_ms = spec->queue.idle_ms,
                              .deadline_ns = trm_time_limit_ns(spec),
-                             .is_last_chance = spec->transient && spec->queue.collects,
+                             .is_last_chance = spec->transient && spec->queue.writes_output,
                              .io_timeout_ms = trm_spec_io_timeout_ms(spec),
                              .attempts_max = spec->attempts_max});
     return self->dealer && self->idle_pulses ? TRM_OK : trm_queue_no_memory(err);
@@ -117,7 +117,7 @@ static void stop_for_time(const trm_turn *turn, const trm_dealer_status *status)
 {
     const trm_spec *spec = turn->config->spec;
     const char *goes_on =
-        spec->transient && spec->queue.collects ? "" : "; run the same command to resume the job";
+        spec->transient && spec->queue.writes_output ? "" : "; run the same command to resume the job";
     bool is_in_vain = spec->has_full_time && !turn->follows && !status->results;
     if (is_in_vain && status->dealt)
         trm_turn_end(

@@ -66,7 +66,7 @@ each 'parts of a value' 0 'echo {#} {} {.} {/} {//} {/.}' ::: a/b.c d .e /f && i
 clear
 : >"$in" && each 'none' 0 'echo'  && is "$(parts "$out")" ''
 clear
-many=300 # more than one task collects
+many=300 # more than one task writes the output
 seq $many >"$in" && each 'many, which open their output anew' 0 'echo {} >/dev/stdout' --executors 1 && is "$(parts "$out" | md5sum)" "$(seq $many | md5sum)"
 clear
 

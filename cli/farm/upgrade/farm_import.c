@@ -145,7 +145,7 @@ static trm_status append_results(importing *self, unsigned generation, trm_err *
     return status;
 }
 
-/* Such a list is only shown, and never run or collected. */
+/* Such a list is only shown, and never run or written to an output. */
 static trm_status command_at(void *context, uint32_t position, trm_queue_command *out, trm_err *err)
 {
     importing *self = context;

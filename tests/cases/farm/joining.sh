@@ -50,7 +50,7 @@ case_only_the_same_farm_joins() {
 }
 
 # Its launch waits until the file `launch` exists.
-start_a_slow_collector() {
+start_a_slow_writer() {
     printf '#!/bin/sh\ncase $* in *--work-collects*) gate launch ;; esac\nexec mpirun "$@"\n' >slow
     chmod +x slow
     start trireme each -o out --mpirun ./slow "$noted" ::: 1 2
@@ -58,7 +58,7 @@ start_a_slow_collector() {
 }
 
 case_those_who_wait_stop_before_their_time_limit() {
-    start_a_slow_collector
+    start_a_slow_writer
     first=$job
     start trireme each -o out --time-left 1h "$noted" ::: 1 2
     patient=$job
@@ -74,7 +74,7 @@ case_those_who_wait_stop_before_their_time_limit() {
 case_those_who_join_do_not_get_past_a_refusal() {
     mkdir -p out/log
     echo precious >out/log/part-00000
-    start_a_slow_collector
+    start_a_slow_writer
     start trireme each -o out "$noted" ::: 1 2
     eventually grep -q 'waiting for .* to start' "$work/err"
     touch launch
@@ -83,7 +83,7 @@ case_those_who_join_do_not_get_past_a_refusal() {
     [ ! -e ran ]
 }
 
-case_a_collector_that_has_died_elsewhere_is_not_awaited() {
+case_a_writer_that_has_died_elsewhere_is_not_awaited() {
     unshare -pf --mount-proc true 2>/dev/null || skip_case 'needs a PID namespace'
     exits 0 unshare -pf --mount-proc timeout "$JOB_SECONDS" trireme each -o out "$noted" ::: 1
     forget_the_end
@@ -119,8 +119,8 @@ case_the_ranks_of_a_dead_launcher_are_awaited() {
 join_gated_farm() { start trireme each -o out -j1 "gate all; $noted" ::: 1 2; }
 
 # Leaves the output held and one member, $second, at the gate.
-# An eviction takes two minutes. A collector that leaves writes the same entry.
-evict_the_collector() {
+# An eviction takes two minutes. A writer that leaves writes the same entry.
+evict_the_writer() {
     needs_python
     join_gated_farm
     first=$job
@@ -133,8 +133,8 @@ evict_the_collector() {
     hold_the_output
 }
 
-case_an_evicted_collector_that_holds_the_output_is_awaited() {
-    evict_the_collector
+case_an_evicted_writer_that_holds_the_output_is_awaited() {
+    evict_the_writer
     touch all
     job=$second
     eventually grep -q 'waiting for .* suspended to write the output' "$work/err"
@@ -143,8 +143,8 @@ case_an_evicted_collector_that_holds_the_output_is_awaited() {
     prints 'result-1\nresult-2\n' parts out
 }
 
-case_a_newcomer_helps_while_an_evicted_collector_holds_the_output() {
-    evict_the_collector
+case_a_newcomer_helps_while_an_evicted_writer_holds_the_output() {
+    evict_the_writer
     join_gated_farm
     eventually has_lines all.began 3
     touch all release

@@ -164,13 +164,13 @@ case_each_survives_rank_0_and_is_then_done() {
     leaves_no_files
 }
 
-case_each_collects_for_a_farm_that_it_has_joined() {
+case_each_writes_the_output_of_a_farm_that_it_has_joined() {
     start trireme each -j 1 -o out 'gate {}; echo {}' ::: first open
-    collector=$job
+    writer=$job
     eventually has_lines first.began 1
     begin 1 each --executors 1 -o out 'gate {}; echo {}' ::: first open
-    kill "$collector"
-    ends 4 "$collector"
+    kill "$writer"
+    ends 4 "$writer"
     : >first
     ends_with 0
     prints 'first\nopen\n' parts out
