@@ -374,34 +374,10 @@ trm_status trm_farm_jobs_read(unsigned *out, const char *text, unsigned processo
     return TRM_OK;
 }
 
-/* Adds the first term of a time like 1d12h, and returns its length, or 0 if it is none. */
-static size_t add_time(uint64_t *sum_ms, const char *text)
-{
-    char term[40] = "";
-    uint64_t ms, factor = 1;
-    size_t len = strspn(text, "0123456789.");
-    len += strspn(text + len, "dhms");
-    if (!len || len >= sizeof term)
-        return 0;
-    memcpy(term, text, len);
-    if (term[len - 1] == 'd') {
-        term[len - 1] = 'h';
-        factor = 24;
-    }
-    if (!trm_parse_duration_ms(term, &ms) || __builtin_add_overflow(*sum_ms, ms * factor, sum_ms))
-        return 0;
-    return len;
-}
-
 trm_status trm_farm_timeout_read(uint64_t *out_ms, const char *text, trm_err *err)
 {
-    uint64_t ms = 0;
-    const char *at = text;
-    for (size_t len; (len = add_time(&ms, at));)
-        at += len;
-    if (*at || at == text)
-        return trm_err_set(err, TRM_EUSAGE, "--timeout '%.40s': write a time such as 90, 1m30s, 2h or 1d%s",
-                           text, *at == '%' ? "; a percentage of the median is not supported" : "");
-    *out_ms = ms;
-    return TRM_OK;
+    if (trm_parse_duration_ms(text, out_ms))
+        return TRM_OK;
+    return trm_err_set(err, TRM_EUSAGE, "--timeout '%.40s': write a time such as 90, 1m30s, 2h or 1d%s", text,
+                       strchr(text, '%') ? "; a percentage of the median is not supported" : "");
 }

@@ -99,8 +99,7 @@ static trm_status read_terms(submission *self, trm_err *err)
         (!trm_parse_int(self->priority, &priority) || priority > PRIORITY_MAX || priority < -PRIORITY_MAX))
         return trm_err_set(err, TRM_EUSAGE, "--priority '%.40s': write a number from -%d to %d",
                            self->priority, PRIORITY_MAX, PRIORITY_MAX);
-    if (self->takes &&
-        (trm_farm_timeout_read(&takes_ms, self->takes, NULL) != TRM_OK || takes_ms / 1000 > INT32_MAX))
+    if (self->takes && (!trm_parse_duration_ms(self->takes, &takes_ms) || takes_ms / 1000 > INT32_MAX))
         return trm_err_set(err, TRM_EUSAGE, "--takes '%.40s': write a time such as 90s, 20m or 1d12h",
                            self->takes);
     if (self->environment && strcmp(self->environment, "submit") != 0 &&

@@ -4,6 +4,7 @@
 
 #include "cli/args/farm_options.h"
 #include "cli/args/options.h"
+#include "jobs/model/params.h"
 
 #include <inttypes.h>
 
@@ -76,7 +77,7 @@ trm_status trm_serve_options_read(trm_serve_options *self, int argc, char **argv
     for (size_t i = 0; i < sizeof defaults / sizeof defaults[0]; i++)
         trm_run_line_put(&self->line, "%s", defaults[i]);
     trm_status status = parse(self, argc, argv, err);
-    if (status == TRM_OK && self->idle && trm_farm_timeout_read(&idle_ms, self->idle, NULL) != TRM_OK)
+    if (status == TRM_OK && self->idle && !trm_parse_duration_ms(self->idle, &idle_ms))
         return trm_err_set(err, TRM_EUSAGE, "--idle '%.40s': write a time such as 0, 90s or 5m", self->idle);
     if (status == TRM_OK && self->jobs)
         status = trm_farm_jobs_read(&jobs, self->jobs, trm_farm_processors(), err);

@@ -61,28 +61,42 @@ bool trm_parse_size(const char *text, uint64_t *out)
     return true;
 }
 
-bool trm_parse_duration_ms(const char *text, uint64_t *out)
+#define DURATION_TERM_MS_MAX 1e17
+
+/* Reads the first number and unit of a duration. Returns their length, or 0 if they are malformed. */
+static size_t read_duration_term(const char *text, uint64_t *out_ms)
 {
     static const struct {
         const char *name;
         double ms;
-    } units[] = {{"ms", 1}, {"s", 1e3}, {"m", 60e3}, {"h", 3600e3}, {"", 1e3}};
-    size_t len = strspn(text, "0123456789.");
+    } units[] = {{"ms", 1}, {"s", 1e3}, {"m", 60e3}, {"h", 3600e3}, {"d", 86400e3}, {"", 1e3}};
+    size_t len = strspn(text, "0123456789."), unit = 0;
     char digits[32];
     double value;
     if (len >= sizeof digits)
-        return false;
+        return 0;
     memcpy(digits, text, len);
     digits[len] = 0;
-    if (!trm_parse_double(digits, &value))
-        return false;
-    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
-        if (strcmp(text + len, units[i].name) == 0 && value * units[i].ms < 1e15) {
-            *out = (uint64_t)(value * units[i].ms + 0.5);
-            return true;
-        }
-    }
-    return false;
+    while (strncmp(text + len, units[unit].name, strlen(units[unit].name)) != 0) /* the last always matches */
+        unit++;
+    if (!trm_parse_double(digits, &value) || value * units[unit].ms >= DURATION_TERM_MS_MAX)
+        return 0;
+    *out_ms = (uint64_t)(value * units[unit].ms + 0.5);
+    return len + strlen(units[unit].name);
+}
+
+bool trm_parse_duration_ms(const char *text, uint64_t *out)
+{
+    uint64_t sum_ms = 0;
+    do {
+        uint64_t ms = 0;
+        size_t len = read_duration_term(text, &ms);
+        if (!len || __builtin_add_overflow(sum_ms, ms, &sum_ms))
+            return false;
+        text += len;
+    } while (*text);
+    *out = sum_ms;
+    return true;
 }
 
 bool trm_parse_double(const char *text, double *out)

@@ -42,7 +42,7 @@ void trm_param_text(const trm_declared_param *param, char *out, size_t out_bytes
 bool trm_parse_int(const char *text, int64_t *out);
 /* Digits with an optional K, M, G or T (powers of 1024, either case; "KiB" and "KB" too). */
 bool trm_parse_size(const char *text, uint64_t *out);
-/* A number with ms, s (the default), m or h: "500ms", "1.5s", "2h". */
+/* Numbers with ms, s, m, h or d, which are added. The last may omit s: "500ms", "1.5h", "1d12h", "90". */
 bool trm_parse_duration_ms(const char *text, uint64_t *out);
 bool trm_parse_double(const char *text, double *out); /* finite */
 bool trm_parse_bool(const char *text, bool *out);     /* true|false|yes|no|1|0 */
