@@ -142,7 +142,7 @@ static trm_status make_temporary(trm_farm *self, trm_child *remover, trm_err *er
     return TRM_OK;
 }
 
-/* ---- The command. These return an exit status, or a trm_status negated with `err` set. ---- */
+/* ---- The command. *code begins as TRM_EXIT_DONE (farm.h). ---- */
 
 /* It is not imported, because its release may still be at work. */
 static trm_status print_old_farm(const trm_farm *self, trm_err *err)
@@ -159,10 +159,10 @@ static trm_status print_old_farm(const trm_farm *self, trm_err *err)
     return status;
 }
 
-static int print_finished(trm_farm *self, trm_err *err)
+static trm_status print_finished(trm_farm *self, int *code, trm_err *err)
 {
     if (!self->options.has_output)
-        return -(int)trm_err_set(err, TRM_EUSAGE, "--finished needs the farm's output: -o DIR");
+        return trm_err_set(err, TRM_EUSAGE, "--finished needs the farm's output: -o DIR");
     trm_status status = trm_farm_queue_open(&self->queue, self->output, err);
     if (status == TRM_OK) {
         const trm_queue_dir *dir = &self->queue.dir;
@@ -172,13 +172,13 @@ static int print_finished(trm_farm *self, trm_err *err)
     }
     trm_queue_close(&self->queue);
     if (status == TRM_ELOST || (status == TRM_OK && !self->latest.id))
-        return -(int)print_old_farm(self, err);
+        return print_old_farm(self, err);
     trm_farm_watch all = {
         .dir = self->queue.dir, .run = self->latest, .shows_output = true, .hides_failure = true};
-    return status == TRM_OK ? trm_farm_watch_end(&all, false, err) : -(int)status;
+    return status == TRM_OK ? trm_farm_watch_end(&all, code, false, err) : status;
 }
 
-static int run_farm(trm_farm *self, trm_err *err)
+static trm_status run_farm(trm_farm *self, int *code, trm_err *err)
 {
     trm_child remover = {0};
     self->settings.commands = (uint32_t)self->values.commands;
@@ -191,14 +191,15 @@ static int run_farm(trm_farm *self, trm_err *err)
         status = trm_farm_output_open(self, err);
     if (status == TRM_OK && !self->is_temporary)
         status = trm_farm_import(self, err);
-    int code = status == TRM_OK ? trm_farm_work(self, err) : -(int)status;
+    if (status == TRM_OK)
+        status = trm_farm_work(self, code, err);
     trm_farm_output_close(self);
     trm_watchdog_stop();
     if (self->is_temporary) {
         close(remover.fd);
         trm_child_reap(remover.pid);
     }
-    return code;
+    return status;
 }
 
 static void show_warnings(const trm_farm *self)
@@ -217,19 +218,18 @@ static void show_warnings(const trm_farm *self)
     trm_farm_template_warn(&self->commands);
 }
 
-static int carry_out(trm_farm *self, trm_err *err)
+static trm_status carry_out(trm_farm *self, int *code, trm_err *err)
 {
     bool prints = !self->options.has_output || self->options.finished;
     if (prints && fcntl(STDOUT_FILENO, F_GETFD) < 0) /* the next file opened would take its place */
-        return -(int)trm_err_set(err, TRM_EOUTPUT, "standard output is closed");
+        return trm_err_set(err, TRM_EOUTPUT, "standard output is closed");
     trm_status status = compose(self, err);
     if (status == TRM_OK && self->options.finished)
-        return print_finished(self, err);
+        return print_finished(self, code, err);
     const char *shared = self->options.has_output ? self->output : NULL;
-    int code;
     if (status == TRM_OK && !self->options.dry_run &&
-        trm_under_mpirun_divide(&self->run, shared, TRM_DIGEST_ALL, &code))
-        return code;
+        trm_under_mpirun_divide(&self->run, shared, TRM_DIGEST_ALL, code))
+        return TRM_OK;
     if (status == TRM_OK)
         status = trm_farm_values_read(&self->values, &self->options, err);
     if (status == TRM_OK)
@@ -237,9 +237,20 @@ static int carry_out(trm_farm *self, trm_err *err)
     if (status == TRM_OK)
         status = trm_farm_halt_read(&self->halt, self->options.halt, self->values.commands, err);
     if (status != TRM_OK)
-        return -(int)status;
+        return status;
     show_warnings(self);
-    return self->options.dry_run ? -(int)trm_farm_template_print(&self->commands, err) : run_farm(self, err);
+    return self->options.dry_run ? trm_farm_template_print(&self->commands, err) : run_farm(self, code, err);
+}
+
+/* Returns the exit status. Under mpirun every process finds the same usage error, so only one prints it. */
+static int report_error(trm_status status, const trm_err *err)
+{
+    if (status == TRM_EUSAGE && !trm_under_mpirun_speaks())
+        return TRM_EXIT_USAGE;
+    trm_error("%s", err->text);
+    if (status == TRM_EUSAGE)
+        trm_help_hint("each");
+    return (int)trm_exit_code_of(status);
 }
 
 int trm_each_command(int argc, char **argv)
@@ -251,20 +262,18 @@ int trm_each_command(int argc, char **argv)
         return TRM_EXIT_LAUNCH;
     }
     trm_status status = trm_farm_options_read(&self->options, argc, argv, &err);
-    int code = status != TRM_OK ? -(int)status : self->options.help ? TRM_EXIT_DONE : carry_out(self, &err);
+    int code = TRM_EXIT_DONE;
     if (status == TRM_OK && self->options.help)
         trm_help_print("each", false);
-    if (code == -(int)TRM_EUSAGE && !trm_under_mpirun_speaks())
-        code = TRM_EXIT_USAGE;
-    if (code < 0)
-        trm_error("%s", err.text);
-    if (code == -(int)TRM_EUSAGE)
-        trm_help_hint("each");
+    else if (status == TRM_OK)
+        status = carry_out(self, &code, &err);
+    if (status != TRM_OK)
+        code = report_error(status, &err);
     trm_farm_template_close(&self->commands);
     trm_farm_values_close(&self->values);
     trm_farm_options_close(&self->options);
     trm_options_close(&self->run);
     trm_run_line_cut(&self->line, 0);
     free(self);
-    return trm_under_mpirun_end(code < 0 ? (int)trm_exit_code_of((trm_status)-code) : code);
+    return trm_under_mpirun_end(code);
 }

@@ -1,4 +1,7 @@
-/* One `trireme each`: what its modules share. */
+/* One `trireme each`: what its modules share.
+ *
+ * A function with an `int *code` may end the command. With TRM_OK it has told the user the outcome, and *code
+ * is the exit status. With an error the caller prints `err`, and *code means nothing. */
 #ifndef TRM_CLI_FARM_FARM_H
 #define TRM_CLI_FARM_FARM_H
 

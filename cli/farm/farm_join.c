@@ -168,7 +168,7 @@ static trm_status enter(joining *self, trm_err *err)
     return status;
 }
 
-static int await_writer(joining *self, const char *what)
+static trm_status await_writer(joining *self, int *code, const char *what)
 {
     const trm_queue_allocation *writer = writer_of(&self->farm->queue.table);
     bool is_long = self->wait_ms >= SAYS_WAIT_MS; /* a short wait is not worth a call of squeue */
@@ -176,69 +176,75 @@ static int await_writer(joining *self, const char *what)
         trm_info("waiting for %s to %s", writer ? writer->profile.label : "a launch that seems suspended",
                  what);
     self->has_said = is_long;
-    if (is_long && !trm_farm_time_allows_wait(self->farm))
-        return TRM_EXIT_INTERRUPTED;
+    if (is_long && !trm_farm_time_allows_wait(self->farm)) {
+        *code = TRM_EXIT_INTERRUPTED;
+        return TRM_OK;
+    }
     poll(NULL, 0, self->wait_ms);
     self->wait_ms += self->wait_ms < WAIT_MS_MAX ? self->wait_ms / 4 : 0;
-    return TRM_FARM_GOES_ON;
+    return TRM_AGAIN;
 }
 
 /* Only the writer's launch checks that the output may be used, so the first command is left to it. */
-static int step(joining *self, trm_err *err)
+static trm_status step(joining *self, int *code, trm_err *err)
 {
     trm_farm *farm = self->farm;
     bool has_writer = writer_of(&farm->queue.table);
     if (farm->latest.has_ended && (has_writer || is_held(farm))) /* a suspended one may have been evicted */
-        return await_writer(self, "write the output");
+        return await_writer(self, code, "write the output");
     bool is_member = self->allocation && trm_queue_table_allocation(&farm->queue.table, self->allocation);
     trm_status status = is_member && has_writer ? TRM_OK : enter(self, err);
     if (status != TRM_OK)
-        return -(int)status;
+        return status;
     if (!self->writes_output && !farm->latest.has_begun)
-        return await_writer(self, "start");
+        return await_writer(self, code, "start");
     uint64_t allocation = self->allocation;
     self->allocation = 0;
     self->wait_ms = WAIT_MS_MIN;
-    return trm_farm_launch(farm, allocation, self->writes_output, err);
+    return trm_farm_launch(farm, code, allocation, self->writes_output, err);
 }
 
-static int see_through(joining *self, trm_err *err)
+static trm_status see_through(joining *self, int *code, trm_err *err)
 {
     trm_farm *farm = self->farm;
     const trm_farm_runs *runs = &farm->runs;
     for (uint64_t id = runs->latest.id; !trm_stop_is_pending();) {
         const trm_queue_submission *open = trm_queue_table_find(&farm->queue.table, id);
         trm_farm_run own = trm_farm_describe_run(farm);
-        if (runs->published.id >= id && runs->published.list == farm->list_hash)
-            return trm_farm_output_report(farm);
+        if (runs->published.id >= id && runs->published.list == farm->list_hash) {
+            *code = trm_farm_output_report(farm);
+            return TRM_OK;
+        }
         if (runs->latest.id < id && open && !open->is.has_begun)
-            return TRM_FARM_GOES_ON;
+            return TRM_AGAIN;
         if (runs->latest.id > id && !find_difference(farm, &own))
             id = runs->latest.id;
         if (runs->latest.id != id || runs->latest.has_ended)
-            return -(int)trm_err_set(err, TRM_EFAILED,
-                                     "the farm has ended without replacing '%.600s': see the messages of the "
-                                     "`trireme each` that began it",
-                                     farm->output);
-        int code = step(self, err);
-        if (code != TRM_FARM_GOES_ON)
-            return code;
-        trm_status status = trm_farm_look(farm, err);
+            return trm_err_set(err, TRM_EFAILED,
+                               "the farm has ended without replacing '%.600s': see the messages of the "
+                               "`trireme each` that began it",
+                               farm->output);
+        trm_status status = step(self, code, err);
+        if (status != TRM_AGAIN)
+            return status;
+        status = trm_farm_look(farm, err);
         if (status != TRM_OK)
-            return -(int)status;
+            return status;
     }
-    return TRM_EXIT_INTERRUPTED;
+    *code = TRM_EXIT_INTERRUPTED;
+    return TRM_OK;
 }
 
-int trm_farm_join(trm_farm *self, trm_err *err)
+trm_status trm_farm_join(trm_farm *self, int *code, trm_err *err)
 {
     joining state = {.farm = self, .wait_ms = WAIT_MS_MIN};
     if (self->doubts_writer) { /* a dead one must not refuse other values, or hide a changed file */
         poll(NULL, 0, DOUBT_MS);
-        return TRM_FARM_GOES_ON;
+        return TRM_AGAIN;
     }
     trm_status status = check_same_farm(self, err);
-    int code = status == TRM_OK ? see_through(&state, err) : -(int)status;
+    if (status == TRM_OK)
+        status = see_through(&state, code, err);
     leave(&state);
-    return code;
+    return status;
 }

@@ -69,7 +69,7 @@ static int run_job(trm_farm *self, uint64_t allocation, bool writes_output)
     return code;
 }
 
-int trm_farm_launch(trm_farm *self, uint64_t allocation, bool writes_output, trm_err *err)
+trm_status trm_farm_launch(trm_farm *self, int *code, uint64_t allocation, bool writes_output, trm_err *err)
 {
     trm_farm_watch watch = {.dir = self->queue.dir, .run = self->latest, .shows_output = self->is_temporary};
     trm_err why = {""};
@@ -77,19 +77,23 @@ int trm_farm_launch(trm_farm *self, uint64_t allocation, bool writes_output, trm
     if (writes_output)
         trm_farm_repair_prepare(self);
     trm_farm_watch_begin(&watch);
-    int code = run_job(self, allocation, writes_output);
-    trm_status status = writes_output ? trm_farm_output_conclude(self, code, &why) : TRM_OK;
+    int launch_code = run_job(self, allocation, writes_output);
+    trm_status noted = writes_output ? trm_farm_output_conclude(self, launch_code, &why) : TRM_OK;
     trm_queue_member_leave(&self->queue, allocation, NULL); /* or the next `trireme each` evicts it */
-    int shown = trm_farm_watch_end(&watch, code == TRM_EXIT_INTERRUPTED, err);
-    if (shown != TRM_EXIT_DONE)
-        return shown;
-    if (status != TRM_OK)
+    trm_status status = trm_farm_watch_end(&watch, code, launch_code == TRM_EXIT_INTERRUPTED, err);
+    if (status != TRM_OK || *code != TRM_EXIT_DONE)
+        return status;
+    if (noted != TRM_OK)
         trm_error("%s; run the same command again", why.text);
-    if (code != TRM_EXIT_DONE)
-        return code;
-    if (status != TRM_OK)
-        return TRM_EXIT_LAUNCH;
-    if (writes_output && self->warns && !self->is_temporary)
+    *code = launch_code;
+    if (launch_code == TRM_EXIT_DONE && noted != TRM_OK)
+        *code = TRM_EXIT_LAUNCH;
+    if (*code != TRM_EXIT_DONE)
+        return TRM_OK;
+    if (!writes_output)
+        return TRM_AGAIN;
+    if (self->warns && !self->is_temporary)
         warn_of_edits(self);
-    return writes_output ? trm_farm_output_report(self) : TRM_FARM_GOES_ON;
+    *code = trm_farm_output_report(self);
+    return TRM_OK;
 }

@@ -4,10 +4,8 @@
 
 #include "cli/farm/farm.h"
 
-#define TRM_FARM_GOES_ON (-(int)TRM_AGAIN)
-
-/* Works as `allocation`, which has joined, and then leaves. Returns an exit status, a trm_status negated with
- * `err` set, or TRM_FARM_GOES_ON if the commands have ended and another writes the output. */
-int trm_farm_launch(trm_farm *self, uint64_t allocation, bool writes_output, trm_err *err);
+/* Works as `allocation`, which has joined, and then leaves. TRM_AGAIN: the commands have ended, and another
+ * allocation writes the output. */
+trm_status trm_farm_launch(trm_farm *self, int *code, uint64_t allocation, bool writes_output, trm_err *err);
 
 #endif

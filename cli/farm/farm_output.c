@@ -145,7 +145,7 @@ static bool matches_with_old_braces(trm_farm *self)
     return same;
 }
 
-int trm_farm_output_recognise(trm_farm *self, trm_err *err)
+trm_status trm_farm_output_recognise(trm_farm *self, int *code, trm_err *err)
 {
     bool same = false;
     trm_each_counts counts;
@@ -160,13 +160,14 @@ int trm_farm_output_recognise(trm_farm *self, trm_err *err)
     if (status == TRM_OK)
         status = trm_each_read_counts(&counts, self->output, err);
     if (status != TRM_OK)
-        return -(int)status;
+        return status;
     if (self->commands.shell.bash_stands_in && self->warns)
         trm_warn(TRM_QUEUE_SHELL
                  ", not bash, may have made this result: use --overwrite to run all commands again");
     if (!self->quiet)
         trm_info("done already: %s", self->output);
-    return say_failures(self, &counts);
+    *code = say_failures(self, &counts);
+    return TRM_OK;
 }
 
 /* ---- After the launch ---- */

@@ -1,5 +1,4 @@
-/* A farm's output directory: its queue, what it holds, and what a launch has made of it. Functions that
- * return an int return an exit status, or a trm_status negated with `err` set. */
+/* A farm's output directory: its queue, what it holds, and what a launch has made of it. */
 #ifndef TRM_CLI_FARM_FARM_OUTPUT_H
 #define TRM_CLI_FARM_FARM_OUTPUT_H
 
@@ -13,10 +12,10 @@ void trm_farm_output_close(trm_farm *self);
 trm_status trm_farm_output_look(trm_farm *self, trm_err *err);
 
 /* For a finished farm that has no saved results, which can only be recognised. */
-int trm_farm_output_recognise(trm_farm *self, trm_err *err);
+trm_status trm_farm_output_recognise(trm_farm *self, int *code, trm_err *err);
 /* Notes in the queue how the output writer's launch has ended with the status `code`. */
 trm_status trm_farm_output_conclude(trm_farm *self, int code, trm_err *err);
-/* Tells whether commands in the finished output have failed. */
+/* Tells whether commands in the finished output have failed, and returns the exit status. */
 int trm_farm_output_report(const trm_farm *self);
 
 #endif

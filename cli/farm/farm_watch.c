@@ -159,16 +159,19 @@ static void join_thread(trm_farm_watch *self, bool interrupted)
     close(self->wake[1]);
 }
 
-int trm_farm_watch_end(trm_farm_watch *self, bool interrupted, trm_err *err)
+trm_status trm_farm_watch_end(trm_farm_watch *self, int *code, bool interrupted, trm_err *err)
 {
     if (self->started)
         join_thread(self, interrupted);
     else
         show_rest(self);
+    *code = TRM_EXIT_DONE;
     if (self->error == EINTR)
-        return TRM_EXIT_INTERRUPTED;
+        *code = TRM_EXIT_INTERRUPTED;
     if (self->error == EPIPE)
-        return 128 + SIGPIPE;
+        *code = 128 + SIGPIPE;
+    if (*code != TRM_EXIT_DONE)
+        return TRM_OK;
     *err = self->err;
-    return -(int)self->status;
+    return self->status;
 }

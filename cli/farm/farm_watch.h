@@ -32,8 +32,8 @@ bool trm_farm_watch_look(trm_farm_watch *self);
  * thread stops the launch with SIGTERM. */
 void trm_farm_watch_begin(trm_farm_watch *self);
 /* Stops the thread, if any, and shows the rest, past commands that have not finished. If the launch was
- * `interrupted`, or a blocked stop signal arrives, the reader gets only a second more. Returns 0, an exit
- * status, or a trm_status negated with `err` set. */
-int trm_farm_watch_end(trm_farm_watch *self, bool interrupted, trm_err *err);
+ * `interrupted`, or a blocked stop signal arrives, the reader gets only a second more. *code is TRM_EXIT_DONE
+ * unless the reader has left or was given up. Errors: those of reading the queue, TRM_EIO. */
+trm_status trm_farm_watch_end(trm_farm_watch *self, int *code, bool interrupted, trm_err *err);
 
 #endif

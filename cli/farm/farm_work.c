@@ -28,35 +28,37 @@ static bool would_empty_result(const trm_farm *self)
     return !self->is_farm || trm_each_read_counts(&counts, self->output, NULL) != TRM_OK || counts.commands;
 }
 
-static int begin_run(trm_farm *self, trm_err *err)
+static trm_status begin_run(trm_farm *self, int *code, trm_err *err)
 {
     uint64_t allocation;
     if (self->is_farm && self->has_result && !self->runs.latest.id && !self->run.spec.overwrite)
-        return trm_farm_output_recognise(self, err);
+        return trm_farm_output_recognise(self, code, err);
     if (would_empty_result(self))
-        return -(int)trm_err_set(err, TRM_EINPUT,
-                                 "the list of values is empty, so the result in '%.600s' is not replaced",
-                                 self->output);
+        return trm_err_set(err, TRM_EINPUT,
+                           "the list of values is empty, so the result in '%.600s' is not replaced",
+                           self->output);
     trm_status status = trm_farm_submit(self, &allocation, err);
-    if (status == TRM_EOF)
-        return say_done(self);
+    if (status == TRM_EOF) {
+        *code = say_done(self);
+        return TRM_OK;
+    }
     if (status == TRM_OK)
         status = trm_farm_runs_read(&self->runs, &self->latest, &self->queue, err);
-    return status == TRM_OK ? trm_farm_launch(self, allocation, true, err) : -(int)status;
+    return status == TRM_OK ? trm_farm_launch(self, code, allocation, true, err) : status;
 }
 
-int trm_farm_work(trm_farm *self, trm_err *err)
+trm_status trm_farm_work(trm_farm *self, int *code, trm_err *err)
 {
-    int code = TRM_FARM_GOES_ON;
+    trm_status status = TRM_AGAIN;
     /* Each turn means that another has begun a run, or may have left one. */
-    while (code == TRM_FARM_GOES_ON) {
-        trm_status status = trm_farm_look(self, err);
+    while (status == TRM_AGAIN) {
+        status = trm_farm_look(self, err);
         if (status != TRM_OK)
-            return -(int)status;
+            return status;
         /* Those who are still there after a run has ended are about to leave. */
         bool is_running =
             self->queue.table.allocations.len && self->runs.latest.id && !self->runs.latest.has_ended;
-        code = is_running ? trm_farm_join(self, err) : begin_run(self, err);
+        status = is_running ? trm_farm_join(self, code, err) : begin_run(self, code, err);
     }
-    return code;
+    return status;
 }

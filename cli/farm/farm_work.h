@@ -6,7 +6,7 @@
 
 #include "cli/farm/farm.h"
 
-/* The queue is open. Returns an exit status, or a trm_status negated with `err` set. */
-int trm_farm_work(trm_farm *self, trm_err *err);
+/* The queue is open. farm.h describes *code. */
+trm_status trm_farm_work(trm_farm *self, int *code, trm_err *err);
 
 #endif

@@ -66,5 +66,5 @@ int trm_cancel_command(int argc, char **argv)
         status = cancel(&self, &err);
     trm_queue_close(&self.queue);
     trm_writer_close(&self.unfinished);
-    return trm_queue_arguments_end(&self.given, -(int)status, &err);
+    return trm_queue_arguments_end(&self.given, status, TRM_EXIT_DONE, &err);
 }

@@ -163,5 +163,5 @@ int trm_queue_list_command(int argc, char **argv)
     if (status == TRM_OK)
         status = show(&self, &err);
     trm_queue_view_close(&self.view);
-    return trm_queue_arguments_end(&self.given, -(int)status, &err);
+    return trm_queue_arguments_end(&self.given, status, TRM_EXIT_DONE, &err);
 }

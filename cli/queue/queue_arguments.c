@@ -88,11 +88,11 @@ trm_status trm_queue_arguments_open(const trm_queue_arguments *self, bool works,
     return trm_queue_dir_create(out, fs, path, TRM_QUEUE_SPAN, err);
 }
 
-int trm_queue_arguments_end(trm_queue_arguments *self, int code, const trm_err *err)
+int trm_queue_arguments_end(trm_queue_arguments *self, trm_status status, int code, const trm_err *err)
 {
     trm_writer_close(&self->ids);
-    if (code >= 0)
+    if (status == TRM_OK)
         return code;
     trm_error("%s", err->text);
-    return code == -(int)TRM_ELOST ? TRM_EXIT_REFUSED : (int)trm_exit_code_of((trm_status)-code);
+    return status == TRM_ELOST ? TRM_EXIT_REFUSED : (int)trm_exit_code_of(status);
 }

@@ -3,6 +3,7 @@
 #define TRM_CLI_QUEUE_QUEUE_ARGUMENTS_H
 
 #include "cli/args/arguments.h"
+#include "jobs/model/exit_code.h"
 #include "jobs/queue/queue_dir.h"
 
 /* The first member of each command's options. */
@@ -27,7 +28,8 @@ trm_status trm_queue_take_ids(void *arguments, const char *operand, trm_err *err
 /* Opens the queue. A command that `works` on it creates a missing one, and refuses that of a farm. */
 trm_status trm_queue_arguments_open(const trm_queue_arguments *self, bool works, trm_queue_dir *out,
                                     trm_err *err);
-/* Frees `self`, and turns an exit status, or a trm_status negated with `err` set, into an exit status. */
-int trm_queue_arguments_end(trm_queue_arguments *self, int code, const trm_err *err);
+/* Frees `self`, and returns the exit status: `code` with TRM_OK, or else that of `status`, after printing
+ * `err`. */
+int trm_queue_arguments_end(trm_queue_arguments *self, trm_status status, int code, const trm_err *err);
 
 #endif

@@ -110,29 +110,35 @@ static int say_outcome(const trm_queue_summary *of, bool passes_status)
     return TRM_EXIT_FAILED;
 }
 
-int trm_queue_wait(const trm_queue_dir *dir, uint64_t id, bool prints, bool passes_status, trm_err *err)
+trm_status trm_queue_wait(const trm_queue_dir *dir, int *code, uint64_t id, bool prints, bool passes_status,
+                          trm_err *err)
 {
     trm_farm_watch watch = {.dir = *dir, .run.id = id, .shows_output = prints, .hides_failure = prints};
     trm_err why = {""};
     if (id == own_id(dir))
-        return -(int)refuse_own(err);
+        return refuse_own(err);
     trm_status status = has_ended(dir, &watch.run) ? TRM_OK : ask_table(dir, &watch.run, false, err);
     if (status != TRM_OK)
-        return -(int)status;
+        return status;
     status = await_end(&watch, &why);
-    int code = prints || watch.run.failed ? trm_farm_watch_end(&watch, false, err) : TRM_EXIT_DONE;
+    trm_status shown = TRM_OK;
+    *code = TRM_EXIT_DONE;
+    if (prints || watch.run.failed)
+        shown = trm_farm_watch_end(&watch, code, false, err);
     if (status != TRM_OK)
-        return -(int)trm_err_set(err, status, "%s", why.text);
-    return code == TRM_EXIT_DONE ? say_outcome(&watch.run, passes_status) : code;
+        return trm_err_set(err, status, "%s", why.text);
+    if (shown == TRM_OK && *code == TRM_EXIT_DONE)
+        *code = say_outcome(&watch.run, passes_status);
+    return shown;
 }
 
-int trm_queue_wait_for_all(const trm_queue_dir *dir, trm_err *err)
+trm_status trm_queue_wait_for_all(const trm_queue_dir *dir, trm_err *err)
 {
     trm_queue queue;
     uint64_t began_ns = trm_clock_now_ns();
     bool has_said = false;
     if (own_id(dir))
-        return -(int)refuse_own(err);
+        return refuse_own(err);
     trm_status status = trm_queue_open(&queue, dir, err);
     while (status == TRM_OK && queue.table.submissions.count) {
         if (pause_since(began_ns) >= TABLE_MS_MIN && !queue.table.holders.count && !has_said) {
@@ -147,5 +153,5 @@ int trm_queue_wait_for_all(const trm_queue_dir *dir, trm_err *err)
                         "%zu of %" PRIu64 " submissions did not succeed: `trireme queue --all` lists them",
                         queue.table.failures.count, queue.table.ended);
     trm_queue_close(&queue);
-    return -(int)status;
+    return status;
 }

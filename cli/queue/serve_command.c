@@ -64,27 +64,26 @@ static void leave(const trm_queue_dir *dir, const service *self, int code)
     trm_queue_view_close(&view);
 }
 
-static int serve(trm_serve_options *options, const trm_queue_arguments *given, trm_err *err)
+static trm_status serve(trm_serve_options *options, int *code, const trm_queue_arguments *given, trm_err *err)
 {
     service self = {0};
     uint64_t io_timeout_ms = trm_spec_io_timeout_ms(&options->run.spec);
     trm_queue_dir dir;
-    int code;
-    if (trm_under_mpirun_divide(&options->run, trm_queue_arguments_path(given), TRM_DIGEST_ALL, &code))
-        return code;
+    if (trm_under_mpirun_divide(&options->run, trm_queue_arguments_path(given), TRM_DIGEST_ALL, code))
+        return TRM_OK;
     trm_queue_guard_calls(io_timeout_ms);
     trm_status status = trm_queue_arguments_open(given, true, &dir, err);
     if (status == TRM_OK)
         status = join(&dir, &self, err);
     if (status != TRM_OK)
-        return -(int)status;
+        return status;
     if (!options->run.spec.quiet)
         trm_info("serving %s%s%s", self.is_new ? "the empty queue " : "", dir.path,
                  options->idle ? "" : " until it is stopped (--idle ends it sooner)");
-    code =
+    *code =
         trm_queue_member_launch(&dir, self.allocation, false, &options->line, "trireme serve", io_timeout_ms);
-    leave(&dir, &self, code);
-    return code;
+    leave(&dir, &self, *code);
+    return TRM_OK;
 }
 
 int trm_serve_command(int argc, char **argv)
@@ -93,10 +92,12 @@ int trm_serve_command(int argc, char **argv)
     trm_err err = {""};
     trm_status status = trm_serve_options_read(&options, argc, argv, &err);
     trm_queue_arguments given = {.queue = options.queue};
-    int code = status == TRM_OK ? serve(&options, &given, &err) : -(int)status;
+    int code = TRM_EXIT_DONE;
+    if (status == TRM_OK)
+        status = serve(&options, &code, &given, &err);
     trm_watchdog_stop();
     trm_serve_options_close(&options);
-    if (code == -(int)TRM_EUSAGE && !trm_under_mpirun_speaks())
-        code = TRM_EXIT_USAGE;
-    return trm_under_mpirun_end(trm_queue_arguments_end(&given, code, &err));
+    if (status == TRM_EUSAGE && !trm_under_mpirun_speaks())
+        return trm_under_mpirun_end(TRM_EXIT_USAGE);
+    return trm_under_mpirun_end(trm_queue_arguments_end(&given, status, code, &err));
 }

@@ -222,7 +222,7 @@ static void on_interrupt(int number)
 }
 
 /* Whoever waits has not been given the ID. */
-static int await(const trm_queue_dir *dir, uint64_t id, trm_err *err)
+static trm_status await(const trm_queue_dir *dir, int *code, uint64_t id, trm_err *err)
 {
     struct sigaction before;
     snprintf(farewell, sizeof farewell,
@@ -230,18 +230,21 @@ static int await(const trm_queue_dir *dir, uint64_t id, trm_err *err)
     if (sigaction(SIGINT, NULL, &before) == 0 && before.sa_handler != SIG_IGN)
         sigaction(SIGINT, &(struct sigaction){.sa_handler = on_interrupt, .sa_flags = (int)SA_RESETHAND},
                   NULL);
-    return trm_queue_wait(dir, id, true, true, err);
+    return trm_queue_wait(dir, code, id, true, true, err);
 }
 
-static int carry_out(submission *self, int argc, char **argv, trm_err *err)
+/* Only --wait changes *code. */
+static trm_status carry_out(submission *self, int *code, int argc, char **argv, trm_err *err)
 {
     trm_queue_dir dir;
     uint64_t id = 0;
     if (fcntl(STDOUT_FILENO, F_GETFD) < 0) /* the next file opened would take its place */
-        return -(int)trm_err_set(err, TRM_EOUTPUT, "standard output is closed");
+        return trm_err_set(err, TRM_EOUTPUT, "standard output is closed");
     trm_status status = read_options(self, argc, argv, err);
-    if (status == TRM_OK && self->help)
-        return !trm_help_print("submit", strcmp(argv[1], "-h") == 0);
+    if (status == TRM_OK && self->help) {
+        trm_help_print("submit", strcmp(argv[1], "-h") == 0);
+        return TRM_OK;
+    }
     if (status == TRM_OK && self->again_id)
         status = read_again(self, &dir, err);
     if (status == TRM_OK)
@@ -249,27 +252,28 @@ static int carry_out(submission *self, int argc, char **argv, trm_err *err)
     if (status == TRM_OK && !self->again_id)
         status = read_commands(self, argc, argv, err);
     if (status == TRM_OK && self->list.options.dry_run)
-        return -(int)trm_submit_list_print(&self->list, err);
+        return trm_submit_list_print(&self->list, err);
     if (status == TRM_OK)
         status = trm_queue_arguments_open(&self->given, true, &dir, err);
     if (status == TRM_OK)
         status = submit(self, &dir, &id, err);
     if (status != TRM_OK)
-        return -(int)status;
+        return status;
     if (self->waits)
-        return await(&dir, id, err);
+        return await(&dir, code, id, err);
     printf("%" PRIu64 "\n", id);
-    return TRM_EXIT_DONE;
+    return TRM_OK;
 }
 
 int trm_submit_command(int argc, char **argv)
 {
     submission self = {0};
     trm_err err = {""};
-    int code = carry_out(&self, argc, argv, &err);
+    int code = TRM_EXIT_DONE;
+    trm_status status = carry_out(&self, &code, argc, argv, &err);
     trm_submit_list_close(&self.list);
     trm_submit_again_close(&self.again);
     trm_submit_sizes_close(&self.sizes);
     trm_writer_close(&self.after);
-    return trm_queue_arguments_end(&self.given, code, &err);
+    return trm_queue_arguments_end(&self.given, status, code, &err);
 }

@@ -11,16 +11,20 @@ typedef struct waiting {
     bool prints;
 } waiting;
 
-static int wait_for_each(const waiting *self, const trm_queue_dir *dir, trm_err *err)
+static trm_status wait_for_each(const waiting *self, int *code, const trm_queue_dir *dir, trm_err *err)
 {
     const uint64_t *ids = TRM_ITEMS(&self->given.ids, uint64_t);
     size_t count = TRM_ITEMS_COUNT(&self->given.ids, uint64_t);
-    int worst = TRM_EXIT_DONE;
-    for (size_t i = 0; i < count && (worst == TRM_EXIT_DONE || worst == TRM_EXIT_FAILED); i++) {
-        int code = trm_queue_wait(dir, ids[i], self->prints, false, err);
-        worst = code ? code : worst;
+    *code = TRM_EXIT_DONE;
+    for (size_t i = 0; i < count && (*code == TRM_EXIT_DONE || *code == TRM_EXIT_FAILED); i++) {
+        int one = TRM_EXIT_DONE;
+        trm_status status = trm_queue_wait(dir, &one, ids[i], self->prints, false, err);
+        if (status != TRM_OK)
+            return status;
+        if (one != TRM_EXIT_DONE)
+            *code = one;
     }
-    return worst;
+    return TRM_OK;
 }
 
 static trm_status add_if_submitted(void *ids, uint64_t number, const trm_queue_entry *entry, trm_err *err)
@@ -30,16 +34,16 @@ static trm_status add_if_submitted(void *ids, uint64_t number, const trm_queue_e
     return trm_writer_ok(ids) ? TRM_OK : trm_queue_no_memory(err);
 }
 
-static int wait_for_all(waiting *self, const trm_queue_dir *dir, trm_err *err)
+static trm_status wait_for_all(waiting *self, int *code, const trm_queue_dir *dir, trm_err *err)
 {
-    int code = trm_queue_wait_for_all(dir, err);
-    if (!self->prints || (code != TRM_EXIT_DONE && code != -(int)TRM_EFAILED))
-        return code;
-    trm_status status = trm_queue_entries_read(dir, 1, UINT64_MAX, add_if_submitted, &self->given.ids, err);
-    return status == TRM_OK ? wait_for_each(self, dir, err) : -(int)status;
+    trm_status status = trm_queue_wait_for_all(dir, err);
+    if (!self->prints || (status != TRM_OK && status != TRM_EFAILED))
+        return status;
+    status = trm_queue_entries_read(dir, 1, UINT64_MAX, add_if_submitted, &self->given.ids, err);
+    return status == TRM_OK ? wait_for_each(self, code, dir, err) : status;
 }
 
-static int wait_for(waiting *self, trm_err *err)
+static trm_status wait_for(waiting *self, int *code, trm_err *err)
 {
     const uint64_t *ids = TRM_ITEMS(&self->given.ids, uint64_t);
     size_t count = TRM_ITEMS_COUNT(&self->given.ids, uint64_t);
@@ -51,8 +55,8 @@ static int wait_for(waiting *self, trm_err *err)
         status = trm_queue_request_read(&dir, ids[i], &bytes, &request, err);
     trm_writer_close(&bytes);
     if (status != TRM_OK)
-        return -(int)status;
-    return count ? wait_for_each(self, &dir, err) : wait_for_all(self, &dir, err);
+        return status;
+    return count ? wait_for_each(self, code, &dir, err) : wait_for_all(self, code, &dir, err);
 }
 
 int trm_wait_command(int argc, char **argv)
@@ -64,6 +68,8 @@ int trm_wait_command(int argc, char **argv)
     waiting self = {0};
     trm_err err = {""};
     trm_status status = trm_syntax_parse(&syntax, &self, argc, argv, &err);
-    return trm_queue_arguments_end(&self.given, status == TRM_OK ? wait_for(&self, &err) : -(int)status,
-                                   &err);
+    int code = TRM_EXIT_DONE;
+    if (status == TRM_OK)
+        status = wait_for(&self, &code, &err);
+    return trm_queue_arguments_end(&self.given, status, code, &err);
 }
