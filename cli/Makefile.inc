@@ -12,12 +12,14 @@ libtrireme_la_SOURCES += cli/program.c
 libtrm_la_SOURCES += cli/commands.c cli/commands.h
 
 libtrm_la_SOURCES += cli/args/arguments.c cli/args/arguments.h
+libtrm_la_SOURCES += cli/args/borrowed_options.c cli/args/borrowed_options.h
 libtrm_la_SOURCES += cli/args/farm_options.c cli/args/farm_options.h
 libtrm_la_SOURCES += cli/args/help.c cli/args/help.h
 libtrm_la_SOURCES += cli/args/kernels.c cli/args/kernels.h
 libtrm_la_SOURCES += cli/args/option_values.c cli/args/option_values.h
 libtrm_la_SOURCES += cli/args/options.c cli/args/options.h
 libtrm_la_SOURCES += cli/args/options_implied.c cli/args/options_implied.h
+libtrm_la_SOURCES += cli/args/queue_options.c cli/args/queue_options.h
 libtrm_la_SOURCES += cli/args/sbatch_options.c cli/args/sbatch_options.h
 libtrm_la_SOURCES += cli/args/usage.c cli/args/usage.h
 

@@ -6,6 +6,7 @@
 #include "runtime/base/diag.h"
 #include "cli/args/usage.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -61,11 +62,48 @@ trm_status trm_option_u64(void *target, const trm_option *option, const char *va
     return status;
 }
 
+const char *trm_option_scope_name(unsigned commands)
+{
+    static const char *const names[] = {"run",   "each", "test",   "submit", "serve",
+                                        "queue", "wait", "cancel", "sbatch"};
+    _Static_assert(1u << (sizeof names / sizeof names[0] - 1) == TRM_IN_SBATCH, "a name for each command");
+    assert(commands && commands < 2 * TRM_IN_SBATCH);
+    return names[__builtin_ctz(commands)];
+}
+
+trm_status trm_option_check(const trm_option *self, trm_option_scope command, trm_err *err)
+{
+    assert(self->taken_by && !(self->taken_by & self->ignored_by));
+    if ((self->taken_by | self->ignored_by) & command)
+        return TRM_OK;
+    if (self->remedy.commands & command)
+        return trm_err_set(err, TRM_EUSAGE, "--%s does not apply to `trireme %s`: %s", self->name,
+                           trm_option_scope_name(command), self->remedy.text);
+    return trm_err_set(err, TRM_EUSAGE,
+                       "--%s does not apply to `trireme %s`: it is an option of `trireme %s`", self->name,
+                       trm_option_scope_name(command), trm_option_scope_name(self->taken_by));
+}
+
+static bool takes(const trm_syntax *syntax, const trm_option *option)
+{
+    return !syntax->command || (option->taken_by & syntax->command);
+}
+
+/* Of the rows that have the name of `first`, returns the command's own, or else `first`. */
+static const trm_option *choose_row(const trm_syntax *syntax, const trm_option *first)
+{
+    for (const trm_option *row = first; row < syntax->options + syntax->count; row++)
+        if (takes(syntax, row) && strcmp(row->name, first->name) == 0)
+            return row;
+    return first;
+}
+
 typedef struct parser {
     const trm_syntax *syntax;
     void *target, *operand_target;
     int argc, next;
-    char **argv;
+    const char *const *argv;
+    trm_option_reader *visit; /* NULL: each option's own reader */
 } parser;
 
 static const trm_option *find_name(const trm_syntax *syntax, const char *name, size_t len)
@@ -77,33 +115,48 @@ static const trm_option *find_name(const trm_syntax *syntax, const char *name, s
         if (strncmp(option->name, name, len) != 0)
             continue;
         if (!option->name[len])
-            return option;
+            return choose_row(syntax, option);
         abbreviated = option;
         matches++;
     }
     return syntax->abbreviates && matches == 1 ? abbreviated : NULL;
 }
 
+const trm_option *trm_syntax_find(const trm_syntax *self, const char *word)
+{
+    if (strncmp(word, "--", 2) != 0)
+        return NULL;
+    const trm_option *option = find_name(self, word + 2, strcspn(word + 2, "="));
+    return option && takes(self, option) ? option : NULL;
+}
+
 static const trm_option *find_letter(const trm_syntax *syntax, char letter)
 {
     for (size_t i = 0; i < syntax->count; i++)
         if (syntax->options[i].letter == letter)
-            return &syntax->options[i];
+            return choose_row(syntax, &syntax->options[i]);
     return NULL;
 }
 
 static trm_status take_operand(const parser *self, const char *arg, trm_err *err)
 {
+    if (self->visit)
+        return TRM_OK;
     return self->syntax->take_operand(self->operand_target, arg, err);
 }
 
 static trm_status read_value(parser *self, const trm_option *option, const char *value, trm_err *err)
 {
+    trm_option_scope command = self->syntax->command;
+    if (command && !self->visit && trm_option_check(option, command, err) != TRM_OK)
+        return TRM_EUSAGE;
     if (option->argument && !value && option->argument[0] != '[') {
         if (self->next == self->argc)
             return trm_err_set(err, TRM_EUSAGE, "--%s takes %s", option->name, option->argument);
         value = self->argv[self->next++];
     }
+    if (self->visit)
+        return self->visit(self->target, option, value, err);
     return option->read(self->target, option, value, err);
 }
 
@@ -157,7 +210,19 @@ static trm_status read_all(parser *self, trm_err *err)
 
 trm_status trm_syntax_parse(const trm_syntax *self, void *target, int argc, char **argv, trm_err *err)
 {
-    return read_all(&(parser){self, target, target, argc, 1, argv}, err);
+    return trm_syntax_parse_words(self, target, (const char *const *)argv + 1, argc - 1, err);
+}
+
+trm_status trm_syntax_parse_words(const trm_syntax *self, void *target, const char *const *words, int count,
+                                  trm_err *err)
+{
+    return read_all(&(parser){self, target, target, count, 0, words, NULL}, err);
+}
+
+trm_status trm_syntax_visit(const trm_syntax *self, const char *const *words, int count,
+                            trm_option_reader *visit, void *context, trm_err *err)
+{
+    return read_all(&(parser){self, context, NULL, count, 0, words, visit}, err);
 }
 
 static trm_status take_only_operand(void *target, const char *arg, trm_err *err)
@@ -176,7 +241,8 @@ bool trm_syntax_parse_one(const trm_syntax *self, void *target, const char **ope
     trm_syntax syntax = *self;
     syntax.take_operand = take_only_operand;
     *operand = NULL;
-    trm_status status = read_all(&(parser){&syntax, target, operand, argc, 1, argv}, &err);
+    trm_status status =
+        read_all(&(parser){&syntax, target, operand, argc, 1, (const char *const *)argv, NULL}, &err);
     if (status == TRM_OK && required && !*operand)
         status = trm_err_set(&err, TRM_EUSAGE, "missing %s", required);
     if (status == TRM_OK)
@@ -190,7 +256,7 @@ void trm_syntax_print(const trm_syntax *self, bool brief)
 {
     for (size_t i = 0; i < self->count; i++) {
         const trm_option *option = &self->options[i];
-        if (option->help)
+        if (option->help && takes(self, option))
             trm_help_option(option->letter, option->name, option->argument, option->help, brief);
     }
 }

@@ -12,6 +12,19 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* The commands that share tables of options. Each is a bit, so that a row can name several. */
+typedef enum trm_option_scope {
+    TRM_IN_RUN = 1 << 0,
+    TRM_IN_EACH = 1 << 1,
+    TRM_IN_TEST = 1 << 2,
+    TRM_IN_SUBMIT = 1 << 3,
+    TRM_IN_SERVE = 1 << 4,
+    TRM_IN_QUEUE = 1 << 5,
+    TRM_IN_WAIT = 1 << 6,
+    TRM_IN_CANCEL = 1 << 7,
+    TRM_IN_SBATCH = 1 << 8,
+} trm_option_scope;
+
 typedef struct trm_option trm_option;
 
 /* Stores `value` in `target`. `value` points into argv, and is NULL for a switch or an omitted value. Returns
@@ -26,28 +39,60 @@ struct trm_option {
     size_t at; /* offset in the target */
     uint64_t min, max;
     const char *help; /* NULL: trm_syntax_print omits the option */
+
+    /* Only in shared tables. An option that means something else to another command has a second row. */
+    unsigned taken_by;   /* a set of trm_option_scope */
+    unsigned ignored_by; /* these warn, because a release has accepted the option; all others refuse it */
+    struct {
+        unsigned commands;
+        const char *text;
+    } remedy; /* ends the refusal of these commands */
 };
 
 typedef struct trm_syntax {
     const trm_option *options;
     size_t count;
     trm_status (*take_operand)(void *target, const char *operand, trm_err *err);
-    bool abbreviates;    /* accepts an unambiguous prefix of a long option */
-    bool passes_unknown; /* take_operand also receives unknown options and "--", for another parser */
+    bool abbreviates;         /* accepts an unambiguous prefix of a long option */
+    bool passes_unknown;      /* take_operand also receives unknown options and "--", for another parser */
+    trm_option_scope command; /* whose arguments these are; 0: every row applies */
 } trm_syntax;
+
+/* A shared table as one command sees it. */
+static inline trm_syntax trm_syntax_for(const trm_syntax *table, trm_option_scope command)
+{
+    trm_syntax syntax = *table;
+    syntax.command = command;
+    return syntax;
+}
+
+/* "run", "each" and so on. For a set, the name of its first command. */
+const char *trm_option_scope_name(unsigned commands);
+/* Returns TRM_EUSAGE with a remedy, unless `command` takes or ignores the option. */
+trm_status trm_option_check(const trm_option *self, trm_option_scope command, trm_err *err);
+/* Returns the row of `word`, which is --name or --name=VALUE, if the command takes it. Otherwise NULL. */
+const trm_option *trm_syntax_find(const trm_syntax *self, const char *word);
 
 /* Parses argv[1] and on into `target`. Returns TRM_EUSAGE with a message that names the argument, or the
  * first error of a reader. */
 trm_status trm_syntax_parse(const trm_syntax *self, void *target, int argc, char **argv, trm_err *err);
 
-/* The same for a command with one operand, which *operand borrows; ignores take_operand. `required` describes
- * the operand if it must be given; otherwise *operand may be NULL. On an error, prints it with a hint for the
- * command argv[0] and returns false. */
+/* The same for words without a command's name before them. */
+trm_status trm_syntax_parse_words(const trm_syntax *self, void *target, const char *const *words, int count,
+                                  trm_err *err);
+/* Calls `visit` in place of the reader of each option, whether or not the command takes it. Skips operands.
+ */
+trm_status trm_syntax_visit(const trm_syntax *self, const char *const *words, int count,
+                            trm_option_reader *visit, void *context, trm_err *err);
+
+/* As trm_syntax_parse, for a command with one operand, which *operand borrows; ignores take_operand.
+ * `required` describes the operand if it must be given; otherwise *operand may be NULL. On an error, prints
+ * it with a hint for the command argv[0] and returns false. */
 bool trm_syntax_parse_one(const trm_syntax *self, void *target, const char **operand, const char *required,
                           int argc, char **argv);
 #define TRM_JOB_DIRECTORY "directory (the output directory of a job, or its state directory)"
 
-/* Prints the options for --help. */
+/* Prints the options that the command takes, for --help. */
 void trm_syntax_print(const trm_syntax *self, bool brief);
 
 /* Readers for the field at option->at: a bool, a borrowed string, and numbers from option->min to

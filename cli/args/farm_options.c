@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #define AT(field) offsetof(trm_farm_options, field)
+#define OF_BOTH .taken_by = (TRM_IN_EACH | TRM_IN_SUBMIT)
 #define PER_COMMAND_MAX 65536u
 
 static trm_status add_source(trm_farm_options *self, trm_farm_source source, trm_err *err)
@@ -50,62 +51,75 @@ static trm_status take_redo(void *target, const trm_option *option, const char *
 
 static const trm_option table[] = {
     {'a', "arg-file", "FILE", take_file, 0, 0, 0,
-     "Read a list of values from FILE, like :::: FILE. '-' is standard input."},
-    {'0', "null", NULL, trm_option_flag, AT(null), 0, 0,
-     "Values end with a zero byte, as from find -print0."},
+     "Read a list of values from FILE, like :::: FILE. '-' is standard input.", OF_BOTH},
+    {'0', "null", NULL, trm_option_flag, AT(null), 0, 0, "Values end with a zero byte, as from find -print0.",
+     OF_BOTH},
     {'d', "delimiter", "TEXT", trm_option_string, AT(delimiter), 0, 0,
-     "Values end with TEXT [a newline]. It may have \\t, \\n, \\r, \\0 and octal \\137."},
-    {'E', "eof", "VALUE", trm_option_string, AT(last_value), 0, 0, "A list ends before this value."},
+     "Values end with TEXT [a newline]. It may have \\t, \\n, \\r, \\0 and octal \\137.", OF_BOTH},
+    {'E', "eof", "VALUE", trm_option_string, AT(last_value), 0, 0, "A list ends before this value.", OF_BOTH},
     {'r', "no-run-if-empty", NULL, trm_option_flag, AT(skip_empty), 0, 0,
-     "Skip values that are empty or blank."},
+     "Skip values that are empty or blank.", OF_BOTH},
     {'C', "colsep", "REGEX", trm_option_string, AT(colsep), 0, 0,
-     "Split each value into the columns {1}, {2} and so on."},
-    {0, "header", ":", take_header, 0, 0, 0, "The first value of each list names its columns, for {name}."},
+     "Split each value into the columns {1}, {2} and so on.", OF_BOTH},
+    {0, "header", ":", take_header, 0, 0, 0, "The first value of each list names its columns, for {name}.",
+     OF_BOTH},
     {0, "link", NULL, trm_option_flag, AT(link), 0, 0,
-     "Take the lists in step instead of every combination. Shorter ones start again."},
+     "Take the lists in step instead of every combination. Shorter ones start again.", OF_BOTH},
     {'N', "max-replace-args", "N", trm_option_u32, AT(per_command), 0, PER_COMMAND_MAX,
-     "Give N values to each command."},
+     "Give N values to each command.", OF_BOTH},
     {'j', "jobs", "N", trm_option_string, AT(jobs), 0, 0,
-     "Commands at a time on each host [one per core]. Also N%, +N and -N, relative to the processors."},
-    {0, "retries", "N", trm_option_u32, AT(tries), 0, UINT32_MAX, "Try a command up to N times in all [1]."},
-    {0, "timeout", "TIME", trm_option_string, AT(timeout), 0, 0, "End a command after this time [no limit]."},
+     "Commands at a time on each host [one per core]. Also N%, +N and -N, relative to the processors.",
+     .taken_by = TRM_IN_EACH, .remedy = {TRM_IN_SUBMIT, "give it to `trireme serve`"}},
+    {0, "retries", "N", trm_option_u32, AT(tries), 0, UINT32_MAX, "Try a command up to N times in all [1].",
+     OF_BOTH},
+    {0, "timeout", "TIME", trm_option_string, AT(timeout), 0, 0, "End a command after this time [no limit].",
+     OF_BOTH},
     {0, "halt", "WHEN", trm_option_string, AT(halt), 0, 0,
      "Stop early, as in now,fail=1 or soon,fail=10%. 'soon' lets running commands finish; success= and done= "
-     "count other commands."},
+     "count other commands.",
+     OF_BOTH},
     {0, "shell", "PROGRAM", trm_option_string, AT(shell), 0, 0,
-     "The shell that runs the commands [/bin/sh, or bash if they need it]. 'bash' is bash with pipefail."},
-    {0, "tag", NULL, trm_option_flag, AT(tag), 0, 0, "Put the values and a TAB before each line of output."},
+     "The shell that runs the commands [/bin/sh, or bash if they need it]. 'bash' is bash with pipefail.",
+     OF_BOTH},
+    {0, "tag", NULL, trm_option_flag, AT(tag), 0, 0, "Put the values and a TAB before each line of output.",
+     OF_BOTH},
     {0, "results", "DIR", trm_option_string, AT(results), 0, 0,
-     "Also write each command's output to DIR/1/VALUE/stdout and stderr as it ends."},
-    {0, "redo", "VALUE", take_redo, 0, 0, 0, "Run the commands that have this value again. May be repeated."},
+     "Also write each command's output to DIR/1/VALUE/stdout and stderr as it ends.",
+     .taken_by = TRM_IN_EACH},
+    {0, "redo", "VALUE", take_redo, 0, 0, 0, "Run the commands that have this value again. May be repeated.",
+     .taken_by = TRM_IN_EACH, .remedy = {TRM_IN_SUBMIT, "use --again ID"}},
     {0, "redo-changed", NULL, trm_option_flag, AT(redoes_changed), 0, 0,
-     "Run the commands again whose script or input files have changed."},
-    {0, "dry-run", NULL, trm_option_flag, AT(dry_run), 0, 0, "Print the commands instead of running them."},
+     "Run the commands again whose script or input files have changed.", .taken_by = TRM_IN_EACH},
+    {0, "dry-run", NULL, trm_option_flag, AT(dry_run), 0, 0, "Print the commands instead of running them.",
+     OF_BOTH},
     {0, "finished", NULL, trm_option_flag, AT(finished), 0, 0,
-     "Print the output so far of the farm in -o DIR, which may be running."},
+     "Print the output so far of the farm in -o DIR, which may be running.", .taken_by = TRM_IN_EACH},
     {'k', "keep-order", NULL, trm_option_flag, AT(keep_order), 0, 0,
-     "Has no effect: the output is always in order."},
-    {'I', "replace", "TEXT", trm_option_string, AT(mark[TRM_MARK_VALUE]), 0, 0, "Use TEXT in place of {}."},
+     "Has no effect: the output is always in order.", OF_BOTH},
+    {'I', "replace", "TEXT", trm_option_string, AT(mark[TRM_MARK_VALUE]), 0, 0, "Use TEXT in place of {}.",
+     OF_BOTH},
     {0, "extensionreplace", "TEXT", trm_option_string, AT(mark[TRM_MARK_STEM]), 0, 0,
-     "Use TEXT in place of {.}."},
+     "Use TEXT in place of {.}.", OF_BOTH},
     {0, "basenamereplace", "TEXT", trm_option_string, AT(mark[TRM_MARK_BASE]), 0, 0,
-     "Use TEXT in place of {/}."},
+     "Use TEXT in place of {/}.", OF_BOTH},
     {0, "dirnamereplace", "TEXT", trm_option_string, AT(mark[TRM_MARK_DIR]), 0, 0,
-     "Use TEXT in place of {//}."},
+     "Use TEXT in place of {//}.", OF_BOTH},
     {0, "basenameextensionreplace", "TEXT", trm_option_string, AT(mark[TRM_MARK_BASE_STEM]), 0, 0,
-     "Use TEXT in place of {/.}."},
-    {0, "seqreplace", "TEXT", trm_option_string, AT(mark[TRM_MARK_NUMBER]), 0, 0,
-     "Use TEXT in place of {#}."},
-    {0, "slotreplace", "TEXT", trm_option_string, AT(mark[TRM_MARK_SLOT]), 0, 0, "Use TEXT in place of {%}."},
-    {0, "arg-sep", "TEXT", trm_option_string, AT(list_mark), 0, 0, "Use TEXT in place of :::."},
-    {0, "arg-file-sep", "TEXT", trm_option_string, AT(file_mark), 0, 0, "Use TEXT in place of ::::."},
-    {0, "dryrun", NULL, trm_option_flag, AT(dry_run), 0, 0, NULL},
+     "Use TEXT in place of {/.}.", OF_BOTH},
+    {0, "seqreplace", "TEXT", trm_option_string, AT(mark[TRM_MARK_NUMBER]), 0, 0, "Use TEXT in place of {#}.",
+     OF_BOTH},
+    {0, "slotreplace", "TEXT", trm_option_string, AT(mark[TRM_MARK_SLOT]), 0, 0, "Use TEXT in place of {%}.",
+     OF_BOTH},
+    {0, "arg-sep", "TEXT", trm_option_string, AT(list_mark), 0, 0, "Use TEXT in place of :::.", OF_BOTH},
+    {0, "arg-file-sep", "TEXT", trm_option_string, AT(file_mark), 0, 0, "Use TEXT in place of ::::.",
+     OF_BOTH},
+    {0, "dryrun", NULL, trm_option_flag, AT(dry_run), 0, 0, NULL, OF_BOTH},
 };
 static const trm_syntax syntax = {.options = table, .count = sizeof table / sizeof table[0]};
 
-void trm_farm_options_print(bool brief)
+const trm_syntax *trm_farm_options_syntax(void)
 {
-    trm_syntax_print(&syntax, brief);
+    return &syntax;
 }
 
 /* ---- Telling options from the command ------------------------------------------------------------------ */
@@ -188,13 +202,14 @@ static trm_status take_options(trm_farm_options *self, int argc, char **argv, in
     trm_status status = TRM_OK;
     for (int words = 1; status == TRM_OK && *at < argc && looks_like_option(argv[*at]); *at += words) {
         bool own = find(&syntax, argv[*at], &words);
-        const trm_option *of_run = own ? NULL : find(self->others, argv[*at], &words);
+        const trm_option *of_run = own ? NULL : find(&self->others, argv[*at], &words);
         if (!own && !of_run)
             return refuse_option(self, argv[*at], err);
         if (*at + words > argc)
             return trm_err_set(err, TRM_EUSAGE, "%s needs a value", argv[*at]);
         if (own) {
-            status = trm_syntax_parse(&syntax, self, words + 1, argv + *at - 1, err);
+            trm_syntax mine = trm_syntax_for(&syntax, self->others.command);
+            status = trm_syntax_parse(&mine, self, words + 1, argv + *at - 1, err);
             continue;
         }
         char letter = argv[*at][1 + strspn(argv[*at] + 1, "qv")]; /* after the switches in -qn 4 */
@@ -263,13 +278,14 @@ static trm_status take_sources(trm_farm_options *self, int argc, char **argv, in
 
 trm_status trm_farm_options_read(trm_farm_options *self, int argc, char **argv, trm_err *err)
 {
-    return trm_farm_options_read_with(self, trm_options_syntax(), argc, argv, err);
+    trm_syntax of_run = trm_syntax_for(trm_options_syntax(), TRM_IN_EACH);
+    return trm_farm_options_read_with(self, &of_run, argc, argv, err);
 }
 
 trm_status trm_farm_options_read_with(trm_farm_options *self, const trm_syntax *others, int argc, char **argv,
                                       trm_err *err)
 {
-    *self = (trm_farm_options){.others = others,
+    *self = (trm_farm_options){.others = *others,
                                .mark = {"{}", "{.}", "{/}", "{//}", "{/.}", "{#}", "{%}"},
                                .list_mark = ":::",
                                .file_mark = "::::",

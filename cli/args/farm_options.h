@@ -43,9 +43,9 @@ typedef struct trm_farm_options {
     unsigned sources;
     const char **run; /* the arguments for `trireme run` */
     int run_count;
-    const trm_syntax *others; /* their options */
-    int first_word, words;    /* of the command, in argv */
-    bool names_list;          /* else the values are on standard input */
+    trm_syntax others;     /* their options */
+    int first_word, words; /* of the command, in argv */
+    bool names_list;       /* else the values are on standard input */
 
     const char *mark[TRM_MARK_KINDS];  /* spellings of the placeholders */
     const char *list_mark, *file_mark; /* ":::" and "::::" */
@@ -80,11 +80,12 @@ bool trm_farm_option_is_known(const char *word);
 
 /* argv[0] is the command's name. Errors: TRM_EUSAGE, TRM_ENOMEM. Close `self` even after a failure. */
 trm_status trm_farm_options_read(trm_farm_options *self, int argc, char **argv, trm_err *err);
-/* The same, with `others` in place of the options of `trireme run`. */
+/* The same for others->command, with `others` in place of the options of `trireme run`. */
 trm_status trm_farm_options_read_with(trm_farm_options *self, const trm_syntax *others, int argc, char **argv,
                                       trm_err *err);
 void trm_farm_options_close(trm_farm_options *self);
-void trm_farm_options_print(bool brief);
+/* The table that `each` and `submit` share. */
+const trm_syntax *trm_farm_options_syntax(void);
 
 /* The processors that this process may use, for -j. */
 unsigned trm_farm_processors(void);

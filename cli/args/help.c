@@ -4,6 +4,7 @@
 
 #include "cli/args/farm_options.h"
 #include "cli/args/options.h"
+#include "cli/args/queue_options.h"
 #include "cli/args/sbatch_options.h"
 #include "cli/args/usage.h"
 
@@ -41,6 +42,7 @@ static const struct {
      "\n"
      "Options:\n"
      "@\n"
+     "\n"
      "Exit status:\n"
      "0\tThe result is complete.\n"
      "1\tThe job failed: a task failed in its last attempt. The same command runs only the unfinished "
@@ -79,14 +81,9 @@ static const struct {
              "the commands that have "
              "not succeeded. Options may also follow a COMMAND that is one quoted argument.\n"
              "\n"
-             "All other options are those of `trireme run`, except --bzip2, --gzip, --records, "
-             "--skip-bad-records, --task-timeout, --xz and --zstd.\n"
-             "\n"
              "Options:\n"
-             "--cores N\tCores per command [1].\n"
-             "--gpus N\tGPUs per command [0]. No two running commands share one.\n"
-             "--memory SIZE\tMemory limit per command [none]. As many run at a time as fit.\n"
              "@\n"
+             "\n"
              "Placeholders in COMMAND:\n"
              "{}\tThe value. If there is no placeholder, the value is the last argument.\n"
              "{.}\tThe value without its extension.\n"
@@ -117,29 +114,10 @@ static const struct {
      "serve` runs it, in this directory and with these variables, which the queue stores.\n"
      "\n"
      "With a list, or a placeholder and values on standard input, there is a command for each value, as with "
-     "`trireme each`. Its options for lists and placeholders apply, and so do --dry-run, --halt, --shell and "
-     "--tag.\n"
+     "`trireme each`.\n"
      "\n"
      "Options:\n"
-     "--queue DIR\tThe queue [$TRIREME_QUEUE].\n"
-     "--after ID\tStart when these submissions have succeeded. If one does not, this one is cancelled. "
-     "Commas separate IDs.\n"
-     "--after-any ID\tStart when these submissions have ended in any way.\n"
-     "--again ID\tIn place of COMMAND: those of this ended submission that have not succeeded. Other options "
-     "change its settings.\n"
-     "--priority N\tHigher priorities go first [0].\n"
-     "--cores N\tCores per command [1]. This and the next two may name a column, as in '{cores}'.\n"
-     "--memory SIZE\tMemory per command, which is reserved and is its limit [none].\n"
-     "--gpus N\tGPUs per command [0].\n"
-     "--takes TIME\tStart a command only in an allocation that has this long left [the mean so far].\n"
-     "--retries N\tTry a command up to N times in all [1].\n"
-     "--timeout TIME\tEnd a command after this time [no limit].\n"
-     "--once KEY\tIf a submission has had this key, print its ID and submit nothing.\n"
-     "--name NAME\tShow this in place of the command. Several submissions may have one name.\n"
-     "--env WHOSE\tWith 'serve', store no variables, and use those of the allocation [submit].\n"
-     "--literal\tThere is no list: braces and ::: belong to COMMAND.\n"
-     "--wait\tWait, and print the output in place of the ID. A single command's exit status becomes this "
-     "one's.\n"
+     "@\n"
      "\n"
      "Examples:\n"
      "\tid=$(trireme submit ./prepare genome.fa)\n"
@@ -149,14 +127,8 @@ static const struct {
               "Runs a queue's commands on all cores of this host, or of the batch job. Any number of "
               "allocations may serve one queue.\n"
               "\n"
-              "It also takes the options of `trireme run` for ranks, hosts, the network and time limits, and "
-              "--max-attempts, --metrics and --scratch.\n"
-              "\n"
               "Options:\n"
-              "--queue DIR\tThe queue [$TRIREME_QUEUE].\n"
-              "--idle TIME\tEnd after this time without a command to run [never].\n"
-              "-j, --jobs N\tCount N cores on each host [those that it has].\n"
-              "--memory SIZE\tMemory for each rank's commands [four fifths of the host's].\n"
+              "@\n"
               "\n"
               "Exit status:\n"
               "0\tThere is nothing to run here. Commands may have failed: see `trireme wait`.\n"
@@ -167,22 +139,13 @@ static const struct {
               "serve it.\n"
               "\n"
               "Options:\n"
-              "--queue DIR\tThe queue [$TRIREME_QUEUE].\n"
-              "--all\tShow every submission that the queue has had.\n"
-              "--json\tPrint one JSON object.\n"
-              "--word\tPrint running, success or failed for each ID.\n"
-              "--failed\tPrint the values of the failed commands of each ID.\n"
-              "-0, --null\tEnd those values with zero bytes.\n"
-              "--results NAME\tFor programs: print each result of the submissions with this name, as a line "
-              "of JSON and the command's output.\n"
-              "--follow\tWith --results, print those of later submissions instead, as they arrive.\n"},
+              "@\n"},
     {"wait", "Usage: trireme wait [OPTION]... [ID]...\n"
              "\n"
              "Waits until these submissions have ended, or without an ID until all have.\n"
              "\n"
              "Options:\n"
-             "--queue DIR\tThe queue [$TRIREME_QUEUE].\n"
-             "--print\tPrint the commands' output, in the order of their values.\n"
+             "@\n"
              "\n"
              "Exit status:\n"
              "1\tOne of them has failed or was cancelled.\n"},
@@ -192,30 +155,29 @@ static const struct {
                "and five seconds later SIGKILL. Finished ones keep their output.\n"
                "\n"
                "Options:\n"
-               "--queue DIR\tThe queue [$TRIREME_QUEUE].\n"
-               "--all\tCancel every unfinished submission.\n"},
-    {"sbatch", "Usage: trireme sbatch [OPTION]... JOB [INPUT]... -o DIR\n"
-               "       trireme sbatch [OPTION]... each -o DIR ARGUMENT...\n"
-               "       trireme sbatch [OPTION]... serve [OPTION]...\n"
-               "\n"
-               "Prints a batch script in which Slurm runs `trireme run`, `each` or `serve` with the same "
-               "arguments. The job stops "
-               "before its time limit, Slurm queues the script again, and the job resumes, until it is done. "
-               "scancel ends it. If a host fails, the job goes on with the others.\n"
-               "\n"
-               "All other options are those of `trireme run`. Everything after the word each belongs to "
-               "`trireme each`. The options of `trireme serve` follow the word serve. "
-               "-n also sets the number of Slurm tasks; without it, Trireme chooses the ranks per host.\n"
-               "\n"
-               "Options:\n"
-               "--queue DIR\tAfter serve: the queue [$TRIREME_QUEUE].\n"
-               "--idle TIME\tAfter serve: end after this time without a command to run [never].\n"
-               "@\n"
-               "Examples:\n"
-               "\ttrireme sbatch -N 4 -t 4:00:00 wordcount data -o out --submit\n"
-               "\ttrireme sbatch -N 4 wordcount data -o out | sbatch --qos=long\n"
-               "\ttrireme sbatch -N 2 --gpus-per-node 4 each --gpus 1 -o out ./train {} :::: seeds\n"
-               "\ttrireme sbatch -N 2 -t 1:00:00 serve --queue study --idle 5m --submit\n"},
+               "@\n"},
+    {"sbatch",
+     "Usage: trireme sbatch [OPTION]... JOB [INPUT]... -o DIR\n"
+     "       trireme sbatch [OPTION]... each -o DIR ARGUMENT...\n"
+     "       trireme sbatch [OPTION]... serve [OPTION]...\n"
+     "\n"
+     "Prints a batch script in which Slurm runs `trireme run`, `each` or `serve` with the same "
+     "arguments. The job stops "
+     "before its time limit, Slurm queues the script again, and the job resumes, until it is done. "
+     "scancel ends it. If a host fails, the job goes on with the others.\n"
+     "\n"
+     "All other options are those of `trireme run`. Everything after the word each belongs to "
+     "`trireme each`. The options of `trireme serve`, such as --queue and --idle, follow the word serve. "
+     "-n also sets the number of Slurm tasks; without it, Trireme chooses the ranks per host.\n"
+     "\n"
+     "Options:\n"
+     "@\n"
+     "\n"
+     "Examples:\n"
+     "\ttrireme sbatch -N 4 -t 4:00:00 wordcount data -o out --submit\n"
+     "\ttrireme sbatch -N 4 wordcount data -o out | sbatch --qos=long\n"
+     "\ttrireme sbatch -N 2 --gpus-per-node 4 each --gpus 1 -o out ./train {} :::: seeds\n"
+     "\ttrireme sbatch -N 2 -t 1:00:00 serve --queue study --idle 5m --submit\n"},
     {"new", "Usage: trireme new [--language c|c++] NAME\n"
             "\n"
             "Makes the directory NAME with a kernel of that name, a Makefile, and an input with its "
@@ -231,9 +193,8 @@ static const struct {
              "It runs the job twice: with several map tasks and early combining, and with one map task "
              "and none. If the results differ, the exit status is 1.\n"
              "\n"
-             "It takes those options of `trireme run` that define the job: -p, --map, --combine, --reduce, "
-             "--records, --header, --skip-bytes, --columns, --file-format, --tasks, --split-size, "
-             "--line-max, --record-max, --scratch and --quiet.\n"
+             "Options:\n"
+             "@\n"
              "\n"
              "Examples:\n"
              "\thead data | trireme test ./words.so -\n"},
@@ -320,14 +281,26 @@ static const struct {
              "for one line per option.\n"},
 };
 
+static void print_options(const char *name, bool brief)
+{
+    const trm_syntax *tables[] = {trm_queue_options_syntax(), trm_farm_options_syntax(),
+                                  trm_options_syntax()};
+    trm_option_scope command = TRM_IN_RUN;
+    while (strcmp(trm_option_scope_name(command), name) != 0)
+        command <<= 1;
+    if (command == TRM_IN_SBATCH)
+        trm_sbatch_print_options(brief);
+    for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
+        trm_syntax syntax = trm_syntax_for(tables[i], command);
+        trm_syntax_print(&syntax, brief);
+    }
+}
+
 static void print_line(const char *command, char *line, bool brief)
 {
     char *tab = strchr(line, '\t');
     if (line[0] == '@') {
-        (strcmp(command, "run") == 0    ? trm_options_print
-         : strcmp(command, "each") == 0 ? trm_farm_options_print
-                                        : trm_sbatch_print_options)(brief);
-        putchar('\n');
+        print_options(command, brief);
     } else if (tab == line) {
         printf("    %s\n", line + 1);
     } else if (tab) {

@@ -375,163 +375,238 @@ static trm_status read_farm(void *target, const trm_option *option, const char *
     return TRM_OK;
 }
 
+/* The usual sets of commands. `test` starts no ranks, `serve` has no job, and `each` reads no input. */
+#define OF_LAUNCHES .taken_by = TRM_IN_RUN | TRM_IN_EACH | TRM_IN_SERVE, .ignored_by = TRM_IN_TEST
+#define OF_FULL_JOBS .taken_by = TRM_IN_RUN | TRM_IN_EACH, .ignored_by = TRM_IN_TEST
+#define OF_KERNELS .taken_by = TRM_IN_RUN | TRM_IN_TEST
+
 static const trm_option options[] = {
     {'n', "ranks", "N", read_ranks, IN(ranks), 1, TRM_RANKS_MAX,
      "Number of ranks to start [one on this host; the slots of the hosts; in an allocation of whole hosts, "
-     "one per host, or one per 16 cores if the job shuffles]."},
+     "one per host, or one per 16 cores if the job shuffles].",
+     OF_LAUNCHES},
     {'o', "output", "DIR", read_output, SPEC(output_dir), 0, 0,
      "The output directory (required). - writes the result to standard output when the job is done. An "
      "existing directory must be empty, or hold a result or an unfinished run of the same job; see "
-     "--overwrite."},
-    {'p', "param", "NAME=VALUE", read_param, 0, 0, 0, "Set a parameter of the job. NAME alone means true."},
+     "--overwrite.",
+     .taken_by = TRM_IN_RUN, .remedy = {TRM_IN_TEST, "it prints the result, so leave out -o"}},
+    {'o', "output", "DIR", read_output, SPEC(output_dir), 0, 0, "Keep the results in DIR [print them].",
+     .taken_by = TRM_IN_EACH},
+    {'p', "param", "NAME=VALUE", read_param, 0, 0, 0, "Set a parameter of the job. NAME alone means true.",
+     OF_KERNELS},
+    {'p', "param", "NAME=VALUE", read_param, 0, 0, 0,
+     "Set retries=N, the tries after the first, or timeout=SECONDS. Prefer --retries and --timeout.",
+     .taken_by = TRM_IN_EACH},
     {0, "map", "COMMAND", read_command, 0, 0, 0,
      "Use a command instead of JOB: it reads lines and writes key TAB value lines. Optional if there is a "
-     "--reduce."},
+     "--reduce.",
+     OF_KERNELS, .remedy = {TRM_IN_EACH, "give the command without an option"}},
     {0, "combine", "COMMAND", read_command, 0, 0, 0,
      "A command that shrinks each map's output before the shuffle. It reads one map's lines grouped by key, "
-     "and writes fewer."},
+     "and writes fewer.",
+     OF_KERNELS},
     {0, "reduce", "COMMAND", read_command, 0, 0, 0,
      "A command that reads the map output grouped by key and writes the result. Or one of the built-in "
-     "reducers count, sum, min, max and mean."},
+     "reducers count, sum, min, max and mean.",
+     OF_KERNELS},
     {0, "shell", "PROGRAM", read_command, 0, 0, 0,
      "The shell that runs these commands [/bin/sh]. 'bash' is bash with pipefail, so that every program of a "
-     "pipeline must succeed."},
+     "pipeline must succeed.",
+     OF_KERNELS},
     {0, "records", "FORM", read_records, 0, 0, 0,
      "Record type: lines:N, bytes:N, begin:TEXT, end:TEXT, csv, file or path [lines:1]. Use lines:4 for "
      "FASTQ. "
      "With begin:TEXT, each line that starts with TEXT begins a record, as in FASTA or mbox. With end:TEXT, "
      "TEXT is the delimiter. TEXT may contain \\n, \\r, \\t, \\f and \\\\: 'begin:\\n' is a blank line. "
      "'end:\\0' is a zero byte. csv is a row, which may contain quoted newlines. file is a whole file, up to "
-     "--record-max. path is the name of each file, which the job opens itself."},
+     "--record-max. path is the name of each file, which the job opens itself.",
+     OF_KERNELS, .remedy = {TRM_IN_EACH, "use --delimiter or -N"}},
     {0, "header", NULL, trm_option_flag, SPEC(header), 0, 0,
      "Treat the first record of each file as column names. Each --map command receives it first; jobs that "
-     "copy input rows to the output write it at the top of each part."},
+     "copy input rows to the output write it at the top of each part.",
+     OF_KERNELS},
     {0, "skip-lines", "N", trm_option_u32, SPEC(skip_lines), 0, UINT32_MAX,
-     "Skip the first N lines of each file, such as a title above the header."},
+     "Skip the first N lines of each file, such as a title above the header.", OF_KERNELS,
+     .remedy = {TRM_IN_EACH, "use --header : for a line of names"}},
     {0, "skip-bytes", "SIZE", read_size, SPEC(skip_bytes), 0, 1ull << 50,
-     "Skip a header of this size in each file, before records of a fixed size."},
+     "Skip a header of this size in each file, before records of a fixed size.", OF_KERNELS},
     {0, "columns", "LIST", read_text, SPEC(columns), 0, 0,
-     "Read only these columns or variables of Parquet, NetCDF, HDF5 and .npy files [all]."},
+     "Read only these columns or variables of Parquet, NetCDF, HDF5 and .npy files [all].",
+     .taken_by = TRM_IN_RUN | TRM_IN_TEST, .ignored_by = TRM_IN_EACH},
     {0, "file-format", "SUFFIX=MODULE", read_file_format, 0, 0, 0,
-     "Read the files whose names end with SUFFIX through a module of your own; may be repeated."},
+     "Read the files whose names end with SUFFIX through a module of your own; may be repeated.",
+     .taken_by = TRM_IN_RUN | TRM_IN_TEST, .ignored_by = TRM_IN_EACH},
     {0, "separator", "C", read_separator, 0, 0, 0,
-     "The character between fields [tab; detected for CSV]. A space matches any run of blanks."},
+     "The character between fields [tab; detected for CSV]. A space matches any run of blanks.", OF_KERNELS,
+     .remedy = {TRM_IN_EACH, "use --colsep"}},
     {0, "decimal", "C", read_decimal, 0, 0, 0,
      "The decimal mark of numbers in fields, '.' or ',' [detected]. With it, numbers may have thousands "
-     "separators."},
+     "separators.",
+     OF_KERNELS},
     {0, "format", "FORMAT", read_format, 0, 0, 0,
      "Write each pair or row as csv, json (an array per line) or spreadsheet [key, tab, value]. spreadsheet "
      "is "
      "CSV in which text that begins with =, +, - or @ stays text. With netcdf or npy, the job collapse "
-     "writes one array file, named by -o."},
+     "writes one array file, named by -o.",
+     OF_KERNELS},
+    {0, "format", "FORMAT", read_format, 0, 0, 0,
+     "Write DIR/log and DIR/failed as csv, json or spreadsheet [tabs].", .taken_by = TRM_IN_EACH},
     {0, "single", NULL, trm_option_flag, IN(single), 0, 0,
-     "Write the result to one file, named by -o. It appears when it is complete."},
+     "Write the result to one file, named by -o. It appears when it is complete.", .taken_by = TRM_IN_RUN,
+     .ignored_by = TRM_IN_TEST, .remedy = {TRM_IN_EACH, "leave out -o, and redirect standard output"}},
     {0, "overwrite", NULL, trm_option_flag, SPEC(overwrite), 0, 0,
      "Replace a job's output; other files in its directory are kept. The old result stays until the new one "
      "is complete. Trireme refuses a directory that no job created, and resumes an unfinished run of the "
-     "same job."},
+     "same job.",
+     OF_FULL_JOBS},
     {0, "gzip", NULL, read_pack, 0, TRM_PACK_GZIP, 0,
-     "Compress the parts with gzip. Later jobs can split them among tasks."},
+     "Compress the parts with gzip. Later jobs can split them among tasks.", .taken_by = TRM_IN_RUN,
+     .ignored_by = TRM_IN_TEST, .remedy = {TRM_IN_EACH, "let the commands compress their output"}},
     {0, "zstd", NULL, read_pack, 0, TRM_PACK_ZSTD, 0,
-     "Compress the parts with zstd. Later jobs can split them among tasks."},
-    {0, "xz", NULL, read_pack, 0, TRM_PACK_XZ, 0, "Compress the parts with xz."},
-    {0, "bzip2", NULL, read_pack, 0, TRM_PACK_BZIP2, 0, "Compress the parts with bzip2."},
+     "Compress the parts with zstd. Later jobs can split them among tasks.", .taken_by = TRM_IN_RUN,
+     .ignored_by = TRM_IN_TEST, .remedy = {TRM_IN_EACH, "let the commands compress their output"}},
+    {0, "xz", NULL, read_pack, 0, TRM_PACK_XZ, 0, "Compress the parts with xz.", .taken_by = TRM_IN_RUN,
+     .ignored_by = TRM_IN_TEST, .remedy = {TRM_IN_EACH, "let the commands compress their output"}},
+    {0, "bzip2", NULL, read_pack, 0, TRM_PACK_BZIP2, 0, "Compress the parts with bzip2.",
+     .taken_by = TRM_IN_RUN, .ignored_by = TRM_IN_TEST,
+     .remedy = {TRM_IN_EACH, "let the commands compress their output"}},
     {0, "partitions", "N", trm_option_u32, SPEC(partitions), 1, TRM_PARTITIONS_MAX,
-     "Number of output partitions [one per executor; more for a large input]."},
+     "Number of output partitions [one per executor; more for a large input].", .taken_by = TRM_IN_RUN,
+     .ignored_by = TRM_IN_TEST},
+    {0, "partitions", "N", trm_option_u32, SPEC(partitions), 1, TRM_PARTITIONS_MAX,
+     "Number of parts of the output [1].", .taken_by = TRM_IN_EACH},
     {0, "tasks", "N", trm_option_u64, SPEC(tasks), 1, TRM_TASKS_MAX,
      "Number of map tasks [by the size of the input; 1 without input]. An input is cut into about N equal "
-     "pieces, however small it is."},
+     "pieces, however small it is.",
+     .taken_by = TRM_IN_RUN | TRM_IN_TEST, .ignored_by = TRM_IN_EACH},
     {0, "split-size", "SIZE", read_size, SPEC(split_bytes), 1, 1ull << 40,
-     "Input size per map task [depends on the total input size]."},
-    {0, "line-max", "SIZE", read_size, SPEC(line_bytes_max), 1, 1ull << 31, "Maximum line length [16M]."},
+     "Input size per map task [depends on the total input size].", .taken_by = TRM_IN_RUN | TRM_IN_TEST,
+     .ignored_by = TRM_IN_EACH},
+    {0, "line-max", "SIZE", read_size, SPEC(line_bytes_max), 1, 1ull << 31, "Maximum line length [16M].",
+     .taken_by = TRM_IN_RUN | TRM_IN_TEST, .ignored_by = TRM_IN_EACH},
     {0, "record-max", "SIZE", read_size, SPEC(record_bytes_max), 1, 1ull << 31,
-     "Maximum size of a whole-file record or a value [64M]."},
+     "Maximum size of a whole-file record or a value [64M].",
+     .taken_by = TRM_IN_RUN | TRM_IN_EACH | TRM_IN_TEST},
     {0, "executors", "N", trm_option_u32, SPEC(executors), 1, TRM_EXECUTORS_MAX,
-     "Number of processes that run kernels, per rank [one per core]."},
+     "Number of processes that run kernels, per rank [one per core].", OF_LAUNCHES},
     {0, "cores", "N", trm_option_u32, SPEC(executor_cores), 1, TRM_EXECUTORS_MAX,
      "Cores per executor, for multithreaded kernels and commands [1]. Cannot be combined with --executors. "
-     "Without -n, each host then has one rank."},
+     "Without -n, each host then has one rank.",
+     .taken_by = TRM_IN_RUN, .ignored_by = TRM_IN_TEST},
+    {0, "cores", "N", trm_option_u32, SPEC(executor_cores), 1, TRM_EXECUTORS_MAX, "Cores per command [1].",
+     .taken_by = TRM_IN_EACH},
     {0, "gpus", "N", trm_option_u32, SPEC(gpus), 1, TRM_GPUS_MAX,
      "GPUs per executor, from those that its host has for the job. A host runs as many executors as it has "
-     "GPUs for."},
-    {0, "bind", "core|numa|none", read_bind, 0, 0, 0, "CPU binding of each executor [core]."},
+     "GPUs for.",
+     .taken_by = TRM_IN_RUN, .ignored_by = TRM_IN_TEST},
+    {0, "gpus", "N", trm_option_u32, SPEC(gpus), 1, TRM_GPUS_MAX,
+     "GPUs per command [0]. No two running commands share one.", .taken_by = TRM_IN_EACH},
+    {0, "bind", "core|numa|none", read_bind, 0, 0, 0, "CPU binding of each executor [core].", OF_LAUNCHES},
     {0, "memory", "SIZE", read_size, SPEC(memory_bytes), TRM_MEMORY_BYTES_MIN, 1ull << 50,
      "Memory limit for a rank and its executors [an equal share of four fifths of the host]. At least 16M. "
-     "Data that does not fit is sorted on disk."},
+     "Data that does not fit is sorted on disk.",
+     .taken_by = TRM_IN_RUN, .ignored_by = TRM_IN_TEST},
+    {0, "memory", "SIZE", read_size, SPEC(memory_bytes), TRM_MEMORY_BYTES_MIN, 1ull << 50,
+     "Memory limit per command [none]. As many run at a time as fit.", .taken_by = TRM_IN_EACH},
+    {0, "memory", "SIZE", read_size, SPEC(memory_bytes), TRM_MEMORY_BYTES_MIN, 1ull << 50,
+     "Memory for each rank's commands [four fifths of the host's].", .taken_by = TRM_IN_SERVE},
     {0, "memory-overcommit", "on|off", read_off, SPEC(no_overcommit), 0, 0,
      "Let a kernel reserve memory that it does not use [on]. With off, or with --skip-bad-records, malloc "
-     "fails at the limit."},
+     "fails at the limit.",
+     .taken_by = TRM_IN_RUN | TRM_IN_EACH},
     {0, "max-attempts", "N", trm_option_u32, SPEC(attempts_max), 1, 100,
-     "Maximum attempts per task [4]. If all of them fail, the job runs its other tasks and then fails."},
+     "Maximum attempts per task [4]. If all of them fail, the job runs its other tasks and then fails.",
+     OF_LAUNCHES},
     {0, "task-timeout", "TIME", read_duration, SPEC(task_timeout_ms), 10, 8760 * HOUR_MS,
-     "Time limit for one attempt of a task [no limit]. An attempt that takes longer fails."},
+     "Time limit for one attempt of a task [no limit]. An attempt that takes longer fails.",
+     .taken_by = TRM_IN_RUN, .ignored_by = TRM_IN_TEST, .remedy = {TRM_IN_EACH, "use --timeout"}},
     {0, "io-timeout", "TIME", read_duration, SPEC(io_timeout_ms), 1000, 8760 * HOUR_MS,
      "Time limit for one of Trireme's file system calls [330s]. If the job cannot continue without the call, "
      "it "
      "then stops with status 5. The rank gets no tasks while the call takes longer than TIME, or than 30s by "
-     "default."},
+     "default.",
+     OF_LAUNCHES},
     {0, "skip-bad-records", "[=N]", read_skips, SPEC(skips_max), 1, TRM_SKIPS_MAX,
      "Skip up to N records that make the kernel fail [none; 100 without N]. Trireme counts them and saves "
-     "them in skipped/ in the state directory."},
+     "them in skipped/ in the state directory.",
+     .taken_by = TRM_IN_RUN, .ignored_by = TRM_IN_TEST,
+     .remedy = {TRM_IN_EACH, "a failed command does not stop the others"}},
     {0, "speculate", "on|off", read_off, SPEC(never_twice), 0, 0,
-     "Start a second attempt of a slow task on an idle executor [on]. The first attempt to finish counts."},
+     "Start a second attempt of a slow task on an idle executor [on]. The first attempt to finish counts.",
+     .taken_by = TRM_IN_RUN, .ignored_by = TRM_IN_TEST},
+    {0, "speculate", "on|off", read_off, SPEC(never_twice), 0, 0,
+     "Start a second attempt of a slow task that writes the output [off].", .taken_by = TRM_IN_EACH},
     {0, "compress", "auto|none|zstd|zlib[:LEVEL]", read_compress, 0, 0, 0,
      "Compress spills and shuffled data [auto]. auto measures whether compression saves time, and with which "
-     "codec."},
+     "codec.",
+     .taken_by = TRM_IN_RUN | TRM_IN_EACH | TRM_IN_TEST},
     {0, "replicas", "N", trm_option_u32, SPEC(replicas), 1, TRM_REPLICAS_MAX,
      "Number of hosts that store each map output, 1 or 2 [1]. With 2, replicated maps do not run again when "
-     "a host is lost."},
+     "a host is lost.",
+     OF_FULL_JOBS},
     {0, "checkpoints", "on|off", read_off, SPEC(no_checkpoints), 0, 0,
      "Save intermediate data in the state directory [on]. A program does so from time to time and when it "
-     "stops, and any job before a time limit. The next launch then needs no scratch from this one."},
+     "stops, and any job before a time limit. The next launch then needs no scratch from this one.",
+     .taken_by = TRM_IN_RUN},
     {0, "scratch", "DIR", read_path, SPEC(scratch_dir), 0, 0,
-     "Directory for intermediate data, on each host [$TMPDIR or /tmp]."},
+     "Directory for intermediate data, on each host [$TMPDIR or /tmp].",
+     .taken_by = TRM_IN_RUN | TRM_IN_EACH | TRM_IN_TEST | TRM_IN_SERVE},
     {0, "state", "DIR", read_path, SPEC(state_dir), 0, 0,
-     "Directory for the job's log, status and events [.trireme in the output]."},
+     "Directory for the job's log, status and events [.trireme in the output].", OF_FULL_JOBS},
     {0, "election-timeout", "TIME", read_duration, SPEC(election_timeout_ms), 50, HOUR_MS,
-     "Elect a new leader if the current one is silent for this long [1s]."},
+     "Elect a new leader if the current one is silent for this long [1s].", OF_LAUNCHES},
     {0, "voters", "N", trm_option_u32, SPEC(voters), 1, TRM_VOTERS_MAX,
      "Maximum number of ranks that vote on the job's log: an odd number up to 15 [5]. A majority of them "
-     "must stay alive. With 1, losing rank 0 requires a new launch."},
+     "must stay alive. With 1, losing rank 0 requires a new launch.",
+     OF_LAUNCHES},
     {0, "unsafe-recover", NULL, trm_option_flag, SPEC(unsafe_recover), 0, 0,
      "Resume even without a majority of the last launch's logs. Tasks recorded only in the missing logs run "
-     "again."},
-    {0, "host", "LIST", read_text, IN(hosts), 0, 0, "Hosts, in mpirun's syntax: a:2,b:2."},
-    {0, "hostfile", "FILE", read_path, IN(hostfile), 0, 0, "A host file, in mpirun's syntax."},
+     "again.",
+     OF_FULL_JOBS},
+    {0, "host", "LIST", read_text, IN(hosts), 0, 0, "Hosts, in mpirun's syntax: a:2,b:2.", OF_LAUNCHES},
+    {0, "hostfile", "FILE", read_path, IN(hostfile), 0, 0, "A host file, in mpirun's syntax.", OF_LAUNCHES},
     {0, "relaunch", "N", trm_option_u32, IN(relaunches), 0, TRM_RELAUNCHES_MAX,
      "How many times to relaunch mpirun if it is lost [2]. A relaunch omits unreachable hosts from --host, "
-     "--hostfile and a Slurm allocation."},
+     "--hostfile and a Slurm allocation.",
+     OF_LAUNCHES},
     {0, "start-timeout", "TIME", read_duration, IN(start_timeout_ms), 100, 24 * HOUR_MS,
      "Time limit for starting the ranks, and again for initialising MPI [5m]. After that Trireme terminates "
-     "mpirun and exits with status 5."},
+     "mpirun and exits with status 5.",
+     OF_LAUNCHES},
     {0, "time-left", "TIME", read_duration, IN(time_left_ms), TRM_TIME_LEFT_MS_MIN, 8760 * HOUR_MS,
      "Time limit for the command, at least 30s [the batch job's remaining time]. Trireme starts no task that "
-     "cannot finish in time, and stops with exit status 4. Run the same command to resume."},
+     "cannot finish in time, and stops with exit status 4. Run the same command to resume.",
+     OF_LAUNCHES},
     {0, "network", "auto|fast|tcp", read_network, 0, 0, 0,
      "The network between hosts [auto]. auto uses a fast network where MPI is expected to survive the death "
      "of a rank on it. fast leaves the choice to MPI; a death may then cost a relaunch. tcp tolerates "
-     "failures best, and overrides the site's settings."},
+     "failures best, and overrides the site's settings.",
+     OF_LAUNCHES},
     {0, "mpirun", "PROGRAM", read_text, IN(mpirun), 0, 0,
      "The program that starts the ranks [the mpirun of the MPI that Trireme was built with; else the mpiexec "
-     "of PALS, or srun]."},
-    {0, "mpirun-option", "ARG", read_mpirun_option, 0, 0, 0,
-     "One more argument for mpirun; may be repeated."},
+     "of PALS, or srun].",
+     OF_LAUNCHES},
+    {0, "mpirun-option", "ARG", read_mpirun_option, 0, 0, 0, "One more argument for mpirun; may be repeated.",
+     OF_LAUNCHES},
     {0, "metrics", "FILE", read_path, IN(metrics), 0, 0,
      "Write Prometheus metrics to FILE. Trireme updates it every five seconds and at the end, on the host "
-     "where the command runs. The textfile collector of node_exporter reads files whose names end in .prom."},
+     "where the command runs. The textfile collector of node_exporter reads files whose names end in .prom.",
+     OF_LAUNCHES},
     {0, "report-bindings", NULL, trm_option_flag, SPEC(report_bindings), 0, 0,
-     "Print which executor runs on which core."},
-    {0, "farm", "[=COMMANDS]", read_farm, 0, 0, 0, NULL}, /* `each` and `serve` give these */
-    {0, "work-on", "QUEUE", read_path, SPEC(queue.dir), 0, 0, NULL},
-    {0, "work-as", "N", trm_option_u64, SPEC(queue.allocation), 1, INT64_MAX, NULL},
-    {0, "work-farm", "ID", trm_option_u64, SPEC(queue.farm), 1, INT64_MAX, NULL},
-    {0, "work-idle", "MS", trm_option_u64, SPEC(queue.idle_ms), 0, INT64_MAX, NULL},
-    {0, "work-collects", NULL, trm_option_flag, SPEC(queue.writes_output), 0, 0, NULL},
-    {0, "transient", NULL, trm_option_flag, SPEC(transient), 0, 0, NULL},
-    {0, "whole-hosts", NULL, trm_option_flag, IN(whole_hosts), 0, 0, NULL},
-    {'q', "quiet", NULL, trm_option_flag, SPEC(quiet), 0, 0, "Print errors only."},
-    {'v', "verbose", NULL, trm_option_flag, SPEC(verbose), 0, 0, "Print more."},
-    {'h', "help", NULL, read_help, IN(help), 0, 0, "Print this text. -h prints one line per option."},
+     "Print which executor runs on which core.", OF_LAUNCHES},
+    {0, "farm", "[=COMMANDS]", read_farm, 0, 0, 0, NULL, OF_FULL_JOBS}, /* `each` and `serve` give these */
+    {0, "work-on", "QUEUE", read_path, SPEC(queue.dir), 0, 0, NULL, OF_FULL_JOBS},
+    {0, "work-as", "N", trm_option_u64, SPEC(queue.allocation), 1, INT64_MAX, NULL, OF_FULL_JOBS},
+    {0, "work-farm", "ID", trm_option_u64, SPEC(queue.farm), 1, INT64_MAX, NULL, OF_FULL_JOBS},
+    {0, "work-idle", "MS", trm_option_u64, SPEC(queue.idle_ms), 0, INT64_MAX, NULL, OF_FULL_JOBS},
+    {0, "work-collects", NULL, trm_option_flag, SPEC(queue.writes_output), 0, 0, NULL, OF_FULL_JOBS},
+    {0, "transient", NULL, trm_option_flag, SPEC(transient), 0, 0, NULL, OF_FULL_JOBS},
+    {0, "whole-hosts", NULL, trm_option_flag, IN(whole_hosts), 0, 0, NULL, OF_FULL_JOBS},
+    {'q', "quiet", NULL, trm_option_flag, SPEC(quiet), 0, 0, "Print errors only.",
+     .taken_by = TRM_IN_RUN | TRM_IN_EACH | TRM_IN_TEST | TRM_IN_SERVE},
+    {'v', "verbose", NULL, trm_option_flag, SPEC(verbose), 0, 0, "Print more.", OF_LAUNCHES},
+    {'h', "help", NULL, read_help, IN(help), 0, 0, "Print this text. -h prints one line per option.",
+     .taken_by = TRM_IN_RUN | TRM_IN_EACH | TRM_IN_TEST},
 };
 
 /* ---- Reading ---------------------------------------------------------------------------------- */
@@ -554,8 +629,10 @@ static trm_status take_argument(void *target, const char *arg, trm_err *err)
     return spec->inputs[spec->inputs_count++] ? TRM_OK : trm_options_no_memory(err);
 }
 
-static const trm_syntax syntax = {
-    .options = options, .count = sizeof options / sizeof options[0], .take_operand = take_argument};
+static const trm_syntax syntax = {.options = options,
+                                  .count = sizeof options / sizeof options[0],
+                                  .take_operand = take_argument,
+                                  .command = TRM_IN_RUN};
 
 trm_status trm_options_read(trm_options *self, int argc, char **argv, bool own_program, trm_err *err)
 {
@@ -661,11 +738,6 @@ void trm_declared_print(const trm_declared *declared)
     }
 }
 
-void trm_options_print(bool brief)
-{
-    trm_syntax_print(&syntax, brief);
-}
-
 void trm_options_print_own_help(const char *program, const trm_declared *own)
 {
     printf("Usage: %s [OPTION]... [INPUT]... -o DIR\n", program);
@@ -674,7 +746,7 @@ void trm_options_print_own_help(const char *program, const trm_declared *own)
     printf("\nInputs and parameters:\n");
     trm_declared_print(own);
     printf("\nOptions (see `trireme run --help` for details):\n");
-    trm_options_print(true);
+    trm_syntax_print(&syntax, true);
 }
 
 const trm_syntax *trm_options_syntax(void)

@@ -1,6 +1,7 @@
 /* The command line of `trireme run` and of standalone jobs.
  *
- * One table defines every option: its names, argument, destination, bounds and --help line. */
+ * One table defines every option: its names, argument, destination, bounds, --help line, and the commands
+ * that take it. */
 #ifndef TRM_CLI_ARGS_OPTIONS_H
 #define TRM_CLI_ARGS_OPTIONS_H
 
@@ -16,8 +17,7 @@ void trm_options_close(trm_options *self);
 /* The table of the options. */
 const struct trm_syntax *trm_options_syntax(void);
 
-/* Print the options for `trireme run --help`, and the help of a standalone job program. */
-void trm_options_print(bool brief);
+/* Prints the help of a standalone job program. */
 void trm_options_print_own_help(const char *program, const trm_declared *own);
 /* Prints a driver's jobs and the program's inputs and parameters, one per line. */
 void trm_declared_print(const trm_declared *declared);

@@ -16,6 +16,7 @@
 #include "runtime/host/environment.h"
 #include "runtime/os/fs.h"
 #include "runtime/base/signals.h"
+#include "cli/args/borrowed_options.h"
 #include "cli/args/help.h"
 #include "cli/args/kernels.h"
 #include "cli/args/options.h"
@@ -58,11 +59,10 @@ typedef struct test {
 /* Puts the output in the temporary directory, so that standard input is saved there too (pipes.h). */
 static trm_status read_options(test *self, int argc, char **argv, trm_err *err)
 {
-    const char *tmp = getenv("TMPDIR"), *name;
+    const char *tmp = getenv("TMPDIR");
     char output[PATH_MAX];
     snprintf(self->dir, sizeof self->dir, "%s/trireme-test-%016" PRIx64, tmp && tmp[0] ? tmp : "/tmp",
              trm_clock_entropy());
-    name = strrchr(self->dir, '/');
     snprintf(output, sizeof output, "%.*s/out", PATH_MAX - 8, self->dir);
     char **args = calloc((size_t)argc + 3, sizeof *args);
     if (!args)
@@ -76,8 +76,10 @@ static trm_status read_options(test *self, int argc, char **argv, trm_err *err)
     free(args);
     if (status != TRM_OK || options->help)
         return status;
-    if (!strstr(options->spec.output_dir, name))
-        return trm_err_set(err, TRM_EUSAGE, "`trireme test` prints the result: leave out -o");
+    const char *const *given = (const char *const *)argv + 1;
+    status = trm_borrowed_options_check(TRM_IN_TEST, given, argc - 1, err);
+    if (status != TRM_OK)
+        return status;
     trm_diag_configure(options->spec.quiet ? TRM_DIAG_ERROR : TRM_DIAG_INFO, -1);
     return trm_kernel_find(&options->spec, err);
 }
@@ -425,6 +427,7 @@ int trm_test_command(int argc, char **argv)
     }
     if (status == TRM_OK) {
         begin_with_sanitizer(self.options.spec.kernel_path, argv - 1);
+        trm_borrowed_options_warn(TRM_IN_TEST, (const char *const *)argv + 1, argc - 1);
         enter_environment();
         status = start_keeper(&self, &err);
     }

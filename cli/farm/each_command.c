@@ -2,6 +2,7 @@
 
 #include "cli/farm/each_command.h"
 
+#include "cli/args/borrowed_options.h"
 #include "cli/args/help.h"
 #include "cli/args/options.h"
 #include "cli/args/temporary_place.h"
@@ -14,6 +15,7 @@
 #include "cli/run/under_mpirun.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/model/params.h"
+#include "jobs/protocol/launched.h"
 #include "runtime/os/child.h"
 #include "runtime/os/fs_retrying.h"
 #include "runtime/os/watchdog.h"
@@ -68,17 +70,12 @@ static void take_parameters(trm_farm *self)
     }
 }
 
-static trm_status check_run_options(const trm_spec *spec, trm_err *err)
+/* No option can do harm on a command line that starts nothing, so that gets only warnings. */
+static trm_status check_run_options(const trm_farm_options *options, trm_err *err)
 {
-    const char *wrong =
-        spec->result ? "the output of commands needs a directory: -o DIR, or no -o for standard output"
-        : spec->task_timeout_ms ? "--task-timeout does not apply to `trireme each`: use --timeout"
-        : spec->pack
-            ? "compression options do not apply to `trireme each`: let the commands compress their output"
-        : spec->skips_max
-            ? "--skip-bad-records does not apply to `trireme each`: a failed command does not stop the others"
-            : NULL;
-    return wrong ? trm_err_set(err, TRM_EUSAGE, "%s", wrong) : TRM_OK;
+    if (options->dry_run || options->finished)
+        return TRM_OK;
+    return trm_borrowed_options_check(TRM_IN_EACH, options->run, options->run_count, err);
 }
 
 /* The user's options follow the defaults, and so override them. */
@@ -90,6 +87,8 @@ static trm_status compose(trm_farm *self, trm_err *err)
     for (size_t i = 0; i < sizeof defaults / sizeof defaults[0]; i++)
         trm_run_line_put(&self->line, "%s", defaults[i]);
     trm_status status = take_own_options(self, err);
+    if (status == TRM_OK)
+        status = check_run_options(&self->options, err);
     if (status != TRM_OK)
         return status;
     if (!self->options.has_output)
@@ -98,10 +97,13 @@ static trm_status compose(trm_farm *self, trm_err *err)
         trm_run_line_put(&self->line, "%s", self->options.run[i]);
     char **argv = trm_run_line_argv(&self->line, &argc);
     status = argv ? trm_options_read(&self->run, argc, argv, false, err) : trm_queue_no_memory(err);
-    if (status == TRM_OK)
-        status = check_run_options(spec, err);
     if (status != TRM_OK)
         return status;
+    if (spec->result)
+        return trm_err_set(err, TRM_EUSAGE,
+                           "the output of commands needs a directory: -o DIR, or no -o for standard output");
+    if (!spec->quiet && trm_launched_number() == 0)
+        trm_borrowed_options_warn(TRM_IN_EACH, self->options.run, self->options.run_count);
     take_parameters(self);
     self->quiet = spec->quiet || (!self->options.has_output && !spec->verbose);
     self->warns = !spec->quiet;

@@ -11,7 +11,6 @@
 
 typedef struct cancellation {
     trm_queue_arguments given;
-    bool all;
     trm_queue queue;
     trm_writer unfinished;
 } cancellation;
@@ -19,7 +18,7 @@ typedef struct cancellation {
 static trm_status choose(cancellation *self, trm_err *err)
 {
     trm_int_pair pair;
-    for (size_t at = 0; self->all && trm_int_map_next(&self->queue.table.submissions, &at, &pair);)
+    for (size_t at = 0; self->given.all && trm_int_map_next(&self->queue.table.submissions, &at, &pair);)
         trm_put_varint(&self->unfinished, pair.key);
     for (size_t i = 0; i < TRM_ITEMS_COUNT(&self->given.ids, uint64_t); i++) {
         trm_queue_summary summary;
@@ -39,7 +38,7 @@ static trm_status choose(cancellation *self, trm_err *err)
 static trm_status cancel(cancellation *self, trm_err *err)
 {
     trm_queue_dir dir;
-    if (self->all == (self->given.ids.len > 0))
+    if (self->given.all == (self->given.ids.len > 0))
         return trm_err_set(err, TRM_EUSAGE, "give either the IDs to cancel, or --all");
     trm_status status = trm_queue_arguments_open(&self->given, false, &dir, err);
     if (status == TRM_OK)
@@ -55,13 +54,9 @@ static trm_status cancel(cancellation *self, trm_err *err)
 
 int trm_cancel_command(int argc, char **argv)
 {
-    static const trm_option options[] = {
-        TRM_QUEUE_OPTION, {0, "all", NULL, trm_option_flag, offsetof(cancellation, all), 0, 0, NULL}};
-    static const trm_syntax syntax = {
-        .options = options, .count = sizeof options / sizeof options[0], .take_operand = trm_queue_take_ids};
     cancellation self = {0};
     trm_err err = {""};
-    trm_status status = trm_syntax_parse(&syntax, &self, argc, argv, &err);
+    trm_status status = trm_queue_arguments_read(&self.given, TRM_IN_CANCEL, argc, argv, &err);
     if (status == TRM_OK)
         status = cancel(&self, &err);
     trm_queue_close(&self.queue);

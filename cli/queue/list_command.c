@@ -15,8 +15,6 @@
 
 typedef struct listing {
     trm_queue_arguments given;
-    bool all, json, word, failed, null, follows;
-    const char *results;
     trm_queue_dir dir;
     trm_queue_view view;
 } listing;
@@ -35,9 +33,9 @@ static trm_status print_if_failed(void *context, const trm_queue_command *comman
     const listing *self = context;
     if (trm_queue_succeeded(result))
         return TRM_OK;
-    if (!self->null && strchr(command->values, '\n'))
+    if (!self->given.null && strchr(command->values, '\n'))
         return trm_err_set(err, TRM_EUSAGE, "value %u has a line break: add -0", command->number + 1);
-    printf("%s%c", command->values, self->null ? 0 : '\n');
+    printf("%s%c", command->values, self->given.null ? 0 : '\n');
     return TRM_OK;
 }
 
@@ -67,15 +65,15 @@ static void print_word(const trm_queue_summary *summary)
 static trm_status show_one(listing *self, uint64_t id, trm_err *err)
 {
     trm_queue_summary summary;
-    bool is_known = self->word && trm_queue_has_ended(&self->dir, id, &summary);
+    bool is_known = self->given.word && trm_queue_has_ended(&self->dir, id, &summary);
     trm_status status = is_known ? TRM_OK : open_view(self, err);
     if (status == TRM_OK && !is_known)
         status = trm_queue_summarise(&self->view.queue, id, &summary, err);
     if (status != TRM_OK)
         return status;
-    if (self->failed)
+    if (self->given.failed)
         return print_failed(self, &summary, err);
-    if (!self->word)
+    if (!self->given.word)
         return trm_queue_view_add(&self->view, &summary, err);
     print_word(&summary);
     return TRM_OK;
@@ -86,9 +84,9 @@ static trm_status add_without_ids(listing *self, trm_err *err)
     trm_status status = open_view(self, err);
     if (status != TRM_OK)
         return status;
-    if (self->all)
+    if (self->given.all)
         return trm_queue_view_add_all(&self->view, err);
-    if (self->json)
+    if (self->given.json)
         return trm_queue_view_add_current(&self->view, UINT32_MAX, TRM_QUEUE_RECENT_MAX, err);
     return trm_queue_view_add_current(&self->view, UNFINISHED_SHOWN, ENDED_SHOWN, err);
 }
@@ -110,25 +108,25 @@ static trm_status print_json(const trm_queue_view *view, trm_err *err)
 
 static trm_status show_results(listing *self, trm_err *err)
 {
-    if (!self->results)
+    if (!self->given.results)
         return trm_err_set(err, TRM_EUSAGE, "--follow needs --results NAME");
-    if (self->given.ids.len || self->all || self->json || self->word || self->failed)
+    if (self->given.ids.len || self->given.all || self->given.json || self->given.word || self->given.failed)
         return trm_err_set(err, TRM_EUSAGE, "--results takes no ID, and no option but --follow and --queue");
-    trm_status status = trm_queue_arguments_open(&self->given, self->follows, &self->dir, err);
+    trm_status status = trm_queue_arguments_open(&self->given, self->given.follows, &self->dir, err);
     if (status != TRM_OK)
         return status;
-    if (self->follows)
-        return trm_queue_results_follow(&self->dir, self->results, err);
-    return trm_queue_results_print(&self->dir, self->results, err);
+    if (self->given.follows)
+        return trm_queue_results_follow(&self->dir, self->given.results, err);
+    return trm_queue_results_print(&self->dir, self->given.results, err);
 }
 
 static trm_status show(listing *self, trm_err *err)
 {
     size_t ids = TRM_ITEMS_COUNT(&self->given.ids, uint64_t);
-    bool is_table = !self->word && !self->failed;
-    if (self->results || self->follows)
+    bool is_table = !self->given.word && !self->given.failed;
+    if (self->given.results || self->given.follows)
         return show_results(self, err);
-    if (self->json + self->word + self->failed > 1)
+    if (self->given.json + self->given.word + self->given.failed > 1)
         return trm_err_set(err, TRM_EUSAGE, "--json, --word and --failed cannot be combined");
     if (!is_table && !ids)
         return trm_err_set(err, TRM_EUSAGE, "--word and --failed need the ID of a submission");
@@ -137,7 +135,7 @@ static trm_status show(listing *self, trm_err *err)
         status = add_without_ids(self, err);
     for (size_t i = 0; i < ids && status == TRM_OK; i++)
         status = show_one(self, TRM_ITEMS(&self->given.ids, uint64_t)[i], err);
-    if (status == TRM_OK && self->json)
+    if (status == TRM_OK && self->given.json)
         return print_json(&self->view, err);
     if (status == TRM_OK && is_table)
         trm_queue_view_print(&self->view);
@@ -146,20 +144,9 @@ static trm_status show(listing *self, trm_err *err)
 
 int trm_queue_list_command(int argc, char **argv)
 {
-    static const trm_option options[] = {
-        TRM_QUEUE_OPTION,
-        {0, "all", NULL, trm_option_flag, offsetof(listing, all), 0, 0, NULL},
-        {0, "json", NULL, trm_option_flag, offsetof(listing, json), 0, 0, NULL},
-        {0, "word", NULL, trm_option_flag, offsetof(listing, word), 0, 0, NULL},
-        {0, "failed", NULL, trm_option_flag, offsetof(listing, failed), 0, 0, NULL},
-        {0, "results", "NAME", trm_option_string, offsetof(listing, results), 0, 0, NULL},
-        {0, "follow", NULL, trm_option_flag, offsetof(listing, follows), 0, 0, NULL},
-        {'0', "null", NULL, trm_option_flag, offsetof(listing, null), 0, 0, NULL}};
-    static const trm_syntax syntax = {
-        .options = options, .count = sizeof options / sizeof options[0], .take_operand = trm_queue_take_ids};
     listing self = {0};
     trm_err err = {""};
-    trm_status status = trm_syntax_parse(&syntax, &self, argc, argv, &err);
+    trm_status status = trm_queue_arguments_read(&self.given, TRM_IN_QUEUE, argc, argv, &err);
     if (status == TRM_OK)
         status = show(&self, &err);
     trm_queue_view_close(&self.view);

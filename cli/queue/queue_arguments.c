@@ -7,35 +7,12 @@
 #include "runtime/base/diag.h"
 #include "runtime/os/fs_retrying.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-#define BETWEEN_IDS ", \t\r\n"
-
-trm_status trm_queue_ids_read(trm_writer *out, const char *text, trm_err *err)
-{
-    const char *at = text + strspn(text, BETWEEN_IDS);
-    do {
-        size_t len = strcspn(at, BETWEEN_IDS);
-        uint64_t id = strspn(at, "0123456789") == len ? strtoull(at, NULL, 10) : 0;
-        if (!id || id > TRM_QUEUE_NUMBER_MAX)
-            return trm_err_set(err, TRM_EUSAGE,
-                               "'%.60s' is no ID: give a number that `trireme submit` has printed, and a "
-                               "directory with --queue",
-                               text);
-        trm_put_u64(out, id);
-        at += len + strspn(at + len, BETWEEN_IDS);
-    } while (*at);
-    return trm_writer_ok(out) ? TRM_OK : trm_queue_no_memory(err);
-}
-
-trm_status trm_queue_take_ids(void *arguments, const char *operand, trm_err *err)
-{
-    return trm_queue_ids_read(&((trm_queue_arguments *)arguments)->ids, operand, err);
-}
 
 static trm_status make_directory(trm_fs *fs, const char *given, trm_err *err)
 {
@@ -88,11 +65,15 @@ trm_status trm_queue_arguments_open(const trm_queue_arguments *self, bool works,
     return trm_queue_dir_create(out, fs, path, TRM_QUEUE_SPAN, err);
 }
 
-int trm_queue_arguments_end(trm_queue_arguments *self, trm_status status, int code, const trm_err *err)
+int trm_queue_report_error(trm_status status, const trm_err *err)
 {
-    trm_writer_close(&self->ids);
-    if (status == TRM_OK)
-        return code;
+    assert(status != TRM_OK);
     trm_error("%s", err->text);
     return status == TRM_ELOST ? TRM_EXIT_REFUSED : (int)trm_exit_code_of(status);
+}
+
+int trm_queue_arguments_end(trm_queue_arguments *self, trm_status status, int code, const trm_err *err)
+{
+    trm_queue_arguments_close(self);
+    return status == TRM_OK ? code : trm_queue_report_error(status, err);
 }

@@ -64,8 +64,9 @@ static void leave(const trm_queue_dir *dir, const service *self, int code)
     trm_queue_view_close(&view);
 }
 
-static trm_status serve(trm_serve_options *options, int *code, const trm_queue_arguments *given, trm_err *err)
+static trm_status serve(trm_serve_options *options, int *code, trm_err *err)
 {
+    const trm_queue_arguments *given = &options->given;
     service self = {0};
     uint64_t io_timeout_ms = trm_spec_io_timeout_ms(&options->run.spec);
     trm_queue_dir dir;
@@ -79,7 +80,7 @@ static trm_status serve(trm_serve_options *options, int *code, const trm_queue_a
         return status;
     if (!options->run.spec.quiet)
         trm_info("serving %s%s%s", self.is_new ? "the empty queue " : "", dir.path,
-                 options->idle ? "" : " until it is stopped (--idle ends it sooner)");
+                 given->idle ? "" : " until it is stopped (--idle ends it sooner)");
     *code =
         trm_queue_member_launch(&dir, self.allocation, false, &options->line, "trireme serve", io_timeout_ms);
     leave(&dir, &self, *code);
@@ -91,13 +92,14 @@ int trm_serve_command(int argc, char **argv)
     trm_serve_options options;
     trm_err err = {""};
     trm_status status = trm_serve_options_read(&options, argc, argv, &err);
-    trm_queue_arguments given = {.queue = options.queue};
     int code = TRM_EXIT_DONE;
     if (status == TRM_OK)
-        status = serve(&options, &code, &given, &err);
+        status = serve(&options, &code, &err);
     trm_watchdog_stop();
-    trm_serve_options_close(&options);
     if (status == TRM_EUSAGE && !trm_under_mpirun_speaks())
-        return trm_under_mpirun_end(TRM_EXIT_USAGE);
-    return trm_under_mpirun_end(trm_queue_arguments_end(&given, status, code, &err));
+        code = TRM_EXIT_USAGE;
+    else if (status != TRM_OK)
+        code = trm_queue_report_error(status, &err);
+    trm_serve_options_close(&options);
+    return trm_under_mpirun_end(code);
 }

@@ -27,10 +27,6 @@
 
 typedef struct submission {
     trm_queue_arguments given;
-    const char *priority, *takes, *once, *environment, *name;
-    bool waits, is_literal, help;
-    trm_writer after;
-    uint64_t again_id;
     trm_submit_again again;
     trm_submit_sizes sizes;
     trm_submit_list list;
@@ -40,41 +36,10 @@ typedef struct submission {
 
 /* ---- Options ---- */
 
-/* option->min is 1 for --after-any. */
-static trm_status take_after(void *target, const trm_option *option, const char *value, trm_err *err)
-{
-    submission *self = target;
-    trm_writer *ids = &self->given.ids;
-    trm_writer_reset(ids);
-    trm_status status = trm_queue_ids_read(ids, value, err);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(ids, uint64_t); i++)
-        trm_put_varint(&self->after, 2 * TRM_ITEMS(ids, uint64_t)[i] + option->min);
-    return trm_writer_ok(&self->after) ? status : trm_queue_no_memory(err);
-}
-
-#define AT(field) offsetof(submission, field)
-static const trm_option table[] = {
-    TRM_QUEUE_OPTION,
-    {0, "after", "ID", take_after, 0, 0, 0, NULL},
-    {0, "after-any", "ID", take_after, 0, 1, 0, NULL},
-    {0, "again", "ID", trm_option_u64, AT(again_id), 1, TRM_QUEUE_NUMBER_MAX, NULL},
-    {0, "priority", "N", trm_option_string, AT(priority), 0, 0, NULL},
-    {0, "cores", "N", trm_option_string, AT(sizes.text[TRM_SIZE_CORES]), 0, 0, NULL},
-    {0, "memory", "SIZE", trm_option_string, AT(sizes.text[TRM_SIZE_MEMORY]), 0, 0, NULL},
-    {0, "gpus", "N", trm_option_string, AT(sizes.text[TRM_SIZE_GPUS]), 0, 0, NULL},
-    {0, "takes", "TIME", trm_option_string, AT(takes), 0, 0, NULL},
-    {0, "once", "KEY", trm_option_string, AT(once), 0, 0, NULL},
-    {0, "name", "NAME", trm_option_string, AT(name), 0, 0, NULL},
-    {0, "env", "WHOSE", trm_option_string, AT(environment), 0, 0, NULL},
-    {0, "literal", NULL, trm_option_flag, AT(is_literal), 0, 0, NULL},
-    {0, "wait", NULL, trm_option_flag, AT(waits), 0, 0, NULL},
-    {'h', "help", NULL, trm_option_flag, AT(help), 0, 0, NULL},
-};
-static const trm_syntax syntax = {.options = table, .count = sizeof table / sizeof table[0]};
-
 static trm_status read_options(submission *self, int argc, char **argv, trm_err *err)
 {
     trm_farm_options *options = &self->list.options;
+    trm_syntax syntax = trm_syntax_for(trm_queue_options_syntax(), TRM_IN_SUBMIT);
     trm_status status = trm_farm_options_read_with(options, &syntax, argc, argv, err);
     const char *counterpart = options->unknown ? trm_submit_counterpart(options->unknown) : NULL;
     if (counterpart)
@@ -82,12 +47,11 @@ static trm_status read_options(submission *self, int argc, char **argv, trm_err 
                            counterpart);
     if (status != TRM_OK)
         return status;
-    if (options->jobs || options->results || options->finished || options->redos || options->redoes_changed)
-        return trm_err_set(err, TRM_EUSAGE,
-                           "-j, --results, --finished and --redo are options of `trireme each` alone");
-    memmove(options->run + 1, options->run,
-            (size_t)options->run_count * sizeof *options->run); /* argv[0] is skipped */
-    return trm_syntax_parse(&syntax, self, options->run_count + 1, (char **)(uintptr_t)options->run, err);
+    status = trm_syntax_parse_words(&syntax, &self->given, options->run, options->run_count, err);
+    self->sizes.text[TRM_SIZE_CORES] = self->given.cores;
+    self->sizes.text[TRM_SIZE_MEMORY] = self->given.memory;
+    self->sizes.text[TRM_SIZE_GPUS] = self->given.gpus;
+    return status;
 }
 
 static trm_status read_terms(submission *self, trm_err *err)
@@ -95,29 +59,30 @@ static trm_status read_terms(submission *self, trm_err *err)
     const trm_farm_options *options = &self->list.options;
     int64_t priority = self->request.terms.priority;
     uint64_t takes_ms = self->request.terms.takes_s * 1000ull;
-    if (self->priority &&
-        (!trm_parse_int(self->priority, &priority) || priority > PRIORITY_MAX || priority < -PRIORITY_MAX))
+    if (self->given.priority && (!trm_parse_int(self->given.priority, &priority) || priority > PRIORITY_MAX ||
+                                 priority < -PRIORITY_MAX))
         return trm_err_set(err, TRM_EUSAGE, "--priority '%.40s': write a number from -%d to %d",
-                           self->priority, PRIORITY_MAX, PRIORITY_MAX);
-    if (self->takes && (!trm_parse_duration_ms(self->takes, &takes_ms) || takes_ms / 1000 > INT32_MAX))
+                           self->given.priority, PRIORITY_MAX, PRIORITY_MAX);
+    if (self->given.takes &&
+        (!trm_parse_duration_ms(self->given.takes, &takes_ms) || takes_ms / 1000 > INT32_MAX))
         return trm_err_set(err, TRM_EUSAGE, "--takes '%.40s': write a time such as 90s, 20m or 1d12h",
-                           self->takes);
-    if (self->environment && strcmp(self->environment, "submit") != 0 &&
-        strcmp(self->environment, "serve") != 0)
+                           self->given.takes);
+    if (self->given.environment && strcmp(self->given.environment, "submit") != 0 &&
+        strcmp(self->given.environment, "serve") != 0)
         return trm_err_set(err, TRM_EUSAGE,
                            "--env '%.40s': write submit or serve, and export your own variables",
-                           self->environment);
-    if (self->name && (!self->name[0] || strlen(self->name) >= sizeof self->request.text))
+                           self->given.environment);
+    if (self->given.name && (!self->given.name[0] || strlen(self->given.name) >= sizeof self->request.text))
         return trm_err_set(err, TRM_EUSAGE, "--name needs 1 to %zu bytes", sizeof self->request.text - 1);
-    if (self->name)
-        snprintf(self->request.text, sizeof self->request.text, "%s", self->name);
-    if (self->once && !self->once[0])
+    if (self->given.name)
+        snprintf(self->request.text, sizeof self->request.text, "%s", self->given.name);
+    if (self->given.once && !self->given.once[0])
         return trm_err_set(err, TRM_EUSAGE, "--once needs a key that is not empty");
-    if (self->once)
-        trm_queue_key_add(&self->request.once, self->once, strlen(self->once));
+    if (self->given.once)
+        trm_queue_key_add(&self->request.once, self->given.once, strlen(self->given.once));
     self->request.terms.priority = (int32_t)priority;
     self->request.terms.takes_s = (uint32_t)((takes_ms + 999) / 1000);
-    self->request.after = trm_queue_bytes(&self->after);
+    self->request.after = trm_queue_bytes(&self->given.after);
     if (options->tries)
         self->settings.retries = options->tries - 1;
     return options->timeout ? trm_farm_timeout_read(&self->settings.timeout_ms, options->timeout, err)
@@ -127,15 +92,15 @@ static trm_status read_terms(submission *self, trm_err *err)
 static trm_status read_commands(submission *self, int argc, char **argv, trm_err *err)
 {
     trm_submit_list *list = &self->list;
-    trm_status status = trm_submit_list_read(list, argc, argv, self->is_literal,
+    trm_status status = trm_submit_list_read(list, argc, argv, self->given.is_literal,
                                              trm_submit_sizes_have_column(&self->sizes), err);
     if (status == TRM_OK)
         status = trm_submit_sizes_read(&self->sizes, &list->values, err);
     if (status != TRM_OK)
         return status;
-    if (!self->is_literal)
-        trm_submit_warn_of_words(list, &syntax, argv);
-    if (self->waits)
+    if (!self->given.is_literal)
+        trm_submit_warn_of_words(list, argv);
+    if (self->given.waits)
         trm_submit_warn_of_input(list);
     if (!getcwd(self->settings.directory, sizeof self->settings.directory))
         return trm_err_errno(err, TRM_EINPUT, errno, "cannot find the working directory");
@@ -145,7 +110,7 @@ static trm_status read_commands(submission *self, int argc, char **argv, trm_err
     self->settings.bash = list->template.shell.bash_stands_in;
     self->settings.xpg_echo = list->template.shell.xpg_echo;
     self->request.groups = trm_queue_bytes(&self->sizes.groups);
-    if (!self->name)
+    if (!self->given.name)
         snprintf(self->request.text, sizeof self->request.text, "%s", (const char *)list->text.data);
     return trm_farm_halt_read(&self->request.terms.halt, list->options.halt, list->values.commands, err);
 }
@@ -161,15 +126,15 @@ static trm_status read_again(submission *self, trm_queue_dir *dir, trm_err *err)
                            "--shell, --tag or --dry-run");
     trm_status status = trm_queue_arguments_open(&self->given, false, dir, err);
     if (status == TRM_OK)
-        status = trm_submit_again_read(&self->again, dir, self->again_id, &self->sizes, err);
+        status = trm_submit_again_read(&self->again, dir, self->given.again_id, &self->sizes, err);
     if (status != TRM_OK)
         return status;
     self->settings = self->again.settings;
     self->request = self->again.request;
     self->request.once = (trm_queue_key){{0}};
-    if (!self->after.len)
-        trm_put_bytes(&self->after, self->request.after.at, trm_reader_left(&self->request.after));
-    if (!trm_writer_ok(&self->after))
+    if (!self->given.after.len)
+        trm_put_bytes(&self->given.after, self->request.after.at, trm_reader_left(&self->request.after));
+    if (!trm_writer_ok(&self->given.after))
         return trm_queue_no_memory(err);
     return options->halt
                ? trm_farm_halt_read(&self->request.terms.halt, options->halt, self->settings.commands, err)
@@ -181,7 +146,7 @@ static trm_status read_again(submission *self, trm_queue_dir *dir, trm_err *err)
 static trm_status command_at(void *context, uint32_t position, trm_queue_command *out, trm_err *err)
 {
     submission *self = context;
-    if (self->again_id)
+    if (self->given.again_id)
         return trm_submit_again_get(&self->again, position, out, err);
     return trm_submit_list_get(&self->list, trm_submit_sizes_number(&self->sizes, position), out, err);
 }
@@ -189,8 +154,9 @@ static trm_status command_at(void *context, uint32_t position, trm_queue_command
 static trm_status submit(submission *self, const trm_queue_dir *dir, uint64_t *id, trm_err *err)
 {
     trm_status status = trm_queue_submit_check(dir, self->request.after, err);
-    bool stores_variables = self->environment ? strcmp(self->environment, "submit") == 0 : !self->again_id;
-    if (self->environment)
+    bool stores_variables =
+        self->given.environment ? strcmp(self->given.environment, "submit") == 0 : !self->given.again_id;
+    if (self->given.environment)
         self->settings.environment = (trm_queue_key){{0}};
     if (status == TRM_OK && stores_variables)
         status = trm_queue_environment_store(dir, &self->settings.environment, err);
@@ -203,7 +169,7 @@ static trm_status submit(submission *self, const trm_queue_dir *dir, uint64_t *i
     status = trm_queue_submit(dir, &self->request, trm_clock_wall_ms(), id, err);
     if (status == TRM_EIO || status == TRM_ENOSPACE)
         trm_err_wrap(err, "see with `trireme queue` whether this was submitted");
-    if (status == TRM_OK && !self->waits)
+    if (status == TRM_OK && !self->given.waits)
         trm_submit_warn_of_dependencies(dir, self->request.after);
     if (status != TRM_AGAIN)
         return status;
@@ -241,15 +207,15 @@ static trm_status carry_out(submission *self, int *code, int argc, char **argv, 
     if (fcntl(STDOUT_FILENO, F_GETFD) < 0) /* the next file opened would take its place */
         return trm_err_set(err, TRM_EOUTPUT, "standard output is closed");
     trm_status status = read_options(self, argc, argv, err);
-    if (status == TRM_OK && self->help) {
+    if (status == TRM_OK && self->given.help) {
         trm_help_print("submit", strcmp(argv[1], "-h") == 0);
         return TRM_OK;
     }
-    if (status == TRM_OK && self->again_id)
+    if (status == TRM_OK && self->given.again_id)
         status = read_again(self, &dir, err);
     if (status == TRM_OK)
         status = read_terms(self, err);
-    if (status == TRM_OK && !self->again_id)
+    if (status == TRM_OK && !self->given.again_id)
         status = read_commands(self, argc, argv, err);
     if (status == TRM_OK && self->list.options.dry_run)
         return trm_submit_list_print(&self->list, err);
@@ -259,7 +225,7 @@ static trm_status carry_out(submission *self, int *code, int argc, char **argv, 
         status = submit(self, &dir, &id, err);
     if (status != TRM_OK)
         return status;
-    if (self->waits)
+    if (self->given.waits)
         return await(&dir, code, id, err);
     printf("%" PRIu64 "\n", id);
     return TRM_OK;
@@ -274,6 +240,5 @@ int trm_submit_command(int argc, char **argv)
     trm_submit_list_close(&self.list);
     trm_submit_again_close(&self.again);
     trm_submit_sizes_close(&self.sizes);
-    trm_writer_close(&self.after);
     return trm_queue_arguments_end(&self.given, status, code, &err);
 }

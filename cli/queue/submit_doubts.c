@@ -22,10 +22,11 @@ static bool is_option(const char *word, const char *name)
 
 static const char *find_late_option(const trm_syntax *own, char **words, char **end)
 {
-    for (; words < end; words++)
-        for (const trm_option *option = own->options; option < own->options + own->count; option++)
-            if (!option->letter && strncmp(*words, "--", 2) == 0 && is_option(*words + 2, option->name))
-                return *words;
+    for (; words < end; words++) {
+        const trm_option *option = trm_syntax_find(own, *words);
+        if (option && !option->letter)
+            return *words;
+    }
     return NULL;
 }
 
@@ -41,15 +42,15 @@ static bool is_batch_script(const char *path)
     return is_read && (strstr(head, "\n#SBATCH ") || strstr(head, "\n#PBS ") || strstr(head, "\n#BSUB "));
 }
 
-void trm_submit_warn_of_words(const trm_submit_list *list, const trm_syntax *own, char **argv)
+void trm_submit_warn_of_words(const trm_submit_list *list, char **argv)
 {
     const trm_farm_options *options = &list->options;
     char **words = argv + options->first_word;
-    const char *late = find_late_option(own, words, words + options->words);
+    const char *late = find_late_option(&options->others, words, words + options->words);
     for (const trm_farm_source *source = options->source;
          source < options->source + options->sources && !late; source++)
         if (source->words)
-            late = find_late_option(own, source->words, source->words + source->words_count);
+            late = find_late_option(&options->others, source->words, source->words + source->words_count);
     if (late && strcmp(words[-1], "--") != 0)
         trm_warn("%.60s goes to the command: put options of `submit` first, or -- before the command to hide "
                  "this warning",

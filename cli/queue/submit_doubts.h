@@ -4,8 +4,8 @@
 
 #include "cli/queue/submit_list.h"
 
-/* For a list that has been read without --literal. `own` has the options of `submit`. */
-void trm_submit_warn_of_words(const trm_submit_list *list, const trm_syntax *own, char **argv);
+/* For a list that has been read without --literal. */
+void trm_submit_warn_of_words(const trm_submit_list *list, char **argv);
 /* For a command that is waited for, and so looks like a stage of a pipeline. */
 void trm_submit_warn_of_input(const trm_submit_list *list);
 void trm_submit_warn_of_dependencies(const trm_queue_dir *dir, trm_reader after);

@@ -6,15 +6,11 @@
 #include "cli/queue/queue_wait.h"
 #include "jobs/model/exit_code.h"
 
-typedef struct waiting {
-    trm_queue_arguments given;
-    bool prints;
-} waiting;
-
-static trm_status wait_for_each(const waiting *self, int *code, const trm_queue_dir *dir, trm_err *err)
+static trm_status wait_for_each(const trm_queue_arguments *self, int *code, const trm_queue_dir *dir,
+                                trm_err *err)
 {
-    const uint64_t *ids = TRM_ITEMS(&self->given.ids, uint64_t);
-    size_t count = TRM_ITEMS_COUNT(&self->given.ids, uint64_t);
+    const uint64_t *ids = TRM_ITEMS(&self->ids, uint64_t);
+    size_t count = TRM_ITEMS_COUNT(&self->ids, uint64_t);
     *code = TRM_EXIT_DONE;
     for (size_t i = 0; i < count && (*code == TRM_EXIT_DONE || *code == TRM_EXIT_FAILED); i++) {
         int one = TRM_EXIT_DONE;
@@ -34,23 +30,23 @@ static trm_status add_if_submitted(void *ids, uint64_t number, const trm_queue_e
     return trm_writer_ok(ids) ? TRM_OK : trm_queue_no_memory(err);
 }
 
-static trm_status wait_for_all(waiting *self, int *code, const trm_queue_dir *dir, trm_err *err)
+static trm_status wait_for_all(trm_queue_arguments *self, int *code, const trm_queue_dir *dir, trm_err *err)
 {
     trm_status status = trm_queue_wait_for_all(dir, err);
     if (!self->prints || (status != TRM_OK && status != TRM_EFAILED))
         return status;
-    status = trm_queue_entries_read(dir, 1, UINT64_MAX, add_if_submitted, &self->given.ids, err);
+    status = trm_queue_entries_read(dir, 1, UINT64_MAX, add_if_submitted, &self->ids, err);
     return status == TRM_OK ? wait_for_each(self, code, dir, err) : status;
 }
 
-static trm_status wait_for(waiting *self, int *code, trm_err *err)
+static trm_status wait_for(trm_queue_arguments *self, int *code, trm_err *err)
 {
-    const uint64_t *ids = TRM_ITEMS(&self->given.ids, uint64_t);
-    size_t count = TRM_ITEMS_COUNT(&self->given.ids, uint64_t);
+    const uint64_t *ids = TRM_ITEMS(&self->ids, uint64_t);
+    size_t count = TRM_ITEMS_COUNT(&self->ids, uint64_t);
     trm_queue_dir dir;
     trm_queue_request request;
     trm_writer bytes = {0};
-    trm_status status = trm_queue_arguments_open(&self->given, false, &dir, err);
+    trm_status status = trm_queue_arguments_open(self, false, &dir, err);
     for (size_t i = 1; i < count && status == TRM_OK; i++) /* so that a mistyped one is refused at once */
         status = trm_queue_request_read(&dir, ids[i], &bytes, &request, err);
     trm_writer_close(&bytes);
@@ -61,15 +57,11 @@ static trm_status wait_for(waiting *self, int *code, trm_err *err)
 
 int trm_wait_command(int argc, char **argv)
 {
-    static const trm_option options[] = {
-        TRM_QUEUE_OPTION, {0, "print", NULL, trm_option_flag, offsetof(waiting, prints), 0, 0, NULL}};
-    static const trm_syntax syntax = {
-        .options = options, .count = sizeof options / sizeof options[0], .take_operand = trm_queue_take_ids};
-    waiting self = {0};
+    trm_queue_arguments self = {0};
     trm_err err = {""};
-    trm_status status = trm_syntax_parse(&syntax, &self, argc, argv, &err);
+    trm_status status = trm_queue_arguments_read(&self, TRM_IN_WAIT, argc, argv, &err);
     int code = TRM_EXIT_DONE;
     if (status == TRM_OK)
         status = wait_for(&self, &code, &err);
-    return trm_queue_arguments_end(&self.given, status, code, &err);
+    return trm_queue_arguments_end(&self, status, code, &err);
 }

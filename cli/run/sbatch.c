@@ -4,6 +4,7 @@
 
 #include "jobs/model/exit_code.h"
 #include "runtime/base/diag.h"
+#include "cli/args/borrowed_options.h"
 #include "cli/args/farm_options.h"
 #include "cli/args/help.h"
 #include "cli/args/kernels.h"
@@ -125,6 +126,9 @@ static trm_status read_farm(batch *self, trm_err *err)
                       : trm_err_set(err, TRM_ENOMEM, "no memory for the arguments");
         free(argv);
     }
+    /* The job may wait for hours before `each` could say this. */
+    if (status == TRM_OK && !farm.help && !self->run.spec.quiet)
+        trm_borrowed_options_warn(TRM_IN_EACH, farm.run, farm.run_count);
     trm_farm_options_close(&farm);
     return status;
 }
@@ -143,8 +147,8 @@ static trm_status refuse_before(const trm_sbatch_arguments *given, const char *c
     const char *word = given->argv[1], *partition = find_partition(2, (const char *const *)given->argv + 1);
     if (partition)
         return trm_err_set(err, TRM_EUSAGE, PARTITION_HINT, partition);
-    bool is_of_serve = strncmp(word, "--queue", 7) == 0 || strncmp(word, "--idle", 6) == 0;
-    if (!is_of_serve && !trm_farm_option_is_known(word))
+    trm_syntax of_serve = trm_syntax_for(trm_queue_options_syntax(), TRM_IN_SERVE);
+    if (!trm_syntax_find(&of_serve, word) && !trm_farm_option_is_known(word))
         return trm_err_set(err, TRM_EUSAGE,
                            "unknown option %.60s: give Slurm's other options to sbatch, as in `trireme "
                            "sbatch … | sbatch --qos=long`",
@@ -160,7 +164,7 @@ static trm_status read_serve(batch *self, trm_err *err)
     const char *partition = find_partition(self->given.argc, (const char *const *)self->given.argv);
     trm_status status = trm_sbatch_serve_read(&self->given, &serve, self->queue, err);
     self->run.ranks = serve.run.ranks;
-    if (status == TRM_OK && !serve.idle && !serve.run.spec.quiet)
+    if (status == TRM_OK && !serve.given.idle && !serve.run.spec.quiet)
         trm_info(
             "without --idle TIME, the job keeps its hosts until its time limit even if the queue is empty");
     trm_serve_options_close(&serve);

@@ -59,5 +59,5 @@ trm_status trm_sbatch_serve_read(trm_sbatch_arguments *given, trm_serve_options 
     if (status != TRM_OK)
         return status;
     drop_queue(given);
-    return find_queue(options->queue ? options->queue : getenv("TRIREME_QUEUE"), queue, err);
+    return find_queue(options->given.queue ? options->given.queue : getenv("TRIREME_QUEUE"), queue, err);
 }

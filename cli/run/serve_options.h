@@ -2,13 +2,14 @@
 #ifndef TRM_CLI_RUN_SERVE_OPTIONS_H
 #define TRM_CLI_RUN_SERVE_OPTIONS_H
 
+#include "cli/args/queue_options.h"
 #include "cli/run/queue_member.h"
 #include "jobs/protocol/launch_options.h"
 
 typedef struct trm_serve_options {
-    const char *queue, *idle, *jobs; /* point into argv; NULL: not given */
-    trm_run_line line;               /* for the launch */
-    trm_options run;                 /* read from that */
+    trm_queue_arguments given;
+    trm_run_line line; /* for the launch */
+    trm_options run;   /* read from that */
 } trm_serve_options;
 
 /* argv[0] is the command's name. TRM_EUSAGE, TRM_ENOMEM. Close `self` in any case. */

@@ -75,7 +75,7 @@ check 'each block of commands on the pages is marked' marked
 # Of each `trireme COMMAND …` on the pages, the options; what is in quotes is none of ours.
 known() {
     for command in $commands; do
-        case $command in each | sbatch | test) both="$command run" ;; *) both=$command ;; esac
+        case $command in sbatch) both="$command run" ;; *) both=$command ;; esac
         for one in $both; do
             ./trireme "$one" -h | grep '^  -' | grep -o -- '^  -[a-zA-Z], --[a-z0-9-]*\|^  -[a-zA-Z]\|^  --[a-z0-9-]*' | tr -d ',' | tr -s ' ' '\n' | sed "/./s/^/$command /"
         done
@@ -117,7 +117,7 @@ export srcdir
 completes() { # SHELL
     for command in $commands; do
         "$1" "$work/complete.$1" ./trireme "$command" -- | grep "^--" | sort -u >"$work/offered"
-        case $command in each | sbatch | test) both="$command run" ;; *) both=$command ;; esac
+        case $command in sbatch) both="$command run" ;; *) both=$command ;; esac
         for one in $both; do options "$one"; done | sort -u | diff - "$work/offered" || echo "… of trireme $command"
     done
     offers "$1" 'run each' ./trireme ''

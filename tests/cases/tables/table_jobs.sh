@@ -4,5 +4,5 @@
 . "${srcdir:-.}/tests/cases/cases.sh"
 
 # These run a job without ranks, on plain text or on CSV with a header.
-plain() { trireme test --partitions 1 "$@"; }
+plain() { trireme test "$@"; }
 table() { plain --records csv --header "$@"; }

@@ -1,0 +1,134 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/args/queue_options.h"
+
+#include "jobs/queue/queue_dir.h"
+#include "jobs/queue/queue_log.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define AT(field) offsetof(trm_queue_arguments, field)
+#define BETWEEN_IDS ", \t\r\n"
+
+/* Adds the IDs in `text`, between commas or blanks, to `out`. */
+static trm_status read_ids(trm_writer *out, const char *text, trm_err *err)
+{
+    const char *at = text + strspn(text, BETWEEN_IDS);
+    do {
+        size_t len = strcspn(at, BETWEEN_IDS);
+        uint64_t id = strspn(at, "0123456789") == len ? strtoull(at, NULL, 10) : 0;
+        if (!id || id > TRM_QUEUE_NUMBER_MAX)
+            return trm_err_set(err, TRM_EUSAGE,
+                               "'%.60s' is no ID: give a number that `trireme submit` has printed, and a "
+                               "directory with --queue",
+                               text);
+        trm_put_u64(out, id);
+        at += len + strspn(at + len, BETWEEN_IDS);
+    } while (*at);
+    return trm_writer_ok(out) ? TRM_OK : trm_queue_no_memory(err);
+}
+
+static trm_status take_ids(void *arguments, const char *operand, trm_err *err)
+{
+    return read_ids(&((trm_queue_arguments *)arguments)->ids, operand, err);
+}
+
+/* option->min is 1 for --after-any. */
+static trm_status take_after(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_queue_arguments *self = target;
+    trm_writer *ids = &self->ids;
+    trm_writer_reset(ids);
+    trm_status status = read_ids(ids, value, err);
+    for (size_t i = 0; i < TRM_ITEMS_COUNT(ids, uint64_t); i++)
+        trm_put_varint(&self->after, 2 * TRM_ITEMS(ids, uint64_t)[i] + option->min);
+    return trm_writer_ok(&self->after) ? status : trm_queue_no_memory(err);
+}
+
+static const trm_option table[] = {
+    {0, "queue", "DIR", trm_option_string, AT(queue), 0, 0, "The queue [$TRIREME_QUEUE].",
+     .taken_by = TRM_IN_SUBMIT | TRM_IN_SERVE | TRM_IN_QUEUE | TRM_IN_WAIT | TRM_IN_CANCEL | TRM_IN_SBATCH},
+
+    {0, "after", "ID", take_after, 0, 0, 0,
+     "Start when these submissions have succeeded. If one does not, this one is cancelled. Commas separate "
+     "IDs.",
+     .taken_by = TRM_IN_SUBMIT},
+    {0, "after-any", "ID", take_after, 0, 1, 0, "Start when these submissions have ended in any way.",
+     .taken_by = TRM_IN_SUBMIT},
+    {0, "again", "ID", trm_option_u64, AT(again_id), 1, TRM_QUEUE_NUMBER_MAX,
+     "In place of COMMAND: those of this ended submission that have not succeeded. Other options change its "
+     "settings.",
+     .taken_by = TRM_IN_SUBMIT},
+    {0, "priority", "N", trm_option_string, AT(priority), 0, 0, "Higher priorities go first [0].",
+     .taken_by = TRM_IN_SUBMIT},
+    {0, "cores", "N", trm_option_string, AT(cores), 0, 0,
+     "Cores per command [1]. This and the next two may name a column, as in '{cores}'.",
+     .taken_by = TRM_IN_SUBMIT},
+    {0, "memory", "SIZE", trm_option_string, AT(memory), 0, 0,
+     "Memory per command, which is reserved and is its limit [none].", .taken_by = TRM_IN_SUBMIT},
+    {0, "gpus", "N", trm_option_string, AT(gpus), 0, 0, "GPUs per command [0].", .taken_by = TRM_IN_SUBMIT},
+    {0, "takes", "TIME", trm_option_string, AT(takes), 0, 0,
+     "Start a command only in an allocation that has this long left [the mean so far].",
+     .taken_by = TRM_IN_SUBMIT},
+    {0, "once", "KEY", trm_option_string, AT(once), 0, 0,
+     "If a submission has had this key, print its ID and submit nothing.", .taken_by = TRM_IN_SUBMIT},
+    {0, "name", "NAME", trm_option_string, AT(name), 0, 0,
+     "Show this in place of the command. Several submissions may have one name.", .taken_by = TRM_IN_SUBMIT},
+    {0, "env", "WHOSE", trm_option_string, AT(environment), 0, 0,
+     "With 'serve', store no variables, and use those of the allocation [submit].",
+     .taken_by = TRM_IN_SUBMIT},
+    {0, "literal", NULL, trm_option_flag, AT(is_literal), 0, 0,
+     "There is no list: braces and ::: belong to COMMAND.", .taken_by = TRM_IN_SUBMIT},
+    {0, "wait", NULL, trm_option_flag, AT(waits), 0, 0,
+     "Wait, and print the output in place of the ID. A single command's exit status becomes this one's.",
+     .taken_by = TRM_IN_SUBMIT},
+    {'h', "help", NULL, trm_option_flag, AT(help), 0, 0, NULL, .taken_by = TRM_IN_SUBMIT},
+
+    {0, "idle", "TIME", trm_option_string, AT(idle), 0, 0,
+     "End after this time without a command to run [never].", .taken_by = TRM_IN_SERVE | TRM_IN_SBATCH},
+    {'j', "jobs", "N", trm_option_string, AT(jobs), 0, 0, "Count N cores on each host [those that it has].",
+     .taken_by = TRM_IN_SERVE},
+
+    {0, "all", NULL, trm_option_flag, AT(all), 0, 0, "Show every submission that the queue has had.",
+     .taken_by = TRM_IN_QUEUE},
+    {0, "json", NULL, trm_option_flag, AT(json), 0, 0, "Print one JSON object.", .taken_by = TRM_IN_QUEUE},
+    {0, "word", NULL, trm_option_flag, AT(word), 0, 0, "Print running, success or failed for each ID.",
+     .taken_by = TRM_IN_QUEUE},
+    {0, "failed", NULL, trm_option_flag, AT(failed), 0, 0,
+     "Print the values of the failed commands of each ID.", .taken_by = TRM_IN_QUEUE},
+    {'0', "null", NULL, trm_option_flag, AT(null), 0, 0, "End those values with zero bytes.",
+     .taken_by = TRM_IN_QUEUE},
+    {0, "results", "NAME", trm_option_string, AT(results), 0, 0,
+     "For programs: print each result of the submissions with this name, as a line of JSON and the command's "
+     "output.",
+     .taken_by = TRM_IN_QUEUE},
+    {0, "follow", NULL, trm_option_flag, AT(follows), 0, 0,
+     "With --results, print those of later submissions instead, as they arrive.", .taken_by = TRM_IN_QUEUE},
+
+    {0, "print", NULL, trm_option_flag, AT(prints), 0, 0,
+     "Print the commands' output, in the order of their values.", .taken_by = TRM_IN_WAIT},
+
+    {0, "all", NULL, trm_option_flag, AT(all), 0, 0, "Cancel every unfinished submission.",
+     .taken_by = TRM_IN_CANCEL},
+};
+static const trm_syntax syntax = {
+    .options = table, .count = sizeof table / sizeof table[0], .take_operand = take_ids};
+
+const trm_syntax *trm_queue_options_syntax(void)
+{
+    return &syntax;
+}
+
+trm_status trm_queue_arguments_read(trm_queue_arguments *self, trm_option_scope command, int argc,
+                                    char **argv, trm_err *err)
+{
+    trm_syntax own = trm_syntax_for(&syntax, command);
+    return trm_syntax_parse(&own, self, argc, argv, err);
+}
+
+void trm_queue_arguments_close(trm_queue_arguments *self)
+{
+    trm_writer_close(&self->ids);
+    trm_writer_close(&self->after);
+}

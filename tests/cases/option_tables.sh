@@ -1,0 +1,70 @@
+#!/bin/sh
+# Which command takes which option: the help, the refusals and the warnings agree.
+# shellcheck source=tests/cases/cases.sh
+. "${srcdir:-.}/tests/cases/cases.sh"
+
+listed() { trireme "$1" -h | sed -n 's/^  \(-., \)*\(--[a-z0-9-]*\).*/\2/p'; }
+
+case_no_help_lists_an_option_twice() {
+    for command in run each test sbatch submit serve queue wait cancel; do
+        listed $command | sort >names
+        test -s names
+        prints '' uniq -d names
+    done
+}
+
+# Without a queue none of them can do anything, so only the message differs.
+case_a_queue_command_refuses_just_what_its_help_omits() {
+    unset TRIREME_QUEUE
+    for command in submit serve queue wait cancel; do
+        listed $command >names
+        for option in --after=1 --idle=0 --jobs=1 --memory=1G --all --print --results=r --null --tag --voters=1 --gzip; do
+            exits 2 trireme $command $option
+            expect=says
+            if grep -qx -- "${option%=*}" names; then expect=never_says; fi
+            $expect 'does not apply|unknown option|is not supported'
+        done
+    done
+}
+
+case_a_refusal_names_the_option_and_a_remedy() {
+    exits 2 trireme each --map cat touch ::: ran
+    says '--map does not apply to .trireme each'
+    exits 2 trireme each -o out --separator , touch ::: ran
+    says 'use --colsep'
+    exits 2 trireme submit --queue q -rj 2 true
+    says '--jobs does not apply to .trireme submit.: give it to .trireme serve'
+    exits 2 trireme serve --queue q --idle 0 --cores 2
+    says 'it is an option of .trireme submit'
+    prints '' ls -A
+}
+
+case_an_option_without_effect_only_warns() {
+    prints 'abc\n' trireme each --columns x --line-max 1 --skip-lines 0 --voters 1 echo ::: abc
+    for option in columns line-max skip-lines; do says "--$option has no effect on .trireme each"; done
+    never_says voters
+    prints 'echo a\n' trireme each --dry-run --separator , echo ::: a
+    says 'warning: --separator does not apply'
+    prints 'echo a\n' trireme each --dry-run --columns x -q echo ::: a
+    never_says .
+    exits 0 trireme sbatch each -o out --columns x echo ::: a
+    says '--columns has no effect'
+    echo a >text
+    prints 'a\t1\n' trireme test -n 2 wordcount text
+    says '--ranks has no effect on .trireme test'
+    prints 'a\t1\n' trireme test -qn 2 wordcount text
+    never_says .
+}
+
+case_all_options_read_a_duration_alike() {
+    for row in 0:90 0:1m30 0:1h30m 0:0.5d 0:45000ms 2:1w 2:1:00 2:h; do
+        wanted=${row%%:*} duration=${row#*:}
+        for option in --timeout --time-left --io-timeout; do
+            exits "$wanted" trireme each --dry-run $option "$duration" true ::: a
+        done
+        exits "$wanted" trireme submit --dry-run --takes "$duration" true
+        exits "$wanted" trireme sbatch serve --queue q --idle "$duration"
+    done
+}
+
+run_cases
