@@ -52,6 +52,7 @@ libtrm_la_SOURCES += cli/run/shuffles.c cli/run/shuffles.h
 
 libtrm_la_SOURCES += cli/farm/each_command.c cli/farm/each_command.h
 libtrm_la_SOURCES += cli/farm/farm.h
+libtrm_la_SOURCES += cli/farm/farm_election.c cli/farm/farm_election.h
 libtrm_la_SOURCES += cli/farm/upgrade/farm_import.c cli/farm/upgrade/farm_import.h
 libtrm_la_SOURCES += cli/farm/farm_join.c cli/farm/farm_join.h
 libtrm_la_SOURCES += cli/farm/farm_launch.c cli/farm/farm_launch.h

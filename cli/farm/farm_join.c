@@ -2,6 +2,7 @@
 
 #include "cli/farm/farm_join.h"
 
+#include "cli/farm/farm_election.h"
 #include "cli/farm/farm_launch.h"
 #include "cli/farm/farm_output.h"
 #include "cli/farm/farm_plan.h"
@@ -12,6 +13,7 @@
 #include "scheduler/state/state_dir.h"
 #include "scheduler/state/state_look.h"
 
+#include <assert.h>
 #include <poll.h>
 
 #define WAIT_MS_MIN 20
@@ -20,17 +22,6 @@
 #define SAYS_WAIT_MS 1000     /* the pause has grown to this after some seconds */
 #define DYING_LOOKS_MAX 1500u /* of WAIT_MS_MIN, for the ranks of a dead launcher */
 #define DYING_LOOKS_QUIET 50u
-#define STARTING_MS 60000u  /* a writer may be without the output's lock for so long before its launch */
-#define CONCLUDING_MS 5000u /* and after it */
-
-static const trm_queue_allocation *writer_of(const trm_queue_table *table)
-{
-    const trm_queue_allocation *all = TRM_ITEMS(&table->allocations, trm_queue_allocation);
-    for (size_t i = 0; i < TRM_ITEMS_COUNT(&table->allocations, trm_queue_allocation); i++)
-        if (all[i].profile.writes_output)
-            return &all[i];
-    return NULL;
-}
 
 /* ---- Who has died ---- */
 
@@ -39,25 +30,11 @@ static bool is_held(const trm_farm *self)
     return trm_state_in_use(self->output, trm_fs_posix());
 }
 
-/* Of a writer on another host that does not hold the output. */
-static bool is_overdue(trm_farm *self, const trm_queue_allocation *writer)
-{
-    if (!writer->by.epoch)
-        return trm_clock_wall_ms() > writer->last_ms + STARTING_MS;
-    if (self->queue.table.submissions.count)
-        return true;
-    if (!self->unheld_ns)
-        self->unheld_ns = trm_clock_now_ns();
-    self->doubts_writer = trm_clock_now_ns() - self->unheld_ns <= CONCLUDING_MS * TRM_NS_PER_MS;
-    return !self->doubts_writer;
-}
-
-/* The output's lock tells sooner than silence that it has died, as before a requeue. */
-static trm_status evict_if_lost(trm_farm *self, const trm_queue_allocation *writer, trm_err *err)
+/* The output's lock tells sooner than silence that the writer has died, as before a requeue. */
+static trm_status evict_writer(trm_farm *self, const trm_queue_allocation *writer, trm_err *err)
 {
     trm_file *lock;
-    if (trm_queue_life_of(&writer->profile) != TRM_QUEUE_ELSEWHERE || !is_overdue(self, writer))
-        return TRM_OK;
+    assert(writer->profile.writes_output);
     if (trm_state_dir_hold(&lock, &self->run.spec, trm_fs_posix(), NULL) != TRM_OK)
         return TRM_OK;
     trm_fs_posix()->ops->close(lock);
@@ -74,18 +51,31 @@ static void await_ranks(const trm_farm *self, const trm_queue_allocation *dead)
     }
 }
 
-/* A suspended writer is silent, but still has the output. */
+static trm_farm_writer_verdict observe(trm_farm *self, const trm_queue_allocation *writer)
+{
+    trm_farm_writer_signs signs = {.life = trm_queue_life_of(&writer->profile)};
+    if (signs.life == TRM_QUEUE_DEAD)
+        await_ranks(self, writer);
+    signs.is_locked = is_held(self);
+    signs.wall_ms = trm_clock_wall_ms();
+    if (self->unheld_ns)
+        signs.doubted_ms = (trm_clock_now_ns() - self->unheld_ns) / TRM_NS_PER_MS;
+    trm_farm_writer_verdict verdict = trm_farm_judge_writer(&self->queue.table, signs);
+    if (verdict == TRM_FARM_WRITER_HOLDS)
+        self->unheld_ns = 0;
+    if (verdict == TRM_FARM_WRITER_IN_DOUBT && !self->unheld_ns)
+        self->unheld_ns = trm_clock_now_ns();
+    return verdict;
+}
+
 trm_status trm_farm_look(trm_farm *self, trm_err *err)
 {
-    const trm_queue_allocation *writer = writer_of(&self->queue.table);
-    self->doubts_writer = false;
-    if (writer && trm_queue_life_of(&writer->profile) == TRM_QUEUE_DEAD)
-        await_ranks(self, writer);
-    if (writer && is_held(self)) {
-        self->unheld_ns = 0;
+    const trm_queue_allocation *writer = trm_farm_writer_of(&self->queue.table);
+    trm_farm_writer_verdict verdict = writer ? observe(self, writer) : TRM_FARM_WRITER_UNPROVEN;
+    self->doubts_writer = verdict == TRM_FARM_WRITER_IN_DOUBT;
+    if (verdict == TRM_FARM_WRITER_HOLDS)
         return trm_farm_output_look(self, err);
-    }
-    trm_status status = writer ? evict_if_lost(self, writer, err) : TRM_OK;
+    trm_status status = verdict == TRM_FARM_WRITER_LOST ? evict_writer(self, writer, err) : TRM_OK;
     if (status == TRM_OK)
         status = trm_queue_evict_dead(&self->queue, err);
     return status == TRM_OK ? trm_farm_output_look(self, err) : status;
@@ -133,14 +123,15 @@ typedef struct joining {
     trm_farm *farm;
     uint64_t allocation; /* it has joined as this, but not launched; or 0 */
     uint8_t note[TRM_QUEUE_NOTE_BYTES];
-    bool lacks_writer, writes_output, has_said;
+    bool lacks_writer, has_said;
     int wait_ms;
 } joining;
 
 static bool is_still_open(void *context, const trm_queue_table *table)
 {
     const joining *self = context;
-    return memcmp(self->note, table->note, sizeof self->note) == 0 && self->lacks_writer == !writer_of(table);
+    return memcmp(self->note, table->note, sizeof self->note) == 0 &&
+           self->lacks_writer == !trm_farm_writer_of(table);
 }
 
 static void leave(joining *self)
@@ -151,15 +142,13 @@ static void leave(joining *self)
 }
 
 /* It joins before it leaves, because a run that has not begun is given up when nobody is left. */
-static trm_status enter(joining *self, trm_err *err)
+static trm_status enter(joining *self, bool writes_output, trm_err *err)
 {
     trm_queue *queue = &self->farm->queue;
     trm_queue_entry entry = {0};
-    self->lacks_writer = !writer_of(&queue->table);
-    /* The ranks of an evicted writer may still have the output. Commands can run without it. */
-    bool is_taken = self->farm->latest.has_begun && is_held(self->farm);
-    self->writes_output = self->lacks_writer && !is_taken;
-    uint64_t allocation = trm_queue_member_join(&entry, self->writes_output);
+    self->lacks_writer = !trm_farm_writer_of(&queue->table);
+    assert(self->lacks_writer || !writes_output);
+    uint64_t allocation = trm_queue_member_join(&entry, writes_output);
     memcpy(self->note, queue->table.note, sizeof self->note);
     trm_status status = trm_queue_append(
         queue, &entry, &(trm_queue_append_options){.is_wanted = is_still_open, .context = self}, err);
@@ -170,7 +159,7 @@ static trm_status enter(joining *self, trm_err *err)
 
 static trm_status await_writer(joining *self, int *code, const char *what)
 {
-    const trm_queue_allocation *writer = writer_of(&self->farm->queue.table);
+    const trm_queue_allocation *writer = trm_farm_writer_of(&self->farm->queue.table);
     bool is_long = self->wait_ms >= SAYS_WAIT_MS; /* a short wait is not worth a call of squeue */
     if (is_long && !self->has_said && !self->farm->quiet)
         trm_info("waiting for %s to %s", writer ? writer->profile.label : "a launch that seems suspended",
@@ -185,23 +174,24 @@ static trm_status await_writer(joining *self, int *code, const char *what)
     return TRM_AGAIN;
 }
 
-/* Only the writer's launch checks that the output may be used, so the first command is left to it. */
 static trm_status step(joining *self, int *code, trm_err *err)
 {
     trm_farm *farm = self->farm;
-    bool has_writer = writer_of(&farm->queue.table);
-    if (farm->latest.has_ended && (has_writer || is_held(farm))) /* a suspended one may have been evicted */
+    bool has_writer = trm_farm_writer_of(&farm->queue.table);
+    trm_farm_role role =
+        trm_farm_choose_role(&farm->queue.table, &farm->latest, !has_writer && is_held(farm));
+    if (role == TRM_FARM_AWAIT_OUTPUT)
         return await_writer(self, code, "write the output");
     bool is_member = self->allocation && trm_queue_table_allocation(&farm->queue.table, self->allocation);
-    trm_status status = is_member && has_writer ? TRM_OK : enter(self, err);
+    trm_status status = is_member && has_writer ? TRM_OK : enter(self, role == TRM_FARM_WRITE, err);
     if (status != TRM_OK)
         return status;
-    if (!self->writes_output && !farm->latest.has_begun)
+    if (role == TRM_FARM_AWAIT_START)
         return await_writer(self, code, "start");
     uint64_t allocation = self->allocation;
     self->allocation = 0;
     self->wait_ms = WAIT_MS_MIN;
-    return trm_farm_launch(farm, code, allocation, self->writes_output, err);
+    return trm_farm_launch(farm, code, allocation, role == TRM_FARM_WRITE, err);
 }
 
 static trm_status see_through(joining *self, int *code, trm_err *err)
@@ -238,6 +228,7 @@ static trm_status see_through(joining *self, int *code, trm_err *err)
 trm_status trm_farm_join(trm_farm *self, int *code, trm_err *err)
 {
     joining state = {.farm = self, .wait_ms = WAIT_MS_MIN};
+    assert(self->queue.table.allocations.len && self->runs.latest.id && !self->runs.latest.has_ended);
     if (self->doubts_writer) { /* a dead one must not refuse other values, or hide a changed file */
         poll(NULL, 0, DOUBT_MS);
         return TRM_AGAIN;

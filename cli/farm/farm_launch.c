@@ -9,6 +9,7 @@
 #include "jobs/farm/farm_stamps.h"
 #include "jobs/model/exit_code.h"
 
+#include <assert.h>
 #include <inttypes.h>
 
 #define TASK_COMMANDS 256u
@@ -73,6 +74,7 @@ trm_status trm_farm_launch(trm_farm *self, int *code, uint64_t allocation, bool 
 {
     trm_farm_watch watch = {.dir = self->queue.dir, .run = self->latest, .shows_output = self->is_temporary};
     trm_err why = {""};
+    assert(allocation);
     trm_queue_checkpoint(&self->queue);
     if (writes_output)
         trm_farm_repair_prepare(self);

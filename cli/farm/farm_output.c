@@ -13,6 +13,7 @@
 #include "scheduler/state/state_dir.h"
 #include "scheduler/state/state_replace.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <unistd.h>
@@ -201,6 +202,7 @@ static trm_status tidy(void *context, uint64_t number, const trm_queue_entry *en
     const trm_farm *self = context;
     const trm_queue_dir *dir = &self->queue.dir;
     trm_queue_path path;
+    assert(number != self->runs.published.id); /* its list is still needed */
     if (entry->request.terms.list)
         trm_queue_list_remove(dir, entry->request.terms.list);
     if (number < self->runs.published.since)
@@ -213,6 +215,7 @@ static trm_status tidy(void *context, uint64_t number, const trm_queue_entry *en
 
 static trm_status publish(trm_farm *self, trm_err *err)
 {
+    assert(!self->is_temporary);
     trm_farm_run old = self->runs.published;
     self->runs.latest.has_ended = true;
     self->runs.published = self->runs.latest;

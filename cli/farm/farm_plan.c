@@ -9,6 +9,7 @@
 #include "jobs/queue/queue_scan.h"
 #include "runtime/base/decimal.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -45,6 +46,7 @@ static uint32_t count_kept(const plan *self)
 
 static uint32_t count_to_run(const plan *self)
 {
+    assert(count_kept(self) <= self->farm->values.commands);
     return (uint32_t)self->farm->values.commands - count_kept(self);
 }
 
@@ -302,6 +304,7 @@ static trm_status mark_if_tagged(plan *self, trm_queue_command *command, trm_err
 static trm_status command_at(void *context, uint32_t position, trm_queue_command *out, trm_err *err)
 {
     plan *self = context;
+    assert(position < self->farm->values.commands);
     if (position < count_to_run(self))
         return expand(self, self->is_sorted ? TRM_ITEMS(&self->to_run, uint32_t)[position] : position, out,
                       err);
@@ -441,6 +444,8 @@ trm_status trm_farm_submit(trm_farm *farm, uint64_t *allocation, trm_err *err)
     if (status == TRM_OK)
         status = drop_damaged(&self, err);
     if (status == TRM_OK) {
+        /* Each command either runs or keeps a result. */
+        assert(!self.is_sorted || TRM_ITEMS_COUNT(&self.to_run, uint32_t) == count_to_run(&self));
         choose_guard(&self);
         status = trm_queue_list_write(&farm->queue.dir, &farm->settings, command_at, &self, &list, err);
     }

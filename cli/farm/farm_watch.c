@@ -5,6 +5,7 @@
 #include "cli/run/queue_member.h"
 #include "jobs/model/exit_code.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -127,6 +128,7 @@ static void *watch(void *context)
 void trm_farm_watch_begin(trm_farm_watch *self)
 {
     sigset_t all, before;
+    assert(!self->started);
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, self->wake))
         return;
     sigfillset(&all);

@@ -1,0 +1,46 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "cli/farm/farm_election.h"
+
+#include <assert.h>
+
+const trm_queue_allocation *trm_farm_writer_of(const trm_queue_table *table)
+{
+    const trm_queue_allocation *all = TRM_ITEMS(&table->allocations, trm_queue_allocation);
+    for (size_t i = 0; i < TRM_ITEMS_COUNT(&table->allocations, trm_queue_allocation); i++)
+        if (all[i].profile.writes_output)
+            return &all[i];
+    return NULL;
+}
+
+trm_farm_writer_verdict trm_farm_judge_writer(const trm_queue_table *table, trm_farm_writer_signs signs)
+{
+    const trm_queue_allocation *writer = trm_farm_writer_of(table);
+    assert(writer);
+    if (signs.is_locked)
+        return TRM_FARM_WRITER_HOLDS;
+    if (signs.life != TRM_QUEUE_ELSEWHERE) /* its process ID is better evidence */
+        return TRM_FARM_WRITER_UNPROVEN;
+    bool is_starting = !writer->by.epoch;
+    if (is_starting && signs.wall_ms <= writer->last_ms + TRM_FARM_STARTING_MS)
+        return TRM_FARM_WRITER_UNPROVEN;
+    bool is_concluding = !is_starting && !table->submissions.count;
+    if (is_concluding && signs.doubted_ms <= TRM_FARM_CONCLUDING_MS)
+        return TRM_FARM_WRITER_IN_DOUBT;
+    return TRM_FARM_WRITER_LOST;
+}
+
+trm_farm_role trm_farm_choose_role(const trm_queue_table *table, const trm_queue_summary *latest,
+                                   bool is_locked)
+{
+    bool has_writer = trm_farm_writer_of(table);
+    bool is_taken = has_writer || is_locked; /* the ranks of an evicted writer may still have the output */
+    if (is_taken && latest->has_ended)
+        return TRM_FARM_AWAIT_OUTPUT;
+    if (is_taken && latest->has_begun)
+        return TRM_FARM_SERVE;
+    /* Only the writer's launch checks that the output may be used, so that launch runs the first command. */
+    if (has_writer)
+        return TRM_FARM_AWAIT_START;
+    return TRM_FARM_WRITE;
+}
