@@ -1,4 +1,9 @@
-/* One launch of a farm's latest run. */
+/* One launch of a farm's latest run.
+ *
+ *     repair the output ─▶ run the job ─▶ note its outcome ─▶ leave the queue ─▶ show the remaining results
+ *
+ * Only the output writer repairs and notes. If the note fails, the command fails, and the user must
+ * repeat it. If leaving fails, the next `trireme each` evicts this allocation. */
 #ifndef TRM_CLI_FARM_FARM_LAUNCH_H
 #define TRM_CLI_FARM_FARM_LAUNCH_H
 

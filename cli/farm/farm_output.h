@@ -1,4 +1,9 @@
-/* A farm's output directory: its queue, what it holds, and what a launch has made of it. */
+/* A farm's output directory: its queue, what it holds, and what a launch has made of it.
+ *
+ * After the output writer's launch, the latest run is *published* if the job succeeded. It is *discarded*
+ * if all commands failed and an old result is guarded, and *ended* if --halt stopped it before it could
+ * replace that result. Otherwise the same command resumes it. Noting a state fails with TRM_ELAUNCH if
+ * another `trireme each` has changed the note first. */
 #ifndef TRM_CLI_FARM_FARM_OUTPUT_H
 #define TRM_CLI_FARM_FARM_OUTPUT_H
 

@@ -1,4 +1,8 @@
-/* Decides which of a farm's commands must run, and submits them. */
+/* Decides which of a farm's commands must run, and submits them.
+ *
+ * A command keeps its saved success, unless --overwrite, --redo or --redo-changed discards that, or its
+ * saved output is damaged. One entry of the queue's log commits the whole plan, so a process that dies or
+ * loses a race before then has changed no result. */
 #ifndef TRM_CLI_FARM_FARM_PLAN_H
 #define TRM_CLI_FARM_FARM_PLAN_H
 

@@ -1,4 +1,8 @@
-/* Shows what a submission's commands do: its first failure, and if asked their output, in order. */
+/* Shows what a submission's commands do: its first failure, and if asked their output, in order.
+ *
+ * The caller either looks from time to time or begins a thread, and finally ends the watch. While the
+ * thread runs, it owns all fields. The first failure to read the queue or to print stops the watch, and
+ * trm_farm_watch_end reports that failure. */
 #ifndef TRM_CLI_FARM_FARM_WATCH_H
 #define TRM_CLI_FARM_FARM_WATCH_H
 

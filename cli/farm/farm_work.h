@@ -1,6 +1,10 @@
-/* Takes part in a farm until its output is written. The first `trireme each` submits a run, and its launch
- * has the output and writes it. The same command elsewhere only serves that run, and writes the output if
- * nobody else is left to. */
+/* Takes part in a farm until its output is written. The first `trireme each` submits a run, and becomes
+ * its output writer. The same command elsewhere joins that run (farm_join.h).
+ *
+ *     look at the queue ─▶ nobody is at work: submit and launch, unless the output is complete
+ *                       ─▶ otherwise: join
+ *
+ * A process that loses a race for the queue's log looks again. Every other failure ends the command. */
 #ifndef TRM_CLI_FARM_FARM_WORK_H
 #define TRM_CLI_FARM_FARM_WORK_H
 

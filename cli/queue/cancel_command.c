@@ -1,3 +1,6 @@
+/* `trireme cancel`: appends one entry that cancels all the named submissions. The allocations stop the
+ * running commands when they read that entry. An unknown ID cancels nothing; an ended submission is no
+ * error. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "cli/queue/queue_commands.h"

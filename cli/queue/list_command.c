@@ -1,3 +1,5 @@
+/* `trireme queue`: shows submissions as a table, as JSON, as one word each, or by their failed values. It
+ * fails for an unknown ID or an unreadable queue, but not because a submission has failed. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "cli/queue/queue_commands.h"

@@ -1,4 +1,5 @@
-/* What the commands of a queue share. */
+/* Opens the queue that a command line names, and ends the command. Opening fails with TRM_EUSAGE if no
+ * queue is named, TRM_EINPUT if the queue is missing, and TRM_EOUTPUT if the directory has another use. */
 #ifndef TRM_CLI_QUEUE_QUEUE_ARGUMENTS_H
 #define TRM_CLI_QUEUE_QUEUE_ARGUMENTS_H
 

@@ -1,4 +1,6 @@
-/* Waits for a queue's submissions. */
+/* Waits for a queue's submissions, by polling ever more seldom. Waiting changes no submission, so the
+ * process may be killed at any time. It fails if the queue cannot be read, or if a command would wait for
+ * itself. */
 #ifndef TRM_CLI_QUEUE_QUEUE_WAIT_H
 #define TRM_CLI_QUEUE_QUEUE_WAIT_H
 

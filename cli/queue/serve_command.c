@@ -1,3 +1,9 @@
+/* `trireme serve`: makes this host or batch job an allocation of a queue.
+ *
+ *     evict dead allocations ─▶ join ─▶ run a launch until it is idle or stopped ─▶ leave
+ *
+ * The exit status is the launch's, whether or not commands have failed. If this process dies or cannot
+ * leave, other allocations evict it and take over its commands. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "cli/queue/queue_commands.h"

@@ -1,3 +1,10 @@
+/* `trireme submit`: adds commands to a queue.
+ *
+ *     read the commands ─▶ store the variables and the list ─▶ append the request ─▶ print the ID, or wait
+ *
+ * The append commits the submission. After an earlier failure nothing is submitted. If the append itself
+ * fails, the outcome is unknown, and the message says so. Interrupting --wait leaves the submission in
+ * the queue. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "cli/queue/queue_commands.h"

@@ -1,3 +1,6 @@
+/* `trireme wait`: waits for submissions in the order of the command line. After a failed submission it
+ * waits for the rest, and exits with status 1. An unknown ID, an unreadable queue or a closed output ends
+ * it at once. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "cli/queue/queue_commands.h"
