@@ -2,7 +2,7 @@
 
 #include "inspect/command_sums.h"
 
-#include "jobs/farm/farm_runs.h"
+#include "jobs/farm/farm_submissions.h"
 #include "jobs/queue/queue_output.h"
 #include "jobs/queue/queue_scan.h"
 #include "runtime/base/clock.h"
@@ -12,18 +12,18 @@
 trm_status trm_commands_open_farm(trm_commands *self, const char *output, trm_err *err)
 {
     trm_queue *queue = &self->view.queue;
-    trm_farm_runs runs;
+    trm_farm_submissions submissions;
     trm_queue_summary latest;
     trm_queue_scan scan;
     trm_status status = trm_farm_queue_open(queue, output, err);
     if (status == TRM_OK)
-        status = trm_farm_runs_read(&runs, &latest, queue, err);
+        status = trm_farm_submissions_read(&submissions, &latest, queue, err);
     if (status != TRM_OK)
         return status;
     if (!latest.id)
         return TRM_ELOST;
     status = trm_queue_scan_open(&scan, &queue->dir, &latest, err);
-    self->run = latest.id;
+    self->submission = latest.id;
     self->run_ms = latest.submitted_ms;
     self->total = scan.list.settings.commands;
     self->earlier = self->total - latest.commands;
@@ -50,7 +50,7 @@ typedef struct replaying {
 
 static bool counts(const trm_commands *self, uint64_t id)
 {
-    return !self->run || id == self->run;
+    return !self->submission || id == self->submission;
 }
 
 /* A damaged list costs only the name. */

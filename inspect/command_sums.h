@@ -16,18 +16,18 @@ typedef struct trm_named_command {
 /* Zero it, and open `view`. */
 typedef struct trm_commands {
     trm_queue_view view;
-    uint64_t run;                   /* the only submission that counts, as in a farm; 0: all do */
+    uint64_t submission;            /* the only submission that counts, as in a farm; 0: all do */
     uint64_t run_ms;                /* when that was submitted */
-    uint64_t earlier;               /* commands whose results the run has taken over */
-    uint64_t total;                 /* of a run, with the earlier ones; else those that have ended */
+    uint64_t earlier;               /* commands whose results the submission has taken over */
+    uint64_t total;                 /* of a submission, with the earlier ones; else those that have ended */
     uint64_t done, failed, took_ms; /* without the earlier ones */
     char failure[TRM_COMMANDS_NAMED_MAX][200];         /* the first ones */
     trm_named_command longest[TRM_COMMANDS_NAMED_MAX]; /* longest first */
     trm_named_command running[TRM_COMMANDS_NAMED_MAX]; /* the same, counted from their claims */
 } trm_commands;
 
-/* Opens the view on the latest run of the farm in `output`. TRM_ELOST: there is none. Close the view in any
- * case. */
+/* Opens the view on the latest submission of the farm in `output`. TRM_ELOST: there is none. Close the view
+ * in any case. */
 trm_status trm_commands_open_farm(trm_commands *self, const char *output, trm_err *err);
 /* Opens it on a whole queue, with the rows that a report shows. */
 trm_status trm_commands_open_queue(trm_commands *self, const char *path, trm_err *err);

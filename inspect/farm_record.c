@@ -3,7 +3,7 @@
 #include "inspect/farm_record.h"
 
 #include "inspect/queue_view.h"
-#include "jobs/farm/farm_runs.h"
+#include "jobs/farm/farm_submissions.h"
 #include "jobs/queue/queue_scan.h"
 #include "runtime/base/clock.h"
 
@@ -11,7 +11,7 @@ typedef struct updating {
     const trm_json_doc *doc;
     trm_json json;
     trm_queue_view view;
-    trm_farm_runs runs;
+    trm_farm_submissions runs;
     trm_queue_summary latest;
     trm_queue_scan scan;
 } updating;
@@ -119,7 +119,8 @@ bool trm_farm_record_update(const trm_json_doc *doc, const char *output, bool is
     trm_queue *queue = &self.view.queue;
     bool is_read = trm_farm_queue_open(queue, output, NULL) == TRM_OK &&
                    trm_queue_view_begin(&self.view, trm_clock_wall_ms(), NULL) == TRM_OK &&
-                   trm_farm_runs_read(&self.runs, &self.latest, queue, NULL) == TRM_OK && self.latest.id &&
+                   trm_farm_submissions_read(&self.runs, &self.latest, queue, NULL) == TRM_OK &&
+                   self.latest.id &&
                    trm_queue_scan_open(&self.scan, &queue->dir, &self.latest, NULL) == TRM_OK;
     if (is_read)
         compose(&self, is_current);

@@ -122,9 +122,9 @@ static trm_status add_commands(trm_history *self, trm_err *err)
     placing all = {
         .history = self, .bars.total = commands->total - commands->earlier, .own_ranks = self->ranks_count};
     trm_status status = TRM_OK;
-    if (commands->run)
-        status =
-            trm_queue_entries_read(&queue->dir, commands->run, queue->table.applied, note_writer, &all, err);
+    if (commands->submission)
+        status = trm_queue_entries_read(&queue->dir, commands->submission, queue->table.applied, note_writer,
+                                        &all, err);
     if (status == TRM_OK)
         status = trm_commands_read(commands, place, &all, err);
     for (size_t i = 0; status == TRM_OK && i < self->count; i++)

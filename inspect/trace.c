@@ -2,7 +2,7 @@
 
 #include "inspect/trace.h"
 
-#include "jobs/farm/farm_runs.h"
+#include "jobs/farm/farm_submissions.h"
 #include "jobs/model/spec.h"
 #include "runtime/base/diag.h"
 #include "runtime/base/json.h"

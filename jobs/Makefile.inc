@@ -66,7 +66,7 @@ libtrm_la_SOURCES += jobs/commands/shell_scope.c jobs/commands/shell_scope.h
 libtrm_la_SOURCES += jobs/commands/shell_tokens.c jobs/commands/shell_tokens.h
 
 libtrm_la_SOURCES += jobs/farm/farm_names.c jobs/farm/farm_names.h
-libtrm_la_SOURCES += jobs/farm/farm_runs.c jobs/farm/farm_runs.h
+libtrm_la_SOURCES += jobs/farm/farm_submissions.c jobs/farm/farm_submissions.h
 libtrm_la_SOURCES += jobs/farm/farm_stamps.c jobs/farm/farm_stamps.h
 
 libtrm_la_SOURCES += jobs/queue/queue.c jobs/queue/queue.h

@@ -12,7 +12,7 @@ TRM_PARAM(bool, shown, false, "set by `trireme each`: it shows the commands' out
 
 static int map(trm_task *task, const trm_record *nothing)
 {
-    return trm_private_farm_map(task, &(trm_farm_source_run){place, rounds, guard, shown});
+    return trm_private_farm_map(task, &(trm_farm_source){place, rounds, guard, shown});
 }
 
 /* Writes the header line of GNU parallel's --joblog. */
@@ -22,7 +22,7 @@ static int begin(trm_task *task)
     if (!task->reducing || task->index != 0)
         return 0;
     trm_emit_to(task, TRM_FARM_LOG, "", 0, head, sizeof head - 1);
-    return guard ? trm_private_farm_guard(task, &(trm_farm_source_run){place, rounds, guard, shown}) : 0;
+    return guard ? trm_private_farm_guard(task, &(trm_farm_source){place, rounds, guard, shown}) : 0;
 }
 
 static int sort_out(trm_task *task, const void *number, size_t len, trm_records *values)

@@ -170,13 +170,13 @@ static trm_status print_finished(trm_farm *self, int *code, trm_err *err)
         const trm_queue_dir *dir = &self->queue.dir;
         if (dir->fs->ops->check_own(dir->fs, dir->path, NULL) == TRM_OK)
             trm_queue_evict_dead(&self->queue, NULL); /* for the results that only their journals have */
-        status = trm_farm_runs_read(&self->runs, &self->latest, &self->queue, err);
+        status = trm_farm_submissions_read(&self->submissions, &self->latest, &self->queue, err);
     }
     trm_queue_close(&self->queue);
     if (status == TRM_ELOST || (status == TRM_OK && !self->latest.id))
         return print_old_farm(self, err);
     trm_farm_watch all = {
-        .dir = self->queue.dir, .run = self->latest, .shows_output = true, .hides_failure = true};
+        .dir = self->queue.dir, .submission = self->latest, .shows_output = true, .hides_failure = true};
     return status == TRM_OK ? trm_farm_watch_end(&all, code, false, err) : status;
 }
 

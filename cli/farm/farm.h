@@ -7,7 +7,7 @@
 
 #include "cli/lists/farm_template.h"
 #include "cli/run/queue_member.h"
-#include "jobs/farm/farm_runs.h"
+#include "jobs/farm/farm_submissions.h"
 #include "jobs/protocol/launch_options.h"
 
 typedef struct trm_farm {
@@ -23,7 +23,7 @@ typedef struct trm_farm {
     bool warns, quiet; /* whether it shows warnings, and hides other messages */
 
     trm_queue queue;
-    trm_farm_runs runs;
+    trm_farm_submissions submissions;
     trm_queue_summary latest;
     uint64_t list_hash;    /* of all its commands; 0: not computed yet */
     uint64_t timed_ns;     /* when --time-left began to count; 0: not yet */

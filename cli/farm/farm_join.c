@@ -83,16 +83,16 @@ trm_status trm_farm_look(trm_farm *self, trm_err *err)
 
 /* ---- Joining ---- */
 
-static const char *find_difference(const trm_farm *self, const trm_farm_run *own)
+static const char *find_difference(const trm_farm *self, const trm_farm_submission *own)
 {
-    const trm_farm_run *run = &self->runs.latest;
-    if (run->list != self->list_hash)
+    const trm_farm_submission *submission = &self->submissions.latest;
+    if (submission->list != self->list_hash)
         return "with the same values";
-    if (run->directory != own->directory)
+    if (submission->directory != own->directory)
         return "in the same working directory";
-    if (run->layout != own->layout)
+    if (submission->layout != own->layout)
         return "with the same --partitions and --format";
-    if (own->redo && run->redo != own->redo)
+    if (own->redo && submission->redo != own->redo)
         return "with the same --redo and --redo-changed, or neither,";
     return NULL;
 }
@@ -100,7 +100,7 @@ static const char *find_difference(const trm_farm *self, const trm_farm_run *own
 static trm_status check_same_farm(trm_farm *self, trm_err *err)
 {
     const trm_queue_allocation *other = TRM_ITEMS(&self->queue.table.allocations, trm_queue_allocation);
-    trm_farm_run own = trm_farm_describe_run(self);
+    trm_farm_submission own = trm_farm_describe_submission(self);
     trm_status status = trm_farm_hash_list(self, err);
     if (status != TRM_OK)
         return status;
@@ -110,9 +110,9 @@ static trm_status check_same_farm(trm_farm *self, trm_err *err)
                            "another `trireme each` is writing to '%.600s' (%s): only the same command %s can "
                            "join it; if it has died, wait five minutes",
                            self->output, other->profile.label, difference);
-    if (self->run.spec.overwrite && self->runs.latest.since != self->runs.latest.id)
+    if (self->run.spec.overwrite && self->submissions.latest.since != self->submissions.latest.id)
         trm_warn("this joins a running farm, so --overwrite keeps the results that it has");
-    if (own.limits != self->runs.latest.limits)
+    if (own.limits != self->submissions.latest.limits)
         trm_warn("this joins a running farm, which keeps its own --retries, --timeout and --halt");
     if (!self->quiet)
         trm_info("joining the farm that %s runs", other->profile.label);
@@ -141,7 +141,7 @@ static void leave(joining *self)
     self->allocation = 0;
 }
 
-/* It joins before it leaves, because a run that has not begun is given up when nobody is left. */
+/* It joins before it leaves, because a submission that has not begun is given up when nobody is left. */
 static trm_status enter(joining *self, bool writes_output, trm_err *err)
 {
     trm_queue *queue = &self->farm->queue;
@@ -197,19 +197,19 @@ static trm_status step(joining *self, int *code, trm_err *err)
 static trm_status see_through(joining *self, int *code, trm_err *err)
 {
     trm_farm *farm = self->farm;
-    const trm_farm_runs *runs = &farm->runs;
-    for (uint64_t id = runs->latest.id; !trm_stop_is_pending();) {
+    const trm_farm_submissions *submissions = &farm->submissions;
+    for (uint64_t id = submissions->latest.id; !trm_stop_is_pending();) {
         const trm_queue_submission *open = trm_queue_table_find(&farm->queue.table, id);
-        trm_farm_run own = trm_farm_describe_run(farm);
-        if (runs->published.id >= id && runs->published.list == farm->list_hash) {
+        trm_farm_submission own = trm_farm_describe_submission(farm);
+        if (submissions->published.id >= id && submissions->published.list == farm->list_hash) {
             *code = trm_farm_output_report(farm);
             return TRM_OK;
         }
-        if (runs->latest.id < id && open && !open->is.has_begun)
+        if (submissions->latest.id < id && open && !open->is.has_begun)
             return TRM_AGAIN;
-        if (runs->latest.id > id && !find_difference(farm, &own))
-            id = runs->latest.id;
-        if (runs->latest.id != id || runs->latest.has_ended)
+        if (submissions->latest.id > id && !find_difference(farm, &own))
+            id = submissions->latest.id;
+        if (submissions->latest.id != id || submissions->latest.has_ended)
             return trm_err_set(err, TRM_EFAILED,
                                "the farm has ended without replacing '%.600s': see the messages of the "
                                "`trireme each` that began it",
@@ -228,7 +228,8 @@ static trm_status see_through(joining *self, int *code, trm_err *err)
 trm_status trm_farm_join(trm_farm *self, int *code, trm_err *err)
 {
     joining state = {.farm = self, .wait_ms = WAIT_MS_MIN};
-    assert(self->queue.table.allocations.len && self->runs.latest.id && !self->runs.latest.has_ended);
+    assert(self->queue.table.allocations.len && self->submissions.latest.id &&
+           !self->submissions.latest.has_ended);
     if (self->doubts_writer) { /* a dead one must not refuse other values, or hide a changed file */
         poll(NULL, 0, DOUBT_MS);
         return TRM_AGAIN;

@@ -13,7 +13,7 @@
 #include <inttypes.h>
 
 #define TASK_COMMANDS 256u
-#define TASKS_MAX 32u /* each reads the run's whole log */
+#define TASKS_MAX 32u /* each reads the submission's whole log */
 #define EXAMINED_MAX 64u
 
 typedef struct edits {
@@ -48,7 +48,7 @@ static void warn_of_edits(const trm_farm *self)
 
 static int run_job(trm_farm *self, uint64_t allocation, bool writes_output)
 {
-    const trm_farm_run *run = &self->runs.latest;
+    const trm_farm_submission *submission = &self->submissions.latest;
     trm_run_line *line = &self->line;
     uint64_t tasks = self->values.commands / TASK_COMMANDS + 1;
     int argc;
@@ -58,12 +58,12 @@ static int run_job(trm_farm *self, uint64_t allocation, bool writes_output)
     if (self->is_farm) /* its results are all kept, so the farm may replace its own output */
         trm_run_line_put(line, "--overwrite");
     trm_run_line_put(line, "--farm=%" PRIu64, self->values.commands);
-    trm_run_line_put(line, "--work-farm=%" PRIu64, run->id);
+    trm_run_line_put(line, "--work-farm=%" PRIu64, submission->id);
     trm_run_line_put(line, "--tasks=%" PRIu64, tasks < TASKS_MAX ? tasks : TASKS_MAX);
-    trm_run_line_put(line, "--param=rounds=%" PRIu64, run->id);
+    trm_run_line_put(line, "--param=rounds=%" PRIu64, submission->id);
     /* With the time, a job that another queue has left in this output is never taken for this one. */
-    trm_run_line_put(line, "--param=list=%" PRIu64, run->list ^ self->latest.submitted_ms);
-    trm_run_line_put(line, "--param=guard=%u", run->guard);
+    trm_run_line_put(line, "--param=list=%" PRIu64, submission->list ^ self->latest.submitted_ms);
+    trm_run_line_put(line, "--param=guard=%u", submission->guard);
     int code = trm_queue_member_launch(&self->queue.dir, allocation, writes_output, line, "trireme each",
                                        trm_spec_io_timeout_ms(&self->run.spec));
     trm_run_line_cut(line, argc);
@@ -72,7 +72,8 @@ static int run_job(trm_farm *self, uint64_t allocation, bool writes_output)
 
 trm_status trm_farm_launch(trm_farm *self, int *code, uint64_t allocation, bool writes_output, trm_err *err)
 {
-    trm_farm_watch watch = {.dir = self->queue.dir, .run = self->latest, .shows_output = self->is_temporary};
+    trm_farm_watch watch = {
+        .dir = self->queue.dir, .submission = self->latest, .shows_output = self->is_temporary};
     trm_err why = {""};
     assert(allocation);
     trm_queue_checkpoint(&self->queue);

@@ -1,4 +1,4 @@
-/* One launch of a farm's latest run.
+/* One launch of a farm's latest submission.
  *
  *     repair the output ─▶ run the job ─▶ note its outcome ─▶ leave the queue ─▶ show the remaining results
  *

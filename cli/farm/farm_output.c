@@ -42,8 +42,8 @@ void trm_farm_output_close(trm_farm *self)
 {
     trm_queue *queue = &self->queue;
     bool is_unused = self->has_looked && trm_queue_follow(queue, NULL) == TRM_OK &&
-                     trm_farm_runs_read(&self->runs, &self->latest, queue, NULL) == TRM_OK &&
-                     !self->runs.latest.id && !queue->table.allocations.len && !queue->table.succeeded;
+                     trm_farm_submissions_read(&self->submissions, &self->latest, queue, NULL) == TRM_OK &&
+                     !self->submissions.latest.id && !queue->table.allocations.len && !queue->table.succeeded;
     trm_queue_close(queue);
     if (is_unused && trm_fs_remove_tree(queue->dir.fs, queue->dir.path, NULL) == TRM_OK && self->made_output)
         queue->dir.fs->ops->remove(queue->dir.fs, self->output, NULL); /* only if it is empty */
@@ -82,7 +82,7 @@ trm_status trm_farm_output_look(trm_farm *self, trm_err *err)
 {
     trm_status status = trm_queue_follow(&self->queue, err);
     if (status == TRM_OK)
-        status = trm_farm_runs_read(&self->runs, &self->latest, &self->queue, err);
+        status = trm_farm_submissions_read(&self->submissions, &self->latest, &self->queue, err);
     if (status != TRM_OK || self->is_temporary)
         return status;
     self->has_looked = true;
@@ -111,7 +111,7 @@ static int say_failures(const trm_farm *self, const trm_each_counts *counts)
         trm_error("%" PRIu64 " of %" PRIu64 " commands have failed%s: see '%s/failed' for their values and "
                   "'%s/stderr' for their messages. %s",
                   counts->failed, self->values.commands, halted, self->output, self->output,
-                  !self->runs.latest.id
+                  !self->submissions.latest.id
                       ? "Their results were not kept for a retry: use --overwrite to run all again"
                   : self->run.spec.overwrite ? "Run the same command without --overwrite to retry only these"
                                              : "Run the same command to retry only these");
@@ -178,13 +178,13 @@ static bool has_same_note(void *context, const trm_queue_table *table)
     return memcmp(context, table->note, sizeof table->note) == 0;
 }
 
-static trm_status save_runs(trm_farm *self, trm_reader remarks, trm_err *err)
+static trm_status save_submissions(trm_farm *self, trm_reader remarks, trm_err *err)
 {
     uint8_t before[TRM_QUEUE_NOTE_BYTES];
     trm_writer note = {0};
     memcpy(before, self->queue.table.note, sizeof before);
-    self->runs.previous = self->runs.latest;
-    trm_farm_runs_encode(&self->runs, &note);
+    self->submissions.previous = self->submissions.latest;
+    trm_farm_submissions_encode(&self->submissions, &note);
     trm_queue_entry entry = {
         .wall_ms = trm_clock_wall_ms(), .note = trm_queue_bytes(&note), .remarks = remarks};
     trm_queue_append_options options = {.is_wanted = has_same_note, .context = before};
@@ -196,18 +196,18 @@ static trm_status save_runs(trm_farm *self, trm_reader remarks, trm_err *err)
     return status;
 }
 
-/* Removes what an entry before the published run has left, unless it still counts. */
+/* Removes what an entry before the published submission has left, unless it still counts. */
 static trm_status tidy(void *context, uint64_t number, const trm_queue_entry *entry, trm_err *err)
 {
     const trm_farm *self = context;
     const trm_queue_dir *dir = &self->queue.dir;
     trm_queue_path path;
-    assert(number != self->runs.published.id); /* its list is still needed */
+    assert(number != self->submissions.published.id); /* its list is still needed */
     if (entry->request.terms.list)
         trm_queue_list_remove(dir, entry->request.terms.list);
-    if (number < self->runs.published.since)
+    if (number < self->submissions.published.since)
         trm_farm_import_tidy(dir, entry);
-    if (entry->joins && number < self->runs.published.since)
+    if (entry->joins && number < self->submissions.published.since)
         trm_fs_remove_tree(dir->fs, trm_queue_name(dir, path, "output/%016" PRIx64, entry->by.allocation),
                            NULL);
     return TRM_OK;
@@ -216,14 +216,14 @@ static trm_status tidy(void *context, uint64_t number, const trm_queue_entry *en
 static trm_status publish(trm_farm *self, trm_err *err)
 {
     assert(!self->is_temporary);
-    trm_farm_run old = self->runs.published;
-    self->runs.latest.has_ended = true;
-    self->runs.published = self->runs.latest;
-    trm_status status = save_runs(self, (trm_reader){0}, err);
-    uint64_t untidy = old.since == self->runs.latest.since ? old.id : old.since;
+    trm_farm_submission old = self->submissions.published;
+    self->submissions.latest.has_ended = true;
+    self->submissions.published = self->submissions.latest;
+    trm_status status = save_submissions(self, (trm_reader){0}, err);
+    uint64_t untidy = old.since == self->submissions.latest.since ? old.id : old.since;
     if (status == TRM_OK)
-        trm_queue_entries_read(&self->queue.dir, untidy ? untidy : 1, self->runs.latest.id - 1, tidy, self,
-                               NULL);
+        trm_queue_entries_read(&self->queue.dir, untidy ? untidy : 1, self->submissions.latest.id - 1, tidy,
+                               self, NULL);
     return status;
 }
 
@@ -239,13 +239,13 @@ static trm_status discard(trm_farm *self, trm_err *err)
     status = trm_replace_give_up(fs, self->output, self->run.spec.state_dir, err);
     fs->ops->close(lock);
     trm_writer remark = {0};
-    trm_queue_result_encode(
-        &(trm_queue_result){.ref = trm_queue_ref_of(self->runs.latest.id, 0), .flags = TRM_RESULT_FORGETS},
-        &remark);
-    self->runs.latest =
-        self->runs.previous; /* it may have replaced the output, and died before it noted that */
+    trm_queue_result_encode(&(trm_queue_result){.ref = trm_queue_ref_of(self->submissions.latest.id, 0),
+                                                .flags = TRM_RESULT_FORGETS},
+                            &remark);
+    self->submissions.latest =
+        self->submissions.previous; /* it may have replaced the output, and died before it noted that */
     if (status == TRM_OK)
-        status = trm_writer_ok(&remark) ? save_runs(self, trm_queue_bytes(&remark), err)
+        status = trm_writer_ok(&remark) ? save_submissions(self, trm_queue_bytes(&remark), err)
                                         : trm_queue_no_memory(err);
     trm_writer_close(&remark);
     return status;
@@ -253,17 +253,17 @@ static trm_status discard(trm_farm *self, trm_err *err)
 
 trm_status trm_farm_output_conclude(trm_farm *self, int code, trm_err *err)
 {
-    trm_farm_run run = self->runs.latest;
-    bool was_guarded = code == TRM_EXIT_FAILED && run.guard;
+    trm_farm_submission submission = self->submissions.latest;
+    bool was_guarded = code == TRM_EXIT_FAILED && submission.guard;
     if (self->is_temporary || (code != TRM_EXIT_DONE && !was_guarded))
         return TRM_OK;
     trm_status status = trm_farm_output_look(self, err);
-    if (status != TRM_OK || self->runs.latest.id != run.id)
+    if (status != TRM_OK || self->submissions.latest.id != submission.id)
         return status;
     if (code == TRM_EXIT_DONE)
         return publish(self, err);
-    if ((run.guard & TRM_FARM_GUARD_FAILED) && self->latest.failed == self->values.commands)
+    if ((submission.guard & TRM_FARM_GUARD_FAILED) && self->latest.failed == self->values.commands)
         return discard(self, err);
-    self->runs.latest.has_ended = self->latest.stop;
-    return self->latest.stop ? save_runs(self, (trm_reader){0}, err) : TRM_OK;
+    self->submissions.latest.has_ended = self->latest.stop;
+    return self->latest.stop ? save_submissions(self, (trm_reader){0}, err) : TRM_OK;
 }

@@ -1,8 +1,8 @@
 /* A farm's output directory: its queue, what it holds, and what a launch has made of it.
  *
- * After the output writer's launch, the latest run is *published* if the job succeeded. It is *discarded*
- * if all commands failed and an old result is guarded, and *ended* if --halt stopped it before it could
- * replace that result. Otherwise the same command resumes it. Noting a state fails with TRM_ELAUNCH if
+ * After the output writer's launch, the latest submission is *published* if the job succeeded. It is
+ * *discarded* if all commands failed and an old result is guarded, and *ended* if --halt stopped it before it
+ * could replace that result. Otherwise the same command resumes it. Noting a state fails with TRM_ELAUNCH if
  * another `trireme each` has changed the note first. */
 #ifndef TRM_CLI_FARM_FARM_OUTPUT_H
 #define TRM_CLI_FARM_FARM_OUTPUT_H
@@ -13,7 +13,7 @@
 trm_status trm_farm_output_open(trm_farm *self, trm_err *err);
 /* Removes them again if no command has ever run. Call it in any case. */
 void trm_farm_output_close(trm_farm *self);
-/* Follows the queue, and sets `runs`, `latest`, `is_farm` and `has_result`. */
+/* Follows the queue, and sets `submissions`, `latest`, `is_farm` and `has_result`. */
 trm_status trm_farm_output_look(trm_farm *self, trm_err *err);
 
 /* For a finished farm that has no saved results, which can only be recognised. */

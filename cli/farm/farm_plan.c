@@ -24,8 +24,8 @@ typedef struct kept_success {
 
 typedef struct plan {
     trm_farm *farm;
-    trm_farm_run run;
-    bool resumes; /* an interrupted run, in spite of --overwrite */
+    trm_farm_submission submission;
+    bool resumes; /* an interrupted submission, in spite of --overwrite */
     bool has_other_shell;
     trm_farm_successes successes;
     trm_queue_output output;
@@ -87,10 +87,10 @@ trm_status trm_farm_hash_list(trm_farm *farm, trm_err *err)
 static trm_status choose_base(plan *self, trm_err *err)
 {
     trm_farm *farm = self->farm;
-    const trm_farm_run *latest = &farm->runs.latest, *base = &farm->runs.published;
-    if (latest->command == self->run.command)
+    const trm_farm_submission *latest = &farm->submissions.latest, *base = &farm->submissions.published;
+    if (latest->command == self->submission.command)
         base = latest;
-    bool has_base = base->id && base->command == self->run.command;
+    bool has_base = base->id && base->command == self->submission.command;
     if (!has_base && latest->id && !farm->run.spec.overwrite)
         return trm_err_set(err, TRM_EOUTPUT,
                            "the farm in '%.600s' has a different command: name another output, or use "
@@ -100,8 +100,8 @@ static trm_status choose_base(plan *self, trm_err *err)
     trm_status status = may_resume ? trm_farm_hash_list(farm, err) : TRM_OK;
     self->resumes = may_resume && (!latest->list || latest->list == farm->list_hash);
     if (has_base && (self->resumes || !farm->run.spec.overwrite)) {
-        self->run.since = base->since;
-        self->has_other_shell = base->shell && base->shell != self->run.shell;
+        self->submission.since = base->since;
+        self->has_other_shell = base->shell && base->shell != self->submission.shell;
     }
     return status;
 }
@@ -166,7 +166,7 @@ static bool has_memory(const plan *self)
 static trm_status sort_commands(plan *self, trm_err *err)
 {
     trm_farm *farm = self->farm;
-    trm_status status = trm_farm_successes_load(&self->successes, &farm->queue.dir, self->run.since,
+    trm_status status = trm_farm_successes_load(&self->successes, &farm->queue.dir, self->submission.since,
                                                 farm->queue.table.applied, err);
     self->is_sorted = self->successes.index.len || farm->options.redos;
     for (uint32_t i = 0; i < farm->values.commands && self->is_sorted && status == TRM_OK; i++) {
@@ -197,7 +197,7 @@ static trm_status run_again(plan *self, uint32_t number, trm_err *err)
 static trm_status drop_damaged(plan *self, trm_err *err)
 {
     const trm_farm *farm = self->farm;
-    bool checks_all = farm->latest.has_ended && farm->runs.latest.id != farm->runs.published.id;
+    bool checks_all = farm->latest.has_ended && farm->submissions.latest.id != farm->submissions.published.id;
     kept_success *kept = TRM_ITEMS(&self->kept, kept_success);
     trm_status status = TRM_OK;
     uint64_t bytes = 0;
@@ -217,17 +217,17 @@ static trm_status drop_damaged(plan *self, trm_err *err)
     return has_memory(self) ? status : trm_queue_no_memory(err);
 }
 
-/* TRM_EOF: the published output is what this run would write. */
+/* TRM_EOF: the published output is what this submission would write. */
 static trm_status compare_with_output(const plan *self, trm_err *err)
 {
     const trm_farm *farm = self->farm;
-    const trm_farm_run *published = &farm->runs.published;
+    const trm_farm_submission *published = &farm->submissions.published;
     if (count_to_run(self) || !farm->is_farm || !farm->has_result || !published->id ||
-        published->id != farm->runs.latest.id)
+        published->id != farm->submissions.latest.id)
         return TRM_OK;
-    if (published->since != self->run.since || published->list != farm->list_hash)
+    if (published->since != self->submission.since || published->list != farm->list_hash)
         return TRM_OK;
-    if (published->layout && published->layout != self->run.layout)
+    if (published->layout && published->layout != self->submission.layout)
         return TRM_OK;
     trm_status status = trm_farm_repair_check(farm, err);
     if (status == TRM_ELOST && farm->warns)
@@ -250,14 +250,15 @@ static trm_status stop_unless_kept(void *context, const trm_queue_command *comma
                                                                                              : TRM_AGAIN;
 }
 
-/* A halted run may replace a result all of whose successes it has taken over, or another halted one. But one
- * that has itself taken over successes may hold a whole result. */
+/* A halted submission may replace a result all of whose successes it has taken over, or another halted one.
+ * But one that has itself taken over successes may hold a whole result. */
 static bool may_replace_when_halted(plan *self, bool starts_again)
 {
     const trm_farm *farm = self->farm;
     trm_queue_summary old;
     trm_queue_scan scan;
-    if (!farm->is_farm || trm_queue_summarise(&farm->queue, farm->runs.published.id, &old, NULL) != TRM_OK)
+    if (!farm->is_farm ||
+        trm_queue_summarise(&farm->queue, farm->submissions.published.id, &old, NULL) != TRM_OK)
         return false;
     bool is_known = trm_queue_scan_open(&scan, &farm->queue.dir, &old, NULL) == TRM_OK;
     bool was_halted =
@@ -271,17 +272,17 @@ static bool may_replace_when_halted(plan *self, bool starts_again)
 
 static void choose_guard(plan *self)
 {
-    const trm_farm_runs *runs = &self->farm->runs;
-    bool starts_again = self->run.since > runs->published.id;
-    bool follows_guarded =
-        runs->latest.id != runs->published.id && (runs->latest.guard & TRM_FARM_GUARD_FAILED);
+    const trm_farm_submissions *submissions = &self->farm->submissions;
+    bool starts_again = self->submission.since > submissions->published.id;
+    bool follows_guarded = submissions->latest.id != submissions->published.id &&
+                           (submissions->latest.guard & TRM_FARM_GUARD_FAILED);
     bool redoes_all = !count_kept(self) && (self->forgotten.len || follows_guarded);
     if (!self->farm->has_result)
         return;
     if (starts_again || redoes_all)
-        self->run.guard |= TRM_FARM_GUARD_FAILED;
+        self->submission.guard |= TRM_FARM_GUARD_FAILED;
     if (self->farm->halt.count && !may_replace_when_halted(self, starts_again))
-        self->run.guard |= TRM_FARM_GUARD_PARTIAL;
+        self->submission.guard |= TRM_FARM_GUARD_PARTIAL;
 }
 
 /* ---- Submitting ---- */
@@ -328,8 +329,10 @@ static trm_status append(plan *self, uint64_t list, uint64_t *allocation, trm_er
         trm_put_varint(&cancels, unfinished.key);
     if (count_to_run(self))
         trm_queue_group_encode(&(trm_queue_group){count_to_run(self), {.cores = 1}}, &groups);
-    self->run.list = farm->list_hash;
-    trm_farm_runs_encode(&(trm_farm_runs){self->run, farm->runs.latest, farm->runs.published}, &note);
+    self->submission.list = farm->list_hash;
+    trm_farm_submissions_encode(
+        &(trm_farm_submissions){self->submission, farm->submissions.latest, farm->submissions.published},
+        &note);
     trm_queue_entry entry = {
         .cancels = trm_queue_bytes(&cancels),
         .request = {.terms = {.list = list, .halt = farm->halt}, .groups = trm_queue_bytes(&groups)},
@@ -417,11 +420,11 @@ static uint32_t hash_limits(const trm_farm *farm)
     return (uint32_t)hash.half[0];
 }
 
-trm_farm_run trm_farm_describe_run(const trm_farm *farm)
+trm_farm_submission trm_farm_describe_submission(const trm_farm *farm)
 {
     const trm_spec *spec = &farm->run.spec;
     uint64_t id = farm->queue.table.applied + 1;
-    return (trm_farm_run){
+    return (trm_farm_submission){
         .id = id,
         .since = id,
         .command = trm_farm_text_hash(farm->options.command),
@@ -434,7 +437,8 @@ trm_farm_run trm_farm_describe_run(const trm_farm *farm)
 
 trm_status trm_farm_submit(trm_farm *farm, uint64_t *allocation, trm_err *err)
 {
-    plan self = {.farm = farm, .run = trm_farm_describe_run(farm), .output.dir = &farm->queue.dir};
+    plan self = {
+        .farm = farm, .submission = trm_farm_describe_submission(farm), .output.dir = &farm->queue.dir};
     uint64_t list = 0;
     trm_status status = choose_base(&self, err);
     if (status == TRM_OK)

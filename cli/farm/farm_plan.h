@@ -11,11 +11,11 @@
 /* Sets farm->list_hash. */
 trm_status trm_farm_hash_list(trm_farm *farm, trm_err *err);
 
-/* Submits a new run, and joins as the *allocation that writes its output. Nobody may be at work on the queue.
- * TRM_EOF: the output is complete as it is. TRM_AGAIN: somebody else has written to the queue first.
+/* Makes a new submission, and joins as the *allocation that writes its output. Nobody may be at work on the
+ * queue. TRM_EOF: the output is complete as it is. TRM_AGAIN: somebody else has written to the queue first.
  * TRM_EOUTPUT: the farm has another command, and there is no --overwrite. */
 trm_status trm_farm_submit(trm_farm *farm, uint64_t *allocation, trm_err *err);
-/* The run that this command line would begin, without its list and guard. */
-trm_farm_run trm_farm_describe_run(const trm_farm *farm);
+/* The submission that this command line would begin, without its list and guard. */
+trm_farm_submission trm_farm_describe_submission(const trm_farm *farm);
 
 #endif

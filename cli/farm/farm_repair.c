@@ -110,7 +110,7 @@ static trm_status stop_at_part(const char *name, void *context)
 bool trm_farm_repair_owns_output(const trm_farm *farm)
 {
     trm_fs *fs = farm->queue.dir.fs;
-    bool has_run = farm->runs.published.id || farm->latest.has_begun;
+    bool has_run = farm->submissions.published.id || farm->latest.has_begun;
     if (!has_run || has_other_state(farm))
         return false;
     trm_status status = examine_manifest(farm, TRM_SUCCESS_NAME);
@@ -122,7 +122,7 @@ bool trm_farm_repair_owns_output(const trm_farm *farm)
 
 bool trm_farm_repair_is_displaced(const trm_farm *farm)
 {
-    return farm->runs.published.id && examine_manifest(farm, TRM_SUCCESS_NAME) == TRM_EOUTPUT &&
+    return farm->submissions.published.id && examine_manifest(farm, TRM_SUCCESS_NAME) == TRM_EOUTPUT &&
            !trm_replace_pending(farm->queue.dir.fs, farm->output);
 }
 
@@ -219,7 +219,7 @@ trm_status trm_farm_repair_check(const trm_farm *farm, trm_err *err)
     for (const trm_json_value *part = first_part(&doc); part && status == TRM_OK;
          part = trm_json_next(&doc, part))
         status = check_part(farm, &doc, part, err);
-    if (status == TRM_OK && !farm->runs.published.layout && has_other_layout(farm, &doc))
+    if (status == TRM_OK && !farm->submissions.published.layout && has_other_layout(farm, &doc))
         status = trm_err_set(err, TRM_ELOST, "--partitions or --format differs from the last run");
     trm_json_doc_close(&doc);
     return status == TRM_OK ? trm_manifest_check(farm->queue.dir.fs, farm->output, err) : status;
@@ -233,7 +233,7 @@ void trm_farm_repair_prepare(const trm_farm *farm)
     output_path path;
     if (!farm->is_farm || trm_state_in_use(farm->output, fs))
         return;
-    for (size_t i = 0; i < MANIFESTS && farm->runs.published.id; i++)
+    for (size_t i = 0; i < MANIFESTS && farm->submissions.published.id; i++)
         if (examine_manifest(farm, manifests[i]) == TRM_ECORRUPT)
             fs->ops->remove(fs, path_of(farm, path, manifests[i]), NULL);
     if (farm->has_lost_state) /* the launch expects the directory of --state */

@@ -7,7 +7,7 @@
 
 typedef struct success {
     trm_queue_key key;
-    uint64_t age;    /* its run and its number there */
+    uint64_t age;    /* its submission and its number there */
     uint64_t offset; /* in `results` */
     uint32_t len;    /* 0: this only says that those before it no longer count */
     uint32_t taken;  /* in the first with this key: how many of them commands have taken */
@@ -18,7 +18,7 @@ typedef struct loading {
     uint64_t since, next;
 } loading;
 
-/* A discarded run has no successes, so its remarks are the last items. */
+/* A discarded submission has no successes, so its remarks are the last items. */
 static void revoke_remarks(trm_farm_successes *self, uint64_t age)
 {
     size_t count = TRM_ITEMS_COUNT(&self->index, success);
@@ -27,9 +27,9 @@ static void revoke_remarks(trm_farm_successes *self, uint64_t age)
     self->index.len = count * sizeof(success);
 }
 
-static void note(trm_farm_successes *self, const trm_queue_result *result, uint64_t run)
+static void note(trm_farm_successes *self, const trm_queue_result *result, uint64_t submission)
 {
-    success one = {.key = result->key, .age = trm_queue_ref_of(run, 0), .offset = self->results.len};
+    success one = {.key = result->key, .age = trm_queue_ref_of(submission, 0), .offset = self->results.len};
     trm_farm_changes_note(&self->changes, result);
     if (!trm_queue_succeeded(result))
         return;

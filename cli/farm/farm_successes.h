@@ -1,4 +1,4 @@
-/* The successes of a farm's earlier runs, by the key of their commands. */
+/* The successes of a farm's earlier submissions, by the key of their commands. */
 #ifndef TRM_CLI_FARM_FARM_SUCCESSES_H
 #define TRM_CLI_FARM_FARM_SUCCESSES_H
 

@@ -93,9 +93,9 @@ bool trm_farm_watch_look(trm_farm_watch *self)
     if (!self->output.dir) {
         self->output.dir = &self->dir;
         self->sequence = (trm_queue_sequence){.scan = &self->scan, .visit = show_command, .context = self};
-        self->status = trm_queue_scan_open(&self->scan, &self->dir, &self->run, &self->err);
+        self->status = trm_queue_scan_open(&self->scan, &self->dir, &self->submission, &self->err);
     }
-    uint64_t last = self->run.has_ended ? self->run.last_entry : UINT64_MAX;
+    uint64_t last = self->submission.has_ended ? self->submission.last_entry : UINT64_MAX;
     if (self->status == TRM_OK && (self->shows_output || !self->hides_failure))
         self->status = trm_queue_scan_read(&self->scan, last, take_result, self, &self->err);
     return self->status == TRM_OK || !self->shows_output;

@@ -14,7 +14,7 @@
 /* Set the first four fields, and zero the rest. */
 typedef struct trm_farm_watch {
     trm_queue_dir dir;
-    trm_queue_summary run;
+    trm_queue_summary submission;
     bool shows_output;
     bool hides_failure;
 

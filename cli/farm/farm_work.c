@@ -28,10 +28,10 @@ static bool would_empty_result(const trm_farm *self)
     return !self->is_farm || trm_each_read_counts(&counts, self->output, NULL) != TRM_OK || counts.commands;
 }
 
-static trm_status begin_run(trm_farm *self, int *code, trm_err *err)
+static trm_status begin_submission(trm_farm *self, int *code, trm_err *err)
 {
     uint64_t allocation;
-    if (self->is_farm && self->has_result && !self->runs.latest.id && !self->run.spec.overwrite)
+    if (self->is_farm && self->has_result && !self->submissions.latest.id && !self->run.spec.overwrite)
         return trm_farm_output_recognise(self, code, err);
     if (would_empty_result(self))
         return trm_err_set(err, TRM_EINPUT,
@@ -43,22 +43,22 @@ static trm_status begin_run(trm_farm *self, int *code, trm_err *err)
         return TRM_OK;
     }
     if (status == TRM_OK)
-        status = trm_farm_runs_read(&self->runs, &self->latest, &self->queue, err);
+        status = trm_farm_submissions_read(&self->submissions, &self->latest, &self->queue, err);
     return status == TRM_OK ? trm_farm_launch(self, code, allocation, true, err) : status;
 }
 
 trm_status trm_farm_work(trm_farm *self, int *code, trm_err *err)
 {
     trm_status status = TRM_AGAIN;
-    /* Each turn means that another has begun a run, or may have left one. */
+    /* Each turn means that another has begun a submission, or may have left one. */
     while (status == TRM_AGAIN) {
         status = trm_farm_look(self, err);
         if (status != TRM_OK)
             return status;
-        /* Those who are still there after a run has ended are about to leave. */
-        bool is_running =
-            self->queue.table.allocations.len && self->runs.latest.id && !self->runs.latest.has_ended;
-        status = is_running ? trm_farm_join(self, code, err) : begin_run(self, code, err);
+        /* Those who are still there after a submission has ended are about to leave. */
+        bool is_running = self->queue.table.allocations.len && self->submissions.latest.id &&
+                          !self->submissions.latest.has_ended;
+        status = is_running ? trm_farm_join(self, code, err) : begin_submission(self, code, err);
     }
     return status;
 }

@@ -1,5 +1,5 @@
-/* Takes part in a farm until its output is written. The first `trireme each` submits a run, and becomes
- * its output writer. The same command elsewhere joins that run (farm_join.h).
+/* Takes part in a farm until its output is written. The first `trireme each` makes a submission, and becomes
+ * its output writer. The same command elsewhere joins that submission (farm_join.h).
  *
  *     look at the queue ─▶ nobody is at work: submit and launch, unless the output is complete
  *                       ─▶ otherwise: join

@@ -2,7 +2,7 @@
 
 #include "cli/queue/queue_arguments.h"
 
-#include "jobs/farm/farm_runs.h"
+#include "jobs/farm/farm_submissions.h"
 #include "jobs/model/exit_code.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/fs_retrying.h"

@@ -72,17 +72,17 @@ static trm_status await_end(trm_farm_watch *watch, trm_err *err)
 {
     uint64_t began_ns = trm_clock_now_ns(), table_ms = TABLE_MS_MIN;
     trm_status status = TRM_OK;
-    if (!watch->run.has_ended && own_id(&watch->dir))
+    if (!watch->submission.has_ended && own_id(&watch->dir))
         trm_warn("a command that waits keeps its cores, so %" PRIu64
                  " may never get any: use `submit --after`",
-                 watch->run.id);
-    while (status == TRM_OK && !has_ended(&watch->dir, &watch->run)) {
+                 watch->submission.id);
+    while (status == TRM_OK && !has_ended(&watch->dir, &watch->submission)) {
         if (watch->shows_output && !trm_farm_watch_look(watch))
             break;
         uint64_t waited_ms = pause_since(began_ns);
         if (waited_ms < table_ms)
             continue;
-        status = ask_table(&watch->dir, &watch->run, table_ms == TABLE_MS_MIN, err);
+        status = ask_table(&watch->dir, &watch->submission, table_ms == TABLE_MS_MIN, err);
         table_ms = waited_ms + (waited_ms < TABLE_MS_MAX ? waited_ms : TABLE_MS_MAX);
     }
     return status;
@@ -113,22 +113,24 @@ static int say_outcome(const trm_queue_summary *of, bool passes_status)
 trm_status trm_queue_wait(const trm_queue_dir *dir, int *code, uint64_t id, bool prints, bool passes_status,
                           trm_err *err)
 {
-    trm_farm_watch watch = {.dir = *dir, .run.id = id, .shows_output = prints, .hides_failure = prints};
+    trm_farm_watch watch = {
+        .dir = *dir, .submission.id = id, .shows_output = prints, .hides_failure = prints};
     trm_err why = {""};
     if (id == own_id(dir))
         return refuse_own(err);
-    trm_status status = has_ended(dir, &watch.run) ? TRM_OK : ask_table(dir, &watch.run, false, err);
+    trm_status status =
+        has_ended(dir, &watch.submission) ? TRM_OK : ask_table(dir, &watch.submission, false, err);
     if (status != TRM_OK)
         return status;
     status = await_end(&watch, &why);
     trm_status shown = TRM_OK;
     *code = TRM_EXIT_DONE;
-    if (prints || watch.run.failed)
+    if (prints || watch.submission.failed)
         shown = trm_farm_watch_end(&watch, code, false, err);
     if (status != TRM_OK)
         return trm_err_set(err, status, "%s", why.text);
     if (shown == TRM_OK && *code == TRM_EXIT_DONE)
-        *code = say_outcome(&watch.run, passes_status);
+        *code = say_outcome(&watch.submission, passes_status);
     return shown;
 }
 

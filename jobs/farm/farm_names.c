@@ -2,7 +2,7 @@
 
 #include "jobs/farm/farm_names.h"
 
-#include "jobs/farm/farm_runs.h"
+#include "jobs/farm/farm_submissions.h"
 
 #include <stdlib.h>
 

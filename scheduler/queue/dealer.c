@@ -182,9 +182,9 @@ static uint64_t exchange_due_ns(const trm_dealer *self)
         return self->exchanged_ns + RETRY_MS * MS;
     if (self->must_reconcile)
         return 0;
-    if (self->is_claim_urgent || may_halt || (has_news && (self->is_hungry || !self->status.dealt)))
+    if (self->is_claim_urgent || may_halt || (has_news && (self->has_idle_cores || !self->status.dealt)))
         return self->wrote_ns + haste_ns;
-    if (!self->is_hungry)
+    if (!self->has_idle_cores)
         return self->exchanged_ns + gather_ns(self);
     uint64_t poll_ms = self->now_ns - self->news_ns < QUIET_MS * MS ? POLL_MS : QUIET_POLL_MS;
     if (!self->status.dealt && self->now_ns - self->wrote_ns < POLL_MS * MS)

@@ -235,7 +235,7 @@ void dealer_plan(trm_dealer *self)
     if (lots && !self->is_stock_sorted)
         qsort(stock, lots, sizeof *stock, by_precedence);
     self->is_stock_sorted = true;
-    self->is_plan_due = self->is_claim_urgent = self->is_hungry = false;
+    self->is_plan_due = self->is_claim_urgent = self->has_idle_cores = false;
     self->replan_ns = UINT64_MAX;
     trm_writer_reset(&self->claims);
     for (unsigned i = 0; i < RATES_MAX; i++)
@@ -252,7 +252,7 @@ void dealer_plan(trm_dealer *self)
         plan_offer(&now, offer++, offers == 1);
     self->stock.len = kept * sizeof *stock;
     for (size_t i = 0; i < now.count && !kept; i++)
-        self->is_hungry |= now.open[i].room.cores > 0;
+        self->has_idle_cores |= now.open[i].room.cores > 0;
     self->is_out_of_memory |= !trm_writer_ok(&self->claims) || !trm_writer_ok(&self->open);
     self->plan_ns = self->now_ns + (now.visits + lots) * NS_PER_VISIT;
 }

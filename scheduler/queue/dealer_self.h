@@ -85,7 +85,7 @@ struct trm_dealer {
     /* For the next exchange. */
     trm_writer results, returns, claims;
     deal *reported, *recording; /* whose results are in `results`; in the broker's request */
-    bool is_claim_urgent, is_hungry;
+    bool is_claim_urgent, has_idle_cores;
     bool must_reconcile, is_reconciling;
 
     trm_broker *broker;
@@ -105,7 +105,7 @@ bool dealer_send(trm_dealer *self);
 /* dealer_plan.c */
 void dealer_count_ended(trm_dealer *self, trm_needs needs);
 void dealer_next_period(trm_dealer *self);
-/* Deals from the stock, returns its surplus, and sets `claims`, `is_claim_urgent` and `is_hungry`. */
+/* Deals from the stock, returns its surplus, and sets `claims`, `is_claim_urgent` and `has_idle_cores`. */
 void dealer_plan(trm_dealer *self);
 
 #endif

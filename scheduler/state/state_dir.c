@@ -1,7 +1,7 @@
 /* See state_dir.h. */
 #include "scheduler/state/state_dir.h"
 
-#include "jobs/farm/farm_runs.h"
+#include "jobs/farm/farm_submissions.h"
 #include "jobs/model/manifest.h"
 #include "jobs/model/names.h"
 #include "runtime/base/diag.h"

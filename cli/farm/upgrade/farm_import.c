@@ -162,16 +162,16 @@ static trm_status command_at(void *context, uint32_t position, trm_queue_command
     return trm_writer_ok(&self->encoded) ? TRM_OK : trm_queue_no_memory(err);
 }
 
-/* Sets all of `run` but its `since`. */
-static trm_status append_run(importing *self, trm_farm_run *run, const trm_old_pass *pass,
-                             const trm_writer *commands, trm_err *err)
+/* Sets all of `submission` but its `since`. */
+static trm_status append_submission(importing *self, trm_farm_submission *submission,
+                                    const trm_old_pass *pass, const trm_writer *commands, trm_err *err)
 {
     trm_queue_settings settings = {.commands = (uint32_t)TRM_ITEMS_COUNT(commands, trm_old_command)};
     trm_queue_entry entry = {.request.text = "(the results of an earlier release)"};
-    run->id = self->farm->queue.table.applied + 1;
-    run->command = pass->command ? pass->command : trm_farm_text_hash(self->farm->options.command);
-    run->list = pass->list;
-    run->has_ended = pass->has_ended;
+    submission->id = self->farm->queue.table.applied + 1;
+    submission->command = pass->command ? pass->command : trm_farm_text_hash(self->farm->options.command);
+    submission->list = pass->list;
+    submission->has_ended = pass->has_ended;
     self->listed = commands;
     trm_status status =
         trm_queue_list_write(self->dir, &settings, command_at, self, &entry.request.terms.list, err);
@@ -186,27 +186,27 @@ static trm_status append_all(importing *self, trm_err *err)
 {
     const trm_old_pass *latest = &self->old.passes.latest, *published = &self->old.passes.published;
     const trm_queue_table *table = &self->farm->queue.table;
-    trm_farm_runs runs = {.latest.since = table->applied + 1};
+    trm_farm_submissions submissions = {.latest.since = table->applied + 1};
     trm_status status = TRM_OK;
     if (published->number && published->number != latest->number) {
-        runs.published.since = runs.latest.since;
+        submissions.published.since = submissions.latest.since;
         status = append_results(self, REPLACED, err);
         if (status == TRM_OK)
-            status = append_run(self, &runs.published, published, &self->old.published, err);
+            status = append_submission(self, &submissions.published, published, &self->old.published, err);
         if (latest->since != published->since)
-            runs.latest.since = table->applied + 1;
+            submissions.latest.since = table->applied + 1;
     }
     if (status == TRM_OK)
         status = append_results(self, CURRENT, err);
     if (status == TRM_OK)
-        status = append_run(self, &runs.latest, latest, &self->old.latest, err);
+        status = append_submission(self, &submissions.latest, latest, &self->old.latest, err);
     if (status != TRM_OK)
         return status;
     if (published->number && published->number == latest->number)
-        runs.published = runs.latest;
-    runs.previous = runs.latest;
+        submissions.published = submissions.latest;
+    submissions.previous = submissions.latest;
     trm_writer_reset(&self->encoded);
-    trm_farm_runs_encode(&runs, &self->encoded);
+    trm_farm_submissions_encode(&submissions, &self->encoded);
     status = append(self, &(trm_queue_entry){.note = trm_queue_bytes(&self->encoded)}, err);
     self->may_be_committed = status != TRM_AGAIN;
     return status;

@@ -1,10 +1,11 @@
 /* Moves the farm of an earlier release into the queue, and keeps 0.2.0 away from a farm of today.
  *
- *     copy the output ─▶ fence `passes` ─▶ append results and runs ─▶ append the note ─▶ remove the old files
+ *     copy the output ─▶ fence `passes` ─▶ append results and submissions ─▶ append the note
+ *         ─▶ remove the old files
  *
  * The note commits the import. One that is killed before it is repeated, and its entries do not count, as
- * they precede the runs' `since`. Importers take turns by a lock. Where that does not work, the log decides:
- * one whose entries are not consecutive begins again. */
+ * they precede the submissions' `since`. Importers take turns by a lock. Where that does not work, the log
+ * decides: one whose entries are not consecutive begins again. */
 #ifndef TRM_CLI_FARM_FARM_IMPORT_H
 #define TRM_CLI_FARM_FARM_IMPORT_H
 

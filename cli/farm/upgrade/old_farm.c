@@ -3,7 +3,7 @@
 #include "cli/farm/upgrade/old_farm.h"
 
 #include "cli/lists/farm_template.h"
-#include "jobs/farm/farm_runs.h"
+#include "jobs/farm/farm_submissions.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/state_look.h"
 

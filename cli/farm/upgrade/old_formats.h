@@ -27,7 +27,7 @@ typedef enum trm_old_release { TRM_OLD_NONE, TRM_OLD_0_1, TRM_OLD_0_2 } trm_old_
 typedef struct trm_old_pass {
     uint32_t number;        /* from 1; 0: there is none */
     uint32_t since;         /* successes count from this pass on */
-    uint64_t command, list; /* as in trm_farm_run */
+    uint64_t command, list; /* as in trm_farm_submission */
     bool has_ended;
 } trm_old_pass;
 

@@ -2,7 +2,7 @@
 
 #include "jobs/commands/farm_tasks.h"
 
-#include "jobs/farm/farm_runs.h"
+#include "jobs/farm/farm_submissions.h"
 #include "jobs/queue/queue_output.h"
 #include "jobs/queue/queue_scan.h"
 #include "runtime/os/fs_retrying.h"
@@ -21,7 +21,7 @@ static struct {
     uint64_t number, results;
 } self;
 
-static void close_run(void)
+static void close_submission(void)
 {
     trm_queue_scan_close(&self.scan);
     trm_queue_output_close(&self.output);
@@ -39,15 +39,16 @@ static trm_status find_summary(uint64_t id, trm_err *err)
     return status;
 }
 
-static trm_status open_run(const trm_farm_source_run *run, trm_err *err)
+static trm_status open_submission(const trm_farm_source *submission, trm_err *err)
 {
-    close_run();
+    close_submission();
     self.output.dir = &self.dir;
-    self.is_shown = run->is_shown;
+    self.is_shown = submission->is_shown;
     self.results = 0;
-    trm_status status = trm_queue_dir_open(&self.dir, trm_fs_retrying(), run->queue ? run->queue : "", err);
+    trm_status status =
+        trm_queue_dir_open(&self.dir, trm_fs_retrying(), submission->queue ? submission->queue : "", err);
     if (status == TRM_OK)
-        status = find_summary(run->id, err);
+        status = find_summary(submission->id, err);
     if (status == TRM_OK && (!self.summary.has_ended || self.summary.stop >= TRM_STOP_CANCEL))
         return trm_err_set(err, TRM_EREFUSED,
                            "this run of the farm was cancelled, or another has taken its place");
@@ -57,7 +58,7 @@ static trm_status open_run(const trm_farm_source_run *run, trm_err *err)
 /* Returns 1 if a retry may succeed. */
 static int conclude(trm_task *task, trm_status status, const trm_err *err)
 {
-    close_run();
+    close_submission();
     if (status == TRM_OK)
         return 0;
     int final = trm_fail(task, "%s", err->text);
@@ -110,10 +111,10 @@ static trm_status collect(void *task, const trm_queue_command *command, const tr
     return status;
 }
 
-int trm_private_farm_map(trm_task *task, const trm_farm_source_run *run)
+int trm_private_farm_map(trm_task *task, const trm_farm_source *submission)
 {
     trm_err err = {""};
-    trm_status status = open_run(run, &err);
+    trm_status status = open_submission(submission, &err);
     if (status != TRM_OK)
         return conclude(task, status, &err);
     uint32_t count = trm_queue_scan_share(&self.scan, task->index, task->count);
@@ -135,29 +136,29 @@ static trm_status refuse_with_first(void *context, const trm_queue_command *comm
 
 static trm_status check_halt(uint64_t guard, trm_err *err)
 {
-    const trm_queue_summary *run = &self.summary;
+    const trm_queue_summary *submission = &self.summary;
     trm_queue_request request;
     trm_writer bytes = {0};
-    if ((guard & TRM_FARM_GUARD_PARTIAL) && run->succeeded + run->failed < run->commands)
+    if ((guard & TRM_FARM_GUARD_PARTIAL) && submission->succeeded + submission->failed < submission->commands)
         return trm_err_set(
             err, TRM_EREFUSED,
             "the farm has halted, so the old result stays: `trireme each --finished -o DIR` prints the "
             "new output, and the same command without --halt and --overwrite runs the rest");
-    trm_status status = trm_queue_request_read(&self.dir, run->id, &bytes, &request, err);
+    trm_status status = trm_queue_request_read(&self.dir, submission->id, &bytes, &request, err);
     trm_writer_close(&bytes);
     if (status == TRM_OK && (guard & TRM_FARM_GUARD_FAILED) && request.terms.halt.on == TRM_HALT_ON_FAILURE)
         return trm_err_set(err, TRM_EREFUSED, "the farm has halted, so the old result stays");
     return status;
 }
 
-int trm_private_farm_guard(trm_task *task, const trm_farm_source_run *run)
+int trm_private_farm_guard(trm_task *task, const trm_farm_source *submission)
 {
     trm_err err = {""};
-    trm_status status = open_run(run, &err);
+    trm_status status = open_submission(submission, &err);
     if (status == TRM_OK && self.summary.stop)
-        status = check_halt(run->guard, &err);
+        status = check_halt(submission->guard, &err);
     bool has_success = self.summary.succeeded || self.summary.commands < self.scan.list.settings.commands;
-    if (status == TRM_OK && (run->guard & TRM_FARM_GUARD_FAILED) && !has_success)
+    if (status == TRM_OK && (submission->guard & TRM_FARM_GUARD_FAILED) && !has_success)
         status = trm_queue_scan_read(&self.scan, self.summary.last_entry, refuse_with_first, NULL, &err);
     return conclude(task, status, &err);
 }
