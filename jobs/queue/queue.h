@@ -1,4 +1,10 @@
-/* A queue whose log a process follows into a table. One thread at a time. */
+/* A queue whose log a process follows into a table. One thread at a time.
+ *
+ *     open: the snapshot ─▶ follow: later entries ─▶ append: claim the next number ─▶ apply
+ *                              ▲────────── another writer was first ──┘
+ *
+ * A damaged snapshot only costs a replay. A damaged, missing or newer entry is an error, because every
+ * later state depends on it. */
 #ifndef TRM_JOBS_QUEUE_QUEUE_H
 #define TRM_JOBS_QUEUE_QUEUE_H
 

@@ -1,7 +1,11 @@
 /* A queue's log: entries numbered from 1, to which any process may append without a lock.
  *
  *     an entry   a frame of a random u64 and the entry's bytes
- *     a pack     a frame of its first number (u64) and the length (u32) of each entry; then those entries */
+ *     a pack     a frame of its first number (u64) and the length (u32) of each entry; then those entries
+ *
+ * A writer syncs its entry under a temporary name, and then links it to the next number. If another writer
+ * has that number, the caller may go on with a later one. A writer that dies leaves a whole entry or none.
+ * Packing frees numbers again, so a single file counts only while its span has no pack. */
 #ifndef TRM_JOBS_QUEUE_QUEUE_LOG_H
 #define TRM_JOBS_QUEUE_QUEUE_LOG_H
 

@@ -1,10 +1,14 @@
 /* Saves what one executor's commands print, and their results, in two files of its own.
  *
- *     output/ALLOCATION/FILE     pieces: u32 CRC-32C · u32 twice the length, plus 1 for standard error ·
- * bytes. The CRC covers the rest, and starts from FILE plus the piece's offset journals/ALLOCATION/FILE
- * frames of TRM_QUEUE_RECORD_BYTES: a result, and zeros
+ *     output/ALLOCATION/FILE     pieces: u32 CRC-32C · u32 twice the length, plus 1 for stderr · bytes
+ *     journals/ALLOCATION/FILE   frames of TRM_QUEUE_RECORD_BYTES: a result, and zeros
  *
- * FILE has 16 bits of the launch's epoch, 16 of the rank, and 32 random ones. */
+ * A piece's CRC covers the rest of the piece, and starts from FILE plus its offset.
+ * FILE has 16 bits of the launch's epoch, 16 of the rank, and 32 random ones.
+ *
+ *     a command:  print … ─▶ finish ─▶ note in the journal, or discard
+ *
+ * After an error the files are abandoned; the results that they already hold stay readable. */
 #ifndef TRM_JOBS_QUEUE_QUEUE_RECORDER_H
 #define TRM_JOBS_QUEUE_QUEUE_RECORDER_H
 

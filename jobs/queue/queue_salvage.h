@@ -1,4 +1,8 @@
-/* Recovers results whose reports were lost, so that a finished command does not run again. */
+/* Recovers results whose reports were lost, so that a finished command does not run again.
+ *
+ * An executor notes each result in its journal before it reports it. After the death of an executor, a
+ * rank or an allocation, those results enter the log. A command runs again if its result is not there, or
+ * if its output is damaged. */
 #ifndef TRM_JOBS_QUEUE_QUEUE_SALVAGE_H
 #define TRM_JOBS_QUEUE_QUEUE_SALVAGE_H
 
@@ -21,7 +25,8 @@ typedef enum trm_queue_life { TRM_QUEUE_ELSEWHERE, TRM_QUEUE_ALIVE, TRM_QUEUE_DE
 
 /* What this host can tell of an allocation's launcher. */
 trm_queue_life trm_queue_life_of(const trm_queue_profile *profile);
-/* Whether it has surely died, or its last entry is so old that clocks can hardly differ by as much. */
+/* Whether the allocation has surely died, or its last entry is so old that clocks can hardly differ by as
+ * much. */
 bool trm_queue_seems_dead(const trm_queue_allocation *allocation, uint64_t wall_ms);
 
 #endif

@@ -1,4 +1,7 @@
-/* Reads the results of one submission, with their commands. */
+/* Reads the results of one submission, with their commands.
+ *
+ * A scan remembers its place in the log, so a caller follows a running submission by reading again. It needs
+ * no table. A damaged entry or list ends the reading with an error. */
 #ifndef TRM_JOBS_QUEUE_QUEUE_SCAN_H
 #define TRM_JOBS_QUEUE_QUEUE_SCAN_H
 

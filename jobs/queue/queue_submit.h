@@ -1,5 +1,8 @@
 /* Submits without loading the table, so that the cost depends on neither the queue's history nor its length.
- */
+ *
+ *     check the request ─▶ write its list (queue_list.h) ─▶ append its entry
+ *
+ * Only the entry makes a submission exist, so a submitter that dies has submitted all or nothing. */
 #ifndef TRM_JOBS_QUEUE_QUEUE_SUBMIT_H
 #define TRM_JOBS_QUEUE_QUEUE_SUBMIT_H
 

@@ -1,6 +1,9 @@
 /* A queue's unfinished work: a deterministic function of its log, and so a part of the stored format.
  * docs/internals/queue-design.md has the states. Others may read the structs, but only these functions change
- * them. They make no file call. */
+ * them. They make no file call.
+ *
+ * An entry that does not fit the table must not be written. If memory runs out, the table is broken, and
+ * can only be closed. */
 #ifndef TRM_JOBS_QUEUE_QUEUE_TABLE_H
 #define TRM_JOBS_QUEUE_QUEUE_TABLE_H
 

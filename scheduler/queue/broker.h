@@ -1,6 +1,9 @@
 /* The dealer's file work. One *exchange* follows the queue's log, evicts silent allocations, appends at most
  * one entry of its own, and sums up what the dealer must know. It is a work item, which the dealer submits
- * again and again, and may touch only in between. */
+ * again and again, and may touch only in between.
+ *
+ * A failed exchange keeps the request's results and returns for the next one. The answer also tells if a
+ * later leader has joined, or if others have evicted this allocation. */
 #ifndef TRM_SCHEDULER_QUEUE_BROKER_H
 #define TRM_SCHEDULER_QUEUE_BROKER_H
 

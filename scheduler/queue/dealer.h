@@ -3,7 +3,10 @@
  * clock.
  *
  *     free ─ claim ─▶ in stock ─ ORDER ─▶ dealt ─ REPORT ─▶ reported ─ its entry is durable ─▶ ACK
- *       ▲─ return ─────┘    ▲─ given back, or lost ─┘ */
+ *       ▲─ return ─────┘    ▲─ given back, or lost ─┘
+ *
+ * The results of a lost rank are salvaged, and its other commands are dealt again, up to `attempts_max`
+ * times. An evicted allocation stops its commands and joins anew. trm_dealing lists how the dealing ends. */
 #ifndef TRM_SCHEDULER_QUEUE_DEALER_H
 #define TRM_SCHEDULER_QUEUE_DEALER_H
 
