@@ -194,12 +194,21 @@ static const char *read_rows(void *is_large, uint64_t piece, bool begin, trm_bat
 static void close_file(void *file) {}
 TRM_FILE_FORMAT(.open = open_file, .choose = choose, .read = read_rows, .close = close_file);
 END
+    compile_kernel hog <<'END'
+static char *volatile block;
+static int map(trm_task *task, const trm_record *row)
+{
+    for (;;)
+        memset(block = malloc(1 << 20), 1, 1 << 20);
+}
+TRM_JOB(hog, .in = {{.map = map}});
+END
     echo | tee large.pages >small.pages
     set -- trireme run -n 1 --executors 1 --memory 32M --max-attempts 1 --file-format .pages=./format.so \
-        "$work/holder.so" -o -
+        ./hog.so -o -
     exits 3 "$@" large.pages
     says 'large.pages. cannot be read.*raise --memory'
-    exits 1 "$@" small.pages -p hold=64M
+    exits 1 "$@" small.pages
     says 'at its memory limit.* in map task 0'
 }
 
