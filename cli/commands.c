@@ -3,6 +3,7 @@
 
 #include "cli/commands.h"
 
+#include "jobs/model/warning_names.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/trireme.h"
 #include "runtime/base/diag.h"
@@ -78,6 +79,10 @@ static int refuse(const char *command)
 
 static int help(int argc, char **argv)
 {
+    if (argc > 1 && strcmp(argv[1], "warnings") == 0) {
+        trm_warning_names_print();
+        return TRM_EXIT_DONE;
+    }
     if (argc > 1 && trm_help_print(argv[1], false))
         return TRM_EXIT_DONE;
     if (argc > 1)

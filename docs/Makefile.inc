@@ -70,6 +70,12 @@ nobase_dist_doc_DATA += docs/internals/formats.md
 nobase_dist_doc_DATA += docs/internals/queue-design.md
 nobase_dist_doc_DATA += docs/internals/testing.md
 
+nobase_dist_doc_DATA += docs/warnings.md
+warnings-page: trireme$(EXEEXT)
+	{ sed '/^<!-- written by/q' $(srcdir)/docs/warnings.md && ./trireme help warnings; } >warnings.new
+	mv warnings.new $(srcdir)/docs/warnings.md
+.PHONY: warnings-page
+
 # The sources that the pages link to, besides those of examples/. The tools' lists of sources overlap, and
 # install(1) refuses a file that is named twice, hence the patterns.
 nobase_dist_doc_DATA += jobs/trireme.h jobs/trireme_format.h

@@ -64,7 +64,8 @@ static int read_point(trm_task *task, const trm_record *line)
                             (unsigned long long)columns, line->data);
     for (uint64_t i = 0; i < row->count; i++) {
         if (trm_field_is_null(&row->field[i])) {
-            trm_warning(task, "points with a missing value were left out: \"%.80s\"", line->data);
+            trm_warning(task, "points with a missing value were left out: \"%.80s\" [missing-values]",
+                        line->data);
             return 0;
         }
         point[i] = trm_field_f64(task, &row->field[i]);

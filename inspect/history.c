@@ -228,12 +228,18 @@ static void take_launch(const reading *r)
 
 /* ---- One event ------------------------------------------------------------------------------------- */
 
-static void take_warning(trm_history *self, const char *warning)
+/* `of` is an event, or an item of the status. Earlier releases gave it no name. */
+static void take_warning(trm_history *self, const trm_json_doc *doc, const trm_json_value *of)
 {
+    char warning[TRM_WARNING_BYTES];
+    const char *name = trm_json_get_string(doc, of, "name", "");
+    int len = snprintf(warning, sizeof warning, "%.950s", trm_json_get_string(doc, of, "text", ""));
+    if (name[0])
+        snprintf(warning + len, sizeof warning - (size_t)len, " [%.40s]", name);
     for (uint32_t i = 0; i < self->warnings; i++)
         if (strcmp(self->warning[i], warning) == 0)
             return;
-    if (self->warnings < TRM_WARNING_KINDS_MAX)
+    if (self->warnings < TRM_HISTORY_WARNINGS_MAX)
         self->warning[self->warnings++] = trm_history_keep(self, warning);
 }
 
@@ -252,7 +258,7 @@ static void take_other(const reading *r, const char *what)
         mark(r, UINT32_MAX, true, "Record %" PRIu64 " of map task %" PRIu64 " is skipped",
              number(r, "record"), number(r, "task"));
     } else if (strcmp(what, "warning") == 0) {
-        take_warning(self, text(r, "text"));
+        take_warning(self, r->doc, trm_json_root(r->doc));
     } else if (strcmp(what, "lost") == 0) {
         self->outputs_lost += count;
         mark(r, UINT32_MAX, true, "%" PRIu64 " map output%s gone and made again", count,
@@ -393,6 +399,15 @@ static void mark_speculative(trm_history *self)
         }
 }
 
+/* A leader's last events may have died with it, but the status has the warnings of the job table. */
+static void take_status_warnings(trm_history *self)
+{
+    const trm_json_doc *doc = &self->status;
+    const trm_json_value *item = trm_json_first(doc, trm_json_find(doc, trm_json_root(doc), "warnings"));
+    for (; item; item = trm_json_next(doc, item))
+        take_warning(self, doc, item);
+}
+
 static trm_status read_job(trm_history *self, const char *dir, trm_err *err)
 {
     trm_fs *fs = trm_fs_posix();
@@ -406,8 +421,10 @@ static trm_status read_job(trm_history *self, const char *dir, trm_err *err)
     status = read_events(self, err);
     self->has_status =
         trm_record_read(self->look.state_dir, fs, &self->status, &self->status_bytes, &len, NULL) == TRM_OK;
-    if (self->has_status)
+    if (self->has_status) {
         trm_record_update(&self->status, &self->status_bytes, &len, &self->look);
+        take_status_warnings(self);
+    }
     fs->ops->list(fs, self->look.state_dir, take_crash, self, NULL);
     if (status == TRM_OK && !self->has_status && !self->crashes && self->lines == self->damaged)
         status = trm_err_set(err, TRM_EINPUT, "Nothing is recorded yet of the job in '%s'", dir);

@@ -13,6 +13,7 @@
 #define TRM_HISTORY_TASKS_MAX 1000000u
 #define TRM_HISTORY_JOBS_MAX 256u
 #define TRM_HISTORY_MARKS_MAX 2000u
+#define TRM_HISTORY_WARNINGS_MAX 32u
 #define TRM_HISTORY_SECOND_MAX 1000u
 
 typedef enum trm_attempt_end {
@@ -98,7 +99,7 @@ typedef struct trm_history {
     size_t second_count;
     char compress[8]; /* the last launch's --compress: "auto", "none", "zlib" */
     uint64_t skipped, outputs_lost, ranks_lost;
-    const char *warning[TRM_WARNING_KINDS_MAX]; /* of tasks; all differ */
+    const char *warning[TRM_HISTORY_WARNINGS_MAX]; /* all differ */
     uint32_t warnings;
     const char *scratch;                     /* of the last launch; NULL: not known */
     const char *transport;                   /* of the last launch; NULL: none, or not known */

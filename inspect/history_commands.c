@@ -160,7 +160,7 @@ void trm_history_add_farm(trm_history *self)
     if (status == TRM_OK)
         return;
     trm_history_drop_commands(self);
-    if (status != TRM_ELOST && self->warnings < TRM_WARNING_KINDS_MAX)
+    if (status != TRM_ELOST && self->warnings < TRM_HISTORY_WARNINGS_MAX)
         self->warning[self->warnings++] = trm_history_keep(self, err.text);
 }
 

@@ -20,7 +20,10 @@ libtrm_la_SOURCES += jobs/model/stage.c jobs/model/stage.h
 libtrm_la_SOURCES += jobs/model/stage_set.h
 libtrm_la_SOURCES += jobs/model/total.c jobs/model/total.h
 libtrm_la_SOURCES += jobs/model/update.c jobs/model/update.h
+libtrm_la_SOURCES += jobs/model/warning_names.c jobs/model/warning_names.h
+libtrm_la_SOURCES += jobs/model/warning_policy.c jobs/model/warning_policy.h
 libtrm_la_SOURCES += jobs/model/warnings.c jobs/model/warnings.h
+libtrm_la_SOURCES += jobs/model/warnings_json.c jobs/model/warnings_json.h
 
 libtrm_la_SOURCES += jobs/plan/blocks.c jobs/plan/blocks.h
 libtrm_la_SOURCES += jobs/plan/input_file.c jobs/plan/input_file.h

@@ -365,7 +365,8 @@ TRM_API __attribute__((noreturn)) void trm_refuse_input(trm_task *task, const ch
     TRM_PRINTF(2, 3);
 
 /* Warns the user if this attempt succeeds. Of all tasks' warnings with the same `format` only the first is
- * shown, and only those of 16 formats. `trireme explain` repeats them. */
+ * shown. The result keeps it, and --strict refuses it. A format that ends like " [odd-line]" gives it that
+ * name for --allow; otherwise its name is "kernel". After 16 formats, only new names are kept. */
 TRM_API void trm_warning(trm_task *task, const char *format, ...) TRM_PRINTF(2, 3);
 
 /* ---- Fields and numbers ------------------------------------------------------------------------------

@@ -79,7 +79,9 @@ static int setup(trm_task *task)
     if (!columns->count && field != whole_line)
         named = find_named(columns, (trm_field){.data = field, .len = strlen(field)});
     if (named)
-        trm_warning(task, "-p field=0 means the column of that name: leave it out to compare whole rows");
+        trm_warning(
+            task,
+            "-p field=0 means the column of that name: leave it out to compare whole rows [column-name]");
     names.len = 0;
     if ((is_csv || trm_schema(task, 0)) && columns->line && columns->count > 1) {
         trm_field row = trm_join(task, columns->field, columns->count);

@@ -39,8 +39,10 @@ static void prefer_name(trm_task *task, part *by, const trm_parsed *header)
     if (whole->column == 0 && by->text.len == 1 && *by->text.data == 'n')
         return; /* as a letter it means the same column */
     by->numeric = by->general = by->reverse = false;
-    trm_warning(task, "the key %.*s means the column of that name, sorted as text: write %.*s:n for numbers",
-                (int)by->text.len, by->text.data, (int)by->text.len, by->text.data);
+    trm_warning(
+        task,
+        "the key %.*s means the column of that name, sorted as text: write %.*s:n for numbers [column-name]",
+        (int)by->text.len, by->text.data, (int)by->text.len, by->text.data);
 }
 
 /* Where files have types, numbers sort as numbers without a letter. */

@@ -47,7 +47,7 @@ static bool enter(exact number)
 static void leave_out(trm_task *task, size_t row)
 {
     if (!warned)
-        trm_warning(task, "rows with a missing value were left out, such as \"%.80s\"",
+        trm_warning(task, "rows with a missing value were left out, such as \"%.80s\" [missing-values]",
                     trm_batch_row(task, row)->line);
     warned = true;
 }

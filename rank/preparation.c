@@ -118,6 +118,8 @@ static trm_status begin_launch(trm_preparation *self, trm_err *err)
                                 .launch = launch,
                                 .entropy = entropy,
                                 .unsafe_recover = self->spec->unsafe_recover};
+    if (self->warnings.len)
+        config.warnings = &self->warnings;
     if (status == TRM_OK)
         status = trm_epochs_begin(&config, &begun, err);
     if (status == TRM_ELOST || status == TRM_ECORRUPT) /* the state directory is incomplete or damaged */
@@ -132,17 +134,24 @@ static trm_status begin_launch(trm_preparation *self, trm_err *err)
 
 static trm_status prepare_all(trm_preparation *self, trm_err *err)
 {
+    trm_warnings_capture(&self->warnings);
     trm_status status = submit(self, err);
+    trm_warnings_capture(NULL);
+    if (status == TRM_OK)
+        status = trm_warnings_judge(&self->warnings, &self->spec->warnings, err);
     if (status == TRM_OK)
         status = check_interruption(self, err);
     if (status == TRM_OK) {
         status = trm_state_dir_open(&self->state_dir, self->spec, &self->submission, self->platform->fs, err);
         self->opened = status == TRM_OK;
+        trm_warnings_merge(&self->warnings, self->state_dir.warnings.bytes, self->state_dir.warnings.len);
     }
     if (status == TRM_ECORRUPT) /* the job's identity or plan is damaged */
         status = TRM_EOUTPUT;
-    if (status != TRM_OK || self->state_dir.found == TRM_STATE_DONE)
+    if (status != TRM_OK || self->state_dir.found == TRM_STATE_DONE) {
+        trm_warnings_show(&self->warnings, 0, &self->spec->warnings); /* otherwise the master does */
         return status;
+    }
     if (self->state_dir.found == TRM_STATE_FRESH)
         trm_idle_cores_hint(self->spec, &self->submission.plan, self->registry.executors);
     return begin_launch(self, err);

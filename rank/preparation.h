@@ -33,7 +33,8 @@ typedef struct trm_preparation {
     trm_status status;
     trm_err err;
     uint64_t epoch;
-    trm_begin begin; /* without neighbours */
+    trm_begin begin;       /* without neighbours */
+    trm_warnings warnings; /* of planning, and about saved work */
 } trm_preparation;
 
 /* Borrows `spec` and `platform`. Takes ownership of `registry` on TRM_OK. Errors: TRM_ENOMEM. */

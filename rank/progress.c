@@ -230,36 +230,6 @@ static void show_counters(const trm_progress *progress, const trm_counters *coun
     show_counter(TRM_DIAG_INFO, "copies_used", progress->copies_used);
 }
 
-/* Returns 0 if the job has no such total. */
-static double total_named(const trm_exact_total *totals, const trm_metadata *metadata, const char *name)
-{
-    for (uint32_t i = 0; i < metadata->totals_count; i++)
-        if (strcmp(metadata->totals[i], name) == 0)
-            return trm_total_round(&totals[i]);
-    return 0;
-}
-
-/* The warnings of sort and join that no single task can give. */
-static void warn_of_totals(const trm_exact_total *totals, const trm_metadata *metadata)
-{
-    double not_numbers = total_named(totals, metadata, "not_numbers");
-    /* A join counts either keys or, with -p unsorted, lines. */
-    double left =
-        total_named(totals, metadata, "keys_only_left") + total_named(totals, metadata, "lines_only_left");
-    double right =
-        total_named(totals, metadata, "keys_only_right") + total_named(totals, metadata, "lines_of_right");
-    double matched =
-        total_named(totals, metadata, "keys_matched") + total_named(totals, metadata, "lines_matched");
-    if (not_numbers > 0)
-        trm_warn("%.0f numeric fields were not wholly numbers, and only their start counted (with g in "
-                 "place of n, sort reads exponents, and puts missing values first instead of at 0; dates "
-                 "like 2025-03-01 need neither)",
-                 not_numbers);
-    if (left > 0 && right > 0 && matched == 0)
-        trm_warn("no key of left matches a key of right: check -p left-field and -p right-field; keys are "
-                 "compared as text, so 1 differs from 1.0 and 01 (-p left-outer -p right-outer shows them)");
-}
-
 void trm_progress_summary(const trm_progress *progress, const trm_counters *counters,
                           const trm_exact_total *totals, const trm_metadata *metadata, const trm_spec *spec)
 {
@@ -281,20 +251,6 @@ void trm_progress_summary(const trm_progress *progress, const trm_counters *coun
     show_counters(progress, counters, totals, metadata);
     trm_info("done in %s: %u map task%s, %s read, %s written to %s", took, progress->of[TRM_STAGE_MAP].total,
              progress->of[TRM_STAGE_MAP].total == 1 ? "" : "s", read, wrote, trm_spec_result(spec));
-    uint64_t skipped = counters->value[TRM_COUNTER_MAP_RECORDS_SKIPPED],
-             escaped = counters->value[TRM_COUNTER_PAIRS_ESCAPED];
-    if (escaped)
-        trm_warn("%" PRIu64 " pair%s a newline or a tab in a column; the output has \\n and \\t there "
-                 "(--format csv keeps them)",
-                 escaped, escaped == 1 ? " had" : "s had");
-    if (totals)
-        warn_of_totals(totals, metadata);
-    if (skipped && !trm_spec_can_resume(spec))
-        trm_warn("%" PRIu64 " bad record%s skipped: a job with -o DIR keeps a copy", skipped,
-                 skipped == 1 ? " was" : "s were");
-    else if (skipped)
-        trm_warn("%" PRIu64 " bad record%s skipped: see %s/" TRM_SKIPPED_NAME, skipped,
-                 skipped == 1 ? " was" : "s were", spec->state_dir);
 }
 
 void trm_progress_kept(const trm_progress *progress, const trm_spec *spec, uint32_t exit_code)

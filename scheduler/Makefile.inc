@@ -8,6 +8,7 @@ libtrm_la_SOURCES += scheduler/master/data/checkpoints.c scheduler/master/data/c
 libtrm_la_SOURCES += scheduler/master/dispatch.c scheduler/master/dispatch.h
 libtrm_la_SOURCES += scheduler/master/events.c scheduler/master/events.h
 libtrm_la_SOURCES += scheduler/master/data/holds.c scheduler/master/data/holds.h
+libtrm_la_SOURCES += scheduler/master/job_warnings.c scheduler/master/job_warnings.h
 libtrm_la_SOURCES += scheduler/master/master.c scheduler/master/master.h
 libtrm_la_SOURCES += scheduler/master/data/outputs.c scheduler/master/data/outputs.h
 libtrm_la_SOURCES += scheduler/master/overview.c scheduler/master/overview.h

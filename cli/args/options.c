@@ -138,6 +138,11 @@ static trm_status read_off(void *target, const trm_option *option, const char *v
     return TRM_OK;
 }
 
+static trm_status read_allow(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    return trm_warning_policy_allow((trm_warning_policy *)((char *)target + option->at), value, err);
+}
+
 /* NAME=VALUE, or NAME alone for a boolean. */
 static trm_status read_param(void *target, const trm_option *option, const char *value, trm_err *err)
 {
@@ -454,6 +459,13 @@ static const trm_option options[] = {
     {0, "single", NULL, trm_option_flag, IN(single), 0, 0,
      "Write the result to one file, named by -o. It appears when it is complete.", .taken_by = TRM_IN_RUN,
      .ignored_by = TRM_IN_TEST, .remedy = {TRM_IN_EACH, "leave out -o, and redirect standard output"}},
+    {0, "strict", NULL, trm_option_flag, SPEC(warnings.is_strict), 0, 0,
+     "End with status 3, and publish nothing, if there is a named warning. Finished work is kept.",
+     OF_FULL_JOBS},
+    {0, "allow", "NAME", read_allow, SPEC(warnings), 0, 0,
+     "Accept and silence the warnings of this name. It can be repeated, and takes lists with commas. "
+     "`trireme help warnings` lists the names.",
+     .taken_by = TRM_IN_RUN | TRM_IN_EACH | TRM_IN_TEST},
     {0, "overwrite", NULL, trm_option_flag, SPEC(overwrite), 0, 0,
      "Replace a job's output; other files in its directory are kept. The old result stays until the new one "
      "is complete. Trireme refuses a directory that no job created, and resumes an unfinished run of the "

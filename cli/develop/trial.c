@@ -32,7 +32,7 @@ typedef struct trial {
     trm_executor_env env;
     trm_exact_total totals[TRM_TOTALS_MAX];
     trm_reduce_list list;
-    trm_warning_kinds warned;
+    trm_warnings warned;
     trm_report *report; /* one per task */
     char runs[PATH_MAX], out[PATH_MAX];
 } trial;
@@ -193,10 +193,10 @@ static trm_status run_task(trial *self, uint32_t task, trm_err *err)
         return status;
     }
     trm_reader in;
-    char warning[TRM_WARNING_BYTES];
-    trm_reader_init(&in, report->warnings, report->warnings_len);
-    while (!self->how->plain && trm_warning_next(&self->warned, warning, &in))
-        trm_warn("%s", warning);
+    uint32_t shown = self->warned.len;
+    trm_warnings_merge(&self->warned, report->warnings, report->warnings_len);
+    if (!self->how->plain)
+        trm_warnings_show(&self->warned, shown, &self->spec.warnings);
     trm_reader_init(&in, report->totals, report->totals_len);
     if (report->totals_len)
         trm_totals_decode(self->totals, self->kernel.metadata.totals_count, &in);

@@ -4,6 +4,7 @@
 #define TRM_JOBS_MODEL_SPEC_H
 
 #include "jobs/model/names.h"
+#include "jobs/model/warning_policy.h"
 #include "jobs/trireme.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/file_calls.h"
@@ -137,6 +138,7 @@ typedef struct trm_spec {
     uint64_t deadline_ns; /* on this host's clock (runtime/base/clock.h); 0: no limit */
     bool has_full_time;   /* no later launch will have much more time */
 
+    trm_warning_policy warnings;
     bool quiet, verbose, report_bindings;
 } trm_spec;
 

@@ -354,13 +354,14 @@ static trm_status walk(expansion *self, int fd, unsigned depth)
                              "parts to read what is there",
                              self->path);
     else if (unfinished)
-        trm_warn("skipped '%s', the output of an unfinished job", self->path);
+        trm_warn_named("skipped '%s', the output of an unfinished job [unfinished-input]", self->path);
     else if (status == TRM_OK && list.has_manifest)
         status = check_complete(self);
     bool in_result = self->in_result;
     if (status == TRM_OK && in_result && list.has_manifest && list.count)
-        trm_warn("also reading '%s', a separate output of its job; to read one output, name its parts",
-                 self->path);
+        trm_warn_named("also reading '%s', a separate output of its job; to read one output, name its parts "
+                       "[mixed-outputs]",
+                       self->path);
     self->in_result |= list.has_manifest && list.has_state;
     for (size_t i = 0; i < list.count && status == TRM_OK && !unfinished; i++)
         status = add_entry(self, &list.entries[i], depth);

@@ -77,8 +77,9 @@ static trm_status decide_source(trm_plan *plan, uint32_t source, const trm_spec 
     const char *path = plan->files[found.typed.first].path;
     const char *name = trm_recognised_name(&looks[found.typed.first].format);
     if (form == TRM_FORM_BYTES && !spec->skip_bytes && !spec->header)
-        trm_warn("input '%s' is %s, but all its bytes count as records: --skip-bytes leaves out a header",
-                 path, name);
+        trm_warn_named("input '%s' is %s, but all its bytes count as records: --skip-bytes leaves out a "
+                       "header [binary-input]",
+                       path, name);
     if (!trm_form_is_text(form))
         return TRM_OK;
     if (found.text.files && !found.complete)
@@ -115,8 +116,9 @@ static void warn_of_unused_modules(const trm_plan *plan, const trm_spec *spec)
         while (i < plan->files_count && !trm_own_format_applies(own, plan->files[i].path))
             i++;
         if (i == plan->files_count)
-            trm_warn("no input ends with '%s', so --file-format has no effect: check the suffix",
-                     own->suffix);
+            trm_warn_named(
+                "no input ends with '%s', so --file-format has no effect: check the suffix [unused-format]",
+                own->suffix);
     }
 }
 
@@ -166,9 +168,9 @@ static void warn_of_text(const trm_plan *plan)
         uint32_t first = trm_plan_first_file(plan, i);
         const trm_plan_source *source = &plan->source[i];
         if (!source->typed && trm_form_is_text(source->form.form) && first < source->files_end)
-            trm_warn(
-                "the first line of input '%s' counts as a row: use --header if it has the names of columns",
-                plan->files[first].path);
+            trm_warn_named("the first line of input '%s' counts as a row: use --header if it has the names "
+                           "of columns [header-as-data]",
+                           plan->files[first].path);
     }
 }
 

@@ -18,10 +18,11 @@
  *   CHECKPOINT the copies of all stages but these may be removed
  *   PUBLISHED  these parts are in place
  *   SKIP       from now on, a map task skips this record, which crashes the kernel
+ *   WARN       the result gets these warnings: a list as in jobs/model/warnings.h
  *   FINISH     the job has ended
  *
- * `job` is the number that SUBMIT assigned (0 for the first). EPOCH, MASTER and MEMBER apply to the whole
- * table and carry 0. Lists hold at most TRM_COMMAND_ITEMS_MAX items. An item's task number (across all
+ * `job` is the number that SUBMIT assigned (0 for the first). EPOCH, MASTER, MEMBER and WARN apply to the
+ * whole table and carry 0. Lists hold at most TRM_COMMAND_ITEMS_MAX items. An item's task number (across all
  * stages) is stored as a zigzag delta from the previous item, so consecutive small tasks cost about six
  * bytes each in the log.
  */
@@ -53,9 +54,10 @@ typedef enum trm_command_type {
     TRM_COMMAND_FOUND,
     TRM_COMMAND_HOLD,
     TRM_COMMAND_SAVED,
-    TRM_COMMAND_CHECKPOINT
+    TRM_COMMAND_CHECKPOINT,
+    TRM_COMMAND_WARN
 } trm_command_type;
-#define TRM_COMMAND_TYPE_MAX TRM_COMMAND_CHECKPOINT
+#define TRM_COMMAND_TYPE_MAX TRM_COMMAND_WARN
 
 /* Identifies a job across launches. */
 typedef struct trm_identity {

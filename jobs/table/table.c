@@ -597,6 +597,15 @@ static trm_status apply_to_job(trm_table *self, trm_command_type type, uint32_t 
     }
 }
 
+static trm_status apply_warn(trm_table *self, trm_reader *body, trm_err *err)
+{
+    size_t len = 0;
+    const void *list = trm_get_blob(body, TRM_WARNINGS_BYTES_MAX, &len);
+    if (!trm_reader_done(body) || !trm_warnings_merge(&self->warnings, list, len))
+        return malformed(err, "WARN");
+    return TRM_OK;
+}
+
 trm_status trm_table_apply(trm_table *self, const void *command, size_t len, const trm_table_watch *watch,
                            trm_err *err)
 {
@@ -610,6 +619,11 @@ trm_status trm_table_apply(trm_table *self, const void *command, size_t len, con
     switch (type) {
     case TRM_COMMAND_SUBMIT:
         status = apply_submit(self, job, &body, err);
+        if (status == TRM_OK && *(const uint8_t *)command == TRM_COMMAND_VERSION_MIN)
+            trm_warnings_add_unrecorded(&self->warnings);
+        break;
+    case TRM_COMMAND_WARN:
+        status = apply_warn(self, &body, err);
         break;
     case TRM_COMMAND_EPOCH:
         status = apply_epoch(self, &body, err);

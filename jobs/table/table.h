@@ -29,7 +29,7 @@
 #include "jobs/model/spec.h"
 
 #define TRM_TABLE_VERSION 9u
-#define TRM_TABLE_VERSION_MIN 8u /* is only read: it has no dropped, held or saved runs */
+#define TRM_TABLE_VERSION_MIN 8u /* is only read: it has no warnings or marks of runs */
 /* Attempt numbers per task that one master may use: see trm_table_first_attempt. */
 #define TRM_MASTER_ATTEMPTS 1024u
 #define TRM_TABLE_MASTERS_MAX (UINT32_MAX / TRM_MASTER_ATTEMPTS)
@@ -120,6 +120,7 @@ typedef struct trm_table {
     uint32_t jobs_count;
     trm_member *members; /* of this epoch, and of earlier ones whose map outputs still count */
     uint32_t members_count, members_capacity;
+    trm_warnings warnings;
 } trm_table;
 
 /* Callbacks that report each effect of a command as it is applied, for the leader's soft state. Any may be

@@ -1,6 +1,6 @@
 /* The snapshot format of the job table.
  *
- *   u32 magic "TRMT" · u32 version · launch · members · jobs · u32 CRC-32C of all before it
+ *   u32 magic "TRMT" · u32 version · launch · members · jobs · warnings · u32 CRC-32C of all before it
  *   launch:  varint epoch, ranks, wall_ms, masters (all; this launch's), term of the last,
  *            failovers, applied, refused
  *   members: varint count, then each as in a MEMBER command
@@ -11,6 +11,7 @@
  *   skips:   varint count, then each as varint task · varint record, in ascending order
  *   runs:    varint checkpoints · the held stages · the saved stages · the marks of all tasks, as pairs of
  *            u8 marks · varint tasks in a row that have them. Version 8 ends before this
+ *   warnings: a blob as in jobs/model/warnings.h; not in version 8
  *
  * A task in its initial state takes one byte. */
 #include "jobs/table/table.h"
@@ -297,6 +298,7 @@ void trm_table_encode(const trm_table *self, trm_writer *out)
     trm_put_varint(out, self->jobs_count);
     for (uint32_t i = 0; i < self->jobs_count; i++)
         job_encode(self->jobs[i], out);
+    trm_put_blob(out, self->warnings.bytes, self->warnings.len);
     if (trm_writer_ok(out))
         trm_put_u32(out, trm_crc32c(0, out->data + begin, out->len - begin));
 }
@@ -353,6 +355,19 @@ static trm_status jobs_decode(trm_table *self, uint32_t version, trm_reader *in)
     return TRM_OK;
 }
 
+static void warnings_decode(trm_table *self, uint32_t version, trm_reader *in)
+{
+    size_t len = 0;
+    if (version == TRM_TABLE_VERSION_MIN) {
+        if (self->jobs_count)
+            trm_warnings_add_unrecorded(&self->warnings);
+        return;
+    }
+    const void *list = trm_get_blob(in, TRM_WARNINGS_BYTES_MAX, &len);
+    if (!trm_reader_ok(in) || !trm_warnings_merge(&self->warnings, list, len) || self->warnings.len != len)
+        trm_reader_fail(in);
+}
+
 trm_status trm_table_decode(trm_table *self, const void *bytes, size_t len, trm_err *err)
 {
     if (len < 12)
@@ -381,6 +396,8 @@ trm_status trm_table_decode(trm_table *self, const void *bytes, size_t len, trm_
     trm_status status = trm_reader_ok(&in) ? members_decode(&found, &in) : TRM_ECORRUPT;
     if (status == TRM_OK)
         status = jobs_decode(&found, version, &in);
+    if (status == TRM_OK)
+        warnings_decode(&found, version, &in);
     if (status == TRM_OK && !trm_reader_done(&in))
         status = TRM_ECORRUPT;
     if (status != TRM_OK) {

@@ -126,12 +126,13 @@ static void check_kept_axis(trm_task *task, const char *path, const trm_axis *ow
                          path, own->name, first_path);
     if (own->places == TRM_PLACES_UNKNOWN)
         trm_warning(task,
-                    "the auxiliary coordinates of inputs '%s' and '%s' were not compared: raise --memory",
+                    "the auxiliary coordinates of inputs '%s' and '%s' were not compared: raise --memory "
+                    "[not-compared]",
                     first_path, path);
     if (own->size > 1 && descends(own) != descends(first))
         trm_warning(task,
                     "the result is not in the order of '%s', which descends in only one of the inputs '%s' "
-                    "and '%s': the first input gives the direction",
+                    "and '%s': the first input gives the direction [axis-direction]",
                     own->name, first_path, path);
 }
 
@@ -188,17 +189,19 @@ static void report_overlap(trm_task *task, const note *own, bool is_same)
                          "convert one of them, or run the job on each",
                          previous.path, own->path, axis->name);
     if (is_unknown)
-        trm_warning(
-            task, "inputs '%s' and '%s' have too many coordinates of '%s' to check that they do not overlap",
-            previous.path, own->path, axis->name);
-    else if (is_same)
         trm_warning(task,
-                    "inputs '%s' and '%s' have the same coordinates, and the values of both were counted",
-                    previous.path, own->path);
+                    "inputs '%s' and '%s' have too many coordinates of '%s' to check that they do not "
+                    "overlap [not-compared]",
+                    previous.path, own->path, axis->name);
+    else if (is_same)
+        trm_warning(
+            task,
+            "inputs '%s' and '%s' have the same coordinates, and the values of both were counted [overlap]",
+            previous.path, own->path);
     else
         trm_warning(task,
                     "the ranges of inputs '%s' and '%s' overlap along '%s': if they share a step, it was "
-                    "counted twice",
+                    "counted twice [overlap]",
                     previous.path, own->path, axis->name);
 }
 
@@ -212,7 +215,7 @@ void coverage_check(trm_task *task, const void *key, size_t key_len)
         return;
     }
     if (task->index)
-        trm_warning(task, "not all inputs were checked for overlaps: use --partitions 1");
+        trm_warning(task, "not all inputs were checked for overlaps: use --partitions 1 [not-compared]");
     bool follows = *previous.path && !memcmp(&own, &previous, offsetof(note, span));
     bool is_same = follows && !memcmp(&own.span, &previous.span, sizeof own.span);
     if (be64toh(own.section) == SECTION_EXTENTS) {

@@ -69,7 +69,8 @@ static void add(grid *self, trm_task *task, const trm_batch *array, grid_role ro
     const char *why = why_left_out(self, array, role);
     if (why) {
         trm_warning(task,
-                    "the result lacks '%s' of input '%s', because %s, so other tools may misplace its cells",
+                    "the result lacks '%s' of input '%s', because %s, so other tools may misplace its cells "
+                    "[lost-metadata]",
                     array->column->name, array->path, why);
         return;
     }
@@ -86,7 +87,7 @@ static void add_bounds(grid *self, trm_task *task, const char *const *attributes
     if (trm_attribute(attributes, "formula_terms"))
         trm_warning(task,
                     "the result lacks the formula_terms of input '%s', so other tools cannot compute the "
-                    "height of its levels",
+                    "height of its levels [lost-metadata]",
                     wanted.schema->path);
 }
 

@@ -37,10 +37,10 @@ void table_begin(trm_task *task)
         const trm_axis *axis = &wanted.schema->axis[wanted.kept_axis[k]];
         const char *calendar = trm_attribute(axis->attributes, "calendar");
         if (axis->units && is_time(axis->name, axis->units))
-            trm_warning(
-                task,
-                "the column '%s' counts %s, in the %s calendar; --format netcdf keeps that with the result",
-                axis->name, axis->units, calendar ? calendar : "standard");
+            trm_warning(task,
+                        "the column '%s' counts %s, in the %s calendar; --format netcdf keeps that with the "
+                        "result [lost-metadata]",
+                        axis->name, axis->units, calendar ? calendar : "standard");
     }
 }
 

@@ -171,7 +171,8 @@ static const double *numbers_of(trm_task *task, const trm_batch *batch, size_t a
     warned_of_rounding = has_long_integers(column, batch->rows);
     if (warned_of_rounding)
         trm_warning(task,
-                    "'%s' of input '%s' has integers beyond 2^53, which were rounded: the job group is exact",
+                    "'%s' of input '%s' has integers beyond 2^53, which were rounded: the job group is exact "
+                    "[rounded]",
                     column->name, batch->path);
     return values;
 }

@@ -75,7 +75,7 @@ static void advise_on(trm_task *task, const trm_column *column)
         if (axis->has_coordinates && is_latitude(axis->name, axis->attributes)) {
             trm_warning(task,
                         "the mean over '%s' has no weights, though cells shrink towards the poles: add -p "
-                        "'weight=cos(%s)'",
+                        "'weight=cos(%s)' [no-weights]",
                         axis->name, axis->name);
             return;
         }
@@ -86,7 +86,7 @@ static void advise_on(trm_task *task, const trm_column *column)
             is_latitude(array->column->name, array->column->attributes))
             trm_warning(task,
                         "the mean of '%s' has no weights, though its cells may differ in area: name their "
-                        "areas with -p weight",
+                        "areas with -p weight [no-weights]",
                         column->name);
 }
 

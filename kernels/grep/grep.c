@@ -179,16 +179,18 @@ static void warn_of_pattern(trm_task *task)
 {
     const char *bracket = strchr(pattern, '[');
     if (strchr(pattern, '\n') && reads_lines)
-        trm_warning(task, "the pattern has a newline, which no line contains: put | between alternatives");
+        trm_warning(
+            task,
+            "the pattern has a newline, which no line contains: put | between alternatives [pattern-syntax]");
     for (const char *at = pattern; *at; at++) {
         if (*at == '\\' && at[1] && strchr("dDtnr", *++at))
-            trm_warning(
-                task,
-                "\\%c means nothing special in a POSIX pattern: use a class such as [0-9] or [[:space:]]",
-                *at);
+            trm_warning(task,
+                        "\\%c means nothing special in a POSIX pattern: use a class such as [0-9] or "
+                        "[[:space:]] [pattern-syntax]",
+                        *at);
         else if (at == bracket && at[1] == ':' && at[2] != ']' && at[strcspn(at, "]") - 1] == ':')
-            trm_warning(
-                task, "the pattern has a list of letters that looks like a class: write one as [[:digit:]]");
+            trm_warning(task, "the pattern has a list of letters that looks like a class: write one as "
+                              "[[:digit:]] [pattern-syntax]");
     }
 }
 

@@ -57,7 +57,7 @@ static int check_order(trm_task *task, const trm_field *text, trm_content conten
     if (!warned)
         trm_warning(task,
                     "min and max compared cells such as \"%.*s\" in field %u as text, where 9 comes after "
-                    "10 and words after dates: confirm that with -p as-text",
+                    "10 and words after dates: confirm that with -p as-text [not-numbers]",
                     len, text->data, text->column + 1);
     warned = true;
     return 0;
@@ -70,7 +70,7 @@ static int add_cell(trm_task *task, uint64_t *state, const step *it, const trm_f
         if (warns_of_numbers && it->content == TRM_CONTENT_TEXT) {
             trm_warning(task,
                         "field %u holds text, but min and max read cells such as \"%.*s\" as numbers: -p "
-                        "as-text compares bytes",
+                        "as-text compares bytes [not-numbers]",
                         cell->column + 1, (int)cell->len, cell->data);
             warns_of_numbers = false;
         }

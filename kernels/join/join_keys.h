@@ -28,9 +28,9 @@ static inline void follow_name(trm_task *task, key_columns *self, unsigned side)
         passed = named;
     }
     self->at[0] = taken->column;
-    trm_warning(task, "%s was joined by its column '%.*s', not by '%.*s': choose with -p %s-field",
-                side_names[side], (int)taken->len, taken->data, (int)passed->len, passed->data,
-                side_names[side]);
+    trm_warning(
+        task, "%s was joined by its column '%.*s', not by '%.*s': choose with -p %s-field [join-column]",
+        side_names[side], (int)taken->len, taken->data, (int)passed->len, passed->data, side_names[side]);
 }
 
 /* The same, if the other has several: takes the same names, or without a header the same positions. */

@@ -48,7 +48,7 @@ static int load_right(trm_task *task)
     if (table.file)
         trm_warning(task,
                     "right does not fit in memory, so each executor kept a copy of %.0f MB in scratch: the "
-                    "job may be faster with -p balance in place of -p unsorted",
+                    "job may be faster with -p balance in place of -p unsorted [slow-join]",
                     (double)table.bytes / 1e6);
     return 0;
 }

@@ -317,7 +317,7 @@ static int finish(trm_task *task)
     if (!status && left && trm_program_lost_work(&running, shell, command))
         return trm_fail(task, "'%.300s': " PROGRAM_REST_KILLED, command);
     if (!status && left)
-        trm_warning(task, "'%.100s': " PROGRAM_HELPERS_KILLED, command);
+        trm_warning(task, "'%.100s': " PROGRAM_HELPERS_KILLED " [background-killed]", command);
     if (!status)
         return 0;
     const char *of = (per_file || whole_files) && !paths && !task->reducing ? file : "";
@@ -532,7 +532,9 @@ static void emit_unless_header(trm_task *task, char *line, size_t len)
     size_t mark = len >= 3 && memcmp(line, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
     size_t bare = len - mark - (len > mark && line[len - 1] == '\r');
     if (bare == input_header.len && memcmp(line + mark, input_header.data, bare) == 0)
-        trm_warning(task, "the input repeats its header \"%.80s\"; such lines were left out", line + mark);
+        trm_warning(task,
+                    "the input repeats its header \"%.80s\"; such lines were left out [repeated-header]",
+                    line + mark);
     else
         emit_line(task, line, len);
 }

@@ -13,12 +13,12 @@ bool is_surplus_header(trm_task *task, const char *line, const char *reduce, boo
         return false;
     if (!reduce[0] && echo == ECHO_CERTAIN && repeats_columns && !per_file) {
         trm_warning(task, "several processes of --map were given the header, and the copies that those after "
-                          "the first wrote were left out");
+                          "the first wrote were left out [repeated-header]");
         return true;
     }
     trm_warning(task,
                 "each process of --map is given the header, and the line \"%.80s\" that seems to come from "
-                "it was kept as data: to leave it out, end the command with `| sed 1d`%s",
+                "it was kept as data: to leave it out, end the command with `| sed 1d`%s [header-as-data]",
                 line, reduce[0] ? "" : ", or use one process with --tasks 1");
     return false;
 }

@@ -21,7 +21,8 @@ static void emit_number(trm_task *task, const trm_field *key, const trm_field *v
             trm_field_f64(task, value); /* fails, and says why */
         if (!warned_of_null)
             trm_warning(task,
-                        "--reduce %s left out lines with a missing value, such as one with the key \"%.*s\"",
+                        "--reduce %s left out lines with a missing value, such as one with the key \"%.*s\" "
+                        "[missing-values]",
                         ready->name, (int)(key->len < 80 ? key->len : 80), key->data);
         warned_of_null = true;
         return;

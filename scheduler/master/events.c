@@ -280,9 +280,11 @@ void trm_events_printed(trm_events *self, uint32_t rank, uint32_t task, uint32_t
     end(self);
 }
 
-void trm_events_warning(trm_events *self, const char *text)
+void trm_events_warning(trm_events *self, const char *name, const char *text)
 {
-    trm_json_string(begin(self, "warning"), "text", text);
+    trm_json *json = begin(self, "warning");
+    trm_json_string(json, "text", text);
+    trm_json_string(json, "name", name);
     end(self);
 }
 

@@ -42,6 +42,6 @@ void trm_events_end(trm_events *self, const char *state, const trm_end *end);
 /* Records the sums of unlisted attempts since the last call. `replicas` and `replica_bytes` are totals so
  * far. */
 void trm_events_sums(trm_events *self, uint64_t replicas, uint64_t replica_bytes);
-void trm_events_warning(trm_events *self, const char *text);
+void trm_events_warning(trm_events *self, const char *name, const char *text);
 
 #endif

@@ -37,6 +37,7 @@ struct trm_master {
     trm_ranks *ranks;
     trm_outputs *outputs;
     trm_serving serving;
+    trm_job_warnings warnings;
     /* The job's modules. NULL if the job has not begun, or ended before this master started. If `stalls`
      * exists, all of them do. */
     trm_tasks *tasks;
@@ -430,7 +431,7 @@ static trm_status make_job(trm_master *self, trm_err *err)
         status = trm_speculation_create(&self->speculation, self->dispatch, err);
     if (status == TRM_OK)
         status = trm_reports_create(&self->reports, self->dispatch, self->speculation, self->replicas,
-                                    self->outputs, self->publish, err);
+                                    self->outputs, self->publish, &self->warnings, err);
     if (status == TRM_OK)
         status = trm_checkpoints_create(&self->checkpoints, self->dispatch, self->replicas, err);
     if (status == TRM_OK)
@@ -472,6 +473,10 @@ static void begin_to_run(trm_master *self)
         trm_info("rank %u on %s was elected leader (Raft term %llu), and takes over the job",
                  self->turn.own_rank, trm_ranks_host(self->ranks, self->turn.own_rank),
                  (unsigned long long)self->turn.term);
+    self->warnings =
+        (trm_job_warnings){.turn = &self->turn, .events = self->events, .proposals = self->proposals};
+    self->turn.warnings = &self->warnings.all;
+    trm_job_warnings_begin(&self->warnings);
     trm_ranks_note_ready(self->ranks);
     trm_ranks_all_want(self->ranks);
     if (job->state == TRM_JOB_RUNNING)
@@ -817,6 +822,8 @@ static bool serve_step(trm_master *self, uint64_t *wake_ns)
 
 static void publish_step(trm_master *self, bool *any, uint64_t *wake_ns)
 {
+    if (trm_turn_runs(&self->turn))
+        trm_job_warnings_step(&self->warnings);
     *any |= trm_publish_step(self->publish, wake_ns);
     if (trm_publish_is_done(self->publish) && trm_turn_runs(&self->turn))
         finish(self, TRM_JOB_DONE, 0, "");

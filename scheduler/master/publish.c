@@ -43,6 +43,7 @@ trm_status trm_publish_create(trm_publish **out, const trm_turn *turn, trm_propo
     self->turn = turn;
     self->proposals = proposals;
     self->waits = turn->config->submission->replaces || turn->config->submission->metadata.jobs_count > 1;
+    self->waits |= turn->config->spec->warnings.is_strict;
     *out = self;
     for (uint32_t i = turn->job->parts_begin; i < trm_stages_tasks(&turn->job->stages); i++)
         if (turn->job->task[i].state == TRM_TASK_COMMITTED)
@@ -122,7 +123,7 @@ void trm_publish_add(trm_publish *self, uint32_t task)
 /* ---- Moving an old result away ----------------------------------------------------------------------- */
 
 /* With --overwrite, the old result stays until all new parts are committed. A program of several jobs also
- * waits, so that no job leaves output if another fails. */
+ * waits, so that no job leaves output if another fails, and so does --strict. */
 static bool room_step(trm_publish *self, uint64_t *wake_ns)
 {
     const trm_master_config *config = self->turn->config;
@@ -256,6 +257,9 @@ static void begin_manifest(trm_publish *self, bool restore)
         cannot(self, TRM_ENOMEM, "no memory for the manifest");
         return;
     }
+    if (self->turn->warnings)
+        self->manifest->warnings = *self->turn->warnings;
+    self->manifest->policy = config->spec->warnings;
     self->manifest->restore = restore;
     self->manifest->check = restore || self->turn->epoch > 1; /* this is not the first launch */
     trm_background_submit(config->background, &self->manifest->work);

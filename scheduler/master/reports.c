@@ -32,11 +32,11 @@ struct trm_reports {
     trm_replicas *replicas;
     trm_outputs *outputs;
     trm_publish *publish;
-    printed *printed, **printed_last; /* in the order of the log */
-    failure *failures, **last;        /* in log order, so the first is decided first */
-    uint64_t blame_ns;                /* earliest next search for a healthy rank */
-    bool failure_said;                /* the first failed attempt has been logged */
-    trm_warning_kinds warned;
+    trm_job_warnings *warnings;
+    printed *printed, **printed_last;     /* in the order of the log */
+    failure *failures, **last;            /* in log order, so the first is decided first */
+    uint64_t blame_ns;                    /* earliest next search for a healthy rank */
+    bool failure_said;                    /* the first failed attempt has been logged */
     uint32_t failed_tasks;                /* permanently; the job fails after the others finish */
     trm_status failed_status;             /* status of the first failed task */
     char failed_text[TRM_TEXT_BYTES_MAX]; /* message of the first failed task */
@@ -44,13 +44,17 @@ struct trm_reports {
 
 trm_status trm_reports_create(trm_reports **out, const trm_dispatch *on, trm_speculation *speculation,
                               trm_replicas *replicas, trm_outputs *outputs, trm_publish *publish,
-                              trm_err *err)
+                              trm_job_warnings *warnings, trm_err *err)
 {
     trm_reports *self = calloc(1, sizeof *self);
     if (!self)
         return trm_err_set(err, TRM_ENOMEM, "no memory for reports");
-    *self = (trm_reports){
-        .on = on, .speculation = speculation, .replicas = replicas, .outputs = outputs, .publish = publish};
+    *self = (trm_reports){.on = on,
+                          .speculation = speculation,
+                          .replicas = replicas,
+                          .outputs = outputs,
+                          .publish = publish,
+                          .warnings = warnings};
     self->last = &self->failures;
     self->printed_last = &self->printed;
     *out = self;
@@ -134,24 +138,12 @@ static void note_printed(trm_reports *self, const trm_commit *commit, bool accep
     free(found);
 }
 
-/* Runs before the commit, because a new leader gets no report of a task that is committed. */
-static void show_warnings(trm_reports *self, const trm_report *report)
-{
-    char text[TRM_WARNING_BYTES];
-    trm_reader in;
-    trm_reader_init(&in, report->warnings, report->warnings_len);
-    while (trm_warning_next(&self->warned, text, &in)) {
-        trm_warn("%s", text);
-        trm_events_warning(self->on->events, text);
-    }
-}
-
 /* Proposes COMMIT; from here on, the log decides the outcome. */
 static void prepared(trm_reports *self, uint32_t from, const trm_report *report)
 {
     trm_events_prepared(self->on->events, from, report);
     keep_printed(self, report);
-    show_warnings(self, report);
+    trm_job_warnings_take(self->warnings, report->warnings, report->warnings_len);
     trm_bisection_drop(self->on->bisection, report->task);
     trm_tasks_decide(self->on->tasks, report->task, TRM_SOFT_PREPARED, from, report->attempt);
     trm_commit commit = {.task = report->task,

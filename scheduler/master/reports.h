@@ -16,6 +16,7 @@
 #define TRM_SCHEDULER_MASTER_REPORTS_H
 
 #include "scheduler/master/data/outputs.h"
+#include "scheduler/master/job_warnings.h"
 #include "scheduler/master/publish.h"
 #include "scheduler/master/speculation.h"
 
@@ -24,7 +25,7 @@ typedef struct trm_reports trm_reports;
 /* Borrows all the modules. TRM_ENOMEM. */
 trm_status trm_reports_create(trm_reports **out, const trm_dispatch *on, trm_speculation *speculation,
                               trm_replicas *replicas, trm_outputs *outputs, trm_publish *publish,
-                              trm_err *err);
+                              trm_job_warnings *warnings, trm_err *err);
 void trm_reports_destroy(trm_reports *self); /* NULL is fine */
 
 /* Returns false if the report was dropped as useless. */

@@ -91,7 +91,7 @@ void trm_serving_report(trm_serving *self, uint32_t from, const trm_report *repo
     self->has_warned = true;
     snprintf(warning, sizeof warning, "%.*s", (int)report->text_len, report->text);
     trm_warn("%s", warning);
-    trm_events_warning(self->events, warning);
+    trm_events_warning(self->events, "background-killed", warning);
 }
 
 void trm_serving_pulse(trm_serving *self, uint32_t from, const trm_pulse *pulse, const trm_blocked *blocked)

@@ -1,6 +1,7 @@
 /* See status_file.h. */
 #include "scheduler/master/status_file.h"
 
+#include "jobs/model/warnings_json.h"
 #include "jobs/model/names.h"
 #include "scheduler/queue/dealer.h"
 
@@ -223,6 +224,8 @@ static void compose(const trm_status_of *of, trm_writer *out)
     if (turn->life == TRM_LIFE_RUN)
         put_running(of, &json);
     put_sums(of, &json);
+    if (turn->warnings)
+        trm_warnings_put_json(turn->warnings, &turn->config->spec->warnings, &json);
     if (of->end) {
         trm_json_u64(&json, "exit_status", of->end->exit_code);
         trm_json_string(&json, "why", of->end->text);

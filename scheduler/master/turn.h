@@ -40,7 +40,8 @@ typedef struct trm_verdict {
 typedef struct trm_turn {
     const trm_master_config *config;
     const trm_table *table;
-    const trm_table_job *job; /* of the table; NULL before the job has begun */
+    const trm_table_job *job;     /* of the table; NULL before the job has begun */
+    const trm_warnings *warnings; /* all that this master knows; NULL before the job runs */
     uint64_t epoch, term;
     uint32_t own_rank;
     uint64_t now_ns, wall_ms;

@@ -503,12 +503,16 @@ static trm_status read_table(const last_launch *self, trm_table *table, trm_err 
     return status;
 }
 
-static trm_status recover(const last_launch *self, trm_writer *image, trm_err *err)
+/* `self` is NULL before the first launch. */
+static trm_status recover(const last_launch *self, const trm_warnings *warnings, trm_writer *image,
+                          trm_err *err)
 {
     trm_table table;
     trm_table_init(&table);
-    trm_status status = read_table(self, &table, err);
-    if (status == TRM_OK && self->unsafe)
+    trm_status status = self ? read_table(self, &table, err) : TRM_OK;
+    if (warnings)
+        trm_warnings_merge(&table.warnings, warnings->bytes, warnings->len);
+    if (status == TRM_OK && self && self->unsafe)
         trm_table_masters_unknown(&table);
     if (status == TRM_OK) {
         trm_table_encode(&table, image);
@@ -572,7 +576,7 @@ static trm_status take_over(const trm_epochs_config *config, last_launch *last, 
     if (status == TRM_AGAIN)
         status = trm_err_set(err, TRM_EFENCED, "%u launches died during start-up", TRM_EPOCH_TRIES_MAX);
     if (status == TRM_OK)
-        status = recover(last, image, err);
+        status = recover(last, config->warnings, image, err);
     out->epoch = epoch;
     return status;
 }
@@ -610,6 +614,8 @@ trm_status trm_epochs_begin(const trm_epochs_config *config, trm_epochs_begun *o
         status = take_over(config, &last, &begun, &image, err);
     } else if (status == TRM_OK) {
         status = check_is_first(config, err);
+        if (status == TRM_OK && config->warnings)
+            status = recover(NULL, config->warnings, &image, err);
     }
     if (status == TRM_OK)
         status = begin(config, begun.epoch, &image, err);

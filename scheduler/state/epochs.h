@@ -31,10 +31,11 @@ typedef struct trm_epochs_config {
     trm_fs *fs;
     const char *state_dir;
     uint32_t ranks;
-    const trm_raft_members *voters; /* of the new launch */
-    const char *launch;             /* this process, for messages: "process 17 on host a" */
-    uint64_t entropy;               /* unique to this launch */
-    bool unsafe_recover;            /* resume without a majority; loses entries only in missing logs */
+    const trm_raft_members *voters;      /* of the new launch */
+    const char *launch;                  /* this process, for messages: "process 17 on host a" */
+    uint64_t entropy;                    /* unique to this launch */
+    bool unsafe_recover;                 /* resume without a majority; loses entries only in missing logs */
+    const struct trm_warnings *warnings; /* of planning, for the job table; NULL: none */
 } trm_epochs_config;
 
 typedef struct trm_epochs_begun {

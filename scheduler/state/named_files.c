@@ -88,9 +88,9 @@ static void take_file(void *context, const trm_command_name *name, const char *r
                                    name->path, self->option);
     } else if (!self->warned_of_file) {
         self->warned_of_file = true;
-        trm_warn(
+        trm_warn_named(
             "'%.400s', which --%s names, has changed since the work in this output was done: if that changes "
-            "the result, remove the output and start again",
+            "the result, remove the output and start again [changed-file]",
             name->path, self->option);
     }
 }
@@ -101,9 +101,10 @@ static void take_variable(void *context, const char *name, const char *value)
     if (!add_entry(self, "variable", name, add_text(0, value)) || self->warned)
         return;
     self->warned = true;
-    trm_warn("$%s, which --%s uses, had another value when the work in this output was done: if that changes "
-             "the result, remove the output and start again",
-             name, self->option);
+    trm_warn_named(
+        "$%s, which --%s uses, had another value when the work in this output was done: if that changes "
+        "the result, remove the output and start again [changed-variable]",
+        name, self->option);
 }
 
 static void take_commands(survey *self, const trm_spec *spec, bool with_reduce)

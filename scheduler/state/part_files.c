@@ -1,5 +1,6 @@
 #include "scheduler/state/part_files.h"
 
+#include "jobs/model/warnings_json.h"
 #include "jobs/model/names.h"
 #include "runtime/base/json.h"
 #include "scheduler/state/state_replace.h"
@@ -284,6 +285,7 @@ static trm_status write_manifest(trm_write_manifest *self, uint32_t of, const ch
     put_totals(self, of, &json);
     put_files(self, of, &json);
     trm_counters_put_json(&self->counters, self->totals, &self->metadata, &json);
+    trm_warnings_put_json(&self->warnings, &self->policy, &json);
     trm_json_close(&json);
     trm_json_line(&json);
     trm_status status = trm_writer_ok(&out)

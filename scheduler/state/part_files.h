@@ -77,6 +77,8 @@ typedef struct trm_write_manifest {
     trm_identity identity;
     trm_metadata metadata;
     trm_output_names outputs;
+    trm_warnings warnings;
+    trm_warning_policy policy;
     trm_counters counters;
     trm_exact_total totals[TRM_TOTALS_MAX];
     uint32_t tasks;
@@ -87,7 +89,7 @@ typedef struct trm_write_manifest {
 } trm_write_manifest;
 
 /* Copies the part list of `job`; borrows fs and output_dir. Returns NULL if out of memory. The caller sets
- * `restore` and `check`. */
+ * `restore`, `check`, `warnings` and `policy`. */
 trm_write_manifest *trm_write_manifest_create(trm_fs *fs, const char *output_dir, const trm_table_job *job,
                                               const trm_metadata *metadata);
 

@@ -113,17 +113,18 @@ void trm_saved_job_say_age(const trm_saved_identity *saved, trm_job_age age, boo
 {
     const char *name = saved->identity.name;
     if (age == TRM_JOB_OLD_KERNEL && done)
-        trm_warn(
+        trm_warn_named(
             "an earlier release made this result, and '%s' has been revised since (see NEWS); --overwrite "
-            "computes it again",
+            "computes it again [old-result]",
             name);
     else if (age == TRM_JOB_OLD_KERNEL)
         trm_warn("an earlier release began this job, and '%s' has been revised since (see NEWS): starting "
                  "again; the old parts stay until the new ones are complete",
                  name);
     else if (is_unchecked_program(saved) && done)
-        trm_warn("an earlier release made this result, and did not record the program's checksum: if the "
-                 "program has changed since, use --overwrite");
+        trm_warn_named(
+            "an earlier release made this result, and did not record the program's checksum: if the "
+            "program has changed since, use --overwrite [old-result]");
     else if (age == TRM_JOB_OLD_STATE && !done)
         trm_warn("an earlier release began this job, and its state (version 1) cannot be resumed: starting "
                  "again; the old parts stay until the new ones are complete");
@@ -133,7 +134,8 @@ void trm_saved_job_say_cut(const trm_saved_identity *saved, const trm_spec *spec
                            const trm_submission *submission)
 {
     if (spec->maps_by_command && submission->plan.tasks == 1 && saved->identity.tasks > 1)
-        trm_warn("in this output's job the input stays cut into %u pieces, and a new job would keep it "
-                 "whole: unless --map treats each line alone, remove the output and start again",
-                 saved->identity.tasks);
+        trm_warn_named(
+            "in this output's job the input stays cut into %u pieces, and a new job would keep it "
+            "whole: unless --map treats each line alone, remove the output and start again [old-result]",
+            saved->identity.tasks);
 }

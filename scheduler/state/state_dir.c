@@ -3,6 +3,7 @@
 
 #include "jobs/farm/farm_submissions.h"
 #include "jobs/model/manifest.h"
+#include "jobs/model/warnings_json.h"
 #include "jobs/model/names.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/epochs.h"
@@ -567,6 +568,19 @@ static trm_status confirm_done(trm_state_dir *self, trm_err *err)
     return self->fs->ops->sync_dir(self->fs, dir, err);
 }
 
+/* Comes before any write, so that a refused launch finds the same warnings again. */
+static trm_status judge_saved_work(trm_state_dir *self, trm_err *err)
+{
+    trm_status status = TRM_OK;
+    if (self->found == TRM_STATE_FRESH) /* that work is being replaced */
+        self->warnings.len = 0;
+    if (self->found == TRM_STATE_DONE)
+        status = trm_warnings_read_result(&self->warnings, self->fs, self->spec->output_dir, err);
+    if (status != TRM_OK && status != TRM_ELOST)
+        return status;
+    return trm_warnings_judge(&self->warnings, &self->spec->warnings, err);
+}
+
 trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_submission *submission,
                               trm_fs *fs, trm_err *err)
 {
@@ -579,6 +593,7 @@ trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_sub
         status = take_lock(self, err);
     if (status == TRM_OK)
         status = TRM_AGAIN;
+    trm_warnings *outer = trm_warnings_capture(&self->warnings);
     for (unsigned i = 0; i <= LOOKS_MAX && status == TRM_AGAIN; i++) {
         listing found = {0}; /* under the lock: another launch may have written until now */
         status = fs->ops->list(fs, spec->output_dir, note_name, &found, err);
@@ -586,7 +601,10 @@ trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_sub
         if (status == TRM_OK)
             status = decide(self, submission, &found, saved, err);
     }
+    trm_warnings_capture(outer);
     free(saved);
+    if (status == TRM_OK)
+        status = judge_saved_work(self, err);
     if (status == TRM_OK && self->found != TRM_STATE_FRESH)
         trm_state_tidy(self->fs, self->spec);
     if (status == TRM_OK && self->found == TRM_STATE_FRESH)

@@ -50,6 +50,7 @@ typedef struct trm_state_dir {
     bool replaces;                          /* the old result remains; its state was moved aside */
     bool made_private, made_state;          /* created by this launch; undo removes them */
     char first_made[TRM_FS_PATH_BYTES_MAX]; /* topmost directory created for the output; "": none */
+    trm_warnings warnings;                  /* about the saved work; also set after a failure */
 } trm_state_dir;
 
 /* Inspects the output directory, sets `found`, clears what --overwrite allows, creates the directories, and

@@ -97,8 +97,9 @@ trm_status trm_submission_resume(trm_submission *self, const trm_identity *saved
         return trm_err_set(err, TRM_ECORRUPT, "%s/%s: not the plan of this job", state_dir, TRM_PLAN_NAME);
     }
     if (bytes_of(&self->plan) > bytes_of(&plan))
-        trm_warn("the inputs have grown, but the resumed job reads only what they held when it began; once "
-                 "it has finished, --overwrite reads all");
+        trm_warn_named(
+            "the inputs have grown, but the resumed job reads only what they held when it began; once "
+            "it has finished, --overwrite reads all [grown-input]");
     trm_plan_close(&self->plan);
     self->plan = plan;
     self->identity.plan_crc = saved->plan_crc;

@@ -180,7 +180,7 @@ static void put_likely(const trm_table_job *job, trm_writer *out, uint8_t kind, 
     uint64_t epoch = 1 + trm_get_u8(in) % 2;
     uint32_t tasks = trm_stages_tasks(&job->stages), task = trm_get_u8(in) % (tasks < 12 ? 12 : tasks);
     uint8_t shape = trm_get_u8(in), attempt = shape % 4;
-    trm_command_type type = (trm_command_type)(TRM_COMMAND_EPOCH + kind % (TRM_COMMAND_TYPE_MAX - 1));
+    trm_command_type type = (trm_command_type)(TRM_COMMAND_EPOCH + kind % (TRM_COMMAND_CHECKPOINT - 1));
     trm_command_begin(out, type, 0);
     if (type == TRM_COMMAND_EPOCH)
         trm_epoch_encode(&(trm_epoch){.epoch = epoch + 1, .ranks = 2}, out);

@@ -416,12 +416,13 @@ static bool is_left_out(trm_record_reader *self)
         if (trm_record_reader_warns(self, TRM_GUESS_ROW))
             trm_warning(self->user,
                         "the line \"%.80s\" of input '%s' has the fields of a row, and was read as one: "
-                        "remove it if it is a comment",
+                        "remove it if it is a comment [comment-or-row]",
                         line.data, record->path);
         return false;
     }
     if (reading & TRM_READ_TABLE_NOTES && line.len && trm_record_reader_warns(self, TRM_GUESS_NOTE))
-        trm_warning(self->user, "comments and empty rows, such as \"%.80s\" in input '%s', were left out",
+        trm_warning(self->user,
+                    "comments and empty rows, such as \"%.80s\" in input '%s', were left out [comments]",
                     line.data, record->path);
     return true;
 }
@@ -444,12 +445,18 @@ static bool repeats_header(trm_record_reader *self)
     if (!trm_repeated_header_matches(&self->repeated, record->data, record->len))
         return false;
     bool is_row = self->repeated.may_be_row;
-    if (trm_record_reader_warns(self, TRM_GUESS_HEADER))
-        trm_warning(
-            self->user, "input '%s' repeats its header \"%.80s\" at byte %llu; %s", record->path,
-            record->data, (unsigned long long)record->offset,
-            is_row ? "such lines may be data, and were kept: if cat joined several files, name those instead"
-                   : "such lines were left out");
+    if (!trm_record_reader_warns(self, is_row ? TRM_GUESS_HEADER_KEPT : TRM_GUESS_HEADER))
+        return !is_row;
+    if (is_row)
+        trm_warning(self->user,
+                    "input '%s' repeats its header \"%.80s\" at byte %llu; such lines may be data, and were "
+                    "kept: if cat joined several files, name those instead [header-as-data]",
+                    record->path, record->data, (unsigned long long)record->offset);
+    else
+        trm_warning(self->user,
+                    "input '%s' repeats its header \"%.80s\" at byte %llu; such lines were left out "
+                    "[repeated-header]",
+                    record->path, record->data, (unsigned long long)record->offset);
     return !is_row;
 }
 

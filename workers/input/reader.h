@@ -32,6 +32,7 @@ typedef trm_status trm_starts_finder(void *context, uint32_t task, trm_task_star
 
 /* What may be guessed of any number of records. */
 typedef enum trm_guess {
+    TRM_GUESS_HEADER_KEPT,
     TRM_GUESS_HEADER,
     TRM_GUESS_ROW,
     TRM_GUESS_NOTE,

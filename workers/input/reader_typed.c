@@ -213,7 +213,7 @@ trm_status trm_record_reader_check_text(trm_record_reader *self, trm_err *err)
     if (self->user)
         trm_warning(self->user,
                     "input '%s' is %s, but its bytes were read as text, like other inputs: choose one kind "
-                    "with a pattern",
+                    "with a pattern [binary-input]",
                     path, found->name);
     return TRM_OK;
 }

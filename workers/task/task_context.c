@@ -39,7 +39,6 @@ static void destroy(trm_attempt *self)
         trm_arena_close(&self->arena);
     trm_writer_close(&self->sample.keys);
     trm_writer_close(&self->totals_out);
-    trm_writer_close(&self->warnings);
     trm_writer_close(&self->first_pair);
     trm_writer_close(&self->lost);
     trm_writer_close(&self->text);
@@ -74,8 +73,7 @@ static trm_status create(trm_executor_env *env, trm_err *err)
     self->reader.find_starts = find_starts;
     self->reader.starts_context = env;
     /* Totals are encoded when the output is finished, and nothing may fail then. */
-    if (!self->rooms || !self->totals || !trm_writer_extend(&self->totals_out, TRM_TOTALS_BYTES_MAX) ||
-        !trm_writer_extend(&self->warnings, TRM_WARNINGS_BYTES_MAX)) {
+    if (!self->rooms || !self->totals || !trm_writer_extend(&self->totals_out, TRM_TOTALS_BYTES_MAX)) {
         destroy(self);
         return trm_err_set(err, TRM_ENOMEM, "no memory for a task");
     }
@@ -205,9 +203,8 @@ trm_status trm_attempt_begin(trm_attempt **out, trm_executor_env *env, const trm
     self->last = NULL;
     self->err.text[0] = 0;
     self->key_records = 0;
-    self->warned.count = 0;
+    self->warnings.len = 0;
     self->pairs_put = 0;
-    trm_writer_reset(&self->warnings);
     memset(&self->counters, 0, sizeof self->counters);
     *out = self;
     return TRM_OK;
@@ -286,8 +283,8 @@ trm_status trm_attempt_end(trm_attempt *self, trm_status status, trm_report *rep
             *err = self->err;
     }
     report->counters = self->counters;
-    report->warnings = self->warnings.data;
-    report->warnings_len = status == TRM_OK ? (uint32_t)self->warnings.len : 0;
+    report->warnings = self->warnings.bytes;
+    report->warnings_len = status == TRM_OK ? self->warnings.len : 0;
     report_key(self, report);
     return status;
 }

@@ -194,9 +194,9 @@ struct trm_attempt {
     double recent[TRM_TOTALS_MAX];     /* exact partial sums not yet in `totals` */
     uint64_t added;                    /* bit mask of the totals that were added to */
     trm_writer totals_out;
-    trm_warning_kinds warned;
-    uint64_t pairs_put;  /* by trm_attempt_put and trm_attempt_emit_record */
-    trm_writer warnings; /* has room for the longest list */
+    uint32_t last_warning; /* its kind */
+    uint64_t pairs_put;    /* by trm_attempt_put and trm_attempt_emit_record */
+    trm_warnings warnings;
     trm_key_sample sample;
     trm_vector_table sampled_vectors;
     trm_vector_growth sampled_growth;

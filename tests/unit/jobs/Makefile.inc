@@ -33,3 +33,4 @@ check-jobs:
 	@$(MAKE) check-one T='$(jobs_tests)'
 .PHONY: check-jobs
 unit_tests += tests/unit/jobs/test_old_defaults
+unit_tests += tests/unit/jobs/test_warnings

@@ -91,7 +91,7 @@ static void commit_three_outputs(bool replaces)
 
 static void assert_three_outputs(void)
 {
-    assert_says(text_of(self->fs, "/out/_SUCCESS"), "\"attempts\":0,\"weight\":0}}\n");
+    assert_says(text_of(self->fs, "/out/_SUCCESS"), "\"attempts\":0,\"weight\":0},\"warnings\":[]}\n");
     assert_says(tree_of(self->fs, "/out"),
                 ") _SUCCESS part-00002 second(_SUCCESS part-00000 part-00002) third(_SUCCESS))");
     assert_says(text_of(self->fs, "/out/_SUCCESS"),

@@ -232,14 +232,17 @@ void trm_grid_doubts_warn(const trm_grid_doubts *self, trm_task *user, const cha
                           const char *own_path)
 {
     if (self->differing)
+        trm_warning(user,
+                    "the coordinate '%.80s' has other values or units in input '%s' than in '%s', and both "
+                    "were read [grids-differ]",
+                    self->differing, own_path, first_path);
+    if (self->lacking)
+        trm_warning(
+            user, "only one of the inputs '%s' and '%s' has %.80s, so their grids may differ [grids-differ]",
+            first_path, own_path, self->lacking);
+    if (self->too_large)
         trm_warning(
             user,
-            "the coordinate '%.80s' has other values or units in input '%s' than in '%s', and both were read",
-            self->differing, own_path, first_path);
-    if (self->lacking)
-        trm_warning(user, "only one of the inputs '%s' and '%s' has %.80s, so their grids may differ",
-                    first_path, own_path, self->lacking);
-    if (self->too_large)
-        trm_warning(user, "the coordinate '%.80s' of inputs '%s' and '%s' was not compared: raise --memory",
-                    self->too_large, first_path, own_path);
+            "the coordinate '%.80s' of inputs '%s' and '%s' was not compared: raise --memory [not-compared]",
+            self->too_large, first_path, own_path);
 }

@@ -144,14 +144,14 @@ static void warn(const trm_typed_table *self, trm_task *user)
         trm_warning(
             user,
             "input '%s' has arrays of several kinds, and was read as %.200s, without '%.80s': choose with "
-            "--columns",
+            "--columns [other-arrays]",
             first->path, (const char *)self->header.data, self->names.left_out);
     for (size_t i = 0; i < self->wanted.count; i++) {
         uint32_t number = self->wanted.column[i];
         if (!are_written_alike(&first->column[number], &own->column[number]))
             trm_warning(user,
                         "column '%.80s' has another type in input '%s' than in '%s', so equal values may be "
-                        "different keys",
+                        "different keys [column-types]",
                         own->column[number].name, own->path, first->path);
     }
 }

@@ -115,7 +115,7 @@ static trm_status call_hook(trm_attempt *self, int (*function)(trm_task *), cons
         trm_warning(&self->task,
                     "job '%s' has no reduce, but its %s also ran in the reduce tasks, and what it emitted "
                     "there was added to the output: if it is meant for maps, make it the source's, as in .in "
-                    "= {{.map = …, .%s = …}}",
+                    "= {{.map = …, .%s = …}} [emit-in-reduce]",
                     self->job->name, name, name);
     return status;
 }

@@ -67,7 +67,7 @@ static void examine(trm_attempt *self, const char *what, const trm_row *declared
         if (trm_row_type(&row, i) == 'f' && bits && bits < USUAL_INTEGER_MAX)
             trm_warning(&self->task,
                         "job '%s' wrote a double below 1e-311 as number %u of a %s: if that is the integer "
-                        "%llu, give it 'u' or 'i' in the row, in the order of your struct",
+                        "%llu, give it 'u' or 'i' in the row, in the order of your struct [row-types]",
                         self->job->name, i + 1, what, (unsigned long long)bits);
     }
     size_t skipped = row.numbers * sizeof(uint64_t), text_len = len - skipped;
@@ -77,7 +77,7 @@ static void examine(trm_attempt *self, const char *what, const trm_row *declared
         trm_warning(&self->task,
                     "job '%s' wrote binary bytes as text, in a %s of %zu bytes: if they are numbers, emit "
                     "uint64_t, int64_t or double and declare their row, such as .%s = \"f\" (in .out for "
-                    "those of a reduce); for binary files use .format = TRM_RAW or TRM_PAIRS",
+                    "those of a reduce); for binary files use .format = TRM_RAW or TRM_PAIRS [row-types]",
                     self->job->name, what, len, what);
 }
 

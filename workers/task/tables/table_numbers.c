@@ -104,7 +104,8 @@ static bool guess(trm_attempt *self, trm_writer *out, const trm_field *field, tr
         if (!field->comma && !field->unsure && trm_record_reader_warns(&self->reader, TRM_GUESS_COMMA))
             trm_warning(&self->task,
                         "\"%.*s\" in field %u was read with a decimal comma, but 1.250 there would be read "
-                        "with a decimal point: if points separate thousands, use --records csv --decimal ,",
+                        "with a decimal point: if points separate thousands, use --records csv --decimal , "
+                        "[decimal-mark]",
                         trm_shown_len(number.len), number.data, field->column + 1);
         return rewrite(out, number, ',', &grouped);
     }
@@ -153,7 +154,7 @@ static bool make_plain(trm_attempt *self, trm_writer *out, const trm_field *fiel
         trm_warning(
             &self->task,
             "the point of \"%.*s\" in field %u counts as a thousands separator: leave out --decimal if "
-            "the input was written with --format csv, which has decimal points",
+            "the input was written with --format csv, which has decimal points [decimal-mark]",
             trm_shown_len(number.len), number.data, field->column + 1);
     if (!good && decimal && rewrite(out, number, decimal == ',' ? '.' : ',', &grouped))
         reject(self, field, "no number", " (it has another decimal mark than --decimal says)");

@@ -16,7 +16,8 @@ static void warn_of_one_column(const trm_input_table *self, trm_attempt *attempt
     as_csv.csv = true;
     as_csv.separators = ",;\t|";
     if (trm_line_is_json(record->data, record->len)) {
-        trm_warning(&attempt->task, "'%s' was read as a table, but " TRM_JSON_ADVICE, record->path);
+        trm_warning(&attempt->task, "'%s' was read as a table, but " TRM_JSON_ADVICE " [json-as-table]",
+                    record->path);
         return;
     }
     if (memchr(record->data, self->own.dialect.separator, record->len) ||
@@ -28,7 +29,7 @@ static void warn_of_one_column(const trm_input_table *self, trm_attempt *attempt
     if (head.fits && head.separator != attempt->env->spec->decimal[0])
         trm_warning(&attempt->task,
                     "input '%s' was read as one column, but its first lines all have '%c': use --records csv "
-                    "or --separator to split them, or --separator '\\t' if they are one column",
+                    "or --separator to split them, or --separator '\\t' if they are one column [one-column]",
                     record->path, head.separator);
 }
 
@@ -39,13 +40,14 @@ static void warn_of_points(const trm_input_table *self, trm_attempt *attempt, ui
     if (!decimal && own->head.doubtful & trm_column_bit(column))
         trm_warning(&attempt->task,
                     "field %u of input '%s' has numbers like 1.250, whose point counts as a decimal point: "
-                    "confirm that with --decimal . or read them as thousands with --decimal ,",
+                    "confirm that with --decimal . or read them as thousands with --decimal , [decimal-mark]",
                     column + 1, own->file->path);
     bool like_text_output = own->dialect.separator == '\t' && !own->head.commas;
     if (decimal == ',' && like_text_output && own->head.either & trm_column_bit(column))
         trm_warning(&attempt->task,
                     "input '%s' shows no decimal comma, and numbers like 1.250 in field %u count as "
-                    "thousands: leave out --decimal if it is a job's text output, which has decimal points",
+                    "thousands: leave out --decimal if it is a job's text output, which has decimal points "
+                    "[decimal-mark]",
                     own->file->path, column + 1);
 }
 
@@ -64,7 +66,8 @@ static void warn_of_marks(trm_attempt *attempt, const trm_layout *own, const trm
         trm_warning(
             &attempt->task,
             "input '%s' has decimal commas, unlike '%s', and copied cells keep their marks: if the output "
-            "mixes them, a job with --decimal , takes its 1.250 for 1250, so convert one input first",
+            "mixes them, a job with --decimal , takes its 1.250 for 1250, so convert one input first "
+            "[decimal-mark]",
             commas->file->path, points->file->path);
 }
 
@@ -74,23 +77,25 @@ void trm_input_table_warn(const trm_input_table *self, trm_attempt *attempt, con
     if (!first->file || !own->file)
         return;
     if (self->overruled)
-        trm_warning(
-            &attempt->task,
-            "%u means the column of that name in input '%s', not the one at that position, which is '%.*s'",
-            self->overruled, first->file->path, trm_shown_len(first->names.field[self->overruled - 1].len),
-            first->names.field[self->overruled - 1].data);
+        trm_warning(&attempt->task,
+                    "%u means the column of that name in input '%s', not the one at that position, which is "
+                    "'%.*s' [column-name]",
+                    self->overruled, first->file->path,
+                    trm_shown_len(first->names.field[self->overruled - 1].len),
+                    first->names.field[self->overruled - 1].data);
     if (self->renames)
         trm_warning(&attempt->task,
                     "the inputs have different column names, and were matched by position: '%s' has "
-                    "\"%.200s\", but '%s' has \"%.200s\"",
+                    "\"%.200s\", but '%s' has \"%.200s\" [columns-by-position]",
                     first->file->path, first->header, own->file->path, own->header);
     if (own->head.hides_row)
         trm_warning(&attempt->task,
                     "input '%s' begins with a comment that has the fields of a row: if it is one, move it "
-                    "below another row",
+                    "below another row [comment-or-row]",
                     own->file->path);
     if (own->head.begins_with_note && !(self->rules->reading & TRM_READ_NOTES))
-        trm_warning(&attempt->task, "the comments at the start of input '%s' were left out", own->file->path);
+        trm_warning(&attempt->task, "the comments at the start of input '%s' were left out [comments]",
+                    own->file->path);
     bool copies_cells = attempt->job->out[0].format == TRM_RECORDS && !attempt->job->in[record->source].fold;
     for (unsigned source = 0; copies_cells && source < attempt->shape->sources; source++)
         warn_of_marks(attempt, own, &attempt->tables->of[source].first);

@@ -1,0 +1,90 @@
+#include "jobs/model/warning_names.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define COUNT(array) (sizeof(array) / sizeof(array)[0])
+
+static const struct {
+    const char *name;
+    trm_warning_class of;
+    const char *meaning;
+} names[] = {
+    {"bad-records", TRM_WARNING_LEFT_OUT, "--skip-bad-records skipped records."},
+    {"background-killed", TRM_WARNING_LEFT_OUT,
+     "A command left processes in the background, which were killed."},
+    {"comments", TRM_WARNING_LEFT_OUT, "Comments or empty rows were left out."},
+    {"escaped-text", TRM_WARNING_LEFT_OUT, "A newline or a tab in a column was written as an escape."},
+    {"lost-metadata", TRM_WARNING_LEFT_OUT,
+     "The result lacks coordinates, units or a calendar of the input."},
+    {"missing-values", TRM_WARNING_LEFT_OUT, "Rows with a missing value were left out."},
+    {"other-arrays", TRM_WARNING_LEFT_OUT, "Only some of a file's arrays were read."},
+    {"repeated-header", TRM_WARNING_LEFT_OUT, "Lines that repeat the header were left out."},
+    {"rounded", TRM_WARNING_LEFT_OUT, "Numbers had more digits than a double holds."},
+    {"unfinished-input", TRM_WARNING_LEFT_OUT,
+     "A directory of the inputs held an unfinished job's output, which was skipped."},
+
+    {"axis-direction", TRM_WARNING_GUESS, "An axis ascends in one input, and descends in another."},
+    {"binary-input", TRM_WARNING_GUESS, "A file of a known binary format was read as plain bytes."},
+    {"column-name", TRM_WARNING_GUESS, "A number or a letter was taken as a column's name."},
+    {"column-types", TRM_WARNING_GUESS, "A column has different types in different files."},
+    {"columns-by-position", TRM_WARNING_GUESS, "Files with different column names were matched by position."},
+    {"comment-or-row", TRM_WARNING_GUESS, "A line could be a comment or a row."},
+    {"decimal-mark", TRM_WARNING_GUESS, "A point or a comma in a number could be read in two ways."},
+    {"grids-differ", TRM_WARNING_GUESS, "The inputs' coordinates differ, or one input lacks them."},
+    {"header-as-data", TRM_WARNING_GUESS, "A line that looks like a header was taken for data."},
+    {"join-column", TRM_WARNING_GUESS, "join chose between two columns that could be the key."},
+    {"json-as-table", TRM_WARNING_GUESS, "JSON was read as a table."},
+    {"mixed-outputs", TRM_WARNING_GUESS, "Several outputs of one job were read as one input."},
+    {"no-matches", TRM_WARNING_GUESS, "No key of a join matched."},
+    {"no-weights", TRM_WARNING_GUESS, "A mean over cells of different sizes has no weights."},
+    {"not-compared", TRM_WARNING_GUESS, "Coordinates or overlaps of the inputs could not be checked."},
+    {"not-numbers", TRM_WARNING_GUESS, "Text stood where numbers were expected, or numbers among text."},
+    {"one-column", TRM_WARNING_GUESS, "A file with separators was read as one column."},
+    {"overlap", TRM_WARNING_GUESS, "Inputs overlap, so values may count twice."},
+    {"pattern-syntax", TRM_WARNING_GUESS, "A pattern of grep has syntax that POSIX reads in another way."},
+    {"unused-format", TRM_WARNING_GUESS, "--file-format matched no input."},
+
+    {"changed-file", TRM_WARNING_STALE, "A file that a command names has changed since work was saved."},
+    {"changed-variable", TRM_WARNING_STALE,
+     "A variable that a command uses has changed since work was saved."},
+    {"grown-input", TRM_WARNING_STALE, "A resumed job reads only what its inputs held when it began."},
+    {"old-result", TRM_WARNING_STALE, "An earlier release made the result by other rules."},
+
+    {"kernel", TRM_WARNING_OTHER, "Your kernel called trm_warning without a name."},
+    {"emit-in-reduce", TRM_WARNING_OTHER, "A kernel's setup or cleanup also emitted in the reduce tasks."},
+    {"row-types", TRM_WARNING_OTHER, "A kernel wrote bytes that do not seem to fit their declared row."},
+    {"same-column-names", TRM_WARNING_OTHER, "The output has two columns of one name."},
+    {"more-warnings", TRM_WARNING_OTHER, "There were too many kinds of warnings to keep them all."},
+
+    {"unrecorded", TRM_WARNING_UNKNOWN_PAST,
+     "Release 0.3.0 or earlier worked on the result, so its warnings are not known."},
+
+    {"slow-join", TRM_WARNING_ADVICE, "Another way of joining may be faster."},
+};
+
+trm_warning_class trm_warning_class_of(const char *name)
+{
+    for (size_t i = 0; i < COUNT(names); i++)
+        if (strcmp(names[i].name, name) == 0)
+            return names[i].of;
+    return TRM_WARNING_OTHER;
+}
+
+void trm_warning_names_print(void)
+{
+    static const char *const headings[] = {
+        [TRM_WARNING_LEFT_OUT] = "Data was left out or changed",
+        [TRM_WARNING_GUESS] = "A reading was guessed, or is in doubt",
+        [TRM_WARNING_STALE] = "The result may be stale",
+        [TRM_WARNING_OTHER] = "Others",
+        [TRM_WARNING_UNKNOWN_PAST] = "Mentioned only by --strict",
+        [TRM_WARNING_ADVICE] = "Advice, which --strict accepts",
+    };
+    for (size_t of = 0; of < COUNT(headings); of++) {
+        printf("%s%s:\n\n", of ? "\n" : "", headings[of]);
+        for (size_t i = 0; i < COUNT(names); i++)
+            if (names[i].of == of)
+                printf("    %-20s %s\n", names[i].name, names[i].meaning);
+    }
+}

@@ -1,0 +1,20 @@
+"""warning_names.py SOURCE TABLE: prints the product's warnings without a name of the table, and its unused names."""
+import re
+import sys
+from pathlib import Path
+
+CALL = re.compile(r"^\s+(?:trm_warning|trm_warn_named|trm_warnings_addf)\((.*?)\);$", re.S | re.M)
+source = Path(sys.argv[1])
+names = set(re.findall(r"^    (\S+)", Path(sys.argv[2]).read_text(), re.M))
+unused = names - {"kernel", "more-warnings"}
+for makefile in source.glob("*/Makefile.inc"):
+    if makefile.parent.name == "tests":
+        continue
+    for path in makefile.parent.rglob("*.[ch]"):
+        for call in CALL.findall(path.read_text()):
+            found = set(re.findall(r' \[([a-z0-9-]+)\]"', re.sub(r'(?<!\\)"\s+"', "", call)))
+            unused -= found
+            if not found or found - names:
+                print(f"{path.name}: no name of the table: {call[:80]}")
+for name in sorted(unused):
+    print(f"unused: {name}")
