@@ -41,6 +41,11 @@ trm_status trm_old_defaults_check(trm_err *err)
                        selected_release());
 }
 
+bool trm_old_defaults_precede_0_3(void)
+{
+    return selects("0.1") || selects("0.2");
+}
+
 bool trm_old_default_is_on(trm_old_default which)
 {
     assert(which < TRM_OLD_DEFAULTS && !trm_old_defaults[which].param);

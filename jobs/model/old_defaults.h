@@ -34,6 +34,9 @@ extern const trm_old_default_row trm_old_defaults[TRM_OLD_DEFAULTS];
 /* Returns TRM_EUSAGE if the variable names no release. */
 trm_status trm_old_defaults_check(trm_err *err);
 
+/* Whether the variable selects 0.2 or 0.1, which had the same rules where 0.3 changed them. */
+bool trm_old_defaults_precede_0_3(void);
+
 /* Reads the user's environment, so a rank must have unpacked it (runtime/host/environment.h). */
 bool trm_old_default_is_on(trm_old_default which);
 
