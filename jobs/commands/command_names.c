@@ -239,6 +239,8 @@ static void take_operand(walk *self, const word *one)
 /* Takes the argument of `sh -c`. Its spelling keeps what is known around a part that is not. */
 static void take_code(walk *self, const word *code)
 {
+    if (!self->finder->is_thorough && !strpbrk(code->value.is, " /")) /* as in `grep bash -c FILE` */
+        take_name(self, code, TRM_USE_UNKNOWN, ARGUMENT);
     bool has_other_value = !code->value.is_unknown && strcmp(code->spelling, code->value.is) != 0;
     if (!has_other_value || self->finder->is_thorough)
         read_inner(self, code->spelling, strlen(code->spelling));
@@ -293,6 +295,26 @@ static bool is_intricate(const char *spelling, bool has_quoted_blank)
     return has_quoted_blank && strcspn(spelling, " ") < strcspn(spelling, "$/");
 }
 
+static bool may_hold_commands(const walk *self, const trm_word_part *part)
+{
+    if (part->kind == TRM_WORD_TEXT)
+        return false;
+    if (part->kind == TRM_WORD_COMMAND || (part->kind == TRM_WORD_SUM && self->finder->is_thorough))
+        return true;
+    return memchr(part->inner, '`', part->inner_len) || memmem(part->inner, part->inner_len, "$(", 2);
+}
+
+/* A variable loses its quotes too, as in ${D:-"d"}. */
+static void spell(char *out, const trm_word_part *part)
+{
+    bool is_pwd = part->kind == TRM_WORD_COMMAND && begins_with(part->at, "$(pwd)");
+    const char *text = is_pwd ? "${PWD}" : part->at;
+    for (size_t i = 0; i < part->len; i++)
+        if (part->kind != TRM_WORD_VARIABLE || !strchr("\"'", text[i]))
+            *out++ = text[i];
+    *out = 0;
+}
+
 /* `spelling` has room for the token and a NUL. */
 static void read_word(const walk *self, word *out, char *spelling, trm_word_parts *parts)
 {
@@ -301,12 +323,10 @@ static void read_word(const walk *self, word *out, char *spelling, trm_word_part
     out->may_be_code = false;
     *spelling = 0;
     trm_shell_text_set(&out->value, "");
-    for (trm_word_part part; trm_word_parts_next(parts, &part); spelling += part.len) {
-        bool is_pwd = part.kind == TRM_WORD_COMMAND && begins_with(part.at, "$(pwd)");
-        memcpy(spelling, is_pwd ? "${PWD}" : part.at, part.len);
-        spelling[part.len] = 0;
+    for (trm_word_part part; trm_word_parts_next(parts, &part); spelling += strlen(spelling)) {
+        spell(spelling, &part);
         trm_shell_scope_expand(&self->scope, &out->value, &part);
-        if (part.kind == TRM_WORD_COMMAND || (part.kind == TRM_WORD_SUM && self->finder->is_thorough))
+        if (may_hold_commands(self, &part))
             read_inner(self, part.inner, part.inner_len);
         if (part.kind == TRM_WORD_TEXT && part.is_quoted) {
             out->may_be_code |= strpbrk(spelling, SHELL_BETWEEN "$`~'\"") != NULL;

@@ -117,6 +117,15 @@ static size_t copy_name(char name[NAME_BYTES], const char *text, size_t text_len
     return len;
 }
 
+static bool is_set(const trm_shell_scope *self, const char *name)
+{
+    for (const trm_shell_scope *scope = self; scope; scope = scope->outer)
+        for (unsigned i = 0; i < scope->assignments; i++)
+            if (trm_variable_is(scope->assigned[i].entry, name))
+                return true;
+    return self->finder->lookup(self->finder->context, name) != NULL;
+}
+
 void trm_shell_scope_assign(trm_shell_scope *self, const trm_shell_text *word, bool certain)
 {
     char name[NAME_BYTES];
@@ -127,7 +136,7 @@ void trm_shell_scope_assign(trm_shell_scope *self, const trm_shell_text *word, b
     if (!entry)
         return;
     self->assigned[self->assignments].entry = entry;
-    self->assigned[self->assignments].is_unknown = word->is_unknown || !certain;
+    self->assigned[self->assignments].is_unknown = word->is_unknown || (!certain && is_set(self, name));
     self->assigned[self->assignments++].is_intricate = word->is_intricate || strchr(entry + len + 1, '=');
 }
 
@@ -175,7 +184,9 @@ static void append_variable(const trm_shell_scope *self, trm_shell_text *word, c
         return;
     }
     word->is_intricate |= value != NULL;
-    trm_shell_text_append(word, part->inner + len + 2, part->inner_len - len - 2);
+    for (size_t i = len + 2; i < part->inner_len; i++)
+        if (!strchr("\"'", part->inner[i]))
+            trm_shell_text_append(word, part->inner + i, 1);
 }
 
 static void append_text(const trm_shell_scope *self, trm_shell_text *word, const trm_word_part *part)

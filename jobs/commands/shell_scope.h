@@ -39,8 +39,8 @@ typedef struct trm_shell_scope {
 void trm_shell_scope_init(trm_shell_scope *self, const trm_name_finder *finder, const trm_shell_scope *outer);
 void trm_shell_scope_close(trm_shell_scope *self);
 
-/* Does nothing unless `word` is NAME=VALUE. One that is not `certain` to be an assignment leaves the value,
- * but makes it a guess. */
+/* Does nothing unless `word` is NAME=VALUE. One that is not `certain` to be an assignment leaves an earlier
+ * value, but makes it a guess. */
 void trm_shell_scope_assign(trm_shell_scope *self, const trm_shell_text *word, bool certain);
 /* Lets the environment win over the assignments from number `first` on. */
 void trm_shell_scope_doubt(trm_shell_scope *self, unsigned first);

@@ -16,6 +16,8 @@ refuses|d/y.sh|sh -ec 'cd d; sh y.sh'
 refuses|d/r.sh|D=d; sh $D/r.sh
 refuses|d2/r.sh|sh ${NOPE:-d2}/r.sh
 refuses|d/in.sh|echo "$(cd d && sh in.sh)"
+refuses|d3/r.sh|sh ${NOPE:-"d3"}/r.sh
+refuses|d/or.sh|echo ${NOPE:-$(cd d; sh or.sh)}
 refuses|bin/tool|tool
 warns|lg/a.log|cd lg; sh a.log
 warns|d/a b|cd d; sh 'a b'
@@ -66,6 +68,15 @@ case_map_notices_every_edit() {
         fi
         holds out/part-00000 'old\n'
     done 3<rows
+}
+
+case_map_follows_a_variable_that_a_wrapper_sets() {
+    echo x >in
+    edit d/r.sh old
+    set -- trireme run --map "nohup env X=d sh -c 'sh \$X/r.sh'" in -o out
+    exits 0 "$@"
+    edit d/r.sh newer
+    exits 3 "$@"
 }
 
 case_each_notices_every_edit() {

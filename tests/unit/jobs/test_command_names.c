@@ -36,6 +36,8 @@ static void names_are_found_with_their_uses(void **state)
         {"(E=a); E=$(c); sh $E/b", "?a</e/b"},
         {"python3.12 -m a.b; grep -m 1", "<a/b.py<a/b/__main__.py?a.b?1"},
         {"xargs sh -c 'cd a; ./b' c; sh d -c e", "?sh<a/b?c<d?e"},
+        {"echo $(($(cat a) + 1))", "?a?1"},
+        {"grep bash -c a", "?bash?a"},
         {"f() { sh a; }; diff <(sh b) c", "<a<b?c"},
         {"sh <<E\n./a\nE\n./b # c", "<a<b"},
         {"sh -c \"$SELF\"; ./a", "<a"},
