@@ -138,9 +138,11 @@ static void take_module(const walk *self, const word *module)
             *dot = '/';
         trm_shell_text_append(&file, ends[i], strlen(ends[i]));
         if (!file.is_unknown)
-            report(self,
-                   (trm_command_name){
-                       .word = file.is, .path = file.is, .use = TRM_USE_READ, .is_intricate = is_intricate});
+            report(self, (trm_command_name){.word = file.is,
+                                            .path = file.is,
+                                            .use = TRM_USE_READ,
+                                            .is_module = true,
+                                            .is_intricate = is_intricate});
     }
 }
 

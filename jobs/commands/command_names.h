@@ -22,6 +22,7 @@ typedef struct trm_command_name {
     const char *path; /* which need not exist */
     trm_name_use use;
     bool is_direct;    /* the command spells the path out */
+    bool is_module;    /* `word` is the file of Python's -m */
     bool is_pattern;   /* as *.awk, unlike a product or a regular expression */
     bool is_intricate; /* the path rests on a quoted separator, on `pwd` in backquotes, or on a guessed value
                         */

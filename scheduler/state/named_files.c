@@ -8,6 +8,7 @@
 #include "runtime/base/diag.h"
 #include "scheduler/state/state_clear.h"
 
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -22,6 +23,7 @@
 typedef struct survey {
     trm_fs *fs;
     const char *option;
+    const char *command;
     trm_writer found;
     const uint8_t *saved; /* entries to compare with */
     size_t saved_len;
@@ -53,11 +55,45 @@ static bool add_entry(survey *self, const char *kind, const char *word, uint32_t
     return is_saved;
 }
 
+/* Whether 0.3.0 cut `word` out of `command`. It kept a blank after a $ or / and an odd number of quotes, so
+ * it took './prog $OUT' for one word. This is frozen; it is not how a shell reads. */
+static bool was_word_of(const char *command, const char *word)
+{
+    char cut[PATH_MAX];
+    size_t len = 0;
+    bool is_quoted = false;
+    for (const char *at = command;; at++) {
+        cut[len] = 0;
+        bool is_kept = *at == ' ' && is_quoted && strpbrk(cut, "$/");
+        if (len + sizeof "${PWD}" >= sizeof cut) /* too long for a path */
+            len = sizeof cut / 2;
+        if (strncmp(at, "$(pwd)", strlen("$(pwd)")) == 0) {
+            len = (size_t)(stpcpy(cut + len, "${PWD}") - cut);
+            at += strlen("(pwd)");
+        } else if (*at == '"' || *at == '\'') {
+            is_quoted = !is_quoted;
+        } else if (*at == '\\' && at[1]) {
+            cut[len++] = *++at;
+        } else if (is_kept || !strchr(" \t\n`;|&<>()=", *at)) {
+            cut[len++] = *at;
+        } else if (strcmp(cut, word) == 0) {
+            return true;
+        } else if (!*at) {
+            return false;
+        } else {
+            len = 0;
+            is_quoted = false;
+        }
+    }
+}
+
 /* Whether a change makes this another job. These are the files for which 0.3.0 refused: a script that ran
  * with it must not begin to fail, so all others get a warning. For most direct names the job's identity has
  * refused already. */
-static bool is_binding(const trm_command_name *name, const char *real)
+static bool is_binding(const char *command, const trm_command_name *name, const char *real)
 {
+    if (!name->is_pattern && !name->is_module && !was_word_of(command, name->word))
+        return false;
     const char *suffix = strrchr(name->path, '.');
     bool is_log = suffix && strcmp(suffix, ".log") == 0;
     bool is_in_memory = strncmp(name->path, "/dev/", 5) == 0 || strncmp(real, "/dev/", 5) == 0;
@@ -80,7 +116,7 @@ static void take_file(void *context, const trm_command_name *name, const char *r
         content = trm_crc32c(0, bytes, len);
         free(bytes);
     }
-    bool binds = is_binding(name, real);
+    bool binds = is_binding(self->command, name, real);
     if (!add_entry(self, binds ? "file" : "other file", name->word, content))
         return;
     if (binds) {
@@ -114,8 +150,9 @@ static void take_commands(survey *self, const trm_spec *spec, bool with_reduce)
         self->option = spec->params[i].name;
         bool of_maps = strcmp(self->option, "map") == 0 || strcmp(self->option, "combine") == 0;
         bool counts = of_maps || (with_reduce && strcmp(self->option, "reduce") == 0);
-        if (counts && spec->params[i].value)
-            trm_command_files_visit(spec->params[i].value, &visitor);
+        self->command = spec->params[i].value;
+        if (counts && self->command)
+            trm_command_files_visit(self->command, &visitor);
     }
 }
 

@@ -22,6 +22,7 @@ refuses|bin/tool|tool
 warns|lg/a.log|cd lg; sh a.log
 warns|d/a b|cd d; sh 'a b'
 warns|c.sh|sh -c "$CODE"
+warns|d/glued.sh|export D=d; sh -c '/bin/sh $D/glued.sh'
 warns|n=1|sh n=1
 warns|back.sh|sh `pwd`/back.sh
 END
