@@ -8,13 +8,14 @@
 #include <ctype.h>
 #include <stdlib.h>
 
-#define DEPTH_MAX 8u    /* of subshells, and of commands within words */
-#define INNER_MAX 1024u /* commands within words, in all: a variable may hold itself */
+#define DEPTH_MAX 8u       /* of subshells, and of commands within words */
+#define INNER_MAX 1024u    /* commands within words, in all: a variable may hold itself */
+#define DIRECTORIES_MAX 8u /* of a variable such as PYTHONPATH */
 #define PROGRAMS_MAX 4096u
 #define NOT_IN_PATH UINT64_MAX
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
 
-typedef enum role { ARGUMENT, PROGRAM, SCRIPT, DIRECTORY, OUTPUT, CODE, MODULE } role;
+typedef enum role { ARGUMENT, PROGRAM, SCRIPT, DIRECTORY, OUTPUT, CODE, MODULE, JOINED_MODULE } role;
 typedef enum language { OTHER, SHELL, PYTHON } language;
 
 /* One shell on its way through a script. */
@@ -26,6 +27,7 @@ typedef struct walk {
     role next;                        /* of the next word that is no option */
     language options;                 /* whose options may follow */
     bool may_be_skipped;              /* the command depends on a condition */
+    bool has_branched;                /* so may all later commands */
     bool is_expanded;                 /* the script is the value of a word, not its spelling */
     unsigned first_assignment;        /* of the command */
 } walk;
@@ -69,6 +71,29 @@ static void report(const walk *self, trm_command_name name)
     name.is_pattern = (strstr(given, "*.") || strstr(given, "/*")) && !strstr(given, ".*");
     name.is_intricate |= self->is_expanded || path.is_intricate || strchr(name.word, '=');
     self->finder->found(self->finder->context, &name);
+    /* In `mkdir d && cd d && ../prog`, the long path does not exist yet. */
+    if (!self->scope.has_moved || !trm_shell_text_shorten(&path) || !path.len)
+        return;
+    name.is_intricate = true;
+    if (!trm_name_finder_skips(self->finder, path.is))
+        self->finder->found(self->finder->context, &name);
+}
+
+/* Reports `file` in each of `dirs`, which has colons between them and may be NULL. */
+static void report_in_each(const walk *self, const char *dirs, const char *file)
+{
+    for (unsigned i = 0; dirs && *dirs && i < DIRECTORIES_MAX; i++) {
+        trm_shell_text path;
+        size_t len = strcspn(dirs, ":");
+        trm_shell_text_set(&path, "");
+        trm_shell_text_append(&path, dirs, len);
+        trm_shell_text_append(&path, "/", len > 0);
+        trm_shell_text_append(&path, file, strlen(file));
+        if (!path.is_unknown)
+            report(self, (trm_command_name){
+                             .word = file, .path = path.is, .use = TRM_USE_READ, .is_intricate = true});
+        dirs += len + (dirs[len] == ':');
+    }
 }
 
 static uint64_t hash_of(const char *text)
@@ -117,6 +142,8 @@ static void take_name(const walk *self, const word *one, trm_name_use use, role 
     name.is_direct = !self->scope.has_moved && strcmp(name.word, name.path) == 0;
     if (!is_bare || as != PROGRAM || is_thorough)
         report(self, name);
+    if (is_bare && as == PROGRAM)
+        report_in_each(self, trm_shell_scope_assigned(&self->scope, "PATH"), name.path);
     bool may_run = as != ARGUMENT || (is_thorough && use != TRM_USE_WRITTEN);
     if (!is_bare || !may_run || !find_program(self->finder, path, name.path))
         return;
@@ -130,19 +157,24 @@ static void take_name(const walk *self, const word *one, trm_name_use use, role 
 static void take_module(const walk *self, const word *module)
 {
     static const char *const ends[] = {".py", "/__main__.py"};
-    bool is_intricate = strcmp(module->spelling, module->value.is) != 0;
+    bool is_intricate = self->next == JOINED_MODULE || strcmp(module->spelling, module->value.is) != 0;
+    const char *dirs = trm_shell_scope_assigned(&self->scope, "PYTHONPATH");
+    if (!dirs)
+        dirs = self->finder->lookup(self->finder->context, "PYTHONPATH");
     for (size_t i = 0; i < COUNT(ends); i++) {
         trm_shell_text file;
         trm_shell_text_copy(&file, &module->value);
         for (char *dot = file.is; (dot = strchr(dot, '.'));)
             *dot = '/';
         trm_shell_text_append(&file, ends[i], strlen(ends[i]));
-        if (!file.is_unknown)
-            report(self, (trm_command_name){.word = file.is,
-                                            .path = file.is,
-                                            .use = TRM_USE_READ,
-                                            .is_module = true,
-                                            .is_intricate = is_intricate});
+        if (file.is_unknown)
+            continue;
+        report_in_each(self, dirs, file.is);
+        report(self, (trm_command_name){.word = file.is,
+                                        .path = file.is,
+                                        .use = TRM_USE_READ,
+                                        .is_module = true,
+                                        .is_intricate = is_intricate});
     }
 }
 
@@ -190,7 +222,7 @@ static known_program about_program(const char *path)
         {"then", PROGRAM, OTHER},     {"elif", PROGRAM, OTHER},    {"else", PROGRAM, OTHER},
         {"while", PROGRAM, OTHER},    {"until", PROGRAM, OTHER},   {"do", PROGRAM, OTHER},
         {"!", PROGRAM, OTHER},        {"{", PROGRAM, OTHER},       {"cd", DIRECTORY, OTHER},
-        {"tee", OUTPUT, OTHER}};
+        {"eval", PROGRAM, OTHER},     {"tee", OUTPUT, OTHER}};
     const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
     size_t len = strcspn(name, "0123456789");
     for (const known_program *at = programs; at < programs + COUNT(programs); at++)
@@ -208,6 +240,8 @@ static void take_option(walk *self, const char *option)
         self->next = CODE;
     else if ((self->options == PYTHON || self->finder->is_thorough) && strcmp(option, "-m") == 0)
         self->next = MODULE;
+    else if (self->options == PYTHON && strcmp(option + 1 + strspn(option + 1, "BEIOPSbqsu"), "m") == 0)
+        self->next = JOINED_MODULE; /* as in -um */
 }
 
 /* For assignments that may not hold for the next words, as in `D=d prog $D` and `test && D=d`. Stored farms
@@ -230,12 +264,20 @@ static void take_operand(walk *self, const word *one)
         take_name(self, one, TRM_USE_READ, self->next);
         self->next = program.next;
         doubt_assignments(self);
-        self->may_be_skipped |= strcmp(text, "then") == 0 || strcmp(text, "else") == 0;
+        self->has_branched |= strcmp(text, "then") == 0 || strcmp(text, "case") == 0;
     }
     if (self->finder->is_thorough && program.next == OUTPUT)
         self->next = OUTPUT;
     if (program.options != OTHER || (self->options == SHELL && strcmp(text, "pipefail") != 0))
         self->options = program.options;
+}
+
+static void read_value(walk *self, const word *code)
+{
+    bool was_expanded = self->is_expanded;
+    self->is_expanded = true;
+    read_inner(self, code->value.is, code->value.len);
+    self->is_expanded = was_expanded;
 }
 
 /* Takes the argument of `sh -c`. Its spelling keeps what is known around a part that is not. */
@@ -246,12 +288,8 @@ static void take_code(walk *self, const word *code)
     bool has_other_value = !code->value.is_unknown && strcmp(code->spelling, code->value.is) != 0;
     if (!has_other_value || self->finder->is_thorough)
         read_inner(self, code->spelling, strlen(code->spelling));
-    if (has_other_value) {
-        bool was_expanded = self->is_expanded;
-        self->is_expanded = true;
-        read_inner(self, code->value.is, code->value.len);
-        self->is_expanded = was_expanded;
-    }
+    if (has_other_value)
+        read_value(self, code);
     self->next = ARGUMENT;
     self->options = OTHER;
 }
@@ -266,6 +304,8 @@ static void take_word(walk *self, const word *one)
     }
     if (self->finder->is_thorough && one->may_be_code && self->next != OUTPUT)
         read_inner(self, one->spelling, strlen(one->spelling));
+    if (self->next == PROGRAM && one->spelling[0] == '$' && strchr(text, ' ')) /* as after RUN='sh job.sh' */
+        read_value(self, one);
     take_settings(self, one);
     if (self->finder->is_thorough && self->next != PROGRAM) /* as in `sudo D=d …` */
         trm_shell_scope_assign(&self->scope, &one->value, false);
@@ -275,13 +315,14 @@ static void take_word(walk *self, const word *one)
         trm_shell_scope_enter(&self->scope, &one->value);
     } else if (self->next == OUTPUT) {
         take_name(self, one, TRM_USE_WRITTEN, ARGUMENT);
-    } else if (self->next == MODULE) { /* or a file, as in `python3 fit.py -m model` */
+    } else if (self->next == MODULE ||
+               self->next == JOINED_MODULE) { /* or a file, as in `python3 fit.py -m model` */
         take_module(self, one);
         take_name(self, one, TRM_USE_UNKNOWN, ARGUMENT);
         self->next = ARGUMENT;
     } else if (self->next == PROGRAM && is_assignment) {
         trm_shell_scope_assign(&self->scope, &one->value, true);
-        if (self->may_be_skipped)
+        if (self->may_be_skipped || self->has_branched)
             doubt_assignments(self);
     } else if (self->next == ARGUMENT || self->options != OTHER || !is_assignment) {
         take_operand(self, one);
@@ -367,6 +408,7 @@ static void begin_command(walk *self, bool may_be_skipped)
 static void begin_walk(walk *self, const trm_name_finder *finder, const walk *outer)
 {
     self->finder = finder;
+    self->has_branched = false;
     self->is_expanded = outer && outer->is_expanded;
     self->depth = self->own_count = 0;
     self->inner_count = &self->own_count;

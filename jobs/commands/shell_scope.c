@@ -42,6 +42,24 @@ void trm_shell_text_copy(trm_shell_text *self, const trm_shell_text *from)
     memcpy(self, from, offsetof(trm_shell_text, is) + from->len + 1);
 }
 
+bool trm_shell_text_shorten(trm_shell_text *self)
+{
+    size_t before = self->len;
+    for (char *up = self->is; (up = strstr(up, "/../"));) {
+        char *name = up, *rest = up + strlen("/../");
+        while (name > self->is && name[-1] != '/')
+            name--;
+        if (name + strspn(name, ".") == up) {
+            up++;
+            continue;
+        }
+        memmove(name, rest, strlen(rest) + 1);
+        self->len -= (size_t)(rest - name);
+        up = self->is;
+    }
+    return self->len < before;
+}
+
 void trm_shell_scope_init(trm_shell_scope *self, const trm_name_finder *finder, const trm_shell_scope *outer)
 {
     self->finder = finder;
@@ -147,6 +165,15 @@ void trm_shell_scope_doubt(trm_shell_scope *self, unsigned first)
         copy_name(name, self->assigned[i].entry, NAME_BYTES);
         self->assigned[i].is_unknown |= self->finder->lookup(self->finder->context, name) != NULL;
     }
+}
+
+const char *trm_shell_scope_assigned(const trm_shell_scope *self, const char *name)
+{
+    for (const trm_shell_scope *scope = self; scope; scope = scope->outer)
+        for (unsigned i = scope->assignments; i-- > 0;)
+            if (trm_variable_is(scope->assigned[i].entry, name))
+                return scope->assigned[i].entry + strlen(name) + 1;
+    return NULL;
 }
 
 /* After an assignment of an unknown value, as in D=$(realpath $D), the best guess is the value before. */

@@ -22,6 +22,9 @@ void trm_shell_text_set(trm_shell_text *self, const char *text);
 void trm_shell_text_copy(trm_shell_text *self, const trm_shell_text *from);
 void trm_shell_text_append(trm_shell_text *self, const char *bytes, size_t len);
 
+/* Removes each "NAME/../" from a path. Returns whether there was one. */
+bool trm_shell_text_shorten(trm_shell_text *self);
+
 /* The directory and the variables of one shell. */
 typedef struct trm_shell_scope {
     const trm_name_finder *finder;
@@ -44,6 +47,8 @@ void trm_shell_scope_close(trm_shell_scope *self);
 void trm_shell_scope_assign(trm_shell_scope *self, const trm_shell_text *word, bool certain);
 /* Lets the environment win over the assignments from number `first` on. */
 void trm_shell_scope_doubt(trm_shell_scope *self, unsigned first);
+/* Returns the known start of the value that the command last gave to a variable, or NULL. */
+const char *trm_shell_scope_assigned(const trm_shell_scope *self, const char *name);
 void trm_shell_scope_enter(trm_shell_scope *self, const trm_shell_text *dir);
 /* Sets `out` to the path that `name` has here. */
 void trm_shell_scope_locate(const trm_shell_scope *self, trm_shell_text *out, const char *name);

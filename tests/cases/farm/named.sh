@@ -24,6 +24,12 @@ warns|d/a b|cd d; sh 'a b'
 warns|c.sh|sh -c "$CODE"
 warns|d/glued.sh|export D=d; sh -c '/bin/sh $D/glued.sh'
 warns|n=1|sh n=1
+warns|up.sh|mkdir -p new/dir && cd new/dir && ../../up.sh
+warns|lib/mod.py|PYTHONPATH=none:lib python3 -B -m mod
+warns|joined.py|python3 -Bum joined
+warns|lib/own|PATH=$PWD/lib:$PATH own
+warns|run.sh|R='sh run'; R=$R.sh; $R
+refuses|d/ev.sh|eval cd d; sh ev.sh
 warns|back.sh|sh `pwd`/back.sh
 END
     [ -z "$memory" ] || echo "warns|$memory/r.sh|sh $memory/r.sh"
@@ -101,6 +107,15 @@ case_a_value_may_be_part_of_a_name() {
     edit b/sim.py newer
     exits 0 "$@"
     holds out/part-00000 'old\nnewer\n'
+}
+
+case_an_assignment_in_a_branch_hides_no_file() {
+    edit d/r.sh old
+    set -- env D=d trireme each -o out --redo-changed 'case {} in b) D=e;; esac; sh $D/r.sh' ::: a
+    exits 0 "$@"
+    edit d/r.sh newer
+    exits 0 "$@"
+    holds out/part-00000 'newer\n'
 }
 
 case_submit_never_reuses_a_result() {
