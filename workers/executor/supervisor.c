@@ -46,6 +46,7 @@ typedef struct child {
     unsigned deaths;     /* consecutive deaths without a finished order */
     uint64_t respawn_ns; /* LIFE_WAITING */
     trm_memory_watch memory;
+    bool starts_capped; /* a predecessor exceeded the limit while it loaded the kernel */
     bool timed_out, over_memory, condemned;
     char why[256];      /* the reason, if condemned */
     trm_pool_died died; /* LIFE_DEAD: to be sent */
@@ -152,7 +153,9 @@ static void reap_child(supervisor *self, unsigned index)
     diagnosis.condemned = at->condemned ? at->why : NULL;
     trm_err err;
     trm_status status = trm_diagnosis_write(&diagnosis, channel_of(self, index), &err);
-    channel_of(self, index)->board.over_memory = at->over_memory;
+    trm_board *board = &channel_of(self, index)->board;
+    board->over_memory = at->over_memory;
+    at->starts_capped |= at->over_memory && board->began_ns && board->task == TRM_IDLE;
     channel_of(self, index)->pid = 0;
     bury(self, index, &err, status);
 }
@@ -213,7 +216,7 @@ static _Noreturn void become_executor(supervisor *self, unsigned index, int outp
         .topology = args->topology,
         .slots = args->slots,
         .grain = (trm_grain)args->spec->bind,
-        .is_watched = self->watches_memory,
+        .is_watched = self->watches_memory && !self->children[index].starts_capped,
         .channels = args->channels,
         .generation = self->children[index].generation,
         .order_fd = args->order_fds[index],

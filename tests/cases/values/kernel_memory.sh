@@ -100,7 +100,7 @@ case_a_kernel_may_count_on_malloc_to_fail() {
 #include <unistd.h>
 TRM_PARAM(bool, gives_up, false, "");
 static char *volatile table;
-static int map(trm_task *task, const trm_record *line)
+static size_t take_table(void)
 {
     size_t bytes = 320 << 20;
     while (!(table = malloc(bytes)))
@@ -109,7 +109,16 @@ static int map(trm_task *task, const trm_record *line)
     if (bytes > 144 << 20)
         pause();
     free(table);
-    trm_emitf(task, "k", 1, "%zu", bytes >> 20);
+    return bytes;
+}
+__attribute__((constructor)) static void load(void)
+{
+    if (getenv("EARLY"))
+        take_table();
+}
+static int map(trm_task *task, const trm_record *line)
+{
+    trm_emitf(task, "k", 1, "%zu", take_table() >> 20);
     return gives_up;
 }
 TRM_JOB(modest, .in = {{.map = map}});
@@ -119,6 +128,7 @@ END
     says 'runs again .* --memory-overcommit off'
     prints 'k\t80\n' "$@" --memory-overcommit off
     never_says 'memory limit'
+    prints 'k\t80\n' env EARLY=1 "$@"
     exits 1 "$@" -p gives-up
     says 'error: .*at its memory limit of 112 MiB .raise --memory'
 }
