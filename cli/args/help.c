@@ -132,6 +132,7 @@ static const struct {
               "\n"
               "Exit status:\n"
               "0\tThere is nothing to run here. Commands may have failed: see `trireme wait`.\n"
+              "1\tThe waiting commands need more time than this allocation has.\n"
               "4\tIt was stopped, or work remains at the time limit.\n"},
     {"queue", "Usage: trireme queue [OPTION]... [ID]...\n"
               "\n"

@@ -586,7 +586,8 @@ static const trm_option options[] = {
      "mpirun and exits with status 5.",
      OF_LAUNCHES},
     {0, "time-left", "TIME", read_duration, IN(time_left_ms), TRM_TIME_LEFT_MS_MIN, 8760 * HOUR_MS,
-     "Time limit for the command, at least 30s [the batch job's remaining time]. Trireme starts no task that "
+     "Time limit for Trireme as a whole, at least 30s [the batch job's remaining time]. Trireme starts no "
+     "task that "
      "cannot finish in time, and stops with exit status 4. Run the same command to resume.",
      OF_LAUNCHES},
     {0, "network", "auto|fast|tcp", read_network, 0, 0, 0,

@@ -2,6 +2,10 @@
 
 #include "cli/args/sbatch_options.h"
 
+#include "jobs/model/params.h"
+
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,14 +18,27 @@ static trm_status read_plain(void *target, const trm_option *option, const char 
     return TRM_OK;
 }
 
+/* Slurm knows no units, and counts in minutes. */
+static trm_status read_time(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    enum { MINUTE_MS = 60000 };
+    trm_sbatch_arguments *self = target;
+    uint64_t ms;
+    if (strpbrk(value, "smhd") && trm_parse_duration_ms(value, &ms) && ms) {
+        snprintf(self->minutes, sizeof self->minutes, "%" PRIu64, (ms - 1) / MINUTE_MS + 1);
+        value = self->minutes;
+    }
+    return read_plain(target, option, value, err);
+}
+
 /* An option has no letter if `trireme run` uses it. */
 const trm_option trm_sbatch_options[TRM_SBATCH_OPTIONS_COUNT] = {
     [TRM_SBATCH_NODES] = {'N', "nodes", "N", read_plain, .help = "Number of hosts [1]."},
     [TRM_SBATCH_CPUS] = {'c', "cpus-per-task", "N", read_plain,
                          .help = "Cores per host, or per rank with -n [the whole host, exclusively]."},
-    [TRM_SBATCH_TIME] =
-        {'t', "time", "TIME", read_plain,
-         .help = "The time limit of one launch [the partition's]. The job resumes in the next one."},
+    [TRM_SBATCH_TIME] = {'t', "time", "TIME", read_time,
+                         .help = "The time limit of one launch, as 1h30m or in Slurm's forms, where a bare "
+                                 "number is minutes [the partition's]. The job resumes in the next one."},
     [TRM_SBATCH_MEMORY] = {0, "mem", "SIZE", read_plain,
                            .help =
                                "Memory per host [all of it; with --cpus-per-task, the partition's default]."},

@@ -22,6 +22,7 @@ enum {
 
 typedef struct trm_sbatch_arguments {
     const char *values[TRM_SBATCH_VALUES_COUNT]; /* borrowed; NULL: not given */
+    char minutes[24];                            /* --time, if it had units */
     bool submit;
     bool is_farm; /* the command is `trireme each` */
     int argc;     /* the command line of `trireme run` or `trireme each` */

@@ -67,4 +67,14 @@ case_all_options_read_a_duration_alike() {
     done
 }
 
+case_sbatch_turns_a_duration_into_minutes() {
+    echo a >in
+    for time in 1h29m1s 90; do trireme sbatch -t $time wordcount in -o out | grep -qx '#SBATCH --time=90'; done
+}
+
+case_test_takes_the_tasks_that_its_help_lists() {
+    seq 1000 >in
+    exits 0 trireme test --tasks 2 wordcount in
+}
+
 run_cases
