@@ -22,7 +22,10 @@ static int map(trm_task *task, const trm_record *line)
     if (!trm_field_try_f64(task, &row->field[1], &one.sum)) {
         if (!trm_field_is_null(&row->field[1]))
             trm_field_f64(task, &row->field[1]); /* fails, and says why */
-        trm_warning(task, "rows with a missing value were left out: \"%.80s\" [missing-values]", line->data);
+        trm_warning(task,
+                    "rows with a missing value were left out: \"%.80s\" (--rule nan=number computes with "
+                    "NaN) [missing-values]",
+                    line->data);
         return 0;
     }
     trm_emit(task, row->field[0].data, row->field[0].len, &one, sizeof one);

@@ -76,7 +76,7 @@ static int setup(trm_task *task)
     const trm_parsed *columns = trm_columns(task, 0);
     splits = columns->count || columns->is_table;
     named = NULL;
-    if (!columns->count && field != whole_line)
+    if (!columns->count && field != whole_line && trm_private_has_rule(task, "column-numbers=names"))
         named = find_named(columns, (trm_field){.data = field, .len = strlen(field)});
     if (named)
         trm_warning(

@@ -1,8 +1,9 @@
-/* What the jobs on tables share; copy it and field_values.h with them. */
+/* What the jobs on tables share; copy it and its two headers with them. */
 #ifndef TRM_KERNELS_FIELDS_H
 #define TRM_KERNELS_FIELDS_H
 
 #include "field_values.h"
+#include "private_calls.h"
 
 #include <strings.h>
 

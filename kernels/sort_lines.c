@@ -25,12 +25,15 @@ typedef struct part {
 static part parts[FIELDS_MAX];
 static unsigned parts_count;
 static bool is_table; /* CSV or --header; other input is sorted exactly as by sort(1) */
+static bool refuses_text;
 
 /* A column may be called n, 2r or 0. */
 static void prefer_name(trm_task *task, part *by, const trm_parsed *header)
 {
     const trm_field *whole = find_named(header, by->text);
     by->named = NULL;
+    if (trm_private_has_rule(task, "column-numbers=positions"))
+        return;
     if (!by->name.len)
         by->named = find_named(header, by->stem);
     if (!whole || !is_same_text(whole, &by->text) || by->stem.len == by->text.len)
@@ -39,10 +42,10 @@ static void prefer_name(trm_task *task, part *by, const trm_parsed *header)
     if (whole->column == 0 && by->text.len == 1 && *by->text.data == 'n')
         return; /* as a letter it means the same column */
     by->numeric = by->general = by->reverse = false;
-    trm_warning(
-        task,
-        "the key %.*s means the column of that name, sorted as text: write %.*s:n for numbers [column-name]",
-        (int)by->text.len, by->text.data, (int)by->text.len, by->text.data);
+    trm_warning(task,
+                "the key %.*s means the column of that name, sorted as text: write %.*s:n for numbers, or "
+                "give --rule column-numbers=positions [column-name]",
+                (int)by->text.len, by->text.data, (int)by->text.len, by->text.data);
 }
 
 /* Where files have types, numbers sort as numbers without a letter. */
@@ -61,6 +64,7 @@ static int setup(trm_task *task)
 {
     const trm_parsed *header = trm_columns(task, 0);
     is_table = header->is_table;
+    refuses_text = trm_private_has_rule(task, "sort-text=bad");
     size_t named = 0;
     for (unsigned i = 0; i < parts_count; i++) {
         prefer_name(task, &parts[i], header);
@@ -103,6 +107,8 @@ static void put_cell(trm_task *task, buffer *made, const part *by, trm_field fie
         trm_add(task, NOT_NUMBERS, 1);
         put_word(made, 0);
     } else {
+        if (refuses_text && field.len)
+            trm_field_number(task, &field); /* fails, and says why */
         put_start(task, made, by, field);
     }
 }

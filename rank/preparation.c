@@ -6,6 +6,7 @@
 #include "jobs/model/kernel_identity.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/epochs.h"
+#include "scheduler/state/saved_rules.h"
 #include "rank/node.h"
 
 #include <inttypes.h>
@@ -55,8 +56,8 @@ static trm_status submit(trm_preparation *self, trm_err *err)
     uint32_t executors = registry->executors < UINT32_MAX ? (uint32_t)registry->executors : UINT32_MAX;
     trm_capacity capacity = {
         .ranks = registry->ranks, .executors = executors, .memory_bytes = registry->executor_memory_bytes};
-    trm_status status =
-        trm_submission_init(&self->submission, self->spec, &registry->metadata, &capacity, err);
+    trm_status status = trm_saved_rules_submit(&self->submission, self->spec, &registry->metadata, &capacity,
+                                               self->platform->fs, err);
     self->submitted = status == TRM_OK;
     if (self->submitted)
         trm_idle_cores_warn(self->spec, registry->executors, self->platform->cores_given);

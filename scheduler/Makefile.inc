@@ -39,6 +39,7 @@ libtrm_la_SOURCES += scheduler/state/part_files.c scheduler/state/part_files.h
 libtrm_la_SOURCES += scheduler/state/replica.c scheduler/state/replica.h
 libtrm_la_SOURCES += scheduler/state/saved_identity.c scheduler/state/saved_identity.h
 libtrm_la_SOURCES += scheduler/state/saved_job.c scheduler/state/saved_job.h
+libtrm_la_SOURCES += scheduler/state/saved_rules.c scheduler/state/saved_rules.h
 libtrm_la_SOURCES += scheduler/state/state_clear.c scheduler/state/state_clear.h
 libtrm_la_SOURCES += scheduler/state/state_dir.c scheduler/state/state_dir.h
 libtrm_la_SOURCES += scheduler/state/state_look.c scheduler/state/state_look.h

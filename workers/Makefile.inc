@@ -77,6 +77,7 @@ libtrm_la_SOURCES += workers/task/attempt.h
 libtrm_la_SOURCES += workers/task/tables/batch_blocks.c workers/task/tables/batch_rows.c
 libtrm_la_SOURCES += workers/task/tables/batch_columns.c workers/task/tables/batch_map.c workers/task/tables/batch_state.c workers/task/tables/batch_state.h
 libtrm_la_SOURCES += workers/task/tables/input_table.c workers/task/tables/input_table.h
+libtrm_la_SOURCES += workers/task/tables/private_calls.c
 libtrm_la_SOURCES += workers/task/tables/table_layout.c workers/task/tables/table_numbers.c workers/task/tables/table_output.c
 libtrm_la_SOURCES += workers/task/tables/table_sources.c workers/task/tables/table_emit.c
 libtrm_la_SOURCES += workers/task/tables/table_warnings.c

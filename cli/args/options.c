@@ -2,6 +2,7 @@
 
 #include "cli/args/options.h"
 
+#include "jobs/model/job_rules.h"
 #include "jobs/model/names.h"
 #include "cli/args/option_values.h"
 #include "cli/args/options_implied.h"
@@ -141,6 +142,12 @@ static trm_status read_off(void *target, const trm_option *option, const char *v
 static trm_status read_allow(void *target, const trm_option *option, const char *value, trm_err *err)
 {
     return trm_warning_policy_allow((trm_warning_policy *)((char *)target + option->at), value, err);
+}
+
+static trm_status read_rule(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_options *self = target;
+    return trm_rules_parse(&self->spec, value, err);
 }
 
 /* NAME=VALUE, or NAME alone for a boolean. */
@@ -447,6 +454,10 @@ static const trm_option options[] = {
     {0, "decimal", "C", read_decimal, 0, 0, 0,
      "The decimal mark of numbers in fields, '.' or ',' [detected]. With it, numbers may have thousands "
      "separators.",
+     OF_KERNELS},
+    {0, "rule", "NAME=VALUE", read_rule, 0, 0, 0,
+     "Choose between two readings of an input, such as nan=number. It can be repeated, and takes lists with "
+     "commas. Warnings name the rule that applies, and compatibility.md lists all.",
      OF_KERNELS},
     {0, "format", "FORMAT", read_format, 0, 0, 0,
      "Write each pair or row as csv, json (an array per line) or spreadsheet [key, tab, value]. spreadsheet "

@@ -2,6 +2,7 @@
 
 #include "cli/develop/trial.h"
 
+#include "jobs/model/job_rules.h"
 #include "jobs/model/names.h"
 #include "jobs/model/total.h"
 #include "runtime/base/diag.h"
@@ -119,6 +120,7 @@ static trm_status prepare(trial *self, trm_err *err)
     self->spec.pack = TRM_PACK_NONE;
     self->spec.skips_max = 0;
     self->env = (trm_executor_env){.fs = trm_fs_posix(),
+                                   .rules = trm_rules_of_new_job(&self->spec, self->kernel.metadata.name),
                                    .spec = &self->spec,
                                    .jobs = self->kernel.jobs,
                                    .data = &self->kernel.data,

@@ -1,5 +1,6 @@
 #include "jobs/model/old_defaults.h"
 
+#include "jobs/model/job_rules.h"
 #include "runtime/host/environment.h"
 
 #include <assert.h>
@@ -37,13 +38,20 @@ trm_status trm_old_defaults_check(trm_err *err)
         return TRM_OK;
     return trm_err_set(err, TRM_EUSAGE,
                        TRM_DEFAULTS_VARIABLE
-                       " is '%.80s': set it to 0.1 for that release's defaults, or unset it",
+                       " is '%.80s': set it to 0.1 or 0.2 for that release's defaults, or unset it",
                        selected_release());
 }
 
 bool trm_old_defaults_precede_0_3(void)
 {
     return selects("0.1") || selects("0.2");
+}
+
+uint32_t trm_old_defaults_rules(void)
+{
+    if (selects("0.1"))
+        return TRM_RULES_OF_0_1;
+    return selects("0.2") ? TRM_RULES_OF_0_2 : 0;
 }
 
 bool trm_old_default_is_on(trm_old_default which)

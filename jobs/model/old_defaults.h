@@ -37,6 +37,9 @@ trm_status trm_old_defaults_check(trm_err *err);
 /* Whether the variable selects 0.2 or 0.1, which had the same rules where 0.3 changed them. */
 bool trm_old_defaults_precede_0_3(void);
 
+/* Returns the rules (job_rules.h) of the release that the variable selects. */
+uint32_t trm_old_defaults_rules(void);
+
 /* Reads the user's environment, so a rank must have unpacked it (runtime/host/environment.h). */
 bool trm_old_default_is_on(trm_old_default which);
 

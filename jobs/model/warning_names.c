@@ -25,6 +25,7 @@ static const struct {
      "A directory of the inputs held an unfinished job's output, which was skipped."},
 
     {"axis-direction", TRM_WARNING_GUESS, "An axis ascends in one input, and descends in another."},
+    {"binary-as-rows", TRM_WARNING_GUESS, "--map got the rows of a binary file, not its bytes."},
     {"binary-input", TRM_WARNING_GUESS, "A file of a known binary format was read as plain bytes."},
     {"column-name", TRM_WARNING_GUESS, "A number or a letter was taken as a column's name."},
     {"column-types", TRM_WARNING_GUESS, "A column has different types in different files."},
@@ -44,12 +45,14 @@ static const struct {
     {"overlap", TRM_WARNING_GUESS, "Inputs overlap, so values may count twice."},
     {"pattern-syntax", TRM_WARNING_GUESS, "A pattern of grep has syntax that POSIX reads in another way."},
     {"unused-format", TRM_WARNING_GUESS, "--file-format matched no input."},
+    {"written-numbers", TRM_WARNING_GUESS,
+     "group wrote decimal commas, or a fourth decimal, to suit its input."},
 
     {"changed-file", TRM_WARNING_STALE, "A file that a command names has changed since work was saved."},
     {"changed-variable", TRM_WARNING_STALE,
      "A variable that a command uses has changed since work was saved."},
     {"grown-input", TRM_WARNING_STALE, "A resumed job reads only what its inputs held when it began."},
-    {"old-result", TRM_WARNING_STALE, "An earlier release made the result by other rules."},
+    {"old-result", TRM_WARNING_STALE, "The stored job has other rules than a new one would have."},
 
     {"kernel", TRM_WARNING_OTHER, "Your kernel called trm_warning without a name."},
     {"emit-in-reduce", TRM_WARNING_OTHER, "A kernel's setup or cleanup also emitted in the reduce tasks."},

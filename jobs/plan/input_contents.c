@@ -1,6 +1,7 @@
 /* Examines the contents of the listed files: trm_inputs_look of inputs.h. */
 #include "jobs/plan/inputs.h"
 
+#include "jobs/model/job_rules.h"
 #include "jobs/plan/input_file.h"
 #include "jobs/plan/typed_sources.h"
 #include "runtime/os/parallel.h"
@@ -18,6 +19,7 @@ typedef struct looking {
     uint32_t stride;
     uint64_t whole_bytes_max;
     uint32_t executors;
+    bool wants_bytes, accepts_bytes;
 } looking;
 
 /* With the delimiter "||", a reader that starts within "|||||" cannot tell where records end. */
@@ -76,6 +78,11 @@ static trm_status look_into_file(void *context, uint32_t index, trm_err *err)
         return trm_inputs_refuse(file->path, errno, err);
     look->examined = true;
     trm_status status = trm_signature_recognise(&look->format, self->spec, file, fd, err);
+    if (!self->wants_bytes && self->accepts_bytes && trm_form_is_text(form->form) &&
+        trm_has_only_bytes(&look->format))
+        look->as_bytes = look->format.signature;
+    if (self->wants_bytes || look->as_bytes)
+        look->format = (trm_recognised){.own = look->format.own};
     if (status == TRM_OK && !(trm_is_recognised(&look->format) && trm_form_is_text(form->form)))
         status = look_at_bytes(self, index, form, fd, err);
     close(fd);
@@ -98,7 +105,9 @@ trm_status trm_inputs_look(trm_plan *plan, const trm_spec *spec, uint64_t whole_
                     .looks = calloc(plan->files_count + 1, sizeof *self.looks),
                     .stride = (plan->files_count + TRM_INPUTS_LOOKS_MAX - 1) / TRM_INPUTS_LOOKS_MAX,
                     .whole_bytes_max = whole_bytes_max,
-                    .executors = executors};
+                    .executors = executors,
+                    .accepts_bytes = trm_rules_accept_bytes(trm_rules_asked(spec), spec),
+                    .wants_bytes = trm_rules_asked(spec) & TRM_RULE_BYTES};
     if (!self.looks)
         return trm_err_set(err, TRM_ENOMEM, "no memory to examine the inputs");
     trm_status status = look_and_decide(&self, err);

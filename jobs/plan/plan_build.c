@@ -1,6 +1,7 @@
 /* Makes a plan: lists the inputs and cuts them into tasks. */
 #include "jobs/plan/plan.h"
 
+#include "jobs/model/job_rules.h"
 #include "jobs/plan/blocks.h"
 #include "jobs/plan/inputs.h"
 #include "jobs/plan/path_tasks.h"
@@ -16,6 +17,7 @@
 
 /* Files up to the split size divided by this can stay whole without unbalancing tasks. */
 #define WHOLE_FILES_A_SPLIT 8u
+#define COMMAND_INPUT_BYTES_MIN 4096u /* a smaller input of --map is always one task */
 
 /* ---- Splitting ------------------------------------------------------------- */
 
@@ -267,13 +269,27 @@ static uint64_t in_whole_records(const trm_plan *self, uint64_t split_bytes)
     return (split_bytes + unit - 1) / unit * unit;
 }
 
-/* Returns the size that --split-size or --tasks asks for; 0 without them. */
-static uint64_t asked_split(const trm_plan *self, const trm_spec *spec)
+/* A small input of --map may be hours of work. Whole files can be shared out without changing the result. */
+static bool shares_small_input(const trm_plan *self, const trm_spec *spec, uint32_t executors)
 {
-    if (spec->split_bytes || !spec->tasks)
+    uint64_t weight = self->bytes + (uint64_t)self->files_count * TRM_PLAN_FILE_COST_BYTES;
+    if (!spec->maps_by_command || spec->records.path || self->bytes < COMMAND_INPUT_BYTES_MIN ||
+        weight >= executors * TRM_SPLIT_BYTES_MIN)
+        return false;
+    return spec->records.file || trm_rules_asked(spec) & TRM_RULE_CUT_SMALL_INPUT;
+}
+
+/* Returns the size that the command line asks for; 0 if it leaves the choice. */
+static uint64_t asked_split(const trm_plan *self, const trm_spec *spec, uint32_t executors)
+{
+    if (spec->split_bytes)
         return spec->split_bytes;
     const trm_record_form *form = &self->source[0].form;
     uint64_t unit = form->form == TRM_FORM_BYTES ? form->size : 1;
+    if (!spec->tasks && shares_small_input(self, spec, executors))
+        return (self->bytes / executors + unit) / unit * unit;
+    if (!spec->tasks)
+        return 0;
     uint64_t units = self->bytes ? (self->bytes - 1) / spec->tasks / unit + 1 : 1;
     return units * unit;
 }
@@ -288,7 +304,7 @@ static uint64_t choose_sizes(trm_plan *self, const trm_spec *spec, const trm_met
     self->partitions = sizes.partitions;
     self->are_maps_capped = sizes.are_maps_capped;
     self->are_partitions_capped = sizes.are_partitions_capped;
-    self->split_bytes = asked_split(self, spec);
+    self->split_bytes = asked_split(self, spec, capacity->executors);
     if (self->split_bytes)
         return UINT64_MAX;
     self->split_bytes = in_whole_records(self, sizes.split_bytes);
@@ -442,8 +458,8 @@ static trm_status plan_input(trm_plan *self, const trm_spec *spec, const trm_met
         return status;
     if (can_cut_all_files(self))
         whole_tasks = choose_sizes(self, spec, metadata, capacity, true);
-    return cut(self, spec, executors, whole_tasks, asked_split(self, spec) ? 0 : TRM_PLAN_FILE_COST_BYTES,
-               err);
+    return cut(self, spec, executors, whole_tasks,
+               asked_split(self, spec, executors) ? 0 : TRM_PLAN_FILE_COST_BYTES, err);
 }
 
 trm_status trm_plan_build_for(trm_plan *self, const trm_spec *spec, const trm_metadata *metadata,

@@ -36,6 +36,17 @@ bool trm_own_format_applies(const trm_own_format *own, const char *path);
 trm_status trm_signature_recognise(trm_recognised *out, const trm_spec *spec, const trm_plan_file *file,
                                    int fd, trm_err *err);
 
+/* Whether no build of Trireme has rows for the file. A command of --map may know the format, and gets its
+ * bytes. */
+static inline bool trm_has_only_bytes(const trm_recognised *self)
+{
+    return self->signature && (!self->signature->module || self->condition == TRM_CONDITION_COMPRESSED);
+}
+
+#define TRM_BYTES_WARNING                                                                                    \
+    "input '%s' is %s, and the job gets its bytes, which tasks may cut at any newline: confirm that with "   \
+    "--rule binary-input=bytes, or keep files whole with --records file"
+
 static inline bool trm_is_recognised(const trm_recognised *self)
 {
     return self->signature || self->own;

@@ -3,6 +3,7 @@
 
 #include "jobs/plan/typed_sources.h"
 
+#include "jobs/model/job_rules.h"
 #include "jobs/plan/module_files.h"
 #include "jobs/plan/stores.h"
 #include "runtime/base/diag.h"
@@ -103,9 +104,25 @@ static trm_status decide_source(trm_plan *plan, uint32_t source, const trm_spec 
             "input '%s' is %s, but '%s' is not: choose one kind with a pattern, or use --records csv "
             "--header if both are tables",
             path, name, plan->files[found.text.first].path);
+    bool expects_rows = spec->columns || spec->header || spec->records.csv || found.has_own ||
+                        spec->rules_given & TRM_RULE_BYTES;
+    if (spec->maps_by_command && !expects_rows)
+        trm_warn_named(
+            "input '%s' is %s, and --map gets its rows as CSV: confirm that with --rule binary-input=rows, "
+            "or give it the file with --rule binary-input=bytes [binary-as-rows]",
+            path, name);
     plan->source[source].typed = found.text.files ? TRM_TYPED_SOME : TRM_TYPED_ALL;
     mark_files(plan, &found, looks, plan->source[source].typed);
     return TRM_OK;
+}
+
+static void warn_of_bytes(const trm_plan *plan, const trm_file_look *looks)
+{
+    uint32_t i = 0;
+    while (i < plan->files_count && !looks[i].as_bytes)
+        i++;
+    if (i < plan->files_count)
+        trm_warn_named(TRM_BYTES_WARNING " [binary-input]", plan->files[i].path, looks[i].as_bytes->name);
 }
 
 static void warn_of_unused_modules(const trm_plan *plan, const trm_spec *spec)
@@ -125,7 +142,10 @@ static void warn_of_unused_modules(const trm_plan *plan, const trm_spec *spec)
 trm_status trm_typed_sources_decide(trm_plan *plan, const trm_spec *spec, const trm_file_look *looks,
                                     trm_err *err)
 {
-    trm_status status = trm_stores_refuse(plan, looks, err);
+    trm_status status = TRM_OK;
+    if (!(trm_rules_asked(spec) & TRM_RULE_BYTES))
+        status = trm_stores_refuse(plan, looks, err);
+    warn_of_bytes(plan, looks);
     for (uint32_t i = 0; i < plan->sources_count + plan->sides_count && status == TRM_OK; i++)
         status = decide_source(plan, i, spec, looks, err);
     if (status == TRM_OK)

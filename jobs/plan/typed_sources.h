@@ -15,6 +15,7 @@
 typedef struct trm_file_look {
     bool examined;
     trm_recognised format;
+    const trm_signature *as_bytes; /* in place of `format`, if the job gets the bytes for want of rows */
 } trm_file_look;
 
 /* Sets `typed` of the sources and their files, and formats_crc. `looks` has one entry per file. Returns

@@ -126,6 +126,7 @@ void trm_hello_decode(trm_hello *self, trm_reader *in)
 void trm_setup_encode_head(const trm_setup *self, trm_writer *out)
 {
     trm_put_u32(out, self->plan_crc);
+    trm_put_u32(out, self->rules);
     trm_put_u32(out, self->split_points_crc);
     trm_put_varint(out, self->ranks);
     trm_put_varint(out, self->hosts);
@@ -170,6 +171,7 @@ trm_status trm_setup_decode(trm_setup *self, trm_reader *in)
 {
     trm_setup found = {0};
     found.plan_crc = trm_get_u32(in);
+    found.rules = trm_get_u32(in);
     found.split_points_crc = trm_get_u32(in);
     if (trm_reader_ok(in) && self->stages.count && found.plan_crc != self->plan_crc)
         return TRM_EJOB;

@@ -55,7 +55,7 @@
 #include "runtime/base/status.h"
 
 #define TRM_WIRE_MAGIC 0x574d5254u /* "TRMW" */
-#define TRM_WIRE_VERSION 27u
+#define TRM_WIRE_VERSION 28u
 #define TRM_WIRE_HEADER_BYTES 28u
 #define TRM_PULSE_MS 200u
 #define TRM_MASTER_PULSE_MS 1000u
@@ -143,6 +143,7 @@ typedef struct trm_peer { /* in SETUP: a rank of the receiver's host, which may 
 /* A frame carries one update of the stages and calls (update.h). A rank answers only the last. */
 typedef struct trm_setup {
     uint32_t plan_crc;
+    uint32_t rules;            /* jobs/model/job_rules.h */
     uint32_t split_points_crc; /* of state_dir/split-points-CRC; 0: no split points (yet) */
     trm_stages stages;
     trm_calls calls;       /* of a driver; from malloc after decoding */

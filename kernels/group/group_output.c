@@ -8,6 +8,7 @@
 static const char *const kind_names[KINDS] = {"sum", "min", "max", "mean", "sd"};
 
 static char separator;
+static bool warned;
 static bool numbers_are_plain; /* they need neither quotes nor another spelling */
 static bool is_special[256];   /* a key with this byte may need quotes */
 
@@ -15,6 +16,7 @@ void group_begin_output(trm_task *task)
 {
     char doubtful[] = "1.125";
     size_t len = strlen(doubtful);
+    warned = false;
     separator = trm_columns(task, 0)->separator;
     numbers_are_plain = trm_spell_number(task, doubtful, len) == len && !isalnum((unsigned char)separator) &&
                         !strchr(".+-", separator);
@@ -120,6 +122,19 @@ static size_t write_plain_row(char *out, const char *key, size_t len, const uint
     return len;
 }
 
+static size_t spell(trm_task *task, char *text, size_t digits)
+{
+    size_t len = trm_spell_number(task, text, digits);
+    if (!warned && (len != digits || memchr(text, ',', len))) {
+        warned = true;
+        trm_warning(task,
+                    "numbers such as %.*s were written so that a job reads them as it reads the input: "
+                    "--rule written-numbers=plain writes a point and no further zero [written-numbers]",
+                    (int)len, text);
+    }
+    return len;
+}
+
 /* `text` has SUM_BYTES for each number. */
 __attribute__((noinline)) static int emit_any_row(trm_task *task, char *text, const char *key, size_t len,
                                                   const uint64_t *value)
@@ -137,7 +152,7 @@ __attribute__((noinline)) static int emit_any_row(trm_task *task, char *text, co
         }
         text += SUM_BYTES;
         size_t digits = write_aggregate(text, it->what, value + it->at);
-        fields[2 + i] = (trm_field){.data = text, .len = trm_spell_number(task, text, digits)};
+        fields[2 + i] = (trm_field){.data = text, .len = spell(task, text, digits)};
     }
     row.len = 0;
     if (plan.keys > 1) { /* the key is already a row */

@@ -3,6 +3,8 @@
  * several. */
 #include "group_table.h"
 
+#include "../private_calls.h"
+
 #include <assert.h>
 
 #define TABLE_BYTES_MIN (4u << 20)
@@ -69,6 +71,7 @@ void group_table_begin(trm_task *task)
 void group_table_end(trm_task *task)
 {
     size_t bytes = plan.words * sizeof *values;
+    uint64_t folded = 0, folded_bytes = 0;
     for (size_t group = 0; !is_bypassed && group < by_text.count; group++) {
         uint64_t *value = values + at_most(group, values_known) * plan.words;
         trm_string key = index_key(&by_text, group);
@@ -76,7 +79,13 @@ void group_table_end(trm_task *task)
             memcpy(value, plan.no_rows, bytes);
         group_compact_fold(value, index_at(&by_text, group));
         trm_emit(task, key.data, key.len, value, bytes);
+        if (*value) { /* its count of rows */
+            folded += *value - 1;
+            folded_bytes += (*value - 1) * (key.len + bytes);
+        }
     }
+    if (folded)
+        trm_private_count_pairs(task, folded, folded_bytes);
     is_bypassed = true;
 }
 

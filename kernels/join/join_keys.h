@@ -12,6 +12,23 @@ static inline bool has_numbers(trm_task *task, unsigned side, uint32_t column)
     return trm_column_content(task, side, column) == TRM_CONTENT_NUMBERS;
 }
 
+static inline bool meets_key(trm_task *task, unsigned side, uint32_t column)
+{
+    uint32_t both[2];
+    both[side] = column;
+    both[!side] = trm_columns(task, !side)->field->column;
+    return trm_private_columns_meet(task, both);
+}
+
+static inline bool prefers_named(trm_task *task, unsigned side, uint32_t named)
+{
+    bool numbers = has_numbers(task, !side, trm_columns(task, !side)->field->column);
+    if (has_numbers(task, side, 0) == numbers || has_numbers(task, side, named) != numbers)
+        return false;
+    /* A column with numbers may have text too, as chromosomes 1 and X. */
+    return !meets_key(task, side, 0) || meets_key(task, side, named);
+}
+
 /* For a side without a parameter, if the other names one column. The first column stays the key, since
  * `parent` of one table often refers to `id` of the other, unless it cannot match, and the column of that
  * name can. */
@@ -19,11 +36,10 @@ static inline void follow_name(trm_task *task, key_columns *self, unsigned side)
 {
     const trm_parsed *own = trm_columns(task, side), *other = trm_columns(task, !side);
     const trm_field *named = find_named(own, *other->field);
-    if (!named || named->column == 0)
+    if (!named || named->column == 0 || trm_private_has_rule(task, "join-column=first"))
         return;
     const trm_field *taken = named, *passed = own->all;
-    bool numbers = has_numbers(task, !side, other->field->column);
-    if (has_numbers(task, side, 0) == numbers || has_numbers(task, side, named->column) != numbers) {
+    if (!prefers_named(task, side, named->column)) {
         taken = own->all;
         passed = named;
     }

@@ -5,6 +5,7 @@
  * key, up to the first tab, and the rest. The rest keeps its tab: reduce gets the very lines that map wrote.
  */
 #define _GNU_SOURCE
+#include "../private_calls.h"
 #include "jobs/commands/child_program.h"
 #include "stream_files.h"
 #include "stream_headers.h"
@@ -47,6 +48,7 @@ static char file[PATH_MAX];      /* the current input file */
 static size_t record_bytes;      /* 0: records have no fixed size */
 static trm_field input_header;   /* without --map: the header that a line may repeat */
 static bool paths;               /* --records path */
+static bool skips_headers;       /* lines that repeat the header are left out */
 static uint64_t files_stamp;     /* hash of sizes and mtimes of the files in `files` */
 
 /* Runs a map ($0) and its combiner ($1). It collects each exit status itself, because the shell reports only
@@ -476,6 +478,7 @@ static void set_variables(trm_task *task)
 static int begin(trm_task *task)
 {
     abandon();
+    skips_headers = trm_private_has_rule(task, "repeated-header=skip");
     begun = awaits_first = warned_of_null = false;
     if (!commands[task->reducing][0])
         return 0;
@@ -533,7 +536,8 @@ static void emit_unless_header(trm_task *task, char *line, size_t len)
     size_t bare = len - mark - (len > mark && line[len - 1] == '\r');
     if (bare == input_header.len && memcmp(line + mark, input_header.data, bare) == 0)
         trm_warning(task,
-                    "the input repeats its header \"%.80s\"; such lines were left out [repeated-header]",
+                    "the input repeats its header \"%.80s\"; such lines were left out: --rule "
+                    "repeated-header=keep makes them rows [repeated-header]",
                     line + mark);
     else
         emit_line(task, line, len);
@@ -564,7 +568,7 @@ static int map_block(trm_task *task, const trm_record *block)
     if (!map[0]) {
         text lines = {.data = block->data, .end = block->len};
         const char *header = current_header(task);
-        if (!schema && has_several_names(header)) {
+        if (!schema && skips_headers && has_several_names(header)) {
             input_header = (trm_field){.data = header, .len = strcspn(header, "\r")};
             take_lines(task, &lines, true, emit_unless_header);
         } else {

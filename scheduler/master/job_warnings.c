@@ -29,7 +29,8 @@ static void warn_of_totals(trm_warnings *out, const trm_exact_total *totals, con
             out,
             "%.0f numeric fields were not wholly numbers, and only their start counted (with g in "
             "place of n, sort reads exponents, and puts missing values first instead of at 0; dates "
-            "like 2025-03-01 need neither) [not-numbers]",
+            "like 2025-03-01 need neither; --rule sort-text=bad makes such rows of a table bad records) "
+            "[not-numbers]",
             not_numbers);
     if (left > 0 && right > 0 && matched == 0)
         trm_warnings_addf(

@@ -710,6 +710,7 @@ static bool send_setup(trm_ranks *self, uint32_t number)
 {
     const trm_table_job *job = self->turn->job;
     trm_setup setup = {.plan_crc = job->identity.plan_crc,
+                       .rules = self->turn->config->submission->rules,
                        .split_points_crc = job->split_points_crc,
                        .stages = job->stages,
                        .calls = job->calls,

@@ -3,9 +3,11 @@
 #include "scheduler/state/named_files.h"
 
 #include "jobs/commands/command_files.h"
+#include "jobs/model/job_rules.h"
 #include "runtime/base/bytes.h"
 #include "runtime/base/crc32c.h"
 #include "runtime/base/diag.h"
+#include "runtime/os/file_calls.h"
 #include "scheduler/state/state_clear.h"
 
 #include <limits.h>
@@ -27,6 +29,8 @@ typedef struct survey {
     trm_writer found;
     const uint8_t *saved; /* entries to compare with */
     size_t saved_len;
+    bool only_warns;
+    int64_t worked_ns; /* when the stored job last wrote its status or its result */
     bool warned, warned_of_file;
     trm_status status;
     trm_err *err;
@@ -100,6 +104,28 @@ static bool is_binding(const char *command, const trm_command_name *name, const 
     return !name->is_direct && !name->is_intricate && !is_log && !is_in_memory;
 }
 
+static int64_t ns_of(struct timespec time)
+{
+    return (int64_t)time.tv_sec * 1000000000 + time.tv_nsec;
+}
+
+static void note_work(survey *self, const char *dir, const char *name)
+{
+    char path[TRM_FS_PATH_BYTES_MAX];
+    struct stat about;
+    if (trm_state_path(path, dir, name, NULL) != TRM_OK)
+        return;
+    TRM_FILE_CALL("stat", path);
+    if (stat(path, &about) == 0 && ns_of(about.st_mtim) > self->worked_ns)
+        self->worked_ns = ns_of(about.st_mtim);
+}
+
+/* An argument that changed while the job ran, and not since, is most likely the command's own output. */
+static bool is_output(const survey *self, const trm_command_name *name, const struct stat *about)
+{
+    return name->use != TRM_USE_READ && ns_of(about->st_ctim) <= self->worked_ns;
+}
+
 static void take_file(void *context, const trm_command_name *name, const char *real, const struct stat *about)
 {
     survey *self = context;
@@ -119,8 +145,10 @@ static void take_file(void *context, const trm_command_name *name, const char *r
     bool binds = is_binding(self->command, name, real);
     if (!add_entry(self, binds ? "file" : "other file", name->word, content))
         return;
-    if (binds) {
-        self->status = trm_err_set(self->err, TRM_EOUTPUT, "'%.400s', which --%s names, has changed",
+    if (binds && !self->only_warns && !is_output(self, name, about)) {
+        self->status = trm_err_set(self->err, TRM_EOUTPUT,
+                                   "'%.400s', which --%s names, has changed (if the command writes it, give "
+                                   "--rule changed-file=warn)",
                                    name->path, self->option);
     } else if (!self->warned_of_file) {
         self->warned_of_file = true;
@@ -202,6 +230,9 @@ trm_status trm_named_files_compare(const trm_spec *spec, const char *state_dir, 
     if (self.status == TRM_OK) {
         self.saved = bytes + HEAD_BYTES;
         self.saved_len = len - HEAD_BYTES - END_BYTES;
+        self.only_warns = trm_rules_asked(spec) & TRM_RULE_WARN_OF_FILES;
+        note_work(&self, state_dir, TRM_STATUS_NAME);
+        note_work(&self, spec->output_dir, TRM_SUCCESS_NAME);
         take_commands(&self, spec, with_reduce);
     }
     trm_writer_close(&self.found);

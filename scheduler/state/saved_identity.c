@@ -2,6 +2,7 @@
 
 #include "scheduler/state/saved_identity.h"
 
+#include "jobs/model/job_rules.h"
 #include "jobs/model/names.h"
 #include "runtime/base/crc32c.h"
 #include "scheduler/state/state_clear.h"
@@ -11,18 +12,21 @@
 
 #define IDENTITY_MAGIC 0x494d5254u /* "TRMI" */
 #define RELEASE_BYTES 32u
+#define VERSION_WITHOUT_RULES 3u
 #define VERSION1_NO_INPUT 3u
 
 void trm_saved_identity_encode(const trm_saved_identity *self, trm_writer *out)
 {
     size_t at = out->len;
     trm_put_u32(out, IDENTITY_MAGIC);
-    trm_put_u32(out, TRM_STATE_VERSION);
+    trm_put_u32(out, self->rules ? TRM_STATE_VERSION : VERSION_WITHOUT_RULES);
     trm_put_string(out, PACKAGE_VERSION);
     trm_put_string(out, self->output_dir);
     trm_identity_encode(&self->identity, out);
     trm_put_u64(out, self->params_hash);
     trm_put_u64(out, self->maps_hash);
+    if (self->rules)
+        trm_put_u32(out, self->rules);
     if (trm_writer_ok(out))
         trm_put_u32(out, trm_crc32c(0, out->data + at, out->len - at));
 }
@@ -54,6 +58,15 @@ static uint64_t series_of(const char *release)
     return major << 32 | (*rest == '.' ? (uint32_t)strtoul(rest + 1, NULL, 10) : 0);
 }
 
+static uint32_t rules_of(const char *release)
+{
+    if (series_of(release) < series_of("0.2"))
+        return TRM_RULES_OF_RELEASE | TRM_RULES_OF_0_1;
+    if (series_of(release) < series_of("0.3"))
+        return TRM_RULES_OF_RELEASE | TRM_RULES_OF_0_2;
+    return 0;
+}
+
 trm_status trm_saved_identity_decode(trm_saved_identity *self, const void *bytes, size_t len, trm_err *err)
 {
     char release[RELEASE_BYTES] = "";
@@ -81,6 +94,7 @@ trm_status trm_saved_identity_decode(trm_saved_identity *self, const void *bytes
         trm_identity_decode(&self->identity, &in);
     self->params_hash = self->version >= 3 ? trm_get_u64(&in) : self->identity.params_hash;
     self->maps_hash = self->version >= 3 ? trm_get_u64(&in) : 0;
+    self->rules = self->version > VERSION_WITHOUT_RULES ? trm_get_u32(&in) : rules_of(release);
     return trm_reader_done(&in) ? TRM_OK : trm_err_set(err, TRM_ECORRUPT, "it is damaged");
 }
 

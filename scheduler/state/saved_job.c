@@ -133,7 +133,8 @@ void trm_saved_job_say_age(const trm_saved_identity *saved, trm_job_age age, boo
 void trm_saved_job_say_cut(const trm_saved_identity *saved, const trm_spec *spec,
                            const trm_submission *submission)
 {
-    if (spec->maps_by_command && submission->plan.tasks == 1 && saved->identity.tasks > 1)
+    if (spec->maps_by_command && !spec->records.file && submission->plan.tasks == 1 &&
+        saved->identity.tasks > 1)
         trm_warn_named(
             "in this output's job the input stays cut into %u pieces, and a new job would keep it "
             "whole: unless --map treats each line alone, remove the output and start again [old-result]",

@@ -11,6 +11,7 @@
 #include "scheduler/state/lock_holder.h"
 #include "scheduler/state/named_files.h"
 #include "scheduler/state/saved_job.h"
+#include "scheduler/state/saved_rules.h"
 #include "scheduler/state/state_clear.h"
 #include "scheduler/state/state_look.h"
 #include "scheduler/state/state_replace.h"
@@ -233,6 +234,8 @@ static trm_status compare(const trm_state_dir *self, const char *dir, const save
         return trm_err_set(err, TRM_EOUTPUT, "the state directory '%.400s' belongs to the output '%.400s'",
                            self->spec->state_dir, saved->file.output_dir);
     trm_status status = trm_saved_job_compare(&saved->file, dir, self->fs, submission, done, age, err);
+    if (status == TRM_OK)
+        status = trm_saved_rules_compare(&saved->file, self->spec, submission, err);
     bool is_replaced = done && self->spec->overwrite && !self->spec->result;
     if (status != TRM_OK || !self->spec->has_commands || is_replaced)
         return status;
@@ -458,7 +461,10 @@ static trm_status decide(trm_state_dir *self, trm_submission *submission, listin
         bool keeps =
             status == TRM_OK &&
             !(success && overwrite && !self->spec->result); /* spec->result: it has yet to be delivered */
+        if (keeps && age == TRM_JOB_CURRENT && !found->names)
+            keeps = trm_saved_rules_bind(&saved->file, self->spec, submission, self->fs);
         if (keeps && age == TRM_JOB_CURRENT) {
+            trm_saved_rules_keep(submission, &saved->file, self->spec);
             trm_saved_job_say_cut(&saved->file, self->spec, submission);
             self->found = success ? TRM_STATE_DONE : TRM_STATE_RESUME;
             return trm_submission_resume(submission, &saved->file.identity, self->fs, self->spec->state_dir,
@@ -522,7 +528,8 @@ static trm_status make_fresh(trm_state_dir *self, const trm_submission *submissi
         sync_names(self->fs, state);
     trm_saved_identity saved = {.identity = submission->identity,
                                 .params_hash = submission->identity.params_hash,
-                                .maps_hash = submission->metadata.maps_hash};
+                                .maps_hash = submission->metadata.maps_hash,
+                                .rules = submission->rules};
     snprintf(saved.output_dir, sizeof saved.output_dir, "%s", self->spec->output_dir);
     return status == TRM_OK ? save_identity(self, &saved, err) : status;
 }
@@ -708,6 +715,7 @@ trm_status trm_state_dir_submission(trm_submission *out, const trm_spec *spec, c
         *out = (trm_submission){.metadata = *metadata,
                                 .plan = plan,
                                 .identity = saved->file.identity,
+                                .rules = saved->file.rules,
                                 .replaces = trm_replace_pending(fs, spec->output_dir)};
     if (status == TRM_OK && !trm_stages_of_plan(&out->stages, &out->plan, metadata)) {
         trm_submission_close(out);

@@ -1,6 +1,7 @@
 /* See submission.h. */
 #include "scheduler/state/submission.h"
 
+#include "jobs/model/job_rules.h"
 #include "jobs/plan/input_file.h"
 #include "runtime/base/diag.h"
 
@@ -40,7 +41,7 @@ static void add_reading(trm_metadata *metadata, const trm_plan *plan)
 trm_status trm_submission_init(trm_submission *self, const trm_spec *spec, const trm_metadata *metadata,
                                const trm_capacity *capacity, trm_err *err)
 {
-    trm_submission made = {.metadata = *metadata};
+    trm_submission made = {.metadata = *metadata, .rules = trm_rules_of_new_job(spec, metadata->name)};
     trm_identity *identity = &made.identity;
     const char *kernel = spec->kernel_path ? spec->kernel_path : ""; /* a standalone job has none */
     if ((size_t)snprintf(identity->kernel, sizeof identity->kernel, "%s", kernel) >= sizeof identity->kernel)
@@ -234,6 +235,8 @@ bool trm_plan_same_inputs(const trm_plan *saved, const trm_plan *now, bool goes_
     if (saved->files_count != files && !may_be_more)
         return differ(err, "the number of input files", saved->files_count, files);
     if (saved->files_count != files)
-        trm_info("ignoring %u input files that were added after the job began", files - saved->files_count);
+        trm_warn_named("ignoring %u input files that were added after the job began; once it has finished, "
+                       "--overwrite reads all [grown-input]",
+                       files - saved->files_count);
     return true;
 }

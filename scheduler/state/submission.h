@@ -11,7 +11,9 @@ typedef struct trm_submission {
     trm_plan plan;
     trm_identity identity;
     trm_stages stages;
-    bool replaces; /* an old result stays until all parts are committed */
+    uint32_t rules;          /* jobs/model/job_rules.h; of a resumed job, the stored ones */
+    bool has_stored_formats; /* the stored rule for binary files gave another plan than the command's */
+    bool replaces;           /* an old result stays until all parts are committed */
 } trm_submission;
 
 /* Plans the job of `spec` and `metadata`. May run on any thread, and is slow on a slow file system. Returns

@@ -21,11 +21,11 @@ static void identity(const uint8_t *bytes, size_t len)
     trm_saved_identity_encode(&found, &again);
     if (!trm_writer_ok(&again) ||
         trm_saved_identity_decode(&read_back, again.data, again.len, &err) != TRM_OK ||
-        strcmp(found.output_dir, read_back.output_dir) != 0 ||
+        strcmp(found.output_dir, read_back.output_dir) != 0 || found.rules != read_back.rules ||
         found.identity.params_hash != read_back.identity.params_hash)
         abort();
     size_t body = len - 12; /* of version 2: all but magic, version and checksum */
-    if (found.version == 2 && memcmp(again.data + again.len - 20 - body, bytes + 8, body) != 0)
+    if (found.version == 2 && memcmp(again.data + again.len - 24 - body, bytes + 8, body) != 0)
         abort();
     trm_writer_close(&again);
 }

@@ -136,6 +136,7 @@ static trm_status job_setup(void *job, trm_pool_setup_msg *setup, trm_err *err)
     self->split_points_crc = setup->split_points_crc;
     self->env.stages = &setup->stages;
     self->env.calls = &setup->calls;
+    self->env.rules = setup->rules;
     self->env.epoch = setup->epoch;
     self->env.host_count = setup->hosts;
     self->env.partition_is_remote = setup->hosts > 1 && setup->ranks ? partition_is_remote : NULL;

@@ -119,6 +119,7 @@ static void find_near(trm_pool_setup_msg *out, const trm_setup *setup)
 trm_status trm_pool_setup(trm_pool *self, const trm_setup *setup, uint64_t epoch)
 {
     self->setup = (trm_pool_setup_msg){.plan_crc = setup->plan_crc,
+                                       .rules = setup->rules,
                                        .split_points_crc = setup->split_points_crc,
                                        .epoch = epoch,
                                        .hosts = setup->hosts,

@@ -22,6 +22,7 @@ void trm_pool_setup_encode(const trm_pool_setup_msg *self, trm_update_mark *sent
 {
     trm_put_u8(out, TRM_POOL_KIND_SETUP);
     trm_put_u32(out, self->plan_crc);
+    trm_put_u32(out, self->rules);
     trm_put_u32(out, self->split_points_crc);
     trm_put_u64(out, self->epoch);
     trm_put_varint(out, self->hosts);
@@ -37,6 +38,7 @@ void trm_pool_setup_encode(const trm_pool_setup_msg *self, trm_update_mark *sent
 static void decode_place(trm_pool_setup_msg *self, trm_reader *in)
 {
     self->plan_crc = trm_get_u32(in);
+    self->rules = trm_get_u32(in);
     self->split_points_crc = trm_get_u32(in);
     self->epoch = trm_get_u64(in);
     self->hosts = (uint32_t)trm_get_varint_max(in, TRM_RANKS_MAX);

@@ -39,6 +39,7 @@ typedef struct trm_pool_ranks { /* [first, end) */
 
 typedef struct trm_pool_setup_msg {
     uint32_t plan_crc;
+    uint32_t rules;
     uint32_t split_points_crc;
     uint64_t epoch;
     trm_stages stages;

@@ -2,6 +2,7 @@
 #include "workers/input/file_head.h"
 
 #include "jobs/plan/record_begins.h"
+#include "runtime/base/crc32c.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -9,9 +10,9 @@
 
 #define HEAD_BYTES (32u << 10)
 #define HEAD_BYTES_MAX (16u << 20)
-#define COUNTED_BYTES_MAX (1u << 30) /* how far lines are counted for a message */
-#define SEPARATOR_ROWS 20u           /* rows that decide the separator */
-#define NUMBER_ROWS 200u             /* rows that are searched for decimal commas */
+#define COUNTED_BYTES_MAX (1u << 30)  /* how far lines are counted for a message */
+#define SEPARATOR_ROWS 20u            /* rows that decide the separator */
+#define NUMBER_ROWS TRM_SURVEYED_ROWS /* rows that are searched for decimal commas */
 
 typedef struct lines {
     const char *at, *end;
@@ -135,6 +136,7 @@ typedef struct spellings {
     uint64_t either;       /* 1.125 */
     uint64_t padded;       /* 1.250 */
     uint64_t whole;        /* 900 */
+    bool grouped;          /* some column has 1.002,50, which is hardly a list */
 } spellings;
 
 static void add_spelling(spellings *self, trm_field number, uint64_t bit)
@@ -151,6 +153,7 @@ static void add_spelling(spellings *self, trm_field number, uint64_t bit)
         self->whole |= bit;
     } else if (trm_cell_has_decimal_comma(number)) {
         self->comma |= bit;
+        self->grouped |= memchr(number.data, '.', number.len) != NULL;
     }
 }
 
@@ -166,13 +169,15 @@ static void find_commas(trm_file_head *self, const trm_text_rules *rules, lines 
         self->commas = seen.comma & ~seen.point;
     /* Spreadsheets write semicolons where the decimal mark is a comma, and there 1.250 is a whole number. */
     bool semicolons = self->separator == ';';
-    bool only_commas = seen.comma && !seen.point;
+    bool only_commas = seen.comma && !seen.point && !(rules->of_job & TRM_RULE_DECIMAL_POINTS);
     if (semicolons && ((rules->csv && rules->separators[1]) || only_commas))
         self->unsure = ~seen.point;
     else if (only_commas) /* 1,2 may also be a list, so the column itself must look like whole numbers */
         self->unsure = seen.comma | (seen.whole & (seen.padded | ~seen.either));
     self->either = seen.either & ~seen.point;
     self->doubtful = self->either & ~self->unsure;
+    if (only_commas && !semicolons && !seen.grouped)
+        self->tolerated = self->unsure & ~seen.comma;
     if (!semicolons && !seen.comma)
         self->doubtful &= seen.padded & seen.whole; /* a program that writes 1.250 would write 900.000 */
 }
@@ -188,6 +193,12 @@ static bool are_equal(const trm_splitter *one, const trm_splitter *other)
     return one->count > 1;
 }
 
+static void add_to_sample(trm_column_sample *self, const trm_splitter *fields, uint32_t column)
+{
+    if (column < fields->count && fields->field[column].len && self->count < TRM_SURVEYED_ROWS)
+        self->crc[self->count++] = trm_crc32c(0, fields->field[column].data, fields->field[column].len);
+}
+
 static void survey(trm_file_head *self, const trm_text_rules *rules, lines sample, trm_splitter *fields)
 {
     trm_dialect dialect = {self->separator, rules->csv || self->quotes};
@@ -201,6 +212,8 @@ static void survey(trm_file_head *self, const trm_text_rules *rules, lines sampl
             continue;
         if (!self->width)
             self->width = fields->count;
+        if (rules->sample)
+            add_to_sample(rules->sample, fields, rules->surveyed_from);
         for (size_t i = rules->surveyed_from; i < fields->count; i++)
             self->cells[trm_cell_of(fields->field[i])] |= trm_column_bit(i - rules->surveyed_from);
     }

@@ -3,8 +3,16 @@
 #ifndef TRM_WORKERS_FILE_HEAD_H
 #define TRM_WORKERS_FILE_HEAD_H
 
+#include "jobs/model/job_rules.h"
 #include "workers/input/table_cells.h"
 #include "workers/input/text_stream.h"
+
+#define TRM_SURVEYED_ROWS 200u
+
+/* The checksums of the cells of one column that are not empty. */
+typedef struct trm_column_sample {
+    uint32_t count, crc[TRM_SURVEYED_ROWS];
+} trm_column_sample;
 
 /* How one source is read: its trm_source, completed by the command line. All zero: as bytes. */
 typedef struct trm_text_rules {
@@ -16,19 +24,23 @@ typedef struct trm_text_rules {
     bool surveys;           /* set trm_file_head.cells and .width */
     uint32_t surveyed_from; /* the column that bit 0 of .cells stands for */
     uint32_t skip_lines;
+    uint32_t of_job;           /* job_rules.h */
+    bool accepts_bytes;        /* trm_rules_accept_bytes */
+    trm_column_sample *sample; /* if not NULL, a survey fills it from column `surveyed_from` */
 } trm_text_rules;
 
 typedef struct trm_file_head {
-    uint64_t preamble; /* bytes of the lines before the first record: titles, "sep=;", comments, blanks */
-    uint64_t commas;   /* bit N: column N has decimal commas; the last bit stands for all further columns */
-    uint64_t unsure;   /* likewise: a point in column N may separate thousands */
-    bool mirrored;     /* a Matrix Market file that lists one triangle of its matrix */
-    char separator;    /* 0 if the source has no fields */
-    bool quotes;       /* fields may be quoted, although the source is not CSV */
-    bool typed;        /* a format module reads the file */
-    char rival;        /* a separator that fits as well as the comma, or 0 */
-    bool fits;         /* the separator was detected, and every row has it */
-    bool has_notes;    /* TRM_READ_TABLE_NOTES applies */
+    uint64_t preamble;  /* bytes of the lines before the first record: titles, "sep=;", comments, blanks */
+    uint64_t commas;    /* bit N: column N has decimal commas; the last bit stands for all further columns */
+    uint64_t unsure;    /* likewise: a point in column N may separate thousands */
+    uint64_t tolerated; /* those of them that are unsure only for another column, which may hold lists */
+    bool mirrored;      /* a Matrix Market file that lists one triangle of its matrix */
+    char separator;     /* 0 if the source has no fields */
+    bool quotes;        /* fields may be quoted, although the source is not CSV */
+    bool typed;         /* a format module reads the file */
+    char rival;         /* a separator that fits as well as the comma, or 0 */
+    bool fits;          /* the separator was detected, and every row has it */
+    bool has_notes;     /* TRM_READ_TABLE_NOTES applies */
     bool begins_with_note; /* and has put a comment into the preamble of a file without a header */
     bool hides_row;        /* TRM_READ_MARKED_ROWS: a comment of the preamble may also be a row */
     uint64_t either;       /* columns whose points are all like that of 1.250 … */

@@ -416,14 +416,15 @@ static bool is_left_out(trm_record_reader *self)
         if (trm_record_reader_warns(self, TRM_GUESS_ROW))
             trm_warning(self->user,
                         "the line \"%.80s\" of input '%s' has the fields of a row, and was read as one: "
-                        "remove it if it is a comment [comment-or-row]",
+                        "if it is a comment, give --rule marked-rows=skip [comment-or-row]",
                         line.data, record->path);
         return false;
     }
+    const char *remedy = reading_of(self) & TRM_READ_NOTES ? "" : ": --rule empty-rows=keep counts them";
     if (reading & TRM_READ_TABLE_NOTES && line.len && trm_record_reader_warns(self, TRM_GUESS_NOTE))
         trm_warning(self->user,
-                    "comments and empty rows, such as \"%.80s\" in input '%s', were left out [comments]",
-                    line.data, record->path);
+                    "comments and empty rows, such as \"%.80s\" in input '%s', were left out%s [comments]",
+                    line.data, record->path, remedy);
     return true;
 }
 
@@ -432,6 +433,8 @@ static trm_status learn_header(trm_record_reader *self, trm_err *err)
 {
     const char *header;
     if (self->repeated.known || !self->header || !self->lines || !self->rules[self->source].separators)
+        return TRM_OK;
+    if (self->rules[self->source].of_job & TRM_RULE_KEEP_HEADERS)
         return TRM_OK;
     trm_status status = trm_record_reader_header(self, self->plan, self->source, &header, err);
     if (status == TRM_OK && header && !trm_repeated_header_set(&self->repeated, header, self->head.separator))
@@ -454,8 +457,8 @@ static bool repeats_header(trm_record_reader *self)
                     record->path, record->data, (unsigned long long)record->offset);
     else
         trm_warning(self->user,
-                    "input '%s' repeats its header \"%.80s\" at byte %llu; such lines were left out "
-                    "[repeated-header]",
+                    "input '%s' repeats its header \"%.80s\" at byte %llu; such lines were left out: "
+                    "--rule repeated-header=keep makes them rows [repeated-header]",
                     record->path, record->data, (unsigned long long)record->offset);
     return !is_row;
 }

@@ -38,6 +38,7 @@ typedef enum trm_guess {
     TRM_GUESS_NOTE,
     TRM_GUESS_COMMA,
     TRM_GUESS_POINT,
+    TRM_GUESS_DECIMAL_POINT,
     TRM_GUESS_OTHER_HEADER
 } trm_guess;
 

@@ -199,8 +199,13 @@ trm_status trm_record_reader_check_text(trm_record_reader *self, trm_err *err)
     const trm_signature *found = trm_signature_find(self->at, (size_t)(self->end - self->at));
     const char *path = self->record.path, *fields = self->rules[self->source].fields;
     char module[TRM_MODULE_PATH_BYTES];
-    if (!found)
+    if (!found || self->rules[self->source].of_job & TRM_RULE_BYTES)
         return TRM_OK;
+    if (self->rules[self->source].accepts_bytes && (self->stream.compression || !found->module)) {
+        if (self->user)
+            trm_warning(self->user, TRM_BYTES_WARNING " [binary-input]", path, found->name);
+        return TRM_OK;
+    }
     if (self->stream.compression) {
         trm_module_find(module, &(trm_recognised){.signature = found, .condition = TRM_CONDITION_COMPRESSED},
                         path, err);

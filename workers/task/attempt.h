@@ -33,6 +33,7 @@ typedef struct trm_executor_env {
     const char *run_store;                       /* this rank's directory of runs (private, local) */
     uint64_t epoch;                              /* makes attempts' file names unique per launch */
     uint64_t memory_bytes;                       /* of this executor: the stages share it */
+    uint32_t rules;                              /* jobs/model/job_rules.h */
     bool is_bundled;                             /* the kernel needs no memory set aside for it */
     uint32_t executor;
     uint32_t host_count; /* hosts of the job, for the compression policy */

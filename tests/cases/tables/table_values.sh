@@ -33,11 +33,13 @@ case_a_decimal_comma_puts_the_points_of_other_columns_in_doubt() {
     printf 'qty;price\n1.250;2,50\n900;3,10\n' >semicolons
     printf 'qty\tprice\n1.250\t1.002,50\n900\t1\n' >tsv
     printf 'qty,price\n1.250,"2,50"\n900,1\n' >commas
-    for input in '--separator ; semicolons' tsv commas; do
+    for input in '--separator ; semicolons' tsv; do
         # shellcheck disable=SC2086
         exits 1 table group -p sum=qty $input
         says 'may separate thousands'
     done
+    prints 'count,sum_qty\n2,901.25\n' table group -p sum=qty commas # "2,50" may be a list
+    says 'decimal-mark'
     prints 'count;sum_qty\n2;2150\n' table group -p sum=qty --decimal , semicolons
 }
 

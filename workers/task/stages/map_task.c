@@ -144,8 +144,8 @@ static trm_status finish_run(trm_attempt *self, trm_report *report)
     trm_status status = trm_attempt_finish_run(self, &stats, report);
     if (status != TRM_OK)
         return status;
-    value[TRM_COUNTER_MAP_RECORDS_OUT] = stats.records_in;
-    value[TRM_COUNTER_MAP_BYTES_OUT] = stats.bytes_in;
+    value[TRM_COUNTER_MAP_RECORDS_OUT] += stats.records_in;
+    value[TRM_COUNTER_MAP_BYTES_OUT] += stats.bytes_in;
     value[TRM_COUNTER_COMBINE_RECORDS_OUT] = stats.run.records;
     return TRM_OK;
 }

@@ -50,7 +50,8 @@ trm_input_table *trm_attempt_table(trm_attempt *self, unsigned source)
         return table;
     table->source = trm_attempt_source_in_plan(self, source);
     table->rules = &self->reader.rules[table->source];
-    table->prefers_names = prefers_names(&self->job->in[source], self->env->spec);
+    table->prefers_names =
+        !(self->env->rules & TRM_RULE_POSITIONS) && prefers_names(&self->job->in[source], self->env->spec);
     trm_status status = trm_input_table_prepare(table, self, self->job->in[source].fields);
     if (status != TRM_OK)
         trm_attempt_escape(self, status);

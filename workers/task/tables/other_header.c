@@ -43,6 +43,8 @@ bool trm_layout_is_other_header(const trm_layout *self, const char *line)
 
 void trm_layout_warn_of_header(const trm_layout *self, trm_attempt *attempt, const trm_record *record)
 {
+    if (attempt->env->rules & TRM_RULE_KEEP_HEADERS && strcmp(record->data, self->header) == 0)
+        return;
     if (trm_layout_is_other_header(self, record->data) &&
         trm_record_reader_warns(&attempt->reader, TRM_GUESS_OTHER_HEADER))
         trm_warning(&attempt->task,

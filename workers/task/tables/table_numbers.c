@@ -92,6 +92,24 @@ static bool is_comma_separated(const trm_attempt *self)
     return self->reader.head.separator == ',';
 }
 
+/* For a number like 1.250 in a column that is unsure. */
+static bool tolerates_point(trm_attempt *self, const trm_field *field)
+{
+    uint32_t column = field->column;
+    const trm_input_table *table = &self->tables->of[self->reader.record.source];
+    if (table->rearranges && table->own.header && column < table->first.names.count)
+        column = table->order[column];
+    if (field->comma || !(self->reader.head.tolerated & trm_column_bit(column)))
+        return false;
+    if (trm_record_reader_warns(&self->reader, TRM_GUESS_DECIMAL_POINT))
+        trm_warning(&self->task,
+                    "the point of \"%.*s\" in field %u counts as a decimal point, though another field has "
+                    "commas between digits: confirm that with --decimal . or read it as thousands with "
+                    "--decimal , [decimal-mark]",
+                    trm_shown_len(field->len), field->data, field->column + 1);
+    return true;
+}
+
 /* Without --decimal, a comma is a decimal mark only where it cannot separate thousands, or where other
  * numbers of its column show that. */
 static bool guess(trm_attempt *self, trm_writer *out, const trm_field *field, trm_field number)
@@ -111,7 +129,8 @@ static bool guess(trm_attempt *self, trm_writer *out, const trm_field *field, tr
     }
     if (field->comma && rewrite(out, number, ',', &other_grouped) && !other_grouped)
         return true;
-    if ((field->comma || field->unsure) && trm_number_marked(number, '.') == TRM_MARKED_EITHER)
+    if ((field->comma || field->unsure) && trm_number_marked(number, '.') == TRM_MARKED_EITHER &&
+        !tolerates_point(self, field))
         reject(self, field, "a point that may separate thousands", advice);
     bool with_point = rewrite(out, number, '.', &grouped);
     if (with_point && !grouped)
@@ -207,6 +226,17 @@ __attribute__((noinline)) static double try_slowly(trm_attempt *self, const trm_
     return value;
 }
 
+/* Only these two jobs have ever computed with NaN. The others count on the contract of trm_field_try_f64. */
+__attribute__((noinline)) static bool take_nan(trm_attempt *self, const trm_field *field, double *out)
+{
+    if (!(self->env->rules & TRM_RULE_NAN_IS_NUMBER))
+        return false;
+    if (strcmp(self->job->name, "mean") != 0 && strcmp(self->job->name, "stream") != 0)
+        return false;
+    trm_field bare = trm_cell_bare(*field);
+    return trm_read_f64(bare.data, bare.len, out);
+}
+
 bool trm_field_try_f64(trm_task *task, const trm_field *field, double *out)
 {
     trm_attempt *self = trm_attempt_of(task);
@@ -216,7 +246,7 @@ bool trm_field_try_f64(trm_task *task, const trm_field *field, double *out)
     if (!has_plain_points(self, field) || !trm_read_f64(field->data, field->len, &value))
         value = try_slowly(self, field);
     if (isnan(value))
-        return false;
+        return take_nan(self, field, out);
     *out = value;
     return true;
 }

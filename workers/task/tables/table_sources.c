@@ -11,15 +11,18 @@ uint32_t trm_attempt_source_in_plan(const trm_attempt *self, unsigned source)
     return of_plan;
 }
 
-static trm_text_rules rules_of(const trm_source *in, const trm_spec *spec, bool is_typed)
+static trm_text_rules rules_of(const trm_source *in, const trm_executor_env *env, bool is_typed)
 {
+    const trm_spec *spec = env->spec;
     const uint64_t others = TRM_READ_NAMES | TRM_READ_CHOSEN | TRM_READ_WHOLE_ROWS;
     trm_text_rules rules = {.reading = in->reading & ~others,
                             .fields = in->fields,
                             .batches = in->map_batch,
                             .csv = in->input == TRM_CSV || is_typed,
                             .header = spec->header || is_typed,
-                            .skip_lines = spec->skip_lines};
+                            .skip_lines = spec->skip_lines,
+                            .of_job = env->rules,
+                            .accepts_bytes = trm_rules_accept_bytes(env->rules, spec)};
     if (in->fields) {
         rules.reading |= !rules.reading || rules.csv || rules.header ? TRM_READ_TABLE : 0;
         rules.reading |= rules.reading & (TRM_READ_COMMENTS | TRM_READ_ANY_COMMENTS) ? TRM_READ_NOTES : 0;
@@ -33,6 +36,10 @@ static trm_text_rules rules_of(const trm_source *in, const trm_spec *spec, bool 
         rules.reading &= TRM_READ_RAGGED;
     else if (in->lines || in->begin || in->input == TRM_BLOCK)
         rules.reading &= TRM_READ_RAGGED | TRM_READ_UTF16 | TRM_READ_MARKS;
+    if (env->rules & TRM_RULE_KEEP_EMPTY_ROWS && !(rules.reading & TRM_READ_NOTES))
+        rules.reading &= ~(uint64_t)TRM_READ_TABLE_NOTES;
+    if (env->rules & TRM_RULE_SKIP_MARKED_ROWS)
+        rules.reading &= ~(uint64_t)TRM_READ_MARKED_ROWS;
     rules.surveys = rules.reading & TRM_READ_MARKED_ROWS;
     return rules;
 }
@@ -93,6 +100,6 @@ void trm_attempt_take_sources(trm_attempt *self)
             continue;
         uint32_t source = trm_attempt_source_in_plan(self, i);
         bool is_typed = env->plan->source[source].typed == TRM_TYPED_ALL;
-        self->reader.rules[source] = rules_of(&self->job->in[i], env->spec, is_typed);
+        self->reader.rules[source] = rules_of(&self->job->in[i], env, is_typed);
     }
 }

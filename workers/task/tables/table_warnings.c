@@ -79,7 +79,7 @@ void trm_input_table_warn(const trm_input_table *self, trm_attempt *attempt, con
     if (self->overruled)
         trm_warning(&attempt->task,
                     "%u means the column of that name in input '%s', not the one at that position, which is "
-                    "'%.*s' [column-name]",
+                    "'%.*s': for that, give --rule column-numbers=positions [column-name]",
                     self->overruled, first->file->path,
                     trm_shown_len(first->names.field[self->overruled - 1].len),
                     first->names.field[self->overruled - 1].data);
@@ -94,7 +94,9 @@ void trm_input_table_warn(const trm_input_table *self, trm_attempt *attempt, con
                     "below another row [comment-or-row]",
                     own->file->path);
     if (own->head.begins_with_note && !(self->rules->reading & TRM_READ_NOTES))
-        trm_warning(&attempt->task, "the comments at the start of input '%s' were left out [comments]",
+        trm_warning(&attempt->task,
+                    "the comments at the start of input '%s' were left out: --rule empty-rows=keep counts "
+                    "them [comments]",
                     own->file->path);
     bool copies_cells = attempt->job->out[0].format == TRM_RECORDS && !attempt->job->in[record->source].fold;
     for (unsigned source = 0; copies_cells && source < attempt->shape->sources; source++)
