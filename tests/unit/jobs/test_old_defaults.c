@@ -1,4 +1,5 @@
 /* The manual shows the table of old defaults. */
+#include "jobs/model/job_rules.h"
 #include "jobs/model/old_defaults.h"
 
 #include <setjmp.h>
@@ -9,16 +10,24 @@
 
 #include <cmocka.h>
 
-static void the_manual_has_every_row_and_no_other(void **state)
+/* Returns the page at the first row of the table that has this heading. */
+static FILE *open_table(const char *heading)
 {
-    char line[4096], wanted[256];
+    char line[4096];
     const char *top = getenv("srcdir");
     snprintf(line, sizeof line, "%s/docs/compatibility.md", top ? top : ".");
     FILE *page = fopen(line, "re");
     assert_non_null(page);
-    while (fgets(line, sizeof line, page) && !strstr(line, "| with `" TRM_DEFAULTS_VARIABLE))
+    while (fgets(line, sizeof line, page) && !strstr(line, heading))
         continue;
     assert_non_null(fgets(line, sizeof line, page));
+    return page;
+}
+
+static void the_manual_has_every_row_and_no_other(void **state)
+{
+    char line[4096], wanted[256];
+    FILE *page = open_table("| with `" TRM_DEFAULTS_VARIABLE "=0.1");
     for (unsigned i = 0; i < TRM_OLD_DEFAULTS; i++) {
         assert_non_null(fgets(line, sizeof line, page));
         snprintf(wanted, sizeof wanted, "| %s |", trm_old_defaults[i].subject);
@@ -34,8 +43,38 @@ static void the_manual_has_every_row_and_no_other(void **state)
     fclose(page);
 }
 
+static void the_manual_has_every_rule_and_no_other(void **state)
+{
+    char line[4096], wanted[256];
+    FILE *page = open_table("| rule |");
+    for (const trm_rule_row *row = trm_rule_rows; row < trm_rule_rows + TRM_RULES_COUNT; row++) {
+        const char *at = fgets(line, sizeof line, page), *cells[] = {row->name, row->value[0], row->value[1]};
+        assert_non_null(at);
+        for (size_t i = 0; i < 3; i++) {
+            snprintf(wanted, sizeof wanted, "| `%s`", cells[i]);
+            at = strstr(at, wanted);
+            assert_non_null(at);
+        }
+    }
+    assert_true(!fgets(line, sizeof line, page) || line[0] != '|');
+    fclose(page);
+}
+
+static void all_rules_read_back_as_they_are_written(void **state)
+{
+    trm_spec spec = {0};
+    char text[TRM_RULES_TEXT_BYTES];
+    for (uint32_t rules = 0; rules <= TRM_RULES_OF_0_2; rules++) {
+        trm_rules_format(text, rules, TRM_RULES_OF_0_2);
+        assert_int_equal(trm_rules_parse(&spec, text, NULL), TRM_OK);
+        assert_int_equal(trm_rules_asked(&spec), rules);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_manual_has_every_row_and_no_other)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_manual_has_every_row_and_no_other),
+                                       cmocka_unit_test(the_manual_has_every_rule_and_no_other),
+                                       cmocka_unit_test(all_rules_read_back_as_they_are_written)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
