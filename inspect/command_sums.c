@@ -4,6 +4,7 @@
 
 #include "jobs/farm/farm_submissions.h"
 #include "jobs/queue/queue_output.h"
+#include "jobs/queue/queue_purge.h"
 #include "jobs/queue/queue_scan.h"
 #include "runtime/base/clock.h"
 
@@ -109,6 +110,27 @@ static void note_claim(void *context, const trm_queue_submission *of, trm_needs 
         self->has_memory &= trm_int_map_put(&self->claimed_ms, ref, self->wall_ms);
 }
 
+static void take_results(replaying *self, const trm_queue_entry *entry, const trm_queue_profile *by)
+{
+    trm_reader results = entry->results;
+    for (trm_queue_result result; trm_queue_result_next(&result, &results);) {
+        if (!counts(self->sum, trm_queue_ref_id(result.ref)))
+            continue;
+        if (!result.began_ms)
+            result.began_ms = entry->wall_ms;
+        add_result(self->sum, &result);
+        self->has_memory &= self->visit(self->context, &result, by);
+    }
+}
+
+/* Without the log's start there is no table, which knows the allocations. */
+static trm_status take_entry_alone(void *context, uint64_t number, const trm_queue_entry *entry, trm_err *err)
+{
+    replaying *self = context;
+    take_results(self, entry, &(trm_queue_profile){.label = "an allocation", .boot = entry->by.allocation});
+    return self->has_memory ? TRM_OK : trm_queue_no_memory(err);
+}
+
 static trm_status take_entry(void *context, uint64_t number, const trm_queue_entry *entry, trm_err *err)
 {
     replaying *self = context;
@@ -118,15 +140,8 @@ static trm_status take_entry(void *context, uint64_t number, const trm_queue_ent
         return status == TRM_ENOMEM ? trm_queue_no_memory(err)
                                     : trm_queue_damaged(sum->view.queue.dir.path, err);
     const trm_queue_allocation *by = trm_queue_table_allocation(&self->table, entry->by.allocation);
-    trm_reader results = entry->results;
-    for (trm_queue_result result; by && trm_queue_result_next(&result, &results);) {
-        if (!counts(sum, trm_queue_ref_id(result.ref)))
-            continue;
-        if (!result.began_ms)
-            result.began_ms = entry->wall_ms;
-        add_result(sum, &result);
-        self->has_memory &= self->visit(self->context, &result, &by->profile);
-    }
+    if (by)
+        take_results(self, entry, &by->profile);
     self->wall_ms = entry->wall_ms;
     bool is_applied = trm_queue_table_apply(&self->table, entry,
                                             &(trm_queue_watch){.claimed = note_claim, .context = self});
@@ -151,9 +166,10 @@ trm_status trm_commands_read(trm_commands *self, trm_commands_visitor *visit, vo
 {
     const trm_queue *queue = &self->view.queue;
     replaying replay = {.sum = self, .has_memory = true, .visit = visit, .context = context};
-    trm_status status =
-        trm_queue_entries_read(&queue->dir, 1, queue->table.applied, take_entry, &replay, err);
-    if (status == TRM_OK && replay.table.applied != queue->table.applied)
+    uint64_t first = trm_queue_history_start(&queue->dir);
+    trm_queue_entry_visitor *take = first == 1 ? take_entry : take_entry_alone;
+    trm_status status = trm_queue_entries_read(&queue->dir, first, queue->table.applied, take, &replay, err);
+    if (status == TRM_OK && first == 1 && replay.table.applied != queue->table.applied)
         status = trm_queue_damaged(queue->dir.path, err);
     find_running(self, &replay.claimed_ms);
     name_all(self, self->longest);

@@ -3,6 +3,7 @@
 #include "inspect/queue_view.h"
 
 #include "jobs/model/spec.h"
+#include "jobs/queue/queue_purge.h"
 #include "jobs/queue/queue_salvage.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
@@ -208,6 +209,12 @@ trm_status trm_queue_view_add(trm_queue_view *self, const trm_queue_summary *sum
     trm_queue_request request;
     trm_writer bytes = {0};
     trm_status status = trm_queue_request_read(&self->queue.dir, summary->id, &bytes, &request, err);
+    if (status == TRM_EINPUT && trm_queue_is_purged(&self->queue.dir, summary->id)) {
+        request = (trm_queue_request){.text = "(purged)"};
+        if (of)
+            request.terms = of->terms;
+        status = TRM_OK;
+    }
     if (status == TRM_OK) {
         row.priority = request.terms.priority;
         memcpy(row.text, request.text, sizeof row.text);
@@ -252,7 +259,18 @@ static void note_ended(void *all, const trm_queue_summary *summary)
     trm_put_bytes(all, summary, sizeof *summary);
 }
 
-trm_status trm_queue_view_add_all(trm_queue_view *self, trm_err *err)
+static trm_status add_if_ended(void *context, uint64_t number, const trm_queue_entry *entry, trm_err *err)
+{
+    trm_queue_view *self = context;
+    trm_queue_summary summary;
+    if (!entry->request.terms.list || trm_queue_table_find(&self->queue.table, number))
+        return TRM_OK;
+    if (!trm_queue_has_ended(&self->queue.dir, number, &summary))
+        return TRM_OK;
+    return trm_queue_view_add(self, &summary, err);
+}
+
+static trm_status add_replayed(trm_queue_view *self, trm_err *err)
 {
     trm_queue whole;
     trm_writer ended = {0};
@@ -266,6 +284,19 @@ trm_status trm_queue_view_add_all(trm_queue_view *self, trm_err *err)
          i++)
         status = trm_queue_view_add(self, TRM_ITEMS(&ended, trm_queue_summary) + i, err);
     trm_writer_close(&ended);
+    return status;
+}
+
+trm_status trm_queue_view_add_all(trm_queue_view *self, trm_err *err)
+{
+    trm_status status;
+    uint64_t first = trm_queue_history_start(&self->queue.dir);
+    self->lacks_history = first > 1;
+    if (self->lacks_history)
+        status = trm_queue_entries_read(&self->queue.dir, first, self->queue.table.applied, add_if_ended,
+                                        self, err);
+    else
+        status = add_replayed(self, err);
     return status == TRM_OK ? trm_queue_view_add_current(self, UINT32_MAX, 0, err) : status;
 }
 
@@ -316,7 +347,9 @@ void trm_queue_view_write(const trm_queue_view *self, FILE *out)
             fprintf(out, "   (%s)", row->why);
         putc('\n', out);
     }
-    if (self->left_out)
+    if (self->left_out && self->lacks_history)
+        fprintf(out, "and %" PRIu64 " more, whose files have been purged\n", self->left_out);
+    else if (self->left_out)
         fprintf(out, "and %" PRIu64 " more: `trireme queue --all` lists them\n", self->left_out);
     if (!count_live(self))
         fprintf(out, "no allocation: `trireme serve` starts one\n");

@@ -41,6 +41,7 @@ typedef struct trm_queue_view {
     uint64_t leaving;    /* an allocation that no longer counts; 0: none */
     trm_writer rows;     /* trm_queue_row */
     uint64_t left_out;   /* submissions */
+    bool lacks_history;  /* those left out have been purged */
     trm_writer live;     /* trm_queue_allocation */
     trm_int_map running; /* by submission */
 } trm_queue_view;
@@ -57,7 +58,7 @@ trm_status trm_queue_view_add(trm_queue_view *self, const trm_queue_summary *sum
  * others. */
 trm_status trm_queue_view_add_current(trm_queue_view *self, uint32_t unfinished, uint32_t ended,
                                       trm_err *err);
-/* Adds every submission, from a replay of the log. */
+/* Adds every submission, as far as the log still has them. */
 trm_status trm_queue_view_add_all(trm_queue_view *self, trm_err *err);
 
 /* Returns the row of an unfinished submission, without its text or dependencies. Reads no file. */

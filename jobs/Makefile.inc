@@ -85,6 +85,7 @@ libtrm_la_SOURCES += jobs/queue/queue_result.c jobs/queue/queue_result.h
 libtrm_la_SOURCES += jobs/queue/queue_salvage.c jobs/queue/queue_salvage.h
 libtrm_la_SOURCES += jobs/queue/queue_scan.c jobs/queue/queue_scan.h
 libtrm_la_SOURCES += jobs/queue/queue_submit.c jobs/queue/queue_submit.h
+libtrm_la_SOURCES += jobs/queue/queue_purge.c jobs/queue/queue_purge.h
 libtrm_la_SOURCES += jobs/queue/queue_summary.c jobs/queue/queue_summary.h
 libtrm_la_SOURCES += jobs/queue/queue_table.c jobs/queue/queue_table.h
 libtrm_la_SOURCES += jobs/queue/queue_table_offers.c

@@ -11,6 +11,7 @@
 #include "runtime/os/fs_retrying.h"
 #include "scheduler/state/saved_identity.h"
 #include "scheduler/state/state_dir.h"
+#include "scheduler/state/state_look.h"
 #include "scheduler/state/state_replace.h"
 
 #include <assert.h>
@@ -18,7 +19,7 @@
 #include <inttypes.h>
 #include <unistd.h>
 
-trm_status trm_farm_output_open(trm_farm *self, trm_err *err)
+static trm_status open_queue(trm_farm *self, trm_err *err)
 {
     char path[sizeof self->output + sizeof TRM_FARM_NAME];
     trm_fs *fs = trm_fs_retrying();
@@ -35,6 +36,23 @@ trm_status trm_farm_output_open(trm_farm *self, trm_err *err)
     bool is_passing = trm_err_is_transient(err->text);
     trm_err_wrap(err, "the output directory '%s' cannot be written", self->output);
     return is_passing ? TRM_EIO : TRM_EOUTPUT;
+}
+
+/* --overwrite needs no saved result, so it may give up a queue that a purge has damaged. */
+trm_status trm_farm_output_open(trm_farm *self, trm_err *err)
+{
+    trm_queue *queue = &self->queue;
+    trm_status status = open_queue(self, err);
+    if (status == TRM_OK)
+        status = trm_farm_submissions_read(&self->submissions, &self->latest, queue, err);
+    if (status != TRM_EINPUT || !queue->dir.fs || !self->run.spec.overwrite ||
+        trm_state_in_use(self->output, trm_fs_posix()))
+        return status;
+    trm_queue_close(queue);
+    trm_queue_dir damaged = queue->dir;
+    *queue = (trm_queue){0};
+    status = trm_fs_remove_tree(damaged.fs, damaged.path, err);
+    return status == TRM_OK ? open_queue(self, err) : status;
 }
 
 /* Only a queue that has been read to its end can be known to be unused. */

@@ -3,6 +3,7 @@
 #include "cli/queue/queue_results.h"
 
 #include "jobs/queue/queue_output.h"
+#include "jobs/queue/queue_purge.h"
 #include "jobs/queue/queue_salvage.h"
 #include "runtime/base/clock.h"
 
@@ -200,7 +201,7 @@ static trm_status stream(const trm_queue_dir *dir, const char *name, bool follow
     result_stream self = {.name = name, .output.dir = dir};
     trm_status status = trm_queue_open(&self.queue, dir, err);
     if (status == TRM_OK)
-        status = follows ? follow(&self, err) : print_entries_from(&self, 1, err);
+        status = follows ? follow(&self, err) : print_entries_from(&self, trm_queue_history_start(dir), err);
     trm_queue_close(&self.queue);
     trm_queue_output_close(&self.output);
     trm_int_map_close(&self.missing);

@@ -8,6 +8,9 @@
 #include "cli/queue/queue_arguments.h"
 #include "cli/queue/queue_wait.h"
 #include "jobs/model/exit_code.h"
+#include "jobs/model/warning_policy.h"
+#include "jobs/queue/queue_list.h"
+#include "jobs/queue/queue_purge.h"
 
 static trm_status wait_for_each(const trm_queue_arguments *self, int *code, const trm_queue_dir *dir,
                                 trm_err *err)
@@ -26,11 +29,28 @@ static trm_status wait_for_each(const trm_queue_arguments *self, int *code, cons
     return TRM_OK;
 }
 
-static trm_status add_if_submitted(void *ids, uint64_t number, const trm_queue_entry *entry, trm_err *err)
+typedef struct gathering {
+    const trm_queue_dir *dir;
+    trm_writer *ids;
+    bool is_purged; /* so a list may be gone although its entry is not */
+} gathering;
+
+static bool lacks_list(const trm_queue_dir *dir, uint64_t token)
 {
-    if (entry->request.terms.list)
-        trm_put_u64(ids, number);
-    return trm_writer_ok(ids) ? TRM_OK : trm_queue_no_memory(err);
+    trm_queue_list list = {0};
+    trm_status status = trm_queue_list_open(&list, dir, token, NULL);
+    trm_queue_list_close(&list);
+    return status == TRM_EINPUT;
+}
+
+static trm_status add_if_submitted(void *context, uint64_t number, const trm_queue_entry *entry, trm_err *err)
+{
+    const gathering *self = context;
+    uint64_t list = entry->request.terms.list;
+    if (!list || (self->is_purged && lacks_list(self->dir, list)))
+        return TRM_OK;
+    trm_put_u64(self->ids, number);
+    return trm_writer_ok(self->ids) ? TRM_OK : trm_queue_no_memory(err);
 }
 
 static trm_status wait_for_all(trm_queue_arguments *self, int *code, const trm_queue_dir *dir, trm_err *err)
@@ -38,7 +58,12 @@ static trm_status wait_for_all(trm_queue_arguments *self, int *code, const trm_q
     trm_status status = trm_queue_wait_for_all(dir, err);
     if (!self->prints || (status != TRM_OK && status != TRM_EFAILED))
         return status;
-    status = trm_queue_entries_read(dir, 1, UINT64_MAX, add_if_submitted, &self->ids, err);
+    uint64_t first = trm_queue_history_start(dir);
+    if (first > 1)
+        trm_warn_named(
+            "old files of the queue are gone, so the output of their submissions is left out [purged]");
+    status = trm_queue_entries_read(dir, first, UINT64_MAX, add_if_submitted,
+                                    &(gathering){dir, &self->ids, first > 1}, err);
     return status == TRM_OK ? wait_for_each(self, code, dir, err) : status;
 }
 
@@ -51,7 +76,8 @@ static trm_status wait_for(trm_queue_arguments *self, int *code, trm_err *err)
     trm_writer bytes = {0};
     trm_status status = trm_queue_arguments_open(self, false, &dir, err);
     for (size_t i = 1; i < count && status == TRM_OK; i++) /* so that a mistyped one is refused at once */
-        status = trm_queue_request_read(&dir, ids[i], &bytes, &request, err);
+        if (!trm_queue_is_purged(&dir, ids[i]))
+            status = trm_queue_request_read(&dir, ids[i], &bytes, &request, err);
     trm_writer_close(&bytes);
     if (status != TRM_OK)
         return status;

@@ -19,6 +19,8 @@ static const struct {
      "The result lacks coordinates, units or a calendar of the input."},
     {"missing-values", TRM_WARNING_LEFT_OUT, "Rows with a missing value were left out."},
     {"other-arrays", TRM_WARNING_LEFT_OUT, "Only some of a file's arrays were read."},
+    {"purged", TRM_WARNING_LEFT_OUT,
+     "Old files of a queue are gone, so `wait --print` left out their output."},
     {"repeated-header", TRM_WARNING_LEFT_OUT, "Lines that repeat the header were left out."},
     {"rounded", TRM_WARNING_LEFT_OUT, "Numbers had more digits than a double holds."},
     {"unfinished-input", TRM_WARNING_LEFT_OUT,

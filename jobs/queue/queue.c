@@ -2,6 +2,8 @@
 
 #include "jobs/queue/queue.h"
 
+#include "jobs/queue/queue_purge.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -78,7 +80,7 @@ static trm_status catch_up(trm_queue *self, const trm_queue_watch *watch, trm_er
 {
     trm_queue_path path;
     uint64_t end = 0;
-    trm_status status = trm_queue_log_find_end(&self->dir, &end, err);
+    trm_status status = trm_queue_log_find_end_from(&self->dir, self->table.applied, &end, err);
     if (status == TRM_OK && end <= self->table.applied)
         return trm_queue_damaged(trm_queue_name(&self->dir, path, "log/%" PRIu64, end), err);
     if (status == TRM_OK)
@@ -250,7 +252,14 @@ trm_status trm_queue_request_read(const trm_queue_dir *dir, uint64_t id, trm_wri
         return no_such(dir, id, err);
     trm_writer_reset(bytes);
     trm_status status = trm_queue_entries_read(dir, id, id, copy_entry, bytes, err);
-    if (status == TRM_EINPUT && trm_queue_log_find_end(dir, &end, NULL) == TRM_OK && id >= end)
+    if (!bytes->len && trm_queue_is_purged(dir, id))
+        return trm_err_set(err, TRM_EINPUT,
+                           "entry %" PRIu64 " of '%.700s/log' is missing, as after a purge of old files: "
+                                            "restore it from a backup, or submit that work again",
+                           id, dir->path);
+    if (status == TRM_EINPUT &&
+        trm_queue_log_find_end_from(dir, trm_queue_snapshot_glimpse(dir).applied, &end, NULL) == TRM_OK &&
+        id >= end)
         return no_such(dir, id, err);
     if (status == TRM_OK && !bytes->len)
         status = trm_queue_log_check_end(dir, id, err);

@@ -4,7 +4,7 @@
  *                              ▲────────── another writer was first ──┘
  *
  * A damaged snapshot only costs a replay. A damaged, missing or newer entry is an error, because every
- * later state depends on it. */
+ * later state depends on it, unless the snapshot covers it (queue_purge.h). */
 #ifndef TRM_JOBS_QUEUE_QUEUE_H
 #define TRM_JOBS_QUEUE_QUEUE_H
 

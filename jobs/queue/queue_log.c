@@ -261,6 +261,11 @@ static trm_status probe(const trm_queue_dir *dir, uint64_t number, trm_err *err)
     return status;
 }
 
+bool trm_queue_log_lacks_span(const trm_queue_dir *dir, uint64_t number)
+{
+    return refresh(dir, NULL) == TRM_OK && probe(dir, head_of(dir, number), NULL) == TRM_ELOST;
+}
+
 /* Raises *number by `step` if that entry exists. */
 static trm_status try_step(const trm_queue_dir *dir, uint64_t *number, uint64_t step, trm_err *err)
 {
@@ -281,7 +286,9 @@ trm_status trm_queue_log_find_end_from(const trm_queue_dir *dir, uint64_t hint, 
 {
     uint64_t known = 1, step = dir->span;
     trm_status status = refresh(dir, err);
-    if (status == TRM_OK && hint > dir->span)
+    if (status == TRM_OK && hint && hint % dir->span == 0) /* the hint's own pack may have been purged */
+        status = try_step(dir, &known, hint, err);
+    if (status == TRM_OK && known == 1 && hint > dir->span)
         status = try_step(dir, &known, head_of(dir, hint) - known, err);
     for (uint64_t before = 0; status == TRM_OK && known != before && step < TRM_QUEUE_NUMBER_MAX; step *= 2) {
         before = known;
@@ -451,6 +458,10 @@ trm_status trm_queue_log_pack(const trm_queue_dir *dir, uint64_t last, trm_err *
     for (; head > 1 && status == TRM_OK; head -= dir->span) { /* an earlier packer may have died */
         trm_file *pack;
         status = open_pack(dir, head - dir->span, &pack, err);
+        if (status == TRM_ELOST && head < end) { /* purged */
+            status = TRM_OK;
+            break;
+        }
         if (pack) {
             dir->fs->ops->close(pack);
             break;

@@ -21,6 +21,9 @@ typedef trm_status trm_queue_log_visitor(void *context, uint64_t number, trm_rea
 trm_status trm_queue_log_read(const trm_queue_dir *dir, uint64_t first, uint64_t last,
                               trm_queue_log_visitor *visit, void *context, trm_err *err);
 
+/* Whether the first file of this entry's span is missing. False if unknown. */
+bool trm_queue_log_lacks_span(const trm_queue_dir *dir, uint64_t number);
+
 /* Finds the first free number, in logarithmic time. */
 trm_status trm_queue_log_find_end(const trm_queue_dir *dir, uint64_t *next, trm_err *err);
 /* The same, in the logarithm of the distance from the entry `hint`. Any hint is safe. */

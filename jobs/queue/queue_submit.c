@@ -3,6 +3,7 @@
 #include "jobs/queue/queue_submit.h"
 
 #include "jobs/queue/queue.h"
+#include "jobs/queue/queue_purge.h"
 #include "runtime/base/clock.h"
 #include "runtime/os/claim.h"
 
@@ -35,14 +36,30 @@ static trm_status check_room(const trm_queue_dir *dir, trm_err *err)
     return status;
 }
 
-trm_status trm_queue_submit_check(const trm_queue_dir *dir, trm_reader after, trm_err *err)
+static trm_status check_dependency(const trm_queue_dir *dir, uint64_t id, trm_err *err)
 {
     trm_writer bytes = {0};
-    trm_queue_request earlier;
-    trm_status status = check_room(dir, err);
-    for (uint64_t item; status == TRM_OK && trm_queue_number_next(&item, &after);)
-        status = trm_queue_request_read(dir, item / 2, &bytes, &earlier, err);
+    trm_queue_request request;
+    trm_status status = trm_queue_request_read(dir, id, &bytes, &request, err);
     trm_writer_close(&bytes);
+    if (status != TRM_EINPUT || !trm_queue_is_purged(dir, id))
+        return status;
+    trm_queue queue;
+    trm_queue_summary summary;
+    status = trm_queue_open(&queue, dir, err);
+    if (status == TRM_OK)
+        status = trm_queue_summarise(&queue, id, &summary, err);
+    trm_queue_close(&queue);
+    return status;
+}
+
+trm_status trm_queue_submit_check(const trm_queue_dir *dir, trm_reader after, trm_err *err)
+{
+    trm_status status = trm_queue_check_servable(dir, err);
+    if (status == TRM_OK)
+        status = check_room(dir, err);
+    for (uint64_t item; status == TRM_OK && trm_queue_number_next(&item, &after);)
+        status = check_dependency(dir, item / 2, err);
     return status;
 }
 
@@ -133,6 +150,11 @@ trm_status trm_queue_submit(const trm_queue_dir *dir, const trm_queue_request *r
         status = find_first_try(&twin, id, err);
     if (status == TRM_OK && is_set(twin.once))
         status = read_on(&twin, id, err);
+    if (is_set(twin.once) && (status == TRM_OK || status == TRM_EINPUT) && trm_queue_is_purged(dir, *id))
+        status = trm_err_set(err, TRM_EINPUT,
+                             "this key of --once was used in a part of '%.700s/log' that is missing: give "
+                             "another key to submit the work again",
+                             dir->path);
     if (status == TRM_OK)
         status = trm_queue_log_check_end(dir, *id, err);
     if (status == TRM_OK)
