@@ -286,6 +286,8 @@ static bool take(trm_history *self, const trm_json_doc *doc)
         self->damaged++;
         return false;
     }
+    if (number(&r, "commands")) /* the farm's queue has these, and those of other allocations too */
+        return false;
     self->begun_ms = self->begun_ms ? self->begun_ms : r.at_ms;
     if (strcmp(what, "launch") == 0)
         take_launch(&r);

@@ -1,5 +1,6 @@
 #include "scheduler/master/events.h"
 
+#include "jobs/queue/queue_result.h"
 #include "scheduler/state/part_files.h"
 
 #include <stdio.h>
@@ -29,8 +30,9 @@ struct trm_events {
     const char *phase;
     unsigned tasks, failures, abandoned; /* events written of each kind */
     stage_count stage[STAGES_COUNTED];
-    uint32_t stages; /* entries of `stage` in use */
-    unsigned slow;   /* slow tasks listed beyond TRM_EVENT_TASKS_MAX */
+    stage_count commands; /* of a farm */
+    uint32_t stages;      /* entries of `stage` in use */
+    unsigned slow;        /* slow tasks listed beyond TRM_EVENT_TASKS_MAX */
     uint64_t replicas, replica_bytes;
     uint64_t printed_bytes;
     bool order_noted;
@@ -42,6 +44,7 @@ trm_status trm_events_create(trm_events **out, const trm_turn *turn, trm_err *er
     if (!self)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the record of the job");
     self->turn = turn;
+    self->commands = (stage_count){.kind = TRM_STAGE_MAP, .call = TRM_CALL_NONE};
     trm_journal_init(&self->journal, turn->config->fs, turn->config->background,
                      turn->config->spec->state_dir);
     *out = self;
@@ -205,6 +208,8 @@ static void put_unlisted(trm_events *self, stage_count *stage)
     trm_json_u64(json, "ms", stage->unlisted.ms);
     trm_json_string(json, "phase", trm_stage_kind_name(stage->kind));
     put_some(json, "bytes_in", stage->unlisted.bytes_in);
+    if (stage == &self->commands)
+        trm_json_u64(json, "commands", stage->unlisted.tasks);
     end(self);
     memset(&stage->unlisted, 0, sizeof stage->unlisted);
 }
@@ -260,6 +265,36 @@ void trm_events_prepared(trm_events *self, uint32_t from, const trm_report *repo
     put_attempt(self, json, from, report);
     trm_json_u64(json, "bytes", all.bytes);
     trm_json_u64(json, "records", all.records);
+    put_effort(json, report);
+    end(self);
+}
+
+void trm_events_command(trm_events *self, uint32_t from, const trm_report *report)
+{
+    trm_reader in;
+    trm_queue_result result;
+    trm_reader_init(&in, report->result, report->result_len);
+    if (!trm_queue_result_next(&result, &in))
+        return;
+    uint64_t ms = result.took_us / 1000;
+    if (!is_listed(self, &self->commands, ms)) {
+        self->commands.unlisted.tasks++;
+        self->commands.unlisted.bytes += result.len[0];
+        self->commands.unlisted.ms += ms;
+        return;
+    }
+    trm_json *json = begin(self, "task");
+    trm_json_string(json, "stage", trm_stage_kind_name(TRM_STAGE_MAP));
+    trm_json_u64(json, "task", result.number);
+    trm_json_string(json, "phase", trm_stage_kind_name(TRM_STAGE_MAP));
+    trm_json_u64(json, "attempt", 0);
+    trm_json_u64(json, "rank", from);
+    trm_json_u64(json, "executor", report->executor);
+    trm_json_u64(json, "from", result.began_ms);
+    trm_json_u64(json, "to", result.began_ms + ms);
+    trm_json_u64(json, "bytes", result.len[0]);
+    trm_json_u64(json, "records", 0);
+    trm_json_u64(json, "commands", 1);
     put_effort(json, report);
     end(self);
 }
@@ -381,6 +416,7 @@ void trm_events_phase(trm_events *self, const char *phase)
 
 void trm_events_sums(trm_events *self, uint64_t replicas, uint64_t replica_bytes)
 {
+    put_unlisted(self, &self->commands);
     for (uint32_t i = 0; i < self->stages; i++)
         put_unlisted(self, &self->stage[i]);
     if (self->replicas == replicas)

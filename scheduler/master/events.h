@@ -23,6 +23,8 @@ typedef struct trm_event_rank {
 void trm_events_rank(trm_events *self, const char *what, const trm_event_rank *rank, const char *why);
 void trm_events_order(trm_events *self, uint32_t rank, uint32_t task); /* records only the first order */
 void trm_events_prepared(trm_events *self, uint32_t from, const trm_report *report);
+/* Records a farm's finished command as a map task. */
+void trm_events_command(trm_events *self, uint32_t from, const trm_report *report);
 /* Records the printed output of a committed attempt. Output beyond TRM_EVENT_PRINTED_BYTES_MAX per launch is
  * discarded, and one event says so. */
 #define TRM_EVENT_PRINTED_BYTES_MAX (16u << 20)

@@ -84,6 +84,10 @@ void trm_serving_report(trm_serving *self, uint32_t from, const trm_report *repo
 {
     char warning[512];
     self->idle_pulses[from] = 0;
+    bool counts =
+        report->status == TRM_OK && report->result_len && trm_dealer_awaits(self->dealer, from, report);
+    if (counts && self->turn->config->spec->queue.writes_output)
+        trm_events_command(self->events, from, report);
     trm_dealer_report(self->dealer, from, report, self->turn->now_ns);
     if (report->status != TRM_OK || !report->text_len || self->has_warned ||
         self->turn->config->spec->transient)

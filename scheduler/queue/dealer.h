@@ -93,4 +93,7 @@ void trm_dealer_rank_lost(trm_dealer *self, uint32_t rank, bool has_died);
  * later are cancelled. Returns whether it did anything, and lowers *wake_ns. */
 bool trm_dealer_step(trm_dealer *self, uint64_t now_ns, uint64_t wall_ms, uint32_t hosts, uint64_t *wake_ns);
 
+/* Whether this report would count: it is neither a repeat nor that of a replaced attempt. */
+bool trm_dealer_awaits(trm_dealer *self, uint32_t rank, const trm_report *report);
+
 #endif

@@ -336,6 +336,12 @@ void trm_dealer_resync(trm_dealer *self, uint32_t rank, const trm_order *order)
         displace(self, adopted);
 }
 
+bool trm_dealer_awaits(trm_dealer *self, uint32_t rank, const trm_report *report)
+{
+    const deal *open = find(self, report->task, report->attempt);
+    return open && !open->is_reported && !open->is_displaced && open->rank == rank;
+}
+
 bool trm_dealer_has_dealt(const trm_dealer *self, uint32_t rank)
 {
     return self->rank[rank].dealt;
