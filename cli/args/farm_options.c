@@ -49,6 +49,19 @@ static trm_status take_redo(void *target, const trm_option *option, const char *
     return TRM_OK;
 }
 
+static trm_status take_defaults(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    trm_farm_options *self = target;
+    self->names_rules = true;
+    if (strcmp(value, "0.2") == 0)
+        self->rules = TRM_RULES_LIKE_0_2;
+    else if (strcmp(value, "0.3") == 0)
+        self->rules = TRM_RULES_CURRENT;
+    else
+        return trm_err_set(err, TRM_EUSAGE, "--defaults '%.40s': write 0.2 or 0.3", value);
+    return TRM_OK;
+}
+
 static const trm_option table[] = {
     {'a', "arg-file", "FILE", take_file, 0, 0, 0,
      "Read a list of values from FILE, like :::: FILE. '-' is standard input.", OF_BOTH},
@@ -81,6 +94,8 @@ static const trm_option table[] = {
     {0, "shell", "PROGRAM", trm_option_string, AT(shell), 0, 0,
      "The shell that runs the commands [/bin/sh, or bash if they need it]. 'bash' is bash with pipefail.",
      OF_BOTH},
+    {0, "defaults", "RELEASE", take_defaults, 0, 0, 0,
+     "Read -N, -d, --header, --colsep and braces as 0.2 or 0.3 does [0.3, or as the farm began].", OF_BOTH},
     {0, "tag", NULL, trm_option_flag, AT(tag), 0, 0, "Put the values and a TAB before each line of output.",
      OF_BOTH},
     {0, "results", "DIR", trm_option_string, AT(results), 0, 0,
@@ -291,6 +306,8 @@ trm_status trm_farm_options_read_with(trm_farm_options *self, const trm_syntax *
                                .file_mark = "::::",
                                .old_braces = trm_old_default_is_on(TRM_OLD_BRACES),
                                .per_command = UINT32_MAX};
+    if (trm_old_defaults_precede_0_3())
+        self->rules = TRM_RULES_LIKE_0_2;
     self->run = calloc((size_t)argc, sizeof *self->run);
     if (!self->run)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the arguments");

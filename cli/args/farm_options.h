@@ -10,6 +10,7 @@
 #define TRM_CLI_ARGS_FARM_OPTIONS_H
 
 #include "cli/args/arguments.h"
+#include "jobs/farm/farm_rules.h"
 #include "jobs/queue/queue_entry.h"
 
 #include <stdbool.h>
@@ -57,6 +58,8 @@ typedef struct trm_farm_options {
     unsigned redos;
     bool redoes_changed;
     bool has_output, help;
+    trm_farm_rules rules;
+    bool names_rules;    /* --defaults is given */
     bool old_braces;     /* TRM_OLD_BRACES */
     bool has_q, has_n;   /* these letters, which mean something else to GNU parallel */
     bool loses_quotes;   /* the command has several words, and the shell will read one of them anew */

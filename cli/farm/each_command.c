@@ -12,6 +12,7 @@
 #include "cli/farm/farm_watch.h"
 #include "cli/farm/farm_work.h"
 #include "cli/farm/upgrade/old_farm.h"
+#include "cli/farm/upgrade/stored_rules.h"
 #include "cli/run/under_mpirun.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/model/params.h"
@@ -232,6 +233,11 @@ static trm_status carry_out(trm_farm *self, int *code, trm_err *err)
     if (status == TRM_OK && !self->options.dry_run &&
         trm_under_mpirun_divide(&self->run, shared, TRM_DIGEST_ALL, code))
         return TRM_OK;
+    if (status == TRM_OK && self->options.has_output) {
+        trm_queue_guard_calls(trm_spec_io_timeout_ms(&self->run.spec));
+        status = trm_farm_adopt_rules(self, err);
+        trm_watchdog_stop();
+    }
     if (status == TRM_OK)
         status = trm_farm_values_read(&self->values, &self->options, err);
     if (status == TRM_OK)

@@ -5,6 +5,7 @@
 #include "cli/farm/upgrade/farm_import.h"
 #include "cli/farm/upgrade/farm_log.h"
 #include "cli/farm/farm_repair.h"
+#include "cli/farm/upgrade/stored_rules.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/model/manifest.h"
 #include "runtime/base/clock.h"
@@ -169,7 +170,7 @@ trm_status trm_farm_output_recognise(trm_farm *self, int *code, trm_err *err)
     bool same = false;
     trm_each_counts counts;
     trm_status status = trm_farm_log_matches(&same, self->output, &self->commands, err);
-    if (status == TRM_OK && !same && !matches_with_old_braces(self))
+    if (status == TRM_OK && !same && !matches_with_old_braces(self) && !trm_farm_matches_by_other_rules(self))
         status = trm_err_set(err, TRM_EOUTPUT,
                              "the farm in '%.600s' has a different command or different values, and no saved "
                              "results to build on: name another output, or use --overwrite to start again",

@@ -220,16 +220,22 @@ static trm_status drop_damaged(plan *self, trm_err *err)
 /* TRM_EOF: the published output is what this submission would write. */
 static trm_status compare_with_output(const plan *self, trm_err *err)
 {
-    const trm_farm *farm = self->farm;
+    trm_farm *farm = self->farm;
     const trm_farm_submission *published = &farm->submissions.published;
-    if (count_to_run(self) || !farm->is_farm || !farm->has_result || !published->id ||
-        published->id != farm->submissions.latest.id)
+    /* An import lacks the results whose files were purged, but the output may still be whole. */
+    bool needs_results = !trm_farm_is_imported(published) || farm->options.redos;
+    if (count_to_run(self) && needs_results)
+        return TRM_OK;
+    trm_status status = trm_farm_hash_list(farm, err);
+    if (status != TRM_OK)
+        return status;
+    if (!farm->is_farm || !farm->has_result || !published->id || published->id != farm->submissions.latest.id)
         return TRM_OK;
     if (published->since != self->submission.since || published->list != farm->list_hash)
         return TRM_OK;
     if (published->layout && published->layout != self->submission.layout)
         return TRM_OK;
-    trm_status status = trm_farm_repair_check(farm, err);
+    status = trm_farm_repair_check(farm, err);
     if (status == TRM_ELOST && farm->warns)
         trm_warn("%s, so the output is written again from the saved results", err->text);
     if (status != TRM_OK)
@@ -430,6 +436,7 @@ trm_farm_submission trm_farm_describe_submission(const trm_farm *farm)
         .command = trm_farm_text_hash(farm->options.command),
         .shell = (uint32_t)trm_farm_text_hash(farm->options.shell ? farm->options.shell : "") | 1,
         .layout = spec->partitions << 8 | (uint32_t)spec->format,
+        .rules = farm->options.rules,
         .directory = hash_directory(),
         .redo = hash_redo(&farm->options),
         .limits = hash_limits(farm)};
@@ -447,6 +454,8 @@ trm_status trm_farm_submit(trm_farm *farm, uint64_t *allocation, trm_err *err)
         status = compare_with_output(&self, err);
     if (status == TRM_OK)
         status = drop_damaged(&self, err);
+    if (status == TRM_OK)
+        status = trm_farm_repair_keep_edits(farm, err);
     if (status == TRM_OK) {
         /* Each command either runs or keeps a result. */
         assert(!self.is_sorted || TRM_ITEMS_COUNT(&self.to_run, uint32_t) == count_to_run(&self));

@@ -147,25 +147,88 @@ static trm_status checksum_of(trm_file *file, uint32_t *crc, trm_err *err)
     return status;
 }
 
-/* A part that cannot be opened may have been compressed or linked. trm_manifest_check finds missing ones. */
-static trm_status check_part(const trm_farm *farm, const trm_json_doc *doc, const trm_json_value *part,
-                             trm_err *err)
+/* Returns TRM_ELOST if the file `name` differs from `part`. *crc is the file's only if this `reads` it. A
+ * part that cannot be opened may have been compressed or linked. trm_manifest_check finds missing ones. */
+static trm_status compare_part(const trm_farm *farm, uint32_t *crc, const char *name, const trm_json_doc *doc,
+                               const trm_json_value *part, bool reads, trm_err *err)
 {
     trm_fs *fs = farm->queue.dir.fs;
     output_path path;
     trm_file *file;
-    const char *name = trm_json_get_string(doc, part, "name", "");
-    uint64_t bytes = trm_json_get_u64(doc, part, "bytes", 0), found_bytes = 0;
-    uint32_t crc = (uint32_t)strtoul(trm_json_get_string(doc, part, "crc32c", ""), NULL, 16), found_crc = crc;
+    uint64_t bytes = 0;
+    uint32_t noted_crc = (uint32_t)strtoul(trm_json_get_string(doc, part, "crc32c", ""), NULL, 16);
+    *crc = noted_crc;
     if (fs->ops->open(fs, path_of(farm, path, name), TRM_FS_READ, &file, NULL) != TRM_OK)
         return TRM_OK;
-    trm_status status = fs->ops->size(file, &found_bytes, err);
-    if (status == TRM_OK && found_bytes == bytes && total_of(doc, "bytes") <= CHECKSUM_BYTES_MAX)
-        status = checksum_of(file, &found_crc, err);
+    trm_status status = fs->ops->size(file, &bytes, err);
+    if (status == TRM_OK && reads)
+        status = checksum_of(file, crc, err);
     fs->ops->close(file);
-    if (status == TRM_OK && (found_bytes != bytes || found_crc != crc))
+    if (status == TRM_OK && (bytes != trm_json_get_u64(doc, part, "bytes", 0) || *crc != noted_crc))
         return say_damaged(farm, name, err);
     return status;
+}
+
+/* 0.2 let users edit the parts. */
+static trm_status check_part(const trm_farm *farm, const trm_json_doc *doc, const trm_json_value *part,
+                             trm_err *err)
+{
+    uint32_t crc;
+    trm_status status = compare_part(farm, &crc, trm_json_get_string(doc, part, "name", ""), doc, part,
+                                     total_of(doc, "bytes") <= CHECKSUM_BYTES_MAX, err);
+    if (status != TRM_ELOST || !trm_farm_rules_precede_0_3(farm->options.rules))
+        return status;
+    trm_warn_named("%s: remove it to have it written again [edited-output]", err->text);
+    return TRM_OK;
+}
+
+/* The checksum in the new name keeps several edits apart. A link leaves the old result whole meanwhile. */
+static trm_status keep_if_edited(const trm_farm *farm, const char *manifest, const trm_json_doc *doc,
+                                 const trm_json_value *part, trm_err *err)
+{
+    trm_fs *fs = farm->queue.dir.fs;
+    output_path path, kept;
+    char name[128];
+    uint32_t crc;
+    size_t folder_len = strlen(manifest) - strlen(TRM_SUCCESS_NAME);
+    snprintf(name, sizeof name, "%.*s%.100s", (int)folder_len, manifest,
+             trm_json_get_string(doc, part, "name", ""));
+    trm_status status = compare_part(farm, &crc, name, doc, part, true, err);
+    if (status != TRM_ELOST)
+        return status;
+    path_of(farm, path, name);
+    if (folder_len)
+        name[folder_len - 1] = '-';
+    snprintf(kept, sizeof kept, "%s/_edited-%08x-%s", farm->output, crc, name);
+    status = fs->ops->link(fs, path, kept, NULL);
+    if (status != TRM_OK && status != TRM_AGAIN)
+        status = fs->ops->rename(fs, path, kept, err);
+    if (status != TRM_OK && status != TRM_AGAIN)
+        return status;
+    if (farm->warns)
+        trm_warn("the altered '%s' is kept as '%s'", path, kept);
+    return trm_fs_sync_name(fs, kept, err);
+}
+
+trm_status trm_farm_repair_keep_edits(const trm_farm *farm, trm_err *err)
+{
+    if (!farm->is_farm || farm->run.spec.overwrite)
+        return TRM_OK;
+    for (size_t i = 0; i < MANIFESTS; i++) {
+        trm_json_doc doc;
+        trm_status status = load_manifest(farm, &doc, manifests[i], err);
+        if (status == TRM_EIO || status == TRM_ENOMEM)
+            return status;
+        if (status != TRM_OK)
+            continue;
+        for (const trm_json_value *part = first_part(&doc); part && status == TRM_OK;
+             part = trm_json_next(&doc, part))
+            status = keep_if_edited(farm, manifests[i], &doc, part, err);
+        trm_json_doc_close(&doc);
+        if (status != TRM_OK)
+            return status;
+    }
+    return TRM_OK;
 }
 
 /* Earlier releases did not note --partitions and --format. The log's header shows the format. */

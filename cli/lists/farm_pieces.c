@@ -115,6 +115,8 @@ static bool is_in_format(const finder *self, const char *at)
 static bool is_own_syntax(const finder *self, const piece *found)
 {
     unsigned char before = byte_before(self, found->text.at);
+    if (self->values->options->rules == TRM_RULES_OF_0_2)
+        return found->quotes != SHELL_BARE && (self->only_whole || strchr("])", before));
     if (found->quotes == SHELL_BARE)
         return self->only_whole && is_revision(self, found->text.at) && found->kind == TRM_MARK_VALUE;
     if (self->only_whole || strchr("])", before))
@@ -308,7 +310,7 @@ trm_status trm_farm_pieces_find(trm_farm_pieces *self, const trm_farm_values *va
     with.only_whole &= with.has_whole;
     if (!with.only_whole)
         status = cut(&with, err);
-    if (options->per_command != UINT32_MAX)
+    if (options->per_command != UINT32_MAX && !trm_farm_rules_precede_0_3(options->rules))
         find_repeated_words(self);
     bool marked = false;
     for (size_t i = 0; i < self->count; i++)

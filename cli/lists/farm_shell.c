@@ -2,6 +2,7 @@
 
 #include "cli/lists/farm_shell.h"
 
+#include "cli/lists/farm_variables.h"
 #include "jobs/queue/queue_list.h"
 
 #include <inttypes.h>
@@ -29,6 +30,7 @@ typedef enum feature {
     BASH_VARIABLE,
     BASH_BRACES,
     BRACE_LIST,
+    REPEAT_COUNT,
     ECHO,
     ESCAPE,
     VALUE_IN_VARIABLE,
@@ -65,6 +67,10 @@ static const struct {
                      "|" LIST IN_WORD MARK,
                      "{"},
     [BRACE_LIST] = {VIEW_BARE, "\\{[^ \t\n{}]*(,|\\.\\.)[^ \t\n{}]*\\}", "{"},
+    [REPEAT_COUNT] = {VIEW_BARE, /* in the first operand, which is a pattern and cannot be two words */
+                      "\\<((z|bz|xz|zstd)?e?grep|rg|sed|[gm]?awk)( +-[a-eg-zA-Z0-9-]+| +-[ABCm] +[0-9]+)* "
+                      "+([^- \t\n;&|<>()]" IN_WORD ")?\\{[0-9]*,[0-9]*\\}",
+                      "{"},
     [ECHO] = {VIEW_BARE, "(^|[^/])\\<echo\\>", "h"},
     [ESCAPE] = {VIEW_ALL, "\\\\[" ESCAPED "]", "\\"},
     [VALUE_IN_VARIABLE] = {VIEW_BARE,
@@ -240,13 +246,16 @@ bool trm_farm_shell_init(trm_farm_shell *self, const trm_farm_options *options)
     shell_reader shell = {.text = command, .extended = true};
     for (const char *at = command; *at && shell.open[shell.depth] != SHELL_ESCAPED;)
         at = shell_step(&shell, at);
-    return self->named || shell.open[shell.depth] == SHELL_ESCAPED;
+    bool has_escaped = shell.open[shell.depth] == SHELL_ESCAPED;
+    self->keeps_sh = has_escaped && options->rules == TRM_RULES_OF_0_2;
+    return self->named || (has_escaped && !self->keeps_sh);
 }
 
 typedef struct choice {
     trm_farm_shell *shell;
     matcher in;
     bool keeps_braces;
+    trm_farm_rules rules;
 } choice;
 
 /* A variable that the user or the command sets is not bash's own. */
@@ -271,6 +280,13 @@ static void warn_of_braces(choice *self)
                  "%s is not expanded: give --shell bash for that, or put it in quotes", self->in.found);
 }
 
+static bool expands_braces(choice *self)
+{
+    if (self->keeps_braces || trm_farm_rules_precede_0_3(self->rules) || !has(&self->in, BASH_BRACES))
+        return false;
+    return self->rules == TRM_RULES_OF_0_3 || !has(&self->in, REPEAT_COUNT);
+}
+
 static bool needs_bash(const char *command, void *context)
 {
     choice *self = context;
@@ -282,7 +298,7 @@ static bool needs_bash(const char *command, void *context)
         return true;
     }
     warn_of_braces(self);
-    return has(in, BASH_SYNTAX) || has_bash_variable(in) || (!self->keeps_braces && has(in, BASH_BRACES));
+    return has(in, BASH_SYNTAX) || has_bash_variable(in) || expands_braces(self);
 }
 
 static void call_for_bash(choice *self)
@@ -321,7 +337,7 @@ static trm_status mind_echo(choice *self, const trm_farm_values *values, trm_err
     shell->xpg_echo = shell->bash_stands_in && relies;
     if (!value || (shell->is_bash && !shell->xpg_echo))
         return TRM_OK;
-    if (!shell->named && !relies && access(TRM_QUEUE_BASH, X_OK) == 0) {
+    if (!shell->named && !shell->keeps_sh && !relies && access(TRM_QUEUE_BASH, X_OK) == 0) {
         shell->is_bash = shell->bash_stands_in = true;
         snprintf(shell->warning, sizeof shell->warning,
                  "echo in " TRM_QUEUE_SHELL " would change the backslashes of '%.80s', so bash runs the "
@@ -334,16 +350,35 @@ static trm_status mind_echo(choice *self, const trm_farm_values *values, trm_err
              "--shell bash",
              value);
     const char *carriers = has(&self->in, VALUE_IN_VARIABLE) ? "$" MARK : MARK;
-    if (!shell->named && gives(self->in.command, "echo", carriers))
+    if (!shell->named && self->rules != TRM_RULES_OF_0_2 && gives(self->in.command, "echo", carriers))
         return trm_err_set(err, TRM_EUSAGE, "%s", shell->echo_warning);
     return TRM_OK;
+}
+
+static bool may_redirect_to_value(choice *self)
+{
+    char *command = strdup(self->in.command);
+    self->in.out_of_memory |= !command;
+    if (!command)
+        return true;
+    for (char *at = command; (at = strchr(at, '$')); at++) {
+        if (at > command && at[-1] == '\\')
+            continue;
+        if (at[1] == '$')
+            at[0] = at[1] = '_';
+        else if (trm_farm_variable_is_fixed(self->in.command, at, self->shell->evaluates))
+            at[0] = '_';
+    }
+    bool may = gives(command, ">&", "$`*?" MARK);
+    free(command);
+    return may;
 }
 
 static trm_status choose_for_command(choice *self, const trm_farm_values *values, trm_err *err)
 {
     trm_farm_shell *shell = self->shell;
     const char *command = self->in.command;
-    if (!shell->needed && (self->keeps_braces || !has(&self->in, BASH_BRACES))) {
+    if (!shell->needed && !expands_braces(self)) {
         warn_of_braces(self);
         return TRM_OK;
     }
@@ -351,7 +386,7 @@ static trm_status choose_for_command(choice *self, const trm_farm_values *values
         snprintf(shell->warning, sizeof shell->warning,
                  "bash expands the braces of `%s`: put it in quotes to keep it as text", self->in.found);
     shell->needed = true;
-    if (!shell->named && !shell->is_bash && needs_bash(command, self))
+    if (!shell->named && !shell->is_bash && !shell->keeps_sh && needs_bash(command, self))
         call_for_bash(self);
     trm_status status = mind_echo(self, values, err);
     if (shell->named || shell->is_bash) {
@@ -361,7 +396,7 @@ static trm_status choose_for_command(choice *self, const trm_farm_values *values
     }
     if (has(&self->in, PROMPT))
         shell->expands_again = "in PS4, BASH_ENV or ${NAME@P}: keep values out of these";
-    if (shell->is_bash && gives(command, ">&", "$`*?" MARK))
+    if (shell->is_bash && may_redirect_to_value(self))
         shell->expands_again = "after >&: write &> instead";
     return status;
 }
@@ -380,6 +415,7 @@ trm_status trm_farm_shell_choose(trm_farm_shell *self, const trm_farm_pieces *pi
     }
     trm_put_u8(&command, 0);
     choice made = {.shell = self,
+                   .rules = values->options->rules,
                    .in.command = (const char *)command.data,
                    .keeps_braces = trm_farm_options_keep_braces(values->options)};
     trm_status status = TRM_OK;

@@ -6,6 +6,11 @@
 
 #include <stdio.h>
 
+/* The guard's byte has more in bits that 0.3.0 left zero. */
+#define GUARD_MASK 0x0fu
+#define RULES_SHIFT 4
+#define RULES_MASK 3u
+
 static void put_submission(const trm_farm_submission *submission, trm_writer *out)
 {
     trm_put_varint(out, submission->id);
@@ -17,7 +22,8 @@ static void put_submission(const trm_farm_submission *submission, trm_writer *ou
     trm_put_u32(out, submission->directory);
     trm_put_u32(out, submission->redo);
     trm_put_u32(out, submission->limits);
-    trm_put_u8(out, submission->guard);
+    unsigned bits = submission->guard | (submission->rules ^ TRM_RULES_OF_0_3) << RULES_SHIFT;
+    trm_put_u8(out, (uint8_t)bits);
     trm_put_u8(out, submission->has_ended);
 }
 
@@ -32,7 +38,9 @@ static void get_submission(trm_farm_submission *submission, trm_reader *in)
     submission->directory = trm_get_u32(in);
     submission->redo = trm_get_u32(in);
     submission->limits = trm_get_u32(in);
-    submission->guard = trm_get_u8(in);
+    unsigned bits = trm_get_u8(in);
+    submission->guard = bits & GUARD_MASK;
+    submission->rules = (trm_farm_rules)((bits >> RULES_SHIFT & RULES_MASK) ^ TRM_RULES_OF_0_3);
     submission->has_ended = trm_get_u8(in);
     if (submission->id && !submission->since)
         trm_reader_fail(in);

@@ -3,6 +3,7 @@
 #ifndef TRM_JOBS_FARM_FARM_SUBMISSIONS_H
 #define TRM_JOBS_FARM_FARM_SUBMISSIONS_H
 
+#include "jobs/farm/farm_rules.h"
 #include "jobs/queue/queue.h"
 
 #define TRM_FARM_NAME ".each"
@@ -23,8 +24,15 @@ typedef struct trm_farm_submission {
     uint32_t directory, redo, limits; /* hashes of the working directory; of --redo and --redo-changed; of
                                          --retries, --timeout and --halt */
     uint8_t guard;
+    trm_farm_rules rules;
     bool has_ended; /* --overwrite no longer resumes it */
 } trm_farm_submission;
+
+/* Whether it stands for a run of 0.1 or 0.2. */
+static inline bool trm_farm_is_imported(const trm_farm_submission *self)
+{
+    return self->id && !self->shell;
+}
 
 typedef struct trm_farm_submissions {
     trm_farm_submission latest;

@@ -53,6 +53,7 @@ static const struct {
     {"changed-file", TRM_WARNING_STALE, "A file that a command names has changed since work was saved."},
     {"changed-variable", TRM_WARNING_STALE,
      "A variable that a command uses has changed since work was saved."},
+    {"edited-output", TRM_WARNING_STALE, "A part is not as its farm wrote it."},
     {"grown-input", TRM_WARNING_STALE, "A resumed job reads only what its inputs held when it began."},
     {"old-result", TRM_WARNING_STALE, "The stored job has other rules than a new one would have."},
 

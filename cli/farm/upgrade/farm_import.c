@@ -172,6 +172,8 @@ static trm_status append_submission(importing *self, trm_farm_submission *submis
     submission->command = pass->command ? pass->command : trm_farm_text_hash(self->farm->options.command);
     submission->list = pass->list;
     submission->has_ended = pass->has_ended;
+    if (self->old.passes.release == TRM_OLD_0_2)
+        submission->rules = TRM_RULES_OF_0_2;
     self->listed = commands;
     trm_status status =
         trm_queue_list_write(self->dir, &settings, command_at, self, &entry.request.terms.list, err);
@@ -228,6 +230,10 @@ static trm_status copy_and_commit(importing *self, trm_err *err)
     if (trm_state_in_use(self->old.output, self->dir->fs)) /* ranks may outlive their launcher */
         return say_busy(self, err);
     trm_status status = trm_old_farm_load(&self->old, err);
+    if (status == TRM_OK && self->old.lost && self->farm->warns)
+        trm_warn("the saved output of %" PRIu64
+                 " commands is damaged or missing, so they run again whenever the output must be written",
+                 self->old.lost);
     if (status == TRM_OK)
         status = copy_output(self, err);
     if (status == TRM_OK)

@@ -185,9 +185,10 @@ static trm_status take_lines(trm_old_farm *self, trm_old_attempt of, char *text,
     for (char *at = text, *end; (end = memchr(at, '\n', len - (size_t)(at - text))); at = end + 1) {
         trm_old_result one;
         *end = 0;
-        bool counts = trm_old_result_decode(&one, self->passes.release, at);
+        bool is_whole = trm_old_result_decode(&one, self->passes.release, at), counts = is_whole;
         for (unsigned i = 0; i < 2 && counts; i++)
             counts = one.at[i] <= saved[i] && one.len[i] <= saved[i] - one.at[i];
+        self->lost += is_whole && !counts;
         one.by = of;
         one.flags = by_bash ? TRM_RESULT_BY_BASH : 0;
         if (counts)

@@ -27,6 +27,7 @@ typedef struct trm_old_farm {
     trm_writer results;           /* trm_old_result, by pass and number */
     trm_writer latest, published; /* trm_old_command: the finished ones of these passes, in order */
     trm_writer texts;
+    uint64_t lost; /* results whose output is gone */
 
     /* Private. */
     trm_old_attempt opened;

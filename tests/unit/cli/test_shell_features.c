@@ -19,6 +19,8 @@ static const struct {
     [BASH_BRACES] = {{"a {1..9}", "a {a..z..2}", "a " MARK ".{b,c}", "a {b,c}/" MARK},
                      {"a {b,c} " MARK, "a '{1..9}'"}},
     [BRACE_LIST] = {{"a {b,c}", "a {1..n}"}, {"a {b}", "a \"{b,c}\"", "{ a,b; }"}},
+    [REPEAT_COUNT] = {{"grep -cE " MARK "{3,} a", "a | egrep -m 1 ^" MARK "{2,4}b"},
+                      {"grep -c a " MARK "{1,2}", "grep -f " MARK "{1,2}", "cat " MARK "{1,2}"}},
     [ECHO] = {{"echo", "a | echo b"}, {"/bin/echo", "echoes", "a 'echo'"}},
     [ESCAPE] = {{"a '\\t'", "a \"\\0\""}, {"a \\$", "a # \\t"}},
     [VALUE_IN_VARIABLE] = {{"a=" MARK, "export a=b" MARK, "for a in " MARK, "read a <" MARK,
