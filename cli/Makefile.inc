@@ -71,6 +71,7 @@ libtrm_la_SOURCES += cli/lists/farm_values.c cli/lists/farm_values.h
 libtrm_la_SOURCES += cli/lists/farm_variables.c cli/lists/farm_variables.h
 libtrm_la_SOURCES += cli/farm/farm_watch.c cli/farm/farm_watch.h
 libtrm_la_SOURCES += cli/farm/farm_work.c cli/farm/farm_work.h
+libtrm_la_SOURCES += cli/farm/farm_warnings.c cli/farm/farm_warnings.h
 libtrm_la_SOURCES += cli/farm/upgrade/old_farm.c cli/farm/upgrade/old_farm.h
 libtrm_la_SOURCES += cli/farm/upgrade/old_formats.c cli/farm/upgrade/old_formats.h
 libtrm_la_SOURCES += cli/farm/upgrade/stored_rules.c cli/farm/upgrade/stored_rules.h

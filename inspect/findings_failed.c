@@ -177,7 +177,7 @@ static void add_left_out(trm_findings *self, const trm_history *history)
     }
 }
 
-static void add_warnings(trm_findings *self, const trm_history *history)
+void trm_findings_warnings(trm_findings *self, const trm_history *history)
 {
     for (uint32_t i = 0; i < history->warnings; i++) {
         trm_finding *made = trm_findings_add(self, "warning", UINT32_MAX, 0);
@@ -264,7 +264,7 @@ void trm_findings_failed(trm_findings *self, const trm_history *history, uint64_
     add_end(self, history);
     add_crashes(self, history);
     add_left_out(self, history);
-    add_warnings(self, history);
+    trm_findings_warnings(self, history);
     add_unused_ranks(self, history);
     if (strcmp(self->state, "running") != 0 || !history->has_status)
         return;

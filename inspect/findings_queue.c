@@ -85,6 +85,7 @@ void trm_findings_queue(trm_findings *self, const trm_history *history)
         add_wait(self, &oldest, totals.waits[reason].submissions);
     }
     add_silent(self, view);
+    trm_findings_warnings(self, history);
     if (totals.unsuccessful)
         add_unsuccessful(self, totals.unsuccessful);
 }

@@ -45,6 +45,7 @@ void trm_findings_failed(trm_findings *self, const trm_history *history, uint64_
 void trm_findings_farm(trm_findings *self, const trm_history *history);
 /* Sets the state and the summary too. */
 void trm_findings_queue(trm_findings *self, const trm_history *history);
+void trm_findings_warnings(trm_findings *self, const trm_history *history);
 void trm_findings_slow(trm_findings *self, const trm_history *history);
 
 #endif

@@ -4,7 +4,9 @@
 
 #include "inspect/command_bars.h"
 #include "inspect/history_store.h"
+#include "jobs/queue/queue_warnings.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #define NO_RANK UINT32_MAX
@@ -164,6 +166,28 @@ void trm_history_add_farm(trm_history *self)
         self->warning[self->warnings++] = trm_history_keep(self, err.text);
 }
 
+static void take_notice(void *all, uint64_t id, const trm_queue_annex *notice)
+{
+    trm_named_warning one;
+    for (uint32_t at = 0; trm_warnings_next(&notice->warnings, &at, &one);) {
+        trm_named_warning placed = one;
+        snprintf(placed.text, sizeof placed.text, "in submission %" PRIu64 ", %.900s [%s]", id, one.text,
+                 one.name);
+        trm_warnings_add(all, &placed);
+    }
+}
+
+static trm_status add_warnings(trm_history *self, trm_err *err)
+{
+    trm_warnings all = {0};
+    trm_named_warning one;
+    trm_status status =
+        trm_queue_notices_read(&self->commands->view.queue.dir, 0, TRM_NOTICE_SUBMIT, take_notice, &all, err);
+    for (uint32_t at = 0; self->warnings < TRM_HISTORY_WARNINGS_MAX && trm_warnings_next(&all, &at, &one);)
+        self->warning[self->warnings++] = trm_history_keep(self, one.text);
+    return status;
+}
+
 trm_status trm_history_add_queue(trm_history *self, const char *path, trm_err *err)
 {
     self->commands = calloc(1, sizeof *self->commands);
@@ -173,6 +197,8 @@ trm_status trm_history_add_queue(trm_history *self, const char *path, trm_err *e
     trm_status status = trm_commands_open_queue(self->commands, path, err);
     if (status == TRM_OK)
         status = add_commands(self, err);
+    if (status == TRM_OK)
+        status = add_warnings(self, err);
     snprintf(self->look.output_dir, sizeof self->look.output_dir, "%s", self->commands->view.queue.dir.path);
     return status;
 }

@@ -72,6 +72,7 @@ libtrm_la_SOURCES += jobs/commands/shell_tokens.c jobs/commands/shell_tokens.h
 libtrm_la_SOURCES += jobs/farm/farm_names.c jobs/farm/farm_names.h
 libtrm_la_SOURCES += jobs/farm/farm_submissions.c jobs/farm/farm_submissions.h
 libtrm_la_SOURCES += jobs/farm/farm_stamps.c jobs/farm/farm_stamps.h
+libtrm_la_SOURCES += jobs/farm/submitted_files.c jobs/farm/submitted_files.h
 libtrm_la_SOURCES += jobs/farm/farm_rules.h
 
 libtrm_la_SOURCES += jobs/queue/queue.c jobs/queue/queue.h
@@ -86,6 +87,7 @@ libtrm_la_SOURCES += jobs/queue/queue_result.c jobs/queue/queue_result.h
 libtrm_la_SOURCES += jobs/queue/queue_salvage.c jobs/queue/queue_salvage.h
 libtrm_la_SOURCES += jobs/queue/queue_scan.c jobs/queue/queue_scan.h
 libtrm_la_SOURCES += jobs/queue/queue_submit.c jobs/queue/queue_submit.h
+libtrm_la_SOURCES += jobs/queue/queue_warnings.c jobs/queue/queue_warnings.h
 libtrm_la_SOURCES += jobs/queue/queue_purge.c jobs/queue/queue_purge.h
 libtrm_la_SOURCES += jobs/queue/queue_summary.c jobs/queue/queue_summary.h
 libtrm_la_SOURCES += jobs/queue/queue_table.c jobs/queue/queue_table.h

@@ -4,10 +4,12 @@
 
 #include "rank/idle_cores.h"
 #include "jobs/model/kernel_identity.h"
+#include "jobs/queue/queue_warnings.h"
 #include "runtime/base/diag.h"
 #include "scheduler/state/epochs.h"
 #include "scheduler/state/saved_rules.h"
 #include "rank/node.h"
+#include "runtime/os/fs_retrying.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -133,11 +135,19 @@ static trm_status begin_launch(trm_preparation *self, trm_err *err)
     return TRM_OK;
 }
 
+static trm_status recall_farm_warnings(trm_preparation *self, trm_err *err)
+{
+    trm_fs *fs = self->platform->fs == trm_fs_posix() ? trm_fs_retrying() : self->platform->fs;
+    return trm_queue_warnings_recall(&self->warnings, fs, self->spec->queue.dir, self->spec->queue.farm, err);
+}
+
 static trm_status prepare_all(trm_preparation *self, trm_err *err)
 {
     trm_warnings_capture(&self->warnings);
     trm_status status = submit(self, err);
     trm_warnings_capture(NULL);
+    if (status == TRM_OK && self->spec->queue.farm)
+        status = recall_farm_warnings(self, err);
     if (status == TRM_OK)
         status = trm_warnings_judge(&self->warnings, &self->spec->warnings, err);
     if (status == TRM_OK)

@@ -46,6 +46,11 @@ static trm_status take_after(void *target, const trm_option *option, const char 
     return trm_writer_ok(&self->after) ? status : trm_queue_no_memory(err);
 }
 
+static trm_status take_allow(void *target, const trm_option *option, const char *value, trm_err *err)
+{
+    return trm_warning_policy_allow(&((trm_queue_arguments *)target)->warnings, value, err);
+}
+
 static const trm_option table[] = {
     {0, "queue", "DIR", trm_option_string, AT(queue), 0, 0, "The queue [$TRIREME_QUEUE].",
      .taken_by = TRM_IN_SUBMIT | TRM_IN_SERVE | TRM_IN_QUEUE | TRM_IN_WAIT | TRM_IN_CANCEL | TRM_IN_SBATCH},
@@ -82,6 +87,12 @@ static const trm_option table[] = {
      "There is no list: braces and ::: belong to COMMAND.", .taken_by = TRM_IN_SUBMIT},
     {0, "wait", NULL, trm_option_flag, AT(waits), 0, 0,
      "Wait, and print the output in place of the ID. A single command's exit status becomes this one's.",
+     .taken_by = TRM_IN_SUBMIT},
+    {0, "strict", NULL, trm_option_flag, AT(warnings.is_strict), 0, 0,
+     "Submit nothing if there is a named warning. A command that gets one later fails with status 3.",
+     .taken_by = TRM_IN_SUBMIT},
+    {0, "allow", "NAME", take_allow, 0, 0, 0,
+     "Accept and silence the warnings of this name. It can be repeated, and takes lists with commas.",
      .taken_by = TRM_IN_SUBMIT},
     {'h', "help", NULL, trm_option_flag, AT(help), 0, 0, NULL, .taken_by = TRM_IN_SUBMIT},
 

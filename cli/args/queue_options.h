@@ -4,6 +4,7 @@
 #define TRM_CLI_ARGS_QUEUE_OPTIONS_H
 
 #include "cli/args/arguments.h"
+#include "jobs/model/warning_policy.h"
 #include "runtime/base/bytes.h"
 
 /* Zero it to begin. Strings point into argv, and are NULL if the option is not given. */
@@ -15,6 +16,7 @@ typedef struct trm_queue_arguments {
     const char *priority, *cores, *memory, *gpus, *takes, *once, *name, *environment;
     trm_writer after; /* as in a request */
     uint64_t again_id;
+    trm_warning_policy warnings;
     bool is_literal, waits, help;
 
     /* serve */

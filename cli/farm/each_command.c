@@ -9,6 +9,7 @@
 #include "cli/args/usage.h"
 #include "cli/farm/upgrade/farm_import.h"
 #include "cli/farm/farm_output.h"
+#include "cli/farm/farm_warnings.h"
 #include "cli/farm/farm_watch.h"
 #include "cli/farm/farm_work.h"
 #include "cli/farm/upgrade/old_farm.h"
@@ -205,20 +206,10 @@ static trm_status run_farm(trm_farm *self, int *code, trm_err *err)
     return status;
 }
 
-static void show_warnings(const trm_farm *self)
+static trm_status print_commands(trm_farm *self, trm_err *err)
 {
-    const trm_farm_options *options = &self->options;
-    unsigned ranks = self->run.ranks;
-    if (options->has_q && options->loses_quotes) /* this user may not have asked for silence */
-        trm_warn("-q means --quiet and does not quote as in GNU parallel, so the shell reads `%.200s`: quote "
-                 "the whole command as one argument",
-                 options->command);
-    if (!self->warns)
-        return;
-    if (options->has_n && ranks > 1 && !options->has_output && options->per_command == UINT32_MAX)
-        trm_warn("-n %u means --ranks: for %u values per command, as with xargs, write -N %u", ranks, ranks,
-                 ranks);
-    trm_farm_template_warn(&self->commands);
+    trm_status status = trm_farm_warnings_conclude(self, err);
+    return status == TRM_OK ? trm_farm_template_print(&self->commands, err) : status;
 }
 
 static trm_status carry_out(trm_farm *self, int *code, trm_err *err)
@@ -246,8 +237,12 @@ static trm_status carry_out(trm_farm *self, int *code, trm_err *err)
         status = trm_farm_halt_read(&self->halt, self->options.halt, self->values.commands, err);
     if (status != TRM_OK)
         return status;
-    show_warnings(self);
-    return self->options.dry_run ? trm_farm_template_print(&self->commands, err) : run_farm(self, code, err);
+    trm_warnings_capture(&self->warnings);
+    status = trm_farm_warn_of_command_line(self, err);
+    if (status == TRM_OK)
+        status = self->options.dry_run ? print_commands(self, err) : run_farm(self, code, err);
+    trm_warnings_capture(NULL);
+    return status;
 }
 
 /* Returns the exit status. Under mpirun every process finds the same usage error, so only one prints it. */

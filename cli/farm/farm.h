@@ -19,8 +19,9 @@ typedef struct trm_farm {
     trm_queue_settings settings;
     trm_queue_halt halt;
     char output[TRM_FS_PATH_BYTES_MAX];
-    bool is_temporary; /* there is no -o */
-    bool warns, quiet; /* whether it shows warnings, and hides other messages */
+    bool is_temporary;     /* there is no -o */
+    bool warns, quiet;     /* whether it shows warnings, and hides other messages */
+    trm_warnings warnings; /* farm_warnings.h */
 
     trm_queue queue;
     trm_farm_submissions submissions;
@@ -30,7 +31,7 @@ typedef struct trm_farm {
     uint64_t batch_end_ms; /* of trm_deadline_of_batch_job(); 0: not asked yet */
     uint64_t unheld_ns;    /* since when the writer is seen without the output's lock; 0: it is not */
     bool doubts_writer;    /* it is either about to leave, or dead; a later look will tell */
-    bool made_output, has_looked;
+    bool made_output, has_looked, has_launched;
     bool is_farm, has_result; /* the output's job; the output */
     bool has_lost_state;      /* it is a farm, but its job's identity is missing or damaged */
 } trm_farm;

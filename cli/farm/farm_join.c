@@ -7,6 +7,7 @@
 #include "cli/farm/farm_output.h"
 #include "cli/farm/farm_plan.h"
 #include "cli/farm/farm_time.h"
+#include "cli/farm/farm_warnings.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/queue/queue_salvage.h"
 #include "runtime/base/clock.h"
@@ -110,8 +111,12 @@ static trm_status check_same_farm(trm_farm *self, trm_err *err)
                            "another `trireme each` is writing to '%.600s' (%s): only the same command %s can "
                            "join it; if it has died, wait five minutes",
                            self->output, other->profile.label, difference);
+    uint32_t from = self->warnings.len;
     if (self->run.spec.overwrite && self->submissions.latest.since != self->submissions.latest.id)
-        trm_warn("this joins a running farm, so --overwrite keeps the results that it has");
+        trm_warn_named(
+            "this joins a running farm, so --overwrite keeps the results that it has [overwrite-resumed]");
+    trm_warnings_show(&self->warnings, from, &self->run.spec.warnings);
+    self->warnings.len = from; /* it is no part of the running submission */
     if (own.limits != self->submissions.latest.limits)
         trm_warn("this joins a running farm, which keeps its own --retries, --timeout and --halt");
     if (!self->quiet)
@@ -194,6 +199,16 @@ static trm_status step(joining *self, int *code, trm_err *err)
     return trm_farm_launch(farm, code, allocation, role == TRM_FARM_WRITE, err);
 }
 
+static trm_status report_outcome(trm_farm *farm, int *code, trm_err *err)
+{
+    trm_status status = trm_farm_warnings_recall(farm, NULL, err);
+    if (status == TRM_OK)
+        status = trm_farm_warnings_conclude(farm, err);
+    if (status == TRM_OK)
+        *code = trm_farm_output_report(farm);
+    return status;
+}
+
 static trm_status see_through(joining *self, int *code, trm_err *err)
 {
     trm_farm *farm = self->farm;
@@ -201,10 +216,8 @@ static trm_status see_through(joining *self, int *code, trm_err *err)
     for (uint64_t id = submissions->latest.id; !trm_stop_is_pending();) {
         const trm_queue_submission *open = trm_queue_table_find(&farm->queue.table, id);
         trm_farm_submission own = trm_farm_describe_submission(farm);
-        if (submissions->published.id >= id && submissions->published.list == farm->list_hash) {
-            *code = trm_farm_output_report(farm);
-            return TRM_OK;
-        }
+        if (submissions->published.id >= id && submissions->published.list == farm->list_hash)
+            return report_outcome(farm, code, err);
         if (submissions->latest.id < id && open && !open->is.has_begun)
             return TRM_AGAIN;
         if (submissions->latest.id > id && !find_difference(farm, &own))

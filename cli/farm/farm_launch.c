@@ -6,7 +6,6 @@
 #include "cli/farm/farm_repair.h"
 #include "cli/farm/farm_time.h"
 #include "cli/farm/farm_watch.h"
-#include "jobs/farm/farm_stamps.h"
 #include "jobs/model/exit_code.h"
 
 #include <assert.h>
@@ -14,37 +13,6 @@
 
 #define TASK_COMMANDS 256u
 #define TASKS_MAX 32u /* each reads the submission's whole log */
-#define EXAMINED_MAX 64u
-
-typedef struct edits {
-    trm_farm_changes changes;
-    unsigned examined;
-} edits;
-
-static trm_status examine(void *context, const trm_queue_command *command, const trm_queue_result *result,
-                          trm_err *err)
-{
-    edits *self = context;
-    trm_farm_changes_check(&self->changes, command, result);
-    return ++self->examined < EXAMINED_MAX ? TRM_OK : TRM_EOF;
-}
-
-/* The first commands show whether a script that all share was edited. */
-static void warn_of_edits(const trm_farm *self)
-{
-    edits seen = {.changes.only_read = true};
-    trm_queue_scan scan;
-    if (trm_queue_scan_open(&scan, &self->queue.dir, &self->latest, NULL) == TRM_OK) {
-        scan.skips_earlier = true;
-        trm_queue_scan_read(&scan, self->latest.first_entry, examine, &seen, NULL);
-    }
-    if (seen.changes.files)
-        trm_warn("'%s' changed while the farm ran, so the results may be mixed: --redo-changed runs the "
-                 "earlier commands again",
-                 seen.changes.path[0]);
-    trm_queue_scan_close(&scan);
-    trm_farm_changes_close(&seen.changes);
-}
 
 static int run_job(trm_farm *self, uint64_t allocation, bool writes_output)
 {
@@ -64,8 +32,11 @@ static int run_job(trm_farm *self, uint64_t allocation, bool writes_output)
     /* With the time, a job that another queue has left in this output is never taken for this one. */
     trm_run_line_put(line, "--param=list=%" PRIu64, submission->list ^ self->latest.submitted_ms);
     trm_run_line_put(line, "--param=guard=%u", submission->guard);
+    trm_warnings *own = trm_warnings_capture(NULL);
     int code = trm_queue_member_launch(&self->queue.dir, allocation, writes_output, line, "trireme each",
                                        trm_spec_io_timeout_ms(&self->run.spec));
+    trm_warnings_capture(own);
+    self->has_launched = true;
     trm_run_line_cut(line, argc);
     return code;
 }
@@ -95,8 +66,6 @@ trm_status trm_farm_launch(trm_farm *self, int *code, uint64_t allocation, bool 
         return TRM_OK;
     if (!writes_output)
         return TRM_AGAIN;
-    if (self->warns && !self->is_temporary)
-        warn_of_edits(self);
     *code = trm_farm_output_report(self);
     return TRM_OK;
 }

@@ -5,6 +5,7 @@
 #include "cli/farm/upgrade/farm_import.h"
 #include "cli/farm/upgrade/farm_log.h"
 #include "cli/farm/farm_repair.h"
+#include "cli/farm/farm_warnings.h"
 #include "cli/farm/upgrade/stored_rules.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/model/manifest.h"
@@ -159,9 +160,9 @@ static bool matches_with_old_braces(trm_farm *self)
     trm_farm_template_close(&old);
     self->options.old_braces = before;
     if (same)
-        trm_warn(
-            "the farm in '%s' was run with {1} and {%%} as text: use --overwrite to run it with placeholders",
-            self->output);
+        trm_warn_named("the farm in '%s' was run with {1} and {%%} as text: use --overwrite to run it with "
+                       "placeholders [old-result]",
+                       self->output);
     return same;
 }
 
@@ -181,9 +182,15 @@ trm_status trm_farm_output_recognise(trm_farm *self, int *code, trm_err *err)
         status = trm_each_read_counts(&counts, self->output, err);
     if (status != TRM_OK)
         return status;
-    if (self->commands.shell.bash_stands_in && self->warns)
-        trm_warn(TRM_QUEUE_SHELL
-                 ", not bash, may have made this result: use --overwrite to run all commands again");
+    if (self->commands.shell.bash_stands_in && !trm_farm_result_warns(self, "shell-choice"))
+        trm_warn_named(
+            TRM_QUEUE_SHELL
+            ", not bash, may have made this result: use --overwrite to run all commands again [other-shell]");
+    status = trm_farm_warnings_recall(self, NULL, err);
+    if (status == TRM_OK)
+        status = trm_farm_warnings_conclude(self, err);
+    if (status != TRM_OK)
+        return status;
     if (!self->quiet)
         trm_info("done already: %s", self->output);
     *code = say_failures(self, &counts);

@@ -4,9 +4,12 @@
 
 #include "cli/farm/farm_repair.h"
 #include "cli/farm/farm_successes.h"
+#include "cli/farm/farm_warnings.h"
+#include "jobs/commands/child_program.h"
 #include "jobs/model/manifest.h"
 #include "jobs/queue/queue_output.h"
 #include "jobs/queue/queue_scan.h"
+#include "jobs/queue/queue_warnings.h"
 #include "runtime/base/decimal.h"
 
 #include <assert.h>
@@ -101,6 +104,7 @@ static trm_status choose_base(plan *self, trm_err *err)
     self->resumes = may_resume && (!latest->list || latest->list == farm->list_hash);
     if (has_base && (self->resumes || !farm->run.spec.overwrite)) {
         self->submission.since = base->since;
+        self->submission.knows_warnings = base->knows_warnings;
         self->has_other_shell = base->shell && base->shell != self->submission.shell;
     }
     return status;
@@ -149,6 +153,8 @@ static void sort_command(plan *self, const trm_queue_command *command)
     if (has_success && !is_redone) {
         bool needs_bash = shell->bash_stands_in && (shell->for_syntax || strchr(command->values, '\\'));
         self->stale += needs_bash && !(result.flags & TRM_RESULT_BY_BASH);
+        if (trm_queue_killed_rest(&result))
+            trm_warn_named("'%.100s': " PROGRAM_HELPERS_KILLED " [background-killed]", command->text);
         trm_put_bytes(&self->kept, &one, sizeof one);
         return;
     }
@@ -234,6 +240,8 @@ static trm_status compare_with_output(const plan *self, trm_err *err)
     if (published->since != self->submission.since || published->list != farm->list_hash)
         return TRM_OK;
     if (published->layout && published->layout != self->submission.layout)
+        return TRM_OK;
+    if (farm->options.redoes_changed && trm_farm_result_warns(farm, "changed-file"))
         return TRM_OK;
     status = trm_farm_repair_check(farm, err);
     if (status == TRM_ELOST && farm->warns)
@@ -321,6 +329,19 @@ static trm_status command_at(void *context, uint32_t position, trm_queue_command
     return status == TRM_OK && out->tag[0] ? mark_if_tagged(self, out, err) : status;
 }
 
+static trm_status write_list(plan *self, uint64_t *list, trm_err *err)
+{
+    trm_queue_settings settings = self->farm->settings;
+    trm_writer annex = {0};
+    trm_queue_annex_encode(&(trm_queue_annex){.warnings = self->farm->warnings}, &annex);
+    settings.annex = trm_queue_bytes(&annex);
+    trm_status status = trm_writer_ok(&annex) ? trm_queue_list_write(&self->farm->queue.dir, &settings,
+                                                                     command_at, self, list, err)
+                                              : trm_queue_no_memory(err);
+    trm_writer_close(&annex);
+    return status;
+}
+
 static bool never(void *context, const trm_queue_table *table)
 {
     return false;
@@ -369,30 +390,43 @@ static void say_what_has_changed(const trm_farm *farm, const trm_farm_changes *c
     if (changes->files > TRM_FARM_CHANGES_NAMED)
         snprintf(files + len, sizeof files - len, " and %" PRIu64 " more",
                  changes->files - TRM_FARM_CHANGES_NAMED);
+    if (farm->options.redoes_changed && !farm->warns)
+        return;
     if (farm->options.redoes_changed)
         trm_info("%s changed, so %" PRIu64 " of the finished commands will run again", files,
                  changes->commands);
     else
-        trm_warn("%s changed after %" PRIu64
-                 " of the finished commands began: their results are kept unless you use --redo-changed",
-                 files, changes->commands);
+        trm_warn_named("%s changed after %" PRIu64 " of the finished commands began: their results are kept "
+                                                   "unless you use --redo-changed [changed-file]",
+                       files, changes->commands);
+}
+
+static void warn_of_kept(const plan *self, bool is_done)
+{
+    trm_farm *farm = self->farm;
+    uint32_t from = farm->warnings.len;
+    if (self->resumes)
+        trm_warn_named(
+            "this repeats an interrupted run, so --overwrite keeps the results that it had. If you have "
+            "changed the program, remove '%s' or name another output [overwrite-resumed]",
+            farm->output);
+    if (!farm->warns) /* even -q shows this one */
+        trm_warnings_show(&farm->warnings, from, &farm->run.spec.warnings);
+    if (!self->submission.knows_warnings && (is_done || count_kept(self)))
+        trm_warnings_add_unrecorded(&farm->warnings);
+    say_what_has_changed(farm, &self->successes.changes);
+    if (self->stale)
+        trm_warn_named(TRM_QUEUE_SHELL ", not bash, made %" PRIu64
+                                       " of the saved results, so they may be wrong: use --overwrite to run "
+                                       "all commands again [other-shell]",
+                       self->stale);
 }
 
 static void say_what_is_kept(const plan *self, bool submits)
 {
     const trm_farm *farm = self->farm;
-    if (self->resumes)
-        trm_warn("this repeats an interrupted run, so --overwrite keeps the results that it had. If you have "
-                 "changed the program, remove '%s' or name another output",
-                 farm->output);
     if (!farm->warns)
         return;
-    say_what_has_changed(farm, &self->successes.changes);
-    if (self->stale)
-        trm_warn(TRM_QUEUE_SHELL
-                 ", not bash, made %" PRIu64
-                 " of the saved results, so they may be wrong: use --overwrite to run all commands again",
-                 self->stale);
     if (self->damaged)
         trm_warn("the saved output of %" PRIu64 " commands is damaged, so they run again", self->damaged);
     if (self->has_other_shell && count_to_run(self))
@@ -436,6 +470,7 @@ trm_farm_submission trm_farm_describe_submission(const trm_farm *farm)
         .command = trm_farm_text_hash(farm->options.command),
         .shell = (uint32_t)trm_farm_text_hash(farm->options.shell ? farm->options.shell : "") | 1,
         .layout = spec->partitions << 8 | (uint32_t)spec->format,
+        .knows_warnings = true,
         .rules = farm->options.rules,
         .directory = hash_directory(),
         .redo = hash_redo(&farm->options),
@@ -450,17 +485,24 @@ trm_status trm_farm_submit(trm_farm *farm, uint64_t *allocation, trm_err *err)
     trm_status status = choose_base(&self, err);
     if (status == TRM_OK)
         status = sort_commands(&self, err);
+    uint32_t of_results = farm->warnings.len;
     if (status == TRM_OK)
         status = compare_with_output(&self, err);
+    if (status == TRM_OK) /* warnings about the old output go with it */
+        farm->warnings.len = of_results;
     if (status == TRM_OK)
         status = drop_damaged(&self, err);
+    if (status == TRM_OK || status == TRM_EOF)
+        warn_of_kept(&self, status == TRM_EOF);
+    if (status == TRM_OK)
+        status = trm_warnings_judge(&farm->warnings, &farm->run.spec.warnings, err);
     if (status == TRM_OK)
         status = trm_farm_repair_keep_edits(farm, err);
     if (status == TRM_OK) {
         /* Each command either runs or keeps a result. */
         assert(!self.is_sorted || TRM_ITEMS_COUNT(&self.to_run, uint32_t) == count_to_run(&self));
         choose_guard(&self);
-        status = trm_queue_list_write(&farm->queue.dir, &farm->settings, command_at, &self, &list, err);
+        status = write_list(&self, &list, err);
     }
     if (status == TRM_OK)
         status = append(&self, list, allocation, err);

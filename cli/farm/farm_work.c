@@ -6,6 +6,7 @@
 #include "cli/farm/farm_launch.h"
 #include "cli/farm/farm_output.h"
 #include "cli/farm/farm_plan.h"
+#include "cli/farm/farm_warnings.h"
 #include "inspect/metrics.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/model/manifest.h"
@@ -39,8 +40,12 @@ static trm_status begin_submission(trm_farm *self, int *code, trm_err *err)
                            self->output);
     trm_status status = trm_farm_submit(self, &allocation, err);
     if (status == TRM_EOF) {
-        *code = say_done(self);
-        return TRM_OK;
+        status = trm_farm_warnings_recall(self, "changed-file", err); /* the file may be gone by now */
+        if (status == TRM_OK)
+            status = trm_farm_warnings_conclude(self, err);
+        if (status == TRM_OK)
+            *code = say_done(self);
+        return status;
     }
     if (status == TRM_OK)
         status = trm_farm_submissions_read(&self->submissions, &self->latest, &self->queue, err);
@@ -50,8 +55,10 @@ static trm_status begin_submission(trm_farm *self, int *code, trm_err *err)
 trm_status trm_farm_work(trm_farm *self, int *code, trm_err *err)
 {
     trm_status status = TRM_AGAIN;
+    uint32_t of_command_line = self->warnings.len;
     /* Each turn means that another has begun a submission, or may have left one. */
     while (status == TRM_AGAIN) {
+        self->warnings.len = of_command_line;
         status = trm_farm_look(self, err);
         if (status != TRM_OK)
             return status;

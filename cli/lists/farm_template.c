@@ -2,8 +2,8 @@
 
 #include "cli/lists/farm_template.h"
 
+#include "jobs/model/warning_policy.h"
 #include "runtime/base/decimal.h"
-#include "runtime/base/diag.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -379,11 +379,13 @@ trm_status trm_farm_template_expand(trm_farm_template *self, uint64_t number, bo
 
 void trm_farm_template_warn(const trm_farm_template *self)
 {
-    const char *warnings[] = {self->values->warning, self->pieces.warning, self->shell.warning,
-                              self->shell.echo_warning};
-    for (size_t i = 0; i < sizeof warnings / sizeof warnings[0]; i++)
-        if (warnings[i] && warnings[i][0])
-            trm_warn("%s", warnings[i]);
+    trm_farm_values_warn(self->values);
+    if (self->pieces.warning[0])
+        trm_warn_named("%s [placeholder]", self->pieces.warning);
+    if (self->shell.warning[0])
+        trm_warn_named("%s [shell-choice]", self->shell.warning);
+    if (self->shell.echo_warning[0])
+        trm_warn_named("%s [echo-escapes]", self->shell.echo_warning);
 }
 
 trm_status trm_farm_template_print(trm_farm_template *self, trm_err *err)

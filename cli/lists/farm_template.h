@@ -31,7 +31,7 @@ void trm_farm_template_close(trm_farm_template *self);
 trm_status trm_farm_template_expand(trm_farm_template *self, uint64_t number, bool quoted,
                                     trm_queue_command *out, trm_err *err);
 
-/* Shows what the lists, the placeholders and the shell give cause to warn of. */
+/* Gives the named warnings about the lists, the placeholders and the shell. */
 void trm_farm_template_warn(const trm_farm_template *self);
 /* Prints all commands, for --dry-run. */
 trm_status trm_farm_template_print(trm_farm_template *self, trm_err *err);

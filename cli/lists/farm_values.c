@@ -3,6 +3,7 @@
 #include "cli/lists/farm_values.h"
 
 #include "cli/lists/farm_separators.h"
+#include "jobs/model/warning_policy.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -131,12 +132,10 @@ static trm_status add_argument(trm_farm_values *self, const char *word, uint64_t
         for (unsigned i = 0; i < self->options->sources; i++)
             splits &= !self->options->source[i].file;
         if (splits) {
-            self->warning =
-                "-d splits an argument after ::: into several values: leave out -d to keep it whole";
+            self->doubts.splits_argument = true;
             return split_values(self, word, word + len, err);
         }
-        self->warning = "an argument after ::: contains a newline or the delimiter, but is one value: to "
-                        "split it, give it on standard input";
+        self->doubts.keeps_argument = true;
     }
     return add_value(self, (trm_span){word, len}, number, err);
 }
@@ -256,8 +255,7 @@ static trm_status split_at_tabs(trm_farm_values *self, trm_err *err)
         has_tabs = true;
     }
     if (has_tabs)
-        self->warning =
-            "the command names no column of the header, so each line is one value: --colsep '\\t' splits it";
+        self->doubts.keeps_line = true;
     return TRM_OK;
 }
 
@@ -325,11 +323,29 @@ trm_status trm_farm_values_reread(trm_farm_values *self, const trm_farm_options 
     if (status == TRM_OK)
         status = count_combinations(self, err);
     if (status == TRM_OK && self->splits && cuts_quotes(self))
-        self->warning = "a value in quotes is split at the separator, which shifts the later columns: save "
-                        "the table with a separator that no value has";
+        self->doubts.cuts_quotes = true;
     if (!self->commands && options->sources > 1 && values_count(self))
-        self->warning = "one of the lists is empty, so no command runs: write ::: '' for one empty value";
+        self->doubts.has_empty_list = true;
     return status;
+}
+
+void trm_farm_values_warn(const trm_farm_values *self)
+{
+    if (self->doubts.splits_argument)
+        trm_warn_named("-d splits an argument after ::: into several values: leave out -d to keep it whole "
+                       "[value-split]");
+    if (self->doubts.keeps_argument)
+        trm_warn_named("an argument after ::: contains a newline or the delimiter, but is one value: to "
+                       "split it, give it on standard input [value-split]");
+    if (self->doubts.keeps_line)
+        trm_warn_named("the command names no column of the header, so each line is one value: --colsep '\\t' "
+                       "splits it [one-column]");
+    if (self->doubts.cuts_quotes)
+        trm_warn_named("a value in quotes is split at the separator, which shifts the later columns: save "
+                       "the table with a separator that no value has [split-quotes]");
+    if (self->doubts.has_empty_list)
+        trm_warn_named(
+            "one of the lists is empty, so no command runs: write ::: '' for one empty value [empty-list]");
 }
 
 void trm_farm_values_close(trm_farm_values *self)

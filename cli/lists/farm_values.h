@@ -24,8 +24,10 @@ typedef struct trm_farm_row {
 typedef struct trm_farm_values {
     const trm_farm_options *options;
     uint64_t commands;
-    trm_farm_row names;  /* of the columns, with --header */
-    const char *warning; /* of a reading that may surprise; NULL: none */
+    trm_farm_row names; /* of the columns, with --header */
+    struct {
+        bool splits_argument, keeps_argument, keeps_line, cuts_quotes, has_empty_list;
+    } doubts; /* readings that may surprise */
 
     /* Private. */
     trm_writer text;   /* every value, with a zero byte */
@@ -47,6 +49,8 @@ trm_status trm_farm_values_read(trm_farm_values *self, const trm_farm_options *o
 trm_status trm_farm_values_reread(trm_farm_values *self, const trm_farm_options *options,
                                   const trm_farm_values *before, trm_err *err);
 void trm_farm_values_close(trm_farm_values *self);
+/* Gives the named warning of each doubt. */
+void trm_farm_values_warn(const trm_farm_values *self);
 
 /* Whether any command may have this many values. True if there are no commands. */
 bool trm_farm_values_have_column(const trm_farm_values *self, uint64_t column);

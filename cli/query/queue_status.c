@@ -3,12 +3,26 @@
 #include "cli/query/queue_status.h"
 
 #include "jobs/model/exit_code.h"
+#include "jobs/queue/queue_warnings.h"
 #include "runtime/base/diag.h"
 
 #include <stdlib.h>
 
 #define UNFINISHED_SHOWN 10u
 #define ENDED_SHOWN 5u
+
+static void put_notice(void *json, uint64_t id, const trm_queue_annex *notice)
+{
+    trm_named_warning one;
+    for (uint32_t at = 0; trm_warnings_next(&notice->warnings, &at, &one);) {
+        trm_json_object(json, NULL);
+        trm_json_string(json, "name", one.name);
+        trm_json_string(json, "text", one.text);
+        trm_json_bool(json, "allowed", trm_warning_is_allowed(&notice->policy, one.name));
+        trm_json_u64(json, "id", id);
+        trm_json_close(json);
+    }
+}
 
 static trm_status compose_json(trm_queue_view *view, const trm_queue_totals *totals, FILE *out, trm_err *err)
 {
@@ -18,6 +32,10 @@ static trm_status compose_json(trm_queue_view *view, const trm_queue_totals *tot
     trm_json_object(&json, NULL);
     trm_queue_totals_json(totals, &json);
     trm_queue_view_json(view, &json);
+    trm_json_list(&json, "warnings");
+    if (status == TRM_OK)
+        status = trm_queue_notices_read(&view->queue.dir, 0, TRM_NOTICE_SUBMIT, put_notice, &json, err);
+    trm_json_close(&json);
     trm_json_close(&json);
     trm_json_line(&json);
     if (trm_writer_ok(&bytes))

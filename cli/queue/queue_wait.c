@@ -5,6 +5,7 @@
 #include "cli/farm/farm_watch.h"
 #include "inspect/queue_view.h"
 #include "jobs/model/exit_code.h"
+#include "jobs/queue/queue_warnings.h"
 #include "runtime/base/clock.h"
 #include "runtime/base/diag.h"
 
@@ -110,6 +111,38 @@ static int say_outcome(const trm_queue_summary *of, bool passes_status)
     return TRM_EXIT_FAILED;
 }
 
+typedef struct late_warnings {
+    trm_warnings shown;
+    bool is_refused;
+} late_warnings;
+
+static void take_notice(void *context, uint64_t id, const trm_queue_annex *notice)
+{
+    late_warnings *self = context;
+    trm_named_warning one;
+    trm_err why = {""};
+    if (!self->is_refused && trm_warnings_judge(&notice->warnings, &notice->policy, &why) != TRM_OK) {
+        trm_error("%s to `trireme submit --again %" PRIu64 "`", why.text, id);
+        self->is_refused = true;
+        return;
+    }
+    for (uint32_t at = 0; trm_warnings_next(&notice->warnings, &at, &one);)
+        if (trm_warning_is_shown(&notice->policy, one.name))
+            trm_warnings_add(&self->shown, &one);
+}
+
+trm_status trm_queue_wait_warn(const trm_queue_dir *dir, int *code, uint64_t id, bool has_printed,
+                               trm_err *err)
+{
+    late_warnings found = {0};
+    trm_status status = trm_queue_notices_read(dir, id, TRM_NOTICE_FILES, take_notice, &found, err);
+    if (!has_printed)
+        trm_warnings_show(&found.shown, 0, &(trm_warning_policy){0});
+    if (found.is_refused)
+        *code = TRM_EXIT_REFUSED;
+    return status;
+}
+
 trm_status trm_queue_wait(const trm_queue_dir *dir, int *code, uint64_t id, bool prints, bool passes_status,
                           trm_err *err)
 {
@@ -129,9 +162,10 @@ trm_status trm_queue_wait(const trm_queue_dir *dir, int *code, uint64_t id, bool
         shown = trm_farm_watch_end(&watch, code, false, err);
     if (status != TRM_OK)
         return trm_err_set(err, status, "%s", why.text);
-    if (shown == TRM_OK && *code == TRM_EXIT_DONE)
-        *code = say_outcome(&watch.submission, passes_status);
-    return shown;
+    if (shown != TRM_OK || *code != TRM_EXIT_DONE)
+        return shown;
+    *code = say_outcome(&watch.submission, passes_status);
+    return trm_queue_wait_warn(dir, code, id, prints, err);
 }
 
 trm_status trm_queue_wait_for_all(const trm_queue_dir *dir, trm_err *err)

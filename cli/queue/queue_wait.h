@@ -13,5 +13,9 @@ trm_status trm_queue_wait(const trm_queue_dir *dir, int *code, uint64_t id, bool
                           trm_err *err);
 /* Waits until no submission is unfinished. TRM_EFAILED: not all have succeeded. */
 trm_status trm_queue_wait_for_all(const trm_queue_dir *dir, trm_err *err);
+/* Shows the warnings that the commands of `id`, or with 0 of any submission, have got, unless the caller
+ * `has_printed` their standard error. Sets *code only if --strict refuses one. trm_queue_wait calls it. */
+trm_status trm_queue_wait_warn(const trm_queue_dir *dir, int *code, uint64_t id, bool has_printed,
+                               trm_err *err);
 
 #endif

@@ -16,10 +16,12 @@
 #include "cli/queue/submit_doubts.h"
 #include "cli/queue/submit_list.h"
 #include "cli/queue/submit_sizes.h"
+#include "jobs/farm/submitted_files.h"
 #include "jobs/model/exit_code.h"
 #include "jobs/model/params.h"
 #include "jobs/queue/queue_environment.h"
 #include "jobs/queue/queue_submit.h"
+#include "jobs/queue/queue_warnings.h"
 #include "runtime/base/clock.h"
 
 #include <errno.h>
@@ -39,6 +41,7 @@ typedef struct submission {
     trm_submit_list list;
     trm_queue_settings settings;
     trm_queue_request request;
+    trm_queue_annex annex;
 } submission;
 
 /* ---- Options ---- */
@@ -134,6 +137,8 @@ static trm_status read_again(submission *self, trm_queue_dir *dir, trm_err *err)
     trm_status status = trm_queue_arguments_open(&self->given, false, dir, err);
     if (status == TRM_OK)
         status = trm_submit_again_read(&self->again, dir, self->given.again_id, &self->sizes, err);
+    if (status == TRM_OK)
+        status = trm_queue_annex_read(&self->annex, &self->again.scan.list, err);
     if (status != TRM_OK)
         return status;
     self->settings = self->again.settings;
@@ -148,6 +153,23 @@ static trm_status read_again(submission *self, trm_queue_dir *dir, trm_err *err)
                : TRM_OK;
 }
 
+/* The options add to the policy of a submission that is repeated. */
+static trm_status judge_warnings(submission *self, trm_err *err)
+{
+    trm_warning_policy *policy = &self->annex.policy, given = self->given.warnings;
+    trm_status status = TRM_OK;
+    policy->is_strict |= given.is_strict;
+    if (given.allowed[0]) {
+        given.allowed[strlen(given.allowed) - 1] = 0; /* its last comma */
+        status = trm_warning_policy_allow(policy, given.allowed, err);
+    }
+    if (status == TRM_OK)
+        status = trm_warnings_judge(&self->annex.warnings, policy, err);
+    if (status == TRM_OK)
+        trm_warnings_show(&self->annex.warnings, 0, policy);
+    return status;
+}
+
 /* ---- Submitting ---- */
 
 static trm_status command_at(void *context, uint32_t position, trm_queue_command *out, trm_err *err)
@@ -156,6 +178,42 @@ static trm_status command_at(void *context, uint32_t position, trm_queue_command
     if (self->given.again_id)
         return trm_submit_again_get(&self->again, position, out, err);
     return trm_submit_list_get(&self->list, trm_submit_sizes_number(&self->sizes, position), out, err);
+}
+
+/* A dependency is expected to write the files that are this submission's arguments. */
+static trm_status stamp_files(submission *self, trm_writer *out, trm_err *err)
+{
+    char here[sizeof self->settings.directory];
+    if (!getcwd(here, sizeof here) || strcmp(here, self->settings.directory) != 0) /* with --again */
+        return TRM_OK;
+    return trm_submitted_files_stamp(out, self->settings.commands, self->given.after.len > 0, command_at,
+                                     self, err);
+}
+
+static trm_status write_list(submission *self, const trm_queue_dir *dir, trm_err *err)
+{
+    trm_queue_settings settings = self->settings;
+    trm_writer stamps = {0}, annex = {0};
+    trm_status status = stamp_files(self, &stamps, err);
+    self->annex.stamps = trm_queue_bytes(&stamps);
+    trm_queue_annex_encode(&self->annex, &annex);
+    self->annex.stamps = (trm_reader){0};
+    settings.annex = trm_queue_bytes(&annex);
+    if (!trm_writer_ok(&annex))
+        status = trm_queue_no_memory(err);
+    if (status == TRM_OK)
+        status = trm_queue_list_write(dir, &settings, command_at, self, &self->request.terms.list, err);
+    trm_writer_close(&stamps);
+    trm_writer_close(&annex);
+    return status;
+}
+
+/* The submission exists already, so a failure must not hide its ID. */
+static void post_warnings(const submission *self, const trm_queue_dir *dir, uint64_t id)
+{
+    trm_err err = {""};
+    if (trm_queue_notice_write(dir, id, TRM_NOTICE_SUBMIT, &self->annex, &err) != TRM_OK)
+        trm_warn("%s, so `trireme status` will not show this submission's warnings", err.text);
 }
 
 static trm_status submit(submission *self, const trm_queue_dir *dir, uint64_t *id, trm_err *err)
@@ -168,7 +226,7 @@ static trm_status submit(submission *self, const trm_queue_dir *dir, uint64_t *i
     if (status == TRM_OK && stores_variables)
         status = trm_queue_environment_store(dir, &self->settings.environment, err);
     if (status == TRM_OK)
-        status = trm_queue_list_write(dir, &self->settings, command_at, self, &self->request.terms.list, err);
+        status = write_list(self, dir, err);
     if (status == TRM_EIO || status == TRM_ENOSPACE)
         trm_err_wrap(err, "nothing is submitted");
     if (status != TRM_OK)
@@ -176,6 +234,8 @@ static trm_status submit(submission *self, const trm_queue_dir *dir, uint64_t *i
     status = trm_queue_submit(dir, &self->request, trm_clock_wall_ms(), id, err);
     if (status == TRM_EIO || status == TRM_ENOSPACE)
         trm_err_wrap(err, "see with `trireme queue` whether this was submitted");
+    if (status == TRM_OK && self->annex.warnings.len)
+        post_warnings(self, dir, *id);
     if (status == TRM_OK && !self->given.waits)
         trm_submit_warn_of_dependencies(dir, self->request.after);
     if (status != TRM_AGAIN)
@@ -222,8 +282,12 @@ static trm_status carry_out(submission *self, int *code, int argc, char **argv, 
         status = read_again(self, &dir, err);
     if (status == TRM_OK)
         status = read_terms(self, err);
+    trm_warnings_capture(&self->annex.warnings);
     if (status == TRM_OK && !self->given.again_id)
         status = read_commands(self, argc, argv, err);
+    trm_warnings_capture(NULL);
+    if (status == TRM_OK)
+        status = judge_warnings(self, err);
     if (status == TRM_OK && self->list.options.dry_run)
         return trm_submit_list_print(&self->list, err);
     if (status == TRM_OK)

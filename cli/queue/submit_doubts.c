@@ -2,6 +2,7 @@
 
 #include "cli/queue/submit_doubts.h"
 
+#include "jobs/model/warning_policy.h"
 #include "jobs/queue/queue.h"
 #include "runtime/base/diag.h"
 #include "runtime/os/file_calls.h"
@@ -52,25 +53,27 @@ void trm_submit_warn_of_words(const trm_submit_list *list, char **argv)
         if (source->words)
             late = find_late_option(&options->others, source->words, source->words + source->words_count);
     if (late && strcmp(words[-1], "--") != 0)
-        trm_warn("%.60s goes to the command: put options of `submit` first, or -- before the command to hide "
-                 "this warning",
-                 late);
+        trm_warn_named(
+            "%.60s goes to the command: put options of `submit` first, or -- before the command to hide "
+            "this warning [option-meaning]",
+            late);
     if (options->loses_quotes && !list->words.len)
-        trm_warn("with a list of values, the shell reads `%.200s` without your quotes: quote the whole "
-                 "command as one argument, or add --literal if there is no list",
-                 options->command);
+        trm_warn_named("with a list of values, the shell reads `%.200s` without your quotes: quote the whole "
+                       "command as one argument, or add --literal if there is no list [lost-quotes]",
+                       options->command);
     if (options->words && is_batch_script(words[0]))
-        trm_warn("the batch system's directives in '%.200s' have no effect here: use --cores, --memory, "
-                 "--gpus and a list of values",
-                 words[0]);
+        trm_warn_named(
+            "the batch system's directives in '%.200s' have no effect here: use --cores, --memory, "
+            "--gpus and a list of values [batch-directives]",
+            words[0]);
 }
 
 void trm_submit_warn_of_input(const trm_submit_list *list)
 {
     int bytes = 0;
     if (!isatty(STDIN_FILENO) && ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes > 0)
-        trm_warn("standard input does not reach the command: write '%.100s <FILE'",
-                 (const char *)list->text.data);
+        trm_warn_named("standard input does not reach the command: write '%.100s <FILE' [unused-input]",
+                       (const char *)list->text.data);
 }
 
 void trm_submit_warn_of_dependencies(const trm_queue_dir *dir, trm_reader after)

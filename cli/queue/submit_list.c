@@ -70,7 +70,7 @@ static trm_status take_list(trm_submit_list *self, bool is_one_line, trm_err *er
     if (status == TRM_OK && !self->values.commands)
         return no_values(&self->options, err);
     if (is_one_line) /* its line breaks are the shell's */
-        self->values.warning = NULL;
+        self->values.doubts.keeps_argument = false;
     if (status == TRM_OK)
         status = trm_farm_template_init(&self->template, &self->values, err);
     if (status == TRM_OK)

@@ -1,6 +1,6 @@
 /* `trireme wait`: waits for submissions in the order of the command line. After a failed submission it
- * waits for the rest, and exits with status 1. An unknown ID, an unreadable queue or a closed output ends
- * it at once. */
+ * waits for the rest, and exits with status 1, or 3 for --strict. An unknown ID, an unreadable queue or a
+ * closed output ends it at once. */
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "cli/queue/queue_commands.h"
@@ -11,6 +11,7 @@
 #include "jobs/model/warning_policy.h"
 #include "jobs/queue/queue_list.h"
 #include "jobs/queue/queue_purge.h"
+#include "runtime/base/diag.h"
 
 static trm_status wait_for_each(const trm_queue_arguments *self, int *code, const trm_queue_dir *dir,
                                 trm_err *err)
@@ -18,7 +19,9 @@ static trm_status wait_for_each(const trm_queue_arguments *self, int *code, cons
     const uint64_t *ids = TRM_ITEMS(&self->ids, uint64_t);
     size_t count = TRM_ITEMS_COUNT(&self->ids, uint64_t);
     *code = TRM_EXIT_DONE;
-    for (size_t i = 0; i < count && (*code == TRM_EXIT_DONE || *code == TRM_EXIT_FAILED); i++) {
+    for (size_t i = 0;
+         i < count && (*code == TRM_EXIT_DONE || *code == TRM_EXIT_FAILED || *code == TRM_EXIT_REFUSED);
+         i++) {
         int one = TRM_EXIT_DONE;
         trm_status status = trm_queue_wait(dir, &one, ids[i], self->prints, false, err);
         if (status != TRM_OK)
@@ -56,8 +59,14 @@ static trm_status add_if_submitted(void *context, uint64_t number, const trm_que
 static trm_status wait_for_all(trm_queue_arguments *self, int *code, const trm_queue_dir *dir, trm_err *err)
 {
     trm_status status = trm_queue_wait_for_all(dir, err);
-    if (!self->prints || (status != TRM_OK && status != TRM_EFAILED))
+    if (status != TRM_OK && status != TRM_EFAILED)
         return status;
+    if (status == TRM_EFAILED && !self->prints) {
+        trm_error("%s", err->text);
+        *code = TRM_EXIT_FAILED;
+    }
+    if (!self->prints)
+        return trm_queue_wait_warn(dir, code, 0, false, err);
     uint64_t first = trm_queue_history_start(dir);
     if (first > 1)
         trm_warn_named(

@@ -91,16 +91,26 @@ static const char *find_partition(int argc, const char *const *argv)
 }
 
 /* Slurm's letters mean something else after 'each'. */
-static trm_status check_letters(const batch *self, const trm_farm_options *farm, trm_err *err)
+static trm_status check_letters(const trm_farm_options *farm, trm_err *err)
 {
     const char *partition = find_partition(farm->run_count, farm->run);
     if (partition)
         return trm_err_set(err, TRM_EUSAGE, PARTITION_HINT " before 'each'", partition);
-    if (farm->per_command != UINT32_MAX && farm->per_command > 1 && !self->given.values[TRM_SBATCH_NODES])
-        trm_warn("after 'each', -N %u gives each command %u values, and the job gets one node: for the "
-                 "number of nodes, put -N or --nodes before 'each'",
-                 farm->per_command, farm->per_command);
     return TRM_OK;
+}
+
+static trm_status warn_of_nodes(const batch *self, const trm_farm_options *farm, trm_err *err)
+{
+    trm_warnings doubts = {0};
+    if (farm->per_command != UINT32_MAX && farm->per_command > 1 && !self->given.values[TRM_SBATCH_NODES])
+        trm_warnings_addf(&doubts,
+                          "after 'each', -N %u gives each command %u values, and the job gets one node: for "
+                          "the number of nodes, put -N or --nodes before 'each' [option-meaning]",
+                          farm->per_command, farm->per_command);
+    trm_status status = trm_warnings_judge(&doubts, &self->run.spec.warnings, err);
+    if (status == TRM_OK)
+        trm_warnings_show(&doubts, 0, &self->run.spec.warnings);
+    return status;
 }
 
 /* Reads the options that the farm gives to its job. */
@@ -115,7 +125,7 @@ static trm_status read_farm(batch *self, trm_err *err)
         trm_err_set(err, status, "%.60s is an option of `trireme sbatch`: put it before 'each'",
                     farm.unknown);
     if (status == TRM_OK && !farm.help)
-        status = check_letters(self, &farm, err);
+        status = check_letters(&farm, err);
     if (status == TRM_OK && !farm.help)
         status = check_farm(&farm, err);
     if (status == TRM_OK && !farm.help) {
@@ -126,6 +136,8 @@ static trm_status read_farm(batch *self, trm_err *err)
                       : trm_err_set(err, TRM_ENOMEM, "no memory for the arguments");
         free(argv);
     }
+    if (status == TRM_OK && !farm.help)
+        status = warn_of_nodes(self, &farm, err);
     /* The job may wait for hours before `each` could say this. */
     if (status == TRM_OK && !farm.help && !self->run.spec.quiet)
         trm_borrowed_options_warn(TRM_IN_EACH, farm.run, farm.run_count);

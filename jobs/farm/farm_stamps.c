@@ -10,16 +10,15 @@
 #define STAMP_BYTES 8u
 #define STATE_OFFSET 4u
 #define WRITTEN 0u
-#define ABSENT 2u            /* the states of files are odd */
 #define COUNTED (1ull << 32) /* beside a state in `states` */
 
-static uint32_t state_of(const char *path)
+uint32_t trm_farm_file_state(const char *path)
 {
     struct stat about;
     trm_queue_key hash = {{0}};
     TRM_FILE_CALL("examine", path);
     if (stat(path, &about) || !S_ISREG(about.st_mode))
-        return ABSENT;
+        return TRM_FILE_ABSENT;
     const int64_t facts[] = {about.st_size, about.st_mtim.tv_sec, about.st_mtim.tv_nsec};
     trm_queue_key_add(&hash, facts, sizeof facts);
     return (uint32_t)hash.half[0] | 1;
@@ -34,8 +33,8 @@ void trm_farm_stamps_begin(trm_farm_names *names, trm_queue_result *result, cons
         trm_farm_name name = names->name[i];
         if (name.use == TRM_USE_WRITTEN)
             continue;
-        uint32_t state = state_of(trm_farm_names_path(names, &name));
-        if (state == ABSENT)
+        uint32_t state = trm_farm_file_state(trm_farm_names_path(names, &name));
+        if (state == TRM_FILE_ABSENT)
             continue;
         trm_store_u32(result->stamps + kept * STAMP_BYTES, (uint32_t)name.hash);
         trm_store_u32(result->stamps + kept * STAMP_BYTES + STATE_OFFSET, state);
@@ -50,7 +49,8 @@ void trm_farm_stamps_end(const trm_farm_names *names, trm_queue_result *result)
     for (size_t i = 0; i < names->count; i++) {
         const trm_farm_name *name = &names->name[i];
         uint8_t *state = result->stamps + i * STAMP_BYTES + STATE_OFFSET;
-        if (name->use != TRM_USE_READ && state_of(trm_farm_names_path(names, name)) != trm_load_u32(state))
+        if (name->use != TRM_USE_READ &&
+            trm_farm_file_state(trm_farm_names_path(names, name)) != trm_load_u32(state))
             trm_store_u32(state, WRITTEN);
     }
 }
@@ -70,8 +70,8 @@ static bool differs(trm_farm_changes *self, const trm_farm_name *name, uint32_t 
         return false;
     uint64_t now = trm_int_map_get(&self->states, name->hash);
     if (!now)
-        now = state_of(path);
-    bool has_changed = now != ABSENT && (uint32_t)now != then;
+        now = trm_farm_file_state(path);
+    bool has_changed = now != TRM_FILE_ABSENT && (uint32_t)now != then;
     if (has_changed && !(now & COUNTED)) {
         if (self->files < TRM_FARM_CHANGES_NAMED)
             snprintf(self->path[self->files], sizeof self->path[0], "%s", path);

@@ -10,6 +10,10 @@
 #include "jobs/farm/farm_names.h"
 
 #define TRM_FARM_CHANGES_NAMED 3u
+#define TRM_FILE_ABSENT 2u
+
+/* Returns an odd hash of a plain file's size and modification time, or TRM_FILE_ABSENT. */
+uint32_t trm_farm_file_state(const char *path);
 
 /* Call these before and after the command runs. `names` belongs to them in between. */
 void trm_farm_stamps_begin(trm_farm_names *names, trm_queue_result *result, const trm_queue_command *command);

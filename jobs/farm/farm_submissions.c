@@ -10,6 +10,7 @@
 #define GUARD_MASK 0x0fu
 #define RULES_SHIFT 4
 #define RULES_MASK 3u
+#define KNOWS_WARNINGS 0x40u
 
 static void put_submission(const trm_farm_submission *submission, trm_writer *out)
 {
@@ -23,6 +24,8 @@ static void put_submission(const trm_farm_submission *submission, trm_writer *ou
     trm_put_u32(out, submission->redo);
     trm_put_u32(out, submission->limits);
     unsigned bits = submission->guard | (submission->rules ^ TRM_RULES_OF_0_3) << RULES_SHIFT;
+    if (submission->knows_warnings)
+        bits |= KNOWS_WARNINGS;
     trm_put_u8(out, (uint8_t)bits);
     trm_put_u8(out, submission->has_ended);
 }
@@ -39,6 +42,7 @@ static void get_submission(trm_farm_submission *submission, trm_reader *in)
     submission->redo = trm_get_u32(in);
     submission->limits = trm_get_u32(in);
     unsigned bits = trm_get_u8(in);
+    submission->knows_warnings = bits & KNOWS_WARNINGS;
     submission->guard = bits & GUARD_MASK;
     submission->rules = (trm_farm_rules)((bits >> RULES_SHIFT & RULES_MASK) ^ TRM_RULES_OF_0_3);
     submission->has_ended = trm_get_u8(in);

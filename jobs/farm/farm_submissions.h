@@ -25,7 +25,8 @@ typedef struct trm_farm_submission {
                                          --retries, --timeout and --halt */
     uint8_t guard;
     trm_farm_rules rules;
-    bool has_ended; /* --overwrite no longer resumes it */
+    bool knows_warnings; /* no result that counts is of 0.3.0 or earlier */
+    bool has_ended;      /* --overwrite no longer resumes it */
 } trm_farm_submission;
 
 /* Whether it stands for a run of 0.1 or 0.2. */

@@ -26,6 +26,8 @@ typedef enum trm_queue_magic { /* "TRQ" and a letter */
                                TRM_QUEUE_BLOCK = 0x42515254,
                                TRM_QUEUE_VARIABLES = 0x56515254,
                                TRM_QUEUE_ONCE = 0x4f515254,
+                               TRM_QUEUE_ANNEX = 0x41515254,
+                               TRM_QUEUE_WARNINGS = 0x57515254,
                                TRM_QUEUE_JOURNAL = 0x4a515254
 } trm_queue_magic;
 

@@ -28,6 +28,11 @@ static uint32_t block_count(const trm_queue_settings *settings, uint32_t first)
     return left < TRM_QUEUE_BLOCK_COMMANDS ? left : TRM_QUEUE_BLOCK_COMMANDS;
 }
 
+static uint32_t count_blocks(const trm_queue_settings *settings)
+{
+    return (settings->commands + TRM_QUEUE_BLOCK_COMMANDS - 1) / TRM_QUEUE_BLOCK_COMMANDS;
+}
+
 /* ---- Writing ---- */
 
 typedef struct listing {
@@ -90,6 +95,15 @@ static trm_status put_block(listing *self, uint32_t first, trm_err *err)
     return status;
 }
 
+static trm_status put_annex(listing *self, trm_err *err)
+{
+    trm_queue_frame_begin(&self->frame, TRM_QUEUE_ANNEX);
+    trm_put_bytes(&self->frame, self->settings->annex.at, trm_reader_left(&self->settings->annex));
+    trm_status status = trm_queue_frame_end(&self->frame, err);
+    trm_put_bytes(&self->pending, self->frame.data, self->frame.len);
+    return status;
+}
+
 static trm_status write_out(const listing *self, const trm_writer *bytes, uint64_t offset, trm_err *err)
 {
     if (!trm_writer_ok(bytes))
@@ -101,7 +115,7 @@ static trm_status write_out(const listing *self, const trm_writer *bytes, uint64
 static trm_status write_all(listing *self, uint64_t token, trm_err *err)
 {
     const trm_fs_ops *ops = self->file->fs->ops;
-    uint32_t blocks = (self->settings->commands + TRM_QUEUE_BLOCK_COMMANDS - 1) / TRM_QUEUE_BLOCK_COMMANDS;
+    uint32_t blocks = count_blocks(self->settings);
     trm_status status = put_settings(self, token, err);
     self->offset = self->head.len + (blocks + 1) * sizeof(uint64_t);
     for (uint32_t i = 0; i < blocks && status == TRM_OK; i++) {
@@ -115,6 +129,8 @@ static trm_status write_all(listing *self, uint64_t token, trm_err *err)
         trm_writer_reset(&self->pending);
     }
     trm_put_u64(&self->head, self->offset + self->pending.len);
+    if (status == TRM_OK && trm_reader_left(&self->settings->annex))
+        status = put_annex(self, err);
     if (status == TRM_OK)
         status = write_out(self, &self->pending, self->offset, err);
     if (status == TRM_OK)
@@ -218,6 +234,20 @@ void trm_queue_list_close(trm_queue_list *self)
     trm_writer_close(&self->bytes);
     self->file = NULL;
     self->token = self->count = 0;
+}
+
+trm_status trm_queue_list_annex(trm_queue_list *self, trm_reader *body, trm_err *err)
+{
+    uint64_t size = 0;
+    *body = (trm_reader){0};
+    trm_status status =
+        read_bytes(self, self->index_offset + count_blocks(&self->settings) * sizeof size, sizeof size, err);
+    if (status == TRM_OK)
+        status = self->file->fs->ops->size(self->file, &size, err);
+    if (status != TRM_OK)
+        return status;
+    uint64_t end = trm_load_u64(self->bytes.data);
+    return size == end ? TRM_OK : read_frame(self, end, size - end, TRM_QUEUE_ANNEX, body, err);
 }
 
 static const char *get_string(trm_reader *in)

@@ -1,10 +1,10 @@
 /* A submission's commands, and how to run them: lists/TOKEN.
  *
- *     u32 length · a frame of the settings · u64 offset of each block and of the end · the blocks
+ *     u32 length · a frame of the settings · u64 offset of each block and of the end · the blocks · an annex
  *
  * A block is a frame of its first position and TRM_QUEUE_BLOCK_COMMANDS commands. Commands of one size are
  * adjacent, so a position may differ from a command's number. Those with an earlier result come last, and are
- * not submitted. */
+ * not submitted. The annex is an optional frame (queue_warnings.h), at which 0.3.0 does not look. */
 #ifndef TRM_JOBS_QUEUE_QUEUE_LIST_H
 #define TRM_JOBS_QUEUE_QUEUE_LIST_H
 
@@ -24,6 +24,7 @@ typedef struct trm_queue_settings {
     trm_queue_key environment;             /* zeros: the launch's */
     uint32_t umask;                        /* applies with a directory */
     char directory[TRM_FS_PATH_BYTES_MAX]; /* "": the launch's */
+    trm_reader annex;                      /* its body, only for writing; empty: none */
 } trm_queue_settings;
 
 typedef struct trm_queue_command {
@@ -67,6 +68,8 @@ typedef struct trm_queue_list {
 /* Closes any other list that `self` has open. */
 trm_status trm_queue_list_open(trm_queue_list *self, const trm_queue_dir *dir, uint64_t token, trm_err *err);
 void trm_queue_list_close(trm_queue_list *self);
+/* Sets *body, which is empty without an annex, and valid until the next call. */
+trm_status trm_queue_list_annex(trm_queue_list *self, trm_reader *body, trm_err *err);
 /* The strings of *out are valid until the next call. */
 trm_status trm_queue_list_get(trm_queue_list *self, uint32_t position, trm_queue_command *out, trm_err *err);
 

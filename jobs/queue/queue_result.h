@@ -42,9 +42,10 @@ typedef struct trm_queue_place {
 } trm_queue_place;
 
 enum {
-    TRM_RESULT_BY_BASH = 1, /* bash stood in for /bin/sh */
-    TRM_RESULT_LOST = 2,    /* it took its executor or rank with it too often, and has no output */
-    TRM_RESULT_TAGGED = 4,  /* its saved output has the tag already */
+    TRM_RESULT_BY_BASH = 1,     /* bash stood in for /bin/sh */
+    TRM_RESULT_LOST = 2,        /* it took its executor or rank with it too often, and has no output */
+    TRM_RESULT_KILLED_REST = 2, /* the same bit in a success: its background processes were killed */
+    TRM_RESULT_TAGGED = 4,      /* its saved output has the tag already */
     TRM_RESULT_FORGETS = 8, /* only in a remark: earlier results with this key no longer count; with a `ref`,
                                that submission's remarks do not */
     TRM_RESULT_FLAGS = 15
@@ -65,6 +66,11 @@ typedef struct trm_queue_result {
 static inline bool trm_queue_succeeded(const trm_queue_result *self)
 {
     return !self->status && !self->signal;
+}
+
+static inline bool trm_queue_killed_rest(const trm_queue_result *self)
+{
+    return trm_queue_succeeded(self) && (self->flags & TRM_RESULT_KILLED_REST);
 }
 
 void trm_queue_result_encode(const trm_queue_result *self, trm_writer *out);

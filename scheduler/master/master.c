@@ -178,7 +178,8 @@ static trm_status make_base(trm_master *self, trm_err *err)
         status =
             trm_outputs_create(&self->outputs, &self->turn, self->events, self->proposals, self->ranks, err);
     if (status == TRM_OK)
-        status = trm_serving_init(&self->serving, &self->turn, self->ranks, self->events, err);
+        status =
+            trm_serving_init(&self->serving, &self->turn, self->ranks, self->events, &self->warnings, err);
     return status;
 }
 

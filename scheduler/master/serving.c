@@ -47,12 +47,12 @@ static bool exclude(void *context, uint32_t rank, const char *why)
 }
 
 trm_status trm_serving_init(trm_serving *self, const trm_turn *turn, trm_ranks *ranks, trm_events *events,
-                            trm_err *err)
+                            trm_job_warnings *warnings, trm_err *err)
 {
     static const trm_dealer_ops ops = {state_of, host_of, send, exclude};
     const trm_master_config *config = turn->config;
     const trm_spec *spec = config->spec;
-    *self = (trm_serving){.turn = turn, .ranks = ranks, .events = events};
+    *self = (trm_serving){.turn = turn, .ranks = ranks, .events = events, .warnings = warnings};
     if (!spec->queue.dir)
         return TRM_OK;
     self->idle_pulses = calloc(config->ranks, sizeof *self->idle_pulses);
@@ -79,23 +79,16 @@ void trm_serving_close(trm_serving *self)
     free(self->idle_pulses);
 }
 
-/* The text of a success is a warning, which the command's standard error has too. */
 void trm_serving_report(trm_serving *self, uint32_t from, const trm_report *report)
 {
-    char warning[512];
     self->idle_pulses[from] = 0;
     bool counts =
         report->status == TRM_OK && report->result_len && trm_dealer_awaits(self->dealer, from, report);
     if (counts && self->turn->config->spec->queue.writes_output)
         trm_events_command(self->events, from, report);
     trm_dealer_report(self->dealer, from, report, self->turn->now_ns);
-    if (report->status != TRM_OK || !report->text_len || self->has_warned ||
-        self->turn->config->spec->transient)
-        return;
-    self->has_warned = true;
-    snprintf(warning, sizeof warning, "%.*s", (int)report->text_len, report->text);
-    trm_warn("%s", warning);
-    trm_events_warning(self->events, "background-killed", warning);
+    if (counts && report->warnings_len)
+        trm_job_warnings_take(self->warnings, report->warnings, report->warnings_len);
 }
 
 void trm_serving_pulse(trm_serving *self, uint32_t from, const trm_pulse *pulse, const trm_blocked *blocked)

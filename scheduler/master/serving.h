@@ -2,6 +2,7 @@
 #ifndef TRM_SCHEDULER_MASTER_SERVING_H
 #define TRM_SCHEDULER_MASTER_SERVING_H
 
+#include "scheduler/master/job_warnings.h"
 #include "scheduler/master/ranks.h"
 #include "scheduler/queue/dealer.h"
 
@@ -13,12 +14,12 @@ typedef struct trm_serving {
     trm_ranks *ranks;
     trm_events *events;
     uint32_t *idle_pulses; /* by rank */
-    bool has_warned;
+    trm_job_warnings *warnings;
 } trm_serving;
 
 /* Does nothing without a queue. `self` must not move. TRM_ENOMEM. Close it in any case. */
 trm_status trm_serving_init(trm_serving *self, const trm_turn *turn, trm_ranks *ranks, trm_events *events,
-                            trm_err *err);
+                            trm_job_warnings *warnings, trm_err *err);
 void trm_serving_close(trm_serving *self);
 
 static inline bool trm_serving_owns(const trm_serving *self, uint32_t task)

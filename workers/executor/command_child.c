@@ -25,7 +25,6 @@ typedef struct child {
     trm_queue_recorder *recorder;
     trm_status saved;
     trm_err *err;
-    const char *warning;
     int64_t signal_ns; /* when the next signal is due; 0: never */
     int sent;          /* the last one; 0: none */
 } child;
@@ -135,14 +134,13 @@ static void finish(child *self, trm_queue_result *result)
     else if (!trm_queue_succeeded(result))
         note = trm_program_memory_note("");
     else if (left)
-        note = self->warning = PROGRAM_HELPERS_KILLED;
+        result->flags |= TRM_RESULT_KILLED_REST;
     if (note[0])
-        say(self, self->warning ? "trireme: warning: " : "trireme: ", note);
+        say(self, "trireme: ", note);
 }
 
 trm_status trm_command_child_run(const trm_queue_command *command, const trm_queue_settings *settings,
-                                 trm_queue_recorder *recorder, trm_queue_result *result, const char **warning,
-                                 trm_err *err)
+                                 trm_queue_recorder *recorder, trm_queue_result *result, trm_err *err)
 {
     int64_t began_ns = trm_program_now_ns();
     child self = {.settings = settings, .recorder = recorder, .err = err};
@@ -162,6 +160,5 @@ trm_status trm_command_child_run(const trm_queue_command *command, const trm_que
         finish(&self, result);
     }
     result->took_us = (uint64_t)(trm_program_now_ns() - began_ns) / 1000;
-    *warning = self.warning;
     return self.saved;
 }

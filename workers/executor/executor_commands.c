@@ -7,6 +7,7 @@
 #include "jobs/queue/queue_output.h"
 #include "runtime/os/fs_retrying.h"
 #include "workers/executor/command_child.h"
+#include "workers/executor/command_warnings.h"
 #include "workers/executor/slots.h"
 
 #include <stdlib.h>
@@ -24,7 +25,8 @@ static struct {
     trm_queue_output output;
     trm_farm_names names;
     trm_writer result;
-    char host[64], warning[512];
+    char host[64];
+    trm_command_warnings warnings;
 
     trm_queue_environment own, given; /* the launch's variables; the command's */
     struct rlimit data;               /* the launch's limit */
@@ -45,6 +47,8 @@ static trm_status open_queue(const trm_spec *spec, uint32_t owner, trm_err *err)
     self.recorder =
         (trm_queue_recorder){.dir = &self.dir, .allocation = spec->queue.allocation, .owner = owner};
     self.output.dir = &self.dir;
+    self.warnings.spec = spec;
+    self.warnings.recorder = &self.recorder;
     gethostname(self.host, sizeof self.host - 1);
     getrlimit(RLIMIT_DATA, &self.data);
     return status;
@@ -96,8 +100,7 @@ static trm_status enter(const trm_executor_args *args, const trm_command_order *
 }
 
 /* Only the output of the last try counts. */
-static trm_status run(const trm_queue_command *command, trm_queue_result *result, const char **warning,
-                      trm_err *err)
+static trm_status run_tries(const trm_queue_command *command, trm_queue_result *result, trm_err *err)
 {
     const trm_queue_settings *settings = &self.list.settings;
     trm_status status;
@@ -106,10 +109,22 @@ static trm_status run(const trm_queue_command *command, trm_queue_result *result
         trm_farm_stamps_begin(&self.names, result, command);
     do {
         trm_queue_recorder_discard(&self.recorder);
-        status = trm_command_child_run(command, settings, &self.recorder, result, warning, err);
+        status = trm_command_child_run(command, settings, &self.recorder, result, err);
     } while (status == TRM_OK && !trm_queue_succeeded(result) && tries++ < settings->retries);
     if (settings->stamps_files)
         trm_farm_stamps_end(&self.names, result);
+    return status;
+}
+
+static trm_status run(const trm_queue_command *command, trm_queue_result *result, trm_err *err)
+{
+    trm_status status = TRM_OK;
+    if (trm_command_warnings_begin(&self.warnings, command, &self.list.settings))
+        status = run_tries(command, result, err);
+    else
+        trm_queue_recorder_discard(&self.recorder);
+    if (status == TRM_OK)
+        status = trm_command_warnings_end(&self.warnings, result, command, err);
     if (status == TRM_OK)
         status = trm_queue_recorder_finish(&self.recorder, result, err);
     if (status == TRM_OK)
@@ -125,10 +140,11 @@ trm_status trm_executor_run_command(const trm_executor_args *args, const trm_poo
                                     const trm_command_order *order, trm_report *report, trm_err *err)
 {
     trm_queue_command command;
-    const char *warning = NULL;
     trm_status status = open_queue(args->place.spec, trm_queue_file_owner(setup->epoch, order->rank), err);
     if (status == TRM_OK)
         status = trm_queue_list_open(&self.list, &self.dir, order->list, err);
+    if (status == TRM_OK)
+        status = trm_command_warnings_open(&self.warnings, &self.list, err);
     if (status == TRM_OK)
         status = trm_queue_list_get(&self.list, trm_queue_ref_position(order->ref), &command, err);
     if (status == TRM_OK && trm_spec_serves(args->place.spec))
@@ -143,15 +159,12 @@ trm_status trm_executor_run_command(const trm_executor_args *args, const trm_poo
                                .key = trm_queue_command_key(&command, ""),
                                .flags = self.list.settings.bash ? TRM_RESULT_BY_BASH : 0};
     memcpy(result.host, self.host, sizeof result.host);
-    status = run(&command, &result, &warning, err);
+    status = run(&command, &result, err);
     if (status != TRM_OK)
         return status;
     trm_queue_output_copy(&self.output, &command, &result, NULL); /* the farm's tasks report a failure */
-    if (warning) {
-        snprintf(self.warning, sizeof self.warning, "'%.100s': %s", command.text, warning);
-        report->text = self.warning;
-        report->text_len = (uint32_t)strlen(self.warning);
-    }
+    report->warnings = self.warnings.reported.bytes;
+    report->warnings_len = self.warnings.reported.len;
     trm_writer_reset(&self.result);
     trm_queue_result_encode(&result, &self.result);
     if (!trm_writer_ok(&self.result))

@@ -2,6 +2,8 @@
 
 #include "jobs/commands/farm_tasks.h"
 
+#include "jobs/commands/child_program.h"
+#include "jobs/farm/farm_stamps.h"
 #include "jobs/farm/farm_submissions.h"
 #include "jobs/queue/queue_output.h"
 #include "jobs/queue/queue_scan.h"
@@ -10,6 +12,7 @@
 #include <inttypes.h>
 
 #define PIECE_BYTES (64u << 10)
+#define EXAMINED_MAX 64u /* a task's first commands show whether a script that all share was edited */
 
 /* Static, because an emit may not return. */
 static struct {
@@ -18,13 +21,16 @@ static struct {
     trm_queue_scan scan;
     trm_queue_output output;
     bool is_shown;
-    uint64_t number, results;
+    uint64_t number, results, examined;
+    trm_farm_changes changes;
 } self;
 
 static void close_submission(void)
 {
     trm_queue_scan_close(&self.scan);
     trm_queue_output_close(&self.output);
+    trm_farm_changes_close(&self.changes);
+    self.changes = (trm_farm_changes){.only_read = true};
 }
 
 static trm_status find_summary(uint64_t id, trm_err *err)
@@ -44,7 +50,7 @@ static trm_status open_submission(const trm_farm_source *submission, trm_err *er
     close_submission();
     self.output.dir = &self.dir;
     self.is_shown = submission->is_shown;
-    self.results = 0;
+    self.results = self.examined = 0;
     trm_status status =
         trm_queue_dir_open(&self.dir, trm_fs_retrying(), submission->queue ? submission->queue : "", err);
     if (status == TRM_OK)
@@ -96,6 +102,20 @@ static trm_status emit_result(trm_task *task, const trm_queue_command *command,
     return TRM_OK;
 }
 
+/* `trireme each` has warned of the results that the submission took over. */
+static void warn_of_result(trm_task *task, const trm_queue_command *command, const trm_queue_result *result)
+{
+    if (trm_reader_left(&command->earlier))
+        return;
+    if (trm_queue_killed_rest(result))
+        trm_warning(task, "'%.100s': " PROGRAM_HELPERS_KILLED " [background-killed]", command->text);
+    if (self.examined++ < EXAMINED_MAX && trm_farm_changes_check(&self.changes, command, result))
+        trm_warning(task,
+                    "'%s' changed while the farm ran, so the results may be mixed: --redo-changed runs the "
+                    "earlier commands again [changed-file]",
+                    self.changes.path[0]);
+}
+
 static trm_status collect(void *task, const trm_queue_command *command, const trm_queue_result *result,
                           trm_err *err)
 {
@@ -103,6 +123,7 @@ static trm_status collect(void *task, const trm_queue_command *command, const tr
     if (status != TRM_OK)
         return status;
     self.results++;
+    warn_of_result(task, command, result);
     trm_add(task, TRM_FARM_COMMANDS_TOTAL, 1);
     trm_add(task, TRM_FARM_FAILED_TOTAL, !trm_queue_succeeded(result));
     status = trm_queue_output_copy(&self.output, command, result, err);
