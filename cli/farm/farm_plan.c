@@ -397,7 +397,7 @@ static void say_what_has_changed(const trm_farm *farm, const trm_farm_changes *c
                  changes->commands);
     else
         trm_warn_named("%s changed after %" PRIu64 " of the finished commands began: their results are kept "
-                                                   "unless you use --redo-changed [changed-file]",
+                       "unless you use --redo-changed [changed-file]",
                        files, changes->commands);
 }
 
@@ -412,7 +412,10 @@ static void warn_of_kept(const plan *self, bool is_done)
             farm->output);
     if (!farm->warns) /* even -q shows this one */
         trm_warnings_show(&farm->warnings, from, &farm->run.spec.warnings);
-    if (!self->submission.knows_warnings && (is_done || count_kept(self)))
+    bool may_be_old = !self->submission.knows_warnings && count_kept(self);
+    if (is_done)
+        may_be_old = trm_farm_result_warns(farm, "unrecorded");
+    if (may_be_old)
         trm_warnings_add_unrecorded(&farm->warnings);
     say_what_has_changed(farm, &self->successes.changes);
     if (self->stale)

@@ -183,22 +183,20 @@ static trm_status check_part(const trm_farm *farm, const trm_json_doc *doc, cons
 }
 
 /* The checksum in the new name keeps several edits apart. A link leaves the old result whole meanwhile. */
-static trm_status keep_if_edited(const trm_farm *farm, const char *manifest, const trm_json_doc *doc,
-                                 const trm_json_value *part, trm_err *err)
+static trm_status keep_if_edited(const trm_farm *farm, const trm_json_doc *doc, const trm_json_value *part,
+                                 trm_err *err)
 {
     trm_fs *fs = farm->queue.dir.fs;
     output_path path, kept;
     char name[128];
     uint32_t crc;
-    size_t folder_len = strlen(manifest) - strlen(TRM_SUCCESS_NAME);
-    snprintf(name, sizeof name, "%.*s%.100s", (int)folder_len, manifest,
-             trm_json_get_string(doc, part, "name", ""));
+    snprintf(name, sizeof name, "%s", trm_json_get_string(doc, part, "name", ""));
     trm_status status = compare_part(farm, &crc, name, doc, part, true, err);
     if (status != TRM_ELOST)
         return status;
     path_of(farm, path, name);
-    if (folder_len)
-        name[folder_len - 1] = '-';
+    for (char *slash = name; (slash = strchr(slash, '/'));)
+        *slash = '-';
     snprintf(kept, sizeof kept, "%s/_edited-%08x-%s", farm->output, crc, name);
     status = fs->ops->link(fs, path, kept, NULL);
     if (status != TRM_OK && status != TRM_AGAIN)
@@ -214,21 +212,15 @@ trm_status trm_farm_repair_keep_edits(const trm_farm *farm, trm_err *err)
 {
     if (!farm->is_farm || farm->run.spec.overwrite)
         return TRM_OK;
-    for (size_t i = 0; i < MANIFESTS; i++) {
-        trm_json_doc doc;
-        trm_status status = load_manifest(farm, &doc, manifests[i], err);
-        if (status == TRM_EIO || status == TRM_ENOMEM)
-            return status;
-        if (status != TRM_OK)
-            continue;
-        for (const trm_json_value *part = first_part(&doc); part && status == TRM_OK;
-             part = trm_json_next(&doc, part))
-            status = keep_if_edited(farm, manifests[i], &doc, part, err);
-        trm_json_doc_close(&doc);
-        if (status != TRM_OK)
-            return status;
-    }
-    return TRM_OK;
+    trm_json_doc doc;
+    trm_status status = load_manifest(farm, &doc, TRM_SUCCESS_NAME, err);
+    if (status != TRM_OK)
+        return status == TRM_EIO || status == TRM_ENOMEM ? status : TRM_OK;
+    for (const trm_json_value *part = first_part(&doc); part && status == TRM_OK;
+         part = trm_json_next(&doc, part))
+        status = keep_if_edited(farm, &doc, part, err);
+    trm_json_doc_close(&doc);
+    return status;
 }
 
 /* Earlier releases did not note --partitions and --format. The log's header shows the format. */

@@ -2,8 +2,6 @@
 
 #include "jobs/queue/queue.h"
 
-#include "jobs/queue/queue_purge.h"
-
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -228,6 +226,11 @@ trm_queue_glimpse trm_queue_snapshot_glimpse(const trm_queue_dir *dir)
     return seen;
 }
 
+bool trm_queue_is_purged(const trm_queue_dir *dir, uint64_t number)
+{
+    return trm_queue_log_lacks_span(dir, number) && number <= trm_queue_snapshot_glimpse(dir).applied;
+}
+
 /* ---- Submissions of any age ---- */
 
 static trm_status no_such(const trm_queue_dir *dir, uint64_t id, trm_err *err)
@@ -255,7 +258,7 @@ trm_status trm_queue_request_read(const trm_queue_dir *dir, uint64_t id, trm_wri
     if (!bytes->len && trm_queue_is_purged(dir, id))
         return trm_err_set(err, TRM_EINPUT,
                            "entry %" PRIu64 " of '%.700s/log' is missing, as after a purge of old files: "
-                                            "restore it from a backup, or submit that work again",
+                           "restore it from a backup, or submit that work again",
                            id, dir->path);
     if (status == TRM_EINPUT &&
         trm_queue_log_find_end_from(dir, trm_queue_snapshot_glimpse(dir).applied, &end, NULL) == TRM_OK &&

@@ -48,6 +48,8 @@ typedef struct trm_queue_glimpse {
 } trm_queue_glimpse;
 
 trm_queue_glimpse trm_queue_snapshot_glimpse(const trm_queue_dir *dir);
+/* Whether the snapshot covers this entry, and its pack is gone. False if unknown. */
+bool trm_queue_is_purged(const trm_queue_dir *dir, uint64_t number);
 
 /* Reads ended/ID. False proves nothing, because that file is only a cache. */
 bool trm_queue_has_ended(const trm_queue_dir *dir, uint64_t id, trm_queue_summary *out);

@@ -7,11 +7,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-bool trm_queue_is_purged(const trm_queue_dir *dir, uint64_t number)
-{
-    return trm_queue_log_lacks_span(dir, number) && number <= trm_queue_snapshot_glimpse(dir).applied;
-}
-
 uint64_t trm_queue_history_start(const trm_queue_dir *dir)
 {
     uint64_t spans = trm_queue_snapshot_glimpse(dir).applied / dir->span, end = 0;

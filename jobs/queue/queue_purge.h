@@ -6,8 +6,6 @@
 
 #include "jobs/queue/queue_dir.h"
 
-/* Whether the snapshot covers this entry, and its pack is gone. False if unknown. */
-bool trm_queue_is_purged(const trm_queue_dir *dir, uint64_t number);
 /* Returns the entry after the last purged pack, or 1. */
 uint64_t trm_queue_history_start(const trm_queue_dir *dir);
 /* TRM_EINPUT if a file is missing without which no allocation could reach a new entry. A sound queue costs

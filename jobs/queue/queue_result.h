@@ -42,10 +42,9 @@ typedef struct trm_queue_place {
 } trm_queue_place;
 
 enum {
-    TRM_RESULT_BY_BASH = 1,     /* bash stood in for /bin/sh */
-    TRM_RESULT_LOST = 2,        /* it took its executor or rank with it too often, and has no output */
-    TRM_RESULT_KILLED_REST = 2, /* the same bit in a success: its background processes were killed */
-    TRM_RESULT_TAGGED = 4,      /* its saved output has the tag already */
+    TRM_RESULT_BY_BASH = 1, /* bash stood in for /bin/sh */
+    TRM_RESULT_LOST = 2,    /* it took its executor or rank with it too often, and has no output */
+    TRM_RESULT_TAGGED = 4,  /* its saved output has the tag already */
     TRM_RESULT_FORGETS = 8, /* only in a remark: earlier results with this key no longer count; with a `ref`,
                                that submission's remarks do not */
     TRM_RESULT_FLAGS = 15
@@ -68,9 +67,18 @@ static inline bool trm_queue_succeeded(const trm_queue_result *self)
     return !self->status && !self->signal;
 }
 
+/* Whether a success left processes in the background, which were killed. 0.3.0 takes a new flag for damage,
+ * so the mark is an odd byte after the stamps. If these are full, it costs the last one. */
 static inline bool trm_queue_killed_rest(const trm_queue_result *self)
 {
-    return trm_queue_succeeded(self) && (self->flags & TRM_RESULT_KILLED_REST);
+    return self->stamps_len % 2;
+}
+
+static inline void trm_queue_mark_killed_rest(trm_queue_result *self)
+{
+    if (self->stamps_len == sizeof self->stamps)
+        self->stamps_len--;
+    self->stamps_len |= 1;
 }
 
 void trm_queue_result_encode(const trm_queue_result *self, trm_writer *out);

@@ -1,9 +1,11 @@
 /* All decoders of a queue. The first byte chooses one. The rest are chunks, each after a byte of its length,
  * which get sound checksums. A first byte from 128 on also changes one byte of the finished file. */
+#include "jobs/farm/submitted_files.h"
 #include "jobs/queue/queue_environment.h"
 #include "jobs/queue/queue_output.h"
 #include "jobs/queue/queue_recorder.h"
 #include "jobs/queue/queue_salvage.h"
+#include "jobs/queue/queue_warnings.h"
 #include "runtime/base/crc32c.h"
 #include "tests/support/fs_mem.h"
 
@@ -186,11 +188,23 @@ static void fuzz_journal(void)
     trm_int_map_close(&wanted);
 }
 
+static void fuzz_annex(trm_reader bytes)
+{
+    trm_queue_annex annex;
+    trm_submitted_files files = {0};
+    if (!trm_queue_annex_decode(&annex, bytes))
+        return;
+    require(trm_warnings_judge(&annex.warnings, &annex.policy, NULL) == TRM_OK || annex.policy.is_strict);
+    require(trm_submitted_files_load(&files, annex.stamps));
+    trm_submitted_files_close(&files);
+}
+
 static void fuzz_small_files(void)
 {
     trm_queue_environment environment = {0};
     trm_queue_summary summary;
     trm_queue_dir opened;
+    trm_reader whole = input;
     put_frame(&file, TRM_QUEUE_VARIABLES, 0, next_chunk(), 0);
     store("environments", ONE ONE);
     if (trm_queue_environment_load(&environment, &dir, (trm_queue_key){{1, 1}}, &(char *){NULL}, NULL) ==
@@ -204,6 +218,7 @@ static void fuzz_small_files(void)
     put_frame(&file, TRM_QUEUE_FORMAT, 0, next_chunk(), 0);
     store("format", "data");
     require(trm_queue_dir_open(&opened, dir.fs, dir.path, NULL) != TRM_OK || opened.span);
+    fuzz_annex(whole);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)

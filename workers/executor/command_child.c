@@ -134,7 +134,7 @@ static void finish(child *self, trm_queue_result *result)
     else if (!trm_queue_succeeded(result))
         note = trm_program_memory_note("");
     else if (left)
-        result->flags |= TRM_RESULT_KILLED_REST;
+        trm_queue_mark_killed_rest(result);
     if (note[0])
         say(self, "trireme: ", note);
 }

@@ -8,7 +8,7 @@
 /* Sets the status, signal and times of `result`. An error means that the output could not be saved.
  *
  * Kills any process that the command leaves behind in this process's group. The command then counts as failed
- * if that was its work (jobs/commands/child_program.h). Otherwise the result gets TRM_RESULT_KILLED_REST. */
+ * if that was its work (jobs/commands/child_program.h). Otherwise trm_queue_killed_rest is true. */
 trm_status trm_command_child_run(const trm_queue_command *command, const trm_queue_settings *settings,
                                  trm_queue_recorder *recorder, trm_queue_result *result, trm_err *err);
 

@@ -63,10 +63,8 @@ static trm_status give(trm_command_warnings *self, trm_queue_result *result, trm
         status = trm_queue_recorder_print(self->recorder, 1, line, strlen(line), err);
     if (status != TRM_OK || !serves)
         return status;
-    if (is_shown && notice->policy.is_strict && trm_queue_succeeded(result)) {
-        result->flags &= (uint8_t)~TRM_RESULT_KILLED_REST;
+    if (is_shown && notice->policy.is_strict && trm_queue_succeeded(result))
         result->status = TRM_EXIT_REFUSED;
-    }
     return trm_queue_notice_write(self->recorder->dir, trm_queue_ref_id(result->ref), source, notice, err);
 }
 

@@ -20,12 +20,15 @@ static trm_status read_stored(trm_farm_submissions *out, const char *output, trm
     trm_old_farm old = {.fs = trm_fs_retrying(), .output = output};
     trm_queue queue;
     trm_queue_summary latest;
-    if (trm_old_farm_find(&old, NULL) == TRM_OK && old.passes.release == TRM_OLD_0_2) {
+    trm_status status = trm_old_farm_find(&old, err);
+    if (status == TRM_OK && old.passes.release == TRM_OLD_0_2) {
         out->latest = describe_pass(&old.passes.latest);
         out->published = describe_pass(&old.passes.published);
     }
     trm_old_farm_close(&old);
-    trm_status status = trm_farm_queue_open(&queue, output, err);
+    if (status == TRM_EIO || status == TRM_ENOMEM)
+        return status;
+    status = trm_farm_queue_open(&queue, output, err);
     if (status == TRM_OK && queue.table.note_len)
         status = trm_farm_submissions_read(out, &latest, &queue, err);
     trm_queue_close(&queue);

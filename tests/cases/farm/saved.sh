@@ -21,6 +21,25 @@ case_an_output_is_written_again_without_running_anything() {
     prints '1\n2\n' sort ran
 }
 
+case_an_edited_part_is_kept() {
+    exits 0 farm echo ::: a b c
+    sed -i /b/d out/part-00000
+    exits 0 farm echo ::: a b c
+    holds out/part-00000 'a\nb\nc\n'
+    prints 'a\nc\n' cat out/_edited-*
+    sed -i s/a/A/ out/part-00000
+    echo note >out/log/part-00000
+    exits 0 farm echo ::: a b c d
+    prints_sorted 'A\na\nb\nc\nc\nnote\n' cat out/_edited-*
+}
+
+case_task_events_describe_the_commands() {
+    exits 0 farm sleep ::: 0.1 0.2
+    logged=$(awk 'NR > 1 { ms += $4 * 1000 } END { print ms }' out/log/part-00000)
+    prints '[[0,1],true]\n' jq -sc "map(select(.event == \"task\" and .commands)) |
+        [(map(.task) | sort), (map(.to - .from) | add - $logged | fabs <= 2)]" out/.trireme/events.jsonl
+}
+
 case_a_command_whose_saved_output_is_damaged_runs_again() {
     exits 0 farm "$noted" ::: 1 2
     sed -i s/result-1/RESULT-X/ out/.each/output/*/*

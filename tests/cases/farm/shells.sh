@@ -50,6 +50,17 @@ case_saved_results_of_the_other_shell_are_named() {
     never_says overwrite
 }
 
+case_a_variable_without_a_value_may_name_the_log() {
+    mkdir logs
+    export L=logs
+    exits 0 trireme each --shell bash 'echo {} >& $L/{#}.log' ::: '{"lr":0.1}'
+    holds logs/1.log '{"lr":0.1}\n'
+    exits 0 trireme each --dry-run --shell bash 'd=logs; x={}; echo $x >& "${d}/$$"' ::: "it's"
+    for command in 'L={}; : >& $L' 'printf -vL {}; : >& $L' ': {}; : >& $_' 'cd {}; : >& $PWD' ': ${M:={}}; : >& $M'; do
+        exits 2 trireme each --dry-run --shell bash "$command" ::: "it's"
+    done
+}
+
 case_no_value_is_expanded_twice() {
     for command in 'echo >& log_{}.txt' '(cat >&"a b"{})' 'f={}; echo >& "$f"' 'echo 1>&$(basename {})'; do
         for value in '$(touch x)' '<(touch x)' "it's"; do

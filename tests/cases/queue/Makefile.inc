@@ -4,4 +4,6 @@ cluster_scripts += tests/cases/queue/inspecting.sh
 cluster_scripts += tests/cases/queue/snakemake.sh
 cluster_scripts += tests/cases/queue/serving.sh
 cluster_scripts += tests/cases/queue/submitting.sh
+cluster_scripts += tests/cases/queue/purges.sh
+cluster_scripts += tests/cases/queue/submit_strict.sh
 EXTRA_DIST += tests/cases/queue/queue.sh

@@ -1,0 +1,44 @@
+#!/bin/sh
+# A queue of which a site has removed old files.
+# shellcheck source=tests/cases/queue/queue.sh
+. "${srcdir:-.}/tests/cases/queue/queue.sh"
+
+fill_to() { while [ "$(trireme submit true)" -lt "$1" ]; do :; done; }
+
+case_old_packs_cost_only_history() {
+    fill_to 256
+    id=$(trireme submit echo pending)
+    rm q/log/1 q/log/129
+    exits 0 trireme queue
+    submit --after 1 echo later
+    serve
+    prints 'pending\n' trireme wait --print "$id"
+    prints 'pending\nlater\n' trireme wait --print
+    says '\[purged\]'
+    exits 0 trireme wait 1 2
+    trireme queue --all | grep -q 'echo pending'
+    exits 0 trireme status --json q
+    exits 0 trireme explain q
+    exits 0 trireme cancel "$(trireme submit true)"
+    fill_to 385
+    [ ! -e q/log/258 ] # packing goes on
+    rm q/snapshot
+    exits 3 submit true
+}
+
+case_work_behind_a_gap_is_refused() {
+    fill_to 20
+    rm q/log/3
+    exits 3 submit true
+    says "log/3' is damaged or missing"
+}
+
+case_overwrite_gives_up_a_damaged_farm() {
+    exits 0 trireme each -o out echo ::: a
+    rm out/.each/log/1
+    exits 3 trireme each -o out echo ::: b
+    exits 0 trireme each -o out --overwrite echo ::: b
+    holds out/part-00000 'b\n'
+}
+
+run_cases

@@ -1,0 +1,53 @@
+#!/bin/sh
+# The named warnings of `trireme submit`, --strict and --allow.
+# shellcheck source=tests/cases/queue/queue.sh
+. "${srcdir:-.}/tests/cases/queue/queue.sh"
+
+lists() { trireme status --json q | prints "$1" jq -r '.warnings[] | "\(.id) \(.name) \(.allowed)"'; }
+
+case_a_doubt_is_refused_before_submitting() {
+    exits 3 submit --strict sh -c 'echo {}' ::: 1
+    says 'allow lost-quotes'
+    [ ! -e q ]
+    exits 0 submit --strict --allow lost-quotes sh -c 'echo {}' ::: 1
+    never_says warning
+    lists '1 lost-quotes true\n'
+}
+
+case_a_rewritten_file_is_named() {
+    : >log
+    for i in 1 22; do
+        printf '#!/bin/sh\necho case %s\necho >>"$1"\n' $i >job.sh
+        chmod +x job.sh
+        echo $i >settings
+        submit ./job.sh log
+        submit cat settings
+    done
+    serve -j1
+    says 'changed-file'
+    exits 0 trireme wait 1
+    says "job.sh' changed.*changed-file"
+    lists '2 changed-file false\n1 changed-file false\n'
+    trireme explain q | grep -q 'changed-file'
+}
+
+case_a_late_warning_fails_a_strict_command() {
+    echo : >job.sh
+    submit --strict sh job.sh
+    submit --strict 'sleep 600 >/dev/null 2>&1 & echo a'
+    submit --after 2 touch ran
+    echo 'touch ran' >job.sh
+    serve
+    [ ! -e ran ]
+    prints 'failed\nfailed\n' trireme queue --word 1 2
+    exits 3 trireme wait 1 2
+    says 'allow background-killed'
+    exits 3 trireme wait
+    set -- "$(trireme submit --again 1)" "$(trireme submit --again 2 --allow background-killed)"
+    serve
+    prints 'a\n' trireme wait --print "$@"
+    never_says warning
+    [ -e ran ]
+}
+
+run_cases
