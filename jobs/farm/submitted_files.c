@@ -4,13 +4,16 @@
 
 #include "jobs/farm/farm_stamps.h"
 
+#define PYTHON_FILES "/.trireme-python-" /* the package signals to queued tasks by changing these */
+
 static bool stamp_names(trm_submitted_files *self, trm_writer *out, bool only_read)
 {
     for (const trm_farm_name *name = self->names.name; name < self->names.name + self->names.count; name++) {
         bool counts = name->use == TRM_USE_READ || (name->use == TRM_USE_UNKNOWN && !only_read);
-        if (!counts || trm_int_map_get(&self->states, name->hash))
+        const char *path = trm_farm_names_path(&self->names, name);
+        if (!counts || strstr(path, PYTHON_FILES) || trm_int_map_get(&self->states, name->hash))
             continue;
-        uint32_t state = trm_farm_file_state(trm_farm_names_path(&self->names, name));
+        uint32_t state = trm_farm_file_state(path);
         if (!trm_int_map_put(&self->states, name->hash, state))
             return false;
         if (state == TRM_FILE_ABSENT)
