@@ -12,7 +12,7 @@ import sys
 import threading
 from typing import Any, Iterator, Sequence
 
-from . import Error
+from . import Error, _hashing
 from ._context import IN_TASK
 
 PACKAGES = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
@@ -42,7 +42,8 @@ def size_options(**sizes: int | str | None) -> list[str]:
 def task_line(module: str) -> str:
     """A shell's command that calls `main` of one of our modules, in this interpreter, with the words after it."""
     code = f"import sys; sys.path[0] = {PACKAGES!r}; import trireme.{module} as task; task.main(*sys.argv[1:])"
-    return shlex.join(["exec", sys.executable, "-uXfaulthandler", *["-O"] * sys.flags.optimize, "-c", code])
+    words = [sys.executable, "-uXfaulthandler", *["-O"] * sys.flags.optimize, "-c", code]
+    return f"export PYTHONHASHSEED={shlex.quote(_hashing.seed())}; exec {shlex.join(words)}"
 
 
 def start(*words: Any, directory: str | None = None, **variables: str) -> Any:

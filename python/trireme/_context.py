@@ -4,13 +4,12 @@ from __future__ import annotations
 import atexit
 import contextlib
 import os
-import pickle
 import sys
 import warnings
 import weakref
 from typing import Any
 
-from . import _modules
+from . import _hashing, _memmaps, _modules
 from ._pickles import Pickler, variables_of
 
 IN_TASK = "TRIREME_PYTHON_TASK"
@@ -33,13 +32,14 @@ class Context(Input):
     """A copy of `functions`, and of the definitions in `names`, with the variables that they use."""
 
     def __init__(self, directory: str, functions: dict[str, Any], names: dict[str, Any],
-                 sources: dict[str, bytes]) -> None:
+                 sources: dict[str, bytes], is_saved: bool = False) -> None:
         super().__init__(directory)
-        self.functions, self.names = functions, dict(names)
+        self.functions, self.names, self.is_saved = functions, dict(names), is_saved
+        kind = _hashing.SetPickler if is_saved and not _hashing.users_seed() else Pickler
         settings = _modules.settings()
         self.sources = {**{path: _modules.read_file(path) for path in settings if path.endswith(".py")}, **sources}
         with open(self.path, "wb") as file:
-            pickler = Pickler(file, self.names, defines=True)
+            pickler = kind(file, self.names, defines=True)
             pickler.dump((sys.path, sys.argv, self.sources, settings))
             for role, function in functions.items():
                 pickler.dump_or_explain(function, f"the {role}")
@@ -59,14 +59,15 @@ class Context(Input):
         is_current = all(owner.get(name) is value for owner, name, value in self.globals)
         if is_current and all(self.names.get(name) is definition for name, definition in names.items()):
             return self
-        return Context(os.path.dirname(self.path), self.functions, {**self.names, **names}, self.sources)
+        return Context(os.path.dirname(self.path), self.functions, {**self.names, **names}, self.sources, self.is_saved)
 
 
 def load(path: str) -> Any:
     """Makes this process a task, and returns the context's functions."""
     os.environ[IN_TASK] = "1"
+    _memmaps.task_inputs = os.path.dirname(path)
     with open(path, "rb") as file:
-        unpickler = pickle.Unpickler(file)
+        unpickler = _hashing.SetUnpickler(file)
         sys.path[:], sys.argv[:], sources, settings = unpickler.load()
         atexit.register(_modules.warn_of_settings, settings, _modules.import_from(sources), os.path.dirname(path))
         while file.peek(1):

@@ -32,6 +32,8 @@ class Digests(Pickler):
 
     Many items have one class, so an inner instance digests each class once, with all that it uses."""
 
+    watches_memmaps = False
+
     def __init__(self, outer: Digests | None = None) -> None:
         super().__init__(SimpleNamespace(write=lambda data: self.hash.update(memoryview(data).tobytes("A"))), {}, True)
         self.outer = outer

@@ -108,7 +108,7 @@ class Map(Calls):
             super().show(printed, said)
 
     def compute(self, function: Any, draws: bool, warns: bool) -> None:
-        self.context = Context(self.inputs, {"function": function}, {}, self.sources)
+        self.context = Context(self.inputs, {"function": function}, {}, self.sources, is_saved=bool(self.keys))
         self.left: int = len(self.waiting)
         began = time.monotonic()
         while self.left:

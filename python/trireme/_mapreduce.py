@@ -23,6 +23,16 @@ Result = TypeVar("Result")
 BLOCKS_MAX = 1 << 17
 TASKS_PER_CORE = 4
 POLL_SECONDS = 0.2
+# Status 0 proves nothing, since a library may call exit. A task is complete when it has removed its file.
+CHECKED_TASK = """task() {
+    running=$TRIREME_SCRATCH/python-running.$$
+    : >"$running"
+    (%s "$1" "$running") || exit
+    [ -e "$running" ] || exit 0
+    rm -f "$running"
+    echo "the function ended its interpreter, as exit() in C and STOP in Fortran do: make it return or raise" >&2
+    exit 1
+}; task"""
 
 
 def write_items(items: Iterable[Any], path: Path, names: dict[str, Any]) -> list[int]:
@@ -50,7 +60,7 @@ def run_job(place: Path, context: Context, options: list[str]) -> None:
     (inputs / "prints").mkdir()
     stages = [f'--{stage}=eval "$(printenv TRIREME_PYTHON) {stage}"' for stage in ("map", "reduce")]
     words = ["-q", "-ppairs", "--speculate=off", *stages, "--tasks", index.name.split("-")[1], *options]
-    line = f"{_command.task_line('_pairs')} {shlex.quote(context.path)}"
+    line = CHECKED_TASK % f"{_command.task_line('_pairs')} {shlex.quote(context.path)}"
     with _command.Command("run", *words, index, "-o", place / "job", TRIREME_PYTHON=line) as job:
         while job.is_alive() and not os.listdir(inputs / "failed"):
             job.join(POLL_SECONDS)
@@ -108,6 +118,6 @@ def mapreduce(mapper: Callable[[Item], Iterable[tuple[Key, Value]]], reducer: Ca
             place = stack.enter_context(saved)
         if not (place / "job" / "_SUCCESS").exists():
             functions = {"mapper": mapper, "reducer": reducer, "offsets": offsets}
-            run_job(place, Context(inputs, functions, names, digests.sources), words)
+            run_job(place, Context(inputs, functions, names, digests.sources, is_saved=output is not None), words)
         cleanup = kept.pop_all()
     return read_parts(place / "job", cleanup)

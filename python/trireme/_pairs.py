@@ -102,7 +102,7 @@ def take_input() -> IO[bytes]:
     return file
 
 
-def main(context: str, stage: str) -> None:
+def main(context: str, stage: str, running: str) -> None:
     """A file in `failed` ends the job, and keeps its further attempts from calling the function again."""
     inputs = os.path.dirname(context)
     prints = os.path.join(inputs, "prints", f"{stage}-{os.environ['TRIREME_TASK']:0>8}")
@@ -118,3 +118,4 @@ def main(context: str, stage: str) -> None:
                 pickle.dump((encode_failure(error), *task.at), file)
             os.rename(note.path, os.path.join(inputs, "failed", "note"))
             sys.exit(1)
+    os.remove(running)

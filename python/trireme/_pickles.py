@@ -16,7 +16,7 @@ from importlib import import_module
 from types import CodeType, FunctionType
 from typing import Any, Iterator, NamedTuple
 
-from . import Error, RemoteError
+from . import Error, RemoteError, _memmaps
 
 try:
     import cloudpickle  # type: ignore
@@ -59,6 +59,8 @@ class Shared(NamedTuple):
 class Pickler(cloudpickle.CloudPickler):  # type: ignore
     """Adds the main script's definitions that it meets to `names`, and writes them whole if it `defines` them."""
 
+    watches_memmaps = True
+
     def __init__(self, file: Any, names: dict[str, Any], defines: bool) -> None:
         super().__init__(file, PROTOCOL)
         self.names, self.defines, self.has_generator = names, defines, False
@@ -66,6 +68,9 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore
 
     def reducer_override(self, value: Any) -> Any:
         kind: Any = type(value)
+        if kind.__name__ in ("memmap", "ndarray") and self.watches_memmaps:
+            if watched := _memmaps.reduce(value):
+                return watched
         if kind is FunctionType and value.__globals__.get("__name__") == "__main__":
             self.functions.append(value)
         if isinstance(value, (type, FunctionType, CACHED)) and value.__module__ == "__main__":

@@ -9,7 +9,7 @@ import tempfile
 from pathlib import Path
 from typing import Any, Callable, Iterator, Sequence
 
-from . import Error
+from . import Error, _hashing
 from ._command import is_local
 
 
@@ -67,6 +67,9 @@ def saved(output: Any, kind: str, code: tuple[str, dict[str, str]], on_change: s
                         f"name another output, or pass on_change='recompute'{keep}")
         if other and on_change == "keep":
             other.rename(path)
+            with contextlib.suppress(FileNotFoundError):
+                _hashing.seed_file(other).rename(_hashing.seed_file(path))
+        _hashing.check_saved(path)
         path.mkdir(0o700, exist_ok=True)
         check_own(path)
         os.utime(path)
