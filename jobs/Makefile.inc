@@ -6,6 +6,7 @@ libtrm_la_SOURCES += jobs/model/counters.c jobs/model/counters.h
 libtrm_la_SOURCES += jobs/model/declared.c jobs/model/declared.h
 libtrm_la_SOURCES += jobs/model/exit_code.h
 libtrm_la_SOURCES += jobs/model/kernel_identity.c jobs/model/kernel_identity.h
+libtrm_la_SOURCES += jobs/model/library_list.h
 libtrm_la_SOURCES += jobs/model/manifest.c jobs/model/manifest.h
 libtrm_la_SOURCES += jobs/model/metadata.c jobs/model/metadata.h
 libtrm_la_SOURCES += jobs/model/names.c jobs/model/names.h

@@ -40,6 +40,19 @@ static bool may_differ(const trm_spec *spec, const trm_metadata *metadata)
            !strchr(spec->kernel_name, '/');
 }
 
+/* Leaves `out` as it is if this rank has no executors. */
+static void find_run_store(const trm_preparation *self, char out[TRM_STORE_PATH_BYTES])
+{
+    const trm_registration *own = &self->registry.registration[self->platform->transport->rank];
+    trm_hello hello;
+    trm_reader in;
+    if (!own->able)
+        return;
+    trm_reader_init(&in, own->body, own->len);
+    trm_hello_decode(&hello, &in);
+    memcpy(out, hello.run_store, sizeof hello.run_store);
+}
+
 static trm_status submit(trm_preparation *self, trm_err *err)
 {
     const trm_registry *registry = &self->registry;
@@ -61,6 +74,7 @@ static trm_status submit(trm_preparation *self, trm_err *err)
     trm_status status = trm_saved_rules_submit(&self->submission, self->spec, &registry->metadata, &capacity,
                                                self->platform->fs, err);
     self->submitted = status == TRM_OK;
+    find_run_store(self, self->submission.run_store);
     if (self->submitted)
         trm_idle_cores_warn(self->spec, registry->executors, self->platform->cores_given);
     return status;

@@ -46,6 +46,8 @@ libtrm_la_SOURCES += scheduler/state/state_look.c scheduler/state/state_look.h
 libtrm_la_SOURCES += scheduler/state/state_replace.c scheduler/state/state_replace.h
 libtrm_la_SOURCES += scheduler/state/submission.c scheduler/state/submission.h
 libtrm_la_SOURCES += scheduler/state/named_files.c scheduler/state/named_files.h
+libtrm_la_SOURCES += scheduler/state/old_inputs.c scheduler/state/old_inputs.h
+libtrm_la_SOURCES += scheduler/state/saved_libraries.c scheduler/state/saved_libraries.h
 
 libtrm_la_SOURCES += scheduler/queue/broker.c scheduler/queue/broker.h
 libtrm_la_SOURCES += scheduler/queue/dealer.c scheduler/queue/dealer.h

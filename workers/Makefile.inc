@@ -89,6 +89,7 @@ libtrm_la_SOURCES += workers/task/kernel.c workers/task/kernel.h
 libtrm_la_SOURCES += workers/task/kernel_copy.c
 libtrm_la_SOURCES += workers/task/kernel_jobs.c workers/task/kernel_jobs.h
 libtrm_la_SOURCES += workers/task/kernel_note.c workers/task/kernel_note.h
+libtrm_la_SOURCES += workers/task/kernel_libraries.c workers/task/kernel_libraries.h
 libtrm_la_SOURCES += workers/task/stages/key_sample.c
 libtrm_la_SOURCES += workers/task/stages/map_pairs.c
 libtrm_la_SOURCES += workers/task/stages/map_task.c

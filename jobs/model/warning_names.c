@@ -27,6 +27,8 @@ static const struct {
      "Old files of a queue are gone, so `wait --print` left out their output."},
     {"repeated-header", TRM_WARNING_LEFT_OUT, "Lines that repeat the header were left out."},
     {"rounded", TRM_WARNING_LEFT_OUT, "Numbers had more digits than a double holds."},
+    {"skipped-names", TRM_WARNING_LEFT_OUT,
+     "Inputs whose names begin with _ or look unfinished were skipped."},
     {"unfinished-input", TRM_WARNING_LEFT_OUT,
      "A directory of the inputs held an unfinished job's output, which was skipped."},
     {"unused-input", TRM_WARNING_LEFT_OUT, "Standard input does not reach a submitted command."},
@@ -63,6 +65,8 @@ static const struct {
 
     {"changed-file", TRM_WARNING_STALE,
      "A file that a command names has changed since work was saved or submitted."},
+    {"changed-library", TRM_WARNING_STALE,
+     "A library of your kernel or program has changed since work was saved."},
     {"changed-variable", TRM_WARNING_STALE,
      "A variable that a command uses has changed since work was saved."},
     {"edited-output", TRM_WARNING_STALE, "A part is not as its farm wrote it."},

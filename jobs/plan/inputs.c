@@ -55,6 +55,7 @@ typedef struct expansion {
     char asked[PATH_MAX]; /* the last directory that find_container checked */
     const place *container; /* the cached result for it */
     uint64_t links_left_out, outputs_left_out, names_left_out;
+    char data_left_out[PATH_MAX]; /* the first skipped name that may hold data */
     bool state_left_out, result_left_out, result_named;
     bool in_result;   /* a directory above the current one is a finished job's */
     uint64_t results; /* job manifests seen; a result may have no other file */
@@ -163,6 +164,28 @@ static trm_status find_manifest(const named *at, bool *out, trm_err *err)
     return status;
 }
 
+/* Decides on a path whose component `name`, which points into it, looks hidden or unfinished. */
+static bool skips(expansion *self, const char *path, const char *name)
+{
+    struct stat about;
+    char upto[PATH_MAX];
+    /* If it cannot be examined, it stays among the inputs, and so gets its error. */
+    if (trm_input_is_partition(name) &&
+        (trm_input_file_stat(path, true, &about) != 0 || S_ISDIR(about.st_mode)))
+        return false;
+    self->names_left_out++;
+    if (self->data_left_out[0] || trm_input_is_bookkeeping(name))
+        return true;
+    snprintf(upto, sizeof upto, "%.*s", (int)(strchrnul(name, '/') - path), path);
+    place found = {.there = false};
+    if (trm_input_file_stat(upto, true, &about) == 0)
+        found = place_of(&about);
+    if (!is_same_place(&found, &self->output) && !is_same_place(&found, &self->state) &&
+        !is_same_place(&found, &self->result) && !is_same_place(&found, &self->scratch))
+        strcpy(self->data_left_out, upto);
+    return true;
+}
+
 /* ---- Directories ----------------------------------------------------------------------------------- */
 
 typedef struct entry {
@@ -219,9 +242,11 @@ static bool is_left_out(expansion *self, const struct dirent *found, bool in_scr
     self->results += manifest;
     if (manifest || name[0] == '.' || (in_scratch && is_scratch(found)))
         return true;
-    bool left_out = trm_input_is_hidden(name) || trm_input_is_unfinished(name);
-    self->names_left_out += left_out;
-    return left_out;
+    if (!trm_input_is_hidden(name) && !trm_input_is_unfinished(name))
+        return false;
+    char path[PATH_MAX + NAME_MAX + 2];
+    snprintf(path, sizeof path, "%s/%s", self->path, name);
+    return skips(self, path, path + self->len + 1);
 }
 
 static trm_status list_directory(expansion *self, DIR *stream, bool in_scratch, entry_list *out)
@@ -501,12 +526,12 @@ static trm_status keep_matches(expansion *self, const char *pattern)
     for (size_t i = 0; i < found.gl_pathc && status == TRM_OK; i++) {
         const char *match = found.gl_pathv[i], *slash = strrchr(match, '/'),
                    *name = slash ? slash + 1 : match;
+        const char *doubtful = trm_input_hidden_part(pattern, match);
+        if (!doubtful && trm_input_is_unfinished(name) && !trm_input_is_unfinished(pattern))
+            doubtful = name;
         if (strcmp(name, TRM_SUCCESS_NAME) == 0)
             self->results++;
-        else if (trm_input_is_hidden_match(pattern, match) ||
-                 (trm_input_is_unfinished(name) && !trm_input_is_unfinished(pattern)))
-            self->names_left_out++;
-        else
+        else if (!doubtful || !skips(self, match, doubtful))
             status = keep_name(self, match, (named){.matched = true});
     }
     globfree(&found);
@@ -715,10 +740,11 @@ static void say_left_out(const expansion *self)
     if (self->links_left_out)
         trm_info("%llu symbolic links inside input directories are not followed; name them to read them",
                  (unsigned long long)self->links_left_out);
-    if (self->names_left_out)
-        trm_info("%llu names are skipped because they begin with '_' or look unfinished (.new, .tmp, .part); "
-                 "name such a file explicitly to read it",
-                 (unsigned long long)self->names_left_out);
+    if (self->data_left_out[0])
+        trm_warn_named(
+            "skipped '%.600s', and any other name that begins with '_' or looks unfinished (.new, .tmp, "
+            ".part); name such a file explicitly to read it [skipped-names]",
+            self->data_left_out);
     if (self->outputs_left_out)
         trm_info("the output directory is among the inputs and is skipped");
 }

@@ -5,7 +5,7 @@
  *               directory. Skipped: names that begin with '.' or '_', such as _SUCCESS; names with the
  *               suffix of an unfinished file (.new, .tmp, .part …); special files; and symbolic links, so
  *               that no file outside is read and none twice. Skipped links and unfinished files are
- *               reported once
+ *               reported once. A directory NAME=VALUE is not skipped for its name
  *   PATTERN     expanded as by the shell (* ? [ ]), sorted by name. Matches are files or directories;
  *               the same names are skipped, unless the pattern spells them out. The name of an existing
  *               file is never treated as a pattern

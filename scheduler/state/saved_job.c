@@ -2,6 +2,7 @@
 
 #include "jobs/model/kernel_identity.h"
 #include "runtime/base/diag.h"
+#include "scheduler/state/old_inputs.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -100,11 +101,12 @@ trm_status trm_saved_job_compare(const trm_saved_identity *saved, const char *st
                                             : trm_plan_load(&plan, fs, state_dir, then.plan_crc, err);
     if (status != TRM_OK)
         return status == TRM_ELOST ? TRM_ECORRUPT : status;
-    bool same = has_same_records(&plan, &submission->plan, err) &&
-                trm_plan_same_inputs(&plan, &submission->plan, !done, err);
+    status = TRM_EOUTPUT;
+    if (has_same_records(&plan, &submission->plan, err))
+        status = trm_old_inputs_compare(&plan, &submission->plan, saved->output_dir, fs, done, err);
     trm_plan_close(&plan);
-    if (!same)
-        return TRM_EOUTPUT;
+    if (status != TRM_OK)
+        return status;
     *age = found;
     return TRM_OK;
 }

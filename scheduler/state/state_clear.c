@@ -1,6 +1,7 @@
 /* See state_clear.h. */
 #include "scheduler/state/state_clear.h"
 
+#include "jobs/model/library_list.h"
 #include "jobs/model/names.h"
 #include "jobs/model/split_points.h"
 
@@ -23,6 +24,8 @@ static const char *const state_names[] = {TRM_IDENTITY_NAME,
                                           TRM_STARTS_NAME,
                                           TRM_NAMED_FILES_NAME,
                                           TRM_NAMED_FILES_NAME ".new",
+                                          TRM_LIBRARIES_NAME,
+                                          TRM_LIBRARIES_NAME ".new",
                                           "attempts",
                                           TRM_EVENTS_NAME,
                                           TRM_STDERR_NAME,

@@ -12,6 +12,7 @@
 #include "scheduler/state/named_files.h"
 #include "scheduler/state/saved_job.h"
 #include "scheduler/state/saved_rules.h"
+#include "scheduler/state/saved_libraries.h"
 #include "scheduler/state/state_clear.h"
 #include "scheduler/state/state_look.h"
 #include "scheduler/state/state_replace.h"
@@ -608,6 +609,9 @@ trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_sub
         if (status == TRM_OK)
             status = decide(self, submission, &found, saved, err);
     }
+    if (status == TRM_OK && self->found != TRM_STATE_FRESH)
+        status = trm_saved_libraries_compare(spec->state_dir, submission->run_store, fs,
+                                             self->found == TRM_STATE_DONE, err);
     trm_warnings_capture(outer);
     free(saved);
     if (status == TRM_OK)
@@ -618,6 +622,8 @@ trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_sub
         status = make_fresh(self, submission, err);
     if (status == TRM_OK && self->found != TRM_STATE_DONE)
         status = trm_named_files_save(spec, fs, err);
+    if (status == TRM_OK && self->found != TRM_STATE_DONE)
+        status = trm_saved_libraries_save(spec->state_dir, submission->run_store, fs, err);
     if (status == TRM_OK && self->found == TRM_STATE_DONE)
         status = confirm_done(self, err);
     if (status == TRM_OK && self->found == TRM_STATE_DONE)

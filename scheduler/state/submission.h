@@ -14,6 +14,7 @@ typedef struct trm_submission {
     uint32_t rules;          /* jobs/model/job_rules.h; of a resumed job, the stored ones */
     bool has_stored_formats; /* the stored rule for binary files gave another plan than the command's */
     bool replaces;           /* an old result stays until all parts are committed */
+    char run_store[TRM_STORE_PATH_BYTES]; /* the coordinator's, for saved_libraries.h; "": none */
 } trm_submission;
 
 /* Plans the job of `spec` and `metadata`. May run on any thread, and is slow on a slow file system. Returns

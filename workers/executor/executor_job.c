@@ -7,6 +7,7 @@
 #include "workers/executor/shared_plan.h"
 #include "workers/runs/run_store.h"
 #include "workers/runs/timed_fs.h"
+#include "workers/task/kernel_libraries.h"
 #include "workers/task/kernel_jobs.h"
 
 #include <inttypes.h>
@@ -59,6 +60,8 @@ static trm_status job_open(const trm_executor_place *place, void **out, trm_meta
         .host_count = 1,
         .board = place->board,
     };
+    if (!self->env.is_bundled)
+        trm_kernel_libraries_list(self->kernel.handle, place->run_store);
     self->is_always_capped = trm_spec_limits_memory(place->spec) && !trm_memory_watch_applies(place->spec);
     *metadata = self->kernel.metadata;
     *out = self;

@@ -2,3 +2,4 @@
 cluster_scripts += tests/cases/inputs/batches.sh tests/cases/inputs/modules.sh tests/cases/inputs/paths.sh
 EXTRA_DIST += tests/cases/inputs/toy_format.c
 cluster_scripts += tests/cases/inputs/grep_blocks.sh
+cluster_scripts += tests/cases/inputs/skipped_names.sh

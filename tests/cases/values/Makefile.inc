@@ -1,5 +1,6 @@
 # Cases of arrays as values, and of the memory and cores that a kernel gets.
 cluster_scripts += tests/cases/values/aggregates.sh
+cluster_scripts += tests/cases/values/changed_libraries.sh
 cluster_scripts += tests/cases/values/kernel_memory.sh
 cluster_scripts += tests/cases/values/linked_libraries.sh
 cluster_scripts += tests/cases/values/science_examples.sh

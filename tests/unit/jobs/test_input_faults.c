@@ -285,7 +285,7 @@ static void what_is_skipped_is_reported(void **state)
     trm_diag_redirect(NULL, NULL);
     trm_diag_configure(TRM_DIAG_SILENT, -1);
     assert_says(said, "1 symbolic links");
-    assert_says(said, "3 names are skipped");
+    assert_says(said, "skipped 'e.tmp'");
     assert_says(said, "the output directory is among the inputs");
 }
 

@@ -1,0 +1,60 @@
+#!/bin/sh
+# The names that a directory or a pattern skips.
+# shellcheck source=tests/cases/cases.sh
+. "${srcdir:-.}/tests/cases/cases.sh"
+
+make_files() {
+    for file; do
+        mkdir -p "${file%/*}"
+        echo w >"$file"
+    done
+}
+
+case_a_partition_is_data_whatever_its_name() {
+    make_files t/e=a/f t/e=user.new/f t/e=x.tmp/f t/_day=1/f t/.e=b/f t/_tmp.e=c/f
+    for input in t 't/*' 't/*/f'; do
+        prints 'w\t4\n' trireme run wordcount "$input" -o -
+        never_says skipped
+    done
+}
+
+case_a_skipped_name_that_may_hold_data_is_named() {
+    for name in e=1.tmp _2020.csv _old/f; do
+        rm -rf t
+        make_files t/f t/_metadata "t/$name"
+        prints 'w\t1\n' trireme run wordcount t -o -
+        says "t/${name%/f}'.*skipped-names"
+        exits 3 trireme run --strict wordcount 't/*' -o -
+    done
+}
+
+case_bookkeeping_and_the_own_output_get_no_warning() {
+    make_files t/f t/_metadata t/_common_metadata t/.f.tmp t/_temporary/0/f t/_committed_1
+    for _ in run again; do
+        exits 0 trireme run --strict wordcount t -o t/_out
+    done
+    prints 'w\t1\n' parts t/_out
+}
+
+case_a_result_of_0_3_that_lacks_a_partition_stays_finished() {
+    make_files t/e=a/f t/e=z/f
+    exits 0 trireme run wordcount t -o out
+    make_files t/e=user.new/f t/_day=1/f
+    exits 3 trireme run wordcount t -o out
+    sed -i 's/,"warnings":..//' out/_SUCCESS # as 0.3.0 wrote it
+    exits 0 trireme run wordcount t -o out
+    says "lacks '.*e=user.new/f'.*old-result"
+    prints 'w\t2\n' parts out
+    make_files t/e=b/f
+    exits 3 trireme run wordcount t -o out
+}
+
+case_a_partition_that_0_3_has_read_may_not_grow() {
+    make_files e=x.new/f
+    exits 0 trireme run wordcount ./e=x.new -o out
+    sed -i 's/,"warnings":..//' out/_SUCCESS
+    make_files e=x.new/g
+    exits 3 trireme run wordcount ./e=x.new -o out
+}
+
+run_cases

@@ -1,0 +1,88 @@
+#!/bin/sh
+# A library of a kernel or a program changes between launches.
+# shellcheck source=tests/cases/cases.sh
+. "${srcdir:-.}/tests/cases/cases.sh"
+
+# model VALUE FLAG…
+model() {
+    value=$1
+    shift
+    echo "int value = $value;" | ${CC:-cc} -shared -fPIC -x c - -o libmodel.so "$@"
+}
+
+# The job needs libmodel.so through another library. Its tasks fail from the number `value` on.
+build() {
+    echo 'extern int value; int get(void) { return value; }' |
+        ${CC:-cc} -shared -fPIC -x c - -o libget.so -L. -lmodel
+    ${CC:-cc} -fPIC -I"$srcdir/jobs" -include trireme.h -c -x c - -o job.o <<'END'
+int get(void);
+static int map(trm_task *task, const trm_record *nothing)
+{
+    trm_emitf(task, "k", 1, "%d", get());
+    return task->index >= get();
+}
+TRM_JOB(job, .in = {{.map = map, .input = TRM_NONE}});
+END
+    ${CC:-cc} -shared job.o -o job.so -L. -lget
+    export LD_LIBRARY_PATH=".${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"
+}
+
+kernel() { trireme run ./job.so -n 1 --executors 1 --max-attempts 1 --tasks 2 -o out "$@"; }
+
+case_a_finished_job_names_the_changed_library() {
+    for id in sha1 none; do
+        model 2 -Wl,--build-id=$id
+        build
+        exits 0 kernel --overwrite
+        never_says changed-library
+        touch -d 2001-01-01 libmodel.so
+        exits 0 kernel --strict
+        model 3 -Wl,--build-id=$id
+        exits 0 kernel
+        says "libmodel.so' has changed.*changed-library"
+        prints 'k\t2\nk\t2\n' parts out
+    done
+    for bytes in 13 0; do
+        truncate -s $bytes out/.trireme/kernel-libraries
+        exits 0 kernel
+        says 'is damaged.*changed-library'
+    done
+}
+
+case_a_resumed_job_warns_only_if_work_was_saved() {
+    model 0
+    build
+    exits 1 kernel
+    model 1
+    exits 1 kernel
+    never_says changed-library
+    model 2
+    exits 3 kernel --strict
+    exits 3 kernel --strict
+    exits 0 kernel
+    prints 'changed-library\n' jq -r '.warnings[].name' out/_SUCCESS
+}
+
+# other_build LIBRARY: copies it here, with another build ID.
+other_build() {
+    objcopy -O binary -j .note.gnu.build-id "$1" note
+    [ -s note ] || skip_case "$1 has no build ID"
+    printf other | dd of=note bs=1 seek=16 conv=notrunc status=none
+    objcopy --update-section .note.gnu.build-id=note "$1" "${1##*/}"
+}
+
+case_a_program_counts_its_libraries_but_not_those_of_trireme() {
+    [ "$sanitized" = 0 ] || skip_case 'programs would need the sanitizer too'
+    model 2
+    build
+    LD_LIBRARY_PATH=$LD_LIBRARY_PATH:$builddir/.libs
+    ${CC:-cc} job.o -o job -L"$builddir/.libs" -ltrireme -L. -lget
+    exits 0 ./job -n 2 --tasks 2 -o out
+    for library in $(ldd job | awk '/libtrireme|libz[.]/ { print $3 }'); do other_build "$library"; done
+    exits 0 ./job --tasks 2 -o out --strict
+    model 3
+    exits 0 ./job --tasks 2 -o out
+    says "libmodel.so' has changed.*changed-library"
+}
+
+run_cases

@@ -1,0 +1,181 @@
+#include "config.h" /* system extensions, before any header of the system */
+
+#include "workers/task/kernel_libraries.h"
+
+#include "jobs/model/library_list.h"
+#include "runtime/base/bytes.h"
+#include "runtime/base/crc32c.h"
+#include "runtime/base/diag.h"
+#include "runtime/os/file_calls.h"
+
+#include <dlfcn.h>
+#include <errno.h>
+#include <link.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+typedef struct survey {
+    const struct link_map *object[TRM_LIBRARIES_MAX];
+    unsigned count;
+    unsigned first_listed; /* those before it are Trireme's, and the user's code itself */
+    trm_writer list;
+} survey;
+
+static const char *const system_directories[] = {"/lib/", "/lib64/", "/usr/lib/", "/usr/lib64/"};
+
+static const char *at_address(uintptr_t address)
+{
+    return (const char *)address; /* NOLINT(performance-no-int-to-ptr): ELF has addresses as numbers */
+}
+
+/* NULL names the program. */
+static const struct link_map *find_loaded(const char *name)
+{
+    struct link_map *object = NULL;
+    void *handle = dlopen(name, RTLD_LAZY | RTLD_NOLOAD);
+    if (handle) {
+        dlinfo(handle, RTLD_DI_LINKMAP, &object);
+        dlclose(handle);
+    }
+    return object;
+}
+
+static void add(survey *self, const struct link_map *object)
+{
+    for (unsigned i = 0; i < self->count; i++)
+        if (self->object[i] == object)
+            return;
+    if (object && self->count < TRM_LIBRARIES_MAX)
+        self->object[self->count++] = object;
+}
+
+static void add_needed(survey *self, const struct link_map *object)
+{
+    uintptr_t names = 0;
+    for (const ElfW(Dyn) *entry = object->l_ld; entry->d_tag != DT_NULL; entry++)
+        if (entry->d_tag == DT_STRTAB)
+            names = entry->d_un.d_ptr;
+    if (names < object->l_addr) /* not every loader relocates it */
+        names += object->l_addr;
+    for (const ElfW(Dyn) *entry = object->l_ld; entry->d_tag != DT_NULL; entry++)
+        if (entry->d_tag == DT_NEEDED)
+            add(self, find_loaded(at_address(names + entry->d_un.d_val)));
+}
+
+static void add_tree(survey *self, const struct link_map *root)
+{
+    unsigned next = self->count;
+    add(self, root);
+    while (next < self->count)
+        add_needed(self, self->object[next++]);
+}
+
+static void add_those_of_program(survey *self)
+{
+    Dl_info about;
+    void *trireme = NULL;
+    const struct link_map *program = find_loaded(NULL);
+    if (dladdr1(system_directories, &about, &trireme, RTLD_DL_LINKMAP) && trireme != program)
+        add_tree(self, trireme);
+    self->first_listed = self->count + 1;
+    add_tree(self, program);
+}
+
+/* The loader appends to its chain, so this also finds what constructors have opened. */
+static void add_those_of_kernel(survey *self, void *handle)
+{
+    struct link_map *object = NULL;
+    dlinfo(handle, RTLD_DI_LINKMAP, &object);
+    self->first_listed = 1;
+    for (; object; object = object->l_next)
+        add(self, object);
+}
+
+static uint32_t find_build_id(const char *notes, const ElfW(Phdr) * segment)
+{
+    size_t padding = segment->p_align == 8 ? 7 : 3;
+    ElfW(Nhdr) head;
+    for (size_t at = 0; at + sizeof head <= segment->p_filesz;) {
+        memcpy(&head, notes + at, sizeof head);
+        size_t name = at + sizeof head, value = (name + head.n_namesz + padding) & ~padding;
+        if (value + head.n_descsz > segment->p_filesz)
+            break;
+        if (head.n_type == NT_GNU_BUILD_ID && head.n_namesz == 4 && memcmp(notes + name, "GNU", 4) == 0)
+            return trm_crc32c(0, notes + value, head.n_descsz);
+        at = (value + head.n_descsz + padding) & ~padding;
+    }
+    return TRM_LIBRARY_UNKNOWN;
+}
+
+/* A tool that edits libraries may leave a note outside the loaded segments. */
+static bool is_loaded_note(const struct dl_phdr_info *object, const ElfW(Phdr) * note)
+{
+    for (unsigned i = 0; i < object->dlpi_phnum && note->p_type == PT_NOTE; i++) {
+        const ElfW(Phdr) *load = &object->dlpi_phdr[i];
+        if (load->p_type == PT_LOAD && note->p_vaddr >= load->p_vaddr &&
+            note->p_vaddr + note->p_filesz <= load->p_vaddr + load->p_filesz)
+            return true;
+    }
+    return false;
+}
+
+static uint32_t version_of(const struct dl_phdr_info *object)
+{
+    for (size_t i = 0; i < sizeof system_directories / sizeof system_directories[0]; i++)
+        if (strncmp(object->dlpi_name, system_directories[i], strlen(system_directories[i])) == 0)
+            return TRM_LIBRARY_OF_SYSTEM;
+    uint32_t version = TRM_LIBRARY_UNKNOWN;
+    for (unsigned i = 0; i < object->dlpi_phnum && version == TRM_LIBRARY_UNKNOWN; i++) {
+        const ElfW(Phdr) *segment = &object->dlpi_phdr[i];
+        if (is_loaded_note(object, segment))
+            version = find_build_id(at_address(object->dlpi_addr + segment->p_vaddr), segment);
+    }
+    return version;
+}
+
+static int describe(struct dl_phdr_info *object, size_t bytes, void *context)
+{
+    survey *self = context;
+    for (unsigned i = self->first_listed; i < self->count; i++) {
+        if (strcmp(self->object[i]->l_name, object->dlpi_name) != 0)
+            continue;
+        trm_library library = {.version = version_of(object)};
+        snprintf(library.path, sizeof library.path, "%s", object->dlpi_name);
+        trm_put_bytes(&self->list, &library, sizeof library);
+    }
+    return 0;
+}
+
+/* Executors race, so each links a complete file into place. */
+static bool publish(const trm_writer *list, const char *path)
+{
+    char aside[PATH_MAX + 32];
+    TRM_FILE_CALL("write", path);
+    if (access(path, F_OK) == 0)
+        return true;
+    snprintf(aside, sizeof aside, "%s.%d", path, (int)getpid());
+    FILE *file = fopen(aside, "wxe");
+    if (!file)
+        return false;
+    bool is_whole = fwrite(list->data, list->len, 1, file) == 1;
+    is_whole &= fclose(file) == 0;
+    bool is_there = is_whole && (link(aside, path) == 0 || errno == EEXIST);
+    unlink(aside);
+    return is_there;
+}
+
+void trm_kernel_libraries_list(void *handle, const char *run_store)
+{
+    char path[PATH_MAX];
+    survey self = {.count = 0};
+    if (handle)
+        add_those_of_kernel(&self, handle);
+    else
+        add_those_of_program(&self);
+    dl_iterate_phdr(describe, &self);
+    snprintf(path, sizeof path, "%s/" TRM_LIBRARIES_NAME, run_store);
+    if (!trm_writer_ok(&self.list) || (self.list.len && !publish(&self.list, path)))
+        trm_warn("cannot write '%s', so a changed library may go unnoticed: %s", path, strerror(errno));
+    trm_writer_close(&self.list);
+}
