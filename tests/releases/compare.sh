@@ -16,27 +16,20 @@ unset TRIREME_KERNEL_DIR MAKEFLAGS MFLAGS MAKELEVEL
 release=$1
 shift
 here=$srcdir/tests/releases
-old=$builddir/releases/$release
+# shellcheck source=tests/releases/release.sh
+. "$here/release.sh"
 texts=$old/source/docs # fixed, because some differences depend on where a text is cut
-history=${TRM_HISTORY:-$srcdir}
 TESTS_OF_RESULTS='data_sets.sh driver.sh each.sh environment.sh examples.sh files.sh inputs.sh like_parallel.sh local.sh
     outputs.sh pipes.sh poison.sh program.sh recipes.sh stream.sh sweeps.sh'
 
-# Leaves the release installed in $old/prefix, and its build directory with this build's product in place of its own.
-build_release() (
-    set -e
-    rm -rf "$old"
-    mkdir -p "$old/source" "$old/build"
-    git -C "$history" archive "$release" | tar -x -C "$old/source"
-    cd "$old/source"
+# Leaves the release's build directory with this build's product in place of its own.
+prepare_its_tests() {
+    cd "$old/source" || exit
     # These cases run into a limit that has since grown 64-fold, which takes minutes.
     sed -i '/^wrong .*limit of 1024 stages/d' tests/cluster/*.sh
     # This commit ends a race in a test of the releases before it.
     git -C "$history" show 5d717614 | patch -p1 --forward --batch || :
-    ./autogen.sh
-    cd ../build
-    ../source/configure -q --disable-dependency-tracking --prefix="$old/prefix" CFLAGS=-O0
-    make -s -j"$(nproc)" install
+    cd ../build || exit
     echo 'used: $(filter tests/kernels/% tests/support/% tests/bench/%.la,$(check_LTLIBRARIES) $(check_PROGRAMS))' |
         make -s -j"$(nproc)" -f Makefile -f - used
     rm -rf trireme .libs examples/.libs kernels/.libs
@@ -44,8 +37,7 @@ build_release() (
     ln -s "$builddir/trireme" "$builddir/.libs" .
     ln -s "$builddir/kernels/.libs" examples
     ln -s "$builddir/kernels/.libs" kernels
-    : >"$old/ready"
-)
+}
 
 # run_page PAGE PREFIX: prints "WHAT TAB DIGEST" for each step and each result.
 run_page() (
@@ -99,9 +91,8 @@ judge() {
     if [ -z "$wrong" ]; then pass "$release $1"; else fail "$release $1" "see $old/${1##*/}.log$wrong"; fi
 }
 
-git -C "$history" cat-file -e "$release" || { echo 'skipped: it needs the git history' && exit 77; }
-[ -e "$old/ready" ] || build_release >"$work/err" 2>&1
-[ -e "$old/ready" ] || { fail "$release" 'it does not build' && finish; }
+once install_release
+once prepare_its_tests
 flock "$builddir" make -s -C "$builddir" install DESTDIR="$work/today" >"$work/err" 2>&1 ||
     { fail 'make install' 'it fails' && finish; }
 today=$work/today$(sed -n 's/^prefix = //p' "$builddir/Makefile")

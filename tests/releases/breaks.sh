@@ -1,0 +1,28 @@
+#!/bin/sh
+# Runs today's cases on the last release, to find commands whose result has changed. Run it in the build directory:
+#
+#   srcdir=.. ../tests/releases/breaks.sh [--full] [SCRIPT.sh]…
+#
+# Without --full, it runs only the cases that are listed, new or changed since the release. TRM_TEST_CASE selects among
+# them. corrections.txt must list each difference with its reason, and none that is gone.
+JOB_SECONDS=${JOB_SECONDS:-30} # the release may hang where this build does not
+# shellcheck source=tests/cluster/lib.sh
+. "${srcdir:-.}/tests/cluster/lib.sh"
+plain_file_system
+unset TRM_TEST_FULL # the longest cases would look like hangs
+release=$(cat "$srcdir/tests/releases/last-release")
+# shellcheck source=tests/releases/release.sh
+. "$srcdir/tests/releases/release.sh"
+once install_release
+
+# What cases use of a build directory: the release's product, and this build's tools.
+view=$work/build
+mkdir -p "$view/kernels" "$view/formats"
+ln -s "$old/prefix/bin/trireme" "$old/build/config.h" "$old/build/trireme.pc" "$builddir/tests" "$view"
+ln -s "$old/prefix/lib" "$view/.libs"
+ln -s "$old/prefix/lib/trireme/kernels" "$view/kernels/.libs"
+ln -s "$old/prefix/lib/trireme/formats" "$view/formats/.libs"
+${CC:-cc} -shared -fPIC -I"$builddir" "$srcdir/tests/releases/note_status.c" -o "$view/note_status.so" -ldl || exit 99
+
+export srcdir JOB_SECONDS
+builddir=$view TMPDIR=${work%/*} python3 "$srcdir/tests/releases/breaks.py" "$old" "$@"

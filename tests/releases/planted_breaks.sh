@@ -1,0 +1,61 @@
+#!/bin/sh
+# breaks.sh must find each break that these cases plant, and nothing else.
+# shellcheck source=tests/cases/cases.sh
+. "${srcdir:-.}/tests/cases/cases.sh"
+release=$(cat "$srcdir/tests/releases/last-release")
+# shellcheck source=tests/releases/release.sh
+. "$srcdir/tests/releases/release.sh"
+once install_release
+export srcdir builddir
+
+# Standard input is the body of a case.
+plant() {
+    printf '%s\n' ". '$srcdir/tests/cases/cases.sh'" 'case_x() {' 'echo a >in' "$(cat)" '}' run_cases >planted.sh
+    : >list
+}
+
+# finds STATUS TEXT
+finds() {
+    exits "$1" env -u TRM_TEST_CASE "$srcdir/tests/releases/breaks.sh" --cases . --corrections list
+    sed -n 's/planted.sh x | //; s/^FAILED: //p' "$work/stdout" >found
+    holds found "$2"
+}
+
+case_breaks_are_found_behind_refusals_and_each_other() {
+    plant <<'END'
+prints 'new\n' trireme run --new-option wordcount in -o -
+trireme run --new-option wordcount in -o out
+[ -e out ]
+prints A trireme run wordcount in -o -
+says 'new words'
+grep -q 'new words' "$work/err"
+exits 3 trireme run wordcount in -o out
+trireme run wordcount in -o other
+exits 2 trireme run --no-option
+grep -q A other/part-00000
+END
+    finds 1 "not listed: run wordcount in -o - => stdout is not 'A'
+not listed: run wordcount in -o out => status 0, not 3
+not listed: run wordcount in -o other => fails: grep -q A other/part-00000\n"
+}
+
+case_the_list_has_all_differences_and_no_others() {
+    echo 'exits 3 trireme version' | plant
+    echo 'planted.sh x | status 0, not 3 | it was wrong' >list
+    finds 0 ''
+    printf 'planted.sh %s | other | it was wrong\n' x y >>list
+    finds 1 'listed, but there is no such case: planted.sh y\nlisted, but gone: other\n'
+}
+
+case_a_hang_ends_and_hides_nothing() {
+    plant <<'END'
+trireme serve --queue q --idle 1h
+until trireme version; do :; done
+false
+until false; do sleep 1; done
+END
+    export JOB_SECONDS=4
+    finds 1 'not listed: version => fails: false\nnot listed: the case does not reach its end\n'
+}
+
+run_cases
