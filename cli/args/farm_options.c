@@ -54,9 +54,9 @@ static trm_status take_defaults(void *target, const trm_option *option, const ch
     trm_farm_options *self = target;
     self->names_rules = true;
     if (strcmp(value, "0.2") == 0)
-        self->rules = TRM_RULES_LIKE_0_2;
+        self->rules = TRM_FARM_RULES_LIKE_0_2;
     else if (strcmp(value, "0.3") == 0)
-        self->rules = TRM_RULES_CURRENT;
+        self->rules = TRM_FARM_RULES_CURRENT;
     else
         return trm_err_set(err, TRM_EUSAGE, "--defaults '%.40s': write 0.2 or 0.3", value);
     return TRM_OK;
@@ -307,7 +307,7 @@ trm_status trm_farm_options_read_with(trm_farm_options *self, const trm_syntax *
                                .old_braces = trm_old_default_is_on(TRM_OLD_BRACES),
                                .per_command = UINT32_MAX};
     if (trm_old_defaults_precede_0_3())
-        self->rules = TRM_RULES_LIKE_0_2;
+        self->rules = TRM_FARM_RULES_LIKE_0_2;
     self->run = calloc((size_t)argc, sizeof *self->run);
     if (!self->run)
         return trm_err_set(err, TRM_ENOMEM, "no memory for the arguments");

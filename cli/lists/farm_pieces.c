@@ -115,7 +115,7 @@ static bool is_in_format(const finder *self, const char *at)
 static bool is_own_syntax(const finder *self, const piece *found)
 {
     unsigned char before = byte_before(self, found->text.at);
-    if (self->values->options->rules == TRM_RULES_OF_0_2)
+    if (self->values->options->rules == TRM_FARM_RULES_OF_0_2)
         return found->quotes != SHELL_BARE && (self->only_whole || strchr("])", before));
     if (found->quotes == SHELL_BARE)
         return self->only_whole && is_revision(self, found->text.at) && found->kind == TRM_MARK_VALUE;

@@ -16,7 +16,7 @@ size_t trm_farm_delimiter_read(char out[TRM_FARM_SEPARATOR_BYTES], const char *t
     while (*text && len + 2 < TRM_FARM_SEPARATOR_BYTES) {
         if (*text != '\\' || !text[1]) {
             out[len++] = *text++;
-        } else if (rules != TRM_RULES_OF_0_2 && strspn(text + 1, "01234567") >= 3) {
+        } else if (rules != TRM_FARM_RULES_OF_0_2 && strspn(text + 1, "01234567") >= 3) {
             out[len++] = (char)((text[1] - '0') * 64 + (text[2] - '0') * 8 + (text[3] - '0'));
             text += 4;
         } else if (strchr(letters, text[1])) {
@@ -53,7 +53,7 @@ static trm_status translate(char *out, const char *at, trm_farm_rules rules, trm
     for (size_t len; *at; at += len) {
         len = 1;
         bool ends_brackets = first && at[1] == ']' && !strchr(at + 2, ']'); /* POSIX's [/\] */
-        bool is_literal = rules == TRM_RULES_OF_0_2 || (first && rules == TRM_RULES_LIKE_0_2);
+        bool is_literal = rules == TRM_FARM_RULES_OF_0_2 || (first && rules == TRM_FARM_RULES_LIKE_0_2);
         if (*at == '\\' && at[1] && !ends_brackets && !is_literal) {
             int wrote = translate_escape(out, (unsigned char)at[1], first);
             if (!wrote)

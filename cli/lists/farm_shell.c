@@ -247,7 +247,7 @@ bool trm_farm_shell_init(trm_farm_shell *self, const trm_farm_options *options)
     for (const char *at = command; *at && shell.open[shell.depth] != SHELL_ESCAPED;)
         at = shell_step(&shell, at);
     bool has_escaped = shell.open[shell.depth] == SHELL_ESCAPED;
-    self->keeps_sh = has_escaped && options->rules == TRM_RULES_OF_0_2;
+    self->keeps_sh = has_escaped && options->rules == TRM_FARM_RULES_OF_0_2;
     return self->named || (has_escaped && !self->keeps_sh);
 }
 
@@ -284,7 +284,7 @@ static bool expands_braces(choice *self)
 {
     if (self->keeps_braces || trm_farm_rules_precede_0_3(self->rules) || !has(&self->in, BASH_BRACES))
         return false;
-    return self->rules == TRM_RULES_OF_0_3 || !has(&self->in, REPEAT_COUNT);
+    return self->rules == TRM_FARM_RULES_OF_0_3 || !has(&self->in, REPEAT_COUNT);
 }
 
 static bool needs_bash(const char *command, void *context)
@@ -350,7 +350,7 @@ static trm_status mind_echo(choice *self, const trm_farm_values *values, trm_err
              "--shell bash",
              value);
     const char *carriers = has(&self->in, VALUE_IN_VARIABLE) ? "$" MARK : MARK;
-    if (!shell->named && self->rules != TRM_RULES_OF_0_2 && gives(self->in.command, "echo", carriers))
+    if (!shell->named && self->rules != TRM_FARM_RULES_OF_0_2 && gives(self->in.command, "echo", carriers))
         return trm_err_set(err, TRM_EUSAGE, "%s", shell->echo_warning);
     return TRM_OK;
 }

@@ -311,7 +311,7 @@ trm_status trm_farm_values_reread(trm_farm_values *self, const trm_farm_options 
             status = read_list(self, &options->source[i], err);
         self->list[i].count = values_count(self) - self->list[i].first;
     }
-    if (status == TRM_OK && options->header && !options->colsep && options->rules != TRM_RULES_OF_0_2)
+    if (status == TRM_OK && options->header && !options->colsep && options->rules != TRM_FARM_RULES_OF_0_2)
         status = split_at_tabs(self, err);
     for (unsigned i = 0; i < options->sources && status == TRM_OK && options->header; i++) {
         if (!self->list[i].count)

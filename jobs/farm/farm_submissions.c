@@ -23,7 +23,7 @@ static void put_submission(const trm_farm_submission *submission, trm_writer *ou
     trm_put_u32(out, submission->directory);
     trm_put_u32(out, submission->redo);
     trm_put_u32(out, submission->limits);
-    unsigned bits = submission->guard | (submission->rules ^ TRM_RULES_OF_0_3) << RULES_SHIFT;
+    unsigned bits = submission->guard | (submission->rules ^ TRM_FARM_RULES_OF_0_3) << RULES_SHIFT;
     if (submission->knows_warnings)
         bits |= KNOWS_WARNINGS;
     trm_put_u8(out, (uint8_t)bits);
@@ -44,7 +44,7 @@ static void get_submission(trm_farm_submission *submission, trm_reader *in)
     unsigned bits = trm_get_u8(in);
     submission->knows_warnings = bits & KNOWS_WARNINGS;
     submission->guard = bits & GUARD_MASK;
-    submission->rules = (trm_farm_rules)((bits >> RULES_SHIFT & RULES_MASK) ^ TRM_RULES_OF_0_3);
+    submission->rules = (trm_farm_rules)((bits >> RULES_SHIFT & RULES_MASK) ^ TRM_FARM_RULES_OF_0_3);
     submission->has_ended = trm_get_u8(in);
     if (submission->id && !submission->since)
         trm_reader_fail(in);

@@ -11,7 +11,7 @@ static trm_farm_submission describe_pass(const trm_old_pass *pass)
     return (trm_farm_submission){.id = pass->number,
                                  .command = pass->command,
                                  .has_ended = pass->has_ended,
-                                 .rules = TRM_RULES_OF_0_2};
+                                 .rules = TRM_FARM_RULES_OF_0_2};
 }
 
 /* The old files come first, because an importer removes them after it has written the note. */
@@ -59,7 +59,7 @@ trm_status trm_farm_adopt_rules(trm_farm *farm, trm_err *err)
     trm_farm_rules rules = base->rules;
     if (trm_farm_is_imported(base) &&
         base->list) /* perhaps by 0.3.0, which noted no rules; 0.1 had no list */
-        rules = TRM_RULES_OF_0_2;
+        rules = TRM_FARM_RULES_OF_0_2;
     if (!options->names_rules ||
         trm_farm_rules_precede_0_3(rules) == trm_farm_rules_precede_0_3(options->rules))
         options->rules = rules;
@@ -70,7 +70,7 @@ bool trm_farm_matches_by_other_rules(const trm_farm *farm)
 {
     trm_farm_options options = farm->options;
     bool same = false;
-    for (unsigned rules = 0; rules <= TRM_RULES_OF_0_3 && !same && !options.names_rules; rules++) {
+    for (unsigned rules = 0; rules <= TRM_FARM_RULES_OF_0_3 && !same && !options.names_rules; rules++) {
         trm_farm_values values;
         trm_farm_template commands = {0};
         options.rules = (trm_farm_rules)rules;
