@@ -254,6 +254,8 @@ void trm_relay_put(trm_relay *self, const char *bytes, size_t len)
 void trm_relay_end(trm_relay *self)
 {
     show(self, self->banner, self->banner_len);
-    show(self, self->line, self->line_len);
+    self->line[self->line_len] = 0;
+    if (self->keep_noise || self->in_piece || !is_noise(self, self->line)) /* a rank may die in mid-line */
+        show(self, self->line, self->line_len);
     self->banner_len = self->line_len = 0;
 }

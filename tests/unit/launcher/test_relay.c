@@ -67,6 +67,13 @@ static const char kept[] =
     "trireme: one\ntwo\n" RULE "There are not enough slots available in the system.\n" RULE "\x1e"
     "ffffffffffffffff result 3\nthe end";
 
+static void noise_that_is_cut_short_is_dropped(void **state)
+{
+    static const char text[] = "[n1][[5,1],0][btl_tcp_endpoint.c:1065:mca_btl_tcp_endpoint_send_handler] ";
+    assert_string_equal(relay(text, sizeof text - 1, 7, false)->shown, "");
+    assert_string_equal(relay(text, sizeof text - 1, 7, true)->shown, text);
+}
+
 static void test_every_cut(void **state)
 {
     for (size_t piece = 1; piece <= sizeof mixed; piece++) {
@@ -232,6 +239,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_cut),
+        cmocka_unit_test(noise_that_is_cut_short_is_dropped),
         cmocka_unit_test(test_noise_is_kept_when_asked_for),
         cmocka_unit_test(test_banner_without_end),
         cmocka_unit_test(test_banner_too_long),
