@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define ANCESTORS_MAX 32u
@@ -73,6 +74,17 @@ static bool is_launcher(const process *self)
     return false;
 }
 
+/* Trireme may be linked statically. */
+static bool runs_this_program(const process *self)
+{
+    char path[64];
+    struct stat its, own;
+    snprintf(path, sizeof path, "/proc/%d/exe", self->pid);
+    if (stat(path, &its) || stat("/proc/self/exe", &own))
+        return false;
+    return its.st_dev == own.st_dev && its.st_ino == own.st_ino;
+}
+
 /* A wrapper may load the library too. But MPI_Init maps shared memory, or loads Open MPI's messaging layer.
  */
 static bool has_started_mpi(const process *self)
@@ -88,7 +100,7 @@ static bool has_started_mpi(const process *self)
         is_own |= strstr(line, "/libtrireme.") != NULL; /* a rank under hydra executes itself again */
     }
     fclose(file);
-    return has_library && is_active && !is_own;
+    return has_library && is_active && !is_own && !runs_this_program(self);
 }
 
 static bool finds_caller_from(int pid)
