@@ -27,6 +27,7 @@ static const struct {
      "Old files of a queue are gone, so `wait --print` left out their output."},
     {"repeated-header", TRM_WARNING_LEFT_OUT, "Lines that repeat the header were left out."},
     {"rounded", TRM_WARNING_LEFT_OUT, "Numbers had more digits than a double holds."},
+    {"skipped-links", TRM_WARNING_LEFT_OUT, "Symbolic links inside an input directory were skipped."},
     {"skipped-names", TRM_WARNING_LEFT_OUT,
      "Inputs whose names begin with _ or look unfinished were skipped."},
     {"unfinished-input", TRM_WARNING_LEFT_OUT,

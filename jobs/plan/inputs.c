@@ -738,8 +738,9 @@ static trm_status look_at_file(void *context, uint32_t index, trm_err *err)
 static void say_left_out(const expansion *self)
 {
     if (self->links_left_out)
-        trm_info("%llu symbolic links inside input directories are not followed; name them to read them",
-                 (unsigned long long)self->links_left_out);
+        trm_warn_named("%llu symbolic links inside input directories are not followed; name them to read "
+                       "them [skipped-links]",
+                       (unsigned long long)self->links_left_out);
     if (self->data_left_out[0])
         trm_warn_named(
             "skipped '%.600s', and any other name that begins with '_' or looks unfinished (.new, .tmp, "

@@ -28,6 +28,14 @@ case_a_skipped_name_that_may_hold_data_is_named() {
     done
 }
 
+case_a_skipped_link_is_named() {
+    make_files t/f other/f
+    ln -s ../other/f t/link
+    exits 3 trireme run --strict wordcount t -o -
+    says '--allow skipped-links'
+    prints 'w\t2\n' trireme run --strict wordcount 't/*' -o -
+}
+
 case_bookkeeping_and_the_own_output_get_no_warning() {
     make_files t/f t/_metadata t/_common_metadata t/.f.tmp t/_temporary/0/f t/_committed_1
     for _ in run again; do
