@@ -116,6 +116,19 @@ case_a_damaged_checkpoint_costs_a_warning_and_the_rounds() {
     says 'warning: cannot restore from the checkpoint: .* is damaged'
 }
 
+case_a_stop_saves_the_runs_that_are_left() {
+    reach_round_6 -n 1
+    rm "$(printf '%s\n' scratch/trireme-*/runs/m*.run | sort -V | tail -n 1)"
+    kill "$job"
+    ends_with 4
+    [ "$(find $checkpoint -type f | wc -l)" -ge 3 ] || wrong 'the other runs are not saved'
+    no_process_left || wrong "$why"
+    rm -rf scratch/* closed
+    # shellcheck disable=SC2086
+    exits 0 $loop
+    result_is_right
+}
+
 case_checkpoints_can_be_turned_off() {
     stop_and_lose_scratch --checkpoints off
     resumes_at 1
@@ -138,7 +151,9 @@ case_a_full_disk_costs_a_warning_and_the_rounds() {
 
 case_a_loop_outlives_the_runs_of_a_rank() {
     reach_round_6 -n 3 --executors 1 --checkpoints off
-    rm scratch/trireme-*/runs/m*.run closed
+    set -- scratch/trireme-*/runs/m*.run
+    [ $# -gt 1 ] || wrong 'there are no runs'
+    rm -f "$@" closed # the ranks may be deleting old runs themselves
     ends_with 0
     result_is_right
 }

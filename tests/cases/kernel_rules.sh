@@ -17,7 +17,7 @@ END
     seq 99 >in
     for command in 'run -n 2 -o out' test; do
         exits 0 trireme $command --split-size 20 ./k.so in
-        says 'warning: the last one$'
+        says 'warning: the last one .kernel.$'
         [ "$(grep -c 'warning: odd line [0-9]' "$work/err")" = 1 ]
     done
     trireme explain out | grep -q 'Warning: the last one'

@@ -29,4 +29,13 @@ case_overwrite_needs_no_old_state_directory() {
     prints 'b\n' parts out
 }
 
+case_a_single_file_may_be_empty_or_have_large_parts() {
+    seq 2000000 >in
+    exits 0 trireme run --map cat --tasks 2 --single in -o whole
+    cmp in whole
+    : >in
+    exits 0 trireme run --map cat --single in -o whole --overwrite
+    holds whole ''
+}
+
 run_cases

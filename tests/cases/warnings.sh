@@ -59,7 +59,7 @@ case_strict_publishes_nothing_and_keeps_finished_tasks() {
     exits 0 $doubts --strict --allow odd-line
     never_says warning
     prints 'abc\nodd\n' cut -f 1 out/part-*
-    holds ran 'abc\nodd\n'
+    prints '1\n' grep -c odd ran # its report may have overtaken that of the other task
     recorded 'odd-line true\n'
 }
 

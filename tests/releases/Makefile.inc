@@ -6,6 +6,7 @@ EXTRA_DIST += tests/releases/compare.sh tests/releases/differences.txt tests/rel
 EXTRA_DIST += tests/support/page_inputs.sh
 cluster_scripts += tests/releases/stored_farms.sh
 cluster_scripts += tests/releases/stored_readings.sh
+cluster_scripts += tests/releases/failed_imports.sh
 EXTRA_DIST += tests/releases/readings.sh tests/releases/9ba0ea7-readings.tar.xz
 EXTRA_DIST += tests/releases/make-stored-farms tests/releases/8e393cf-farms.tar.xz tests/releases/9ba0ea7-farms.tar.xz
 cluster_scripts += tests/releases/stored_queues.sh

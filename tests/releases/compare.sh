@@ -97,7 +97,10 @@ flock "$builddir" make -s -C "$builddir" install DESTDIR="$work/today" >"$work/e
     { fail 'make install' 'it fails' && finish; }
 today=$work/today$(sed -n 's/^prefix = //p' "$builddir/Makefile")
 : >"$work/err"
-case $release in 1d356ee | 8e393cf) export TRIREME_DEFAULTS=0.1 ;; esac
+case $release in
+1d356ee | 8e393cf) export TRIREME_DEFAULTS=0.1 ;;
+9ba0ea7) export TRIREME_DEFAULTS=0.2 ;;
+esac
 [ "$release" != 1d356ee ] || cp "$today/lib/pkgconfig/trireme-1.pc" "$today/lib/pkgconfig/trireme.pc" # docs/porting.md
 
 pages=$(cd "$old/source" && grep -rl '^<!-- run' README.md docs | sort)

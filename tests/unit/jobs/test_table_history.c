@@ -564,6 +564,7 @@ static void the_tests_above_have_leaked_nothing(void **state)
 
 int main(void)
 {
+    nth.held = 0; /* scripts/coverage links code that allocates before main */
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_field_reaches_the_table),
         cmocka_unit_test(the_formats_change_only_with_their_versions),

@@ -312,7 +312,8 @@ static trm_status look_around(uint32_t task, trm_report *report)
     FILE *maps = fopen("/proc/self/maps", "r");
     char line[1024];
     for (uintptr_t from, to; fgets(line, sizeof line, maps);)
-        if (sscanf(line, "%" SCNxPTR "-%" SCNxPTR, &from, &to) == 2 && strstr(line, " rw-s "))
+        if (sscanf(line, "%" SCNxPTR "-%" SCNxPTR, &from, &to) == 2 && strstr(line, " rw-s ") &&
+            !strstr(line, ".profraw"))
             shared += (unsigned)(to - from);
     CHECK(shared < 2 * sizeof(trm_channel));
     return TRM_OK;
