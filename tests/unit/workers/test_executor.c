@@ -347,8 +347,8 @@ static trm_status print_setup(uint32_t task, trm_report *report)
 static void every_executor_learns_which_ranks_are_near(void **state)
 {
     static trm_peer peers[600];
-    trm_setup setup = {11,
-                       12,
+    trm_setup setup = {.plan_crc = 11,
+                       .split_points_crc = 12,
                        .stages = {.count = 1, .at = (trm_stage[]){{.kind = TRM_STAGE_MAP, .end = 9}}},
                        .ranks = 900,
                        .hosts = 3,
