@@ -23,8 +23,8 @@ static int map(trm_task *task, const trm_record *line)
         if (!trm_field_is_null(&row->field[1]))
             trm_field_f64(task, &row->field[1]); /* fails, and says why */
         trm_warning(task,
-                    "rows with a missing value were left out: \"%.80s\" (--rule nan=number computes with "
-                    "NaN) [missing-values]",
+                    "rows with a missing value were left out: \"%.80s\" (for NaN, see --rule nan=number) "
+                    "[missing-values]",
                     line->data);
         return 0;
     }

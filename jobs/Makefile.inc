@@ -38,6 +38,7 @@ libtrm_la_SOURCES += jobs/plan/record_begins.c jobs/plan/record_begins.h
 libtrm_la_SOURCES += jobs/plan/module_files.c jobs/plan/module_files.h
 libtrm_la_SOURCES += jobs/plan/path_tasks.c jobs/plan/path_tasks.h
 libtrm_la_SOURCES += jobs/plan/task_sizes.c jobs/plan/task_sizes.h
+libtrm_la_SOURCES += jobs/plan/result_doubts.c jobs/plan/result_doubts.h
 libtrm_la_SOURCES += jobs/plan/signatures.c jobs/plan/signatures.h
 libtrm_la_SOURCES += jobs/plan/stores.c jobs/plan/stores.h
 libtrm_la_SOURCES += jobs/plan/typed_sources.c jobs/plan/typed_sources.h

@@ -200,6 +200,7 @@ static trm_status count_combinations(trm_farm_values *self, trm_err *err)
         uint64_t steps = self->list[end - 1].count;
         for (begin = end - 1; begin > 0 && (options->link || options->source[begin].linked); begin--) {
             uint64_t count = self->list[begin - 1].count;
+            self->doubts.drops_values |= count != steps && !options->link;
             steps = !count || !steps ? 0 : options->link == (count > steps) ? count : steps;
         }
         for (unsigned i = begin; i < end; i++) {
@@ -346,6 +347,9 @@ void trm_farm_values_warn(const trm_farm_values *self)
     if (self->doubts.has_empty_list)
         trm_warn_named(
             "one of the lists is empty, so no command runs: write ::: '' for one empty value [empty-list]");
+    else if (self->doubts.drops_values)
+        trm_warn_named("the lists that :::+ pairs have different lengths, so the last values of the longer "
+                       "one are left out [uneven-lists]");
 }
 
 void trm_farm_values_close(trm_farm_values *self)

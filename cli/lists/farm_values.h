@@ -26,7 +26,7 @@ typedef struct trm_farm_values {
     uint64_t commands;
     trm_farm_row names; /* of the columns, with --header */
     struct {
-        bool splits_argument, keeps_argument, keeps_line, cuts_quotes, has_empty_list;
+        bool splits_argument, keeps_argument, keeps_line, cuts_quotes, has_empty_list, drops_values;
     } doubts; /* readings that may surprise */
 
     /* Private. */

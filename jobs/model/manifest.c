@@ -64,17 +64,23 @@ static trm_status find_parts(trm_fs *fs, const char *dir, const trm_json_doc *do
     return status;
 }
 
-trm_status trm_manifest_check(trm_fs *fs, const char *dir, trm_err *err)
+trm_status trm_manifest_load(trm_json_doc *doc, trm_fs *fs, const char *dir, trm_err *err)
 {
     char path[TRM_FS_PATH_BYTES_MAX + sizeof TRM_SUCCESS_NAME];
     uint8_t *text = NULL;
     size_t len;
-    trm_json_doc doc;
     snprintf(path, sizeof path, "%s/" TRM_SUCCESS_NAME, dir);
     trm_status status = trm_fs_read_whole(fs, path, MANIFEST_BYTES_MAX, &text, &len, err);
     if (status == TRM_OK)
-        status = trm_is_manifest((char *)text) ? trm_json_parse(&doc, text, len, err) : TRM_ECORRUPT;
+        status = trm_is_manifest((char *)text) ? trm_json_parse(doc, text, len, err) : TRM_ECORRUPT;
     free(text);
+    return status;
+}
+
+trm_status trm_manifest_check(trm_fs *fs, const char *dir, trm_err *err)
+{
+    trm_json_doc doc;
+    trm_status status = trm_manifest_load(&doc, fs, dir, err);
     if (status != TRM_OK)
         return status == TRM_ELOST || status == TRM_ELIMIT || status == TRM_ECORRUPT ? TRM_OK : status;
     status = find_parts(fs, dir, &doc, err);

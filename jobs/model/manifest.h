@@ -3,7 +3,12 @@
 #ifndef TRM_JOBS_MODEL_MANIFEST_H
 #define TRM_JOBS_MODEL_MANIFEST_H
 
+#include "runtime/base/json_reader.h"
 #include "runtime/os/fs.h"
+
+/* Parses the manifest in `dir`; the caller then closes `doc`. TRM_ECORRUPT also if it is another program's.
+ */
+trm_status trm_manifest_load(trm_json_doc *doc, trm_fs *fs, const char *dir, trm_err *err);
 
 /* Checks that every part that the manifest in `dir` lists still exists. A part that has been compressed or
  * decompressed in place counts; contents are not checked. Blocks for one listing per output.

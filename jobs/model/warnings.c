@@ -106,8 +106,8 @@ void trm_warnings_addf(trm_warnings *self, const char *format, ...)
 
 void trm_warnings_add_unrecorded(trm_warnings *self)
 {
-    trm_warnings_addf(self,
-                      "an earlier release worked on this result, and kept no warnings with it [unrecorded]");
+    trm_warnings_addf(self, "an earlier release worked on this result, and kept no warnings with it, which "
+                            "only a new output would have [unrecorded]");
 }
 
 /* ---- Reading ---- */

@@ -4,6 +4,7 @@
 
 #include "jobs/plan/input_file.h"
 #include "jobs/plan/input_names.h"
+#include "jobs/plan/result_doubts.h"
 #include "jobs/model/manifest.h"
 #include "jobs/model/names.h"
 #include "jobs/plan/text_encoding.h"
@@ -342,6 +343,7 @@ static bool is_own(expansion *self, const place *here)
 static trm_status check_complete(expansion *self)
 {
     trm_err why = {""};
+    trm_result_warn_of_doubts(self->spec, trm_fs_posix(), self->path);
     trm_status status = trm_manifest_check(trm_fs_posix(), self->path, &why);
     if (status == TRM_OK)
         return status;

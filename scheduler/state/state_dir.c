@@ -3,6 +3,7 @@
 
 #include "jobs/farm/farm_submissions.h"
 #include "jobs/model/manifest.h"
+#include "jobs/plan/result_doubts.h"
 #include "jobs/model/warnings_json.h"
 #include "jobs/model/names.h"
 #include "runtime/base/diag.h"
@@ -612,6 +613,8 @@ trm_status trm_state_dir_open(trm_state_dir *self, const trm_spec *spec, trm_sub
     if (status == TRM_OK && self->found != TRM_STATE_FRESH)
         status = trm_saved_libraries_compare(spec->state_dir, submission->run_store, fs,
                                              self->found == TRM_STATE_DONE, err);
+    if (status == TRM_OK && self->found == TRM_STATE_DONE && !spec->farm && !spec->result)
+        trm_result_warn_of_doubts(spec, fs, spec->output_dir);
     trm_warnings_capture(outer);
     free(saved);
     if (status == TRM_OK)

@@ -3,3 +3,4 @@ cluster_scripts += tests/cases/inputs/batches.sh tests/cases/inputs/modules.sh t
 EXTRA_DIST += tests/cases/inputs/toy_format.c
 cluster_scripts += tests/cases/inputs/grep_blocks.sh
 cluster_scripts += tests/cases/inputs/skipped_names.sh
+cluster_scripts += tests/cases/inputs/doubted_results.sh
