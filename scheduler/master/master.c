@@ -854,6 +854,9 @@ static void stop_step(trm_master *self, uint64_t *wake_ns)
 static void end_flush(trm_master *self)
 {
     self->turn.life = TRM_LIFE_END;
+    /* Commits may have been on their way when the job failed. */
+    if (!self->turn.interrupted && self->turn.job->state == TRM_JOB_FAILED)
+        self->end.keep_runs |= keeps_runs(self);
     if (keeps_nothing(self))
         set_end(
             self, TRM_EXIT_FAILED, true,

@@ -63,6 +63,16 @@ case_strict_publishes_nothing_and_keeps_finished_tasks() {
     recorded 'odd-line true\n'
 }
 
+case_strict_keeps_the_run_of_the_first_map() {
+    printf 'a\t1\na\tNA\n' >in
+    for ranks in 1 3; do
+        set -- trireme run --strict -n $ranks --speculate off --map 'echo >>"ran$N"; cat' --reduce sum in -o out$ranks
+        exits 3 env N=$ranks "$@"
+        exits 0 env N=$ranks "$@" --allow missing-values
+        holds ran$ranks '\n'
+    done
+}
+
 case_strict_leaves_an_old_result_and_prints_no_new_one() {
     echo abc >in
     exits 0 $doubts --strict
