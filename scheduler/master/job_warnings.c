@@ -1,6 +1,8 @@
 /* See job_warnings.h. */
 #include "scheduler/master/job_warnings.h"
 
+#include "runtime/base/diag.h"
+
 #include <inttypes.h>
 #include <string.h>
 
@@ -80,11 +82,25 @@ static void derive(trm_job_warnings *self)
     announce(self, from);
 }
 
+/* The same command resumes an unfinished job even with --overwrite, so it would be refused for ever. */
+static void say_how_to_start_again(const trm_job_warnings *self)
+{
+    const trm_spec *spec = self->turn->config->spec;
+    if (spec->queue.dir || !trm_spec_can_resume(spec))
+        return;
+    if (trm_warnings_judge(&self->all, &spec->warnings, &(trm_err){""}) != TRM_OK)
+        trm_info("the unfinished job keeps the warnings of earlier launches, also if their cause is gone: to "
+                 "start again, remove '%s'",
+                 spec->output_dir);
+}
+
 void trm_job_warnings_begin(trm_job_warnings *self)
 {
     self->all = self->turn->table->warnings;
-    if (!self->turn->follows)
+    if (!self->turn->follows) {
         announce(self, 0);
+        say_how_to_start_again(self);
+    }
     trm_job_warnings_step(self);
 }
 

@@ -73,6 +73,19 @@ case_strict_keeps_the_run_of_the_first_map() {
     done
 }
 
+case_a_stored_warning_names_the_way_out() {
+    mkdir in
+    echo a >in/text
+    ln -s text in/link
+    set -- trireme run --max-attempts 1 --map 'grep "$WORD"' in -o out
+    exits 1 env WORD='[' "$@"
+    rm in/link
+    exits 3 "$@" --strict --overwrite
+    says "start again, remove '.*/out'"
+    rm -r out
+    exits 0 "$@" --strict
+}
+
 case_strict_leaves_an_old_result_and_prints_no_new_one() {
     echo abc >in
     exits 0 $doubts --strict
