@@ -342,6 +342,8 @@ static int sentence_bytes(const search *at)
 static void say_skip(const trm_bisection *self, const trm_skip *skip, const search *at)
 {
     char where[64] = "";
+    if (trm_warning_is_allowed(&self->turn->config->spec->warnings, "bad-records"))
+        return;
     if (skip->record != at->last)
         snprintf(where, sizeof where, " later, at record %u", at->last);
     const char *text = at->text;

@@ -86,6 +86,13 @@ case_a_stored_warning_names_the_way_out() {
     exits 0 "$@" --strict
 }
 
+case_allow_silences_each_skipped_record() {
+    printf 'a;1\na;x\n' >in
+    exits 0 trireme run mean in --skip-bad-records=1 --strict --allow bad-records -o out
+    never_says warning
+    recorded 'bad-records true\n'
+}
+
 case_strict_leaves_an_old_result_and_prints_no_new_one() {
     echo abc >in
     exits 0 $doubts --strict
