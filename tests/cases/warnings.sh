@@ -63,6 +63,19 @@ case_strict_publishes_nothing_and_keeps_finished_tasks() {
     recorded 'odd-line true\n'
 }
 
+has_finished_a_task() { grep -qs '"event":"task"' out/.trireme/events.jsonl; }
+
+case_strict_holds_back_parts_that_precede_the_warning() {
+    printf 'abc\ngate\nodd\n' >in
+    : >closed
+    $doubts --strict 2>"$work/err" &
+    job=$!
+    await 'the first task has finished' has_finished_a_task || wrong "$why"
+    rm closed
+    exits 3 wait "$job"
+    nothing_is_published
+}
+
 case_strict_keeps_the_run_of_the_first_map() {
     printf 'a\t1\na\tNA\n' >in
     for ranks in 1 3; do
