@@ -366,7 +366,8 @@ TRM_API __attribute__((noreturn)) void trm_refuse_input(trm_task *task, const ch
 
 /* Warns the user if this attempt succeeds. Of all tasks' warnings with the same `format` only the first is
  * shown. The result keeps it, and --strict refuses it. A format that ends like " [odd-line]" gives it that
- * name for --allow; otherwise its name is "kernel". After 16 formats, only new names are kept. */
+ * name for --allow; otherwise its name is "kernel". After 16 formats, only new names are kept.
+ * Warn in every task, not once per process: the warnings of a sample or a failed attempt are dropped. */
 TRM_API void trm_warning(trm_task *task, const char *format, ...) TRM_PRINTF(2, 3);
 
 /* ---- Fields and numbers ------------------------------------------------------------------------------
