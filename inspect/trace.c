@@ -244,6 +244,8 @@ static bool take(void *context, trm_json_doc *doc)
     static const char *const attempts[] = {"task", "failed", "returned", "abandoned", "probe"};
     tracing *self = context;
     const char *what = text(doc, "event");
+    if (number(doc, "commands")) /* take_commands has these */
+        return false;
     for (size_t i = 0; i < sizeof attempts / sizeof attempts[0]; i++)
         if (strcmp(what, attempts[i]) == 0)
             take_attempt(self, doc, what);
