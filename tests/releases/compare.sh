@@ -103,7 +103,8 @@ case $release in
 esac
 [ "$release" != 1d356ee ] || cp "$today/lib/pkgconfig/trireme-1.pc" "$today/lib/pkgconfig/trireme.pc" # docs/porting.md
 
-pages=$(cd "$old/source" && grep -rl '^<!-- run' README.md docs | sort)
+# The two pages need other programs and inputs, which only their own cases provide.
+pages=$(cd "$old/source" && grep -rl --exclude=own-formats.md --exclude=snakemake.md '^<!-- run' README.md docs | sort)
 # shellcheck disable=SC2086
 [ $# -gt 0 ] || set -- $pages $TESTS_OF_RESULTS
 for subject; do

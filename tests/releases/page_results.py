@@ -18,6 +18,8 @@ VARYING_SUFFIXES = {".html", ".prom", ".so", ".o", ".a", ".mod"}
 def is_result(path):
     if any(name.startswith((".", "_")) or name.endswith(".each") for name in path.parts):
         return False
+    if any((parent / "environments").is_dir() and (parent / "log").is_dir() for parent in path.parents):
+        return False  # a queue's own files, with times and random names
     if path.name == "job.json":
         return False  # a trace
     if path.name.startswith("step-"):
