@@ -31,6 +31,7 @@
 
 #define SILENT_MS 5000
 #define RECEIPT_MS 1500 /* for the first process to see a receipt and remove the message */
+#define DISCARD_MS 30000u
 #define DIGEST_BYTES 4u
 
 /* The message is the command's digest, and for a launch these words, each with its NUL. Without arguments, a
@@ -150,6 +151,21 @@ static int discard_input(int fd, const void *context)
     return EXIT_SUCCESS;
 }
 
+static bool reads_input(const trm_spec *spec)
+{
+    for (unsigned i = 0; spec->stdin_path && i <= spec->more_pipes; i++)
+        if (spec->pipes[i] == STDIN_FILENO)
+            return true;
+    return false;
+}
+
+/* Slurm resets its connection to a host that leaves input unread. srun then kills the first process, which
+ * may be writing the result. So the reader must catch up with an input that `has_ended` for the first. */
+static void end_discarding(trm_child *reader, bool has_ended)
+{
+    trm_child_end(reader, has_ended ? DISCARD_MS : 0);
+}
+
 static trm_status check_command(const uint8_t *message, size_t len, trm_err *err)
 {
     if (len >= DIGEST_BYTES && trm_load_u32(message) == process.digest)
@@ -181,14 +197,14 @@ static int follow(const trm_options *options)
     trm_status status = trm_rendezvous_receive(&process.rendezvous, &message, &len, &err);
     if (status == TRM_OK)
         status = check_command(message, len, &err);
-    if (discards)
-        trm_child_end(&reader, 0);
     process.is_lost = status != TRM_OK;
     if (status != TRM_OK)
         code = fail(status, &err);
     else if (len > DIGEST_BYTES)
         code = obey(options, (char *)message + DIGEST_BYTES, len - DIGEST_BYTES);
     warn_of_unread_input();
+    if (discards)
+        end_discarding(&reader, len > DIGEST_BYTES && reads_input(&options->spec));
     trm_watchdog_stop();
     free(message);
     return code;

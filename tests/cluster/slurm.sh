@@ -153,6 +153,21 @@ leader_dies_under_srun() {
     on=
 }
 
+# The second process gets its copy of the input only after the first has written the result.
+input_comes_late() { # PLUGIN
+    title="srun --mpi=$1: no input is left unread"
+    rm -f result taken
+    cat >late <<'LATE'
+if [ "$SLURM_PROCID" = 0 ]; then
+    echo a | "$@" >result
+else
+    { until [ -s result ]; do sleep 0.1; done; seq 100000 && : >taken; } | "$@"
+fi
+LATE
+    timeout -k 5 60 srun --mpi="$1" -N 2 -n 2 sh late "$trireme" run --executors 1 --map cat - -o - </dev/null 2>err
+    if [ -e taken ]; then pass "$title"; else fail "$title" 'some is'; fi
+}
+
 all_of() { # MPI PLUGIN WRONG-PLUGIN
     started_by="trireme run in $slurm"
     for plugin in "$2" ${TRM_TEST_FULL:+none "$3"}; do
@@ -175,6 +190,7 @@ TYPED
     title="srun --mpi=$2: pipes"
     lines=$(seq 500000 | timeout -k 5 60 srun --mpi="$2" -N 2 -n 2 "$trireme" run --executors 1 --map cat - -o - 2>err | wc -l)
     if [ "$lines" = 500000 ]; then tried "$title"; else fail "$title" "$lines lines"; fi
+    input_comes_late "$2"
     [ "$2" != pmi2 ] || leader_dies_under_srun
     srun_refused none "$2"
     srun_refused "$3" "$2"
