@@ -88,6 +88,16 @@ case_values_that_are_only_data_are_taken() {
     prints 'see [1] `x`\n' trireme each --shell bash 'read -r x <<< "see {}"; echo "$x"' ::: '[1] `x`'
 }
 
+case_two_subshells_are_no_arithmetic() {
+    printf '#!/bin/sh\necho a\n' >prog
+    chmod +x prog
+    echo a >a
+    for command in '((echo {}))' '((cat <{}))' '((./prog -{}))' '((cd . && cat {}))' '((:); (echo {}))'; do
+        prints 'a\n' trireme each "$command" ::: a
+    done
+    prints 'a\n' trireme each '(({}))' ::: ./prog
+}
+
 case_bash_runs_its_own_syntax() {
     prints 'yes\n' trireme each 'if [[ {} == a ]]; then echo yes; else echo no; fi' ::: a
     prints 'yes\n' trireme each 'if (({} == 1)); then echo yes; else echo no; fi' ::: 1

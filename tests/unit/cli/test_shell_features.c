@@ -11,8 +11,9 @@
 static const struct {
     const char *with[EXAMPLES_MAX], *without[EXAMPLES_MAX];
 } examples[FEATURES] = {
-    [BASH_SYNTAX] = {{"[[ -e a ]]", "a; source b", "if ((1)); then a; fi", "A=1 echo -e a", "[ a == b ]",
-                      "a+=b", "a &>b", "a |& b", "a <<<b", "a <(b)", "a=(b)", "a $'b'"},
+    [BASH_SYNTAX] = {{"[[ -e a ]]", "a; source b", "if ((1)); then a; fi", "(( (n + 1) * 2 >= $m ))",
+                      "((n++))", "((n/2<3))", "A=1 echo -e a", "[ a == b ]", "a+=b", "a &>b", "a |& b",
+                      "a <<<b", "a <(b)", "a=(b)", "a $'b'"},
                      {"echo source a", "a '&>'", "[ a = b ]", "a # <(b)", "a $(((1)))", "( (a); (b))"}},
     [BASH_VARIABLE] = {{"a \"$RANDOM\"", "a ${PIPESTATUS[0]}", "a $[1]"},
                        {"a '$RANDOM'", "a $RANDOMS", "a ${RANDOM:-1}"}},
