@@ -38,7 +38,8 @@ typedef struct word {
     trm_shell_text value;
 } word;
 
-static void read_inner(const walk *outer, const char *script, size_t len);
+static void read_inner(walk *outer, const char *script, size_t len);
+static bool read_subshell(const walk *outer, const char *script, size_t len);
 
 /* ---- Names ---- */
 
@@ -359,7 +360,7 @@ static void spell(char *out, const trm_word_part *part)
 }
 
 /* `spelling` has room for the token and a NUL. */
-static void read_word(const walk *self, word *out, char *spelling, trm_word_parts *parts)
+static void read_word(walk *self, word *out, char *spelling, trm_word_parts *parts)
 {
     bool has_quoted_blank = false;
     out->spelling = spelling;
@@ -369,7 +370,9 @@ static void read_word(const walk *self, word *out, char *spelling, trm_word_part
     for (trm_word_part part; trm_word_parts_next(parts, &part); spelling += strlen(spelling)) {
         spell(spelling, &part);
         trm_shell_scope_expand(&self->scope, &out->value, &part);
-        if (may_hold_commands(self, &part))
+        if (part.kind == TRM_WORD_COMMAND && part.at[0] == '$')
+            read_subshell(self, part.inner, part.inner_len);
+        else if (may_hold_commands(self, &part))
             read_inner(self, part.inner, part.inner_len);
         if (part.kind == TRM_WORD_TEXT && part.is_quoted) {
             out->may_be_code |= strpbrk(spelling, SHELL_BETWEEN "$`~'\"") != NULL;
@@ -445,14 +448,25 @@ static bool read_shell(const trm_name_finder *finder, const walk *outer, trm_tok
     return self.scope.has_moved;
 }
 
-static void read_inner(const walk *outer, const char *script, size_t len)
+/* Returns whether there was a `cd`, in the script or before it. */
+static bool read_subshell(const walk *outer, const char *script, size_t len)
 {
     if (outer->depth >= DEPTH_MAX || ++*outer->inner_count > INNER_MAX)
-        return;
+        return false;
     char *copy = strndup(script, len);
-    if (copy)
-        read_shell(outer->finder, outer, &(trm_tokenizer){.at = copy, .extended = true}, false);
+    if (!copy)
+        return false;
+    bool has_moved = read_shell(outer->finder, outer, &(trm_tokenizer){.at = copy, .extended = true}, false);
     free(copy);
+    return has_moved;
+}
+
+/* For a script without parentheses around it. Stored jobs took its `cd` for one of the outer shell, and so
+ * missed the names after it. */
+static void read_inner(walk *outer, const char *script, size_t len)
+{
+    if (read_subshell(outer, script, len) && memmem(script, len, "cd", 2))
+        outer->scope.dir.is_intricate = true;
 }
 
 void trm_name_finder_read_script(const trm_name_finder *self, const char *script)

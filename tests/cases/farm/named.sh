@@ -31,6 +31,9 @@ warns|lib/own|PATH=$PWD/lib:$PATH own
 warns|run.sh|R='sh run'; R=$R.sh; $R
 refuses|d/ev.sh|eval cd d; sh ev.sh
 warns|back.sh|sh `pwd`/back.sh
+warns|after.sh|x=`cd lib; pwd`; cd d; sh ../after.sh
+warns|d/later.sh|sh -c 'cd lib'; cd d; sh later.sh
+refuses|d/then.sh|x=$(cd lib; pwd); cd d; sh then.sh
 END
     [ -z "$memory" ] || echo "warns|$memory/r.sh|sh $memory/r.sh"
 }
