@@ -74,6 +74,24 @@ void trm_stages_truncate(trm_stages *self, uint32_t count)
 
 /* ---- Queries ----------------------------------------------------------------------------------------- */
 
+bool trm_stages_map_the_same(const trm_stages *self, uint32_t one, uint32_t other)
+{
+    const trm_stage *a = &self->at[one], *b = &self->at[other];
+    if (a->kind != TRM_STAGE_MAP || b->kind != TRM_STAGE_MAP || a->job != b->job || a->source != b->source)
+        return false;
+    if (a->end - a->begin != b->end - b->begin)
+        return false;
+    return a->edge->stage == b->edge->stage && a->edge->partition == b->edge->partition;
+}
+
+uint32_t trm_stages_last_round(const trm_stages *self, uint32_t stage)
+{
+    for (uint32_t back = 1; back <= stage && back <= TRM_ROUND_STAGES_MAX; back++)
+        if (trm_stages_map_the_same(self, stage - back, stage))
+            return stage - back;
+    return stage;
+}
+
 uint32_t trm_stages_parts(const trm_stages *self)
 {
     uint32_t first = self->count;

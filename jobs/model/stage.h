@@ -165,6 +165,11 @@ static inline bool trm_stage_leaves_parts(const trm_stage *self)
         return true;
     return !self->partitions && (self->kind == TRM_STAGE_MAP || self->kind == TRM_STAGE_REDUCE);
 }
+/* Whether both stages map the same records for the same source of a job. */
+bool trm_stages_map_the_same(const trm_stages *self, uint32_t one, uint32_t other);
+/* Returns the latest such stage among the TRM_ROUND_STAGES_MAX before `stage`, or else `stage`. */
+#define TRM_ROUND_STAGES_MAX 128u
+uint32_t trm_stages_last_round(const trm_stages *self, uint32_t stage);
 /* Returns the first stage that writes parts; all later stages do too. */
 uint32_t trm_stages_parts(const trm_stages *self);
 /* Returns a task's index among the tasks that write parts. */

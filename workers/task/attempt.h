@@ -16,6 +16,7 @@
 #include "runtime/os/fs.h"
 #include "workers/input/progress_record.h"
 #include "workers/runs/run_store.h"
+#include "workers/task/rounds/input_cache.h"
 #include "workers/task/side_cache.h"
 
 /* The context of all attempts. Created once per executor, before the first order. */
@@ -41,6 +42,7 @@ typedef struct trm_executor_env {
     uint32_t pairs_first; /* see trm_collector_options; usually 0 */
     trm_board *board;
     trm_side_cache sides;        /* for drivers; initially zero */
+    trm_input_cache inputs;      /* initially zero */
     struct trm_attempt *attempt; /* state reused across attempts; initially NULL */
 } trm_executor_env;
 

@@ -92,6 +92,7 @@ void trm_executor_env_close(trm_executor_env *env)
         destroy(env->attempt);
     env->attempt = NULL;
     trm_side_cache_close(&env->sides);
+    trm_input_cache_close(&env->inputs);
 }
 
 /* Sets self->number and self->task. A sample task uses those of the map task that it samples. */
@@ -189,6 +190,7 @@ trm_status trm_attempt_begin(trm_attempt **out, trm_executor_env *env, const trm
     running = self;
     self->thread = trm_thread_mark();
     self->order = *order;
+    trm_input_cache_yield(env, order->task);
     uint32_t stage = trm_stages_find(env->stages, order->task);
     if (stage != self->stage_number && take_stage(self, stage) != TRM_OK) {
         *err = self->err;
