@@ -170,6 +170,15 @@ bool trm_stages_map_the_same(const trm_stages *self, uint32_t one, uint32_t othe
 /* Returns the latest such stage among the TRM_ROUND_STAGES_MAX before `stage`, or else `stage`. */
 #define TRM_ROUND_STAGES_MAX 128u
 uint32_t trm_stages_last_round(const trm_stages *self, uint32_t stage);
+/* Whether the stage's tasks find something of the last round if they run in the same executors. */
+static inline bool trm_stages_repeats(const trm_stages *self, uint32_t stage)
+{
+    const trm_stage *at = &self->at[stage];
+    if (at->kind == TRM_STAGE_DRIVER)
+        return at->earlier > 0;
+    return at->call != TRM_CALL_NONE && at->kind == TRM_STAGE_MAP &&
+           trm_stages_last_round(self, stage) != stage;
+}
 /* Returns the first stage that writes parts; all later stages do too. */
 uint32_t trm_stages_parts(const trm_stages *self);
 /* Returns a task's index among the tasks that write parts. */

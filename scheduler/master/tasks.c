@@ -16,7 +16,7 @@
 typedef struct stage {
     trm_soft_stage is;
     trm_task_list queue;
-    trm_task_list *preferred; /* by rank; NULL: its tasks read no runs */
+    trm_task_list *preferred; /* by rank; NULL: its tasks run as well anywhere */
 } stage;
 
 struct trm_tasks {
@@ -37,7 +37,7 @@ static bool make_stage(trm_tasks *self, uint32_t number)
     stage *made = &self->stage[number];
     uint32_t ranks = self->turn->config->ranks;
     made->queue = TRM_TASK_LIST_EMPTY;
-    if (!trm_stages_reads_runs(self->stages, number))
+    if (!trm_stages_reads_runs(self->stages, number) && !trm_stages_repeats(self->stages, number))
         return true;
     made->preferred = malloc(ranks * sizeof *made->preferred);
     for (uint32_t i = 0; made->preferred && i < ranks; i++)
@@ -119,6 +119,8 @@ bool trm_tasks_may_run(const trm_tasks *self, uint32_t number)
 static uint32_t preferred_rank(const trm_tasks *self, uint32_t number, uint32_t task)
 {
     const trm_stage *at = &self->stages->at[number];
+    if (at->kind == TRM_STAGE_DRIVER) /* there its orders and reports cross no network */
+        return self->turn->own_rank;
     return trm_partition_home(task - at->begin, at->end - at->begin, self->turn->config->ranks);
 }
 

@@ -508,6 +508,25 @@ static bool feed_one(trm_worker *self, uint32_t executor, unsigned count)
     return false;
 }
 
+/* Gives a loop's tasks to the same executors in every round, as far as these hold fewer than `most` orders.
+ */
+static bool feed_as_before(trm_worker *self, unsigned most)
+{
+    const trm_stages *stages = &self->setup.stages;
+    bool any = false;
+    trm_order order;
+    for (uint32_t left = self->ready.count; left && order_queue_take(&self->ready, &order); left--) {
+        uint32_t stage = trm_stages_find(stages, order.task);
+        uint32_t executor = (order.task - stages->at[stage].begin) % self->executors;
+        if (trm_pool_queued(self->pool, executor) < most &&
+            trm_pool_submit(self->pool, executor, &order, 1) == TRM_OK)
+            any = true;
+        else
+            order_queue_put(&self->ready, &order); /* cannot fail: reuses the slot just freed */
+    }
+    return any;
+}
+
 bool worker_feed(trm_worker *self)
 {
     bool any = false;
@@ -519,6 +538,8 @@ bool worker_feed(trm_worker *self)
     /* feed idle executors before queueing more */
     unsigned fair = (total + self->executors - 1) / self->executors;
     unsigned most = target < fair ? target : fair;
+    if (self->metadata.has_driver && self->executors > 1)
+        any = feed_as_before(self, most);
     for (uint32_t i = 0; i < self->executors && self->ready.count; i++) {
         unsigned queued = trm_pool_queued(self->pool, i);
         if (queued >= most)
