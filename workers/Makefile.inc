@@ -87,6 +87,7 @@ libtrm_la_SOURCES += workers/task/stages/driver_task.c
 libtrm_la_SOURCES += workers/task/stages/farm_tasks.c
 libtrm_la_SOURCES += workers/task/kernel.c workers/task/kernel.h
 libtrm_la_SOURCES += workers/task/kernel_copy.c
+libtrm_la_SOURCES += workers/task/rounds/driver_process.c workers/task/rounds/driver_process.h
 libtrm_la_SOURCES += workers/task/rounds/input_cache.c workers/task/rounds/input_cache.h
 libtrm_la_SOURCES += workers/task/kernel_jobs.c workers/task/kernel_jobs.h
 libtrm_la_SOURCES += workers/task/kernel_note.c workers/task/kernel_note.h

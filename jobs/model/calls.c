@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#define HAS_SHARED 0x80u /* in the flags of an encoded call */
+
 void trm_calls_close(trm_calls *self)
 {
     free(self->at);
@@ -66,7 +68,7 @@ trm_status trm_calls_answer(trm_calls *self, uint32_t call, const double *total)
 
 bool trm_call_same(const trm_call *a, const trm_call *b)
 {
-    bool same = a->job == b->job && a->params_count == b->params_count;
+    bool same = a->job == b->job && a->shared == b->shared && a->params_count == b->params_count;
     for (uint32_t i = 0; same && i < a->params_count; i++)
         same = a->param[i] == b->param[i] && a->value[i] == b->value[i];
     return same;
@@ -79,7 +81,9 @@ void trm_call_encode(const trm_call *self, bool has_results, trm_writer *out)
     trm_put_u8(out, self->job);
     trm_put_u8(out, self->totals);
     trm_put_u8(out, self->totals_count);
-    trm_put_u8(out, (uint8_t)(2 * self->params_count + has_results));
+    trm_put_u8(out, (uint8_t)(2 * self->params_count + has_results + (self->shared ? HAS_SHARED : 0)));
+    if (self->shared)
+        trm_put_u64(out, self->shared);
     for (uint32_t param = 0; param < self->params_count; param++) {
         trm_put_u8(out, self->param[param]);
         trm_put_u64(out, self->value[param]);
@@ -103,7 +107,11 @@ void trm_call_decode(trm_call *self, trm_reader *in)
     self->totals = trm_get_u8(in);
     self->totals_count = trm_get_u8(in);
     uint8_t flags = trm_get_u8(in);
-    self->params_count = flags / 2;
+    self->params_count = flags % HAS_SHARED / 2;
+    if (flags & HAS_SHARED)
+        self->shared = trm_get_u64(in);
+    if (flags & HAS_SHARED && !self->shared)
+        trm_reader_fail(in);
     self->is_done = flags & 1;
     if (self->job >= TRM_JOBS_MAX || self->totals + self->totals_count > (int)TRM_TOTALS_MAX ||
         self->params_count > TRM_CALL_PARAMS_MAX)

@@ -14,7 +14,7 @@
 
 #define TRM_CALLS_MAX TRM_STAGES_MAX
 #define TRM_CALL_PARAMS_MAX 8u /* parameters that a driver may change for a call */
-#define TRM_CALL_BYTES_MAX (4u + 9u * TRM_CALL_PARAMS_MAX) /* encoded, without results */
+#define TRM_CALL_BYTES_MAX (12u + 9u * TRM_CALL_PARAMS_MAX) /* encoded, without results */
 
 typedef struct trm_call {
     uint8_t job;
@@ -22,6 +22,7 @@ typedef struct trm_call {
     uint8_t params_count;
     uint8_t param[TRM_CALL_PARAMS_MAX];  /* parameters that differ from the command line */
     uint64_t value[TRM_CALL_PARAMS_MAX]; /* their values, as raw bits */
+    uint64_t shared; /* the hash that names the file of its shared arrays; 0: it has none */
     bool is_done;
     uint32_t answer; /* if is_done: index of its totals in trm_calls.total */
 } trm_call;
@@ -44,7 +45,7 @@ void trm_calls_truncate(trm_calls *self, uint32_t count, uint32_t answers);
 trm_status trm_calls_add(trm_calls *self, const trm_call *call);
 /* Marks the call done and copies its totals_count values from `total`. Errors: TRM_ENOMEM. */
 trm_status trm_calls_answer(trm_calls *self, uint32_t call, const double *total);
-/* Whether both calls have the same job and parameters. */
+/* Whether both calls have the same job, parameters and shared arrays. */
 bool trm_call_same(const trm_call *a, const trm_call *b);
 
 /* One call without its results. The encoding says whether results follow, which sets the decoded is_done. */

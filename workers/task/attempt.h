@@ -28,7 +28,7 @@ typedef struct trm_executor_env {
     const trm_metadata *metadata;
     const trm_plan *plan;
     trm_stages *stages;                          /* of the program; a driver appends to them while it runs */
-    const trm_calls *calls;                      /* the driver's calls; NULL: no driver */
+    trm_calls *calls;                            /* the driver's calls; NULL: no driver */
     trm_params *params;                          /* NULL: parameters never change */
     const struct trm_split_points *split_points; /* for range partitioning; NULL: none (yet) */
     const char *run_store;                       /* this rank's directory of runs (private, local) */

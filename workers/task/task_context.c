@@ -1,6 +1,7 @@
 #include "workers/task/task_context.h"
 
 #include "jobs/plan/starts.h"
+#include "workers/task/rounds/driver_process.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -93,6 +94,7 @@ void trm_executor_env_close(trm_executor_env *env)
     env->attempt = NULL;
     trm_side_cache_close(&env->sides);
     trm_input_cache_close(&env->inputs);
+    trm_driver_process_release(NULL);
 }
 
 /* Sets self->number and self->task. A sample task uses those of the map task that it samples. */
@@ -191,6 +193,7 @@ trm_status trm_attempt_begin(trm_attempt **out, trm_executor_env *env, const trm
     self->thread = trm_thread_mark();
     self->order = *order;
     trm_input_cache_yield(env, order->task);
+    trm_driver_process_release(env->stages);
     uint32_t stage = trm_stages_find(env->stages, order->task);
     if (stage != self->stage_number && take_stage(self, stage) != TRM_OK) {
         *err = self->err;

@@ -4,23 +4,18 @@
  * Each call is compared with the recorded one, and new calls become stages. The next attempt starts when
  * the result is ready. Jobs that write files are deferred until the driver returns, so they come last and
  * a program that fails earlier writes no files. */
-#include "config.h" /* pipe2, before any header of the system */
+#include "config.h" /* system extensions, before any header of the system */
 
+#include "workers/task/rounds/driver_process.h"
 #include "workers/task/stages/printed_result.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#define EXIT_POLL_MS 100 /* a process that the driver has started may keep its output open */
 /* An attempt that has added this many stages waits for them, so that its request stays small. */
 #define NEW_STAGES_MAX 256u
 /* The last call may exceed that, and the jobs that write files follow; the scan has two stages. */
@@ -29,6 +24,7 @@
 struct trm_driver {
     trm_attempt *attempt;
     const trm_executor_env *env;
+    trm_report *report;
     trm_calls calls;             /* calls that are new in this attempt */
     trm_stages *stages;          /* including the stages of the new calls */
     uint32_t known_stages;       /* before this attempt */
@@ -55,38 +51,6 @@ static void show_output(trm_driver *self)
     dup2(self->new_output, STDOUT_FILENO);
     dup2(self->new_output, STDERR_FILENO);
     self->shown_from = 0;
-}
-
-static bool has_ended(pid_t child)
-{
-    siginfo_t info = {0};
-    return waitid(P_PID, (id_t)child, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid;
-}
-
-/* Keeps the beginning of the child's new output in `text`, and returns its length. All of it also goes to the
- * executor's own output at once, whose end is shown if the attempt fails, crashes or times out. */
-static uint32_t relay_output(int from, pid_t child, char text[TRM_TEXT_BYTES_MAX])
-{
-    static const char cut[] = "…\n";
-    char bytes[BUFSIZ];
-    size_t kept = 0;
-    for (;;) {
-        bool ended = has_ended(child);
-        bool ready = poll(&(struct pollfd){.fd = from, .events = POLLIN}, 1, ended ? 0 : EXIT_POLL_MS) > 0;
-        if (!ready && !ended)
-            continue;
-        ssize_t len = ready ? read(from, bytes, sizeof bytes) : 0;
-        if (len <= 0)
-            break;
-        fwrite(bytes, 1, (size_t)len, stdout);
-        fflush(stdout);
-        size_t some = (size_t)len < TRM_TEXT_BYTES_MAX - kept ? (size_t)len : TRM_TEXT_BYTES_MAX - kept;
-        memcpy(text + kept, bytes, some);
-        kept += some;
-    }
-    if (kept == TRM_TEXT_BYTES_MAX)
-        memcpy(text + kept - strlen(cut), cut, strlen(cut));
-    return (uint32_t)kept;
 }
 
 /* ---- Calls ------------------------------------------------------------------------------------ */
@@ -191,10 +155,37 @@ static void add_call(trm_driver *self, const trm_call *call)
         too_many(self);
 }
 
-static _Noreturn void wait_for(trm_driver *self, uint32_t stage)
+static trm_status report_asked(const trm_driver *self, trm_report *report, trm_err *err)
+{
+    trm_writer *out = &self->attempt->lost; /* free to reuse: a driver reports no lost inputs */
+    trm_writer_reset(out);
+    trm_asked_encode(&self->calls, self->stages, self->known_stages, out);
+    if (!trm_writer_ok(out))
+        return trm_err_set(err, TRM_ENOMEM, "no memory for the driver's requests");
+    if (out->len > TRM_ASKED_BYTES_MAX)
+        return trm_err_set(err, TRM_EREFUSED, "the driver runs too many jobs without waiting for a total");
+    report->asked = out->data;
+    report->asked_len = (uint32_t)out->len;
+    return TRM_OK;
+}
+
+/* Ends the attempt. Returns only if this process also gets the next one, which follows that stage. */
+static void wait_for(trm_driver *self, uint32_t stage)
 {
     self->awaited = stage;
-    trm_attempt_escape(self->attempt, TRM_AGAIN);
+    if (trm_stage_prints(&self->attempt->stage))
+        trm_attempt_escape(self->attempt, TRM_AGAIN);
+    if (!trm_stages_add_driver(self->stages, stage))
+        too_many(self);
+    trm_status status = report_asked(self, self->report, &self->attempt->err);
+    if (status != TRM_OK)
+        trm_attempt_escape(self->attempt, status);
+    bool is_replaying = self->shown_from || self->made < self->env->calls->count;
+    if (is_replaying || !trm_driver_process_may_pause(self->stages))
+        trm_attempt_escape(self->attempt, TRM_AGAIN);
+    trm_driver_process_pause(self->attempt->env, &self->calls);
+    trm_calls_truncate(&self->calls, 0, 0);
+    self->known_stages = self->stages->count;
 }
 
 void trm_run(trm_driver *self, const trm_job *job)
@@ -248,7 +239,7 @@ double trm_total(trm_driver *self, const trm_job *job, unsigned total)
                of->totals_count);
     if (!self->last[number])
         refuse(self, "trm_total(%s, …): it has not been run yet", of->name);
-    if (call >= calls->count || !calls->at[call].is_done)
+    while (call >= calls->count || !calls->at[call].is_done)
         wait_for(self, trm_stages_of_call(self->stages, call + 1));
     if (self->shown_from && self->env->stages->at[self->shown_from - 1].call == call + 1)
         show_output(self);
@@ -270,8 +261,10 @@ trm_records *trm_read(trm_driver *self, const char *name)
     trm_status status = TRM_ELOST;
     if (stage < self->known_stages)
         status = trm_attempt_open_side(self->attempt, stage, &records);
-    if (status == TRM_ELOST)
+    while (status == TRM_ELOST) {
         wait_for(self, stage);
+        status = trm_attempt_open_side(self->attempt, stage, &records);
+    }
     if (status != TRM_OK)
         trm_attempt_escape(self->attempt, status);
     if (self->shown_from == stage + 1)
@@ -297,20 +290,6 @@ static trm_status ask_for_files(trm_driver *self, trm_err *err)
     if (self->made + self->files > TRM_CALLS_MAX ||
         !trm_stages_add(self->stages, self->env->plan, self->env->metadata, self->file, self->files))
         return no_room(self, err);
-    return TRM_OK;
-}
-
-static trm_status report_asked(const trm_driver *self, trm_report *report, trm_err *err)
-{
-    trm_writer *out = &self->attempt->lost; /* free to reuse: a driver reports no lost inputs */
-    trm_writer_reset(out);
-    trm_asked_encode(&self->calls, self->stages, self->known_stages, out);
-    if (!trm_writer_ok(out))
-        return trm_err_set(err, TRM_ENOMEM, "no memory for the driver's requests");
-    if (out->len > TRM_ASKED_BYTES_MAX)
-        return trm_err_set(err, TRM_EREFUSED, "the driver runs too many jobs without waiting for a total");
-    report->asked = out->data;
-    report->asked_len = (uint32_t)out->len;
     return TRM_OK;
 }
 
@@ -351,15 +330,12 @@ static trm_status drive(trm_driver *self, trm_report *report)
     if (!self->shown_from)
         show_output(self);
     trm_status status = trm_attempt_guard(self->attempt, body, self);
-    bool waits = status == TRM_AGAIN;
-    if (waits)
-        status = trm_stages_add_driver(self->stages, self->awaited) ? TRM_OK : no_room(self, err);
-    else if (status == TRM_OK)
+    if (status == TRM_OK)
         status = ask_for_files(self, err);
     if (status == TRM_OK)
         status = report_asked(self, report, err);
     fflush(stdout);
-    return status;
+    return status == TRM_AGAIN ? TRM_OK : status; /* wait_for has made the report */
 }
 
 static trm_status run_here(trm_executor_env *env, const trm_order *order, int printed, trm_report *report,
@@ -375,6 +351,7 @@ static trm_status run_here(trm_executor_env *env, const trm_order *order, int pr
     } else {
         driver->attempt = self;
         driver->env = env;
+        driver->report = report;
         driver->stages = env->stages;
         driver->known_stages = env->stages->count;
         driver->new_output = printed;
@@ -385,92 +362,6 @@ static trm_status run_here(trm_executor_env *env, const trm_order *order, int pr
     }
     free(driver);
     return trm_attempt_end(self, status, report, err);
-}
-
-/* ---- Its process ---------------------------------------------------------------------------------
- *
- * What a driver leaves in globals would be seen by the attempts that this process runs next, and by no
- * others. So each of its attempts has a process of its own, and leaves nothing but its report. */
-
-typedef struct result {
-    bool is_whole;
-    trm_status status;
-    trm_err err;
-    trm_report report;
-    uint8_t asked[TRM_ASKED_BYTES_MAX];
-    char text[TRM_TEXT_BYTES_MAX];
-} result;
-
-static _Noreturn void run_in_child(trm_executor_env *env, const trm_order *order, int printed, pid_t parent,
-                                   result *out)
-{
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != parent) /* the parent died between fork and prctl */
-        _exit(0);
-    env->attempt = NULL; /* it points into the arena, which is not inherited */
-    out->status = run_here(env, order, printed, &out->report, &out->err);
-    if (out->report.asked_len)
-        memcpy(out->asked, out->report.asked, out->report.asked_len);
-    out->report.asked = out->asked;
-    out->is_whole = true;
-    _exit(0);
-}
-
-/* Forks without the sort arena, which would dominate the cost of the fork. */
-static pid_t fork_small(const trm_executor_env *env)
-{
-    trm_arena arena = env->attempt ? env->attempt->arena : (trm_arena){0};
-    if (arena.base)
-        madvise(arena.base, arena.bytes, MADV_DONTFORK);
-    pid_t child = fork();
-    if (child && arena.base)
-        madvise(arena.base, arena.bytes, MADV_DOFORK);
-    return child;
-}
-
-/* Exits the same way as the driver's process, so that the supervisor reports the cause. */
-static _Noreturn void end_like(int how)
-{
-    if (WIFSIGNALED(how)) {
-        signal(WTERMSIG(how), SIG_DFL);
-        raise(WTERMSIG(how));
-    }
-    _exit(WEXITSTATUS(how));
-}
-
-static trm_status run_apart(trm_executor_env *env, const trm_order *order, trm_report *report, trm_err *err)
-{
-    static result *shared; /* mapped once, never unmapped */
-    int how = 0, output[2];
-    if (!shared)
-        shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    if (shared == MAP_FAILED) {
-        shared = NULL;
-        return trm_err_errno(err, TRM_ENOMEM, errno, "no memory for the driver's requests");
-    }
-    *shared = (result){.report = *report};
-    fflush(stdout);
-    if (pipe2(output, O_CLOEXEC) != 0)
-        return trm_err_errno(err, TRM_ENOMEM, errno, "cannot capture the driver's output");
-    pid_t parent = getpid(), child = fork_small(env);
-    int error = errno;
-    if (child == 0)
-        run_in_child(env, order, output[1], parent, shared);
-    close(output[1]);
-    uint32_t text_len = child > 0 ? relay_output(output[0], child, shared->text) : 0;
-    close(output[0]);
-    if (child < 0)
-        return trm_err_errno(err, TRM_ENOMEM, error, "cannot start a process for the driver");
-    while (waitpid(child, &how, 0) < 0 && errno == EINTR)
-        continue;
-    if (!shared->is_whole)
-        end_like(how);
-    *report = shared->report;
-    report->text = shared->text;
-    report->text_len = text_len;
-    if (shared->status != TRM_OK && err)
-        *err = shared->err;
-    return shared->status;
 }
 
 /* For `trireme test`, where a debugger sees one process, and standard output is standard error. */
@@ -491,9 +382,11 @@ static trm_status run_in_test(trm_executor_env *env, const trm_order *order, trm
 trm_status trm_driver_task_run(trm_executor_env *env, const trm_order *order, trm_report *report,
                                trm_err *err)
 {
-    trm_side_cache_fill(&env->sides, env);
+    if (!trm_driver_process_awaits(env, order))
+        trm_side_cache_fill(&env->sides, env);
     if (!trm_stages_reserve(env->stages,
                             NEW_STAGES_ROOM)) /* before the fork, or every child would copy them */
         return trm_err_set(err, TRM_ENOMEM, "no memory for the driver");
-    return env->pairs_first ? run_in_test(env, order, report, err) : run_apart(env, order, report, err);
+    return env->pairs_first ? run_in_test(env, order, report, err)
+                            : trm_driver_process_run(env, order, run_here, report, err);
 }
