@@ -13,6 +13,7 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <string.h>
 
 typedef struct executor_job {
     trm_executor_env env; /* must be first: partition_is_remote casts from it */
@@ -142,6 +143,7 @@ static trm_status job_setup(void *job, trm_pool_setup_msg *setup, trm_err *err)
     self->env.rules = setup->rules;
     self->env.epoch = setup->epoch;
     self->env.host_count = setup->hosts;
+    self->env.host_store = strcmp(setup->host_store, self->env.run_store) != 0 ? setup->host_store : NULL;
     self->env.partition_is_remote = setup->hosts > 1 && setup->ranks ? partition_is_remote : NULL;
     return TRM_OK;
 }

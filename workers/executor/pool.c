@@ -107,6 +107,8 @@ static void find_near(trm_pool_setup_msg *out, const trm_setup *setup)
     for (uint32_t i = 0; i < setup->peers_count; i++) {
         if (!setup->peers[i].run_store[0])
             continue;
+        if (!out->near_count)
+            memcpy(out->host_store, setup->peers[i].run_store, sizeof out->host_store);
         uint32_t rank = setup->peers[i].rank;
         trm_pool_ranks *last = out->near_count ? &out->near[out->near_count - 1] : NULL;
         if (last && last->end == rank)

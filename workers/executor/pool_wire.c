@@ -32,6 +32,7 @@ void trm_pool_setup_encode(const trm_pool_setup_msg *self, trm_update_mark *sent
         trm_put_varint(out, self->near[i].first);
         trm_put_varint(out, self->near[i].end);
     }
+    trm_put_string(out, self->host_store);
     trm_update_encode(&self->stages, &self->calls, sent, out);
 }
 
@@ -52,6 +53,7 @@ static void decode_place(trm_pool_setup_msg *self, trm_reader *in)
             trm_reader_fail(in);
         before = range->end;
     }
+    trm_get_string(in, self->host_store, sizeof self->host_store);
 }
 
 trm_status trm_pool_setup_decode(trm_pool_setup_msg *self, trm_reader *in)

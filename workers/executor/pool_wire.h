@@ -49,6 +49,7 @@ typedef struct trm_pool_setup_msg {
     uint32_t ranks;      /* of the job */
     uint32_t near_count; /* ranges of this host's ranks; ascending, with gaps */
     trm_pool_ranks near[TRM_POOL_NEAR_MAX];
+    char host_store[TRM_STORE_PATH_BYTES]; /* the run store of the first of them, or "" */
 } trm_pool_setup_msg;
 
 typedef struct trm_pool_ready {

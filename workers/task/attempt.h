@@ -32,6 +32,7 @@ typedef struct trm_executor_env {
     trm_params *params;                          /* NULL: parameters never change */
     const struct trm_split_points *split_points; /* for range partitioning; NULL: none (yet) */
     const char *run_store;                       /* this rank's directory of runs (private, local) */
+    const char *host_store;                      /* that of the host's first rank; NULL: the same */
     uint64_t epoch;                              /* makes attempts' file names unique per launch */
     uint64_t memory_bytes;                       /* of this executor: the stages share it */
     uint32_t rules;                              /* jobs/model/job_rules.h */

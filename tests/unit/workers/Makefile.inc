@@ -22,6 +22,7 @@ workers_tests += tests/unit/workers/test_saved_run
 tests_unit_workers_test_saved_run_LDFLAGS = $(one_failure_ldflags)
 workers_tests += tests/unit/workers/test_scratch
 workers_tests += tests/unit/workers/test_shared_plan
+workers_tests += tests/unit/workers/test_host_file
 workers_tests += tests/unit/workers/test_shuffle
 workers_tests += tests/unit/workers/test_packing
 workers_tests += tests/unit/workers/test_skipped
