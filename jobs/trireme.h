@@ -185,7 +185,11 @@ typedef struct trm_source {
     int (*cleanup)(trm_task *task);
     /* In place of `map`, for a table or an array: called with the `fields` of many rows at once. */
     int (*map_batch)(trm_task *task, const trm_batch *batch);
-    const void *reserved[1];
+    /* For map_batch: the axes of an array that no batch cuts, such as "lat,lon", or "*" for all but the
+     * first. A record is then all cells along them, and a batch may exceed TRM_BATCH_ROWS_MAX cells. In
+     * `fields`, "*" leaves out the axes, and numbers are refused; with TRM_READ_WHOLE_ROWS they mean "*".
+     * None of this affects tables. */
+    const char *whole;
 } trm_source;
 
 typedef enum trm_format {
@@ -625,6 +629,26 @@ typedef struct trm_date {
 /* Returns the date of a time, by the CF units ("days since 1850-01-01") and calendar among the `attributes`
  * of its axis or column. Refuses the input if they give it none, and for NaN. */
 TRM_API trm_date trm_date_of(trm_task *task, const char *const *attributes, double time);
+
+/* ---- Matrices -------------------------------------------------------------------------------------- */
+
+typedef struct trm_matrix { /* read only */
+    const double *at;       /* row i, column j is at[i * columns + j]. A missing value is NaN */
+    size_t rows, columns;
+    /* Row i is record first + i of all files of its source, from 0. In text these numbers rise, but have
+     * gaps that depend on the batches. A side input has 0. */
+    uint64_t first;
+    const void *reserved[4];
+} trm_matrix;
+
+/* Returns the batch with one row per record, and its `fields` side by side; valid until map_batch returns.
+ * Arrays need `whole`: each gives its numbers along those of the whole axes that it has, the last running
+ * fastest. Reads text, and fails, as trm_column_f64() does. */
+TRM_API const trm_matrix *trm_batch_matrix(trm_task *task);
+
+/* Returns all of a side input, valid until the task ends. A table or an array is read as by .whole = "*",
+ * once per host. "name:x,y" chooses its fields. */
+TRM_API const trm_matrix *trm_side_matrix(trm_task *task, const char *name);
 
 /* ---- A driver ----------------------------------------------------------------------------------------
  *

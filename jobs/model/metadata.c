@@ -251,8 +251,6 @@ static bool has_reserved(const void *const *words, size_t count)
 static bool uses_reserved(const trm_job *job)
 {
     bool any = has_reserved(job->reserved, sizeof job->reserved / sizeof job->reserved[0]);
-    for (unsigned i = 0; i < TRM_SOURCES_MAX; i++)
-        any |= has_reserved(job->in[i].reserved, sizeof job->in[i].reserved / sizeof job->in[i].reserved[0]);
     for (unsigned i = 0; i < TRM_OUTPUTS_MAX; i++)
         any |=
             has_reserved(job->out[i].reserved, sizeof job->out[i].reserved / sizeof job->out[i].reserved[0]);

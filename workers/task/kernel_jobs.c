@@ -142,6 +142,9 @@ static trm_status configure(trm_kernel *self, const trm_job **jobs, const trm_sp
 static trm_status adapt_batches(trm_kernel *self, const trm_job **jobs, uint32_t number, trm_err *err)
 {
     for (unsigned source = 0; source < TRM_SOURCES_MAX; source++) {
+        if (jobs[number]->in[source].whole && !jobs[number]->in[source].map_batch)
+            return trm_err_set(err, TRM_EJOB, "job '%s': source %u has .whole, which needs .map_batch",
+                               jobs[number]->name, source);
         if (!jobs[number]->in[source].map_batch)
             continue;
         trm_job *job = &self->configured[number];
