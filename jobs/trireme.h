@@ -183,7 +183,9 @@ typedef struct trm_source {
      * `setup` and `cleanup`. They may emit as map does. */
     int (*setup)(trm_task *task);
     int (*cleanup)(trm_task *task);
-    /* In place of `map`, for a table or an array: called with the `fields` of many rows at once. */
+    /* In place of `map`, for a table or an array: called with the `fields` of many rows at once.
+     * A data set's values must be doubles, which trm_batch_matrix() returns. Its keys are column[0]: numbers
+     * if their row is one number, else their bytes as text. */
     int (*map_batch)(trm_task *task, const trm_batch *batch);
     /* For map_batch: the axes of an array that no batch cuts, such as "lat,lon", or "*" for all but the
      * first. A record is then all cells along them, and a batch may exceed TRM_BATCH_ROWS_MAX cells. In
@@ -656,8 +658,9 @@ TRM_API const trm_matrix *trm_side_matrix(trm_task *task, const char *name);
  * result is known returns immediately; the first call that has to wait aborts the driver until its result is
  * ready. This lets a driver survive any failure, provided that it depends only on parameters, its local
  * variables and the results of the functions below. It must not depend on the time, random numbers, files,
- * the environment or globals that it has modified. Trireme compares the calls with those of the previous
- * replay, and fails the program and shows the difference if they do not match.
+ * the environment or globals that it has modified. Trireme may spare a replay by keeping the driver alive. It
+ * compares each replay's calls with the earlier ones, and fails the program and shows the difference if they
+ * do not match.
  *
  * The driver's standard output appears once among the messages. If it runs no job that writes files, that
  * output is also the program's result. If a job fails, the program fails, so the driver has no errors to
@@ -673,6 +676,12 @@ TRM_API const trm_matrix *trm_side_matrix(trm_task *task, const char *name);
  * wait, so independent jobs run concurrently. A job that writes files can be run only once, and starts after
  * the driver has returned. */
 TRM_API void trm_run(trm_driver *driver, const trm_job *job);
+
+/* Gives the tasks of later trm_run() calls a copy of `rows` times `columns` numbers, for trm_side_matrix().
+ * Sharing a name again replaces its array. A driver has up to TRM_SIDES_MAX names, which no job lists in
+ * `side`. */
+TRM_API void trm_share(trm_driver *driver, const char *name, const double *numbers, size_t rows,
+                       size_t columns);
 
 /* Waits for the last run of a job that writes data sets, and returns one of its totals. */
 TRM_API double trm_total(trm_driver *driver, const trm_job *job, unsigned total);

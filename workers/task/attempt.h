@@ -17,6 +17,7 @@
 #include "workers/input/progress_record.h"
 #include "workers/runs/run_store.h"
 #include "workers/task/rounds/input_cache.h"
+#include "workers/task/shared/task_arrays.h"
 #include "workers/task/side_cache.h"
 
 /* The context of all attempts. Created once per executor, before the first order. */
@@ -44,6 +45,7 @@ typedef struct trm_executor_env {
     trm_board *board;
     trm_side_cache sides;        /* for drivers; initially zero */
     trm_input_cache inputs;      /* initially zero */
+    trm_task_arrays arrays;      /* initially zero */
     struct trm_attempt *attempt; /* state reused across attempts; initially NULL */
 } trm_executor_env;
 

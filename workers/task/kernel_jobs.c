@@ -152,15 +152,13 @@ static trm_status adapt_batches(trm_kernel *self, const trm_job **jobs, uint32_t
             *job = *jobs[number];
         jobs[number] = job;
         trm_source *in = &job->in[source];
-        if (in->map || in->input == TRM_BLOCK || in->input == TRM_NONE ||
-            reads_data(in, jobs, self->declared.jobs))
-            return trm_err_set(
-                err, TRM_EJOB,
-                "job '%s': source %u has map_batch, which reads the rows of files: it cannot have "
-                ".map, TRM_BLOCK, TRM_NONE or a data set too",
-                job->name, source);
+        if (in->map || in->input == TRM_BLOCK || in->input == TRM_NONE)
+            return trm_err_set(err, TRM_EJOB,
+                               "job '%s': source %u has map_batch, which reads rows: it cannot have "
+                               ".map, TRM_BLOCK or TRM_NONE too",
+                               job->name, source);
         in->map = trm_map_as_batch;
-        if (!in->fields)
+        if (!in->fields && !reads_data(in, jobs, self->declared.jobs))
             in->fields = "*";
     }
     return TRM_OK;

@@ -94,6 +94,7 @@ void trm_executor_env_close(trm_executor_env *env)
     env->attempt = NULL;
     trm_side_cache_close(&env->sides);
     trm_input_cache_close(&env->inputs);
+    trm_task_arrays_close(&env->arrays);
     trm_driver_process_release(NULL);
 }
 

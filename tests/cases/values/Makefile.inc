@@ -7,3 +7,4 @@ cluster_scripts += tests/cases/values/science_examples.sh
 cluster_scripts += tests/cases/values/typed_groups.sh
 cluster_scripts += tests/cases/values/vectors.sh
 EXTRA_DIST += tests/cases/values/memory_holder.c tests/cases/values/vector_model.c
+cluster_scripts += tests/cases/values/rounds.sh

@@ -7,6 +7,7 @@
 #include "config.h" /* system extensions, before any header of the system */
 
 #include "workers/task/rounds/driver_process.h"
+#include "workers/task/shared/driver_arrays.h"
 #include "workers/task/stages/printed_result.h"
 
 #include <errno.h>
@@ -25,6 +26,7 @@ struct trm_driver {
     trm_attempt *attempt;
     const trm_executor_env *env;
     trm_report *report;
+    trm_driver_arrays arrays;
     trm_calls calls;             /* calls that are new in this attempt */
     trm_stages *stages;          /* including the stages of the new calls */
     uint32_t known_stages;       /* before this attempt */
@@ -95,6 +97,12 @@ static void compare(trm_driver *self, const trm_call *call)
     const trm_call *known = &self->env->calls->at[self->made];
     if (trm_call_same(known, call))
         return;
+    if (known->job == call->job && known->shared != call->shared)
+        refuse(self,
+               "the driver is not deterministic: for its call number %u it has shared other numbers than "
+               "before; they may depend only on parameters and on the results of jobs, and must all be "
+               "initialised",
+               self->made + 1);
     describe(self, known, before, sizeof before);
     describe(self, call, now, sizeof now);
     refuse(self,
@@ -188,6 +196,21 @@ static void wait_for(trm_driver *self, uint32_t stage)
     self->known_stages = self->stages->count;
 }
 
+/* Whether a committed attempt has been further. */
+static bool is_replay(const trm_driver *self)
+{
+    return self->made < self->env->calls->count;
+}
+
+void trm_share(trm_driver *self, const char *name, const double *numbers, size_t rows, size_t columns)
+{
+    trm_matrix matrix = {.at = numbers, .rows = rows, .columns = columns};
+    trm_status status =
+        trm_driver_arrays_set(&self->arrays, self->env, name, &matrix, is_replay(self), &self->attempt->err);
+    if (status != TRM_OK)
+        trm_attempt_escape(self->attempt, status);
+}
+
 void trm_run(trm_driver *self, const trm_job *job)
 {
     const trm_metadata *metadata = self->env->metadata;
@@ -195,6 +218,9 @@ void trm_run(trm_driver *self, const trm_job *job)
     const trm_metadata_job *of = &metadata->job[number];
     trm_call call = {.job = (uint8_t)number, .totals = of->totals, .totals_count = of->totals_count};
     trm_status status = trm_params_compare(self->env->params, &call, &self->attempt->err);
+    if (status == TRM_OK)
+        status =
+            trm_driver_arrays_attach(&self->arrays, self->env, &call, is_replay(self), &self->attempt->err);
     if (status != TRM_OK)
         trm_attempt_escape(self->attempt, status);
     check_data(self, of);
@@ -358,6 +384,7 @@ static trm_status run_here(trm_executor_env *env, const trm_order *order, int pr
         driver->shown_from = waited_for(self);
         status = drive(driver, report);
         trm_calls_close(&driver->calls);
+        trm_driver_arrays_close(&driver->arrays);
         trm_stages_truncate(env->stages, driver->known_stages);
     }
     free(driver);

@@ -18,6 +18,9 @@ typedef struct access {
 trm_batches *trm_attempt_current_batches(trm_attempt *self, size_t row)
 {
     trm_batches *batches = self->tables ? self->tables->of[self->task.source].batches : NULL;
+    if (self->pairs_matrix)
+        trm_attempt_reject(self, "in a batch of a data set, read the keys straight from column[0], and the "
+                                 "values with trm_batch_matrix");
     if (!batches || !self->reader.opened || !batches->batch.rows)
         trm_attempt_reject(self, "the functions for a batch work only inside map_batch");
     if (row >= batches->batch.rows)

@@ -3,10 +3,26 @@
 
 const trm_matrix *trm_batch_matrix(trm_task *task)
 {
-    return trm_attempt_file_batch_matrix(trm_attempt_of(task));
+    trm_attempt *self = trm_attempt_of(task);
+    return self->pairs_matrix ? self->pairs_matrix : trm_attempt_file_batch_matrix(self);
+}
+
+/* Returns NULL unless the driver has shared an array of this name. */
+static const trm_matrix *find_shared(trm_attempt *self, const char *name)
+{
+    const trm_matrix *matrix = NULL;
+    if (self->stage.call == TRM_CALL_NONE)
+        return NULL;
+    uint64_t hash = self->env->calls->at[self->stage.call - 1].shared;
+    trm_status status = hash ? trm_task_arrays_find(self->env, &matrix, hash, name, &self->err) : TRM_OK;
+    if (status != TRM_OK)
+        trm_attempt_escape(self, status);
+    return matrix;
 }
 
 const trm_matrix *trm_side_matrix(trm_task *task, const char *name)
 {
-    return trm_attempt_file_side_matrix(trm_attempt_of(task), name);
+    trm_attempt *self = trm_attempt_of(task);
+    const trm_matrix *shared = find_shared(self, name);
+    return shared ? shared : trm_attempt_file_side_matrix(self, name);
 }
