@@ -119,22 +119,36 @@ static int make_centres(trm_task *task, const void *key, size_t key_len, trm_rec
 
 /* ---- A round ---------------------------------------------------------------------------------- */
 
-static double *centres; /* one after the other */
-static uint64_t *numbers, count;
+static double *centres; /* a row for each: its number, and its coordinates */
+static double *sums;    /* likewise: how many points are nearest to it, and their sum */
+static size_t count;
 
+static int by_number(const void *a, const void *b)
+{
+    return (*(const double *)a > *(const double *)b) - (*(const double *)a < *(const double *)b);
+}
+
+/* Their order depends on the partitions, and decides ties, so this sorts them. */
 static int read_centres(trm_task *task)
 {
     trm_records *all = trm_side(task, "centres");
     count = 0;
     for (const trm_record *next; (next = trm_next(all)); count++) {
         width = next->len / sizeof *centres;
-        if ((count & (count + 1)) == 0) { /* at 0, 1, 3, 7 … */
-            centres = resize(centres, 2 * count + 1, width);
-            numbers = resize(numbers, 2 * count + 1, 1);
-        }
-        numbers[count] = *(uint64_t *)next->key;
-        memcpy(centres + count * width, next->value, next->len);
+        if ((count & (count + 1)) == 0) /* at 0, 1, 3, 7 … */
+            centres = resize(centres, 2 * count + 1, 1 + width);
+        centres[count * (1 + width)] = (double)*(uint64_t *)next->key;
+        memcpy(centres + count * (1 + width) + 1, next->value, next->len);
     }
+    if (count)
+        qsort(centres, count, (1 + width) * sizeof *centres, by_number);
+    return 0;
+}
+
+static int clear_sums(trm_task *task)
+{
+    (void)task;
+    sums = memset(resize(sums, count + 1, 1 + width), 0, count * (1 + width) * sizeof *sums);
     return 0;
 }
 
@@ -146,35 +160,42 @@ static double distance(const double *a, const double *b)
     return sum;
 }
 
-static int find_nearest(trm_task *task, const trm_record *point)
+static int find_nearest(trm_task *task, const trm_batch *batch)
 {
-    const double *at = point->value;
-    double least = DBL_MAX;
-    uint64_t nearest = 0;
-    for (uint64_t i = 0; i < count; i++) {
-        double far = distance(at, centres + i * width);
-        /* Centres arrive in arbitrary order, so break ties by number. */
-        if (far < least || (far == least && numbers[i] < numbers[nearest])) {
-            least = far;
-            nearest = i;
+    const double *point = trm_batch_matrix(task)->at;
+    for (size_t row = 0; row < batch->rows; row++, point += width) {
+        double least = DBL_MAX;
+        size_t nearest = 0;
+        for (size_t at = 0; at < count * (1 + width); at += 1 + width) {
+            double far = distance(point, centres + at + 1);
+            nearest = far < least ? at : nearest;
+            least = far < least ? far : least;
         }
+        sums[nearest]++;
+        for (size_t i = 0; i < width; i++)
+            sums[nearest + 1 + i] += point[i];
     }
-    double *sum = trm_vector_f64(task, &numbers[nearest], sizeof *numbers, 1 + width);
-    sum[0]++;
-    for (size_t i = 0; i < width; i++)
-        sum[1 + i] += at[i];
+    return 0;
+}
+
+static int emit_sums(trm_task *task)
+{
+    for (size_t at = 0; at < count * (1 + width); at += 1 + width) {
+        uint64_t number = (uint64_t)centres[at];
+        if (sums[at] > 0)
+            trm_emit(task, &number, sizeof number, sums + at, (1 + width) * sizeof *sums);
+    }
     return 0;
 }
 
 static int move_centre(trm_task *task, const void *number, size_t number_len, trm_records *values)
 {
     double *sum = trm_next(values)->value, *mean = sum + 1;
-    uint64_t i = 0;
+    double wanted = (double)*(const uint64_t *)number;
+    const double *before = bsearch(&wanted, centres, count, (1 + width) * sizeof *centres, by_number);
     for (uint64_t column = 0; column < width; column++)
         mean[column] /= sum[0];
-    while (numbers[i] != *(const uint64_t *)number)
-        i++;
-    trm_add(task, 0, sqrt(distance(mean, centres + i * width)));
+    trm_add(task, 0, sqrt(distance(mean, before + 1)));
     trm_emit(task, number, number_len, mean, width * sizeof *mean);
     return 0;
 }
@@ -209,7 +230,12 @@ TRM_JOB(load, .key = "u", .configure = choose_fields, .in = {{.map = read_point,
 TRM_JOB(seed, .key = "", .in = {{.from = "points", .map = draw_lot, .value = "<u*f", .combine = keep_first}},
         .reduce = make_centres, .out = {{.to = "centres", .key = "u", .value = "*f"}});
 TRM_JOB(step, .key = "u", .setup = read_centres,
-        .in = {{.from = "points", .map = find_nearest, .value = "*f", .fold = trm_sum}},
+        .in = {{.from = "points",
+                .setup = clear_sums,
+                .map_batch = find_nearest,
+                .cleanup = emit_sums,
+                .value = "*f",
+                .fold = trm_sum}},
         .reduce = move_centre, .out = {{.to = "centres", .value = "*f"}}, .side = {"centres"},
         .totals = {"moved"});
 TRM_JOB(show, .in = {{.from = "centres"}});
