@@ -46,6 +46,7 @@ bench_needs += tests/bench/peers/make_table$(EXEEXT) tests/bench/bench_raft$(EXE
 bench_needs += tests/bench/kernel_blobs.la tests/bench/shuffle_probe.la tests/bench/plain_mpi$(EXEEXT)
 bench_needs += tests/bench/bench_dealer$(EXEEXT)
 bench_needs += tests/bench/bench_master$(EXEEXT) tests/bench/sort_model$(EXEEXT)
+include tests/bench/mpi/Makefile.inc
 bench: $(bench_needs)
 	@srcdir='$(srcdir)' builddir=. CC='$(CC)' $(srcdir)/tests/bench/bench.sh
 .PHONY: bench

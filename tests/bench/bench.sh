@@ -7,10 +7,10 @@
 # in the page cache; nothing is dropped. Every result is checked.
 #
 #   BENCH_BYTES    size of the inputs; 250000000, or with K, M or G
-#   BENCH_ONLY     sections, with commas: peers,questions,shapes,growth,plans,formats,memory,programs,bgzf,tasks,chain,
+#   BENCH_ONLY     sections, with commas: peers,questions,shapes,growth,plans,formats,mpi,memory,programs,bgzf,tasks,chain,
 #                  sweep,queue,python,idle,failover,cluster,shuffle,hosts; and, not by default, core.
 #                  peers/compare*.py and bench_cluster.py have more settings
-#   BENCH_DATA     keeps the inputs of the first six sections for the next time; default: a temporary directory
+#   BENCH_DATA     keeps the inputs of the first seven sections for the next time; default: a temporary directory
 #   BENCH_RUNS     runs of each; 5
 #   BENCH_WARM     bytes of memory that are touched before each run; three times BENCH_BYTES
 #   BENCH_DIR      where a temporary directory is made; $TMPDIR, or /tmp
@@ -26,7 +26,7 @@ bytes=${BENCH_BYTES:-250000000}
 runs=${BENCH_RUNS:-5}
 tasks=${BENCH_TASKS:-1000000}
 limit=${BENCH_LIMIT:-128M}
-sections=${BENCH_ONLY:-peers,questions,shapes,growth,plans,formats,memory,programs,bgzf,tasks,chain,sweep,queue,python,idle,failover,cluster,shuffle,hosts}
+sections=${BENCH_ONLY:-peers,questions,shapes,growth,plans,formats,mpi,memory,programs,bgzf,tasks,chain,sweep,queue,python,idle,failover,cluster,shuffle,hosts}
 trireme=$here/trireme
 TRIREME_KERNEL_DIR=$here/kernels/.libs
 OMPI_ALLOW_RUN_AS_ROOT=1 OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1
@@ -184,6 +184,7 @@ section_shapes() { compared 'Other shapes of input' compare_tables.py shapes; }
 section_growth() { compared 'Ten times the data' compare_tables.py growth; }
 section_plans() { compared 'Plans for many executors' compare_tables.py plans; }
 section_formats() { compared 'File formats' compare_formats.py; }
+section_mpi() { compared 'Beside plain MPI, and with many executors' compare_mpi.py; }
 
 # peak FIELD RANK NAME FILE: the largest of a field over the processes of a report.
 peak() {

@@ -3,7 +3,8 @@
 BENCH_BUILD and BENCH_DATA. Prints a Markdown table.
 
 BENCH_WORKLOADS   some of the section's workloads, with commas [all]
-BENCH_WITH        contenders, by the beginning of their names [all but spark]
+BENCH_WITH        contenders, by the beginning of their names [all but spark]. With trireme,baseline the only peer
+                  is BENCH_BASELINE, another build's trireme
 BENCH_PEERS       a prefix whose bin is searched for peers before PATH. An absent peer is skipped with a note
 
 Contenders run in turn, as whole processes on two cores, from files in the page cache to files. Every result of
@@ -19,7 +20,7 @@ from collections import namedtuple
 from pathlib import Path
 from statistics import geometric_mean, median
 
-from workloads import BUILT, HEADLINE, INPUTS, SEARCH, SIZE, output_of, python_with, setting, workloads
+from workloads import BUILT, HEADLINE, INPUTS, SEARCH, SIZE, beside_baseline, output_of, python_with, setting, workloads
 
 RUNS = int(setting("BENCH_RUNS", 5))
 SLOW, LIMIT = 20, 600  # seconds: a slower contender runs only once; is stopped
@@ -203,6 +204,8 @@ def compare(selected, show=report, turns=RUNS):
     if set(chosen("BENCH_WORKLOADS")) - set(names):
         sys.exit("BENCH_WORKLOADS takes some of: " + ",".join(names))
     selected = [workload for workload in selected if workload.name in (chosen("BENCH_WORKLOADS") or names)]
+    if "baseline" in chosen("BENCH_WITH"):
+        selected = list(map(beside_baseline, selected))
     for workload in selected:
         for name in workload.inputs:
             generate(name)

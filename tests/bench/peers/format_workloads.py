@@ -1,9 +1,8 @@
 """What compare_formats.py measures: Parquet, arrays, text beside another build, and memory."""
 import shlex
-from pathlib import Path
 
-from workloads import (HEADLINE, HERE, INPUTS, MAKE, SIZE, Contender, Workload, duckdb, polars, python_with, script,
-                       setting, shell, trireme, workloads)
+from workloads import (HEADLINE, HERE, INPUTS, MAKE, SIZE, Workload, beside_baseline, duckdb, polars, python_with,
+                       script, setting, shell, trireme, workloads)
 
 LAYOUTS = ["classic", "netcdf4", "by-step", "along-time"]
 MEMORY_MIB = int(setting("BENCH_MEMORY_MIB", 128))
@@ -69,10 +68,7 @@ def arrays():
 
 def baseline():
     """The other build runs its own bundled jobs, and this build's kernels of tests/bench."""
-    def both(own):
-        other = shlex.quote(str(Path(setting("BENCH_BASELINE", "")).resolve()))
-        return [own, Contender("baseline", [], own.command.replace("trireme", f"unset TRIREME_KERNEL_DIR; {other}", 1))]
-    return [job._replace(contenders=both(job.contenders[0])) for job in workloads() if job.name in [*HEADLINE, "tiny"]]
+    return [beside_baseline(job) for job in workloads() if job.name in [*HEADLINE, "tiny"]]
 
 
 def memory():

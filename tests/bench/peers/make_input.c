@@ -1,7 +1,7 @@
 /* Writes an input of the suite to standard output. The same arguments give the same bytes.
  *
  *     make_input text|pairs|stations|records|sales|urls|fastq BYTES
- *     make_input customers|orders|links ROWS
+ *     make_input customers|orders|links|points ROWS
  */
 #include <inttypes.h>
 #include <math.h>
@@ -183,6 +183,17 @@ static void links(int64_t rows)
     }
 }
 
+/* Points of 8 numbers between 0 and 1, in 12 overlapping clusters. */
+static void points(int64_t rows)
+{
+    while (rows--) {
+        uint64_t cluster = below(12);
+        for (uint64_t axis = 0; axis < 8; axis++)
+            printf("0.%05" PRIu64 "%c", mix(cluster << 3 | axis) % 60000 + below(40000),
+                   axis == 7 ? '\n' : '\t');
+    }
+}
+
 int main(int argc, char **argv)
 {
 #define KIND(function)                                                                                       \
@@ -192,8 +203,8 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         void (*write)(int64_t);
-    } kinds[] = {KIND(text), KIND(pairs), KIND(stations),  KIND(records), KIND(sales),
-                 KIND(urls), KIND(fastq), KIND(customers), KIND(orders),  KIND(links)};
+    } kinds[] = {KIND(text),  KIND(pairs),     KIND(stations), KIND(records), KIND(sales), KIND(urls),
+                 KIND(fastq), KIND(customers), KIND(orders),   KIND(links),   KIND(points)};
     static char buffer[1 << 20];
     setvbuf(stdout, buffer, _IOFBF, sizeof buffer);
     for (size_t i = 0; argc == 3 && i < sizeof kinds / sizeof *kinds; i++)

@@ -71,6 +71,17 @@ def trireme(arguments, total_memory_mib=0):
             Contender("trireme -n 2", ["trireme"], f"trireme {arguments} -n 2 {limit(2)} -o out")]
 
 
+def baseline_command():
+    return "unset TRIREME_KERNEL_DIR; " + shlex.quote(str(Path(os.environ["BENCH_BASELINE"]).resolve()))
+
+
+def beside_baseline(workload):
+    """Replaces the peers with the trireme of BENCH_BASELINE."""
+    own = workload.contenders[0]
+    other = Contender("baseline", [], own.command.replace("trireme", baseline_command(), 1))
+    return workload._replace(contenders=[own, other])
+
+
 def kernel(name):
     return shlex.quote(str(BUILT / ".libs" / f"{name}.so"))
 

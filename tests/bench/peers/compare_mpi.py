@@ -1,0 +1,235 @@
+"""The section `mpi` of bench.sh: Trireme beside plain MPI programs (tests/bench/mpi), and with many executors.
+
+BENCH_WORKLOADS   some of kmeans,logistic-pairs,logistic,logistic-10x,empty-round,sort,wordcount,
+                  wide-kmeans,wide-join,wide-parquet [all]
+BENCH_BASELINE    another build's trireme, which then runs too
+BENCH_RUNS        [3]
+
+A round is the difference between a long and a short job, divided by the extra rounds. Calls are counted in runs
+that are not timed. Every result is compared with the others of its row; the exit status is 1 if one differs.
+"""
+import math
+import os
+import shlex
+import shutil
+import struct
+import subprocess
+import sys
+from pathlib import Path
+from statistics import median
+
+import format_workloads
+from compare import DATA, LIMIT, WORK, Failed, chosen, generate, say, table
+from workloads import BUILD, BUILT, INPUTS, MAKE, SIZE, baseline_command, python_with, setting
+
+RUNS = int(setting("BENCH_RUNS", 3))
+MPI = BUILD / "tests/bench/mpi"
+PLAIN = f"{setting('MPIRUN', 'mpirun')} -n 2 {shlex.quote(str(MPI / 'plain'))}"
+# Open MPI would otherwise spend its start on looking for networks.
+ONE_HOST = "OMPI_MCA_pml=ob1 OMPI_MCA_btl=self,vader"
+KMEANS = "kmeans -p columns=8 -p precision=-1"
+LOGISTIC = "logistic -p precision=-1"
+PAIRS = shlex.quote(str(MPI / ".libs/logistic_pairs.so"))
+SHORT_ROUNDS = 4  # caches are full by then
+COUNTERS = [f"{place} {call}" for place in ("shared", "scratch", "input")
+            for call in ("opens", "creates", "syncs", "bytes")]  # as in count_calls.c
+INPUTS.update({
+    "points": f"{MAKE} points {SIZE // 250}",
+    "10x-points": f"{MAKE} points {SIZE // 25}",
+    "few-points": f"{MAKE} points 4000",
+    "mpi-records": f"{MAKE} records {SIZE * 4 // 5}",
+    "mpi-text": f"{MAKE} text {SIZE * 11 // 20}",
+    "few-customers": f"{MAKE} customers {SIZE // 1000}",
+    "wide-sales.parquet": (f"{MAKE} sales {2 * SIZE} | {format_workloads.python('pyarrow', 'make_formats.py')} "
+                           "parquet , id:int64 name:string cents:int64 day:date32 town:string")})
+
+
+class Skipped(Exception):
+    pass
+
+
+# ---- Measuring ------------------------------------------------------------------------------------------
+
+def input_path(name):
+    generate(name)
+    return f"../{name}"
+
+
+def result(check):
+    parts = sorted((WORK / "out").glob("part-*"))
+    if not any(part.stat().st_size for part in parts):
+        raise Failed("a result is empty")
+    if check == "distinct":  # each part repeats the header
+        return b"\n".join(sorted({line for part in parts for line in part.read_bytes().splitlines()}))
+    if check != "numbers":
+        return subprocess.check_output([BUILT / "digest", check, *parts])
+    rows = [line.split() for part in parts for line in part.read_text().splitlines()]
+    if len(rows[0]) > 1:  # numbered centres, in any order
+        rows.sort()
+    return [float(cell) for row in rows for cell in row]
+
+
+def is_same(one, other):
+    if isinstance(one, bytes):
+        return one == other
+    return len(one) == len(other) and all(math.isclose(a, b, rel_tol=1e-5) for a, b in zip(one, other))
+
+
+def run(command, counts, warm_mib):
+    shutil.rmtree(WORK, ignore_errors=True)
+    (WORK / "tmp").mkdir(parents=True)
+    counters = WORK / "counters"
+    counters.write_bytes(bytes(8 * len(COUNTERS)))
+    environment = dict(os.environ, TMPDIR=WORK / "tmp")
+    if counts:
+        environment.update(LD_PRELOAD=MPI / ".libs/count_calls.so", COUNT_FILE=counters, COUNT_SHARED=WORK / "out",
+                           COUNT_SCRATCH=WORK / "tmp", COUNT_INPUT=DATA)
+    os.sync()
+    done = subprocess.run(["timeout", str(LIMIT), BUILT / "measure", "report", str(warm_mib), "sh", "-c", command],
+                          cwd=WORK, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    if done.returncode:
+        say(done.stderr[-2000:])
+        raise Failed(f"exit status {done.returncode} of {command}")
+    wall, cpu, _ = map(float, (WORK / "report").read_text().split())
+    return dict(zip(COUNTERS, struct.unpack(f"{len(COUNTERS)}Q", counters.read_bytes())), wall=wall, cpu=cpu)
+
+
+def race(commands, check, counts=False, turns=RUNS, warm_mib=3 * SIZE >> 20):
+    """Runs the named commands in turn, and returns the medians of each one's figures."""
+    runs, right = {name: [] for name in commands}, None
+    for _ in range(1 if counts else turns):
+        for name, command in commands.items():
+            runs[name].append(run(command, counts, warm_mib))
+            found = result(check)
+            right = right or found
+            if not is_same(right, found):
+                raise Failed(f"the result of {name} differs from that of {next(iter(commands))}")
+    return {name: {key: median(one[key] for one in own) for key in own[0]} for name, own in runs.items()}
+
+
+def race_rounds(commands, rounds, **how):
+    """The same for one round. Each command ends where the number of rounds belongs."""
+    short, long = (race({name: f"{command}{count}" for name, command in commands.items()}, "numbers", warm_mib=0, **how)
+                   for count in (SHORT_ROUNDS, SHORT_ROUNDS + rounds))
+    return {name: {key: (value - short[name][key]) / rounds for key, value in long[name].items()} for name in long}
+
+
+def builds(job, executors=None, baseline=True):
+    """The commands of this build and the baseline: on two ranks, or on one with `executors`."""
+    layout = "-n 2 --executors 1"
+    if executors:
+        layout = f"--executors {executors} --memory {executors}G --bind none --speculate off"
+    programs = {"Trireme": shlex.quote(str(BUILD / "trireme"))}
+    if baseline and setting("BENCH_BASELINE", ""):
+        programs["baseline"] = baseline_command()
+    return {name: f"{program} run -q -o out --scratch tmp {layout} {job}" for name, program in programs.items()}
+
+
+# ---- Workloads: each yields rows of a measure and its value by contender --------------------------------
+
+def column(figures, key, factor=1):
+    return {name: own[key] * factor for name, own in figures.items()}
+
+
+def loop(job, plain_job, points, rounds):
+    is_new = job == LOGISTIC  # 0.3.0 lacks it
+    if is_new and not (Path(os.environ["TRIREME_KERNEL_DIR"]) / "logistic.so").exists():
+        raise Skipped("the job logistic")
+    path = input_path(points)
+    commands = builds(f"{job} {path} -p rounds=", baseline=not is_new)
+    figures = race_rounds({"MPI": f"{ONE_HOST} {PLAIN} {plain_job} {path} ", **commands}, rounds)
+    if points == "few-points":
+        del figures["MPI"]  # its rounds are lost in the noise of its start
+    yield "ms per round", column(figures, "wall", 1e3)
+    yield "CPU ms per round", column(figures, "cpu", 1e3)
+
+
+def one_pass(job, plain_job, name, check):
+    path = input_path(name)
+    figures = race({"MPI": f"{ONE_HOST} {PLAIN} {plain_job} {path}", **builds(f"{job} {path}")}, check)
+    yield "ms", column(figures, "wall", 1e3)
+    yield "CPU ms", column(figures, "cpu", 1e3)
+
+
+def wide_kmeans():
+    job = f"{KMEANS} {input_path('few-points')} -p rounds="
+    for executors in 2, 32, 128:
+        figures = race_rounds(builds(job, executors), 4, counts=True)
+        for key in "shared opens", "shared creates", "shared syncs", "scratch opens":
+            yield f"{key} per round, {executors} executors", column(figures, key)
+    yield "CPU ms per round, 128 executors", column(race_rounds(builds(job, 128), 12, turns=1), "cpu", 1e3)
+
+
+def growth(title, key, factor, job, wide, check, counts=False, baseline=True):
+    commands = {(name, executors): command for executors in (2, wide)
+                for name, command in builds(job, executors, baseline).items()}
+    values = column(race(commands, check, counts), key, factor)
+    for executors in 2, wide:
+        yield f"{title}, {executors} executors", {name: values[name, executors] for name, _ in values}
+    yield f"{title}, {wide} over 2", {name: values[name, wide] / values[name, 2] for name, _ in values}
+
+
+def wide_join():
+    job = f"join -p unsorted left={input_path('orders')} right={input_path('few-customers')}"
+    return growth("MB read", "input bytes", 1e-6, job, 128, "ordered", counts=True)
+
+
+def wide_parquet():
+    if not python_with("pyarrow"):
+        raise Skipped("pyarrow")
+    job = f"group -p by=town -p sum=cents {input_path('wide-sales.parquet')}"
+    (WORK / "tmp").mkdir(parents=True)
+    lacking = [name for name, command in builds(f"{job} --overwrite", 2).items()
+               if b"built without" in subprocess.run(command, shell=True, cwd=WORK, capture_output=True).stderr]
+    if "Trireme" in lacking:
+        raise Skipped("a build with Parquet")
+    return growth("CPU ms", "cpu", 1e3, job, 32, "distinct", baseline=not lacking)
+
+
+WORKLOADS = {
+    "kmeans": lambda: loop(KMEANS, "kmeans", "points", 40),
+    "logistic-pairs": lambda: loop(PAIRS, "logistic", "points", 80),
+    "logistic": lambda: loop(LOGISTIC, "logistic", "points", 150),
+    "logistic-10x": lambda: loop(LOGISTIC, "logistic", "10x-points", 50),
+    "empty-round": lambda: loop(PAIRS, "logistic", "few-points", 200),
+    "sort": lambda: one_pass("terasort", "sort", "mpi-records", "ordered"),
+    "wordcount": lambda: one_pass("wordcount", "wordcount", "mpi-text", "set"),
+    "wide-kmeans": wide_kmeans, "wide-join": wide_join, "wide-parquet": wide_parquet}
+
+
+# ---- The table ------------------------------------------------------------------------------------------
+
+def number(value):
+    return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
+
+
+def beside(values, other):
+    if not values.get(other):
+        return ["", ""]
+    return [number(values[other]), f"**{values['Trireme'] / values[other]:.3g}**"]
+
+
+def main():
+    if set(chosen("BENCH_WORKLOADS")) - set(WORKLOADS):
+        sys.exit("BENCH_WORKLOADS takes some of: " + ",".join(WORKLOADS))
+    os.sched_setaffinity(0, sorted(os.sched_getaffinity(0))[:2])
+    rows, skipped, problems = [], [], []
+    for name in chosen("BENCH_WORKLOADS") or WORKLOADS:
+        say(f"  {name}")
+        try:
+            rows += [[name, title, number(values["Trireme"]), *beside(values, "MPI"), *beside(values, "baseline")]
+                     for title, values in WORKLOADS[name]()]
+        except Skipped as need:
+            skipped.append(f"{name} is skipped: it needs {need}")
+        except Failed as why:
+            problems.append(f"{name} failed: {why}")
+        finally:
+            shutil.rmtree(WORK, ignore_errors=True)
+    table(["workload", "measure", "Trireme", "plain MPI", "ratio", "baseline", "ratio"], rows)
+    for note in [f"times are medians of {RUNS} runs, but single runs with 128 executors", *skipped, *problems]:
+        print("- " + note)
+    return 1 if problems else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
